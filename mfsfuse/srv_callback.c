@@ -66,18 +66,26 @@ bool callbacks_add(struct callback_queue *q, const struct mfs_hdr *h, const char
 	return !closed;
 }
 
-struct callback *callbacks_next(struct callback_queue *q)
+bool callbacks_wait(struct callback_queue *q)
 {
-	struct callback *c;
+	bool closed;
 
 	pthread_mutex_lock(&q->lock);
 	while (!q->list && !q->closed)
 		pthread_cond_wait(&q->cond, &q->lock);
-	c = q->list;
-	if (c) {
-		DL_DELETE(q->list, c);
-		q->count--;
-	}
+	closed = q->closed;
 	pthread_mutex_unlock(&q->lock);
-	return c;
+	return !closed;
+}
+
+struct callback *callbacks_take(struct callback_queue *q)
+{
+	struct callback *list;
+
+	pthread_mutex_lock(&q->lock);
+	list = q->list;
+	q->list = NULL;
+	q->count = 0;
+	pthread_mutex_unlock(&q->lock);
+	return list;
 }

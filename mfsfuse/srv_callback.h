@@ -27,7 +27,9 @@ void callbacks_close(struct callback_queue *q);
 void callbacks_done(struct callback_queue *q);
 /* @name may be NULL. False: closed, too many wait already, or no memory. */
 bool callbacks_add(struct callback_queue *q, const struct mfs_hdr *h, const char *name);
-/* Waits for one, the caller's to free(). NULL: closed. */
-struct callback *callbacks_next(struct callback_queue *q);
+/* Waits until the queue holds a frame. False: it is closed. */
+bool callbacks_wait(struct callback_queue *q);
+/* Empties the queue and returns its frames, oldest first. The caller frees each. */
+struct callback *callbacks_take(struct callback_queue *q);
 
 #endif

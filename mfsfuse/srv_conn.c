@@ -157,6 +157,21 @@ static void conn_send(struct conn *c, struct reply *rp)
 	pthread_mutex_unlock(&c->send_lock);
 }
 
+static void send_callbacks(struct conn *c)
+{
+	struct callback *next;
+
+	pthread_mutex_lock(&c->send_lock);
+	for (struct callback *cb = callbacks_take(&c->callbacks); cb; cb = next) {
+		if (atomic_load(&c->dead) ||
+		    stream_write_full(c->stream, cb->frame, cb->len, SEND_MS) < 0)
+			conn_shut(c);
+		next = cb->next;
+		free(cb);
+	}
+	pthread_mutex_unlock(&c->send_lock);
+}
+
 void conn_reply(struct session *s, struct reply *rp)
 {
 	struct conn *c;
@@ -168,6 +183,8 @@ void conn_reply(struct session *s, struct reply *rp)
 	pthread_mutex_unlock(&s->lock);
 	if (!c)
 		return;
+	/* Recalls go first: the client must stop using what its own request has changed. */
+	send_callbacks(c);
 	/* No plain file goes through TLS, nor from a connection that was plain to one that is not.
 	 */
 	if (rp->file && stream_is_tls(c->stream))
@@ -183,15 +200,10 @@ void conn_reply(struct session *s, struct reply *rp)
 static void *callback_thread(void *arg)
 {
 	struct conn *c = arg;
-	struct callback *cb;
 
-	while ((cb = callbacks_next(&c->callbacks))) {
-		pthread_mutex_lock(&c->send_lock);
-		if (atomic_load(&c->dead) ||
-		    stream_write_full(c->stream, cb->frame, cb->len, SEND_MS) < 0)
-			conn_shut(c);
-		pthread_mutex_unlock(&c->send_lock);
-		free(cb);
+	while (callbacks_wait(&c->callbacks)) {
+		FAIL_POINT("mfs/callback");
+		send_callbacks(c);
 	}
 	conn_put(c);
 	return NULL;

@@ -79,8 +79,8 @@ void mutation_child(struct mutation *m, int dir, const char *name);
  * Begins the change, after mutation_dir(). Of several changes in one directory only one is made at
  * a time: while its recalls are out, another client may have its kernel's directory locked for a
  * change that waits here, and could not obey. That change is sent back with -ESTALE, at which the
- * kernel looks again and repeats it. @brief: no such thing can be done for this change; so it waits
- * for nobody, and not long for those that it has recalled from.
+ * kernel looks again and repeats it. @brief: the kernel cannot repeat this change. It waits for no
+ * other change, and only briefly for a client that has a change of its own under way.
  */
 int mutation_begin(struct mutation *m, const struct request *rq, bool brief);
 /* A change of what @fd is itself: brief if that is a directory. */

@@ -16,6 +16,8 @@
 #include "mfsfuse/ident.h"
 #include "mfsfuse/srv_object.h"
 
+#define DEADLOCK_MS (RECALL_MS / 20) /* between two checks for a deadlock */
+
 void mutation_dir(struct mutation *m, int fd)
 {
 	if (m->dir_count == MUTATION_DIRS || deleg.fan < 0)
@@ -126,26 +128,50 @@ static struct session *late_one(const struct mutation *m)
 	return NULL;
 }
 
-static void wait_obeyed(struct mutation *m)
+/* True if a late client waits for a change of its own, for which its kernel may hold the lock that
+ * the recall needs. */
+static bool may_deadlock(const struct mutation *m)
 {
-	const uint64_t end = deleg_now() + (m->brief ? RECALL_MS / 20 : RECALL_MS);
+	const struct mutation *other;
+	const struct recall *r;
+
+	DL_FOREACH (deleg.mutations, other) {
+		DL_FOREACH2(other->s->recalls, r, s_next)
+		{
+			if (r->m == m)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* False: some recalls are still out at @end. */
+static bool wait_obeyed_until(const struct mutation *m, uint64_t end)
+{
 	const struct timespec t = {
 		.tv_sec = (time_t)(end / 1000),
 		.tv_nsec = (long)(end % 1000) * 1000000,
 	};
+
+	while (m->left && pthread_cond_timedwait(&deleg.cond, &deleg.lock, &t) != ETIMEDOUT)
+		;
+	return !m->left;
+}
+
+static void wait_obeyed(struct mutation *m)
+{
+	const uint64_t begin = deleg_now();
 	struct session *s;
 
 	/* Changes that wait for this one may have to be sent back. */
 	if (m->left)
 		pthread_cond_broadcast(&deleg.cond);
-	while (m->left) {
-		if (pthread_cond_timedwait(&deleg.cond, &deleg.lock, &t) != ETIMEDOUT)
-			continue;
-		if (m->brief)
-			break;
-		while (m->left && (s = late_one(m)))
-			session_fence(s);
+	for (uint64_t ms = DEADLOCK_MS; ms <= RECALL_MS; ms += DEADLOCK_MS) {
+		if (wait_obeyed_until(m, begin + ms) || (m->brief && may_deadlock(m)))
+			return;
 	}
+	while (m->left && (s = late_one(m)))
+		session_fence(s);
 }
 
 static void disown(struct mutation *m)

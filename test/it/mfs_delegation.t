@@ -209,6 +209,37 @@ let_in() {
 	lab sh -u bob n2 cat /mfs/1/home/alice/shut/sub/f
 }
 
+# kept_directories NAME...: n2 caches their attributes
+kept_directories() {
+	fresh
+	lab sh n1 env -C /srv/delegation mkdir "$@"
+	sleep 2 # as above
+	lab sh n2 env -C /mfs/1/srv/delegation stat "$@" "$@" "$@"
+}
+
+# The server's thread for recalls is late.
+own_change() {
+	local seen
+	kept_directories own
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.callback'
+	seen=$(lab sh n2 sh -c 'cd /mfs/1/srv/delegation && chmod 700 own && stat -c %a own') || true
+	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.callback*'
+	assert_eq "$seen" 700
+}
+
+# n2's client is slow, but well within the two seconds that it has for a recall.
+slow_client() {
+	kept_directories slow
+	coproc lab sh n2 sh -c 'cd /mfs/1/srv/delegation/slow && stat . >&2 && kill -STOP $0 || exit
+		{ sleep 0.5; kill -CONT $0; } &
+		echo stopped; read -r _; stat -c "mode %a" . >/run/mode; wait' "$(process n2 mosix-mfs)"
+	read -r _ <&"${COPROC[0]}"
+	lab sh n3 chmod 700 /mfs/1/srv/delegation/slow
+	echo changed >&"${COPROC[1]}"
+	wait $!
+	assert_eq "$(lab sh n2 cat /run/mode)" "mode 700"
+}
+
 try "names, changed at home and by others" step names 1 2 40
 try "contents: read, mapped, cut, replaced, removed" step contents 48
 try "who may look at them" step access 6
@@ -216,6 +247,8 @@ try "... who was refused is let in when he may" let_in
 try "a user's file that others have read can be truncated" truncated
 try "a file that is closed while the right to keep it ends is closed at its node, too" closed_meanwhile
 try "directories: what is in them, their times, who may read them" step directories
+try "a client sees the mode that it has just given to a directory" own_change
+try "... and so does another client that is slow to obey the recall" slow_client
 try "three nodes change one directory at once" step together
 try "a file is replaced while others look at it" step replaced 100
 try "a job on another node reads what was written before it was started" barrier 1 8
