@@ -21,6 +21,7 @@
 #include "common/msg.h"
 
 #define IMAGE_MAX (64u << 20)
+#define REMAP_IMAGE "remap-fpath.img"
 #define REMAP_GHOST 1
 #define ENTRY_MAX 8192 /* the content of the file follows */
 
@@ -100,6 +101,11 @@ static int read_image(int dir, const char *name, uint32_t magic, struct img *ret
 	return r < 0 ? r : image_check(ret->data, ret->len, magic);
 }
 
+bool ghosts_may_exist(int images)
+{
+	return faccessat(images, REMAP_IMAGE, F_OK, 0) == 0;
+}
+
 int ghosts_list(int images, char **ret, size_t *ret_len, struct err *e)
 {
 	struct img remaps = {0}, files = {0};
@@ -108,7 +114,7 @@ int ghosts_list(int images, char **ret, size_t *ret_len, struct err *e)
 
 	if (!list)
 		return -ENOMEM;
-	if (read_image(images, "remap-fpath.img", IMAGE_MAGIC_REMAP_FPATH, &remaps) == 0 &&
+	if (read_image(images, REMAP_IMAGE, IMAGE_MAGIC_REMAP_FPATH, &remaps) == 0 &&
 	    read_image(images, "files.img", IMAGE_MAGIC_FILES, &files) == 0)
 		r = write_list(images, &remaps, &files, list, e);
 	free(remaps.data);

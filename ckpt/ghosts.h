@@ -5,10 +5,13 @@
 #ifndef MOSIX_CKPT_GHOSTS_H
 #define MOSIX_CKPT_GHOSTS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"
 
+/* True if the images may hold a deleted file. */
+bool ghosts_may_exist(int images);
 /* Their paths in the job, each with its NUL, the caller's to free(); none: *ret_len is 0. What
  * cannot be read is left out. 0, -ENOMEM, or -EISDIR if there is a directory among them: criu
  * must not restore that. */

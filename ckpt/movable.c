@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "ckpt/movable_look.h"
+#include "ckpt/shared_files.h"
 #include "ckpt/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -34,17 +35,8 @@ const char *const look_ns_names[_LOOK_NS_COUNT] = {
 
 /* ------------------------------------------------------------------ sentences */
 
-void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...)
+static void add_reason(struct movable *m, const char *text)
 {
-	struct movable *m = l->m;
-	char text[REASON_MAX];
-	size_t len;
-	va_list ap;
-
-	len = (size_t)snprintf(text, sizeof(text), "Process %d (%s) ", (int)p->inner, p->comm);
-	va_start(ap, fmt);
-	vsnprintf(text + len, sizeof(text) - len, fmt, ap);
-	va_end(ap);
 	if (m->count == MOVABLE_REASONS_MAX)
 		return;
 	for (size_t i = 0; i < m->count; i++) {
@@ -54,6 +46,19 @@ void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...
 	m->reasons[m->count] = strdup(text);
 	if (m->reasons[m->count])
 		m->count++;
+}
+
+void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...)
+{
+	char text[REASON_MAX];
+	size_t len;
+	va_list ap;
+
+	len = (size_t)snprintf(text, sizeof(text), "Process %d (%s) ", (int)p->inner, p->comm);
+	va_start(ap, fmt);
+	vsnprintf(text + len, sizeof(text) - len, fmt, ap);
+	va_end(ap);
+	add_reason(l->m, text);
 }
 
 void movable_done(struct movable *m)
@@ -389,6 +394,17 @@ static int look_at_all(struct look *l)
 	return 0;
 }
 
+static int look_at_shared_files(struct look *l)
+{
+	struct err e = {0};
+	int r = shared_files_check(l->init.pid, l->cgroup, SHARED_DELETED | SHARED_MAPPED, &e);
+
+	if (r != -EBUSY)
+		return r;
+	add_reason(l->m, e.text);
+	return 0;
+}
+
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count)
 {
@@ -404,6 +420,8 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 		r = look_at_sockets(&l);
 	if (r == 0)
 		r = look_at_pipes(&l);
+	if (r == 0)
+		r = look_at_shared_files(&l);
 	free(l.mounts);
 	free(l.sockets.list);
 	free(l.pipes.list);

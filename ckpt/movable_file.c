@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "ckpt/movable_look.h"
+#include "ckpt/tasks.h"
 #include "common/cleanup.h"
 
 #define LINK_MAX_LEN 400
@@ -39,13 +40,6 @@ static bool device_moves(unsigned int major, unsigned int minor)
 static bool starts(const char *s, const char *with)
 {
 	return strncmp(s, with, strlen(with)) == 0;
-}
-
-/* Files of the kernel's own, on mounts that are nowhere to be seen. */
-static bool internal(const char *name)
-{
-	return starts(name, "/memfd:") || starts(name, "/SYSV") || starts(name, "/[aio]") ||
-	       starts(name, "/dev/zero (deleted)");
 }
 
 static bool on_hugetlb(const char *path)
@@ -165,7 +159,7 @@ static int check_file(struct look *l, const struct look_proc *p, int fd, const c
 		look_reason(l, p, "has huge pages (descriptor %d): these cannot move.", fd);
 		return 0;
 	}
-	if (internal(name))
+	if (tasks_is_kernel_file(name))
 		return 0;
 	snprintf(what, sizeof(what), "open (descriptor %d)", fd);
 	return look_at_path(l, p, path, name, what);
@@ -203,7 +197,8 @@ int look_at_fds(struct look *l, const struct look_proc *p)
 	d = opendir(path);
 	if (!d)
 		return errno == ENOENT ? -ESRCH : -errno;
-	while (r == 0 && (e = readdir(d))) {
+	/* -ESRCH: the process has just closed that descriptor. */
+	while ((r == 0 || r == -ESRCH) && (e = readdir(d))) {
 		if (*e->d_name != '.')
 			r = check_fd(l, p, atoi(e->d_name));
 	}
@@ -232,7 +227,9 @@ static int check_mapping(struct look *l, const struct look_proc *p, const char *
 		look_reason(l, p, "uses huge pages (hugetlb): these cannot move.");
 		return 0;
 	}
-	return internal(name) ? 0 : look_at_path(l, p, path, name, "mapped into its memory");
+	return tasks_is_kernel_file(name)
+		       ? 0
+		       : look_at_path(l, p, path, name, "mapped into its memory");
 }
 
 /* "START-END PERMS OFFSET DEV INODE   NAME" */
@@ -240,6 +237,7 @@ int look_at_maps(struct look *l, const struct look_proc *p)
 {
 	char path[40], line[LINK_MAX_LEN + 128], last[LINK_MAX_LEN] = "";
 	char range[64], name[LINK_MAX_LEN];
+	unsigned long start, end;
 	_cleanup_file_ FILE *f = NULL;
 	int r = 0;
 
@@ -247,13 +245,15 @@ int look_at_maps(struct look *l, const struct look_proc *p)
 	f = fopen(path, "re");
 	if (!f)
 		return errno == ENOENT ? -ESRCH : -errno;
-	while (r == 0 && fgets(line, sizeof(line), f)) {
-		if (sscanf(line, "%63s %*s %*s %*s %*s %399[^\n]", range, name) != 2)
+	while ((r == 0 || r == -ESRCH) && fgets(line, sizeof(line), f)) {
+		if (sscanf(line, "%lx-%lx %*s %*s %*s %*s %399[^\n]", &start, &end, name) != 3)
 			continue;
 		/* A library is mapped in several pieces. */
 		if (*name == '[' || strcmp(name, last) == 0)
 			continue;
 		snprintf(last, sizeof(last), "%s", name);
+		/* Names in map_files have no leading zeros. */
+		snprintf(range, sizeof(range), "%lx-%lx", start, end);
 		r = check_mapping(l, p, range, name);
 	}
 	return r == -ESRCH ? 0 : r;

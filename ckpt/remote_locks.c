@@ -14,7 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mfs_locks.h"
+#include "common/mfs_ioctl.h"
 #include "common/proc.h"
 
 #define FUSE_MAGIC 0x65735546

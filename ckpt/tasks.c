@@ -138,3 +138,14 @@ ino_t tasks_namespace(pid_t pid, const char *name)
 	snprintf(path, sizeof(path), "/proc/%d/ns/%s", (int)pid, name);
 	return stat(path, &st) < 0 ? 0 : st.st_ino;
 }
+
+bool tasks_is_kernel_file(const char *name)
+{
+	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)"};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
+		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	}
+	return false;
+}

@@ -18,6 +18,8 @@ int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t 
 int tasks_each_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
 /* Is the descriptor @name in @fds, a process's /proc/PID/fd, a socket? Asks no file system. */
 bool tasks_is_socket(int fds, const char *name);
+/* True if @name, as /proc shows it, is a file that the kernel made to hold a process's memory. */
+bool tasks_is_kernel_file(const char *name);
 /* Calls @fn for each socket that a process has open, until it returns non-zero, and returns that.
  * @number: of the process's descriptor; @fd: a copy, closed afterwards. */
 int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),

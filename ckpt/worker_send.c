@@ -8,7 +8,9 @@
 #include <sys/socket.h>
 
 #include "ckpt/extra.h"
+#include "ckpt/ghosts.h"
 #include "ckpt/images.h"
+#include "ckpt/shared_files.h"
 #include "ckpt/worker_source.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -181,6 +183,11 @@ static int hold(struct source *s)
 	r = FAIL_POINT("ckpt/confirmed");
 	if (r < 0)
 		return err_sys(&s->err, r, "The dump was made to fail");
+	/* Somebody may have deleted a file since the guest looked at the job. */
+	if (ghosts_may_exist(s->images))
+		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
+	if (r < 0)
+		return r;
 	s->phase = HELD;
 	steps_add(&s->w->steps, "confirmed");
 	s->net_events = 0;

@@ -78,14 +78,16 @@ that is refused leaves the job as it was:
 - _/dev/tty_, as long as it is open and stands for the job's own terminal (a move waits a little for that
   to end);
 - a deleted directory; a deleted file that takes more than 1 GiB; a file below _/proc/PID/task_;
+- a deleted file that a process outside of the job has open, too, if one of them can write to it;
+- a shared mapping of a file that the job opened for writing, if a process outside of the job maps the file on
+  the same node and nobody holds an *fcntl*(2) lock on it;
 - descriptors of userfaultfd and perf events, secret memory, AMX state in the CPU;
 - a process that was started by *linux32* or *setarch*;
 - a timer that signals a thread which has ended.
 
 A job keeps the files that it has open, whatever becomes of their names. While a file's name stands for
 another file (somebody has replaced it, as when a log is rotated), the job may have to stay where it is;
-the message names the file. A deleted file that is still open comes along as a copy: a process outside of the
-job that has the same file open does not see what the job writes to it after a move.
+the message names the file. A deleted file that is still open comes along as a copy with another inode number.
 
 Nor does it move while it reads directories (as *find*(1) and *rm -r* do), or holds a file locked
 exclusively or for writing (*flock*(2), *fcntl*(2)): a move waits two seconds for the end of that. Shared

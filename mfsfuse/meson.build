@@ -14,7 +14,7 @@ dep_mfs_wire = declare_dependency(
 # All of the server but main(): the tests use it too.
 lib_mfs_srv = static_library('mfs-srv',
   'ident.c', 'mounts.c',
-  'op_data.c', 'op_lock.c', 'op_meta.c', 'op_names.c', 'op_open.c', 'op_xattr.c',
+  'op_data.c', 'op_lock.c', 'op_meta.c', 'op_names.c', 'op_open.c', 'op_uses.c', 'op_xattr.c',
   'srv_callback.c', 'srv_close.c', 'srv_conn.c', 'srv_deleg.c', 'srv_era.c', 'srv_events.c', 'srv_fanotify.c', 'srv_grant.c', 'srv_lease.c', 'srv_mutation.c',
   'srv_nameset.c', 'srv_node.c', 'srv_ops.c', 'srv_record.c', 'srv_session.c', 'srv_settle.c', 'srv_watch.c',
   'srv_writers.c',
@@ -32,7 +32,7 @@ mosix_mfsd = executable('mosix-mfsd', 'mfsd.c',
 
 lib_mfs_cli = static_library('mfs-cli',
   'cli_attr.c', 'cli_call.c', 'cli_connect.c', 'cli_copies.c', 'cli_data.c', 'cli_deleg.c', 'cli_file.c', 'cli_held.c',
-  'cli_denied.c', 'cli_events.c', 'cli_inode.c', 'cli_kept.c', 'cli_local.c', 'cli_lock.c', 'cli_locks.c', 'cli_maps.c', 'cli_meta.c', 'cli_names.c', 'cli_nodes.c',
+  'cli_denied.c', 'cli_events.c', 'cli_inode.c', 'cli_ioctl.c', 'cli_kept.c', 'cli_local.c', 'cli_lock.c', 'cli_maps.c', 'cli_meta.c', 'cli_names.c', 'cli_nodes.c',
   'cli_pages.c', 'cli_peer.c', 'cli_recover.c', 'cli_reopen.c', 'cli_replay.c', 'cli_root.c', 'cli_session.c', 'cli_state.c',
   'cli_unsynced.c', 'cli_usage.c', 'cli_watch.c', 'cli_xattr.c', 'job_groups.c',
   include_directories: root_inc,

@@ -80,10 +80,11 @@ static void take_config(const Mosix__MfsConfig *c)
 	era_end(c->ends);
 }
 
-static void shut_old_key(struct session *s)
+static void shut_old_key(struct session *s, void *arg)
 {
 	const unsigned int number = conn_key(s);
 
+	(void)arg;
 	if (number && number != key_number)
 		session_shut(s);
 }
@@ -93,7 +94,7 @@ static void end_old_keys(void)
 {
 	pthread_mutex_lock(&key_lock);
 	if (key_number > 1 && now() >= key_outlives)
-		sessions_each(shut_old_key);
+		sessions_each(shut_old_key, NULL);
 	pthread_mutex_unlock(&key_lock);
 }
 

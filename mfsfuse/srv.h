@@ -91,7 +91,7 @@ void session_attach(struct session *s, struct conn *c);
 void session_detach(struct session *s, struct conn *c);
 /* Ends sessions whose client has been away too long; to be called every few seconds. */
 void sessions_expire(void);
-void sessions_each(void (*fn)(struct session *s));
+void sessions_each(void (*fn)(struct session *s, void *arg), void *arg);
 /* Milliseconds for which it has had no connection; 0 if it has one. */
 uint64_t session_away(struct session *s);
 /* Its client must connect anew. */
@@ -260,6 +260,7 @@ int op_fsync(struct request *rq, struct reply *rp);
 int op_fallocate(struct request *rq, struct reply *rp);
 int op_lseek(struct request *rq, struct reply *rp);
 int op_copy(struct request *rq, struct reply *rp);
+int op_uses(struct request *rq, struct reply *rp);
 
 int op_setxattr(struct request *rq, struct reply *rp);
 int op_getxattr(struct request *rq, struct reply *rp);

@@ -402,8 +402,9 @@ void deleg_end(struct session *s)
 }
 
 /* True: the connection is gone for so long that the client has dropped everything. */
-static void forget_away(struct session *s)
+static void forget_away(struct session *s, void *arg)
 {
+	(void)arg;
 	if (session_away(s) < AWAY_MS)
 		return;
 	pthread_mutex_lock(&deleg.lock);
@@ -416,7 +417,7 @@ static void forget_away(struct session *s)
 
 void deleg_forget_away(void)
 {
-	sessions_each(forget_away);
+	sessions_each(forget_away, NULL);
 }
 
 /* ------------------------------------------------------------------ what clients say */

@@ -67,8 +67,9 @@ static int write_file(const char *path, uint64_t number)
 	return write_number(fd, number);
 }
 
-static void shut_remote(struct session *s)
+static void shut_remote(struct session *s, void *arg)
 {
+	(void)arg;
 	if (conn_key(s))
 		session_shut(s);
 }
@@ -78,7 +79,7 @@ static void write_all(void)
 	/* From now on its file system cannot be unmounted. */
 	_cleanup_fd_ int fd = open_number(DISK_FILE);
 
-	sessions_each(shut_remote);
+	sessions_each(shut_remote, NULL);
 	mounts_sync();
 	pthread_mutex_lock(&lock);
 	if (atomic_load(&srv.ends) && write_number(fd, srv.era) == 0)

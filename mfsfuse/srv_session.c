@@ -121,11 +121,11 @@ void session_shut(struct session *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void sessions_each(void (*fn)(struct session *s))
+void sessions_each(void (*fn)(struct session *s, void *arg), void *arg)
 {
 	pthread_mutex_lock(&table_lock);
 	for (struct session *s = sessions; s; s = s->next)
-		fn(s);
+		fn(s, arg);
 	pthread_mutex_unlock(&table_lock);
 }
 

@@ -79,6 +79,9 @@ enum mfs_op {
 	/* With MFS_FEATURE_PATCH. file, a: offset; body: {u32 offset from there, u32 length, data}…
 	 */
 	MFS_OP_PATCH = 44,
+	/* For root only. file -> a: how others have it open (enum mfs_use). Older servers: ENOSYS.
+	 */
+	MFS_OP_USES = 45,
 
 	MFS_OP_SETXATTR = 50,    /* a: flags; body: string name, value */
 	MFS_OP_GETXATTR = 51,    /* a: size, 0 = ask; name -> a: size, value */

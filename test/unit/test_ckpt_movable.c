@@ -287,6 +287,17 @@ static int make_secret(void)
 	return mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0) == MAP_FAILED;
 }
 
+/* A program that is not position-independent begins so low that /proc pads its addresses. */
+static int make_low_mapping(void)
+{
+	int program = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+
+	if (mmap((void *)0x200000, 4096, PROT_READ, MAP_PRIVATE | MAP_FIXED_NOREPLACE, program,
+		 0) == MAP_FAILED)
+		return -1;
+	return make_secret();
+}
+
 static int make_packet(void)
 {
 	close_others();
@@ -427,6 +438,7 @@ static void test_io_uring(void **state)
 static void test_secret(void **state)
 {
 	(void)state;
+	expect(make_low_mapping, "uses secret memory: this cannot move");
 	expect(make_secret, "secret memory");
 }
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What root may ask of mosix-mfs about an open file, by ioctl(): the locks that are held through
- * it. The server holds them, and Linux here knows nothing of them.
+ * Questions that root may ask mosix-mfs about an open file, by ioctl(). The kernel of this node
+ * cannot answer them.
  */
-#ifndef MOSIX_COMMON_MFS_LOCKS_H
-#define MOSIX_COMMON_MFS_LOCKS_H
+#ifndef MOSIX_COMMON_MFS_IOCTL_H
+#define MOSIX_COMMON_MFS_IOCTL_H
 
 #include <stdint.h>
 #include <sys/ioctl.h>
@@ -26,6 +26,15 @@ struct mfs_locks {
 	struct mfs_record_lock list[MFS_LOCKS_MAX];
 };
 
+/* Lists the locks that the server holds for this open file. */
 #define MFS_IOC_LOCKS _IOR('m', 0x4c, struct mfs_locks)
+
+enum mfs_use {
+	MFS_USE_READ = 1,
+	MFS_USE_WRITE = 2,
+};
+
+/* Tells how processes on other nodes have the file open: bits of enum mfs_use. */
+#define MFS_IOC_USES _IOR('m', 0x55, uint32_t)
 
 #endif

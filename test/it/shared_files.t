@@ -1,0 +1,95 @@
+#!/bin/bash
+# A job and a process outside of it use one file. The job stays if a move would leave each with data of its own.
+# everyday: a job stays while it shares a deleted file, or mapped memory without locks, with another process
+# campaign: the other process on each node
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+on_exit 'lab sh n1 rm -rf /run/mosix-fail'
+try_or_end "the programs are built" payload_install
+
+# share JOB-NODE JOB-USE OTHER-NODE OTHER-USE: the other process is a job, too, unless it runs at home. Sets $name
+# and $work.
+share() {
+	local run=
+	name=share$steps work=$job_base/work/share$steps
+	[ "$3" = n1 ] || run="mosix-run -n $3"
+	job_dir "$name"
+	lab sh -u "$job_user" n1 sh -c "echo contents >$work/shared"
+	job_start "$name" -n "$1" -- "../../payload/share.py job $2"
+	wait_for 20 lab sh n1 test -e "$work/job.ready"
+	lab sh -u "$job_user" n1 sh -c "cd $work && $run ../../payload/share.py other $4" &
+	other=$!
+	wait_for 20 lab sh n1 test -e "$work/other.ready"
+}
+
+end_other() {
+	lab sh n1 touch "$work/other.end"
+	wait "$other"
+}
+
+moves_and_ends() { # NODE
+	job_move "$name" "$1"
+	lab sh n1 touch "$work/job.end"
+	job_wait "$name" 20
+	assert_eq "$(lab sh n1 cat "$work/out")" contents
+}
+
+# stays_while_shared NODE WHAT: explain and migrate name the file
+stays_while_shared() {
+	local reason="shares $2 $work/shared.* with a process outside of the job"
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id "$name")" 2>&1)" "$reason"
+	assert_match "$(lab sh n1 mosixctl migrate "$(job_id "$name")" "$1" 2>&1)" "$reason"
+	end_other
+	moves_and_ends "$1"
+}
+
+deleted() {
+	share "$@"
+	lab sh n1 rm "$work/shared"
+	stays_while_shared n3 "the deleted file"
+}
+try "a job stays at home while a process there reads the deleted file that the job writes" deleted n1 write n1 read
+try "a job stays away while a process at home writes the deleted file that the job reads" deleted n2 read n1 write
+try "... or a job on a third node does" deleted n2 read n3 write
+if campaign; then
+	try "... or a job on the same node does" deleted n2 read n2 write
+	try "a job stays at home while a job elsewhere has its deleted file open" deleted n1 write n2 read
+fi
+
+deleted_late() {
+	share n1 write n1 read
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.pre-dump'
+	lab sh n1 mosixctl migrate "$(job_id "$name")" n2 >"$test_tmp/move" 2>&1 &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.pre-dump.reached
+	lab sh n1 rm -r "$work/shared" /run/mosix-fail
+	fails wait $!
+	assert_match "$(cat "$test_tmp/move")" "shares the deleted file $work/shared"
+	end_other
+	moves_and_ends n2
+}
+try "a move is given up if the file is deleted after the freeze" deleted_late
+
+only_read() {
+	share n1 read n1 read
+	lab sh n1 rm "$work/shared"
+	moves_and_ends n2
+	end_other
+}
+try "a deleted file that nobody writes keeps no job from moving" only_read
+
+mapped() { # NODE
+	share "$1" map "$1" map
+	stays_while_shared n3 "memory in the file"
+}
+try "a job stays while it shares mapped memory without locks" mapped n1
+! campaign || try "... away from home, too" mapped n2
+
+locked() {
+	share n1 map-locked n1 map-locked
+	moves_and_ends n2
+	end_other
+}
+try "... and moves if the programs lock the file" locked
