@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A job for measuring moves: fills MIB of memory with known contents, then writes the monotonic
- * time to FILE each millisecond (16-byte records: round, nanoseconds), rewriting a page each time.
- * On SIGTERM checks all memory and prints the longest gap between two records in microseconds.
- * usage: toy MIB
+ * A job for measuring moves. It fills MIB of memory with pages that neither repeat nor compress,
+ * starts idle children, and then changes MB_PER_S of its pages, some in each millisecond. At
+ * SIGTERM it checks all memory and prints the longest gap between two ticks in microseconds.
+ *
+ * usage: toy MIB MB_PER_S PROCESSES
  */
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <time.h>
+#include <unistd.h>
+
+#define PAGE_WORDS 512
 
 static volatile sig_atomic_t ended;
 
@@ -27,34 +32,62 @@ static uint64_t now_ns(void)
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+/* Write number n adds one to the first word of page n % pages. */
+static uint64_t word_after(size_t i, uint64_t writes, size_t pages)
+{
+	const uint64_t added = writes / pages + (i / PAGE_WORDS < writes % pages);
+
+	return i * 0x9e3779b97f4a7c15u + (i % PAGE_WORDS ? 0 : added);
+}
+
+static void start_child(void)
+{
+	pid_t pid = fork();
+
+	if (pid < 0)
+		exit(1);
+	if (pid > 0)
+		return;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	for (;;)
+		pause();
+}
+
 int main(int argc, char **argv)
 {
-	size_t words = (argc > 1 ? strtoul(argv[1], NULL, 10) : 1) << 17;
-	uint64_t *mem = malloc(words * sizeof(*mem));
-	uint64_t last, gap = 0, writes = 0;
+	uint64_t *mem, last, rate, gap = 0, writes = 0, due = 0;
+	size_t pages;
 
-	if (!mem)
+	if (argc != 4)
+		return 2;
+	pages = strtoul(argv[1], NULL, 10) * 256;
+	rate = strtoul(argv[2], NULL, 10);
+	for (int i = 1; i < atoi(argv[3]); i++)
+		start_child();
+	mem = calloc(pages, PAGE_WORDS * sizeof(*mem));
+	if (!mem || !pages)
 		return 1;
-	for (size_t i = 0; i < words; i++)
-		mem[i] = i * 0x9e3779b97f4a7c15u;
+	for (size_t i = 0; i < pages * PAGE_WORDS; i++)
+		mem[i] = word_after(i, 0, pages);
 	signal(SIGTERM, on_term);
 	puts("ready");
 	fflush(stdout);
 	last = now_ns();
 	while (!ended) {
-		struct timespec ms = {0, 1000000};
-		uint64_t t;
+		uint64_t tick;
 
-		nanosleep(&ms, NULL);
-		mem[(writes * 512) % words] = ((writes * 512) % words) * 0x9e3779b97f4a7c15u;
-		writes++;
-		t = now_ns();
-		if (t - last > gap)
-			gap = t - last;
-		last = t;
+		usleep(1000);
+		tick = now_ns() - last;
+		last += tick;
+		if (tick > gap)
+			gap = tick;
+		/* A program does not make up for the time in which it stood still. */
+		due += rate * (tick < 5000000 ? tick : 5000000) / 1000;
+		for (; writes < due / (PAGE_WORDS * sizeof(*mem)); writes++)
+			mem[writes % pages * PAGE_WORDS]++;
 	}
-	for (size_t i = 0; i < words; i++)
-		if (mem[i] != i * 0x9e3779b97f4a7c15u) {
+	for (size_t i = 0; i < pages * PAGE_WORDS; i++)
+		if (mem[i] != word_after(i, writes, pages)) {
 			printf("memory differs at word %zu\n", i);
 			return 1;
 		}
