@@ -516,7 +516,8 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	Worker__Dump m;
 
 	dump_to(d, &m);
-	m.has_copy = m.has_bandwidth = m.has_downtime = true;
+	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
+	m.stream_version = d->stream_version;
 	m.copy = memory;
 	m.bandwidth = d->bandwidth;
 	m.downtime = d->downtime;

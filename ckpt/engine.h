@@ -36,6 +36,7 @@
 struct late_pages;
 
 #define ENGINE_KEY_SIZE 32
+#define ENGINE_STREAM_VERSION 2 /* of the image connection: see ckpt/xfer.h */
 /* Bytes of the guest's blob: three full pipes of 1 MiB and what is under way to and from them. */
 #define ENGINE_STATE_MAX (CHAN_FRAME_MAX - (64u << 10))
 #define ENGINE_INHERIT_MAX 4
@@ -106,11 +107,12 @@ struct engine_dump {
 	const char *address; /* numeric; the destination daemon's port; the worker
 				connects, sends the preamble and does TLS */
 	uint16_t port;
-	const uint8_t *token; /* PREAMBLE_TOKEN bytes */
-	const uint8_t *key;   /* ENGINE_KEY_SIZE bytes */
-	uint32_t bandwidth;   /* engine_copy(): Mbit/s at most; 0 = no limit */
-	uint32_t downtime;    /* … ends when the rest is sent in so many milliseconds */
-	const void *state;    /* the guest's blob, sent along with the images */
+	const uint8_t *token;    /* PREAMBLE_TOKEN bytes */
+	const uint8_t *key;      /* ENGINE_KEY_SIZE bytes */
+	uint32_t bandwidth;      /* engine_copy(): Mbit/s at most; 0 = no limit */
+	uint32_t downtime;       /* … ends when the rest is sent in so many milliseconds */
+	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
+	const void *state;       /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
 };

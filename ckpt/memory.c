@@ -190,7 +190,7 @@ int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret
 int memory_wiped(pid_t pid, struct ranges *ret)
 {
 	_cleanup_file_ FILE *f = NULL;
-	struct range area = {0};
+	struct range area = {0}, next;
 	char path[32], line[8192];
 	int r = 0;
 
@@ -199,7 +199,9 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 	if (!f)
 		return -errno;
 	while (r == 0 && fgets(line, sizeof(line), f)) {
-		(void)sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &area.start, &area.end);
+		/* Lines such as "Anonymous:" begin with a hexadecimal digit, too. */
+		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &next.start, &next.end) == 2)
+			area = next;
 		if (strncmp(line, "VmFlags:", 8) == 0 && strstr(line, " wf"))
 			r = ranges_add(ret, area.start, area.end);
 	}
@@ -211,6 +213,15 @@ static uint64_t number_of(const char *text, const char *name)
 	const char *p = strstr(text, name);
 
 	return p ? strtoull(p + strlen(name), NULL, 10) : 0;
+}
+
+uint64_t memory_share(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (proc_read(pid, "smaps_rollup", &text) < 0)
+		return 0;
+	return (number_of(text, "\nPss_Anon:") + number_of(text, "\nSwapPss:")) << 10;
 }
 
 bool memory_is_shared(pid_t pid)

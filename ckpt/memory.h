@@ -46,6 +46,8 @@ int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
 /* Areas that are empty in a process that is forked (MADV_WIPEONFORK). Adds to @ret. */
 int memory_wiped(pid_t pid, struct ranges *ret);
+/* Returns the bytes of anonymous memory of a process. A page that n processes share counts 1/n. */
+uint64_t memory_share(pid_t pid);
 /* Most pages are shared with other processes since a fork. */
 bool memory_is_shared(pid_t pid);
 

@@ -152,22 +152,54 @@ static int write_pages(int fd, const uint8_t *data, size_t len, uint64_t address
 	return 0;
 }
 
+/* Checks the head of a frame that brings @len bytes of memory, and finds their process. */
+static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
+{
+	const uint64_t address = get64(head), owner = get64(head + 8);
+
+	if (owner > UINT32_MAX || !is_range(address, address + len))
+		return -EPROTO;
+	if (images_used(s->dir) + len > s->max)
+		return -ENOSPC;
+	s->bytes += len;
+	return find_process(s, (uint32_t)owner, ret);
+}
+
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 {
-	const uint64_t address = get64(body), owner = get64(body + 8);
 	struct process *p;
 	int r;
 
 	len -= XFER_PAGES_HEAD;
-	if (len % PAGE_SIZE || owner > UINT32_MAX || !is_range(address, address + len))
-		return -EPROTO;
-	if (images_used(s->dir) + len > s->max)
-		return -ENOSPC;
-	r = find_process(s, (uint32_t)owner, &p);
-	if (r < 0)
-		return r;
-	s->bytes += len;
-	return write_pages(p->fd, body + XFER_PAGES_HEAD, len, address);
+	r = admit_pages(s, body, len, &p);
+	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, get64(body));
+}
+
+/* False: that page has not come. */
+static bool read_page(int fd, uint64_t address, uint8_t ret[PAGE_SIZE])
+{
+	return is_range(address, address + PAGE_SIZE) &&
+	       lseek(fd, (off_t)address, SEEK_DATA) == (off_t)address &&
+	       pread(fd, ret, PAGE_SIZE, (off_t)address) == PAGE_SIZE;
+}
+
+int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
+{
+	const size_t count = (len - XFER_PAGES_HEAD) / 8;
+	uint8_t page[PAGE_SIZE];
+	uint64_t previous = 0;
+	struct process *p;
+	int r = len % 8 ? -EPROTO : admit_pages(s, body, count * PAGE_SIZE, &p);
+
+	for (size_t i = 0; r == 0 && i < count; i++) {
+		const uint64_t original = get64(body + XFER_PAGES_HEAD + i * 8);
+
+		if ((i == 0 || original != previous) && !read_page(p->fd, original, page))
+			return -EPROTO;
+		previous = original;
+		r = write_pages(p->fd, page, PAGE_SIZE, get64(body) + i * PAGE_SIZE);
+	}
+	return r;
 }
 
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)

@@ -20,8 +20,9 @@ struct page_store;
 int page_store_new(struct page_store **ret, int dir, uint64_t max);
 struct page_store *page_store_free(struct page_store *s);
 
-/* Bodies of the frames XFER_PAGES and XFER_MAP. 0 or negative: -EPROTO, -ENOSPC, … */
+/* Bodies of the frames XFER_PAGES, XFER_REPEAT and XFER_MAP. 0 or negative: -EPROTO, -ENOSPC, … */
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len);
+int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len);
 uint64_t page_store_bytes(const struct page_store *s); /* that came */
 

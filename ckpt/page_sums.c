@@ -13,6 +13,8 @@
 #include <uthash.h>
 
 #define BLOCK_PAGES 512u
+#define SECRET_SIZE 192
+#define PROBES 8u
 
 struct block {
 	uint64_t number;
@@ -24,12 +26,29 @@ struct block {
 struct page_sums {
 	struct block *blocks;
 	struct block *last; /* used */
+	/* A hash table from sums to addresses. Pages change, so an entry is only a hint. Its low
+	 * bits hold more bits of the sum, which rule out most wrong hints; 0: free. */
+	uint64_t *hints;
+	size_t hint_count;
+	/* With a known secret, a job's input could hold different pages with the same sum. */
+	uint8_t secret[SECRET_SIZE];
 };
 
-int page_sums_new(struct page_sums **ret)
+int page_sums_new(struct page_sums **ret, uint64_t memory)
 {
-	*ret = calloc(1, sizeof(**ret));
-	return *ret ? 0 : -ENOMEM;
+	struct page_sums *s = calloc(1, sizeof(*s));
+
+	if (!s)
+		return -ENOMEM;
+	arc4random_buf(s->secret, sizeof(s->secret));
+	s->hint_count = 2 * (memory / PAGE_SIZE) + BLOCK_PAGES;
+	s->hints = calloc(s->hint_count, sizeof(*s->hints));
+	if (!s->hints) {
+		free(s);
+		return -ENOMEM;
+	}
+	*ret = s;
+	return 0;
 }
 
 struct page_sums *page_sums_free(struct page_sums *s)
@@ -42,6 +61,7 @@ struct page_sums *page_sums_free(struct page_sums *s)
 		HASH_DEL(s->blocks, b);
 		free(b);
 	}
+	free(s->hints);
 	free(s);
 	return NULL;
 }
@@ -88,12 +108,38 @@ int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 
 	if (!b)
 		return -ENOMEM;
-	sum = XXH3_128bits(page, PAGE_SIZE);
+	sum = XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
 	if (XXH128_isEqual(sum, b->sums[number % BLOCK_PAGES]))
 		return 0;
 	b->sent += is_never(b->sums[number % BLOCK_PAGES]);
 	b->sums[number % BLOCK_PAGES] = sum;
 	return 1;
+}
+
+static XXH128_hash_t sum_at(struct page_sums *s, uint64_t address)
+{
+	const uint64_t number = address / PAGE_SIZE;
+	const struct block *b = look_for_block(s, number / BLOCK_PAGES);
+
+	return b ? b->sums[number % BLOCK_PAGES] : (XXH128_hash_t){0};
+}
+
+bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret)
+{
+	const XXH128_hash_t sum = sum_at(s, address);
+	const uint64_t tag = sum.high64 % PAGE_SIZE;
+	uint64_t *hint = NULL;
+
+	for (unsigned int i = 0; i < PROBES && (!hint || *hint); i++) {
+		hint = &s->hints[(sum.low64 + i) % s->hint_count];
+		if (*hint % PAGE_SIZE == tag && *hint - tag != address &&
+		    XXH128_isEqual(sum_at(s, *hint - tag), sum)) {
+			*ret = *hint - tag;
+			return true;
+		}
+	}
+	*hint = address + tag;
+	return false;
 }
 
 void page_sums_forget(struct page_sums *s, uint64_t address)

@@ -5,6 +5,7 @@
 #ifndef MOSIX_CKPT_PAGE_SUMS_H
 #define MOSIX_CKPT_PAGE_SUMS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -12,11 +13,15 @@
 
 struct page_sums;
 
-int page_sums_new(struct page_sums **ret);
+/* @memory: about how many bytes the process has. Too small a figure only hides some equal pages. */
+int page_sums_new(struct page_sums **ret, uint64_t memory);
 struct page_sums *page_sums_free(struct page_sums *s);
 /* 1: the page at @address has changed since the last call for it, or there was none, and its new
  * contents are noted; 0: it has not; -ENOMEM. */
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page);
+/* Finds another page that was sent with the contents just noted for @address. If there is none,
+ * later searches find this one. */
+bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret);
 /* As if the page had never been sent. */
 void page_sums_forget(struct page_sums *s, uint64_t address);
 /* Adds those pages of a range to @ret that were sent. 0 or -ENOMEM. */

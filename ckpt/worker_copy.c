@@ -4,9 +4,9 @@
  * changed, until little does. What is left is sent when the job stands still, and criu saves only
  * the rest.
  */
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +16,7 @@
 
 #include "ckpt/hidden.h"
 #include "ckpt/memory.h"
+#include "ckpt/page_batch.h"
 #include "ckpt/page_sums.h"
 #include "ckpt/tasks.h"
 #include "ckpt/worker_source.h"
@@ -31,7 +32,6 @@
 #include <uthash.h>
 
 #define CHUNK (1u << 20)
-#define OUT_SIZE (2u << 20)
 #define PROGRESS_MS 500 /* so often the guest hears how much was sent */
 #define SILENCE_MS 5000 /* … and the other node that something goes on */
 #define ROUNDS_MAX 10
@@ -53,9 +53,9 @@ struct process {
 
 struct copier {
 	struct process *processes;
-	uint8_t *chunk, *out;
-	size_t out_len;
-	uint64_t sent;
+	uint8_t *chunk;
+	struct page_batch *batch;
+	uint64_t sent;        /* bytes of memory, however few of them the wire carried */
 	uint64_t left;        /* bytes to look at in this round, about */
 	uint32_t round;       /* from 1 on */
 	int64_t sending_usec; /* in this round */
@@ -72,10 +72,10 @@ int copier_new(struct copier **ret)
 	if (!c)
 		return -ENOMEM;
 	c->chunk = malloc(CHUNK);
-	c->out = malloc(OUT_SIZE);
+	c->batch = calloc(1, sizeof(*c->batch));
 	c->hidden = memfd_create("hidden", MFD_CLOEXEC);
 	*ret = c;
-	if (c->chunk && c->out && c->hidden >= 0)
+	if (c->chunk && c->batch && c->hidden >= 0)
 		return 0;
 	*ret = copier_free(c);
 	return -ENOMEM;
@@ -100,7 +100,7 @@ struct copier *copier_free(struct copier *c)
 		process_free(c, p);
 	fd_close(c->hidden);
 	free(c->chunk);
-	free(c->out);
+	free(c->batch);
 	free(c);
 	return NULL;
 }
@@ -132,81 +132,66 @@ static void slow_down(struct source *s, size_t len)
 	c->next_usec += (int64_t)len * 8 / s->cmd->bandwidth;
 }
 
+/* Returns the bytes per second against which compression has to pay. */
+static double link_speed(const struct source *s)
+{
+	const double limit = s->cmd->bandwidth * 1e6 / 8;
+	double speed;
+
+	if (!s->packs)
+		return HUGE_VAL;
+	speed = source_link_speed(s);
+	return s->cmd->bandwidth && !s->copier->last && limit < speed ? limit : speed;
+}
+
 static int flush(struct source *s)
 {
 	struct copier *c = s->copier;
-	int64_t begin;
+	int64_t begin = clock_usec();
+	size_t len;
+	const uint8_t *data = page_batch_take(c->batch, link_speed(s), &len);
 	int r;
 
-	slow_down(s, c->out_len);
-	begin = clock_usec();
-	r = source_write(s, c->out, c->out_len);
 	c->sending_usec += clock_usec() - begin;
-	c->out_len = 0;
+	slow_down(s, len);
+	begin = clock_usec();
+	r = source_write(s, data, len);
+	c->sending_usec += clock_usec() - begin;
 	if (r < 0 || clock_ms() - c->told_ms < PROGRESS_MS)
 		return r;
 	c->told_ms = clock_ms();
 	return worker_tell_copy(s->w, c->sent, c->left, c->round);
 }
 
-/* Makes room for a frame, and returns where its body goes; NULL: s->err says why not. */
-static uint8_t *begin_frame(struct source *s, enum xfer_kind kind, size_t len)
+static int flush_if_full(struct source *s)
+{
+	return page_batch_is_full(s->copier->batch) ? flush(s) : 0;
+}
+
+static int send_page(struct source *s, const struct process *p, uint64_t address,
+		     const uint8_t *page)
 {
 	struct copier *c = s->copier;
-	const struct xfer_head h = {.kind = kind, .len = (uint32_t)len};
-	uint8_t *body;
+	uint64_t original;
 
-	if (c->out_len + XFER_HEADER + len > OUT_SIZE && flush(s) < 0)
-		return NULL;
-	xfer_head_pack(&h, c->out + c->out_len);
-	body = c->out + c->out_len + XFER_HEADER;
-	c->out_len += XFER_HEADER + len;
-	return body;
-}
-
-static void put64(uint8_t *p, uint64_t v)
-{
-	v = htole64(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-static int send_pages(struct source *s, const struct process *p, uint64_t address,
-		      const uint8_t *data, size_t len)
-{
-	while (len) {
-		size_t n = len < XFER_PAGES_MAX * PAGE_SIZE ? len : XFER_PAGES_MAX * PAGE_SIZE;
-		uint8_t *body = begin_frame(s, XFER_PAGES, XFER_PAGES_HEAD + n);
-
-		if (!body)
-			return -EIO;
-		put64(body, address);
-		put64(body + 8, p->number);
-		memcpy(body + XFER_PAGES_HEAD, data, n);
-		s->copier->sent += n;
-		address += n;
-		data += n;
-		len -= n;
-	}
-	return 0;
+	if (s->packs && page_sums_find_equal(p->sums, address, &original))
+		page_batch_add_repeat(c->batch, p->number, address, original);
+	else
+		page_batch_add_page(c->batch, p->number, address, page);
+	c->sent += PAGE_SIZE;
+	return flush_if_full(s);
 }
 
 static int send_map(struct source *s, const struct process *p, const struct ranges *map)
 {
-	size_t i = 0;
+	size_t done = 0;
+	int r;
 
 	do {
-		size_t n = map->count - i < XFER_MAP_MAX ? map->count - i : XFER_MAP_MAX;
-		uint8_t *body = begin_frame(s, XFER_MAP, 8 + n * sizeof(struct range));
-
-		if (!body)
-			return -EIO;
-		put64(body, p->number);
-		for (size_t k = 0; k < n; k++, i++) {
-			put64(body + 8 + k * 16, map->list[i].start);
-			put64(body + 16 + k * 16, map->list[i].end);
-		}
-	} while (i < map->count);
-	return 0;
+		done += page_batch_add_map(s->copier->batch, p->number, map, done);
+		r = flush_if_full(s);
+	} while (r == 0 && done < map->count);
+	return r;
 }
 
 /* ------------------------------------------------------------------ memory */
@@ -214,17 +199,14 @@ static int send_map(struct source *s, const struct process *p, const struct rang
 static int send_changed(struct source *s, struct process *p, uint64_t address, size_t len)
 {
 	const uint8_t *data = s->copier->chunk;
-	size_t begin = 0;
 	int r = 0;
 
-	for (size_t at = 0; r >= 0 && at < len; at += PAGE_SIZE) {
+	for (size_t at = 0; r == 0 && at < len; at += PAGE_SIZE) {
 		r = page_sums_changed(p->sums, address + at, data + at);
-		if (r != 0)
-			continue;
-		r = send_pages(s, p, address + begin, data + begin, at - begin);
-		begin = at + PAGE_SIZE;
+		if (r > 0)
+			r = send_page(s, p, address + at, data + at);
 	}
-	return r < 0 ? r : send_pages(s, p, address + begin, data + begin, len - begin);
+	return r;
 }
 
 /* How many bytes are there; 0: the first page cannot be read. What the process itself may not read
@@ -352,7 +334,7 @@ static struct process *add_process(struct copier *c, pid_t pid, uint64_t start)
 	struct process *p = calloc(1, sizeof(*p));
 	pid_t inner;
 
-	if (!p || proc_ns_pid(pid, &inner) < 0 || page_sums_new(&p->sums) < 0) {
+	if (!p || proc_ns_pid(pid, &inner) < 0 || page_sums_new(&p->sums, tasks_memory(pid)) < 0) {
 		free(p);
 		return NULL;
 	}

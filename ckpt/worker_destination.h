@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "ckpt/page_store.h"
+#include "ckpt/reservation.h"
 #include "ckpt/rseq.h"
 #include "ckpt/worker.h"
 #include "ckpt/xfer.h"
@@ -18,6 +19,7 @@ struct destination {
 	struct worker *w;
 	int images;
 	struct stream *net;
+	struct reservation *reservation; /* of the memory that is still to come, or NULL */
 	struct xfer_receiver *rx;
 	struct page_store *pages; /* that came before the job */
 	struct rseq_places rseq;

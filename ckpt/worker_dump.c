@@ -445,6 +445,9 @@ static int copy(struct source *s)
 		return err_sys(&s->err, r, "The guest asked for a copy in the wrong way");
 	r = source_connect(s);
 	s->copies = s->cmd->copy;
+	s->packs = s->cmd->stream_version >= 2;
+	if (r == 0 && s->packs)
+		r = source_reserve(s);
 	/* In line with the jobs: this one runs on, and others do. Later it stands still. */
 	(void)setpriority(PRIO_PROCESS, 0, 0);
 	if (r == 0 && s->copies)

@@ -14,17 +14,22 @@
 #define PROGRESS_STEP (32u << 20)
 #define PROGRESS_MS 5000
 
+static int answer_ok(struct destination *d)
+{
+	int r = xfer_receiver_answer(d->rx, NULL, WORKER_STALL_MS);
+
+	return r < 0 ? err_sys(&d->err, r, "The image connection broke") : 0;
+}
+
 static int images_complete(struct destination *d)
 {
-	int r;
-
+	d->reservation = reservation_free(d->reservation);
 	d->complete = true;
 	steps_add(&d->w->steps, "received");
 	d->net_events = 0;
 	FAIL_POINT("ckpt/received");
 	/* The source may vote while the job is restored here. */
-	r = xfer_receiver_answer(d->rx, NULL, WORKER_STALL_MS);
-	return r < 0 ? err_sys(&d->err, r, "The image connection broke") : 0;
+	return answer_ok(d);
 }
 
 static int tell_progress(struct destination *d)
@@ -40,32 +45,46 @@ static int tell_progress(struct destination *d)
 	return worker_tell(d->w, ENGINE_PROGRESS, bytes, 0);
 }
 
+static int reserve_memory(struct destination *d)
+{
+	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->rx),
+				images_memory(), &d->err);
+
+	if (r < 0)
+		return r;
+	FAIL_POINT("ckpt/reserved");
+	return answer_ok(d);
+}
+
+static int pass_state_on(struct destination *d)
+{
+	size_t len;
+	const uint8_t *state = xfer_receiver_state(d->rx, &len);
+
+	d->begun = clock_ms();
+	return worker_tell_state(d->w, state, len);
+}
+
 static int receive(struct destination *d)
 {
-	const uint8_t *state;
-	size_t len;
 	int r;
 
-	for (;;) {
+	do {
 		r = xfer_receiver_pump(d->rx, &d->err);
-		if (r < 0)
-			return r;
+		if (d->reservation)
+			reservation_shrink(d->reservation, images_used(d->images));
 		if (r == 0)
 			return tell_progress(d);
 		if (r == XFER_GOT_ALL)
 			return images_complete(d);
-		if (r == XFER_GOT_MUCH) {
+		if (r == XFER_GOT_NEED)
+			r = reserve_memory(d);
+		else if (r == XFER_GOT_MUCH)
 			r = tell_progress(d);
-			if (r < 0)
-				return r;
-			continue;
-		}
-		d->begun = clock_ms();
-		state = xfer_receiver_state(d->rx, &len);
-		r = worker_tell_state(d->w, state, len);
-		if (r < 0)
-			return r;
-	}
+		else if (r == XFER_GOT_STATE)
+			r = pass_state_on(d);
+	} while (r >= 0);
+	return r;
 }
 
 int destination_on_net(struct destination *d)

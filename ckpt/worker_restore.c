@@ -499,6 +499,7 @@ static void destination_done(struct destination *d)
 		free(d->inherit_key[i]);
 	}
 	xfer_receiver_free(d->rx);
+	reservation_free(d->reservation);
 	page_store_free(d->pages);
 	free(d->rseq.list);
 	stream_free(d->net);

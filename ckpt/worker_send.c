@@ -2,7 +2,8 @@
 /* The source's image connection: connect, shake hands, send, hear the answer. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <netinet/tcp.h>
+#include <linux/tcp.h>
+#include <math.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,7 +11,9 @@
 #include "ckpt/extra.h"
 #include "ckpt/ghosts.h"
 #include "ckpt/images.h"
+#include "ckpt/memory.h"
 #include "ckpt/shared_files.h"
+#include "ckpt/tasks.h"
 #include "ckpt/worker_source.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -20,6 +23,7 @@
 
 #define PROGRESS_STEP (32u << 20)
 #define CONNECT_MS 10000
+#define MEASURED_BYTES (256u << 10) /* less says nothing of a link's speed */
 
 /* Images that wait to be sent, in bytes: memory that the node does not have twice, and perhaps has
  * to get rid of the job for. What criu writes until it is noticed comes on top. */
@@ -89,6 +93,28 @@ int source_connect(struct source *s)
 			       s->cmd->address, s->cmd->port);
 	steps_add(&s->w->steps, "connected");
 	return 0;
+}
+
+int source_reserve(struct source *s)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	int n = tasks_list(s->cmd->cgroup, &pids);
+	uint64_t bytes = 0;
+
+	for (int i = 0; i < n; i++)
+		bytes += memory_share(pids[i]);
+	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
+}
+
+double source_link_speed(const struct source *s)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+
+	if (getsockopt(stream_fd(s->net), IPPROTO_TCP, TCP_INFO, &info, &len) < 0 ||
+	    info.tcpi_bytes_acked < MEASURED_BYTES || !info.tcpi_delivery_rate)
+		return HUGE_VAL;
+	return (double)info.tcpi_delivery_rate;
 }
 
 static int queue_extra(struct source *s)

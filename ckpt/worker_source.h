@@ -32,6 +32,7 @@ struct source {
 	struct stream *net;
 	struct copier *copier;
 	bool copies; /* else all memory comes with criu's images */
+	bool packs;  /* the destination knows version 2 of the stream */
 	struct xfer_sender *tx;
 	enum phase phase;
 	uint64_t told; /* bytes of the last progress event */
@@ -45,6 +46,11 @@ struct source {
 
 /* The image connection. Waits until it is up. */
 int source_connect(struct source *s);
+/* Has the destination reserve memory for the job. */
+int source_reserve(struct source *s);
+/* Returns the bytes per second that the connection has lately delivered; HUGE_VAL: not known yet.
+ */
+double source_link_speed(const struct source *s);
 /* Waits until all of it is written. */
 int source_write(struct source *s, const void *data, size_t len);
 /* The job stands still: lets the other node prepare. */

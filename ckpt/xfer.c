@@ -23,6 +23,9 @@ static const struct {
 	[XFER_FAIL] = {0, ERR_MAX - 1},
 	[XFER_PAGES] = {XFER_PAGES_HEAD + PAGE_SIZE, XFER_PAGES_HEAD + XFER_PAGES_MAX *PAGE_SIZE},
 	[XFER_MAP] = {8, 8 + XFER_MAP_MAX * sizeof(struct range)},
+	[XFER_NEED] = {8, 8},
+	[XFER_REPEAT] = {XFER_PAGES_HEAD + 8, XFER_PAGES_HEAD + XFER_PAGES_MAX * 8},
+	[XFER_PACKED] = {1, XFER_BATCH_MAX},
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER])

@@ -15,6 +15,12 @@
  *	OK     from the receiver: everything is there and right
  *	FAIL   from either end, its last word: body = one sentence
  *
+ * Version 2 (ENGINE_STREAM_VERSION) adds:
+ *
+ *	NEED   body = u64 bytes of memory to reserve; once, first. The receiver answers OK or FAIL
+ *	REPEAT body = as PAGES, but for each page the u64 address of an equal page of that process
+ *	PACKED body = frames PAGES, REPEAT and MAP, compressed; id = enum codec
+ *
  * Page images are sent while criu writes them, all others when it has finished. Both ends are
  * non-blocking: pump when the stream is readable or writable.
  */
@@ -32,9 +38,10 @@
 #define XFER_DATA_MAX (1u << 20)
 #define XFER_EXTRA_MAX (2u << 20)
 #define XFER_FILES_MAX 65536u
-#define XFER_PAGES_HEAD 16u /* before the pages of PAGES */
-#define XFER_PAGES_MAX 255u /* pages in one */
-#define XFER_MAP_MAX 65000u /* ranges in one MAP */
+#define XFER_PAGES_HEAD 16u       /* before the pages of PAGES */
+#define XFER_PAGES_MAX 255u       /* pages in one */
+#define XFER_MAP_MAX 65000u       /* ranges in one MAP */
+#define XFER_BATCH_MAX (2u << 20) /* bytes of the frames in one PACKED */
 
 enum xfer_kind {
 	XFER_STATE = 1,
@@ -47,6 +54,9 @@ enum xfer_kind {
 	XFER_FAIL,
 	XFER_PAGES,
 	XFER_MAP,
+	XFER_NEED,
+	XFER_REPEAT,
+	XFER_PACKED,
 	_XFER_KIND_MAX,
 };
 
@@ -66,6 +76,8 @@ int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret);
 
 struct xfer_sender;
 
+/* Sends NEED and waits for the answer. 0, or negative with a sentence. */
+int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e);
 /* @stream and the directory are borrowed. */
 int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir);
 struct xfer_sender *xfer_sender_free(struct xfer_sender *x);
@@ -92,6 +104,7 @@ enum {
 	_XFER_MORE,
 	XFER_GOT_STATE, /* see xfer_receiver_state() */
 	XFER_GOT_ALL,   /* every file complete and right */
+	XFER_GOT_NEED,  /* see xfer_receiver_need(); the source waits for an answer */
 	XFER_GOT_MUCH,  /* there may be more: time to say so */
 };
 
@@ -104,6 +117,7 @@ struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x);
 /* 0 = wait for more; XFER_GOT_*: call again; or negative with a sentence. */
 int xfer_receiver_pump(struct xfer_receiver *x, struct err *e);
 uint64_t xfer_receiver_bytes(const struct xfer_receiver *x);
+uint64_t xfer_receiver_need(const struct xfer_receiver *x);
 const uint8_t *xfer_receiver_state(const struct xfer_receiver *x, size_t *ret_len);
 const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_len);
 /* Sends OK, or FAIL with @why. */

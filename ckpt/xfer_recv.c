@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "ckpt/codec.h"
 #include "ckpt/images.h"
 #include "ckpt/page_store.h"
 #include "ckpt/xfer.h"
@@ -44,7 +45,8 @@ struct xfer_receiver {
 	size_t left;  /* bytes of the body still to come */
 	uint8_t *buf; /* the body, or for DATA a part of it */
 	size_t buf_size, buf_len;
-	struct blob state, extra;
+	struct blob state, extra, need;
+	uint8_t *batch; /* the frames of a PACKED */
 	struct page_store *pages;
 	uint64_t said; /* of their bytes */
 };
@@ -81,6 +83,8 @@ struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x)
 	fd_close(x->fd);
 	free(x->state.data);
 	free(x->extra.data);
+	free(x->need.data);
+	free(x->batch);
 	free(x->buf);
 	free(x);
 	return NULL;
@@ -109,6 +113,11 @@ static uint64_t get64(const uint8_t *p)
 
 	memcpy(&v, p, sizeof(v));
 	return le64toh(v);
+}
+
+uint64_t xfer_receiver_need(const struct xfer_receiver *x)
+{
+	return get64(x->need.data);
 }
 
 /* ------------------------------------------------------------------ bodies */
@@ -257,6 +266,39 @@ static int took_much(struct xfer_receiver *x)
 	return XFER_GOT_MUCH;
 }
 
+static int take_memory(struct xfer_receiver *x, const struct xfer_head *h, const uint8_t *body)
+{
+	if (!x->pages)
+		return -EPROTO;
+	if (h->kind == XFER_PAGES)
+		return page_store_put(x->pages, body, h->len);
+	if (h->kind == XFER_REPEAT)
+		return page_store_repeat(x->pages, body, h->len);
+	return h->kind == XFER_MAP ? page_store_map(x->pages, body, h->len) : -EPROTO;
+}
+
+static int take_packed(struct xfer_receiver *x)
+{
+	struct xfer_head h;
+	ssize_t len;
+	int r = 0;
+
+	if (!x->batch)
+		x->batch = malloc(XFER_BATCH_MAX);
+	if (!x->batch)
+		return -ENOMEM;
+	len = codec_expand(x->h.id, x->buf, x->buf_len, x->batch, XFER_BATCH_MAX);
+	if (len <= 0)
+		return -EPROTO;
+	for (ssize_t at = 0; r == 0 && at < len; at += XFER_HEADER + h.len) {
+		if (len - at < XFER_HEADER || xfer_head_unpack(x->batch + at, &h) < 0 ||
+		    h.len > len - at - XFER_HEADER)
+			return -EPROTO;
+		r = take_memory(x, &h, x->batch + at + XFER_HEADER);
+	}
+	return r;
+}
+
 static int take_body(struct xfer_receiver *x)
 {
 	int r;
@@ -277,11 +319,17 @@ static int take_body(struct xfer_receiver *x)
 		return take_end(x);
 	case XFER_DONE:
 		return take_done(x);
+	case XFER_NEED:
+		r = take_blob(x, &x->need);
+		return r < 0 ? r : XFER_GOT_NEED;
 	case XFER_PAGES:
-		r = x->pages ? page_store_put(x->pages, x->buf, x->buf_len) : -EPROTO;
-		return r < 0 ? r : took_much(x);
+	case XFER_REPEAT:
 	case XFER_MAP:
-		return x->pages ? page_store_map(x->pages, x->buf, x->buf_len) : -EPROTO;
+		r = take_memory(x, &x->h, x->buf);
+		return r < 0 ? r : took_much(x);
+	case XFER_PACKED:
+		r = take_packed(x);
+		return r < 0 ? r : took_much(x);
 	case XFER_FAIL:
 		return -ECANCELED;
 	case XFER_OK:

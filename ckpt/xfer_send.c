@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,8 @@
 #define OUT_SIZE (256u << 10) /* a multiple of a TLS record */
 #define SMALL_MAX 4096        /* with less room than this a buffer leaves */
 #define PUNCH_STEP (4u << 20)
+#define PAGE_IMAGE "pages-%u.img"
+#define NO_FILE UINT32_MAX
 
 struct file {
 	char name[IMAGE_NAME_MAX];
@@ -43,7 +46,9 @@ struct xfer_sender {
 	struct blob *blobs;
 	struct file *files;
 	uint32_t count, size;
-	uint32_t first; /* all files before it are ended */
+	uint32_t page_images; /* that xfer_sender_look() has found */
+	uint32_t newest, shm; /* indexes of the files that still grow; shm may be NO_FILE */
+	uint32_t first;       /* page images before this index have nothing to send now */
 	uint64_t bytes;
 	uint8_t *out; /* the frame on its way */
 	size_t out_size, out_len, out_pos;
@@ -59,6 +64,7 @@ int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir)
 		return -ENOMEM;
 	x->s = s;
 	x->dir = dir;
+	x->shm = NO_FILE;
 	x->out_size = OUT_SIZE;
 	x->out = malloc(x->out_size);
 	if (!x->out) {
@@ -118,15 +124,6 @@ uint64_t xfer_sender_bytes(const struct xfer_sender *x)
 
 /* ------------------------------------------------------------------ which files */
 
-static bool known(const struct xfer_sender *x, const char *name)
-{
-	for (uint32_t i = 0; i < x->count; i++) {
-		if (strcmp(x->files[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 static int add_file(struct xfer_sender *x, const char *name)
 {
 	struct file *f;
@@ -150,30 +147,52 @@ static int add_file(struct xfer_sender *x, const char *name)
 	return 0;
 }
 
-static bool grows(const char *name)
+/* Returns 1 if the file exists and was added, 0 if it does not exist yet, or a negative errno. */
+static int add_if_begun(struct xfer_sender *x, const char *name)
 {
-	return strncmp(name, "pages-", 6) == 0 || strcmp(name, SHM_IMAGE) == 0;
+	int r;
+
+	if (faccessat(x->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
+		return 0;
+	r = add_file(x, name);
+	return r < 0 ? r : 1;
 }
 
-static int add_growing(void *arg, const char *name)
+/* criu numbers page images from 1 on, so nobody has to read the whole directory. */
+int xfer_sender_look(struct xfer_sender *x)
 {
-	return grows(name) && !known(arg, name) ? add_file(arg, name) : 0;
+	char name[IMAGE_NAME_MAX];
+	int r = 0;
+
+	if (x->finishing)
+		return 0;
+	if (x->shm == NO_FILE && (r = add_if_begun(x, SHM_IMAGE)) > 0)
+		x->shm = x->count - 1;
+	while (r >= 0) {
+		snprintf(name, sizeof(name), PAGE_IMAGE, x->page_images + 1);
+		r = add_if_begun(x, name);
+		if (r <= 0)
+			break;
+		x->page_images++;
+		x->newest = x->count - 1;
+	}
+	return r;
 }
 
 static int add_rest(void *arg, const char *name)
 {
-	/* Those that are known already are page images, and few. */
-	return grows(name) && known(arg, name) ? 0 : add_file(arg, name);
-}
+	struct xfer_sender *x = arg;
+	unsigned int number;
 
-int xfer_sender_look(struct xfer_sender *x)
-{
-	return x->finishing ? 0 : images_each(x->dir, add_growing, x);
+	if (sscanf(name, PAGE_IMAGE, &number) == 1 && number >= 1 && number <= x->page_images)
+		return 0;
+	return x->shm != NO_FILE && strcmp(name, SHM_IMAGE) == 0 ? 0 : add_file(x, name);
 }
 
 int xfer_sender_finish(struct xfer_sender *x)
 {
 	x->finishing = true;
+	x->first = 0;
 	return images_each(x->dir, add_rest, x);
 }
 
@@ -277,6 +296,13 @@ static int next_data(struct xfer_sender *x, uint32_t id)
 	return 1;
 }
 
+static int next_of_file(struct xfer_sender *x, uint32_t id)
+{
+	if (x->files[id].ended)
+		return 0;
+	return x->files[id].announced ? next_data(x, id) : announce(x, id);
+}
+
 /* 1 = a frame was added to x->out; 0 = nothing to send now. */
 static int next_frame(struct xfer_sender *x)
 {
@@ -284,16 +310,17 @@ static int next_frame(struct xfer_sender *x)
 
 	if (x->blobs)
 		return next_blob(x);
-	while (x->first < x->count && x->files[x->first].ended)
-		x->first++;
-	for (uint32_t i = x->first; i < x->count; i++) {
-		if (x->files[i].ended)
-			continue;
-		r = x->files[i].announced ? next_data(x, i) : announce(x, i);
+	/* criu writes one page image after the other. The pass at the end does not rely on that. */
+	for (; x->first < x->count; x->first++) {
+		r = next_of_file(x, x->first);
 		if (r)
 			return r;
+		if (!x->finishing && x->first == x->newest)
+			break;
 	}
-	if (!x->finishing || x->done_queued)
+	if (!x->finishing)
+		return x->shm == NO_FILE ? 0 : next_of_file(x, x->shm);
+	if (x->done_queued)
 		return 0;
 	put_pair(x, XFER_DONE, 0, x->count, x->bytes);
 	x->done_queued = true;
@@ -381,4 +408,24 @@ int xfer_sender_answer(struct xfer_sender *x, struct err *e)
 	if (h.kind == XFER_OK)
 		return x->done_queued ? 1 : err_set(e, -EPROTO, "The other node answered early.");
 	return err_set(e, -EREMOTEIO, "%.*s", (int)h.len, (const char *)x->in + XFER_HEADER);
+}
+
+int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e)
+{
+	struct xfer_sender x = {.s = s, .done_queued = true}; /* so OK is a proper answer */
+	struct pollfd p = {.fd = stream_fd(s), .events = POLLIN};
+	uint8_t frame[XFER_HEADER + sizeof(bytes)];
+	int r;
+
+	xfer_head_pack(&(struct xfer_head){.kind = XFER_NEED, .len = sizeof(bytes)}, frame);
+	bytes = htole64(bytes);
+	memcpy(frame + XFER_HEADER, &bytes, sizeof(bytes));
+	r = stream_write_full(s, frame, sizeof(frame), timeout_ms);
+	if (r < 0)
+		return err_sys(e, r, "Cannot ask the other node for memory");
+	while ((r = xfer_sender_answer(&x, e)) == 0) {
+		if (poll(&p, 1, timeout_ms) == 0)
+			return err_sys(e, -ETIMEDOUT, "Cannot ask the other node for memory");
+	}
+	return r < 0 ? r : 0;
 }

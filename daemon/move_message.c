@@ -103,6 +103,7 @@ int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepared *m)
 		return 0;
 	if (from == mv->m.destination) {
 		mv->takes_pages = m->takes_pages;
+		mv->stream_version = m->stream_version;
 		memcpy(mv->token, m->token.data, sizeof(mv->token));
 		memcpy(mv->key, m->key.data, sizeof(mv->key));
 		steps_add(&mv->steps.home, "the other node is ready");

@@ -39,7 +39,8 @@ struct move {
 	/* arbiter */
 	struct job *job; /* NULL: there is none with that number */
 	struct requester who;
-	bool takes_pages; /* the destination: see MovePrepared */
+	bool takes_pages;        /* the destination: see MovePrepared */
+	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
 	const Mosix__GuestExited *exited; /* of the event that is being handled */

@@ -67,7 +67,8 @@ static void send_begin(struct move *mv, uint32_t node)
 	m.token.len = sizeof(mv->token);
 	m.key.data = mv->key;
 	m.key.len = sizeof(mv->key);
-	m.has_takes_pages = true;
+	m.has_takes_pages = m.has_stream_version = true;
+	m.stream_version = mv->stream_version;
 	m.takes_pages = mv->takes_pages && is_live(mv);
 	FAIL_POINT("daemon/move/begin");
 	job_thaw_to_move(mv->job);

@@ -53,6 +53,7 @@ struct guest_move {
 	bool decided, commit;
 	bool died;                    /* source: worker and criu without a word */
 	bool takes_pages;             /* the destination: see MovePrepared */
+	uint32_t stream_version;      /* likewise */
 	bool dumps;                   /* source: the worker was told to */
 	uint32_t bandwidth, downtime; /* source: see [moves] in mosixd.conf(5) */
 	bool paused;                  /* source: the job stands still while the worker looks */

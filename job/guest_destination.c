@@ -88,6 +88,8 @@ static void prepared(struct guest *g)
 	m.token = (ProtobufCBinaryData){sizeof(g->move.token), g->move.token};
 	m.key = (ProtobufCBinaryData){sizeof(g->move.key), g->move.key};
 	m.has_takes_pages = m.takes_pages = true;
+	m.has_stream_version = true;
+	m.stream_version = TEST_NUMBER("destination/stream-version", ENGINE_STREAM_VERSION);
 	steps_add(&g->move.steps, "criu is ready");
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARED, &m.base);
 }

@@ -197,6 +197,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	memcpy(mv->token, m->token.data, sizeof(mv->token));
 	memcpy(mv->key, m->key.data, sizeof(mv->key));
 	mv->takes_pages = m->takes_pages;
+	mv->stream_version = m->stream_version;
 	mv->bandwidth = m->bandwidth;
 	mv->downtime = m->downtime;
 	mv->dumps = false;
@@ -221,6 +222,7 @@ static void copy(struct guest *g)
 		.key = mv->key,
 		.bandwidth = mv->bandwidth,
 		.downtime = mv->downtime,
+		.stream_version = mv->stream_version,
 	};
 	struct err e = {0};
 	int r;

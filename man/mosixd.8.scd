@@ -114,6 +114,9 @@ _/run/mosix/control.sock_
 _/run/mosix/jobs_, _/run/mosix/guests_
 	The journal: jobs whose home is here, and copies that are here.
 
+_/run/mosix/reserved-memory_
+	An empty file. Its locks record the memory that moves to this node have reserved.
+
 _/run/mosix/mfs_
 	The files of all nodes, below their numbers and names.
 

@@ -123,8 +123,8 @@ once after a reload. They need the controllers *memory*, *pids* and *cpu* of con
 	home is this node; *mosixctl migrate --mode* decides for one move. Default *yes*.
 
 *bandwidth* = _MBITS_
-	Limit the copy to this many Mbit/s, for each job that leaves this node. The limit does not apply while the
-	job stands still. 0 means no limit. Default 0.
+	Limit the copy to this many Mbit/s, for each job that leaves this node. The limit counts compressed bytes,
+	and does not apply while the job stands still. 0 means no limit. Default 0.
 
 *downtime* = _MILLISECONDS_
 	The copy ends when the job has written so little meanwhile that the rest is sent in this time, or when the

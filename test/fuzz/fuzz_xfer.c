@@ -18,6 +18,7 @@
 #include "test/fuzz/fuzz.h"
 
 #define MAX_BYTES 50000
+#define MAX_MEMORY (16u << 20)
 
 static int dir = -1;
 static char path[] = "/tmp/mosix-fuzz.XXXXXX";
@@ -82,7 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fuzz_check(size == 0 || write(sk[1], data, size) == (ssize_t)size);
 	close(sk[1]);
 	fuzz_check(stream_new_plain(&s, sk[0]) == 0);
-	fuzz_check(page_store_new(&pages, dir, UINT64_MAX) == 0);
+	fuzz_check(page_store_new(&pages, dir, images_used(dir) + MAX_MEMORY) == 0);
 	fuzz_check(xfer_receiver_new(&x, s, dir, MAX_BYTES, pages) == 0);
 	last = receive(x);
 	bytes = xfer_receiver_bytes(x);

@@ -120,11 +120,11 @@ mosixctl: The move was cancelled"
 }
 try "^C cancels a move while the job still runs" cancelled
 
-# A mebibyte takes at least 21 ms with 400 Mbit/s, however fast the machine is.
+# A mebibyte of noise takes at least 21 ms with 400 Mbit/s, however fast the machine is.
 limited() {
 	local job
 	lab sh n1 sh -c 'printf "[moves]\nbandwidth = 400\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
-	job=$(lab sh -u alice n1 mosix-run -d -n home python3 -c 'import time; x = b"x" * (64 << 20); open("full", "w"); time.sleep(1000)')
+	job=$(lab sh -u alice n1 mosix-run -d -n home python3 -c 'import os, time; x = os.urandom(64 << 20); open("full", "w"); time.sleep(1000)')
 	wait_for 20 lab sh -u alice n1 test -e full
 	lab sh -u alice n1 script -qec "mosixctl migrate $job n2" said >/dev/null
 	lab sh -u alice n1 mosixctl kill "$job"

@@ -27,7 +27,7 @@ static void changed_pages(void **state)
 	struct page_sums *s;
 
 	(void)state;
-	assert_int_equal(page_sums_new(&s), 0);
+	assert_int_equal(page_sums_new(&s, AREA), 0);
 	for (uint64_t at = 0x7f0000000000; at < 0x7f0000400000; at += PAGE_SIZE)
 		assert_int_equal(page_sums_changed(s, at, page), 1);
 	for (uint64_t at = 0x7f0000000000; at < 0x7f0000400000; at += PAGE_SIZE)
@@ -88,6 +88,21 @@ static void own_pages(void **state)
 	close(pagemap);
 	munmap(mem, AREA);
 	munmap(shared, AREA);
+}
+
+static void wiped_areas(void **state)
+{
+	uint8_t *mem = mmap(NULL, AREA, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct ranges wiped = {0};
+
+	(void)state;
+	assert_true(mem != MAP_FAILED);
+	assert_int_equal(madvise(mem + PAGE_SIZE, PAGE_SIZE, MADV_WIPEONFORK), 0);
+	assert_int_equal(memory_wiped(getpid(), &wiped), 0);
+	assert_true(covers(&wiped, mem + PAGE_SIZE, PAGE_SIZE));
+	assert_false(covers(&wiped, mem, PAGE_SIZE));
+	ranges_done(&wiped);
+	munmap(mem, AREA);
 }
 
 static void put(uint8_t *body, size_t at, uint64_t v)
@@ -189,7 +204,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(changed_pages), cmocka_unit_test(own_pages),
 		cmocka_unit_test(wrong_frames),  cmocka_unit_test(too_much),
-		cmocka_unit_test(cpu_numbers),
+		cmocka_unit_test(cpu_numbers),   cmocka_unit_test(wiped_areas),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -147,20 +147,20 @@ static void test_grows_while_sent(void **state)
 	(void)state;
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, big, ENGINE_STATE_MAX), 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_EXTRA, "x", 1), 0);
-	make_file(p.from, "pages-7.img", 1000, 0);
+	make_file(p.from, "pages-1.img", 1000, 0);
 	assert_int_equal(xfer_sender_look(p.tx), 0);
 	assert_int_equal(pump(&p, &sent), XFER_GOT_STATE);
-	assert_true(file_size(p.to, "pages-7.img") == 1000);
+	assert_true(file_size(p.to, "pages-1.img") == 1000);
 	for (unsigned int i = 1; i < 32; i++) {
-		make_file(p.from, "pages-7.img", 256 * 100, 1000 * 31);
-		make_file(p.from, "pages-8.img", 256, 0);
+		make_file(p.from, "pages-1.img", 256 * 100, 1000 * 31);
+		make_file(p.from, "pages-2.img", 256, 0);
 		assert_int_equal(xfer_sender_look(p.tx), 0);
 		pump(&p, &sent);
 	}
 	assert_int_equal(xfer_sender_finish(p.tx), 0);
 	assert_int_equal(pump(&p, &sent), XFER_GOT_ALL);
-	check_file(p.to, "pages-7.img", 1000 + 31 * 25600, 0);
-	check_file(p.to, "pages-8.img", 31 * 256, 0);
+	check_file(p.to, "pages-1.img", 1000 + 31 * 25600, 0);
+	check_file(p.to, "pages-2.img", 31 * 256, 0);
 	xfer_receiver_state(p.rx, &len);
 	assert_int_equal(len, ENGINE_STATE_MAX);
 	free(big);

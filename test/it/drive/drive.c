@@ -349,6 +349,7 @@ static void freeze_and_dump(struct move *m)
 				.token = m->token,
 				.key = m->key,
 				.downtime = 1, /* for many rounds */
+				.stream_version = ENGINE_STREAM_VERSION,
 				.state = STATE_TEXT,
 				.state_len = strlen(STATE_TEXT),
 				.waits = &waits};

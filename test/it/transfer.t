@@ -1,0 +1,68 @@
+#!/bin/bash
+# How a job's memory crosses the link, judged by the bytes that the destination's network card receives.
+# everyday: equal pages travel once, a slow link compresses, the destination reserves memory
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem 512M; fi
+unbalanced
+needs_fail_points
+on_exit 'lab net n1 heal; each_node_up rm -rf /run/mosix-fail'
+lab push n1 "$test_dir/../payload/fill.py" "$job_base/fill.py"
+
+start() { # NAME NODE KIND MIB
+	job_dir "$1"
+	job_start "$1" -n "$2" -- "$job_base/fill.py $3 $4"
+	wait_for 30 job_more_lines "$1" 0
+}
+ends_well() { # NAME
+	lab sh n1 mosixctl kill -TERM "$(job_id "$1")"
+	job_wait "$1" 20
+}
+received_mib() { lab sh "$1" awk '$1 == "eth0:" { print int($2 / 1048576) }' /proc/net/dev; }
+
+# carries KIND LEAST MOST: MiB on the wire for a job of 64 MiB. The job moves home, where its files need no link.
+carries() {
+	local before mib
+	start "$1" n2 "$1" 64
+	before=$(received_mib n1)
+	job_move "$1" n1
+	mib=$(($(received_mib n1) - before))
+	ends_well "$1"
+	echo "# $mib MiB"
+	assert_between "$mib" "$2" "$3" "MiB that the link carried"
+}
+try "pages of zeros travel once" carries zeros 0 16
+test_number destination/stream-version 1 n1
+try "a destination of an older version gets every page" carries zeros 64 96
+lab sh n1 rm -r /run/mosix-fail
+lab net n1 rate 200mbit
+try "a slow link carries compressed memory" carries text 0 32
+lab net n1 heal
+
+refused() { # NAME MODE
+	local before
+	before=$(received_mib n2)
+	assert_match "$(lab sh n1 mosixctl migrate --mode "$2" "$(job_id "$1")" n2 2>&1)" \
+		'needs 2[0-9][0-9] MiB, but the destination has room for [0-9]+ MiB beside the jobs that are moving there'
+	assert_between $(($(received_mib n2) - before)) 0 1 "MiB that the link carried"
+}
+
+# n2 has room for one of the two jobs.
+reserved() {
+	local move
+	[ -z "$sanitizers" ] || skip "sanitizers need the memory of such small nodes themselves"
+	start first n3 zeros 240
+	start second n4 zeros 240
+	lab sh n2 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.reserved'
+	lab sh n1 mosixctl migrate "$(job_id first)" n2 &
+	move=$!
+	wait_for 20 lab sh n2 test -e /run/mosix-fail/ckpt.reserved.reached
+	refused second live
+	refused second stop
+	lab sh n2 sh -c 'kill -KILL $(pgrep -o -x mosix-ckpt) && rm -r /run/mosix-fail'
+	fails wait "$move"
+	job_move second n2
+	ends_well first
+	ends_well second
+}
+try "a move is refused while another has reserved the memory, until that one's worker dies" reserved
