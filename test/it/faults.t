@@ -54,18 +54,24 @@ state_is() { assert_eq "$(job_field $job state)" "$1" state; }
 
 at_n2() { [ "$(job_field $job node)" = 2 ] || job_move $job n2; }
 
-# linked: home has links to the others
+# linked: home has links to the others, and counts none of them as dead
 linked() {
 	lab sh n1 mosixctl nodes --json | python3 -c 'import json, sys
-sys.exit(not all(n["up"] for n in json.load(sys.stdin)["nodes"]))'
+sys.exit(not all(n["up"] and n["state"] == "alive" for n in json.load(sys.stdin)["nodes"]))'
+}
+
+# arm NODE POINT ACTION: the step before may have killed a mosixd, cut a link, or failed with its own point armed
+arm() {
+	each_node_up rm -rf /run/mosix-fail
+	wait_for 60 at_n2
+	wait_for 20 linked
+	lab sh "$1" sh -c "mkdir /run/mosix-fail && echo $3 >/run/mosix-fail/$2"
 }
 
 # fault NODE POINT ACTION: arm the fail point, move n2 -> n3, see that the job goes on
 fault() {
 	local node=$1 point=$2 action=$3
-	wait_for 60 at_n2
-	wait_for 20 linked # the step before may have killed a mosixd
-	lab sh "$node" sh -c "mkdir -p /run/mosix-fail && echo $action >/run/mosix-fail/$point"
+	arm "$node" "$point" "$action"
 	timeout 60 "$lab_command" sh n1 mosixctl migrate "$(job_id $job)" n3 >"$test_tmp/move" 2>&1 || true
 	if [ "$action" != pause ] && lab sh "$node" test -e "/run/mosix-fail/$point"; then
 		lab sh "$node" rm -f "/run/mosix-fail/$point"
@@ -82,8 +88,7 @@ fault() {
 at_pause() {
 	local node=$1 point=$2
 	shift 2
-	wait_for 60 at_n2
-	lab sh "$node" sh -c "mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/$point"
+	arm "$node" "$point" pause
 	timeout 100 "$lab_command" sh n1 mosixctl migrate "$(job_id $job)" n3 >"$test_tmp/move" 2>&1 &
 	wait_for 20 lab sh "$node" test -e "/run/mosix-fail/$point.reached"
 	"$@"

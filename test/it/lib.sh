@@ -87,20 +87,35 @@ needs_repeats() {
 		lab sh n1 sh -c '! journalctl -u mosixd --no-pager | grep -q "cannot repeat its requests"'
 }
 
-# lab_need N [OPTION...]: a lab of N nodes (and those options of lab up), all of them up and healthy; one
-# that is up already is used if it will do. Four nodes are made where fewer are needed, so that all test
-# files can share it.
-lab_need() {
-	local count=$1
-	shift
-	[ "$count" -ge 4 ] || [ $# -gt 0 ] || count=4
-	lab up "$count" --reuse "$@" >"$test_tmp/up" 2>&1 || {
+lab_up_or_end() {
+	lab up "$@" >"$test_tmp/up" 2>&1 || {
 		echo "not ok 1 - the lab comes up"
 		sed 's/^/#   /' "$test_tmp/up"
 		steps_failed=1
 		exit 1
 	}
-	each_node_up sh -c "$forget_controls" >/dev/null
+}
+
+# leftover_jobs: prints the records that the nodes have of jobs and guests
+leftover_jobs() { each_node_up find /run/mosix/jobs /run/mosix/guests -type f 2>/dev/null; }
+# no_link_down: no mosixd that runs misses a link
+no_link_down() { [[ $(each_node_up mosixctl nodes --json) != *'"up": false'* ]]; }
+
+# lab_need N [OPTION...]: a lab of N nodes (and those options of lab up), all of them up and linked. Test files
+# share a lab in any order, so it boots anew if the file before has left jobs behind. Four nodes are made where
+# fewer are needed, so that more files can share them.
+lab_need() {
+	local count=$1
+	shift
+	[ "$count" -ge 4 ] || [ $# -gt 0 ] || count=4
+	lab_up_or_end "$count" --reuse "$@"
+	if [ -n "$(leftover_jobs)" ] || ! wait_for 4 no_link_down; then
+		echo "# the lab was not clean, and boots anew"
+		lab down
+		lab_up_or_end "$count" "$@"
+		wait_for 20 no_link_down || exit 1
+	fi
+	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_controls" >/dev/null
 	! lab sh n1 test -d /var/log/sanitizers || {
 		sanitizers=yes
 		each_node_up sh -c 'rm -f /var/log/sanitizers/*; journalctl -q --rotate --vacuum-time=1s'
