@@ -53,12 +53,14 @@ static void answer_locks(fuse_req_t req, struct file *f)
 
 static void done_uses(struct call *c, struct result *r)
 {
+	const uint32_t uses = r->err ? 0 : (uint32_t)r->h->a;
+
 	if (r->err == ENOSYS) /* an older server */
 		r->err = ENOTTY;
 	if (r->err || !c->req)
 		done_err(c, r);
 	else
-		fuse_reply_ioctl(c->req, 0, &(uint32_t){(uint32_t)r->h->a}, sizeof(uint32_t));
+		fuse_reply_ioctl(c->req, 0, &uses, sizeof(uses));
 }
 
 static void ask_uses(fuse_req_t req, struct file *f)
