@@ -171,7 +171,7 @@ static int find_allowed(struct deputy *d, struct err *e)
 		       o->node, o->on);
 }
 
-int deputy_start(struct deputy *d, struct err *e)
+static int request_job(struct deputy *d, struct err *e)
 {
 	int r;
 
@@ -193,6 +193,21 @@ int deputy_start(struct deputy *d, struct err *e)
 	if (!r && d->opts->verbose)
 		say_start(d);
 	return r;
+}
+
+int deputy_start(struct deputy *d, struct err *e)
+{
+	sigset_t cont, before;
+	int status;
+
+	/* Home stops the job if SIGSTOP stops us meanwhile. Keep the SIGCONT for deputy_run(). */
+	sigemptyset(&cont);
+	sigaddset(&cont, SIGCONT);
+	sigprocmask(SIG_BLOCK, &cont, &before);
+	status = request_job(d, e);
+	if (status)
+		sigprocmask(SIG_SETMASK, &before, NULL);
+	return status;
 }
 
 /* ------------------------------------------------------------------------------ the loop */

@@ -54,6 +54,7 @@ struct deputy {
 	int64_t stale_stop;    /* until then a STOPPED belongs to a stop that is over */
 	bool no_stop;          /* no shell looks after us: the job is never in the background */
 	int64_t stale_sigstop; /* the same, if it is by SIGSTOP */
+	bool cont_under_way;   /* after a SIGSTOP: the job has not yet been continued */
 	bool stopped_self;     /* the SIGCONT that comes is the end of a stop of our own */
 
 	/* The program has ended by this status, its output may still be on its way. */

@@ -163,6 +163,11 @@ bool deputy_signal_stops(struct deputy *d)
 	struct link_frame f;
 	bool any = false;
 
+	/* The time counts from the job's continuation: the path may be down for long. */
+	if (d->cont_under_way) {
+		d->stale_sigstop = deputy_now() + STALE_SIGSTOP_MS;
+		d->cont_under_way = !endpoint_control_finished(d->ep);
+	}
 	while (endpoint_control_next(d->ep, &f)) {
 		int kind = f.kind, arg = f.arg;
 
@@ -237,8 +242,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 		if (d->stop_by)
 			d->stale_stop = deputy_now() + STALE_STOP_MS;
 		/* We did not stop ourselves: by SIGSTOP then, with which home stopped the job. */
-		if (!d->stopped_self)
-			d->stale_sigstop = deputy_now() + STALE_SIGSTOP_MS;
+		d->cont_under_way |= !d->stopped_self;
 		d->stopped_self = false;
 		d->stop_by = 0;
 		continue_job(d);

@@ -126,6 +126,33 @@ not_begun() {
 }
 try "mosixd of home is killed before it takes the job" not_begun
 
+# SIGSTOP reaches mosix-run before the answer does, and home stops the job, too.
+stopped_early() { # COMMAND: continues the process $deputy
+	local deputy
+	prepare
+	lab sh n2 rm -rf /run/mosix-fail
+	fail_at n2 guest.start pause
+	job_dir early
+	job_start early -n n2 -- "env -C $job_base sh line.sh"
+	deputy=$(job_field early pid)
+	lab sh n1 kill -STOP "$deputy"
+	lab sh n2 rm -r /run/mosix-fail
+	wait_for 20 eval '[ "$(job_state)" = stopped ]'
+	"$1"
+	wait_for 10 eval '[ "$(job_state)" = running ]'
+	on_n1 touch go
+	job_wait early 10
+}
+at_once() { lab sh n1 kill -CONT "$deputy"; }
+without_daemon() {
+	lab sh n1 systemctl stop mosixd
+	at_once
+	nap 6 # longer than STALE_SIGSTOP_MS
+	lab sh n1 systemctl start mosixd
+}
+try "mosix-run is stopped while its job starts: SIGCONT continues both" stopped_early at_once
+try "... also if it hears only much later that the job had stopped" stopped_early without_daemon
+
 # Home does not wait for ever for a node that hangs while it starts a job, nor does the next mosixd of home.
 too_slow() {
 	local status=0
