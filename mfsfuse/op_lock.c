@@ -43,8 +43,7 @@ struct lowner {
 static void lowner_free(struct lowner *o)
 {
 	FAIL_POINT("mfs/locks-end");
-	writer_free(o->writer);
-	fd_close(o->fd);
+	writer_close(o->writer, o->fd);
 	free(o);
 }
 

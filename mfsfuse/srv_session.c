@@ -228,8 +228,7 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 
 static void sfile_free(struct sfile *f)
 {
-	writer_free(f->writer);
-	fd_close(f->fd);
+	writer_close(f->writer, f->fd);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
 }

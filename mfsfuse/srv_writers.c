@@ -44,6 +44,7 @@ struct writer {
 	struct written *file;
 	const struct session *s;
 	bool reads;     /* as well */
+	bool closing;   /* it disturbs nobody any more */
 	uint64_t since; /* milliseconds */
 	uint64_t again; /* … before which nobody waits for its end or a lock once more */
 };
@@ -140,7 +141,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	return w;
 }
 
-void writer_free(struct writer *w)
+static void writer_free(struct writer *w)
 {
 	struct written *f;
 
@@ -156,6 +157,19 @@ void writer_free(struct writer *w)
 	pthread_cond_broadcast(&changed);
 	pthread_mutex_unlock(&lock);
 	free(w);
+}
+
+void writer_close(struct writer *w, int fd)
+{
+	if (w) {
+		pthread_mutex_lock(&lock);
+		w->closing = true;
+		pthread_cond_broadcast(&changed);
+		pthread_mutex_unlock(&lock);
+		FAIL_POINT("mfs/writer-closes");
+	}
+	fd_close(fd);
+	writer_free(w);
 }
 
 void writer_freep(struct writer **w)
@@ -180,7 +194,7 @@ static struct writer *find_other(const struct writer *w, bool restless)
 {
 	struct writer *o = w->file->writers;
 
-	while (o != w && (o->s == w->s || (restless && deleg_now() < o->again)))
+	while (o != w && (o->s == w->s || o->closing || (restless && deleg_now() < o->again)))
 		o = o->next;
 	return o == w ? NULL : o;
 }
@@ -277,6 +291,16 @@ static bool has_lock(int fd)
 	return fcntl(fd, F_OFD_GETLK, &fl) == 0 && fl.l_type != F_UNLCK;
 }
 
+static bool has_client_writer(const struct file_key *key)
+{
+	bool found;
+
+	pthread_mutex_lock(&lock);
+	found = find(key);
+	pthread_mutex_unlock(&lock);
+	return found;
+}
+
 bool writers_are_local(const struct session *s, int fd, bool patient)
 {
 	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
@@ -294,7 +318,8 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
 	end = deleg_now() + LOCAL_MS;
 	while (file >= 0 && is_written(file)) {
-		if (has_lock(file))
+		/* Another request may have opened the file meanwhile. */
+		if (has_lock(file) || has_client_writer(&key))
 			return false;
 		if (!patient || deleg_now() >= end) {
 			pthread_mutex_lock(&lock);

@@ -15,7 +15,9 @@ struct writer;
 
 /* Notes that the session has @fd, opened with @flags. NULL: not for writing, or no memory. */
 struct writer *writer_new(struct session *s, int fd, int flags);
-void writer_free(struct writer *w);
+/* Closes @fd and frees its writer, which may be NULL. close(2) can be slow, and until it returns
+ * nobody must take the descriptor for that of a local process. */
+void writer_close(struct writer *w, int fd);
 void writer_freep(struct writer **w);
 #define _cleanup_writer_ _cleanup_(writer_freep)
 /* A lock was taken through it. NULL is ignored. */

@@ -18,7 +18,7 @@ wait_for 20 lab sh n2 test -d /mfs/1/srv
 
 # Each step has a directory of root's on n1, which is delegated, as it was made before the first one.
 steps_with_files=(refused_create killed_makers killed_dropping killed_opening killed_under_mapping closed_reconnecting
-	closed_cut_off interrupted_cut_off killed_cut_off)
+	closed_cut_off interrupted_cut_off killed_cut_off mapped_while_closing)
 lab sh n1 sh -ec 'mkdir -m 755 /srv/client && cd /srv/client && mkdir "$@"
 	for dir; do echo old | tee $dir/f $dir/flock >$dir/record; done' - "${steps_with_files[@]}"
 lab sh n3 sh -c 'echo old >/srv/client'
@@ -240,6 +240,17 @@ killed_cut_off() {
 	fails wait $!
 }
 
+# The server is slow to close the file, as on a busy disk.
+mapped_while_closing() {
+	local status=0
+	pause_at n1 mfs.writer-closes
+	lab sh n2 sh -c "echo new >$far/f"
+	wait_for 10 is_at n1 mfs.writer-closes
+	lab sh n2 python3 -c "import mmap, os; mmap.mmap(os.open('$far/f', os.O_RDWR), 0)" || status=$?
+	go_on n1 mfs.writer-closes
+	return $status
+}
+
 for file in lock_holder.py mapper.py; do
 	for node in n1 n2; do lab push $node "$test_dir/mfs/$file" /srv/$file; done
 done
@@ -255,3 +266,4 @@ try "a file that is closed while a connection is made is closed at its node" ste
 try "locks of programs that end while their node is cut off are free afterwards" step closed_cut_off
 try "a program that is interrupted while it waits for a lock gets and keeps it" step interrupted_cut_off record
 try "a job that reads from a home that is away can be killed" step killed_cut_off
+try "a program can map the file that it has just written and closed" step mapped_while_closing
