@@ -476,9 +476,9 @@ hostile_datagrams() {
 try "replayed, changed and foreign datagrams change nothing" hostile_datagrams
 
 other_key() {
-	lab sh n4 sh -c 'systemctl stop mosixd && rm -rf /etc/mosix/cluster.key && mosixctl keygen && systemctl start mosixd'
+	lab sh n4 sh -c 'systemctl stop mosixd && mv /etc/mosix/cluster.key /root/ && mosixctl keygen && systemctl start mosixd'
 	wait_for 12 all_see n4 dead n1 n2 n3
-	lab sh n4 sh -c 'cp -a /root/mosix.good/cluster.key /etc/mosix/ && systemctl restart mosixd'
+	lab sh n4 sh -c 'mv /root/cluster.key /etc/mosix/ && systemctl restart mosixd'
 	wait_for 15 all_alive
 }
 ! campaign || try "a node with another key is as good as dead" other_key

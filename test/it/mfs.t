@@ -732,7 +732,7 @@ killed_while_waiting() {
 }
 
 hostile_peer() {
-	timeout 60 python3 "$tools/hostile.py" "$test_tmp/server.sock" "$home"
+	timeout 60 python3 "$tools/hostile.py" "$test_tmp/server.sock" "$home" "$(stat -f -c %T "$home")"
 	cat "$A/etc/passwd" >/dev/null
 }
 

@@ -8,7 +8,7 @@ import sys
 from peer import (CREATE, EVENTS, GETATTR, HELLO, LINK, LOOKUP, MKDIR, OPEN, OPENDIR, PARENT, PATCH, PING, READ,
                   READDIR, RENAME, REPLY, ROOT, SYMLINK, UNLINK, WRITE, Peer, string)
 
-SOCK, HOME = sys.argv[1:]
+SOCK, HOME, FILE_SYSTEM = sys.argv[1:]
 
 p = Peer(SOCK)
 inside = p.call(LOOKUP, b"srv")[1][:40]
@@ -75,7 +75,8 @@ os.mkdir(HOME + "/srv/shut")
 os.chmod(HOME + "/srv/shut", 0o711)
 shut = p.call(LOOKUP, b"shut", node=inside)[1][:40]
 assert p.call(EVENTS, node=shut, a=0x100, uid=1234, gid=1234)[0] == errno.EACCES
-assert p.call(EVENTS, node=shut, a=0x100)[0] == 0
+# overlayfs does not report all changes, so the server watches nothing there.
+assert p.call(EVENTS, node=shut, a=0x100)[0] == (errno.EOPNOTSUPP if FILE_SYSTEM == "overlayfs" else 0)
 assert p.call(EVENTS, node=shut)[0] == 0
 os.rmdir(HOME + "/srv/shut")
 
