@@ -389,8 +389,8 @@ void call_free(struct call *c);
 /* Puts it into the peer's table without sending it: it can be interrupted there, and ends when its
  * time is over. Returns its number. */
 uint64_t call_park(struct call *c, call_fn *done);
-/* The same for a call that was answered with ESTALE: it will be sent once more, as if it was new.
- */
+/* The same for a call that was answered with ESTALE: it will be sent once more, under a new
+ * number. */
 uint64_t call_park_again(struct call *c);
 /* Sends the parked call of that number, or ends it with @err. It may have ended already. */
 void call_unpark(struct peer *p, uint64_t xid, int err);

@@ -223,8 +223,8 @@ uint64_t call_park_again(struct call *c)
 	c->repeated = true;
 	c->parked = true;
 	c->sent = 0;
-	c->sent_once = false;
-	c->h.flags = 0;
+	/* A replay stays one: the server before this one may have carried it out. */
+	c->sent_once = c->h.flags & MFS_FLAG_REPLAY;
 	c->h.xid = xid;
 	start(c);
 	return xid;

@@ -116,7 +116,9 @@ static struct pin *pin_new(struct session *s, const struct pin_key *key, int fd)
 	if (!p)
 		return NULL;
 	p->key = *key;
-	p->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	/* A duplicate of an open file would keep it open for writing, and keep its locks. */
+	p->fd = fcntl(fd, F_GETFL) & O_PATH ? fcntl(fd, F_DUPFD_CLOEXEC, 0)
+					    : srv_reopen(fd, O_PATH);
 	if (p->fd >= 0)
 		HASH_ADD(hh, s->pins, key, sizeof(p->key), p);
 	if (!p->hh.tbl) {
