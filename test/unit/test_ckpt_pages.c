@@ -97,9 +97,9 @@ static void wiped_areas(void **state)
 
 	(void)state;
 	assert_true(mem != MAP_FAILED);
-	assert_int_equal(madvise(mem + PAGE_SIZE, PAGE_SIZE, MADV_WIPEONFORK), 0);
+	assert_int_equal(madvise(&mem[PAGE_SIZE], PAGE_SIZE, MADV_WIPEONFORK), 0);
 	assert_int_equal(memory_wiped(getpid(), &wiped), 0);
-	assert_true(covers(&wiped, mem + PAGE_SIZE, PAGE_SIZE));
+	assert_true(covers(&wiped, &mem[PAGE_SIZE], PAGE_SIZE));
 	assert_false(covers(&wiped, mem, PAGE_SIZE));
 	ranges_done(&wiped);
 	munmap(mem, AREA);
