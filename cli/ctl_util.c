@@ -7,18 +7,28 @@
 #include "common/jobid.h"
 #include "common/msg.h"
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+
+static bool is_hung_up(const struct chan *c)
+{
+	struct pollfd p = {.fd = chan_fd(c), .events = POLLRDHUP};
+
+	return poll(&p, 1, 0) > 0;
+}
 
 int ctl_connect(struct ctl *ctl)
 {
 	struct err e = {0};
 	int r;
 
-	if (ctl->chan)
+	/* mosixd closes idle connections, and a command may pause long between two requests. */
+	if (ctl->chan && !is_hung_up(ctl->chan))
 		return 0;
+	ctl->chan = chan_free(ctl->chan);
 	r = client_connect(&ctl->chan, &e);
 	if (r >= 0)
 		return 0;

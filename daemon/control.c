@@ -4,6 +4,7 @@
 
 #include "common/cleanup.h"
 #include "common/conf.h"
+#include "common/fail.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/msg.h"
@@ -22,7 +23,7 @@
 #include <utlist.h>
 
 #define CLIENTS_MAX 8192
-#define IDLE_SECONDS 30.0
+#define IDLE_SECONDS TEST_NUMBER("control/idle-seconds", 30)
 /* A deputy that reads nothing is cut off here; the link's window keeps honest ones far below. */
 #define QUEUE_MAX (8u << 20)
 
@@ -95,6 +96,7 @@ static int client_on_frame(struct conn *conn, struct chan_frame *f)
 	struct client *c = conn->owner;
 
 	c->spoke = true;
+	ev_timer_again(c->d->loop, &c->idle);
 	if (f->type == MOSIX__MSG_TYPE__MSG_REQUEST)
 		return client_on_request(c, f);
 	return deputy_on_frame(c, f);

@@ -89,17 +89,29 @@ undo() {
 on_exit "undo >/dev/null 2>&1"
 try_or_end "four machines on which MOSIX was never set up" begin
 
+# slow_mount NODE: mount(8) there takes so long that mosixd closes the idle connection of mosixctl
+slow_mount() {
+	shorten control/idle-seconds 3 "$1"
+	lab sh "$1" install -D /dev/stdin /run/slow/mount <<-'SH'
+		#!/bin/sh
+		while ss -xH | grep -q /run/mosix/control.sock; do sleep 0.1; done
+		exec /usr/bin/mount "$@"
+	SH
+}
+
 three_commands() {
+	slow_mount n3
 	lab sh n1 mosixctl init
-	join() { lab sh "$1" mosixctl join n1; }
+	join() { lab sh "$1" sh -c 'PATH=/run/slow:$PATH mosixctl join n1'; }
 	at_once join n2 n3
+	lab sh n3 rm -rf /run/slow /run/mosix-fail
 	wait_for 10 see_each_other n1 n2 n3
 	assert_eq "$(lab sh n1 mosixctl nodes --json | python3 -c 'import json, sys
 print(sorted(n["node"] for n in json.load(sys.stdin)["nodes"]))')" "[1, 2, 3]"
 	# n1, too, has somebody to ask when it has been away for long.
 	assert_match "$(lab sh n1 grep ^seeds /etc/mosix/mosixd.conf)" "10.77.0.1, 10.77.0.[23]  # set by mosixctl$"
 }
-try_or_end "mosixctl init on the first, mosixctl join on two others at once" three_commands
+try_or_end "mosixctl init on the first, mosixctl join on two others at once, one of them slow" three_commands
 
 used() {
 	# shellcheck disable=SC2016
