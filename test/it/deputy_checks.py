@@ -91,6 +91,10 @@ def state(pid):
         return f.read().rsplit(")", 1)[1].split()[0]
 
 
+# The child itself says when it runs. It would miss a ^C that comes while the shell forks, and the shell waits for it.
+SHELL_WITH_CHILD = "sh -c 'perl -e \"warn q(ready); sleep 100\"; echo no'"
+
+
 def running(mark):
     """The processes "sleep MARK" on this machine."""
     found = []
@@ -494,10 +498,9 @@ def terminal():
 @check("^C ends the job")
 def ctrl_c():
     with Terminal() as t:
-        mark = unique()
-        t.begin("run sh -c 'sleep %s; echo no'" % mark)
+        t.begin("run " + SHELL_WITH_CHILD)
+        t.expect("ready")
         t.wait_raw()
-        wait_running(mark)
         t.type("\x03")
         t.expect(t.PROMPT)
         equal(t.command("echo $?"), "130\n", "status")
@@ -676,16 +679,11 @@ def typed_lines():
         equal(t.expect("hello\r\n"), "", "the output")
         t.type("\x04")
         t.expect(t.PROMPT)
-        mark = unique()
-        t.begin("run sh -c 'sleep %s; echo no' | cat" % mark)
-        wait_running(mark)
-        t.type("\x03")
-        t.expect(t.PROMPT)
-        mark = unique()
-        t.begin("run sh -c 'sleep %s; echo no' </dev/null | cat" % mark)
-        wait_running(mark)
-        t.type("\x03")
-        t.expect(t.PROMPT)
+        for stdin in "", "</dev/null":
+            t.begin("run %s %s | cat" % (SHELL_WITH_CHILD, stdin))
+            t.expect("ready")
+            t.type("\x03")
+            t.expect(t.PROMPT)
 
 
 @check("^Z at the head of a pipeline")
