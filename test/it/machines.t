@@ -1,6 +1,6 @@
 #!/bin/bash
 # The nodes of a lab share this machine's kernel. Here two virtual machines have Debian 13's own, and its own criu.
-# campaign: the package on two virtual machines with Debian's own kernel and criu: jobs, moves, /mfs, reboots
+# campaign: the package on two virtual machines with Debian's own kernel and criu: jobs, moves, /mfs, reboots, limits of users
 # time limit: 3600 s
 # machine: alone
 # shellcheck source=test/it/lib.sh
