@@ -57,12 +57,17 @@ reading and writing cannot map it: *mmap*(2) fails with "No such device" (ENODEV
 example, opens on one node at a time. Everything but mapping works. The kernel (Linux 6.9 or later) refuses this for all
 programs of a node, so until the last of them has closed the file nobody there can map it, not even to read it, use it
 with O_DIRECT ("Invalid argument"), or execute it ("Text file busy").
-Not refused, and not told of what other nodes write, are
 
-- mappings at the file's own node, and those that were there before another node opened the file;
-- mappings on a node where a program had the file open already, perhaps only to read it, when the other node began to
-  write;
-- mappings of files that were opened for reading only.
+In two places the error is "Device or resource busy" (EBUSY) instead:
+
+- At the file's own node, *mmap*(2) fails if a program on another node opened the file for reading and writing first.
+  This needs Linux 6.14 and ext4, xfs or btrfs there. *Other kernels and file systems allow the mapping, and the two
+  programs do not see each other's changes.* Start such programs with *mosix-run -h* then.
+- On a node where a program has the file open for reading, and with O_DIRECT, the kernel cannot refuse a mapping.
+  Opening the file for reading and writing fails instead, while a program on another node has it mapped.
+
+The node that opened the file first keeps its mappings, and a node that only reads the file
+can map it. Neither sees at once what other nodes write with *write*(2).
 
 A program that a user may execute, but not read, runs only at its own node: elsewhere he could read it in
 the memory of the process.
@@ -73,8 +78,9 @@ those as if they ran elsewhere.
 Fifos and sockets connect processes on one node. Who may not both read and write one finds one of his own
 under its name, in which nobody else is.
 
-A program that opens a file for writing without waiting (O_NONBLOCK, as *truncate*(1) does) at the file's
-own node fails with "Resource temporarily unavailable" while others keep the file. It succeeds a moment later.
+While other nodes keep a file, *open*(2) at its own node waits for *mosix-mfsd*. Files below _/usr_, _/etc_, _/opt_,
+_/var/lib_ and _/nix_ are exempt, so that the machine does not depend on that process. Opening one of those for writing
+with O_NONBLOCK, as *truncate*(1) does, can fail once with "Resource temporarily unavailable".
 
 The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes are empty, and so are
 mounts of file systems of that kind elsewhere; a mount of this file system cannot be entered

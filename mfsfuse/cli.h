@@ -64,6 +64,7 @@ enum task_kind {
 	TASK_PAGES,       /* … or pages, for a lock */
 	TASK_FIRST_PAGES, /* lets those go on */
 	TASK_RECOVER,     /* finds inodes again */
+	TASK_MAPPED,      /* looks for mappings of a file */
 	TASK_KINDS,
 };
 
@@ -126,6 +127,8 @@ struct peer {
 	UT_hash_handle hh;
 };
 
+/* Sends a message that has no reply: op, node, a and b of @h. It is lost if memory is short. */
+void peer_tell(struct peer *p, const struct mfs_hdr *h);
 /* Has a thread of the peer run the task. */
 void peer_work(struct peer *p, enum task_kind kind, struct task *t);
 /* How many threads each peer has at most for such work. Before there is a peer. */
@@ -186,12 +189,13 @@ struct inode {
 	unsigned int drops;       /* of its pages, wanted and under way */
 	bool dropping;            /* one of them is; these come next: */
 	struct task *next_drops;
-	bool first_page_waits;   /* it is to be sent after the others */
-	unsigned int no_maps;    /* open files that must not be mapped (cli_maps.c) … */
-	unsigned int mappable;   /* … and that may have been */
-	uint64_t moved_here;     /* milliseconds: by a job that has it open; 0: never */
-	unsigned int watched;    /* by how many users' programs (cli_events.c) */
-	unsigned int unreadable; /* … and how many of them may not read it */
+	bool first_page_waits;    /* it is to be sent after the others */
+	unsigned int no_maps;     /* open files that must not be mapped (cli_maps.c) … */
+	unsigned int mappable;    /* … and that may have been */
+	unsigned int mappable_rw; /* those of the latter that are open for writing */
+	uint64_t moved_here;      /* milliseconds: by a job that has it open; 0: never */
+	unsigned int watched;     /* by how many users' programs (cli_events.c) */
+	unsigned int unreadable;  /* … and how many of them may not read it */
 	bool racy;        /* the kernel may have pages of a moment that was MFS_ATTR_RECENT */
 	uint8_t shifts;   /* see inode_shift_time() */
 	bool stamp_known; /* the kernel's pages are those of `stamp` */

@@ -142,7 +142,7 @@ static int hello(struct peer *p, struct stream *s)
 		.version_min = MFS_VERSION_MIN,
 		.version_max = MFS_VERSION_MAX,
 		.features = MFS_FEATURE_DELEGATIONS | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-			    MFS_FEATURE_MAPS,
+			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS,
 		.epoch = p->epoch,
 		.node = cli.self,
 	};

@@ -32,25 +32,9 @@ void deleg_allow(bool is_allowed)
 
 /* ------------------------------------------------------------------ jobs */
 
-/* Something that is not answered. Without memory: the server will notice that nothing comes. */
-static void tell(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, uint64_t number)
-{
-	struct call *c = call_new_plain(p, op, fh, 0);
-
-	if (!c)
-		return;
-	c->h.a = number;
-	c->len = MFS_HDR_SIZE;
-	c->no_reply = true;
-	mfs_hdr_pack(&c->h, c->msg);
-	pthread_mutex_lock(&p->lock);
-	peer_send(p, c);
-	pthread_mutex_unlock(&p->lock);
-}
-
 static void tell_obeyed(struct peer *p, uint64_t number)
 {
-	tell(p, MFS_OP_RECALLED, &(struct mfs_fh){0}, number);
+	peer_tell(p, &(struct mfs_hdr){.op = MFS_OP_RECALLED, .a = number});
 }
 
 static void obey(struct job *j)
@@ -454,5 +438,5 @@ void deleg_forget(struct inode *i)
 {
 	kept_forget(i);
 	if (i->keeps && i->peer->deleg_on)
-		tell(i->peer, MFS_OP_RETURN, &i->fh, 0);
+		peer_tell(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

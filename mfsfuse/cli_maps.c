@@ -9,11 +9,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/proc_files.h"
 
 /* What the kernel adds when a file is opened to be executed. */
 #define FMODE_EXEC 0x20
@@ -60,8 +62,8 @@ static int32_t backing(void)
 	if (id > 0)
 		h->backing = id;
 	else
-		log_warn("Programs on several nodes can share memory without locks, and get wrong "
-			 "data: the kernel cannot refuse it: %s",
+		log_warn("The kernel cannot refuse mappings (%s): programs cannot open a file for "
+			 "reading and writing while another node maps it without locks.",
 			 strerror(-id));
 	return h->backing;
 }
@@ -81,6 +83,21 @@ static bool is_moving_here(fuse_req_t req)
 	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
 }
 
+/* With the lock. */
+static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
+{
+	const bool extended = c->peer->features & MFS_FEATURE_MAPPERS;
+	const struct inode *i = c->inode;
+
+	if (i->no_maps)
+		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
+	if (i->mappable_rw || (i->moved_here && now <= i->moved_here + MOVED_MS))
+		return MFS_MAP_UNCHECKED;
+	if (!i->mappable && !(c->fi.flags & O_DIRECT) && backing())
+		return MFS_MAP_REFUSABLE;
+	return extended ? MFS_MAP_UNREFUSABLE : MFS_MAP_UNCHECKED;
+}
+
 void maps_ask(struct call *c)
 {
 	struct inode *i = c->inode;
@@ -90,24 +107,28 @@ void maps_ask(struct call *c)
 	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)
 		return;
 	if (c->h.op == MFS_OP_CREATE) {
-		c->h.c = 1;
+		c->h.c = MFS_MAP_REFUSABLE;
 		return;
 	}
 	moving = is_moving_here(c->req);
 	pthread_mutex_lock(&lock);
 	if (moving)
 		i->moved_here = now;
-	/* Otherwise the files decide that are open here. */
-	c->h.c = !i->mappable && !i->no_maps && (!i->moved_here || now > i->moved_here + MOVED_MS);
+	c->h.c = choose_check(c, now);
 	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ open files */
 
 /* Such a mapping needs the right to read. */
-static bool can_be_mapped(int flags)
+static void count_mappable(const struct file *f, int change)
 {
-	return (flags & O_ACCMODE) == O_RDONLY || (flags & O_ACCMODE) == O_RDWR;
+	const int mode = f->flags & O_ACCMODE;
+
+	if (mode == O_RDONLY || mode == O_RDWR)
+		f->inode->mappable += (unsigned int)change;
+	if (mode == O_RDWR)
+		f->inode->mappable_rw += (unsigned int)change;
 }
 
 static void refuse_maps(struct fuse_file_info *fi)
@@ -136,7 +157,7 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 		i->no_maps++;
 		refuse_maps(fi);
 	} else {
-		i->mappable += can_be_mapped(f->flags);
+		count_mappable(f, 1);
 	}
 	pthread_mutex_unlock(&lock);
 	return err;
@@ -148,6 +169,16 @@ void maps_open_again(const struct file *f, struct fuse_file_info *fi)
 		refuse_maps(fi);
 }
 
+bool maps_are_refused(const struct inode *i)
+{
+	bool refused;
+
+	pthread_mutex_lock(&lock);
+	refused = i->no_maps;
+	pthread_mutex_unlock(&lock);
+	return refused;
+}
+
 void maps_close(struct file *f)
 {
 	if (!f->counted)
@@ -156,7 +187,7 @@ void maps_close(struct file *f)
 	if (f->no_maps)
 		f->inode->no_maps--;
 	else
-		f->inode->mappable -= can_be_mapped(f->flags);
+		count_mappable(f, -1);
 	f->counted = false;
 	pthread_mutex_unlock(&lock);
 }
@@ -168,7 +199,7 @@ void maps_restore(struct file *f)
 	if (f->no_maps)
 		f->inode->no_maps++;
 	else
-		f->inode->mappable += can_be_mapped(f->flags);
+		count_mappable(f, 1);
 }
 
 /* ------------------------------------------------------------------ without a struct file */
@@ -199,4 +230,56 @@ void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
 	pthread_mutex_lock(&lock);
 	i->no_maps--;
 	pthread_mutex_unlock(&lock);
+}
+
+/* ------------------------------------------------------------------ the server's question */
+
+struct question {
+	struct task task;
+	struct peer *peer;
+	struct mfs_hdr h;
+};
+
+/* Our inode numbers include the node's number, so they tell files of different mounts apart. */
+static int match_mapping(void *arg, const struct proc_file *file)
+{
+	const struct mfs_attr *attr = arg;
+
+	return file->mapped && file->writable && major(file->dev) == 0 && file->ino == attr->ino;
+}
+
+static bool is_mapped_here(struct inode *i)
+{
+	struct mfs_attr attr = inode_attr(i);
+	bool possible;
+
+	pthread_mutex_lock(&lock);
+	possible = i->mappable_rw;
+	pthread_mutex_unlock(&lock);
+	return possible && proc_files_of_others(match_mapping, &attr) > 0;
+}
+
+static void answer_question(struct task *task)
+{
+	_cleanup_free_ struct question *q = (struct question *)task;
+	_cleanup_inode_ struct inode *i = inode_find(q->peer, &q->h.node);
+
+	q->h.op = MFS_OP_MAPPED;
+	q->h.b = i && is_mapped_here(i);
+	peer_tell(q->peer, &q->h);
+}
+
+void maps_take_question(struct peer *p, const struct mfs_hdr *h)
+{
+	struct question *q = malloc(sizeof(*q));
+
+	if (!q)
+		return;
+	*q = (struct question){.task.run = answer_question, .peer = p, .h = *h};
+	peer_work(p, TASK_MAPPED, &q->task);
+}
+
+void maps_start(void)
+{
+	peers_set_threads(TASK_MAPPED, 1);
 }

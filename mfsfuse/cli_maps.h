@@ -9,12 +9,17 @@
  *
  * All open files of an inode have to be of that kind, or none that may be mapped or whose pages
  * the kernel keeps. So the first ones that are open on this node decide for those that are opened
- * later.
+ * later. Where that rules out a refusal, open(2) fails with EBUSY while another node really has
+ * the file mapped.
  */
 #ifndef MOSIX_MFSFUSE_CLI_MAPS_H
 #define MOSIX_MFSFUSE_CLI_MAPS_H
 
 #include "mfsfuse/cli.h"
+
+void maps_start(void);
+/* Takes MFS_OP_ASK_MAPPED; another thread answers. */
+void maps_take_question(struct peer *p, const struct mfs_hdr *h);
 
 /* Has the server say whether the file may be mapped that @c opens. */
 void maps_ask(struct call *c);
@@ -26,6 +31,7 @@ void maps_ask(struct call *c);
 int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse);
 /* The same for one that was opened before, but the kernel did not hear of that. */
 void maps_open_again(const struct file *f, struct fuse_file_info *fi);
+bool maps_are_refused(const struct inode *i);
 /* The kernel has closed it. */
 void maps_close(struct file *f);
 /* One that an earlier process has opened. */

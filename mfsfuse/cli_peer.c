@@ -21,6 +21,7 @@
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_denied.h"
 #include "mfsfuse/cli_events.h"
+#include "mfsfuse/cli_maps.h"
 
 #define SILENCE_MS 5000u
 #define PING_MS 1500u
@@ -181,7 +182,7 @@ static int receive(struct peer *p, struct receiver *rx)
 			continue;
 		if (mfs_hdr_unpack(rx->head, &rx->h) < 0 ||
 		    (!(rx->h.flags & MFS_FLAG_REPLY) && rx->h.op != MFS_OP_RECALL &&
-		     rx->h.op != MFS_OP_EVENT))
+		     rx->h.op != MFS_OP_EVENT && rx->h.op != MFS_OP_ASK_MAPPED))
 			return -EPROTO;
 	}
 }
@@ -196,6 +197,8 @@ static int receive_all(struct peer *p, struct receiver *rx)
 			deliver(p, rx);
 		else if (rx->h.op == MFS_OP_EVENT)
 			r = events_take(p, &rx->h, rx->body);
+		else if (rx->h.op == MFS_OP_ASK_MAPPED)
+			maps_take_question(p, &rx->h);
 		else
 			r = deleg_recall(p, &rx->h, rx->body);
 		if (r < 0)
@@ -204,13 +207,15 @@ static int receive_all(struct peer *p, struct receiver *rx)
 	return r;
 }
 
-static void ping(struct peer *p)
+void peer_tell(struct peer *p, const struct mfs_hdr *h)
 {
-	struct call *c = call_new_plain(p, MFS_OP_PING, &(struct mfs_fh){0}, 0);
+	struct call *c = call_new_plain(p, h->op, &h->node, 0);
 
 	if (!c)
 		return;
-	c->no_reply = true; /* nobody waits for it; any byte is a sign of life */
+	c->h.a = h->a;
+	c->h.b = h->b;
+	c->no_reply = true;
 	c->len = MFS_HDR_SIZE;
 	mfs_hdr_pack(&c->h, c->msg);
 	pthread_mutex_lock(&p->lock);
@@ -243,7 +248,7 @@ static int check_life(struct peer *p, struct receiver *rx)
 		deleg_ask(p);
 	if (now - rx->heard > silence && now - rx->pinged > silence) {
 		rx->pinged = now;
-		ping(p);
+		peer_tell(p, &(struct mfs_hdr){.op = MFS_OP_PING});
 	}
 	return 0;
 }

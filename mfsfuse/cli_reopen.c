@@ -16,6 +16,7 @@
 #include "common/log.h"
 #include "mfsfuse/cli_connect.h"
 #include "mfsfuse/cli_held.h"
+#include "mfsfuse/cli_maps.h"
 
 /* Copies: files may be closed meanwhile. */
 struct again {
@@ -153,6 +154,7 @@ static int reopen(struct way *w, const struct again *a)
 		.node = a->inode->fh,
 		.file = a->id,
 		.a = (uint64_t)a->flags,
+		.c = maps_are_refused(a->inode) ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED,
 	};
 	uint8_t body[MFS_ATTR_SIZE];
 	int r = ask(w, &h, &none, body, sizeof(body));

@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_events.h"
+#include "mfsfuse/cli_maps.h"
 #include "mfsfuse/cli_pages.h"
 #include "mfsfuse/cli_replay.h"
 #include "mfsfuse/cli_session.h"
@@ -218,6 +219,7 @@ static int start_threads(void)
 
 	recover_start();
 	deleg_start();
+	maps_start();
 	pages_start();
 	return r < 0 ? r : -pthread_create(&t, NULL, wait_for_term, &ending);
 }

@@ -27,6 +27,7 @@
 #include "mfsfuse/program.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_era.h"
+#include "mfsfuse/srv_local_maps.h"
 #include "mfsfuse/srv_record.h"
 #include "mfsfuse/srv_settle.h"
 
@@ -248,6 +249,7 @@ static int prepare(struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "cannot start a thread");
 	deleg_start();
+	local_maps_start();
 	return 0;
 }
 

@@ -91,7 +91,7 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
 		return -ENOLCK;
 	}
 	o->writer = writer_new(s, o->fd, O_WRONLY); /* there until the locks end */
-	writer_locks(o->writer);
+	writer_locks(o->writer, o->fd);
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->owners, key, sizeof(*key), other);
 	if (other)
@@ -441,6 +441,6 @@ int op_flock(struct request *rq, struct reply *rp)
 	if (r == 0)
 		file.f->flocked = op != LOCK_UN;
 	if (r == 0 && op != LOCK_UN)
-		writer_locks(file.f->writer);
+		writer_locks(file.f->writer, file.f->fd);
 	return r;
 }

@@ -13,6 +13,7 @@
 #include "common/fd.h"
 #include "mfsfuse/ident.h"
 #include "mfsfuse/srv_deleg.h"
+#include "mfsfuse/srv_mappers.h"
 #include "mfsfuse/srv_writers.h"
 
 /* What a client's kernel adds when a file is opened to be executed. */
@@ -84,7 +85,8 @@ static bool is_patient(int flags)
 
 static bool is_asked(const struct request *rq, int flags)
 {
-	return rq->h.c && (flags & O_ACCMODE) == O_RDWR;
+	return (rq->h.c == MFS_MAP_REFUSABLE || rq->h.c == MFS_MAP_UNREFUSABLE) &&
+	       (flags & O_ACCMODE) == O_RDWR;
 }
 
 /* Before it is opened, which makes this process one that writes. */
@@ -105,6 +107,21 @@ static struct writer *begin_writing(const struct request *rq, int fd, int flags,
 	if (w && is_asked(rq, flags))
 		rp->h.a = others || writer_is_disturbed(w, is_patient(flags));
 	return w;
+}
+
+static bool may_map(const struct request *rq, const struct reply *rp)
+{
+	return rq->h.c == MFS_MAP_UNREFUSABLE || (rq->h.c != MFS_MAP_REFUSED && !rp->h.a);
+}
+
+/* A client that cannot refuse mappings gets no open file while another node has one. An open that
+ * has emptied the file must not fail any more. */
+static bool is_mapped_elsewhere(const struct request *rq, const struct reply *rp, int fd)
+{
+	if (rq->h.c != MFS_MAP_UNREFUSABLE || !rp->h.a || rq->h.a & O_TRUNC)
+		return false;
+	ident_raise();
+	return mappers_exist(rq->s, &rq->h.node, fd);
 }
 
 /* ------------------------------------------------------------------ operations */
@@ -137,17 +154,19 @@ int op_open(struct request *rq, struct reply *rp)
 		grant_file(rq, fd, rp);
 	mutation_end(&m);
 	writer = begin_writing(rq, fd, flags, others, rp);
-	r = request_put_attr(rq, fd, rp);
+	r = is_mapped_elsewhere(rq, rp, fd) ? -EBUSY : request_put_attr(rq, fd, rp);
 	if (r < 0)
 		return r;
-	return sfile_add(rq->s, rq->h.file, &rq->h.node,
-			 &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer)});
+	return sfile_add(
+		rq->s, rq->h.file, &rq->h.node,
+		&(struct new_file){steal_fd(&fd), flags, steal_ptr(writer), may_map(rq, rp)});
 }
 
 static int add_again(struct request *rq, int fd, int flags)
 {
 	return sfile_add(rq->s, rq->h.file, &rq->h.node,
-			 &(struct new_file){fd, flags, writer_new(rq->s, fd, flags)});
+			 &(struct new_file){fd, flags, writer_new(rq->s, fd, flags),
+					    rq->h.c != MFS_MAP_REFUSED});
 }
 
 /* The permission was checked when the file was opened first; its mode may differ by now. */
@@ -237,8 +256,9 @@ static int add_new(struct request *rq, struct reply *rp, int fd, int flags, bool
 
 	if (r < 0)
 		return r;
-	return sfile_add(rq->s, rq->h.file, &fh,
-			 &(struct new_file){steal_fd(&owned), flags, steal_ptr(writer)});
+	return sfile_add(
+		rq->s, rq->h.file, &fh,
+		&(struct new_file){steal_fd(&owned), flags, steal_ptr(writer), may_map(rq, rp)});
 }
 
 static void creation_end(struct creation *c)

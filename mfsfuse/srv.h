@@ -62,6 +62,7 @@ struct session {
 	struct session *next;
 	uint8_t id[MFS_SESSION_SIZE];
 	uint32_t node;
+	_Atomic uint64_t features; /* of its client: enum mfs_feature */
 	pthread_mutex_t lock;
 	unsigned int refs;    /* protected by the table's lock */
 	struct conn *conn;    /* the current one, or NULL; a counted reference */
@@ -210,6 +211,7 @@ struct new_file {
 	int fd;
 	int flags;
 	struct writer *writer; /* or NULL */
+	bool may_map;          /* the client lets programs map it */
 };
 /* Takes descriptor and writer in any case. -EEXIST when the number is taken. */
 int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n);
@@ -260,6 +262,7 @@ int op_fsync(struct request *rq, struct reply *rp);
 int op_fallocate(struct request *rq, struct reply *rp);
 int op_lseek(struct request *rq, struct reply *rp);
 int op_copy(struct request *rq, struct reply *rp);
+int op_mapped(struct request *rq, struct reply *rp);
 int op_uses(struct request *rq, struct reply *rp);
 
 int op_setxattr(struct request *rq, struct reply *rp);

@@ -324,6 +324,7 @@ static int hello(struct conn *c, struct request *rq, struct reply *rp)
 		if (r < 0)
 			return r;
 		c->s->node = h.node;
+		c->s->features = h.features;
 		mine.resumed = resumed;
 	}
 	mine.version_max = h.version_max < MFS_VERSION_MAX ? h.version_max : MFS_VERSION_MAX;
@@ -331,7 +332,7 @@ static int hello(struct conn *c, struct request *rq, struct reply *rp)
 	mine.era = srv.era;
 	mine.node = srv.node;
 	mine.features = h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-				      MFS_FEATURE_MAPS);
+				      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS);
 	memcpy(mine.session, h.session, sizeof(mine.session));
 	mfs_put_hello(&rp->out, &mine);
 	conn_send(c, rp);

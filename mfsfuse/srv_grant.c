@@ -157,7 +157,7 @@ static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
 		close_later(file);
 		return NULL;
 	}
-	if ((o->marked || watch_new(o, fd)) && (o->dir || o->leased || lease_take(o)) &&
+	if ((o->marked || watch_new(o, fd)) && (o->dir || o->leased || lease_take(o, fd)) &&
 	    is_for_all(fd, o->dir))
 		h = hold_new(s, fh, o);
 	if (h && o->dir)
@@ -302,9 +302,9 @@ static bool is_opened_often(const struct mfs_fh *fh)
 	return ++opens[slot].count >= OFTEN;
 }
 
-/* A local program that opens a delegated file for writing without waiting, as truncate(1) does,
- * fails. So what is likely to be written is delegated only while a client opens it again and again,
- * like the headers of a compilation; programs and libraries are at once. With the lock. */
+/* A lease slows down local programs that open the file (srv_lease.c). So files that are likely to
+ * be written are delegated only while a client opens them again and again, like the headers of a
+ * compilation; programs and libraries are at once. With the lock. */
 static bool is_worth_it(const struct mfs_fh *fh, int fd)
 {
 	struct stat st;

@@ -112,10 +112,11 @@ void watch_drain(void);
 bool watch_object(struct object *o, int fd);
 void watch_stop(struct object *o);
 
-/* Has the kernel send the signal of leases for @fd, once. */
-bool lease_signal(int fd);
-/* The lease of a file's object. False: somebody writes. */
-bool lease_take(struct object *o);
+void lease_start(void);
+/* True if anybody has the file open for writing, or is just opening it so. @fd only reads. */
+bool lease_has_writer(int fd);
+/* The lease of a file's object. False: somebody writes. @fd: the file in the served tree. */
+bool lease_take(struct object *o, int fd);
 void lease_drop(struct object *o);
 /* The kernel wants the lease on @fd back; -1: any. */
 void lease_broken(int fd);

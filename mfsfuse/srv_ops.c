@@ -57,6 +57,7 @@ static const struct {
 	[MFS_OP_LSEEK] = {"lseek", op_lseek, 0},
 	[MFS_OP_COPY] = {"copy", op_copy, ONCE},
 	[MFS_OP_USES] = {"uses", op_uses, 0},
+	[MFS_OP_MAPPED] = {"mapped", op_mapped, NO_REPLY},
 	[MFS_OP_FLUSH] = {"flush", op_flush, 0},
 	[MFS_OP_SETXATTR] = {"setxattr", op_setxattr, ONCE},
 	[MFS_OP_GETXATTR] = {"getxattr", op_getxattr, 0},

@@ -190,16 +190,25 @@ void sessions_expire(void)
 
 /* ------------------------------------------------------------------ open files */
 
+static void sfile_free(struct sfile *f)
+{
+	writer_close(f->writer, f->fd);
+	pthread_mutex_destroy(&f->lock);
+	free(f);
+}
+
 int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n)
 {
-	_cleanup_fd_ int owned = n->fd;
-	_cleanup_writer_ struct writer *writer = n->writer;
 	struct sfile *f = calloc(1, sizeof(*f)), *other = NULL;
 	struct stat st;
 	bool added;
 
-	if (!f)
+	if (!f) {
+		writer_close(n->writer, n->fd);
 		return -ENOMEM;
+	}
+	if (n->may_map)
+		writer_may_map(n->writer, n->fd);
 	f->id = id;
 	f->node = *node;
 	f->fd = n->fd;
@@ -217,20 +226,10 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	pthread_mutex_unlock(&s->lock);
 	FAIL_POINT("mfs/file-added");
 	if (!added) {
-		pthread_mutex_destroy(&f->lock);
-		free(f);
+		sfile_free(f);
 		return other ? -EEXIST : -ENOMEM;
 	}
-	steal_fd(&owned);
-	steal_ptr(writer);
 	return 0;
-}
-
-static void sfile_free(struct sfile *f)
-{
-	writer_close(f->writer, f->fd);
-	pthread_mutex_destroy(&f->lock);
-	free(f);
 }
 
 int sfile_get(struct session *s, uint64_t id, struct sfile **ret)

@@ -214,6 +214,7 @@ void deleg_start(void)
 	pthread_cond_init(&deleg.cond, &a);
 	pthread_condattr_destroy(&a);
 	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
+	lease_start();
 	r = open_all();
 	if (r == 0)
 		r = -pthread_create(&t, NULL, watch_thread, NULL);

@@ -14,6 +14,7 @@
 #include "common/fail.h"
 #include "common/fd.h"
 #include "mfsfuse/srv_deleg.h"
+#include "mfsfuse/srv_local_maps.h"
 #include "mfsfuse/srv_object.h"
 
 /* Milliseconds, on a busy node: between close(2) there and the end of the open file here; */
@@ -35,7 +36,8 @@ struct file_key {
 struct written {
 	struct file_key key;
 	struct writer *writers;
-	bool locked; /* a client has taken a lock since this is here */
+	bool locked;          /* a client has taken a lock since this is here */
+	unsigned int mappers; /* writers that may map it */
 	UT_hash_handle hh;
 };
 
@@ -43,7 +45,8 @@ struct writer {
 	struct writer *prev, *next;
 	struct written *file;
 	const struct session *s;
-	bool reads;     /* as well */
+	bool reads; /* as well */
+	bool may_map;
 	bool closing;   /* it disturbs nobody any more */
 	uint64_t since; /* milliseconds */
 	uint64_t again; /* … before which nobody waits for its end or a lock once more */
@@ -141,6 +144,17 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	return w;
 }
 
+void writer_may_map(struct writer *w, int fd)
+{
+	if (!w || !w->reads)
+		return;
+	pthread_mutex_lock(&lock);
+	w->may_map = true;
+	if (w->file->mappers++ == 0 && !w->file->locked)
+		local_maps_guard(fd);
+	pthread_mutex_unlock(&lock);
+}
+
 static void writer_free(struct writer *w)
 {
 	struct written *f;
@@ -164,6 +178,8 @@ void writer_close(struct writer *w, int fd)
 	if (w) {
 		pthread_mutex_lock(&lock);
 		w->closing = true;
+		if (w->may_map && --w->file->mappers == 0)
+			local_maps_release(fd);
 		pthread_cond_broadcast(&changed);
 		pthread_mutex_unlock(&lock);
 		FAIL_POINT("mfs/writer-closes");
@@ -177,11 +193,13 @@ void writer_freep(struct writer **w)
 	writer_free(*w);
 }
 
-void writer_locks(struct writer *w)
+void writer_locks(struct writer *w, int fd)
 {
 	if (!w)
 		return;
 	pthread_mutex_lock(&lock);
+	if (w->file->mappers && !w->file->locked)
+		local_maps_release(fd);
 	w->file->locked = true;
 	pthread_cond_broadcast(&changed);
 	pthread_mutex_unlock(&lock);
@@ -275,15 +293,6 @@ static bool is_known(const struct file_key *key, const struct session *s)
 	return f;
 }
 
-/* A read lease cannot be had while anybody has the file open for writing. */
-static bool is_written(int fd)
-{
-	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_RDLCK) < 0)
-		return errno == EAGAIN;
-	fcntl(fd, F_SETLEASE, F_UNLCK);
-	return false;
-}
-
 static bool has_lock(int fd)
 {
 	struct flock fl = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -317,7 +326,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	pthread_mutex_unlock(&lock);
 	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
 	end = deleg_now() + LOCAL_MS;
-	while (file >= 0 && is_written(file)) {
+	while (file >= 0 && lease_has_writer(file)) {
 		/* Another request may have opened the file meanwhile. */
 		if (has_lock(file) || has_client_writer(&key))
 			return false;
@@ -330,4 +339,27 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 		nanosleep(&tick, NULL);
 	}
 	return false;
+}
+
+static bool has_lockless_mapper(const struct file_key *key)
+{
+	const struct written *f = find(key);
+
+	return f && f->mappers && !f->locked;
+}
+
+bool writers_wait_until_mappable(int fd)
+{
+	const uint64_t end = deleg_now() + LOCK_MS;
+	struct file_key key;
+	bool mappable;
+
+	if (!key_of(fd, &key) || has_lock(fd))
+		return true;
+	pthread_mutex_lock(&lock);
+	while (has_lockless_mapper(&key) && deleg_now() < end)
+		wait_until(end);
+	mappable = !has_lockless_mapper(&key);
+	pthread_mutex_unlock(&lock);
+	return mappable;
 }

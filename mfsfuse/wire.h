@@ -60,8 +60,8 @@ enum mfs_op {
 	MFS_OP_RMDIR = 25,   /* name */
 	MFS_OP_RENAME = 26,  /* a: flags; body: fh of new directory, string old, string new */
 
-	/* With MFS_FEATURE_MAPS, these two also have c: 1 = say whether the file may be mapped ->
-	 * a: 1 = it must not be. */
+	/* With MFS_FEATURE_MAPS, these two also have c: enum mfs_map_check -> a: 1 = the file must
+	 * not be mapped. */
 	MFS_OP_OPEN = 30,      /* file: new number, a: flags -> attr */
 	MFS_OP_CREATE = 31,    /* file, a: flags, b: mode; name -> attr */
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
@@ -82,6 +82,7 @@ enum mfs_op {
 	/* For root only. file -> a: how others have it open (enum mfs_use). Older servers: ENOSYS.
 	 */
 	MFS_OP_USES = 45,
+	MFS_OP_MAPPED = 46, /* answers ASK_MAPPED. a: its number, b: 1 = yes; no reply */
 
 	MFS_OP_SETXATTR = 50,    /* a: flags; body: string name, value */
 	MFS_OP_GETXATTR = 51,    /* a: size, 0 = ask; name -> a: size, value */
@@ -110,6 +111,8 @@ enum mfs_op {
 	/* node as in EVENTS, a: events; the name in that directory, or none. c: the same number in
 	 * two of them: the old and the new name of one thing. */
 	MFS_OP_EVENT = 0x8001,
+	/* With MFS_FEATURE_MAPPERS. node, a: number. Does a program share memory through it? */
+	MFS_OP_ASK_MAPPED = 0x8002,
 };
 
 enum mfs_feature {
@@ -117,6 +120,16 @@ enum mfs_feature {
 	MFS_FEATURE_PATCH = 2, /* MFS_OP_PATCH */
 	MFS_FEATURE_EVENTS = 4,
 	MFS_FEATURE_MAPS = 8, /* see MFS_OP_OPEN */
+	MFS_FEATURE_MAPPERS = 16,
+};
+
+enum mfs_map_check {
+	MFS_MAP_UNCHECKED = 0,
+	MFS_MAP_REFUSABLE = 1, /* the client can keep programs from mapping the file */
+	/* With MFS_FEATURE_MAPPERS: */
+	MFS_MAP_UNREFUSABLE =
+		2,           /* it cannot: OPEN fails with EBUSY if another node maps the file */
+	MFS_MAP_REFUSED = 3, /* it does so already */
 };
 
 /* In `b` of a reply: what the client may keep until it is recalled. `c` is then the age of the

@@ -397,6 +397,13 @@ mapped_by_one() {
 	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d"
 }
 
+mapped_at_home() {
+	printf '%s\n' 6.14 "$(uname -r)" | sort -CV || skip "this kernel does not ask before it maps a file"
+	[[ $(stat -f -c %T "$home") =~ ext|xfs|btrfs ]] || skip "this file system does not ask before it maps a file"
+	fresh maps-home
+	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d" home
+}
+
 told_of_changes() {
 	fresh inotify
 	timeout 120 python3 "$tools/inotify.py" "$A/$d" "$home/$d"
@@ -829,6 +836,7 @@ run_all() { # FILE-SYSTEM
 	step "$on mappings, shared and private" mapped
 	step "$on nodes share memory through a file with locks" shared_memory
 	step "$on without locks only one node can map a file that several write to" mapped_by_one
+	[ "$1" = overlayfs ] || step "$on without locks home cannot map a file that a client writes" mapped_at_home
 	# overlayfs does not tell of all changes.
 	[ "$1" = overlayfs ] || step "$on programs hear of changes made elsewhere" told_of_changes
 	step "$on holes" sparse

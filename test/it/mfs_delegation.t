@@ -166,14 +166,18 @@ requests() {
 	assert_between $((after - before)) 1 149 "requests of a compilation"
 }
 
-# truncate(1) does not wait for who has read the file.
-truncated() {
-	local i
-	for i in 1 2 3 4 5; do lab sh -u alice n1 sh -c "echo text >/home/alice/data$i"; done
-	sleep 1.5 # as above
-	for i in 1 2; do lab sh n2 sh -c 'cat /mfs/1/home/alice/data?' >/dev/null; done
-	for i in 1 2 3 4 5; do lab sh -u alice n1 truncate -s 0 "/home/alice/data$i"; done
-	assert_eq "$(lab sh n2 sh -c 'cat /mfs/1/home/alice/data? | wc -c')" 0
+read_until_leased() { # FILE
+	lab sh n2 cat "/mfs/1$1" >/dev/null
+	lab sh n1 grep -q "LEASE *ACTIVE.*:$(lab sh n1 stat -c %i "$1") " /proc/locks
+}
+
+# truncate(1) opens with O_NONBLOCK, so it does not wait for a lease.
+truncated() { # USER FILE
+	lab sh -u "$1" n1 sh -c "echo text >$2"
+	wait_for 20 read_until_leased "$2"
+	assert_eq "$(lab sh -u "$1" n1 cat "$2")" text
+	lab sh -u "$1" n1 truncate -s 0 "$2"
+	assert_eq "$(lab sh n2 cat "/mfs/1$2")" ""
 }
 
 # kept_open FILE: the server has it open, and not only what names it
@@ -244,7 +248,8 @@ try "names, changed at home and by others" step names 1 2 40
 try "contents: read, mapped, cut, replaced, removed" step contents 48
 try "who may look at them" step access 6
 try "... who was refused is let in when he may" let_in
-try "a user's file that others have read can be truncated" truncated
+try "a user can truncate a file that another node keeps" truncated alice /home/alice/data
+try "... and so can root" truncated root /srv/delegation/log
 try "a file that is closed while the right to keep it ends is closed at its node, too" closed_meanwhile
 try "directories: what is in them, their times, who may read them" step directories
 try "a client sees the mode that it has just given to a directory" own_change

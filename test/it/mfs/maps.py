@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A file that several nodes write to without locks can be mapped on one of them.
 
-usage: maps.py A B HOME: the same directory through two clients, and where it is
+usage: maps.py A B HOME [home]: the same directory through two clients, and where it is; "home": try mappings there
 """
 import errno
 import fcntl
@@ -10,7 +10,7 @@ import os
 import sys
 import time
 
-A, B, home = (way + "/f" for way in sys.argv[1:])
+A, B, home = (way + "/f" for way in sys.argv[1:4])
 RW = mmap.PROT_READ | mmap.PROT_WRITE
 
 
@@ -51,6 +51,25 @@ with open(home, "wb") as f:
     f.write(bytes(8192))
 os.chmod(home, 0o755)
 
+if sys.argv[4:]:
+    a = os.open(A, os.O_RDWR)
+    h = os.open(home, os.O_RDWR)
+    expect(map_error(h), errno.EBUSY, "a shared mapping at home")
+    expect(map_error(h, prot=mmap.PROT_READ), errno.EBUSY, "as LMDB maps its data")
+    expect(map_error(h, mmap.MAP_PRIVATE), 0, "a private one")
+    expect(map_error(os.open(home, os.O_RDONLY), prot=mmap.PROT_READ), 0, "one of a reader")
+    os.pwrite(h, b"home", 0)
+    assert os.pread(a, 4, 0) == os.pread(h, 4, 0) == b"home"
+    fcntl.lockf(h, fcntl.LOCK_SH)
+    expect(map_error(h), 0, "with a lock at home")
+    fcntl.lockf(h, fcntl.LOCK_UN)
+    os.close(a)
+    os.close(expect_soon(home, "when the client has closed the file"))
+    a = expect_soon(A, "when home came first", errno.ENODEV)
+    again = os.open(A, os.O_RDWR)
+    expect(map_error(os.open(home, os.O_RDWR)), 0, "beside a client that cannot map")
+    sys.exit()
+
 # The second node is refused, and everything but mapping works there.
 a = os.open(A, os.O_RDWR)
 memory = mmap.mmap(a, 4096)
@@ -90,6 +109,17 @@ b = expect_soon(B, "alone")
 expect(map_error(a, prot=mmap.PROT_READ), 0, "to read what another node writes")
 os.close(a)
 os.close(b)
+
+# A node that has a reader cannot refuse mappings. It refuses the open, but only while there is a mapping elsewhere.
+a = expect_soon(A, "before the reader")
+reader = os.open(B, os.O_RDONLY)
+memory = mmap.mmap(a, 4096)
+expect(error_of(os.open, B, os.O_RDWR), errno.EBUSY, "beside a reader, mapped elsewhere")
+expect(error_of(os.open, B, os.O_WRONLY), 0, "only to write")
+memory.close()
+expect(error_of(os.open, B, os.O_RDWR), 0, "beside a reader, not mapped elsewhere")
+os.close(reader)
+os.close(a)
 
 # Who uses locks knows what he does.
 a = expect_soon(A, "the other way round")
