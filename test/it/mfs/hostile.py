@@ -111,7 +111,9 @@ assert q.is_closed()
 
 # Bodies that are cut, and noise.
 for op in range(70):
-    if op in (1, 2, 3):
+    if op == 46:  # an answer to a question that nobody has asked; it gets no reply
+        p.send(op, a=random.getrandbits(64), b=1)
+    if op in (1, 2, 3, 46):
         continue
     for n in (0, 1, 7, 39, 40, 41, 64):
         q = p.call(op, random.randbytes(n), node=inside, uid=1001, gid=1001, file=3, a=random.getrandbits(64))

@@ -138,11 +138,9 @@ def keep(p, f, name=None):
 
 def is_leased(path):
     """Whoever writes to it would have to wait."""
-    try:
-        os.close(os.open(path, os.O_WRONLY | os.O_NONBLOCK))
-    except BlockingIOError:
-        return True
-    return False
+    inode = f":{os.stat(path).st_ino} "
+    with open("/proc/locks") as locks:
+        return any("LEASE" in line and inode in line for line in locks)
 
 
 # ---------------------------------------------------------------- steps
@@ -206,9 +204,11 @@ def lost_client(_):
     assert p.call(CREATE, b"new", node=parent, file=1, a=os.O_RDWR, b=0o600)[0] == 0
     as_user(p, BOB)
     assert is_leased(path)
+    writer = subprocess.Popen(["truncate", "-s", "0", path])
     assert p.call(PING)[0] == 0
     p.send(RECALLED, a=p.told(RECALL).a)
     wait_for("a lost client holds up who writes", lambda: not is_leased(path))
+    assert writer.wait() == 0
 
 
 def recalled_twice(_):
