@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ckpt/late_list.h"
+#include "ckpt/engine_priv.h"
 #include "ckpt/leftover.h"
 #include "ckpt/named_sockets.h"
 #include "ckpt/spawn.h"
@@ -27,31 +27,12 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/msg.h"
-#include "common/preamble.h"
 
 #define PROGRAM "mosix-ckpt"
 /* A criu without its worker puts the source's processes back in order; when it takes longer than
  * this it has to be killed. */
 #define CRIU_GRACE_S 20
 #define FREE_GRACE_MS 3000
-#define GIVE_UP_MS 500
-
-struct engine {
-	enum engine_role role;
-	pid_t pid; /* of the worker; 0 once reaped */
-	int pidfd;
-	int criu;  /* pidfd, or -1 */
-	int timer; /* runs while criu is alone */
-	int ep;
-	struct chan *chan;             /* NULL once the worker has closed it */
-	Worker__Event *msg;            /* what the caller's event points into */
-	Worker__Event *last;           /* the final event, kept until all have gone */
-	bool over;                     /* the final event is delivered */
-	struct engine_restore restore; /* destination: as it was asked for, and what it may leave */
-	char *ghosts;
-	size_t ghosts_len;
-	struct late_list late;
-};
 
 /* ------------------------------------------------------------------ start */
 
@@ -443,7 +424,7 @@ int engine_next(struct engine *en, struct engine_event *ret)
 
 /* ------------------------------------------------------------------ commands */
 
-static int command(struct engine *en, enum worker_frame type, const ProtobufCMessage *m, int fd)
+int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMessage *m, int fd)
 {
 	int r;
 
@@ -456,168 +437,7 @@ static int command(struct engine *en, enum worker_frame type, const ProtobufCMes
 	return r;
 }
 
-static ProtobufCBinaryData bytes(const void *data, size_t len)
+void engine_wait_worker(const struct engine *en, int timeout_ms)
 {
-	return (ProtobufCBinaryData){.len = len, .data = (uint8_t *)(uintptr_t)data};
-}
-
-static char *str(const char *s)
-{
-	return (char *)(uintptr_t)s;
-}
-
-static void mounts_to(const struct engine_mount *m, size_t n, Worker__Mount *to,
-		      Worker__Mount **list)
-{
-	for (size_t i = 0; i < n; i++) {
-		worker__mount__init(&to[i]);
-		to[i].key = str(m[i].key);
-		to[i].mountpoint = str(m[i].mountpoint);
-		to[i].source = str(m[i].source);
-		to[i].has_of_home = true;
-		to[i].of_home = m[i].of_home;
-		list[i] = &to[i];
-	}
-}
-
-/* The list, and behind it the messages. free() it. */
-static Worker__Wait **waits_to(const struct call_waits *w, size_t *ret_count)
-{
-	size_t n = w->count < ENGINE_WAITS_MAX ? w->count : ENGINE_WAITS_MAX;
-	Worker__Wait **list = malloc(n * (sizeof(*list) + sizeof(**list)) + 1);
-	Worker__Wait *to = list ? (Worker__Wait *)(void *)(list + n) : NULL;
-
-	for (size_t i = 0; to && i < n; i++) {
-		worker__wait__init(&to[i]);
-		to[i].has_tid = to[i].has_usec = true;
-		to[i].tid = w->list[i].tid;
-		to[i].usec = w->list[i].usec;
-		list[i] = &to[i];
-	}
-	*ret_count = list ? n : 0;
-	return list;
-}
-
-/* Which job, and where it goes. */
-static void dump_to(const struct engine_dump *d, Worker__Dump *ret)
-{
-	worker__dump__init(ret);
-	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
-	ret->init = d->init;
-	ret->cgroup = str(d->cgroup);
-	ret->address = str(d->address);
-	ret->port = d->port;
-	ret->token = bytes(d->token, PREAMBLE_TOKEN);
-	ret->key = bytes(d->key, ENGINE_KEY_SIZE);
-}
-
-int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
-{
-	Worker__Dump m;
-
-	dump_to(d, &m);
-	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
-	m.stream_version = d->stream_version;
-	m.copy = memory;
-	m.bandwidth = d->bandwidth;
-	m.downtime = d->downtime;
-	return command(en, WORKER_COPY, &m.base, -1);
-}
-
-int engine_watch(struct engine *en, pid_t pid, int uffd)
-{
-	Worker__Watch m = WORKER__WATCH__INIT;
-
-	m.has_pid = true;
-	m.pid = pid;
-	return command(en, WORKER_WATCH, &m.base, uffd);
-}
-
-int engine_paused(struct engine *en, bool ok)
-{
-	Worker__Paused m = WORKER__PAUSED__INIT;
-
-	m.has_ok = true;
-	m.ok = ok;
-	return command(en, WORKER_PAUSED, &m.base, -1);
-}
-
-int engine_dump(struct engine *en, const struct engine_dump *d)
-{
-	_cleanup_free_ Worker__Wait **waits = NULL;
-	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
-	Worker__Dump m;
-
-	if (d->mount_count > ENGINE_MOUNTS_MAX || d->state_len > ENGINE_STATE_MAX)
-		return -E2BIG;
-	dump_to(d, &m);
-	mounts_to(d->mounts, d->mount_count, mounts, list);
-	m.mounts = list;
-	m.n_mounts = d->mount_count;
-	m.external_ttys = (char **)(uintptr_t)d->external_ttys;
-	m.n_external_ttys = d->external_tty_count;
-	m.has_state = true;
-	m.state = bytes(d->state, d->state_len);
-	if (d->waits)
-		m.waits = waits = waits_to(d->waits, &m.n_waits);
-	return command(en, WORKER_DUMP, &m.base, -1);
-}
-
-int engine_decide(struct engine *en, bool commit)
-{
-	Worker__Decide m = WORKER__DECIDE__INIT;
-
-	m.has_commit = true;
-	m.commit = commit;
-	return command(en, WORKER_DECIDE, &m.base, -1);
-}
-
-void engine_give_up(struct engine *en, const char *why)
-{
-	Worker__Decide m = WORKER__DECIDE__INIT;
-
-	m.has_commit = true;
-	m.text = str(why);
-	if (command(en, WORKER_DECIDE, &m.base, -1) == 0 && chan_flush(en->chan, GIVE_UP_MS) == 0)
-		wait_pidfd(en->pidfd, GIVE_UP_MS);
-}
-
-int engine_recv(struct engine *en, int bulk, const uint8_t key[ENGINE_KEY_SIZE])
-{
-	_cleanup_fd_ int fd = bulk;
-	Worker__Recv m = WORKER__RECV__INIT;
-
-	m.has_key = true;
-	m.key = bytes(key, ENGINE_KEY_SIZE);
-	return command(en, WORKER_RECV, &m.base, fd);
-}
-
-static int send_inherit(struct engine *en, const struct engine_inherit *in)
-{
-	Worker__Inherit m = WORKER__INHERIT__INIT;
-
-	m.key = str(in->key);
-	return command(en, WORKER_INHERIT, &m.base, in->fd);
-}
-
-int engine_restore(struct engine *en, const struct engine_restore *r)
-{
-	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
-	Worker__Restore m = WORKER__RESTORE__INIT;
-	int err = 0;
-
-	if (r->mount_count > ENGINE_MOUNTS_MAX || r->inherit_count > ENGINE_INHERIT_MAX)
-		return -E2BIG;
-	en->restore = *r;
-	for (size_t i = 0; err == 0 && i < r->inherit_count; i++)
-		err = send_inherit(en, &r->inherit[i]);
-	if (err < 0)
-		return err;
-	mounts_to(r->mounts, r->mount_count, mounts, list);
-	m.root = str(r->root);
-	m.cgroup = str(r->cgroup);
-	m.has_late = m.late = true;
-	m.mounts = list;
-	m.n_mounts = r->mount_count;
-	return command(en, WORKER_RESTORE, &m.base, -1);
+	wait_pidfd(en->pidfd, timeout_ms);
 }

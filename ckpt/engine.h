@@ -34,6 +34,7 @@
 #include "common/steps.h"
 
 struct late_pages;
+struct rights_user;
 
 #define ENGINE_KEY_SIZE 32
 #define ENGINE_STREAM_VERSION 2 /* of the image connection: see ckpt/xfer.h */
@@ -112,19 +113,22 @@ struct engine_dump {
 	uint32_t bandwidth;      /* engine_copy(): Mbit/s at most; 0 = no limit */
 	uint32_t downtime;       /* … ends when the rest is sent in so many milliseconds */
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
+	bool checkpoint;         /* the stream goes to a file, which @address names … */
+	int store;               /* … through this socket (borrowed), which engine_copy() needs */
 	const void *state;       /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
 };
 
 struct engine_restore {
-	/* All of it must stay until engine_free(). */
+	/* All but @user must stay until engine_free(). */
 	const char *root;   /* where the job's "/" is bound */
 	const char *cgroup; /* v2 path of the new copy: existing, empty, thawed */
 	const struct engine_mount *mounts;
 	size_t mount_count;
 	const struct engine_inherit *inherit;
 	size_t inherit_count;
+	const struct rights_user *user; /* of a checkpoint; NULL in a move */
 };
 
 /* Starts the worker. @cgroup (destination): restored tasks are born in it. @worker_cgroup: where
@@ -158,9 +162,10 @@ void engine_give_up(struct engine *en, const char *why);
  * removes the links in the job's directories that the dump made and a restore would need, and makes
  * the job's sockets reachable. */
 void engine_tidy(pid_t init, const char *cgroup);
-/* Destination. @bulk is taken: an accepted connection behind its preamble; TLS server. When the
+/* Destination. @bulk is taken: an accepted connection behind its preamble; TLS server. Without
+ * @key it is a socket to mosix-store. When the
  * restore fails the worker has killed what was in the cgroup. */
-int engine_recv(struct engine *en, int bulk, const uint8_t key[ENGINE_KEY_SIZE]);
+int engine_recv(struct engine *en, int bulk, const uint8_t *key);
 int engine_restore(struct engine *en, const struct engine_restore *r);
 /* Destination, after ENGINE_RESTORED: do processes of the job miss memory, which the caller is to
  * give them while they run? */

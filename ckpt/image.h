@@ -15,6 +15,9 @@
 #define IMAGE_MAGIC_REMAP_FPATH 0x59133954u
 #define IMAGE_MAGIC_FILE_LOCKS 0x54323616u
 
+/* Types of the entries in files.img. */
+enum { IMAGE_FILE_FIFO = 3, IMAGE_FILE_INOTIFY = 8, IMAGE_FILE_FANOTIFY = 12 };
+
 /* Is it an image of that kind? */
 int image_check(const uint8_t *img, size_t len, uint32_t magic); /* 0 or -EBADMSG */
 

@@ -16,7 +16,6 @@
 
 #define MODE_COMPAT 2u
 #define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
-#define TYPE_INOTIFY 8
 
 struct buffer {
 	uint8_t *data;
@@ -100,7 +99,8 @@ static bool accept_file(Image__RegFile *f, const struct image_names *names)
 	if (!names || !f || !f->name || !(f->has_size || f->has_mode) ||
 	    !names->is_known(names->arg, f->name))
 		return false;
-	f->has_size = f->has_mode = false;
+	f->has_size = f->has_size && f->n_build_id && names->checks_programs;
+	f->has_mode = false;
 	return true;
 }
 
@@ -212,7 +212,7 @@ static int is_inotify(const uint8_t *entry, size_t len)
 
 	if (!f)
 		return len > CHAN_FRAME_MAX ? 1 : -EBADMSG;
-	return f->has_type && f->type == TYPE_INOTIFY;
+	return f->has_type && f->type == IMAGE_FILE_INOTIFY;
 }
 
 int image_has_inotify(const uint8_t *img, size_t len)

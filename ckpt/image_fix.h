@@ -25,6 +25,7 @@ int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_le
 struct image_names {
 	bool (*is_known)(const void *arg, const char *name);
 	const void *arg;
+	bool checks_programs; /* criu still refuses a program or library that was rebuilt */
 };
 
 /*

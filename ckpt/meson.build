@@ -33,6 +33,7 @@ lib_ckpt = static_library('ckpt',
   'criu_rpc.c',
   'criu_usable.c',
   'engine.c',
+  'engine_command.c',
   'inject.c',
   'late_list.c',
   'late_pages.c',
@@ -61,6 +62,9 @@ dep_ckpt = declare_dependency(
 lib_ckpt_worker = static_library('ckpt-worker',
   'amx.c',
   'attributes.c',
+  'checkpoint/file.c',
+  'checkpoint/rights.c',
+  'checkpoint/series.c',
   'codec.c',
   'criu_log.c',
   'event_queue.c',
@@ -100,6 +104,12 @@ dep_ckpt_worker = declare_dependency(
 )
 
 executable('mosix-ckpt', 'worker.c',
+  dependencies: dep_ckpt_worker,
+  install: true,
+  install_dir: libexecdir,
+)
+
+executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/save.c',
   dependencies: dep_ckpt_worker,
   install: true,
   install_dir: libexecdir,

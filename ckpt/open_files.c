@@ -35,6 +35,7 @@ static const char *const links[] = {"cwd", "root", "exe"};
 struct mapping {
 	uint64_t start, end;
 	uint64_t file; /* the same for neighbours that map the same file */
+	bool shared;   /* it may allow writes that its neighbour does not */
 };
 
 struct process {
@@ -130,10 +131,12 @@ static bool parse_mapping(const char *line, struct mapping *ret)
 {
 	unsigned int major, minor;
 	unsigned long inode;
+	char sharing;
 
-	if (sscanf(line, "%lx-%lx %*s %*s %x:%x %lu", &ret->start, &ret->end, &major, &minor,
-		   &inode) != 5)
+	if (sscanf(line, "%lx-%lx %*3c%c %*s %x:%x %lu", &ret->start, &ret->end, &sharing, &major,
+		   &minor, &inode) != 6)
 		return false;
+	ret->shared = sharing == 's';
 	ret->file = inode ? inode ^ (uint64_t)major << 52 ^ (uint64_t)minor << 32 : 0;
 	return ret->file;
 }
@@ -289,7 +292,7 @@ static int add_mappings(struct record *rec)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < p->map_count; i++) {
-		if (i == 0 || p->maps[i].file != p->maps[i - 1].file)
+		if (i == 0 || p->maps[i].shared || p->maps[i].file != p->maps[i - 1].file)
 			r = add_place(rec, PLACE_MAPPING | p->maps[i].start);
 	}
 	return r;
@@ -355,6 +358,7 @@ int open_files_record(const struct open_files_job *job, Worker__Extra *x)
 /* ------------------------------------------------------------------ the destination */
 
 struct comparison {
+	const struct open_files_job *job;
 	const Worker__Extra *extra;
 	const char *ghosts;
 	size_t ghosts_len;
@@ -379,25 +383,63 @@ static bool is_ghost(const struct comparison *c, const char *name)
 	return false;
 }
 
+static void read_place_name(const struct process *p, uint64_t place, char ret[PATH_MAX])
+{
+	struct place at;
+	const ssize_t n =
+		place_path(p, place, &at) ? readlinkat(p->proc, at.path, ret, PATH_MAX - 1) : 0;
+
+	if (n > 0)
+		ret[n] = '\0';
+	else
+		strcpy(ret, "A file of the job");
+}
+
+/* Returns the rights that the place gives to the process: R_OK, … */
+static int access_of(const struct process *p, uint64_t place)
+{
+	struct stat link;
+	struct place at;
+
+	if (place & PLACE_LINK)
+		return F_OK;
+	if (!place_path(p, place, &at) || fstatat(p->proc, at.path, &link, AT_SYMLINK_NOFOLLOW) < 0)
+		return R_OK | W_OK;
+	return (link.st_mode & S_IRUSR ? R_OK : 0) | (link.st_mode & S_IWUSR ? W_OK : 0);
+}
+
+static int check_rights(const struct comparison *c, const struct process *p, uint64_t place,
+			const struct statx *st)
+{
+	const int access = access_of(p, place);
+	const struct rights_user *user = c->job->user;
+	char name[PATH_MAX];
+
+	read_place_name(p, place, name);
+	/* An owner can give himself any right, and no name leads to a deleted file. */
+	if (st->stx_uid == user->uid || rights_allow(user, c->job->init, name, st, access) ||
+	    (is_ghost(c, name) && !(access & W_OK) && st->stx_mode & S_IROTH))
+		return 0;
+	return err_set(c->e, -ESTALE, "The job has %s open, which its user may no longer open.",
+		       name);
+}
+
 static int compare_place(const struct comparison *c, const struct process *p, uint64_t place,
 			 uint64_t inode)
 {
-	char name[PATH_MAX] = "A file of the job";
-	struct place at;
+	char name[PATH_MAX];
 	struct statx st;
-	ssize_t n;
+	const bool exists = look_at(p, place, &st) == 0;
+	bool same = exists && (st.stx_ino & INODE_MASK) == inode;
 
-	if (look_at(p, place, &st) == 0 && (st.stx_ino & INODE_MASK) == inode)
-		return 0;
-	if (place_path(p, place, &at)) {
-		n = readlinkat(p->proc, at.path, name, sizeof(name) - 1);
-		if (n > 0)
-			name[n] = '\0';
-		if (is_ghost(c, name))
-			return 0;
+	if (!same) {
+		read_place_name(p, place, name);
+		same = exists && is_ghost(c, name);
 	}
-	return err_set(c->e, -ESTALE,
-		       "%s was replaced by another file while the job moved. Try again.", name);
+	if (same)
+		return c->job->user ? check_rights(c, p, place, &st) : 0;
+	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name,
+		       c->job->user ? "after the checkpoint." : "while the job moved. Try again.");
 }
 
 static const Worker__OpenFiles *find_files(const Worker__Extra *x, pid_t pid)
@@ -432,7 +474,7 @@ static int compare_process(const struct comparison *c, pid_t pid)
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *x, const char *ghosts,
 		       size_t ghosts_len, struct err *e)
 {
-	const struct comparison c = {x, ghosts, ghosts_len, e};
+	const struct comparison c = {job, x, ghosts, ghosts_len, e};
 	_cleanup_free_ pid_t *pids = NULL;
 	int n, r = 0;
 

@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "ckpt/checkpoint/rights.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
@@ -23,6 +24,7 @@ struct open_files_job {
 	const char *cgroup;
 	Worker__Mount **mounts;
 	size_t mount_count;
+	const struct rights_user *user; /* who restores it from a checkpoint, or NULL */
 };
 
 /* Adds the files of all processes to @x. 0 or negative. */

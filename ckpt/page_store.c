@@ -2,7 +2,6 @@
 /* Each process has a file in which pages stand at their addresses, with holes between them. */
 #include "ckpt/page_store.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -123,14 +122,6 @@ static int find_process(struct page_store *s, uint32_t pid, struct process **ret
 	return 0;
 }
 
-static uint64_t get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
-}
-
 static bool is_range(uint64_t start, uint64_t end)
 {
 	return start % PAGE_SIZE == 0 && end % PAGE_SIZE == 0 && start < end && end <= ADDRESS_MAX;
@@ -155,7 +146,7 @@ static int write_pages(int fd, const uint8_t *data, size_t len, uint64_t address
 /* Checks the head of a frame that brings @len bytes of memory, and finds their process. */
 static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
 {
-	const uint64_t address = get64(head), owner = get64(head + 8);
+	const uint64_t address = xfer_get64(head), owner = xfer_get64(head + 8);
 
 	if (owner > UINT32_MAX || !is_range(address, address + len))
 		return -EPROTO;
@@ -172,7 +163,7 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 
 	len -= XFER_PAGES_HEAD;
 	r = admit_pages(s, body, len, &p);
-	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, get64(body));
+	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, xfer_get64(body));
 }
 
 /* False: that page has not come. */
@@ -192,19 +183,19 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	int r = len % 8 ? -EPROTO : admit_pages(s, body, count * PAGE_SIZE, &p);
 
 	for (size_t i = 0; r == 0 && i < count; i++) {
-		const uint64_t original = get64(body + XFER_PAGES_HEAD + i * 8);
+		const uint64_t original = xfer_get64(body + XFER_PAGES_HEAD + i * 8);
 
 		if ((i == 0 || original != previous) && !read_page(p->fd, original, page))
 			return -EPROTO;
 		previous = original;
-		r = write_pages(p->fd, page, PAGE_SIZE, get64(body) + i * PAGE_SIZE);
+		r = write_pages(p->fd, page, PAGE_SIZE, xfer_get64(body) + i * PAGE_SIZE);
 	}
 	return r;
 }
 
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 {
-	const uint64_t owner = get64(body);
+	const uint64_t owner = xfer_get64(body);
 	struct process *p;
 	int r;
 
@@ -214,7 +205,7 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 		return -EPROTO;
 	r = find_process(s, (uint32_t)owner, &p);
 	for (size_t at = 8; r == 0 && at < len; at += 16) {
-		const uint64_t start = get64(body + at), end = get64(body + at + 8);
+		const uint64_t start = xfer_get64(body + at), end = xfer_get64(body + at + 8);
 		const struct ranges *m = &p->map;
 
 		if (!is_range(start, end) || (m->count && m->list[m->count - 1].end > start))

@@ -2,9 +2,11 @@
 /* Sums stand in blocks for 2 MiB of memory each, as addresses are far apart. */
 #include "ckpt/page_sums.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#define XXH_STATIC_LINKING_ONLY /* declares XXH3_generateSecret() */
 #include <xxhash.h>
 
 #include "ckpt/memory.h"
@@ -12,7 +14,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define BLOCK_PAGES 512u
+#define BLOCK_PAGES PAGE_SUMS_BLOCK
 #define SECRET_SIZE 192
 #define PROBES 8u
 
@@ -168,4 +170,43 @@ int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges
 			r = ranges_add(ret, at, next);
 	}
 	return r;
+}
+
+/* ------------------------------------------------------------------ sums that are stored */
+
+void page_sums_use_key(struct page_sums *s, const uint8_t *key, size_t len)
+{
+	XXH3_generateSecret(s->secret, sizeof(s->secret), key, len);
+}
+
+bool page_sums_export(struct page_sums *s, struct page_sums_block *ret)
+{
+	struct block *b = s->blocks;
+
+	if (!b)
+		return false;
+	ret->number = htole64(b->number);
+	for (size_t i = 0; i < BLOCK_PAGES; i++) {
+		ret->sums[i][0] = htole64(b->sums[i].low64);
+		ret->sums[i][1] = htole64(b->sums[i].high64);
+	}
+	HASH_DEL(s->blocks, b);
+	free(b);
+	s->last = NULL;
+	return true;
+}
+
+int page_sums_import(struct page_sums *s, const struct page_sums_block *block)
+{
+	struct block *b = find_block(s, le64toh(block->number));
+
+	if (!b)
+		return -ENOMEM;
+	b->sent = 0;
+	for (size_t i = 0; i < BLOCK_PAGES; i++) {
+		b->sums[i] =
+			(XXH128_hash_t){le64toh(block->sums[i][0]), le64toh(block->sums[i][1])};
+		b->sent += !is_never(b->sums[i]);
+	}
+	return 0;
 }

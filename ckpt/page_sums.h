@@ -27,4 +27,21 @@ void page_sums_forget(struct page_sums *s, uint64_t address);
 /* Adds those pages of a range to @ret that were sent. 0 or -ENOMEM. */
 int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges *ret);
 
+/* ---------------------------------------------------------------- sums that are stored */
+
+#define PAGE_SUMS_BLOCK 512u
+
+/* The sums of neighbouring pages, little-endian. */
+struct page_sums_block {
+	uint64_t number;
+	uint64_t sums[PAGE_SUMS_BLOCK][2];
+};
+
+/* Makes the sums the same for everybody who has this secret key. Call it first. */
+void page_sums_use_key(struct page_sums *s, const uint8_t *key, size_t len);
+/* Takes one block out of @s. False: none is left. */
+bool page_sums_export(struct page_sums *s, struct page_sums_block *ret);
+/* 0 or -ENOMEM. */
+int page_sums_import(struct page_sums *s, const struct page_sums_block *block);
+
 #endif

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "ckpt/amx.h"
+#include "ckpt/checkpoint/rights.h"
 #include "ckpt/criu_log.h"
 #include "ckpt/extra.h"
 #include "ckpt/images.h"
@@ -135,6 +136,8 @@ static int on_post_dump(struct source *s)
 	steps_add(&s->w->steps, "criu has saved it");
 	criu_pause(s->criu, false); /* it may have finished just before it was to wait */
 	r = complete_shm(s);
+	if (r == 0 && s->cmd->checkpoint)
+		r = rights_check_images(s->images, &s->err);
 	if (r < 0)
 		return r;
 	/* Before the other node can have all images. */
@@ -360,7 +363,8 @@ static int step(struct source *s)
 
 static int check_command(const Worker__Dump *d)
 {
-	if (!d->cgroup || !d->address || d->init < 1 || d->port < 1 || d->port > 65535)
+	if (!d->cgroup || !d->address || d->init < 1 || (d->port < 1 && !d->checkpoint) ||
+	    d->port > 65535)
 		return -EPROTO;
 	if (d->token.len != PREAMBLE_TOKEN || d->key.len != ENGINE_KEY_SIZE)
 		return -EPROTO;
@@ -443,7 +447,7 @@ static int copy(struct source *s)
 
 	if (r < 0)
 		return err_sys(&s->err, r, "The guest asked for a copy in the wrong way");
-	r = source_connect(s);
+	r = s->cmd->checkpoint ? source_connect_store(s) : source_connect(s);
 	s->copies = s->cmd->copy;
 	s->packs = s->cmd->stream_version >= 2;
 	if (r == 0 && s->packs)

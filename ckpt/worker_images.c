@@ -23,7 +23,8 @@ static bool is_compared(const void *arg, const char *name)
 static int fix_image(void *arg, const char *name)
 {
 	struct destination *d = arg;
-	const struct image_names names = {is_compared, d};
+	/* After a checkpoint a new file can get the inode number of the old one. */
+	const struct image_names names = {is_compared, d, d->cmd->has_uid};
 	_cleanup_free_ uint8_t *img = NULL, *fixed = NULL;
 	size_t len, fixed_len;
 	bool core = strncmp(name, "core-", 5) == 0;

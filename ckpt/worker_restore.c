@@ -258,7 +258,10 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 
 static int compare_files(struct destination *d)
 {
-	const struct open_files_job job = {d->init, d->w->cgroup, d->cmd->mounts, d->cmd->n_mounts};
+	const struct rights_user user = {d->cmd->uid, d->cmd->gid, d->cmd->groups,
+					 d->cmd->n_groups};
+	const struct open_files_job job = {d->init, d->w->cgroup, d->cmd->mounts, d->cmd->n_mounts,
+					   d->cmd->has_uid ? &user : NULL};
 	int r = open_files_compare(&job, d->extra, d->ghosts, d->ghosts_len, &d->err);
 
 	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
@@ -354,12 +357,13 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	uint64_t memory;
 	int r;
 
-	if (!m || m->key.len != ENGINE_KEY_SIZE || fd < 0 || d->net) {
+	if (!m || (m->has_key && m->key.len != ENGINE_KEY_SIZE) || fd < 0 || d->net) {
 		fd_close(fd);
 		return -EPROTO;
 	}
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	r = stream_new_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data);
+	r = m->has_key ? stream_new_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
+		       : stream_new_plain(&d->net, fd);
 	if (r < 0)
 		return r;
 	d->net_events = POLLIN;
@@ -465,6 +469,12 @@ static int wait_for(struct destination *d, struct pollfd *p)
 	r = feel(d);
 	if (r < 0)
 		return r;
+	if (d->idle_ms >= WORKER_STALL_MS && d->started && d->cmd->has_uid)
+		return err_set(
+			&d->err, -ETIMEDOUT,
+			"The restore has waited for %d seconds. Does another program, or the "
+			"original job, hold a file lock that the saved job had?",
+			WORKER_STALL_MS / 1000);
 	if (d->idle_ms >= WORKER_STALL_MS)
 		return err_set(&d->err, -ETIMEDOUT,
 			       "Nothing came for %d seconds while the job was moved here.",

@@ -95,6 +95,14 @@ int source_connect(struct source *s)
 	return 0;
 }
 
+int source_connect_store(struct source *s)
+{
+	const int fd = chan_take_fd(s->w->chan);
+	int r = fd < 0 ? -EPROTO : stream_new_plain(&s->net, fd);
+
+	return r < 0 ? err_sys(&s->err, r, "Cannot write %s", s->cmd->address) : 0;
+}
+
 int source_reserve(struct source *s)
 {
 	_cleanup_free_ pid_t *pids = NULL;
@@ -120,7 +128,7 @@ double source_link_speed(const struct source *s)
 static int queue_extra(struct source *s)
 {
 	const struct open_files_job job = {s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
-					   s->cmd->n_mounts};
+					   s->cmd->n_mounts, NULL};
 	const struct extra_time time = {
 		.waits = s->cmd->waits,
 		.wait_count = s->cmd->n_waits,

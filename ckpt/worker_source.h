@@ -46,6 +46,8 @@ struct source {
 
 /* The image connection. Waits until it is up. */
 int source_connect(struct source *s);
+/* Takes the socket to mosix-store as the image connection. */
+int source_connect_store(struct source *s);
 /* Has the destination reserve memory for the job. */
 int source_reserve(struct source *s);
 /* Returns the bytes per second that the connection has lately delivered; HUGE_VAL: not known yet.

@@ -63,6 +63,14 @@ int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret)
 	return 0;
 }
 
+uint64_t xfer_get64(const uint8_t *p)
+{
+	uint64_t v;
+
+	memcpy(&v, p, sizeof(v));
+	return le64toh(v);
+}
+
 int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms)
 {
 	struct xfer_head h = {.kind = why ? XFER_FAIL : XFER_OK};

@@ -67,6 +67,8 @@ struct xfer_head {
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER]);
+/* Reads a u64 of a body. */
+uint64_t xfer_get64(const uint8_t *p);
 /* Writes OK, or FAIL with @why. */
 int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms);
 /* 0 or -EPROTO; checks what each kind may have for a length. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The receiving end: nothing that comes is believed before it is checked. */
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -107,17 +106,9 @@ const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_le
 	return x->extra.data;
 }
 
-static uint64_t get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
-}
-
 uint64_t xfer_receiver_need(const struct xfer_receiver *x)
 {
-	return get64(x->need.data);
+	return xfer_get64(x->need.data);
 }
 
 /* ------------------------------------------------------------------ bodies */
@@ -237,7 +228,7 @@ static int take_end(struct xfer_receiver *x)
 
 	if (!f)
 		return -EPROTO;
-	if (get64(x->buf) != f->size || get64(x->buf + 8) != XXH3_64bits_digest(f->hash))
+	if (xfer_get64(x->buf) != f->size || xfer_get64(x->buf + 8) != XXH3_64bits_digest(f->hash))
 		return -EBADMSG;
 	XXH3_freeState(f->hash);
 	f->hash = NULL;
@@ -249,7 +240,7 @@ static int take_done(struct xfer_receiver *x)
 {
 	if (!x->state.got || !x->extra.got || x->ended != x->count)
 		return -EPROTO;
-	if (get64(x->buf) != x->count || get64(x->buf + 8) != x->bytes)
+	if (xfer_get64(x->buf) != x->count || xfer_get64(x->buf + 8) != x->bytes)
 		return -EBADMSG;
 	x->all = true;
 	return XFER_GOT_ALL;

@@ -44,6 +44,10 @@ const struct subcommand ctl_subcommands[] = {
 	 "Moves the job to that node and prints how long it stood still. If the move fails,\n"
 	 "the job goes on where it was, and the reason is printed.",
 	 "mosixctl migrate 1.17 n2\nmosixctl migrate $! home"},
+	{"checkpoint", ctl_checkpoint, "jq", "PID|JOB FILE", "save a running job to a file",
+	 "Saves the job to FILE on its home node; the job goes on. 'mosix-run --restore FILE'\n"
+	 "starts a new job from that point. The job's own files are not saved.",
+	 "mosixctl checkpoint 1.17 run.ckpt"},
 	{"kill", ctl_kill, "", "[-SIGNAL] PID|JOB", "send a signal to a job",
 	 "Sends the signal, a name or a number, to the first process of the job; TERM if none\n"
 	 "is given. KILL ends all processes of the job.",

@@ -93,6 +93,8 @@ int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progre
 	    Mosix__Reply **ret);
 /* The same for a question that needs no more than its kind. */
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret);
+/* The same for a request about a job that shows progress, and that ^C cancels. */
+int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 
 /* Reads "PID" or "HOME.SEQ" into @q; 0 or CTL_USAGE. */
 int ctl_target(const char *text, Mosix__Request *q);
@@ -135,6 +137,7 @@ int ctl_ps(struct ctl *ctl);
 int ctl_ps_ended(struct ctl *ctl);
 int ctl_wait(struct ctl *ctl);
 int ctl_migrate(struct ctl *ctl);
+int ctl_checkpoint(struct ctl *ctl);
 int ctl_kill(struct ctl *ctl);
 int ctl_lock(struct ctl *ctl);
 int ctl_unlock(struct ctl *ctl);

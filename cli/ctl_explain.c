@@ -75,6 +75,8 @@ static int explain_json(const Mosix__Reply *m)
 		json_array_append_new(reasons, ctl_json_str(m->reasons[i]));
 	for (size_t i = 0; i < m->n_decisions; i++)
 		json_array_append_new(decisions, decision_json(m->decisions[i]));
+	if (m->checkpoint)
+		json_object_set_new(o, "checkpoint", ctl_json_str(m->checkpoint));
 	json_object_set_new(o, "movable", json_boolean(m->movable));
 	json_object_set_new(o, "reasons", reasons);
 	json_object_set_new(o, "decisions", decisions);
@@ -148,6 +150,11 @@ static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mo
 		_cleanup_free_ char *text = human_safe(m->reasons[i]);
 
 		printf("  %s\n", text ? text : "");
+	}
+	if (m->checkpoint) {
+		_cleanup_free_ char *text = human_safe(m->checkpoint);
+
+		puts(text ? text : "");
 	}
 	/* What was decided has a time, what would be now has none. */
 	if (m->n_decisions && !m->decisions[0]->at)

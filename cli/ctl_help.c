@@ -150,7 +150,7 @@ static void print_all(FILE *out)
 	fputs("Usage: mosixctl COMMAND [OPTION...] [ARG...]\n", out);
 	for (const struct subcommand *s = ctl_subcommands; s->text; s++) {
 		if (s->name)
-			fprintf(out, "  %-8s %-18s %s\n", s->name, s->args, s->text);
+			fprintf(out, "  %-10s %-18s %s\n", s->name, s->args, s->text);
 		else
 			fprintf(out, "\n%s:\n", s->text);
 	}

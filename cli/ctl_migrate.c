@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl migrate: moves a job, shows how far that is, and cancels it for ^C. */
-#include "cli/asker.h"
+/* mosixctl migrate: moves a job and reports how long that took. */
 #include "cli/ctl.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/jobid.h"
 #include "common/msg.h"
 #include <inttypes.h>
 #include <langinfo.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
-#include <unistd.h>
 
 /* Where the job ran before, and what people call the nodes: for the report alone, so that a
  * failure here is none. */
@@ -169,116 +163,6 @@ static int set_mode(const struct ctl *ctl, Mosix__Request *q)
 	return 0;
 }
 
-/* ------------------------------------------------------------------ the wait, and ^C */
-
-struct interrupts {
-	int fd; /* -1: our caller ignores SIGINT */
-	bool seen;
-};
-
-static sigset_t only_sigint(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	return set;
-}
-
-static void take_interrupts(struct interrupts *in)
-{
-	const sigset_t set = only_sigint();
-	struct sigaction before;
-
-	*in = (struct interrupts){.fd = -1};
-	if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN &&
-	    sigprocmask(SIG_BLOCK, &set, NULL) == 0)
-		in->fd = signalfd(-1, &set, SFD_CLOEXEC);
-}
-
-/* Asks for the end of the move, whose own answer then says how it has ended. */
-static void cancel(const Mosix__Request *move)
-{
-	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	_cleanup_(chan_freep) struct chan *chan = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	struct err e;
-	int r;
-
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_CANCEL;
-	q.has_job = move->has_job;
-	q.job = move->job;
-	q.has_pid = move->has_pid;
-	q.pid = move->pid;
-	r = client_connect(&chan, &e);
-	if (r == 0)
-		r = client_ask(chan, &q, NULL, NULL, &m, &e);
-	if (r < 0)
-		fprintf(stderr, "\nmosixctl: %s (^C once more ends the waiting alone)\n", e.text);
-}
-
-/* The next ^C ends this program, also while it waits for the answer to cancel(). */
-static void on_interrupt(struct interrupts *in, const Mosix__Request *move)
-{
-	const sigset_t set = only_sigint();
-	struct signalfd_siginfo si;
-
-	if (read(in->fd, &si, sizeof(si)) != (ssize_t)sizeof(si))
-		return;
-	in->seen = true;
-	sigprocmask(SIG_UNBLOCK, &set, NULL);
-	cancel(move);
-}
-
-/* Waits for the last answer. 0 or negative. */
-static int wait_moved(struct asker *a, struct interrupts *in, const Mosix__Request *move,
-		      struct progress *progress, Mosix__Reply **ret, struct err *e)
-{
-	for (;;) {
-		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-		struct pollfd p[] = {asker_poll(a), {in->fd, POLLIN, 0}};
-		int r = asker_step(a, &m, e);
-
-		if (r < 0)
-			return r;
-		if (m && m->more) {
-			progress_show(m, progress);
-		} else if (m) {
-			r = client_error(m, e);
-			*ret = r < 0 ? NULL : steal_ptr(m);
-			return r;
-		} else if (poll(p, 2, -1) > 0 && p[1].revents) {
-			on_interrupt(in, move);
-		}
-	}
-}
-
-/* 0, or the exit status after having said why. */
-static int ask_to_move(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
-{
-	struct asker a = {.chan = ctl->chan};
-	struct interrupts in;
-	struct progress progress;
-	struct err e;
-	int r;
-
-	progress_init(&progress, ctl, NULL);
-	take_interrupts(&in);
-	r = asker_ask(&a, q, &e);
-	if (r == 0)
-		r = wait_moved(&a, &in, q, &progress, ret, &e);
-	ctl->chan = a.chan;
-	progress_wipe(&progress);
-	if (r < 0)
-		r = ctl_fail(CTL_FAILED, &e);
-	/* The shell learns that ^C ended this. */
-	if (r && in.seen)
-		raise(SIGINT);
-	fd_close(in.fd);
-	return r;
-}
-
 int ctl_migrate(struct ctl *ctl)
 {
 	_cleanup_(move_context_done) struct move_context x = {0};
@@ -301,7 +185,7 @@ int ctl_migrate(struct ctl *ctl)
 	q.has_op = true;
 	q.op = MOSIX__REQUEST_OP__OP_MIGRATE;
 	q.node = ctl->argv[1];
-	r = ask_to_move(ctl, &q, &reply);
+	r = ctl_ask_cancellable(ctl, &q, &reply);
 	if (!r && reply->n_steps)
 		qsort(reply->steps, reply->n_steps, sizeof(*reply->steps), by_time);
 	return r ? r : report_move(ctl, &q, reply, &x);

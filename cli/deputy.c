@@ -5,6 +5,7 @@
 #include "cli/human.h"
 #include "cli/job_start.h"
 #include "cli/node_list.h"
+#include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/fail.h"
 #include "common/fd.h"
@@ -55,6 +56,8 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 	*d = (struct deputy){.opts = opts, .sigfd = -1, .down_at = deputy_now()};
 	if (opts->detach)
 		user_io_init_null(&d->io);
+	else if (opts->saved)
+		user_io_init_like(&d->io, opts->saved->fields->spec);
 	else
 		user_io_init(&d->io, !opts->no_terminal);
 	deputy_stream_init(d);

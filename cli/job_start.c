@@ -3,6 +3,7 @@
 #include "cli/job_start.h"
 #include "cli/client.h"
 #include "cli/find_program.h"
+#include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/msg.h"
 #include <errno.h>
@@ -167,6 +168,21 @@ static void set_hints(struct parts *p, const struct run_opts *o, const struct jo
 	p->spec.job_class = o->job_class;
 }
 
+/* An older mosixd refuses fields that it does not know, so only those in use are sent. */
+static void set_checkpoints(struct parts *p, const struct run_opts *o)
+{
+	p->spec.has_checkpoint_every = p->spec.has_checkpoint_keep = o->checkpoint_every != 0;
+	p->spec.checkpoint_every = o->checkpoint_every;
+	p->spec.checkpoint_keep = o->keep;
+	p->spec.checkpoint_file = (char *)o->checkpoint_file;
+	p->spec.has_recover = p->spec.recover = o->recover;
+	p->spec.restore_file = (char *)o->restore;
+	if (o->saved) {
+		p->start.has_restore_head = true;
+		p->start.restore_head = o->saved->bytes;
+	}
+}
+
 static int send_error(int r, struct err *e)
 {
 	if (r == -EMSGSIZE || r == -ENOBUFS)
@@ -201,6 +217,7 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_terminal(&p, io);
 	set_options(&p, o, io);
 	set_hints(&p, o, allowed);
+	set_checkpoints(&p, o);
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, -1);
 	return r < 0 ? send_error(r, e) : 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosix-run: starts a job and stands for it. */
 #include "cli/deputy.h"
+#include "cli/run_checkpoint.h"
 #include "common/jobid.h"
 #include <errno.h>
 #include <stdio.h>
@@ -33,11 +34,17 @@ static int run(struct deputy *d)
 
 int main(int argc, char **argv)
 {
+	static struct run_checkpoint checkpoint;
 	struct run_opts opts;
+	struct err e;
 	struct deputy d;
 	int status;
 
 	run_opts_parse(&opts, argc, argv);
+	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0) {
+		fprintf(stderr, "mosix-run: %s\n", e.text);
+		return RUN_EXIT_FAILED;
+	}
 	deputy_init(&d, &opts);
 	status = run(&d);
 	deputy_done(&d);

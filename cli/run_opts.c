@@ -2,6 +2,7 @@
 /* mosix-run's command line. Options end at the program's name: what follows is the program's. */
 #include "cli/run_opts.h"
 #include "cli/version.h"
+#include "common/checkpoint_head.h"
 #include <argp.h>
 #include <ctype.h>
 #include <errno.h>
@@ -9,6 +10,8 @@
 #include <string.h>
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
+
+enum { OPT_EVERY = 256, OPT_FILE, OPT_KEEP, OPT_RECOVER, OPT_RESTORE };
 
 static const struct argp_option options[] = {
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
@@ -25,6 +28,14 @@ static const struct argp_option options[] = {
 	{"detach", 'd', NULL, 0, "print the job's number and leave it alone", 0},
 	{"output", 'o', "FILE", 0, "with --detach: write what the job prints to FILE", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
+	{NULL, 0, NULL, 0, "Checkpoints:", 1},
+	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
+	 1},
+	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 1},
+	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 1},
+	{"recover", OPT_RECOVER, NULL, 0,
+	 "with --detach: go on from the last checkpoint when the job's node dies", 1},
+	{"restore", OPT_RESTORE, "FILE", 0, "go on from the checkpoint FILE; give no program", 1},
 	{0},
 };
 
@@ -57,13 +68,72 @@ static uint32_t parse_class(struct argp_state *state, const char *text)
 	return (uint32_t)(*text - '0');
 }
 
+static uint32_t parse_seconds(struct argp_state *state, const char *text)
+{
+	static const struct {
+		const char *name;
+		double seconds;
+	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
+	char *end;
+	const double number = strtod(text, &end);
+
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+		const double seconds = number * units[i].seconds;
+
+		if (strcasecmp(end + strspn(end, " "), units[i].name) == 0 && seconds >= 1 &&
+		    seconds <= UINT32_MAX)
+			return (uint32_t)seconds;
+	}
+	argp_error(state, "'%s' is no time of a second or more: write it like 90s, 10m or 2h",
+		   text);
+	return 0;
+}
+
+static uint32_t parse_keep(struct argp_state *state, const char *text)
+{
+	char *end;
+	const long n = strtol(text, &end, 10);
+
+	if (*end || n < 1 || n > CHECKPOINT_KEEP_MAX)
+		argp_error(state, "--keep needs a number from 1 to %u, not '%s'",
+			   CHECKPOINT_KEEP_MAX, text);
+	return (uint32_t)n;
+}
+
+static error_t parse_checkpoint_option(int key, const char *arg, struct argp_state *state)
+{
+	struct run_opts *o = state->input;
+
+	if (key == OPT_EVERY)
+		o->checkpoint_every = parse_seconds(state, arg);
+	else if (key == OPT_KEEP)
+		o->keep = parse_keep(state, arg);
+	else if (key == OPT_FILE)
+		o->checkpoint_file = arg;
+	else if (key == OPT_RESTORE)
+		o->restore = arg;
+	else if (key == OPT_RECOVER)
+		o->recover = true;
+	else
+		return ARGP_ERR_UNKNOWN;
+	return 0;
+}
+
 static void check_options(struct argp_state *state, const struct run_opts *o)
 {
 	const struct {
 		bool wrong;
 		const char *text;
 	} rules[] = {
-		{!o->argc, "no program was given"},
+		{!o->argc && !o->restore, "no program was given"},
+		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
+		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
+		{!o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover),
+		 "--keep, --checkpoint-file and --recover need --checkpoint-every"},
+		{o->checkpoint_file && !*basename(o->checkpoint_file),
+		 "--checkpoint-file needs the name of a file"},
+		{o->recover && !o->detach,
+		 "--recover needs --detach: input from a terminal or pipe cannot be read again"},
 		{o->home && o->node, "--home and --node exclude each other"},
 		{o->home && o->on, "--home and --on exclude each other"},
 		{o->home && o->best, "--home and --best exclude each other"},
@@ -142,7 +212,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		check_options(state, o);
 		return 0;
 	default:
-		return ARGP_ERR_UNKNOWN;
+		return parse_checkpoint_option(key, arg, state);
 	}
 }
 
@@ -151,7 +221,7 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 	static const struct argp argp = {
 		.options = options,
 		.parser = parse_option,
-		.args_doc = "PROGRAM [ARG...]",
+		.args_doc = "PROGRAM [ARG...]\n--restore FILE",
 		.doc = "Run PROGRAM as a job that may move among the nodes of the cluster, as if "
 		       "it "
 		       "ran here.\vSee mosix-run(1).",

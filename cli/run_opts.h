@@ -32,7 +32,13 @@ struct run_opts {
 	bool home;
 	bool lock;
 	bool detach;
-	const char *output; /* detached: file for standard output and error; NULL: none */
+	const char *output;          /* detached: file for standard output and error; NULL: none */
+	uint32_t checkpoint_every;   /* seconds; 0: never */
+	uint32_t keep;               /* 0: the default */
+	const char *checkpoint_file; /* NULL: the default */
+	bool recover;
+	const char *restore;                 /* a checkpoint in place of a program, or NULL … */
+	const struct checkpoint_head *saved; /* … and its head, from run_checkpoint_prepare() */
 	bool verbose;
 	bool no_terminal; /* the job gets none: output to one is carried as to a pipe */
 	char **argv;      /* the program and its arguments, ended by NULL */

@@ -60,6 +60,12 @@ static bool same_open_file(int a, int b)
 	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
 }
 
+static void note_surroundings(struct user_io *io)
+{
+	io->background = term_exists(&io->term) && term_background(&io->term);
+	io->piped_out = io->kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE && io->std[1].way != UFD_PLAIN;
+}
+
 void user_io_init(struct user_io *ret, bool terminal)
 {
 	struct user_io io = {0};
@@ -69,9 +75,26 @@ void user_io_init(struct user_io *ret, bool terminal)
 		io.kind[fd] = init_one(&io, fd, terminal);
 	io.err_to_out = io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
 			io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && same_open_file(1, 2);
-	io.background = term_exists(&io.term) && term_background(&io.term);
-	io.piped_out = io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE && io.std[1].way != UFD_PLAIN;
+	note_surroundings(&io);
 	*ret = io;
+}
+
+void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved)
+{
+	user_io_init_null(ret);
+	for (int fd = 0; fd < 3; fd++) {
+		if (fcntl(fd, F_GETFD) < 0)
+			(void)!open("/dev/null", O_RDWR);
+	}
+	for (int fd = 0; fd < 3; fd++) {
+		ret->kind[fd] = saved->stdio[fd];
+		if (ret->kind[fd] == MOSIX__STDIO_KIND__STDIO_TTY)
+			(void)take_terminal(ret, fd);
+		else if (ret->kind[fd] == MOSIX__STDIO_KIND__STDIO_PIPE)
+			ufd_init(&ret->std[fd], fd, fd != 0);
+	}
+	ret->err_to_out = saved->err_to_out;
+	note_surroundings(ret);
 }
 
 void user_io_init_null(struct user_io *ret)

@@ -241,6 +241,18 @@ int memfd_from(const char *name, const void *data, size_t len)
 	return steal_fd(&fd);
 }
 
+int path_absolute(const char *path, char *ret, size_t size)
+{
+	size_t len;
+
+	*ret = '\0';
+	if (*path != '/' && !getcwd(ret, size))
+		return -errno;
+	len = strlen(ret);
+	len += (size_t)snprintf(ret + len, size - len, "%s%s", len > 1 ? "/" : "", path);
+	return len < size ? 0 : -ENAMETOOLONG;
+}
+
 int mkdir_p(const char *path, mode_t mode)
 {
 	char dir[PATH_MAX];

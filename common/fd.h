@@ -39,6 +39,9 @@ int file_replace_at(int dirfd, const char *path, const void *data, size_t len, m
 /* A sealed-size memory file holding @data, offset 0. Returns the fd or a negative errno. */
 int memfd_from(const char *name, const void *data, size_t len);
 
+/* Puts the current directory in front of a relative path. */
+int path_absolute(const char *path, char *ret, size_t size);
+
 /* mkdir -p for absolute paths; existing directories are left as they are. */
 int mkdir_p(const char *path, mode_t mode);
 

@@ -6,6 +6,7 @@ dep_inih = dependency('inih').as_system()
 lib_common = static_library('common',
   'cgroup.c',
   'chan.c',
+  'checkpoint_head.c',
   'clock.c',
   'conf.c',
   'err.c',
@@ -28,6 +29,7 @@ lib_common = static_library('common',
   'text.c',
   'times.c',
   'user_count.c',
+  implicit_include_directories: false, # our limits.h would hide the system's
   include_directories: root_inc,
   dependencies: [dep_proto, dep_inih],
 )
@@ -38,11 +40,13 @@ dep_common = declare_dependency(
 )
 
 lib_tls = static_library('common-tls',
+  'checkpoint_sign.c',
   'key.c',
   'node_config.c',
   'seal.c',
   'stream_tls.c',
   'token.c',
+  implicit_include_directories: false,
   include_directories: root_inc,
   dependencies: [dep_common, dep_gnutls],
 )

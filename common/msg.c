@@ -6,8 +6,10 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/fd.h"
 
 /* What unpacking may take from malloc() in all: protobuf-c's bookkeeping needs up to about 80
  * bytes per field, and a field is seldom shorter than a few bytes. */
@@ -97,4 +99,27 @@ int msg_send(struct chan *c, uint16_t type, const ProtobufCMessage *m, int fd)
 	if (r < 0)
 		return r;
 	return chan_send(c, type, buf, len, fd);
+}
+
+int msg_write_file(int fd, const ProtobufCMessage *m)
+{
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len;
+	int r = msg_pack(m, &data, &len);
+
+	if (r < 0)
+		return r;
+	if (ftruncate(fd, 0) < 0 || lseek(fd, 0, SEEK_SET) < 0)
+		return -errno;
+	return fd_write_full(fd, data, len);
+}
+
+void *msg_read_file(const ProtobufCMessageDescriptor *d, int fd)
+{
+	const off_t len = lseek(fd, 0, SEEK_END);
+	_cleanup_free_ uint8_t *data =
+		len > 0 && len <= CHAN_FRAME_MAX ? malloc((size_t)len) : NULL;
+
+	return data && pread(fd, data, (size_t)len, 0) == len ? msg_unpack(d, data, (size_t)len)
+							      : NULL;
 }

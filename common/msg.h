@@ -25,4 +25,9 @@ int msg_pack(const ProtobufCMessage *m, uint8_t **ret, size_t *ret_len);
 /* Copies a message with all that it points to; NULL: no memory. Free with msg_free(). */
 void *msg_copy(const ProtobufCMessage *m);
 
+/* Makes the message the whole contents of a file. 0 or negative. */
+int msg_write_file(int fd, const ProtobufCMessage *m);
+/* Unpacks the whole contents of a file, like msg_unpack(). */
+void *msg_read_file(const ProtobufCMessageDescriptor *d, int fd);
+
 #endif

@@ -29,7 +29,7 @@ static void freeze(struct guest *g)
 	char group[CGROUP_PATH_MAX + 64];
 	int r;
 
-	if (g->frozen_lost || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
+	if (g->frozen_lost || g->saving || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Whether it is frozen at once is not waited for. */

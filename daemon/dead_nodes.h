@@ -7,7 +7,7 @@
  * - 2 G + 10 s after the node where a job runs was lost, home reports the job lost to its deputy.
  *   By then the copy is dead even if it was only the network that failed.
  * - Detached jobs have no deputy that could die with the home. They stand still for a week, and
- *   their home waits for them as long.
+ *   their home waits for them as long, unless it can recover them from a checkpoint.
  *
  * A node is lost when there is no link to it and gossip does not have it alive.
  */

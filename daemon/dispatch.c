@@ -68,6 +68,10 @@ HANDLER(jobs_on_exited, Mosix__GuestExited)
 HANDLER(jobs_on_stats, Mosix__GuestStats)
 HANDLER(jobs_on_signalled, Mosix__GuestSignal)
 HANDLER(jobs_on_list, Mosix__GuestList)
+HANDLER(guests_on_save, Mosix__CheckpointOrder)
+HANDLER(guests_on_lease, Mosix__Lease)
+HANDLER(checkpoints_on_saved, Mosix__GuestSaved)
+HANDLER(recovery_on_lease, Mosix__Lease)
 HANDLER(balance_on_asked, Mosix__MoveAsked)
 HANDLER(moves_on_ask, Mosix__MoveAsk)
 HANDLER(moves_on_prepare, Mosix__MovePrepare)
@@ -95,6 +99,10 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_GUEST_CONTROL, call_guests_on_control},
 	{MOSIX__MSG_TYPE__MSG_GUEST_CHECKED, call_requests_on_checked},
 	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SAVE, call_guests_on_save},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SAVED, call_checkpoints_on_saved},
+	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_guests_on_lease},
 	{MOSIX__MSG_TYPE__MSG_MOVE_ASK, call_moves_on_ask},
 	{MOSIX__MSG_TYPE__MSG_MOVE_ASKED, call_balance_on_asked},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, call_moves_on_prepare},

@@ -21,9 +21,9 @@ static int check_criu(const struct node *n, struct err *e)
 	return 0;
 }
 
-static int check_versions(const struct node *from, const struct node *to, struct err *e)
+static int check_versions(const Mosix__NodeInfo *from, const struct node *to, struct err *e)
 {
-	uint32_t here = node_info(from)->criu_version, there = node_info(to)->criu_version;
+	uint32_t here = from->criu_version, there = node_info(to)->criu_version;
 
 	if (here < CRIU_PAGES_MOVED || there >= CRIU_PAGES_MOVED || !there)
 		return 0;
@@ -35,10 +35,8 @@ static int check_versions(const struct node *from, const struct node *to, struct
 		       CRIU_PAGES_MOVED / 100 % 100);
 }
 
-static struct cpu cpu_of(const struct node *n)
+static struct cpu cpu_of(const Mosix__NodeInfo *info)
 {
-	const Mosix__NodeInfo *info = node_info(n);
-
 	return (struct cpu){
 		.xfeatures = info->xfeatures,
 		.flags = info->cpu_flags,
@@ -46,21 +44,23 @@ static struct cpu cpu_of(const struct node *n)
 	};
 }
 
+int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
+			 struct err *e)
+{
+	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
+	int r = check_versions(from, to, e);
+
+	if (r == 0 && !cpu_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e))
+		r = -ENOTSUP;
+	return r;
+}
+
 int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
 		   struct err *e)
 {
-	struct cpu here, there;
-	int r;
+	int r = check_criu(to, e);
 
-	r = check_criu(to, e);
 	if (r == 0)
 		r = check_criu(from, e);
-	if (r == 0)
-		r = check_versions(from, to, e);
-	if (r < 0)
-		return r;
-	here = cpu_of(from);
-	there = cpu_of(to);
-	return cpu_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e) ? 0
-										       : -ENOTSUP;
+	return r < 0 ? r : exchange_check_saved(node_info(from), to, cpu, e);
 }

@@ -5,6 +5,7 @@
 
 #include "ckpt/cpu.h"
 #include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
 struct node;
 
@@ -12,5 +13,8 @@ struct node;
  * -EAGAIN: not enough is known yet; -ENOTSUP: never. The sentence names the remedy. */
 int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
 		   struct err *e);
+/* The same for images that the node @from has saved. Something must be known of @to. */
+int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
+			 struct err *e);
 
 #endif

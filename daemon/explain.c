@@ -59,7 +59,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 	_cleanup_free_ char **reasons = calloc(m->n_reasons + 4, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
-	struct err e, problem;
+	struct err e, problem, checkpoint;
 	bool stranded;
 
 	if (!reasons) {
@@ -80,6 +80,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		err_set(&problem, 0, "The last try to move it failed: %s", j->move_problem);
 		reasons[a.n_reasons++] = problem.text;
 	}
+	if (j && checkpoint_describe(j, &checkpoint))
+		a.checkpoint = checkpoint.text;
 	a.has_movable = true;
 	a.movable = m->movable && !stranded && !(j && j->spec->lock);
 	a.n_decisions = add_decisions(j, m, decisions);

@@ -13,6 +13,7 @@
 #include "common/jobid.h"
 #include "common/log.h"
 #include "common/msg.h"
+#include "daemon/checkpoints.h"
 #include "daemon/conn.h"
 #include "daemon/load.h"
 #include "daemon/local_socket.h"
@@ -162,6 +163,7 @@ static int hello_of(struct guest *g, Mosix__GuestHello *m)
 	}
 	ev_timer_stop(g->d->loop, &g->timer);
 	g->known = true;
+	g->lacks_checkpoints = !m->checkpoints;
 	g->state = m->state;
 	g->init_pid = m->init_pid;
 	g->move = m->move;
@@ -203,6 +205,10 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 		return on_signalled(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECKED:
 		return on_checked(g, f);
+	case MOSIX__MSG_TYPE__MSG_GUEST_SAVED:
+		return guest_on_saved(g, f);
+	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
+		return guest_on_lease_request(g, f);
 	case MOSIX__MSG_TYPE__MSG_LINK:
 		return on_link(g, f);
 	default:
@@ -216,6 +222,7 @@ static void guest_on_closed(struct conn *c, int error)
 
 	(void)error;
 	g->conn = conn_free(c);
+	guest_cancel_save(g);
 	if (g->ended)
 		guest_gone(g);
 	else

@@ -15,14 +15,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The guest process itself freezes and thaws the copy in a move; home says it again after that. */
+/* The guest process itself freezes and thaws the copy in a move or checkpoint; home says it again
+ * after that. */
 void guest_apply_freezer(const struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];
 	struct call_waits none = {0};
 	int r;
 
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || g->frozen_lost)
+	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || g->saving || g->frozen_lost)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Whether it is frozen at once is not waited for. */

@@ -300,7 +300,10 @@ void guests_node_down(struct node *n)
 	struct guest *g, *tmp;
 
 	HASH_ITER (hh, n->d->guests->table, g, tmp) {
-		if (jobid_home(g->key.job) != n->number || !g->linked)
+		if (jobid_home(g->key.job) != n->number)
+			continue;
+		guest_cancel_save(g);
+		if (!g->linked)
 			continue;
 		g->linked = false;
 		m.has_job = m.has_gen = true;

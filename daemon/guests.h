@@ -55,8 +55,10 @@ struct guest {
 	bool ended;            /* the process has ended */
 	struct ev_timer timer; /* until it must have come back, or its group must be empty */
 	int32_t init_pid;
-	uint64_t move;  /* that it takes part in; 0 = none */
-	uint32_t other; /* the node at the other end of it; 0 = not known */
+	uint64_t saving;        /* number of the checkpoint under way; 0 = none */
+	bool lacks_checkpoints; /* its process is of an older version */
+	uint64_t move;          /* that it takes part in; 0 = none */
+	uint32_t other;         /* the node at the other end of it; 0 = not known */
 	uint8_t token[PREAMBLE_TOKEN];
 	bool has_token;             /* waits for an image connection with it */
 	Mosix__GuestExited *exited; /* in GUEST_ENDED */

@@ -44,7 +44,7 @@ static void send_control(const struct job *j, bool frozen)
 
 void job_send_control(const struct job *j)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving)
+	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving && !j->checkpoints.lost)
 		send_control(j, j->frozen);
 }
 

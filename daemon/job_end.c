@@ -94,6 +94,9 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		job_start_failed(j, 125, m && m->text ? m->text : text);
 		return;
 	}
+	checkpoint_fail(j, "It has ended");
+	if ((!m || m->lost) && recovery_plan(j, m && m->text ? m->text : text))
+		return;
 	job_recall_done(j);
 	j->state = MOSIX__JOB_STATE__JOB_ENDED;
 	j->status = m ? m->status : SIGKILL;

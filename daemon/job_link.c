@@ -123,9 +123,12 @@ void jobs_node_down(struct node *n)
 {
 	struct job *j, *tmp;
 
-	HASH_ITER (hh, n->d->jobs->table, j, tmp)
-		if (j->copy.node == n->number)
-			job_link_down(j);
+	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
+		if (j->copy.node != n->number)
+			continue;
+		job_link_down(j);
+		checkpoint_fail(j, "The link to its node broke");
+	}
 	jobs_recall_node_down(n);
 	job_waiters_node_down(n);
 }

@@ -160,6 +160,11 @@ int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m)
 	return r;
 }
 
+bool job_waits_for_node(const struct job *j)
+{
+	return j->spec->detach && !j->spec->recover;
+}
+
 void jobs_node_dead(struct node *n, bool detached)
 {
 	struct job *j, *tmp;
@@ -167,7 +172,7 @@ void jobs_node_dead(struct node *n, bool detached)
 
 	snprintf(text, sizeof(text), "%s, where it ran, is dead", node_title(n->d, n->number));
 	HASH_ITER (hh, n->d->jobs->table, j, tmp)
-		if (j->copy.node == n->number && !j->move && j->spec->detach == detached &&
+		if (j->copy.node == n->number && !j->move && job_waits_for_node(j) == detached &&
 		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
 			job_end(j, NULL, text);
 }

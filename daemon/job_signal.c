@@ -83,6 +83,8 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
+	if (signal == SIGKILL)
+		j->spec->recover = false;
 	if (signal == SIGKILL && give_up(j))
 		return 0;
 	if (j->signal_count == JOB_SIGNALS_MAX)
@@ -149,6 +151,8 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		job_send_signals(j);
 		follow_deputy(j);
+		checkpoint_tick(j);
+		recovery_tick(j);
 	}
 }
 

@@ -136,9 +136,13 @@ int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m)
 	uint32_t status = EXIT_FAILED;
 	char text[ERR_MAX];
 
-	if (!j || j->copy.node != from || j->copy.gen != m->gen ||
-	    j->state != MOSIX__JOB_STATE__JOB_STARTING)
+	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
+	if (j->state != MOSIX__JOB_STATE__JOB_STARTING) {
+		if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && j->spec->checkpoint_every)
+			recovery_started(j, m);
+		return 0;
+	}
 	node_take_load(n, m->load);
 	if (!m->error && !m->exec_error) {
 		/* If there was no link when it was sent there, this is the first that is heard. */
@@ -283,7 +287,7 @@ static int send_start(struct job *j)
 	m.spec = j->spec;
 	m.placed = j->placed && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
-	r = node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &m.base);
+	r = checkpoint_send_start(j, &m);
 	/* One that may be refused is sent again, elsewhere. */
 	if (!m.placed)
 		free_args(j);
@@ -297,7 +301,7 @@ static void start_failed(struct job *j, int r)
 	if (job_start_elsewhere(j, "the link to it is down"))
 		return;
 	err_sys(&e, r, "Cannot start the job on %s", node_title(j->d, j->copy.node));
-	job_start_failed(j, EXIT_FAILED, e.text);
+	job_end(j, NULL, e.text);
 }
 
 static void on_settled(struct mosixd *d, uint64_t job, uint64_t gen)
@@ -305,7 +309,7 @@ static void on_settled(struct mosixd *d, uint64_t job, uint64_t gen)
 	struct job *j = jobs_find(d, job);
 	int r;
 
-	if (!j || j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.gen != gen || j->killed)
+	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->killed)
 		return;
 	r = send_start(j);
 	if (r < 0)
@@ -322,6 +326,9 @@ int job_send_start(struct job *j)
 
 void job_limit_start(struct job *j)
 {
+	/* A checkpoint takes as long as it is large. Its worker notices a stall. */
+	if (j->spec->restore_file)
+		return;
 	ev_timer_init(&j->start_timer, on_start_timeout, START_SECONDS, 0.0);
 	j->start_timer.data = j;
 	ev_timer_start(j->d->loop, &j->start_timer);
@@ -349,6 +356,10 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 	j->best = m->best;
 	j->or_home = m->or_home;
 	j->claimed_load = dec->load_there;
+	if (checkpoint_accept_job(j, m, e) < 0) {
+		job_drop(j);
+		return NULL;
+	}
 	job_count_bytes(j, args_bytes(j->spec));
 	return j;
 }

@@ -110,6 +110,7 @@ void job_drop(struct job *j)
 	decisions_done(j);
 	free(j->asked);
 	free(j->move_problem);
+	free(j->checkpoints.problem);
 	cpu_done(&j->cpu);
 	free(j);
 }

@@ -8,6 +8,7 @@
 
 #include "ckpt/cpu.h"
 #include "common/err.h"
+#include "daemon/checkpoints.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/process.h"
 #include "policy/handover.h"
@@ -85,6 +86,7 @@ struct job {
 	uint8_t places;
 	uint32_t claimed_load; /* that its node is thought to have */
 	struct cpu cpu;        /* what it may rely on: of all nodes where it has run */
+	struct job_checkpoints checkpoints;
 	UT_hash_handle hh;
 };
 
@@ -127,6 +129,8 @@ void job_thaw_to_move(const struct job *j);
 void job_settled(struct job *j);
 /* It has ended; @m may be of another copy or NULL, then @text says why it is lost. */
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text);
+/* True for a detached job that waits for its dead node, as it cannot be recovered. */
+bool job_waits_for_node(const struct job *j);
 /* Nobody waits for its end any more. */
 void job_forget(struct job *j);
 /* Writes its record. 0 or negative: then the old one is still there. */
@@ -154,7 +158,7 @@ void jobs_link_failed(struct node *n);
 /* Marks the nodes to which a link is needed for a job of this node. */
 void jobs_mark_nodes(struct mosixd *d);
 /* What runs there is lost for good (moves_node_dead() has seen to what moves): jobs with a deputy,
- * or detached ones, which wait longer. */
+ * or those of job_waits_for_node(). */
 void jobs_node_dead(struct node *n, bool detached);
 
 #endif

@@ -239,7 +239,7 @@ void moves_node_down(struct node *n)
 
 static bool has_detached_job(const struct move *mv, const struct node *n)
 {
-	return mv->m.role == HANDOVER_ARBITER && mv->job && mv->job->spec->detach &&
+	return mv->m.role == HANDOVER_ARBITER && mv->job && job_waits_for_node(mv->job) &&
 	       mv->job->copy.node == n->number;
 }
 

@@ -290,7 +290,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 
 	if (j->recall)
 		return job_not_found(j, e);
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed)
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->checkpoints.lost)
 		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
 	if ((j->moving || j->wanted) && !gives_way(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
@@ -364,6 +364,8 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	if (n)
 		return move_want(j, target, who, n, e);
 	r = exchange_check(nodes_find(j->d, j->copy.node), target, &j->cpu, e);
+	if (r == 0 && j->spec->checkpoint_every)
+		r = checkpoint_check_node(target, e);
 	if (r < 0)
 		return r;
 	if (!j->move)

@@ -127,7 +127,7 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 static void do_cancel(struct job *j, const struct requester *who)
 {
 	struct err e;
-	int r = move_cancel(j, &e);
+	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e);
 
 	if (r < 0)
 		request_fail(j->d, who, -r, "%s", e.text);
@@ -219,6 +219,9 @@ static void ask_home(struct mosixd *d, const struct requester *who, uint64_t id,
 	case MOSIX__REQUEST_OP__OP_MIGRATE:
 		do_migrate(j, who, m);
 		break;
+	case MOSIX__REQUEST_OP__OP_CHECKPOINT:
+		checkpoint_request(j, who, m->path);
+		break;
 	case MOSIX__REQUEST_OP__OP_CANCEL:
 		do_cancel(j, who);
 		break;
@@ -240,7 +243,7 @@ static void ask_home(struct mosixd *d, const struct requester *who, uint64_t id,
 
 static bool is_about_job(Mosix__RequestOp op)
 {
-	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_CANCEL;
+	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_CHECKPOINT;
 }
 
 /* ------------------------------------------------------------------ finding the home */

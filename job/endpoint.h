@@ -97,5 +97,8 @@ bool endpoint_control_finished(const struct endpoint *ep);
 int endpoint_pack(const struct endpoint *ep, uint8_t **ret, size_t *ret_len);
 /* A new endpoint from it. 0, -EPROTO, -ENOMEM. */
 int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len);
+/* Prepares an unpacked endpoint for a new deputy. Output that the old one had not taken stays.
+ * Returns how many bytes of LINK_IN the job had got, or 0 if it needs no more. */
+uint64_t endpoint_restart(struct endpoint *ep);
 
 #endif

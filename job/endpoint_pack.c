@@ -148,3 +148,23 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len)
 	*ret = steal_ptr(ep);
 	return 0;
 }
+
+uint64_t endpoint_restart(struct endpoint *ep)
+{
+	const struct receiver input = ep->streams[LINK_IN].in;
+
+	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+		struct sender *out = &ep->streams[s].out;
+		struct receiver *in = &ep->streams[s].in;
+
+		*out = (struct sender){.queue = out->queue, .eof = out->eof || out->broken};
+		fifo_clear(&in->queue);
+		*in = (struct receiver){.queue = in->queue};
+	}
+	ep->out.done = ep->out.last = ep->in.done = ep->in.last = 0;
+	ep->control_sent = ep->control_ever = 0;
+	if (!input.closed && !input.broken)
+		return input.delivered;
+	endpoint_break(ep, LINK_IN);
+	return 0;
+}

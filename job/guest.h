@@ -14,6 +14,9 @@
  *	guest_sockets.c      names of sockets after a move
  *	guest_late.c         memory that comes after the job
  *	guest_state.c        what travels besides the images
+ *	guest_save.c         a checkpoint
+ *	guest_store.c        the process that writes and reads checkpoints
+ *	guest_lease.c        keeps a job from running beside its recovered copy
  */
 #ifndef MOSIX_JOB_GUEST_H
 #define MOSIX_JOB_GUEST_H
@@ -38,7 +41,7 @@ struct guest_chan {
 	ev_io io;
 };
 
-/* The move that the copy takes part in; id 0 = none. */
+/* The move that the copy takes part in; id 0 = none, or one to or from a checkpoint. */
 struct guest_move {
 	uint64_t id;
 	uint32_t gen; /* that it makes */
@@ -47,6 +50,7 @@ struct guest_move {
 	ev_timer retry;   /* source: somebody walks a directory */
 	ev_tstamp looked; /* source: whether it can move */
 	ev_tstamp give_up;
+	int64_t frozen_usec; /* source: when the job was frozen for its dump */
 	unsigned int doubts; /* source: looks in a row that did not tell whether a walk begins */
 	uint64_t faults;     /* source: at the last of these */
 	ev_tstamp told;      /* progress, last */
@@ -130,6 +134,24 @@ struct guest {
 		int keeper; /* a socket to the process that has their descriptors, too */
 		pid_t keeper_pid;
 	} late;
+	struct guest_store {
+		pid_t pid; /* 0 = none */
+		int pidfd, order;
+		int stream; /* to it, until the worker has that */
+		ev_io io;
+	} store;
+	struct guest_save {
+		uint64_t req; /* 0 = none */
+		bool uses_engine;
+		uint64_t bytes;
+		int64_t downtime_usec;
+	} save;
+	struct guest_lease {
+		ev_timer timer;
+		int64_t until_ms;
+		bool expired; /* the job must stay frozen */
+	} lease;
+	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
 	struct guest_move move;
 	uint64_t move_done; /* the last one that is over, and how: to be said again when asked */
 	bool move_commit;
@@ -169,6 +191,12 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m);
 void guest_job_settle(struct guest *g);
 /* Whatever is left of the copy dies; then its group is removed. False if something does not die. */
 bool guest_kill_all(struct guest *g);
+/* Returns the path of the home node's "/", which may be @buf. */
+#define GUEST_TREE_MAX 64
+const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX]);
+/* Tell home the result of GuestStart. After a failure the process ends. */
+void guest_tell_started(struct guest *g);
+void guest_start_failed(struct guest *g, int error, bool exec, const char *text);
 int guest_build(struct guest *g, struct err *e);
 
 /* guest_stats.c */
@@ -220,10 +248,36 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m);
 void guest_source_event(struct guest *g, struct engine_event *ev);
 void guest_source_decided(struct guest *g, bool commit);
 void guest_source_retry(struct guest *g);
+/* Sends the job to mosix-store. Ends with guest_save_resumed() or guest_save_failed(). */
+void guest_source_save(struct guest *g, const char *name);
+/* Ends a checkpoint, or a move before its vote, if there is one. */
+void guest_source_give_up(struct guest *g, const char *why);
+
+/* guest_save.c */
+void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m);
+void guest_save_cancel(struct guest *g, const char *why);
+void guest_save_progress(struct guest *g, uint64_t bytes);
+void guest_save_resumed(struct guest *g);
+void guest_save_failed(struct guest *g, const char *text);
+/* mosix-store has ended; without a @result it was killed. */
+void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result);
+
+/* guest_store.c */
+void guest_store_init(struct guest *g);
+int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointOrder *order,
+		      struct err *e);
+void guest_store_cancel(struct guest *g);
+
+/* guest_lease.c */
+/* If the job needs a lease and is frozen, this sets lease.expired: the first grant thaws it. */
+void guest_lease_start(struct guest *g);
+void guest_lease_granted(struct guest *g, const Mosix__Lease *m);
 
 /* guest_destination.c */
 void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m);        /* takes m->spec */
 void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd); /* takes fd */
+/* Starts the job from a checkpoint. */
+void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order);
 void guest_destination_event(struct guest *g, struct engine_event *ev);
 void guest_destination_decided(struct guest *g, bool commit);
 

@@ -123,7 +123,7 @@ static bool is_bad(const struct guest_moment *m)
 }
 
 /* Not /proc/locks: reading that stops all locking in the system for some milliseconds. */
-static void look_at_files(pid_t pid, pid_t init, struct remote_locks *remote,
+static void look_at_files(const struct guest *g, pid_t pid, struct remote_locks *remote,
 			  struct guest_moment *m)
 {
 	_cleanup_dir_ DIR *d = NULL;
@@ -139,8 +139,10 @@ static void look_at_files(pid_t pid, pid_t init, struct remote_locks *remote,
 		if (e->d_name[0] == '.' ||
 		    file_read_at(dirfd(d), where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
-		m->lock = has_write_lock(info) || remote_locks_writer(remote, pid, atoi(e->d_name));
-		m->tty = is_our_tty(dirfd(d), e->d_name, pid, init);
+		m->lock =
+			!g->save.uses_engine &&
+			(has_write_lock(info) || remote_locks_writer(remote, pid, atoi(e->d_name)));
+		m->tty = is_our_tty(dirfd(d), e->d_name, pid, g->init);
 		if (tasks_is_socket(dirfd(d), e->d_name)) {
 			m->waiting = movable_waiting(pid, atoi(e->d_name));
 			m->asks = name_service_waits(pid, atoi(e->d_name));
@@ -185,7 +187,7 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
 	for (int i = 0; i < n && !is_bad(ret); i++)
-		look_at_files(pids[i], g->init, &remote, ret);
+		look_at_files(g, pids[i], &remote, ret);
 	if (is_bad(ret))
 		return false;
 	for (int i = 0; i < n && g->frozen && !ret->look; i++) {

@@ -39,7 +39,7 @@ static void send_hello(struct guest *g)
 	Mosix__GuestHello m = MOSIX__GUEST_HELLO__INIT;
 
 	m.has_job = m.has_gen = m.has_state = m.has_move = m.has_pid = m.has_init_pid = true;
-	m.has_home = true;
+	m.has_home = m.has_checkpoints = m.checkpoints = true;
 	m.job = g->job;
 	m.gen = g->gen;
 	m.state = g->state;
@@ -65,6 +65,7 @@ static void daemon_lost(struct guest *g)
 	ev_io_stop(g->loop, &g->daemon.io);
 	g->daemon.c = chan_free(g->daemon.c);
 	g->farewell_sent = false;
+	guest_save_cancel(g, "mosixd has ended");
 	if (!g->direct.c)
 		guest_link_down(g);
 	/* A daemon that never said what this process is for will not come back for it. */
@@ -183,6 +184,16 @@ static void on_decision(struct guest *g, void *m)
 	guest_move_decision(g, m);
 }
 
+static void on_save(struct guest *g, void *m)
+{
+	guest_save_order(g, m);
+}
+
+static void on_lease(struct guest *g, void *m)
+{
+	guest_lease_granted(g, m);
+}
+
 static void on_look(struct guest *g, void *m)
 {
 	(void)m;
@@ -225,6 +236,8 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mosix__move_begin__descriptor, on_begin},
 	{MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &mosix__move_decision__descriptor, on_decision},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BULK, &mosix__move_ref__descriptor, on_bulk},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &mosix__checkpoint_order__descriptor, on_save},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &mosix__lease__descriptor, on_lease},
 	{MOSIX__MSG_TYPE__MSG_GUEST_LOOK, &mosix__guest_ref__descriptor, on_look},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, &mosix__link_up__descriptor, on_link_up},

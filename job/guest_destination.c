@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A move to here: container, engine, images, vote, and the decision: run or vanish.
+ * A start from a checkpoint is a move from mosix-store, without a number and without a vote.
  */
+#include "ckpt/checkpoint/rights.h"
 #include "ckpt/preload.h"
 #include "common/cgroup.h"
 #include "common/cleanup.h"
@@ -10,6 +12,7 @@
 #include "common/jobid.h"
 #include "common/log.h"
 #include "job/guest.h"
+#include "job/guest_spec.h"
 #include "job/usage.h"
 #include <errno.h>
 #include <stdio.h>
@@ -26,6 +29,10 @@ static void failed(struct guest *g, const char *text)
 
 	guest_move_release(g);
 	guest_kill_all(g);
+	if (!g->move.id) {
+		guest_start_failed(g, EIO, false, text);
+		return;
+	}
 	guest_move_fill(g, &m, false, (char *)text);
 	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 }
@@ -77,6 +84,16 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 		failed(g, e.text);
 }
 
+void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order)
+{
+	struct err e = {0};
+
+	g->move.gen = g->gen;
+	g->frozen = true;
+	if (prepare(g, &e) < 0 || guest_store_start(g, "load", order, &e) < 0)
+		failed(g, e.text);
+}
+
 static void prepared(struct guest *g)
 {
 	Mosix__MovePrepared m = MOSIX__MOVE_PREPARED__INIT;
@@ -109,12 +126,15 @@ static void restore(struct guest *g, const struct engine_event *ev)
 {
 	struct guest_move *mv = &g->move;
 	struct err e = {0};
+	const struct rights_user user = {g->spec->uid, g->spec->gid, g->spec->groups,
+					 g->spec->n_groups};
 	struct engine_restore r = {
 		.root = g->container.root,
 		.cgroup = g->cgroup,
 		.mounts = g->container.mounts,
 		.mount_count = g->container.mount_count,
 		.inherit = mv->inherit,
+		.user = mv->id ? NULL : &user,
 	};
 
 	/* The keys of what is inherited point into it. */
@@ -133,6 +153,48 @@ static void restore(struct guest *g, const struct engine_event *ev)
 		failed(g, "the migration worker does not start the restore");
 }
 
+static void run(struct guest *g)
+{
+	struct err e = {0};
+	int r;
+
+	r = stdio_thaw(&g->stdio);
+	if (r < 0)
+		log_err("Job %s: what was typed ahead is lost: %s", jobid_str(g->job).s,
+			strerror(-r));
+	/* Without eyes on it the job would never be seen to end: kill it, and say it is lost. */
+	if (guest_job_watch(g, &e) < 0) {
+		log_err("Job %s: %s", jobid_str(g->job).s, e.text);
+		cgroup_kill(g->cgroup, FREEZE_MS);
+		g->init = 0;
+	}
+	guest_lease_start(g);
+	r = g->lease.expired ? 0 : cgroup_thaw(g->cgroup);
+	if (r < 0)
+		log_err("Job %s: cannot be thawed: %s", jobid_str(g->job).s, strerror(-r));
+	g->frozen = false;
+	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	if (g->move.id)
+		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
+	else
+		guest_tell_started(g);
+	guest_move_over(g, true);
+	/* Signals and keys that wait for it come after this. */
+	usage_settle(g->cgroup);
+}
+
+/* The job has another terminal now. */
+static void run_checkpoint(struct guest *g)
+{
+	struct guest_stdio_spec stdio;
+
+	run(g);
+	guest_ground(g, !g->spec->background);
+	guest_spec_stdio(g->spec, &stdio);
+	if (g->stdio.master >= 0 && stdio.spec.winsize)
+		(void)ioctl(g->stdio.master, TIOCSWINSZ, stdio.spec.winsize);
+}
+
 static void restored(struct guest *g, const struct engine_event *ev)
 {
 	int r = guest_late_begin(g);
@@ -149,6 +211,10 @@ static void restored(struct guest *g, const struct engine_event *ev)
 	}
 	if (FAIL_POINT("destination/restored") < 0) {
 		failed(g, "fail point");
+		return;
+	}
+	if (!g->move.id) {
+		run_checkpoint(g);
 		return;
 	}
 	guest_move_tell(g, "restored", 0);
@@ -171,7 +237,11 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 
 	switch (ev->kind) {
 	case ENGINE_READY:
-		prepared(g);
+		if (g->move.id)
+			prepared(g);
+		else if (guest_move_refused(
+				 engine_recv(g->move.engine, steal_fd(&g->store.stream), NULL)))
+			failed(g, "the migration worker does not take the checkpoint");
 		break;
 	case ENGINE_STATE:
 		restore(g, ev);
@@ -212,32 +282,6 @@ static void vanish(struct guest *g)
 	m.job = g->job;
 	m.gen = g->move.gen;
 	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
-}
-
-static void run(struct guest *g)
-{
-	struct err e = {0};
-	int r;
-
-	r = stdio_thaw(&g->stdio);
-	if (r < 0)
-		log_err("Job %s: what was typed ahead is lost: %s", jobid_str(g->job).s,
-			strerror(-r));
-	/* Without eyes on it the job would never be seen to end: kill it, and say it is lost. */
-	if (guest_job_watch(g, &e) < 0) {
-		log_err("Job %s: %s", jobid_str(g->job).s, e.text);
-		cgroup_kill(g->cgroup, FREEZE_MS);
-		g->init = 0;
-	}
-	r = cgroup_thaw(g->cgroup);
-	if (r < 0)
-		log_err("Job %s: cannot be thawed: %s", jobid_str(g->job).s, strerror(-r));
-	g->frozen = false;
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
-	guest_move_over(g, true);
-	/* Signals and keys that wait for it come after this. */
-	usage_settle(g->cgroup);
 }
 
 void guest_destination_decided(struct guest *g, bool commit)

@@ -31,7 +31,7 @@
 
 /* --------------------------------------------------------------------------------- start */
 
-static void start_failed(struct guest *g, int error, bool exec, const struct err *e)
+void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 {
 	Mosix__GuestStarted m = MOSIX__GUEST_STARTED__INIT;
 
@@ -40,27 +40,33 @@ static void start_failed(struct guest *g, int error, bool exec, const struct err
 	m.gen = g->gen;
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
-	m.text = (char *)e->text;
+	m.text = (char *)text;
 	guest_farewell(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
 }
 
-static void started(struct guest *g)
+void guest_tell_started(struct guest *g)
 {
 	Mosix__GuestStarted m = MOSIX__GUEST_STARTED__INIT;
-	struct err e = {0};
-	int r;
 
-	r = guest_job_watch(g, &e);
-	if (r < 0) {
-		start_failed(g, -r, false, &e);
-		return;
-	}
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	m.has_job = m.has_gen = m.has_error = m.has_exec_error = m.has_pid = true;
 	m.job = g->job;
 	m.gen = g->gen;
 	m.pid = (int32_t)g->init;
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
+}
+
+static void started(struct guest *g)
+{
+	struct err e = {0};
+	int r = guest_job_watch(g, &e);
+
+	if (r < 0) {
+		guest_start_failed(g, -r, false, e.text);
+		return;
+	}
+	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	guest_lease_start(g);
+	guest_tell_started(g);
 }
 
 static void error_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -75,7 +81,7 @@ static void error_event(struct ev_loop *loop, ev_io *w, int revents)
 	guest_close(g, &g->error_io, &g->error_fd);
 	if (n == sizeof(ie)) {
 		container_explain(&g->container, &g->init_spec, &ie, &e);
-		start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, &e);
+		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
 	} else {
 		started(g);
 	}
@@ -84,13 +90,13 @@ static void error_event(struct ev_loop *loop, ev_io *w, int revents)
 
 /* The home node's tree at the place where users of /mfs have it. The kernel knows each directory by
  * one path: by another one it would take the directory away from processes that stand in it. */
-static const char *find_tree(const struct guest *g, char *buf, size_t size)
+const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX])
 {
 	_cleanup_fd_ int fd = -1;
 
 	if (!strcmp(g->tree, "/"))
 		return g->tree;
-	snprintf(buf, size, CONF_MFS_HOME "/%u", jobid_home(g->job));
+	snprintf(buf, GUEST_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(g->job));
 	/* A mosix-mfs that runs since before an upgrade may not know it. */
 	fd = open(buf, O_PATH | O_CLOEXEC);
 	return fd < 0 ? g->tree : buf;
@@ -99,10 +105,10 @@ static const char *find_tree(const struct guest *g, char *buf, size_t size)
 int guest_build(struct guest *g, struct err *e)
 {
 	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
-	char tree[sizeof(CONF_MFS_HOME) + 16];
+	char tree[GUEST_TREE_MAX];
 	struct container_trees t = {
 		.home_node = jobid_home(g->job),
-		.tree = find_tree(g, tree, sizeof(tree)),
+		.tree = guest_find_tree(g, tree),
 	};
 	int r;
 
@@ -171,9 +177,14 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 	}
 	g->spec = steal_ptr(m->spec);
 	g->state = MOSIX__GUEST_STATE__GUEST_STARTING;
+	if (m->restore) {
+		g->signal_seq = m->signal_seq;
+		guest_destination_load(g, m->restore);
+		return;
+	}
 	r = start(g, &e);
 	if (r < 0) {
-		start_failed(g, -r, false, &e);
+		guest_start_failed(g, -r, false, e.text);
 		return;
 	}
 	guest_io(g, &g->error_io, g->error_fd, EV_READ);
@@ -368,7 +379,10 @@ static void report_exited(struct guest *g)
 	m->gen = g->gen;
 	m->status = g->status;
 	m->lost = !g->main_ended;
-	if (m->lost)
+	if (m->lost && g->input_skip)
+		m->text = (char *)"its standard input is shorter than before the checkpoint; give "
+				  "it the same input again";
+	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";
 	if (cgroup_cpu_usec(g->cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;

@@ -141,6 +141,7 @@ static int setup(struct guest *g, struct err *e)
 	guest_move_init(g);
 	guest_sockets_init(g);
 	guest_late_init(g);
+	guest_store_init(g);
 	ev_prepare_init(&g->prepare, settle);
 	g->prepare.data = g;
 	ev_prepare_start(g->loop, &g->prepare);
@@ -160,6 +161,7 @@ int main(int argc, char **argv)
 	}
 	ev_run(g.loop, 0);
 
+	guest_store_cancel(&g);
 	if (g.job)
 		guest_kill_all(&g);
 	return 0;

@@ -99,6 +99,10 @@ static void tell_now(struct guest *g, const Mosix__MoveProgress *from)
 {
 	Mosix__MoveProgress m = *from;
 
+	if (!g->move.id) {
+		guest_save_progress(g, m.bytes);
+		return;
+	}
 	m.has_move = m.has_job = m.has_bytes = true;
 	m.move = g->move.id;
 	m.job = g->job;
@@ -152,8 +156,10 @@ void guest_move_over(struct guest *g, bool commit)
 {
 	guest_move_release(g);
 	guest_sockets_later(g);
-	g->move_done = g->move.id;
-	g->move_commit = commit;
+	if (g->move.id) {
+		g->move_done = g->move.id;
+		g->move_commit = commit;
+	}
 	g->move.id = 0;
 	g->move.decided = false;
 	explicit_bzero(g->move.key, sizeof(g->move.key));

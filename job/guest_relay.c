@@ -57,6 +57,23 @@ static bool typed_first(struct guest *g)
 	return true;
 }
 
+/* A restored job gets its input from the start again. False: more of it has to be skipped. */
+static bool skip_input(struct guest *g)
+{
+	const uint8_t *data;
+	size_t len;
+
+	while (g->input_skip && (len = endpoint_pending(g->ep, LINK_IN, &data)) > 0) {
+		len = len < g->input_skip ? len : (size_t)g->input_skip;
+		endpoint_delivered(g->ep, LINK_IN, len);
+		g->input_skip -= len;
+	}
+	/* The job would take this for the true end of its input, and give a wrong result. */
+	if (g->input_skip && g->init && endpoint_at_end(g->ep, LINK_IN))
+		kill(g->init, SIGKILL);
+	return !g->input_skip;
+}
+
 static void give_input(struct guest *g, unsigned int stream)
 {
 	int fd = input_fd(g, stream);
@@ -64,6 +81,8 @@ static void give_input(struct guest *g, unsigned int stream)
 	size_t len;
 	ssize_t n;
 
+	if (stream == LINK_IN && !skip_input(g))
+		return;
 	g->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !typed_first(g);
 	while (!g->write_waits[stream] && (len = endpoint_pending(g->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);

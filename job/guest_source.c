@@ -4,11 +4,15 @@
  *
  *	begin ── walks? ── movable? ── engine ready ── freeze ── dump ── dumped (vote) ── decision
  *	  └───────┴──────────┴────────────┴─────────────┴─────────┴─ failed: runs on
+ *
+ * A checkpoint goes the same way, but needs no vote: the job always stays.
  */
 #include "ckpt/watch.h"
 #include "common/cgroup.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail.h"
+#include "common/fd.h"
 #include "common/jobid.h"
 #include "common/log.h"
 #include "job/guest.h"
@@ -33,7 +37,7 @@ static void thaw(struct guest *g)
 	if (r < 0)
 		log_err("Job %s: what was typed ahead is lost: %s", jobid_str(g->job).s,
 			strerror(-r));
-	r = calls_thaw(g->cgroup, &g->waits);
+	r = g->lease.expired ? 0 : calls_thaw(g->cgroup, &g->waits);
 	if (r < 0)
 		log_err("Job %s: cannot be thawed as it was: %s", jobid_str(g->job).s,
 			strerror(-r));
@@ -88,8 +92,17 @@ static void failed(struct guest *g, bool refused, const char *text)
 		guest_move_release(g);
 	}
 	guest_move_fill(g, &m, refused, (char *)text);
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
+	if (g->save.uses_engine)
+		guest_save_failed(g, text);
+	else
+		guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 	guest_move_over(g, false);
+}
+
+void guest_source_give_up(struct guest *g, const char *why)
+{
+	if (g->save.uses_engine || g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
+		failed(g, false, why);
 }
 
 /* ------------------------------------------------------------------ before the freeze */
@@ -114,6 +127,10 @@ static bool can_move(struct guest *g)
 
 	if (!g->init || g->main_ended) {
 		failed(g, true, "the job has just ended");
+		return false;
+	}
+	if (g->input_skip) {
+		failed(g, true, "the job still skips the input that it had before its checkpoint");
 		return false;
 	}
 	/* The job runs, and processes come and go: what is found twice is there. */
@@ -152,7 +169,7 @@ static void prepare(struct guest *g)
 	struct guest_moment m;
 	struct err e = {0};
 
-	if (guest_sockets_busy(g) || guest_late_waits(g)) {
+	if (guest_sockets_busy(g) || guest_late_waits(g) || g->lease.expired) {
 		g->move.retry.repeat = WALK_SECONDS;
 		ev_timer_again(g->loop, &g->move.retry);
 		return;
@@ -170,6 +187,32 @@ static void prepare(struct guest *g)
 		failed(g, true, e.text);
 }
 
+static void begin_source(struct guest *g)
+{
+	struct guest_move *mv = &g->move;
+
+	guest_sockets_stop(g);
+	mv->dumps = false;
+	mv->steps.count = 0;
+	steps_add(&mv->steps, "asked");
+	mv->give_up = ev_time() + GIVE_UP_SECONDS;
+	mv->doubts = 0;
+	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
+	prepare(g);
+}
+
+void guest_source_save(struct guest *g, const char *name)
+{
+	struct guest_move *mv = &g->move;
+
+	snprintf(mv->address, sizeof(mv->address), "%s", name);
+	mv->gen = g->gen + 1;
+	mv->takes_pages = true;
+	mv->stream_version = 1; /* mosix-store compares and compresses the pages itself */
+	mv->bandwidth = mv->downtime = 0;
+	begin_source(g);
+}
+
 void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 {
 	struct guest_move *mv = &g->move;
@@ -181,6 +224,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 		log_warn("Job %s: it is being moved already", jobid_str(g->job).s);
 		return;
 	}
+	guest_save_cancel(g, "The job has to move; try again");
 	mv->id = m->move;
 	mv->gen = m->gen;
 	if (!ok || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING) {
@@ -191,7 +235,6 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 		mv->id = 0;
 		return;
 	}
-	guest_sockets_stop(g);
 	strcpy(mv->address, m->address);
 	mv->port = (uint16_t)m->port;
 	memcpy(mv->token, m->token.data, sizeof(mv->token));
@@ -200,13 +243,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	mv->stream_version = m->stream_version;
 	mv->bandwidth = m->bandwidth;
 	mv->downtime = m->downtime;
-	mv->dumps = false;
-	mv->steps.count = 0;
-	steps_add(&mv->steps, "asked");
-	mv->give_up = ev_time() + GIVE_UP_SECONDS;
-	mv->doubts = 0;
-	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	prepare(g);
+	begin_source(g);
 }
 
 /* While the job runs. */
@@ -223,6 +260,8 @@ static void copy(struct guest *g)
 		.bandwidth = mv->bandwidth,
 		.downtime = mv->downtime,
 		.stream_version = mv->stream_version,
+		.checkpoint = g->save.uses_engine,
+		.store = g->store.stream,
 	};
 	struct err e = {0};
 	int r;
@@ -230,6 +269,7 @@ static void copy(struct guest *g)
 	if (mv->takes_pages)
 		watch_begin(mv->engine, g->cgroup, &g->waits);
 	r = engine_copy(mv->engine, &d, mv->takes_pages);
+	g->store.stream = fd_close(g->store.stream);
 	if (guest_move_refused(r)) {
 		err_sys(&e, r, "cannot copy the job's memory");
 		failed(g, true, e.text);
@@ -271,6 +311,7 @@ static int dump(struct guest *g, struct err *e)
 		.token = mv->token,
 		.key = mv->key,
 		.waits = &g->waits,
+		.checkpoint = g->save.uses_engine,
 	};
 
 	r = stdio_freeze(&g->stdio, g->ep);
@@ -323,6 +364,7 @@ static void freeze(struct guest *g)
 	int r;
 
 	g->frozen = true;
+	g->move.frozen_usec = clock_usec();
 	guest_relay_stop(g);
 	r = calls_measure(g->cgroup, &g->waits);
 	if (r < 0)
@@ -394,6 +436,19 @@ static void tell_progress(struct guest *g, const struct engine_event *ev)
 	guest_move_progress(g, &m);
 }
 
+static void dumped(struct guest *g, uint64_t bytes)
+{
+	guest_move_tell(g, "sent", bytes);
+	g->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
+	if (!g->save.uses_engine) {
+		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
+		return;
+	}
+	g->move.decided = true;
+	g->move.commit = false;
+	guest_source_decided(g, false);
+}
+
 void guest_source_event(struct guest *g, struct engine_event *ev)
 {
 	switch (ev->kind) {
@@ -414,11 +469,8 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 		go_on(g);
 		break;
 	case ENGINE_DUMPED:
-		if (g->move.decided)
-			break;
-		guest_move_tell(g, "sent", ev->bytes);
-		g->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
-		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
+		if (!g->move.decided)
+			dumped(g, ev->bytes);
 		break;
 	case ENGINE_FINISHED:
 		guest_move_release(g);
@@ -462,7 +514,10 @@ static void finish(struct guest *g)
 	}
 	tidy(g);
 	resume(g);
-	guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
+	if (g->save.uses_engine)
+		guest_save_resumed(g);
+	else
+		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
 	guest_move_over(g, false);
 }
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
-#define STATE_VERSION 2u
+#define STATE_VERSION 2u       /* checkpoints store it: keep reading each version from 2 on */
 
 int guest_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 {
@@ -59,7 +59,8 @@ int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct 
 	stopped = unpack_bool(&u);
 	max_rss = unpack_u64(&u);
 	link = unpack_blob(&u, ENGINE_STATE_MAX, &link_len);
-	if (u.failed || magic != STATE_MAGIC || version != STATE_VERSION || job != g->job)
+	if (u.failed || magic != STATE_MAGIC || version != STATE_VERSION ||
+	    (job != g->job && g->move.id))
 		return err_set(e, -EPROTO,
 			       "the source sent a state that this version of MOSIX does not know");
 	r = endpoint_unpack(&ep, link, link_len);
@@ -72,8 +73,12 @@ int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct 
 	endpoint_free(g->ep);
 	g->ep = steal_ptr(ep);
 	g->state_serial = serial;
-	g->signal_seq = signal_seq;
-	g->stopped = stopped;
 	g->max_rss = max_rss;
+	if (g->move.id) {
+		g->signal_seq = signal_seq;
+		g->stopped = stopped;
+	} else {
+		g->input_skip = endpoint_restart(g->ep);
+	}
 	return 0;
 }

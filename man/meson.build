@@ -12,6 +12,7 @@ man_pages = [
   'mosix-init.8',
   'mosix-mfs.8',
   'mosix-mfsd.8',
+  'mosix-store.8',
   'mosix.map.5',
   'mosixd.8',
   'mosixd.conf.5',

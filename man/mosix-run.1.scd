@@ -8,6 +8,8 @@ mosix-run - run a program as a job that can move among the nodes of a cluster
 
 *mosix-run* [_OPTION_...] [--] _PROGRAM_ [_ARG_...]
 
+*mosix-run* [_OPTION_...] *--restore* _FILE_
+
 # DESCRIPTION
 
 *mosix-run* starts _PROGRAM_ as a job, here or on another node of the cluster (see *mosix*(7)), and
@@ -72,6 +74,25 @@ Options end at _PROGRAM_: what follows belongs to it.
 
 *-o*, *--output* _FILE_
 	With *--detach*: write what the job prints, errors too, to _FILE_, which is emptied before.
+
+*--checkpoint-every* _TIME_
+	Save the job this often (see CHECKPOINTS). _TIME_ is in seconds, or ends in *s*, *m*, *h* or *d*.
+
+*--checkpoint-file* _FILE_
+	Name the checkpoints _FILE_.1, _FILE_.2, and so on; _FILE_ is a link to the newest one. The default is
+	mosix-_JOB_.ckpt in the current directory.
+
+*--keep* _N_
+	Keep the last _N_ checkpoints (default 2, at most 1000), and the older one that they build on.
+
+*--recover*
+	With *--detach* and *--checkpoint-every*: when the job's node dies, go on from the last checkpoint on another
+	node. The job keeps its number. It stands still while its home does not answer for longer than *grace*
+	(*mosixd.conf*(5)).
+
+*--restore* _FILE_
+	Start a new job from the checkpoint _FILE_. Options of the saved job, such as *--checkpoint-every*, do not
+	carry over.
 
 *-v*, *--verbose*
 	Say on standard error where the job starts and where it moves.
@@ -144,6 +165,33 @@ SIGKILL cannot be passed on: the end of *mosix-run*, by whatever signal, is the 
 SIGSTOP cannot either, but the daemon notices within about a second that *mosix-run* is stopped, and
 stops the job's process group; SIGCONT continues both.
 
+# CHECKPOINTS
+
+*--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. A checkpoint is compressed and encrypted, and
+gets its name only when it is complete. In a series, most files hold only the changes since an earlier one: copy all of
+them together. *mosixctl explain* shows when the job was last saved, or why that failed. Checkpoints stay when the job
+ends.
+
+A restore takes back the job's processes and memory, its _/dev/shm_, the deleted files that it has open, and its
+position in each open file.
+
+*A restore takes back no other file.* Whatever the job wrote, renamed or removed after the checkpoint stays so, and
+the job does it again:
+
+- A file that it writes from start to end comes out right.
+- A file that it appends to, such as that of *--output*, gets those lines twice.
+- A file that it reads and changes in place, such as a database, may no longer match the job's memory.
+- After a power cut at home, files may lack data from before the checkpoint unless the job had called *fsync*(2).
+
+The restore fails if an open file was removed or replaced, if the program or one of its libraries has changed, or if the
+user may no longer open a file. End the original job first: otherwise both write to the same files.
+
+Only the job's user can restore it, and only on its home node. A job that had a terminal needs one again. If the job
+read a pipe or file as standard input, give it the same input from the start: it skips the part that it has had.
+
+A job that cannot move (see *mosix*(7)) cannot be saved either, but file locks are no obstacle. A checkpoint also cannot
+hold named pipes, named unix sockets and *inotify*(7) watches.
+
 # ENVIRONMENT
 
 *MOSIX_CONTROL*
@@ -158,6 +206,8 @@ mosixctl migrate $! home
 producer | mosix-run filter | consumer
 id=$(mosix-run --detach --output log ./batch)
 mosixctl wait "$id" || echo "it has failed"
+mosix-run -d -o log --checkpoint-every 10m --recover ./simulate
+mosix-run -d --restore mosix-1.17.ckpt
 ```
 
 # SEE ALSO

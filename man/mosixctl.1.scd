@@ -84,6 +84,11 @@ of its *mosix-run*(1), or of any process of the job if it runs here.
 	memory is. Ctrl-C cancels the move, unless the job stands still already; other signals end only the
 	waiting. When a move fails the job is where it was, unharmed, and the reason is printed.
 
+*checkpoint* [*-jq*] _PID_|_JOB_ _FILE_
+	Save a job to _FILE_ on its home node, with the rights of the job's user; the job goes on. *mosix-run --restore*
+	starts a new job from there (see CHECKPOINTS in *mosix-run*(1)). _FILE_ may replace only another checkpoint. If it is
+	the job's *--checkpoint-file*, the checkpoint joins that series. Ctrl-C cancels it.
+
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait until the jobs have ended. The exit status is that of the last one; 128 and the signal's
 	number if a signal has ended it, 125 if the job was lost or nobody can say how it has ended, 127 if
@@ -375,10 +380,12 @@ there are only _job_, as it was given, and _exit_status_.
 _bytes_. With *--trace* an array _steps_: _node_, _step_ (what was done), _at_usec_ (since the move was asked for,
 by the clock of the job's home), _took_usec_ (since the step before it on the same node).
 
+*checkpoint*: _file_, _downtime_usec_, _total_usec_, _bytes_ (of the file).
+
 *explain*: _movable_, an array _reasons_ of sentences, and an array _decisions_: first what would be now
 (_at_ is null), then what was. Each has _at_ (seconds since 1970), _reason_ (a word), _stays_, _from_ and
 _to_ (numbers of nodes), _cost_here_, _cost_there_, _threshold_, _load_here_, _load_there_ (hundredths),
-_move_ms_, _age_needed_ms_, and _text_: how it ended.
+_move_ms_, _age_needed_ms_, and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
 
 *lock*, *unlock*, *freeze*, *continue*: an array _jobs_ of objects: _job_ as it was given, _ok_, and
 _text_: why not.

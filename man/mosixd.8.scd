@@ -127,7 +127,7 @@ _/var/lib/mosix_
 	What *mosixctl* *drain*, *block*, *stay* and *balance off* have set is in _controls_, a word a line.
 	_node_ says which machine this is, and the number that it has without a map. _nodes_ has the nodes that
 	are or were in the map, so that those that have left it stay away. By _mfs-era_ other nodes see whether
-	this one has lost power.
+	this one has lost power. *Back up* _checkpoint.key_: without it, no checkpoint of this node's jobs can be restored.
 
 # DIAGNOSTICS
 

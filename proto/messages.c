@@ -90,6 +90,11 @@ static const struct message_info table[] = {
 	ROW(LINK_UP,          D(link_up),       SMALL,       0,          PEER | TO_USER | TO_GUEST),
 	ROW(LINK_DOWN,        D(guest_ref),     SMALL,       0,          PEER | TO_USER | TO_GUEST),
 
+	ROW(GUEST_SAVE,       D(checkpoint_order), LARGE,    0,          PEER | TO_GUEST),
+	ROW(GUEST_SAVED,      D(guest_saved),   SMALL,       0,          PEER | FROM_GUEST),
+	ROW(LEASE_REQUEST,    D(lease),         SMALL,       0,          PEER | FROM_GUEST),
+	ROW(LEASE_GRANT,      D(lease),         SMALL,       0,          PEER | TO_GUEST),
+
 	ROW(JOB_START,        D(job_start),     JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_STARTED,      D(job_started),   SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,        D(job_ended),     SMALL,       0,          TO_USER),

@@ -33,7 +33,7 @@ static bool is_known(const void *arg, const char *name)
 
 static int fix_files(const uint8_t *data, size_t size, uint8_t **ret, size_t *ret_len)
 {
-	static const struct image_names names = {is_known, NULL};
+	static const struct image_names names = {is_known, NULL, true};
 
 	return image_fix_files(data, size, &names, ret, ret_len);
 }

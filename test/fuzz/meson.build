@@ -4,6 +4,7 @@
 fuzz_targets = {
   'card': [[], [dep_daemon]],
   'chan': [[], [dep_common]],
+  'checkpoint': [[], [dep_ckpt_worker]],
   'conf': [[], [dep_common]],
   'endpoint': [[], [dep_link]],
   'gossip': [[], [dep_policy]],

@@ -4,9 +4,11 @@
  * protect and unmap areas, and children check what they have inherited. Every page says what it has
  * to contain.
  *
- * usage: storm THREADS SECONDS      prints "bad N"; exit status 0 if that is 0
+ * usage: storm THREADS SECONDS      prints "bad N"; exit status 0 if that is 0. SIGUSR1 ends it
+ * early.
  */
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ struct area {
 };
 
 static atomic_uint bad;
-static time_t end;
+static _Atomic time_t end;
 
 static uint64_t next(uint64_t *x)
 {
@@ -158,6 +160,12 @@ static void *run(void *seed)
 	return NULL;
 }
 
+static void end_now(int sig)
+{
+	(void)sig;
+	end = 0;
+}
+
 int main(int argc, char **argv)
 {
 	int threads = argc > 2 ? atoi(argv[1]) : 0;
@@ -166,6 +174,7 @@ int main(int argc, char **argv)
 	if (threads < 1 || threads > 64)
 		return 2;
 	end = time(NULL) + atoi(argv[2]);
+	signal(SIGUSR1, end_now);
 	printf("begun\n");
 	fflush(stdout);
 	for (int i = 0; i < threads; i++)

@@ -33,6 +33,7 @@ unit_tests = {
   'job_mounts': [[], [dep_job]],
   'ckpt_amx': [[], [dep_ckpt_worker]],
   'ckpt_batch': [[], [dep_ckpt_worker]],
+  'ckpt_checkpoint': [[], [dep_ckpt_worker]],
   'ckpt_cpu': [[], [dep_ckpt]],
   'ckpt_criu': [[], [dep_ckpt_worker]],
   'ckpt_events': [[], [dep_ckpt_worker]],
@@ -78,6 +79,7 @@ searches = ['policy_gossip', 'sim_engine', 'sim_goals']
 
 test_env = environment()
 test_env.set('CMOCKA_MESSAGE_OUTPUT', 'TAP')
+test_env.set('FUZZ_CORPUS', meson.project_source_root() / 'test/fuzz/corpus')
 
 if dep_cmocka.found()
   foreach name, what : unit_tests

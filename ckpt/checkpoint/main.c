@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosix-store: takes its order, becomes the user, and reports the result. */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "ckpt/checkpoint/store.h"
+#include "ckpt/xfer.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/key.h"
+#include "common/msg.h"
+
+#define TELL_MS 1000
+
+/* The real user stays root, so the job's user can neither trace this process nor read its key. */
+static int become_user(const Mosix__JobSpec *spec)
+{
+	if (setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0 ||
+	    seteuid(spec->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0 ||
+	    prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)
+		return -errno;
+	return 0;
+}
+
+static int carry_out(struct store *s, const char *verb, const char *tree)
+{
+	int r;
+
+	if (!s->order || !s->order->spec || s->order->key.len != KEY_SIZE || !s->order->path)
+		return err_set(&s->err, -EPROTO, STORE_PROGRAM " got an incomplete order");
+	s->tree = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	r = s->tree < 0 ? -errno : become_user(s->order->spec);
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot reach the files of the job's home");
+	return strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
+}
+
+static int report_result(struct store *s, int result)
+{
+	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+
+	m.has_bytes = true;
+	m.bytes = s->bytes;
+	m.error = result < 0 ? s->err.text : NULL;
+	return msg_write_file(STORE_ORDER_FD, &m.base);
+}
+
+int main(int argc, char **argv)
+{
+	_cleanup_(msg_freep) Mosix__CheckpointOrder *order = NULL;
+	struct store s = {0};
+	int r;
+
+	if (argc != 3 || stream_new_plain(&s.worker, STORE_STREAM_FD) < 0) {
+		fputs(STORE_PROGRAM " is started by mosix-guest.\n", stderr);
+		return 2;
+	}
+	signal(SIGPIPE, SIG_IGN);
+	s.order = order = msg_read_file(&mosix__checkpoint_order__descriptor, STORE_ORDER_FD);
+	r = carry_out(&s, argv[1], argv[2]);
+	if (r < 0)
+		xfer_write_end(s.worker, &s.err, TELL_MS);
+	stream_free(s.worker);
+	/* A leak checker could not trace the process at its exit any more. */
+	_exit(report_result(&s, r) < 0);
+}

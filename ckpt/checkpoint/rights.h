@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * criu reopens a job's files by name, as root. During a move the source holds them, but after a
+ * checkpoint their names and inode numbers may pass to other users' files. So a restore must give
+ * the user nothing that the user could not open now.
+ */
+#ifndef MOSIX_CKPT_CHECKPOINT_RIGHTS_H
+#define MOSIX_CKPT_CHECKPOINT_RIGHTS_H
+
+#include <stdbool.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include "common/err.h"
+
+/* Refuses images with things that a restore would touch before anybody could check them: named
+ * sockets, fifos, watches, and files that have lost the name by which the job opened them. */
+int rights_check_images(int images, struct err *e);
+
+struct rights_user {
+	uid_t uid;
+	gid_t gid;
+	const gid_t *groups;
+	size_t group_count;
+};
+
+/* True if @name leads the user to the file @st, and permits @access (R_OK, …). @init is the first
+ * process of the restored job. */
+bool rights_allow(const struct rights_user *user, pid_t init, const char *name,
+		  const struct statx *st, int access);
+
+#endif

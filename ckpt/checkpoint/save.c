@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes the worker's stream to a file, without the pages that the base has already. */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ckpt/checkpoint/series.h"
+#include "ckpt/checkpoint/store.h"
+#include "ckpt/page_batch.h"
+#include "ckpt/page_sums.h"
+#include "common/cleanup.h"
+#include "common/fail.h"
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+/* The sums are those of the pages that a restore has got at this point of the file. */
+struct process {
+	uint64_t number;
+	struct page_sums *sums;
+	UT_hash_handle hh;
+};
+
+struct sums_record {
+	uint64_t process;
+	struct page_sums_block block;
+};
+
+struct saver {
+	struct store *store;
+	struct series series;
+	struct series_name unfinished;
+	struct checkpoint_file file;
+	bool becomes_base; /* later checkpoints need its sums */
+	uint8_t sums_key[KEY_SIZE];
+	struct process *processes;
+	struct page_batch batch;
+	uint8_t frame[RECORD_MAX];
+};
+
+/* It is large, lives as long as the process, and the handler of SIGTERM needs it. */
+static struct saver saver;
+
+static void cancel_save(int sig)
+{
+	unlinkat(saver.series.dir, saver.unfinished.s, 0);
+	_exit(128 + sig);
+}
+
+static int out_of_memory(const struct saver *s)
+{
+	return err_sys(&s->store->err, -ENOMEM, "Cannot write %s", s->series.name);
+}
+
+/* ------------------------------------------------------------------ sums */
+
+static struct page_sums *sums_of(struct saver *s, uint64_t number)
+{
+	struct process *p;
+
+	HASH_FIND(hh, s->processes, &number, sizeof(number), p);
+	if (p)
+		return p->sums;
+	p = calloc(1, sizeof(*p));
+	if (!p || page_sums_new(&p->sums, 0) < 0) {
+		free(p);
+		return NULL;
+	}
+	page_sums_use_key(p->sums, s->sums_key, sizeof(s->sums_key));
+	p->number = number;
+	HASH_ADD(hh, s->processes, number, sizeof(p->number), p);
+	return p->hh.tbl ? p->sums : NULL;
+}
+
+static void forget_sums(struct saver *s)
+{
+	struct process *p, *next;
+
+	HASH_ITER (hh, s->processes, p, next) {
+		HASH_DEL(s->processes, p);
+		page_sums_free(p->sums);
+		free(p);
+	}
+}
+
+static bool read_sums(struct saver *s, struct checkpoint_file *base)
+{
+	struct sums_record sums;
+	struct page_sums *to;
+	struct record record;
+
+	base->offset = base->sums;
+	while (checkpoint_file_read(base, &record, NULL) == 0 && record.len == sizeof(sums)) {
+		memcpy(&sums, record.body, sizeof(sums));
+		to = sums_of(s, le64toh(sums.process));
+		if (!to || page_sums_import(to, &sums.block) < 0)
+			break;
+	}
+	if (record.kind == RECORD_END)
+		return true;
+	forget_sums(s);
+	return false;
+}
+
+static int write_sums(struct saver *s)
+{
+	int r = 0;
+
+	for (const struct process *p = s->processes; p; p = p->hh.next) {
+		struct sums_record sums = {.process = htole64(p->number)};
+
+		while (r == 0 && page_sums_export(p->sums, &sums.block))
+			r = checkpoint_file_write(&s->file, RECORD_SUMS, &sums, sizeof(sums),
+						  &s->store->err);
+	}
+	return r;
+}
+
+/* ------------------------------------------------------------------ frames */
+
+static int write_batch(struct saver *s)
+{
+	size_t len;
+	const uint8_t *frames = page_batch_take(&s->batch, HUGE_VAL, &len);
+
+	return len ? checkpoint_file_write(&s->file, RECORD_PAGES, frames, len, &s->store->err) : 0;
+}
+
+static int save_pages(struct saver *s, const uint8_t *body, size_t len)
+{
+	const uint64_t start = xfer_get64(body), process = xfer_get64(body + 8);
+	struct page_sums *sums = sums_of(s, process);
+	int r = 0;
+
+	for (size_t at = XFER_PAGES_HEAD; r == 0 && at + PAGE_SIZE <= len; at += PAGE_SIZE) {
+		const uint64_t address = start + at - XFER_PAGES_HEAD;
+		const int changed = sums ? page_sums_changed(sums, address, body + at) : -ENOMEM;
+
+		if (changed < 0)
+			return out_of_memory(s);
+		if (changed)
+			page_batch_add_page(&s->batch, process, address, body + at);
+		if (page_batch_is_full(&s->batch))
+			r = write_batch(s);
+	}
+	return r;
+}
+
+/* Returns the kind of the frame, or negative. */
+static int save_frame(struct saver *s)
+{
+	uint8_t *body = s->frame + XFER_HEADER;
+	struct err *e = &s->store->err;
+	struct xfer_head h;
+	int r;
+
+	if (stream_read_full(s->store->worker, s->frame, XFER_HEADER, -1) < 0 ||
+	    xfer_head_unpack(s->frame, &h) < 0 ||
+	    stream_read_full(s->store->worker, body, h.len, -1) < 0)
+		return err_set(e, -EPIPE, "The process that saves the job has ended");
+	if (h.kind == XFER_FAIL)
+		return err_set(e, -ECANCELED, "%.*s", (int)h.len, (const char *)body);
+	r = h.kind == XFER_PAGES ? save_pages(s, body, h.len) : write_batch(s);
+	if (r == 0 && h.kind != XFER_PAGES)
+		r = checkpoint_file_write(&s->file, RECORD_FRAME, s->frame, XFER_HEADER + h.len, e);
+	return r < 0 ? r : (int)h.kind;
+}
+
+/* ------------------------------------------------------------------ the file */
+
+static int create_file(struct saver *s)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file base = CHECKPOINT_FILE_NULL;
+	const Mosix__CheckpointOrder *order = s->store->order;
+	bool has_base;
+
+	if (key_derive(order->key.data, "page sums", s->sums_key) < 0)
+		return out_of_memory(s);
+	has_base = order->keep && series_open_base(&s->series, order->job, &base) &&
+		   read_sums(s, &base);
+	s->becomes_base = order->keep && !has_base;
+	return checkpoint_file_create(&s->file, s->series.dir, s->unfinished.s, order,
+				      has_base ? &base : NULL, &s->store->err);
+}
+
+static int write_file(struct saver *s)
+{
+	int r = create_file(s);
+
+	while (r >= 0 && r != XFER_DONE)
+		r = save_frame(s);
+	if (r < 0)
+		return r;
+	/* The job goes on now: it need not wait for the disk. */
+	(void)xfer_write_end(s->store->worker, NULL, -1);
+	FAIL_POINT("store/received");
+	r = s->becomes_base ? write_sums(s) : 0;
+	return r < 0 ? r : checkpoint_file_finish(&s->file, &s->store->err);
+}
+
+int store_save(struct store *store)
+{
+	const Mosix__CheckpointOrder *order = store->order;
+	struct saver *s = &saver;
+	int r;
+
+	s->store = store;
+	r = series_open(&s->series, store->tree, order->path, order->key.data, &store->err);
+	if (r == 0)
+		r = series_check_name(&s->series, &store->err);
+	if (r < 0)
+		return r;
+	s->unfinished = series_begin(&s->series, order->job);
+	signal(SIGTERM, cancel_save);
+	r = write_file(s);
+	if (r == 0)
+		r = series_publish(&s->series, s->unfinished.s, order->keep, &store->err);
+	if (r < 0)
+		unlinkat(s->series.dir, s->unfinished.s, 0);
+	store->bytes = s->file.offset;
+	return r;
+}

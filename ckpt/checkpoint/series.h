@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The names of checkpoints in their directory. A single checkpoint is the file NAME. A series is
+ * NAME.1, NAME.2, …, and NAME is a symbolic link to the newest one. A checkpoint gets its name only
+ * when it is complete and on disk.
+ */
+#ifndef MOSIX_CKPT_CHECKPOINT_SERIES_H
+#define MOSIX_CKPT_CHECKPOINT_SERIES_H
+
+#include <limits.h>
+#include <stdint.h>
+
+#include "ckpt/checkpoint/file.h"
+
+struct series {
+	int dir;
+	const char *name;
+	const uint8_t *key;
+};
+
+struct series_name {
+	char s[NAME_MAX + 1];
+};
+
+/* Finds the directory of @path in the home node's tree. @path and @key must outlive the series. */
+int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e);
+void series_done(struct series *s);
+
+/* Opens the file NAME, or the file that the link NAME points to. */
+int series_open_newest(const struct series *s, struct checkpoint_file *ret, struct err *e);
+/* Opens the checkpoint that the job's next one can build on. False: it should be a complete one. */
+bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_file *ret);
+
+/* Fails if a new checkpoint would replace something else than a checkpoint. */
+int series_check_name(const struct series *s, struct err *e);
+/* Removes the job's unfinished files, and returns the name for a new one. */
+struct series_name series_begin(const struct series *s, uint64_t job);
+/* Renames that file. With @keep it joins the series, of which the last @keep stay usable. */
+int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e);
+
+#endif

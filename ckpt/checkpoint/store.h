@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-store takes the place of the other node in a move: it writes an image stream (ckpt/xfer.h)
+ * to a checkpoint, or plays a checkpoint as such a stream. It has the rights of the job's user.
+ *
+ * mosix-guest starts it as "mosix-store save|load TREE" with the descriptors below. TREE is the
+ * home node's "/".
+ */
+#ifndef MOSIX_CKPT_CHECKPOINT_STORE_H
+#define MOSIX_CKPT_CHECKPOINT_STORE_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "common/stream.h"
+#include "proto/mosix.pb-c.h"
+
+#define STORE_PROGRAM "mosix-store"
+
+enum {
+	STORE_ORDER_FD = 0,  /* a file with a CheckpointOrder, which it replaces by a GuestSaved */
+	STORE_STREAM_FD = 1, /* a socket to the worker */
+};
+
+struct store {
+	const Mosix__CheckpointOrder *order;
+	int tree;
+	struct stream *worker;
+	uint64_t bytes; /* of the file that store_save() has written */
+	struct err err;
+};
+
+int store_save(struct store *s);
+int store_load(struct store *s);
+
+#endif

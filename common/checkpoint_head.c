@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads a head without its signature, so that mosix-run needs no GnuTLS. */
+#include "common/checkpoint_head.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/msg.h"
+
+int checkpoint_damaged(const char *name, struct err *e)
+{
+	return err_set(e, -EBADMSG, "The checkpoint %s is cut off or damaged; use another one",
+		       name);
+}
+
+/* Returns the size of the head that begins with these bytes. */
+static int head_size(const void *data, size_t len, const char *name, struct err *e)
+{
+	struct checkpoint_prefix p;
+
+	if (len < sizeof(p) || memcmp(data, CHECKPOINT_MAGIC, sizeof(p.magic)) != 0)
+		return err_set(e, -ENOMSG, "%s is not a checkpoint", name);
+	memcpy(&p, data, sizeof(p));
+	if (le32toh(p.version) != CHECKPOINT_VERSION)
+		return err_set(e, -ENOTSUP,
+			       "The checkpoint %s has format %u, and this MOSIX reads format %u; "
+			       "upgrade MOSIX",
+			       name, le32toh(p.version), CHECKPOINT_VERSION);
+	if (le32toh(p.length) > CHECKPOINT_HEAD_MAX)
+		return checkpoint_damaged(name, e);
+	return (int)(sizeof(p) + le32toh(p.length) + CHECKPOINT_SIGNATURE);
+}
+
+static bool is_complete_head(const Mosix__CheckpointHead *m)
+{
+	return m && m->id.len == CHECKPOINT_ID_SIZE && m->command && m->node && m->spec &&
+	       m->spec->n_stdio == 3;
+}
+
+int checkpoint_head_parse(struct checkpoint_head *ret, const ProtobufCBinaryData *bytes,
+			  const char *name, struct err *e)
+{
+	const size_t prefix = sizeof(struct checkpoint_prefix);
+	const int size = head_size(bytes->data, bytes->len, name, e);
+
+	*ret = (struct checkpoint_head){0};
+	if (size < 0)
+		return size;
+	if ((size_t)size == bytes->len)
+		ret->fields = msg_unpack(&mosix__checkpoint_head__descriptor, bytes->data + prefix,
+					 bytes->len - prefix - CHECKPOINT_SIGNATURE);
+	if (!is_complete_head(ret->fields))
+		return checkpoint_damaged(name, e);
+	ret->bytes = (ProtobufCBinaryData){bytes->len, malloc(bytes->len)};
+	if (!ret->bytes.data)
+		return err_sys(e, -ENOMEM, "Cannot read %s", name);
+	memcpy(ret->bytes.data, bytes->data, bytes->len);
+	return 0;
+}
+
+int checkpoint_head_read(struct checkpoint_head *ret, int fd, const char *name, struct err *e)
+{
+	_cleanup_free_ uint8_t *data = NULL;
+	struct checkpoint_prefix p;
+	ssize_t n = pread(fd, &p, sizeof(p), 0);
+
+	*ret = (struct checkpoint_head){0};
+	if (n >= 0) {
+		const int size = head_size(&p, (size_t)n, name, e);
+
+		if (size < 0)
+			return size;
+		data = malloc((size_t)size);
+		n = data ? pread(fd, data, (size_t)size, 0) : -1;
+	}
+	if (n < 0)
+		return err_sys(e, -errno, "Cannot read %s", name);
+	return checkpoint_head_parse(ret, &(ProtobufCBinaryData){(size_t)n, data}, name, e);
+}
+
+void checkpoint_head_done(struct checkpoint_head *h)
+{
+	free(h->bytes.data);
+	msg_free(h->fields);
+	*h = (struct checkpoint_head){0};
+}

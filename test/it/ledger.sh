@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# ledger.sh - payload/ledger.py as a detached job of alice, in a directory for each step. Needs jobs.sh.
+
+# here COMMAND...: as alice at home, in the step's directory
+here() { lab sh -u alice n1 env -C "${job_base:?}/work/$name" "$@"; }
+
+new_directory() {
+	name=${0##*/}${steps:?}
+	job_dir "$name"
+}
+
+# ledger_start MIB OPTION...: sets $job
+ledger_start() {
+	new_directory
+	job=$(here mosix-run -d -J "$name" -o out "${@:2}" ../../payload/ledger.py "$1")
+	job_goes_on "$name"
+}
+
+# ledger_ends_well JUMPS: its count has jumped back at most so often, and never ahead. Two copies would do both.
+ledger_ends_well() {
+	job_goes_on "$name"
+	here touch stop
+	here mosixctl wait "$job"
+	here rm stop
+	# shellcheck disable=SC2016
+	assert_between "$(here awk '$1 != last + 1 { n += $1 > last || $1 == 1 ? 1000 : 1 } { last = $1 } END { print n + 0 }' out)" \
+		0 "$1" "jumps in the count"
+}
+
+kill_job() {
+	here mosixctl kill -KILL "$job"
+	assert_status 137 here mosixctl wait "$job"
+}
+
+# newest: the number of the last checkpoint in the series "saved"
+newest() { here readlink saved | grep -o '[0-9]*$' || echo 0; }
+is_saved_after() { [ "$(newest)" -gt "$1" ]; }
+# next_checkpoint: waits for one that was begun after this call
+next_checkpoint() { wait_for 30 is_saved_after $(($(newest) + 1)); }

@@ -1,0 +1,81 @@
+#!/bin/bash
+# mosix-run --recover.
+# everyday: a job goes on from its last checkpoint when its node fails, and never runs twice
+# campaign: a cut link; a power cut at home; a node that dies during a move
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+on_exit 'lab start n2 2>/dev/null; lab net n2 heal; lab sh n1 sh -c ": >/etc/mosix/mosixd.conf; systemctl reload mosixd"'
+lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+shorten dead-nodes/margin-ms 0 n1
+try_or_end "the programs are built" payload_install
+
+series=(--recover --checkpoint-every 1 --checkpoint-file saved)
+kill_guest() { lab sh "$1" sh -c 'kill -KILL $(pgrep -x mosix-guest)'; }
+signal_daemon() { lab sh n2 sh -c "kill -$1 \$(pgrep -x mosixd)"; }
+has_no_guest() { fails lab sh "$1" pgrep -x mosix-guest; }
+is_recovered() { log_has n1 "Job $job is restored on"; }
+
+# recovered FAILURE REPAIR [NODE]
+recovered() {
+	wait_for 30 no_link_down
+	ledger_start 1 -n "${3:-n2}" "${series[@]}"
+	next_checkpoint
+	$1
+	wait_for 60 is_recovered
+	next_checkpoint
+	$2
+	ledger_ends_well 1
+	wait_for 30 has_no_guest n2
+}
+try "a job goes on when the process that holds it is killed" recovered "kill_guest n2" true
+try "... when its node loses power" recovered "lab kill n2" "lab start n2"
+# The old copy still reaches its files.
+try "... and when only mosixd hangs there: the old copy stops first" recovered "signal_daemon STOP" "signal_daemon CONT"
+
+silent_home() {
+	wait_for 30 no_link_down
+	ledger_start 1 -n 2 "${series[@]}"
+	job_move "$name" n3
+	job_goes_on "$name"
+	lab sh n1 sh -c 'kill -STOP $(pgrep -x mosixd)'
+	wait_for 30 log_has n3 "Job $job is frozen until its home answers"
+	lab sh n1 sh -c 'kill -CONT $(pgrep -x mosixd)'
+	ledger_ends_well 0
+}
+try "a job that has lost its lease goes on when its home answers again" silent_home
+
+ended() {
+	wait_for 30 no_link_down
+	ledger_start 1 -n 2 "${series[@]}"
+	next_checkpoint
+	kill_job
+	fails is_recovered
+	job=$(here mosix-run -d -n 3 --restore saved --recover --checkpoint-every 1h)
+	kill_guest n3
+	wait_for 20 is_recovered
+	ledger_ends_well 2
+	ledger_start 1 -n 2 --recover --checkpoint-every 1h
+	kill_guest n2
+	assert_status 125 here mosixctl wait "$job"
+	assert_match "$(here mosixctl wait "$job" 2>&1)" "Its recovery failed: Cannot open mosix-$job.ckpt"
+}
+try "a killed job stays dead; one without a checkpoint of its own goes back to its start, or is lost" ended
+
+campaign || exit 0
+
+power_cut_at_home() { lab kill n1 && lab start n1; }
+dies_while_moving() {
+	test_number ckpt/received pause n3
+	fails here mosixctl migrate "$job" n3 &
+	wait_for 20 lab sh n3 test -e /run/mosix-fail/ckpt.received.reached
+	lab kill n2
+	wait $!
+	lab sh n3 rm -r /run/mosix-fail
+}
+try "a job goes on when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
+try "... when its node dies during a move" recovered dies_while_moving "lab start n2"
+try "... and after a power cut at home, where it ran" recovered power_cut_at_home true n1

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checkpoint files and their series. */
+#include "test/unit/harness.h"
+
+#include "ckpt/checkpoint/series.h"
+#include "common/cleanup.h"
+
+#define JOB UINT64_C(0x100000007)
+
+static const uint8_t key[KEY_SIZE];
+
+static void sign_order(Mosix__CheckpointOrder *order)
+{
+	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
+	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
+	Mosix__JobSpec spec = MOSIX__JOB_SPEC__INIT;
+	Mosix__StdioKind stdio[3] = {0};
+	uint8_t id[CHECKPOINT_ID_SIZE];
+
+	arc4random_buf(id, sizeof(id));
+	spec.has_job = head.has_id = true;
+	spec.job = JOB;
+	spec.stdio = stdio;
+	spec.n_stdio = 3;
+	head.id = (ProtobufCBinaryData){sizeof(id), id};
+	head.spec = &spec;
+	head.node = &node;
+	head.command = (char *)"job";
+	order->key = (ProtobufCBinaryData){sizeof(key), (uint8_t *)key};
+	assert_int_equal(checkpoint_head_sign(&head, key, &order->head), 0);
+}
+
+/* Adds a checkpoint with so many records. True: it has a base. */
+static bool save(const struct series *s, unsigned int records, uint32_t keep)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
+							       base = CHECKPOINT_FILE_NULL;
+	Mosix__CheckpointOrder order = MOSIX__CHECKPOINT_ORDER__INIT;
+	const struct series_name name = series_begin(s, JOB);
+	const bool has_base = series_open_base(s, JOB, &base);
+	uint8_t page[4096];
+
+	memset(page, 'p', sizeof(page));
+	sign_order(&order);
+	assert_int_equal(
+		checkpoint_file_create(&f, s->dir, name.s, &order, has_base ? &base : NULL, NULL),
+		0);
+	while (records--)
+		assert_int_equal(checkpoint_file_write(&f, RECORD_PAGES, page, sizeof(page), NULL),
+				 0);
+	assert_int_equal(checkpoint_file_finish(&f, NULL), 0);
+	assert_int_equal(series_publish(s, name.s, keep, NULL), 0);
+	free(order.head.data);
+	return has_base;
+}
+
+/* Returns the number of its records of pages, or negative if it or its base cannot be read. */
+static int count_records(int dir, const char *name)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
+							       base = CHECKPOINT_FILE_NULL;
+	int count = 0, r = checkpoint_file_open(&f, dir, name, key, NULL);
+	struct record record;
+
+	if (r == 0 && *f.base)
+		r = checkpoint_file_open_base(&base, dir, &f, key, NULL);
+	for (; r == 0 && f.offset < f.sums; count++)
+		r = checkpoint_file_read(&f, &record, NULL);
+	return r < 0 ? r : count;
+}
+
+static struct series series_in(const char *dir)
+{
+	return (struct series){open(dir, O_RDONLY | O_CLOEXEC), "saved", key};
+}
+
+static void every_byte_counts(void **state)
+{
+	char *dir = test_mkdir();
+	_cleanup_(series_done) struct series s = series_in(dir);
+	int fd;
+
+	(void)state;
+	save(&s, 2, 0);
+	assert_int_equal(count_records(s.dir, "saved"), 2);
+	fd = openat(s.dir, "saved", O_RDWR | O_CLOEXEC);
+	for (off_t at = lseek(fd, 0, SEEK_END); at-- > 0;) {
+		uint8_t byte;
+
+		assert_int_equal(pread(fd, &byte, 1, at), 1);
+		assert_int_equal(pwrite(fd, &(uint8_t){byte ^ 1}, 1, at), 1);
+		assert_true(count_records(s.dir, "saved") < 0);
+		assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+	}
+	close(fd);
+	test_rmdir(dir);
+}
+
+static void the_last_ones_stay_usable(void **state)
+{
+	static const unsigned int records[] = {40, 1, 2, 30, 40, 1, 1, 1, 1};
+	char *dir = test_mkdir(), name[32];
+	_cleanup_(series_done) struct series s = series_in(dir);
+
+	(void)state;
+	for (int newest = 1; newest <= 9; newest++) {
+		/* The fourth has more than half the size of its base, so the fifth is complete. */
+		assert_int_equal(save(&s, records[newest - 1], 3), newest != 1 && newest != 5);
+		for (int n = 1; n <= newest; n++) {
+			const bool stays = n > newest - 3 || n == (newest < 7 ? 1 : 5);
+
+			snprintf(name, sizeof(name), "saved.%d", n);
+			assert_int_equal(count_records(s.dir, name),
+					 stays ? (int)records[n - 1] : -ENOENT);
+		}
+	}
+	test_rmdir(dir);
+}
+
+static void format_1_opens(void **state)
+{
+	(void)state;
+	assert_int_equal(
+		count_records(AT_FDCWD, test_path(getenv("FUZZ_CORPUS"), "checkpoint/format-1")),
+		2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_byte_counts),
+		cmocka_unit_test(the_last_ones_stay_usable),
+		cmocka_unit_test(format_1_opens),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
