@@ -291,9 +291,10 @@ struct guest_moment {
 	bool lock;  /* a file is locked for writing: the copy would have to take the lock while the
 		       original, frozen, still holds it */
 	enum movable_waiting waiting; /* at one of its sockets */
-	bool asks;                    /* a process waits for the name service */
-	bool tty;                     /* /dev/tty is open and stands for the job's own terminal */
-	char *walk;                   /* a directory that is open for reading; the caller's */
+	bool sent_file; /* criu would reopen it by name, and nobody could check the result */
+	bool asks;      /* a process waits for the name service */
+	bool tty;       /* /dev/tty is open and stands for the job's own terminal */
+	char *walk;     /* a directory that is open for reading; the caller's */
 	bool look;  /* it has just looked at one, perhaps to read it (only known of a frozen job) */
 	bool doubt; /* whether it has cannot be known; never set together with another reason */
 	uint64_t faults; /* how often its processes have waited for a page, unless @vfork */

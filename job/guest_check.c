@@ -3,7 +3,6 @@
 #include "ckpt/name_service.h"
 #include "ckpt/remote_locks.h"
 #include "ckpt/tasks.h"
-#include "common/cgroup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/jobid.h"
@@ -22,7 +21,6 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#define PIDS_MAX 4096
 #define FDINFO_MAX 65536
 
 int guest_check(struct guest *g, struct movable *ret)
@@ -48,6 +46,10 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 	else if (m->waiting == MOVABLE_DATAGRAM)
 		err_set(e, 0,
 			"it has not read yet what has come to a UDP socket; try again in a moment");
+	else if (m->sent_file)
+		err_set(e, 0,
+			"a descriptor waits in one of its unix sockets; try again when it has "
+			"received that");
 	else if (m->asks)
 		err_set(e, 0, "it waits for an answer of the name service; try again in a moment");
 	else if (m->tty)
@@ -119,7 +121,7 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 
 static bool is_bad(const struct guest_moment *m)
 {
-	return m->vfork || m->walk || m->lock || m->tty || m->waiting || m->asks;
+	return m->vfork || m->walk || m->lock || m->tty || m->waiting || m->sent_file || m->asks;
 }
 
 /* Not /proc/locks: reading that stops all locking in the system for some milliseconds. */
@@ -145,6 +147,8 @@ static void look_at_files(const struct guest *g, pid_t pid, struct remote_locks 
 		m->tty = is_our_tty(dirfd(d), e->d_name, pid, g->init);
 		if (tasks_is_socket(dirfd(d), e->d_name)) {
 			m->waiting = movable_waiting(pid, atoi(e->d_name));
+			m->sent_file =
+				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
 			m->asks = name_service_waits(pid, atoi(e->d_name));
 		}
 		if (walk_is_open(dirfd(d), e->d_name, info, path))
@@ -174,12 +178,11 @@ static bool uses_mfs(const struct guest *g)
 bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 {
 	struct remote_locks remote = {.none = !uses_mfs(g)};
-	pid_t pids[PIDS_MAX];
+	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
-	int n = cgroup_pids(g->cgroup, pids, PIDS_MAX);
+	int n = tasks_list(g->cgroup, &pids);
 
 	*ret = (struct guest_moment){0};
-	n = n < PIDS_MAX ? n : PIDS_MAX;
 	for (int i = 0; i < n && !ret->vfork; i++) {
 		if (proc_stat(pids[i], &st) < 0 || st.state == 'Z')
 			continue;

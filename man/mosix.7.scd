@@ -70,7 +70,7 @@ that is refused leaves the job as it was:
 
 - a connected internet socket, a socket bound to an address of the node, vsock;
 - a UDP socket with datagrams that it has not read yet; a unix socket with a connection that it has not
-  accepted yet;
+  accepted yet, or with a descriptor that it has not received yet;
 - a unix socket at which it listens and whose name was removed;
 - a unix socket whose other end is outside of the job (but connections to SSSD and winbind are no obstacle:
   the C library makes new ones);

@@ -133,6 +133,18 @@ connection() {
 }
 try "... nor a connection that waits to be accepted" connection
 
+# Nobody could check that criu reopens the same file.
+sent_file() {
+	odd sent_file
+	refused sent_file 'a descriptor waits in one of its unix sockets'
+	say sent_file go
+	wait_for 10 has_line sent_file received
+	job_move sent_file n2
+	say sent_file end
+	job_wait sent_file 10
+}
+try "... nor a file that one process has sent to another" sent_file
+
 # One process of the job sends them to the other, which is late half of the time.
 datagrams() {
 	local node

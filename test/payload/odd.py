@@ -52,6 +52,18 @@ def datagram():
             time.sleep(0.02)
 
 
+def sent_file():
+    """Only a message in a socket holds the file."""
+    a, b = socket.socketpair()
+    with open("log", "a") as log:
+        socket.send_fds(a, [b"."], [log.fileno()])
+    gate()
+    os.write(socket.recv_fds(b, 1, 1)[1][0], b"line")
+    print("received", flush=True)
+    while not os.path.exists("end"):
+        time.sleep(0.02)
+
+
 def connection():
     """A child accepts it late."""
     listener, client = socket.socket(socket.AF_UNIX), socket.socket(socket.AF_UNIX)
@@ -130,5 +142,5 @@ def multipath():
 
 
 if __name__ == "__main__":
-    what = (semaphores, datagram, connection, thread_file, server, users, multipath)
+    what = (semaphores, datagram, sent_file, connection, thread_file, server, users, multipath)
     {f.__name__: f for f in what}[sys.argv[1]]()
