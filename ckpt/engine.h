@@ -65,7 +65,7 @@ enum engine_event_kind {
 	ENGINE_DIED,   /* the worker vanished, and its criu with it; the caller looks at its state
 			and acts. Source: the cgroup may be frozen or not; see engine_tidy().
 			Destination: nothing is left in the cgroup */
-	ENGINE_COPIED, /* source: connected, and little of the job's memory is left to be sent */
+	ENGINE_COPIED, /* source: connected, and ready for the freeze; text: a warning, or empty */
 	ENGINE_PAUSE,  /* source: the job is to stand still for a moment: watch_pause() */
 	ENGINE_GO_ON,  /* … until now: watch_go_on() */
 };

@@ -72,6 +72,17 @@ int worker_tell_copy(struct worker *w, uint64_t bytes, uint64_t left, uint32_t r
 	return tell(w, &ev, -1);
 }
 
+int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_bytes = true;
+	ev.kind = ENGINE_COPIED;
+	ev.bytes = bytes;
+	ev.text = (char *)(uintptr_t)warning->text;
+	return tell(w, &ev, -1);
+}
+
 int worker_feel(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;

@@ -56,6 +56,7 @@ int worker_feel(struct worker *w, uint64_t used_usec, uint64_t bytes);
 int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, pid_t pid);
 /* A copy of the job's memory is on its way: @bytes are sent, and about @left are in this round. */
 int worker_tell_copy(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round);
+int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning);
 int worker_tell_state(struct worker *w, const uint8_t *data, size_t len);
 int worker_tell_failed(struct worker *w, const struct err *e, bool refused);
 /* Lets the guest remove what a restore may leave, should the worker die. */

@@ -35,7 +35,8 @@
 #define PROGRESS_MS 500 /* so often the guest hears how much was sent */
 #define SILENCE_MS 5000 /* … and the other node that something goes on */
 #define ROUNDS_MAX 10
-#define DOWNTIME_MS 30 /* where an older mosixd does not say it */
+#define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
+#define DOWNTIME_MS 30         /* where an older mosixd does not say it */
 
 struct process {
 	pid_t pid;
@@ -529,6 +530,12 @@ int source_copy(struct source *s)
 			break;
 		before = c->sent - sent;
 	}
+	/* The rest has stopped shrinking, so it will take as long as the last round. */
+	if (c->sending_usec > enough + NOTICEABLE_USEC)
+		err_set(&s->warning, 0,
+			"The job writes its memory faster than it can be sent, so it will stand "
+			"still for about %.1f s",
+			(double)c->sending_usec / 1e6);
 	steps_add(&s->w->steps, "copied");
 	return 0;
 }

@@ -457,7 +457,7 @@ static int copy(struct source *s)
 	if (r == 0 && s->copies)
 		r = source_copy(s);
 	(void)setpriority(PRIO_PROCESS, 0, nice);
-	return r < 0 ? r : worker_tell(s->w, ENGINE_COPIED, copier_bytes(s->copier), 0);
+	return r < 0 ? r : worker_tell_copied(s->w, copier_bytes(s->copier), &s->warning);
 }
 
 int source_given_up(struct source *s, const struct chan_frame *f)

@@ -39,6 +39,7 @@ struct source {
 	int idle_ms;   /* since something last went on */
 	int64_t begun; /* of clock_ms(): the job has just been frozen */
 	short net_events;
+	struct err warning; /* for the user, before the job is frozen */
 	struct err err;
 };
 

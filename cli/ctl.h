@@ -117,6 +117,7 @@ int ctl_seconds(const char *text, int *ret_ms);
 struct progress {
 	const char *name; /* what stands in front, or NULL */
 	bool show;        /* standard error is a terminal, and nobody asked for silence */
+	bool warns;       /* warnings are printed, also without a terminal */
 	bool shown;       /* there is a line to wipe out */
 	bool first_only;  /* do not wait for more */
 	int64_t since_ms; /* time of the first message with bytes … */

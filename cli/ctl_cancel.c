@@ -7,6 +7,7 @@
 
 #include "cli/asker.h"
 #include "cli/ctl.h"
+#include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/msg.h"
@@ -71,6 +72,18 @@ static void on_interrupt(struct interrupts *in, const Mosix__Request *request)
 	cancel(request);
 }
 
+static void show_progress(const Mosix__Reply *m, struct progress *progress)
+{
+	_cleanup_free_ char *warning = human_safe(m->warning);
+
+	if (!m->warning) {
+		progress_show(m, progress);
+	} else if (warning && progress->warns) {
+		progress_wipe(progress);
+		fprintf(stderr, "mosixctl: %s\n", warning);
+	}
+}
+
 /* Waits for the last answer. 0 or negative. */
 static int wait_answer(struct asker *a, struct interrupts *in, const Mosix__Request *request,
 		       struct progress *progress, Mosix__Reply **ret, struct err *e)
@@ -83,7 +96,7 @@ static int wait_answer(struct asker *a, struct interrupts *in, const Mosix__Requ
 		if (r < 0)
 			return r;
 		if (m && m->more) {
-			progress_show(m, progress);
+			show_progress(m, progress);
 		} else if (m) {
 			r = client_error(m, e);
 			*ret = r < 0 ? NULL : steal_ptr(m);
@@ -106,6 +119,7 @@ int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply *
 		return r;
 	a.chan = ctl->chan;
 	progress_init(&progress, ctl, NULL);
+	progress.warns = !ctl->quiet && !ctl->json;
 	take_interrupts(&in);
 	r = asker_ask(&a, q, &e);
 	if (r == 0)

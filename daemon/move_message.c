@@ -176,6 +176,7 @@ static void tell_progress(struct move *mv, const Mosix__MoveProgress *m)
 	a.more = true;
 	a.bytes = m->bytes;
 	a.text = m->phase;
+	a.warning = m->warning;
 	a.has_left_bytes = a.has_round = m->has_round;
 	a.left_bytes = m->left;
 	a.round = m->round;

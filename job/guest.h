@@ -238,6 +238,8 @@ void guest_move_ref(struct guest *g, uint16_t type); /* sends a MoveRef */
 void guest_move_tell(struct guest *g, const char *phase, uint64_t bytes);
 /* The same, but not too often. */
 void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m);
+/* Logs the sentence, and passes it to the user who waits for the move. */
+void guest_move_warn(struct guest *g, const char *text);
 void guest_move_fill(const struct guest *g, Mosix__MoveFailed *m, bool refused, char *text);
 /* The engine is not needed any more, and no descriptor or memory of the move. */
 void guest_move_release(struct guest *g);

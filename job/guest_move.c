@@ -127,6 +127,15 @@ void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m)
 	tell_now(g, m);
 }
 
+void guest_move_warn(struct guest *g, const char *text)
+{
+	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
+
+	log_info("Job %s: %s", jobid_str(g->job).s, text);
+	m.warning = (char *)text;
+	tell_now(g, &m);
+}
+
 void guest_move_fill(const struct guest *g, Mosix__MoveFailed *m, bool refused, char *text)
 {
 	mosix__move_failed__init(m);

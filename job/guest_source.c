@@ -457,6 +457,8 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 		copy(g);
 		break;
 	case ENGINE_COPIED:
+		if (ev->text[0])
+			guest_move_warn(g, ev->text);
 		copied(g);
 		break;
 	case ENGINE_PROGRESS:

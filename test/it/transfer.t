@@ -37,6 +37,16 @@ try "a destination of an older version gets every page" carries zeros 64 96
 lab sh n1 rm -r /run/mosix-fail
 lab net n1 rate 200mbit
 try "a slow link carries compressed memory" carries text 0 32
+
+fast_writer() {
+	job_dir writer
+	job_start writer -n n2 -- "$job_base/fill.py restless 16"
+	wait_for 30 job_more_lines writer 0
+	lab net n1 rate 50mbit
+	assert_match "$(lab sh n1 mosixctl migrate "$(job_id writer)" n1 2>&1)" 'will stand still for about [0-9.]+ s.moved'
+	ends_well writer
+}
+try "a job that writes faster than the link moves, and its user is warned" fast_writer
 lab net n1 heal
 
 refused() { # NAME MODE
