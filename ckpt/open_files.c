@@ -383,16 +383,21 @@ static bool is_ghost(const struct comparison *c, const char *name)
 	return false;
 }
 
-static void read_place_name(const struct process *p, uint64_t place, char ret[PATH_MAX])
-{
-	struct place at;
-	const ssize_t n =
-		place_path(p, place, &at) ? readlinkat(p->proc, at.path, ret, PATH_MAX - 1) : 0;
+struct place_name {
+	char s[PATH_MAX];
+};
 
+static struct place_name name_of(const struct process *p, uint64_t place)
+{
+	struct place_name name = {"A file of the job"};
+	struct place at;
+	ssize_t n = 0;
+
+	if (place_path(p, place, &at))
+		n = readlinkat(p->proc, at.path, name.s, sizeof(name.s) - 1);
 	if (n > 0)
-		ret[n] = '\0';
-	else
-		strcpy(ret, "A file of the job");
+		name.s[n] = '\0';
+	return name;
 }
 
 /* Returns the rights that the place gives to the process: R_OK, … */
@@ -413,9 +418,9 @@ static int check_rights(const struct comparison *c, const struct process *p, uin
 {
 	const int access = access_of(p, place);
 	const struct rights_user *user = c->job->user;
-	char name[PATH_MAX];
+	const struct place_name found = name_of(p, place);
+	const char *name = found.s;
 
-	read_place_name(p, place, name);
 	/* An owner can give himself any right, and no name leads to a deleted file. */
 	if (st->stx_uid == user->uid || rights_allow(user, c->job->init, name, st, access) ||
 	    (is_ghost(c, name) && !(access & W_OK) && st->stx_mode & S_IROTH))
@@ -427,18 +432,12 @@ static int check_rights(const struct comparison *c, const struct process *p, uin
 static int compare_place(const struct comparison *c, const struct process *p, uint64_t place,
 			 uint64_t inode)
 {
-	char name[PATH_MAX];
 	struct statx st;
-	const bool exists = look_at(p, place, &st) == 0;
-	bool same = exists && (st.stx_ino & INODE_MASK) == inode;
 
-	if (!same) {
-		read_place_name(p, place, name);
-		same = exists && is_ghost(c, name);
-	}
-	if (same)
+	if (look_at(p, place, &st) == 0 &&
+	    ((st.stx_ino & INODE_MASK) == inode || is_ghost(c, name_of(p, place).s)))
 		return c->job->user ? check_rights(c, p, place, &st) : 0;
-	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name,
+	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name_of(p, place).s,
 		       c->job->user ? "after the checkpoint." : "while the job moved. Try again.");
 }
 
