@@ -78,7 +78,7 @@ those as if they ran elsewhere.
 Fifos and sockets connect processes on one node. Who may not both read and write one finds one of his own
 under its name, in which nobody else is.
 
-While other nodes keep a file, *open*(2) at its own node waits for *mosix-mfsd*. Files below _/usr_, _/etc_, _/opt_,
+While other nodes keep a file, *open*(2) at its own node waits for *mosix-mfsd*. Root's files below _/usr_, _/etc_, _/opt_,
 _/var/lib_ and _/nix_ are exempt, so that the machine does not depend on that process. Opening one of those for writing
 with O_NONBLOCK, as *truncate*(1) does, can fail once with "Resource temporarily unavailable".
 

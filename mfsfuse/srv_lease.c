@@ -70,7 +70,10 @@ static bool is_system_file(int fd)
 		"/opt/", "/sbin/", "/usr/", "/var/lib/",
 	};
 	char path[16] = "";
+	struct stat st;
 
+	if (fstat(fd, &st) == 0 && st.st_uid != 0)
+		return false;
 	/* The kernel names a file "/" if it does not know its place. */
 	if (readlink(fd_path(fd).s, path, sizeof(path) - 1) <= 1)
 		return true;

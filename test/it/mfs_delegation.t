@@ -12,7 +12,7 @@ unbalanced
 needs_fail_points
 
 for node in n1 n2 n3; do lab push $node "$test_dir/mfs/agent.py" /srv/agent.py; done
-on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up umount /mfs 2>/dev/null; lab sh n1 rm -rf /srv/delegation /run/mosix-fail'
+on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up umount /mfs 2>/dev/null; lab sh n1 rm -rf /srv/delegation /var/lib/data /run/mosix-fail'
 lab sh n1 mkdir -p /srv/delegation
 test_number mfs/restless-seconds 1 n1 # what has been left alone for a second is delegated, not ten
 test_number mfs/settled-seconds 1 n1  # at the first look, if it is root's
@@ -249,6 +249,8 @@ try "contents: read, mapped, cut, replaced, removed" step contents 48
 try "who may look at them" step access 6
 try "... who was refused is let in when he may" let_in
 try "a user can truncate a file that another node keeps" truncated alice /home/alice/data
+lab sh n1 install -o alice -m 644 /dev/null /var/lib/data
+try "... also in a folder of the system" truncated alice /var/lib/data
 try "... and so can root" truncated root /srv/delegation/log
 try "a file that is closed while the right to keep it ends is closed at its node, too" closed_meanwhile
 try "directories: what is in them, their times, who may read them" step directories
