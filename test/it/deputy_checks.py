@@ -375,7 +375,7 @@ def sigstop():
             wait_for(lambda: state(p.pid) == "T" and not grows(), "the job has stopped")
             p.send_signal(signal.SIGCONT)
         wait_for(grows, "the job goes on")
-        equal(state(p.pid), "S", "state of mosix-run")
+        wait_for(lambda: state(p.pid) == "S", "mosix-run waits")
         p.terminate()
         equal(ended(p), -signal.SIGTERM, "status")
 

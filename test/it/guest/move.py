@@ -75,28 +75,32 @@ def stuck(w):
     assert g.deputy.output[OUT] == b"x" * 3000000 and g.deputy.output[ERR] == b"done\n"
 
 
+# Real-time signals are queued, and arrive in order. Ordinary ones merge, and input can overtake them.
+COUNTED, LAST = signal.SIGRTMIN + 1, signal.SIGRTMIN + 2
+SIGNAL_COUNTER = ["python3", "-uc", f"""
+import signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [{COUNTED}, {LAST}])
+print('ready')
+n = 0
+while signal.sigwait([{COUNTED}, {LAST}]) != {LAST}:
+    n += 1
+print(n)
+"""]
+
+
 @test
 def signal_meanwhile(w):
     """signals that come while the job is frozen arrive once, where it runs"""
-    g = w.start(["python3", "-uc", """
-import signal, sys, time
-n = [0]
-def hit(s, f): n[0] += 1
-signal.signal(signal.SIGUSR1, hit)
-print('ready')
-while not sys.stdin.readline():
-    pass
-print(n[0])
-"""])
+    g = w.start(SIGNAL_COUNTER)
     w.wait("ready", lambda: g.deputy.output[OUT] == b"ready\n")
     for commit in (True, False):
         n = w.prepare(g)
         w.begin(g, n)
-        g.deputy.say(SIGNAL, signal.SIGUSR1)
+        g.deputy.say(SIGNAL, COUNTED)
         g = w.decide(g, n, commit)
         done = len(g.deputy.control)
         w.wait("the signal", lambda: g.deputy.control_done == done)
-    g.deputy.write(b"x\n")
+    g.deputy.say(SIGNAL, LAST)
     w.finish(g)
     assert g.deputy.output[OUT] == b"ready\n2\n", g.deputy.output
 
@@ -104,21 +108,10 @@ print(n[0])
 @test
 def signals_from_home(w):
     """numbered signals from home: none taken while frozen, none twice"""
-    g = w.start(["python3", "-uc", """
-import signal, sys
-number = signal.SIGRTMIN + 1
-signal.pthread_sigmask(signal.SIG_BLOCK, [number])
-print('ready')
-sys.stdin.readline()
-n = 0
-while signal.sigtimedwait([number], 0.2):
-    n += 1
-print(n)
-"""])
+    g = w.start(SIGNAL_COUNTER)
 
     def send(g, seq):
-        g.send(pb.MSG_GUEST_SIGNAL, pb.GuestSignal(job=g.job, gen=g.gen, seq=seq,
-                                                   signal=signal.SIGRTMIN + 1))
+        g.send(pb.MSG_GUEST_SIGNAL, pb.GuestSignal(job=g.job, gen=g.gen, seq=seq, signal=COUNTED))
 
     def taken(g):
         return max([m.seq for m in g.got(pb.MSG_GUEST_SIGNALLED)], default=0)
@@ -139,7 +132,7 @@ print(n)
             send(g, seq)
         sent += 1
         w.wait("the next one is taken", lambda: taken(g) == sent)
-    g.deputy.write(b"x\n")
+    g.deputy.say(SIGNAL, LAST)
     w.finish(g)
     assert g.deputy.output[OUT] == b"ready\n3\n", g.deputy.output
 
@@ -190,9 +183,9 @@ def start_tty(w, argv, **kw):
 @test
 def terminal(w):
     """a terminal: half a line, more lines, size, modes, control, over moves"""
-    g = start_tty(w, ["bash", "-c", """
+    g = start_tty(w, ["bash", "-c", f"""
 echo ready
-rm -f /tmp/read; rm -f /tmp/read; while ! [ -e /tmp/read ]; do sleep 0.05; done
+{UNTIL_MOVED}
 while read -r l; do echo "<$l>"; stty size; done
 echo end
 """])
@@ -202,7 +195,7 @@ echo end
     w.wait("taken", lambda: g.deputy.base[TTY_IN] == 16)
     for i in range(COUNT):
         g = w.move(g, commit=i % 3 != 2)
-    open("/tmp/read", "w").close()
+    moved()
     w.wait("lines", lambda: b"<second>\r\n41 121\r\n" in g.deputy.output[TTY_OUT])
     g.deputy.write(b"f line\n", TTY_IN)
     w.wait("lines", lambda: b"<half line>" in g.deputy.output[TTY_OUT])
@@ -283,6 +276,7 @@ while True:
         if word == b"mine" or g.gen > 1:
             g.deputy.say(GROUND, word == b"mine")
             w.wait("that it is done", lambda: g.deputy.control_done == len(g.deputy.control))
+            w.wait("that the job sees it", lambda: g.deputy.output[TTY_OUT].split(b"\r\n")[-2] == word)
         expect(word)
         g = w.move(g)
         expect(word)
@@ -344,10 +338,9 @@ def closed_streams(w):
 @test
 def no_stdio(w):
     """a job without any standard stream"""
-    g = w.start(sh("rm -f /tmp/go; while ! [ -e /tmp/go ]; do sleep 0.05; done; echo x > /tmp/done"),
-                stdio=(NULL, NULL, NULL))
+    g = w.start(sh(f"{UNTIL_MOVED}; echo x > /tmp/done"), stdio=(NULL, NULL, NULL))
     g = w.move(g)
-    open("/tmp/go", "w").close()
+    moved()
     assert w.finish(g).status == 0 and open("/tmp/done").read() == "x\n"
 
 

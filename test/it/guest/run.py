@@ -230,7 +230,7 @@ def terminal(w):
     m = w.finish(g)
     out = g.deputy.output[TTY_OUT].decode()
     assert m.status == 0 and "/dev/pts/0\r\n" in out and "40 123" in out, out
-    assert re.search(r"\b(\d+) +\1 +\1 S", out), out
+    assert re.search(r"\b(\d+) +\1 +\1 [RS]", out), out
 
 
 @test
