@@ -672,8 +672,8 @@ def pager():
 @check("lines typed into a job at the head of a pipeline, ^D, ^C")
 def typed_lines():
     with Terminal() as t:
-        t.begin("run cat | cat")
-        time.sleep(0.3)
+        t.begin("run sh -c 'echo ready; exec cat' | cat")
+        t.expect("ready\r\n")
         t.type("hello\n")
         equal(t.expect("hello\r\n"), "", "the echo")
         equal(t.expect("hello\r\n"), "", "the output")
