@@ -27,6 +27,7 @@
 #include "common/preamble.h"
 #include "job/container.h"
 #include "job/endpoint.h"
+#include "job/keeper.h"
 #include "job/stdio_ends.h"
 #include "job/usage.h"
 #include "proto/mosix.pb-c.h"
@@ -131,8 +132,7 @@ struct guest {
 		struct late_pages *pages; /* that the job misses; NULL: none */
 		ev_io io;
 		ev_idle idle;
-		int keeper; /* a socket to the process that has their descriptors, too */
-		pid_t keeper_pid;
+		struct keeper keeper; /* has their descriptors, too */
 	} late;
 	struct guest_store {
 		pid_t pid; /* 0 = none */
@@ -150,6 +150,8 @@ struct guest {
 		ev_timer timer;
 		int64_t until_ms;
 		bool expired; /* the job must stay frozen */
+		struct keeper keeper;
+		int64_t deadline_ms; /* the keeper's */
 	} lease;
 	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
 	struct guest_move move;

@@ -1,61 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Memory that comes after the job (ckpt/late_pages.h). If this process ended before the last page
- * has come, the job would read zeros. So another one, the keeper, holds the descriptors as well,
- * and kills the job when this one is gone. It needs to do nothing for that: what is sent to its
- * socket stays open there.
+ * has come, the job would read zeros. So a keeper (job/keeper.h) holds the descriptors as well.
  */
 #include "ckpt/late_pages.h"
 #include "common/cgroup.h"
-#include "common/fd.h"
 #include "common/jobid.h"
 #include "common/log.h"
 #include "job/guest.h"
-#include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #define STEP_BYTES (1u << 20) /* between two looks at other events */
 #define KILL_MS 10000
 #define KEEPER_BYTES (64 << 20)
 
-__attribute__((noreturn)) static void keep(int sk, const char *cgroup)
-{
-	struct pollfd p = {.fd = sk};
-	sigset_t all;
-
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, NULL);
-	close_range(0, (unsigned int)sk - 1, 0);
-	close_range((unsigned int)sk + 1, ~0u, 0);
-	while (poll(&p, 1, -1) < 0 || !(p.revents & POLLHUP))
-		;
-	cgroup_kill(cgroup, KILL_MS);
-	_exit(0);
-}
-
 static int start_keeper(struct guest *g)
 {
-	int sk[2];
+	int r = keeper_start(&g->late.keeper, g->cgroup);
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
-		return -errno;
-	g->late.keeper_pid = fork();
-	if (g->late.keeper_pid == 0) {
-		close(sk[0]);
-		keep(sk[1], g->cgroup);
-	}
-	close(sk[1]);
 	/* One message for each process, and nobody reads them. */
-	setsockopt(sk[0], SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES}, sizeof(int));
-	g->late.keeper = sk[0];
-	if (g->late.keeper_pid > 0)
-		return 0;
-	g->late.keeper_pid = 0;
-	return -errno;
+	if (r == 0)
+		setsockopt(g->late.keeper.socket, SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES},
+			   sizeof(int));
+	return r;
 }
 
 static int give_keeper(void *arg, int fd)
@@ -77,7 +45,7 @@ static int give_keeper(void *arg, int fd)
 	h->cmsg_type = SCM_RIGHTS;
 	h->cmsg_len = CMSG_LEN(sizeof(int));
 	memcpy(CMSG_DATA(h), &fd, sizeof(fd));
-	return sendmsg(g->late.keeper, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+	return sendmsg(g->late.keeper.socket, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
 void guest_late_end(struct guest *g)
@@ -86,12 +54,7 @@ void guest_late_end(struct guest *g)
 
 	ev_io_stop(g->loop, &l->io);
 	ev_idle_stop(g->loop, &l->idle);
-	if (l->keeper_pid) {
-		kill(l->keeper_pid, SIGKILL);
-		waitpid(l->keeper_pid, NULL, 0);
-	}
-	l->keeper_pid = 0;
-	l->keeper = fd_close(l->keeper);
+	keeper_stop(&l->keeper);
 	l->pages = late_pages_free(l->pages);
 }
 
@@ -155,5 +118,4 @@ void guest_late_init(struct guest *g)
 	ev_io_init(&g->late.io, on_touch, -1, 0);
 	ev_idle_init(&g->late.idle, on_idle);
 	g->late.io.data = g->late.idle.data = g;
-	g->late.keeper = -1;
 }

@@ -3,9 +3,10 @@
  * Home restores a job with --recover when its node seems dead. But perhaps only the link or mosixd
  * has failed. So a copy away from home runs only while it holds a lease, and home waits until the
  * last lease has ended. A lease counts from the request: a grant that comes late gives no more
- * time.
+ * time. A keeper (job/keeper.h) stops the job if this process dies or hangs.
  */
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/cgroup.h"
@@ -14,6 +15,8 @@
 #include "job/guest.h"
 
 #define RENEW_SECONDS 1.0
+/* More than RENEW_SECONDS, and less than STOP_SECONDS in daemon/checkpoint_recover.c. */
+#define KEEPER_MARGIN_MS 2000
 /* A new job has no checkpoint yet, so no second copy can exist. */
 #define FIRST_LEASE_MS 5000
 
@@ -37,10 +40,31 @@ static void hold_job(struct guest *g)
 		(void)cgroup_freeze(g->cgroup, 0);
 }
 
+static int extend_deadline(struct guest *g, int64_t now)
+{
+	struct guest_lease *l = &g->lease;
+	const int64_t last = l->deadline_ms;
+	int r;
+
+	l->deadline_ms = MAX(l->until_ms, now) + KEEPER_MARGIN_MS;
+	if (l->keeper.pid) {
+		r = keeper_set_deadline(&l->keeper, l->deadline_ms);
+		if (lease_clock_ms() < last)
+			return r;
+		/* The deadline has passed. Replace the keeper, or its freeze might follow our thaw.
+		 */
+		keeper_stop(&l->keeper);
+		hold_job(g);
+	}
+	r = keeper_start(&l->keeper, g->cgroup);
+	return r < 0 ? r : keeper_set_deadline(&l->keeper, l->deadline_ms);
+}
+
 static void renew_lease(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	Mosix__Lease m = MOSIX__LEASE__INIT;
 	struct guest *g = w->data;
+	int r;
 
 	(void)loop;
 	(void)revents;
@@ -52,6 +76,12 @@ static void renew_lease(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	if (m.asked_ms >= g->lease.until_ms)
 		hold_job(g);
+	r = extend_deadline(g, m.asked_ms);
+	if (r < 0) {
+		log_err("Job %s cannot renew its lease without mosix-keeper: %s",
+			jobid_str(g->job).s, strerror(-r));
+		return;
+	}
 	guest_send(g, MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, &m.base);
 }
 

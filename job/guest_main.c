@@ -164,5 +164,6 @@ int main(int argc, char **argv)
 	guest_store_cancel(&g);
 	if (g.job)
 		guest_kill_all(&g);
+	keeper_stop(&g.lease.keeper);
 	return 0;
 }

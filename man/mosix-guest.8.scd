@@ -23,6 +23,9 @@ When *mosixd* is stopped, restarted or killed, the job runs on and its guest pro
 new daemon as soon as that is there. When the guest process itself is killed, the job is lost:
 *mosixd* kills what is left of it, and *mosix-run*(1) says so.
 
+A job with *mosix-run --recover* is restored from its last checkpoint instead. Away from home, its guest process
+freezes it when home stops answering. A child called *mosix-keeper* stops the job if the guest process dies or hangs.
+
 # FILES
 
 _/run/mosix/guest.sock_

@@ -261,7 +261,6 @@ disturbed() {
 	assert_eq "$(here cksum saved)" "$sum" "the checkpoint before"
 	job_goes_on "$name"
 }
-signal_process() { lab sh "$1" sh -c "kill -$2 \$(pgrep -x $3)"; } # NODE SIGNAL NAME
 
 failures() {
 	ledger_start 1 -n 2

@@ -27,6 +27,8 @@ ledger_ends_well() {
 		0 "$1" "jumps in the count"
 }
 
+signal_process() { lab sh "$1" sh -c "kill -$2 \$(pgrep -x $3)"; } # NODE SIGNAL NAME
+
 kill_job() {
 	here mosixctl kill -KILL "$job"
 	assert_status 137 here mosixctl wait "$job"

@@ -14,9 +14,11 @@ shorten dead-nodes/margin-ms 0 n1
 try_or_end "the programs are built" payload_install
 
 series=(--recover --checkpoint-every 1 --checkpoint-file saved)
-kill_guest() { lab sh "$1" sh -c 'kill -KILL $(pgrep -x mosix-guest)'; }
-signal_daemon() { lab sh n2 sh -c "kill -$1 \$(pgrep -x mosixd)"; }
-has_no_guest() { fails lab sh "$1" pgrep -x mosix-guest; }
+kill_guest() { signal_process "$1" KILL mosix-guest; }
+signal_daemon() { signal_process n2 "$1" mosixd; }
+signal_both() { signal_daemon "$1" && signal_process n2 "$2" mosix-guest; } # OF-MOSIXD OF-THE-GUEST
+continue_both() { signal_process n2 CONT mosix-guest && signal_daemon CONT; }
+has_no_guest() { fails lab sh "$1" pgrep -x 'mosix-(guest|keeper)'; }
 is_recovered() { log_has n1 "Job $job is restored on"; }
 
 # recovered FAILURE REPAIR [NODE]
@@ -35,15 +37,29 @@ try "a job goes on when the process that holds it is killed" recovered "kill_gue
 try "... when its node loses power" recovered "lab kill n2" "lab start n2"
 # The old copy still reaches its files.
 try "... and when only mosixd hangs there: the old copy stops first" recovered "signal_daemon STOP" "signal_daemon CONT"
+try "... also if its guest is killed meanwhile" recovered "signal_both STOP KILL" "signal_daemon CONT"
+try "... or hangs too" recovered "signal_both STOP STOP" continue_both
+
+is_frozen() { lab sh n2 find /sys/fs/cgroup -path "*/$job.*" -name cgroup.events -exec cat {} + | grep 'frozen 1'; }
+hung_guest() {
+	wait_for 30 no_link_down
+	ledger_start 1 -n 2 --recover --checkpoint-every 1h
+	wait_for 20 lab sh n2 pgrep -x mosix-keeper
+	signal_process n2 STOP mosix-guest
+	wait_for 30 is_frozen
+	signal_process n2 CONT mosix-guest
+	ledger_ends_well 0
+}
+try "a job that its keeper has frozen goes on when its guest does" hung_guest
 
 silent_home() {
 	wait_for 30 no_link_down
 	ledger_start 1 -n 2 "${series[@]}"
 	job_move "$name" n3
 	job_goes_on "$name"
-	lab sh n1 sh -c 'kill -STOP $(pgrep -x mosixd)'
+	signal_process n1 STOP mosixd
 	wait_for 30 log_has n3 "Job $job is frozen until its home answers"
-	lab sh n1 sh -c 'kill -CONT $(pgrep -x mosixd)'
+	signal_process n1 CONT mosixd
 	ledger_ends_well 0
 }
 try "a job that has lost its lease goes on when its home answers again" silent_home
