@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <mqueue.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -23,6 +24,7 @@
 #define PLAIN_REFUSED (1ull << 32)
 /* Milliseconds for which a job that was moved here may still have its files open where it was. */
 #define MOVED_MS 10000
+#define QUESTIONS_MAX 4096 /* that wait for their answer; further ones get none */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -240,6 +242,8 @@ struct question {
 	struct mfs_hdr h;
 };
 
+static atomic_uint question_count;
+
 /* Our inode numbers include the node's number, so they tell files of different mounts apart. */
 static int match_mapping(void *arg, const struct proc_file *file)
 {
@@ -267,14 +271,16 @@ static void answer_question(struct task *task)
 	q->h.op = MFS_OP_MAPPED;
 	q->h.b = i && is_mapped_here(i);
 	peer_tell(q->peer, &q->h);
+	question_count--;
 }
 
 void maps_take_question(struct peer *p, const struct mfs_hdr *h)
 {
-	struct question *q = malloc(sizeof(*q));
+	struct question *q = question_count < QUESTIONS_MAX ? malloc(sizeof(*q)) : NULL;
 
 	if (!q)
 		return;
+	question_count++;
 	*q = (struct question){.task.run = answer_question, .peer = p, .h = *h};
 	peer_work(p, TASK_MAPPED, &q->task);
 }

@@ -75,8 +75,12 @@ static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
 static bool is_restoring_job(pid_t tid)
 {
 	_cleanup_free_ char *name = read_thread_file(tid, "comm");
+	struct stat owner;
+	char path[32];
 
-	return name && strcmp(name, "criu\n") == 0;
+	snprintf(path, sizeof(path), "../%d", (int)tid);
+	return name && strcmp(name, "criu\n") == 0 && fstatat(srv.proc, path, &owner, 0) == 0 &&
+	       owner.st_uid == 0;
 }
 
 static bool local_maps_needs_decision(const struct gate_event *event)

@@ -2,6 +2,7 @@
 /* Asks each client that has the file open for writing, and reads /proc meanwhile. */
 #include "mfsfuse/srv_mappers.h"
 
+#include <stdlib.h>
 #include <time.h>
 
 #include <utlist.h>
@@ -21,7 +22,6 @@ struct question {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 static struct question *questions;
-static uint64_t last_number;
 
 static bool is_writing(struct session *s, const struct mfs_fh *node)
 {
@@ -58,8 +58,9 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 	bool local;
 	int r = 0;
 
+	/* Only the clients that get the question know this number, so no other can answer. */
+	arc4random_buf(&q.callback.a, sizeof(q.callback.a));
 	pthread_mutex_lock(&lock);
-	q.callback.a = ++last_number;
 	DL_APPEND(questions, &q);
 	pthread_mutex_unlock(&lock);
 	sessions_each(ask_session, &q);

@@ -58,6 +58,12 @@ if sys.argv[4:]:
     expect(map_error(h, prot=mmap.PROT_READ), errno.EBUSY, "as LMDB maps its data")
     expect(map_error(h, mmap.MAP_PRIVATE), 0, "a private one")
     expect(map_error(os.open(home, os.O_RDONLY), prot=mmap.PROT_READ), 0, "one of a reader")
+    if os.fork() == 0:
+        with open("/proc/self/comm", "w") as comm:
+            comm.write("criu")
+        os.setuid(os.getuid() or 1001)
+        os._exit(map_error(h))
+    expect(os.waitstatus_to_exitcode(os.wait()[1]), errno.EBUSY, "a user's program that calls itself criu")
     os.pwrite(h, b"home", 0)
     assert os.pread(a, 4, 0) == os.pread(h, 4, 0) == b"home"
     fcntl.lockf(h, fcntl.LOCK_SH)
