@@ -96,10 +96,14 @@ static bool fix_timer(Image__Timerfd *t)
 
 static bool accept_file(Image__RegFile *f, const struct image_names *names)
 {
-	if (!names || !f || !f->name || !(f->has_size || f->has_mode) ||
-	    !names->is_known(names->arg, f->name))
+	bool keeps_size;
+
+	if (!names || !f || !f->name)
 		return false;
-	f->has_size = f->has_size && f->n_build_id && names->checks_programs;
+	keeps_size = f->has_size && f->n_build_id && names->checks_programs;
+	if ((f->has_size == keeps_size && !f->has_mode) || !names->is_known(names->arg, f->name))
+		return false;
+	f->has_size = keeps_size;
 	f->has_mode = false;
 	return true;
 }

@@ -31,16 +31,19 @@ static bool is_known(const void *arg, const char *name)
 	return *name;
 }
 
+static struct image_names names = {.is_known = is_known};
+
 static int fix_files(const uint8_t *data, size_t size, uint8_t **ret, size_t *ret_len)
 {
-	static const struct image_names names = {is_known, NULL, true};
-
 	return image_fix_files(data, size, &names, ret, ret_len);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check(image_fix_core, data, size);
+	names.checks_programs = false;
+	check(fix_files, data, size);
+	names.checks_programs = true;
 	check(fix_files, data, size);
 	return 0;
 }

@@ -103,12 +103,13 @@ typed() {
 	new_directory
 	{
 		echo first
-		wait_for 60 here test -e saved >&2
+		wait_for 60 here test -e stop >&2
 		echo second
 	} | on_terminal "mosix-run -J $name sh -c 'read a; touch ready; read b; test -t 0 && echo \$a+\$b'" >"$test_tmp/shown" &
 	wait_for 20 here test -e ready
 	job=$(job_id "$name")
 	save
+	here touch stop
 	wait $!
 	assert_match "$(<"$test_tmp/shown")" 'first\+second'
 	assert_match "$(echo third | on_terminal 'mosix-run -n 2 --restore saved')" 'first\+third'
@@ -239,6 +240,7 @@ bad_places() {
 	refused 'out exists and is not a checkpoint' here mosixctl checkpoint "$job" out
 	lab sh n1 mount --mkdir -t tmpfs -o size=1M tmpfs "$small"
 	refused 'No space left on device' here mosixctl checkpoint "$job" small/saved
+	wait_for 20 fails lab sh n2 pgrep -x mosix-store
 	assert_eq "$(here ls small)" ""
 	lab sh n1 umount -l "$small"
 	ledger_ends_well 0

@@ -218,8 +218,8 @@ def start_tty(w, argv, **kw):
 @test
 def terminal(w):
     """a terminal: size, control, keys"""
-    g = start_tty(w, ["bash", "-c", "tty; stty size; trap 'stty size' WINCH; ps -o "
-                      "pid,pgid,tpgid,stat -p $$ | tail -1; echo ready; read line; "
+    g = start_tty(w, ["bash", "-c", "tty; stty size; trap 'stty size' WINCH; (until ps -o "
+                      "pid,pgid,tpgid,stat -p $$ | tail -1 | grep S; do :; done); echo ready; read line; "
                       "echo got $line; read l2; echo $l2"],
                   uid=1234, gid=1234, groups=[1234])
     w.wait("ready", lambda: b"ready" in g.deputy.output[TTY_OUT])
@@ -230,7 +230,7 @@ def terminal(w):
     m = w.finish(g)
     out = g.deputy.output[TTY_OUT].decode()
     assert m.status == 0 and "/dev/pts/0\r\n" in out and "40 123" in out, out
-    assert re.search(r"\b(\d+) +\1 +\1 [RS]", out), out
+    assert re.search(r"\b(\d+) +\1 +\1 S", out), out
 
 
 @test
