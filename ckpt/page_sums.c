@@ -14,14 +14,13 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define BLOCK_PAGES PAGE_SUMS_BLOCK
 #define SECRET_SIZE 192
 #define PROBES 8u
 
 struct block {
 	uint64_t number;
-	XXH128_hash_t sums[BLOCK_PAGES]; /* zero: never sent */
-	unsigned int sent;               /* how many are not zero */
+	XXH128_hash_t sums[PAGE_SUMS_BLOCK]; /* zero: never sent */
+	unsigned int sent;                   /* how many are not zero */
 	UT_hash_handle hh;
 };
 
@@ -43,7 +42,7 @@ int page_sums_new(struct page_sums **ret, uint64_t memory)
 	if (!s)
 		return -ENOMEM;
 	arc4random_buf(s->secret, sizeof(s->secret));
-	s->hint_count = 2 * (memory / PAGE_SIZE) + BLOCK_PAGES;
+	s->hint_count = 2 * (memory / PAGE_SIZE) + PAGE_SUMS_BLOCK;
 	s->hints = calloc(s->hint_count, sizeof(*s->hints));
 	if (!s->hints) {
 		free(s);
@@ -105,25 +104,25 @@ static bool is_never(XXH128_hash_t sum)
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	struct block *b = find_block(s, number / BLOCK_PAGES);
+	struct block *b = find_block(s, number / PAGE_SUMS_BLOCK);
 	XXH128_hash_t sum;
 
 	if (!b)
 		return -ENOMEM;
 	sum = XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
-	if (XXH128_isEqual(sum, b->sums[number % BLOCK_PAGES]))
+	if (XXH128_isEqual(sum, b->sums[number % PAGE_SUMS_BLOCK]))
 		return 0;
-	b->sent += is_never(b->sums[number % BLOCK_PAGES]);
-	b->sums[number % BLOCK_PAGES] = sum;
+	b->sent += is_never(b->sums[number % PAGE_SUMS_BLOCK]);
+	b->sums[number % PAGE_SUMS_BLOCK] = sum;
 	return 1;
 }
 
 static XXH128_hash_t sum_at(struct page_sums *s, uint64_t address)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	const struct block *b = look_for_block(s, number / BLOCK_PAGES);
+	const struct block *b = look_for_block(s, number / PAGE_SUMS_BLOCK);
 
-	return b ? b->sums[number % BLOCK_PAGES] : (XXH128_hash_t){0};
+	return b ? b->sums[number % PAGE_SUMS_BLOCK] : (XXH128_hash_t){0};
 }
 
 bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret)
@@ -147,17 +146,17 @@ bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret)
 void page_sums_forget(struct page_sums *s, uint64_t address)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	struct block *b = look_for_block(s, number / BLOCK_PAGES);
+	struct block *b = look_for_block(s, number / PAGE_SUMS_BLOCK);
 
 	if (!b)
 		return;
-	b->sent -= !is_never(b->sums[number % BLOCK_PAGES]);
-	b->sums[number % BLOCK_PAGES] = (XXH128_hash_t){0};
+	b->sent -= !is_never(b->sums[number % PAGE_SUMS_BLOCK]);
+	b->sums[number % PAGE_SUMS_BLOCK] = (XXH128_hash_t){0};
 }
 
 int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges *ret)
 {
-	const uint64_t size = BLOCK_PAGES * PAGE_SIZE;
+	const uint64_t size = PAGE_SUMS_BLOCK * PAGE_SIZE;
 	int r = 0;
 
 	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
@@ -165,8 +164,8 @@ int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges
 		uint64_t end = (at / size + 1) * size;
 
 		end = end < range->end ? end : range->end;
-		next = !b || b->sent == BLOCK_PAGES ? end : at + PAGE_SIZE;
-		if (b && !is_never(b->sums[at / PAGE_SIZE % BLOCK_PAGES]))
+		next = !b || b->sent == PAGE_SUMS_BLOCK ? end : at + PAGE_SIZE;
+		if (b && !is_never(b->sums[at / PAGE_SIZE % PAGE_SUMS_BLOCK]))
 			r = ranges_add(ret, at, next);
 	}
 	return r;
@@ -186,7 +185,7 @@ bool page_sums_export(struct page_sums *s, struct page_sums_block *ret)
 	if (!b)
 		return false;
 	ret->number = htole64(b->number);
-	for (size_t i = 0; i < BLOCK_PAGES; i++) {
+	for (size_t i = 0; i < PAGE_SUMS_BLOCK; i++) {
 		ret->sums[i][0] = htole64(b->sums[i].low64);
 		ret->sums[i][1] = htole64(b->sums[i].high64);
 	}
@@ -203,7 +202,7 @@ int page_sums_import(struct page_sums *s, const struct page_sums_block *block)
 	if (!b)
 		return -ENOMEM;
 	b->sent = 0;
-	for (size_t i = 0; i < BLOCK_PAGES; i++) {
+	for (size_t i = 0; i < PAGE_SUMS_BLOCK; i++) {
 		b->sums[i] =
 			(XXH128_hash_t){le64toh(block->sums[i][0]), le64toh(block->sums[i][1])};
 		b->sent += !is_never(b->sums[i]);

@@ -126,7 +126,6 @@ static int order_checkpoint(struct job *j, const struct requester *who, const ch
 		return err_sys(e, r, "Cannot ask %s", node_title(j->d, j->copy.node));
 	/* The time is a number that no earlier daemon has used. */
 	j->checkpoints.req = (uint64_t)now;
-	j->checkpoints.ordered_usec = now;
 	j->checkpoints.who = *who;
 	j->checkpoints.gen = j->copy.gen;
 	return 0;
@@ -138,12 +137,17 @@ static void refuse_request(const struct job *j, const struct requester *who, int
 	request_fail(j->d, who, error, "Cannot save job %s: %s", jobid_str(j->id).s, why);
 }
 
+bool checkpoint_path_is_bad(const char *path)
+{
+	return path && (*path != '/' || strlen(path) >= PATH_MAX);
+}
+
 void checkpoint_request(struct job *j, const struct requester *who, const char *path)
 {
 	struct err e;
 	int r = check_moment(j, &e);
 
-	if (!path || *path != '/' || strlen(path) >= PATH_MAX)
+	if (!path || checkpoint_path_is_bad(path))
 		r = err_set(&e, -EINVAL, "The file has no valid name");
 	if (r == 0)
 		r = order_checkpoint(j, who, path, &e);
@@ -231,7 +235,7 @@ static void tell_requester(const struct job *j, const Mosix__GuestSaved *m)
 	a.text = m->more ? (char *)"saving" : NULL;
 	a.bytes = m->bytes;
 	a.downtime_usec = m->downtime_usec;
-	a.total_usec = (uint64_t)(clock_usec() - j->checkpoints.ordered_usec);
+	a.total_usec = (uint64_t)clock_usec() - j->checkpoints.req;
 	request_answer(j->d, &j->checkpoints.who, &a);
 }
 

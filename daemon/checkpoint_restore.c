@@ -15,15 +15,11 @@
 
 #define KEEP_DEFAULT 2u
 
-static bool is_bad_path(const char *path)
-{
-	return path && (*path != '/' || strlen(path) >= PATH_MAX);
-}
-
 static int check_options(const Mosix__JobSpec *s, struct err *e)
 {
-	if (is_bad_path(s->checkpoint_file) || is_bad_path(s->restore_file) || s->has_restore_id ||
-	    s->checkpoint_keep > CHECKPOINT_KEEP_MAX || (s->recover && !s->detach) ||
+	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
+	    s->has_restore_id || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
+	    (s->recover && !s->detach) ||
 	    (!s->checkpoint_every && (s->recover || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
 	return 0;

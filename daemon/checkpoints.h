@@ -19,10 +19,9 @@ struct job;
 
 /* Part of a job at its home. Times are by clock_usec(). */
 struct job_checkpoints {
-	uint64_t req;         /* of the order under way, with the next three; 0: none */
+	uint64_t req;         /* the time of the order under way, which is its number; 0: none */
 	struct requester who; /* who.automatic: nobody waits */
 	uint32_t gen;
-	int64_t ordered_usec;
 	int64_t due_usec;   /* of the next one in the series; 0: not planned yet */
 	int64_t saved_usec; /* of the last one in the series */
 	char *problem;      /* why the last try failed, or NULL */
@@ -38,6 +37,8 @@ struct job_checkpoints {
 int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e);
 /* 0 if the node is known to save and restore jobs. */
 int checkpoint_check_node(const struct node *n, struct err *e);
+/* True for a path that is relative or too long; false for NULL. */
+bool checkpoint_path_is_bad(const char *path);
 void checkpoint_request(struct job *j, const struct requester *who, const char *path);
 /* Cancels the checkpoint that a user waits for. False: there is none. */
 bool checkpoint_cancel(const struct job *j);

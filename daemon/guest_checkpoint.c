@@ -34,14 +34,15 @@ static const char *save_obstacle(const struct guest *g)
 int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m)
 {
 	struct guest *g = guests_find(d, m->job, m->gen);
+	const char *obstacle = save_obstacle(g);
 
 	if (jobid_home(m->job) != from || !m->req)
 		return -EPROTO;
 	if (!m->path) {
 		if (g && g->saving == m->req)
 			guest_cancel_save(g);
-	} else if (save_obstacle(g)) {
-		refuse_save(d, m->job, m->req, save_obstacle(g));
+	} else if (obstacle) {
+		refuse_save(d, m->job, m->req, obstacle);
 	} else {
 		g->saving = m->req;
 		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m->base);

@@ -237,7 +237,7 @@ void moves_node_down(struct node *n)
 	tell_link(n, HANDOVER_LINK_DOWN);
 }
 
-static bool has_detached_job(const struct move *mv, const struct node *n)
+static bool has_waiting_job(const struct move *mv, const struct node *n)
 {
 	return mv->m.role == HANDOVER_ARBITER && mv->job && job_waits_for_node(mv->job) &&
 	       mv->job->copy.node == n->number;
@@ -249,7 +249,7 @@ void moves_node_dead(struct node *n, bool detached)
 	struct move *mv, *tmp;
 
 	DL_FOREACH_SAFE (n->d->moves->list, mv, tmp)
-		if (concerns(mv, n) && has_detached_job(mv, n) == detached)
+		if (concerns(mv, n) && has_waiting_job(mv, n) == detached)
 			move_step(mv, &ev);
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/codec.h"
+#include "ckpt/xfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/seal.h"
@@ -178,8 +179,7 @@ static int read_end(struct checkpoint_file *f, struct err *e)
 		return r;
 	if (end.kind != RECORD_END || end.len != sizeof(f->sums))
 		return checkpoint_damaged(f->name, e);
-	memcpy(&f->sums, end.body, sizeof(f->sums));
-	f->sums = le64toh(f->sums);
+	f->sums = xfer_get64(end.body);
 	return 0;
 }
 

@@ -4,13 +4,13 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/xfer.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/key.h"
 #include "common/msg.h"
@@ -52,7 +52,6 @@ static int report_result(struct store *s, int result)
 
 int main(int argc, char **argv)
 {
-	_cleanup_(msg_freep) Mosix__CheckpointOrder *order = NULL;
 	struct store s = {0};
 	int r;
 
@@ -61,7 +60,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
-	s.order = order = msg_read_file(&mosix__checkpoint_order__descriptor, STORE_ORDER_FD);
+	s.order = msg_read_file(&mosix__checkpoint_order__descriptor, STORE_ORDER_FD);
 	r = carry_out(&s, argv[1], argv[2]);
 	if (r < 0)
 		xfer_write_end(s.worker, &s.err, TELL_MS);
