@@ -163,8 +163,8 @@ void engine_give_up(struct engine *en, const char *why);
  * the job's sockets reachable. */
 void engine_tidy(pid_t init, const char *cgroup);
 /* Destination. @bulk is taken: an accepted connection behind its preamble; TLS server. Without
- * @key it is a socket to mosix-store. When the
- * restore fails the worker has killed what was in the cgroup. */
+ * @key it is a socket to mosix-store. When the restore fails the worker has killed what was in the
+ * cgroup. */
 int engine_recv(struct engine *en, int bulk, const uint8_t *key);
 int engine_restore(struct engine *en, const struct engine_restore *r);
 /* Destination, after ENGINE_RESTORED: do processes of the job miss memory, which the caller is to

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a head without its signature, so that mosix-run needs no GnuTLS. */
+/* Reads a head but does not check its signature, so that mosix-run needs no GnuTLS. */
 #include "common/checkpoint_head.h"
 
 #include <endian.h>

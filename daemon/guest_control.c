@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The guest process itself freezes and thaws the copy in a move or checkpoint; home says it again
- * after that. */
+/* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
+ * move; guest_on_saved() applies it after a checkpoint. */
 void guest_apply_freezer(const struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];

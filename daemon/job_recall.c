@@ -199,6 +199,7 @@ static void take_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 	j->copy = (struct handover_job){.job = j->id, .gen = h->gen, .node = node};
 	take_move(j, node, h);
 	j->state = MOSIX__JOB_STATE__JOB_RUNNING;
+	/* A starting copy may be a recovery, during which the job counts as running. */
 	if (h->state == MOSIX__GUEST_STATE__GUEST_STARTING && !j->spec->recover) {
 		j->state = MOSIX__JOB_STATE__JOB_STARTING;
 		job_limit_start(j);

@@ -83,6 +83,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
+	/* A job that its user has killed must not come back if its node dies now. */
 	if (signal == SIGKILL)
 		j->spec->recover = false;
 	if (signal == SIGKILL && give_up(j))

@@ -326,7 +326,7 @@ int job_send_start(struct job *j)
 
 void job_limit_start(struct job *j)
 {
-	/* A checkpoint takes as long as it is large. Its worker notices a stall. */
+	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
 	if (j->spec->restore_file)
 		return;
 	ev_timer_init(&j->start_timer, on_start_timeout, START_SECONDS, 0.0);

@@ -77,8 +77,8 @@ void moves_node_down(struct node *n);
 /* A move may wait for that link: it is there, or could not be made. */
 void moves_link_up(struct node *n);
 void moves_link_failed(struct node *n);
-/* What runs there is lost for good: of moving jobs those with a deputy, or detached ones, which
- * wait longer. */
+/* What runs there is lost for good: of moving jobs those of job_waits_for_node() if @detached,
+ * else the others. */
 void moves_node_dead(struct node *n, bool detached);
 
 #endif

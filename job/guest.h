@@ -193,8 +193,8 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m);
 void guest_job_settle(struct guest *g);
 /* Whatever is left of the copy dies; then its group is removed. False if something does not die. */
 bool guest_kill_all(struct guest *g);
-/* Returns the path of the home node's "/", which may be @buf. */
 #define GUEST_TREE_MAX 64
+/* Returns the path of the home node's "/", which may be @buf. */
 const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX]);
 /* Tell home the result of GuestStart. After a failure the process ends. */
 void guest_tell_started(struct guest *g);

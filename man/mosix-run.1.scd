@@ -170,7 +170,10 @@ stops the job's process group; SIGCONT continues both.
 *--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. A checkpoint is compressed and encrypted, and
 gets its name only when it is complete. In a series, most files hold only the changes since an earlier one: copy all of
 them together. *mosixctl explain* shows when the job was last saved, or why that failed. Checkpoints stay when the job
-ends.
+ends. The file's head, which names the command, its directory and the user, is not encrypted.
+
+With *--recover*, home does not wait for a node that stays silent. A job that has no checkpoint yet is then lost. A job
+that has ended there, but could not tell home, runs again from its last checkpoint.
 
 A restore takes back the job's processes and memory, its _/dev/shm_, the deleted files that it has open, and its
 position in each open file.

@@ -126,10 +126,9 @@ enum mfs_feature {
 enum mfs_map_check {
 	MFS_MAP_UNCHECKED = 0,
 	MFS_MAP_REFUSABLE = 1, /* the client can keep programs from mapping the file */
-	/* With MFS_FEATURE_MAPPERS: */
-	MFS_MAP_UNREFUSABLE =
-		2,           /* it cannot: OPEN fails with EBUSY if another node maps the file */
-	MFS_MAP_REFUSED = 3, /* it does so already */
+	/* The next two need MFS_FEATURE_MAPPERS. */
+	MFS_MAP_UNREFUSABLE = 2, /* it cannot: OPEN gives EBUSY if another node maps the file */
+	MFS_MAP_REFUSED = 3,     /* it refuses mappings already */
 };
 
 /* In `b` of a reply: what the client may keep until it is recalled. `c` is then the age of the
