@@ -264,7 +264,7 @@ void arbiter_note(struct move *mv, const struct handover_action *a)
 	log_info("%s: done, it was stopped for %.1f ms of %.1f ms, %.1f KiB", move_title(mv),
 		 (double)m.downtime_usec / 1000, (double)m.total_usec / 1000,
 		 (double)m.bytes / 1024);
-	steps_add(&mv->steps.home, "runs there");
+	steps_add_at(&mv->steps.home, "runs there", now);
 	move_steps_reply(mv, &steps, &m);
 	request_answer(mv->d, &mv->who, &m);
 }
