@@ -6,7 +6,7 @@
  * stream_new_tls() is in the library common-tls: programs that do without it start without GnuTLS.
  *
  * TLS: GnuTLS, ECDHE-PSK, AES-128-GCM only; a stream that ends without close_notify reads as
- * -ECONNRESET, so that a cut is never taken for the end.
+ * -ECONNRESET, so that a cut is never taken for the end; as -ETIMEDOUT if TCP gave up waiting.
  */
 #ifndef MOSIX_COMMON_STREAM_H
 #define MOSIX_COMMON_STREAM_H

@@ -24,13 +24,15 @@ struct tls {
 	gnutls_psk_server_credentials_t server;
 	char identity[IDENTITY_MAX + 1];
 	uint8_t key[STREAM_KEY_SIZE];
-	bool ready;    /* another gnutls_handshake() would start a change of keys */
+	bool ready; /* another gnutls_handshake() would start a change of keys */
+	int fd;
+	bool silent;   /* TCP has given up on the other end */
 	size_t unsent; /* bytes that GnuTLS has taken in but could not write out yet */
 };
 
 /* ------------------------------------------------------------------ errors */
 
-static int tls_errno(int r)
+static int tls_errno(const struct tls *t, int r)
 {
 	switch (r) {
 	case GNUTLS_E_AGAIN:
@@ -43,7 +45,7 @@ static int tls_errno(int r)
 	case GNUTLS_E_PUSH_ERROR:
 	case GNUTLS_E_SESSION_EOF:
 	case GNUTLS_E_INVALID_SESSION:
-		return -ECONNRESET;
+		return t->silent ? -ETIMEDOUT : -ECONNRESET;
 	default:
 		return -EPROTO;
 	}
@@ -84,7 +86,7 @@ static int tls_handshake(struct stream *s)
 	}
 	if (r != GNUTLS_E_FATAL_ALERT_RECEIVED)
 		gnutls_alert_send_appropriate(t->session, r);
-	return means_key(t, r) ? -EACCES : tls_errno(r);
+	return means_key(t, r) ? -EACCES : tls_errno(t, r);
 }
 
 static ssize_t tls_read(struct stream *s, void *buf, size_t len)
@@ -92,7 +94,7 @@ static ssize_t tls_read(struct stream *s, void *buf, size_t len)
 	struct tls *t = s->tls;
 	ssize_t n = gnutls_record_recv(t->session, buf, len);
 
-	return n >= 0 ? n : tls_errno((int)n);
+	return n >= 0 ? n : tls_errno(t, (int)n);
 }
 
 static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
@@ -109,7 +111,7 @@ static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
 			t->unsent = 0;
 			return n;
 		}
-		return tls_errno((int)n);
+		return tls_errno(t, (int)n);
 	}
 	if (len > max)
 		len = max;
@@ -118,7 +120,7 @@ static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
 		return n;
 	if (n == GNUTLS_E_AGAIN || n == GNUTLS_E_INTERRUPTED)
 		t->unsent = len;
-	return tls_errno((int)n);
+	return tls_errno(t, (int)n);
 }
 
 static size_t tls_pending(const struct stream *s)
@@ -167,6 +169,15 @@ static const struct stream_ops tls_ops = {
 
 /* ------------------------------------------------------------------ transport */
 
+/* GnuTLS has one code for all errors of the socket. When TCP gives up, it reports a time-out or the
+ * last error of the route. */
+static ssize_t note_silence(struct tls *t, ssize_t result)
+{
+	if (result < 0 && (errno == ETIMEDOUT || errno == EHOSTUNREACH || errno == ENETUNREACH))
+		t->silent = true;
+	return result;
+}
+
 /*
  * These do what GnuTLS does by itself. With functions of our own it never hands the session over to
  * the kernel ("ktls" in its configuration): there a record that does not fit into the socket is not
@@ -175,13 +186,16 @@ static const struct stream_ops tls_ops = {
 static ssize_t push(gnutls_transport_ptr_t transport, const giovec_t *iov, int count)
 {
 	struct msghdr m = {.msg_iov = (struct iovec *)(uintptr_t)iov, .msg_iovlen = (size_t)count};
+	struct tls *t = transport;
 
-	return sendmsg((int)(intptr_t)transport, &m, MSG_NOSIGNAL);
+	return note_silence(t, sendmsg(t->fd, &m, MSG_NOSIGNAL));
 }
 
 static ssize_t pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
 {
-	return recv((int)(intptr_t)transport, buf, len, 0);
+	struct tls *t = transport;
+
+	return note_silence(t, recv(t->fd, buf, len, 0));
 }
 
 /* ------------------------------------------------------------------ set-up */
@@ -243,7 +257,8 @@ static int set_up(struct tls *t, int fd, bool server)
 		return r;
 	/* Deadlines are the caller's. */
 	gnutls_handshake_set_timeout(t->session, GNUTLS_INDEFINITE_TIMEOUT);
-	gnutls_transport_set_int(t->session, fd);
+	t->fd = fd;
+	gnutls_transport_set_ptr(t->session, t);
 	gnutls_transport_set_vec_push_function(t->session, push);
 	gnutls_transport_set_pull_function(t->session, pull);
 	return 0;

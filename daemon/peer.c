@@ -33,6 +33,7 @@
 #define HELLO_SECONDS 5.0
 #define SILENT_SECONDS 5
 #define QUEUE_MAX (64u << 20)
+#define SILENT "silent for 5 s"
 #define CLOSED "it closed the connection"
 
 struct peer {
@@ -173,7 +174,7 @@ static void peer_on_beat(struct ev_loop *loop, struct ev_periodic *w, int revent
 	(void)loop;
 	(void)revents;
 	if (++p->silent > SILENT_SECONDS) {
-		peer_lost(p, "silent for 5 s");
+		peer_lost(p, SILENT);
 		return;
 	}
 	peer_send_ping(p);
@@ -306,6 +307,8 @@ static void peer_on_closed(struct conn *c, int error)
 		peer_refuse(p, NODE_OTHER_KEY);
 	else if (error == -EPIPE)
 		peer_lost(p, CLOSED);
+	else if (error == -ETIMEDOUT) /* TCP noticed the silence before peer_on_beat() did */
+		peer_lost(p, SILENT);
 	else
 		peer_lost(p, strerror(-error));
 }

@@ -99,20 +99,16 @@ at_pause() {
 move_command_ended() { ! kill -0 "$1" 2>/dev/null; }
 
 # cut_off NODE, frozen NODE: until another node has noticed and dropped its link
-cut_off() {
-	lab net "$1" cut
-	link_dropped "$1"
-	lab net "$1" heal
-}
-frozen() {
-	lab freeze "$1"
-	link_dropped "$1"
-	lab thaw "$1"
-}
-link_dropped() {
-	local witness=n1
+cut_off() { until_link_drops "$1" "lab net $1 cut" "lab net $1 heal"; }
+frozen() { until_link_drops "$1" "lab freeze $1" "lab thaw $1"; }
+until_link_drops() { # NODE FAULT REPAIR
+	local witness=n1 line="^Link to $1 .*: silent" before status=0
 	[ "$1" != n1 ] || witness=n2
-	wait_for 20 log_has $witness "^Link to $1 .*: silent" "$(log_count $witness "^Link to $1 .*: silent")"
+	before=$(log_count $witness "$line")
+	$2
+	wait_for 20 log_has $witness "$line" "$before" || status=$?
+	$3
+	return $status
 }
 
 begin() {

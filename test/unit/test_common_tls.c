@@ -4,6 +4,8 @@
  */
 #include "test/unit/harness.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 
 #include "common/chan.h"
@@ -156,6 +158,33 @@ static void test_cut(void **state)
 	assert_int_equal(shutdown(stream_fd(e.client), SHUT_WR), 0);
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 3);
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), -ECONNRESET);
+}
+
+/* The server reads nothing, so TCP gives up. Nobody has reset the connection. */
+static void test_silence(void **state)
+{
+	static const char data[1 << 16];
+	struct sockaddr_in addr = {.sin_family = AF_INET,
+				   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	_cleanup_fd_ int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	_cleanup_(ends_done) struct ends e = make_connected();
+	_cleanup_fd_ int tcp = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const unsigned int timeout_ms = 1;
+	socklen_t len = sizeof(addr);
+	ssize_t n;
+
+	(void)state;
+	assert_int_equal(bind(listener, (struct sockaddr *)&addr, len), 0);
+	assert_int_equal(listen(listener, 1), 0);
+	assert_int_equal(getsockname(listener, (struct sockaddr *)&addr, &len), 0);
+	assert_int_equal(connect(tcp, (struct sockaddr *)&addr, len), 0);
+	assert_int_equal(
+		setsockopt(tcp, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms)), 0);
+	assert_int_equal(dup2(tcp, stream_fd(e.client)), stream_fd(e.client));
+	do
+		n = stream_write(e.client, data, sizeof(data));
+	while (n > 0 || n == -EAGAIN);
+	assert_int_equal(n, -ETIMEDOUT);
 }
 
 static void test_cut_in_handshake(void **state)
@@ -344,19 +373,13 @@ static void test_chan_cut(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_talk),
-		cmocka_unit_test(test_handshake_again),
-		cmocka_unit_test(test_wrong_key),
-		cmocka_unit_test(test_wrong_identity),
-		cmocka_unit_test(test_bad_arguments),
-		cmocka_unit_test(test_cut),
-		cmocka_unit_test(test_cut_in_handshake),
-		cmocka_unit_test(test_tampered),
-		cmocka_unit_test(test_stranger),
-		cmocka_unit_test(test_bulk),
-		cmocka_unit_test(test_chan),
-		cmocka_unit_test(test_chan_wrong_key),
-		cmocka_unit_test(test_chan_cut),
+		cmocka_unit_test(test_talk),           cmocka_unit_test(test_handshake_again),
+		cmocka_unit_test(test_wrong_key),      cmocka_unit_test(test_wrong_identity),
+		cmocka_unit_test(test_bad_arguments),  cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_silence),        cmocka_unit_test(test_cut_in_handshake),
+		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_stranger),
+		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
+		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
