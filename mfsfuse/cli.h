@@ -179,10 +179,11 @@ struct inode {
 	uint64_t id;
 	struct peer *peer; /* NULL: the root. Together with fh a key */
 	struct mfs_fh fh;
-	uint64_t nlookup;     /* the kernel's references */
-	unsigned int refs;    /* calls and files */
-	unsigned int locks;   /* record locks were taken: closing must tell the server */
-	struct mfs_attr attr; /* as last seen */
+	uint64_t nlookup;            /* the kernel's references */
+	unsigned int refs;           /* calls and files */
+	unsigned int locks;          /* record locks were taken: closing must tell the server */
+	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
+	struct mfs_attr attr;        /* as last seen */
 	bool attr_known;
 	atomic_bool has_pages;    /* the kernel may have some, since the last lock */
 	struct page_copy *copies; /* of pages that may be mapped (cli_copies.c) */

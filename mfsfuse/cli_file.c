@@ -125,8 +125,18 @@ void file_release_number(struct peer *p, uint64_t id)
 /* The server knows, or never will. */
 static void done_release(struct call *c, struct result *r)
 {
+	struct file_rec *rec = state_at(STATE_FILES, c->off);
+	_cleanup_inode_ struct inode *i = rec->flock ? inode_get(rec->inode) : NULL;
+
 	(void)r;
-	state_put(STATE_FILES, state_at(STATE_FILES, c->off));
+	if (i) {
+		pthread_mutex_lock(&c->peer->lock);
+		/* The count does not survive a restart. */
+		if (i->flocks_closing)
+			i->flocks_closing--;
+		pthread_mutex_unlock(&c->peer->lock);
+	}
+	state_put(STATE_FILES, rec);
 }
 
 static void tell_release(struct peer *p, struct file_rec *rec)
@@ -148,6 +158,8 @@ void file_free(struct file *f, bool told)
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
 		held_free(f);
+		if (told && f->rec && f->rec->flock)
+			f->inode->flocks_closing++;
 		pthread_mutex_unlock(&f->peer->lock);
 	}
 	if (told && !f->rec) {

@@ -248,9 +248,10 @@ void cli_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct
 static bool is_being_closed(const struct file *f)
 {
 	const struct file *other;
-	bool is = false;
+	bool is;
 
 	pthread_mutex_lock(&f->peer->lock);
+	is = f->inode->flocks_closing > 0;
 	for (other = f->peer->files; other && !is; other = other->hh.next)
 		is = other != f && other->inode == f->inode && other->rec->flock && other->flushed;
 	pthread_mutex_unlock(&f->peer->lock);

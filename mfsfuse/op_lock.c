@@ -18,7 +18,7 @@
 
 #define WAITING_MAX 400u /* well below the threads of a connection */
 /* Milliseconds for which a lock may outlive a close(): if one is known of, and if not. */
-#define CLOSED_TICKS 1000
+#define CLOSED_TICKS TEST_NUMBER("mfs/closed-ticks", 1000)
 #define CLOSE_TICKS 20
 #define CANCEL_TRIES 1000
 
@@ -409,12 +409,12 @@ static bool is_locked_by_client(struct session *s, const struct sfile *own)
 
 /* Its holder may have closed the file already: the kernel tells the client of that later than it
  * returns from close(). */
-static int flock_soon(struct session *s, const struct sfile *f, int op, int ticks)
+static int flock_soon(struct session *s, const struct sfile *f, int op, unsigned int ticks)
 {
 	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
 	int r = -EAGAIN;
 
-	for (int i = 0; r == -EAGAIN && i < ticks && is_locked_by_client(s, f); i++) {
+	for (unsigned int i = 0; r == -EAGAIN && i < ticks && is_locked_by_client(s, f); i++) {
 		nanosleep(&tick, NULL);
 		r = flock(f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	}

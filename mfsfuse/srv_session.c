@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <time.h>
 
 #include "common/cleanup.h"
@@ -258,11 +259,23 @@ void sfile_put(struct session *s, struct sfile *f)
 		sfile_free(f);
 }
 
+/* flock_soon() waits only for files in the table, so the lock ends before the file leaves it. */
+static void end_flock(struct session *s, uint64_t id)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = s};
+
+	if (sfile_get(s, id, &file.f) < 0 || !file.f->flocked)
+		return;
+	FAIL_POINT("mfs/flock-ends");
+	(void)flock(file.f->fd, LOCK_UN);
+}
+
 void sfile_release(struct session *s, uint64_t id)
 {
 	struct sfile *f = NULL;
 	bool last = false;
 
+	end_flock(s, id);
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->files, &id, sizeof(id), f);
 	if (f) {

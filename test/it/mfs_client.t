@@ -18,7 +18,7 @@ wait_for 20 lab sh n2 test -d /mfs/1/srv
 
 # Each step has a directory of root's on n1, which is delegated, as it was made before the first one.
 steps_with_files=(refused_create killed_makers killed_dropping killed_opening killed_under_mapping closed_reconnecting
-	closed_cut_off interrupted_cut_off killed_cut_off mapped_while_closing)
+	closed_cut_off interrupted_cut_off killed_cut_off mapped_while_closing locked_while_closing)
 lab sh n1 sh -ec 'mkdir -m 755 /srv/client && cd /srv/client && mkdir "$@"
 	for dir; do echo old | tee $dir/f $dir/flock >$dir/record; done' - "${steps_with_files[@]}"
 lab sh n3 sh -c 'echo old >/srv/client'
@@ -251,6 +251,19 @@ mapped_while_closing() {
 	return $status
 }
 
+# locked_while_closing POINT: the server stops there while it closes the file of the lock's last holder
+locked_while_closing() {
+	lab sh n1 sh -c 'echo 100000 >/run/mosix-fail/mfs.closed-ticks'
+	pause_at n1 "$1"
+	lab sh n2 sh -c "flock 9 9>$far/f"
+	wait_for 10 is_at n1 "$1"
+	lab sh n2 flock -n "$far/f" true &
+	sleep 0.5 # the server's delay: far longer than it waits for a lock whose file is still open
+	go_on n1 "$1"
+	lab sh n1 rm /run/mosix-fail/mfs.closed-ticks
+	wait $!
+}
+
 for file in lock_holder.py mapper.py; do
 	for node in n1 n2; do lab push $node "$test_dir/mfs/$file" /srv/$file; done
 done
@@ -267,3 +280,6 @@ try "locks of programs that end while their node is cut off are free afterwards"
 try "a program that is interrupted while it waits for a lock gets and keeps it" step interrupted_cut_off record
 try "a job that reads from a home that is away can be killed" step killed_cut_off
 try "a program can map the file that it has just written and closed" step mapped_while_closing
+for point in mfs.flock-ends mfs.writer-closes; do
+	try "flock -n gets the lock of a closed file while the server is slow at $point" step locked_while_closing $point
+done
