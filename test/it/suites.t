@@ -1,11 +1,12 @@
 #!/bin/bash
 # Public test suites find the same on /mfs as on a local file system, but for what mosix-mfs(8) says.
-# campaign: stress-ng's file stressors on /mfs; pjdfstest, if the variable PJDFSTEST names a checkout of it
+# Debian lacks two of them: PJDFSTEST is the folder with the program pjdfstest and its tests/, FSX is xfstests' fsx.
+# campaign: stress-ng's file stressors on /mfs; pjdfstest and fsx, if the variables PJDFSTEST and FSX name them
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 campaign || skip "only in the campaign"
-suites=$("$test_dir/../lab/mksuites" ${PJDFSTEST:+"$PJDFSTEST"}) || exit 1
+suites=$("$test_dir/../lab/mksuites") || exit 1
 lab_need 2
 unbalanced
 on_exit 'each_node_up sh -c "umount /mfs; rm -rf /opt/suites /srv/suites" >/dev/null 2>&1'
@@ -41,10 +42,23 @@ posix() {
 other_groups='^not ok \(chmod/00\|chown/00\|chown/05\|open/06\)\.t '
 failures() { grep '^not' "$1" | grep -v "$other_groups"; }
 posix_too() {
-	[ -n "${PJDFSTEST:-}" ] || skip "PJDFSTEST names no checkout of pjdfstest"
+	[ -n "${PJDFSTEST:-}" ] || skip "PJDFSTEST is not set"
+	lab push n2 "$PJDFSTEST/pjdfstest" /opt/suites/pjdfstest
+	lab push n2 "$PJDFSTEST/tests" /opt/suites/tests
 	posix /srv/suites >"$test_tmp/local"
 	posix /mfs/1/srv/suites >"$test_tmp/mfs"
 	echo "# $(grep -c '^ok' "$test_tmp/local") steps pass on ext4, $(grep -c '^ok' "$test_tmp/mfs") on /mfs"
+	assert_between "$(grep -c '^ok' "$test_tmp/mfs")" 8000 100000 "steps that pass"
 	assert_eq "$(diff <(failures "$test_tmp/local") <(failures "$test_tmp/mfs"))" ""
 }
 try "pjdfstest" posix_too
+
+exercised() {
+	local seed
+	[ -n "${FSX:-}" ] || skip "FSX is not set"
+	lab push n2 "$FSX" /opt/suites/fsx
+	for seed in 1 2 3; do
+		lab sh -u alice n2 /opt/suites/fsx -q -N 10000 -S $seed -P /tmp /mfs/1/home/alice/fsx.$seed
+	done
+}
+try "fsx" exercised
