@@ -182,6 +182,15 @@ int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
 }
 
+int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < areas->count; i++)
+		r = memory_pages(pagemap, areas->list[i].start, areas->list[i].end, ret);
+	return r;
+}
+
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 {
 	return find_pages(pagemap, start, end, 0, ret);

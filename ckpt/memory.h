@@ -41,6 +41,8 @@ int memory_mappings(pid_t pid, struct ranges *ret);
 /* The pages in [start, end) that have contents, in memory or swapped out. @pagemap is the process's
  * file of that name. Adds to @ret; 0 or negative. */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
+/* The same for each of @areas. */
+int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Pages of [start, end) that count as there to userfaultfd(2): also those that read as zeros and
  * take no memory. */
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);

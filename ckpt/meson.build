@@ -50,6 +50,7 @@ lib_ckpt = static_library('ckpt',
   'tasks.c',
   'thread_stop.c',
   'watch.c',
+  'write_rate.c',
   c_args: ['-DMOSIX_LIBEXECDIR="' + libexecdir + '"'],
   dependencies: [dep_common, dep_ckpt_gen],
 )

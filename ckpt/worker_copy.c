@@ -251,16 +251,6 @@ static int copy_range(struct source *s, struct process *p, const struct range *r
 	return 0;
 }
 
-/* Adds the pages in @areas that have contents. */
-static int find_pages(const struct process *p, const struct ranges *areas, struct ranges *ret)
-{
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < areas->count; i++)
-		r = memory_pages(p->pagemap, areas->list[i].start, areas->list[i].end, ret);
-	return r;
-}
-
 static int hide(const struct copier *c, const struct process *p, const struct ranges *map)
 {
 	for (size_t i = 0; i < map->count; i++) {
@@ -296,7 +286,7 @@ static int copy_areas(struct source *s, struct process *p)
 	int r = memory_areas(p->pid, &areas);
 
 	if (r == 0 && (!p->known || s->copier->last))
-		r = find_pages(p, &areas, &pages);
+		r = memory_pages_in(p->pagemap, &areas, &pages);
 	for (size_t i = 0; r == 0 && i < changed->count; i++)
 		r = copy_range(s, p, &changed->list[i]);
 	if (r == 0 && s->copier->last)
@@ -306,21 +296,13 @@ static int copy_areas(struct source *s, struct process *p)
 	return r;
 }
 
-static int open_of(const struct process *p, const char *name)
-{
-	char path[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)p->pid, name);
-	return open(path, O_RDONLY | O_CLOEXEC);
-}
-
 /* The files belong to the memory that it had when they were opened: not for long. */
 static int copy_process(struct source *s, struct process *p)
 {
 	int r;
 
-	p->memory = open_of(p, "mem");
-	p->pagemap = open_of(p, "pagemap");
+	p->memory = proc_open(p->pid, "mem");
+	p->pagemap = proc_open(p->pid, "pagemap");
 	r = p->memory < 0 || p->pagemap < 0 ? -ESRCH : copy_areas(s, p);
 	p->behind = r < 0;
 	p->memory = fd_close(p->memory);
@@ -414,7 +396,7 @@ void copier_watch(struct copier *c, pid_t pid, int uffd)
 
 static void find_written(struct process *p)
 {
-	_cleanup_fd_ int pagemap = open_of(p, "pagemap");
+	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 
 	ranges_done(&p->written);
 	p->known = pagemap >= 0 && writes_find(p->uffd, p->pid, pagemap, &p->written) == 0 &&

@@ -62,6 +62,8 @@ static json_t *decision_json(const Mosix__Decision *d)
 	json_object_set_new(o, "load_here", json_integer(d->load_here));
 	json_object_set_new(o, "load_there", json_integer(d->load_there));
 	json_object_set_new(o, "move_ms", json_integer(d->move_ms));
+	json_object_set_new(o, "downtime_ms",
+			    d->has_downtime_ms ? json_integer(d->downtime_ms) : json_null());
 	json_object_set_new(o, "age_needed_ms", json_integer(d->age_needed_ms));
 	json_object_set_new(o, "text", ctl_json_str(d->text));
 	return o;
@@ -112,6 +114,8 @@ static void print_now(const Mosix__Decision *d, const Mosix__Reply *nodes)
 		print_costs(d, there);
 	if (d->move_ms)
 		printf("  move:  takes about %s", human_usec(d->move_ms * UINT64_C(1000)).s);
+	if (d->downtime_ms && d->downtime_ms < d->move_ms)
+		printf(", stops the job for %s", human_usec(d->downtime_ms * UINT64_C(1000)).s);
 	if (d->move_ms && d->age_needed_ms && d->age_needed_ms < UINT32_MAX)
 		printf(", and pays after %s", human_usec(d->age_needed_ms * UINT64_C(1000)).s);
 	if (d->move_ms)

@@ -26,6 +26,16 @@ int proc_read(pid_t pid, const char *name, char **ret)
 	return r == -ENOENT ? -ESRCH : r;
 }
 
+int proc_open(pid_t pid, const char *name)
+{
+	char path[64];
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 ? fd : errno == ENOENT ? -ESRCH : -errno;
+}
+
 int proc_stat(pid_t pid, struct proc_stat *ret)
 {
 	_cleanup_free_ char *text = NULL;

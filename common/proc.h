@@ -18,6 +18,8 @@ struct proc_stat {
 
 /* Its file @name in /proc, of 64 KiB at most. free() it. */
 int proc_read(pid_t pid, const char *name, char **ret);
+/* Opens its file @name in /proc for reading, and returns the descriptor. */
+int proc_open(pid_t pid, const char *name);
 int proc_stat(pid_t pid, struct proc_stat *ret);
 /* Real user number. */
 int proc_uid(pid_t pid, uid_t *ret);

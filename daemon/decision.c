@@ -27,8 +27,9 @@ void decision_pack(Mosix__Decision *ret, const struct balance_decision *dec, uin
 	ret->has_load_here = ret->has_load_there = true;
 	ret->load_here = dec->load_here;
 	ret->load_there = dec->load_there;
-	ret->has_move_ms = ret->has_age_needed_ms = true;
+	ret->has_move_ms = ret->has_downtime_ms = ret->has_age_needed_ms = true;
 	ret->move_ms = dec->move_ms;
+	ret->downtime_ms = dec->downtime_ms;
 	ret->age_needed_ms = dec->age_needed_ms;
 }
 

@@ -56,8 +56,8 @@ int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e);
 /* What is expected of a job of which nothing is known, in 1/1000 tasks. */
 #define DEMAND_EXPECTED 1000u
 
-/* A copy that runs here: job, home, demand, used, memory, growth, net_rate, files and here_ms;
- * what only home or a user knows stays 0 (age_ms: here_ms). */
+/* A copy that runs here: job, home, demand, used, memory, growth, copyable, written, net_rate,
+ * files and here_ms; what only home or a user knows stays 0 (age_ms: here_ms). */
 void sample_job(struct guest *g, struct job_facts *ret);
 
 /* TCP bytes that it sent and received so far. */

@@ -31,9 +31,10 @@ struct sample_job {
 	int64_t since_ms;          /* that it is here; clock_ms() */
 	int64_t told_ms, woken_ms; /* 0 = never */
 	uint32_t demand_now, used_now;
-	uint32_t demand, used; /* smoothed */
-	uint64_t rss, growth;  /* bytes, bytes/s smoothed */
-	uint64_t file_bytes;   /* as last told */
+	uint32_t demand, used;      /* smoothed */
+	uint64_t rss, growth;       /* bytes, bytes/s smoothed */
+	uint64_t file_bytes;        /* as last told */
+	uint64_t copyable, written; /* as last told */
 	struct net_use net;
 	struct owner owners[NODES_MAX];
 	int cpu; /* cpu.stat of its group; -1 = not open */
@@ -162,6 +163,8 @@ void sample_guest_stats(struct guest *g, const Mosix__GuestStats *m)
 	}
 	count_local(g, s, m->file_bytes);
 	s->rss = m->rss;
+	s->copyable = m->copyable;
+	s->written = m->written;
 	s->told_ms = now;
 	sample_net_heard(g, m);
 }
@@ -289,6 +292,8 @@ void sample_job(struct guest *g, struct job_facts *ret)
 	ret->used = s->used;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
 	ret->growth = clamp32(s->growth >> 20);
+	ret->copyable = g->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;
+	ret->written = clamp32(s->written >> 20);
 	ret->net_rate = clamp32(s->net.rate >> 10);
 	fill_files(s, ret->files);
 }
@@ -303,8 +308,10 @@ static void log_job(struct guest *g)
 	for (unsigned int i = 0; i < JOB_FILE_NODES && f.files[i].rate; i++)
 		used += (size_t)snprintf(files + used, sizeof(files) - used, " %u:%u",
 					 f.files[i].node, f.files[i].rate);
-	log_debug("Copy %s: demand %u used %u memory %u growth %u net %u files%s", guest_title(g),
-		  f.demand, f.used, f.memory, f.growth, f.net_rate, files);
+	log_debug("Copy %s: demand %u used %u memory %u growth %u copyable %u written %u net %u "
+		  "files%s",
+		  guest_title(g), f.demand, f.used, f.memory, f.growth, f.copyable, f.written,
+		  f.net_rate, files);
 }
 
 void sample_jobs_log(struct mosixd *d)

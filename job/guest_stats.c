@@ -48,7 +48,11 @@ static void tell(struct guest *g, const struct usage_numbers *n)
 	m.has_net_bytes = m.has_net_rate = true;
 	m.net_bytes = g->net_bytes;
 	m.net_rate = g->net_rate;
+	m.has_copyable = m.has_written = true;
+	m.copyable = g->writes.rate.copyable;
+	m.written = g->writes.rate.written;
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
+	guest_writes_measure(g, n->rss);
 	if (has_changed(g, &m))
 		g->stats_interval = ACTIVE;
 	else if (g->stats_interval < IDLE_MAX)
@@ -100,6 +104,7 @@ void guest_stats_start(struct guest *g)
 void guest_stats_stop(struct guest *g)
 {
 	ev_timer_stop(g->loop, &g->stats);
+	guest_writes_stop(g);
 	usage_close(&g->usage);
 	g->usage.at = 0;
 }

@@ -98,7 +98,11 @@ node by chance.
 ## Moves and starts
 
 *--move-fixed* _SECONDS_, *--bandwidth* _MIB/S_
-	A move takes this time and that for the job's memory. The job stands still.
+	A move takes this time and that for the job's memory.
+
+*--copyable* _SHARE_, *--writes* _SHARE_
+	This share of a job's memory (1) moves in rounds while the job runs, and the job changes this share of it
+	per second (0.05). The job stands still for the fixed time and the rest. *--copyable 0* is the stop mode.
 
 *--start-remote* _SECONDS_
 	A start on another node takes longer by this.

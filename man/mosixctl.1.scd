@@ -385,7 +385,8 @@ by the clock of the job's home), _took_usec_ (since the step before it on the sa
 *explain*: _movable_, an array _reasons_ of sentences, and an array _decisions_: first what would be now
 (_at_ is null), then what was. Each has _at_ (seconds since 1970), _reason_ (a word), _stays_, _from_ and
 _to_ (numbers of nodes), _cost_here_, _cost_there_, _threshold_, _load_here_, _load_there_ (hundredths),
-_move_ms_, _age_needed_ms_, and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
+_move_ms_, _downtime_ms_ (the part of it in which the job would stand still; null from an older node),
+_age_needed_ms_, and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
 
 *lock*, *unlock*, *freeze*, *continue*: an array _jobs_ of objects: _job_ as it was given, _ok_, and
 _text_: why not.

@@ -107,6 +107,7 @@ struct balance_decision {
 	uint32_t load_here, load_there; /* load index, before */
 	uint32_t memory;                /* MiB that it is to find there */
 	uint32_t move_ms;               /* what moving it is expected to take */
+	uint32_t downtime_ms;           /* the part of that in which the job stands still */
 	uint32_t age_needed_ms; /* its age must exceed it; UINT32_MAX: it gains too little */
 	bool one_way;           /* placement: it cannot move back home from there */
 };

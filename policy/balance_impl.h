@@ -124,6 +124,8 @@ bool state_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32
 /* Is the move that was decided last still under way? */
 bool state_pending(const struct balance *b, const struct balance_view *v);
 uint32_t state_move_ms(const struct balance *b, const struct job_facts *j);
+/* Returns the part of that time in which the job stands still. */
+uint32_t state_downtime_ms(const struct balance *b, const struct job_facts *j);
 
 /* Nodes (balance_survey.c) */
 

@@ -11,6 +11,9 @@
  * as long, by the same rule; and a small advantage is gone as soon as one ends or comes. So here
  *
  *	min(age, mean age of the others) > PATIENCE · T_mig / gain^2.
+ *
+ * T_mig is the time in which the job stands still, which depends on what it writes. Its size only
+ * delays the gain, so the job merely has to be likely to outlive the copying.
  */
 #include "policy/balance_impl.h"
 #include "policy/load.h"
@@ -104,8 +107,8 @@ static double age_for(double pays_ms, double gain)
 	return gain > GAIN_LEAST ? pays_ms / (gain * gain) : UINT32_MAX;
 }
 
-static uint32_t age_needed(struct survey *s, const struct job_facts *j, double move_ms,
-			   const struct target *to)
+static uint32_t age_needed(struct survey *s, const struct job_facts *j,
+			   const struct balance_decision *d, const struct target *to)
 {
 	struct target here = here_without(s, j);
 	double there = target_time(s, to, j), lasts = crowd_lasts(s, j), age, alone;
@@ -115,13 +118,13 @@ static uint32_t age_needed(struct survey *s, const struct job_facts *j, double m
 		here.cost.tasks =
 			fmin(here.cost.tasks, tasks_after(s, j, j->age_ms) - j->demand / 1000.0);
 	here.cost.tasks = fmax(0, here.cost.tasks);
-	age = age_for(move_ms * patience(s, j), 1 - there / target_time(s, &here, j));
+	age = age_for(d->downtime_ms * patience(s, j), 1 - there / target_time(s, &here, j));
 	/* Of the age of the others, told as what it means for its own. */
 	if (lasts < j->age_ms)
 		age *= j->age_ms / fmax(lasts, 1);
 	here.cost.tasks = 0; /* what it gains by speed and files alone stays */
-	alone = age_for(move_ms * PATIENCE, 1 - there / target_time(s, &here, j));
-	age = fmin(age, alone);
+	alone = age_for(d->downtime_ms * PATIENCE, 1 - there / target_time(s, &here, j));
+	age = fmax(fmin(age, alone), PATIENCE_BATCH * d->move_ms);
 	return age < UINT32_MAX ? (uint32_t)age : UINT32_MAX;
 }
 
@@ -136,6 +139,7 @@ void decision_fill(struct balance *b, const struct job_facts *j, const struct pi
 	ret->load_here = load_index(s->view->self);
 	ret->memory = j->memory;
 	ret->move_ms = state_move_ms(b, j);
+	ret->downtime_ms = state_downtime_ms(b, j);
 	if (!p->target)
 		return;
 	ret->to = p->target->facts->node;
@@ -144,7 +148,7 @@ void decision_fill(struct balance *b, const struct job_facts *j, const struct pi
 	ret->load_there =
 		load_index_with(p->target->facts, (int64_t)(p->target->cost.tasks * 1000) -
 							  p->target->facts->runnable);
-	ret->age_needed_ms = age_needed(s, j, ret->move_ms, p->target);
+	ret->age_needed_ms = age_needed(s, j, ret, p->target);
 }
 
 /* Why @j stays whatever the costs are; BALANCE_NOTHING: no reason. */
@@ -184,10 +188,10 @@ static enum balance_reason load_or_files(struct balance *b, const struct job_fac
 	return BALANCE_FILES;
 }
 
-/* The job's gain, per unit of what its move takes. */
+/* The job's gain, per unit of the time in which it stands still. */
 static double merit(const struct job_facts *j, const struct balance_decision *d)
 {
-	return (1 - d->cost_there / d->cost_here) * j->age_ms / (d->move_ms + 1.0);
+	return (1 - d->cost_there / d->cost_here) * j->age_ms / (d->downtime_ms + 1.0);
 }
 
 static enum balance_reason load_test(struct balance *b, const struct balance_view *v,

@@ -252,8 +252,27 @@ bool state_pending(const struct balance *b, const struct balance_view *v)
 	return false; /* gone */
 }
 
+static uint32_t time_for(const struct balance *b, double mib)
+{
+	return (uint32_t)(b->move_cost.fixed_ms + b->move_cost.per_mib_ms * fmin(mib, 1 << 24));
+}
+
 uint32_t state_move_ms(const struct balance *b, const struct job_facts *j)
 {
-	return (uint32_t)(b->move_cost.fixed_ms +
-			  b->move_cost.per_mib_ms * fmin(j->memory, 1 << 24));
+	return time_for(b, j->memory);
+}
+
+/*
+ * Each round of a live move leaves the share `ratio` of its pages to the next. If that is more than
+ * half, the job is stopped after two rounds. Pages that change within a second may change all the
+ * time, so they count as left in any case.
+ */
+uint32_t state_downtime_ms(const struct balance *b, const struct job_facts *j)
+{
+	const double copyable = fmin(j->copyable, j->memory);
+	const double written = (double)j->written + j->growth;
+	const double ratio = written * b->move_cost.per_mib_ms / 1000;
+	const double left = fmax(written, ratio > 0.5 ? copyable * ratio * ratio : 0);
+
+	return time_for(b, j->memory - copyable + fmin(left, copyable));
 }

@@ -64,6 +64,8 @@ struct job_facts {
 	uint32_t used;     /* CPUs that it gets, in 1/1000, smoothed */
 	uint32_t memory;   /* MiB resident */
 	uint32_t growth;   /* MiB/s, smoothed; 0 if it shrinks */
+	uint32_t copyable; /* MiB that a move can copy while the job runs; 0 if not known */
+	uint32_t written;  /* MiB of these that it changes within a second */
 	uint32_t mem_hint; /* MiB that its user said it would need; 0 = said nothing */
 	uint32_t net_rate; /* KiB/s with whom is not known */
 	uint32_t age_ms;   /* since its start, anywhere */

@@ -37,6 +37,7 @@ struct sim_job {
 	uint32_t moves;
 	uint16_t demand, used; /* smoothed, 1/1000 */
 	uint8_t state;         /* enum job_state */
+	bool copying;          /* it runs while a move copies its memory */
 	bool load_move;        /* its last move was for the sake of load */
 	/* The last move: where from, what was left, and the clock there of a job that stayed. */
 	uint32_t from;

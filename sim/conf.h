@@ -58,6 +58,8 @@ struct sim_conf {
 	/* [moves] */
 	double move_fixed;     /* seconds */
 	double move_bandwidth; /* MiB/s */
+	double copyable;       /* share of a job's memory that moves while the job runs */
+	double writes;         /* share of that which the job changes per second */
 	double start_remote;   /* seconds that a start on another node takes longer */
 	/* [gossip] */
 	enum know_kind gossip;

@@ -21,6 +21,13 @@ struct transit {
 	int64_t at_us;
 	uint32_t job;
 	uint32_t serial; /* of its kind, so that equal times keep their order */
+	struct transit_move {
+		uint32_t from, to;
+		double memory;            /* MiB reserved at the destination while the job runs */
+		double copying, downtime; /* seconds */
+		bool load;                /* the move is for the sake of load */
+		bool rounds;              /* this event ends the copying, not the move */
+	} move;
 };
 
 struct sim {

@@ -6,6 +6,10 @@
 #include <math.h>
 #include <stdlib.h>
 
+/* The limits of ckpt/worker_copy.c. */
+#define ROUNDS_MAX 10
+#define ROUND_SECONDS_ENOUGH 0.03
+
 /* ------------------------------------------------------------------ jobs under way */
 
 static bool sooner(const struct transit *a, const struct transit *b)
@@ -18,9 +22,9 @@ int64_t transit_next(const struct sim *s)
 	return s->transit_count ? s->transit[0].at_us : SIM_NEVER;
 }
 
-static void transit_push(struct sim *s, uint32_t job, double seconds)
+static void transit_push(struct sim *s, uint32_t job, double seconds, struct transit_move m)
 {
-	struct transit t = {s->now_us + (int64_t)(seconds * 1e6), job, s->transit_serial++};
+	struct transit t = {s->now_us + (int64_t)(seconds * 1e6), job, s->transit_serial++, m};
 	uint32_t at = s->transit_count;
 
 	if (at == s->transit_room) {
@@ -131,7 +135,7 @@ static void start(struct sim *s, uint32_t job)
 	j->to = to;
 	s->c.nodes[to].coming++;
 	hold(s, to, job_memory(&s->c, job));
-	transit_push(s, job, s->conf->start_remote + s->asked_seconds);
+	transit_push(s, job, s->conf->start_remote + s->asked_seconds, (struct transit_move){0});
 }
 
 void run_release(struct sim *s, uint32_t job)
@@ -165,13 +169,13 @@ static void judge_move(struct sim *s, uint32_t job)
 		s->result->useless_moves++;
 }
 
-static void remember_move(struct sim *s, uint32_t job, uint32_t node, const struct sim_move *m)
+static void remember_move(struct sim *s, uint32_t job, const struct transit_move *m)
 {
 	struct sim_job *j = &s->c.jobs[job];
 
-	j->from = node;
+	j->from = m->from;
 	j->left_then = (float)j->left;
-	j->stayed_then = s->c.nodes[node].stay_clock;
+	j->stayed_then = s->c.nodes[m->from].stay_clock;
 	j->load_move = m->load;
 	s->result->load_moves += m->load;
 	s->result->memory_moves += !m->load;
@@ -179,25 +183,65 @@ static void remember_move(struct sim *s, uint32_t job, uint32_t node, const stru
 	j->moves++;
 }
 
+/* Each round sends what the job wrote during the round before. */
+static void plan_rounds(const struct sim *s, uint32_t job, struct transit_move *m)
+{
+	const struct sim_conf *c = s->conf;
+	const double copyable = m->memory * c->copyable;
+	const double rate = copyable * c->writes + job_growth(&s->c, job);
+	double left = copyable, before = HUGE_VAL;
+
+	for (int round = 0; round < ROUNDS_MAX; round++) {
+		const double seconds = left / c->move_bandwidth;
+
+		m->copying += seconds;
+		left = fmin(rate * seconds, copyable);
+		if (seconds > before / 2 || seconds <= ROUND_SECONDS_ENOUGH)
+			break;
+		before = seconds;
+	}
+	m->downtime = c->move_fixed + (m->memory - copyable + left) / c->move_bandwidth;
+}
+
 void run_move(struct sim *s, uint32_t node, const struct sim_move *m)
 {
-	struct sim_job *j = &s->c.jobs[m->job];
-	double memory;
+	struct transit_move move = {.from = node, .to = m->to, .load = m->load, .rounds = true};
 
 	if (m->to == node || !asked(s, node, m->job, m->to, m->claimed))
 		return;
 	node_advance(&s->c.nodes[node], s->now_us);
-	memory = job_memory(&s->c, m->job);
-	cluster_take(&s->c, m->job, s->now_us);
-	judge_move(s, m->job);
-	remember_move(s, m->job, node, m);
-	j->state = JOB_MOVES;
-	j->to = m->to;
+	move.memory = job_memory(&s->c, m->job);
+	plan_rounds(s, m->job, &move);
+	s->c.jobs[m->job].copying = true;
 	s->moving[node]++;
 	s->c.nodes[m->to].coming++;
-	hold(s, node, memory);
-	hold(s, m->to, memory);
-	transit_push(s, m->job, s->conf->move_fixed + memory / s->conf->move_bandwidth);
+	hold(s, m->to, move.memory);
+	transit_push(s, m->job, move.copying, move);
+}
+
+/* Freezes the job, unless it has ended or was lost with its node meanwhile. */
+static void rounds_ended(struct sim *s, uint32_t job, struct transit_move m)
+{
+	struct sim_job *j = &s->c.jobs[job];
+	double memory;
+
+	if (j->state != JOB_RUNS || !j->copying || j->node != m.from) {
+		s->moving[m.from]--;
+		s->c.nodes[m.to].coming--;
+		cluster_hold(&s->c, m.to, -m.memory, s->now_us);
+		return;
+	}
+	node_advance(&s->c.nodes[m.from], s->now_us);
+	memory = job_memory(&s->c, job);
+	cluster_take(&s->c, job, s->now_us);
+	judge_move(s, job);
+	remember_move(s, job, &m);
+	j->state = JOB_MOVES;
+	j->to = m.to;
+	j->copying = m.rounds = false;
+	hold(s, m.from, memory);
+	hold(s, m.to, memory - m.memory);
+	transit_push(s, job, m.downtime, m);
 }
 
 /* From the beginning, as its user would do. */
@@ -206,13 +250,14 @@ static void start_again(struct sim *s, uint32_t job)
 	struct sim_job *j = &s->c.jobs[job];
 
 	s->result->lost++;
+	j->copying = false;
 	j->left = (double)s->trace->jobs[job].length;
 	j->state = JOB_WAITS;
 	j->from = SIM_NOWHERE;
 	start(s, job);
 }
 
-static void move_ended(struct sim *s, uint32_t job)
+static void move_ended(struct sim *s, uint32_t job, double seconds)
 {
 	struct sim_job *j = &s->c.jobs[job];
 	uint32_t from = j->node, to = j->to;
@@ -228,8 +273,7 @@ static void move_ended(struct sim *s, uint32_t job)
 	}
 	s->result->failed_moves += !ok;
 	if (s->policy->moved)
-		s->policy->moved(s, from, job, to, ok,
-				 s->conf->move_fixed + memory / s->conf->move_bandwidth, memory);
+		s->policy->moved(s, from, job, to, ok, seconds, memory);
 	put(s, job, ok ? to : from);
 	if (s->policy->again)
 		run_decide(s, from);
@@ -239,9 +283,13 @@ void run_arrived(struct sim *s, const struct transit *t)
 {
 	struct sim_job *j = &s->c.jobs[t->job];
 
+	if (t->move.rounds) {
+		rounds_ended(s, t->job, t->move);
+		return;
+	}
 	s->c.nodes[j->to].coming--;
 	if (j->state == JOB_MOVES) {
-		move_ended(s, t->job);
+		move_ended(s, t->job, t->move.copying + t->move.downtime);
 		return;
 	}
 	cluster_hold(&s->c, j->to, -job_memory(&s->c, t->job), s->now_us);

@@ -43,7 +43,7 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 	*ret = (struct job_facts){
 		.job = (uint64_t)job + 1,
 		.home = node_number(t->home),
-		.flags = runs ? 0 : JOB_MOVING,
+		.flags = runs && !j->copying ? 0 : JOB_MOVING,
 		.demand = j->demand,
 		.used = j->used,
 		.mem_hint = t->hint ? (uint32_t)ceil((double)t->memory) : 0,
@@ -53,6 +53,8 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 	/* Before a job runs nobody sees its memory. */
 	if (runs || j->state == JOB_MOVES)
 		ret->memory = (uint32_t)ceil(job_memory(&s->c, job));
+	ret->copyable = (uint32_t)(ret->memory * s->conf->copyable);
+	ret->written = (uint32_t)(ret->copyable * s->conf->writes);
 	if (runs)
 		ret->growth = (uint32_t)ceil(job_growth(&s->c, job));
 }

@@ -147,6 +147,18 @@ memory() {
 	wait_for 10 within $((before - 150)) $((before - 80)) node_fact n1 free
 }
 
+# The job changes 32 of its 128 MiB again and again.
+writes() {
+	start writer python3 -c 'import itertools, time
+x = bytearray(b"x") * (128 << 20)
+for n in itertools.count():
+    x[:32 << 20:4096] = bytes([n % 256]) * 8192
+    time.sleep(0.05)'
+	wait_for 30 within 28 38 copy_fact n1 "$(job_id writer)" written
+	wait_for 30 within 128 140 copy_fact n1 "$(job_id writer)" copyable
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id writer)")" 'takes about .*, stops the job for'
+}
+
 # rate_of NODE JOB OWNER: KiB/s from and to OWNER's files, of its copy on NODE
 rate_of() {
 	last_line "$1" "Copy $2\." | sed -n "s/.* files.* $3:\([0-9]*\).*/\1/p" | grep .
@@ -258,6 +270,7 @@ try "three busy jobs are three runnable tasks, load 1200" alone busy_jobs 3
 try "processes of short life are seen, four at a time" alone short_processes
 ! campaign || try "a job that begins to compute after a while is noticed" alone wakes_up
 try "memory of a job and of its node" alone memory
+try "a node knows how much memory a job writes, and explain uses it" alone writes
 try "bytes are counted for the node whose files are read" alone files
 ! campaign || try "pipes are no files" alone pipes
 try "what a job sends is counted, also when it has moved" alone network

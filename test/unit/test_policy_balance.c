@@ -47,6 +47,30 @@ static void test_spreads(void **state)
 	world_done(&w);
 }
 
+/* Three jobs of 1 GiB that are 30 s old. The one that writes least is worth a move, the others are
+ * not. */
+static void test_writes_decide(void **state)
+{
+	struct world w;
+
+	(void)state;
+	world_init(&w, 8, 3);
+	for (uint32_t i = 0; i < 3; i++) {
+		w.jobs[i].memory = w.jobs[i].copyable = w.jobs[i].written = 1024;
+		w.jobs[i].age_ms = 30000 + 2000 * i;
+	}
+	w.jobs[2].copyable = w.jobs[2].written = 0; /* not measured yet */
+	assert_false(world_decide(&w));
+	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
+	assert_int_equal(w.decision.downtime_ms, w.decision.move_ms);
+	w.jobs[1].written = 10;
+	assert_true(world_decide(&w));
+	assert_int_equal(w.decision.job, w.jobs[1].job);
+	assert_int_equal(w.decision.move_ms, 150 + 2 * 1024);
+	assert_int_equal(w.decision.downtime_ms, 150 + 2 * 10);
+	world_done(&w);
+}
+
 /* 16 jobs started on one of eight quarter-CPU nodes: all moves at once, on what gossip said first.
  */
 static void test_sixteen(void **state)
@@ -390,13 +414,14 @@ static void test_names(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nothing),     cmocka_unit_test(test_spreads),
-		cmocka_unit_test(test_sixteen),     cmocka_unit_test(test_held),
-		cmocka_unit_test(test_age),         cmocka_unit_test(test_learns),
-		cmocka_unit_test(test_cheap_first), cmocka_unit_test(test_refused),
-		cmocka_unit_test(test_failed),      cmocka_unit_test(test_pending),
-		cmocka_unit_test(test_files),       cmocka_unit_test(test_not_there),
-		cmocka_unit_test(test_explain),     cmocka_unit_test(test_names),
+		cmocka_unit_test(test_nothing),       cmocka_unit_test(test_spreads),
+		cmocka_unit_test(test_writes_decide), cmocka_unit_test(test_sixteen),
+		cmocka_unit_test(test_held),          cmocka_unit_test(test_age),
+		cmocka_unit_test(test_learns),        cmocka_unit_test(test_cheap_first),
+		cmocka_unit_test(test_refused),       cmocka_unit_test(test_failed),
+		cmocka_unit_test(test_pending),       cmocka_unit_test(test_files),
+		cmocka_unit_test(test_not_there),     cmocka_unit_test(test_explain),
+		cmocka_unit_test(test_names),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

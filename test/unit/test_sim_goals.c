@@ -148,6 +148,34 @@ static void test_pingpong(void **state)
 	result_done(&r);
 }
 
+/* Returns how long four jobs of 2 GiB take that start on the first of four nodes. */
+static double large_jobs_take(const char *writes)
+{
+	struct sim_conf c = scenario("pingpong", NULL, 1);
+	struct result r;
+	double seconds;
+
+	set(&c, "nodes", "4");
+	set(&c, "cpus", "1");
+	set(&c, "memory", "16G");
+	set(&c, "arrivals", "once:4");
+	set(&c, "homes", "1");
+	set(&c, "home-threshold", "10000");
+	set(&c, "length", "fixed:200");
+	set(&c, "job-memory", "fixed:2G");
+	set(&c, "writes", writes);
+	r = run(&c, &policy_ours);
+	seconds = r.makespan;
+	result_done(&r);
+	return seconds;
+}
+
+static void test_quiet_memory_spreads_sooner(void **state)
+{
+	(void)state;
+	assert_true(large_jobs_take("0.005") < 0.8 * large_jobs_take("1"));
+}
+
 /* Nodes with a quota of a quarter of a CPU, where a move takes half a second. */
 static struct sim_conf quarters(void)
 {
@@ -330,6 +358,7 @@ int main(void)
 		cmocka_unit_test(test_compile),
 		cmocka_unit_test(test_memory),
 		cmocka_unit_test(test_pingpong),
+		cmocka_unit_test(test_quiet_memory_spreads_sooner),
 		cmocka_unit_test(test_spreads),
 		cmocka_unit_test(test_herd),
 		cmocka_unit_test(test_faults),
