@@ -40,7 +40,6 @@ struct conn {
 
 	/* What goes to the client unasked, sent by a thread that is started with the first. */
 	struct callback_queue callbacks;
-	bool caller; /* protected by the session's lock */
 };
 
 static atomic_uint strangers;
@@ -196,7 +195,7 @@ void conn_reply(struct session *s, struct reply *rp)
 
 /* ------------------------------------------------------------------ callbacks */
 
-/* A thread of its own: whoever has a callback may hold locks. */
+/* A thread of its own: whoever has a callback may hold locks, or lack the server's descriptors. */
 static void *callback_thread(void *arg)
 {
 	struct conn *c = arg;
@@ -209,23 +208,22 @@ static void *callback_thread(void *arg)
 	return NULL;
 }
 
-static bool caller_start(struct conn *c)
+static int callback_thread_start(struct conn *c)
 {
 	pthread_attr_t a;
 	pthread_t t;
+	int r;
 
-	if (c->caller)
-		return true;
 	conn_get(c);
 	pthread_attr_init(&a);
 	pthread_attr_setdetachstate(&a, PTHREAD_CREATE_DETACHED);
 	pthread_attr_setstacksize(&a, THREAD_STACK);
-	c->caller = pthread_create(&t, &a, callback_thread, c) == 0;
+	r = pthread_create(&t, &a, callback_thread, c);
 	pthread_attr_destroy(&a);
-	/* Not the last reference: the session has one. */
-	if (!c->caller)
+	/* Not the last reference: the calling thread has one. */
+	if (r)
 		atomic_fetch_sub(&c->refs, 1);
-	return c->caller;
+	return -r;
 }
 
 bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name)
@@ -233,7 +231,7 @@ bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name)
 	bool added;
 
 	pthread_mutex_lock(&s->lock);
-	added = s->conn && caller_start(s->conn) && callbacks_add(&s->conn->callbacks, h, name);
+	added = s->conn && callbacks_add(&s->conn->callbacks, h, name);
 	pthread_mutex_unlock(&s->lock);
 	return added;
 }
@@ -506,6 +504,8 @@ static int set_up(struct conn *c)
 			r = -EBUSY;
 		atomic_fetch_sub(&strangers, 1);
 		c->shaken = r == 0;
+		if (r == 0)
+			r = callback_thread_start(c);
 	}
 	return r;
 }

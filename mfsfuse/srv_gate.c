@@ -17,11 +17,12 @@
 
 #define DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32
-#define DENY_BUSY (FAN_DENY | (uint32_t)EBUSY << 24) /* FAN_DENY_ERRNO() of Linux 6.14 */
+#define ERRNO_SHIFT 24 /* FAN_DENY_ERRNO() of Linux 6.14 */
 
 static void gate_answer(const struct gate_event *event, bool allow)
 {
-	const struct fanotify_response response = {event->fd, allow ? FAN_ALLOW : DENY_BUSY};
+	const uint32_t error = event->gate->error == EPERM ? 0 : event->gate->error << ERRNO_SHIFT;
+	const struct fanotify_response response = {event->fd, allow ? FAN_ALLOW : FAN_DENY | error};
 
 	/* ENOENT: a signal has killed the process that waited. */
 	if (write(event->gate->fan, &response, sizeof(response)) < 0 && errno != ENOENT)
@@ -61,8 +62,10 @@ static void gate_take(struct gate *gate, const struct fanotify_event_metadata *m
 	const struct gate_event event = {gate, m->mask, m->fd, m->pid};
 	const bool own_thread = tgkill(getpid(), event.tid, 0) == 0;
 
-	if (own_thread || !gate->needs_decision(&event) || !gate_start_decider(&event))
+	if (own_thread || !gate->needs_decision(&event))
 		gate_answer(&event, true);
+	else if (!gate_start_decider(&event))
+		gate_answer(&event, !gate->error);
 }
 
 static void gate_unshare_descriptors(const struct gate *gate)

@@ -25,8 +25,11 @@ struct gate_event {
 struct gate {
 	/* False lets the call go on. All local users of marked files wait for this function. */
 	bool (*needs_decision)(const struct gate_event *event);
-	/* Runs in a thread of its own and may wait. False fails the call with EBUSY. */
+	/* Runs in a thread of its own and may wait. False fails the call. */
 	bool (*decide)(const struct gate_event *event);
+	/* The errno of a refused call; before Linux 6.14 only EPERM works. A gate that has one also
+	 * refuses calls when too many wait for a decision. */
+	uint32_t error;
 	int fan; /* for fanotify_mark(); -1: the gate does not run */
 	atomic_uint deciding;
 };

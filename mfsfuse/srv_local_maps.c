@@ -2,6 +2,7 @@
 /* An event does not name its system call: the gate reads that from /proc. */
 #include "mfsfuse/srv_local_maps.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/fanotify.h>
@@ -13,6 +14,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/srv_gate.h"
+#include "mfsfuse/srv_mappers.h"
 #include "mfsfuse/srv_writers.h"
 
 #ifndef FAN_PRE_ACCESS
@@ -99,8 +101,7 @@ static bool local_maps_decide(const struct gate_event *event)
 {
 	if (writers_wait_until_mappable(event->fd))
 		return true;
-	log_info("Refused a shared mapping to process %d: another node writes the file without "
-		 "locks.",
+	log_info("Kept process %d from mapping a file that another node writes without locks.",
 		 (int)event->tid);
 	return false;
 }
@@ -108,12 +109,41 @@ static bool local_maps_decide(const struct gate_event *event)
 static struct gate gate = {
 	.needs_decision = local_maps_needs_decision,
 	.decide = local_maps_decide,
+	.error = EBUSY,
+	.fan = -1,
+};
+
+/* A program that empties the file or appends to it hardly shares memory through it. */
+static bool local_open_needs_decision(const struct gate_event *event)
+{
+	const struct system_call c = read_system_call(event->tid);
+	const unsigned long flags = c.args[c.number == SYS_open ? 1 : 2];
+
+	return (c.number == SYS_open || c.number == SYS_openat) &&
+	       (flags & (O_ACCMODE | O_TRUNC | O_APPEND)) == O_RDWR &&
+	       !is_restoring_job(event->tid);
+}
+
+static bool local_open_decide(const struct gate_event *event)
+{
+	struct mfs_fh node;
+
+	return !writers_find_mappable(event->fd, &node) || !mappers_exist(NULL, &node, -1) ||
+	       local_maps_decide(event);
+}
+
+/* For files whose mappings the kernel does not ask about. */
+static struct gate open_gate = {
+	.needs_decision = local_open_needs_decision,
+	.decide = local_open_decide,
+	.error = EPERM,
 	.fan = -1,
 };
 
 void local_maps_start(void)
 {
 	gate_start(&gate);
+	gate_start(&open_gate);
 }
 
 /* An evictable mark keeps no deleted file alive. */
@@ -122,12 +152,14 @@ void local_maps_guard(int fd)
 	const unsigned int add = FAN_MARK_ADD | FAN_MARK_EVICTABLE;
 
 	if (fanotify_mark(gate.fan, add | FAN_MARK_IGNORED_MASK | FAN_MARK_IGNORED_SURV_MODIFY,
-			  FAN_PRE_ACCESS, fd, NULL) == 0)
-		fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL);
+			  FAN_PRE_ACCESS, fd, NULL) < 0 ||
+	    fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL) < 0)
+		fanotify_mark(open_gate.fan, add, FAN_OPEN_PERM, fd, NULL);
 }
 
 void local_maps_release(int fd)
 {
+	fanotify_mark(open_gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
 	fanotify_mark(gate.fan, FAN_MARK_REMOVE, GUARD_EVENTS, fd, NULL);
 	fanotify_mark(gate.fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK, FAN_PRE_ACCESS, fd, NULL);
 }

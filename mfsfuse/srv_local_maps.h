@@ -2,7 +2,8 @@
 /*
  * Refuses shared mappings to this node's own processes while a client may have the file mapped and
  * nobody uses locks: mmap(2) fails with EBUSY. Only Linux 6.14 and later ask before they map a
- * file, and only on ext4, xfs and btrfs. Elsewhere these functions do nothing.
+ * file, and only on ext4, xfs and btrfs. Elsewhere opening the file for reading and writing fails
+ * with EPERM instead, but only while a client really has it mapped.
  *
  * The kernel asks about each read and write, too. So the gate ignores all three until a local
  * process opens the file for reading and writing.

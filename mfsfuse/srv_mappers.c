@@ -64,7 +64,8 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 	DL_APPEND(questions, &q);
 	pthread_mutex_unlock(&lock);
 	sessions_each(ask_session, &q);
-	local = fstat(fd, &st) == 0 && proc_files_of_others(match_local_mapping, &st) > 0;
+	local = fd >= 0 && fstat(fd, &st) == 0 &&
+		proc_files_of_others(match_local_mapping, &st) > 0;
 
 	clock_gettime(CLOCK_MONOTONIC, &end);
 	end.tv_sec += ANSWER_SECONDS;

@@ -6,6 +6,7 @@
 #include "mfsfuse/srv.h"
 
 /* True if a program on another node than that of @asker shares memory through the file @fd.
+ * With @asker NULL and @fd -1, this node asks.
  * Waits up to two seconds; a client that does not answer counts as one without a mapping. */
 bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int fd);
 

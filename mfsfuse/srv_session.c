@@ -209,7 +209,7 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 		return -ENOMEM;
 	}
 	if (n->may_map)
-		writer_may_map(n->writer, n->fd);
+		writer_may_map(n->writer, n->fd, node);
 	f->id = id;
 	f->node = *node;
 	f->fd = n->fd;

@@ -38,6 +38,7 @@ struct written {
 	struct writer *writers;
 	bool locked;          /* a client has taken a lock since this is here */
 	unsigned int mappers; /* writers that may map it */
+	struct mfs_fh node;   /* set while there are such writers */
 	UT_hash_handle hh;
 };
 
@@ -144,12 +145,13 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	return w;
 }
 
-void writer_may_map(struct writer *w, int fd)
+void writer_may_map(struct writer *w, int fd, const struct mfs_fh *node)
 {
 	if (!w || !w->reads)
 		return;
 	pthread_mutex_lock(&lock);
 	w->may_map = true;
+	w->file->node = *node;
 	if (w->file->mappers++ == 0 && !w->file->locked)
 		local_maps_guard(fd);
 	pthread_mutex_unlock(&lock);
@@ -346,6 +348,21 @@ static bool has_lockless_mapper(const struct file_key *key)
 	const struct written *f = find(key);
 
 	return f && f->mappers && !f->locked;
+}
+
+bool writers_find_mappable(int fd, struct mfs_fh *ret)
+{
+	struct file_key key;
+	bool found;
+
+	if (!key_of(fd, &key))
+		return false;
+	pthread_mutex_lock(&lock);
+	found = has_lockless_mapper(&key);
+	if (found)
+		*ret = find(&key)->node;
+	pthread_mutex_unlock(&lock);
+	return found;
 }
 
 bool writers_wait_until_mappable(int fd)

@@ -16,7 +16,7 @@ struct writer;
 /* Notes that the session has @fd, opened with @flags. NULL: not for writing, or no memory. */
 struct writer *writer_new(struct session *s, int fd, int flags);
 /* Notes that its client lets programs map the file. Only writer_close() may end @w afterwards. */
-void writer_may_map(struct writer *w, int fd);
+void writer_may_map(struct writer *w, int fd, const struct mfs_fh *node);
 /* Closes @fd and frees its writer, which may be NULL. close(2) can be slow, and until it returns
  * nobody must take the descriptor for that of a local process. */
 void writer_close(struct writer *w, int fd);
@@ -35,6 +35,8 @@ bool writer_is_disturbed(struct writer *w, bool patient);
  * capabilities; waits for a lock if @patient. */
 bool writers_are_local(const struct session *s, int fd, bool patient);
 
+/* True if a client may map the file and none uses locks. Clients know the file as @ret. */
+bool writers_find_mappable(int fd, struct mfs_fh *ret);
 /* Waits a moment until clients that may map the file have closed it or use locks. False: a process
  * of this node must not map it. */
 bool writers_wait_until_mappable(int fd);
