@@ -107,7 +107,8 @@ int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 {
 	int r;
 
-	snprintf(f->name, sizeof(f->name), "%s", name);
+	/* Messages name the file that the user asked for, not the unfinished one. */
+	snprintf(f->name, sizeof(f->name), "%s", basename(order->path));
 	r = checkpoint_head_parse(&f->head, &order->head, name, e);
 	if (r == 0)
 		r = prepare_records(f, order->key.data, e);

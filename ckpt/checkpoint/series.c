@@ -136,20 +136,29 @@ static uint64_t base_number(const struct series *s, uint64_t number, bool *ret_i
 	return member_number(s, f.base);
 }
 
-/* Of the members that stay, only the oldest can need a base that is older still. */
-static void remove_old_members(const struct series *s, DIR *d, uint64_t oldest)
+/* After a crash, a member can have an older base than the member before it. */
+static void remove_old_members(const struct series *s, DIR *d, uint64_t oldest, uint64_t newest)
 {
+	uint64_t first_needed = oldest, last_needed = 0;
 	const struct dirent *entry;
 	bool is_checkpoint;
-	const uint64_t needed = base_number(s, oldest, &is_checkpoint);
 
-	if (!is_checkpoint)
-		return;
+	for (uint64_t number = oldest; number <= newest; number++) {
+		const uint64_t base = base_number(s, number, &is_checkpoint);
+
+		if (!is_checkpoint)
+			return;
+		if (base && base < oldest) {
+			first_needed = MIN(first_needed, base);
+			last_needed = MAX(last_needed, base);
+		}
+	}
 	rewinddir(d);
 	while ((entry = readdir(d))) {
 		const uint64_t number = member_number(s, entry->d_name);
 
-		if (!number || number >= oldest || number == needed)
+		if (!number || number >= oldest ||
+		    (number >= first_needed && number <= last_needed))
 			continue;
 		(void)base_number(s, number, &is_checkpoint);
 		if (is_checkpoint)
@@ -178,7 +187,7 @@ static int add_member(const struct series *s, const char *unfinished, uint32_t k
 	if (r == 0)
 		r = rename_durably(s, unfinished, s->name);
 	if (r == 0 && number > keep)
-		remove_old_members(s, d, number - keep + 1);
+		remove_old_members(s, d, number - keep + 1, number);
 	return r;
 }
 

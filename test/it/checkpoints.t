@@ -139,6 +139,20 @@ series() {
 }
 try "a series holds only changes, also after a move, and keeps what --keep needs" series
 
+# As after a crash: saved.2 is complete, but the link still points to saved.1.
+stale_link() {
+	ledger_start 24 --checkpoint-every 1h --checkpoint-file saved --keep 2
+	save
+	here rm saved
+	save
+	here ln -sf saved.1 saved
+	save
+	ledger_ends_well 0
+	restore saved
+	ledger_ends_well 1
+}
+try "... and the base of each member that it keeps" stale_link
+
 # ---------------------------------------------------------------- refusals
 
 # changed OFFSET: the file "bad" is "saved" with another byte there
@@ -239,7 +253,7 @@ bad_places() {
 	refused 'Cannot write /etc/saved: Permission denied' here mosixctl checkpoint "$job" /etc/saved
 	refused 'out exists and is not a checkpoint' here mosixctl checkpoint "$job" out
 	lab sh n1 mount --mkdir -t tmpfs -o size=1M tmpfs "$small"
-	refused 'No space left on device' here mosixctl checkpoint "$job" small/saved
+	refused 'Cannot write saved: No space left on device' here mosixctl checkpoint "$job" small/saved
 	wait_for 20 fails lab sh n2 pgrep -x mosix-store
 	assert_eq "$(here ls small)" ""
 	lab sh n1 umount -l "$small"
