@@ -203,7 +203,8 @@ static int write_new(int dirfd, const char *path, const void *data, size_t len, 
 	return 0;
 }
 
-int file_replace_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
+static int publish(int dirfd, const char *path, const void *data, size_t len, mode_t mode,
+		   bool replace)
 {
 	char tmp[PATH_MAX];
 	int n, r;
@@ -215,13 +216,24 @@ int file_replace_at(int dirfd, const char *path, const void *data, size_t len, m
 	if (unlinkat(dirfd, tmp, 0) < 0 && errno != ENOENT)
 		return -errno;
 	r = write_new(dirfd, tmp, data, len, mode);
-	if (r == 0 && renameat(dirfd, tmp, dirfd, path) < 0)
-		r = -errno;
-	if (r < 0) {
-		unlinkat(dirfd, tmp, 0);
-		return r;
+	if (r == 0 && renameat2(dirfd, tmp, dirfd, path, replace ? 0 : RENAME_NOREPLACE) < 0) {
+		/* NFS lacks RENAME_NOREPLACE. */
+		if (errno != EINVAL || linkat(dirfd, tmp, dirfd, path, 0) < 0)
+			r = -errno;
 	}
-	return sync_parent(dirfd, path);
+	if (r < 0 || !replace)
+		unlinkat(dirfd, tmp, 0);
+	return r < 0 ? r : sync_parent(dirfd, path);
+}
+
+int file_replace_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
+{
+	return publish(dirfd, path, data, len, mode, true);
+}
+
+int file_create_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
+{
+	return publish(dirfd, path, data, len, mode, false);
 }
 
 int memfd_from(const char *name, const void *data, size_t len)

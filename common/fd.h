@@ -35,6 +35,8 @@ int file_write_at(int dirfd, const char *path, const char *text);
 
 /* Replaces a file atomically (temporary name and rename); 0600 unless @mode says otherwise. */
 int file_replace_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode);
+/* The same for a file that must not exist yet: -EEXIST. */
+int file_create_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode);
 
 /* A sealed-size memory file holding @data, offset 0. Returns the fd or a negative errno. */
 int memfd_from(const char *name, const void *data, size_t len);

@@ -133,7 +133,7 @@ int key_load(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 	return r;
 }
 
-static int write_key(int fd)
+static int write_key(const char *path)
 {
 	char text[TEXT_SIZE + 2];
 	uint8_t key[KEY_SIZE];
@@ -144,9 +144,7 @@ static int write_key(int fd)
 	for (size_t i = 0; i < KEY_SIZE; i++)
 		snprintf(text + 2 * i, 3, "%02x", key[i]);
 	text[TEXT_SIZE] = '\n';
-	r = fd_write_full(fd, text, TEXT_SIZE + 1);
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
+	r = file_create_at(AT_FDCWD, path, text, TEXT_SIZE + 1, 0600);
 	explicit_bzero(text, sizeof(text));
 	explicit_bzero(key, sizeof(key));
 	return r;
@@ -154,17 +152,9 @@ static int write_key(int fd)
 
 int key_create(const char *path, struct err *e)
 {
-	_cleanup_fd_ int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	int r;
+	int r = write_key(path);
 
-	if (fd < 0)
-		return err_sys(e, -errno, "cannot make the cluster key %s", path);
-	r = write_key(fd);
-	if (r < 0) {
-		unlink(path);
-		return err_sys(e, r, "cannot write the cluster key %s", path);
-	}
-	return 0;
+	return r < 0 ? err_sys(e, r, "cannot make the cluster key %s", path) : 0;
 }
 
 int key_derive(const uint8_t key[KEY_SIZE], const char *label, uint8_t ret[KEY_SIZE])
