@@ -49,12 +49,12 @@ static int extend_deadline(struct guest *g, int64_t now)
 	l->deadline_ms = MAX(l->until_ms, now) + KEEPER_MARGIN_MS;
 	if (l->keeper.pid) {
 		r = keeper_set_deadline(&l->keeper, l->deadline_ms);
-		if (lease_clock_ms() < last)
+		if (lease_clock_ms() < last && keeper_is_alive(&l->keeper))
 			return r;
-		/* The deadline has passed. Replace the keeper, or its freeze might follow our thaw.
-		 */
+		/* Replace a keeper past its deadline, too: its freeze might follow our thaw. */
 		keeper_stop(&l->keeper);
-		hold_job(g);
+		if (lease_clock_ms() >= last)
+			hold_job(g);
 	}
 	r = keeper_start(&l->keeper, g->cgroup);
 	return r < 0 ? r : keeper_set_deadline(&l->keeper, l->deadline_ms);

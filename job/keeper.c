@@ -72,6 +72,11 @@ int keeper_set_deadline(const struct keeper *k, int64_t ms)
 	return timerfd_settime(k->timer, TFD_TIMER_ABSTIME, &t, NULL) < 0 ? -errno : 0;
 }
 
+bool keeper_is_alive(const struct keeper *k)
+{
+	return poll(&(struct pollfd){.fd = k->socket}, 1, 0) <= 0;
+}
+
 void keeper_stop(struct keeper *k)
 {
 	if (!k->pid)

@@ -6,6 +6,7 @@
 #ifndef MOSIX_JOB_KEEPER_H
 #define MOSIX_JOB_KEEPER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -18,6 +19,7 @@ struct keeper {
 int keeper_start(struct keeper *k, const char *cgroup);
 /* Replaces the deadline. @ms is a time of CLOCK_BOOTTIME. */
 int keeper_set_deadline(const struct keeper *k, int64_t ms);
+bool keeper_is_alive(const struct keeper *k);
 /* Ends the keeper, if there is one, and leaves the job as it is. */
 void keeper_stop(struct keeper *k);
 

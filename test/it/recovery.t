@@ -41,16 +41,22 @@ try "... also if its guest is killed meanwhile" recovered "signal_both STOP KILL
 try "... or hangs too" recovered "signal_both STOP STOP" continue_both
 
 is_frozen() { lab sh n2 find /sys/fs/cgroup -path "*/$job.*" -name cgroup.events -exec cat {} + | grep 'frozen 1'; }
+other_keeper() { lab sh n2 pgrep -x mosix-keeper | grep -vx "$1"; }
 hung_guest() {
+	local keeper
 	wait_for 30 no_link_down
 	ledger_start 1 -n 2 --recover --checkpoint-every 1h
 	wait_for 20 lab sh n2 pgrep -x mosix-keeper
+	keeper=$(lab sh n2 pgrep -x mosix-keeper)
+	lab sh n2 kill -KILL "$keeper"
+	wait_for 20 other_keeper "$keeper"
+	wait_for 20 lab sh n2 sh -c 'grep "it_interval: (1," /proc/$(pgrep -x mosix-keeper)/fdinfo/*'
 	signal_process n2 STOP mosix-guest
 	wait_for 30 is_frozen
 	signal_process n2 CONT mosix-guest
 	ledger_ends_well 0
 }
-try "a job that its keeper has frozen goes on when its guest does" hung_guest
+try "a killed keeper is replaced; a job that its keeper has frozen goes on when its guest does" hung_guest
 
 silent_home() {
 	wait_for 30 no_link_down
