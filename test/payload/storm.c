@@ -2,7 +2,8 @@
 /*
  * A job whose memory changes in every way at once: threads map, fill, change, move, shrink, drop,
  * protect and unmap areas, and children check what they have inherited. Every page says what it has
- * to contain.
+ * to contain. Some areas are shared with the children, locked, of huge pages, or mapped from a
+ * file.
  *
  * usage: storm THREADS SECONDS      prints "bad N"; exit status 0 if that is 0. SIGUSR1 ends it
  * early.
@@ -10,6 +11,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,13 +25,17 @@
 #define PAGES_MAX 1024u
 #define AREAS 6
 
+enum kind { SHARED, LOCKED, HUGE, OF_FILE, PLAIN };
+
 struct area {
+	enum kind kind;
 	uint64_t *mem; /* NULL: none */
 	size_t pages;
 	uint32_t version[PAGES_MAX]; /* 0: never written, or dropped: zeros */
 	int prot;
 };
 
+static int zeros; /* a file */
 static atomic_uint bad;
 static _Atomic time_t end;
 
@@ -58,13 +64,14 @@ static void check(const struct area *a)
 			bad += page_of(a, i)[k] != word(a, i, k);
 }
 
-static void change(struct area *a, uint64_t *x)
+/* Unless it @writes, it only notes what another process has written. */
+static void change(struct area *a, uint64_t *x, bool writes)
 {
 	for (size_t n = a->pages / 4 + 1; n; n--) {
 		size_t i = next(x) % a->pages;
 
 		a->version[i]++;
-		for (size_t k = 0; k < PAGE / sizeof(uint64_t); k++)
+		for (size_t k = 0; writes && k < PAGE / sizeof(uint64_t); k++)
 			page_of(a, i)[k] = word(a, i, k);
 	}
 }
@@ -79,7 +86,8 @@ static void drop(struct area *a, uint64_t *x)
 {
 	size_t from = next(x) % a->pages, n = (a->pages - from + 1) / 2;
 
-	bad += madvise(page_of(a, from), n * PAGE, MADV_DONTNEED) != 0;
+	bad += madvise(page_of(a, from), n * PAGE,
+		       a->kind == SHARED ? MADV_REMOVE : MADV_DONTNEED_LOCKED) != 0;
 	memset(a->version + from, 0, n * sizeof(*a->version));
 }
 
@@ -98,7 +106,7 @@ static void resize(struct area *a, uint64_t *x)
 	a->pages = pages;
 }
 
-static void inherit(const struct area *a)
+static void inherit(struct area *a, uint64_t *x)
 {
 	pid_t pid = fork();
 	int status = 0;
@@ -107,9 +115,12 @@ static void inherit(const struct area *a)
 		bad = 0;
 		usleep(30000);
 		check(a);
+		change(a, x, true);
 		_exit(bad != 0);
 	}
 	bad += pid < 0 || waitpid(pid, &status, 0) != pid || status;
+	if (a->kind == SHARED)
+		change(a, x, false);
 }
 
 static void renew(struct area *a, uint64_t *x)
@@ -119,9 +130,18 @@ static void renew(struct area *a, uint64_t *x)
 	memset(a, 0, sizeof(*a));
 	a->pages = 1 + next(x) % PAGES_MAX;
 	a->prot = PROT_READ | PROT_WRITE;
-	a->mem = mmap(NULL, a->pages * PAGE, a->prot, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	a->kind = next(x) % 4 ? PLAIN : (enum kind)(next(x) % PLAIN);
+	a->mem = mmap(NULL, a->pages * PAGE, a->prot,
+		      (a->kind == SHARED ? MAP_SHARED : MAP_PRIVATE) |
+			      (a->kind == OF_FILE ? 0 : MAP_ANONYMOUS),
+		      zeros, 0);
 	if (a->mem == MAP_FAILED)
 		abort();
+	/* The user's limit or the kernel may refuse these. */
+	if (a->kind == LOCKED)
+		(void)mlock(a->mem, a->pages * PAGE);
+	if (a->kind == HUGE)
+		(void)madvise(a->mem, a->pages * PAGE, MADV_HUGEPAGE);
 }
 
 static void turn(struct area *a, uint64_t *x)
@@ -133,14 +153,14 @@ static void turn(struct area *a, uint64_t *x)
 		protect(a, PROT_READ | PROT_WRITE);
 	if (what == 63)
 		renew(a, x);
-	else if (what > 58)
+	else if (what > 58 && a->kind != SHARED && a->kind != LOCKED)
 		resize(a, x);
 	else if (what > 52)
 		drop(a, x);
 	else if (what == 52)
-		inherit(a);
+		inherit(a, x);
 	else if (what > 40)
-		change(a, x);
+		change(a, x, true);
 	check(a);
 	if (what > 35 && what <= 40)
 		protect(a, what == 40 ? PROT_NONE : PROT_READ);
@@ -172,6 +192,9 @@ int main(int argc, char **argv)
 	pthread_t t[64];
 
 	if (threads < 1 || threads > 64)
+		return 2;
+	zeros = memfd_create("zeros", 0);
+	if (ftruncate(zeros, PAGES_MAX * PAGE) < 0)
 		return 2;
 	end = time(NULL) + atoi(argv[2]);
 	signal(SIGUSR1, end_now);
