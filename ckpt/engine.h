@@ -110,6 +110,7 @@ struct engine_dump {
 	uint16_t port;
 	const uint8_t *token;    /* PREAMBLE_TOKEN bytes */
 	const uint8_t *key;      /* ENGINE_KEY_SIZE bytes */
+	bool urgent;             /* engine_copy(): the copy takes the CPU before jobs do */
 	uint32_t bandwidth;      /* engine_copy(): Mbit/s at most; 0 = no limit */
 	uint32_t downtime;       /* … ends when the rest is sent in so many milliseconds */
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */

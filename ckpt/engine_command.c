@@ -74,6 +74,7 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
 	m.stream_version = d->stream_version;
 	m.copy = memory;
+	m.has_urgent = m.urgent = d->urgent;
 	m.bandwidth = d->bandwidth;
 	m.downtime = d->downtime;
 	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store : -1);

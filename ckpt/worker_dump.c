@@ -452,8 +452,9 @@ static int copy(struct source *s)
 	s->packs = s->cmd->stream_version >= 2;
 	if (r == 0 && s->packs)
 		r = source_reserve(s);
-	/* In line with the jobs: this one runs on, and others do. Later it stands still. */
-	(void)setpriority(PRIO_PROCESS, 0, 0);
+	/* The copy gives up the priority of mosixd's service for as long as the job runs. */
+	if (!s->cmd->urgent)
+		(void)setpriority(PRIO_PROCESS, 0, 0);
 	if (r == 0 && s->copies)
 		r = source_copy(s);
 	(void)setpriority(PRIO_PROCESS, 0, nice);

@@ -91,6 +91,12 @@ static struct guest *asked_guest(struct mosixd *d)
 	return b->asked.job ? guests_find(d, b->asked.job, b->asked.gen) : NULL;
 }
 
+bool balance_is_urgent(struct guest *g)
+{
+	return controls_drain(g->d) ||
+	       (asked_guest(g->d) == g && g->d->balancer->asked.reason == BALANCE_MEMORY);
+}
+
 static void forget_asked(struct mosixd *d)
 {
 	d->balancer->asked.job = 0;
@@ -120,6 +126,7 @@ static void ask(struct mosixd *d, struct guest *g, const struct balance_decision
 	b->asked.job = g->key.job;
 	b->asked.gen = m.gen;
 	b->asked.to = dec->to;
+	b->asked.reason = dec->reason;
 	b->asked.memory = facts.memory;
 	b->asked.since_usec = clock_usec();
 }

@@ -40,6 +40,8 @@ void balance_watch(struct mosixd *d);
 void balance_node_down(struct node *n);
 /* A move of a job of ours that this node's balancing did not decide has ended well. */
 void balance_learn_move(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
+/* True if the copy has to leave because this node is drained or its memory runs out. */
+bool balance_is_urgent(struct guest *g);
 /* The copy has left or ended. */
 void balance_guest_gone(struct guest *g);
 

@@ -14,6 +14,7 @@ struct balancer {
 		uint64_t job;
 		uint32_t gen, to;
 		uint32_t memory; /* MiB */
+		enum balance_reason reason;
 		int64_t since_usec;
 	} asked;
 	/* What the view points to, kept to be filled again. */

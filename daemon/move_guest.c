@@ -121,7 +121,8 @@ static void begin_source(struct move *mv)
 	mv->begin->address = strdup(address);
 	mv->begin->has_port = true;
 	mv->begin->port = n->port;
-	mv->begin->has_bandwidth = mv->begin->has_downtime = true;
+	mv->begin->urgent = balance_is_urgent(g);
+	mv->begin->has_urgent = mv->begin->has_bandwidth = mv->begin->has_downtime = true;
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;

@@ -62,6 +62,7 @@ struct guest_move {
 	bool takes_pages;             /* the destination: see MovePrepared */
 	uint32_t stream_version;      /* likewise */
 	bool dumps;                   /* source: the worker was told to */
+	bool urgent;                  /* source: see MoveBegin */
 	uint32_t bandwidth, downtime; /* source: see [moves] in mosixd.conf(5) */
 	bool paused;                  /* source: the job stands still while the worker looks */
 	uint8_t token[PREAMBLE_TOKEN];
@@ -299,6 +300,7 @@ int guest_check(struct guest *g, struct movable *ret);
 void guest_check_request(struct guest *g, const Mosix__GuestCheck *m);
 /* Why this is no good moment to freeze the job for a move, which soon may be otherwise. */
 struct guest_moment {
+	bool unknown; /* the processes cannot be listed */
 	bool vfork; /* a process waits for its vfork() child, and criu would wait for that one: the
 		       one cannot be stopped before the other has gone on */
 	bool lock;  /* a file is locked for writing: the copy would have to take the lock while the

@@ -33,7 +33,9 @@ int guest_check(struct guest *g, struct movable *ret)
 
 void guest_moment_explain(const struct guest_moment *m, struct err *e)
 {
-	if (m->vfork)
+	if (m->unknown)
+		err_set(e, 0, "its processes cannot be listed");
+	else if (m->vfork)
 		err_set(e, 0,
 			"one of its processes waits for a child that has not executed its "
 			"program yet (vfork); try again in a moment");
@@ -121,7 +123,8 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 
 static bool is_bad(const struct guest_moment *m)
 {
-	return m->vfork || m->walk || m->lock || m->tty || m->waiting || m->sent_file || m->asks;
+	return m->unknown || m->vfork || m->walk || m->lock || m->tty || m->waiting ||
+	       m->sent_file || m->asks;
 }
 
 /* Not /proc/locks: reading that stops all locking in the system for some milliseconds. */
@@ -182,7 +185,7 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 	struct proc_stat st;
 	int n = tasks_list(g->cgroup, &pids);
 
-	*ret = (struct guest_moment){0};
+	*ret = (struct guest_moment){.unknown = n < 0};
 	for (int i = 0; i < n && !ret->vfork; i++) {
 		if (proc_stat(pids[i], &st) < 0 || st.state == 'Z')
 			continue;

@@ -211,6 +211,7 @@ void guest_source_save(struct guest *g, const char *name)
 	mv->takes_pages = true;
 	mv->stream_version = 1; /* mosix-store compares and compresses the pages itself */
 	mv->bandwidth = mv->downtime = 0;
+	mv->urgent = false;
 	begin_source(g);
 }
 
@@ -244,6 +245,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	mv->stream_version = m->stream_version;
 	mv->bandwidth = m->bandwidth;
 	mv->downtime = m->downtime;
+	mv->urgent = m->urgent;
 	begin_source(g);
 }
 
@@ -260,6 +262,7 @@ static void copy(struct guest *g)
 		.key = mv->key,
 		.bandwidth = mv->bandwidth,
 		.downtime = mv->downtime,
+		.urgent = mv->urgent,
 		.stream_version = mv->stream_version,
 		.checkpoint = g->save.uses_engine,
 		.store = g->store.stream,

@@ -49,6 +49,25 @@ fast_writer() {
 try "a job that writes faster than the link moves, and its user is warned" fast_writer
 lab net n1 heal
 
+copies_at() { # NICE NODE COMMAND...: the command makes the job leave NODE
+	local nice
+	lab sh "$2" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.copied'
+	lab sh "${@:2}" &
+	wait_for 20 lab sh "$2" test -e /run/mosix-fail/ckpt.copied.reached
+	nice=$(lab sh "$2" ps -C mosix-ckpt -o ni=,args= | awk '/ source / { print $1 }')
+	lab sh "$2" rm -r /run/mosix-fail
+	wait $!
+	assert_eq "$nice" "$1" "nice value of the worker"
+}
+priority() {
+	start polite n1 zeros 1
+	copies_at 0 n1 mosixctl migrate "$(job_id polite)" n2
+	copies_at -10 n2 mosixctl drain
+	ends_well polite
+}
+try "a copy goes before jobs only when its node is drained" priority
+lab sh n2 mosixctl undrain >/dev/null
+
 refused() { # NAME MODE
 	local before
 	before=$(received_mib n2)
