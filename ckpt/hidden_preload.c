@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -18,6 +17,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "ckpt/pagemap.h"
 
 static const struct hidden *list;
 static size_t count;
@@ -83,11 +84,6 @@ static const struct hidden *next_hidden(uint64_t pid, uint64_t address)
 	return low < end ? &list[low] : NULL;
 }
 
-static int scan(int fd, struct pm_scan_arg *arg)
-{
-	return (int)syscall(SYS_ioctl, fd, PAGEMAP_SCAN, arg);
-}
-
 /* Asks the kernel for the parts between the hidden ranges. */
 static int scan_rest(int fd, struct pm_scan_arg *arg, uint64_t pid)
 {
@@ -107,7 +103,7 @@ static int scan_rest(int fd, struct pm_scan_arg *arg, uint64_t pid)
 		part.end = h && h->start < arg->end ? h->start : arg->end;
 		part.vec = (uintptr_t)&found[n];
 		part.vec_len -= (unsigned int)n;
-		r = scan(fd, &part);
+		r = pagemap_scan(fd, &part);
 		if (r < 0)
 			return r;
 		n += r;
@@ -132,5 +128,5 @@ int ioctl(int fd, unsigned long request, ...)
 	if (!list)
 		load();
 	pid = count ? pid_of(fd) : 0;
-	return pid && next_hidden(pid, 0) ? scan_rest(fd, arg, pid) : scan(fd, arg);
+	return pid && next_hidden(pid, 0) ? scan_rest(fd, arg, pid) : pagemap_scan(fd, arg);
 }

@@ -5,12 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
+#include "ckpt/pagemap.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/proc.h"
@@ -166,7 +165,7 @@ static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t withou
 			.category_anyof_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
 			.return_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
 		};
-		int n = ioctl(pagemap, PAGEMAP_SCAN, &scan);
+		int n = pagemap_scan(pagemap, &scan);
 
 		if (n < 0)
 			return -errno;
@@ -177,9 +176,10 @@ static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t withou
 	return r;
 }
 
+/* Areas have no pages of files. To ask for PAGE_IS_FILE would slow the scan down. */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 {
-	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
+	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO, ret);
 }
 
 int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)

@@ -3,9 +3,10 @@
 #include "ckpt/writes.h"
 
 #include <errno.h>
-#include <linux/fs.h>
 #include <linux/userfaultfd.h>
 #include <sys/ioctl.h>
+
+#include "ckpt/pagemap.h"
 
 #define REGIONS 1024
 
@@ -41,12 +42,12 @@ static int scan(int pagemap, uint64_t *at, uint64_t end, struct ranges *ret)
 		.end = end,
 		.vec = (uintptr_t)regions,
 		.vec_len = REGIONS,
-		.category_inverted = PAGE_IS_PFNZERO | PAGE_IS_FILE,
-		.category_mask = PAGE_IS_WRITTEN | PAGE_IS_PFNZERO | PAGE_IS_FILE,
+		.category_inverted = PAGE_IS_PFNZERO,
+		.category_mask = PAGE_IS_WRITTEN | PAGE_IS_PFNZERO,
 		.category_anyof_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
 		.return_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
 	};
-	int n = ioctl(pagemap, PAGEMAP_SCAN, &scan), r = 0;
+	int n = pagemap_scan(pagemap, &scan), r = 0;
 
 	if (n < 0)
 		return -errno;

@@ -31,3 +31,6 @@ try "a JVM with 256 MiB of live objects" moves_while_busy java "java -Xmx512m /o
 try "Node.js with 256 MiB of live objects" moves_while_busy node "node /opt/runtimes/heap.js"
 try "Python with numpy" moves_while_busy numpy /opt/runtimes/arrays.py
 try "PostgreSQL with pgbench" moves_while_busy postgres /opt/runtimes/postgres.sh
+
+only_bad_moments() { assert_eq "$(lab sh n1 journalctl -qo cat -u mosixd | grep 'arbiter) failed' | grep -v 'try again')" ""; }
+try "no move failed, except at a moment in which its job could not move" only_bad_moments

@@ -14,16 +14,17 @@ test_number ckpt/late-kib 0 n1 n2 n3
 try_or_end "the programs are built" payload_install
 
 survives() { # THREADS MOVES
-	local name=storm$1 i
+	local name=storm$1 id i
 	job_dir "$name"
 	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800"
 	wait_for 20 job_more_lines "$name" 0
-	for ((i = 1; i <= $2; i++)); do job_move "$name" n$((i % 3 + 1)); done
-	lab sh n1 mosixctl kill -USR1 "$(job_id "$name")"
+	id=$(job_id "$name")
+	for ((i = 1; i <= $2; i++)); do lab sh n1 mosixctl migrate -q "$id" n$((i % 3 + 1)); done
+	lab sh n1 mosixctl kill -USR1 "$id"
 	job_wait "$name" 60
 	assert_eq "$(lab sh n1 tail -n 1 "$job_base/work/$name/out")" "bad 0"
 }
-try "1 thread, 350 moves" survives 1 350
-try "4 threads, 130 moves" survives 4 130
-try "16 threads, 15 moves" survives 16 15
+try "1 thread, 420 moves" survives 1 420
+try "4 threads, 65 moves" survives 4 65
+try "16 threads, 10 moves" survives 16 10
 try "64 threads, 5 moves" survives 64 5

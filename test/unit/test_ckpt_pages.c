@@ -199,12 +199,41 @@ static void cpu_numbers(void **state)
 	free(found.list);
 }
 
+/* The kernel scans in pieces of 512 ranges. */
+static void scattered_pages_are_found_once(void **state)
+{
+	static const size_t counts[] = {511, 512, 513, 700, 1024, 1025, 1800};
+	const int pagemap = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
+
+	(void)state;
+	for (size_t k = 0; k < sizeof(counts) / sizeof(*counts); k++) {
+		const size_t size = 2 * counts[k] * PAGE_SIZE;
+		char *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1,
+			       0);
+		struct ranges pages = {0};
+
+		(void)madvise(p, size, MADV_NOHUGEPAGE);
+		for (size_t at = 0; at < size; at += 2 * PAGE_SIZE)
+			p[at] = 1;
+		assert_int_equal(memory_pages(pagemap, (uintptr_t)p, (uintptr_t)p + size, &pages),
+				 0);
+		assert_int_equal(pages.count, counts[k]);
+		ranges_done(&pages);
+		munmap(p, size);
+	}
+	close(pagemap);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(changed_pages), cmocka_unit_test(own_pages),
-		cmocka_unit_test(wrong_frames),  cmocka_unit_test(too_much),
-		cmocka_unit_test(cpu_numbers),   cmocka_unit_test(wiped_areas),
+		cmocka_unit_test(scattered_pages_are_found_once),
+		cmocka_unit_test(changed_pages),
+		cmocka_unit_test(own_pages),
+		cmocka_unit_test(wrong_frames),
+		cmocka_unit_test(too_much),
+		cmocka_unit_test(cpu_numbers),
+		cmocka_unit_test(wiped_areas),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
