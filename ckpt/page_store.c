@@ -30,7 +30,9 @@ struct process {
 	uint32_t pid; /* in the job's pid namespace */
 	int fd;
 	struct ranges map;
-	pid_t restored; /* as this node sees it; 0 = not yet */
+	off_t hole;      /* in the file: the first one behind the start of the map's last range */
+	bool incomplete; /* the map names a page that had not come */
+	pid_t restored;  /* as this node sees it; 0 = not yet */
 	UT_hash_handle hh;
 };
 
@@ -193,6 +195,16 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	return r;
 }
 
+/* Pages that should have come and did not are holes in the file, and would read as zeros. The
+ * search takes milliseconds for each GiB, so it runs only once, while the source saves the job. */
+static int add_to_map(struct process *p, uint64_t start, uint64_t end)
+{
+	if (p->hole < (off_t)end && !p->incomplete)
+		p->hole = lseek(p->fd, (off_t)start, SEEK_HOLE);
+	p->incomplete = p->hole < (off_t)end;
+	return ranges_add(&p->map, start, end);
+}
+
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 {
 	const uint64_t owner = xfer_get64(body);
@@ -211,7 +223,7 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 		if (!is_range(start, end) || (m->count && m->list[m->count - 1].end > start))
 			r = -EPROTO;
 		else
-			r = ranges_add(&p->map, start, end);
+			r = add_to_map(p, start, end);
 	}
 	return r;
 }
@@ -255,14 +267,6 @@ static int give(struct target *t, const uint8_t *data, size_t len, uint64_t addr
 	return 0;
 }
 
-/* Pages that should have come and did not are holes in the file, and would read as zeros. */
-static bool is_complete(int fd, const struct range *r)
-{
-	off_t hole = lseek(fd, (off_t)r->start, SEEK_HOLE);
-
-	return hole >= 0 && (uint64_t)hole >= r->end;
-}
-
 static int tell(struct page_store *s, size_t len)
 {
 	s->filled += len;
@@ -275,7 +279,7 @@ static int tell(struct page_store *s, size_t len)
 /* Gives the memory back as it goes: the job's is needed once, not twice. */
 static int fill_range(struct page_store *s, int fd, struct target *t, const struct range *range)
 {
-	int r = is_complete(fd, range) ? 0 : -EBADMSG;
+	int r = 0;
 
 	for (uint64_t at = range->start; r == 0 && at < range->end; at += CHUNK) {
 		size_t len = range->end - at < CHUNK ? (size_t)(range->end - at) : CHUNK;
@@ -289,15 +293,6 @@ static int fill_range(struct page_store *s, int fd, struct target *t, const stru
 		fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at, (off_t)len);
 	}
 	return r;
-}
-
-bool page_store_is_complete(const struct page_owner *o)
-{
-	for (size_t i = 0; i < o->map->count; i++) {
-		if (!is_complete(o->fd, &o->map->list[i]))
-			return false;
-	}
-	return true;
 }
 
 int page_store_give(struct page_store *s, const struct page_owner *o, const struct ranges *part)
@@ -324,7 +319,7 @@ static uint64_t bytes_of(const struct ranges *map)
 	return n;
 }
 
-/* Which process is which. -ESRCH: one is missing. */
+/* Which process is which. -ESRCH: one is missing; -EBADMSG: one lacks pages. */
 static int find_owners(struct page_store *s, const char *cgroup)
 {
 	_cleanup_free_ pid_t *list = NULL;
@@ -345,6 +340,8 @@ static int find_owners(struct page_store *s, const char *cgroup)
 	for (p = s->processes; n >= 0 && p; p = p->hh.next) {
 		if (p->map.count && !p->restored)
 			return -ESRCH;
+		if (p->incomplete)
+			return -EBADMSG;
 	}
 	return n < 0 ? n : 0;
 }

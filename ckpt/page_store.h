@@ -47,8 +47,6 @@ bool page_store_has_owner(const struct page_store *s);
 /* Calls @fn for each until it returns negative, and returns that, or 0. */
 int page_store_each_owner(struct page_store *s, const char *cgroup,
 			  int (*fn)(void *arg, const struct page_owner *o), void *arg);
-/* Have all of its pages come? */
-bool page_store_is_complete(const struct page_owner *o);
 /* Gives it these ones. */
 int page_store_give(struct page_store *s, const struct page_owner *o, const struct ranges *part);
 

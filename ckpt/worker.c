@@ -24,6 +24,7 @@
 
 #define CRIU_LOG_ERRORS 1
 #define LOG_MAX (8u << 20)
+#define HURRY_NICE (-10)
 #define TELL_MS 10000
 
 static int tell(struct worker *w, const Worker__Event *ev, int fd)
@@ -144,6 +145,11 @@ int worker_tell_criu(struct worker *w, struct criu *c)
 	ev.has_pid = true;
 	ev.pid = criu_pid(c);
 	return tell(w, &ev, criu_pidfd(c));
+}
+
+void worker_hurry(bool on)
+{
+	(void)setpriority(PRIO_PROCESS, 0, on ? HURRY_NICE : 0);
 }
 
 void worker_criu_opts(CriuOpts *o, int images)

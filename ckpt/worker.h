@@ -45,6 +45,10 @@ struct worker {
 	struct steps steps; /* that the guest has not been told of */
 };
 
+/* Puts the worker, and a criu that it starts afterwards, ahead of the node's jobs or back in line.
+ */
+void worker_hurry(bool on);
+
 int worker_source(struct worker *w);
 int worker_destination(struct worker *w);
 

@@ -40,7 +40,7 @@ struct destination {
 	bool started; /* criu is at work */
 	pid_t init;
 	int64_t begun; /* of clock_ms(): the job has just been frozen at the source */
-	pid_t warm;    /* goes ahead of criu's change of cgroup; 0 = none */
+	pid_t mover;   /* takes criu out of the job's cgroup; 0 = none */
 	struct err err;
 };
 

@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "ckpt/amx.h"
@@ -442,7 +441,6 @@ static void source_done(struct source *s)
 /* While the job runs. */
 static int copy(struct source *s)
 {
-	const int nice = getpriority(PRIO_PROCESS, 0);
 	int r = check_command(s->cmd);
 
 	if (r < 0)
@@ -452,12 +450,10 @@ static int copy(struct source *s)
 	s->packs = s->cmd->stream_version >= 2;
 	if (r == 0 && s->packs)
 		r = source_reserve(s);
-	/* The copy gives up the priority of mosixd's service for as long as the job runs. */
-	if (!s->cmd->urgent)
-		(void)setpriority(PRIO_PROCESS, 0, 0);
+	worker_hurry(s->cmd->urgent);
 	if (r == 0 && s->copies)
 		r = source_copy(s);
-	(void)setpriority(PRIO_PROCESS, 0, nice);
+	worker_hurry(true);
 	return r < 0 ? r : worker_tell_copied(s->w, copier_bytes(s->copier), &s->warning);
 }
 
@@ -528,6 +524,7 @@ static int prepare(struct source *s)
 	r = copier_new(&s->copier);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot prepare to copy memory");
+	worker_hurry(true);
 	spawn.hidden = copier_hidden(s->copier);
 	r = criu_spawn(&s->criu, &spawn, &s->err);
 	if (r < 0)

@@ -315,7 +315,7 @@ static int hand_over(void *arg, const struct page_owner *o)
 
 	if (uffd < 0)
 		return page_store_give(l->d->pages, o, o->map);
-	r = page_store_is_complete(o) ? ranges_copy(&late, o->map) : -EBADMSG;
+	r = ranges_copy(&late, o->map);
 	r = r < 0 ? r : make_late(l, o, uffd, &late);
 	ranges_done(&late);
 	return r;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/extra.h"
@@ -22,7 +23,6 @@
 #include "ckpt/shm.h"
 #include "ckpt/symlinks.h"
 #include "ckpt/tasks.h"
-#include "ckpt/warm.h"
 #include "ckpt/worker_destination.h"
 #include "common/cgroup.h"
 #include "common/cleanup.h"
@@ -58,6 +58,7 @@ static int spawn_criu(struct destination *d)
 	r = hide_tmp();
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot make criu a /tmp of its own");
+	worker_hurry(true); /* criu gives each restored thread its own nice value */
 	r = criu_spawn(&d->criu, &s, &d->err);
 	steps_add(&d->w->steps, "criu started");
 	return r < 0 ? r : worker_tell_criu(d->w, d->criu);
@@ -163,8 +164,25 @@ static int request_restore(struct destination *d)
 		free(list[i]);
 	free(list);
 	d->started = true;
-	d->warm = warm_start(d->w->home);
 	return r < 0 ? err_sys(&d->err, r, "Cannot ask criu to restore the job") : 0;
+}
+
+/* The kernel needs about 10 ms to move a process to another cgroup. criu can leave as soon as it
+ * has made the job's first process, so a child moves it while the restore goes on. */
+static void start_mover(struct destination *d)
+{
+	d->mover = fork();
+	if (d->mover != 0)
+		return;
+	close_range(3, ~0u, 0);
+	_exit(cgroup_enter(d->w->home, criu_pid(d->criu)) < 0);
+}
+
+static void reap_mover(struct destination *d)
+{
+	while (d->mover > 0 && waitpid(d->mover, NULL, 0) < 0 && errno == EINTR)
+		;
+	d->mover = 0;
 }
 
 /* criu and its helpers were born in the job's cgroup, like what they restored. */
@@ -174,6 +192,7 @@ static int move_criu_out(struct destination *d)
 	ino_t own = tasks_namespace(getpid(), "pid");
 	int n, r = 0;
 
+	reap_mover(d);
 	n = tasks_list(d->w->cgroup, &list);
 	if (n < 0)
 		return n;
@@ -193,7 +212,6 @@ static int on_pre_resume(struct destination *d)
 	FAIL_POINT("ckpt/unfrozen");
 	steps_add(&d->w->steps, "criu has restored it");
 	r = move_criu_out(d);
-	warm_stop(d->warm);
 	if (r == 0)
 		r = cgroup_freeze(d->w->cgroup, WORKER_FREEZE_MS);
 	if (r == 0)
@@ -243,8 +261,12 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		d->init = ev->pid;
 	if (strcmp(ev->script, "post-restore") == 0)
 		FAIL_POINT("ckpt/post-restore");
-	if (strcmp(ev->script, "setup-namespaces") == 0)
+	if (strcmp(ev->script, "setup-namespaces") == 0) {
 		FAIL_POINT("ckpt/setup-namespaces");
+		r = criu_answer(d->criu, true);
+		start_mover(d);
+		return r;
+	}
 	if (strcmp(ev->script, "pre-resume") != 0)
 		return criu_answer(d->criu, true);
 	r = on_pre_resume(d);
@@ -302,6 +324,7 @@ static int verify(struct destination *d)
 	r = proc_stat(d->init, &st);
 	if (r < 0 || st.state == 'Z' || st.state == 'X')
 		return err_set(&d->err, -ESRCH, "The restored job's first process has ended.");
+	steps_add(&d->w->steps, "criu has ended");
 	r = destination_late(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
@@ -318,8 +341,6 @@ static int restored(struct destination *d)
 	r = verify(d);
 	if (r < 0)
 		return r;
-	warm_reap(d->warm);
-	d->warm = 0;
 	FAIL_POINT("ckpt/restored");
 	steps_add(&d->w->steps, "checked");
 	r = worker_tell(d->w, ENGINE_RESTORED,
@@ -439,7 +460,6 @@ static int take_commands(struct destination *d)
 
 enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
 
-/* All that is being restored belongs to criu's group. */
 static int feel(struct destination *d)
 {
 	uint64_t used;
@@ -447,7 +467,7 @@ static int feel(struct destination *d)
 
 	if (!d->started || cgroup_cpu_usec(d->w->cgroup, &used) < 0)
 		return 0;
-	r = worker_feel(d->w, used, d->told);
+	r = worker_feel(d->w, used + criu_used_usec(d->criu), d->told);
 	if (r > 0)
 		d->idle_ms = 0;
 	return r < 0 ? r : 0;
@@ -525,9 +545,8 @@ static int fail(struct destination *d)
 {
 	if (d->rx && !d->complete)
 		xfer_receiver_answer(d->rx, &d->err, 1000);
+	reap_mover(d);
 	d->criu = criu_free(d->criu, 0);
-	warm_stop(d->warm);
-	warm_reap(d->warm);
 	if (d->cmd)
 		cgroup_kill(d->w->cgroup, WORKER_FREEZE_MS);
 	if (d->started)

@@ -88,11 +88,11 @@ int write_rate_measure(const char *cgroup, struct write_rate *ret)
 {
 	_cleanup_free_ struct survey *s = calloc(1, sizeof(*s));
 	_cleanup_free_ pid_t *pids = NULL;
-	const int n = s ? tasks_list(cgroup, &pids) : -ENOMEM;
+	const int n = tasks_list(cgroup, &pids);
 	uint64_t bytes = 0;
 
-	if (n < 0)
-		return n;
+	if (n < 0 || !s)
+		return n < 0 ? n : -ENOMEM;
 	for (int i = 0; i < n; i++)
 		bytes += tasks_memory(pids[i]);
 	s->stride = bytes / PAGE_SIZE / SAMPLES + 1;

@@ -177,6 +177,8 @@ pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd)
 
 /* ------------------------------------------------------------------ state */
 
+#define QUICK_LOOKS 50
+
 /* The number behind "@key " in a flat keyed file. */
 static int read_key(int fd, const char *key, uint64_t *ret)
 {
@@ -193,15 +195,17 @@ static int read_key(int fd, const char *key, uint64_t *ret)
 	return -ENOENT;
 }
 
-/* Waits until @key in cgroup.events is @want; the kernel reports changes as POLLPRI. */
+/* Waits until @key in cgroup.events is @want; the kernel reports changes as POLLPRI. It holds a
+ * report back until 10 ms after the last one, so the first waits are short. */
 static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 {
+	static const struct timespec quick = {.tv_nsec = 200000};
 	int64_t deadline = timeout_ms < 0 ? -1 : clock_ms() + timeout_ms;
 	_cleanup_fd_ int fd = openat(group, "cgroup.events", O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return -errno;
-	for (;;) {
+	for (unsigned int looks = 0;; looks++) {
 		struct pollfd p = {.fd = fd, .events = POLLPRI};
 		int64_t left = -1;
 		uint64_t value;
@@ -216,7 +220,8 @@ static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 			if (left <= 0)
 				return -ETIMEDOUT;
 		}
-		if (poll(&p, 1, (int)left) < 0 && errno != EINTR)
+		r = looks < QUICK_LOOKS ? ppoll(&p, 1, &quick, NULL) : poll(&p, 1, (int)left);
+		if (r < 0 && errno != EINTR)
 			return -errno;
 	}
 }

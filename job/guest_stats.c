@@ -83,7 +83,8 @@ static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (look(g, &n) && !first)
+	/* A look at thousands of processes would take the CPU from criu. */
+	if (!g->frozen && look(g, &n) && !first)
 		tell(g, &n);
 	again_in(g, g->stats_interval);
 }

@@ -95,7 +95,6 @@ static int compare_store(void *compared, const struct page_owner *o)
 {
 	static uint8_t stored[sizeof(memory)];
 
-	assert_true(page_store_is_complete(o));
 	assert_int_equal(pread(o->fd, stored, sizeof(stored), BASE), sizeof(stored));
 	assert_int_equal(memcmp(stored, memory, sizeof(memory)), 0);
 	*(bool *)compared = true;
@@ -103,17 +102,23 @@ static int compare_store(void *compared, const struct page_owner *o)
 }
 
 /* The store's directory stands in for the cgroup of the restored process, which is this one. */
-static void expect_same_memory(void)
+static int hand_memory_over(bool *compared)
 {
 	struct range all = {BASE, BASE + sizeof(memory)};
-	bool compared = false;
 	char procs[16];
 
 	page_batch_add_map(&batch, peer.process, &(struct ranges){&all, 1, 1}, 0);
 	assert_int_equal(deliver_batch(HUGE_VAL), 0);
 	snprintf(procs, sizeof(procs), "%d\n", peer.process);
 	test_write(test_path(peer.path, "cgroup.procs"), procs);
-	assert_int_equal(page_store_each_owner(peer.store, peer.path, compare_store, &compared), 0);
+	return page_store_each_owner(peer.store, peer.path, compare_store, compared);
+}
+
+static void expect_same_memory(void)
+{
+	bool compared = false;
+
+	assert_int_equal(hand_memory_over(&compared), 0);
 	assert_true(compared);
 }
 
@@ -227,15 +232,25 @@ static void link_chooses_codec(void **state)
 	assert_int_equal(codec_best(noise, 12e6), CODEC_NONE);
 }
 
+static void map_of_missing_page(void **state)
+{
+	bool compared = false;
+
+	(void)state;
+	page_batch_add_page(&batch, peer.process, BASE, memory[0]);
+	page_batch_add_page(&batch, peer.process, BASE + sizeof(memory) - PAGE_SIZE, memory[0]);
+	assert_int_equal(hand_memory_over(&compared), -EBADMSG);
+}
+
 #define peer_test(f) cmocka_unit_test_setup_teardown(f, peer_start, peer_end)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		peer_test(equal_pages_travel_once),   peer_test(slow_link_compresses),
-		peer_test(noise_does_not_grow),       peer_test(originals_change),
-		peer_test(repeat_of_missing_page),    peer_test(hostile_batches),
-		cmocka_unit_test(link_chooses_codec),
+		peer_test(equal_pages_travel_once), peer_test(slow_link_compresses),
+		peer_test(noise_does_not_grow),     peer_test(originals_change),
+		peer_test(repeat_of_missing_page),  peer_test(hostile_batches),
+		peer_test(map_of_missing_page),     cmocka_unit_test(link_chooses_codec),
 	};
 
 	srandom(1);
