@@ -299,6 +299,10 @@ static ssize_t give(struct late_pages *l, struct member *m, const struct piece *
 		n = l->chunk = n / 2;
 		done = put(m, address, l->room, n * PAGE_SIZE);
 	}
+	/* A call that races with mremap() finds no mapping. Only the next one tells of the event.
+	 */
+	if (done == -ENOENT)
+		done = put(m, address, l->room, PAGE_SIZE);
 	if (done == -EEXIST || done == -ENOENT) {
 		wake(m, address);
 		done = PAGE_SIZE;

@@ -24,6 +24,7 @@
 #define PAGE 4096u
 #define PAGES_MAX 1024u
 #define AREAS 6
+#define REPORTS_MAX 5
 
 enum kind { SHARED, LOCKED, HUGE, OF_FILE, PLAIN };
 
@@ -57,11 +58,29 @@ static uint64_t word(const struct area *a, size_t i, size_t k)
 	return a->version[i] ? (uint64_t)a->version[i] << 32 | (i * 512 + k) : 0;
 }
 
+static void expect(bool ok, const char *call, const struct area *a)
+{
+	if (!ok && bad++ < REPORTS_MAX)
+		fprintf(stderr, "%d: %s of %p, kind %d: %m\n", getpid(), call, (void *)a->mem,
+			a->kind);
+}
+
+static void check_page(const struct area *a, size_t i)
+{
+	const uint64_t *page = page_of(a, i);
+	size_t k = 0;
+
+	while (k < PAGE / sizeof(uint64_t) && page[k] == word(a, i, k))
+		k += 37;
+	if (k < PAGE / sizeof(uint64_t) && bad++ < REPORTS_MAX)
+		fprintf(stderr, "%d: %p in page %zu of %zu, kind %d, is %lx, not %lx\n", getpid(),
+			(const void *)&page[k], i, a->pages, a->kind, page[k], word(a, i, k));
+}
+
 static void check(const struct area *a)
 {
 	for (size_t i = 0; i < a->pages; i++)
-		for (size_t k = 0; k < PAGE / sizeof(uint64_t); k += 37)
-			bad += page_of(a, i)[k] != word(a, i, k);
+		check_page(a, i);
 }
 
 /* Unless it @writes, it only notes what another process has written. */
@@ -78,7 +97,7 @@ static void change(struct area *a, uint64_t *x, bool writes)
 
 static void protect(struct area *a, int prot)
 {
-	bad += mprotect(a->mem, a->pages * PAGE, prot) != 0;
+	expect(mprotect(a->mem, a->pages * PAGE, prot) == 0, "mprotect", a);
 	a->prot = prot;
 }
 
@@ -86,8 +105,9 @@ static void drop(struct area *a, uint64_t *x)
 {
 	size_t from = next(x) % a->pages, n = (a->pages - from + 1) / 2;
 
-	bad += madvise(page_of(a, from), n * PAGE,
-		       a->kind == SHARED ? MADV_REMOVE : MADV_DONTNEED_LOCKED) != 0;
+	expect(madvise(page_of(a, from), n * PAGE,
+		       a->kind == SHARED ? MADV_REMOVE : MADV_DONTNEED_LOCKED) == 0,
+	       "madvise", a);
 	memset(a->version + from, 0, n * sizeof(*a->version));
 }
 
@@ -96,10 +116,9 @@ static void resize(struct area *a, uint64_t *x)
 	size_t pages = 1 + next(x) % PAGES_MAX;
 	void *p = mremap(a->mem, a->pages * PAGE, pages * PAGE, MREMAP_MAYMOVE);
 
-	if (p == MAP_FAILED) {
-		bad++;
+	expect(p != MAP_FAILED, "mremap", a);
+	if (p == MAP_FAILED)
 		return;
-	}
 	a->mem = p;
 	for (size_t i = a->pages; i < pages; i++)
 		a->version[i] = 0;
@@ -118,7 +137,7 @@ static void inherit(struct area *a, uint64_t *x)
 		change(a, x, true);
 		_exit(bad != 0);
 	}
-	bad += pid < 0 || waitpid(pid, &status, 0) != pid || status;
+	expect(pid > 0 && waitpid(pid, &status, 0) == pid && !status, "fork", a);
 	if (a->kind == SHARED)
 		change(a, x, false);
 }
@@ -172,7 +191,7 @@ static void *run(void *seed)
 	struct area *areas = calloc(AREAS, sizeof(*areas));
 	const struct timespec rest = {.tv_nsec = 200000};
 
-	while (areas && time(NULL) < end) {
+	while (areas && !bad && time(NULL) < end) {
 		turn(&areas[next(&x) % AREAS], &x);
 		nanosleep(&rest, NULL);
 	}

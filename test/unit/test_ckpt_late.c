@@ -23,10 +23,12 @@
 
 static uint64_t *area; /* at the same address in the child */
 
-/* Of eight pages two never had contents. */
+static bool wandering;
+
+/* Some pages never had contents. */
 static uint64_t word(size_t page)
 {
-	return page % 8 < 6 ? page + 1 : 0;
+	return (wandering ? page % 2 : page % 8 < 6) ? page + 1 : 0;
 }
 
 static bool is_right(const uint64_t *mem, size_t from, size_t to)
@@ -114,6 +116,23 @@ static bool is_split(void)
 	return mprotect(page(600), 10 * PAGE_SIZE, PROT_READ) == 0 && is_right(page(590), 590, 620);
 }
 
+/* The mapping may leave while the kernel is about to put a page there. */
+static bool wanders(void)
+{
+	const size_t size = PAGES * PAGE_SIZE;
+	uint64_t *places[2] = {area,
+			       mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)};
+
+	for (unsigned int i = 0; i < 200; i++) {
+		if (mremap(places[i % 2], size, size, MREMAP_MAYMOVE | MREMAP_FIXED,
+			   places[!(i % 2)]) == MAP_FAILED)
+			return false;
+		for (volatile unsigned int spin = 0; spin < i * 50; spin++)
+			;
+	}
+	return is_right(area, 0, PAGES);
+}
+
 static void child(int go, int told)
 {
 	int fd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK);
@@ -123,6 +142,8 @@ static void child(int go, int told)
 	if (write(told, &fd, sizeof(fd)) != sizeof(fd) || read(go, &b, 1) != 1)
 		_exit(1);
 	close(fd);
+	if (wandering)
+		_exit(!wanders());
 	if (!drops())
 		_exit(2);
 	if (!moves())
@@ -231,6 +252,14 @@ static void in_passing(void **state)
 	}
 }
 
+static void while_it_moves(void **state)
+{
+	(void)state;
+	wandering = true;
+	for (int i = 0; i < 20; i++)
+		try_with(1u << 20);
+}
+
 static void divided(void **state)
 {
 	struct range one[] = {{0, 10}, {20, 30}, {40, 50}}, two[] = {{5, 25}, {26, 27}, {45, 60}};
@@ -254,6 +283,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(on_demand),
 		cmocka_unit_test(in_passing),
+		cmocka_unit_test(while_it_moves),
 		cmocka_unit_test(divided),
 	};
 
