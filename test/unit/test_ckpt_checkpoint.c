@@ -42,6 +42,7 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 
 	memset(page, 'p', sizeof(page));
 	sign_order(&order);
+	order.path = (char *)s->name;
 	assert_int_equal(
 		checkpoint_file_create(&f, s->dir, name.s, &order, has_base ? &base : NULL, NULL),
 		0);

@@ -28,7 +28,7 @@ static struct result run(const struct sim_conf *c, const struct sim_policy *p)
 	assert_int_equal(trace_make(&t, c, &e), 0);
 	assert_int_equal(sim_run(c, &t, p, &r), 0);
 	trace_done(&t);
-	print_message("%s: slowdown %.2f, makespan %.2f of the bound, %u moves, %u useless, "
+	print_message("# %s: slowdown %.2f, makespan %.2f of the bound, %u moves, %u useless, "
 		      "%u overloads, %.2f refusals per job\n",
 		      p->name, r.mean, r.makespan / r.bound, (unsigned int)r.moves,
 		      (unsigned int)r.useless_moves, (unsigned int)r.overloads,
@@ -130,7 +130,7 @@ static void test_useless(void **state)
 			useless += r.useless_moves;
 			result_done(&r);
 		}
-		print_message("%s: %u of %u moves useless\n", cases[i].scenario,
+		print_message("# %s: %u of %u moves useless\n", cases[i].scenario,
 			      (unsigned int)useless, (unsigned int)moves);
 		assert_true(moves >= 20);
 		assert_true(useless * 20 < moves);
@@ -236,7 +236,7 @@ static void test_quarters_spread(void **state)
 		if (at_home)
 			set(&c, "home-threshold", "100000");
 		r = run(&c, &policy_ours);
-		print_message("settled after %.0f s, makespan %.0f s\n", settled_after(&r),
+		print_message("# settled after %.0f s, makespan %.0f s\n", settled_after(&r),
 			      r.makespan);
 		assert_true(settled_after(&r) <= (at_home ? 15 : 2));
 		assert_true(r.makespan <= 1.25 * 2 * 30 / 0.25);
@@ -307,7 +307,7 @@ static struct know_stats gossip(uint32_t nodes, const char *kind, double *ret_fo
 	r = run(&c, &policy_none);
 	g = r.gossip;
 	*ret_formula = r.age_average;
-	print_message("%u nodes, %s: age %.2f, formula %.2f, %.0f bytes/s\n", nodes, kind,
+	print_message("# %u nodes, %s: age %.2f, formula %.2f, %.0f bytes/s\n", nodes, kind,
 		      g.age_sum / (double)g.age_count, r.age_average, r.bytes_per_node);
 	result_done(&r);
 	return g;
