@@ -9,8 +9,9 @@ runtimes=$("$test_dir/../lab/mkruntimes") || exit 1
 lab_need 3 --writable-usr
 unbalanced
 
+# Without -P tar makes symbolic links last, and fails if overlayfs has given their directory another inode number.
 install_runtimes() {
-	(cd "$runtimes" && tar -c usr etc/alternatives etc/java-* etc/ld.so.cache) | lab sh n1 tar -C / -x
+	(cd "$runtimes" && tar -c usr etc/alternatives etc/java-* etc/ld.so.cache) | lab sh n1 tar -C / -xP
 	lab push n1 "$test_dir/../payload/runtimes" /opt/runtimes
 }
 try_or_end "the runtimes are installed on n1" install_runtimes
