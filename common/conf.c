@@ -255,6 +255,7 @@ static const struct key keys[] = {
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, NULL},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, "Mbit/s"},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, "milliseconds"},
+	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, NULL},
 	{"metrics", "listen", set_listen, 0, 0, 0, NULL},
 	{"log", "level", set_level, 0, 0, 0, NULL},
 };

@@ -55,6 +55,7 @@ struct conf {
 	uint32_t residency;      /* seconds */
 	uint32_t hysteresis;     /* percent */
 	uint32_t memory_reserve; /* MiB */
+	bool guard_opens;        /* [files] guard_opens: see mfsfuse/srv_local_maps.h */
 	bool live_moves;         /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that the copy may take; 0 = no limit */
 	uint32_t move_downtime;  /* the copy ends when the rest is sent in so many milliseconds */

@@ -111,7 +111,8 @@ static void send_config(struct mfs_slot *s)
 	m.has_key = true;
 	m.key.data = s->d->config.mfs_key;
 	m.key.len = sizeof(s->d->config.mfs_key);
-	m.has_grace = m.has_ends = true;
+	m.has_grace = m.has_ends = m.has_guard_opens = true;
+	m.guard_opens = s->d->config.conf.guard_opens;
 	m.grace = s->d->config.conf.grace;
 	m.ends = s->d->mfs->ends;
 	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_MFS_CONFIG, &m.base, -1);

@@ -59,17 +59,14 @@ programs of a node, so until the last of them has closed the file nobody there c
 with O_DIRECT ("Invalid argument"), or execute it ("Text file busy").
 
 At the file's own node, *mmap*(2) fails with "Device or resource busy" (EBUSY) if a program on another node opened the
-file for reading and writing first.
+file for reading and writing first. This needs Linux 6.14 and ext4, xfs or btrfs there. *Other kernels and file systems
+allow the mapping, and the two programs do not see each other's changes.* Start such programs with *mosix-run -h*, or set
+*guard_opens* in *mosixd.conf*(5). That setting misses opens with O_APPEND, by *openat2*(2), io_uring or 32-bit programs.
 
-In two places the kernel cannot refuse a mapping. Opening the file for reading and writing fails there instead, while a
-program on another node has it mapped:
+On a node where a program has the file open for reading, and with O_DIRECT, the kernel cannot refuse a mapping either.
+Opening the file for reading and writing fails with EBUSY instead, while a program on another node has it mapped.
 
-- with "Operation not permitted" (EPERM) at the file's own node, unless it has Linux 6.14 and ext4, xfs or btrfs;
-- with EBUSY on a node where a program has the file open for reading, and with O_DIRECT.
-
-*There, two programs that both open the file before either maps it do not see each other's changes.* The same goes for
-an open with O_TRUNC, and at the file's own node for O_APPEND, *openat2*(2), io_uring and 32-bit programs. Start such
-programs with *mosix-run -h*.
+No open is refused if it has O_TRUNC, or if it comes before the other program has mapped the file.
 
 The node that opened the file first keeps its mappings, and a node that only reads the file
 can map it. Neither sees at once what other nodes write with *write*(2).

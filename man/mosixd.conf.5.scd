@@ -131,6 +131,14 @@ once after a reload. They need the controllers *memory*, *pids* and *cpu* of con
 	rest does not shrink any more. Then the job stands still until the rest is sent, and until its processes are
 	saved and restored. Default 30.
 
+# [FILES]
+
+*guard_opens* = *yes* | *no*
+	Two programs damage a file if they map it on different nodes without locks. Linux 6.14 can refuse such a mapping
+	to this node's programs on ext4, xfs and btrfs. With *yes*, other kernels and file systems refuse to open the file for
+	reading and writing (EPERM) while another node has it mapped. That also hits programs that would not map it.
+	Counts for files that other nodes open from then on; see *mosix-mfs*(8). Default *no*.
+
 # [METRICS]
 
 *listen* = _ADDRESS_:_PORT_ | *off*

@@ -78,6 +78,7 @@ static void take_config(const Mosix__MfsConfig *c)
 	if (c->has_key && c->key.len == KEY_SIZE)
 		take_key(c->key.data, c->grace);
 	pthread_mutex_unlock(&key_lock);
+	local_maps_guard_opens(c->guard_opens);
 	era_end(c->ends);
 }
 

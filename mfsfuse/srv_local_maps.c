@@ -146,14 +146,23 @@ void local_maps_start(void)
 	gate_start(&open_gate);
 }
 
+static atomic_bool guards_opens;
+
+void local_maps_guard_opens(bool on)
+{
+	guards_opens = on;
+}
+
 /* An evictable mark keeps no deleted file alive. */
 void local_maps_guard(int fd)
 {
 	const unsigned int add = FAN_MARK_ADD | FAN_MARK_EVICTABLE;
 
 	if (fanotify_mark(gate.fan, add | FAN_MARK_IGNORED_MASK | FAN_MARK_IGNORED_SURV_MODIFY,
-			  FAN_PRE_ACCESS, fd, NULL) < 0 ||
-	    fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL) < 0)
+			  FAN_PRE_ACCESS, fd, NULL) == 0 &&
+	    fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL) == 0)
+		return;
+	if (guards_opens)
 		fanotify_mark(open_gate.fan, add, FAN_OPEN_PERM, fd, NULL);
 }
 

@@ -2,8 +2,8 @@
 /*
  * Refuses shared mappings to this node's own processes while a client may have the file mapped and
  * nobody uses locks: mmap(2) fails with EBUSY. Only Linux 6.14 and later ask before they map a
- * file, and only on ext4, xfs and btrfs. Elsewhere opening the file for reading and writing fails
- * with EPERM instead, but only while a client really has it mapped.
+ * file, and only on ext4, xfs and btrfs. Elsewhere the administrator can have the open for reading
+ * and writing fail with EPERM instead, while a client really has the file mapped.
  *
  * The kernel asks about each read and write, too. So the gate ignores all three until a local
  * process opens the file for reading and writing.
@@ -11,7 +11,10 @@
 #ifndef MOSIX_MFSFUSE_SRV_LOCAL_MAPS_H
 #define MOSIX_MFSFUSE_SRV_LOCAL_MAPS_H
 
+#include <stdbool.h>
+
 void local_maps_start(void);
+void local_maps_guard_opens(bool on);
 /* Guards the file against processes that open it from now on. */
 void local_maps_guard(int fd);
 void local_maps_release(int fd);

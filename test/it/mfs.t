@@ -404,14 +404,6 @@ mapped_at_home() {
 	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d" home
 }
 
-# No kernel asks before it maps a file of tmpfs.
-opened_at_home() {
-	fresh opens-home
-	mount -t tmpfs tmpfs "$home/$d"
-	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d" opens
-	wait_for 20 umount "$home/$d"
-}
-
 told_of_changes() {
 	fresh inotify
 	timeout 120 python3 "$tools/inotify.py" "$A/$d" "$home/$d"
@@ -845,7 +837,6 @@ run_all() { # FILE-SYSTEM
 	step "$on nodes share memory through a file with locks" shared_memory
 	step "$on without locks only one node can map a file that several write to" mapped_by_one
 	[ "$1" = overlayfs ] || step "$on without locks home cannot map a file that a client writes" mapped_at_home
-	step "$on without locks home cannot open a file of tmpfs that a client has mapped" opened_at_home
 	# overlayfs does not tell of all changes.
 	[ "$1" = overlayfs ] || step "$on programs hear of changes made elsewhere" told_of_changes
 	step "$on holes" sparse

@@ -283,3 +283,26 @@ try "a program can map the file that it has just written and closed" step mapped
 for point in mfs.flock-ends mfs.writer-closes; do
 	try "flock -n gets the lock of a closed file while the server is slow at $point" step locked_while_closing $point
 done
+
+lab sh n1 cp /etc/mosix/mosixd.conf /root/mosixd.conf
+on_exit 'lab sh n1 sh -c "mv /root/mosixd.conf /etc/mosix && systemctl reload mosixd"'
+
+# No kernel asks before it maps a file of tmpfs.
+opens_guarded() { # SETTING STATUS
+	local file=/tmp/guarded.$1
+	lab sh n1 sh -c "printf '[files]\nguard_opens = $1\n' | cat /root/mosixd.conf - >/etc/mosix/mosixd.conf"
+	lab sh n1 systemctl reload mosixd
+	lab sh n1 truncate -s 4096 "$file"
+	lab sh n2 python3 -uc "import mmap, os, signal
+memory = mmap.mmap(os.open('/mfs/1$file', os.O_RDWR), 0)
+print(os.getpid())
+signal.pause()" >"$test_tmp/mapper.$1" &
+	wait_for 20 test -s "$test_tmp/mapper.$1"
+	assert_status "$2" lab sh n1 bash -c "true <>$file"
+	lab sh n1 sh -c "true <$file >>$file"
+	lab sh n2 kill "$(<"$test_tmp/mapper.$1")"
+	fails wait $!
+	lab sh n1 sh -c "true <>$file && rm $file"
+}
+try "with guard_opens, home cannot open a file to map it while a client has it mapped" opens_guarded yes 1
+try "... and without the setting it can" opens_guarded no 0

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A file that several nodes write to without locks can be mapped on one of them.
 
-usage: maps.py A B HOME [home|opens]: the same directory through two clients, and where it is.
-"home" tries mappings there, "opens" tries opens there.
+usage: maps.py A B HOME [home]: the same directory through two clients, and where it is; "home": try mappings there
 """
 import errno
 import fcntl
@@ -51,17 +50,6 @@ def expect(got, wanted, what):
 with open(home, "wb") as f:
     f.write(bytes(8192))
 os.chmod(home, 0o755)
-
-if sys.argv[4:] == ["opens"]:
-    a = os.open(A, os.O_RDWR)
-    expect(error_of(os.open, home, os.O_RDWR), 0, "beside a client that has not mapped the file")
-    memory = mmap.mmap(a, 4096)
-    expect(error_of(os.open, home, os.O_RDWR), errno.EPERM, "beside a client's mapping")
-    expect(error_of(os.open, home, os.O_RDONLY), 0, "only to read")
-    expect(error_of(os.open, home, os.O_WRONLY), 0, "only to write")
-    fcntl.lockf(a, fcntl.LOCK_SH)
-    expect(error_of(os.open, home, os.O_RDWR), 0, "when the client uses locks")
-    sys.exit()
 
 if sys.argv[4:]:
     a = os.open(A, os.O_RDWR)
