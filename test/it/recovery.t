@@ -2,6 +2,7 @@
 # mosix-run --recover.
 # everyday: a job goes on from its last checkpoint when its node fails, and never runs twice
 # campaign: a cut link; a power cut at home; a node that dies during a move
+# time limit: 600 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
