@@ -149,18 +149,30 @@ bool call_waits_for(pid_t pid, int fd)
 
 /* ------------------------------------------------------------------ how long */
 
-/* When the thread ran last, by the clock of its CPU: nanoseconds, 0 = not known. */
-static uint64_t last_ran(pid_t tid)
+struct history {
+	uint64_t ran_ns; /* when the thread ran last, by the clock of its CPU; 0 = not known */
+	uint64_t sleeps; /* how often it has gone to sleep */
+};
+
+/* Returns the text behind the colon of a line in /proc/TID/sched, or "". */
+static const char *sched_value(const char *text, const char *name)
+{
+	const char *p = strstr(text, name);
+
+	p = p ? strchr(p, ':') : NULL;
+	return p ? p + 1 : "";
+}
+
+static struct history history_of(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
-	unsigned long ms, ns;
-	const char *p;
+	unsigned long ms, ns, sleeps;
 
-	if (proc_read(tid, "sched", &text) < 0)
-		return 0;
-	p = strstr(text, "se.exec_start");
-	p = p ? strchr(p, ':') : NULL;
-	return p && sscanf(p + 1, " %lu.%6lu", &ms, &ns) == 2 ? ms * 1000000 + ns : 0;
+	if (proc_read(tid, "sched", &text) < 0 ||
+	    sscanf(sched_value(text, "\nse.exec_start"), " %lu.%6lu", &ms, &ns) != 2 ||
+	    sscanf(sched_value(text, "\nnr_voluntary_switches"), " %lu", &sleeps) != 1)
+		return (struct history){0};
+	return (struct history){ms * 1000000 + ns, sleeps};
 }
 
 /* The clock of a CPU is read by running there. */
@@ -173,7 +185,7 @@ static uint64_t clock_of(int cpu)
 		CPU_SET((size_t)cpu, &set);
 	(void)sched_setaffinity(0, sizeof(set), &set);
 	sched_yield();
-	return last_ran((pid_t)syscall(SYS_gettid));
+	return history_of((pid_t)syscall(SYS_gettid)).ran_ns;
 }
 
 static uint64_t find_wait(const struct call_waits *w, pid_t inner)
@@ -198,7 +210,7 @@ static uint64_t whole_wait(const struct measure *m, pid_t inner, uint64_t usec)
 	return usec + NOTICE_USEC > m->running_usec ? find_wait(m->before, inner) + usec : usec;
 }
 
-static int add_wait(struct measure *m, pid_t tid, uint64_t usec)
+static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps)
 {
 	struct call_waits *w = &m->now;
 	struct call_wait *list;
@@ -217,42 +229,66 @@ static int add_wait(struct measure *m, pid_t tid, uint64_t usec)
 		w->list = list;
 		w->size = size;
 	}
-	w->list[w->count++] = (struct call_wait){inner, whole_wait(m, inner, usec)};
+	w->list[w->count++] = (struct call_wait){inner, whole_wait(m, inner, usec), tid, sleeps};
 	return 0;
 }
 
 static int measure_thread(void *arg, pid_t pid, pid_t tid)
 {
-	uint64_t nr, args[ARGUMENTS], ran, now;
+	uint64_t nr, args[ARGUMENTS], now;
+	struct history h;
 	struct proc_stat st;
 	int r;
 
 	(void)pid;
 	if (!read_call(tid, &nr, args) || !find_timeout(nr, args))
 		return 0;
-	ran = last_ran(tid);
-	now = ran && proc_stat(tid, &st) == 0 ? clock_of(st.cpu) : 0;
-	if (now <= ran)
+	h = history_of(tid);
+	now = h.ran_ns && proc_stat(tid, &st) == 0 ? clock_of(st.cpu) : 0;
+	if (now <= h.ran_ns)
 		return 0;
-	r = add_wait(arg, tid, (now - ran) / 1000);
+	r = add_wait(arg, tid, (now - h.ran_ns) / 1000, h.sleeps);
 	return r == -ESRCH ? 0 : r;
 }
 
-int calls_measure(const char *cgroup, struct call_waits *w)
+/* A thread that cannot be measured waits for its whole time-out again. */
+static void measure_all(const char *cgroup, struct call_waits *w)
 {
 	struct measure m = {.before = w, .running_usec = UINT64_MAX};
 	cpu_set_t own;
-	int r;
 
 	if (w->thawed_ms)
 		m.running_usec = (uint64_t)((clock_ms() - w->thawed_ms) * 1000);
-	if (sched_getaffinity(0, sizeof(own), &own) < 0)
-		return -errno;
-	r = tasks_each_thread(cgroup, measure_thread, &m);
-	(void)sched_setaffinity(0, sizeof(own), &own);
+	if (sched_getaffinity(0, sizeof(own), &own) == 0) {
+		(void)tasks_each_thread(cgroup, measure_thread, &m);
+		(void)sched_setaffinity(0, sizeof(own), &own);
+	}
 	calls_done(w);
 	*w = m.now;
 	w->measured_ms = clock_ms();
+}
+
+/* The freeze itself wakes a thread once. */
+static bool is_in_measured_call(const struct call_wait *wait)
+{
+	uint64_t nr, args[ARGUMENTS];
+
+	return read_call(wait->outer_tid, &nr, args) && find_timeout(nr, args) &&
+	       history_of(wait->outer_tid).sleeps <= wait->sleeps + 1;
+}
+
+int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
+{
+	size_t kept = 0;
+	int r;
+
+	measure_all(cgroup, w);
+	r = cgroup_freeze(cgroup, timeout_ms);
+	for (size_t i = 0; i < w->count; i++) {
+		if (is_in_measured_call(&w->list[i]))
+			w->list[kept++] = w->list[i];
+	}
+	w->count = kept;
 	return r;
 }
 
@@ -359,9 +395,20 @@ static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 	return true;
 }
 
+static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
+{
+	uint8_t code[SYSCALL_INSN];
+	struct iovec own = {code, sizeof(code)}, theirs = {(void *)(uintptr_t)r->rip, sizeof(code)};
+
+	return process_vm_readv(tid, &own, 1, &theirs, 1, 0) == SYSCALL_INSN && code[0] == 0x0f &&
+	       code[1] == 0x05;
+}
+
+/* The call may have ended just before the freeze. Then the registers hold the program's own data.
+ */
 static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
-	if (!is_native(r))
+	if (!is_native(r) || !is_before_call(tid, r))
 		return false;
 	shorten(tid, r, r->rax, usec);
 	return true;

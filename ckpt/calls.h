@@ -17,6 +17,8 @@
 struct call_wait {
 	pid_t tid; /* in the job's pid namespace */
 	uint64_t usec;
+	pid_t outer_tid; /* as the node that measured sees it */
+	uint64_t sleeps; /* how often the thread had gone to sleep by then */
 };
 
 struct call_waits {
@@ -32,9 +34,10 @@ bool call_is_restartable(uint64_t nr);
 /* Does a thread of process @pid wait in a system call for its descriptor @fd? */
 bool call_waits_for(pid_t pid, int fd);
 
-/* Before a freeze: all threads in the cgroup that wait with a time-out. 0 or negative. @w has what
- * was measured before: a thread may wait in the same call since then. */
-int calls_measure(const char *cgroup, struct call_waits *w);
+/* Freezes the cgroup, and notes in @w how long its threads have waited in calls with a time-out.
+ * @w holds the last measurement, as a thread may still be in the same call. Returns what
+ * cgroup_freeze() returns. */
+int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms);
 void calls_done(struct call_waits *w);
 
 /* Has the calls of a frozen cgroup that would return EINTR entered again when it is thawed. */

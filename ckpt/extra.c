@@ -179,8 +179,8 @@ int extra_shorten_waits(const char *cgroup, const Worker__Extra *x)
 	if (!w.list)
 		return -ENOMEM;
 	for (; w.count < x->n_waits; w.count++)
-		w.list[w.count] =
-			(struct call_wait){x->waits[w.count]->tid, x->waits[w.count]->usec};
+		w.list[w.count] = (struct call_wait){.tid = x->waits[w.count]->tid,
+						     .usec = x->waits[w.count]->usec};
 	r = calls_shorten(cgroup, &w);
 	calls_done(&w);
 	return r;

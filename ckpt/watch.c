@@ -40,16 +40,9 @@ struct watch {
 
 /* ------------------------------------------------------------------ pauses */
 
-static int freeze(const char *cgroup, struct call_waits *waits)
-{
-	int r = calls_measure(cgroup, waits);
-
-	return r < 0 ? r : cgroup_freeze(cgroup, PAUSE_MS);
-}
-
 void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits)
 {
-	engine_paused(en, freeze(cgroup, waits) == 0);
+	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
 }
 
 int watch_go_on(const char *cgroup, struct call_waits *waits)
@@ -124,7 +117,7 @@ void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits
 
 	if (choose(&w, cgroup) < 0 || !w.count)
 		return;
-	if (freeze(cgroup, waits) < 0) {
+	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0) {
 		(void)calls_thaw(cgroup, waits);
 		return;
 	}

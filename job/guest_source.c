@@ -370,10 +370,7 @@ static void freeze(struct guest *g)
 	g->frozen = true;
 	g->move.frozen_usec = clock_usec();
 	guest_relay_stop(g);
-	r = calls_measure(g->cgroup, &g->waits);
-	if (r < 0)
-		log_warn("Job %s: time-outs begin anew: %s", jobid_str(g->job).s, strerror(-r));
-	r = cgroup_freeze(g->cgroup, FREEZE_MS);
+	r = calls_freeze(g->cgroup, &g->waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
 		failed(g, false, e.text);

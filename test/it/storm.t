@@ -19,9 +19,10 @@ survives() { # THREADS MOVES
 	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800"
 	wait_for 20 job_more_lines "$name" 0
 	id=$(job_id "$name")
-	for ((i = 1; i <= $2; i++)); do lab sh n1 mosixctl migrate -q "$id" n$((i % 3 + 1)); done
-	lab sh n1 mosixctl kill -USR1 "$id"
+	for ((i = 1; i <= $2; i++)); do lab sh n1 mosixctl migrate -q "$id" n$((i % 3 + 1)) || break; done
+	lab sh n1 mosixctl kill -USR1 "$id" || true # if the job has ended, job_wait shows why
 	job_wait "$name" 60
+	assert_eq $((i - 1)) "$2" moves
 	assert_eq "$(lab sh n1 tail -n 1 "$job_base/work/$name/out")" "bad 0"
 }
 try "1 thread, 420 moves" survives 1 420

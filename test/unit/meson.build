@@ -33,6 +33,7 @@ unit_tests = {
   'job_mounts': [[], [dep_job]],
   'ckpt_amx': [[], [dep_ckpt_worker]],
   'ckpt_batch': [[], [dep_ckpt_worker]],
+  'ckpt_calls': [[], [dep_ckpt]],
   'ckpt_checkpoint': [[], [dep_ckpt_worker]],
   'ckpt_cpu': [[], [dep_ckpt]],
   'ckpt_criu': [[], [dep_ckpt_worker]],

@@ -360,9 +360,7 @@ static void freeze_and_dump(struct move *m)
 	if (m->src.over || m->dst.over)
 		return;
 	m->frozen = now_ms();
-	if (calls_measure(m->from->cgroup, &waits) < 0)
-		wrong("cannot measure how long the job waits");
-	if (cgroup_freeze(m->from->cgroup, 5000) < 0)
+	if (calls_freeze(m->from->cgroup, &waits, 5000) < 0)
 		wrong("cannot freeze the job");
 	relay(m->from);
 	if (engine_dump(m->src.en, &d) < 0)
