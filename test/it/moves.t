@@ -12,14 +12,18 @@ unbalanced
 [ -z "$sanitizers" ] && sanitized=0 || sanitized=1
 
 # usage NODE: of mosixd and the file-system processes: descriptors, by kind as well, and memory; then
-# processes, cgroups, mounts
+# processes, cgroups, mounts. The memory is without the buffers of FUSE's threads, 1 MiB each: how many of these 16
+# have started depends on the load.
 usage() {
 	lab sh "$1" bash -c '
 		kinds() {
 			find /proc/$1/fd -type l -printf "%l\n" |
 				sed "s/:\[[0-9]*\]$//; s/.*\[\(.*\)\]/\1/; s/[^[:graph:]]/_/g" | sort | uniq -c
 		}
-		rss() { awk "/^VmRSS/ { print \$2 }" /proc/$1/status; }
+		rss() {
+			workers=$(cat /proc/$1/task/*/comm | grep -c -m 16 ^fuse_worker)
+			awk -v buffers=$((workers * 1024)) "/^VmRSS/ { print \$2 - buffers }" /proc/$1/status
+		}
 		for name in mosixd mosix-mfsd mosix-mfs; do
 			pid=$(pgrep -o -x $name) || continue
 			kinds $pid | awk -v name=$name "
