@@ -4,12 +4,10 @@
 
 #include <elf.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <linux/rseq.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -18,7 +16,7 @@
 #include <sys/wait.h>
 
 #include "ckpt/tasks.h"
-#include "common/cleanup.h"
+#include "common/proc_maps.h"
 
 #define INSN_SIZE 2 /* of `syscall`, 0f 05 */
 #define VDSO_MAX 65536
@@ -27,18 +25,10 @@
 #define PTRACE_O_SUSPEND_SECCOMP (1 << 21)
 #endif
 
-static bool find_vdso(pid_t pid, uint64_t *ret_start, uint64_t *ret_end)
+static int find_vdso(void *ret, const struct proc_mapping *m)
 {
-	_cleanup_file_ FILE *f = NULL;
-	char path[32], line[512];
-
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
-	f = fopen(path, "re");
-	while (f && fgets(line, sizeof(line), f)) {
-		if (strstr(line, "[vdso]"))
-			return sscanf(line, "%" SCNx64 "-%" SCNx64, ret_start, ret_end) == 2;
-	}
-	return false;
+	*(struct proc_mapping *)ret = *m;
+	return strcmp(m->name, "[vdso]") == 0;
 }
 
 /* Address of a `syscall` instruction, or 0. */
@@ -46,18 +36,19 @@ static uint64_t find_place(pid_t pid)
 {
 	static const uint8_t insn[INSN_SIZE] = {0x0f, 0x05};
 	uint8_t code[VDSO_MAX];
-	uint64_t start, end;
+	struct proc_mapping vdso;
 	const uint8_t *p;
 
-	if (!find_vdso(pid, &start, &end) || end - start > sizeof(code))
+	if (proc_maps_each(pid, find_vdso, &vdso) != 1 || vdso.end - vdso.start > sizeof(code))
 		return 0;
 
-	struct iovec own = {code, end - start}, theirs = {(void *)(uintptr_t)start, end - start};
+	struct iovec own = {code, vdso.end - vdso.start};
+	struct iovec theirs = {(void *)(uintptr_t)vdso.start, own.iov_len};
 
 	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)own.iov_len)
 		return 0;
 	p = memmem(code, own.iov_len, insn, sizeof(insn));
-	return p ? start + (uint64_t)(p - code) : 0;
+	return p ? vdso.start + (uint64_t)(p - code) : 0;
 }
 
 static int get_regs(pid_t tid, struct user_regs_struct *r)

@@ -14,6 +14,7 @@
 #include "ckpt/movable_look.h"
 #include "ckpt/tasks.h"
 #include "common/cleanup.h"
+#include "common/proc_maps.h"
 
 #define LINK_MAX_LEN 400
 #define DELETED " (deleted)"
@@ -207,10 +208,10 @@ int look_at_fds(struct look *l, const struct look_proc *p)
 
 /* ------------------------------------------------------------------ mappings */
 
-static int check_mapping(struct look *l, const struct look_proc *p, const char *range,
+static int check_mapping(struct look *l, const struct look_proc *p, const struct proc_mapping *m,
 			 const char *name)
 {
-	char path[96];
+	char path[PROC_MAPS_LINK_MAX];
 
 	if (starts(name, "anon_inode:[io_uring]") || starts(name, "anon_inode:[perf_event]")) {
 		look_reason(l, p, "uses %s: this cannot move.", name + strlen("anon_inode:"));
@@ -222,7 +223,7 @@ static int check_mapping(struct look *l, const struct look_proc *p, const char *
 	}
 	if (*name != '/')
 		return 0;
-	snprintf(path, sizeof(path), "/proc/%d/map_files/%s", (int)p->pid, range);
+	proc_maps_link(m, path);
 	if (starts(name, "/anon_hugepage") || on_hugetlb(path)) {
 		look_reason(l, p, "uses huge pages (hugetlb): these cannot move.");
 		return 0;
@@ -232,29 +233,28 @@ static int check_mapping(struct look *l, const struct look_proc *p, const char *
 		       : look_at_path(l, p, path, name, "mapped into its memory");
 }
 
-/* "START-END PERMS OFFSET DEV INODE   NAME" */
+struct mapping_look {
+	struct look *look;
+	const struct look_proc *process;
+	char last[LINK_MAX_LEN]; /* the name of the mapping before */
+};
+
+static int look_at_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct mapping_look *ml = arg;
+	int r;
+
+	/* A library is mapped in several pieces. */
+	if (!*m->name || *m->name == '[' || strcmp(m->name, ml->last) == 0)
+		return 0;
+	snprintf(ml->last, sizeof(ml->last), "%s", m->name);
+	r = check_mapping(ml->look, ml->process, m, ml->last);
+	return r == -ESRCH ? 0 : r;
+}
+
 int look_at_maps(struct look *l, const struct look_proc *p)
 {
-	char path[40], line[LINK_MAX_LEN + 128], last[LINK_MAX_LEN] = "";
-	char range[64], name[LINK_MAX_LEN];
-	unsigned long start, end;
-	_cleanup_file_ FILE *f = NULL;
-	int r = 0;
+	struct mapping_look ml = {.look = l, .process = p};
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)p->pid);
-	f = fopen(path, "re");
-	if (!f)
-		return errno == ENOENT ? -ESRCH : -errno;
-	while ((r == 0 || r == -ESRCH) && fgets(line, sizeof(line), f)) {
-		if (sscanf(line, "%lx-%lx %*s %*s %*s %*s %399[^\n]", &start, &end, name) != 3)
-			continue;
-		/* A library is mapped in several pieces. */
-		if (*name == '[' || strcmp(name, last) == 0)
-			continue;
-		snprintf(last, sizeof(last), "%s", name);
-		/* Names in map_files have no leading zeros. */
-		snprintf(range, sizeof(range), "%lx-%lx", start, end);
-		r = check_mapping(l, p, range, name);
-	}
-	return r == -ESRCH ? 0 : r;
+	return proc_maps_each(p->pid, look_at_mapping, &ml);
 }

@@ -19,9 +19,9 @@
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/proc.h"
+#include "common/proc_maps.h"
 
 #define MOUNTINFO_MAX (16u << 20)
-#define MAPS_MAX (64u << 20)
 #define DELETED " (deleted)"
 #define INODE_MASK ((1ull << 48) - 1) /* mosix-mfs tells nodes apart by what is above */
 
@@ -41,7 +41,7 @@ struct mapping {
 struct process {
 	int proc; /* /proc/PID */
 	struct mapping *maps;
-	size_t map_count;
+	size_t map_count, map_size;
 };
 
 /* ------------------------------------------------------------------ mounts */
@@ -126,37 +126,23 @@ static bool has_mount(const struct home_mounts *m, uint64_t number)
 
 /* ------------------------------------------------------------------ processes */
 
-/* "7f0c8a200000-7f0c8a228000 r--p 00000000 08:01 1321 /usr/lib/…" */
-static bool parse_mapping(const char *line, struct mapping *ret)
+static int add_mapping(void *arg, const struct proc_mapping *m)
 {
-	unsigned int major, minor;
-	unsigned long inode;
-	char sharing;
+	struct process *p = arg;
 
-	if (sscanf(line, "%lx-%lx %*3c%c %*s %x:%x %lu", &ret->start, &ret->end, &sharing, &major,
-		   &minor, &inode) != 6)
-		return false;
-	ret->shared = sharing == 's';
-	ret->file = inode ? inode ^ (uint64_t)major << 52 ^ (uint64_t)minor << 32 : 0;
-	return ret->file;
-}
+	if (!m->inode)
+		return 0;
+	if (p->map_count == p->map_size) {
+		const size_t size = p->map_size ? p->map_size * 2 : 64;
+		struct mapping *maps = reallocarray(p->maps, size, sizeof(*maps));
 
-static int read_mappings(struct process *p)
-{
-	_cleanup_free_ char *text = NULL;
-	size_t lines = 0;
-	int r;
-
-	r = file_read_at(p->proc, "maps", MAPS_MAX, &text, NULL);
-	if (r < 0)
-		return r;
-	for (const char *c = text; *c; c++)
-		lines += *c == '\n';
-	p->maps = calloc(lines + 1, sizeof(*p->maps));
-	if (!p->maps)
-		return -ENOMEM;
-	for (const char *line = text; *line; line = strchr(line, '\n') + 1)
-		p->map_count += parse_mapping(line, &p->maps[p->map_count]);
+		if (!maps)
+			return -ENOMEM;
+		p->maps = maps;
+		p->map_size = size;
+	}
+	p->maps[p->map_count++] =
+		(struct mapping){m->start, m->end, m->inode ^ (uint64_t)m->dev << 32, m->shared};
 	return 0;
 }
 
@@ -169,7 +155,7 @@ static int process_open(pid_t pid, struct process *ret)
 	ret->proc = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (ret->proc < 0)
 		return -errno;
-	return read_mappings(ret);
+	return proc_maps_each(pid, add_mapping, ret);
 }
 
 static void process_close(struct process *p)

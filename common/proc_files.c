@@ -46,28 +46,31 @@ static int walk_descriptors(pid_t pid, proc_file_fn *fn, void *arg)
 	return r;
 }
 
+struct mapping_walk {
+	proc_file_fn *fn;
+	void *arg;
+	int result;
+};
+
+static int visit_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct proc_file file = {.pid = m->pid, .mapped = true};
+	struct mapping_walk *w = arg;
+
+	if (!m->shared)
+		return 0;
+	proc_maps_link(m, file.link);
+	if (describe_file(&file))
+		w->result = w->fn(w->arg, &file);
+	return w->result;
+}
+
 static int walk_mappings(pid_t pid, proc_file_fn *fn, void *arg)
 {
-	struct proc_file file = {.pid = pid, .mapped = true};
-	_cleanup_free_ char *line = NULL;
-	_cleanup_file_ FILE *maps = NULL;
-	unsigned long start, end;
-	char path[32], sharing;
-	size_t size = 0;
-	int r = 0;
+	struct mapping_walk w = {fn, arg, 0};
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
-	maps = fopen(path, "re");
-	while (r == 0 && maps && getline(&line, &size, maps) > 0) {
-		/* "7f0c8a200000-7f0c8a228000 rw-s …" */
-		if (sscanf(line, "%lx-%lx %*3c%c", &start, &end, &sharing) != 3 || sharing != 's')
-			continue;
-		snprintf(file.link, sizeof(file.link), "/proc/%d/map_files/%lx-%lx", (int)pid,
-			 start, end);
-		if (describe_file(&file))
-			r = fn(arg, &file);
-	}
-	return r;
+	(void)proc_maps_each(pid, visit_mapping, &w);
+	return w.result;
 }
 
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)

@@ -9,9 +9,11 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#include "common/proc_maps.h"
+
 struct proc_file {
 	pid_t pid;
-	char link[72]; /* /proc/PID/fd/N or /proc/PID/map_files/RANGE */
+	char link[PROC_MAPS_LINK_MAX]; /* /proc/PID/fd/N or /proc/PID/map_files/RANGE */
 	dev_t dev;
 	ino_t ino;
 	bool mapped;
