@@ -35,7 +35,8 @@ struct criu {
 };
 
 struct environment {
-	char tty[PATH_MAX], cgroup[PATH_MAX], preload[PATH_MAX], hidden[64];
+	char tty[PATH_MAX], cgroup[PATH_MAX], preload[PATH_MAX];
+	struct hidden_environment hidden;
 	char *list[8];
 };
 
@@ -59,12 +60,9 @@ static char *const *environment(struct environment *e, const struct criu_spawn *
 		e->list[n++] = e->tty;
 	}
 	if (s->hidden) {
-		snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s/" HIDDEN_LIBRARY,
-			 spawn_dir());
-		snprintf(e->hidden, sizeof(e->hidden), HIDDEN_ENV "=/proc/%d/fd/%d", (int)getppid(),
-			 s->hidden);
-		e->list[n++] = e->preload;
-		e->list[n++] = e->hidden;
+		hidden_environment(s->hidden, &e->hidden);
+		e->list[n++] = e->hidden.preload;
+		e->list[n++] = e->hidden.list;
 	}
 	e->list[n] = NULL;
 	return e->list;

@@ -66,7 +66,8 @@ enum engine_event_kind {
 			and acts. Source: the cgroup may be frozen or not; see engine_tidy().
 			Destination: nothing is left in the cgroup */
 	ENGINE_COPIED, /* source: connected, and ready for the freeze; text: a warning, or empty */
-	ENGINE_PAUSE,  /* source: the job is to stand still for a moment: watch_pause() */
+	ENGINE_PAUSE,  /* source: the job is to stand still for a moment: watch_pause(); pid: a
+			  process that the worker wants watched, or 0 */
 	ENGINE_GO_ON,  /* … until now: watch_go_on() */
 };
 

@@ -52,10 +52,14 @@ static Worker__Wait **waits_to(const struct call_waits *w, size_t *ret_count)
 	return list;
 }
 
-/* Which job, and where it goes. */
-static void dump_to(const struct engine_dump *d, Worker__Dump *ret)
+/* Which job, and where it goes. @mounts and @list are room for its mounts. */
+static void dump_to(const struct engine_dump *d, Worker__Dump *ret, Worker__Mount *mounts,
+		    Worker__Mount **list)
 {
 	worker__dump__init(ret);
+	mounts_to(d->mounts, d->mount_count, mounts, list);
+	ret->mounts = list;
+	ret->n_mounts = d->mount_count;
 	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
 	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
 	ret->init = d->init;
@@ -68,9 +72,12 @@ static void dump_to(const struct engine_dump *d, Worker__Dump *ret)
 
 int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 {
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
 	Worker__Dump m;
 
-	dump_to(d, &m);
+	if (d->mount_count > ENGINE_MOUNTS_MAX)
+		return -E2BIG;
+	dump_to(d, &m, mounts, list);
 	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
 	m.stream_version = d->stream_version;
 	m.copy = memory;
@@ -106,10 +113,7 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 
 	if (d->mount_count > ENGINE_MOUNTS_MAX || d->state_len > ENGINE_STATE_MAX)
 		return -E2BIG;
-	dump_to(d, &m);
-	mounts_to(d->mounts, d->mount_count, mounts, list);
-	m.mounts = list;
-	m.n_mounts = d->mount_count;
+	dump_to(d, &m, mounts, list);
 	m.external_ttys = (char **)(uintptr_t)d->external_ttys;
 	m.n_external_ttys = d->external_tty_count;
 	m.has_state = true;

@@ -13,10 +13,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/proc.h"
+#include "common/proc_maps.h"
 
-/* Smaller areas are no faster here than with criu. */
-#define AREA_MIN (1u << 20)
-#define MAPS_MAX (64u << 20)
 #define REGIONS 1024
 
 static int append(struct ranges *r, uint64_t start, uint64_t end)
@@ -93,57 +91,53 @@ int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *
 	return r;
 }
 
+uint64_t ranges_bytes(const struct ranges *r)
+{
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < r->count; i++)
+		n += r->list[i].end - r->list[i].start;
+	return n;
+}
+
 void ranges_done(struct ranges *r)
 {
 	free(r->list);
 	*r = (struct ranges){0};
 }
 
-/* "55d0…-55d1… rw-p 00000000 00:00 0    [heap]": [vdso] and the like belong to the kernel. */
-static bool parse_area(const char *line, struct range *ret)
+bool memory_is_aio_ring(const struct proc_mapping *m)
 {
-	unsigned long inode;
-	char shared;
-	int name = 0;
-
-	if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %*3s%c %*s %*s %lu %n", &ret->start, &ret->end,
-		   &shared, &inode, &name) != 4)
-		return false;
-	return shared == 'p' && !inode && strncmp(line + name, "[v", 2) != 0 &&
-	       ret->end - ret->start >= AREA_MIN;
+	return strncmp(m->name, "/[aio]", strlen("/[aio]")) == 0;
 }
 
-static int read_areas(pid_t pid, int (*add)(struct ranges *r, uint64_t start, uint64_t end),
-		      struct ranges *ret)
+static int add_area(void *arg, const struct proc_mapping *m)
 {
-	_cleanup_free_ char *text = NULL;
-	char path[32], *rest, *line;
-	struct range area;
-	int r;
+	struct areas *a = arg;
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
-	r = file_read_at(AT_FDCWD, path, MAPS_MAX, &text, NULL);
-	if (r < 0)
-		return r == -ENOENT ? -ESRCH : r;
-	/* The kernel may still write what was read asynchronously after the job was frozen. */
-	if (strstr(text, " /[aio]"))
+	if (memory_is_aio_ring(m))
+		return 1;
+	/* [vdso] and the like belong to the kernel. */
+	if (m->shared || m->end - m->start < MEMORY_AREA_MIN || strncmp(m->name, "[v", 2) == 0)
 		return 0;
-	rest = text;
-	while (r == 0 && (line = strsep(&rest, "\n"))) {
-		if (parse_area(line, &area))
-			r = add(ret, area.start, area.end);
-	}
-	return r;
+	if (!m->dev)
+		return append(&a->anonymous, m->start, m->end);
+	return m->writable ? append(&a->of_files, m->start, m->end) : 0;
 }
 
-int memory_areas(pid_t pid, struct ranges *ret)
+int memory_areas(pid_t pid, struct areas *ret)
 {
-	return read_areas(pid, ranges_add, ret);
+	const int r = proc_maps_each(pid, add_area, ret);
+
+	if (r)
+		areas_done(ret);
+	return r < 0 ? r : 0;
 }
 
-int memory_mappings(pid_t pid, struct ranges *ret)
+void areas_done(struct areas *a)
 {
-	return read_areas(pid, append, ret);
+	ranges_done(&a->anonymous);
+	ranges_done(&a->of_files);
 }
 
 /* Pages in memory or swapped out that have none of the properties @without. */
@@ -176,7 +170,7 @@ static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t withou
 	return r;
 }
 
-/* Areas have no pages of files. To ask for PAGE_IS_FILE would slow the scan down. */
+/* To ask for PAGE_IS_FILE would slow the scan down. */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 {
 	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO, ret);
@@ -188,6 +182,16 @@ int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
 
 	for (size_t i = 0; r == 0 && i < areas->count; i++)
 		r = memory_pages(pagemap, areas->list[i].start, areas->list[i].end, ret);
+	return r;
+}
+
+int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < areas->count; i++)
+		r = find_pages(pagemap, areas->list[i].start, areas->list[i].end,
+			       PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
 	return r;
 }
 
@@ -230,7 +234,9 @@ uint64_t memory_share(pid_t pid)
 
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return 0;
-	return (number_of(text, "\nPss_Anon:") + number_of(text, "\nSwapPss:")) << 10;
+	return (number_of(text, "\nPss_Anon:") + number_of(text, "\nPss_Shmem:") +
+		number_of(text, "\nSwapPss:"))
+	       << 10;
 }
 
 bool memory_is_shared(pid_t pid)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where a process has memory of its own: large private areas that are mapped from no file, and the
- * pages that are there.
+ * Where a process has memory of its own: its large private mappings, and the pages that are there.
  */
 #ifndef MOSIX_CKPT_MEMORY_H
 #define MOSIX_CKPT_MEMORY_H
@@ -12,6 +11,9 @@
 #include <sys/types.h>
 
 #define PAGE_SIZE 4096u
+#define MEMORY_AREA_MIN (1u << 20) /* criu saves smaller mappings as fast as we would copy them */
+
+struct proc_mapping;
 
 struct range {
 	uint64_t start, end;
@@ -25,6 +27,7 @@ struct ranges {
 /* Appends a range; one that continues the last becomes part of it. 0 or -ENOMEM. */
 int ranges_add(struct ranges *r, uint64_t start, uint64_t end);
 void ranges_done(struct ranges *r);
+uint64_t ranges_bytes(const struct ranges *r);
 int ranges_copy(struct ranges *ret, const struct ranges *from);
 /* By where they begin. */
 void ranges_sort(struct ranges *r);
@@ -33,22 +36,32 @@ void ranges_sort(struct ranges *r);
 int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
 		 struct ranges *ret_rest);
 
-/* The areas of a process, in ascending order; neighbours count as one. None of a process that reads
- * asynchronously (io_setup(2)). Adds to @ret; 0 or negative. */
-int memory_areas(pid_t pid, struct ranges *ret);
-/* The same as the kernel has them: neighbours are apart. */
-int memory_mappings(pid_t pid, struct ranges *ret);
-/* The pages in [start, end) that have contents, in memory or swapped out. @pagemap is the process's
- * file of that name. Adds to @ret; 0 or negative. */
+/* One range for each mapping, in ascending order. */
+struct areas {
+	struct ranges anonymous;
+	struct ranges of_files; /* writable ones only */
+};
+
+/* True for the ring of io_setup(2). The kernel may write into the memory of a process that has one
+ * even after the freeze. */
+bool memory_is_aio_ring(const struct proc_mapping *m);
+/* Fills the empty @ret. A process with such a ring has no areas. 0 or negative. */
+int memory_areas(pid_t pid, struct areas *ret);
+void areas_done(struct areas *a);
+/* The pages of anonymous memory in [start, end) that have contents, in memory or swapped out.
+ * @pagemap is the process's file of that name. Adds to @ret; 0 or negative. */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
 /* The same for each of @areas. */
 int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret);
+/* The same for @areas that map files: finds the pages of which the process has its own copy. */
+int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Pages of [start, end) that count as there to userfaultfd(2): also those that read as zeros and
  * take no memory. */
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
 /* Areas that are empty in a process that is forked (MADV_WIPEONFORK). Adds to @ret. */
 int memory_wiped(pid_t pid, struct ranges *ret);
-/* Returns the bytes of anonymous memory of a process. A page that n processes share counts 1/n. */
+/* Returns the bytes of anonymous and shared memory of a process. A page that n processes share
+ * counts 1/n. */
 uint64_t memory_share(pid_t pid);
 /* Most pages are shared with other processes since a fork. */
 bool memory_is_shared(pid_t pid);

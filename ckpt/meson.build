@@ -34,6 +34,7 @@ lib_ckpt = static_library('ckpt',
   'criu_usable.c',
   'engine.c',
   'engine_command.c',
+  'hidden.c',
   'inject.c',
   'late_list.c',
   'late_pages.c',
@@ -82,12 +83,14 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'pulse.c',
   'reservation.c',
   'rseq.c',
+  'shared_memory.c',
   'shm.c',
   'symlinks.c',
   'worker_copy.c',
   'worker_dump.c',
   'worker_images.c',
   'worker_late.c',
+  'worker_pages.c',
   'worker_receive.c',
   'worker_restore.c',
   'worker_send.c',
@@ -115,7 +118,8 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
   install_dir: libexecdir,
 )
 
-# Loaded into criu, which has no sanitizer's runtime: when it saves a job, and when it restores one.
+# Loaded into criu, which has no sanitizer's runtime: when it saves a job (into tar, too), and when it
+# restores one.
 shared_module('mosix-criu-dump', 'hidden_preload.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'],

@@ -42,7 +42,7 @@ struct page_store {
 	struct process *processes;
 	uint64_t ranges; /* in all maps */
 	uint8_t *chunk;
-	const struct page_progress *progress;
+	struct page_progress progress;
 	uint64_t filled, told;
 };
 
@@ -270,10 +270,10 @@ static int give(struct target *t, const uint8_t *data, size_t len, uint64_t addr
 static int tell(struct page_store *s, size_t len)
 {
 	s->filled += len;
-	if (!s->progress || s->filled - s->told < PROGRESS_STEP)
+	if (!s->progress.fn || s->filled - s->told < PROGRESS_STEP)
 		return 0;
 	s->told = s->filled;
-	return s->progress->fn(s->progress->arg, s->filled);
+	return s->progress.fn(s->progress.arg, s->filled);
 }
 
 /* Gives the memory back as it goes: the job's is needed once, not twice. */
@@ -308,15 +308,6 @@ int page_store_give(struct page_store *s, const struct page_owner *o, const stru
 		r = fill_range(s, o->fd, &t, &part->list[i]);
 	fd_close(t.memory);
 	return r;
-}
-
-static uint64_t bytes_of(const struct ranges *map)
-{
-	uint64_t n = 0;
-
-	for (size_t i = 0; i < map->count; i++)
-		n += map->list[i].end - map->list[i].start;
-	return n;
 }
 
 /* Which process is which. -ESRCH: one is missing; -EBADMSG: one lacks pages. */
@@ -374,15 +365,14 @@ int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max,
 {
 	int r = find_owners(s, cgroup);
 
-	s->progress = progress;
+	s->progress = *progress;
 	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next) {
 		const struct page_owner o = {p->restored, p->fd, &p->map};
 
-		if (!p->map.count || bytes_of(&p->map) > max)
+		if (!p->map.count || ranges_bytes(&p->map) > max)
 			continue;
 		r = page_store_give(s, &o, o.map);
 		ranges_done(&p->map);
 	}
-	s->progress = NULL;
 	return r;
 }

@@ -33,7 +33,7 @@ struct page_progress {
 };
 
 /* Gives the restored processes in @cgroup their pages. They must not run. Processes that get more
- * than @max bytes are left out. 0 or negative. */
+ * than @max bytes are left out. page_store_give() reports to @p, too. 0 or negative. */
 int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max,
 		    const struct page_progress *p);
 

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ckpt/hidden.h"
 #include "ckpt/leftover.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -37,16 +38,18 @@ static char *const unpack_args[] = {
 	NULL,
 };
 
-/* Runs tar in @dir with its archive on descriptor @target (0 or 1). */
-static pid_t run_tar(const char *dir, char *const *args, int archive, int target)
+/* Runs tar in @dir with its archive on descriptor @target (0 or 1). @hidden: 0 = none. */
+static pid_t run_tar(const char *dir, char *const *args, int archive, int target, int hidden)
 {
-	char *envp[] = {(char *)(uintptr_t)"LC_ALL=C", NULL};
+	struct hidden_environment env;
+	char *envp[] = {(char *)(uintptr_t)"LC_ALL=C", hidden ? env.preload : NULL, env.list, NULL};
 	pid_t pid = fork();
 	int null;
 
 	if (pid)
 		return pid < 0 ? -errno : pid;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	hidden_environment(hidden, &env);
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int i = 0; i < 3; i++)
 		dup2(i == target ? archive : null, i);
@@ -80,24 +83,25 @@ static bool is_empty(DIR *d)
 }
 
 /* Starts to pack what @args say into the new image @name. */
-static pid_t pack(const char *dir, int images, const char *name, char *const *args, struct err *e)
+static pid_t pack(const char *dir, int images, int hidden, const char *name, char *const *args,
+		  struct err *e)
 {
 	_cleanup_fd_ int fd = openat(images, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	pid_t pid;
 
 	if (fd < 0)
 		return err_sys(e, -errno, "Cannot make an image of the job's shared memory files");
-	pid = run_tar(dir, args, fd, 1);
+	pid = run_tar(dir, args, fd, 1, hidden);
 	return pid < 0 ? err_sys(e, pid, "Cannot start tar") : pid;
 }
 
-pid_t shm_pack(const char *dir, int images, struct err *e)
+pid_t shm_pack(const char *dir, int images, int hidden, struct err *e)
 {
 	_cleanup_dir_ DIR *d = opendir(dir);
 
 	if (!d)
 		return err_sys(e, -errno, "Cannot read the job's shared memory files");
-	return is_empty(d) ? 0 : pack(dir, images, SHM_IMAGE, pack_args, e);
+	return is_empty(d) ? 0 : pack(dir, images, hidden, SHM_IMAGE, pack_args, e);
 }
 
 int shm_packed(pid_t pid, struct err *e)
@@ -174,7 +178,7 @@ static int find_links(DIR *d, struct file_names *f)
 	return r;
 }
 
-int shm_pack_links(const char *dir, int images, struct err *e)
+int shm_pack_links(const char *dir, int images, int hidden, struct err *e)
 {
 	_cleanup_(file_names_free) struct file_names f = {0};
 	char *const base[] = {PACK};
@@ -192,7 +196,7 @@ int shm_pack_links(const char *dir, int images, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot save the job's shared memory files");
 	memcpy(args, base, sizeof(base));
 	memcpy(args + n, f.names, f.n_names * sizeof(*args));
-	r = pack(dir, images, SHM_LINKS_IMAGE, args, e);
+	r = pack(dir, images, hidden, SHM_LINKS_IMAGE, args, e);
 	return r < 0 ? r : shm_packed(r, e);
 }
 
@@ -205,7 +209,7 @@ static int unpack(const char *dir, int images, const char *name)
 
 	if (fd < 0)
 		return errno == ENOENT ? 0 : -errno;
-	pid = run_tar(dir, unpack_args, fd, 0);
+	pid = run_tar(dir, unpack_args, fd, 0, 0);
 	return pid < 0 ? pid : wait_tar(pid);
 }
 

@@ -13,13 +13,14 @@
 #define SHM_IMAGE "shm.tar"
 #define SHM_LINKS_IMAGE "shm-links.tar"
 
-/* Starts packing what is in @dir into the images directory. Returns the process to wait for with
+/* Starts packing what is in @dir into the images directory, without the pages that the file @hidden
+ * lists (ckpt/hidden.h). Returns the process to wait for with
  * shm_packed(), 0 when there is nothing in it, or negative. */
-pid_t shm_pack(const char *dir, int images, struct err *e);
+pid_t shm_pack(const char *dir, int images, int hidden, struct err *e);
 int shm_packed(pid_t pid, struct err *e);
 /* After the dump: saves the links that criu has made in @dir, with the files they belong to. They
  * are for files in use whose first name is gone, such as semaphores. */
-int shm_pack_links(const char *dir, int images, struct err *e);
+int shm_pack_links(const char *dir, int images, int hidden, struct err *e);
 
 /* Puts it into @dir at the other node, if there is any. */
 int shm_unpack(const char *dir, int images, struct err *e);

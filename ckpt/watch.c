@@ -38,27 +38,21 @@ struct watch {
 	size_t count;
 };
 
-/* ------------------------------------------------------------------ pauses */
-
-void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits)
-{
-	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
-}
-
-int watch_go_on(const char *cgroup, struct call_waits *waits)
-{
-	return calls_thaw(cgroup, waits);
-}
-
 /* ------------------------------------------------------------------ which processes */
 
-static int choose(struct watch *w, const char *cgroup)
+bool watch_is_large(pid_t pid)
+{
+	return tasks_memory(pid) >= LARGE;
+}
+
+/* @only: 0 = all large ones. */
+static int choose(struct watch *w, const char *cgroup, pid_t only)
 {
 	_cleanup_free_ pid_t *list = NULL;
 	int n = tasks_list(cgroup, &list);
 
 	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
-		if (tasks_memory(list[i]) >= LARGE)
+		if (only ? list[i] == only : watch_is_large(list[i]))
 			w->list[w->count++].pid = list[i];
 	}
 	return n < 0 ? n : 0;
@@ -111,11 +105,12 @@ static void open_one(struct engine *en, const struct held *h)
 		(void)engine_watch(en, h->pid, fd);
 }
 
-void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
+static void watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
+			    pid_t only)
 {
 	struct watch w = {0};
 
-	if (choose(&w, cgroup) < 0 || !w.count)
+	if (choose(&w, cgroup, only) < 0 || !w.count)
 		return;
 	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0) {
 		(void)calls_thaw(cgroup, waits);
@@ -130,4 +125,23 @@ void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits
 		open_one(en, &w.list[i]);
 		(void)thread_stops_release(&w.list[i].threads);
 	}
+}
+
+void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
+{
+	watch_processes(en, cgroup, waits, 0);
+}
+
+/* ------------------------------------------------------------------ pauses */
+
+void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits, pid_t unwatched)
+{
+	if (unwatched)
+		watch_processes(en, cgroup, waits, unwatched);
+	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
+}
+
+int watch_go_on(const char *cgroup, struct call_waits *waits)
+{
+	return calls_thaw(cgroup, waits);
 }

@@ -98,8 +98,7 @@ static int request_dump(struct source *s)
 	return r;
 }
 
-/* The job's /dev/shm as this process sees it. False: there is none. */
-static bool shm_path(const struct source *s, char *ret, size_t size)
+bool source_shm_path(const struct source *s, char *ret, size_t size)
 {
 	for (size_t i = 0; i < s->cmd->n_mounts; i++) {
 		if (strcmp(s->cmd->mounts[i]->key, ENGINE_SHM_KEY) != 0)
@@ -117,9 +116,9 @@ static int complete_shm(struct source *s)
 	int r = shm_packed(s->tar, &s->err);
 
 	s->tar = 0;
-	if (r < 0 || !shm_path(s, path, sizeof(path)))
+	if (r < 0 || !source_shm_path(s, path, sizeof(path)))
 		return r;
-	return shm_pack_links(path, s->images, &s->err);
+	return shm_pack_links(path, s->images, copier_hidden(s->copier), &s->err);
 }
 
 static int on_post_dump(struct source *s)
@@ -378,9 +377,9 @@ static int pack_shm(struct source *s)
 {
 	char path[PATH_MAX];
 
-	if (!shm_path(s, path, sizeof(path)))
+	if (!source_shm_path(s, path, sizeof(path)))
 		return 0;
-	s->tar = shm_pack(path, s->images, &s->err);
+	s->tar = shm_pack(path, s->images, copier_hidden(s->copier), &s->err);
 	return s->tar < 0 ? s->tar : 0;
 }
 
@@ -454,6 +453,8 @@ static int copy(struct source *s)
 	if (r == 0 && s->copies)
 		r = source_copy(s);
 	worker_hurry(true);
+	if (r == 0)
+		FAIL_POINT("ckpt/before-freeze");
 	return r < 0 ? r : worker_tell_copied(s->w, copier_bytes(s->copier), &s->warning);
 }
 
@@ -463,19 +464,6 @@ int source_given_up(struct source *s, const struct chan_frame *f)
 		msg_unpack(&worker__decide__descriptor, f->body, f->len);
 
 	return err_set(&s->err, -ECANCELED, "%s", d && d->text ? d->text : "It was given up");
-}
-
-/* A userfaultfd comes with it. */
-static int watch(struct source *s, const struct chan_frame *f)
-{
-	_cleanup_(msg_freep) Worker__Watch *m =
-		msg_unpack(&worker__watch__descriptor, f->body, f->len);
-	_cleanup_fd_ int fd = chan_take_fd(s->w->chan);
-
-	if (!m || fd < 0)
-		return -EPROTO;
-	copier_watch(s->copier, m->pid, steal_fd(&fd));
-	return 0;
 }
 
 /* Until the job stands still and is to be saved: 1. 0: the move has failed; negative: the guest is
@@ -497,7 +485,7 @@ static int wait_command(struct source *s)
 			return 0;
 		}
 		if (f.type == WORKER_WATCH) {
-			r = watch(s, &f);
+			r = source_watch(s, &f);
 			if (r < 0)
 				return r;
 			continue;

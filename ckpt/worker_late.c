@@ -269,30 +269,31 @@ static int find_there(pid_t pid, const struct ranges *areas, struct ranges *ret)
 static int make_late(struct late *l, const struct page_owner *o, int uffd, struct ranges *late)
 {
 	_cleanup_fd_ int fd = uffd;
-	struct ranges areas = {0}, wiped = {0}, there = {0};
+	struct ranges wiped = {0}, there = {0};
+	struct areas areas = {0};
 	int r = memory_areas(o->pid, &areas);
 
 	if (r == 0)
 		r = memory_wiped(o->pid, &wiped);
 	if (r == 0)
-		r = give_now(l, o, late, &areas, true);
+		r = give_now(l, o, late, &areas.anonymous, true);
 	if (r == 0)
 		r = give_now(l, o, late, &wiped, false);
 	if (r == 0)
 		r = give_now(l, o, late, &l->used, false);
-	if (r == 0 && (late->count > MAPS_MAX || watch(fd, &areas) < 0)) {
+	if (r == 0 && (late->count > MAPS_MAX || watch(fd, &areas.anonymous) < 0)) {
 		/* Else we would wait for ourselves. */
 		fd = fd_close(fd);
 		r = page_store_give(l->d->pages, o, late);
 		ranges_done(late);
 	}
 	if (r == 0 && fd >= 0)
-		r = find_there(o->pid, &areas, &there);
+		r = find_there(o->pid, &areas.anonymous, &there);
 	if (r == 0 && fd >= 0)
 		r = give_now(l, o, late, &there, false);
 	if (r == 0 && late->count)
 		r = worker_tell_late(l->d->w, fd, o->fd, late);
-	ranges_done(&areas);
+	areas_done(&areas);
 	ranges_done(&wiped);
 	ranges_done(&there);
 	return r;

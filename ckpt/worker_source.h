@@ -67,19 +67,22 @@ int source_send(struct source *s);
 /* Sends what criu has written meanwhile. */
 int source_look(struct source *s);
 
+/* Writes the path of the job's /dev/shm as this process sees it. False: the job has none. */
+bool source_shm_path(const struct source *s, char *ret, size_t size);
+
 /* The guest has given the move up, for a reason in the frame. Returns -ECANCELED. */
 int source_given_up(struct source *s, const struct chan_frame *f);
 
 /* The job's memory (ckpt/worker_copy.c), while the job runs and when it stands still. */
 int source_copy(struct source *s);
 int source_copy_last(struct source *s);
+/* Takes the userfaultfd that comes with a WORKER_WATCH. Leaves no reason in s->err. */
+int source_watch(struct source *s, const struct chan_frame *f);
 
 int copier_new(struct copier **ret);
 struct copier *copier_free(struct copier *c);
 /* A file of pages that criu shall leave out (ckpt/hidden.h); filled by source_copy_last(). */
 int copier_hidden(const struct copier *c);
-/* Takes @uffd, by which the copier sees what the process writes. */
-void copier_watch(struct copier *c, pid_t pid, int uffd);
 uint64_t copier_bytes(const struct copier *c); /* sent */
 
 #endif

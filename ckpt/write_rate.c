@@ -56,14 +56,15 @@ static void draw_from_range(struct survey *s, pid_t pid, const struct range *ran
 	}
 }
 
-/* Counts the pages that ckpt/worker_copy.c would copy. */
+/* Counts the pages that a live move takes out of the downtime. */
 static void draw_from_process(struct survey *s, pid_t pid)
 {
-	_cleanup_(ranges_done) struct ranges areas = {0}, pages = {0};
+	_cleanup_(ranges_done) struct ranges pages = {0};
+	_cleanup_(areas_done) struct areas areas = {0};
 	_cleanup_fd_ int pagemap = proc_open(pid, "pagemap");
 
-	if (pagemap < 0 || memory_areas(pid, &areas) < 0 || !areas.count || memory_is_shared(pid) ||
-	    memory_pages_in(pagemap, &areas, &pages) < 0)
+	if (pagemap < 0 || memory_areas(pid, &areas) < 0 || !areas.anonymous.count ||
+	    memory_is_shared(pid) || memory_pages_in(pagemap, &areas.anonymous, &pages) < 0)
 		return;
 	for (size_t i = 0; i < pages.count; i++)
 		draw_from_range(s, pid, &pages.list[i]);

@@ -17,7 +17,7 @@ int writes_begin(int uffd)
 	return ioctl(uffd, UFFDIO_API, &api) < 0 ? -errno : 0;
 }
 
-/* Watches a mapping that is new, was moved, or belongs to another program than before. Moved pages
+/* Watches a mapping that is new or was moved. Moved pages
  * can bring old protection along (before Linux 6.13): they lose it. To protect them anew here would
  * leave marks in empty places, which count as pages. */
 static int watch(int uffd, const struct range *mapping)
@@ -73,19 +73,23 @@ static int find_in(int uffd, int pagemap, const struct range *mapping, struct ra
 
 	if (r != -EPERM)
 		return r;
-	if (watch(uffd, mapping) == 0)
+	r = watch(uffd, mapping);
+	if (r == 0)
 		return scan_all(pagemap, mapping, ret);
+	/* The memory of @uffd is gone: the process has executed another program. */
+	if (r == -ENOMEM)
+		return -ESRCH;
 	/* A mapping that cannot be watched counts as written each time. */
 	return memory_pages(pagemap, mapping->start, mapping->end, ret);
 }
 
 int writes_find(int uffd, pid_t pid, int pagemap, struct ranges *ret)
 {
-	struct ranges mappings = {0};
-	int r = memory_mappings(pid, &mappings);
+	struct areas areas = {0};
+	int r = memory_areas(pid, &areas);
 
-	for (size_t i = 0; r == 0 && i < mappings.count; i++)
-		r = find_in(uffd, pagemap, &mappings.list[i], ret);
-	ranges_done(&mappings);
+	for (size_t i = 0; r == 0 && i < areas.anonymous.count; i++)
+		r = find_in(uffd, pagemap, &areas.anonymous.list[i], ret);
+	areas_done(&areas);
 	return r;
 }

@@ -15,7 +15,8 @@ int writes_begin(int uffd);
 
 /* Finds the pages with contents that were written since the last call, or may have been; at first
  * these are all. Only while no thread of the process runs: what a device or another process is
- * about to write into a page would be missed. Adds to @ret; 0 or negative. */
+ * about to write into a page would be missed. Adds to @ret; 0 or negative. After an error, as when
+ * the process has executed another program, @uffd is of no more use. */
 int writes_find(int uffd, pid_t pid, int pagemap, struct ranges *ret);
 
 #endif

@@ -45,10 +45,10 @@ static void thaw(struct guest *g)
 }
 
 /* While its memory is copied, the job stands still for a moment now and then. */
-static void pause_job(struct guest *g)
+static void pause_job(struct guest *g, pid_t unwatched)
 {
 	g->move.paused = true;
-	watch_pause(g->move.engine, g->cgroup, &g->waits);
+	watch_pause(g->move.engine, g->cgroup, &g->waits, unwatched);
 }
 
 static void go_on(struct guest *g)
@@ -256,6 +256,8 @@ static void copy(struct guest *g)
 	const struct engine_dump d = {
 		.init = g->init,
 		.cgroup = g->cgroup,
+		.mounts = g->container.mounts,
+		.mount_count = g->container.mount_count,
 		.address = mv->address,
 		.port = mv->port,
 		.token = mv->token,
@@ -466,7 +468,7 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 		tell_progress(g, ev);
 		break;
 	case ENGINE_PAUSE:
-		pause_job(g);
+		pause_job(g, ev->pid);
 		break;
 	case ENGINE_GO_ON:
 		go_on(g);

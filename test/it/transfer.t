@@ -1,13 +1,13 @@
 #!/bin/bash
 # How a job's memory crosses the link, judged by the bytes that the destination's network card receives.
-# everyday: equal pages travel once, a slow link compresses, the destination reserves memory
+# everyday: equal pages travel once, a slow link compresses, the destination reserves memory, every kind of memory travels before the freeze
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem 512M; fi
 unbalanced
 needs_fail_points
 on_exit 'lab net n1 heal; each_node_up rm -rf /run/mosix-fail'
-lab push n1 "$test_dir/../payload/fill.py" "$job_base/fill.py"
+for program in fill.py mappings.py; do lab push n1 "$test_dir/../payload/$program" "$job_base/$program"; done
 
 start() { # NAME NODE KIND MIB
 	job_dir "$1"
@@ -49,11 +49,56 @@ fast_writer() {
 try "a job that writes faster than the link moves, and its user is warned" fast_writer
 lab net n1 heal
 
+hold() { lab sh "$1" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.$0' "$2"; } # NODE POINT
+held() { wait_for 20 lab sh "$1" test -e "/run/mosix-fail/ckpt.$2.reached"; }                         # NODE POINT
+
+# moves_at_once NAME: the move of the job from n2 is held before the freeze, and needs the link for little more
+moves_at_once() {
+	local before
+	before=$(received_mib n1)
+	lab sh n2 rm -r /run/mosix-fail
+	wait $!
+	assert_between $(($(received_mib n1) - before)) 0 12 "MiB that the link carried from the freeze on"
+	ends_well "$1"
+}
+
+copied_early() { # KIND
+	job_dir "$1"
+	job_start "$1" -n n2 -- "$job_base/mappings.py $1 32"
+	wait_for 30 job_more_lines "$1" 0
+	hold n2 before-freeze
+	lab sh n1 mosixctl migrate "$(job_id "$1")" n1 &
+	held n2 before-freeze
+	lab sh n2 pkill -USR1 -u "$job_user" -f "python3 $job_base/mappings.py $1 "
+	wait_for 10 job_more_lines "$1" 1
+	moves_at_once "$1"
+}
+for kind in anonymous memfd system-v shm deleted-shm private-file; do
+	try "a mapping travels before the freeze, and its last changes follow: $kind" copied_early $kind
+done
+
+started_meanwhile() {
+	job_dir late
+	job_start late -n n2 -- "bash -c 'echo; until [ -e go ]; do sleep 0.05; done; exec $job_base/fill.py noise 32'"
+	wait_for 30 job_more_lines late 0
+	hold n2 copied
+	hold n2 before-freeze
+	lab sh n1 mosixctl migrate "$(job_id late)" n1 &
+	held n2 copied
+	lab sh n1 touch "$job_base/work/late/go"
+	wait_for 30 job_more_lines late 1
+	lab sh n2 rm /run/mosix-fail/ckpt.copied
+	held n2 before-freeze
+	lab sh n2 sh -c 'grep -q "^VmFlags:.* uw" /proc/$(pgrep -u $0 -f "python3 .*fill.py noise")/smaps' "$job_user"
+	moves_at_once late
+}
+try "a large program that starts during the copy is tracked and copied, too" started_meanwhile
+
 copies_at() { # NICE NODE COMMAND...: the command makes the job leave NODE
 	local nice
-	lab sh "$2" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.copied'
+	hold "$2" copied
 	lab sh "${@:2}" &
-	wait_for 20 lab sh "$2" test -e /run/mosix-fail/ckpt.copied.reached
+	held "$2" copied
 	nice=$(lab sh "$2" ps -C mosix-ckpt -o ni=,args= | awk '/ source / { print $1 }')
 	lab sh "$2" rm -r /run/mosix-fail
 	wait $!
@@ -82,10 +127,10 @@ reserved() {
 	[ -z "$sanitizers" ] || skip "sanitizers need the memory of such small nodes themselves"
 	start first n3 zeros 240
 	start second n4 zeros 240
-	lab sh n2 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.reserved'
+	hold n2 reserved
 	lab sh n1 mosixctl migrate "$(job_id first)" n2 &
 	move=$!
-	wait_for 20 lab sh n2 test -e /run/mosix-fail/ckpt.reserved.reached
+	held n2 reserved
 	refused second live
 	refused second stop
 	lab sh n2 sh -c 'kill -KILL $(pgrep -o -x mosix-ckpt) && rm -r /run/mosix-fail'

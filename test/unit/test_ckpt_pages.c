@@ -68,22 +68,24 @@ static void own_pages(void **state)
 		mmap(NULL, AREA, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	int pagemap = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
 	const uint64_t start = (uintptr_t)mem;
-	struct ranges areas = {0}, pages = {0};
+	struct ranges pages = {0};
+	struct areas areas = {0};
 
 	(void)state;
 	assert_true(mem != MAP_FAILED && shared != MAP_FAILED && pagemap >= 0);
 	madvise(mem, AREA, MADV_NOHUGEPAGE);
 	mem[PAGE_SIZE] = mem[3 * PAGE_SIZE] = mem[4 * PAGE_SIZE] = 1;
 	assert_int_equal(memory_areas(getpid(), &areas), 0);
-	assert_true(covers(&areas, mem, AREA));
-	assert_false(covers(&areas, shared, PAGE_SIZE));
+	assert_true(covers(&areas.anonymous, mem, AREA));
+	assert_false(covers(&areas.anonymous, shared, PAGE_SIZE));
+	assert_false(covers(&areas.of_files, shared, PAGE_SIZE));
 	assert_int_equal(memory_pages(pagemap, start, start + AREA, &pages), 0);
 	assert_int_equal(pages.count, 2);
 	assert_int_equal(pages.list[0].start, start + PAGE_SIZE);
 	assert_int_equal(pages.list[0].end, start + 2 * PAGE_SIZE);
 	assert_int_equal(pages.list[1].start, start + 3 * PAGE_SIZE);
 	assert_int_equal(pages.list[1].end, start + 5 * PAGE_SIZE);
-	ranges_done(&areas);
+	areas_done(&areas);
 	ranges_done(&pages);
 	close(pagemap);
 	munmap(mem, AREA);

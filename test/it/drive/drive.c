@@ -207,7 +207,7 @@ static void on_event(struct move *m, struct end *e, const struct engine_event *e
 		m->copied = true;
 		break;
 	case ENGINE_PAUSE:
-		watch_pause(m->src.en, m->from->cgroup, &waits);
+		watch_pause(m->src.en, m->from->cgroup, &waits, ev->pid);
 		break;
 	case ENGINE_GO_ON:
 		if (watch_go_on(m->from->cgroup, &waits) < 0)

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The state of a copy of a job's memory. worker_copy.c runs its rounds, and worker_pages.c sends
+ * the pages of each process.
+ */
+#ifndef MOSIX_CKPT_WORKER_COPY_H
+#define MOSIX_CKPT_WORKER_COPY_H
+
+#include "ckpt/hidden.h"
+#include "ckpt/memory.h"
+#include "ckpt/page_batch.h"
+#include "ckpt/page_sums.h"
+#include "ckpt/shared_memory.h"
+#include "ckpt/worker_source.h"
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#define COPY_CHUNK (1u << 20) /* bytes that are read at a time */
+
+struct copied_process {
+	pid_t pid;
+	uint64_t start;  /* of the process: numbers are used again */
+	uint64_t number; /* in the job's pid namespace */
+	struct page_sums *sums;
+	int memory;            /* its file in /proc, while it is copied */
+	int uffd;              /* finds written pages; -1: hashes of all pages are compared */
+	bool asked;            /* the worker has asked the guest for @uffd */
+	struct ranges written; /* anonymous pages that were found written, and not sent since */
+	bool scanned;          /* @written is complete in this round; else all pages are compared */
+	bool left_to_criu;     /* criu saves all of its private memory */
+	struct ranges map;     /* in the last round: the pages that the destination gives it */
+	UT_hash_handle hh;
+};
+
+struct copier {
+	struct copied_process *processes;
+	struct shared_areas shared; /* of this round */
+	dev_t shm_dev;              /* of the job's /dev/shm; 0: not known */
+	uint8_t *chunk;
+	struct page_batch *batch;
+	uint64_t sent;        /* bytes of memory, however few of them the wire carried */
+	uint64_t left;        /* bytes to look at in this round, about */
+	uint32_t round;       /* from 1 on */
+	int64_t sending_usec; /* in this round */
+	int64_t next_usec;    /* when the bandwidth allows more */
+	int64_t told_ms;
+	struct hidden_list hidden;
+	bool last; /* the job stands still */
+};
+
+/* Both return 0 or negative. */
+
+/* Queues the changed pages of a process, and in the last round its map. */
+int copy_process(struct source *s, struct copied_process *p);
+/* Sends what is queued. */
+int copy_flush(struct source *s);
+
+#endif
