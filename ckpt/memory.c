@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "ckpt/pagemap.h"
 #include "common/cleanup.h"
@@ -16,6 +17,8 @@
 #include "common/proc_maps.h"
 
 #define REGIONS 1024
+#define ENTRIES 4096u /* of /proc/PID/pagemap that are read at a time */
+#define ENTRY_EXCLUSIVE (UINT64_C(1) << 56)
 
 static int append(struct ranges *r, uint64_t start, uint64_t end)
 {
@@ -60,8 +63,18 @@ static int by_start(const void *a, const void *b)
 
 void ranges_sort(struct ranges *r)
 {
-	if (r->count)
-		qsort(r->list, r->count, sizeof(*r->list), by_start);
+	size_t last = 0;
+
+	if (!r->count)
+		return;
+	qsort(r->list, r->count, sizeof(*r->list), by_start);
+	for (size_t i = 1; i < r->count; i++) {
+		if (r->list[i].start > r->list[last].end)
+			r->list[++last] = r->list[i];
+		else if (r->list[i].end > r->list[last].end)
+			r->list[last].end = r->list[i].end;
+	}
+	r->count = last + 1;
 }
 
 int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
@@ -192,6 +205,37 @@ int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ra
 	for (size_t i = 0; r == 0 && i < areas->count; i++)
 		r = find_pages(pagemap, areas->list[i].start, areas->list[i].end,
 			       PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
+	return r;
+}
+
+static int add_exclusive(int pagemap, const struct range *range, struct ranges *ret)
+{
+	uint64_t entries[ENTRIES];
+	int r = 0;
+
+	for (uint64_t at = range->start; r == 0 && at < range->end;) {
+		const size_t count = MIN((range->end - at) / PAGE_SIZE, ENTRIES);
+		const ssize_t n = pread(pagemap, entries, count * sizeof(*entries),
+					(off_t)(at / PAGE_SIZE * sizeof(*entries)));
+
+		if (n <= 0)
+			return n < 0 ? -errno : -ESRCH;
+		for (size_t i = 0; r == 0 && i < (size_t)n / sizeof(*entries); i++, at += PAGE_SIZE)
+			if (entries[i] & ENTRY_EXCLUSIVE)
+				r = ranges_add(ret, at, at + PAGE_SIZE);
+	}
+	return r;
+}
+
+int memory_keep_exclusive(int pagemap, struct ranges *pages)
+{
+	struct ranges exclusive = {0};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < pages->count; i++)
+		r = add_exclusive(pagemap, &pages->list[i], &exclusive);
+	ranges_done(pages);
+	*pages = exclusive;
 	return r;
 }
 

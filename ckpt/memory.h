@@ -29,7 +29,7 @@ int ranges_add(struct ranges *r, uint64_t start, uint64_t end);
 void ranges_done(struct ranges *r);
 uint64_t ranges_bytes(const struct ranges *r);
 int ranges_copy(struct ranges *ret, const struct ranges *from);
-/* By where they begin. */
+/* Puts the ranges in ascending order, and joins those that touch or overlap. */
 void ranges_sort(struct ranges *r);
 /* Divides @a into what is in @b, too, and what is not. Both are in ascending order. Adds to the
  * results; 0 or -ENOMEM. */
@@ -55,6 +55,8 @@ int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
 int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* The same for @areas that map files: finds the pages of which the process has its own copy. */
 int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret);
+/* Removes from @pages those that another process has, too, and those that are swapped out. */
+int memory_keep_exclusive(int pagemap, struct ranges *pages);
 /* Pages of [start, end) that count as there to userfaultfd(2): also those that read as zeros and
  * take no memory. */
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
@@ -63,7 +65,8 @@ int memory_wiped(pid_t pid, struct ranges *ret);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share
  * counts 1/n. */
 uint64_t memory_share(pid_t pid);
-/* Most pages are shared with other processes since a fork. */
+/* True if the process would take over a tenth more memory without the pages that it shares since a
+ * fork. */
 bool memory_is_shared(pid_t pid);
 
 #endif

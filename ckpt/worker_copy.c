@@ -115,15 +115,13 @@ static struct copied_process *find_process(struct copier *c, pid_t pid, struct p
 	return p || c->last ? p : add_process(c, pid, ret->start);
 }
 
-/* criu lets a parent and its children share at the destination what they share here. So it has to
- * save both. */
-static void leave_to_criu(struct copier *c, pid_t pid)
+static void note_fork(struct copier *c, pid_t pid)
 {
 	struct copied_process *p;
 
 	HASH_FIND_INT(c->processes, &pid, p);
 	if (p)
-		p->left_to_criu = true;
+		p->forked = true;
 }
 
 static int copy_one(struct source *s, pid_t pid)
@@ -131,10 +129,11 @@ static int copy_one(struct source *s, pid_t pid)
 	struct proc_stat st;
 	struct copied_process *p = find_process(s->copier, pid, &st);
 
-	if (!p)
+	/* A job can have thousands of small processes, and criu saves those anyway. */
+	if (!p || (s->copier->last && !p->has_sent))
 		return 0;
 	if (!s->copier->last)
-		p->left_to_criu = memory_is_shared(pid);
+		p->forked = memory_is_shared(pid);
 	return copy_process(s, p);
 }
 
@@ -145,7 +144,7 @@ static void look_for_new(struct copier *c, const pid_t *list, int count)
 
 	for (int i = 0; i < count; i++) {
 		if (!find_process(c, list[i], &st) && memory_is_shared(list[i]))
-			leave_to_criu(c, st.parent);
+			note_fork(c, st.parent);
 	}
 }
 

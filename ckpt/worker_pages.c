@@ -67,7 +67,7 @@ static int flush_if_full(struct source *s)
 	return page_batch_is_full(s->copier->batch) ? copy_flush(s) : 0;
 }
 
-static int send_page(struct source *s, const struct copied_process *p, uint64_t address,
+static int send_page(struct source *s, struct copied_process *p, uint64_t address,
 		     const uint8_t *page)
 {
 	struct copier *c = s->copier;
@@ -78,6 +78,7 @@ static int send_page(struct source *s, const struct copied_process *p, uint64_t 
 	else
 		page_batch_add_page(c->batch, p->number, address, page);
 	c->sent += PAGE_SIZE;
+	p->has_sent = true;
 	return flush_if_full(s);
 }
 
@@ -177,22 +178,49 @@ static int leave_out(struct copier *c, struct copied_process *p, const struct ra
 	return r < 0 ? r : ranges_copy(&p->map, &sent);
 }
 
+/* Written pages outside of @pages stay on the list: a later round may need them. */
+static int copy_written_in(struct source *s, struct copied_process *p, const struct ranges *pages)
+{
+	_cleanup_(ranges_done) struct ranges now = {0}, later = {0};
+	int r;
+
+	ranges_sort(&p->written);
+	r = ranges_split(&p->written, pages, &now, &later);
+	if (r == 0)
+		r = copy_ranges(s, p, &now);
+	if (r < 0)
+		return r;
+	p->written.count = 0;
+	return ranges_copy(&p->written, &later);
+}
+
+/* Finds the pages of the process's own that the destination is to give it. */
+static int find_private(const struct copied_process *p, struct ranges *ret_anonymous,
+			struct ranges *ret_of_files)
+{
+	_cleanup_(areas_done) struct areas areas = {0};
+	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+	int r = pagemap < 0 ? -ESRCH : memory_areas(p->pid, &areas);
+
+	if (r == 0)
+		r = memory_pages_in(pagemap, &areas.anonymous, ret_anonymous);
+	if (r == 0)
+		r = memory_changed_file_pages(pagemap, &areas.of_files, ret_of_files);
+	if (r == 0 && p->forked)
+		r = memory_keep_exclusive(pagemap, ret_anonymous);
+	if (r == 0 && p->forked)
+		r = memory_keep_exclusive(pagemap, ret_of_files);
+	return r;
+}
+
 static int copy_private(struct source *s, struct copied_process *p)
 {
 	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
-	_cleanup_(areas_done) struct areas areas = {0};
-	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 	struct copier *c = s->copier;
-	int r = pagemap < 0 ? -ESRCH : memory_areas(p->pid, &areas);
+	int r = find_private(p, &anonymous, &of_files);
 
-	if (r == 0 && (!p->scanned || c->last))
-		r = memory_pages_in(pagemap, &areas.anonymous, &anonymous);
 	if (r == 0)
-		r = memory_changed_file_pages(pagemap, &areas.of_files, &of_files);
-	if (r == 0)
-		r = copy_ranges(s, p, p->scanned ? &p->written : &anonymous);
-	if (r == 0 && p->scanned)
-		ranges_done(&p->written);
+		r = p->scanned ? copy_written_in(s, p, &anonymous) : copy_ranges(s, p, &anonymous);
 	if (r == 0)
 		r = copy_ranges(s, p, &of_files);
 	if (r == 0 && c->last)
@@ -217,7 +245,7 @@ static int copy_shared(struct source *s, struct copied_process *p, const struct 
 static int copy_memory(struct source *s, struct copied_process *p)
 {
 	const struct shared_areas *shared = &s->copier->shared;
-	int r = p->left_to_criu ? 0 : copy_private(s, p);
+	int r = copy_private(s, p);
 
 	for (size_t i = 0; r == 0 && i < shared->count; i++) {
 		if (shared->list[i].mapping.pid == p->pid)

@@ -64,7 +64,8 @@ static void draw_from_process(struct survey *s, pid_t pid)
 	_cleanup_fd_ int pagemap = proc_open(pid, "pagemap");
 
 	if (pagemap < 0 || memory_areas(pid, &areas) < 0 || !areas.anonymous.count ||
-	    memory_is_shared(pid) || memory_pages_in(pagemap, &areas.anonymous, &pages) < 0)
+	    memory_pages_in(pagemap, &areas.anonymous, &pages) < 0 ||
+	    (memory_is_shared(pid) && memory_keep_exclusive(pagemap, &pages) < 0))
 		return;
 	for (size_t i = 0; i < pages.count; i++)
 		draw_from_range(s, pid, &pages.list[i]);

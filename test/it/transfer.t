@@ -52,13 +52,13 @@ lab net n1 heal
 hold() { lab sh "$1" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.$0' "$2"; } # NODE POINT
 held() { wait_for 20 lab sh "$1" test -e "/run/mosix-fail/ckpt.$2.reached"; }                         # NODE POINT
 
-# moves_at_once NAME: the move of the job from n2 is held before the freeze, and needs the link for little more
+# moves_at_once NAME: the move of the job from n2 is held before the freeze, and will not send its 32 MiB again
 moves_at_once() {
 	local before
 	before=$(received_mib n1)
 	lab sh n2 rm -r /run/mosix-fail
 	wait $!
-	assert_between $(($(received_mib n1) - before)) 0 12 "MiB that the link carried from the freeze on"
+	assert_between $(($(received_mib n1) - before)) 0 30 "MiB that the link carried from the freeze on"
 	ends_well "$1"
 }
 
@@ -73,7 +73,7 @@ copied_early() { # KIND
 	wait_for 10 job_more_lines "$1" 1
 	moves_at_once "$1"
 }
-for kind in anonymous memfd system-v shm deleted-shm private-file; do
+for kind in anonymous memfd system-v shm deleted-shm private-file private-after-fork; do
 	try "a mapping travels before the freeze, and its last changes follow: $kind" copied_early $kind
 done
 

@@ -36,6 +36,17 @@ def system_v():
     return (ctypes.c_char * size).from_address(libc.shmat(libc.shmget(0, size, 0o600), None, 0))
 
 
+def after_fork():
+    """This process shares 8 MiB with a child before it maps its own memory."""
+    global inherited
+    inherited = b"x" * (8 * MIB)
+    ends, lifeline = os.pipe()
+    if os.fork() == 0:
+        os.close(lifeline)
+        os._exit(len(os.read(ends, 1)))
+    return mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE)
+
+
 kinds = {
     "anonymous": lambda: mmap.mmap(-1, size),
     "memfd": lambda: of_file(os.memfd_create("memory")),
@@ -43,6 +54,7 @@ kinds = {
     "shm": lambda: of_path("/dev/shm/memory"),
     "deleted-shm": lambda: of_path("/dev/shm/memory", delete=True),
     "private-file": lambda: of_path("memory", flags=mmap.MAP_PRIVATE),
+    "private-after-fork": after_fork,
 }
 
 
@@ -57,14 +69,14 @@ def change(target, turn):
         target[n * MIB + turn * 4096:n * MIB + turn * 4096 + 4] = b"turn"
 
 
-memory, turns = kinds[kind](), 0
-fill(memory)
 signals = [signal.SIGUSR1, signal.SIGTERM]
 signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+memory, turns = kinds[kind](), 0
+fill(memory)
 print("ready", flush=True)
 while signal.sigwait(signals) == signal.SIGUSR1:
     turns += 1
-    if kind == "private-file":
+    if kind.startswith("private"):
         change(memory, turns)
     elif os.fork() == 0:
         change(memory, turns)

@@ -278,13 +278,24 @@ static void divided(void **state)
 	ranges_done(&rest);
 }
 
+static void sorted(void **state)
+{
+	struct range list[] = {{40, 50}, {0, 30}, {5, 10}, {30, 35}, {45, 60}};
+	static const struct range want[] = {{0, 35}, {40, 60}};
+	struct ranges r = {list, 5, 5};
+
+	(void)state;
+	ranges_sort(&r);
+	assert_int_equal(r.count, 2);
+	assert_memory_equal(r.list, want, sizeof(want));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(on_demand),
-		cmocka_unit_test(in_passing),
-		cmocka_unit_test(while_it_moves),
-		cmocka_unit_test(divided),
+		cmocka_unit_test(on_demand),      cmocka_unit_test(in_passing),
+		cmocka_unit_test(while_it_moves), cmocka_unit_test(divided),
+		cmocka_unit_test(sorted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
