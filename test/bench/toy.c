@@ -4,12 +4,14 @@
  * starts idle children, and then changes MB_PER_S of its pages, some in each millisecond. At
  * SIGTERM it checks all memory and prints the longest gap between two ticks in microseconds.
  *
- * usage: toy MIB MB_PER_S PROCESSES
+ * usage: toy private|shared MIB MB_PER_S PROCESSES
  */
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
@@ -58,14 +60,16 @@ int main(int argc, char **argv)
 	uint64_t *mem, last, rate, gap = 0, writes = 0, due = 0;
 	size_t pages;
 
-	if (argc != 4)
+	if (argc != 5)
 		return 2;
-	pages = strtoul(argv[1], NULL, 10) * 256;
-	rate = strtoul(argv[2], NULL, 10);
-	for (int i = 1; i < atoi(argv[3]); i++)
+	pages = strtoul(argv[2], NULL, 10) * 256;
+	rate = strtoul(argv[3], NULL, 10);
+	for (int i = 1; i < atoi(argv[4]); i++)
 		start_child();
-	mem = calloc(pages, PAGE_WORDS * sizeof(*mem));
-	if (!mem || !pages)
+	mem = mmap(NULL, pages * PAGE_WORDS * sizeof(*mem), PROT_READ | PROT_WRITE,
+		   MAP_ANONYMOUS | (strcmp(argv[1], "shared") == 0 ? MAP_SHARED : MAP_PRIVATE), -1,
+		   0);
+	if (mem == MAP_FAILED)
 		return 1;
 	for (size_t i = 0; i < pages * PAGE_WORDS; i++)
 		mem[i] = word_after(i, 0, pages);
