@@ -53,6 +53,38 @@ stormy() {
 }
 try "memory that changes in every way comes back right" stormy
 
+shared_memory() {
+	new_directory
+	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved ../../payload/mappings.py shm 24)
+	wait_for 30 job_more_lines "$name" 0
+	next_checkpoint
+	here mosixctl kill -USR1 "$job"
+	wait_for 10 job_more_lines "$name" 1
+	next_checkpoint
+	kill_job
+	assert_between "$(here stat -L -c %s saved)" 1 $((12 << 20)) "bytes of a later checkpoint"
+	restore saved -n n2
+	here mosixctl kill -TERM "$job"
+	here mosixctl wait "$job"
+}
+try "a series holds only the changes of shared memory, too" shared_memory
+
+for_scripts() {
+	ledger_start 4
+	wait_for 20 here sh -c 'mosixctl checkpoint --json "$0" saved >said' "$job"
+	here python3 -c '
+import json, os
+said = json.load(open("said"))
+assert os.path.samefile(said["file"], "saved") and said["bytes"] == os.path.getsize("saved"), said
+assert 0 < said["downtime_usec"] <= said["total_usec"], said'
+	ledger_ends_well 0
+	refused 'need --checkpoint-every' here mosix-run --keep 2 true
+	refused '--keep needs a number' here mosix-run --checkpoint-every 1m --keep 0 true
+	refused '--recover needs --detach' here mosix-run --checkpoint-every 1m --recover true
+	refused '--restore takes no program' here mosix-run --restore saved true
+}
+try "--json describes a checkpoint, and options that do not fit together are refused" for_scripts
+
 locked() { # FROM TO
 	new_directory
 	job=$(here mosix-run -d -n "$1" flock lock sh -c 'touch ready; exec sleep 1000')
