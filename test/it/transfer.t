@@ -64,7 +64,7 @@ moves_at_once() {
 
 copied_early() { # KIND
 	job_dir "$1"
-	job_start "$1" -n n2 -- "$job_base/mappings.py $1 32"
+	job_start "$1" -n n2 -- "$job_base/mappings.py $1 32 100" # its last page is incomplete
 	wait_for 30 job_more_lines "$1" 0
 	hold n2 before-freeze
 	lab sh n1 mosixctl migrate "$(job_id "$1")" n1 &

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""usage: mappings.py KIND MIB
+"""usage: mappings.py KIND MIB [MORE_BYTES]
 
 Maps memory of that kind, fills all but its first MiB with noise, and prints a line. At each SIGUSR1 it changes some
 pages, and prints another line; a child does that where the memory is shared. At SIGTERM it ends with status 0 if the
@@ -15,7 +15,7 @@ import sys
 
 MIB = 1 << 20
 kind, count = sys.argv[1], int(sys.argv[2])
-size = count * MIB + 100  # the last page is incomplete
+size = count * MIB + sum(map(int, sys.argv[3:]))
 
 
 def of_file(fd, **how):
