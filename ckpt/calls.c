@@ -404,8 +404,7 @@ static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
 	       code[1] == 0x05;
 }
 
-/* The call may have ended just before the freeze. Then the registers hold the program's own data.
- */
+/* The call may have ended just before the freeze. The registers then hold other data. */
 static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	if (!is_native(r) || !is_before_call(tid, r))

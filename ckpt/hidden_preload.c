@@ -26,15 +26,14 @@
 static const struct hidden *list;
 static size_t count;
 
+/* criu starts before the worker has filled the file, so an empty file is read again next time. */
 static void load(void)
 {
-	static bool loaded;
-	const char *path = loaded ? NULL : getenv(HIDDEN_ENV);
+	const char *path = list ? NULL : getenv(HIDDEN_ENV);
 	int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	struct stat st;
 	void *p;
 
-	loaded = true;
 	if (fd < 0)
 		return;
 	if (syscall(SYS_fstat, fd, &st) == 0 && st.st_size) {

@@ -65,8 +65,7 @@ int memory_wiped(pid_t pid, struct ranges *ret);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share
  * counts 1/n. */
 uint64_t memory_share(pid_t pid);
-/* True if the process would take over a tenth more memory without the pages that it shares since a
- * fork. */
+/* True if sharing pages since a fork saves the process more than a tenth of its memory. */
 bool memory_is_shared(pid_t pid);
 
 #endif

@@ -28,10 +28,9 @@ struct copied_process {
 	bool asked;            /* the worker has asked the guest for @uffd */
 	struct ranges written; /* anonymous pages that were found written, and not sent since */
 	bool scanned;          /* @written is complete in this round; else all pages are compared */
-	bool forked; /* it shares pages with its relatives; criu saves those, and shares them again
-		      */
-	bool has_sent;     /* some of its pages have travelled */
-	struct ranges map; /* in the last round: the pages that the destination gives it */
+	bool forked;           /* criu saves the pages that it shares with its relatives */
+	bool has_sent;         /* some of its pages have travelled */
+	struct ranges map;     /* in the last round: the pages that the destination gives it */
 	UT_hash_handle hh;
 };
 

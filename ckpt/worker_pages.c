@@ -163,9 +163,9 @@ static int copy_ranges(struct source *s, struct copied_process *p, const struct 
 /* ------------------------------------------------------------------ kinds of memory */
 
 /* The job stands still. Adds those of the @pages that the other node has to the process's map, and
- * hides them from criu, to which address @base is position @position of @owner. */
+ * hides them from criu as ranges of @owner, whose position 0 is at address @base. */
 static int leave_out(struct copier *c, struct copied_process *p, const struct ranges *pages,
-		     struct hidden_owner owner, uint64_t base, uint64_t position)
+		     struct hidden_owner owner, uint64_t base)
 {
 	_cleanup_(ranges_done) struct ranges sent = {0};
 	int r = 0;
@@ -173,8 +173,8 @@ static int leave_out(struct copier *c, struct copied_process *p, const struct ra
 	for (size_t i = 0; r == 0 && i < pages->count; i++)
 		r = page_sums_sent(p->sums, &pages->list[i], &sent);
 	for (size_t i = 0; r == 0 && i < sent.count; i++)
-		r = hidden_add(&c->hidden, owner, sent.list[i].start - base + position,
-			       sent.list[i].end - base + position);
+		r = hidden_add(&c->hidden, owner, sent.list[i].start - base,
+			       sent.list[i].end - base);
 	return r < 0 ? r : ranges_copy(&p->map, &sent);
 }
 
@@ -194,7 +194,7 @@ static int copy_written_in(struct source *s, struct copied_process *p, const str
 	return ranges_copy(&p->written, &later);
 }
 
-/* Finds the pages of the process's own that the destination is to give it. */
+/* Finds the private pages that can travel in rounds. */
 static int find_private(const struct copied_process *p, struct ranges *ret_anonymous,
 			struct ranges *ret_of_files)
 {
@@ -224,9 +224,9 @@ static int copy_private(struct source *s, struct copied_process *p)
 	if (r == 0)
 		r = copy_ranges(s, p, &of_files);
 	if (r == 0 && c->last)
-		r = leave_out(c, p, &anonymous, hidden_process(p->pid), 0, 0);
+		r = leave_out(c, p, &anonymous, hidden_process(p->pid), 0);
 	if (r == 0 && c->last)
-		r = leave_out(c, p, &of_files, hidden_process(p->pid), 0, 0);
+		r = leave_out(c, p, &of_files, hidden_process(p->pid), 0);
 	return r;
 }
 
@@ -238,7 +238,7 @@ static int copy_shared(struct source *s, struct copied_process *p, const struct 
 	if (r == 0)
 		r = copy_ranges(s, p, &pages);
 	if (r == 0 && s->copier->last)
-		r = leave_out(s->copier, p, &pages, a->file, a->mapping.start, a->mapping.offset);
+		r = leave_out(s->copier, p, &pages, a->file, a->mapping.start - a->mapping.offset);
 	return r;
 }
 
