@@ -47,6 +47,7 @@ static void process_free(struct copier *c, struct copied_process *p)
 	page_sums_free(p->sums);
 	ranges_done(&p->written);
 	ranges_done(&p->map);
+	areas_done(&p->areas);
 	fd_close(p->uffd);
 	free(p);
 }
@@ -171,7 +172,9 @@ static void find_written(struct copied_process *p)
 {
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 
-	p->scanned = pagemap >= 0 && writes_find(p->uffd, p->pid, pagemap, &p->written) == 0;
+	areas_done(&p->areas);
+	p->scanned = pagemap >= 0 && memory_areas(p->pid, &p->areas) == 0 &&
+		     writes_find(p->uffd, pagemap, &p->areas.anonymous, &p->written) == 0;
 	if (p->scanned)
 		return;
 	p->uffd = fd_close(p->uffd);

@@ -27,7 +27,8 @@ struct copied_process {
 	int uffd;              /* finds written pages; -1: hashes of all pages are compared */
 	bool asked;            /* the worker has asked the guest for @uffd */
 	struct ranges written; /* anonymous pages that were found written, and not sent since */
-	bool scanned;          /* @written is complete in this round; else all pages are compared */
+	struct areas areas;    /* of this round */
+	bool scanned;          /* @written is complete for @areas; else all pages are compared */
 	bool forked;           /* criu saves the pages that it shares with its relatives */
 	bool has_sent;         /* some of its pages have travelled */
 	struct ranges map;     /* in the last round: the pages that the destination gives it */

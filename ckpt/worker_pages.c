@@ -195,17 +195,20 @@ static int copy_written_in(struct source *s, struct copied_process *p, const str
 }
 
 /* Finds the private pages that can travel in rounds. */
-static int find_private(const struct copied_process *p, struct ranges *ret_anonymous,
+static int find_private(struct copied_process *p, struct ranges *ret_anonymous,
 			struct ranges *ret_of_files)
 {
-	_cleanup_(areas_done) struct areas areas = {0};
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
-	int r = pagemap < 0 ? -ESRCH : memory_areas(p->pid, &areas);
+	int r = pagemap < 0 ? -ESRCH : 0;
 
+	if (r == 0 && !p->scanned) {
+		areas_done(&p->areas);
+		r = memory_areas(p->pid, &p->areas);
+	}
 	if (r == 0)
-		r = memory_pages_in(pagemap, &areas.anonymous, ret_anonymous);
+		r = memory_pages_in(pagemap, &p->areas.anonymous, ret_anonymous);
 	if (r == 0)
-		r = memory_changed_file_pages(pagemap, &areas.of_files, ret_of_files);
+		r = memory_changed_file_pages(pagemap, &p->areas.of_files, ret_of_files);
 	if (r == 0 && p->forked)
 		r = memory_keep_exclusive(pagemap, ret_anonymous);
 	if (r == 0 && p->forked)

@@ -83,13 +83,11 @@ static int find_in(int uffd, int pagemap, const struct range *mapping, struct ra
 	return memory_pages(pagemap, mapping->start, mapping->end, ret);
 }
 
-int writes_find(int uffd, pid_t pid, int pagemap, struct ranges *ret)
+int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret)
 {
-	struct areas areas = {0};
-	int r = memory_areas(pid, &areas);
+	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < areas.anonymous.count; i++)
-		r = find_in(uffd, pagemap, &areas.anonymous.list[i], ret);
-	areas_done(&areas);
+	for (size_t i = 0; r == 0 && i < mappings->count; i++)
+		r = find_in(uffd, pagemap, &mappings->list[i], ret);
 	return r;
 }

@@ -6,17 +6,20 @@
 #ifndef MOSIX_CKPT_WRITES_H
 #define MOSIX_CKPT_WRITES_H
 
-#include <sys/types.h>
-
 #include "ckpt/memory.h"
 
 /* Takes a new userfaultfd into use. 0 or negative. */
 int writes_begin(int uffd);
 
-/* Finds the pages with contents that were written since the last call, or may have been; at first
- * these are all. Only while no thread of the process runs: what a device or another process is
- * about to write into a page would be missed. Adds to @ret; 0 or negative. After an error, as when
- * the process has executed another program, @uffd is of no more use. */
-int writes_find(int uffd, pid_t pid, int pagemap, struct ranges *ret);
+/*
+ * Finds the pages with contents in @mappings that were written since the last call, or may have
+ * been; at first these are all. No thread of the process may run, or the scan would miss what a
+ * device or another process is about to write. Adds to @ret; 0 or negative. After an error, as when
+ * the process has executed another program, @uffd is of no more use.
+ *
+ * The call can make the kernel join a mapping with a neighbour that it has not scanned. So the
+ * result holds only for @mappings, not for a list that the caller reads afterwards.
+ */
+int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
 
 #endif

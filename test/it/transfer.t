@@ -7,7 +7,7 @@ if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem
 unbalanced
 needs_fail_points
 on_exit 'lab net n1 heal; each_node_up rm -rf /run/mosix-fail'
-for program in fill.py mappings.py; do lab push n1 "$test_dir/../payload/$program" "$job_base/$program"; done
+for program in fill.py mappings.py merges.py; do lab push n1 "$test_dir/../payload/$program" "$job_base/$program"; done
 
 start() { # NAME NODE KIND MIB
 	job_dir "$1"
@@ -62,20 +62,22 @@ moves_at_once() {
 	ends_well "$1"
 }
 
-copied_early() { # KIND
+copied_early() { # NAME PAYLOAD-COMMAND
 	job_dir "$1"
-	job_start "$1" -n n2 -- "$job_base/mappings.py $1 32 100" # its last page is incomplete
+	job_start "$1" -n n2 -- "$job_base/$2"
 	wait_for 30 job_more_lines "$1" 0
 	hold n2 before-freeze
 	lab sh n1 mosixctl migrate "$(job_id "$1")" n1 &
 	held n2 before-freeze
-	lab sh n2 pkill -USR1 -u "$job_user" -f "python3 $job_base/mappings.py $1 "
+	lab sh n2 pkill -USR1 -u "$job_user" -f "python3 $job_base/$2"
 	wait_for 10 job_more_lines "$1" 1
 	moves_at_once "$1"
 }
 for kind in anonymous memfd system-v shm deleted-shm private-file private-after-fork; do
-	try "a mapping travels before the freeze, and its last changes follow: $kind" copied_early $kind
+	try "a mapping travels before the freeze, and its last changes follow: $kind" \
+		copied_early $kind "mappings.py $kind 32 100" # the last page is incomplete
 done
+try "a small mapping that the tracking joins with a new one keeps its last changes" copied_early merges merges.py
 
 started_meanwhile() {
 	job_dir late

@@ -81,13 +81,16 @@ static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size
 	const struct range room = {(uintptr_t)at, (uintptr_t)at + AREA};
 	const struct ranges here = {(struct range *)&room, 1, 1};
 	struct ranges all = {0}, ours = {0}, rest = {0};
+	struct areas areas = {0};
 	char path[40];
 	int pagemap;
 	size_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/pagemap", (int)pid);
 	pagemap = open(path, O_RDONLY | O_CLOEXEC);
-	assert_int_equal(writes_find(uffd, pid, pagemap, &all), 0);
+	assert_int_equal(memory_areas(pid, &areas), 0);
+	assert_int_equal(writes_find(uffd, pagemap, &areas.anonymous, &all), 0);
+	areas_done(&areas);
 	assert_int_equal(ranges_split(&all, &here, &ours, &rest), 0);
 	ranges_done(&rest);
 	/* The scan has left no marks that count as pages. */
