@@ -115,13 +115,17 @@ lab_need() {
 		lab_up_or_end "$count" "$@"
 		wait_for 20 no_link_down || exit 1
 	fi
-	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_controls" >/dev/null
+	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_settings; $forget_controls" \
+		"$(<"$test_dir/../../conf/mosixd.conf")" >/dev/null
 	! lab sh n1 test -d /var/log/sanitizers || {
 		sanitizers=yes
 		each_node_up sh -c 'rm -f /var/log/sanitizers/*; journalctl -q --rotate --vacuum-time=1s'
 	} >/dev/null 2>&1
 }
 
+# A node runs this with the text of the installed mosixd.conf as $0: other test files change or remove that file.
+forget_settings='[ "$(cat /etc/mosix/mosixd.conf 2>/dev/null)" = "$0" ] ||
+	{ printf "%s\n" "$0" >/etc/mosix/mosixd.conf && systemctl try-reload-or-restart mosixd; }'
 # What a node runs so that it is not drained, blocked, … any more.
 forget_controls='[ ! -s /var/lib/mosix/controls ] || for c in undrain unblock unstay "balance on"; do mosixctl $c; done'
 

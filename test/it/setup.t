@@ -24,7 +24,6 @@ stop_all='systemctl -q disable --now mosixd; systemctl kill -s KILL mosixd 2>/de
 
 fresh() {
 	lab sh "$1" sh -c "$stop_all"'
-		cd /etc/mosix && [ -s mosixd.conf ] || printf "[cluster]\n#seeds =\n" >mosixd.conf # another test may have removed it
 		mkdir -p /root/before/lib && cp -a /etc/mosix /etc/fstab /root/before && cp -a /var/lib/mosix /root/before/lib
 		rm -rf --one-file-system /etc/mosix/mosix.map /etc/mosix/cluster.key /mfs
 		find /var/lib/mosix -type f ! -name speed -delete
