@@ -78,7 +78,7 @@ static int add_area(struct shared_areas *areas, const struct proc_mapping *m, st
 	return 0;
 }
 
-/* 1: no shared memory of this job can be copied. */
+/* Returns 1 if asynchronous I/O keeps all shared memory of the job out of the rounds. */
 static int look_at_mapping(void *arg, const struct proc_mapping *m)
 {
 	struct search *s = arg;

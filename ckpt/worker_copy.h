@@ -51,11 +51,9 @@ struct copier {
 	bool last; /* the job stands still */
 };
 
-/* Both return 0 or negative. */
-
-/* Queues the changed pages of a process, and in the last round its map. */
+/* Queues the changed pages of a process, and in the last round its map. 0 or negative. */
 int copy_process(struct source *s, struct copied_process *p);
-/* Sends what is queued. */
+/* Sends the queued frames. 0 or negative. */
 int copy_flush(struct source *s);
 
 #endif

@@ -109,8 +109,8 @@ static int send_changed(struct source *s, struct copied_process *p, uint64_t add
 	return r;
 }
 
-/* How many bytes are there; 0: the first page cannot be read. What the process itself may not read
- * is read through its file. */
+/* Returns the bytes read; 0: the first page is unreadable. Falls back to /proc/PID/mem for pages
+ * that the process itself may not read. */
 static ssize_t read_memory(const struct copied_process *p, uint64_t address, uint8_t *buf,
 			   size_t len)
 {
