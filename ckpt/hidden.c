@@ -3,8 +3,10 @@
 #include "ckpt/hidden.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -15,8 +17,8 @@
 
 int hidden_init(struct hidden_list *h)
 {
-	*h = (struct hidden_list){.fd = memfd_create("hidden", MFD_CLOEXEC)};
-	return h->fd < 0 ? -errno : 0;
+	*h = (struct hidden_list){.fd = memfd_create("hidden", MFD_CLOEXEC | MFD_ALLOW_SEALING)};
+	return h->fd < 0 || flock(h->fd, LOCK_EX) < 0 ? -errno : 0;
 }
 
 int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start, uint64_t end)
@@ -36,10 +38,20 @@ int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start,
 
 int hidden_publish(struct hidden_list *h)
 {
-	if (!h->count)
-		return 0;
-	qsort(h->list, h->count, sizeof(*h->list), hidden_compare);
-	return fd_write_full(h->fd, h->list, h->count * sizeof(*h->list));
+	int r = 0;
+
+	if (h->count) {
+		qsort(h->list, h->count, sizeof(*h->list), hidden_compare);
+		r = fd_write_full(h->fd, h->list, h->count * sizeof(*h->list));
+	}
+	if (r == 0 && (fcntl(h->fd, F_ADD_SEALS, F_SEAL_GROW) < 0 || flock(h->fd, LOCK_UN) < 0))
+		r = -errno;
+	return r;
+}
+
+void hidden_cancel(struct hidden_list *h)
+{
+	flock(h->fd, LOCK_UN);
 }
 
 void hidden_done(struct hidden_list *h)

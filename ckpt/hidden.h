@@ -2,6 +2,9 @@
 /*
  * Pages that were sent already, and that criu and tar shall not save again. The worker lists them
  * in a file for the library that it loads into both programs (hidden_preload.c).
+ *
+ * criu begins while the worker still sends the last pages. The worker holds a lock on the file
+ * until then, and seals the file when the list is complete.
  */
 #ifndef MOSIX_CKPT_HIDDEN_H
 #define MOSIX_CKPT_HIDDEN_H
@@ -14,7 +17,7 @@
 
 /* Names the file: an array of struct hidden in the order of hidden_compare(). A new layout needs a
  * new name here, because an upgrade can replace the library under a running worker. */
-#define HIDDEN_ENV "MOSIX_HIDDEN_RANGES"
+#define HIDDEN_ENV "MOSIX_HIDDEN_LIST"
 
 /* A process, or a file in memory. */
 struct hidden_owner {
@@ -70,6 +73,8 @@ struct hidden_list {
 int hidden_init(struct hidden_list *h);
 int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start, uint64_t end);
 int hidden_publish(struct hidden_list *h);
+/* Makes a criu that waits for the list give up. Does nothing after hidden_publish(). */
+void hidden_cancel(struct hidden_list *h);
 void hidden_done(struct hidden_list *h);
 
 struct hidden_environment {

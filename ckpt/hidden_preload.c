@@ -6,6 +6,7 @@
  */
 #include "ckpt/hidden.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -13,8 +14,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -23,26 +26,41 @@
 
 #define NAME_SIZE 256
 
+static bool loaded;
 static const struct hidden *list;
 static size_t count;
 
-/* criu starts before the worker has filled the file, so an empty file is read again next time. */
-static void load(void)
+static void map_list(int fd)
 {
-	const char *path = list ? NULL : getenv(HIDDEN_ENV);
-	int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	struct stat st;
 	void *p;
 
+	if (syscall(SYS_fstat, fd, &st) < 0 || !st.st_size)
+		return;
+	p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (p == MAP_FAILED)
+		return;
+	list = p;
+	count = (size_t)st.st_size / sizeof(*list);
+}
+
+/* Reads the list if it is complete. With @wait, first waits until the worker has completed or
+ * cancelled it, or has died. */
+static void load(bool wait)
+{
+	const char *path = loaded ? NULL : getenv(HIDDEN_ENV);
+	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	int seals;
+
+	loaded = !path;
 	if (fd < 0)
 		return;
-	if (syscall(SYS_fstat, fd, &st) == 0 && st.st_size) {
-		p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-		if (p != MAP_FAILED) {
-			list = p;
-			count = (size_t)st.st_size / sizeof(*list);
-		}
-	}
+	while (wait && flock(fd, LOCK_SH) < 0 && errno == EINTR)
+		;
+	seals = fcntl(fd, F_GET_SEALS);
+	loaded = seals > 0 && seals & F_SEAL_GROW;
+	if (loaded)
+		map_list(fd);
 	close(fd);
 }
 
@@ -81,7 +99,7 @@ static bool find_process(int fd, struct hidden_owner *ret)
 {
 	char path[NAME_SIZE], *p;
 
-	load();
+	load(false);
 	if (!count)
 		return false;
 	name_of(fd, path);
@@ -136,6 +154,40 @@ int ioctl(int fd, unsigned long request, ...)
 	return find_process(fd, &process) ? scan_rest(fd, arg, process) : pagemap_scan(fd, arg);
 }
 
+/* Keeps criu from writing into a process whose memory the worker may still read. The first process
+ * is the job's init, which has no memory that travels in rounds. */
+static bool may_change(pid_t pid)
+{
+	static pid_t init;
+
+	if (!init)
+		init = pid;
+	if (pid != init)
+		load(true);
+	return pid == init || loaded;
+}
+
+long ptrace(enum __ptrace_request request, ...)
+{
+	static long (*next)(enum __ptrace_request, ...);
+	void *address, *data;
+	va_list ap;
+	pid_t pid;
+
+	va_start(ap, request);
+	pid = va_arg(ap, pid_t);
+	address = va_arg(ap, void *);
+	data = va_arg(ap, void *);
+	va_end(ap);
+	if (request == PTRACE_POKEDATA && !may_change(pid)) {
+		errno = ECANCELED;
+		return -1;
+	}
+	if (!next)
+		*(void **)&next = dlsym(RTLD_NEXT, "ptrace");
+	return next(request, pid, address, data);
+}
+
 /* ------------------------------------------------------------------ files */
 
 /* True if the file has hidden pages. */
@@ -144,7 +196,7 @@ static bool find_file(int fd, struct hidden_owner *ret)
 	char name[NAME_SIZE];
 	struct stat st;
 
-	load();
+	load(true);
 	if (!count || syscall(SYS_fstat, fd, &st) < 0)
 		return false;
 	name_of(fd, name);

@@ -46,6 +46,7 @@ static void process_free(struct copier *c, struct copied_process *p)
 	HASH_DEL(c->processes, p);
 	page_sums_free(p->sums);
 	ranges_done(&p->written);
+	ranges_done(&p->present);
 	ranges_done(&p->map);
 	areas_done(&p->areas);
 	fd_close(p->uffd);
@@ -168,13 +169,15 @@ int source_watch(struct source *s, const struct chan_frame *f)
 }
 
 /* Adds to the pages that a round before has not sent. */
-static void find_written(struct copied_process *p)
+static void find_written(struct copied_process *p, bool last)
 {
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+	const struct ranges *mappings = &p->areas.anonymous;
 
 	areas_done(&p->areas);
 	p->scanned = pagemap >= 0 && memory_areas(p->pid, &p->areas) == 0 &&
-		     writes_find(p->uffd, pagemap, &p->areas.anonymous, &p->written) == 0;
+		     (last ? writes_find_last(pagemap, mappings, &p->written, &p->present)
+			   : writes_find(p->uffd, pagemap, mappings, &p->written)) == 0;
 	if (p->scanned)
 		return;
 	p->uffd = fd_close(p->uffd);
@@ -190,7 +193,7 @@ static bool find_all_written(struct copier *c, bool stands)
 		p->scanned = false;
 		any |= p->uffd >= 0;
 		if (stands && p->uffd >= 0)
-			find_written(p);
+			find_written(p, c->last);
 	}
 	return any;
 }
@@ -293,8 +296,6 @@ static int copy_all(struct source *s, pid_t unwatched)
 		r = copy_one(s, list[i]);
 	if (r == 0)
 		r = copy_flush(s);
-	if (r == 0 && c->last)
-		r = hidden_publish(&c->hidden);
 	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "Cannot copy the job's memory") : r;
 }
 
@@ -344,10 +345,22 @@ int source_copy(struct source *s)
 
 int source_copy_last(struct source *s)
 {
+	struct copier *c = s->copier;
 	int r;
 
-	s->copier->last = true;
-	r = copy_all(s, 0);
-	steps_add(&s->w->steps, "copied the rest");
-	return r;
+	c->last = true;
+	if (s->copies) {
+		FAIL_POINT("ckpt/last-round");
+		r = copy_all(s, 0);
+		if (r < 0)
+			return r;
+		steps_add(&s->w->steps, "copied the rest");
+	}
+	r = hidden_publish(&c->hidden);
+	return r < 0 ? err_sys(&s->err, r, "Cannot list the pages that were sent") : 0;
+}
+
+void copier_cancel(struct copier *c)
+{
+	hidden_cancel(&c->hidden);
 }

@@ -27,6 +27,7 @@ struct copied_process {
 	int uffd;              /* finds written pages; -1: hashes of all pages are compared */
 	bool asked;            /* the worker has asked the guest for @uffd */
 	struct ranges written; /* anonymous pages that were found written, and not sent since */
+	struct ranges present; /* all anonymous pages, if the last round has @scanned them */
 	struct areas areas;    /* of this round */
 	bool scanned;          /* @written is complete for @areas; else all pages are compared */
 	bool forked;           /* criu saves the pages that it shares with its relatives */

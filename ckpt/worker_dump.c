@@ -34,6 +34,7 @@
 #define GHOST_LIMIT (1u << 30) /* deleted files that are still open travel up to this size */
 #define CRIU_TIMEOUT_S 60
 #define CRIU_END_MS 60000
+#define SEIZED "query-ext-files" /* criu's notification once it holds all threads */
 #define TELL_MS 1000
 #define LOOK_MS 5 /* how often new pages are looked for */
 
@@ -109,6 +110,16 @@ bool source_shm_path(const struct source *s, char *ret, size_t size)
 	return false;
 }
 
+static int pack_shm(struct source *s)
+{
+	char path[PATH_MAX];
+
+	if (!source_shm_path(s, path, sizeof(path)))
+		return 0;
+	s->tar = shm_pack(path, s->images, copier_hidden(s->copier), &s->err);
+	return s->tar < 0 ? s->tar : 0;
+}
+
 /* tar packed /dev/shm while criu was at work. Adds the links that criu has made there since. */
 static int complete_shm(struct source *s)
 {
@@ -152,9 +163,20 @@ static int on_notify(struct source *s, const char *script)
 		return on_post_dump(s); /* no answer: this is where it is held */
 	if (strcmp(script, "pre-dump") == 0)
 		FAIL_POINT("ckpt/pre-dump");
-	if (strcmp(script, "query-ext-files") == 0 && FAIL_POINT("ckpt/seized") < 0)
+	if (strcmp(script, SEIZED) == 0 && FAIL_POINT("ckpt/seized") < 0)
 		return err_set(&s->err, -EIO, "The dump was made to fail.");
 	return criu_answer(s->criu, true);
+}
+
+/* Sends the last pages while criu looks at the job's namespaces and mappings. Both take
+ * milliseconds for each GiB. */
+static int send_rest(struct source *s)
+{
+	int r = source_copy_last(s);
+
+	if (r == 0)
+		r = pack_shm(s);
+	return r < 0 ? r : source_begin(s);
 }
 
 /* criu goes on, or puts everything back, only when it has its answer. */
@@ -164,7 +186,7 @@ static int take_notify(struct source *s, const char *script)
 
 	if (r < 0 && !s->dumped)
 		criu_answer(s->criu, false);
-	return r;
+	return r == 0 && strcmp(script, SEIZED) == 0 ? send_rest(s) : r;
 }
 
 /* The job's number of a process that is the job's. */
@@ -218,6 +240,7 @@ static void end_criu(struct source *s)
 		s->criu = criu_free(s->criu, 0);
 		return;
 	}
+	copier_cancel(s->copier);
 	criu_pause(s->criu, false);
 	if (s->dumped && !s->criu_gone)
 		criu_answer(s->criu, false);
@@ -373,16 +396,6 @@ static int check_command(const Worker__Dump *d)
 	return 0;
 }
 
-static int pack_shm(struct source *s)
-{
-	char path[PATH_MAX];
-
-	if (!source_shm_path(s, path, sizeof(path)))
-		return 0;
-	s->tar = shm_pack(path, s->images, copier_hidden(s->copier), &s->err);
-	return s->tar < 0 ? s->tar : 0;
-}
-
 static int start(struct source *s)
 {
 	int r;
@@ -401,8 +414,6 @@ static int start(struct source *s)
 	r = s->net ? 0 : source_connect(s);
 	if (r == 0)
 		r = source_state(s);
-	if (r == 0 && s->copies)
-		r = source_copy_last(s);
 	if (r < 0)
 		return r;
 	named_sockets_back(s->cmd->init, s->cmd->cgroup);
@@ -410,8 +421,7 @@ static int start(struct source *s)
 	r = request_dump(s);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot ask criu to save the job");
-	r = pack_shm(s);
-	return r < 0 ? r : source_begin(s);
+	return source_queue_extra(s);
 }
 
 static int run(struct source *s)

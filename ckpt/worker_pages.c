@@ -194,8 +194,19 @@ static int copy_written_in(struct source *s, struct copied_process *p, const str
 	return ranges_copy(&p->written, &later);
 }
 
+/* Spares a further walk through the page tables where the scan for written pages says enough. */
+static int find_anonymous(const struct copied_process *p, int pagemap, bool last,
+			  struct ranges *ret)
+{
+	if (p->scanned && last)
+		return ranges_copy(ret, &p->present);
+	if (p->scanned && !p->forked)
+		return ranges_copy(ret, &p->areas.anonymous);
+	return memory_pages_in(pagemap, &p->areas.anonymous, ret);
+}
+
 /* Finds the private pages that can travel in rounds. */
-static int find_private(struct copied_process *p, struct ranges *ret_anonymous,
+static int find_private(struct copied_process *p, bool last, struct ranges *ret_anonymous,
 			struct ranges *ret_of_files)
 {
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
@@ -206,7 +217,7 @@ static int find_private(struct copied_process *p, struct ranges *ret_anonymous,
 		r = memory_areas(p->pid, &p->areas);
 	}
 	if (r == 0)
-		r = memory_pages_in(pagemap, &p->areas.anonymous, ret_anonymous);
+		r = find_anonymous(p, pagemap, last, ret_anonymous);
 	if (r == 0)
 		r = memory_changed_file_pages(pagemap, &p->areas.of_files, ret_of_files);
 	if (r == 0 && p->forked)
@@ -220,7 +231,7 @@ static int copy_private(struct source *s, struct copied_process *p)
 {
 	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
 	struct copier *c = s->copier;
-	int r = find_private(p, &anonymous, &of_files);
+	int r = find_private(p, c->last, &anonymous, &of_files);
 
 	if (r == 0)
 		r = p->scanned ? copy_written_in(s, p, &anonymous) : copy_ranges(s, p, &anonymous);

@@ -125,7 +125,7 @@ double source_link_speed(const struct source *s)
 	return (double)info.tcpi_delivery_rate;
 }
 
-static int queue_extra(struct source *s)
+int source_queue_extra(struct source *s)
 {
 	const struct open_files_job job = {s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
 					   s->cmd->n_mounts, NULL};
@@ -138,6 +138,9 @@ static int queue_extra(struct source *s)
 	size_t len;
 	int r;
 
+	r = xfer_sender_new(&s->tx, s->net, s->images);
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot send the job's images");
 	r = extra_save(&job, &time, &extra, &len);
 	if (r == 0)
 		r = xfer_sender_blob(s->tx, XFER_EXTRA, extra, len);
@@ -171,15 +174,9 @@ int source_state(struct source *s)
 
 int source_begin(struct source *s)
 {
-	int r;
-
 	s->phase = SENDING;
 	s->net_events = POLLIN;
-	r = xfer_sender_new(&s->tx, s->net, s->images);
-	if (r < 0)
-		return err_sys(&s->err, r, "Cannot send the job's images");
-	r = queue_extra(s);
-	return r < 0 ? r : source_send(s);
+	return source_send(s);
 }
 
 static int tell_progress(struct source *s)

@@ -58,7 +58,9 @@ double source_link_speed(const struct source *s);
 int source_write(struct source *s, const void *data, size_t len);
 /* The job stands still: lets the other node prepare. */
 int source_state(struct source *s);
-/* criu begins to write images. */
+/* Queues what criu does not save. Must read it before criu touches the job. */
+int source_queue_extra(struct source *s);
+/* Begins to send images, behind the last pages. */
 int source_begin(struct source *s);
 /* Something happened on the connection. */
 int source_on_net(struct source *s);
@@ -83,6 +85,8 @@ int copier_new(struct copier **ret);
 struct copier *copier_free(struct copier *c);
 /* A file of pages that criu shall leave out (ckpt/hidden.h); filled by source_copy_last(). */
 int copier_hidden(const struct copier *c);
+/* Makes a criu that waits for that file give up. */
+void copier_cancel(struct copier *c);
 uint64_t copier_bytes(const struct copier *c); /* sent */
 
 #endif

@@ -22,4 +22,9 @@ int writes_begin(int uffd);
  */
 int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
 
+/* Does the same for the last time, so it protects nothing. In the same walk through the page tables
+ * it adds all pages with contents to @ret_all. */
+int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
+		     struct ranges *ret_all);
+
 #endif

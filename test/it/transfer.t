@@ -96,6 +96,24 @@ started_meanwhile() {
 }
 try "a large program that starts during the copy is tracked and copied, too" started_meanwhile
 
+criu_waits() { lab sh n2 sh -c 'grep -q lock /proc/$(pgrep -x criu)/wchan'; }
+last_round_fails() { # NAME NODE: the worker there dies
+	local move
+	start "$1" n2 restless 32
+	hold n2 last-round
+	lab sh n1 mosixctl migrate "$(job_id "$1")" n1 &
+	move=$!
+	held n2 last-round
+	wait_for 20 criu_waits
+	lab sh "$2" pkill -KILL -x mosix-ckpt
+	lab sh n2 rm -r /run/mosix-fail
+	fails wait "$move"
+	job_move "$1" n3
+	ends_well "$1"
+}
+try "criu waits for the last round; the job goes on if the source's worker dies then" last_round_fails source n2
+try "... or the destination's" last_round_fails destination n1
+
 copies_at() { # NICE NODE COMMAND...: the command makes the job leave NODE
 	local nice
 	hold "$2" copied

@@ -75,12 +75,24 @@ static size_t count(const struct ranges *r)
 	return n;
 }
 
+static size_t count_in(const struct ranges *pages, const struct ranges *area)
+{
+	struct ranges inside = {0}, outside = {0};
+	size_t n;
+
+	assert_int_equal(ranges_split(pages, area, &inside, &outside), 0);
+	n = count(&inside);
+	ranges_done(&inside);
+	ranges_done(&outside);
+	return n;
+}
+
 /* How many pages at @at were written, and the first of them. @there: that have contents. */
 static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size_t *first)
 {
 	const struct range room = {(uintptr_t)at, (uintptr_t)at + AREA};
 	const struct ranges here = {(struct range *)&room, 1, 1};
-	struct ranges all = {0}, ours = {0}, rest = {0};
+	struct ranges all = {0}, ours = {0}, rest = {0}, last = {0}, present = {0};
 	struct areas areas = {0};
 	char path[40];
 	int pagemap;
@@ -89,6 +101,7 @@ static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size
 	snprintf(path, sizeof(path), "/proc/%d/pagemap", (int)pid);
 	pagemap = open(path, O_RDONLY | O_CLOEXEC);
 	assert_int_equal(memory_areas(pid, &areas), 0);
+	assert_int_equal(writes_find_last(pagemap, &areas.anonymous, &last, &present), 0);
 	assert_int_equal(writes_find(uffd, pagemap, &areas.anonymous, &all), 0);
 	areas_done(&areas);
 	assert_int_equal(ranges_split(&all, &here, &ours, &rest), 0);
@@ -98,6 +111,10 @@ static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size
 	assert_int_equal(count(&rest), there);
 	*first = ours.count ? (ours.list[0].start - room.start) / PAGE_SIZE : 0;
 	n = count(&ours);
+	assert_int_equal(count_in(&last, &here), n);
+	assert_int_equal(count_in(&present, &here), there);
+	ranges_done(&last);
+	ranges_done(&present);
 	ranges_done(&all);
 	ranges_done(&ours);
 	ranges_done(&rest);
