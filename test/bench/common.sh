@@ -19,10 +19,10 @@ await() {
 	done
 }
 
-# bench_lab N: a lab of its own, ended at the end unless it was up before or KEEP is set
+# bench_lab N [OPTION...]: a lab of its own, ended at the end unless it was up before or KEEP is set
 bench_lab() {
 	lab ls >/dev/null 2>&1 || [ -n "${KEEP:-}" ] || trap 'lab down >/dev/null' EXIT
-	lab up "$1" --reuse >&2
+	lab up "$@" --reuse >&2
 }
 
 # bench_tool NAME: a C program of this folder, built on n1 (and every node, /usr is shared by none)
@@ -30,6 +30,14 @@ bench_tool() {
 	local n=$1 tool=$2
 	lab push "$n" "$bench_dir/$tool.c" "/root/$tool.c"
 	lab sh "$n" gcc -O2 -D_GNU_SOURCE -pthread -o "/root/$tool" "/root/$tool.c"
+}
+
+# bench_install LAYER NODE...: the programs of test/lab/mktools, on nodes with --writable-usr
+bench_install() {
+	local node
+	for node in "${@:2}"; do
+		lab sh "$node" test -x /usr/bin/git || tar -C "$1" -c usr etc/ld.so.cache | lab sh "$node" tar -C / -xP
+	done
 }
 
 # bench_ssh FROM TO: root on FROM may ssh to TO without a question
