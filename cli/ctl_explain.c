@@ -65,6 +65,8 @@ static json_t *decision_json(const Mosix__Decision *d)
 	json_object_set_new(o, "downtime_ms",
 			    d->has_downtime_ms ? json_integer(d->downtime_ms) : json_null());
 	json_object_set_new(o, "age_needed_ms", json_integer(d->age_needed_ms));
+	json_object_set_new(o, "files_node", json_integer(d->files_node));
+	json_object_set_new(o, "files_time", json_real(d->files_time));
 	json_object_set_new(o, "text", ctl_json_str(d->text));
 	return o;
 }
@@ -96,6 +98,18 @@ static void print_costs(const Mosix__Decision *d, const char *there)
 	       there);
 }
 
+static void print_files(const Mosix__Decision *d, const Mosix__Reply *nodes)
+{
+	char buf[16];
+	_cleanup_free_ char *name =
+		human_safe(client_node_name(nodes, d->files_node, buf, sizeof(buf)));
+
+	if (name && d->files_time >= 0.1)
+		printf("  files: it works on those of %s; on another node it takes about %.1f "
+		       "times as long\n",
+		       name, 1 + d->files_time);
+}
+
 static void print_now(const Mosix__Decision *d, const Mosix__Reply *nodes)
 {
 	_cleanup_free_ char *here = NULL, *there = NULL, *text = why(d);
@@ -112,6 +126,7 @@ static void print_now(const Mosix__Decision *d, const Mosix__Reply *nodes)
 	printf("  %s.\n", text);
 	if (d->to && d->to != d->from)
 		print_costs(d, there);
+	print_files(d, nodes);
 	if (d->move_ms)
 		printf("  move:  takes about %s", human_usec(d->move_ms * UINT64_C(1000)).s);
 	if (d->downtime_ms && d->downtime_ms < d->move_ms)

@@ -31,6 +31,9 @@ void decision_pack(Mosix__Decision *ret, const struct balance_decision *dec, uin
 	ret->move_ms = dec->move_ms;
 	ret->downtime_ms = dec->downtime_ms;
 	ret->age_needed_ms = dec->age_needed_ms;
+	ret->has_files_node = ret->has_files_time = dec->files_node != 0;
+	ret->files_node = dec->files_node;
+	ret->files_time = dec->files_time;
 }
 
 void decision_copy(Mosix__Decision *to, const Mosix__Decision *from)

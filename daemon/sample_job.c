@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "daemon/guests.h"
 #include "daemon/mosixd.h"
+#include "policy/cost.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,6 +36,7 @@ struct sample_job {
 	uint64_t rss, growth;       /* bytes, bytes/s smoothed */
 	uint64_t file_bytes;        /* as last told */
 	uint64_t copyable, written; /* as last told */
+	uint32_t open_rate;         /* as last told */
 	struct net_use net;
 	struct owner owners[NODES_MAX];
 	int cpu; /* cpu.stat of its group; -1 = not open */
@@ -119,13 +121,20 @@ static void roll_owners(struct sample_job *s)
 	}
 }
 
+/* Requests count as the bytes that would take as long. */
+static uint64_t request_bytes(uint64_t requests)
+{
+	return requests * COST_REQUEST_KIB << 10;
+}
+
 void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m)
 {
 	for (size_t i = 0; i < m->n_rows; i++) {
 		const Mosix__MfsUseRow *row = m->rows[i];
 		struct guest *g = guests_find(d, row->job, row->gen);
 		struct sample_job *s = g ? job_of(g) : NULL;
-		uint64_t bytes = row->read_bytes + row->written_bytes;
+		uint64_t bytes =
+			row->read_bytes + row->written_bytes + request_bytes(row->requests);
 
 		if (!s || !row->node)
 			continue;
@@ -162,6 +171,7 @@ void sample_guest_stats(struct guest *g, const Mosix__GuestStats *m)
 		s->growth = load_smooth_growth(s->growth, per_second(s->rss, m->rss, ms), ms);
 	}
 	count_local(g, s, m->file_bytes);
+	s->open_rate = m->open_rate;
 	s->rss = m->rss;
 	s->copyable = m->copyable;
 	s->written = m->written;
@@ -239,6 +249,9 @@ void sample_jobs_tick(struct mosixd *d, struct sample_of_jobs *ret)
 
 		if (!s)
 			continue;
+		if (s->open_rate)
+			owner_of(s, d->config.self)->now +=
+				request_bytes((uint64_t)s->open_rate * COST_REQUESTS_PER_OPEN);
 		roll_owners(s);
 		if (!is_running(g))
 			continue;

@@ -12,7 +12,7 @@
  *	guest_source.c       a move away
  *	guest_destination.c  a move to here
  *	guest_sockets.c      names of sockets after a move
- *	guest_writes.c       how fast the job writes its memory
+ *	guest_probes.c       how fast the job writes its memory and opens files
  *	guest_late.c         memory that comes after the job
  *	guest_state.c        what travels besides the images
  *	guest_save.c         a checkpoint
@@ -131,13 +131,14 @@ struct guest {
 		pid_t pid;      /* of that; 0 = none */
 		int pidfd;
 	} sockets;
-	struct guest_writes {
-		struct write_rate rate; /* as last measured; zeros before that */
-		int64_t next_ms;        /* of clock_ms(): no measurement starts earlier */
-		pid_t pid;              /* the process that measures; 0 = none */
-		int pipe;               /* brings its result */
+	struct write_rate write_rate; /* as last measured; zeros before that */
+	uint32_t open_rate;           /* the same: job/open_rate.h */
+	struct guest_probe {
+		int64_t next_ms; /* of clock_ms(): no measurement starts earlier */
+		pid_t pid;       /* the process that measures; 0 = none */
+		int pipe;        /* brings its result */
 		ev_io io;
-	} writes;
+	} writes_probe, opens_probe;
 	struct guest_late {
 		struct late_pages *pages; /* that the job misses; NULL: none */
 		ev_io io;
@@ -335,10 +336,10 @@ void guest_sockets_later(struct guest *g);
 void guest_sockets_stop(struct guest *g);
 bool guest_sockets_busy(const struct guest *g);
 
-/* guest_writes.c */
-/* Starts a measurement if one is due for a job with @rss bytes of memory. */
-void guest_writes_measure(struct guest *g, uint64_t rss);
-void guest_writes_stop(struct guest *g);
+/* guest_probes.c */
+/* Starts the measurements that are due for a job that uses this much. */
+void guest_probes_start(struct guest *g, const struct usage_numbers *n);
+void guest_probes_stop(struct guest *g);
 
 /* guest_late.c */
 void guest_late_init(struct guest *g);

@@ -192,7 +192,7 @@ static void begin_source(struct guest *g)
 	struct guest_move *mv = &g->move;
 
 	guest_sockets_stop(g);
-	guest_writes_stop(g);
+	guest_probes_stop(g);
 	mv->dumps = false;
 	mv->steps.count = 0;
 	steps_add(&mv->steps, "asked");

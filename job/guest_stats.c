@@ -49,10 +49,12 @@ static void tell(struct guest *g, const struct usage_numbers *n)
 	m.net_bytes = g->net_bytes;
 	m.net_rate = g->net_rate;
 	m.has_copyable = m.has_written = true;
-	m.copyable = g->writes.rate.copyable;
-	m.written = g->writes.rate.written;
+	m.copyable = g->write_rate.copyable;
+	m.written = g->write_rate.written;
+	m.has_open_rate = true;
+	m.open_rate = g->open_rate;
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
-	guest_writes_measure(g, n->rss);
+	guest_probes_start(g, n);
 	if (has_changed(g, &m))
 		g->stats_interval = ACTIVE;
 	else if (g->stats_interval < IDLE_MAX)
@@ -105,7 +107,7 @@ void guest_stats_start(struct guest *g)
 void guest_stats_stop(struct guest *g)
 {
 	ev_timer_stop(g->loop, &g->stats);
-	guest_writes_stop(g);
+	guest_probes_stop(g);
 	usage_close(&g->usage);
 	g->usage.at = 0;
 }

@@ -31,8 +31,9 @@ executable('mosix-init', 'init_main.c', 'init_caps.c', 'init_filter.c', 'init_sp
 
 executable('mosix-guest',
   'guest_check.c', 'guest_daemon.c', 'guest_destination.c', 'guest_job.c', 'guest_late.c', 'guest_main.c',
-  'guest_move.c', 'guest_relay.c', 'guest_sockets.c', 'guest_source.c', 'guest_state.c',
-  'guest_lease.c', 'guest_save.c', 'guest_stats.c', 'guest_store.c', 'guest_walk.c', 'guest_writes.c', 'keeper.c',
+  'guest_move.c', 'guest_probes.c', 'guest_relay.c', 'guest_sockets.c', 'guest_source.c', 'guest_state.c',
+  'guest_lease.c', 'guest_save.c', 'guest_stats.c', 'guest_store.c', 'guest_walk.c', 'keeper.c',
+  'open_rate.c',
   c_args: job_args,
   include_directories: root_inc,
   dependencies: [dep_job, dep_ckpt, dep_ev],

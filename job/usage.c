@@ -136,13 +136,14 @@ static uint32_t share(uint64_t from, uint64_t to, int64_t ns)
 int usage_look(struct usage *u, struct usage_numbers *ret)
 {
 	struct usage_numbers n = {0};
-	uint64_t waited = 0, io = 0;
+	uint64_t waited = 0, system = 0, io = 0;
 	int64_t now = now_ns();
 	pid_t pids[PIDS_MAX];
 	int count;
 
 	if (!number_after(u->cpu, "usage_usec ", &n.cpu_usec))
 		return -ENOENT;
+	(void)number_after(u->cpu, "system_usec ", &system);
 	(void)number_after(u->pressure, "total=", &waited);
 	count = cgroup_pids(u->cgroup, pids, PIDS_MAX);
 	if (count < 0)
@@ -154,13 +155,16 @@ int usage_look(struct usage *u, struct usage_numbers *ret)
 		io += read_and_written(pids[i]);
 		demand_see(u->demand, pids[i]);
 	}
-	if (u->at)
+	if (u->at) {
 		n.used = share(u->cpu_usec, n.cpu_usec, now - u->at);
+		n.in_kernel = share(u->system_usec, system, now - u->at);
+	}
 	n.demand = demand_end(u->demand, n.used, share(u->pressure_usec, waited, now - u->at));
 	count_io(u, io);
 	n.file_bytes = u->io_bytes;
 	u->at = now;
 	u->cpu_usec = n.cpu_usec;
+	u->system_usec = system;
 	u->pressure_usec = waited;
 	*ret = n;
 	return 0;

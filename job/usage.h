@@ -18,7 +18,7 @@ struct usage {
 	struct demand *demand;
 	int cpu, pressure; /* cpu.stat and cpu.pressure */
 	int64_t at;        /* of the last look; nanoseconds, monotonic */
-	uint64_t cpu_usec, pressure_usec;
+	uint64_t cpu_usec, system_usec, pressure_usec;
 	uint64_t io_last, io_bytes;
 };
 
@@ -28,6 +28,7 @@ struct usage_numbers {
 	uint32_t processes;
 	uint32_t demand;     /* tasks that ran or wanted to since the last look, in 1/1000 */
 	uint32_t used;       /* CPUs that they got, in 1/1000 */
+	uint32_t in_kernel;  /* the part of that in system calls */
 	uint64_t file_bytes; /* read from disks, and written to files there, since usage_open() */
 };
 

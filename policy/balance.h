@@ -109,6 +109,8 @@ struct balance_decision {
 	uint32_t move_ms;               /* what moving it is expected to take */
 	uint32_t downtime_ms;           /* the part of that in which the job stands still */
 	uint32_t age_needed_ms; /* its age must exceed it; UINT32_MAX: it gains too little */
+	uint32_t files_node;    /* the node whose files it uses most; 0: none */
+	double files_time;      /* what it loses away from there, where its work on a CPU takes 1 */
 	bool one_way;           /* placement: it cannot move back home from there */
 };
 

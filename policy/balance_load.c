@@ -128,6 +128,15 @@ static uint32_t age_needed(struct survey *s, const struct job_facts *j,
 	return age < UINT32_MAX ? (uint32_t)age : UINT32_MAX;
 }
 
+static void decision_fill_files(const struct job_facts *j, struct balance_decision *ret)
+{
+	struct cost_job c;
+
+	cost_job_init(&c, j);
+	ret->files_node = j->files[0].rate ? j->files[0].node : 0;
+	ret->files_time = cost_files(&c, j, 0) - cost_files(&c, j, ret->files_node);
+}
+
 void decision_fill(struct balance *b, const struct job_facts *j, const struct pick *p,
 		   struct balance_decision *ret)
 {
@@ -140,6 +149,7 @@ void decision_fill(struct balance *b, const struct job_facts *j, const struct pi
 	ret->memory = j->memory;
 	ret->move_ms = state_move_ms(b, j);
 	ret->downtime_ms = state_downtime_ms(b, j);
+	decision_fill_files(j, ret);
 	if (!p->target)
 		return;
 	ret->to = p->target->facts->node;
