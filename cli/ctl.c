@@ -34,6 +34,10 @@ const struct subcommand ctl_subcommands[] = {
 	 "and what balancing would do with it, with the numbers. The exit status is 1 if the\n"
 	 "job could not be moved.",
 	 "mosixctl explain 1.17"},
+	{"mfs", ctl_mfs, "j", "", "the cluster file system on this node",
+	 "Shows where the files of other nodes are mounted, whose files this node uses, who uses\n"
+	 "its own, what is delegated, and how many operations have needed no other node.",
+	 NULL},
 	{"metrics", ctl_metrics, "", "", "this node's numbers, for Prometheus",
 	 "Prints this node's numbers for monitoring. With [metrics] listen in mosixd.conf(5)\n"
 	 "Prometheus can fetch them.",

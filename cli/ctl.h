@@ -156,6 +156,7 @@ int ctl_speed(struct ctl *ctl);
 int ctl_balance(struct ctl *ctl);
 int ctl_explain(struct ctl *ctl);
 int ctl_metrics(struct ctl *ctl);
+int ctl_mfs(struct ctl *ctl);
 int ctl_keygen(struct ctl *ctl);
 int ctl_config(struct ctl *ctl);
 int ctl_init(struct ctl *ctl);

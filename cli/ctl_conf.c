@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl keygen and config check: what is there before any daemon runs. */
 #include "cli/ctl.h"
+#include "cli/human.h"
 #include "common/conf.h"
 #include "common/key.h"
 #include "common/node_config.h"
@@ -73,6 +74,8 @@ static void check_print(const struct node_config *k, const char *path)
 		print_map(k);
 	else if (k->conf_good && k->conf.seed_count && !k->problem_count)
 		printf("%s: not there, the seeds say who is in the cluster\n", k->conf.map_path);
+	if (k->exports.count)
+		printf(CONF_EXPORTS ": %s\n", human_count(k->exports.count, "line").s);
 	if (k->key_good)
 		printf("%s: ok\n", k->conf.key_path);
 	fflush(stdout);

@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixd.conf, mosix.map and the cluster key, and which node this machine is. */
+/* mosixd.conf, mosix.map, exports and the cluster key, and which node this machine is. */
 #include "common/node_config.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
+#include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/hosts.h"
 #include "common/own_address.h"
 
@@ -129,11 +135,36 @@ static int load_map(struct node_config *c, struct err *e)
 		       c->conf.map_path, named ? "" : ", or set [cluster] seeds in " CONF_FILE);
 }
 
+static bool has_symbolic_link(const char *path)
+{
+	struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
+	_cleanup_fd_ int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
+
+	return fd < 0 && errno == ELOOP;
+}
+
 static int load_key(struct node_config *c, struct err *e)
 {
 	int r = key_load(c->conf.key_path, c->key, e);
 
 	c->key_good = r >= 0;
+	return r;
+}
+
+/* The server compares the paths that the kernel gives, which have no symbolic links. */
+static int load_exports(struct node_config *c, struct err *e)
+{
+	const int r = exports_load(&c->exports, CONF_EXPORTS, &c->map, e);
+
+	for (size_t i = 0; r == 0 && i < c->exports.count; i++) {
+		const char *path = c->exports.list[i].path;
+
+		if (has_symbolic_link(path))
+			return err_set(e, -ELOOP,
+				       CONF_EXPORTS ": %s has a symbolic link in it: write what "
+						    "'realpath' prints for it",
+				       path);
+	}
 	return r;
 }
 
@@ -158,13 +189,16 @@ int node_config_load(struct node_config *c, const char *path)
 		return first;
 	map = is_good(c, load_map(c, next_problem(c)), &first);
 	(void)is_good(c, load_key(c, next_problem(c)), &first);
-	if (map)
+	if (map) {
 		(void)is_good(c, choose_own(c, next_problem(c)), &first);
+		(void)is_good(c, load_exports(c, next_problem(c)), &first);
+	}
 	return first;
 }
 
 void node_config_done(struct node_config *c)
 {
 	map_done(&c->map);
+	exports_done(&c->exports);
 	explicit_bzero(c, sizeof(*c));
 }

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the administrator wrote for this node: mosixd.conf, mosix.map and the cluster key, read and
- * checked together. mosixd and "mosixctl config check" both read it here, so that one accepts what
- * the other does.
+ * What the administrator wrote for this node: mosixd.conf, mosix.map, exports and the cluster key,
+ * read and checked together. mosixd and "mosixctl config check" both read it here, so that one
+ * accepts what the other does.
  */
 #ifndef MOSIX_COMMON_NODE_CONFIG_H
 #define MOSIX_COMMON_NODE_CONFIG_H
 
 #include "common/conf.h"
 #include "common/err.h"
+#include "common/exports.h"
 #include "common/key.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,6 +20,7 @@ struct node_config {
 	bool conf_good;
 	struct map map; /* no nodes: there is none, and with seeds there need not be */
 	bool map_good;
+	struct exports exports;
 	uint8_t key[KEY_SIZE];
 	bool key_good;
 	/* This machine, as the map has it; number 0: it joins by a seed. */
@@ -28,8 +30,8 @@ struct node_config {
 	size_t problem_count;
 };
 
-/* Reads all three; without a mosixd.conf at CONF_FILE the defaults apply. 0, or the negative errno
- * of problems[0]. Either way @ret is to be given to node_config_done(). */
+/* Reads all of them; without a mosixd.conf at CONF_FILE the defaults apply. 0, or the negative
+ * errno of problems[0]. Either way @ret is to be given to node_config_done(). */
 int node_config_load(struct node_config *ret, const char *path);
 void node_config_done(struct node_config *c);
 

@@ -12,6 +12,7 @@
 void config_done(struct config *c)
 {
 	map_done(&c->map);
+	exports_done(&c->exports);
 	explicit_bzero(c, sizeof(*c));
 }
 
@@ -47,6 +48,8 @@ static int load_files(struct config *c, const char *path, struct err *e)
 	c->fixed = c->in_map || c->conf.node;
 	c->map = files.map;
 	files.map = (struct map){0};
+	c->exports = files.exports;
+	files.exports = (struct exports){0};
 	return derive_keys(c, files.key, e);
 }
 

@@ -9,12 +9,14 @@
 
 #include "common/conf.h"
 #include "common/err.h"
+#include "common/exports.h"
 #include "common/key.h"
 #include <stdint.h>
 
 struct config {
 	struct conf conf;
 	struct map map;
+	struct exports exports;
 	uint8_t peer_key[KEY_SIZE];
 	uint8_t mfs_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];

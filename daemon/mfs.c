@@ -69,6 +69,10 @@ struct mfs {
 	struct mfs_kept kept;
 	struct ev_periodic beat;
 	bool ends; /* the node is about to */
+	/* The last reports of client and server, or NULL. */
+	Mosix__MfsUsage *usage;
+	Mosix__MfsServed *served;
+	uint64_t fetched;
 };
 
 /* ------------------------------------------------------------------ what they are told */
@@ -85,12 +89,32 @@ static void fill_node(Mosix__MfsNode *m, const struct node *n, char *address)
 	m->self = n->self;
 }
 
+/* Fills the room for EXPORTS_MAX rows and their addresses. */
+static void fill_exports(Mosix__MfsConfig *m, const struct exports *exports, Mosix__MfsExport *rows,
+			 Mosix__MfsExport **list)
+{
+	for (size_t i = 0; i < exports->count; i++) {
+		struct export *x = &exports->list[i];
+
+		list[i] = &rows[i];
+		mosix__mfs_export__init(&rows[i]);
+		rows[i].path = x->path;
+		rows[i].nodes = x->nodes;
+		rows[i].n_nodes = x->node_words;
+		rows[i].has_access = true;
+		rows[i].access = x->access;
+	}
+	m->n_exports = exports->count;
+	m->exports = list;
+}
+
 static void send_config(struct mfs_slot *s)
 {
 	unsigned int count = nodes_count(s->d), used = 0;
 	_cleanup_free_ Mosix__MfsNode *nodes = calloc(count, sizeof(*nodes));
 	_cleanup_free_ Mosix__MfsNode **list = calloc(count, sizeof(*list));
 	_cleanup_free_ char *addresses = calloc(count, INET_ADDRSTRLEN);
+	Mosix__MfsExport exports[EXPORTS_MAX], *export_list[EXPORTS_MAX];
 	Mosix__MfsConfig m = MOSIX__MFS_CONFIG__INIT;
 
 	if (!s->conn)
@@ -115,6 +139,7 @@ static void send_config(struct mfs_slot *s)
 	m.guard_opens = s->d->config.conf.guard_opens;
 	m.grace = s->d->config.conf.grace;
 	m.ends = s->d->mfs->ends;
+	fill_exports(&m, &s->d->config.exports, exports, export_list);
 	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_MFS_CONFIG, &m.base, -1);
 }
 
@@ -198,6 +223,10 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 		return -EPROTO;
 	sample_mfs_usage(s->d, m);
 	mfs_hung_usage(&s->hung, m);
+	if (m->has_fetched)
+		s->d->mfs->fetched = m->fetched;
+	msg_free(s->d->mfs->usage);
+	s->d->mfs->usage = steal_ptr(m);
 	return 0;
 }
 
@@ -208,7 +237,11 @@ static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
 	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
 		return -EPROTO;
 	m = msg_unpack(&mosix__mfs_served__descriptor, f->body, f->len);
-	return m ? metrics_mfs_served(s->d, m) : -EPROTO;
+	if (!m)
+		return -EPROTO;
+	msg_free(s->d->mfs->served);
+	s->d->mfs->served = steal_ptr(m);
+	return metrics_mfs_served(s->d, s->d->mfs->served);
 }
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)
@@ -381,6 +414,22 @@ void mfs_take_connection(struct mosixd *d, int fd)
 	fd_close(fd);
 }
 
+void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret)
+{
+	const struct mfs *m = d->mfs;
+
+	if (m->usage && m->slots[CLIENT].conn) {
+		ret->n_mfs_servers = m->usage->n_servers;
+		ret->mfs_servers = m->usage->servers;
+		ret->has_mfs_fetched = true;
+		ret->mfs_fetched = m->fetched;
+	}
+	if (m->served && m->slots[SERVER].conn) {
+		ret->n_mfs_clients = m->served->n_clients;
+		ret->mfs_clients = m->served->clients;
+	}
+}
+
 void mfs_reload(struct mosixd *d)
 {
 	for (size_t i = 0; i < SLOTS; i++)
@@ -455,6 +504,8 @@ void mfs_free(struct mosixd *d)
 		process_close(&s->process);
 	}
 	mfs_kept_done(&d->mfs->kept);
+	msg_free(d->mfs->usage);
+	msg_free(d->mfs->served);
 	free(d->mfs);
 	d->mfs = NULL;
 }

@@ -7,13 +7,16 @@
 #define MOSIX_DAEMON_MFS_H
 
 #include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
 struct conn;
 struct mosixd;
 
 int mfs_new(struct mosixd *d, struct err *e);
 void mfs_free(struct mosixd *d);
-/* The map or the key may have changed. */
+/* Lends the last reports of both processes to an answer to OP_MFS. */
+void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret);
+/* The map, the exports or the key may have changed. */
 void mfs_reload(struct mosixd *d);
 /* The node leaves: its files are served to no other one any more, and go to disk. */
 void mfs_leave(struct mosixd *d);

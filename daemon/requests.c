@@ -15,6 +15,7 @@
 #include "daemon/invite.h"
 #include "daemon/jobs.h"
 #include "daemon/metrics.h"
+#include "daemon/mfs.h"
 #include "daemon/mosixd.h"
 #include "daemon/move.h"
 #include "daemon/nodes.h"
@@ -355,6 +356,14 @@ static void about_jobs(struct mosixd *d, const struct requester *who, Mosix__Req
 		answer_ps(d, who, m);
 }
 
+static void answer_mfs(struct mosixd *d, const struct requester *who)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	mfs_fill_reply(d, &m);
+	request_answer(d, who, &m);
+}
+
 void request_from_client(struct client *c, Mosix__Request *m)
 {
 	struct requester who = {.client = c->serial, .uid = c->uid};
@@ -381,6 +390,9 @@ void request_from_client(struct client *c, Mosix__Request *m)
 		break;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		metrics_answer(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_MFS:
+		answer_mfs(d, &who);
 		break;
 	case MOSIX__REQUEST_OP__OP_INVITE:
 		invite_request(d, &who, m);

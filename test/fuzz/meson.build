@@ -7,6 +7,7 @@ fuzz_targets = {
   'checkpoint': [[], [dep_ckpt_worker]],
   'conf': [[], [dep_common]],
   'endpoint': [[], [dep_link]],
+  'exports': [[], [dep_common]],
   'gossip': [[], [dep_policy]],
   'http': [[], [dep_daemon]],
   'image': [[], [dep_ckpt_worker]],
