@@ -8,7 +8,7 @@
  * again; when none comes in time they fail with EHOSTUNREACH. One more thread watches over waiting
  * calls: deadlines, and callers that were killed (cli_watch.c).
  *
- * Locks, in this order: a peer's, the inode table's.
+ * Locks, in this order: a peer's for grants, that of kept names, a peer's, the inode table's.
  */
 #ifndef MOSIX_MFSFUSE_CLI_H
 #define MOSIX_MFSFUSE_CLI_H
@@ -22,6 +22,8 @@
 #include <stdint.h>
 
 #include "common/stream.h"
+#include "mfsfuse/cli_behind.h"
+#include "mfsfuse/cli_stat.h"
 #include "mfsfuse/cli_state.h"
 #include "mfsfuse/cli_unsynced.h"
 
@@ -108,16 +110,27 @@ struct peer {
 	bool reopen;  /* the server has lost our open files */
 
 	/* Delegations (cli_deleg.c). */
-	uint64_t features;      /* of the server */
-	bool deleg_can;         /* the server has them */
-	bool deleg_asked;       /* we have asked to be given some */
-	bool deleg_on;          /* and are */
-	uint64_t deleg_age;     /* of the oldest answer that may be kept */
-	uint64_t deleg_life;    /* how often they were lost */
-	uint64_t dir_changes;   /* beginnings and ends of our own changes of directories */
+	uint64_t features;       /* of the server */
+	bool deleg_can;          /* the server has them */
+	bool deleg_asked;        /* we have asked to be given some */
+	bool deleg_on;           /* and are */
+	uint64_t deleg_age;      /* of the oldest answer that may be kept */
+	uint64_t deleg_life;     /* how often they were lost */
+	uint64_t dir_changes;    /* beginnings and ends of our own changes of directories */
+	uint64_t changed_ms;     /* when the last of those ended */
+	uint64_t unknown_recall; /* the number of the last recall of an inode that we do not know */
+	/* Held to take in a recall, and to use a grant outside of the peer's thread. */
+	pthread_mutex_t grants_lock;
+	struct behind_window behind;
 	unsigned int drops;     /* inodes of which the kernel is being told to keep nothing */
 	unsigned int changing;  /* our own changes of directories under way */
 	unsigned int reopening; /* files that are being opened at the server */
+
+	struct {
+		atomic_uint_fast64_t
+			requests; /* of the kernel's, that have waited for the server */
+		atomic_uint_fast64_t read_bytes, written_bytes;
+	} counts;
 
 	struct call *calls; /* all that wait for a reply, by xid, oldest first */
 	struct call *
@@ -215,6 +228,14 @@ struct inode {
 	bool list_to_all;     /* … and read */
 	bool keeps;           /* the kernel may keep something of it */
 	struct mfs_attr held_attr;
+	struct kept_stat stat;
+	struct behind_right behind;
+	uint64_t given_ms;     /* when the kernel was last given a reference */
+	uint64_t changes;      /* beginnings and ends of our own changes in this directory */
+	uint64_t held_times;   /* how often the directory's attributes have begun to be held */
+	uint64_t listed_times; /* that number when the kernel began to keep its entries, … */
+	uint64_t listed_until; /* … and until when it may, in milliseconds */
+	struct made *made;     /* a directory that we have made (cli_made.c) */
 	struct kept *kept;     /* names in this directory (cli_kept.c) */
 	struct denied *denied; /* who may not use it (cli_denied.c) */
 	char *target;          /* of a symbolic link; protected by the peer's lock */
@@ -241,6 +262,10 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 bool inode_known(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode);
 /* A counted reference, or NULL. */
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh);
+/* The same, and notes the number of a recall, also for an inode that we come to know later. */
+struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t number);
+/* A new server numbers its recalls from the beginning. */
+void inodes_forget_recalls(struct peer *p);
 /* Those of which the kernel keeps something; the reference is @fn's. */
 void inodes_each_keeping(struct peer *p, void (*fn)(struct inode *i));
 /* All of them, with the table's lock held. */
@@ -264,6 +289,10 @@ bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened);
 /* A time of modification that the kernel has not seen yet, a few nanoseconds off: it drops its
  * pages. */
 void inode_shift_time(struct inode *i, struct stat *st);
+/* True if neither we nor the server's later answers have changed the contents since @a. */
+bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a);
+/* True if the kernel may be about to take in a reply that makes the inode known to it. */
+bool inode_is_arriving(struct inode *i);
 /* Its contents were or may have been changed by us. */
 void inode_changed(struct inode *i);
 
@@ -302,11 +331,15 @@ struct file {
 	unsigned int opening;  /* calls under way so that it will */
 	bool gone;             /* the kernel has closed it: nothing may begin with it */
 	bool flushed;          /* somebody has closed it, perhaps for good; with the peer's lock */
-	_Atomic uint64_t end;  /* a directory: there was nothing after that; 0: not known */
-	int err;               /* the server could not open it again, or its locks are lost */
-	unsigned int losses;   /* power cuts of which who has it open knows (cli_unsynced.h) */
-	struct held *held;     /* record locks taken through it */
-	struct file_rec *rec;  /* what outlives this process */
+	struct listing *listing;   /* a directory: entries that were fetched (cli_list.c) */
+	struct first_bytes *first; /* contents that came with OPEN (cli_first.c) */
+	uint64_t wrote_ms;    /* when it was made or last written; with the peer's lock, as is … */
+	uint64_t last_behind; /* … the number of its last write that was answered early; 0: none
+				 waits */
+	int err;              /* the server could not open it again, or its locks are lost */
+	unsigned int losses;  /* power cuts of which who has it open knows (cli_unsynced.h) */
+	struct held *held;    /* record locks taken through it */
+	struct file_rec *rec; /* what outlives this process */
 	UT_hash_handle hh;
 };
 
@@ -363,8 +396,9 @@ struct call {
 	struct fuse_file_info fi;
 	size_t size;
 	uint64_t off;
-	uint64_t dir_changes; /* the peer's, when it was sent */
-	uint64_t then;        /* the number of a parked call that waits for this one; 0: none */
+	uint64_t dir_changes;  /* the peer's, when it was sent */
+	struct write_rec *rec; /* a write that was answered early */
+	uint64_t then;         /* the number of a parked call that waits for this one; 0: none */
 
 	UT_hash_handle hh;
 	struct call *prev, *next; /* in peer->queue */
@@ -373,6 +407,8 @@ struct call {
 /* A call for the kernel's request @req (may be NULL) about @i, with room for a body of @room
  * bytes in c->out. Takes a reference of its own. On failure @req is answered. */
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room);
+/* True if the caller is criu, as it saves or restores a job. */
+bool request_is_from_criu(fuse_req_t req);
 /* The kernel's number of the request that this thread has received last; the same when it is sent
  * to the next process again. */
 uint64_t request_number(void);
@@ -382,11 +418,16 @@ bool request_is_resent(void);
 struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room);
 /* A number that no call of this client had before, nor of an earlier process in its place. */
 uint64_t call_next_xid(void);
+/* A call about the open file. NULL: @req is answered with an error. */
+struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
+			   size_t room);
 /* The open file that it is about. */
 void call_set_file(struct call *c, struct file *f);
 /* The same call once more, to be sent instead of answering. NULL: no memory, nothing changed. */
 struct call *call_again(struct call *c);
 int call_set_name(struct call *c, const char *name);
+/* The new name of a RENAME. */
+const char *call_second_name(const struct call *c);
 /* Sends it. @done is called exactly once, from any thread, perhaps before this returns, with or
  * without c->req: then it undoes what the server did. */
 void call_send(struct call *c, call_fn *done);
@@ -437,11 +478,16 @@ void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 bool root_getattr(fuse_req_t req, fuse_ino_t ino);
 bool root_readlink(fuse_req_t req, fuse_ino_t ino);
 /* Also of directories that are empty. */
-void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off);
+void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool plus);
 
 /* Answers with an entry for @i, whose reference of the kernel's was counted already. */
 void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a);
-/* The same; how long it and its attributes may be kept. */
+/* The entry for @i, and how long the kernel may keep it and its attributes. */
+struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, double entry_seconds,
+				 double attr_seconds);
+/* Answers that there is no such name, and for how long the kernel may keep that. */
+void reply_absent(fuse_req_t req, double seconds);
+/* Answers with entry_of(). */
 void reply_kept(fuse_req_t req, struct inode *i, const struct mfs_attr *a, double entry_seconds,
 		double attr_seconds);
 
@@ -476,7 +522,6 @@ void cli_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 	       struct fuse_file_info *fi);
-void cli_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
 void cli_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
 		   struct fuse_file_info *fi);

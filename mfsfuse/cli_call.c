@@ -3,12 +3,17 @@
  * Calls: from the kernel's request to the frame, and back.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "mfsfuse/cli_deleg.h"
+#include "mfsfuse/cli_kept.h"
+#include "mfsfuse/cli_usage.h"
 
 /* Calls of our own have odd numbers, those of the kernel's requests the kernel's even ones. */
 static atomic_uint_fast64_t last_xid;
@@ -34,6 +39,18 @@ uint64_t cli_now_ms(void)
 
 	clock_gettime(CLOCK_MONOTONIC, &t);
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+bool request_is_from_criu(fuse_req_t req)
+{
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	_cleanup_free_ char *name = NULL;
+	char path[32];
+
+	if (ctx->uid != 0)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)ctx->pid);
+	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
 }
 
 /* ------------------------------------------------------------------ making */
@@ -94,6 +111,22 @@ void call_set_file(struct call *c, struct file *f)
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
 	}
+}
+
+struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
+			   size_t room)
+{
+	struct file *f = file_of(fi);
+	struct call *c;
+
+	if (!f || f->err) {
+		fuse_reply_err(req, f ? f->err : EBADF);
+		return NULL;
+	}
+	c = call_new(req, op, f->inode, room);
+	if (c)
+		call_set_file(c, f);
+	return c;
 }
 
 int call_set_name(struct call *c, const char *name)
@@ -296,6 +329,10 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 
 	if (err == ESTALE && recover_take(c))
 		return;
+	if (err == ESTALE && c->inode)
+		kept_doubt(c->inode);
+	if (h && c->req)
+		usage_count_request(c->pid, c->peer);
 	deleg_call_ends(c);
 	if (!err)
 		unsynced_note(c);

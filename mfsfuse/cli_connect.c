@@ -142,7 +142,8 @@ static int hello(struct peer *p, struct stream *s)
 		.version_min = MFS_VERSION_MIN,
 		.version_max = MFS_VERSION_MAX,
 		.features = MFS_FEATURE_DELEGATIONS | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS,
+			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_STAT |
+			    MFS_FEATURE_BEHIND,
 		.epoch = p->epoch,
 		.node = cli.self,
 	};
@@ -174,6 +175,8 @@ static int hello(struct peer *p, struct stream *s)
 	}
 	if (!h.resumed || h.epoch != p->epoch)
 		p->reopen = true;
+	if (h.epoch != p->epoch)
+		inodes_forget_recalls(p);
 	p->epoch = h.epoch;
 	if (p->era && h.era && h.era != p->era)
 		unsynced_lost(p);

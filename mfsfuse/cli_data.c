@@ -1,36 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations on open files and directories.
+ * FUSE operations on open files.
  */
 #include <errno.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "mfsfuse/cli_copies.h"
 #include "mfsfuse/cli_deleg.h"
+#include "mfsfuse/cli_first.h"
 #include "mfsfuse/cli_pages.h"
 #include "mfsfuse/cli_usage.h"
-
-/* NULL: answered. */
-static struct call *file_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
-			      size_t room)
-{
-	struct file *f = file_of(fi);
-	struct call *c;
-
-	if (!f || f->err) {
-		fuse_reply_err(req, f ? f->err : EBADF);
-		return NULL;
-	}
-	c = call_new(req, op, f->inode, room);
-	if (c)
-		call_set_file(c, f);
-	return c;
-}
-
-/* ------------------------------------------------------------------ data */
 
 /* The kernel names the program only when data goes past its pages. */
 static bool to_pages(const struct fuse_file_info *fi)
@@ -38,23 +19,27 @@ static bool to_pages(const struct fuse_file_info *fi)
 	return fi->lock_owner == 0;
 }
 
+static void answer_read(const struct call *c, const uint8_t *data, size_t len)
+{
+	usage_count(c->pid, c->peer, len, 0);
+	if (to_pages(&c->fi))
+		copies_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
+	fuse_reply_buf(c->req, (const char *)data, len);
+}
+
 static void done_read(struct call *c, struct result *r)
 {
 	if (r->err == 0 && r->in.len > c->size)
 		r->err = EIO;
-	if (r->err || !c->req) {
+	if (r->err || !c->req)
 		done_err(c, r);
-		return;
-	}
-	usage_count(c->pid, c->peer->number, r->in.len, 0);
-	if (to_pages(&c->fi))
-		copies_take(c->inode, c->h.uid, c->h.a, r->in.buf, r->in.len, c->size);
-	fuse_reply_buf(c->req, (const char *)r->in.buf, r->in.len);
+	else
+		answer_read(c, r->in.buf, r->in.len);
 }
 
 void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
 {
-	struct call *c = file_call(req, MFS_OP_READ, fi, 0);
+	struct call *c = call_new_file(req, MFS_OP_READ, fi, 0);
 
 	(void)ino;
 	if (!c)
@@ -65,7 +50,10 @@ void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fus
 	c->fi = *fi;
 	if (to_pages(fi))
 		pages_expect(c->inode);
-	local_call(c, done_read);
+	if (to_pages(fi) && first_read(c, answer_read))
+		call_free(c);
+	else
+		local_call(c, done_read);
 }
 
 static void done_write(struct call *c, struct result *r)
@@ -73,13 +61,15 @@ static void done_write(struct call *c, struct result *r)
 	inode_changed(c->inode);
 	if (r->err == 0 && r->h->a > c->size)
 		r->err = EIO;
+	if (c->h.op == MFS_OP_WRITE)
+		behind_written(c, r);
 	if (r->err || !c->req) {
 		done_err(c, r);
 		return;
 	}
 	/* What is copied within a node does not come here. */
 	if (c->h.op == MFS_OP_WRITE)
-		usage_count(c->pid, c->peer->number, 0, r->h->a);
+		usage_count(c->pid, c->peer, 0, r->h->a);
 	fuse_reply_write(c->req, r->h->a);
 }
 
@@ -93,7 +83,9 @@ void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off
 	if (f && !f->err && fi->writepage &&
 	    pages_write_back(req, f, (uint64_t)off, (const uint8_t *)buf, size))
 		return;
-	c = file_call(req, MFS_OP_WRITE, fi, size);
+	if (f && !fi->writepage && behind_intercept(req, f, size))
+		return;
+	c = call_new_file(req, MFS_OP_WRITE, fi, size);
 	if (!c)
 		return;
 	if (to_pages(fi) && !fi->writepage)
@@ -103,7 +95,10 @@ void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off
 	c->size = size;
 	c->h.a = (uint64_t)off;
 	mfs_put_bytes(&c->out, buf, size);
-	local_call(c, done_write);
+	if (to_pages(fi))
+		local_call(c, done_write);
+	else
+		behind_write(c, fi->flags, done_write);
 }
 
 static void done_changed(struct call *c, struct result *r)
@@ -114,6 +109,8 @@ static void done_changed(struct call *c, struct result *r)
 
 static void done_fsync(struct call *c, struct result *r)
 {
+	if (!r->err && c->req)
+		r->err = behind_take_error(c->file);
 	if (!r->err && c->req && !unsynced_confirm(c->file, c->off))
 		r->err = EIO;
 	done_err(c, r);
@@ -128,7 +125,7 @@ void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_in
 		fuse_reply_err(req, 0); /* the root */
 		return;
 	}
-	c = file_call(req, MFS_OP_FSYNC, fi, 0);
+	c = call_new_file(req, MFS_OP_FSYNC, fi, 0);
 	if (!c)
 		return;
 	c->h.a = datasync != 0;
@@ -139,7 +136,7 @@ void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_in
 void cli_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
 		   struct fuse_file_info *fi)
 {
-	struct call *c = file_call(req, MFS_OP_FALLOCATE, fi, 0);
+	struct call *c = call_new_file(req, MFS_OP_FALLOCATE, fi, 0);
 
 	(void)ino;
 	if (!c)
@@ -160,7 +157,7 @@ static void done_lseek(struct call *c, struct result *r)
 
 void cli_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct fuse_file_info *fi)
 {
-	struct call *c = file_call(req, MFS_OP_LSEEK, fi, 0);
+	struct call *c = call_new_file(req, MFS_OP_LSEEK, fi, 0);
 
 	(void)ino;
 	if (!c)
@@ -183,7 +180,7 @@ void cli_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_
 		fuse_reply_err(req, flags || !to ? EINVAL : to->err);
 		return;
 	}
-	c = file_call(req, MFS_OP_COPY, fi_in, 8);
+	c = call_new_file(req, MFS_OP_COPY, fi_in, 8);
 	if (!c)
 		return;
 	if (to->peer != c->peer) {
@@ -201,89 +198,4 @@ void cli_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_
 	c->h.c = (uint64_t)off_out;
 	mfs_put_u64(&c->out, to->id);
 	local_call(c, done_write);
-}
-
-/* ------------------------------------------------------------------ directories */
-
-/* Passes on as many entries as fit; the kernel asks for the rest, and to know that there is none.
- */
-static size_t fill(struct call *c, struct result *r, char *buf)
-{
-	struct mfs_attr dir = inode_attr(c->inode);
-	struct mfs_in *in = &r->in;
-	struct mfs_dirent d;
-	size_t used = 0;
-	uint64_t end = 0;
-
-	while (mfs_get_dirent(in, &d) > 0) {
-		const struct stat st = {.st_ino = attr_ino(c->peer, &dir, d.ino),
-					.st_mode = (mode_t)d.type << 12};
-		char name[MFS_NAME_MAX + 1];
-		size_t n;
-
-		memcpy(name, d.name, d.name_len);
-		name[d.name_len] = '\0';
-		n = fuse_add_direntry(c->req, buf + used, c->size - used, name, &st, (off_t)d.off);
-		if (n > c->size - used)
-			return used;
-		used += n;
-		end = d.off;
-	}
-	if (r->h->a)
-		atomic_store(&c->file->end, end);
-	return used;
-}
-
-static void done_readdir(struct call *c, struct result *r)
-{
-	_cleanup_free_ char *buf = NULL;
-
-	if (r->err == 0 && c->req) {
-		buf = malloc(c->size);
-		if (!buf)
-			r->err = ENOMEM;
-	}
-	/* One that is not open there has been removed. */
-	if (r->err == ESTALE && !c->h.file)
-		r->err = ENOENT;
-	if (r->err || !c->req)
-		done_err(c, r);
-	else
-		fuse_reply_buf(c->req, buf, fill(c, r, buf));
-}
-
-/* As who has opened it, and may have given up his rights since. */
-static void read_closed(struct call *c)
-{
-	c->h.file = 0;
-	c->h.uid = c->file->uid;
-	c->h.gid = c->file->gid;
-}
-
-void cli_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
-{
-	struct call *c;
-
-	if (!fi->fh) {
-		root_readdir(req, ino, size, off);
-		return;
-	}
-	c = file_call(req, MFS_OP_READDIR, fi, 0);
-	if (!c)
-		return;
-	/* What was added since is seen by who asks once more. */
-	if (off && atomic_exchange(&c->file->end, 0) == (uint64_t)off) {
-		fuse_reply_buf(req, NULL, 0);
-		call_free(c);
-		return;
-	}
-	if (local_is(c->file))
-		read_closed(c);
-	c->size = size;
-	c->h.a = (uint64_t)off;
-	/* Our entries are shorter than the kernel's: do not fetch what will not fit, but at least
-	 * one of the longest. */
-	c->h.b = size < MFS_DATA_MAX ? size : MFS_DATA_MAX;
-	c->h.b = c->h.b * 3 / 4 < 1024 ? 1024 : c->h.b * 3 / 4;
-	call_send(c, done_readdir);
 }

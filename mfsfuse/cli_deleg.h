@@ -27,23 +27,35 @@ void deleg_lost(struct peer *p);
 /* -EPROTO. @h is MFS_OP_RECALL. */
 int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body);
 
+/* True if grants of that age for @i still count. Of any thread that has the lock for grants, too.
+ */
+bool deleg_is_current(const struct inode *i, uint64_t age);
 /* The answer is young enough to be kept, as what is asked for (one of enum mfs_grant). */
-bool deleg_granted(const struct call *c, const struct result *r, const struct inode *i,
-		   uint64_t what);
+bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what);
 /* The kernel is told to keep something of the inode. */
 void deleg_keep(struct inode *i);
-/* Names in it are, which is only so where everybody may search; or that it may be opened here. */
-void deleg_take_dir(const struct call *c, const struct result *r, struct inode *dir);
+/* Notes that everybody may search the directory, or read it, if @grants say so. */
+void deleg_open_dir(struct inode *dir, uint64_t grants);
+/* Notes what the reply says of the call's name: that it is @child, or with 0 that it is not there.
+ * Returns how long the kernel may keep that. @known: see cli_kept.h. */
+double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known);
+/* Notes that the directory may be opened here, if the reply says so. */
+void deleg_take_dir(const struct result *r, struct inode *dir);
 /* How long attributes of @i may be kept that came with that reply. */
-double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i);
-/* The file is ours, if that is granted. */
-void deleg_take_file(const struct call *c, const struct result *r, struct inode *i,
-		     const struct mfs_attr *a);
+double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
+			  const struct mfs_attr *a);
+/* Takes what the reply to an OPEN grants. */
+void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a);
 
 /* Of any thread. */
 
 /* The file, or a directory as far as its attributes go, is held: those. */
 bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec);
+/* How long the kernel may keep the attributes that are held in any way, which it writes; or 0. */
+double deleg_attr(struct inode *i, struct mfs_attr *ret);
+/* Lets the kernel keep the entries of a directory that is being opened, if its attributes are held.
+ */
+void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi);
 /* A directory: everybody may search it. */
 bool deleg_may_search(struct inode *dir);
 /* With the peer's lock: it may be opened without asking. */
@@ -55,7 +67,7 @@ void deleg_call_ends(struct call *c);
  * look again, as it may keep that the name is absent. */
 void deleg_made(struct inode *dir, const char *name);
 /* Names in directories have changed places in the kernel, perhaps with the time they are kept. */
-void deleg_renamed(struct inode *dir, const char *name, struct inode *dir2, const char *name2);
+void deleg_renamed(const struct call *c, const struct result *r, const char *name2);
 /* The kernel does not know the inode any more. */
 void deleg_forget(struct inode *i);
 

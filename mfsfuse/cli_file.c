@@ -9,8 +9,9 @@
 #include "common/cleanup.h"
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_denied.h"
+#include "mfsfuse/cli_first.h"
 #include "mfsfuse/cli_held.h"
-#include "mfsfuse/cli_kept.h"
+#include "mfsfuse/cli_list.h"
 #include "mfsfuse/cli_maps.h"
 
 /* ------------------------------------------------------------------ files */
@@ -59,6 +60,7 @@ bool file_record(struct file *f, struct inode *i)
 	inode_ref(i);
 	f->inode = i;
 	unsynced_open(f);
+	stat_open(f);
 	f->rec = state_take(STATE_FILES);
 	if (!f->rec)
 		return false;
@@ -154,6 +156,12 @@ static void tell_release(struct peer *p, struct file_rec *rec)
 void file_free(struct file *f, bool told)
 {
 	maps_close(f);
+	first_free(f);
+	list_free(f);
+	if (f->inode) {
+		stat_close(f);
+		behind_close(f);
+	}
 	if (f->inode && f->hh.tbl) {
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
@@ -209,7 +217,7 @@ static bool set_mode(struct call *c, struct result *r, bool keep)
 	struct fuse_file_info *fi = &c->fi;
 
 	fi->fh = file_handle(c->file);
-	fi->direct_io = past_pages(c->file);
+	fi->direct_io = fi->parallel_direct_writes = past_pages(c->file);
 	fi->keep_cache = keep && !fi->direct_io;
 	r->err = maps_open(c->file, fi, r->h && r->h->a);
 	return r->err == 0;
@@ -258,7 +266,8 @@ static void done_open(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	deleg_take_file(c, r, c->inode, &a);
+	deleg_take_file(c, r, &a);
+	first_take(c->file, &a, &r->in);
 	if (!set_mode(c, r, inode_update(c->inode, &a, true))) {
 		drop_file(c, true);
 		done_err(c, r);
@@ -277,7 +286,8 @@ static void done_opendir(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	deleg_take_dir(c, r, c->inode);
+	deleg_take_dir(r, c->inode);
+	deleg_keep_entries(c->inode, &c->fi);
 	c->fi.fh = file_handle(c->file);
 	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
 		drop_file(c, true);
@@ -291,19 +301,6 @@ static void undo_create(struct call *c, struct inode *i)
 	if (i)
 		inode_forget(i->id, 1);
 	drop_file(c, true);
-}
-
-/* How long the kernel may keep the name of a new file. */
-static double new_name_seconds(struct call *c, const struct result *r, const struct inode *i)
-{
-	if (!c->name)
-		return 0.0;
-	if (!deleg_granted(c, r, c->inode, MFS_GRANT_NAME)) {
-		kept_remove(c->inode, c->name);
-		return 0.0;
-	}
-	deleg_take_dir(c, r, c->inode);
-	return kept_add(c->inode, c->name, i->id, false);
 }
 
 static void done_create(struct call *c, struct result *r)
@@ -329,9 +326,11 @@ static void done_create(struct call *c, struct result *r)
 		return;
 	}
 	inode_update(i, &a, true);
+	stat_opened(c->file, &a, 0);
+	behind_take(c->file, r);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
-	e.entry_timeout = new_name_seconds(c, r, i);
+	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
 	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)
 		undo_create(c, i);
 }
@@ -398,6 +397,7 @@ void cli_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	if (fi->flags & O_TRUNC)
 		inode_changed(c->inode);
+	first_ask(c);
 	call_send(c, done_open);
 }
 
@@ -423,6 +423,7 @@ void cli_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode
 		call_free(c);
 		return;
 	}
+	behind_ask(c, fi->flags);
 	call_send(c, done_create);
 }
 
@@ -501,6 +502,8 @@ static void restore(void *data)
 	f->local = rec->local;
 	f->rec = rec;
 	unsynced_open(f);
+	stat_open(f);
+	i->behind.failed |= rec->write_error != 0;
 	if (!f->dir)
 		maps_restore(f);
 	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
@@ -536,6 +539,7 @@ int files_restore(void)
 {
 	state_each(STATE_FILES, restore_open);
 	state_each(STATE_LOCKS, held_restore);
+	behind_restore();
 	state_each(STATE_FILES, restore_released);
 	peers_each(connect_peer);
 	return restore_result;

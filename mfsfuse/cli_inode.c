@@ -16,6 +16,8 @@
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_denied.h"
 
+#define ARRIVING_MS 1500u
+
 struct inode_key {
 	struct peer *peer;
 	struct mfs_fh fh;
@@ -150,6 +152,7 @@ static struct inode *inode_new(struct peer *p, const struct mfs_fh *fh)
 	i->rec = state_take(STATE_INODES);
 	i->peer = p;
 	i->fh = *fh;
+	i->recalled = p->unknown_recall;
 	i->id = fh->kind == MFS_FH_ROOT && !p->view ? CLI_INO_PEER + p->number : next_id();
 	if (!i->rec || !table_add(i)) {
 		inode_destroy(i);
@@ -193,6 +196,9 @@ static bool inode_over(struct inode *i)
 {
 	if (i->nlookup || i->refs)
 		return false;
+	/* A listing that was fetched before that recall may make the inode again. */
+	if (i->recalled > i->peer->unknown_recall)
+		i->peer->unknown_recall = i->recalled;
 	table_remove(i);
 	return true;
 }
@@ -219,6 +225,7 @@ void inode_ref(struct inode *i)
 void inode_ref_kernel(struct inode *i)
 {
 	pthread_mutex_lock(&lock);
+	i->given_ms = cli_now_ms();
 	count_lookups(i, 1);
 	pthread_mutex_unlock(&lock);
 }
@@ -342,6 +349,30 @@ void inode_shift_time(struct inode *i, struct stat *st)
 	pthread_mutex_unlock(&lock);
 }
 
+bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
+{
+	const struct stamp then = stamp_of(a);
+	bool is;
+
+	pthread_mutex_lock(&lock);
+	is = i->stamp_known && !i->racy && !i->locks && same_data(&i->stamp, &then) &&
+	     same_change(&i->stamp, &then);
+	pthread_mutex_unlock(&lock);
+	return is;
+}
+
+/* The kernel either takes the inode in or gives the reference back. The time limit is for
+ * references that an earlier process has counted but never handed over. */
+bool inode_is_arriving(struct inode *i)
+{
+	bool is;
+
+	pthread_mutex_lock(&lock);
+	is = i->nlookup && cli_now_ms() < i->given_ms + ARRIVING_MS;
+	pthread_mutex_unlock(&lock);
+	return is;
+}
+
 void inode_changed(struct inode *i)
 {
 	pthread_mutex_lock(&lock);
@@ -363,6 +394,7 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 		if (ret_known)
 			*ret_known = i->nlookup > 0;
 		count_lookups(i, 1);
+		i->given_ms = cli_now_ms();
 		update(i, a, false, false);
 		set_name(i, parent, name);
 	}
@@ -386,10 +418,39 @@ bool inode_known(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode)
 	}
 	pthread_mutex_unlock(&lock);
 	*ret_inode = i;
-	if (!i || (!S_ISDIR(ret->mode) && !S_ISLNK(ret->mode) && !deleg_holds(i, ret, NULL)))
+	if (!i || (!S_ISDIR(ret->mode) && !S_ISLNK(ret->mode) && deleg_attr(i, ret) <= 0))
 		return false;
 	inode_ref_kernel(i);
 	return true;
+}
+
+struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t number)
+{
+	struct inode *i;
+
+	pthread_mutex_lock(&lock);
+	i = find_key(p, fh);
+	if (i) {
+		i->refs++;
+		i->recalled = number;
+	} else {
+		p->unknown_recall = number;
+	}
+	pthread_mutex_unlock(&lock);
+	return i;
+}
+
+void inodes_forget_recalls(struct peer *p)
+{
+	struct inode *i, *next;
+
+	pthread_mutex_lock(&lock);
+	p->unknown_recall = 0;
+	HASH_ITER (by_id, by_id, i, next) {
+		if (i->peer == p)
+			i->recalled = 0;
+	}
+	pthread_mutex_unlock(&lock);
 }
 
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh)

@@ -14,12 +14,15 @@
 
 /* How long the kernel may take to take note of an answer that it has: see above. */
 #define NOTE_MS 10
+#define USER_MS 60000u /* as long as the server remembers a user's groups */
 
 struct kept {
 	struct inode *dir; /* lives longer than this */
 	struct name_rec *rec;
 	uint64_t child;
-	uint64_t known_until; /* milliseconds: until then the kernel may keep it as known */
+	uint64_t known_until;  /* milliseconds: until then the kernel may keep it as known */
+	struct kept_user user; /* if it is granted to one user, … */
+	uint64_t user_until;   /* … until when, in milliseconds; 0: to everybody */
 	bool revoked;
 	struct kept *prev, *next;
 	UT_hash_handle hh;
@@ -88,7 +91,8 @@ static struct kept *make(struct inode *dir, const char *name)
 	return k;
 }
 
-double kept_add(struct inode *dir, const char *name, uint64_t child, bool known)
+double kept_add(struct inode *dir, const char *name, uint64_t child, bool known,
+		const struct kept_user *user)
 {
 	struct kept *k;
 
@@ -100,11 +104,50 @@ double kept_add(struct inode *dir, const char *name, uint64_t child, bool known)
 		k->child = child;
 		k->revoked = false;
 		k->known_until = known ? cli_now_ms() + 1000 : 0;
+		k->user = user ? *user : (struct kept_user){0};
+		k->user_until = user ? cli_now_ms() + USER_MS : 0;
 	}
 	pthread_mutex_unlock(&lock);
-	if (!k)
+	if (!k || user)
 		return 0.0;
 	return known ? KEPT_KNOWN_SECONDS : KEPT_SECONDS;
+}
+
+bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2)
+{
+	struct kept *old, *k = NULL;
+
+	pthread_mutex_lock(&lock);
+	old = find(dir, name);
+	/* The right to search one directory says nothing of another. */
+	if (old && old->child && !old->revoked && (!old->user_until || dir == dir2)) {
+		k = find(dir2, name2);
+		k = k ? k : make(dir2, name2);
+	}
+	if (k && k != old) {
+		k->child = old->child;
+		k->known_until = old->known_until;
+		k->user = old->user;
+		k->user_until = old->user_until;
+		k->revoked = false;
+	}
+	pthread_mutex_unlock(&lock);
+	return k && k != old;
+}
+
+void kept_make_room(void)
+{
+	struct mfs_hdr h = {.op = MFS_OP_RETURN};
+	struct peer *p = NULL;
+
+	pthread_mutex_lock(&lock);
+	if (HASH_COUNT(table) > STATE_NAMES_MAX / 4 * 3) {
+		p = table->dir->peer;
+		h.node = table->dir->fh;
+	}
+	pthread_mutex_unlock(&lock);
+	if (p)
+		peer_tell(p, &h);
 }
 
 void kept_remove(struct inode *dir, const char *name)
@@ -128,6 +171,16 @@ bool kept_revoke(struct inode *dir, const char *name)
 		k->revoked = true;
 	pthread_mutex_unlock(&lock);
 	return k;
+}
+
+void kept_doubt(struct inode *i)
+{
+	char name[MFS_NAME_MAX + 1];
+	_cleanup_inode_ struct inode *dir =
+		S_ISDIR(inode_attr(i).mode) ? NULL : inode_place(i, name);
+
+	if (dir)
+		kept_revoke(dir, name);
 }
 
 void kept_revoke_all(struct inode *dir)
@@ -250,9 +303,14 @@ void kept_expire_revoked(struct inode *dir)
 
 /* ------------------------------------------------------------------ answers */
 
+static bool is_for(const struct kept *k, const struct fuse_ctx *user)
+{
+	return !k->user_until || (k->user.uid == user->uid && k->user.gid == user->gid &&
+				  cli_now_ms() < k->user_until);
+}
+
 bool kept_answer(fuse_req_t req, struct inode *dir, const char *name)
 {
-	static const struct fuse_entry_param none = {.entry_timeout = KEPT_SECONDS};
 	_cleanup_inode_ struct inode *i = NULL;
 	struct mfs_attr a;
 	struct kept *k;
@@ -261,16 +319,19 @@ bool kept_answer(fuse_req_t req, struct inode *dir, const char *name)
 	/* Held over the answer: whoever revokes the name afterwards comes after it. */
 	pthread_mutex_lock(&lock);
 	k = find(dir, name);
-	if (k && !k->revoked && !k->child) {
-		fuse_reply_entry(req, &none);
+	if (k && (k->revoked || !is_for(k, fuse_req_ctx(req))))
+		k = NULL;
+	if (k && !k->child) {
+		reply_absent(req, k->user_until ? 0.0 : KEPT_SECONDS);
 		answered = true;
-	} else if (k && !k->revoked && inode_known(k->child, &a, &i)) {
+	} else if (k && inode_known(k->child, &a, &i)) {
+		const double attr_seconds = deleg_attr(i, &a);
+
 		k->known_until = cli_now_ms() + 1000;
 		denied_remove(fuse_req_ctx(req)->uid, i);
 		/* Attributes that are recalled now do not count with the kernel, as it has asked
 		 * before. */
-		reply_kept(req, i, &a, KEPT_KNOWN_SECONDS,
-			   deleg_holds(i, &a, NULL) ? KEPT_SECONDS : 0.0);
+		reply_kept(req, i, &a, k->user_until ? 0.0 : KEPT_KNOWN_SECONDS, attr_seconds);
 		answered = true;
 	}
 	pthread_mutex_unlock(&lock);

@@ -17,13 +17,26 @@
 #define KEPT_SECONDS 3600.0
 #define KEPT_KNOWN_SECONDS 1.0
 
-/* Notes a name, to be kept as long as the result says: 0.0 = there is no room. @child is 0 if there
- * is no such name. */
-double kept_add(struct inode *dir, const char *name, uint64_t child, bool known);
+struct kept_user {
+	uint32_t uid, gid;
+};
+
+/* Notes a name, and returns how long the kernel may keep it. @child is 0 if there is no such name.
+ * With @user it is granted to that one alone: then we answer for it, and the kernel keeps nothing.
+ */
+double kept_add(struct inode *dir, const char *name, uint64_t child, bool known,
+		const struct kept_user *user);
+/* Follows the kernel in a rename. False: the old name is not kept. */
+bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2);
+/* Gives the directory with the oldest names back if the table is nearly full. */
+void kept_make_room(void);
 /* It is not kept any more; the kernel knows. */
 void kept_remove(struct inode *dir, const char *name);
 /* True if it was kept: we do not answer for it any more, but the kernel does. */
 bool kept_revoke(struct inode *dir, const char *name);
+/* The server has answered ESTALE for a file. The kernel looks its name up again, and that must
+ * reach the server. */
+void kept_doubt(struct inode *i);
 void kept_revoke_all(struct inode *dir);
 /* Has the kernel ask again; returns when it does. Not for threads that answer the kernel. */
 void kept_expire(struct inode *dir, const char *name);

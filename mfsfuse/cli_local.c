@@ -61,6 +61,8 @@ static bool answer(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, b
 	FAIL_POINT("mfs/opened");
 	fi->fh = file_handle(f);
 	fi->keep_cache = !dir;
+	if (dir)
+		deleg_keep_entries(i, fi);
 	err = dir ? 0 : maps_open(f, fi, false);
 	if (err)
 		fuse_reply_err(req, err);

@@ -13,17 +13,10 @@
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {
-	struct file *f = file_of(fi);
-	struct call *c;
+	struct call *c = call_new_file(req, op, fi, 64);
 
-	if (!f || f->err) {
-		fuse_reply_err(req, f ? f->err : EBADF);
-		return NULL;
-	}
-	c = call_new(req, op, f->inode, 64);
 	if (!c)
 		return NULL;
-	call_set_file(c, f);
 	c->h.a = fi->lock_owner;
 	c->of_locks = true;
 	return c;
@@ -301,6 +294,8 @@ static void done_flush(struct call *c, struct result *r)
 	pthread_mutex_unlock(&p->lock);
 	if (over)
 		inode_locks_over(c->inode, (unsigned int)c->off);
+	if (!r->err && c->req)
+		r->err = behind_error(c->file);
 	done_err(c, r);
 }
 
@@ -331,9 +326,13 @@ void cli_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		f->flushed = true;
 		pthread_mutex_unlock(&f->peer->lock);
 	}
-	/* Nothing is held back here; only record locks end with a close. */
-	if (!f || !f->inode->locks) {
+	if (!f) {
 		fuse_reply_err(req, 0);
+		return;
+	}
+	/* The server has to hear of a close only if that ends record locks. */
+	if (!f->inode->locks) {
+		behind_flush(req, f);
 		return;
 	}
 	c = call_new(req, MFS_OP_FLUSH, f->inode, 0);

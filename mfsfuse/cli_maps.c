@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/log.h"
 #include "common/proc_files.h"
 
@@ -72,19 +71,6 @@ static int32_t backing(void)
 
 /* ------------------------------------------------------------------ jobs that move here */
 
-/* criu opens the files of a job that is still there, frozen, at the node that it comes from. */
-static bool is_moving_here(fuse_req_t req)
-{
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-	_cleanup_free_ char *name = NULL;
-	char path[32];
-
-	if (ctx->uid != 0)
-		return false;
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)ctx->pid);
-	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
-}
-
 /* With the lock. */
 static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 {
@@ -112,7 +98,9 @@ void maps_ask(struct call *c)
 		c->h.c = MFS_MAP_REFUSABLE;
 		return;
 	}
-	moving = is_moving_here(c->req);
+	/* criu opens the files of a job that is still there, frozen, at the node that it comes
+	 * from. */
+	moving = request_is_from_criu(c->req);
 	pthread_mutex_lock(&lock);
 	if (moving)
 		i->moved_here = now;

@@ -4,8 +4,7 @@
  *
  * Names and attributes are valid for no time at all, so that every step of a path goes to the
  * server, which checks it for the caller, unless the server has delegated them: then the kernel
- * keeps them, or we answer. That is only so for directories that everybody may search and files
- * that everybody may read, whoever asks.
+ * keeps them, or we answer. The kernel keeps names only in directories that everybody may search.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,14 +15,15 @@
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_denied.h"
 #include "mfsfuse/cli_kept.h"
+#include "mfsfuse/cli_made.h"
 
 /* For the few directories that are empty for ever. */
 #define FIXED_SECONDS 3600.0
 
 /* ------------------------------------------------------------------ answers */
 
-void reply_kept(fuse_req_t req, struct inode *i, const struct mfs_attr *a, double entry_seconds,
-		double attr_seconds)
+struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, double entry_seconds,
+				 double attr_seconds)
 {
 	const bool ask = denied_any(i);
 	struct fuse_entry_param e = {
@@ -36,8 +36,24 @@ void reply_kept(fuse_req_t req, struct inode *i, const struct mfs_attr *a, doubl
 	attr_to_stat(a, &e.attr);
 	if (a->flags & MFS_ATTR_FIXED)
 		e.entry_timeout = e.attr_timeout = FIXED_SECONDS;
+	return e;
+}
+
+void reply_kept(fuse_req_t req, struct inode *i, const struct mfs_attr *a, double entry_seconds,
+		double attr_seconds)
+{
+	const struct fuse_entry_param e = entry_of(i, a, entry_seconds, attr_seconds);
+
 	if (fuse_reply_entry(req, &e) == -ENOENT)
 		inode_forget(i->id, 1); /* the kernel did not get to know it */
+}
+
+void reply_absent(fuse_req_t req, double seconds)
+{
+	if (seconds > 0)
+		fuse_reply_entry(req, &(struct fuse_entry_param){.entry_timeout = seconds});
+	else
+		fuse_reply_err(req, ENOENT);
 }
 
 void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a)
@@ -60,15 +76,12 @@ static bool opened_unasked(uint32_t mode)
 static double name_seconds(struct call *c, const struct result *r, const struct mfs_attr *child,
 			   uint64_t id, bool known)
 {
-	if (!c->name || !c->req)
+	if (!c->name)
 		return 0.0;
-	if ((child ? opened_unasked(child->mode) : !cli.expires_absence) ||
-	    !deleg_granted(c, r, c->inode, MFS_GRANT_NAME)) {
-		kept_remove(c->inode, c->name);
-		return 0.0;
-	}
-	deleg_take_dir(c, r, c->inode);
-	return kept_add(c->inode, c->name, id, known);
+	if (!opened_unasked(child->mode))
+		return deleg_take_name(c, r, id, known);
+	kept_remove(c->inode, c->name);
+	return 0.0;
 }
 
 static bool makes_name(const struct call *c)
@@ -109,7 +122,9 @@ void done_entry(struct call *c, struct result *r)
 	denied_remove(c->h.uid, i);
 	i->rec->finder = c->h.uid + 1;
 	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
-	reply_kept(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i));
+	if (deleg_granted(r, i, MFS_GRANT_EMPTY))
+		made_begin(i, c->h.uid);
+	reply_kept(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
 }
 
 /*
@@ -145,7 +160,7 @@ void done_attr(struct call *c, struct result *r)
 	if (a.flags & MFS_ATTR_FIXED)
 		fuse_reply_attr(c->req, &st, FIXED_SECONDS);
 	else if (valid || !S_ISREG(a.mode))
-		fuse_reply_attr(c->req, &st, deleg_attr_seconds(c, r, c->inode));
+		fuse_reply_attr(c->req, &st, deleg_attr_seconds(c, r, c->inode, &a));
 	else
 		reply_shifted(c->req, c->inode, &st);
 }
@@ -189,13 +204,7 @@ static void reply_known(fuse_req_t req, struct inode *dir, const char *name, int
 static void done_lookup(struct call *c, struct result *r)
 {
 	if (r->err == ENOENT && r->h && c->req) {
-		const struct fuse_entry_param none = {.entry_timeout =
-							      name_seconds(c, r, NULL, 0, false)};
-
-		if (none.entry_timeout > 0)
-			fuse_reply_entry(c->req, &none);
-		else
-			fuse_reply_err(c->req, ENOENT);
+		reply_absent(c->req, deleg_take_name(c, r, 0, false));
 		return;
 	}
 	if (!r->err || !c->req) {
@@ -250,6 +259,10 @@ void cli_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || kept_answer(req, dir, name))
 		return;
+	if (made_lacks(dir, name, fuse_req_ctx(req)->uid)) {
+		fuse_reply_err(req, ENOENT);
+		return;
+	}
 	c = call_new(req, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
 	if (!c)
 		return;
@@ -291,6 +304,9 @@ static void done_getattr(struct call *c, struct result *r)
 		fuse_reply_attr(c->req, &st, 0.0);
 		return;
 	}
+	/* A job must not leave the node that knows of its failed write: criu gives up at this. */
+	if (!r->err && c->req && c->inode->behind.failed && request_is_from_criu(c->req))
+		r->err = EIO;
 	/* It has no name any more, but somebody has it open. */
 	hint = r->err == ESTALE && c->req && !c->h.file ? file_hint(c->inode) : 0;
 	again = hint ? call_again(c) : NULL;
@@ -305,12 +321,13 @@ static void done_getattr(struct call *c, struct result *r)
 static bool getattr_held(fuse_req_t req, struct inode *i)
 {
 	struct mfs_attr a;
+	const double seconds = i->peer ? deleg_attr(i, &a) : 0.0;
 	struct stat st;
 
-	if (!i->peer || !deleg_holds(i, &a, NULL))
+	if (seconds <= 0)
 		return false;
 	attr_to_stat(&a, &st);
-	fuse_reply_attr(req, &st, KEPT_SECONDS);
+	fuse_reply_attr(req, &st, seconds);
 	return true;
 }
 

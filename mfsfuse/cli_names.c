@@ -8,7 +8,6 @@
 #include "common/cleanup.h"
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_denied.h"
-#include "mfsfuse/cli_kept.h"
 
 /* A call about a directory of a peer; NULL: answered. */
 static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, const char *name,
@@ -63,11 +62,10 @@ void cli_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 	name_call(c, done_entry);
 }
 
-/* The kernel does not keep the name either. */
 static void done_removed(struct call *c, struct result *r)
 {
 	if (!r->err)
-		kept_remove(c->inode, c->name);
+		deleg_take_name(c, r, 0, false);
 	done_err(c, r);
 }
 
@@ -137,13 +135,18 @@ void cli_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *nam
 	inode_put(dir);
 }
 
+const char *call_second_name(const struct call *c)
+{
+	return c->name + strlen(c->name) + 1;
+}
+
 /* The kernel has what it knows of a name under the other one now, with the time for which that may
  * be kept, which has another directory's delegation. It keeps both directories locked until it has
  * the answer. */
 static void done_rename(struct call *c, struct result *r)
 {
 	if (!r->err)
-		deleg_renamed(c->inode, c->name, c->inode2, c->name + strlen(c->name) + 1);
+		deleg_renamed(c, r, call_second_name(c));
 	done_err(c, r);
 }
 

@@ -177,6 +177,7 @@ static struct peer *peer_new(uint32_t number)
 	p->number = number;
 	p->down_since = cli_now_ms();
 	pthread_mutex_init(&p->lock, NULL);
+	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
 	p->wake = -1;
 	return p;

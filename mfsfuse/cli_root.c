@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/cli.h"
+#include "mfsfuse/cli_list.h"
 
 #define HOME ".home"
 
@@ -165,25 +165,15 @@ bool root_readlink(fuse_req_t req, fuse_ino_t ino)
 
 /* ------------------------------------------------------------------ listing */
 
-struct listing {
-	fuse_req_t req;
-	char *buf;
-	size_t size, used;
-};
-
-static bool add(struct listing *l, const char *name, uint64_t ino, mode_t mode, off_t next)
+static bool add(struct entries *l, const char *name, uint64_t ino, mode_t mode, off_t next)
 {
-	const struct stat st = {.st_ino = ino, .st_mode = mode};
-	size_t n = fuse_add_direntry(l->req, l->buf + l->used, l->size - l->used, name, &st, next);
+	const struct fuse_entry_param e = {.attr = {.st_ino = ino, .st_mode = mode}};
 
-	if (n > l->size - l->used)
-		return false;
-	l->used += n;
-	return true;
+	return entries_add(l, name, &e, next);
 }
 
 /* Offsets: 1 and 2 behind the dots, then 4 * node + 1 behind its number, + 2 behind its name. */
-static bool add_node(struct listing *l, const struct peer *p, uint32_t home, off_t off)
+static bool add_node(struct entries *l, const struct peer *p, uint32_t home, off_t off)
 {
 	bool own = p->number == home;
 	off_t base = 4 * (off_t)p->number;
@@ -199,10 +189,10 @@ static bool add_node(struct listing *l, const struct peer *p, uint32_t home, off
 	return true;
 }
 
-void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off)
+void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool plus)
 {
 	_cleanup_free_ char *buf = malloc(size);
-	struct listing l = {.req = req, .buf = buf, .size = size};
+	struct entries l = {.req = req, .buf = buf, .size = size, .plus = plus};
 	struct peer *p;
 
 	if (!buf) {

@@ -26,8 +26,10 @@
 #define KEPT_FUSE_FD 4
 #define KEPT_STATE_FD 5
 #define THREADS 16
+#define READ_AHEAD_KIB "1024"
 
 static int fuse_fd = -1;
+static const char *mounted_at;
 static bool is_kept; /* by the daemon */
 static _Thread_local uint64_t unique;
 static _Atomic uint64_t fetched;
@@ -87,6 +89,20 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 	return n;
 }
 
+/* The kernel allows 128 KiB at most in its INIT, too little to keep a link busy. */
+static void widen_read_ahead(void)
+{
+	struct statx x;
+	char path[64];
+
+	if (statx(AT_FDCWD, mounted_at, AT_STATX_DONT_SYNC, 0, &x) < 0)
+		return;
+	snprintf(path, sizeof(path), "/sys/class/bdi/%u:%u/read_ahead_kb", x.stx_dev_major,
+		 x.stx_dev_minor);
+	if (file_write_at(AT_FDCWD, path, READ_AHEAD_KIB) < 0)
+		log_info("Cannot write %s, so large files are read more slowly", path);
+}
+
 static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 {
 	ssize_t n = 0;
@@ -101,6 +117,7 @@ static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 	if (init_pending && n > 0) {
 		state_head()->init_len = init_pending;
 		init_pending = 0;
+		widen_read_ahead();
 	}
 	return n;
 }
@@ -210,6 +227,7 @@ int session_start(const char *mountpoint, struct err *e)
 	const bool resumed = session_is_resumed();
 	int r;
 
+	mounted_at = mountpoint;
 	snprintf(max_read, sizeof(max_read), "max_read=%u", MFS_DATA_MAX);
 	cli.se = fuse_session_new(&args, &cli_ops, sizeof(cli_ops), NULL);
 	fuse_opt_free_args(&args);

@@ -23,8 +23,9 @@ static const struct {
 	[STATE_INODES] = {sizeof(struct inode_rec), 16u << 20},
 	[STATE_FILES] = {sizeof(struct file_rec), 1u << 20},
 	[STATE_LOCKS] = {sizeof(struct held), 1u << 20},
-	[STATE_NAMES] = {sizeof(struct name_rec), 1u << 18},
+	[STATE_NAMES] = {sizeof(struct name_rec), STATE_NAMES_MAX},
 	[STATE_DENIED] = {sizeof(struct denied_rec), 1u << 20},
+	[STATE_WRITES] = {sizeof(struct write_rec), STATE_WRITES_MAX},
 };
 
 /* What every record looks like while it is free. */
@@ -43,16 +44,19 @@ struct state_head *state_head(void)
 	return head;
 }
 
+static struct state_table *later_table(int kind)
+{
+	return kind == STATE_DENIED ? &head->denied : &head->writes;
+}
+
 static uint32_t *size_of(int kind)
 {
-	return kind < STATE_FIRST_KINDS ? &head->sizes[kind]
-					: &head->later_sizes[kind - STATE_FIRST_KINDS];
+	return kind < STATE_FIRST_KINDS ? &head->sizes[kind] : &later_table(kind)->size;
 }
 
 static uint32_t *used_of(int kind)
 {
-	return kind < STATE_FIRST_KINDS ? &head->used[kind]
-					: &head->later_used[kind - STATE_FIRST_KINDS];
+	return kind < STATE_FIRST_KINDS ? &head->used[kind] : &later_table(kind)->used;
 }
 
 static size_t total_size(int end)
@@ -101,7 +105,7 @@ static void collect_free(enum state_kind kind)
 	}
 }
 
-/* A new file, or one of a process that knew the first kinds alone, grows. */
+/* A new file, or one of a process that knew fewer kinds, grows. */
 static int resize(int fd, size_t size)
 {
 	struct stat st;
@@ -110,7 +114,8 @@ static int resize(int fd, size_t size)
 		return -errno;
 	if (st.st_size == (off_t)size)
 		return 0;
-	if (st.st_size != 0 && (size_t)st.st_size != total_size(STATE_FIRST_KINDS))
+	if (st.st_size != 0 && (size_t)st.st_size != total_size(STATE_FIRST_KINDS) &&
+	    (size_t)st.st_size != total_size(STATE_WRITES))
 		return -EINVAL;
 	return ftruncate(fd, (off_t)size) < 0 ? -errno : 0;
 }
@@ -163,7 +168,8 @@ void *state_take(enum state_kind kind)
 		f = state_at(kind, (*used_of(kind))++);
 	pthread_mutex_unlock(&lock);
 	if (f)
-		memset(f, 0, kinds[kind].size);
+		memset(f, 0,
+		       kind == STATE_WRITES ? offsetof(struct write_rec, frame) : kinds[kind].size);
 	return f;
 }
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What the client must remember beyond its own death: the inodes and open files that the kernel
- * knows, the locks taken through them, and the names that the kernel keeps. They are records in a
- * shared memory file, whose descriptor, like that of the connection to the kernel, is kept by the
- * daemon. A record is complete before the kernel hears of it, so that a client that is started on
- * the same file can go on where this one stopped.
+ * knows, the locks taken through them, the names that the kernel keeps, and unsent writes. They are
+ * records in a shared memory file, whose descriptor, like that of the connection to the kernel, is
+ * kept by the daemon. A record is complete before the kernel hears of it, so that a client that is
+ * started on the same file can go on where this one stopped.
  */
 #ifndef MOSIX_MFSFUSE_CLI_STATE_H
 #define MOSIX_MFSFUSE_CLI_STATE_H
@@ -13,6 +13,8 @@
 
 #define STATE_INIT_MAX 256
 #define STATE_NAME_MAX 175u
+#define STATE_NAMES_MAX (1u << 18)
+#define STATE_WRITES_MAX 64u
 
 enum state_kind {
 	STATE_INODES,
@@ -21,6 +23,7 @@ enum state_kind {
 	STATE_NAMES,
 	STATE_FIRST_KINDS, /* of the first format, whose files are taken over */
 	STATE_DENIED = STATE_FIRST_KINDS,
+	STATE_WRITES,
 	STATE_KINDS,
 };
 
@@ -52,7 +55,16 @@ struct file_rec {
 	bool released; /* the kernel has closed it, but the server need not know */
 	bool local;    /* the server does not know it */
 	bool no_maps;  /* it must not be mapped */
-	uint8_t pad[14];
+	uint16_t
+		write_error; /* of a write that was answered early, until the program hears of it */
+	uint8_t pad[12];
+};
+
+/* A write that was answered before the server had it. */
+struct write_rec {
+	uint64_t id; /* rises with each one */
+	uint64_t inode;
+	uint8_t frame[MFS_HDR_SIZE + MFS_DATA_MAX];
 };
 
 /* What a user may not do with an inode. */
@@ -63,6 +75,10 @@ struct denied_rec {
 	uint32_t pad;
 };
 
+struct state_table {
+	uint32_t size, used;
+};
+
 struct state_head {
 	uint64_t magic;
 	uint32_t sizes[STATE_FIRST_KINDS];
@@ -71,15 +87,15 @@ struct state_head {
 	uint64_t last_id;                  /* of inodes */
 	uint32_t init_len;                 /* 0: the kernel's INIT was not answered yet */
 	uint8_t init[STATE_INIT_MAX];
-	uint32_t later_sizes[STATE_KINDS - STATE_FIRST_KINDS];
-	uint32_t later_used[STATE_KINDS - STATE_FIRST_KINDS];
+	struct state_table denied;
 	int32_t backing; /* see cli_maps.c; 0: none */
+	struct state_table writes;
 };
 
 /* Maps the file, and makes it if it is empty. -EINVAL: another version's. */
 int state_open(int fd);
 struct state_head *state_head(void);
-/* A record full of zeros; NULL: no room. */
+/* A record full of zeros, but for the frame of a write; NULL: no room. */
 void *state_take(enum state_kind kind);
 /* NULL is ignored. */
 void state_put(enum state_kind kind, void *rec);

@@ -18,9 +18,10 @@
 #include "mfsfuse/cli.h"
 #include "mfsfuse/cli_session.h"
 #include "mfsfuse/job_groups.h"
+#include "mfsfuse/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
-#define ROWS_MAX 1024u   /* what one message holds; more is not counted */
+#define ROWS_MAX 768u    /* what one message holds; more is not counted */
 #define CALLERS_MAX 4096 /* then all are asked for anew */
 #define KNOWN_MS 2000    /* so long a process number is believed to mean the same */
 
@@ -39,7 +40,7 @@ struct row_key {
 
 struct row {
 	struct row_key key;
-	uint64_t in, out;
+	uint64_t in, out, requests;
 	UT_hash_handle hh;
 };
 
@@ -128,7 +129,8 @@ static struct row *row_of(const struct caller *c, uint32_t node)
 	return r;
 }
 
-void usage_count(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_written)
+static void usage_add(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_written,
+		      uint64_t requests)
 {
 	struct caller *c;
 	struct row *r;
@@ -141,8 +143,22 @@ void usage_count(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_w
 	if (r) {
 		r->in += bytes_read;
 		r->out += bytes_written;
+		r->requests += requests;
 	}
 	pthread_mutex_unlock(&usage.lock);
+}
+
+void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written)
+{
+	p->counts.read_bytes += bytes_read;
+	p->counts.written_bytes += bytes_written;
+	usage_add(pid, p->number, bytes_read, bytes_written, 0);
+}
+
+void usage_count_request(pid_t pid, struct peer *p)
+{
+	p->counts.requests++;
+	usage_add(pid, p->number, 0, 0, 1);
 }
 
 static bool is_home_of(const char *path, uint64_t job, void *node)
@@ -190,10 +206,42 @@ static void fill(Mosix__MfsUseRow *m, const struct row *r)
 	m->node = r->key.node;
 	m->read_bytes = r->in;
 	m->written_bytes = r->out;
+	m->has_requests = true;
+	m->requests = r->requests;
+}
+
+static struct status_rows *collected;
+
+static void collect_peer(struct peer *p)
+{
+	Mosix__MfsPeerRow *row;
+
+	pthread_mutex_lock(&p->lock);
+	row = p->wake < 0 ? NULL : status_add(collected, p->number);
+	if (row) {
+		row->view = p->view;
+		row->connected = p->stream != NULL;
+		row->delegating = p->deleg_on;
+		row->open_files = HASH_COUNT(p->files);
+		row->requests = p->counts.requests;
+		row->read_bytes = p->counts.read_bytes;
+		row->written_bytes = p->counts.written_bytes;
+		row->early_writes = p->behind.total;
+		row->unsent_bytes = p->behind.bytes;
+	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+static void status_collect(struct status_rows *rows)
+{
+	rows->count = 0;
+	collected = rows;
+	peers_each(collect_peer);
 }
 
 int usage_tell(struct chan *c)
 {
+	static struct status_rows status;
 	static uint64_t told;
 	struct row *rows = take_rows(), *r, *next;
 	unsigned int n = HASH_COUNT(rows), i = 0;
@@ -212,7 +260,10 @@ int usage_tell(struct chan *c)
 	}
 	m.fetched = session_fetched();
 	m.has_fetched = m.fetched != told;
-	if (!i && !m.has_fetched)
+	status_collect(&status);
+	m.n_servers = status.count;
+	m.servers = status.list;
+	if (!status_is_new(&status) && !i && !m.has_fetched)
 		return 0;
 	told = m.fetched;
 	m.n_rows = i;

@@ -11,11 +11,14 @@
 #include <sys/types.h>
 
 struct chan;
+struct peer;
 
 /* Without it nothing is counted. */
 void usage_init(void);
 /* @pid, as seen here, waits for its answer, so that it is still known whose it is. */
-void usage_count(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_written);
+void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written);
+/* The process has to wait for the peer. */
+void usage_count_request(pid_t pid, struct peer *p);
 /* Does the process belong to a job whose home is @node? 0 is the kernel: is there such a job here?
  */
 bool usage_is_at_home(pid_t pid, uint32_t node);

@@ -59,12 +59,30 @@ static bool no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)
 	return true;
 }
 
+static bool has_no_xattrs(fuse_req_t req, fuse_ino_t ino)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+
+	return i && i->peer && stat_has_no_xattrs(i) && !denied_error(req, i);
+}
+
+/* To read other attributes a user needs the right to read the file. */
+static bool is_public(const char *name)
+{
+	return strncmp(name, "security.", strlen("security.")) == 0 ||
+	       strcmp(name, "system.posix_acl_access") == 0;
+}
+
 void cli_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
 	struct call *c;
 
 	if (no_capabilities(req, ino, name))
 		return;
+	if (is_public(name) && has_no_xattrs(req, ino)) {
+		fuse_reply_err(req, ENODATA);
+		return;
+	}
 	c = xattr_call(req, MFS_OP_GETXATTR, ino, strlen(name));
 	if (!c)
 		return;
@@ -76,8 +94,16 @@ void cli_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 
 void cli_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
-	struct call *c = xattr_call(req, MFS_OP_LISTXATTR, ino, 0);
+	struct call *c;
 
+	if (has_no_xattrs(req, ino)) {
+		if (size)
+			fuse_reply_buf(req, NULL, 0);
+		else
+			fuse_reply_xattr(req, 0);
+		return;
+	}
+	c = xattr_call(req, MFS_OP_LISTXATTR, ino, 0);
 	if (!c)
 		return;
 	c->size = size;

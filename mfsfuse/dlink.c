@@ -21,6 +21,13 @@
 #define QUEUE_MAX (64u << 10)
 #define TICK_MS 1000
 
+static unsigned int lines;
+
+unsigned int dlink_lines(void)
+{
+	return lines;
+}
+
 static int first_fd(void)
 {
 	struct stat st;
@@ -129,6 +136,7 @@ static void follow(int fd, const struct dlink_ops *ops)
 		return;
 	if (chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX) < 0)
 		return;
+	lines++;
 	if (say_hello(c, ops) == 0)
 		listen_to(c, ops);
 	chan_free(c);

@@ -28,5 +28,7 @@ struct dlink_ops {
 
 /* Starts the thread. 0 or a negative errno. @ops stays the caller's and must live on. */
 int dlink_start(const struct dlink_ops *ops);
+/* How many lines there have been. For the link's own thread. */
+unsigned int dlink_lines(void);
 
 #endif

@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "mfsfuse/cli_deleg.h"
 #include "mfsfuse/cli_events.h"
+#include "mfsfuse/cli_list.h"
 #include "mfsfuse/cli_maps.h"
 #include "mfsfuse/cli_pages.h"
 #include "mfsfuse/cli_replay.h"
@@ -53,12 +54,12 @@ void cli_init(void *data, struct fuse_conn_info *conn)
 		FUSE_CAP_EXPORT_SUPPORT,       FUSE_CAP_DONT_MASK,
 		FUSE_CAP_AUTO_INVAL_DATA,      FUSE_CAP_PARALLEL_DIROPS,
 		FUSE_CAP_HANDLE_KILLPRIV_V2,   FUSE_CAP_ASYNC_DIO,
-		FUSE_CAP_DIRECT_IO_ALLOW_MMAP,
+		FUSE_CAP_DIRECT_IO_ALLOW_MMAP, FUSE_CAP_READDIRPLUS,
 	};
 	/* Write-back caching in the kernel would lose what others append. */
 	static const uint64_t unwanted[] = {
-		FUSE_CAP_WRITEBACK_CACHE, FUSE_CAP_READDIRPLUS,     FUSE_CAP_READDIRPLUS_AUTO,
-		FUSE_CAP_SPLICE_READ,     FUSE_CAP_HANDLE_KILLPRIV, FUSE_CAP_CACHE_SYMLINKS,
+		FUSE_CAP_WRITEBACK_CACHE, FUSE_CAP_READDIRPLUS_AUTO, FUSE_CAP_SPLICE_READ,
+		FUSE_CAP_HANDLE_KILLPRIV, FUSE_CAP_CACHE_SYMLINKS,
 	};
 
 	(void)data;
@@ -107,6 +108,7 @@ const struct fuse_lowlevel_ops cli_ops = {
 	.read = cli_read,
 	.write = cli_write,
 	.readdir = cli_readdir,
+	.readdirplus = cli_readdirplus,
 	.fsync = cli_fsync,
 	.fsyncdir = cli_fsync,
 	.fallocate = cli_fallocate,

@@ -27,6 +27,7 @@
 #include "mfsfuse/program.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_era.h"
+#include "mfsfuse/srv_exports.h"
 #include "mfsfuse/srv_local_maps.h"
 #include "mfsfuse/srv_record.h"
 #include "mfsfuse/srv_settle.h"
@@ -78,6 +79,7 @@ static void take_config(const Mosix__MfsConfig *c)
 	if (c->has_key && c->key.len == KEY_SIZE)
 		take_key(c->key.data, c->grace);
 	pthread_mutex_unlock(&key_lock);
+	exports_configure(c);
 	local_maps_guard_opens(c->guard_opens);
 	era_end(c->ends);
 }

@@ -372,7 +372,7 @@ static int mount_apart(struct mnt *m)
 	return 0;
 }
 
-int mounts_open_apart(const struct mfs_fh *handle)
+int mounts_open_apart(const struct mfs_fh *handle, int flags)
 {
 	union {
 		struct file_handle fh;
@@ -388,7 +388,7 @@ int mounts_open_apart(const struct mfs_fh *handle)
 	m = by_wire(handle->mount);
 	if (m && mount_apart(m) >= 0) {
 		fd = open_by_handle_at(m->apart, &u.fh,
-				       O_RDONLY | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
+				       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
 		if (fd < 0)
 			fd = -errno;
 	}

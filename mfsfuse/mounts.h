@@ -34,9 +34,9 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret);
  * CAP_DAC_READ_SEARCH. */
 int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len);
 
-/* The same for a regular file, to read it, without keeping the mount busy: it goes through a copy
- * of the mount that is not part of the tree. -EAGAIN: somebody has a lease on it. */
-int mounts_open_apart(const struct mfs_fh *fh);
+/* The same with O_RDONLY or O_PATH in @flags, without keeping the mount busy: it goes through a
+ * copy of the mount that is not part of the tree. -EAGAIN: somebody has a lease on it. */
+int mounts_open_apart(const struct mfs_fh *fh, int flags);
 
 /* The table of mounts is another one. */
 void mounts_changed(void);

@@ -1,25 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations on open files and directories.
+ * Operations on open files.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fail.h"
 #include "common/fd.h"
-#include "mfsfuse/srv.h"
+#include "mfsfuse/srv_behind.h"
 
 /* Smaller answers are copied: one packet with the header. */
 #define SENDFILE_MIN (32u << 10)
 #define COPY_MAX (64u << 20)
 
-static int file_get(struct request *rq, bool dir, struct file_ref *ret)
+int request_file(struct request *rq, bool dir, struct file_ref *ret)
 {
 	int r;
 
@@ -31,8 +30,6 @@ static int file_get(struct request *rq, bool dir, struct file_ref *ret)
 		return dir ? -ENOTDIR : -EISDIR;
 	return 0;
 }
-
-/* ------------------------------------------------------------------ data */
 
 /* How much is there to read; 0 at or behind the end. */
 static int available(int fd, uint64_t off, uint64_t size, size_t *ret)
@@ -76,7 +73,7 @@ int op_read(struct request *rq, struct reply *rp)
 
 	if (rq->h.a > INT64_MAX - MFS_DATA_MAX || rq->h.b > MFS_DATA_MAX)
 		return -EINVAL;
-	r = file_get(rq, false, &file);
+	r = request_file(rq, false, &file);
 	if (r < 0)
 		return r;
 	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
@@ -142,7 +139,7 @@ int op_write(struct request *rq, struct reply *rp)
 
 	if (rq->h.a > INT64_MAX - MFS_BODY_MAX)
 		return -EFBIG;
-	r = file_get(rq, false, &file);
+	r = request_file(rq, false, &file);
 	if (r == 0 && was_appended(rq, file.f->fd)) {
 		rp->h.a = rq->h.len;
 		return 0;
@@ -151,12 +148,13 @@ int op_write(struct request *rq, struct reply *rp)
 		r = request_become(rq);
 	if (r < 0)
 		return r;
+	FAIL_POINT("mfs/write");
 	r = write_all(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
 	if (r < 0)
 		return r;
 	rp->h.a = done;
-	FAIL_POINT("mfsfuse/server/written");
-	return 0;
+	behind_grant(rq, file.f, rp);
+	return FAIL_POINT("mfsfuse/server/written");
 }
 
 static int patch(int fd, const struct request *rq)
@@ -190,7 +188,7 @@ int op_patch(struct request *rq, struct reply *rp)
 	(void)rp;
 	if (rq->h.a > INT64_MAX - UINT32_MAX - MFS_BODY_MAX)
 		return -EFBIG;
-	r = file_get(rq, false, &file);
+	r = request_file(rq, false, &file);
 	if (r == 0 && fcntl(file.f->fd, F_GETFL) & O_APPEND)
 		r = not_appending = srv_reopen(file.f->fd, O_WRONLY);
 	if (r >= 0)
@@ -219,7 +217,7 @@ int op_fallocate(struct request *rq, struct reply *rp)
 	(void)rp;
 	if (rq->h.a > INT32_MAX || rq->h.b > INT64_MAX || rq->h.c > INT64_MAX)
 		return -EINVAL;
-	r = file_get(rq, false, &file);
+	r = request_file(rq, false, &file);
 	if (r == 0)
 		r = request_become(rq);
 	if (r < 0)
@@ -236,7 +234,7 @@ int op_lseek(struct request *rq, struct reply *rp)
 
 	if ((rq->h.b != SEEK_DATA && rq->h.b != SEEK_HOLE) || rq->h.a > INT64_MAX)
 		return -EINVAL;
-	r = file_get(rq, false, &file);
+	r = request_file(rq, false, &file);
 	if (r < 0)
 		return r;
 	off = lseek(file.f->fd, (off_t)rq->h.a, (int)rq->h.b);
@@ -257,7 +255,7 @@ int op_copy(struct request *rq, struct reply *rp)
 
 	if (in.bad || rq->h.a > INT64_MAX || rq->h.c > INT64_MAX)
 		return -EINVAL;
-	r = file_get(rq, false, &from);
+	r = request_file(rq, false, &from);
 	if (r == 0)
 		r = sfile_get(rq->s, id, &to.f);
 	if (r == 0)
@@ -272,94 +270,4 @@ int op_copy(struct request *rq, struct reply *rp)
 		return -errno;
 	rp->h.a = (uint64_t)n;
 	return 0;
-}
-
-/* ------------------------------------------------------------------ directories */
-
-struct linux_dirent64 {
-	uint64_t d_ino;
-	int64_t d_off;
-	uint16_t d_reclen;
-	uint8_t d_type;
-	char d_name[];
-};
-
-/* Passes on what the kernel gave. False: no room for an entry, *pos is where it starts. */
-static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mfs_out *out)
-{
-	for (size_t at = 0; at < len;) {
-		const struct linux_dirent64 *e = (const void *)(buf + at);
-		struct mfs_dirent d = {
-			.ino = e->d_ino,
-			.off = (uint64_t)e->d_off,
-			.type = e->d_type,
-			.name_len = (uint16_t)strlen(e->d_name),
-			.name = e->d_name,
-		};
-
-		if (!mfs_put_dirent(out, &d))
-			return false;
-		*pos = d.off;
-		at += e->d_reclen;
-	}
-	return true;
-}
-
-/* Entries from @off on; *pos is where the descriptor stands. 1: those were the last. */
-static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
-{
-	_Alignas(8) uint8_t buf[32768];
-
-	if (off != *pos && lseek(fd, (off_t)off, SEEK_SET) < 0)
-		return -errno;
-	*pos = off;
-	for (;;) {
-		long n = syscall(SYS_getdents64, fd, buf, sizeof(buf));
-
-		if (n < 0)
-			return out->len ? 0 : -errno;
-		if (n == 0)
-			return 1;
-		if (!put_entries(pos, buf, (size_t)n, out)) {
-			/* The descriptor stands behind what was passed on. */
-			*pos = UINT64_MAX;
-			return 0;
-		}
-		if (out->cap - out->len < sizeof(buf))
-			return 0;
-	}
-}
-
-/* The client has opened it without asking. */
-static int read_closed_dir(struct request *rq, struct mfs_out *out)
-{
-	_cleanup_fd_ int fd = request_opendir(rq);
-	uint64_t pos = 0;
-
-	return fd < 0 ? fd : read_dir(fd, &pos, rq->h.a, out);
-}
-
-static int read_open_dir(struct request *rq, struct mfs_out *out)
-{
-	_cleanup_file_ref_ struct file_ref file = {0};
-	int r = file_get(rq, true, &file);
-
-	if (r < 0)
-		return r;
-	pthread_mutex_lock(&file.f->lock);
-	r = read_dir(file.f->fd, &file.f->pos, rq->h.a, out);
-	pthread_mutex_unlock(&file.f->lock);
-	return r;
-}
-
-int op_readdir(struct request *rq, struct reply *rp)
-{
-	int r;
-
-	if (rq->h.a > INT64_MAX || rq->h.b > MFS_DATA_MAX)
-		return -EINVAL;
-	rp->out.cap = rq->h.b;
-	r = rq->h.file ? read_open_dir(rq, &rp->out) : read_closed_dir(rq, &rp->out);
-	rp->h.a = r > 0;
-	return r < 0 ? r : 0;
 }

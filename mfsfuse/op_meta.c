@@ -11,18 +11,10 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/word_list.h"
+#include "mfsfuse/srv_behind.h"
 #include "mfsfuse/srv_deleg.h"
 
 /* ------------------------------------------------------------------ finding */
-
-/* Directories of "/" that belong to the node itself. Jobs have their own in place of them. */
-static bool is_hidden(const struct mfs_fh *dir, const char *name)
-{
-	static const char *const hidden[] = {"proc", "sys", "dev", "run", NULL};
-
-	return dir->kind == MFS_FH_ROOT && word_list_has(hidden, name);
-}
 
 /* These are opened at the client, and the server never hears of it. */
 static int tell_barred(const struct request *rq, int fd, struct mfs_attr *a)
@@ -58,9 +50,13 @@ int op_lookup(struct request *rq, struct reply *rp)
 	fd = openat(dir.fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
-	r = node_describe(rq->s, fd, is_hidden(&rq->h.node, name), &a);
+	r = node_describe(rq->s, fd, node_is_hidden(&rq->h.node, name), &a);
+	if (r == 0 && S_ISREG(a.mode) && behind_settle(rq, fd))
+		r = node_describe(rq->s, fd, false, &a);
 	if (r == 0 && S_ISDIR(a.mode))
 		grant_attr_known(rq, &a, rp);
+	if (r == 0 && grant_stat(rq, fd, &a, rp))
+		rp->h.b |= MFS_GRANT_STAT;
 	if (r == 0)
 		r = tell_barred(rq, fd, &a);
 	if (r == 0)
@@ -113,7 +109,7 @@ int op_getattr(struct request *rq, struct reply *rp)
 	_cleanup_node_ struct node node = NODE_NULL;
 	_cleanup_file_ref_ struct file_ref file = {0};
 	struct mfs_attr a;
-	int fd;
+	int fd, r;
 
 	if (rq->h.node.kind == MFS_FH_EMPTY) {
 		node_stat_empty(&rq->h.node, &a);
@@ -123,9 +119,18 @@ int op_getattr(struct request *rq, struct reply *rp)
 	fd = inode_open(rq, &file, &node);
 	if (fd < 0)
 		return fd;
-	if (!file.f)
+	if (!file.f) {
+		behind_settle(rq, fd);
 		grant_attr(rq, fd, rp);
-	return request_put_attr(rq, fd, rp);
+	}
+	r = node_stat(fd, &a);
+	if (r < 0)
+		return r;
+	a.fh = rq->h.node;
+	if (!file.f && grant_stat(rq, fd, &a, rp))
+		rp->h.b |= MFS_GRANT_STAT;
+	mfs_put_attr(&rp->out, &a);
+	return 0;
 }
 
 static int set_size(int fd, const struct file_ref *file, uint64_t size)
@@ -212,6 +217,7 @@ int op_setattr(struct request *rq, struct reply *rp)
 	fd = inode_open(rq, &file, &node);
 	if (fd < 0)
 		return fd;
+	behind_settle(rq, fd);
 	r = request_become(rq);
 	if (r < 0)
 		return r;

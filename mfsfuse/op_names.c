@@ -43,9 +43,12 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 	if (fd < 0)
 		return -errno;
 	r = node_describe(rq->s, fd, false, &a);
-	if (r == 0)
-		mfs_put_attr(&rp->out, &a);
-	return r;
+	if (r < 0)
+		return r;
+	if (rq->h.op == MFS_OP_MKDIR)
+		grant_empty(rq, &a.fh, fd, rp);
+	mfs_put_attr(&rp->out, &a);
+	return 0;
 }
 
 /* The request may have been carried out by an earlier server, whose answer was lost: then it is
@@ -190,8 +193,10 @@ int op_link(struct request *rq, struct reply *rp)
 		fd = node.fd;
 	}
 	r = dir_open(rq, &to, &m, &dir);
-	if (r == 0)
-		r = change_begin(rq, &m);
+	if (r < 0)
+		return r;
+	rp->h.b = grant_name_in(rq, &to, dir.fd, name, rp);
+	r = change_begin(rq, &m);
 	if (r < 0)
 		return r;
 	if (linkat(AT_FDCWD, fd_path(fd).s, dir.fd, name, AT_SYMLINK_FOLLOW) < 0) {
@@ -202,7 +207,7 @@ int op_link(struct request *rq, struct reply *rp)
 	return describe_name(rq, rp, dir.fd, name);
 }
 
-static int remove_name(struct request *rq, int flags)
+static int remove_name(struct request *rq, struct reply *rp, int flags)
 {
 	_cleanup_node_ struct node dir = NODE_NULL;
 	_cleanup_mutation_ struct mutation m = {.on = false};
@@ -212,10 +217,12 @@ static int remove_name(struct request *rq, int flags)
 	r = request_name(rq, name);
 	if (r == 0)
 		r = dir_open(rq, &rq->h.node, &m, &dir);
-	if (r == 0 && flags)
+	if (r < 0)
+		return r;
+	if (flags)
 		mutation_child(&m, dir.fd, name);
-	if (r == 0)
-		r = change_begin(rq, &m);
+	grant_name(rq, dir.fd, name, rp);
+	r = change_begin(rq, &m);
 	if (r < 0)
 		return r;
 	r = unlinkat(dir.fd, name, flags) < 0 ? -errno : 0;
@@ -224,14 +231,12 @@ static int remove_name(struct request *rq, int flags)
 
 int op_unlink(struct request *rq, struct reply *rp)
 {
-	(void)rp;
-	return remove_name(rq, 0);
+	return remove_name(rq, rp, 0);
 }
 
 int op_rmdir(struct request *rq, struct reply *rp)
 {
-	(void)rp;
-	return remove_name(rq, AT_REMOVEDIR);
+	return remove_name(rq, rp, AT_REMOVEDIR);
 }
 
 int op_rename(struct request *rq, struct reply *rp)
@@ -243,7 +248,6 @@ int op_rename(struct request *rq, struct reply *rp)
 	struct mfs_fh fh2;
 	int r;
 
-	(void)rp;
 	mfs_get_fh(&in, &fh2);
 	r = get_name(&in, name);
 	if (r == 0)
@@ -259,6 +263,8 @@ int op_rename(struct request *rq, struct reply *rp)
 		return r;
 	mutation_child(&m, from.fd, name);
 	mutation_child(&m, to.fd, name2);
+	grant_name(rq, from.fd, name, rp);
+	rp->h.a = grant_name_in(rq, &fh2, to.fd, name2, rp);
 	r = change_begin(rq, &m);
 	if (r < 0)
 		return r;

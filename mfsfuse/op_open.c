@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/ident.h"
+#include "mfsfuse/srv_behind.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_mappers.h"
 #include "mfsfuse/srv_writers.h"
@@ -126,6 +127,26 @@ static bool is_mapped_elsewhere(const struct request *rq, const struct reply *rp
 
 /* ------------------------------------------------------------------ operations */
 
+/* The client notices later changes by the attributes, which were read before. */
+static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
+{
+	struct stat st;
+
+	if (rq->h.flags & MFS_FLAG_FIRST_BYTES && fstat(fd, &st) == 0 && st.st_size > 0 &&
+	    st.st_size <= MFS_FIRST_BYTES_MAX &&
+	    pread(fd, rp->out.buf + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
+		rp->out.len += (size_t)st.st_size;
+}
+
+/* Recalls from other clients what does not hold now that this one has the file open. */
+static void recall_for_open(const struct request *rq, int fd, const struct writer *writer)
+{
+	if (writer)
+		deleg_begin_writing(rq, fd);
+	else
+		behind_settle(rq, fd);
+}
+
 int op_open(struct request *rq, struct reply *rp)
 {
 	_cleanup_writer_ struct writer *writer = NULL;
@@ -141,6 +162,8 @@ int op_open(struct request *rq, struct reply *rp)
 	r = must_be_regular(node.fd);
 	if (r < 0)
 		return r;
+	if (flags & O_TRUNC)
+		behind_settle(rq, node.fd);
 	others = others_write(rq, node.fd, flags);
 	r = request_become(rq);
 	if (r < 0)
@@ -154,19 +177,23 @@ int op_open(struct request *rq, struct reply *rp)
 		grant_file(rq, fd, rp);
 	mutation_end(&m);
 	writer = begin_writing(rq, fd, flags, others, rp);
+	recall_for_open(rq, fd, writer);
 	r = is_mapped_elsewhere(rq, rp, fd) ? -EBUSY : request_put_attr(rq, fd, rp);
 	if (r < 0)
 		return r;
-	return sfile_add(
-		rq->s, rq->h.file, &rq->h.node,
-		&(struct new_file){steal_fd(&fd), flags, steal_ptr(writer), may_map(rq, rp)});
+	put_first_bytes(rq, fd, rp);
+	return sfile_add(rq->s, rq->h.file, &rq->h.node,
+			 &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
+					    may_map(rq, rp), rp->h.b});
 }
 
 static int add_again(struct request *rq, int fd, int flags)
 {
+	struct writer *writer = writer_new(rq->s, fd, flags);
+
+	recall_for_open(rq, fd, writer);
 	return sfile_add(rq->s, rq->h.file, &rq->h.node,
-			 &(struct new_file){fd, flags, writer_new(rq->s, fd, flags),
-					    rq->h.c != MFS_MAP_REFUSED});
+			 &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
 }
 
 /* The permission was checked when the file was opened first; its mode may differ by now. */
@@ -202,6 +229,7 @@ struct creation {
 	struct mutation m;
 	int flags;
 	bool others; /* see others_write() */
+	bool existed;
 };
 
 /* The name is there already: it is opened like any other file. Another kind of file than a
@@ -218,6 +246,9 @@ static int open_existing(struct creation *c, int dir, const char *name)
 	/* No name changes: nobody has to wait while this does. */
 	if (!(c->flags & O_TRUNC))
 		mutation_end(&c->m);
+	if (c->flags & O_TRUNC)
+		behind_settle(c->rq, fd);
+	c->existed = true;
 	c->others = others_write(c->rq, fd, c->flags);
 	r = request_become(c->rq);
 	return r < 0 ? r : srv_reopen(fd, c->flags);
@@ -247,18 +278,24 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 	return open_existing(c, dir, name);
 }
 
-static int add_new(struct request *rq, struct reply *rp, int fd, int flags, bool others)
+static int add_new(const struct creation *c, struct reply *rp, int fd)
 {
-	_cleanup_writer_ struct writer *writer = begin_writing(rq, fd, flags, others, rp);
+	struct request *rq = c->rq;
+	_cleanup_writer_ struct writer *writer = begin_writing(rq, fd, c->flags, c->others, rp);
 	_cleanup_fd_ int owned = fd;
 	struct mfs_fh fh;
-	int r = put_described(rq, rp, fd, &fh);
+	int r;
 
+	if (c->existed)
+		recall_for_open(rq, fd, writer);
+	r = put_described(rq, rp, fd, &fh);
 	if (r < 0)
 		return r;
-	return sfile_add(
-		rq->s, rq->h.file, &fh,
-		&(struct new_file){steal_fd(&owned), flags, steal_ptr(writer), may_map(rq, rp)});
+	if (writer && !c->existed)
+		behind_grant_new(rq, &fh, fd, rp);
+	return sfile_add(rq->s, rq->h.file, &fh,
+			 &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
+					    may_map(rq, rp), rp->h.b});
 }
 
 static void creation_end(struct creation *c)
@@ -288,7 +325,7 @@ int op_create(struct request *rq, struct reply *rp)
 	umask((mode_t)(rq->h.umask & 0777));
 	fd = create_or_open(&c, dir.fd, name);
 	mutation_end(&c.m);
-	return fd < 0 ? fd : add_new(rq, rp, fd, c.flags, c.others);
+	return fd < 0 ? fd : add_new(&c, rp, fd);
 }
 
 int op_tmpfile(struct request *rq, struct reply *rp)
@@ -306,7 +343,7 @@ int op_tmpfile(struct request *rq, struct reply *rp)
 	umask((mode_t)(rq->h.umask & 0777));
 	flags &= ~O_TRUNC;
 	fd = open(fd_path(dir.fd).s, flags | O_TMPFILE | O_CLOEXEC | (int)(rq->h.a & O_EXCL), mode);
-	return fd < 0 ? -errno : add_new(rq, rp, fd, flags, false);
+	return fd < 0 ? -errno : add_new(&(struct creation){.rq = rq, .flags = flags}, rp, fd);
 }
 
 int request_opendir(struct request *rq)

@@ -50,12 +50,11 @@ struct writer;
 
 /* What is remembered of a request that must not be done twice. */
 #define REPLAY_SLOTS 128
-#define REPLAY_BODY 256
 
 struct replay {
 	uint64_t xid;
 	struct mfs_hdr hdr;
-	uint8_t body[REPLAY_BODY];
+	uint8_t body[MFS_ATTR_SIZE];
 };
 
 struct session {
@@ -64,20 +63,25 @@ struct session {
 	uint32_t node;
 	_Atomic uint64_t features; /* of its client: enum mfs_feature */
 	pthread_mutex_t lock;
-	unsigned int refs;    /* protected by the table's lock */
-	struct conn *conn;    /* the current one, or NULL; a counted reference */
-	uint64_t lost;        /* milliseconds: when conn became NULL */
-	struct request *busy; /* being carried out, by xid */
+	unsigned int refs;       /* protected by the table's lock */
+	struct conn *conn;       /* the current one, or NULL; a counted reference */
+	uint64_t lost;           /* milliseconds: when conn became NULL */
+	struct request *busy;    /* being carried out, by xid */
+	struct request *ordered; /* see srv_order.h */
 	struct sfile *files;
 	struct lowner *owners;
 	unsigned int waiting; /* requests that wait for a lock */
 	struct pin *pins, *pins_by_use;
 
 	/* Protected by the lock of all delegations (srv_deleg.c). */
-	bool delegating; /* it may be given delegations */
-	struct hold *holds;
+	bool delegating;         /* it may be given delegations */
+	struct hold *holds;      /* of directories */
+	struct hold *file_holds; /* of all else */
 	struct recall *recalls;
 
+	uint64_t recall_count;
+
+	atomic_uint_fast64_t requests, read_bytes, written_bytes;
 	struct events *events; /* what its client's programs wait for, or NULL (srv_events.c) */
 
 	struct replay replay[REPLAY_SLOTS];
@@ -107,6 +111,11 @@ struct request {
 	bool cancelled; /* protected by the session's lock */
 	bool waiting;   /* in a lock's queue: lock_wake() is allowed */
 	pthread_t thread;
+	/* Protected by the session's lock (srv_order.c). */
+	bool is_ordered;
+	struct request *prev, *next;
+	const struct request *waits_for;
+	pthread_cond_t turn;
 	UT_hash_handle hh;
 };
 
@@ -172,6 +181,8 @@ int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret);
 int node_stat(int fd, struct mfs_attr *ret);
 /* The same for MFS_FH_EMPTY. */
 void node_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret);
+/* True for the directories of "/" that belong to the node itself. Jobs have their own. */
+bool node_is_hidden(const struct mfs_fh *dir, const char *name);
 /* The client does not know the inode any more. */
 void node_forget(struct session *s, const struct mfs_fh *fh);
 void pins_free(struct session *s);
@@ -201,6 +212,9 @@ struct sfile {
 	unsigned int refs; /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
+	bool granted;          /* something was granted for as long as it is open */
+	atomic_bool gated;     /* see srv_behind.c */
+	uint64_t refused_ms;   /* … which has refused it then; with the lock of all delegations */
 	struct writer *writer; /* NULL: only read */
 	pthread_mutex_t lock;  /* directories: the position */
 	uint64_t pos;
@@ -212,6 +226,7 @@ struct new_file {
 	int flags;
 	struct writer *writer; /* or NULL */
 	bool may_map;          /* the client lets programs map it */
+	uint64_t grants;       /* of the reply */
 };
 /* Takes descriptor and writer in any case. -EEXIST when the number is taken. */
 int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n);
@@ -258,6 +273,7 @@ int op_read(struct request *rq, struct reply *rp);
 int op_write(struct request *rq, struct reply *rp);
 int op_patch(struct request *rq, struct reply *rp);
 int op_readdir(struct request *rq, struct reply *rp);
+int op_list(struct request *rq, struct reply *rp);
 int op_fsync(struct request *rq, struct reply *rp);
 int op_fallocate(struct request *rq, struct reply *rp);
 int op_lseek(struct request *rq, struct reply *rp);
@@ -290,6 +306,10 @@ void lock_wake(struct request *rq);
 /* From now on as the request's user, until the next ident_raise(): node_open(), node_describe() and
  * mutation_end() do that. */
 int request_become(const struct request *rq);
+/* True if the client of the request has that one of enum mfs_feature. */
+bool request_knows(const struct request *rq, uint64_t feature);
+/* Finds the request's open file, which must be a directory, or none. */
+int request_file(struct request *rq, bool dir, struct file_ref *ret);
 /* Opens the directory that the request is about, as who asks. */
 int request_opendir(struct request *rq);
 /* Answers with the attributes of the request's own inode, which @fd is. */

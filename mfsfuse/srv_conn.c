@@ -1,27 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A client's connection. Its threads take turns: the one that holds read_lock reads a request,
- * lets the next one read, and carries the request out itself, so that no request waits for a
- * thread to be woken. There is always one more thread than requests in progress.
+ * A client's connection. Its idle threads wait in one epoll set, which wakes one of them when data
+ * comes. That thread reads a request, arms the set again, and carries the request out itself. So a
+ * request costs one wake-up. There is always one more thread than requests in progress.
  */
 #include "mfsfuse/srv.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail.h"
+#include "common/fd.h"
 #include "mfsfuse/ident.h"
 #include "mfsfuse/srv_callback.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_events.h"
+#include "mfsfuse/srv_order.h"
 
 #define THREADS_MAX 512
-#define THREADS_SPARE 4 /* idle ones beyond these end */
+#define THREADS_SPARE 2 /* idle ones beyond these end after SILENCE_MS */
 #define THREAD_STACK (256u << 10)
 #define HANDSHAKE_MS 10000
 #define STRANGERS_MAX 64u /* connections before their handshake */
@@ -36,7 +41,9 @@ struct conn {
 	atomic_bool dead;
 	bool shaken; /* the handshake is done; set before there is a second thread */
 	unsigned int key;
-	pthread_mutex_t read_lock, send_lock;
+	int epoll;             /* disarmed while a thread reads */
+	_Atomic int64_t heard; /* clock_ms() of the last request; 0 while a thread reads */
+	pthread_mutex_t send_lock;
 
 	/* What goes to the client unasked, sent by a thread that is started with the first. */
 	struct callback_queue callbacks;
@@ -58,7 +65,7 @@ void conn_put(struct conn *c)
 	stream_free(c->stream);
 	if (c->s)
 		session_put(c->s);
-	pthread_mutex_destroy(&c->read_lock);
+	fd_close(c->epoll);
 	pthread_mutex_destroy(&c->send_lock);
 	callbacks_done(&c->callbacks);
 	free(c);
@@ -372,7 +379,7 @@ static int request_begin(struct session *s, struct request *rq, struct reply *rp
 	if (old) {
 		rp->h = old->hdr;
 		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
-		rp->h.b = 0; /* what it granted was lost with the connection */
+		rp->h.b = rp->h.c = 0; /* what it granted was lost with the connection */
 		r = 0;
 	}
 	if (r == 1) {
@@ -388,13 +395,14 @@ static void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	pthread_mutex_lock(&s->lock);
 	HASH_DEL(s->busy, rq);
-	if (op_once(rq->h.op) && rp->out.len <= REPLAY_BODY) {
+	if (op_once(rq->h.op)) {
 		struct replay *slot = &s->replay[s->replay_next++ % REPLAY_SLOTS];
 
 		slot->xid = rq->h.xid;
 		slot->hdr = rp->h;
-		slot->hdr.len = (uint32_t)rp->out.len;
-		memcpy(slot->body, rp->out.buf, rp->out.len);
+		/* Only the first bytes of a file can follow the attributes. */
+		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
+		memcpy(slot->body, rp->out.buf, slot->hdr.len);
 	}
 	pthread_mutex_unlock(&s->lock);
 }
@@ -460,30 +468,82 @@ static int thread_start(struct conn *c)
 	return -r;
 }
 
+/* Lets the next thread read. The socket does not show what TLS has taken from it already, so then
+ * its readiness to write wakes a thread. */
+static int conn_arm(struct conn *c, int how)
+{
+	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT};
+
+	if (stream_pending(c->stream))
+		e.events |= EPOLLOUT;
+	atomic_store(&c->heard, clock_ms());
+	return epoll_ctl(c->epoll, how, stream_fd(c->stream), &e) < 0 ? -errno : 0;
+}
+
+/* 1: this thread reads now; 0: it is no longer needed; negative: the client is silent. */
+static int wait_turn(struct conn *c)
+{
+	struct epoll_event e;
+	int64_t heard;
+
+	for (;;) {
+		unsigned int others;
+		int n;
+
+		atomic_fetch_add(&c->idle, 1);
+		n = epoll_wait(c->epoll, &e, 1, SILENCE_MS);
+		others = atomic_fetch_sub(&c->idle, 1) - 1;
+		if (n > 0) {
+			atomic_store(&c->heard, 0);
+			if (!others && !atomic_load(&c->dead))
+				thread_start(c);
+			return 1;
+		}
+		heard = atomic_load(&c->heard);
+		if (n == 0 && heard && clock_ms() - heard >= SILENCE_MS)
+			return -ETIMEDOUT;
+		if (n == 0 && others >= THREADS_SPARE)
+			return 0;
+	}
+}
+
+static int take_request(struct conn *c, uint8_t *buf)
+{
+	struct request *rq = NULL;
+	int r = atomic_load(&c->dead) ? -ECONNRESET : read_request(c, &rq);
+	const bool greeted = c->s;
+
+	/* Nothing else is read before HELLO is through. */
+	if (r == 0 && !greeted)
+		r = serve(c, rq, buf);
+	if (r == 0 && greeted)
+		order_enter(rq);
+	/* The next connection may have brought this write again by now, and later ones. */
+	if (r == 0 && rq->h.flags & MFS_FLAG_BEHIND && atomic_load(&c->dead))
+		r = -ECONNRESET;
+	if (r < 0)
+		conn_shut(c);
+	/* Also after an error: each thread wakes the next one, to end. */
+	(void)conn_arm(c, EPOLL_CTL_MOD);
+	if (r == 0 && greeted) {
+		order_wait(rq);
+		r = serve(c, rq, buf);
+	}
+	if (rq)
+		order_leave(rq);
+	request_free(rq);
+	return r;
+}
+
 /* One request. False: this thread is no longer needed, or the connection is over. */
 static bool turn(struct conn *c, uint8_t *buf)
 {
-	struct request *rq = NULL;
-	int r;
+	int r = wait_turn(c);
 
-	if (atomic_fetch_add(&c->idle, 1) > THREADS_SPARE) {
-		atomic_fetch_sub(&c->idle, 1);
+	if (r == 0)
 		return false;
-	}
-	pthread_mutex_lock(&c->read_lock);
-	r = atomic_load(&c->dead) ? -ECONNRESET : read_request(c, &rq);
-	if (atomic_fetch_sub(&c->idle, 1) == 1 && r == 0)
-		thread_start(c);
-	if (r == 0 && !c->s) {
-		/* Nothing else is read before HELLO is through. */
-		r = serve(c, rq, buf);
-		pthread_mutex_unlock(&c->read_lock);
-	} else {
-		pthread_mutex_unlock(&c->read_lock);
-		if (r == 0)
-			r = serve(c, rq, buf);
-	}
-	request_free(rq);
+	if (r > 0)
+		r = take_request(c, buf);
 	if (r < 0) {
 		conn_shut(c);
 		/* At once: other threads may wait for locks for long. */
@@ -504,6 +564,8 @@ static int set_up(struct conn *c)
 			r = -EBUSY;
 		atomic_fetch_sub(&strangers, 1);
 		c->shaken = r == 0;
+		if (r == 0)
+			r = conn_arm(c, EPOLL_CTL_ADD);
 		if (r == 0)
 			r = callback_thread_start(c);
 	}
@@ -539,10 +601,10 @@ int conn_start(struct stream *st, unsigned int key)
 	c->stream = st;
 	c->key = key;
 	atomic_store(&c->refs, 1);
-	pthread_mutex_init(&c->read_lock, NULL);
+	c->epoll = epoll_create1(EPOLL_CLOEXEC);
 	pthread_mutex_init(&c->send_lock, NULL);
 	callbacks_init(&c->callbacks);
-	r = thread_start(c);
+	r = c->epoll < 0 ? -EMFILE : thread_start(c);
 	conn_put(c);
 	return r;
 }

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who holds what, recalls, and fencing off those that do not obey.
+ * Recalls, and fencing off clients that do not obey.
  */
 #include "mfsfuse/srv_deleg.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <utlist.h>
 
-#include "common/fail.h"
 #include "common/log.h"
 #include "mfsfuse/srv_object.h"
 
@@ -38,170 +35,7 @@ uint64_t deleg_now(void)
 
 uint64_t deleg_features(void)
 {
-	return deleg.fan < 0 ? 0 : MFS_FEATURE_DELEGATIONS;
-}
-
-/* ------------------------------------------------------------------ objects */
-
-/* Local file systems that tell of all their changes. */
-static bool is_local(long type)
-{
-	static const long good[] = {
-		0xef53 /* ext4 */,      0x58465342 /* xfs */,  0x01021994 /* tmpfs */,
-		0x9123683e /* btrfs */, 0xf2f52010 /* f2fs */,
-	};
-
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
-		if (type == good[i])
-			return true;
-	}
-	return false;
-}
-
-int object_key(int fd, struct object_key *ret)
-{
-	union {
-		struct file_handle fh;
-		char room[sizeof(struct file_handle) + OBJECT_HANDLE_MAX];
-	} u;
-	struct statfs f;
-	int mount_id;
-
-	if (fstatfs(fd, &f) < 0 || !is_local((long)f.f_type))
-		return -EOPNOTSUPP;
-	u.fh.handle_bytes = OBJECT_HANDLE_MAX;
-	if (name_to_handle_at(fd, "", &u.fh, &mount_id, AT_EMPTY_PATH) < 0)
-		return -errno;
-	if (u.fh.handle_bytes > OBJECT_HANDLE_MAX)
-		return -EOVERFLOW;
-	*ret = (struct object_key){.type = u.fh.handle_type, .len = u.fh.handle_bytes};
-	memcpy(&ret->fsid, &f.f_fsid, sizeof(ret->fsid));
-	memcpy(ret->data, u.fh.f_handle, ret->len);
-	return 0;
-}
-
-struct object *object_find(const struct object_key *key)
-{
-	struct object *o = NULL;
-
-	HASH_FIND(hh, deleg.objects, key, sizeof(*key), o);
-	return o;
-}
-
-bool object_is_used(const struct object *o)
-{
-	const struct hold *h;
-
-	DL_FOREACH (o->holds, h) {
-		if (h->state != HOLD_FENCED)
-			return true;
-	}
-	return false;
-}
-
-static bool object_keeps(const struct object *o)
-{
-	return o->dir && o->marked && deleg_now() < o->restless_until;
-}
-
-int restless_seconds(void)
-{
-	return (int)TEST_NUMBER("mfs/restless-seconds", 10);
-}
-
-static uint64_t restless_ms(void)
-{
-	return (uint64_t)restless_seconds() * 1000u;
-}
-
-void object_is_restless(struct object *o)
-{
-	o->restless_until = deleg_now() + restless_ms();
-}
-
-/* The older set is given up when the younger one has been filled for long enough. */
-static void turn_recent(struct object *o)
-{
-	const uint64_t now = deleg_now();
-
-	if (now < o->recent_since + restless_ms())
-		return;
-	nameset_clear(&o->recent[1]);
-	o->recent[1] = o->recent[0];
-	o->recent[0] = (struct nameset){.slots = NULL};
-	o->recent_since = now;
-}
-
-bool object_has_recent(struct object *o, const char *name)
-{
-	turn_recent(o);
-	return nameset_has(&o->recent[0], name) || nameset_has(&o->recent[1], name);
-}
-
-void object_check(struct object *o)
-{
-	if (object_is_used(o) || object_keeps(o))
-		return;
-	if (o->leased)
-		lease_drop(o);
-	if (o->marked)
-		watch_stop(o);
-	if (o->holds)
-		return;
-	HASH_DEL(deleg.objects, o);
-	if (!o->dir) {
-		HASH_DELETE(by_fd, deleg.by_fd, o);
-		close_later(o->fd);
-		deleg.files--;
-	}
-	nameset_clear(&o->recent[0]);
-	nameset_clear(&o->recent[1]);
-	free(o);
-}
-
-/* ------------------------------------------------------------------ holds */
-
-struct hold *hold_find(struct session *s, const struct mfs_fh *fh)
-{
-	struct hold *h = NULL;
-
-	HASH_FIND(hh, s->holds, fh, sizeof(*fh), h);
-	return h;
-}
-
-struct hold *hold_new(struct session *s, const struct mfs_fh *fh, struct object *o)
-{
-	struct hold *h = calloc(1, sizeof(*h));
-
-	if (!h)
-		return NULL;
-	h->o = o;
-	h->s = s;
-	h->fh = *fh;
-	HASH_ADD(hh, s->holds, fh, sizeof(h->fh), h);
-	if (!h->hh.tbl) {
-		free(h);
-		return NULL;
-	}
-	DL_APPEND(o->holds, h);
-	return h;
-}
-
-static void hold_free(struct hold *h)
-{
-	struct object *o = h->o;
-	struct recall *r;
-
-	DL_FOREACH2(h->s->recalls, r, s_next)
-	{
-		if (r->h == h)
-			r->h = NULL;
-	}
-	HASH_DEL(h->s->holds, h);
-	DL_DELETE(o->holds, h);
-	nameset_clear(&h->names);
-	free(h);
-	object_check(o);
+	return deleg.fan < 0 ? 0 : MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND;
 }
 
 /* ------------------------------------------------------------------ recalls */
@@ -253,12 +87,13 @@ static void recall(struct hold *h, uint64_t what, const char *name, struct mutat
 	r->number = hdr.a;
 	r->s = h->s;
 	r->h = h;
-	r->all = what & MFS_RECALL_ALL;
+	r->all = h->state == HOLD_GOING;
 	r->deadline = deleg_now() + RECALL_MS;
 	r->m = m;
 	if (m)
 		m->left++;
 	h->out++;
+	h->s->recall_count++;
 	DL_APPEND(deleg.recalls, r);
 	DL_APPEND2(h->s->recalls, r, s_prev, s_next);
 	/* Without a connection it waits: for the client to come back, or for the deadline. */
@@ -268,22 +103,25 @@ static void recall(struct hold *h, uint64_t what, const char *name, struct mutat
 
 void recall_all(struct hold *h, struct mutation *m)
 {
+	const uint64_t what = h->o->dir || h->contents ? MFS_RECALL_ALL : MFS_RECALL_ATTR;
+
 	if (h->state == HOLD_FENCED)
 		return;
 	if (h->state == HOLD_LIVE) {
 		h->state = HOLD_GOING;
-		recall(h, MFS_RECALL_ALL, NULL, m);
+		recall(h, what, NULL, m);
 		return;
 	}
 	/* It is on its way; whoever asks now has to wait for it as well. */
 	if (m)
-		recall(h, MFS_RECALL_ALL, NULL, m);
+		recall(h, what, NULL, m);
 }
 
-/* One's own kernel has the directory locked, and cannot obey before it is answered. */
+/* One's own kernel has the directory locked, and cannot obey before it is answered. The attributes
+ * of a file are dropped before the client reads the reply. */
 static struct mutation *waits_for(const struct hold *h, struct mutation *m)
 {
-	return m && !(h->o->dir && h->s == m->s) ? m : NULL;
+	return m && (h->s != m->s || h->contents) ? m : NULL;
 }
 
 void object_recall(struct object *o, struct mutation *m)
@@ -295,12 +133,14 @@ void object_recall(struct object *o, struct mutation *m)
 		recall_all(h, waits_for(h, m));
 }
 
-void objects_recall(void)
+void objects_recall(bool attributes_too)
 {
 	struct object *o, *next;
 
-	HASH_ITER (hh, deleg.objects, o, next)
-		object_recall(o, NULL);
+	HASH_ITER (hh, deleg.objects, o, next) {
+		if (attributes_too || o->dir || o->fd >= 0)
+			object_recall(o, NULL);
+	}
 }
 
 static bool is_granted(const struct object *o, const char *name)
@@ -321,8 +161,7 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 	/* By a local process, which does not wait: what it does next shall find nothing to recall.
 	 */
 	if (!m) {
-		turn_recent(o);
-		nameset_add(&o->recent[0], name);
+		object_add_recent(o, name);
 		if (is_granted(o, name)) {
 			object_is_restless(o);
 			object_recall(o, NULL);
@@ -340,9 +179,9 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 			continue;
 		if (nameset_take(&h->names, name))
 			what |= MFS_RECALL_NAME;
-		if (h->attr)
+		if (h->attr || h->complete)
 			what |= MFS_RECALL_ATTR;
-		h->attr = false;
+		h->attr = h->complete = false;
 		if (what)
 			recall(h, what, what & MFS_RECALL_NAME ? name : NULL, m);
 	}
@@ -356,12 +195,14 @@ void session_forget(struct session *s, bool all)
 
 	while (s->recalls) {
 		/* The descriptor of a file stays. */
-		if (!all && s->recalls->h && !s->recalls->h->o->dir)
+		if (!all && s->recalls->h && s->recalls->h->contents)
 			s->recalls->all = false;
 		recall_end(s->recalls);
 	}
-	HASH_ITER (hh, s->holds, h, next) {
-		if (h->o->dir || all) {
+	HASH_ITER (hh, s->holds, h, next)
+		hold_free(h);
+	HASH_ITER (hh, s->file_holds, h, next) {
+		if (!h->contents || all) {
 			hold_free(h);
 			continue;
 		}

@@ -5,10 +5,11 @@
  *
  * A session may hold a directory (then names in it, also that there is no such name, and the
  * directory's attributes may be kept as they are granted with each reply), or a file (contents,
- * attributes, and that anybody may open it). Only what everybody may search or read is given away,
- * so that keeping it says nothing about who is asking. fanotify and leases tell of changes that
- * local processes make, and of our own as well: whoever changes something for a client drains the
- * queue before it answers (struct mutation), and waits until the other clients have obeyed.
+ * attributes, and that anybody may open it): see enum mfs_grant. A client's kernel keeps only what
+ * everybody may search or read, so that keeping it says nothing about who is asking. fanotify and
+ * leases tell of changes that local processes make, and of our own as well: whoever changes
+ * something for a client drains the queue before it answers (struct mutation), and waits until the
+ * other clients have obeyed.
  */
 #ifndef MOSIX_MFSFUSE_SRV_DELEG_H
 #define MOSIX_MFSFUSE_SRV_DELEG_H
@@ -31,6 +32,15 @@ void deleg_end(struct session *s);
 
 /* Before @name is looked for in the directory that the request is about. */
 void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp);
+/* The same for another directory. Returns the grants, and notes only their age in the reply. */
+uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int dir, const char *name,
+		       struct reply *rp);
+/* Before the names of the request's directory are read. False: none will be granted. */
+bool grant_listing(const struct request *rq, int dir, struct reply *rp);
+/* Before one of them is looked for. False: it is not granted. */
+bool grant_listed(const struct request *rq, const char *name);
+/* When the request has made the directory. */
+void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, struct reply *rp);
 /* Before the attributes of the request's own directory are read. */
 void grant_attr(const struct request *rq, int dir, struct reply *rp);
 /* The attributes of a directory that the session may have already, which were read just now. */
@@ -39,6 +49,14 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 void grant_list(const struct request *rq, int dir, struct reply *rp);
 /* Before the attributes of a file are read that was opened for reading. */
 void grant_file(const struct request *rq, int fd, struct reply *rp);
+/* True if the attributes of @fd are granted; then it reads @a again. Notes only their age in the
+ * reply. */
+bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct reply *rp);
+/* Ends what was granted for as long as @f is open. */
+void grant_end(struct session *s, const struct sfile *f);
+/* A client has opened @fd for writing: recalls its attributes, and waits until others have obeyed.
+ */
+void deleg_begin_writing(const struct request *rq, int fd);
 
 /* A descriptor of a file that the session holds, opened anew: works without a name. -ESTALE. */
 int deleg_reopen(struct session *s, const struct mfs_fh *fh);

@@ -103,7 +103,7 @@ void gate_start(struct gate *gate)
 
 	gate->fan = fanotify_init(FAN_CLASS_PRE_CONTENT | FAN_REPORT_TID | FAN_UNLIMITED_MARKS |
 					  FAN_UNLIMITED_QUEUE | FAN_CLOEXEC,
-				  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+				  O_RDONLY | O_CLOEXEC | (gate->waits_for_leases ? 0 : O_NONBLOCK));
 	r = gate->fan < 0 ? errno : pthread_create(&thread, NULL, gate_thread, gate);
 	if (r == 0)
 		return;

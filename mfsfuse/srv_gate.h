@@ -30,6 +30,8 @@ struct gate {
 	/* The errno of a refused call; before Linux 6.14 only EPERM works. A gate that has one also
 	 * refuses calls when too many wait for a decision. */
 	uint32_t error;
+	/* The gate waits for a write lease on the file. Otherwise the kernel refuses the call. */
+	bool waits_for_leases;
 	int fan; /* for fanotify_mark(); -1: the gate does not run */
 	atomic_uint deciding;
 };

@@ -1,50 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is granted with which reply. The watch is put on a directory or file before it is asked
- * whether everybody may search or read it, and all of that before the answer is read: what changes
- * later is recalled, and by its age the client knows an answer that a recall has overtaken.
+ * Makes holds, and grants names and directories. The watch is put on a directory or file before it
+ * is asked who may search or read it, and all of that before the answer is read: what changes later
+ * is recalled, and by its age the client knows an answer that a recall has overtaken.
  */
 #include "mfsfuse/srv_deleg.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
-#include <sys/statvfs.h>
 #include <sys/xattr.h>
-#include <time.h>
 #include <unistd.h>
 
-#include <utlist.h>
-
-#include "common/fail.h"
+#include "common/fd.h"
 #include "mfsfuse/ident.h"
-#include "mfsfuse/mounts.h"
 #include "mfsfuse/srv_object.h"
 
-#define OBJECTS_MAX 100000u
-#define SESSION_HOLDS_MAX 20000u
-#define OPENS 4096u
-#define OFTEN 3u
-#define OFTEN_MS 10000u
-#define SETTLED_SECONDS TEST_NUMBER("mfs/settled-seconds", 3600)
+/* Each keeps an inode in the kernel's memory. */
+#define OBJECTS_MAX 300000u
+#define SESSION_DIRS_MAX 20000u
+#define SESSION_FILES_MAX 100000u
+/* Listings leave room for the files that programs ask for by name. */
+#define SESSION_LISTED_MAX (SESSION_FILES_MAX / 4 * 3)
 
-/* ------------------------------------------------------------------ whom it is for */
+/* ------------------------------------------------------------------ holds */
 
-static bool is_restless(int64_t ctime)
-{
-	const int64_t age = (int64_t)time(NULL) - ctime;
-
-	return llabs(age) < restless_seconds();
-}
-
-static bool is_calm(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && !is_restless(st.st_ctim.tv_sec);
-}
-
-static bool has_mode(int fd, mode_t type, mode_t all, mode_t none)
+bool has_mode(int fd, mode_t type, mode_t all, mode_t none)
 {
 	struct stat st;
 
@@ -52,176 +33,183 @@ static bool has_mode(int fd, mode_t type, mode_t all, mode_t none)
 	       !(st.st_mode & none);
 }
 
-static bool has_acl(int fd)
+bool has_xattr(int fd, const char *name)
 {
-	return getxattr(fd_path(fd).s, "system.posix_acl_access", NULL, 0) >= 0 ||
+	return getxattr(fd_path(fd).s, name, NULL, 0) >= 0 ||
 	       (errno != ENODATA && errno != EOPNOTSUPP);
 }
 
-/* Capabilities of a program are as good as a set-id. */
-static bool has_capabilities(int fd)
+bool grant_begin(const struct request *rq, struct reply *rp)
 {
-	return getxattr(fd_path(fd).s, "security.capability", NULL, 0) >= 0 ||
-	       (errno != ENODATA && errno != EOPNOTSUPP);
-}
-
-static bool is_for_all(int fd, bool dir)
-{
-	if (dir)
-		return has_mode(fd, S_IFDIR, 0111, 0) && !has_acl(fd);
-	return has_mode(fd, S_IFREG, 0444, S_ISUID | S_ISGID) && !has_acl(fd) &&
-	       !has_capabilities(fd);
-}
-
-/* ------------------------------------------------------------------ objects */
-
-static struct object *object_new(const struct object_key *key, int file)
-{
-	struct object *o = calloc(1, sizeof(*o));
-
-	if (!o)
-		return NULL;
-	o->key = *key;
-	o->fd = file;
-	o->dir = file < 0;
-	HASH_ADD(hh, deleg.objects, key, sizeof(o->key), o);
-	if (!o->hh.tbl) {
-		free(o);
-		return NULL;
+	ident_raise();
+	pthread_mutex_lock(&deleg.lock);
+	if (!rq->s->delegating) {
+		pthread_mutex_unlock(&deleg.lock);
+		return false;
 	}
-	if (o->dir)
-		return o;
-	HASH_ADD(by_fd, deleg.by_fd, fd, sizeof(o->fd), o);
-	if (!o->by_fd.tbl) {
-		HASH_DEL(deleg.objects, o);
-		free(o);
-		return NULL;
-	}
-	deleg.files++;
-	return o;
+	/* The first grant of a reply is the oldest. */
+	if (!rp->h.c)
+		rp->h.c = deleg.age;
+	return true;
 }
 
-/* If there is none something old goes, so that there will be. */
-static bool has_room(struct session *s, bool file)
+bool grant_has_room(struct session *s, bool dir)
 {
-	struct hold *h, *next;
+	struct hold *h = dir ? s->holds : s->file_holds;
 
-	if (HASH_COUNT(deleg.objects) < OBJECTS_MAX && HASH_COUNT(s->holds) < SESSION_HOLDS_MAX &&
-	    (!file || deleg.files < deleg.files_max))
+	if (dir ? HASH_COUNT(s->holds) < SESSION_DIRS_MAX && HASH_COUNT(deleg.objects) < OBJECTS_MAX
+		: deleg.files < deleg.files_max)
 		return true;
-	HASH_ITER (hh, s->holds, h, next) {
-		if (h->state == HOLD_LIVE && h->o->dir != file) {
-			recall_all(h, NULL);
-			break;
-		}
-	}
+	while (h && (h->state != HOLD_LIVE || !(dir || h->contents)))
+		h = h->hh.next;
+	if (h)
+		recall_all(h, NULL);
 	return false;
 }
 
-static bool is_going(const struct object *o)
+/* The attributes of files expire by themselves. */
+static bool has_room_for_files(const struct session *s, unsigned int max)
 {
-	const struct hold *h;
-
-	DL_FOREACH (o->holds, h) {
-		if (h->state == HOLD_GOING)
-			return true;
-	}
-	return false;
+	return HASH_COUNT(s->file_holds) < max && HASH_COUNT(deleg.objects) < OBJECTS_MAX / 4 * 3;
 }
 
 /* What was changed before the watch began is not known. */
 static bool watch_new(struct object *o, int fd)
 {
+	struct stat st;
+
 	if (!watch_object(o, fd))
 		return false;
-	if (o->dir && !is_calm(fd))
+	if (o->dir && (fstat(fd, &st) < 0 || is_fresh(st.st_ctim.tv_sec)))
 		object_is_restless(o);
 	return true;
 }
 
-/* The session holds it from now on. With the lock; @file (or -1) is taken. */
 static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
-			      const struct object_key *key, int fd, int file)
+			      const struct object_key *key, int fd, bool dir)
 {
-	struct object *o = object_find(key);
-	struct hold *h = NULL;
+	const bool room = dir ? grant_has_room(s, true) : has_room_for_files(s, SESSION_FILES_MAX);
+	struct hold *h = room ? hold_new(s, fh, key, dir) : NULL;
 
-	if (o && file >= 0)
-		close_later(file);
-	/* Whoever waits for the lease must not wait for one more. */
-	if (o && !o->dir && is_going(o))
+	if (!h)
 		return NULL;
-	if (!o)
-		o = has_room(s, file >= 0) ? object_new(key, file) : NULL;
-	if (!o) {
-		close_later(file);
+	if (!h->o->marked && !watch_new(h->o, fd)) {
+		hold_free(h);
 		return NULL;
 	}
-	if ((o->marked || watch_new(o, fd)) && (o->dir || o->leased || lease_take(o, fd)) &&
-	    is_for_all(fd, o->dir))
-		h = hold_new(s, fh, o);
-	if (h && o->dir)
-		h->list = has_mode(fd, S_IFDIR, 0444, 0);
-	if (!h)
-		object_check(o);
+	h->for_all =
+		dir && has_mode(fd, S_IFDIR, 0111, 0) && !has_xattr(fd, "system.posix_acl_access");
+	h->list = h->for_all && has_mode(fd, S_IFDIR, 0444, 0);
 	return h;
 }
 
-/* With the lock, if true. */
-static bool begin(const struct request *rq, struct reply *rp)
+struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir)
 {
-	pthread_mutex_lock(&deleg.lock);
-	if (rq->s->delegating) {
-		rp->h.c = deleg.age;
-		return true;
-	}
-	pthread_mutex_unlock(&deleg.lock);
-	return false;
-}
-
-/* What the session holds or may hold from now on of the request's inode. With the lock; without it
- * for the moment in which a file system is asked that may not answer for long. */
-static struct hold *hold_get(const struct request *rq, int fd, bool dir)
-{
-	struct session *s = rq->s;
-	const struct mfs_fh *fh = &rq->h.node;
 	struct hold *h = hold_find(s, fh);
 	struct object_key key;
 	bool good;
-	int file = -1;
 
 	if (!h) {
 		pthread_mutex_unlock(&deleg.lock);
-		good = is_for_all(fd, dir) && object_key(fd, &key) == 0;
-		if (good && !dir) {
-			file = fh->kind == MFS_FH_HANDLE ? mounts_open_apart(fh) : -1;
-			good = file >= 0;
-		}
+		good = object_key(fd, &key) == 0 && (!dir || has_mode(fd, S_IFDIR, 0, 0));
 		pthread_mutex_lock(&deleg.lock);
 		h = hold_find(s, fh);
 		if (!h && good && s->delegating)
-			return hold_make(s, fh, &key, fd, file);
-		close_later(file);
+			h = hold_make(s, fh, &key, fd, dir);
 	}
-	return h && h->state == HOLD_LIVE && h->o->dir == dir ? h : NULL;
+	return h && h->state == HOLD_LIVE && h->o->dir == dir && !h->writes ? h : NULL;
+}
+
+/* ------------------------------------------------------------------ names */
+
+/* Returns what a name in the directory of @h can be granted as. */
+static uint64_t name_grants(const struct hold *h)
+{
+	if (!h || h->state != HOLD_LIVE || !h->o->dir || deleg_now() < h->o->restless_until)
+		return 0;
+	if (h->for_all)
+		return MFS_GRANT_NAME | (h->list ? MFS_GRANT_LIST : 0);
+	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
+}
+
+static uint64_t add_name(struct hold *h, const char *name)
+{
+	const uint64_t grants = name_grants(h);
+
+	if (!grants || object_has_recent(h->o, name))
+		return 0;
+	nameset_add(&h->names, name);
+	if (!h->names.all)
+		return grants;
+	/* Changes of any name would be told to this session. It begins anew. */
+	recall_all(h, NULL);
+	return 0;
+}
+
+uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int dir, const char *name,
+		       struct reply *rp)
+{
+	uint64_t grants;
+
+	if (!grant_begin(rq, rp))
+		return 0;
+	grants = add_name(grant_hold(rq->s, fh, dir, true), name);
+	pthread_mutex_unlock(&deleg.lock);
+	return grants;
+}
+
+void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp)
+{
+	rp->h.b |= grant_name_in(rq, &rq->h.node, dir, name, rp);
+}
+
+bool grant_listing(const struct request *rq, int dir, struct reply *rp)
+{
+	if (!grant_begin(rq, rp))
+		return false;
+	rp->h.b |= name_grants(grant_hold(rq->s, &rq->h.node, dir, true));
+	pthread_mutex_unlock(&deleg.lock);
+	return rp->h.b;
+}
+
+/* If the hold is another one by now, the client hears of its recall and keeps nothing. */
+bool grant_listed(const struct request *rq, const char *name)
+{
+	bool granted;
+
+	pthread_mutex_lock(&deleg.lock);
+	granted = has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
+		  add_name(hold_find(rq->s, &rq->h.node), name);
+	pthread_mutex_unlock(&deleg.lock);
+	return granted;
 }
 
 /* ------------------------------------------------------------------ directories */
 
-void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp)
+static bool is_empty(int dir)
+{
+	_cleanup_fd_ int fd = srv_reopen(dir, O_RDONLY | O_DIRECTORY);
+	_Alignas(struct dirent64) char buf[1024];
+	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
+	unsigned int count = 0;
+
+	for (ssize_t at = 0; at < n; count++)
+		at += ((const struct dirent64 *)(const void *)(buf + at))->d_reclen;
+	return count == 2;
+}
+
+/* The directory is fresh, but if it is still empty under the watch, no change was missed. */
+void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, struct reply *rp)
 {
 	struct hold *h;
 
-	if (!begin(rq, rp))
+	if (!request_knows(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
 		return;
-	h = hold_get(rq, dir, true);
-	if (h && deleg_now() >= h->o->restless_until && !object_has_recent(h->o, name)) {
-		nameset_add(&h->names, name);
-		/* Changes of any name would be told to this session. It begins anew. */
-		if (h->names.all)
-			recall_all(h, NULL);
-		else
-			rp->h.b |= MFS_GRANT_NAME | (h->list ? MFS_GRANT_LIST : 0);
+	h = grant_hold(rq->s, fh, dir, true);
+	if (h && !h->o->changed && is_empty(dir)) {
+		h->o->restless_until = 0;
+		h->complete = has_mode(dir, S_IFDIR, S_IXUSR, 0);
+		rp->h.b |= h->complete ? MFS_GRANT_EMPTY : 0;
 	}
 	pthread_mutex_unlock(&deleg.lock);
 }
@@ -230,10 +218,9 @@ void grant_list(const struct request *rq, int dir, struct reply *rp)
 {
 	const struct hold *h;
 
-	ident_raise();
-	if (!begin(rq, rp))
+	if (!grant_begin(rq, rp))
 		return;
-	h = hold_get(rq, dir, true);
+	h = grant_hold(rq->s, &rq->h.node, dir, true);
 	if (h && h->list)
 		rp->h.b |= MFS_GRANT_LIST;
 	pthread_mutex_unlock(&deleg.lock);
@@ -251,10 +238,10 @@ void grant_attr(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
 
-	if (fstat(fd, &st) < 0 || !begin(rq, rp))
+	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
-	if (S_ISDIR(st.st_mode) && !is_restless(st.st_ctim.tv_sec))
-		grant_attr_of(hold_get(rq, fd, true), rp);
+	if (S_ISDIR(st.st_mode) && !is_fresh(st.st_ctim.tv_sec))
+		grant_attr_of(grant_hold(rq->s, &rq->h.node, fd, true), rp);
 	pthread_mutex_unlock(&deleg.lock);
 }
 
@@ -262,81 +249,11 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 {
 	struct hold *h;
 
-	if (is_restless(a->ctime))
+	if (is_fresh(a->ctime))
 		return;
 	pthread_mutex_lock(&deleg.lock);
 	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
 	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed <= rp->h.c)
 		grant_attr_of(h, rp);
 	pthread_mutex_unlock(&deleg.lock);
-}
-
-/* ------------------------------------------------------------------ files */
-
-static bool may_execute(int fd)
-{
-	struct statvfs v;
-
-	return has_mode(fd, S_IFREG, 0111, S_ISUID | S_ISGID) && fstatvfs(fd, &v) == 0 &&
-	       !(v.f_flag & ST_NOEXEC);
-}
-
-/* The last opens of files by clients, some of which share a place. */
-static struct {
-	unsigned int file, count; /* a hash */
-	uint64_t since;           /* milliseconds */
-} opens[OPENS];
-
-static bool is_opened_often(const struct mfs_fh *fh)
-{
-	const uint64_t now = deleg_now();
-	unsigned int file, slot;
-
-	HASH_VALUE(fh, sizeof(*fh), file);
-	slot = file % OPENS;
-	if (opens[slot].file != file || now - opens[slot].since > OFTEN_MS) {
-		opens[slot].file = file;
-		opens[slot].since = now;
-		opens[slot].count = 0;
-	}
-	return ++opens[slot].count >= OFTEN;
-}
-
-/* A lease slows down local programs that open the file (srv_lease.c). So files that are likely to
- * be written are delegated only while a client opens them again and again, like the headers of a
- * compilation; programs and libraries are at once. With the lock. */
-static bool is_worth_it(const struct mfs_fh *fh, int fd)
-{
-	struct stat st;
-
-	if (fstat(fd, &st) < 0)
-		return false;
-	return (st.st_uid == 0 && time(NULL) - st.st_ctim.tv_sec > SETTLED_SECONDS) ||
-	       is_opened_often(fh);
-}
-
-void grant_file(const struct request *rq, int fd, struct reply *rp)
-{
-	ident_raise();
-	if (!begin(rq, rp))
-		return;
-	if (is_calm(fd) && is_worth_it(&rq->h.node, fd) && hold_get(rq, fd, false)) {
-		rp->h.b |= MFS_GRANT_FILE;
-		if (may_execute(fd))
-			rp->h.b |= MFS_GRANT_EXEC;
-	}
-	pthread_mutex_unlock(&deleg.lock);
-}
-
-int deleg_reopen(struct session *s, const struct mfs_fh *fh)
-{
-	struct hold *h;
-	int fd = -ESTALE;
-
-	pthread_mutex_lock(&deleg.lock);
-	h = hold_find(s, fh);
-	if (h && !h->o->dir)
-		fd = srv_reopen(h->o->fd, O_RDONLY | O_NOCTTY);
-	pthread_mutex_unlock(&deleg.lock);
-	return fd;
 }

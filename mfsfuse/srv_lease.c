@@ -36,6 +36,14 @@ bool lease_has_writer(int fd)
 	return false;
 }
 
+bool lease_is_alone(int fd)
+{
+	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
+		return false;
+	fcntl(fd, F_SETLEASE, F_UNLCK);
+	return true;
+}
+
 static bool is_writer_at_gate(const struct gate_event *event)
 {
 	return lease_has_writer(event->fd);
@@ -63,7 +71,7 @@ void lease_start(void)
 }
 
 /* Readers pass a gate, too, and the machine must keep working while this server is stopped. */
-static bool is_system_file(int fd)
+bool lease_is_system_file(int fd)
 {
 	static const char *const folders[] = {
 		"/bin/", "/etc/",  "/lib/", "/lib64/",   "/nix/",
@@ -86,7 +94,7 @@ static bool is_system_file(int fd)
 
 bool lease_take(struct object *o, int fd)
 {
-	if (!is_system_file(fd))
+	if (!lease_is_system_file(fd))
 		fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, o->fd, NULL);
 	o->leased = lease_signal(o->fd) && fcntl(o->fd, F_SETLEASE, F_RDLCK) == 0;
 	if (!o->leased)

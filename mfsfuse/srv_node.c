@@ -18,6 +18,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/word_list.h"
 #include "mfsfuse/ident.h"
 #include "mfsfuse/kernel.h"
 #include "mfsfuse/mounts.h"
@@ -369,6 +370,13 @@ static bool is_root(const struct statx *x)
 {
 	return x->stx_ino == root_id.stx_ino && x->stx_dev_major == root_id.stx_dev_major &&
 	       x->stx_dev_minor == root_id.stx_dev_minor && x->stx_mnt_id == root_id.stx_mnt_id;
+}
+
+bool node_is_hidden(const struct mfs_fh *dir, const char *name)
+{
+	static const char *const hidden[] = {"proc", "sys", "dev", "run", NULL};
+
+	return dir->kind == MFS_FH_ROOT && word_list_has(hidden, name);
 }
 
 int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)

@@ -6,8 +6,8 @@
 #ifndef MOSIX_MFSFUSE_SRV_OBJECT_H
 #define MOSIX_MFSFUSE_SRV_OBJECT_H
 
+#include "mfsfuse/nameset.h"
 #include "mfsfuse/srv_deleg.h"
-#include "mfsfuse/srv_nameset.h"
 
 #define RECALL_MS 2000u
 
@@ -16,7 +16,8 @@ struct object {
 	bool dir;
 	bool marked;
 	bool leased;      /* files: with fd */
-	int fd;           /* files: keeps the file; directories: -1 */
+	int fd;           /* keeps a file whose contents are delegated; else -1 */
+	struct mfs_fh fh; /* files: finds the inode, to take the mark off */
 	uint64_t changed; /* when it was seen to change, as of deleg.age */
 	/* Directories: no names are granted before, in milliseconds; and none that were changed in
 	 * the time of these two, each of which is filled for as long as the second one is old. */
@@ -38,12 +39,28 @@ struct hold {
 	struct session *s;
 	struct mfs_fh fh; /* as the session knows it */
 	enum hold_state state;
+	unsigned int out; /* recalls */
+
+	/* Of a directory. */
 	struct nameset names; /* that were granted */
 	bool attr;            /* attributes were granted */
-	bool list;            /* a directory that everybody may read */
+	bool complete;        /* MFS_GRANT_EMPTY */
+	bool for_all;         /* everybody may search it … */
+	bool list;            /* … and read it */
 	bool sent_back;       /* a change was answered with ESTALE */
-	unsigned int out;     /* recalls */
-	struct hold *prev, *next;
+
+	/* Of a file. The hold ends when none of the three is left. */
+	bool contents;       /* MFS_GRANT_FILE */
+	uint64_t until;      /* MFS_GRANT_STAT, in milliseconds; 0: none */
+	uint64_t while_open; /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
+	bool lasts;          /* MFS_GRANT_STAT begins anew when that file is released */
+	bool writes;         /* it is MFS_GRANT_WRITES */
+	bool wanted;         /* … and a local process waits for its end */
+	uint64_t wrote;      /* … and was last renewed then, in milliseconds */
+
+	struct hold *prev, *next;             /* of the object */
+	struct hold *until_prev, *until_next; /* in deleg.expiring */
+	struct hold *write_prev, *write_next; /* in deleg.writing */
 	UT_hash_handle hh;
 };
 
@@ -64,7 +81,9 @@ struct deleg {
 	int fan;             /* -1: nothing is delegated */
 	uint64_t age;        /* goes up with everything that happens */
 	struct object *objects, *by_fd;
-	unsigned int files, files_max;
+	unsigned int files, files_max; /* objects with a descriptor */
+	struct hold *expiring;         /* those with @until, the earliest first */
+	struct hold *writing;          /* those with @writes */
 	struct recall *recalls;
 	struct mutation *mutations;
 };
@@ -73,12 +92,23 @@ extern struct deleg deleg;
 uint64_t deleg_now(void);
 
 struct object *object_find(const struct object_key *key);
+/* Gives the object a descriptor of its file. Takes *@fd, unless it has one or there is no memory.
+ */
+bool object_keep_file(struct object *o, int *fd);
 /* Frees it if nobody holds it; gives the lease back if it serves nobody. */
 void object_check(struct object *o);
 
 struct hold *hold_find(struct session *s, const struct mfs_fh *fh);
-/* NULL: no memory. */
-struct hold *hold_new(struct session *s, const struct mfs_fh *fh, struct object *o);
+/* Makes the object, too, if it is new. NULL: no memory. */
+struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct object_key *key,
+		      bool dir);
+void hold_free(struct hold *h);
+/* Frees a file's hold if it grants nothing, and gives back a lease that serves nobody. */
+void hold_check(struct hold *h);
+/* Begins MFS_GRANT_STAT anew. */
+void hold_renew(struct hold *h);
+/* Frees some holds whose time is over. True: there are more. */
+bool holds_expire(uint64_t now);
 
 /* Does anybody hold it now? */
 bool object_is_used(const struct object *o);
@@ -88,14 +118,18 @@ void object_is_restless(struct object *o);
 /* What was changed so lately is likely to be changed again, and what local processes do is told
  * behind their backs: nothing is granted of it. */
 int restless_seconds(void);
+/* True if the inode has changed so lately that it is likely to change again. */
+bool is_fresh(int64_t ctime);
 /* Has the name been changed, as far as is known, so that it is likely to be changed again? */
 bool object_has_recent(struct object *o, const char *name);
+void object_add_recent(struct object *o, const char *name);
 
 void recall_all(struct hold *h, struct mutation *m);
 void object_name_changed(struct object *o, const char *name, struct mutation *m);
-/* Everything that anybody holds of it, or of all. */
+/* Recalls everything that anybody holds of it. */
 void object_recall(struct object *o, struct mutation *m);
-void objects_recall(void);
+/* The same for all objects; without @attributes_too not for files whose contents nobody holds. */
+void objects_recall(bool attributes_too);
 /* Ends sessions' holds whose recalls are overdue; the milliseconds until the next will be, or -1.
  */
 int recalls_expire(uint64_t now);
@@ -112,7 +146,26 @@ void watch_drain(void);
 bool watch_object(struct object *o, int fd);
 void watch_stop(struct object *o);
 
+/* What the grants of directories and files share (srv_grant.c). */
+
+/* Takes the lock if the session may be given anything, and notes the age in the reply. */
+bool grant_begin(const struct request *rq, struct reply *rp);
+/* Returns the session's hold of @fd, which it knows as @fh; makes and watches it if need be. Gives
+ * the lock up for the moment in which it asks the file system. NULL: nothing can be granted. */
+struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir);
+/* Recalls something old if the session holds too many directories, or the server too many files. */
+bool grant_has_room(struct session *s, bool dir);
+bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
+bool has_xattr(int fd, const char *name);
+
+/* Recalls the rights to write behind that local processes wait for, or that nobody uses. */
+void behind_recall(void);
+
 void lease_start(void);
+/* True for root's files in the folders of the system. No gate may hold up their users. */
+bool lease_is_system_file(int fd);
+/* True if @fd, which writes, is the file's only open file. */
+bool lease_is_alone(int fd);
 /* True if anybody has the file open for writing, or is just opening it so. @fd only reads. */
 bool lease_has_writer(int fd);
 /* The lease of a file's object. False: somebody writes. @fd: the file in the served tree. */

@@ -7,6 +7,7 @@
 #include <errno.h>
 
 #include "mfsfuse/ident.h"
+#include "mfsfuse/srv_exports.h"
 
 enum {
 	NO_REPLY = 1,
@@ -51,6 +52,7 @@ static const struct {
 	[MFS_OP_READ] = {"read", op_read, 0},
 	[MFS_OP_WRITE] = {"write", op_write, ONCE},
 	[MFS_OP_READDIR] = {"readdir", op_readdir, 0},
+	[MFS_OP_LIST] = {"list", op_list, 0},
 	[MFS_OP_PATCH] = {"patch", op_patch, ONCE},
 	[MFS_OP_FSYNC] = {"fsync", op_fsync, 0},
 	[MFS_OP_FALLOCATE] = {"fallocate", op_fallocate, ONCE},
@@ -84,14 +86,32 @@ bool op_once(uint16_t op)
 	return op < MFS_OP_END && ops[op].flags & ONCE;
 }
 
+static void count_bytes(const struct request *rq, const struct reply *rp)
+{
+	if (rq->h.op == MFS_OP_READ)
+		rq->s->read_bytes += rp->file ? rp->len : rp->out.len;
+	else if (rq->h.op == MFS_OP_OPEN)
+		rq->s->read_bytes += rp->out.len - MFS_ATTR_SIZE;
+	else if (rq->h.op == MFS_OP_WRITE || rq->h.op == MFS_OP_PATCH)
+		rq->s->written_bytes += rq->h.len;
+}
+
 int request_run(struct request *rq, struct reply *rp)
 {
+	int r;
+
 	if (rq->h.op >= MFS_OP_END || !ops[rq->h.op].run)
 		return -ENOSYS;
 	atomic_fetch_add_explicit(&counts[rq->h.op], 1, memory_order_relaxed);
 	/* Whoever the thread worked for before. */
 	ident_raise();
-	return ops[rq->h.op].run(rq, rp);
+	r = exports_check(rq);
+	if (r == 0)
+		r = ops[rq->h.op].run(rq, rp);
+	if (r == 0)
+		count_bytes(rq, rp);
+	rq->s->requests += rq->h.op != MFS_OP_PING;
+	return r;
 }
 
 const char *op_name(uint16_t op)
@@ -107,6 +127,11 @@ uint64_t op_count(uint16_t op)
 int request_become(const struct request *rq)
 {
 	return ident_become(rq->h.uid, rq->h.gid);
+}
+
+bool request_knows(const struct request *rq, uint64_t feature)
+{
+	return rq->s->features & feature;
 }
 
 int request_put_attr(const struct request *rq, int fd, struct reply *rp)

@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/fail.h"
 #include "common/fd.h"
+#include "mfsfuse/srv_behind.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_events.h"
 #include "mfsfuse/srv_writers.h"
@@ -191,8 +192,12 @@ void sessions_expire(void)
 
 /* ------------------------------------------------------------------ open files */
 
-static void sfile_free(struct sfile *f)
+static void sfile_free(struct session *s, struct sfile *f)
 {
+	if (f->granted || f->gated)
+		grant_end(s, f);
+	if (f->gated)
+		behind_ungate(f->fd);
 	writer_close(f->writer, f->fd);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
@@ -216,6 +221,8 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	f->flags = n->flags;
 	f->writer = n->writer;
 	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
+	f->granted = n->grants & MFS_GRANT_WHILE_OPEN;
+	f->gated = n->grants & MFS_GRANT_WRITES;
 	f->refs = 1;
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_mutex_lock(&s->lock);
@@ -227,7 +234,7 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	pthread_mutex_unlock(&s->lock);
 	FAIL_POINT("mfs/file-added");
 	if (!added) {
-		sfile_free(f);
+		sfile_free(s, f);
 		return other ? -EEXIST : -ENOMEM;
 	}
 	return 0;
@@ -256,7 +263,7 @@ void sfile_put(struct session *s, struct sfile *f)
 	last = --f->refs == 0;
 	pthread_mutex_unlock(&s->lock);
 	if (last)
-		sfile_free(f);
+		sfile_free(s, f);
 }
 
 /* flock_soon() waits only for files in the table, so the lock ends before the file leaves it. */
@@ -284,7 +291,7 @@ void sfile_release(struct session *s, uint64_t id)
 	}
 	pthread_mutex_unlock(&s->lock);
 	if (last)
-		sfile_free(f);
+		sfile_free(s, f);
 }
 
 void sfiles_free(struct session *s)
@@ -293,7 +300,7 @@ void sfiles_free(struct session *s)
 
 	HASH_ITER (hh, s->files, f, next) {
 		HASH_DEL(s->files, f);
-		sfile_free(f);
+		sfile_free(s, f);
 	}
 }
 

@@ -10,7 +10,8 @@
 
 #include "common/chan.h"
 #include "common/msg.h"
-#include "mfsfuse/srv_deleg.h"
+#include "mfsfuse/srv_object.h"
+#include "mfsfuse/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
 /* The daemon waits two seconds for each and then goes on. */
@@ -80,8 +81,30 @@ int settle_woken(struct chan *c)
 
 /* ------------------------------------------------------------------ counters */
 
+static void add_session(struct session *s, void *rows)
+{
+	Mosix__MfsPeerRow *row = status_add(rows, s->node);
+
+	if (!row)
+		return;
+	row->requests = s->requests;
+	row->read_bytes = s->read_bytes;
+	row->written_bytes = s->written_bytes;
+	pthread_mutex_lock(&s->lock);
+	row->connected = s->conn != NULL;
+	row->open_files = HASH_COUNT(s->files);
+	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&deleg.lock);
+	row->delegating = s->delegating;
+	row->directories = HASH_COUNT(s->holds);
+	row->files = HASH_COUNT(s->file_holds);
+	row->recalls = s->recall_count;
+	pthread_mutex_unlock(&deleg.lock);
+}
+
 int settle_tick(struct chan *c)
 {
+	static struct status_rows status;
 	static uint64_t told;
 	Mosix__MfsServed m = MOSIX__MFS_SERVED__INIT;
 	Mosix__MfsServedRow rows[MFS_OP_END], *list[MFS_OP_END];
@@ -101,7 +124,11 @@ int settle_tick(struct chan *c)
 		list[m.n_rows++] = row;
 		sum += n;
 	}
-	if (sum == told)
+	status.count = 0;
+	sessions_each(add_session, &status);
+	m.n_clients = status.count;
+	m.clients = status.list;
+	if (!status_is_new(&status) && sum == told)
 		return 0;
 	told = sum;
 	m.rows = list;

@@ -7,5 +7,7 @@
 
 /* A lease is wanted back; blocked everywhere. SIGIO comes instead when the queue is full. */
 #define LEASE_SIGNAL (SIGRTMIN + 4)
+/* Wakes the watch when a local process waits for a client's writes (srv_behind.c). */
+#define BEHIND_SIGNAL (LEASE_SIGNAL + 1)
 
 #endif

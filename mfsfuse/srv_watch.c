@@ -14,10 +14,12 @@
 
 #include <utlist.h>
 
+#include "common/fail.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/ident.h"
 #include "mfsfuse/mounts.h"
+#include "mfsfuse/srv_behind.h"
 #include "mfsfuse/srv_fanotify.h"
 #include "mfsfuse/srv_object.h"
 #include "mfsfuse/srv_signal.h"
@@ -25,8 +27,8 @@
 #define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
 #define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)
 #define DIR_EVENTS (NAME_EVENTS | SELF_EVENTS | FAN_ONDIR)
-/* Nobody has it open for writing: it is modified by O_RDONLY | O_TRUNC. */
-#define FILE_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_MOVE_SELF)
+/* Stores to a mapping make no event, but its end does. */
+#define FILE_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_CLOSE_WRITE | FAN_MOVE_SELF)
 
 /* Marks of directories stay, there is no descriptor to take them off by: when there are so many,
  * everything is recalled, and all are taken off. */
@@ -41,7 +43,7 @@ static void marks_flush(void)
 {
 	struct object *o, *next;
 
-	objects_recall();
+	objects_recall(true);
 	fanotify_mark(deleg.fan, FAN_MARK_FLUSH, 0, AT_FDCWD, NULL);
 	marks = 0;
 	HASH_ITER (hh, deleg.objects, o, next) {
@@ -54,7 +56,7 @@ static void marks_flush(void)
 
 bool watch_object(struct object *o, int fd)
 {
-	if (++marks > MARKS_MAX)
+	if (o->dir && ++marks > MARKS_MAX)
 		marks_flush();
 	o->marked = fanotify_mark(deleg.fan, FAN_MARK_ADD, o->dir ? DIR_EVENTS : FILE_EVENTS,
 				  AT_FDCWD, fd_path(fd).s) == 0;
@@ -63,9 +65,11 @@ bool watch_object(struct object *o, int fd)
 
 void watch_stop(struct object *o)
 {
-	if (!o->dir &&
-	    fanotify_mark(deleg.fan, FAN_MARK_REMOVE, FILE_EVENTS, AT_FDCWD, fd_path(o->fd).s) == 0)
-		marks--;
+	_cleanup_fd_ int found = o->dir || o->fd >= 0 ? -1 : mounts_open_apart(&o->fh, O_PATH);
+	const int fd = found < 0 ? o->fd : found;
+
+	if (fd >= 0)
+		fanotify_mark(deleg.fan, FAN_MARK_REMOVE, FILE_EVENTS, AT_FDCWD, fd_path(fd).s);
 	o->marked = false;
 }
 
@@ -89,7 +93,7 @@ static void take_event(const struct fan_event *e, void *arg)
 	(void)arg;
 	if (e->mask & FAN_Q_OVERFLOW) {
 		log_warn("changes come faster than they can be told: all is recalled");
-		objects_recall();
+		objects_recall(true);
 		return;
 	}
 	DL_FOREACH (deleg.mutations, m) {
@@ -123,14 +127,16 @@ static void take_signals(void)
 {
 	struct signalfd_siginfo s;
 
-	while (read(signals, &s, sizeof(s)) == sizeof(s))
-		lease_broken(s.ssi_signo == (uint32_t)LEASE_SIGNAL ? s.ssi_fd : -1);
+	while (read(signals, &s, sizeof(s)) == sizeof(s)) {
+		if (s.ssi_signo != (uint32_t)BEHIND_SIGNAL)
+			lease_broken(s.ssi_signo == (uint32_t)LEASE_SIGNAL ? s.ssi_fd : -1);
+	}
 }
 
 /* What is mounted somewhere shows something else under the same names. */
 static void take_mounts(void)
 {
-	objects_recall();
+	objects_recall(false);
 	mounts_changed();
 }
 
@@ -138,6 +144,8 @@ static int next_wait(void)
 {
 	int ms = recalls_expire(deleg_now());
 
+	if (holds_expire(deleg_now()))
+		return 1;
 	return ms < 0 || ms > TICK_MS ? TICK_MS : ms;
 }
 
@@ -155,9 +163,11 @@ static void *watch_thread(void *arg)
 	for (;;) {
 		if (poll(fds, 3, ms) < 0 && errno != EINTR)
 			usleep(10000);
+		FAIL_POINT("mfs/watch");
 		pthread_mutex_lock(&deleg.lock);
 		watch_drain();
 		take_signals();
+		behind_recall();
 		if (fds[2].revents & (POLLPRI | POLLERR))
 			take_mounts();
 		ms = next_wait();
@@ -176,6 +186,7 @@ static void signal_set(sigset_t *ret)
 {
 	sigemptyset(ret);
 	sigaddset(ret, LEASE_SIGNAL);
+	sigaddset(ret, BEHIND_SIGNAL);
 	sigaddset(ret, SIGIO);
 }
 
@@ -215,6 +226,7 @@ void deleg_start(void)
 	pthread_condattr_destroy(&a);
 	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
 	lease_start();
+	behind_start();
 	r = open_all();
 	if (r == 0)
 		r = -pthread_create(&t, NULL, watch_thread, NULL);

@@ -312,6 +312,13 @@ static bool has_client_writer(const struct file_key *key)
 	return found;
 }
 
+bool writers_exist(int fd)
+{
+	struct file_key key;
+
+	return key_of(fd, &key) && has_client_writer(&key);
+}
+
 bool writers_are_local(const struct session *s, int fd, bool patient)
 {
 	static const struct timespec tick = {.tv_nsec = 1000 * 1000};

@@ -35,6 +35,9 @@ bool writer_is_disturbed(struct writer *w, bool patient);
  * capabilities; waits for a lock if @patient. */
 bool writers_are_local(const struct session *s, int fd, bool patient);
 
+/* True if a client has the file open for writing. */
+bool writers_exist(int fd);
+
 /* True if a client may map the file and none uses locks. Clients know the file as @ret. */
 bool writers_find_mappable(int fd, struct mfs_fh *ret);
 /* Waits a moment until clients that may map the file have closed it or use locks. False: a process

@@ -393,3 +393,29 @@ int mfs_get_dirent(struct mfs_in *in, struct mfs_dirent *ret)
 	*ret = d;
 	return 1;
 }
+
+void mfs_put_listed(struct mfs_out *o, const struct mfs_listed *l)
+{
+	if (!mfs_put_dirent(o, &l->entry))
+		o->bad = true;
+	mfs_put_bytes(o, &l->kind, 1);
+	if (l->kind != MFS_LISTED_NAME)
+		mfs_put_attr(o, &l->attr);
+}
+
+int mfs_get_listed(struct mfs_in *in, struct mfs_listed *ret)
+{
+	char name[MFS_NAME_MAX + 1];
+	const int r = mfs_get_dirent(in, &ret->entry);
+
+	if (r <= 0)
+		return r;
+	mfs_get_bytes(in, &ret->kind, 1);
+	if (ret->kind == MFS_LISTED_NAME)
+		return in->bad ? -EPROTO : 1;
+	mfs_get_attr(in, &ret->attr);
+	if (in->bad || ret->kind > MFS_LISTED_STAT ||
+	    mfs_name(ret->entry.name, ret->entry.name_len, name) < 0)
+		return -EPROTO;
+	return 1;
+}

@@ -36,6 +36,9 @@
 #define MFS_DATA_MAX (1u << 20) /* of one READ, WRITE or READDIR */
 #define MFS_BODY_MAX (MFS_DATA_MAX + 4096u)
 #define MFS_RUN_HEAD 8u /* before the data of each run in a PATCH */
+#define MFS_LIST_MAX (MFS_DATA_MAX / 16)
+#define MFS_FIRST_BYTES_MAX (128u << 10)
+#define MFS_STAT_SECONDS 600
 
 enum mfs_op {
 	MFS_OP_NONE = 0,
@@ -58,7 +61,9 @@ enum mfs_op {
 	MFS_OP_LINK = 23,    /* node, file; body: fh of the directory, string name -> attr */
 	MFS_OP_UNLINK = 24,  /* name */
 	MFS_OP_RMDIR = 25,   /* name */
-	MFS_OP_RENAME = 26,  /* a: flags; body: fh of new directory, string old, string new */
+	/* a: flags; body: fh of new directory, string old, string new -> a: grants of the new name
+	 */
+	MFS_OP_RENAME = 26,
 
 	/* With MFS_FEATURE_MAPS, these two also have c: enum mfs_map_check -> a: 1 = the file must
 	 * not be mapped. */
@@ -83,6 +88,9 @@ enum mfs_op {
 	 */
 	MFS_OP_USES = 45,
 	MFS_OP_MAPPED = 46, /* answers ASK_MAPPED. a: its number, b: 1 = yes; no reply */
+	/* With MFS_FEATURE_STAT: READDIR with attributes (struct mfs_listed). b, at most
+	 * MFS_LIST_MAX, counts the entries without them. */
+	MFS_OP_LIST = 47,
 
 	MFS_OP_SETXATTR = 50,    /* a: flags; body: string name, value */
 	MFS_OP_GETXATTR = 51,    /* a: size, 0 = ask; name -> a: size, value */
@@ -121,6 +129,10 @@ enum mfs_feature {
 	MFS_FEATURE_EVENTS = 4,
 	MFS_FEATURE_MAPS = 8, /* see MFS_OP_OPEN */
 	MFS_FEATURE_MAPPERS = 16,
+	/* MFS_OP_LIST, MFS_FLAG_FIRST_BYTES, and the grants from MFS_GRANT_OWN to MFS_GRANT_EMPTY
+	 */
+	MFS_FEATURE_STAT = 32,
+	MFS_FEATURE_BEHIND = 64, /* MFS_GRANT_WRITES and its two flags */
 };
 
 enum mfs_map_check {
@@ -139,17 +151,32 @@ enum mfs_grant {
 	MFS_GRANT_FILE = 4, /* contents and attributes; and whoever wants to read it may open it */
 	MFS_GRANT_EXEC = 8, /* with MFS_GRANT_FILE: whoever wants to execute it may open it */
 	MFS_GRANT_LIST = 16, /* the request's directory: whoever wants to read it may open it */
+	MFS_GRANT_OWN = 32,  /* like MFS_GRANT_NAME, but only for the user who has asked */
+	/* The attributes of a file or symbolic link, for MFS_STAT_SECONDS. They say nothing about
+	 * the contents, so they do not hold for a file that is open. */
+	MFS_GRANT_STAT = 64,
+	MFS_GRANT_WHILE_OPEN = 128, /* OPEN: contents and attributes, until that file is released */
+	MFS_GRANT_EMPTY = 256,      /* MKDIR: nobody else makes a name there without a recall */
+	/* The client may answer writes to that open file before the server does. Each reply to a
+	 * WRITE renews or ends this. */
+	MFS_GRANT_WRITES = 512,
 };
 
 enum mfs_recall {
 	MFS_RECALL_NAME = 1, /* the name in the body, in this directory */
-	MFS_RECALL_ATTR = 2, /* the directory's attributes */
-	MFS_RECALL_ALL = 4,  /* everything about this directory, or this file */
+	/* Of a directory: its attributes, and MFS_GRANT_EMPTY. Of a file: every grant but
+	 * MFS_GRANT_FILE. */
+	MFS_RECALL_ATTR = 2,
+	MFS_RECALL_ALL = 4, /* everything about this directory, or this file */
 };
 
 enum mfs_flag {
 	MFS_FLAG_REPLY = 1,
 	MFS_FLAG_REPLAY = 2, /* sent before on a connection that broke: may have been done */
+	/* OPEN: a small file's whole contents may follow its attributes in the reply. */
+	MFS_FLAG_FIRST_BYTES = 4,
+	MFS_FLAG_WANTS_WRITES = 8, /* CREATE, WRITE: asks for MFS_GRANT_WRITES */
+	MFS_FLAG_BEHIND = 16,      /* WRITE: later requests for the same mount must wait for it */
 };
 
 enum mfs_fh_kind {
@@ -190,6 +217,7 @@ enum mfs_attr_flag {
 	MFS_ATTR_RECENT = 2,
 	/* A fifo or a socket that the asking user may not both read and write. */
 	MFS_ATTR_BARRED = 4,
+	MFS_ATTR_NO_XATTRS = 8, /* with MFS_GRANT_STAT: it has no extended attributes */
 	/* The bits above the first eight: on which of the server's devices it is. Inode numbers are
 	 * those of one device. 0 from older servers. */
 	MFS_ATTR_DEVICE_SHIFT = 8,
@@ -309,6 +337,21 @@ struct mfs_dirent {
 bool mfs_put_dirent(struct mfs_out *o, const struct mfs_dirent *d);
 /* 1 = one entry; 0 = end; -EPROTO. */
 int mfs_get_dirent(struct mfs_in *in, struct mfs_dirent *ret);
+
+/* An entry of MFS_OP_LIST: {entry, u8 kind, attributes unless it is MFS_LISTED_NAME}. */
+enum mfs_listed_kind {
+	MFS_LISTED_NAME = 0,
+	MFS_LISTED_ATTR = 1, /* the reply's grant of names covers this one */
+	MFS_LISTED_STAT = 2, /* the same, and MFS_GRANT_STAT */
+};
+struct mfs_listed {
+	struct mfs_dirent entry;
+	uint8_t kind;
+	struct mfs_attr attr;
+};
+void mfs_put_listed(struct mfs_out *o, const struct mfs_listed *l);
+/* 1 = one entry; 0 = end; -EPROTO. */
+int mfs_get_listed(struct mfs_in *in, struct mfs_listed *ret);
 
 static inline bool mfs_fh_equal(const struct mfs_fh *a, const struct mfs_fh *b)
 {

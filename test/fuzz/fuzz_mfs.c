@@ -73,6 +73,18 @@ static void check_dirents(const uint8_t *data, size_t size)
 	}
 }
 
+static void check_listed(const uint8_t *data, size_t size)
+{
+	struct mfs_in in = {.buf = data, .len = size};
+	struct mfs_listed l;
+
+	while (mfs_get_listed(&in, &l) > 0) {
+		fuzz_check(in.buf <= data + size && l.kind <= MFS_LISTED_STAT);
+		fuzz_check(l.kind == MFS_LISTED_NAME ||
+			   !memchr(l.entry.name, '/', l.entry.name_len));
+	}
+}
+
 /* In the order in which the operations have them. */
 static void check_bodies(const uint8_t *data, size_t size)
 {
@@ -107,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_name((const char *)data, size);
 	check_dirents(data, size);
+	check_listed(data, size);
 	check_bodies(data, size);
 	if (size >= MFS_HDR_SIZE) {
 		check_header(data);

@@ -185,6 +185,22 @@ files() {
 	fails rate_of n2 "$id" 2
 }
 
+explains_files() { [[ $(lab sh n1 mosixctl explain "$1") =~ "files: it works on those of n1; on another node it takes" ]]; }
+
+# It moves no byte.
+small_files() {
+	local id
+	start opens python3 -c '
+import itertools, os
+for n in itertools.count():
+    os.close(os.open(f"/root/small.{n}", os.O_CREAT))
+    os.unlink(f"/root/small.{n}")'
+	id=$(job_id opens)
+	wait_for 60 explains_files "$id"
+	lab sh n1 mosixctl migrate "$id" n2
+	wait_for 30 mostly n2 "$id" 1
+}
+
 # Pipes are no files, whatever goes through them.
 pipes() {
 	start pipes bash -c 'dd if=/dev/zero bs=64k | dd bs=64k of=/dev/null'
@@ -272,5 +288,6 @@ try "processes of short life are seen, four at a time" alone short_processes
 try "memory of a job and of its node" alone memory
 try "a node knows how much memory a job writes, and explain uses it" alone writes
 try "bytes are counted for the node whose files are read" alone files
+try "small files count too, at home and away, and explain says so" alone small_files
 ! campaign || try "pipes are no files" alone pipes
 try "what a job sends is counted, also when it has moved" alone network

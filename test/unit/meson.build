@@ -68,7 +68,7 @@ unit_tests = {
   'daemon_seq': [[], [dep_daemon]],
   'mfs_job_groups': [['../../mfsfuse/job_groups.c'], [dep_mfs_wire]],
   'mfs_kernel': [[], [dep_mfs_wire]],
-  'mfs_nameset': [[], [dep_mfs_srv]],
+  'mfs_nameset': [[], [dep_mfs_wire]],
   'mfs_wire': [[], [dep_mfs_wire]],
   'sim_engine': [[], [dep_sim]],
   'sim_goals': [[], [dep_sim]],

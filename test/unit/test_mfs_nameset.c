@@ -5,7 +5,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "mfsfuse/srv_nameset.h"
+#include "mfsfuse/nameset.h"
 
 static const char *name_of(unsigned int n)
 {
@@ -63,7 +63,7 @@ static void test_too_many(void **state)
 	struct nameset s = {.slots = NULL};
 
 	(void)state;
-	for (unsigned int n = 0; n < 20000; n++)
+	for (unsigned int n = 0; n < 200000; n++)
 		nameset_add(&s, name_of(n));
 	assert_true(s.all);
 	assert_true(nameset_take(&s, "never put in"));

@@ -150,12 +150,69 @@ def read_often(path, last, threads):
     return sum(counts)
 
 
+def burst(fd, writes):
+    """Writes [offset, text] pairs in quick succession."""
+    for offset, text in writes:
+        if os.pwrite(fd, text.encode(), offset) != len(text):
+            raise OSError(errno.ENOSPC, "short write")
+
+
+def store_mapped(path, offset, text):
+    with open(path, "r+b") as f, mmap.mmap(f.fileno(), 0) as m:
+        m[offset:offset + len(text)] = text.encode()
+        m.flush()
+
+
+def read_mapped(fd):
+    size = os.fstat(fd).st_size
+    return mmap.mmap(fd, size, prot=mmap.PROT_READ)[:] if size else b""
+
+
+def read_direct(fd):
+    buffer = mmap.mmap(-1, 1 << 20)
+    return buffer[:os.readv(fd, [buffer])]
+
+
+def read_sent(fd):
+    with open(os.memfd_create("sent"), "rb") as f:
+        os.sendfile(f.fileno(), fd, 0, os.fstat(fd).st_size)
+        return os.pread(f.fileno(), 1 << 20, 0)
+
+
+READS = {
+    "read": lambda fd: b"".join(iter(lambda: os.read(fd, 5000), b"")),
+    "pread": lambda fd: os.pread(fd, 1 << 20, 0),
+    "mapped": read_mapped,
+    "direct": read_direct,
+    "sendfile": read_sent,
+}
+
+
+def read_by(path, way):
+    fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | (os.O_DIRECT if way == "direct" else 0))
+    try:
+        return READS[way](fd).decode()
+    finally:
+        os.close(fd)
+
+
 CAPABILITY = struct.pack("<IIIII", 0x02000001, 1 << 10, 0, 0, 0)  # cap_net_bind_service, effective
 
 
 OPS = {
     "capability": lambda path: os.getxattr(path, "security.capability").hex(),
     "set_capability": lambda path: os.setxattr(path, "security.capability", CAPABILITY),
+    "open_with": lambda path, flags: os.open(path, flags, 0o644),
+    "burst": burst,
+    "fsync": os.fsync,
+    "store_mapped": store_mapped,
+    "read_by": read_by,
+    "read_open": lambda fd: READS["pread"](fd).decode(),
+    "inode": lambda path: os.stat(path).st_ino % (1 << 48),  # the rest names the node
+    "size": lambda path: os.stat(path).st_size,
+    "sizes": lambda path: {e.name: e.stat().st_size for e in os.scandir(path)},
+    "xattrs": os.listxattr,
+    "set_xattr": lambda path, name: os.setxattr(path, name, b"value"),
     "enter": os.chdir,
     "kind": kind,
     "read": read,

@@ -373,4 +373,5 @@ def main():
         print(f"# at most {seconds:.2f} s {what}")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Open addressing with linear probing; what is taken out is closed up behind. */
-#include "mfsfuse/srv_nameset.h"
+#include "mfsfuse/nameset.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
 
 #define SIZE_MIN 16u
-#define SIZE_MAX_SLOTS 16384u
+#define SIZE_MAX_SLOTS 262144u
 
-static uint32_t hash(const char *name)
+/* Taking a name out also takes out another one with the same hash, so hashes must be long. */
+static uint64_t hash(const char *name)
 {
-	uint32_t h = 0x811c9dc5u;
+	const uint64_t h = XXH3_64bits(name, strlen(name));
 
-	while (*name)
-		h = (h ^ (uint8_t)*name++) * 0x01000193u;
-	h ^= h >> 15;
 	return h ? h : 1;
 }
 
 /* Where it is, or the free slot where it would be. */
-static uint32_t find(const struct nameset *s, uint32_t h)
+static uint32_t find(const struct nameset *s, uint64_t h)
 {
-	uint32_t at = h & (s->size - 1);
+	uint32_t at = (uint32_t)h & (s->size - 1);
 
 	while (s->slots[at] && s->slots[at] != h)
 		at = (at + 1) & (s->size - 1);
@@ -46,7 +46,7 @@ static bool grow(struct nameset *s)
 
 void nameset_add(struct nameset *s, const char *name)
 {
-	const uint32_t h = hash(name);
+	const uint64_t h = hash(name);
 	uint32_t at;
 
 	if (s->all)
@@ -79,7 +79,7 @@ bool nameset_take(struct nameset *s, const char *name)
 	s->used--;
 	/* Those behind it may have been pushed there by it. */
 	for (next = (at + 1) & (s->size - 1); s->slots[next]; next = (next + 1) & (s->size - 1)) {
-		const uint32_t h = s->slots[next];
+		const uint64_t h = s->slots[next];
 
 		s->slots[next] = 0;
 		s->slots[find(s, h)] = h;

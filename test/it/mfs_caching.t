@@ -1,0 +1,245 @@
+#!/bin/bash
+# mfs_caching.t - what /mfs does without waiting for the other node, and that this is still right
+#
+# n1 has the files; n2 and n3 use them.
+# everyday: listings, attributes and small files need few requests; writes that were answered early survive failures
+# campaign: longer searches against the model of the files
+# time limit: 900 s
+. "${0%/*}/lib.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+
+home=/srv/delegation
+far=/mfs/1$home
+for node in n1 n2 n3; do lab push $node "$test_dir/mfs/agent.py" /srv/agent.py; done
+on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail; each_node_up umount /mfs 2>/dev/null; lab sh n1 rm -rf $home'
+test_number mfs/restless-seconds 1 n1
+for node in n2 n3; do
+	lab sh $node sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
+	wait_for 20 lab sh $node test -d /mfs/1/srv
+done
+
+at_home() { lab sh -u alice n1 env -C $home bash -ec "$1"; }
+away() { lab sh -u alice "${2:-n2}" env -C $far bash -ec "$1"; }
+fresh() { # [SCRIPT]: what alice makes there
+	lab sh n1 sh -c "rm -rf $home && install -d -o alice $home"
+	at_home "${1:-true}"
+	lab sh n1 mosix-run -n n2 true # a job starts only after all recalls
+}
+calm() { sleep 1.1; } # what has changed within the last second is not delegated
+
+# served REQUEST...: how many of these n1 has answered. Its counters are a second old, so a statfs marks the end.
+served() {
+	local marks
+	marks=$(counted statfs)
+	lab sh n2 stat -f /mfs/1/srv >/dev/null
+	wait_for 20 fails counts_are statfs "$marks"
+	counted "$@"
+}
+counted() {
+	lab sh n1 mosixctl metrics | awk -v names="\"($(IFS='|' && echo "$*"))\"" \
+		'/^mosix_mfs_requests_total/ && $0 ~ names { sum += $2 } END { print sum + 0 }'
+}
+counts_are() { [ "$(counted "$1")" = "$2" ]; }
+needs_few() { # MOST SCRIPT REQUEST...
+	local before
+	before=$(served "${@:3}")
+	away "$2" >"$test_tmp/output"
+	assert_between $(($(served "${@:3}") - before)) 0 "$1" "requests (${*:3}) of '$2'"
+}
+same_as_home() { [ "$(away "$1")" = "$(at_home "$1")" ]; }
+
+# ---------------------------------------------------------------- reading
+
+listing() { # MODE of the directory
+	fresh "mkdir -m $1 many; cd many; seq 1500 | split -l 1 -a 3; ln -s xaaa link"
+	calm
+	needs_few 100 'ls -l many; ls -l many; du -s many' lookup getattr getxattr listxattr list readdir
+	same_as_home 'ls -l many'
+	at_home 'echo more >>many/xaab; chmod 600 many/xaac; ln many/xaad elsewhere; echo more >>elsewhere; rm many/xaae'
+	wait_for 20 same_as_home 'ls -l many'
+	away 'echo more >>many/xaba; touch -d 2001-01-01 many/xabb; setfacl -m u:bob:r many/xabc; : >many/new' n3
+	same_as_home 'ls -l many'
+}
+private_listing() {
+	listing 700
+	fails lab sh -u bob n2 stat "$far/many/xaaa"
+	assert_match "$(lab sh -u bob n2 stat "$far/many/none" 2>&1)" 'Permission denied'
+}
+try "a listing brings the attributes of its files, and changes of them are seen" listing 755
+try "... also in a private directory, for its owner alone" private_listing
+
+# The recall of the attributes is held up, so the reader has to notice the change by itself.
+written_just_before() {
+	fresh 'echo short >file'
+	calm
+	away 'stat file' >/dev/null
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.watch'
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.watch.reached
+	at_home 'echo "much longer" >file'
+	away 'cat file' >"$test_tmp/output" || true
+	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.watch*'
+	assert_eq "$(<"$test_tmp/output")" "much longer"
+}
+try "a file that was written just before it is opened is read whole" written_just_before
+
+small_files() {
+	fresh 'seq 200000 | split -l 1000'
+	calm
+	needs_few 20 'cat x*' read getattr
+	seq 200000 | cmp - "$test_tmp/output"
+}
+try "small files come with their open" small_files
+
+delegated() {
+	lab sh n1 mosixctl mfs --json | python3 -c 'import json, sys; print(sum(c["delegated_files"] for c in json.load(sys.stdin)["clients"]))'
+}
+fewer_delegated() { [ "$(delegated)" -lt "$1" ]; }
+expires() {
+	local before
+	test_number mfs/stat-seconds 3 n1 n2
+	fresh 'seq 3000 | split -l 1 -a 3'
+	served list >/dev/null
+	before=$(delegated)
+	calm
+	away 'ls -l' >/dev/null
+	served list >/dev/null
+	wait_for 30 fewer_delegated $((before + 100))
+	at_home 'echo more >>xaaa'
+	same_as_home 'ls -l'
+	each_node_up rm -f /run/mosix-fail/mfs.stat-seconds
+}
+try "attributes that have expired at the server are asked for again" expires
+
+# ---------------------------------------------------------------- making files
+
+own_directory() {
+	fresh
+	test_number mfs/busy-ms 60000 n2
+	needs_few 50 'mkdir -p a/b; seq 500 | split -l 1 - a/b/x' lookup
+	away ': >a/b/theirs' n3
+	away 'test -e a/b/theirs'
+	lab sh n2 rm /run/mosix-fail/mfs.busy-ms
+}
+try "names in a directory that the node has made need no lookup, until another node makes one" own_directory
+
+# ---------------------------------------------------------------- writing behind
+
+test_number mfs/burst-ms 60000 n2
+test_number mfs/writes-idle-ms 60000 n1
+
+tell() { # JSON: to the agent on n2
+	local answer
+	echo "$1" >&"${COPROC[1]}"
+	read -r -t 60 answer <&"${COPROC[0]}"
+	echo "$answer"
+}
+# Has a program on n2 write 20 numbers to descriptor 3, none of which the server carries out.
+write_behind() { # OPEN-FLAGS
+	fresh
+	wait_for 20 delegating
+	coproc lab sh -u alice n2 python3 -u /srv/agent.py
+	assert_eq "$(tell "[\"open_with\", \"$far/file\", $1]")" '["ok", 3]'
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.write'
+	tell "[\"burst\", 3, [$(for i in {0..19}; do printf '[%d, "%d "],' $((i * 3)) $((i + 10)); done | sed 's/,$//')]]" >"$test_tmp/output"
+}
+delegating() {
+	away 'stat . >/dev/null'
+	lab sh n2 mosixctl mfs --json | python3 -c '
+import json, sys
+sys.exit(not any(s["node"] == 1 and s["delegating"] for s in json.load(sys.stdin)["servers"]))'
+}
+let_write() { lab sh n1 sh -c 'rm -f /run/mosix-fail/mfs.write /run/mosix-fail/mfs.write.reached'; }
+ends_whole() {
+	assert_eq "$(<"$test_tmp/output")" '["ok", null]'
+	assert_eq "$(tell '["close", 3]')" '["ok", null]'
+	assert_eq "$(at_home 'cat file')" "$(echo {10..29}) "
+}
+kill_process() { lab sh "$1" pkill -KILL -x "$2"; }
+new=$((8#101)) appending=$((8#2101))
+
+reader_waits() {
+	write_behind $new
+	# grep opens with O_NONBLOCK.
+	assert_eq "$(lab sh n1 sh -c "grep -c '^10 .* 29 \$' $home/file & reader=\$!
+		until grep -q fanotify /proc/\$reader/wchan; do kill -0 \$reader || exit; done
+		rm /run/mosix-fail/mfs.write; wait")" 1
+	let_write
+	ends_whole
+}
+try "writes are answered before the server has them, and a reader at home waits for them" reader_waits
+
+both_killed() { # OPEN-FLAGS
+	needs_repeats
+	write_behind "$1"
+	lab net n2 cut
+	kill_process n1 mosix-mfsd
+	let_write
+	kill_process n2 mosix-mfs
+	lab net n2 heal
+	ends_whole
+}
+try "they arrive although the link is cut and both client and server are killed" both_killed $new
+try "... and appends arrive once" both_killed $appending
+
+client_frozen() {
+	write_behind $new
+	lab sh n2 pkill -STOP -x mosix-mfs
+	at_home 'cat file' || true
+	let_write
+	lab sh n2 pkill -CONT -x mosix-mfs
+	ends_whole
+}
+try "a frozen client does not hold a reader up for long, and loses no write" client_frozen
+
+late_error() {
+	write_behind $new
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.write.reached
+	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
+	assert_eq "$(tell '["close", 3]')" '["error", "EIO"]'
+	lab sh n1 rm /run/mosix-fail/mfsfuse.server.written
+	let_write
+}
+try "close reports the error of such a write" late_error
+
+full_disk() {
+	fresh 'mkdir small'
+	lab sh n1 mount -t tmpfs -o size=1m,mode=777 small $home/small
+	wait_for 20 same_as_home 'stat -c %a small'
+	away 'dd if=/dev/zero of=small/file bs=64k count=20' 2>"$test_tmp/output" || true
+	wait_for 30 lab sh n1 umount -l $home/small
+	assert_match "$(<"$test_tmp/output")" 'error writing .*No space left.*16\+0 records out'
+}
+try "on a disk that is nearly full, the write that fails reports it" full_disk
+
+moves_while_writing() {
+	local job node
+	fresh
+	job=$(lab sh -u alice n1 env -C $home mosix-run -d -n n2 python3 -c '
+import os
+fd, n = os.open("numbers", os.O_WRONLY | os.O_CREAT), 0
+while n % 500 or not os.path.exists("end"):
+    n += 1
+    os.write(fd, b"%d\n" % n)')
+	for node in n3 n1 n2 n1 n3; do
+		at_home 'size=$(stat -c %s numbers || echo 0); until [ "$(stat -c %s numbers)" -gt $((size + 1000)) ]; do sleep 0.02; done' 2>/dev/null
+		lab sh n1 mosixctl migrate -q "$job" $node
+	done
+	at_home ': >end'
+	lab sh n1 mosixctl wait -q "$job"
+	at_home 'seq $(wc -l <numbers) | cmp - numbers'
+}
+try "a job moves while it writes" moves_while_writing
+
+# ---------------------------------------------------------------- all together
+
+each_node_up rm -f /run/mosix-fail/mfs.burst-ms /run/mosix-fail/mfs.writes-idle-ms
+model() { # SEED STEPS
+	lab sh n1 sh -c "rm -rf $home && mkdir $home"
+	lab sh n1 mosix-run -n n2 true
+	timeout 500 python3 -B "$test_dir/mfs/model.py" "$lab_command" "$@"
+}
+try "readers and writers on three nodes agree with a model" model 1 500
+campaign || exit 0
+for seed in 2 3 4; do try "... with seed $seed" model $seed 2000; done
