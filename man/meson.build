@@ -6,6 +6,8 @@ man_pages = [
   'mosix-run.1',
   'mosix-sim.1',
   'mosix.7',
+  'mosix-consistency.7',
+  'mosix-exports.5',
   'mosixctl.1',
   'mosix-ckpt.8',
   'mosix-guest.8',

@@ -22,54 +22,9 @@ What a file operation may do is decided by the node that has the file, as if the
 same number had asked there: with that node's groups of the user, and with no privileges. The
 super-user of a node is the super-user on all of them.
 
-Whatever one node changes, others see: what was changed through the cluster file system by the time
-the call returns, what a process at the files' own node has changed a moment later, and before a job
-that is started afterwards begins on another node. For that the nodes keep in mind what their kernels
-keep: the server of the files delegates names in directories that everybody may search, also that
-there is no such name, and files that everybody may read, when they have not been changed for ten
-seconds, and recalls that when they are. Files that are not root's, or not an hour old, are delegated
-when they have been opened three times within ten seconds. What
-has an access control list, what others may not search or read, set-user-id programs, and what is on
-network file systems or overlayfs is asked for each time.
-
-Whoever opens a file for writing that others keep waits until they have dropped it. One that does not
-answer holds others up for two seconds at most, once; it drops everything by itself when it has not
-heard of the server for one second. Access times of what is kept may be old.
-
-Contents of files that are not delegated, which those are that somebody has open for writing, are kept
-only as long as the time of modification and the size have not changed, which is checked at each read.
-A memory mapping sees what others have written when the file was opened after they had written it. What
-a process at the file's own node stores in a mapping is seen when the file's time of modification
-changes, which is at the next *msync*(2) on most file systems, and not at all on tmpfs.
-*copy_file_range*(2) ends where the file ended when its size was last asked for: a program that copies a
-file while others make it longer has to ask (*fstat*(2)) first.
-
-Locks, both *flock*(2) and *fcntl*(2), exclude processes on all nodes.
-
-Programs on several nodes can share memory through a file if they protect it with locks of that file:
-whoever takes a lock sees what others had stored in their mappings when they gave theirs up. SQLite does
-this in WAL mode. Other nodes see changes late that no lock protects, and two nodes that store in the same four
-bytes overwrite each other. Mutexes in a mapping, as LMDB uses them, do not work between nodes.
-
-A file that no client locks can be mapped on one node only of those that write to it. When another node has such a
-file open for writing, or a process at the file's own node has and holds no *fcntl*(2) lock, a program that opens it for
-reading and writing cannot map it: *mmap*(2) fails with "No such device" (ENODEV). An LMDB database, for
-example, opens on one node at a time. Everything but mapping works. The kernel (Linux 6.9 or later) refuses this for all
-programs of a node, so until the last of them has closed the file nobody there can map it, not even to read it, use it
-with O_DIRECT ("Invalid argument"), or execute it ("Text file busy").
-
-At the file's own node, *mmap*(2) fails with "Device or resource busy" (EBUSY) if a program on another node opened the
-file for reading and writing first. This needs Linux 6.14 and ext4, xfs or btrfs there. *Other kernels and file systems
-allow the mapping, and the two programs do not see each other's changes.* Start such programs with *mosix-run -h*, or set
-*guard_opens* in *mosixd.conf*(5). That setting misses opens with O_APPEND, by *openat2*(2), io_uring or 32-bit programs.
-
-On a node where a program has the file open for reading, and with O_DIRECT, the kernel cannot refuse a mapping either.
-Opening the file for reading and writing fails with EBUSY instead, while a program on another node has it mapped.
-
-No open is refused if it has O_TRUNC, or if it comes before the other program has mapped the file.
-
-The node that opened the file first keeps its mappings, and a node that only reads the file
-can map it. Neither sees at once what other nodes write with *write*(2).
+Nodes keep names, attributes and contents of each other's files until somebody changes them.
+*mosix-consistency*(7) says when a change is seen, and what holds for mappings, locks, databases and crashes.
+*mosix-exports*(5) limits what a node offers, and *mosixctl mfs* shows who uses what.
 
 A program that a user may execute, but not read, runs only at its own node: elsewhere he could read it in
 the memory of the process.
@@ -80,17 +35,14 @@ those as if they ran elsewhere.
 Fifos and sockets connect processes on one node. Who may not both read and write one finds one of his own
 under its name, in which nobody else is.
 
-While other nodes keep a file, *open*(2) at its own node waits for *mosix-mfsd*. Root's files below _/usr_, _/etc_, _/opt_,
-_/var/lib_ and _/nix_ are exempt, so that the machine does not depend on that process. Opening one of those for writing
-with O_NONBLOCK, as *truncate*(1) does, can fail once with "Resource temporarily unavailable".
-
 The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes are empty, and so are
 mounts of file systems of that kind elsewhere; a mount of this file system cannot be entered
 through another node.
 
 # DIFFERENCES
 
-System calls on files of other nodes do what they do on the local file system, except for what is said above and:
+System calls on files of other nodes do what they do on the local file system, except for what *mosix-consistency*(7)
+says and:
 
 - The node that has the files looks up the groups of a user in its own user database. Groups that a
   process has added or dropped (*setgroups*(2)) change nothing there.
@@ -146,4 +98,4 @@ last user. SIGHUP is ignored.
 
 # SEE ALSO
 
-*mosix-mfsd*(8), *mount.mfs*(8), *mosixd*(8)
+*mosix-consistency*(7), *mosix-exports*(5), *mosix-mfsd*(8), *mount.mfs*(8), *mosixd*(8)

@@ -22,9 +22,9 @@ who its user is.
 
 All mounted file systems below "/" are served, except _/proc_, _/sys_, _/dev_, _/run_ and
 mounts of such file systems elsewhere, which are empty for others, and mounts of this file
-system. Device files, pipes and sockets are never opened for others.
+system. Device files, pipes and sockets are never opened for others. *mosix-exports*(5) sets further limits.
 
-Clients are given names and files to keep (see *mosix-mfs*(8)) as far as *fanotify*(7) and file leases
+Clients are given names and files to keep (see *mosix-consistency*(7)) as far as *fanotify*(7) and file leases
 tell of what local processes change, which is so on ext4, xfs, btrfs, f2fs and tmpfs. A local process
 that opens such a file for writing waits until the clients have given it back, which is well below a
 millisecond as a rule, and two seconds when one of them is dead. Whenever something is mounted or

@@ -103,7 +103,7 @@ of its *mosix-run*(1), or of any process of the job if it runs here.
 	Say whether the job could be moved now, and if not, what it holds that keeps it; what balancing
 	would do with it now, with the numbers: what its leaving would save here and what its coming
 	would cost on the best other node (it moves when the first is above the threshold), the loads,
-	how long the move would take; and what was decided before. Exit status 1 if it could not be
+	how long the move would take, and how much slower the job is away from its files; and what was decided before. Exit status 1 if it could not be
 	moved.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
@@ -114,6 +114,13 @@ of its *mosix-run*(1), or of any process of the job if it runs here.
 
 *bring* [*-jqaW*] [_NODE_]
 	Bring your jobs home: those whose home is that node. With *-a* those of all users (root).
+
+*mfs* [*-j*]
+	The cluster file system on this node: its mounts, the share of operations that have waited for no other node, the
+	nodes whose files it uses, and those that use its own. STATE is _up_, _down_, or _uncached_ while nothing is
+	delegated. EARLY counts the writes that were answered before the other node had them, and UNSENT their bytes that
+	are still on the way. DIRS and FILES are delegated now. The numbers are up to a second old, and begin anew when a
+	process of the file system restarts.
 
 *metrics*
 	This node's numbers for monitoring, as text that Prometheus' tools read (*promtool*, the
@@ -167,7 +174,7 @@ of its *mosix-run*(1), or of any process of the job if it runs here.
 	replaced. All nodes need the same key.
 
 *config check* [*-j*] [_FILE_]
-	Check _/etc/mosix/mosixd.conf_ or _FILE_, and the map of nodes and the key that it names; errors
+	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map of nodes and the key that it names, and _/etc/mosix/exports_; errors
 	come with file and line. Needs no daemon.
 
 *help* [_COMMAND_]
@@ -386,7 +393,8 @@ by the clock of the job's home), _took_usec_ (since the step before it on the sa
 (_at_ is null), then what was. Each has _at_ (seconds since 1970), _reason_ (a word), _stays_, _from_ and
 _to_ (numbers of nodes), _cost_here_, _cost_there_, _threshold_, _load_here_, _load_there_ (hundredths),
 _move_ms_, _downtime_ms_ (the part of it in which the job would stand still; null from an older node),
-_age_needed_ms_, and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
+_age_needed_ms_, _files_node_ (whose files the job uses most, or 0), _files_time_ (the time that it loses away from
+there, as a share of its work on a CPU), and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
 
 *lock*, *unlock*, *freeze*, *continue*: an array _jobs_ of objects: _job_ as it was given, _ok_, and
 _text_: why not.
@@ -407,6 +415,11 @@ _problems_, as *check* has them.
 
 *check*: _ok_, _nodes_ (how many), and two arrays, _problems_ and _hints_, of objects: _check_ (nodes, ports,
 keys, clocks, users, names, cpus, criu, boot or settings), _text_, _remedy_.
+
+*mfs*: _mounts_ (paths), _operations_, _hits_, and the arrays _servers_ and _clients_. Their objects have _node_,
+_connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and _written_bytes_. Servers also have _early_writes_,
+_unsent_bytes_ and _for_home_ (the home of the jobs that use this connection, or null); clients _delegated_directories_,
+_delegated_files_ and _recalls_.
 
 *config check*: _ok_, an array _problems_ of sentences, and what was found: _config_ (null if there is
 no such file), _map_, _key_, _nodes_ (how many), _node_ (0: found by its address), _port_.

@@ -105,6 +105,9 @@ _/etc/mosix/mosixd.conf_
 _/etc/mosix/mosix.map_
 	The nodes.
 
+_/etc/mosix/exports_
+	Limits which files other nodes may use; need not exist. See *mosix-exports*(5).
+
 _/etc/mosix/cluster.key_
 	The key of the cluster: 64 hexadecimal digits, mode 0600.
 

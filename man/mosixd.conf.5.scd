@@ -137,7 +137,7 @@ once after a reload. They need the controllers *memory*, *pids* and *cpu* of con
 	Two programs damage a file if they map it on different nodes without locks. Linux 6.14 can refuse such a mapping
 	to this node's programs on ext4, xfs and btrfs. With *yes*, other kernels and file systems refuse to open the file for
 	reading and writing (EPERM) while another node has it mapped. That also hits programs that would not map it.
-	Counts for files that other nodes open from then on; see *mosix-mfs*(8). Default *no*.
+	Counts for files that other nodes open from then on; see *mosix-consistency*(7). Default *no*.
 
 # [METRICS]
 
