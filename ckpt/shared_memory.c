@@ -153,7 +153,15 @@ static int open_file(const struct proc_mapping *m)
 	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
-int shared_area_pages(const struct shared_area *a, struct ranges *ret)
+/* The search for a hole goes on beyond the area, so the next areas of the file use its result. */
+static off_t find_hole(int fd, off_t data, struct hidden_owner file, struct shared_extent *known)
+{
+	if (!hidden_is_same(known->file, file) || data < known->start || data >= known->end)
+		*known = (struct shared_extent){file, data, lseek(fd, data, SEEK_HOLE)};
+	return known->end;
+}
+
+int shared_area_pages(const struct shared_area *a, struct shared_extent *known, struct ranges *ret)
 {
 	const struct proc_mapping *m = &a->mapping;
 	const off_t end = (off_t)(m->offset + (m->end - m->start));
@@ -163,7 +171,7 @@ int shared_area_pages(const struct shared_area *a, struct ranges *ret)
 
 	for (off_t at = (off_t)m->offset; r == 0 && fd >= 0 && at < end;) {
 		const off_t data = lseek(fd, at, SEEK_DATA);
-		const off_t hole = data < 0 ? -1 : lseek(fd, data, SEEK_HOLE);
+		const off_t hole = data < 0 ? -1 : find_hole(fd, data, a->file, known);
 
 		at = MIN(hole, end) / PAGE_SIZE * PAGE_SIZE;
 		if (hole < 0 || at <= data)

@@ -17,6 +17,12 @@ struct shared_area {
 };
 
 /* No two areas cover the same part of a file. */
+/* A part of a file that was found to have no hole in this round. Starts as zeros. */
+struct shared_extent {
+	struct hidden_owner file;
+	off_t start, end;
+};
+
 struct shared_areas {
 	struct shared_area *list;
 	size_t count, size;
@@ -28,6 +34,6 @@ void shared_areas_done(struct shared_areas *areas);
 
 /* Adds the carrier's addresses of the whole pages that the file has, whoever has touched them. An
  * area that is gone has none. 0 or -ENOMEM. */
-int shared_area_pages(const struct shared_area *a, struct ranges *ret);
+int shared_area_pages(const struct shared_area *a, struct shared_extent *known, struct ranges *ret);
 
 #endif

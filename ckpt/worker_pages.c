@@ -244,10 +244,11 @@ static int copy_private(struct source *s, struct copied_process *p)
 	return r;
 }
 
-static int copy_shared(struct source *s, struct copied_process *p, const struct shared_area *a)
+static int copy_shared(struct source *s, struct copied_process *p, const struct shared_area *a,
+		       struct shared_extent *known)
 {
 	_cleanup_(ranges_done) struct ranges pages = {0};
-	int r = shared_area_pages(a, &pages);
+	int r = shared_area_pages(a, known, &pages);
 
 	if (r == 0)
 		r = copy_ranges(s, p, &pages);
@@ -259,11 +260,12 @@ static int copy_shared(struct source *s, struct copied_process *p, const struct 
 static int copy_memory(struct source *s, struct copied_process *p)
 {
 	const struct shared_areas *shared = &s->copier->shared;
+	struct shared_extent known = {0};
 	int r = copy_private(s, p);
 
 	for (size_t i = 0; r == 0 && i < shared->count; i++) {
 		if (shared->list[i].mapping.pid == p->pid)
-			r = copy_shared(s, p, &shared->list[i]);
+			r = copy_shared(s, p, &shared->list[i], &known);
 	}
 	return r;
 }
