@@ -327,7 +327,7 @@ static int by_id(const void *a, const void *b)
 
 void behind_restore(void)
 {
-	struct write_rec *list[STATE_WRITES_MAX], *rec;
+	struct write_rec *list[STATE_WRITES_MAX] = {NULL}, *rec;
 	size_t count = 0;
 
 	for (uint64_t n = 0; (rec = state_at(STATE_WRITES, n)); n++) {

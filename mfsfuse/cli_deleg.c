@@ -267,6 +267,7 @@ double deleg_take_name(const struct call *c, const struct result *r, uint64_t ch
 		return 0.0;
 	}
 	deleg_open_dir(c->inode, r->h->b);
+	kept_make_room();
 	return kept_add(c->inode, c->name, child, known, r->h->b & MFS_GRANT_OWN ? &user : NULL);
 }
 

@@ -137,11 +137,13 @@ bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const ch
 
 void kept_make_room(void)
 {
+	static uint64_t returned; /* the directory whose recall is on its way */
 	struct mfs_hdr h = {.op = MFS_OP_RETURN};
 	struct peer *p = NULL;
 
 	pthread_mutex_lock(&lock);
-	if (HASH_COUNT(table) > STATE_NAMES_MAX / 4 * 3) {
+	if (HASH_COUNT(table) > STATE_NAMES_MAX / 4 * 3 && table->dir->id != returned) {
+		returned = table->dir->id;
 		p = table->dir->peer;
 		h.node = table->dir->fh;
 	}

@@ -53,14 +53,14 @@ bool grant_begin(const struct request *rq, struct reply *rp)
 	return true;
 }
 
-bool grant_has_room(struct session *s, bool dir)
+static bool has_room_for_dirs(struct session *s)
 {
-	struct hold *h = dir ? s->holds : s->file_holds;
+	struct hold *h = s->holds;
 
-	if (dir ? HASH_COUNT(s->holds) < SESSION_DIRS_MAX && HASH_COUNT(deleg.objects) < OBJECTS_MAX
-		: deleg.files < deleg.files_max)
+	if (HASH_COUNT(s->holds) < SESSION_DIRS_MAX && HASH_COUNT(deleg.objects) < OBJECTS_MAX)
 		return true;
-	while (h && (h->state != HOLD_LIVE || !(dir || h->contents)))
+	/* The oldest one goes, so that there will be. */
+	while (h && h->state != HOLD_LIVE)
 		h = h->hh.next;
 	if (h)
 		recall_all(h, NULL);
@@ -88,7 +88,7 @@ static bool watch_new(struct object *o, int fd)
 static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
 			      const struct object_key *key, int fd, bool dir)
 {
-	const bool room = dir ? grant_has_room(s, true) : has_room_for_files(s, SESSION_FILES_MAX);
+	const bool room = dir ? has_room_for_dirs(s) : has_room_for_files(s, SESSION_FILES_MAX);
 	struct hold *h = room ? hold_new(s, fh, key, dir) : NULL;
 
 	if (!h)

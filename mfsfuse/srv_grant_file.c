@@ -130,6 +130,22 @@ static bool is_going(const struct object *o)
 	return false;
 }
 
+/* If there is none, the session's oldest file goes, so that there will be. */
+static bool has_room_for_lease(struct session *s)
+{
+	if (deleg.files < deleg.files_max)
+		return true;
+	for (const struct object *o = deleg.by_fd; o; o = o->by_fd.next) {
+		struct hold *h = hold_find(s, &o->fh);
+
+		if (h && h->state == HOLD_LIVE && h->contents) {
+			recall_all(h, NULL);
+			break;
+		}
+	}
+	return false;
+}
+
 /* Returns the session's hold of the request's file, with a lease. Like grant_hold(). */
 static struct hold *hold_leased(const struct request *rq, int fd)
 {
@@ -137,7 +153,7 @@ static struct hold *hold_leased(const struct request *rq, int fd)
 	struct hold *h = hold_find(rq->s, fh);
 	int file = -1;
 
-	if ((!h || h->o->fd < 0) && grant_has_room(rq->s, false)) {
+	if ((!h || h->o->fd < 0) && has_room_for_lease(rq->s)) {
 		pthread_mutex_unlock(&deleg.lock);
 		file = mounts_open_apart(fh, O_RDONLY);
 		pthread_mutex_lock(&deleg.lock);

@@ -153,8 +153,7 @@ bool grant_begin(const struct request *rq, struct reply *rp);
 /* Returns the session's hold of @fd, which it knows as @fh; makes and watches it if need be. Gives
  * the lock up for the moment in which it asks the file system. NULL: nothing can be granted. */
 struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir);
-/* Recalls something old if the session holds too many directories, or the server too many files. */
-bool grant_has_room(struct session *s, bool dir);
+
 bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
 bool has_xattr(int fd, const char *name);
 

@@ -24,6 +24,7 @@ WORKS = {
     "create": Work(MANY),
     "ls": Work("ls -l", MANY, ("cold", None, "warm")),
     "du": Work("du -s", MANY, ("cold", None, "warm")),
+    "find": Work("find . -name none", MANY),
     "cat": Work("find . -type f -exec cat {} +", f"tar xf {SOURCE}/tree.tar"),
     "rsync": Work(f"rsync -a {SOURCE}/tree/ ."),
     "dbench": Work("dbench -t 5 -D . 3 >/tmp/dbench"),
