@@ -27,6 +27,7 @@ struct tls {
 	bool ready; /* another gnutls_handshake() would start a change of keys */
 	int fd;
 	bool silent;   /* TCP has given up on the other end */
+	bool more;     /* another record follows this one at once */
 	size_t unsent; /* bytes that GnuTLS has taken in but could not write out yet */
 };
 
@@ -113,13 +114,13 @@ static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
 		}
 		return tls_errno(t, (int)n);
 	}
-	if (len > max)
-		len = max;
-	n = gnutls_record_send(t->session, buf, len);
+	t->more = len > max;
+	n = gnutls_record_send(t->session, buf, t->more ? max : len);
+	t->more = false;
 	if (n >= 0)
 		return n;
 	if (n == GNUTLS_E_AGAIN || n == GNUTLS_E_INTERRUPTED)
-		t->unsent = len;
+		t->unsent = len > max ? max : len;
 	return tls_errno(t, (int)n);
 }
 
@@ -188,7 +189,8 @@ static ssize_t push(gnutls_transport_ptr_t transport, const giovec_t *iov, int c
 	struct msghdr m = {.msg_iov = (struct iovec *)(uintptr_t)iov, .msg_iovlen = (size_t)count};
 	struct tls *t = transport;
 
-	return note_silence(t, sendmsg(t->fd, &m, MSG_NOSIGNAL));
+	/* TCP then makes large packets of several records, and wakes the reader less often. */
+	return note_silence(t, sendmsg(t->fd, &m, MSG_NOSIGNAL | (t->more ? MSG_MORE : 0)));
 }
 
 static ssize_t pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
