@@ -57,7 +57,16 @@ def milliseconds(name, way):
     return (float(end) - float(begin)) * 1000
 
 
+def mount_fuse(name):
+    """False: the example needs a descriptor for each file, and the machine allows too few."""
+    limit = int(shell("n2", """! mountpoint -q /srv/fuse || umount /srv/fuse; ulimit -n hard; ulimit -n
+        passthrough_ll -o source=/srv/bench,cache=always,xattr,allow_other /srv/fuse >/dev/null""", "root"))
+    return limit > 21000 or MANY not in WORKS[name]
+
+
 def measure(name, way):
+    if way == "fuse" and not mount_fuse(name):
+        return
     for label in WORKS[name].passes:
         before = requests() if way == "mfs" and os.environ.get("PROFILE") else None
         took = milliseconds(name, way)
@@ -80,7 +89,9 @@ def one_round(names):
 
 
 def cell(label, way):
-    runs = times[label, way]
+    runs = times.get((label, way))
+    if not runs:
+        return "-".rjust(30)
     ratio = f" {statistics.median(runs) / statistics.median(times[label, 'local']):5.1f}x" if "local" in ways else ""
     return f"{statistics.median(runs):.0f} ({min(runs):.0f} to {max(runs):.0f}){ratio}".rjust(30)
 
