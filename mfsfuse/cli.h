@@ -235,8 +235,10 @@ struct inode {
 	uint64_t held_times;   /* how often the directory's attributes have begun to be held */
 	uint64_t listed_times; /* that number when the kernel began to keep its entries, … */
 	uint64_t listed_until; /* … and until when it may, in milliseconds */
-	struct made *made;     /* a directory that we have made (cli_made.c) */
-	struct kept *kept;     /* names in this directory (cli_kept.c) */
+	uint64_t given_until; /* until then the kernel has its files from a listing; with the peer's
+				 lock */
+	struct made *made;    /* a directory that we have made (cli_made.c) */
+	struct kept *kept;    /* names in this directory (cli_kept.c) */
 	struct denied *denied; /* who may not use it (cli_denied.c) */
 	char *target;          /* of a symbolic link; protected by the peer's lock */
 	struct inode *next_keeping;

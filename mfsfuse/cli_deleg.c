@@ -179,6 +179,7 @@ static void drop_inode(struct inode *i)
 	if (S_ISDIR(i->attr.mode))
 		kept_revoke_all(i);
 	pthread_mutex_lock(&p->lock);
+	i->given_until = 0;
 	i->keeps = false; /* its record says so when that is true: we may be killed before */
 	p->drops++;
 	pthread_mutex_unlock(&p->lock);
@@ -463,7 +464,7 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
 		made_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
-		i->open_to_all = 0;
+		i->open_to_all = i->given_until = 0;
 	pthread_mutex_unlock(&i->peer->lock);
 	return kept;
 }

@@ -118,6 +118,13 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
 }
 
+static void note_given(struct inode *dir)
+{
+	pthread_mutex_lock(&dir->peer->lock);
+	dir->given_until = cli_now_ms() + stat_ms() / 4;
+	pthread_mutex_unlock(&dir->peer->lock);
+}
+
 /* Passes on as many entries as fit; the kernel asks for the rest, and to know that there is none.
  */
 static void fill(struct answer *a, struct listing *l, struct inode *dir)
@@ -147,6 +154,8 @@ static void fill(struct answer *a, struct listing *l, struct inode *dir)
 		offset = e.entry.off;
 	}
 	l->end = l->last ? offset : 0;
+	if (granted && l->last)
+		note_given(dir);
 }
 
 /* A recall that comes later finds the names and attributes in the kernel's hands. */
@@ -233,12 +242,22 @@ static void done_list(struct call *c, struct result *r)
 		answer(c->req, c->file, c->size, c->off);
 }
 
+/* A directory that changes is listed again and again, but most of its files are the same. */
+static bool needs_attrs(struct inode *dir)
+{
+	bool needs;
+
+	pthread_mutex_lock(&dir->peer->lock);
+	needs = dir->peer->features & MFS_FEATURE_STAT && cli_now_ms() >= dir->given_until;
+	pthread_mutex_unlock(&dir->peer->lock);
+	return needs;
+}
+
 static void fetch(fuse_req_t req, const struct fuse_file_info *fi, size_t size, uint64_t offset,
 		  bool plus)
 {
 	struct file *f = file_of(fi);
-	const bool with_attrs =
-		plus && !f->listing->restless && f->peer->features & MFS_FEATURE_STAT;
+	const bool with_attrs = plus && !f->listing->restless && needs_attrs(f->inode);
 	struct call *c = call_new_file(req, with_attrs ? MFS_OP_LIST : MFS_OP_READDIR, fi, 0);
 
 	if (!c)

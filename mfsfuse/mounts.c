@@ -32,6 +32,7 @@ struct mnt {
 	char *path;
 	int fd;
 	int apart; /* a detached copy of the mount */
+	uint64_t apart_number;
 	unsigned int users;
 	time_t used;
 	bool listed; /* in the mountinfo that was read last */
@@ -353,6 +354,7 @@ int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int l
 
 static int mount_apart(struct mnt *m)
 {
+	static uint64_t last_number;
 	_cleanup_fd_ int fd = -1, copy = -1;
 	int r;
 
@@ -369,7 +371,20 @@ static int mount_apart(struct mnt *m)
 	if (r < 0)
 		return r;
 	m->apart = r;
+	m->apart_number = ++last_number;
 	return 0;
+}
+
+uint64_t mounts_keep(uint64_t wire)
+{
+	struct mnt *m;
+	uint64_t number;
+
+	pthread_mutex_lock(&lock);
+	m = by_wire(wire);
+	number = m && mount_apart(m) >= 0 ? m->apart_number : 0;
+	pthread_mutex_unlock(&lock);
+	return number;
 }
 
 int mounts_open_apart(const struct mfs_fh *handle, int flags)

@@ -37,6 +37,9 @@ int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int l
 /* The same with O_RDONLY or O_PATH in @flags, without keeping the mount busy: it goes through a
  * copy of the mount that is not part of the tree. -EAGAIN: somebody has a lease on it. */
 int mounts_open_apart(const struct mfs_fh *fh, int flags);
+/* Makes that copy if need be, and returns a number that no other copy has; 0: there is no such
+ * mount. As long as the number stays, the file system has not gone, and neither have its marks. */
+uint64_t mounts_keep(uint64_t wire);
 
 /* The table of mounts is another one. */
 void mounts_changed(void);

@@ -221,6 +221,7 @@ int op_setattr(struct request *rq, struct reply *rp)
 	r = request_become(rq);
 	if (r < 0)
 		return r;
+	m.times_only = s.valid && !(s.valid & ~(uint32_t)SET_TIMES);
 	mutation_begin_inode(&m, rq, fd);
 	r = set_all(fd, &file, &s);
 	return r < 0 ? r : request_put_attr(rq, fd, rp);

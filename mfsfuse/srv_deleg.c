@@ -143,6 +143,21 @@ void objects_recall(bool attributes_too)
 	}
 }
 
+void object_times_changed(struct object *o, struct mutation *m)
+{
+	struct hold *h;
+
+	o->changed = ++deleg.age;
+	DL_FOREACH (o->holds, h) {
+		if (h->state == HOLD_GOING) {
+			recall_all(h, waits_for(h, m));
+		} else if (h->attr) {
+			h->attr = h->complete = false;
+			recall(h, MFS_RECALL_ATTR, NULL, waits_for(h, m));
+		}
+	}
+}
+
 static bool is_granted(const struct object *o, const char *name)
 {
 	const struct hold *h;

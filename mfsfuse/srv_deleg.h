@@ -84,6 +84,7 @@ struct mutation {
 	struct session *s;
 	int tid;
 	bool on, brief;
+	bool times_only; /* it changes nobody's rights */
 	struct object_key dirs[MUTATION_DIRS];
 	unsigned int dir_count;
 	unsigned int left; /* recalls that it has caused and that are not obeyed yet */

@@ -76,11 +76,6 @@ bool object_is_used(const struct object *o)
 	return false;
 }
 
-static bool object_keeps(const struct object *o)
-{
-	return o->dir && o->marked && deleg_now() < o->restless_until;
-}
-
 int restless_seconds(void)
 {
 	return (int)TEST_NUMBER("mfs/restless-seconds", 10);
@@ -114,6 +109,8 @@ static void turn_recent(struct object *o)
 	nameset_clear(&o->recent[1]);
 	o->recent[1] = o->recent[0];
 	o->recent[0] = (struct nameset){.slots = NULL};
+	if (now >= o->recent_since + 2 * restless_ms())
+		nameset_clear(&o->recent[1]);
 	o->recent_since = now;
 }
 
@@ -173,7 +170,8 @@ static bool object_has_contents(const struct object *o, bool fenced_too)
 
 void object_check(struct object *o)
 {
-	if (object_keeps(o))
+	/* The mark of a directory stays, so its next holder need not wait until it is calm. */
+	if (o->dir && o->marked)
 		return;
 	if (o->leased && !object_has_contents(o, false))
 		lease_drop(o);

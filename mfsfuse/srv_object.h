@@ -18,6 +18,7 @@ struct object {
 	bool leased;      /* files: with fd */
 	int fd;           /* keeps a file whose contents are delegated; else -1 */
 	struct mfs_fh fh; /* files: finds the inode, to take the mark off */
+	uint64_t mount;   /* files: mounts_keep() when it was marked */
 	uint64_t changed; /* when it was seen to change, as of deleg.age */
 	/* Directories: no names are granted before, in milliseconds; and none that were changed in
 	 * the time of these two, each of which is filled for as long as the second one is old. */
@@ -125,6 +126,8 @@ bool object_has_recent(struct object *o, const char *name);
 void object_add_recent(struct object *o, const char *name);
 
 void recall_all(struct hold *h, struct mutation *m);
+/* Recalls the attributes of a directory whose times a client has set. */
+void object_times_changed(struct object *o, struct mutation *m);
 void object_name_changed(struct object *o, const char *name, struct mutation *m);
 /* Recalls everything that anybody holds of it. */
 void object_recall(struct object *o, struct mutation *m);

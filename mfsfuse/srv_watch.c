@@ -58,6 +58,9 @@ bool watch_object(struct object *o, int fd)
 {
 	if (o->dir && ++marks > MARKS_MAX)
 		marks_flush();
+	o->mount = o->dir ? 0 : mounts_keep(o->fh.mount);
+	if (!o->dir && !o->mount)
+		return false;
 	o->marked = fanotify_mark(deleg.fan, FAN_MARK_ADD, o->dir ? DIR_EVENTS : FILE_EVENTS,
 				  AT_FDCWD, fd_path(fd).s) == 0;
 	return o->marked;
@@ -106,12 +109,16 @@ static void take_event(const struct fan_event *e, void *arg)
 		object_name_changed(dir, e->dir.name, m);
 		return;
 	}
-	if (e->mask & SELF_EVENTS) {
-		if (self && self->dir)
-			object_recall(self, m);
-		else if (dir && is_self(&e->dir))
-			object_recall(dir, m);
-	}
+	if (self && self->dir)
+		dir = self;
+	else if (!is_self(&e->dir))
+		dir = NULL;
+	if (!dir || !(e->mask & SELF_EVENTS))
+		return;
+	if (m && m->times_only)
+		object_times_changed(dir, m);
+	else
+		object_recall(dir, m);
 }
 
 void watch_drain(void)
@@ -133,11 +140,21 @@ static void take_signals(void)
 	}
 }
 
-/* What is mounted somewhere shows something else under the same names. */
+/* What is mounted somewhere shows something else under the same names, and a file system that is
+ * unmounted loses its marks. */
 static void take_mounts(void)
 {
+	struct object *o, *next;
+
 	objects_recall(false);
 	mounts_changed();
+	HASH_ITER (hh, deleg.objects, o, next) {
+		if (!o->marked || (!o->dir && o->mount == mounts_keep(o->fh.mount)))
+			continue;
+		object_recall(o, NULL);
+		o->marked = false;
+		object_check(o);
+	}
 }
 
 static int next_wait(void)

@@ -112,12 +112,24 @@ expires() {
 }
 try "attributes that have expired at the server are asked for again" expires
 
+remounted() {
+	fresh 'mkdir disk'
+	lab sh n1 sh -c "mount -t tmpfs -o mode=777 disk $home/disk && echo short >$home/disk/file"
+	lab sh n1 mosix-run -n n2 true
+	calm
+	away 'ls -l disk' >/dev/null
+	lab sh n1 sh -c "umount -l $home/disk && mount -t tmpfs -o mode=777 disk $home/disk && echo 'much longer' >$home/disk/file"
+	wait_for 20 same_as_home 'ls -l disk'
+	lab sh n1 umount -l $home/disk
+}
+try "attributes go with their file system" remounted
+
 # ---------------------------------------------------------------- making files
 
 own_directory() {
 	fresh
 	test_number mfs/busy-ms 60000 n2
-	needs_few 50 'mkdir -p a/b; seq 500 | split -l 1 - a/b/x' lookup
+	needs_few 50 'mkdir -p a/b; touch -d 2001-01-01 a a/b; seq 500 | split -l 1 - a/b/x' lookup
 	away ': >a/b/theirs' n3
 	away 'test -e a/b/theirs'
 	lab sh n2 rm /run/mosix-fail/mfs.busy-ms
