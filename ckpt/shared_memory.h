@@ -16,13 +16,13 @@ struct shared_area {
 	struct hidden_owner file;
 };
 
-/* No two areas cover the same part of a file. */
 /* A part of a file that was found to have no hole in this round. Starts as zeros. */
 struct shared_extent {
 	struct hidden_owner file;
 	off_t start, end;
 };
 
+/* No two areas cover the same part of a file. */
 struct shared_areas {
 	struct shared_area *list;
 	size_t count, size;

@@ -48,7 +48,7 @@ says and:
   process has added or dropped (*setgroups*(2)) change nothing there.
 - A user who may not both read and write a fifo can open it all the same. Nobody is at its other end.
 - Where several errors apply, a call may report another one than locally. So a user who may not search a
-  directory can learn the size and the times of a file there that somebody on the same node is using, if he
+  directory can learn the size and the times of a file there that somebody on the same node has used or listed, if he
   knows its name.
 - *chattr*(1) and *lsattr*(1) fail. The flags that were set at the files' own node are in force everywhere.
 - *fallocate*(2) cannot collapse or insert ranges (FALLOC_FL_COLLAPSE_RANGE, FALLOC_FL_INSERT_RANGE): FUSE

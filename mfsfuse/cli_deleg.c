@@ -55,6 +55,14 @@ static void invalidate(struct inode *i, off_t offset)
 		usleep(1000);
 }
 
+/* The pages of a directory hold its entries. Those of a file go only when the server says so: a job
+ * whose home cannot be reached goes on with what it has mapped. They are compared when the file is
+ * read or opened next, as those of files that are not delegated. */
+static bool drops_pages(const struct job *j)
+{
+	return S_ISDIR(j->inode->attr.mode) || (j->what & MFS_RECALL_ALL && !j->drop);
+}
+
 static void obey(struct job *j)
 {
 	struct inode *i = j->inode;
@@ -65,13 +73,8 @@ static void obey(struct job *j)
 		kept_expire(i, j->name);
 	if (j->what & MFS_RECALL_ALL)
 		kept_expire_revoked(i);
-	/* The pages of a directory hold its entries. Those of a file go only when the
-	 * server says so: a job whose home cannot be reached goes on with what it has mapped. They
-	 * are compared when the file is read or opened next, as those of files that are not
-	 * delegated. */
 	if (j->what & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
-		invalidate(i, S_ISDIR(i->attr.mode) || (j->what & MFS_RECALL_ALL && !j->drop) ? 0
-											      : -1);
+		invalidate(i, drops_pages(j) ? 0 : -1);
 	if (j->what & MFS_RECALL_ALL)
 		local_end(i, !j->drop);
 }
@@ -347,10 +350,9 @@ void deleg_call_ends(struct call *c)
 }
 
 /* False: the attributes may be those of before a change of our own. */
-static bool take_attr(const struct call *c, struct inode *i)
+static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a)
 {
 	struct peer *p = c->peer;
-	const struct mfs_attr a = inode_attr(i);
 	bool taken;
 
 	pthread_mutex_lock(&p->lock);
@@ -358,7 +360,7 @@ static bool take_attr(const struct call *c, struct inode *i)
 	if (taken) {
 		i->held_times += i->held != p->deleg_life + 1;
 		i->held = p->deleg_life + 1;
-		i->held_attr = a;
+		i->held_attr = *a;
 	}
 	pthread_mutex_unlock(&p->lock);
 	return taken;
@@ -372,7 +374,7 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 			stat_take(i, a, c->start);
 		return r->h && deleg_is_current(i, r->h->c) ? deleg_attr(i, NULL) : 0.0;
 	}
-	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i))
+	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i, a))
 		return 0.0;
 	deleg_keep(i);
 	return KEPT_SECONDS;

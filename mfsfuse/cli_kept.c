@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include <utlist.h>
@@ -103,7 +104,10 @@ double kept_add(struct inode *dir, const char *name, uint64_t child, bool known,
 	if (k) {
 		k->child = child;
 		k->revoked = false;
-		k->known_until = known ? cli_now_ms() + 1000 : 0;
+		/* A listing can come while the kernel has yet to note such an answer. */
+		if (known || k->known_until)
+			k->known_until =
+				MIN(known ? UINT64_MAX : k->known_until, cli_now_ms() + 1000);
 		k->user = user ? *user : (struct kept_user){0};
 		k->user_until = user ? cli_now_ms() + USER_MS : 0;
 	}
