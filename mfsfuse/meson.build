@@ -15,7 +15,7 @@ dep_mfs_wire = declare_dependency(
 lib_mfs_srv = static_library('mfs-srv',
   'ident.c', 'mounts.c',
   'op_data.c', 'op_dirs.c', 'op_lock.c', 'op_meta.c', 'op_names.c', 'op_open.c', 'op_uses.c', 'op_xattr.c',
-  'srv_behind.c', 'srv_callback.c', 'srv_close.c', 'srv_conn.c', 'srv_deleg.c', 'srv_era.c', 'srv_events.c', 'srv_exports.c', 'srv_fanotify.c',
+  'srv_behind.c', 'srv_buffer.c', 'srv_callback.c', 'srv_close.c', 'srv_conn.c', 'srv_deleg.c', 'srv_era.c', 'srv_events.c', 'srv_exports.c', 'srv_fanotify.c',
   'srv_gate.c', 'srv_grant.c', 'srv_grant_file.c', 'srv_lease.c', 'srv_local_maps.c', 'srv_mappers.c', 'srv_mutation.c',
   'srv_node.c', 'srv_object.c', 'srv_ops.c', 'srv_order.c', 'srv_record.c', 'srv_session.c', 'srv_settle.c', 'srv_watch.c',
   'srv_writers.c',

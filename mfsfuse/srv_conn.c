@@ -20,6 +20,7 @@
 #include "common/fail.h"
 #include "common/fd.h"
 #include "mfsfuse/ident.h"
+#include "mfsfuse/srv_buffer.h"
 #include "mfsfuse/srv_callback.h"
 #include "mfsfuse/srv_deleg.h"
 #include "mfsfuse/srv_events.h"
@@ -407,11 +408,14 @@ static void request_end(struct session *s, struct request *rq, struct reply *rp)
 	pthread_mutex_unlock(&s->lock);
 }
 
-static int serve(struct conn *c, struct request *rq, uint8_t *buf)
+static int serve(struct conn *c, struct request *rq)
 {
+	_cleanup_(buffer_putp) uint8_t *buf = buffer_take();
 	struct reply rp;
 	int r;
 
+	if (!buf)
+		return -ENOMEM;
 	reply_init(&rp, rq, buf);
 	if (!c->s)
 		return rq->h.op == MFS_OP_HELLO ? hello(c, rq, &rp) : -EPROTO;
@@ -507,7 +511,7 @@ static int wait_turn(struct conn *c)
 	}
 }
 
-static int take_request(struct conn *c, uint8_t *buf)
+static int take_request(struct conn *c)
 {
 	struct request *rq = NULL;
 	int r = atomic_load(&c->dead) ? -ECONNRESET : read_request(c, &rq);
@@ -515,7 +519,7 @@ static int take_request(struct conn *c, uint8_t *buf)
 
 	/* Nothing else is read before HELLO is through. */
 	if (r == 0 && !greeted)
-		r = serve(c, rq, buf);
+		r = serve(c, rq);
 	if (r == 0 && greeted)
 		order_enter(rq);
 	/* The next connection may have brought this write again by now, and later ones. */
@@ -527,7 +531,7 @@ static int take_request(struct conn *c, uint8_t *buf)
 	(void)conn_arm(c, EPOLL_CTL_MOD);
 	if (r == 0 && greeted) {
 		order_wait(rq);
-		r = serve(c, rq, buf);
+		r = serve(c, rq);
 	}
 	if (rq)
 		order_leave(rq);
@@ -536,14 +540,14 @@ static int take_request(struct conn *c, uint8_t *buf)
 }
 
 /* One request. False: this thread is no longer needed, or the connection is over. */
-static bool turn(struct conn *c, uint8_t *buf)
+static bool turn(struct conn *c)
 {
 	int r = wait_turn(c);
 
 	if (r == 0)
 		return false;
 	if (r > 0)
-		r = take_request(c, buf);
+		r = take_request(c);
 	if (r < 0) {
 		conn_shut(c);
 		/* At once: other threads may wait for locks for long. */
@@ -565,7 +569,9 @@ static int set_up(struct conn *c)
 		atomic_fetch_sub(&strangers, 1);
 		c->shaken = r == 0;
 		if (r == 0)
-			r = conn_arm(c, EPOLL_CTL_ADD);
+			c->epoll = epoll_create1(EPOLL_CLOEXEC);
+		if (r == 0)
+			r = c->epoll < 0 ? -errno : conn_arm(c, EPOLL_CTL_ADD);
 		if (r == 0)
 			r = callback_thread_start(c);
 	}
@@ -575,15 +581,13 @@ static int set_up(struct conn *c)
 static void *conn_thread(void *arg)
 {
 	struct conn *c = arg;
-	uint8_t *buf = malloc(MFS_HDR_SIZE + MFS_BODY_MAX);
 
-	if (buf && set_up(c) == 0) {
-		while (turn(c, buf))
+	if (set_up(c) == 0) {
+		while (turn(c))
 			;
 	} else {
 		conn_shut(c);
 	}
-	free(buf);
 	atomic_fetch_sub(&c->threads, 1);
 	conn_put(c);
 	return NULL;
@@ -601,10 +605,10 @@ int conn_start(struct stream *st, unsigned int key)
 	c->stream = st;
 	c->key = key;
 	atomic_store(&c->refs, 1);
-	c->epoll = epoll_create1(EPOLL_CLOEXEC);
+	c->epoll = -1;
 	pthread_mutex_init(&c->send_lock, NULL);
 	callbacks_init(&c->callbacks);
-	r = c->epoll < 0 ? -EMFILE : thread_start(c);
+	r = thread_start(c);
 	conn_put(c);
 	return r;
 }
