@@ -23,6 +23,7 @@ uint8_t *buffer_take(void)
 	pthread_mutex_unlock(&lock);
 	if (!buffer)
 		buffer = mmap(NULL, BUFFER_SIZE, PROT_READ | PROT_WRITE,
+			      /* cppcheck-suppress invalidFunctionArg ; there is no file */
 			      MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	return buffer == MAP_FAILED ? NULL : buffer;
 }
