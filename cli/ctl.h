@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct table;
+
 enum ctl_exit {
 	CTL_OK = 0,
 	CTL_FAILED = 1,    /* refused, or it went wrong; explain: it cannot move */
@@ -103,9 +105,12 @@ const Mosix__JobRow *ctl_find_job(const Mosix__Reply *ps, const Mosix__Request *
 
 /* Characters in a line of the terminal; 0 when standard output is none. */
 size_t ctl_width(void);
+/* Prints @t in that width; reports NULL as lack of memory. Returns the exit status. */
+int ctl_table_print(const struct table *t);
 
 /* A JSON string; what is not UTF-8 is replaced. */
 json_t *ctl_json_str(const char *text);
+void ctl_json_put_uint(json_t *o, const char *key, uint64_t value);
 /* Prints and frees @o; NULL (out of memory) is said. Returns the exit status. */
 int ctl_json_print(json_t *o);
 

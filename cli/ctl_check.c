@@ -244,7 +244,7 @@ static int report(const struct ctl *ctl, const struct findings *f, size_t nodes)
 	}
 	o = json_object();
 	json_object_set_new(o, "ok", json_boolean(!problems));
-	json_object_set_new(o, "nodes", json_integer((json_int_t)nodes));
+	ctl_json_put_uint(o, "nodes", nodes);
 	json_object_set_new(o, "problems", findings_json(f, false));
 	json_object_set_new(o, "hints", findings_json(f, true));
 	r = ctl_json_print(o);

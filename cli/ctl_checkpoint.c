@@ -13,9 +13,9 @@ static int saved_json(const char *path, const Mosix__Reply *m)
 	json_t *o = json_object();
 
 	json_object_set_new(o, "file", ctl_json_str(path));
-	json_object_set_new(o, "downtime_usec", json_integer((json_int_t)m->downtime_usec));
-	json_object_set_new(o, "total_usec", json_integer((json_int_t)m->total_usec));
-	json_object_set_new(o, "bytes", json_integer((json_int_t)m->bytes));
+	ctl_json_put_uint(o, "downtime_usec", m->downtime_usec);
+	ctl_json_put_uint(o, "total_usec", m->total_usec);
+	ctl_json_put_uint(o, "bytes", m->bytes);
 	return ctl_json_print(o);
 }
 

@@ -37,10 +37,10 @@ json_t *ended_json(const Mosix__JobRow *row)
 			    by_signal ? json_integer(WTERMSIG((int)row->status)) : json_null());
 	json_object_set_new(o, "lost", json_boolean(row->lost));
 	json_object_set_new(o, "problem", row->lost ? ctl_json_str(row->problem) : json_null());
-	json_object_set_new(o, "cpu_usec", json_integer((json_int_t)row->cpu_usec));
+	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
 	json_object_set_new(o, "moves", json_integer(row->moves));
-	json_object_set_new(o, "started", json_integer((json_int_t)row->started));
-	json_object_set_new(o, "ended", json_integer((json_int_t)row->ended));
+	ctl_json_put_uint(o, "started", row->started);
+	ctl_json_put_uint(o, "ended", row->ended);
 	json_object_set_new(o, "name", ctl_json_str(row->name));
 	json_object_set_new(o, "command", ctl_json_str(row->command));
 	return o;
@@ -90,10 +90,7 @@ static int print(const Mosix__Reply *m, const Mosix__Reply *nodes)
 		table_add(t, "%s", human_usec(ran * 1000000).s);
 		table_add(t, "%s", row->command ? row->command : "");
 	}
-	if (t && table_print(t, stdout, ctl_width()) >= 0)
-		return CTL_OK;
-	fputs("mosixctl: out of memory\n", stderr);
-	return CTL_FAILED;
+	return ctl_table_print(t);
 }
 
 int ctl_ps_ended(struct ctl *ctl)

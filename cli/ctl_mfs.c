@@ -34,31 +34,26 @@ static uint64_t count_hits(const Mosix__Reply *m)
 
 /* ------------------------------------------------------------------ for programs */
 
-static void put_count(json_t *o, const char *key, uint64_t n)
-{
-	json_object_set_new(o, key, json_integer((json_int_t)n));
-}
-
 static json_t *row_json(const Mosix__MfsPeerRow *row, bool is_server)
 {
 	json_t *o = json_object();
 
-	put_count(o, "node", row->node);
+	ctl_json_put_uint(o, "node", row->node);
 	json_object_set_new(o, "connected", json_boolean(row->connected));
 	json_object_set_new(o, "delegating", json_boolean(row->delegating));
-	put_count(o, "open_files", row->open_files);
-	put_count(o, "requests", row->requests);
-	put_count(o, "read_bytes", row->read_bytes);
-	put_count(o, "written_bytes", row->written_bytes);
+	ctl_json_put_uint(o, "open_files", row->open_files);
+	ctl_json_put_uint(o, "requests", row->requests);
+	ctl_json_put_uint(o, "read_bytes", row->read_bytes);
+	ctl_json_put_uint(o, "written_bytes", row->written_bytes);
 	if (is_server) {
 		json_object_set_new(o, "for_home",
 				    row->view ? json_integer(row->view) : json_null());
-		put_count(o, "early_writes", row->early_writes);
-		put_count(o, "unsent_bytes", row->unsent_bytes);
+		ctl_json_put_uint(o, "early_writes", row->early_writes);
+		ctl_json_put_uint(o, "unsent_bytes", row->unsent_bytes);
 	} else {
-		put_count(o, "delegated_directories", row->directories);
-		put_count(o, "delegated_files", row->files);
-		put_count(o, "recalls", row->recalls);
+		ctl_json_put_uint(o, "delegated_directories", row->directories);
+		ctl_json_put_uint(o, "delegated_files", row->files);
+		ctl_json_put_uint(o, "recalls", row->recalls);
 	}
 	return o;
 }
@@ -72,8 +67,8 @@ static int print_json(const Mosix__Reply *m)
 	for (size_t i = 0; i < m->n_mfs_clients; i++)
 		json_array_append_new(clients, row_json(m->mfs_clients[i], false));
 	json_object_set_new(o, "mounts", list_mounts());
-	put_count(o, "operations", m->mfs_fetched);
-	put_count(o, "hits", count_hits(m));
+	ctl_json_put_uint(o, "operations", m->mfs_fetched);
+	ctl_json_put_uint(o, "hits", count_hits(m));
 	json_object_set_new(o, "servers", servers);
 	json_object_set_new(o, "clients", clients);
 	return ctl_json_print(o);
@@ -135,10 +130,7 @@ static int print_rows(Mosix__MfsPeerRow *const *rows, size_t count, const Mosix_
 	       count ? "" : " no node");
 	for (size_t i = 0; t && i < count; i++)
 		add_row(t, rows[i], nodes, is_server);
-	if (!count || (t && table_print(t, stdout, ctl_width()) >= 0))
-		return CTL_OK;
-	fputs("mosixctl: out of memory\n", stderr);
-	return CTL_FAILED;
+	return count ? ctl_table_print(t) : CTL_OK;
 }
 
 int ctl_mfs(struct ctl *ctl)

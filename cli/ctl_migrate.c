@@ -99,9 +99,9 @@ static int moved_json(const struct ctl *ctl, const struct moved *m)
 	json_object_set_new(o, "job", m->job ? ctl_json_str(jobid_str(m->job).s) : json_null());
 	json_object_set_new(o, "from", m->from ? json_integer(m->from) : json_null());
 	json_object_set_new(o, "to", json_integer(m->to));
-	json_object_set_new(o, "downtime_usec", json_integer((json_int_t)m->reply->downtime_usec));
-	json_object_set_new(o, "total_usec", json_integer((json_int_t)m->reply->total_usec));
-	json_object_set_new(o, "bytes", json_integer((json_int_t)m->reply->bytes));
+	ctl_json_put_uint(o, "downtime_usec", m->reply->downtime_usec);
+	ctl_json_put_uint(o, "total_usec", m->reply->total_usec);
+	ctl_json_put_uint(o, "bytes", m->reply->bytes);
 	if (ctl->trace)
 		json_object_set_new(o, "steps", steps_json(m->reply));
 	return ctl_json_print(o);

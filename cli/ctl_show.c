@@ -30,11 +30,6 @@ static void put(json_t *o, const char *key, json_t *value)
 	json_object_set_new(o, key, value);
 }
 
-static void put_uint(json_t *o, const char *key, uint64_t v)
-{
-	put(o, key, json_integer((json_int_t)v));
-}
-
 static json_t *flags_json(uint32_t flags)
 {
 	json_t *list = json_array();
@@ -53,26 +48,26 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	json_t *o = json_object();
 	char criu[24];
 
-	put_uint(o, "node", row->node);
+	ctl_json_put_uint(o, "node", row->node);
 	put(o, "name", ctl_json_str(row->name));
 	put(o, "address", ctl_json_str(row->address));
 	put(o, "self", json_boolean(row->self));
 	put(o, "up", json_boolean(row->up));
 	put(o, "state", ctl_json_str(node_state_text(row)));
-	put_uint(o, "incarnation", row->incarnation);
+	ctl_json_put_uint(o, "incarnation", row->incarnation);
 	put(o, "age_ms", row->has_age_ms ? json_integer(row->age_ms) : json_null());
 	put(o, "problem", ctl_json_str(row->problem));
 	put(o, "flags", flags_json(load->flags));
-	put_uint(o, "load", load->load);
-	put_uint(o, "runnable", load->runnable);
-	put_uint(o, "speed", load->speed);
-	put_uint(o, "cpus", info->cpus);
-	put_uint(o, "cpus_usable", node_cpus(row));
-	put_uint(o, "memory_bytes", info->memory);
-	put_uint(o, "memory_usable_bytes", node_memory(row));
-	put_uint(o, "memory_free_bytes", load->memory_free);
-	put_uint(o, "jobs", load->jobs);
-	put_uint(o, "guests", load->guests);
+	ctl_json_put_uint(o, "load", load->load);
+	ctl_json_put_uint(o, "runnable", load->runnable);
+	ctl_json_put_uint(o, "speed", load->speed);
+	ctl_json_put_uint(o, "cpus", info->cpus);
+	ctl_json_put_uint(o, "cpus_usable", node_cpus(row));
+	ctl_json_put_uint(o, "memory_bytes", info->memory);
+	ctl_json_put_uint(o, "memory_usable_bytes", node_memory(row));
+	ctl_json_put_uint(o, "memory_free_bytes", load->memory_free);
+	ctl_json_put_uint(o, "jobs", load->jobs);
+	ctl_json_put_uint(o, "guests", load->guests);
 	put(o, "kernel", ctl_json_str(info->kernel));
 	put(o, "criu", ctl_json_str(criu_text(info->criu_version, criu, sizeof(criu))));
 	put(o, "version", ctl_json_str(info->version));
@@ -94,10 +89,7 @@ static int print_table(struct table *t, const char *const spare[], size_t room)
 {
 	if (t && spare)
 		table_fit(t, spare, 0, ctl_width(), room);
-	if (t && table_print(t, stdout, ctl_width()) >= 0)
-		return CTL_OK;
-	fputs("mosixctl: out of memory\n", stderr);
-	return CTL_FAILED;
+	return ctl_table_print(t);
 }
 
 static int print_nodes(struct ctl *ctl)
@@ -147,9 +139,9 @@ static json_t *status_json(const Mosix__Reply *status, const Mosix__Reply *nodes
 	json_t *o = json_object();
 
 	put(o, "version", ctl_json_str(status->version));
-	put_uint(o, "uptime_s", status->uptime);
-	put_uint(o, "nodes", nodes->n_nodes);
-	put_uint(o, "nodes_up", nodes_up(nodes));
+	ctl_json_put_uint(o, "uptime_s", status->uptime);
+	ctl_json_put_uint(o, "nodes", nodes->n_nodes);
+	ctl_json_put_uint(o, "nodes_up", nodes_up(nodes));
 	put(o, "self", self ? node_json(self) : json_null());
 	return o;
 }
@@ -230,24 +222,24 @@ static json_t *job_json(const Mosix__JobRow *row)
 
 	put(o, "job", ctl_json_str(jobid_str(row->job).s));
 	put(o, "pid", json_integer(row->pid));
-	put_uint(o, "uid", row->uid);
+	ctl_json_put_uint(o, "uid", row->uid);
 	put(o, "user", ctl_json_str(user_name(row->uid, user, sizeof(user))));
-	put_uint(o, "home", row->home);
-	put_uint(o, "node", row->node);
-	put_uint(o, "start_node", row->start_node);
+	ctl_json_put_uint(o, "home", row->home);
+	ctl_json_put_uint(o, "node", row->node);
+	ctl_json_put_uint(o, "start_node", row->start_node);
 	put(o, "state", ctl_json_str(row->state));
-	put_uint(o, "cpu_usec", row->cpu_usec);
-	put_uint(o, "rss_bytes", row->rss);
-	put_uint(o, "moves", row->moves);
-	put_uint(o, "started", row->started);
+	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
+	ctl_json_put_uint(o, "rss_bytes", row->rss);
+	ctl_json_put_uint(o, "moves", row->moves);
+	ctl_json_put_uint(o, "started", row->started);
 	put(o, "lock", json_boolean(row->lock));
 	put(o, "frozen", json_boolean(row->frozen));
-	put_uint(o, "used", row->used);
-	put_uint(o, "demand", row->demand);
-	put_uint(o, "processes", row->processes);
-	put_uint(o, "net_bytes", row->net_bytes);
-	put_uint(o, "net_rate", row->net_rate);
-	put_uint(o, "memory_total_bytes", row->memory_total);
+	ctl_json_put_uint(o, "used", row->used);
+	ctl_json_put_uint(o, "demand", row->demand);
+	ctl_json_put_uint(o, "processes", row->processes);
+	ctl_json_put_uint(o, "net_bytes", row->net_bytes);
+	ctl_json_put_uint(o, "net_rate", row->net_rate);
+	ctl_json_put_uint(o, "memory_total_bytes", row->memory_total);
 	put(o, "cwd", cwd_json(row));
 	put(o, "name", ctl_json_str(row->name));
 	put(o, "command", ctl_json_str(row->command));

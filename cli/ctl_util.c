@@ -170,6 +170,14 @@ void progress_wipe(const struct progress *p)
 		fputs("\r\033[K", stderr);
 }
 
+int ctl_table_print(const struct table *t)
+{
+	if (t && table_print(t, stdout, ctl_width()) >= 0)
+		return CTL_OK;
+	fputs("mosixctl: out of memory\n", stderr);
+	return CTL_FAILED;
+}
+
 json_t *ctl_json_str(const char *text)
 {
 	_cleanup_free_ char *safe = NULL;
@@ -179,6 +187,11 @@ json_t *ctl_json_str(const char *text)
 		return s;
 	safe = human_safe(text);
 	return safe ? json_string(safe) : NULL;
+}
+
+void ctl_json_put_uint(json_t *o, const char *key, uint64_t value)
+{
+	json_object_set_new(o, key, json_integer((json_int_t)value));
 }
 
 int ctl_json_print(json_t *o)
