@@ -353,6 +353,8 @@ bool file_record(struct file *f, struct inode *i);
 /* What the kernel calls it, and back. */
 uint64_t file_handle(const struct file *f);
 struct file *file_of(const struct fuse_file_info *fi);
+/* Returns the peer's open file with that number, or NULL. With the peer's lock. */
+struct file *file_find(struct peer *p, uint64_t id);
 int files_restore(void);
 /* Tells the server if @told. */
 void file_free(struct file *f, bool told);
@@ -420,6 +422,8 @@ bool request_is_resent(void);
 struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room);
 /* A number that no call of this client had before, nor of an earlier process in its place. */
 uint64_t call_next_xid(void);
+/* Returns the peer's waiting call with that number, or NULL. With the peer's lock. */
+struct call *call_find(struct peer *p, uint64_t xid);
 /* A call about the open file. NULL: @req is answered with an error. */
 struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
 			   size_t room);

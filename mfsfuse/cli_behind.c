@@ -23,23 +23,7 @@
 
 static atomic_uint_fast64_t last_id;
 
-/* With the peer's lock, as the next three. */
-static struct call *find_call(struct peer *p, uint64_t xid)
-{
-	struct call *c = NULL;
-
-	HASH_FIND(hh, p->calls, &xid, sizeof(xid), c);
-	return c;
-}
-
-static struct file *find_file(struct peer *p, uint64_t id)
-{
-	struct file *f = NULL;
-
-	HASH_FIND(hh, p->files, &id, sizeof(id), f);
-	return f;
-}
-
+/* With the peer's lock, as is the next one. */
 static bool has_right(const struct file *f)
 {
 	const struct behind_right *right = &f->inode->behind;
@@ -113,7 +97,7 @@ bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 
 	if (request_is_resent()) {
 		pthread_mutex_lock(&f->peer->lock);
-		known = find_call(f->peer, request_number());
+		known = call_find(f->peer, request_number());
 		pthread_mutex_unlock(&f->peer->lock);
 	}
 	err = known ? 0 : behind_take_error(f);
@@ -142,7 +126,7 @@ static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
 static fuse_req_t take_request(struct peer *p, uint64_t xid)
 {
 	struct behind_window *w = &p->behind;
-	struct call *c = find_call(p, xid);
+	struct call *c = call_find(p, xid);
 	struct write_rec *rec;
 
 	if (!c || !c->req || !has_right(c->file) || w->count == WINDOW_COUNT ||
@@ -234,7 +218,7 @@ void behind_written(struct call *c, const struct result *r)
 		log_warn("Node %u has failed a write of user %u that was already answered: %s",
 			 p->number, c->h.uid, strerror(err));
 	pthread_mutex_lock(&p->lock);
-	f = find_file(p, c->h.file);
+	f = file_find(p, c->h.file);
 	if (f)
 		take_right(f, r);
 	if (f && c->req)
@@ -278,7 +262,7 @@ void behind_flush(fuse_req_t req, struct file *f)
 	call_set_file(c, f);
 	xid = call_park(c, done_flush);
 	pthread_mutex_lock(&p->lock);
-	write = find_call(p, last);
+	write = call_find(p, last);
 	waits = write && !write->then;
 	if (waits)
 		write->then = xid;
@@ -313,7 +297,7 @@ static void restore_write(struct write_rec *rec)
 	c->size = h.len;
 	mfs_put_bytes(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
 	pthread_mutex_lock(&c->peer->lock);
-	enter_window(c, rec, find_file(c->peer, h.file));
+	enter_window(c, rec, file_find(c->peer, h.file));
 	pthread_mutex_unlock(&c->peer->lock);
 	call_send(c, done_restored);
 }

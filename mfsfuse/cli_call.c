@@ -263,12 +263,20 @@ uint64_t call_park_again(struct call *c)
 	return xid;
 }
 
-void call_unpark(struct peer *p, uint64_t xid, int err)
+struct call *call_find(struct peer *p, uint64_t xid)
 {
 	struct call *c = NULL;
 
-	pthread_mutex_lock(&p->lock);
 	HASH_FIND(hh, p->calls, &xid, sizeof(xid), c);
+	return c;
+}
+
+void call_unpark(struct peer *p, uint64_t xid, int err)
+{
+	struct call *c;
+
+	pthread_mutex_lock(&p->lock);
+	c = call_find(p, xid);
 	if (c && c->parked) {
 		c->parked = false;
 		if (err)

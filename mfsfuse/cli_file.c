@@ -45,12 +45,20 @@ static void record(struct file *f)
 	f->rec->id = f->id;
 }
 
-static struct file *find(struct peer *p, uint64_t id)
+struct file *file_find(struct peer *p, uint64_t id)
 {
 	struct file *f = NULL;
 
-	pthread_mutex_lock(&p->lock);
 	HASH_FIND(hh, p->files, &id, sizeof(id), f);
+	return f;
+}
+
+static struct file *find(struct peer *p, uint64_t id)
+{
+	struct file *f;
+
+	pthread_mutex_lock(&p->lock);
+	f = file_find(p, id);
 	pthread_mutex_unlock(&p->lock);
 	return f;
 }

@@ -117,12 +117,12 @@ static struct call *undo_call(const struct call *c)
 static void give_flock_back(struct call *c)
 {
 	struct call *u = undo_call(c);
-	struct file *f = NULL;
+	struct file *f;
 
 	if (!u)
 		return;
 	pthread_mutex_lock(&c->peer->lock);
-	HASH_FIND(hh, c->peer->files, &c->h.file, sizeof(c->h.file), f);
+	f = file_find(c->peer, c->h.file);
 	u->h.a = f && f->rec->flock ? (uint64_t)f->rec->flock : LOCK_UN;
 	pthread_mutex_unlock(&c->peer->lock);
 	call_send(u, done_err);
@@ -157,10 +157,10 @@ static void give_back(struct call *c)
 static void note(struct call *c)
 {
 	struct peer *p = c->peer;
-	struct file *f = NULL;
+	struct file *f;
 
 	pthread_mutex_lock(&p->lock);
-	HASH_FIND(hh, p->files, &c->h.file, sizeof(c->h.file), f);
+	f = file_find(p, c->h.file);
 	if (f && c->h.op == MFS_OP_FLOCK) {
 		f->rec->flock = c->h.a == LOCK_UN ? 0 : (int)c->h.a;
 	} else if (f) {

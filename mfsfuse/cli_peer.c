@@ -140,10 +140,10 @@ static void flush_queue(struct peer *p)
 
 static void deliver(struct peer *p, struct receiver *rx)
 {
-	struct call *c = NULL;
+	struct call *c;
 
 	pthread_mutex_lock(&p->lock);
-	HASH_FIND(hh, p->calls, &rx->h.xid, sizeof(rx->h.xid), c);
+	c = call_find(p, rx->h.xid);
 	if (c && (c->queued || c->held || c->parked || c->behind))
 		c = NULL; /* it cannot have been answered */
 	/* Others wait until what a lock call has done is undone, if that must be. */

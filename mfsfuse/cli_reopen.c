@@ -88,11 +88,11 @@ static int copy_files(struct peer *p, struct again_list *ret)
 /* The server knows it by now, or never will. */
 static void set_error(struct peer *p, uint64_t id, int err)
 {
-	struct file *f = NULL;
+	struct file *f;
 	bool closed;
 
 	pthread_mutex_lock(&p->lock);
-	HASH_FIND(hh, p->files, &id, sizeof(id), f);
+	f = file_find(p, id);
 	closed = !f || f->gone;
 	if (!closed) {
 		f->err = err;

@@ -90,10 +90,10 @@ static bool gives_up(struct peer *p, struct call *c)
 
 static void mark_interrupted(struct peer *p)
 {
-	struct call *c = NULL;
+	struct call *c;
 
 	pthread_mutex_lock(&p->lock);
-	HASH_FIND(hh, p->calls, &interrupted_xid, sizeof(interrupted_xid), c);
+	c = call_find(p, interrupted_xid);
 	if (c)
 		c->interrupted = true;
 	pthread_mutex_unlock(&p->lock);
