@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "common/cleanup.h"
+#include "common/mount_point.h"
 #include "common/text.h"
 
 #define FILE_SIZE_MAX (256u << 10)
@@ -215,13 +216,6 @@ static bool export_has_node(const struct export *x, uint32_t node)
 	return false;
 }
 
-static bool is_within(const char *path, const char *top)
-{
-	const size_t len = top[1] ? strlen(top) : 0;
-
-	return strncmp(path, top, len) == 0 && (!path[len] || path[len] == '/');
-}
-
 enum export_access exports_access(const struct exports *all, uint32_t node, const char *path)
 {
 	const struct export *best = NULL;
@@ -229,7 +223,7 @@ enum export_access exports_access(const struct exports *all, uint32_t node, cons
 	for (size_t i = 0; i < all->count; i++) {
 		const struct export *x = &all->list[i];
 
-		if (export_has_node(x, node) && is_within(path, x->path) &&
+		if (export_has_node(x, node) && path_is_within(path, x->path) &&
 		    (!best || strlen(x->path) >= strlen(best->path)))
 			best = x;
 	}
@@ -242,7 +236,7 @@ bool exports_lead_below(const struct exports *all, uint32_t node, const char *pa
 	for (size_t i = 0; i < all->count; i++) {
 		const struct export *x = &all->list[i];
 
-		if (x->access >= least && export_has_node(x, node) && is_within(x->path, path))
+		if (x->access >= least && export_has_node(x, node) && path_is_within(x->path, path))
 			return true;
 	}
 	return false;

@@ -7,9 +7,9 @@
 
 static const char *const node_trees[] = {"/proc", "/sys", "/dev", "/run"};
 
-static bool is_below(const char *path, const char *tree)
+bool path_is_within(const char *path, const char *tree)
 {
-	size_t n = strlen(tree);
+	const size_t n = tree[1] ? strlen(tree) : 0;
 
 	return !strncmp(path, tree, n) && (path[n] == '\0' || path[n] == '/');
 }
@@ -21,7 +21,7 @@ static bool is_normal(const char *path)
 	if (path[0] != '/' || len < 2 || len >= PATH_MAX / 2 || path[len - 1] == '/')
 		return false;
 	for (const char *p = path; p; p = strchr(p + 1, '/'))
-		if (p[1] == '/' || is_below(p, "/.") || is_below(p, "/.."))
+		if (p[1] == '/' || path_is_within(p, "/.") || path_is_within(p, "/.."))
 			return false;
 	return true;
 }
@@ -44,7 +44,7 @@ void mount_point_unescape(char *s)
 bool mount_point_valid(const char *point)
 {
 	for (size_t i = 0; i < sizeof(node_trees) / sizeof(*node_trees); i++)
-		if (is_below(point, node_trees[i]))
+		if (path_is_within(point, node_trees[i]))
 			return false;
 	return is_normal(point);
 }

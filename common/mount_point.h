@@ -13,4 +13,7 @@ bool mount_point_valid(const char *point);
  * octal digits there. */
 void mount_point_unescape(char *s);
 
+/* True if @path is @tree or lies below it. @tree is absolute, and only "/" ends in a slash. */
+bool path_is_within(const char *path, const char *tree);
+
 #endif
