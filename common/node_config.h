@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the administrator wrote for this node: mosixd.conf, mosix.map, exports and the cluster key,
- * read and checked together. mosixd and "mosixctl config check" both read it here, so that one
- * accepts what the other does.
+ * Reads and checks this node's mosixd.conf, mosix.map, exports and cluster key together. mosixd and
+ * "mosixctl config check" both read them here, so that one accepts what the other does.
  */
 #ifndef MOSIX_COMMON_NODE_CONFIG_H
 #define MOSIX_COMMON_NODE_CONFIG_H

@@ -121,7 +121,7 @@ static void roll_owners(struct sample_job *s)
 	}
 }
 
-/* Requests count as the bytes that would take as long. */
+/* Returns the bytes whose transfer takes as long as these requests. */
 static uint64_t request_bytes(uint64_t requests)
 {
 	return requests * COST_REQUEST_KIB << 10;

@@ -38,7 +38,8 @@ static void mark_mount(int fan, int root, const char *point)
 		fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
 }
 
-/* Those of the home node: mosix-mfs counts its own requests, and /proc and the like are per node.
+/* Marks the mounts with the home node's files. mosix-mfs counts its own requests, and each node has
+ * its own /proc and the like.
  */
 static int mark_mounts(int fan, pid_t init)
 {

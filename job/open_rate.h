@@ -9,8 +9,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Watches the mounts of process @init for a second. Counts the files per second that were not
- * opened before in that time: other nodes keep those that are. 0 or negative. */
+/* Watches the mounts of process @init for a second. Counts first opens of files per second, because
+ * another node would have the file cached for later opens. 0 or negative. */
 int open_rate_measure(pid_t init, uint32_t *ret);
 
 #endif

@@ -11,7 +11,7 @@ through the "/" of their home. This page says what they can rely on.
 
 # WHEN A CHANGE IS SEEN
 
-*Contents.* Whoever opens a file, on any node, sees all that was written before. Whoever has it open sees each
+*Contents.* A program that opens a file, on any node, sees all earlier writes. A program that has it open sees each
 *write*(2) of others as soon as that call has returned.
 
 *Names and attributes that a client changes.* All nodes see the change when the call returns. There is one exception.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A write is sent first and answered then, so the answer to a recall always follows it. */
+/* The client sends a write before it answers it, so its answer to a recall follows the write. */
 #include "mfsfuse/cli_behind.h"
 
 #include <errno.h>

@@ -265,7 +265,7 @@ static void fetch(fuse_req_t req, const struct fuse_file_info *fi, size_t size, 
 	drop_batch(f->listing);
 	if (with_attrs)
 		kept_make_room();
-	/* As who has opened it, and may have given up his rights since. */
+	/* Asks as the user who opened it: the program may have dropped its rights since. */
 	if (local_is(f)) {
 		c->h.file = 0;
 		c->h.uid = f->uid;
@@ -297,7 +297,7 @@ static void read_directory(fuse_req_t req, fuse_ino_t ino, size_t size, off_t of
 		fuse_reply_err(req, !f ? EBADF : f->err ? f->err : ENOMEM);
 		return;
 	}
-	/* What was added since is seen by who asks once more. */
+	/* Reports the end once; a program that reads on then sees newer entries. */
 	end = f->listing->end;
 	f->listing->end = 0;
 	if (off && end == (uint64_t)off) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Write delegations. A client that alone has a file open may answer its programs' writes before the
- * server has them. Whoever else opens the file, or asks for its attributes from another node, waits
- * until the client has given that right back, which it does behind its last write.
+ * server has them. Another process that opens the file, or asks for its attributes from another
+ * node, waits until the client has sent its last write and given that right back.
  */
 #ifndef MOSIX_MFSFUSE_SRV_BEHIND_H
 #define MOSIX_MFSFUSE_SRV_BEHIND_H

@@ -118,7 +118,7 @@ static bool is_worth_it(const struct mfs_fh *fh, const struct stat *st)
 	       is_opened_often(fh);
 }
 
-/* Whoever waits for the lease must not wait for one more. */
+/* True while a recall is under way. A new grant would make the writer wait for another one. */
 static bool is_going(const struct object *o)
 {
 	const struct hold *h;

@@ -149,7 +149,7 @@ void watch_drain(void);
 bool watch_object(struct object *o, int fd);
 void watch_stop(struct object *o);
 
-/* What the grants of directories and files share (srv_grant.c). */
+/* srv_grant.c has these helpers for the grants of both directories and files. */
 
 /* Takes the lock if the session may be given anything, and notes the age in the reply. */
 bool grant_begin(const struct request *rq, struct reply *rp);

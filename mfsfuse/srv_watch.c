@@ -140,8 +140,8 @@ static void take_signals(void)
 	}
 }
 
-/* What is mounted somewhere shows something else under the same names, and a file system that is
- * unmounted loses its marks. */
+/* A new mount shows other files under the same names, and an unmounted file system loses its marks.
+ */
 static void take_mounts(void)
 {
 	struct object *o, *next;

@@ -36,7 +36,7 @@ enum {
 	COST_BASE_LEAST = 32,
 	/* KiB/s from another node's files that hold a job up as much as its work on a CPU */
 	COST_FILES_RATE = 20 * 1024,
-	/* So many KiB hold it up as long as one request to that node does (0.1 ms) */
+	/* One request to that node (0.1 ms) delays a job as long as this many KiB do */
 	COST_REQUEST_KIB = 2,
 	COST_REQUESTS_PER_OPEN = 2,
 };
