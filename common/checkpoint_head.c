@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 
 int checkpoint_damaged(const char *name, struct err *e)
 {

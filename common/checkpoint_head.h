@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/key.h"
+#include "common/net/cluster_key.h"
 #include "proto/mosix.pb-c.h"
 
 #define CHECKPOINT_MAGIC "MOSIXCKP"

@@ -6,7 +6,7 @@
 
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
-#include "common/seal.h"
+#include "common/net/seal.h"
 
 _Static_assert(CHECKPOINT_SIGNATURE == SEAL_TAG, "the signature is a tag");
 _Static_assert(CHECKPOINT_ID_SIZE >= SEAL_NONCE, "the random id is the nonce");

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixd: the node daemon of MOSIX. */
-#include "common/conf.h"
+#include "common/config/settings.h"
 #include "common/log.h"
-#include "daemon/gossip_io.h"
-#include "daemon/instance.h"
-#include "daemon/mfs.h"
-#include "daemon/mosixd.h"
-#include "daemon/node_info.h"
-#include "daemon/notify.h"
-#include "daemon/reload.h"
+#include "daemon/base/instance.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/service_manager.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/node_info.h"
+#include "daemon/mfs/mfs.h"
+#include "daemon/reload_command.h"
 #include <argp.h>
 #include <signal.h>
 #include <stdio.h>

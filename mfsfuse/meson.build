@@ -1,7 +1,7 @@
 # The cluster file system: wire protocol, server, FUSE client, mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
-  'dlink.c', 'kernel.c', 'nameset.c', 'net.c', 'program.c', 'status_rows.c', 'wire.c',
+  'wire/daemon_link.c', 'client/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_proto, dependency('libxxhash').as_system()],
 )
@@ -13,18 +13,18 @@ dep_mfs_wire = declare_dependency(
 
 # All of the server but main(): the tests use it too.
 lib_mfs_srv = static_library('mfs-srv',
-  'ident.c', 'mounts.c',
-  'op_data.c', 'op_dirs.c', 'op_lock.c', 'op_meta.c', 'op_names.c', 'op_open.c', 'op_uses.c', 'op_xattr.c',
-  'srv_behind.c', 'srv_buffer.c', 'srv_callback.c', 'srv_close.c', 'srv_conn.c', 'srv_deleg.c', 'srv_era.c', 'srv_events.c', 'srv_exports.c', 'srv_fanotify.c',
-  'srv_gate.c', 'srv_grant.c', 'srv_grant_file.c', 'srv_lease.c', 'srv_local_maps.c', 'srv_mappers.c', 'srv_mutation.c',
-  'srv_node.c', 'srv_object.c', 'srv_ops.c', 'srv_order.c', 'srv_record.c', 'srv_session.c', 'srv_settle.c', 'srv_watch.c',
-  'srv_writers.c',
+  'server/credentials.c', 'server/mounts.c',
+  'server/ops/data.c', 'server/ops/readdir.c', 'server/ops/lock.c', 'server/ops/inode.c', 'server/ops/names.c', 'server/ops/open.c', 'server/ops/uses.c', 'server/ops/xattr.c',
+  'server/delegation/write_behind.c', 'server/reply_buffers.c', 'server/callbacks.c', 'server/closer.c', 'server/connection.c', 'server/delegation/delegations.c', 'server/era.c', 'server/file_events.c', 'server/exports.c', 'server/fanotify.c',
+  'server/gate.c', 'server/delegation/grant.c', 'server/delegation/grant_file.c', 'server/delegation/lease.c', 'server/local_mappings.c', 'server/mappers.c', 'server/delegation/mutation.c',
+  'server/handles.c', 'server/delegation/object.c', 'server/ops/table.c', 'server/request_order.c', 'server/event_record.c', 'server/session.c', 'server/daemon_requests.c', 'server/delegation/local_changes.c',
+  'server/writers.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dependency('threads')],
 )
 dep_mfs_srv = declare_dependency(link_with: lib_mfs_srv, dependencies: dep_mfs_wire)
 
-mosix_mfsd = executable('mosix-mfsd', 'mfsd.c',
+mosix_mfsd = executable('mosix-mfsd', 'server/main.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_srv, dependency('threads')],
   install: true,
@@ -32,16 +32,16 @@ mosix_mfsd = executable('mosix-mfsd', 'mfsd.c',
 )
 
 lib_mfs_cli = static_library('mfs-cli',
-  'cli_attr.c', 'cli_behind.c', 'cli_call.c', 'cli_connect.c', 'cli_copies.c', 'cli_data.c', 'cli_deleg.c', 'cli_file.c', 'cli_first.c', 'cli_held.c',
-  'cli_denied.c', 'cli_events.c', 'cli_inode.c', 'cli_ioctl.c', 'cli_kept.c', 'cli_list.c', 'cli_local.c',
-  'cli_lock.c', 'cli_made.c', 'cli_maps.c', 'cli_meta.c', 'cli_names.c', 'cli_nodes.c',
-  'cli_pages.c', 'cli_peer.c', 'cli_recover.c', 'cli_reopen.c', 'cli_replay.c', 'cli_root.c', 'cli_session.c', 'cli_stat.c', 'cli_state.c',
-  'cli_unsynced.c', 'cli_usage.c', 'cli_watch.c', 'cli_xattr.c', 'job_groups.c',
+  'client/attributes.c', 'client/cache/write_behind.c', 'client/peer/call.c', 'client/peer/connect.c', 'client/cache/page_copies.c', 'client/ops/data.c', 'client/cache/delegations.c', 'client/ops/open.c', 'client/cache/first_bytes.c', 'client/lock_table.c',
+  'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',
+  'client/ops/lock.c', 'client/cache/new_directories.c', 'client/cache/refused_mappings.c', 'client/ops/inode.c', 'client/ops/names.c', 'client/peer/node_table.c',
+  'client/cache/shared_pages.c', 'client/peer/receiver.c', 'client/peer/recover_inodes.c', 'client/peer/reopen_files.c', 'client/inotify/replayed_ops.c', 'client/root.c', 'client/kernel_session.c', 'client/cache/cached_attributes.c', 'client/saved_state.c',
+  'client/unsynced.c', 'client/job_usage.c', 'client/peer/watchdog.c', 'client/ops/xattr.c', 'client/job_groups.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
 )
 
-mosix_mfs = executable('mosix-mfs', 'mfs.c',
+mosix_mfs = executable('mosix-mfs', 'client/main.c',
   include_directories: root_inc,
   c_args: '-DMOUNT_MFS="@0@/mount.mfs"'.format(sbindir),
   link_with: lib_mfs_cli,
@@ -50,14 +50,14 @@ mosix_mfs = executable('mosix-mfs', 'mfs.c',
   install_dir: libexecdir,
 )
 
-executable('mosix-mfs-inotify', 'inotify_main.c', 'inotify_replay.c', 'inotify_scan.c', 'job_groups.c',
+executable('mosix-mfs-inotify', 'client/inotify/main.c', 'client/inotify/replay_changes.c', 'client/inotify/scan_watches.c', 'client/job_groups.c',
   include_directories: root_inc,
   dependencies: [dep_common],
   install: true,
   install_dir: libexecdir,
 )
 
-executable('mount.mfs', 'mount_mfs.c', 'mount_dead.c',
+executable('mount.mfs', 'mount/main.c', 'mount/dead_mounts.c',
   include_directories: root_inc,
   dependencies: [dep_common],
   install: true,

@@ -6,7 +6,7 @@
 #ifndef MOSIX_POLICY_RECONCILE_H
 #define MOSIX_POLICY_RECONCILE_H
 
-#include "policy/handover.h"
+#include "policy/handover/handover.h"
 
 enum reconcile_verdict {
 	RECONCILE_KEEP,   /* right as it is, or its arbiter will see to it */

@@ -33,7 +33,7 @@
 #define REQUEST_MAX (SMALL - KIB)
 /* A JobStart leaves room for what the daemon adds before it becomes a GuestStart. */
 #define JOB_MAX (MESSAGE_MAX - LARGE)
-/* LINK_REF + LINK_HEADER + LINK_DATA_MAX of job/link.h. */
+/* LINK_REF + LINK_HEADER + LINK_DATA_MAX of job/link/link.h. */
 #define LINK_MAX (16 + 16 + 32 * KIB)
 
 #define D(name) &mosix__##name##__descriptor

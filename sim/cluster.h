@@ -10,7 +10,7 @@
 #ifndef MOSIX_SIM_CLUSTER_H
 #define MOSIX_SIM_CLUSTER_H
 
-#include "policy/load.h"
+#include "policy/balance/load.h"
 #include "sim/trace.h"
 
 #define SIM_NEVER INT64_MAX

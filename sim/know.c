@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Knowledge without delay, the choice among the kinds, and the formula of gossip's ages. */
 #include "sim/know.h"
-#include "policy/gossip.h"
+#include "policy/gossip/gossip.h"
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #ifndef MOSIX_SIM_KNOW_H
 #define MOSIX_SIM_KNOW_H
 
-#include "policy/facts.h"
+#include "policy/balance/facts.h"
 #include "sim/conf.h"
 #include <stddef.h>
 #include <stdint.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gossip for large clusters: the rules of policy/gossip.h for all nodes at once. What a node knows
- * of another is the moment at which that one said so; what it said then is kept once for all, so
- * that an entry is four bytes. Messages arrive at once, and who is dead is known after a fixed
+ * Gossip for large clusters: the rules of policy/gossip/gossip.h for all nodes at once. What a node
+ * knows of another is the moment at which that one said so; what it said then is kept once for all,
+ * so that an entry is four bytes. Messages arrive at once, and who is dead is known after a fixed
  * time: for the membership protocol itself take the real one.
  */
-#include "policy/gossip_wire.h"
+#include "policy/gossip/wire.h"
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>

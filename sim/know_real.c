@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's own gossip and membership (policy/gossip.h) for every node, and the network between
- * them: each datagram is packed, may be lost, takes its time, is unpacked and handled.
+ * The daemon's own gossip and membership (policy/gossip/gossip.h) for every node, and the network
+ * between them: each datagram is packed, may be lost, takes its time, is unpacked and handled.
  */
-#include "policy/gossip.h"
-#include "policy/gossip_wire.h"
+#include "policy/gossip/gossip.h"
+#include "policy/gossip/wire.h"
 #include "sim/run.h"
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #ifndef MOSIX_SIM_POLICY_H
 #define MOSIX_SIM_POLICY_H
 
-#include "policy/facts.h"
+#include "policy/balance/facts.h"
 #include <stddef.h>
 #include <stdint.h>
 

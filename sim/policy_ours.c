@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's own decisions (policy/balance.h), with what the daemon would know. */
-#include "policy/balance.h"
+/* The daemon's own decisions (policy/balance/balance.h), with what the daemon would know. */
+#include "policy/balance/balance.h"
 #include "sim/run.h"
 #include <errno.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What happens to jobs: they start, move, end, and are lost with their node. */
-#include "policy/balance.h"
+#include "policy/balance/balance.h"
 #include "sim/run.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 
-/* The limits of ckpt/worker_copy.c. */
+/* The limits of ckpt/worker/copy_rounds.c. */
 #define ROUNDS_MAX 10
 #define ROUND_SECONDS_ENOUGH 0.03
 

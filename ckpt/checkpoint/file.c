@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/codec.h"
-#include "ckpt/xfer.h"
+#include "ckpt/transfer/codec.h"
+#include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/seal.h"
+#include "common/net/seal.h"
 
 #define COMPRESS_MIN 256u /* bytes; keeps END at a fixed size, too */
 

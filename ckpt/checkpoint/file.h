@@ -2,7 +2,7 @@
 /*
  * A checkpoint file is a head (common/checkpoint_head.h) and records:
  *
- *	u16 kind, u16 codec (ckpt/codec.h), u32 length, the body: compressed, then sealed
+ *	u16 kind, u16 codec (ckpt/transfer/codec.h), u32 length, the body: compressed, then sealed
  *
  * Each file has its own key, made from its user's key and its id. A record's offset is its nonce.
  * So nobody can change, drop, move or borrow a record: criu restores the images as root.
@@ -13,8 +13,8 @@
 #include <limits.h>
 #include <stdint.h>
 
-#include "ckpt/engine.h"
-#include "ckpt/xfer.h"
+#include "ckpt/engine/engine.h"
+#include "ckpt/transfer/transfer.h"
 #include "common/checkpoint_head.h"
 
 #define RECORD_MAX (XFER_HEADER + ENGINE_STATE_MAX)
@@ -24,7 +24,7 @@ enum record_kind {
 	RECORD_BASE = 1, /* id and name of the checkpoint that has the unchanged pages; or empty */
 	RECORD_PAGES,    /* frames XFER_PAGES */
 	RECORD_FRAME,    /* one other frame */
-	RECORD_SUMS,     /* u64 process, then a block of its page sums (ckpt/page_sums.h) */
+	RECORD_SUMS,     /* u64 process, then a block of its page sums (ckpt/memory/page_sums.h) */
 	RECORD_END,      /* u64 offset of the first SUMS, or of END */
 };
 

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "ckpt/checkpoint/store.h"
-#include "ckpt/xfer.h"
+#include "ckpt/transfer/transfer.h"
 #include "common/fd.h"
-#include "common/key.h"
-#include "common/msg.h"
+#include "common/net/cluster_key.h"
+#include "common/net/message.h"
 
 #define TELL_MS 1000
 

@@ -12,14 +12,14 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "ckpt/image.h"
-#include "ckpt/image_fix.h"
-#include "ckpt/images.h"
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/engine/leftover_files.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/leftover.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 
 #define CANNOT_HOLD "A checkpoint cannot hold "
 

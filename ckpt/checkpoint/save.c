@@ -10,10 +10,10 @@
 
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
-#include "ckpt/page_batch.h"
-#include "ckpt/page_sums.h"
+#include "ckpt/memory/page_sums.h"
+#include "ckpt/transfer/page_batch.h"
 #include "common/cleanup.h"
-#include "common/fail.h"
+#include "common/fail_point.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>

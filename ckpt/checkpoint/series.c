@@ -13,7 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/jobid.h"
+#include "common/job_id.h"
 
 #define SUFFIX_MAX 48 /* bytes that the longest name adds to NAME */
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-store takes the place of the other node in a move: it writes an image stream (ckpt/xfer.h)
- * to a checkpoint, or plays a checkpoint as such a stream. It has the rights of the job's user.
+ * mosix-store takes the place of the other node in a move: it writes an image stream
+ * (ckpt/transfer/transfer.h) to a checkpoint, or plays a checkpoint as such a stream. It has the
+ * rights of the job's user.
  *
  * mosix-guest starts it as "mosix-store save|load TREE" with the descriptors below. TREE is the
  * home node's "/".
@@ -12,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/stream.h"
+#include "common/net/stream.h"
 #include "proto/mosix.pb-c.h"
 
 #define STORE_PROGRAM "mosix-store"

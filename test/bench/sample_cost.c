@@ -6,11 +6,11 @@
  *
  *	sample_cost [PROCESSES [CONTAINER-OR-WHOLE]]
  */
-#include "daemon/sample_node.h"
+#include "daemon/sample/machine.h"
 
-#include "common/cgroup.h"
-#include "common/demand.h"
-#include "daemon/tcp_bytes.h"
+#include "common/system/cgroup.h"
+#include "common/system/cpu_demand.h"
+#include "daemon/sample/tcp_bytes.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "daemon/gossip_card_wire.h"
+#include "daemon/cluster/gossip_card_wire.h"
 #include "test/fuzz/fuzz.h"
 
 static void check_card(const uint8_t *data, size_t size)

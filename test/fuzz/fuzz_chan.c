@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/chan.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/channel.h"
 #include "test/fuzz/fuzz.h"
 
 #define BODY_MAX 5000

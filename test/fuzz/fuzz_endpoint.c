@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "job/endpoint.h"
+#include "job/link/endpoint.h"
 #include "test/fuzz/fuzz.h"
 
 struct input {

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/exports.h"
+#include "common/config/exports.h"
 #include "test/fuzz/text_file.h"
 
 static void check_line(const struct exports *all, const struct export *x)

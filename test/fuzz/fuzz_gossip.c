@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "policy/gossip_wire.h"
+#include "policy/gossip/wire.h"
 #include "test/fuzz/fuzz.h"
 
 static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)

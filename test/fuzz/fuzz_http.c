@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "daemon/metrics_http.h"
+#include "daemon/api/metrics_http.h"
 #include "test/fuzz/fuzz.h"
 
 #define GET "GET /metrics"

@@ -4,8 +4,8 @@
  */
 #include <errno.h>
 
-#include "ckpt/image.h"
-#include "ckpt/image_fix.h"
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_fix.h"
 #include "test/fuzz/fuzz.h"
 
 static void check(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *), const uint8_t *data,

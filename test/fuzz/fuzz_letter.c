@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/setup_letter.h"
+#include "cli/ctl/setup/letter.h"
 #include "test/fuzz/fuzz.h"
 
 /* Only the program has it. */

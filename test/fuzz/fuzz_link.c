@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "job/link.h"
+#include "job/link/link.h"
 #include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/conf.h"
+#include "common/config/settings.h"
 #include "test/fuzz/text_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

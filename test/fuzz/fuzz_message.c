@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 #include "proto/messages.h"
 #include "test/fuzz/fuzz.h"
 

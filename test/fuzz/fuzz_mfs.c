@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "mfsfuse/wire.h"
+#include "mfsfuse/wire/wire.h"
 #include "test/fuzz/fuzz.h"
 
 static void check_name(const char *p, size_t len)

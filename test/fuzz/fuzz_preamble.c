@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "common/preamble.h"
+#include "common/net/preamble.h"
 #include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

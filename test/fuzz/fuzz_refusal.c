@@ -2,7 +2,7 @@
 /* What another node says of why it refuses links: a sentence that can be shown, or nothing. */
 #include <string.h>
 
-#include "daemon/gossip_card_wire.h"
+#include "daemon/cluster/gossip_card_wire.h"
 #include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "daemon/gossip_session.h"
+#include "daemon/cluster/gossip_session.h"
 #include "test/fuzz/fuzz.h"
 
 #define LIVES 1000 /* inputs for which two daemons live */

@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/images.h"
-#include "ckpt/page_store.h"
-#include "ckpt/xfer.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/memory/page_store.h"
+#include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "test/fuzz/fuzz.h"

@@ -3,7 +3,7 @@
  * Checks the hand-over by trying everything: all orders of events with up to a few faults, and
  * random walks with many. With --mutants it checks itself: rules broken on purpose must be found.
  */
-#include "policy/handover_table.h"
+#include "policy/handover/table.h"
 #include "test/sim/explore.h"
 #include "test/sim/mutants.h"
 #include <stdio.h>

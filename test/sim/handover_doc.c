@@ -2,7 +2,7 @@
 /*
  * Draws the hand-over tables: doc/handover.md is its output. With --check FILE it compares instead.
  */
-#include "policy/handover_table.h"
+#include "policy/handover/table.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,8 @@ static const char *const head =
 	"Made by `test/sim/handover_doc` from `policy/handover_{arbiter,source,destination}.c`; do "
 	"not\nedit. S is the source of the move, D its destination; home is the arbiter's node. An "
 	"event that\nno row of the state names is ignored. The first row that fits counts. How a "
-	"daemon drives the\nmachines is said in `policy/handover.h`; that nothing goes wrong is "
+	"daemon drives the\nmachines is said in `policy/handover/handover.h`; that nothing goes "
+	"wrong is "
 	"checked by\n`test/sim/handover_check`.\n";
 
 static void print_triggers(FILE *f, const struct handover_row *row, const char *between)

@@ -3,7 +3,7 @@
  * Each mutant puts one row in front of a machine's table, where it is found first.
  */
 #include "test/sim/mutants.h"
-#include "policy/handover_table.h"
+#include "policy/handover/table.h"
 #include <string.h>
 
 #define ROWS_MAX 64

@@ -4,7 +4,7 @@
  * structures. Nodes count from 0 here, from 1 in the machines.
  */
 #include "test/sim/world.h"
-#include "policy/handover_table.h"
+#include "policy/handover/table.h"
 #include <stdio.h>
 #include <string.h>
 

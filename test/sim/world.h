@@ -7,7 +7,7 @@
 #ifndef MOSIX_TEST_SIM_WORLD_H
 #define MOSIX_TEST_SIM_WORLD_H
 
-#include "policy/handover.h"
+#include "policy/handover/handover.h"
 #include "policy/reconcile.h"
 #include <stdbool.h>
 #include <stddef.h>

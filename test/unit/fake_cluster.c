@@ -12,12 +12,12 @@
  * at once with migrate, with drain one in 50 ms; a locked one does not leave by a drain. All
  * jobs are of user 0 and have node 1, the asked one, as their home.
  */
-#include "common/chan.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/jobid.h"
-#include "common/msg.h"
-#include "policy/balance.h"
+#include "common/job_id.h"
+#include "common/net/channel.h"
+#include "common/net/message.h"
+#include "policy/balance/balance.h"
 #include "proto/mosix.pb-c.h"
 #include <errno.h>
 #include <fcntl.h>

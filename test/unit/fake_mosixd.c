@@ -29,12 +29,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/chan.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/jobid.h"
-#include "common/msg.h"
-#include "job/endpoint.h"
+#include "common/job_id.h"
+#include "common/net/channel.h"
+#include "common/net/message.h"
+#include "job/link/endpoint.h"
 #include "proto/mosix.pb-c.h"
 
 #define CUT_EVERY 300000

@@ -13,8 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/conf.h"
-#include "daemon/gossip_io_priv.h"
+#include "common/config/settings.h"
+#include "daemon/cluster/gossip_io_priv.h"
 
 enum { FIRST = 1000, PORT = 20000, PEERS_MAX = 1000 };
 

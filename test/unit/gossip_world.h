@@ -6,8 +6,8 @@
 #ifndef MOSIX_TEST_GOSSIP_WORLD_H
 #define MOSIX_TEST_GOSSIP_WORLD_H
 
-#include "policy/gossip.h"
-#include "policy/gossip_wire.h"
+#include "policy/gossip/gossip.h"
+#include "policy/gossip/wire.h"
 #include "policy/random.h"
 
 struct world_mail {

@@ -5,7 +5,7 @@
 #ifndef MOSIX_TEST_UNIT_HANDOVER_STEPS_H
 #define MOSIX_TEST_UNIT_HANDOVER_STEPS_H
 
-#include "policy/handover_table.h"
+#include "policy/handover/table.h"
 #include "test/unit/harness.h"
 
 enum { HOME = 1, S = 2, D = 3, OTHER = 4 };

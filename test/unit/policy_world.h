@@ -5,8 +5,8 @@
 #ifndef MOSIX_TEST_UNIT_POLICY_WORLD_H
 #define MOSIX_TEST_UNIT_POLICY_WORLD_H
 
-#include "policy/balance.h"
-#include "policy/load.h"
+#include "policy/balance/balance.h"
+#include "policy/balance/load.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
 

@@ -9,10 +9,10 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-#include "ckpt/amx.h"
-#include "ckpt/cpu.h"
-#include "common/cgroup.h"
-#include "common/proc.h"
+#include "ckpt/movable/amx.h"
+#include "ckpt/process/cpu_features.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
 
 #define AVX (1ull << 2)
 

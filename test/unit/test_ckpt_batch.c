@@ -4,10 +4,10 @@
 
 #include <math.h>
 
-#include "ckpt/codec.h"
-#include "ckpt/page_batch.h"
-#include "ckpt/page_store.h"
-#include "ckpt/page_sums.h"
+#include "ckpt/memory/page_store.h"
+#include "ckpt/memory/page_sums.h"
+#include "ckpt/transfer/codec.h"
+#include "ckpt/transfer/page_batch.h"
 
 #define PAGES 1200u
 #define BASE 0x10000000u

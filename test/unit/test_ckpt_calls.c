@@ -14,9 +14,9 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "ckpt/calls.h"
+#include "ckpt/state/interrupted_calls.h"
 #include "common/cleanup.h"
-#include "common/proc.h"
+#include "common/system/proc.h"
 
 #define HOUR_MS 3600000
 

@@ -4,7 +4,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "ckpt/cpu.h"
+#include "ckpt/process/cpu_features.h"
 
 static struct cpu parse(const char *text)
 {

@@ -4,9 +4,9 @@
  */
 #include "test/unit/harness.h"
 
-#include "ckpt/criu_log.h"
-#include "ckpt/criu_rpc.h"
-#include "ckpt/criu_usable.h"
+#include "ckpt/criu/criu_log.h"
+#include "ckpt/criu/criu_rpc.h"
+#include "ckpt/criu/criu_usable.h"
 
 static void test_usable(void **state)
 {

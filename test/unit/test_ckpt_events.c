@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/event_queue.h"
+#include "ckpt/state/inotify_queue.h"
 
 struct world {
 	char top[32];

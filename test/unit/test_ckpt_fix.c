@@ -7,11 +7,11 @@
 #include <endian.h>
 #include <sys/syscall.h>
 
-#include "ckpt/image.h"
-#include "ckpt/image_fix.h"
-#include "ckpt/images.h"
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 
 #define MAGIC_COMMON 0x54564319u
 #define MAGIC_CORE 0x55053847u

@@ -7,8 +7,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "ckpt/inject.h"
-#include "ckpt/thread_stop.h"
+#include "ckpt/process/inject.h"
+#include "ckpt/process/thread_stop.h"
 
 static pid_t start(void)
 {

@@ -15,8 +15,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "ckpt/late_pages.h"
-#include "ckpt/tasks.h"
+#include "ckpt/memory/late_pages.h"
+#include "ckpt/process/tasks.h"
 
 #define PAGES 1024u
 #define WORDS (PAGE_SIZE / sizeof(uint64_t))

@@ -21,8 +21,8 @@
 #include <sys/wait.h>
 #include <time.h>
 
-#include "ckpt/movable.h"
-#include "common/cgroup.h"
+#include "ckpt/movable/movable.h"
+#include "common/system/cgroup.h"
 
 static char base[3000], group[3100]; /* each child has a group of its own, killed as a whole */
 static int other[2];                 /* a unix pair of the test, outside of the job */

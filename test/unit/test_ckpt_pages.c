@@ -9,13 +9,13 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
-#include "ckpt/image.h"
+#include "ckpt/criu/criu_image.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/memory.h"
-#include "ckpt/page_store.h"
-#include "ckpt/page_sums.h"
-#include "ckpt/rseq.h"
-#include "ckpt/xfer.h"
+#include "ckpt/memory/page_store.h"
+#include "ckpt/memory/page_sums.h"
+#include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/rseq.h"
+#include "ckpt/transfer/transfer.h"
 
 #define AREA (4u << 20)
 

@@ -2,7 +2,7 @@
 /* What counts as a sign of work, by a clock of the test's own. */
 #include "test/unit/harness.h"
 
-#include "ckpt/pulse.h"
+#include "ckpt/criu/criu_progress.h"
 
 #define SECOND 1000000 /* of work */
 

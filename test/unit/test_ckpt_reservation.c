@@ -2,7 +2,7 @@
 /* Moves to one node share its free memory. */
 #include "test/unit/harness.h"
 
-#include "ckpt/reservation.h"
+#include "ckpt/memory/reservation.h"
 
 #define GIB (UINT64_C(1) << 30)
 

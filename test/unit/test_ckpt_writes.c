@@ -12,8 +12,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "ckpt/tasks.h"
-#include "ckpt/writes.h"
+#include "ckpt/memory/written_pages.h"
+#include "ckpt/process/tasks.h"
 
 #define AREA (4u << 20)
 #define FULL 100u /* pages of the area with contents … */

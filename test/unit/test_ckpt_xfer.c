@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <xxhash.h>
 
-#include "ckpt/engine.h"
-#include "ckpt/images.h"
-#include "ckpt/xfer.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/engine/engine.h"
+#include "ckpt/transfer/transfer.h"
 #include "common/fd.h"
 
 struct pair {

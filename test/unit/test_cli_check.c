@@ -2,7 +2,7 @@
 /* What mosixctl check finds in the reports of the nodes. */
 #include "test/unit/harness.h"
 
-#include "cli/check_judge.h"
+#include "cli/ctl/check/judge.h"
 
 #define NODES 3
 

@@ -2,10 +2,10 @@
 /* Asking the daemon: answers, progress, errors, and a daemon that goes away or talks nonsense. */
 #include <pthread.h>
 
-#include "cli/client.h"
+#include "cli/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 #include "test/unit/harness.h"
 
 /* What the other side does after it has read the request. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The search for a program agrees with execvp(). */
-#include "cli/find_program.h"
+#include "cli/run/find_program.h"
 #include "test/unit/harness.h"
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which lines of a makefile become jobs, and what is in the environment of which. */
-#include "cli/make_env.h"
-#include "cli/make_line.h"
+#include "cli/make/environment.h"
+#include "cli/make/recipe_line.h"
 #include "test/unit/harness.h"
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Pictures and keys of mosixctl mon, at 2, 8 and 200 nodes. */
-#include "cli/mon.h"
-#include "cli/screen.h"
+#include "cli/screen/mon.h"
+#include "cli/screen/screen.h"
 #include "common/cleanup.h"
-#include "common/jobid.h"
-#include "policy/facts.h"
+#include "common/job_id.h"
+#include "policy/balance/facts.h"
 #include "test/unit/harness.h"
 #include <locale.h>
 

@@ -6,7 +6,7 @@
 
 #include <curses.h>
 
-#include "cli/screen.h"
+#include "cli/screen/screen.h"
 
 int wgetch(WINDOW *w)
 {

@@ -2,7 +2,7 @@
 /* Changing single settings in mosixd.conf, and the letter that a machine gets that joins. */
 #include "test/unit/harness.h"
 
-#include "cli/setup.h"
+#include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include <sys/stat.h>

@@ -7,7 +7,7 @@
 #include <sys/time.h>
 #include <termios.h>
 
-#include "cli/ufd.h"
+#include "cli/run/user_fd.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "test/unit/harness.h"

@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
-#include "common/cgroup.h"
+#include "common/system/cgroup.h"
 
 static char group[4096];
 static volatile unsigned int *ticks; /* shared: those who run count it up */

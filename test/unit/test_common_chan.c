@@ -7,9 +7,9 @@
 #include <endian.h>
 #include <poll.h>
 
-#include "common/chan.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/channel.h"
 
 #define BODY_MAX (1u << 20)
 #define QUEUE_MAX (3u << 20)

@@ -6,7 +6,7 @@
 
 #include <arpa/inet.h>
 
-#include "common/conf.h"
+#include "common/config/settings.h"
 
 static char *dir;
 

@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <time.h>
 
-#include "common/demand.h"
 #include "common/fd.h"
-#include "common/times.h"
+#include "common/system/cpu_demand.h"
+#include "common/system/task_times.h"
 
 #define SECOND 1000000000ll
 #define MS 1000000ull

@@ -5,8 +5,8 @@
 #include "test/unit/harness.h"
 
 #include "common/err.h"
-#include "common/jobid.h"
-#include "common/preamble.h"
+#include "common/job_id.h"
+#include "common/net/preamble.h"
 
 static void test_sentence(void **state)
 {

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "common/fail.h"
+#include "common/fail_point.h"
 
 /* Not a name of a real one, so that the host's own tests are not disturbed. */
 #define POINT "test/fail-point"

@@ -5,7 +5,7 @@
 #include "test/unit/made_tree.h"
 
 #include "common/fd.h"
-#include "common/limits.h"
+#include "common/system/cgroup_limits.h"
 
 #define GIB (1ull << 30)
 #define MIB (1ull << 20)

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 
 #include "common/cleanup.h"
-#include "common/msg.h"
+#include "common/net/message.h"
 #include "proto/mosix.pb-c.h"
 
 static void test_round_trip(void **state)

@@ -12,7 +12,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/proc.h"
+#include "common/system/proc.h"
 
 static pid_t spawn_named(const char *name)
 {

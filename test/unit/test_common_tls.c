@@ -8,10 +8,10 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
-#include "common/chan.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/stream.h"
+#include "common/net/channel.h"
+#include "common/net/stream.h"
 
 static const uint8_t key_one[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 static const uint8_t key_two[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdeF";

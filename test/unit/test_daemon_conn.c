@@ -7,7 +7,7 @@
 #include <ev.h>
 
 #include "common/fd.h"
-#include "daemon/conn.h"
+#include "daemon/base/connection.h"
 
 #define QUEUE_MAX (8u << 20)
 

@@ -10,14 +10,14 @@
 #include <termios.h>
 #include <time.h>
 
-#include "common/msg.h"
-#include "daemon/balance.h"
-#include "daemon/control.h"
-#include "daemon/decision.h"
-#include "daemon/jobs_priv.h"
-#include "daemon/mosixd.h"
-#include "daemon/node_info.h"
-#include "daemon/process.h"
+#include "common/net/message.h"
+#include "daemon/api/control_socket.h"
+#include "daemon/balance/balance.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/process.h"
+#include "daemon/cluster/node_info.h"
+#include "daemon/home/decision.h"
+#include "daemon/home/jobs_priv.h"
 
 static struct mosixd d = {.config.self = 3};
 static gid_t groups[] = {20, 30};

@@ -2,8 +2,8 @@
 /* OpenMetrics text, and its HTTP server against clients that behave and such that do not. */
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "daemon/metrics_http.h"
-#include "daemon/metrics_write.h"
+#include "daemon/api/metrics_http.h"
+#include "daemon/api/metrics_write.h"
 #include "test/unit/harness.h"
 #include <arpa/inet.h>
 #include <poll.h>

@@ -4,7 +4,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "daemon/mfs_hung.h"
+#include "daemon/mfs/hang_detector.h"
 
 #define LIMIT 30
 

@@ -3,8 +3,8 @@
 #include "test/unit/harness.h"
 
 #include "common/clock.h"
-#include "daemon/mosixd.h"
-#include "daemon/move_priv.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/moves/move_priv.h"
 
 #define SOURCE 2
 #define BEHIND 1000000 /* its clock, in microseconds */

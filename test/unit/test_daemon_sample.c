@@ -4,10 +4,10 @@
  */
 #include "test/unit/made_tree.h"
 
-#include "common/demand.h"
 #include "common/fd.h"
-#include "daemon/sample_node.h"
-#include "daemon/speed.h"
+#include "common/system/cpu_demand.h"
+#include "daemon/sample/machine.h"
+#include "daemon/sample/speed_test.h"
 
 #define SECOND 1000000000ll
 

@@ -4,7 +4,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "daemon/seq.h"
+#include "daemon/home/job_numbers.h"
 
 static char *dir;
 static const char *path;

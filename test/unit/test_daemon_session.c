@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sealed datagrams and their sessions: what is forged, replayed, cut or of another key. */
-#include "daemon/gossip_session.h"
+#include "daemon/cluster/gossip_session.h"
 #include "test/unit/harness.h"
 
 static const uint8_t key[KEY_SIZE] = {1, 2, 3};

@@ -6,9 +6,9 @@
  */
 #include "test/unit/harness.h"
 
-#include "common/cgroup.h"
 #include "common/fd.h"
-#include "daemon/tcp_bytes.h"
+#include "common/system/cgroup.h"
+#include "daemon/sample/tcp_bytes.h"
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <netinet/in.h>

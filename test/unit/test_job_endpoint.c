@@ -18,8 +18,8 @@
 #include <cmocka.h>
 
 #include "common/cleanup.h"
-#include "job/endpoint.h"
-#include "job/fifo.h"
+#include "job/link/endpoint.h"
+#include "job/link/fifo.h"
 #include <cmocka.h>
 #include <errno.h>
 #include <setjmp.h>

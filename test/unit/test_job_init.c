@@ -4,8 +4,8 @@
  */
 #include "test/unit/harness.h"
 
-#include "job/guest_spec.h"
-#include "job/init.h"
+#include "job/container/job_spec.h"
+#include "job/init/init.h"
 
 static const uint32_t groups[] = {4, 27, 100};
 static const char *const argv[] = {"prog", "", "two words", NULL};

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finding the control groups of jobs, here in ordinary directories. */
 #include "common/fd.h"
-#include "common/jobid.h"
-#include "mfsfuse/job_groups.h"
+#include "common/job_id.h"
+#include "mfsfuse/client/job_groups.h"
 #include "test/unit/harness.h"
 #include <stdio.h>
 #include <stdlib.h>

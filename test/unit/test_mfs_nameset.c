@@ -5,7 +5,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "mfsfuse/nameset.h"
+#include "mfsfuse/wire/name_set.h"
 
 static const char *name_of(unsigned int n)
 {

@@ -4,7 +4,7 @@
  */
 #include "test/unit/harness.h"
 
-#include "mfsfuse/wire.h"
+#include "mfsfuse/wire/wire.h"
 
 static struct mfs_fh some_fh(void)
 {

@@ -2,7 +2,7 @@
 /*
  * What jobs cost on nodes.
  */
-#include "policy/cost.h"
+#include "policy/balance/cost.h"
 #include "test/unit/policy_world.h"
 #include <math.h>
 

@@ -2,7 +2,7 @@
 /*
  * Random numbers and the load index: exact sequences and limits.
  */
-#include "policy/load.h"
+#include "policy/balance/load.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
 

@@ -4,8 +4,8 @@
  */
 #include "test/unit/harness.h"
 
-#include "common/chan.h"
-#include "job/link.h"
+#include "common/net/channel.h"
+#include "job/link/link.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
 

@@ -19,8 +19,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/cgroup.h"
 #include "common/fd.h"
+#include "common/system/cgroup.h"
 
 void die(const char *fmt, ...)
 {

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "ckpt/engine.h"
+#include "ckpt/engine/engine.h"
 
 #define COPY_MOUNTS 32
 

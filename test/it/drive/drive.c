@@ -33,14 +33,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ckpt/late_pages.h"
-#include "ckpt/movable.h"
-#include "ckpt/watch.h"
-#include "common/cgroup.h"
-#include "common/fail.h"
+#include "ckpt/memory/late_pages.h"
+#include "ckpt/memory/write_watch.h"
+#include "ckpt/movable/movable.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/preamble.h"
-#include "common/proc.h"
+#include "common/net/preamble.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
 #include "test/it/drive/copy.h"
 
 #define MOVE_MS 60000

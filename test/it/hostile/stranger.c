@@ -20,11 +20,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/chan.h"
 #include "common/cleanup.h"
-#include "common/conf.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/msg.h"
+#include "common/net/channel.h"
+#include "common/net/message.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
 

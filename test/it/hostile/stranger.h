@@ -3,9 +3,9 @@
 #ifndef MOSIX_TEST_IT_HOSTILE_STRANGER_H
 #define MOSIX_TEST_IT_HOSTILE_STRANGER_H
 
-#include "common/key.h"
-#include "common/preamble.h"
-#include "common/stream.h"
+#include "common/net/cluster_key.h"
+#include "common/net/preamble.h"
+#include "common/net/stream.h"
 
 #define STEP_MS 15000
 

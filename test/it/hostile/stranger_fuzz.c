@@ -14,7 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/wire.h"
+#include "mfsfuse/wire/wire.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
 #include "test/it/hostile/stranger.h"

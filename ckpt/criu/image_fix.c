@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes entries; unknown fields and entries that need no change stay as they are. */
+#include "ckpt/criu/image_fix.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/images.pb-c.h"
+#include "ckpt/state/interrupted_calls.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
+
+#define MODE_COMPAT 2u
+#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
+
+struct buffer {
+	uint8_t *data;
+	size_t len, size;
+};
+
+static int buffer_add(struct buffer *b, const void *data, size_t len)
+{
+	if (b->len + len > b->size) {
+		size_t size = (b->len + len) * 2;
+		uint8_t *p = realloc(b->data, size);
+
+		if (!p)
+			return -ENOMEM;
+		b->data = p;
+		b->size = size;
+	}
+	memcpy(b->data + b->len, data, len);
+	b->len += len;
+	return 0;
+}
+
+static int buffer_add_entry(struct buffer *b, const void *data, size_t len)
+{
+	uint32_t size = htole32((uint32_t)len);
+	int r;
+
+	r = buffer_add(b, &size, sizeof(size));
+	return r < 0 ? r : buffer_add(b, data, len);
+}
+
+static bool signal_waits(const Image__SignalQueue *q, uint64_t blocked)
+{
+	for (size_t i = 0; q && i < q->n_signals; i++) {
+		const Image__Siginfo *s = q->signals[i];
+		int32_t signo;
+
+		if (!s->has_siginfo || s->siginfo.len < sizeof(signo))
+			continue;
+		memcpy(&signo, s->siginfo.data, sizeof(signo));
+		if (signo >= 1 && signo <= 64 && !(blocked >> (signo - 1) & 1))
+			return true;
+	}
+	return false;
+}
+
+static bool fix_core(ProtobufCMessage *m, const void *arg)
+{
+	Image__Core *core = (Image__Core *)m;
+	Image__Regs *regs = core->thread_info ? core->thread_info->gpregs : NULL;
+	uint64_t blocked = core->thread_core ? core->thread_core->blk_sigset : 0;
+
+	(void)arg;
+	if (!regs || !regs->has_ax || !regs->has_orig_ax || !regs->has_ip)
+		return false;
+	if (regs->has_mode && regs->mode == MODE_COMPAT)
+		return false;
+	if (regs->ax != (uint64_t)-EINTR || !call_is_restartable(regs->orig_ax))
+		return false;
+	if (core->thread_core && signal_waits(core->thread_core->signals_p, blocked))
+		return false;
+	if (core->tc && signal_waits(core->tc->signals_s, blocked))
+		return false;
+	regs->ax = regs->orig_ax;
+	regs->ip -= SYSCALL_INSN;
+	return true;
+}
+
+static bool fix_timer(Image__Timerfd *t)
+{
+	if (!t || !t->ticks || t->vsec || t->vnsec || (!t->isec && !t->insec))
+		return false;
+	t->has_vsec = t->has_vnsec = 1;
+	t->vsec = t->isec;
+	t->vnsec = t->insec;
+	return true;
+}
+
+static bool accept_file(Image__RegFile *f, const struct image_names *names)
+{
+	bool keeps_size;
+
+	if (!names || !f || !f->name)
+		return false;
+	keeps_size = f->has_size && f->n_build_id && names->checks_programs;
+	if ((f->has_size == keeps_size && !f->has_mode) || !names->is_known(names->arg, f->name))
+		return false;
+	f->has_size = keeps_size;
+	f->has_mode = false;
+	return true;
+}
+
+/* criu would remove whatever socket has the name now. */
+static bool drop_name(Image__UnixSocket *s)
+{
+	if (!s || !s->deleted || !s->name.len)
+		return false;
+	s->name.len = 0;
+	s->has_deleted = false;
+	return true;
+}
+
+static bool fix_file(ProtobufCMessage *m, const void *arg)
+{
+	Image__File *f = (Image__File *)m;
+	bool timer = fix_timer(f->tfd), file = accept_file(f->reg, arg), name = drop_name(f->usk);
+
+	return timer || file || name;
+}
+
+struct fix {
+	bool (*fn)(ProtobufCMessage *m, const void *arg);
+	const void *arg;
+};
+
+/* Appends the entry, changed if it has to be. 1 = changed, 0, or negative. */
+static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
+		     const uint8_t *entry, size_t len, struct buffer *out)
+{
+	_cleanup_free_ uint8_t *packed = NULL;
+	ProtobufCMessage *m;
+	size_t packed_len;
+	int r;
+
+	if (len > CHAN_FRAME_MAX)
+		return buffer_add_entry(out, entry, len); /* as full of signals as a queue can be */
+	m = msg_unpack(d, entry, len);
+	if (!m)
+		return -EBADMSG;
+	if (!fix->fn(m, fix->arg)) {
+		msg_free(m);
+		return buffer_add_entry(out, entry, len);
+	}
+	r = msg_pack(m, &packed, &packed_len);
+	msg_free(m);
+	if (r == 0)
+		r = buffer_add_entry(out, packed, packed_len);
+	return r < 0 ? r : 1;
+}
+
+static int fix_entries(const ProtobufCMessageDescriptor *d, const struct fix *fix,
+		       const uint8_t *img, size_t len, struct buffer *out)
+{
+	size_t pos = IMAGE_HEADER, size;
+	const uint8_t *entry;
+	int r, changed = 0;
+
+	r = buffer_add(out, img, IMAGE_HEADER);
+	while (r >= 0 && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
+		r = fix_entry(d, fix, entry, size, out);
+		changed += r > 0;
+	}
+	return r < 0 ? r : changed;
+}
+
+static int fix_image(uint32_t magic, const ProtobufCMessageDescriptor *d, const struct fix *fix,
+		     const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
+{
+	struct buffer out = {0};
+	int r;
+
+	if (len > IMAGE_FIX_MAX)
+		return -EFBIG;
+	r = image_check(img, len, magic);
+	if (r < 0)
+		return r;
+	r = fix_entries(d, fix, img, len, &out);
+	if (r <= 0) {
+		free(out.data);
+		return r;
+	}
+	*ret = out.data;
+	*ret_len = out.len;
+	return r;
+}
+
+int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
+{
+	static const struct fix fix = {fix_core, NULL};
+
+	return fix_image(IMAGE_MAGIC_CORE, &image__core__descriptor, &fix, img, len, ret, ret_len);
+}
+
+int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,
+		    size_t *ret_len)
+{
+	const struct fix fix = {fix_file, names};
+
+	return fix_image(IMAGE_MAGIC_FILES, &image__file__descriptor, &fix, img, len, ret, ret_len);
+}
+
+/* An entry that is too long to be unpacked counts as an inotify instance with thousands of watches.
+ */
+static int is_inotify(const uint8_t *entry, size_t len)
+{
+	_cleanup_(msg_freep) Image__File *f =
+		len > CHAN_FRAME_MAX ? NULL : msg_unpack(&image__file__descriptor, entry, len);
+
+	if (!f)
+		return len > CHAN_FRAME_MAX ? 1 : -EBADMSG;
+	return f->has_type && f->type == IMAGE_FILE_INOTIFY;
+}
+
+int image_has_inotify(const uint8_t *img, size_t len)
+{
+	size_t pos = IMAGE_HEADER, size;
+	const uint8_t *entry;
+	int r = image_check(img, len, IMAGE_MAGIC_FILES), found = 0;
+
+	while (r == 0 && !found && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
+		found = is_inotify(entry, size);
+		r = 0;
+	}
+	return r < 0 ? r : found;
+}
+
+/* ------------------------------------------------------------------ locks */
+
+int image_add_locks(const uint8_t *img, size_t len, const ProtobufCBinaryData *entries,
+		    size_t count, uint8_t **ret, size_t *ret_len)
+{
+	const uint32_t head[2] = {htole32(IMAGE_MAGIC_COMMON), htole32(IMAGE_MAGIC_FILE_LOCKS)};
+	struct buffer b = {0};
+	int r;
+
+	r = len ? image_check(img, len, IMAGE_MAGIC_FILE_LOCKS) : 0;
+	if (r == 0)
+		r = len ? buffer_add(&b, img, len) : buffer_add(&b, head, sizeof(head));
+	for (size_t i = 0; r == 0 && i < count; i++)
+		r = buffer_add_entry(&b, entries[i].data, entries[i].len);
+	if (r < 0) {
+		free(b.data);
+		return r;
+	}
+	*ret = b.data;
+	*ret_len = b.len;
+	return 0;
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Turns the guest's calls into messages for the worker. */
+#include <errno.h>
+
+#include "ckpt/checkpoint/rights.h"
+#include "ckpt/engine/engine_priv.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/preamble.h"
+
+#define GIVE_UP_MS 500
+
+static ProtobufCBinaryData bytes(const void *data, size_t len)
+{
+	return (ProtobufCBinaryData){.len = len, .data = (uint8_t *)(uintptr_t)data};
+}
+
+static char *str(const char *s)
+{
+	return (char *)(uintptr_t)s;
+}
+
+static void mounts_to(const struct engine_mount *m, size_t n, Worker__Mount *to,
+		      Worker__Mount **list)
+{
+	for (size_t i = 0; i < n; i++) {
+		worker__mount__init(&to[i]);
+		to[i].key = str(m[i].key);
+		to[i].mountpoint = str(m[i].mountpoint);
+		to[i].source = str(m[i].source);
+		to[i].has_of_home = true;
+		to[i].of_home = m[i].of_home;
+		list[i] = &to[i];
+	}
+}
+
+/* The list, and behind it the messages. free() it. */
+static Worker__Wait **waits_to(const struct call_waits *w, size_t *ret_count)
+{
+	size_t n = w->count < ENGINE_WAITS_MAX ? w->count : ENGINE_WAITS_MAX;
+	Worker__Wait **list = malloc(n * (sizeof(*list) + sizeof(**list)) + 1);
+	Worker__Wait *to = list ? (Worker__Wait *)(void *)(list + n) : NULL;
+
+	for (size_t i = 0; to && i < n; i++) {
+		worker__wait__init(&to[i]);
+		to[i].has_tid = to[i].has_usec = true;
+		to[i].tid = w->list[i].tid;
+		to[i].usec = w->list[i].usec;
+		list[i] = &to[i];
+	}
+	*ret_count = list ? n : 0;
+	return list;
+}
+
+/* Which job, and where it goes. @mounts and @list are room for its mounts. */
+static void dump_to(const struct engine_dump *d, Worker__Dump *ret, Worker__Mount *mounts,
+		    Worker__Mount **list)
+{
+	worker__dump__init(ret);
+	mounts_to(d->mounts, d->mount_count, mounts, list);
+	ret->mounts = list;
+	ret->n_mounts = d->mount_count;
+	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
+	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
+	ret->init = d->init;
+	ret->cgroup = str(d->cgroup);
+	ret->address = str(d->address);
+	ret->port = d->port;
+	ret->token = bytes(d->token, PREAMBLE_TOKEN);
+	ret->key = bytes(d->key, ENGINE_KEY_SIZE);
+}
+
+int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
+{
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
+	Worker__Dump m;
+
+	if (d->mount_count > ENGINE_MOUNTS_MAX)
+		return -E2BIG;
+	dump_to(d, &m, mounts, list);
+	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
+	m.stream_version = d->stream_version;
+	m.copy = memory;
+	m.has_urgent = m.urgent = d->urgent;
+	m.bandwidth = d->bandwidth;
+	m.downtime = d->downtime;
+	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store : -1);
+}
+
+int engine_watch(struct engine *en, pid_t pid, int uffd)
+{
+	Worker__Watch m = WORKER__WATCH__INIT;
+
+	m.has_pid = true;
+	m.pid = pid;
+	return engine_command(en, WORKER_WATCH, &m.base, uffd);
+}
+
+int engine_paused(struct engine *en, bool ok)
+{
+	Worker__Paused m = WORKER__PAUSED__INIT;
+
+	m.has_ok = true;
+	m.ok = ok;
+	return engine_command(en, WORKER_PAUSED, &m.base, -1);
+}
+
+int engine_dump(struct engine *en, const struct engine_dump *d)
+{
+	_cleanup_free_ Worker__Wait **waits = NULL;
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
+	Worker__Dump m;
+
+	if (d->mount_count > ENGINE_MOUNTS_MAX || d->state_len > ENGINE_STATE_MAX)
+		return -E2BIG;
+	dump_to(d, &m, mounts, list);
+	m.external_ttys = (char **)(uintptr_t)d->external_ttys;
+	m.n_external_ttys = d->external_tty_count;
+	m.has_state = true;
+	m.state = bytes(d->state, d->state_len);
+	if (d->waits)
+		m.waits = waits = waits_to(d->waits, &m.n_waits);
+	return engine_command(en, WORKER_DUMP, &m.base, -1);
+}
+
+int engine_decide(struct engine *en, bool commit)
+{
+	Worker__Decide m = WORKER__DECIDE__INIT;
+
+	m.has_commit = true;
+	m.commit = commit;
+	return engine_command(en, WORKER_DECIDE, &m.base, -1);
+}
+
+void engine_give_up(struct engine *en, const char *why)
+{
+	Worker__Decide m = WORKER__DECIDE__INIT;
+
+	m.has_commit = true;
+	m.text = str(why);
+	if (engine_command(en, WORKER_DECIDE, &m.base, -1) == 0 &&
+	    chan_flush(en->chan, GIVE_UP_MS) == 0)
+		engine_wait_worker(en, GIVE_UP_MS);
+}
+
+int engine_recv(struct engine *en, int bulk, const uint8_t *key)
+{
+	_cleanup_fd_ int fd = bulk;
+	Worker__Recv m = WORKER__RECV__INIT;
+
+	m.has_key = key != NULL;
+	m.key = bytes(key, ENGINE_KEY_SIZE);
+	return engine_command(en, WORKER_RECV, &m.base, fd);
+}
+
+static int send_inherit(struct engine *en, const struct engine_inherit *in)
+{
+	Worker__Inherit m = WORKER__INHERIT__INIT;
+
+	m.key = str(in->key);
+	return engine_command(en, WORKER_INHERIT, &m.base, in->fd);
+}
+
+int engine_restore(struct engine *en, const struct engine_restore *r)
+{
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
+	Worker__Restore m = WORKER__RESTORE__INIT;
+	int err = 0;
+
+	if (r->mount_count > ENGINE_MOUNTS_MAX || r->inherit_count > ENGINE_INHERIT_MAX)
+		return -E2BIG;
+	en->restore = *r;
+	for (size_t i = 0; err == 0 && i < r->inherit_count; i++)
+		err = send_inherit(en, &r->inherit[i]);
+	if (err < 0)
+		return err;
+	mounts_to(r->mounts, r->mount_count, mounts, list);
+	m.root = str(r->root);
+	m.cgroup = str(r->cgroup);
+	m.has_late = m.late = true;
+	if (r->user) {
+		m.has_uid = m.has_gid = true;
+		m.uid = r->user->uid;
+		m.gid = r->user->gid;
+		m.groups = (uint32_t *)(uintptr_t)r->user->groups;
+		m.n_groups = r->user->group_count;
+	}
+	m.mounts = list;
+	m.n_mounts = r->mount_count;
+	return engine_command(en, WORKER_RESTORE, &m.base, -1);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Where helpers are. */
+#include "ckpt/engine/program_paths.h"
+
+#include <stdlib.h>
+
+const char *spawn_dir(void)
+{
+	const char *dir = secure_getenv("MOSIX_LIBEXECDIR");
+
+	return dir ? dir : MOSIX_LIBEXECDIR;
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An incomplete entry is the last one. */
+#include "ckpt/memory/late_list.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ckpt/memory/late_pages.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+static int begin(struct late_list *l, int uffd)
+{
+	struct late_process *p = reallocarray(l->list, l->count + 1, sizeof(*p));
+
+	if (!p)
+		return -ENOMEM;
+	l->list = p;
+	p[l->count++] = (struct late_process){uffd, -1, {0}};
+	return 0;
+}
+
+int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len)
+{
+	_cleanup_fd_ int own = fd;
+	const size_t n = len / sizeof(struct range);
+	struct late_process *p = l->count ? &l->list[l->count - 1] : NULL;
+	int r;
+
+	if (!len) {
+		r = begin(l, own);
+		own = r == 0 ? -1 : own;
+		return r;
+	}
+	if (!p || p->map.list)
+		return -EPROTO;
+	p->map = (struct ranges){malloc(len), n, n};
+	if (!p->map.list)
+		return -ENOMEM;
+	memcpy(p->map.list, data, n * sizeof(struct range));
+	p->store = steal_fd(&own);
+	return 0;
+}
+
+int late_list_give(struct late_list *l, struct late_pages *to)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < l->count; i++) {
+		struct late_process *p = &l->list[i];
+
+		r = late_pages_add(to, steal_fd(&p->uffd), steal_fd(&p->store), &p->map);
+	}
+	return r;
+}
+
+void late_list_done(struct late_list *l)
+{
+	for (size_t i = 0; i < l->count; i++) {
+		fd_close(l->list[i].uffd);
+		fd_close(l->list[i].store);
+		ranges_done(&l->list[i].map);
+	}
+	free(l->list);
+	*l = (struct late_list){0};
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads maps, pagemap and smaps_rollup of a process. */
+#include "ckpt/memory/private_memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "ckpt/memory/pagemap.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+#include "common/system/proc_maps.h"
+
+#define REGIONS 1024
+#define ENTRIES 4096u /* of /proc/PID/pagemap that are read at a time */
+#define ENTRY_EXCLUSIVE (UINT64_C(1) << 56)
+
+static int append(struct ranges *r, uint64_t start, uint64_t end)
+{
+	struct range *list;
+
+	if (r->count == r->size) {
+		size_t size = r->size ? r->size * 2 : 64;
+
+		list = reallocarray(r->list, size, sizeof(*list));
+		if (!list)
+			return -ENOMEM;
+		r->list = list;
+		r->size = size;
+	}
+	r->list[r->count++] = (struct range){start, end};
+	return 0;
+}
+
+int ranges_add(struct ranges *r, uint64_t start, uint64_t end)
+{
+	if (!r->count || r->list[r->count - 1].end != start)
+		return append(r, start, end);
+	r->list[r->count - 1].end = end;
+	return 0;
+}
+
+int ranges_copy(struct ranges *ret, const struct ranges *from)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < from->count; i++)
+		r = ranges_add(ret, from->list[i].start, from->list[i].end);
+	return r;
+}
+
+static int by_start(const void *a, const void *b)
+{
+	const struct range *x = a, *y = b;
+
+	return x->start < y->start ? -1 : x->start > y->start;
+}
+
+void ranges_sort(struct ranges *r)
+{
+	size_t last = 0;
+
+	if (!r->count)
+		return;
+	qsort(r->list, r->count, sizeof(*r->list), by_start);
+	for (size_t i = 1; i < r->count; i++) {
+		if (r->list[i].start > r->list[last].end)
+			r->list[++last] = r->list[i];
+		else if (r->list[i].end > r->list[last].end)
+			r->list[last].end = r->list[i].end;
+	}
+	r->count = last + 1;
+}
+
+int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
+		 struct ranges *ret_rest)
+{
+	size_t k = 0;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < a->count; i++) {
+		const uint64_t end = a->list[i].end;
+
+		for (uint64_t at = a->list[i].start, next; r == 0 && at < end; at = next) {
+			while (k < b->count && b->list[k].end <= at)
+				k++;
+			if (k == b->count || b->list[k].start >= end) {
+				next = end;
+				r = ranges_add(ret_rest, at, next);
+			} else if (b->list[k].start > at) {
+				next = b->list[k].start;
+				r = ranges_add(ret_rest, at, next);
+			} else {
+				next = b->list[k].end < end ? b->list[k].end : end;
+				r = ranges_add(ret_both, at, next);
+			}
+		}
+	}
+	return r;
+}
+
+uint64_t ranges_bytes(const struct ranges *r)
+{
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < r->count; i++)
+		n += r->list[i].end - r->list[i].start;
+	return n;
+}
+
+void ranges_done(struct ranges *r)
+{
+	free(r->list);
+	*r = (struct ranges){0};
+}
+
+bool memory_is_aio_ring(const struct proc_mapping *m)
+{
+	return strncmp(m->name, "/[aio]", strlen("/[aio]")) == 0;
+}
+
+static int add_area(void *arg, const struct proc_mapping *m)
+{
+	struct areas *a = arg;
+
+	if (memory_is_aio_ring(m))
+		return 1;
+	/* [vdso] and the like belong to the kernel. */
+	if (m->shared || m->end - m->start < MEMORY_AREA_MIN || strncmp(m->name, "[v", 2) == 0)
+		return 0;
+	if (!m->dev)
+		return append(&a->anonymous, m->start, m->end);
+	return m->writable ? append(&a->of_files, m->start, m->end) : 0;
+}
+
+int memory_areas(pid_t pid, struct areas *ret)
+{
+	const int r = proc_maps_each(pid, add_area, ret);
+
+	if (r)
+		areas_done(ret);
+	return r < 0 ? r : 0;
+}
+
+void areas_done(struct areas *a)
+{
+	ranges_done(&a->anonymous);
+	ranges_done(&a->of_files);
+}
+
+/* Pages in memory or swapped out that have none of the properties @without. */
+static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t without,
+		      struct ranges *ret)
+{
+	struct page_region regions[REGIONS];
+	int r = 0;
+
+	while (r == 0 && start < end) {
+		struct pm_scan_arg scan = {
+			.size = sizeof(scan),
+			.start = start,
+			.end = end,
+			.vec = (uintptr_t)regions,
+			.vec_len = REGIONS,
+			.category_inverted = without,
+			.category_mask = without,
+			.category_anyof_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
+			.return_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
+		};
+		int n = pagemap_scan(pagemap, &scan);
+
+		if (n < 0)
+			return -errno;
+		for (int i = 0; r == 0 && i < n; i++)
+			r = ranges_add(ret, regions[i].start, regions[i].end);
+		start = scan.walk_end;
+	}
+	return r;
+}
+
+/* To ask for PAGE_IS_FILE would slow the scan down. */
+int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
+{
+	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO, ret);
+}
+
+int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < areas->count; i++)
+		r = memory_pages(pagemap, areas->list[i].start, areas->list[i].end, ret);
+	return r;
+}
+
+int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < areas->count; i++)
+		r = find_pages(pagemap, areas->list[i].start, areas->list[i].end,
+			       PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
+	return r;
+}
+
+static int add_exclusive(int pagemap, const struct range *range, struct ranges *ret)
+{
+	uint64_t entries[ENTRIES];
+	int r = 0;
+
+	for (uint64_t at = range->start; r == 0 && at < range->end;) {
+		const size_t count = MIN((range->end - at) / PAGE_SIZE, ENTRIES);
+		const ssize_t n = pread(pagemap, entries, count * sizeof(*entries),
+					(off_t)(at / PAGE_SIZE * sizeof(*entries)));
+
+		if (n <= 0)
+			return n < 0 ? -errno : -ESRCH;
+		for (size_t i = 0; r == 0 && i < (size_t)n / sizeof(*entries); i++, at += PAGE_SIZE)
+			if (entries[i] & ENTRY_EXCLUSIVE)
+				r = ranges_add(ret, at, at + PAGE_SIZE);
+	}
+	return r;
+}
+
+int memory_keep_exclusive(int pagemap, struct ranges *pages)
+{
+	struct ranges exclusive = {0};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < pages->count; i++)
+		r = add_exclusive(pagemap, &pages->list[i], &exclusive);
+	ranges_done(pages);
+	*pages = exclusive;
+	return r;
+}
+
+int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
+{
+	return find_pages(pagemap, start, end, 0, ret);
+}
+
+int memory_wiped(pid_t pid, struct ranges *ret)
+{
+	_cleanup_file_ FILE *f = NULL;
+	struct range area = {0}, next;
+	char path[32], line[8192];
+	int r = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/smaps", (int)pid);
+	f = fopen(path, "re");
+	if (!f)
+		return -errno;
+	while (r == 0 && fgets(line, sizeof(line), f)) {
+		/* Lines such as "Anonymous:" begin with a hexadecimal digit, too. */
+		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &next.start, &next.end) == 2)
+			area = next;
+		if (strncmp(line, "VmFlags:", 8) == 0 && strstr(line, " wf"))
+			r = ranges_add(ret, area.start, area.end);
+	}
+	return r;
+}
+
+static uint64_t number_of(const char *text, const char *name)
+{
+	const char *p = strstr(text, name);
+
+	return p ? strtoull(p + strlen(name), NULL, 10) : 0;
+}
+
+uint64_t memory_share(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (proc_read(pid, "smaps_rollup", &text) < 0)
+		return 0;
+	return (number_of(text, "\nPss_Anon:") + number_of(text, "\nPss_Shmem:") +
+		number_of(text, "\nSwapPss:"))
+	       << 10;
+}
+
+bool memory_is_shared(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (proc_read(pid, "smaps_rollup", &text) < 0)
+		return true;
+	/* The share of this process in its pages, against all of them. */
+	return number_of(text, "\nPss_Anon:") < number_of(text, "\nAnonymous:") / 10 * 9;
+}

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the areas in /proc/PID/maps, and their pages by SEEK_DATA in /proc/PID/map_files. */
+#include "ckpt/memory/shared_memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+struct file {
+	struct hidden_owner id;
+	pid_t carrier;    /* 0: none yet */
+	uint64_t covered; /* the areas end at this offset */
+	/* criu compares a private copy with the file's page, which must then be there. */
+	bool mapped_privately;
+	UT_hash_handle hh;
+};
+
+struct search {
+	dev_t kernel_dev, shm_dev;
+	struct file *files;
+	struct shared_areas *areas;
+};
+
+/* The device on which the kernel keeps all shared memory that has no path. */
+static dev_t kernel_device(void)
+{
+	_cleanup_fd_ int fd = memfd_create("probe", MFD_CLOEXEC);
+	struct stat st;
+
+	return fstat(fd, &st) == 0 ? st.st_dev : 0;
+}
+
+/* Adds the file if it is new. NULL: no memory. */
+static struct file *find_file(struct search *s, struct hidden_owner id)
+{
+	struct file *f;
+
+	HASH_FIND(hh, s->files, &id, sizeof(id), f);
+	if (f)
+		return f;
+	f = calloc(1, sizeof(*f));
+	if (!f)
+		return NULL;
+	f->id = id;
+	HASH_ADD(hh, s->files, id, sizeof(f->id), f);
+	if (f->hh.tbl)
+		return f;
+	free(f);
+	return NULL;
+}
+
+static int add_area(struct shared_areas *areas, const struct proc_mapping *m, struct file *f)
+{
+	if (areas->count == areas->size) {
+		const size_t size = areas->size ? areas->size * 2 : 16;
+		struct shared_area *list = reallocarray(areas->list, size, sizeof(*list));
+
+		if (!list)
+			return -ENOMEM;
+		areas->list = list;
+		areas->size = size;
+	}
+	areas->list[areas->count] = (struct shared_area){*m, f->id};
+	areas->list[areas->count++].mapping.name = NULL;
+	f->carrier = m->pid;
+	f->covered = m->offset + (m->end - m->start);
+	return 0;
+}
+
+/* Returns 1 if asynchronous I/O keeps all shared memory of the job out of the rounds. */
+static int look_at_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct search *s = arg;
+	struct file *f;
+
+	if (memory_is_aio_ring(m))
+		return 1;
+	if (!m->dev || (m->dev != s->kernel_dev && m->dev != s->shm_dev))
+		return 0;
+	f = find_file(s, hidden_file(m->dev, m->inode, m->name));
+	if (!f)
+		return -ENOMEM;
+	f->mapped_privately |= !m->shared;
+	if (!m->shared || !m->writable || m->end - m->start < MEMORY_AREA_MIN ||
+	    (f->carrier && f->carrier != m->pid) || m->offset < f->covered)
+		return 0;
+	return add_area(s->areas, m, f);
+}
+
+static void drop_privately_mapped(struct search *s)
+{
+	struct shared_areas *areas = s->areas;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < areas->count; i++) {
+		const struct file *f = find_file(s, areas->list[i].file);
+
+		if (f && !f->mapped_privately)
+			areas->list[kept++] = areas->list[i];
+	}
+	areas->count = kept;
+}
+
+int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, dev_t shm_dev)
+{
+	struct search s = {.kernel_dev = kernel_device(), .shm_dev = shm_dev, .areas = areas};
+	struct file *f, *next;
+	int r = 0;
+
+	areas->count = 0;
+	for (int i = 0; (r == 0 || r == -ESRCH) && i < count; i++)
+		r = proc_maps_each(pids[i], look_at_mapping, &s);
+	if (r == 1)
+		areas->count = 0;
+	drop_privately_mapped(&s);
+	HASH_ITER (hh, s.files, f, next) {
+		HASH_DEL(s.files, f);
+		free(f);
+	}
+	return r < 0 && r != -ESRCH ? r : 0;
+}
+
+void shared_areas_done(struct shared_areas *areas)
+{
+	free(areas->list);
+	*areas = (struct shared_areas){0};
+}
+
+/* The job runs, and may have mapped something else there: root must not open just anything. */
+static int open_file(const struct proc_mapping *m)
+{
+	char path[PROC_MAPS_LINK_MAX];
+	_cleanup_fd_ int found = -1;
+	struct stat st;
+
+	proc_maps_link(m, path);
+	found = open(path, O_PATH | O_CLOEXEC);
+	if (found < 0 || fstat(found, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != m->dev ||
+	    st.st_ino != m->inode)
+		return -1;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", found);
+	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+/* The search for a hole goes on beyond the area, so the next areas of the file use its result. */
+static off_t find_hole(int fd, off_t data, struct hidden_owner file, struct shared_extent *known)
+{
+	if (!hidden_is_same(known->file, file) || data < known->start || data >= known->end)
+		*known = (struct shared_extent){file, data, lseek(fd, data, SEEK_HOLE)};
+	return known->end;
+}
+
+int shared_area_pages(const struct shared_area *a, struct shared_extent *known, struct ranges *ret)
+{
+	const struct proc_mapping *m = &a->mapping;
+	const off_t end = (off_t)(m->offset + (m->end - m->start));
+	const uint64_t base = m->start - m->offset;
+	_cleanup_fd_ int fd = open_file(m);
+	int r = 0;
+
+	for (off_t at = (off_t)m->offset; r == 0 && fd >= 0 && at < end;) {
+		const off_t data = lseek(fd, at, SEEK_DATA);
+		const off_t hole = data < 0 ? -1 : find_hole(fd, data, a->file, known);
+
+		at = MIN(hole, end) / PAGE_SIZE * PAGE_SIZE;
+		if (hole < 0 || at <= data)
+			break;
+		r = ranges_add(ret, base + (uint64_t)data, base + (uint64_t)at);
+	}
+	return r;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Estimates how fast a running job changes its memory. That decides how long a live move stops it.
+ */
+#ifndef MOSIX_CKPT_MEMORY_WRITE_RATE_H
+#define MOSIX_CKPT_MEMORY_WRITE_RATE_H
+
+#include <stdint.h>
+
+struct write_rate {
+	uint64_t copyable; /* bytes that a move can copy while the job runs */
+	uint64_t written;  /* bytes of these that change within a second */
+};
+
+/* Takes a second, or as long as a process of the job keeps its memory map locked. 0 or negative. */
+int write_rate_measure(const char *cgroup, struct write_rate *ret);
+
+#endif

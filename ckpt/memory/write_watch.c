@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Freezes the job, holds the threads of its large processes by ptrace, and thaws the others. */
+#include "ckpt/memory/write_watch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/userfaultfd.h>
+#include <stdlib.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/engine/engine.h"
+#include "ckpt/process/inject.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+
+/* A job that does not stand still by then waits for a disk or another node: it is left alone. */
+#define PAUSE_MS 100
+/* The contents of smaller processes are compared as fast. */
+#define LARGE ((uint64_t)TEST_NUMBER("ckpt/watched-kib", 16384) << 10)
+#define PROCESSES_MAX 64u
+#define THREADS_MAX 500u /* of a process: each takes about 50 us */
+
+struct held {
+	pid_t pid;
+	struct thread_stops threads;
+};
+
+struct watch {
+	struct held list[PROCESSES_MAX];
+	size_t count;
+};
+
+/* ------------------------------------------------------------------ which processes */
+
+bool watch_is_large(pid_t pid)
+{
+	return tasks_memory(pid) >= LARGE;
+}
+
+/* @only: 0 = all large ones. */
+static int choose(struct watch *w, const char *cgroup, pid_t only)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	int n = tasks_list(cgroup, &list);
+
+	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
+		if (only ? list[i] == only : watch_is_large(list[i]))
+			w->list[w->count++].pid = list[i];
+	}
+	return n < 0 ? n : 0;
+}
+
+/* ------------------------------------------------------------------ the descriptor */
+
+static int hold_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct thread_stops *s = arg;
+	struct proc_stat st;
+	int r = proc_stat(tid, &st);
+
+	(void)pid;
+	if (r < 0)
+		return r == -ESRCH ? 0 : r;
+	/* It waits for its vfork() to end, and counts as frozen. */
+	if (st.state == 'D')
+		return -EBUSY;
+	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
+}
+
+static void hold(struct held *h)
+{
+	if (tasks_each_of(h->pid, hold_thread, &h->threads) == 0)
+		return;
+	(void)thread_stops_release(&h->threads);
+	h->pid = 0;
+}
+
+/* The process has the descriptor for a moment. */
+static int open_in(pid_t pid)
+{
+	const long flags = O_CLOEXEC | O_NONBLOCK | UFFD_USER_MODE_ONLY;
+	struct injection in;
+	int fd;
+
+	if (inject_begin(&in, pid, pid, PTRACE_O_EXITKILL) < 0)
+		return -ENOTSUP;
+	fd = inject_take_fd(&in, pid, inject_call(&in, SYS_userfaultfd, flags, 0, 0, 0));
+	(void)inject_end(&in);
+	return fd;
+}
+
+static void open_one(struct engine *en, const struct held *h)
+{
+	_cleanup_fd_ int fd = h->pid ? open_in(h->pid) : -1;
+
+	if (fd >= 0)
+		(void)engine_watch(en, h->pid, fd);
+}
+
+static void watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
+			    pid_t only)
+{
+	struct watch w = {0};
+
+	if (choose(&w, cgroup, only) < 0 || !w.count)
+		return;
+	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0) {
+		(void)calls_thaw(cgroup, waits);
+		return;
+	}
+	(void)calls_repair(cgroup, waits);
+	for (size_t i = 0; i < w.count; i++)
+		hold(&w.list[i]);
+	(void)cgroup_thaw(cgroup);
+	waits->thawed_ms = clock_ms();
+	for (size_t i = 0; i < w.count; i++) {
+		open_one(en, &w.list[i]);
+		(void)thread_stops_release(&w.list[i].threads);
+	}
+}
+
+void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
+{
+	watch_processes(en, cgroup, waits, 0);
+}
+
+/* ------------------------------------------------------------------ pauses */
+
+void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits, pid_t unwatched)
+{
+	if (unwatched)
+		watch_processes(en, cgroup, waits, unwatched);
+	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
+}
+
+int watch_go_on(const char *cgroup, struct call_waits *waits)
+{
+	return calls_thaw(cgroup, waits);
+}

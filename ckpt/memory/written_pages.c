@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* userfaultfd(2) in its asynchronous mode, and PAGEMAP_SCAN. */
+#include "ckpt/memory/written_pages.h"
+
+#include <errno.h>
+#include <linux/userfaultfd.h>
+#include <sys/ioctl.h>
+
+#include "ckpt/memory/pagemap.h"
+
+#define REGIONS 1024
+
+int writes_begin(int uffd)
+{
+	struct uffdio_api api = {.api = UFFD_API, .features = UFFD_FEATURE_WP_ASYNC};
+
+	return ioctl(uffd, UFFDIO_API, &api) < 0 ? -errno : 0;
+}
+
+/* Watches a mapping that is new or was moved. Moved pages
+ * can bring old protection along (before Linux 6.13): they lose it. To protect them anew here would
+ * leave marks in empty places, which count as pages. */
+static int watch(int uffd, const struct range *mapping)
+{
+	const struct uffdio_range range = {mapping->start, mapping->end - mapping->start};
+	struct uffdio_register reg = {.range = range, .mode = UFFDIO_REGISTER_MODE_WP};
+	struct uffdio_writeprotect none = {.range = range};
+
+	if (ioctl(uffd, UFFDIO_REGISTER, &reg) < 0 || ioctl(uffd, UFFDIO_WRITEPROTECT, &none) < 0)
+		return -errno;
+	return 0;
+}
+
+/* Adds the written pages to @ret. Without @ret_all it protects them again. */
+static int scan(int pagemap, uint64_t *at, uint64_t end, struct ranges *ret, struct ranges *ret_all)
+{
+	struct page_region regions[REGIONS];
+	struct pm_scan_arg scan = {
+		.size = sizeof(scan),
+		.flags = PM_SCAN_CHECK_WPASYNC | (ret_all ? 0 : PM_SCAN_WP_MATCHING),
+		.start = *at,
+		.end = end,
+		.vec = (uintptr_t)regions,
+		.vec_len = REGIONS,
+		.category_inverted = PAGE_IS_PFNZERO,
+		.category_mask = PAGE_IS_PFNZERO | (ret_all ? 0 : PAGE_IS_WRITTEN),
+		.category_anyof_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED,
+		.return_mask = PAGE_IS_PRESENT | PAGE_IS_SWAPPED | PAGE_IS_WRITTEN,
+	};
+	int n = pagemap_scan(pagemap, &scan), r = 0;
+
+	if (n < 0)
+		return -errno;
+	for (int i = 0; r == 0 && i < n; i++) {
+		if (regions[i].categories & PAGE_IS_WRITTEN)
+			r = ranges_add(ret, regions[i].start, regions[i].end);
+		if (r == 0 && ret_all)
+			r = ranges_add(ret_all, regions[i].start, regions[i].end);
+	}
+	*at = scan.walk_end;
+	return r;
+}
+
+/* -EPERM: the mapping is not watched. */
+static int scan_all(int pagemap, const struct range *mapping, struct ranges *ret,
+		    struct ranges *ret_all)
+{
+	uint64_t at = mapping->start;
+	int r = 0;
+
+	while (r == 0 && at < mapping->end)
+		r = scan(pagemap, &at, mapping->end, ret, ret_all);
+	return r;
+}
+
+static int find_in(int uffd, int pagemap, const struct range *mapping, struct ranges *ret)
+{
+	int r = scan_all(pagemap, mapping, ret, NULL);
+
+	if (r != -EPERM)
+		return r;
+	r = watch(uffd, mapping);
+	if (r == 0)
+		return scan_all(pagemap, mapping, ret, NULL);
+	/* The memory of @uffd is gone: the process has executed another program. */
+	if (r == -ENOMEM)
+		return -ESRCH;
+	/* A mapping that cannot be watched counts as written each time. */
+	return memory_pages(pagemap, mapping->start, mapping->end, ret);
+}
+
+int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < mappings->count; i++)
+		r = find_in(uffd, pagemap, &mappings->list[i], ret);
+	return r;
+}
+
+static int find_last_in(int pagemap, const struct range *mapping, struct ranges *ret,
+			struct ranges *ret_all)
+{
+	int r = scan_all(pagemap, mapping, ret, ret_all);
+
+	if (r != -EPERM)
+		return r;
+	r = memory_pages(pagemap, mapping->start, mapping->end, ret);
+	return r < 0 ? r : memory_pages(pagemap, mapping->start, mapping->end, ret_all);
+}
+
+int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
+		     struct ranges *ret_all)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < mappings->count; i++)
+		r = find_last_in(pagemap, &mappings->list[i], ret, ret_all);
+	return r;
+}

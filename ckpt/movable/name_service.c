@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tells such connections by the address of their other end. */
+#include "ckpt/movable/name_service.h"
+
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/interrupted_calls.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+
+/* For the services to close their ends; they hardly ever need one of these. */
+#define END_MS 500
+
+static const char *const places[] = {
+	"/var/lib/sss/pipes/",
+	"/run/samba/winbindd/",
+	"/var/run/samba/winbindd/",
+	"/var/lib/samba/winbindd_privileged/",
+};
+
+bool name_service_is(int fd)
+{
+	struct sockaddr_un a = {0};
+	socklen_t len = sizeof(a) - 1;
+
+	if (getpeername(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX)
+		return false;
+	for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
+		if (strncmp(a.sun_path, places[i], strlen(places[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool name_service_waits(pid_t pid, int number)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
+
+	return fd >= 0 && name_service_is(fd) && call_waits_for(pid, number);
+}
+
+static int say_end(void *arg, pid_t pid, int number, int fd)
+{
+	(void)arg;
+	(void)pid;
+	(void)number;
+	if (name_service_is(fd))
+		(void)shutdown(fd, SHUT_WR);
+	return 0;
+}
+
+static int wait_end(void *arg, pid_t pid, int number, int fd)
+{
+	const int64_t *until = arg, left = *until - clock_ms();
+	struct pollfd p = {.fd = fd};
+
+	(void)pid;
+	(void)number;
+	if (name_service_is(fd))
+		(void)poll(&p, 1, left > 0 ? (int)left : 0);
+	return 0;
+}
+
+void name_service_end(const char *cgroup)
+{
+	int64_t until = clock_ms() + END_MS;
+
+	(void)tasks_each_socket(cgroup, say_end, NULL);
+	(void)tasks_each_socket(cgroup, wait_end, &until);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Collects the job's deleted and mapped files, then looks for other users: here, and on /mfs. */
+#include "ckpt/movable/shared_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/mfs_ioctl.h"
+#include "common/system/proc.h"
+#include "common/system/proc_files.h"
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#define NAME_SHOWN 200
+
+struct file_key {
+	dev_t dev;
+	ino_t ino;
+};
+
+struct candidate {
+	struct file_key key;
+	struct proc_file use; /* one use by the job: a writable one if there is any */
+	enum shared_kind kind;
+	UT_hash_handle hh;
+};
+
+struct search {
+	unsigned int kinds;
+	ino_t job_pid_namespace;
+	struct candidate *candidates;
+	struct err *e;
+};
+
+static struct candidate *find_candidate(const struct search *s, const struct proc_file *file)
+{
+	const struct file_key key = {file->dev, file->ino};
+	struct candidate *c;
+
+	HASH_FIND(hh, s->candidates, &key, sizeof(key), c);
+	return c;
+}
+
+static void read_name(const struct proc_file *file, char ret[NAME_SHOWN])
+{
+	ssize_t n = readlink(file->link, ret, NAME_SHOWN - 1);
+
+	ret[n < 0 ? 0 : n] = '\0';
+}
+
+/* ------------------------------------------------------------------ the job's files */
+
+/* True for memory that only the job can reach. It would make most searches needless work. */
+static bool is_job_memory(const struct proc_file *file)
+{
+	char name[NAME_SHOWN];
+
+	read_name(file, name);
+	return tasks_is_kernel_file(name) || strncmp(name, "/dev/shm/", strlen("/dev/shm/")) == 0;
+}
+
+static unsigned int kind_of(const struct proc_file *file)
+{
+	struct stat st;
+
+	/* stat() asks the file server: a process on another node may have deleted the file. */
+	if (stat(file->link, &st) == 0 && !st.st_nlink)
+		return SHARED_DELETED;
+	return file->mapped && file->writable ? SHARED_MAPPED : 0;
+}
+
+static int add_candidate(void *arg, const struct proc_file *file)
+{
+	struct search *s = arg;
+	struct candidate *c = find_candidate(s, file);
+	unsigned int kind;
+
+	if (c) {
+		if (file->writable)
+			c->use = *file;
+		return 0;
+	}
+	kind = kind_of(file) & s->kinds;
+	if (!kind || is_job_memory(file))
+		return 0;
+	c = malloc(sizeof(*c));
+	if (!c)
+		return -ENOMEM;
+	*c = (struct candidate){.key = {file->dev, file->ino}, .use = *file, .kind = kind};
+	HASH_ADD(hh, s->candidates, key, sizeof(c->key), c);
+	if (c->hh.tbl)
+		return 0;
+	free(c);
+	return -ENOMEM;
+}
+
+/* Returns a descriptor, or -1. The job runs: its link may lead to a device by now. */
+static int open_candidate(const struct candidate *c)
+{
+	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
+	struct stat st;
+	char path[32];
+
+	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != c->key.dev ||
+	    st.st_ino != c->key.ino)
+		return -1;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", place);
+	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+static bool has_record_lock(const struct candidate *c)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	_cleanup_fd_ int fd = open_candidate(c);
+
+	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+/* ------------------------------------------------------------------ other users */
+
+static int report_shared(const struct search *s, const struct candidate *c)
+{
+	char name[NAME_SHOWN];
+	pid_t inner = 0;
+
+	read_name(&c->use, name);
+	(void)proc_ns_pid(c->use.pid, &inner);
+	return err_set(s->e, -EBUSY,
+		       "Process %d shares %s %s with a process outside of the job: the job can "
+		       "move when one of them has closed the file.",
+		       (int)inner,
+		       c->kind == SHARED_DELETED ? "the deleted file" : "memory in the file", name);
+}
+
+/* The caller's children, such as criu, work for the job. */
+static bool is_outsider(const struct search *s, pid_t pid)
+{
+	const ino_t pid_namespace = tasks_namespace(pid, "pid");
+	struct proc_stat st;
+
+	return pid_namespace && pid_namespace != s->job_pid_namespace && proc_stat(pid, &st) == 0 &&
+	       st.parent != getpid();
+}
+
+static int check_local_user(void *arg, const struct proc_file *file)
+{
+	const struct search *s = arg;
+	const struct candidate *c = find_candidate(s, file);
+
+	if (!c || !is_outsider(s, file->pid))
+		return 0;
+	if (c->kind == SHARED_DELETED)
+		return c->use.writable || file->writable ? report_shared(s, c) : 0;
+	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;
+}
+
+static int check_remote_users(const struct search *s, const struct candidate *c)
+{
+	_cleanup_fd_ int fd = -1;
+	struct statfs fs;
+	uint32_t uses;
+
+	if (c->kind != SHARED_DELETED || statfs(c->use.link, &fs) < 0 ||
+	    fs.f_type != FUSE_SUPER_MAGIC)
+		return 0;
+	fd = open_candidate(c);
+	/* Other file systems and older servers cannot tell. */
+	if (fd < 0 || ioctl(fd, MFS_IOC_USES, &uses) < 0)
+		return 0;
+	return uses & MFS_USE_WRITE || (uses && c->use.writable) ? report_shared(s, c) : 0;
+}
+
+int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e)
+{
+	struct search s = {kinds, tasks_namespace(init, "pid"), NULL, e};
+	_cleanup_free_ pid_t *pids = NULL;
+	struct candidate *c, *next;
+	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
+
+	for (int i = 0; r == 0 && i < n; i++)
+		r = proc_files_of(pids[i], add_candidate, &s);
+	if (r == 0 && s.candidates)
+		r = proc_files_of_others(check_local_user, &s);
+	HASH_ITER (hh, s.candidates, c, next) {
+		if (r == 0)
+			r = check_remote_users(&s, c);
+		HASH_DEL(s.candidates, c);
+		free(c);
+	}
+	return r == 0 || r == -EBUSY ? r : err_sys(e, r, "Cannot look at the job's files");
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds files that a job shares with outside processes in a way that a move would break:
+ *
+ * - criu restores a deleted file as a copy. The copy is as good as the file only while nobody else
+ *   has the file open, or nobody can write to it.
+ * - Processes on one node share the pages of a mapped file. Between nodes /mfs exchanges these
+ *   pages only when programs take and release locks of the file.
+ */
+#ifndef MOSIX_CKPT_MOVABLE_SHARED_FILES_H
+#define MOSIX_CKPT_MOVABLE_SHARED_FILES_H
+
+#include <sys/types.h>
+
+#include "common/err.h"
+
+enum shared_kind {
+	SHARED_DELETED = 1,
+	SHARED_MAPPED = 2,
+};
+
+/* Looks for files of the given @kinds. Returns 0 if the job has none; -EBUSY, with a sentence that
+ * names the first one; or another negative errno. */
+int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
+
+#endif

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Loaded into criu and tar when they save a job. Leaves out the pages that the destination has
+ * already when they ask which pages a process or a file has. A program that asks in another way
+ * saves those pages too, which costs only time.
+ */
+#include "ckpt/memory/hidden_pages.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/memory/pagemap.h"
+
+#define NAME_SIZE 256
+
+static bool loaded;
+static const struct hidden *list;
+static size_t count;
+
+static void map_list(int fd)
+{
+	struct stat st;
+	void *p;
+
+	if (syscall(SYS_fstat, fd, &st) < 0 || !st.st_size)
+		return;
+	p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (p == MAP_FAILED)
+		return;
+	list = p;
+	count = (size_t)st.st_size / sizeof(*list);
+}
+
+/* Reads the list if it is complete. With @wait, first waits until the worker has completed or
+ * cancelled it, or has died. */
+static void load(bool wait)
+{
+	const char *path = loaded ? NULL : getenv(HIDDEN_ENV);
+	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	int seals;
+
+	loaded = !path;
+	if (fd < 0)
+		return;
+	while (wait && flock(fd, LOCK_SH) < 0 && errno == EINTR)
+		;
+	seals = fcntl(fd, F_GET_SEALS);
+	loaded = seals > 0 && seals & F_SEAL_GROW;
+	if (loaded)
+		map_list(fd);
+	close(fd);
+}
+
+/* Writes the beginning of the descriptor's path, or "". */
+static void name_of(int fd, char ret[NAME_SIZE])
+{
+	char link[32];
+	ssize_t n;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	n = readlink(link, ret, NAME_SIZE - 1);
+	ret[n < 0 ? 0 : n] = '\0';
+}
+
+/* The first hidden range of @owner that ends behind @position, or NULL. */
+static const struct hidden *next_hidden(struct hidden_owner owner, uint64_t position)
+{
+	const struct hidden wanted = {.owner = owner, .end = position};
+	size_t low = 0, high = count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (hidden_compare(&list[middle], &wanted) > 0)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low < count && hidden_is_same(list[low].owner, owner) ? &list[low] : NULL;
+}
+
+/* ------------------------------------------------------------------ processes */
+
+/* True if @fd is the "/proc/PID/pagemap" of a process with hidden pages. */
+static bool find_process(int fd, struct hidden_owner *ret)
+{
+	char path[NAME_SIZE], *p;
+
+	load(false);
+	if (!count)
+		return false;
+	name_of(fd, path);
+	p = strstr(path, "/pagemap");
+	while (p && p > path && p[-1] >= '0' && p[-1] <= '9')
+		p--;
+	*ret = hidden_process(p ? atoi(p) : 0);
+	return next_hidden(*ret, 0);
+}
+
+/* Asks the kernel for the parts between the hidden ranges. */
+static int scan_rest(int fd, struct pm_scan_arg *arg, struct hidden_owner process)
+{
+	struct page_region *found = (struct page_region *)(uintptr_t)arg->vec;
+	uint64_t at = arg->start;
+	int n = 0, r;
+
+	while (at < arg->end && (unsigned int)n < arg->vec_len) {
+		const struct hidden *h = next_hidden(process, at);
+		struct pm_scan_arg part = *arg;
+
+		if (h && h->start <= at) {
+			at = h->end;
+			continue;
+		}
+		part.start = at;
+		part.end = h && h->start < arg->end ? h->start : arg->end;
+		part.vec = (uintptr_t)&found[n];
+		part.vec_len -= (unsigned int)n;
+		r = pagemap_scan(fd, &part);
+		if (r < 0)
+			return r;
+		n += r;
+		at = part.walk_end;
+	}
+	arg->walk_end = at < arg->end ? at : arg->end;
+	return n;
+}
+
+int ioctl(int fd, unsigned long request, ...)
+{
+	struct pm_scan_arg *arg;
+	struct hidden_owner process;
+	va_list ap;
+
+	va_start(ap, request);
+	arg = va_arg(ap, struct pm_scan_arg *);
+	va_end(ap);
+	/* criu also looks for guard pages that way. */
+	if (request != PAGEMAP_SCAN || !(arg->category_anyof_mask & PAGE_IS_PRESENT))
+		return (int)syscall(SYS_ioctl, fd, request, arg);
+	return find_process(fd, &process) ? scan_rest(fd, arg, process) : pagemap_scan(fd, arg);
+}
+
+/* Keeps criu from writing into a process whose memory the worker may still read. The first process
+ * is the job's init, which has no memory that travels in rounds. */
+static bool may_change(pid_t pid)
+{
+	static pid_t init;
+
+	if (!init)
+		init = pid;
+	if (pid != init)
+		load(true);
+	return pid == init || loaded;
+}
+
+long ptrace(enum __ptrace_request request, ...)
+{
+	static long (*next)(enum __ptrace_request, ...);
+	void *address, *data;
+	va_list ap;
+	pid_t pid;
+
+	va_start(ap, request);
+	pid = va_arg(ap, pid_t);
+	address = va_arg(ap, void *);
+	data = va_arg(ap, void *);
+	va_end(ap);
+	if (request == PTRACE_POKEDATA && !may_change(pid)) {
+		errno = ECANCELED;
+		return -1;
+	}
+	if (!next)
+		*(void **)&next = dlsym(RTLD_NEXT, "ptrace");
+	return next(request, pid, address, data);
+}
+
+/* ------------------------------------------------------------------ files */
+
+/* True if the file has hidden pages. */
+static bool find_file(int fd, struct hidden_owner *ret)
+{
+	char name[NAME_SIZE];
+	struct stat st;
+
+	load(true);
+	if (!count || syscall(SYS_fstat, fd, &st) < 0)
+		return false;
+	name_of(fd, name);
+	*ret = hidden_file(st.st_dev, st.st_ino, name);
+	return next_hidden(*ret, 0);
+}
+
+static off_t seek(int fd, off_t offset, int whence)
+{
+	return syscall(SYS_lseek, fd, offset, whence);
+}
+
+static off_t seek_data(int fd, off_t offset, struct hidden_owner file)
+{
+	for (;;) {
+		const off_t data = seek(fd, offset, SEEK_DATA);
+		const struct hidden *h = data < 0 ? NULL : next_hidden(file, (uint64_t)data);
+
+		if (!h || (off_t)h->start > data)
+			return data;
+		offset = (off_t)h->end;
+	}
+}
+
+static off_t seek_hole(int fd, off_t offset, struct hidden_owner file)
+{
+	const off_t hole = seek(fd, offset, SEEK_HOLE);
+	const struct hidden *h = hole < 0 ? NULL : next_hidden(file, (uint64_t)offset);
+
+	if (!h || (off_t)h->start >= hole)
+		return hole;
+	return seek(fd, (off_t)h->start > offset ? (off_t)h->start : offset, SEEK_SET);
+}
+
+/* Hidden pages look like holes. */
+static off_t seek_unhidden(int fd, off_t offset, int whence)
+{
+	struct hidden_owner file;
+
+	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || !find_file(fd, &file))
+		return seek(fd, offset, whence);
+	return whence == SEEK_DATA ? seek_data(fd, offset, file) : seek_hole(fd, offset, file);
+}
+
+/* The build gives large-file names to lseek() and fstat(). criu calls those, tar the plain ones. */
+off_t plain_lseek(int fd, off_t offset, int whence) __asm__("lseek");
+int plain_fstat(int fd, struct stat *ret) __asm__("fstat");
+
+off64_t lseek64(int fd, off64_t offset, int whence)
+{
+	return seek_unhidden(fd, offset, whence);
+}
+
+off_t plain_lseek(int fd, off_t offset, int whence)
+{
+	return seek_unhidden(fd, offset, whence);
+}
+
+/* tar looks for holes only in a file that has too few blocks for its size. With no block at all, it
+ * would take the whole file for a hole. */
+int plain_fstat(int fd, struct stat *ret)
+{
+	const int r = (int)syscall(SYS_fstat, fd, ret);
+	struct hidden_owner file;
+
+	if (r == 0 && find_file(fd, &file))
+		ret->st_blocks = 1;
+	return r;
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Single steps: the thread stops behind the instruction, whatever comes in between. */
+#include "ckpt/process/inject.h"
+
+#include <elf.h>
+#include <errno.h>
+#include <linux/rseq.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/user.h>
+#include <sys/wait.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/system/proc_maps.h"
+
+#define INSN_SIZE 2 /* of `syscall`, 0f 05 */
+#define VDSO_MAX 65536
+#define STEPS_MAX 1000
+#ifndef PTRACE_O_SUSPEND_SECCOMP
+#define PTRACE_O_SUSPEND_SECCOMP (1 << 21)
+#endif
+
+static int find_vdso(void *ret, const struct proc_mapping *m)
+{
+	*(struct proc_mapping *)ret = *m;
+	return strcmp(m->name, "[vdso]") == 0;
+}
+
+/* Address of a `syscall` instruction, or 0. */
+static uint64_t find_place(pid_t pid)
+{
+	static const uint8_t insn[INSN_SIZE] = {0x0f, 0x05};
+	uint8_t code[VDSO_MAX];
+	struct proc_mapping vdso;
+	const uint8_t *p;
+
+	if (proc_maps_each(pid, find_vdso, &vdso) != 1 || vdso.end - vdso.start > sizeof(code))
+		return 0;
+
+	struct iovec own = {code, vdso.end - vdso.start};
+	struct iovec theirs = {(void *)(uintptr_t)vdso.start, own.iov_len};
+
+	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)own.iov_len)
+		return 0;
+	p = memmem(code, own.iov_len, insn, sizeof(insn));
+	return p ? vdso.start + (uint64_t)(p - code) : 0;
+}
+
+static int get_regs(pid_t tid, struct user_regs_struct *r)
+{
+	struct iovec iov = {r, sizeof(*r)};
+
+	if (ptrace(PTRACE_GETREGSET, tid, NT_PRSTATUS, &iov) < 0)
+		return -errno;
+	return iov.iov_len == sizeof(*r) && r->cs == 0x33 ? 0 : -ENOTSUP;
+}
+
+int inject_pointers(pid_t tid, uint64_t ret[INJECT_POINTERS])
+{
+	struct user_regs_struct r = {0};
+	int e = get_regs(tid, &r);
+	const uint64_t list[] = {r.rsp - 4096, r.rsp, r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9};
+
+	if (e == 0)
+		memcpy(ret, list, sizeof(list));
+	return e;
+}
+
+static int set_regs(pid_t tid, const struct user_regs_struct *r)
+{
+	struct iovec iov = {(void *)(uintptr_t)r, sizeof(*r)};
+
+	return ptrace(PTRACE_SETREGSET, tid, NT_PRSTATUS, &iov) < 0 ? -errno : 0;
+}
+
+static int set_mask(pid_t tid, uint64_t mask)
+{
+	return ptrace(PTRACE_SETSIGMASK, tid, sizeof(mask), &mask) < 0 ? -errno : 0;
+}
+
+/* In a restartable sequence (rseq(2)) the thread would be found outside of it, and never be told to
+ * begin it anew.
+ */
+static void save_sequence(struct injection *in)
+{
+	struct __ptrace_rseq_configuration c = {0};
+
+	if (ptrace(PTRACE_GET_RSEQ_CONFIGURATION, in->tid, sizeof(c), &c) < (long)sizeof(c) ||
+	    !c.rseq_abi_pointer)
+		return;
+	in->rseq = c.rseq_abi_pointer + offsetof(struct rseq, rseq_cs);
+	errno = 0;
+	in->cs = (uint64_t)ptrace(PTRACE_PEEKDATA, in->tid, in->rseq, NULL);
+	if (errno)
+		in->rseq = 0;
+}
+
+int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
+{
+	struct user_regs_struct regs;
+	int r;
+
+	_Static_assert(sizeof(regs) == sizeof(in->regs), "all registers");
+	*in = (struct injection){.tid = tid, .place = find_place(pid)};
+	if (!in->place)
+		return -ENOTSUP;
+	r = get_regs(tid, &regs);
+	memcpy(in->regs, &regs, sizeof(regs));
+	in->stack = regs.rsp;
+	save_sequence(in);
+	/* The job's own filter of system calls is not for ours. */
+	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
+		r = -errno;
+	if (r == 0 && ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->mask), &in->mask) < 0)
+		r = -errno;
+	/* But for SIGTRAP, by which each step ends: where that is blocked the kernel takes the
+	 * process's handler away. */
+	return r < 0 ? r : set_mask(tid, ~(UINT64_C(1) << (SIGTRAP - 1)));
+}
+
+/* One instruction, or a stop for another reason. */
+static int step(struct injection *in)
+{
+	int status;
+
+	if (ptrace(PTRACE_SINGLESTEP, in->tid, NULL, NULL) < 0)
+		return -errno;
+	while (waitpid(in->tid, &status, __WALL) < 0)
+		if (errno != EINTR)
+			return -errno;
+	/* No mask keeps this signal back. Without an event, it has not stopped the process yet. */
+	in->stop |= status >> 8 == SIGSTOP;
+	return WIFSTOPPED(status) ? 0 : -ESRCH;
+}
+
+long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
+{
+	struct user_regs_struct r;
+	int e;
+
+	memcpy(&r, in->regs, sizeof(r));
+	r.rip = in->place;
+	r.rax = (unsigned long long)nr;
+	r.orig_rax = (unsigned long long)-1; /* no call that the kernel would restart */
+	r.rdi = (unsigned long long)a;
+	r.rsi = (unsigned long long)b;
+	r.rdx = (unsigned long long)c;
+	r.r10 = (unsigned long long)d;
+	e = set_regs(in->tid, &r);
+	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
+		e = step(in);
+		if (e == 0)
+			e = get_regs(in->tid, &r);
+		if (e == 0 && r.rip == in->place + INSN_SIZE)
+			return (long)r.rax;
+	}
+	return e < 0 ? e : -ETIMEDOUT;
+}
+
+int inject_take_fd(struct injection *in, pid_t pid, long number)
+{
+	int fd;
+
+	if (number < 0)
+		return (int)number;
+	fd = tasks_copy_fd(pid, (int)number);
+	(void)inject_call(in, SYS_close, number, 0, 0, 0);
+	return fd;
+}
+
+int inject_end(const struct injection *in)
+{
+	struct user_regs_struct regs;
+	int r, m;
+
+	memcpy(&regs, in->regs, sizeof(regs));
+	r = set_regs(in->tid, &regs);
+	m = set_mask(in->tid, in->mask);
+	if (in->rseq && in->cs && ptrace(PTRACE_POKEDATA, in->tid, in->rseq, in->cs) < 0)
+		m = -errno;
+	if (in->stop && kill(in->tid, SIGSTOP) < 0)
+		m = -errno;
+	return r < 0 ? r : m;
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Processes of a cgroup and their threads. */
+#include "ckpt/process/tasks.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+
+int tasks_list(const char *cgroup, pid_t **ret)
+{
+	int max = 64, n;
+
+	for (;;) {
+		pid_t *list = calloc((size_t)max, sizeof(*list));
+
+		if (!list)
+			return -ENOMEM;
+		n = cgroup_pids(cgroup, list, max);
+		if (n >= 0 && n <= max) {
+			*ret = list;
+			return n;
+		}
+		free(list);
+		if (n < 0)
+			return n;
+		max = n + 64;
+	}
+}
+
+int tasks_each_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	struct dirent *e;
+	char path[32];
+	int r = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+	d = opendir(path);
+	if (!d)
+		return errno == ENOENT ? 0 : -errno;
+	while (r == 0 && (e = readdir(d))) {
+		pid_t tid = (pid_t)strtol(e->d_name, NULL, 10);
+
+		if (tid > 0)
+			r = fn(arg, pid, tid);
+	}
+	return r;
+}
+
+int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	int n, r = 0;
+
+	n = tasks_list(cgroup, &list);
+	if (n < 0)
+		return n;
+	for (int i = 0; r == 0 && i < n; i++)
+		r = tasks_each_of(list[i], fn, arg);
+	return r;
+}
+
+uint64_t tasks_memory(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+	uint64_t size, resident, shared;
+
+	if (proc_read(pid, "statm", &text) < 0 ||
+	    sscanf(text, "%" SCNu64 " %" SCNu64 " %" SCNu64, &size, &resident, &shared) != 3)
+		return 0;
+	return resident > shared ? (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
+int tasks_copy_fd(pid_t pid, int number)
+{
+	_cleanup_fd_ int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
+	int fd = pidfd < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+
+	return fd < 0 ? -errno : fd;
+}
+
+bool tasks_is_socket(int fds, const char *name)
+{
+	char link[16];
+
+	return readlinkat(fds, name, link, sizeof(link)) > 7 && memcmp(link, "socket:", 7) == 0;
+}
+
+static int each_socket_of(pid_t pid, int (*fn)(void *arg, pid_t pid, int number, int fd), void *arg)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	struct dirent *e;
+	char path[32];
+	int r = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	d = opendir(path);
+	while (r == 0 && d && (e = readdir(d))) {
+		int number = atoi(e->d_name);
+		_cleanup_fd_ int fd =
+			tasks_is_socket(dirfd(d), e->d_name) ? tasks_copy_fd(pid, number) : -1;
+
+		if (fd >= 0)
+			r = fn(arg, pid, number, fd);
+	}
+	return r;
+}
+
+int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
+		      void *arg)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	int n, r = 0;
+
+	n = tasks_list(cgroup, &list);
+	for (int i = 0; r == 0 && i < n; i++)
+		r = each_socket_of(list[i], fn, arg);
+	return n < 0 ? n : r;
+}
+
+ino_t tasks_namespace(pid_t pid, const char *name)
+{
+	char path[64];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/%s", (int)pid, name);
+	return stat(path, &st) < 0 ? 0 : st.st_ino;
+}
+
+bool tasks_is_kernel_file(const char *name)
+{
+	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)"};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
+		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* PTRACE_SEIZE sends no signal, so that the process does not notice. */
+#include "ckpt/process/thread_stop.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/ptrace.h>
+#include <sys/wait.h>
+#include <time.h>
+
+#include "common/system/proc.h"
+
+#define REST_TICKS 20000 /* of 100 us */
+
+static bool is_stopped(pid_t tid)
+{
+	struct proc_stat st;
+
+	return proc_stat(tid, &st) == 0 && st.state == 'T';
+}
+
+/* A stopped thread that is let go runs until it has stopped once more. When criu seizes one just
+ * then, its interrupt and the stop are one event; it waits for the second one, and so for ever. */
+static int wait_stopped(pid_t tid)
+{
+	const struct timespec tick = {.tv_nsec = 100000};
+	struct proc_stat st;
+	int r;
+
+	for (int i = 0; i < REST_TICKS; i++) {
+		r = proc_stat(tid, &st);
+		if (r < 0 || st.state == 'T')
+			return r;
+		nanosleep(&tick, NULL);
+	}
+	return -ETIMEDOUT;
+}
+
+int thread_stop(struct thread_stop *t, pid_t tid)
+{
+	int status, r;
+
+	*t = (struct thread_stop){tid, is_stopped(tid)};
+	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
+		return -errno;
+	r = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ? -errno : 0;
+	while (r == 0 && waitpid(tid, &status, __WALL) < 0)
+		r = errno == EINTR ? 0 : -errno;
+	if (r == 0 && !WIFSTOPPED(status))
+		r = -ESRCH;
+	if (r < 0)
+		ptrace(PTRACE_DETACH, tid, NULL, NULL);
+	return r;
+}
+
+int thread_release(const struct thread_stop *t)
+{
+	ptrace(PTRACE_DETACH, t->tid, NULL, NULL);
+	return t->was_stopped ? wait_stopped(t->tid) : 0;
+}
+
+int thread_stops_add(struct thread_stops *s, pid_t tid)
+{
+	int r;
+
+	if (s->count == s->size) {
+		size_t size = s->size ? s->size * 2 : 16;
+		struct thread_stop *list = reallocarray(s->list, size, sizeof(*list));
+
+		if (!list)
+			return -ENOMEM;
+		s->list = list;
+		s->size = size;
+	}
+	r = thread_stop(&s->list[s->count], tid);
+	if (r < 0)
+		return r == -ESRCH ? 0 : r;
+	s->count++;
+	return 0;
+}
+
+int thread_stops_release(struct thread_stops *s)
+{
+	int r = 0, e;
+
+	for (size_t i = 0; i < s->count; i++) {
+		e = thread_release(&s->list[i]);
+		r = r < 0 ? r : e;
+	}
+	free(s->list);
+	*s = (struct thread_stops){0};
+	return r;
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Process numbering, locks at other nodes, and what task_attributes.c and open_files.c add. */
+#include "ckpt/state/extra_state.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/state/remote_locks.h"
+#include "ckpt/state/task_attributes.h"
+#include "ckpt/worker.pb-c.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/system/proc.h"
+
+#define LAST_PID "/proc/sys/kernel/ns_last_pid"
+#define LOCKS_IMAGE "filelocks.img"
+
+/* ------------------------------------------------------------------ numbering */
+
+/* Runs in the job's pid namespace, as its newest process. */
+static int write_last_pid(uint32_t value)
+{
+	char text[16];
+
+	snprintf(text, sizeof(text), "%u", value);
+	return file_write_at(AT_FDCWD, LAST_PID, text);
+}
+
+/* Forks into the pid namespace of @init. The new process's own number shows the cursor; with
+ * @value it also sets it. */
+static int in_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
+{
+	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
+	_cleanup_fd_ int target = -1;
+	char path[32];
+	uint32_t pid = 0;
+	int p[2], status;
+	pid_t child;
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)init);
+	target = open(path, O_RDONLY | O_CLOEXEC);
+	if (own < 0 || target < 0 || pipe2(p, O_CLOEXEC) < 0)
+		return -errno;
+	_cleanup_fd_ int rd = p[0], wr = p[1];
+	if (setns(target, CLONE_NEWPID) < 0)
+		return -errno;
+	child = fork();
+	if (child == 0) {
+		pid = (uint32_t)getpid();
+		if (value && write_last_pid(value) < 0)
+			_exit(1);
+		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
+	}
+	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
+		return -errno;
+	while (waitpid(child, &status, 0) < 0)
+		if (errno != EINTR)
+			return -errno;
+	if (status)
+		return -EIO;
+	*ret_pid = pid;
+	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
+}
+
+/* ------------------------------------------------------------------ locks */
+
+static int add_lock(void *arg, const Image__FileLock *lock)
+{
+	Worker__Extra *x = arg;
+	ProtobufCBinaryData *p;
+
+	p = realloc(x->locks, (x->n_locks + 1) * sizeof(*p));
+	if (!p)
+		return -ENOMEM;
+	x->locks = p;
+	p += x->n_locks;
+	if (msg_pack(&lock->base, &p->data, &p->len) < 0)
+		return -ENOMEM;
+	x->n_locks++;
+	return 0;
+}
+
+static int save_locks(Worker__Extra *x, const char *cgroup)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	struct remote_locks l = {0};
+	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
+
+	for (int i = 0; r == 0 && i < n; i++)
+		r = remote_locks_each(&l, pids[i], add_lock, x);
+	return r;
+}
+
+int extra_add_locks(int images, const Worker__Extra *x)
+{
+	_cleanup_free_ uint8_t *img = NULL, *more = NULL;
+	size_t img_len = 0, more_len;
+	int r;
+
+	if (!x->n_locks)
+		return 0;
+	r = images_read(images, LOCKS_IMAGE, IMAGE_FIX_MAX, &img, &img_len);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	r = image_add_locks(img, img_len, x->locks, x->n_locks, &more, &more_len);
+	return r < 0 ? r : images_write(images, LOCKS_IMAGE, more, more_len);
+}
+
+/* ------------------------------------------------------------------ all of it */
+
+int extra_save(const struct open_files_job *job, const struct extra_time *time, uint8_t **ret,
+	       size_t *ret_len)
+{
+	_cleanup_(msg_freep) Worker__Extra *x = malloc(sizeof(*x));
+	uint32_t pid;
+	int r;
+
+	if (!x)
+		return -ENOMEM;
+	worker__extra__init(x);
+	r = in_pid_namespace(job->init, 0, &pid);
+	if (r < 0)
+		return r;
+	x->has_last_pid = true;
+	x->last_pid = pid - 1;
+	r = attributes_save(job->cgroup, x);
+	if (r == 0)
+		r = save_locks(x, job->cgroup);
+	if (r == 0)
+		r = open_files_record(job, x);
+	if (r < 0)
+		return r;
+	/* Borrowed, and not to be freed with the rest. */
+	x->waits = time->waits;
+	x->n_waits = time->wait_count;
+	x->has_frozen = true;
+	x->frozen = time->frozen_ms;
+	r = msg_pack(&x->base, ret, ret_len);
+	x->waits = NULL;
+	x->n_waits = 0;
+	return r;
+}
+
+/* ------------------------------------------------------------------ back again */
+
+int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *x)
+{
+	uint32_t pid;
+	int r = 0;
+
+	if (x->last_pid)
+		r = in_pid_namespace(init, x->last_pid, &pid);
+	if (r == 0 && x->n_threads)
+		r = attributes_restore(cgroup, x);
+	return r;
+}
+
+int extra_shorten_waits(const char *cgroup, const Worker__Extra *x)
+{
+	struct call_waits w = {0};
+	int r;
+
+	if (!x->n_waits)
+		return 0;
+	w.list = calloc(x->n_waits, sizeof(*w.list));
+	if (!w.list)
+		return -ENOMEM;
+	for (; w.count < x->n_waits; w.count++)
+		w.list[w.count] = (struct call_wait){.tid = x->waits[w.count]->tid,
+						     .usec = x->waits[w.count]->usec};
+	r = calls_shorten(cgroup, &w);
+	calls_done(&w);
+	return r;
+}

@@ -1,0 +1,585 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fills the queue, and does in files of our own what the events tell of. */
+#include "ckpt/state/inotify_queue.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define SET_NEXT_WD _IOW('I', 0, int32_t)
+#define QUEUE_SIZE "/proc/sys/fs/inotify/max_queued_events"
+#define QUEUE_MAX (1u << 20)
+#define EVENT_SIZE sizeof(struct inotify_event)
+#define ROUNDS_MAX 8
+#define SILENT IN_MOVE_SELF /* our own files stay where they are */
+#define ASIDE "aside"
+
+struct queue {
+	int fd;
+	char top[256]; /* our own files */
+	size_t left;   /* events in the queue that fill it */
+	const struct event_watch *watches;
+	size_t watch_count;
+	bool *own; /* watches that have a file of our own */
+	int guard; /* another instance, which hears what happens meanwhile */
+	int *guard_wds;
+};
+
+struct path {
+	char s[PATH_MAX];
+};
+
+/* ------------------------------------------------------------------ lists */
+
+static bool is_same(const struct event *a, const struct event *b)
+{
+	return a->wd == b->wd && a->mask == b->mask && strcmp(a->name, b->name) == 0;
+}
+
+int event_list_add(struct event_list *l, const struct event *e)
+{
+	if (l->count && is_same(&l->v[l->count - 1], e))
+		return 0;
+	if (l->count == l->size) {
+		size_t size = l->size ? l->size * 2 : 16;
+		struct event *v = reallocarray(l->v, size, sizeof(*v));
+
+		if (!v)
+			return -ENOMEM;
+		l->v = v;
+		l->size = size;
+	}
+	l->v[l->count++] = *e;
+	return 0;
+}
+
+void event_list_done(struct event_list *l)
+{
+	free(l->v);
+	*l = (struct event_list){0};
+}
+
+static int parse(const uint8_t *buf, size_t len, struct event_list *ret)
+{
+	struct inotify_event h;
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at + sizeof(h) <= len; at += sizeof(h) + h.len) {
+		struct event e = {.wd = 0};
+
+		memcpy(&h, buf + at, sizeof(h));
+		e.wd = h.wd;
+		e.mask = h.mask;
+		e.move = h.cookie;
+		if (h.len > sizeof(e.name) + EVENT_SIZE || at + sizeof(h) + h.len > len)
+			return -EPROTO;
+		memcpy(e.name, buf + at + sizeof(h), h.len < 255 ? h.len : 255);
+		r = event_list_add(ret, &e);
+	}
+	return r;
+}
+
+static int bytes_in(int fd)
+{
+	int n;
+
+	return ioctl(fd, FIONREAD, &n) < 0 ? -errno : n;
+}
+
+int event_queue_take(int fd, struct event_list *ret)
+{
+	_cleanup_free_ uint8_t *buf = NULL;
+	int n = bytes_in(fd);
+	ssize_t got;
+
+	if (n <= 0)
+		return n;
+	buf = malloc((size_t)n);
+	if (!buf)
+		return -ENOMEM;
+	got = read(fd, buf, (size_t)n);
+	return got < 0 ? -errno : parse(buf, (size_t)got, ret);
+}
+
+/* ------------------------------------------------------------------ a full queue */
+
+static int path_of(const struct queue *q, int wd, const char *name, struct path *ret)
+{
+	int n = snprintf(ret->s, sizeof(ret->s), "%s/%d%s%s", q->top, wd, *name ? "/" : "", name);
+
+	return strchr(name, '/') || n >= (int)sizeof(ret->s) ? -ENAMETOOLONG : 0;
+}
+
+/* Changes a file of our own that is watched: two kinds of events in turn, as the kernel makes one
+ * of neighbours that are alike. */
+static int add_fillers(int file, size_t count)
+{
+	char c = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if ((i % 2 ? pread(file, &c, 1, 0) : pwrite(file, &c, 1, 0)) != 1)
+			return -EIO;
+	}
+	return 0;
+}
+
+static int queue_size(void)
+{
+	_cleanup_free_ char *text = NULL;
+	int r = file_read_at(AT_FDCWD, QUEUE_SIZE, 64, &text, NULL);
+	unsigned long n = r < 0 ? 0 : strtoul(text, NULL, 10);
+
+	return r < 0 ? r : n < 16 || n > QUEUE_MAX ? -ENOTSUP : (int)n;
+}
+
+/* From the front, where the fillers are. */
+static int take_fillers(struct queue *q, size_t count)
+{
+	uint8_t buf[256 * EVENT_SIZE];
+
+	if (count > q->left)
+		return -ENOTSUP;
+	while (count) {
+		size_t n = count < 256 ? count : 256;
+
+		if (read(q->fd, buf, n * EVENT_SIZE) != (ssize_t)(n * EVENT_SIZE))
+			return -EIO;
+		count -= n;
+		q->left -= n;
+	}
+	return 0;
+}
+
+/* The limit that counts is that of the time when the instance was made. */
+static int fill(struct queue *q)
+{
+	_cleanup_fd_ int file = -1;
+	struct path path;
+	int size = queue_size(), before, after, wd, r;
+
+	snprintf(path.s, sizeof(path.s), "%s/filler", q->top);
+	file = open(path.s, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (size < 0 || file < 0)
+		return size < 0 ? size : -errno;
+	wd = inotify_add_watch(q->fd, path.s, IN_MODIFY | IN_ACCESS);
+	if (wd < 0)
+		return -errno;
+	r = add_fillers(file, (size_t)size + 2);
+	after = bytes_in(q->fd);
+	do {
+		before = after;
+		r = r < 0 ? r : add_fillers(file, 64);
+		after = bytes_in(q->fd);
+	} while (r == 0 && after > before && after < (int)(QUEUE_MAX * EVENT_SIZE));
+	q->left = (size_t)after / EVENT_SIZE;
+	inotify_rm_watch(q->fd, wd);
+	if (r == 0 && (after < size * (int)EVENT_SIZE || after > before))
+		r = -ENOTSUP;
+	/* The overflow's event is one more than the limit. */
+	return r < 0 ? r : take_fillers(q, 1);
+}
+
+/* ------------------------------------------------------------------ making an event */
+
+/* Until the next call only events in @mask are made for this watch. */
+static int listen_to(const struct queue *q, int wd, uint32_t mask)
+{
+	struct path path;
+
+	(void)path_of(q, wd, "", &path);
+	return inotify_add_watch(q->fd, path.s, mask) == wd ? 0 : -EIO;
+}
+
+static void make(const char *path, bool dir)
+{
+	_cleanup_fd_ int fd = -1;
+
+	if (dir) {
+		(void)mkdir(path, 0700);
+		return;
+	}
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd >= 0)
+		(void)!pwrite(fd, "x", 1, 0);
+}
+
+/* Causes an event by opening the file, using it and closing it. */
+static int use_file(const struct queue *q, const struct event *e, const char *path)
+{
+	const uint32_t bit = e->mask & IN_ALL_EVENTS;
+	int flags = e->mask & IN_ISDIR                   ? O_RDONLY | O_DIRECTORY
+		    : bit & (IN_MODIFY | IN_CLOSE_WRITE) ? O_RDWR
+							 : O_RDONLY;
+	char c = 0;
+	int fd, r = 0;
+
+	if (bit == IN_OPEN)
+		r = listen_to(q, e->wd, bit);
+	fd = open(path, flags | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	if (r == 0 && bit != IN_OPEN)
+		r = listen_to(q, e->wd, bit);
+	if (r == 0 && bit == IN_MODIFY)
+		r = pwrite(fd, &c, 1, 0) == 1 ? 0 : -EIO;
+	if (r == 0 && bit == IN_ACCESS && !(e->mask & IN_ISDIR))
+		r = pread(fd, &c, 1, 0) == 1 ? 0 : -EIO;
+	if (r == 0 && !(bit & IN_CLOSE))
+		r = listen_to(q, e->wd, SILENT);
+	close(fd);
+	return r;
+}
+
+static int change_name(const struct queue *q, const struct event *e, const char *path)
+{
+	const bool dir = e->mask & IN_ISDIR;
+	struct path aside;
+	int r;
+
+	snprintf(aside.s, sizeof(aside.s), "%s/" ASIDE, q->top);
+	remove(aside.s);
+	if (e->mask & (IN_CREATE | IN_MOVED_TO))
+		remove(path);
+	if (e->mask & IN_MOVED_TO)
+		make(aside.s, dir);
+	r = listen_to(q, e->wd, e->mask & IN_ALL_EVENTS);
+	if (r < 0)
+		return r;
+	if (e->mask & IN_CREATE)
+		make(path, dir);
+	else if (e->mask & IN_DELETE)
+		r = remove(path);
+	else if (e->mask & IN_MOVED_FROM)
+		r = rename(path, aside.s);
+	else
+		r = rename(aside.s, path);
+	return r < 0 ? -errno : 0;
+}
+
+static int make_event(struct queue *q, const struct event *e)
+{
+	struct path path;
+	int r = path_of(q, e->wd, e->name, &path);
+
+	if (r == 0)
+		r = listen_to(q, e->wd, SILENT);
+	if (r < 0)
+		return r;
+	if (*e->name && !(e->mask & (IN_CREATE | IN_MOVED_TO)))
+		make(path.s, e->mask & IN_ISDIR);
+	if (e->mask & (IN_CREATE | IN_DELETE | IN_MOVE))
+		r = change_name(q, e, path.s);
+	else if (e->mask & IN_ATTRIB)
+		r = listen_to(q, e->wd, IN_ATTRIB) < 0 || chmod(path.s, 0700) < 0 ? -EIO : 0;
+	else
+		r = use_file(q, e, path.s);
+	return r < 0 ? r : listen_to(q, e->wd, SILENT);
+}
+
+/* Both halves at once, so that they belong together. */
+static int make_move(struct queue *q, const struct event *from, const struct event *to)
+{
+	struct path old, new;
+	int r = path_of(q, from->wd, from->name, &old);
+
+	if (r == 0)
+		r = path_of(q, to->wd, to->name, &new);
+	if (r == 0)
+		r = listen_to(q, from->wd, SILENT);
+	if (r == 0)
+		r = listen_to(q, to->wd, SILENT);
+	if (r < 0)
+		return r;
+	make(old.s, from->mask & IN_ISDIR);
+	remove(new.s);
+	if (from->wd == to->wd)
+		r = listen_to(q, from->wd, IN_MOVE);
+	else if (listen_to(q, from->wd, IN_MOVED_FROM) < 0 || listen_to(q, to->wd, IN_MOVED_TO) < 0)
+		r = -EIO;
+	if (r == 0 && rename(old.s, new.s) < 0)
+		r = -errno;
+	if (r == 0)
+		r = listen_to(q, from->wd, SILENT);
+	return r < 0 ? r : listen_to(q, to->wd, SILENT);
+}
+
+/* ------------------------------------------------------------------ watches */
+
+static const struct event_watch *find_watch(const struct queue *q, int wd, size_t *ret)
+{
+	for (size_t i = 0; i < q->watch_count; i++) {
+		*ret = i;
+		if (q->watches[i].wd == wd)
+			return &q->watches[i];
+	}
+	return NULL;
+}
+
+static int add_watch(const struct queue *q, int wd, const char *path, uint32_t mask)
+{
+	if (ioctl(q->fd, SET_NEXT_WD, wd) < 0)
+		return -errno;
+	return inotify_add_watch(q->fd, path, mask) == wd ? 0 : -EIO;
+}
+
+/* A file or directory of our own gets the number of the event's watch. */
+static int need_own(struct queue *q, int wd)
+{
+	size_t at;
+	const struct event_watch *w = find_watch(q, wd, &at);
+	struct path path;
+	struct stat st;
+
+	if (!w)
+		return -ENOTSUP;
+	if (q->own[at])
+		return 0;
+	if (fstat(w->target, &st) < 0)
+		return -errno;
+	(void)path_of(q, wd, "", &path);
+	make(path.s, S_ISDIR(st.st_mode));
+	q->own[at] = true;
+	return add_watch(q, wd, path.s, SILENT);
+}
+
+static int put_back(const struct queue *q, size_t at)
+{
+	const struct event_watch *w = &q->watches[at];
+	char path[40];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", w->target);
+	if (q->own[at] && inotify_rm_watch(q->fd, w->wd) < 0)
+		return -errno;
+	return add_watch(q, w->wd, path, w->mask);
+}
+
+/* ------------------------------------------------------------------ what happens meanwhile */
+
+/* Another instance gets the same watches. */
+static int guard_begin(struct queue *q)
+{
+	char path[40];
+
+	for (size_t i = 0; i < q->watch_count; i++) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", q->watches[i].target);
+		q->guard_wds[i] =
+			inotify_add_watch(q->guard, path, q->watches[i].mask & IN_ALL_EVENTS);
+		if (q->guard_wds[i] < 0)
+			return -errno;
+	}
+	return 0;
+}
+
+/* Adds what it has heard. */
+static int guard_take(const struct queue *q, struct event_list *ret)
+{
+	struct event_list l = {0};
+	int r = event_queue_take(q->guard, &l);
+
+	for (size_t i = 0; r == 0 && i < l.count; i++) {
+		for (size_t k = 0; k < q->watch_count; k++) {
+			if (l.v[i].wd != q->guard_wds[k] || l.v[i].mask & IN_IGNORED)
+				continue;
+			l.v[i].wd = q->watches[k].wd;
+			r = event_list_add(ret, &l.v[i]);
+			break;
+		}
+	}
+	event_list_done(&l);
+	return r;
+}
+
+/* ------------------------------------------------------------------ all of them */
+
+/* Events about what is watched itself cannot be made. */
+static bool is_possible(uint32_t mask)
+{
+	return !(mask & ~(uint32_t)((IN_ALL_EVENTS & ~(IN_DELETE_SELF | IN_MOVE_SELF)) | IN_ISDIR));
+}
+
+static bool is_move(const struct event_list *l, size_t i)
+{
+	return i + 1 < l->count && l->v[i].move && l->v[i].move == l->v[i + 1].move &&
+	       l->v[i].mask & IN_MOVED_FROM && l->v[i + 1].mask & IN_MOVED_TO;
+}
+
+static int make_one(struct queue *q, const struct event_list *l, size_t i, bool both)
+{
+	const struct event *e = &l->v[i];
+	int r = is_possible(e->mask) ? need_own(q, e->wd) : -ENOTSUP;
+
+	if (r == 0 && both)
+		r = need_own(q, e[1].wd);
+	if (r == 0)
+		r = take_fillers(q, both ? 2 : 1);
+	if (r < 0)
+		return r;
+	return both ? make_move(q, e, e + 1) : make_event(q, e);
+}
+
+/* Also those that come meanwhile, until there are none. */
+static int make_events(struct queue *q, struct event_list *l)
+{
+	size_t done = 0;
+	int r;
+
+	do {
+		for (r = 0; r == 0 && done < l->count; done++) {
+			const bool both = is_move(l, done);
+
+			r = make_one(q, l, done, both);
+			done += both;
+		}
+		if (r == 0)
+			r = guard_take(q, l);
+	} while (r == 0 && done < l->count);
+	return r;
+}
+
+static size_t bytes_of(const struct event_list *l)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < l->count; i++) {
+		const size_t len = strlen(l->v[i].name);
+
+		n += EVENT_SIZE + (len ? (len + EVENT_SIZE) / EVENT_SIZE * EVENT_SIZE : 0);
+	}
+	return n;
+}
+
+/* Adds the events of @from behind the first @skip, but for those that @l has behind its first
+ * @known as well: for moments both the instance and the guard listen. */
+static int add_others(struct event_list *l, size_t known, const struct event_list *from,
+		      size_t skip)
+{
+	const size_t end = l->count;
+	int r = 0;
+
+	for (size_t i = skip; r == 0 && i < from->count; i++) {
+		size_t k = known;
+
+		while (k < end && !is_same(&l->v[k], &from->v[i]))
+			k++;
+		if (k < end)
+			known = k + 1;
+		else
+			r = event_list_add(l, &from->v[i]);
+	}
+	return r;
+}
+
+/* From here on no other events come to the instance. Those that have just come are added. */
+static int take_over(const struct queue *q, struct event_list *l)
+{
+	struct event_list last = {0}, heard = {0};
+	const size_t count = l->count;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < q->watch_count; i++)
+		r = inotify_rm_watch(q->fd, q->watches[i].wd) < 0 ? -errno : 0;
+	if (r == 0)
+		r = event_queue_take(q->fd, &last);
+	for (size_t i = 0; r == 0 && i < last.count; i++) {
+		if (!(last.v[i].mask & IN_IGNORED))
+			r = event_list_add(l, &last.v[i]);
+	}
+	if (r == 0)
+		r = guard_take(q, &heard);
+	if (r == 0)
+		r = add_others(l, count, &heard, 0);
+	event_list_done(&last);
+	event_list_done(&heard);
+	return r;
+}
+
+/* The guard listens until the queue has room again. */
+static int give_back(struct queue *q, const struct event_list *l)
+{
+	int last = 0, r = 0, n;
+
+	for (size_t i = 0; r == 0 && i < q->watch_count; i++) {
+		r = put_back(q, i);
+		last = q->watches[i].wd > last ? q->watches[i].wd : last;
+	}
+	if (r == 0)
+		r = take_fillers(q, q->left / 2);
+	for (size_t i = 0; i < q->watch_count; i++)
+		(void)inotify_rm_watch(q->guard, q->guard_wds[i]);
+	if (r == 0)
+		r = take_fillers(q, q->left);
+	if (r < 0)
+		return r;
+	/* A number that was just in use would be given to the next watch otherwise. */
+	(void)ioctl(q->fd, SET_NEXT_WD, last + 1);
+	/* More may have come by now, but not less. */
+	n = bytes_in(q->fd);
+	return n < 0 ? n : (size_t)n < bytes_of(l) ? -EIO : 0;
+}
+
+/* 1: something happened in the last moment, which is in @l now; the queue is empty again. */
+static int put_once(struct queue *q, struct event_list *l)
+{
+	struct event_list all = {0};
+	size_t count;
+	int r = take_over(q, l);
+
+	if (r == 0)
+		r = fill(q);
+	if (r == 0)
+		r = make_events(q, l);
+	if (r == 0)
+		r = give_back(q, l);
+	count = l->count;
+	if (r == 0)
+		r = guard_take(q, l);
+	if (r < 0 || l->count == count)
+		return r;
+	r = event_queue_take(q->fd, &all);
+	if (r == 0)
+		r = add_others(l, count, &all, count);
+	event_list_done(&all);
+	return r < 0 ? r : 1;
+}
+
+static void queue_done(struct queue *q)
+{
+	fd_close(q->guard);
+	free(q->guard_wds);
+	free(q->own);
+}
+
+int event_queue_put(int fd, const char *tmp, const struct event_watch *watches, size_t watch_count,
+		    struct event_list *events)
+{
+	int r = events->count > 0, size = queue_size();
+
+	if (size < 0 || events->count > (size_t)size / 2)
+		return -E2BIG;
+	for (int i = 0; r == 1 && i < ROUNDS_MAX; i++) {
+		_cleanup_(queue_done) struct queue q = {
+			.fd = fd,
+			.watches = watches,
+			.watch_count = watch_count,
+			.guard = inotify_init1(IN_CLOEXEC | IN_NONBLOCK),
+			.own = calloc(watch_count + 1, sizeof(*q.own)),
+			.guard_wds = calloc(watch_count + 1, sizeof(*q.guard_wds)),
+		};
+
+		snprintf(q.top, sizeof(q.top), "%s/events-XXXXXX", tmp);
+		if (!q.own || !q.guard_wds || q.guard < 0 || !mkdtemp(q.top) || guard_begin(&q) < 0)
+			return i ? -ENOMEM : -E2BIG;
+		r = put_once(&q, events);
+	}
+	return r == 1 ? -EBUSY : r;
+}

@@ -1,0 +1,523 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at /proc/TID/syscall and sched, and changes registers by ptrace. */
+#include "ckpt/state/interrupted_calls.h"
+
+#include <elf.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/futex.h>
+#include <poll.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/user.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+
+#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
+/* The kernel's own ERESTART_RESTARTBLOCK: it would go on with another call, restart_syscall(), of
+ * which nobody could tell what it stands for when it is cut off again. */
+#define RESTARTBLOCK 516
+/* Below the part of the stack that a function may use without saying so. */
+#define SCRATCH 256
+/* For a group that is frozen already. */
+#define SETTLE_MS 100
+/* A thread may run so late after a thaw. */
+#define NOTICE_USEC 5000
+
+/* ------------------------------------------------------------------ which calls */
+
+/* Argument number @argument is the time-out: milliseconds, or the address of a timespec. */
+struct timeout {
+	long nr;
+	int argument;
+	bool milliseconds;
+};
+
+static const struct timeout timeouts[] = {
+	{SYS_poll, 2, true},        {SYS_epoll_wait, 3, true},
+	{SYS_epoll_pwait, 3, true}, {SYS_epoll_pwait2, 3, false},
+	{SYS_nanosleep, 0, false},  {SYS_clock_nanosleep, 2, false},
+	{SYS_futex, 3, false},      {SYS_rt_sigtimedwait, 2, false},
+	{SYS_semtimedop, 3, false}, {SYS_io_getevents, 4, false},
+};
+
+#define ARGUMENTS 6
+
+static const struct timeout *find_call(uint64_t nr)
+{
+	for (size_t i = 0; i < sizeof(timeouts) / sizeof(*timeouts); i++) {
+		if ((uint64_t)timeouts[i].nr == nr)
+			return &timeouts[i];
+	}
+	return NULL;
+}
+
+/* On sockets with a time-out (SO_RCVTIMEO, SO_SNDTIMEO) these return EINTR after a freeze. Their
+ * first argument is the descriptor. They begin anew with the whole time-out. connect() cannot begin
+ * anew. */
+static const long socket_calls[] = {
+	SYS_read,    SYS_readv,    SYS_write,  SYS_writev,  SYS_recvfrom, SYS_recvmsg, SYS_accept,
+	SYS_accept4, SYS_recvmmsg, SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_preadv2, SYS_pwritev2,
+};
+
+static bool is_socket_call(uint64_t nr)
+{
+	for (size_t i = 0; i < sizeof(socket_calls) / sizeof(*socket_calls); i++) {
+		if ((uint64_t)socket_calls[i] == nr)
+			return true;
+	}
+	return false;
+}
+
+bool call_is_restartable(uint64_t nr)
+{
+	return find_call(nr) || nr == SYS_semop || is_socket_call(nr);
+}
+
+/* NULL: it waits for ever, until a point in time, or not at all. */
+static const struct timeout *find_timeout(uint64_t nr, const uint64_t *args)
+{
+	const struct timeout *t = find_call(nr);
+
+	if (!t || (nr == SYS_clock_nanosleep && args[1]) ||
+	    (nr == SYS_futex && (args[1] & (uint64_t)FUTEX_CMD_MASK) != FUTEX_WAIT))
+		return NULL;
+	if (t->milliseconds)
+		return (int32_t)args[t->argument] > 0 ? t : NULL;
+	return args[t->argument] ? t : NULL;
+}
+
+/* The system call that a thread is in. False: it is in none. */
+static bool read_call(pid_t tid, uint64_t *ret_nr, uint64_t ret_args[ARGUMENTS])
+{
+	_cleanup_free_ char *text = NULL;
+	uint64_t *a = ret_args;
+
+	return proc_read(tid, "syscall", &text) == 0 &&
+	       sscanf(text, "%lu %lx %lx %lx %lx %lx %lx", ret_nr, &a[0], &a[1], &a[2], &a[3],
+		      &a[4], &a[5]) == 1 + ARGUMENTS;
+}
+
+/* ------------------------------------------------------------------ for what */
+
+#define POLL_MAX 64 /* of more descriptors no name service is asked */
+
+static bool polls(pid_t pid, const uint64_t *args, int fd)
+{
+	struct pollfd p[POLL_MAX];
+	size_t n = args[1] < POLL_MAX ? args[1] : POLL_MAX;
+	struct iovec own = {p, n * sizeof(*p)}, theirs = {(void *)(uintptr_t)args[0], own.iov_len};
+
+	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)own.iov_len)
+		return false;
+	for (size_t i = 0; i < n; i++) {
+		if (p[i].fd == fd)
+			return true;
+	}
+	return false;
+}
+
+static int thread_waits_for(void *arg, pid_t pid, pid_t tid)
+{
+	const int *fd = arg;
+	uint64_t nr, args[ARGUMENTS];
+
+	if (!read_call(tid, &nr, args))
+		return 0;
+	if (nr == SYS_poll || nr == SYS_ppoll)
+		return polls(pid, args, *fd);
+	return is_socket_call(nr) && (int)args[0] == *fd;
+}
+
+bool call_waits_for(pid_t pid, int fd)
+{
+	return tasks_each_of(pid, thread_waits_for, &fd) > 0;
+}
+
+/* ------------------------------------------------------------------ how long */
+
+struct history {
+	uint64_t ran_ns; /* when the thread ran last, by the clock of its CPU; 0 = not known */
+	uint64_t sleeps; /* how often it has gone to sleep */
+};
+
+/* Returns the text behind the colon of a line in /proc/TID/sched, or "". */
+static const char *sched_value(const char *text, const char *name)
+{
+	const char *p = strstr(text, name);
+
+	p = p ? strchr(p, ':') : NULL;
+	return p ? p + 1 : "";
+}
+
+static struct history history_of(pid_t tid)
+{
+	_cleanup_free_ char *text = NULL;
+	unsigned long ms, ns, sleeps;
+
+	if (proc_read(tid, "sched", &text) < 0 ||
+	    sscanf(sched_value(text, "\nse.exec_start"), " %lu.%6lu", &ms, &ns) != 2 ||
+	    sscanf(sched_value(text, "\nnr_voluntary_switches"), " %lu", &sleeps) != 1)
+		return (struct history){0};
+	return (struct history){ms * 1000000 + ns, sleeps};
+}
+
+/* The clock of a CPU is read by running there. */
+static uint64_t clock_of(int cpu)
+{
+	cpu_set_t set;
+
+	CPU_ZERO(&set);
+	if (cpu >= 0 && cpu < CPU_SETSIZE)
+		CPU_SET((size_t)cpu, &set);
+	(void)sched_setaffinity(0, sizeof(set), &set);
+	sched_yield();
+	return history_of((pid_t)syscall(SYS_gettid)).ran_ns;
+}
+
+static uint64_t find_wait(const struct call_waits *w, pid_t inner)
+{
+	for (size_t i = 0; i < w->count; i++) {
+		if (w->list[i].tid == inner)
+			return w->list[i].usec;
+	}
+	return 0;
+}
+
+struct measure {
+	const struct call_waits *before;
+	uint64_t running_usec; /* since the last thaw */
+	struct call_waits now;
+};
+
+/* To the scheduler a thread that was frozen and thawed has run, also if it has not left its call.
+ */
+static uint64_t whole_wait(const struct measure *m, pid_t inner, uint64_t usec)
+{
+	return usec + NOTICE_USEC > m->running_usec ? find_wait(m->before, inner) + usec : usec;
+}
+
+static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps)
+{
+	struct call_waits *w = &m->now;
+	struct call_wait *list;
+	pid_t inner;
+	int r;
+
+	r = proc_ns_pid(tid, &inner);
+	if (r < 0)
+		return r;
+	if (w->count == w->size) {
+		size_t size = w->size ? w->size * 2 : 16;
+
+		list = reallocarray(w->list, size, sizeof(*list));
+		if (!list)
+			return -ENOMEM;
+		w->list = list;
+		w->size = size;
+	}
+	w->list[w->count++] = (struct call_wait){inner, whole_wait(m, inner, usec), tid, sleeps};
+	return 0;
+}
+
+static int measure_thread(void *arg, pid_t pid, pid_t tid)
+{
+	uint64_t nr, args[ARGUMENTS], now;
+	struct history h;
+	struct proc_stat st;
+	int r;
+
+	(void)pid;
+	if (!read_call(tid, &nr, args) || !find_timeout(nr, args))
+		return 0;
+	h = history_of(tid);
+	now = h.ran_ns && proc_stat(tid, &st) == 0 ? clock_of(st.cpu) : 0;
+	if (now <= h.ran_ns)
+		return 0;
+	r = add_wait(arg, tid, (now - h.ran_ns) / 1000, h.sleeps);
+	return r == -ESRCH ? 0 : r;
+}
+
+/* A thread that cannot be measured waits for its whole time-out again. */
+static void measure_all(const char *cgroup, struct call_waits *w)
+{
+	struct measure m = {.before = w, .running_usec = UINT64_MAX};
+	cpu_set_t own;
+
+	if (w->thawed_ms)
+		m.running_usec = (uint64_t)((clock_ms() - w->thawed_ms) * 1000);
+	if (sched_getaffinity(0, sizeof(own), &own) == 0) {
+		(void)tasks_each_thread(cgroup, measure_thread, &m);
+		(void)sched_setaffinity(0, sizeof(own), &own);
+	}
+	calls_done(w);
+	*w = m.now;
+	w->measured_ms = clock_ms();
+}
+
+/* The freeze itself wakes a thread once. */
+static bool is_in_measured_call(const struct call_wait *wait)
+{
+	uint64_t nr, args[ARGUMENTS];
+
+	return read_call(wait->outer_tid, &nr, args) && find_timeout(nr, args) &&
+	       history_of(wait->outer_tid).sleeps <= wait->sleeps + 1;
+}
+
+int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
+{
+	size_t kept = 0;
+	int r;
+
+	measure_all(cgroup, w);
+	r = cgroup_freeze(cgroup, timeout_ms);
+	for (size_t i = 0; i < w->count; i++) {
+		if (is_in_measured_call(&w->list[i]))
+			w->list[kept++] = w->list[i];
+	}
+	w->count = kept;
+	return r;
+}
+
+void calls_done(struct call_waits *w)
+{
+	free(w->list);
+	*w = (struct call_waits){0};
+}
+
+/* ------------------------------------------------------------------ registers */
+
+typedef unsigned long long reg;
+
+static reg *argument_of(struct user_regs_struct *r, int number)
+{
+	reg *const args[ARGUMENTS] = {&r->rdi, &r->rsi, &r->rdx, &r->r10, &r->r8, &r->r9};
+
+	return args[number];
+}
+
+/* Copies the time that is left to the scratch place on the stack. */
+static int write_time(pid_t pid, uint64_t from, uint64_t to, uint64_t usec)
+{
+	struct timespec t;
+	struct iovec own = {&t, sizeof(t)}, theirs = {(void *)(uintptr_t)from, sizeof(t)};
+	int64_t left;
+
+	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)sizeof(t))
+		return -EFAULT;
+	if (t.tv_sec > INT64_MAX / 2000000000)
+		return 0; /* for ever */
+	left = t.tv_sec * 1000000000 + t.tv_nsec - (int64_t)usec * 1000;
+	if (left < 0)
+		left = 0;
+	t = (struct timespec){left / 1000000000, left % 1000000000};
+	theirs.iov_base = (void *)(uintptr_t)to;
+	return process_vm_writev(pid, &own, 1, &theirs, 1, 0) == (ssize_t)sizeof(t) ? 0 : -EFAULT;
+}
+
+/* The kernel has written there already what is left: sleep(3) asks for that. */
+static bool is_updated(uint64_t nr, const uint64_t *args)
+{
+	return (nr == SYS_nanosleep && args[1] == args[0]) ||
+	       (nr == SYS_clock_nanosleep && args[3] == args[2]);
+}
+
+/* @nr: the call that it enters when it runs. Where that does not work it waits for the whole time
+ * again. */
+static void shorten(pid_t tid, struct user_regs_struct *r, uint64_t nr, uint64_t usec)
+{
+	uint64_t args[ARGUMENTS], to = (r->rsp - SCRATCH) & ~15ull;
+	const struct timeout *t;
+	reg *value;
+
+	for (int i = 0; i < ARGUMENTS; i++)
+		args[i] = *argument_of(r, i);
+	t = find_timeout(nr, args);
+	if (!t || !usec || is_updated(nr, args))
+		return;
+	value = argument_of(r, t->argument);
+	if (t->milliseconds)
+		*value = *value > usec / 1000 ? *value - usec / 1000 : 0;
+	else if (write_time(tid, *value, to, usec) == 0)
+		*value = to;
+}
+
+/* ------------------------------------------------------------------ threads */
+
+/* A 64-bit thread; numbers and registers of calls are others elsewhere. */
+static bool is_native(const struct user_regs_struct *r)
+{
+	return r->cs == 0x33;
+}
+
+static uint64_t mask_of(const char *status, const char *name)
+{
+	const char *p = strstr(status, name);
+
+	return p ? strtoull(p + strlen(name), NULL, 16) : 0;
+}
+
+/* A signal waits for which the program must see EINTR. */
+static bool signal_waits(pid_t tid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (proc_read(tid, "status", &text) < 0)
+		return true;
+	return (mask_of(text, "\nSigPnd:\t") | mask_of(text, "\nShdPnd:\t")) &
+	       ~mask_of(text, "\nSigBlk:\t");
+}
+
+static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+{
+	uint64_t nr = r->orig_rax;
+
+	if (!is_native(r) || (r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) ||
+	    !call_is_restartable(nr) || signal_waits(tid))
+		return false;
+	shorten(tid, r, nr, usec);
+	r->rax = nr;
+	r->rip -= SYSCALL_INSN;
+	r->orig_rax = (reg)-1; /* the kernel has nothing to restart */
+	return true;
+}
+
+static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
+{
+	uint8_t code[SYSCALL_INSN];
+	struct iovec own = {code, sizeof(code)}, theirs = {(void *)(uintptr_t)r->rip, sizeof(code)};
+
+	return process_vm_readv(tid, &own, 1, &theirs, 1, 0) == SYSCALL_INSN && code[0] == 0x0f &&
+	       code[1] == 0x05;
+}
+
+/* The call may have ended just before the freeze. The registers then hold other data. */
+static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+{
+	if (!is_native(r) || !is_before_call(tid, r))
+		return false;
+	shorten(tid, r, r->rax, usec);
+	return true;
+}
+
+static void forget_wait(struct call_waits *w, pid_t inner)
+{
+	for (size_t i = 0; i < w->count; i++) {
+		if (w->list[i].tid == inner)
+			w->list[i].usec = 0;
+	}
+}
+
+struct change {
+	struct call_waits *waits;
+	bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec);
+	bool all; /* also threads of which no wait is known */
+};
+
+static bool is_socket(pid_t pid, int fd)
+{
+	char path[48];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)pid, fd);
+	return tasks_is_socket(AT_FDCWD, path);
+}
+
+/* It goes from one kind of stop to the other, and the kernel cannot tell. */
+static bool is_on_its_way(pid_t tid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	return proc_read(tid, "syscall", &text) == 0 && strncmp(text, "running", 7) == 0;
+}
+
+/* Is it in a call that could be one of ours? Most threads read from something else than a socket.
+ */
+static bool is_in_call(pid_t pid, pid_t tid)
+{
+	uint64_t nr, args[ARGUMENTS];
+
+	if (!read_call(tid, &nr, args))
+		return is_on_its_way(tid);
+	return call_is_restartable(nr) && (!is_socket_call(nr) || is_socket(pid, (int)args[0]));
+}
+
+/* 1 = its registers are others now; 0 or negative. */
+static int change_regs(pid_t tid, uint64_t usec,
+		       bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec))
+{
+	struct user_regs_struct regs;
+	struct iovec iov = {&regs, sizeof(regs)};
+
+	if (ptrace(PTRACE_GETREGSET, tid, NT_PRSTATUS, &iov) < 0)
+		return -errno;
+	/* A 32-bit one has fewer. */
+	if (iov.iov_len != sizeof(regs) || !fn(tid, &regs, usec))
+		return 0;
+	return ptrace(PTRACE_SETREGSET, tid, NT_PRSTATUS, &iov) < 0 ? -errno : 1;
+}
+
+static int change_thread(void *arg, pid_t pid, pid_t tid)
+{
+	const struct change *c = arg;
+	struct thread_stop stop;
+	uint64_t usec;
+	pid_t inner;
+	int r;
+
+	r = proc_ns_pid(tid, &inner);
+	usec = r == 0 ? find_wait(c->waits, inner) : 0;
+	if (r < 0 || (!usec && !(c->all && is_in_call(pid, tid))))
+		return 0;
+	r = thread_stop(&stop, tid);
+	if (r < 0)
+		return r == -ESRCH ? 0 : r;
+	r = change_regs(tid, usec, c->fn);
+	thread_release(&stop);
+	if (r > 0)
+		forget_wait(c->waits, inner); /* it begins anew, with what was left */
+	return r == -ESRCH || r > 0 ? 0 : r;
+}
+
+int calls_repair(const char *cgroup, struct call_waits *w)
+{
+	struct change c = {w, repair_regs, true};
+
+	/* Here time has gone on while they were frozen. At another node the job's clock has not. */
+	for (size_t i = 0; i < w->count; i++)
+		w->list[i].usec += (uint64_t)(clock_ms() - w->measured_ms) * 1000;
+	/* A signal takes a frozen thread out of its stop for a moment. */
+	if (!cgroup_is_to_freeze(cgroup) || cgroup_freeze(cgroup, SETTLE_MS) < 0)
+		return 0;
+	return tasks_each_thread(cgroup, change_thread, &c);
+}
+
+int calls_thaw(const char *cgroup, struct call_waits *w)
+{
+	int r = calls_repair(cgroup, w);
+
+	/* Whatever went wrong: it must run. */
+	if (cgroup_thaw(cgroup) < 0)
+		return -errno;
+	w->thawed_ms = clock_ms();
+	return r;
+}
+
+int calls_shorten(const char *cgroup, struct call_waits *w)
+{
+	struct change c = {w, shorten_regs, false};
+
+	return w->count ? tasks_each_thread(cgroup, change_thread, &c) : 0;
+}

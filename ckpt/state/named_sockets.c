@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The kernel knows by which name a socket was bound, also when that has changed since. That must be
+ * the socket's last name in the end, or criu takes it for deleted at the next move. rename() does
+ * nothing when both names are the same socket's, which is why another thing takes NAME's place
+ * first.
+ */
+#include "ckpt/state/named_sockets.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/sockios.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <sys/ioctl.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "ckpt/engine/leftover_files.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+
+/* Opens what the socket is bound to, with O_PATH. (linux/un.h cannot stand beside sys/un.h.) */
+#define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)
+
+#define ASIDE NAMED_SOCKETS_ASIDE
+#define IN_BETWEEN ".mosix-between."
+#define GROUPS_MAX 1024
+
+struct named {
+	int dir;
+	struct stat st;          /* of the socket */
+	bool is_aside;           /* bound as ASIDE NAME */
+	char name[NAME_MAX + 1]; /* without ASIDE */
+	char aside[NAME_MAX + 1];
+	char between[NAME_MAX + 1];
+};
+
+/* ------------------------------------------------------------------ names */
+
+static bool is_at(const struct named *n, const char *name)
+{
+	struct stat st;
+
+	return fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_ino == n->st.st_ino &&
+	       st.st_dev == n->st.st_dev;
+}
+
+static bool is_missing(const struct named *n, const char *name)
+{
+	struct stat st;
+
+	return fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT;
+}
+
+/* A socket of which no process on this node reads? A datagram socket that connects disturbs nobody.
+ */
+static bool is_dead(const struct named *n, const char *name)
+{
+	_cleanup_fd_ int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+	struct stat st;
+
+	return fd >= 0 && fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       S_ISSOCK(st.st_mode) &&
+	       (size_t)snprintf(a.sun_path, sizeof(a.sun_path), "/proc/self/fd/%d/%s", n->dir,
+				name) < sizeof(a.sun_path) &&
+	       connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0 && errno == ECONNREFUSED;
+}
+
+static bool add_name(const struct named *n)
+{
+	return linkat(n->dir, n->aside, n->dir, n->name, 0) == 0;
+}
+
+static void step_aside(struct named *n)
+{
+	if (n->is_aside || !is_at(n, n->name) || renameat(n->dir, n->name, n->dir, n->aside) < 0)
+		return;
+	if (!add_name(n))
+		(void)renameat2(n->dir, n->aside, n->dir, n->name, RENAME_NOREPLACE);
+}
+
+static void mend(struct named *n)
+{
+	if (!n->is_aside || is_at(n, n->name))
+		return;
+	if (is_dead(n, n->name))
+		(void)unlinkat(n->dir, n->name, 0);
+	(void)add_name(n);
+}
+
+/* Puts a socket that nobody uses in the name's place. If this process is killed then, the next one
+ * sees that the name is free. Returns false if the name belongs to another socket. */
+static bool give_way(const struct named *n)
+{
+	if (!is_at(n, n->name))
+		return false;
+	if (mknodat(n->dir, n->between, S_IFSOCK | 0600, 0) < 0)
+		return unlinkat(n->dir, n->name, 0) == 0; /* the disk is full */
+	return renameat(n->dir, n->between, n->dir, n->name) == 0;
+}
+
+static void come_back(struct named *n)
+{
+	if (!n->is_aside) {
+		/* Of a node that ended before it could tidy up. */
+		if (is_dead(n, n->aside))
+			(void)unlinkat(n->dir, n->aside, 0);
+		return;
+	}
+	/* Unless another program on this node has taken the name. */
+	if (is_missing(n, n->name) || give_way(n) || is_dead(n, n->name))
+		(void)renameat(n->dir, n->aside, n->dir, n->name);
+	else if (!is_at(n, n->name))
+		(void)unlinkat(n->dir, n->aside, 0);
+}
+
+static void leave(struct named *n)
+{
+	if (n->is_aside)
+		(void)unlinkat(n->dir, n->aside, 0);
+}
+
+/* ------------------------------------------------------------------ sockets */
+
+/* Opens the file to which the socket was bound, with O_PATH. Returns -1 if the socket has no name
+ * in a file system. */
+static int open_name(int fd, struct stat *ret_st)
+{
+	struct sockaddr_un a = {0};
+	socklen_t len = sizeof(a);
+	int file;
+
+	if (getsockname(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX ||
+	    len <= sizeof(sa_family_t) || !a.sun_path[0])
+		return -1;
+	file = ioctl(fd, SIOCUNIXFILE);
+	return file >= 0 && fstat(file, ret_st) < 0 ? fd_close(file) : file;
+}
+
+bool named_sockets_is_nameless(int fd)
+{
+	struct stat st;
+	_cleanup_fd_ int file = open_name(fd, &st);
+
+	return file >= 0 && !st.st_nlink;
+}
+
+/* Where the socket was bound: an absolute path in the job. */
+static bool find_path(int fd, struct stat *ret_st, char *ret, size_t size)
+{
+	_cleanup_fd_ int file = open_name(fd, ret_st);
+	char link[32];
+	ssize_t n;
+
+	if (file < 0 || !ret_st->st_nlink)
+		return false;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
+	n = readlink(link, ret, size - 1);
+	if (n <= 0 || *ret != '/')
+		return false;
+	ret[n] = '\0';
+	return true;
+}
+
+/* Nobody else can have the name that it makes. */
+static unsigned int random_number(void)
+{
+	unsigned int n = 0;
+
+	return getrandom(&n, sizeof(n), 0) == sizeof(n) ? n : (unsigned int)getpid();
+}
+
+/* False: its names would be too long. */
+static bool name_all(struct named *n, const char *last)
+{
+	n->is_aside = strncmp(last, ASIDE, strlen(ASIDE)) == 0;
+	last += n->is_aside ? strlen(ASIDE) : 0;
+	return *last && (size_t)snprintf(n->name, sizeof(n->name), "%s", last) < sizeof(n->name) &&
+	       (size_t)snprintf(n->aside, sizeof(n->aside), ASIDE "%s", last) < sizeof(n->aside) &&
+	       (size_t)snprintf(n->between, sizeof(n->between), IN_BETWEEN "%08x",
+				random_number()) < sizeof(n->between);
+}
+
+/* From now on this thread uses files as the process does. */
+static int become(pid_t pid)
+{
+	gid_t groups[GROUPS_MAX], gid;
+	uid_t uid;
+	int n, r;
+
+	r = proc_fs_ids(pid, &uid, &gid);
+	n = r < 0 ? r : proc_groups(pid, groups, GROUPS_MAX);
+	if (n < 0)
+		return n;
+	/* Not glibc's setgroups(), which would change every thread. */
+	if (syscall(SYS_setgroups, n, groups) < 0)
+		return -errno;
+	setfsgid(gid);
+	setfsuid(uid);
+	return (uid_t)setfsuid((uid_t)-1) == uid ? 0 : -EPERM;
+}
+
+static int become_root(void)
+{
+	setfsuid(0);
+	setfsgid(0);
+	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;
+}
+
+struct all {
+	const char *root;
+	void (*fn)(struct named *n);
+};
+
+static int change(void *arg, pid_t pid, int number, int fd)
+{
+	const struct all *all = arg;
+	_cleanup_fd_ int dir = -1;
+	char path[PATH_MAX];
+	struct named n;
+	char *last;
+
+	(void)number;
+	if (!find_path(fd, &n.st, path, sizeof(path)))
+		return 0;
+	last = strrchr(path, '/');
+	*last++ = '\0';
+	if (become(pid) == 0 && name_all(&n, last)) {
+		n.dir = dir = leftover_open_dir(all->root, *path ? path : "/");
+		if (dir >= 0)
+			all->fn(&n);
+	}
+	return become_root();
+}
+
+static void change_all(pid_t init, const char *cgroup, void (*fn)(struct named *n))
+{
+	_cleanup_fd_ int fd = -1;
+	char root[32];
+	struct all all = {root, fn};
+
+	/* Root may open this, the job's user perhaps not. */
+	snprintf(root, sizeof(root), "/proc/%d/root", (int)init);
+	fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	snprintf(root, sizeof(root), "/proc/self/fd/%d", fd);
+	(void)tasks_each_socket(cgroup, change, &all);
+}
+
+void named_sockets_aside(pid_t init, const char *cgroup)
+{
+	change_all(init, cgroup, step_aside);
+}
+
+void named_sockets_mend(pid_t init, const char *cgroup)
+{
+	change_all(init, cgroup, mend);
+}
+
+void named_sockets_back(pid_t init, const char *cgroup)
+{
+	change_all(init, cgroup, come_back);
+}
+
+void named_sockets_leave(pid_t init, const char *cgroup)
+{
+	change_all(init, cgroup, leave);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes the flags of all mounts of a job, from inside of its mount namespace. */
+#include "ckpt/state/symlinks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+static int follow_in(int ns)
+{
+	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
+
+	if (setns(ns, CLONE_NEWNS) < 0 ||
+	    mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attr, sizeof(attr)) < 0)
+		return errno;
+	return 0;
+}
+
+int symlinks_follow(pid_t init)
+{
+	_cleanup_fd_ int ns = -1;
+	char path[32];
+	int status;
+	pid_t pid;
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)init);
+	ns = open(path, O_RDONLY | O_CLOEXEC);
+	if (ns < 0)
+		return -errno;
+	pid = fork();
+	if (pid == 0)
+		_exit(follow_in(ns));
+	if (pid < 0)
+		return -errno;
+	while (waitpid(pid, &status, 0) < 0) {
+		if (errno != EINTR)
+			return -errno;
+	}
+	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EIO;
+}

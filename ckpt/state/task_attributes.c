@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* By system calls and /proc, from outside of the processes. */
+#include "ckpt/state/task_attributes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/ioprio.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+
+#define CPUS_BYTES 512 /* affinity masks of up to 4096 CPUs */
+#define DEFAULT_TIMER_SLACK 50000
+#define DEFAULT_CORE_FILTER 0x33
+
+static int read_number(pid_t tid, const char *name, int base, uint64_t *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	int r = proc_read(tid, name, &text);
+
+	if (r == 0)
+		*ret = strtoull(text, NULL, base);
+	return r;
+}
+
+static int write_number(pid_t tid, const char *name, uint64_t value)
+{
+	char path[64], text[24];
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)tid, name);
+	snprintf(text, sizeof(text), "%lu", value);
+	return file_write_at(AT_FDCWD, path, text);
+}
+
+/* ------------------------------------------------------------------ save */
+
+struct save {
+	Worker__Extra *extra;
+	size_t size;
+	uint8_t all[CPUS_BYTES]; /* what an unrestricted process here has */
+};
+
+static int get_affinity(pid_t tid, uint8_t *ret)
+{
+	long n = syscall(SYS_sched_getaffinity, tid, CPUS_BYTES, ret);
+
+	if (n < 0)
+		return -errno;
+	memset(ret + n, 0, CPUS_BYTES - (size_t)n);
+	return 0;
+}
+
+/* What Linux reports for a thread that never chose. */
+static int default_ioprio(int nice)
+{
+	return IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, (nice + 20) / 5);
+}
+
+static void look_at_priorities(pid_t tid, Worker__Thread *t)
+{
+	int nice, ioprio;
+
+	errno = 0;
+	nice = getpriority(PRIO_PROCESS, (id_t)tid);
+	if (errno)
+		return;
+	t->has_nice = nice < 0;
+	t->nice = nice;
+	ioprio = (int)syscall(SYS_ioprio_get, IOPRIO_WHO_PROCESS, tid);
+	t->has_ioprio = ioprio > 0 && IOPRIO_PRIO_CLASS(ioprio) != IOPRIO_CLASS_NONE &&
+			ioprio != default_ioprio(nice);
+	t->ioprio = (uint32_t)ioprio;
+}
+
+static void look_at_numbers(pid_t pid, pid_t tid, Worker__Thread *t)
+{
+	uint64_t value;
+
+	if (read_number(tid, "timerslack_ns", 10, &value) == 0) {
+		t->has_timer_slack = value != DEFAULT_TIMER_SLACK;
+		t->timer_slack = value;
+	}
+	if (pid == tid && read_number(tid, "coredump_filter", 16, &value) == 0) {
+		t->has_core_filter = value != DEFAULT_CORE_FILTER;
+		t->core_filter = (uint32_t)value;
+	}
+}
+
+static int look_at_affinity(const struct save *s, pid_t tid, Worker__Thread *t)
+{
+	uint8_t affinity[CPUS_BYTES];
+	int r;
+
+	r = get_affinity(tid, affinity);
+	if (r < 0 || memcmp(affinity, s->all, CPUS_BYTES) == 0)
+		return r;
+	t->affinity.data = malloc(CPUS_BYTES);
+	if (!t->affinity.data)
+		return -ENOMEM;
+	memcpy(t->affinity.data, affinity, CPUS_BYTES);
+	t->affinity.len = CPUS_BYTES;
+	t->has_affinity = true;
+	return 0;
+}
+
+static int add_thread(struct save *s, const Worker__Thread *t)
+{
+	Worker__Extra *x = s->extra;
+
+	if (x->n_threads == s->size) {
+		size_t size = s->size ? s->size * 2 : 16;
+		Worker__Thread **p = reallocarray(x->threads, size, sizeof(*p));
+
+		if (!p)
+			return -ENOMEM;
+		x->threads = p;
+		s->size = size;
+	}
+	x->threads[x->n_threads] = malloc(sizeof(*t));
+	if (!x->threads[x->n_threads])
+		return -ENOMEM;
+	*x->threads[x->n_threads++] = *t;
+	return 0;
+}
+
+static int save_thread(void *arg, pid_t pid, pid_t tid)
+{
+	Worker__Thread t = WORKER__THREAD__INIT;
+	struct save *s = arg;
+	int r;
+
+	r = look_at_affinity(s, tid, &t);
+	if (r < 0)
+		return r == -ESRCH ? 0 : r;
+	look_at_priorities(tid, &t);
+	look_at_numbers(pid, tid, &t);
+	if (!t.has_affinity && !t.has_nice && !t.has_ioprio && !t.has_timer_slack &&
+	    !t.has_core_filter)
+		return 0;
+	t.has_tid = true;
+	r = proc_ns_pid(tid, &t.tid);
+	if (r == 0)
+		r = add_thread(s, &t);
+	if (r < 0)
+		free(t.affinity.data);
+	return r == -ESRCH ? 0 : r;
+}
+
+int attributes_save(const char *cgroup, Worker__Extra *x)
+{
+	struct save s = {.extra = x};
+	int r;
+
+	r = get_affinity(0, s.all);
+	return r < 0 ? r : tasks_each_thread(cgroup, save_thread, &s);
+}
+
+/* ------------------------------------------------------------------ restore */
+
+static const Worker__Thread *find_thread(const Worker__Extra *x, pid_t inner)
+{
+	for (size_t i = 0; i < x->n_threads; i++) {
+		if (x->threads[i]->tid == inner)
+			return x->threads[i];
+	}
+	return NULL;
+}
+
+static int set_numbers(pid_t tid, const Worker__Thread *t)
+{
+	int r = 0;
+
+	if (t->has_timer_slack)
+		r = write_number(tid, "timerslack_ns", t->timer_slack);
+	if (r == 0 && t->has_core_filter)
+		r = write_number(tid, "coredump_filter", t->core_filter);
+	return r;
+}
+
+static int restore_thread(void *arg, pid_t pid, pid_t tid)
+{
+	const Worker__Thread *t;
+	pid_t inner;
+	int r;
+
+	(void)pid;
+	r = proc_ns_pid(tid, &inner);
+	if (r < 0)
+		return r == -ESRCH ? 0 : r;
+	t = find_thread(arg, inner);
+	if (!t)
+		return 0;
+	/* EINVAL: none of these CPUs is here, so that the thread may run anywhere. */
+	if (t->has_affinity && t->affinity.len <= CPUS_BYTES &&
+	    syscall(SYS_sched_setaffinity, tid, t->affinity.len, t->affinity.data) < 0 &&
+	    errno != EINVAL && errno != ESRCH)
+		return -errno;
+	if (t->has_nice && setpriority(PRIO_PROCESS, (id_t)tid, t->nice) < 0 && errno != ESRCH)
+		return -errno;
+	if (t->has_ioprio && syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, tid, (int)t->ioprio) < 0 &&
+	    errno != ESRCH)
+		return -errno;
+	r = set_numbers(tid, t);
+	return r == -ESRCH || r == -ENOENT ? 0 : r;
+}
+
+int attributes_restore(const char *cgroup, const Worker__Extra *x)
+{
+	return tasks_each_thread(cgroup, restore_thread, (void *)(uintptr_t)x);
+}

@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads the pages of one process, and sends those that have changed since they were last sent. */
+#include <errno.h>
+#include <math.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "ckpt/worker/copy_rounds.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+
+#define PROGRESS_MS 500 /* so often the guest hears how much was sent */
+#define SILENCE_MS 5000 /* … and the other node that something goes on */
+
+/* ------------------------------------------------------------------ frames */
+
+/* Keeps to the bandwidth that the copy may take: after @len bytes the next ones have to wait. */
+static void slow_down(struct source *s, size_t len)
+{
+	struct copier *c = s->copier;
+	const int64_t now = clock_usec();
+
+	if (!s->cmd->bandwidth || c->last)
+		return;
+	if (c->next_usec > now)
+		usleep((useconds_t)(c->next_usec - now));
+	else
+		c->next_usec = now;
+	c->next_usec += (int64_t)len * 8 / s->cmd->bandwidth;
+}
+
+/* Returns the bytes per second against which compression has to pay. */
+static double link_speed(const struct source *s)
+{
+	const double limit = s->cmd->bandwidth * 1e6 / 8;
+	double speed;
+
+	if (!s->packs)
+		return HUGE_VAL;
+	speed = source_link_speed(s);
+	return s->cmd->bandwidth && !s->copier->last && limit < speed ? limit : speed;
+}
+
+int copy_flush(struct source *s)
+{
+	struct copier *c = s->copier;
+	int64_t begin = clock_usec();
+	size_t len;
+	const uint8_t *data = page_batch_take(c->batch, link_speed(s), &len);
+	int r;
+
+	c->sending_usec += clock_usec() - begin;
+	slow_down(s, len);
+	begin = clock_usec();
+	r = source_write(s, data, len);
+	c->sending_usec += clock_usec() - begin;
+	if (r < 0 || clock_ms() - c->told_ms < PROGRESS_MS)
+		return r;
+	c->told_ms = clock_ms();
+	return worker_tell_copy(s->w, c->sent, c->left, c->round);
+}
+
+static int flush_if_full(struct source *s)
+{
+	return page_batch_is_full(s->copier->batch) ? copy_flush(s) : 0;
+}
+
+static int send_page(struct source *s, struct copied_process *p, uint64_t address,
+		     const uint8_t *page)
+{
+	struct copier *c = s->copier;
+	uint64_t original;
+
+	if (s->packs && page_sums_find_equal(p->sums, address, &original))
+		page_batch_add_repeat(c->batch, p->number, address, original);
+	else
+		page_batch_add_page(c->batch, p->number, address, page);
+	c->sent += PAGE_SIZE;
+	p->has_sent = true;
+	return flush_if_full(s);
+}
+
+static int send_map(struct source *s, const struct copied_process *p, const struct ranges *map)
+{
+	size_t done = 0;
+	int r;
+
+	do {
+		done += page_batch_add_map(s->copier->batch, p->number, map, done);
+		r = flush_if_full(s);
+	} while (r == 0 && done < map->count);
+	return r;
+}
+
+/* ------------------------------------------------------------------ memory */
+
+static int send_changed(struct source *s, struct copied_process *p, uint64_t address, size_t len)
+{
+	const uint8_t *data = s->copier->chunk;
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at < len; at += PAGE_SIZE) {
+		r = page_sums_changed(p->sums, address + at, data + at);
+		if (r > 0)
+			r = send_page(s, p, address + at, data + at);
+	}
+	return r;
+}
+
+/* Returns the bytes read; 0: the first page is unreadable. Falls back to /proc/PID/mem for pages
+ * that the process itself may not read. */
+static ssize_t read_memory(const struct copied_process *p, uint64_t address, uint8_t *buf,
+			   size_t len)
+{
+	struct iovec own = {buf, len}, theirs = {(void *)(uintptr_t)address, len};
+	ssize_t n = process_vm_readv(p->pid, &own, 1, &theirs, 1, 0);
+
+	if (n < 0 && errno == ESRCH)
+		return -ESRCH;
+	if (n <= 0)
+		n = pread(p->memory, buf, len, (off_t)address);
+	return n < 0 ? 0 : n - n % (ssize_t)PAGE_SIZE;
+}
+
+/* Pages that cannot be read, such as guard pages, are for criu. */
+static int copy_range(struct source *s, struct copied_process *p, const struct range *range)
+{
+	static const struct ranges none;
+
+	for (uint64_t at = range->start; at < range->end;) {
+		size_t len = range->end - at < COPY_CHUNK ? (size_t)(range->end - at) : COPY_CHUNK;
+		ssize_t n = read_memory(p, at, s->copier->chunk, len);
+		int r;
+
+		if (n < 0)
+			return (int)n;
+		r = send_changed(s, p, at, (size_t)n);
+		if (n == 0)
+			page_sums_forget(p->sums, at);
+		/* Nothing may have changed for long: the other node hears that this one is at work.
+		 */
+		if (r == 0 && clock_ms() - s->copier->told_ms > SILENCE_MS)
+			r = send_map(s, p, &none) < 0 ? -EIO : copy_flush(s);
+		if (r < 0)
+			return r;
+		at += n ? (uint64_t)n : PAGE_SIZE;
+		s->copier->left -= s->copier->left < (uint64_t)n ? s->copier->left : (uint64_t)n;
+	}
+	return 0;
+}
+
+static int copy_ranges(struct source *s, struct copied_process *p, const struct ranges *ranges)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ranges->count; i++)
+		r = copy_range(s, p, &ranges->list[i]);
+	return r;
+}
+
+/* ------------------------------------------------------------------ kinds of memory */
+
+/* The job stands still. Adds those of the @pages that the other node has to the process's map, and
+ * hides them from criu as ranges of @owner, whose position 0 is at address @base. */
+static int leave_out(struct copier *c, struct copied_process *p, const struct ranges *pages,
+		     struct hidden_owner owner, uint64_t base)
+{
+	_cleanup_(ranges_done) struct ranges sent = {0};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < pages->count; i++)
+		r = page_sums_sent(p->sums, &pages->list[i], &sent);
+	for (size_t i = 0; r == 0 && i < sent.count; i++)
+		r = hidden_add(&c->hidden, owner, sent.list[i].start - base,
+			       sent.list[i].end - base);
+	return r < 0 ? r : ranges_copy(&p->map, &sent);
+}
+
+/* Written pages outside of @pages stay on the list: a later round may need them. */
+static int copy_written_in(struct source *s, struct copied_process *p, const struct ranges *pages)
+{
+	_cleanup_(ranges_done) struct ranges now = {0}, later = {0};
+	int r;
+
+	ranges_sort(&p->written);
+	r = ranges_split(&p->written, pages, &now, &later);
+	if (r == 0)
+		r = copy_ranges(s, p, &now);
+	if (r < 0)
+		return r;
+	p->written.count = 0;
+	return ranges_copy(&p->written, &later);
+}
+
+/* Spares a further walk through the page tables where the scan for written pages says enough. */
+static int find_anonymous(const struct copied_process *p, int pagemap, bool last,
+			  struct ranges *ret)
+{
+	if (p->scanned && last)
+		return ranges_copy(ret, &p->present);
+	if (p->scanned && !p->forked)
+		return ranges_copy(ret, &p->areas.anonymous);
+	return memory_pages_in(pagemap, &p->areas.anonymous, ret);
+}
+
+/* Finds the private pages that can travel in rounds. */
+static int find_private(struct copied_process *p, bool last, struct ranges *ret_anonymous,
+			struct ranges *ret_of_files)
+{
+	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+	int r = pagemap < 0 ? -ESRCH : 0;
+
+	if (r == 0 && !p->scanned) {
+		areas_done(&p->areas);
+		r = memory_areas(p->pid, &p->areas);
+	}
+	if (r == 0)
+		r = find_anonymous(p, pagemap, last, ret_anonymous);
+	if (r == 0)
+		r = memory_changed_file_pages(pagemap, &p->areas.of_files, ret_of_files);
+	if (r == 0 && p->forked)
+		r = memory_keep_exclusive(pagemap, ret_anonymous);
+	if (r == 0 && p->forked)
+		r = memory_keep_exclusive(pagemap, ret_of_files);
+	return r;
+}
+
+static int copy_private(struct source *s, struct copied_process *p)
+{
+	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
+	struct copier *c = s->copier;
+	int r = find_private(p, c->last, &anonymous, &of_files);
+
+	if (r == 0)
+		r = p->scanned ? copy_written_in(s, p, &anonymous) : copy_ranges(s, p, &anonymous);
+	if (r == 0)
+		r = copy_ranges(s, p, &of_files);
+	if (r == 0 && c->last)
+		r = leave_out(c, p, &anonymous, hidden_process(p->pid), 0);
+	if (r == 0 && c->last)
+		r = leave_out(c, p, &of_files, hidden_process(p->pid), 0);
+	return r;
+}
+
+static int copy_shared(struct source *s, struct copied_process *p, const struct shared_area *a,
+		       struct shared_extent *known)
+{
+	_cleanup_(ranges_done) struct ranges pages = {0};
+	int r = shared_area_pages(a, known, &pages);
+
+	if (r == 0)
+		r = copy_ranges(s, p, &pages);
+	if (r == 0 && s->copier->last)
+		r = leave_out(s->copier, p, &pages, a->file, a->mapping.start - a->mapping.offset);
+	return r;
+}
+
+static int copy_memory(struct source *s, struct copied_process *p)
+{
+	const struct shared_areas *shared = &s->copier->shared;
+	struct shared_extent known = {0};
+	int r = copy_private(s, p);
+
+	for (size_t i = 0; r == 0 && i < shared->count; i++) {
+		if (shared->list[i].mapping.pid == p->pid)
+			r = copy_shared(s, p, &shared->list[i], &known);
+	}
+	return r;
+}
+
+/* The file in /proc belongs to the memory that the process had when it was opened, so it is opened
+ * anew for each round. */
+int copy_process(struct source *s, struct copied_process *p)
+{
+	int r;
+
+	p->memory = proc_open(p->pid, "mem");
+	r = p->memory < 0 ? -ESRCH : copy_memory(s, p);
+	p->memory = fd_close(p->memory);
+	if (r < 0 && r != -ESRCH)
+		return r;
+	ranges_sort(&p->map);
+	return p->map.count ? send_map(s, p, &p->map) : 0;
+}

@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Copying a job's memory while the job runs: the source sends all of it, then again what has
+ * changed, until little does. What is left is sent when the job stands still, and criu saves only
+ * the rest.
+ */
+#include "ckpt/worker/copy_rounds.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "ckpt/memory/write_watch.h"
+#include "ckpt/memory/written_pages.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/system/proc.h"
+
+#define ROUNDS_MAX 10
+#define NEWCOMERS_MAX \
+	2 /* processes that get a round for themselves: a build starts new ones all the time */
+#define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
+#define DOWNTIME_MS 30         /* where an older mosixd does not say it */
+
+int copier_new(struct copier **ret)
+{
+	struct copier *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return -ENOMEM;
+	c->chunk = malloc(COPY_CHUNK);
+	c->batch = calloc(1, sizeof(*c->batch));
+	*ret = c;
+	if (hidden_init(&c->hidden) == 0 && c->chunk && c->batch)
+		return 0;
+	*ret = copier_free(c);
+	return -ENOMEM;
+}
+
+static void process_free(struct copier *c, struct copied_process *p)
+{
+	HASH_DEL(c->processes, p);
+	page_sums_free(p->sums);
+	ranges_done(&p->written);
+	ranges_done(&p->present);
+	ranges_done(&p->map);
+	areas_done(&p->areas);
+	fd_close(p->uffd);
+	free(p);
+}
+
+struct copier *copier_free(struct copier *c)
+{
+	struct copied_process *p, *next;
+
+	if (!c)
+		return NULL;
+	HASH_ITER (hh, c->processes, p, next)
+		process_free(c, p);
+	hidden_done(&c->hidden);
+	shared_areas_done(&c->shared);
+	free(c->chunk);
+	free(c->batch);
+	free(c);
+	return NULL;
+}
+
+int copier_hidden(const struct copier *c)
+{
+	return c->hidden.fd;
+}
+
+uint64_t copier_bytes(const struct copier *c)
+{
+	return c->sent;
+}
+
+/* ------------------------------------------------------------------ processes */
+
+static struct copied_process *add_process(struct copier *c, pid_t pid, uint64_t start)
+{
+	struct copied_process *p = calloc(1, sizeof(*p));
+	pid_t inner;
+
+	if (!p || proc_ns_pid(pid, &inner) < 0 || page_sums_new(&p->sums, tasks_memory(pid)) < 0) {
+		free(p);
+		return NULL;
+	}
+	p->pid = pid;
+	p->start = start;
+	p->number = (uint64_t)inner;
+	p->uffd = -1;
+	HASH_ADD_INT(c->processes, pid, p);
+	if (p->hh.tbl)
+		return p;
+	page_sums_free(p->sums);
+	free(p);
+	return NULL;
+}
+
+/* NULL: a new one while the job stands still, one that has ended, or no memory. */
+static struct copied_process *find_process(struct copier *c, pid_t pid, struct proc_stat *ret)
+{
+	struct copied_process *p;
+
+	HASH_FIND_INT(c->processes, &pid, p);
+	if (proc_stat(pid, ret) < 0 || ret->state == 'Z')
+		return NULL;
+	if (p && p->start != ret->start) {
+		process_free(c, p);
+		p = NULL;
+	}
+	return p || c->last ? p : add_process(c, pid, ret->start);
+}
+
+static void note_fork(struct copier *c, pid_t pid)
+{
+	struct copied_process *p;
+
+	HASH_FIND_INT(c->processes, &pid, p);
+	if (p)
+		p->forked = true;
+}
+
+static int copy_one(struct source *s, pid_t pid)
+{
+	struct proc_stat st;
+	struct copied_process *p = find_process(s->copier, pid, &st);
+
+	/* A job can have thousands of small processes, and criu saves those anyway. */
+	if (!p || (s->copier->last && !p->has_sent))
+		return 0;
+	if (!s->copier->last)
+		p->forked = memory_is_shared(pid);
+	return copy_process(s, p);
+}
+
+/* Those that were forked since the last copy. */
+static void look_for_new(struct copier *c, const pid_t *list, int count)
+{
+	struct proc_stat st;
+
+	for (int i = 0; i < count; i++) {
+		if (!find_process(c, list[i], &st) && memory_is_shared(list[i]))
+			note_fork(c, st.parent);
+	}
+}
+
+/* ------------------------------------------------------------------ what was written */
+
+int source_watch(struct source *s, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Worker__Watch *m =
+		msg_unpack(&worker__watch__descriptor, f->body, f->len);
+	_cleanup_fd_ int fd = chan_take_fd(s->w->chan);
+	struct proc_stat st;
+	struct copied_process *p;
+
+	if (!m || fd < 0)
+		return -EPROTO;
+	p = find_process(s->copier, m->pid, &st);
+	if (p && p->uffd < 0 && writes_begin(fd) == 0)
+		p->uffd = steal_fd(&fd);
+	return 0;
+}
+
+/* Adds to the pages that a round before has not sent. */
+static void find_written(struct copied_process *p, bool last)
+{
+	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+	const struct ranges *mappings = &p->areas.anonymous;
+
+	areas_done(&p->areas);
+	p->scanned = pagemap >= 0 && memory_areas(p->pid, &p->areas) == 0 &&
+		     (last ? writes_find_last(pagemap, mappings, &p->written, &p->present)
+			   : writes_find(p->uffd, pagemap, mappings, &p->written)) == 0;
+	if (p->scanned)
+		return;
+	p->uffd = fd_close(p->uffd);
+	p->asked = false;
+}
+
+static bool find_all_written(struct copier *c, bool stands)
+{
+	struct copied_process *p, *next;
+	bool any = false;
+
+	HASH_ITER (hh, c->processes, p, next) {
+		p->scanned = false;
+		any |= p->uffd >= 0;
+		if (stands && p->uffd >= 0)
+			find_written(p, c->last);
+	}
+	return any;
+}
+
+/* Returns a large process without a userfaultfd, each one once, or 0. It was started, has grown, or
+ * has executed another program since the copy began. */
+static pid_t choose_unwatched(struct copier *c, const char *cgroup)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	const int n = tasks_list(cgroup, &list);
+	struct proc_stat st;
+
+	for (int i = 0; i < n; i++) {
+		struct copied_process *p =
+			watch_is_large(list[i]) ? find_process(c, list[i], &st) : NULL;
+
+		if (!p || p->uffd >= 0 || p->asked || memory_is_shared(p->pid))
+			continue;
+		p->asked = true;
+		return p->pid;
+	}
+	return 0;
+}
+
+/* Has the guest watch process @unwatched (0: none) and pause the job. 1: the job stands still; 0:
+ * it cannot now; negative: the move is given up. */
+static int wait_paused(struct source *s, pid_t unwatched)
+{
+	_cleanup_(msg_freep) Worker__Paused *m = NULL;
+	struct chan_frame f;
+	int r = worker_tell(s->w, ENGINE_PAUSE, s->copier->sent, unwatched);
+
+	while (r == 0 && (r = chan_recv(s->w->chan, &f, -1)) >= 0 && f.type == WORKER_WATCH)
+		r = source_watch(s, &f);
+	if (r < 0)
+		return r;
+	if (f.type == WORKER_DECIDE)
+		return source_given_up(s, &f);
+	if (f.type == WORKER_PAUSED)
+		m = msg_unpack(&worker__paused__descriptor, f.body, f.len);
+	return m ? m->ok : -EPROTO;
+}
+
+/* About how much is to be looked at in the coming round. */
+static uint64_t estimate(const struct copier *c, const pid_t *list, int count)
+{
+	uint64_t left = 0;
+
+	for (int i = 0; i < count; i++) {
+		const struct copied_process *p;
+
+		HASH_FIND_INT(c->processes, &list[i], p);
+		left += p && p->scanned ? ranges_bytes(&p->written) : tasks_memory(list[i]);
+	}
+	for (size_t i = 0; i < c->shared.count; i++)
+		left += c->shared.list[i].mapping.end - c->shared.list[i].mapping.start;
+	return left;
+}
+
+/* Before each round. */
+static int look_for_written(struct source *s, pid_t unwatched)
+{
+	struct copier *c = s->copier;
+	const bool any = find_all_written(c, c->last);
+	int r;
+
+	if (c->last || (!any && !unwatched))
+		return 0;
+	r = wait_paused(s, unwatched);
+	if (r < 0)
+		return r;
+	FAIL_POINT("ckpt/paused");
+	(void)find_all_written(c, r);
+	return worker_tell(s->w, ENGINE_GO_ON, c->sent, 0);
+}
+
+/* ------------------------------------------------------------------ rounds */
+
+/* Shared memory that appears only in the last round stays with criu. */
+static int look_for_shared(struct copier *c, const pid_t *list, int count)
+{
+	if (c->last && !c->shared.count)
+		return 0;
+	return shared_areas_find(&c->shared, list, count, c->shm_dev);
+}
+
+static int copy_all(struct source *s, pid_t unwatched)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	struct copier *c = s->copier;
+	int r = look_for_written(s, unwatched), n = tasks_list(s->cmd->cgroup, &list);
+
+	if (r == 0)
+		r = n < 0 ? n : look_for_shared(c, list, n);
+	if (c->last)
+		look_for_new(c, list, n);
+	else
+		c->left = estimate(c, list, n);
+	for (int i = 0; r == 0 && i < n; i++)
+		r = copy_one(s, list[i]);
+	if (r == 0)
+		r = copy_flush(s);
+	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "Cannot copy the job's memory") : r;
+}
+
+static dev_t shm_device(const struct source *s)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	return source_shm_path(s, path, sizeof(path)) && stat(path, &st) == 0 ? st.st_dev : 0;
+}
+
+int source_copy(struct source *s)
+{
+	const int64_t enough = (s->cmd->downtime ? s->cmd->downtime : DOWNTIME_MS) * 1000;
+	struct copier *c = s->copier;
+	uint64_t before = UINT64_MAX;
+	unsigned int newcomers = 0;
+	pid_t unwatched = 0;
+
+	c->shm_dev = shm_device(s);
+	for (c->round = 1; c->round <= ROUNDS_MAX; c->round++) {
+		const uint64_t sent = c->sent;
+		int r;
+
+		c->sending_usec = 0;
+		r = copy_all(s, unwatched);
+		if (r < 0)
+			return r;
+		FAIL_POINT("ckpt/copied");
+		unwatched = newcomers < NEWCOMERS_MAX ? choose_unwatched(c, s->cmd->cgroup) : 0;
+		newcomers += unwatched != 0;
+		/* Stop when the job writes as fast as we send, or when the rest is sent soon. */
+		if (!unwatched && (c->sent - sent > before / 2 || c->sending_usec <= enough))
+			break;
+		/* All memory of a newcomer comes on top, so the next round may be longer. */
+		before = unwatched ? UINT64_MAX : c->sent - sent;
+	}
+	/* The rest has stopped shrinking, so it will take as long as the last round. */
+	if (c->sending_usec > enough + NOTICEABLE_USEC)
+		err_set(&s->warning, 0,
+			"The job writes its memory faster than it can be sent, so it will stand "
+			"still for about %.1f s",
+			(double)c->sending_usec / 1e6);
+	steps_add(&s->w->steps, "copied");
+	return 0;
+}
+
+int source_copy_last(struct source *s)
+{
+	struct copier *c = s->copier;
+	int r;
+
+	c->last = true;
+	if (s->copies) {
+		FAIL_POINT("ckpt/last-round");
+		r = copy_all(s, 0);
+		if (r < 0)
+			return r;
+		steps_add(&s->w->steps, "copied the rest");
+	}
+	r = hidden_publish(&c->hidden);
+	return r < 0 ? err_sys(&s->err, r, "Cannot list the pages that were sent") : 0;
+}
+
+void copier_cancel(struct copier *c)
+{
+	hidden_cancel(&c->hidden);
+}

@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The destination's half: the job need not stand still until a large process has all of its memory.
+ * Such a process opens /dev/userfaultfd for us, and the guest serves it (ckpt/memory/late_pages.h).
+ * It can do so only when it runs: all threads of the job stop for their tracer meanwhile, and die
+ * with it.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/userfaultfd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "ckpt/memory/late_pages.h"
+#include "ckpt/process/inject.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
+#include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+
+#define DEVICE "/dev/userfaultfd"
+/* Its name in the job's /dev, while all of the job stands still. */
+#define JOB_NAME ".mosix-userfaultfd"
+#define JOB_DEVICE "/dev/" JOB_NAME
+/* Below the part of the stack that a function may use without saying so. */
+#define SCRATCH 256
+#define ADDRESS_MAX (UINT64_C(1) << 47)
+#define MAPS_MAX (CHAN_FRAME_MAX / 4 / sizeof(struct range))
+
+struct opened {
+	pid_t pid;
+	int uffd;
+};
+
+struct late {
+	struct destination *d;
+	struct thread_stops threads;
+	bool foreign;        /* there is a 32-bit thread, of which that is not known */
+	struct ranges used;  /* pages that the kernel needs for the threads as they stand */
+	struct opened *list; /* of processes with a userfaultfd */
+	size_t opened;
+};
+
+/* ------------------------------------------------------------------ all threads stop */
+
+/* The page with this address, and what may follow in the next one. */
+static int add_used(struct late *l, uint64_t address)
+{
+	const uint64_t page = address & ~(uint64_t)(PAGE_SIZE - 1);
+
+	return page && page < ADDRESS_MAX ? ranges_add(&l->used, page, page + 2 * PAGE_SIZE) : 0;
+}
+
+/* Time-outs that are shortened stand below the stack. Other calls go on with what their arguments
+ * point to, and some fail where a page is missing. */
+static int look_at_thread(struct late *l, pid_t tid)
+{
+	uint64_t used[INJECT_POINTERS];
+	int r = inject_pointers(tid, used);
+
+	for (size_t i = 0; r == 0 && i < INJECT_POINTERS; i++)
+		r = add_used(l, used[i]);
+	l->foreign |= r == -ENOTSUP;
+	return r == -ESRCH || r == -ENOTSUP ? 0 : r;
+}
+
+static int stop_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct late *l = arg;
+	int r = thread_stops_add(&l->threads, tid);
+
+	(void)pid;
+	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
+		r = -errno;
+	return r < 0 ? r : look_at_thread(l, tid);
+}
+
+/* ------------------------------------------------------------------ the descriptor */
+
+/* The directory of the job's /dev, as this process sees it; NULL: it has none. */
+static const char *device_dir(const struct destination *d)
+{
+	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
+		if (strcmp(d->cmd->mounts[i]->mountpoint, "/dev") == 0)
+			return d->cmd->mounts[i]->source;
+	}
+	return NULL;
+}
+
+static int show_device(const char *dir, char *ret, size_t size)
+{
+	struct stat st;
+
+	if (stat(DEVICE, &st) < 0)
+		return -errno;
+	snprintf(ret, size, "%s/" JOB_NAME, dir);
+	if (mknod(ret, S_IFCHR | 0666, st.st_rdev) < 0 || chmod(ret, 0666) < 0)
+		return -errno;
+	return 0;
+}
+
+/* Swaps what stands below the thread's stack for @buf. */
+static int swap_scratch(pid_t pid, uint64_t address, uint8_t *buf, size_t len)
+{
+	uint8_t old[sizeof(JOB_DEVICE)];
+	struct iovec own = {old, len}, theirs = {(void *)(uintptr_t)address, len};
+
+	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)len)
+		return -EFAULT;
+	own.iov_base = buf;
+	if (process_vm_writev(pid, &own, 1, &theirs, 1, 0) != (ssize_t)len)
+		return -EFAULT;
+	memcpy(buf, old, len);
+	return 0;
+}
+
+static int open_in(struct injection *in, pid_t pid, uint64_t path)
+{
+	long device = inject_call(in, SYS_openat, AT_FDCWD, (long)path, O_RDWR | O_CLOEXEC, 0);
+	long number;
+	int fd;
+
+	if (device < 0)
+		return (int)device;
+	number = inject_call(in, SYS_ioctl, device, USERFAULTFD_IOC_NEW, O_CLOEXEC | O_NONBLOCK, 0);
+	fd = inject_take_fd(in, pid, number);
+	(void)inject_call(in, SYS_close, device, 0, 0, 0);
+	return fd;
+}
+
+/* Sets @ret to -1 if its memory has to be there before it runs. Negative: the process is not as it
+ * was. */
+static int open_uffd(pid_t pid, int *ret)
+{
+	uint8_t path[sizeof(JOB_DEVICE)] = JOB_DEVICE;
+	struct injection in;
+	uint64_t scratch;
+	int r, e;
+
+	*ret = -1;
+	if (inject_begin(&in, pid, pid, PTRACE_O_EXITKILL) < 0)
+		return 0;
+	scratch = (in.stack - SCRATCH) & ~15ull;
+	r = swap_scratch(pid, scratch, path, sizeof(path));
+	if (r == 0) {
+		*ret = open_in(&in, pid, scratch);
+		r = swap_scratch(pid, scratch, path, sizeof(path));
+	}
+	e = inject_end(&in);
+	return r < 0 ? r : e;
+}
+
+static int open_one(void *arg, const struct page_owner *o)
+{
+	struct late *l = arg;
+	struct opened *p = reallocarray(l->list, l->opened + 1, sizeof(*p));
+	struct uffdio_api api = {.api = UFFD_API, .features = LATE_PAGES_EVENTS};
+	_cleanup_fd_ int fd = -1;
+	int r;
+
+	if (!p)
+		return -ENOMEM;
+	l->list = p;
+	r = open_uffd(o->pid, &fd);
+	if (r == 0 && fd >= 0 && ioctl(fd, UFFDIO_API, &api) == 0)
+		l->list[l->opened++] = (struct opened){o->pid, steal_fd(&fd)};
+	return r;
+}
+
+/* Whatever fails: no thread may have run, and all are frozen again. */
+static int open_all(struct late *l)
+{
+	const char *cgroup = l->d->w->cgroup, *dir = device_dir(l->d);
+	char device[512];
+	int r, e;
+
+	if (!dir || show_device(dir, device, sizeof(device)) < 0)
+		return 0;
+	r = tasks_each_thread(cgroup, stop_thread, l);
+	if (r == 0)
+		r = cgroup_thaw(cgroup);
+	FAIL_POINT("ckpt/late");
+	if (r == 0 && !l->foreign)
+		r = page_store_each_owner(l->d->pages, cgroup, open_one, l);
+	unlink(device);
+	e = cgroup_freeze(cgroup, WORKER_FREEZE_MS);
+	/* Else they would run. */
+	if (e < 0)
+		return e;
+	e = thread_stops_release(&l->threads);
+	return r < 0 ? r : e;
+}
+
+/* ------------------------------------------------------------------ who gets what when */
+
+/* Pages that the kernel uses for a thread that ends, when nobody can be asked for them any more. */
+static int add_threads(struct late *l)
+{
+	const struct rseq_places *p = &l->d->rseq;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < p->count; i++) {
+		r = add_used(l, p->list[i].address - PAGE_SIZE);
+		if (r == 0)
+			r = add_used(l, p->list[i].address);
+	}
+	ranges_sort(&l->used);
+	return r;
+}
+
+/* Divides @from: what is in @b (or what is not, if @others) goes to the process now, and the rest
+ * stays. */
+static int give_now(struct late *l, const struct page_owner *o, struct ranges *from,
+		    const struct ranges *b, bool others)
+{
+	struct ranges parts[2] = {0}; /* in @b, and not */
+	int r = ranges_split(from, b, &parts[0], &parts[1]);
+
+	if (r == 0)
+		r = page_store_give(l->d->pages, o, &parts[others]);
+	ranges_done(&parts[others]);
+	ranges_done(from);
+	*from = parts[!others];
+	return r;
+}
+
+/* From now on who touches a missing page there waits, us included. */
+static int watch(int uffd, const struct ranges *areas)
+{
+	for (size_t i = 0; i < areas->count; i++) {
+		const struct range *a = &areas->list[i];
+		struct uffdio_register reg = {
+			{a->start, a->end - a->start}, UFFDIO_REGISTER_MODE_MISSING, 0};
+
+		if (ioctl(uffd, UFFDIO_REGISTER, &reg) < 0)
+			return -errno;
+	}
+	return 0;
+}
+
+/* Pages that are there already, but are empty or are about to be overwritten. */
+static int find_there(pid_t pid, const struct ranges *areas, struct ranges *ret)
+{
+	_cleanup_fd_ int pagemap = -1;
+	char path[32];
+	int r = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/pagemap", (int)pid);
+	pagemap = open(path, O_RDONLY | O_CLOEXEC);
+	if (pagemap < 0)
+		return -errno;
+	for (size_t i = 0; r == 0 && i < areas->count; i++)
+		r = memory_touched(pagemap, areas->list[i].start, areas->list[i].end, ret);
+	return r;
+}
+
+/* @late holds all pages that the process is to get. Gives it at once those that cannot come late,
+ * and leaves the others to the guest. Takes @uffd. */
+static int make_late(struct late *l, const struct page_owner *o, int uffd, struct ranges *late)
+{
+	_cleanup_fd_ int fd = uffd;
+	struct ranges wiped = {0}, there = {0};
+	struct areas areas = {0};
+	int r = memory_areas(o->pid, &areas);
+
+	if (r == 0)
+		r = memory_wiped(o->pid, &wiped);
+	if (r == 0)
+		r = give_now(l, o, late, &areas.anonymous, true);
+	if (r == 0)
+		r = give_now(l, o, late, &wiped, false);
+	if (r == 0)
+		r = give_now(l, o, late, &l->used, false);
+	if (r == 0 && (late->count > MAPS_MAX || watch(fd, &areas.anonymous) < 0)) {
+		/* Else we would wait for ourselves. */
+		fd = fd_close(fd);
+		r = page_store_give(l->d->pages, o, late);
+		ranges_done(late);
+	}
+	if (r == 0 && fd >= 0)
+		r = find_there(o->pid, &areas.anonymous, &there);
+	if (r == 0 && fd >= 0)
+		r = give_now(l, o, late, &there, false);
+	if (r == 0 && late->count)
+		r = worker_tell_late(l->d->w, fd, o->fd, late);
+	areas_done(&areas);
+	ranges_done(&wiped);
+	ranges_done(&there);
+	return r;
+}
+
+static int uffd_of(struct late *l, pid_t pid)
+{
+	for (size_t i = 0; i < l->opened; i++) {
+		if (l->list[i].pid == pid)
+			return steal_fd(&l->list[i].uffd);
+	}
+	return -1;
+}
+
+static int hand_over(void *arg, const struct page_owner *o)
+{
+	struct late *l = arg;
+	int uffd = uffd_of(l, o->pid), r;
+	struct ranges late = {0};
+
+	if (uffd < 0)
+		return page_store_give(l->d->pages, o, o->map);
+	r = ranges_copy(&late, o->map);
+	r = r < 0 ? r : make_late(l, o, uffd, &late);
+	ranges_done(&late);
+	return r;
+}
+
+int destination_late(struct destination *d)
+{
+	struct late l = {.d = d};
+	int r;
+
+	if (!page_store_has_owner(d->pages))
+		return 0;
+	r = open_all(&l);
+	if (r == 0)
+		r = add_threads(&l);
+	if (r == 0)
+		r = rseq_save(&d->rseq, d->w->cgroup);
+	if (r == 0)
+		r = page_store_each_owner(d->pages, d->w->cgroup, hand_over, &l);
+	if (r == 0)
+		r = rseq_put_back(&d->rseq);
+	for (size_t i = 0; i < l.opened; i++)
+		fd_close(l.list[i].uffd);
+	free(l.list);
+	ranges_done(&l.used);
+	return r;
+}

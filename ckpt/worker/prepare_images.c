@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes that the destination makes to the images before criu reads them. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/state/extra_state.h"
+#include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
+
+static bool is_compared(const void *arg, const char *name)
+{
+	const struct destination *d = arg;
+	const struct open_files_job job = {.mounts = d->cmd->mounts,
+					   .mount_count = d->cmd->n_mounts};
+
+	return open_files_covers(&job, name);
+}
+
+static int fix_image(void *arg, const char *name)
+{
+	struct destination *d = arg;
+	/* After a checkpoint a new file can get the inode number of the old one. */
+	const struct image_names names = {is_compared, d, d->cmd->has_uid};
+	_cleanup_free_ uint8_t *img = NULL, *fixed = NULL;
+	size_t len, fixed_len;
+	bool core = strncmp(name, "core-", 5) == 0;
+	int r;
+
+	if (!core && strcmp(name, "files.img") != 0)
+		return 0;
+	r = images_read(d->images, name, IMAGE_FIX_MAX, &img, &len);
+	if (r == 0 && !core)
+		r = image_has_inotify(img, len);
+	if (r == 0 && core)
+		r = rseq_find(&d->rseq, name, img, len);
+	if (r < 0)
+		return r;
+	d->has_inotify = d->has_inotify || r;
+	r = core ? image_fix_core(img, len, &fixed, &fixed_len)
+		 : image_fix_files(img, len, d->extra->n_files ? &names : NULL, &fixed, &fixed_len);
+	return r <= 0 ? r : images_write(d->images, name, fixed, fixed_len);
+}
+
+int destination_fix_images(struct destination *d)
+{
+	const uint8_t *extra;
+	size_t len;
+	int r;
+
+	extra = xfer_receiver_extra(d->rx, &len);
+	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
+	r = d->extra ? images_each(d->images, fix_image, d) : -EBADMSG;
+	if (r == 0)
+		r = extra_add_locks(d->images, d->extra);
+	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;
+}

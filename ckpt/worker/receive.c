@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The destination's image connection. */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+
+#define PROGRESS_STEP (32u << 20)
+#define PROGRESS_MS 5000
+
+static int answer_ok(struct destination *d)
+{
+	int r = xfer_receiver_answer(d->rx, NULL, WORKER_STALL_MS);
+
+	return r < 0 ? err_sys(&d->err, r, "The image connection broke") : 0;
+}
+
+static int images_complete(struct destination *d)
+{
+	d->reservation = reservation_free(d->reservation);
+	d->complete = true;
+	steps_add(&d->w->steps, "received");
+	d->net_events = 0;
+	FAIL_POINT("ckpt/received");
+	/* The source may vote while the job is restored here. */
+	return answer_ok(d);
+}
+
+static int tell_progress(struct destination *d)
+{
+	uint64_t bytes = xfer_receiver_bytes(d->rx) + page_store_bytes(d->pages);
+
+	/* By time, too: others wait, and a network may be slow. */
+	if (bytes == d->told ||
+	    (bytes - d->told < PROGRESS_STEP && clock_ms() - d->told_ms < PROGRESS_MS))
+		return 0;
+	d->told = bytes;
+	d->told_ms = clock_ms();
+	return worker_tell(d->w, ENGINE_PROGRESS, bytes, 0);
+}
+
+static int reserve_memory(struct destination *d)
+{
+	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->rx),
+				images_memory(), &d->err);
+
+	if (r < 0)
+		return r;
+	FAIL_POINT("ckpt/reserved");
+	return answer_ok(d);
+}
+
+static int pass_state_on(struct destination *d)
+{
+	size_t len;
+	const uint8_t *state = xfer_receiver_state(d->rx, &len);
+
+	d->begun = clock_ms();
+	return worker_tell_state(d->w, state, len);
+}
+
+static int receive(struct destination *d)
+{
+	int r;
+
+	do {
+		r = xfer_receiver_pump(d->rx, &d->err);
+		if (d->reservation)
+			reservation_shrink(d->reservation, images_used(d->images));
+		if (r == 0)
+			return tell_progress(d);
+		if (r == XFER_GOT_ALL)
+			return images_complete(d);
+		if (r == XFER_GOT_NEED)
+			r = reserve_memory(d);
+		else if (r == XFER_GOT_MUCH)
+			r = tell_progress(d);
+		else if (r == XFER_GOT_STATE)
+			r = pass_state_on(d);
+	} while (r >= 0);
+	return r;
+}
+
+int destination_on_net(struct destination *d)
+{
+	int r;
+
+	if (!d->shaken) {
+		r = stream_handshake(d->net);
+		if (r > 0) {
+			d->net_events = r == STREAM_E_WANT_READ ? POLLIN : POLLOUT;
+			return 0;
+		}
+		if (r < 0)
+			return err_sys(&d->err, r, "The image connection was refused");
+		d->shaken = true;
+		steps_add(&d->w->steps, "connected");
+		d->net_events = POLLIN;
+	}
+	return receive(d);
+}

@@ -1,0 +1,589 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The destination's half: takes the images in, has criu restore them inside the new cgroup, and
+ * freezes that before criu lets go of the processes.
+ */
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "ckpt/criu/ghost_files.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/engine/leftover_files.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/dev_shm.h"
+#include "ckpt/state/extra_state.h"
+#include "ckpt/state/missed_events.h"
+#include "ckpt/state/symlinks.h"
+#include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+
+#define CRIU_END_MS 10000
+/* Less memory than this is there sooner than its process can be prepared to get it late. */
+#define LATE_BYTES ((uint64_t)TEST_NUMBER("ckpt/late-kib", 16384) << 10)
+
+/* ------------------------------------------------------------------ criu */
+
+/* criu makes a directory in /tmp; here it is one that goes with criu, however that ends. */
+static int hide_tmp(void)
+{
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	    mount("tmpfs", "/tmp", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0700") < 0)
+		return -errno;
+	return 0;
+}
+
+static int spawn_criu(struct destination *d)
+{
+	struct criu_spawn s = {.cgroup = d->w->cgroup,
+			       .keep = d->inherit,
+			       .keep_count = d->inherit_count,
+			       .die_with_parent = true};
+	int r;
+
+	r = hide_tmp();
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot make criu a /tmp of its own");
+	worker_hurry(true); /* criu gives each restored thread its own nice value */
+	r = criu_spawn(&d->criu, &s, &d->err);
+	steps_add(&d->w->steps, "criu started");
+	return r < 0 ? r : worker_tell_criu(d->w, d->criu);
+}
+
+/* "mnt[dev]:/path/of/dev" for each mount. */
+static int externals(const Worker__Restore *c, char ***ret)
+{
+	char **list = calloc(c->n_mounts + 1, sizeof(*list));
+
+	*ret = list;
+	if (!list)
+		return -ENOMEM;
+	for (size_t i = 0; i < c->n_mounts; i++) {
+		if (asprintf(&list[i], "mnt[%s]:%s", c->mounts[i]->key, c->mounts[i]->source) < 0)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+static int send_request(struct destination *d, CriuOpts *opts)
+{
+	InheritFd inherit[ENGINE_INHERIT_MAX];
+	InheritFd *list[ENGINE_INHERIT_MAX];
+	CriuReq req = CRIU_REQ__INIT;
+	int r;
+
+	for (size_t i = 0; i < d->inherit_count; i++) {
+		inherit_fd__init(&inherit[i]);
+		inherit[i].key = d->inherit_key[i];
+		inherit[i].fd = d->inherit[i];
+		list[i] = &inherit[i];
+	}
+	opts->inherit_fd = list;
+	opts->n_inherit_fd = d->inherit_count;
+	req.type = CRIU_REQ_TYPE__RESTORE;
+	req.opts = opts;
+	r = criu_request(d->criu, &req);
+	opts->inherit_fd = NULL;
+	opts->n_inherit_fd = 0;
+	return r;
+}
+
+static void remove_leftovers(struct destination *d)
+{
+	struct leftover_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", d->cmd->root}};
+	size_t n = 1;
+
+	for (size_t i = 0; i < d->cmd->n_mounts && n <= ENGINE_MOUNTS_MAX; i++, n++) {
+		m[n].mountpoint = d->cmd->mounts[i]->mountpoint;
+		m[n].source = d->cmd->mounts[i]->source;
+	}
+	leftover_remove(d->ghosts, d->ghosts_len, m, n);
+}
+
+static int find_ghosts(struct destination *d)
+{
+	int r = ghosts_list(d->images, &d->ghosts, &d->ghosts_len, &d->err);
+
+	if (r == 0 && d->ghosts_len)
+		r = worker_tell_ghosts(d->w, d->ghosts, d->ghosts_len);
+	if (r == 0)
+		remove_leftovers(d); /* of an attempt before this one */
+	return r;
+}
+
+static int unpack_shm(struct destination *d)
+{
+	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
+		if (strcmp(d->cmd->mounts[i]->key, ENGINE_SHM_KEY) == 0)
+			return shm_unpack(d->cmd->mounts[i]->source, d->images, &d->err);
+	}
+	return 0;
+}
+
+static int request_restore(struct destination *d)
+{
+	CriuOpts opts = CRIU_OPTS__INIT;
+	char **list = NULL;
+	int r;
+
+	r = destination_fix_images(d);
+	if (r == 0)
+		r = find_ghosts(d);
+	if (r == 0)
+		r = unpack_shm(d);
+	if (r < 0)
+		return r;
+	worker_criu_opts(&opts, d->images);
+	opts.root = d->cmd->root;
+	/* Frees images as they are used: the job's memory is needed once, not twice. */
+	opts.has_auto_dedup = true;
+	opts.auto_dedup = true;
+	opts.has_rst_sibling = true;
+	opts.rst_sibling = true;
+	r = externals(d->cmd, &list);
+	opts.external = list;
+	opts.n_external = d->cmd->n_mounts;
+	steps_add(&d->w->steps, "images ready");
+	if (r == 0)
+		r = send_request(d, &opts);
+	for (size_t i = 0; list && i < d->cmd->n_mounts; i++)
+		free(list[i]);
+	free(list);
+	d->started = true;
+	return r < 0 ? err_sys(&d->err, r, "Cannot ask criu to restore the job") : 0;
+}
+
+/* The kernel needs about 10 ms to move a process to another cgroup. criu can leave as soon as it
+ * has made the job's first process, so a child moves it while the restore goes on. */
+static void start_mover(struct destination *d)
+{
+	d->mover = fork();
+	if (d->mover != 0)
+		return;
+	close_range(3, ~0u, 0);
+	_exit(cgroup_enter(d->w->home, criu_pid(d->criu)) < 0);
+}
+
+static void reap_mover(struct destination *d)
+{
+	while (d->mover > 0 && waitpid(d->mover, NULL, 0) < 0 && errno == EINTR)
+		;
+	d->mover = 0;
+}
+
+/* criu and its helpers were born in the job's cgroup, like what they restored. */
+static int move_criu_out(struct destination *d)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	ino_t own = tasks_namespace(getpid(), "pid");
+	int n, r = 0;
+
+	reap_mover(d);
+	n = tasks_list(d->w->cgroup, &list);
+	if (n < 0)
+		return n;
+	for (int i = 0; r == 0 && i < n; i++) {
+		if (tasks_namespace(list[i], "pid") == own)
+			r = cgroup_enter(d->w->home, list[i]);
+		if (r == -ESRCH)
+			r = 0;
+	}
+	return r;
+}
+
+static int on_pre_resume(struct destination *d)
+{
+	int r;
+
+	FAIL_POINT("ckpt/unfrozen");
+	steps_add(&d->w->steps, "criu has restored it");
+	r = move_criu_out(d);
+	if (r == 0)
+		r = cgroup_freeze(d->w->cgroup, WORKER_FREEZE_MS);
+	if (r == 0)
+		r = FAIL_POINT("ckpt/pre-resume");
+	return r < 0 ? err_sys(&d->err, r, "Cannot freeze the restored job") : 0;
+}
+
+static int put_back_extra(struct destination *d)
+{
+	int r = extra_restore(d->init, d->w->cgroup, d->extra);
+
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot restore process numbers and priorities");
+	r = symlinks_follow(d->init);
+	return r < 0 ? err_sys(&d->err, r, "Cannot complete the job's mounts") : 0;
+}
+
+/* Whoever waits for this move hears that it goes on. */
+static int tell_filled(void *arg, uint64_t bytes)
+{
+	struct destination *d = arg;
+
+	return worker_tell(d->w, ENGINE_PROGRESS, d->told + bytes, 0);
+}
+
+static int give_memory(struct destination *d)
+{
+	const struct page_progress progress = {tell_filled, d};
+	int r;
+
+	if (!page_store_bytes(d->pages))
+		return 0;
+	r = rseq_save(&d->rseq, d->w->cgroup);
+	if (r == 0)
+		r = page_store_fill(d->pages, d->w->cgroup, d->cmd->late ? LATE_BYTES : UINT64_MAX,
+				    &progress);
+	if (r == 0)
+		r = rseq_put_back(&d->rseq);
+	return r < 0 ? err_sys(&d->err, r, "Cannot restore the memory of the job") : 0;
+}
+
+static int on_notify(struct destination *d, const struct criu_event *ev)
+{
+	int r;
+
+	if (ev->pid)
+		d->init = ev->pid;
+	if (strcmp(ev->script, "post-restore") == 0)
+		FAIL_POINT("ckpt/post-restore");
+	if (strcmp(ev->script, "setup-namespaces") == 0) {
+		FAIL_POINT("ckpt/setup-namespaces");
+		r = criu_answer(d->criu, true);
+		start_mover(d);
+		return r;
+	}
+	if (strcmp(ev->script, "pre-resume") != 0)
+		return criu_answer(d->criu, true);
+	r = on_pre_resume(d);
+	if (r == 0)
+		r = give_memory(d);
+	if (r == 0)
+		r = criu_answer(d->criu, true);
+	/* While criu detaches. */
+	return r < 0 ? r : put_back_extra(d);
+}
+
+static int compare_files(struct destination *d)
+{
+	const struct rights_user user = {d->cmd->uid, d->cmd->gid, d->cmd->groups,
+					 d->cmd->n_groups};
+	const struct open_files_job job = {d->init, d->w->cgroup, d->cmd->mounts, d->cmd->n_mounts,
+					   d->cmd->has_uid ? &user : NULL};
+	int r = open_files_compare(&job, d->extra, d->ghosts, d->ghosts_len, &d->err);
+
+	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
+}
+
+static int shorten_waits(struct destination *d)
+{
+	int r = extra_shorten_waits(d->w->cgroup, d->extra);
+
+	return r < 0 ? err_sys(&d->err, r, "Cannot set what is left of the job's time-outs") : 0;
+}
+
+static int tell_missed_events(struct destination *d)
+{
+	/* Before that the other node has told the job. An older one does not say how long it takes.
+	 */
+	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
+	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};
+	struct missed_job job = {d->w->cgroup, paths, 1, d->begun - before};
+
+	for (size_t i = 0; i < d->cmd->n_mounts && i < ENGINE_MOUNTS_MAX; i++)
+		paths[job.path_count++] = d->cmd->mounts[i]->source;
+	return missed_events_tell(&job, &d->err);
+}
+
+/* Complete, frozen, and nobody else has a hand in it? */
+static int verify(struct destination *d)
+{
+	struct proc_stat st;
+	int r;
+
+	r = criu_reap(d->criu, CRIU_END_MS);
+	if (r < 0)
+		return err_set(&d->err, r, "criu does not end after the restore.");
+	r = cgroup_freeze(d->w->cgroup, WORKER_FREEZE_MS);
+	if (r < 0)
+		return err_sys(&d->err, r, "The restored job cannot be frozen");
+	r = proc_stat(d->init, &st);
+	if (r < 0 || st.state == 'Z' || st.state == 'X')
+		return err_set(&d->err, -ESRCH, "The restored job's first process has ended.");
+	steps_add(&d->w->steps, "criu has ended");
+	r = destination_late(d);
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot restore the memory of the job");
+	r = compare_files(d);
+	if (r == 0 && d->has_inotify)
+		r = tell_missed_events(d);
+	return r < 0 ? r : shorten_waits(d);
+}
+
+static int restored(struct destination *d)
+{
+	int r;
+
+	r = verify(d);
+	if (r < 0)
+		return r;
+	FAIL_POINT("ckpt/restored");
+	steps_add(&d->w->steps, "checked");
+	r = worker_tell(d->w, ENGINE_RESTORED,
+			xfer_receiver_bytes(d->rx) + page_store_bytes(d->pages), d->init);
+	return r < 0 ? r : 1;
+}
+
+static int on_criu(struct destination *d)
+{
+	struct criu_event ev;
+	int r;
+
+	r = criu_next(d->criu, &ev);
+	if (r == 0)
+		return 0;
+	if (r < 0)
+		return err_set(&d->err, r, "criu ended unexpectedly while it restored the job.");
+	if (ev.kind == CRIU_NOTIFY)
+		return on_notify(d, &ev);
+	if (!ev.success || ev.pid <= 0) {
+		worker_criu_error(d->images, ev.errmsg, "criu could not restore the job", &d->err);
+		return -EIO;
+	}
+	d->init = ev.pid;
+	return restored(d);
+}
+
+/* ------------------------------------------------------------------ the guest */
+
+static int on_recv(struct destination *d, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Worker__Recv *m =
+		msg_unpack(&worker__recv__descriptor, f->body, f->len);
+	int fd = chan_take_fd(d->w->chan);
+	uint64_t memory;
+	int r;
+
+	if (!m || (m->has_key && m->key.len != ENGINE_KEY_SIZE) || fd < 0 || d->net) {
+		fd_close(fd);
+		return -EPROTO;
+	}
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+	r = m->has_key ? stream_new_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
+		       : stream_new_plain(&d->net, fd);
+	if (r < 0)
+		return r;
+	d->net_events = POLLIN;
+	d->images = images_open(0);
+	if (d->images < 0)
+		return d->images;
+	memory = images_memory();
+	r = page_store_new(&d->pages, d->images, memory);
+	return r < 0 ? r : xfer_receiver_new(&d->rx, d->net, d->images, memory, d->pages);
+}
+
+static int on_inherit(struct destination *d, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Worker__Inherit *m =
+		msg_unpack(&worker__inherit__descriptor, f->body, f->len);
+	_cleanup_fd_ int fd = chan_take_fd(d->w->chan);
+
+	if (!m || !m->key || fd < 0 || d->inherit_count == ENGINE_INHERIT_MAX)
+		return -EPROTO;
+	d->inherit_key[d->inherit_count] = strdup(m->key);
+	if (!d->inherit_key[d->inherit_count])
+		return -ENOMEM;
+	d->inherit[d->inherit_count++] = steal_fd(&fd);
+	return 0;
+}
+
+static int on_restore(struct destination *d, const struct chan_frame *f)
+{
+	if (d->cmd)
+		return -EPROTO;
+	d->cmd = msg_unpack(&worker__restore__descriptor, f->body, f->len);
+	if (!d->cmd || !d->cmd->root)
+		return -EPROTO;
+	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
+		if (!d->cmd->mounts[i]->key || !d->cmd->mounts[i]->mountpoint ||
+		    !d->cmd->mounts[i]->source)
+			return -EPROTO;
+	}
+	return spawn_criu(d);
+}
+
+static int on_frame(struct destination *d, const struct chan_frame *f)
+{
+	switch (f->type) {
+	case WORKER_RECV:
+		return on_recv(d, f);
+	case WORKER_INHERIT:
+		return on_inherit(d, f);
+	case WORKER_RESTORE:
+		return on_restore(d, f);
+	default:
+		return -EPROTO;
+	}
+}
+
+/* Telling the guest something may bring its next command in: look before each wait. */
+static int take_commands(struct destination *d)
+{
+	struct chan_frame f;
+	int r;
+
+	while ((r = chan_next(d->w->chan, &f)) > 0) {
+		r = on_frame(d, &f);
+		if (r < 0)
+			break;
+	}
+	if (r < 0 && !*d->err.text)
+		err_sys(&d->err, r, "The restore was asked for in the wrong way");
+	return r;
+}
+
+/* ------------------------------------------------------------------ the loop */
+
+enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
+
+static int feel(struct destination *d)
+{
+	uint64_t used;
+	int r;
+
+	if (!d->started || cgroup_cpu_usec(d->w->cgroup, &used) < 0)
+		return 0;
+	r = worker_feel(d->w, used + criu_used_usec(d->criu), d->told);
+	if (r > 0)
+		d->idle_ms = 0;
+	return r < 0 ? r : 0;
+}
+
+static int wait_for(struct destination *d, struct pollfd *p)
+{
+	int r;
+
+	p[POLL_GUEST] = (struct pollfd){chan_fd(d->w->chan), chan_events(d->w->chan), 0};
+	p[POLL_CRIU] = (struct pollfd){d->criu ? criu_fd(d->criu) : -1, POLLIN, 0};
+	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
+	do
+		r = poll(p, POLL_COUNT, d->net ? PULSE_MS : -1);
+	while (r < 0 && errno == EINTR);
+	if (r < 0)
+		return -errno;
+	d->idle_ms = r ? 0 : d->idle_ms + PULSE_MS;
+	r = feel(d);
+	if (r < 0)
+		return r;
+	if (d->idle_ms >= WORKER_STALL_MS && d->started && d->cmd->has_uid)
+		return err_set(
+			&d->err, -ETIMEDOUT,
+			"The restore has waited for %d seconds. Does another program, or the "
+			"original job, hold a file lock that the saved job had?",
+			WORKER_STALL_MS / 1000);
+	if (d->idle_ms >= WORKER_STALL_MS)
+		return err_set(&d->err, -ETIMEDOUT,
+			       "Nothing came for %d seconds while the job was moved here.",
+			       WORKER_STALL_MS / 1000);
+	return 0;
+}
+
+/* Negative: the move has failed, for the reason in d->err. 1: the job is restored. */
+static int step(struct destination *d)
+{
+	struct pollfd p[POLL_COUNT];
+	int r;
+
+	r = take_commands(d);
+	if (r == 0 && d->complete && d->criu && !d->started)
+		r = request_restore(d);
+	if (r == 0)
+		r = wait_for(d, p);
+	if (r == 0 && p[POLL_GUEST].revents)
+		chan_process(d->w->chan); /* what broke shows behind the last frame */
+	if (r == 0 && p[POLL_NET].revents)
+		r = destination_on_net(d);
+	if (r == 0 && p[POLL_CRIU].revents)
+		r = on_criu(d);
+	return r;
+}
+
+static void destination_done(struct destination *d)
+{
+	for (size_t i = 0; i < d->inherit_count; i++) {
+		fd_close(d->inherit[i]);
+		free(d->inherit_key[i]);
+	}
+	xfer_receiver_free(d->rx);
+	reservation_free(d->reservation);
+	page_store_free(d->pages);
+	free(d->rseq.list);
+	stream_free(d->net);
+	fd_close(d->images);
+	criu_free(d->criu, 0);
+	free(d->ghosts);
+	msg_free(d->cmd);
+	msg_free(d->extra);
+}
+
+/* Nothing half-restored may stay. */
+static int fail(struct destination *d)
+{
+	if (d->rx && !d->complete)
+		xfer_receiver_answer(d->rx, &d->err, 1000);
+	reap_mover(d);
+	d->criu = criu_free(d->criu, 0);
+	if (d->cmd)
+		cgroup_kill(d->w->cgroup, WORKER_FREEZE_MS);
+	if (d->started)
+		remove_leftovers(d);
+	return worker_tell_failed(d->w, &d->err, false);
+}
+
+/* So that a node without criu says so before anything is disturbed. */
+static int probe(struct err *e)
+{
+	static const struct criu_spawn plain = {.die_with_parent = true};
+	_cleanup_(criu_freep) struct criu *c = NULL;
+	uint32_t version;
+	int r;
+
+	r = criu_spawn(&c, &plain, e);
+	if (r < 0)
+		return r;
+	r = criu_ask_version(c, &version, WORKER_STALL_MS);
+	if (r == 0)
+		r = criu_learn(c, WORKER_STALL_MS);
+	return r < 0 ? err_set(e, r, "criu does not start: is it installed?") : 0;
+}
+
+int worker_destination(struct worker *w)
+{
+	struct destination d = {.w = w, .images = -1};
+	int r;
+
+	r = probe(&d.err);
+	if (r < 0)
+		return worker_tell_failed(w, &d.err, true);
+	r = worker_tell(w, ENGINE_READY, 0, 0);
+	while (r == 0)
+		r = step(&d);
+	if (r < 0)
+		r = fail(&d);
+	destination_done(&d);
+	return r;
+}

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The source's image connection: connect, shake hands, send, hear the answer. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/tcp.h>
+#include <math.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "ckpt/criu/ghost_files.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/memory/private_memory.h"
+#include "ckpt/movable/shared_files.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/extra_state.h"
+#include "ckpt/worker/source.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/net/preamble.h"
+
+#define PROGRESS_STEP (32u << 20)
+#define CONNECT_MS 10000
+#define MEASURED_BYTES (256u << 10) /* less says nothing of a link's speed */
+
+/* Images that wait to be sent, in bytes: memory that the node does not have twice, and perhaps has
+ * to get rid of the job for. What criu writes until it is noticed comes on top. */
+#define WAITING_MAX (256u << 20)
+#define WAITING_LEAST (16u << 20)
+
+/* A descriptor or negative. */
+static int connect_to(const char *address, uint16_t number)
+{
+	const struct timeval limit = {.tv_sec = CONNECT_MS / 1000};
+	_cleanup_fd_ int fd = -1;
+	union {
+		struct sockaddr sa;
+		struct sockaddr_in in;
+		struct sockaddr_in6 in6;
+	} a = {0};
+	socklen_t len = sizeof(a.in);
+	uint16_t port = htons(number);
+
+	if (inet_pton(AF_INET, address, &a.in.sin_addr) == 1) {
+		a.in.sin_family = AF_INET;
+		a.in.sin_port = port;
+	} else if (inet_pton(AF_INET6, address, &a.in6.sin6_addr) == 1) {
+		a.in6.sin6_family = AF_INET6;
+		a.in6.sin6_port = port;
+		len = sizeof(a.in6);
+	} else {
+		return -EINVAL;
+	}
+	fd = socket(a.sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -errno;
+	/* Also ends an attempt to connect. */
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+	/* The last record of a batch is small; it must not wait for an acknowledgement. */
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+	if (connect(fd, &a.sa, len) < 0)
+		return errno == EINPROGRESS ? -ETIMEDOUT : -errno;
+	return steal_fd(&fd);
+}
+
+static int send_preamble(const struct source *s, int fd)
+{
+	struct preamble p = {.kind = PREAMBLE_BULK};
+	uint8_t buf[PREAMBLE_SIZE];
+
+	memcpy(p.token, s->cmd->token.data, PREAMBLE_TOKEN);
+	preamble_pack(&p, buf);
+	/* The first bytes on the connection: they always fit. */
+	return send(fd, buf, sizeof(buf), MSG_NOSIGNAL) == (ssize_t)sizeof(buf) ? 0 : -EPIPE;
+}
+
+int source_connect(struct source *s)
+{
+	_cleanup_fd_ int fd = connect_to(s->cmd->address, (uint16_t)s->cmd->port);
+	int r = fd < 0 ? fd : send_preamble(s, fd);
+
+	if (r == 0)
+		r = stream_new_tls(&s->net, steal_fd(&fd), false, WORKER_BULK_IDENTITY,
+				   s->cmd->key.data);
+	if (r == 0)
+		r = stream_handshake_full(s->net, CONNECT_MS);
+	if (r == -EACCES)
+		return err_set(&s->err, r, "The other node refused the key of this move.");
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot connect to the other node at %s:%u",
+			       s->cmd->address, s->cmd->port);
+	steps_add(&s->w->steps, "connected");
+	return 0;
+}
+
+int source_connect_store(struct source *s)
+{
+	const int fd = chan_take_fd(s->w->chan);
+	int r = fd < 0 ? -EPROTO : stream_new_plain(&s->net, fd);
+
+	return r < 0 ? err_sys(&s->err, r, "Cannot write %s", s->cmd->address) : 0;
+}
+
+int source_reserve(struct source *s)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	int n = tasks_list(s->cmd->cgroup, &pids);
+	uint64_t bytes = 0;
+
+	for (int i = 0; i < n; i++)
+		bytes += memory_share(pids[i]);
+	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
+}
+
+double source_link_speed(const struct source *s)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+
+	if (getsockopt(stream_fd(s->net), IPPROTO_TCP, TCP_INFO, &info, &len) < 0 ||
+	    info.tcpi_bytes_acked < MEASURED_BYTES || !info.tcpi_delivery_rate)
+		return HUGE_VAL;
+	return (double)info.tcpi_delivery_rate;
+}
+
+int source_queue_extra(struct source *s)
+{
+	const struct open_files_job job = {s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
+					   s->cmd->n_mounts, NULL};
+	const struct extra_time time = {
+		.waits = s->cmd->waits,
+		.wait_count = s->cmd->n_waits,
+		.frozen_ms = (uint64_t)(clock_ms() - s->begun),
+	};
+	_cleanup_free_ uint8_t *extra = NULL;
+	size_t len;
+	int r;
+
+	r = xfer_sender_new(&s->tx, s->net, s->images);
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot send the job's images");
+	r = extra_save(&job, &time, &extra, &len);
+	if (r == 0)
+		r = xfer_sender_blob(s->tx, XFER_EXTRA, extra, len);
+	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's processes") : 0;
+}
+
+int source_write(struct source *s, const void *data, size_t len)
+{
+	struct xfer_sender *x = NULL;
+	int r = stream_write_full(s->net, data, len, WORKER_STALL_MS);
+
+	if (r == 0)
+		return 0;
+	/* The other node may have said why before it went. */
+	if (xfer_sender_new(&x, s->net, -1) < 0 || xfer_sender_answer(x, &s->err) != -EREMOTEIO)
+		err_sys(&s->err, r, "The image connection to %s broke", s->cmd->address);
+	xfer_sender_free(x);
+	return r;
+}
+
+int source_state(struct source *s)
+{
+	const struct xfer_head h = {.kind = XFER_STATE, .len = (uint32_t)s->cmd->state.len};
+	uint8_t head[XFER_HEADER];
+	int r;
+
+	xfer_head_pack(&h, head);
+	r = source_write(s, head, sizeof(head));
+	return r < 0 ? r : source_write(s, s->cmd->state.data, s->cmd->state.len);
+}
+
+int source_begin(struct source *s)
+{
+	s->phase = SENDING;
+	s->net_events = POLLIN;
+	return source_send(s);
+}
+
+static int tell_progress(struct source *s)
+{
+	uint64_t bytes = xfer_sender_bytes(s->tx);
+
+	if (bytes - s->told < PROGRESS_STEP)
+		return 0;
+	s->told = bytes;
+	return worker_tell(s->w, ENGINE_PROGRESS, bytes, 0);
+}
+
+int source_send(struct source *s)
+{
+	int r;
+
+	r = xfer_sender_pump(s->tx);
+	/* The other node may have said why before it went. */
+	if (r < 0 && xfer_sender_answer(s->tx, &s->err) == -EREMOTEIO)
+		return r;
+	if (r < 0)
+		return err_sys(&s->err, r, "The image connection to %s broke", s->cmd->address);
+	s->net_events = (short)(POLLIN | (xfer_sender_wants_write(s->tx) ? POLLOUT : 0));
+	if (r > 0) {
+		s->phase = CONFIRMING;
+		steps_add(&s->w->steps, "sent");
+	}
+	return tell_progress(s);
+}
+
+static int hold(struct source *s)
+{
+	int r;
+
+	r = FAIL_POINT("ckpt/confirmed");
+	if (r < 0)
+		return err_sys(&s->err, r, "The dump was made to fail");
+	/* Somebody may have deleted a file since the guest looked at the job. */
+	if (ghosts_may_exist(s->images))
+		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
+	if (r < 0)
+		return r;
+	s->phase = HELD;
+	steps_add(&s->w->steps, "confirmed");
+	s->net_events = 0;
+	return worker_tell(s->w, ENGINE_DUMPED, copier_bytes(s->copier) + xfer_sender_bytes(s->tx),
+			   0);
+}
+
+int source_on_net(struct source *s)
+{
+	int r;
+
+	if (s->phase == SENDING || s->phase == CONFIRMING) {
+		/* It may refuse at any time. */
+		r = xfer_sender_answer(s->tx, &s->err);
+		if (r < 0)
+			return r;
+		if (r > 0)
+			return hold(s);
+	}
+	return s->phase == SENDING && xfer_sender_wants_write(s->tx) ? source_send(s) : 0;
+}
+
+/* criu writes to memory at its own pace; the network may be slower. */
+static void hold_criu_back(struct source *s)
+{
+	uint64_t waiting = images_used(s->images), max = s->memory / 4;
+	/* What is left is not yet freed, or is sent when criu is done. */
+	bool all_sent = s->phase == SENDING && !xfer_sender_wants_write(s->tx);
+
+	if (max > WAITING_MAX)
+		max = WAITING_MAX;
+	else if (max < WAITING_LEAST)
+		max = WAITING_LEAST;
+	if (waiting > max && !all_sent)
+		criu_pause(s->criu, true);
+	else if (waiting < max / 2 || all_sent)
+		criu_pause(s->criu, false);
+}
+
+int source_look(struct source *s)
+{
+	uint64_t before;
+	int r = 0;
+
+	if (s->phase == SENDING) {
+		before = xfer_sender_bytes(s->tx);
+		r = xfer_sender_look(s->tx);
+		if (r < 0)
+			return err_sys(&s->err, r, "Cannot read the job's images");
+		r = source_send(s);
+		if (xfer_sender_bytes(s->tx) != before)
+			s->idle_ms = 0;
+	}
+	hold_criu_back(s);
+	return r;
+}

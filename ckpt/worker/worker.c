@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosix-ckpt ROLE FD [CGROUP]: start, and what both roles need. */
+#include "ckpt/worker/worker.h"
+
+#include <errno.h>
+#include <linux/perf_event.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/criu/criu_log.h"
+#include "ckpt/criu/image_directory.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "common/system/cgroup.h"
+
+#define CRIU_LOG_ERRORS 1
+#define LOG_MAX (8u << 20)
+#define HURRY_NICE (-10)
+#define TELL_MS 10000
+
+static int tell(struct worker *w, const Worker__Event *ev, int fd)
+{
+	Worker__Step steps[STEPS_MAX], *list[STEPS_MAX];
+	Worker__Event whole = *ev;
+	int r;
+
+	/* The engine does not pass events without a kind on: their steps wait for the next one. */
+	for (unsigned int i = 0; ev->has_kind && i < w->steps.count; i++) {
+		worker__step__init(&steps[i]);
+		steps[i].name = w->steps.list[i].name;
+		steps[i].has_usec = true;
+		steps[i].usec = w->steps.list[i].usec;
+		list[i] = &steps[i];
+	}
+	if (ev->has_kind) {
+		whole.steps = list;
+		whole.n_steps = w->steps.count;
+		w->steps.count = 0;
+	}
+	r = msg_send(w->chan, WORKER_EVENT, &whole.base, fd);
+	return r < 0 ? r : chan_flush(w->chan, TELL_MS);
+}
+
+int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, pid_t pid)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_bytes = ev.has_pid = true;
+	ev.kind = kind;
+	ev.bytes = bytes;
+	ev.pid = pid;
+	return tell(w, &ev, -1);
+}
+
+int worker_tell_copy(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_bytes = ev.has_left = ev.has_round = true;
+	ev.kind = ENGINE_PROGRESS;
+	ev.bytes = bytes;
+	ev.left = left;
+	ev.round = round;
+	return tell(w, &ev, -1);
+}
+
+int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_bytes = true;
+	ev.kind = ENGINE_COPIED;
+	ev.bytes = bytes;
+	ev.text = (char *)(uintptr_t)warning->text;
+	return tell(w, &ev, -1);
+}
+
+int worker_feel(struct worker *w, uint64_t used_usec, uint64_t bytes)
+{
+	int r;
+
+	if (!pulse_beats(&w->pulse, clock_ms(), used_usec))
+		return 0;
+	r = worker_tell(w, ENGINE_PROGRESS, bytes, 0);
+	return r < 0 ? r : 1;
+}
+
+int worker_tell_state(struct worker *w, const uint8_t *data, size_t len)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_data = true;
+	ev.kind = ENGINE_STATE;
+	ev.data.data = (uint8_t *)(uintptr_t)data;
+	ev.data.len = len;
+	return tell(w, &ev, -1);
+}
+
+int worker_tell_failed(struct worker *w, const struct err *e, bool refused)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_refused = true;
+	ev.kind = ENGINE_FAILED;
+	ev.refused = refused;
+	ev.text = (char *)(uintptr_t)e->text;
+	return tell(w, &ev, -1);
+}
+
+int worker_tell_ghosts(struct worker *w, const char *list, size_t len)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_ghosts = true;
+	ev.ghosts.data = (uint8_t *)(uintptr_t)list;
+	ev.ghosts.len = len;
+	return tell(w, &ev, -1);
+}
+
+int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map)
+{
+	Worker__Event first = WORKER__EVENT__INIT, second = WORKER__EVENT__INIT;
+	int r;
+
+	first.has_late = second.has_late = true;
+	second.late.data = (uint8_t *)map->list;
+	second.late.len = map->count * sizeof(*map->list);
+	r = tell(w, &first, uffd);
+	return r < 0 ? r : tell(w, &second, store);
+}
+
+int worker_tell_criu(struct worker *w, struct criu *c)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_pid = true;
+	ev.pid = criu_pid(c);
+	return tell(w, &ev, criu_pidfd(c));
+}
+
+void worker_hurry(bool on)
+{
+	(void)setpriority(PRIO_PROCESS, 0, on ? HURRY_NICE : 0);
+}
+
+void worker_criu_opts(CriuOpts *o, int images)
+{
+	o->images_dir_fd = images;
+	o->has_log_level = true;
+	o->log_level = CRIU_LOG_ERRORS;
+	o->log_file = (char *)(uintptr_t)IMAGES_LOG;
+	o->has_notify_scripts = true;
+	o->notify_scripts = true;
+	o->has_manage_cgroups = true;
+	o->manage_cgroups = true;
+	o->has_manage_cgroups_mode = true;
+	o->manage_cgroups_mode = CRIU_CG_MODE__IGNORE;
+	o->has_file_locks = true;
+	o->file_locks = true;
+	o->has_link_remap = true;
+	o->link_remap = true;
+	/* No connections are taken along: nothing to lock. */
+	o->has_network_lock = true;
+	o->network_lock = CRIU_NETWORK_LOCK_METHOD__SKIP;
+}
+
+void worker_criu_error(int images, const char *errmsg, const char *what, struct err *e)
+{
+	_cleanup_free_ uint8_t *log = NULL;
+	const char *debug = getenv("MOSIX_CRIU_LOG");
+	size_t len = 0;
+
+	images_read(images, IMAGES_LOG, LOG_MAX, &log, &len);
+	criu_log_sentence((char *)log, errmsg, what, e);
+	if (debug && log)
+		log_err("%s: criu's log: %s", what, (char *)log);
+}
+
+/* Static keys in the kernel's scheduler are flipped when the first perf event comes and when the
+ * last goes, which takes up to 16 ms, and criu opens one. Ours spares criu that. */
+static void hold_perf_event(void)
+{
+	struct perf_event_attr a = {.size = sizeof(a),
+				    .type = PERF_TYPE_SOFTWARE,
+				    .config = PERF_COUNT_SW_DUMMY,
+				    .exclude_kernel = 1};
+
+	syscall(SYS_perf_event_open, &a, 0, -1, -1, PERF_FLAG_FD_CLOEXEC);
+}
+
+static void raise_limits(void)
+{
+	struct rlimit l;
+
+	if (getrlimit(RLIMIT_NOFILE, &l) == 0) {
+		l.rlim_cur = l.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &l);
+	}
+}
+
+static int set_up(struct worker *w, const char *fd_text)
+{
+	struct stream *s;
+	int fd, r;
+
+	fd = atoi(fd_text);
+	if (fd < 3)
+		return -EINVAL;
+	signal(SIGPIPE, SIG_IGN);
+	raise_limits();
+	hold_perf_event();
+	r = fd_set_cloexec(fd, true);
+	if (r == 0)
+		r = stream_new_plain(&s, fd);
+	if (r == 0)
+		r = chan_new(&w->chan, s, CHAN_FRAME_MAX, WORKER_QUEUE_MAX);
+	if (r == 0)
+		r = cgroup_self(w->home, sizeof(w->home));
+	return r;
+}
+
+int main(int argc, char **argv)
+{
+	struct worker w = {0};
+	int r;
+
+	if (argc < 3) {
+		fprintf(stderr, "mosix-ckpt is started by mosix-guest.\n");
+		return 2;
+	}
+	r = set_up(&w, argv[2]);
+	if (r < 0) {
+		log_err("mosix-ckpt cannot start: %s", strerror(-r));
+		return 1;
+	}
+	if (strcmp(argv[1], "source") == 0) {
+		r = worker_source(&w);
+	} else if (strcmp(argv[1], "destination") == 0 && argc == 4) {
+		w.cgroup = argv[3];
+		r = worker_destination(&w);
+	} else {
+		return 2;
+	}
+	chan_free(w.chan);
+	return r < 0;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixctl check: asks all nodes at once how they are, and prints what is wrong with the cluster.
+ */
+#include "cli/ctl/check/judge.h"
+#include "cli/ctl/ctl.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/net/message.h"
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#define WAIT_MS 40000
+
+/* One node that is asked, over a connection to our own daemon. */
+struct asked {
+	struct checked_node node;
+	struct chan *chan;
+	struct err e;
+};
+
+struct round {
+	Mosix__Reply *nodes;
+	struct asked *list;
+	struct checked_node *checked;
+	size_t count;
+};
+
+static void round_done(struct round *r)
+{
+	for (size_t i = 0; i < r->count; i++) {
+		chan_free(r->list[i].chan);
+		json_decref(r->list[i].node.report);
+	}
+	free(r->list);
+	free(r->checked);
+	msg_free(r->nodes);
+}
+
+/* By the clock on the wall, to be compared with those of others. */
+static int64_t wall_ms(void)
+{
+	struct timeval t;
+
+	gettimeofday(&t, NULL);
+	return (int64_t)t.tv_sec * 1000 + t.tv_usec / 1000;
+}
+
+/* ------------------------------------------------------------------ asking */
+
+static void hang_up(struct asked *a, int r)
+{
+	if (r < 0)
+		err_sys(&a->e, r, "it did not answer");
+	if (a->e.text[0])
+		a->node.error = a->e.text;
+	a->chan = chan_free(a->chan);
+}
+
+static void ask(struct asked *a)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	char number[16];
+	int r;
+
+	snprintf(number, sizeof(number), "%u", a->node.number);
+	q.has_op = true;
+	q.op = MOSIX__REQUEST_OP__OP_CHECK;
+	q.node = number;
+	a->node.asked_ms = wall_ms();
+	r = client_connect(&a->chan, &a->e);
+	if (r >= 0)
+		r = msg_send(a->chan, MOSIX__MSG_TYPE__MSG_REQUEST, &q.base, -1);
+	if (r < 0)
+		hang_up(a, r);
+}
+
+static void take(struct asked *a, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m =
+		msg_unpack(&mosix__reply__descriptor, f->body, f->len);
+
+	a->node.answered_ms = wall_ms();
+	if (m && client_error(m, &a->e) == 0)
+		a->node.report = json_loads(m->text ? m->text : "", 0, NULL);
+	if (!a->node.report && !a->e.text[0])
+		err_set(&a->e, -EPROTO, "its answer makes no sense");
+	hang_up(a, 0);
+}
+
+static void listen_to(struct asked *a)
+{
+	struct chan_frame f;
+	int r = chan_process(a->chan);
+
+	if (r >= 0)
+		r = chan_next(a->chan, &f);
+	if (r > 0)
+		take(a, &f);
+	else if (r < 0)
+		hang_up(a, r);
+}
+
+static void wait_for_all(struct round *r)
+{
+	_cleanup_free_ struct pollfd *p = calloc(r->count + 1, sizeof(*p));
+	int64_t end = clock_ms() + WAIT_MS, left;
+
+	while (p && (left = end - clock_ms()) > 0) {
+		size_t waiting = 0;
+
+		for (size_t i = 0; i < r->count; i++) {
+			const struct chan *c = r->list[i].chan;
+
+			p[i] = (struct pollfd){.fd = c ? chan_fd(c) : -1};
+			p[i].events = c ? chan_events(c) : 0;
+			waiting += c != NULL;
+		}
+		if (!waiting || poll(p, r->count, (int)left) <= 0)
+			break;
+		for (size_t i = 0; i < r->count; i++)
+			if (p[i].revents)
+				listen_to(&r->list[i]);
+	}
+	for (size_t i = 0; i < r->count; i++)
+		if (r->list[i].chan)
+			hang_up(&r->list[i], -ETIMEDOUT);
+}
+
+static int ask_all(struct ctl *ctl, struct round *r)
+{
+	int status = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &r->nodes);
+	size_t count = status ? 0 : r->nodes->n_nodes;
+
+	if (status)
+		return status;
+	r->list = calloc(count + 1, sizeof(*r->list));
+	r->checked = calloc(count + 1, sizeof(*r->checked));
+	if (!r->list || !r->checked) {
+		struct err e;
+
+		return ctl_fail(CTL_FAILED, (err_set(&e, -ENOMEM, "out of memory"), &e));
+	}
+	r->count = count;
+	for (size_t i = 0; i < count; i++) {
+		const Mosix__NodeRow *row = r->nodes->nodes[i];
+		struct checked_node *n = &r->list[i].node;
+
+		n->number = row->node;
+		n->self = row->self;
+		n->name = row->name && *row->name ? row->name : row->address;
+		n->state = row->state ? row->state : "";
+		n->version = row->info ? row->info->version : NULL;
+		n->criu_problem = row->info ? row->info->criu_problem : NULL;
+		if (row->up)
+			ask(&r->list[i]);
+	}
+	wait_for_all(r);
+	for (size_t i = 0; i < count; i++)
+		r->checked[i] = r->list[i].node;
+	return 0;
+}
+
+/* ------------------------------------------------------------------ printing */
+
+static json_t *findings_json(const struct findings *f, bool hints)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < f->count; i++) {
+		const struct finding *x = &f->list[i];
+		json_t *o;
+
+		if (x->hint != hints)
+			continue;
+		o = json_object();
+		json_object_set_new(o, "check", json_string(x->check));
+		json_object_set_new(o, "text", ctl_json_str(x->text));
+		json_object_set_new(o, "remedy", ctl_json_str(x->remedy));
+		json_array_append_new(rows, o);
+	}
+	return rows;
+}
+
+static void print_findings(const struct findings *f, bool hints)
+{
+	for (size_t i = 0; i < f->count; i++) {
+		const struct finding *x = &f->list[i];
+		_cleanup_free_ char *text = human_safe(x->text), *remedy = human_safe(x->remedy);
+
+		if (x->hint == hints)
+			printf("%-8s %s: %s\n         -> %s\n", hints ? "hint" : "PROBLEM",
+			       x->check, text ? text : "", remedy ? remedy : "");
+	}
+}
+
+static bool is_fine(const struct findings *f, const char *check)
+{
+	for (size_t i = 0; i < f->count; i++)
+		if (!strcmp(f->list[i].check, check))
+			return false;
+	return true;
+}
+
+static void print_all(const struct findings *f, size_t nodes, unsigned int problems)
+{
+	const char *before = "ok       ";
+
+	for (const char *const *c = check_names; *c; c++) {
+		if (!is_fine(f, *c))
+			continue;
+		printf("%s%s", before, *c);
+		before = ", ";
+	}
+	putchar('\n');
+	print_findings(f, false);
+	print_findings(f, true);
+	printf("%zu node%s, %u problem%s\n", nodes, nodes == 1 ? "" : "s", problems,
+	       problems == 1 ? "" : "s");
+}
+
+static unsigned int count_problems(const struct findings *f)
+{
+	unsigned int n = 0;
+
+	for (size_t i = 0; i < f->count; i++)
+		n += !f->list[i].hint;
+	return n;
+}
+
+static int report(const struct ctl *ctl, const struct findings *f, size_t nodes)
+{
+	unsigned int problems = count_problems(f);
+	json_t *o;
+	int r;
+
+	if (!ctl->json) {
+		if (!ctl->quiet || problems)
+			print_all(f, nodes, problems);
+		return problems ? CTL_FAILED : CTL_OK;
+	}
+	o = json_object();
+	json_object_set_new(o, "ok", json_boolean(!problems));
+	ctl_json_put_uint(o, "nodes", nodes);
+	json_object_set_new(o, "problems", findings_json(f, false));
+	json_object_set_new(o, "hints", findings_json(f, true));
+	r = ctl_json_print(o);
+	return r ? r : problems ? CTL_FAILED : CTL_OK;
+}
+
+/* 0, or an exit status after having said why. */
+static int find_all(struct ctl *ctl, struct findings *ret, size_t *ret_nodes)
+{
+	_cleanup_(round_done) struct round r = {0};
+	struct err e;
+	int status = ask_all(ctl, &r);
+
+	if (status)
+		return status;
+	check_judge(r.checked, r.count, ret);
+	*ret_nodes = r.count;
+	if (!ret->failed)
+		return 0;
+	findings_done(ret);
+	return ctl_fail(CTL_FAILED, (err_set(&e, -ENOMEM, "out of memory"), &e));
+}
+
+int ctl_check(struct ctl *ctl)
+{
+	struct findings f;
+	size_t nodes;
+	struct err e;
+	int status;
+
+	if (ctl->argc)
+		return ctl_usage("check takes no argument");
+	if (geteuid() != 0)
+		return ctl_fail(CTL_FAILED,
+				(err_set(&e, -EPERM, "only root can check the cluster"), &e));
+	status = find_all(ctl, &f, &nodes);
+	if (status)
+		return status;
+	status = report(ctl, &f, nodes);
+	findings_done(&f);
+	return status;
+}
+
+json_t *ctl_check_problems(struct ctl *ctl)
+{
+	struct findings f;
+	size_t nodes;
+	json_t *o;
+
+	if (find_all(ctl, &f, &nodes))
+		return json_array();
+	if (!ctl->json)
+		print_findings(&f, false);
+	o = findings_json(&f, false);
+	findings_done(&f);
+	return o;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which nodes can exchange jobs: a job moves only to a CPU that has all features of the first. */
+#include "ckpt/process/cpu_features.h"
+#include "cli/ctl/check/judge_priv.h"
+#include "common/cleanup.h"
+#include <stdlib.h>
+#include <string.h>
+
+/* Nodes that can exchange jobs in both directions. */
+struct kind {
+	struct cpu cpu;
+	struct names nodes;
+};
+
+/* The flags stay in @report. */
+static bool read_cpu(const json_t *report, struct cpu *ret)
+{
+	const json_t *flags = json_object_get(report, "cpu_flags");
+	size_t count = json_array_size(flags);
+
+	*ret = (struct cpu){0};
+	if (!count || count > CPU_FLAGS_MAX)
+		return false;
+	ret->flags = calloc(count, sizeof(*ret->flags));
+	for (size_t i = 0; ret->flags && i < count; i++) {
+		ret->flags[i] = (char *)json_string_value(json_array_get(flags, i));
+		if (!ret->flags[i]) {
+			free(ret->flags);
+			return false;
+		}
+	}
+	ret->flag_count = count;
+	ret->xfeatures = (uint64_t)json_integer_value(json_object_get(report, "xfeatures"));
+	return ret->flags;
+}
+
+static bool same_kind(const struct cpu *a, const struct cpu *b)
+{
+	return cpu_subset(a, b, "", NULL) && cpu_subset(b, a, "", NULL);
+}
+
+static size_t sort_out(const struct checked_node *nodes, size_t count, struct kind *kinds)
+{
+	size_t n = 0, k;
+	struct cpu cpu;
+
+	for (size_t i = 0; i < count; i++) {
+		if (!read_cpu(nodes[i].report, &cpu))
+			continue;
+		for (k = 0; k < n && !same_kind(&kinds[k].cpu, &cpu); k++)
+			;
+		if (k < n)
+			free(cpu.flags);
+		else
+			kinds[n++].cpu = cpu;
+		names_add(&kinds[k].nodes, nodes[i].name);
+	}
+	return n;
+}
+
+static void judge_pair(const struct kind *from, const struct kind *to, struct findings *f)
+{
+	struct err e;
+
+	if (cpu_subset(&from->cpu, &to->cpu, to->nodes.text, &e))
+		return;
+	/* The rest is advice on one job. */
+	e.text[strcspn(e.text, ":")] = '\0';
+	finding_add(f, "cpus", true,
+		    text_of("jobs that have run on %s cannot move to %s: %s", from->nodes.text,
+			    to->nodes.text, e.text),
+		    text_of("start jobs that are to go everywhere on %s (mosix-run -n); virtual "
+			    "machines can be given the same CPU model",
+			    to->nodes.text));
+}
+
+void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	_cleanup_free_ struct kind *kinds = calloc(count + 1, sizeof(*kinds));
+	size_t n;
+
+	if (!kinds) {
+		f->failed = true;
+		return;
+	}
+	n = sort_out(nodes, count, kinds);
+	for (size_t a = 0; a < n; a++)
+		for (size_t b = 0; b < n; b++)
+			if (a != b)
+				judge_pair(&kinds[a], &kinds[b], f);
+	for (size_t k = 0; k < n; k++)
+		free(kinds[k].cpu.flags);
+}

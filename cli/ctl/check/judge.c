@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds problems with ports, keys, clocks and settings. users.c and cpus.c find others.
+ */
+#include "cli/ctl/check/judge.h"
+#include "cli/ctl/check/judge_priv.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CLOCK_MS 1000 /* file times are compared between nodes */
+
+const char *const check_names[] = {"nodes", "ports", "keys", "clocks",   "users", "names",
+				   "cpus",  "criu",  "boot", "settings", NULL};
+
+void findings_done(struct findings *f)
+{
+	for (size_t i = 0; i < f->count; i++) {
+		free(f->list[i].text);
+		free(f->list[i].remedy);
+	}
+	free(f->list);
+	*f = (struct findings){0};
+}
+
+void finding_add(struct findings *f, const char *check, bool hint, char *text, char *remedy)
+{
+	size_t size = f->size ? 2 * f->size : 16;
+	struct finding *list;
+
+	if (f->count == f->size) {
+		list = reallocarray(f->list, size, sizeof(*list));
+		if (list) {
+			f->list = list;
+			f->size = size;
+		}
+	}
+	if (!text || !remedy || f->count == f->size) {
+		f->failed = true;
+		free(text);
+		free(remedy);
+		return;
+	}
+	f->list[f->count++] =
+		(struct finding){.check = check, .hint = hint, .text = text, .remedy = remedy};
+}
+
+char *text_of(const char *fmt, ...)
+{
+	va_list ap;
+	char *s;
+	int n;
+
+	va_start(ap, fmt);
+	n = vasprintf(&s, fmt, ap);
+	va_end(ap);
+	return n < 0 ? NULL : s;
+}
+
+void names_add(struct names *n, const char *name)
+{
+	size_t len = strlen(n->text);
+
+	n->count++;
+	if (len + strlen(name) + 8 < sizeof(n->text))
+		snprintf(n->text + len, sizeof(n->text) - len, "%s%s", len ? ", " : "", name);
+	else if (len < 3 || strcmp(n->text + len - 3, "...") != 0)
+		snprintf(n->text + len, sizeof(n->text) - len, ", ...");
+}
+
+/* ------------------------------------------------------------------ ports and keys */
+
+/* The nodes that could not reach one node's port, or an address that no node has. */
+struct reach {
+	struct names tcp, udp, foreign, silent;
+	unsigned int tried;
+};
+
+static void add_word(struct reach *r, const char *from, const json_t *row)
+{
+	bool tcp = !*json_string_value(json_object_get(row, "tcp"));
+	bool udp = json_is_true(json_object_get(row, "udp"));
+
+	r->tried++;
+	if (json_is_true(json_object_get(row, "foreign")))
+		names_add(&r->foreign, from);
+	else if (!tcp && !udp)
+		names_add(&r->silent, from);
+	else if (!tcp)
+		names_add(&r->tcp, from);
+	else if (!udp)
+		names_add(&r->udp, from);
+}
+
+static bool is_row(const json_t *row)
+{
+	return json_is_string(json_object_get(row, "tcp")) &&
+	       json_is_string(json_object_get(row, "address")) &&
+	       json_is_integer(json_object_get(row, "node"));
+}
+
+/* All that the nodes say of the one with that number. */
+static void collect(const struct checked_node *nodes, size_t count, uint32_t number,
+		    struct reach *ret)
+{
+	*ret = (struct reach){0};
+	for (size_t i = 0; i < count; i++) {
+		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
+		size_t at;
+
+		json_array_foreach(rows, at, row)
+		{
+			if (is_row(row) &&
+			    json_integer_value(json_object_get(row, "node")) == number)
+				add_word(ret, nodes[i].name, row);
+		}
+	}
+}
+
+static void add_blocked(struct findings *f, const struct checked_node *to, const char *what,
+			const struct names *from, unsigned int tried, json_int_t port)
+{
+	if (!from->count)
+		return;
+	finding_add(f, "ports", false,
+		    text_of("%s cannot reach %s port %lld of %s",
+			    from->count == tried && tried > 1 ? "the other nodes" : from->text,
+			    what, (long long)port, to->name),
+		    text_of("open it in the firewall of %s, for TCP and UDP: ufw allow %lld, or "
+			    "firewall-cmd --permanent --add-port=%lld/tcp --add-port=%lld/udp && "
+			    "firewall-cmd --reload",
+			    to->name, (long long)port, (long long)port, (long long)port));
+}
+
+static void add_foreign(struct findings *f, const char *name, const struct names *others)
+{
+	finding_add(f, "keys", false, text_of("%s has another key than %s", name, others->text),
+		    text_of("copy " CONF_KEY " from a node that has the right one to %s (scp -p), "
+			    "then on %s: systemctl restart mosixd",
+			    name, name));
+}
+
+static void judge_port(const struct checked_node *nodes, size_t count, const struct checked_node *n,
+		       struct findings *f)
+{
+	json_int_t port = json_integer_value(json_object_get(n->report, "port"));
+	struct reach r;
+
+	port = port ? port : CONF_PORT;
+	collect(nodes, count, n->number, &r);
+	if (r.foreign.count)
+		add_foreign(f, n->name, &r.foreign);
+	add_blocked(f, n, "UDP", &r.udp, r.tried, port);
+	/* Of one that does not answer at all judge_nodes() tells. */
+	if (!n->report)
+		return;
+	add_blocked(f, n, "TCP and UDP", &r.silent, r.tried, port);
+	add_blocked(f, n, "TCP", &r.tcp, r.tried, port);
+}
+
+/* A seed at which there is no node: it may have another key, or be gone. */
+static void judge_seed(const struct checked_node *n, const json_t *row, struct findings *f)
+{
+	const char *address = json_string_value(json_object_get(row, "address"));
+	bool reached = !*json_string_value(json_object_get(row, "tcp"));
+
+	if (json_is_true(json_object_get(row, "foreign")))
+		finding_add(f, "keys", false,
+			    text_of("the machine at %s, a seed of %s, has another key", address,
+				    n->name),
+			    text_of("on the one that is in the wrong cluster: mosixctl leave, then "
+				    "mosixctl join HOST"));
+	else if (reached && !json_is_true(json_object_get(row, "udp")))
+		finding_add(
+			f, "ports", false,
+			text_of("%s cannot reach the UDP port of its seed %s", n->name, address),
+			text_of("open it in the firewall of %s", address));
+	else if (!reached)
+		finding_add(f, "settings", true,
+			    text_of("%s has the seed %s, where no node answers", n->name, address),
+			    text_of("if it is gone for good, put another node there: seeds "
+				    "in " CONF_FILE " on %s",
+				    n->name));
+}
+
+static void judge_ports(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	for (size_t i = 0; i < count; i++) {
+		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
+		size_t at;
+
+		judge_port(nodes, count, &nodes[i], f);
+		json_array_foreach(rows, at, row)
+		{
+			if (is_row(row) && !json_integer_value(json_object_get(row, "node")))
+				judge_seed(&nodes[i], row, f);
+		}
+	}
+}
+
+/* ------------------------------------------------------------------ who answers */
+
+/* Why the others cannot reach it: "" if they can, or nobody has tried. */
+static const char *why_unreachable(const struct checked_node *nodes, size_t count, uint32_t number)
+{
+	const char *why = "";
+
+	for (size_t i = 0; i < count; i++) {
+		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
+		size_t at;
+
+		json_array_foreach(rows, at, row) if (is_row(row) && !*why &&
+						      json_integer_value(json_object_get(
+							      row, "node")) == number) why =
+			json_string_value(json_object_get(row, "tcp"));
+	}
+	return why;
+}
+
+static void add_absent(const struct checked_node *nodes, size_t count, const struct checked_node *n,
+		       struct findings *f)
+{
+	const char *why = why_unreachable(nodes, count, n->number);
+	struct reach r;
+
+	/* Of another key or a closed UDP port judge_port() tells. */
+	collect(nodes, count, n->number, &r);
+	if (r.foreign.count || r.udp.count)
+		return;
+	finding_add(
+		f, "nodes", false,
+		text_of("%s is %s%s%s%s", n->name,
+			strcmp(n->state, "alive") != 0 ? n->state : "alive, but not linked",
+			*why ? " (its port: " : "", why, *why ? ")" : ""),
+		text_of("if it runs: 'systemctl restart mosixd' there, and open the port in its "
+			"firewall for TCP and UDP; if it is gone for good: mosixctl leave %s",
+			n->name));
+}
+
+static void judge_nodes(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct checked_node *n = &nodes[i];
+
+		/* One that has left in order was switched off, or is on its way back. */
+		if (n->report || !strcmp(n->state, "left"))
+			continue;
+		if (n->error)
+			finding_add(f, "nodes", false, text_of("%s: %s", n->name, n->error),
+				    text_of("on %s: journalctl -u mosixd; if its version is older, "
+					    "upgrade it",
+					    n->name));
+		else
+			add_absent(nodes, count, n, f);
+	}
+}
+
+/* ------------------------------------------------------------------ clocks */
+
+/* By how many milliseconds the node's clock is ahead of ours (negative: behind), at the least, so
+ * that a slow answer is no wrong clock. */
+static int64_t clock_ahead(const struct checked_node *n)
+{
+	int64_t begin = json_integer_value(json_object_get(n->report, "began_ms"));
+	int64_t end = json_integer_value(json_object_get(n->report, "time_ms"));
+
+	if (begin <= 0 || end <= 0)
+		return 0;
+	if (end > n->answered_ms)
+		return end - n->answered_ms;
+	return begin < n->asked_ms ? begin - n->asked_ms : 0;
+}
+
+static void add_clock(struct findings *f, const char *name, int64_t ahead)
+{
+	finding_add(f, "clocks", false,
+		    text_of("the clock of %s is %.1f s %s the others", name,
+			    (double)(ahead < 0 ? -ahead : ahead) / 1000,
+			    ahead < 0 ? "behind" : "ahead of"),
+		    text_of("on %s: timedatectl set-ntp true", name));
+}
+
+static void judge_clocks(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	size_t others = 0, ahead = 0, behind = 0;
+	const char *self = "this node";
+	int64_t sum = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		int64_t a = clock_ahead(&nodes[i]);
+
+		if (nodes[i].self)
+			self = nodes[i].name;
+		else if (nodes[i].report)
+			others++;
+		ahead += a > CLOCK_MS;
+		behind += a < -CLOCK_MS;
+		sum += a;
+	}
+	/* If most others agree, and not with us, it is our clock. */
+	if (others > 1 && (ahead * 2 > others || behind * 2 > others)) {
+		add_clock(f, self, -sum / (int64_t)others);
+		return;
+	}
+	for (size_t i = 0; i < count; i++)
+		if (llabs(clock_ahead(&nodes[i])) > CLOCK_MS)
+			add_clock(f, nodes[i].name, clock_ahead(&nodes[i]));
+}
+
+/* ------------------------------------------------------------------ the rest */
+
+static void judge_names(const struct checked_node *n, struct findings *f)
+{
+	const char *name = json_string_value(json_object_get(n->report, "hostname"));
+	const char *addr = json_string_value(json_object_get(n->report, "hostname_address"));
+
+	if (!name || !addr || strncmp(addr, "127.", 4) != 0)
+		return;
+	finding_add(
+		f, "names", true,
+		text_of("on %s its own name, %s, stands for %s: programs that tell others where "
+			"they are (MPI, for example) tell them that",
+			n->name, name, addr),
+		text_of("in /etc/hosts of %s, write its real address in place of %s", n->name,
+			addr));
+}
+
+static void judge_settings(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	const struct checked_node *first = NULL;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct checked_node *n = &nodes[i];
+		json_int_t grace = json_integer_value(json_object_get(n->report, "grace"));
+
+		if (!n->report)
+			continue;
+		if (!first)
+			first = n;
+		if (grace != json_integer_value(json_object_get(first->report, "grace")))
+			finding_add(f, "settings", false,
+				    text_of("%s and %s have different values of grace", first->name,
+					    n->name),
+				    text_of("set the same in [cluster] of " CONF_FILE
+					    " on all nodes, then: systemctl reload mosixd"));
+		if (n->version && first->version && strcmp(n->version, first->version) != 0)
+			finding_add(f, "settings", true,
+				    text_of("%s has MOSIX %s, and %s has %s", first->name,
+					    first->version, n->name, n->version),
+				    text_of("install the newer one on all nodes, then: systemctl "
+					    "restart mosixd (jobs go on)"));
+	}
+}
+
+void check_judge(const struct checked_node *nodes, size_t count, struct findings *ret)
+{
+	*ret = (struct findings){0};
+	judge_nodes(nodes, count, ret);
+	judge_ports(nodes, count, ret);
+	judge_clocks(nodes, count, ret);
+	judge_users(nodes, count, ret);
+	judge_cpus(nodes, count, ret);
+	judge_settings(nodes, count, ret);
+	for (size_t i = 0; i < count; i++) {
+		const struct checked_node *n = &nodes[i];
+
+		judge_names(n, ret);
+		if (n->criu_problem && *n->criu_problem)
+			finding_add(ret, "criu", false,
+				    text_of("jobs cannot move to or from %s", n->name),
+				    text_of("%s", n->criu_problem));
+		if (json_is_false(json_object_get(n->report, "enabled")))
+			finding_add(
+				ret, "boot", true,
+				text_of("mosixd will not start at the next boot of %s", n->name),
+				text_of("on %s: systemctl enable mosixd", n->name));
+	}
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Users who do not have the same number everywhere. Jobs and files carry the number. */
+#include "cli/ctl/check/judge_priv.h"
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SHOWN 10
+
+/* Adds @node to the list at table[key][value]. */
+static void note(json_t *table, const char *key, const char *value, const char *node)
+{
+	json_t *row = json_object_get(table, key);
+	const char *before;
+	char text[120];
+
+	if (!row) {
+		row = json_object();
+		json_object_set_new(table, key, row);
+	}
+	before = json_string_value(json_object_get(row, value));
+	snprintf(text, sizeof(text), "%s%s%s", before ? before : "", before ? ", " : "", node);
+	json_object_set_new(row, value, json_string(text));
+}
+
+static void collect(const struct checked_node *nodes, size_t count, json_t *names, json_t *numbers)
+{
+	for (size_t i = 0; i < count; i++) {
+		json_t *users = json_object_get(nodes[i].report, "users"), *v;
+		const char *name;
+
+		json_object_foreach(users, name, v)
+		{
+			char number[24];
+
+			snprintf(number, sizeof(number), "%" PRId64,
+				 (int64_t)json_integer_value(v));
+			note(names, name, number, nodes[i].name);
+			note(numbers, number, name, nodes[i].name);
+		}
+	}
+}
+
+/* "1000 on n1, n2; 1001 on n3" */
+static void describe(json_t *row, char *buf, size_t size)
+{
+	const char *value;
+	size_t n = 0;
+	json_t *v;
+
+	buf[0] = '\0';
+	json_object_foreach(row, value, v) if (n < size) n += (size_t)snprintf(
+		buf + n, size - n, "%s%s on %s", n ? "; " : "", value, json_string_value(v));
+}
+
+static void add_rest(struct findings *f, unsigned int count, const char *what)
+{
+	if (count > SHOWN)
+		finding_add(f, "users", false, text_of("... and %u more %s", count - SHOWN, what),
+			    text_of("a directory service (LDAP) gives users the same number "
+				    "everywhere"));
+}
+
+static void judge_names(json_t *names, struct findings *f)
+{
+	unsigned int count = 0;
+	const char *name;
+	char text[300];
+	json_t *row;
+
+	json_object_foreach(names, name, row)
+	{
+		if (json_object_size(row) < 2 || ++count > SHOWN)
+			continue;
+		describe(row, text, sizeof(text));
+		finding_add(f, "users", false, text_of("the user %s has the number %s", name, text),
+			    text_of("give %s the same number on all nodes (usermod -u), and chown "
+				    "the files that have the old one",
+				    name));
+	}
+	add_rest(f, count, "users with different numbers");
+}
+
+/* True if the name is one of those that judge_names() tells of. */
+static bool is_told(json_t *names, json_t *row)
+{
+	const char *name;
+	json_t *v;
+
+	json_object_foreach(row, name,
+			    v) if (json_object_size(json_object_get(names, name)) > 1) return true;
+	return false;
+}
+
+static void judge_numbers(json_t *names, json_t *numbers, struct findings *f)
+{
+	unsigned int count = 0;
+	const char *number;
+	char text[300];
+	json_t *row;
+
+	json_object_foreach(numbers, number, row)
+	{
+		if (json_object_size(row) < 2 || is_told(names, row) || ++count > SHOWN)
+			continue;
+		describe(row, text, sizeof(text));
+		finding_add(f, "users", false,
+			    text_of("the number %s is that of %s: each can read the other's files",
+				    number, text),
+			    text_of("give one of them another number (usermod -u)"));
+	}
+	add_rest(f, count, "numbers that different users have");
+}
+
+void judge_users(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	json_t *names = json_object(), *numbers = json_object();
+
+	collect(nodes, count, names, numbers);
+	judge_names(names, f);
+	judge_numbers(names, numbers, f);
+	json_decref(names);
+	json_decref(numbers);
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixctl ps --ended: detached jobs that have ended, and how. */
+#include "cli/ctl/ended_jobs.h"
+#include "cli/ctl/job_fields.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
+#include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+
+#define EXIT_LOST 125
+
+int ended_exit_status(const Mosix__JobRow *row)
+{
+	int status = (int)row->status;
+
+	if (row->lost)
+		return EXIT_LOST;
+	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+json_t *ended_json(const Mosix__JobRow *row)
+{
+	json_t *o = json_object();
+	char user[64];
+	bool by_signal = !row->lost && WIFSIGNALED((int)row->status);
+
+	json_object_set_new(o, "job", ctl_json_str(jobid_str(row->job).s));
+	json_object_set_new(o, "uid", json_integer(row->uid));
+	json_object_set_new(o, "user", ctl_json_str(user_name(row->uid, user, sizeof(user))));
+	json_object_set_new(o, "home", json_integer(row->home));
+	json_object_set_new(o, "node", json_integer(row->node));
+	json_object_set_new(o, "exit_status", json_integer(ended_exit_status(row)));
+	json_object_set_new(o, "signal",
+			    by_signal ? json_integer(WTERMSIG((int)row->status)) : json_null());
+	json_object_set_new(o, "lost", json_boolean(row->lost));
+	json_object_set_new(o, "problem", row->lost ? ctl_json_str(row->problem) : json_null());
+	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
+	json_object_set_new(o, "moves", json_integer(row->moves));
+	ctl_json_put_uint(o, "started", row->started);
+	ctl_json_put_uint(o, "ended", row->ended);
+	json_object_set_new(o, "name", ctl_json_str(row->name));
+	json_object_set_new(o, "command", ctl_json_str(row->command));
+	return o;
+}
+
+static void add_status(struct table *t, const Mosix__JobRow *row)
+{
+	const char *name =
+		WIFSIGNALED((int)row->status) ? sigabbrev_np(WTERMSIG((int)row->status)) : NULL;
+
+	if (row->lost)
+		table_add(t, "lost");
+	else if (name)
+		table_add(t, "SIG%s", name);
+	else
+		table_add(t, "%d", ended_exit_status(row));
+}
+
+static void add_time(struct table *t, uint64_t seconds)
+{
+	time_t when = (time_t)seconds;
+	struct tm tm;
+	char text[32] = "?";
+
+	if (localtime_r(&when, &tm))
+		strftime(text, sizeof(text), "%F %H:%M", &tm);
+	table_add(t, "%s", text);
+}
+
+static int print(const Mosix__Reply *m, const Mosix__Reply *nodes)
+{
+	static const char *const columns[] = {"JOB",  "USER", "NODE",    ">STATUS", "ENDED",
+					      ">CPU", ">RAN", "COMMAND", NULL};
+	_cleanup_(table_freep) struct table *t = table_new(columns);
+	char buf[64];
+
+	for (size_t i = 0; t && i < m->n_jobs; i++) {
+		const Mosix__JobRow *row = m->jobs[i];
+		uint64_t ran = row->ended > row->started ? row->ended - row->started : 0;
+
+		table_add(t, "%s", jobid_str(row->job).s);
+		table_add(t, "%s", user_name(row->uid, buf, sizeof(buf)));
+		table_add(t, "%s", client_node_name(nodes, row->node, buf, sizeof(buf)));
+		add_status(t, row);
+		add_time(t, row->ended);
+		table_add(t, "%s", human_usec(row->cpu_usec).s);
+		table_add(t, "%s", human_usec(ran * 1000000).s);
+		table_add(t, "%s", row->command ? row->command : "");
+	}
+	return ctl_table_print(t);
+}
+
+int ctl_ps_ended(struct ctl *ctl)
+{
+	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	json_t *o, *rows;
+	int r;
+
+	if (ctl->cluster || ctl->wide || ctl->fields || ctl->sort)
+		return ctl_usage("ps --ended lists the jobs of this node, always with the same "
+				 "columns: of the other options it takes --all and --json");
+	q.has_op = q.has_all = q.has_ended = true;
+	q.op = MOSIX__REQUEST_OP__OP_PS;
+	q.all = ctl->all;
+	q.ended = true;
+	r = ctl_ask(ctl, &q, NULL, NULL, &m);
+	if (!r && !ctl->json)
+		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
+	if (r)
+		return r;
+	if (!ctl->json)
+		return print(m, nodes);
+	o = json_object();
+	rows = json_array();
+	for (size_t i = 0; i < m->n_jobs; i++)
+		json_array_append_new(rows, ended_json(m->jobs[i]));
+	json_object_set_new(o, "jobs", rows);
+	return ctl_json_print(o);
+}

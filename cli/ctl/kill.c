@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixctl kill. */
+#include "cli/ctl/ctl.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* "TERM", "SIGTERM", "15", "RTMIN+2"; 0 if it is no signal. */
+static int signal_number(const char *text)
+{
+	char *end;
+	long n = strtol(text, &end, 10);
+
+	if (!*end && end != text)
+		return n > 0 && n <= SIGRTMAX ? (int)n : 0;
+	if (!strncmp(text, "SIG", 3))
+		text += 3;
+	if (!strncmp(text, "RTMIN", 5)) {
+		n = strtol(text + 5, &end, 10);
+		return !*end && n >= 0 && SIGRTMIN + n <= SIGRTMAX ? (int)(SIGRTMIN + n) : 0;
+	}
+	for (int s = 1; s < SIGRTMIN; s++) {
+		const char *name = sigabbrev_np(s);
+
+		if (name && !strcmp(name, text))
+			return s;
+	}
+	return 0;
+}
+
+int ctl_kill(struct ctl *ctl)
+{
+	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	int sig = SIGTERM, i = 0, r;
+
+	if (ctl->argc && ctl->argv[0][0] == '-') {
+		const char *name = ctl->argv[i++] + 1;
+
+		if (!strcmp(name, "s") && ctl->argc > 1)
+			name = ctl->argv[i++];
+		sig = signal_number(name);
+		if (!sig)
+			return ctl_usage("there is no signal '%s'", name);
+	}
+	if (ctl->argc - i != 1)
+		return ctl_usage("kill needs one job or process number");
+	r = ctl_target(ctl->argv[i], &q);
+	if (r)
+		return r;
+	q.has_op = q.has_signal = true;
+	q.op = MOSIX__REQUEST_OP__OP_KILL;
+	q.signal = (uint32_t)sig;
+	return ctl_ask(ctl, &q, NULL, NULL, &reply);
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Waits for a move or a checkpoint, shows how far it is, and cancels it for ^C. */
+#include <poll.h>
+#include <signal.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "cli/ctl/async_client.h"
+#include "cli/ctl/ctl.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+
+struct interrupts {
+	int fd; /* -1: our caller ignores SIGINT */
+	bool seen;
+};
+
+static sigset_t only_sigint(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	return set;
+}
+
+static void take_interrupts(struct interrupts *in)
+{
+	const sigset_t set = only_sigint();
+	struct sigaction before;
+
+	*in = (struct interrupts){.fd = -1};
+	if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN &&
+	    sigprocmask(SIG_BLOCK, &set, NULL) == 0)
+		in->fd = signalfd(-1, &set, SFD_CLOEXEC);
+}
+
+/* Asks for the end of the request, whose own answer then says how it has ended. */
+static void cancel(const Mosix__Request *request)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	_cleanup_(chan_freep) struct chan *chan = NULL;
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	struct err e;
+	int r;
+
+	q.has_op = true;
+	q.op = MOSIX__REQUEST_OP__OP_CANCEL;
+	q.has_job = request->has_job;
+	q.job = request->job;
+	q.has_pid = request->has_pid;
+	q.pid = request->pid;
+	r = client_connect(&chan, &e);
+	if (r == 0)
+		r = client_ask(chan, &q, NULL, NULL, &m, &e);
+	if (r < 0)
+		fprintf(stderr, "\nmosixctl: %s (^C once more ends the waiting alone)\n", e.text);
+}
+
+/* The next ^C ends this program, also while it waits for the answer to cancel(). */
+static void on_interrupt(struct interrupts *in, const Mosix__Request *request)
+{
+	const sigset_t set = only_sigint();
+	struct signalfd_siginfo si;
+
+	if (read(in->fd, &si, sizeof(si)) != (ssize_t)sizeof(si))
+		return;
+	in->seen = true;
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	cancel(request);
+}
+
+static void show_progress(const Mosix__Reply *m, struct progress *progress)
+{
+	_cleanup_free_ char *warning = human_safe(m->warning);
+
+	if (!m->warning) {
+		progress_show(m, progress);
+	} else if (warning && progress->warns) {
+		progress_wipe(progress);
+		fprintf(stderr, "mosixctl: %s\n", warning);
+	}
+}
+
+/* Waits for the last answer. 0 or negative. */
+static int wait_answer(struct asker *a, struct interrupts *in, const Mosix__Request *request,
+		       struct progress *progress, Mosix__Reply **ret, struct err *e)
+{
+	for (;;) {
+		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+		struct pollfd p[] = {asker_poll(a), {in->fd, POLLIN, 0}};
+		int r = asker_step(a, &m, e);
+
+		if (r < 0)
+			return r;
+		if (m && m->more) {
+			show_progress(m, progress);
+		} else if (m) {
+			r = client_error(m, e);
+			*ret = r < 0 ? NULL : steal_ptr(m);
+			return r;
+		} else if (poll(p, 2, -1) > 0 && p[1].revents) {
+			on_interrupt(in, request);
+		}
+	}
+}
+
+int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
+{
+	struct asker a = {0};
+	struct interrupts in;
+	struct progress progress;
+	struct err e;
+	int r = ctl_connect(ctl);
+
+	if (r)
+		return r;
+	a.chan = ctl->chan;
+	progress_init(&progress, ctl, NULL);
+	progress.warns = !ctl->quiet && !ctl->json;
+	take_interrupts(&in);
+	r = asker_ask(&a, q, &e);
+	if (r == 0)
+		r = wait_answer(&a, &in, q, &progress, ret, &e);
+	ctl->chan = a.chan;
+	progress_wipe(&progress);
+	if (r < 0)
+		r = ctl_fail(CTL_FAILED, &e);
+	/* The shell learns that ^C ended this. */
+	if (r && in.seen)
+		raise(SIGINT);
+	fd_close(in.fd);
+	return r;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Changes single settings in mosixd.conf. Everything else in it stays, but in UTF-8, with the line
+ * ends and blanks of text_read(). Each setting that is written here bears a mark: 'mosixctl leave'
+ * tells it by that from the administrator's own.
+ */
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/config/text_file.h"
+#include "common/fd.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_MAX (64 << 10)
+#define MARK "# set by mosixctl"
+
+/* Where in the text a setting is or belongs. */
+struct place {
+	const char *header;  /* behind the line of its section, or NULL */
+	const char *comment; /* the line that stands for it while it is not set, or NULL */
+	const char *note;    /* behind a comment that holds another value, which stays, or NULL */
+	const char *line;    /* the line that sets it, or NULL */
+};
+
+static const char *skip_blanks(const char *p)
+{
+	return p + strspn(p, " ");
+}
+
+static bool is_section(const char *line, const char *name)
+{
+	const char *typed = skip_blanks(line + 1);
+	size_t len = conf_name_at(typed, name);
+
+	return len && *skip_blanks(typed + len) == ']';
+}
+
+/* True for "key = …" */
+static bool sets(const char *line, const char *key)
+{
+	size_t len = conf_name_at(line, key);
+	char next = *skip_blanks(line + len);
+
+	return len && (next == '=' || next == ':');
+}
+
+static const char *next_line(const char *p)
+{
+	p += strcspn(p, "\n");
+	return p + (*p == '\n');
+}
+
+/* Length of a line without the blanks at its end. */
+static size_t line_length(const char *line)
+{
+	size_t len = strcspn(line, "\n");
+
+	while (len && line[len - 1] == ' ')
+		len--;
+	return len;
+}
+
+static bool is_marked(const char *line)
+{
+	size_t len = line_length(line), mark = strlen(MARK);
+
+	return len > mark && !memcmp(line + len - mark, MARK, mark);
+}
+
+/* Returns the usual value of a setting, which its comment in the packaged file shows. */
+static const char *usual_value(const char *key, char buf[16])
+{
+	struct conf c;
+
+	conf_init(&c);
+	buf[0] = '\0';
+	if (!strcmp(key, "port"))
+		snprintf(buf, 16, "%u", c.port);
+	else if (!strcmp(key, "grace"))
+		snprintf(buf, 16, "%u", c.grace);
+	return buf;
+}
+
+/* True if nothing is lost when the comment "#key = …" at @line is replaced. */
+static bool has_usual_value(const char *line, const char *key)
+{
+	const char *value = skip_blanks(line + strcspn(line, "=:") + 1);
+	char usual[16];
+	size_t len = line_length(value);
+
+	return !len || (len == strlen(usual_value(key, usual)) && !memcmp(value, usual, len));
+}
+
+static struct place find_place(const char *text, const char *section, const char *key)
+{
+	struct place ret = {0};
+	bool inside = false;
+
+	for (const char *p = text; *p; p = next_line(p)) {
+		const char *line = skip_blanks(p);
+
+		if (*line == '[') {
+			inside = is_section(line, section);
+			if (inside && !ret.header)
+				ret.header = next_line(p);
+		} else if (inside && sets(line, key)) {
+			ret.line = p;
+		} else if (inside && (*line == '#' || *line == ';') &&
+			   sets(skip_blanks(line + 1), key)) {
+			if (has_usual_value(line, key))
+				ret.comment = p;
+			else
+				ret.note = next_line(p);
+		}
+	}
+	return ret;
+}
+
+int setup_replace_file(const char *path, const char *text, struct err *e)
+{
+	_cleanup_free_ char *target = realpath(path, NULL);
+	struct stat st = {.st_mode = 0644};
+	int r;
+
+	if (target && stat(target, &st) < 0)
+		return err_sys(e, -errno, "cannot look at %s", path);
+	r = file_replace_at(AT_FDCWD, target ? target : path, text, strlen(text),
+			    st.st_mode & 07777);
+	if (r == 0 && target && chown(target, st.st_uid, st.st_gid) < 0)
+		r = -errno;
+	return r < 0 ? err_sys(e, r, "cannot write %s", path) : 0;
+}
+
+/* Replaces the text from @from to @to. */
+static int rewrite(const char *path, const char *text, const char *from, const char *to,
+		   const char *new, struct err *e)
+{
+	_cleanup_free_ char *all = NULL;
+
+	if (asprintf(&all, "%.*s%s%s", (int)(from - text), text, new, to) < 0) {
+		all = NULL;
+		return err_sys(e, -ENOMEM, "cannot change %s", path);
+	}
+	return setup_replace_file(path, all, e);
+}
+
+static int read_conf(const char *path, char **ret, struct err *e)
+{
+	int r = text_read(path, FILE_MAX, ret, e);
+
+	if (r != -ENOENT)
+		return r;
+	*ret = strdup("");
+	return *ret ? 0 : err_sys(e, -ENOMEM, "cannot read %s", path);
+}
+
+int conf_file_set(const char *path, const char *section, const char *key, const char *value,
+		  struct err *e)
+{
+	_cleanup_free_ char *text = NULL, *new = NULL;
+	const char *from, *to, *end;
+	struct place p;
+	int r;
+
+	r = read_conf(path, &text, e);
+	if (r < 0)
+		return r;
+	p = find_place(text, section, key);
+	end = text + strlen(text);
+	from = p.line      ? p.line
+	       : p.comment ? p.comment
+	       : p.note    ? p.note
+	       : p.header  ? p.header
+			   : end;
+	to = p.line || p.comment ? next_line(from) : from;
+	/* Only in front of the first thing in a new line there may be no newline yet. */
+	if (asprintf(&new, "%s%s%s%s%s = %s  " MARK "\n",
+		     from > text && from[-1] != '\n' ? "\n" : "", p.header ? "" : "[",
+		     p.header ? "" : section, p.header ? "" : "]\n", key, value) < 0) {
+		new = NULL;
+		return err_sys(e, -ENOMEM, "cannot change %s", path);
+	}
+	return rewrite(path, text, from, to, new, e);
+}
+
+/* The line of a setting as a comment: what the administrator has written stays readable. */
+static char *comment_of(const char *line, const char *key)
+{
+	char usual[16], *ret;
+	int r;
+
+	if (is_marked(line)) {
+		usual_value(key, usual);
+		r = asprintf(&ret, "#%s =%s%s\n", key, *usual ? " " : "", usual);
+	} else {
+		r = asprintf(&ret, "#%.*s\n", (int)line_length(line), line);
+	}
+	return r < 0 ? NULL : ret;
+}
+
+static int unset(const char *path, const char *section, const char *key, bool only_marked,
+		 struct err *e)
+{
+	_cleanup_free_ char *text = NULL, *new = NULL;
+	struct place p;
+	int r;
+
+	r = read_conf(path, &text, e);
+	if (r < 0)
+		return r;
+	p = find_place(text, section, key);
+	if (!p.line || (only_marked && !is_marked(p.line)))
+		return 0;
+	new = comment_of(p.line, key);
+	if (!new)
+		return err_sys(e, -ENOMEM, "cannot change %s", path);
+	return rewrite(path, text, p.line, next_line(p.line), new, e);
+}
+
+int conf_file_unset(const char *path, const char *section, const char *key, struct err *e)
+{
+	return unset(path, section, key, false, e);
+}
+
+int conf_file_take_back(const char *path, const char *section, const char *key, struct err *e)
+{
+	return unset(path, section, key, true, e);
+}

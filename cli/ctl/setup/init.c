@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixctl init: makes this machine the first node of a cluster. */
+#include "cli/ctl/setup/setup.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <string.h>
+
+/* ------------------------------------------------------------------ the address */
+
+int setup_take_address(const char *text, struct in_addr *ret)
+{
+	struct err e;
+
+	if (inet_pton(AF_INET, text, ret) != 1)
+		return ctl_usage("'%s' is no IPv4 address", text);
+	if (address_is_own(*ret))
+		return 0;
+	return ctl_fail(CTL_FAILED,
+			(err_set(&e, -1, "this machine does not have the address %s", text), &e));
+}
+
+/* Without --address the one with which this machine reaches the rest of the world; where there is
+ * no such way, its only one. */
+static int choose_address(struct setup *s, struct in_addr *ret)
+{
+	char others[256], text[24];
+	struct in_addr none = {0};
+	struct err e;
+
+	if (s->ctl->address)
+		return setup_take_address(s->ctl->address, ret);
+	*ret = address_towards(none);
+	if (!ret->s_addr && address_others(none, others, sizeof(others)) == 1) {
+		others[strcspn(others, " ")] = '\0';
+		inet_pton(AF_INET, others, ret);
+	}
+	if (ret->s_addr) {
+		if (address_others(*ret, others, sizeof(others)))
+			setup_note(s, "address", false,
+				   "%s; if the other nodes are on the network of another one, use "
+				   "--address: %s",
+				   address_text(*ret, CONF_PORT, text), others);
+		return 0;
+	}
+	return ctl_fail(CTL_FAILED,
+			(err_set(&e, -1,
+				 others[0] ? "say with --address at which address the other nodes "
+					     "reach this machine: %s"
+					   : "this machine has no IPv4 address%s: connect it to a "
+					     "network first",
+				 others),
+			 &e));
+}
+
+/* ------------------------------------------------------------------ what is configured */
+
+/* True if the map has this machine: then there need not be seeds. */
+static bool is_in_map(const struct setup *s, struct map *map)
+{
+	if (s->conf.node)
+		return map_by_number(map, s->conf.node);
+	for (uint32_t i = 0; i < map->count; i++)
+		if (address_is_own(map->nodes[i].addr))
+			return true;
+	return false;
+}
+
+/* Reads the map, if there is one. */
+static int look_at_map(struct setup *s, bool *ret_member)
+{
+	struct map map = {0};
+	struct err e;
+	int r = map_load(&map, s->conf.map_path, &e);
+
+	*ret_member = r == 0 && is_in_map(s, &map);
+	map_done(&map);
+	if (r < 0 && r != -ENOENT)
+		return ctl_fail(CTL_FAILED, &e);
+	if (r == 0)
+		setup_note(s, "map", false, "kept: %s", s->conf.map_path);
+	return 0;
+}
+
+bool setup_is_only_seed(const struct conf *c)
+{
+	return c->seed_count == 1 && address_is_own(c->seeds[0].addr);
+}
+
+/* @ret_first: no other node can have given this one a number. */
+static int configure(struct setup *s, bool *ret_first)
+{
+	struct in_addr a;
+	bool member;
+	char text[24];
+	int r;
+
+	*ret_first = false;
+	r = look_at_map(s, &member);
+	if (r || member)
+		return r;
+	if (s->conf.seed_count && !(s->ctl->address && setup_is_only_seed(&s->conf))) {
+		*ret_first = setup_is_only_seed(&s->conf);
+		return setup_seeds(s, NULL);
+	}
+	r = choose_address(s, &a);
+	if (r)
+		return r;
+	if (s->conf.seed_count && a.s_addr != s->conf.seeds[0].addr.s_addr)
+		s->conf.seed_count = 0;
+	*ret_first = true;
+	return setup_seeds(s, address_text(a, s->conf.port, text));
+}
+
+/* ------------------------------------------------------------------ the command */
+
+int setup_report(struct setup *s, bool first)
+{
+	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+	const Mosix__NodeRow *self = NULL;
+	unsigned int count = 0;
+	json_t *o, *problems;
+	int r;
+
+	r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
+	if (r)
+		return r;
+	for (size_t i = 0; i < nodes->n_nodes; i++) {
+		count += nodes->nodes[i]->up != 0;
+		if (nodes->nodes[i]->self)
+			self = nodes->nodes[i];
+	}
+	if (!self)
+		return CTL_FAILED;
+	o = json_object();
+	json_object_set_new(o, "node", json_integer(self->node));
+	json_object_set_new(o, "name", ctl_json_str(self->name));
+	json_object_set_new(o, "address", ctl_json_str(self->address));
+	json_object_set_new(o, "nodes", json_integer(count));
+	problems = ctl_check_problems(s->ctl);
+	if (!json_array_size(problems))
+		setup_note(s, "check", false, "no problem");
+	json_object_set_new(o, "problems", problems);
+	r = setup_end(s, o);
+	if (r || s->ctl->json || s->ctl->quiet)
+		return r;
+	printf("\nThis machine is node %u of a cluster with %u node%s.\n", self->node, count,
+	       count == 1 ? "" : "s");
+	if (first)
+		printf("Now type on each other machine, as root:  mosixctl join %s\n"
+		       "If it cannot use ssh to root here, this gives it a token:  mosixctl "
+		       "invite\n",
+		       self->address);
+	else
+		printf("See the cluster with:  mosixctl nodes\n");
+	return CTL_OK;
+}
+
+int ctl_init(struct ctl *ctl)
+{
+	struct setup s;
+	bool first;
+	int r;
+
+	if (ctl->argc)
+		return ctl_usage("init takes no argument; 'mosixctl join %s' makes this machine a "
+				 "node of a cluster that is there",
+				 ctl->argv[0]);
+	r = setup_begin(&s, ctl);
+	if (!r)
+		r = configure(&s, &first);
+	if (!r)
+		r = setup_key(&s, NULL);
+	if (!r && first)
+		r = setup_number(&s, 1);
+	if (!r)
+		r = setup_service(&s);
+	if (!r)
+		r = setup_mfs(&s);
+	if (!r)
+		r = setup_report(&s, true);
+	json_decref(s.steps);
+	return r;
+}

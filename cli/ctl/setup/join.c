@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixctl join: makes this machine a node of a cluster that is there; mosixctl invite: lets one.
+ */
+#include "cli/ctl/setup/setup.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <netdb.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define JOIN_SECONDS 20
+#define CONNECT_MS 5000
+
+/* ------------------------------------------------------------------ asking for the letter */
+
+/* What a shell there runs; the login shell may be any. %s: name and address of this machine. */
+#define REMOTE                                                              \
+	"sh -c 'if [ \"$(id -u)\" = 0 ]; then s=; else s=\"sudo -n\"; fi; " \
+	"exec $s mosixctl invite --print-key %s %s'"
+
+static int explain_ssh(const char *host, int status, struct err *e)
+{
+	if (status == 127)
+		return err_set(e, -ENOENT,
+			       "%s: there is no mosixctl (install MOSIX there) or no sudo", host);
+	if (status != 255)
+		return err_set(
+			e, -EIO,
+			"%s did not let this machine join (see above). Without root by ssh: type "
+			"'mosixctl invite' there, and here 'mosixctl join %s --token'",
+			host, host);
+	return err_set(e, -EIO,
+		       "ssh to %s failed. Without ssh: type 'mosixctl invite' there, and here "
+		       "'mosixctl join %s --token'",
+		       host, host);
+}
+
+/* The address that this machine will have in the cluster, as far as it is known already. */
+static void guess_address(const struct ctl *ctl, char ret[INET_ADDRSTRLEN])
+{
+	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+	const char *at = strrchr(ctl->argv[0], '@');
+	struct in_addr own = {0};
+	struct addrinfo *list;
+	struct sockaddr_in sin;
+
+	ret[0] = '\0';
+	if (ctl->address) {
+		(void)inet_pton(AF_INET, ctl->address, &own);
+	} else if (getaddrinfo(at ? at + 1 : ctl->argv[0], NULL, &hints, &list) == 0) {
+		memcpy(&sin, list->ai_addr, sizeof(sin));
+		own = address_towards(sin.sin_addr);
+		freeaddrinfo(list);
+	}
+	if (own.s_addr)
+		inet_ntop(AF_INET, &own, ret, INET_ADDRSTRLEN);
+}
+
+static int ask_by_ssh(const struct ctl *ctl, struct letter *ret, struct err *e)
+{
+	char name[HOST_NAME_MAX + 1] = "", address[INET_ADDRSTRLEN];
+	char remote[sizeof(REMOTE) + HOST_NAME_MAX + INET_ADDRSTRLEN];
+	const char *host = ctl->argv[0];
+	const char *const argv[] = {"ssh", "-o", "ConnectTimeout=15", "--", host, remote, NULL};
+	_cleanup_(run_done) struct run r;
+	int ret_run;
+
+	(void)gethostname(name, sizeof(name) - 1);
+	guess_address(ctl, address);
+	snprintf(remote, sizeof(remote), REMOTE, letter_name_ok(name) ? name : "-", address);
+	ret_run = run_program(argv, false, &r);
+	if (ret_run < 0)
+		return err_sys(e, ret_run, "cannot run ssh");
+	if (!r.output)
+		return err_set(e, -ENOENT,
+			       "there is no ssh here: install it, or type 'mosixctl invite' on %s "
+			       "and 'mosixctl join %s --token' here",
+			       host, host);
+	return r.status ? explain_ssh(host, r.status, e) : letter_read(r.output, ret, e);
+}
+
+/* ------------------------------------------------------------------ settings */
+
+/* A setting that all nodes of a cluster must share. */
+struct common_setting {
+	const char *section, *key;
+	uint32_t wanted, own, usual;
+};
+
+static void list_settings(const struct setup *s, const struct letter *l,
+			  struct common_setting ret[2])
+{
+	struct conf usual;
+
+	conf_init(&usual);
+	ret[0] = (struct common_setting){"node", "port", l->port, s->conf.port, usual.port};
+	ret[1] = (struct common_setting){"cluster", "grace", l->grace, s->conf.grace, usual.grace};
+}
+
+/* Refuses before anything is changed if the administrator has set something else here. */
+static int check_settings(const struct setup *s, const struct letter *l)
+{
+	struct common_setting list[2];
+	struct err e;
+
+	list_settings(s, l, list);
+	for (size_t i = 0; i < 2; i++)
+		if (list[i].wanted != list[i].own && list[i].own != list[i].usual)
+			return ctl_fail(
+				CTL_FAILED,
+				(err_set(&e, -EINVAL,
+					 "%s has %s = %u, but the cluster has %u: change "
+					 "that, then join again",
+					 CONF_FILE, list[i].key, list[i].own, list[i].wanted),
+				 &e));
+	return 0;
+}
+
+static int take_setting(struct setup *s, const struct common_setting *c, struct err *e)
+{
+	char text[16];
+
+	if (c->wanted == c->own)
+		return 0;
+	snprintf(text, sizeof(text), "%u", c->wanted);
+	s->restart = true;
+	return conf_file_set(CONF_FILE, c->section, c->key, text, e);
+}
+
+static int take_map(struct setup *s, const struct letter *l, struct err *e)
+{
+	int r;
+
+	if (!l->map || access(s->conf.map_path, F_OK) == 0)
+		return 0;
+	r = file_replace_at(AT_FDCWD, s->conf.map_path, l->map, strlen(l->map), 0644);
+	if (r < 0)
+		return err_sys(e, r, "cannot write %s", s->conf.map_path);
+	s->restart = true;
+	setup_note(s, "map", true, "received: %s", s->conf.map_path);
+	return 0;
+}
+
+static int take_settings(struct setup *s, const struct letter *l)
+{
+	struct common_setting list[2];
+	struct err e;
+	int r;
+
+	list_settings(s, l, list);
+	r = take_setting(s, &list[0], &e);
+	if (r == 0)
+		r = take_setting(s, &list[1], &e);
+	if (r == 0)
+		r = take_map(s, l, &e);
+	return r < 0 ? ctl_fail(CTL_FAILED, &e) : 0;
+}
+
+/* ------------------------------------------------------------------ the way there */
+
+/* Connects to the first seed: if that fails, nothing else needs to be tried. */
+static int try_port(const struct letter *l, struct err *e)
+{
+	struct sockaddr_in sin = {.sin_family = AF_INET, .sin_port = htons(l->port)};
+	char text[24];
+	int fd;
+
+	snprintf(text, sizeof(text), "%.*s", (int)strcspn(l->seeds, ":,"), l->seeds);
+	if (inet_pton(AF_INET, text, &sin.sin_addr) != 1)
+		return err_set(e, -EINVAL, "'%s' is no address", text);
+	fd = connect_within(&sin, CONNECT_MS);
+	if (fd < 0)
+		return err_set(
+			e, fd,
+			"cannot reach %s on port %u (%s): open that port there for TCP and "
+			"UDP, or if it has a better address, 'mosixctl init --address' tells "
+			"it",
+			text, l->port, strerror(-fd));
+	fd_close(fd);
+	return 0;
+}
+
+/* The first seed may say which address this machine has. */
+static int seeds_with_address(const struct setup *s, const struct letter *l, char *buf, size_t size)
+{
+	struct in_addr a;
+	char text[24];
+	int r;
+
+	if (!s->ctl->address) {
+		snprintf(buf, size, "%s", l->seeds);
+		return 0;
+	}
+	r = setup_take_address(s->ctl->address, &a);
+	if (!r)
+		snprintf(buf, size, "%s, %s", address_text(a, l->port, text), l->seeds);
+	return r;
+}
+
+/* Waits until another node is linked. */
+static int wait_for_others(struct setup *s, const struct letter *l)
+{
+	const struct timespec pause = {.tv_nsec = 200000000};
+	time_t end = time(NULL) + JOIN_SECONDS;
+	struct err e;
+
+	for (;;) {
+		_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+		int r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
+
+		if (r)
+			return r;
+		for (size_t i = 0; i < nodes->n_nodes; i++)
+			if (nodes->nodes[i]->up && !nodes->nodes[i]->self)
+				return 0;
+		if (time(NULL) >= end)
+			break;
+		nanosleep(&pause, NULL);
+	}
+	return ctl_fail(CTL_FAILED,
+			(err_set(&e, -ETIMEDOUT,
+				 "mosixd runs here, but no other node answers it: open port %u for "
+				 "TCP and UDP on this machine and on the others",
+				 l->port),
+			 &e));
+}
+
+/* ------------------------------------------------------------------ the commands */
+
+static int join(struct setup *s, const struct letter *l)
+{
+	char seeds[sizeof(l->seeds) + 24];
+	struct err e;
+	int r;
+
+	if (try_port(l, &e) < 0)
+		return ctl_fail(CTL_FAILED, &e);
+	r = seeds_with_address(s, l, seeds, sizeof(seeds));
+	if (!r)
+		r = setup_check_key(s, l);
+	if (!r)
+		r = check_settings(s, l);
+	if (!r)
+		r = setup_key(s, l);
+	if (!r)
+		r = take_settings(s, l);
+	if (!r)
+		r = setup_seeds(s, seeds);
+	if (!r)
+		r = setup_number(s, l->number);
+	if (!r)
+		r = setup_service(s);
+	if (!r)
+		r = wait_for_others(s, l);
+	if (!r)
+		r = setup_mfs(s);
+	return r ? r : setup_report(s, false);
+}
+
+int ctl_join(struct ctl *ctl)
+{
+	_cleanup_(letter_done) struct letter l = {0};
+	struct setup s;
+	struct err e;
+	int r;
+
+	if (ctl->argc != 1 || ctl->argv[0][0] == '-')
+		return ctl_usage("join needs a machine that is in the cluster: its name or "
+				 "address, or USER@HOST");
+	r = setup_begin(&s, ctl);
+	if (!r && (ctl->token ? token_ask(ctl->argv[0], &l, &e) : ask_by_ssh(ctl, &l, &e)) < 0)
+		r = ctl_fail(CTL_FAILED, &e);
+	if (!r)
+		r = join(&s, &l);
+	json_decref(s.steps);
+	return r;
+}
+
+static bool lists(const char *seeds, const char *address)
+{
+	size_t len = strlen(address);
+
+	for (const char *p = strstr(seeds, address); p && len; p = strstr(p + 1, address))
+		if ((p == seeds || p[-1] == ' ') && !strchr("0123456789.", p[len] ? p[len] : ','))
+			return true;
+	return false;
+}
+
+/* A first node that has no seed but itself would stay alone if it came back after the others have
+ * forgotten it: it gets those that are there, and the machine that joins. */
+static int add_seeds(const struct letter *l, const char *joins, struct err *e)
+{
+	char text[sizeof(l->seeds) + 32], port[8] = "";
+	struct conf c;
+
+	conf_init(&c);
+	if (conf_load(&c, CONF_FILE, e) < 0 || !setup_is_only_seed(&c))
+		return 0;
+	if (c.port != CONF_PORT)
+		snprintf(port, sizeof(port), ":%u", c.port);
+	if (lists(l->seeds, joins))
+		joins = "";
+	snprintf(text, sizeof(text), "%s%s%s%s", l->seeds, *joins ? ", " : "", joins,
+		 *joins ? port : "");
+	return conf_file_set(CONF_FILE, "cluster", "seeds", text, e);
+}
+
+static bool invite_args_ok(const struct ctl *ctl)
+{
+	struct in_addr a;
+
+	if (ctl->argc > 0 && strcmp(ctl->argv[0], "-") != 0 && !letter_name_ok(ctl->argv[0]))
+		return false;
+	return ctl->argc < 2 || (ctl->argc == 2 && inet_pton(AF_INET, ctl->argv[1], &a) == 1);
+}
+
+int ctl_invite(struct ctl *ctl)
+{
+	const char *name = ctl->argc && strcmp(ctl->argv[0], "-") != 0 ? ctl->argv[0] : "";
+	_cleanup_(letter_done) struct letter l = {0};
+	struct err e;
+	json_t *o;
+	int r;
+
+	if (!invite_args_ok(ctl))
+		return ctl_usage("invite takes the host name and the address of one machine at "
+				 "most");
+	if (geteuid() != 0)
+		return ctl_fail(CTL_FAILED, (err_set(&e, -EPERM, "only root can invite"), &e));
+	if (ctl->print_key && isatty(STDOUT_FILENO))
+		return ctl_fail(CTL_FAILED, (err_set(&e, -EINVAL,
+						     "the key of the cluster is not shown on a "
+						     "terminal"),
+					     &e));
+	r = letter_write(ctl, name, &l);
+	if (r)
+		return r;
+	if (add_seeds(&l, ctl->argc > 1 ? ctl->argv[1] : "", &e) < 0)
+		return ctl_fail(CTL_FAILED, &e);
+	if (!ctl->print_key)
+		return token_invite(ctl, &l);
+	o = letter_to_json(&l);
+	r = json_dumpf(o, stdout, JSON_COMPACT) < 0 ? CTL_FAILED : CTL_OK;
+	putchar('\n');
+	json_decref(o);
+	return r;
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosixctl leave: what becomes of jobs. Those of other nodes move away. Those that were started
+ * here cannot go on without their home: whoever waits for them hears that they have ended, and no
+ * copy of them stays on another node.
+ */
+#include "cli/ctl/node_fields.h"
+#include "cli/ctl/setup/leave.h"
+#include "cli/ctl/steering.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
+#include "policy/balance/facts.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LISTED_MAX 4u
+#define LOOK_MS 200
+#define KILL_LOOKS 10u    /* a job that was just being started takes no signal: it gets another */
+#define PATIENCE_MS 10000 /* with --force, while no job ends or moves */
+#define RECORDS_OF_JOBS CONF_RUN "/jobs"
+#define RECORDS_OF_GUESTS CONF_RUN "/guests"
+
+enum whose { OWN, GUESTS };
+
+struct jobs {
+	unsigned int count, moving;
+	char list[400]; /* "3.4 on n2, 3.5 on n1" */
+};
+
+/* ------------------------------------------------------------------ which jobs there are */
+
+static bool is_one(const struct leaving *l, enum whose whose, const Mosix__JobRow *row)
+{
+	return (row->home == l->self->node) == (whose == OWN);
+}
+
+static void add_job(const struct leaving *l, const Mosix__JobRow *row, struct jobs *ret)
+{
+	size_t len = strlen(ret->list);
+	char buf[16];
+
+	ret->moving += row->state && !strcmp(row->state, "moving");
+	if (++ret->count <= LISTED_MAX)
+		snprintf(ret->list + len, sizeof(ret->list) - len, "%s%s on %s", len ? ", " : "",
+			 jobid_str(row->job).s,
+			 client_node_name(l->nodes, row->node, buf, sizeof(buf)));
+	else if (ret->count == LISTED_MAX + 1)
+		snprintf(ret->list + len, sizeof(ret->list) - len, ", ...");
+}
+
+/* @ret_ps may be NULL. 0, or an exit status. */
+static int look(const struct leaving *l, enum whose whose, struct jobs *ret, Mosix__Reply **ret_ps)
+{
+	_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
+	int r = ctl_ask_op(l->s->ctl, MOSIX__REQUEST_OP__OP_PS, &ps);
+
+	*ret = (struct jobs){0};
+	for (size_t i = 0; !r && i < ps->n_jobs; i++)
+		if (is_one(l, whose, ps->jobs[i]))
+			add_job(l, ps->jobs[i], ret);
+	if (!r && ret_ps)
+		*ret_ps = steal_ptr(ps);
+	return r;
+}
+
+static void kill_own(const struct leaving *l, const Mosix__Reply *ps)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	struct err e;
+
+	q.has_op = q.has_job = q.has_signal = true;
+	q.op = MOSIX__REQUEST_OP__OP_KILL;
+	q.signal = SIGKILL;
+	for (size_t i = 0; i < ps->n_jobs; i++) {
+		Mosix__Reply *m = NULL;
+
+		if (!is_one(l, OWN, ps->jobs[i]))
+			continue;
+		q.job = ps->jobs[i]->job;
+		/* The next look finds the jobs that the signal did not reach. */
+		(void)client_ask(l->s->ctl->chan, &q, NULL, NULL, &m, &e);
+		msg_free(m);
+	}
+}
+
+/* Waits until there are none, killing those that were started here, or until nothing has changed
+ * for a while: @ret are those that are left. */
+static int wait_until_gone(const struct leaving *l, enum whose whose, struct jobs *ret)
+{
+	const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000};
+	int64_t changed = clock_ms();
+	unsigned int least = UINT32_MAX;
+
+	for (unsigned int looks = 0;; looks++) {
+		_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
+		int r = look(l, whose, ret, &ps);
+
+		if (r || !ret->count)
+			return r;
+		if (ret->count < least || ret->moving)
+			changed = clock_ms();
+		if (clock_ms() - changed > PATIENCE_MS)
+			return 0;
+		least = ret->count < least ? ret->count : least;
+		if (whose == OWN && looks % KILL_LOOKS == 0)
+			kill_own(l, ps);
+		nanosleep(&pause, NULL);
+	}
+}
+
+/* ------------------------------------------------------------------ jobs that were started here */
+
+static int end_own(struct leaving *l)
+{
+	struct jobs before, left;
+	struct err e;
+	int r = look(l, OWN, &before, NULL);
+
+	if (r || before.count <= l->unreached)
+		return r;
+	if (!l->s->ctl->force)
+		return ctl_fail(
+			CTL_FAILED,
+			(err_set(&e, -EBUSY,
+				 "%u job%s started on this machine would end with it: wait "
+				 "for them, or end them with 'mosixctl leave --force' (%s)",
+				 before.count, before.count == 1 ? " that was" : "s that were",
+				 before.list),
+			 &e));
+	r = wait_until_gone(l, OWN, &left);
+	if (r)
+		return r;
+	l->unreached = left.count;
+	if (before.count > left.count)
+		setup_note(l->s, "jobs", true, "%u started on this machine: ended",
+			   before.count - left.count);
+	if (left.count)
+		setup_note(l->s, "jobs", false,
+			   "%u started on this machine could not be reached, and may stay there: "
+			   "%s",
+			   left.count, left.list);
+	return 0;
+}
+
+/* ------------------------------------------------------------------ jobs of other nodes */
+
+static bool only_begin(const Mosix__Reply *m, void *data)
+{
+	(void)m;
+	(void)data;
+	return false;
+}
+
+/* Has the daemon send all away; without --force, waits until it has, however long that takes. */
+static int drain(struct leaving *l, Mosix__Reply **ret)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	struct ctl *ctl = l->s->ctl;
+	struct progress progress;
+	int r;
+
+	q.has_op = true;
+	q.op = MOSIX__REQUEST_OP__OP_DRAIN;
+	l->drained = !(node_load_of(l->self)->flags & NODE_DRAINING);
+	if (l->drained)
+		ctl_say_goodbye("this machine stays drained", "undrain");
+	progress_init(&progress, ctl, "jobs");
+	r = ctl_ask(ctl, &q, ctl->force ? only_begin : progress_show, &progress, ret);
+	progress_wipe(&progress);
+	/* More answers may come there. */
+	if (!r && (*ret)->more)
+		ctl->chan = chan_free(ctl->chan);
+	return r;
+}
+
+static int cannot_leave(unsigned int count, const char *list)
+{
+	struct err e;
+
+	return ctl_fail(CTL_FAILED,
+			(err_set(&e, -EBUSY,
+				 "%u job%s of other nodes cannot leave this machine (see 'mosixctl "
+				 "ps -a'); 'mosixctl leave --force' ends them: %s",
+				 count, count == 1 ? "" : "s", list),
+			 &e));
+}
+
+static int send_guests_away(struct leaving *l)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	struct jobs before, left;
+	int r;
+
+	r = look(l, GUESTS, &before, NULL);
+	if (!r)
+		r = drain(l, &m);
+	/* Some may be held. Others may still have been on their way here when the drain began. */
+	if (!r && !m->more && m->left)
+		r = look(l, GUESTS, &left, NULL);
+	else if (!r)
+		r = wait_until_gone(l, GUESTS, &left);
+	if (r)
+		return r;
+	if (left.count && !l->s->ctl->force)
+		return cannot_leave(left.count, left.list);
+	if (before.count > left.count || !left.count)
+		setup_note(l->s, "jobs", before.count > left.count, "%u moved to other nodes",
+			   before.count - left.count);
+	if (left.count)
+		setup_note(l->s, "jobs", true, "%u of other nodes cannot leave, and end: %s",
+			   left.count, left.list);
+	return 0;
+}
+
+/* ------------------------------------------------------------------ with the daemon */
+
+int leave_jobs(struct leaving *l)
+{
+	int r = end_own(l);
+
+	if (!r)
+		r = send_guests_away(l);
+	/* Somebody may have started others meanwhile. */
+	return r ? r : end_own(l);
+}
+
+void leave_jobs_undo(struct leaving *l)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	struct ctl *ctl = l->s->ctl;
+	Mosix__Reply *m = NULL;
+	struct err e;
+	int r;
+
+	if (!l->drained)
+		return;
+	q.has_op = true;
+	q.op = MOSIX__REQUEST_OP__OP_UNDRAIN;
+	/* The old connection may be what has failed. */
+	ctl->chan = chan_free(ctl->chan);
+	r = client_connect(&ctl->chan, &e);
+	if (r >= 0)
+		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
+	if (r < 0)
+		fprintf(stderr,
+			"mosixctl: this machine stays drained until 'mosixctl undrain': %s\n",
+			e.text);
+	msg_free(m);
+}
+
+/* ------------------------------------------------------------------ without it */
+
+/* Counts the records in a folder, and removes them if that is wanted. */
+static unsigned int records(const char *path, bool remove)
+{
+	_cleanup_dir_ DIR *dir = opendir(path);
+	const struct dirent *d;
+	unsigned int n = 0;
+
+	while (dir && (d = readdir(dir))) {
+		if (d->d_name[0] == '.')
+			continue;
+		n++;
+		if (remove)
+			(void)unlinkat(dirfd(dir), d->d_name, 0);
+	}
+	return n;
+}
+
+int leave_jobs_unasked(struct setup *s)
+{
+	struct err e;
+
+	if (s->ctl->force ||
+	    records(RECORDS_OF_JOBS, false) + records(RECORDS_OF_GUESTS, false) == 0)
+		return 0;
+	return ctl_fail(CTL_FAILED,
+			(err_set(&e, -EBUSY,
+				 "mosixd does not run, but there are jobs, which would end: start "
+				 "mosixd first ('systemctl start mosixd'), so that they can leave; "
+				 "or end them with 'mosixctl leave --force'"),
+			 &e));
+}
+
+void leave_jobs_forget(void)
+{
+	(void)records(RECORDS_OF_JOBS, true);
+	(void)records(RECORDS_OF_GUESTS, true);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The files behind mosix-run's options --restore and --checkpoint-every. */
+#ifndef MOSIX_CLI_RUN_CHECKPOINT_FILES_H
+#define MOSIX_CLI_RUN_CHECKPOINT_FILES_H
+
+#include <limits.h>
+
+#include "cli/run/options.h"
+#include "common/checkpoint_head.h"
+
+struct run_checkpoint {
+	char series[PATH_MAX], restore[PATH_MAX];
+	struct checkpoint_head head;
+	char *argv[2];
+};
+
+/* Checks the files and completes @o, which then points into @c. 0, or negative with a sentence. */
+int run_checkpoint_prepare(struct run_checkpoint *c, struct run_opts *o, struct err *e);
+
+#endif

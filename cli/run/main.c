@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosix-run: starts a job and stands for it. */
+#include "cli/run/checkpoint_files.h"
+#include "cli/run/deputy.h"
+#include "common/job_id.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int run(struct deputy *d)
+{
+	struct deputy_end end;
+	struct err e = {0};
+	int status;
+
+	status = deputy_start(d, &e);
+	if (status) {
+		deputy_say(d, "%s", e.text);
+		return status;
+	}
+	if (d->opts->detach) {
+		if (printf("%s\n", jobid_str(d->job).s) > 0 && fflush(stdout) == 0)
+			return EXIT_SUCCESS;
+		deputy_say(d, "job %s runs, but cannot write its number to standard output: %s",
+			   jobid_str(d->job).s, strerror(errno));
+		return RUN_EXIT_FAILED;
+	}
+	deputy_set_title(d->opts->argv[0]);
+	end = deputy_run(d);
+	deputy_done(d);
+	return deputy_end(&end);
+}
+
+int main(int argc, char **argv)
+{
+	static struct run_checkpoint checkpoint;
+	struct run_opts opts;
+	struct err e;
+	struct deputy d;
+	int status;
+
+	run_opts_parse(&opts, argc, argv);
+	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0) {
+		fprintf(stderr, "mosix-run: %s\n", e.text);
+		return RUN_EXIT_FAILED;
+	}
+	deputy_init(&d, &opts);
+	status = run(&d);
+	deputy_done(&d);
+	return status;
+}

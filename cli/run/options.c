@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosix-run's command line. Options end at the program's name: what follows is the program's. */
+#include "cli/run/options.h"
+#include "cli/version.h"
+#include "common/checkpoint_head.h"
+#include <argp.h>
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+const char *argp_program_version = "mosix-run " MOSIX_VERSION;
+
+enum { OPT_EVERY = 256, OPT_FILE, OPT_KEEP, OPT_RECOVER, OPT_RESTORE };
+
+static const struct argp_option options[] = {
+	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
+	{"best", 'b', NULL, 0, "start the job on the best node, even if this one is idle", 0},
+	{"on", 'r', "NODES", 0, "run the job on these nodes only, like n1,3-5", 0},
+	{"or-home", 'F', NULL, 0, "with --on: at home if none of them can be had", 0},
+	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
+	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
+	{"memory", 'm', "SIZE", 0, "the job will need so much memory (M; suffixes K, M, G)", 0},
+	{"cpu-bound", 'c', NULL, 0, "the job computes: its files do not matter", 0},
+	{"io-bound", 'i', NULL, 0, "the job works on files: it stays near them", 0},
+	{"class", 'G', "N", 0, "class of the job, 0 to 7: nodes may take some only", 0},
+	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", 0},
+	{"detach", 'd', NULL, 0, "print the job's number and leave it alone", 0},
+	{"output", 'o', "FILE", 0, "with --detach: write what the job prints to FILE", 0},
+	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
+	{NULL, 0, NULL, 0, "Checkpoints:", 1},
+	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
+	 1},
+	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 1},
+	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 1},
+	{"recover", OPT_RECOVER, NULL, 0,
+	 "with --detach: go on from the last checkpoint when the job's node dies", 1},
+	{"restore", OPT_RESTORE, "FILE", 0, "go on from the checkpoint FILE; give no program", 1},
+	{0},
+};
+
+/* "300" are MiB, as in the classic mosrun. */
+static uint64_t parse_size(struct argp_state *state, const char *text)
+{
+	static const char suffixes[] = "KMGT";
+	unsigned int shift = 20;
+	unsigned long long v;
+	const char *suffix;
+	char *end = NULL;
+
+	errno = 0;
+	v = *text >= '0' && *text <= '9' ? strtoull(text, &end, 10) : 0;
+	suffix = end && *end ? strchr(suffixes, toupper((unsigned char)*end)) : NULL;
+	if (suffix) {
+		shift = 10 * (unsigned int)(suffix - suffixes + 1);
+		end++;
+	}
+	if (!end || *end || errno || !v || v > UINT64_MAX >> shift)
+		argp_error(state, "'%s' is no size of memory: write it like 512, 512M or 2G", text);
+	return (uint64_t)v << shift;
+}
+
+static uint32_t parse_class(struct argp_state *state, const char *text)
+{
+	if (*text < '0' || *text > '0' + RUN_CLASS_MAX || text[1])
+		argp_error(state, "'%s' is no class: it is a number from 0 to %d", text,
+			   RUN_CLASS_MAX);
+	return (uint32_t)(*text - '0');
+}
+
+static uint32_t parse_seconds(struct argp_state *state, const char *text)
+{
+	static const struct {
+		const char *name;
+		double seconds;
+	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
+	char *end;
+	const double number = strtod(text, &end);
+
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+		const double seconds = number * units[i].seconds;
+
+		if (strcasecmp(end + strspn(end, " "), units[i].name) == 0 && seconds >= 1 &&
+		    seconds <= UINT32_MAX)
+			return (uint32_t)seconds;
+	}
+	argp_error(state, "'%s' is no time of a second or more: write it like 90s, 10m or 2h",
+		   text);
+	return 0;
+}
+
+static uint32_t parse_keep(struct argp_state *state, const char *text)
+{
+	char *end;
+	const long n = strtol(text, &end, 10);
+
+	if (*end || n < 1 || n > CHECKPOINT_KEEP_MAX)
+		argp_error(state, "--keep needs a number from 1 to %u, not '%s'",
+			   CHECKPOINT_KEEP_MAX, text);
+	return (uint32_t)n;
+}
+
+static error_t parse_checkpoint_option(int key, const char *arg, struct argp_state *state)
+{
+	struct run_opts *o = state->input;
+
+	if (key == OPT_EVERY)
+		o->checkpoint_every = parse_seconds(state, arg);
+	else if (key == OPT_KEEP)
+		o->keep = parse_keep(state, arg);
+	else if (key == OPT_FILE)
+		o->checkpoint_file = arg;
+	else if (key == OPT_RESTORE)
+		o->restore = arg;
+	else if (key == OPT_RECOVER)
+		o->recover = true;
+	else
+		return ARGP_ERR_UNKNOWN;
+	return 0;
+}
+
+static void check_options(struct argp_state *state, const struct run_opts *o)
+{
+	const struct {
+		bool wrong;
+		const char *text;
+	} rules[] = {
+		{!o->argc && !o->restore, "no program was given"},
+		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
+		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
+		{!o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover),
+		 "--keep, --checkpoint-file and --recover need --checkpoint-every"},
+		{o->checkpoint_file && !*basename(o->checkpoint_file),
+		 "--checkpoint-file needs the name of a file"},
+		{o->recover && !o->detach,
+		 "--recover needs --detach: input from a terminal or pipe cannot be read again"},
+		{o->home && o->node, "--home and --node exclude each other"},
+		{o->home && o->on, "--home and --on exclude each other"},
+		{o->home && o->best, "--home and --best exclude each other"},
+		{o->node && o->best, "--node and --best exclude each other"},
+		{o->node && o->or_home, "--node and --or-home exclude each other"},
+		{o->or_home && !o->on, "--or-home needs --on"},
+		{o->output && !o->detach,
+		 "--output needs --detach; without it, write '>FILE' as usual"},
+		{o->output && !*o->output, "--output needs the name of a file"},
+		{o->cpu_bound && o->io_bound, "--cpu-bound and --io-bound exclude each other"},
+	};
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
+		if (rules[i].wrong)
+			argp_error(state, "%s", rules[i].text);
+}
+
+/* Options that only switch something on; NULL if @key is none. */
+static bool *flag_of(struct run_opts *o, int key)
+{
+	switch (key) {
+	case 'b':
+		return &o->best;
+	case 'F':
+		return &o->or_home;
+	case 'c':
+		return &o->cpu_bound;
+	case 'i':
+		return &o->io_bound;
+	case 'h':
+		return &o->home;
+	case 'L':
+		return &o->lock;
+	case 'd':
+		return &o->detach;
+	case 'v':
+		return &o->verbose;
+	default:
+		return NULL;
+	}
+}
+
+static error_t parse_option(int key, char *arg, struct argp_state *state)
+{
+	struct run_opts *o = state->input;
+
+	if (flag_of(o, key)) {
+		*flag_of(o, key) = true;
+		return 0;
+	}
+	switch (key) {
+	case 'n':
+		o->node = arg;
+		return 0;
+	case 'r':
+		o->on = arg;
+		return 0;
+	case 'm':
+		o->memory = parse_size(state, arg);
+		return 0;
+	case 'G':
+		o->job_class = parse_class(state, arg);
+		return 0;
+	case 'o':
+		o->output = arg;
+		return 0;
+	case 'J':
+		o->name = arg;
+		return 0;
+	case ARGP_KEY_ARG:
+		o->argv = state->argv + state->next - 1;
+		o->argc = state->argc - state->next + 1;
+		state->next = state->argc;
+		return 0;
+	case ARGP_KEY_END:
+		check_options(state, o);
+		return 0;
+	default:
+		return parse_checkpoint_option(key, arg, state);
+	}
+}
+
+void run_opts_parse(struct run_opts *ret, int argc, char **argv)
+{
+	static const struct argp argp = {
+		.options = options,
+		.parser = parse_option,
+		.args_doc = "PROGRAM [ARG...]\n--restore FILE",
+		.doc = "Run PROGRAM as a job that may move among the nodes of the cluster, as if "
+		       "it "
+		       "ran here.\vSee mosix-run(1).",
+	};
+	struct run_opts o = {0};
+
+	argp_err_exit_status = RUN_EXIT_FAILED;
+	argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &o);
+	*ret = o;
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosixd.conf, mosix.map, exports and the cluster key, and which node this machine is. */
+#include "common/config/node_config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/hosts.h"
+#include "common/fd.h"
+#include "common/net/own_address.h"
+
+static struct err *next_problem(struct node_config *c)
+{
+	return &c->problems[c->problem_count];
+}
+
+/* ------------------------------------------------------------------ which node this is */
+
+struct search {
+	const struct map *map;
+	const struct map_node *found;
+};
+
+/* Of several the one with the lowest number. */
+static bool look_for(void *arg, struct in_addr addr)
+{
+	struct search *s = arg;
+
+	for (uint32_t i = 0; i < s->map->count; i++) {
+		const struct map_node *n = &s->map->nodes[i];
+
+		if (n->addr.s_addr != addr.s_addr)
+			continue;
+		if (!s->found || n->number < s->found->number)
+			s->found = n;
+		break;
+	}
+	return true;
+}
+
+static int find_own(const struct node_config *c, const struct map_node **ret, struct err *e)
+{
+	struct search s = {.map = &c->map};
+	int r;
+
+	if (c->conf.node) {
+		*ret = map_by_number(&c->map, c->conf.node);
+		return 0;
+	}
+	r = own_address_each(look_for, &s);
+	if (r < 0)
+		return err_sys(e, r, "cannot list this machine's addresses");
+	for (uint32_t i = 0; i < c->map.count && !s.found; i++)
+		if (c->map.nodes[i].here)
+			s.found = &c->map.nodes[i];
+	*ret = s.found;
+	return 0;
+}
+
+/* The address by which other nodes know a machine whose own name is at a loopback address. */
+static struct in_addr real_address(const struct map *m)
+{
+	struct in_addr a = {0};
+
+	for (uint32_t i = 0; i < m->count && !a.s_addr; i++)
+		if (!address_is_loopback(m->nodes[i].addr))
+			a = own_address_towards(m->nodes[i].addr);
+	return a.s_addr ? a : own_address_first();
+}
+
+static int choose_own(struct node_config *c, struct err *e)
+{
+	const struct map_node *n = NULL;
+	int r = find_own(c, &n, e);
+
+	if (r < 0)
+		return r;
+	if (n) {
+		struct map_node *own = &c->map.nodes[n - c->map.nodes];
+		struct in_addr a = n->here ? real_address(&c->map) : n->addr;
+
+		if (a.s_addr)
+			own->addr = a;
+		c->own = *own;
+		return 0;
+	}
+	if (c->conf.seed_count)
+		return 0;
+	if (c->conf.node)
+		return err_set(e, -ENOENT,
+			       "%s: node %u, this machine, is not in the map: add it, or change "
+			       "[node] number in " CONF_FILE,
+			       c->conf.map_path, c->conf.node);
+	return err_set(e, -ENOENT,
+		       "%s: none of this machine's addresses is in the map: add it, or set "
+		       "[node] number or [cluster] seeds in " CONF_FILE,
+		       c->conf.map_path);
+}
+
+/* ------------------------------------------------------------------ the files */
+
+/* Nothing needs to be set; but a file that was named must be there. */
+static int load_conf(struct node_config *c, const char *path, struct err *e)
+{
+	int r;
+
+	conf_init(&c->conf);
+	r = conf_load(&c->conf, path, e);
+	c->conf_there = r >= 0;
+	if (r == -ENOENT && !strcmp(path, CONF_FILE))
+		r = 0;
+	c->conf_good = r >= 0;
+	return r;
+}
+
+/* Where there are seeds there need not be a map; but one that was named must be there. */
+static int load_map(struct node_config *c, struct err *e)
+{
+	bool named = strcmp(c->conf.map_path, CONF_MAP) != 0;
+	int r = map_load(&c->map, c->conf.map_path, e);
+
+	c->map_good = r >= 0;
+	if (r != -ENOENT)
+		return r;
+	if (c->conf.seed_count && !named)
+		return 0;
+	return err_set(e, r,
+		       "cannot read the map %s: No such file or directory; write it (see "
+		       "mosix.map(5)) or copy it from another node%s",
+		       c->conf.map_path, named ? "" : ", or set [cluster] seeds in " CONF_FILE);
+}
+
+static bool has_symbolic_link(const char *path)
+{
+	struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
+	_cleanup_fd_ int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
+
+	return fd < 0 && errno == ELOOP;
+}
+
+static int load_key(struct node_config *c, struct err *e)
+{
+	int r = key_load(c->conf.key_path, c->key, e);
+
+	c->key_good = r >= 0;
+	return r;
+}
+
+/* The server compares the paths that the kernel gives, which have no symbolic links. */
+static int load_exports(struct node_config *c, struct err *e)
+{
+	const int r = exports_load(&c->exports, CONF_EXPORTS, &c->map, e);
+
+	for (size_t i = 0; r == 0 && i < c->exports.count; i++) {
+		const char *path = c->exports.list[i].path;
+
+		if (has_symbolic_link(path))
+			return err_set(e, -ELOOP,
+				       CONF_EXPORTS ": %s has a symbolic link in it: write what "
+						    "'realpath' prints for it",
+				       path);
+	}
+	return r;
+}
+
+/* Notes what went wrong; true = nothing. */
+static bool is_good(struct node_config *c, int r, int *first)
+{
+	if (r >= 0)
+		return true;
+	c->problem_count++;
+	*first = *first < 0 ? *first : r;
+	return false;
+}
+
+int node_config_load(struct node_config *c, const char *path)
+{
+	int first = 0;
+	bool map;
+
+	*c = (struct node_config){0};
+	/* Only a file that was understood says where the others are. */
+	if (!is_good(c, load_conf(c, path, next_problem(c)), &first))
+		return first;
+	map = is_good(c, load_map(c, next_problem(c)), &first);
+	(void)is_good(c, load_key(c, next_problem(c)), &first);
+	if (map) {
+		(void)is_good(c, choose_own(c, next_problem(c)), &first);
+		(void)is_good(c, load_exports(c, next_problem(c)), &first);
+	}
+	return first;
+}
+
+void node_config_done(struct node_config *c)
+{
+	map_done(&c->map);
+	exports_done(&c->exports);
+	explicit_bzero(c, sizeof(*c));
+}

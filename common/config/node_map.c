@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mosix.map: the table of nodes. */
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/hosts.h"
+#include "common/config/settings.h"
+#include "common/config/text_file.h"
+#include "common/word_list.h"
+
+#define FILE_SIZE_MAX (16 << 20) /* 65535 lines of 250 bytes */
+#define NODES_MAX 65535
+#define NAME_SIZE sizeof(((struct map_node *)0)->name)
+
+struct parser {
+	const char *path;
+	unsigned int line;
+	struct hosts hosts; /* once a line needs them */
+	bool hosts_loaded;
+	struct map map;
+	uint32_t size;
+	struct err *e;
+};
+
+void map_done(struct map *m)
+{
+	free(m->nodes);
+	*m = (struct map){0};
+}
+
+static void parser_done(struct parser *p)
+{
+	hosts_done(&p->hosts);
+	map_done(&p->map);
+}
+
+static int fail(const struct parser *p, const char *what, const char *word)
+{
+	return err_set(p->e, -EINVAL, "%s:%u: %s%s%s", p->path, p->line, what, word ? ": " : "",
+		       word ? word : "");
+}
+
+/* ------------------------------------------------------------------ words */
+
+/* Cuts the next word off; NULL at the end of the line or where a comment starts. */
+static char *next_word(char **text)
+{
+	char *p = *text + strspn(*text, " ");
+	size_t len = strcspn(p, " #");
+
+	if (len == 0)
+		return NULL;
+	*text = p + len;
+	if (p[len] == '#' || p[len] == '\0')
+		*text = p + len + strlen(p + len);
+	else
+		*text = p + len + 1;
+	p[len] = '\0';
+	return p;
+}
+
+static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret)
+{
+	uint64_t v = 0;
+
+	if (!*text || strlen(text) > 10)
+		return -EINVAL;
+	for (; *text; text++) {
+		if (!isdigit((unsigned char)*text))
+			return -EINVAL;
+		v = v * 10 + (uint64_t)(*text - '0');
+	}
+	if (v < min || v > max)
+		return -EINVAL;
+	*ret = (uint32_t)v;
+	return 0;
+}
+
+/* FIRST-LAST, by which commands name several nodes. */
+static bool is_range(const char *name)
+{
+	size_t first = strspn(name, "0123456789");
+	const char *last = name + first + 1;
+
+	return first && name[first] == '-' && *last && !last[strspn(last, "0123456789")];
+}
+
+const char *map_name_problem(const char *name)
+{
+	/* "mosixctl migrate JOB home", "mosixctl balance off NODE" */
+	static const char *const words[] = {"home", "all", "on", "off", NULL};
+	char lower[NAME_SIZE];
+	struct in_addr a;
+	size_t len = strlen(name);
+
+	if (len == 0 || len >= NAME_SIZE)
+		return "it must have 1 to 63 characters";
+	for (size_t i = 0; i <= len; i++) {
+		lower[i] = (char)tolower((unsigned char)name[i]);
+		if (name[i] && (name[i] & 0x80 || (!isalnum(name[i]) && !strchr(".-_", name[i]))))
+			return "it may only have the letters a to z, digits, '.', '-' and '_'";
+	}
+	if (!isalnum(*name) && *name != '_')
+		return "it must begin with a letter or digit";
+	if (strspn(name, "0123456789") == len)
+		return "numbers are the numbers of nodes";
+	if (is_range(name))
+		return "this means all nodes from one number to another";
+	if (inet_pton(AF_INET, name, &a) == 1)
+		return "this is an address";
+	return word_list_has(words, lower) ? "this word has a meaning of its own in commands"
+					   : NULL;
+}
+
+static bool name_ok(const char *name)
+{
+	return !map_name_problem(name);
+}
+
+/* ------------------------------------------------------------------ /etc/hosts */
+
+static const struct hosts *hosts(struct parser *p)
+{
+	if (!p->hosts_loaded)
+		hosts_load(&p->hosts);
+	p->hosts_loaded = true;
+	return &p->hosts;
+}
+
+/* Is @host the name of this machine, with or without its domain? */
+static bool is_own_name(const char *host)
+{
+	char own[256] = "";
+	size_t len = strcspn(host, ".");
+
+	if (gethostname(own, sizeof(own) - 1) < 0)
+		return false;
+	return !strcasecmp(own, host) ||
+	       (strcspn(own, ".") == len && !strncasecmp(own, host, len) &&
+		(!own[len] || !host[len]));
+}
+
+/* ------------------------------------------------------------------ lines */
+
+static int reserve(struct parser *p, uint32_t more)
+{
+	uint32_t size = p->size ? p->size : 16;
+	struct map_node *nodes;
+
+	if (more > NODES_MAX - p->map.count)
+		return fail(p, "there are more than 65535 nodes", NULL);
+	while (size < p->map.count + more)
+		size *= 2;
+	if (size == p->size)
+		return 0;
+	nodes = realloc(p->map.nodes, size * sizeof(*nodes));
+	if (!nodes)
+		return err_set(p->e, -ENOMEM, "no memory to read %s", p->path);
+	p->map.nodes = nodes;
+	p->size = size;
+	return 0;
+}
+
+static int set_name(struct parser *p, struct map_node *n, const char *prefix, bool alone)
+{
+	const char *problem = NULL, *found;
+	char text[NAME_SIZE + 16];
+
+	if (!prefix) {
+		found = hosts_name(hosts(p), n->addr, name_ok);
+		strcpy(n->name, found ? found : "");
+		return 0;
+	}
+	if (alone)
+		snprintf(text, sizeof(text), "%s", prefix);
+	else
+		snprintf(text, sizeof(text), "%s%u", prefix, n->number);
+	problem = map_name_problem(text);
+	if (problem)
+		return err_set(p->e, -EINVAL, "%s:%u: not a name for a node: %s: %s", p->path,
+			       p->line, text, problem);
+	strcpy(n->name, text);
+	return 0;
+}
+
+/* @like: the first of them. */
+static int add_nodes(struct parser *p, const struct map_node *like, uint32_t count,
+		     const char *prefix)
+{
+	uint32_t first = ntohl(like->addr.s_addr), number = like->number;
+	int r;
+
+	if (number > NODES_MAX - (count - 1))
+		return fail(p, "node numbers end at 65535: lower the number or the count", NULL);
+	if (first > UINT32_MAX - (count - 1))
+		return fail(p, "the addresses run over the end: lower the count", NULL);
+	r = reserve(p, count);
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < count; i++) {
+		struct map_node *n = &p->map.nodes[p->map.count++];
+
+		*n = *like;
+		n->number = number + i;
+		n->addr.s_addr = htonl(first + i);
+		r = set_name(p, n, prefix, count == 1);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+static int parse_host(struct parser *p, const char *host, struct map_node *n)
+{
+	if (inet_pton(AF_INET, host, &n->addr) == 1)
+		return 0;
+	if (!hosts_address(hosts(p), host, &n->addr))
+		return fail(p,
+			    "neither an IPv4 address nor a name in /etc/hosts (write the address "
+			    "here, or the name there)",
+			    host);
+	n->by_name = true;
+	n->here = address_is_loopback(n->addr) && is_own_name(host);
+	return 0;
+}
+
+static int parse_line(struct parser *p, char *line)
+{
+	char *number = next_word(&line), *host, *count, *prefix;
+	struct map_node n = {.line = p->line};
+	uint32_t c;
+
+	if (!number)
+		return 0;
+	host = next_word(&line);
+	count = next_word(&line);
+	prefix = next_word(&line);
+	if (!host || !count)
+		return fail(p,
+			    "needed: STARTING-NUMBER ADDRESS COUNT [NAME], where COUNT is 1 for a "
+			    "single node",
+			    NULL);
+	if (next_word(&line))
+		return fail(p, "there are more than four columns: write comments behind a #", NULL);
+	if (parse_u32(number, 1, NODES_MAX, &n.number) < 0)
+		return fail(p, "not a node number (1 to 65535)", number);
+	if (parse_u32(count, 1, NODES_MAX, &c) < 0)
+		return fail(p, "not a count (1 to 65535; 1 for a single node, before its name)",
+			    count);
+	if (prefix && strlen(prefix) >= NAME_SIZE)
+		return fail(p, "the name is too long: it may have 63 characters", NULL);
+	if (parse_host(p, host, &n) < 0)
+		return -EINVAL;
+	return add_nodes(p, &n, c, prefix);
+}
+
+/* ------------------------------------------------------------------ the whole */
+
+static int by_number(const void *a, const void *b)
+{
+	const struct map_node *x = a, *y = b;
+
+	return (x->number > y->number) - (x->number < y->number);
+}
+
+static int by_addr(const void *a, const void *b)
+{
+	const struct map_node *x = a, *y = b;
+
+	return memcmp(&x->addr, &y->addr, sizeof(x->addr));
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct map_node *x = a, *y = b;
+
+	return strcasecmp(x->name, y->name);
+}
+
+/* Sorts; two nodes that are equal (*ret_other is the one of the earlier line), or NULL. Nodes
+ * without a name are never equal by it. */
+static const struct map_node *find_twice(struct map *m, int (*cmp)(const void *, const void *),
+					 const struct map_node **ret_other)
+{
+	if (m->count)
+		qsort(m->nodes, m->count, sizeof(*m->nodes), cmp);
+	for (uint32_t i = 1; i < m->count; i++) {
+		const struct map_node *a = &m->nodes[i - 1], *b = &m->nodes[i];
+
+		if (cmp(a, b) != 0 || (cmp == by_name && !b->name[0]))
+			continue;
+		*ret_other = a->line < b->line ? a : b;
+		return a->line < b->line ? b : a;
+	}
+	return NULL;
+}
+
+static int fail_twice(const struct parser *p, const struct map_node *n,
+		      const struct map_node *other, const char *what, const char *value)
+{
+	return err_set(p->e, -EINVAL, "%s:%u: two nodes have the %s %s (the other: line %u)",
+		       p->path, n->line, what, value, other->line);
+}
+
+static int check(struct parser *p)
+{
+	const struct map_node *n, *other;
+	char addr[INET_ADDRSTRLEN];
+
+	if (!p->map.count)
+		return err_set(p->e, -EINVAL,
+			       "%s: there is no node in the map: add lines like '1 192.168.1.10 1 "
+			       "server'",
+			       p->path);
+	n = find_twice(&p->map, by_addr, &other);
+	if (n)
+		return fail_twice(p, n, other, "address",
+				  inet_ntop(AF_INET, &n->addr, addr, sizeof(addr)));
+	n = find_twice(&p->map, by_name, &other);
+	if (n)
+		return fail_twice(p, n, other, "name", n->name);
+	/* Last, since this is the order in which they stay. */
+	n = find_twice(&p->map, by_number, &other);
+	if (n)
+		return err_set(p->e, -EINVAL, "%s:%u: node %u is there already, by line %u",
+			       p->path, n->line, n->number, other->line);
+	return 0;
+}
+
+int map_load(struct map *ret, const char *path, struct err *e)
+{
+	_cleanup_(parser_done) struct parser p = {.path = path, .e = e};
+	_cleanup_free_ char *text = NULL;
+	char *rest, *line;
+	int r;
+
+	r = text_read(path, FILE_SIZE_MAX, &text, e);
+	if (r < 0)
+		return r;
+	for (rest = text; (line = strsep(&rest, "\n"));) {
+		p.line++;
+		r = parse_line(&p, line);
+		if (r < 0)
+			return r;
+	}
+	r = check(&p);
+	if (r < 0)
+		return r;
+	*ret = p.map;
+	p.map = (struct map){0};
+	return 0;
+}
+
+const struct map_node *map_by_number(const struct map *m, uint32_t number)
+{
+	struct map_node key = {.number = number};
+
+	if (!m->count)
+		return NULL;
+	return bsearch(&key, m->nodes, m->count, sizeof(key), by_number);
+}
+
+const struct map_node *map_by_text(const struct map *m, const char *text)
+{
+	struct in_addr a;
+	uint32_t number;
+	bool is_addr = inet_pton(AF_INET, text, &a) == 1;
+
+	if (parse_u32(text, 1, NODES_MAX, &number) == 0)
+		return map_by_number(m, number);
+	for (uint32_t i = 0; i < m->count && *text; i++) {
+		const struct map_node *n = &m->nodes[i];
+
+		if (strcasecmp(n->name, text) == 0 || (is_addr && n->addr.s_addr == a.s_addr))
+			return n;
+	}
+	return NULL;
+}

@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosixd.conf: a table of what may be set, and what the lines set.
+ */
+#include "common/config/settings.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/cleanup.h"
+#include "common/config/hosts.h"
+#include "common/config/text_file.h"
+#include "common/mount_point.h"
+
+#define FILE_SIZE_MAX (1 << 20)
+#define KEYS_MAX 32
+
+struct reader {
+	const char *path;
+	unsigned int line;
+	const char *section;         /* of the table; NULL = none yet */
+	unsigned int seen[KEYS_MAX]; /* line that set keys[n]; 0 = none */
+	struct conf conf;
+	struct err *e;
+};
+
+struct key {
+	const char *section, *name;
+	int (*set)(struct reader *r, const struct key *k, const char *value);
+	size_t offset;
+	uint32_t min, max;
+	const char *unit;
+};
+
+static int fail(const struct reader *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+static int fail(const struct reader *r, const char *fmt, ...)
+{
+	char what[ERR_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(what, sizeof(what), fmt, ap);
+	va_end(ap);
+	return err_set(r->e, -EINVAL, "%s:%u: %s", r->path, r->line, what);
+}
+
+/* ------------------------------------------------------------------ values */
+
+/* 1, or 0 = not a decimal number of that range. */
+static int parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *ret)
+{
+	char *end;
+	unsigned long v;
+
+	if (*text < '0' || *text > '9')
+		return 0;
+	errno = 0;
+	v = strtoul(text, &end, 10);
+	if (errno || *end || v < min || v > max)
+		return 0;
+	*ret = (uint32_t)v;
+	return 1;
+}
+
+static int set_u32(struct reader *r, const struct key *k, const char *value)
+{
+	uint32_t v;
+
+	if (!parse_number(value, k->min, k->max, &v))
+		return fail(r, "%s must be a number from %u to %u%s%s: %s", k->name, k->min, k->max,
+			    k->unit ? ", in " : "", k->unit ? k->unit : "", value);
+	memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
+	return 0;
+}
+
+static int set_port(struct reader *r, const struct key *k, const char *value)
+{
+	uint32_t v;
+
+	if (!parse_number(value, 1, UINT16_MAX, &v))
+		return fail(r, "%s must be a number from 1 to 65535: %s", k->name, value);
+	r->conf.port = (uint16_t)v;
+	return 0;
+}
+
+static int set_path(struct reader *r, const struct key *k, const char *value)
+{
+	size_t len = strlen(value);
+
+	if (*value != '/' || len >= sizeof(r->conf.map_path))
+		return fail(r, "an absolute path is needed, of up to %zu bytes: %s",
+			    sizeof(r->conf.map_path) - 1, value);
+	memcpy((char *)&r->conf + k->offset, value, len + 1);
+	return 0;
+}
+
+static int set_bool(struct reader *r, const struct key *k, const char *value)
+{
+	static const char *const words[] = {"no", "yes", "false",    "true",    "off", "on",
+					    "0",  "1",   "disabled", "enabled", NULL};
+
+	for (size_t i = 0; words[i]; i++) {
+		bool v = i % 2;
+
+		if (strcasecmp(value, words[i]) != 0)
+			continue;
+		memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
+		return 0;
+	}
+	return fail(r, "%s must be yes or no: %s", k->name, value);
+}
+
+static int set_classes(struct reader *r, const struct key *k, const char *value)
+{
+	uint8_t classes = 0;
+
+	for (const char *p = value; *p; p++) {
+		if (*p >= '0' && *p <= '7' && (!p[1] || p[1] == ' ' || p[1] == ','))
+			classes |= (uint8_t)(1u << (*p - '0'));
+		else if (*p != ' ' && *p != ',')
+			return fail(r, "%s must be numbers from 0 to 7: %s", k->name, value);
+	}
+	r->conf.guest_classes = classes;
+	return 0;
+}
+
+/* HOST[:PORT]; false = it is not. */
+static bool parse_seed(char *word, struct conf_seed *ret)
+{
+	char *colon = strchr(word, ':');
+	uint32_t port = CONF_PORT;
+	struct hosts hosts;
+	bool found;
+
+	if (colon) {
+		*colon = '\0';
+		if (!parse_number(colon + 1, 1, UINT16_MAX, &port))
+			return false;
+	}
+	ret->port = (uint16_t)port;
+	if (inet_pton(AF_INET, word, &ret->addr) == 1)
+		return true;
+	hosts_load(&hosts);
+	found = hosts_address(&hosts, word, &ret->addr);
+	hosts_done(&hosts);
+	return found;
+}
+
+static int set_seeds(struct reader *r, const struct key *k, const char *value)
+{
+	_cleanup_free_ char *copy = strdup(value);
+	char *word, *save;
+
+	if (!copy)
+		return fail(r, "no memory");
+	for (word = strtok_r(copy, ", ", &save); word; word = strtok_r(NULL, ", ", &save)) {
+		if (r->conf.seed_count == CONF_SEEDS)
+			return fail(r, "there are more than %d %s: some are enough", CONF_SEEDS,
+				    k->name);
+		if (!parse_seed(word, &r->conf.seeds[r->conf.seed_count]))
+			return fail(r,
+				    "a seed is an IPv4 address, or ADDRESS:PORT, or a name in "
+				    "/etc/hosts instead of the address: %s",
+				    value);
+		r->conf.seed_count++;
+	}
+	return 0;
+}
+
+static int set_same_trees(struct reader *r, const struct key *k, const char *value)
+{
+	_cleanup_free_ char *copy = strdup(value);
+	struct conf *c = &r->conf;
+	char *word, *save;
+
+	if (!copy)
+		return fail(r, "no memory");
+	for (word = strtok_r(copy, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
+		if (c->same_count == CONF_SAME_TREES)
+			return fail(r, "%s has more than %d trees", k->name, CONF_SAME_TREES);
+		if (!mount_point_valid(word) || strlen(word) >= sizeof(c->same_trees[0]))
+			return fail(r, "this cannot be the same on all nodes: %s", word);
+		strcpy(c->same_trees[c->same_count++], word);
+	}
+	return 0;
+}
+
+static int set_level(struct reader *r, const struct key *k, const char *value)
+{
+	static const struct {
+		const char *name;
+		uint32_t level;
+	} levels[] = {{"error", 3}, {"warning", 4}, {"info", 6}, {"debug", 7}};
+	char number[2] = "";
+
+	for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+		number[0] = (char)('0' + levels[i].level);
+		if (strcasecmp(value, levels[i].name) != 0 && strcmp(value, number) != 0)
+			continue;
+		r->conf.log_level = levels[i].level;
+		return 0;
+	}
+	return fail(r, "%s must be error, warning, info or debug: %s", k->name, value);
+}
+
+/* "127.0.0.1:9251" or "off". */
+static int set_listen(struct reader *r, const struct key *k, const char *value)
+{
+	struct sockaddr_in at = {.sin_family = AF_INET};
+	const char *colon = strchr(value, ':');
+	char address[INET_ADDRSTRLEN] = "";
+	uint32_t port = 0;
+
+	if (colon && (size_t)(colon - value) < sizeof(address))
+		memcpy(address, value, (size_t)(colon - value));
+	if (strcasecmp(value, "off") != 0 && strcasecmp(value, "no") != 0 &&
+	    (!colon || !parse_number(colon + 1, 1, UINT16_MAX, &port) ||
+	     inet_pton(AF_INET, address, &at.sin_addr) != 1))
+		return fail(r, "%s must be off or ADDRESS:PORT, like 127.0.0.1:9251: %s", k->name,
+			    value);
+	at.sin_port = htons((uint16_t)port);
+	r->conf.metrics_listen = at;
+	return 0;
+}
+
+#define U32(member) set_u32, offsetof(struct conf, member)
+
+static const struct key keys[] = {
+	{"node", "number", U32(node), 0, 65535, NULL},
+	{"node", "port", set_port, 0, 0, 0, NULL},
+	{"node", "map", set_path, offsetof(struct conf, map_path), 0, 0, NULL},
+	{"node", "key", set_path, offsetof(struct conf, key_path), 0, 0, NULL},
+	{"cluster", "seeds", set_seeds, 0, 0, 0, NULL},
+	{"cluster", "mesh", U32(mesh), 2, 65535, NULL},
+	{"cluster", "same_trees", set_same_trees, 0, 0, 0, NULL},
+	{"cluster", "grace", U32(grace), 1, 86400, "seconds"},
+	{"guests", "max", U32(guests_max), 0, 1000000, NULL},
+	{"guests", "classes", set_classes, 0, 0, 0, NULL},
+	{"guests", "owner_first", set_bool, offsetof(struct conf, owner_first), 0, 0, NULL},
+	{"users", "memory", U32(user_memory), 0, 1u << 30, "MiB"},
+	{"users", "processes", U32(user_processes), 0, 1u << 22, NULL},
+	{"users", "cpus", U32(user_cpus), 0, 1000000, "percent of one CPU"},
+	{"balance", "enabled", set_bool, offsetof(struct conf, balance), 0, 0, NULL},
+	{"balance", "home_threshold", U32(home_threshold), 0, 100000, NULL},
+	{"balance", "residency", U32(residency), 0, 86400, "seconds"},
+	{"balance", "hysteresis", U32(hysteresis), 0, 10000, "percent"},
+	{"balance", "memory_reserve", U32(memory_reserve), 0, 16777216, "MiB"},
+	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, NULL},
+	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, "Mbit/s"},
+	{"moves", "downtime", U32(move_downtime), 1, 60000, "milliseconds"},
+	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, NULL},
+	{"metrics", "listen", set_listen, 0, 0, 0, NULL},
+	{"log", "level", set_level, 0, 0, 0, NULL},
+};
+
+#define KEYS (sizeof(keys) / sizeof(keys[0]))
+_Static_assert(KEYS <= KEYS_MAX, "reader.seen is too small");
+
+/* ------------------------------------------------------------------ lines */
+
+size_t conf_name_at(const char *typed, const char *name)
+{
+	size_t n;
+
+	for (n = 0; name[n]; n++) {
+		char c = (char)(typed[n] >= 'A' && typed[n] <= 'Z' ? typed[n] + 'a' - 'A'
+								   : typed[n]);
+
+		if (c != name[n] && !(c == '-' && name[n] == '_'))
+			return 0;
+	}
+	return n;
+}
+
+static bool is_name(const char *typed, const char *name)
+{
+	size_t len = conf_name_at(typed, name);
+
+	return len && !typed[len];
+}
+
+/* "NAME, NAME, …": the sections, or the keys of one. */
+static const char *list_names(const char *section, char *buf, size_t size)
+{
+	size_t n = 0;
+
+	buf[0] = '\0';
+	for (size_t i = 0; i < KEYS && n < size; i++) {
+		if (section ? strcmp(keys[i].section, section) != 0
+			    : i && !strcmp(keys[i].section, keys[i - 1].section))
+			continue;
+		n += (size_t)snprintf(buf + n, size - n, "%s%s", n ? ", " : "",
+				      section ? keys[i].name : keys[i].section);
+	}
+	return buf;
+}
+
+static int unknown_key(const struct reader *r, const char *name)
+{
+	char list[256];
+
+	for (size_t i = 0; i < KEYS; i++) {
+		if (!is_name(name, keys[i].name))
+			continue;
+		if (!r->section)
+			return fail(r, "a [section] is needed before: %s (it belongs to [%s])",
+				    name, keys[i].section);
+		return fail(r, "unknown key: %s in [%s] (it belongs to [%s])", name, r->section,
+			    keys[i].section);
+	}
+	if (!r->section)
+		return fail(r, "a [section] is needed before: %s", name);
+	return fail(r, "unknown key: %s ([%s] has %s)", name, r->section,
+		    list_names(r->section, list, sizeof(list)));
+}
+
+static int set_value(struct reader *r, const char *name, const char *value)
+{
+	for (size_t i = 0; i < KEYS; i++) {
+		if (!r->section || strcmp(r->section, keys[i].section) != 0 ||
+		    !is_name(name, keys[i].name))
+			continue;
+		if (r->seen[i])
+			return fail(
+				r,
+				"this is set a second time: %s (first in line %u: remove one of "
+				"them)",
+				name, r->seen[i]);
+		r->seen[i] = r->line;
+		return keys[i].set(r, &keys[i], value);
+	}
+	return unknown_key(r, name);
+}
+
+static bool is_comment(const char *p)
+{
+	return *p == '#' || *p == ';';
+}
+
+/* The value without quotes around it, and without a comment behind it. NULL: there is something
+ * else behind the second quote. */
+static char *bare_value(char *value)
+{
+	char *end = *value == '"' || *value == '\'' ? strchr(value + 1, *value) : NULL, *rest;
+
+	if (end) {
+		rest = end + 1 + strspn(end + 1, " ");
+		*end = '\0';
+		return *rest && !is_comment(rest) ? NULL : value + 1;
+	}
+	for (char *p = value; *p; p++) {
+		if (is_comment(p) && (p == value || p[-1] == ' ')) {
+			*p = '\0';
+			break;
+		}
+	}
+	return text_trim(value);
+}
+
+static int start_section(struct reader *r, char *line)
+{
+	char *end = strchr(line, ']'), *name, *rest, list[256];
+
+	if (!end)
+		return fail(r, "neither [section] nor key = value: the ] is missing");
+	*end = '\0';
+	name = text_trim(line + 1);
+	rest = text_trim(end + 1);
+	if (*rest && !is_comment(rest))
+		return fail(r,
+			    "something follows behind the section: %s (give it a line of its own)",
+			    rest);
+	r->section = NULL;
+	for (size_t i = 0; i < KEYS && !r->section; i++)
+		if (is_name(name, keys[i].section))
+			r->section = keys[i].section;
+	if (!r->section)
+		return fail(r, "unknown section: %s (there are %s)", name,
+			    list_names(NULL, list, sizeof(list)));
+	return 0;
+}
+
+static int read_line(struct reader *r, char *line)
+{
+	char *equals, *value;
+
+	line = text_trim(line);
+	if (!*line || is_comment(line))
+		return 0;
+	if (*line == '[')
+		return start_section(r, line);
+	equals = strpbrk(line, "=:");
+	if (!equals)
+		return fail(r, "neither [section] nor key = value: %s", line);
+	*equals = '\0';
+	value = bare_value(text_trim(equals + 1));
+	if (!value)
+		return fail(r, "something follows behind the quotes: write a comment behind a #");
+	return set_value(r, text_trim(line), value);
+}
+
+void conf_init(struct conf *c)
+{
+	*c = (struct conf){
+		.port = CONF_PORT,
+		.guests_max = 100,
+		.guest_classes = 0xff,
+		.balance = true,
+		.home_threshold = 50,
+		.residency = CONF_DEFAULT,
+		.hysteresis = CONF_DEFAULT,
+		.memory_reserve = CONF_DEFAULT,
+		.mesh = 16,
+		.grace = 120,
+		.live_moves = true,
+		.move_downtime = 30,
+		.log_level = 6,
+		.map_path = CONF_MAP,
+		.key_path = CONF_KEY,
+	};
+}
+
+int conf_load(struct conf *c, const char *path, struct err *e)
+{
+	_cleanup_free_ char *text = NULL;
+	struct reader r = {.path = path, .e = e};
+	char *rest, *line;
+	int err;
+
+	err = text_read(path, FILE_SIZE_MAX, &text, e);
+	if (err < 0)
+		return err;
+	conf_init(&r.conf);
+	for (rest = text; (line = strsep(&rest, "\n"));) {
+		r.line++;
+		err = read_line(&r, line);
+		if (err < 0)
+			return err;
+	}
+	*c = r.conf;
+	return 0;
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Job numbers as text.
+ */
+#include "common/job_id.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+struct jobid_text jobid_str(uint64_t job)
+{
+	struct jobid_text t;
+
+	snprintf(t.s, sizeof(t.s), "%" PRIu32 ".%" PRIu32, jobid_home(job), jobid_seq(job));
+	return t;
+}
+
+/* A decimal number from 1 to UINT32_MAX without sign, spaces or leading zeros. */
+static int parse_part(const char **text, uint32_t *ret)
+{
+	const char *p = *text;
+	uint64_t v = 0;
+
+	if (*p < '1' || *p > '9')
+		return -EINVAL;
+	for (; *p >= '0' && *p <= '9'; p++) {
+		v = v * 10 + (uint64_t)(*p - '0');
+		if (v > UINT32_MAX)
+			return -EINVAL;
+	}
+	*text = p;
+	*ret = (uint32_t)v;
+	return 0;
+}
+
+int jobid_parse(const char *text, uint64_t *ret)
+{
+	uint32_t home, seq;
+
+	if (parse_part(&text, &home) < 0 || *text++ != '.')
+		return -EINVAL;
+	if (parse_part(&text, &seq) < 0 || *text)
+		return -EINVAL;
+	*ret = jobid_make(home, seq);
+	return 0;
+}
+
+bool jobid_from_group(const char *name, uint64_t *ret_job, uint32_t *ret_gen)
+{
+	uint32_t home, seq, gen;
+
+	if (strncmp(name, JOB_USER_GROUP, strlen(JOB_USER_GROUP)) == 0) {
+		name = strchr(name, '/');
+		if (!name)
+			return false;
+		name++;
+	}
+	if (sscanf(name, "%" SCNu32 ".%" SCNu32 ".%" SCNu32, &home, &seq, &gen) != 3)
+		return false;
+	*ret_job = jobid_make(home, seq);
+	*ret_gen = gen;
+	return true;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tokens: text, name and key. */
+#include "common/net/token.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <string.h>
+
+#define DIGITS 24 /* of 5 bits */
+
+/* Without letters that look like others. */
+static const char alphabet[] = "0123456789abcdefghjkmnpqrstvwxyz";
+
+int token_new(char ret[TOKEN_TEXT])
+{
+	uint8_t random[DIGITS];
+	size_t n = 0;
+	int r = key_random(random, sizeof(random));
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < DIGITS; i++) {
+		if (i && i % 4 == 0)
+			ret[n++] = '-';
+		ret[n++] = alphabet[random[i] & 31];
+	}
+	ret[n] = '\0';
+	explicit_bzero(random, sizeof(random));
+	return 0;
+}
+
+/* The value of a digit, or -1. */
+static int digit(char c)
+{
+	const char *p;
+
+	c = (char)tolower((unsigned char)c);
+	if (c == 'o')
+		c = '0';
+	if (c == 'i' || c == 'l')
+		c = '1';
+	p = c ? strchr(alphabet, c) : NULL;
+	return p ? (int)(p - alphabet) : -1;
+}
+
+int token_read(const char *text, struct token *ret)
+{
+	uint8_t secret[KEY_SIZE] = {0}, id[KEY_SIZE] = {0};
+	size_t count = 0;
+	int r = 0;
+
+	for (; *text; text++) {
+		int d = digit(*text);
+
+		if (*text == '-' || isspace((unsigned char)*text))
+			continue;
+		if (d < 0 || count == DIGITS)
+			r = -EINVAL;
+		for (int bit = 4; bit >= 0 && r == 0; bit--) {
+			size_t at = count * 5 + (size_t)(4 - bit);
+
+			secret[at / 8] |= (uint8_t)((d >> bit & 1) << (7 - at % 8));
+		}
+		count++;
+	}
+	if (count != DIGITS)
+		r = -EINVAL;
+	if (r == 0)
+		r = key_derive(secret, "token name", id);
+	if (r == 0)
+		r = key_derive(secret, "token key", ret->key);
+	memcpy(ret->id, id, sizeof(ret->id));
+	explicit_bzero(secret, sizeof(secret));
+	return r;
+}

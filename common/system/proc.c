@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Readers of /proc/PID/stat and /proc/PID/status.
+ */
+#include "common/system/proc.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define PROC_FILE_MAX (64 << 10)
+
+int proc_read(pid_t pid, const char *name, char **ret)
+{
+	char path[64];
+	int r;
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+	r = file_read_at(AT_FDCWD, path, PROC_FILE_MAX, ret, NULL);
+	return r == -ENOENT ? -ESRCH : r;
+}
+
+int proc_open(pid_t pid, const char *name)
+{
+	char path[64];
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 ? fd : errno == ENOENT ? -ESRCH : -errno;
+}
+
+int proc_stat(pid_t pid, struct proc_stat *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	uint64_t faults, start;
+	int parent, cpu, r;
+	char state;
+	char *p;
+
+	r = proc_read(pid, "stat", &text);
+	if (r < 0)
+		return r;
+	/* The command in parentheses may hold anything, also ')'. */
+	p = strrchr(text, ')');
+	if (!p)
+		return -EIO;
+	if (sscanf(p + 1,
+		   " %c %d %*s %*s %*s %*s %*s %*s %*s %" SCNu64
+		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64
+		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
+		   &state, &parent, &faults, &start, &cpu) != 5)
+		return -EIO;
+	*ret = (struct proc_stat){
+		.state = state, .parent = parent, .faults = faults, .start = start, .cpu = cpu};
+	return 0;
+}
+
+/* The line "@key:" of /proc/PID/status, in @text, from behind the colon. */
+static int status_line(pid_t pid, const char *key, char **ret_text, char **ret_line)
+{
+	_cleanup_free_ char *text = NULL;
+	size_t len = strlen(key);
+	char *save, *line;
+	int r;
+
+	r = proc_read(pid, "status", &text);
+	if (r < 0)
+		return r;
+	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
+		if (strncmp(line, key, len) != 0 || line[len] != ':')
+			continue;
+		*ret_line = line + len + 1;
+		*ret_text = steal_ptr(text);
+		return 0;
+	}
+	return -EIO;
+}
+
+int proc_uid(pid_t pid, uid_t *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+	int r = status_line(pid, "Uid", &text, &line);
+
+	if (r < 0)
+		return r;
+	return sscanf(line, "%u", ret) == 1 ? 0 : -EIO;
+}
+
+static int fs_id(pid_t pid, const char *key, unsigned int *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+	int r = status_line(pid, key, &text, &line);
+
+	if (r < 0)
+		return r;
+	return sscanf(line, "%*u %*u %*u %u", ret) == 1 ? 0 : -EIO;
+}
+
+int proc_fs_ids(pid_t pid, uid_t *ret_uid, gid_t *ret_gid)
+{
+	int r = fs_id(pid, "Uid", ret_uid);
+
+	return r < 0 ? r : fs_id(pid, "Gid", ret_gid);
+}
+
+int proc_groups(pid_t pid, gid_t *ret, int max)
+{
+	_cleanup_free_ char *text = NULL;
+	char *p, *end;
+	int n, r = status_line(pid, "Groups", &text, &p);
+
+	for (n = 0; r == 0; n++, p = end) {
+		unsigned long gid = strtoul(p, &end, 10);
+
+		if (end == p)
+			return n;
+		if (n == max)
+			return -E2BIG;
+		ret[n] = (gid_t)gid;
+	}
+	return r;
+}
+
+int proc_ns_pid(pid_t pid, pid_t *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+	int r = status_line(pid, "NSpid", &text, &line);
+
+	if (r < 0)
+		return r;
+	line = strrchr(line, '\t');
+	return line && sscanf(line, "%d", ret) == 1 ? 0 : -EIO;
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads /proc/PID/fd and /proc/PID/maps. */
+#include "common/system/proc_files.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+/* Completes @file from its link. False: it is no regular file, or nobody can read or write it. */
+static bool describe_file(struct proc_file *file)
+{
+	struct statx target;
+	struct stat link;
+
+	if (statx(AT_FDCWD, file->link, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &target) < 0 ||
+	    !S_ISREG(target.stx_mode) || lstat(file->link, &link) < 0)
+		return false;
+	file->dev = makedev(target.stx_dev_major, target.stx_dev_minor);
+	file->ino = target.stx_ino;
+	/* The link's mode tells how the file was opened; O_PATH leaves it empty. */
+	file->writable = link.st_mode & S_IWUSR;
+	return link.st_mode & (S_IRUSR | S_IWUSR);
+}
+
+static int walk_descriptors(pid_t pid, proc_file_fn *fn, void *arg)
+{
+	struct proc_file file = {.pid = pid};
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *e;
+	char path[32];
+	int r = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	d = opendir(path);
+	while (r == 0 && d && (e = readdir(d))) {
+		snprintf(file.link, sizeof(file.link), "%s/%.20s", path, e->d_name);
+		if (*e->d_name != '.' && describe_file(&file))
+			r = fn(arg, &file);
+	}
+	return r;
+}
+
+struct mapping_walk {
+	proc_file_fn *fn;
+	void *arg;
+	int result;
+};
+
+static int visit_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct proc_file file = {.pid = m->pid, .mapped = true};
+	struct mapping_walk *w = arg;
+
+	if (!m->shared)
+		return 0;
+	proc_maps_link(m, file.link);
+	if (describe_file(&file))
+		w->result = w->fn(w->arg, &file);
+	return w->result;
+}
+
+static int walk_mappings(pid_t pid, proc_file_fn *fn, void *arg)
+{
+	struct mapping_walk w = {fn, arg, 0};
+
+	(void)proc_maps_each(pid, visit_mapping, &w);
+	return w.result;
+}
+
+int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)
+{
+	int r = walk_descriptors(pid, fn, arg);
+
+	return r ? r : walk_mappings(pid, fn, arg);
+}
+
+int proc_files_of_others(proc_file_fn *fn, void *arg)
+{
+	const pid_t self = getpid();
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *e;
+	int r = fd_opendir(AT_FDCWD, "/proc", &d);
+
+	while (r == 0 && (e = readdir(d))) {
+		const pid_t pid = atoi(e->d_name);
+
+		if (pid > 0 && pid != self)
+			r = proc_files_of(pid, fn, arg);
+	}
+	return r;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The regular files through which processes can exchange data: open files and shared mappings.
+ * The walk reads /proc and cached attributes only, so it never waits for a file server.
+ */
+#ifndef MOSIX_COMMON_SYSTEM_PROC_FILES_H
+#define MOSIX_COMMON_SYSTEM_PROC_FILES_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "common/system/proc_maps.h"
+
+struct proc_file {
+	pid_t pid;
+	char link[PROC_MAPS_LINK_MAX]; /* /proc/PID/fd/N or /proc/PID/map_files/RANGE */
+	dev_t dev;
+	ino_t ino;
+	bool mapped;
+	bool writable; /* the process opened it for writing */
+};
+
+/* A result other than 0 ends the walk, which returns it. */
+typedef int proc_file_fn(void *arg, const struct proc_file *file);
+
+/* Walks the files of one process. A process that has ended has none. */
+int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg);
+/* Walks the files of all processes but the caller. */
+int proc_files_of_others(proc_file_fn *fn, void *arg);
+
+#endif

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs mosix-check for whoever asks, and passes its answer on. */
+#include "daemon/api/check.h"
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/spawn.h"
+#include "daemon/cluster/nodes.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SECONDS 30.0
+#define AT_ONCE 8
+/* An answer to another node has to fit into one message. */
+#define ANSWER_MAX (1000u << 10)
+
+struct check {
+	struct mosixd *d;
+	struct requester who;
+	struct process process;
+	struct ev_io io;
+	struct ev_timer deadline;
+	char *text;
+	size_t len, size;
+};
+
+static unsigned int running;
+
+static void check_free(struct check *c)
+{
+	ev_io_stop(c->d->loop, &c->io);
+	ev_timer_stop(c->d->loop, &c->deadline);
+	fd_close(c->io.fd);
+	process_kill(&c->process);
+	process_reap(&c->process);
+	process_close(&c->process);
+	free(c->text);
+	free(c);
+	running--;
+}
+
+static void check_fail(struct check *c, int error, const char *why)
+{
+	request_fail(c->d, &c->who, error, "%s cannot check itself: %s",
+		     node_title(c->d, c->d->config.self), why);
+	check_free(c);
+}
+
+static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	check_fail(w->data, ETIMEDOUT, "its user database or name service does not answer");
+}
+
+static bool make_room(struct check *c)
+{
+	size_t size = c->size ? 2 * c->size : 16384;
+	char *text;
+
+	if (c->len + 1 < c->size)
+		return true;
+	text = size > 2 * ANSWER_MAX ? NULL : realloc(c->text, size);
+	if (!text)
+		return false;
+	c->text = text;
+	c->size = size;
+	return true;
+}
+
+static void answer(struct check *c)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	if (!c->len || c->len > ANSWER_MAX) {
+		check_fail(c, EIO, c->len ? "it has too many users" : "see its log");
+		return;
+	}
+	c->text[c->len] = '\0';
+	m.text = c->text;
+	request_answer(c->d, &c->who, &m);
+	check_free(c);
+}
+
+static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	struct check *c = w->data;
+	ssize_t n;
+
+	(void)loop;
+	(void)revents;
+	if (!make_room(c)) {
+		check_fail(c, ENOMEM, "out of memory");
+		return;
+	}
+	n = read(w->fd, c->text + c->len, c->size - c->len - 1);
+	if (n > 0)
+		c->len += (size_t)n;
+	else if (n == 0)
+		answer(c);
+	else if (errno != EAGAIN && errno != EINTR)
+		check_fail(c, errno, strerror(errno));
+}
+
+/* The other nodes, as mosix-check reads them. */
+static int list_nodes(struct mosixd *d)
+{
+	_cleanup_free_ char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+
+	if (!f)
+		return -ENOMEM;
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
+		char addr[INET_ADDRSTRLEN];
+
+		if (n->self || !node_is_listed(n))
+			continue;
+		inet_ntop(AF_INET, &n->addr, addr, sizeof(addr));
+		fprintf(f, "%u %s %u\n", n->number, addr, n->port);
+	}
+	if (fclose(f) != 0)
+		return -ENOMEM;
+	return memfd_from("mosix-check", text, len);
+}
+
+static int start(struct check *c)
+{
+	const char *const argv[] = {LIBEXECDIR "/mosix-check", c->d->config_path, NULL};
+	_cleanup_fd_ int nodes = list_nodes(c->d), out = -1;
+	char cgroup[CGROUP_PATH_MAX + 16];
+	struct spawn sp = {.argv = argv, .cgroup = cgroup, .more = &nodes, .more_count = 1};
+	int fds[2], r;
+
+	if (nodes < 0)
+		return nodes;
+	if (pipe2(fds, O_CLOEXEC) < 0)
+		return -errno;
+	out = fds[1];
+	ev_io_init(&c->io, on_output, fds[0], EV_READ);
+	c->io.data = c;
+	snprintf(cgroup, sizeof(cgroup), "%s/guests", c->d->cgroup);
+	sp.fd = out;
+	r = fd_set_nonblock(fds[0], true);
+	if (r == 0)
+		r = spawn_process(&c->process, &sp);
+	if (r < 0)
+		return r;
+	ev_io_start(c->d->loop, &c->io);
+	ev_timer_start(c->d->loop, &c->deadline);
+	return 0;
+}
+
+void check_request(struct mosixd *d, const struct requester *who)
+{
+	struct check *c;
+	int r;
+
+	if (who->uid != 0) {
+		request_fail(d, who, EPERM, "Only root may do that");
+		return;
+	}
+	c = running < AT_ONCE ? calloc(1, sizeof(*c)) : NULL;
+	if (!c) {
+		request_fail(d, who, EAGAIN, "%s is being checked by others; try again",
+			     node_title(d, d->config.self));
+		return;
+	}
+	running++;
+	c->d = d;
+	c->who = *who;
+	c->process = (struct process)PROCESS_NULL;
+	ev_io_init(&c->io, on_output, -1, EV_READ);
+	ev_timer_init(&c->deadline, on_deadline, SECONDS, 0.0);
+	c->deadline.data = c;
+	r = start(c);
+	if (r < 0)
+		check_fail(c, -r, strerror(-r));
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What home knows of a job, beside what the node says where it runs. */
+#include "daemon/api/explain.h"
+
+#include "common/cleanup.h"
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/decision.h"
+#include "daemon/home/jobs.h"
+#include <errno.h>
+#include <utlist.h>
+
+#define LOCKED "It is locked to where it is (mosixctl unlock lets it go)."
+#define FROZEN                                                                                    \
+	"It is frozen (mosixctl continue lets it run); only somebody's word, or lack of memory, " \
+	"moves it."
+
+/* Newest first. */
+static size_t add_decisions(const struct job *j, const Mosix__GuestChecked *m,
+			    Mosix__Decision *list[DECISIONS_KEPT + 1])
+{
+	struct decision_note *n;
+	size_t count = 0;
+
+	if (m->decision)
+		list[count++] = m->decision;
+	if (!j || !j->decisions)
+		return count;
+	/* In such a list the first one's prev is the last. */
+	for (n = j->decisions->prev; count <= DECISIONS_KEPT; n = n->prev) {
+		list[count++] = &n->d;
+		if (n == j->decisions)
+			break;
+	}
+	return count;
+}
+
+/* True, with the sentence about one of them, if no other node can ever take the job. */
+static bool is_stranded(const struct job *j, struct err *e)
+{
+	const struct node *at = nodes_find(j->d, j->copy.node);
+	bool stranded = false;
+
+	for (const struct node *n = nodes_first(j->d); at && n; n = n->hh.next) {
+		if (n == at || !node_up(n) || !job_spec_allows(j->spec, n->number))
+			continue;
+		if (exchange_check(at, n, &j->cpu, e) != -ENOTSUP)
+			return false;
+		stranded = true;
+	}
+	return stranded;
+}
+
+void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
+		    const Mosix__GuestChecked *m)
+{
+	_cleanup_free_ char **reasons = calloc(m->n_reasons + 4, sizeof(*reasons));
+	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
+	Mosix__Reply a = MOSIX__REPLY__INIT;
+	struct err e, problem, checkpoint;
+	bool stranded;
+
+	if (!reasons) {
+		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
+	}
+	a.reasons = reasons;
+	if (j && j->spec->lock)
+		reasons[a.n_reasons++] = (char *)LOCKED;
+	if (j && j->frozen)
+		reasons[a.n_reasons++] = (char *)FROZEN;
+	stranded = j && is_stranded(j, &e);
+	if (stranded)
+		reasons[a.n_reasons++] = e.text;
+	for (size_t i = 0; i < m->n_reasons; i++)
+		reasons[a.n_reasons++] = m->reasons[i];
+	if (j && j->move_problem) {
+		err_set(&problem, 0, "The last try to move it failed: %s", j->move_problem);
+		reasons[a.n_reasons++] = problem.text;
+	}
+	if (j && checkpoint_describe(j, &checkpoint))
+		a.checkpoint = checkpoint.text;
+	a.has_movable = true;
+	a.movable = m->movable && !stranded && !(j && j->spec->lock);
+	a.n_decisions = add_decisions(j, m, decisions);
+	a.decisions = decisions;
+	request_answer(d, who, &a);
+}

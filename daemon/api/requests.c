@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests: who may ask what, and where it is answered. */
+#include "daemon/api/requests.h"
+
+#include "common/job_id.h"
+#include "common/log.h"
+#include "daemon/api/check.h"
+#include "daemon/api/control_socket.h"
+#include "daemon/api/explain.h"
+#include "daemon/api/metrics.h"
+#include "daemon/api/report.h"
+#include "daemon/balance/admin_commands.h"
+#include "daemon/base/connection.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/forget.h"
+#include "daemon/cluster/invite.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/cluster/pending_requests.h"
+#include "daemon/guests/guests.h"
+#include "daemon/home/ended_jobs.h"
+#include "daemon/home/jobs.h"
+#include "daemon/mfs/mfs.h"
+#include "daemon/moves/move.h"
+#include <errno.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <utlist.h>
+
+#define CHECK_SECONDS 20.0
+
+/* ------------------------------------------------------------------ answers */
+
+void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m)
+{
+	struct client *c;
+
+	if (who->node) {
+		m->has_req = true;
+		m->req = who->req;
+		if (node_send(d, who->node, MOSIX__MSG_TYPE__MSG_FORWARD_REPLY, &m->base) ==
+		    -EMSGSIZE)
+			request_fail(d, who, EMSGSIZE,
+				     "The answer of %s is too long to be sent: ask there",
+				     node_title(d, d->config.self));
+		return;
+	}
+	if (!who->client)
+		return;
+	c = control_find(d, who->client);
+	if (!c)
+		return;
+	m->has_req = false;
+	if (!m->more && c->pending)
+		c->pending--;
+	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &m->base, -1);
+}
+
+void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	char text[ERR_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	m.has_error = true;
+	m.error = (uint32_t)error;
+	m.text = text;
+	request_answer(d, who, &m);
+}
+
+static void answer_done(struct mosixd *d, const struct requester *who, const char *text)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	m.text = (char *)text;
+	request_answer(d, who, &m);
+}
+
+void requests_client_gone(struct mosixd *d, uint64_t client)
+{
+	job_waiters_client_gone(d, client);
+	pending_requests_client_gone(d, client);
+}
+
+/* ------------------------------------------------------------------ about one job, at its home */
+
+static void do_migrate(struct job *j, const struct requester *who, const Mosix__Request *m)
+{
+	struct mosixd *d = j->d;
+	struct requester mover;
+	struct node *target;
+	struct err e;
+	int r;
+
+	if (!m->node || !m->node[0]) {
+		request_fail(d, who, EINVAL, "No node was given");
+		return;
+	}
+	if (!strcasecmp(m->node, "home"))
+		target = nodes_find(d, d->config.self);
+	else
+		target = nodes_find_text(d, m->node);
+	if (!target) {
+		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
+		return;
+	}
+	if (target->number == j->copy.node && !j->move) {
+		char text[160];
+
+		snprintf(text, sizeof(text), "It is on %s already", node_title(d, target->number));
+		answer_done(d, who, text);
+		return;
+	}
+	mover = *who;
+	if (m->has_live)
+		mover.mode = m->live ? MOVE_LIVE : MOVE_STOP;
+	r = move_start(j, target, &mover, &e);
+	if (r < 0)
+		request_fail(d, who, -r, "%s", e.text);
+}
+
+static void do_cancel(struct job *j, const struct requester *who)
+{
+	struct err e;
+	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e);
+
+	if (r < 0)
+		request_fail(j->d, who, -r, "%s", e.text);
+	else
+		answer_done(j->d, who, NULL);
+}
+
+static void do_kill(struct job *j, const struct requester *who, const Mosix__Request *m)
+{
+	struct mosixd *d = j->d;
+	struct err e;
+	int r;
+
+	/* What is frozen would take it only when it goes on. */
+	if (m->signal == SIGKILL && j->frozen)
+		(void)job_freeze(j, false, &e);
+	r = job_signal(j, m->signal, &e); /* @j may be gone afterwards */
+	if (r < 0)
+		request_fail(d, who, -r, "%s", e.text);
+	else
+		answer_done(d, who, NULL);
+}
+
+static void do_lock(struct job *j, const struct requester *who, bool on)
+{
+	struct err e;
+	int r = job_lock(j, on, &e);
+
+	if (r < 0)
+		request_fail(j->d, who, -r, "%s", e.text);
+	else
+		answer_done(j->d, who, NULL);
+}
+
+static void do_freeze(struct job *j, const struct requester *who, bool on)
+{
+	struct err e;
+	int r = job_freeze(j, on, &e);
+
+	if (r < 0)
+		request_fail(j->d, who, -r, "%s", e.text);
+	else
+		answer_done(j->d, who, NULL);
+}
+
+static void do_explain(struct job *j, const struct requester *who)
+{
+	Mosix__GuestCheck m = MOSIX__GUEST_CHECK__INIT;
+	struct pending_request *p = pending_request_new(j->d, who, j->copy.node, CHECK_SECONDS);
+
+	if (!p)
+		return;
+	m.has_req = m.has_job = m.has_gen = true;
+	m.req = pending_request_number(p);
+	m.job = j->id;
+	m.gen = j->copy.gen;
+	pending_request_send(p, MOSIX__MSG_TYPE__MSG_GUEST_CHECK, &m.base);
+}
+
+int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestChecked *m)
+{
+	struct pending_request *p =
+		pending_request_find(d, from, m->req, MOSIX__MSG_TYPE__MSG_GUEST_CHECK);
+	struct job *j = jobs_find(d, m->job);
+
+	if (!p)
+		return 0;
+	explain_answer(d, j, pending_request_asker(p), m);
+	pending_request_free(p);
+	return 0;
+}
+
+/* What may be asked of a job, by its owner or root. */
+static void ask_home(struct mosixd *d, const struct requester *who, uint64_t id,
+		     const Mosix__Request *m)
+{
+	struct job *j = jobs_find(d, id);
+
+	if (m->op == MOSIX__REQUEST_OP__OP_WAIT) {
+		job_wait(d, who, id);
+		return;
+	}
+	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
+	    (who->uid != 0 && who->uid != j->spec->uid)) {
+		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
+		return;
+	}
+	switch ((int)m->op) {
+	case MOSIX__REQUEST_OP__OP_MIGRATE:
+		do_migrate(j, who, m);
+		break;
+	case MOSIX__REQUEST_OP__OP_CHECKPOINT:
+		checkpoint_request(j, who, m->path);
+		break;
+	case MOSIX__REQUEST_OP__OP_CANCEL:
+		do_cancel(j, who);
+		break;
+	case MOSIX__REQUEST_OP__OP_KILL:
+		do_kill(j, who, m);
+		break;
+	case MOSIX__REQUEST_OP__OP_LOCK:
+	case MOSIX__REQUEST_OP__OP_UNLOCK:
+		do_lock(j, who, m->op == MOSIX__REQUEST_OP__OP_LOCK);
+		break;
+	case MOSIX__REQUEST_OP__OP_FREEZE:
+	case MOSIX__REQUEST_OP__OP_CONTINUE:
+		do_freeze(j, who, m->op == MOSIX__REQUEST_OP__OP_FREEZE);
+		break;
+	default:
+		do_explain(j, who);
+	}
+}
+
+static bool is_about_job(Mosix__RequestOp op)
+{
+	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_CHECKPOINT;
+}
+
+/* ------------------------------------------------------------------ finding the home */
+
+static void forward(struct mosixd *d, const struct requester *who, uint32_t node, Mosix__Request *m)
+{
+	Mosix__Forward f = MOSIX__FORWARD__INIT;
+	/* An answer may take as long as a move does; a lost link ends the wait. */
+	struct pending_request *p = pending_request_new(d, who, node, 0);
+
+	if (!p)
+		return;
+	f.has_req = f.has_uid = true;
+	f.req = pending_request_number(p);
+	f.uid = who->uid;
+	f.request = m;
+	pending_request_send(p, MOSIX__MSG_TYPE__MSG_FORWARD, &f.base);
+}
+
+/* The job that a process of this node belongs to, 0 = none that this user may know of. */
+static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t pid)
+{
+	struct job *j = jobs_find_deputy(d, pid);
+	struct guest *g;
+
+	if (j)
+		return who->uid && who->uid != j->spec->uid ? 0 : j->id;
+	g = guests_find_pid(d, pid);
+	if (!g)
+		return 0;
+	return who->uid && who->uid != g->uid ? 0 : g->key.job;
+}
+
+static void about_job(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+{
+	uint64_t id = m->job;
+
+	if (!id && m->pid > 0)
+		id = job_of_pid(d, who, m->pid);
+	if (!id && m->pid > 0)
+		request_fail(d, who, ESRCH, "Process %d belongs to no job", m->pid);
+	else if (!id)
+		request_fail(d, who, EINVAL, "No job was given");
+	else if (jobid_home(id) == d->config.self)
+		ask_home(d, who, id, m);
+	else if (!nodes_find(d, jobid_home(id)))
+		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
+	else {
+		m->has_job = true;
+		m->job = id;
+		m->has_pid = false;
+		forward(d, who, jobid_home(id), m);
+	}
+}
+
+static bool is_about_node(Mosix__RequestOp op)
+{
+	return controls_handles(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
+	       op == MOSIX__REQUEST_OP__OP_FORGET;
+}
+
+/* On the node that it is about. */
+static void ask_node(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+{
+	if (m->op == MOSIX__REQUEST_OP__OP_CHECK)
+		check_request(d, who);
+	else if (m->op == MOSIX__REQUEST_OP__OP_FORGET)
+		forget_request(d, who, m);
+	else
+		controls_request(d, who, m);
+}
+
+/* Here if none is named. Who may ask what is checked there, but a user need not disturb others. */
+static void about_node(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+{
+	struct node *n = nodes_find(d, d->config.self);
+
+	if (m->node && m->node[0])
+		n = nodes_find_text(d, m->node);
+	if (!n)
+		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
+	else if (n->self || (who->uid != 0 && m->op != MOSIX__REQUEST_OP__OP_BRING))
+		ask_node(d, who, m);
+	else
+		forward(d, who, n->number, m);
+}
+
+/* Answer `ps`: running jobs or ended ones. */
+static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+{
+	const bool all = m->all && who->uid == 0;
+
+	if (m->ended)
+		ended_jobs_report(d, who, all);
+	else
+		report_jobs(d, who, all);
+}
+
+/* Answer `ps` for the node that the request names, or for this one. */
+static void about_jobs(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+{
+	struct node *n = m->node && m->node[0] ? nodes_find_text(d, m->node) : NULL;
+
+	if (m->node && m->node[0] && !n)
+		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
+	else if (n && !n->self)
+		forward(d, who, n->number, m);
+	else
+		answer_ps(d, who, m);
+}
+
+static void answer_mfs(struct mosixd *d, const struct requester *who)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	mfs_fill_reply(d, &m);
+	request_answer(d, who, &m);
+}
+
+void request_from_client(struct client *c, Mosix__Request *m)
+{
+	struct requester who = {.client = c->serial, .uid = c->uid};
+	struct mosixd *d = c->d;
+
+	c->pending++;
+	if (is_about_job(m->op)) {
+		about_job(d, &who, m);
+		return;
+	}
+	if (is_about_node(m->op)) {
+		about_node(d, &who, m);
+		return;
+	}
+	switch ((int)m->op) {
+	case MOSIX__REQUEST_OP__OP_STATUS:
+		report_status(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_NODES:
+		report_nodes(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_PS:
+		about_jobs(d, &who, m);
+		break;
+	case MOSIX__REQUEST_OP__OP_METRICS:
+		metrics_answer(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_MFS:
+		answer_mfs(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_INVITE:
+		invite_request(d, &who, m);
+		break;
+	default:
+		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
+	}
+}
+
+/* ------------------------------------------------------------------ between daemons */
+
+int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
+{
+	struct requester who = {.node = from, .req = m->req, .uid = m->uid};
+
+	if (!m->request || !m->has_uid)
+		return -EPROTO;
+	if (is_about_job(m->request->op)) {
+		if (jobid_home(m->request->job) != d->config.self)
+			return -EPROTO;
+		ask_home(d, &who, m->request->job, m->request);
+	} else if (is_about_node(m->request->op)) {
+		ask_node(d, &who, m->request);
+	} else if (m->request->op == MOSIX__REQUEST_OP__OP_PS) {
+		answer_ps(d, &who, m->request);
+	} else {
+		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
+	}
+	return 0;
+}
+
+int requests_on_reply(struct mosixd *d, uint32_t from, Mosix__Reply *m)
+{
+	struct pending_request *p =
+		pending_request_find(d, from, m->req, MOSIX__MSG_TYPE__MSG_FORWARD);
+
+	if (!p)
+		return 0;
+	request_answer(d, pending_request_asker(p), m);
+	if (!m->more)
+		pending_request_free(p);
+	return 0;
+}

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The configuration that the daemon runs with. */
+#include "daemon/base/config.h"
+
+#include "common/cleanup.h"
+#include "common/config/node_config.h"
+#include "daemon/cluster/gossip_io.h"
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+void config_done(struct config *c)
+{
+	map_done(&c->map);
+	exports_done(&c->exports);
+	explicit_bzero(c, sizeof(*c));
+}
+
+const struct map_node *config_self(const struct config *c)
+{
+	return &c->own;
+}
+
+static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err *e)
+{
+	int r;
+
+	r = key_derive(key, "peer", c->peer_key);
+	if (r == 0)
+		r = key_derive(key, "mfs", c->mfs_key);
+	if (r == 0)
+		r = key_derive(key, "gossip", c->gossip_key);
+	return r < 0 ? err_sys(e, r, "%s: cannot derive keys", c->conf.key_path) : 0;
+}
+
+/* What the files say; a node that no map names has no number yet. */
+static int load_files(struct config *c, const char *path, struct err *e)
+{
+	_cleanup_(node_config_done) struct node_config files;
+	int r = node_config_load(&files, path);
+
+	if (r < 0)
+		return err_set(e, r, "%s", files.problems[0].text);
+	c->conf = files.conf;
+	c->own = files.own;
+	c->self = files.own.number;
+	c->in_map = c->self != 0;
+	c->fixed = c->in_map || c->conf.node;
+	c->map = files.map;
+	files.map = (struct map){0};
+	c->exports = files.exports;
+	files.exports = (struct exports){0};
+	return derive_keys(c, files.key, e);
+}
+
+/* A machine whose name cannot be that of a node goes by its number. */
+static void set_own_name(struct map_node *own)
+{
+	if (gethostname(own->name, sizeof(own->name) - 1) < 0 || map_name_problem(own->name))
+		own->name[0] = '\0';
+}
+
+static int join(struct config *c, struct err *e)
+{
+	int r;
+
+	set_own_name(&c->own);
+	r = gossip_join(c, &c->own.number, &c->own.addr, e);
+	c->self = c->own.number;
+	return r;
+}
+
+int config_load(struct config *ret, const char *path, struct err *e)
+{
+	struct config c = {0};
+	int r;
+
+	r = load_files(&c, path, e);
+	if (r == 0 && !c.in_map)
+		r = join(&c, e);
+	if (r < 0) {
+		config_done(&c);
+		return r;
+	}
+	*ret = c;
+	return 0;
+}
+
+/* ------------------------------------------------------------------ reload */
+
+/* A node that joined keeps its number, if nobody else has it now. */
+static int stay_joined(struct config *c, const struct config *old, struct err *e)
+{
+	if (old->in_map)
+		return err_set(e, -EINVAL,
+			       "%s no longer names this machine, which was node %u: stop its jobs "
+			       "and restart mosixd to have it join by a seed with another number",
+			       c->conf.map_path, old->self);
+	c->own = old->own;
+	c->self = c->own.number = c->conf.node ? c->conf.node : old->self;
+	if (!map_by_number(&c->map, c->self))
+		return 0;
+	return err_set(e, -EEXIST,
+		       "%s gives number %u, which this machine has, to another one: choose another "
+		       "number there, or stop this machine's jobs and restart mosixd",
+		       c->conf.map_path, c->self);
+}
+
+static int check_same(const struct config *old, const struct config *new, struct err *e)
+{
+	if (old->self != new->self)
+		return err_set(e, -EINVAL,
+			       "This node would become number %u instead of %u; that takes a "
+			       "restart of all its jobs: stop them and restart mosixd",
+			       new->self, old->self);
+	if (old->conf.port != new->conf.port)
+		return err_set(e, -EINVAL,
+			       "The port would change from %u to %u; that takes effect only when "
+			       "mosixd is restarted",
+			       old->conf.port, new->conf.port);
+	return 0;
+}
+
+int config_reload(struct config *ret, const struct config *old, const char *path, struct err *e)
+{
+	struct config c = {0};
+	int r;
+
+	r = load_files(&c, path, e);
+	if (r == 0 && !c.in_map)
+		r = stay_joined(&c, old, e);
+	if (r == 0)
+		r = check_same(old, &c, e);
+	if (r < 0) {
+		config_done(&c);
+		return r;
+	}
+	*ret = c;
+	return 0;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A table of users that have connections. */
+#include "daemon/base/user_share.h"
+
+#include "common/fail_point.h"
+#include <stdint.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define CONNECTIONS_MAX 2048
+#define MIB_MIN 64ul
+#define MEMORY_PART 16ul /* of the machine's */
+
+static size_t memory_max(uid_t uid)
+{
+	size_t pages_in_mib = (1ul << 20) / (size_t)sysconf(_SC_PAGESIZE);
+	size_t mib = (size_t)sysconf(_SC_PHYS_PAGES) / pages_in_mib / MEMORY_PART;
+
+	if (uid == 0)
+		return SIZE_MAX / 2;
+	return (size_t)TEST_NUMBER("control/user-mib",
+				   (unsigned int)(mib > MIB_MIN ? mib : MIB_MIN))
+	       << 20;
+}
+
+struct user_share *user_share_find(struct user_share *table, uid_t uid)
+{
+	struct user_share *s;
+
+	HASH_FIND(hh, table, &uid, sizeof(uid), s);
+	return s;
+}
+
+struct user_share *user_share_take(struct user_share **table, uid_t uid)
+{
+	struct user_share *s = user_share_find(*table, uid);
+
+	if (!s) {
+		s = calloc(1, sizeof(*s));
+		if (!s)
+			return NULL;
+		s->uid = uid;
+		s->memory.max = memory_max(uid);
+		HASH_ADD(hh, *table, uid, sizeof(s->uid), s);
+	}
+	if (uid != 0 && s->connections >= CONNECTIONS_MAX)
+		return NULL;
+	s->connections++;
+	return s;
+}
+
+void user_share_return(struct user_share **table, struct user_share *s)
+{
+	if (!s || --s->connections)
+		return;
+	HASH_DEL(*table, s);
+	free(s);
+}

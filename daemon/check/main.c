@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-check: what this node can tell for "mosixctl check". mosixd starts it, since it waits for
+ * the network and for the user database. It reads the nodes from descriptor 4, "NUMBER ADDRESS
+ * PORT" a line, and writes a JSON object to descriptor 3.
+ */
+#include "ckpt/process/cpu_features.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/cluster_key.h"
+#include "daemon/check/ports.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <jansson.h>
+#include <netdb.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#define OUT_FD 3
+#define NODES_FD 4
+#define USERS_MAX 20000
+/* Those of people; services have their own numbers on each machine. */
+#define UID_FIRST 1000
+#define UID_LAST 59999
+
+struct targets {
+	struct check_target *list;
+	size_t count, size;
+};
+
+/* ------------------------------------------------------------------ whom to try */
+
+static int add_target(struct targets *t, uint32_t node, struct in_addr addr, uint16_t port)
+{
+	size_t size = t->size ? 2 * t->size : 64;
+	struct check_target *list;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (t->list[i].addr.sin_addr.s_addr == addr.s_addr)
+			return 0;
+	if (t->count == t->size) {
+		list = reallocarray(t->list, size, sizeof(*list));
+		if (!list)
+			return -ENOMEM;
+		t->list = list;
+		t->size = size;
+	}
+	t->list[t->count++] = (struct check_target){
+		.node = node,
+		.addr = {.sin_family = AF_INET, .sin_addr = addr, .sin_port = htons(port)},
+		.fd = -1,
+	};
+	return 0;
+}
+
+static int read_targets(struct targets *t, const struct conf *c)
+{
+	_cleanup_file_ FILE *f = fdopen(NODES_FD, "r");
+	unsigned int node, port;
+	struct in_addr addr;
+	char text[32];
+	int r = 0;
+
+	while (f && r == 0 && fscanf(f, "%u %31s %u", &node, text, &port) == 3)
+		if (inet_pton(AF_INET, text, &addr) == 1)
+			r = add_target(t, node, addr, (uint16_t)port);
+	/* A seed that no node has may be one with another key. */
+	for (uint32_t i = 0; i < c->seed_count && r == 0; i++)
+		r = add_target(t, 0, c->seeds[i].addr, c->seeds[i].port);
+	return r;
+}
+
+static json_t *reached(const struct targets *t)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < t->count; i++) {
+		const struct check_target *target = &t->list[i];
+		char text[INET_ADDRSTRLEN];
+		json_t *o = json_object();
+
+		inet_ntop(AF_INET, &target->addr.sin_addr, text, sizeof(text));
+		json_object_set_new(o, "node", json_integer(target->node));
+		json_object_set_new(o, "address", json_string(text));
+		json_object_set_new(o, "tcp",
+				    json_string(target->tcp ? strerror(target->tcp) : ""));
+		json_object_set_new(o, "udp", json_boolean(target->udp));
+		json_object_set_new(o, "foreign", json_boolean(target->foreign));
+		json_array_append_new(rows, o);
+	}
+	return rows;
+}
+
+/* ------------------------------------------------------------------ what this machine is */
+
+static json_t *users(void)
+{
+	json_t *o = json_object();
+	const struct passwd *p;
+	int count = 0;
+
+	setpwent();
+	while (count < USERS_MAX && (p = getpwent())) {
+		if (p->pw_uid < UID_FIRST || p->pw_uid > UID_LAST)
+			continue;
+		json_object_set_new(o, p->pw_name, json_integer(p->pw_uid));
+		count++;
+	}
+	endpwent();
+	return o;
+}
+
+/* The address that programs find for this machine's own name. */
+static void add_own_name(json_t *o)
+{
+	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+	char name[256] = "", text[INET_ADDRSTRLEN] = "";
+	struct addrinfo *list = NULL;
+	struct sockaddr_in sin;
+
+	(void)gethostname(name, sizeof(name) - 1);
+	if (getaddrinfo(name, NULL, &hints, &list) == 0) {
+		memcpy(&sin, list->ai_addr, sizeof(sin));
+		inet_ntop(AF_INET, &sin.sin_addr, text, sizeof(text));
+		freeaddrinfo(list);
+	}
+	json_object_set_new(o, "hostname", json_string(name));
+	json_object_set_new(o, "hostname_address", json_string(text));
+}
+
+static void add_cpu(json_t *o)
+{
+	json_t *flags = json_array();
+	struct cpu cpu;
+
+	if (cpu_read(&cpu) == 0) {
+		for (size_t i = 0; i < cpu.flag_count; i++)
+			json_array_append_new(flags, json_string(cpu.flags[i]));
+		json_object_set_new(o, "xfeatures", json_integer((json_int_t)cpu.xfeatures));
+		cpu_done(&cpu);
+	}
+	json_object_set_new(o, "cpu_flags", flags);
+}
+
+static int64_t wall_ms(void)
+{
+	struct timeval t;
+
+	gettimeofday(&t, NULL);
+	return (int64_t)t.tv_sec * 1000 + t.tv_usec / 1000;
+}
+
+static int report(const struct conf *c, const struct targets *t, int64_t began_ms)
+{
+	_cleanup_free_ char *text = NULL;
+	json_t *o = json_object();
+
+	json_object_set_new(o, "began_ms", json_integer(began_ms));
+	json_object_set_new(o, "port", json_integer(c->port));
+	json_object_set_new(o, "grace", json_integer(c->grace));
+	json_object_set_new(o, "reached", reached(t));
+	json_object_set_new(o, "users", users());
+	json_object_set_new(
+		o, "enabled",
+		json_boolean(system("systemctl -q is-enabled mosixd >/dev/null 2>&1") == 0));
+	add_own_name(o);
+	add_cpu(o);
+	/* Last of all, since it is compared with the time at which the answer arrives. */
+	json_object_set_new(o, "time_ms", json_integer(wall_ms()));
+	text = json_dumps(o, JSON_COMPACT);
+	json_decref(o);
+	return text ? fd_write_full(OUT_FD, text, strlen(text)) : -ENOMEM;
+}
+
+int main(int argc, char **argv)
+{
+	int64_t began_ms = wall_ms();
+	struct targets t = {0};
+	uint8_t key[KEY_SIZE];
+	struct conf c;
+	struct err e;
+	int r;
+
+	if (argc != 2) {
+		fputs("mosix-check is started by mosixd; use 'mosixctl check'\n", stderr);
+		return EXIT_FAILURE;
+	}
+	conf_init(&c);
+	r = conf_load(&c, argv[1], &e);
+	if (r == 0 || r == -ENOENT)
+		r = key_load(c.key_path, key, &e);
+	if (r == 0) {
+		r = read_targets(&t, &c);
+		if (r == 0)
+			r = check_ports(t.list, t.count, key);
+		if (r == 0)
+			r = report(&c, &t, began_ms);
+		if (r < 0)
+			err_sys(&e, r, "Cannot check this node");
+	}
+	explicit_bzero(key, sizeof(key));
+	free(t.list);
+	if (r < 0)
+		log_err("%s", e.text);
+	return r < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which nodes can be reached from here. */
+#include "daemon/check/ports.h"
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/net/preamble.h"
+#include "common/net/stream.h"
+#include "daemon/cluster/gossip_card_wire.h"
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define TCP_MS 3000
+#define UDP_TRIES 6
+#define UDP_MS 500
+#define HANDSHAKE_MS 2000
+#define HANDSHAKES 8 /* a cluster with two keys has one mistake, however many nodes show it */
+#define ASK_SIZE 24
+
+/* ------------------------------------------------------------------ TCP */
+
+static void begin_connect(struct check_target *t)
+{
+	t->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	t->tcp = ETIMEDOUT;
+	if (t->fd < 0 || (connect(t->fd, (struct sockaddr *)&t->addr, sizeof(t->addr)) < 0 &&
+			  errno != EINPROGRESS)) {
+		t->tcp = errno;
+		t->fd = fd_close(t->fd);
+	}
+}
+
+static void end_connect(struct check_target *t)
+{
+	socklen_t len = sizeof(t->tcp);
+
+	if (getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &t->tcp, &len) < 0)
+		t->tcp = errno;
+	t->fd = fd_close(t->fd);
+}
+
+static int try_tcp(struct check_target *targets, size_t count)
+{
+	_cleanup_free_ struct pollfd *p = calloc(count, sizeof(*p));
+	int64_t end = clock_ms() + TCP_MS, left;
+	size_t waiting = 0;
+
+	if (!p)
+		return -ENOMEM;
+	for (size_t i = 0; i < count; i++) {
+		begin_connect(&targets[i]);
+		p[i] = (struct pollfd){.fd = targets[i].fd, .events = POLLOUT};
+		waiting += p[i].fd >= 0;
+	}
+	while (waiting && (left = end - clock_ms()) > 0 && poll(p, count, (int)left) > 0) {
+		for (size_t i = 0; i < count; i++) {
+			if (p[i].fd < 0 || !p[i].revents)
+				continue;
+			end_connect(&targets[i]);
+			p[i].fd = -1;
+			waiting--;
+		}
+	}
+	for (size_t i = 0; i < count; i++)
+		targets[i].fd = fd_close(targets[i].fd);
+	return 0;
+}
+
+/* ------------------------------------------------------------------ UDP */
+
+/* Asks for a free number, as a machine does that joins: any node with the same key answers. */
+static void ask(int fd, struct sessions *s, const struct check_target *t)
+{
+	uint8_t body[ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
+	int len;
+
+	claim_pack(body, JOIN_ASK, 0, 0);
+	len = sessions_close(s, 0, body, sizeof(body), out, NULL);
+	if (len > 0)
+		(void)sendto(fd, out, (size_t)len, 0, (const struct sockaddr *)&t->addr,
+			     sizeof(t->addr));
+}
+
+static void take_answer(int fd, struct sessions *s, struct check_target *targets, size_t count)
+{
+	static struct session_opened o;
+	uint8_t in[SESSION_DATAGRAM_MAX + 1];
+	struct sockaddr_in from = {0};
+	socklen_t from_len = sizeof(from);
+	ssize_t n = recvfrom(fd, in, sizeof(in), MSG_DONTWAIT | MSG_TRUNC, (struct sockaddr *)&from,
+			     &from_len);
+	uint32_t number;
+	uint64_t session;
+
+	if (n <= 0 || n > SESSION_DATAGRAM_MAX)
+		return;
+	sessions_open(s, clock_ms(), in, (size_t)n, &o);
+	if (o.verdict != SESSION_STRANGER ||
+	    !claim_unpack(o.body, o.len, JOIN_ANSWER, &number, &session) ||
+	    !sessions_is_own(s, session))
+		return;
+	for (size_t i = 0; i < count; i++)
+		if (targets[i].addr.sin_addr.s_addr == from.sin_addr.s_addr &&
+		    targets[i].addr.sin_port == from.sin_port)
+			targets[i].udp = true;
+}
+
+static size_t ask_all(int fd, struct sessions *s, struct check_target *targets, size_t count)
+{
+	size_t silent = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if (targets[i].udp)
+			continue;
+		ask(fd, s, &targets[i]);
+		silent++;
+	}
+	return silent;
+}
+
+static int try_udp(struct check_target *targets, size_t count, const uint8_t key[KEY_SIZE])
+{
+	_cleanup_fd_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	uint8_t gossip_key[KEY_SIZE];
+	struct sessions *s = NULL;
+	int r;
+
+	if (fd < 0)
+		return -errno;
+	r = key_derive(key, "gossip", gossip_key);
+	if (r == 0)
+		r = sessions_new(&s, gossip_key, 0);
+	explicit_bzero(gossip_key, sizeof(gossip_key));
+	for (int i = 0; i < UDP_TRIES && r == 0 && ask_all(fd, s, targets, count); i++) {
+		struct pollfd p = {.fd = fd, .events = POLLIN};
+		int64_t end = clock_ms() + UDP_MS, left;
+		size_t silent = count;
+
+		while (silent && (left = end - clock_ms()) > 0 && poll(&p, 1, (int)left) > 0) {
+			take_answer(fd, s, targets, count);
+			silent = 0;
+			for (size_t t = 0; t < count; t++)
+				silent += !targets[t].udp;
+		}
+	}
+	sessions_free(s);
+	return r;
+}
+
+/* ------------------------------------------------------------------ keys */
+
+/* A node that takes connections but answers no datagram has another key, or a firewall. */
+static void try_key(struct check_target *t, const uint8_t key[KEY_SIZE])
+{
+	const struct preamble preamble = {.kind = PREAMBLE_PEER};
+	uint8_t peer_key[KEY_SIZE], head[PREAMBLE_SIZE];
+	_cleanup_fd_ int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct stream *s = NULL;
+	int r;
+
+	if (fd < 0 || key_derive(key, "peer", peer_key) < 0)
+		return;
+	preamble_pack(&preamble, head);
+	if (connect(fd, (struct sockaddr *)&t->addr, sizeof(t->addr)) == 0 &&
+	    fd_write_full(fd, head, sizeof(head)) == 0 &&
+	    stream_new_tls(&s, steal_fd(&fd), false, "peer", peer_key) == 0) {
+		r = stream_handshake_full(s, HANDSHAKE_MS);
+		t->foreign = r == -EACCES;
+	}
+	stream_free(s);
+	explicit_bzero(peer_key, sizeof(peer_key));
+}
+
+int check_ports(struct check_target *targets, size_t count, const uint8_t key[KEY_SIZE])
+{
+	int tried = 0, r;
+
+	if (!count)
+		return 0;
+	r = try_tcp(targets, count);
+	if (r == 0)
+		r = try_udp(targets, count, key);
+	for (size_t i = 0; i < count && r == 0 && tried < HANDSHAKES; i++) {
+		if (targets[i].tcp || targets[i].udp)
+			continue;
+		try_key(&targets[i], key);
+		tried++;
+	}
+	return r;
+}

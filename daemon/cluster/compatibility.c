@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares what the two have told of themselves. */
+#include "daemon/cluster/compatibility.h"
+
+#include "daemon/cluster/nodes.h"
+#include <errno.h>
+
+/* From here on images have the number of pages in a place where older versions do not look. */
+#define CRIU_PAGES_MOVED 40200u
+
+static int check_criu(const struct node *n, struct err *e)
+{
+	const Mosix__NodeInfo *info = node_info(n);
+
+	if (!info)
+		return err_set(e, -EAGAIN, "Nothing is known of %s yet; try again",
+			       node_title(n->d, n->number));
+	if (info->criu_problem && info->criu_problem[0])
+		return err_set(e, -ENOTSUP, "%s cannot take part in a move: %s",
+			       node_title(n->d, n->number), info->criu_problem);
+	return 0;
+}
+
+static int check_versions(const Mosix__NodeInfo *from, const struct node *to, struct err *e)
+{
+	uint32_t here = from->criu_version, there = node_info(to)->criu_version;
+
+	if (here < CRIU_PAGES_MOVED || there >= CRIU_PAGES_MOVED || !there)
+		return 0;
+	return err_set(e, -ENOTSUP,
+		       "%s has criu %u.%u.%u, which cannot read what criu %u.%u.%u saves; install "
+		       "%u.%u or later there",
+		       node_title(to->d, to->number), there / 10000, there / 100 % 100, there % 100,
+		       here / 10000, here / 100 % 100, here % 100, CRIU_PAGES_MOVED / 10000,
+		       CRIU_PAGES_MOVED / 100 % 100);
+}
+
+static struct cpu cpu_of(const Mosix__NodeInfo *info)
+{
+	return (struct cpu){
+		.xfeatures = info->xfeatures,
+		.flags = info->cpu_flags,
+		.flag_count = info->n_cpu_flags,
+	};
+}
+
+int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
+			 struct err *e)
+{
+	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
+	int r = check_versions(from, to, e);
+
+	if (r == 0 && !cpu_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e))
+		r = -ENOTSUP;
+	return r;
+}
+
+int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
+		   struct err *e)
+{
+	int r = check_criu(to, e);
+
+	if (r == 0)
+		r = check_criu(from, e);
+	return r < 0 ? r : exchange_check_saved(node_info(from), to, cpu, e);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Drops nodes that leave for good. */
+#include "daemon/cluster/forget.h"
+
+#include "common/log.h"
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/mfs/mfs.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <utlist.h>
+
+#define PAUSE_SECONDS 0.5
+#define TRIES 240 /* a node that is still there after two minutes has changed its mind */
+#define AT_ONCE 1024
+
+struct leaving {
+	struct mosixd *d;
+	uint32_t number;
+	unsigned int tries;
+	struct ev_timer timer;
+	struct leaving *next;
+};
+
+static struct leaving *list;
+
+static void leaving_free(struct leaving *l)
+{
+	ev_timer_stop(l->d->loop, &l->timer);
+	LL_DELETE(list, l);
+	free(l);
+}
+
+static bool is_gone(const struct node *n)
+{
+	enum gossip_state s = gossip_io_state(n, NULL);
+
+	return !n->peer && s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT;
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct leaving *l = w->data;
+	struct node *n = nodes_find(l->d, l->number);
+
+	(void)loop;
+	(void)revents;
+	if (n && !is_gone(n) && ++l->tries < TRIES)
+		return;
+	if (n && is_gone(n) && !n->in_map) {
+		log_info("%s has left the cluster for good", node_title(l->d, n->number));
+		gossip_io_forget(n);
+		n->found = false;
+		mfs_reload(l->d);
+	}
+	leaving_free(l);
+}
+
+static int leaving_new(struct mosixd *d, uint32_t number)
+{
+	struct leaving *l;
+	int count;
+
+	LL_COUNT(list, l, count);
+	l = count < AT_ONCE ? calloc(1, sizeof(*l)) : NULL;
+	if (!l)
+		return -ENOMEM;
+	l->d = d;
+	l->number = number;
+	ev_timer_init(&l->timer, on_timer, 0.0, PAUSE_SECONDS);
+	l->timer.data = l;
+	ev_timer_start(d->loop, &l->timer);
+	LL_PREPEND(list, l);
+	return 0;
+}
+
+void forget_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+{
+	struct node *n = nodes_find(d, m->value);
+	Mosix__Reply answer = MOSIX__REPLY__INIT;
+
+	if (who->uid != 0)
+		request_fail(d, who, EPERM, "Only root may do that");
+	else if (n && n->self)
+		request_fail(d, who, EINVAL, "This node cannot forget itself");
+	else if (n && n->in_map)
+		request_fail(d, who, EBUSY,
+			     "The map names it: remove its line from %s, then type "
+			     "'systemctl reload mosixd'",
+			     d->config.conf.map_path);
+	else if (leaving_new(d, m->value) < 0)
+		request_fail(d, who, ENOMEM, "Out of memory");
+	else
+		request_answer(d, who, &answer);
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Nodes that the map no longer names. */
+#include "daemon/cluster/former_nodes.h"
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A line for each node: NUMBER ADDRESS map|former */
+#define NODES_FILE CONF_STATE "/nodes"
+#define LINE_SIZE 40
+#define FILE_SIZE_MAX (65535 * LINE_SIZE)
+
+/* Calls @take for each line. */
+static void read_file(void (*take)(void *arg, uint32_t number, struct in_addr addr, bool in_map),
+		      void *arg)
+{
+	_cleanup_free_ char *text = NULL;
+	char *rest, *line;
+
+	/* Without it, nothing is known of an earlier map. */
+	if (file_read_at(AT_FDCWD, NODES_FILE, FILE_SIZE_MAX, &text, NULL) < 0)
+		return;
+	for (rest = text; (line = strsep(&rest, "\n"));) {
+		char address[INET_ADDRSTRLEN], where[8];
+		struct in_addr a;
+		unsigned int number;
+
+		if (sscanf(line, "%u %15s %7s", &number, address, where) == 3 && number &&
+		    number <= UINT16_MAX && inet_pton(AF_INET, address, &a) == 1)
+			take(arg, number, a, !strcmp(where, "map"));
+	}
+}
+
+static void take_node(void *arg, uint32_t number, struct in_addr addr, bool in_map)
+{
+	struct node *n = nodes_get(arg, number);
+
+	if (!n || n->self)
+		return;
+	n->addr = addr;
+	n->in_map = in_map;
+	n->former = !in_map;
+}
+
+void former_nodes_load(struct mosixd *d)
+{
+	read_file(take_node, d);
+}
+
+static int write_file(const char *text, size_t len)
+{
+	_cleanup_free_ char *old = NULL;
+	size_t old_len;
+
+	if (file_read_at(AT_FDCWD, NODES_FILE, FILE_SIZE_MAX, &old, &old_len) == 0 &&
+	    old_len == len && !memcmp(old, text, len))
+		return 0;
+	return file_replace_at(AT_FDCWD, NODES_FILE, text, len, 0600);
+}
+
+void former_nodes_save(struct mosixd *d)
+{
+	_cleanup_free_ char *text = malloc((size_t)nodes_count(d) * LINE_SIZE + 1);
+	size_t len = 0;
+	int r = -ENOMEM;
+
+	for (struct node *n = nodes_first(d); text && n; n = n->hh.next)
+		if (n->in_map || n->former)
+			len += (size_t)snprintf(text + len, LINE_SIZE, "%u %s %s\n", n->number,
+						inet_ntoa(n->addr), n->in_map ? "map" : "former");
+	if (text)
+		r = mkdir_p(CONF_STATE, 0700);
+	if (r == 0)
+		r = write_file(text, len);
+	if (r < 0)
+		log_warn("Cannot write %s: %s; nodes that leave the map may come back when mosixd "
+			 "is restarted",
+			 NODES_FILE, strerror(-r));
+}
+
+/* ------------------------------------------------------------------ what is heard of them */
+
+bool former_node_is(struct mosixd *d, uint32_t number, struct in_addr addr)
+{
+	const struct node *n = nodes_find(d, number);
+
+	return n && n->former && (!addr.s_addr || addr.s_addr == n->addr.s_addr);
+}
+
+void former_nodes_filter(struct mosixd *d, struct gossip_unpacked *u)
+{
+	const struct in_addr any = {0};
+	uint32_t used = 0;
+
+	for (uint32_t i = 0; i < u->dg.entry_count; i++)
+		if (!former_node_is(d, u->entries[i].facts.node, any))
+			u->entries[used++] = u->entries[i];
+	u->dg.entry_count = used;
+	used = 0;
+	for (uint32_t i = 0; i < u->dg.update_count; i++)
+		if (!former_node_is(d, u->updates[i].node, any))
+			u->updates[used++] = u->updates[i];
+	u->dg.update_count = used;
+}
+
+struct number_search {
+	uint32_t number;
+	bool found;
+};
+
+static void compare(void *arg, uint32_t number, struct in_addr addr, bool in_map)
+{
+	struct number_search *s = arg;
+
+	(void)addr;
+	(void)in_map;
+	s->found |= number == s->number;
+}
+
+bool former_map_has(uint32_t number)
+{
+	struct number_search s = {.number = number};
+
+	read_file(compare, &s);
+	return s.found;
+}

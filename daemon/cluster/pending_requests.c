@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The list of requests that other nodes have to answer. */
+#include "daemon/cluster/pending_requests.h"
+
+#include "common/net/message.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/links.h"
+#include "daemon/cluster/nodes.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <utlist.h>
+
+#define PENDING_MAX 4096
+#define PENDING_PER_USER 1024 /* root is never refused */
+/* A node that has just come back is alive before there is a link to it. */
+#define LINK_SECONDS 5.0
+
+struct pending_request {
+	struct mosixd *d;
+	struct requester who;
+	uint64_t number;
+	uint32_t node;
+	double seconds;
+	struct ev_timer timer; /* until the link must be up, then until the answer must be there */
+	uint16_t type;         /* of the message */
+	uint8_t *body;         /* of the message, as long as it waits for the link */
+	size_t len;
+	struct pending_request *prev, *next;
+};
+
+struct pending_requests {
+	struct pending_request *list;
+	unsigned int count;
+	uint64_t last_number;
+};
+
+int pending_requests_new(struct mosixd *d)
+{
+	d->pending = calloc(1, sizeof(*d->pending));
+	return d->pending ? 0 : -ENOMEM;
+}
+
+void pending_request_free(struct pending_request *p)
+{
+	struct pending_requests *ps = p->d->pending;
+
+	ev_timer_stop(p->d->loop, &p->timer);
+	DL_DELETE(ps->list, p);
+	ps->count--;
+	free(p->body);
+	free(p);
+}
+
+void pending_requests_free(struct mosixd *d)
+{
+	if (!d->pending)
+		return;
+	while (d->pending->list)
+		pending_request_free(d->pending->list);
+	free(d->pending);
+	d->pending = NULL;
+}
+
+static void say_unreachable(const struct pending_request *p)
+{
+	const struct node *n = nodes_find(p->d, p->node);
+	bool known = n && n->problem[0];
+
+	request_fail(p->d, &p->who, EHOSTUNREACH, "%s cannot be reached%s%s",
+		     node_title(p->d, p->node), known ? ": " : "", known ? n->problem : "");
+}
+
+static void on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct pending_request *p = w->data;
+
+	(void)loop;
+	(void)revents;
+	if (p->body)
+		say_unreachable(p);
+	else
+		request_fail(p->d, &p->who, ETIMEDOUT, "%s does not answer; try again",
+			     node_title(p->d, p->node));
+	pending_request_free(p);
+}
+
+static void set_timeout(struct pending_request *p, double seconds)
+{
+	ev_timer_stop(p->d->loop, &p->timer);
+	ev_timer_set(&p->timer, seconds, 0.0);
+	if (seconds > 0)
+		ev_timer_start(p->d->loop, &p->timer);
+}
+
+static bool are_too_many(const struct pending_requests *ps, uid_t uid)
+{
+	unsigned int own = 0;
+	const struct pending_request *p;
+
+	if (uid == 0)
+		return false;
+	DL_FOREACH (ps->list, p)
+		own += p->who.uid == uid;
+	return ps->count >= PENDING_MAX || own >= PENDING_PER_USER;
+}
+
+struct pending_request *pending_request_new(struct mosixd *d, const struct requester *who,
+					    uint32_t node, double seconds)
+{
+	struct pending_request *p =
+		are_too_many(d->pending, who->uid) ? NULL : calloc(1, sizeof(*p));
+
+	if (!p) {
+		request_fail(d, who, EAGAIN, "Too many requests wait for an answer; try again");
+		return NULL;
+	}
+	p->d = d;
+	p->who = *who;
+	p->node = node;
+	p->seconds = seconds;
+	p->number = ++d->pending->last_number;
+	ev_init(&p->timer, on_timeout);
+	p->timer.data = p;
+	DL_APPEND(d->pending->list, p);
+	d->pending->count++;
+	return p;
+}
+
+uint64_t pending_request_number(const struct pending_request *p)
+{
+	return p->number;
+}
+
+const struct requester *pending_request_asker(const struct pending_request *p)
+{
+	return &p->who;
+}
+
+struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, uint64_t number,
+					     uint16_t type)
+{
+	struct pending_request *p;
+
+	DL_FOREACH (d->pending->list, p)
+		if (p->number == number && p->node == node && p->type == type)
+			return p;
+	return NULL;
+}
+
+/* ------------------------------------------------------------------ the way there */
+
+static bool is_alive(const struct node *n)
+{
+	enum gossip_state s = n ? gossip_io_state(n, NULL) : GOSSIP_UNKNOWN;
+
+	return s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT;
+}
+
+void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m)
+{
+	int r = node_send(p->d, p->node, type, m);
+
+	p->type = type;
+	if (r == -ENOTCONN && is_alive(nodes_find(p->d, p->node)))
+		r = msg_pack(m, &p->body, &p->len);
+	if (r < 0) {
+		say_unreachable(p);
+		pending_request_free(p);
+		return;
+	}
+	set_timeout(p, p->body ? LINK_SECONDS : p->seconds);
+}
+
+void pending_requests_node_up(struct node *n)
+{
+	struct pending_request *p, *tmp;
+
+	DL_FOREACH_SAFE (n->d->pending->list, p, tmp) {
+		if (p->node != n->number || !p->body)
+			continue;
+		if (node_send_raw(n->d, n->number, p->type, p->body, p->len) < 0) {
+			say_unreachable(p);
+			pending_request_free(p);
+			continue;
+		}
+		free(p->body);
+		p->body = NULL;
+		set_timeout(p, p->seconds);
+	}
+}
+
+void pending_requests_node_down(struct node *n)
+{
+	struct pending_request *p, *tmp;
+
+	DL_FOREACH_SAFE (n->d->pending->list, p, tmp) {
+		if (p->node != n->number || p->body)
+			continue;
+		request_fail(n->d, &p->who, EHOSTUNREACH,
+			     "The link to %s broke; whether it was done is not known",
+			     node_title(n->d, n->number));
+		pending_request_free(p);
+	}
+}
+
+void pending_requests_mark_nodes(struct mosixd *d)
+{
+	struct pending_request *p;
+
+	DL_FOREACH (d->pending->list, p)
+		links_mark(d, p->node);
+}
+
+void pending_requests_client_gone(struct mosixd *d, uint64_t client)
+{
+	struct pending_request *p, *tmp;
+
+	if (!d->pending)
+		return;
+	DL_FOREACH_SAFE (d->pending->list, p, tmp)
+		if (p->who.client == client)
+			pending_request_free(p);
+}

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Passes checkpoint messages between a guest and its home. While it saves, the guest owns the
+ * freezer. */
+#include <errno.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
+#include "daemon/home/checkpoints.h"
+
+static void refuse_save(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
+{
+	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+
+	m.has_req = m.has_job = true;
+	m.req = req;
+	m.job = job;
+	m.error = (char *)why;
+	(void)node_send(d, jobid_home(job), MOSIX__MSG_TYPE__MSG_GUEST_SAVED, &m.base);
+}
+
+/* Returns why the copy cannot be saved now, or NULL. */
+static const char *save_obstacle(const struct guest *g)
+{
+	if (!g || !g->conn)
+		return "The job's guest process does not answer; try again";
+	if (g->lacks_checkpoints)
+		return "An older MOSIX started the job; move it once, then try again";
+	return g->saving || g->frozen_lost ? "The job is busy; try again" : NULL;
+}
+
+int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m)
+{
+	struct guest *g = guests_find(d, m->job, m->gen);
+	const char *obstacle = save_obstacle(g);
+
+	if (jobid_home(m->job) != from || !m->req)
+		return -EPROTO;
+	if (!m->path) {
+		if (g && g->saving == m->req)
+			guest_cancel_save(g);
+	} else if (obstacle) {
+		refuse_save(d, m->job, m->req, obstacle);
+	} else {
+		g->saving = m->req;
+		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m->base);
+	}
+	return 0;
+}
+
+void guest_cancel_save(struct guest *g)
+{
+	Mosix__CheckpointOrder m = MOSIX__CHECKPOINT_ORDER__INIT;
+
+	if (!g->saving || guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m.base) == 0)
+		return;
+	refuse_save(g->d, g->key.job, g->saving, "The job has ended or left its node");
+	g->saving = 0;
+}
+
+int guest_on_saved(struct guest *g, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__GuestSaved *m =
+		msg_unpack(&mosix__guest_saved__descriptor, f->body, f->len);
+
+	if (!m || m->job != g->key.job)
+		return -EPROTO;
+	if (!m->more && m->req == g->saving) {
+		g->saving = 0;
+		if (g->word.frozen)
+			guest_apply_freezer(g);
+	}
+	(void)node_send(g->d, jobid_home(m->job), f->type, &m->base);
+	return 0;
+}
+
+int guest_on_lease_request(struct guest *g, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__Lease *m =
+		msg_unpack(&mosix__lease__descriptor, f->body, f->len);
+
+	if (!m || m->job != g->key.job || m->gen != g->key.gen)
+		return -EPROTO;
+	(void)node_send(g->d, jobid_home(m->job), f->type, &m->base);
+	return 0;
+}
+
+int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
+{
+	struct guest *g = guests_find(d, m->job, m->gen);
+
+	if (jobid_home(m->job) != from)
+		return -EPROTO;
+	if (g)
+		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
+	return 0;
+}

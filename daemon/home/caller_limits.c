@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Resource limits and the nice value of a new job: at most what the caller has, and exactly that
+ * where the caller asks for nothing.
+ */
+#include "daemon/home/jobs_priv.h"
+
+#include "common/cleanup.h"
+#include "common/system/proc.h"
+#include "daemon/api/control_socket.h"
+#include "daemon/base/process.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#define LIMIT_NAME_WIDTH 26
+
+struct limit {
+	uint64_t soft, hard;
+};
+
+static uint64_t parse_limit(const char **text)
+{
+	char *end;
+	uint64_t value;
+
+	while (**text == ' ')
+		++*text;
+	value = strtoull(*text, &end, 10);
+	if (end == *text) { /* "unlimited" */
+		value = RLIM_INFINITY;
+		end += strcspn(end, " ");
+	}
+	*text = end;
+	return value;
+}
+
+/* From /proc, since prlimit() needs CAP_SYS_RESOURCE, which root may lack; its lines are in the
+ * order of the resources' numbers. */
+static int read_limits(pid_t pid, struct limit ret[RLIM_NLIMITS])
+{
+	_cleanup_free_ char *text = NULL;
+	const char *line;
+	int r;
+
+	r = proc_read(pid, "limits", &text);
+	if (r < 0)
+		return r;
+	line = strchr(text, '\n');
+	for (size_t i = 0; i < RLIM_NLIMITS; i++) {
+		if (!line || strlen(++line) < LIMIT_NAME_WIDTH)
+			return -EIO;
+		line += LIMIT_NAME_WIDTH;
+		ret[i].soft = parse_limit(&line);
+		ret[i].hard = parse_limit(&line);
+		line = strchr(line, '\n');
+	}
+	return 0;
+}
+
+static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
+{
+	for (size_t i = 0; i < s->n_rlimits; i++) {
+		if (s->rlimits[i]->resource == resource)
+			return true;
+	}
+	return false;
+}
+
+static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct limit *own)
+{
+	Mosix__Rlimit **list = reallocarray(s->rlimits, s->n_rlimits + 1, sizeof(*list)), *l;
+
+	if (!list)
+		return -ENOMEM;
+	s->rlimits = list;
+	l = malloc(sizeof(*l));
+	if (!l)
+		return -ENOMEM;
+	mosix__rlimit__init(l);
+	l->has_resource = l->has_soft = l->has_hard = true;
+	l->resource = resource;
+	l->soft = own->soft;
+	l->hard = own->hard;
+	list[s->n_rlimits++] = l;
+	return 0;
+}
+
+static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct limit *own,
+		       struct err *e)
+{
+	if (l->resource >= RLIM_NLIMITS || l->soft > l->hard)
+		return err_set(e, -EINVAL, "Resource limit %u is out of range", l->resource);
+	if (c->uid == 0)
+		return 0;
+	if (l->hard > own[l->resource].hard)
+		l->hard = own[l->resource].hard;
+	if (l->soft > l->hard)
+		l->soft = l->hard;
+	return 0;
+}
+
+static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	struct limit own[RLIM_NLIMITS];
+	int r;
+
+	if (s->n_rlimits > RLIM_NLIMITS)
+		return err_set(e, -EINVAL, "Too many resource limits");
+	r = read_limits(c->process.pid, own);
+	if (r < 0)
+		return err_sys(e, r, "Cannot read the caller's resource limits");
+	for (size_t i = 0; r == 0 && i < s->n_rlimits; i++)
+		r = check_limit(c, s->rlimits[i], own, e);
+	for (uint32_t i = 0; r == 0 && i < RLIM_NLIMITS; i++) {
+		if (!is_limited(s, i))
+			r = add_limit(s, i, &own[i]);
+	}
+	return r;
+}
+
+static int set_nice(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	int own;
+
+	if (c->uid == 0 && s->has_nice)
+		return 0;
+	errno = 0;
+	own = getpriority(PRIO_PROCESS, (id_t)c->process.pid);
+	if (own == -1 && errno)
+		return err_sys(e, -errno, "Cannot read the caller's nice value");
+	if (!s->has_nice || s->nice < own)
+		s->nice = own;
+	s->has_nice = true;
+	return 0;
+}
+
+int job_caller_limit(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	int r;
+
+	r = set_limits(c, s, e);
+	if (r == 0)
+		r = set_nice(c, s, e);
+	/* If the caller has ended, all of this may be another process's, which has its number now.
+	 */
+	if (r == 0 && process_is_over(&c->process))
+		r = err_set(e, -ESRCH, "The caller has ended");
+	return r;
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Restores a lost job from its last checkpoint, as a new copy of the same job. The journal names
+ * the new copy before it starts; the old one is dead, or has no lease (job/guest/lease.c).
+ * A daemon that is restarted before that finds out again that the job is lost.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "common/job_id.h"
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs_priv.h"
+
+#define RECOVERIES_MAX 3u /* from one checkpoint: the job may be what kills its nodes */
+#define REFUSED_SECONDS 10
+#define LEASE_MIN_SECONDS 5u
+#define STOP_SECONDS 3 /* until a guest has noticed the end of its lease */
+/* The record on disk may lack the job's last moves, each of which made a generation. */
+#define GENERATION_LEAP 1000u
+
+int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	if (!j || j->checkpoints.lost || j->recall || j->copy.node != from || j->copy.gen != m->gen)
+		return 0;
+	m->has_seconds = m->has_frozen = true;
+	m->seconds = MAX(d->config.conf.grace, LEASE_MIN_SECONDS);
+	m->frozen = j->frozen;
+	j->checkpoints.lease_usec =
+		MAX(j->checkpoints.lease_usec,
+		    clock_usec() + ((int64_t)m->seconds + STOP_SECONDS) * 1000000);
+	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
+	return 0;
+}
+
+bool recovery_plan(struct job *j, const char *why)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	if (!j->spec->recover || j->killed)
+		return false;
+	if (j->checkpoints.lost)
+		return true;
+	snprintf(j->text, sizeof(j->text), "%s", why ? why : "It was lost");
+	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->text);
+	j->checkpoints.lost = true;
+	/* The node itself has reported that the copy is gone. */
+	if (n && node_is_linked(n))
+		j->checkpoints.lease_usec = 0;
+	return true;
+}
+
+static void recovery_failed(struct job *j, const char *why)
+{
+	struct err e;
+
+	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->text,
+		why ? why : "no reason was given");
+	job_send_kill(j);
+	j->spec->recover = false;
+	j->checkpoints.lost = false;
+	job_end(j, NULL, e.text);
+}
+
+void recovery_started(struct job *j, const Mosix__GuestStarted *m)
+{
+	if (m->refused) {
+		balance_place_refused(j->d, j->id, j->copy.node);
+		if (!recovery_plan(j, m->text)) {
+			job_end(j, NULL, m->text);
+			return;
+		}
+		/* The job waits for a node that takes it, however long. */
+		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
+		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
+	} else if (m->error) {
+		recovery_failed(j, m->text);
+	} else {
+		j->text[0] = '\0';
+		job_settled(j);
+	}
+}
+
+static bool can_take(const struct node *n, const struct job *j)
+{
+	const struct node *last = nodes_find(j->d, j->copy.node);
+
+	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
+	       (j->spec->home_only ? n->self : job_spec_allows(j->spec, n->number)) &&
+	       exchange_check_saved(node_info(last && node_info(last) ? last : n), n, &j->cpu,
+				    NULL) == 0;
+}
+
+/* Returns the best node that can restore the job, else any, else NULL. */
+static const struct node *choose_node(struct job *j)
+{
+	Mosix__JobStart m = MOSIX__JOB_START__INIT;
+	struct balance_decision decision;
+	struct node *n = NULL;
+
+	m.spec = j->spec;
+	m.best = true;
+	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_take(n, j))
+		return n;
+	for (n = nodes_first(j->d); n && !can_take(n, j);)
+		n = n->hh.next;
+	return n;
+}
+
+static void restore_on(struct job *j, const struct node *n)
+{
+	const uint32_t gen = j->recall ? job_recall_record(j)->gen : j->copy.gen;
+	struct err e;
+	int r;
+
+	job_send_kill(j); /* its node may have come back meanwhile */
+	job_recall_done(j);
+	j->copy = (struct handover_job){
+		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};
+	j->start_epoch = node_epoch(n);
+	j->cpu_before += j->cpu_usec;
+	j->net_before += j->net_bytes;
+	j->cpu_usec = j->net_bytes = 0;
+	j->checkpoints.lost = false;
+	j->checkpoints.recoveries++;
+	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
+	r = job_note_cpu(j, node_info(n));
+	if (r == 0)
+		r = job_save(j);
+	if (r == 0)
+		r = job_send_start(j);
+	if (r < 0) {
+		err_sys(&e, r, "Cannot start it on %s", node_title(j->d, n->number));
+		recovery_failed(j, e.text);
+	}
+}
+
+void recovery_tick(struct job *j)
+{
+	const bool killed = j->killed || !j->spec->recover;
+	const struct node *n;
+
+	if (!j->checkpoints.lost || j->move || j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
+	    clock_usec() < j->checkpoints.lease_usec)
+		return;
+	if (killed || j->checkpoints.recoveries == RECOVERIES_MAX) {
+		recovery_failed(j, killed ? "It was killed"
+					  : "Three tries have led to no new checkpoint");
+		return;
+	}
+	n = choose_node(j);
+	if (n)
+		restore_on(j, n);
+}

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts jobs that have checkpoint options. Home trusts a head only after its signature has passed.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <string.h>
+
+#include "common/checkpoint_head.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+
+#define KEEP_DEFAULT 2u
+
+static int check_options(const Mosix__JobSpec *s, struct err *e)
+{
+	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
+	    s->has_restore_id || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
+	    (s->recover && !s->detach) ||
+	    (!s->checkpoint_every && (s->recover || s->checkpoint_file)))
+		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
+	return 0;
+}
+
+static int complete_series(struct job *j, struct err *e)
+{
+	Mosix__JobSpec *s = j->spec;
+	char path[PATH_MAX + 64];
+
+	s->has_checkpoint_keep = true;
+	s->checkpoint_keep = s->checkpoint_keep ? s->checkpoint_keep : KEEP_DEFAULT;
+	snprintf(path, sizeof(path), "%.*s/mosix-%s.ckpt", (int)s->cwd.len,
+		 (const char *)s->cwd.data, jobid_str(j->id).s);
+	if (!s->checkpoint_file)
+		s->checkpoint_file = strdup(path);
+	if (!s->checkpoint_file)
+		return err_sys(e, -ENOMEM, "Cannot start the job");
+	for (const struct job *o = jobs_first(j->d); o; o = o->hh.next) {
+		if (o != j && o->state != MOSIX__JOB_STATE__JOB_ENDED && o->spec->uid == s->uid &&
+		    o->spec->checkpoint_file &&
+		    strcmp(o->spec->checkpoint_file, s->checkpoint_file) == 0)
+			return err_set(e, -EBUSY,
+				       "Job %s writes its checkpoints to %s; choose another file",
+				       jobid_str(o->id).s, s->checkpoint_file);
+	}
+	return 0;
+}
+
+/* ------------------------------------------------------------------ the head */
+
+static int check_group(const Mosix__JobSpec *caller, uint32_t gid, struct err *e)
+{
+	bool found = caller->gid == gid;
+
+	for (size_t i = 0; !found && i < caller->n_groups; i++)
+		found = caller->groups[i] == gid;
+	return found ? 0 : err_set(e, -EPERM, "The saved job is in group %u, and you are not", gid);
+}
+
+/* The restored processes get their old groups back. */
+static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved, struct err *e)
+{
+	int r = check_group(caller, saved->gid, e);
+
+	for (size_t i = 0; r == 0 && i < saved->n_groups; i++)
+		r = check_group(caller, saved->groups[i], e);
+	if (r == 0 && (memcmp(caller->stdio, saved->stdio, 3 * sizeof(*saved->stdio)) != 0 ||
+		       caller->err_to_out != saved->err_to_out))
+		r = err_set(e, -EINVAL,
+			    "The saved job needs its standard input and output; restore it without "
+			    "--detach");
+	return r;
+}
+
+#define SWAP(a, b)                         \
+	do {                               \
+		__typeof__(a) first = (a); \
+		(a) = (b);                 \
+		(b) = first;               \
+	} while (0)
+
+/* criu needs the mounts that it saved. */
+static int take_head(struct job *j, Mosix__CheckpointHead *head)
+{
+	Mosix__JobSpec *s = j->spec, *saved = head->spec;
+
+	SWAP(s->home_mounts, saved->home_mounts);
+	SWAP(s->n_home_mounts, saved->n_home_mounts);
+	SWAP(s->same_trees, saved->same_trees);
+	SWAP(s->n_same_trees, saved->n_same_trees);
+	SWAP(s->mfs_mounts, saved->mfs_mounts);
+	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
+	SWAP(s->restore_id, head->id);
+	s->has_restore_id = true;
+	snprintf(j->command, sizeof(j->command), "%s", head->command);
+	return job_note_cpu(j, head->node);
+}
+
+static int open_head(const struct job *j, const Mosix__JobStart *m, struct checkpoint_head *ret,
+		     struct err *e)
+{
+	const char *name = j->spec->restore_file;
+	uint8_t key[KEY_SIZE];
+	int r = checkpoint_head_parse(ret, &m->restore_head, name, e);
+
+	if (r == 0)
+		r = checkpoint_key(j->spec->uid, key, e);
+	if (r == 0)
+		r = checkpoint_head_verify(ret, key, name, e);
+	return r < 0 ? r : check_caller(j->spec, ret->fields->spec, e);
+}
+
+/* ------------------------------------------------------------------ the node */
+
+static int check_node(const struct node *n, const Mosix__CheckpointHead *head, struct err *e)
+{
+	int r = checkpoint_check_node(n, e);
+
+	return r == 0 && head ? exchange_check_saved(head->node, n, NULL, e) : r;
+}
+
+/* Placement knows nothing of checkpoints. So its choice is checked here, and is final. */
+static int settle_node(struct job *j, const Mosix__JobStart *m, const Mosix__CheckpointHead *head,
+		       struct err *e)
+{
+	const struct node *home = nodes_find(j->d, j->d->config.self);
+	int r = check_node(nodes_find(j->d, j->copy.node), head, e);
+
+	j->placed = false;
+	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
+		return r;
+	j->copy.node = j->start_node = home->number;
+	j->start_epoch = node_epoch(home);
+	cpu_done(&j->cpu);
+	r = job_note_cpu(j, node_info(home));
+	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head, e);
+}
+
+int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e)
+{
+	_cleanup_(checkpoint_head_done) struct checkpoint_head head = {0};
+	int r = check_options(j->spec, e);
+
+	if (r == 0 && j->spec->checkpoint_every)
+		r = complete_series(j, e);
+	if (r == 0 && j->spec->restore_file)
+		r = open_head(j, m, &head, e);
+	if (r == 0 && (head.fields || j->spec->checkpoint_every))
+		r = settle_node(j, m, head.fields, e);
+	if (r == 0 && head.fields && take_head(j, head.fields) < 0)
+		r = err_sys(e, -ENOMEM, "Cannot start the job");
+	return r;
+}
+
+int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
+{
+	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
+	Mosix__CheckpointOrder order = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__GuestStart whole = *m;
+	uint8_t key[KEY_SIZE];
+	int r = 0;
+
+	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;
+	if (order.path) {
+		r = checkpoint_key(j->spec->uid, key, NULL);
+		order.has_key = whole.has_signal_seq = true;
+		order.key = (ProtobufCBinaryData){sizeof(key), key};
+		whole.restore = &order;
+		whole.signal_seq = j->signal_seq - j->signal_count;
+	}
+	return r < 0 ? r
+		     : node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
+}

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The list of ended jobs, and the list of those who wait. */
+#include "daemon/home/ended_jobs.h"
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "daemon/api/control_socket.h"
+#include "daemon/api/report.h"
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/links.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/job_store.h"
+#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <utlist.h>
+
+#define KEEP_SECONDS (7 * 24 * 3600u)
+#define KEEP_PER_USER 1000u
+#define WAITERS_PER_USER 1000u /* root is never refused */
+
+struct ended_job {
+	Mosix__JobRecord *record;
+	struct ended_job *prev, *next; /* the oldest first */
+};
+
+struct waiter {
+	struct requester who;
+	uint64_t job;
+	struct waiter *prev, *next;
+};
+
+/* ------------------------------------------------------------------ the list */
+
+static void forget(struct mosixd *d, struct ended_job *x)
+{
+	job_store_remove(d, x->record->job);
+	DL_DELETE(d->jobs->ended, x);
+	msg_free(x->record);
+	free(x);
+}
+
+/* Forget what is too old, and the oldest of a user who has too many. */
+static void make_room(struct mosixd *d, uint32_t uid)
+{
+	const uint64_t now = (uint64_t)time(NULL);
+	struct ended_job *x, *next, *oldest = NULL;
+	unsigned int count = 0;
+
+	DL_FOREACH_SAFE (d->jobs->ended, x, next) {
+		if (x->record->ended + KEEP_SECONDS < now) {
+			forget(d, x);
+			continue;
+		}
+		if (x->record->uid != uid)
+			continue;
+		oldest = oldest ? oldest : x;
+		count++;
+	}
+	if (count >= KEEP_PER_USER)
+		forget(d, oldest);
+}
+
+static struct ended_job *find(const struct mosixd *d, uint64_t job)
+{
+	struct ended_job *x;
+
+	DL_FOREACH (d->jobs->ended, x)
+		if (x->record->job == job)
+			return x;
+	return NULL;
+}
+
+static int by_time(const struct ended_job *a, const struct ended_job *b)
+{
+	if (a->record->ended != b->record->ended)
+		return a->record->ended < b->record->ended ? -1 : 1;
+	return a->record->job < b->record->job ? -1 : 1;
+}
+
+void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
+{
+	struct ended_job *x = calloc(1, sizeof(*x));
+
+	if (x)
+		x->record = msg_copy(&record->base);
+	if (!x || !x->record) {
+		log_err("Job %s: out of memory, its exit status is lost", jobid_str(record->job).s);
+		free(x);
+		return;
+	}
+	DL_INSERT_INORDER(d->jobs->ended, x, by_time);
+}
+
+bool ended_jobs_has(const struct mosixd *d, uint64_t job)
+{
+	return find(d, job);
+}
+
+static void fill(Mosix__JobRecord *m, const struct job *j)
+{
+	mosix__job_record__init(m);
+	m->has_job = m->has_state = m->has_node = m->has_status = m->has_lost = true;
+	m->has_started = m->has_start_node = m->has_moves = m->has_cpu_usec = true;
+	m->has_uid = m->has_ended = true;
+	m->job = j->id;
+	m->state = MOSIX__JOB_STATE__JOB_ENDED;
+	m->node = j->copy.node;
+	m->command = (char *)j->command;
+	m->status = j->status;
+	m->lost = j->lost;
+	m->text = (char *)j->text;
+	m->started = j->started;
+	m->start_node = j->start_node;
+	m->moves = j->moves;
+	m->cpu_usec = j->cpu_before + j->cpu_usec;
+	m->uid = j->spec->uid;
+	m->name = j->spec->name;
+	m->ended = (uint64_t)time(NULL);
+}
+
+bool ended_jobs_add(const struct job *j)
+{
+	Mosix__JobRecord m;
+
+	if (find(j->d, j->id))
+		return false;
+	make_room(j->d, j->spec->uid);
+	fill(&m, j);
+	ended_jobs_take(j->d, &m);
+	return job_store_write(j->d, j->id, &m.base) == 0;
+}
+
+/* ------------------------------------------------------------------ answers */
+
+static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
+{
+	mosix__job_row__init(row);
+	row->has_job = row->has_pid = row->has_uid = row->has_home = row->has_node = true;
+	row->has_cpu_usec = row->has_moves = row->has_started = row->has_start_node = true;
+	row->has_status = row->has_ended = row->has_lost = true;
+	row->job = m->job;
+	row->uid = m->uid;
+	row->home = jobid_home(m->job);
+	row->node = m->node;
+	row->state = (char *)(m->lost ? "lost" : "ended");
+	row->cpu_usec = m->cpu_usec;
+	row->moves = m->moves;
+	row->name = m->name;
+	row->command = m->command;
+	row->started = m->started;
+	row->start_node = m->start_node;
+	row->status = m->status;
+	row->ended = m->ended;
+	row->lost = m->lost;
+	row->problem = m->text;
+}
+
+void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
+{
+	_cleanup_free_ Mosix__JobRow **list = NULL;
+	_cleanup_free_ Mosix__JobRow *rows = NULL;
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	struct ended_job *x;
+	size_t max = 0;
+
+	DL_COUNT(d->jobs->ended, x, max);
+	max = max < REPORT_ROWS_MAX ? max : REPORT_ROWS_MAX;
+	rows = calloc(max + 1, sizeof(*rows));
+	list = calloc(max + 1, sizeof(*list));
+	if (!rows || !list) {
+		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
+	}
+	DL_FOREACH (d->jobs->ended, x) {
+		if (m.n_jobs == max || (!all && x->record->uid != who->uid))
+			continue;
+		fill_row(&rows[m.n_jobs], x->record);
+		list[m.n_jobs] = &rows[m.n_jobs];
+		m.n_jobs++;
+	}
+	m.jobs = list;
+	request_answer(d, who, &m);
+}
+
+/* ------------------------------------------------------------------ waiting */
+
+static void answer(struct mosixd *d, const struct requester *who, const Mosix__JobRecord *record)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	Mosix__JobRow row, *list = &row;
+
+	fill_row(&row, record);
+	m.n_jobs = 1;
+	m.jobs = &list;
+	request_answer(d, who, &m);
+}
+
+static void waiter_free(struct mosixd *d, struct waiter *w)
+{
+	DL_DELETE(d->jobs->waiters, w);
+	free(w);
+}
+
+/* Of those whose client is on another node nobody says when it is gone: the oldest has to go. */
+static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
+{
+	struct waiter *w, *oldest = NULL;
+	unsigned int count = 0;
+
+	DL_FOREACH (d->jobs->waiters, w) {
+		count += w->who.uid == uid;
+		if (!oldest && w->who.uid == uid && w->who.node)
+			oldest = w;
+	}
+	if (!uid || count < WAITERS_PER_USER)
+		return true;
+	if (!oldest)
+		return false;
+	request_fail(d, &oldest->who, EAGAIN, "Too many wait for the ends of jobs");
+	waiter_free(d, oldest);
+	return true;
+}
+
+void job_waiters_client_gone(struct mosixd *d, uint64_t client)
+{
+	struct waiter *w, *next;
+
+	if (!d->jobs)
+		return;
+	DL_FOREACH_SAFE (d->jobs->waiters, w, next)
+		if (w->who.client == client)
+			waiter_free(d, w);
+}
+
+static void wait_for_end(struct mosixd *d, const struct requester *who, uint64_t job)
+{
+	struct waiter *w = make_room_for_waiter(d, who->uid) ? calloc(1, sizeof(*w)) : NULL;
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	if (!w) {
+		request_fail(d, who, EAGAIN, "Too many wait for the ends of jobs; try again");
+		return;
+	}
+	w->who = *who;
+	w->job = job;
+	DL_APPEND(d->jobs->waiters, w);
+	/* Who asks may ask again if the answer gets lost. */
+	m.has_more = m.more = true;
+	request_answer(d, who, &m);
+}
+
+void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
+{
+	const struct ended_job *x = find(d, job);
+	const struct job *j = jobs_find(d, job);
+	uint32_t owner = x ? x->record->uid : j ? j->spec->uid : who->uid;
+	Mosix__JobRecord m;
+
+	if ((!x && !j) || (who->uid && who->uid != owner)) {
+		request_fail(d, who, ESRCH,
+			     "There is no job %s. How a job has ended is known for detached jobs, "
+			     "for a week",
+			     jobid_str(job).s);
+		return;
+	}
+	if (x) {
+		answer(d, who, x->record);
+	} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
+		/* Its deputy is still busy with the output. */
+		fill(&m, j);
+		answer(d, who, &m);
+	} else {
+		wait_for_end(d, who, job);
+	}
+}
+
+void job_wait_answer(const struct job *j)
+{
+	struct waiter *w, *next;
+	Mosix__JobRecord m;
+
+	fill(&m, j);
+	DL_FOREACH_SAFE (j->d->jobs->waiters, w, next) {
+		if (w->job != j->id)
+			continue;
+		answer(j->d, &w->who, &m);
+		waiter_free(j->d, w);
+	}
+}
+
+void job_waiters_node_down(const struct node *n)
+{
+	struct waiter *w, *next;
+
+	DL_FOREACH_SAFE (n->d->jobs->waiters, w, next)
+		if (w->who.node == n->number)
+			waiter_free(n->d, w);
+}
+
+void job_waiters_mark_nodes(struct mosixd *d)
+{
+	struct waiter *w;
+
+	DL_FOREACH (d->jobs->waiters, w)
+		links_mark(d, w->who.node);
+}
+
+void ended_jobs_free(struct mosixd *d)
+{
+	struct ended_job *x, *x_next;
+	struct waiter *w, *w_next;
+
+	DL_FOREACH_SAFE (d->jobs->ended, x, x_next) {
+		msg_free(x->record);
+		free(x);
+	}
+	DL_FOREACH_SAFE (d->jobs->waiters, w, w_next)
+		free(w);
+}

@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The thread that writes records of detached jobs to disk. */
+#include "daemon/home/job_store.h"
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "daemon/base/journal.h"
+#include "daemon/base/mosixd.h"
+#include <errno.h>
+#include <ev.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <utlist.h>
+
+/* After a write that failed: the disk may be full. */
+#define AGAIN_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)
+
+/* One for each job: a later one takes the place of the one that waits. */
+struct order {
+	uint64_t job;
+	uint8_t *data; /* NULL: remove the record */
+	size_t len;
+	unsigned int writes; /* that job_stored() is to be told of */
+	int result;
+	struct order *prev, *next;
+};
+
+struct job_store {
+	struct mosixd *d;
+	pthread_t thread;
+	pthread_mutex_t lock; /* of what follows */
+	pthread_cond_t cond;
+	struct order *queued, *current, *done;
+	bool stopping;
+	struct order *failed; /* of the loop alone, with the next ones: tried again */
+	struct ev_timer again;
+	struct ev_async written; /* wakes the loop */
+	bool complained;
+};
+
+static void order_free(struct order *o)
+{
+	free(o->data);
+	free(o);
+}
+
+/* ------------------------------------------------------------------ the thread */
+
+static int carry_out(const struct order *o)
+{
+	_cleanup_fd_ int dir = open(JOURNAL_DETACHED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const struct jobid_text name = jobid_str(o->job);
+
+	if (dir < 0)
+		return -errno;
+	if (o->data)
+		return file_replace_at(dir, name.s, o->data, o->len, 0600);
+	return unlinkat(dir, name.s, 0) < 0 && errno != ENOENT ? -errno : 0;
+}
+
+static struct order *next_order(struct job_store *s)
+{
+	struct order *o;
+
+	pthread_mutex_lock(&s->lock);
+	while (!s->queued && !s->stopping)
+		pthread_cond_wait(&s->cond, &s->lock);
+	o = s->queued;
+	if (o)
+		DL_DELETE(s->queued, o);
+	s->current = o;
+	pthread_mutex_unlock(&s->lock);
+	return o;
+}
+
+static void *write_orders(void *arg)
+{
+	struct job_store *s = arg;
+	struct order *o;
+
+	while ((o = next_order(s))) {
+		o->result = carry_out(o);
+		pthread_mutex_lock(&s->lock);
+		s->current = NULL;
+		DL_APPEND(s->done, o);
+		pthread_mutex_unlock(&s->lock);
+		ev_async_send(s->d->loop, &s->written);
+	}
+	return NULL;
+}
+
+/* ------------------------------------------------------------------ the loop */
+
+static void complain(struct job_store *s, const struct order *o)
+{
+	if (o->result < 0 && !s->complained)
+		log_err("Cannot write to %s: %s. Detached jobs will not outlive a reboot of this "
+			"node before that works",
+			JOURNAL_DETACHED, strerror(-o->result));
+	s->complained = o->result < 0;
+}
+
+static struct order *take_done(struct job_store *s)
+{
+	struct order *list;
+
+	pthread_mutex_lock(&s->lock);
+	list = s->done;
+	s->done = NULL;
+	pthread_mutex_unlock(&s->lock);
+	return list;
+}
+
+static struct order *search(struct order *from, uint64_t job)
+{
+	struct order *o;
+
+	LL_SEARCH_SCALAR(from, o, job, job);
+	return o;
+}
+
+/* An order of the same job that came later takes over what is owed. False: there is none. */
+static bool is_outdated(struct job_store *s, const struct order *o, struct order *rest)
+{
+	struct order *later = search(rest, o->job);
+
+	pthread_mutex_lock(&s->lock);
+	if (!later)
+		later = search(s->done, o->job);
+	if (!later && s->current && s->current->job == o->job)
+		later = s->current;
+	if (!later)
+		later = search(s->queued, o->job);
+	if (later)
+		later->writes += o->writes;
+	pthread_mutex_unlock(&s->lock);
+	return later;
+}
+
+static void try_again(struct job_store *s, struct order *o)
+{
+	DL_APPEND(s->failed, o);
+	if (!ev_is_active(&s->again)) {
+		ev_timer_set(&s->again, AGAIN_SECONDS, 0.0);
+		ev_timer_start(s->d->loop, &s->again);
+	}
+}
+
+static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
+{
+	struct job_store *s = w->data;
+	struct order *o, *next;
+
+	(void)loop;
+	(void)revents;
+	DL_FOREACH_SAFE (take_done(s), o, next) {
+		complain(s, o);
+		if (o->writes && job_stored(s->d, o->job, o->writes, o->result))
+			o->writes = 0;
+		if (o->result < 0 && !is_outdated(s, o, next))
+			try_again(s, o);
+		else
+			order_free(o);
+	}
+}
+
+/* The one of the same job, out of the list; NULL if there is none. */
+static struct order *take_earlier(struct order **list, uint64_t job)
+{
+	struct order *o;
+
+	DL_SEARCH_SCALAR(*list, o, job, job);
+	if (o)
+		DL_DELETE(*list, o);
+	return o;
+}
+
+static void replace(struct order *earlier, struct order *o)
+{
+	if (!earlier)
+		return;
+	o->writes += earlier->writes;
+	order_free(earlier);
+}
+
+static void queue(struct job_store *s, struct order *o)
+{
+	replace(take_earlier(&s->failed, o->job), o);
+	pthread_mutex_lock(&s->lock);
+	replace(take_earlier(&s->queued, o->job), o);
+	DL_APPEND(s->queued, o);
+	pthread_cond_signal(&s->cond);
+	pthread_mutex_unlock(&s->lock);
+}
+
+static void on_again(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct job_store *s = w->data;
+	struct order *o, *next, *list = s->failed;
+
+	(void)loop;
+	(void)revents;
+	s->failed = NULL;
+	DL_FOREACH_SAFE (list, o, next)
+		queue(s, o);
+}
+
+int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *record)
+{
+	struct order *o = calloc(1, sizeof(*o));
+	int r;
+
+	if (!o)
+		return -ENOMEM;
+	o->job = job;
+	o->writes = 1;
+	r = msg_pack(record, &o->data, &o->len);
+	if (r < 0) {
+		free(o);
+		return r;
+	}
+	queue(d->job_store, o);
+	return 0;
+}
+
+void job_store_remove(struct mosixd *d, uint64_t job)
+{
+	struct order *o = calloc(1, sizeof(*o));
+
+	/* The next daemon finds that the job is nowhere. */
+	if (!o)
+		return;
+	o->job = job;
+	queue(d->job_store, o);
+}
+
+/* Signals are the loop's. */
+static int start_thread(struct job_store *s)
+{
+	sigset_t all, before;
+	int r;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	r = -pthread_create(&s->thread, NULL, write_orders, s);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return r;
+}
+
+int job_store_new(struct mosixd *d, struct err *e)
+{
+	struct job_store *s = calloc(1, sizeof(*s));
+	int r;
+
+	if (!s)
+		return err_sys(e, -ENOMEM, "Cannot keep records of detached jobs");
+	s->d = d;
+	pthread_mutex_init(&s->lock, NULL);
+	pthread_cond_init(&s->cond, NULL);
+	ev_async_init(&s->written, on_written);
+	s->written.data = s;
+	ev_async_start(d->loop, &s->written);
+	ev_timer_init(&s->again, on_again, 0.0, 0.0);
+	s->again.data = s;
+	r = start_thread(s);
+	if (r < 0) {
+		ev_async_stop(d->loop, &s->written);
+		free(s);
+		return err_sys(e, r, "Cannot start a thread that writes to %s", JOURNAL_DETACHED);
+	}
+	d->job_store = s;
+	return 0;
+}
+
+void job_store_free(struct mosixd *d)
+{
+	struct job_store *s = d->job_store;
+	struct order *o, *next;
+
+	if (!s)
+		return;
+	pthread_mutex_lock(&s->lock);
+	s->stopping = true;
+	pthread_cond_signal(&s->cond);
+	pthread_mutex_unlock(&s->lock);
+	pthread_join(s->thread, NULL);
+	ev_async_stop(d->loop, &s->written);
+	ev_timer_stop(d->loop, &s->again);
+	DL_CONCAT(s->done, s->failed);
+	DL_FOREACH_SAFE (s->done, o, next)
+		order_free(o);
+	free(s);
+	d->job_store = NULL;
+}

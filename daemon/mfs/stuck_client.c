@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The next one may get stuck as well before the first has ended, so there can be any number. */
+#include "daemon/mfs/stuck_client.h"
+
+#include "common/system/proc.h"
+#include <stdlib.h>
+
+struct stuck {
+	struct process process;
+	struct ev_io ended;
+};
+
+static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	struct stuck *s = w->data;
+
+	(void)revents;
+	ev_io_stop(loop, w);
+	process_reap(&s->process);
+	process_close(&s->process);
+	free(s);
+}
+
+bool mfs_stuck_take(struct ev_loop *loop, struct process *p)
+{
+	struct proc_stat st;
+	struct stuck *s;
+
+	if (p->pidfd < 0 || proc_stat(p->pid, &st) < 0 || st.state != 'Z')
+		return false;
+	s = malloc(sizeof(*s));
+	if (!s)
+		return false;
+	s->process = *p;
+	p->pidfd = -1;
+	ev_io_init(&s->ended, on_ended, s->process.pidfd, EV_READ);
+	s->ended.data = s;
+	ev_io_start(loop, &s->ended);
+	return true;
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Which mounts of the home node belong to a job's tree.
+ */
+#include "job/container/mounts.h"
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/mount_point.h"
+#include "common/word_list.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/stat.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define MOUNTINFO_MAX (4u << 20)
+#define MFS_TYPE "fuse.mfs"
+
+/* No files of anybody's, wherever they are mounted; or triggers that a bind would not carry. */
+static const char *const skipped_types[] = {
+	"autofs",     "binfmt_misc", "bpf",      "cgroup",   "cgroup2", "configfs",
+	"debugfs",    "devpts",      "devtmpfs", "efivarfs", "fusectl", "hugetlbfs",
+	"mqueue",     "nfsd",        "nsfs",     "proc",     "pstore",  "rpc_pipefs",
+	"securityfs", "selinuxfs",   "sysfs",    "tracefs",  NULL,
+};
+
+static int compare(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static int mounts_add(struct mounts *m, const char *point)
+{
+	char **points;
+
+	for (size_t i = 0; i < m->count; i++)
+		if (!strcmp(m->points[i], point))
+			return 0;
+	if (m->count == MOUNTS_MAX)
+		return -ENOSPC;
+	points = reallocarray(m->points, m->count + 1, sizeof(*points));
+	if (!points)
+		return -ENOMEM;
+	m->points = points;
+	points[m->count] = strdup(point);
+	if (!points[m->count])
+		return -ENOMEM;
+	m->count++;
+	return 0;
+}
+
+/* "36 35 98:0 /mnt1 /mnt2 rw,noatime shared:1 - ext3 /dev/root rw" */
+static int mounts_line(struct mounts *m, struct mounts *mfs, char *line,
+		       bool (*visible)(const char *point, unsigned long mount_id))
+{
+	char *type = strstr(line, " - "), *save = NULL, *field = NULL, *point = NULL;
+	unsigned long id = strtoul(line, NULL, 10);
+
+	if (!type)
+		return -EINVAL;
+	*type = '\0';
+	type = strtok_r(type + 3, " ", &save);
+	save = NULL;
+	field = strtok_r(line, " ", &save);
+	for (int i = 0; field && i < 4; i++)
+		point = field = strtok_r(NULL, " ", &save);
+	if (!type || !point)
+		return -EINVAL;
+	mount_point_unescape(point);
+	if (word_list_has(skipped_types, type) || !mount_point_valid(point))
+		return 0;
+	if (visible && !visible(point, id))
+		return 0;
+	return mounts_add(strcmp(type, MFS_TYPE) != 0 ? m : mfs, point);
+}
+
+static void mounts_sort(struct mounts *m)
+{
+	if (m->count)
+		qsort(m->points, m->count, sizeof(*m->points), compare);
+}
+
+int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
+		 bool (*visible)(const char *point, unsigned long mount_id))
+{
+	_cleanup_free_ char *text = strdup(mountinfo);
+	char *save = NULL;
+	struct mounts m = {0}, mfs = {0};
+	int r = 0;
+
+	if (!text)
+		return -ENOMEM;
+	for (char *line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
+		r = mounts_line(&m, &mfs, line, visible);
+		if (r < 0) {
+			mounts_done(&m);
+			mounts_done(&mfs);
+			return r;
+		}
+	}
+	mounts_sort(&m);
+	mounts_sort(&mfs);
+	*ret = m;
+	*ret_mfs = mfs;
+	return 0;
+}
+
+/* For what never changes: a dead server is not asked. */
+static bool look(const char *point, unsigned int mask, struct statx *ret)
+{
+	return statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC,
+		     mask, ret) == 0;
+}
+
+static bool is_visible(const char *point, unsigned long mount_id)
+{
+	struct statx st;
+
+	if (!look(point, STATX_MNT_ID, &st))
+		return false;
+	return !(st.stx_mask & STATX_MNT_ID) || st.stx_mnt_id == mount_id;
+}
+
+int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
+{
+	_cleanup_free_ char *text = NULL;
+	int r = file_read_at(AT_FDCWD, "/proc/self/mountinfo", MOUNTINFO_MAX, &text, NULL);
+
+	return r < 0 ? r : mounts_parse(ret, ret_mfs, text, is_visible);
+}
+
+int mounts_add_same(struct mounts *home, struct mounts *same, const char *tree)
+{
+	_cleanup_free_ char *real = realpath(tree, NULL);
+	struct statx st;
+	int r;
+
+	if (!real || strcmp(real, tree) != 0 || !look(tree, STATX_TYPE, &st) ||
+	    !S_ISDIR(st.stx_mode))
+		return 0;
+	r = mounts_add(same, tree);
+	if (r == 0)
+		r = mounts_add(home, tree);
+	mounts_sort(home);
+	return r;
+}
+
+void mounts_done(struct mounts *m)
+{
+	for (size_t i = 0; i < m->count; i++)
+		free(m->points[i]);
+	free(m->points);
+	*m = (struct mounts){0};
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A checkpoint is a move to mosix-store that the source takes back. Home gets its answer when the
+ * job runs again and the file is on disk, or at the first failure.
+ */
+#include <string.h>
+
+#include "common/clock.h"
+#include "job/guest/guest.h"
+
+static void send_saved(struct guest *g, uint64_t req, Mosix__GuestSaved *m)
+{
+	m->has_req = m->has_job = m->has_gen = m->has_more = true;
+	m->has_bytes = m->has_downtime_usec = true;
+	m->req = req;
+	m->job = g->job;
+	m->gen = g->gen;
+	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVED, &m->base);
+}
+
+static void send_error(struct guest *g, uint64_t req, const char *text)
+{
+	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+
+	m.error = (char *)text;
+	send_saved(g, req, &m);
+}
+
+static void answer_if_complete(struct guest *g)
+{
+	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+
+	if (g->save.uses_engine || g->store.pid)
+		return;
+	m.bytes = g->save.bytes;
+	m.downtime_usec = (uint64_t)g->save.downtime_usec;
+	send_saved(g, g->save.req, &m);
+	g->save.req = 0;
+}
+
+void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m)
+{
+	struct err e;
+
+	if (!m->path) {
+		guest_save_cancel(g, "It was cancelled");
+	} else if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move.id) {
+		send_error(g, m->req, "The job is starting, moving or ending; try again");
+	} else if (g->store.pid) {
+		send_error(g, m->req, "The checkpoint before still waits for its disk; try again");
+	} else if (guest_store_start(g, "save", m, &e) < 0) {
+		send_error(g, m->req, e.text);
+	} else {
+		g->save = (struct guest_save){.req = m->req, .uses_engine = true};
+		guest_source_save(g, basename(m->path));
+	}
+}
+
+void guest_save_progress(struct guest *g, uint64_t bytes)
+{
+	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+
+	m.more = true;
+	m.bytes = bytes;
+	if (g->save.req)
+		send_saved(g, g->save.req, &m);
+}
+
+void guest_save_resumed(struct guest *g)
+{
+	g->save.uses_engine = false;
+	g->save.downtime_usec = clock_usec() - g->move.frozen_usec;
+	answer_if_complete(g);
+}
+
+void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result)
+{
+	if (!g->save.req)
+		return;
+	if (!result || result->error) {
+		guest_save_cancel(g,
+				  result ? result->error : "The process that writes it was killed");
+		return;
+	}
+	g->save.bytes = result->bytes;
+	answer_if_complete(g);
+}
+
+void guest_save_failed(struct guest *g, const char *text)
+{
+	guest_store_cancel(g);
+	send_error(g, g->save.req, text);
+	g->save = (struct guest_save){0};
+}
+
+void guest_save_cancel(struct guest *g, const char *why)
+{
+	if (g->save.uses_engine)
+		guest_source_give_up(g, why);
+	else if (g->save.req)
+		guest_save_failed(g, why);
+}

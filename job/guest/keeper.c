@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The keeper uses nothing but the job's control group, so no other node can block it. */
+#include "job/guest/keeper.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+
+#define KILL_MS 10000
+
+static void close_others(unsigned int low, unsigned int high)
+{
+	close_range(0, low - 1, 0);
+	close_range(low + 1, high - 1, 0);
+	close_range(high + 1, ~0u, 0);
+}
+
+__attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cgroup)
+{
+	struct pollfd p[2] = {{.fd = sk}, {.fd = timer, .events = POLLIN}};
+	uint64_t ticks;
+	sigset_t all;
+
+	(void)prctl(PR_SET_NAME, "mosix-keeper");
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	close_others((unsigned int)MIN(sk, timer), (unsigned int)MAX(sk, timer));
+	while (poll(p, 2, -1) < 0 || !(p[0].revents & POLLHUP)) {
+		if (read(timer, &ticks, sizeof(ticks)) > 0)
+			(void)cgroup_freeze(cgroup, 0);
+	}
+	cgroup_kill(cgroup, KILL_MS);
+	_exit(0);
+}
+
+int keeper_start(struct keeper *k, const char *cgroup)
+{
+	_cleanup_fd_ int timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+	int sk[2];
+	pid_t pid;
+
+	if (timer < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
+		return -errno;
+	pid = fork();
+	if (pid == 0)
+		keep_job(sk[1], timer, cgroup);
+	fd_close(sk[1]);
+	if (pid < 0) {
+		fd_close(sk[0]);
+		return -errno;
+	}
+	*k = (struct keeper){pid, sk[0], steal_fd(&timer)};
+	return 0;
+}
+
+/* The timer repeats each second, because mosixd may thaw the job. */
+int keeper_set_deadline(const struct keeper *k, int64_t ms)
+{
+	const struct itimerspec t = {.it_interval = {.tv_sec = 1},
+				     .it_value = {ms / 1000, ms % 1000 * 1000000}};
+
+	return timerfd_settime(k->timer, TFD_TIMER_ABSTIME, &t, NULL) < 0 ? -errno : 0;
+}
+
+bool keeper_is_alive(const struct keeper *k)
+{
+	return poll(&(struct pollfd){.fd = k->socket}, 1, 0) <= 0;
+}
+
+void keeper_stop(struct keeper *k)
+{
+	if (!k->pid)
+		return;
+	kill(k->pid, SIGKILL);
+	waitpid(k->pid, NULL, 0);
+	close(k->socket);
+	close(k->timer);
+	k->pid = 0;
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Memory that comes after the job (ckpt/memory/late_pages.h). If this process ended before the last
+ * page has come, the job would read zeros. So a keeper (job/guest/keeper.h) holds the descriptors
+ * as well.
+ */
+#include "ckpt/memory/late_pages.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "job/guest/guest.h"
+#include <string.h>
+#include <sys/socket.h>
+
+#define STEP_BYTES (1u << 20) /* between two looks at other events */
+#define KILL_MS 10000
+#define KEEPER_BYTES (64 << 20)
+
+static int start_keeper(struct guest *g)
+{
+	int r = keeper_start(&g->late.keeper, g->cgroup);
+
+	/* One message for each process, and nobody reads them. */
+	if (r == 0)
+		setsockopt(g->late.keeper.socket, SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES},
+			   sizeof(int));
+	return r;
+}
+
+static int give_keeper(void *arg, int fd)
+{
+	union {
+		struct cmsghdr align;
+		char space[CMSG_SPACE(sizeof(int))];
+	} ctl = {0};
+	const struct guest *g = arg;
+	char byte = 0;
+	struct iovec iov = {&byte, 1};
+	struct msghdr m = {.msg_iov = &iov,
+			   .msg_iovlen = 1,
+			   .msg_control = &ctl,
+			   .msg_controllen = sizeof(ctl)};
+	struct cmsghdr *h = CMSG_FIRSTHDR(&m);
+
+	h->cmsg_level = SOL_SOCKET;
+	h->cmsg_type = SCM_RIGHTS;
+	h->cmsg_len = CMSG_LEN(sizeof(int));
+	memcpy(CMSG_DATA(h), &fd, sizeof(fd));
+	return sendmsg(g->late.keeper.socket, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+void guest_late_end(struct guest *g)
+{
+	struct guest_late *l = &g->late;
+
+	ev_io_stop(g->loop, &l->io);
+	ev_idle_stop(g->loop, &l->idle);
+	keeper_stop(&l->keeper);
+	l->pages = late_pages_free(l->pages);
+}
+
+static void give(struct guest *g)
+{
+	int r = late_pages_step(g->late.pages, STEP_BYTES);
+
+	if (r == 0)
+		return;
+	if (r < 0) {
+		log_err("Job %s: its memory cannot be restored, it is killed: %s",
+			jobid_str(g->job).s, strerror(-r));
+		cgroup_kill(g->cgroup, KILL_MS);
+	}
+	guest_late_end(g);
+}
+
+static void on_touch(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	give(w->data);
+}
+
+static void on_idle(struct ev_loop *loop, ev_idle *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	give(w->data);
+}
+
+int guest_late_begin(struct guest *g)
+{
+	struct guest_late *l = &g->late;
+	int r;
+
+	if (!engine_has_late(g->move.engine))
+		return 0;
+	r = start_keeper(g);
+	if (r == 0)
+		r = late_pages_new(&l->pages, give_keeper, g);
+	if (r == 0)
+		r = engine_take_late(g->move.engine, l->pages);
+	if (r < 0) {
+		cgroup_kill(g->cgroup, KILL_MS);
+		guest_late_end(g);
+		return r;
+	}
+	guest_io(g, &l->io, late_pages_fd(l->pages), EV_READ);
+	ev_idle_start(g->loop, &l->idle);
+	return 0;
+}
+
+bool guest_late_waits(const struct guest *g)
+{
+	return g->late.pages;
+}
+
+void guest_late_init(struct guest *g)
+{
+	ev_io_init(&g->late.io, on_touch, -1, 0);
+	ev_idle_init(&g->late.idle, on_idle);
+	g->late.io.data = g->late.idle.data = g;
+}

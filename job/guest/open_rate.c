@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A job has mounts of its own, so fanotify marks on them report nobody else's opens. */
+#include "job/guest/open_rate.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <mntent.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/fanotify.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/mount_point.h"
+
+#define HALF_MS 500
+#define READ_MS 50 /* the kernel queues 16384 events */
+
+struct counter {
+	int fan;
+	void *seen; /* a tree of the records that name files */
+	uint32_t fresh;
+};
+
+static void mark_mount(int fan, int root, const char *point)
+{
+	const struct open_how how = {.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
+				     .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS};
+	_cleanup_fd_ int fd = (int)syscall(SYS_openat2, root, point, &how, sizeof(how));
+
+	if (fd >= 0)
+		fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
+}
+
+/* Marks the mounts with the home node's files. mosix-mfs counts its own requests, and each node has
+ * its own /proc and the like.
+ */
+static int mark_mounts(int fan, pid_t init)
+{
+	_cleanup_file_ FILE *mounts = NULL;
+	_cleanup_fd_ int root = -1;
+	const struct mntent *m;
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
+	root = open(path, O_PATH | O_CLOEXEC);
+	snprintf(path, sizeof(path), "/proc/%d/mounts", (int)init);
+	mounts = root < 0 ? NULL : fopen(path, "re");
+	if (!mounts)
+		return -errno;
+	while ((m = getmntent(mounts))) {
+		if (strcmp(m->mnt_type, "fuse.mfs") != 0 &&
+		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_valid(m->mnt_dir)))
+			mark_mount(fan, root, m->mnt_dir);
+	}
+	return 0;
+}
+
+static int by_record(const void *first, const void *second)
+{
+	const struct fanotify_event_info_header *a = first, *b = second;
+
+	return a->len != b->len ? a->len - b->len : memcmp(a, b, a->len);
+}
+
+static void count_file(struct counter *c, const struct fanotify_event_info_header *record)
+{
+	void *copy = tfind(record, &c->seen, by_record) ? NULL : malloc(record->len);
+
+	if (copy && tsearch(memcpy(copy, record, record->len), &c->seen, by_record))
+		c->fresh++;
+	else
+		free(copy);
+}
+
+/* Events follow each other at multiples of four bytes, so their heads are copied. */
+static void count_events(struct counter *c)
+{
+	_Alignas(8) uint8_t events[16384];
+	struct fanotify_event_metadata head;
+	ssize_t n;
+
+	while ((n = read(c->fan, events, sizeof(events))) > 0) {
+		for (size_t at = 0; at < (size_t)n; at += head.event_len) {
+			memcpy(&head, events + at, sizeof(head));
+			if (head.event_len > head.metadata_len)
+				count_file(c, (const void *)(events + at + head.metadata_len));
+		}
+	}
+}
+
+/* Returns the milliseconds that it has taken. */
+static int64_t count_half(struct counter *c)
+{
+	const int64_t begin = clock_ms();
+
+	c->fresh = 0;
+	do {
+		usleep(READ_MS * 1000);
+		count_events(c);
+	} while (clock_ms() - begin < HALF_MS);
+	return clock_ms() - begin;
+}
+
+int open_rate_measure(pid_t init, uint32_t *ret)
+{
+	_cleanup_fd_ int fan = fanotify_init(FAN_REPORT_FID | FAN_NONBLOCK | FAN_CLOEXEC, O_RDONLY);
+	const int r = fan < 0 ? -errno : mark_mounts(fan, init);
+	struct counter c = {.fan = fan};
+	int64_t ms;
+
+	if (r < 0)
+		return r;
+	count_half(&c);
+	ms = count_half(&c);
+	*ret = (uint32_t)(c.fresh * INT64_C(1000) / ms);
+	tdestroy(c.seen, free);
+	return 0;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * After a move that was given up the job's named sockets have two names, until the other copy
+ * cannot take them away any more. A process of its own puts that right: home's files may hang, and
+ * the guest must not.
+ */
+#include "ckpt/state/named_sockets.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "job/guest/guest.h"
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* An unreachable node has given its copy up long before. */
+#define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)
+#define HANG_SECONDS 60
+
+static void reap(struct guest *g)
+{
+	struct guest_sockets *s = &g->sockets;
+
+	guest_close(g, &s->io, &s->pidfd);
+	waitpid(s->pid, NULL, 0);
+	s->pid = 0;
+}
+
+static void on_ended(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	reap(w->data);
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+	struct guest_sockets *s = &g->sockets;
+
+	(void)revents;
+	ev_timer_stop(loop, w);
+	if (!g->init || g->move.id)
+		return;
+	s->pid = fork();
+	if (s->pid == 0) {
+		/* Nobody may wait for the end of what is open here, should home's files hang. */
+		close_range(3, ~0u, 0);
+		signal(SIGALRM, SIG_DFL);
+		alarm(HANG_SECONDS);
+		named_sockets_back(g->init, g->cgroup);
+		_exit(0);
+	}
+	if (s->pid < 0)
+		s->pid = 0;
+	if (!s->pid)
+		return;
+	s->pidfd = (int)syscall(SYS_pidfd_open, s->pid, 0);
+	if (s->pidfd >= 0)
+		guest_io(g, &s->io, s->pidfd, EV_READ);
+}
+
+void guest_sockets_later(struct guest *g)
+{
+	g->sockets.timer.repeat = BACK_SECONDS;
+	ev_timer_again(g->loop, &g->sockets.timer);
+}
+
+void guest_sockets_stop(struct guest *g)
+{
+	ev_timer_stop(g->loop, &g->sockets.timer);
+	if (g->sockets.pid)
+		kill(g->sockets.pid, SIGKILL);
+}
+
+bool guest_sockets_busy(const struct guest *g)
+{
+	return g->sockets.pid;
+}
+
+void guest_sockets_init(struct guest *g)
+{
+	ev_timer_init(&g->sockets.timer, on_timer, 0., 0.);
+	ev_io_init(&g->sockets.io, on_ended, -1, 0);
+	g->sockets.timer.data = g->sockets.io.data = g;
+	g->sockets.pidfd = -1;
+}

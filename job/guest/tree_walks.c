@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Walks through directory trees. Programs that walk (find, rm -r, du, fts(3), Python's rmtree)
+ * compare the device number of a directory with the one that they were told before, and give up if
+ * it is another: and those differ by node. So a job does not move while it walks.
+ *
+ * A walk begins when a directory is looked at (stat), goes on when it is opened, and lasts while
+ * directories are open. What opens one to read it says O_NONBLOCK (opendir(3), fts(3)); what opens
+ * one as a base for paths does not.
+ *
+ * The kernel tells the last system call of a thread only if the thread was stopped when that ended.
+ * A thread that was stopped later, between two calls, may or may not have looked at a directory.
+ */
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/mount_point.h"
+#include "job/guest/guest.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
+#define STOP_TRIES 100
+#define STOP_WAIT_US 100
+
+/* Only in a tree that comes from the home node: those of each node and the job's own are not
+ * expected to stay the same. */
+bool walk_is_open(int fds, const char *name, const char *info, char *path)
+{
+	const char *flags_text = strstr(info, "flags:");
+	unsigned long flags;
+	struct stat st;
+	long long pos;
+	ssize_t n;
+
+	if (fstatat(fds, name, &st, 0) < 0 || !S_ISDIR(st.st_mode) || !flags_text)
+		return false;
+	flags = strtoul(flags_text + strlen("flags:"), NULL, 8);
+	if (flags & O_PATH)
+		return false;
+	if (!(flags & O_NONBLOCK) && sscanf(info, "pos:\t%lld", &pos) == 1 && pos == 0)
+		return false;
+	n = readlinkat(fds, name, path, PATH_MAX - 1);
+	if (n <= 0)
+		return false;
+	path[n] = '\0';
+	return mount_point_valid(path) || !strcmp(path, "/");
+}
+
+/* ------------------------------------------------------------------ the last system call */
+
+/* Where in the process's memory the mode of what it looked at is; 0 if the call is another one. */
+static uint64_t mode_at(long nr, const uint64_t arg[6])
+{
+	switch (nr) {
+#ifdef SYS_stat
+	case SYS_stat:
+	case SYS_lstat:
+#endif
+	case SYS_fstat:
+		return arg[1] + offsetof(struct stat, st_mode);
+	case SYS_newfstatat:
+		return arg[2] + offsetof(struct stat, st_mode);
+	case SYS_statx:
+		return arg[4] + offsetof(struct statx, stx_mode);
+	default:
+		return 0;
+	}
+}
+
+/*
+ * "262 0x3 0x7ffc… …": the system call that a stopped thread comes from; "-1 …": it comes from
+ * none. If the thread was let go and stopped again at once it may not have noticed, and be
+ * "running" for another moment: without a step of the program, but the kernel does not tell before
+ * that is over.
+ */
+static int last_call(int tasks, const char *tid, char **ret)
+{
+	char path[64];
+	int r;
+
+	snprintf(path, sizeof(path), "%.20s/syscall", tid);
+	for (int i = 0; i < STOP_TRIES; i++) {
+		r = file_read_at(tasks, path, SYSCALL_MAX, ret, NULL);
+		if (r < 0 || strncmp(*ret, "running", strlen("running")) != 0)
+			return r;
+		free(*ret);
+		*ret = NULL;
+		usleep(STOP_WAIT_US);
+	}
+	return -EBUSY;
+}
+
+static enum walk_begun thread_begun(int tasks, const char *tid, int mem)
+{
+	_cleanup_free_ char *text = NULL;
+	uint64_t arg[6], at;
+	uint16_t mode; /* the low half, where struct stat has more */
+	long nr;
+	int n, r;
+
+	r = last_call(tasks, tid, &text);
+	if (r < 0)
+		return r == -EBUSY ? WALK_PERHAPS_BEGUN : WALK_NOT_BEGUN;
+	n = sscanf(text, "%ld %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64,
+		   &nr, &arg[0], &arg[1], &arg[2], &arg[3], &arg[4], &arg[5]);
+	if (n > 0 && nr < 0)
+		return WALK_PERHAPS_BEGUN;
+	at = n == 7 ? mode_at(nr, arg) : 0;
+	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
+		return WALK_BEGUN;
+	return WALK_NOT_BEGUN;
+}
+
+enum walk_begun walk_begun(pid_t pid)
+{
+	enum walk_begun one, all = WALK_NOT_BEGUN;
+	_cleanup_dir_ DIR *tasks = NULL;
+	_cleanup_fd_ int mem = -1;
+	const struct dirent *e;
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/mem", pid);
+	mem = open(path, O_RDONLY | O_CLOEXEC);
+	snprintf(path, sizeof(path), "/proc/%d/task", pid);
+	tasks = opendir(path);
+	if (mem < 0 || !tasks)
+		return WALK_NOT_BEGUN;
+	while (all != WALK_BEGUN && (e = readdir(tasks))) {
+		one = e->d_name[0] == '.' ? all : thread_begun(dirfd(tasks), e->d_name, mem);
+		all = one > all ? one : all;
+	}
+	return all;
+}

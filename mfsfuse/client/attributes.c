@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Attributes of files, from a server's answer to what the kernel gets.
+ */
+#include "mfsfuse/client/client.h"
+
+/* Programs read and write in pieces of this size: each read asks the server whether the file is
+ * still the same, so larger ones are better. Database libraries take it as their page size. */
+#define BLKSIZE 65536
+
+/* The upper 16 bits tell nodes and devices apart. File systems do not need them, and
+ * ckpt/state/open_files.h leaves them out. */
+uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino)
+{
+	uint32_t device = dir->flags >> MFS_ATTR_DEVICE_SHIFT;
+
+	return ino ^ (uint64_t)((p->number ^ device * 0x9e3779b1u >> 16) & 0xffff) << 48;
+}
+
+void attr_get(const struct peer *p, struct mfs_in *in, struct mfs_attr *ret)
+{
+	mfs_get_attr(in, ret);
+	ret->ino = attr_ino(p, ret, ret->ino);
+}
+
+void attr_to_stat(const struct mfs_attr *a, struct stat *st)
+{
+	*st = (struct stat){
+		.st_ino = a->ino,
+		.st_mode = a->mode,
+		.st_nlink = a->nlink,
+		.st_uid = a->uid,
+		.st_gid = a->gid,
+		.st_rdev = a->rdev,
+		.st_size = (off_t)a->size,
+		.st_blocks = (blkcnt_t)a->blocks,
+		.st_blksize = BLKSIZE,
+		.st_atim = {.tv_sec = a->atime, .tv_nsec = a->atime_ns},
+		.st_mtim = {.tv_sec = a->mtime, .tv_nsec = a->mtime_ns},
+		.st_ctim = {.tv_sec = a->ctime, .tv_nsec = a->ctime_ns},
+	};
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A table of copies for each inode. */
+#include "mfsfuse/client/cache/page_copies.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "common/user_count.h"
+
+/* Neighbouring words may be changed on two nodes at once, the bytes of one word may not. */
+#define WORD 4u
+/* For one user. Pages without a copy are written whole. */
+#define USER_PAGES_MAX 4096u
+
+/* When every second word has changed. */
+static_assert(PAGE / (2 * WORD) * (WORD + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "it is the largest");
+
+struct page_copy {
+	uint64_t off;
+	uint64_t age;
+	uint32_t uid;
+	UT_hash_handle hh; /* in inode->copies */
+	uint8_t data[PAGE];
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct user_count *users;
+static uint64_t last_age;
+
+static struct page_copy *copy_find(struct inode *i, uint64_t off)
+{
+	struct page_copy *p;
+
+	HASH_FIND(hh, i->copies, &off, sizeof(off), p);
+	return p;
+}
+
+static void copy_free(struct inode *i, struct page_copy *p)
+{
+	HASH_DEL(i->copies, p);
+	user_count_remove(&users, p->uid);
+	free(p);
+}
+
+/* NULL: no memory, or the user has enough of them. */
+static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
+{
+	struct page_copy *p;
+
+	if (!user_count_add(&users, uid, USER_PAGES_MAX))
+		return NULL;
+	p = malloc(sizeof(*p));
+	if (p) {
+		p->off = off;
+		p->uid = uid;
+		HASH_ADD(hh, i->copies, off, sizeof(p->off), p);
+		if (p->hh.tbl)
+			return p;
+		free(p);
+	}
+	user_count_remove(&users, uid);
+	return NULL;
+}
+
+void copies_free(struct inode *i, uint64_t age)
+{
+	struct page_copy *p, *next;
+
+	pthread_mutex_lock(&lock);
+	HASH_ITER (hh, i->copies, p, next) {
+		if (p->age <= age)
+			copy_free(i, p);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+void copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
+		 size_t size)
+{
+	if (!i->locks || off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
+		return;
+	pthread_mutex_lock(&lock);
+	for (size_t at = 0; at < size; at += PAGE) {
+		const size_t there = at >= len ? 0 : len - at < PAGE ? len - at : PAGE;
+		struct page_copy *p = copy_find(i, off + at);
+
+		if (!p)
+			p = copy_new(i, uid, off + at);
+		if (!p)
+			break;
+		p->age = ++last_age;
+		memcpy(p->data, data + at, there);
+		memset(p->data + there, 0, PAGE - there);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+void copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
+{
+	pthread_mutex_lock(&lock);
+	for (size_t at = 0, n; i->copies && at < len; at += n) {
+		const size_t in_page = (off + at) % PAGE;
+		struct page_copy *p = copy_find(i, off + at - in_page);
+
+		n = len - at < PAGE - in_page ? len - at : PAGE - in_page;
+		if (p)
+			memcpy(p->data + in_page, data + at, n);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+uint64_t copies_age(void)
+{
+	uint64_t age;
+
+	pthread_mutex_lock(&lock);
+	age = last_age;
+	pthread_mutex_unlock(&lock);
+	return age;
+}
+
+/* ------------------------------------------------------------------ what was changed */
+
+/* The begin of the run of words, up to @end, that differ from @old (or not). */
+static size_t run_begin(const uint8_t *old, const uint8_t *new, size_t end, bool differ)
+{
+	while (end > 0) {
+		const size_t at = (end - 1) / WORD * WORD;
+
+		if ((memcmp(old + at, new + at, end - at) != 0) != differ)
+			break;
+		end = at;
+	}
+	return end;
+}
+
+static void put_run(struct mfs_out *o, size_t off, const uint8_t *data, size_t len)
+{
+	mfs_put_u32(o, (uint32_t)off);
+	mfs_put_u32(o, (uint32_t)len);
+	mfs_put_bytes(o, data, len);
+}
+
+/* Adds what was changed in the page at @off, and notes it in the copy. */
+static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const uint8_t *data,
+		     size_t len)
+{
+	for (size_t end = run_begin(p->data, data, len, false), begin; end > 0;
+	     end = run_begin(p->data, data, begin, false)) {
+		begin = run_begin(p->data, data, end, true);
+		put_run(o, off + begin, data + begin, end - begin);
+	}
+	memcpy(p->data, data, len);
+}
+
+void copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data, size_t len)
+{
+	pthread_mutex_lock(&lock);
+	for (size_t end = len, begin; end > 0; end = begin) {
+		struct page_copy *p;
+
+		begin = (end - 1) / PAGE * PAGE;
+		p = copy_find(i, off + begin);
+		if (p) {
+			put_page(o, p, begin, data + begin, end - begin);
+			continue;
+		}
+		while (begin > 0 && !copy_find(i, off + begin - PAGE))
+			begin -= PAGE;
+		put_run(o, begin, data + begin, end - begin);
+	}
+	pthread_mutex_unlock(&lock);
+}

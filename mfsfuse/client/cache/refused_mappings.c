@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts the open files of each inode. */
+#include "mfsfuse/client/cache/refused_mappings.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fuse.h>
+#include <mqueue.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/log.h"
+#include "common/system/proc_files.h"
+
+/* What the kernel adds when a file is opened to be executed. */
+#define FMODE_EXEC 0x20
+/* A handle that no struct file has: its lower half is 0. */
+#define PLAIN_REFUSED (1ull << 32)
+/* Milliseconds for which a job that was moved here may still have its files open where it was. */
+#define MOVED_MS 10000
+#define QUESTIONS_MAX 4096 /* that wait for their answer; further ones get none */
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* ------------------------------------------------------------------ the backing file */
+
+static int make_backing(void)
+{
+	struct mq_attr attr = {.mq_maxmsg = 1, .mq_msgsize = 1};
+	struct fuse_backing_map map = {.fd = -1};
+	char name[32];
+	int id;
+
+	snprintf(name, sizeof(name), "/mosix-mfs-%d", (int)getpid());
+	map.fd = mq_open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600, &attr);
+	if (map.fd < 0)
+		return -errno;
+	mq_unlink(name);
+	id = ioctl(fuse_session_fd(cli.se), FUSE_DEV_IOC_BACKING_OPEN, &map);
+	if (id < 0)
+		id = -errno;
+	close(map.fd);
+	return id;
+}
+
+/* Its number, which is the same as long as the mount exists; 0: the kernel cannot do that, or could
+ * not when the file system was mounted. */
+static int32_t backing(void)
+{
+	static bool tried;
+	struct state_head *h = state_head();
+	int id;
+
+	if (h->backing || tried)
+		return h->backing;
+	tried = true;
+	id = make_backing();
+	if (id > 0)
+		h->backing = id;
+	else
+		log_warn("The kernel cannot refuse mappings (%s): programs cannot open a file for "
+			 "reading and writing while another node maps it without locks.",
+			 strerror(-id));
+	return h->backing;
+}
+
+/* ------------------------------------------------------------------ jobs that move here */
+
+/* With the lock. */
+static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
+{
+	const bool extended = c->peer->features & MFS_FEATURE_MAPPERS;
+	const struct inode *i = c->inode;
+
+	if (i->no_maps)
+		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
+	if (i->mappable_rw || (i->moved_here && now <= i->moved_here + MOVED_MS))
+		return MFS_MAP_UNCHECKED;
+	if (!i->mappable && !(c->fi.flags & O_DIRECT) && backing())
+		return MFS_MAP_REFUSABLE;
+	return extended ? MFS_MAP_UNREFUSABLE : MFS_MAP_UNCHECKED;
+}
+
+void maps_ask(struct call *c)
+{
+	struct inode *i = c->inode;
+	const uint64_t now = cli_now_ms();
+	bool moving;
+
+	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)
+		return;
+	if (c->h.op == MFS_OP_CREATE) {
+		c->h.c = MFS_MAP_REFUSABLE;
+		return;
+	}
+	/* criu opens the files of a job that is still there, frozen, at the node that it comes
+	 * from. */
+	moving = request_is_from_criu(c->req);
+	pthread_mutex_lock(&lock);
+	if (moving)
+		i->moved_here = now;
+	c->h.c = choose_check(c, now);
+	pthread_mutex_unlock(&lock);
+}
+
+/* ------------------------------------------------------------------ open files */
+
+/* Such a mapping needs the right to read. */
+static void count_mappable(const struct file *f, int change)
+{
+	const int mode = f->flags & O_ACCMODE;
+
+	if (mode == O_RDONLY || mode == O_RDWR)
+		f->inode->mappable += (unsigned int)change;
+	if (mode == O_RDWR)
+		f->inode->mappable_rw += (unsigned int)change;
+}
+
+static void refuse_maps(struct fuse_file_info *fi)
+{
+	fi->backing_id = state_head()->backing;
+	fi->direct_io = 1;
+	fi->keep_cache = 0;
+}
+
+int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
+{
+	struct inode *i = f->inode;
+	int err = 0;
+
+	pthread_mutex_lock(&lock);
+	/* What cannot be mapped cannot be read directly from the disk either. */
+	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && backing())
+		f->no_maps = true;
+	if (i->no_maps) {
+		f->no_maps = true;
+		err = fi->flags & FMODE_EXEC ? ETXTBSY : fi->flags & O_DIRECT ? EINVAL : 0;
+	}
+	f->counted = true;
+	f->rec->no_maps = f->no_maps;
+	if (f->no_maps) {
+		i->no_maps++;
+		refuse_maps(fi);
+	} else {
+		count_mappable(f, 1);
+	}
+	pthread_mutex_unlock(&lock);
+	return err;
+}
+
+void maps_open_again(const struct file *f, struct fuse_file_info *fi)
+{
+	if (f->no_maps)
+		refuse_maps(fi);
+}
+
+bool maps_are_refused(const struct inode *i)
+{
+	bool refused;
+
+	pthread_mutex_lock(&lock);
+	refused = i->no_maps;
+	pthread_mutex_unlock(&lock);
+	return refused;
+}
+
+void maps_close(struct file *f)
+{
+	if (!f->counted)
+		return;
+	pthread_mutex_lock(&lock);
+	if (f->no_maps)
+		f->inode->no_maps--;
+	else
+		count_mappable(f, -1);
+	f->counted = false;
+	pthread_mutex_unlock(&lock);
+}
+
+void maps_restore(struct file *f)
+{
+	f->no_maps = f->rec->no_maps;
+	f->counted = true;
+	if (f->no_maps)
+		f->inode->no_maps++;
+	else
+		count_mappable(f, 1);
+}
+
+/* ------------------------------------------------------------------ without a struct file */
+
+void maps_open_plain(fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+
+	/* Past the pages: otherwise nothing could be refused meanwhile. */
+	fi->fh = 0;
+	fi->direct_io = 1;
+	fi->keep_cache = 1;
+	pthread_mutex_lock(&lock);
+	if (i && i->no_maps) {
+		i->no_maps++;
+		fi->fh = PLAIN_REFUSED;
+		refuse_maps(fi);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
+{
+	_cleanup_inode_ struct inode *i = fi->fh == PLAIN_REFUSED ? inode_get(ino) : NULL;
+
+	if (!i)
+		return;
+	pthread_mutex_lock(&lock);
+	i->no_maps--;
+	pthread_mutex_unlock(&lock);
+}
+
+/* ------------------------------------------------------------------ the server's question */
+
+struct question {
+	struct task task;
+	struct peer *peer;
+	struct mfs_hdr h;
+};
+
+static atomic_uint question_count;
+
+/* Our inode numbers include the node's number, so they tell files of different mounts apart. */
+static int match_mapping(void *arg, const struct proc_file *file)
+{
+	const struct mfs_attr *attr = arg;
+
+	return file->mapped && file->writable && major(file->dev) == 0 && file->ino == attr->ino;
+}
+
+static bool is_mapped_here(struct inode *i)
+{
+	struct mfs_attr attr = inode_attr(i);
+	bool possible;
+
+	pthread_mutex_lock(&lock);
+	possible = i->mappable_rw;
+	pthread_mutex_unlock(&lock);
+	return possible && proc_files_of_others(match_mapping, &attr) > 0;
+}
+
+static void answer_question(struct task *task)
+{
+	_cleanup_free_ struct question *q = (struct question *)task;
+	_cleanup_inode_ struct inode *i = inode_find(q->peer, &q->h.node);
+
+	q->h.op = MFS_OP_MAPPED;
+	q->h.b = i && is_mapped_here(i);
+	peer_tell(q->peer, &q->h);
+	question_count--;
+}
+
+void maps_take_question(struct peer *p, const struct mfs_hdr *h)
+{
+	struct question *q = question_count < QUESTIONS_MAX ? malloc(sizeof(*q)) : NULL;
+
+	if (!q)
+		return;
+	question_count++;
+	*q = (struct question){.task.run = answer_question, .peer = p, .h = *h};
+	peer_work(p, TASK_MAPPED, &q->task);
+}
+
+void maps_start(void)
+{
+	peers_set_threads(TASK_MAPPED, 1);
+}

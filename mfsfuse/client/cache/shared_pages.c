@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writing pages back, and having the kernel drop them. */
+#include "mfsfuse/client/cache/shared_pages.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include <utlist.h>
+
+#include "common/log.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/page_copies.h"
+
+#define PATCH_PAGES 64u
+#define THREADS 8
+
+static_assert(PATCH_PAGES * COPIES_PATCH_MAX <= MFS_DATA_MAX, "a patch fits into a request");
+
+/* Of what inodes say about their pages. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+void pages_expect(struct inode *i)
+{
+	atomic_store(&i->has_pages, true);
+}
+
+/* ------------------------------------------------------------------ writing back */
+
+/* One request of the kernel's, in several to the server. */
+struct write_back {
+	fuse_req_t req;
+	size_t len;
+	atomic_uint left;
+	atomic_int err;
+};
+
+static void write_back_end(struct write_back *w, int err)
+{
+	if (err)
+		atomic_store(&w->err, err);
+	if (atomic_fetch_sub(&w->left, 1) != 1)
+		return;
+	err = atomic_load(&w->err);
+	if (err)
+		fuse_reply_err(w->req, err);
+	else
+		fuse_reply_write(w->req, w->len);
+	free(w);
+}
+
+static void done_patch(struct call *c, struct result *r)
+{
+	inode_changed(c->inode);
+	write_back_end((struct write_back *)(uintptr_t)c->off, r->err);
+}
+
+/* The changed words from @off on. NULL: no memory. */
+static struct call *make_patch(struct write_back *w, struct file *f, uint64_t off,
+			       const uint8_t *data, size_t len)
+{
+	const size_t pages = (len + PAGE - 1) / PAGE;
+	struct call *c = call_new(NULL, MFS_OP_PATCH, f->inode, pages * COPIES_PATCH_MAX);
+
+	if (!c)
+		return NULL;
+	call_set_file(c, f);
+	c->off = (uint64_t)(uintptr_t)w;
+	c->h.a = off;
+	copies_patch(&c->out, f->inode, off, data, len);
+	return c;
+}
+
+/* Dropping pages waits for requests of the kernel that the threads of FUSE answer. Sending the
+ * first page lets it go on, and has threads of its own. */
+void pages_start(void)
+{
+	peers_set_threads(TASK_PAGES, THREADS);
+	peers_set_threads(TASK_FIRST_PAGES, THREADS);
+}
+
+/* ------------------------------------------------------------------ the first page */
+
+/*
+ * Who shares memory puts what makes the rest valid at the beginning, as SQLite does. While one
+ * process writes, another one's lock may have the kernel write the pages back. The first page is
+ * taken before the others then, and sent after them: the server never has a beginning that is ahead
+ * of the rest.
+ */
+struct first_page {
+	struct task t;
+	struct inode *inode;
+	uint64_t end;
+	struct call *patch;
+};
+
+static void send_first_page(struct task *t)
+{
+	struct first_page *f = (struct first_page *)(void *)t;
+
+	fuse_lowlevel_notify_inval_inode(cli.se, f->inode->id, (off_t)f->end, 0);
+	call_send(f->patch, done_patch);
+	inode_put(f->inode);
+	free(f);
+}
+
+/* False: it can be sent at once. */
+static bool keep_first_page(struct inode *i, uint64_t off, size_t len, struct call *patch)
+{
+	struct first_page *f = NULL;
+	bool wanted;
+
+	pthread_mutex_lock(&lock);
+	wanted = off == 0 && i->first_page_waits;
+	i->first_page_waits = i->first_page_waits && !wanted;
+	pthread_mutex_unlock(&lock);
+	if (wanted)
+		f = malloc(sizeof(*f));
+	if (!f)
+		return false;
+	inode_ref(i);
+	*f = (struct first_page){
+		.t = {.run = send_first_page},
+		.inode = i,
+		.end = (len + PAGE - 1) / PAGE * PAGE,
+		.patch = patch,
+	};
+	peer_work(i->peer, TASK_FIRST_PAGES, &f->t);
+	return true;
+}
+
+bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_t *data, size_t len)
+{
+	const size_t step = PATCH_PAGES * PAGE;
+	struct write_back *w;
+
+	if (off % PAGE || !(f->peer->features & MFS_FEATURE_PATCH))
+		return false;
+	w = malloc(sizeof(*w));
+	if (!w)
+		return false;
+	*w = (struct write_back){.req = req, .len = len, .left = 1};
+	for (size_t at = 0; at < len; at += step) {
+		const size_t n = len - at < step ? len - at : step;
+		struct call *c = make_patch(w, f, off + at, data + at, n);
+
+		atomic_fetch_add(&w->left, 1);
+		if (!c)
+			write_back_end(w, ENOMEM);
+		else if (!keep_first_page(f->inode, off + at, n, c))
+			call_send(c, done_patch);
+	}
+	write_back_end(w, 0);
+	return true;
+}
+
+/* ------------------------------------------------------------------ dropping */
+
+struct drop {
+	struct task t;
+	struct inode *inode;
+	void (*then)(void *arg);
+	void *arg;
+};
+
+/* One at a time of each inode: the others wait there, and keep no thread. */
+static void add_drop(struct inode *i, struct drop *d)
+{
+	bool now;
+
+	pthread_mutex_lock(&lock);
+	now = !i->dropping;
+	i->dropping = true;
+	if (!now)
+		DL_APPEND(i->next_drops, &d->t);
+	pthread_mutex_unlock(&lock);
+	if (now)
+		peer_work(i->peer, TASK_PAGES, &d->t);
+}
+
+static void begin_drop(struct inode *i)
+{
+	pthread_mutex_lock(&lock);
+	i->first_page_waits = true;
+	atomic_store(&i->has_pages, false);
+	pthread_mutex_unlock(&lock);
+}
+
+static void end_drop(struct inode *i)
+{
+	struct task *next;
+
+	pthread_mutex_lock(&lock);
+	i->drops--;
+	next = i->next_drops;
+	if (next)
+		DL_DELETE(i->next_drops, next);
+	i->dropping = next;
+	pthread_mutex_unlock(&lock);
+	if (next)
+		peer_work(i->peer, TASK_PAGES, next);
+}
+
+/* The kernel has written back what was changed when its notifications return. */
+static void drop_pages(struct task *t)
+{
+	struct drop *d = (struct drop *)(void *)t;
+	struct inode *i = d->inode;
+	uint64_t age;
+
+	begin_drop(i);
+	age = copies_age();
+	fuse_lowlevel_notify_inval_inode(cli.se, i->id, 0, PAGE);
+	pthread_mutex_lock(&lock);
+	i->first_page_waits = false;
+	pthread_mutex_unlock(&lock);
+	fuse_lowlevel_notify_inval_inode(cli.se, i->id, PAGE, 0);
+	copies_free(i, age);
+	end_drop(i);
+	d->then(d->arg);
+	inode_put(i);
+	free(d);
+}
+
+/* True: some may be there, or are just being dropped. */
+static bool has_pages(struct inode *i)
+{
+	bool has;
+
+	pthread_mutex_lock(&lock);
+	has = i->drops || atomic_load(&i->has_pages);
+	i->drops += has;
+	pthread_mutex_unlock(&lock);
+	return has;
+}
+
+void pages_drop(struct inode *i, void (*then)(void *arg), void *arg)
+{
+	struct drop *d;
+
+	/* The server recalls files that are delegated before anybody can change them. */
+	if (deleg_holds(i, NULL, NULL) || !has_pages(i)) {
+		then(arg);
+		return;
+	}
+	d = malloc(sizeof(*d));
+	if (!d) {
+		log_err("no memory: a lock does not bring what other nodes have written");
+		pthread_mutex_lock(&lock);
+		i->drops--;
+		pthread_mutex_unlock(&lock);
+		then(arg);
+		return;
+	}
+	inode_ref(i);
+	*d = (struct drop){.t = {.run = drop_pages}, .inode = i, .then = then, .arg = arg};
+	add_drop(i, d);
+}

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The client sends a write before it answers it, so its answer to a recall follows the write. */
+#include "mfsfuse/client/cache/write_behind.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/log.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/job_usage.h"
+
+/* A program that pauses for longer gains nothing, and others see its writes at once. */
+#define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
+/* A recall waits for the whole window, so the link must carry that in a small part of its time. */
+#define QUICK_MS 200u
+#define WINDOW_LEAST ((size_t)256 << 10)
+#define WINDOW_MOST ((size_t)8 << 20)
+#define WINDOW_COUNT (STATE_WRITES_MAX / 2)
+
+static atomic_uint_fast64_t last_id;
+
+/* With the peer's lock, as is the next one. */
+static bool has_right(const struct file *f)
+{
+	const struct behind_right *right = &f->inode->behind;
+
+	return f->peer->deleg_on && right->life == f->peer->deleg_life + 1 && right->file == f->id;
+}
+
+static void take_right(struct file *f, const struct result *r)
+{
+	struct behind_right *right = &f->inode->behind;
+
+	if (deleg_granted(r, f->inode, MFS_GRANT_WRITES)) {
+		right->life = f->peer->deleg_life + 1;
+		right->file = f->id;
+	} else if (right->file == f->id) {
+		right->life = 0;
+	}
+}
+
+void behind_ask(struct call *c, int flags)
+{
+	if (c->peer->features & MFS_FEATURE_BEHIND && !(flags & (O_SYNC | O_DSYNC | O_DIRECT)))
+		c->h.flags |= MFS_FLAG_WANTS_WRITES;
+}
+
+void behind_take(struct file *f, const struct result *r)
+{
+	pthread_mutex_lock(&f->peer->lock);
+	take_right(f, r);
+	f->wrote_ms = cli_now_ms();
+	pthread_mutex_unlock(&f->peer->lock);
+}
+
+/* ------------------------------------------------------------------ errors */
+
+int behind_error(struct file *f)
+{
+	int err;
+
+	pthread_mutex_lock(&f->peer->lock);
+	err = f->rec->write_error;
+	pthread_mutex_unlock(&f->peer->lock);
+	return err;
+}
+
+int behind_take_error(struct file *f)
+{
+	int err;
+
+	pthread_mutex_lock(&f->peer->lock);
+	err = f->rec->write_error;
+	f->rec->write_error = 0;
+	if (err)
+		f->inode->behind.failed = false;
+	pthread_mutex_unlock(&f->peer->lock);
+	return err;
+}
+
+void behind_close(struct file *f)
+{
+	if (f->rec)
+		behind_take_error(f);
+}
+
+/* ------------------------------------------------------------------ writes */
+
+bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
+{
+	bool known = false;
+	int err;
+
+	if (request_is_resent()) {
+		pthread_mutex_lock(&f->peer->lock);
+		known = call_find(f->peer, request_number());
+		pthread_mutex_unlock(&f->peer->lock);
+	}
+	err = known ? 0 : behind_take_error(f);
+	if (known)
+		fuse_reply_write(req, size);
+	else if (err)
+		fuse_reply_err(req, err);
+	return known || err;
+}
+
+/* With the peer's lock. */
+static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
+{
+	struct behind_window *w = &c->peer->behind;
+
+	c->rec = rec;
+	c->must_arrive = true;
+	w->count++;
+	w->bytes += c->size;
+	if (f)
+		f->last_behind = c->h.xid;
+}
+
+/* Takes the kernel's request from a call that still waits for the server, or returns NULL. With the
+ * peer's lock. */
+static fuse_req_t take_request(struct peer *p, uint64_t xid)
+{
+	struct behind_window *w = &p->behind;
+	struct call *c = call_find(p, xid);
+	struct write_rec *rec;
+
+	if (!c || !c->req || !has_right(c->file) || w->count == WINDOW_COUNT ||
+	    w->bytes + c->size > MAX(w->bytes_max, WINDOW_LEAST))
+		return NULL;
+	rec = state_take(STATE_WRITES);
+	if (!rec)
+		return NULL;
+	memcpy(rec->frame, c->msg, c->len);
+	rec->inode = c->inode->id;
+	atomic_signal_fence(memory_order_release);
+	rec->id = ++last_id;
+	enter_window(c, rec, c->file);
+	c->file->wrote_ms = cli_now_ms();
+	w->total++;
+	return steal_ptr(c->req);
+}
+
+/* Chooses the flags of the call. True: it may be answered early. */
+static bool choose_flags(struct call *c, int flags)
+{
+	const uint64_t burst_ms = BURST_MS;
+	bool burst, right;
+
+	pthread_mutex_lock(&c->peer->lock);
+	burst = cli_now_ms() <= c->file->wrote_ms + burst_ms;
+	right = has_right(c->file);
+	pthread_mutex_unlock(&c->peer->lock);
+	if (burst || right)
+		behind_ask(c, flags);
+	if (burst && right && c->h.flags & MFS_FLAG_WANTS_WRITES)
+		c->h.flags |= MFS_FLAG_BEHIND;
+	return c->h.flags & MFS_FLAG_BEHIND;
+}
+
+void behind_write(struct call *c, int flags, call_fn *done)
+{
+	const bool early = choose_flags(c, flags);
+	const uint64_t xid = c->h.xid;
+	const size_t size = c->size;
+	const pid_t pid = c->pid;
+	struct peer *p = c->peer;
+	fuse_req_t req;
+
+	local_call(c, done);
+	if (!early)
+		return;
+	pthread_mutex_lock(&p->lock);
+	req = take_request(p, xid);
+	pthread_mutex_unlock(&p->lock);
+	if (!req)
+		return;
+	FAIL_POINT("mfs/behind");
+	fuse_reply_write(req, size);
+	usage_count(pid, p, 0, size);
+}
+
+static void adapt_window(struct behind_window *w, const struct call *c)
+{
+	if (cli_now_ms() - c->start > QUICK_MS)
+		w->bytes_max /= 2;
+	else
+		w->bytes_max = MIN(w->bytes_max + c->size, WINDOW_MOST);
+}
+
+/* With the peer's lock. @f: NULL if it is closed. */
+static void leave_window(struct call *c, struct file *f, int err)
+{
+	struct behind_window *w = &c->peer->behind;
+
+	if (err && f && !f->rec->write_error) {
+		f->rec->write_error = (uint16_t)err;
+		f->inode->behind.failed = true;
+	}
+	if (f && f->last_behind == c->h.xid)
+		f->last_behind = 0;
+	w->count--;
+	w->bytes -= c->size;
+	state_put(STATE_WRITES, steal_ptr(c->rec));
+}
+
+void behind_written(struct call *c, const struct result *r)
+{
+	const int err = r->err ? r->err : r->h->a < c->size ? ENOSPC : 0;
+	struct peer *p = c->peer;
+	struct file *f;
+
+	if (c->rec && err)
+		log_warn("Node %u has failed a write of user %u that was already answered: %s",
+			 p->number, c->h.uid, strerror(err));
+	pthread_mutex_lock(&p->lock);
+	f = file_find(p, c->h.file);
+	if (f)
+		take_right(f, r);
+	if (f && c->req)
+		f->wrote_ms = cli_now_ms();
+	adapt_window(&p->behind, c);
+	if (c->rec)
+		leave_window(c, f, err);
+	pthread_mutex_unlock(&p->lock);
+	if (c->then)
+		call_unpark(p, c->then, EALREADY);
+}
+
+/* ------------------------------------------------------------------ closing */
+
+static void done_flush(struct call *c, struct result *r)
+{
+	if (c->req && (!r->err || r->err == EALREADY))
+		r->err = behind_error(c->file);
+	done_err(c, r);
+}
+
+/* The call waits, unsent, for the last write. If another one does that already, it goes to the
+ * server, which answers it behind the writes. */
+void behind_flush(fuse_req_t req, struct file *f)
+{
+	struct peer *p = f->peer;
+	struct call *c, *write;
+	uint64_t last, xid;
+	bool waits;
+
+	pthread_mutex_lock(&p->lock);
+	last = f->last_behind;
+	pthread_mutex_unlock(&p->lock);
+	if (!last) {
+		fuse_reply_err(req, behind_error(f));
+		return;
+	}
+	c = call_new(req, MFS_OP_FLUSH, f->inode, 0);
+	if (!c)
+		return;
+	call_set_file(c, f);
+	xid = call_park(c, done_flush);
+	pthread_mutex_lock(&p->lock);
+	write = call_find(p, last);
+	waits = write && !write->then;
+	if (waits)
+		write->then = xid;
+	pthread_mutex_unlock(&p->lock);
+	if (!waits)
+		call_unpark(p, xid, 0);
+}
+
+/* ------------------------------------------------------------------ after a restart */
+
+static void done_restored(struct call *c, struct result *r)
+{
+	behind_written(c, r);
+}
+
+static void restore_write(struct write_rec *rec)
+{
+	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
+	struct call *c = NULL;
+	struct mfs_hdr h;
+
+	if (i && i->peer && mfs_hdr_unpack(rec->frame, &h) == 0 && h.len <= MFS_DATA_MAX)
+		c = call_new(NULL, MFS_OP_WRITE, i, h.len);
+	if (!c) {
+		log_err("Cannot repeat a write that an earlier process has answered");
+		state_put(STATE_WRITES, rec);
+		return;
+	}
+	c->h = h;
+	c->h.flags |= MFS_FLAG_REPLAY;
+	c->sent_once = true;
+	c->size = h.len;
+	mfs_put_bytes(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
+	pthread_mutex_lock(&c->peer->lock);
+	enter_window(c, rec, file_find(c->peer, h.file));
+	pthread_mutex_unlock(&c->peer->lock);
+	call_send(c, done_restored);
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const struct write_rec *const *x = a, *const *y = b;
+
+	return (*x)->id<(*y)->id ? -1 : (*x)->id>(*y)->id;
+}
+
+void behind_restore(void)
+{
+	struct write_rec *list[STATE_WRITES_MAX] = {NULL}, *rec;
+	size_t count = 0;
+
+	for (uint64_t n = 0; (rec = state_at(STATE_WRITES, n)); n++) {
+		if (rec->id)
+			list[count++] = rec;
+	}
+	qsort(list, count, sizeof(*list), by_id);
+	last_id = count ? list[count - 1]->id : 0;
+	for (size_t n = 0; n < count; n++)
+		restore_write(list[n]);
+}

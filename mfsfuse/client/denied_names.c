@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Each inode has a list of those who may not use it, nearly always empty. */
+#include "mfsfuse/client/denied_names.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/user_count.h"
+
+#define USER_MAX 100000u
+#define DEPTH_MAX 200 /* directories that were moved may form a circle */
+
+struct denied {
+	struct denied *prev, *next;           /* of the inode */
+	struct denied *late_prev, *late_next; /* if the server has to be asked (EHOSTUNREACH) */
+	struct inode *inode;
+	struct denied_rec *rec;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct user_count *users;
+static struct denied *late;
+static atomic_uint count;
+
+static struct denied *find(uint32_t uid, const struct inode *i)
+{
+	struct denied *d;
+
+	DL_FOREACH (i->denied, d) {
+		if (d->rec->uid == uid)
+			return d;
+	}
+	return NULL;
+}
+
+static void set_error(struct denied *d, int err)
+{
+	if (d->rec->err == EHOSTUNREACH)
+		DL_DELETE2(late, d, late_prev, late_next);
+	d->rec->err = err;
+	if (err == EHOSTUNREACH)
+		DL_APPEND2(late, d, late_prev, late_next);
+}
+
+static void drop(struct inode *i, struct denied *d)
+{
+	set_error(d, 0);
+	DL_DELETE(i->denied, d);
+	user_count_remove(&users, d->rec->uid);
+	state_put(STATE_DENIED, d->rec);
+	free(d);
+	atomic_fetch_sub(&count, 1);
+}
+
+/* Takes the record. */
+static bool insert(struct inode *i, struct denied_rec *rec)
+{
+	struct denied *d = malloc(sizeof(*d));
+	const int err = rec->err;
+
+	if (!d || !user_count_add(&users, rec->uid, USER_MAX)) {
+		state_put(STATE_DENIED, rec);
+		free(d);
+		return false;
+	}
+	d->rec = rec;
+	d->inode = i;
+	DL_APPEND(i->denied, d);
+	rec->err = 0;
+	set_error(d, err);
+	atomic_fetch_add(&count, 1);
+	return true;
+}
+
+static bool add(const struct fuse_ctx *user, struct inode *i, int err)
+{
+	struct denied_rec *rec = state_take(STATE_DENIED);
+
+	if (!rec)
+		return false;
+	rec->inode = i->id;
+	rec->uid = user->uid;
+	rec->gid = user->gid;
+	rec->err = err;
+	rec->id = 1;
+	return insert(i, rec);
+}
+
+bool denied_add(const struct fuse_ctx *user, struct inode *i, int err)
+{
+	struct denied *old;
+	bool there = true;
+
+	pthread_mutex_lock(&lock);
+	old = find(user->uid, i);
+	if (old)
+		set_error(old, err);
+	else
+		there = add(user, i, err);
+	pthread_mutex_unlock(&lock);
+	return there;
+}
+
+void denied_remove(uint32_t uid, struct inode *i)
+{
+	struct denied *d;
+
+	if (!atomic_load(&count))
+		return;
+	pthread_mutex_lock(&lock);
+	d = find(uid, i);
+	if (d)
+		drop(i, d);
+	pthread_mutex_unlock(&lock);
+}
+
+void denied_forget(struct inode *i)
+{
+	if (!atomic_load(&count))
+		return;
+	pthread_mutex_lock(&lock);
+	while (i->denied)
+		drop(i, i->denied);
+	pthread_mutex_unlock(&lock);
+}
+
+bool denied_any(const struct inode *i)
+{
+	bool any;
+
+	if (!atomic_load(&count))
+		return false;
+	pthread_mutex_lock(&lock);
+	any = i->denied;
+	pthread_mutex_unlock(&lock);
+	return any;
+}
+
+static int own_error(uint32_t uid, const struct inode *i)
+{
+	const struct denied *d;
+	int err;
+
+	pthread_mutex_lock(&lock);
+	d = find(uid, i);
+	err = d ? d->rec->err : 0;
+	pthread_mutex_unlock(&lock);
+	return err;
+}
+
+/* The kernel steps from a directory to what it knows there without asking: what is below an inode
+ * that is denied is denied, too. */
+int denied_error(fuse_req_t req, struct inode *i)
+{
+	const uint32_t uid = fuse_req_ctx(req)->uid;
+	struct inode *parent;
+	int err = 0;
+
+	if (!atomic_load(&count))
+		return 0;
+	inode_ref(i);
+	for (int depth = 0; i && !err && depth < DEPTH_MAX; depth++) {
+		err = own_error(uid, i);
+		parent = inode_parent(i);
+		inode_put(i);
+		i = parent;
+	}
+	inode_put(i);
+	return err;
+}
+
+bool denied_answer(fuse_req_t req, fuse_ino_t ino)
+{
+	_cleanup_inode_ struct inode *i = NULL;
+	int err;
+
+	if (!atomic_load(&count))
+		return false;
+	i = inode_get(ino);
+	err = i ? denied_error(req, i) : 0;
+	if (err)
+		fuse_reply_err(req, err);
+	return err;
+}
+
+/* ------------------------------------------------------------------ asking late */
+
+/* Takes the server's answer about the name under which the inode was found last. */
+static void done_late(struct call *c, struct result *r)
+{
+	struct mfs_attr a;
+	struct denied *d;
+
+	if (r->err == EHOSTUNREACH)
+		return;
+	if (r->err == 0)
+		attr_get(c->peer, &r->in, &a);
+	if (r->err == 0 && !r->in.bad && mfs_fh_equal(&a.fh, &c->inode->fh)) {
+		denied_remove(c->h.uid, c->inode);
+		return;
+	}
+	pthread_mutex_lock(&lock);
+	d = find(c->h.uid, c->inode);
+	if (d)
+		set_error(d, EACCES);
+	pthread_mutex_unlock(&lock);
+}
+
+static void ask_late(struct inode *i, uint32_t uid, uint32_t gid)
+{
+	_cleanup_inode_ struct inode *dir = NULL;
+	char name[MFS_NAME_MAX + 1];
+	struct call *c = NULL;
+
+	dir = inode_place(i, name);
+	if (dir && dir->peer == i->peer)
+		c = call_new_plain(i->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
+	if (!c)
+		return;
+	inode_ref(i);
+	c->inode = i;
+	c->h.uid = uid;
+	c->h.gid = gid;
+	mfs_put_bytes(&c->out, name, strlen(name));
+	call_send(c, done_late);
+}
+
+/* The next one of @p. Until the answer is there it is refused. */
+static bool next_late(const struct peer *p, struct denied_rec *ret)
+{
+	struct denied *d;
+
+	pthread_mutex_lock(&lock);
+	DL_FOREACH2(late, d, late_next)
+	{
+		if (d->inode->peer == p)
+			break;
+	}
+	if (d) {
+		*ret = *d->rec;
+		set_error(d, EACCES);
+	}
+	pthread_mutex_unlock(&lock);
+	return d;
+}
+
+void denied_up(struct peer *p)
+{
+	struct denied_rec rec;
+
+	while (next_late(p, &rec)) {
+		_cleanup_inode_ struct inode *i = inode_get(rec.inode);
+
+		if (i)
+			ask_late(i, rec.uid, rec.gid);
+	}
+}
+
+/* ------------------------------------------------------------------ after a restart */
+
+static int restore_result;
+
+static void restore(void *data)
+{
+	struct denied_rec *rec = data;
+	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
+
+	if (!i || !i->peer)
+		state_put(STATE_DENIED, rec);
+	else if (!insert(i, rec))
+		restore_result = -ENOMEM;
+}
+
+int denied_restore(void)
+{
+	state_each(STATE_DENIED, restore);
+	return restore_result;
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes changes so that the kernel tells those who wait for them. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "mfsfuse/client/inotify/helper.h"
+
+#define HANDLE_FUSE 0x81
+
+/* For mosix-mfs, which knows what to do by it. */
+static void become(uint32_t flags)
+{
+	setfsuid(REPLAY_UID | flags);
+}
+
+static int open_inode(int mount, uint64_t inode)
+{
+	union {
+		struct file_handle fh;
+		char room[sizeof(struct file_handle) + 12];
+	} u = {.fh = {.handle_bytes = 12, .handle_type = HANDLE_FUSE}};
+	const uint32_t words[3] = {(uint32_t)(inode >> 32), (uint32_t)inode, 1};
+
+	memcpy(u.fh.f_handle, words, sizeof(words));
+	return open_by_handle_at(mount, &u.fh, O_PATH | O_CLOEXEC);
+}
+
+/* ------------------------------------------------------------------ names */
+
+static void make(int dir, const char *name, bool is_dir)
+{
+	static const mode_t types[] = {S_IFREG, S_IFIFO, S_IFSOCK};
+
+	if (is_dir) {
+		(void)mkdirat(dir, name, 0700);
+		return;
+	}
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++) {
+		if (mknodat(dir, name, types[i] | 0600, 0) == 0 || errno != ENOTSUP)
+			return;
+	}
+	(void)!symlinkat("-", dir, name);
+}
+
+static int open_elsewhere(int mount)
+{
+	return openat(mount, REPLAY_ELSEWHERE, O_PATH | O_CLOEXEC);
+}
+
+static void change_name(int mount, int dir, const struct change *c)
+{
+	_cleanup_fd_ int other = -1;
+	const bool is_dir = c->mask & IN_ISDIR;
+	const uint32_t flags = REPLAY_NAMES | (is_dir ? REPLAY_DIR : 0);
+
+	if (c->new_inode) {
+		other = open_inode(mount, c->new_inode);
+		become(flags);
+		(void)renameat(dir, c->name, other, c->new_name);
+	} else if (c->mask & IN_MOVED_FROM) {
+		become(flags | REPLAY_GONE | REPLAY_UNKNOWN);
+		other = open_elsewhere(mount);
+		(void)renameat(dir, c->name, other, REPLAY_SOMETHING);
+	} else if (c->mask & IN_MOVED_TO) {
+		become(flags | REPLAY_UNKNOWN);
+		other = open_elsewhere(mount);
+		(void)renameat(other, REPLAY_SOMETHING, dir, c->name);
+	} else if (c->mask & IN_CREATE) {
+		become(flags);
+		make(dir, c->name, is_dir);
+	}
+}
+
+static void remove_name(int dir, const struct change *c)
+{
+	const bool is_dir = c->mask & IN_ISDIR;
+
+	become(REPLAY_NAMES | REPLAY_GONE | (is_dir ? REPLAY_DIR : 0));
+	(void)unlinkat(dir, c->name, is_dir ? AT_REMOVEDIR : 0);
+}
+
+/* For those who watch the thing itself. The name of a directory stays: it has only one. */
+static void change_self(int mount, const struct change *c)
+{
+	const bool is_dir = c->mask & IN_ISDIR;
+	_cleanup_fd_ int other = -1;
+	char name[32];
+
+	snprintf(name, sizeof(name), "%" PRIx64, c->inode);
+	become(REPLAY_NAMES | (is_dir ? REPLAY_DIR : 0));
+	other = open_elsewhere(mount);
+	if (c->mask & IN_DELETE_SELF)
+		(void)unlinkat(other, name, is_dir ? AT_REMOVEDIR : 0);
+	else if (!is_dir)
+		(void)renameat(other, name, other, REPLAY_SOMETHING);
+}
+
+/* ------------------------------------------------------------------ contents */
+
+static void close_written(int fd)
+{
+	_cleanup_fd_ int written = -1;
+	char path[32];
+	struct stat st;
+
+	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+		return;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	written = open(path, O_WRONLY | O_CLOEXEC);
+}
+
+static void change_file(int dir, const struct change *c)
+{
+	static const struct timespec modified[2] = {{.tv_nsec = UTIME_OMIT},
+						    {.tv_nsec = UTIME_NOW}};
+	/* What is mounted there is something else. */
+	const struct open_how how = {
+		.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
+		.resolve = RESOLVE_NO_XDEV,
+	};
+	_cleanup_fd_ int child = -1;
+	int fd = dir;
+
+	become(0);
+	if (*c->name) {
+		child = (int)syscall(SYS_openat2, dir, c->name, &how, sizeof(how));
+		fd = child;
+	}
+	if (fd < 0)
+		return;
+	if (c->mask & IN_MODIFY)
+		(void)utimensat(fd, "", modified, AT_EMPTY_PATH);
+	/* Both times: a change of attributes. */
+	if (c->mask & IN_ATTRIB)
+		(void)utimensat(fd, "", NULL, AT_EMPTY_PATH);
+	if (c->mask & IN_CLOSE_WRITE)
+		close_written(fd);
+}
+
+void inotify_replay(const char *mountpoint, const struct change *c)
+{
+	_cleanup_fd_ int mount = open(mountpoint, O_RDONLY | O_DIRECTORY | O_CLOEXEC), dir = -1;
+
+	dir = open_inode(mount, c->inode);
+	if (dir < 0)
+		return;
+	if (*c->name)
+		change_name(mount, dir, c);
+	if (c->mask & (IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE))
+		change_file(dir, c);
+	if (*c->name && c->mask & IN_DELETE)
+		remove_name(dir, c);
+	if (c->mask & (IN_DELETE_SELF | IN_MOVE_SELF))
+		change_self(mount, c);
+	setfsuid(0);
+}

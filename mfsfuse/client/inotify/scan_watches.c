@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Who watches what: inotify(7) shows it in /proc/PID/fdinfo. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+#include "common/user_count.h"
+#include "mfsfuse/client/inotify/helper.h"
+#include "mfsfuse/client/job_groups.h"
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#define PROCESSES_MAX 4096 /* of one job */
+#define USER_ROWS_MAX 10000u
+#define FDINFO_MAX (4 << 20)
+#define HANDLE_FUSE 0x81 /* number of the inode in two halves, generation */
+/* A program that is younger may have been moved here just now, after such a pause. */
+#define YOUNG_SECONDS 60u
+#define PAUSE_SECONDS 5u
+
+struct row {
+	struct row_key {
+		uint64_t inode;
+		uint32_t uid;
+		uint32_t pad;
+	} key;
+	struct watcher w;
+	uint32_t mask; /* in this look */
+	UT_hash_handle hh;
+};
+
+static struct row *rows;
+static struct user_count *users;
+static unsigned int kernel_dev; /* of the mount, as the kernel writes it */
+
+/* ------------------------------------------------------------------ a process */
+
+struct owner {
+	uint32_t uid, gid, seconds;
+};
+
+/* NULL: no memory, or the user has enough of them. */
+static struct row *row_new(const struct row_key *key, const struct owner *o)
+{
+	struct row *r;
+
+	if (!user_count_add(&users, o->uid, USER_ROWS_MAX))
+		return NULL;
+	r = calloc(1, sizeof(*r));
+	if (r) {
+		r->key = *key;
+		r->w = (struct watcher){
+			.inode = key->inode,
+			.uid = o->uid,
+			.gid = o->gid,
+			.seconds = o->seconds,
+		};
+		HASH_ADD(hh, rows, key, sizeof(r->key), r);
+		if (r->hh.tbl)
+			return r;
+		free(r);
+	}
+	user_count_remove(&users, o->uid);
+	return NULL;
+}
+
+static void row_free(struct row *r)
+{
+	user_count_remove(&users, r->key.uid);
+	HASH_DEL(rows, r);
+	free(r);
+}
+
+static void note(uint64_t inode, uint32_t mask, const struct owner *o)
+{
+	const struct row_key key = {.inode = inode, .uid = o->uid};
+	struct row *r;
+
+	HASH_FIND(hh, rows, &key, sizeof(key), r);
+	if (!r)
+		r = row_new(&key, o);
+	if (r)
+		r->mask |= mask;
+}
+
+/* "inotify wd:1 ino:… sdev:83 mask:2 … fhandle-bytes:c fhandle-type:81 f_handle:…" */
+static void take_line(const char *line, const struct owner *o)
+{
+	unsigned int dev, mask, bytes, type;
+	uint32_t high, low;
+
+	if (sscanf(line,
+		   "inotify wd:%*x ino:%*x sdev:%x mask:%x ignored_mask:%*x fhandle-bytes:%x "
+		   "fhandle-type:%x f_handle:%8" SCNx32 "%8" SCNx32,
+		   &dev, &mask, &bytes, &type, &high, &low) != 6 ||
+	    dev != kernel_dev || type != HANDLE_FUSE)
+		return;
+	/* Written byte by byte. */
+	note((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);
+}
+
+static void take_descriptor(pid_t pid, int number, const struct owner *o)
+{
+	_cleanup_free_ char *text = NULL;
+	char path[64], *save, *line;
+
+	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)pid, number);
+	if (file_read_at(AT_FDCWD, path, FDINFO_MAX, &text, NULL) < 0)
+		return;
+	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
+		take_line(line, o);
+}
+
+static bool owner_of(pid_t pid, struct owner *ret)
+{
+	const uint64_t ticks = (uint64_t)sysconf(_SC_CLK_TCK);
+	struct proc_stat st;
+	struct timespec now;
+	uint64_t age;
+
+	if (proc_stat(pid, &st) < 0 || proc_fs_ids(pid, &ret->uid, &ret->gid) < 0)
+		return false;
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	age = (uint64_t)now.tv_sec - st.start / ticks;
+	ret->seconds = PAUSE_SECONDS + (age < YOUNG_SECONDS ? (uint32_t)age : 0);
+	return true;
+}
+
+static void take_process(pid_t pid)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	struct owner o = {.seconds = 0};
+	const struct dirent *e;
+	char path[32], target[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	if (fd_opendir(AT_FDCWD, path, &d) < 0)
+		return;
+	while ((e = readdir(d))) {
+		ssize_t n = readlinkat(dirfd(d), e->d_name, target, sizeof(target) - 1);
+
+		if (n <= 0)
+			continue;
+		target[n] = '\0';
+		if (strcmp(target, "anon_inode:inotify") == 0 && (o.seconds || owner_of(pid, &o)))
+			take_descriptor(pid, atoi(e->d_name), &o);
+	}
+}
+
+/* ------------------------------------------------------------------ all of them */
+
+static bool take_job(const char *path, uint64_t job, void *arg)
+{
+	static pid_t pids[PROCESSES_MAX];
+	int n = cgroup_pids(path, pids, PROCESSES_MAX);
+
+	(void)job;
+	(void)arg;
+	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
+		take_process(pids[i]);
+	return false;
+}
+
+/* The group in which each copy of a job has its own. False: there is none. */
+static bool find_jobs(char path[PATH_MAX])
+{
+	return cgroup_self(path, PATH_MAX) >= 0 && job_groups_from_own(path, PATH_MAX) >= 0 &&
+	       access(path, F_OK) == 0;
+}
+
+static void take_all(void)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *e;
+	char jobs[PATH_MAX];
+
+	if (find_jobs(jobs)) {
+		job_groups_each(jobs, take_job, NULL);
+		return;
+	}
+	if (fd_opendir(AT_FDCWD, "/proc", &d) < 0)
+		return;
+	while ((e = readdir(d))) {
+		if (*e->d_name >= '0' && *e->d_name <= '9')
+			take_process((pid_t)strtol(e->d_name, NULL, 10));
+	}
+}
+
+/* ------------------------------------------------------------------ what is new */
+
+static int tell(int sock, const struct watcher *w)
+{
+	return send(sock, w, sizeof(*w), MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+static int tell_differences(int sock)
+{
+	struct row *r, *next;
+	int err = 0;
+
+	HASH_ITER (hh, rows, r, next) {
+		if (r->mask != r->w.mask) {
+			r->w.mask = r->mask;
+			err = err < 0 ? err : tell(sock, &r->w);
+		}
+		r->mask = 0;
+		if (r->w.mask)
+			continue;
+		row_free(r);
+	}
+	return err < 0 ? err : tell(sock, &(struct watcher){.inode = 0});
+}
+
+int inotify_scan(const char *mountpoint, int sock)
+{
+	struct stat st;
+
+	if (stat(mountpoint, &st) == 0) {
+		kernel_dev = major(st.st_dev) << 20 | minor(st.st_dev);
+		take_all();
+	}
+	return tell_differences(sock);
+}

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the table of watched inodes, and the connection with mosix-mfs-inotify. */
+#include "mfsfuse/client/inotify/subscriptions.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/client/inotify/replay.h"
+
+#define PROGRAM "mosix-mfs-inotify"
+#define RESTART_SECONDS 5
+
+enum row_state {
+	ROW_NEW, /* the server has to be asked: in the list */
+	ROW_ASKED,
+	ROW_TOLD,
+	ROW_REFUSED, /* the user may not read it: counted in inode->unreadable */
+};
+
+/* An inode that a user's programs watch. */
+struct row {
+	struct row_key {
+		uint64_t inode;
+		uint32_t uid, pad;
+	} key;
+	struct watcher w;
+	struct inode *inode; /* a counted reference */
+	enum row_state state;
+	uint64_t lost; /* milliseconds: when the connection broke; 0: w.seconds counts */
+	struct row *prev, *next;
+	UT_hash_handle hh;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct row *rows, *new_rows;
+static int sock = -1; /* to the program */
+static const char *mountpoint;
+
+/* The first half of a move, until the second one comes. */
+static struct {
+	struct peer *peer;
+	uint64_t number;
+	struct change c;
+} half;
+
+static struct row *find(uint64_t inode, uint32_t uid)
+{
+	const struct row_key key = {.inode = inode, .uid = uid};
+	struct row *r;
+
+	HASH_FIND(hh, rows, &key, sizeof(key), r);
+	return r;
+}
+
+static void set_state(struct row *r, enum row_state state)
+{
+	if (r->state == ROW_NEW)
+		DL_DELETE(new_rows, r);
+	if (r->state == ROW_REFUSED)
+		r->inode->unreadable--;
+	r->state = state;
+	if (state == ROW_NEW)
+		DL_APPEND(new_rows, r);
+	if (state == ROW_REFUSED)
+		r->inode->unreadable++;
+}
+
+/* ------------------------------------------------------------------ asking servers */
+
+static enum row_state state_after(int err)
+{
+	if (err == EACCES || err == EPERM)
+		return ROW_REFUSED;
+	/* Of some file systems nothing can be told; of what is gone there is nothing to tell. */
+	return err == EHOSTUNREACH ? ROW_NEW : ROW_TOLD;
+}
+
+static void done_ask(struct call *c, struct result *r)
+{
+	struct row *row;
+
+	pthread_mutex_lock(&lock);
+	row = find(c->inode->id, c->h.uid);
+	if (row && row->state == ROW_ASKED)
+		set_state(row, state_after(r->err));
+	pthread_mutex_unlock(&lock);
+}
+
+/* @w->mask 0: no more. */
+static void ask(struct inode *i, const struct watcher *w, uint32_t seconds)
+{
+	struct call *c;
+
+	if (!(i->peer->features & MFS_FEATURE_EVENTS))
+		return;
+	c = call_new(NULL, MFS_OP_EVENTS, i, 0);
+	if (!c)
+		return;
+	c->h.uid = w->uid;
+	c->h.gid = w->gid;
+	c->h.a = w->mask;
+	c->h.b = seconds;
+	call_send(c, done_ask);
+}
+
+/* True: one that has to be asked about, with a reference of its inode. */
+static bool next_new(struct row *ret)
+{
+	struct row *r;
+
+	pthread_mutex_lock(&lock);
+	r = new_rows;
+	if (r) {
+		set_state(r, ROW_ASKED);
+		*ret = *r;
+		inode_ref(r->inode);
+	}
+	pthread_mutex_unlock(&lock);
+	return r;
+}
+
+/* Without the lock, as the answer may come at once. If that is an error, the next time is soon
+ * enough. */
+static void ask_new(void)
+{
+	const struct row *each;
+	unsigned int count;
+	struct row r;
+
+	pthread_mutex_lock(&lock);
+	DL_COUNT(new_rows, each, count);
+	pthread_mutex_unlock(&lock);
+	while (count-- && next_new(&r)) {
+		ask(r.inode, &r.w,
+		    r.lost ? (uint32_t)((cli_now_ms() - r.lost) / 1000) + 2 : r.w.seconds);
+		inode_put(r.inode);
+	}
+}
+
+/* ------------------------------------------------------------------ what the program says */
+
+static struct row *row_new(const struct watcher *w, struct inode *i)
+{
+	struct row *r = calloc(1, sizeof(*r));
+
+	if (!r)
+		return NULL;
+	r->key = (struct row_key){.inode = w->inode, .uid = w->uid};
+	HASH_ADD(hh, rows, key, sizeof(r->key), r);
+	if (!r->hh.tbl) {
+		free(r);
+		return NULL;
+	}
+	inode_ref(i);
+	r->inode = i;
+	i->watched++;
+	i->peer->watched++;
+	r->state = ROW_TOLD;
+	return r;
+}
+
+static void add_row(const struct watcher *w, struct inode *i)
+{
+	struct row *r;
+
+	pthread_mutex_lock(&lock);
+	r = find(w->inode, w->uid);
+	if (!r)
+		r = row_new(w, i);
+	if (r) {
+		r->w = *w;
+		set_state(r, ROW_NEW);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+static void drop_row(uint64_t inode, uint32_t uid)
+{
+	const struct watcher none = {.uid = uid};
+	struct inode *i = NULL;
+	struct row *r;
+
+	pthread_mutex_lock(&lock);
+	r = find(inode, uid);
+	if (r) {
+		set_state(r, ROW_TOLD);
+		HASH_DEL(rows, r);
+		i = r->inode;
+		i->watched--;
+		i->peer->watched--;
+		free(r);
+	}
+	pthread_mutex_unlock(&lock);
+	if (i && !i->watched)
+		ask(i, &none, 0);
+	inode_put(i);
+}
+
+static void take_watcher(const struct watcher *w)
+{
+	_cleanup_inode_ struct inode *i = NULL;
+
+	if (!w->inode) {
+		ask_new();
+	} else if (!w->mask) {
+		drop_row(w->inode, w->uid);
+	} else {
+		i = inode_get(w->inode);
+		if (i && i->peer)
+			add_row(w, i);
+	}
+}
+
+/* ------------------------------------------------------------------ what servers say */
+
+void events_up(struct peer *p)
+{
+	struct row *r, *next;
+
+	pthread_mutex_lock(&lock);
+	HASH_ITER (hh, rows, r, next) {
+		if (r->inode->peer != p || (r->state != ROW_ASKED && r->state != ROW_TOLD))
+			continue;
+		set_state(r, ROW_NEW);
+		r->lost = p->down_since;
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+/* True: @c is complete. */
+static bool join_halves(struct peer *p, uint64_t number, struct change *c)
+{
+	if (!number)
+		return true;
+	if (c->mask & IN_MOVED_FROM) {
+		half.peer = p;
+		half.number = number;
+		half.c = *c;
+		return false;
+	}
+	if (half.peer != p || half.number != number)
+		return true;
+	half.c.new_inode = c->inode;
+	memcpy(half.c.new_name, c->name, sizeof(half.c.new_name));
+	*c = half.c;
+	return true;
+}
+
+int events_take(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
+{
+	_cleanup_inode_ struct inode *i = NULL;
+	struct change c = {.mask = (uint32_t)h->a};
+	bool go;
+
+	if (mfs_event(h, body, c.name) < 0)
+		return -EPROTO;
+	i = inode_find(p, &h->node);
+	if (!i)
+		return 0;
+	c.inode = i->id;
+	pthread_mutex_lock(&lock);
+	go = i->watched && !i->unreadable && join_halves(p, h->c, &c);
+	/* If it cannot take more, there is more than anybody wants to know. */
+	if (go && sock >= 0)
+		(void)send(sock, &c, sizeof(c), MSG_DONTWAIT | MSG_NOSIGNAL);
+	pthread_mutex_unlock(&lock);
+	return 0;
+}
+
+/* ------------------------------------------------------------------ the program */
+
+/* Beside our own one. */
+static int find_program(char path[PATH_MAX])
+{
+	ssize_t n = readlink("/proc/self/exe", path, PATH_MAX - sizeof(PROGRAM));
+	char *name;
+
+	if (n <= 0)
+		return -ENOENT;
+	path[n] = '\0';
+	name = strrchr(path, '/') + 1;
+	strcpy(name, PROGRAM);
+	return access(path, X_OK) < 0 ? -errno : 0;
+}
+
+static int start_program(pid_t *ret)
+{
+	char path[PATH_MAX], *argv[] = {path, (char *)(uintptr_t)mountpoint, NULL};
+	_cleanup_fd_ int other = -1;
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attr;
+	sigset_t none;
+	int fds[2], r = find_program(path);
+
+	if (r < 0)
+		return r;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
+		return -errno;
+	other = fds[1];
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, other, 0);
+	posix_spawnattr_init(&attr);
+	sigemptyset(&none);
+	posix_spawnattr_setsigmask(&attr, &none);
+	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
+	r = -posix_spawn(ret, path, &actions, &attr, argv, environ);
+	posix_spawnattr_destroy(&attr);
+	posix_spawn_file_actions_destroy(&actions);
+	if (r < 0) {
+		fd_close(fds[0]);
+		return r;
+	}
+	pthread_mutex_lock(&lock);
+	sock = fds[0];
+	pthread_mutex_unlock(&lock);
+	return 0;
+}
+
+static void listen_to_program(void)
+{
+	struct watcher w;
+	ssize_t n;
+
+	while ((n = recv(sock, &w, sizeof(w), 0)) > 0 || (n < 0 && errno == EINTR)) {
+		if (n == sizeof(w))
+			take_watcher(&w);
+	}
+	pthread_mutex_lock(&lock);
+	sock = fd_close(sock);
+	pthread_mutex_unlock(&lock);
+	/* The next one tells all of them again. */
+	while (rows)
+		drop_row(rows->key.inode, rows->key.uid);
+}
+
+static void *program_thread(void *arg)
+{
+	pid_t pid;
+	int r;
+
+	(void)arg;
+	for (;;) {
+		r = start_program(&pid);
+		if (r < 0) {
+			log_err("cannot start " PROGRAM
+				", programs will not hear of changes on other "
+				"nodes: %s",
+				strerror(-r));
+			return NULL;
+		}
+		listen_to_program();
+		waitpid(pid, NULL, 0);
+		sleep(RESTART_SECONDS);
+	}
+}
+
+int events_start(const char *path)
+{
+	pthread_t t;
+
+	mountpoint = path;
+	return -pthread_create(&t, NULL, program_thread, NULL);
+}

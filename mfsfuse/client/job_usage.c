@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Which job reads and writes how much of whose files.
+ */
+#include "mfsfuse/client/job_usage.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
+#include "common/system/cgroup.h"
+#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/job_groups.h"
+#include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/wire/status_rows.h"
+#include "proto/mosix.pb-c.h"
+
+#define ROWS_MAX 768u    /* what one message holds; more is not counted */
+#define CALLERS_MAX 4096 /* then all are asked for anew */
+#define KNOWN_MS 2000    /* so long a process number is believed to mean the same */
+
+/* A process, and the copy of a job that it is of; job 0 = none. */
+struct caller {
+	pid_t pid;
+	uint32_t gen;
+	uint64_t job, until_ms;
+	UT_hash_handle hh;
+};
+
+struct row_key {
+	uint64_t job;
+	uint32_t gen, node;
+};
+
+struct row {
+	struct row_key key;
+	uint64_t in, out, requests;
+	UT_hash_handle hh;
+};
+
+static struct {
+	pthread_mutex_t lock;
+	char jobs[512]; /* what the names of jobs' groups begin with; "" = do not count */
+	char path[512]; /* the same in the file system */
+	struct caller *callers;
+	struct row *rows;
+} usage = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+void usage_init(void)
+{
+	if (cgroup_name_of(getpid(), usage.jobs, sizeof(usage.jobs)) < 0 ||
+	    cgroup_self(usage.path, sizeof(usage.path)) < 0 ||
+	    job_groups_from_own(usage.jobs, sizeof(usage.jobs)) < 0 ||
+	    job_groups_from_own(usage.path, sizeof(usage.path)) < 0)
+		usage.jobs[0] = '\0';
+}
+
+static void find_job(struct caller *c)
+{
+	size_t len = strlen(usage.jobs);
+	char name[512];
+
+	if (cgroup_name_of(c->pid, name, sizeof(name)) < 0 || strncmp(name, usage.jobs, len) != 0 ||
+	    !jobid_from_group(name + len, &c->job, &c->gen))
+		c->job = 0;
+}
+
+static void forget_callers(uint64_t now, bool all)
+{
+	struct caller *c, *next;
+
+	HASH_ITER (hh, usage.callers, c, next) {
+		if (!all && c->until_ms > now)
+			continue;
+		HASH_DEL(usage.callers, c);
+		free(c);
+	}
+}
+
+static struct caller *caller_of(pid_t pid)
+{
+	uint64_t now = cli_now_ms();
+	struct caller *c;
+
+	HASH_FIND(hh, usage.callers, &pid, sizeof(pid), c);
+	if (c && c->until_ms > now)
+		return c;
+	if (!c) {
+		if (HASH_COUNT(usage.callers) >= CALLERS_MAX)
+			forget_callers(now, true);
+		c = calloc(1, sizeof(*c));
+		if (!c)
+			return NULL;
+		c->pid = pid;
+		HASH_ADD(hh, usage.callers, pid, sizeof(pid), c);
+		if (!c->hh.tbl) {
+			free(c);
+			return NULL;
+		}
+	}
+	c->until_ms = now + KNOWN_MS;
+	find_job(c);
+	return c;
+}
+
+static struct row *row_of(const struct caller *c, uint32_t node)
+{
+	const struct row_key key = {.job = c->job, .gen = c->gen, .node = node};
+	struct row *r;
+
+	HASH_FIND(hh, usage.rows, &key, sizeof(key), r);
+	if (r || HASH_COUNT(usage.rows) >= ROWS_MAX)
+		return r;
+	r = calloc(1, sizeof(*r));
+	if (!r)
+		return NULL;
+	r->key = key;
+	HASH_ADD(hh, usage.rows, key, sizeof(r->key), r);
+	if (!r->hh.tbl) {
+		free(r);
+		return NULL;
+	}
+	return r;
+}
+
+static void usage_add(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_written,
+		      uint64_t requests)
+{
+	struct caller *c;
+	struct row *r;
+
+	if (!usage.jobs[0] || pid <= 0 || !node)
+		return;
+	pthread_mutex_lock(&usage.lock);
+	c = caller_of(pid);
+	r = c && c->job ? row_of(c, node) : NULL;
+	if (r) {
+		r->in += bytes_read;
+		r->out += bytes_written;
+		r->requests += requests;
+	}
+	pthread_mutex_unlock(&usage.lock);
+}
+
+void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written)
+{
+	p->counts.read_bytes += bytes_read;
+	p->counts.written_bytes += bytes_written;
+	usage_add(pid, p->number, bytes_read, bytes_written, 0);
+}
+
+void usage_count_request(pid_t pid, struct peer *p)
+{
+	p->counts.requests++;
+	usage_add(pid, p->number, 0, 0, 1);
+}
+
+static bool is_home_of(const char *path, uint64_t job, void *node)
+{
+	(void)path;
+	return jobid_home(job) == *(const uint32_t *)node;
+}
+
+bool usage_is_at_home(pid_t pid, uint32_t node)
+{
+	struct caller *c;
+	bool yes;
+
+	if (!usage.jobs[0])
+		return false;
+	/* The kernel writes pages back, perhaps those of a job. */
+	if (pid <= 0)
+		return job_groups_each(usage.path, is_home_of, &node);
+	pthread_mutex_lock(&usage.lock);
+	c = caller_of(pid);
+	yes = c && c->job && jobid_home(c->job) == node;
+	pthread_mutex_unlock(&usage.lock);
+	return yes;
+}
+
+/* Takes the rows out. */
+static struct row *take_rows(void)
+{
+	struct row *rows;
+
+	pthread_mutex_lock(&usage.lock);
+	rows = usage.rows;
+	usage.rows = NULL;
+	forget_callers(cli_now_ms(), false);
+	pthread_mutex_unlock(&usage.lock);
+	return rows;
+}
+
+static void fill(Mosix__MfsUseRow *m, const struct row *r)
+{
+	mosix__mfs_use_row__init(m);
+	m->has_job = m->has_gen = m->has_node = m->has_read_bytes = m->has_written_bytes = true;
+	m->job = r->key.job;
+	m->gen = r->key.gen;
+	m->node = r->key.node;
+	m->read_bytes = r->in;
+	m->written_bytes = r->out;
+	m->has_requests = true;
+	m->requests = r->requests;
+}
+
+static struct status_rows *collected;
+
+static void collect_peer(struct peer *p)
+{
+	Mosix__MfsPeerRow *row;
+
+	pthread_mutex_lock(&p->lock);
+	row = p->wake < 0 ? NULL : status_add(collected, p->number);
+	if (row) {
+		row->view = p->view;
+		row->connected = p->stream != NULL;
+		row->delegating = p->deleg_on;
+		row->open_files = HASH_COUNT(p->files);
+		row->requests = p->counts.requests;
+		row->read_bytes = p->counts.read_bytes;
+		row->written_bytes = p->counts.written_bytes;
+		row->early_writes = p->behind.total;
+		row->unsent_bytes = p->behind.bytes;
+	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+static void status_collect(struct status_rows *rows)
+{
+	rows->count = 0;
+	collected = rows;
+	peers_each(collect_peer);
+}
+
+int usage_tell(struct chan *c)
+{
+	static struct status_rows status;
+	static uint64_t told;
+	struct row *rows = take_rows(), *r, *next;
+	unsigned int n = HASH_COUNT(rows), i = 0;
+	_cleanup_free_ Mosix__MfsUseRow *all = calloc(n ? n : 1, sizeof(*all));
+	_cleanup_free_ Mosix__MfsUseRow **list = calloc(n ? n : 1, sizeof(*list));
+	Mosix__MfsUsage m = MOSIX__MFS_USAGE__INIT;
+
+	HASH_ITER (hh, rows, r, next) {
+		if (all && list) {
+			fill(&all[i], r);
+			list[i] = &all[i];
+			i++;
+		}
+		HASH_DEL(rows, r);
+		free(r);
+	}
+	m.fetched = session_fetched();
+	m.has_fetched = m.fetched != told;
+	status_collect(&status);
+	m.n_servers = status.count;
+	m.servers = status.list;
+	if (!status_is_new(&status) && !i && !m.has_fetched)
+		return 0;
+	told = m.fetched;
+	m.n_rows = i;
+	m.rows = list;
+	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_USAGE, &m.base, -1);
+}

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * FUSE operations on open files.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/cache/shared_pages.h"
+#include "mfsfuse/client/job_usage.h"
+
+/* The kernel names the program only when data goes past its pages. */
+static bool to_pages(const struct fuse_file_info *fi)
+{
+	return fi->lock_owner == 0;
+}
+
+static void answer_read(const struct call *c, const uint8_t *data, size_t len)
+{
+	usage_count(c->pid, c->peer, len, 0);
+	if (to_pages(&c->fi))
+		copies_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
+	fuse_reply_buf(c->req, (const char *)data, len);
+}
+
+static void done_read(struct call *c, struct result *r)
+{
+	if (r->err == 0 && r->in.len > c->size)
+		r->err = EIO;
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		answer_read(c, r->in.buf, r->in.len);
+}
+
+void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
+{
+	struct call *c = call_new_file(req, MFS_OP_READ, fi, 0);
+
+	(void)ino;
+	if (!c)
+		return;
+	c->size = size < MFS_DATA_MAX ? size : MFS_DATA_MAX;
+	c->h.a = (uint64_t)off;
+	c->h.b = c->size;
+	c->fi = *fi;
+	if (to_pages(fi))
+		pages_expect(c->inode);
+	if (to_pages(fi) && first_read(c, answer_read))
+		call_free(c);
+	else
+		local_call(c, done_read);
+}
+
+static void done_write(struct call *c, struct result *r)
+{
+	inode_changed(c->inode);
+	if (r->err == 0 && r->h->a > c->size)
+		r->err = EIO;
+	if (c->h.op == MFS_OP_WRITE)
+		behind_written(c, r);
+	if (r->err || !c->req) {
+		done_err(c, r);
+		return;
+	}
+	/* What is copied within a node does not come here. */
+	if (c->h.op == MFS_OP_WRITE)
+		usage_count(c->pid, c->peer, 0, r->h->a);
+	fuse_reply_write(c->req, r->h->a);
+}
+
+void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
+	       struct fuse_file_info *fi)
+{
+	struct file *f = file_of(fi);
+	struct call *c;
+
+	(void)ino;
+	if (f && !f->err && fi->writepage &&
+	    pages_write_back(req, f, (uint64_t)off, (const uint8_t *)buf, size))
+		return;
+	if (f && !fi->writepage && behind_intercept(req, f, size))
+		return;
+	c = call_new_file(req, MFS_OP_WRITE, fi, size);
+	if (!c)
+		return;
+	if (to_pages(fi) && !fi->writepage)
+		pages_expect(c->inode);
+	if (!fi->writepage)
+		copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
+	c->size = size;
+	c->h.a = (uint64_t)off;
+	mfs_put_bytes(&c->out, buf, size);
+	if (to_pages(fi))
+		local_call(c, done_write);
+	else
+		behind_write(c, fi->flags, done_write);
+}
+
+static void done_changed(struct call *c, struct result *r)
+{
+	inode_changed(c->inode);
+	done_err(c, r);
+}
+
+static void done_fsync(struct call *c, struct result *r)
+{
+	if (!r->err && c->req)
+		r->err = behind_take_error(c->file);
+	if (!r->err && c->req && !unsynced_confirm(c->file, c->off))
+		r->err = EIO;
+	done_err(c, r);
+}
+
+void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+{
+	struct call *c;
+
+	(void)ino;
+	if (!fi->fh) {
+		fuse_reply_err(req, 0); /* the root */
+		return;
+	}
+	c = call_new_file(req, MFS_OP_FSYNC, fi, 0);
+	if (!c)
+		return;
+	c->h.a = datasync != 0;
+	c->off = unsynced_count(c->inode);
+	local_call(c, done_fsync);
+}
+
+void cli_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
+		   struct fuse_file_info *fi)
+{
+	struct call *c = call_new_file(req, MFS_OP_FALLOCATE, fi, 0);
+
+	(void)ino;
+	if (!c)
+		return;
+	c->h.a = (uint32_t)mode;
+	c->h.b = (uint64_t)off;
+	c->h.c = (uint64_t)len;
+	local_call(c, done_changed);
+}
+
+static void done_lseek(struct call *c, struct result *r)
+{
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		fuse_reply_lseek(c->req, (off_t)r->h->a);
+}
+
+void cli_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct fuse_file_info *fi)
+{
+	struct call *c = call_new_file(req, MFS_OP_LSEEK, fi, 0);
+
+	(void)ino;
+	if (!c)
+		return;
+	c->h.a = (uint64_t)off;
+	c->h.b = (uint64_t)whence;
+	local_call(c, done_lseek);
+}
+
+void cli_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_info *fi_in,
+	      fuse_ino_t ino_out, off_t off_out, struct fuse_file_info *fi_out, size_t len,
+	      int flags)
+{
+	struct file *to = file_of(fi_out);
+	struct call *c;
+
+	(void)ino_in;
+	(void)ino_out;
+	if (flags || !to || to->err) {
+		fuse_reply_err(req, flags || !to ? EINVAL : to->err);
+		return;
+	}
+	c = call_new_file(req, MFS_OP_COPY, fi_in, 8);
+	if (!c)
+		return;
+	if (to->peer != c->peer) {
+		fuse_reply_err(req, EXDEV);
+		call_free(c);
+		return;
+	}
+	/* What changes is the other one. */
+	inode_ref(to->inode);
+	c->inode2 = c->inode;
+	c->inode = to->inode;
+	c->size = len;
+	c->h.a = (uint64_t)off_in;
+	c->h.b = len;
+	c->h.c = (uint64_t)off_out;
+	mfs_put_u64(&c->out, to->id);
+	local_call(c, done_write);
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Answers the questions of common/mfs_ioctl.h, which a move asks about the files of a job. */
+#include <errno.h>
+
+#include <utlist.h>
+
+#include "common/mfs_ioctl.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/lock_table.h"
+
+static void list_locks(const struct file *f, struct mfs_locks *ret)
+{
+	const struct held *h;
+
+	LL_FOREACH (f->held, h) {
+		if (ret->count < MFS_LOCKS_MAX)
+			ret->list[ret->count] = (struct mfs_record_lock){
+				.type = h->type,
+				.pid = h->pid,
+				.start = h->start,
+				.len = h->end == UINT64_MAX ? 0 : h->end - h->start,
+			};
+		ret->count++;
+	}
+}
+
+/* Of all nodes: who asks looks no further if there are none. */
+static _Thread_local uint32_t locked_files;
+
+static void count_locked(struct peer *p)
+{
+	struct file *f, *next;
+
+	pthread_mutex_lock(&p->lock);
+	HASH_ITER (hh, p->files, f, next)
+		locked_files += f->rec->flock || f->held;
+	pthread_mutex_unlock(&p->lock);
+}
+
+static void answer_locks(fuse_req_t req, struct file *f)
+{
+	struct mfs_locks l = {0};
+
+	pthread_mutex_lock(&f->peer->lock);
+	l.flock = (uint32_t)f->rec->flock;
+	list_locks(f, &l);
+	pthread_mutex_unlock(&f->peer->lock);
+	locked_files = 0;
+	peers_each(count_locked);
+	l.files = locked_files;
+	fuse_reply_ioctl(req, 0, &l, sizeof(l));
+}
+
+static void done_uses(struct call *c, struct result *r)
+{
+	const uint32_t uses = r->err ? 0 : (uint32_t)r->h->a;
+
+	if (r->err == ENOSYS) /* an older server */
+		r->err = ENOTTY;
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		fuse_reply_ioctl(c->req, 0, &uses, sizeof(uses));
+}
+
+static void ask_uses(fuse_req_t req, struct file *f)
+{
+	struct call *c = call_new(req, MFS_OP_USES, f->inode, 0);
+
+	if (!c)
+		return;
+	call_set_file(c, f);
+	local_call(c, done_uses);
+}
+
+void cli_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
+	       struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
+	       size_t out_len)
+{
+	struct file *f = file_of(fi);
+
+	(void)ino;
+	(void)arg;
+	(void)flags;
+	(void)in;
+	(void)in_len;
+	if ((cmd != MFS_IOC_LOCKS && cmd != MFS_IOC_USES) || !f || f->dir ||
+	    out_len < _IOC_SIZE(cmd))
+		fuse_reply_err(req, ENOTTY);
+	else if (fuse_req_ctx(req)->uid != 0)
+		fuse_reply_err(req, EPERM);
+	else if (cmd == MFS_IOC_LOCKS)
+		answer_locks(req, f);
+	else
+		ask_uses(req, f);
+}

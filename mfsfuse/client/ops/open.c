@@ -1,0 +1,554 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * FUSE operations that open and release files and directories.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/ops/readdir.h"
+
+/* ------------------------------------------------------------------ files */
+
+/* A file has the number of the request that opened it: if that is sent to the next process again
+ * it is the same file. */
+struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
+{
+	struct file *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return NULL;
+	f->id = request_number();
+	f->peer = i->peer;
+	f->flags = flags;
+	f->uid = fuse_req_ctx(req)->uid;
+	f->gid = fuse_req_ctx(req)->gid;
+	f->dir = dir;
+	return f;
+}
+
+static void record(struct file *f)
+{
+	f->rec->file = f;
+	f->rec->inode = f->inode->id;
+	f->rec->flags = f->flags;
+	f->rec->uid = f->uid;
+	f->rec->gid = f->gid;
+	f->rec->peer = peer_record(f->peer);
+	f->rec->dir = f->dir;
+	f->rec->id = f->id;
+}
+
+struct file *file_find(struct peer *p, uint64_t id)
+{
+	struct file *f = NULL;
+
+	HASH_FIND(hh, p->files, &id, sizeof(id), f);
+	return f;
+}
+
+static struct file *find(struct peer *p, uint64_t id)
+{
+	struct file *f;
+
+	pthread_mutex_lock(&p->lock);
+	f = file_find(p, id);
+	pthread_mutex_unlock(&p->lock);
+	return f;
+}
+
+bool file_record(struct file *f, struct inode *i)
+{
+	inode_ref(i);
+	f->inode = i;
+	unsynced_open(f);
+	stat_open(f);
+	f->rec = state_take(STATE_FILES);
+	if (!f->rec)
+		return false;
+	record(f);
+	return true;
+}
+
+bool file_opened(struct file *f, struct inode *i)
+{
+	struct file *old = find(f->peer, f->id);
+
+	/* An earlier process had opened it, but did not come to say so. */
+	if (old)
+		file_free(old, false);
+	if (!file_record(f, i))
+		return false;
+	pthread_mutex_lock(&f->peer->lock);
+	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
+	pthread_mutex_unlock(&f->peer->lock);
+	return f->hh.tbl != NULL;
+}
+
+/* The record's number, and part of the file's so that a file that was opened later is not taken
+ * for it. */
+uint64_t file_handle(const struct file *f)
+{
+	return (f->id >> 1) << 32 | (uint32_t)(state_number(STATE_FILES, f->rec) + 1);
+}
+
+static struct file *file_by_handle(uint64_t handle)
+{
+	const uint32_t number = (uint32_t)handle;
+	const struct file_rec *rec = number ? state_at(STATE_FILES, number - 1) : NULL;
+
+	if (!rec || rec->released || !rec->id || (uint32_t)(rec->id >> 1) != handle >> 32)
+		return NULL;
+	return rec->file;
+}
+
+struct file *file_of(const struct fuse_file_info *fi)
+{
+	return fi ? file_by_handle(fi->fh) : NULL;
+}
+
+static struct call *release_call(struct peer *p, uint64_t id)
+{
+	struct call *c = call_new_plain(p, MFS_OP_RELEASE, &(struct mfs_fh){0}, 0);
+
+	if (c) {
+		c->h.file = id;
+		c->must_arrive = true;
+	}
+	return c;
+}
+
+void file_release_number(struct peer *p, uint64_t id)
+{
+	struct call *c = release_call(p, id);
+
+	if (c)
+		call_send(c, done_err);
+}
+
+/* The server knows, or never will. */
+static void done_release(struct call *c, struct result *r)
+{
+	struct file_rec *rec = state_at(STATE_FILES, c->off);
+	_cleanup_inode_ struct inode *i = rec->flock ? inode_get(rec->inode) : NULL;
+
+	(void)r;
+	if (i) {
+		pthread_mutex_lock(&c->peer->lock);
+		/* The count does not survive a restart. */
+		if (i->flocks_closing)
+			i->flocks_closing--;
+		pthread_mutex_unlock(&c->peer->lock);
+	}
+	state_put(STATE_FILES, rec);
+}
+
+static void tell_release(struct peer *p, struct file_rec *rec)
+{
+	struct call *c = release_call(p, rec->id);
+
+	if (!c) {
+		state_put(STATE_FILES, rec);
+		return;
+	}
+	c->off = state_number(STATE_FILES, rec);
+	call_send(c, done_release);
+}
+
+void file_free(struct file *f, bool told)
+{
+	maps_close(f);
+	first_free(f);
+	list_free(f);
+	if (f->inode) {
+		stat_close(f);
+		behind_close(f);
+	}
+	if (f->inode && f->hh.tbl) {
+		pthread_mutex_lock(&f->peer->lock);
+		HASH_DEL(f->peer->files, f);
+		held_free(f);
+		if (told && f->rec && f->rec->flock)
+			f->inode->flocks_closing++;
+		pthread_mutex_unlock(&f->peer->lock);
+	}
+	if (told && !f->rec) {
+		file_release_number(f->peer, f->id);
+	} else if (told) {
+		f->rec->released = true;
+		tell_release(f->peer, f->rec);
+	} else {
+		state_put(STATE_FILES, f->rec);
+	}
+	inode_put(f->inode);
+	free(f);
+}
+
+uint64_t file_hint(struct inode *i)
+{
+	struct peer *p = i->peer;
+	struct file *f, *next;
+	uint64_t id = 0;
+
+	pthread_mutex_lock(&p->lock);
+	HASH_ITER (hh, p->files, f, next) {
+		if (f->inode == i && !f->dir && !f->err && !f->local) {
+			id = f->id;
+			break;
+		}
+	}
+	pthread_mutex_unlock(&p->lock);
+	return id;
+}
+
+/* ------------------------------------------------------------------ answers */
+
+/*
+ * Where data goes. Appending must happen at the server's end of the file, past the kernel's pages.
+ * What is written from the beginning goes the same way: the pages would be of little use, and
+ * before it writes to them the kernel asks for size and capabilities, each time.
+ */
+static bool past_pages(const struct file *f)
+{
+	return f->flags & (O_APPEND | O_CREAT | O_TRUNC) || (f->flags & O_ACCMODE) == O_WRONLY;
+}
+
+/* @keep: what the kernel has of it is right. False: r->err says why it cannot be opened. */
+static bool set_mode(struct call *c, struct result *r, bool keep)
+{
+	struct fuse_file_info *fi = &c->fi;
+
+	fi->fh = file_handle(c->file);
+	fi->direct_io = fi->parallel_direct_writes = past_pages(c->file);
+	fi->keep_cache = keep && !fi->direct_io;
+	r->err = maps_open(c->file, fi, r->h && r->h->a);
+	return r->err == 0;
+}
+
+/* An open file that the kernel was not told of, or does not want any more. */
+static void drop_file(struct call *c, bool opened)
+{
+	struct file *f = c->file;
+
+	c->file = NULL;
+	if (f)
+		file_free(f, opened);
+}
+
+/* The server has opened the file, or may have before the connection was lost. */
+static bool may_be_open(const struct call *c, const struct result *r)
+{
+	return r->err == 0 || (!r->h && c->sent_once);
+}
+
+static bool get_attr(const struct call *c, struct result *r, struct mfs_attr *ret)
+{
+	if (r->err)
+		return false;
+	attr_get(c->peer, &r->in, ret);
+	if (r->in.bad)
+		r->err = EIO;
+	return r->err == 0;
+}
+
+static bool note_opened(struct call *c, struct inode *i, struct result *r)
+{
+	if (!file_opened(c->file, i))
+		r->err = ENFILE;
+	return r->err == 0;
+}
+
+static void done_open(struct call *c, struct result *r)
+{
+	const bool opened = may_be_open(c, r);
+	struct mfs_attr a;
+
+	if (!get_attr(c, r, &a) || !note_opened(c, c->inode, r)) {
+		drop_file(c, opened);
+		done_err(c, r);
+		return;
+	}
+	deleg_take_file(c, r, &a);
+	first_take(c->file, &a, &r->in);
+	if (!set_mode(c, r, inode_update(c->inode, &a, true))) {
+		drop_file(c, true);
+		done_err(c, r);
+		return;
+	}
+	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
+		drop_file(c, true);
+}
+
+static void done_opendir(struct call *c, struct result *r)
+{
+	const bool opened = may_be_open(c, r);
+
+	if (r->err || !note_opened(c, c->inode, r)) {
+		drop_file(c, opened);
+		done_err(c, r);
+		return;
+	}
+	deleg_take_dir(r, c->inode);
+	deleg_keep_entries(c->inode, &c->fi);
+	c->fi.fh = file_handle(c->file);
+	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
+		drop_file(c, true);
+}
+
+/* The server has made the file, or opened it, but nobody is told. */
+static void undo_create(struct call *c, struct inode *i)
+{
+	if (c->name)
+		deleg_made(c->inode, c->name);
+	if (i)
+		inode_forget(i->id, 1);
+	drop_file(c, true);
+}
+
+static void done_create(struct call *c, struct result *r)
+{
+	_cleanup_inode_ struct inode *i = NULL;
+	struct fuse_entry_param e = {.generation = 1};
+	struct mfs_attr a;
+
+	/* The kernel keeps what it knew of the name. */
+	if (r->err) {
+		drop_file(c, may_be_open(c, r));
+		done_err(c, r);
+		return;
+	}
+	if (get_attr(c, r, &a)) {
+		i = inode_learn(c->peer, &a, c->inode->id, c->name, NULL);
+		if (!i)
+			r->err = ENOMEM;
+	}
+	if (r->err || !note_opened(c, i, r) || !set_mode(c, r, false) || !c->req) {
+		undo_create(c, i);
+		done_err(c, r);
+		return;
+	}
+	inode_update(i, &a, true);
+	stat_opened(c->file, &a, 0);
+	behind_take(c->file, r);
+	e.ino = i->id;
+	attr_to_stat(&a, &e.attr);
+	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
+	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)
+		undo_create(c, i);
+}
+
+/* ------------------------------------------------------------------ operations */
+
+static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, bool dir,
+			      const struct fuse_file_info *fi, size_t room)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+	struct call *c;
+
+	if (!i || !i->peer) {
+		fuse_reply_err(req, i ? EROFS : ESTALE);
+		return NULL;
+	}
+	c = call_new(req, op, i, room);
+	if (!c)
+		return NULL;
+	c->file = file_new(req, i, fi->flags, dir);
+	if (!c->file) {
+		fuse_reply_err(req, ENOMEM);
+		call_free(c);
+		return NULL;
+	}
+	c->fi = *fi;
+	c->h.file = c->file->id;
+	c->h.a = (uint32_t)fi->flags;
+	if (!dir)
+		maps_ask(c);
+	return c;
+}
+
+/* An earlier process has opened the file, but did not come to say so: it is open, under the number
+ * of the request, and was restored with all others. */
+static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
+{
+	struct file *f = request_is_resent() ? find(i->peer, request_number()) : NULL;
+
+	if (!f || f->inode != i)
+		return false;
+	fi->fh = file_handle(f);
+	if (!f->dir) {
+		fi->direct_io = past_pages(f);
+		fi->keep_cache = 0;
+		maps_open_again(f, fi);
+	}
+	if (fuse_reply_open(req, fi) == -ENOENT && !local_release(f))
+		file_free(f, true);
+	return true;
+}
+
+void cli_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+	struct call *c;
+
+	if (i && i->peer && answer_restored(req, i, fi))
+		return;
+	if (denied_answer(req, ino) || (i && i->peer && local_open(req, i, fi)))
+		return;
+	c = open_call(req, MFS_OP_OPEN, ino, false, fi, 0);
+	if (!c)
+		return;
+	if (fi->flags & O_TRUNC)
+		inode_changed(c->inode);
+	first_ask(c);
+	call_send(c, done_open);
+}
+
+void cli_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+		struct fuse_file_info *fi)
+{
+	struct call *c;
+
+	if (denied_answer(req, parent))
+		return;
+	if (strlen(name) > MFS_NAME_MAX) {
+		fuse_reply_err(req, ENAMETOOLONG);
+		return;
+	}
+	c = open_call(req, MFS_OP_CREATE, parent, false, fi, MFS_NAME_MAX);
+	if (!c)
+		return;
+	c->h.b = mode;
+	mfs_put_bytes(&c->out, name, strlen(name));
+	if (call_set_name(c, name) < 0) {
+		fuse_reply_err(req, ENOMEM);
+		drop_file(c, false);
+		call_free(c);
+		return;
+	}
+	behind_ask(c, fi->flags);
+	call_send(c, done_create);
+}
+
+void cli_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi)
+{
+	struct call *c;
+
+	if (denied_answer(req, parent))
+		return;
+	c = open_call(req, MFS_OP_TMPFILE, parent, false, fi, 0);
+	if (!c)
+		return;
+	c->h.b = mode;
+	call_send(c, done_create);
+}
+
+void cli_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+	struct call *c;
+
+	/* The root and empty directories need no server. A mount of this file system that is
+	 * served would be a loop. */
+	if (i && (!i->peer || i->fh.kind == MFS_FH_EMPTY)) {
+		fi->fh = 0;
+		if (i->fh.type)
+			fuse_reply_err(req, ELOOP);
+		else
+			fuse_reply_open(req, fi);
+		return;
+	}
+	if (i && answer_restored(req, i, fi))
+		return;
+	if (denied_answer(req, ino) || (i && local_opendir(req, i, fi)))
+		return;
+	c = open_call(req, MFS_OP_OPENDIR, ino, true, fi, 0);
+	if (c)
+		call_send(c, done_opendir);
+}
+
+void cli_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct file *f = file_of(fi);
+
+	if (!f)
+		maps_close_plain(ino, fi);
+	else if (!local_release(f))
+		file_free(f, true);
+	fuse_reply_err(req, 0);
+}
+
+/* ------------------------------------------------------------------ after a restart */
+
+static int restore_result;
+
+static void restore(void *data)
+{
+	struct file_rec *rec = data;
+	struct inode *i = inode_get(rec->inode);
+	struct file *f = calloc(1, sizeof(*f));
+
+	rec->file = f;
+	if (!f || !i || !i->peer || peer_record(i->peer) != rec->peer) {
+		restore_result = f ? -EINVAL : -ENOMEM;
+		inode_put(i);
+		free(f);
+		return;
+	}
+	f->id = rec->id;
+	f->inode = i;
+	f->peer = i->peer;
+	f->flags = rec->flags;
+	f->uid = rec->uid;
+	f->gid = rec->gid;
+	f->dir = rec->dir;
+	f->local = rec->local;
+	f->rec = rec;
+	unsynced_open(f);
+	stat_open(f);
+	i->behind.failed |= rec->write_error != 0;
+	if (!f->dir)
+		maps_restore(f);
+	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
+}
+
+static void restore_open(void *data)
+{
+	const struct file_rec *rec = data;
+
+	if (!rec->released)
+		restore(data);
+}
+
+static void restore_released(void *data)
+{
+	struct file_rec *rec = data;
+	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
+
+	if (p)
+		tell_release(p, rec);
+}
+
+static void connect_peer(struct peer *p)
+{
+	pthread_mutex_lock(&p->lock);
+	if (p->files)
+		peer_want(p);
+	pthread_mutex_unlock(&p->lock);
+}
+
+/* A connection is made when all is there that is to be opened again. */
+int files_restore(void)
+{
+	state_each(STATE_FILES, restore_open);
+	state_each(STATE_LOCKS, held_restore);
+	behind_restore();
+	state_each(STATE_FILES, restore_released);
+	peers_each(connect_peer);
+	return restore_result;
+}

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the last batch with the open directory. The kernel sends one request for it at a time. */
+#include "mfsfuse/client/ops/readdir.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/denied_names.h"
+
+#define BATCH_BYTES 16384u /* of entries without their attributes */
+#define BATCH_LEAST 1024u  /* holds the longest entry */
+/* Less than the server's quarantine: the kernel may keep entries once that is over. */
+#define BATCH_MS 900u
+#define PLUS_ENTRY_LEAST 160u /* bytes in the kernel's format */
+
+struct listing {
+	uint8_t *batch;     /* NULL: none */
+	struct mfs_in rest; /* from the first entry that the kernel may ask for again */
+	uint64_t offset;    /* of that entry */
+	bool last;          /* no entry follows the batch */
+	bool with_attrs;
+	uint64_t grants, age, life, changes, asked_ms;
+	struct kept_user user;
+	uint64_t end;  /* there was nothing after this offset; 0: not known */
+	bool restless; /* a batch was outdated before the kernel had taken it */
+};
+
+/* An answer, and the inodes whose references it gives to the kernel. */
+struct answer {
+	struct entries out;
+	struct inode **given;
+	size_t count;
+};
+
+bool entries_add(struct entries *out, const char *name, const struct fuse_entry_param *e,
+		 off_t next)
+{
+	const size_t room = out->size - out->used;
+	char *at = out->buf + out->used;
+	const size_t n = out->plus ? fuse_add_direntry_plus(out->req, at, room, name, e, next)
+				   : fuse_add_direntry(out->req, at, room, name, &e->attr, next);
+
+	if (n <= room)
+		out->used += n;
+	return n <= room;
+}
+
+static void drop_batch(struct listing *l)
+{
+	free(steal_ptr(l->batch));
+}
+
+void list_free(struct file *f)
+{
+	if (f->listing)
+		drop_batch(f->listing);
+	free(steal_ptr(f->listing));
+}
+
+static bool next_entry(const struct listing *l, struct mfs_in *in, struct mfs_listed *ret)
+{
+	ret->kind = MFS_LISTED_NAME;
+	return (l->with_attrs ? mfs_get_listed(in, ret) : mfs_get_dirent(in, &ret->entry)) > 0;
+}
+
+/* ------------------------------------------------------------------ answers */
+
+/* With the lock for grants, as are the next ones. */
+static bool is_unchanged(const struct listing *l, struct inode *dir)
+{
+	bool is;
+
+	pthread_mutex_lock(&dir->peer->lock);
+	is = l->life == dir->peer->deleg_life && l->changes == dir->changes &&
+	     l->age >= dir->recalled;
+	pthread_mutex_unlock(&dir->peer->lock);
+	return is;
+}
+
+/* The kernel would take an old size for the truth, and cut off a file that is in use. */
+static bool may_give(const struct listing *l, struct peer *p, const struct mfs_listed *e)
+{
+	_cleanup_inode_ struct inode *i = S_ISDIR(e->attr.mode) ? NULL : inode_find(p, &e->attr.fh);
+	bool is_open;
+
+	if (!i)
+		return true;
+	pthread_mutex_lock(&p->lock);
+	is_open = i->stat.opens;
+	pthread_mutex_unlock(&p->lock);
+	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age);
+}
+
+/* Makes the entry one that the kernel keeps. The kernel has the directory locked meanwhile. */
+static void give_inode(struct answer *a, const struct listing *l, struct inode *dir,
+		       struct mfs_listed *e, const char *name, struct fuse_entry_param *ret)
+{
+	struct inode *i;
+	double name_seconds, attr_seconds = 0.0;
+
+	e->attr.ino = attr_ino(dir->peer, &e->attr, e->attr.ino);
+	i = inode_learn(dir->peer, &e->attr, dir->id, name, NULL);
+	if (!i)
+		return;
+	a->given[a->count++] = i;
+	denied_remove(l->user.uid, i);
+	i->rec->finder = l->user.uid + 1;
+	name_seconds =
+		kept_add(dir, name, i->id, false, l->grants & MFS_GRANT_OWN ? &l->user : NULL);
+	if (e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age))
+		stat_take(i, &e->attr, l->asked_ms);
+	if (deleg_is_current(i, l->age))
+		attr_seconds = deleg_attr(i, &e->attr);
+	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
+}
+
+static void note_given(struct inode *dir)
+{
+	pthread_mutex_lock(&dir->peer->lock);
+	dir->given_until = cli_now_ms() + stat_ms() / 4;
+	pthread_mutex_unlock(&dir->peer->lock);
+}
+
+/* Passes on as many entries as fit; the kernel asks for the rest, and to know that there is none.
+ */
+static void fill(struct answer *a, struct listing *l, struct inode *dir)
+{
+	const bool granted = l->grants && deleg_is_current(dir, l->age) && is_unchanged(l, dir);
+	const struct mfs_attr dir_attr = inode_attr(dir);
+	struct mfs_in in = l->rest;
+	uint64_t offset = l->offset;
+	struct mfs_listed e;
+
+	if (granted)
+		deleg_open_dir(dir, l->grants);
+	while (next_entry(l, &in, &e)) {
+		struct fuse_entry_param param = {
+			.attr = {.st_ino = attr_ino(dir->peer, &dir_attr, e.entry.ino),
+				 .st_mode = (mode_t)e.entry.type << 12}};
+		char name[MFS_NAME_MAX + 1];
+
+		memcpy(name, e.entry.name, e.entry.name_len);
+		name[e.entry.name_len] = '\0';
+		if (granted && e.kind != MFS_LISTED_NAME && may_give(l, dir->peer, &e) &&
+		    fuse_add_direntry_plus(a->out.req, NULL, 0, name, NULL, 0) <=
+			    a->out.size - a->out.used)
+			give_inode(a, l, dir, &e, name, &param);
+		if (!entries_add(&a->out, name, &param, (off_t)e.entry.off))
+			return;
+		offset = e.entry.off;
+	}
+	l->end = l->last ? offset : 0;
+	if (granted && l->last)
+		note_given(dir);
+}
+
+/* A recall that comes later finds the names and attributes in the kernel's hands. */
+static void answer(fuse_req_t req, struct file *f, size_t size, bool plus)
+{
+	_cleanup_free_ char *buf = malloc(size);
+	_cleanup_free_ struct inode **given = calloc(size / PLUS_ENTRY_LEAST + 1, sizeof(*given));
+	struct answer a = {.out = {req, buf, size, 0, plus}, .given = given};
+	bool taken;
+
+	if (!buf || !given) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	fill(&a, f->listing, f->inode);
+	taken = fuse_reply_buf(req, buf, a.out.used) != -ENOENT;
+	for (size_t n = 0; n < a.count; n++) {
+		if (!taken)
+			inode_forget(given[n]->id, 1);
+		inode_put(given[n]);
+	}
+}
+
+/* The kernel asks again for the entries that did not fit into the program's buffer. False: no entry
+ * of the batch is at @offset. */
+static bool seek_batch(struct listing *l, uint64_t offset)
+{
+	struct mfs_listed e;
+
+	while (l->offset != offset && next_entry(l, &l->rest, &e))
+		l->offset = e.entry.off;
+	return l->offset == offset && l->rest.len;
+}
+
+static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint64_t offset,
+			      bool plus)
+{
+	struct listing *l = f->listing;
+	struct peer *p = f->peer;
+	bool usable;
+
+	if (!l->batch || !offset || cli_now_ms() > l->asked_ms + BATCH_MS || !seek_batch(l, offset))
+		return false;
+	pthread_mutex_lock(&p->grants_lock);
+	usable = is_unchanged(l, f->inode);
+	l->restless |= !usable;
+	if (usable)
+		answer(req, f, size, plus);
+	pthread_mutex_unlock(&p->grants_lock);
+	return usable;
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static bool take_batch(struct listing *l, const struct call *c, const struct result *r)
+{
+	l->batch = malloc(r->in.len + 1);
+	if (!l->batch)
+		return false;
+	memcpy(l->batch, r->in.buf, r->in.len);
+	l->rest = (struct mfs_in){.buf = l->batch, .len = r->in.len};
+	l->offset = c->h.a;
+	l->last = r->h->a;
+	l->with_attrs = c->h.op == MFS_OP_LIST;
+	l->grants = l->with_attrs ? r->h->b : 0;
+	l->age = l->grants ? r->h->c : c->inode->recalled;
+	l->life = c->peer->deleg_life;
+	l->asked_ms = c->start;
+	l->user = (struct kept_user){c->h.uid, c->h.gid};
+	return true;
+}
+
+/* In the peer's thread, so no recall comes in between. */
+static void done_list(struct call *c, struct result *r)
+{
+	/* One that is not open there has been removed. */
+	if (r->err == ESTALE && !c->h.file)
+		r->err = ENOENT;
+	if (!r->err && c->req && !take_batch(c->file->listing, c, r))
+		r->err = ENOMEM;
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		answer(c->req, c->file, c->size, c->off);
+}
+
+/* A directory that changes is listed again and again, but most of its files are the same. */
+static bool needs_attrs(struct inode *dir)
+{
+	bool needs;
+
+	pthread_mutex_lock(&dir->peer->lock);
+	needs = dir->peer->features & MFS_FEATURE_STAT && cli_now_ms() >= dir->given_until;
+	pthread_mutex_unlock(&dir->peer->lock);
+	return needs;
+}
+
+static void fetch(fuse_req_t req, const struct fuse_file_info *fi, size_t size, uint64_t offset,
+		  bool plus)
+{
+	struct file *f = file_of(fi);
+	const bool with_attrs = plus && !f->listing->restless && needs_attrs(f->inode);
+	struct call *c = call_new_file(req, with_attrs ? MFS_OP_LIST : MFS_OP_READDIR, fi, 0);
+
+	if (!c)
+		return;
+	drop_batch(f->listing);
+	if (with_attrs)
+		kept_make_room();
+	/* Asks as the user who opened it: the program may have dropped its rights since. */
+	if (local_is(f)) {
+		c->h.file = 0;
+		c->h.uid = f->uid;
+		c->h.gid = f->gid;
+	}
+	pthread_mutex_lock(&f->peer->lock);
+	f->listing->changes = f->inode->changes;
+	pthread_mutex_unlock(&f->peer->lock);
+	c->size = size;
+	c->off = plus;
+	c->h.a = offset;
+	c->h.b = f->listing->restless ? MAX(MIN(size / 4, BATCH_BYTES), BATCH_LEAST) : BATCH_BYTES;
+	call_send(c, done_list);
+}
+
+static void read_directory(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+			   struct fuse_file_info *fi, bool plus)
+{
+	struct file *f = file_of(fi);
+	uint64_t end;
+
+	if (!fi->fh) {
+		root_readdir(req, ino, size, off, plus);
+		return;
+	}
+	if (f && !f->listing)
+		f->listing = calloc(1, sizeof(*f->listing));
+	if (!f || f->err || !f->listing) {
+		fuse_reply_err(req, !f ? EBADF : f->err ? f->err : ENOMEM);
+		return;
+	}
+	/* Reports the end once; a program that reads on then sees newer entries. */
+	end = f->listing->end;
+	f->listing->end = 0;
+	if (off && end == (uint64_t)off) {
+		drop_batch(f->listing);
+		fuse_reply_buf(req, NULL, 0);
+	} else if (!answer_from_batch(req, f, size, (uint64_t)off, plus)) {
+		fetch(req, fi, size, (uint64_t)off, plus);
+	}
+}
+
+void cli_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
+{
+	read_directory(req, ino, size, off, fi, false);
+}
+
+void cli_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+		     struct fuse_file_info *fi)
+{
+	read_directory(req, ino, size, off, fi, true);
+}

@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Calls: from the kernel's request to the frame, and back.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/job_usage.h"
+
+/* Calls of our own have odd numbers, those of the kernel's requests the kernel's even ones. */
+static atomic_uint_fast64_t last_xid;
+
+uint64_t call_next_xid(void)
+{
+	struct timespec t;
+	uint64_t none = 0;
+
+	/* Not those of an earlier process. */
+	if (!atomic_load(&last_xid)) {
+		clock_gettime(CLOCK_MONOTONIC, &t);
+		atomic_compare_exchange_strong(
+			&last_xid, &none,
+			((uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec) << 1 | 1);
+	}
+	return atomic_fetch_add(&last_xid, 2) + 2;
+}
+
+uint64_t cli_now_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+bool request_is_from_criu(fuse_req_t req)
+{
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	_cleanup_free_ char *name = NULL;
+	char path[32];
+
+	if (ctx->uid != 0)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)ctx->pid);
+	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
+}
+
+/* ------------------------------------------------------------------ making */
+
+struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
+{
+	struct call *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	c->msg = malloc(MFS_HDR_SIZE + room);
+	if (!c->msg) {
+		free(c);
+		return NULL;
+	}
+	c->peer = p;
+	c->h.op = (uint16_t)op;
+	c->h.xid = call_next_xid();
+	c->h.node = *fh;
+	c->out = (struct mfs_out){.buf = c->msg + MFS_HDR_SIZE, .cap = room};
+	return c;
+}
+
+struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
+{
+	struct call *c = call_new_plain(i->peer, op, &i->fh, room);
+
+	if (!c) {
+		if (req)
+			fuse_reply_err(req, ENOMEM);
+		return NULL;
+	}
+	inode_ref(i);
+	c->inode = i;
+	c->req = req;
+	if (req) {
+		const struct fuse_ctx *ctx = fuse_req_ctx(req);
+
+		c->pid = ctx->pid;
+		c->h.uid = ctx->uid;
+		c->h.gid = ctx->gid;
+		c->h.umask = ctx->umask;
+		c->h.xid = request_number();
+		if (request_is_resent()) {
+			c->sent_once = true;
+			c->h.flags = MFS_FLAG_REPLAY;
+		}
+	}
+	return c;
+}
+
+void call_set_file(struct call *c, struct file *f)
+{
+	c->file = f;
+	c->h.file = f->id;
+	/* Written back by the kernel on its own account. */
+	if (c->pid == 0) {
+		c->h.uid = f->uid;
+		c->h.gid = f->gid;
+	}
+}
+
+struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
+			   size_t room)
+{
+	struct file *f = file_of(fi);
+	struct call *c;
+
+	if (!f || f->err) {
+		fuse_reply_err(req, f ? f->err : EBADF);
+		return NULL;
+	}
+	c = call_new(req, op, f->inode, room);
+	if (c)
+		call_set_file(c, f);
+	return c;
+}
+
+int call_set_name(struct call *c, const char *name)
+{
+	c->name = strdup(name);
+	return c->name ? 0 : -ENOMEM;
+}
+
+/* Without a body: none of those that are sent again has one. */
+struct call *call_again(struct call *c)
+{
+	struct call *n = call_new_plain(c->peer, (enum mfs_op)c->h.op, &c->h.node, 0);
+
+	if (!n)
+		return NULL;
+	inode_ref(c->inode);
+	n->inode = c->inode;
+	n->h.uid = c->h.uid;
+	n->h.gid = c->h.gid;
+	n->pid = c->pid;
+	n->req = c->req;
+	c->req = NULL;
+	return n;
+}
+
+void call_free(struct call *c)
+{
+	inode_put(c->inode);
+	inode_put(c->inode2);
+	free(c->name);
+	free(c->msg);
+	free(c);
+}
+
+/* ------------------------------------------------------------------ sending */
+
+static void fail_early(struct call *c, int err)
+{
+	struct result r = {.err = err};
+
+	c->done(c, &r);
+	call_free(c);
+}
+
+/* May be called at once, in which case the call is not sent yet; the watch does the rest. */
+static void on_interrupt(fuse_req_t req, void *data)
+{
+	(void)req;
+	watch_interrupt((uint64_t)(uintptr_t)data);
+}
+
+static bool table_add(struct peer *p, struct call *c)
+{
+	pthread_mutex_lock(&p->lock);
+	HASH_ADD(hh, p->calls, h.xid, sizeof(c->h.xid), c);
+	c->in_calls = c->hh.tbl != NULL;
+	pthread_mutex_unlock(&p->lock);
+	return c->in_calls;
+}
+
+/* With the peer's lock held. */
+static void send_in_turn(struct peer *p, struct call *c)
+{
+	c->behind = lock_must_wait(p, c);
+	if (!c->behind)
+		peer_send(p, c);
+	else if (!p->stream)
+		peer_want(p);
+}
+
+/* From here on it ends by call_finish() alone. */
+static void start(struct call *c)
+{
+	struct peer *p = c->peer;
+
+	mfs_hdr_pack(&c->h, c->msg);
+	c->held = true;
+	if (!table_add(p, c)) {
+		call_finish(c, ENOMEM, NULL, NULL, 0);
+		return;
+	}
+	/* In the table, so that an interruption finds it; held, so that it cannot end before the
+	 * kernel's request knows its handler. */
+	if (c->req)
+		fuse_req_interrupt_func(c->req, on_interrupt, (void *)(uintptr_t)c->h.xid);
+	pthread_mutex_lock(&p->lock);
+	c->held = false;
+	if (c->interrupted)
+		watch_kick();
+	if (!c->parked)
+		send_in_turn(p, c);
+	else if (!p->stream)
+		peer_want(p);
+	pthread_mutex_unlock(&p->lock);
+}
+
+void call_send(struct call *c, call_fn *done)
+{
+	c->done = done;
+	if (c->out.bad) {
+		fail_early(c, EINVAL);
+		return;
+	}
+	c->h.len = (uint32_t)c->out.len;
+	c->len = MFS_HDR_SIZE + c->out.len;
+	c->start = cli_now_ms();
+	deleg_call_begins(c);
+	start(c);
+}
+
+uint64_t call_park(struct call *c, call_fn *done)
+{
+	const uint64_t xid = c->h.xid;
+
+	c->parked = true;
+	call_send(c, done);
+	return xid;
+}
+
+uint64_t call_park_again(struct call *c)
+{
+	const uint64_t xid = call_next_xid();
+
+	pthread_mutex_lock(&c->peer->lock);
+	call_remove(c);
+	pthread_mutex_unlock(&c->peer->lock);
+	c->repeated = true;
+	c->parked = true;
+	c->sent = 0;
+	/* A replay stays one: the server before this one may have carried it out. */
+	c->sent_once = c->h.flags & MFS_FLAG_REPLAY;
+	c->h.xid = xid;
+	start(c);
+	return xid;
+}
+
+struct call *call_find(struct peer *p, uint64_t xid)
+{
+	struct call *c = NULL;
+
+	HASH_FIND(hh, p->calls, &xid, sizeof(xid), c);
+	return c;
+}
+
+void call_unpark(struct peer *p, uint64_t xid, int err)
+{
+	struct call *c;
+
+	pthread_mutex_lock(&p->lock);
+	c = call_find(p, xid);
+	if (c && c->parked) {
+		c->parked = false;
+		if (err)
+			call_remove(c);
+		else
+			send_in_turn(p, c);
+	} else {
+		err = 0;
+	}
+	pthread_mutex_unlock(&p->lock);
+	if (err)
+		call_finish(c, err, NULL, NULL, 0);
+}
+
+/* ------------------------------------------------------------------ ending */
+
+void call_remove(struct call *c)
+{
+	struct peer *p = c->peer;
+
+	if (c->in_calls)
+		HASH_DEL(p->calls, c);
+	c->in_calls = false;
+}
+
+bool call_is_left(const struct call *c)
+{
+	return !c->req && (c->must_arrive || (c->of_locks && c->sent_once));
+}
+
+/* Those that had to wait for a call about the same locks. */
+static void send_next(struct peer *p)
+{
+	struct call *c, *next;
+
+	HASH_ITER (hh, p->calls, c, next) {
+		if (c->behind)
+			send_in_turn(p, c);
+	}
+}
+
+static void call_over(struct call *c)
+{
+	struct peer *p = c->peer;
+
+	if (c->of_locks) {
+		pthread_mutex_lock(&p->lock);
+		call_remove(c);
+		send_next(p);
+		pthread_mutex_unlock(&p->lock);
+	}
+	call_free(c);
+}
+
+void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len)
+{
+	struct result r = {.err = err, .h = h, .in = {.buf = body, .len = len}};
+
+	if (err == ESTALE && recover_take(c))
+		return;
+	if (err == ESTALE && c->inode)
+		kept_doubt(c->inode);
+	if (h && c->req)
+		usage_count_request(c->pid, c->peer);
+	deleg_call_ends(c);
+	if (!err)
+		unsynced_note(c);
+	c->done(c, &r);
+	call_over(c);
+}
+
+void done_err(struct call *c, struct result *r)
+{
+	if (c->req)
+		fuse_reply_err(c->req, r->err);
+}

@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The table of nodes, and the threads that work for one.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <utlist.h>
+
+#include "common/log.h"
+#include "common/net/cluster_key.h"
+#include "mfsfuse/client/client.h"
+
+#define IDLE_SECONDS 10
+
+static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+static struct peer *peers[NODE_MAX + 1];
+static bool named[NODE_MAX + 1];
+static uint32_t highest;
+static uint8_t key[KEY_SIZE];
+static bool have_key;
+
+struct peer *peer_find(uint32_t number)
+{
+	struct peer *p;
+
+	if (number > NODE_MAX)
+		return NULL;
+	pthread_rwlock_rdlock(&lock);
+	p = peers[number];
+	pthread_rwlock_unlock(&lock);
+	return p;
+}
+
+/* Behind the peer itself come its views. None is ever taken out. */
+static struct peer *next_view(const struct peer *p)
+{
+	struct peer *next;
+
+	pthread_rwlock_rdlock(&lock);
+	next = p->views;
+	pthread_rwlock_unlock(&lock);
+	return next;
+}
+
+struct peer *peer_after(uint32_t number)
+{
+	struct peer *p = NULL;
+
+	pthread_rwlock_rdlock(&lock);
+	for (uint32_t n = number + 1; n <= highest && !p; n++) {
+		if (peers[n] && peers[n]->listed)
+			p = peers[n];
+	}
+	pthread_rwlock_unlock(&lock);
+	return p;
+}
+
+struct peer *peer_by_name(const char *name)
+{
+	struct peer *p = NULL;
+
+	pthread_rwlock_rdlock(&lock);
+	for (uint32_t n = 1; n <= highest && !p; n++) {
+		if (peers[n] && peers[n]->listed && strcmp(peers[n]->name, name) == 0)
+			p = peers[n];
+	}
+	pthread_rwlock_unlock(&lock);
+	return p;
+}
+
+void peers_each(void (*fn)(struct peer *p))
+{
+	for (uint32_t n = 1; n <= highest; n++) {
+		for (struct peer *p = peer_find(n); p; p = next_view(p))
+			fn(p);
+	}
+}
+
+/* ------------------------------------------------------------------ threads */
+
+static unsigned int threads_max[TASK_KINDS];
+
+void peers_set_threads(enum task_kind kind, unsigned int max)
+{
+	threads_max[kind] = max;
+}
+
+static void workers_init(struct workers *w)
+{
+	pthread_condattr_t a;
+
+	pthread_mutex_init(&w->lock, NULL);
+	pthread_condattr_init(&a);
+	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
+	pthread_cond_init(&w->cond, &a);
+	pthread_condattr_destroy(&a);
+}
+
+/* NULL: there has been nothing to do for a while. */
+static struct task *take_task(struct workers *w)
+{
+	struct timespec end;
+	struct task *t;
+	int r = 0;
+
+	clock_gettime(CLOCK_MONOTONIC, &end);
+	end.tv_sec += IDLE_SECONDS;
+	w->idle++;
+	while (!w->tasks && r != ETIMEDOUT)
+		r = pthread_cond_timedwait(&w->cond, &w->lock, &end);
+	w->idle--;
+	t = w->tasks;
+	if (t) {
+		DL_DELETE(w->tasks, t);
+		w->waiting--;
+	}
+	return t;
+}
+
+static void *work(void *arg)
+{
+	struct workers *w = arg;
+	struct task *t;
+
+	pthread_mutex_lock(&w->lock);
+	while ((t = take_task(w))) {
+		pthread_mutex_unlock(&w->lock);
+		t->run(t);
+		pthread_mutex_lock(&w->lock);
+	}
+	w->threads--;
+	pthread_mutex_unlock(&w->lock);
+	return NULL;
+}
+
+static int start_worker(struct workers *w)
+{
+	pthread_t t;
+	int r = -pthread_create(&t, NULL, work, w);
+
+	if (r == 0) {
+		pthread_detach(t);
+		w->threads++;
+	}
+	return r;
+}
+
+void peer_work(struct peer *p, enum task_kind kind, struct task *t)
+{
+	struct workers *w = &p->workers[kind];
+	int r = 0;
+
+	pthread_mutex_lock(&w->lock);
+	DL_APPEND(w->tasks, t);
+	w->waiting++;
+	if (w->waiting > w->idle && w->threads < threads_max[kind])
+		r = start_worker(w);
+	pthread_cond_signal(&w->cond);
+	pthread_mutex_unlock(&w->lock);
+	if (r < 0)
+		log_err("cannot start a thread for node %u: %s", p->number, strerror(-r));
+}
+
+/* ------------------------------------------------------------------ configuration */
+
+static struct peer *peer_new(uint32_t number)
+{
+	struct peer *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return NULL;
+	for (int k = 0; k < TASK_KINDS; k++)
+		workers_init(&p->workers[k]);
+	p->number = number;
+	p->down_since = cli_now_ms();
+	pthread_mutex_init(&p->lock, NULL);
+	pthread_mutex_init(&p->grants_lock, NULL);
+	pthread_cond_init(&p->cond, NULL);
+	p->wake = -1;
+	return p;
+}
+
+struct peer *peer_get(uint32_t number)
+{
+	struct peer *p = peer_find(number);
+
+	if (p || number == 0 || number > NODE_MAX)
+		return p;
+	p = peer_new(number);
+	if (!p)
+		return NULL;
+	pthread_rwlock_wrlock(&lock);
+	peers[number] = p;
+	if (number > highest)
+		highest = number;
+	pthread_rwlock_unlock(&lock);
+	return p;
+}
+
+static struct peer *find_view(struct peer *p, uint32_t home)
+{
+	while (p && p->view != home)
+		p = next_view(p);
+	return p;
+}
+
+static void copy_config(struct peer *to, struct peer *p)
+{
+	pthread_mutex_lock(&p->lock);
+	to->addr = p->addr;
+	to->self = p->self;
+	to->listed = p->listed;
+	memcpy(to->name, p->name, sizeof(to->name));
+	/* Of a node that is dead nobody waits for the whole time-out again. */
+	if (!p->stream)
+		to->down_since = p->down_since;
+	pthread_mutex_unlock(&p->lock);
+}
+
+struct peer *peer_view(struct peer *p, uint32_t home)
+{
+	struct peer *v = find_view(p, home), *new;
+
+	if (v)
+		return v;
+	new = peer_new(p->number);
+	if (!new)
+		return NULL;
+	new->view = home;
+	pthread_rwlock_wrlock(&lock);
+	for (v = p->views; v && v->view != home;)
+		v = v->views;
+	if (!v) {
+		copy_config(new, p);
+		new->views = p->views;
+		p->views = new;
+	}
+	pthread_rwlock_unlock(&lock);
+	if (v)
+		free(new); /* somebody was faster */
+	return v ? v : new;
+}
+
+#define VIEW_SHIFT 16
+
+uint32_t peer_record(const struct peer *p)
+{
+	return p->view << VIEW_SHIFT | p->number;
+}
+
+struct peer *peer_by_record(uint32_t record)
+{
+	struct peer *p = peer_get(record & NODE_MAX);
+
+	return p && record >> VIEW_SHIFT ? peer_view(p, record >> VIEW_SHIFT) : p;
+}
+
+static bool same_addr(const struct sockaddr_in *a, const struct sockaddr_in *b)
+{
+	return a->sin_addr.s_addr == b->sin_addr.s_addr && a->sin_port == b->sin_port;
+}
+
+static void configure(struct peer *p, const struct node_config *c)
+{
+	pthread_mutex_lock(&p->lock);
+	if (p->stream && (p->self != c->self || !same_addr(&p->addr, &c->addr)))
+		p->broken = true;
+	p->addr = c->addr;
+	p->self = c->self;
+	p->listed = true;
+	snprintf(p->name, sizeof(p->name), "%s", c->name);
+	pthread_mutex_unlock(&p->lock);
+}
+
+int peer_configure(const struct node_config *c)
+{
+	struct peer *p;
+
+	if (c->number == 0 || c->number > NODE_MAX)
+		return -EINVAL;
+	p = peer_get(c->number);
+	if (!p)
+		return -ENOMEM;
+	pthread_rwlock_wrlock(&lock);
+	for (struct peer *v = p; v; v = v->views)
+		configure(v, c);
+	named[c->number] = true;
+	if (c->self)
+		cli.self = c->number;
+	pthread_rwlock_unlock(&lock);
+	for (; p; p = next_view(p))
+		peer_kick(p);
+	return 0;
+}
+
+void peers_sweep(void)
+{
+	pthread_rwlock_wrlock(&lock);
+	for (uint32_t n = 1; n <= highest; n++) {
+		if (peers[n] && !named[n])
+			peers[n]->listed = false;
+		named[n] = false;
+	}
+	pthread_rwlock_unlock(&lock);
+}
+
+void peers_set_key(const uint8_t new_key[KEY_SIZE])
+{
+	pthread_rwlock_wrlock(&lock);
+	memcpy(key, new_key, KEY_SIZE);
+	have_key = true;
+	pthread_rwlock_unlock(&lock);
+}
+
+bool peers_key(uint8_t ret[KEY_SIZE])
+{
+	bool have;
+
+	pthread_rwlock_rdlock(&lock);
+	memcpy(ret, key, KEY_SIZE);
+	have = have_key;
+	pthread_rwlock_unlock(&lock);
+	return have;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finding inodes again. Where the server's file system has no file handles the server holds a
+ * descriptor for each inode that we know; it drops some when there are too many, and loses all in
+ * a restart. Then calls are answered with ESTALE: a thread of its own looks the inodes up again
+ * under the names by which they were found, from the first directory on that is still known, and
+ * repeats the calls.
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/client.h"
+
+#define DEPTH_MAX 200u
+
+/* The inodes of a parked call. */
+struct lost {
+	struct task t;
+	struct peer *peer;
+	struct inode *inode, *inode2;
+	uint64_t xid;
+};
+
+/* ------------------------------------------------------------------ walking */
+
+static bool recover(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
+{
+	_cleanup_inode_ struct inode *dir = NULL;
+	char name[MFS_NAME_MAX + 1];
+	struct mfs_attr a;
+	int r;
+
+	if (i->fh.kind != MFS_FH_PIN)
+		return true;
+	dir = depth < DEPTH_MAX ? inode_place(i, name) : NULL;
+	if (!dir || dir->peer != i->peer)
+		return false;
+	r = fn(data, i->peer, &dir->fh, name, &a);
+	if (r == -ESTALE && recover(dir, fn, data, depth + 1))
+		r = fn(data, i->peer, &dir->fh, name, &a);
+	return r == 0 && mfs_fh_equal(&a.fh, &i->fh);
+}
+
+bool recover_inode(struct inode *i, lookup_fn *fn, void *data)
+{
+	return recover(i, fn, data, 0);
+}
+
+/* ------------------------------------------------------------------ by ordinary calls */
+
+struct answer {
+	pthread_mutex_t lock;
+	pthread_cond_t cond;
+	bool there;
+	int err;
+	struct mfs_attr attr;
+};
+
+/* The answer is on the waiter's stack; c->off is its address. */
+static void done_answer(struct call *c, struct result *r)
+{
+	struct answer *a = (struct answer *)(uintptr_t)c->off;
+
+	pthread_mutex_lock(&a->lock);
+	a->err = r->err;
+	if (r->err == 0) {
+		attr_get(c->peer, &r->in, &a->attr);
+		if (r->in.bad)
+			a->err = EIO;
+	}
+	a->there = true;
+	pthread_cond_signal(&a->cond);
+	pthread_mutex_unlock(&a->lock);
+}
+
+static int lookup_wait(void *data, struct peer *p, const struct mfs_fh *dir, const char *name,
+		       struct mfs_attr *ret)
+{
+	struct answer a = {.lock = PTHREAD_MUTEX_INITIALIZER, .cond = PTHREAD_COND_INITIALIZER};
+	struct call *c = call_new_plain(p, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
+
+	(void)data;
+	if (!c)
+		return -ENOMEM;
+	c->off = (uint64_t)(uintptr_t)&a;
+	c->repeated = true;
+	mfs_put_bytes(&c->out, name, strlen(name));
+	call_send(c, done_answer);
+	pthread_mutex_lock(&a.lock);
+	while (!a.there)
+		pthread_cond_wait(&a.cond, &a.lock);
+	pthread_mutex_unlock(&a.lock);
+	*ret = a.attr;
+	return -a.err;
+}
+
+static bool is_pinned(const struct inode *i)
+{
+	return i && i->fh.kind == MFS_FH_PIN;
+}
+
+static void recover_call(struct task *t)
+{
+	struct lost *l = (struct lost *)(void *)t;
+	const bool found = (!l->inode || recover_inode(l->inode, lookup_wait, NULL)) &&
+			   (!l->inode2 || recover_inode(l->inode2, lookup_wait, NULL));
+
+	call_unpark(l->peer, l->xid, found ? 0 : ESTALE);
+	inode_put(l->inode);
+	inode_put(l->inode2);
+	free(l);
+}
+
+static struct inode *reference(struct inode *i)
+{
+	if (i)
+		inode_ref(i);
+	return i;
+}
+
+bool recover_take(struct call *c)
+{
+	struct lost *l;
+
+	if (c->repeated || (!is_pinned(c->inode) && !is_pinned(c->inode2)))
+		return false;
+	l = malloc(sizeof(*l));
+	if (!l)
+		return false;
+	*l = (struct lost){
+		.t = {.run = recover_call},
+		.peer = c->peer,
+		.inode = reference(c->inode),
+		.inode2 = reference(c->inode2),
+	};
+	l->xid = call_park_again(c);
+	peer_work(l->peer, TASK_RECOVER, &l->t);
+	return true;
+}
+
+void recover_start(void)
+{
+	peers_set_threads(TASK_RECOVER, 1);
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The root of the mount: a directory for each node, named by its number, and a symbolic link to
+ * it with the node's name. All of it is answered here.
+ *
+ * What users see as /mfs is not the root itself but ".home" in it, and jobs see ".home-N" of their
+ * home node: there that node's own tree is a symbolic link to "/". A file would otherwise have a
+ * second name on its own node, with another device number, and cp(1) or mv(1) would destroy it when
+ * given both.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/ops/readdir.h"
+
+#define HOME ".home"
+
+static bool is_link(fuse_ino_t ino)
+{
+	return ino >= CLI_INO_LINK && ino < CLI_INO_HOME;
+}
+
+/* The root, or one as a node sees it? */
+static bool is_root(fuse_ino_t ino)
+{
+	return ino == FUSE_ROOT_ID || (ino > CLI_INO_HOME && ino < CLI_INO_FIRST);
+}
+
+/* Whose own tree is "/" there; 0 = nobody's. */
+static uint32_t home_of(fuse_ino_t ino)
+{
+	return ino > CLI_INO_HOME && ino < CLI_INO_FIRST ? (uint32_t)(ino - CLI_INO_HOME) : 0;
+}
+
+/* 0: it is this node, which may have got another number meanwhile. */
+static uint32_t other_home(uint32_t home)
+{
+	const struct peer *p = peer_find(home);
+
+	return !p || p->self ? 0 : home;
+}
+
+static int link_target(uint32_t number, char *ret, size_t size)
+{
+	return number ? snprintf(ret, size, "%u", number) : snprintf(ret, size, "/");
+}
+
+static void link_stat(uint32_t number, struct stat *st)
+{
+	char target[16];
+
+	*st = (struct stat){
+		.st_ino = CLI_INO_LINK + number,
+		.st_mode = S_IFLNK | 0777,
+		.st_nlink = 1,
+		.st_size = link_target(number, target, sizeof(target)),
+	};
+}
+
+static void root_stat(fuse_ino_t ino, struct stat *st)
+{
+	*st = (struct stat){.st_ino = ino, .st_mode = S_IFDIR | 0755, .st_nlink = 2};
+}
+
+/* A number without sign and leading zeros; 0 if it is not one. */
+static uint32_t parse_number(const char *s)
+{
+	unsigned long n;
+	char *end;
+
+	if (*s < '1' || *s > '9')
+		return 0;
+	n = strtoul(s, &end, 10);
+	return *end || n > NODE_MAX ? 0 : (uint32_t)n;
+}
+
+static void reply_link(fuse_req_t req, uint32_t number)
+{
+	struct fuse_entry_param e = {.ino = CLI_INO_LINK + number, .generation = 1};
+
+	link_stat(number, &e.attr);
+	fuse_reply_entry(req, &e);
+}
+
+static void reply_peer(fuse_req_t req, struct peer *p)
+{
+	_cleanup_inode_ struct inode *i = p ? inode_of_peer(p) : NULL;
+	struct mfs_attr a;
+
+	if (!i) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	a = inode_attr(i);
+	reply_entry(req, i, &a);
+}
+
+static void reply_root(fuse_req_t req, fuse_ino_t ino)
+{
+	struct fuse_entry_param e = {.ino = ino, .generation = 1};
+
+	root_stat(ino, &e.attr);
+	fuse_reply_entry(req, &e);
+}
+
+/* The node of ".home" or ".home-N"; 0 if the name is another one. */
+static uint32_t parse_home(const char *name)
+{
+	if (strncmp(name, HOME, strlen(HOME)) != 0)
+		return 0;
+	name += strlen(HOME);
+	return *name == '-' ? parse_number(name + 1) : *name ? 0 : cli.self;
+}
+
+/* A node that has left the table can still be reached by its number, as long as we know it:
+ * somebody may have something mounted below it. */
+void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+	uint32_t number = parse_number(name), home = parse_home(name);
+	struct peer *p = number ? peer_find(number) : peer_by_name(name);
+	const uint32_t view = other_home(home_of(parent));
+
+	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
+		reply_root(req, strcmp(name, ".") == 0 ? parent : FUSE_ROOT_ID);
+	} else if (home && parent == FUSE_ROOT_ID && (home == cli.self || peer_find(home))) {
+		reply_root(req, CLI_INO_HOME + home);
+	} else if (number && number == home_of(parent)) {
+		reply_link(req, 0);
+	} else if (!p) {
+		fuse_reply_err(req, ENOENT);
+	} else if (number) {
+		reply_peer(req, view ? peer_view(p, view) : p);
+	} else {
+		reply_link(req, p->number);
+	}
+}
+
+bool root_getattr(fuse_req_t req, fuse_ino_t ino)
+{
+	struct stat st;
+
+	if (is_root(ino))
+		root_stat(ino, &st);
+	else if (is_link(ino))
+		link_stat((uint32_t)(ino - CLI_INO_LINK), &st);
+	else
+		return false;
+	fuse_reply_attr(req, &st, 0.0);
+	return true;
+}
+
+bool root_readlink(fuse_req_t req, fuse_ino_t ino)
+{
+	char target[16];
+
+	if (!is_link(ino))
+		return false;
+	link_target((uint32_t)(ino - CLI_INO_LINK), target, sizeof(target));
+	fuse_reply_readlink(req, target);
+	return true;
+}
+
+/* ------------------------------------------------------------------ listing */
+
+static bool add(struct entries *l, const char *name, uint64_t ino, mode_t mode, off_t next)
+{
+	const struct fuse_entry_param e = {.attr = {.st_ino = ino, .st_mode = mode}};
+
+	return entries_add(l, name, &e, next);
+}
+
+/* Offsets: 1 and 2 behind the dots, then 4 * node + 1 behind its number, + 2 behind its name. */
+static bool add_node(struct entries *l, const struct peer *p, uint32_t home, off_t off)
+{
+	bool own = p->number == home;
+	off_t base = 4 * (off_t)p->number;
+	char number[16];
+
+	snprintf(number, sizeof(number), "%u", p->number);
+	if (off < base + 1 && !add(l, number, own ? CLI_INO_LINK : CLI_INO_PEER + p->number,
+				   own ? S_IFLNK : S_IFDIR, base + 1))
+		return false;
+	if (off < base + 2 && *p->name && !parse_number(p->name) &&
+	    !add(l, p->name, CLI_INO_LINK + p->number, S_IFLNK, base + 2))
+		return false;
+	return true;
+}
+
+void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool plus)
+{
+	_cleanup_free_ char *buf = malloc(size);
+	struct entries l = {.req = req, .buf = buf, .size = size, .plus = plus};
+	struct peer *p;
+
+	if (!buf) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	if (off < 1 && !add(&l, ".", ino, S_IFDIR, 1))
+		goto out;
+	if (off < 2 && !add(&l, "..", FUSE_ROOT_ID, S_IFDIR, 2))
+		goto out;
+	if (!is_root(ino))
+		goto out;
+	p = peer_after(off < 4 ? 0 : (uint32_t)(off / 4) - 1);
+	while (p && add_node(&l, p, home_of(ino), off))
+		p = peer_after(p->number);
+out:
+	fuse_reply_buf(req, buf, l.used);
+}

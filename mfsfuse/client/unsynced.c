@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts the changes of each inode, and how many of them are known to be on disk. */
+#include "mfsfuse/client/unsynced.h"
+
+#include <fcntl.h>
+
+#include "common/fail_point.h"
+#include "common/log.h"
+#include "mfsfuse/client/client.h"
+
+/* Kernels write changes to disk after half a minute, and take longer when the disk is busy. */
+#define WRITTEN_MS 300000u
+
+static void note(struct inode *i)
+{
+	if (!i)
+		return;
+	atomic_store(&i->unsynced.changed_at, cli_now_ms());
+	atomic_fetch_add(&i->unsynced.changes, 1);
+}
+
+void unsynced_note(const struct call *c)
+{
+	switch (c->h.op) {
+	case MFS_OP_LINK:
+	case MFS_OP_RENAME:
+		note(c->inode2);
+		note(c->inode);
+		break;
+	case MFS_OP_SETATTR:
+	case MFS_OP_MKNOD:
+	case MFS_OP_MKDIR:
+	case MFS_OP_SYMLINK:
+	case MFS_OP_UNLINK:
+	case MFS_OP_RMDIR:
+	case MFS_OP_CREATE:
+	case MFS_OP_WRITE:
+	case MFS_OP_FALLOCATE:
+	case MFS_OP_COPY:
+	case MFS_OP_PATCH:
+	case MFS_OP_SETXATTR:
+	case MFS_OP_REMOVEXATTR:
+		note(c->inode);
+		break;
+	default:
+		break;
+	}
+}
+
+static void lose(struct inode *i)
+{
+	struct unsynced *u = &i->unsynced;
+	const uint64_t changes = atomic_load(&u->changes);
+
+	if (atomic_exchange(&u->synced, changes) != changes &&
+	    atomic_load(&u->changed_at) + TEST_NUMBER("mfs/written-ms", WRITTEN_MS) >=
+		    i->peer->down_since)
+		atomic_fetch_add(&u->losses, 1);
+}
+
+void unsynced_lost(struct peer *p)
+{
+	log_warn("node %u ended without writing its files to disk: who changed some just before "
+		 "is told by fsync()",
+		 p->number);
+	inodes_each(p, lose);
+}
+
+/* Whoever has it open for writing has changed it, perhaps at the node from which he moved here, or
+ * through an earlier process of this client. */
+void unsynced_open(struct file *f)
+{
+	f->losses = atomic_load(&f->inode->unsynced.told);
+	if ((f->flags & O_ACCMODE) != O_RDONLY)
+		note(f->inode);
+}
+
+uint64_t unsynced_count(struct inode *i)
+{
+	return atomic_load(&i->unsynced.changes);
+}
+
+bool unsynced_confirm(struct file *f, uint64_t count)
+{
+	struct unsynced *u = &f->inode->unsynced;
+	const unsigned int losses = atomic_load(&u->losses);
+
+	if (atomic_load(&u->synced) < count)
+		atomic_store(&u->synced, count);
+	if (f->losses == losses)
+		return true;
+	f->losses = losses;
+	atomic_store(&u->told, losses);
+	return false;
+}

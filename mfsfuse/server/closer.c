@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The thread that closes descriptors for others. Their numbers go through a pipe.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "mfsfuse/server/server.h"
+
+static int pipe_out = -1, pipe_in = -1;
+
+static void *close_thread(void *arg)
+{
+	ssize_t n;
+	int fd;
+
+	(void)arg;
+	while ((n = read(pipe_out, &fd, sizeof(fd))) == sizeof(fd) || (n < 0 && errno == EINTR)) {
+		if (n < 0)
+			continue;
+		FAIL_POINT("mfs/close");
+		fd_close(fd);
+	}
+	return NULL;
+}
+
+int close_start(void)
+{
+	pthread_t t;
+	int fds[2];
+
+	if (pipe2(fds, O_CLOEXEC) < 0)
+		return -errno;
+	pipe_out = fds[0];
+	pipe_in = fds[1];
+	/* When it is full whoever closes does that himself. */
+	if (fcntl(pipe_in, F_SETFL, O_NONBLOCK) < 0)
+		return -errno;
+	return -pthread_create(&t, NULL, close_thread, NULL);
+}
+
+void close_later(int fd)
+{
+	if (fd >= 0 && write(pipe_in, &fd, sizeof(fd)) != sizeof(fd))
+		fd_close(fd);
+}

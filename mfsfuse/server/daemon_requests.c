@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Answers to the daemon, from the thread of its line. */
+#include "mfsfuse/server/daemon_requests.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+
+#include <utlist.h>
+
+#include "common/net/channel.h"
+#include "common/net/message.h"
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/wire/status_rows.h"
+#include "proto/mosix.pb-c.h"
+
+/* The daemon waits two seconds for each and then goes on. */
+#define WAITING_MAX 16384u
+
+struct settling {
+	struct settling *next;
+	struct chan *c; /* a line that is gone is never answered */
+	uint64_t number, mark;
+};
+
+static struct settling *settling;
+static unsigned int count;
+static int wake = -1;
+
+int settle_init(void)
+{
+	wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	return wake < 0 ? -errno : wake;
+}
+
+static int answer(struct chan *c, uint64_t number)
+{
+	Mosix__MfsSettle m = MOSIX__MFS_SETTLE__INIT;
+
+	m.has_number = true;
+	m.number = number;
+	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SETTLED, &m.base, -1);
+}
+
+int settle_begin(struct chan *c, uint64_t number)
+{
+	const uint64_t mark = deleg_settle();
+	struct settling *s;
+
+	if (!mark)
+		return answer(c, number);
+	s = count < WAITING_MAX ? malloc(sizeof(*s)) : NULL;
+	if (!s)
+		return 0;
+	*s = (struct settling){.c = c, .number = number, .mark = mark};
+	LL_PREPEND(settling, s);
+	count++;
+	deleg_wake(wake, true);
+	/* It may have been settled before we said that we wait. */
+	return settle_woken(c);
+}
+
+int settle_woken(struct chan *c)
+{
+	struct settling *s, *next;
+	int r = 0;
+
+	LL_FOREACH_SAFE (settling, s, next) {
+		if (!deleg_is_settled(s->mark))
+			continue;
+		LL_DELETE(settling, s);
+		count--;
+		if (s->c == c && r == 0)
+			r = answer(c, s->number);
+		free(s);
+	}
+	if (!settling)
+		deleg_wake(wake, false);
+	return r;
+}
+
+/* ------------------------------------------------------------------ counters */
+
+static void add_session(struct session *s, void *rows)
+{
+	Mosix__MfsPeerRow *row = status_add(rows, s->node);
+
+	if (!row)
+		return;
+	row->requests = s->requests;
+	row->read_bytes = s->read_bytes;
+	row->written_bytes = s->written_bytes;
+	pthread_mutex_lock(&s->lock);
+	row->connected = s->conn != NULL;
+	row->open_files = HASH_COUNT(s->files);
+	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&deleg.lock);
+	row->delegating = s->delegating;
+	row->directories = HASH_COUNT(s->holds);
+	row->files = HASH_COUNT(s->file_holds);
+	row->recalls = s->recall_count;
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+int settle_tick(struct chan *c)
+{
+	static struct status_rows status;
+	static uint64_t told;
+	Mosix__MfsServed m = MOSIX__MFS_SERVED__INIT;
+	Mosix__MfsServedRow rows[MFS_OP_END], *list[MFS_OP_END];
+	uint64_t sum = 0;
+
+	for (uint16_t op = 0; op < MFS_OP_END; op++) {
+		Mosix__MfsServedRow *row = &rows[m.n_rows];
+		const char *name = op_name(op);
+		const uint64_t n = op_count(op);
+
+		if (!name || !n)
+			continue;
+		mosix__mfs_served_row__init(row);
+		row->request = (char *)(uintptr_t)name;
+		row->has_count = true;
+		row->count = n;
+		list[m.n_rows++] = row;
+		sum += n;
+	}
+	status.count = 0;
+	sessions_each(add_session, &status);
+	m.n_clients = status.count;
+	m.clients = status.list;
+	if (!status_is_new(&status) && sum == told)
+		return 0;
+	told = sum;
+	m.rows = list;
+	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SERVED, &m.base, -1);
+}

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes holds, and grants names and directories. The watch is put on a directory or file before it
+ * is asked who may search or read it, and all of that before the answer is read: what changes later
+ * is recalled, and by its age the client knows an answer that a recall has overtaken.
+ */
+#include "mfsfuse/server/delegation/delegations.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "common/fd.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/object.h"
+
+/* Each keeps an inode in the kernel's memory. */
+#define OBJECTS_MAX 300000u
+#define SESSION_DIRS_MAX 20000u
+#define SESSION_FILES_MAX 100000u
+/* Listings leave room for the files that programs ask for by name. */
+#define SESSION_LISTED_MAX (SESSION_FILES_MAX / 4 * 3)
+
+/* ------------------------------------------------------------------ holds */
+
+bool has_mode(int fd, mode_t type, mode_t all, mode_t none)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && (st.st_mode & S_IFMT) == type && (st.st_mode & all) == all &&
+	       !(st.st_mode & none);
+}
+
+bool has_xattr(int fd, const char *name)
+{
+	return getxattr(fd_path(fd).s, name, NULL, 0) >= 0 ||
+	       (errno != ENODATA && errno != EOPNOTSUPP);
+}
+
+bool grant_begin(const struct request *rq, struct reply *rp)
+{
+	ident_raise();
+	pthread_mutex_lock(&deleg.lock);
+	if (!rq->s->delegating) {
+		pthread_mutex_unlock(&deleg.lock);
+		return false;
+	}
+	/* The first grant of a reply is the oldest. */
+	if (!rp->h.c)
+		rp->h.c = deleg.age;
+	return true;
+}
+
+static bool has_room_for_dirs(struct session *s)
+{
+	struct hold *h = s->holds;
+
+	if (HASH_COUNT(s->holds) < SESSION_DIRS_MAX && HASH_COUNT(deleg.objects) < OBJECTS_MAX)
+		return true;
+	/* The oldest one goes, so that there will be. */
+	while (h && h->state != HOLD_LIVE)
+		h = h->hh.next;
+	if (h)
+		recall_all(h, NULL);
+	return false;
+}
+
+/* The attributes of files expire by themselves. */
+static bool has_room_for_files(const struct session *s, unsigned int max)
+{
+	return HASH_COUNT(s->file_holds) < max && HASH_COUNT(deleg.objects) < OBJECTS_MAX / 4 * 3;
+}
+
+/* What was changed before the watch began is not known. */
+static bool watch_new(struct object *o, int fd)
+{
+	struct stat st;
+
+	if (!watch_object(o, fd))
+		return false;
+	if (o->dir && (fstat(fd, &st) < 0 || is_fresh(st.st_ctim.tv_sec)))
+		object_is_restless(o);
+	return true;
+}
+
+static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
+			      const struct object_key *key, int fd, bool dir)
+{
+	const bool room = dir ? has_room_for_dirs(s) : has_room_for_files(s, SESSION_FILES_MAX);
+	struct hold *h = room ? hold_new(s, fh, key, dir) : NULL;
+
+	if (!h)
+		return NULL;
+	if (!h->o->marked && !watch_new(h->o, fd)) {
+		hold_free(h);
+		return NULL;
+	}
+	h->for_all =
+		dir && has_mode(fd, S_IFDIR, 0111, 0) && !has_xattr(fd, "system.posix_acl_access");
+	h->list = h->for_all && has_mode(fd, S_IFDIR, 0444, 0);
+	return h;
+}
+
+struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir)
+{
+	struct hold *h = hold_find(s, fh);
+	struct object_key key;
+	bool good;
+
+	if (!h) {
+		pthread_mutex_unlock(&deleg.lock);
+		good = object_key(fd, &key) == 0 && (!dir || has_mode(fd, S_IFDIR, 0, 0));
+		pthread_mutex_lock(&deleg.lock);
+		h = hold_find(s, fh);
+		if (!h && good && s->delegating)
+			h = hold_make(s, fh, &key, fd, dir);
+	}
+	return h && h->state == HOLD_LIVE && h->o->dir == dir && !h->writes ? h : NULL;
+}
+
+/* ------------------------------------------------------------------ names */
+
+/* Returns what a name in the directory of @h can be granted as. */
+static uint64_t name_grants(const struct hold *h)
+{
+	if (!h || h->state != HOLD_LIVE || !h->o->dir || deleg_now() < h->o->restless_until)
+		return 0;
+	if (h->for_all)
+		return MFS_GRANT_NAME | (h->list ? MFS_GRANT_LIST : 0);
+	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
+}
+
+static uint64_t add_name(struct hold *h, const char *name)
+{
+	const uint64_t grants = name_grants(h);
+
+	if (!grants || object_has_recent(h->o, name))
+		return 0;
+	nameset_add(&h->names, name);
+	if (!h->names.all)
+		return grants;
+	/* Changes of any name would be told to this session. It begins anew. */
+	recall_all(h, NULL);
+	return 0;
+}
+
+uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int dir, const char *name,
+		       struct reply *rp)
+{
+	uint64_t grants;
+
+	if (!grant_begin(rq, rp))
+		return 0;
+	grants = add_name(grant_hold(rq->s, fh, dir, true), name);
+	pthread_mutex_unlock(&deleg.lock);
+	return grants;
+}
+
+void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp)
+{
+	rp->h.b |= grant_name_in(rq, &rq->h.node, dir, name, rp);
+}
+
+bool grant_listing(const struct request *rq, int dir, struct reply *rp)
+{
+	if (!grant_begin(rq, rp))
+		return false;
+	rp->h.b |= name_grants(grant_hold(rq->s, &rq->h.node, dir, true));
+	pthread_mutex_unlock(&deleg.lock);
+	return rp->h.b;
+}
+
+/* If the hold is another one by now, the client hears of its recall and keeps nothing. */
+bool grant_listed(const struct request *rq, const char *name)
+{
+	bool granted;
+
+	pthread_mutex_lock(&deleg.lock);
+	granted = has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
+		  add_name(hold_find(rq->s, &rq->h.node), name);
+	pthread_mutex_unlock(&deleg.lock);
+	return granted;
+}
+
+/* ------------------------------------------------------------------ directories */
+
+static bool is_empty(int dir)
+{
+	_cleanup_fd_ int fd = srv_reopen(dir, O_RDONLY | O_DIRECTORY);
+	_Alignas(struct dirent64) char buf[1024];
+	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
+	unsigned int count = 0;
+
+	for (ssize_t at = 0; at < n; count++)
+		at += ((const struct dirent64 *)(const void *)(buf + at))->d_reclen;
+	return count == 2;
+}
+
+/* The directory is fresh, but if it is still empty under the watch, no change was missed. */
+void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, struct reply *rp)
+{
+	struct hold *h;
+
+	if (!request_knows(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
+		return;
+	h = grant_hold(rq->s, fh, dir, true);
+	if (h && !h->o->changed && is_empty(dir)) {
+		h->o->restless_until = 0;
+		h->complete = has_mode(dir, S_IFDIR, S_IXUSR, 0);
+		rp->h.b |= h->complete ? MFS_GRANT_EMPTY : 0;
+	}
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+void grant_list(const struct request *rq, int dir, struct reply *rp)
+{
+	const struct hold *h;
+
+	if (!grant_begin(rq, rp))
+		return;
+	h = grant_hold(rq->s, &rq->h.node, dir, true);
+	if (h && h->list)
+		rp->h.b |= MFS_GRANT_LIST;
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+static void grant_attr_of(struct hold *h, struct reply *rp)
+{
+	if (h) {
+		h->attr = true;
+		rp->h.b |= MFS_GRANT_ATTR;
+	}
+}
+
+void grant_attr(const struct request *rq, int fd, struct reply *rp)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
+		return;
+	if (S_ISDIR(st.st_mode) && !is_fresh(st.st_ctim.tv_sec))
+		grant_attr_of(grant_hold(rq->s, &rq->h.node, fd, true), rp);
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct reply *rp)
+{
+	struct hold *h;
+
+	if (is_fresh(a->ctime))
+		return;
+	pthread_mutex_lock(&deleg.lock);
+	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
+	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed <= rp->h.c)
+		grant_attr_of(h, rp);
+	pthread_mutex_unlock(&deleg.lock);
+}

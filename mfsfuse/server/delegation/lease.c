@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Leases on delegated files. The kernel holds up whoever opens such a file for writing, or
+ * truncates it, until the lease is given back; it makes no difference whether that is a local
+ * process or one of our own threads. Other changes do not break a lease: for those there is the
+ * watch.
+ *
+ * A writer that opens with O_NONBLOCK, as truncate(1) does, would get EAGAIN from the lease. A gate
+ * holds it up before it reaches the lease, until that is gone.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/fanotify.h>
+#include <unistd.h>
+
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/gate.h"
+#include "mfsfuse/server/signals.h"
+
+/* Both are undone when a lease is given back. Which descriptor it is stands in the signal only if
+ * it is not SIGIO. Without an owner the signal goes to the thread that takes the lease, and is lost
+ * when that has ended. */
+static bool lease_signal(int fd)
+{
+	return fcntl(fd, F_SETSIG, LEASE_SIGNAL) == 0 && fcntl(fd, F_SETOWN, getpid()) == 0;
+}
+
+/* The kernel refuses a read lease then. */
+bool lease_has_writer(int fd)
+{
+	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_RDLCK) < 0)
+		return errno == EAGAIN;
+	fcntl(fd, F_SETLEASE, F_UNLCK);
+	return false;
+}
+
+bool lease_is_alone(int fd)
+{
+	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
+		return false;
+	fcntl(fd, F_SETLEASE, F_UNLCK);
+	return true;
+}
+
+static bool is_writer_at_gate(const struct gate_event *event)
+{
+	return lease_has_writer(event->fd);
+}
+
+/* Opens the file as a writer that waits. No new lease can follow: the local writer counts already.
+ */
+static bool break_lease(const struct gate_event *event)
+{
+	char path[48];
+	int writer;
+
+	snprintf(path, sizeof(path), "task/%d/fd/%d", (int)gettid(), event->fd);
+	writer = openat(srv.proc, path, O_WRONLY | O_APPEND | O_CLOEXEC);
+	if (writer >= 0)
+		close(writer);
+	return true;
+}
+
+static struct gate gate = {.needs_decision = is_writer_at_gate, .decide = break_lease, .fan = -1};
+
+void lease_start(void)
+{
+	gate_start(&gate);
+}
+
+/* Readers pass a gate, too, and the machine must keep working while this server is stopped. */
+bool lease_is_system_file(int fd)
+{
+	static const char *const folders[] = {
+		"/bin/", "/etc/",  "/lib/", "/lib64/",   "/nix/",
+		"/opt/", "/sbin/", "/usr/", "/var/lib/",
+	};
+	char path[16] = "";
+	struct stat st;
+
+	if (fstat(fd, &st) == 0 && st.st_uid != 0)
+		return false;
+	/* The kernel names a file "/" if it does not know its place. */
+	if (readlink(fd_path(fd).s, path, sizeof(path) - 1) <= 1)
+		return true;
+	for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
+		if (strncmp(path, folders[i], strlen(folders[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool lease_take(struct object *o, int fd)
+{
+	if (!lease_is_system_file(fd))
+		fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, o->fd, NULL);
+	o->leased = lease_signal(o->fd) && fcntl(o->fd, F_SETLEASE, F_RDLCK) == 0;
+	if (!o->leased)
+		lease_drop(o);
+	return o->leased;
+}
+
+void lease_drop(struct object *o)
+{
+	fcntl(o->fd, F_SETLEASE, F_UNLCK);
+	fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, o->fd, NULL);
+	o->leased = false;
+}
+
+void lease_broken(int fd)
+{
+	struct object *o = NULL, *next;
+
+	if (fd >= 0) {
+		HASH_FIND(by_fd, deleg.by_fd, &fd, sizeof(fd), o);
+		if (o && o->leased)
+			object_recall(o, NULL);
+		return;
+	}
+	HASH_ITER (by_fd, deleg.by_fd, o, next) {
+		if (o->leased && fcntl(o->fd, F_GETLEASE) != F_RDLCK)
+			object_recall(o, NULL);
+	}
+}

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The watch: fanotify marks on what is delegated, the signals of leases, and the table of mounts.
+ * Its thread takes in what nobody has drained before.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/fanotify.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include <utlist.h>
+
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/fanotify.h"
+#include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/signals.h"
+
+#define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
+#define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)
+#define DIR_EVENTS (NAME_EVENTS | SELF_EVENTS | FAN_ONDIR)
+/* Stores to a mapping make no event, but its end does. */
+#define FILE_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_CLOSE_WRITE | FAN_MOVE_SELF)
+
+/* Marks of directories stay, there is no descriptor to take them off by: when there are so many,
+ * everything is recalled, and all are taken off. */
+#define MARKS_MAX 50000u
+
+#define TICK_MS 250
+
+static int mountinfo = -1, signals = -1;
+static unsigned int marks;
+
+static void marks_flush(void)
+{
+	struct object *o, *next;
+
+	objects_recall(true);
+	fanotify_mark(deleg.fan, FAN_MARK_FLUSH, 0, AT_FDCWD, NULL);
+	marks = 0;
+	HASH_ITER (hh, deleg.objects, o, next) {
+		if (!o->marked)
+			continue; /* it may just be made */
+		o->marked = false;
+		object_check(o);
+	}
+}
+
+bool watch_object(struct object *o, int fd)
+{
+	if (o->dir && ++marks > MARKS_MAX)
+		marks_flush();
+	o->mount = o->dir ? 0 : mounts_keep(o->fh.mount);
+	if (!o->dir && !o->mount)
+		return false;
+	o->marked = fanotify_mark(deleg.fan, FAN_MARK_ADD, o->dir ? DIR_EVENTS : FILE_EVENTS,
+				  AT_FDCWD, fd_path(fd).s) == 0;
+	return o->marked;
+}
+
+void watch_stop(struct object *o)
+{
+	_cleanup_fd_ int found = o->dir || o->fd >= 0 ? -1 : mounts_open_apart(&o->fh, O_PATH);
+	const int fd = found < 0 ? o->fd : found;
+
+	if (fd >= 0)
+		fanotify_mark(deleg.fan, FAN_MARK_REMOVE, FILE_EVENTS, AT_FDCWD, fd_path(fd).s);
+	o->marked = false;
+}
+
+/* ------------------------------------------------------------------ events */
+
+static struct object *find_object(const struct fan_object *o)
+{
+	return o->known ? object_find(&o->key) : NULL;
+}
+
+static bool is_self(const struct fan_object *dir)
+{
+	return !dir->name || strcmp(dir->name, ".") == 0;
+}
+
+static void take_event(const struct fan_event *e, void *arg)
+{
+	struct object *dir = find_object(&e->dir), *self = find_object(&e->self);
+	struct mutation *m;
+
+	(void)arg;
+	if (e->mask & FAN_Q_OVERFLOW) {
+		log_warn("changes come faster than they can be told: all is recalled");
+		objects_recall(true);
+		return;
+	}
+	DL_FOREACH (deleg.mutations, m) {
+		if (m->tid == e->tid)
+			break;
+	}
+	if (self && !self->dir)
+		object_recall(self, m);
+	if (e->mask & NAME_EVENTS && dir && !is_self(&e->dir)) {
+		object_name_changed(dir, e->dir.name, m);
+		return;
+	}
+	if (self && self->dir)
+		dir = self;
+	else if (!is_self(&e->dir))
+		dir = NULL;
+	if (!dir || !(e->mask & SELF_EVENTS))
+		return;
+	if (m && m->times_only)
+		object_times_changed(dir, m);
+	else
+		object_recall(dir, m);
+}
+
+void watch_drain(void)
+{
+	static struct fan_buffer buffer;
+
+	fan_read(deleg.fan, &buffer, take_event, NULL);
+}
+
+/* ------------------------------------------------------------------ the thread */
+
+static void take_signals(void)
+{
+	struct signalfd_siginfo s;
+
+	while (read(signals, &s, sizeof(s)) == sizeof(s)) {
+		if (s.ssi_signo != (uint32_t)BEHIND_SIGNAL)
+			lease_broken(s.ssi_signo == (uint32_t)LEASE_SIGNAL ? s.ssi_fd : -1);
+	}
+}
+
+/* A new mount shows other files under the same names, and an unmounted file system loses its marks.
+ */
+static void take_mounts(void)
+{
+	struct object *o, *next;
+
+	objects_recall(false);
+	mounts_changed();
+	HASH_ITER (hh, deleg.objects, o, next) {
+		if (!o->marked || (!o->dir && o->mount == mounts_keep(o->fh.mount)))
+			continue;
+		object_recall(o, NULL);
+		o->marked = false;
+		object_check(o);
+	}
+}
+
+static int next_wait(void)
+{
+	int ms = recalls_expire(deleg_now());
+
+	if (holds_expire(deleg_now()))
+		return 1;
+	return ms < 0 || ms > TICK_MS ? TICK_MS : ms;
+}
+
+static void *watch_thread(void *arg)
+{
+	struct pollfd fds[3] = {
+		{.fd = deleg.fan, .events = POLLIN},
+		{.fd = signals, .events = POLLIN},
+		{.fd = mountinfo, .events = POLLPRI},
+	};
+	uint64_t ticked = 0;
+	int ms = TICK_MS;
+
+	(void)arg;
+	for (;;) {
+		if (poll(fds, 3, ms) < 0 && errno != EINTR)
+			usleep(10000);
+		FAIL_POINT("mfs/watch");
+		pthread_mutex_lock(&deleg.lock);
+		watch_drain();
+		take_signals();
+		behind_recall();
+		if (fds[2].revents & (POLLPRI | POLLERR))
+			take_mounts();
+		ms = next_wait();
+		pthread_mutex_unlock(&deleg.lock);
+		if (deleg_now() - ticked > TICK_MS) {
+			ticked = deleg_now();
+			deleg_forget_away();
+		}
+	}
+	return NULL;
+}
+
+/* ------------------------------------------------------------------ start */
+
+static void signal_set(sigset_t *ret)
+{
+	sigemptyset(ret);
+	sigaddset(ret, LEASE_SIGNAL);
+	sigaddset(ret, BEHIND_SIGNAL);
+	sigaddset(ret, SIGIO);
+}
+
+void deleg_block_signals(void)
+{
+	sigset_t set;
+
+	signal_set(&set);
+	pthread_sigmask(SIG_BLOCK, &set, NULL);
+}
+
+static int open_all(void)
+{
+	sigset_t set;
+
+	signal_set(&set);
+	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	mountinfo = openat(srv.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
+	deleg.fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
+					  FAN_REPORT_TID | FAN_UNLIMITED_MARKS | FAN_NONBLOCK |
+					  FAN_CLOEXEC,
+				  O_RDONLY | O_CLOEXEC);
+	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
+		return -errno;
+	return 0;
+}
+
+void deleg_start(void)
+{
+	pthread_condattr_t a;
+	pthread_t t;
+	int r;
+
+	pthread_condattr_init(&a);
+	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
+	pthread_cond_init(&deleg.cond, &a);
+	pthread_condattr_destroy(&a);
+	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
+	lease_start();
+	behind_start();
+	r = open_all();
+	if (r == 0)
+		r = -pthread_create(&t, NULL, watch_thread, NULL);
+	if (r == 0)
+		return;
+	log_warn("changes of files cannot be watched, so that other nodes keep none: %s",
+		 strerror(-r));
+	deleg.fan = fd_close(deleg.fan);
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The tables of delegated directories and files, and of who holds them. */
+#include "mfsfuse/server/delegation/object.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/vfs.h>
+#include <time.h>
+
+#include <utlist.h>
+
+#include "common/fail_point.h"
+#include "common/fd.h"
+
+/* A client counts from the moment in which it asked, or released the file. */
+#define STAT_MS (TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * 1100u)
+#define EXPIRED_AT_ONCE 256
+
+/* ------------------------------------------------------------------ objects */
+
+/* Local file systems that tell of all their changes. */
+static bool is_local(long type)
+{
+	static const long good[] = {
+		0xef53 /* ext4 */,      0x58465342 /* xfs */,  0x01021994 /* tmpfs */,
+		0x9123683e /* btrfs */, 0xf2f52010 /* f2fs */,
+	};
+
+	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+		if (type == good[i])
+			return true;
+	}
+	return false;
+}
+
+int object_key(int fd, struct object_key *ret)
+{
+	union {
+		struct file_handle fh;
+		char room[sizeof(struct file_handle) + OBJECT_HANDLE_MAX];
+	} u;
+	struct statfs f;
+	int mount_id;
+
+	if (fstatfs(fd, &f) < 0 || !is_local((long)f.f_type))
+		return -EOPNOTSUPP;
+	u.fh.handle_bytes = OBJECT_HANDLE_MAX;
+	if (name_to_handle_at(fd, "", &u.fh, &mount_id, AT_EMPTY_PATH) < 0)
+		return -errno;
+	if (u.fh.handle_bytes > OBJECT_HANDLE_MAX)
+		return -EOVERFLOW;
+	*ret = (struct object_key){.type = u.fh.handle_type, .len = u.fh.handle_bytes};
+	memcpy(&ret->fsid, &f.f_fsid, sizeof(ret->fsid));
+	memcpy(ret->data, u.fh.f_handle, ret->len);
+	return 0;
+}
+
+struct object *object_find(const struct object_key *key)
+{
+	struct object *o = NULL;
+
+	HASH_FIND(hh, deleg.objects, key, sizeof(*key), o);
+	return o;
+}
+
+bool object_is_used(const struct object *o)
+{
+	const struct hold *h;
+
+	DL_FOREACH (o->holds, h) {
+		if (h->state != HOLD_FENCED)
+			return true;
+	}
+	return false;
+}
+
+int restless_seconds(void)
+{
+	return (int)TEST_NUMBER("mfs/restless-seconds", 10);
+}
+
+/* Coarse times cannot show a second change that follows soon. */
+bool is_fresh(int64_t ctime)
+{
+	const int seconds = srv.fine_times ? MIN(restless_seconds(), 2) : restless_seconds();
+
+	return llabs((int64_t)time(NULL) - ctime) < seconds;
+}
+
+static uint64_t restless_ms(void)
+{
+	return (uint64_t)restless_seconds() * 1000u;
+}
+
+void object_is_restless(struct object *o)
+{
+	o->restless_until = deleg_now() + restless_ms();
+}
+
+/* The older set is given up when the younger one has been filled for long enough. */
+static void turn_recent(struct object *o)
+{
+	const uint64_t now = deleg_now();
+
+	if (now < o->recent_since + restless_ms())
+		return;
+	nameset_clear(&o->recent[1]);
+	o->recent[1] = o->recent[0];
+	o->recent[0] = (struct nameset){.slots = NULL};
+	if (now >= o->recent_since + 2 * restless_ms())
+		nameset_clear(&o->recent[1]);
+	o->recent_since = now;
+}
+
+bool object_has_recent(struct object *o, const char *name)
+{
+	turn_recent(o);
+	return nameset_has(&o->recent[0], name) || nameset_has(&o->recent[1], name);
+}
+
+void object_add_recent(struct object *o, const char *name)
+{
+	turn_recent(o);
+	nameset_add(&o->recent[0], name);
+}
+
+static struct object *object_new(const struct object_key *key, const struct mfs_fh *fh, bool dir)
+{
+	struct object *o = malloc(sizeof(*o));
+
+	if (!o)
+		return NULL;
+	*o = (struct object){.key = *key, .dir = dir, .fd = -1, .fh = *fh};
+	HASH_ADD(hh, deleg.objects, key, sizeof(o->key), o);
+	if (o->hh.tbl)
+		return o;
+	free(o);
+	return NULL;
+}
+
+bool object_keep_file(struct object *o, int *fd)
+{
+	if (o->fd >= 0 || *fd < 0)
+		return o->fd >= 0;
+	o->fd = *fd;
+	HASH_ADD(by_fd, deleg.by_fd, fd, sizeof(o->fd), o);
+	if (!o->by_fd.tbl) {
+		o->fd = -1;
+		return false;
+	}
+	*fd = -1;
+	deleg.files++;
+	return true;
+}
+
+/* A client that was fenced off needs no lease, but may still ask for the file that it had open. */
+static bool object_has_contents(const struct object *o, bool fenced_too)
+{
+	const struct hold *h;
+
+	DL_FOREACH (o->holds, h) {
+		if ((h->contents || (h->while_open && !h->writes)) &&
+		    (fenced_too || h->state != HOLD_FENCED))
+			return true;
+	}
+	return false;
+}
+
+void object_check(struct object *o)
+{
+	/* The mark of a directory stays, so its next holder need not wait until it is calm. */
+	if (o->dir && o->marked)
+		return;
+	if (o->leased && !object_has_contents(o, false))
+		lease_drop(o);
+	if (o->marked && !object_is_used(o))
+		watch_stop(o);
+	if (o->fd >= 0 && !object_has_contents(o, true)) {
+		HASH_DELETE(by_fd, deleg.by_fd, o);
+		close_later(steal_fd(&o->fd));
+		deleg.files--;
+	}
+	if (o->holds)
+		return;
+	HASH_DEL(deleg.objects, o);
+	nameset_clear(&o->recent[0]);
+	nameset_clear(&o->recent[1]);
+	free(o);
+}
+
+/* ------------------------------------------------------------------ holds */
+
+struct hold *hold_find(struct session *s, const struct mfs_fh *fh)
+{
+	struct hold *h = NULL;
+
+	HASH_FIND(hh, s->holds, fh, sizeof(*fh), h);
+	if (!h)
+		HASH_FIND(hh, s->file_holds, fh, sizeof(*fh), h);
+	return h;
+}
+
+static struct hold **table_of(const struct hold *h)
+{
+	return h->o->dir ? &h->s->holds : &h->s->file_holds;
+}
+
+struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct object_key *key,
+		      bool dir)
+{
+	struct object *o = object_find(key);
+	struct hold *h, **table;
+
+	if (!o)
+		o = object_new(key, fh, dir);
+	if (!o)
+		return NULL;
+	h = malloc(sizeof(*h));
+	if (h) {
+		*h = (struct hold){.o = o, .s = s, .fh = *fh};
+		table = table_of(h);
+		HASH_ADD(hh, *table, fh, sizeof(h->fh), h);
+	}
+	if (h && h->hh.tbl) {
+		DL_APPEND(o->holds, h);
+		return h;
+	}
+	free(h);
+	object_check(o);
+	return NULL;
+}
+
+static void hold_end_stat(struct hold *h)
+{
+	if (h->until)
+		DL_DELETE2(deleg.expiring, h, until_prev, until_next);
+	h->until = 0;
+}
+
+void hold_free(struct hold *h)
+{
+	struct hold **table = table_of(h);
+	struct object *o = h->o;
+
+	for (struct recall *r = h->s->recalls; r && h->out; r = r->s_next) {
+		if (r->h == h) {
+			r->h = NULL;
+			h->out--;
+		}
+	}
+	hold_end_stat(h);
+	if (h->writes) {
+		DL_DELETE2(deleg.writing, h, write_prev, write_next);
+		pthread_cond_broadcast(&deleg.cond);
+	}
+	HASH_DEL(*table, h);
+	DL_DELETE(o->holds, h);
+	nameset_clear(&h->names);
+	free(h);
+	object_check(o);
+}
+
+void hold_check(struct hold *h)
+{
+	if (h->state == HOLD_LIVE && !h->contents && !h->until && !h->while_open)
+		hold_free(h);
+	else
+		object_check(h->o);
+}
+
+void hold_renew(struct hold *h)
+{
+	struct hold *earlier;
+
+	hold_end_stat(h);
+	h->until = deleg_now() + STAT_MS;
+	earlier = deleg.expiring ? deleg.expiring->until_prev : NULL;
+	/* It is the latest one, unless a test has shortened the time. */
+	while (earlier && earlier->until > h->until)
+		earlier = earlier == deleg.expiring ? NULL : earlier->until_prev;
+	DL_APPEND_ELEM2(deleg.expiring, earlier, h, until_prev, until_next);
+}
+
+bool holds_expire(uint64_t now)
+{
+	for (int i = 0; i < EXPIRED_AT_ONCE; i++) {
+		struct hold *h = deleg.expiring;
+
+		if (!h || h->until > now)
+			return false;
+		hold_end_stat(h);
+		hold_check(h);
+	}
+	return true;
+}

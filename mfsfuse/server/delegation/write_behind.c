@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A gate holds up local processes that open the file. A write lease would do that too, but it fails
+ * opens with O_NONBLOCK, which grep and tar use.
+ */
+#include "mfsfuse/server/delegation/write_behind.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/fanotify.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <utlist.h>
+
+#include "common/fail_point.h"
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/gate.h"
+#include "mfsfuse/server/signals.h"
+
+/* On a fuller disk each write waits for the server, and so reports its own ENOSPC. */
+#define FREE_MIN (UINT64_C(256) << 20)
+/* Then a client that fails holds up no reader any more. */
+#define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)
+#define AGAIN_MS 1000u /* after a refusal */
+
+/* With the lock. */
+static struct hold *find_writer(const struct object_key *key)
+{
+	const struct object *o = object_find(key);
+	struct hold *h = o ? o->holds : NULL;
+
+	while (h && !h->writes)
+		h = h->next;
+	return h;
+}
+
+/* ------------------------------------------------------------------ local processes */
+
+/* Asks the watch to recall the right: a gate's threads have none of the server's descriptors. With
+ * the lock. */
+static bool want_back(const struct object_key *key)
+{
+	struct hold *h = find_writer(key);
+
+	if (h && !h->wanted) {
+		h->wanted = true;
+		kill(getpid(), BEHIND_SIGNAL);
+	}
+	return h;
+}
+
+void behind_recall(void)
+{
+	struct hold *h;
+
+	DL_FOREACH2(deleg.writing, h, write_next)
+	{
+		if (h->wanted || deleg_now() > h->wrote + IDLE_MS)
+			recall_all(h, NULL);
+	}
+}
+
+static bool behind_needs_decision(const struct gate_event *event)
+{
+	(void)event;
+	return true;
+}
+
+/* No new grant can follow: the local process counts as having the file open. */
+static bool behind_decide(const struct gate_event *event)
+{
+	struct object_key key;
+
+	if (object_key(event->fd, &key) < 0)
+		return true;
+	pthread_mutex_lock(&deleg.lock);
+	while (want_back(&key))
+		pthread_cond_wait(&deleg.cond, &deleg.lock);
+	behind_ungate(event->fd);
+	pthread_mutex_unlock(&deleg.lock);
+	return true;
+}
+
+static struct gate gate = {
+	.needs_decision = behind_needs_decision,
+	.decide = behind_decide,
+	.waits_for_leases = true, /* that of lease_is_alone() */
+	.fan = -1,
+};
+
+void behind_start(void)
+{
+	gate_start(&gate);
+}
+
+void behind_ungate(int fd)
+{
+	fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+}
+
+/* ------------------------------------------------------------------ other clients */
+
+bool behind_settle(const struct request *rq, int fd)
+{
+	_cleanup_mutation_ struct mutation m = {.on = false};
+	struct object_key key;
+	struct hold *h;
+	bool foreign;
+
+	pthread_mutex_lock(&deleg.lock);
+	h = deleg.writing;
+	while (h && h->s == rq->s)
+		h = h->write_next;
+	pthread_mutex_unlock(&deleg.lock);
+	if (!h || object_key(fd, &key) < 0)
+		return false;
+	(void)mutation_begin(&m, rq, false);
+	pthread_mutex_lock(&deleg.lock);
+	h = find_writer(&key);
+	foreign = h && h->s != rq->s;
+	if (foreign)
+		recall_all(h, &m);
+	pthread_mutex_unlock(&deleg.lock);
+	return foreign;
+}
+
+/* ------------------------------------------------------------------ grants */
+
+static bool is_wanted(const struct request *rq, int fd)
+{
+	struct statvfs v;
+
+	return rq->h.flags & MFS_FLAG_WANTS_WRITES && fstatvfs(fd, &v) == 0 &&
+	       (uint64_t)v.f_bavail * v.f_frsize >= FREE_MIN;
+}
+
+/* The mark comes first: a process that has passed the place of the gate counts as having the file
+ * open. With the lock. */
+static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int fd)
+{
+	struct object_key key;
+	struct hold *h;
+
+	if (object_key(fd, &key) < 0 || object_find(&key) || lease_is_system_file(fd) ||
+	    fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) < 0)
+		return false;
+	h = lease_is_alone(fd) ? hold_new(rq->s, fh, &key, false) : NULL;
+	if (!h) {
+		behind_ungate(fd);
+		return false;
+	}
+	h->while_open = rq->h.file;
+	h->writes = true;
+	h->wrote = deleg_now();
+	DL_APPEND2(deleg.writing, h, write_prev, write_next);
+	return true;
+}
+
+void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp)
+{
+	if (!is_wanted(rq, fd) || !grant_begin(rq, rp))
+		return;
+	if (begin_writes(rq, fh, fd))
+		rp->h.b |= MFS_GRANT_WRITES;
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+/* A file that is also open for reading may have the gate of mfsfuse/server/local_mappings.c by now,
+ * at which the lease of lease_is_alone() would fail a local open. */
+static bool try_writes(const struct request *rq, struct sfile *f)
+{
+	if ((f->flags & O_ACCMODE) != O_WRONLY || deleg_now() < f->refused_ms + AGAIN_MS)
+		return false;
+	if (!begin_writes(rq, &f->node, f->fd)) {
+		f->refused_ms = deleg_now();
+		return false;
+	}
+	f->gated = true;
+	return true;
+}
+
+void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp)
+{
+	struct hold *h;
+
+	if (!is_wanted(rq, f->fd) || !grant_begin(rq, rp))
+		return;
+	h = hold_find(rq->s, &f->node);
+	if (h ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE : try_writes(rq, f))
+		rp->h.b |= MFS_GRANT_WRITES;
+	if (h && rp->h.b)
+		h->wrote = deleg_now();
+	pthread_mutex_unlock(&deleg.lock);
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The number of the era is kept in two files: one for the next server of this boot, one on disk for
+ * the next boot. The latter has no number while other nodes can change files, so that a power cut
+ * begins a new era.
+ */
+#include "mfsfuse/server/era.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/server.h"
+
+#define BOOT_FILE CONF_RUN "/mfs-era"
+#define DISK_FILE CONF_STATE "/mfs-era"
+#define SERVED 0
+
+/* Of the file on disk, together with srv.ends. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+static uint64_t read_number(const char *path)
+{
+	_cleanup_free_ char *text = NULL;
+	size_t len;
+
+	if (file_read_at(AT_FDCWD, path, 64, &text, &len) < 0)
+		return 0;
+	return strtoull(text, NULL, 16);
+}
+
+static int open_number(const char *path)
+{
+	return open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+}
+
+/* In place, which a full disk allows. */
+static int write_number(int fd, uint64_t number)
+{
+	char text[32];
+	int n = snprintf(text, sizeof(text), "%016" PRIx64 "\n", number), r = 0;
+
+	if (fd < 0 || pwrite(fd, text, (size_t)n, 0) != n || fsync(fd) < 0)
+		r = errno ? -errno : -EIO;
+	if (r < 0)
+		log_warn("Cannot write the file mfs-era: %s", strerror(-r));
+	return r;
+}
+
+static int write_file(const char *path, uint64_t number)
+{
+	_cleanup_fd_ int fd = open_number(path);
+
+	return write_number(fd, number);
+}
+
+static void shut_remote(struct session *s, void *arg)
+{
+	(void)arg;
+	if (conn_key(s))
+		session_shut(s);
+}
+
+static void write_all(void)
+{
+	/* From now on its file system cannot be unmounted. */
+	_cleanup_fd_ int fd = open_number(DISK_FILE);
+
+	sessions_each(shut_remote, NULL);
+	mounts_sync();
+	pthread_mutex_lock(&lock);
+	if (atomic_load(&srv.ends) && write_number(fd, srv.era) == 0)
+		log_info("What other nodes have changed here is on disk");
+	pthread_mutex_unlock(&lock);
+}
+
+/* SIGPWR is from era_end(), SIGTERM from the service manager when the machine is shut down. */
+static void end_signals(sigset_t *ret)
+{
+	sigemptyset(ret);
+	sigaddset(ret, SIGPWR);
+	sigaddset(ret, SIGTERM);
+}
+
+static void *wait_for_end(void *arg)
+{
+	sigset_t set;
+	int sig;
+
+	end_signals(&set);
+	for (;;) {
+		if (sigwait(&set, &sig))
+			continue;
+		if (sig == SIGTERM)
+			atomic_store(&srv.ends, true);
+		write_all();
+		if (sig == SIGTERM)
+			_exit(EXIT_SUCCESS);
+	}
+	return arg;
+}
+
+int era_start(void)
+{
+	uint64_t number = read_number(BOOT_FILE);
+	sigset_t set;
+	pthread_t t;
+
+	if (!number)
+		number = read_number(DISK_FILE);
+	/* With an old number on disk the next power cut would not be seen. */
+	if (write_file(DISK_FILE, SERVED) < 0)
+		number = 0;
+	if (!number && getrandom(&number, sizeof(number), 0) != sizeof(number))
+		return -EIO;
+	srv.era = number | 1;
+	(void)write_file(BOOT_FILE, srv.era);
+	end_signals(&set);
+	pthread_sigmask(SIG_BLOCK, &set, NULL);
+	return -pthread_create(&t, NULL, wait_for_end, NULL);
+}
+
+void era_end(bool ends)
+{
+	pthread_mutex_lock(&lock);
+	if (srv.era && ends != atomic_exchange(&srv.ends, ends)) {
+		if (ends)
+			(void)kill(getpid(), SIGPWR);
+		else
+			(void)write_file(DISK_FILE, SERVED);
+	}
+	pthread_mutex_unlock(&lock);
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Says for each operation which paths it uses, and how. */
+#include "mfsfuse/server/exports.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/config/exports.h"
+#include "common/log.h"
+#include "mfsfuse/server/delegation/object.h"
+
+enum use {
+	USE_PASS, /* goes through it, perhaps to something that is offered below */
+	USE_READ,
+	USE_WRITE,
+	USE_MOVE, /* the lines for what is below would no longer match */
+};
+
+static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+static struct exports table;
+static atomic_bool has_lines, is_incomplete;
+
+void exports_configure(const Mosix__MfsConfig *config)
+{
+	struct exports fresh = {0};
+	bool same;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < config->n_exports; i++) {
+		const Mosix__MfsExport *x = config->exports[i];
+
+		r = x->path ? exports_add(&fresh, &(struct export){x->path, x->nodes, x->n_nodes,
+								   x->access})
+			    : -EPROTO;
+	}
+	if (r < 0)
+		log_err("Cannot take over the exports, so no file is served: %s", strerror(-r));
+	is_incomplete = r < 0;
+	pthread_rwlock_wrlock(&lock);
+	same = exports_are_equal(&table, &fresh);
+	exports_done(&table);
+	table = fresh;
+	has_lines = table.count || is_incomplete;
+	pthread_rwlock_unlock(&lock);
+	if (same)
+		return;
+	pthread_mutex_lock(&deleg.lock);
+	objects_recall(false);
+	pthread_mutex_unlock(&deleg.lock);
+}
+
+static bool is_limited(const struct request *rq)
+{
+	return has_lines && rq->s->node != srv.node;
+}
+
+static int check_path(uint32_t node, const char *path, enum use use)
+{
+	enum export_access access;
+	int r = 0;
+
+	pthread_rwlock_rdlock(&lock);
+	access = is_incomplete ? EXPORT_NONE : exports_access(&table, node, path);
+	if (access == EXPORT_NONE &&
+	    (use != USE_PASS || !exports_lead_below(&table, node, path, EXPORT_READ)))
+		r = -EACCES;
+	else if (access == EXPORT_READ && use >= USE_WRITE)
+		r = -EROFS;
+	else if (use == USE_MOVE && exports_lead_below(&table, node, path, EXPORT_NONE))
+		r = -EBUSY;
+	pthread_rwlock_unlock(&lock);
+	return r;
+}
+
+/* @name: in that directory; NULL: the inode itself. The kernel names a file "/" if it has forgotten
+ * its place. ESTALE makes the client look it up again, and then the kernel knows. */
+static int check_fd(const struct request *rq, int fd, const char *name, enum use use)
+{
+	char path[PATH_MAX + 1 + MFS_NAME_MAX + 1];
+	const ssize_t n = readlink(fd_path(fd).s, path, PATH_MAX);
+
+	if (n <= 0)
+		return -errno;
+	path[n] = '\0';
+	if (n == 1 && !has_mode(fd, S_IFDIR, 0, 0))
+		return -ESTALE;
+	if (name)
+		snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", n == 1 ? "" : "/", name);
+	return check_path(rq->s->node, path, use);
+}
+
+bool exports_show(const struct request *rq, int dir, const char *name)
+{
+	return !is_limited(rq) || check_fd(rq, dir, name, USE_PASS) == 0;
+}
+
+/* An inode that cannot be found is left to the operation: it fails, or works on a deleted file that
+ * the client has open. */
+static int check_node(const struct request *rq, const struct mfs_fh *fh, const char *name,
+		      enum use use)
+{
+	_cleanup_node_ struct node node = NODE_NULL;
+
+	return node_open(rq->s, fh, &node) < 0 || node.fd < 0 ? 0
+							      : check_fd(rq, node.fd, name, use);
+}
+
+/* Checks the name at the start of @in, which is all of it if @whole. */
+static int check_name(const struct request *rq, const struct mfs_fh *dir, struct mfs_in *in,
+		      bool whole, enum use use)
+{
+	char name[MFS_NAME_MAX + 1];
+	size_t len = in->len;
+	const char *text = whole ? (const char *)in->buf : mfs_get_string(in, &len);
+	const int r = mfs_name(text, len, name);
+
+	return r < 0 ? r : check_node(rq, dir, name, use);
+}
+
+/* A new link in a writable place would let the node change a file that it may only read. */
+static int check_two_places(const struct request *rq, struct mfs_in *in)
+{
+	struct mfs_fh to;
+	int r;
+
+	mfs_get_fh(in, &to);
+	if (rq->h.op == MFS_OP_LINK)
+		r = check_node(rq, &rq->h.node, NULL, USE_WRITE);
+	else
+		r = check_name(rq, &rq->h.node, in, false, USE_MOVE);
+	return r < 0 ? r : check_name(rq, &to, in, false, USE_MOVE);
+}
+
+static bool is_open_for_writing(const struct request *rq)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+
+	return sfile_get(rq->s, rq->h.file, &file.f) == 0 &&
+	       (file.f->flags & O_ACCMODE) != O_RDONLY;
+}
+
+/* Files that are open stay usable as they were opened. */
+int exports_check(const struct request *rq)
+{
+	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	const struct mfs_fh *fh = &rq->h.node;
+
+	if (!is_limited(rq))
+		return 0;
+	switch (rq->h.op) {
+	case MFS_OP_LOOKUP:
+		return check_name(rq, fh, &in, true, USE_PASS);
+	case MFS_OP_OPENDIR:
+	case MFS_OP_READDIR:
+	case MFS_OP_LIST:
+	case MFS_OP_READLINK:
+	case MFS_OP_EVENTS:
+		return check_node(rq, fh, NULL, USE_PASS);
+	case MFS_OP_ACCESS:
+		return check_node(rq, fh, NULL, rq->h.a & W_OK ? USE_WRITE : USE_PASS);
+	case MFS_OP_OPEN:
+		return check_node(rq, fh, NULL,
+				  rq->h.a & (O_ACCMODE | O_TRUNC) ? USE_WRITE : USE_READ);
+	case MFS_OP_SETATTR:
+		return is_open_for_writing(rq) ? 0 : check_node(rq, fh, NULL, USE_WRITE);
+	case MFS_OP_TMPFILE:
+	case MFS_OP_SETXATTR:
+	case MFS_OP_REMOVEXATTR:
+		return check_node(rq, fh, NULL, USE_WRITE);
+	case MFS_OP_CREATE:
+	case MFS_OP_MKNOD:
+	case MFS_OP_MKDIR:
+	case MFS_OP_UNLINK:
+	case MFS_OP_RMDIR:
+		return check_name(rq, fh, &in, true, USE_WRITE);
+	case MFS_OP_SYMLINK:
+		return check_name(rq, fh, &in, false, USE_WRITE);
+	case MFS_OP_LINK:
+	case MFS_OP_RENAME:
+		return check_two_places(rq, &in);
+	default:
+		return 0;
+	}
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes the events apart. */
+#include "mfsfuse/server/fanotify.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+/* A handle, and a name behind it if @named. */
+static void read_object(const void *record, bool named, struct fan_object *ret)
+{
+	const struct fanotify_event_info_fid *info = record;
+	const struct file_handle *fh = (const struct file_handle *)(const void *)info->handle;
+
+	if (fh->handle_bytes > OBJECT_HANDLE_MAX)
+		return;
+	ret->known = true;
+	ret->key = (struct object_key){.type = fh->handle_type, .len = fh->handle_bytes};
+	memcpy(&ret->key.fsid, &info->fsid, sizeof(ret->key.fsid));
+	memcpy(ret->key.data, fh->f_handle, ret->key.len);
+	if (named)
+		ret->name = (const char *)fh->f_handle + fh->handle_bytes;
+}
+
+static void read_record(const struct fanotify_event_info_header *h, struct fan_event *e)
+{
+	switch (h->info_type) {
+	case FAN_EVENT_INFO_TYPE_DFID_NAME:
+	case FAN_EVENT_INFO_TYPE_OLD_DFID_NAME:
+		read_object(h, true, &e->dir);
+		break;
+	case FAN_EVENT_INFO_TYPE_DFID:
+		read_object(h, false, &e->dir);
+		break;
+	case FAN_EVENT_INFO_TYPE_NEW_DFID_NAME:
+		read_object(h, true, &e->new_dir);
+		break;
+	case FAN_EVENT_INFO_TYPE_FID:
+		read_object(h, false, &e->self);
+		break;
+	default:
+		break;
+	}
+}
+
+static void read_event(const struct fanotify_event_metadata *m, struct fan_event *ret)
+{
+	const uint8_t *at = (const uint8_t *)m + m->metadata_len;
+	const uint8_t *end = (const uint8_t *)m + m->event_len;
+
+	*ret = (struct fan_event){.mask = m->mask, .tid = m->pid};
+	while (at < end) {
+		const struct fanotify_event_info_header *h = (const void *)at;
+
+		read_record(h, ret);
+		at += h->len;
+	}
+}
+
+/* Events follow each other at multiples of four bytes, but have numbers of eight: copies the first
+ * one. Its length; 0: there is none. */
+static size_t take_first(struct fan_buffer *b, const uint8_t *at, size_t left,
+			 struct fan_event *ret)
+{
+	size_t len;
+
+	if (left < sizeof(b->one.meta))
+		return 0;
+	memcpy(&b->one.meta, at, sizeof(b->one.meta));
+	len = b->one.meta.event_len;
+	if (len < sizeof(b->one.meta) || len > left)
+		return 0;
+	if (len > sizeof(b->one) || b->one.meta.mask & FAN_Q_OVERFLOW) {
+		*ret = (struct fan_event){.mask = FAN_Q_OVERFLOW};
+		return len;
+	}
+	memcpy(b->one.room, at, len);
+	read_event(&b->one.meta, ret);
+	return len;
+}
+
+void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event *e, void *arg),
+	      void *arg)
+{
+	struct fan_event e;
+	ssize_t n;
+
+	for (;;) {
+		size_t at = 0, len;
+
+		n = read(fan, b->events, sizeof(b->events));
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return;
+		while ((len = take_first(b, b->events + at, (size_t)n - at, &e))) {
+			take(&e, arg);
+			at += len;
+		}
+	}
+}

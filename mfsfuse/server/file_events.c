@@ -1,0 +1,509 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Each session whose client watches something has a fanotify group and a thread of its own. The
+ * numbers of events are the same in inotify, fanotify and on the wire.
+ */
+#include "mfsfuse/server/file_events.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/event_record.h"
+#include "mfsfuse/server/fanotify.h"
+
+#define WATCHED_MAX 100000u /* of one session */
+#define WORKERS 4096u
+/* The kernel makes one event of many that are alike while they wait. */
+#define GATHER_MS 10
+
+#define MOVES (FAN_MOVED_FROM | FAN_MOVED_TO)
+#define FILE_EVENTS (FAN_MODIFY | FAN_ATTRIB | FAN_CLOSE_WRITE)
+#define SELF_EVENTS (FAN_DELETE_SELF | FAN_MOVE_SELF)
+
+/* The client knows a directory or file by a handle for each mount that it is seen through. */
+struct watched_handle {
+	struct mfs_fh fh;
+	uint64_t mask;
+	struct watched *w;
+	struct watched_handle *next; /* of the same directory or file */
+	UT_hash_handle hh;
+};
+
+struct watched {
+	struct object_key key;
+	uint64_t mask; /* of all its handles, also of those that are gone */
+	struct watched_handle *handles;
+	UT_hash_handle hh;
+};
+
+struct events {
+	struct session *s;
+	int fan, stop;
+	pthread_t thread;
+	uint64_t last_move;
+	pthread_mutex_t lock; /* of the tables */
+	struct watched *watched;
+	struct watched_handle *handles;
+	struct fan_buffer buffer;
+};
+
+/* ------------------------------------------------------------------ who did it */
+
+/* A thread belongs to one connection all its life. Two that share a place are told apart by their
+ * numbers; the earlier one's changes are then told like those of strangers. */
+static struct {
+	atomic_int tid;
+	_Atomic(struct session *) s;
+} workers[WORKERS];
+
+void events_note_worker(struct session *s)
+{
+	static _Thread_local struct session *noted;
+	const int tid = gettid();
+
+	if (noted == s)
+		return;
+	noted = s;
+	atomic_store(&workers[(unsigned int)tid % WORKERS].s, s);
+	atomic_store(&workers[(unsigned int)tid % WORKERS].tid, tid);
+}
+
+/* The thread may have ended, and another process may have its number. */
+static bool is_stranger(pid_t tid)
+{
+	return syscall(SYS_tkill, tid, 0) == 0 && syscall(SYS_tgkill, getpid(), tid, 0) < 0;
+}
+
+static bool works_for(pid_t tid, const struct session *s)
+{
+	const unsigned int slot = (unsigned int)tid % WORKERS;
+
+	return atomic_load(&workers[slot].tid) == tid && atomic_load(&workers[slot].s) == s &&
+	       !is_stranger(tid);
+}
+
+/* ------------------------------------------------------------------ telling */
+
+static void tell(const struct events *ev, const struct watched_handle *h, uint64_t mask,
+		 uint64_t move, const char *name)
+{
+	const struct mfs_hdr hdr = {
+		.op = MFS_OP_EVENT,
+		.node = h->fh,
+		.a = mask & (h->mask | FAN_ONDIR),
+		.c = move,
+	};
+
+	/* Without a connection it is lost; the client will ask for what is new. */
+	if (hdr.a & ~(uint64_t)FAN_ONDIR)
+		(void)conn_callback(ev->s, &hdr, name);
+}
+
+static void record(const struct events *ev, const struct watched *w, uint64_t mask, uint64_t move,
+		   const char *name)
+{
+	record_event(ev->s, &w->key, mask & (w->mask | FAN_ONDIR), move, name);
+}
+
+/* @own: made by the client, whose kernel has told its programs. */
+static void happened(const struct events *ev, const struct watched *w, uint64_t mask,
+		     const char *name, bool own)
+{
+	const struct watched_handle *h;
+
+	record(ev, w, mask, 0, name);
+	LL_FOREACH (own ? NULL : w->handles, h)
+		tell(ev, h, mask, 0, name);
+}
+
+static struct watched *find(const struct events *ev, const struct fan_object *o)
+{
+	struct watched *w = NULL;
+
+	if (o->known)
+		HASH_FIND(hh, ev->watched, &o->key, sizeof(o->key), w);
+	return w;
+}
+
+static const char *name_of(const struct fan_object *dir)
+{
+	return dir->name && *dir->name && strcmp(dir->name, ".") != 0 ? dir->name : NULL;
+}
+
+/* The handle of the other directory through the same mount, if both names are to be told. */
+static const struct watched_handle *other_half(const struct watched_handle *h, uint64_t mask,
+					       const struct watched *other, uint64_t other_mask)
+{
+	const struct watched_handle *o;
+
+	LL_FOREACH (other && h->mask & mask ? other->handles : NULL, o) {
+		if (o->fh.mount == h->fh.mount && o->mask & other_mask)
+			return o;
+	}
+	return NULL;
+}
+
+/* The client puts two halves together that come one after the other. */
+static void tell_halves(struct events *ev, const struct fan_event *e, const struct watched *from,
+			const struct watched *to)
+{
+	const uint64_t dir = e->mask & FAN_ONDIR;
+	const struct watched_handle *h, *other;
+
+	LL_FOREACH (from ? from->handles : NULL, h) {
+		other = other_half(h, FAN_MOVED_FROM, to, FAN_MOVED_TO);
+		tell(ev, h, FAN_MOVED_FROM | dir, other ? ++ev->last_move : 0, e->dir.name);
+		if (other)
+			tell(ev, other, FAN_MOVED_TO | dir, ev->last_move, e->new_dir.name);
+	}
+	LL_FOREACH (to ? to->handles : NULL, h) {
+		if (!other_half(h, FAN_MOVED_TO, from, FAN_MOVED_FROM))
+			tell(ev, h, FAN_MOVED_TO | dir, 0, e->new_dir.name);
+	}
+}
+
+static void tell_move(struct events *ev, const struct fan_event *e, bool own)
+{
+	const struct watched *from = find(ev, &e->dir), *to = find(ev, &e->new_dir);
+	const uint64_t dir = e->mask & FAN_ONDIR;
+	const bool both = from && to && from->mask & FAN_MOVED_FROM && to->mask & FAN_MOVED_TO;
+	const uint64_t move = both ? ++ev->last_move : 0;
+
+	if (from)
+		record(ev, from, FAN_MOVED_FROM | dir, move, e->dir.name);
+	if (to)
+		record(ev, to, FAN_MOVED_TO | dir, move, e->new_dir.name);
+	if (!own)
+		tell_halves(ev, e, from, to);
+}
+
+/* A change below a watched directory is told by its name there, which also tells who watches the
+ * file itself. */
+static void take_event(const struct fan_event *e, void *arg)
+{
+	struct events *ev = arg;
+	const struct watched *dir = name_of(&e->dir) ? find(ev, &e->dir) : NULL;
+	const struct watched *self = find(ev, &e->self);
+	uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS);
+	bool own;
+
+	if (e->mask & FAN_Q_OVERFLOW)
+		return;
+	own = works_for(e->tid, ev->s);
+	/* Who comes home is told of both. */
+	if (dir && self)
+		record(ev, self, e->mask & FILE_EVENTS, 0, NULL);
+	if (e->mask & FAN_RENAME)
+		tell_move(ev, e, own);
+	if (dir) {
+		happened(ev, dir, e->mask & ~(uint64_t)(MOVES | SELF_EVENTS), e->dir.name, own);
+		of_self &= SELF_EVENTS;
+	}
+	if (!self && !name_of(&e->dir))
+		self = find(ev, &e->dir);
+	if (self && of_self)
+		happened(ev, self, of_self | (e->mask & FAN_ONDIR), NULL, own);
+}
+
+static void *event_thread(void *arg)
+{
+	static const struct timespec pause = {.tv_nsec = GATHER_MS * 1000000};
+	struct events *ev = arg;
+	struct pollfd fds[] = {
+		{.fd = ev->fan, .events = POLLIN},
+		{.fd = ev->stop, .events = POLLIN},
+	};
+
+	while (!fds[1].revents) {
+		if (poll(fds, 2, -1) <= 0 || !fds[0].revents)
+			continue;
+		nanosleep(&pause, NULL);
+		pthread_mutex_lock(&ev->lock);
+		fan_read(ev->fan, &ev->buffer, take_event, ev);
+		pthread_mutex_unlock(&ev->lock);
+	}
+	return NULL;
+}
+
+/* ------------------------------------------------------------------ life */
+
+static void handle_free(struct events *ev, struct watched_handle *h)
+{
+	struct watched *w = h->w;
+
+	HASH_DEL(ev->handles, h);
+	LL_DELETE(w->handles, h);
+	free(h);
+	if (w->handles)
+		return;
+	HASH_DEL(ev->watched, w);
+	free(w);
+}
+
+static void events_free(struct events *ev)
+{
+	while (ev->handles)
+		handle_free(ev, ev->handles);
+	fd_close(ev->fan);
+	fd_close(ev->stop);
+	pthread_mutex_destroy(&ev->lock);
+	free(ev);
+}
+
+void events_end(struct session *s)
+{
+	const uint64_t one = 1;
+
+	if (!s->events)
+		return;
+	while (write(s->events->stop, &one, sizeof(one)) < 0 && errno == EINTR)
+		;
+	pthread_join(s->events->thread, NULL);
+	events_free(s->events);
+}
+
+static int events_new(struct session *s, struct events **ret)
+{
+	struct events *ev = calloc(1, sizeof(*ev));
+	int r;
+
+	if (!ev)
+		return -ENOMEM;
+	ev->s = s;
+	pthread_mutex_init(&ev->lock, NULL);
+	ev->stop = eventfd(0, EFD_CLOEXEC);
+	ev->fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
+					FAN_REPORT_TID | FAN_UNLIMITED_MARKS | FAN_NONBLOCK |
+					FAN_CLOEXEC,
+				O_RDONLY | O_CLOEXEC);
+	r = ev->stop < 0 || ev->fan < 0 ? -errno : 0;
+	if (r == 0)
+		r = -pthread_create(&ev->thread, NULL, event_thread, ev);
+	if (r < 0)
+		events_free(ev);
+	else
+		*ret = ev;
+	return r;
+}
+
+static int events_get(struct session *s, struct events **ret)
+{
+	int r = 0;
+
+	pthread_mutex_lock(&s->lock);
+	if (!s->events)
+		r = events_new(s, &s->events);
+	*ret = s->events;
+	pthread_mutex_unlock(&s->lock);
+	return r;
+}
+
+/* ------------------------------------------------------------------ what is watched */
+
+static int mark(const struct events *ev, unsigned int how, int fd, uint64_t mask)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	if (S_ISDIR(st.st_mode)) {
+		if (mask & MOVES)
+			mask |= FAN_RENAME;
+		mask |= FAN_EVENT_ON_CHILD | FAN_ONDIR;
+	} else {
+		mask &= FILE_EVENTS | SELF_EVENTS;
+	}
+	mask &= ~(uint64_t)MOVES;
+	return fanotify_mark(ev->fan, how, mask, AT_FDCWD, fd_path(fd).s) < 0 ? -errno : 0;
+}
+
+static struct watched_handle *find_handle(const struct events *ev, const struct mfs_fh *fh)
+{
+	struct watched_handle *h = NULL;
+
+	HASH_FIND(hh, ev->handles, fh, sizeof(*fh), h);
+	return h;
+}
+
+static struct watched *watched_get(struct events *ev, const struct object_key *key)
+{
+	struct watched *w = NULL;
+
+	HASH_FIND(hh, ev->watched, key, sizeof(*key), w);
+	if (w)
+		return w;
+	w = calloc(1, sizeof(*w));
+	if (!w)
+		return NULL;
+	w->key = *key;
+	HASH_ADD(hh, ev->watched, key, sizeof(w->key), w);
+	if (w->hh.tbl)
+		return w;
+	free(w);
+	return NULL;
+}
+
+static struct watched_handle *handle_new(struct events *ev, const struct mfs_fh *fh,
+					 const struct object_key *key)
+{
+	struct watched_handle *h;
+
+	if (HASH_COUNT(ev->handles) >= WATCHED_MAX)
+		return NULL;
+	h = calloc(1, sizeof(*h));
+	if (!h)
+		return NULL;
+	h->fh = *fh;
+	HASH_ADD(hh, ev->handles, fh, sizeof(h->fh), h);
+	if (!h->hh.tbl) {
+		free(h);
+		return NULL;
+	}
+	h->w = watched_get(ev, key);
+	if (!h->w) {
+		HASH_DEL(ev->handles, h);
+		free(h);
+		return NULL;
+	}
+	LL_PREPEND(h->w->handles, h);
+	return h;
+}
+
+/* With the lock. */
+static int watch(struct events *ev, const struct request *rq, int fd)
+{
+	const uint64_t mask =
+		rq->h.a & (FAN_CREATE | FAN_DELETE | MOVES | FILE_EVENTS | SELF_EVENTS);
+	struct object_key key;
+	struct watched_handle *h;
+	int r = object_key(fd, &key);
+
+	if (r < 0)
+		return r;
+	h = find_handle(ev, &rq->h.node);
+	if (!h)
+		h = handle_new(ev, &rq->h.node, &key);
+	if (!h)
+		return -ENOSPC;
+	h->mask |= mask;
+	h->w->mask |= mask;
+	return mark(ev, FAN_MARK_ADD, fd, mask);
+}
+
+static void unwatch(struct events *ev, const struct mfs_fh *fh, int fd)
+{
+	struct watched_handle *h;
+
+	pthread_mutex_lock(&ev->lock);
+	h = find_handle(ev, fh);
+	if (h && fd >= 0 && h->w->handles == h && !h->next)
+		(void)mark(ev, FAN_MARK_REMOVE, fd, h->w->mask);
+	if (h)
+		handle_free(ev, h);
+	pthread_mutex_unlock(&ev->lock);
+}
+
+/* ------------------------------------------------------------------ what was missed */
+
+static bool is_since(const struct statx_timestamp *t, int64_t since)
+{
+	return t->tv_sec >= since;
+}
+
+/* How a name came into the directory since then; 0: it was there before. */
+static uint64_t arrival(int dir, const char *name, int64_t since)
+{
+	struct statx st;
+
+	if (statx(dir, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &st) < 0 ||
+	    !is_since(&st.stx_ctime, since))
+		return 0;
+	if (st.stx_mask & STATX_BTIME && !is_since(&st.stx_btime, since))
+		return is_since(&st.stx_mtime, since) ? 0 : FAN_MOVED_TO;
+	return S_ISDIR(st.stx_mode) ? FAN_CREATE | FAN_ONDIR : FAN_CREATE | FAN_CLOSE_WRITE;
+}
+
+static void tell_new_names(const struct events *ev, const struct watched_handle *h, int dir,
+			   int64_t since)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *e;
+
+	(void)fd_opendir(AT_FDCWD, fd_path(dir).s, &d);
+	while (d && (e = readdir(d))) {
+		const uint64_t how = *e->d_name == '.' && (!e->d_name[1] || e->d_name[1] == '.')
+					     ? 0
+					     : arrival(dirfd(d), e->d_name, since);
+
+		if (how)
+			tell(ev, h, how, 0, e->d_name);
+	}
+}
+
+/* A program that was moved has heard nothing for a while. One more word about a file does no harm;
+ * names are told that have come since. With the lock. */
+static void tell_missed(struct events *ev, const struct request *rq, int fd)
+{
+	const int64_t since = time(NULL) - (int64_t)(rq->h.b < INT32_MAX ? rq->h.b : INT32_MAX);
+	struct watched_handle *h;
+	struct stat st;
+
+	if (!rq->h.b || fstat(fd, &st) < 0)
+		return;
+	h = find_handle(ev, &rq->h.node);
+	if (h && !S_ISDIR(st.st_mode))
+		tell(ev, h, FAN_MODIFY, 0, NULL);
+	else if (h && st.st_mtim.tv_sec >= since)
+		tell_new_names(ev, h, fd, since);
+}
+
+/* Who may not read a directory does not learn what is in it. */
+static int may_read(const struct request *rq, int fd)
+{
+	int r = request_become(rq);
+
+	if (r == 0 && syscall(SYS_faccessat2, fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
+		r = -errno;
+	ident_raise();
+	return r;
+}
+
+int op_events(struct request *rq, struct reply *rp)
+{
+	_cleanup_node_ struct node node = NODE_NULL;
+	struct events *ev;
+	int r = events_get(rq->s, &ev);
+
+	(void)rp;
+	if (r < 0)
+		return r;
+	r = node_open(rq->s, &rq->h.node, &node);
+	if (!rq->h.a) {
+		unwatch(ev, &rq->h.node, node.fd);
+		return 0;
+	}
+	if (r < 0 || node.fd < 0)
+		return r;
+	r = may_read(rq, node.fd);
+	if (r < 0)
+		return r;
+	/* That a file was made must be told before what is done to it from now on. */
+	pthread_mutex_lock(&ev->lock);
+	r = watch(ev, rq, node.fd);
+	if (r == 0)
+		tell_missed(ev, rq, node.fd);
+	pthread_mutex_unlock(&ev->lock);
+	return r;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A gate holds up this node's own processes at marked files (permission events of fanotify), until
+ * the server has decided about their system call. If the server dies, the kernel lets them go on.
+ *
+ * A gate's threads have a descriptor table of their own: the kernel would fail the local call if
+ * clients had used up the server's descriptors. So the callbacks must use no descriptor of the
+ * server but srv.proc.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_GATE_H
+#define MOSIX_MFSFUSE_SERVER_GATE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+struct gate_event {
+	struct gate *gate;
+	uint64_t mask;
+	int fd;    /* the file, open for reading */
+	pid_t tid; /* the thread that waits; 0: it is outside of the server's PID namespace */
+};
+
+struct gate {
+	/* False lets the call go on. All local users of marked files wait for this function. */
+	bool (*needs_decision)(const struct gate_event *event);
+	/* Runs in a thread of its own and may wait. False fails the call. */
+	bool (*decide)(const struct gate_event *event);
+	/* The errno of a refused call; before Linux 6.14 only EPERM works. A gate that has one also
+	 * refuses calls when too many wait for a decision. */
+	uint32_t error;
+	/* The gate waits for a write lease on the file. Otherwise the kernel refuses the call. */
+	bool waits_for_leases;
+	int fan; /* for fanotify_mark(); -1: the gate does not run */
+	atomic_uint deciding;
+};
+
+void gate_start(struct gate *gate);
+
+#endif

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An event does not name its system call: the gate reads that from /proc. */
+#include "mfsfuse/server/local_mappings.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/fanotify.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/gate.h"
+#include "mfsfuse/server/mappers.h"
+#include "mfsfuse/server/writers.h"
+
+#ifndef FAN_PRE_ACCESS
+#define FAN_PRE_ACCESS 0x00100000
+#endif
+#define GUARD_EVENTS (FAN_OPEN_PERM | FAN_PRE_ACCESS)
+#define SYS_MMAP2_I386 192
+/* A thread reports its event before it goes to sleep, and /proc shows calls of sleepers only. */
+#define SLEEP_TRIES 5000
+#define SLEEP_PAUSE_US 20
+
+struct system_call {
+	long number; /* -1: unknown */
+	unsigned long args[5];
+};
+
+/* Returns the text of a file in /proc/TID, or NULL. */
+static char *read_thread_file(pid_t tid, const char *name)
+{
+	char path[48], *text = NULL;
+
+	snprintf(path, sizeof(path), "../%d/%s", (int)tid, name);
+	return file_read_at(srv.proc, path, 256, &text, NULL) < 0 ? NULL : text;
+}
+
+static struct system_call read_system_call(pid_t tid)
+{
+	for (int i = 0; i < SLEEP_TRIES; i++) {
+		_cleanup_free_ char *text = read_thread_file(tid, "syscall");
+		struct system_call c;
+
+		if (text && sscanf(text, "%ld %lx %lx %lx %lx %lx", &c.number, &c.args[0],
+				   &c.args[1], &c.args[2], &c.args[3], &c.args[4]) == 6)
+			return c;
+		if (!text || strcmp(text, "running\n") != 0)
+			break;
+		usleep(SLEEP_PAUSE_US);
+	}
+	return (struct system_call){.number = -1};
+}
+
+static bool may_open_to_map(const struct system_call *c)
+{
+	return c->number != SYS_openat || (c->args[2] & O_ACCMODE) == O_RDWR;
+}
+
+/* The descriptor's mode counts, as on clients: LMDB reads its mapping and writes by pwrite(). */
+static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
+{
+	struct stat link;
+	char path[48];
+
+	if ((c->number != SYS_mmap && c->number != SYS_MMAP2_I386) || !(c->args[3] & MAP_SHARED))
+		return false;
+	snprintf(path, sizeof(path), "../%d/fd/%d", (int)tid, (int)c->args[4]);
+	return fstatat(srv.proc, path, &link, AT_SYMLINK_NOFOLLOW) == 0 && link.st_mode & S_IWUSR;
+}
+
+/* criu maps the files of a job whose frozen copy at the source still has them open. */
+static bool is_restoring_job(pid_t tid)
+{
+	_cleanup_free_ char *name = read_thread_file(tid, "comm");
+	struct stat owner;
+	char path[32];
+
+	snprintf(path, sizeof(path), "../%d", (int)tid);
+	return name && strcmp(name, "criu\n") == 0 && fstatat(srv.proc, path, &owner, 0) == 0 &&
+	       owner.st_uid == 0;
+}
+
+static bool local_maps_needs_decision(const struct gate_event *event)
+{
+	const struct system_call c = read_system_call(event->tid);
+
+	if (!(event->mask & FAN_OPEN_PERM))
+		return is_shared_writable_mapping(event->tid, &c) && !is_restoring_job(event->tid);
+	if (may_open_to_map(&c) && !is_restoring_job(event->tid))
+		fanotify_mark(event->gate->fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK,
+			      FAN_PRE_ACCESS, event->fd, NULL);
+	return false;
+}
+
+static bool local_maps_decide(const struct gate_event *event)
+{
+	if (writers_wait_until_mappable(event->fd))
+		return true;
+	log_info("Kept process %d from mapping a file that another node writes without locks.",
+		 (int)event->tid);
+	return false;
+}
+
+static struct gate gate = {
+	.needs_decision = local_maps_needs_decision,
+	.decide = local_maps_decide,
+	.error = EBUSY,
+	.fan = -1,
+};
+
+/* A program that empties the file or appends to it hardly shares memory through it. */
+static bool local_open_needs_decision(const struct gate_event *event)
+{
+	const struct system_call c = read_system_call(event->tid);
+	const unsigned long flags = c.args[c.number == SYS_open ? 1 : 2];
+
+	return (c.number == SYS_open || c.number == SYS_openat) &&
+	       (flags & (O_ACCMODE | O_TRUNC | O_APPEND)) == O_RDWR &&
+	       !is_restoring_job(event->tid);
+}
+
+static bool local_open_decide(const struct gate_event *event)
+{
+	struct mfs_fh node;
+
+	return !writers_find_mappable(event->fd, &node) || !mappers_exist(NULL, &node, -1) ||
+	       local_maps_decide(event);
+}
+
+/* For files whose mappings the kernel does not ask about. */
+static struct gate open_gate = {
+	.needs_decision = local_open_needs_decision,
+	.decide = local_open_decide,
+	.error = EPERM,
+	.fan = -1,
+};
+
+void local_maps_start(void)
+{
+	gate_start(&gate);
+	gate_start(&open_gate);
+}
+
+static atomic_bool guards_opens;
+
+void local_maps_guard_opens(bool on)
+{
+	guards_opens = on;
+}
+
+/* An evictable mark keeps no deleted file alive. */
+void local_maps_guard(int fd)
+{
+	const unsigned int add = FAN_MARK_ADD | FAN_MARK_EVICTABLE;
+
+	if (fanotify_mark(gate.fan, add | FAN_MARK_IGNORED_MASK | FAN_MARK_IGNORED_SURV_MODIFY,
+			  FAN_PRE_ACCESS, fd, NULL) == 0 &&
+	    fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL) == 0)
+		return;
+	if (guards_opens)
+		fanotify_mark(open_gate.fan, add, FAN_OPEN_PERM, fd, NULL);
+}
+
+void local_maps_release(int fd)
+{
+	fanotify_mark(open_gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+	fanotify_mark(gate.fan, FAN_MARK_REMOVE, GUARD_EVENTS, fd, NULL);
+	fanotify_mark(gate.fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK, FAN_PRE_ACCESS, fd, NULL);
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Asks each client that has the file open for writing, and reads /proc meanwhile. */
+#include "mfsfuse/server/mappers.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include <utlist.h>
+
+#include "common/system/proc_files.h"
+
+#define ANSWER_SECONDS 2
+
+struct question {
+	struct question *prev, *next;
+	const struct session *asker;
+	struct mfs_hdr callback;
+	unsigned int asked, answered;
+	bool mapped;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
+static struct question *questions;
+
+static bool is_writing(struct session *s, const struct mfs_fh *node)
+{
+	struct sfile *f, *next;
+	bool found = false;
+
+	pthread_mutex_lock(&s->lock);
+	HASH_ITER (hh, s->files, f, next)
+		found = found || (f->writer && mfs_fh_equal(&f->node, node));
+	pthread_mutex_unlock(&s->lock);
+	return found;
+}
+
+static void ask_session(struct session *s, void *arg)
+{
+	struct question *q = arg;
+
+	if (s != q->asker && s->features & MFS_FEATURE_MAPPERS && is_writing(s, &q->callback.node))
+		q->asked += conn_callback(s, &q->callback, NULL);
+}
+
+static int match_local_mapping(void *arg, const struct proc_file *file)
+{
+	const struct stat *st = arg;
+
+	return file->mapped && file->writable && file->dev == st->st_dev && file->ino == st->st_ino;
+}
+
+bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int fd)
+{
+	struct question q = {.asker = asker, .callback = {.op = MFS_OP_ASK_MAPPED, .node = *node}};
+	struct timespec end;
+	struct stat st;
+	bool local;
+	int r = 0;
+
+	/* Only the clients that get the question know this number, so no other can answer. */
+	arc4random_buf(&q.callback.a, sizeof(q.callback.a));
+	pthread_mutex_lock(&lock);
+	DL_APPEND(questions, &q);
+	pthread_mutex_unlock(&lock);
+	sessions_each(ask_session, &q);
+	local = fd >= 0 && fstat(fd, &st) == 0 &&
+		proc_files_of_others(match_local_mapping, &st) > 0;
+
+	clock_gettime(CLOCK_MONOTONIC, &end);
+	end.tv_sec += ANSWER_SECONDS;
+	pthread_mutex_lock(&lock);
+	while (r == 0 && !local && !q.mapped && q.answered < q.asked)
+		r = pthread_cond_clockwait(&answered, &lock, CLOCK_MONOTONIC, &end);
+	DL_DELETE(questions, &q);
+	pthread_mutex_unlock(&lock);
+	return local || q.mapped;
+}
+
+int op_mapped(struct request *rq, struct reply *rp)
+{
+	struct question *q;
+
+	(void)rp;
+	pthread_mutex_lock(&lock);
+	DL_SEARCH_SCALAR(questions, q, callback.a, rq->h.a);
+	if (q) {
+		q->answered++;
+		q->mapped = q->mapped || rq->h.b;
+		pthread_cond_broadcast(&answered);
+	}
+	pthread_mutex_unlock(&lock);
+	return 0;
+}

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Operations on open files.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "mfsfuse/server/delegation/write_behind.h"
+
+/* Smaller answers are copied: one packet with the header. */
+#define SENDFILE_MIN (32u << 10)
+#define COPY_MAX (64u << 20)
+
+int request_file(struct request *rq, bool dir, struct file_ref *ret)
+{
+	int r;
+
+	ret->s = rq->s;
+	r = sfile_get(rq->s, rq->h.file, &ret->f);
+	if (r < 0)
+		return r;
+	if (ret->f->dir != dir)
+		return dir ? -ENOTDIR : -EISDIR;
+	return 0;
+}
+
+/* How much is there to read; 0 at or behind the end. */
+static int available(int fd, uint64_t off, uint64_t size, size_t *ret)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	if ((uint64_t)st.st_size <= off)
+		size = 0;
+	else if (size > (uint64_t)st.st_size - off)
+		size = (uint64_t)st.st_size - off;
+	*ret = size;
+	return 0;
+}
+
+static int read_all(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
+{
+	size_t done = 0;
+
+	while (done < len) {
+		ssize_t n = pread(fd, buf + done, len - done, off + (off_t)done);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0 && done == 0)
+			return -errno;
+		if (n <= 0)
+			break;
+		done += (size_t)n;
+	}
+	*ret = done;
+	return 0;
+}
+
+int op_read(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	size_t len = 0;
+	int r;
+
+	if (rq->h.a > INT64_MAX - MFS_DATA_MAX || rq->h.b > MFS_DATA_MAX)
+		return -EINVAL;
+	r = request_file(rq, false, &file);
+	if (r < 0)
+		return r;
+	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
+		return -EBADF;
+	r = available(file.f->fd, rq->h.a, rq->h.b, &len);
+	if (r < 0)
+		return r;
+	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_is_plain(rq->s)) {
+		rp->file = steal_ptr(file.f);
+		rp->off = (off_t)rq->h.a;
+		rp->len = len;
+		return 0;
+	}
+	return read_all(file.f->fd, rp->out.buf, len, (off_t)rq->h.a, &rp->out.len);
+}
+
+static int write_all(int fd, const uint8_t *buf, size_t len, off_t off, size_t *ret)
+{
+	size_t done = 0;
+
+	while (done < len) {
+		ssize_t n = pwrite(fd, buf + done, len - done, off + (off_t)done);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0 && done == 0)
+			return -errno;
+		if (n <= 0)
+			break;
+		done += (size_t)n;
+	}
+	*ret = done;
+	return 0;
+}
+
+/* Was it appended, by a server that died before it could say so? Then it is where its writer saw
+ * the end of the file. (If others have appended in between, it cannot be told, and is done again.)
+ */
+static bool was_appended(const struct request *rq, int fd)
+{
+	_cleanup_fd_ int file = -1;
+	_cleanup_free_ uint8_t *there = NULL;
+	int flags;
+
+	if (!(rq->h.flags & MFS_FLAG_REPLAY) || !rq->h.len)
+		return false;
+	flags = fcntl(fd, F_GETFL);
+	if (flags < 0 || !(flags & O_APPEND))
+		return false;
+	/* It may be open for writing alone. */
+	file = srv_reopen(fd, O_RDONLY | O_NONBLOCK);
+	there = malloc(rq->h.len);
+	return file >= 0 && there &&
+	       pread(file, there, rq->h.len, (off_t)rq->h.a) == (ssize_t)rq->h.len &&
+	       memcmp(there, rq->body, rq->h.len) == 0;
+}
+
+int op_write(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	size_t done = 0;
+	int r;
+
+	if (rq->h.a > INT64_MAX - MFS_BODY_MAX)
+		return -EFBIG;
+	r = request_file(rq, false, &file);
+	if (r == 0 && was_appended(rq, file.f->fd)) {
+		rp->h.a = rq->h.len;
+		return 0;
+	}
+	if (r == 0)
+		r = request_become(rq);
+	if (r < 0)
+		return r;
+	FAIL_POINT("mfs/write");
+	r = write_all(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
+	if (r < 0)
+		return r;
+	rp->h.a = done;
+	behind_grant(rq, file.f, rp);
+	return FAIL_POINT("mfsfuse/server/written");
+}
+
+static int patch(int fd, const struct request *rq)
+{
+	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	size_t done;
+	int r = 0;
+
+	while (r == 0 && in.len) {
+		const uint32_t off = mfs_get_u32(&in), len = mfs_get_u32(&in);
+
+		if (in.bad || len > in.len)
+			return -EPROTO;
+		r = write_all(fd, in.buf, len, (off_t)(rq->h.a + off), &done);
+		if (r == 0 && done < len)
+			r = -ENOSPC;
+		in.buf += len;
+		in.len -= len;
+	}
+	return r;
+}
+
+/* Words of a mapped file that a client has changed; others may be newer here. They are written
+ * where they are, also if the file was opened for appending. */
+int op_patch(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	_cleanup_fd_ int not_appending = -1;
+	int r;
+
+	(void)rp;
+	if (rq->h.a > INT64_MAX - UINT32_MAX - MFS_BODY_MAX)
+		return -EFBIG;
+	r = request_file(rq, false, &file);
+	if (r == 0 && fcntl(file.f->fd, F_GETFL) & O_APPEND)
+		r = not_appending = srv_reopen(file.f->fd, O_WRONLY);
+	if (r >= 0)
+		r = request_become(rq);
+	return r < 0 ? r : patch(not_appending < 0 ? file.f->fd : not_appending, rq);
+}
+
+int op_fsync(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	int r;
+
+	(void)rp;
+	r = sfile_get(rq->s, rq->h.file, &file.f);
+	if (r < 0)
+		return r;
+	r = rq->h.a ? fdatasync(file.f->fd) : fsync(file.f->fd);
+	return r < 0 ? -errno : 0;
+}
+
+int op_fallocate(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	int r;
+
+	(void)rp;
+	if (rq->h.a > INT32_MAX || rq->h.b > INT64_MAX || rq->h.c > INT64_MAX)
+		return -EINVAL;
+	r = request_file(rq, false, &file);
+	if (r == 0)
+		r = request_become(rq);
+	if (r < 0)
+		return r;
+	r = fallocate(file.f->fd, (int)rq->h.a, (off_t)rq->h.b, (off_t)rq->h.c);
+	return r < 0 ? -errno : 0;
+}
+
+int op_lseek(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	off_t off;
+	int r;
+
+	if ((rq->h.b != SEEK_DATA && rq->h.b != SEEK_HOLE) || rq->h.a > INT64_MAX)
+		return -EINVAL;
+	r = request_file(rq, false, &file);
+	if (r < 0)
+		return r;
+	off = lseek(file.f->fd, (off_t)rq->h.a, (int)rq->h.b);
+	if (off < 0)
+		return -errno;
+	rp->h.a = (uint64_t)off;
+	return 0;
+}
+
+int op_copy(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref from = {0}, to = {.s = rq->s};
+	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	uint64_t id = mfs_get_u64(&in);
+	off_t off, off_to;
+	ssize_t n;
+	int r;
+
+	if (in.bad || rq->h.a > INT64_MAX || rq->h.c > INT64_MAX)
+		return -EINVAL;
+	r = request_file(rq, false, &from);
+	if (r == 0)
+		r = sfile_get(rq->s, id, &to.f);
+	if (r == 0)
+		r = request_become(rq);
+	if (r < 0)
+		return r;
+	off = (off_t)rq->h.a;
+	off_to = (off_t)rq->h.c;
+	n = copy_file_range(from.f->fd, &off, to.f->fd, &off_to,
+			    rq->h.b < COPY_MAX ? rq->h.b : COPY_MAX, 0);
+	if (n < 0)
+		return -errno;
+	rp->h.a = (uint64_t)n;
+	return 0;
+}

@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Opening, creating and releasing files and directories.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/mappers.h"
+#include "mfsfuse/server/writers.h"
+
+/* What a client's kernel adds when a file is opened to be executed. */
+#define FMODE_EXEC 0x20
+
+/* O_DIRECT is left out: alignment is the business of whoever has the buffer. */
+#define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
+
+static int flags_of(uint64_t a)
+{
+	int flags = (int)(a & OPEN_FLAGS) | O_NOCTTY;
+
+	/* The fourth access mode needs both permissions but lets nobody read or write, which the
+	 * client's kernel sees to. */
+	if ((flags & O_ACCMODE) == O_ACCMODE)
+		flags = (flags & ~O_ACCMODE) | O_RDWR;
+	return flags;
+}
+
+/* The client's kernel does pipes and sockets itself; a device would be this node's. */
+static int must_be_regular(int fd)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	if (S_ISDIR(st.st_mode))
+		return -EISDIR;
+	if (S_ISLNK(st.st_mode))
+		return -ELOOP;
+	return S_ISREG(st.st_mode) ? 0 : -ENXIO;
+}
+
+/* Whoever executes a program can read it in the process's memory, which a kernel prevents only on
+ * its own file systems. So the right to read is needed, too. */
+static int open_to_execute(int fd)
+{
+	struct statvfs v;
+
+	if (fstatvfs(fd, &v) < 0)
+		return -errno;
+	if (v.f_flag & ST_NOEXEC)
+		return -EACCES;
+	if (syscall(SYS_faccessat2, fd, "", R_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
+		return -errno;
+	ident_raise();
+	return srv_reopen(fd, O_RDONLY | O_NOCTTY);
+}
+
+static int put_described(struct request *rq, struct reply *rp, int fd, struct mfs_fh *ret)
+{
+	struct mfs_attr a;
+	int r = node_describe(rq->s, fd, false, &a);
+
+	if (r == 0) {
+		*ret = a.fh;
+		mfs_put_attr(&rp->out, &a);
+	}
+	return r;
+}
+
+/* ------------------------------------------------------------------ may it be mapped? */
+
+/* SQLite, whose programs share memory under locks, opens files without these. */
+static bool is_patient(int flags)
+{
+	return !(flags & (O_APPEND | O_TRUNC));
+}
+
+static bool is_asked(const struct request *rq, int flags)
+{
+	return (rq->h.c == MFS_MAP_REFUSABLE || rq->h.c == MFS_MAP_UNREFUSABLE) &&
+	       (flags & O_ACCMODE) == O_RDWR;
+}
+
+/* Before it is opened, which makes this process one that writes. */
+static bool others_write(const struct request *rq, int fd, int flags)
+{
+	if (!is_asked(rq, flags))
+		return false;
+	ident_raise();
+	return writers_are_local(rq->s, fd, is_patient(flags));
+}
+
+/* The client opens the file: notes that, and answers. @others: see others_write(). */
+static struct writer *begin_writing(const struct request *rq, int fd, int flags, bool others,
+				    struct reply *rp)
+{
+	struct writer *w = writer_new(rq->s, fd, flags);
+
+	if (w && is_asked(rq, flags))
+		rp->h.a = others || writer_is_disturbed(w, is_patient(flags));
+	return w;
+}
+
+static bool may_map(const struct request *rq, const struct reply *rp)
+{
+	return rq->h.c == MFS_MAP_UNREFUSABLE || (rq->h.c != MFS_MAP_REFUSED && !rp->h.a);
+}
+
+/* A client that cannot refuse mappings gets no open file while another node has one. An open that
+ * has emptied the file must not fail any more. */
+static bool is_mapped_elsewhere(const struct request *rq, const struct reply *rp, int fd)
+{
+	if (rq->h.c != MFS_MAP_UNREFUSABLE || !rp->h.a || rq->h.a & O_TRUNC)
+		return false;
+	ident_raise();
+	return mappers_exist(rq->s, &rq->h.node, fd);
+}
+
+/* ------------------------------------------------------------------ operations */
+
+/* The client notices later changes by the attributes, which were read before. */
+static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
+{
+	struct stat st;
+
+	if (rq->h.flags & MFS_FLAG_FIRST_BYTES && fstat(fd, &st) == 0 && st.st_size > 0 &&
+	    st.st_size <= MFS_FIRST_BYTES_MAX &&
+	    pread(fd, rp->out.buf + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
+		rp->out.len += (size_t)st.st_size;
+}
+
+/* Recalls from other clients what does not hold now that this one has the file open. */
+static void recall_for_open(const struct request *rq, int fd, const struct writer *writer)
+{
+	if (writer)
+		deleg_begin_writing(rq, fd);
+	else
+		behind_settle(rq, fd);
+}
+
+int op_open(struct request *rq, struct reply *rp)
+{
+	_cleanup_writer_ struct writer *writer = NULL;
+	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_fd_ int fd = -1;
+	int flags = flags_of(rq->h.a), r;
+	bool others;
+
+	r = node_open_real(rq->s, &rq->h.node, -EISDIR, &node);
+	if (r < 0)
+		return r;
+	r = must_be_regular(node.fd);
+	if (r < 0)
+		return r;
+	if (flags & O_TRUNC)
+		behind_settle(rq, node.fd);
+	others = others_write(rq, node.fd, flags);
+	r = request_become(rq);
+	if (r < 0)
+		return r;
+	if (flags & O_TRUNC)
+		mutation_begin_inode(&m, rq, node.fd);
+	fd = rq->h.a & FMODE_EXEC ? open_to_execute(node.fd) : srv_reopen(node.fd, flags);
+	if (fd < 0)
+		return fd;
+	if ((flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY)
+		grant_file(rq, fd, rp);
+	mutation_end(&m);
+	writer = begin_writing(rq, fd, flags, others, rp);
+	recall_for_open(rq, fd, writer);
+	r = is_mapped_elsewhere(rq, rp, fd) ? -EBUSY : request_put_attr(rq, fd, rp);
+	if (r < 0)
+		return r;
+	put_first_bytes(rq, fd, rp);
+	return sfile_add(rq->s, rq->h.file, &rq->h.node,
+			 &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
+					    may_map(rq, rp), rp->h.b});
+}
+
+static int add_again(struct request *rq, int fd, int flags)
+{
+	struct writer *writer = writer_new(rq->s, fd, flags);
+
+	recall_for_open(rq, fd, writer);
+	return sfile_add(rq->s, rq->h.file, &rq->h.node,
+			 &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
+}
+
+/* The permission was checked when the file was opened first; its mode may differ by now. */
+int op_reopen(struct request *rq, struct reply *rp)
+{
+	_cleanup_node_ struct node node = NODE_NULL;
+	struct stat st;
+	int flags = flags_of(rq->h.a & ~(uint64_t)O_TRUNC);
+	int fd, r;
+
+	(void)rp;
+	/* The client has opened it without asking: it may have no name any more. */
+	fd = (flags & O_ACCMODE) == O_RDONLY ? deleg_reopen(rq->s, &rq->h.node) : -ESTALE;
+	if (fd >= 0)
+		return add_again(rq, fd, flags);
+	r = node_open_real(rq->s, &rq->h.node, -ESTALE, &node);
+	if (r < 0)
+		return r;
+	if (fstat(node.fd, &st) < 0)
+		return -errno;
+	if (S_ISDIR(st.st_mode))
+		flags = O_RDONLY | O_DIRECTORY;
+	else if (!S_ISREG(st.st_mode))
+		return -ESTALE;
+	fd = srv_reopen(node.fd, flags);
+	if (fd < 0)
+		return fd;
+	return add_again(rq, fd, flags);
+}
+
+struct creation {
+	struct request *rq;
+	struct mutation m;
+	int flags;
+	bool others; /* see others_write() */
+	bool existed;
+};
+
+/* The name is there already: it is opened like any other file. Another kind of file than a
+ * regular one was made since the client looked; ESTALE makes its kernel look again. */
+static int open_existing(struct creation *c, int dir, const char *name)
+{
+	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	int r;
+
+	if (fd < 0)
+		return -errno;
+	if (must_be_regular(fd) < 0)
+		return -ESTALE;
+	/* No name changes: nobody has to wait while this does. */
+	if (!(c->flags & O_TRUNC))
+		mutation_end(&c->m);
+	if (c->flags & O_TRUNC)
+		behind_settle(c->rq, fd);
+	c->existed = true;
+	c->others = others_write(c->rq, fd, c->flags);
+	r = request_become(c->rq);
+	return r < 0 ? r : srv_reopen(fd, c->flags);
+}
+
+/* An earlier server made it and died before it could say so. */
+static bool was_made(const struct request *rq, int dir, const char *name)
+{
+	struct stat st;
+
+	return rq->h.flags & MFS_FLAG_REPLAY && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       S_ISREG(st.st_mode) && st.st_size == 0 && st.st_uid == rq->h.uid;
+}
+
+static int create_or_open(struct creation *c, int dir, const char *name)
+{
+	const struct request *rq = c->rq;
+	mode_t mode = (mode_t)(rq->h.b & 07777);
+	int fd = openat(dir, name, c->flags | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+
+	if (fd >= 0)
+		return fd;
+	if (errno != EEXIST)
+		return -errno;
+	if (rq->h.a & O_EXCL && !was_made(rq, dir, name))
+		return -EEXIST;
+	return open_existing(c, dir, name);
+}
+
+static int add_new(const struct creation *c, struct reply *rp, int fd)
+{
+	struct request *rq = c->rq;
+	_cleanup_writer_ struct writer *writer = begin_writing(rq, fd, c->flags, c->others, rp);
+	_cleanup_fd_ int owned = fd;
+	struct mfs_fh fh;
+	int r;
+
+	if (c->existed)
+		recall_for_open(rq, fd, writer);
+	r = put_described(rq, rp, fd, &fh);
+	if (r < 0)
+		return r;
+	if (writer && !c->existed)
+		behind_grant_new(rq, &fh, fd, rp);
+	return sfile_add(rq->s, rq->h.file, &fh,
+			 &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
+					    may_map(rq, rp), rp->h.b});
+}
+
+static void creation_end(struct creation *c)
+{
+	mutation_end(&c->m);
+}
+
+int op_create(struct request *rq, struct reply *rp)
+{
+	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = flags_of(rq->h.a)};
+	_cleanup_node_ struct node dir = NODE_NULL;
+	char name[MFS_NAME_MAX + 1];
+	int fd, r;
+
+	r = request_name(rq, name);
+	if (r == 0)
+		r = node_open_real(rq->s, &rq->h.node, -EROFS, &dir);
+	if (r < 0)
+		return r;
+	mutation_dir(&c.m, dir.fd);
+	grant_name(rq, dir.fd, name, rp);
+	r = request_become(rq);
+	if (r == 0)
+		r = mutation_begin(&c.m, rq, false);
+	if (r < 0)
+		return r;
+	umask((mode_t)(rq->h.umask & 0777));
+	fd = create_or_open(&c, dir.fd, name);
+	mutation_end(&c.m);
+	return fd < 0 ? fd : add_new(&c, rp, fd);
+}
+
+int op_tmpfile(struct request *rq, struct reply *rp)
+{
+	_cleanup_node_ struct node dir = NODE_NULL;
+	mode_t mode = (mode_t)(rq->h.b & 07777);
+	int flags = flags_of(rq->h.a);
+	int fd, r;
+
+	r = node_open_real(rq->s, &rq->h.node, -EROFS, &dir);
+	if (r == 0)
+		r = request_become(rq);
+	if (r < 0)
+		return r;
+	umask((mode_t)(rq->h.umask & 0777));
+	flags &= ~O_TRUNC;
+	fd = open(fd_path(dir.fd).s, flags | O_TMPFILE | O_CLOEXEC | (int)(rq->h.a & O_EXCL), mode);
+	return fd < 0 ? -errno : add_new(&(struct creation){.rq = rq, .flags = flags}, rp, fd);
+}
+
+int request_opendir(struct request *rq)
+{
+	_cleanup_node_ struct node node = NODE_NULL;
+	int r = node_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &node);
+
+	if (r == 0)
+		r = request_become(rq);
+	return r < 0 ? r : srv_reopen(node.fd, O_RDONLY | O_DIRECTORY);
+}
+
+int op_opendir(struct request *rq, struct reply *rp)
+{
+	int fd = request_opendir(rq);
+
+	if (fd < 0)
+		return fd;
+	grant_list(rq, fd, rp);
+	return add_again(rq, fd, O_RDONLY);
+}
+
+int op_release(struct request *rq, struct reply *rp)
+{
+	(void)rp;
+	sfile_release(rq->s, rq->h.file);
+	return 0;
+}

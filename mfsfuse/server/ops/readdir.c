@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Operations that read directories. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/exports.h"
+
+/* ------------------------------------------------------------------ names */
+
+struct linux_dirent64 {
+	uint64_t d_ino;
+	int64_t d_off;
+	uint16_t d_reclen;
+	uint8_t d_type;
+	char d_name[];
+};
+
+/* Passes on what the kernel gave. False: no room for an entry, *pos is where it starts. */
+static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mfs_out *out)
+{
+	for (size_t at = 0; at < len;) {
+		const struct linux_dirent64 *e = (const void *)(buf + at);
+		struct mfs_dirent d = {
+			.ino = e->d_ino,
+			.off = (uint64_t)e->d_off,
+			.type = e->d_type,
+			.name_len = (uint16_t)strlen(e->d_name),
+			.name = e->d_name,
+		};
+
+		if (!mfs_put_dirent(out, &d))
+			return false;
+		*pos = d.off;
+		at += e->d_reclen;
+	}
+	return true;
+}
+
+/* Entries from @off on; *pos is where the descriptor stands. 1: those were the last. */
+static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
+{
+	_Alignas(8) uint8_t buf[32768];
+
+	if (off != *pos && lseek(fd, (off_t)off, SEEK_SET) < 0)
+		return -errno;
+	*pos = off;
+	for (;;) {
+		long n = syscall(SYS_getdents64, fd, buf, sizeof(buf));
+
+		if (n < 0)
+			return out->len ? 0 : -errno;
+		if (n == 0)
+			return 1;
+		if (!put_entries(pos, buf, (size_t)n, out)) {
+			/* The descriptor stands behind what was passed on. */
+			*pos = UINT64_MAX;
+			return 0;
+		}
+		if (out->cap - out->len < sizeof(buf))
+			return 0;
+	}
+}
+
+/* The client has opened it without asking. */
+static int read_closed_dir(struct request *rq, struct mfs_out *out)
+{
+	_cleanup_fd_ int fd = request_opendir(rq);
+	uint64_t pos = 0;
+
+	return fd < 0 ? fd : read_dir(fd, &pos, rq->h.a, out);
+}
+
+static int read_open_dir(struct request *rq, struct mfs_out *out)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	int r = request_file(rq, true, &file);
+
+	if (r < 0)
+		return r;
+	pthread_mutex_lock(&file.f->lock);
+	r = read_dir(file.f->fd, &file.f->pos, rq->h.a, out);
+	pthread_mutex_unlock(&file.f->lock);
+	return r;
+}
+
+static int read_entries(struct request *rq, struct mfs_out *out, struct reply *rp)
+{
+	const int r = rq->h.file ? read_open_dir(rq, out) : read_closed_dir(rq, out);
+
+	rp->h.a = r > 0;
+	return r < 0 ? r : 0;
+}
+
+int op_readdir(struct request *rq, struct reply *rp)
+{
+	if (rq->h.a > INT64_MAX || rq->h.b > MFS_DATA_MAX)
+		return -EINVAL;
+	rp->out.cap = rq->h.b;
+	return read_entries(rq, &rp->out, rp);
+}
+
+/* ------------------------------------------------------------------ names with attributes */
+
+static bool may_search(const struct request *rq, int dir)
+{
+	return request_become(rq) == 0 &&
+	       syscall(SYS_faccessat2, dir, "", X_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
+}
+
+/* Stays on the mount: a file system that is mounted there may not answer. */
+static int open_entry(int dir, const char *name)
+{
+	const struct open_how how = {.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
+				     .resolve = RESOLVE_NO_XDEV};
+
+	return (int)syscall(SYS_openat2, dir, name, &how, sizeof(how));
+}
+
+static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l, struct reply *rp)
+{
+	char name[MFS_NAME_MAX + 1];
+	struct mfs_attr *a = &l->attr;
+	_cleanup_fd_ int fd = -1;
+
+	if (mfs_name(l->entry.name, l->entry.name_len, name) < 0 ||
+	    node_is_hidden(&rq->h.node, name) || !exports_show(rq, dir, name) ||
+	    !grant_listed(rq, name))
+		return MFS_LISTED_NAME;
+	fd = open_entry(dir, name);
+	if (fd < 0 || node_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
+		return MFS_LISTED_NAME;
+	if (grant_stat(rq, fd, a, rp))
+		return MFS_LISTED_STAT;
+	/* Only a lookup tells who may use a fifo or a socket. */
+	return S_ISFIFO(a->mode) || S_ISSOCK(a->mode) ? MFS_LISTED_NAME : MFS_LISTED_ATTR;
+}
+
+int op_list(struct request *rq, struct reply *rp)
+{
+	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_free_ uint8_t *names = NULL;
+	struct mfs_listed l;
+	struct mfs_out out;
+	struct mfs_in in;
+	bool granted;
+	int r;
+
+	if (rq->h.a > INT64_MAX || rq->h.b > MFS_LIST_MAX)
+		return -EINVAL;
+	names = malloc(MFS_LIST_MAX);
+	if (!names)
+		return -ENOMEM;
+	granted = node_open_real(rq->s, &rq->h.node, -ENOENT, &dir) == 0 &&
+		  grant_listing(rq, dir.fd, rp) && may_search(rq, dir.fd);
+	out = (struct mfs_out){.buf = names, .cap = rq->h.b};
+	r = read_entries(rq, &out, rp);
+	in = (struct mfs_in){.buf = names, .len = out.len};
+	while (r == 0 && mfs_get_dirent(&in, &l.entry) > 0) {
+		l.kind = granted ? describe_entry(rq, dir.fd, &l, rp) : MFS_LISTED_NAME;
+		mfs_put_listed(&rp->out, &l);
+	}
+	return r;
+}

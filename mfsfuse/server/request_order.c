@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A list of the writes under way and of the requests behind them, oldest first. */
+#include "mfsfuse/server/request_order.h"
+
+#include <utlist.h>
+
+static bool must_follow(const struct request *rq, const struct request *earlier)
+{
+	if (!(earlier->h.flags & MFS_FLAG_BEHIND))
+		return false;
+	if (rq->h.op == MFS_OP_RELEASE)
+		return rq->h.file == earlier->h.file;
+	return rq->h.node.kind == MFS_FH_ROOT || rq->h.node.mount == earlier->h.node.mount;
+}
+
+/* Returns the latest write that @rq has to wait for, or NULL. */
+static const struct request *find_blocker(const struct request *rq)
+{
+	for (const struct request *other = rq; other != rq->s->ordered;) {
+		other = other->prev;
+		if (must_follow(rq, other))
+			return other;
+	}
+	return NULL;
+}
+
+void order_enter(struct request *rq)
+{
+	struct session *s = rq->s;
+
+	if (rq->h.op == MFS_OP_PING || rq->h.op == MFS_OP_CANCEL)
+		return;
+	pthread_mutex_lock(&s->lock);
+	rq->is_ordered = s->ordered || rq->h.flags & MFS_FLAG_BEHIND;
+	if (rq->is_ordered) {
+		pthread_cond_init(&rq->turn, NULL);
+		DL_APPEND(s->ordered, rq);
+	}
+	pthread_mutex_unlock(&s->lock);
+}
+
+/* With the session's lock. */
+static void order_remove(struct request *rq)
+{
+	for (struct request *later = rq->next; later; later = later->next) {
+		if (later->waits_for == rq)
+			pthread_cond_signal(&later->turn);
+	}
+	DL_DELETE(rq->s->ordered, rq);
+	pthread_cond_destroy(&rq->turn);
+	rq->is_ordered = false;
+}
+
+void order_wait(struct request *rq)
+{
+	if (!rq->is_ordered)
+		return;
+	pthread_mutex_lock(&rq->s->lock);
+	while ((rq->waits_for = find_blocker(rq)))
+		pthread_cond_wait(&rq->turn, &rq->s->lock);
+	if (!(rq->h.flags & MFS_FLAG_BEHIND))
+		order_remove(rq);
+	pthread_mutex_unlock(&rq->s->lock);
+}
+
+void order_leave(struct request *rq)
+{
+	if (!rq->is_ordered)
+		return;
+	pthread_mutex_lock(&rq->s->lock);
+	order_remove(rq);
+	pthread_mutex_unlock(&rq->s->lock);
+}

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The table of sessions, and the open files of a session.
+ */
+#include "mfsfuse/server/server.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <time.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/file_events.h"
+#include "mfsfuse/server/writers.h"
+
+#define GRACE_MS 60000
+#define SESSIONS_MAX 16384
+
+static pthread_mutex_t table_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct session *sessions;
+static unsigned int session_count;
+
+static uint64_t now(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+/* ------------------------------------------------------------------ the table */
+
+int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed)
+{
+	struct session *s;
+	int r = 0;
+
+	pthread_mutex_lock(&table_lock);
+	for (s = sessions; s; s = s->next) {
+		if (memcmp(s->id, id, MFS_SESSION_SIZE) == 0)
+			break;
+	}
+	*ret_resumed = s != NULL;
+	if (!s && session_count == SESSIONS_MAX) {
+		r = -EUSERS;
+	} else if (!s) {
+		s = calloc(1, sizeof(*s));
+		if (s) {
+			memcpy(s->id, id, MFS_SESSION_SIZE);
+			pthread_mutex_init(&s->lock, NULL);
+			s->refs = 1; /* the table's */
+			s->next = sessions;
+			sessions = s;
+			session_count++;
+		}
+	}
+	if (s)
+		s->refs++;
+	else if (r == 0)
+		r = -ENOMEM;
+	pthread_mutex_unlock(&table_lock);
+	*ret = s;
+	return r;
+}
+
+void session_put(struct session *s)
+{
+	pthread_mutex_lock(&table_lock);
+	s->refs--;
+	pthread_mutex_unlock(&table_lock);
+}
+
+void session_attach(struct session *s, struct conn *c)
+{
+	struct conn *old;
+
+	conn_get(c);
+	pthread_mutex_lock(&s->lock);
+	old = s->conn;
+	s->conn = c;
+	pthread_mutex_unlock(&s->lock);
+	deleg_pause(s);
+	if (old) {
+		conn_shut(old);
+		conn_put(old);
+	}
+}
+
+void session_detach(struct session *s, struct conn *c)
+{
+	bool mine;
+
+	pthread_mutex_lock(&s->lock);
+	mine = s->conn == c;
+	if (mine) {
+		s->conn = NULL;
+		s->lost = now();
+	}
+	pthread_mutex_unlock(&s->lock);
+	if (mine)
+		conn_put(c);
+}
+
+uint64_t session_away(struct session *s)
+{
+	uint64_t ms;
+
+	pthread_mutex_lock(&s->lock);
+	ms = s->conn ? 0 : now() - s->lost + 1;
+	pthread_mutex_unlock(&s->lock);
+	return ms;
+}
+
+void session_shut(struct session *s)
+{
+	pthread_mutex_lock(&s->lock);
+	if (s->conn)
+		conn_shut(s->conn);
+	pthread_mutex_unlock(&s->lock);
+}
+
+void sessions_each(void (*fn)(struct session *s, void *arg), void *arg)
+{
+	pthread_mutex_lock(&table_lock);
+	for (struct session *s = sessions; s; s = s->next)
+		fn(s, arg);
+	pthread_mutex_unlock(&table_lock);
+}
+
+static void session_free(struct session *s)
+{
+	deleg_end(s);
+	events_end(s);
+	lowners_free(s);
+	sfiles_free(s);
+	pins_free(s);
+	pthread_mutex_destroy(&s->lock);
+	free(s);
+}
+
+/* Requests of a session that is over still wait for locks: let them go. */
+static void cancel_waiting(struct session *s)
+{
+	struct request *rq, *next;
+
+	pthread_mutex_lock(&s->lock);
+	HASH_ITER (hh, s->busy, rq, next) {
+		rq->cancelled = true;
+		if (rq->waiting)
+			lock_wake(rq);
+	}
+	pthread_mutex_unlock(&s->lock);
+}
+
+static bool is_over(struct session *s)
+{
+	bool over;
+
+	pthread_mutex_lock(&s->lock);
+	over = !s->conn && s->lost + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < now();
+	pthread_mutex_unlock(&s->lock);
+	if (over)
+		cancel_waiting(s);
+	return over;
+}
+
+void sessions_expire(void)
+{
+	struct session *dead = NULL, **p, *s;
+
+	pthread_mutex_lock(&table_lock);
+	for (p = &sessions; (s = *p);) {
+		if (is_over(s) && s->refs == 1) {
+			*p = s->next;
+			session_count--;
+			s->next = dead;
+			dead = s;
+		} else {
+			p = &s->next;
+		}
+	}
+	pthread_mutex_unlock(&table_lock);
+	while ((s = dead)) {
+		dead = s->next;
+		session_free(s);
+	}
+}
+
+/* ------------------------------------------------------------------ open files */
+
+static void sfile_free(struct session *s, struct sfile *f)
+{
+	if (f->granted || f->gated)
+		grant_end(s, f);
+	if (f->gated)
+		behind_ungate(f->fd);
+	writer_close(f->writer, f->fd);
+	pthread_mutex_destroy(&f->lock);
+	free(f);
+}
+
+int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n)
+{
+	struct sfile *f = calloc(1, sizeof(*f)), *other = NULL;
+	struct stat st;
+	bool added;
+
+	if (!f) {
+		writer_close(n->writer, n->fd);
+		return -ENOMEM;
+	}
+	if (n->may_map)
+		writer_may_map(n->writer, n->fd, node);
+	f->id = id;
+	f->node = *node;
+	f->fd = n->fd;
+	f->flags = n->flags;
+	f->writer = n->writer;
+	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
+	f->granted = n->grants & MFS_GRANT_WHILE_OPEN;
+	f->gated = n->grants & MFS_GRANT_WRITES;
+	f->refs = 1;
+	pthread_mutex_init(&f->lock, NULL);
+	pthread_mutex_lock(&s->lock);
+	HASH_FIND(hh, s->files, &id, sizeof(id), other);
+	if (!other)
+		HASH_ADD(hh, s->files, id, sizeof(f->id), f);
+	/* From then on the client may release it: @f may be gone. */
+	added = f->hh.tbl;
+	pthread_mutex_unlock(&s->lock);
+	FAIL_POINT("mfs/file-added");
+	if (!added) {
+		sfile_free(s, f);
+		return other ? -EEXIST : -ENOMEM;
+	}
+	return 0;
+}
+
+int sfile_get(struct session *s, uint64_t id, struct sfile **ret)
+{
+	struct sfile *f = NULL;
+
+	pthread_mutex_lock(&s->lock);
+	HASH_FIND(hh, s->files, &id, sizeof(id), f);
+	if (f)
+		f->refs++;
+	pthread_mutex_unlock(&s->lock);
+	if (!f)
+		return -EBADF;
+	*ret = f;
+	return 0;
+}
+
+void sfile_put(struct session *s, struct sfile *f)
+{
+	bool last;
+
+	pthread_mutex_lock(&s->lock);
+	last = --f->refs == 0;
+	pthread_mutex_unlock(&s->lock);
+	if (last)
+		sfile_free(s, f);
+}
+
+/* flock_soon() waits only for files in the table, so the lock ends before the file leaves it. */
+static void end_flock(struct session *s, uint64_t id)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = s};
+
+	if (sfile_get(s, id, &file.f) < 0 || !file.f->flocked)
+		return;
+	FAIL_POINT("mfs/flock-ends");
+	(void)flock(file.f->fd, LOCK_UN);
+}
+
+void sfile_release(struct session *s, uint64_t id)
+{
+	struct sfile *f = NULL;
+	bool last = false;
+
+	end_flock(s, id);
+	pthread_mutex_lock(&s->lock);
+	HASH_FIND(hh, s->files, &id, sizeof(id), f);
+	if (f) {
+		HASH_DEL(s->files, f);
+		last = --f->refs == 0;
+	}
+	pthread_mutex_unlock(&s->lock);
+	if (last)
+		sfile_free(s, f);
+}
+
+void sfiles_free(struct session *s)
+{
+	struct sfile *f, *next;
+
+	HASH_ITER (hh, s->files, f, next) {
+		HASH_DEL(s->files, f);
+		sfile_free(s, f);
+	}
+}
+
+void file_ref_done(struct file_ref *r)
+{
+	if (r->f)
+		sfile_put(r->s, r->f);
+	r->f = NULL;
+}

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A table of inodes, each with a list of its writers, the latest one last. */
+#include "mfsfuse/server/writers.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/local_mappings.h"
+
+/* Milliseconds, on a busy node: between close(2) there and the end of the open file here; */
+#define CLOSE_MS 100u
+/* … until a program that uses locks has taken the first one; */
+#define LOCK_MS 1000u
+/* … until a process of this node, which may hold its locks for moments only, is seen with one; */
+#define LOCAL_MS 200u
+/* … until any of that is waited for again after it was in vain. */
+#define AGAIN_MS TEST_NUMBER("mfs/again-ms", 3000)
+#define LOCAL_AGAIN_MS 60000u
+#define LOCKLESS_SLOTS 256u
+#define WAITING_MAX 64u
+
+struct file_key {
+	uint64_t dev, ino;
+};
+
+struct written {
+	struct file_key key;
+	struct writer *writers;
+	bool locked;          /* a client has taken a lock since this is here */
+	unsigned int mappers; /* writers that may map it */
+	struct mfs_fh node;   /* set while there are such writers */
+	UT_hash_handle hh;
+};
+
+struct writer {
+	struct writer *prev, *next;
+	struct written *file;
+	const struct session *s;
+	bool reads; /* as well */
+	bool may_map;
+	bool closing;   /* it disturbs nobody any more */
+	uint64_t since; /* milliseconds */
+	uint64_t again; /* … before which nobody waits for its end or a lock once more */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER; /* a lock, or a writer less */
+static struct written *files;
+static unsigned int waiting;
+
+/* ------------------------------------------------------------------ files without locks */
+
+static struct {
+	struct file_key key;
+	uint64_t until; /* milliseconds */
+} lockless[LOCKLESS_SLOTS];
+
+static unsigned int slot_of(const struct file_key *k)
+{
+	return (unsigned int)((k->ino ^ k->dev) % LOCKLESS_SLOTS);
+}
+
+static bool is_lockless(const struct file_key *k)
+{
+	const unsigned int n = slot_of(k);
+
+	return lockless[n].key.ino == k->ino && lockless[n].key.dev == k->dev &&
+	       deleg_now() < lockless[n].until;
+}
+
+static void note_lockless(const struct file_key *k)
+{
+	lockless[slot_of(k)].key = *k;
+	lockless[slot_of(k)].until = deleg_now() + LOCAL_AGAIN_MS;
+}
+
+/* ------------------------------------------------------------------ the table */
+
+static bool key_of(int fd, struct file_key *ret)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+		return false;
+	*ret = (struct file_key){.dev = st.st_dev, .ino = st.st_ino};
+	return true;
+}
+
+static struct written *find(const struct file_key *key)
+{
+	struct written *f = NULL;
+
+	HASH_FIND(hh, files, key, sizeof(*key), f);
+	return f;
+}
+
+static struct written *file_new(const struct file_key *key)
+{
+	struct written *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return NULL;
+	f->key = *key;
+	HASH_ADD(hh, files, key, sizeof(f->key), f);
+	if (f->hh.tbl)
+		return f;
+	free(f);
+	return NULL;
+}
+
+struct writer *writer_new(struct session *s, int fd, int flags)
+{
+	struct file_key key;
+	struct writer *w;
+
+	if ((flags & O_ACCMODE) == O_RDONLY || !key_of(fd, &key))
+		return NULL;
+	w = calloc(1, sizeof(*w));
+	if (!w)
+		return NULL;
+	w->s = s;
+	w->reads = (flags & O_ACCMODE) == O_RDWR;
+	w->since = deleg_now();
+	pthread_mutex_lock(&lock);
+	w->file = find(&key);
+	if (!w->file)
+		w->file = file_new(&key);
+	if (w->file)
+		DL_APPEND(w->file->writers, w);
+	pthread_mutex_unlock(&lock);
+	if (!w->file) {
+		free(w);
+		return NULL;
+	}
+	return w;
+}
+
+void writer_may_map(struct writer *w, int fd, const struct mfs_fh *node)
+{
+	if (!w || !w->reads)
+		return;
+	pthread_mutex_lock(&lock);
+	w->may_map = true;
+	w->file->node = *node;
+	if (w->file->mappers++ == 0 && !w->file->locked)
+		local_maps_guard(fd);
+	pthread_mutex_unlock(&lock);
+}
+
+static void writer_free(struct writer *w)
+{
+	struct written *f;
+
+	if (!w)
+		return;
+	f = w->file;
+	pthread_mutex_lock(&lock);
+	DL_DELETE(f->writers, w);
+	if (!f->writers) {
+		HASH_DEL(files, f);
+		free(f);
+	}
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&lock);
+	free(w);
+}
+
+void writer_close(struct writer *w, int fd)
+{
+	if (w) {
+		pthread_mutex_lock(&lock);
+		w->closing = true;
+		if (w->may_map && --w->file->mappers == 0)
+			local_maps_release(fd);
+		pthread_cond_broadcast(&changed);
+		pthread_mutex_unlock(&lock);
+		FAIL_POINT("mfs/writer-closes");
+	}
+	fd_close(fd);
+	writer_free(w);
+}
+
+void writer_freep(struct writer **w)
+{
+	writer_free(*w);
+}
+
+void writer_locks(struct writer *w, int fd)
+{
+	if (!w)
+		return;
+	pthread_mutex_lock(&lock);
+	if (w->file->mappers && !w->file->locked)
+		local_maps_release(fd);
+	w->file->locked = true;
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&lock);
+}
+
+/* ------------------------------------------------------------------ other nodes */
+
+/* A writer of another session that came before @w, or NULL. @restless: one to be waited for. */
+static struct writer *find_other(const struct writer *w, bool restless)
+{
+	struct writer *o = w->file->writers;
+
+	while (o != w && (o->s == w->s || o->closing || (restless && deleg_now() < o->again)))
+		o = o->next;
+	return o == w ? NULL : o;
+}
+
+/* The time until which it may be closed, or locked. */
+static uint64_t restless_until(const struct writer *o, const struct writer *w, bool patient)
+{
+	const uint64_t closed = w->since + CLOSE_MS, locked = o->since + LOCK_MS;
+
+	return patient && locked > closed ? locked : closed;
+}
+
+static void wait_until(uint64_t ms)
+{
+	const uint64_t now = deleg_now(), left = ms > now ? ms - now : 0;
+	struct timespec t;
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	t.tv_nsec += (long)left * 1000000;
+	t.tv_sec += t.tv_nsec / 1000000000;
+	t.tv_nsec %= 1000000000;
+	waiting++;
+	pthread_cond_timedwait(&changed, &lock, &t);
+	waiting--;
+}
+
+bool writer_is_disturbed(struct writer *w, bool patient)
+{
+	struct writer *o;
+	bool disturbed;
+
+	pthread_mutex_lock(&lock);
+	while (!w->file->locked && waiting < WAITING_MAX && (o = find_other(w, true))) {
+		const uint64_t end = restless_until(o, w, patient);
+
+		if (deleg_now() >= end) {
+			o->again = deleg_now() + AGAIN_MS;
+			continue;
+		}
+		wait_until(end);
+	}
+	disturbed = !w->file->locked && find_other(w, false);
+	pthread_mutex_unlock(&lock);
+	return disturbed;
+}
+
+/* ------------------------------------------------------------------ this node */
+
+/* A writer of @s that is being closed, as a client that asks has no other file open through which
+ * it could be mapped. NULL also if there are others. */
+static struct writer *find_own(const struct written *f, const struct session *s)
+{
+	struct writer *o, *own = NULL;
+
+	DL_FOREACH (f->writers, o) {
+		if (o->s != s)
+			return NULL;
+		if (o->reads && deleg_now() >= o->again)
+			own = o;
+	}
+	return own;
+}
+
+/* Has a client the file open for writing? Waits a moment for the end of what @s is closing. With
+ * the lock. */
+static bool is_known(const struct file_key *key, const struct session *s)
+{
+	const uint64_t end = deleg_now() + CLOSE_MS;
+	struct written *f;
+	struct writer *o;
+
+	while ((f = find(key)) && waiting < WAITING_MAX && (o = find_own(f, s))) {
+		if (deleg_now() >= end)
+			o->again = deleg_now() + AGAIN_MS;
+		else
+			wait_until(end);
+	}
+	return f;
+}
+
+static bool has_lock(int fd)
+{
+	struct flock fl = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+	return fcntl(fd, F_OFD_GETLK, &fl) == 0 && fl.l_type != F_UNLCK;
+}
+
+static bool has_client_writer(const struct file_key *key)
+{
+	bool found;
+
+	pthread_mutex_lock(&lock);
+	found = find(key);
+	pthread_mutex_unlock(&lock);
+	return found;
+}
+
+bool writers_exist(int fd)
+{
+	struct file_key key;
+
+	return key_of(fd, &key) && has_client_writer(&key);
+}
+
+bool writers_are_local(const struct session *s, int fd, bool patient)
+{
+	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
+	_cleanup_fd_ int file = -1;
+	struct file_key key;
+	uint64_t end;
+	bool known;
+
+	if (!key_of(fd, &key))
+		return false;
+	pthread_mutex_lock(&lock);
+	known = is_known(&key, s);
+	patient = patient && !is_lockless(&key);
+	pthread_mutex_unlock(&lock);
+	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+	end = deleg_now() + LOCAL_MS;
+	while (file >= 0 && lease_has_writer(file)) {
+		/* Another request may have opened the file meanwhile. */
+		if (has_lock(file) || has_client_writer(&key))
+			return false;
+		if (!patient || deleg_now() >= end) {
+			pthread_mutex_lock(&lock);
+			note_lockless(&key);
+			pthread_mutex_unlock(&lock);
+			return true;
+		}
+		nanosleep(&tick, NULL);
+	}
+	return false;
+}
+
+static bool has_lockless_mapper(const struct file_key *key)
+{
+	const struct written *f = find(key);
+
+	return f && f->mappers && !f->locked;
+}
+
+bool writers_find_mappable(int fd, struct mfs_fh *ret)
+{
+	struct file_key key;
+	bool found;
+
+	if (!key_of(fd, &key))
+		return false;
+	pthread_mutex_lock(&lock);
+	found = has_lockless_mapper(&key);
+	if (found)
+		*ret = find(&key)->node;
+	pthread_mutex_unlock(&lock);
+	return found;
+}
+
+bool writers_wait_until_mappable(int fd)
+{
+	const uint64_t end = deleg_now() + LOCK_MS;
+	struct file_key key;
+	bool mappable;
+
+	if (!key_of(fd, &key) || has_lock(fd))
+		return true;
+	pthread_mutex_lock(&lock);
+	while (has_lockless_mapper(&key) && deleg_now() < end)
+		wait_until(end);
+	mappable = !has_lockless_mapper(&key);
+	pthread_mutex_unlock(&lock);
+	return mappable;
+}
