@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl: the options of its subcommands, in any place behind them. */
+/*
+ * Parses the options of mosixctl's subcommands, which may stand anywhere after the subcommand's
+ * name, and prints them for --help. One table lists all options; each subcommand names those that
+ * it accepts.
+ */
 #include "cli/ctl/ctl.h"
 #include "common/cleanup.h"
 #include <ctype.h>
@@ -7,45 +11,46 @@
 #include <string.h>
 
 static const struct option {
-	char letter; /* a digit: it has none, and this stands for it in struct subcommand */
+	char letter; /* a digit: no short option, only an ID for struct subcommand */
 	const char *name;
-	const char *arg; /* NULL: it is a switch */
-	size_t offset;   /* in struct ctl, of a bool or a const char * */
+	const char *arg; /* NULL: the option takes no value */
+	size_t offset;   /* of a bool or a const char * in struct ctl */
 	const char *text;
 } options[] = {
-	{'j', "json", NULL, offsetof(struct ctl, json), "print JSON, for programs; errors, too"},
-	{'a', "all", NULL, offsetof(struct ctl, all), "jobs of all users (root)"},
-	{'l', "long", NULL, offsetof(struct ctl, wide), "many columns"},
-	{'e', "ended", NULL, offsetof(struct ctl, ended), "detached jobs that have ended"},
-	{'c', "cluster", NULL, offsetof(struct ctl, cluster), "jobs of all nodes"},
+	{'j', "json", NULL, offsetof(struct ctl, json), "print results and errors as JSON"},
+	{'a', "all", NULL, offsetof(struct ctl, all), "include the jobs of all users (root)"},
+	{'l', "long", NULL, offsetof(struct ctl, wide), "show more columns"},
+	{'e', "ended", NULL, offsetof(struct ctl, ended), "list detached jobs that have ended"},
+	{'c', "cluster", NULL, offsetof(struct ctl, cluster), "list the jobs of all nodes"},
 	{'o', "fields", "FIELDS", offsetof(struct ctl, fields),
-	 "these columns, like job,node,pcpu"},
+	 "show these columns, like job,node,pcpu"},
 	{'s', "sort", "FIELD", offsetof(struct ctl, sort),
 	 "sort by this column; -FIELD: highest first"},
-	{'w', "watch", NULL, offsetof(struct ctl, watch), "show it again and again, until q"},
-	{'d', "delay", "SECONDS", offsetof(struct ctl, delay), "time between two pictures"},
-	{'b', "batch", NULL, offsetof(struct ctl, batch), "print, for scripts"},
-	{'n', "count", "N", offsetof(struct ctl, count), "print so many times"},
-	{'A', "ascii", NULL, offsetof(struct ctl, ascii), "use ASCII characters alone"},
-	{'q', "quiet", NULL, offsetof(struct ctl, quiet), "print nothing when it worked"},
-	{'5', "trace", NULL, offsetof(struct ctl, trace), "show what took how long, on each node"},
+	{'w', "watch", NULL, offsetof(struct ctl, watch), "refresh the list until you press q"},
+	{'d', "delay", "SECONDS", offsetof(struct ctl, delay), "set the time between updates"},
+	{'b', "batch", NULL, offsetof(struct ctl, batch), "print plain text for scripts"},
+	{'n', "count", "N", offsetof(struct ctl, count), "print N updates, then exit"},
+	{'A', "ascii", NULL, offsetof(struct ctl, ascii), "use only ASCII characters"},
+	{'q', "quiet", NULL, offsetof(struct ctl, quiet), "print nothing on success"},
+	{'5', "trace", NULL, offsetof(struct ctl, trace),
+	 "show how long each step took on each node"},
 	{'6', "mode", "MODE", offsetof(struct ctl, mode),
-	 "live or stop: whether it runs while memory is copied"},
+	 "live: run the job while memory is copied; stop: do not"},
 	{'W', "no-wait", NULL, offsetof(struct ctl, no_wait), "do not wait for the jobs"},
-	{'f', "file", "FILE", offsetof(struct ctl, file), "where to write the key"},
+	{'f', "file", "FILE", offsetof(struct ctl, file), "write the key to FILE"},
 	{'1', "address", "ADDRESS", offsetof(struct ctl, address),
-	 "at which of its addresses the others reach this machine"},
+	 "the address at which other nodes reach this machine"},
 	{'2', "print-key", NULL, offsetof(struct ctl, print_key),
-	 "print the key and all that a new node needs"},
+	 "print the cluster key and settings for a new node"},
 	{'4', "token", NULL, offsetof(struct ctl, token),
-	 "ask for a token of 'mosixctl invite' instead of using ssh"},
+	 "use a token from 'mosixctl invite' instead of ssh"},
 	{'3', "force", NULL, offsetof(struct ctl, force),
-	 "end the jobs that would be in the way; unmount what is in use"},
+	 "kill jobs that prevent leaving; unmount /mfs even if busy"},
 };
 
 #define OPTIONS (sizeof(options) / sizeof(*options))
 
-/* Arguments that are left to take. */
+/* The arguments that are not parsed yet. */
 struct args {
 	char **next;
 	int count;
@@ -68,7 +73,7 @@ void ctl_print_options(FILE *out, const struct subcommand *sub)
 	}
 	fputs("  -?, --help            explain the command\n", out);
 	if (!sub)
-		fputs("  -V, --version         the version of this program\n", out);
+		fputs("  -V, --version         print the version\n", out);
 }
 
 static const struct option *find_letter(const struct subcommand *sub, char letter)
@@ -88,8 +93,11 @@ static const struct option *find_name(const struct subcommand *sub, const char *
 	return NULL;
 }
 
-/* @value: what stands right behind the option, NULL if nothing does. */
-static int set(struct ctl *ctl, const struct option *o, const char *value, struct args *a)
+/*
+ * Stores an option in @ctl. @value is the value attached to the option; if it is NULL, an option
+ * that needs a value takes the next argument.
+ */
+static int set_option(struct ctl *ctl, const struct option *o, const char *value, struct args *a)
 {
 	char *field = (char *)ctl + o->offset;
 
@@ -108,7 +116,7 @@ static int set(struct ctl *ctl, const struct option *o, const char *value, struc
 	return 0;
 }
 
-static int unknown(const struct subcommand *sub, const char *arg)
+static int unknown_option(const struct subcommand *sub, const char *arg)
 {
 	_cleanup_free_ char *word = strndup(arg, strcspn(arg, "="));
 	struct guess g = {.word = word ? word + 2 : ""};
@@ -122,34 +130,35 @@ static int unknown(const struct subcommand *sub, const char *arg)
 	return ctl_usage("%s does not know the option '%s'", sub->name, arg);
 }
 
-static int take_long(struct ctl *ctl, const struct subcommand *sub, const char *arg, struct args *a)
+static int parse_long_option(struct ctl *ctl, const struct subcommand *sub, const char *arg,
+			     struct args *a)
 {
 	const char *equals = strchr(arg, '=');
 	const struct option *o;
 
 	o = find_name(sub, arg + 2, equals ? (size_t)(equals - arg) - 2 : strlen(arg + 2));
 	if (!o || (equals && !o->arg))
-		return unknown(sub, arg);
-	return set(ctl, o, equals ? equals + 1 : NULL, a);
+		return unknown_option(sub, arg);
+	return set_option(ctl, o, equals ? equals + 1 : NULL, a);
 }
 
-/* One letter or several; the value of the last one may follow at once. */
-static int take_letters(struct ctl *ctl, const struct subcommand *sub, const char *arg,
-			struct args *a)
+/* Parses one or more short options. The value of the last one may be attached to it. */
+static int parse_short_options(struct ctl *ctl, const struct subcommand *sub, const char *arg,
+			       struct args *a)
 {
 	for (const char *p = arg + 1; *p; p++) {
 		const struct option *o = find_letter(sub, *p);
 
 		if (!o)
-			return unknown(sub, arg);
+			return unknown_option(sub, arg);
 		if (o->arg)
-			return set(ctl, o, p[1] ? p + 1 : NULL, a);
-		set(ctl, o, NULL, a);
+			return set_option(ctl, o, p[1] ? p + 1 : NULL, a);
+		set_option(ctl, o, NULL, a);
 	}
 	return 0;
 }
 
-int ctl_take_options(struct ctl *ctl, const struct subcommand *sub, int argc, char **argv)
+int ctl_parse_options(struct ctl *ctl, const struct subcommand *sub, int argc, char **argv)
 {
 	struct args a = {.next = argv, .count = argc};
 	bool only_args = false;
@@ -162,9 +171,9 @@ int ctl_take_options(struct ctl *ctl, const struct subcommand *sub, int argc, ch
 		if (!only_args && !strcmp(arg, "--"))
 			only_args = true;
 		else if (!only_args && !strncmp(arg, "--", 2))
-			r = take_long(ctl, sub, arg, &a);
+			r = parse_long_option(ctl, sub, arg, &a);
 		else if (!only_args && arg[0] == '-' && arg[1] && sub->run != ctl_kill)
-			r = take_letters(ctl, sub, arg, &a);
+			r = parse_short_options(ctl, sub, arg, &a);
 		else
 			ctl->argv[ctl->argc++] = arg;
 	}
@@ -178,7 +187,7 @@ static bool has_json_letter(const struct subcommand *sub, const char *letters)
 
 		if (*letters == 'j')
 			return true;
-		/* The rest is its value. */
+		/* The remaining letters are this option's value. */
 		if (o && o->arg)
 			return false;
 	}

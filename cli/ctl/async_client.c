@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Questions without waiting. */
+/* Sends requests to mosixd and reads its replies without blocking; see async_client.h. */
 #include "cli/ctl/async_client.h"
 #include "common/net/message.h"
 #include <errno.h>
 
-void asker_done(struct asker *a)
+void async_client_done(struct async_client *a)
 {
 	a->chan = chan_free(a->chan);
 	a->busy = false;
 }
 
-int asker_ask(struct asker *a, const Mosix__Request *q, struct err *e)
+int async_client_send(struct async_client *a, const Mosix__Request *q, struct err *e)
 {
 	int r = 0;
 
@@ -22,21 +22,21 @@ int asker_ask(struct asker *a, const Mosix__Request *q, struct err *e)
 		return r;
 	r = msg_send(a->chan, MOSIX__MSG_TYPE__MSG_REQUEST, &q->base, -1);
 	if (r < 0) {
-		asker_done(a);
-		return err_sys(e, r, "cannot ask mosixd");
+		async_client_done(a);
+		return err_sys(e, r, "cannot send the request to mosixd");
 	}
 	a->busy = true;
 	return 0;
 }
 
-void asker_forget(struct asker *a)
+void async_client_abandon(struct async_client *a)
 {
-	/* The connection would carry answers to what nobody remembers. */
+	/* Close the connection, or the next request would receive the abandoned reply. */
 	if (a->busy)
-		asker_done(a);
+		async_client_done(a);
 }
 
-struct pollfd asker_poll(const struct asker *a)
+struct pollfd async_client_pollfd(const struct async_client *a)
 {
 	struct pollfd p = {.fd = -1};
 
@@ -47,13 +47,13 @@ struct pollfd asker_poll(const struct asker *a)
 	return p;
 }
 
-static int lost(struct asker *a, int r, struct err *e)
+static int connection_lost(struct async_client *a, int r, struct err *e)
 {
-	asker_done(a);
+	async_client_done(a);
 	return err_sys(e, r == -EPIPE ? -ECONNRESET : r, "mosixd went away");
 }
 
-int asker_step(struct asker *a, Mosix__Reply **ret, struct err *e)
+int async_client_receive(struct async_client *a, Mosix__Reply **ret, struct err *e)
 {
 	struct chan_frame f;
 	Mosix__Reply *m;
@@ -67,17 +67,17 @@ int asker_step(struct asker *a, Mosix__Reply **ret, struct err *e)
 			continue;
 		m = msg_unpack(&mosix__reply__descriptor, f.body, f.len);
 		if (!m)
-			return lost(a, -EPROTO, e);
+			return connection_lost(a, -EPROTO, e);
 		a->busy = m->more;
 		*ret = m;
 		return 1;
 	}
 	if (r >= 0)
 		return 0;
-	/* An idle connection may be closed: that is no news. */
+	/* mosixd may close an idle connection; that is not an error. */
 	if (!a->busy) {
-		asker_done(a);
+		async_client_done(a);
 		return 0;
 	}
-	return lost(a, r, e);
+	return connection_lost(a, r, e);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Asking the daemon without waiting for it, for programs that also look after a terminal. One
- * question at a time; a daemon that went away is dialled again with the next one.
+ * A non-blocking client of mosixd's control socket, for commands of mosixctl that also watch a
+ * terminal or signals. One request is in flight at a time. If the daemon goes away, the next
+ * request reconnects.
  */
 #ifndef MOSIX_CLI_CTL_ASYNC_CLIENT_H
 #define MOSIX_CLI_CTL_ASYNC_CLIENT_H
@@ -9,19 +10,25 @@
 #include "cli/daemon_client.h"
 #include <poll.h>
 
-struct asker {
+struct async_client {
 	struct chan *chan; /* NULL: not connected */
-	bool busy;         /* a question waits for its answer */
+	bool busy;         /* a request is in flight */
 };
 
-void asker_done(struct asker *a);
-/* 0; -EBUSY if it is; or what client_connect() returns. */
-int asker_ask(struct asker *a, const Mosix__Request *q, struct err *e);
-/* Leaves the answer to nobody: what was asked for is done all the same. */
-void asker_forget(struct asker *a);
-struct pollfd asker_poll(const struct asker *a);
-/* 1: *ret is an answer (msg_free()), the last one unless its `more` is set; 0: none yet; negative:
- * there will be none, @e says why. The daemon's errors are answers. */
-int asker_step(struct asker *a, Mosix__Reply **ret, struct err *e);
+void async_client_done(struct async_client *a);
+/*
+ * Sends @q, connecting first if needed. Returns 0, -EBUSY if a request is in flight, or the error
+ * from connecting or sending.
+ */
+int async_client_send(struct async_client *a, const Mosix__Request *q, struct err *e);
+/* Abandons the reply to the request in flight. The daemon still carries out the request. */
+void async_client_abandon(struct async_client *a);
+struct pollfd async_client_pollfd(const struct async_client *a);
+/*
+ * Reads the next reply, if there is one. Returns 1 with the reply in *ret (msg_free()); it is the
+ * last one unless its `more` is set. Returns 0 if no reply has arrived yet, or a negative errno
+ * with @e if none will. An error that the daemon reports counts as a reply.
+ */
+int async_client_receive(struct async_client *a, Mosix__Reply **ret, struct err *e);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl checkpoint: saves a running job to a file. */
+/* mosixctl checkpoint: asks mosixd to save a running job to a file, and prints the result. */
 #include <limits.h>
 
 #include "cli/ctl/ctl.h"
@@ -37,7 +37,7 @@ int ctl_checkpoint(struct ctl *ctl)
 	q.has_op = true;
 	q.op = MOSIX__REQUEST_OP__OP_CHECKPOINT;
 	q.path = path;
-	r = ctl_target(ctl->argv[0], &q);
+	r = ctl_parse_job(ctl->argv[0], &q);
 	if (!r)
 		r = ctl_ask_cancellable(ctl, &q, &m);
 	if (r)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl ps --cluster: asks every node for the jobs whose home it is. */
+/*
+ * mosixctl ps --cluster: asks every node for its jobs and merges the lists, preferring the row from
+ * each job's home.
+ */
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/daemon_client.h"
 #include "common/cleanup.h"
@@ -13,24 +16,24 @@ bool ctl_can_answer(const Mosix__NodeRow *n)
 	return n->self || n->up || (n->state && !strcmp(n->state, "alive"));
 }
 
-struct question {
+struct job_query {
 	struct ctl *ctl;
 	const Mosix__Request *q;
-	Mosix__Reply jobs, guests; /* rows from their homes, and from elsewhere */
-	uint32_t *answered;        /* nodes */
+	Mosix__Reply jobs, guests; /* rows from a job's home; rows from other nodes */
+	uint32_t *answered;        /* numbers of the nodes that replied */
 	size_t answered_count;
 	json_t *missing;
 };
 
-typedef bool wanted_fn(const struct question *x, const Mosix__JobRow *row, uint32_t node);
+typedef bool wanted_fn(const struct job_query *x, const Mosix__JobRow *row, uint32_t node);
 
-static bool is_at_home(const struct question *x, const Mosix__JobRow *row, uint32_t node)
+static bool is_at_home(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
 	(void)x;
 	return row->home == node;
 }
 
-static bool is_any(const struct question *x, const Mosix__JobRow *row, uint32_t node)
+static bool is_any(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
 	(void)x;
 	(void)row;
@@ -38,8 +41,8 @@ static bool is_any(const struct question *x, const Mosix__JobRow *row, uint32_t 
 	return true;
 }
 
-/* True if neither its home nor another node has told of the job. */
-static bool is_unknown(const struct question *x, const Mosix__JobRow *row, uint32_t node)
+/* True if the job's home has not replied and the job is not in the result yet. */
+static bool is_unknown(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
 	(void)node;
 	for (size_t i = 0; i < x->answered_count; i++)
@@ -51,8 +54,8 @@ static bool is_unknown(const struct question *x, const Mosix__JobRow *row, uint3
 	return true;
 }
 
-/* Moves rows from @from, which @node has sent, to @to. */
-static int take_rows(const struct question *x, Mosix__Reply *to, Mosix__Reply *from,
+/* Moves the @wanted rows of @from, the reply of @node, to @to. */
+static int take_rows(const struct job_query *x, Mosix__Reply *to, Mosix__Reply *from,
 		     wanted_fn *wanted, uint32_t node)
 {
 	Mosix__JobRow **rows = reallocarray(to->jobs, to->n_jobs + from->n_jobs + 1, sizeof(*rows));
@@ -71,7 +74,7 @@ static int take_rows(const struct question *x, Mosix__Reply *to, Mosix__Reply *f
 	return 0;
 }
 
-static void note_missing(struct question *x, const Mosix__NodeRow *n, const char *why)
+static void note_missing(struct job_query *x, const Mosix__NodeRow *n, const char *why)
 {
 	json_t *o = json_object();
 	char number[16];
@@ -85,8 +88,8 @@ static void note_missing(struct question *x, const Mosix__NodeRow *n, const char
 	json_array_append_new(x->missing, o);
 }
 
-/* 0 also if the node does not answer. */
-static int ask_node(struct question *x, const Mosix__NodeRow *n, struct err *e)
+/* Adds the jobs of one node. If the node does not answer, notes it as missing and returns 0. */
+static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request one = *x->q;
@@ -109,7 +112,7 @@ static int ask_node(struct question *x, const Mosix__NodeRow *n, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot list the jobs") : 0;
 }
 
-static int ask_all(struct question *x, const Mosix__Reply *nodes, struct err *e)
+static int ask_all(struct job_query *x, const Mosix__Reply *nodes, struct err *e)
 {
 	int r = 0;
 
@@ -119,7 +122,7 @@ static int ask_all(struct question *x, const Mosix__Reply *nodes, struct err *e)
 	for (size_t i = 0; i < nodes->n_nodes && r == 0; i++)
 		if (ctl_can_answer(nodes->nodes[i]))
 			r = ask_node(x, nodes->nodes[i], e);
-	/* Detached jobs outlive their home. */
+	/* Detached jobs outlive their home, so add the guests whose home did not reply. */
 	if (r == 0 && take_rows(x, &x->jobs, &x->guests, is_unknown, 0) < 0)
 		r = err_sys(e, -ENOMEM, "cannot list the jobs");
 	return r;
@@ -135,11 +138,11 @@ static void free_rows(Mosix__Reply *m)
 int ctl_cluster_jobs(struct ctl *ctl, const Mosix__Request *q, json_t *missing, Mosix__Reply **ret)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
-	struct question x = {.ctl = ctl,
-			     .q = q,
-			     .missing = missing,
-			     .jobs = MOSIX__REPLY__INIT,
-			     .guests = MOSIX__REPLY__INIT};
+	struct job_query x = {.ctl = ctl,
+			      .q = q,
+			      .missing = missing,
+			      .jobs = MOSIX__REPLY__INIT,
+			      .guests = MOSIX__REPLY__INIT};
 	Mosix__Reply *all = NULL;
 	struct err e;
 	int r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);

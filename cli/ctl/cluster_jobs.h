@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The jobs of all nodes, for mosixctl ps --cluster. */
+/* Collects the jobs of all nodes, for mosixctl ps --cluster. */
 #ifndef MOSIX_CLI_CTL_CLUSTER_JOBS_H
 #define MOSIX_CLI_CTL_CLUSTER_JOBS_H
 
 #include "cli/ctl/ctl.h"
 
-/* True if the node can be asked, though there may be no link to it now. */
+/* True if the node can be asked, even if there is no link to it at the moment. */
 bool ctl_can_answer(const Mosix__NodeRow *n);
-/* Asks each node that is alive. Says which did not answer, and adds those to the array @missing. 0,
- * or the exit status. */
+/*
+ * Sends @q to each live node and merges the replies. Prints the nodes that did not answer and adds
+ * them to the JSON array @missing. Returns 0 or an exit status.
+ */
 int ctl_cluster_jobs(struct ctl *ctl, const Mosix__Request *q, json_t *missing, Mosix__Reply **ret);
 
 #endif

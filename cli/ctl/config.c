@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl keygen and config check: what is there before any daemon runs. */
+/*
+ * mosixctl keygen and config check: create the cluster key and validate the configuration files.
+ * Both work without a running daemon.
+ */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/config/node_config.h"
@@ -16,11 +19,11 @@ int ctl_keygen(struct ctl *ctl)
 	struct err e = {0};
 
 	if (ctl->argc)
-		return ctl_usage("keygen takes no argument; -f FILE says where the key goes");
+		return ctl_usage("keygen takes no argument; use -f FILE to choose the key file");
 	if (key_create(path, &e) < 0)
 		return ctl_fail(CTL_FAILED, &e);
-	printf("New cluster key in %s. Copy it to every node over a safe way (scp -p); who has it "
-	       "is root on all of them.\n",
+	printf("New cluster key in %s. Copy it securely to every node (scp -p). Anyone who has the "
+	       "key is root on all nodes.\n",
 	       path);
 	return CTL_OK;
 }
@@ -56,13 +59,13 @@ static void print_map(const struct node_config *k)
 
 static void print_conf(const struct node_config *k, const char *path)
 {
-	printf(k->conf_there ? "%s: ok\n" : "%s: not there, the defaults apply\n", path);
+	printf(k->conf_there ? "%s: ok\n" : "%s: not found, the defaults apply\n", path);
 	if (k->own.number)
 		printf("  this machine is node %u", k->own.number);
 	else if (k->conf.seed_count)
-		printf("  this machine joins by a seed");
+		printf("  this machine joins through a seed");
 	else
-		printf("  node number by own address");
+		printf("  node number taken from this machine's address");
 	printf(", port %u, at most %u guests\n", k->conf.port, k->conf.guests_max);
 }
 
@@ -73,7 +76,8 @@ static void check_print(const struct node_config *k, const char *path)
 	if (k->map_good)
 		print_map(k);
 	else if (k->conf_good && k->conf.seed_count && !k->problem_count)
-		printf("%s: not there, the seeds say who is in the cluster\n", k->conf.map_path);
+		printf("%s: not found, the other nodes are found through the seeds\n",
+		       k->conf.map_path);
 	if (k->exports.count)
 		printf(CONF_EXPORTS ": %s\n", human_count(k->exports.count, "line").s);
 	if (k->key_good)
@@ -90,7 +94,7 @@ int ctl_config(struct ctl *ctl)
 	int status;
 
 	if (ctl->argc < 1 || ctl->argc > 2 || strcmp(ctl->argv[0], "check") != 0)
-		return ctl_usage("config can only 'check [FILE]'");
+		return ctl_usage("config needs the arguments 'check [FILE]'");
 	(void)node_config_load(&k, path);
 	status = k.problem_count ? CTL_FAILED : CTL_OK;
 	if (!ctl->json)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl: what its subcommands share. Each is a function that returns the exit status.
+ * Declares mosixctl's subcommands and the helpers that they share: options, help, errors, requests
+ * and output. Each subcommand is a function that returns the exit status.
  */
 #ifndef MOSIX_CLI_CTL_CTL_H
 #define MOSIX_CLI_CTL_CTL_H
@@ -14,7 +15,7 @@ struct table;
 
 enum ctl_exit {
 	CTL_OK = 0,
-	CTL_FAILED = 1,    /* refused, or it went wrong; explain: it cannot move */
+	CTL_FAILED = 1,    /* refused or failed; explain: the job cannot move */
 	CTL_USAGE = 2,     /* wrong command line */
 	CTL_NO_DAEMON = 3, /* mosixd does not run here */
 };
@@ -22,14 +23,14 @@ enum ctl_exit {
 struct ctl {
 	bool json;
 	bool quiet;
-	bool all;            /* ps, top, bring: every user's */
+	bool all;            /* ps, top, bring: jobs of all users */
 	bool wide;           /* ps -l */
 	bool ended;          /* ps: detached jobs that have ended */
-	bool cluster;        /* ps: of all nodes */
+	bool cluster;        /* ps: jobs of all nodes */
 	bool no_wait;        /* drain, expel, bring */
-	bool watch;          /* nodes: again and again */
-	bool batch;          /* top: without a screen */
-	bool ascii;          /* mon: no other characters */
+	bool watch;          /* nodes: refresh periodically */
+	bool batch;          /* top: plain text, no full screen */
+	bool ascii;          /* mon, top, nodes: only ASCII characters */
 	const char *file;    /* keygen -f */
 	const char *fields;  /* ps, top -o */
 	const char *sort;    /* ps, top -s */
@@ -41,92 +42,105 @@ struct ctl {
 	bool token;          /* join */
 	bool trace;          /* migrate */
 	const char *mode;    /* migrate */
-	int argc;            /* what remains behind the subcommand and the options */
+	int argc;            /* the arguments left after subcommand and options */
 	char **argv;
-	struct chan *chan; /* once ctl_connect() was called */
+	struct chan *chan; /* set by ctl_connect() */
 };
 
 struct subcommand {
-	const char *name; /* NULL: `text` is the title of the group that follows */
+	const char *name; /* NULL: `text` is the title of a group of subcommands */
 	int (*run)(struct ctl *ctl);
-	const char *options; /* the letters that it takes; j is --json */
+	const char *options; /* letters of the accepted options; j is --json */
 	const char *args;
 	const char *text;
-	const char *more; /* what "help COMMAND" says: whole sentences, lines of up to 80 columns */
-	const char *examples; /* one a line, or NULL */
+	const char *more;     /* for "help COMMAND": sentences, in lines of up to 80 columns */
+	const char *examples; /* one per line, or NULL */
 };
 
-/* The table, ended by a row without name and text. */
+/* All subcommands, terminated by a row without name and text. */
 extern const struct subcommand ctl_subcommands[];
 
-/* Takes the options of @sub out of argv, into @ctl; 0 or CTL_USAGE. */
-int ctl_take_options(struct ctl *ctl, const struct subcommand *sub, int argc, char **argv);
-/* Prints the options of @sub; with NULL those that most commands share. */
+/*
+ * Parses the options of @sub into @ctl, and appends other arguments to ctl->argv. Returns 0 or
+ * CTL_USAGE.
+ */
+int ctl_parse_options(struct ctl *ctl, const struct subcommand *sub, int argc, char **argv);
+/* Prints the options of @sub, or the options that most commands share if @sub is NULL. */
 void ctl_print_options(FILE *out, const struct subcommand *sub);
-/* True if the command line asks for JSON, whatever else is wrong with it. @sub may be NULL. */
+/* True if the command line asks for JSON, even if it is otherwise invalid. @sub may be NULL. */
 bool ctl_asks_for_json(const struct subcommand *sub, int argc, char **argv);
 
 /* help.c */
 const struct subcommand *ctl_find_subcommand(const char *name);
-/* All commands, or with @sub that one alone. */
+/* Prints the help for @sub, or the list of all commands if @sub is NULL. */
 void ctl_print_help(FILE *out, const struct subcommand *sub);
 int ctl_help(struct ctl *ctl);
-int ctl_no_command(const char *name);
+int ctl_unknown_command(const char *name);
 
-/* Finds the word that somebody meant: start with {.word = what was typed}, try all that exist. */
+/*
+ * Finds the word that the user probably meant. Initialise .word with the typed word, then call
+ * guess_try() for each valid word.
+ */
 struct guess {
 	const char *word;
-	const char *best; /* NULL: none is close */
+	const char *best; /* NULL: no candidate is close */
 	unsigned int distance;
 };
 void guess_try(struct guess *g, const char *candidate);
 
-/* What errors refer to: @sub is being carried out (or NULL), and its errors are wanted as @json,
- * too. */
-void ctl_errors_for(const struct subcommand *sub, bool json);
+/*
+ * Sets the context for error messages: the running subcommand (or NULL), and whether errors are
+ * also printed as JSON.
+ */
+void ctl_set_error_context(const struct subcommand *sub, bool json);
 /* Prints "mosixctl: <sentence>" on standard error and returns @status. */
 int ctl_fail(int status, const struct err *e);
 int ctl_usage(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* 0, or the exit status after having said why. */
+/* Connects to mosixd unless already connected. Returns 0, or an exit status after printing why. */
 int ctl_connect(struct ctl *ctl);
-/* Connects if need be and asks. 0, or the exit status after having said why. */
+/*
+ * Sends @q, connecting first if needed, and waits for the final reply. Returns 0, or an exit status
+ * after printing why.
+ */
 int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progress, void *data,
 	    Mosix__Reply **ret);
-/* The same for a question that needs no more than its kind. */
+/* Like ctl_ask(), for a request that consists only of its operation. */
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret);
-/* The same for a request about a job that shows progress, and that ^C cancels. */
+/* Like ctl_ask(), for a request about a job. Shows progress, and ^C cancels the request. */
 int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 
-/* Reads "PID" or "HOME.SEQ" into @q; 0 or CTL_USAGE. */
-int ctl_target(const char *text, Mosix__Request *q);
+/* Parses "PID" or "HOME.SEQ" into @q. Returns 0 or CTL_USAGE. */
+int ctl_parse_job(const char *text, Mosix__Request *q);
 
 const Mosix__JobRow *ctl_find_job(const Mosix__Reply *ps, const Mosix__Request *q);
 
-/* Characters in a line of the terminal; 0 when standard output is none. */
+/* Returns the width of the terminal, or 0 if standard output is not a terminal. */
 size_t ctl_width(void);
-/* Prints @t in that width; reports NULL as lack of memory. Returns the exit status. */
+/* Prints @t in the terminal's width; NULL is reported as out of memory. Returns the exit status. */
 int ctl_table_print(const struct table *t);
 
-/* A JSON string; what is not UTF-8 is replaced. */
+/* Returns @text as a JSON string, with invalid UTF-8 replaced. */
 json_t *ctl_json_str(const char *text);
 void ctl_json_put_uint(json_t *o, const char *key, uint64_t value);
-/* Prints and frees @o; NULL (out of memory) is said. Returns the exit status. */
+/* Prints and frees @o; NULL is reported as out of memory. Returns the exit status. */
 int ctl_json_print(json_t *o);
 
-/* Seconds (at least a tenth) of an option or argument into *ret_ms, which stays as it is if @text
- * is NULL; 0 or CTL_USAGE. */
-int ctl_seconds(const char *text, int *ret_ms);
+/*
+ * Parses a number of seconds (at least 0.1) into *ret_ms, which is left unchanged if @text is NULL.
+ * Returns 0 or CTL_USAGE.
+ */
+int ctl_parse_seconds(const char *text, int *ret_ms);
 
-/* The line on a terminal that says how far something is. */
+/* The progress line on a terminal. */
 struct progress {
-	const char *name; /* what stands in front, or NULL */
-	bool show;        /* standard error is a terminal, and nobody asked for silence */
-	bool warns;       /* warnings are printed, also without a terminal */
-	bool shown;       /* there is a line to wipe out */
-	bool first_only;  /* do not wait for more */
-	int64_t since_ms; /* time of the first message with bytes … */
-	uint64_t before;  /* … and what it said */
+	const char *name; /* prefix of the line, or NULL */
+	bool show;        /* standard error is a terminal; no --quiet or --json */
+	bool warns;       /* print warnings, even without a terminal */
+	bool shown;       /* a line was printed and must be erased */
+	bool first_only;  /* stop waiting after the first progress reply */
+	int64_t since_ms; /* time of the first reply with a byte count */
+	uint64_t before;  /* that byte count */
 };
 
 void progress_init(struct progress *p, const struct ctl *ctl, const char *name);
@@ -135,7 +149,7 @@ void progress_wipe(const struct progress *p);
 
 int ctl_status(struct ctl *ctl);
 int ctl_nodes(struct ctl *ctl);
-/* nodes --watch: on a terminal as a screen, otherwise what @once prints, again and again. */
+/* Runs nodes --watch: full-screen on a terminal, otherwise by calling @once periodically. */
 int ctl_watch_nodes(struct ctl *ctl, int (*once)(struct ctl *ctl));
 int ctl_top(struct ctl *ctl);
 int ctl_mon(struct ctl *ctl);
@@ -169,8 +183,10 @@ int ctl_join(struct ctl *ctl);
 int ctl_invite(struct ctl *ctl);
 int ctl_leave(struct ctl *ctl);
 int ctl_check(struct ctl *ctl);
-/* Checks the cluster at the end of another command: prints its problems, unless JSON is wanted, and
- * returns them. */
+/*
+ * Checks the cluster at the end of another command. Returns the problems as a JSON array, and
+ * prints them unless --json is set.
+ */
 json_t *ctl_check_problems(struct ctl *ctl);
 
 #endif

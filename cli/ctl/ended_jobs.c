@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl ps --ended: detached jobs that have ended, and how. */
+/* mosixctl ps --ended: lists the detached jobs that have ended, with their exit status. */
 #include "cli/ctl/ended_jobs.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/human.h"
@@ -70,7 +70,7 @@ static void add_time(struct table *t, uint64_t seconds)
 	table_add(t, "%s", text);
 }
 
-static int print(const Mosix__Reply *m, const Mosix__Reply *nodes)
+static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes)
 {
 	static const char *const columns[] = {"JOB",  "USER", "NODE",    ">STATUS", "ENDED",
 					      ">CPU", ">RAN", "COMMAND", NULL};
@@ -102,8 +102,8 @@ int ctl_ps_ended(struct ctl *ctl)
 	int r;
 
 	if (ctl->cluster || ctl->wide || ctl->fields || ctl->sort)
-		return ctl_usage("ps --ended lists the jobs of this node, always with the same "
-				 "columns: of the other options it takes --all and --json");
+		return ctl_usage("ps --ended lists the jobs of this node with fixed columns; it "
+				 "can be combined only with --all and --json");
 	q.has_op = q.has_all = q.has_ended = true;
 	q.op = MOSIX__REQUEST_OP__OP_PS;
 	q.all = ctl->all;
@@ -114,7 +114,7 @@ int ctl_ps_ended(struct ctl *ctl)
 	if (r)
 		return r;
 	if (!ctl->json)
-		return print(m, nodes);
+		return print_ended_jobs(m, nodes);
 	o = json_object();
 	rows = json_array();
 	for (size_t i = 0; i < m->n_jobs; i++)

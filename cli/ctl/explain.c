@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl explain: why a job is where it is, with the numbers. */
+/*
+ * mosixctl explain: prints whether a job can move, and the balancer's decisions about it with their
+ * costs and loads.
+ */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -7,44 +10,48 @@
 #include "policy/balance/balance.h"
 #include <time.h>
 
-static const char *sentence_of(uint32_t reason)
+static const char *reason_sentence(uint32_t reason)
 {
 	static const char *const sentences[BALANCE_REASONS] = {
-		[BALANCE_NOTHING] = "There is nothing better",
-		[BALANCE_LOAD] = "It costs less there",
-		[BALANCE_MEMORY] = "Memory runs out here",
+		[BALANCE_NOTHING] = "No other node is better",
+		[BALANCE_LOAD] = "The job costs less there",
+		[BALANCE_MEMORY] = "This node is running out of memory",
 		[BALANCE_OWNER] = "The owner needs the node",
 		[BALANCE_DRAIN] = "The node is being drained",
-		[BALANCE_FILES] = "Its files are there",
-		[BALANCE_HOME] = "Home is hardly loaded",
-		[BALANCE_BEST] = "It costs the least there",
-		[BALANCE_ONLY] = "Nothing else is allowed, can be reached or has as much room",
-		[BALANCE_STAYS_LOCKED] = "It is locked",
-		[BALANCE_STAYS_RESIDENCY] = "It has just come",
-		[BALANCE_STAYS_COST] = "No node is cheaper by enough",
-		[BALANCE_STAYS_YOUNG] = "It is too young for a move to pay",
-		[BALANCE_STAYS_NOWHERE] = "No other node may take it",
+		[BALANCE_FILES] = "The job's files are there",
+		[BALANCE_HOME] = "The home node has little load",
+		[BALANCE_BEST] = "The job costs least there",
+		[BALANCE_ONLY] = "No other node is allowed, is reachable and has as much room",
+		[BALANCE_STAYS_LOCKED] = "The job is locked",
+		[BALANCE_STAYS_RESIDENCY] = "The job has only just arrived",
+		[BALANCE_STAYS_COST] = "No node is sufficiently cheaper",
+		[BALANCE_STAYS_YOUNG] = "The job is too young for a move to pay off",
+		[BALANCE_STAYS_NOWHERE] = "No other node may take the job",
 		[BALANCE_STAYS_BUSY] = "Another move is under way",
-		[BALANCE_STAYS_UNMOVABLE] = "It cannot move now",
+		[BALANCE_STAYS_UNMOVABLE] = "The job cannot move now",
 		[BALANCE_STAYS_OFF] = "Balancing is off",
 	};
 
-	return reason < BALANCE_REASONS ? sentences[reason] : "For a reason that is not known here";
+	return reason < BALANCE_REASONS ? sentences[reason]
+					: "This version of mosixctl does not know the reason";
 }
 
-/* The daemon's own words if it has some: they also tell how it ended. free() */
-static char *why(const Mosix__Decision *d)
+/*
+ * Returns the reason for a decision; the caller frees it. Prefers the daemon's text, which also
+ * gives the outcome.
+ */
+static char *decision_reason(const Mosix__Decision *d)
 {
-	return human_safe(d->text && *d->text ? d->text : sentence_of(d->reason));
+	return human_safe(d->text && *d->text ? d->text : reason_sentence(d->reason));
 }
 
-static bool stays(const Mosix__Decision *d)
+static bool is_staying(const Mosix__Decision *d)
 {
 	return !d->to || d->to == d->from || d->reason == BALANCE_NOTHING ||
 	       d->reason >= BALANCE_STAYS_LOCKED;
 }
 
-/* ------------------------------------------------------------------ for programs */
+/* ------------------------------------------------------------------ JSON output */
 
 static json_t *decision_json(const Mosix__Decision *d)
 {
@@ -53,7 +60,7 @@ static json_t *decision_json(const Mosix__Decision *d)
 	json_object_set_new(o, "at", d->at ? json_integer((json_int_t)d->at) : json_null());
 	json_object_set_new(o, "reason",
 			    json_string(balance_reason_name((enum balance_reason)d->reason)));
-	json_object_set_new(o, "stays", json_boolean(stays(d)));
+	json_object_set_new(o, "stays", json_boolean(is_staying(d)));
 	json_object_set_new(o, "from", json_integer(d->from));
 	json_object_set_new(o, "to", json_integer(d->to));
 	json_object_set_new(o, "cost_here", json_real(d->cost_here));
@@ -87,12 +94,12 @@ static int explain_json(const Mosix__Reply *m)
 	return ctl_json_print(o);
 }
 
-/* ------------------------------------------------------------------ for people */
+/* ------------------------------------------------------------------ text output */
 
-/* Costs are of any size: three digits that count. */
+/* Prints costs with three significant digits, because they can be of any magnitude. */
 static void print_costs(const Mosix__Decision *d, const char *there)
 {
-	printf("  cost:  %.3g here, %.3g on %s; to move, it must be above %.3g here\n",
+	printf("  cost:  %.3g here, %.3g on %s; a move needs a cost above %.3g here\n",
 	       d->cost_here, d->cost_there, there, d->threshold);
 	printf("  load:  %.2f here, %.2f on %s\n", d->load_here / 100.0, d->load_there / 100.0,
 	       there);
@@ -105,21 +112,21 @@ static void print_files(const Mosix__Decision *d, const Mosix__Reply *nodes)
 		human_safe(client_node_name(nodes, d->files_node, buf, sizeof(buf)));
 
 	if (name && d->files_time >= 0.1)
-		printf("  files: it works on those of %s; on another node it takes about %.1f "
+		printf("  files: it uses files of %s; on another node it takes about %.1f "
 		       "times as long\n",
 		       name, 1 + d->files_time);
 }
 
-static void print_now(const Mosix__Decision *d, const Mosix__Reply *nodes)
+static void print_current_decision(const Mosix__Decision *d, const Mosix__Reply *nodes)
 {
-	_cleanup_free_ char *here = NULL, *there = NULL, *text = why(d);
+	_cleanup_free_ char *here = NULL, *there = NULL, *text = decision_reason(d);
 	char buf[16];
 
 	here = human_safe(client_node_name(nodes, d->from, buf, sizeof(buf)));
 	there = human_safe(client_node_name(nodes, d->to, buf, sizeof(buf)));
 	if (!here || !there || !text)
 		return;
-	if (stays(d))
+	if (is_staying(d))
 		printf("Now it stays on %s.\n", here);
 	else
 		printf("Now it would move from %s to %s.\n", here, there);
@@ -132,14 +139,14 @@ static void print_now(const Mosix__Decision *d, const Mosix__Reply *nodes)
 	if (d->downtime_ms && d->downtime_ms < d->move_ms)
 		printf(", stops the job for %s", human_usec(d->downtime_ms * UINT64_C(1000)).s);
 	if (d->move_ms && d->age_needed_ms && d->age_needed_ms < UINT32_MAX)
-		printf(", and pays after %s", human_usec(d->age_needed_ms * UINT64_C(1000)).s);
+		printf(", and pays off after %s", human_usec(d->age_needed_ms * UINT64_C(1000)).s);
 	if (d->move_ms)
 		putchar('\n');
 }
 
-static void print_before(const Mosix__Decision *d, const Mosix__Reply *nodes)
+static void print_past_decision(const Mosix__Decision *d, const Mosix__Reply *nodes)
 {
-	_cleanup_free_ char *from = NULL, *to = NULL, *text = why(d);
+	_cleanup_free_ char *from = NULL, *to = NULL, *text = decision_reason(d);
 	time_t at = (time_t)d->at;
 	char buf[16], when[32] = "-";
 	struct tm tm;
@@ -151,7 +158,7 @@ static void print_before(const Mosix__Decision *d, const Mosix__Reply *nodes)
 	if (!from || !to || !text)
 		return;
 	printf("  %s  %s", when, from);
-	if (!stays(d))
+	if (!is_staying(d))
 		printf(" to %s", to);
 	printf(": %s", text);
 	if (d->cost_here > 0 || d->cost_there > 0)
@@ -175,13 +182,13 @@ static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mo
 
 		puts(text ? text : "");
 	}
-	/* What was decided has a time, what would be now has none. */
+	/* Past decisions have a time; the decision that would be made now has none. */
 	if (m->n_decisions && !m->decisions[0]->at)
-		print_now(m->decisions[before++], nodes);
+		print_current_decision(m->decisions[before++], nodes);
 	if (before < m->n_decisions)
 		printf("Before:\n");
 	for (; before < m->n_decisions; before++)
-		print_before(m->decisions[before], nodes);
+		print_past_decision(m->decisions[before], nodes);
 }
 
 int ctl_explain(struct ctl *ctl)
@@ -193,7 +200,7 @@ int ctl_explain(struct ctl *ctl)
 
 	if (ctl->argc != 1)
 		return ctl_usage("explain needs one job or process number");
-	r = ctl_target(ctl->argv[0], &q);
+	r = ctl_parse_job(ctl->argv[0], &q);
 	if (r)
 		return r;
 	q.has_op = true;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl: help, errors, and what somebody meant who mistyped a word. */
+/*
+ * Prints mosixctl's help and error messages, and suggests corrections for mistyped commands and
+ * options.
+ */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -20,8 +23,11 @@ static unsigned int least(unsigned int a, unsigned int b)
 	return a < b ? a : b;
 }
 
-/* Counts the letters to add, drop, replace or swap that turn @a into @b. */
-static unsigned int count_mistakes(const char *a, const char *b)
+/*
+ * Returns the edit distance: how many insertions, deletions, replacements and swaps turn @a into
+ * @b.
+ */
+static unsigned int edit_distance(const char *a, const char *b)
 {
 	unsigned int d[GUESS_MAX + 1][GUESS_MAX + 1];
 	size_t la = strlen(a), lb = strlen(b);
@@ -48,12 +54,12 @@ static unsigned int count_mistakes(const char *a, const char *b)
 void guess_try(struct guess *g, const char *candidate)
 {
 	size_t len = strlen(g->word);
-	unsigned int distance = count_mistakes(g->word, candidate);
+	unsigned int distance = edit_distance(g->word, candidate);
 
-	/* A word that was not finished is as good as one with a single mistake. */
+	/* A prefix of the candidate counts as a single mistake. */
 	if (len > 1 && !strncmp(g->word, candidate, len))
 		distance = 1;
-	/* Of short words most letters must be right. */
+	/* Allow at most two mistakes, and at most one for every two letters. */
 	if (distance > 2 || distance * 2 > len || (g->best && distance >= g->distance))
 		return;
 	g->best = candidate;
@@ -62,13 +68,13 @@ void guess_try(struct guess *g, const char *candidate)
 
 /* ------------------------------------------------------------------ errors */
 
-void ctl_errors_for(const struct subcommand *sub, bool json)
+void ctl_set_error_context(const struct subcommand *sub, bool json)
 {
 	errors.sub = sub;
 	errors.json = json;
 }
 
-static int say(int status, const char *text, const char *hint)
+static int print_error(int status, const char *text, const char *hint)
 {
 	_cleanup_free_ char *safe = human_safe(text);
 	json_t *o;
@@ -94,15 +100,15 @@ int ctl_usage(const char *fmt, ...)
 	va_end(ap);
 	snprintf(hint, sizeof(hint), " (see 'mosixctl help%s%s')", errors.sub ? " " : "",
 		 errors.sub ? errors.sub->name : "");
-	return say(CTL_USAGE, e.text, hint);
+	return print_error(CTL_USAGE, e.text, hint);
 }
 
 int ctl_fail(int status, const struct err *e)
 {
-	return say(status, e->text, "");
+	return print_error(status, e->text, "");
 }
 
-int ctl_no_command(const char *name)
+int ctl_unknown_command(const char *name)
 {
 	struct guess g = {.word = name};
 
@@ -124,7 +130,7 @@ const struct subcommand *ctl_find_subcommand(const char *name)
 	return NULL;
 }
 
-static void print_one(FILE *out, const struct subcommand *sub)
+static void print_command_help(FILE *out, const struct subcommand *sub)
 {
 	fprintf(out, "Usage: mosixctl %s%s%s%s\n\n%s\n\nOptions:\n", sub->name,
 		*sub->options ? " [OPTION...]" : "", *sub->args ? " " : "", sub->args, sub->more);
@@ -145,7 +151,7 @@ static void print_one(FILE *out, const struct subcommand *sub)
 	}
 }
 
-static void print_all(FILE *out)
+static void print_command_list(FILE *out)
 {
 	fputs("Usage: mosixctl COMMAND [OPTION...] [ARG...]\n", out);
 	for (const struct subcommand *s = ctl_subcommands; s->text; s++) {
@@ -162,9 +168,9 @@ static void print_all(FILE *out)
 void ctl_print_help(FILE *out, const struct subcommand *sub)
 {
 	if (sub)
-		print_one(out, sub);
+		print_command_help(out, sub);
 	else
-		print_all(out);
+		print_command_list(out);
 }
 
 int ctl_help(struct ctl *ctl)
@@ -176,7 +182,7 @@ int ctl_help(struct ctl *ctl)
 	if (ctl->argc) {
 		sub = ctl_find_subcommand(ctl->argv[0]);
 		if (!sub)
-			return ctl_no_command(ctl->argv[0]);
+			return ctl_unknown_command(ctl->argv[0]);
 	}
 	ctl_print_help(stdout, sub);
 	return CTL_OK;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Columns about jobs. */
+/* Formats and sorts the columns of job tables; see job_fields.h. */
 #include "cli/ctl/job_fields.h"
 #include "cli/daemon_client.h"
 #include "common/cleanup.h"
@@ -12,10 +12,10 @@
 
 struct job_field {
 	const char *name;
-	const char *header; /* '>' before it: to the right */
+	const char *header; /* a leading '>' aligns the column right */
 	void (*add)(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes);
-	double (*number)(const Mosix__JobRow *row);    /* to sort by, or … */
-	const char *(*text)(const Mosix__JobRow *row); /* … this */
+	double (*number)(const Mosix__JobRow *row);    /* numeric sort key, or NULL */
+	const char *(*text)(const Mosix__JobRow *row); /* text sort key, or NULL */
 };
 
 static const char *text_of(const char *text)
@@ -51,7 +51,7 @@ const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size)
 	return buf;
 }
 
-/* ------------------------------------------------------------------ what they show */
+/* ------------------------------------------------------------------ cell contents */
 
 static double percent_memory(const Mosix__JobRow *row)
 {
@@ -198,7 +198,7 @@ static void add_cwd(struct table *t, const Mosix__JobRow *row, const Mosix__Repl
 		  row->has_cwd ? (const char *)row->cwd.data : "");
 }
 
-/* ------------------------------------------------------------------ what they sort by */
+/* ------------------------------------------------------------------ sort keys */
 
 /* clang-format off */
 static double by_job(const Mosix__JobRow *row) { return (double)row->job; }
@@ -245,9 +245,9 @@ static const struct job_field fields[] = {
 
 #define FIELDS (sizeof(fields) / sizeof(*fields))
 
-/* ------------------------------------------------------------------ choosing */
+/* ------------------------------------------------------------------ selecting and sorting */
 
-static const struct job_field *find(const char *name)
+static const struct job_field *find_field(const char *name)
 {
 	for (size_t i = 0; i < FIELDS; i++)
 		if (!strcmp(fields[i].name, name))
@@ -255,7 +255,7 @@ static const struct job_field *find(const char *name)
 	return NULL;
 }
 
-static int no_field(const char *name, struct err *e)
+static int unknown_field(const char *name, struct err *e)
 {
 	char all[256] = "";
 
@@ -263,7 +263,7 @@ static int no_field(const char *name, struct err *e)
 		strcat(all, i ? ", " : "");
 		strcat(all, fields[i].name);
 	}
-	return err_set(e, -EINVAL, "there is no field '%.64s'; there are %s", name, all);
+	return err_set(e, -EINVAL, "there is no field '%.64s'; choose from %s", name, all);
 }
 
 int job_fields_parse(const char *text, struct job_fields *ret, struct err *e)
@@ -275,12 +275,12 @@ int job_fields_parse(const char *text, struct job_fields *ret, struct err *e)
 	if (!copy)
 		return err_sys(e, -ENOMEM, "cannot read the list of fields");
 	while ((name = strsep(&next, ","))) {
-		const struct job_field *field = find(name);
+		const struct job_field *field = find_field(name);
 
 		if (!field)
-			return no_field(name, e);
+			return unknown_field(name, e);
 		if (f.count == JOB_FIELDS_MAX)
-			return err_set(e, -EINVAL, "these are too many fields; %d can be shown",
+			return err_set(e, -EINVAL, "too many fields; at most %d can be shown",
 				       JOB_FIELDS_MAX);
 		f.columns[f.count] = field->header;
 		f.list[f.count++] = field;
@@ -294,7 +294,7 @@ struct order {
 	bool reverse;
 };
 
-static int compare(const void *a, const void *b, void *order)
+static int compare_rows(const void *a, const void *b, void *order)
 {
 	const Mosix__JobRow *x = *(Mosix__JobRow *const *)a, *y = *(Mosix__JobRow *const *)b;
 	const struct order *o = order;
@@ -307,7 +307,7 @@ static int compare(const void *a, const void *b, void *order)
 	} else if (o->field->text) {
 		r = strcmp(o->field->text(x), o->field->text(y));
 	}
-	/* So that equal ones do not change places from one picture to the next. */
+	/* Break ties by job number, so that equal rows keep their order between updates. */
 	if (!r)
 		return (x->job > y->job) - (x->job < y->job);
 	return o->reverse ? -r : r;
@@ -317,11 +317,11 @@ int job_rows_sort(Mosix__JobRow **rows, size_t count, const char *by, struct err
 {
 	struct order o = {.reverse = by[0] == '-'};
 
-	o.field = find(by + o.reverse);
+	o.field = find_field(by + o.reverse);
 	if (!o.field)
-		return no_field(by + o.reverse, e);
+		return unknown_field(by + o.reverse, e);
 	if (count)
-		qsort_r(rows, count, sizeof(*rows), compare, &o);
+		qsort_r(rows, count, sizeof(*rows), compare_rows, &o);
 	return 0;
 }
 
@@ -336,7 +336,7 @@ struct table *job_table(const struct job_fields *f, const Mosix__Reply *jobs,
 	return t;
 }
 
-void job_spare(const char *sort, const char *ret[JOB_FIELDS_MAX + 1])
+void job_spare_columns(const char *sort, const char *ret[JOB_FIELDS_MAX + 1])
 {
 	static const struct {
 		const char *name, *header;

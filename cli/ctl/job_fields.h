@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What can be shown of a job: the columns of mosixctl ps, top and mon, and what they sort by.
- */
+/* The fields of a job that mosixctl ps, top and mon can show as columns and sort by. */
 #ifndef MOSIX_CLI_CTL_JOB_FIELDS_H
 #define MOSIX_CLI_CTL_JOB_FIELDS_H
 
@@ -27,24 +25,35 @@ struct job_fields {
 	size_t count;
 };
 
-/* "job,node,pcpu"; -EINVAL with a sentence that names the bad one, and all that there are. */
+/*
+ * Parses a list like "job,node,pcpu". For an unknown field returns -EINVAL, with a message that
+ * names it and lists the valid fields.
+ */
 int job_fields_parse(const char *text, struct job_fields *ret, struct err *e);
 
-/* By a field's name, "-" before it: the highest first. -EINVAL with a sentence. */
+/*
+ * Sorts @rows by the field named @by, highest first if the name starts with "-". Returns 0, or
+ * -EINVAL with a message.
+ */
 int job_rows_sort(Mosix__JobRow **rows, size_t count, const char *by, struct err *e);
 
-/* All rows, in their order; NULL when out of memory. Columns of @f must outlive it. */
+/*
+ * Returns a table of all @jobs in their order, or NULL when out of memory. @f must outlive the
+ * table.
+ */
 struct table *job_table(const struct job_fields *f, const Mosix__Reply *jobs,
 			const Mosix__Reply *nodes);
 
-/* For table_fit(), of the tables that mosixctl makes by itself: what may be left out so that the
- * command has as much room, but for the field that they are sorted by. */
-void job_spare(const char *sort, const char *ret[JOB_FIELDS_MAX + 1]);
+/*
+ * Lists, for table_fit(), the columns that a default job table may drop to give the command
+ * JOB_COMMAND_ROOM characters. The field @sort is never dropped.
+ */
+void job_spare_columns(const char *sort, const char *ret[JOB_FIELDS_MAX + 1]);
 #define JOB_COMMAND_ROOM 20
 
-/* By a passwd file that is read once; the number in @buf if there is none. */
+/* Writes the user's name, or the UID if it has none, to @buf. Caches the last look-up. */
 const char *user_name(uint32_t uid, char *buf, size_t size);
-/* "running", "frozen, locked" */
+/* Formats the job's state, like "running" or "frozen, locked". */
 const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl kill. */
+/* mosixctl kill: parses the signal and asks mosixd to send it to a job. */
 #include "cli/ctl/ctl.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* "TERM", "SIGTERM", "15", "RTMIN+2"; 0 if it is no signal. */
+/* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */
 static int signal_number(const char *text)
 {
 	char *end;
@@ -47,7 +47,7 @@ int ctl_kill(struct ctl *ctl)
 	}
 	if (ctl->argc - i != 1)
 		return ctl_usage("kill needs one job or process number");
-	r = ctl_target(ctl->argv[i], &q);
+	r = ctl_parse_job(ctl->argv[i], &q);
 	if (r)
 		return r;
 	q.has_op = q.has_signal = true;

@@ -22,7 +22,7 @@ static json_t *list_mounts(void)
 	return list;
 }
 
-/* The kernel's requests that have waited for no server. */
+/* Returns how many of the kernel's requests were answered without waiting for a server. */
 static uint64_t count_hits(const Mosix__Reply *m)
 {
 	uint64_t asked = 0;
@@ -32,7 +32,7 @@ static uint64_t count_hits(const Mosix__Reply *m)
 	return m->mfs_fetched > asked ? m->mfs_fetched - asked : 0;
 }
 
-/* ------------------------------------------------------------------ for programs */
+/* ------------------------------------------------------------------ JSON output */
 
 static json_t *row_json(const Mosix__MfsPeerRow *row, bool is_server)
 {
@@ -74,7 +74,7 @@ static int print_json(const Mosix__Reply *m)
 	return ctl_json_print(o);
 }
 
-/* ------------------------------------------------------------------ for people */
+/* ------------------------------------------------------------------ text output */
 
 static void print_mounts(void)
 {
@@ -151,7 +151,7 @@ int ctl_mfs(struct ctl *ctl)
 	print_mounts();
 	if (m->mfs_fetched)
 		printf("Hits:     %" PRIu64 " %% of %" PRIu64
-		       " operations have waited for no other node\n",
+		       " operations did not wait for another node\n",
 		       count_hits(m) * 100 / m->mfs_fetched, m->mfs_fetched);
 	r = print_rows(m->mfs_servers, m->n_mfs_servers, nodes, true);
 	return r ? r : print_rows(m->mfs_clients, m->n_mfs_clients, nodes, false);

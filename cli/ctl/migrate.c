@@ -11,8 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Where the job ran before, and what people call the nodes: for the report alone, so that a
- * failure here is none. */
+/*
+ * The job's previous node and the names of the nodes. Only the report uses them, so the move does
+ * not depend on finding the job or a node here.
+ */
 struct move_context {
 	Mosix__Reply *ps;
 	Mosix__Reply *nodes;
@@ -41,7 +43,7 @@ struct moved {
 	const Mosix__Reply *reply;
 };
 
-/* ------------------------------------------------------------------ what took how long */
+/* ------------------------------------------------------------------ --trace */
 
 static int by_time(const void *a, const void *b)
 {
@@ -50,7 +52,7 @@ static int by_time(const void *a, const void *b)
 	return x->usec < y->usec ? -1 : x->usec > y->usec;
 }
 
-/* Since the step before it on the same node. */
+/* Returns the microseconds between step @i and the previous step on the same node. */
 static int64_t step_took(const Mosix__Reply *m, size_t i)
 {
 	for (size_t k = i; k-- > 0;)
@@ -141,7 +143,10 @@ static int report_move(const struct ctl *ctl, const Mosix__Request *q, const Mos
 		return moved_json(ctl, &m);
 	if (ctl->quiet)
 		return CTL_OK;
-	/* The daemon may know better: it was there already, it is on its way, … */
+	/*
+	 * If no move was timed, the daemon explains why: the job was already there, is on its way,
+	 * …
+	 */
 	if (!reply->has_total_usec && reply->text && *reply->text) {
 		_cleanup_free_ char *text = human_safe(reply->text);
 
@@ -151,7 +156,7 @@ static int report_move(const struct ctl *ctl, const Mosix__Request *q, const Mos
 	return ctl->trace && steps_print(reply, x) ? CTL_FAILED : moved_print(&m, x);
 }
 
-/* Without a word mosixd.conf decides. */
+/* Applies --mode. Without that option, mosixd.conf decides. */
 static int set_mode(const struct ctl *ctl, Mosix__Request *q)
 {
 	if (!ctl->mode)
@@ -159,7 +164,7 @@ static int set_mode(const struct ctl *ctl, Mosix__Request *q)
 	q->has_live = true;
 	q->live = !strcasecmp(ctl->mode, "live");
 	if (!q->live && strcasecmp(ctl->mode, "stop") != 0)
-		return ctl_usage("--mode is live or stop, not '%s'", ctl->mode);
+		return ctl_usage("--mode must be live or stop, not '%s'", ctl->mode);
 	return 0;
 }
 
@@ -174,7 +179,7 @@ int ctl_migrate(struct ctl *ctl)
 		return ctl_usage("migrate needs a job (or process number) and a node or 'home'");
 	r = set_mode(ctl, &q);
 	if (!r)
-		r = ctl_target(ctl->argv[0], &q);
+		r = ctl_parse_job(ctl->argv[0], &q);
 	if (!r)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_PS, &x.ps);
 	if (!r)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Columns about nodes. */
+/* Formats the state of nodes and the columns of the node table; see node_fields.h. */
 #include "cli/ctl/node_fields.h"
 #include "policy/balance/facts.h"
 #include <stdlib.h>
@@ -18,7 +18,7 @@ const Mosix__Load *node_load_of(const Mosix__NodeRow *row)
 	return row->load ? row->load : &no_load;
 }
 
-bool node_is_there(const Mosix__NodeRow *row)
+bool node_is_present(const Mosix__NodeRow *row)
 {
 	if (!row->state || !*row->state)
 		return row->up;
@@ -49,7 +49,7 @@ const char *node_notes(const Mosix__NodeRow *row, char *buf, size_t size)
 	size_t n = 0;
 
 	buf[0] = '\0';
-	/* Takes nothing is more than takes no guests, and full says why. */
+	/* Omit "no guests" if "draining" or "full" is shown: both imply it and say more. */
 	if (flags & (NODE_DRAINING | NODE_FULL))
 		flags &= ~(uint32_t)NODE_NO_GUESTS;
 	for (unsigned int bit = 0; (name = node_flag_name(bit)); bit++)
@@ -144,8 +144,8 @@ static void add_node(struct table *t, const Mosix__NodeRow *row)
 	table_add(t, "%s", node_notes(row, notes, sizeof(notes)));
 }
 
-const char *const node_spare[] = {"ADDRESS", "JOBS", "SPEED",  "AGE", "MEMORY",
-				  "CPUS",    "FREE", "GUESTS", NULL};
+const char *const node_spare_columns[] = {"ADDRESS", "JOBS", "SPEED",  "AGE", "MEMORY",
+					  "CPUS",    "FREE", "GUESTS", NULL};
 
 struct table *node_table(const Mosix__Reply *nodes)
 {

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What can be shown of a node.
- */
+/* The fields of a node that mosixctl status, nodes, top and mon show. */
 #ifndef MOSIX_CLI_CTL_NODE_FIELDS_H
 #define MOSIX_CLI_CTL_NODE_FIELDS_H
 
@@ -9,29 +7,32 @@
 #include "proto/mosix.pb-c.h"
 #include <stdbool.h>
 
-/* Never NULL: empty ones where nothing is known. */
+/* Return the node's information and load, or empty messages if unknown; never NULL. */
 const Mosix__NodeInfo *node_info_of(const Mosix__NodeRow *row);
 const Mosix__Load *node_load_of(const Mosix__NodeRow *row);
 
-/* Alive or suspected, so that its numbers mean something. */
-bool node_is_there(const Mosix__NodeRow *row);
-/* "alive", "suspect", "dead", "left", "unknown"; "unlinked": alive, but this node has no link. */
+/* True if the node is alive or suspected, so that its numbers are meaningful. */
+bool node_is_present(const Mosix__NodeRow *row);
+/*
+ * Returns "alive", "suspect", "dead", "left", "unknown", or "unlinked" for a live node to which
+ * this node has no link.
+ */
 const char *node_state_text(const Mosix__NodeRow *row);
-/* "draining, no guests: …": its flags and its problem. */
+/* Formats the node's flags and its problem, like "draining, no moves; PROBLEM". */
 const char *node_notes(const Mosix__NodeRow *row, char *buf, size_t size);
-/* Of enum node_flag, by its number; NULL behind the last. */
+/* Returns the name of a bit of enum node_flag, or NULL beyond the last one. */
 const char *node_flag_name(unsigned int bit);
-/* CPUs that it may use, in 1/1000. */
+/* Returns the CPUs that the node may use, in thousandths. */
 uint32_t node_cpus(const Mosix__NodeRow *row);
 uint64_t node_memory(const Mosix__NodeRow *row);
 
-/* The state, or what is more to say of a node that is there: its first flag. */
+/* Returns the node's state or, for a live node with flags, "draining" or else its first flag. */
 const char *node_short_state(const Mosix__NodeRow *row);
 
-/* NULL when out of memory. */
+/* Returns a table of all @nodes, or NULL when out of memory. */
 struct table *node_table(const Mosix__Reply *nodes);
-/* For table_fit(): what may be left out of it so that the notes have as much room. */
-extern const char *const node_spare[];
+/* The columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. */
+extern const char *const node_spare_columns[];
 #define NODE_NOTES_ROOM 20
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Waits for a move or a checkpoint, shows how far it is, and cancels it for ^C. */
+/*
+ * Waits for the end of mosixctl migrate or checkpoint, shows the progress, and cancels the request
+ * on ^C.
+ */
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -13,7 +16,7 @@
 #include "common/net/message.h"
 
 struct interrupts {
-	int fd; /* -1: our caller ignores SIGINT */
+	int fd; /* signalfd; -1 if SIGINT was ignored at start */
 	bool seen;
 };
 
@@ -26,7 +29,7 @@ static sigset_t only_sigint(void)
 	return set;
 }
 
-static void take_interrupts(struct interrupts *in)
+static void catch_interrupts(struct interrupts *in)
 {
 	const sigset_t set = only_sigint();
 	struct sigaction before;
@@ -37,8 +40,8 @@ static void take_interrupts(struct interrupts *in)
 		in->fd = signalfd(-1, &set, SFD_CLOEXEC);
 }
 
-/* Asks for the end of the request, whose own answer then says how it has ended. */
-static void cancel(const Mosix__Request *request)
+/* Asks mosixd to cancel @request. The reply to @request itself then reports the outcome. */
+static void cancel_request(const Mosix__Request *request)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	_cleanup_(chan_freep) struct chan *chan = NULL;
@@ -56,10 +59,12 @@ static void cancel(const Mosix__Request *request)
 	if (r == 0)
 		r = client_ask(chan, &q, NULL, NULL, &m, &e);
 	if (r < 0)
-		fprintf(stderr, "\nmosixctl: %s (^C once more ends the waiting alone)\n", e.text);
+		fprintf(stderr,
+			"\nmosixctl: %s (press ^C again to stop waiting without cancelling)\n",
+			e.text);
 }
 
-/* The next ^C ends this program, also while it waits for the answer to cancel(). */
+/* Handles the first ^C. A second one kills mosixctl, even while cancel_request() is waiting. */
 static void on_interrupt(struct interrupts *in, const Mosix__Request *request)
 {
 	const sigset_t set = only_sigint();
@@ -69,7 +74,7 @@ static void on_interrupt(struct interrupts *in, const Mosix__Request *request)
 		return;
 	in->seen = true;
 	sigprocmask(SIG_UNBLOCK, &set, NULL);
-	cancel(request);
+	cancel_request(request);
 }
 
 static void show_progress(const Mosix__Reply *m, struct progress *progress)
@@ -84,14 +89,15 @@ static void show_progress(const Mosix__Reply *m, struct progress *progress)
 	}
 }
 
-/* Waits for the last answer. 0 or negative. */
-static int wait_answer(struct asker *a, struct interrupts *in, const Mosix__Request *request,
-		       struct progress *progress, Mosix__Reply **ret, struct err *e)
+/* Waits for the final reply. Returns 0 or a negative errno. */
+static int wait_for_reply(struct async_client *a, struct interrupts *in,
+			  const Mosix__Request *request, struct progress *progress,
+			  Mosix__Reply **ret, struct err *e)
 {
 	for (;;) {
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-		struct pollfd p[] = {asker_poll(a), {in->fd, POLLIN, 0}};
-		int r = asker_step(a, &m, e);
+		struct pollfd p[] = {async_client_pollfd(a), {in->fd, POLLIN, 0}};
+		int r = async_client_receive(a, &m, e);
 
 		if (r < 0)
 			return r;
@@ -109,7 +115,7 @@ static int wait_answer(struct asker *a, struct interrupts *in, const Mosix__Requ
 
 int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
 {
-	struct asker a = {0};
+	struct async_client a = {0};
 	struct interrupts in;
 	struct progress progress;
 	struct err e;
@@ -120,15 +126,15 @@ int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply *
 	a.chan = ctl->chan;
 	progress_init(&progress, ctl, NULL);
 	progress.warns = !ctl->quiet && !ctl->json;
-	take_interrupts(&in);
-	r = asker_ask(&a, q, &e);
+	catch_interrupts(&in);
+	r = async_client_send(&a, q, &e);
 	if (r == 0)
-		r = wait_answer(&a, &in, q, &progress, ret, &e);
+		r = wait_for_reply(&a, &in, q, &progress, ret, &e);
 	ctl->chan = a.chan;
 	progress_wipe(&progress);
 	if (r < 0)
 		r = ctl_fail(CTL_FAILED, &e);
-	/* The shell learns that ^C ended this. */
+	/* Die by SIGINT, so that the shell sees the interruption. */
 	if (r && in.seen)
 		raise(SIGINT);
 	fd_close(in.fd);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl: asking the daemon, naming jobs and nodes, JSON. */
+/*
+ * Helpers for mosixctl's subcommands: sending requests to mosixd, parsing job numbers and seconds,
+ * and printing progress, tables and JSON. ctl.h declares them.
+ */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -54,20 +57,21 @@ int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret)
 
 	q.has_op = true;
 	q.op = op;
-	/* Root may name anybody's job. */
+	/* Root may name any user's job. */
 	q.has_all = true;
 	q.all = geteuid() == 0;
 	return ctl_ask(ctl, &q, NULL, NULL, ret);
 }
 
-int ctl_target(const char *text, Mosix__Request *q)
+int ctl_parse_job(const char *text, Mosix__Request *q)
 {
 	char *end;
 	long pid;
 
 	if (strchr(text, '.')) {
 		if (jobid_parse(text, &q->job) < 0)
-			return ctl_usage("'%s' is no job; write HOME.NUMBER, like 1.17", text);
+			return ctl_usage("'%s' is not a job number; write HOME.NUMBER, like 1.17",
+					 text);
 		q->has_job = true;
 		return 0;
 	}
@@ -100,7 +104,7 @@ size_t ctl_width(void)
 	return w.ws_col;
 }
 
-int ctl_seconds(const char *text, int *ret_ms)
+int ctl_parse_seconds(const char *text, int *ret_ms)
 {
 	double v;
 	char *end;
@@ -109,7 +113,7 @@ int ctl_seconds(const char *text, int *ret_ms)
 		return 0;
 	v = strtod(text, &end);
 	if (*end || end == text || !(v >= 0.1 && v <= 86400))
-		return ctl_usage("'%s' is no number of seconds from 0.1 to 86400", text);
+		return ctl_usage("'%s' is not a number of seconds from 0.1 to 86400", text);
 	*ret_ms = (int)(v * 1000);
 	return 0;
 }
@@ -123,7 +127,7 @@ void progress_init(struct progress *p, const struct ctl *ctl, const char *name)
 	};
 }
 
-/* ", round 2, 1.2 GiB sent, 300 MiB to go, 250 MiB/s" */
+/* Prints the transfer's progress, like ", round 2, 1.2 GiB sent, 300 MiB to go, 250 MiB/s". */
 static void show_bytes(const Mosix__Reply *m, struct progress *p)
 {
 	const int64_t now = clock_ms();
@@ -199,7 +203,7 @@ int ctl_json_print(json_t *o)
 	int r = o ? json_dumpf(o, stdout, JSON_INDENT(2)) : -1;
 
 	json_decref(o);
-	/* main() says why. */
+	/* main() reports errors on standard output. */
 	if (r < 0 && ferror(stdout))
 		return CTL_FAILED;
 	if (r < 0) {

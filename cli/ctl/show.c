@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl status, nodes, ps: what there is. */
+/*
+ * mosixctl status, nodes, metrics and ps: fetch the state of nodes and jobs from mosixd, and print
+ * it as text or JSON.
+ */
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
@@ -16,7 +19,7 @@ static const char *text_of(const char *text)
 	return text ? text : "";
 }
 
-/* 40201 -> "4.2.1" */
+/* Formats a criu version: 40201 becomes "4.2.1". */
 static const char *criu_text(uint32_t version, char *buf, size_t size)
 {
 	if (!version)
@@ -84,7 +87,10 @@ static json_t *nodes_json(const Mosix__Reply *m)
 	return o;
 }
 
-/* @spare, @room: as table_fit() takes them; NULL: nothing is left out. */
+/*
+ * Prints @t, after dropping columns as table_fit() does with @spare and @room. If @spare is NULL,
+ * all columns stay.
+ */
 static int print_table(struct table *t, const char *const spare[], size_t room)
 {
 	if (t && spare)
@@ -104,7 +110,7 @@ static int print_nodes(struct ctl *ctl)
 	if (ctl->json)
 		return ctl_json_print(nodes_json(m));
 	t = node_table(m);
-	return print_table(t, node_spare, NODE_NOTES_ROOM);
+	return print_table(t, node_spare_columns, NODE_NOTES_ROOM);
 }
 
 int ctl_nodes(struct ctl *ctl)
@@ -246,7 +252,7 @@ static json_t *job_json(const Mosix__JobRow *row)
 	return o;
 }
 
-/* @missing: nodes that did not answer, or NULL if no other node was asked. */
+/* @missing lists the nodes that did not answer; it is NULL without --cluster. */
 static json_t *jobs_json(const Mosix__Reply *m, json_t *missing)
 {
 	json_t *o = json_object(), *rows = json_array();
@@ -274,11 +280,11 @@ static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__
 	if (r)
 		return r;
 	t = job_table(f, m, nodes);
-	job_spare(ctl->sort, spare);
+	job_spare_columns(ctl->sort, spare);
 	return print_table(t, ctl->fields || ctl->wide ? NULL : spare, JOB_COMMAND_ROOM);
 }
 
-/* @missing: NULL if this node alone is asked. */
+/* Lists the jobs of the whole cluster, or only those of this node if @missing is NULL. */
 static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missing)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;

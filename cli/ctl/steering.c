@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl drain, block, lock and the like: what is done to nodes, and to many jobs. */
+/*
+ * The subcommands of mosixctl that control a node (drain, block, expel, bring, stay, speed,
+ * balance) or several jobs (lock, freeze), and their opposites.
+ */
 #include "cli/ctl/steering.h"
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
@@ -12,33 +15,34 @@
 #include <string.h>
 #include <unistd.h>
 
-/* ------------------------------------------------------------------ what stays when we go */
+/* ------------------------------------------------------------------ interruption */
 
-static char goodbye[256];
-static size_t goodbye_len;
-/* With --json: how far it is, ready to be printed. */
-static char *volatile how_far;
+static char interrupt_text[256];
+static size_t interrupt_text_len;
+/* With --json: the latest progress as text, ready for the signal handler to print. */
+static char *volatile progress_json;
 
 static void on_interrupt(int sig)
 {
-	const char *json = how_far;
+	const char *json = progress_json;
 
 	if (json && write(STDOUT_FILENO, json, strlen(json)) < 0)
 		_exit(128 + sig);
-	/* Nothing can be done if that cannot be said. */
-	if (write(STDERR_FILENO, goodbye, goodbye_len) < 0)
+	/* If the message cannot be written, just exit. */
+	if (write(STDERR_FILENO, interrupt_text, interrupt_text_len) < 0)
 		_exit(128 + sig);
 	signal(sig, SIG_DFL);
 	raise(sig);
 }
 
-void ctl_say_goodbye(const char *what, const char *undo)
+void ctl_set_interrupt_message(const char *what, const char *undo)
 {
-	int n = snprintf(goodbye, sizeof(goodbye), "%smosixctl: waiting is over, %s%s%s%s\n",
+	int n = snprintf(interrupt_text, sizeof(interrupt_text),
+			 "%smosixctl: stopped waiting; %s%s%s%s\n",
 			 isatty(STDERR_FILENO) ? "\n" : "", what, undo ? " ('mosixctl " : "",
 			 undo ? undo : "", undo ? "' ends it)" : "");
 
-	goodbye_len = n > 0 && (size_t)n < sizeof(goodbye) ? (size_t)n : 0;
+	interrupt_text_len = n > 0 && (size_t)n < sizeof(interrupt_text) ? (size_t)n : 0;
 	signal(SIGINT, on_interrupt);
 	signal(SIGTERM, on_interrupt);
 }
@@ -88,7 +92,7 @@ static void print_stays(FILE *f, const Mosix__Reply *m)
 	}
 }
 
-/* What becomes of the node's own jobs if it is switched off now. */
+/* Prints the node's own jobs that would end if it were switched off now. */
 static void print_ending(const Mosix__Reply *m)
 {
 	for (size_t i = 0; i < m->n_ending; i++) {
@@ -119,7 +123,7 @@ static void control_print(const struct ctl *ctl, const Mosix__Reply *m, const ch
 		printf("%s: done, %u jobs moved\n", name, m->done);
 	print_stays(failed ? stderr : stdout, m);
 	if (m->waiting_count)
-		printf("%u detached jobs of the node stand still while it is away, and go on when "
+		printf("%u detached jobs of the node will pause while it is down and continue when "
 		       "it is back\n",
 		       m->waiting_count);
 }
@@ -127,11 +131,11 @@ static void control_print(const struct ctl *ctl, const Mosix__Reply *m, const ch
 struct waiting {
 	struct ctl *ctl;
 	struct progress progress;
-	char *said; /* of what stays, as last printed */
+	char *said; /* the list of staying jobs, as last printed */
 };
 
-/* Of what stays, lines that remain, whenever they change. */
-static void say_stays(struct waiting *w, const Mosix__Reply *m)
+/* Prints the jobs that cannot leave, above the progress line, whenever that list changes. */
+static void print_changed_stays(struct waiting *w, const Mosix__Reply *m)
 {
 	_cleanup_free_ char *text = NULL;
 	size_t len;
@@ -145,25 +149,24 @@ static void say_stays(struct waiting *w, const Mosix__Reply *m)
 	progress_wipe(&w->progress);
 	fputs(text, stderr);
 	if (m->n_stays && (!w->said || !w->said[0]))
-		fputs("It leaves as soon as it can. To interrupt this command ends only the "
-		      "waiting.\n",
+		fputs("Jobs leave as soon as they can, even if you interrupt this command.\n",
 		      stderr);
 	free(w->said);
 	w->said = steal_ptr(text);
 }
 
-static void keep_json(const struct waiting *w, const Mosix__Reply *m)
+static void update_progress_json(const struct waiting *w, const Mosix__Reply *m)
 {
 	json_t *o = control_json(w->ctl, m);
-	char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL, *before = how_far;
+	char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL, *before = progress_json;
 	char *line = text ? malloc(strlen(text) + 2) : NULL;
 
 	json_decref(o);
 	if (line)
 		strcat(strcpy(line, text), "\n");
 	free(text);
-	/* A signal finds the one or the other. */
-	how_far = line;
+	/* Swap before freeing, so that the signal handler always sees a valid string. */
+	progress_json = line;
 	free(before);
 }
 
@@ -174,18 +177,18 @@ static bool show_waiting(const Mosix__Reply *m, void *data)
 	if (w->ctl->no_wait)
 		return false;
 	if (!w->ctl->quiet && m->has_left)
-		say_stays(w, m);
+		print_changed_stays(w, m);
 	if (w->ctl->json)
-		keep_json(w, m);
+		update_progress_json(w, m);
 	return progress_show(m, &w->progress);
 }
 
-/* Asks, waits if there is something to wait for, and prints what became of it. */
-static int control(struct ctl *ctl, Mosix__Request *q, const char *name)
+/* Sends a request about a node, waits until it has been carried out, and prints the result. */
+static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	struct waiting w = {.ctl = ctl};
-	char *kept;
+	char *old_json;
 	int r;
 
 	progress_init(&w.progress, ctl, name);
@@ -193,17 +196,17 @@ static int control(struct ctl *ctl, Mosix__Request *q, const char *name)
 	r = ctl_ask(ctl, q, show_waiting, &w, &m);
 	progress_wipe(&w.progress);
 	free(w.said);
-	/* From here on all is said below. */
-	kept = how_far;
-	how_far = NULL;
-	free(kept);
+	/* The final result is printed below, so the signal handler must not print the progress. */
+	old_json = progress_json;
+	progress_json = NULL;
+	free(old_json);
 	if (r)
 		return r;
 	if (ctl->json)
 		r = ctl_json_print(control_json(ctl, m));
 	else
 		control_print(ctl, m, name);
-	/* Some could not leave, or would not outlive what the drain is for. */
+	/* Fail if jobs could not leave, or would end when the node is switched off. */
 	return r ? r : !m->more && (m->left || m->ending_count) ? CTL_FAILED : CTL_OK;
 }
 
@@ -212,11 +215,11 @@ static int control_node(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 
 	if (ctl->argc > 1)
-		return ctl_usage("%s takes one node at most", name);
+		return ctl_usage("%s takes at most one node", name);
 	q.op = op;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	q.has_all = q.all = ctl->all;
-	return control(ctl, &q, name);
+	return send_control(ctl, &q, name);
 }
 
 int ctl_drain(struct ctl *ctl)
@@ -225,7 +228,7 @@ int ctl_drain(struct ctl *ctl)
 
 	snprintf(undo, sizeof(undo), "undrain%s%.64s", ctl->argc ? " " : "",
 		 ctl->argc ? ctl->argv[0] : "");
-	ctl_say_goodbye("the drain goes on", undo);
+	ctl_set_interrupt_message("the drain goes on", undo);
 	return control_node(ctl, MOSIX__REQUEST_OP__OP_DRAIN, "drain");
 }
 
@@ -246,13 +249,13 @@ int ctl_unblock(struct ctl *ctl)
 
 int ctl_expel(struct ctl *ctl)
 {
-	ctl_say_goodbye("the guests go on leaving", NULL);
+	ctl_set_interrupt_message("the guests keep leaving", NULL);
 	return control_node(ctl, MOSIX__REQUEST_OP__OP_EXPEL, "expel");
 }
 
 int ctl_bring(struct ctl *ctl)
 {
-	ctl_say_goodbye("the jobs go on coming home", NULL);
+	ctl_set_interrupt_message("the jobs keep coming home", NULL);
 	return control_node(ctl, MOSIX__REQUEST_OP__OP_BRING, "bring");
 }
 
@@ -274,19 +277,19 @@ int ctl_speed(struct ctl *ctl)
 	char *end;
 
 	if (ctl->argc < 1 || ctl->argc > 2)
-		return ctl_usage("speed needs a value, and may have a node before it");
+		return ctl_usage("speed needs a value, optionally preceded by a node");
 	value = ctl->argv[--ctl->argc];
 	errno = 0;
 	v = strtoul(value, &end, 10);
 	if (*value < '0' || *value > '9' || *end || errno || v > 10000000)
-		return ctl_usage("'%s' is no speed: it is a number up to 10000000, 10000 is the "
-				 "standard CPU",
+		return ctl_usage("'%s' is not a valid speed: use a number up to 10000000, where "
+				 "10000 is the standard CPU",
 				 value);
 	q.op = MOSIX__REQUEST_OP__OP_SPEED;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	q.has_value = true;
 	q.value = (uint32_t)v;
-	return control(ctl, &q, "speed");
+	return send_control(ctl, &q, "speed");
 }
 
 int ctl_balance(struct ctl *ctl)
@@ -294,16 +297,16 @@ int ctl_balance(struct ctl *ctl)
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 
 	if (ctl->argc < 1 || ctl->argc > 2)
-		return ctl_usage("balance needs 'on' or 'off', and may have a node behind it");
+		return ctl_usage("balance needs 'on' or 'off', optionally followed by a node");
 	q.has_on = true;
 	q.on = !strcmp(ctl->argv[0], "on");
 	if (!q.on && strcmp(ctl->argv[0], "off") != 0)
-		return ctl_usage("balance is 'on' or 'off', not '%s'", ctl->argv[0]);
+		return ctl_usage("balance must be 'on' or 'off', not '%s'", ctl->argv[0]);
 	ctl->argv++;
 	ctl->argc--;
 	q.op = MOSIX__REQUEST_OP__OP_BALANCE;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
-	return control(ctl, &q, "balance");
+	return send_control(ctl, &q, "balance");
 }
 
 /* ------------------------------------------------------------------ jobs */
@@ -322,7 +325,7 @@ static void control_job(struct ctl *ctl, Mosix__RequestOp op, const char *text,
 	json_t *row;
 	int r;
 
-	(void)ctl_target(text, &q);
+	(void)ctl_parse_job(text, &q);
 	q.has_op = true;
 	q.op = op;
 	r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
@@ -337,7 +340,7 @@ static void control_job(struct ctl *ctl, Mosix__RequestOp op, const char *text,
 	json_array_append_new(res->rows, row);
 }
 
-/* One after the other; what fails for one is no reason to leave out the rest. */
+/* Applies @op to each job in turn. A failure for one job does not stop the others. */
 static int control_jobs(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
@@ -348,7 +351,7 @@ static int control_jobs(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 	if (!ctl->argc)
 		return ctl_usage("%s needs a job or process number", name);
 	for (int i = 0; i < ctl->argc; i++) {
-		r = ctl_target(ctl->argv[i], &q);
+		r = ctl_parse_job(ctl->argv[i], &q);
 		if (r)
 			return r;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl wait: waits until jobs have ended, and ends as they did. */
+/* mosixctl wait: waits until jobs have ended, and exits with the status of the last one. */
 #include "cli/ctl/ended_jobs.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define EXIT_NO_JOB 127  /* as the shell's wait */
-#define EXIT_UNKNOWN 125 /* 1 would mean that the job has failed */
-#define RETRY_SECONDS 1u /* while mosixd, or the job's home node, is away */
+#define EXIT_NO_JOB 127  /* like the shell's wait */
+#define EXIT_UNKNOWN 125 /* not 1, which would look like the job's own failure */
+#define RETRY_SECONDS 1u /* while mosixd or the job's home is unreachable */
 
-/* True: the daemon has accepted the question. */
+/* Sets the bool at @data: a progress reply shows that the daemon has accepted the request. */
 static bool note_accepted(const Mosix__Reply *m, void *data)
 {
 	(void)m;
@@ -21,25 +21,28 @@ static bool note_accepted(const Mosix__Reply *m, void *data)
 	return true;
 }
 
-static bool may_come_back(int r)
+static bool is_temporary_error(int r)
 {
 	return r == -ECONNRESET || r == -EHOSTUNREACH || r == -ENOENT || r == -ECONNREFUSED;
 }
 
-/* Asks again when a daemon was restarted, or the link to the job's home broke. */
-static int ask(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret, struct err *e)
+/*
+ * Sends @q, and repeats it after a daemon has restarted or the link to the job's home has broken.
+ */
+static int ask_with_retries(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret,
+			    struct err *e)
 {
 	bool accepted = false, told = false;
 
 	for (;;) {
 		int r = ctl->chan ? 0 : client_connect(&ctl->chan, e);
-		/* There was a daemon when this command began. */
+		/* A failed connect is temporary: mosixd was running when this command began. */
 		bool gone = r < 0;
 
 		if (r == 0)
 			r = client_ask(ctl->chan, q, note_accepted, &accepted, ret, e);
 		gone = gone || r == -ECONNRESET;
-		if (r == 0 || !(gone || accepted) || !may_come_back(r))
+		if (r == 0 || !(gone || accepted) || !is_temporary_error(r))
 			return r;
 		if (!told && !ctl->quiet)
 			fprintf(stderr, "mosixctl: %s; still waiting\n", e->text);
@@ -49,14 +52,14 @@ static int ask(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret, str
 	}
 }
 
-static void say_lost(const Mosix__JobRow *row)
+static void print_lost(const Mosix__JobRow *row)
 {
 	_cleanup_free_ char *text = human_safe(row->problem);
 
 	fprintf(stderr, "mosixctl: job %s is lost: %s\n", jobid_str(row->job).s, text ? text : "");
 }
 
-/* Adds a row for the job: how it has ended, or why nobody can say that. */
+/* Appends a job's row. @problem says why its exit status is unknown, or is NULL. */
 static void add_row(json_t *rows, json_t *row, const char *problem)
 {
 	json_object_set_new(row, "ok", json_boolean(!problem));
@@ -75,24 +78,24 @@ static int wait_failed(const struct ctl *ctl, const char *target, json_t *rows, 
 	return ctl->json ? status : ctl_fail(status, e);
 }
 
-static int wait_for(struct ctl *ctl, const char *target, json_t *rows)
+static int wait_for_job(struct ctl *ctl, const char *target, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct err e = {0};
 	int r;
 
-	(void)ctl_target(target, &q);
+	(void)ctl_parse_job(target, &q);
 	q.has_op = true;
 	q.op = MOSIX__REQUEST_OP__OP_WAIT;
-	r = ask(ctl, &q, &m, &e);
+	r = ask_with_retries(ctl, &q, &m, &e);
 	if (r == 0 && !m->n_jobs)
-		r = err_set(&e, -EPROTO, "mosixd does not say how job %s has ended", target);
+		r = err_set(&e, -EPROTO, "mosixd did not report how job %s ended", target);
 	if (r < 0)
 		return wait_failed(ctl, target, rows, r == -ESRCH ? EXIT_NO_JOB : EXIT_UNKNOWN, &e);
 	add_row(rows, ended_json(m->jobs[0]), NULL);
 	if (m->jobs[0]->lost && !ctl->quiet)
-		say_lost(m->jobs[0]);
+		print_lost(m->jobs[0]);
 	return ended_exit_status(m->jobs[0]);
 }
 
@@ -115,7 +118,7 @@ int ctl_wait(struct ctl *ctl)
 	if (!ctl->argc)
 		return ctl_usage("wait needs a job (or process number)");
 	for (int i = 0; i < ctl->argc && !status; i++)
-		status = ctl_target(ctl->argv[i], &q);
+		status = ctl_parse_job(ctl->argv[i], &q);
 	if (!status)
 		status = connect_first(ctl);
 	if (status)
@@ -123,7 +126,7 @@ int ctl_wait(struct ctl *ctl)
 	o = json_object();
 	rows = json_array();
 	for (int i = 0; i < ctl->argc; i++)
-		status = wait_for(ctl, ctl->argv[i], rows);
+		status = wait_for_job(ctl, ctl->argv[i], rows);
 	json_object_set_new(o, "jobs", rows);
 	if (ctl->json)
 		(void)ctl_json_print(o);

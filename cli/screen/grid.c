@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pictures made of characters. */
+/* Draws text, paragraphs and scrolling tables into a grid of characters; see grid.h. */
 #include "cli/screen/grid.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -46,7 +46,7 @@ void grid_put(struct grid *g, unsigned int row, unsigned int col, uint32_t ch,
 	c->style = (uint8_t)style;
 }
 
-/* The character at *text of a string that human_safe() made. */
+/* Decodes the character at *text and advances past it. The string must come from human_safe(). */
 static uint32_t next_char(const char **text)
 {
 	const unsigned char *p = (const unsigned char *)*text;
@@ -121,7 +121,7 @@ void grid_fit(const struct grid *g, struct table *t, const char *const spare[], 
 	s->spared = table_fit(t, spare, s->spared, g->cols, room);
 }
 
-/* What is seen of a table: its lines behind the header, of which some are selected. */
+/* The extent of a table in lines, without the header, and the range of the selected row's lines. */
 struct view {
 	size_t lines, width, room;
 	size_t selected, selected_end;
@@ -138,7 +138,10 @@ static size_t text_width(const char *text)
 	return most;
 }
 
-/* @heights: of the rows, behind the header. */
+/*
+ * Counts the lines and finds those of the selected row. @heights has the lines of each row after
+ * the header.
+ */
 static void select_lines(struct view *v, const size_t *heights, size_t rows, int selected)
 {
 	for (size_t i = 0; i < rows; i++) {
@@ -150,7 +153,7 @@ static void select_lines(struct view *v, const size_t *heights, size_t rows, int
 	}
 }
 
-static void fit(struct grid_scroll *s, const struct view *v, size_t cols)
+static void adjust_scroll(struct grid_scroll *s, const struct view *v, size_t cols)
 {
 	size_t most = v->lines > v->room ? v->lines - v->room : 0;
 
@@ -209,7 +212,7 @@ int grid_table(struct grid *g, unsigned int row, unsigned int end, const struct 
 	v.width = text_width(text);
 	v.room = end > row + 1 ? end - row - 1 : 0;
 	select_lines(&v, heights + 1, rows - 1, s->selected);
-	fit(s, &v, g->cols);
+	adjust_scroll(s, &v, g->cols);
 	if (row < end)
 		draw_lines(g, row, end, text, &v, s);
 	return 0;

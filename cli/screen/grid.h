@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A picture made of characters: what is drawn here is shown by cli/screen/screen.h, or looked at by
- * a test.
+ * A grid of characters into which mosixctl's full-screen commands draw. screen.h shows a grid on
+ * the terminal; tests inspect it directly.
  */
 #ifndef MOSIX_CLI_SCREEN_GRID_H
 #define MOSIX_CLI_SCREEN_GRID_H
@@ -20,7 +20,7 @@ enum grid_style {
 	GRID_GOOD,
 	GRID_WARN,
 	GRID_BAD,
-	GRID_SECOND, /* the other part of a bar */
+	GRID_SECOND, /* the upper part of a stacked bar */
 	GRID_SELECTED,
 	GRID_STYLES,
 };
@@ -32,11 +32,11 @@ struct grid_cell {
 
 struct grid {
 	unsigned int rows, cols;
-	bool utf8; /* else nothing but ASCII comes out */
+	bool utf8; /* false: only ASCII is drawn */
 	struct grid_cell *cells;
 };
 
-/* Makes it empty, of that size as far as it may be. 0 or -ENOMEM. */
+/* Clears the grid and resizes it, up to the maximum size. Returns 0 or -ENOMEM. */
 int grid_reset(struct grid *g, unsigned int rows, unsigned int cols);
 void grid_done(struct grid *g);
 
@@ -45,39 +45,46 @@ static inline struct grid_cell *grid_at(struct grid *g, unsigned int row, unsign
 	return row < g->rows && col < g->cols ? &g->cells[row * g->cols + col] : NULL;
 }
 
-/* What is outside of the grid is not drawn. */
+/* Draws one character. Positions outside the grid are ignored. */
 void grid_put(struct grid *g, unsigned int row, unsigned int col, uint32_t ch,
 	      enum grid_style style);
-/* Any bytes; what cannot be shown in one column becomes '?'. Returns the column behind it. */
+/*
+ * Draws @text, which may contain any bytes; characters that are not one column wide become '?'.
+ * Returns the next column.
+ */
 unsigned int grid_text(struct grid *g, unsigned int row, unsigned int col, enum grid_style style,
 		       const char *text);
 unsigned int grid_print(struct grid *g, unsigned int row, unsigned int col, enum grid_style style,
 			const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/* A text that may be long, in rows from @row to before @end; nothing else remains in them. Returns
- * the row behind it. */
+/*
+ * Draws @text word-wrapped from @row up to, but excluding, @end, and clears the rest of the rows
+ * that it uses. Returns the next row.
+ */
 unsigned int grid_paragraph(struct grid *g, unsigned int row, unsigned int end,
 			    enum grid_style style, const char *text);
-/* Gives the whole row that style, from @col on. */
+/* Applies @style to @row, from @col to its end. */
 void grid_style_row(struct grid *g, unsigned int row, unsigned int col, enum grid_style style);
 
 struct table;
-/* Which part of a table is seen. */
+/* The visible part of a table. */
 struct grid_scroll {
-	size_t first; /* line behind the header */
-	size_t left;  /* character of each line */
-	int selected; /* row of the table that is marked, -1 = none */
+	size_t first; /* first visible line, not counting the header */
+	size_t left;  /* first visible character of each line */
+	int selected; /* highlighted row; -1 = none */
 
-	/* Of grid_fit(). */
+	/* State of grid_fit(): the number of dropped columns, and the grid's width at that time. */
 	size_t spared;
 	unsigned int cols;
 };
 
-/* table_fit() for this screen: what was left out stays out until the screen changes. */
+/* Calls table_fit() with the grid's width. Dropped columns stay dropped until the width changes. */
 void grid_fit(const struct grid *g, struct table *t, const char *const spare[], size_t room,
 	      struct grid_scroll *s);
 
-/* A table from @row to before @end: its header, then its lines. The scroll is changed so that the
- * selected row is in sight and no room is wasted. 0 or -ENOMEM. */
+/*
+ * Draws a table with its header from @row up to, but excluding, @end. Adjusts @s so that the
+ * selected row is visible and no space is wasted. Returns 0 or -ENOMEM.
+ */
 int grid_table(struct grid *g, unsigned int row, unsigned int end, const struct table *t,
 	       struct grid_scroll *s);
 

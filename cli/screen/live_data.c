@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Asking again and again. */
+/* Polls mosixd for nodes and jobs; see live_data.h. */
 #include "cli/screen/live_data.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -15,33 +15,31 @@ void live_init(struct live *l, int interval_ms)
 
 void live_done(struct live *l)
 {
-	asker_done(&l->nodes_asker);
-	asker_done(&l->jobs_asker);
-	asker_done(&l->action);
+	async_client_done(&l->nodes_client);
+	async_client_done(&l->jobs_client);
+	async_client_done(&l->action);
 	msg_free(steal_ptr(l->nodes));
 	msg_free(steal_ptr(l->jobs));
 }
 
-void live_hurry(struct live *l)
+void live_refresh_now(struct live *l)
 {
 	l->next_ms = 0;
 }
 
-bool live_ready(const struct live *l)
-{
-	return l->problem.text[0] || (l->nodes && (l->jobs || !l->wants_jobs));
-}
-
-/* The daemon closes connections that are idle, perhaps in this very moment: once is no news. */
-static void failed(struct live *l, const struct err *e)
+/*
+ * Retries at once after the first failure, and reports only a repeated one: the daemon may just
+ * have closed an idle connection.
+ */
+static void note_failure(struct live *l, const struct err *e)
 {
 	if (l->failures++)
 		l->problem = *e;
 	else
-		live_hurry(l);
+		live_refresh_now(l);
 }
 
-static void ask(struct live *l, struct asker *a, Mosix__RequestOp op)
+static void request_list(struct live *l, struct async_client *a, Mosix__RequestOp op)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct err e = {0};
@@ -49,34 +47,34 @@ static void ask(struct live *l, struct asker *a, Mosix__RequestOp op)
 	q.has_op = q.has_all = true;
 	q.op = op;
 	q.all = l->all;
-	if (!a->busy && asker_ask(a, &q, &e) < 0)
-		failed(l, &e);
+	if (!a->busy && async_client_send(a, &q, &e) < 0)
+		note_failure(l, &e);
 }
 
-static void ask_all(struct live *l)
+static void refresh_if_due(struct live *l)
 {
 	int64_t now = clock_ms();
 
 	if (now < l->next_ms)
 		return;
 	l->next_ms = now + l->interval_ms;
-	ask(l, &l->nodes_asker, MOSIX__REQUEST_OP__OP_NODES);
+	request_list(l, &l->nodes_client, MOSIX__REQUEST_OP__OP_NODES);
 	if (l->wants_jobs)
-		ask(l, &l->jobs_asker, MOSIX__REQUEST_OP__OP_PS);
+		request_list(l, &l->jobs_client, MOSIX__REQUEST_OP__OP_PS);
 }
 
-static void take(struct live *l, struct asker *a, Mosix__Reply **keep)
+static void take_reply(struct live *l, struct async_client *a, Mosix__Reply **keep)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	struct err e = {0};
-	int r = asker_step(a, &m, &e);
+	int r = async_client_receive(a, &m, &e);
 
 	if (r == 0)
 		return;
 	if (r > 0)
 		r = client_error(m, &e);
 	if (r < 0) {
-		failed(l, &e);
+		note_failure(l, &e);
 		return;
 	}
 	l->failures = 0;
@@ -85,7 +83,8 @@ static void take(struct live *l, struct asker *a, Mosix__Reply **keep)
 	*keep = steal_ptr(m);
 }
 
-Mosix__Reply *live_failure(int r, const char *text)
+/* Returns a new reply with the error @r and @text (msg_free()), or NULL when out of memory. */
+static Mosix__Reply *make_error_reply(int r, const char *text)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	uint8_t packed[ERR_MAX + 64];
@@ -109,17 +108,17 @@ void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer)
 	int r;
 
 	*ret_answer = NULL;
-	ask_all(l);
-	p[0] = asker_poll(&l->nodes_asker);
-	p[1] = asker_poll(&l->jobs_asker);
-	p[2] = asker_poll(&l->action);
+	refresh_if_due(l);
+	p[0] = async_client_pollfd(&l->nodes_client);
+	p[1] = async_client_pollfd(&l->jobs_client);
+	p[2] = async_client_pollfd(&l->action);
 	p[3] = (struct pollfd){.fd = fd, .events = POLLIN};
 	left = l->next_ms - clock_ms();
-	/* A signal ends it, too: of a new size of the terminal, or to end. */
+	/* A signal also ends the wait: the terminal was resized, or the program must stop. */
 	poll(p, 4, left > 0 ? (int)left : 0);
-	take(l, &l->nodes_asker, &l->nodes);
-	take(l, &l->jobs_asker, &l->jobs);
-	r = asker_step(&l->action, ret_answer, &e);
+	take_reply(l, &l->nodes_client, &l->nodes);
+	take_reply(l, &l->jobs_client, &l->jobs);
+	r = async_client_receive(&l->action, ret_answer, &e);
 	if (r < 0)
-		*ret_answer = live_failure(r, e.text);
+		*ret_answer = make_error_reply(r, e.text);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nodes and jobs as they are now, for what is shown again and again: asked for once in an interval,
- * without ever keeping the keys waiting.
+ * The current nodes and jobs for mosixctl top, mon and nodes --watch. They are fetched from mosixd
+ * once per interval, without ever blocking keyboard input.
  */
 #ifndef MOSIX_CLI_SCREEN_LIVE_DATA_H
 #define MOSIX_CLI_SCREEN_LIVE_DATA_H
@@ -12,27 +12,25 @@
 
 struct live {
 	int interval_ms;
-	bool wants_jobs; /* else the nodes alone */
+	bool wants_jobs; /* false: fetch only the nodes */
 	bool all;        /* every user's jobs */
-	struct asker nodes_asker, jobs_asker, action;
-	Mosix__Reply *nodes, *jobs; /* the last that came; NULL: none yet */
-	struct err problem;         /* why nothing newer comes; "" = it does */
+	struct async_client nodes_client, jobs_client, action;
+	Mosix__Reply *nodes, *jobs; /* the latest replies; NULL: none yet */
+	struct err problem;         /* why updates fail; "" if they work */
 	int64_t next_ms;            /* when to ask again */
 	uint32_t failures;
 };
 
 void live_init(struct live *l, int interval_ms);
 void live_done(struct live *l);
-/* Ask as soon as possible. */
-void live_hurry(struct live *l);
-/* All that is shown has come at least once, or cannot be had. */
-bool live_ready(const struct live *l);
+/* Makes the next live_wait() refresh the data at once. */
+void live_refresh_now(struct live *l);
 
-/* Waits for keys on @fd (-1: for none), news or the time to ask. *ret_answer: an answer to what
- * l->action was asked, or NULL; if there will be none, it is an error made here. */
-void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer);
-/* An answer that was never given: of error @r with that text, msg_free(). NULL when out of memory.
+/*
+ * Waits for input on @fd (-1: none), a reply, or the next refresh. *ret_answer receives a reply to
+ * the request on l->action, or NULL. If that request's connection fails, *ret_answer is an error
+ * reply made here.
  */
-Mosix__Reply *live_failure(int r, const char *text);
+void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl mon without terminal and daemon: what is known and selected becomes a picture, keys
- * become selections and actions. Nothing here waits, asks or looks at a clock.
+ * The model of mosixctl mon: draws the known state into a grid, and turns keys into selections and
+ * actions. This code does no I/O and reads no clock; mon_command.c connects it to the terminal and
+ * the daemon.
  */
 #ifndef MOSIX_CLI_SCREEN_MON_H
 #define MOSIX_CLI_SCREEN_MON_H
@@ -12,7 +13,7 @@
 #include <stdint.h>
 
 enum mon_view {
-	/* bars of every node */
+	/* bar charts of the nodes */
 	MON_LOAD,
 	MON_MEMORY,
 	MON_SPEED,
@@ -24,20 +25,20 @@ enum mon_view {
 	MON_HELP,
 };
 
-#define MON_BARS MON_STATUS /* views below it are bars */
+#define MON_BARS MON_STATUS /* lower views are bar charts */
 
 enum mon_width {
 	MON_AUTO,
-	MON_WIDE,   /* number below each bar */
-	MON_NARROW, /* digits of the number below each other */
-	MON_DENSE,  /* and no space between bars */
+	MON_WIDE,   /* a horizontal label below each bar */
+	MON_NARROW, /* node numbers are written vertically */
+	MON_DENSE,  /* as MON_NARROW, without gaps between bars */
 	MON_WIDTHS,
 };
 
 enum mon_prompt {
 	MON_NO_PROMPT,
-	MON_ASK_NODE, /* to which node? */
-	MON_CONFIRM,  /* really? */
+	MON_ASK_NODE, /* asks for the destination of a move */
+	MON_CONFIRM,  /* asks for y or n */
 };
 
 struct mon_action {
@@ -48,23 +49,23 @@ struct mon_action {
 };
 
 struct mon {
-	/* What is known; NULL: nothing yet. Borrowed. */
+	/* The latest replies, borrowed; NULL if none has arrived yet. */
 	const Mosix__Reply *nodes, *jobs;
-	const char *problem; /* why nothing newer comes; "" or NULL: it does */
+	const char *problem; /* why updates fail; "" or NULL if they work */
 
 	enum mon_view view, bars, before_help;
 	enum mon_width width;
 	bool hide_dead;
-	uint32_t node; /* selected; 0: none */
-	uint64_t job;  /* the same */
+	uint32_t node; /* selected node; 0: none */
+	uint64_t job;  /* selected job; 0: none */
 	unsigned int sort;
 
-	/* where the picture was last: kept from one to the next */
-	size_t first, page; /* node of the first bar, how many there are */
+	/* The scroll position, kept from one update to the next. */
+	size_t first, page; /* index of the first visible bar; entries per page */
 	struct grid_scroll table;
 
 	enum mon_prompt prompt;
-	struct mon_action pending; /* what the prompt is about */
+	struct mon_action pending; /* the action that the prompt asks about */
 	char input[64];
 	char message[256];
 	bool message_bad;
@@ -73,29 +74,34 @@ struct mon {
 
 void mon_init(struct mon *m);
 
-/* Draws into @g, which was reset. 0 or -ENOMEM. */
+/* Draws the screen into @g, which must have been reset. Returns 0 or -ENOMEM. */
 int mon_draw(struct mon *m, struct grid *g);
-/* True if *ret is to be done. */
+/* Handles a key. Returns true if the caller must carry out the action in *ret. */
 bool mon_key(struct mon *m, int key, struct mon_action *ret);
-/* What will be said while @a is under way: "Moving 1.17 to n3". */
+/* Describes an action in progress, like "Moving 1.17 to n3". */
 void mon_action_text(const struct mon_action *a, char *buf, size_t size);
 void mon_say(struct mon *m, bool bad, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* Within mon_*.c: the nodes that are shown, in order; free() it. NULL when out of memory. */
+/*
+ * Returns the nodes to show, in order, or NULL when out of memory. The caller frees the array. This
+ * and the following functions are internal to mon_*.c.
+ */
 const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count);
-/* Place of the selected one in it; the first if there is none. */
+/* Returns the index of the selected node in @rows, or 0 if it is not there. */
 size_t mon_selected(const struct mon *m, const Mosix__NodeRow *const *rows, size_t count);
 const Mosix__JobRow *mon_selected_job(const struct mon *m);
 const char *mon_sort_field(const struct mon *m);
-/* What nodes are called where there is no room for more than @width characters: their names,
- * without what all of them begin or end with if they are too long. free() it; NULL: by their
- * numbers. */
+/*
+ * mon_labels() returns a label of at most @width characters for each node: its name, without the
+ * common prefix and domain if the names are too long. The caller frees the array. NULL means that
+ * the nodes must be labelled by number.
+ */
 struct mon_label {
 	const char *text;
 	size_t len;
 };
 struct mon_label *mon_labels(const Mosix__NodeRow *const *rows, size_t count, size_t width);
-/* Bars from @top to before @end, with axis and numbers. */
+/* Draws the bars with their axis and labels from row @top up to, but excluding, @end. */
 void mon_draw_bars(struct mon *m, struct grid *g, unsigned int top, unsigned int end,
 		   const Mosix__NodeRow *const *rows, size_t count);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The classic display: a bar for each node. */
+/* Draws the bar charts of mosixctl mon: one bar per node, with a scale and labels. */
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/screen/mon.h"
@@ -9,10 +9,10 @@
 #include <string.h>
 
 #define AXIS 8u      /* columns for the scale and its line */
-#define CELL_MAX 24u /* a wider bar says no more */
+#define CELL_MAX 24u /* most columns per node, unless a label needs more */
 #define GIB (1024.0 * 1024 * 1024)
 
-/* Second stands on top of main. */
+/* The values of a bar; `second` is stacked on top of `main`. */
 struct bar {
 	double main, second;
 };
@@ -21,9 +21,9 @@ struct chart {
 	const struct mon *m;
 	struct grid *g;
 	unsigned int top, height;  /* of the bars */
-	unsigned int cell, digits; /* columns for a node; of the largest number */
-	bool upright;              /* numbers are written downwards */
-	struct mon_label *labels;  /* names instead; NULL: there is no room for them */
+	unsigned int cell, digits; /* columns per node; digits of the largest number */
+	bool upright;              /* node numbers are written vertically */
+	struct mon_label *labels;  /* node names; NULL if they do not fit */
 	double scale;
 };
 
@@ -52,7 +52,7 @@ static struct bar bar_of(enum mon_view view, const Mosix__NodeRow *row)
 
 /* ------------------------------------------------------------------ the scale */
 
-/* 1, 2 or 5 with zeros behind or before it, at least @v. */
+/* Rounds @v up to 1, 2 or 5 times a power of ten. */
 static double round_up(double v)
 {
 	double power = pow(10, floor(log10(v)));
@@ -78,7 +78,7 @@ static double choose_scale(enum mon_view view, double most)
 
 static void scale_text(enum mon_view view, double v, char *buf, size_t size)
 {
-	/* Powers of two, and halves of them. */
+	/* Memory scales are powers of two or half of one, so %g prints them exactly. */
 	if (view == MON_MEMORY && v > 0)
 		snprintf(buf, size, v < 1024 * GIB ? "%g GiB" : "%g TiB",
 			 v < 1024 * GIB ? v / GIB : v / GIB / 1024);
@@ -114,8 +114,8 @@ static void draw_axis(const struct chart *c)
 
 /* ------------------------------------------------------------------ bars */
 
-/* @eighths of a character, from below. */
-static uint32_t block(bool utf8, bool second, unsigned int eighths)
+/* Returns the character for a cell that is filled @eighths high. */
+static uint32_t block_char(bool utf8, bool second, unsigned int eighths)
 {
 	if (!utf8)
 		return second         ? (eighths >= 4 ? '.' : ' ')
@@ -131,7 +131,7 @@ static enum grid_style style_of(const Mosix__NodeRow *row)
 {
 	const char *state = node_short_state(row);
 
-	if (!node_is_there(row))
+	if (!node_is_present(row))
 		return GRID_BAD;
 	return strcmp(state, "alive") != 0 ? GRID_WARN : GRID_GOOD;
 }
@@ -140,7 +140,7 @@ static unsigned int eighths_of(const struct chart *c, double v)
 {
 	double n = v / c->scale * c->height * 8;
 
-	/* What is there at all is seen. */
+	/* Any value above zero gets at least one eighth, so that it is visible. */
 	return n <= 0                ? 0
 	       : n < 1               ? 1
 	       : n < c->height * 8.0 ? (unsigned int)lround(n)
@@ -161,13 +161,16 @@ static void draw_bar(const struct chart *c, unsigned int col, unsigned int width
 
 		if (upto <= from)
 			break;
-		ch = block(c->g->utf8, second, upto - from < 8 ? upto - from : 8);
+		ch = block_char(c->g->utf8, second, upto - from < 8 ? upto - from : 8);
 		for (unsigned int k = 0; k < width; k++)
 			grid_put(c->g, y, col + k, ch, second ? GRID_SECOND : style_of(row));
 	}
 }
 
-/* Downwards, above @below rows if there is room, as far as there is room. */
+/*
+ * Writes @text vertically, just above the lowest @below rows if it fits there. Cuts it at the
+ * chart's height.
+ */
 static void draw_word(const struct chart *c, unsigned int col, unsigned int below, const char *text,
 		      enum grid_style style)
 {
@@ -183,12 +186,12 @@ static void draw_node(const struct chart *c, unsigned int col, const Mosix__Node
 	unsigned int middle = col + (c->upright ? 0 : (c->cell - 1) / 2);
 	struct bar b = bar_of(c->m->view, row);
 
-	if (!node_is_there(row)) {
+	if (!node_is_present(row)) {
 		draw_word(c, middle, 0, node_state_text(row), GRID_BAD);
 		return;
 	}
 	draw_bar(c, col, c->cell > 1 ? c->cell - 1 : 1, row);
-	/* A node that is being emptied looks like one with nothing to do. */
+	/* Label a draining node, which would otherwise look like an idle one. */
 	if (node_load_of(row)->flags & NODE_DRAINING)
 		draw_word(c, middle, (eighths_of(c, b.main + b.second) + 7) / 8, "draining",
 			  GRID_WARN);
@@ -196,7 +199,7 @@ static void draw_node(const struct chart *c, unsigned int col, const Mosix__Node
 
 /* ------------------------------------------------------------------ names and numbers */
 
-/* @label: its name; NULL: its number. */
+/* Draws @label below a bar, or the node's number if @label is NULL. */
 static void draw_label(const struct chart *c, unsigned int col, const Mosix__NodeRow *row,
 		       const struct mon_label *label)
 {
@@ -227,9 +230,9 @@ static unsigned int digits_of(uint32_t n)
 	return digits;
 }
 
-/* Each node gets as much of the width as there is, and its name if there is room for all names. */
-static void widen(struct chart *c, const Mosix__NodeRow *const *rows, size_t count,
-		  unsigned int spread)
+/* Widens the cells to @spread columns, and labels nodes by name if all names fit. */
+static void widen_cells(struct chart *c, const Mosix__NodeRow *const *rows, size_t count,
+			unsigned int spread)
 {
 	unsigned int longest = 0;
 
@@ -242,7 +245,10 @@ static void widen(struct chart *c, const Mosix__NodeRow *const *rows, size_t cou
 	c->cell = spread > longest + 1 ? spread : longest + 1;
 }
 
-/* How much room a node gets: as much as there is if all fit, else as little as can be read. */
+/*
+ * Chooses the columns per node: as many as are available if all nodes fit, else the fewest that are
+ * readable.
+ */
 static void choose_cell(struct chart *c, const Mosix__NodeRow *const *rows, size_t count)
 {
 	unsigned int room = c->g->cols > AXIS ? c->g->cols - AXIS : 1;
@@ -261,10 +267,10 @@ static void choose_cell(struct chart *c, const Mosix__NodeRow *const *rows, size
 	c->upright = width != MON_WIDE;
 	c->cell = width == MON_WIDE ? wide : width == MON_NARROW ? 2 : 1;
 	if (width == MON_WIDE && count)
-		widen(c, rows, count, (unsigned int)(room / count));
+		widen_cells(c, rows, count, (unsigned int)(room / count));
 }
 
-/* ------------------------------------------------------------------ all of it */
+/* ------------------------------------------------------------------ the whole chart */
 
 static void choose_page(struct mon *m, const struct chart *c, size_t selected, size_t count)
 {
@@ -294,7 +300,7 @@ void mon_draw_bars(struct mon *m, struct grid *g, unsigned int top, unsigned int
 	}
 	c.height = end - top - labels;
 	for (size_t i = 0; i < count; i++)
-		if (node_is_there(rows[i]))
+		if (node_is_present(rows[i]))
 			most = fmax(most, bar_of(m->view, rows[i]).main +
 						  bar_of(m->view, rows[i]).second);
 	c.scale = choose_scale(m->view, most);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl mon: joins picture and keys (cli/screen/mon.h) to terminal and daemon. */
+/* mosixctl mon: the main loop, which connects the model (mon.h) to the terminal and to mosixd. */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "cli/screen/live_data.h"
@@ -13,7 +13,7 @@ struct monitor {
 	struct live live;
 	struct mon mon;
 	struct grid grid;
-	struct mon_action doing; /* while live.action is busy */
+	struct mon_action doing; /* the action in flight while live.action is busy */
 };
 
 static void start_action(struct monitor *x, const struct mon_action *a)
@@ -31,12 +31,12 @@ static void start_action(struct monitor *x, const struct mon_action *a)
 	q.node = a->node[0] ? (char *)a->node : NULL;
 	mon_action_text(&x->doing, text, sizeof(text));
 	if (x->live.action.busy) {
-		mon_say(&x->mon, true, "%s is still going on: wait for it", text);
+		mon_say(&x->mon, true, "%s is still in progress: wait until it has finished", text);
 		return;
 	}
 	x->doing = *a;
 	mon_action_text(a, text, sizeof(text));
-	if (asker_ask(&x->live.action, &q, &e) < 0)
+	if (async_client_send(&x->live.action, &q, &e) < 0)
 		mon_say(&x->mon, true, "%s", e.text);
 	else
 		mon_say(&x->mon, false, "%s ...", text);
@@ -48,14 +48,14 @@ static void take_answer(struct monitor *x, const Mosix__Reply *m)
 	char text[128];
 
 	mon_action_text(&x->doing, text, sizeof(text));
-	live_hurry(&x->live);
+	live_refresh_now(&x->live);
 	if (client_error(m, &e) < 0) {
 		mon_say(&x->mon, true, "%s: %s", text, e.text);
 	} else if (m->has_left) {
 		mon_say(&x->mon, false, "%s: %u %s to leave", text, m->left,
 			m->left == 1 ? "job has" : "jobs have");
-		/* The display shows how it goes on. */
-		asker_forget(&x->live.action);
+		/* Do not wait for the drain: the display shows its progress. */
+		async_client_abandon(&x->live.action);
 	} else if (m->more) {
 		mon_say(&x->mon, false, "%s: %s", text, m->text ? m->text : "...");
 	} else if (m->text && *m->text) {
@@ -77,14 +77,14 @@ static void take_keys(struct monitor *x)
 
 		if (mon_key(&x->mon, key, &a))
 			start_action(x, &a);
-		/* The jobs are asked for only while they are seen. */
+		/* Fetch the jobs only while they are visible. */
 		x->live.wants_jobs = x->mon.view == MON_JOBS;
 		if (x->live.wants_jobs && !jobs)
-			live_hurry(&x->live);
+			live_refresh_now(&x->live);
 	}
 }
 
-static int draw(struct monitor *x)
+static int monitor_draw(struct monitor *x)
 {
 	int r = screen_reset(&x->grid);
 
@@ -98,7 +98,7 @@ static int draw(struct monitor *x)
 	return r;
 }
 
-static int loop(struct monitor *x)
+static int monitor_loop(struct monitor *x)
 {
 	int r = 0;
 
@@ -108,11 +108,11 @@ static int loop(struct monitor *x)
 		live_wait(&x->live, STDIN_FILENO, &answer);
 		if (answer)
 			take_answer(x, answer);
-		/* What keys select is looked up in what is there now. */
+		/* Keys must act on the current replies; live_wait() may have freed the old ones. */
 		x->mon.nodes = x->live.nodes;
 		x->mon.jobs = x->live.jobs;
 		take_keys(x);
-		r = draw(x);
+		r = monitor_draw(x);
 	}
 	return r;
 }
@@ -125,8 +125,8 @@ int ctl_mon(struct ctl *ctl)
 
 	if (ctl->argc)
 		return ctl_usage("mon takes no argument");
-	r = ctl_seconds(ctl->delay, &ms);
-	/* Says why there is no daemon before there is a screen. */
+	r = ctl_parse_seconds(ctl->delay, &ms);
+	/* Connect first, so that an error is printed before the screen is taken over. */
 	if (!r)
 		r = ctl_connect(ctl);
 	if (r)
@@ -137,7 +137,7 @@ int ctl_mon(struct ctl *ctl)
 	r = screen_start(ctl->ascii, &e);
 	if (r < 0)
 		return ctl_fail(CTL_FAILED, &e);
-	r = loop(&x);
+	r = monitor_loop(&x);
 	screen_stop();
 	live_done(&x.live);
 	grid_done(&x.grid);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The picture as a whole: title, one of the views, a line about what is selected, a line for talk.
+/*
+ * Draws the screen of mosixctl mon: the title, the current view, a line about the selection, and a
+ * footer with the prompt, a message or key hints. mon_bars.c draws the bar charts.
  */
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
@@ -32,7 +34,7 @@ void mon_say(struct mon *m, bool bad, const char *fmt, ...)
 	m->message_bad = bad;
 }
 
-/* ------------------------------------------------------------------ what is selected */
+/* ------------------------------------------------------------------ selection */
 
 const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count)
 {
@@ -41,7 +43,7 @@ const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count)
 
 	*ret_count = 0;
 	for (size_t i = 0; rows && i < all; i++)
-		if (!m->hide_dead || node_is_there(m->nodes->nodes[i]))
+		if (!m->hide_dead || node_is_present(m->nodes->nodes[i]))
 			rows[(*ret_count)++] = m->nodes->nodes[i];
 	return rows;
 }
@@ -69,7 +71,7 @@ const char *mon_sort_field(const struct mon *m)
 	return fields[m->sort % (sizeof(fields) / sizeof(*fields))];
 }
 
-/* ------------------------------------------------------------------ around the views */
+/* ------------------------------------------------------------------ title and footer */
 
 static const char *view_name(enum mon_view view)
 {
@@ -86,7 +88,7 @@ static void draw_title(const struct mon *m, struct grid *g, size_t count)
 	unsigned int col;
 
 	for (size_t i = 0; i < all; i++)
-		there += node_is_there(m->nodes->nodes[i]);
+		there += node_is_present(m->nodes->nodes[i]);
 	col = grid_print(g, 0, 0, GRID_TITLE, "MOSIX %s", view_name(m->view));
 	col = grid_print(g, 0, col, GRID_PLAIN, "  %zu of %zu nodes", there, all);
 	if (m->view == MON_JOBS)
@@ -101,9 +103,9 @@ static void draw_title(const struct mon *m, struct grid *g, size_t count)
 		grid_text(g, 0, g->cols - 14, GRID_DIM, "h help  q quit");
 }
 
-/* ", TEXT" if all of it fits into the row: half a number would be a wrong one. */
+/* Appends ", TEXT" only if all of it fits into the row: a truncated number would mislead. */
 __attribute__((format(printf, 4, 5))) static unsigned int
-add(struct grid *g, unsigned int y, unsigned int col, const char *fmt, ...)
+append_if_fits(struct grid *g, unsigned int y, unsigned int col, const char *fmt, ...)
 {
 	_cleanup_free_ char *text = NULL;
 	va_list ap;
@@ -126,25 +128,25 @@ static void draw_node_line(const Mosix__NodeRow *row, struct grid *g, unsigned i
 	col = grid_print(g, y, col, GRID_PLAIN, ": %s", node_state_text(row));
 	if (*node_notes(row, notes, sizeof(notes)))
 		col = grid_print(g, y, col, GRID_WARN, ", %s", notes);
-	if (!node_is_there(row))
+	if (!node_is_present(row))
 		return;
-	col = add(g, y, col, "load %.2f", l->load / 100.0);
-	col = add(g, y, col, "%s", human_count(l->guests, "guest").s);
-	col = add(g, y, col, "%s", human_count(l->jobs, "own job").s);
-	col = add(g, y, col, "%s of %s free", human_bytes(l->memory_free).s,
-		  human_bytes(node_memory(row)).s);
-	add(g, y, col, "%s CPU%s of speed %.2f", human_thousandths(node_cpus(row)).s,
-	    node_cpus(row) == 1000 ? "" : "s", l->speed / 10000.0);
+	col = append_if_fits(g, y, col, "load %.2f", l->load / 100.0);
+	col = append_if_fits(g, y, col, "%s", human_count(l->guests, "guest").s);
+	col = append_if_fits(g, y, col, "%s", human_count(l->jobs, "own job").s);
+	col = append_if_fits(g, y, col, "%s of %s free", human_bytes(l->memory_free).s,
+			     human_bytes(node_memory(row)).s);
+	append_if_fits(g, y, col, "%s CPU%s of speed %.2f", human_thousandths(node_cpus(row)).s,
+		       node_cpus(row) == 1000 ? "" : "s", l->speed / 10000.0);
 }
 
-/* Why nothing newer comes, else what became of the last action; "" if there is nothing to say. */
+/* Returns why updates fail, else the result of the last action, else "". */
 static const char *message_of(const struct mon *m)
 {
 	return m->problem && *m->problem ? m->problem : m->message;
 }
 
-/* The row where the talk begins: the last one but for long messages. */
-static unsigned int talk_row(const struct mon *m, const struct grid *g)
+/* Returns the first row of the footer: the last row, unless a long message needs more. */
+static unsigned int footer_row(const struct mon *m, const struct grid *g)
 {
 	const char *p = message_of(m);
 	unsigned int rows = 0;
@@ -156,7 +158,7 @@ static unsigned int talk_row(const struct mon *m, const struct grid *g)
 	return g->rows - (rows ? rows : 1);
 }
 
-static void draw_talk(const struct mon *m, struct grid *g, unsigned int y)
+static void draw_footer(const struct mon *m, struct grid *g, unsigned int y)
 {
 	unsigned int col;
 	char text[128];
@@ -219,7 +221,7 @@ static int draw_status(struct mon *m, struct grid *g, unsigned int end,
 	shown.nodes = (Mosix__NodeRow **)rows;
 	t = node_table(&shown);
 	if (t)
-		grid_fit(g, t, node_spare, NODE_NOTES_ROOM, &m->table);
+		grid_fit(g, t, node_spare_columns, NODE_NOTES_ROOM, &m->table);
 	m->table.selected = count ? (int)mon_selected(m, rows, count) : -1;
 	r = grid_table(g, 1, end, t, &m->table);
 	m->page = end > 3 ? end - 2 : 1;
@@ -240,7 +242,7 @@ static int draw_jobs(struct mon *m, struct grid *g, unsigned int end)
 		return r;
 	(void)job_rows_sort(jobs->jobs, jobs->n_jobs, mon_sort_field(m), NULL);
 	t = job_table(&f, jobs, m->nodes);
-	job_spare(mon_sort_field(m), spare);
+	job_spare_columns(mon_sort_field(m), spare);
 	if (t)
 		grid_fit(g, t, spare, JOB_COMMAND_ROOM, &m->table);
 	if (!mon_selected_job(m))
@@ -271,7 +273,7 @@ static void draw_job_line(const struct mon *m, struct grid *g, unsigned int y)
 		   row->has_cwd ? (const char *)row->cwd.data : "");
 }
 
-/* From the second row on; row @end tells of what is selected. */
+/* Draws the current view from the second row on, and describes the selection in row @end. */
 static int draw_view(struct mon *m, struct grid *g, unsigned int end,
 		     const Mosix__NodeRow *const *rows, size_t count)
 {
@@ -313,8 +315,8 @@ int mon_draw(struct mon *m, struct grid *g)
 	rows = mon_shown(m, &count);
 	if (!rows)
 		return -ENOMEM;
-	r = draw_view(m, g, talk_row(m, g) - 1, rows, count);
+	r = draw_view(m, g, footer_row(m, g) - 1, rows, count);
 	draw_title(m, g, count);
-	draw_talk(m, g, talk_row(m, g));
+	draw_footer(m, g, footer_row(m, g));
 	return r;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What keys do. */
+/*
+ * Handles the keys of mosixctl mon: turns them into changes of view and selection, prompts, and
+ * actions for mon_command.c to send.
+ */
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/screen/mon.h"
@@ -82,7 +85,10 @@ static bool key_confirm(struct mon *m, int key, struct mon_action *ret)
 
 /* ------------------------------------------------------------------ moving around */
 
-/* Where a key leads from place @at of @count; @page places are one page. */
+/*
+ * Returns the index that @key selects, starting from @at in a list of @count entries with @page
+ * entries per page.
+ */
 static size_t move_to(int key, size_t at, size_t count, size_t page)
 {
 	switch (key) {
@@ -123,8 +129,10 @@ static void select_job(struct mon *m, int key)
 	for (size_t i = 0; i < count; i++)
 		if (m->jobs->jobs[i]->job == m->job)
 			at = i;
-	/* One that has ended is replaced when it is drawn, so that a key never meets another job
-	 * than the one that was seen. */
+	/*
+	 * If the selected job has ended, only the next drawing selects another one. So a key never
+	 * acts on a job that the user has not seen selected.
+	 */
 	if (at < count)
 		m->job = m->jobs->jobs[move_to(key, at, count, m->page)]->job;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes are called below their bars. */
+/* Shortens node names to labels that fit below the bars of mosixctl mon. */
 #include "cli/human.h"
 #include "cli/screen/mon.h"
 #include <ctype.h>
@@ -11,14 +11,19 @@ static const char *name_of(const Mosix__NodeRow *row)
 	return row->name ? row->name : "";
 }
 
-/* Bytes of a longer character count as letters, too, so that none is cut. */
+/*
+ * True for letters, digits and the bytes of multi-byte characters, so that no character is split.
+ */
 static bool is_letter(char c)
 {
 	return isalnum((unsigned char)c) || (unsigned char)c >= 0x80;
 }
 
-/* "rack1-node-" of rack1-node-07 and rack1-node-12: up to what is no letter and no digit. */
-static size_t common_begin(const Mosix__NodeRow *const *rows, size_t count)
+/*
+ * Returns the length of the names' common prefix, up to its last separator: "rack1-node-" for
+ * rack1-node-07 and rack1-node-12.
+ */
+static size_t common_prefix_len(const Mosix__NodeRow *const *rows, size_t count)
 {
 	const char *first = name_of(rows[0]);
 	size_t n = strlen(first);
@@ -36,8 +41,11 @@ static size_t common_begin(const Mosix__NodeRow *const *rows, size_t count)
 	return n;
 }
 
-/* ".example.org" of n1.example.org and n2.example.org: from a dot on. */
-static size_t common_end(const Mosix__NodeRow *const *rows, size_t count)
+/*
+ * Returns the length of the names' common domain: ".example.org" for n1.example.org and
+ * n2.example.org.
+ */
+static size_t common_domain_len(const Mosix__NodeRow *const *rows, size_t count)
 {
 	const char *domain = strchr(name_of(rows[0]), '.');
 
@@ -50,7 +58,7 @@ static size_t common_end(const Mosix__NodeRow *const *rows, size_t count)
 	return domain ? strlen(domain) : 0;
 }
 
-static struct mon_label cut(const Mosix__NodeRow *row, size_t begin, size_t end)
+static struct mon_label trim_name(const Mosix__NodeRow *row, size_t begin, size_t end)
 {
 	const char *name = name_of(row);
 	size_t len = strlen(name);
@@ -60,7 +68,7 @@ static struct mon_label cut(const Mosix__NodeRow *row, size_t begin, size_t end)
 	return (struct mon_label){name + begin, len - begin - end};
 }
 
-static int compare(const void *a, const void *b)
+static int compare_labels(const void *a, const void *b)
 {
 	const struct mon_label *x = a, *y = b;
 	size_t len = x->len < y->len ? x->len : y->len;
@@ -69,7 +77,7 @@ static int compare(const void *a, const void *b)
 	return r ? r : (x->len > y->len) - (x->len < y->len);
 }
 
-/* Names tell nodes apart only if each has one of its own. */
+/* True if all labels are non-empty and distinct, so that they identify the nodes. */
 static bool are_different(const struct mon_label *labels, size_t count)
 {
 	struct mon_label *sorted = calloc(count, sizeof(*sorted));
@@ -78,21 +86,21 @@ static bool are_different(const struct mon_label *labels, size_t count)
 	if (!sorted)
 		return false;
 	memcpy(sorted, labels, count * sizeof(*sorted));
-	qsort(sorted, count, sizeof(*sorted), compare);
+	qsort(sorted, count, sizeof(*sorted), compare_labels);
 	for (size_t i = 0; i < count; i++)
-		different =
-			different && sorted[i].len && (!i || compare(&sorted[i - 1], &sorted[i]));
+		different = different && sorted[i].len &&
+			    (!i || compare_labels(&sorted[i - 1], &sorted[i]));
 	free(sorted);
 	return different;
 }
 
-static bool try(const Mosix__NodeRow *const *rows, size_t count, size_t width, size_t begin,
-		size_t end, struct mon_label *ret)
+static bool try_labels(const Mosix__NodeRow *const *rows, size_t count, size_t width, size_t begin,
+		       size_t end, struct mon_label *ret)
 {
 	bool fit = true;
 
 	for (size_t i = 0; i < count; i++) {
-		ret[i] = cut(rows[i], begin, end);
+		ret[i] = trim_name(rows[i], begin, end);
 		fit = fit && ret[i].len <= width;
 	}
 	return fit && are_different(ret, count);
@@ -105,9 +113,10 @@ struct mon_label *mon_labels(const Mosix__NodeRow *const *rows, size_t count, si
 
 	if (!labels || !count)
 		return labels;
-	end = common_end(rows, count);
-	if (try(rows, count, width, 0, 0, labels) || try(rows, count, width, 0, end, labels) ||
-	    try(rows, count, width, common_begin(rows, count), end, labels))
+	end = common_domain_len(rows, count);
+	if (try_labels(rows, count, width, 0, 0, labels) ||
+	    try_labels(rows, count, width, 0, end, labels) ||
+	    try_labels(rows, count, width, common_prefix_len(rows, count), end, labels))
 		return labels;
 	free(labels);
 	return NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The terminal, by ncurses. */
+/* Shows grids on the terminal and reads keys, using ncurses; see screen.h. */
 #include "cli/screen/screen.h"
 #include <curses.h>
 #include <errno.h>
@@ -24,7 +24,7 @@ static void on_stop(int sig)
 static void catch_signals(void)
 {
 	static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-	/* No SA_RESTART: the wait for a key is to end. */
+	/* No SA_RESTART: the signal must interrupt the wait for a key. */
 	struct sigaction sa = {.sa_handler = on_stop};
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
@@ -63,14 +63,15 @@ int screen_start(bool ascii, struct err *e)
 
 	if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
 		return err_set(e, -ENOTTY,
-			       "this needs a terminal as standard input and output; for scripts "
-			       "there are 'mosixctl top --batch' and --json of ps and nodes");
+			       "this command needs a terminal as standard input and output; in "
+			       "scripts use 'mosixctl top --batch', 'mosixctl ps --json' or "
+			       "'mosixctl nodes --json'");
 	set_escdelay(25);
 	terminal = newterm(NULL, stdout, stdin);
 	if (!terminal)
 		return err_set(e, -ENOTTY,
-			       "the terminal '%s' is not known on this machine: set TERM to one "
-			       "that is, like xterm",
+			       "the terminal '%s' is not known on this machine: set TERM to a "
+			       "known type, like xterm",
 			       name ? name : "");
 	utf8 = !ascii && !strcmp(nl_langinfo(CODESET), "UTF-8");
 	catch_signals();
@@ -132,8 +133,11 @@ void screen_show(struct grid *g)
 	wrefresh(w);
 }
 
-/* Not whether it can be read: a key may have come since getch() found none. */
-static bool is_gone(void)
+/*
+ * True if the terminal has hung up. Does not test for readability, because a key may have arrived
+ * since getch() found none.
+ */
+static bool has_hung_up(void)
 {
 	struct pollfd p = {.fd = STDIN_FILENO};
 
@@ -156,8 +160,8 @@ int screen_key(void)
 	int key = getch();
 
 	if (key == ERR)
-		return is_gone() ? SCREEN_GONE : SCREEN_NONE;
-	/* ^L paints everything anew; so does a new size, as terminals differ in what they keep. */
+		return has_hung_up() ? SCREEN_GONE : SCREEN_NONE;
+	/* Repaint everything on ^L, and after a resize, as terminals differ in what they keep. */
 	if (key == 'L' - '@' || key == KEY_RESIZE)
 		clearok(curscr, TRUE);
 	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)

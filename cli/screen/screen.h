@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The terminal as a whole: shows grids, gives keys. There is one.
+ * The terminal of mosixctl's full-screen commands: shows grids (grid.h) and reads keys. A process
+ * has only one screen.
  */
 #ifndef MOSIX_CLI_SCREEN_SCREEN_H
 #define MOSIX_CLI_SCREEN_SCREEN_H
@@ -8,7 +9,7 @@
 #include "cli/screen/grid.h"
 #include "common/err.h"
 
-/* Other keys are what they print. */
+/* Special keys. All other keys are represented by their character. */
 enum screen_key {
 	SCREEN_NONE = 0,
 	SCREEN_TAB = '\t',
@@ -24,21 +25,23 @@ enum screen_key {
 	SCREEN_HOME,
 	SCREEN_END,
 	SCREEN_RESIZED,
-	SCREEN_GONE, /* nobody is there any more */
+	SCREEN_GONE, /* the terminal has hung up */
 };
 
-/* Takes the terminal; fails with a sentence if standard input or output is none. @ascii: even if
- * the locale knows more. */
+/*
+ * Takes over the terminal. Fails with a message in @e if standard input or output is not a
+ * terminal. @ascii restricts the output to ASCII even in a UTF-8 locale.
+ */
 int screen_start(bool ascii, struct err *e);
-/* Gives it back as it was. If a signal ended the work, it is raised here. */
+/* Restores the terminal. If a signal asked the program to stop, raises that signal again. */
 void screen_stop(void);
 
-/* A signal wants us to end. */
+/* True if a signal has asked the program to stop. */
 bool screen_stopped(void);
-/* The size that a grid should have, and whether it may have more than ASCII. */
+/* Clears @g and gives it the terminal's size and character set. Returns 0 or -ENOMEM. */
 int screen_reset(struct grid *g);
 void screen_show(struct grid *g);
-/* What was typed, at once: SCREEN_NONE if nothing was. */
+/* Returns the next key without blocking, or SCREEN_NONE. */
 int screen_key(void);
 
 #endif

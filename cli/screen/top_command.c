@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl top and nodes --watch: tables that are shown again and again. */
+/*
+ * mosixctl top and nodes --watch: show a table of jobs or nodes and refresh it periodically, on the
+ * full screen or as plain text.
+ */
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
@@ -18,9 +21,9 @@
 struct top {
 	struct live live;
 	struct grid grid;
-	bool nodes;               /* the table is one of nodes */
-	struct job_fields fields; /* or of jobs, with these columns */
-	bool chosen;              /* by the user: all of them are shown */
+	bool nodes;               /* show nodes instead of jobs */
+	struct job_fields fields; /* the columns of the job table */
+	bool chosen;              /* the user chose the columns: drop none */
 	const char *sort;
 	struct grid_scroll scroll;
 	bool quit;
@@ -41,7 +44,7 @@ static struct sums sum_up(const Mosix__Reply *nodes)
 		const Mosix__NodeRow *row = nodes->nodes[i];
 
 		s.nodes++;
-		if (!node_is_there(row))
+		if (!node_is_present(row))
 			continue;
 		s.there++;
 		s.load += node_load_of(row)->load;
@@ -52,7 +55,7 @@ static struct sums sum_up(const Mosix__Reply *nodes)
 	return s;
 }
 
-static void heading(const struct top *t, char *buf, size_t size)
+static void format_heading(const struct top *t, char *buf, size_t size)
 {
 	struct sums s = sum_up(t->live.nodes);
 	time_t now = time(NULL);
@@ -84,18 +87,18 @@ static struct table *make_table(const struct top *t)
 	return job_table(&t->fields, jobs, t->live.nodes);
 }
 
-static void fit(struct top *t, struct table *table)
+static void fit_columns(struct top *t, struct table *table)
 {
 	const char *spare[JOB_FIELDS_MAX + 1];
 
-	job_spare(t->sort, spare);
+	job_spare_columns(t->sort, spare);
 	if (t->nodes)
-		grid_fit(&t->grid, table, node_spare, NODE_NOTES_ROOM, &t->scroll);
+		grid_fit(&t->grid, table, node_spare_columns, NODE_NOTES_ROOM, &t->scroll);
 	else if (!t->chosen)
 		grid_fit(&t->grid, table, spare, JOB_COMMAND_ROOM, &t->scroll);
 }
 
-/* Keys, or why nothing newer comes; returns the row behind it. */
+/* Draws the key hints, or the reason why updates fail. Returns the next row. */
 static unsigned int draw_help(struct top *t)
 {
 	const char *problem = t->live.problem.text;
@@ -109,7 +112,7 @@ static unsigned int draw_help(struct top *t)
 	return 2;
 }
 
-static int draw(struct top *t)
+static int top_draw(struct top *t)
 {
 	_cleanup_(table_freep) struct table *table = make_table(t);
 	struct grid *g = &t->grid;
@@ -120,11 +123,11 @@ static int draw(struct top *t)
 	r = screen_reset(g);
 	if (r < 0)
 		return r;
-	heading(t, text, sizeof(text));
+	format_heading(t, text, sizeof(text));
 	grid_text(g, 0, 0, GRID_TITLE, text);
 	row = draw_help(t);
 	if (table)
-		fit(t, table);
+		fit_columns(t, table);
 	if (table && grid_table(g, row, g->rows, table, &t->scroll) < 0)
 		return -ENOMEM;
 	screen_show(g);
@@ -188,7 +191,7 @@ static void on_key(struct top *t, int key)
 	}
 }
 
-static int loop(struct top *t)
+static int top_loop(struct top *t)
 {
 	Mosix__Reply *none;
 	int key, r = 0;
@@ -198,13 +201,13 @@ static int loop(struct top *t)
 		msg_free(none);
 		while (!t->quit && (key = screen_key()) != SCREEN_NONE)
 			on_key(t, key);
-		r = draw(t);
+		r = top_draw(t);
 	}
 	return r;
 }
 
-/* On a terminal, until somebody has seen enough. */
-static int show(struct top *t, bool ascii)
+/* Runs the full-screen display until the user quits. */
+static int run_full_screen(struct top *t, bool ascii)
 {
 	struct err e = {0};
 	int r;
@@ -212,7 +215,7 @@ static int show(struct top *t, bool ascii)
 	r = screen_start(ascii, &e);
 	if (r < 0)
 		return ctl_fail(CTL_FAILED, &e);
-	r = loop(t);
+	r = top_loop(t);
 	screen_stop();
 	live_done(&t->live);
 	grid_done(&t->grid);
@@ -237,8 +240,7 @@ static int read_count(const char *text, unsigned long *ret)
 		return 0;
 	*ret = strtoul(text, &end, 10);
 	if (*text < '0' || *text > '9' || *end || !*ret)
-		return ctl_usage("'%s' does not say how often to print: write a number, like 3",
-				 text);
+		return ctl_usage("'%s' is not a valid count: use a positive number, like 3", text);
 	return 0;
 }
 
@@ -261,10 +263,10 @@ static int print_once(struct ctl *ctl, struct top *t)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &t->live.nodes);
 	if (r)
 		return r;
-	heading(t, text, sizeof(text));
+	format_heading(t, text, sizeof(text));
 	printf("%s\n\n", text);
 	table = make_table(t);
-	job_spare(t->sort, spare);
+	job_spare_columns(t->sort, spare);
 	if (table && !t->chosen)
 		table_fit(table, spare, 0, ctl_width(), JOB_COMMAND_ROOM);
 	if (!table || table_print(table, stdout, ctl_width()) < 0)
@@ -272,7 +274,7 @@ static int print_once(struct ctl *ctl, struct top *t)
 	return CTL_OK;
 }
 
-static int batch(struct ctl *ctl, struct top *t, unsigned long count)
+static int run_batch(struct ctl *ctl, struct top *t, unsigned long count)
 {
 	int r = CTL_OK;
 
@@ -282,7 +284,7 @@ static int batch(struct ctl *ctl, struct top *t, unsigned long count)
 			putchar('\n');
 		}
 		r = print_once(ctl, t);
-		/* Whoever reads it has seen enough. */
+		/* Stop if the reader has closed the pipe. */
 		if (fflush(stdout))
 			break;
 	}
@@ -299,7 +301,7 @@ int ctl_top(struct ctl *ctl)
 
 	if (ctl->argc)
 		return ctl_usage("top takes no argument");
-	r = ctl_seconds(ctl->delay, &ms);
+	r = ctl_parse_seconds(ctl->delay, &ms);
 	if (!r)
 		r = read_count(ctl->count, &count);
 	if (r)
@@ -307,7 +309,7 @@ int ctl_top(struct ctl *ctl)
 	if (job_fields_parse(ctl->fields ? ctl->fields : JOB_FIELDS_TOP, &t.fields, &e) < 0 ||
 	    job_rows_sort(NULL, 0, t.sort, &e) < 0)
 		return ctl_usage("%s", e.text);
-	/* Says why there is no daemon before there is a screen. */
+	/* Connect first, so that an error is printed before the screen is taken over. */
 	r = ctl_connect(ctl);
 	if (r)
 		return r;
@@ -316,8 +318,8 @@ int ctl_top(struct ctl *ctl)
 	t.live.wants_jobs = true;
 	t.live.all = ctl->all || geteuid() == 0;
 	if (ctl->batch || count)
-		return batch(ctl, &t, count);
-	return show(&t, ctl->ascii);
+		return run_batch(ctl, &t, count);
+	return run_full_screen(&t, ctl->ascii);
 }
 
 int ctl_watch_nodes(struct ctl *ctl, int (*once)(struct ctl *ctl))
@@ -326,16 +328,16 @@ int ctl_watch_nodes(struct ctl *ctl, int (*once)(struct ctl *ctl))
 	int ms = 1000, r;
 
 	if (ctl->argc > 1)
-		return ctl_usage("nodes --watch takes one argument at most, the seconds between "
-				 "pictures");
-	r = ctl_seconds(ctl->argc ? ctl->argv[0] : NULL, &ms);
+		return ctl_usage(
+			"nodes --watch takes at most one argument, the seconds between updates");
+	r = ctl_parse_seconds(ctl->argc ? ctl->argv[0] : NULL, &ms);
 	if (!r)
 		r = ctl_connect(ctl);
 	if (r)
 		return r;
 	if (!ctl->json && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
 		live_init(&t.live, ms);
-		return show(&t, ctl->ascii);
+		return run_full_screen(&t, ctl->ascii);
 	}
 	ctl->argc = 0;
 	while (!(r = once(ctl)) && !fflush(stdout)) {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl check: asks all nodes at once how they are, and prints what is wrong with the cluster.
+/*
+ * mosixctl check: requests a report from all nodes in parallel, has judge.c evaluate the reports,
+ * and prints the problems and hints that it finds.
  */
 #include "cli/ctl/check/judge.h"
 #include "cli/ctl/ctl.h"
@@ -15,8 +17,8 @@
 
 #define WAIT_MS 40000
 
-/* One node that is asked, over a connection to our own daemon. */
-struct asked {
+/* The request to one node. Each uses its own connection to the local daemon, which forwards it. */
+struct node_request {
 	struct checked_node node;
 	struct chan *chan;
 	struct err e;
@@ -24,7 +26,7 @@ struct asked {
 
 struct round {
 	Mosix__Reply *nodes;
-	struct asked *list;
+	struct node_request *list;
 	struct checked_node *checked;
 	size_t count;
 };
@@ -40,7 +42,7 @@ static void round_done(struct round *r)
 	msg_free(r->nodes);
 }
 
-/* By the clock on the wall, to be compared with those of others. */
+/* Returns the wall-clock time, for comparison with the clocks of other nodes. */
 static int64_t wall_ms(void)
 {
 	struct timeval t;
@@ -51,7 +53,7 @@ static int64_t wall_ms(void)
 
 /* ------------------------------------------------------------------ asking */
 
-static void hang_up(struct asked *a, int r)
+static void hang_up(struct node_request *a, int r)
 {
 	if (r < 0)
 		err_sys(&a->e, r, "it did not answer");
@@ -60,7 +62,7 @@ static void hang_up(struct asked *a, int r)
 	a->chan = chan_free(a->chan);
 }
 
-static void ask(struct asked *a)
+static void request_report(struct node_request *a)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	char number[16];
@@ -78,7 +80,7 @@ static void ask(struct asked *a)
 		hang_up(a, r);
 }
 
-static void take(struct asked *a, const struct chan_frame *f)
+static void take_report(struct node_request *a, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m =
 		msg_unpack(&mosix__reply__descriptor, f->body, f->len);
@@ -87,11 +89,11 @@ static void take(struct asked *a, const struct chan_frame *f)
 	if (m && client_error(m, &a->e) == 0)
 		a->node.report = json_loads(m->text ? m->text : "", 0, NULL);
 	if (!a->node.report && !a->e.text[0])
-		err_set(&a->e, -EPROTO, "its answer makes no sense");
+		err_set(&a->e, -EPROTO, "it sent an invalid report");
 	hang_up(a, 0);
 }
 
-static void listen_to(struct asked *a)
+static void read_reply(struct node_request *a)
 {
 	struct chan_frame f;
 	int r = chan_process(a->chan);
@@ -99,7 +101,7 @@ static void listen_to(struct asked *a)
 	if (r >= 0)
 		r = chan_next(a->chan, &f);
 	if (r > 0)
-		take(a, &f);
+		take_report(a, &f);
 	else if (r < 0)
 		hang_up(a, r);
 }
@@ -123,7 +125,7 @@ static void wait_for_all(struct round *r)
 			break;
 		for (size_t i = 0; i < r->count; i++)
 			if (p[i].revents)
-				listen_to(&r->list[i]);
+				read_reply(&r->list[i]);
 	}
 	for (size_t i = 0; i < r->count; i++)
 		if (r->list[i].chan)
@@ -156,7 +158,7 @@ static int ask_all(struct ctl *ctl, struct round *r)
 		n->version = row->info ? row->info->version : NULL;
 		n->criu_problem = row->info ? row->info->criu_problem : NULL;
 		if (row->up)
-			ask(&r->list[i]);
+			request_report(&r->list[i]);
 	}
 	wait_for_all(r);
 	for (size_t i = 0; i < count; i++)
@@ -197,7 +199,7 @@ static void print_findings(const struct findings *f, bool hints)
 	}
 }
 
-static bool is_fine(const struct findings *f, const char *check)
+static bool has_passed(const struct findings *f, const char *check)
 {
 	for (size_t i = 0; i < f->count; i++)
 		if (!strcmp(f->list[i].check, check))
@@ -210,7 +212,7 @@ static void print_all(const struct findings *f, size_t nodes, unsigned int probl
 	const char *before = "ok       ";
 
 	for (const char *const *c = check_names; *c; c++) {
-		if (!is_fine(f, *c))
+		if (!has_passed(f, *c))
 			continue;
 		printf("%s%s", before, *c);
 		before = ", ";
@@ -231,7 +233,7 @@ static unsigned int count_problems(const struct findings *f)
 	return n;
 }
 
-static int report(const struct ctl *ctl, const struct findings *f, size_t nodes)
+static int print_result(const struct ctl *ctl, const struct findings *f, size_t nodes)
 {
 	unsigned int problems = count_problems(f);
 	json_t *o;
@@ -251,8 +253,8 @@ static int report(const struct ctl *ctl, const struct findings *f, size_t nodes)
 	return r ? r : problems ? CTL_FAILED : CTL_OK;
 }
 
-/* 0, or an exit status after having said why. */
-static int find_all(struct ctl *ctl, struct findings *ret, size_t *ret_nodes)
+/* Collects and judges the reports of all nodes. Returns 0, or an exit status after printing why. */
+static int collect_findings(struct ctl *ctl, struct findings *ret, size_t *ret_nodes)
 {
 	_cleanup_(round_done) struct round r = {0};
 	struct err e;
@@ -280,10 +282,10 @@ int ctl_check(struct ctl *ctl)
 	if (geteuid() != 0)
 		return ctl_fail(CTL_FAILED,
 				(err_set(&e, -EPERM, "only root can check the cluster"), &e));
-	status = find_all(ctl, &f, &nodes);
+	status = collect_findings(ctl, &f, &nodes);
 	if (status)
 		return status;
-	status = report(ctl, &f, nodes);
+	status = print_result(ctl, &f, nodes);
 	findings_done(&f);
 	return status;
 }
@@ -294,7 +296,7 @@ json_t *ctl_check_problems(struct ctl *ctl)
 	size_t nodes;
 	json_t *o;
 
-	if (find_all(ctl, &f, &nodes))
+	if (collect_findings(ctl, &f, &nodes))
 		return json_array();
 	if (!ctl->json)
 		print_findings(&f, false);

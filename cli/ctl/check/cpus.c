@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which nodes can exchange jobs: a job moves only to a CPU that has all features of the first. */
+/*
+ * mosixctl check: finds nodes that cannot exchange jobs. A job moves only to a CPU that has all
+ * features of the CPUs on which it has run.
+ */
 #include "ckpt/process/cpu_features.h"
 #include "cli/ctl/check/judge_priv.h"
 #include "common/cleanup.h"
 #include <stdlib.h>
 #include <string.h>
 
-/* Nodes that can exchange jobs in both directions. */
+/* A group of nodes with equal CPU features, which can exchange jobs in both directions. */
 struct kind {
 	struct cpu cpu;
 	struct names nodes;
 };
 
-/* The flags stay in @report. */
+/* Reads the CPU from a report. The caller frees ret->flags; the strings in it belong to @report. */
 static bool read_cpu(const json_t *report, struct cpu *ret)
 {
 	const json_t *flags = json_object_get(report, "cpu_flags");
@@ -34,12 +37,12 @@ static bool read_cpu(const json_t *report, struct cpu *ret)
 	return ret->flags;
 }
 
-static bool same_kind(const struct cpu *a, const struct cpu *b)
+static bool is_same_kind(const struct cpu *a, const struct cpu *b)
 {
 	return cpu_subset(a, b, "", NULL) && cpu_subset(b, a, "", NULL);
 }
 
-static size_t sort_out(const struct checked_node *nodes, size_t count, struct kind *kinds)
+static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struct kind *kinds)
 {
 	size_t n = 0, k;
 	struct cpu cpu;
@@ -47,7 +50,7 @@ static size_t sort_out(const struct checked_node *nodes, size_t count, struct ki
 	for (size_t i = 0; i < count; i++) {
 		if (!read_cpu(nodes[i].report, &cpu))
 			continue;
-		for (k = 0; k < n && !same_kind(&kinds[k].cpu, &cpu); k++)
+		for (k = 0; k < n && !is_same_kind(&kinds[k].cpu, &cpu); k++)
 			;
 		if (k < n)
 			free(cpu.flags);
@@ -64,13 +67,14 @@ static void judge_pair(const struct kind *from, const struct kind *to, struct fi
 
 	if (cpu_subset(&from->cpu, &to->cpu, to->nodes.text, &e))
 		return;
-	/* The rest is advice on one job. */
+	/* Cut off the advice after the colon, which is meant for a single job. */
 	e.text[strcspn(e.text, ":")] = '\0';
-	finding_add(f, "cpus", true,
-		    text_of("jobs that have run on %s cannot move to %s: %s", from->nodes.text,
+	finding_add(
+		f, "cpus", true,
+		format_text("jobs that have run on %s cannot move to %s: %s", from->nodes.text,
 			    to->nodes.text, e.text),
-		    text_of("start jobs that are to go everywhere on %s (mosix-run -n); virtual "
-			    "machines can be given the same CPU model",
+		format_text("start jobs on %s (mosix-run -n) if they must be able to move there; "
+			    "give virtual machines the same CPU model",
 			    to->nodes.text));
 }
 
@@ -83,7 +87,7 @@ void judge_cpus(const struct checked_node *nodes, size_t count, struct findings 
 		f->failed = true;
 		return;
 	}
-	n = sort_out(nodes, count, kinds);
+	n = group_by_cpu(nodes, count, kinds);
 	for (size_t a = 0; a < n; a++)
 		for (size_t b = 0; b < n; b++)
 			if (a != b)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds problems with ports, keys, clocks and settings. users.c and cpus.c find others.
+/*
+ * mosixctl check: finds problems with nodes, ports, keys, clocks and settings; see judge.h. users.c
+ * and cpus.c hold the remaining checks.
  */
 #include "cli/ctl/check/judge.h"
 #include "cli/ctl/check/judge_priv.h"
@@ -10,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLOCK_MS 1000 /* file times are compared between nodes */
+#define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */
 
 const char *const check_names[] = {"nodes", "ports", "keys", "clocks",   "users", "names",
 				   "cpus",  "criu",  "boot", "settings", NULL};
@@ -47,7 +49,7 @@ void finding_add(struct findings *f, const char *check, bool hint, char *text, c
 		(struct finding){.check = check, .hint = hint, .text = text, .remedy = remedy};
 }
 
-char *text_of(const char *fmt, ...)
+char *format_text(const char *fmt, ...)
 {
 	va_list ap;
 	char *s;
@@ -72,13 +74,16 @@ void names_add(struct names *n, const char *name)
 
 /* ------------------------------------------------------------------ ports and keys */
 
-/* The nodes that could not reach one node's port, or an address that no node has. */
+/*
+ * The nodes that failed to reach one node's port, by kind of failure: TCP only, UDP only, a
+ * different key (foreign), or both protocols (silent).
+ */
 struct reach {
 	struct names tcp, udp, foreign, silent;
 	unsigned int tried;
 };
 
-static void add_word(struct reach *r, const char *from, const json_t *row)
+static void add_attempt(struct reach *r, const char *from, const json_t *row)
 {
 	bool tcp = !*json_string_value(json_object_get(row, "tcp"));
 	bool udp = json_is_true(json_object_get(row, "udp"));
@@ -94,16 +99,16 @@ static void add_word(struct reach *r, const char *from, const json_t *row)
 		names_add(&r->udp, from);
 }
 
-static bool is_row(const json_t *row)
+static bool is_valid_row(const json_t *row)
 {
 	return json_is_string(json_object_get(row, "tcp")) &&
 	       json_is_string(json_object_get(row, "address")) &&
 	       json_is_integer(json_object_get(row, "node"));
 }
 
-/* All that the nodes say of the one with that number. */
-static void collect(const struct checked_node *nodes, size_t count, uint32_t number,
-		    struct reach *ret)
+/* Collects the results of all nodes' attempts to reach node @number. */
+static void collect_attempts(const struct checked_node *nodes, size_t count, uint32_t number,
+			     struct reach *ret)
 {
 	*ret = (struct reach){0};
 	for (size_t i = 0; i < count; i++) {
@@ -112,9 +117,9 @@ static void collect(const struct checked_node *nodes, size_t count, uint32_t num
 
 		json_array_foreach(rows, at, row)
 		{
-			if (is_row(row) &&
+			if (is_valid_row(row) &&
 			    json_integer_value(json_object_get(row, "node")) == number)
-				add_word(ret, nodes[i].name, row);
+				add_attempt(ret, nodes[i].name, row);
 		}
 	}
 }
@@ -124,11 +129,12 @@ static void add_blocked(struct findings *f, const struct checked_node *to, const
 {
 	if (!from->count)
 		return;
-	finding_add(f, "ports", false,
-		    text_of("%s cannot reach %s port %lld of %s",
+	finding_add(
+		f, "ports", false,
+		format_text("%s cannot reach %s port %lld of %s",
 			    from->count == tried && tried > 1 ? "the other nodes" : from->text,
 			    what, (long long)port, to->name),
-		    text_of("open it in the firewall of %s, for TCP and UDP: ufw allow %lld, or "
+		format_text("open it in the firewall of %s, for TCP and UDP: ufw allow %lld, or "
 			    "firewall-cmd --permanent --add-port=%lld/tcp --add-port=%lld/udp && "
 			    "firewall-cmd --reload",
 			    to->name, (long long)port, (long long)port, (long long)port));
@@ -136,10 +142,12 @@ static void add_blocked(struct findings *f, const struct checked_node *to, const
 
 static void add_foreign(struct findings *f, const char *name, const struct names *others)
 {
-	finding_add(f, "keys", false, text_of("%s has another key than %s", name, others->text),
-		    text_of("copy " CONF_KEY " from a node that has the right one to %s (scp -p), "
-			    "then on %s: systemctl restart mosixd",
-			    name, name));
+	finding_add(f, "keys", false,
+		    format_text("%s has a different cluster key from %s", name, others->text),
+		    format_text("copy " CONF_KEY
+				" from a node that has the right one to %s (scp -p), "
+				"then on %s: systemctl restart mosixd",
+				name, name));
 }
 
 static void judge_port(const struct checked_node *nodes, size_t count, const struct checked_node *n,
@@ -149,39 +157,45 @@ static void judge_port(const struct checked_node *nodes, size_t count, const str
 	struct reach r;
 
 	port = port ? port : CONF_PORT;
-	collect(nodes, count, n->number, &r);
+	collect_attempts(nodes, count, n->number, &r);
 	if (r.foreign.count)
 		add_foreign(f, n->name, &r.foreign);
 	add_blocked(f, n, "UDP", &r.udp, r.tried, port);
-	/* Of one that does not answer at all judge_nodes() tells. */
+	/* judge_nodes() reports a node that does not answer at all. */
 	if (!n->report)
 		return;
 	add_blocked(f, n, "TCP and UDP", &r.silent, r.tried, port);
 	add_blocked(f, n, "TCP", &r.tcp, r.tried, port);
 }
 
-/* A seed at which there is no node: it may have another key, or be gone. */
+/*
+ * Judges a seed address that belongs to no known node. The machine there may have a different key,
+ * or be gone.
+ */
 static void judge_seed(const struct checked_node *n, const json_t *row, struct findings *f)
 {
 	const char *address = json_string_value(json_object_get(row, "address"));
 	bool reached = !*json_string_value(json_object_get(row, "tcp"));
 
 	if (json_is_true(json_object_get(row, "foreign")))
-		finding_add(f, "keys", false,
-			    text_of("the machine at %s, a seed of %s, has another key", address,
-				    n->name),
-			    text_of("on the one that is in the wrong cluster: mosixctl leave, then "
-				    "mosixctl join HOST"));
-	else if (reached && !json_is_true(json_object_get(row, "udp")))
 		finding_add(
-			f, "ports", false,
-			text_of("%s cannot reach the UDP port of its seed %s", n->name, address),
-			text_of("open it in the firewall of %s", address));
+			f, "keys", false,
+			format_text("the machine at %s, a seed of %s, has a different cluster key",
+				    address, n->name),
+			format_text(
+				"on the machine that is in the wrong cluster: mosixctl leave, then "
+				"mosixctl join HOST"));
+	else if (reached && !json_is_true(json_object_get(row, "udp")))
+		finding_add(f, "ports", false,
+			    format_text("%s cannot reach the UDP port of its seed %s", n->name,
+					address),
+			    format_text("open it in the firewall of %s", address));
 	else if (!reached)
-		finding_add(f, "settings", true,
-			    text_of("%s has the seed %s, where no node answers", n->name, address),
-			    text_of("if it is gone for good, put another node there: seeds "
-				    "in " CONF_FILE " on %s",
+		finding_add(
+			f, "settings", true,
+			format_text("%s has the seed %s, where no node answers", n->name, address),
+			format_text("if that node is gone for good, replace it in the setting "
+				    "'seeds' of " CONF_FILE " on %s",
 				    n->name));
 }
 
@@ -194,15 +208,15 @@ static void judge_ports(const struct checked_node *nodes, size_t count, struct f
 		judge_port(nodes, count, &nodes[i], f);
 		json_array_foreach(rows, at, row)
 		{
-			if (is_row(row) && !json_integer_value(json_object_get(row, "node")))
+			if (is_valid_row(row) && !json_integer_value(json_object_get(row, "node")))
 				judge_seed(&nodes[i], row, f);
 		}
 	}
 }
 
-/* ------------------------------------------------------------------ who answers */
+/* ------------------------------------------------------------------ nodes without a report */
 
-/* Why the others cannot reach it: "" if they can, or nobody has tried. */
+/* Returns why other nodes cannot reach node @number by TCP; "" if they can or none has tried. */
 static const char *why_unreachable(const struct checked_node *nodes, size_t count, uint32_t number)
 {
 	const char *why = "";
@@ -211,7 +225,7 @@ static const char *why_unreachable(const struct checked_node *nodes, size_t coun
 		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
 		size_t at;
 
-		json_array_foreach(rows, at, row) if (is_row(row) && !*why &&
+		json_array_foreach(rows, at, row) if (is_valid_row(row) && !*why &&
 						      json_integer_value(json_object_get(
 							      row, "node")) == number) why =
 			json_string_value(json_object_get(row, "tcp"));
@@ -225,16 +239,17 @@ static void add_absent(const struct checked_node *nodes, size_t count, const str
 	const char *why = why_unreachable(nodes, count, n->number);
 	struct reach r;
 
-	/* Of another key or a closed UDP port judge_port() tells. */
-	collect(nodes, count, n->number, &r);
+	/* judge_port() reports a different key or a closed UDP port. */
+	collect_attempts(nodes, count, n->number, &r);
 	if (r.foreign.count || r.udp.count)
 		return;
 	finding_add(
 		f, "nodes", false,
-		text_of("%s is %s%s%s%s", n->name,
-			strcmp(n->state, "alive") != 0 ? n->state : "alive, but not linked",
-			*why ? " (its port: " : "", why, *why ? ")" : ""),
-		text_of("if it runs: 'systemctl restart mosixd' there, and open the port in its "
+		format_text("%s is %s%s%s%s", n->name,
+			    strcmp(n->state, "alive") != 0 ? n->state : "alive, but not linked",
+			    *why ? " (its port: " : "", why, *why ? ")" : ""),
+		format_text(
+			"if it runs: 'systemctl restart mosixd' there, and open the port in its "
 			"firewall for TCP and UDP; if it is gone for good: mosixctl leave %s",
 			n->name));
 }
@@ -244,12 +259,13 @@ static void judge_nodes(const struct checked_node *nodes, size_t count, struct f
 	for (size_t i = 0; i < count; i++) {
 		const struct checked_node *n = &nodes[i];
 
-		/* One that has left in order was switched off, or is on its way back. */
+		/* A node that left in an orderly way was switched off or is restarting. */
 		if (n->report || !strcmp(n->state, "left"))
 			continue;
 		if (n->error)
-			finding_add(f, "nodes", false, text_of("%s: %s", n->name, n->error),
-				    text_of("on %s: journalctl -u mosixd; if its version is older, "
+			finding_add(
+				f, "nodes", false, format_text("%s: %s", n->name, n->error),
+				format_text("on %s: journalctl -u mosixd; if its version is older, "
 					    "upgrade it",
 					    n->name));
 		else
@@ -259,8 +275,10 @@ static void judge_nodes(const struct checked_node *nodes, size_t count, struct f
 
 /* ------------------------------------------------------------------ clocks */
 
-/* By how many milliseconds the node's clock is ahead of ours (negative: behind), at the least, so
- * that a slow answer is no wrong clock. */
+/*
+ * Returns how many milliseconds the node's clock is ahead of ours (negative: behind). The result is
+ * a lower bound, so that a slow reply is not mistaken for a wrong clock.
+ */
 static int64_t clock_ahead(const struct checked_node *n)
 {
 	int64_t begin = json_integer_value(json_object_get(n->report, "began_ms"));
@@ -276,10 +294,10 @@ static int64_t clock_ahead(const struct checked_node *n)
 static void add_clock(struct findings *f, const char *name, int64_t ahead)
 {
 	finding_add(f, "clocks", false,
-		    text_of("the clock of %s is %.1f s %s the others", name,
-			    (double)(ahead < 0 ? -ahead : ahead) / 1000,
-			    ahead < 0 ? "behind" : "ahead of"),
-		    text_of("on %s: timedatectl set-ntp true", name));
+		    format_text("the clock of %s is %.1f s %s the others", name,
+				(double)(ahead < 0 ? -ahead : ahead) / 1000,
+				ahead < 0 ? "behind" : "ahead of"),
+		    format_text("on %s: timedatectl set-ntp true", name));
 }
 
 static void judge_clocks(const struct checked_node *nodes, size_t count, struct findings *f)
@@ -299,7 +317,7 @@ static void judge_clocks(const struct checked_node *nodes, size_t count, struct 
 		behind += a < -CLOCK_MS;
 		sum += a;
 	}
-	/* If most others agree, and not with us, it is our clock. */
+	/* If most other clocks differ from ours in the same direction, ours is the wrong one. */
 	if (others > 1 && (ahead * 2 > others || behind * 2 > others)) {
 		add_clock(f, self, -sum / (int64_t)others);
 		return;
@@ -309,9 +327,9 @@ static void judge_clocks(const struct checked_node *nodes, size_t count, struct 
 			add_clock(f, nodes[i].name, clock_ahead(&nodes[i]));
 }
 
-/* ------------------------------------------------------------------ the rest */
+/* ------------------------------------------------------------------ names and settings */
 
-static void judge_names(const struct checked_node *n, struct findings *f)
+static void judge_host_name(const struct checked_node *n, struct findings *f)
 {
 	const char *name = json_string_value(json_object_get(n->report, "hostname"));
 	const char *addr = json_string_value(json_object_get(n->report, "hostname_address"));
@@ -320,11 +338,12 @@ static void judge_names(const struct checked_node *n, struct findings *f)
 		return;
 	finding_add(
 		f, "names", true,
-		text_of("on %s its own name, %s, stands for %s: programs that tell others where "
-			"they are (MPI, for example) tell them that",
-			n->name, name, addr),
-		text_of("in /etc/hosts of %s, write its real address in place of %s", n->name,
-			addr));
+		format_text("on %s the host name %s resolves to %s: programs that announce their "
+			    "address (MPI, for example) will announce one that other nodes cannot "
+			    "reach",
+			    n->name, name, addr),
+		format_text("in /etc/hosts of %s, replace %s with the node's real address", n->name,
+			    addr));
 }
 
 static void judge_settings(const struct checked_node *nodes, size_t count, struct findings *f)
@@ -341,16 +360,18 @@ static void judge_settings(const struct checked_node *nodes, size_t count, struc
 			first = n;
 		if (grace != json_integer_value(json_object_get(first->report, "grace")))
 			finding_add(f, "settings", false,
-				    text_of("%s and %s have different values of grace", first->name,
-					    n->name),
-				    text_of("set the same in [cluster] of " CONF_FILE
-					    " on all nodes, then: systemctl reload mosixd"));
+				    format_text("%s and %s have different values of grace",
+						first->name, n->name),
+				    format_text("set the same value in [cluster] of " CONF_FILE
+						" on all nodes, then: systemctl reload mosixd"));
 		if (n->version && first->version && strcmp(n->version, first->version) != 0)
-			finding_add(f, "settings", true,
-				    text_of("%s has MOSIX %s, and %s has %s", first->name,
+			finding_add(
+				f, "settings", true,
+				format_text("%s has MOSIX %s, and %s has %s", first->name,
 					    first->version, n->name, n->version),
-				    text_of("install the newer one on all nodes, then: systemctl "
-					    "restart mosixd (jobs go on)"));
+				format_text(
+					"install the newer version on all nodes, then: systemctl "
+					"restart mosixd (jobs keep running)"));
 	}
 }
 
@@ -366,15 +387,15 @@ void check_judge(const struct checked_node *nodes, size_t count, struct findings
 	for (size_t i = 0; i < count; i++) {
 		const struct checked_node *n = &nodes[i];
 
-		judge_names(n, ret);
+		judge_host_name(n, ret);
 		if (n->criu_problem && *n->criu_problem)
 			finding_add(ret, "criu", false,
-				    text_of("jobs cannot move to or from %s", n->name),
-				    text_of("%s", n->criu_problem));
+				    format_text("jobs cannot move to or from %s", n->name),
+				    format_text("%s", n->criu_problem));
 		if (json_is_false(json_object_get(n->report, "enabled")))
-			finding_add(
-				ret, "boot", true,
-				text_of("mosixd will not start at the next boot of %s", n->name),
-				text_of("on %s: systemctl enable mosixd", n->name));
+			finding_add(ret, "boot", true,
+				    format_text("mosixd will not start at the next boot of %s",
+						n->name),
+				    format_text("on %s: systemctl enable mosixd", n->name));
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl check: compares what the nodes tell of themselves (daemon/check/main.c) and says what is
- * wrong, and what to do about it. No I/O.
+ * The rules of mosixctl check: compares the nodes' reports (from daemon/check/main.c) and lists
+ * each problem with its remedy. Does no I/O; check.c fetches the reports and prints the findings.
  */
 #ifndef MOSIX_CLI_CTL_CHECK_JUDGE_H
 #define MOSIX_CLI_CTL_CHECK_JUDGE_H
@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 struct checked_node {
-	const char *name; /* for people */
+	const char *name; /* for display */
 	const char *state;
 	const char *version; /* of MOSIX; NULL = not known */
 	const char *criu_problem;
@@ -20,13 +20,13 @@ struct checked_node {
 	json_t *report;    /* borrowed; NULL = none */
 	uint32_t number;
 	bool self;
-	/* Local times, in milliseconds: when it was asked, and when it had answered. */
+	/* Local wall-clock times, in milliseconds, of the request and of the reply. */
 	int64_t asked_ms, answered_ms;
 };
 
 struct finding {
 	const char *check; /* "ports", "clocks", … */
-	bool hint;         /* it works, but may surprise */
+	bool hint;         /* not a problem, but may surprise the user */
 	char *text;
 	char *remedy;
 };
@@ -34,10 +34,10 @@ struct finding {
 struct findings {
 	struct finding *list;
 	size_t count, size;
-	bool failed; /* out of memory: something is missing */
+	bool failed; /* out of memory: the list is incomplete */
 };
 
-/* The names of all checks, in order, ended by NULL. */
+/* The names of all checks, in order, terminated by NULL. */
 extern const char *const check_names[];
 
 void check_judge(const struct checked_node *nodes, size_t count, struct findings *ret);

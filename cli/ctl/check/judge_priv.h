@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Functions that the files behind judge.h share. */
+/* Helpers and checks that judge.c, users.c and cpus.c share. Other code uses judge.h. */
 #ifndef MOSIX_CLI_CTL_CHECK_JUDGE_PRIV_H
 #define MOSIX_CLI_CTL_CHECK_JUDGE_PRIV_H
 
 #include "cli/ctl/check/judge.h"
 
-/* "n1, n2, n3", cut with "..." */
+/* A list of node names like "n1, n2, n3". It ends in "..." if it is too long. */
 struct names {
 	char text[120];
 	unsigned int count;
@@ -13,9 +13,9 @@ struct names {
 
 void names_add(struct names *n, const char *name);
 
-/* A new string, or NULL. */
-char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Takes both texts. */
+/* Returns a newly allocated formatted string, or NULL. */
+char *format_text(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Appends a finding and takes ownership of @text and @remedy. Sets f->failed if either is NULL. */
 void finding_add(struct findings *f, const char *check, bool hint, char *text, char *remedy);
 
 /* users.c */

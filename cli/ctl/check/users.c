@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Users who do not have the same number everywhere. Jobs and files carry the number. */
+/*
+ * mosixctl check: finds users whose UID differs between nodes, and UIDs that belong to different
+ * users. Both matter because jobs and files carry the UID, not the name.
+ */
 #include "cli/ctl/check/judge_priv.h"
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +11,7 @@
 #define SHOWN 10
 
 /* Adds @node to the list at table[key][value]. */
-static void note(json_t *table, const char *key, const char *value, const char *node)
+static void note_node(json_t *table, const char *key, const char *value, const char *node)
 {
 	json_t *row = json_object_get(table, key);
 	const char *before;
@@ -23,7 +26,8 @@ static void note(json_t *table, const char *key, const char *value, const char *
 	json_object_set_new(row, value, json_string(text));
 }
 
-static void collect(const struct checked_node *nodes, size_t count, json_t *names, json_t *numbers)
+static void collect_users(const struct checked_node *nodes, size_t count, json_t *names,
+			  json_t *numbers)
 {
 	for (size_t i = 0; i < count; i++) {
 		json_t *users = json_object_get(nodes[i].report, "users"), *v;
@@ -35,14 +39,14 @@ static void collect(const struct checked_node *nodes, size_t count, json_t *name
 
 			snprintf(number, sizeof(number), "%" PRId64,
 				 (int64_t)json_integer_value(v));
-			note(names, name, number, nodes[i].name);
-			note(numbers, number, name, nodes[i].name);
+			note_node(names, name, number, nodes[i].name);
+			note_node(numbers, number, name, nodes[i].name);
 		}
 	}
 }
 
-/* "1000 on n1, n2; 1001 on n3" */
-static void describe(json_t *row, char *buf, size_t size)
+/* Formats a row like "1000 on n1, n2; 1001 on n3". */
+static void format_row(json_t *row, char *buf, size_t size)
 {
 	const char *value;
 	size_t n = 0;
@@ -56,12 +60,13 @@ static void describe(json_t *row, char *buf, size_t size)
 static void add_rest(struct findings *f, unsigned int count, const char *what)
 {
 	if (count > SHOWN)
-		finding_add(f, "users", false, text_of("... and %u more %s", count - SHOWN, what),
-			    text_of("a directory service (LDAP) gives users the same number "
-				    "everywhere"));
+		finding_add(
+			f, "users", false, format_text("... and %u more %s", count - SHOWN, what),
+			format_text("a directory service (LDAP) gives users the same UID on all "
+				    "nodes"));
 }
 
-static void judge_names(json_t *names, struct findings *f)
+static void judge_user_names(json_t *names, struct findings *f)
 {
 	unsigned int count = 0;
 	const char *name;
@@ -72,17 +77,18 @@ static void judge_names(json_t *names, struct findings *f)
 	{
 		if (json_object_size(row) < 2 || ++count > SHOWN)
 			continue;
-		describe(row, text, sizeof(text));
-		finding_add(f, "users", false, text_of("the user %s has the number %s", name, text),
-			    text_of("give %s the same number on all nodes (usermod -u), and chown "
-				    "the files that have the old one",
-				    name));
+		format_row(row, text, sizeof(text));
+		finding_add(f, "users", false,
+			    format_text("the user %s has the UID %s", name, text),
+			    format_text("give %s the same UID on all nodes (usermod -u), and chown "
+					"the files that have the old one",
+					name));
 	}
-	add_rest(f, count, "users with different numbers");
+	add_rest(f, count, "users with different UIDs");
 }
 
-/* True if the name is one of those that judge_names() tells of. */
-static bool is_told(json_t *names, json_t *row)
+/* True if judge_user_names() already reports one of the users in @row. */
+static bool is_reported(json_t *names, json_t *row)
 {
 	const char *name;
 	json_t *v;
@@ -92,7 +98,7 @@ static bool is_told(json_t *names, json_t *row)
 	return false;
 }
 
-static void judge_numbers(json_t *names, json_t *numbers, struct findings *f)
+static void judge_uids(json_t *names, json_t *numbers, struct findings *f)
 {
 	unsigned int count = 0;
 	const char *number;
@@ -101,24 +107,24 @@ static void judge_numbers(json_t *names, json_t *numbers, struct findings *f)
 
 	json_object_foreach(numbers, number, row)
 	{
-		if (json_object_size(row) < 2 || is_told(names, row) || ++count > SHOWN)
+		if (json_object_size(row) < 2 || is_reported(names, row) || ++count > SHOWN)
 			continue;
-		describe(row, text, sizeof(text));
+		format_row(row, text, sizeof(text));
 		finding_add(f, "users", false,
-			    text_of("the number %s is that of %s: each can read the other's files",
-				    number, text),
-			    text_of("give one of them another number (usermod -u)"));
+			    format_text("the UID %s belongs to %s: each can read the other's files",
+					number, text),
+			    format_text("give one of them another UID (usermod -u)"));
 	}
-	add_rest(f, count, "numbers that different users have");
+	add_rest(f, count, "UIDs that different users share");
 }
 
 void judge_users(const struct checked_node *nodes, size_t count, struct findings *f)
 {
 	json_t *names = json_object(), *numbers = json_object();
 
-	collect(nodes, count, names, numbers);
-	judge_names(names, f);
-	judge_numbers(names, numbers, f);
+	collect_users(nodes, count, names, numbers);
+	judge_user_names(names, f);
+	judge_uids(names, numbers, f);
 	json_decref(names);
 	json_decref(numbers);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which of a machine's addresses the other nodes are to use. */
+/*
+ * Examines this machine's IPv4 addresses, so that mosixctl init and join can choose the one that
+ * other nodes use.
+ */
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -9,8 +12,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Takes any address beyond the networks that this machine is in: no packet is sent there. */
-#define ELSEWHERE 0xc0000201 /* 192.0.2.1, which belongs to nobody */
+/*
+ * An address outside all local networks, used to look up the default route. No packet is sent to
+ * it.
+ */
+#define ELSEWHERE 0xc0000201 /* 192.0.2.1, reserved for documentation */
 
 struct in_addr address_towards(struct in_addr to)
 {
@@ -22,7 +28,7 @@ struct in_addr address_towards(struct in_addr to)
 
 	if (!to.s_addr)
 		sin.sin_addr.s_addr = htonl(ELSEWHERE);
-	/* The kernel looks into its routing table and chooses the address. */
+	/* Connecting a UDP socket makes the kernel choose the source address from its routes. */
 	if (fd < 0 || connect(fd, (struct sockaddr *)&sin, sizeof(sin)) < 0 ||
 	    getsockname(fd, (struct sockaddr *)&sin, &len) < 0)
 		return none;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Changes single settings in mosixd.conf. Everything else in it stays, but in UTF-8, with the line
- * ends and blanks of text_read(). Each setting that is written here bears a mark: 'mosixctl leave'
- * tells it by that from the administrator's own.
+ * Changes single settings in mosixd.conf for mosixctl init, join, invite and leave. The rest of the
+ * file is kept, normalised as by text_read() (UTF-8, line ends, blanks). Each written setting gets
+ * a mark, by which 'mosixctl leave' tells it from the administrator's settings.
  */
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
@@ -19,12 +19,12 @@
 #define FILE_MAX (64 << 10)
 #define MARK "# set by mosixctl"
 
-/* Where in the text a setting is or belongs. */
+/* The places in the text where a setting is or could go. Each is NULL if it does not exist. */
 struct place {
-	const char *header;  /* behind the line of its section, or NULL */
-	const char *comment; /* the line that stands for it while it is not set, or NULL */
-	const char *note;    /* behind a comment that holds another value, which stays, or NULL */
-	const char *line;    /* the line that sets it, or NULL */
+	const char *header;  /* just after the header of its section */
+	const char *comment; /* a commented-out line with the default value */
+	const char *note;    /* just after a commented-out other value, which is kept */
+	const char *line;    /* the line that sets it */
 };
 
 static const char *skip_blanks(const char *p)
@@ -40,8 +40,8 @@ static bool is_section(const char *line, const char *name)
 	return len && *skip_blanks(typed + len) == ']';
 }
 
-/* True for "key = …" */
-static bool sets(const char *line, const char *key)
+/* True if @line has the form "key = …". */
+static bool is_assignment(const char *line, const char *key)
 {
 	size_t len = conf_name_at(line, key);
 	char next = *skip_blanks(line + len);
@@ -55,7 +55,7 @@ static const char *next_line(const char *p)
 	return p + (*p == '\n');
 }
 
-/* Length of a line without the blanks at its end. */
+/* Returns the length of a line without trailing blanks. */
 static size_t line_length(const char *line)
 {
 	size_t len = strcspn(line, "\n");
@@ -72,8 +72,8 @@ static bool is_marked(const char *line)
 	return len > mark && !memcmp(line + len - mark, MARK, mark);
 }
 
-/* Returns the usual value of a setting, which its comment in the packaged file shows. */
-static const char *usual_value(const char *key, char buf[16])
+/* Returns the default value of a setting, as its comment in the packaged file shows it. */
+static const char *default_value(const char *key, char buf[16])
 {
 	struct conf c;
 
@@ -87,13 +87,13 @@ static const char *usual_value(const char *key, char buf[16])
 }
 
 /* True if nothing is lost when the comment "#key = …" at @line is replaced. */
-static bool has_usual_value(const char *line, const char *key)
+static bool has_default_value(const char *line, const char *key)
 {
 	const char *value = skip_blanks(line + strcspn(line, "=:") + 1);
 	char usual[16];
 	size_t len = line_length(value);
 
-	return !len || (len == strlen(usual_value(key, usual)) && !memcmp(value, usual, len));
+	return !len || (len == strlen(default_value(key, usual)) && !memcmp(value, usual, len));
 }
 
 static struct place find_place(const char *text, const char *section, const char *key)
@@ -108,11 +108,11 @@ static struct place find_place(const char *text, const char *section, const char
 			inside = is_section(line, section);
 			if (inside && !ret.header)
 				ret.header = next_line(p);
-		} else if (inside && sets(line, key)) {
+		} else if (inside && is_assignment(line, key)) {
 			ret.line = p;
 		} else if (inside && (*line == '#' || *line == ';') &&
-			   sets(skip_blanks(line + 1), key)) {
-			if (has_usual_value(line, key))
+			   is_assignment(skip_blanks(line + 1), key)) {
+			if (has_default_value(line, key))
 				ret.comment = p;
 			else
 				ret.note = next_line(p);
@@ -128,7 +128,7 @@ int setup_replace_file(const char *path, const char *text, struct err *e)
 	int r;
 
 	if (target && stat(target, &st) < 0)
-		return err_sys(e, -errno, "cannot look at %s", path);
+		return err_sys(e, -errno, "cannot access %s", path);
 	r = file_replace_at(AT_FDCWD, target ? target : path, text, strlen(text),
 			    st.st_mode & 07777);
 	if (r == 0 && target && chown(target, st.st_uid, st.st_gid) < 0)
@@ -136,9 +136,9 @@ int setup_replace_file(const char *path, const char *text, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot write %s", path) : 0;
 }
 
-/* Replaces the text from @from to @to. */
-static int rewrite(const char *path, const char *text, const char *from, const char *to,
-		   const char *new, struct err *e)
+/* Writes @text to @path, with the part from @from to @to replaced by @new. */
+static int replace_range(const char *path, const char *text, const char *from, const char *to,
+			 const char *new, struct err *e)
 {
 	_cleanup_free_ char *all = NULL;
 
@@ -178,24 +178,29 @@ int conf_file_set(const char *path, const char *section, const char *key, const 
 	       : p.header  ? p.header
 			   : end;
 	to = p.line || p.comment ? next_line(from) : from;
-	/* Only in front of the first thing in a new line there may be no newline yet. */
+	/*
+	 * Start with a newline if the file's last line lacks one, and add a missing section header.
+	 */
 	if (asprintf(&new, "%s%s%s%s%s = %s  " MARK "\n",
 		     from > text && from[-1] != '\n' ? "\n" : "", p.header ? "" : "[",
 		     p.header ? "" : section, p.header ? "" : "]\n", key, value) < 0) {
 		new = NULL;
 		return err_sys(e, -ENOMEM, "cannot change %s", path);
 	}
-	return rewrite(path, text, from, to, new, e);
+	return replace_range(path, text, from, to, new, e);
 }
 
-/* The line of a setting as a comment: what the administrator has written stays readable. */
-static char *comment_of(const char *line, const char *key)
+/*
+ * Returns the setting's line as a comment; the caller frees it. A marked line reverts to the
+ * default value, and a line that the administrator wrote keeps its text.
+ */
+static char *comment_out(const char *line, const char *key)
 {
 	char usual[16], *ret;
 	int r;
 
 	if (is_marked(line)) {
-		usual_value(key, usual);
+		default_value(key, usual);
 		r = asprintf(&ret, "#%s =%s%s\n", key, *usual ? " " : "", usual);
 	} else {
 		r = asprintf(&ret, "#%.*s\n", (int)line_length(line), line);
@@ -203,8 +208,8 @@ static char *comment_of(const char *line, const char *key)
 	return r < 0 ? NULL : ret;
 }
 
-static int unset(const char *path, const char *section, const char *key, bool only_marked,
-		 struct err *e)
+static int unset_setting(const char *path, const char *section, const char *key, bool only_marked,
+			 struct err *e)
 {
 	_cleanup_free_ char *text = NULL, *new = NULL;
 	struct place p;
@@ -216,18 +221,18 @@ static int unset(const char *path, const char *section, const char *key, bool on
 	p = find_place(text, section, key);
 	if (!p.line || (only_marked && !is_marked(p.line)))
 		return 0;
-	new = comment_of(p.line, key);
+	new = comment_out(p.line, key);
 	if (!new)
 		return err_sys(e, -ENOMEM, "cannot change %s", path);
-	return rewrite(path, text, p.line, next_line(p.line), new, e);
+	return replace_range(path, text, p.line, next_line(p.line), new, e);
 }
 
 int conf_file_unset(const char *path, const char *section, const char *key, struct err *e)
 {
-	return unset(path, section, key, false, e);
+	return unset_setting(path, section, key, false, e);
 }
 
 int conf_file_take_back(const char *path, const char *section, const char *key, struct err *e)
 {
-	return unset(path, section, key, true, e);
+	return unset_setting(path, section, key, true, e);
 }

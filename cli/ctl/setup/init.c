@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl init: makes this machine the first node of a cluster. */
+/*
+ * mosixctl init: makes this machine the first node of a cluster. Also prints the final report,
+ * which mosixctl join shares.
+ */
 #include "cli/ctl/setup/setup.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -10,20 +13,22 @@
 
 /* ------------------------------------------------------------------ the address */
 
-int setup_take_address(const char *text, struct in_addr *ret)
+int setup_parse_address(const char *text, struct in_addr *ret)
 {
 	struct err e;
 
 	if (inet_pton(AF_INET, text, ret) != 1)
-		return ctl_usage("'%s' is no IPv4 address", text);
+		return ctl_usage("'%s' is not an IPv4 address", text);
 	if (address_is_own(*ret))
 		return 0;
 	return ctl_fail(CTL_FAILED,
 			(err_set(&e, -1, "this machine does not have the address %s", text), &e));
 }
 
-/* Without --address the one with which this machine reaches the rest of the world; where there is
- * no such way, its only one. */
+/*
+ * Chooses this node's address: the value of --address, else the source address of the default
+ * route, else the machine's only address.
+ */
 static int choose_address(struct setup *s, struct in_addr *ret)
 {
 	char others[256], text[24];
@@ -31,7 +36,7 @@ static int choose_address(struct setup *s, struct in_addr *ret)
 	struct err e;
 
 	if (s->ctl->address)
-		return setup_take_address(s->ctl->address, ret);
+		return setup_parse_address(s->ctl->address, ret);
 	*ret = address_towards(none);
 	if (!ret->s_addr && address_others(none, others, sizeof(others)) == 1) {
 		others[strcspn(others, " ")] = '\0';
@@ -40,24 +45,24 @@ static int choose_address(struct setup *s, struct in_addr *ret)
 	if (ret->s_addr) {
 		if (address_others(*ret, others, sizeof(others)))
 			setup_note(s, "address", false,
-				   "%s; if the other nodes are on the network of another one, use "
-				   "--address: %s",
+				   "%s; if the other nodes are on another network, use --address "
+				   "with one of: %s",
 				   address_text(*ret, CONF_PORT, text), others);
 		return 0;
 	}
 	return ctl_fail(CTL_FAILED,
 			(err_set(&e, -1,
-				 others[0] ? "say with --address at which address the other nodes "
-					     "reach this machine: %s"
+				 others[0] ? "cannot tell at which address the other nodes reach "
+					     "this machine; use --address with one of: %s"
 					   : "this machine has no IPv4 address%s: connect it to a "
 					     "network first",
 				 others),
 			 &e));
 }
 
-/* ------------------------------------------------------------------ what is configured */
+/* ------------------------------------------------------------------ map and seeds */
 
-/* True if the map has this machine: then there need not be seeds. */
+/* True if the map lists this machine, in which case no seeds are needed. */
 static bool is_in_map(const struct setup *s, struct map *map)
 {
 	if (s->conf.node)
@@ -68,8 +73,8 @@ static bool is_in_map(const struct setup *s, struct map *map)
 	return false;
 }
 
-/* Reads the map, if there is one. */
-static int look_at_map(struct setup *s, bool *ret_member)
+/* Reads the map, if there is one, and sets *ret_member if it lists this machine. */
+static int read_map(struct setup *s, bool *ret_member)
 {
 	struct map map = {0};
 	struct err e;
@@ -89,8 +94,11 @@ bool setup_is_only_seed(const struct conf *c)
 	return c->seed_count == 1 && address_is_own(c->seeds[0].addr);
 }
 
-/* @ret_first: no other node can have given this one a number. */
-static int configure(struct setup *s, bool *ret_first)
+/*
+ * Sets the seeds unless the map lists this machine. Sets *ret_first if no other node can have given
+ * this machine a number.
+ */
+static int configure_seeds(struct setup *s, bool *ret_first)
 {
 	struct in_addr a;
 	bool member;
@@ -98,7 +106,7 @@ static int configure(struct setup *s, bool *ret_first)
 	int r;
 
 	*ret_first = false;
-	r = look_at_map(s, &member);
+	r = read_map(s, &member);
 	if (r || member)
 		return r;
 	if (s->conf.seed_count && !(s->ctl->address && setup_is_only_seed(&s->conf))) {
@@ -150,7 +158,7 @@ int setup_report(struct setup *s, bool first)
 	       count == 1 ? "" : "s");
 	if (first)
 		printf("Now type on each other machine, as root:  mosixctl join %s\n"
-		       "If it cannot use ssh to root here, this gives it a token:  mosixctl "
+		       "If it cannot log in here as root with ssh, create a token:  mosixctl "
 		       "invite\n",
 		       self->address);
 	else
@@ -165,12 +173,12 @@ int ctl_init(struct ctl *ctl)
 	int r;
 
 	if (ctl->argc)
-		return ctl_usage("init takes no argument; 'mosixctl join %s' makes this machine a "
-				 "node of a cluster that is there",
+		return ctl_usage("init takes no argument; 'mosixctl join %s' adds this machine to "
+				 "an existing cluster",
 				 ctl->argv[0]);
 	r = setup_begin(&s, ctl);
 	if (!r)
-		r = configure(&s, &first);
+		r = configure_seeds(&s, &first);
 	if (!r)
 		r = setup_key(&s, NULL);
 	if (!r && first)

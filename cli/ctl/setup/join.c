@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl join: makes this machine a node of a cluster that is there; mosixctl invite: lets one.
+/*
+ * mosixctl join adds this machine to an existing cluster. mosixctl invite is its counterpart on a
+ * node of that cluster, and hands out the letter (letter.h).
  */
 #include "cli/ctl/setup/setup.h"
 #include "cli/human.h"
@@ -18,9 +20,12 @@
 #define JOIN_SECONDS 20
 #define CONNECT_MS 5000
 
-/* ------------------------------------------------------------------ asking for the letter */
+/* ------------------------------------------------------------------ fetching the letter by ssh */
 
-/* What a shell there runs; the login shell may be any. %s: name and address of this machine. */
+/*
+ * The command that ssh runs on the node. It uses sh because the login shell may be any shell. The
+ * two %s are this machine's name and address.
+ */
 #define REMOTE                                                              \
 	"sh -c 'if [ \"$(id -u)\" = 0 ]; then s=; else s=\"sudo -n\"; fi; " \
 	"exec $s mosixctl invite --print-key %s %s'"
@@ -29,20 +34,21 @@ static int explain_ssh(const char *host, int status, struct err *e)
 {
 	if (status == 127)
 		return err_set(e, -ENOENT,
-			       "%s: there is no mosixctl (install MOSIX there) or no sudo", host);
+			       "%s has no mosixctl or no sudo: install MOSIX (and sudo) there",
+			       host);
 	if (status != 255)
 		return err_set(
 			e, -EIO,
-			"%s did not let this machine join (see above). Without root by ssh: type "
-			"'mosixctl invite' there, and here 'mosixctl join %s --token'",
+			"%s did not let this machine join (see above). To join without root access "
+			"over ssh, run 'mosixctl invite' there and 'mosixctl join %s --token' here",
 			host, host);
 	return err_set(e, -EIO,
-		       "ssh to %s failed. Without ssh: type 'mosixctl invite' there, and here "
-		       "'mosixctl join %s --token'",
+		       "ssh to %s failed. To join without ssh, run 'mosixctl invite' there and "
+		       "'mosixctl join %s --token' here",
 		       host, host);
 }
 
-/* The address that this machine will have in the cluster, as far as it is known already. */
+/* Predicts this machine's address in the cluster. Leaves @ret empty if that is not possible yet. */
 static void guess_address(const struct ctl *ctl, char ret[INET_ADDRSTRLEN])
 {
 	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
@@ -80,7 +86,7 @@ static int ask_by_ssh(const struct ctl *ctl, struct letter *ret, struct err *e)
 		return err_sys(e, ret_run, "cannot run ssh");
 	if (!r.output)
 		return err_set(e, -ENOENT,
-			       "there is no ssh here: install it, or type 'mosixctl invite' on %s "
+			       "cannot find ssh: install it, or run 'mosixctl invite' on %s "
 			       "and 'mosixctl join %s --token' here",
 			       host, host);
 	return r.status ? explain_ssh(host, r.status, e) : letter_read(r.output, ret, e);
@@ -104,7 +110,10 @@ static void list_settings(const struct setup *s, const struct letter *l,
 	ret[1] = (struct common_setting){"cluster", "grace", l->grace, s->conf.grace, usual.grace};
 }
 
-/* Refuses before anything is changed if the administrator has set something else here. */
+/*
+ * Fails, before anything is changed, if the administrator has set a value here that differs from
+ * the cluster's.
+ */
 static int check_settings(const struct setup *s, const struct letter *l)
 {
 	struct common_setting list[2];
@@ -116,8 +125,8 @@ static int check_settings(const struct setup *s, const struct letter *l)
 			return ctl_fail(
 				CTL_FAILED,
 				(err_set(&e, -EINVAL,
-					 "%s has %s = %u, but the cluster has %u: change "
-					 "that, then join again",
+					 "%s has %s = %u, but the cluster has %u: change the "
+					 "setting, then join again",
 					 CONF_FILE, list[i].key, list[i].own, list[i].wanted),
 				 &e));
 	return 0;
@@ -163,10 +172,10 @@ static int take_settings(struct setup *s, const struct letter *l)
 	return r < 0 ? ctl_fail(CTL_FAILED, &e) : 0;
 }
 
-/* ------------------------------------------------------------------ the way there */
+/* ------------------------------------------------------------------ reaching the cluster */
 
-/* Connects to the first seed: if that fails, nothing else needs to be tried. */
-static int try_port(const struct letter *l, struct err *e)
+/* Checks that the first seed accepts connections; otherwise joining cannot succeed. */
+static int probe_first_seed(const struct letter *l, struct err *e)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET, .sin_port = htons(l->port)};
 	char text[24];
@@ -174,20 +183,22 @@ static int try_port(const struct letter *l, struct err *e)
 
 	snprintf(text, sizeof(text), "%.*s", (int)strcspn(l->seeds, ":,"), l->seeds);
 	if (inet_pton(AF_INET, text, &sin.sin_addr) != 1)
-		return err_set(e, -EINVAL, "'%s' is no address", text);
+		return err_set(e, -EINVAL, "the seed '%s' is not an IPv4 address", text);
 	fd = connect_within(&sin, CONNECT_MS);
 	if (fd < 0)
 		return err_set(
 			e, fd,
 			"cannot reach %s on port %u (%s): open that port there for TCP and "
-			"UDP, or if it has a better address, 'mosixctl init --address' tells "
-			"it",
+			"UDP, or choose another address there with 'mosixctl init --address'",
 			text, l->port, strerror(-fd));
 	fd_close(fd);
 	return 0;
 }
 
-/* The first seed may say which address this machine has. */
+/*
+ * Builds the list of seeds. With --address, that address comes first, because the first seed can
+ * tell mosixd which address this machine has.
+ */
 static int seeds_with_address(const struct setup *s, const struct letter *l, char *buf, size_t size)
 {
 	struct in_addr a;
@@ -198,13 +209,13 @@ static int seeds_with_address(const struct setup *s, const struct letter *l, cha
 		snprintf(buf, size, "%s", l->seeds);
 		return 0;
 	}
-	r = setup_take_address(s->ctl->address, &a);
+	r = setup_parse_address(s->ctl->address, &a);
 	if (!r)
 		snprintf(buf, size, "%s, %s", address_text(a, l->port, text), l->seeds);
 	return r;
 }
 
-/* Waits until another node is linked. */
+/* Waits until this node has a link to another node. */
 static int wait_for_others(struct setup *s, const struct letter *l)
 {
 	const struct timespec pause = {.tv_nsec = 200000000};
@@ -234,13 +245,13 @@ static int wait_for_others(struct setup *s, const struct letter *l)
 
 /* ------------------------------------------------------------------ the commands */
 
-static int join(struct setup *s, const struct letter *l)
+static int join_cluster(struct setup *s, const struct letter *l)
 {
 	char seeds[sizeof(l->seeds) + 24];
 	struct err e;
 	int r;
 
-	if (try_port(l, &e) < 0)
+	if (probe_first_seed(l, &e) < 0)
 		return ctl_fail(CTL_FAILED, &e);
 	r = seeds_with_address(s, l, seeds, sizeof(seeds));
 	if (!r)
@@ -275,15 +286,16 @@ int ctl_join(struct ctl *ctl)
 		return ctl_usage("join needs a machine that is in the cluster: its name or "
 				 "address, or USER@HOST");
 	r = setup_begin(&s, ctl);
-	if (!r && (ctl->token ? token_ask(ctl->argv[0], &l, &e) : ask_by_ssh(ctl, &l, &e)) < 0)
+	if (!r &&
+	    (ctl->token ? token_fetch_letter(ctl->argv[0], &l, &e) : ask_by_ssh(ctl, &l, &e)) < 0)
 		r = ctl_fail(CTL_FAILED, &e);
 	if (!r)
-		r = join(&s, &l);
+		r = join_cluster(&s, &l);
 	json_decref(s.steps);
 	return r;
 }
 
-static bool lists(const char *seeds, const char *address)
+static bool has_seed(const char *seeds, const char *address)
 {
 	size_t len = strlen(address);
 
@@ -293,8 +305,10 @@ static bool lists(const char *seeds, const char *address)
 	return false;
 }
 
-/* A first node that has no seed but itself would stay alone if it came back after the others have
- * forgotten it: it gets those that are there, and the machine that joins. */
+/*
+ * Adds the current nodes and the joining machine to the seeds, if this node is its own only seed.
+ * Otherwise this node would stay alone if it came back after the others had forgotten it.
+ */
 static int add_seeds(const struct letter *l, const char *joins, struct err *e)
 {
 	char text[sizeof(l->seeds) + 32], port[8] = "";
@@ -305,14 +319,14 @@ static int add_seeds(const struct letter *l, const char *joins, struct err *e)
 		return 0;
 	if (c.port != CONF_PORT)
 		snprintf(port, sizeof(port), ":%u", c.port);
-	if (lists(l->seeds, joins))
+	if (has_seed(l->seeds, joins))
 		joins = "";
 	snprintf(text, sizeof(text), "%s%s%s%s", l->seeds, *joins ? ", " : "", joins,
 		 *joins ? port : "");
 	return conf_file_set(CONF_FILE, "cluster", "seeds", text, e);
 }
 
-static bool invite_args_ok(const struct ctl *ctl)
+static bool has_valid_invite_args(const struct ctl *ctl)
 {
 	struct in_addr a;
 
@@ -329,16 +343,17 @@ int ctl_invite(struct ctl *ctl)
 	json_t *o;
 	int r;
 
-	if (!invite_args_ok(ctl))
-		return ctl_usage("invite takes the host name and the address of one machine at "
-				 "most");
+	if (!has_valid_invite_args(ctl))
+		return ctl_usage(
+			"invite takes at most the host name and the IPv4 address of one machine");
 	if (geteuid() != 0)
 		return ctl_fail(CTL_FAILED, (err_set(&e, -EPERM, "only root can invite"), &e));
 	if (ctl->print_key && isatty(STDOUT_FILENO))
-		return ctl_fail(CTL_FAILED, (err_set(&e, -EINVAL,
-						     "the key of the cluster is not shown on a "
-						     "terminal"),
-					     &e));
+		return ctl_fail(
+			CTL_FAILED,
+			(err_set(&e, -EINVAL,
+				 "the cluster key is not shown on a terminal: redirect the output"),
+			 &e));
 	r = letter_write(ctl, name, &l);
 	if (r)
 		return r;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Joining without ssh: a node keeps the letter for whoever knows the token, and the machine that
- * joins fetches it over TLS with a key that both derive from the token.
+ * mosixctl invite and join --token: joining without ssh. The inviting node's daemon holds the
+ * letter (letter.h) for whoever knows the token. The joining machine fetches it over TLS, with a
+ * key that both sides derive from the token.
  */
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
@@ -22,7 +23,7 @@
 
 /* ------------------------------------------------------------------ the node that invites */
 
-static int keep_letter(struct ctl *ctl, const char *token, char *text)
+static int deposit_letter(struct ctl *ctl, const char *token, char *text)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = MOSIX__REQUEST__INIT;
@@ -62,11 +63,10 @@ static int print_token(struct ctl *ctl, const char *token, const struct letter *
 	if (ctl->quiet)
 		printf("%s\n", token);
 	else
-		printf("Type on the machine that is to join, as root, within an hour:\n"
+		printf("Within an hour, run this as root on the new machine:\n"
 		       "    mosixctl join %.*s --token\n"
-		       "It asks for this token, which works once; whoever has it first gets the "
-		       "key "
-		       "of the cluster:\n"
+		       "It asks for this token, which works once. Whoever uses it first gets the "
+		       "cluster key:\n"
 		       "    %s\n",
 		       address, l->seeds, token);
 	return CTL_OK;
@@ -84,7 +84,7 @@ int token_invite(struct ctl *ctl, const struct letter *l)
 	r = text ? token_new(token) : -ENOMEM;
 	if (r < 0)
 		return ctl_fail(CTL_FAILED, (err_sys(&e, r, "cannot make a token"), &e));
-	r = keep_letter(ctl, token, text);
+	r = deposit_letter(ctl, token, text);
 	explicit_bzero(text, strlen(text));
 	free(text);
 	return r ? r : print_token(ctl, token, l);
@@ -92,7 +92,7 @@ int token_invite(struct ctl *ctl, const struct letter *l)
 
 /* ------------------------------------------------------------------ the machine that joins */
 
-/* Not an argument: those can be seen by all users. */
+/* Reads the token from standard input, because all users can see command-line arguments. */
 static int read_token(struct token *ret, struct err *e)
 {
 	char line[128] = "";
@@ -110,13 +110,13 @@ static int read_token(struct token *ret, struct err *e)
 	explicit_bzero(line, sizeof(line));
 	if (r == -EINVAL)
 		return err_set(e, r,
-			       "this is no token: it has 24 letters and digits, like "
+			       "invalid token: a token has 24 letters and digits, like "
 			       "k3f0-9x2m-7bqa-s8de-40tz-w1nc");
 	return r < 0 ? err_sys(e, r, "cannot use the token") : 0;
 }
 
-/* HOST[:PORT], of which USER@ does not matter here. */
-static int look_up(const char *text, struct sockaddr_in *ret, struct err *e)
+/* Resolves [USER@]HOST[:PORT]. USER is ignored. */
+static int resolve_host(const char *text, struct sockaddr_in *ret, struct err *e)
 {
 	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
 	const char *at = strrchr(text, '@');
@@ -132,7 +132,7 @@ static int look_up(const char *text, struct sockaddr_in *ret, struct err *e)
 		*colon = '\0';
 	r = getaddrinfo(host, colon ? colon + 1 : usual, &hints, &list);
 	if (r)
-		return err_set(e, -ENOENT, "there is no machine %s: %s", host, gai_strerror(r));
+		return err_set(e, -ENOENT, "cannot look up %s: %s", host, gai_strerror(r));
 	memcpy(ret, list->ai_addr, sizeof(*ret));
 	freeaddrinfo(list);
 	return 0;
@@ -156,7 +156,7 @@ int connect_within(const struct sockaddr_in *sin, int timeout_ms)
 	return steal_fd(&fd);
 }
 
-static int say_who(int fd, const struct token *t)
+static int send_preamble(int fd, const struct token *t)
 {
 	struct preamble p = {.kind = PREAMBLE_JOIN};
 	uint8_t head[PREAMBLE_SIZE];
@@ -166,7 +166,7 @@ static int say_who(int fd, const struct token *t)
 	return fd_write_full(fd, head, sizeof(head));
 }
 
-static int fetch(int fd, const struct token *t, struct letter *ret, struct err *e)
+static int fetch_letter(int fd, const struct token *t, struct letter *ret, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	_cleanup_(chan_freep) struct chan *c = NULL;
@@ -184,11 +184,11 @@ static int fetch(int fd, const struct token *t, struct letter *ret, struct err *
 	if (m && m->text)
 		return letter_read(m->text, ret, e);
 	return err_set(e, -EACCES,
-		       "the token is not valid there: each works once, within an hour, on the node "
-		       "that made it; 'mosixctl invite' makes another");
+		       "the token is not valid on that node: a token works once, within an hour, "
+		       "on the node that made it; run 'mosixctl invite' there for a new one");
 }
 
-int token_ask(const char *host, struct letter *ret, struct err *e)
+int token_fetch_letter(const char *host, struct letter *ret, struct err *e)
 {
 	struct sockaddr_in sin;
 	struct token t;
@@ -196,7 +196,7 @@ int token_ask(const char *host, struct letter *ret, struct err *e)
 
 	r = read_token(&t, e);
 	if (r == 0)
-		r = look_up(host, &sin, e);
+		r = resolve_host(host, &sin, e);
 	if (r < 0)
 		return r;
 	fd = connect_within(&sin, ANSWER_MS);
@@ -205,12 +205,12 @@ int token_ask(const char *host, struct letter *ret, struct err *e)
 			       "cannot reach port %u of %s: open it in the firewall there, for TCP "
 			       "and UDP",
 			       ntohs(sin.sin_port), host);
-	r = say_who(fd, &t);
+	r = send_preamble(fd, &t);
 	if (r < 0) {
 		fd_close(fd);
 		return err_sys(e, r, "cannot talk to %s", host);
 	}
-	r = fetch(fd, &t, ret, e);
+	r = fetch_letter(fd, &t, ret, e);
 	explicit_bzero(&t, sizeof(t));
 	return r;
 }

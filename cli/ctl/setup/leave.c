@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl leave: takes this machine out of its cluster for good, and removes what made it a node.
+/*
+ * mosixctl leave: takes this machine out of its cluster for good and undoes its setup, or makes the
+ * cluster forget a dead node. leave_jobs.c deals with the jobs.
  */
 #include "cli/ctl/setup/leave.h"
 #include "cli/ctl/cluster_jobs.h"
@@ -19,7 +21,7 @@
 #define FSTAB_MAX (1 << 20)
 #define OLD_MAX 1000u
 
-static int fail(int r, const char *text)
+static int leave_fail(int r, const char *text)
 {
 	struct err e;
 
@@ -28,7 +30,7 @@ static int fail(int r, const char *text)
 
 /* ------------------------------------------------------------------ /mfs */
 
-/* Finds a whole line of @text; NULL if there is none. */
+/* Returns the place where @line is a whole line of @text, or NULL. */
 static char *find_line(char *text, const char *line)
 {
 	char *p = strstr(text, line);
@@ -38,7 +40,7 @@ static char *find_line(char *text, const char *line)
 	return p;
 }
 
-/* Removes the line that setup_mfs() has added; other lines are the administrator's. */
+/* Removes the line that setup_mfs() added. All other lines belong to the administrator. */
 static int clean_fstab(bool *ret_changed, struct err *e)
 {
 	static const char line[] = SETUP_FSTAB_LINE "\n";
@@ -92,16 +94,18 @@ static int remove_mfs(struct setup *s)
 		return ctl_fail(CTL_FAILED, &e);
 	if (changed)
 		(void)run_succeeds(reload);
-	setup_note(s, "/mfs", true, "unmounted%s", changed ? ", and out of /etc/fstab" : "");
+	setup_note(s, "/mfs", true, "unmounted%s", changed ? ", and removed from /etc/fstab" : "");
 	return 0;
 }
 
 /* ------------------------------------------------------------------ the other nodes */
 
-/* Has all other nodes drop the one with that number as soon as it is gone. How many will not, with
- * the reason of one of them in @e. */
-static unsigned int tell_others(struct setup *s, const Mosix__Reply *nodes, uint32_t number,
-				struct err *e)
+/*
+ * Tells all other nodes to forget node @number as soon as it is gone. Returns how many refused or
+ * failed, with the reason of one of them in @e.
+ */
+static unsigned int ask_nodes_to_forget(struct setup *s, const Mosix__Reply *nodes, uint32_t number,
+					struct err *e)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	unsigned int told = 0, kept = 0;
@@ -129,8 +133,8 @@ static unsigned int tell_others(struct setup *s, const Mosix__Reply *nodes, uint
 	return kept;
 }
 
-/* A node that is gone cannot say so itself. */
-static int leave_other(struct setup *s, const char *text)
+/* Makes the cluster forget another node, which is gone and cannot announce that itself. */
+static int forget_dead_node(struct setup *s, const char *text)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	const Mosix__NodeRow *row;
@@ -148,9 +152,8 @@ static int leave_other(struct setup *s, const char *text)
 	if (ctl_can_answer(row))
 		return ctl_fail(
 			CTL_FAILED,
-			(err_set(&e, -EBUSY, "%s is alive: type 'mosixctl leave' there", text),
-			 &e));
-	kept = tell_others(s, nodes, row->node, &why);
+			(err_set(&e, -EBUSY, "%s is alive: run 'mosixctl leave' there", text), &e));
+	kept = ask_nodes_to_forget(s, nodes, row->node, &why);
 	if (!kept)
 		return 0;
 	return ctl_fail(CTL_FAILED,
@@ -161,8 +164,11 @@ static int leave_other(struct setup *s, const char *text)
 
 /* ------------------------------------------------------------------ the daemon */
 
-/* After the second answer the daemon has carried out the signal, which it had before. */
-static void say_farewell(struct setup *s)
+/*
+ * Sends SIGPWR, on which mosixd tells the other nodes that it leaves. Then waits for two replies:
+ * by the second, the daemon has handled the signal.
+ */
+static void signal_leaving(struct setup *s)
 {
 	static const char *const leave[] = {"systemctl",        "kill",   "-s", "PWR",
 					    "--kill-whom=main", "mosixd", NULL};
@@ -177,16 +183,18 @@ static void say_farewell(struct setup *s)
 	}
 }
 
-/* Jobs and file systems outlive the daemon: here they end, too. */
+/*
+ * Stops and disables mosixd. Also kills the jobs and file-system processes, which would outlive it.
+ */
 static int stop_service(struct setup *s)
 {
 	static const char *const disable[] = {"systemctl", "disable", "--now", "mosixd", NULL};
 	static const char *const end[] = {"systemctl", "kill", "-s", "KILL", "mosixd", NULL};
 
 	if (!run_succeeds(disable))
-		return fail(-EIO,
-			    "'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
-			    "takes this machine back into the cluster");
+		return leave_fail(
+			-EIO, "'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
+			      "takes this machine back into the cluster");
 	(void)run_succeeds(end);
 	(void)umount2(CONF_MFS_MOUNT, MNT_DETACH);
 	leave_jobs_forget();
@@ -202,7 +210,7 @@ static int remove_file(const char *path, struct err *e)
 						   : 0;
 }
 
-/* Renames a file to the first of FILE.old, FILE.old2, … that is not there. */
+/* Renames a file to the first unused name of FILE.old, FILE.old2, … */
 static int rename_to_old(const char *path, char *ret, size_t size)
 {
 	snprintf(ret, size, "%s.old", path);
@@ -216,9 +224,11 @@ static int rename_to_old(const char *path, char *ret, size_t size)
 	return -EEXIST;
 }
 
-/* Another cluster would take the old map for its own. mosixd does not start without a map that its
- * configuration names. */
-static int put_map_away(struct setup *s, struct err *e)
+/*
+ * Renames the map, so that a later cluster does not take it for its own. Also unsets the map's
+ * path, because mosixd does not start if a configured map is missing.
+ */
+static int retire_map(struct setup *s, struct err *e)
 {
 	char old[sizeof(s->conf.map_path) + 16];
 	int r = rename_to_old(s->conf.map_path, old, sizeof(old));
@@ -227,13 +237,13 @@ static int put_map_away(struct setup *s, struct err *e)
 		return err_sys(e, r, "cannot rename %s", s->conf.map_path);
 	if (r == 0)
 		setup_note(s, "map", true,
-			   "renamed to %s; if it is on other nodes, too, remove this machine from "
-			   "it there and type 'systemctl reload mosixd'",
+			   "renamed to %s; if other nodes have a map, remove this machine from it "
+			   "there and run 'systemctl reload mosixd'",
 			   old);
 	return conf_file_unset(CONF_FILE, "node", "map", e);
 }
 
-/* Takes back the settings that may be different in another cluster. */
+/* Removes the settings that may differ in another cluster. */
 static int clean_settings(struct err *e)
 {
 	int r = conf_file_unset(CONF_FILE, "cluster", "seeds", e);
@@ -248,15 +258,15 @@ static int clean_files(struct setup *s)
 	struct err e;
 	int r;
 
-	/* First, as the drain is in it: should the rest fail, this machine may stay after all. */
+	/* Remove the drain first: if a later step fails, this machine may remain a node. */
 	r = remove_file(CONF_STATE "/controls", &e);
 	if (r == 0)
 		r = clean_settings(&e);
 	if (r == 0)
 		r = remove_file(SETUP_NODE_FILE, &e);
 	if (r == 0)
-		r = put_map_away(s, &e);
-	/* Last: as long as it is there, the command can be repeated. */
+		r = retire_map(s, &e);
+	/* Remove the key last: the command can be repeated as long as the key exists. */
 	if (r == 0)
 		r = remove_file(s->conf.key_path, &e);
 	if (r < 0)
@@ -267,7 +277,7 @@ static int clean_files(struct setup *s)
 
 /* ------------------------------------------------------------------ the command */
 
-static bool is_active(void)
+static bool is_daemon_active(void)
 {
 	static const char *const argv[] = {"systemctl", "is-active", "mosixd", NULL};
 
@@ -282,22 +292,22 @@ static const Mosix__NodeRow *self_of(const Mosix__Reply *nodes)
 	return NULL;
 }
 
-/* Says good-bye, once nothing is in the way any more. */
-static int leave_others(const struct leaving *l)
+/* Tells the other nodes that this node leaves. Call it once nothing prevents leaving. */
+static int announce_leaving(const struct leaving *l)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	struct err e = {0};
 	unsigned int kept;
-	/* Others may have come since the jobs began to leave. */
+	/* Fetch the list again: nodes may have joined while the jobs were leaving. */
 	int r = ctl_ask_op(l->s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 
 	if (r)
 		return r;
-	kept = tell_others(l->s, nodes, l->self->node, &e);
+	kept = ask_nodes_to_forget(l->s, nodes, l->self->node, &e);
 	if (kept)
 		setup_note(l->s, "nodes", false, "%u still list%s it: %s", kept,
 			   kept == 1 ? "s" : "", e.text);
-	say_farewell(l->s);
+	signal_leaving(l->s);
 	return 0;
 }
 
@@ -312,12 +322,12 @@ static int leave_with_daemon(struct setup *s)
 	l.nodes = nodes;
 	l.self = self_of(nodes);
 	if (!l.self)
-		return fail(-EPROTO, "mosixd does not say which node this is");
+		return leave_fail(-EPROTO, "the node list from mosixd does not include this node");
 	r = leave_jobs(&l);
 	if (!r)
 		r = remove_mfs(s);
 	if (!r)
-		r = leave_others(&l);
+		r = announce_leaving(&l);
 	if (!r)
 		r = stop_service(s);
 	if (r)
@@ -327,20 +337,20 @@ static int leave_with_daemon(struct setup *s)
 
 static int leave_without_daemon(struct setup *s)
 {
-	int r = leave_jobs_unasked(s);
+	int r = leave_jobs_without_daemon(s);
 
 	if (r)
 		return r;
 	setup_note(s, "nodes", false,
-		   "mosixd does not run, so that the others are not told: 'mosixctl leave NODE' on "
-		   "one of them does that");
+		   "mosixd is not running, so the other nodes were not told: run 'mosixctl leave "
+		   "NODE' on one of them");
 	r = remove_mfs(s);
 	return r ? r : stop_service(s);
 }
 
-static int leave(struct setup *s)
+static int leave_cluster(struct setup *s)
 {
-	int r = is_active() ? leave_with_daemon(s) : leave_without_daemon(s);
+	int r = is_daemon_active() ? leave_with_daemon(s) : leave_without_daemon(s);
 
 	return r ? r : clean_files(s);
 }
@@ -351,15 +361,15 @@ int ctl_leave(struct ctl *ctl)
 	int r;
 
 	if (ctl->argc > 1)
-		return ctl_usage("leave takes one node at most");
+		return ctl_usage("leave takes at most one node");
 	r = setup_begin(&s, ctl);
 	if (!r && ctl->argc)
-		r = leave_other(&s, ctl->argv[0]);
+		r = forget_dead_node(&s, ctl->argv[0]);
 	else if (!r && access(s.conf.key_path, F_OK) < 0)
-		setup_note(&s, "key", false, "this machine is in no cluster: there is no %s",
+		setup_note(&s, "key", false, "this machine is not in a cluster: %s does not exist",
 			   s.conf.key_path);
 	else if (!r)
-		r = leave(&s);
+		r = leave_cluster(&s);
 	if (!r)
 		r = setup_end(&s, json_object());
 	json_decref(s.steps);

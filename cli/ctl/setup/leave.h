@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl leave: what becomes of jobs before the node stops. */
+/* The steps of mosixctl leave that move or end jobs before the node stops (leave_jobs.c). */
 #ifndef MOSIX_CLI_CTL_SETUP_LEAVE_H
 #define MOSIX_CLI_CTL_SETUP_LEAVE_H
 
@@ -7,22 +7,27 @@
 
 struct leaving {
 	struct setup *s;
-	const Mosix__Reply *nodes; /* the cluster with this node */
+	const Mosix__Reply *nodes; /* all nodes, including this one */
 	const Mosix__NodeRow *self;
-	bool drained;           /* by this command */
-	unsigned int unreached; /* jobs that were started here and did not end */
+	bool drained;           /* this command started the drain */
+	unsigned int unreached; /* jobs started here that did not end when killed */
 };
 
-/* Sends the jobs of other nodes away, and drains this node for that. Jobs that were started here
- * are a reason to refuse; --force ends them, and gives up guests that cannot leave. 0, or an exit
- * status after having said why. */
+/*
+ * Drains this node to send the jobs of other nodes away. Refuses while jobs that were started here
+ * exist. With --force, kills those jobs and gives up on guests that cannot leave. Returns 0, or an
+ * exit status after printing why.
+ */
 int leave_jobs(struct leaving *l);
-/* Takes that drain back, since this machine stays a node. */
+/* Ends the drain that leave_jobs() started, because this machine remains a node. */
 void leave_jobs_undo(struct leaving *l);
 
-/* Without mosixd nobody can be asked: refuses if there may be jobs, unless with --force. */
-int leave_jobs_unasked(struct setup *s);
-/* Removes the daemon's notes of jobs, once all their processes are dead. */
+/*
+ * Replaces leave_jobs() when mosixd is not running: refuses if the daemon's records show jobs,
+ * unless --force is set.
+ */
+int leave_jobs_without_daemon(struct setup *s);
+/* Removes the daemon's records of jobs. Call it once all their processes are dead. */
 void leave_jobs_forget(void);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl leave: what becomes of jobs. Those of other nodes move away. Those that were started
- * here cannot go on without their home: whoever waits for them hears that they have ended, and no
- * copy of them stays on another node.
+ * mosixctl leave: deals with the jobs before the node stops. Jobs of other nodes move away. Jobs
+ * that were started here cannot run without their home, so they must end first: their waiters learn
+ * of the end, and no copy stays on another node.
  */
 #include "cli/ctl/node_fields.h"
 #include "cli/ctl/setup/leave.h"
@@ -20,9 +20,9 @@
 #include <unistd.h>
 
 #define LISTED_MAX 4u
-#define LOOK_MS 200
-#define KILL_LOOKS 10u    /* a job that was just being started takes no signal: it gets another */
-#define PATIENCE_MS 10000 /* with --force, while no job ends or moves */
+#define POLL_MS 200
+#define KILL_POLLS 10u    /* polls between kills: a starting job misses signals */
+#define PATIENCE_MS 10000 /* give up after this long without a job ending or moving */
 #define RECORDS_OF_JOBS CONF_RUN "/jobs"
 #define RECORDS_OF_GUESTS CONF_RUN "/guests"
 
@@ -33,9 +33,9 @@ struct jobs {
 	char list[400]; /* "3.4 on n2, 3.5 on n1" */
 };
 
-/* ------------------------------------------------------------------ which jobs there are */
+/* ------------------------------------------------------------------ listing and waiting */
 
-static bool is_one(const struct leaving *l, enum whose whose, const Mosix__JobRow *row)
+static bool is_selected(const struct leaving *l, enum whose whose, const Mosix__JobRow *row)
 {
 	return (row->home == l->self->node) == (whose == OWN);
 }
@@ -54,22 +54,26 @@ static void add_job(const struct leaving *l, const Mosix__JobRow *row, struct jo
 		snprintf(ret->list + len, sizeof(ret->list) - len, ", ...");
 }
 
-/* @ret_ps may be NULL. 0, or an exit status. */
-static int look(const struct leaving *l, enum whose whose, struct jobs *ret, Mosix__Reply **ret_ps)
+/*
+ * Counts and lists the node's own jobs or its guests. @ret_ps, if not NULL, receives the daemon's
+ * reply. Returns 0 or an exit status.
+ */
+static int list_jobs(const struct leaving *l, enum whose whose, struct jobs *ret,
+		     Mosix__Reply **ret_ps)
 {
 	_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
 	int r = ctl_ask_op(l->s->ctl, MOSIX__REQUEST_OP__OP_PS, &ps);
 
 	*ret = (struct jobs){0};
 	for (size_t i = 0; !r && i < ps->n_jobs; i++)
-		if (is_one(l, whose, ps->jobs[i]))
+		if (is_selected(l, whose, ps->jobs[i]))
 			add_job(l, ps->jobs[i], ret);
 	if (!r && ret_ps)
 		*ret_ps = steal_ptr(ps);
 	return r;
 }
 
-static void kill_own(const struct leaving *l, const Mosix__Reply *ps)
+static void kill_own_jobs(const struct leaving *l, const Mosix__Reply *ps)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct err e;
@@ -80,26 +84,28 @@ static void kill_own(const struct leaving *l, const Mosix__Reply *ps)
 	for (size_t i = 0; i < ps->n_jobs; i++) {
 		Mosix__Reply *m = NULL;
 
-		if (!is_one(l, OWN, ps->jobs[i]))
+		if (!is_selected(l, OWN, ps->jobs[i]))
 			continue;
 		q.job = ps->jobs[i]->job;
-		/* The next look finds the jobs that the signal did not reach. */
+		/* The next poll finds the jobs that the signal did not reach. */
 		(void)client_ask(l->s->ctl->chan, &q, NULL, NULL, &m, &e);
 		msg_free(m);
 	}
 }
 
-/* Waits until there are none, killing those that were started here, or until nothing has changed
- * for a while: @ret are those that are left. */
+/*
+ * Waits until the node's own jobs or its guests are gone, or until nothing has changed for
+ * PATIENCE_MS. Kills own jobs meanwhile. @ret receives the jobs that are left.
+ */
 static int wait_until_gone(const struct leaving *l, enum whose whose, struct jobs *ret)
 {
-	const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000};
+	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000};
 	int64_t changed = clock_ms();
 	unsigned int least = UINT32_MAX;
 
-	for (unsigned int looks = 0;; looks++) {
+	for (unsigned int polls = 0;; polls++) {
 		_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
-		int r = look(l, whose, ret, &ps);
+		int r = list_jobs(l, whose, ret, &ps);
 
 		if (r || !ret->count)
 			return r;
@@ -108,19 +114,19 @@ static int wait_until_gone(const struct leaving *l, enum whose whose, struct job
 		if (clock_ms() - changed > PATIENCE_MS)
 			return 0;
 		least = ret->count < least ? ret->count : least;
-		if (whose == OWN && looks % KILL_LOOKS == 0)
-			kill_own(l, ps);
+		if (whose == OWN && polls % KILL_POLLS == 0)
+			kill_own_jobs(l, ps);
 		nanosleep(&pause, NULL);
 	}
 }
 
 /* ------------------------------------------------------------------ jobs that were started here */
 
-static int end_own(struct leaving *l)
+static int end_own_jobs(struct leaving *l)
 {
 	struct jobs before, left;
 	struct err e;
-	int r = look(l, OWN, &before, NULL);
+	int r = list_jobs(l, OWN, &before, NULL);
 
 	if (r || before.count <= l->unreached)
 		return r;
@@ -142,23 +148,26 @@ static int end_own(struct leaving *l)
 			   before.count - left.count);
 	if (left.count)
 		setup_note(l->s, "jobs", false,
-			   "%u started on this machine could not be reached, and may stay there: "
-			   "%s",
+			   "%u started on this machine could not be reached and may still be "
+			   "running: %s",
 			   left.count, left.list);
 	return 0;
 }
 
 /* ------------------------------------------------------------------ jobs of other nodes */
 
-static bool only_begin(const Mosix__Reply *m, void *data)
+static bool stop_at_first_reply(const Mosix__Reply *m, void *data)
 {
 	(void)m;
 	(void)data;
 	return false;
 }
 
-/* Has the daemon send all away; without --force, waits until it has, however long that takes. */
-static int drain(struct leaving *l, Mosix__Reply **ret)
+/*
+ * Asks the daemon to drain this node. Without --force, waits for the end of the drain, with no
+ * timeout.
+ */
+static int drain_node(struct leaving *l, Mosix__Reply **ret)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct ctl *ctl = l->s->ctl;
@@ -169,11 +178,11 @@ static int drain(struct leaving *l, Mosix__Reply **ret)
 	q.op = MOSIX__REQUEST_OP__OP_DRAIN;
 	l->drained = !(node_load_of(l->self)->flags & NODE_DRAINING);
 	if (l->drained)
-		ctl_say_goodbye("this machine stays drained", "undrain");
+		ctl_set_interrupt_message("this machine stays drained", "undrain");
 	progress_init(&progress, ctl, "jobs");
-	r = ctl_ask(ctl, &q, ctl->force ? only_begin : progress_show, &progress, ret);
+	r = ctl_ask(ctl, &q, ctl->force ? stop_at_first_reply : progress_show, &progress, ret);
 	progress_wipe(&progress);
-	/* More answers may come there. */
+	/* Drop the connection, because more replies to this request may arrive on it. */
 	if (!r && (*ret)->more)
 		ctl->chan = chan_free(ctl->chan);
 	return r;
@@ -197,12 +206,15 @@ static int send_guests_away(struct leaving *l)
 	struct jobs before, left;
 	int r;
 
-	r = look(l, GUESTS, &before, NULL);
+	r = list_jobs(l, GUESTS, &before, NULL);
 	if (!r)
-		r = drain(l, &m);
-	/* Some may be held. Others may still have been on their way here when the drain began. */
+		r = drain_node(l, &m);
+	/*
+	 * If the drain reported held jobs, list them. Otherwise wait: some jobs may have been on
+	 * their way here when the drain began.
+	 */
 	if (!r && !m->more && m->left)
-		r = look(l, GUESTS, &left, NULL);
+		r = list_jobs(l, GUESTS, &left, NULL);
 	else if (!r)
 		r = wait_until_gone(l, GUESTS, &left);
 	if (r)
@@ -213,8 +225,9 @@ static int send_guests_away(struct leaving *l)
 		setup_note(l->s, "jobs", before.count > left.count, "%u moved to other nodes",
 			   before.count - left.count);
 	if (left.count)
-		setup_note(l->s, "jobs", true, "%u of other nodes cannot leave, and end: %s",
-			   left.count, left.list);
+		setup_note(l->s, "jobs", true,
+			   "%u of other nodes cannot leave and will be killed: %s", left.count,
+			   left.list);
 	return 0;
 }
 
@@ -222,12 +235,12 @@ static int send_guests_away(struct leaving *l)
 
 int leave_jobs(struct leaving *l)
 {
-	int r = end_own(l);
+	int r = end_own_jobs(l);
 
 	if (!r)
 		r = send_guests_away(l);
-	/* Somebody may have started others meanwhile. */
-	return r ? r : end_own(l);
+	/* Users may have started new jobs meanwhile. */
+	return r ? r : end_own_jobs(l);
 }
 
 void leave_jobs_undo(struct leaving *l)
@@ -254,10 +267,10 @@ void leave_jobs_undo(struct leaving *l)
 	msg_free(m);
 }
 
-/* ------------------------------------------------------------------ without it */
+/* ------------------------------------------------------------------ without the daemon */
 
-/* Counts the records in a folder, and removes them if that is wanted. */
-static unsigned int records(const char *path, bool remove)
+/* Counts the records in a directory, and deletes them if @remove is set. */
+static unsigned int scan_records(const char *path, bool remove)
 {
 	_cleanup_dir_ DIR *dir = opendir(path);
 	const struct dirent *d;
@@ -273,23 +286,23 @@ static unsigned int records(const char *path, bool remove)
 	return n;
 }
 
-int leave_jobs_unasked(struct setup *s)
+int leave_jobs_without_daemon(struct setup *s)
 {
 	struct err e;
 
 	if (s->ctl->force ||
-	    records(RECORDS_OF_JOBS, false) + records(RECORDS_OF_GUESTS, false) == 0)
+	    scan_records(RECORDS_OF_JOBS, false) + scan_records(RECORDS_OF_GUESTS, false) == 0)
 		return 0;
 	return ctl_fail(CTL_FAILED,
 			(err_set(&e, -EBUSY,
-				 "mosixd does not run, but there are jobs, which would end: start "
-				 "mosixd first ('systemctl start mosixd'), so that they can leave; "
-				 "or end them with 'mosixctl leave --force'"),
+				 "mosixd is not running, and leaving would kill the jobs on this "
+				 "machine: start mosixd first ('systemctl start mosixd') so that "
+				 "they can move away, or end them with 'mosixctl leave --force'"),
 			 &e));
 }
 
 void leave_jobs_forget(void)
 {
-	(void)records(RECORDS_OF_JOBS, true);
-	(void)records(RECORDS_OF_GUESTS, true);
+	(void)scan_records(RECORDS_OF_JOBS, true);
+	(void)scan_records(RECORDS_OF_GUESTS, true);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The letter that a node gives to a machine that joins: the key, whom to ask, a free number. */
+/*
+ * Builds, encodes and parses the letter for a joining machine (see letter.h), and reserves a free
+ * node number for that machine.
+ */
 #include "cli/ctl/setup/letter.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
@@ -17,7 +20,7 @@
 
 #define MAP_MAX (1 << 20)
 #define NODES_MAX 65535
-/* Numbers that were given to machines which are not there yet. */
+/* Lists the numbers that are reserved for machines which have not joined yet. */
 #define GIVEN_FILE CONF_RUN "/given-numbers"
 #define GIVEN_SECONDS 3600
 
@@ -40,12 +43,15 @@ bool letter_name_ok(const char *name)
 /* ------------------------------------------------------------------ a free number */
 
 struct given {
-	const char *name; /* of the machine that asks; "" = not known */
-	uint32_t number;  /* what it was given before */
+	const char *name; /* of the joining machine; "" = unknown */
+	uint32_t number;  /* its earlier or newly chosen number; 0 = none */
 	bool taken[NODES_MAX + 1];
 };
 
-/* Marks the numbers that are reserved, and writes those lines to @keep. */
+/*
+ * Marks the numbers reserved for other machines, and copies those lines to @keep. Reuses a number
+ * reserved for the joining machine.
+ */
 static void read_given(FILE *f, struct given *g, FILE *keep, time_t now)
 {
 	char name[HOST_NAME_MAX + 2];
@@ -64,7 +70,9 @@ static void read_given(FILE *f, struct given *g, FILE *keep, time_t now)
 	}
 }
 
-/* Marks the numbers that nodes have. False: the machine that asks is one of them. */
+/*
+ * Marks the numbers that nodes have. Returns false if the joining machine is already a linked node.
+ */
 static bool read_nodes(const Mosix__Reply *nodes, struct given *g)
 {
 	for (size_t i = 0; i < nodes->n_nodes; i++) {
@@ -75,7 +83,7 @@ static bool read_nodes(const Mosix__Reply *nodes, struct given *g)
 			return false;
 		if (row->node > NODES_MAX)
 			continue;
-		/* It was installed anew. */
+		/* A known name means that the machine was reinstalled: reuse its number. */
 		if (same)
 			g->number = row->node;
 		else
@@ -84,7 +92,7 @@ static bool read_nodes(const Mosix__Reply *nodes, struct given *g)
 	return true;
 }
 
-static uint32_t choose(struct given *g)
+static uint32_t choose_number(struct given *g)
 {
 	for (uint32_t n = 1; n <= NODES_MAX && !g->number; n++)
 		if (!g->taken[n])
@@ -92,9 +100,12 @@ static uint32_t choose(struct given *g)
 	return g->number;
 }
 
-/* Chooses the number that the machine had, else the lowest that neither a node has nor another
- * machine was given in the last hour. 0 = none: then the machine asks when it joins. */
-static uint32_t give_number(const Mosix__Reply *nodes, const char *name)
+/*
+ * Reserves a number for the machine: its earlier number, else the lowest that no node has and that
+ * was not reserved in the last hour. Returns 0 if none was chosen; the machine then asks for one
+ * when it joins.
+ */
+static uint32_t reserve_number(const Mosix__Reply *nodes, const char *name)
 {
 	_cleanup_free_ struct given *g = calloc(1, sizeof(*g));
 	_cleanup_free_ char *text = NULL;
@@ -118,7 +129,7 @@ static uint32_t give_number(const Mosix__Reply *nodes, const char *name)
 	if (!keep)
 		return 0;
 	read_given(f, g, keep, now);
-	if (choose(g))
+	if (choose_number(g))
 		fprintf(keep, "%u %lld %s\n", g->number, (long long)now, *name ? name : "-");
 	if (fclose(keep) != 0 || ftruncate(fd, 0) < 0 || pwrite(fd, text, len, 0) != (ssize_t)len)
 		return 0;
@@ -127,7 +138,7 @@ static uint32_t give_number(const Mosix__Reply *nodes, const char *name)
 
 /* ------------------------------------------------------------------ writing */
 
-/* This node first, then others that are there, in case this one is not some day. */
+/* Lists this node as the first seed, then other linked nodes in case this one is down some day. */
 static void list_seeds(const Mosix__Reply *nodes, uint16_t port, struct letter *l)
 {
 	size_t n = 0, count = 0;
@@ -166,7 +177,7 @@ int letter_write(struct ctl *ctl, const char *name, struct letter *ret)
 		return ctl_fail(CTL_FAILED, &e);
 	ret->port = c.port;
 	ret->grace = c.grace;
-	ret->number = give_number(nodes, name);
+	ret->number = reserve_number(nodes, name);
 	list_seeds(nodes, c.port, ret);
 	(void)text_read(c.map_path, MAP_MAX, &ret->map, NULL);
 	return 0;
@@ -206,7 +217,7 @@ static bool read_key(const char *text, uint8_t ret[KEY_SIZE])
 	return true;
 }
 
-/* Nothing but a list of addresses gets into the configuration. */
+/* Accepts only a list of addresses, because the text goes into the configuration file. */
 static bool read_seeds(const char *text, struct letter *l)
 {
 	if (!text || !*text || strspn(text, "0123456789.:, ") != strlen(text))
@@ -225,7 +236,7 @@ static bool read_number(const json_t *o, const char *name, json_int_t max, uint3
 
 int letter_read(const char *text, struct letter *ret, struct err *e)
 {
-	/* A login shell may have said something before. */
+	/* Skip any text that the remote login shell printed first. */
 	const char *begin = text[0] == '{' ? text : strstr(text, "\n{");
 	json_t *o = begin ? json_loads(begin, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 	const char *map = json_string_value(json_object_get(o, "map"));
@@ -246,6 +257,6 @@ int letter_read(const char *text, struct letter *ret, struct err *e)
 		return 0;
 	letter_done(ret);
 	return err_set(e, -EPROTO,
-		       "what the other node answered makes no sense; has it the same "
-		       "version of MOSIX? (mosixctl --version)");
+		       "the other node sent an invalid reply; check that it has the same version "
+		       "of MOSIX (mosixctl --version)");
 }

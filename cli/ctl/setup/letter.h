@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What one node tells a machine that joins. It holds the cluster key: whoever reads it is root on
- * all nodes.
+ * The letter is the data that mosixctl invite gives to mosixctl join on a new machine: cluster key,
+ * seeds, shared settings and a node number. Anyone who reads the key is root on all nodes.
  */
 #ifndef MOSIX_CLI_CTL_SETUP_LETTER_H
 #define MOSIX_CLI_CTL_SETUP_LETTER_H
@@ -12,21 +12,26 @@
 
 struct letter {
 	uint8_t key[KEY_SIZE];
-	uint32_t number; /* that is free; 0 = none was chosen */
+	uint32_t number; /* a free node number; 0 = none was chosen */
 	uint16_t port;
 	uint32_t grace;
-	char seeds[CONF_SEEDS * 24]; /* as mosixd.conf has them */
+	char seeds[CONF_SEEDS * 24]; /* in the format of mosixd.conf */
 	char *map;                   /* text of the map, or NULL */
 };
 
 void letter_done(struct letter *l);
-/* Writes a letter of this node to the machine with this host name, "" if that is not known. 0, or
- * an exit status after having said why. */
+/*
+ * Fills in this node's letter for the machine with the host name @name ("" if unknown). Returns 0,
+ * or an exit status after printing why.
+ */
 int letter_write(struct ctl *ctl, const char *name, struct letter *ret);
-/* True if it is a host name and nothing else. */
+/* True if @name has only the characters of a host name, and so is safe in a shell command. */
 bool letter_name_ok(const char *name);
 json_t *letter_to_json(const struct letter *l);
-/* Reads the JSON text of a letter, which another machine has sent. 0 or negative. */
+/*
+ * Parses and validates the JSON text of a letter from another machine. Returns 0 or a negative
+ * errno.
+ */
 int letter_read(const char *text, struct letter *ret, struct err *e);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Programs that the setup of a node needs: systemctl, mount, ssh. */
+/*
+ * Runs the programs that mosixctl init, join and leave need (systemctl, mount, ssh) and captures
+ * their output.
+ */
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -17,14 +20,14 @@ extern char **environ;
 
 void run_done(struct run *r)
 {
-	/* It may have been a key. */
+	/* The output may contain the cluster key. */
 	if (r->output)
 		explicit_bzero(r->output, strlen(r->output));
 	free(r->output);
 	r->output = NULL;
 }
 
-static int start(const char *const argv[], int out, bool errors, pid_t *ret)
+static int spawn_program(const char *const argv[], int out, bool errors, pid_t *ret)
 {
 	posix_spawn_file_actions_t files;
 	int r;
@@ -43,7 +46,10 @@ static int start(const char *const argv[], int out, bool errors, pid_t *ret)
 	return -r;
 }
 
-/* Reads to the end, lest the program waits for us, and keeps what fits. */
+/*
+ * Returns up to OUTPUT_MAX bytes of output. Reads on to the end, so that the program does not
+ * block.
+ */
 static char *read_all(int fd)
 {
 	char chunk[4096], *text = NULL;
@@ -76,7 +82,7 @@ int run_program(const char *const argv[], bool errors, struct run *ret)
 		return -errno;
 	in = fds[0];
 	out = fds[1];
-	r = start(argv, out, errors, &pid);
+	r = spawn_program(argv, out, errors, &pid);
 	if (r == -ENOENT || r == -EACCES)
 		return 0;
 	if (r < 0)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The steps that make a machine a node: key, seeds, number, service, /mfs. */
+/*
+ * The steps that mosixctl init and join share: key, seeds, node number, service and /mfs. See
+ * setup.h.
+ */
 #include "cli/ctl/setup/setup.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -16,7 +19,7 @@
 #define FSTAB "/etc/fstab"
 #define MOUNT_SECONDS 15
 
-/* ------------------------------------------------------------------ around the steps */
+/* ------------------------------------------------------------------ start, notes and end */
 
 int setup_begin(struct setup *s, struct ctl *ctl)
 {
@@ -25,10 +28,9 @@ int setup_begin(struct setup *s, struct ctl *ctl)
 
 	*s = (struct setup){.ctl = ctl, .steps = json_array()};
 	if (geteuid() != 0)
-		return ctl_fail(CTL_FAILED, (err_set(&e, -EPERM,
-						     "only root can do this: try it "
-						     "again with sudo"),
-					     &e));
+		return ctl_fail(
+			CTL_FAILED,
+			(err_set(&e, -EPERM, "only root can do this: try again with sudo"), &e));
 	conf_init(&s->conf);
 	r = conf_load(&s->conf, CONF_FILE, &e);
 	return r < 0 && r != -ENOENT ? ctl_fail(CTL_FAILED, &e) : 0;
@@ -65,7 +67,7 @@ int setup_end(struct setup *s, json_t *o)
 	return CTL_OK;
 }
 
-static int fail(const struct err *e)
+static int step_fail(const struct err *e)
 {
 	return ctl_fail(CTL_FAILED, e);
 }
@@ -85,12 +87,12 @@ static int write_key(const char *path, const uint8_t key[KEY_SIZE], struct err *
 	return r < 0 ? err_sys(e, r, "cannot write the cluster key %s", path) : 0;
 }
 
-/* Makes the folder of the configuration, before the first file in it. */
+/* Creates the configuration directory. Call it before writing a file there. */
 static int make_conf_dir(struct err *e)
 {
 	int r = mkdir_p(CONF_DIR, 0755);
 
-	return r < 0 ? err_sys(e, r, "cannot make %s", CONF_DIR) : 0;
+	return r < 0 ? err_sys(e, r, "cannot create %s", CONF_DIR) : 0;
 }
 
 static int make_key(struct setup *s, const struct letter *l, struct err *e)
@@ -102,15 +104,18 @@ static int make_key(struct setup *s, const struct letter *l, struct err *e)
 	r = l ? write_key(s->conf.key_path, l->key, e) : key_create(s->conf.key_path, e);
 	if (r < 0)
 		return r;
-	/* The number that this machine had was that of another cluster. */
+	/* A stored node number belongs to an earlier cluster. */
 	(void)unlink(SETUP_NODE_FILE);
 	s->restart = true;
 	setup_note(s, "key", true, "%s %s", l ? "received:" : "new:", s->conf.key_path);
 	return 0;
 }
 
-/* 0: there is a key, the one of @l if that is given; -ENOENT; another negative value with @e. */
-static int look_at_key(const struct setup *s, const struct letter *l, struct err *e)
+/*
+ * Returns 0 if a key exists and matches @l (if given), -ENOENT if there is no key, or another
+ * negative errno with @e.
+ */
+static int compare_key(const struct setup *s, const struct letter *l, struct err *e)
 {
 	const char *path = s->conf.key_path;
 	uint8_t key[KEY_SIZE];
@@ -125,33 +130,33 @@ static int look_at_key(const struct setup *s, const struct letter *l, struct err
 	if (same)
 		return 0;
 	return err_set(e, -EEXIST,
-		       "this machine is in another cluster, whose key is %s: take it out of that "
-		       "with 'mosixctl leave', then join again",
+		       "this machine is in another cluster, whose key is %s: run 'mosixctl leave', "
+		       "then join again",
 		       path);
 }
 
 int setup_check_key(const struct setup *s, const struct letter *l)
 {
 	struct err e;
-	int r = look_at_key(s, l, &e);
+	int r = compare_key(s, l, &e);
 
-	return r < 0 && r != -ENOENT ? fail(&e) : 0;
+	return r < 0 && r != -ENOENT ? step_fail(&e) : 0;
 }
 
 int setup_key(struct setup *s, const struct letter *l)
 {
 	struct err e;
-	int r = look_at_key(s, l, &e);
+	int r = compare_key(s, l, &e);
 
 	if (r == -ENOENT)
-		return make_key(s, l, &e) < 0 ? fail(&e) : 0;
+		return make_key(s, l, &e) < 0 ? step_fail(&e) : 0;
 	if (r < 0)
-		return fail(&e);
+		return step_fail(&e);
 	setup_note(s, "key", false, "kept: %s", s->conf.key_path);
 	return 0;
 }
 
-/* ------------------------------------------------------------------ who is in the cluster */
+/* ------------------------------------------------------------------ seeds and node number */
 
 int setup_seeds(struct setup *s, const char *seeds)
 {
@@ -163,7 +168,7 @@ int setup_seeds(struct setup *s, const char *seeds)
 	}
 	if (make_conf_dir(&e) < 0 || conf_file_set(CONF_FILE, "cluster", "seeds", seeds, &e) < 0 ||
 	    conf_load(&s->conf, CONF_FILE, &e) < 0)
-		return fail(&e);
+		return step_fail(&e);
 	s->restart = true;
 	setup_note(s, "seeds", true, "%s, in %s", seeds, CONF_FILE);
 	return 0;
@@ -177,13 +182,13 @@ int setup_number(struct setup *s, uint32_t number)
 
 	if (!number || s->conf.node || access(SETUP_NODE_FILE, F_OK) == 0)
 		return 0;
-	/* mosixd draws the identity that belongs to it. */
+	/* Write 0 as the node's identity; mosixd draws a random one. */
 	snprintf(text, sizeof(text), "%u 0\n", number);
 	r = mkdir_p(CONF_STATE, 0700);
 	if (r == 0)
 		r = file_replace_at(AT_FDCWD, SETUP_NODE_FILE, text, strlen(text), 0600);
 	if (r < 0)
-		return fail((err_sys(&e, r, "cannot write %s", SETUP_NODE_FILE), &e));
+		return step_fail((err_sys(&e, r, "cannot write %s", SETUP_NODE_FILE), &e));
 	return 0;
 }
 
@@ -199,7 +204,7 @@ static int systemctl(const char *verb, struct err *e)
 		return err_sys(e, ret, "cannot run systemctl");
 	if (r.status == 127)
 		return err_set(e, -ENOENT,
-			       "there is no systemctl here: start mosixd yourself, now "
+			       "cannot find systemctl: start mosixd yourself, now "
 			       "and at each boot");
 	if (r.status == 0)
 		return 0;
@@ -207,8 +212,8 @@ static int systemctl(const char *verb, struct err *e)
 	return err_set(e, -EIO, "'systemctl %s mosixd' failed: %s", verb, r.output);
 }
 
-/* What mosixd said last is more than what systemctl says. */
-static void explain_start(struct err *e)
+/* Replaces @e by mosixd's last status text, which says more than systemctl's error. */
+static void explain_start_failure(struct err *e)
 {
 	const char *const argv[] = {"systemctl", "show",   "-p", "StatusText",
 				    "--value",   "mosixd", NULL};
@@ -217,7 +222,7 @@ static void explain_start(struct err *e)
 	if (run_program(argv, true, &r) < 0 || r.status != 0 || r.output[0] == '\n')
 		return;
 	r.output[strcspn(r.output, "\n")] = '\0';
-	err_set(e, -EIO, "mosixd does not start: %s", r.output);
+	err_set(e, -EIO, "mosixd failed to start: %s", r.output);
 }
 
 int setup_service(struct setup *s)
@@ -228,16 +233,16 @@ int setup_service(struct setup *s)
 	struct err e;
 
 	if (!enabled && systemctl("enable", &e) < 0)
-		return fail(&e);
+		return step_fail(&e);
 	if ((!active || s->restart) && systemctl("restart", &e) < 0) {
-		explain_start(&e);
-		return fail(&e);
+		explain_start_failure(&e);
+		return step_fail(&e);
 	}
 	if (active && !s->restart)
 		setup_note(s, "service", !enabled, "mosixd runs%s",
-			   enabled ? "" : ", and will after each boot");
+			   enabled ? "" : ", and will start at each boot");
 	else
-		setup_note(s, "service", true, "mosixd %s, and will after each boot",
+		setup_note(s, "service", true, "mosixd %s, and will start at each boot",
 			   active ? "was restarted" : "runs");
 	s->restart = false;
 	return 0;
@@ -245,7 +250,10 @@ int setup_service(struct setup *s)
 
 /* ------------------------------------------------------------------ /mfs */
 
-/* Finds the first entry in @file that has this type, or that place; false if there is none. */
+/*
+ * Finds the first entry in @file that has the type @type or, if @type is NULL, the mount point
+ * @dir. Returns false if there is none.
+ */
 static bool find_mount(const char *file, const char *type, const char *dir, char ret_dir[256])
 {
 	FILE *f = setmntent(file, "re");
@@ -278,13 +286,14 @@ static int add_fstab_line(struct err *e)
 	r = fd_write_full(fd, line + fresh_line, sizeof(line) - 1 - fresh_line);
 	if (r == 0)
 		return 0;
-	/* Half a line would be taken for the administrator's. */
+	/* Remove a partly written line, which would later be taken for the administrator's. */
 	if (ftruncate(fd, st.st_size) < 0)
-		return err_sys(e, -errno, "cannot remove half a line at the end of %s", FSTAB);
+		return err_sys(e, -errno, "cannot remove a partly written line at the end of %s",
+			       FSTAB);
 	return err_sys(e, r, "cannot write %s", FSTAB);
 }
 
-/* mosixd has its file system a moment after it says that it is ready. */
+/* Mounts @dir, with retries: mosixd's file system is ready a moment after mosixd itself. */
 static int mount_dir(const char *dir, struct err *e)
 {
 	const char *const argv[] = {"mount", dir, NULL};
@@ -307,7 +316,10 @@ static int mount_dir(const char *dir, struct err *e)
 	}
 }
 
-/* Network file systems are mounted at boot only if this target is wanted, as it usually is. */
+/*
+ * Enables remote-fs.target, without which network file systems are not mounted at boot. It is
+ * usually enabled already.
+ */
 static int want_remote_mounts(struct err *e)
 {
 	static const char *const ask[] = {"systemctl", "is-enabled", "remote-fs.target", NULL};
@@ -320,7 +332,7 @@ static int want_remote_mounts(struct err *e)
 		       "not be mounted at boot");
 }
 
-static int list_mount(struct err *e)
+static int add_boot_mount(struct err *e)
 {
 	static const char *const reload[] = {"systemctl", "daemon-reload", NULL};
 	int r = add_fstab_line(e);
@@ -340,22 +352,22 @@ int setup_mfs(struct setup *s)
 
 	if (!listed && find_mount(FSTAB, NULL, dir, NULL)) {
 		setup_note(s, "/mfs", false,
-			   "left out: " FSTAB " has something else there; 'mount -t mfs mosix "
+			   "skipped: " FSTAB " mounts something else there; 'mount -t mfs mosix "
 			   "DIRECTORY' shows the nodes' files elsewhere");
 		return 0;
 	}
 	r = mkdir_p(dir, 0755);
 	if (r < 0)
-		return fail((err_sys(&e, r, "cannot make %s", dir), &e));
-	if (!listed && list_mount(&e) < 0)
-		return fail(&e);
+		return step_fail((err_sys(&e, r, "cannot create %s", dir), &e));
+	if (!listed && add_boot_mount(&e) < 0)
+		return step_fail(&e);
 	if (find_mount("/proc/self/mounts", NULL, dir, NULL)) {
 		setup_note(s, "/mfs", !listed, "%s is mounted%s", dir,
 			   listed ? "" : ", and will be after each boot");
 		return 0;
 	}
 	if (mount_dir(dir, &e) < 0)
-		return fail(&e);
+		return step_fail(&e);
 	setup_note(s, "/mfs", true, "%s is mounted%s", dir,
 		   listed ? " by its line in " FSTAB : ", and will be after each boot");
 	return 0;
