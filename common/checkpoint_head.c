@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a head but does not check its signature, so that mosix-run needs no GnuTLS. */
+/*
+ * Reads and parses the head of a checkpoint file. The signature is checked in checkpoint_sign.c, so
+ * that mosix-run, which only reads heads, needs no GnuTLS.
+ */
 #include "common/checkpoint_head.h"
 
 #include <endian.h>
@@ -16,7 +19,7 @@ int checkpoint_damaged(const char *name, struct err *e)
 		       name);
 }
 
-/* Returns the size of the head that begins with these bytes. */
+/* Returns the size of the whole head, given its first bytes, or a negative errno. */
 static int head_size(const void *data, size_t len, const char *name, struct err *e)
 {
 	struct checkpoint_prefix p;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The head of a checkpoint file describes the saved job. Anybody can read it, but only the job's
- * home can make one:
+ * The head of a checkpoint file describes the saved job; mosix-run, mosixd and mosix-store use it.
+ * Anybody can read a head, but only the job's home can sign one:
  *
  *	"MOSIXCKP", u32 version, u32 length, a CheckpointHead of that length, 16 bytes of signature
  *
@@ -34,17 +34,18 @@ struct checkpoint_head {
 };
 
 /*
- * These return 0, or negative with a sentence about the file @name; -ENOMSG: it is no checkpoint.
- * Call checkpoint_head_done() in either case.
+ * Read a head from a file or from memory. They return 0, or a negative errno with a message about
+ * the file @name; -ENOMSG means that it is not a checkpoint. Call checkpoint_head_done() in either
+ * case.
  */
 int checkpoint_head_read(struct checkpoint_head *ret, int fd, const char *name, struct err *e);
 int checkpoint_head_parse(struct checkpoint_head *ret, const ProtobufCBinaryData *bytes,
 			  const char *name, struct err *e);
 void checkpoint_head_done(struct checkpoint_head *h);
-/* Sets the sentence for a file that fails a check. Returns -EBADMSG. */
+/* Sets the message for a file that fails an integrity check. Returns -EBADMSG. */
 int checkpoint_damaged(const char *name, struct err *e);
 
-/* The library common-tls has these two. The caller frees ret->data. */
+/* Sign and verify a head; both are in the library common-tls. The caller frees ret->data. */
 int checkpoint_head_sign(const Mosix__CheckpointHead *fields, const uint8_t key[KEY_SIZE],
 			 ProtobufCBinaryData *ret);
 int checkpoint_head_verify(const struct checkpoint_head *h, const uint8_t key[KEY_SIZE],

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The signature of a checkpoint's head is the tag of an empty sealed message. */
+/*
+ * Signs and verifies the head of a checkpoint file (checkpoint_head.h). The signature is the tag of
+ * an empty sealed message that has the head as its associated data.
+ */
 #include <endian.h>
 #include <errno.h>
 #include <string.h>

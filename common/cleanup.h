@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Scope-bound release of what a function owns: `_cleanup_(fd_closep) int fd = -1;`, and
- * steal_fd()/steal_ptr() to hand it on.
+ * Releases a function's resources when their variable goes out of scope, as in `_cleanup_fd_ int fd
+ * = -1;`. steal_fd() and steal_ptr() pass the ownership on instead.
  */
 #ifndef MOSIX_COMMON_CLEANUP_H
 #define MOSIX_COMMON_CLEANUP_H
@@ -33,7 +33,7 @@ static inline void dir_closep(DIR **p)
 		closedir(*p);
 }
 
-/* Takes the value out of a variable that has a cleanup. */
+/* Returns the descriptor and resets the variable, so that its cleanup does nothing. */
 static inline int steal_fd(int *fd)
 {
 	int v = *fd;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The monotonic clock. */
+/* Reads CLOCK_MONOTONIC; see clock.h. */
 #include "common/clock.h"
 
 #include <time.h>

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Sentences for users: set, set with the system's reason, and wrapped on the way up.
- */
+/* Formats error messages for users; see err.h. */
 #include "common/err.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-static void append(struct err *e, const char *text)
+static void err_append(struct err *e, const char *text)
 {
 	size_t n = strlen(e->text);
 
@@ -36,8 +34,8 @@ int err_sys(struct err *e, int r, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(e->text, sizeof(e->text), fmt, ap);
 	va_end(ap);
-	append(e, ": ");
-	append(e, strerror(-r));
+	err_append(e, ": ");
+	err_append(e, strerror(-r));
 	return r;
 }
 
@@ -52,7 +50,7 @@ int err_wrap(struct err *e, int r, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(e->text, sizeof(e->text), fmt, ap);
 	va_end(ap);
-	append(e, ": ");
-	append(e, inner.text);
+	err_append(e, ": ");
+	err_append(e, inner.text);
 	return r;
 }

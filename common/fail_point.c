@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Fail points: what a test has asked for.
- */
+/* Reads the files in FAIL_DIR and injects the failures that a test asked for; see fail_point.h. */
 #include "common/fail_point.h"
 
 #include <errno.h>
@@ -17,7 +15,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-static int file_name(const char *name, char *ret, size_t size)
+static int fail_point_path(const char *name, char *ret, size_t size)
 {
 	int n = snprintf(ret, size, FAIL_DIR "/%s", name);
 
@@ -29,7 +27,7 @@ static int file_name(const char *name, char *ret, size_t size)
 	return 0;
 }
 
-/* Says that it is there by a second file. */
+/* Creates PATH.reached to tell the test that we got here, then waits until @path is removed. */
 static void pause_while(const char *path)
 {
 	static const struct timespec tick = {.tv_nsec = 10 * 1000 * 1000};
@@ -42,12 +40,15 @@ static void pause_while(const char *path)
 		nanosleep(&tick, NULL);
 }
 
-/* The first word of the point's file, and the file's name; NULL if a test has not written one. */
+/*
+ * Returns the first word of the fail point's file, and the file's path in @ret_path. Returns NULL
+ * if no test has written the file.
+ */
 static char *first_word(const char *name, char *ret_path, size_t size)
 {
 	char *text = NULL;
 
-	if (file_name(name, ret_path, size) < 0 ||
+	if (fail_point_path(name, ret_path, size) < 0 ||
 	    file_read_at(AT_FDCWD, ret_path, 256, &text, NULL) < 0)
 		return NULL;
 	text[strcspn(text, " \t\n")] = '\0';
@@ -79,7 +80,7 @@ int fail_point(const char *name)
 	if (strcmp(text, "pause") == 0) {
 		pause_while(path);
 	} else if (strcmp(text, "kill") == 0 || strcmp(text, "stop") == 0) {
-		/* Of several processes at the same point one alone acts. */
+		/* If several processes reach the point, only the one that removes the file acts. */
 		if (unlink(path) == 0)
 			raise(*text == 'k' ? SIGKILL : SIGSTOP);
 	}

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fail points, for tests: `r = FAIL_POINT("move/dumped");` is 0 and costs nothing unless the build
- * has -Dfailpoints=true. There, when the file /run/mosix-fail/move.dumped exists (a slash in the
- * name is a dot in the file's), its first word says what happens:
+ * Fail points let tests inject failures into any program. `r = FAIL_POINT("move/dumped");` is 0 and
+ * costs nothing unless the build has -Dfailpoints=true. In such a build, the first word of the file
+ * /run/mosix-fail/move.dumped (slashes in the name become dots) selects the action:
  *
- *	kill   SIGKILL to the calling process; the file is removed before, so that it acts once
- *	stop   SIGSTOP to the calling process; removed before
- *	pause  makes the file NAME.reached and waits until the first one is gone
- *	error  the value is -EIO as long as the file is there
+ *	kill   removes the file, so that it acts once, and sends SIGKILL to the calling process
+ *	stop   removes the file and sends SIGSTOP to the calling process
+ *	pause  creates the file NAME.reached and waits until the fail point's file is removed
+ *	error  returns -EIO as long as the file exists
  *
- * `TEST_NUMBER("mfs/restless-seconds", 10)` is 10, unless that build finds a whole number in the
- * file: so a test need not live through a long time-out.
+ * `TEST_NUMBER("mfs/restless-seconds", 10)` is 10, unless such a build finds an integer in the
+ * file. Tests use this to shorten long timeouts.
  */
 #ifndef MOSIX_COMMON_FAIL_POINT_H
 #define MOSIX_COMMON_FAIL_POINT_H

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * File descriptors: whole reads and writes, small files, AF_UNIX sockets.
- */
+/* Helpers for file descriptors, small files, paths and AF_UNIX sockets; see fd.h. */
 #include "common/fd.h"
 
 #include <errno.h>
@@ -106,7 +104,7 @@ int fd_write_full(int fd, const void *buf, size_t len)
 	return 0;
 }
 
-/* Reads to the end of the file: st_size says nothing in procfs. */
+/* Reads until the end of the file, because st_size is meaningless in procfs. */
 static int read_all(int fd, size_t max, char **ret, size_t *ret_len)
 {
 	_cleanup_free_ char *buf = NULL;
@@ -168,7 +166,7 @@ int file_write_at(int dirfd, const char *path, const char *text)
 	return (size_t)n == len ? 0 : -EIO;
 }
 
-/* So that a rename survives a power cut. */
+/* Syncs the directory that contains @path, so that a rename survives a power cut. */
 static int sync_parent(int dirfd, const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -187,7 +185,7 @@ static int sync_parent(int dirfd, const char *path)
 	return 0;
 }
 
-static int write_new(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
+static int write_new_file(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
 {
 	_cleanup_fd_ int fd = -1;
 	int r;
@@ -203,8 +201,8 @@ static int write_new(int dirfd, const char *path, const void *data, size_t len, 
 	return 0;
 }
 
-static int publish(int dirfd, const char *path, const void *data, size_t len, mode_t mode,
-		   bool replace)
+static int write_atomically(int dirfd, const char *path, const void *data, size_t len, mode_t mode,
+			    bool replace)
 {
 	char tmp[PATH_MAX];
 	int n, r;
@@ -212,10 +210,10 @@ static int publish(int dirfd, const char *path, const void *data, size_t len, mo
 	n = snprintf(tmp, sizeof(tmp), "%s.%d.tmp", path, (int)getpid());
 	if (n < 0 || (size_t)n >= sizeof(tmp))
 		return -ENAMETOOLONG;
-	/* What a killed process of the same number left behind. */
+	/* A killed process with the same pid may have left this file behind. */
 	if (unlinkat(dirfd, tmp, 0) < 0 && errno != ENOENT)
 		return -errno;
-	r = write_new(dirfd, tmp, data, len, mode);
+	r = write_new_file(dirfd, tmp, data, len, mode);
 	if (r == 0 && renameat2(dirfd, tmp, dirfd, path, replace ? 0 : RENAME_NOREPLACE) < 0) {
 		/* NFS lacks RENAME_NOREPLACE. */
 		if (errno != EINVAL || linkat(dirfd, tmp, dirfd, path, 0) < 0)
@@ -228,12 +226,12 @@ static int publish(int dirfd, const char *path, const void *data, size_t len, mo
 
 int file_replace_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
 {
-	return publish(dirfd, path, data, len, mode, true);
+	return write_atomically(dirfd, path, data, len, mode, true);
 }
 
 int file_create_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode)
 {
-	return publish(dirfd, path, data, len, mode, false);
+	return write_atomically(dirfd, path, data, len, mode, false);
 }
 
 int memfd_from(const char *name, const void *data, size_t len)
@@ -314,8 +312,10 @@ int unix_listen(const char *path, mode_t mode)
 		return -errno;
 	if (unlink(path) < 0 && errno != ENOENT)
 		return -errno;
-	/* The socket's own mode bounds that of the name from its first moment, whatever the
-	 * umask; chmod then adds what the umask took away. */
+	/*
+	 * fchmod() limits the mode of the socket file from the moment that bind() creates it,
+	 * whatever the umask is. chmod() then restores the bits that the umask removed.
+	 */
 	if (fchmod(fd, mode) < 0)
 		return -errno;
 	if (bind(fd, (struct sockaddr *)&a, sizeof(a)) < 0)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Job numbers as text.
- */
+/* Formats and parses job numbers and the names of job cgroups; see job_id.h. */
 #include "common/job_id.h"
 
 #include <errno.h>
@@ -17,7 +15,7 @@ struct jobid_text jobid_str(uint64_t job)
 	return t;
 }
 
-/* A decimal number from 1 to UINT32_MAX without sign, spaces or leading zeros. */
+/* Parses a decimal number from 1 to UINT32_MAX, without sign, spaces or leading zeros. */
 static int parse_part(const char **text, uint32_t *ret)
 {
 	const char *p = *text;

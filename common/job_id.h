@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Job numbers: (home node << 32 | sequence), both at least 1. People see HOME.SEQ.
+ * Job numbers, as all programs use them: (home node << 32 | sequence), with both parts at least 1.
+ * Users see them as HOME.SEQ.
  */
 #ifndef MOSIX_COMMON_JOB_ID_H
 #define MOSIX_COMMON_JOB_ID_H
@@ -29,17 +30,21 @@ static inline uint32_t jobid_seq(uint64_t job)
 	return (uint32_t)job;
 }
 
-/* By value, for printf: jobid_str(job).s */
+/* Formats a job number. The text is returned by value, for use in printf(): jobid_str(job).s */
 struct jobid_text jobid_str(uint64_t job);
 
-/* Below the group "jobs" each copy has a control group HOME.SEQ.GEN, which may be in a group of its
- * user, JOB_USER_GROUP followed by his number. */
+/*
+ * Each copy has a cgroup HOME.SEQ.GEN below the cgroup "jobs", either directly or inside a per-user
+ * cgroup whose name is JOB_USER_GROUP followed by the uid.
+ */
 #define JOB_USER_GROUP "user-"
-/* Reads the copy's number from a control group's name behind "jobs/". False: it is none of a job.
+/*
+ * Parses job and generation from the part of a cgroup's path that follows "jobs/". Returns false if
+ * the cgroup does not belong to a job.
  */
 bool jobid_from_group(const char *name, uint64_t *ret_job, uint32_t *ret_gen);
 
-/* Reads "HOME.SEQ"; 0 or -EINVAL. */
+/* Parses "HOME.SEQ". Returns 0 or -EINVAL. */
 int jobid_parse(const char *text, uint64_t *ret);
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Log lines on standard error.
- */
+/* Writes log lines to standard error; see log.h. */
 #include "common/log.h"
 
 #include <errno.h>
@@ -31,7 +29,7 @@ void log_line(int level, const char *fmt, ...)
 		if ((unsigned char)line[i] < ' ' || line[i] == 127)
 			line[i] = '?';
 	line[len++] = '\n';
-	/* A log that cannot be written is nothing to fail for. */
+	/* Ignore write errors: a broken log must not make the caller fail. */
 	if (write(STDERR_FILENO, line, len) < 0)
 		errno = saved;
 	errno = saved;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The log of a program (libraries are silent): one line to standard error, with the "<N>" priority
- * prefix that journald reads.
+ * Logging for the daemon and its helper processes; libraries do not log. Each message is one line
+ * on standard error, with the "<N>" priority prefix that journald reads.
  */
 #ifndef MOSIX_COMMON_LOG_H
 #define MOSIX_COMMON_LOG_H
@@ -13,10 +13,13 @@ enum {
 	LOG_DEBUG = 7,
 };
 
-/* Lines above it are dropped; LOG_INFO at first. */
+/* Lines with a higher level are dropped. The default is LOG_INFO. */
 extern int log_level;
 
-/* One line in one write; control characters come out as '?', since texts may be a peer's. */
+/*
+ * Logs one line with a single write(). Replaces control characters by '?', because the text may
+ * come from a peer.
+ */
 void log_line(int level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 #define log_at(level, ...)                            \

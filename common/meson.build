@@ -1,5 +1,5 @@
-# What every part needs. Programs that start with every job must not load GnuTLS, which takes
-# milliseconds: whatever needs it is in common-tls.
+# The libraries that all parts share. Loading GnuTLS takes milliseconds, which is too slow for the
+# programs that start with every job, so all code that needs it goes into common-tls.
 
 dep_inih = dependency('inih').as_system()
 
@@ -31,7 +31,7 @@ lib_common = static_library('common',
   'config/text_file.c',
   'system/task_times.c',
   'user_count.c',
-  implicit_include_directories: false, # our limits.h would hide the system's
+  implicit_include_directories: false, # our headers must not hide system headers
   include_directories: root_inc,
   dependencies: [dep_proto, dep_inih],
 )

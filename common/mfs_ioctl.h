@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Questions that root may ask mosix-mfs about an open file, by ioctl(). The kernel of this node
- * cannot answer them.
+ * The ioctls with which root asks mosix-mfs about an open file. The migration engine (ckpt/) needs
+ * them because the local kernel does not have this information.
  */
 #ifndef MOSIX_COMMON_MFS_IOCTL_H
 #define MOSIX_COMMON_MFS_IOCTL_H
@@ -13,15 +13,15 @@
 
 struct mfs_record_lock {
 	uint32_t type;  /* F_RDLCK, F_WRLCK */
-	uint32_t pid;   /* who took it */
+	uint32_t pid;   /* the process that took the lock */
 	uint64_t start; /* bytes */
-	uint64_t len;   /* 0 = to the end of the file, however that grows */
+	uint64_t len;   /* 0 = up to the end of the file, even if it grows */
 };
 
 struct mfs_locks {
 	uint32_t flock; /* LOCK_SH, LOCK_EX, 0 */
-	uint32_t count; /* of record locks; those behind MFS_LOCKS_MAX are not listed */
-	uint32_t files; /* files of the same server through which processes here hold locks */
+	uint32_t count; /* all record locks; only the first MFS_LOCKS_MAX are listed */
+	uint32_t files; /* open files, on any server, through which this node holds locks */
 	uint32_t zero;
 	struct mfs_record_lock list[MFS_LOCKS_MAX];
 };
@@ -34,7 +34,7 @@ enum mfs_use {
 	MFS_USE_WRITE = 2,
 };
 
-/* Tells how processes on other nodes have the file open: bits of enum mfs_use. */
+/* Reports how processes on other nodes have opened the file, as bits of enum mfs_use. */
 #define MFS_IOC_USES _IOR('m', 0x55, uint32_t)
 
 #endif

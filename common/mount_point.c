@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where something may be mounted in a job's tree. */
+/* Validates mount points and compares paths; see mount_point.h. */
 #include "common/mount_point.h"
 
 #include <linux/limits.h>
@@ -14,7 +14,7 @@ bool path_is_within(const char *path, const char *tree)
 	return !strncmp(path, tree, n) && (path[n] == '\0' || path[n] == '/');
 }
 
-static bool is_normal(const char *path)
+static bool is_normalised_path(const char *path)
 {
 	size_t len = strlen(path);
 
@@ -46,5 +46,5 @@ bool mount_point_valid(const char *point)
 	for (size_t i = 0; i < sizeof(node_trees) / sizeof(*node_trees); i++)
 		if (path_is_within(point, node_trees[i]))
 			return false;
-	return is_normal(point);
+	return is_normalised_path(point);
 }

@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where something may be mounted in a job's tree. */
+/*
+ * Helpers for the paths of mount points: which ones a job's tree may have, and how mountinfo
+ * escapes them. The container, the configuration and the mount helper use them.
+ */
 #ifndef MOSIX_COMMON_MOUNT_POINT_H
 #define MOSIX_COMMON_MOUNT_POINT_H
 
 #include <stdbool.h>
 
-/* Can it be a mount point in a job's tree: absolute, normalised, not "/" and not among what belongs
- * to each node? */
+/*
+ * True if @point may be a mount point in a job's tree: it is absolute and normalised, is not "/",
+ * and lies outside the per-node trees /proc, /sys, /dev and /run.
+ */
 bool mount_point_valid(const char *point);
 
-/* Decodes, in place, a path as mountinfo writes it: space, tab, newline and backslash are three
- * octal digits there. */
+/*
+ * Decodes a path from mountinfo in place. The kernel escapes space, tab, newline and backslash
+ * there as three octal digits.
+ */
 void mount_point_unescape(char *s);
 
 /* True if @path is @tree or lies below it. @tree is absolute, and only "/" ends in a slash. */

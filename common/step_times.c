@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When the steps of something were done. */
+/* Appends to a list of timed steps; see step_times.h. */
 #include "common/step_times.h"
 
 #include <stdio.h>

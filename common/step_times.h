@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When the steps of something were done, to see where its time goes. */
+/*
+ * Records when each step of a move finished, to show where the time goes. The worker, the guest and
+ * the daemon each keep such a list.
+ */
 #ifndef MOSIX_COMMON_STEP_TIMES_H
 #define MOSIX_COMMON_STEP_TIMES_H
 
@@ -11,12 +14,14 @@
 struct steps {
 	struct step {
 		char name[STEP_NAME_MAX];
-		int64_t usec; /* of clock_usec() */
+		int64_t usec; /* from clock_usec() */
 	} list[STEPS_MAX];
 	unsigned int count;
 };
 
-/* "sent": this has just been done. */
+/*
+ * Records that the step @name, such as "sent", has just finished. Does nothing if the list is full.
+ */
 void steps_add(struct steps *s, const char *name);
 void steps_add_at(struct steps *s, const char *name, int64_t usec);
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A hash table with the users who have any. */
+/*
+ * Keeps the per-user counters of user_count.h in a hash table. A user's entry is removed when its
+ * count drops to zero.
+ */
 #include "common/user_count.h"
 
 #include <stdlib.h>
@@ -13,7 +16,7 @@ struct user_count {
 	UT_hash_handle hh;
 };
 
-static struct user_count *find(struct user_count *table, uid_t uid)
+static struct user_count *user_count_find(struct user_count *table, uid_t uid)
 {
 	struct user_count *u;
 
@@ -21,7 +24,7 @@ static struct user_count *find(struct user_count *table, uid_t uid)
 	return u;
 }
 
-static struct user_count *make(struct user_count **table, uid_t uid)
+static struct user_count *user_count_create(struct user_count **table, uid_t uid)
 {
 	struct user_count *u = calloc(1, sizeof(*u));
 
@@ -37,10 +40,10 @@ static struct user_count *make(struct user_count **table, uid_t uid)
 
 bool user_count_add(struct user_count **table, uid_t uid, unsigned int max)
 {
-	struct user_count *u = find(*table, uid);
+	struct user_count *u = user_count_find(*table, uid);
 
 	if (!u)
-		u = make(table, uid);
+		u = user_count_create(table, uid);
 	if (!u || u->count >= max)
 		return false;
 	u->count++;
@@ -49,7 +52,7 @@ bool user_count_add(struct user_count **table, uid_t uid, unsigned int max)
 
 void user_count_remove(struct user_count **table, uid_t uid)
 {
-	struct user_count *u = find(*table, uid);
+	struct user_count *u = user_count_find(*table, uid);
 
 	if (!u || --u->count)
 		return;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts how many of something each user has, so that nobody takes all of it. */
+/*
+ * Counts a resource per user, so that no single user can exhaust it. mosix-mfs enforces its
+ * per-user limits with these counters.
+ */
 #ifndef MOSIX_COMMON_USER_COUNT_H
 #define MOSIX_COMMON_USER_COUNT_H
 
@@ -8,9 +11,12 @@
 
 struct user_count;
 
-/* *@table is NULL at the beginning. False: the user has @max already, or there is no memory. */
+/*
+ * Counts one more for @uid; *@table starts out as NULL. Returns false if the user already has @max
+ * or memory runs out.
+ */
 bool user_count_add(struct user_count **table, uid_t uid, unsigned int max);
-/* Takes one back that was added. */
+/* Undoes one successful user_count_add(). */
 void user_count_remove(struct user_count **table, uid_t uid);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lists of words that end with NULL. */
+/* Looks up a word in a NULL-terminated array of strings. */
 #ifndef MOSIX_COMMON_WORD_LIST_H
 #define MOSIX_COMMON_WORD_LIST_H
 

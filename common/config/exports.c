@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the lines PATH NODES ACCESS, and finds the one that counts for a path. */
+/*
+ * Parses the PATH NODES ACCESS lines of /etc/mosix/exports and finds the line that applies to a
+ * path; see exports.h.
+ */
 #include "common/config/exports.h"
 
 #include <ctype.h>
@@ -75,7 +78,9 @@ static int exports_fail(const struct parser *p, const char *word, const char *pr
 	return err_set(p->e, -EINVAL, "%s:%u: %.200s: %s", p->file, p->line, word, problem);
 }
 
-/* Cuts the next word off; double quotes keep blanks in it. NULL: the line or its words have ended.
+/*
+ * Splits off the next word, which may contain blanks if it is in double quotes. Returns NULL at the
+ * end of the line or at a comment.
  */
 static char *exports_word(char **text)
 {
@@ -91,7 +96,7 @@ static char *exports_word(char **text)
 	return word;
 }
 
-/* Drops doubled and final slashes in place. */
+/* Validates @path, and removes its doubled and trailing slashes in place. */
 static int exports_parse_path(const struct parser *p, char *path)
 {
 	size_t len = 0;
@@ -140,10 +145,9 @@ static int exports_parse_nodes(const struct parser *p, char *text, struct export
 		} else if (n) {
 			range[0] = range[1] = n->number;
 		} else if (!exports_parse_range(word, range)) {
-			return exports_fail(
-				p, word,
-				"this is no node of the map; write its number, FIRST-LAST "
-				"or *, with commas and no blanks between them");
+			return exports_fail(p, word,
+					    "no such node in the map; write its number, FIRST-LAST "
+					    "or *, with commas and no blanks between them");
 		}
 	}
 	return 0;
@@ -176,14 +180,14 @@ static int exports_parse_line(const struct parser *p, char *line, struct exports
 			"a line needs three columns, as in '/data n2,n3 ro'; put a path "
 			"with blanks in double quotes");
 	if (all->count == EXPORTS_MAX)
-		return exports_fail(p, x.path, "there can be 256 lines at most");
+		return exports_fail(p, x.path, "the file may have at most 256 lines");
 	r = exports_parse_path(p, x.path);
 	if (r == 0)
 		r = exports_parse_nodes(p, nodes, &x);
 	if (r == 0)
 		r = exports_parse_access(p, access, &x.access);
 	if (r == 0 && exports_add(all, &x) < 0)
-		r = err_set(p->e, -ENOMEM, "no memory to read %s", p->file);
+		r = err_set(p->e, -ENOMEM, "cannot read %s: out of memory", p->file);
 	return r;
 }
 
@@ -205,7 +209,7 @@ int exports_load(struct exports *ret, const char *path, const struct map *map, s
 	return r;
 }
 
-/* ------------------------------------------------------------------ asking */
+/* ------------------------------------------------------------------ lookup */
 
 static bool export_has_node(const struct export *x, uint32_t node)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * /etc/mosix/exports: which of this node's files other nodes may read and write. See
- * mosix-exports(5).
+ * /etc/mosix/exports says which of this node's files other nodes may read and write; see
+ * mosix-exports(5). mosixd reads the file and mosix-mfsd enforces it.
  */
 #ifndef MOSIX_COMMON_CONFIG_EXPORTS_H
 #define MOSIX_COMMON_CONFIG_EXPORTS_H
@@ -11,9 +11,9 @@
 
 #define CONF_EXPORTS CONF_DIR "/exports"
 #define EXPORTS_MAX 256       /* lines */
-#define EXPORT_RANGES_MAX 128 /* of nodes in a line */
+#define EXPORT_RANGES_MAX 128 /* node ranges per line */
 
-/* These numbers are in MfsExport. */
+/* These values are sent in MfsExport and must not change. */
 enum export_access {
 	EXPORT_NONE = 0,
 	EXPORT_READ = 1,
@@ -22,8 +22,8 @@ enum export_access {
 
 struct export
 {
-	char *path;      /* absolute, without ".", ".." and a final "/" */
-	uint32_t *nodes; /* first and last of each range */
+	char *path;      /* absolute, without ".", ".." or a trailing "/" */
+	uint32_t *nodes; /* pairs: first and last node of each range */
 	size_t node_words;
 	enum export_access access;
 };
@@ -33,17 +33,22 @@ struct exports {
 	size_t count;
 };
 
-/* Reads the file; if there is none, everything is offered. Finds the names of nodes in @map. 0, or
- * negative with file and line in @e. */
+/*
+ * Reads the file, and looks up node names in @map. A missing file exports everything. Returns 0, or
+ * a negative errno with file and line in @e.
+ */
 int exports_load(struct exports *ret, const char *path, const struct map *map, struct err *e);
-/* Adds a copy of @x. 0 or negative. */
+/* Appends a copy of @x. Returns 0 or -ENOMEM. */
 int exports_add(struct exports *all, const struct export *x);
 void exports_done(struct exports *all);
 bool exports_are_equal(const struct exports *a, const struct exports *b);
 
-/* What @node may do at @path, by the longest path above it, and of equal ones by the last line. */
+/*
+ * Returns the access that @node has to @path. The line with the longest matching path decides;
+ * among equal paths, the last line does. Without a matching line the result is EXPORT_WRITE.
+ */
 enum export_access exports_access(const struct exports *all, uint32_t node, const char *path);
-/* True if a line names something below @path and gives @node @least or more there. */
+/* True if some line gives @node at least the access @least to @path or to a path below it. */
 bool exports_lead_below(const struct exports *all, uint32_t node, const char *path,
 			enum export_access least);
 

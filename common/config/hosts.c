@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* /etc/hosts, sorted by name and by address. */
+/* Parses /etc/hosts into two sorted tables, for lookups by name and by address; see hosts.h. */
 #include "common/config/hosts.h"
 
 #include <arpa/inet.h>
@@ -15,7 +15,7 @@
 struct host {
 	const char *name;
 	struct in_addr addr;
-	size_t order; /* in the file */
+	size_t order; /* position in the file */
 };
 
 bool address_is_loopback(struct in_addr addr)
@@ -28,7 +28,9 @@ static int by_order(const struct host *x, const struct host *y)
 	return (x->order > y->order) - (x->order < y->order);
 }
 
-/* Entries of one name: loopback addresses last, then as in the file. */
+/*
+ * Orders by name. Among entries of one name, loopback addresses come last; then file order counts.
+ */
 static int by_name(const void *a, const void *b)
 {
 	const struct host *x = a, *y = b;
@@ -47,7 +49,7 @@ static int by_addr(const void *a, const void *b)
 	return r ? r : by_order(x, y);
 }
 
-static bool add(struct hosts *h, size_t *size, const char *name, struct in_addr addr)
+static bool hosts_add(struct hosts *h, size_t *size, const char *name, struct in_addr addr)
 {
 	if (h->count == *size) {
 		size_t more = *size ? *size * 2 : 64;
@@ -63,7 +65,7 @@ static bool add(struct hosts *h, size_t *size, const char *name, struct in_addr 
 	return true;
 }
 
-static bool add_line(struct hosts *h, size_t *size, char *line)
+static bool hosts_add_line(struct hosts *h, size_t *size, char *line)
 {
 	char *save, *word;
 	struct in_addr a;
@@ -73,7 +75,7 @@ static bool add_line(struct hosts *h, size_t *size, char *line)
 	if (!word || inet_pton(AF_INET, word, &a) != 1)
 		return true;
 	while ((word = strtok_r(NULL, " ", &save)))
-		if (!add(h, size, word, a))
+		if (!hosts_add(h, size, word, a))
 			return false;
 	return true;
 }
@@ -87,7 +89,7 @@ void hosts_load(struct hosts *h)
 	if (text_read(HOSTS_FILE, FILE_SIZE_MAX, &h->text, NULL) < 0)
 		return;
 	for (rest = h->text; (line = strsep(&rest, "\n"));)
-		if (!add_line(h, &size, line))
+		if (!hosts_add_line(h, &size, line))
 			break;
 	h->by_addr = h->count ? reallocarray(NULL, h->count, sizeof(*h->by_addr)) : NULL;
 	if (!h->by_addr) {
@@ -107,9 +109,9 @@ void hosts_done(struct hosts *h)
 	*h = (struct hosts){0};
 }
 
-/* The first that is not before @key. */
-static size_t find(const struct host *list, size_t count, const struct host *key,
-		   int (*cmp)(const void *, const void *))
+/* Returns the index of the first entry that does not sort before @key. */
+static size_t lower_bound(const struct host *list, size_t count, const struct host *key,
+			  int (*cmp)(const void *, const void *))
 {
 	size_t low = 0, high = count;
 
@@ -127,7 +129,7 @@ static size_t find(const struct host *list, size_t count, const struct host *key
 bool hosts_address(const struct hosts *h, const char *name, struct in_addr *ret)
 {
 	const struct host key = {.name = name};
-	size_t i = find(h->by_name, h->count, &key, by_name);
+	size_t i = lower_bound(h->by_name, h->count, &key, by_name);
 
 	if (i == h->count || strcasecmp(h->by_name[i].name, name) != 0)
 		return false;
@@ -139,7 +141,7 @@ const char *hosts_name(const struct hosts *h, struct in_addr addr, bool (*good)(
 {
 	const struct host key = {.addr = addr};
 
-	for (size_t i = find(h->by_addr, h->count, &key, by_addr);
+	for (size_t i = lower_bound(h->by_addr, h->count, &key, by_addr);
 	     i < h->count && h->by_addr[i].addr.s_addr == addr.s_addr; i++)
 		if (good(h->by_addr[i].name))
 			return h->by_addr[i].name;

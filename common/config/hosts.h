@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The IPv4 lines of /etc/hosts. Names of nodes are looked up there and never by DNS, so that
- * reading the configuration cannot block the daemon.
+ * The IPv4 entries of /etc/hosts. Node names are looked up there and never in DNS, so that reading
+ * the configuration cannot block the daemon.
  */
 #ifndef MOSIX_COMMON_CONFIG_HOSTS_H
 #define MOSIX_COMMON_CONFIG_HOSTS_H
@@ -18,15 +18,17 @@ struct hosts {
 	size_t count;
 };
 
-/* Reads the file; without it, or without memory, there are no names. */
+/* Reads the file. The table stays empty if the file cannot be read or memory runs out. */
 void hosts_load(struct hosts *h);
 void hosts_done(struct hosts *h);
-/* The address of a name, in any letter case. Loopback addresses count only if it has no other. */
+/*
+ * Looks up @name, ignoring case. Returns a loopback address only if the name has no other address.
+ */
 bool hosts_address(const struct hosts *h, const char *name, struct in_addr *ret);
-/* The first name of an address that @good accepts; NULL = it has none. Valid until hosts_done(). */
+/* Returns the first name of @addr that @good accepts, or NULL. It is valid until hosts_done(). */
 const char *hosts_name(const struct hosts *h, struct in_addr addr, bool (*good)(const char *name));
 
-/* 127.0.0.0/8: what no other machine can reach. */
+/* True for 127.0.0.0/8, which no other machine can reach. */
 bool address_is_loopback(struct in_addr addr);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixd.conf, mosix.map, exports and the cluster key, and which node this machine is. */
+/*
+ * Loads mosixd.conf, mosix.map, exports and the cluster key, and finds this machine in the map; see
+ * node_config.h.
+ */
 #include "common/config/node_config.h"
 
 #include <errno.h>
@@ -26,8 +29,8 @@ struct search {
 	const struct map_node *found;
 };
 
-/* Of several the one with the lowest number. */
-static bool look_for(void *arg, struct in_addr addr)
+/* Looks up one of this machine's addresses in the map. If several match, the lowest number wins. */
+static bool match_own_address(void *arg, struct in_addr addr)
 {
 	struct search *s = arg;
 
@@ -43,7 +46,7 @@ static bool look_for(void *arg, struct in_addr addr)
 	return true;
 }
 
-static int find_own(const struct node_config *c, const struct map_node **ret, struct err *e)
+static int find_own_node(const struct node_config *c, const struct map_node **ret, struct err *e)
 {
 	struct search s = {.map = &c->map};
 	int r;
@@ -52,7 +55,7 @@ static int find_own(const struct node_config *c, const struct map_node **ret, st
 		*ret = map_by_number(&c->map, c->conf.node);
 		return 0;
 	}
-	r = own_address_each(look_for, &s);
+	r = own_address_each(match_own_address, &s);
 	if (r < 0)
 		return err_sys(e, r, "cannot list this machine's addresses");
 	for (uint32_t i = 0; i < c->map.count && !s.found; i++)
@@ -62,7 +65,10 @@ static int find_own(const struct node_config *c, const struct map_node **ret, st
 	return 0;
 }
 
-/* The address by which other nodes know a machine whose own name is at a loopback address. */
+/*
+ * Returns the address at which other nodes reach this machine. It is needed when /etc/hosts maps
+ * the machine's own name to a loopback address.
+ */
 static struct in_addr real_address(const struct map *m)
 {
 	struct in_addr a = {0};
@@ -73,10 +79,10 @@ static struct in_addr real_address(const struct map *m)
 	return a.s_addr ? a : own_address_first();
 }
 
-static int choose_own(struct node_config *c, struct err *e)
+static int choose_own_node(struct node_config *c, struct err *e)
 {
 	const struct map_node *n = NULL;
-	int r = find_own(c, &n, e);
+	int r = find_own_node(c, &n, e);
 
 	if (r < 0)
 		return r;
@@ -104,7 +110,7 @@ static int choose_own(struct node_config *c, struct err *e)
 
 /* ------------------------------------------------------------------ the files */
 
-/* Nothing needs to be set; but a file that was named must be there. */
+/* The default file may be missing, but a file that was named explicitly must exist. */
 static int load_conf(struct node_config *c, const char *path, struct err *e)
 {
 	int r;
@@ -118,7 +124,10 @@ static int load_conf(struct node_config *c, const char *path, struct err *e)
 	return r;
 }
 
-/* Where there are seeds there need not be a map; but one that was named must be there. */
+/*
+ * The default map may be missing if there are seeds, but a map that was named explicitly must
+ * exist.
+ */
 static int load_map(struct node_config *c, struct err *e)
 {
 	bool named = strcmp(c->conf.map_path, CONF_MAP) != 0;
@@ -151,7 +160,10 @@ static int load_key(struct node_config *c, struct err *e)
 	return r;
 }
 
-/* The server compares the paths that the kernel gives, which have no symbolic links. */
+/*
+ * Rejects paths with symbolic links: the server compares the exports with paths from the kernel,
+ * which never contain any.
+ */
 static int load_exports(struct node_config *c, struct err *e)
 {
 	const int r = exports_load(&c->exports, CONF_EXPORTS, &c->map, e);
@@ -161,15 +173,15 @@ static int load_exports(struct node_config *c, struct err *e)
 
 		if (has_symbolic_link(path))
 			return err_set(e, -ELOOP,
-				       CONF_EXPORTS ": %s has a symbolic link in it: write what "
-						    "'realpath' prints for it",
+				       CONF_EXPORTS ": %s has a symbolic link in it: use the path "
+						    "that 'realpath' prints",
 				       path);
 	}
 	return r;
 }
 
-/* Notes what went wrong; true = nothing. */
-static bool is_good(struct node_config *c, int r, int *first)
+/* Counts a failure, and keeps the first error in *@first. Returns true if @r is a success. */
+static bool record_result(struct node_config *c, int r, int *first)
 {
 	if (r >= 0)
 		return true;
@@ -184,14 +196,14 @@ int node_config_load(struct node_config *c, const char *path)
 	bool map;
 
 	*c = (struct node_config){0};
-	/* Only a file that was understood says where the others are. */
-	if (!is_good(c, load_conf(c, path, next_problem(c)), &first))
+	/* mosixd.conf holds the paths of the other files, so an error in it ends the check. */
+	if (!record_result(c, load_conf(c, path, next_problem(c)), &first))
 		return first;
-	map = is_good(c, load_map(c, next_problem(c)), &first);
-	(void)is_good(c, load_key(c, next_problem(c)), &first);
+	map = record_result(c, load_map(c, next_problem(c)), &first);
+	(void)record_result(c, load_key(c, next_problem(c)), &first);
 	if (map) {
-		(void)is_good(c, choose_own(c, next_problem(c)), &first);
-		(void)is_good(c, load_exports(c, next_problem(c)), &first);
+		(void)record_result(c, choose_own_node(c, next_problem(c)), &first);
+		(void)record_result(c, load_exports(c, next_problem(c)), &first);
 	}
 	return first;
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix.map: the table of nodes. */
+/*
+ * Parses mosix.map, the table of nodes, and looks up nodes in it. The interface is in settings.h.
+ */
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
@@ -22,7 +24,7 @@
 struct parser {
 	const char *path;
 	unsigned int line;
-	struct hosts hosts; /* once a line needs them */
+	struct hosts hosts; /* loaded when the first line needs it */
 	bool hosts_loaded;
 	struct map map;
 	uint32_t size;
@@ -41,7 +43,7 @@ static void parser_done(struct parser *p)
 	map_done(&p->map);
 }
 
-static int fail(const struct parser *p, const char *what, const char *word)
+static int map_fail(const struct parser *p, const char *what, const char *word)
 {
 	return err_set(p->e, -EINVAL, "%s:%u: %s%s%s", p->path, p->line, what, word ? ": " : "",
 		       word ? word : "");
@@ -49,7 +51,7 @@ static int fail(const struct parser *p, const char *what, const char *word)
 
 /* ------------------------------------------------------------------ words */
 
-/* Cuts the next word off; NULL at the end of the line or where a comment starts. */
+/* Splits off the next word. Returns NULL at the end of the line or at a comment. */
 static char *next_word(char **text)
 {
 	char *p = *text + strspn(*text, " ");
@@ -83,7 +85,7 @@ static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret
 	return 0;
 }
 
-/* FIRST-LAST, by which commands name several nodes. */
+/* True if @name has the form FIRST-LAST, which commands take as a range of nodes. */
 static bool is_range(const char *name)
 {
 	size_t first = strspn(name, "0123456789");
@@ -94,7 +96,9 @@ static bool is_range(const char *name)
 
 const char *map_name_problem(const char *name)
 {
-	/* "mosixctl migrate JOB home", "mosixctl balance off NODE" */
+	/*
+	 * Keywords of commands, as in "mosixctl migrate JOB home" and "mosixctl balance off NODE".
+	 */
 	static const char *const words[] = {"home", "all", "on", "off", NULL};
 	char lower[NAME_SIZE];
 	struct in_addr a;
@@ -110,23 +114,22 @@ const char *map_name_problem(const char *name)
 	if (!isalnum(*name) && *name != '_')
 		return "it must begin with a letter or digit";
 	if (strspn(name, "0123456789") == len)
-		return "numbers are the numbers of nodes";
+		return "it looks like a node number";
 	if (is_range(name))
-		return "this means all nodes from one number to another";
+		return "it looks like a range of node numbers";
 	if (inet_pton(AF_INET, name, &a) == 1)
-		return "this is an address";
-	return word_list_has(words, lower) ? "this word has a meaning of its own in commands"
-					   : NULL;
+		return "it looks like an address";
+	return word_list_has(words, lower) ? "this word is reserved in commands" : NULL;
 }
 
-static bool name_ok(const char *name)
+static bool is_valid_name(const char *name)
 {
 	return !map_name_problem(name);
 }
 
 /* ------------------------------------------------------------------ /etc/hosts */
 
-static const struct hosts *hosts(struct parser *p)
+static const struct hosts *parser_hosts(struct parser *p)
 {
 	if (!p->hosts_loaded)
 		hosts_load(&p->hosts);
@@ -134,7 +137,7 @@ static const struct hosts *hosts(struct parser *p)
 	return &p->hosts;
 }
 
-/* Is @host the name of this machine, with or without its domain? */
+/* True if @host is the name of this machine, with or without its domain. */
 static bool is_own_name(const char *host)
 {
 	char own[256] = "";
@@ -149,20 +152,20 @@ static bool is_own_name(const char *host)
 
 /* ------------------------------------------------------------------ lines */
 
-static int reserve(struct parser *p, uint32_t more)
+static int reserve_nodes(struct parser *p, uint32_t more)
 {
 	uint32_t size = p->size ? p->size : 16;
 	struct map_node *nodes;
 
 	if (more > NODES_MAX - p->map.count)
-		return fail(p, "there are more than 65535 nodes", NULL);
+		return map_fail(p, "there are more than 65535 nodes", NULL);
 	while (size < p->map.count + more)
 		size *= 2;
 	if (size == p->size)
 		return 0;
 	nodes = realloc(p->map.nodes, size * sizeof(*nodes));
 	if (!nodes)
-		return err_set(p->e, -ENOMEM, "no memory to read %s", p->path);
+		return err_set(p->e, -ENOMEM, "cannot read %s: out of memory", p->path);
 	p->map.nodes = nodes;
 	p->size = size;
 	return 0;
@@ -174,7 +177,7 @@ static int set_name(struct parser *p, struct map_node *n, const char *prefix, bo
 	char text[NAME_SIZE + 16];
 
 	if (!prefix) {
-		found = hosts_name(hosts(p), n->addr, name_ok);
+		found = hosts_name(parser_hosts(p), n->addr, is_valid_name);
 		strcpy(n->name, found ? found : "");
 		return 0;
 	}
@@ -190,7 +193,7 @@ static int set_name(struct parser *p, struct map_node *n, const char *prefix, bo
 	return 0;
 }
 
-/* @like: the first of them. */
+/* Adds @count nodes with consecutive numbers and addresses, beginning with those of @like. */
 static int add_nodes(struct parser *p, const struct map_node *like, uint32_t count,
 		     const char *prefix)
 {
@@ -198,10 +201,11 @@ static int add_nodes(struct parser *p, const struct map_node *like, uint32_t cou
 	int r;
 
 	if (number > NODES_MAX - (count - 1))
-		return fail(p, "node numbers end at 65535: lower the number or the count", NULL);
+		return map_fail(p, "node numbers end at 65535: lower the number or the count",
+				NULL);
 	if (first > UINT32_MAX - (count - 1))
-		return fail(p, "the addresses run over the end: lower the count", NULL);
-	r = reserve(p, count);
+		return map_fail(p, "the addresses run over 255.255.255.255: lower the count", NULL);
+	r = reserve_nodes(p, count);
 	if (r < 0)
 		return r;
 	for (uint32_t i = 0; i < count; i++) {
@@ -221,11 +225,12 @@ static int parse_host(struct parser *p, const char *host, struct map_node *n)
 {
 	if (inet_pton(AF_INET, host, &n->addr) == 1)
 		return 0;
-	if (!hosts_address(hosts(p), host, &n->addr))
-		return fail(p,
-			    "neither an IPv4 address nor a name in /etc/hosts (write the address "
-			    "here, or the name there)",
-			    host);
+	if (!hosts_address(parser_hosts(p), host, &n->addr))
+		return map_fail(
+			p,
+			"neither an IPv4 address nor a name in /etc/hosts (write the address "
+			"here, or the name there)",
+			host);
 	n->by_name = true;
 	n->here = address_is_loopback(n->addr) && is_own_name(host);
 	return 0;
@@ -243,25 +248,27 @@ static int parse_line(struct parser *p, char *line)
 	count = next_word(&line);
 	prefix = next_word(&line);
 	if (!host || !count)
-		return fail(p,
-			    "needed: STARTING-NUMBER ADDRESS COUNT [NAME], where COUNT is 1 for a "
-			    "single node",
-			    NULL);
+		return map_fail(
+			p,
+			"expected STARTING-NUMBER ADDRESS COUNT [NAME], where COUNT is 1 for a "
+			"single node",
+			NULL);
 	if (next_word(&line))
-		return fail(p, "there are more than four columns: write comments behind a #", NULL);
+		return map_fail(p, "there are more than four columns: begin a comment with #",
+				NULL);
 	if (parse_u32(number, 1, NODES_MAX, &n.number) < 0)
-		return fail(p, "not a node number (1 to 65535)", number);
+		return map_fail(p, "not a node number (1 to 65535)", number);
 	if (parse_u32(count, 1, NODES_MAX, &c) < 0)
-		return fail(p, "not a count (1 to 65535; 1 for a single node, before its name)",
-			    count);
+		return map_fail(p, "not a count (1 to 65535; 1 for a single node, before its name)",
+				count);
 	if (prefix && strlen(prefix) >= NAME_SIZE)
-		return fail(p, "the name is too long: it may have 63 characters", NULL);
+		return map_fail(p, "the name is too long: it may have 63 characters", NULL);
 	if (parse_host(p, host, &n) < 0)
 		return -EINVAL;
 	return add_nodes(p, &n, c, prefix);
 }
 
-/* ------------------------------------------------------------------ the whole */
+/* ------------------------------------------------------------------ the whole map */
 
 static int by_number(const void *a, const void *b)
 {
@@ -284,10 +291,12 @@ static int by_name(const void *a, const void *b)
 	return strcasecmp(x->name, y->name);
 }
 
-/* Sorts; two nodes that are equal (*ret_other is the one of the earlier line), or NULL. Nodes
- * without a name are never equal by it. */
-static const struct map_node *find_twice(struct map *m, int (*cmp)(const void *, const void *),
-					 const struct map_node **ret_other)
+/*
+ * Sorts the map by @cmp and looks for two equal nodes. Returns the one from the later line, with
+ * the earlier one in *@ret_other, or NULL. Empty names do not count as duplicates.
+ */
+static const struct map_node *find_duplicate(struct map *m, int (*cmp)(const void *, const void *),
+					     const struct map_node **ret_other)
 {
 	if (m->count)
 		qsort(m->nodes, m->count, sizeof(*m->nodes), cmp);
@@ -302,14 +311,14 @@ static const struct map_node *find_twice(struct map *m, int (*cmp)(const void *,
 	return NULL;
 }
 
-static int fail_twice(const struct parser *p, const struct map_node *n,
-		      const struct map_node *other, const char *what, const char *value)
+static int map_fail_duplicate(const struct parser *p, const struct map_node *n,
+			      const struct map_node *other, const char *what, const char *value)
 {
 	return err_set(p->e, -EINVAL, "%s:%u: two nodes have the %s %s (the other: line %u)",
 		       p->path, n->line, what, value, other->line);
 }
 
-static int check(struct parser *p)
+static int map_validate(struct parser *p)
 {
 	const struct map_node *n, *other;
 	char addr[INET_ADDRSTRLEN];
@@ -319,17 +328,17 @@ static int check(struct parser *p)
 			       "%s: there is no node in the map: add lines like '1 192.168.1.10 1 "
 			       "server'",
 			       p->path);
-	n = find_twice(&p->map, by_addr, &other);
+	n = find_duplicate(&p->map, by_addr, &other);
 	if (n)
-		return fail_twice(p, n, other, "address",
-				  inet_ntop(AF_INET, &n->addr, addr, sizeof(addr)));
-	n = find_twice(&p->map, by_name, &other);
+		return map_fail_duplicate(p, n, other, "address",
+					  inet_ntop(AF_INET, &n->addr, addr, sizeof(addr)));
+	n = find_duplicate(&p->map, by_name, &other);
 	if (n)
-		return fail_twice(p, n, other, "name", n->name);
-	/* Last, since this is the order in which they stay. */
-	n = find_twice(&p->map, by_number, &other);
+		return map_fail_duplicate(p, n, other, "name", n->name);
+	/* Check the numbers last: the map must stay sorted by number. */
+	n = find_duplicate(&p->map, by_number, &other);
 	if (n)
-		return err_set(p->e, -EINVAL, "%s:%u: node %u is there already, by line %u",
+		return err_set(p->e, -EINVAL, "%s:%u: node %u is already defined in line %u",
 			       p->path, n->line, n->number, other->line);
 	return 0;
 }
@@ -350,7 +359,7 @@ int map_load(struct map *ret, const char *path, struct err *e)
 		if (r < 0)
 			return r;
 	}
-	r = check(&p);
+	r = map_validate(&p);
 	if (r < 0)
 		return r;
 	*ret = p.map;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixd.conf: a table of what may be set, and what the lines set.
+ * Parses mosixd.conf; see settings.h. The table keys[] lists every setting with its parser and its
+ * range: add new settings there.
  */
 #include "common/config/settings.h"
 
@@ -24,7 +25,7 @@
 struct reader {
 	const char *path;
 	unsigned int line;
-	const char *section;         /* of the table; NULL = none yet */
+	const char *section;         /* points into keys[]; NULL before the first section */
 	unsigned int seen[KEYS_MAX]; /* line that set keys[n]; 0 = none */
 	struct conf conf;
 	struct err *e;
@@ -38,9 +39,10 @@ struct key {
 	const char *unit;
 };
 
-static int fail(const struct reader *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static int conf_fail(const struct reader *r, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 
-static int fail(const struct reader *r, const char *fmt, ...)
+static int conf_fail(const struct reader *r, const char *fmt, ...)
 {
 	char what[ERR_MAX];
 	va_list ap;
@@ -53,7 +55,7 @@ static int fail(const struct reader *r, const char *fmt, ...)
 
 /* ------------------------------------------------------------------ values */
 
-/* 1, or 0 = not a decimal number of that range. */
+/* Returns 1, or 0 if @text is not a decimal number from @min to @max. */
 static int parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *ret)
 {
 	char *end;
@@ -74,8 +76,8 @@ static int set_u32(struct reader *r, const struct key *k, const char *value)
 	uint32_t v;
 
 	if (!parse_number(value, k->min, k->max, &v))
-		return fail(r, "%s must be a number from %u to %u%s%s: %s", k->name, k->min, k->max,
-			    k->unit ? ", in " : "", k->unit ? k->unit : "", value);
+		return conf_fail(r, "%s must be a number from %u to %u%s%s: %s", k->name, k->min,
+				 k->max, k->unit ? ", in " : "", k->unit ? k->unit : "", value);
 	memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
 	return 0;
 }
@@ -85,7 +87,7 @@ static int set_port(struct reader *r, const struct key *k, const char *value)
 	uint32_t v;
 
 	if (!parse_number(value, 1, UINT16_MAX, &v))
-		return fail(r, "%s must be a number from 1 to 65535: %s", k->name, value);
+		return conf_fail(r, "%s must be a number from 1 to 65535: %s", k->name, value);
 	r->conf.port = (uint16_t)v;
 	return 0;
 }
@@ -95,8 +97,8 @@ static int set_path(struct reader *r, const struct key *k, const char *value)
 	size_t len = strlen(value);
 
 	if (*value != '/' || len >= sizeof(r->conf.map_path))
-		return fail(r, "an absolute path is needed, of up to %zu bytes: %s",
-			    sizeof(r->conf.map_path) - 1, value);
+		return conf_fail(r, "an absolute path is needed, of up to %zu bytes: %s",
+				 sizeof(r->conf.map_path) - 1, value);
 	memcpy((char *)&r->conf + k->offset, value, len + 1);
 	return 0;
 }
@@ -114,7 +116,7 @@ static int set_bool(struct reader *r, const struct key *k, const char *value)
 		memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
 		return 0;
 	}
-	return fail(r, "%s must be yes or no: %s", k->name, value);
+	return conf_fail(r, "%s must be yes or no: %s", k->name, value);
 }
 
 static int set_classes(struct reader *r, const struct key *k, const char *value)
@@ -125,13 +127,13 @@ static int set_classes(struct reader *r, const struct key *k, const char *value)
 		if (*p >= '0' && *p <= '7' && (!p[1] || p[1] == ' ' || p[1] == ','))
 			classes |= (uint8_t)(1u << (*p - '0'));
 		else if (*p != ' ' && *p != ',')
-			return fail(r, "%s must be numbers from 0 to 7: %s", k->name, value);
+			return conf_fail(r, "%s must be numbers from 0 to 7: %s", k->name, value);
 	}
 	r->conf.guest_classes = classes;
 	return 0;
 }
 
-/* HOST[:PORT]; false = it is not. */
+/* Parses HOST[:PORT]. Returns false if @word is malformed or the host is unknown. */
 static bool parse_seed(char *word, struct conf_seed *ret)
 {
 	char *colon = strchr(word, ':');
@@ -159,16 +161,16 @@ static int set_seeds(struct reader *r, const struct key *k, const char *value)
 	char *word, *save;
 
 	if (!copy)
-		return fail(r, "no memory");
+		return conf_fail(r, "out of memory");
 	for (word = strtok_r(copy, ", ", &save); word; word = strtok_r(NULL, ", ", &save)) {
 		if (r->conf.seed_count == CONF_SEEDS)
-			return fail(r, "there are more than %d %s: some are enough", CONF_SEEDS,
-				    k->name);
+			return conf_fail(r, "there are more than %d %s: list only a few nodes",
+					 CONF_SEEDS, k->name);
 		if (!parse_seed(word, &r->conf.seeds[r->conf.seed_count]))
-			return fail(r,
-				    "a seed is an IPv4 address, or ADDRESS:PORT, or a name in "
-				    "/etc/hosts instead of the address: %s",
-				    value);
+			return conf_fail(r,
+					 "a seed must be HOST or HOST:PORT, where HOST is an IPv4 "
+					 "address or a name in /etc/hosts: %s",
+					 value);
 		r->conf.seed_count++;
 	}
 	return 0;
@@ -181,12 +183,12 @@ static int set_same_trees(struct reader *r, const struct key *k, const char *val
 	char *word, *save;
 
 	if (!copy)
-		return fail(r, "no memory");
+		return conf_fail(r, "out of memory");
 	for (word = strtok_r(copy, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
 		if (c->same_count == CONF_SAME_TREES)
-			return fail(r, "%s has more than %d trees", k->name, CONF_SAME_TREES);
+			return conf_fail(r, "%s has more than %d trees", k->name, CONF_SAME_TREES);
 		if (!mount_point_valid(word) || strlen(word) >= sizeof(c->same_trees[0]))
-			return fail(r, "this cannot be the same on all nodes: %s", word);
+			return conf_fail(r, "this path cannot be the same on all nodes: %s", word);
 		strcpy(c->same_trees[c->same_count++], word);
 	}
 	return 0;
@@ -207,10 +209,10 @@ static int set_level(struct reader *r, const struct key *k, const char *value)
 		r->conf.log_level = levels[i].level;
 		return 0;
 	}
-	return fail(r, "%s must be error, warning, info or debug: %s", k->name, value);
+	return conf_fail(r, "%s must be error, warning, info or debug: %s", k->name, value);
 }
 
-/* "127.0.0.1:9251" or "off". */
+/* Parses ADDRESS:PORT, such as "127.0.0.1:9251", or "off". */
 static int set_listen(struct reader *r, const struct key *k, const char *value)
 {
 	struct sockaddr_in at = {.sin_family = AF_INET};
@@ -223,8 +225,8 @@ static int set_listen(struct reader *r, const struct key *k, const char *value)
 	if (strcasecmp(value, "off") != 0 && strcasecmp(value, "no") != 0 &&
 	    (!colon || !parse_number(colon + 1, 1, UINT16_MAX, &port) ||
 	     inet_pton(AF_INET, address, &at.sin_addr) != 1))
-		return fail(r, "%s must be off or ADDRESS:PORT, like 127.0.0.1:9251: %s", k->name,
-			    value);
+		return conf_fail(r, "%s must be off or ADDRESS:PORT, like 127.0.0.1:9251: %s",
+				 k->name, value);
 	at.sin_port = htons((uint16_t)port);
 	r->conf.metrics_listen = at;
 	return 0;
@@ -286,7 +288,7 @@ static bool is_name(const char *typed, const char *name)
 	return len && !typed[len];
 }
 
-/* "NAME, NAME, …": the sections, or the keys of one. */
+/* Formats the keys of @section, or all sections if it is NULL, as "NAME, NAME, …". */
 static const char *list_names(const char *section, char *buf, size_t size)
 {
 	size_t n = 0;
@@ -310,15 +312,15 @@ static int unknown_key(const struct reader *r, const char *name)
 		if (!is_name(name, keys[i].name))
 			continue;
 		if (!r->section)
-			return fail(r, "a [section] is needed before: %s (it belongs to [%s])",
-				    name, keys[i].section);
-		return fail(r, "unknown key: %s in [%s] (it belongs to [%s])", name, r->section,
-			    keys[i].section);
+			return conf_fail(r, "a [section] is needed before: %s (it belongs to [%s])",
+					 name, keys[i].section);
+		return conf_fail(r, "unknown key: %s in [%s] (it belongs to [%s])", name,
+				 r->section, keys[i].section);
 	}
 	if (!r->section)
-		return fail(r, "a [section] is needed before: %s", name);
-	return fail(r, "unknown key: %s ([%s] has %s)", name, r->section,
-		    list_names(r->section, list, sizeof(list)));
+		return conf_fail(r, "a [section] is needed before: %s", name);
+	return conf_fail(r, "unknown key: %s ([%s] has %s)", name, r->section,
+			 list_names(r->section, list, sizeof(list)));
 }
 
 static int set_value(struct reader *r, const char *name, const char *value)
@@ -328,7 +330,7 @@ static int set_value(struct reader *r, const char *name, const char *value)
 		    !is_name(name, keys[i].name))
 			continue;
 		if (r->seen[i])
-			return fail(
+			return conf_fail(
 				r,
 				"this is set a second time: %s (first in line %u: remove one of "
 				"them)",
@@ -344,8 +346,10 @@ static bool is_comment(const char *p)
 	return *p == '#' || *p == ';';
 }
 
-/* The value without quotes around it, and without a comment behind it. NULL: there is something
- * else behind the second quote. */
+/*
+ * Strips the quotes around a value and the comment after it. Returns NULL if other text follows the
+ * closing quote.
+ */
 static char *bare_value(char *value)
 {
 	char *end = *value == '"' || *value == '\'' ? strchr(value + 1, *value) : NULL, *rest;
@@ -369,21 +373,21 @@ static int start_section(struct reader *r, char *line)
 	char *end = strchr(line, ']'), *name, *rest, list[256];
 
 	if (!end)
-		return fail(r, "neither [section] nor key = value: the ] is missing");
+		return conf_fail(r, "neither [section] nor key = value: the ] is missing");
 	*end = '\0';
 	name = text_trim(line + 1);
 	rest = text_trim(end + 1);
 	if (*rest && !is_comment(rest))
-		return fail(r,
-			    "something follows behind the section: %s (give it a line of its own)",
-			    rest);
+		return conf_fail(
+			r, "unexpected text after the section: %s (give it a line of its own)",
+			rest);
 	r->section = NULL;
 	for (size_t i = 0; i < KEYS && !r->section; i++)
 		if (is_name(name, keys[i].section))
 			r->section = keys[i].section;
 	if (!r->section)
-		return fail(r, "unknown section: %s (there are %s)", name,
-			    list_names(NULL, list, sizeof(list)));
+		return conf_fail(r, "unknown section: %s (there are %s)", name,
+				 list_names(NULL, list, sizeof(list)));
 	return 0;
 }
 
@@ -398,11 +402,11 @@ static int read_line(struct reader *r, char *line)
 		return start_section(r, line);
 	equals = strpbrk(line, "=:");
 	if (!equals)
-		return fail(r, "neither [section] nor key = value: %s", line);
+		return conf_fail(r, "neither [section] nor key = value: %s", line);
 	*equals = '\0';
 	value = bare_value(text_trim(equals + 1));
 	if (!value)
-		return fail(r, "something follows behind the quotes: write a comment behind a #");
+		return conf_fail(r, "unexpected text after the quotes: begin a comment with #");
 	return set_value(r, text_trim(line), value);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * /etc/mosix/mosixd.conf (INI) and /etc/mosix/mosix.map (the classic table of nodes). Errors
- * name file and line. Neither changes its output on failure, so that a bad reload leaves the
- * daemon as it was.
+ * The well-known paths of MOSIX, and the parsers of /etc/mosix/mosixd.conf (INI, settings.c) and
+ * /etc/mosix/mosix.map (the classic table of nodes, node_map.c). Errors name file and line. A
+ * parser leaves its output unchanged on failure, so that a bad reload does not affect the daemon.
  */
 #ifndef MOSIX_COMMON_CONFIG_SETTINGS_H
 #define MOSIX_COMMON_CONFIG_SETTINGS_H
@@ -22,8 +22,10 @@
 #define CONF_GUEST_SOCK CONF_RUN "/guest.sock"
 #define CONF_MFS_SOCK CONF_RUN "/mfs.sock"
 #define CONF_MFS_MOUNT CONF_RUN "/mfs"
-/* The same as CONF_MFS_MOUNT, but that this node's own tree is a symbolic link to "/"; with "-N"
- * behind it, node N's is. */
+/*
+ * A view of CONF_MFS_MOUNT in which this node's own tree is a symbolic link to "/". With the suffix
+ * "-N", the tree of node N is that link instead.
+ */
 #define CONF_MFS_HOME CONF_MFS_MOUNT "/.home"
 #define CONF_JOB_DIR CONF_RUN "/job"
 
@@ -31,21 +33,21 @@
 #define CONF_SEEDS 16
 #define CONF_SAME_TREES 8
 
-/* Where another node can be asked who is in the cluster. */
+/* The address of a node that can be asked for the members of the cluster. */
 struct conf_seed {
 	struct in_addr addr;
 	uint16_t port;
 };
 
-#define CONF_DEFAULT UINT32_MAX /* what the policy thinks best */
+#define CONF_DEFAULT UINT32_MAX /* not set: the policy's default applies */
 
 struct conf {
-	uint32_t node;         /* [node] number: 0 = find own address in the map */
-	uint16_t port;         /* [node] port */
-	uint32_t guests_max;   /* [guests] max: 0 = none may come */
-	bool owner_first;      /* [guests] owner_first: they leave when this node's users need it */
-	uint8_t guest_classes; /* [guests] classes: bit c = jobs of class c may come */
-	/* [users], 0 = no limit: what the jobs of a user may take of this node together */
+	uint32_t node;       /* [node] number: 0 = look up our address in the map */
+	uint16_t port;       /* [node] port */
+	uint32_t guests_max; /* [guests] max: 0 = accept no guests */
+	bool owner_first;    /* [guests] owner_first: guests leave when local users need the node */
+	uint8_t guest_classes; /* [guests] classes: bit c = accept jobs of class c */
+	/* [users]: limits on all jobs of one user on this node together; 0 = no limit */
 	uint32_t user_memory;    /* memory: MiB */
 	uint32_t user_processes; /* processes */
 	uint32_t user_cpus;      /* cpus: percent of one CPU */
@@ -57,9 +59,9 @@ struct conf {
 	uint32_t memory_reserve; /* MiB */
 	bool guard_opens;        /* [files] guard_opens: see mfsfuse/server/local_mappings.h */
 	bool live_moves;         /* [moves] live: copy memory while a job runs */
-	uint32_t move_bandwidth; /* Mbit/s that the copy may take; 0 = no limit */
-	uint32_t move_downtime;  /* the copy ends when the rest is sent in so many milliseconds */
-	uint32_t mesh;           /* [cluster] mesh: up to so many nodes all have links to all */
+	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
+	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */
+	uint32_t mesh;           /* [cluster] mesh: up to this many nodes are fully linked */
 	uint32_t grace;          /* [cluster] grace: seconds for which jobs outlive a dead node */
 	uint32_t seed_count;     /* [cluster] seeds */
 	struct conf_seed seeds[CONF_SEEDS];
@@ -72,39 +74,49 @@ struct conf {
 	char key_path[256]; /* [node] key */
 };
 
-void conf_init(struct conf *c); /* the defaults */
-/* 0; -ENOENT; -EINVAL with file:line in @e. Unknown sections and keys are errors. */
+void conf_init(struct conf *c); /* sets the defaults */
+/*
+ * Returns 0, the error from reading the file (such as -ENOENT), or -EINVAL with file:line in @e.
+ * Unknown sections and keys are errors.
+ */
 int conf_load(struct conf *c, const char *path, struct err *e);
-/* How long the name of a section or key is that stands at the start of @typed, in any letter case
- * and perhaps with '-' for '_'; 0 if it is not @name. */
+/*
+ * Returns the length of @name, a section or key, if @typed begins with it, and 0 otherwise. Ignores
+ * case and accepts '-' for '_'.
+ */
 size_t conf_name_at(const char *typed, const char *name);
 
 struct map_node {
 	uint32_t number;   /* 1 … 65535 */
-	unsigned int line; /* of the file */
+	unsigned int line; /* in the file */
 	struct in_addr addr;
 	char name[64]; /* from the fourth column, else resolved from /etc/hosts, else "" */
-	bool by_name;  /* the map has a host name, of which /etc/hosts has the address */
-	bool here; /* … and it is this machine's own, with a loopback address, as Debian has it */
+	bool by_name;  /* the map gives a host name, which was resolved through /etc/hosts */
+	bool here;     /* that name is this machine's and resolves to loopback, as on Debian */
 };
 
 struct map {
-	struct map_node *nodes; /* sorted by number, none twice */
+	struct map_node *nodes; /* sorted by number, without duplicates */
 	uint32_t count;
 };
 
-/* Lines: STARTING-NUMBER ADDRESS-OR-HOST COUNT [NAME-PREFIX]; '#' starts a comment. A line with
- * COUNT n > 1 stands for n nodes with consecutive numbers and addresses, named PREFIX<number>; with
- * COUNT 1 the fourth column is the whole name. Numbers, addresses and names (in any letter case)
- * are each unique. Hosts are looked up in /etc/hosts alone. 0; -ENOENT, …; -EINVAL with file:line
- * in
- * @e. */
+/*
+ * Reads a map. Each line is STARTING-NUMBER ADDRESS-OR-HOST COUNT [NAME-PREFIX]; '#' starts a
+ * comment. A line with COUNT > 1 defines that many nodes with consecutive numbers and addresses,
+ * named PREFIX<number>; with COUNT 1 the fourth column is the whole name. Numbers, addresses and
+ * names (ignoring case) must each be unique. Hosts are looked up in /etc/hosts only.
+ *
+ * Returns 0, the error from reading the file (such as -ENOENT), or -EINVAL with file:line in @e.
+ */
 int map_load(struct map *ret, const char *path, struct err *e);
 void map_done(struct map *m);
 const struct map_node *map_by_number(const struct map *m, uint32_t number);
-/* The node that a user named: number, name in any letter case, or address. */
+/*
+ * Finds the node that a user named by number, name (ignoring case) or address. Returns NULL if
+ * none.
+ */
 const struct map_node *map_by_text(const struct map *m, const char *text);
-/* Why a node cannot have this name; NULL = it can. */
+/* Returns the reason why @name is not a valid node name, or NULL if it is valid. */
 const char *map_name_problem(const char *name);
 
 #endif

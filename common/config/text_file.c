@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Text files that people write. */
+/* Reads hand-edited text files and normalises their encoding and white space; see text_file.h. */
 #include "common/config/text_file.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@ size_t text_mark_len(const char *data, size_t len)
 	return len >= 3 && !memcmp(data, "\xef\xbb\xbf", 3) ? 3 : 0;
 }
 
-/* Replaces UTF-16 by UTF-8. */
+/* Converts *@text from UTF-16 to UTF-8, and replaces the buffer. */
 static int decode_utf16(char **text, size_t *len)
 {
 	size_t in_left = *len, size = *len * 2, out_left = size;
@@ -44,7 +44,9 @@ static int decode_utf16(char **text, size_t *len)
 	return 0;
 }
 
-/* One kind of line end and one kind of blank, in place. */
+/*
+ * Drops the byte-order mark, and turns all line ends into '\n' and all blanks into ' ', in place.
+ */
 static void normalise(char *text, size_t len)
 {
 	const char *p = text + text_mark_len(text, len);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Framed channels. Input and output are plain buffers with a head and a tail: frames are handed
- * out where they were read, and many small ones leave with one write. What is left in a buffer is
- * moved to its front only when the space behind it runs out.
+ * Implements framed channels; see channel.h. Input and output are linear buffers with a head and a
+ * tail, so frames are returned in place and many small frames go out in one write. The data in a
+ * buffer moves to the front only when the space after it runs out.
  */
 #include "common/net/channel.h"
 
@@ -17,8 +17,8 @@
 #include "common/clock.h"
 #include "common/fd.h"
 
-#define READ_CHUNK (64u << 10) /* usual buffer, and the most read before frames are looked at */
-#define READ_MIN (16u << 10)   /* least space for a read: one TLS record */
+#define READ_CHUNK (64u << 10) /* initial buffer size, and fair share of one call */
+#define READ_MIN (16u << 10)   /* minimum space for a read: one TLS record */
 #define QUEUED_FDS_MAX 64
 
 struct buf {
@@ -28,7 +28,7 @@ struct buf {
 };
 
 struct queued_fd {
-	uint64_t at; /* offset in the output of the frame that it goes with */
+	uint64_t at; /* output offset of the frame that carries the descriptor */
 	int fd;
 };
 
@@ -42,12 +42,12 @@ struct chan {
 	short handshake_events;
 
 	struct buf in;
-	int frame_fd;  /* of the frame that was handed out last */
-	int read_end;  /* negative: nothing more will come, and why */
-	int write_end; /* negative: nothing can be sent any more, and why */
+	int frame_fd;  /* descriptor of the frame that chan_next() returned last */
+	int read_end;  /* 0, or the negative errno that ended the input */
+	int write_end; /* 0, or the negative errno that ended the output */
 
 	struct buf out;
-	uint64_t out_at; /* offset of out.head since the beginning */
+	uint64_t out_at; /* offset of out.head in the whole output */
 	struct queued_fd fds[QUEUED_FDS_MAX];
 	unsigned int fd_head, fd_count;
 };
@@ -85,7 +85,7 @@ static size_t buf_len(const struct buf *b)
 	return b->tail - b->head;
 }
 
-/* Takes the place of the memory that @b has; with @p NULL it has none. */
+/* Frees the memory of @b and installs @p, which may be NULL, instead. Updates the budget. */
 static void buf_replace(struct buf *b, uint8_t *p, size_t size, size_t len)
 {
 	if (b->budget)
@@ -94,7 +94,7 @@ static void buf_replace(struct buf *b, uint8_t *p, size_t size, size_t len)
 	*b = (struct buf){.p = p, .size = size, .tail = len, .budget = b->budget};
 }
 
-/* Makes room for @want more bytes behind the tail. */
+/* Makes room for @want more bytes after the tail. */
 static int buf_reserve(struct buf *b, size_t want)
 {
 	size_t len = buf_len(b), size = b->size ? b->size * 2 : READ_CHUNK;
@@ -102,7 +102,7 @@ static int buf_reserve(struct buf *b, size_t want)
 
 	if (b->size - b->tail >= want)
 		return 0;
-	/* Moving pays when it frees at least as much as it moves; else the buffer is too small. */
+	/* Compact only if that frees at least as many bytes as it copies; otherwise grow. */
 	if (b->size - len >= want && b->head >= len) {
 		memmove(b->p, b->p + b->head, len);
 		b->head = 0;
@@ -129,14 +129,14 @@ static void buf_take(struct buf *b, size_t len)
 		b->head = b->tail = 0;
 }
 
-/* Gives back what a large frame needed. */
+/* Frees an empty buffer that has grown for a large frame. */
 static void buf_trim(struct buf *b)
 {
 	if (!buf_len(b) && b->size > READ_CHUNK)
 		buf_replace(b, NULL, 0, 0);
 }
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ lifecycle */
 
 int chan_new(struct chan **ret, struct stream *s, uint32_t max_body, size_t max_queue)
 {
@@ -221,8 +221,8 @@ size_t chan_queued(const struct chan *c)
 
 /* ------------------------------------------------------------------ input */
 
-/* 1 = a complete frame is at the head; 0 = not yet; negative: it is refused. */
-static int frame_waits(const struct chan *c)
+/* Returns 1 if a complete frame is at the head, 0 if not yet, or a negative errno to reject it. */
+static int frame_status(const struct chan *c)
 {
 	size_t have = buf_len(&c->in);
 	const uint8_t *p;
@@ -239,8 +239,10 @@ static int frame_waits(const struct chan *c)
 	return r < 0 ? r : have - CHAN_HEADER >= len;
 }
 
-/* What the frame at the head still lacks, but not all at once: memory is given only to a peer
- * that sends. */
+/*
+ * Returns how much space to reserve for the next read. The buffer grows towards the announced frame
+ * size only in steps, so that a peer must really send data to make us allocate memory.
+ */
 static size_t read_want(const struct chan *c)
 {
 	size_t have = buf_len(&c->in);
@@ -255,7 +257,9 @@ static size_t read_want(const struct chan *c)
 	return want > READ_MIN ? want : READ_MIN;
 }
 
-/* Reads once; the number of bytes, 0 = nothing now, or negative when nothing more will come. */
+/*
+ * Reads once. Returns the number of bytes, 0 if none are available, or a negative errno at the end.
+ */
 static ssize_t read_some(struct chan *c)
 {
 	ssize_t n;
@@ -266,7 +270,7 @@ static ssize_t read_some(struct chan *c)
 		return r;
 	n = stream_read(c->s, c->in.p + c->in.tail, c->in.size - c->in.tail);
 	if (n == -EAGAIN)
-		/* A peer that takes nothing more sends nothing more either. */
+		/* After a write error, expect no more input either. */
 		return c->write_end;
 	if (n == 0)
 		return buf_len(&c->in) ? -ECONNRESET : -EPIPE;
@@ -276,14 +280,14 @@ static ssize_t read_some(struct chan *c)
 }
 
 /*
- * Reads until a frame is complete and a fair share is read. A TLS stream is emptied of what it
- * has decrypted, because poll() does not see that. It stops at a descriptor, so that never more
- * wait than frames to take them.
+ * Reads until a frame is complete, the socket is drained, or the channel has had its fair share.
+ * Always drains the bytes that TLS has already decrypted, because poll() does not report them.
+ * Stops after receiving a descriptor, so that descriptors do not pile up ahead of their frames.
  */
 static int read_input(struct chan *c)
 {
 	size_t total = 0;
-	int r = frame_waits(c);
+	int r = frame_status(c);
 
 	while (r == 0 || stream_pending(c->s)) {
 		ssize_t n = read_some(c);
@@ -291,7 +295,7 @@ static int read_input(struct chan *c)
 		if (n <= 0)
 			return (int)n;
 		total += (size_t)n;
-		r = frame_waits(c);
+		r = frame_status(c);
 		if (r < 0)
 			return r;
 		if (stream_pending(c->s))
@@ -308,7 +312,7 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 	int r, fd = -1;
 
 	c->frame_fd = fd_close(c->frame_fd);
-	r = frame_waits(c);
+	r = frame_status(c);
 	if (r < 0 && !c->read_end)
 		c->read_end = r;
 	if (r <= 0)
@@ -328,7 +332,7 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 		.body = p + CHAN_HEADER,
 		.has_fd = fd >= 0,
 	};
-	/* The bytes stay where they are until the next read. */
+	/* The body stays in the buffer until the next read. */
 	buf_take(&c->in, CHAN_HEADER + (size_t)ret->len);
 	return 1;
 }
@@ -378,7 +382,9 @@ int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int f
 	return 0;
 }
 
-/* Writes up to the next frame that has a descriptor; that one starts a write of its own. */
+/*
+ * Writes once, up to the next frame that carries a descriptor. Such a frame must start a new write.
+ */
 static ssize_t write_some(struct chan *c)
 {
 	const uint8_t *p = c->out.p + c->out.head;
@@ -418,7 +424,7 @@ static int write_output(struct chan *c)
 	return 0;
 }
 
-/* ------------------------------------------------------------------ both */
+/* ------------------------------------------------------------------ event loop */
 
 short chan_events(const struct chan *c)
 {
@@ -426,14 +432,14 @@ short chan_events(const struct chan *c)
 
 	if (!c->ready)
 		return c->read_end ? 0 : c->handshake_events;
-	if (!c->read_end && frame_waits(c) == 0)
+	if (!c->read_end && frame_status(c) == 0)
 		events |= POLLIN;
 	if (buf_len(&c->out))
 		events |= POLLOUT;
 	return events;
 }
 
-/* 0 = done, 1 = goes on. */
+/* Returns 0 when the handshake is done, 1 while it is in progress, or a negative errno. */
 static int process_handshake(struct chan *c)
 {
 	int r = stream_handshake(c->s);
@@ -459,7 +465,7 @@ int chan_process(struct chan *c)
 			return r < 0 ? r : 0;
 	}
 	if (c->ready && !c->write_end) {
-		/* What the peer said before it went away is still read below. */
+		/* Even after a write error, read below what the peer sent before it closed. */
 		c->write_end = write_output(c);
 		if (c->write_end)
 			drop_output(c);
@@ -469,7 +475,7 @@ int chan_process(struct chan *c)
 			buf_trim(&c->in);
 		c->read_end = read_input(c);
 	}
-	return frame_waits(c) > 0 ? 0 : c->read_end;
+	return frame_status(c) > 0 ? 0 : c->read_end;
 }
 
 /* ------------------------------------------------------------------ blocking use */
@@ -522,7 +528,7 @@ int chan_recv(struct chan *c, struct chan_frame *ret, int timeout_ms)
 		r = chan_process(c);
 		if (r < 0)
 			return r;
-		if (frame_waits(c) > 0)
+		if (frame_status(c) > 0)
 			continue;
 		r = wait_events(c, deadline);
 		if (r < 0)

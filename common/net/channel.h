@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A message channel over a stream: frames of {u32 length, u16 type, u16 flags}, little-endian,
- * then the body. Output is queued; the owner drives it from its event loop:
+ * A channel carries the messages between MOSIX processes over a stream. Each frame is a
+ * little-endian header {u32 length, u16 type, u16 flags} followed by the body. Output is queued,
+ * and the owner drives the channel from its event loop:
  *
  *	events = chan_events(c);            // POLLIN and/or POLLOUT to wait for
- *	r = chan_process(c);                // handshake, write what is queued, read what is there
- *	while ((r = chan_next(c, &f)) > 0)  // the frames that have arrived
+ *	r = chan_process(c);                // handshake, write queued output, read input
+ *	while ((r = chan_next(c, &f)) > 0)  // take the frames that have arrived
  *		...
- *	if (r < 0) ...                      // over, and nothing of what arrived was lost
+ *	if (r < 0) ...                      // closed, after all received frames were taken
  *
- * A frame body stays valid until the next chan_next() or chan_process(). An owner that leaves
- * frames lying is not sent more: the channel reads on when all are taken.
+ * A frame's body stays valid until the next chan_next() or chan_process(). The channel reads no
+ * further input until the owner has taken all complete frames, which gives back-pressure.
  */
 #ifndef MOSIX_COMMON_NET_CHANNEL_H
 #define MOSIX_COMMON_NET_CHANNEL_H
@@ -21,7 +22,7 @@
 #include <stdint.h>
 
 #define CHAN_HEADER 8
-#define CHAN_FRAME_MAX (4u << 20) /* hard limit of a body, any type */
+#define CHAN_FRAME_MAX (4u << 20) /* hard limit for a body of any type */
 #define CHAN_FLAG_FD 1u           /* one descriptor travels with the frame (AF_UNIX only) */
 
 struct chan;
@@ -30,27 +31,34 @@ struct chan_frame {
 	uint16_t type;
 	const uint8_t *body;
 	uint32_t len;
-	bool has_fd; /* a descriptor came along: chan_take_fd() */
+	bool has_fd; /* the frame carries a descriptor: see chan_take_fd() */
 };
 
-/* Takes the stream. @max_body bounds what is accepted (<= CHAN_FRAME_MAX); @max_queue bounds
- * the bytes waiting to be sent (-ENOBUFS beyond it). */
+/*
+ * Creates a channel and takes ownership of @s, even on failure. @max_body (at most CHAN_FRAME_MAX)
+ * limits received bodies. @max_queue limits the queued output; beyond it, chan_send() returns
+ * -ENOBUFS.
+ */
 int chan_new(struct chan **ret, struct stream *s, uint32_t max_body, size_t max_queue);
 struct chan *chan_free(struct chan *c);
 void chan_freep(struct chan **c);
 
-/* Memory that several channels share, one user's for example: the sum of their buffers. A channel
- * that would need more breaks with -ENOBUFS. */
+/*
+ * A shared limit on the buffers of several channels, such as those of one user. A channel that
+ * would exceed it fails with -ENOBUFS.
+ */
 struct chan_budget {
 	size_t used, max;
 };
-/* Before the first use of the channel. The budget must stay for as long as the channel. */
+/* Call this before the channel is first used. The budget must outlive the channel. */
 void chan_set_budget(struct chan *c, struct chan_budget *b);
-/* @check is asked as soon as the header of a frame is there: negative refuses the frame, and breaks
- * the channel with that. */
+/*
+ * The channel calls @check as soon as it has a frame's header. A negative result rejects the frame
+ * and breaks the channel with that error.
+ */
 typedef int chan_check_fn(void *arg, uint16_t type, uint32_t len);
 void chan_set_check(struct chan *c, chan_check_fn *check, void *arg);
-/* Gives back the memory of empty buffers; bodies of frames are not valid any more. */
+/* Frees the buffers that are empty. This invalidates the bodies of frames returned earlier. */
 void chan_rest(struct chan *c);
 
 int chan_fd(const struct chan *c);
@@ -58,23 +66,31 @@ short chan_events(const struct chan *c);
 /* True once the handshake is done (at once for plain streams). */
 bool chan_ready(const struct chan *c);
 
-/* 0, or negative when the channel is broken: -ECONNRESET, -EPIPE, -EACCES (wrong key), -EPROTO
- * (bad frame), … An orderly end of the peer reads as -EPIPE after the last frame was taken. As
- * long as complete frames wait it returns 0; chan_next() gives the error behind the last. */
+/*
+ * Advances the handshake, writes and reads. Returns 0, or a negative errno if the channel is
+ * broken: -ECONNRESET, -EPIPE (also for an orderly close by the peer), -EACCES (wrong key), -EPROTO
+ * (bad frame), … It returns 0 as long as complete frames are waiting; chan_next() then returns the
+ * error after the last frame.
+ */
 int chan_process(struct chan *c);
-/* 1 = a frame; 0 = none complete; negative as chan_process(). */
+/* Returns 1 and the next frame, 0 if no frame is complete, or an error as chan_process() does. */
 int chan_next(struct chan *c, struct chan_frame *ret);
-/* The descriptor of the frame that chan_next() gave last, now the caller's; or -1. One that is
- * not taken is closed by the next chan_next(), chan_process() or chan_free(). */
+/*
+ * Hands the descriptor of the frame that chan_next() returned last to the caller; returns -1 if it
+ * has none. The next chan_next(), chan_process() or chan_free() closes a descriptor that was not
+ * taken.
+ */
 int chan_take_fd(struct chan *c);
 
-/* Queues a frame; @fd (or -1) is duplicated. 0, -ENOBUFS, -EMSGSIZE, -ENOMEM, or the error that
- * broke the channel. */
+/*
+ * Queues a frame, with a duplicate of @fd unless that is -1. Returns 0, -ENOBUFS, -EMSGSIZE,
+ * -ENOMEM, or the error that broke the channel.
+ */
 int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int fd);
 size_t chan_queued(const struct chan *c);
 
-/* Blocking use, for tools and workers; timeouts in milliseconds, -1 = for ever. */
+/* Blocking calls for tools and workers. Timeouts are in milliseconds; -1 waits for ever. */
 int chan_flush(struct chan *c, int timeout_ms);
-int chan_recv(struct chan *c, struct chan_frame *ret, int timeout_ms); /* 1, or negative */
+int chan_recv(struct chan *c, struct chan_frame *ret, int timeout_ms); /* 1 or -errno */
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The cluster key: file, derivation, randomness.
- */
+/* Reads and creates the cluster key file, derives keys and gets random bytes; see cluster_key.h. */
 #include "common/net/cluster_key.h"
 
 #include <errno.h>
@@ -19,7 +17,7 @@
 #include "common/fd.h"
 
 #define TEXT_SIZE (2 * KEY_SIZE)
-#define FILE_SIZE_MAX 1024 /* with what editors put around the digits */
+#define FILE_SIZE_MAX 1024 /* leaves room for white space that editors add */
 #define LABEL_MAX 64
 
 static int hex_digit(char c)
@@ -33,8 +31,10 @@ static int hex_digit(char c)
 	return -1;
 }
 
-/* The digits without blanks, line ends and a byte-order mark. 0 or -EINVAL, with a sentence that
- * tells nothing of the key. */
+/*
+ * Parses the hexadecimal digits, skipping blanks, line ends and a byte-order mark. Returns 0, or
+ * -EINVAL with a message that reveals nothing of the key.
+ */
 static int parse_key(const char *path, const char *text, size_t len, uint8_t ret[KEY_SIZE],
 		     struct err *e)
 {
@@ -69,7 +69,7 @@ static int parse_key(const char *path, const char *text, size_t len, uint8_t ret
 		path, TEXT_SIZE, digits);
 }
 
-/* The number of bytes, or a negative errno. */
+/* Reads up to @size bytes. Returns their number or a negative errno. */
 static ssize_t read_text(int fd, char *buf, size_t size)
 {
 	size_t len = 0;
@@ -115,7 +115,7 @@ int key_load(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 			       "the cluster key %s can be used by others (mode %04o): "
 			       "make a new key if it may have been read, then chmod 600 it",
 			       path, (unsigned int)st.st_mode & 07777);
-	/* There is room for one byte too many, so that a longer file is noticed. */
+	/* The buffer has one spare byte, to detect a file that is too long. */
 	n = read_text(fd, text, sizeof(text));
 	if (n < 0)
 		return err_sys(e, (int)n, "cannot read the cluster key %s", path);

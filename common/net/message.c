@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Packing and bounded unpacking of protobuf messages.
- */
+/* Packs protobuf messages, and unpacks them within a memory budget; see message.h. */
 #include "common/net/message.h"
 
 #include <errno.h>
@@ -11,12 +9,14 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-/* What unpacking may take from malloc() in all: protobuf-c's bookkeeping needs up to about 80
- * bytes per field, and a field is seldom shorter than a few bytes. */
+/*
+ * The total that unpacking may allocate. protobuf-c needs up to about 80 bytes per field, and an
+ * encoded field is seldom shorter than a few bytes.
+ */
 #define BUDGET_BASE (16u << 10)
 #define BUDGET_PER_BYTE 24
 
-/* malloc()'s own: a header, and never less than this. */
+/* The overhead of malloc(): each chunk has a header and a minimum size. */
 #define CHUNK_HEADER 8
 #define CHUNK_MIN 24
 
@@ -57,7 +57,7 @@ void *msg_unpack(const ProtobufCMessageDescriptor *d, const void *body, size_t l
 
 void msg_free(void *m)
 {
-	/* The pieces came from malloc(), which is protobuf-c's default. */
+	/* budget_alloc() uses malloc(), so protobuf-c's default allocator can free the message. */
 	if (m)
 		protobuf_c_message_free_unpacked(m, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The IPv4 addresses of this machine. */
+/* Asks the kernel for this machine's IPv4 addresses; see own_address.h. */
 #include "common/net/own_address.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ int own_address_each(bool (*take)(void *arg, struct in_addr addr), void *arg)
 
 struct in_addr own_address_towards(struct in_addr other)
 {
-	/* Any port: connect() of a datagram socket only chooses the route. */
+	/* The port is arbitrary: connect() on a datagram socket only selects the route. */
 	struct sockaddr_in sin = {.sin_family = AF_INET, .sin_addr = other, .sin_port = htons(9)};
 	const struct in_addr none = {0};
 	socklen_t len = sizeof(sin);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The preamble: "MOSIX", version, kind, a zero byte, then the token.
- */
+/* Encodes and decodes the preamble (preamble.h): "MOSIX", version, kind, a zero byte, the token. */
 #include "common/net/preamble.h"
 
 #include <errno.h>

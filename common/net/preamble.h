@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The first bytes on every connection to a daemon's port, in clear: what it is for. They let one
- * port serve the daemon, the migration workers and the file server, each of which does its own
- * TLS handshake. They carry no authority: a connection gets nothing before the handshake.
+ * The preamble is the first bytes of every connection to a daemon's port, sent in clear, and states
+ * the connection's purpose. It lets one port serve the daemon, the workers and the file server,
+ * each of which does its own TLS handshake. A preamble grants nothing: no request is served before
+ * the handshake.
  */
 #ifndef MOSIX_COMMON_NET_PREAMBLE_H
 #define MOSIX_COMMON_NET_PREAMBLE_H
@@ -16,7 +17,7 @@ enum preamble_kind {
 	PREAMBLE_PEER = 1, /* daemon to daemon, token all zero */
 	PREAMBLE_BULK = 2, /* images of a move; token from MovePrepared */
 	PREAMBLE_MFS = 3,  /* mfs client to mfs server, token all zero */
-	PREAMBLE_JOIN = 4, /* a machine that joins; name of its token (common/net/token.h) */
+	PREAMBLE_JOIN = 4, /* a joining machine; the id of its token (common/net/token.h) */
 };
 
 struct preamble {
@@ -25,7 +26,7 @@ struct preamble {
 };
 
 void preamble_pack(const struct preamble *p, uint8_t ret[PREAMBLE_SIZE]);
-/* 0 or -EPROTO. */
+/* Returns 0 or -EPROTO. */
 int preamble_unpack(const uint8_t buf[PREAMBLE_SIZE], struct preamble *ret);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sealed datagrams. */
+/* Wraps the authenticated encryption of GnuTLS; see seal.h. */
 #include "common/net/seal.h"
 
 #include <errno.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Plain streams, descriptor passing, and the calls that are the same for every kind.
+ * Implements plain streams, descriptor passing and the calls that plain and TLS streams share; see
+ * stream.h.
  */
 #include "common/net/stream.h"
 
@@ -15,7 +16,7 @@
 #include "common/fd.h"
 #include "common/net/stream_ops.h"
 
-/* The most that the kernel passes with one message (SCM_MAX_FD). */
+/* The most descriptors that the kernel passes in one message (SCM_MAX_FD). */
 #define SCM_FDS 253
 
 int stream_new(struct stream **ret, int fd, const struct stream_ops *ops)
@@ -232,7 +233,7 @@ int stream_new_plain(struct stream **ret, int fd)
 
 /* ------------------------------------------------------------------ blocking calls */
 
-static int wait_for(const struct stream *s, short events, int timeout_ms)
+static int stream_wait(const struct stream *s, short events, int timeout_ms)
 {
 	struct pollfd p = {.fd = s->fd, .events = events};
 	int n;
@@ -259,7 +260,7 @@ int stream_handshake_full(struct stream *s, int timeout_ms)
 			if (left <= 0)
 				return -ETIMEDOUT;
 		}
-		r = wait_for(s, r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN, (int)left);
+		r = stream_wait(s, r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN, (int)left);
 		if (r < 0)
 			return r;
 	}
@@ -273,7 +274,7 @@ int stream_read_full(struct stream *s, void *buf, size_t len, int timeout_ms)
 		ssize_t n = stream_read(s, p, len);
 
 		if (n == -EAGAIN) {
-			int r = wait_for(s, POLLIN, timeout_ms);
+			int r = stream_wait(s, POLLIN, timeout_ms);
 
 			if (r < 0)
 				return r;
@@ -295,7 +296,7 @@ int stream_write_full(struct stream *s, const void *buf, size_t len, int timeout
 		ssize_t n = stream_write(s, p, len);
 
 		if (n == -EAGAIN) {
-			int r = wait_for(s, POLLOUT, timeout_ms);
+			int r = stream_wait(s, POLLOUT, timeout_ms);
 
 			if (r < 0)
 				return r;

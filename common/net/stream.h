@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A byte stream over a socket: plain, or TLS 1.3 with a pre-shared key. Non-blocking at heart,
- * so that an event loop can drive it; the *_full calls poll and are for workers and tools.
+ * A byte stream over a socket, either plain or TLS 1.3 with a pre-shared key; channels (channel.h),
+ * image transfers and /mfs run on top of it. Streams are non-blocking, so that an event loop can
+ * drive them. The *_full calls block in poll() and are meant for workers and tools.
  *
- * stream_new_tls() is in the library common-tls: programs that do without it start without GnuTLS.
+ * stream_new_tls() is in the library common-tls, so that other programs start without GnuTLS.
  *
- * TLS: GnuTLS, ECDHE-PSK, AES-128-GCM only; a stream that ends without close_notify reads as
- * -ECONNRESET, so that a cut is never taken for the end; as -ETIMEDOUT if TCP gave up waiting.
+ * TLS uses GnuTLS with ECDHE-PSK and AES-128-GCM only. If a stream ends without close_notify,
+ * reading returns -ECONNRESET, or -ETIMEDOUT if TCP timed out, so that a cut connection is never
+ * mistaken for an orderly end.
  */
 #ifndef MOSIX_COMMON_NET_STREAM_H
 #define MOSIX_COMMON_NET_STREAM_H
@@ -28,12 +30,15 @@ enum {
 	STREAM_E_WANT_WRITE, /* try again when writable */
 };
 
-/* Takes @fd in any case (closed on failure); it is made non-blocking. */
+/* Takes ownership of @fd, even on failure, and makes it non-blocking. */
 int stream_new_plain(struct stream **ret, int fd);
-/* @identity names the key to the peer (ASCII, <= 64 bytes); both ends must have the same. */
+/* @identity names the key (ASCII, at most 64 bytes) and must be the same at both ends. */
 int stream_new_tls(struct stream **ret, int fd, bool server, const char *identity,
 		   const uint8_t key[STREAM_KEY_SIZE]);
-/* Closes at once (sends close_notify if that does not block). NULL is fine; returns NULL. */
+/*
+ * Closes the stream at once, and sends close_notify if that does not block. Accepts and returns
+ * NULL.
+ */
 struct stream *stream_free(struct stream *s);
 void stream_freep(struct stream **s);
 
@@ -41,25 +46,38 @@ int stream_fd(const struct stream *s);
 bool stream_is_tls(const struct stream *s);
 bool stream_passes_fds(const struct stream *s);
 
-/* 0 when done (at once for plain), STREAM_E_*, or negative: -EACCES = wrong key or identity. */
+/*
+ * Advances the handshake. Returns 0 when it is done (at once for a plain stream), STREAM_E_*, or a
+ * negative errno; -EACCES means a wrong key or identity.
+ */
 int stream_handshake(struct stream *s);
 
-/* > 0 bytes; 0 = orderly end; -EAGAIN = nothing now; other negative = broken. On AF_UNIX sockets
- * passed descriptors are collected, at most STREAM_FDS_MAX waiting, further ones are closed. */
+/*
+ * Returns the number of bytes read, 0 at an orderly end, -EAGAIN if nothing is available, or
+ * another negative errno if the stream is broken. On an AF_UNIX socket it also queues passed
+ * descriptors, up to STREAM_FDS_MAX, and closes any further ones.
+ */
 ssize_t stream_read(struct stream *s, void *buf, size_t len);
-/* After -EAGAIN the next call must begin with the same bytes (TLS has taken them in already). */
+/*
+ * After -EAGAIN the next call must begin with the same bytes, because TLS has already buffered
+ * them.
+ */
 ssize_t stream_write(struct stream *s, const void *buf, size_t len);
-/* Bytes already decrypted: poll() would not report them. */
+/* Returns the number of bytes that are decrypted but unread; poll() does not report them. */
 size_t stream_pending(const struct stream *s);
 
-/* Plain AF_UNIX only: sends at least one byte of @buf together with one descriptor (borrowed). */
+/*
+ * Sends at least one byte of @buf together with @fd, which stays the caller's. Plain AF_UNIX only.
+ */
 ssize_t stream_write_fd(struct stream *s, const void *buf, size_t len, int fd);
-/* The oldest descriptor that was received, or -1. The caller owns it. */
+/* Hands the oldest received descriptor to the caller. Returns -1 if there is none. */
 int stream_take_fd(struct stream *s);
 unsigned int stream_fd_count(const struct stream *s);
 
-/* Blocking with a deadline for each wait, and for a handshake as a whole (milliseconds, -1 = for
- * ever): 0, -ETIMEDOUT, … */
+/*
+ * Blocking calls. @timeout_ms (-1 = for ever) limits the whole handshake, but each single wait of a
+ * read or write. They return 0 or a negative errno, such as -ETIMEDOUT.
+ */
 int stream_handshake_full(struct stream *s, int timeout_ms);
 int stream_read_full(struct stream *s, void *buf, size_t len, int timeout_ms);
 int stream_write_full(struct stream *s, const void *buf, size_t len, int timeout_ms);

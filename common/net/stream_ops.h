@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the kinds of streams have in common; only for common/stream*.c. The table keeps GnuTLS
- * out of programs that have plain streams alone.
+ * The internals that plain and TLS streams share, for stream.c and stream_tls.c only. The table of
+ * operations keeps GnuTLS out of programs that use only plain streams.
  */
 #ifndef MOSIX_COMMON_NET_STREAM_OPS_H
 #define MOSIX_COMMON_NET_STREAM_OPS_H
@@ -13,7 +13,7 @@ struct stream_ops {
 	ssize_t (*read)(struct stream *s, void *buf, size_t len);
 	ssize_t (*write)(struct stream *s, const void *buf, size_t len);
 	size_t (*pending)(const struct stream *s);
-	/* Releases all but the descriptor. */
+	/* Releases everything except the descriptor. */
 	void (*done)(struct stream *s);
 };
 
@@ -26,7 +26,7 @@ struct stream {
 	void *tls; /* struct tls, see stream_tls.c */
 };
 
-/* Takes @fd in any case. */
+/* Takes ownership of @fd, even on failure. */
 int stream_new(struct stream **ret, int fd, const struct stream_ops *ops);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * TLS streams: GnuTLS, TLS 1.3 with a pre-shared key and forward secrecy, no certificates.
+ * Implements TLS streams (stream.h) with GnuTLS: TLS 1.3 with a pre-shared key and forward secrecy,
+ * without certificates.
  */
 #include <errno.h>
 #include <gnutls/crypto.h>
@@ -15,7 +16,7 @@
 
 #define IDENTITY_MAX 64
 
-/* The cipher is named because the default for pre-shared keys is seven times slower. */
+/* Name the cipher explicitly: the default for pre-shared keys is seven times slower. */
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-CIPHER-ALL:+AES-128-GCM"
 
 struct tls {
@@ -24,11 +25,11 @@ struct tls {
 	gnutls_psk_server_credentials_t server;
 	char identity[IDENTITY_MAX + 1];
 	uint8_t key[STREAM_KEY_SIZE];
-	bool ready; /* another gnutls_handshake() would start a change of keys */
+	bool ready; /* handshake done; another gnutls_handshake() would start a rekey */
 	int fd;
-	bool silent;   /* TCP has given up on the other end */
+	bool silent;   /* TCP timed out or found the peer unreachable */
 	bool more;     /* another record follows this one at once */
-	size_t unsent; /* bytes that GnuTLS has taken in but could not write out yet */
+	size_t unsent; /* bytes that GnuTLS has buffered but not yet sent */
 };
 
 /* ------------------------------------------------------------------ errors */
@@ -52,9 +53,11 @@ static int tls_errno(const struct tls *t, int r)
 	}
 }
 
-/* Whether a handshake failed because the ends have different keys. GnuTLS's server finds that the
- * client's proof is an illegal parameter; RFC 8446 also has the other alerts for it. */
-static bool means_key(const struct tls *t, int r)
+/*
+ * True if the handshake failed because the two ends have different keys. A GnuTLS server reports
+ * the client's proof as an illegal parameter; RFC 8446 also allows the other alerts.
+ */
+static bool is_wrong_key(const struct tls *t, int r)
 {
 	gnutls_alert_description_t a;
 
@@ -87,7 +90,7 @@ static int tls_handshake(struct stream *s)
 	}
 	if (r != GNUTLS_E_FATAL_ALERT_RECEIVED)
 		gnutls_alert_send_appropriate(t->session, r);
-	return means_key(t, r) ? -EACCES : tls_errno(t, r);
+	return is_wrong_key(t, r) ? -EACCES : tls_errno(t, r);
 }
 
 static ssize_t tls_read(struct stream *s, void *buf, size_t len)
@@ -105,7 +108,7 @@ static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
 	ssize_t n;
 
 	if (t->unsent) {
-		/* The record is encrypted and waits in GnuTLS. */
+		/* Flush the record that GnuTLS has already encrypted and buffered. */
 		n = gnutls_record_send(t->session, NULL, 0);
 		if (n >= 0) {
 			n = (ssize_t)t->unsent;
@@ -153,7 +156,7 @@ static void tls_done(struct stream *s)
 {
 	struct tls *t = s->tls;
 
-	/* An end in the middle of a record must look like a cut. */
+	/* Send no close_notify in the middle of a record: the peer must see a cut connection. */
 	if (!t->unsent)
 		gnutls_bye(t->session, GNUTLS_SHUT_WR);
 	tls_free(t);
@@ -170,9 +173,11 @@ static const struct stream_ops tls_ops = {
 
 /* ------------------------------------------------------------------ transport */
 
-/* GnuTLS has one code for all errors of the socket. When TCP gives up, it reports a time-out or the
- * last error of the route. */
-static ssize_t note_silence(struct tls *t, ssize_t result)
+/*
+ * Remembers that TCP gave up, because GnuTLS maps all socket errors to one code. In that case the
+ * kernel reports a timeout or the last routing error.
+ */
+static ssize_t note_unreachable(struct tls *t, ssize_t result)
 {
 	if (result < 0 && (errno == ETIMEDOUT || errno == EHOSTUNREACH || errno == ENETUNREACH))
 		t->silent = true;
@@ -180,30 +185,33 @@ static ssize_t note_silence(struct tls *t, ssize_t result)
 }
 
 /*
- * These do what GnuTLS does by itself. With functions of our own it never hands the session over to
- * the kernel ("ktls" in its configuration): there a record that does not fit into the socket is not
- * kept, and tls_write() would count it as sent.
+ * tls_push() and tls_pull() do the same as the defaults of GnuTLS, but custom functions keep it
+ * from handing the session to the kernel ("ktls" in its configuration). With kernel TLS, a record
+ * that does not fit into the socket is not buffered, and tls_write() would wrongly count it as
+ * sent.
  */
-static ssize_t push(gnutls_transport_ptr_t transport, const giovec_t *iov, int count)
+static ssize_t tls_push(gnutls_transport_ptr_t transport, const giovec_t *iov, int count)
 {
 	struct msghdr m = {.msg_iov = (struct iovec *)(uintptr_t)iov, .msg_iovlen = (size_t)count};
 	struct tls *t = transport;
 
-	/* TCP then makes large packets of several records, and wakes the reader less often. */
-	return note_silence(t, sendmsg(t->fd, &m, MSG_NOSIGNAL | (t->more ? MSG_MORE : 0)));
+	/* With MSG_MORE, TCP merges records into large packets and wakes the reader less often. */
+	return note_unreachable(t, sendmsg(t->fd, &m, MSG_NOSIGNAL | (t->more ? MSG_MORE : 0)));
 }
 
-static ssize_t pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
+static ssize_t tls_pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
 {
 	struct tls *t = transport;
 
-	return note_silence(t, recv(t->fd, buf, len, 0));
+	return note_unreachable(t, recv(t->fd, buf, len, 0));
 }
 
 /* ------------------------------------------------------------------ set-up */
 
-/* A stranger's identity gets a random key, so that it fails like a wrong key. GnuTLS frees what
- * @ret holds. */
+/*
+ * Gives GnuTLS the key for the client's identity. An unknown identity gets a random key, so that it
+ * fails like a wrong key. GnuTLS frees ret->data.
+ */
 static int find_key(gnutls_session_t session, const char *user, gnutls_datum_t *ret)
 {
 	const struct tls *t = gnutls_session_get_ptr(session);
@@ -218,7 +226,7 @@ static int find_key(gnutls_session_t session, const char *user, gnutls_datum_t *
 	return 0;
 }
 
-static int set_server(struct tls *t)
+static int set_server_credentials(struct tls *t)
 {
 	int r = gnutls_psk_allocate_server_credentials(&t->server);
 
@@ -228,7 +236,7 @@ static int set_server(struct tls *t)
 	return gnutls_credentials_set(t->session, GNUTLS_CRD_PSK, t->server);
 }
 
-static int set_client(struct tls *t)
+static int set_client_credentials(struct tls *t)
 {
 	gnutls_datum_t key = {.data = t->key, .size = sizeof(t->key)};
 	int r = gnutls_psk_allocate_client_credentials(&t->client);
@@ -241,9 +249,9 @@ static int set_client(struct tls *t)
 	return gnutls_credentials_set(t->session, GNUTLS_CRD_PSK, t->client);
 }
 
-static int set_up(struct tls *t, int fd, bool server)
+static int tls_set_up(struct tls *t, int fd, bool server)
 {
-	/* Tickets would let a session be resumed without the key, and nobody resumes. */
+	/* Tickets would allow resuming a session without the key, and we never resume. */
 	unsigned int flags = GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS |
 			     (server ? GNUTLS_SERVER : GNUTLS_CLIENT);
 	int r = gnutls_init(&t->session, flags);
@@ -254,15 +262,15 @@ static int set_up(struct tls *t, int fd, bool server)
 	r = gnutls_priority_set_direct(t->session, PRIORITY, NULL);
 	if (r < 0)
 		return r;
-	r = server ? set_server(t) : set_client(t);
+	r = server ? set_server_credentials(t) : set_client_credentials(t);
 	if (r < 0)
 		return r;
-	/* Deadlines are the caller's. */
+	/* The caller enforces its own deadline. */
 	gnutls_handshake_set_timeout(t->session, GNUTLS_INDEFINITE_TIMEOUT);
 	t->fd = fd;
 	gnutls_transport_set_ptr(t->session, t);
-	gnutls_transport_set_vec_push_function(t->session, push);
-	gnutls_transport_set_pull_function(t->session, pull);
+	gnutls_transport_set_vec_push_function(t->session, tls_push);
+	gnutls_transport_set_pull_function(t->session, tls_pull);
 	return 0;
 }
 
@@ -281,7 +289,7 @@ int stream_new_tls(struct stream **ret, int fd, bool server, const char *identit
 		return -ENOMEM;
 	strcpy(t->identity, identity);
 	memcpy(t->key, key, sizeof(t->key));
-	r = set_up(t, fd, server);
+	r = tls_set_up(t, fd, server);
 	if (r < 0)
 		return r == GNUTLS_E_MEMORY_ERROR ? -ENOMEM : -EIO;
 	r = stream_new(&s, steal_fd(&owned), &tls_ops);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tokens: text, name and key. */
+/* Creates join tokens, parses their text and derives their id and key; see token.h. */
 #include "common/net/token.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
 
-#define DIGITS 24 /* of 5 bits */
+#define DIGITS 24 /* 5 bits each */
 
-/* Without letters that look like others. */
+/* Omits letters that are easily confused with others. */
 static const char alphabet[] = "0123456789abcdefghjkmnpqrstvwxyz";
 
 int token_new(char ret[TOKEN_TEXT])
@@ -29,8 +29,8 @@ int token_new(char ret[TOKEN_TEXT])
 	return 0;
 }
 
-/* The value of a digit, or -1. */
-static int digit(char c)
+/* Returns the value of a digit, or -1. Reads 'o' as 0, and 'i' and 'l' as 1. */
+static int digit_value(char c)
 {
 	const char *p;
 
@@ -50,7 +50,7 @@ int token_read(const char *text, struct token *ret)
 	int r = 0;
 
 	for (; *text; text++) {
-		int d = digit(*text);
+		int d = digit_value(*text);
 
 		if (*text == '-' || isspace((unsigned char)*text))
 			continue;

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Control groups (v2): make, enter, freeze, kill, remove.
- */
+/* Creates, enters, freezes, kills and removes cgroups (v2); see cgroup.h. */
 #include "common/system/cgroup.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <linux/sched.h>
 #include <mntent.h>
 #include <poll.h>
@@ -28,7 +27,7 @@ static int open_group(const char *path)
 	return fd < 0 ? -errno : fd;
 }
 
-/* ------------------------------------------------------------------ own group */
+/* ------------------------------------------------------------------ the cgroup of a process */
 
 static int find_mount(char *ret, size_t size)
 {
@@ -48,41 +47,14 @@ static int find_mount(char *ret, size_t size)
 	return r;
 }
 
-int cgroup_self(char *ret, size_t size)
+/* Reads the path of the v2 cgroup from @file, a /proc/PID/cgroup. */
+static int read_cgroup_name(const char *file, char *ret, size_t size)
 {
 	_cleanup_free_ char *text = NULL;
-	char mount[256];
-	char *p, *end;
+	char *path;
 	int r;
 
-	r = file_read_at(AT_FDCWD, "/proc/self/cgroup", 64 << 10, &text, NULL);
-	if (r < 0)
-		return r;
-	p = strncmp(text, "0::", 3) == 0 ? text : strstr(text, "\n0::");
-	if (!p)
-		return -ENOENT;
-	p = strstr(p, "::") + 2;
-	end = strchr(p, '\n');
-	if (end)
-		*end = '\0';
-	r = find_mount(mount, sizeof(mount));
-	if (r < 0)
-		return r;
-	if (strcmp(p, "/") == 0)
-		p++;
-	if ((size_t)snprintf(ret, size, "%s%s", mount, p) >= size)
-		return -ENAMETOOLONG;
-	return 0;
-}
-
-int cgroup_name_of(pid_t pid, char *ret, size_t size)
-{
-	_cleanup_free_ char *text = NULL;
-	char file[64], *path;
-	int r;
-
-	snprintf(file, sizeof(file), "/proc/%d/cgroup", (int)pid);
-	r = file_read_at(AT_FDCWD, file, 65536, &text, NULL);
+	r = file_read_at(AT_FDCWD, file, 64 << 10, &text, NULL);
 	if (r < 0)
 		return r;
 	path = strncmp(text, "0::", 3) == 0 ? text : strstr(text, "\n0::");
@@ -93,7 +65,31 @@ int cgroup_name_of(pid_t pid, char *ret, size_t size)
 	return (size_t)snprintf(ret, size, "%s", path) < size ? 0 : -ENAMETOOLONG;
 }
 
-/* ------------------------------------------------------------------ life */
+int cgroup_self(char *ret, size_t size)
+{
+	char mount[256], name[PATH_MAX];
+	int r;
+
+	r = read_cgroup_name("/proc/self/cgroup", name, sizeof(name));
+	if (r < 0)
+		return r;
+	r = find_mount(mount, sizeof(mount));
+	if (r < 0)
+		return r;
+	if ((size_t)snprintf(ret, size, "%s%s", mount, strcmp(name, "/") == 0 ? "" : name) >= size)
+		return -ENAMETOOLONG;
+	return 0;
+}
+
+int cgroup_name_of(pid_t pid, char *ret, size_t size)
+{
+	char file[64];
+
+	snprintf(file, sizeof(file), "/proc/%d/cgroup", (int)pid);
+	return read_cgroup_name(file, ret, size);
+}
+
+/* ------------------------------------------------------------------ lifecycle */
 
 int cgroup_create(const char *path)
 {
@@ -177,9 +173,9 @@ pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd)
 
 /* ------------------------------------------------------------------ state */
 
-#define QUICK_LOOKS 50
+#define QUICK_POLLS 50
 
-/* The number behind "@key " in a flat keyed file. */
+/* Reads the number after "@key " in a flat keyed file. */
 static int read_key(int fd, const char *key, uint64_t *ret)
 {
 	size_t len = strlen(key);
@@ -195,8 +191,10 @@ static int read_key(int fd, const char *key, uint64_t *ret)
 	return -ENOENT;
 }
 
-/* Waits until @key in cgroup.events is @want; the kernel reports changes as POLLPRI. It holds a
- * report back until 10 ms after the last one, so the first waits are short. */
+/*
+ * Waits until @key in cgroup.events has the value @want. The kernel signals changes with POLLPRI,
+ * but at most once in 10 ms, so the first polls use a short timeout.
+ */
 static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 {
 	static const struct timespec quick = {.tv_nsec = 200000};
@@ -205,7 +203,7 @@ static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 
 	if (fd < 0)
 		return -errno;
-	for (unsigned int looks = 0;; looks++) {
+	for (unsigned int polls = 0;; polls++) {
 		struct pollfd p = {.fd = fd, .events = POLLPRI};
 		int64_t left = -1;
 		uint64_t value;
@@ -220,7 +218,7 @@ static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 			if (left <= 0)
 				return -ETIMEDOUT;
 		}
-		r = looks < QUICK_LOOKS ? ppoll(&p, 1, &quick, NULL) : poll(&p, 1, (int)left);
+		r = polls < QUICK_POLLS ? ppoll(&p, 1, &quick, NULL) : poll(&p, 1, (int)left);
 		if (r < 0 && errno != EINTR)
 			return -errno;
 	}

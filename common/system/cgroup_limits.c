@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What control groups leave this process of the machine.
+ * Finds the cgroups above this process and reads their CPU and memory limits; see cgroup_limits.h.
  */
 #include "common/system/cgroup_limits.h"
 
@@ -13,15 +13,16 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 
 #define TEXT_MAX (256u << 10)
 
-/* v1 has no word for "none": the largest number of pages. */
+/* cgroup v1 shows "no limit" as the largest possible number of pages. */
 #define V1_NONE (INT64_MAX / 2)
 
 /* ------------------------------------------------------------------ finding the groups */
 
-/* Whether the comma-separated @list has @word. */
+/* True if the comma-separated @list contains @word. */
 static bool has_word(const char *list, const char *word)
 {
 	size_t len = strlen(word);
@@ -32,7 +33,10 @@ static bool has_word(const char *list, const char *word)
 	return false;
 }
 
-/* The path of our group in /proc/self/cgroup: "0::PATH", or "N:cpu,cpuacct:PATH" for @v1. */
+/*
+ * Finds our cgroup in the text of /proc/self/cgroup: "0::PATH" for v2, or a line such as
+ * "N:cpu,cpuacct:PATH" for the controller @v1.
+ */
 static bool own_path(const char *text, const char *v1, char *ret, size_t size)
 {
 	_cleanup_free_ char *copy = strdup(text);
@@ -54,22 +58,6 @@ static bool own_path(const char *text, const char *v1, char *ret, size_t size)
 	return false;
 }
 
-/* mountinfo writes a space as \040. */
-static void unescape(char *s)
-{
-	char *to = s;
-
-	while (*s) {
-		if (s[0] == '\\' && strspn(s + 1, "01234567") >= 3) {
-			*to++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
-			s += 4;
-		} else {
-			*to++ = *s++;
-		}
-	}
-	*to = '\0';
-}
-
 struct mount {
 	char root[LIMITS_PATH_MAX], point[LIMITS_PATH_MAX];
 };
@@ -85,12 +73,12 @@ static bool parse_mount(char *line, const char *v1, struct mount *ret)
 		return false;
 	if (sscanf(line, "%*s %*s %*s %511s %511s", ret->root, ret->point) != 2)
 		return false;
-	unescape(ret->root);
-	unescape(ret->point);
+	mount_point_unescape(ret->root);
+	mount_point_unescape(ret->point);
 	return true;
 }
 
-/* The first mount; a later one of the same hierarchy shows nothing else. */
+/* Finds the first mount of the hierarchy; later mounts show the same cgroups. */
 static bool find_mount(const char *text, const char *v1, struct mount *ret)
 {
 	_cleanup_free_ char *copy = strdup(text);
@@ -104,8 +92,10 @@ static bool find_mount(const char *text, const char *v1, struct mount *ret)
 	return false;
 }
 
-/* What of @path is below the mount's root: a container may see the whole path, but mount only its
- * own part of the tree. */
+/*
+ * Returns the part of @path below the mount's root. A container may see the full path although it
+ * mounts only its own subtree.
+ */
 static const char *below_root(const struct mount *m, const char *path)
 {
 	size_t len = strlen(m->root);
@@ -200,7 +190,7 @@ bool limits_key(const char *text, const char *key, uint64_t *ret)
 	return false;
 }
 
-/* False: not there, or "max". */
+/* Returns false if the file is missing or says "max". */
 static bool read_number(const char *dir, const char *name, uint64_t *ret)
 {
 	char buf[64];
@@ -230,7 +220,7 @@ static bool quota_v1(const char *dir, uint64_t *quota, uint64_t *period)
 	return read_number(dir, "cpu.cfs_period_us", period);
 }
 
-static void cpu_of(const struct limits_chain *c, uint32_t *least)
+static void apply_cpu_quotas(const struct limits_chain *c, uint32_t *least)
 {
 	for (unsigned int i = 0; i < c->count; i++) {
 		uint64_t quota = 0, period = 0, n;
@@ -248,8 +238,8 @@ uint32_t limits_cpu(const struct limits *l)
 {
 	uint32_t least = 0;
 
-	cpu_of(&l->v2, &least);
-	cpu_of(&l->cpu, &least);
+	apply_cpu_quotas(&l->v2, &least);
+	apply_cpu_quotas(&l->cpu, &least);
 	return least;
 }
 
@@ -259,7 +249,7 @@ struct memory_names {
 	const char *limit, *usage, *inactive;
 };
 
-/* Pages of files that were not used lately can be had back at once. */
+/* Returns the bytes of inactive page cache, which the kernel can reclaim at once. */
 static uint64_t inactive_file(const char *dir, const char *key)
 {
 	char buf[8192];
@@ -269,13 +259,13 @@ static uint64_t inactive_file(const char *dir, const char *key)
 											     : 0;
 }
 
-static bool apply(const struct limits_chain *c, const struct memory_names *n, uint64_t *total,
-		  uint64_t *free)
+static bool apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,
+				uint64_t *total, uint64_t *free)
 {
 	bool any = false;
 
 	for (unsigned int i = 0; i < c->count; i++) {
-		uint64_t limit, usage, back = 0;
+		uint64_t limit, usage, reclaimable = 0;
 
 		if (!read_number(c->dirs[i], n->limit, &limit) || limit > V1_NONE)
 			continue;
@@ -285,8 +275,8 @@ static bool apply(const struct limits_chain *c, const struct memory_names *n, ui
 		if (!read_number(c->dirs[i], n->usage, &usage))
 			continue;
 		if (n->inactive)
-			back = inactive_file(c->dirs[i], n->inactive);
-		usage -= back < usage ? back : usage;
+			reclaimable = inactive_file(c->dirs[i], n->inactive);
+		usage -= reclaimable < usage ? reclaimable : usage;
 		limit -= usage < limit ? usage : limit;
 		if (limit < *free)
 			*free = limit;
@@ -300,7 +290,8 @@ bool limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
 	static const struct memory_names v1 = {"memory.limit_in_bytes", "memory.usage_in_bytes",
 					       "total_inactive_file"};
 
-	bool a = apply(&l->v2, &v2, total, free), b = apply(&l->memory, &v1, total, free);
+	bool a = apply_memory_limits(&l->v2, &v2, total, free);
+	bool b = apply_memory_limits(&l->memory, &v1, total, free);
 
 	return a || b;
 }
@@ -309,5 +300,5 @@ void limits_swap(const struct limits *l, uint64_t *total, uint64_t *free)
 {
 	static const struct memory_names v2 = {"memory.swap.max", "memory.swap.current", NULL};
 
-	apply(&l->v2, &v2, total, free);
+	apply_memory_limits(&l->v2, &v2, total, free);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What control groups leave this process of the machine: limits up the chain of its groups, v2 or
- * v1, wherever they are mounted.
+ * Reads how much CPU and memory this process may use according to its cgroup and all ancestors, v2
+ * or v1, wherever they are mounted. mosixd sizes the node by these limits, which matters in a
+ * container.
  */
 #ifndef MOSIX_COMMON_SYSTEM_CGROUP_LIMITS_H
 #define MOSIX_COMMON_SYSTEM_CGROUP_LIMITS_H
@@ -12,7 +13,7 @@
 #define LIMITS_LEVELS 12
 #define LIMITS_PATH_MAX 512
 
-/* One hierarchy: the groups from our own up to what is seen of the root. */
+/* The cgroups of one hierarchy, from our own up to the highest visible one. */
 struct limits_chain {
 	bool v1;
 	unsigned int count;
@@ -20,30 +21,34 @@ struct limits_chain {
 };
 
 struct limits {
-	const char *root;                /* in front of every path: "" but in tests; not owned */
+	const char *root;                /* prefix of all paths, "" except in tests; not owned */
 	struct limits_chain v2;          /* count 0: none */
 	struct limits_chain cpu, memory; /* v1 */
 };
 
-/* Finds the groups through /proc/self/cgroup and /proc/self/mountinfo. 0 or negative; a system
- * without control groups is no error. */
+/*
+ * Finds the cgroups through /proc/self/cgroup and /proc/self/mountinfo. Returns 0 or a negative
+ * errno; a system without cgroups is not an error.
+ */
 int limits_find(struct limits *l, const char *root);
 
-/* CPU time that may be used per time, in 1/1000 of one CPU; 0 = no limit. */
+/* Returns the tightest CPU quota in 1/1000 of a CPU, or 0 if there is none. */
 uint32_t limits_cpu(const struct limits *l);
 
-/* Bytes. @total and @free are what is known without groups, and become less if groups say so.
- * True: there is a limit. */
+/*
+ * Lowers *@total and *@free, which the caller sets to the machine's values in bytes, to what the
+ * cgroups allow. Returns true if a limit lowered *@total.
+ */
 bool limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
-/* The same of swap. */
+/* Like limits_memory(), for swap. */
 void limits_swap(const struct limits *l, uint64_t *total, uint64_t *free);
 
-/* The group nearest to the root that we see: a container's own; NULL if there is none (v2). */
+/* Returns the highest visible v2 cgroup, which in a container is the container's own, or NULL. */
 const char *limits_top(const struct limits *l);
 
-/* A small file of the kernel into @buf. False: it is not there or too large. */
+/* Reads a small kernel file into @buf, truncated to fit. Returns false if it cannot be read. */
 bool limits_read(const char *dir, const char *name, char *buf, unsigned int size);
-/* The number behind "@key " in lines of keys. False: not there. */
+/* Parses the number after "@key " in a flat keyed file. Returns false if the key is missing. */
 bool limits_key(const char *text, const char *key, uint64_t *ret);
 
 #endif

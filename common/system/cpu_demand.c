@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runnable tasks of a set of processes.
+ * Estimates the runnable tasks of a set of processes from their run and wait times; see
+ * cpu_demand.h.
  */
 #include "common/system/cpu_demand.h"
 
@@ -9,22 +10,22 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define BUSY 20          /* 1/1000: a process that is not idle */
-#define UNEXPLAINED 50   /* 1/1000 CPU that nobody seen has used: look at all */
-#define INTERVAL_MAX 16u /* samples between looks at an idle process */
-#define NOISE 12u        /* part of what was used that is not to be taken for anything */
-#define RECHECK 16u      /* samples after which not_ours is asked again */
-#define RETRY 4u         /* samples until all are looked at once more if that was in vain */
+#define BUSY 20          /* 1/1000 CPU: a process with less is idle */
+#define UNEXPLAINED 50   /* 1/1000 CPU: more unexplained use triggers a full scan */
+#define INTERVAL_MAX 16u /* most samples between two measurements of an idle process */
+#define NOISE 12u        /* unexplained use below 1/NOISE of the total is noise */
+#define RECHECK 16u      /* samples until not_ours() is called again */
+#define RETRY 4u         /* samples to wait after a full scan that explained nothing */
 
 struct entry {
 	pid_t pid;
 	bool skip;
-	uint32_t seen;     /* sample */
-	uint32_t due;      /* sample */
+	uint32_t seen;     /* sample number */
+	uint32_t due;      /* sample number */
 	uint32_t interval; /* samples */
-	int64_t at;        /* of the last look */
+	int64_t at;        /* time of the last measurement */
 	struct times last;
-	uint64_t run, wait; /* since the look before, per time, in 1/1000 */
+	uint64_t run, wait; /* share of the time between the last two measurements, in 1/1000 */
 	UT_hash_handle hh;
 };
 
@@ -39,10 +40,10 @@ struct demand {
 	struct entry *table;
 	uint32_t sample;
 	int64_t now, before;
-	uint32_t retry; /* sample from which looking at all is worth a try again */
-	/* Over the last samples, of all that were seen, and of those of them that were new. */
+	uint32_t retry; /* first sample in which a full scan is allowed again */
+	/* Decaying sums over recent samples: of all processes, and of the new ones only. */
 	struct sum all, fresh;
-	struct sum born; /* in this sample */
+	struct sum born; /* of the processes that are new in this sample */
 	unsigned int looked;
 };
 
@@ -59,7 +60,7 @@ struct demand *demand_new(const struct times_source *source, bool (*not_ours)(vo
 	return d;
 }
 
-static void drop(struct demand *d, struct entry *e)
+static void remove_process(struct demand *d, struct entry *e)
 {
 	HASH_DEL(d->table, e);
 	free(e);
@@ -72,7 +73,7 @@ struct demand *demand_free(struct demand *d)
 	if (!d)
 		return NULL;
 	HASH_ITER (hh, d->table, e, next)
-		drop(d, e);
+		remove_process(d, e);
 	free(d);
 	return NULL;
 }
@@ -91,9 +92,11 @@ static uint64_t rate(uint64_t from, uint64_t to, int64_t ns)
 	return to > from && ns > 0 ? (to - from) * 1000 / (uint64_t)ns : 0;
 }
 
-/* It is looked at again in the next sample if it is busy, else later and later. The number spreads
- * those that became idle at once. */
-static void schedule(struct demand *d, struct entry *e)
+/*
+ * Schedules the next measurement: in the next sample for a busy process, with exponential back-off
+ * for an idle one. The pid spreads out processes that became idle together.
+ */
+static void schedule_measurement(struct demand *d, struct entry *e)
 {
 	if (e->run + e->wait >= BUSY)
 		e->interval = 1;
@@ -104,7 +107,7 @@ static void schedule(struct demand *d, struct entry *e)
 		e->due -= (uint32_t)e->pid % (INTERVAL_MAX / 2);
 }
 
-static void look(struct demand *d, struct entry *e)
+static void measure_process(struct demand *d, struct entry *e)
 {
 	struct times t;
 
@@ -112,22 +115,22 @@ static void look(struct demand *d, struct entry *e)
 	e->run = e->wait = 0;
 	if (times_of(d->source, e->pid, &t) < 0)
 		t = e->last;
-	/* A number that was given to another process. */
+	/* The pid was reused by another process. */
 	if (t.run < e->last.run)
 		e->last = (struct times){0};
 	e->run = rate(e->last.run, t.run, d->now - e->at);
 	e->wait = rate(e->last.wait, t.wait, d->now - e->at);
 	e->last = t;
 	e->at = d->now;
-	schedule(d, e);
+	schedule_measurement(d, e);
 }
 
-static bool asked(struct demand *d, const struct entry *e)
+static bool is_counted_elsewhere(struct demand *d, const struct entry *e)
 {
 	return d->not_ours && d->not_ours(d->arg, e->pid);
 }
 
-static void add(struct demand *d, pid_t pid)
+static void add_process(struct demand *d, pid_t pid)
 {
 	struct entry *e = calloc(1, sizeof(*e));
 
@@ -141,12 +144,14 @@ static void add(struct demand *d, pid_t pid)
 		free(e);
 		return;
 	}
-	e->skip = asked(d, e);
+	e->skip = is_counted_elsewhere(d, e);
 	if (e->skip)
 		return;
-	/* All that it did was since the last sample, but for the first one. */
+	/*
+	 * A new process has accumulated all its time since the previous sample, except in sample 1.
+	 */
 	e->at = d->before;
-	look(d, e);
+	measure_process(d, e);
 	if (d->sample == 1) {
 		e->run = e->wait = 0;
 		e->interval = 1;
@@ -162,27 +167,27 @@ void demand_see(struct demand *d, pid_t pid)
 
 	HASH_FIND(hh, d->table, &pid, sizeof(pid), e);
 	if (!e) {
-		add(d, pid);
+		add_process(d, pid);
 		return;
 	}
 	e->seen = d->sample;
-	/* Processes are moved between groups; those that count are the busy ones. */
+	/* Processes can change cgroups: recheck busy ones in every sample, skipped ones rarely. */
 	if (e->skip ? (d->sample + (uint32_t)pid) % RECHECK == 0 : e->run + e->wait >= BUSY)
-		e->skip = asked(d, e);
+		e->skip = is_counted_elsewhere(d, e);
 	if (e->skip)
 		e->run = e->wait = 0;
 	else if ((int32_t)(d->sample - e->due) >= 0)
-		look(d, e);
+		measure_process(d, e);
 }
 
-static struct sum add_up(struct demand *d)
+static struct sum prune_and_sum(struct demand *d)
 {
 	struct entry *e, *next;
 	struct sum s = {0};
 
 	HASH_ITER (hh, d->table, e, next) {
 		if (e->seen != d->sample) {
-			drop(d, e);
+			remove_process(d, e);
 			continue;
 		}
 		s.run += e->run;
@@ -191,25 +196,28 @@ static struct sum add_up(struct demand *d)
 	return s;
 }
 
-static struct sum look_at_all(struct demand *d)
+static struct sum measure_all(struct demand *d)
 {
 	struct entry *e, *next;
 
 	HASH_ITER (hh, d->table, e, next)
 		if (!e->skip && e->at != d->now)
-			look(d, e);
-	return add_up(d);
+			measure_process(d, e);
+	return prune_and_sum(d);
 }
 
-static void remember(struct sum *old, const struct sum *now)
+static void decay_and_add(struct sum *old, const struct sum *now)
 {
 	old->run = old->run * 3 / 4 + now->run;
 	old->wait = old->wait * 3 / 4 + now->wait;
 }
 
-/* Those that were not seen any more waited like others in their group lately: best like those
- * which are as young, for those that start them hardly run at all. */
-static uint64_t waited(const struct demand *d, uint64_t run)
+/*
+ * Estimates how long processes that ended unmeasured waited, given that they ran for @run. Uses the
+ * recent wait/run ratio of the set, preferably that of new processes, because the parents that
+ * start them hardly run at all.
+ */
+static uint64_t estimate_wait(const struct demand *d, uint64_t run)
 {
 	const struct sum *s = d->fresh.run >= UNEXPLAINED ? &d->fresh : &d->all;
 
@@ -218,23 +226,26 @@ static uint64_t waited(const struct demand *d, uint64_t run)
 
 uint32_t demand_end(struct demand *d, uint32_t used, uint32_t pressure)
 {
-	struct sum s = add_up(d);
+	struct sum s = prune_and_sum(d);
 	uint64_t lost, sum;
 
 	if (d->sample == 1)
 		return 0;
 	if (s.run + UNEXPLAINED < used && d->sample >= d->retry) {
-		s = look_at_all(d);
+		s = measure_all(d);
 		if (s.run + UNEXPLAINED < used)
 			d->retry = d->sample + RETRY;
 	}
-	remember(&d->all, &s);
-	remember(&d->fresh, &d->born);
+	decay_and_add(&d->all, &s);
+	decay_and_add(&d->fresh, &d->born);
 	lost = used > s.run ? used - s.run : 0;
 	sum = s.run + s.wait + lost;
-	/* The two are not measured at quite the same time, and what one runs, many may wait. */
+	/*
+	 * Ignore a small difference: @used and the processes are not measured at quite the same
+	 * time, and a little run time can stand for a lot of wait time.
+	 */
 	if (lost > used / NOISE)
-		sum += waited(d, lost);
+		sum += estimate_wait(d, lost);
 	if (sum < used + pressure)
 		sum = used + pressure;
 	return sum > UINT32_MAX ? UINT32_MAX : (uint32_t)sum;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How many tasks of a set of processes run or want to, averaged over the time between two samples.
- * Processes that do nothing are looked at ever more rarely, and all at once when somebody uses a
- * CPU and it is not known who. What ended between two samples is made up for out of what the group
- * used in all.
+ * Measures CPU demand: the number of runnable tasks in a set of processes, averaged between two
+ * samples. Guests use it for their job and mosixd for the rest of the node.
+ *
+ * Idle processes are measured less and less often, but all are measured at once when some CPU use
+ * is unexplained. Processes that ended between two samples are estimated from the set's total CPU
+ * use.
  */
 #ifndef MOSIX_COMMON_SYSTEM_CPU_DEMAND_H
 #define MOSIX_COMMON_SYSTEM_CPU_DEMAND_H
@@ -16,20 +18,28 @@
 
 struct demand;
 
-/* @source is the caller's and must live on. @not_ours (NULL: none) says of a process whether
- * others count it; asked when it is new, and now and then. NULL: no memory. */
+/*
+ * @source stays the caller's and must outlive the result. @not_ours, which may be NULL, returns
+ * true for a process that is counted elsewhere; it is called for each new process and again from
+ * time to time. Returns NULL if memory runs out.
+ */
 struct demand *demand_new(const struct times_source *source, bool (*not_ours)(void *arg, pid_t pid),
 			  void *arg);
 struct demand *demand_free(struct demand *d); /* returns NULL */
 
-/* One sample: begin, see each process, end. @now_ns is monotonic. */
+/*
+ * To take a sample, call demand_begin(), demand_see() for each process, and demand_end(). @now_ns
+ * is monotonic time.
+ */
 void demand_begin(struct demand *d, int64_t now_ns);
 void demand_see(struct demand *d, pid_t pid);
-/* @used: CPUs that all of them got since the last sample, also those that have ended, in 1/1000;
- * @pressure: the part of the time in which at least one of them had to wait, in 1/1000, 0 if not
- * known. The number of tasks in 1/1000; 0 for the first sample. */
+/*
+ * Returns the average number of runnable tasks, or 0 for the first sample. @used is the CPUs that
+ * all processes, including ended ones, got since the last sample. @pressure is the share of the
+ * time in which at least one of them waited, or 0 if unknown. All three are in 1/1000.
+ */
 uint32_t demand_end(struct demand *d, uint32_t used, uint32_t pressure);
-/* How many processes were looked at in the last sample. */
+/* Returns how many processes were measured in the last sample. */
 unsigned int demand_looked(const struct demand *d);
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Readers of /proc/PID/stat and /proc/PID/status.
- */
+/* Reads /proc/PID/stat and /proc/PID/status; see proc.h. */
 #include "common/system/proc.h"
 
 #include <errno.h>
@@ -47,7 +45,7 @@ int proc_stat(pid_t pid, struct proc_stat *ret)
 	r = proc_read(pid, "stat", &text);
 	if (r < 0)
 		return r;
-	/* The command in parentheses may hold anything, also ')'. */
+	/* The command name in parentheses may contain any character, including ')'. */
 	p = strrchr(text, ')');
 	if (!p)
 		return -EIO;
@@ -62,7 +60,10 @@ int proc_stat(pid_t pid, struct proc_stat *ret)
 	return 0;
 }
 
-/* The line "@key:" of /proc/PID/status, in @text, from behind the colon. */
+/*
+ * Finds the line "@key:" in /proc/PID/status. *@ret_line points after the colon, into *@ret_text,
+ * which the caller frees.
+ */
 static int status_line(pid_t pid, const char *key, char **ret_text, char **ret_line)
 {
 	_cleanup_free_ char *text = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads /proc/PID/fd and /proc/PID/maps. */
+/* Walks /proc/PID/fd and /proc/PID/maps for the files that a process uses; see proc_files.h. */
 #include "common/system/proc_files.h"
 
 #include <fcntl.h>
@@ -12,7 +12,10 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-/* Completes @file from its link. False: it is no regular file, or nobody can read or write it. */
+/*
+ * Fills in @file from its link. Returns false unless it is a regular file that is open for reading
+ * or writing.
+ */
 static bool describe_file(struct proc_file *file)
 {
 	struct statx target;

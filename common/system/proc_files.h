@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The regular files through which processes can exchange data: open files and shared mappings.
- * The walk reads /proc and cached attributes only, so it never waits for a file server.
+ * Lists the regular files through which processes can exchange data: open files and shared
+ * mappings. The migration engine and the /mfs processes use it to find a file's other users. The
+ * walk reads only /proc and cached attributes, so it never waits for a file server.
  */
 #ifndef MOSIX_COMMON_SYSTEM_PROC_FILES_H
 #define MOSIX_COMMON_SYSTEM_PROC_FILES_H
@@ -23,7 +24,7 @@ struct proc_file {
 /* A result other than 0 ends the walk, which returns it. */
 typedef int proc_file_fn(void *arg, const struct proc_file *file);
 
-/* Walks the files of one process. A process that has ended has none. */
+/* Walks the files of one process. A process that has ended has no files. */
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg);
 /* Walks the files of all processes but the caller. */
 int proc_files_of_others(proc_file_fn *fn, void *arg);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parses /proc/PID/maps. */
+/* Parses /proc/PID/maps line by line; see proc_maps.h. */
 #include "common/system/proc_maps.h"
 
 #include <errno.h>
@@ -9,9 +9,9 @@
 
 #include "common/cleanup.h"
 
-#define BUFFER_SIZE 4096 /* the kernel gives no more at a time */
+#define BUFFER_SIZE 4096 /* the kernel returns no more per read() */
 
-/* "7f0c8a200000-7f0c8a228000 r--p 00000000 08:01 1321    /usr/lib/…" */
+/* Parses a line such as "7f0c8a200000-7f0c8a228000 r--p 00000000 08:01 1321    /usr/lib/…". */
 static bool parse_line(const char *line, struct proc_mapping *ret)
 {
 	unsigned int major, minor;

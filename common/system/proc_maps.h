@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The mappings of a process, as /proc/PID/maps lists them.
+ * Iterates over the memory mappings of a process in /proc/PID/maps, mainly for the migration
+ * engine.
  */
 #ifndef MOSIX_COMMON_SYSTEM_PROC_MAPS_H
 #define MOSIX_COMMON_SYSTEM_PROC_MAPS_H
@@ -16,13 +17,15 @@ struct proc_mapping {
 	uint64_t start, end;
 	bool writable, shared;
 	uint64_t offset; /* in the file */
-	dev_t dev;       /* 0: it maps no file */
+	dev_t dev;       /* 0 if no file is mapped */
 	uint64_t inode;
 	const char *name; /* a path, "[heap]" and the like, or ""; valid during the call */
 };
 
-/* Calls @fn for each mapping, in ascending order, until it returns non-zero, and returns that.
- * -ESRCH: the process is gone. */
+/*
+ * Calls @fn for each mapping in ascending order. A non-zero result of @fn ends the walk and is
+ * returned. Returns -ESRCH if the process is gone.
+ */
 int proc_maps_each(pid_t pid, int (*fn)(void *arg, const struct proc_mapping *m), void *arg);
 /* Writes the path in /proc/PID/map_files that leads to the mapping's file. */
 void proc_maps_link(const struct proc_mapping *m, char ret[PROC_MAPS_LINK_MAX]);

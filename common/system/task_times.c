@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Run and wait times of processes. The netlink exchange is written out here since every guest
- * process has this: libnl would cost each of them more than this file.
+ * Reads the run and wait times of processes from taskstats or /proc; see task_times.h. The netlink
+ * code is hand-written because every guest process contains it, and libnl would cost each of them
+ * more than this file does.
  */
 #include "common/system/task_times.h"
 
@@ -26,7 +27,7 @@
 
 #define REPLY_MAX 4096
 #define PATH_SIZE 512
-/* Other kernels have other fields behind these. */
+/* The part of struct taskstats that we need; the later fields differ between kernels. */
 #define STATS_MIN (offsetof(struct taskstats, cpu_run_virtual_total) + sizeof(uint64_t))
 
 /* ------------------------------------------------------------------ netlink */
@@ -41,9 +42,12 @@ struct request {
 	char value[16];
 };
 
-/* One exchange. 0: *ret is what is behind the headers, *ret_len bytes of attributes. */
-static int ask(int fd, uint16_t type, uint8_t cmd, uint16_t attr, const void *value, size_t len,
-	       char buf[REPLY_MAX], const char **ret, size_t *ret_len)
+/*
+ * Sends one request and receives the reply into @buf. On success, *@ret and *@ret_len describe the
+ * attributes after the headers.
+ */
+static int netlink_call(int fd, uint16_t type, uint8_t cmd, uint16_t attr, const void *value,
+			size_t len, char buf[REPLY_MAX], const char **ret, size_t *ret_len)
 {
 	struct request q = {.n.nlmsg_type = type, .n.nlmsg_flags = NLM_F_REQUEST};
 	struct nlmsghdr n;
@@ -74,8 +78,8 @@ static int ask(int fd, uint16_t type, uint8_t cmd, uint16_t attr, const void *va
 	return 0;
 }
 
-/* Enters the attribute @type among those at *p: *p and *len become its value. */
-static bool enter(const char **p, size_t *len, uint16_t type)
+/* Finds the attribute @type in the list at *@p, and narrows *@p and *@len to its value. */
+static bool enter_attribute(const char **p, size_t *len, uint16_t type)
 {
 	struct nlattr a;
 
@@ -102,11 +106,11 @@ static int find_family(int fd, uint16_t *ret)
 	size_t len;
 	int r;
 
-	r = ask(fd, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, CTRL_ATTR_FAMILY_NAME, name, sizeof(name),
-		buf, &p, &len);
+	r = netlink_call(fd, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, CTRL_ATTR_FAMILY_NAME, name,
+			 sizeof(name), buf, &p, &len);
 	if (r < 0)
 		return r;
-	if (!enter(&p, &len, CTRL_ATTR_FAMILY_ID) || len < sizeof(*ret))
+	if (!enter_attribute(&p, &len, CTRL_ATTR_FAMILY_ID) || len < sizeof(*ret))
 		return -EPROTO;
 	memcpy(ret, p, sizeof(*ret));
 	return 0;
@@ -121,12 +125,12 @@ static int times_netlink(const struct times_source *s, pid_t pid, struct times *
 	size_t len;
 	int r;
 
-	r = ask(s->fd, s->family, TASKSTATS_CMD_GET, TASKSTATS_CMD_ATTR_TGID, &number,
-		sizeof(number), buf, &p, &len);
+	r = netlink_call(s->fd, s->family, TASKSTATS_CMD_GET, TASKSTATS_CMD_ATTR_TGID, &number,
+			 sizeof(number), buf, &p, &len);
 	if (r < 0)
 		return r;
-	if (!enter(&p, &len, TASKSTATS_TYPE_AGGR_TGID) || !enter(&p, &len, TASKSTATS_TYPE_STATS) ||
-	    len < STATS_MIN)
+	if (!enter_attribute(&p, &len, TASKSTATS_TYPE_AGGR_TGID) ||
+	    !enter_attribute(&p, &len, TASKSTATS_TYPE_STATS) || len < STATS_MIN)
 		return -EPROTO;
 	memcpy(&t[0], p + offsetof(struct taskstats, cpu_run_virtual_total), sizeof(t[0]));
 	memcpy(&t[1], p + offsetof(struct taskstats, cpu_delay_total), sizeof(t[1]));
@@ -136,7 +140,7 @@ static int times_netlink(const struct times_source *s, pid_t pid, struct times *
 
 static int open_netlink(struct times_source *s)
 {
-	/* The kernel answers within send(); should it not, nobody shall wait. */
+	/* The kernel replies during send(). The timeout only ensures that we never hang. */
 	const struct timeval timeout = {.tv_usec = 100000};
 	struct sockaddr_nl a = {.nl_family = AF_NETLINK};
 	_cleanup_fd_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC);
@@ -203,7 +207,7 @@ static int times_proc(const struct times_source *s, pid_t pid, struct times *ret
 	return 0;
 }
 
-/* ------------------------------------------------------------------ either */
+/* ------------------------------------------------------------------ interface */
 
 void times_open(struct times_source *s, const char *root)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How long a process, with all of its threads, ran and how long it wanted to but could not: for
- * lack of a CPU, or because its group's quota was used up. Their sum, over time, is the number of
- * runnable tasks, averaged, which no look at states can give.
+ * Reports how long all threads of a process ran, and how long they were runnable but waited for a
+ * CPU or for their cgroup's quota. The sum of both per unit of time is the average number of
+ * runnable tasks (cpu_demand.h), which sampling task states cannot give.
  */
 #ifndef MOSIX_COMMON_SYSTEM_TASK_TIMES_H
 #define MOSIX_COMMON_SYSTEM_TASK_TIMES_H
@@ -10,11 +10,13 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Where the numbers come from: the kernel's taskstats (one short exchange for all threads, ended
- * ones too), or, without the right to ask for them, /proc/PID/task/TID/schedstat. */
+/*
+ * The source of the times: the kernel's taskstats, where one short request covers all threads
+ * including ended ones, or /proc/PID/task/TID/schedstat if we may not use taskstats.
+ */
 struct times_source {
-	const char *root; /* in front of /proc; not owned */
-	int fd;           /* netlink; -1 = /proc */
+	const char *root; /* prefix of /proc; not owned */
+	int fd;           /* netlink socket, or -1 to use /proc */
 	uint16_t family;
 };
 
@@ -22,10 +24,12 @@ struct times {
 	uint64_t run, wait; /* nanoseconds, since the start of the process */
 };
 
-/* @root other than "": files below it, as tests have them. */
+/* Chooses the source. Tests pass a @root other than "" to read a fake /proc below it. */
 void times_open(struct times_source *s, const char *root);
 void times_close(struct times_source *s);
-/* 0; -ESRCH if there is no such process (any more). */
+/*
+ * Gets the times of a process. Returns 0 or a negative errno, -ESRCH if there is no such process.
+ */
 int times_of(const struct times_source *s, pid_t pid, struct times *ret);
 
 #endif
