@@ -1,4 +1,4 @@
-# Wire messages: generated code, and the table of what is allowed when.
+# The wire messages: code generated from mosix.proto, and the table of who may send each type when.
 
 gen_mosix = custom_target('mosix.pb-c',
   input: 'mosix.proto',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of messages.
+ * The table of all message types, with the body, maximum size and permitted connections of each;
+ * see messages.h. A new type in mosix.proto needs a row here.
  */
 #include "proto/messages.h"
 
@@ -19,19 +20,22 @@
 #define TO_MFS (1u << CONN_TO_MFS)
 #define LINK (1u << CONN_LINK)
 
-/* Daemons' messages to local processes need no beginning: those have connected to it. */
+/*
+ * Messages to a local process are allowed from the start, because that process opened the
+ * connection.
+ */
 #define LOCAL (TO_USER | TO_GUEST | TO_MFS | LINK)
 
-/* Everywhere where frames of a job link pass. */
+/* All local connections that carry frames of a job link. */
 #define LINKS (LINK | FROM_USER | TO_USER | FROM_GUEST | TO_GUEST)
 
-/* Most messages: numbers and a sentence. */
+/* Enough for most messages, which hold numbers and a sentence. */
 #define SMALL (64 * KIB)
-/* Lists of all jobs or guests, or a JobSpec without argv and environment. */
+/* Enough for a list of all jobs or guests, or a JobSpec without argv and environment. */
 #define LARGE (1024 * KIB)
-/* A user's Request is still SMALL when it is forwarded to another node. */
+/* A user's Request must still fit into SMALL when it is forwarded to another node. */
 #define REQUEST_MAX (SMALL - KIB)
-/* A JobStart leaves room for what the daemon adds before it becomes a GuestStart. */
+/* A JobStart leaves room for the fields that the daemon adds to make it a GuestStart. */
 #define JOB_MAX (MESSAGE_MAX - LARGE)
 /* LINK_REF + LINK_HEADER + LINK_DATA_MAX of job/link/link.h. */
 #define LINK_MAX (16 + 16 + 32 * KIB)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The rules for every message type: what its body is, how large it may be, and on which kind of
- * connection and in which phase it may arrive. Every receiver asks message_check() before it
- * looks at a body.
+ * The rules for every message type: its body, its maximum size, and the kinds of connection and the
+ * phases in which it may arrive. Every receiver calls message_check() before it parses a body.
  */
 #ifndef MOSIX_PROTO_MESSAGES_H
 #define MOSIX_PROTO_MESSAGES_H
@@ -11,9 +10,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define MESSAGE_MAX (4u << 20) /* no body is larger; as CHAN_FRAME_MAX */
+#define MESSAGE_MAX (4u << 20) /* limit for any body; equals CHAN_FRAME_MAX */
 
-/* Who sends to whom. */
+/* The sender and the receiver of a message. */
 enum conn_kind {
 	CONN_FROM_PEER,  /* another daemon to this one */
 	CONN_FROM_USER,  /* mosix-run or mosixctl to the daemon */
@@ -22,26 +21,29 @@ enum conn_kind {
 	CONN_TO_GUEST,   /* the daemon to a guest process */
 	CONN_FROM_MFS,   /* a file-system process to its daemon */
 	CONN_TO_MFS,     /* the daemon to a file-system process */
-	CONN_LINK,       /* deputy and guest, both at home: their socketpair */
+	CONN_LINK,       /* the socketpair of deputy and guest when both are at home */
 };
 
 enum phase {
-	PHASE_START, /* nothing has arrived yet: the sender must say who it is or what it wants */
+	PHASE_START, /* before the first message, which must be a greeting or a request */
 	PHASE_OPEN,
 };
 
 struct message_info {
 	const char *name;                             /* as in mosix.proto, without MSG_ */
 	const ProtobufCMessageDescriptor *descriptor; /* NULL: the body is raw */
-	uint32_t max;                                 /* bytes of body */
-	uint16_t start, open; /* 1 << conn_kind: where allowed in that phase */
+	uint32_t max;                                 /* maximum size of the body, in bytes */
+	uint16_t start, open; /* bits 1 << conn_kind: connections that allow it in that phase */
 };
 
-/* NULL for a type that does not exist. */
+/* Returns the rules for @type, or NULL if there is no such type. */
 const struct message_info *message_info(uint16_t type);
-/* "HELLO", or "?": for logs. */
+/* Returns the name of @type for logs, such as "HELLO", or "?" if it is unknown. */
 const char *message_name(uint16_t type);
-/* 0; -EPROTO = no such type, or not here and now; -EMSGSIZE = too long. */
+/*
+ * Returns 0, -EPROTO if @type is unknown or not allowed on this connection in this phase, or
+ * -EMSGSIZE if the body is too long.
+ */
 int message_check(enum conn_kind kind, enum phase phase, uint16_t type, size_t len);
 
 #endif
