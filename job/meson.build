@@ -1,8 +1,8 @@
-# The job: link between deputy and guest, container, init, guest process.
+# The code for one copy of a job: the job link, the container, mosix-init and mosix-guest.
 
 job_args = ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)]
 
-# The deputy's and mosix-init's part: no protobuf, no daemon.
+# The job link, which the deputy uses too. It depends on neither protobuf nor the daemon.
 lib_link = static_library('job-link',
   'link/endpoint.c', 'link/endpoint_control.c', 'link/endpoint_pack.c', 'link/fifo.c', 'link/link.c', 'link/pack.c',
   include_directories: root_inc,
@@ -18,8 +18,8 @@ lib_job = static_library('job',
 )
 dep_job = declare_dependency(link_with: lib_job, dependencies: [dep_common, dep_link])
 
-# Alone in the container, and part of every image: static and small, also in sanitizer builds, whose
-# runtimes cannot be linked statically.
+# mosix-init runs inside the container and is part of every image, so it is static and small. It is
+# never built with sanitizers, because their runtimes cannot be linked statically.
 executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_filter.c', 'init/spec.c', 'link/pack.c',
   c_args: job_args,
   link_args: ['-static'],

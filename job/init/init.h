@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What mosix-init, pid 1 of a job, and the guest process that starts it say to each other.
+ * The interface between mosix-init, which is pid 1 of a job, and the guest that starts it.
  *
- * Start: mosix-init is executed inside the finished container with the job's standard descriptors
- * as 0, 1, 2, the specification on INIT_SPEC_FD (a memory file, see init_spec_pack()) and the
- * write end of a pipe on INIT_ERROR_FD. When the pipe ends without a record, the program runs;
- * otherwise it holds one struct init_error.
+ * Start: the guest executes mosix-init inside the finished container, with the job's standard
+ * descriptors as 0, 1 and 2, the specification on INIT_SPEC_FD (a memfd, see init_spec_pack()) and
+ * the write end of a pipe on INIT_ERROR_FD. If the pipe closes without data, the program is
+ * running; otherwise the pipe holds one struct init_error.
  *
- * Signals: the guest queues SIGRTMAX with a value: the number of the signal that the job's main
- * process gets, plus INIT_TO_GROUP if its process group gets it. All else is ignored, and so is
- * whatever comes from inside of the container. INIT_FOREGROUND and INIT_BACKGROUND instead give the
- * session's terminal to the main process's group or to init's, as a shell would.
+ * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
+ * main process, plus INIT_TO_GROUP to signal its process group. The values INIT_FOREGROUND and
+ * INIT_BACKGROUND instead give the session's terminal to the group of the main process or to that
+ * of init, as a shell would. mosix-init ignores all other signals, and any from inside the
+ * container.
  *
- * State: each change of the main process is written into INIT_STATE_FILE, which the guest made
- * with its full size before, so that a move finds it the same on every node.
+ * State: mosix-init writes each state change of the main process to INIT_STATE_FILE. The guest
+ * creates that file at its full size beforehand, so that it looks the same on every node of a move.
  */
 #ifndef MOSIX_JOB_INIT_INIT_H
 #define MOSIX_JOB_INIT_INIT_H
@@ -31,18 +32,18 @@
 #define INIT_BACKGROUND 0x400
 #define INIT_SIGNAL SIGRTMAX
 
-/* In the container; only root may read or write it. */
+/* The path inside the container. Only root may read or write the file. */
 #define INIT_STATE_NAME "mosix.state"
 #define INIT_STATE_FILE "/run/" INIT_STATE_NAME
 
 struct init_state {
-	uint32_t serial; /* of the change, from 1; 0 = none yet */
-	uint32_t status; /* as wait(2) gives it: exited, killed, stopped or continued */
+	uint32_t serial; /* counts the changes from 1; 0 = none yet */
+	uint32_t status; /* wait(2) status: exited, killed, stopped or continued */
 };
 
 enum init_stage {
 	INIT_STAGE_CONTAINER = 1, /* detail: which step (enum container_step) */
-	INIT_STAGE_INIT,          /* mosix-init could not be executed, or did not understand */
+	INIT_STAGE_INIT,          /* mosix-init could not run, or rejected the specification */
 	INIT_STAGE_CREDENTIALS,
 	INIT_STAGE_LIMITS, /* detail: which resource */
 	INIT_STAGE_CWD,
@@ -66,7 +67,7 @@ struct init_limit {
 #define INIT_GROUPS_MAX 65536
 #define INIT_SPEC_MAX (8u << 20)
 
-/* How the job's main process is to be started. Nothing here is owned. */
+/* Describes how to start the job's main process. The structure owns none of its pointers. */
 struct init_spec {
 	uint32_t uid, gid;
 	const uint32_t *groups;
@@ -75,24 +76,31 @@ struct init_spec {
 	struct init_limit limits[INIT_LIMITS_MAX];
 	size_t limit_count;
 	uint64_t ignored; /* bit n - 1: signal n is ignored */
-	bool background;  /* the terminal is not for it now */
-	bool stays;       /* it never moves: no system call is hidden from it */
+	bool background;  /* start in the background, without the terminal */
+	bool stays;       /* the job never moves, so it needs no system-call filter */
 	const char *cwd;
-	const char *output;  /* for standard output and error; NULL: as they are */
-	const char *program; /* the file, or what to look for in PATH */
-	const char *const *argv, *const *envp; /* with a NULL behind the last */
+	const char *output;  /* file for standard output and error; NULL = keep them */
+	const char *program; /* a path, or a name to look up in PATH */
+	const char *const *argv, *const *envp; /* NULL-terminated */
 };
 
 void init_spec_pack(struct packer *p, const struct init_spec *s);
-/* Points into @data, which must stay; the three arrays are allocated and never freed: the caller
- * executes something else. 0, -EPROTO, -ENOMEM. */
+/*
+ * Unpacks a specification. Its strings point into @data, which must stay valid. Its three arrays
+ * are allocated and never freed, because the caller is about to exec. Returns 0, -EPROTO or
+ * -ENOMEM.
+ */
 int init_spec_unpack(struct init_spec *ret, const uint8_t *data, size_t len);
 
-/* Makes the system calls that cannot move fail with ENOSYS, as in a kernel that has not got them,
- * for the calling process and all that it starts. 0 or a negative errno. */
-int init_filter(void);
+/*
+ * Installs a seccomp filter for the caller and its descendants. System calls whose state cannot
+ * move then fail with ENOSYS, as if the kernel lacked them. Returns 0 or a negative errno.
+ */
+int init_install_filter(void);
 
-/* Keeps those capabilities that a root user's job may have. 0 or a negative errno. */
-int init_caps(void);
+/*
+ * Drops all capabilities except those that a job of root may have. Returns 0 or a negative errno.
+ */
+int init_drop_capabilities(void);
 
 #endif

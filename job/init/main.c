@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-init: pid 1 of a job. It leads the session and starts the program in a process group of
- * its own, as a shell would, so that the terminal's job control works; reaps; passes signals on;
- * leaves each change of the program's state in a file. It has no descriptors that a move would
- * have to know about, and little memory.
+ * mosix-init is pid 1 of a job; init.h describes how the guest drives it. It leads the session and
+ * starts the program in a separate process group, as a shell would, so that job control works. It
+ * then reaps children, forwards signals and writes each state change of the program to a file. It
+ * uses little memory and holds no descriptors that a move would have to handle.
  */
 #include "job/init/init.h"
 #include <errno.h>
@@ -26,7 +26,7 @@
 #define CLOSE_RANGE_CLOEXEC (1U << 2)
 #endif
 
-static void fail(enum init_stage stage, uint32_t detail, int error)
+static void exit_with_error(enum init_stage stage, uint32_t detail, int error)
 {
 	struct init_error e = {stage, detail, (uint32_t)error};
 
@@ -42,13 +42,13 @@ static void load_spec(struct init_spec *ret)
 	int r;
 
 	if (fstat(INIT_SPEC_FD, &st) < 0 || st.st_size <= 0 || st.st_size > INIT_SPEC_MAX)
-		fail(INIT_STAGE_INIT, 0, EINVAL);
+		exit_with_error(INIT_STAGE_INIT, 0, EINVAL);
 	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, INIT_SPEC_FD, 0);
 	if (data == MAP_FAILED)
-		fail(INIT_STAGE_INIT, 0, errno);
+		exit_with_error(INIT_STAGE_INIT, 0, errno);
 	r = init_spec_unpack(ret, data, (size_t)st.st_size);
 	if (r < 0)
-		fail(INIT_STAGE_INIT, 0, -r);
+		exit_with_error(INIT_STAGE_INIT, 0, -r);
 }
 
 static void reset_signals(uint64_t ignored)
@@ -58,11 +58,11 @@ static void reset_signals(uint64_t ignored)
 
 		if (ignored >> (sig - 1) & 1)
 			sa.sa_handler = SIG_IGN;
-		(void)sigaction(sig, &sa, NULL); /* KILL, STOP and libc's own are refused */
+		(void)sigaction(sig, &sa, NULL); /* fails for KILL, STOP and libc's signals */
 	}
 }
 
-/* What the node itself has not got cannot be given: then as much as there is. */
+/* Sets a resource limit, capped at this node's hard limit if that is lower. */
 static void set_limit(const struct init_limit *want)
 {
 	__rlimit_resource_t resource = (__rlimit_resource_t)want->resource;
@@ -76,7 +76,7 @@ static void set_limit(const struct init_limit *want)
 		if (setrlimit(resource, &l) >= 0)
 			return;
 	}
-	fail(INIT_STAGE_LIMITS, want->resource, errno);
+	exit_with_error(INIT_STAGE_LIMITS, want->resource, errno);
 }
 
 static void become_user(const struct init_spec *s)
@@ -84,15 +84,15 @@ static void become_user(const struct init_spec *s)
 	int r;
 
 	if (setgroups(s->group_count, s->groups) < 0 || setresgid(s->gid, s->gid, s->gid) < 0)
-		fail(INIT_STAGE_CREDENTIALS, 0, errno);
+		exit_with_error(INIT_STAGE_CREDENTIALS, 0, errno);
 	for (size_t i = 0; i < s->limit_count; i++)
 		set_limit(&s->limits[i]);
-	/* What never moves needs nothing to be hidden, but gets no more rights either. */
-	r = s->stays ? prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) : init_filter();
+	/* A job that never moves needs no filter, but must not gain privileges either. */
+	r = s->stays ? prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) : init_install_filter();
 	if (r < 0)
-		fail(INIT_STAGE_CREDENTIALS, 1, -r);
+		exit_with_error(INIT_STAGE_CREDENTIALS, 1, -r);
 	if (setresuid(s->uid, s->uid, s->uid) < 0)
-		fail(INIT_STAGE_CREDENTIALS, 0, errno);
+		exit_with_error(INIT_STAGE_CREDENTIALS, 0, errno);
 }
 
 static void open_output(const char *path)
@@ -100,7 +100,7 @@ static void open_output(const char *path)
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOCTTY | O_CLOEXEC, 0666);
 
 	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
-		fail(INIT_STAGE_OUTPUT, 0, errno);
+		exit_with_error(INIT_STAGE_OUTPUT, 0, errno);
 }
 
 static int terminal_fd(void)
@@ -111,7 +111,7 @@ static int terminal_fd(void)
 	return -1;
 }
 
-static void run_main(int tty)
+static void exec_program(int tty)
 {
 	struct init_spec s = {0};
 	sigset_t none;
@@ -124,23 +124,23 @@ static void run_main(int tty)
 	umask((mode_t)s.umask);
 	become_user(&s);
 	if (chdir(s.cwd) < 0)
-		fail(INIT_STAGE_CWD, 0, errno);
+		exit_with_error(INIT_STAGE_CWD, 0, errno);
 	if (s.output)
 		open_output(s.output);
 	if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
-		fail(INIT_STAGE_EXEC, 0, errno);
+		exit_with_error(INIT_STAGE_EXEC, 0, errno);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	environ = (char **)s.envp;
 	execvp(s.program, (char **)s.argv);
-	/* What is below /dev or /run at home is not here. */
+	/* A program below /dev or /run of the home node does not exist here: try argv[0]. */
 	if (errno == ENOENT)
 		execvp(s.argv[0], (char **)s.argv);
-	fail(INIT_STAGE_EXEC, 0, errno);
+	exit_with_error(INIT_STAGE_EXEC, 0, errno);
 }
 
-/* Leaves nothing open but /dev/null. */
-static void settle(void)
+/* Points 0, 1 and 2 at /dev/null and closes all other descriptors. */
+static void release_descriptors(void)
 {
 	int fd = open("/dev/null", O_RDWR);
 
@@ -149,7 +149,7 @@ static void settle(void)
 	(void)close_range(3, ~0U, 0);
 }
 
-static void report(int status)
+static void write_state(int status)
 {
 	static struct init_state state;
 	int fd = open(INIT_STATE_FILE, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -158,16 +158,16 @@ static void report(int status)
 	state.status = (uint32_t)status;
 	if (fd < 0)
 		return;
-	/* The guest takes a job whose init ends without a word as killed. */
+	/* If init exits without leaving a status, the guest treats the job as killed. */
 	if (pwrite(fd, &state, sizeof(state), 0) < 0)
 		_exit(125);
 	close(fd);
 }
 
-/* The main process stands still, and the guest knows. */
+/* True while the main process is stopped and that stop has been reported to the guest. */
 static bool stopped;
 
-static void reap(pid_t main_pid)
+static void reap_children(pid_t main_pid)
 {
 	int status;
 	pid_t pid;
@@ -175,18 +175,20 @@ static void reap(pid_t main_pid)
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0) {
 		if (pid != main_pid)
 			continue;
-		/* After a move the kernel tells of the same stop again. By now the user may have
-		 * continued the job, and a second report would stop it a second time. */
+		/*
+		 * After a move the kernel reports the same stop again. The user may have continued
+		 * the job meanwhile, and a second report would stop it again.
+		 */
 		if (WIFSTOPPED(status) && stopped)
 			continue;
 		stopped = WIFSTOPPED(status);
-		report(status);
+		write_state(status);
 		if (WIFEXITED(status) || WIFSIGNALED(status))
-			_exit(0); /* the kernel ends the rest of the container */
+			_exit(0); /* the kernel kills the rest of the container */
 	}
 }
 
-/* The session's leader may, from whichever group, as it blocks SIGTTOU. */
+/* Makes @group the foreground group. This works from the background too: init blocks SIGTTOU. */
 static void give_terminal(pid_t group)
 {
 	int fd = open("/dev/tty", O_RDWR | O_NONBLOCK | O_CLOEXEC);
@@ -197,11 +199,11 @@ static void give_terminal(pid_t group)
 	close(fd);
 }
 
-static void forward(pid_t main_pid, const siginfo_t *si)
+static void forward_signal(pid_t main_pid, const siginfo_t *si)
 {
 	int value = si->si_value.sival_int, sig = value & 0xff;
 
-	/* Only a sender outside of the pid namespace has no number in it. */
+	/* Accept only senders outside the pid namespace; their si_pid is 0. */
 	if (si->si_code != SI_QUEUE || si->si_pid)
 		return;
 	if (value & (INIT_FOREGROUND | INIT_BACKGROUND))
@@ -216,9 +218,11 @@ static void forward(pid_t main_pid, const siginfo_t *si)
 		(void)kill(main_pid, sig);
 }
 
-/* Programs name files in /tmp by their process numbers, and /tmp is not the job's alone: jobs that
- * all began to count at 1 would take each other's. */
-static void number_processes(void)
+/*
+ * Makes the job's pids start at a random number. Programs name files in /tmp after their pid, and
+ * jobs share /tmp, so the names would collide if every job counted from 1.
+ */
+static void randomise_first_pid(void)
 {
 	int fd = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
 	unsigned char digits[5];
@@ -226,12 +230,12 @@ static void number_processes(void)
 	if (fd < 0)
 		return;
 	if (getrandom(digits, sizeof(digits), GRND_NONBLOCK) == sizeof(digits)) {
-		/* 10000 to 29999: the smallest limit is 32768. */
+		/* 10000 to 29999, because pid_max may be as low as 32768. */
 		digits[0] = '1' + digits[0] % 2;
 		for (size_t i = 1; i < sizeof(digits); i++)
 			digits[i] = '0' + digits[i] % 10;
 		if (write(fd, digits, sizeof(digits)) < 0)
-			errno = 0; /* then they begin at 2 */
+			errno = 0; /* harmless: pids then start at 2 */
 	}
 	close(fd);
 }
@@ -248,17 +252,17 @@ int main(void)
 	tty = terminal_fd();
 	if (tty >= 0)
 		(void)ioctl(tty, TIOCSCTTY, 0);
-	number_processes();
-	r = init_caps();
+	randomise_first_pid();
+	r = init_drop_capabilities();
 	if (r < 0)
-		fail(INIT_STAGE_CREDENTIALS, 0, -r);
+		exit_with_error(INIT_STAGE_CREDENTIALS, 0, -r);
 	main_pid = fork();
 	if (main_pid < 0)
-		fail(INIT_STAGE_INIT, 1, errno);
+		exit_with_error(INIT_STAGE_INIT, 1, errno);
 	if (!main_pid)
-		run_main(tty);
+		exec_program(tty);
 	(void)setpgid(main_pid, main_pid);
-	settle();
+	release_descriptors();
 
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
@@ -268,8 +272,8 @@ int main(void)
 		int sig = sigwaitinfo(&set, &si);
 
 		if (sig == SIGCHLD)
-			reap(main_pid);
+			reap_children(main_pid);
 		else if (sig == INIT_SIGNAL)
-			forward(main_pid, &si);
+			forward_signal(main_pid, &si);
 	}
 }

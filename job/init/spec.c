@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The specification of a job's main process as bytes.
- */
+/* Serialises struct init_spec (init.h): the guest packs it and mosix-init unpacks it. */
 #include "job/init/init.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* A guest hands it to the mosix-init of the job's home, which may be older or newer: the form
- * changes only for jobs that stay at home. */
+/*
+ * The guest passes the specification to the mosix-init of the job's home, which may be older or
+ * newer. The new format is therefore used only for jobs that stay at home.
+ */
 #define SPEC_VERSION 2u
 #define SPEC_VERSION_STAYS 3u
 
@@ -51,7 +51,9 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
 	pack_strings(p, s->envp);
-	/* A mosix-init of before an upgrade understands what has none. */
+	/*
+	 * The output file is optional and last, so an older mosix-init can read a spec without it.
+	 */
 	if (s->output)
 		pack_string(p, s->output);
 }
@@ -71,7 +73,7 @@ static const char *const *unpack_strings(struct unpacker *u)
 	uint32_t n = unpack_u32(u);
 	const char **v;
 
-	/* Each takes at least its length and a NUL. */
+	/* Each string takes at least five bytes: its length and a NUL. */
 	if (u->failed || n > u->len / 5) {
 		u->failed = true;
 		return NULL;

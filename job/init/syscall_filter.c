@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The "can it move" filter: system calls whose effects cannot be taken to another node look as if
- * this kernel did not have them, and programs fall back to what can.
+ * The seccomp filter that mosix-init installs to keep a job movable. System calls whose state
+ * cannot move to another node fail as if the kernel lacked them, so programs fall back to calls
+ * that can.
  */
 #include "job/init/init.h"
 #include <errno.h>
@@ -17,19 +18,19 @@
 #define COUNT(a) (sizeof(a) / sizeof(*(a)))
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(v) BPF_STMT(BPF_RET | BPF_K, (v))
-/* Continue behind the next @n instructions if equal. */
+/* Skip the next @n instructions if the loaded value equals @v, or unless it does. */
 #define SKIP_IF(v, n) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (v), (n), 0)
 #define SKIP_UNLESS(v, n) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (v), 0, (n))
-/* The two-instruction form of "if this number: as if it did not exist". */
+/* Two instructions that make the system call @nr fail with ENOSYS. */
 #define HIDE(nr) SKIP_UNLESS((nr), 1), RETURN(SECCOMP_RET_ERRNO | ENOSYS)
 
-/* Numbers that every architecture shares since 2019. */
+/* System calls added since 2019 have the same number on every architecture. */
 #define HIDE_COMMON                                                                      \
 	HIDE(425), HIDE(426), HIDE(427),         /* io_uring_setup, _enter, _register */ \
 		HIDE(444), HIDE(445), HIDE(446), /* landlock_* */                        \
 		HIDE(447)                        /* memfd_secret */
 
-/* 32-bit programs on x86-64 have numbers of their own. */
+/* 32-bit programs on x86-64 use different system-call numbers. */
 static const struct sock_filter hide_i386[] = {
 	HIDE_COMMON,
 	HIDE(277), /* mq_open */
@@ -53,7 +54,7 @@ static const struct sock_filter hide_native[] = {
 	HIDE(SYS_fanotify_init),
 	HIDE(SYS_bpf),
 	HIDE(SYS_userfaultfd),
-	/* Multipath TCP looks as if it was switched off: programs (all in Go) then use TCP. */
+	/* Pretend that Multipath TCP is disabled: programs (all Go programs) then use TCP. */
 	SKIP_UNLESS(SYS_socket, 3),
 	LOAD(args[2]),
 	SKIP_UNLESS(IPPROTO_MPTCP, 1),
@@ -61,14 +62,15 @@ static const struct sock_filter hide_native[] = {
 	RETURN(SECCOMP_RET_ALLOW),
 };
 
-static size_t append(struct sock_filter *to, size_t n, const struct sock_filter *what, size_t count)
+static size_t append_instructions(struct sock_filter *to, size_t n, const struct sock_filter *what,
+				  size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		to[n + i] = what[i];
 	return n + count;
 }
 
-int init_filter(void)
+int init_install_filter(void)
 {
 	static const struct sock_filter head[] = {
 		LOAD(arch),
@@ -85,7 +87,7 @@ int init_filter(void)
 #endif
 		RETURN(SECCOMP_RET_ERRNO | ENOSYS),
 		LOAD(nr),
-		/* x32 would be one more set of numbers for the same calls. */
+		/* Reject x32, which is yet another set of numbers for the same calls. */
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0x40000000, 0, 1),
 		RETURN(SECCOMP_RET_ERRNO | ENOSYS),
 	};
@@ -93,10 +95,10 @@ int init_filter(void)
 	struct sock_fprog prog = {.filter = f};
 	size_t n = 0;
 
-	n = append(f, n, head, COUNT(head));
-	n = append(f, n, hide_i386, COUNT(hide_i386));
-	n = append(f, n, middle, COUNT(middle));
-	n = append(f, n, hide_native, COUNT(hide_native));
+	n = append_instructions(f, n, head, COUNT(head));
+	n = append_instructions(f, n, hide_i386, COUNT(hide_i386));
+	n = append_instructions(f, n, middle, COUNT(middle));
+	n = append_instructions(f, n, hide_native, COUNT(hide_native));
 	prog.len = (unsigned short)n;
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		return -errno;

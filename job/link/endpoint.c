@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One end of a job link. Offsets are absolute since the job's start, so that a HELLO with what
- * was received is all that two ends need in order to go on after any cut: what was sent twice is
- * recognised by its offset and skipped.
+ * The protocol logic of one end of a job link; see endpoint.h. Offsets count from the job's start,
+ * so after any interruption the two ends only need to exchange HELLOs that say how much they have
+ * received. The receiver recognises duplicate data by its offset and skips it.
  */
 #include "job/link/endpoint.h"
 
@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define HELLO_LEN (8 * (LINK_STREAMS + 1))
-#define HELLO_ANSWER 1 /* arg of a HELLO that answers one: never answered itself */
+#define HELLO_ANSWER 1 /* arg of a HELLO that is a reply; it gets no reply itself */
 
 static bool stream_to_guest(unsigned int stream)
 {
@@ -333,7 +333,7 @@ static void sender_break(struct sender *o, uint64_t taken)
 	o->sent = o->base;
 	fifo_clear(&o->queue);
 	o->broken = true;
-	/* Only bytes that were put can have been read. */
+	/* The peer cannot have read more than was put. */
 	o->taken = taken < o->base ? taken : o->base;
 }
 
@@ -346,8 +346,10 @@ static uint64_t hello_get(const struct link_frame *f, unsigned int i)
 	return v;
 }
 
-/* The peer goes on from what it says it has; an old HELLO may say less than it has acknowledged
- * since, never more than was put. */
+/*
+ * Resumes sending at the offsets that the peer reports. A stale HELLO may report less than the peer
+ * has acknowledged since, but never more than was put.
+ */
 static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 {
 	if (f->len != HELLO_LEN)
@@ -534,7 +536,7 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 			return true;
 	if (next_control(ep, ret))
 		return true;
-	/* In turn, so that one busy stream does not hold the others up. */
+	/* Serve the streams round-robin, so that a busy one cannot starve the others. */
 	for (unsigned int i = 1; i <= LINK_STREAMS; i++) {
 		uint8_t s = (uint8_t)((ep->turn + i) % LINK_STREAMS);
 

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One end of a job link (job/link/link.h): the deputy's or the guest's. Pure: no descriptors, no
- * clock. The owner moves bytes between descriptors and the endpoint, and frames between the
- * endpoint and whatever path there is at the moment:
+ * One end of a job link (job/link/link.h), in the deputy or in the guest. An endpoint is pure: it
+ * uses no descriptors and no clock. Its owner moves bytes between descriptors and the endpoint, and
+ * frames between the endpoint and the current path:
  *
- *	path is there:     endpoint_path_up(), then endpoint_next_to_send() until it says false
- *	a frame arrived:   endpoint_receive(); negative = drop the path (path_down, reconnect)
+ *	a path came up:    endpoint_path_up(), then endpoint_next_to_send() until it returns false
+ *	a frame arrived:   endpoint_receive(); on error call endpoint_path_down() and reconnect
  *	user/job wrote:    n = read(fd, buf, endpoint_space(ep, s)); endpoint_put(ep, s, buf, n)
- *	it closed:         endpoint_put_eof(ep, s)
+ *	user/job closed:   endpoint_put_eof(ep, s)
  *	bytes arrived:     n = endpoint_pending(ep, s, &p); n = write(fd, p, n);
  *	                   endpoint_delivered(ep, s, n)
  *	endpoint_at_end(): close(fd); endpoint_end_delivered(ep, s)
  *	write gave EPIPE:  endpoint_break(ep, s)
- *	after any of them: there may be something to send
+ *	after any of them: call endpoint_next_to_send()
  *
- * Without a path everything works on until a window is full. Streams: enum link_stream; a side
- * puts into those that it sends and takes from the others (asserted).
+ * Without a path, the endpoint accepts data until a window is full. Streams are numbered by enum
+ * link_stream. Each side may put only into the streams that it sends and take only from the others;
+ * assertions check this.
  */
 #ifndef MOSIX_JOB_LINK_ENDPOINT_H
 #define MOSIX_JOB_LINK_ENDPOINT_H
@@ -25,10 +26,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What a sender can hold of one stream: the window, and what a drained terminal can add. */
+/* The most that a sender buffers per stream: the window, plus the output of a drained terminal. */
 #define ENDPOINT_STREAM_MAX (LINK_WINDOW + (1u << 20))
-#define ENDPOINT_CONTROL_QUEUE 64 /* control messages not yet acknowledged, in each direction */
-#define ENDPOINT_CONTROL_DATA 64  /* bytes of body in one of them */
+#define ENDPOINT_CONTROL_QUEUE 64 /* unacknowledged control messages per direction */
+#define ENDPOINT_CONTROL_DATA 64  /* maximum body of a control message, in bytes */
 
 struct endpoint;
 
@@ -38,67 +39,94 @@ int endpoint_new(struct endpoint **ret, enum endpoint_side side);
 struct endpoint *endpoint_free(struct endpoint *ep);
 void endpoint_freep(struct endpoint **ep);
 
-/* A new path; whatever was sent on the old one and not received is sent again after HELLOs. */
+/*
+ * Starts using a new path. After the HELLOs, anything that was lost on the old path is sent again.
+ */
 void endpoint_path_up(struct endpoint *ep);
 void endpoint_path_down(struct endpoint *ep);
-/* The path is up and the peer's HELLO has come. */
+/* True if the path is up and the peer's HELLO has arrived. */
 bool endpoint_synced(const struct endpoint *ep);
 
-/* 0; -EPROTO: not a frame that the peer may send now (drop the path); -ENOMEM. @f is copied. */
+/*
+ * Processes a frame and copies its data. Returns 0, -ENOMEM, or -EPROTO if the peer may not send
+ * this frame now; the caller then drops the path.
+ */
 int endpoint_receive(struct endpoint *ep, const struct link_frame *f);
-/* True: @ret is to be sent now, whole; its data is valid until the next call for @ep. */
+/*
+ * Returns true and the next frame, which the caller must send now and in full. The frame's data is
+ * valid until the next call on @ep.
+ */
 bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret);
 
 /* Sending side of a stream. */
-/* Bytes that may be put without going beyond the window; 0 after EOF and BROKEN. */
+/* Returns how many more bytes fit into the window; 0 after EOF or BROKEN. */
 size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
-/* 0; -ENOBUFS beyond ENDPOINT_STREAM_MAX; -ENOMEM; -EPIPE after BROKEN (nothing is kept). */
+/*
+ * Queues data. Returns 0, -ENOBUFS beyond ENDPOINT_STREAM_MAX, -ENOMEM, or -EPIPE after BROKEN,
+ * which discards the data.
+ */
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
-/* The peer said BROKEN: close the descriptor that is read, so that its writer notices. */
+/* True if the peer sent BROKEN. The owner then closes its read end, so that the writer notices. */
 bool endpoint_broken(const struct endpoint *ep, unsigned int stream);
-/* EOF was put and everything including it is delivered to the other side, or BROKEN. */
+/* True if all data and the EOF were delivered at the other side, or the stream is broken. */
 bool endpoint_finished(const struct endpoint *ep, unsigned int stream);
-/* Has all that was put so far been delivered? */
+/* True if everything that was put so far has been delivered. */
 bool endpoint_arrived(const struct endpoint *ep, unsigned int stream);
-/* Bytes that the other side made use of, as far as it is known: delivered, and after BROKEN
- * without what was left unread. */
+/*
+ * Returns how many bytes the other side is known to have consumed: the delivered bytes, minus those
+ * left unread if the stream is broken.
+ */
 uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream);
 
 /* Receiving side of a stream. */
-/* Bytes that arrived and were not delivered yet; @ret_data is valid until the next call. */
+/* Returns the number of received but undelivered bytes. *@ret_data is valid until the next call. */
 size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const uint8_t **ret_data);
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
-/* Everything was delivered and the peer said EOF; once, until endpoint_end_delivered(). */
+/*
+ * True if the peer sent EOF and all data was delivered, until endpoint_end_delivered() is called.
+ */
 bool endpoint_at_end(const struct endpoint *ep, unsigned int stream);
 void endpoint_end_delivered(struct endpoint *ep, unsigned int stream);
-/* End was delivered, or endpoint_break() was called. */
+/* True after endpoint_end_delivered() or endpoint_break(). */
 bool endpoint_closed(const struct endpoint *ep, unsigned int stream);
-/* Nobody reads it any more: drops what is pending and tells the peer. */
+/* Reports that the stream's reader is gone: drops the pending data and tells the peer. */
 void endpoint_break(struct endpoint *ep, unsigned int stream);
-/* The same, also after the end was delivered: nobody will read the last @unread of the bytes
- * that were delivered (they are still in the job's pipe). */
+/*
+ * Like endpoint_break(), but also works after the end was delivered. The last @unread delivered
+ * bytes are still in the job's pipe and will never be read.
+ */
 void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t unread);
-/* The peer has heard of it, and of how much was taken. */
+/* True once the peer has acknowledged BROKEN, and so knows how many bytes were consumed. */
 bool endpoint_break_known(const struct endpoint *ep, unsigned int stream);
 
-/* Control messages: delivered once and in order, each to be confirmed when acted upon. A WINSIZE
- * that was not sent yet is replaced. 0, -ENOBUFS, -EINVAL (kind or length). */
+/*
+ * Queues a control message. Control messages are delivered once and in order, and the receiver
+ * confirms each after acting on it. A WINSIZE replaces an earlier one that is still unsent. Returns
+ * 0, -ENOBUFS, or -EINVAL for a bad kind or length.
+ */
 int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg, const void *data,
 			 size_t len);
-/* The oldest one not yet confirmed; @ret->data is valid until the next call. */
+/*
+ * Peeks at the oldest received control message that endpoint_control_done() has not yet confirmed.
+ * @ret->data is valid until the next call.
+ */
 bool endpoint_control_next(const struct endpoint *ep, struct link_frame *ret);
 void endpoint_control_done(struct endpoint *ep);
-/* All that were put have been acted upon by the peer. */
+/* True if the peer has acted on all control messages that were put. */
 bool endpoint_control_finished(const struct endpoint *ep);
 
-/* The whole state but the path, for a guest that moves: *ret is the caller's (free()). 0, -ENOMEM.
+/*
+ * Serialises all state except the path, for a job that moves. The caller frees *@ret. Returns 0 or
+ * -ENOMEM.
  */
 int endpoint_pack(const struct endpoint *ep, uint8_t **ret, size_t *ret_len);
-/* A new endpoint from it. 0, -EPROTO, -ENOMEM. */
+/* Creates an endpoint from the output of endpoint_pack(). Returns 0, -EPROTO or -ENOMEM. */
 int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len);
-/* Prepares an unpacked endpoint for a new deputy. Output that the old one had not taken stays.
- * Returns how many bytes of LINK_IN the job had got, or 0 if it needs no more. */
+/*
+ * Prepares an unpacked endpoint for a new deputy, keeping the output that the old deputy had not
+ * taken. Returns how many bytes of LINK_IN the job had received, or 0 if it needs no more input.
+ */
 uint64_t endpoint_restart(struct endpoint *ep);
 
 #endif

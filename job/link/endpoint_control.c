@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The queues of control messages of an endpoint.
+ * Validates and queues the control messages of an endpoint: signals, terminal settings and job
+ * control. The interface is in endpoint_priv.h.
  */
 #include "job/link/endpoint_priv.h"
 #include <assert.h>

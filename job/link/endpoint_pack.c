@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * An endpoint as bytes, so that the guest's end of the link can travel with the job.
+ * Serialises the guest's endpoint, so that it can travel with the job in a move or a checkpoint;
+ * see endpoint.h.
  */
 #include "common/cleanup.h"
 #include "job/link/endpoint_priv.h"
@@ -10,7 +11,7 @@
 #include <string.h>
 
 #define ENDPOINT_VERSION 1u
-/* Offsets beyond this cannot be real and would only invite overflows. */
+/* Larger offsets cannot occur in practice and could cause overflows. */
 #define OFFSET_MAX (UINT64_MAX >> 2)
 
 static void sender_pack(struct packer *p, const struct sender *o)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What is inside an endpoint: shared by endpoint.c and endpoint_pack.c, nobody else.
- */
+/* The internals of an endpoint, for endpoint.c, endpoint_control.c and endpoint_pack.c only. */
 #ifndef MOSIX_JOB_LINK_ENDPOINT_PRIV_H
 #define MOSIX_JOB_LINK_ENDPOINT_PRIV_H
 
@@ -9,25 +7,25 @@
 #include "job/link/fifo.h"
 
 struct sender {
-	struct fifo queue; /* what is not acknowledged; its first byte is number @base */
+	struct fifo queue; /* unacknowledged bytes; the first has the offset @base */
 	uint64_t base;
-	uint64_t sent; /* next to be sent on this path: base … base + queue.len */
-	bool eof;      /* no more will be put */
+	uint64_t sent; /* next offset to send on this path: base … base + queue.len */
+	bool eof;      /* no more data will be put */
 	bool eof_sent; /* on this path */
 	bool eof_acked;
 	bool broken;
-	bool answer_due; /* to BROKEN */
-	uint64_t taken;  /* once broken: what the receiver made use of */
+	bool answer_due; /* the reply to BROKEN must still be sent */
+	uint64_t taken;  /* once broken: bytes that the receiver consumed */
 };
 
 struct receiver {
 	struct fifo queue; /* received, not delivered */
 	uint64_t delivered;
-	bool eof;    /* the stream ends behind the queue */
-	bool closed; /* its end was delivered */
+	bool eof;    /* the stream ends after the queued bytes */
+	bool closed; /* the EOF was delivered */
 	bool broken;
-	bool broken_known; /* the sender has answered */
-	uint64_t taken;    /* once broken */
+	bool broken_known; /* the sender has acknowledged BROKEN */
+	uint64_t taken;    /* once broken: bytes that the reader consumed */
 	bool ack_due, broken_due;
 };
 
@@ -38,7 +36,7 @@ struct control {
 	uint8_t data[ENDPOINT_CONTROL_DATA];
 };
 
-/* Messages done + 1 … last, each in the slot of its number. */
+/* A ring that holds the messages done + 1 … last, each in the slot given by its number. */
 struct control_queue {
 	uint64_t done, last;
 	struct control messages[ENDPOINT_CONTROL_QUEUE];
@@ -47,12 +45,12 @@ struct control_queue {
 struct endpoint {
 	enum endpoint_side side;
 	struct {
-		struct sender out; /* one of the two is in use, by side */
+		struct sender out; /* each side uses only one of the two */
 		struct receiver in;
 	} streams[LINK_STREAMS];
 	struct control_queue out, in;
 	uint64_t control_sent; /* on this path */
-	uint64_t control_ever; /* on any path: those numbers must not change any more */
+	uint64_t control_ever; /* highest number sent on any path; sent messages are final */
 	bool control_ack_due;
 	bool up, synced, hello_due;
 	uint16_t hello_arg;
@@ -61,9 +59,9 @@ struct endpoint {
 };
 
 struct control *control_slot(struct control_queue *q, uint64_t seq);
-/* 0, or -EINVAL when side @from may not send such a message. */
+/* Returns 0, or -EINVAL if the side @from may not send such a message. */
 int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, size_t len);
-/* 0 or -ENOBUFS. */
+/* Returns 0, or -ENOBUFS if the queue is full. */
 int control_append(struct control_queue *q, enum link_kind kind, uint16_t arg, const void *data,
 		   size_t len);
 

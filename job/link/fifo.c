@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * A bounded queue of bytes.
- */
+/* Implements the contiguous byte queue of fifo.h. */
 #include "job/link/fifo.h"
 
 #include <assert.h>
@@ -20,7 +18,7 @@ int fifo_put(struct fifo *f, const void *data, size_t len, size_t max)
 		return -ENOBUFS;
 	if (!len)
 		return 0;
-	/* Moves the bytes to the front only when that makes at least as much room as it costs. */
+	/* Compact only if that frees at least as many bytes as it copies. */
 	if (f->size - f->head - f->len < len && f->head >= f->len) {
 		if (f->len)
 			memmove(f->buf, f->buf + f->head, f->len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A bounded queue of bytes that lies in one piece, so that it can be handed to write().
+ * A bounded byte queue that buffers the streams of a job link. Its contents are contiguous, so they
+ * can be passed directly to write().
  */
 #ifndef MOSIX_JOB_LINK_FIFO_H
 #define MOSIX_JOB_LINK_FIFO_H
@@ -9,11 +10,11 @@
 #include <stdint.h>
 
 struct fifo {
-	uint8_t *buf; /* grows on demand; given back when the queue runs empty */
+	uint8_t *buf; /* grows on demand; a large buffer is freed when the queue empties */
 	size_t size, head, len;
 };
 
-/* 0, -ENOBUFS beyond @max bytes in the queue, -ENOMEM. */
+/* Appends data. Returns 0, -ENOMEM, or -ENOBUFS if the queue would exceed @max bytes. */
 int fifo_put(struct fifo *f, const void *data, size_t len, size_t max);
 void fifo_drop(struct fifo *f, size_t len); /* from the front */
 void fifo_clear(struct fifo *f);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Frames of the job link to bytes and back.
- */
+/* Encodes and decodes the frames of the job link; link.h describes the format. */
 #include "job/link/link.h"
 
 #include "job/link/pack.h"
@@ -29,7 +27,7 @@ void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
 	put_uint(h + 8, f->seq, 8);
 }
 
-/* Which streams and how many bytes each kind may have; the endpoint checks the rest. */
+/* The number of valid streams and the body size for each kind. The endpoint checks the rest. */
 static const struct {
 	uint8_t streams;
 	uint32_t len_min, len_max;

@@ -1,43 +1,51 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job link: standard input and output, terminal, signals and job control between the deputy
- * (home) and the guest (where the job runs). The path below it may break or change at any time -
- * the job moved, a daemon restarted, a cable was cut - so every stream counts its bytes, control
- * messages are numbered, and a sender keeps what the other side has not acknowledged: nothing is
- * lost, doubled or reordered. job/link/endpoint.h does all of that for both ends.
+ * The wire format of the job link, which carries standard input and output, the terminal, signals
+ * and job control between the deputy (at home) and the guest (where the job runs). The path below
+ * the link may break or change at any time: the job moves, a daemon restarts, a cable is cut.
+ * Therefore streams count their bytes, control messages are numbered, and a sender keeps everything
+ * that is unacknowledged, so that nothing is lost, duplicated or reordered. job/link/endpoint.h
+ * implements this for both ends.
  *
- * A path carries frames of type MSG_LINK on a chan (common/net/channel.h), direct or through
- *daemons. Such a frame is a 16-byte reference (u64 job, u32 gen, u32 zero), a 16-byte header, @len
- *bytes:
+ * A path carries frames of type MSG_LINK on a channel (common/net/channel.h), directly or through
+ * the daemons. A frame consists of a 16-byte reference (u64 job, u32 gen, u32 zero), this 16-byte
+ * header, and @len bytes of body:
  *
  *	u8 kind; u8 stream; u16 arg; u32 len; u64 seq		(all little-endian)
  *
- * DATA   seq = offset of the first byte in that stream since the job's start
- * ACK    seq = all bytes before it are delivered (input: written to the job's pipe or terminal,
- *        so part of the guest's state; output: written to the user's descriptor).
- *        arg = LINK_ACK_EOF: its end is delivered too. stream LINK_CONTROL: seq = number of the
- *        last control message that was acted upon
- * EOF    seq = length of the whole stream. arg = LINK_EOF_BROKEN: the answer to BROKEN
- * HELLO  first frame on every path, both directions; until it is there other frames are ignored.
- *        body = u64 received[LINK_STREAMS + 1]: the next byte expected in each stream that the
- *        peer sends (0 for the others), and the last control number received; it goes on there
- * BROKEN the stream's receiver is gone (the user's reader: EPIPE; the job closed its input);
- *        the sender drops what it has and behaves like a pipe without a reader.
- *        seq = all bytes before it were read, as far as the receiver knows
+ * DATA: seq is the stream offset of the first byte, counted from the job's start.
  *
- * Control messages, seq = 1, 2, … in each direction:
- * SIGNAL arg = number, for the job's main process; with LINK_SIGNAL_GROUP for its process group
- *        (what a terminal sends that is not the job's)
- * WINSIZE body = struct winsize
- * TERMIOS body = struct termios (deputy -> guest)
- * STOPPED arg = signal: the job's main process stopped (guest -> deputy: stop yourself)
- * CONT   the deputy was continued: continue the job's processes
- * GROUND arg = 1: the deputy's group has the user's terminal, 0: another one has it, so that the
- *        job reads its own no more than a program in the background could
- * ENDED  arg = status as wait(2) gives it: the job's main process ended; its last output may still
- *        be on its way (guest -> deputy)
+ * ACK: all bytes before seq are delivered. For input that means written to the job's pipe or
+ * terminal, and so part of the guest's state; for output, written to the user's descriptor. With
+ * arg = LINK_ACK_EOF the end of the stream is delivered too. For the stream LINK_CONTROL, seq is
+ * the number of the last control message that was acted upon.
  *
- * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes per stream.
+ * EOF: seq is the length of the whole stream. With arg = LINK_EOF_BROKEN this is the reply to
+ * BROKEN.
+ *
+ * HELLO: the first frame on every path, in both directions; other frames are ignored until it
+ * arrives. The body is u64 received[LINK_STREAMS + 1]: the next expected offset of each stream that
+ * the peer sends (0 for the others), then the last control number received. The peer resumes there.
+ *
+ * BROKEN: the stream's reader is gone (the deputy got EPIPE, or the job closed its input). The
+ * sender drops its data and behaves like a pipe without a reader. As far as the receiver knows, all
+ * bytes before seq were read.
+ *
+ * Control messages have seq = 1, 2, … in each direction. From the deputy to the guest:
+ * - SIGNAL: send the signal arg to the job's main process, or with LINK_SIGNAL_GROUP to its process
+ *   group (for signals from a terminal that is not the job's own).
+ * - WINSIZE: the body is a struct winsize.
+ * - TERMIOS: the body is a struct termios.
+ * - CONT: the deputy was continued; continue the job's processes.
+ * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
+ *   must be in the background of its own terminal too.
+ *
+ * From the guest to the deputy:
+ * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
+ * - ENDED: the job's main process ended with the wait(2) status arg. Its last output may still be
+ *   in flight.
+ *
+ * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
 #ifndef MOSIX_JOB_LINK_LINK_H
 #define MOSIX_JOB_LINK_LINK_H
@@ -54,14 +62,16 @@
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
 
-/* The three pipes, for those of the job's standard descriptors that are STDIO_PIPE, and the two
- * directions of its terminal, if any of them is STDIO_TTY. */
+/*
+ * Three streams serve the job's standard descriptors of kind STDIO_PIPE. Two more serve its
+ * terminal if any descriptor is of kind STDIO_TTY.
+ */
 enum link_stream {
 	LINK_IN,      /* deputy -> guest */
 	LINK_OUT,     /* guest -> deputy */
 	LINK_ERR,     /* guest -> deputy */
-	LINK_TTY_IN,  /* deputy -> guest: what is typed */
-	LINK_TTY_OUT, /* guest -> deputy: what is shown */
+	LINK_TTY_IN,  /* deputy -> guest: keyboard input */
+	LINK_TTY_OUT, /* guest -> deputy: terminal output */
 	LINK_STREAMS,
 	LINK_CONTROL = LINK_STREAMS,
 };
@@ -91,10 +101,12 @@ struct link_frame {
 	uint32_t len;
 };
 
-/* Writes LINK_REF + LINK_HEADER bytes; the data is appended by the caller. */
+/* Writes the reference and the header. The caller appends the data. */
 void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
 		     uint8_t ret[LINK_REF + LINK_HEADER]);
-/* 0, or -EPROTO when anything is out of range. @ret->data points into @body. */
+/*
+ * Decodes a frame; @ret->data points into @body. Returns 0, or -EPROTO if a field is out of range.
+ */
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,
 		      struct link_frame *ret);
 

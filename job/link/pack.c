@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Little-endian records.
- */
+/* Writes and reads little-endian records; see pack.h. */
 #include "job/link/pack.h"
 
 #include <stdlib.h>

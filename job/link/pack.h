@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Small little-endian records, written into a growing buffer and read back with every length
- * checked. Errors stick: the caller looks once, at the end.
+ * Writes small little-endian records into a growing buffer, and reads them back with bounds checks.
+ * The job link and mosix-init use this instead of protobuf. Errors are sticky, so the caller checks
+ * once, at the end.
  */
 #ifndef MOSIX_JOB_LINK_PACK_H
 #define MOSIX_JOB_LINK_PACK_H
@@ -11,7 +12,7 @@
 #include <stdint.h>
 
 struct packer {
-	uint8_t *data; /* the owner free()s it */
+	uint8_t *data; /* the owner frees it */
 	size_t len, size;
 	bool failed; /* out of memory */
 };
@@ -34,16 +35,16 @@ static inline void pack_u64(struct packer *p, uint64_t v)
 	pack_uint(p, v, 8);
 }
 
-/* u32 length, then the bytes. */
+/* Writes a u32 length, then the bytes. */
 void pack_blob(struct packer *p, const void *data, size_t len);
 
 struct unpacker {
 	const uint8_t *data;
 	size_t len;
-	bool failed; /* too short, or something out of range */
+	bool failed; /* the input was too short, or a value was out of range */
 };
 
-uint64_t unpack_uint(struct unpacker *u, unsigned int bytes); /* 0 once failed */
+uint64_t unpack_uint(struct unpacker *u, unsigned int bytes); /* returns 0 after a failure */
 
 static inline uint8_t unpack_u8(struct unpacker *u)
 {
@@ -65,9 +66,12 @@ static inline uint64_t unpack_u64(struct unpacker *u)
 	return unpack_uint(u, 8);
 }
 
-/* The next @len bytes in place, or NULL. */
+/* Returns a pointer to the next @len bytes of the input, or NULL. */
 const uint8_t *unpack_raw(struct unpacker *u, size_t len);
-/* A blob of at most @max bytes, in place; failed and *ret_len = 0 if it is longer. */
+/*
+ * Returns a pointer to the next blob in the input. A blob longer than @max bytes is a failure and
+ * sets *@ret_len to 0.
+ */
 const uint8_t *unpack_blob(struct unpacker *u, size_t max, size_t *ret_len);
 
 #endif
