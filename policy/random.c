@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Seeded random numbers: xoshiro256** 1.0, its state filled by splitmix64.
+ * Seeded random numbers for the policy code and the simulator: xoshiro256** 1.0, with its state
+ * filled by splitmix64.
  */
 #include "policy/random.h"
 
@@ -46,7 +47,7 @@ uint32_t random_below(struct random *r, uint32_t n)
 
 	if (n == 0)
 		return 0;
-	/* The upper half of a product, drawn again where 2^32 is not a multiple of n (Lemire). */
+	/* Take the upper half of a product, and redraw the values that would bias it (Lemire). */
 	too_many = (uint32_t)-n % n;
 	do
 		m = (random_next(r) >> 32) * n;

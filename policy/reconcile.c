@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What home makes of a GuestList. The journal is the authority: it names one copy of each job, and
- * what it does not name must go.
+ * Compares a node's GuestList with home's journal; see reconcile.h. The journal is the authority:
+ * it names one copy of each job, and every other copy must go.
  */
 #include "policy/reconcile.h"
 
@@ -12,9 +12,10 @@ static bool is_jobs_copy(const struct handover_job *job, uint32_t node,
 	       job->node == node;
 }
 
-/* A copy that runs: its generation was committed, so (job, gen) names it and no other. */
-static enum reconcile_verdict running(const struct handover_job *job, uint32_t node,
-				      const struct reconcile_guest *guest, bool *impossible)
+/* Judges a running copy. Its generation was committed, so (job, gen) identifies it. */
+static enum reconcile_verdict judge_running_copy(const struct handover_job *job, uint32_t node,
+						 const struct reconcile_guest *guest,
+						 bool *impossible)
 {
 	if (is_jobs_copy(job, node, guest))
 		return RECONCILE_KEEP;
@@ -22,10 +23,12 @@ static enum reconcile_verdict running(const struct handover_job *job, uint32_t n
 	return RECONCILE_KILL;
 }
 
-/* A copy in a move: it is told what has become of the move. Killing it by (job, gen) might hit a
- * later try of the same generation. */
-static enum reconcile_verdict moving(const struct handover_job *job, uint32_t node,
-				     const struct reconcile_guest *guest, bool source)
+/*
+ * Judges a copy that is in a move: it gets the move's decision. Killing it by (job, gen) might hit
+ * a later attempt with the same generation.
+ */
+static enum reconcile_verdict judge_moving_copy(const struct handover_job *job, uint32_t node,
+						const struct reconcile_guest *guest, bool source)
 {
 	struct handover_ref ref = {
 		.move = guest->move,
@@ -48,24 +51,26 @@ enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t 
 	switch (guest->state) {
 	case HANDOVER_COPY_STARTING:
 	case HANDOVER_COPY_RUNNING:
-		verdict = running(job, node, guest, &impossible);
+		verdict = judge_running_copy(job, node, guest, &impossible);
 		break;
 	case HANDOVER_COPY_ENDED:
 		verdict = is_jobs_copy(job, node, guest) ? RECONCILE_ENDED : RECONCILE_ACK;
 		break;
 	case HANDOVER_COPY_DUMPING:
-		/* Has not voted, so it may run again by itself: a decision would not hold it. */
+		/*
+		 * The source has not voted and may resume by itself, so a commit would not stop it.
+		 */
 		if (!arbitrated)
 			verdict = is_jobs_copy(job, node, guest) ? RECONCILE_ABORT : RECONCILE_KILL;
 		break;
 	case HANDOVER_COPY_DUMPED:
 		if (!arbitrated)
-			verdict = moving(job, node, guest, true);
+			verdict = judge_moving_copy(job, node, guest, true);
 		break;
 	case HANDOVER_COPY_RESTORING:
 	case HANDOVER_COPY_READY:
 		if (!arbitrated)
-			verdict = moving(job, node, guest, false);
+			verdict = judge_moving_copy(job, node, guest, false);
 		break;
 	case HANDOVER_COPY_UNKNOWN:
 	case HANDOVER_COPY_ABSENT:
@@ -77,8 +82,10 @@ enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t 
 	return verdict;
 }
 
-/* A copy of the right generation is not the one if another move made it, or if it is not yet voted
- * for: a commit needs the vote. */
+/*
+ * Returns true if @guest is the copy that @job names. The right generation is not enough if another
+ * move made the copy, or if it has not voted yet: a commit needs the vote.
+ */
 static bool is_listed(const struct handover_job *job, const struct reconcile_guest *guest)
 {
 	if (guest->job != job->job || guest->gen != job->gen)
@@ -101,8 +108,8 @@ bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
 
 /* ------------------------------------------------------------------ after a reboot of home */
 
-/* How sure it is that a copy is the true one; 0: it is not, or cannot be known yet. */
-static int recall_rank(const struct reconcile_found *f, bool all_told)
+/* Ranks how certainly @f is the true copy. Returns 0 if it is not, or if that is still unknown. */
+static int found_copy_rank(const struct reconcile_found *f, bool all_told)
 {
 	switch (f->guest.state) {
 	case HANDOVER_COPY_STARTING:
@@ -112,10 +119,13 @@ static int recall_rank(const struct reconcile_found *f, bool all_told)
 	case HANDOVER_COPY_ENDED:
 		return f->exited ? 3 : all_told;
 	case HANDOVER_COPY_DUMPED:
-		/* Frozen. Only its destination can have been told to run the job instead. */
+		/*
+		 * The copy is frozen. Only its destination can have been told to run the job
+		 * instead.
+		 */
 		return !f->committed && (f->other_told || all_told) ? 2 : 0;
 	case HANDOVER_COPY_READY:
-		/* Its source is gone. The job may have moved elsewhere after this try. */
+		/* The source is gone, but the job may have moved elsewhere after this attempt. */
 		return all_told;
 	case HANDOVER_COPY_RESTORING:
 	case HANDOVER_COPY_UNKNOWN:
@@ -138,7 +148,8 @@ int reconcile_recall(const struct handover_job *record, const struct reconcile_f
 	int best = -1, best_rank = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		int rank = is_outdated(record, &found[i]) ? 0 : recall_rank(&found[i], all_told);
+		int rank =
+			is_outdated(record, &found[i]) ? 0 : found_copy_rank(&found[i], all_told);
 
 		if (rank > best_rank ||
 		    (rank && rank == best_rank && found[i].guest.gen > found[best].guest.gen)) {

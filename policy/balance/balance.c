@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where jobs run: a node's balancer.
+ * The balancer of one node: its set-up, and the order in which it tries the reasons for a move
+ * (drain, memory, owner, load). See balance.h.
  */
 #include "policy/balance/balance_priv.h"
 #include <stdlib.h>
 
-static const char *const names[BALANCE_REASONS] = {
+static const char *const reason_names[BALANCE_REASONS] = {
 	[BALANCE_NOTHING] = "nothing",
 	[BALANCE_LOAD] = "load",
 	[BALANCE_MEMORY] = "memory",
@@ -27,7 +28,7 @@ static const char *const names[BALANCE_REASONS] = {
 
 const char *balance_reason_name(enum balance_reason r)
 {
-	return (unsigned int)r < BALANCE_REASONS ? names[r] : "unknown";
+	return (unsigned int)r < BALANCE_REASONS ? reason_names[r] : "unknown";
 }
 
 void balance_config_init(struct balance_config *c, uint32_t self)
@@ -69,8 +70,11 @@ void balance_configure(struct balance *b, const struct balance_config *c)
 	b->config = *c;
 }
 
-/* Most times there is nothing: that shall be cheap to see. */
-static bool worth_a_survey(const struct balance *b, const struct balance_view *v)
+/*
+ * Returns false if no job can have a reason to leave. That is the usual case, so it avoids a
+ * survey.
+ */
+static bool is_worth_a_survey(const struct balance *b, const struct balance_view *v)
 {
 	const struct node_facts *n = v->self;
 
@@ -80,13 +84,16 @@ static bool worth_a_survey(const struct balance *b, const struct balance_view *v
 	if (n->mem_total && n->mem_free < 2 * node_reserve(b, n))
 		return true;
 	for (size_t i = 0; i < v->job_count; i++)
-		if (v->jobs[i].growth || load_may_move(b, v, &v->jobs[i]))
+		if (v->jobs[i].growth || can_move_for_load(b, v, &v->jobs[i]))
 			return true;
 	return false;
 }
 
-/* Orders of reasons: what must, before what would be better. */
-static bool decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret)
+/*
+ * Tries the reasons for a move in order: those that force it come before those that only gain time.
+ */
+static bool decide_move(struct balance *b, const struct balance_view *v,
+			struct balance_decision *ret)
 {
 	*ret = (struct balance_decision){.to = v->self->node};
 	if (v->job_count == 0)
@@ -95,11 +102,11 @@ static bool decide(struct balance *b, const struct balance_view *v, struct balan
 		ret->reason = BALANCE_STAYS_UNMOVABLE;
 		return false;
 	}
-	if (state_pending(b, v)) {
+	if (history_has_pending_move(b, v)) {
 		ret->reason = BALANCE_STAYS_BUSY;
 		return false;
 	}
-	if (!worth_a_survey(b, v))
+	if (!is_worth_a_survey(b, v))
 		return false;
 	survey_make(b, v, SURVEY_LEAVING);
 	if (leave_is_drained(v))
@@ -109,13 +116,14 @@ static bool decide(struct balance *b, const struct balance_view *v, struct balan
 
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret)
 {
-	state_expire(b, v->now_ms);
-	survey_sampled(b, v);
-	if (!decide(b, v, ret))
+	history_expire(b, v->now_ms);
+	survey_note_sample(b, v);
+	if (!decide_move(b, v, ret))
 		return false;
 	for (size_t i = 0; i < v->job_count; i++)
 		if (v->jobs[i].job == ret->job)
-			b->pending = *state_debit(b, v->now_ms, &v->jobs[i], ret->to, ret->move_ms);
+			b->pending =
+				*history_debit(b, v->now_ms, &v->jobs[i], ret->to, ret->move_ms);
 	return true;
 }
 
@@ -123,7 +131,7 @@ void balance_explain(struct balance *b, const struct balance_view *v, const stru
 		     struct balance_decision *ret)
 {
 	struct random chance = b->random;
-	bool goes = decide(b, v, ret);
+	bool goes = decide_move(b, v, ret);
 
 	if (!goes || ret->job != j->job) {
 		enum balance_reason r = ret->reason;
@@ -131,7 +139,7 @@ void balance_explain(struct balance *b, const struct balance_view *v, const stru
 		survey_make(b, v, SURVEY_LEAVING);
 		if (!leave_explain(b, v, j, ret))
 			load_explain(b, v, j, ret);
-		/* It would go, but another goes first. */
+		/* The job would move, but another job moves first. */
 		if (ret->to != v->self->node && (goes || r == BALANCE_STAYS_BUSY)) {
 			ret->reason = BALANCE_STAYS_BUSY;
 			ret->to = v->self->node;

@@ -1,26 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where jobs run: placement at start and migration afterwards, each node for itself, out of what
- * gossip tells it. Pure: facts go in, a decision with its numbers comes out; the clock comes with
- * the facts, chance from a seed. What a decision promised is remembered here (debits, time of
- * residence, what moves cost), nothing else is.
+ * Decides where jobs run: placement at their start and moves afterwards. Each node has its own
+ * balancer, which works from what gossip brings; daemon/balance/ and mosix-sim call it.
  *
- * What the caller does:
+ * The code is pure: facts go in, and a decision with its numbers comes out. The time comes with the
+ * facts, and random numbers come from a seed. The balancer remembers only the consequences of its
+ * decisions: debits (load promised to a node), time of residence and the cost of moves.
  *
- * - It calls balance_decide() once a second, after the samples, and at once when a move has ended
- *   (balance_moved, balance_refused): a second move may follow within the same second. While the
- *   decided job is JOB_MOVING there is no other decision.
- * - Before a job goes to another node, whether to start there or to move, that node is asked:
- *   balance_accept() there, with load_there as @claimed, or balance_claim() for a start. If it says
- *   no, balance_refused() here and ask again: balance_place() at once (up to PLACE_TRIES times,
- * then the job starts at home), balance_decide() at its next turn. What gossip knows is seconds
- * old; this is why placement is nearly as good as with fresh numbers.
- * - An answer of a peer carries its load: balance_heard() takes it, before balance_refused(). (Or
- *   it goes into the facts that the next view has, with its age.)
- * - Jobs have their number when they are placed: a refusal is remembered by it, and what was placed
- *   somewhere counts there until balance_forget() says, at home, that it has ended.
- * - The list of jobs is exact at every call, also of balance_place() and balance_accept(): a node
- *   knows who has come and gone since the last sample.
+ * The caller follows these rules:
+ *
+ * - Call balance_decide() once a second, after the samples, and as soon as a move has ended
+ *   (balance_moved(), balance_refused()): a second move may follow within the same second. The
+ *   balancer decides nothing else while the chosen job is JOB_MOVING.
+ * - Before a job starts on another node or moves there, ask that node. It calls balance_accept()
+ *   with @claimed set to load_there, or to balance_claim() for a start. If it refuses, call
+ *   balance_refused() here and retry: balance_place() at once (up to PLACE_TRIES times, then the
+ *   job starts at home), balance_decide() at its next turn. Gossip is seconds old; asking makes
+ *   placement nearly as good as with fresh numbers.
+ * - A peer's reply carries its load. Pass that to balance_heard() before calling balance_refused(),
+ *   or put it, with its age, into the facts of the next view.
+ * - Number a job before placing it. Refusals are stored by job number, and a placed job counts
+ *   against its node until home calls balance_forget().
+ * - Pass the exact list of jobs in every call, including balance_place() and balance_accept(): it
+ *   tells which jobs have come and gone since the last sample.
  *
  * Sources: Amir, Awerbuch, Barak, Borgstrom, Keren, "An opportunity cost approach for job
  * assignment in a scalable computing cluster" (cost); Barak & Braverman, "Memory ushering in a
@@ -37,156 +39,191 @@ struct balance;
 
 /* Settings; balance_config_init() gives the defaults. */
 struct balance_config {
-	uint32_t self;           /* node */
-	double hysteresis;       /* h of the cost test: gain must exceed (1 + h) times the price */
-	uint32_t residency_ms;   /* a job that came stays as long, unless memory or owner say no */
+	uint32_t self;           /* this node's number */
+	double hysteresis;       /* h: a move must save (1 + h) times its cost at the target */
+	uint32_t residency_ms;   /* least stay after arrival; memory and owner override it */
 	uint32_t home_threshold; /* load index below which new jobs stay at home; 0 = never */
-	uint32_t memory_reserve; /* MiB that are to stay free on a node; 0 = 5 %, at least 64 */
-	uint32_t near_load;      /* load units within which candidates are as good as the best */
+	uint32_t memory_reserve; /* MiB to keep free on a node; 0 = 5 %, at least 64 */
+	uint32_t near_load;      /* nodes within this many load units of the best are equal */
 };
 
 void balance_config_init(struct balance_config *c, uint32_t self);
 
-/* NULL if there is no memory. @with: NULL, or a balancer that will outlive this one: the room for
- * what a decision looks at is shared with it, for programs that have thousands of them. */
+/*
+ * Returns a new balancer, or NULL if out of memory. @with is NULL, or a balancer that outlives the
+ * new one and shares its survey buffer with it; that saves memory in a program with thousands of
+ * balancers.
+ */
 struct balance *balance_new(const struct balance_config *c, uint64_t seed, struct balance *with);
 struct balance *balance_free(struct balance *b); /* returns NULL */
 void balance_configure(struct balance *b, const struct balance_config *c);
 
-/* What is known at this moment. Nothing is kept of it. */
+/* The facts for one call. The balancer does not use them after it returns. */
 struct balance_view {
 	int64_t now_ms;                 /* monotonic */
 	const struct node_facts *self;  /* runnable: the leaving view */
-	const struct node_facts *nodes; /* others, alive; runnable: as they tell it */
+	const struct node_facts *nodes; /* other live nodes; runnable as they report it */
 	size_t node_count;
-	uint32_t cluster;             /* nodes alive in all, this one too */
-	const struct job_facts *jobs; /* that run here */
+	uint32_t cluster;             /* number of live nodes, this one included */
+	const struct job_facts *jobs; /* the jobs that run here */
 	size_t job_count;
-	bool drain; /* everything must leave */
-	bool expel; /* guests must leave: reclaim, or the owner's word */
-	bool off;   /* no move for the sake of load (drain, expel and memory still count) */
-	/* May @job run on a node with these features, or is it not known yet? NULL = always. */
+	bool drain; /* all jobs must leave */
+	bool expel; /* guests must leave: reclaim, or the owner's order */
+	bool off;   /* no moves for load; drain, expel and memory still apply */
+	/*
+	 * Returns true if @job can run on a CPU with @node's features, or if that is not known yet.
+	 * NULL means always.
+	 */
 	bool (*fits)(void *arg, const struct job_facts *job, const struct node_facts *node);
-	/* Could a job that starts on @node move here later, or is that not known? NULL = always. */
+	/*
+	 * Returns true if a job that starts on @node could move here later, or if that is not
+	 * known. NULL means always.
+	 */
 	bool (*returns)(void *arg, const struct node_facts *node);
 	void *arg;
 };
 
 enum balance_reason {
-	BALANCE_NOTHING, /* nothing to do, or nothing better */
-	BALANCE_LOAD,    /* cheaper there */
+	BALANCE_NOTHING, /* nothing to do, or no better node */
+	BALANCE_LOAD,    /* the job is cheaper on the target */
 	BALANCE_MEMORY,  /* memory runs out here */
 	BALANCE_OWNER,   /* guests make room for the owner */
 	BALANCE_DRAIN,
-	BALANCE_FILES, /* towards its files */
-	BALANCE_HOME,  /* placement: stays home, which is not loaded */
+	BALANCE_FILES, /* the job moves towards its files */
+	BALANCE_HOME,  /* placement: home's load is below the threshold */
 	BALANCE_BEST,  /* placement: least marginal cost */
-	BALANCE_ONLY,  /* placement: nothing else is allowed, can be reached or has as much room */
-	/* why a job stays, for explain */
+	BALANCE_ONLY,  /* placement: no other node is allowed, reachable or as roomy */
+	/* Reasons why a job stays, for balance_explain(): */
 	BALANCE_STAYS_LOCKED,
 	BALANCE_STAYS_RESIDENCY,
 	BALANCE_STAYS_COST,    /* no node is cheaper by enough */
-	BALANCE_STAYS_YOUNG,   /* its age does not pay for the move yet */
-	BALANCE_STAYS_NOWHERE, /* no node may take it */
+	BALANCE_STAYS_YOUNG,   /* the job is too young for the move to pay */
+	BALANCE_STAYS_NOWHERE, /* no node may take the job */
 	BALANCE_STAYS_BUSY,    /* another move is under way here */
 	BALANCE_STAYS_UNMOVABLE,
 	BALANCE_STAYS_OFF,
 	BALANCE_REASONS,
 };
 
-/* "load", "memory", … for logs and JSON; a sentence for people comes from the caller. */
+/* Returns "load", "memory", … for logs and JSON. The caller supplies sentences for users. */
 const char *balance_reason_name(enum balance_reason r);
 
 struct balance_decision {
 	enum balance_reason reason;
 	uint64_t job;
-	uint32_t to;       /* node; where it stays, if it stays */
-	double cost_here;  /* marginal: what its leaving saves here */
-	double cost_there; /* marginal: what its coming costs there, the least of all candidates */
-	double threshold;  /* cost_here must exceed it */
-	uint32_t load_here, load_there; /* load index, before */
-	uint32_t memory;                /* MiB that it is to find there */
-	uint32_t move_ms;               /* what moving it is expected to take */
-	uint32_t downtime_ms;           /* the part of that in which the job stands still */
-	uint32_t age_needed_ms; /* its age must exceed it; UINT32_MAX: it gains too little */
-	uint32_t files_node;    /* the node whose files it uses most; 0: none */
-	double files_time;      /* what it loses away from there, where its work on a CPU takes 1 */
-	bool one_way;           /* placement: it cannot move back home from there */
+	uint32_t to;                    /* target node; this node if the job stays */
+	double cost_here;               /* marginal cost that the job's leaving saves here */
+	double cost_there;              /* marginal cost of the job on the cheapest candidate */
+	double threshold;               /* cost_here must exceed it */
+	uint32_t load_here, load_there; /* load indices before the move */
+	uint32_t memory;                /* MiB that the job needs on the target */
+	uint32_t move_ms;               /* expected duration of the move */
+	uint32_t downtime_ms;           /* the part of move_ms in which the job stands still */
+	uint32_t age_needed_ms;         /* the job must be older; UINT32_MAX: it gains too little */
+	uint32_t files_node;            /* the node whose files the job uses most; 0: none */
+	double files_time;              /* time lost away from files_node, per unit of CPU work */
+	bool one_way;                   /* placement: the job cannot move home from the target */
 };
 
-/* At most one job, since one decision at a time leaves a node. The order of reasons: drain, memory,
- * owner (expel, or NODE_OWNER_BUSY and its work waits for a CPU), load and files. True: @ret says
- * who goes where, with its numbers; the target is debited at once. False: nothing to do; only
- * @ret->reason is meant (balance_explain() has the numbers). Stay and freezing do not
- * count for drain and expel, locks do; a job of a node that takes no guests may always go home. */
+/*
+ * Chooses at most one job to leave this node, trying the reasons in this order: drain, memory,
+ * owner (expel, or NODE_OWNER_BUSY while the owner's work waits for a CPU), load and files.
+ *
+ * Returns true if a job is to move: @ret names the job and the target, which is debited at once.
+ * Otherwise only @ret->reason is valid; balance_explain() gives the numbers.
+ *
+ * Drain and expel ignore JOB_STAYS and JOB_FROZEN, but respect JOB_LOCKED. A job may always go
+ * home, even if its home takes no guests.
+ */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 
-/* What balance_decide() would say of one job, with no consequences: for people. */
+/* Reports, for users, what balance_decide() would decide about @j. Has no effect on decisions. */
 void balance_explain(struct balance *b, const struct balance_view *v, const struct job_facts *j,
 		     struct balance_decision *ret);
 
-/* What keeps a node from taking a job that must leave another one. */
+/* Why a node cannot take a job that must leave another node. */
 enum balance_why {
-	BALANCE_WHY_NOT, /* nothing: it may come */
+	BALANCE_WHY_NOT, /* no obstacle: the job may come */
 	BALANCE_WHY_DRAINED,
 	BALANCE_WHY_BLOCKED,
 	BALANCE_WHY_FULL,
 	BALANCE_WHY_OWNER,
 	BALANCE_WHY_CLASS,
 	BALANCE_WHY_NO_MOVES,
-	BALANCE_WHY_ALLOWED, /* its user does not let it run there */
+	BALANCE_WHY_ALLOWED, /* the job's user does not allow the node */
 	BALANCE_WHY_MEMORY,
-	BALANCE_WHY_REFUSED, /* by the node itself, a moment ago */
+	BALANCE_WHY_REFUSED, /* the node itself refused a moment ago */
 	BALANCE_WHY_CPU,
 };
 
-/* Of node @n of @v; for people. */
+/* Returns why @n, one of @v's nodes, cannot take @j. Used to explain decisions to users. */
 enum balance_why balance_why_stays(struct balance *b, const struct balance_view *v,
 				   const struct job_facts *j, const struct node_facts *n);
 
-/* Where a new job starts. */
+/* A new job that needs a node. */
 struct place_request {
-	struct job_facts job; /* demand: expected, 1000 if nothing is known */
-	bool best;            /* mosix-run -b: no home threshold */
-	bool any_home;        /* its home may be used (always but with -r that leaves it out) */
+	struct job_facts job; /* demand: the expected one; 1000 if unknown */
+	bool best;            /* mosix-run -b: ignore the home threshold */
+	bool any_home;        /* home may be used; false if -r leaves it out */
 };
 
 #define PLACE_TRIES 6u
 
-/* @v: of the home node. The target is debited at once. Never fails if @any_home (BALANCE_ONLY: none
- * has room, it is where most is left); otherwise @ret->to is 0 and the reason BALANCE_STAYS_NOWHERE
- * if no allowed node takes it. cost_here is home's, 0 if home is out of question; a job goes
- * elsewhere if it exceeds the threshold. */
+/*
+ * Chooses the node on which a new job starts, and debits it at once. @v is the home node's view.
+ *
+ * With @rq->any_home this never fails: if no node has room, the one with the most free memory is
+ * chosen (BALANCE_ONLY). Without it, @ret->to is 0 and the reason is BALANCE_STAYS_NOWHERE if no
+ * allowed node takes the job.
+ *
+ * @ret->cost_here is the cost at home, or 0 if home is ruled out. The job starts elsewhere if that
+ * cost exceeds @ret->threshold.
+ */
 void balance_place(struct balance *b, const struct balance_view *v, const struct place_request *rq,
 		   struct balance_decision *ret);
 
-/* What to claim of the node of @d, where a new job is to start that was refused @refused times: at
- * the last of PLACE_TRIES more, since it has to be somewhere; at the last half of them anything, if
- * home has no room for it or may not have it. */
+/*
+ * Returns the load index to claim when asking the node in @d to start a job that was refused
+ * @refused times. The last of the PLACE_TRIES tries claims more, because the job has to run
+ * somewhere. The last half of the tries accept any load if home has no room for the job or may not
+ * run it.
+ */
 uint32_t balance_claim(const struct balance_decision *d, uint32_t refused);
-/* What a peer has just said of itself; counts until the views have something newer of it. */
+/* Records the facts that a peer has just sent. They apply until a view has newer ones. */
 void balance_heard(struct balance *b, int64_t now_ms, const struct node_facts *n);
-/* The target said no (it knows better than gossip): not there for a while. */
+/*
+ * Records that @node refused @job; it knows its load better than gossip does. The job avoids that
+ * node for a while.
+ */
 void balance_refused(struct balance *b, int64_t now_ms, uint64_t job, uint32_t node);
-/* A move has ended: @ok or not; what it cost teaches what the next will. */
+/*
+ * Records the end of a move. The duration of a successful one improves the estimate for the next.
+ */
 void balance_moved(struct balance *b, int64_t now_ms, uint64_t job, uint32_t node, bool ok,
 		   uint32_t took_ms, uint32_t memory_mib);
-/* So does one that others decided. */
+/* Improves the estimate of what moves take from a move that this balancer did not decide. */
 void balance_learn(struct balance *b, uint32_t took_ms, uint32_t memory_mib);
-/* A job has ended, wherever it was (not: it has only left): nothing is remembered of it. */
+/* Forgets a job that has ended, wherever it ran. Do not call it for a job that has only left. */
 void balance_forget(struct balance *b, uint64_t job);
 
-/* 1/1000 tasks that a node should say to node @to that it has, which is what it would judge itself
- * by if @to asked for a place: with jobs that have come, or are about to, that no sample shows yet,
- * else many would ask it at once for what only one can have; and without those that have ended, for
- * who starts one after the other must hear at once where one is free. (The exporting view of MOSIX
- * would let it look taken for some seconds more. That keeps off herds, as the question does here.)
- * New jobs of @to are left out: it has debited them itself. */
+/*
+ * Returns the runnable tasks, in 1/1000, that this node reports to node @to. It is the number by
+ * which this node would judge a request from @to:
+ *
+ * - It includes jobs that have just come or are about to, and that no sample shows yet. Otherwise
+ *   many nodes would ask at once for a place that only one can have.
+ * - It excludes jobs that have ended, because a home that starts one job after another must learn
+ *   at once where a CPU is free. (The exporting view of MOSIX would look busy for some seconds more
+ *   to keep off herds; here balance_accept() does that.)
+ * - It excludes new jobs of @to, which has debited them itself.
+ */
 uint32_t balance_exported(struct balance *b, const struct balance_view *v, uint32_t to);
 
-/* At the target, asked before a job comes that was sent by another's decision: its own, fresh
- * numbers. True: it may come, and counts here from now on. @claimed: the load index that the sender
- * thought it would find. @j: age_ms 0 if it is to start. */
+/*
+ * Decides at the target, by its own fresh numbers, whether a job that another node sends may come.
+ * If it returns true, the job counts here from now on. @claimed is the load index that the sender
+ * expects to find. @j->age_ms is 0 for a job that is about to start.
+ */
 bool balance_accept(struct balance *b, const struct balance_view *v, const struct job_facts *j,
 		    uint32_t claimed);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside of the balancer: what it remembers, and the survey of nodes that a decision is made on.
- * For policy/balance*.c and policy/balance/placement.c only.
+ * Internals of the balancer, for policy/balance/ only: what it remembers (history.c), the survey of
+ * nodes on which it bases a decision (survey.c), and the reasons for a move.
  */
 #ifndef MOSIX_POLICY_BALANCE_BALANCE_PRIV_H
 #define MOSIX_POLICY_BALANCE_BALANCE_PRIV_H
@@ -11,37 +11,37 @@
 #include "policy/random.h"
 
 enum {
-	TARGETS_MAX = 80, /* nodes looked at in one decision; of more, some by chance */
+	TARGETS_MAX = 80, /* nodes per decision; a random subset if there are more */
 	DEBITS_MAX = 256,
 	REFUSALS_MAX = 128,
 	LEFT_MAX = 8,
 	HEARD_MAX = 32,
 
-	SAMPLE_MS = 1000,  /* between two samples of a node */
-	DEBIT_MS = 30000,  /* a debit lasts no longer */
-	PENDING_MS = 1500, /* a move that was decided must have been started then */
-	REFUSED_MS = 2000, /* not there for so long; doubled each time */
-	FAILED_MS = 5000,  /* the same after a failed move */
+	SAMPLE_MS = 1000,  /* time between two samples of a node */
+	DEBIT_MS = 30000,  /* longest life of a debit */
+	PENDING_MS = 1500, /* a decided move must have started by then */
+	REFUSED_MS = 2000, /* back-off after a refusal; doubles each time */
+	FAILED_MS = 5000,  /* back-off after a failed move; doubles, too */
 	REFUSED_MAX_MS = 120000,
 };
 
-/* What was promised to a node and does not show in its numbers yet. */
+/* Load that was promised to a node and does not show in its numbers yet. */
 struct debit {
 	uint64_t job;
 	uint32_t node;
 	uint32_t tasks;  /* 1/1000 */
 	uint32_t memory; /* MiB */
 	int64_t made_ms;
-	int64_t settled_ms; /* when it has arrived, as far as is known */
+	int64_t settled_ms; /* when the job arrives or arrived, as far as is known */
 };
 
-/* What has left this node and may still show in its numbers. */
+/* Load that has left this node but may still show in its samples. */
 struct left {
 	int64_t until_ms;
 	uint32_t tasks, memory;
 };
 
-/* What a peer said outside of gossip. */
+/* Facts that a peer sent outside of gossip. */
 struct heard {
 	struct node_facts facts;
 	int64_t at_ms;
@@ -54,12 +54,12 @@ struct refusal {
 	int64_t until_ms;
 };
 
-/* What moves take: fixed + per_mib · MiB. */
+/* The estimated duration of a move: fixed_ms + per_mib_ms · MiB. */
 struct move_cost {
 	double fixed_ms, per_mib_ms;
 };
 
-/* A node as a decision sees it: facts, debits, and what follows from them. */
+/* A node as a decision sees it: its facts with the debits added. */
 struct target {
 	const struct node_facts *facts;
 	struct cost_node cost;
@@ -67,34 +67,36 @@ struct target {
 	bool priced; /* cost_node_price() was called */
 };
 
-/* How nodes are seen. */
+/* How a survey counts this node's own load. */
 enum survey_as {
-	SURVEY_LEAVING, /* what it would be rid of */
-	SURVEY_NOW,     /* all that is known to be here or on its way */
+	SURVEY_LEAVING, /* only the load that a leaving job would escape */
+	SURVEY_NOW,     /* all load that is known to be here or on its way */
 };
 
 struct survey {
 	const struct balance_view *view;
 	struct cost_scale scale;
 	struct target here;
-	double tasks;    /* here; of these, here.cost.tasks may leave some out */
-	double promised; /* MiB of here's, to jobs that have not taken them yet */
+	double tasks;    /* all tasks here; here.cost.tasks may leave some out */
+	double promised; /* MiB promised to jobs here that have not taken them yet */
 	struct target nodes[TARGETS_MAX];
 	size_t count;
-	size_t base; /* of these; the others were added for one job */
-	bool some;   /* there are more nodes than these */
+	size_t base; /* nodes[] from this index on were added for one job */
+	bool some;   /* the view has more nodes than the survey */
 };
 
 struct balance {
-	/* What is looked at each second comes first: with thousands of balancers in one process it
-	 * is in no cache. */
+	/*
+	 * The fields that are read every second come first: with thousands of balancers in one
+	 * process, each cache line costs a miss.
+	 */
 	size_t debit_count, heard_count, refusal_count, left_next;
 	struct debit pending; /* the move that was decided; job 0 = none */
-	double others[2]; /* 1/1000 tasks here that are no jobs', by the last samples: new, old */
+	double others[2];     /* 1/1000 tasks here outside jobs: last sample, the one before */
 	int64_t others_ms;
 	bool moved; /* a move has ended since the last sample */
 	struct survey *survey;
-	bool borrowed; /* it is another's */
+	bool borrowed; /* the survey belongs to another balancer */
 	struct balance_config config;
 	struct random random;
 	struct move_cost move_cost;
@@ -104,91 +106,96 @@ struct balance {
 	struct refusal refusals[REFUSALS_MAX];
 };
 
-/* What is remembered (history.c) */
+/* history.c: what the balancer remembers */
 
-/* @job goes to @node, is there after @arrives_ms. Returns what was remembered. */
-const struct debit *state_debit(struct balance *b, int64_t now_ms, const struct job_facts *j,
-				uint32_t node, uint32_t arrives_ms);
-/* What was promised to a node: 1/1000 tasks that its facts do not show yet (@coming) and those that
- * they should show, if the jobs have not ended (@there); MiB of the former. */
-void state_debits_of(struct balance *b, int64_t now_ms, const struct node_facts *n, double *coming,
-		     double *there, double *memory);
-/* @job is among those here: no debit any more. */
-void state_arrived(struct balance *b, uint64_t job, uint32_t self);
-void state_expire(struct balance *b, int64_t now_ms);
-void state_left(const struct balance *b, int64_t now_ms, double *tasks, double *memory);
-/* @n, or what was heard of that node since. */
-const struct node_facts *state_newest(struct balance *b, int64_t now_ms,
-				      const struct node_facts *n);
-bool state_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32_t node);
-/* Is the move that was decided last still under way? */
-bool state_pending(const struct balance *b, const struct balance_view *v);
-uint32_t state_move_ms(const struct balance *b, const struct job_facts *j);
-/* Returns the part of that time in which the job stands still. */
-uint32_t state_downtime_ms(const struct balance *b, const struct job_facts *j);
+/* Debits @node with job @j, which will arrive there in @arrives_ms. Returns the debit. */
+const struct debit *history_debit(struct balance *b, int64_t now_ms, const struct job_facts *j,
+				  uint32_t node, uint32_t arrives_ms);
+/*
+ * Sums the debits of node @n. @coming gets the tasks (in 1/1000) that its facts cannot show yet,
+ * and @memory their MiB. @there gets the tasks that its facts should show unless the jobs have
+ * ended.
+ */
+void history_sum_debits(struct balance *b, int64_t now_ms, const struct node_facts *n,
+			double *coming, double *there, double *memory);
+/* Drops the debit of @job, which has arrived on this node. */
+void history_arrived(struct balance *b, uint64_t job, uint32_t self);
+void history_expire(struct balance *b, int64_t now_ms);
+void history_sum_left(const struct balance *b, int64_t now_ms, double *tasks, double *memory);
+/* Returns @n, or newer facts that balance_heard() has recorded for that node. */
+const struct node_facts *history_newest_facts(struct balance *b, int64_t now_ms,
+					      const struct node_facts *n);
+bool history_is_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32_t node);
+/* Returns true if the move that was decided last is still under way. */
+bool history_has_pending_move(const struct balance *b, const struct balance_view *v);
+uint32_t history_move_ms(const struct balance *b, const struct job_facts *j);
+/* Returns the part of a move's expected duration in which the job stands still. */
+uint32_t history_downtime_ms(const struct balance *b, const struct job_facts *j);
 
-/* Nodes (survey.c) */
+/* survey.c: the nodes that a decision compares */
 
-/* There are new samples. */
-void survey_sampled(struct balance *b, const struct balance_view *v);
-/* What is known now, in b->survey; good until the next call. */
+/* Records, from a new sample, how many tasks here belong to no job. */
+void survey_note_sample(struct balance *b, const struct balance_view *v);
+/* Fills b->survey from @v. The survey is valid until the next call. */
 void survey_make(struct balance *b, const struct balance_view *v, enum survey_as as);
-/* Would a task run faster at @a, if it had it for itself, than at @b? */
+/* Returns true if a task that runs alone is clearly faster on @a than on @b. */
 bool node_is_faster(const struct node_facts *a, const struct node_facts *b);
 uint32_t node_reserve(const struct balance *b, const struct node_facts *n);
 
 enum pick_for {
 	PICK_PLACE,  /* a new job */
-	PICK_LOAD,   /* a better place, with some room left */
-	PICK_GROW,   /* room for what it grows to in a while */
-	PICK_MEMORY, /* room for now */
-	PICK_LEAVE,  /* the same, but any node that has it */
+	PICK_LOAD,   /* a cheaper node, with some memory to spare */
+	PICK_GROW,   /* room for the size that the job will soon reach */
+	PICK_MEMORY, /* room for the job's present size */
+	PICK_LEAVE,  /* the same, even on a node with NODE_MEMORY_LOW */
 };
 
 struct pick {
 	struct target *target; /* NULL: none */
-	double cost;           /* there, marginal */
+	double cost;           /* marginal cost on the target */
 };
 
-/* May @j go to @t, is there room for it, and was it not refused there lately? */
+/* Returns true if @j may go to @t, fits into its memory and was not refused there lately. */
 bool pick_allows(struct balance *b, const struct target *t, const struct job_facts *j,
 		 enum pick_for what);
-/* The same, by name. */
+/* Makes the same test, but returns the obstacle. */
 enum balance_why pick_why(struct balance *b, const struct target *t, const struct job_facts *j,
 			  enum pick_for what);
-/* Could a new job not come back from @t? Where this node takes no part in moves, it could not leave
- * this one either: then none counts as such. */
+/*
+ * Returns true if a new job could not move back here from @t. If this node takes no part in moves,
+ * a job could not leave it either, so no target counts as one-way.
+ */
 bool target_is_one_way(const struct survey *s, const struct target *t);
-/* The least marginal cost below @limit, by chance (@r) one of those that are as good. */
+/* Picks the target with the least marginal cost below @limit; @r breaks ties and near ties. */
 struct pick pick_target(struct balance *b, struct random *r, const struct job_facts *j,
 			enum pick_for what, double limit);
-/* The marginal cost of @j on @t, if it is not counted there yet. */
+/* Returns the marginal cost of @j on @t, which must not count the job yet. */
 double target_cost(struct survey *s, struct target *t, const struct job_facts *j);
-/* The same: the time that @j itself would need there. */
+/* Returns the time that @j itself would need on @t for a unit of work. */
 double target_time(struct survey *s, const struct target *t, const struct job_facts *j);
-/* This node as if @j were not here. */
+/* Returns this node as it would be without @j. */
 struct target here_without(struct survey *s, const struct job_facts *j);
-/* What the leaving of @j saves here. */
+/* Returns the cost that this node saves if @j leaves. */
 double here_cost(struct survey *s, const struct job_facts *j);
 
-/* Decisions (leave.c, memory_shortage.c, cheaper_node.c); true if @ret says who goes. */
+/* leave.c, memory_shortage.c, cheaper_node.c: decide_*() return true if @ret names a move. */
 
 bool leave_is_drained(const struct balance_view *v);
 bool decide_drain(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_owner(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_memory(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_load(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
-/* Of one job that must leave, as if it were the first; false: it need not. */
+/* Explains a job that must leave, as if it were first in line. Returns false if it may stay. */
 bool leave_explain(struct balance *b, const struct balance_view *v, const struct job_facts *j,
 		   struct balance_decision *ret);
-/* Is it worth looking where @j could go for the sake of load? */
-bool load_may_move(const struct balance *b, const struct balance_view *v,
-		   const struct job_facts *j);
-/* The test for the sake of load, of one job. */
+/* Returns true if @j could move for load at all, so that a search for a target makes sense. */
+bool can_move_for_load(const struct balance *b, const struct balance_view *v,
+		       const struct job_facts *j);
+/* Applies the test for a load move to @j alone. */
 void load_explain(struct balance *b, const struct balance_view *v, const struct job_facts *j,
 		  struct balance_decision *ret);
 
-/* The numbers of @j; @p says where it would go, or has no target. */
+/* Fills @ret with the numbers of @j. @p is where the job would go; it may have no target. */
 void decision_fill(struct balance *b, const struct job_facts *j, const struct pick *p,
 		   struct balance_decision *ret);
 

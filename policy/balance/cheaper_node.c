@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Moving to where it is cheaper: the cost test, and what makes a job stay in spite of it.
+ * Moves for the sake of load or files: the cost test, and the rules that keep a job in spite of it.
+ * balance_decide() tries this reason last.
  *
- * A job goes if what its leaving saves here is more than (1 + h) times what its coming costs there,
- * and if it will live long enough to gain from that what the move takes. Jobs' lifetimes have heavy
- * tails: of those that are a old, a / (a + t) live on for t more (Harchol-Balter & Downey,
- * "Exploiting process lifetime distributions for dynamic load balancing"), so its age must exceed
- * T_mig / gain many times, with gain = 1 - its time there / its time here; with equal CPUs that is
- * their T_mig / (n_source - n_target) of CPU time. The others that it is to get away from must live
- * as long, by the same rule; and a small advantage is gone as soon as one ends or comes. So here
+ * A job moves if its leaving saves more than (1 + h) times what it costs on the target, and if it
+ * will live long enough to win back the time of the move. Lifetimes have heavy tails: of the jobs
+ * of age a, the share a / (a + t) lives for t more (Harchol-Balter & Downey, "Exploiting process
+ * lifetime distributions for dynamic load balancing"). So the job's age must be many times T_mig /
+ * gain, where gain = 1 - its time there / its time here. With equal CPUs this is the paper's T_mig
+ * / (n_source - n_target) of CPU time. By the same rule, the jobs that it escapes from must live as
+ * long, and a small advantage vanishes as soon as one job ends or arrives. The test is therefore
  *
  *	min(age, mean age of the others) > PATIENCE · T_mig / gain^2.
  *
@@ -19,26 +20,36 @@
 #include "policy/balance/load.h"
 #include <math.h>
 
-/* A job that would gain less of its time stays: samples err as much. */
+/* A job that would gain a smaller share of its time stays: the samples err by as much. */
 #define GAIN_LEAST 0.125
-/* With half of its time to gain, a job must be 100 T_mig old: by the rule above it ends before the
- * move has paid (2 T_mig) once in 51 times, and so does one other. (Measured: doc/simulation.md.)
+/*
+ * A job that gains half of its time must be 100 T_mig old. By the rule above it then ends before
+ * the move has paid (2 T_mig) once in 51 times, and so does one other job. See doc/simulation.md
+ * for measurements.
  */
 #define PATIENCE 25.0
-/* The same among jobs that were started together: all of them will last, or none, and the crowd
- * does not go before the job does. What is then lost is a move; what waiting costs is the whole
- * crowd. */
+/*
+ * The patience among jobs that were started together. Either all of them last or none does, so the
+ * crowd does not vanish before the job. A wrong guess wastes one move, whereas waiting slows the
+ * whole crowd.
+ */
 #define PATIENCE_BATCH 4.0
-/* By so much, and a fiftieth of their age, differ the ages of such jobs: a loop in a shell starts
- * some dozens in that time, a stream of single jobs rarely two on one node. */
+/*
+ * Jobs count as started together if their ages differ by at most this plus 2 %. In that time a
+ * shell loop starts dozens of jobs, but independent arrivals rarely put two on one node.
+ */
 #define BATCH_MS 250
-/* A move pays after so many times what it takes, more or less: who of the others is likely to be
- * gone by then is not counted. */
+/*
+ * A move pays after roughly this many times its duration. Other jobs that are likely to have ended
+ * by then do not count as load.
+ */
 #define PAYS_AFTER 10.0
 
-/* For how long it is likely to be as crowded here as now, ms: the mean age of those that make the
- * crowd, weighed by tasks. What is no job is there to stay. */
-static double crowd_lasts(const struct survey *s, const struct job_facts *j)
+/*
+ * Estimates for how many ms this node stays as crowded as now: the mean age of the other jobs,
+ * weighted by their tasks. Load that belongs to no job is assumed to last for ever.
+ */
+static double crowd_lifetime_ms(const struct survey *s, const struct job_facts *j)
 {
 	double sum = 0, tasks = 0;
 
@@ -55,22 +66,25 @@ static double crowd_lasts(const struct survey *s, const struct job_facts *j)
 	return sum / tasks;
 }
 
-/* Jobs that were started at the same time are parts of one batch, as a rule, and alike. */
-static bool together(const struct job_facts *a, const struct job_facts *b)
+/* Returns true if both jobs were started at the same time. Such jobs are usually alike. */
+static bool is_same_batch(const struct job_facts *a, const struct job_facts *b)
 {
 	return fabs((double)a->age_ms - b->age_ms) <= BATCH_MS + a->age_ms / 50.0;
 }
 
-/* By the part of the crowd that may go before @j does: all but its batch, for what is no job may be
- * a user's command, or jobs being started. Of one that is alone nothing is known but its age. */
-static double patience(const struct survey *s, const struct job_facts *j)
+/*
+ * Returns a patience between PATIENCE_BATCH and PATIENCE, by the share of the crowd that may end
+ * before @j. That is everything outside its batch: load that belongs to no job may be a user's
+ * command, or jobs being started. For a job that runs alone, only its age is known.
+ */
+static double patience_for(const struct survey *s, const struct job_facts *j)
 {
 	double batch = 0, others = s->tasks * 1000 - j->demand;
 
 	for (size_t i = 0; i < s->view->job_count; i++) {
 		const struct job_facts *o = &s->view->jobs[i];
 
-		if (o->job != j->job && together(j, o))
+		if (o->job != j->job && is_same_batch(j, o))
 			batch += o->demand;
 	}
 	if (others <= 0)
@@ -78,8 +92,10 @@ static double patience(const struct survey *s, const struct job_facts *j)
 	return PATIENCE - (PATIENCE - PATIENCE_BATCH) * fmin(1, batch / others);
 }
 
-/* Tasks here, @j among them, without those of other jobs that will be gone by themselves in @ms: of
- * those that are a old, a / (a + t) live on for t more; parts of its batch as long as it does. */
+/*
+ * Estimates the tasks here in @ms, @j included. Of the other jobs of age a, the share a / (a + t)
+ * lives for t more; the jobs of @j's batch live as long as @j.
+ */
 static double tasks_after(const struct survey *s, const struct job_facts *j, double ms)
 {
 	double gone = 0, own = j->demand / 1000.0;
@@ -87,22 +103,22 @@ static double tasks_after(const struct survey *s, const struct job_facts *j, dou
 	for (size_t i = 0; i < s->view->job_count; i++) {
 		const struct job_facts *o = &s->view->jobs[i];
 
-		if (o->job != j->job && !together(j, o))
+		if (o->job != j->job && !is_same_batch(j, o))
 			gone += o->demand * ms / (o->age_ms + ms);
 	}
 	return fmax(s->tasks - gone / 1000, fmin(s->tasks, own));
 }
 
-/* Only those count that @j would be rid of for a while. */
-static void discount(struct balance *b, const struct job_facts *j)
+/* Reduces this node's load to the tasks that will last until a move of @j has paid. */
+static void discount_short_jobs(struct balance *b, const struct job_facts *j)
 {
 	struct survey *s = b->survey;
 
-	s->here.cost.tasks = tasks_after(s, j, PAYS_AFTER * state_move_ms(b, j));
+	s->here.cost.tasks = tasks_after(s, j, PAYS_AFTER * history_move_ms(b, j));
 }
 
-/* The age that a job must have for a move that gains such a part of its time. */
-static double age_for(double pays_ms, double gain)
+/* Returns the age that a job needs for a move that saves the share @gain of its time. */
+static double age_for_gain(double pays_ms, double gain)
 {
 	return gain > GAIN_LEAST ? pays_ms / (gain * gain) : UINT32_MAX;
 }
@@ -111,19 +127,23 @@ static uint32_t age_needed(struct survey *s, const struct job_facts *j,
 			   const struct balance_decision *d, const struct target *to)
 {
 	struct target here = here_without(s, j);
-	double there = target_time(s, to, j), lasts = crowd_lasts(s, j), age, alone;
+	double there = target_time(s, to, j), lasts = crowd_lifetime_ms(s, j), age, alone;
 
-	/* Where it is slower it will be for the rest of its life, of the crowd only a part. */
+	/*
+	 * A slower node stays slower for the rest of the job's life; only part of the crowd lasts
+	 * that long.
+	 */
 	if (node_is_faster(s->here.facts, to->facts))
 		here.cost.tasks =
 			fmin(here.cost.tasks, tasks_after(s, j, j->age_ms) - j->demand / 1000.0);
 	here.cost.tasks = fmax(0, here.cost.tasks);
-	age = age_for(d->downtime_ms * patience(s, j), 1 - there / target_time(s, &here, j));
-	/* Of the age of the others, told as what it means for its own. */
+	age = age_for_gain(d->downtime_ms * patience_for(s, j),
+			   1 - there / target_time(s, &here, j));
+	/* The other jobs must be old enough, too. Express that as an age of this job. */
 	if (lasts < j->age_ms)
 		age *= j->age_ms / fmax(lasts, 1);
-	here.cost.tasks = 0; /* what it gains by speed and files alone stays */
-	alone = age_for(d->downtime_ms * PATIENCE, 1 - there / target_time(s, &here, j));
+	here.cost.tasks = 0; /* the gain from speed and files alone is permanent */
+	alone = age_for_gain(d->downtime_ms * PATIENCE, 1 - there / target_time(s, &here, j));
 	age = fmax(fmin(age, alone), PATIENCE_BATCH * d->move_ms);
 	return age < UINT32_MAX ? (uint32_t)age : UINT32_MAX;
 }
@@ -147,8 +167,8 @@ void decision_fill(struct balance *b, const struct job_facts *j, const struct pi
 	ret->cost_here = here_cost(s, j);
 	ret->load_here = load_index(s->view->self);
 	ret->memory = j->memory;
-	ret->move_ms = state_move_ms(b, j);
-	ret->downtime_ms = state_downtime_ms(b, j);
+	ret->move_ms = history_move_ms(b, j);
+	ret->downtime_ms = history_downtime_ms(b, j);
 	decision_fill_files(j, ret);
 	if (!p->target)
 		return;
@@ -161,9 +181,9 @@ void decision_fill(struct balance *b, const struct job_facts *j, const struct pi
 	ret->age_needed_ms = age_needed(s, j, ret, p->target);
 }
 
-/* Why @j stays whatever the costs are; BALANCE_NOTHING: no reason. */
-static enum balance_reason held(const struct balance *b, const struct balance_view *v,
-				const struct job_facts *j)
+/* Returns why @j stays regardless of costs, or BALANCE_NOTHING if it is free to move. */
+static enum balance_reason hold_reason(const struct balance *b, const struct balance_view *v,
+				       const struct job_facts *j)
 {
 	if ((j->flags & JOB_UNMOVABLE) || (v->self->flags & NODE_NO_MOVES))
 		return BALANCE_STAYS_UNMOVABLE;
@@ -178,12 +198,14 @@ static enum balance_reason held(const struct balance *b, const struct balance_vi
 	return BALANCE_NOTHING;
 }
 
-bool load_may_move(const struct balance *b, const struct balance_view *v, const struct job_facts *j)
+bool can_move_for_load(const struct balance *b, const struct balance_view *v,
+		       const struct job_facts *j)
 {
-	return held(b, v, j) == BALANCE_NOTHING && j->age_ms > PATIENCE_BATCH * state_move_ms(b, j);
+	return hold_reason(b, v, j) == BALANCE_NOTHING &&
+	       j->age_ms > PATIENCE_BATCH * history_move_ms(b, j);
 }
 
-/* Would it go if it had no files? */
+/* Returns BALANCE_FILES if @j moves only because of its files, else BALANCE_LOAD. */
 static enum balance_reason load_or_files(struct balance *b, const struct job_facts *j,
 					 struct target *t)
 {
@@ -198,8 +220,8 @@ static enum balance_reason load_or_files(struct balance *b, const struct job_fac
 	return BALANCE_FILES;
 }
 
-/* The job's gain, per unit of the time in which it stands still. */
-static double merit(const struct job_facts *j, const struct balance_decision *d)
+/* Returns the job's gain per unit of time in which it stands still. */
+static double load_move_merit(const struct job_facts *j, const struct balance_decision *d)
 {
 	return (1 - d->cost_there / d->cost_here) * j->age_ms / (d->downtime_ms + 1.0);
 }
@@ -207,7 +229,7 @@ static double merit(const struct job_facts *j, const struct balance_decision *d)
 static enum balance_reason load_test(struct balance *b, const struct balance_view *v,
 				     const struct job_facts *j, const struct balance_decision *d)
 {
-	enum balance_reason r = held(b, v, j);
+	enum balance_reason r = hold_reason(b, v, j);
 
 	if (r != BALANCE_NOTHING)
 		return r;
@@ -230,19 +252,19 @@ bool decide_load(struct balance *b, const struct balance_view *v, struct balance
 		struct balance_decision d = {0};
 		struct pick p;
 
-		if (!load_may_move(b, v, j))
+		if (!can_move_for_load(b, v, j))
 			continue;
-		discount(b, j);
+		discount_short_jobs(b, j);
 		p = pick_target(b, &b->random, j, PICK_LOAD,
 				here_cost(s, j) / (1 + b->config.hysteresis));
 		if (!p.target)
 			continue;
 		decision_fill(b, j, &p, &d);
-		if (load_test(b, v, j, &d) != BALANCE_LOAD || merit(j, &d) <= best)
+		if (load_test(b, v, j, &d) != BALANCE_LOAD || load_move_merit(j, &d) <= best)
 			continue;
-		best = merit(j, &d);
+		best = load_move_merit(j, &d);
 		d.reason = load_or_files(b, j, p.target);
-		d.memory = job_needs(j);
+		d.memory = job_memory_needed(j);
 		*ret = d;
 	}
 	s->here.cost.tasks = s->tasks;
@@ -255,7 +277,7 @@ void load_explain(struct balance *b, const struct balance_view *v, const struct 
 	struct survey *s = b->survey;
 	struct pick p;
 
-	discount(b, j);
+	discount_short_jobs(b, j);
 	p = pick_target(b, &b->random, j, PICK_LOAD, (double)INFINITY);
 	decision_fill(b, j, &p, ret);
 	ret->reason = load_test(b, v, j, ret);

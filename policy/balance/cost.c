@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What a job costs on a node.
- */
+/* Computes what a job costs on a node, for the survey. cost.h explains the formulas. */
 #include "policy/balance/cost.h"
 #include <math.h>
 
-/* Beyond this many times the longest time known of, the price goes on in a straight line. */
+/* Above this multiple of the longest known time, the price continues as a straight line. */
 #define STRAIGHT 2.0
 
 void cost_scale_init(struct cost_scale *s, uint32_t n, double harm)
@@ -41,7 +39,7 @@ void cost_job_init(struct cost_job *c, const struct job_facts *j)
 	*c = (struct cost_job){
 		.tasks = tasks,
 		.cpu = tasks < 1 ? tasks : 1,
-		.memory = job_needs(j),
+		.memory = job_memory_needed(j),
 	};
 	for (unsigned int i = 0; i < JOB_FILE_NODES && j->files[i].rate; i++)
 		c->files += j->files[i].rate;
@@ -74,7 +72,7 @@ double cost_unprice(const struct cost_scale *s, double price)
 	return log2(price * s->top + 1) / s->log2_base;
 }
 
-/* 1 + price(used / usable): between 1 and 2. */
+/* Returns 1 + price(used / usable), which lies between 1 and 2. */
 static double memory_factor(const struct cost_scale *s, const struct cost_node *n, double more)
 {
 	if (n->usable <= 0)
@@ -109,12 +107,12 @@ void cost_node_price(const struct cost_scale *s, struct cost_node *n)
 	n->slope = cost_slope(s, n->price) * n->factor / s->longest;
 }
 
-/* The price is convex: a tangent is below it. */
+/* The price is convex, so its tangent is a lower bound. */
 double cost_at_least(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double after)
 {
 	double rise = n->slope * (after - n->time);
-	/* demand of 1 or more: the tasks' own prices are the same as the others' */
+	/* With a demand of 1 or more, the job's tasks have the same price as the others. */
 	double own = j->cpu < 1 ? 0 : j->tasks * (n->price + rise);
 
 	return own + s->harm * n->tasks * rise;

@@ -1,40 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a job costs on a node: one number for CPU, memory and files, to compare nodes by.
+ * The cost of a job on a node: one number for CPU, memory and files, by which the balancer compares
+ * nodes.
  *
- * What a job's rate of work is depends on the speed of the CPUs, on whether there is one for each
- * task, on memory that is left for caches, and on files that are elsewhere. So the unit is the
- * time that a task needs for what a standard CPU would do alone in 1:
+ * A job's rate of work depends on the speed of the CPUs, on whether each task has a CPU, on the
+ * memory left for caches, and on files that are on other nodes. The unit is therefore the time that
+ * a task needs for the work that a standard CPU does alone in time 1:
  *
  *	time = max(1, tasks / CPUs) / speed · (1 + price(memory used / usable))
  *
- * An idle slow node with many CPUs is thus dearer than an idle fast one with a single CPU, which
- * a load index does not show. The cost of a node is the sum over its tasks of
+ * An idle slow node with many CPUs thus costs more than an idle fast one with a single CPU, which a
+ * load index does not show. The cost of a node is the sum over its tasks of
  *
- *	price(time / longest time known of),  price(u) = (B^u - 1) / (B - 1),  B = max(n, 32)
+ *	price(time / longest known time),  price(u) = (B^u - 1) / (B - 1),  B = max(n, 32)
  *
- * with n nodes, and the marginal cost of a job is what its coming adds: its own price, and what
- * the others are held up. A job that has run for a while goes on for a while, and sees many short
- * ones come and go: what it holds those up weighs more (COST_HARM_OLD), else old jobs fill the fast
- * nodes and the new ones, whose slowdown suffers most, find no room there. Only ratios count:
- *standard CPUs, MiB and the like cancel out.
+ * with n nodes. The marginal cost of a job is what it adds to that sum: its own price plus the
+ * delay of the other tasks. A job that has run for a while will run on and delay many short jobs,
+ * so the delay that it causes weighs more (COST_HARM_OLD). Otherwise old jobs would fill the fast
+ * nodes and leave no room for new ones, whose slowdown suffers most. Only ratios matter: standard
+ * CPUs, MiB and other units cancel out.
  *
  * Source: Amir, Awerbuch, Barak, Borgstrom, Keren, "An opportunity cost approach for job assignment
  * in a scalable computing cluster" (IEEE TPDS 2000), for exponential prices of relative use and
- * marginal costs; that it is time per work that is priced is ours.
+ * marginal costs. Pricing the time per unit of work is our addition.
  */
 #ifndef MOSIX_POLICY_BALANCE_COST_H
 #define MOSIX_POLICY_BALANCE_COST_H
 
 #include "policy/balance/facts.h"
 
-/* Weights of what others are held up by a new job, and by one that has run for a while. */
+/* Weights of the delay that a new job, or one that has run for a while, causes to other tasks. */
 #define COST_HARM_NEW 1.0
 #define COST_HARM_OLD 3.0
 
 enum {
 	COST_BASE_LEAST = 32,
-	/* KiB/s from another node's files that hold a job up as much as its work on a CPU */
+	/* Remote file traffic of this many KiB/s takes a job as long as its CPU work */
 	COST_FILES_RATE = 20 * 1024,
 	/* One request to that node (0.1 ms) delays a job as long as this many KiB do */
 	COST_REQUEST_KIB = 2,
@@ -44,63 +45,65 @@ enum {
 struct cost_scale {
 	double log2_base;
 	double top;     /* B - 1 */
-	double longest; /* time */
-	double harm;    /* weight of what others are held up */
+	double longest; /* the longest known time */
+	double harm;    /* weight of the delay of other tasks */
 };
 
-/* What counts of a node, with what was promised to it. */
+/* The inputs of a node's cost, including its debits. */
 struct cost_node {
 	double per_cpu; /* 1 / CPUs */
-	double pace;    /* 1 / speed of each, 1 = standard */
-	double tasks;   /* of others than the job that is looked at */
-	double used;    /* MiB, the same */
-	double usable;  /* MiB; 0 = nothing is known of memory */
-	/* cost_node_price(): */
-	double factor; /* what its memory does to times now */
-	double time;   /* of a task now, memory left aside */
-	double price;  /* of that time, memory counted in */
-	double slope;  /* by how much that rises at least with time */
+	double pace;    /* 1 / speed of one CPU; 1 = standard */
+	double tasks;   /* without those of the job being priced */
+	double used;    /* MiB, without the job being priced */
+	double usable;  /* MiB; 0 = unknown */
+	/* Set by cost_node_price(): */
+	double factor; /* slowdown caused by the memory in use */
+	double time;   /* present time of a task, without that factor */
+	double price;  /* price of time · factor */
+	double slope;  /* least rise of the price per unit of time */
 };
 
-/* What counts of a job. */
+/* The inputs of a job's cost. */
 struct cost_job {
-	double tasks;  /* that run or want to */
+	double tasks;  /* runnable tasks */
 	double cpu;    /* part of its time that depends on the CPU: 0 … 1 */
-	double files;  /* KiB/s that count */
+	double files;  /* KiB/s of file traffic that counts */
 	double memory; /* MiB */
 };
 
-/* @n: nodes in the cluster. Nothing is known of yet. */
+/* Starts a scale for a cluster of @n nodes, with no known time yet. */
 void cost_scale_init(struct cost_scale *s, uint32_t n, double harm);
-/* Any time that is known of, before prices are asked for. */
+/* Adds a known time to the scale. Add all times before computing a price. */
 void cost_scale_know(struct cost_scale *s, double time);
 
-/* Out of facts, without price; @tasks in 1/1000, because there are several views of them. */
+/* Fills @c from @n, without the price. @tasks (in 1/1000) is separate: it depends on the view. */
 void cost_node_init(struct cost_node *c, const struct node_facts *n, double tasks);
 void cost_job_init(struct cost_job *c, const struct job_facts *j);
 
-/* 0 … 1 for what is within the longest time; above, on in a straight line, so that it is finite. */
+/*
+ * Returns price(@u), which is 0 … 1 up to the longest known time. Far above that it continues as a
+ * straight line, so that it stays finite.
+ */
 double cost_price(const struct cost_scale *s, double u);
-/* The least u whose price is @price. */
+/* Returns the least u whose price is @price. */
 double cost_unprice(const struct cost_scale *s, double price);
-/* Its derivative where it is @price. */
+/* Returns the derivative of the price at the point where it equals @price. */
 double cost_slope(const struct cost_scale *s, double price);
 
-/* Time of a task with @more tasks there, memory left aside. */
+/* Returns the time of a task on @n with @more tasks added, ignoring memory. */
 double cost_time(const struct cost_node *n, double more);
-/* Time that @j loses for files that are not at @node. */
+/* Returns the time that @j loses on @node because of files that are elsewhere. */
 double cost_files(const struct cost_job *c, const struct job_facts *j, uint32_t node);
 
-/* Once the scale knows all times. */
+/* Computes the price of @n. The scale must know all times by then. */
 void cost_node_price(const struct cost_scale *s, struct cost_node *n);
-/* Time that @j itself would need there for what a standard CPU does in 1. */
+/* Returns the time that @j itself needs on @n for the work that a standard CPU does in time 1. */
 double cost_own_time(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double files);
-/* No more than what cost_marginal() would say, and cheaper to find out; @after: cost_time() with
- * the job. */
+/* Returns a cheap lower bound of cost_marginal(). @after is cost_time() with the job added. */
 double cost_at_least(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double after);
-/* What @j adds to the node, whose price is known; @files from cost_files(). */
+/* Returns the cost that @j adds to @n, which must be priced. @files comes from cost_files(). */
 double cost_marginal(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double files);
 

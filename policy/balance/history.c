@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the balancer remembers: debits, refusals, the move that is under way, what moves take.
+ * What the balancer remembers between decisions: debits, refusals, facts from peers' replies, the
+ * move under way, and the estimated duration of moves.
  */
 #include "policy/balance/balance_priv.h"
 #include <math.h>
 
-/* A new entry, or the one that was made first. */
+/* Returns a free entry, or the oldest one if the table is full. */
 static struct debit *new_debit(struct balance *b)
 {
 	struct debit *first = &b->debits[0];
@@ -18,8 +19,8 @@ static struct debit *new_debit(struct balance *b)
 	return first;
 }
 
-const struct debit *state_debit(struct balance *b, int64_t now_ms, const struct job_facts *j,
-				uint32_t node, uint32_t arrives_ms)
+const struct debit *history_debit(struct balance *b, int64_t now_ms, const struct job_facts *j,
+				  uint32_t node, uint32_t arrives_ms)
 {
 	struct debit *d = new_debit(b);
 
@@ -27,7 +28,7 @@ const struct debit *state_debit(struct balance *b, int64_t now_ms, const struct 
 		.job = j->job,
 		.node = node,
 		.tasks = j->demand,
-		.memory = job_needs(j),
+		.memory = job_memory_needed(j),
 		.made_ms = now_ms,
 		.settled_ms = now_ms + arrives_ms,
 	};
@@ -49,7 +50,7 @@ static struct debit *find_debit(struct balance *b, uint64_t job, uint32_t node)
 	return NULL;
 }
 
-void state_arrived(struct balance *b, uint64_t job, uint32_t self)
+void history_arrived(struct balance *b, uint64_t job, uint32_t self)
 {
 	struct debit *d = b->debit_count ? find_debit(b, job, self) : NULL;
 
@@ -57,7 +58,7 @@ void state_arrived(struct balance *b, uint64_t job, uint32_t self)
 		drop_debit(b, (size_t)(d - b->debits));
 }
 
-void state_expire(struct balance *b, int64_t now_ms)
+void history_expire(struct balance *b, int64_t now_ms)
 {
 	for (size_t i = b->debit_count; i-- > 0;)
 		if (now_ms > b->debits[i].settled_ms + DEBIT_MS)
@@ -70,8 +71,8 @@ void state_expire(struct balance *b, int64_t now_ms)
 			b->refusals[i] = b->refusals[--b->refusal_count];
 }
 
-void state_debits_of(struct balance *b, int64_t now_ms, const struct node_facts *n, double *coming,
-		     double *there, double *memory)
+void history_sum_debits(struct balance *b, int64_t now_ms, const struct node_facts *n,
+			double *coming, double *there, double *memory)
 {
 	int64_t said_ms = now_ms - n->age_ms;
 
@@ -90,7 +91,7 @@ void state_debits_of(struct balance *b, int64_t now_ms, const struct node_facts 
 	}
 }
 
-void state_left(const struct balance *b, int64_t now_ms, double *tasks, double *memory)
+void history_sum_left(const struct balance *b, int64_t now_ms, double *tasks, double *memory)
 {
 	*tasks = *memory = 0;
 	for (size_t i = 0; i < LEFT_MAX; i++) {
@@ -118,7 +119,8 @@ void balance_heard(struct balance *b, int64_t now_ms, const struct node_facts *n
 	*h = (struct heard){*n, now_ms - n->age_ms};
 }
 
-const struct node_facts *state_newest(struct balance *b, int64_t now_ms, const struct node_facts *n)
+const struct node_facts *history_newest_facts(struct balance *b, int64_t now_ms,
+					      const struct node_facts *n)
 {
 	for (size_t i = 0; i < b->heard_count; i++) {
 		struct heard *h = &b->heard[i];
@@ -135,7 +137,7 @@ const struct node_facts *state_newest(struct balance *b, int64_t now_ms, const s
 	return n;
 }
 
-bool state_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32_t node)
+bool history_is_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32_t node)
 {
 	for (size_t i = 0; i < b->refusal_count; i++) {
 		const struct refusal *r = &b->refusals[i];
@@ -146,7 +148,7 @@ bool state_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32
 	return false;
 }
 
-/* The entry for (job, node): the old one, a new one, or instead of what ends first. */
+/* Finds or creates the entry for (job, node). In a full table it replaces the first to expire. */
 static struct refusal *refusal_get(struct balance *b, uint64_t job, uint32_t node)
 {
 	struct refusal *first = &b->refusals[0];
@@ -170,7 +172,7 @@ static void back_off(struct balance *b, int64_t now_ms, uint64_t job, uint32_t n
 	struct refusal *r;
 
 	if (!job)
-		return; /* it has no number yet */
+		return; /* the job has no number yet */
 	r = refusal_get(b, job, node);
 	ms <<= r->times < 16 ? r->times : 16;
 	r->until_ms = now_ms + (ms < REFUSED_MAX_MS ? ms : REFUSED_MAX_MS);
@@ -187,14 +189,20 @@ void balance_refused(struct balance *b, int64_t now_ms, uint64_t job, uint32_t n
 {
 	struct debit *d = find_debit(b, job, node);
 
-	/* It has more to do than was thought: the debit stays until it says so itself. */
+	/*
+	 * The node is busier than expected. Keep the debit, without the job, until the node reports
+	 * again.
+	 */
 	if (d)
 		*d = (struct debit){0, node, d->tasks, d->memory, now_ms, now_ms - SAMPLE_MS - 1};
 	back_off(b, now_ms, job, node, REFUSED_MS);
 	end_pending(b, job);
 }
 
-/* Normalised least mean squares: both numbers learn from each move, more from what counts more. */
+/*
+ * Uses normalised least mean squares: each move corrects both coefficients, and corrects more the
+ * one that contributed more.
+ */
 void balance_learn(struct balance *b, uint32_t took_ms, uint32_t memory_mib)
 {
 	struct move_cost *m = &b->move_cost;
@@ -241,7 +249,7 @@ void balance_forget(struct balance *b, uint64_t job)
 			b->refusals[i] = b->refusals[--b->refusal_count];
 }
 
-bool state_pending(const struct balance *b, const struct balance_view *v)
+bool history_has_pending_move(const struct balance *b, const struct balance_view *v)
 {
 	if (!b->pending.job)
 		return false;
@@ -249,17 +257,17 @@ bool state_pending(const struct balance *b, const struct balance_view *v)
 		if (v->jobs[i].job == b->pending.job)
 			return (v->jobs[i].flags & JOB_MOVING) ||
 			       v->now_ms - b->pending.made_ms < PENDING_MS;
-	return false; /* gone */
+	return false; /* the job has left or ended */
 }
 
-static uint32_t time_for(const struct balance *b, double mib)
+static uint32_t copy_time_ms(const struct balance *b, double mib)
 {
 	return (uint32_t)(b->move_cost.fixed_ms + b->move_cost.per_mib_ms * fmin(mib, 1 << 24));
 }
 
-uint32_t state_move_ms(const struct balance *b, const struct job_facts *j)
+uint32_t history_move_ms(const struct balance *b, const struct job_facts *j)
 {
-	return time_for(b, j->memory);
+	return copy_time_ms(b, j->memory);
 }
 
 /*
@@ -267,12 +275,12 @@ uint32_t state_move_ms(const struct balance *b, const struct job_facts *j)
  * half, the job is stopped after two rounds. Pages that change within a second may change all the
  * time, so they count as left in any case.
  */
-uint32_t state_downtime_ms(const struct balance *b, const struct job_facts *j)
+uint32_t history_downtime_ms(const struct balance *b, const struct job_facts *j)
 {
 	const double copyable = fmin(j->copyable, j->memory);
 	const double written = (double)j->written + j->growth;
 	const double ratio = written * b->move_cost.per_mib_ms / 1000;
 	const double left = fmax(written, ratio > 0.5 ? copyable * ratio * ratio : 0);
 
-	return time_for(b, j->memory - copyable + fmin(left, copyable));
+	return copy_time_ms(b, j->memory - copyable + fmin(left, copyable));
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Leaving because the node must be empty (drain), or because its owner needs it. If somebody has
- * said so, only a user's lock holds a job.
+ * Moves that empty a node (drain) or free it for its owner. balance_decide() tries them before
+ * moves for load. If an administrator or the owner ordered the move, only a user's lock holds a
+ * job.
  */
 #include "policy/balance/balance_priv.h"
 #include <math.h>
 
-/* 1/1000 tasks: less of the owner's own work needs no guest to go. */
+/* Guests stay while the owner's own work is below this many 1/1000 tasks. */
 #define OWNER_WORK 200.0
 
-/* Home takes its own jobs back even if that is tight there. */
+/* Like pick_why(), but a home may use its memory reserve to take its own job back. */
 static enum balance_why why_not_home(struct balance *b, const struct target *t,
 				     const struct job_facts *j)
 {
@@ -34,15 +35,18 @@ static struct pick pick_home(struct balance *b, const struct job_facts *j)
 	return (struct pick){0};
 }
 
-/* The one that is gone soonest goes first: it is out of harm's way, and what it leaves helps. */
-static bool first_to_leave(struct balance *b, const struct balance_view *v, bool guests_only,
-			   bool forced, struct balance_decision *ret)
+/*
+ * Picks the job with the shortest move: it is safe soonest, and the resources it frees help the
+ * others.
+ */
+static bool pick_first_to_leave(struct balance *b, const struct balance_view *v, bool guests_only,
+				bool forced, struct balance_decision *ret)
 {
 	uint32_t held = JOB_MOVING | JOB_UNMOVABLE | JOB_LOCKED;
 	uint32_t soonest = UINT32_MAX;
 	bool found = false;
 
-	/* A frozen one's leaving frees no CPU. */
+	/* Moving a frozen job frees no CPU. */
 	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN;
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
@@ -50,22 +54,22 @@ static bool first_to_leave(struct balance *b, const struct balance_view *v, bool
 
 		if ((j->flags & held) || (guests_only && j->home == v->self->node))
 			continue;
-		if (found && state_move_ms(b, j) >= soonest)
+		if (found && history_move_ms(b, j) >= soonest)
 			continue;
 		p = pick_target(b, &b->random, j, PICK_LEAVE, (double)INFINITY);
 		if (!p.target)
 			p = pick_home(b, j);
 		if (!p.target)
 			continue;
-		soonest = state_move_ms(b, j);
+		soonest = history_move_ms(b, j);
 		decision_fill(b, j, &p, ret);
 		found = true;
 	}
 	return found;
 }
 
-/* Does the owner's own work wait for a CPU that guests use? */
-static bool owner_waits(const struct balance *b, const struct balance_view *v)
+/* Returns true if the owner's own work waits for a CPU that guests use. */
+static bool is_owner_waiting(const struct balance *b, const struct balance_view *v)
 {
 	double tasks = b->survey->here.cost.tasks * 1000, guests = 0;
 
@@ -80,15 +84,15 @@ bool leave_is_drained(const struct balance_view *v)
 	return v->drain || (v->self->flags & NODE_DRAINING);
 }
 
-static bool is_owners(const struct balance *b, const struct balance_view *v)
+static bool is_needed_by_owner(const struct balance *b, const struct balance_view *v)
 {
-	return v->expel || ((v->self->flags & NODE_OWNER_BUSY) && owner_waits(b, v));
+	return v->expel || ((v->self->flags & NODE_OWNER_BUSY) && is_owner_waiting(b, v));
 }
 
 bool decide_drain(struct balance *b, const struct balance_view *v, struct balance_decision *ret)
 {
 	ret->reason = BALANCE_DRAIN;
-	if (first_to_leave(b, v, false, true, ret))
+	if (pick_first_to_leave(b, v, false, true, ret))
 		return true;
 	ret->reason = BALANCE_STAYS_NOWHERE;
 	return false;
@@ -96,16 +100,16 @@ bool decide_drain(struct balance *b, const struct balance_view *v, struct balanc
 
 bool decide_owner(struct balance *b, const struct balance_view *v, struct balance_decision *ret)
 {
-	if (!is_owners(b, v))
+	if (!is_needed_by_owner(b, v))
 		return false;
 	ret->reason = BALANCE_OWNER;
-	if (first_to_leave(b, v, true, v->expel, ret))
+	if (pick_first_to_leave(b, v, true, v->expel, ret))
 		return true;
 	ret->reason = BALANCE_NOTHING;
 	return false;
 }
 
-/* What keeps it where it is, not only that no other node is better. */
+/* Returns true if @r pins the job, as opposed to saying that no other node is better. */
 static bool is_hold(enum balance_reason r)
 {
 	return r == BALANCE_STAYS_LOCKED || r == BALANCE_STAYS_BUSY || r == BALANCE_STAYS_UNMOVABLE;
@@ -117,12 +121,12 @@ bool leave_explain(struct balance *b, const struct balance_view *v, const struct
 	struct balance_view alone = *v;
 	bool drain = leave_is_drained(v);
 
-	if (!drain && (j->home == v->self->node || !is_owners(b, v)))
+	if (!drain && (j->home == v->self->node || !is_needed_by_owner(b, v)))
 		return false;
 	alone.jobs = j;
 	alone.job_count = 1;
 	ret->reason = drain ? BALANCE_DRAIN : BALANCE_OWNER;
-	if (first_to_leave(b, &alone, !drain, drain || v->expel, ret))
+	if (pick_first_to_leave(b, &alone, !drain, drain || v->expel, ret))
 		return true;
 	load_explain(b, v, j, ret);
 	ret->to = v->self->node;
@@ -139,7 +143,7 @@ enum balance_why balance_why_stays(struct balance *b, const struct balance_view 
 
 	one.nodes = n;
 	one.node_count = 1;
-	state_expire(b, v->now_ms);
+	history_expire(b, v->now_ms);
 	survey_make(b, &one, SURVEY_LEAVING);
 	if (!b->survey->count)
 		return BALANCE_WHY_DRAINED;

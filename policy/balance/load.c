@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Load: the index and its smoothing.
- */
+/* Computes the load index and smooths samples, for mosixd and the simulator. See load.h. */
 #include "policy/balance/load.h"
 
 #include <math.h>
 
-/* (a·old + b·new)/(a + b), rounded towards new, so that it gets there. */
+/* Returns (a·old + b·sample)/(a + b), rounded towards @sample so that it converges. */
 static uint32_t smooth(uint32_t old, uint32_t sample, uint32_t a, uint32_t b)
 {
 	uint64_t sum = (uint64_t)a * old + (uint64_t)b * sample;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Load: the index and its smoothing. A node has two views of its own load, against ping-pong: it
- * underestimates itself when it looks for relief and overestimates itself to others. The latter is
- * for the classic rule (sim/); mosixd tells balance_exported().
+ * The load index and the smoothing of samples, for the daemon's samplers and the simulator.
+ *
+ * To prevent ping-pong, a node keeps two views of its own load: it underestimates the load when it
+ * looks for relief (leaving) and overestimates it towards other nodes (exporting). Only the classic
+ * rule in sim/ uses the exporting view; mosixd reports balance_exported().
+ *
  * Source: MOSIX for Linux (load balancing), as described in Barak, Guday, Wheeler, "The MOSIX
  * Distributed Operating System", and its descendants.
  */
@@ -17,31 +20,37 @@ struct load_views {
 	bool primed;        /* false: nothing sampled yet, the first sample counts fully */
 };
 
-/* One sample a second; @runnable in 1/1000. */
+/* Adds a sample to both views. Call it once a second; @runnable is in 1/1000. */
 void load_sample(struct load_views *v, uint32_t runnable);
 
-/* Smoothing of a job's numbers: (5 old + 3 new)/8 for demand, (3 old + new)/4 for CPU use. */
+/* Smooth a job's numbers: (5 old + 3 new)/8 for demand, (3 old + new)/4 for CPU use. */
 uint32_t load_smooth_demand(uint32_t old, uint32_t sample);
 uint32_t load_smooth_used(uint32_t old, uint32_t sample);
-/* The same of its growth, but (3 old + new)/4 for each second of @ms that @sample is the mean of:
- * a guest tells ever more rarely of a job that has gone to sleep. */
+/*
+ * Smooths a job's growth. @sample is the mean over @ms, and (3 old + new)/4 applies once per second
+ * of that, because a guest reports a sleeping job less and less often.
+ */
 uint64_t load_smooth_growth(uint64_t old, uint64_t sample, int64_t ms);
 
-/* Do a node's own users need it? Guests may no longer come when tasks that are no guests' take half
- * of its CPUs, and may again when they take less than a quarter. @was: the answer before. */
+/*
+ * Returns true if the node's own users need it. That begins when tasks other than @guests take half
+ * of its CPUs, and ends when they take less than a quarter. @was is the previous result.
+ */
 bool load_owner_busy(bool was, const struct node_facts *n, uint64_t guests);
 
-/* Is memory short, by what is felt of it rather than by what is left? From a tenth of the time on
- * in which something waits for memory (@stalled, in 1/1000, smoothed like CPU use), until that is
- * less than a fortieth; but not while a quarter is free: then it is a lesser limit that is felt.
- * @was: the answer before. */
+/*
+ * Returns true if memory is short, judging by pressure rather than by free memory. @stalled is the
+ * share of time, in 1/1000 and smoothed like CPU use, in which some task waits for memory. The
+ * shortage begins at a tenth and ends below a fortieth. While a quarter of the memory is free,
+ * stalls come from some lower limit and do not count. @was is the previous result.
+ */
 bool load_memory_low(bool was, const struct node_facts *n, uint32_t stalled);
 
-/* What it can do: CPUs times speed, in 1/1000 standard CPUs; at least 1. */
+/* Returns CPUs times speed, in 1/1000 standard CPUs; at least 1. */
 uint32_t node_capacity(const struct node_facts *n);
-/* LOAD_STANDARD · runnable / CPUs / (speed / SPEED_STANDARD) */
+/* Returns LOAD_STANDARD · runnable / CPUs / (speed / SPEED_STANDARD). */
 uint32_t load_index(const struct node_facts *n);
-/* The same if @more (1/1000 tasks; may be negative) came along. */
+/* Returns the load index with @more tasks added (in 1/1000; may be negative). */
 uint32_t load_index_with(const struct node_facts *n, int64_t more);
 
 #endif

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where a new job starts, and whether a node lets a job in.
+ * The balancer's decisions about arriving jobs: where a new job starts (at its home), and whether a
+ * node accepts a job that another node sends (at the target).
  */
 #include "policy/balance/balance_priv.h"
 #include "policy/balance/load.h"
 #include <math.h>
 
-/* Elsewhere must be cheaper by this part: home has the job's files and its user. */
+/* Another node must be cheaper by this share, because the job's files and its user are at home. */
 #define HOME_BONUS 0.05
 
-/* Part of a job by which a node may be more loaded than the sender thought: what is no job comes
- * and goes in such parts. With more slack a second job would come. */
+/*
+ * A node may exceed the claimed load by this share of a job, because load outside jobs varies by
+ * that much. More slack would let a second job in.
+ */
 #define SLACK 0.25
-/* What the last one that is asked may be more loaded: it must be somewhere. */
+/* Extra load that the last try tolerates, because the job has to run somewhere. */
 #define CLAIM_LAST (LOAD_STANDARD / 2)
-/* Of the last that are asked no load is too high if the job cannot be at home. */
+/* If the job cannot run at home, this many final tries tolerate any load. */
 #define TRIES_ANYWHERE 3u
 
 uint32_t balance_claim(const struct balance_decision *d, uint32_t refused)
@@ -24,7 +27,7 @@ uint32_t balance_claim(const struct balance_decision *d, uint32_t refused)
 	return d->load_there + (refused + 1 < PLACE_TRIES ? 0 : CLAIM_LAST);
 }
 
-static uint32_t load_of(const struct target *t)
+static uint32_t target_load(const struct target *t)
 {
 	return load_index_with(t->facts,
 			       (int64_t)(t->cost.tasks * 1000) - (int64_t)t->facts->runnable);
@@ -35,12 +38,15 @@ static void place_at(struct balance *b, const struct job_facts *j, const struct 
 {
 	ret->reason = reason;
 	ret->to = t->facts->node;
-	ret->load_there = load_of(t);
+	ret->load_there = target_load(t);
 	ret->one_way = target_is_one_way(b->survey, t);
-	state_debit(b, b->survey->view->now_ms, j, ret->to, 0);
+	history_debit(b, b->survey->view->now_ms, j, ret->to, 0);
 }
 
-/* Home, unless somewhere else is clearly better; @home: what it costs at home, infinite if not. */
+/*
+ * Places @j at home unless another node is clearly cheaper. @home is the cost at home; infinite if
+ * home is ruled out.
+ */
 static void place_best(struct balance *b, const struct job_facts *j, double home,
 		       struct balance_decision *ret)
 {
@@ -55,8 +61,8 @@ static void place_best(struct balance *b, const struct job_facts *j, double home
 		place_at(b, j, &b->survey->here, BALANCE_BEST, ret);
 }
 
-/* But for its memory it may have the job. */
-static bool takes_without_room(struct balance *b, struct target *t, const struct job_facts *j)
+/* Returns true if @t could take @j, were it not for memory. */
+static bool can_take_ignoring_memory(struct balance *b, struct target *t, const struct job_facts *j)
 {
 	double room = t->room;
 	bool may;
@@ -67,8 +73,10 @@ static bool takes_without_room(struct balance *b, struct target *t, const struct
 	return may;
 }
 
-/* Nothing has room, as far as is known: where most is left, home if that is as good. Who is asked
- * and really has none says so. */
+/*
+ * Places @j when no node seems to have room: on the node with the most, preferring home on a tie. A
+ * node that really has none will refuse.
+ */
 static void place_somewhere(struct balance *b, const struct job_facts *j, bool any_home,
 			    struct balance_decision *ret)
 {
@@ -78,7 +86,7 @@ static void place_somewhere(struct balance *b, const struct job_facts *j, bool a
 	for (size_t i = 0; i < s->count; i++) {
 		struct target *t = &s->nodes[i];
 
-		if ((!best || t->room > best->room) && takes_without_room(b, t, j))
+		if ((!best || t->room > best->room) && can_take_ignoring_memory(b, t, j))
 			best = t;
 	}
 	if (best)
@@ -95,12 +103,12 @@ void balance_place(struct balance *b, const struct balance_view *v, const struct
 
 	if (!j.demand)
 		j.demand = 1000;
-	state_expire(b, v->now_ms);
+	history_expire(b, v->now_ms);
 	survey_make(b, v, SURVEY_NOW);
 	*ret = (struct balance_decision){
 		.reason = BALANCE_STAYS_NOWHERE,
 		.job = j.job,
-		.load_here = load_of(&s->here),
+		.load_here = target_load(&s->here),
 	};
 	at_home = rq->any_home && pick_allows(b, &s->here, &j, PICK_PLACE);
 	if (at_home && !rq->best && ret->load_here < b->config.home_threshold) {
@@ -114,7 +122,9 @@ void balance_place(struct balance *b, const struct balance_view *v, const struct
 		place_somewhere(b, &j, rq->any_home, ret);
 }
 
-/* This node, as it knows itself at this moment. @ret_view is what the survey is of. */
+/*
+ * Surveys only this node, as it is now. The survey points to @ret_view, so the caller provides it.
+ */
 static struct target *survey_alone(struct balance *b, const struct balance_view *v,
 				   struct balance_view *ret_view)
 {
@@ -148,11 +158,11 @@ bool balance_accept(struct balance *b, const struct balance_view *v, const struc
 
 	if (!pick_allows(b, here, j, fresh ? PICK_PLACE : PICK_LEAVE))
 		return false;
-	load = load_of(here);
+	load = target_load(here);
 	more = LOAD_STANDARD * tasks * here->cost.per_cpu * here->cost.pace;
 	if ((here->cost.tasks + tasks) * here->cost.per_cpu > 1 &&
 	    load > claimed + fmax(b->config.near_load, more * SLACK))
 		return false;
-	state_debit(b, v->now_ms, j, v->self->node, fresh ? 0 : state_move_ms(b, j));
+	history_debit(b, v->now_ms, j, v->self->node, fresh ? 0 : history_move_ms(b, j));
 	return true;
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The survey of nodes that a decision is made on, and the choice among them.
+ * Builds the survey on which every decision of the balancer is based: this node and a set of
+ * targets, with debits applied. Also picks the best target for a job.
  */
 #include "policy/balance/balance_priv.h"
 #include "policy/balance/load.h"
 #include <math.h>
 #include <stdlib.h>
 
-/* Places among the targets that are kept for nodes that a single job has to do with. */
+/* Slots of the survey that are reserved for one job's home, file nodes and allowed nodes. */
 #define TARGETS_FOR_JOB 16
-/* So many times as dear is a node for a new job that could not move back from there. */
+/* Factor on the cost of a node from which a new job could not move back. */
 #define ONE_WAY 1.3
 
 uint32_t node_reserve(const struct balance *b, const struct node_facts *n)
@@ -24,7 +25,7 @@ uint32_t node_reserve(const struct balance *b, const struct node_facts *n)
 	return reserve < n->mem_total / 4 ? reserve : n->mem_total / 4;
 }
 
-/* For one task that has the node for itself; what is measured differs by as much between equals. */
+/* The margin of 10 % covers the measuring error between equal CPUs. */
 bool node_is_faster(const struct node_facts *a, const struct node_facts *b)
 {
 	return a->speed * fmin(a->cpus, 1000) > 1.1 * b->speed * fmin(b->cpus, 1000);
@@ -38,7 +39,7 @@ static void target_init(struct balance *b, struct target *t, const struct node_f
 	cost_node_init(&t->cost, n, tasks);
 	t->cost.used = fmin(fmax(t->cost.used + memory, 0), t->cost.usable);
 	t->room = n->mem_total ? n->mem_free - memory - node_reserve(b, n) : (double)INFINITY;
-	/* With one task more: nothing that is compared takes much longer. */
+	/* Count one more task: no time that will be compared is much longer. */
 	cost_scale_know(&b->survey->scale, cost_time(&t->cost, 1));
 }
 
@@ -48,16 +49,18 @@ static void add_target(struct balance *b, const struct node_facts *n)
 	double coming = 0, there = 0, memory = 0;
 
 	if (b->heard_count)
-		n = state_newest(b, s->view->now_ms, n);
+		n = history_newest_facts(b, s->view->now_ms, n);
 	if ((n->flags & NODE_DRAINING) || n->node == s->view->self->node)
 		return;
 	if (b->debit_count)
-		state_debits_of(b, s->view->now_ms, n, &coming, &there, &memory);
+		history_sum_debits(b, s->view->now_ms, n, &coming, &there, &memory);
 	target_init(b, &s->nodes[s->count++], n, fmax(n->runnable, there) + coming, memory);
 }
 
-/* 1/1000 tasks of the jobs that are here, the one that is leaving left out. Those that have only
- * just come show in no sample yet. */
+/*
+ * Sums the tasks (in 1/1000) of the jobs here, except the one that is leaving. A job that no sample
+ * shows yet counts as at least one task.
+ */
 static double tasks_of_jobs(const struct balance *b, const struct balance_view *v)
 {
 	double tasks = 0;
@@ -71,7 +74,10 @@ static double tasks_of_jobs(const struct balance *b, const struct balance_view *
 	return tasks;
 }
 
-/* 1/1000 tasks and MiB that were promised to come here and have not; who has come is forgotten. */
+/*
+ * Sums the tasks (in 1/1000) and MiB on their way here. First drops the debits of jobs that
+ * arrived.
+ */
 static void coming_here(struct balance *b, const struct balance_view *v, double *ret_tasks,
 			double *ret_memory)
 {
@@ -80,52 +86,58 @@ static void coming_here(struct balance *b, const struct balance_view *v, double 
 
 	now.age_ms = 0;
 	for (size_t i = 0; i < v->job_count && b->debit_count; i++)
-		state_arrived(b, v->jobs[i].job, v->self->node);
-	state_debits_of(b, v->now_ms, &now, ret_tasks, &there, ret_memory);
+		history_arrived(b, v->jobs[i].job, v->self->node);
+	history_sum_debits(b, v->now_ms, &now, ret_tasks, &there, ret_memory);
 }
 
-void survey_sampled(struct balance *b, const struct balance_view *v)
+void survey_note_sample(struct balance *b, const struct balance_view *v)
 {
 	double coming, left, memory, others;
 
-	/* The numbers are those of before the move, the list of jobs is that of after it. */
+	/* Skip this sample: it predates the move, but the list of jobs does not. */
 	if (b->moved) {
 		b->moved = false;
 		return;
 	}
 	coming_here(b, v, &coming, &memory);
-	state_left(b, v->now_ms, &left, &memory);
+	history_sum_left(b, v->now_ms, &left, &memory);
 	others = fmax(0, v->self->runnable - tasks_of_jobs(b, v) - coming - left);
 	b->others[1] = b->others_ms ? b->others[0] : others;
 	b->others[0] = others;
 	b->others_ms = v->now_ms;
 }
 
-static bool others_known(const struct balance *b, const struct balance_view *v)
+static bool has_recent_sample(const struct balance *b, const struct balance_view *v)
 {
 	return b->others_ms && v->now_ms - b->others_ms <= 10 * SAMPLE_MS;
 }
 
-/* Samples are up to a second old and smoothed, but who has come and gone since is known. */
+/*
+ * Returns the present tasks (in 1/1000). Samples are smoothed and up to a second old, so this uses
+ * the exact list of jobs.
+ */
 static double tasks_now(const struct balance *b, const struct balance_view *v)
 {
 	double jobs = tasks_of_jobs(b, v);
 
 	if (!v->job_count && v->self->jobs + v->self->guests)
-		return v->self->runnable; /* nobody said which */
-	return others_known(b, v) ? jobs + b->others[0] : fmax(jobs, v->self->runnable);
+		return v->self->runnable; /* the caller gave no list of jobs */
+	return has_recent_sample(b, v) ? jobs + b->others[0] : fmax(jobs, v->self->runnable);
 }
 
-/* What is no job must be seen twice, lest a job leaves for the sake of one that has just ended. */
+/*
+ * Returns the tasks (in 1/1000) of the leaving view. Load outside jobs must show in two samples, so
+ * that no job leaves because of a job that has just ended.
+ */
 static double tasks_leaving(const struct balance *b, const struct balance_view *v)
 {
 	double jobs = tasks_of_jobs(b, v);
 
-	return others_known(b, v) ? jobs + fmin(b->others[0], b->others[1])
-				  : fmax(jobs, v->self->runnable);
+	return has_recent_sample(b, v) ? jobs + fmin(b->others[0], b->others[1])
+				       : fmax(jobs, v->self->runnable);
 }
 
-/* MiB that jobs which are here were said to need and have not taken yet. */
+/* Sums the MiB that the jobs here have announced by hints but not taken yet. */
 static double memory_promised(const struct balance *b, const struct balance_view *v)
 {
 	double promised = 0;
@@ -133,7 +145,7 @@ static double memory_promised(const struct balance *b, const struct balance_view
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 
-		if (job_promised(j) && j->job != b->pending.job)
+		if (job_is_below_hint(j) && j->job != b->pending.job)
 			promised += j->mem_hint - j->memory;
 	}
 	return promised;
@@ -144,7 +156,7 @@ static void add_self(struct balance *b, const struct balance_view *v, enum surve
 	double tasks, coming, memory, left, left_memory;
 
 	coming_here(b, v, &coming, &memory);
-	state_left(b, v->now_ms, &left, &left_memory);
+	history_sum_left(b, v->now_ms, &left, &left_memory);
 	tasks = as == SURVEY_LEAVING ? tasks_leaving(b, v) : tasks_now(b, v);
 	b->survey->promised = memory_promised(b, v);
 	memory += b->survey->promised - left_memory;
@@ -174,7 +186,7 @@ void survey_make(struct balance *b, const struct balance_view *v, enum survey_as
 	s->base = s->count;
 }
 
-static void add_once(struct balance *b, const struct node_facts *n)
+static void add_target_once(struct balance *b, const struct node_facts *n)
 {
 	const struct survey *s = b->survey;
 
@@ -185,14 +197,14 @@ static void add_once(struct balance *b, const struct node_facts *n)
 		add_target(b, n);
 }
 
-static void add_by_number(struct balance *b, uint32_t node)
+static void add_target_by_number(struct balance *b, uint32_t node)
 {
 	const struct balance_view *v = b->survey->view;
 
 	for (size_t i = 0; i < v->node_count; i++) {
 		if (v->nodes[i].node != node)
 			continue;
-		add_once(b, &v->nodes[i]);
+		add_target_once(b, &v->nodes[i]);
 		return;
 	}
 }
@@ -204,14 +216,14 @@ static int compare_nodes(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static bool job_allowed(const struct job_facts *j, uint32_t node)
+static bool is_node_allowed(const struct job_facts *j, uint32_t node)
 {
 	return !j->allowed ||
 	       bsearch(&node, j->allowed, j->allowed_count, sizeof(node), compare_nodes) != NULL;
 }
 
-/* Of many nodes only some are looked at: those that a job has to do with must be among them. */
-static void add_for_job(struct balance *b, const struct job_facts *j)
+/* Adds @j's home, file nodes and allowed nodes if the survey covers only part of the cluster. */
+static void add_targets_for_job(struct balance *b, const struct job_facts *j)
 {
 	const struct balance_view *v = b->survey->view;
 	double longest = b->survey->scale.longest;
@@ -220,16 +232,16 @@ static void add_for_job(struct balance *b, const struct job_facts *j)
 	if (!b->survey->some)
 		return;
 	if (j->home)
-		add_by_number(b, j->home);
+		add_target_by_number(b, j->home);
 	for (unsigned int i = 0; i < JOB_FILE_NODES && j->files[i].rate; i++)
-		add_by_number(b, j->files[i].node);
+		add_target_by_number(b, j->files[i].node);
 	for (size_t i = 0; j->allowed && i < v->node_count; i++)
-		if (job_allowed(j, v->nodes[i].node))
-			add_once(b, &v->nodes[i]);
-	b->survey->scale.longest = longest; /* there are prices already */
+		if (is_node_allowed(j, v->nodes[i].node))
+			add_target_once(b, &v->nodes[i]);
+	b->survey->scale.longest = longest; /* keep the computed prices valid */
 }
 
-static enum balance_why takes_guest(const struct node_facts *n, const struct job_facts *j)
+static enum balance_why why_not_guest(const struct node_facts *n, const struct job_facts *j)
 {
 	if (n->flags & NODE_OWNER_BUSY)
 		return BALANCE_WHY_OWNER;
@@ -239,15 +251,15 @@ static enum balance_why takes_guest(const struct node_facts *n, const struct job
 								    : BALANCE_WHY_CLASS;
 }
 
-static enum balance_why flags_allow(const struct node_facts *n, const struct job_facts *j,
-				    enum pick_for what)
+static enum balance_why why_not_by_flags(const struct node_facts *n, const struct job_facts *j,
+					 enum pick_for what)
 {
 	enum balance_why why = BALANCE_WHY_NOT;
 
 	if (n->flags & NODE_DRAINING)
 		return BALANCE_WHY_DRAINED;
 	if (n->node != j->home)
-		why = takes_guest(n, j);
+		why = why_not_guest(n, j);
 	if (why)
 		return why;
 	if ((n->flags & NODE_NO_MOVES) && what != PICK_PLACE)
@@ -258,14 +270,14 @@ static enum balance_why flags_allow(const struct node_facts *n, const struct job
 								 : BALANCE_WHY_NOT;
 }
 
-/* MiB that the job will need there, by what for it is asked. */
+/* Returns the MiB that @j needs on @t for the purpose @what. */
 static double room_needed(const struct balance *b, const struct target *t,
 			  const struct job_facts *j, enum pick_for what)
 {
-	double now = j->memory + j->growth * (state_move_ms(b, j) / 1000.0);
+	double now = j->memory + j->growth * (history_move_ms(b, j) / 1000.0);
 	double hinted = fmax(now, j->mem_hint);
-	/* Until it has what its user said, it grows to that. */
-	double grows = job_promised(j) ? 0 : j->growth * 30.0;
+	/* A job that is below its hint grows only up to the hint. */
+	double grows = job_is_below_hint(j) ? 0 : j->growth * 30.0;
 
 	switch (what) {
 	case PICK_PLACE:
@@ -285,15 +297,15 @@ enum balance_why pick_why(struct balance *b, const struct target *t, const struc
 			  enum pick_for what)
 {
 	const struct balance_view *v = b->survey->view;
-	enum balance_why why = flags_allow(t->facts, j, what);
+	enum balance_why why = why_not_by_flags(t->facts, j, what);
 
 	if (why)
 		return why;
-	if (!job_allowed(j, t->facts->node))
+	if (!is_node_allowed(j, t->facts->node))
 		return BALANCE_WHY_ALLOWED;
 	if (t->room < room_needed(b, t, j, what))
 		return BALANCE_WHY_MEMORY;
-	if (b->refusal_count && state_refused(b, v->now_ms, j->job, t->facts->node))
+	if (b->refusal_count && history_is_refused(b, v->now_ms, j->job, t->facts->node))
 		return BALANCE_WHY_REFUSED;
 	return v->fits && !v->fits(v->arg, j, t->facts) ? BALANCE_WHY_CPU : BALANCE_WHY_NOT;
 }
@@ -304,7 +316,7 @@ bool pick_allows(struct balance *b, const struct target *t, const struct job_fac
 	return pick_why(b, t, j, what) == BALANCE_WHY_NOT;
 }
 
-static void price(struct survey *s, struct target *t)
+static void target_price(struct survey *s, struct target *t)
 {
 	if (t->priced)
 		return;
@@ -316,7 +328,7 @@ double target_cost(struct survey *s, struct target *t, const struct job_facts *j
 {
 	struct cost_job c;
 
-	price(s, t);
+	target_price(s, t);
 	cost_job_init(&c, j);
 	return cost_marginal(&s->scale, &t->cost, &c, cost_files(&c, j, t->facts->node));
 }
@@ -355,8 +367,8 @@ bool target_is_one_way(const struct survey *s, const struct target *t)
 	return (t->facts->flags & NODE_NO_MOVES) || (v->returns && !v->returns(v->arg, t->facts));
 }
 
-/* How much dearer than the best a target may be and still be as good. */
-static double nearness(const struct balance *b, const struct cost_job *c, const struct target *t)
+/* Returns by how much a target may cost more than @t and still count as equal. */
+static double tie_margin(const struct balance *b, const struct cost_job *c, const struct target *t)
 {
 	const struct cost_scale *s = &b->survey->scale;
 	double time = b->config.near_load / (double)LOAD_STANDARD;
@@ -364,7 +376,7 @@ static double nearness(const struct balance *b, const struct cost_job *c, const 
 	return fmax(1, c->tasks) * cost_slope(s, t->cost.price) * time / s->longest;
 }
 
-/* The time at which the job's own price alone is @cost. */
+/* Returns the time at which the job's own price alone equals @cost. */
 static double price_time(const struct survey *s, const struct cost_job *c, double cost)
 {
 	return cost_unprice(&s->scale, cost / fmax(1, c->tasks)) * s->scale.longest;
@@ -397,10 +409,10 @@ struct pick pick_target(struct balance *b, struct random *r, const struct job_fa
 	struct survey *s = b->survey;
 	struct near near = {.count = 0};
 	struct cost_job c;
-	double most = limit; /* that a target may cost and still be chosen */
-	double longest;      /* the same of the job's own price alone, as time: cheap to compare */
+	double most = limit; /* highest cost that can still be chosen */
+	double longest;      /* the same limit as a time, which is cheap to compare */
 
-	add_for_job(b, j);
+	add_targets_for_job(b, j);
 	cost_job_init(&c, j);
 	longest = price_time(s, &c, most);
 	for (size_t i = 0; i < s->count; i++) {
@@ -410,7 +422,7 @@ struct pick pick_target(struct balance *b, struct random *r, const struct job_fa
 
 		if (c.cpu * after + files > longest)
 			continue;
-		price(s, t);
+		target_price(s, t);
 		if (cost_at_least(&s->scale, &t->cost, &c, after) > most)
 			continue;
 		cost = cost_marginal(&s->scale, &t->cost, &c, files);
@@ -420,9 +432,9 @@ struct pick pick_target(struct balance *b, struct random *r, const struct job_fa
 			continue;
 		near.target[near.count] = t;
 		near.cost[near.count++] = cost;
-		if (cost + nearness(b, &c, t) >= most)
+		if (cost + tie_margin(b, &c, t) >= most)
 			continue;
-		most = cost + nearness(b, &c, t);
+		most = cost + tie_margin(b, &c, t);
 		longest = price_time(s, &c, most);
 	}
 	return choose_near(&near, r, most);

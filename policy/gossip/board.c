@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The board of entries. */
+/* The board on which gossip keeps the latest entry of each node; see board.h. */
 #include "policy/gossip/board.h"
 
 #include <stdlib.h>
@@ -51,7 +51,7 @@ static void link_out(struct board *b, uint16_t slot)
 
 /* ------------------------------------------------------------------ slots */
 
-static int resize(void *array, size_t count, size_t size)
+static int resize_array(void *array, size_t count, size_t size)
 {
 	void **p = array, *new = realloc(*p, count * size);
 
@@ -61,7 +61,7 @@ static int resize(void *array, size_t count, size_t size)
 	return 0;
 }
 
-static int grow(struct board *b)
+static int board_grow(struct board *b)
 {
 	uint32_t size = b->size ? b->size * 2 : 16;
 
@@ -69,10 +69,10 @@ static int grow(struct board *b)
 		size = b->max;
 	if (size == b->size)
 		return -1;
-	if (resize(&b->slots, size, sizeof(*b->slots)) < 0 ||
-	    resize(&b->next, size, sizeof(*b->next)) < 0 ||
-	    resize(&b->prev, size, sizeof(*b->prev)) < 0 ||
-	    resize(&b->bucket, size, sizeof(*b->bucket)) < 0)
+	if (resize_array(&b->slots, size, sizeof(*b->slots)) < 0 ||
+	    resize_array(&b->next, size, sizeof(*b->next)) < 0 ||
+	    resize_array(&b->prev, size, sizeof(*b->prev)) < 0 ||
+	    resize_array(&b->bucket, size, sizeof(*b->bucket)) < 0)
 		return -1;
 	for (uint32_t i = size; i-- > b->size;) {
 		b->next[i] = b->free;
@@ -90,7 +90,7 @@ void board_remove(struct board *b, uint16_t slot)
 	b->count--;
 }
 
-/* Its step of birth, within what the ring holds. */
+/* Returns the step in which an entry of this age was born, clamped to the span of the ring. */
 static int64_t born_step(const struct board *b, int64_t now_ms, uint32_t age_ms)
 {
 	int64_t step = (now_ms - age_ms) / b->step_ms;
@@ -107,7 +107,7 @@ static void write_slot(struct board *b, int64_t now_ms, uint16_t slot, const str
 	link_in(b, slot, born_step(b, now_ms, e->facts.age_ms));
 }
 
-static uint32_t make_room(struct board *b, int64_t now_ms, const struct gossip_entry *e)
+static uint32_t evict_oldest(struct board *b, int64_t now_ms, const struct gossip_entry *e)
 {
 	uint16_t oldest;
 	uint32_t node;
@@ -127,8 +127,8 @@ uint16_t board_add(struct board *b, int64_t now_ms, const struct gossip_entry *e
 	*ret_lost = 0;
 	if (e->facts.age_ms / b->step_ms >= BOARD_RING - 1)
 		return BOARD_NONE;
-	if (b->free == BOARD_NONE && grow(b) < 0)
-		*ret_lost = make_room(b, now_ms, e);
+	if (b->free == BOARD_NONE && board_grow(b) < 0)
+		*ret_lost = evict_oldest(b, now_ms, e);
 	slot = b->free;
 	if (slot == BOARD_NONE)
 		return BOARD_NONE;
@@ -152,7 +152,7 @@ uint16_t board_advance(struct board *b, int64_t now_ms)
 	if (now > b->now + (int64_t)BOARD_RING)
 		b->now = now - (int64_t)BOARD_RING;
 	while (b->now < now) {
-		/* The bucket of the coming step holds what is a whole ring old. */
+		/* The bucket of the next step holds the entries that are a whole ring old. */
 		slot = b->heads[(uint64_t)(b->now + 1) % BOARD_RING];
 		if (slot != BOARD_NONE) {
 			board_remove(b, slot);
@@ -193,7 +193,7 @@ uint16_t board_walk(const struct board *b, struct board_walk *w)
 	return slot;
 }
 
-/* The next bucket that is not empty, from @k on around the ring; there is one. */
+/* Returns the first non-empty bucket from @k on, wrapping around. The board must not be empty. */
 static uint32_t next_used(const struct board *b, uint32_t k)
 {
 	uint64_t bits = b->used[k / 64] & (~0ull << k % 64);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Datagrams: what is in them, to whom they go, and what follows from one that comes. */
+/*
+ * Gossip's exchange of datagrams: builds them, chooses their receivers in each step, and handles
+ * those that arrive (gossip_receive()).
+ */
 #include "policy/gossip/gossip_priv.h"
 
 /* ------------------------------------------------------------------ sending */
@@ -14,8 +17,8 @@ static struct gossip_update update_of(const struct gossip *g, uint32_t node, con
 	};
 }
 
-/* What the receiver should know of itself. */
-static uint32_t collect_about(struct gossip *g, uint32_t to, struct gossip_update *ret)
+/* Stores the update, if any, that tells @to what this node believes of it. Returns 0 or 1. */
+static uint32_t collect_about_receiver(struct gossip *g, uint32_t to, struct gossip_update *ret)
 {
 	const struct member *m = members_find(&g->members, to);
 
@@ -48,7 +51,7 @@ static uint32_t collect_hearsay(struct gossip *g, struct gossip_update *ret)
 static uint32_t collect_updates(struct gossip *g, uint32_t to, bool hearsay,
 				struct gossip_update *ret)
 {
-	uint32_t n = collect_about(g, to, ret);
+	uint32_t n = collect_about_receiver(g, to, ret);
 
 	n += news_collect(g, ret + n, NEWS_SENT);
 	if (hearsay)
@@ -56,7 +59,7 @@ static uint32_t collect_updates(struct gossip *g, uint32_t to, bool hearsay,
 	return n;
 }
 
-static void send(struct gossip *g, uint32_t to, struct gossip_datagram *dg)
+static void send_datagram(struct gossip *g, uint32_t to, struct gossip_datagram *dg)
 {
 	dg->from = g->config.self;
 	dg->incarnation = g->own.incarnation;
@@ -65,15 +68,15 @@ static void send(struct gossip *g, uint32_t to, struct gossip_datagram *dg)
 	g->ops->send(g->arg, to, dg);
 }
 
-void send_plain(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe,
-		uint32_t target)
+void send_updates(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe,
+		  uint32_t target)
 {
 	struct gossip_update updates[NEWS_SENT + HEARSAY_SENT + 1];
 	struct gossip_datagram dg = {
 		.kind = kind, .probe = probe, .target = target, .updates = updates};
 
 	dg.update_count = collect_updates(g, to, false, updates);
-	send(g, to, &dg);
+	send_datagram(g, to, &dg);
 }
 
 void send_entries(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe)
@@ -94,13 +97,13 @@ void send_entries(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t
 		if (g->board.slots[slots[i]].facts.node != to)
 			board_read(&g->board, g->now, slots[i], &entries[dg.entry_count++]);
 	dg.update_count = collect_updates(g, to, true, updates);
-	send(g, to, &dg);
+	send_datagram(g, to, &dg);
 }
 
 void send_eager(struct gossip *g)
 {
 	while (g->eager && g->news_count && g->eager_left && g->members.alive) {
-		send_plain(g, members_random_alive(&g->members, &g->random), GOSSIP_NEWS, 0, 0);
+		send_updates(g, members_random_alive(&g->members, &g->random), GOSSIP_NEWS, 0, 0);
 		g->eager_left--;
 	}
 	g->eager = false;
@@ -108,8 +111,10 @@ void send_eager(struct gossip *g)
 
 /* ------------------------------------------------------------------ one step */
 
-/* Of the members without an entry one, as far as a few tries find it; else the one with the oldest
- * entry. Those that are being looked at already are passed over. */
+/*
+ * Picks the node to pull from: a member without an entry if a few random tries find one, else the
+ * member with the oldest entry. Skips members that are being probed.
+ */
 static uint32_t pick_oldest(struct gossip *g)
 {
 	uint16_t slots[PROBES_MAX];
@@ -119,22 +124,22 @@ static uint32_t pick_oldest(struct gossip *g)
 		uint32_t node = members_random_alive(&g->members, &g->random);
 
 		if (members_find(&g->members, node)->slot == MEMBER_NO_SLOT &&
-		    g->members.alive <= g->config.board && !probe_pending(g, node))
+		    g->members.alive <= g->config.board && !probe_is_pending(g, node))
 			return node;
 	}
 	n = board_oldest(&g->board, slots, PROBES_MAX);
 	for (uint32_t i = 0; i < n; i++) {
 		uint32_t node = g->board.slots[slots[i]].facts.node;
 
-		if (!probe_pending(g, node) &&
+		if (!probe_is_pending(g, node) &&
 		    members_find(&g->members, node)->state == GOSSIP_ALIVE)
 			return node;
 	}
 	return members_random_alive(&g->members, &g->random);
 }
 
-/* Once each, soon: members that were never heard of. */
-static void try_unknown(struct gossip *g)
+/* Pings members that were never heard of: each once, and a few per step. */
+static void ping_unknown_members(struct gossip *g)
 {
 	struct members *ms = &g->members;
 	uint32_t sent = 0;
@@ -145,28 +150,28 @@ static void try_unknown(struct gossip *g)
 		if (m->flags & MEMBER_TRIED || m->state != GOSSIP_UNKNOWN)
 			continue;
 		m->flags |= MEMBER_TRIED;
-		send_plain(g, ms->order[i], GOSSIP_PING, 0, 0);
+		send_updates(g, ms->order[i], GOSSIP_PING, 0, 0);
 		sent++;
 	}
 	if (sent < TRIES_PER_STEP)
 		g->untried = 0;
 }
 
-/* Those that are not alive may have come back without a word. */
-static void try_other(struct gossip *g)
+/* Now and then pings a member that is not alive, because it may have come back unnoticed. */
+static void ping_absent_member(struct gossip *g)
 {
 	uint32_t every =
 		g->members.alive + 1 > CONTACT_STEPS ? g->members.alive + 1 : CONTACT_STEPS;
 	uint32_t node;
 
-	/* By chance, so that not all nodes of a cluster do it in the same step. */
+	/* Choose the step at random, so that the nodes of a cluster do not all ping at once. */
 	if (g->hopeful)
 		g->hopeful--;
 	else if (random_below(&g->random, every))
 		return;
 	node = members_random_other(&g->members, &g->random);
 	if (node)
-		send_plain(g, node, GOSSIP_PING, 0, 0);
+		send_updates(g, node, GOSSIP_PING, 0, 0);
 }
 
 static void sync_step(struct gossip *g)
@@ -180,12 +185,12 @@ static void sync_step(struct gossip *g)
 		g->sync_next = 1;
 		g->sync_from = members_random_alive(&g->members, &g->random);
 	} else if (g->sync_asked == g->sync_next) {
-		/* No answer: ask another one. */
+		/* No reply: ask another node. */
 		g->sync_from = members_random_alive(&g->members, &g->random);
 	}
 	g->sync_asked = g->sync_next;
 	g->sync_step = g->step;
-	send_plain(g, g->sync_from, GOSSIP_SYNC, 0, g->sync_next);
+	send_updates(g, g->sync_from, GOSSIP_SYNC, 0, g->sync_next);
 }
 
 void exchange_step(struct gossip *g)
@@ -197,10 +202,10 @@ void exchange_step(struct gossip *g)
 		if (g->step % 2)
 			send_entries(g, to, GOSSIP_PUSH, probe_start(g, to));
 		else
-			send_plain(g, to, GOSSIP_PULL, probe_start(g, to), 0);
+			send_updates(g, to, GOSSIP_PULL, probe_start(g, to), 0);
 	}
-	try_unknown(g);
-	try_other(g);
+	ping_unknown_members(g);
+	ping_absent_member(g);
 	sync_step(g);
 }
 
@@ -219,7 +224,7 @@ static void send_page(struct gossip *g, const struct gossip_datagram *dg)
 			updates[page.update_count++] = update_of(g, node, m);
 	}
 	page.target = node <= g->members.page_count * 64 ? node : 0;
-	send(g, dg->from, &page);
+	send_datagram(g, dg->from, &page);
 }
 
 static void on_page(struct gossip *g, const struct gossip_datagram *dg)
@@ -230,19 +235,19 @@ static void on_page(struct gossip *g, const struct gossip_datagram *dg)
 	g->sync_wanted = g->sync_next != 0;
 }
 
-static void reply(struct gossip *g, const struct gossip_datagram *dg)
+static void handle_by_kind(struct gossip *g, const struct gossip_datagram *dg)
 {
 	switch (dg->kind) {
 	case GOSSIP_PUSH:
 	case GOSSIP_PING:
-		send_plain(g, dg->from, GOSSIP_ACK, dg->probe, 0);
+		send_updates(g, dg->from, GOSSIP_ACK, dg->probe, 0);
 		break;
 	case GOSSIP_PULL:
 		if (g->answers >= 8) {
 			g->answers -= 8;
 			send_entries(g, dg->from, GOSSIP_ANSWER, dg->probe);
 		} else {
-			send_plain(g, dg->from, GOSSIP_ACK, dg->probe, 0);
+			send_updates(g, dg->from, GOSSIP_ACK, dg->probe, 0);
 		}
 		break;
 	case GOSSIP_RELAY:
@@ -272,7 +277,7 @@ static uint16_t slot_of(const struct gossip *g, uint32_t node)
 	return m ? m->slot : MEMBER_NO_SLOT;
 }
 
-static void take_in(struct gossip *g, const struct gossip_datagram *dg)
+static void apply_entries_and_updates(struct gossip *g, const struct gossip_datagram *dg)
 {
 	for (uint32_t i = 0; i < dg->entry_count; i++)
 		members_prefetch(&g->members, dg->entries[i].facts.node);
@@ -284,7 +289,7 @@ static void take_in(struct gossip *g, const struct gossip_datagram *dg)
 		member_update(g, &dg->updates[i]);
 }
 
-static bool plausible(const struct gossip *g, const struct gossip_datagram *dg)
+static bool is_plausible(const struct gossip *g, const struct gossip_datagram *dg)
 {
 	return dg->from >= 1 && dg->from <= GOSSIP_NODE_MAX && dg->from != g->config.self &&
 	       dg->incarnation != UINT32_MAX && dg->entry_count <= GOSSIP_WINDOW_MAX &&
@@ -293,7 +298,7 @@ static bool plausible(const struct gossip *g, const struct gossip_datagram *dg)
 
 void gossip_receive(struct gossip *g, int64_t now_ms, const struct gossip_datagram *dg)
 {
-	if (g->left || !plausible(g, dg))
+	if (g->left || !is_plausible(g, dg))
 		return;
 	g->now = now_ms;
 	g->from = dg->from;
@@ -303,10 +308,10 @@ void gossip_receive(struct gossip *g, int64_t now_ms, const struct gossip_datagr
 	if (g->lonely)
 		lonely_end(g);
 	member_heard(g, dg->from, dg->incarnation);
-	take_in(g, dg);
-	reply(g, dg);
+	apply_entries_and_updates(g, dg);
+	handle_by_kind(g, dg);
 	if ((g->refuted || g->told.node) && !g->answered)
-		send_plain(g, dg->from, GOSSIP_NEWS, 0, 0);
+		send_updates(g, dg->from, GOSSIP_NEWS, 0, 0);
 	g->from = 0;
 	send_eager(g);
 }

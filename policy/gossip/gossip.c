@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Gossip: settings, time, and what is known. */
+/*
+ * The entry points of gossip, except gossip_receive(): set-up, the step timer, and queries. See
+ * gossip.h.
+ */
 #include "policy/gossip/gossip_priv.h"
 
 #include <errno.h>
@@ -27,7 +30,7 @@ void gossip_config_init(struct gossip_config *c, uint32_t self, uint32_t incarna
 	};
 }
 
-static uint32_t within(uint32_t v, uint32_t least, uint32_t most)
+static uint32_t clamp_u32(uint32_t v, uint32_t least, uint32_t most)
 {
 	return v < least ? least : v > most ? most : v;
 }
@@ -40,9 +43,9 @@ struct gossip *gossip_new(const struct gossip_config *c, uint64_t seed, int64_t 
 	if (!g)
 		return NULL;
 	g->config = *c;
-	g->config.step_ms = within(c->step_ms, 1, 60000);
-	g->config.window = within(c->window, 1, GOSSIP_WINDOW_MAX);
-	g->config.board = within(c->board, 1, BOARD_NONE - 1);
+	g->config.step_ms = clamp_u32(c->step_ms, 1, 60000);
+	g->config.window = clamp_u32(c->window, 1, GOSSIP_WINDOW_MAX);
+	g->config.board = clamp_u32(c->board, 1, BOARD_NONE - 1);
 	g->ops = ops;
 	g->arg = arg;
 	random_seed(&g->random, seed);
@@ -50,7 +53,10 @@ struct gossip *gossip_new(const struct gossip_config *c, uint64_t seed, int64_t 
 	g->own.incarnation = c->incarnation;
 	g->last_probe = (uint32_t)random_next(&g->random);
 	g->now = g->last_step = g->next_step = now_ms;
-	/* Not all nodes of a cluster push in the same step and pull in the next. */
+	/*
+	 * Start on a random parity, so that the nodes of a cluster do not all push in the same
+	 * step.
+	 */
 	g->step = 2 + random_below(&g->random, 2);
 	g->sync_wanted = true;
 	board_init(&g->board, g->config.board, g->config.step_ms, now_ms);
@@ -70,8 +76,8 @@ struct gossip *gossip_free(struct gossip *g)
 
 /* ------------------------------------------------------------------ events */
 
-/* What went by while this node slept or hung counts as two steps at most. */
-static void advance(struct gossip *g, int64_t now_ms)
+/* Starts the next step. Time in which this node slept or hung counts as two steps at most. */
+static void begin_step(struct gossip *g, int64_t now_ms)
 {
 	int64_t step = g->config.step_ms, passed = now_ms - g->last_step;
 	uint16_t slot;
@@ -80,7 +86,7 @@ static void advance(struct gossip *g, int64_t now_ms)
 		g->health++;
 	g->clock += passed < 2 * step ? passed : 2 * step;
 	g->last_step = g->now = now_ms;
-	/* A call that is a little late does not put off the next. */
+	/* A slightly late call does not delay the next step. */
 	g->next_step += step;
 	if (g->next_step < now_ms + step / 2)
 		g->next_step = now_ms + step / 2;
@@ -97,7 +103,7 @@ void gossip_tick(struct gossip *g, int64_t now_ms)
 {
 	if (g->left || now_ms < g->next_step)
 		return;
-	advance(g, now_ms);
+	begin_step(g, now_ms);
 	g->eager_left = EAGER_PER_STEP;
 	g->answers += ANSWERS_PER_STEP;
 	if (g->answers > ANSWERS_MAX)
@@ -161,11 +167,11 @@ void gossip_leave(struct gossip *g, int64_t now_ms)
 				      ? g->members.order[i % g->members.alive]
 				      : members_random_alive(&g->members, &g->random);
 
-		send_plain(g, to, GOSSIP_NEWS, 0, 0);
+		send_updates(g, to, GOSSIP_NEWS, 0, 0);
 	}
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ queries */
 
 enum gossip_state gossip_state(const struct gossip *g, uint32_t node, uint32_t *ret_incarnation)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the parts of gossip share: gossip.c (events), suspicion.c (what is believed of members),
- * probe.c (who answers), exchange.c (datagrams). */
+/*
+ * State and functions that the parts of gossip share: gossip.c (entry points), suspicion.c (states
+ * of members), probe.c (failure detection) and exchange.c (datagrams).
+ */
 #ifndef MOSIX_POLICY_GOSSIP_GOSSIP_PRIV_H
 #define MOSIX_POLICY_GOSSIP_GOSSIP_PRIV_H
 
@@ -10,23 +12,23 @@
 #include "policy/random.h"
 
 enum {
-	PROBES_MAX = 16,      /* under way, those for others counted */
-	RELAYS = 3,           /* who are asked to try a node that does not answer */
-	HEALTH_MAX = 8,       /* Lifeguard's local health */
-	CONFIRMATIONS = 3,    /* that shrink a suspicion to its least time */
-	NEWS_KEPT = 64,       /* updates that are still spread */
-	NEWS_SENT = 8,        /* of them, per datagram */
-	HEARSAY_SENT = 2,     /* random members per datagram, for whom the news did not reach */
-	PAGE_UPDATES = 64,    /* per SYNCED */
-	LONELY_STEPS = 6,     /* without a word from anybody: this node is cut off */
-	HEARD_STEPS = 4,      /* a sign of life is believed more than others' words for as long */
-	CONTACT_STEPS = 5,    /* at least, between tries of those that are not alive */
-	HOPE_STEPS = 10,      /* in which one dead after the other is tried, when one came back */
+	PROBES_MAX = 16,      /* in flight, including those relayed for other nodes */
+	RELAYS = 3,           /* nodes asked to ping a node that does not answer */
+	HEALTH_MAX = 8,       /* limit of Lifeguard's local health */
+	CONFIRMATIONS = 3,    /* needed to shrink a suspicion to its shortest timeout */
+	NEWS_KEPT = 64,       /* updates kept for spreading */
+	NEWS_SENT = 8,        /* updates per datagram */
+	HEARSAY_SENT = 2,     /* random members per datagram, in case news was missed */
+	PAGE_UPDATES = 64,    /* updates per SYNCED */
+	LONELY_STEPS = 6,     /* steps of total silence until this node is cut off */
+	HEARD_STEPS = 4,      /* steps for which a sign of life outweighs others' claims */
+	CONTACT_STEPS = 5,    /* least mean interval between pings of absent members */
+	HOPE_STEPS = 10,      /* steps of pinging absent members after one came back */
 	EAGER_PER_STEP = 2,   /* NEWS datagrams */
-	ANSWERS_PER_STEP = 6, /* in 1/8: what keeps the bytes per second within bounds … */
-	ANSWERS_MAX = 32,     /* … and how many may be saved up */
+	ANSWERS_PER_STEP = 6, /* in 1/8 ANSWER; bounds the bytes per second */
+	ANSWERS_MAX = 32,     /* in 1/8 ANSWER; the most that can be saved up */
 	LEAVE_TELLS = 8,
-	TRIES_PER_STEP = 4,     /* of members never heard of */
+	TRIES_PER_STEP = 4,     /* pings of members never heard of */
 	SYNC_STEPS = 2,         /* between pages */
 	RESYNC_STEPS = 40,      /* between rounds */
 	TOMBSTONE_STEPS = 1200, /* 10 minutes */
@@ -35,8 +37,8 @@ enum {
 struct probe {
 	uint32_t id; /* 0 = free */
 	uint32_t node;
-	uint32_t origin, origin_id; /* who asked to try it; 0 = this node's own */
-	int64_t since;              /* clock */
+	uint32_t origin, origin_id; /* relay: the asker and its probe; 0 = our own probe */
+	int64_t since;              /* by g->clock */
 	bool indirect;
 	uint8_t relays, nacks;
 };
@@ -45,9 +47,9 @@ struct suspicion {
 	uint32_t node;
 	uint32_t by[CONFIRMATIONS + 1];
 	uint32_t count;
-	bool lonely;      /* since nobody is heard, and for no other reason */
-	int64_t since;    /* clock */
-	int64_t since_ms; /* true time */
+	bool lonely;      /* suspected only because this node is cut off */
+	int64_t since;    /* by g->clock */
+	int64_t since_ms; /* real time */
 };
 
 struct spread {
@@ -64,13 +66,13 @@ struct gossip {
 	struct members members;
 	struct board board;
 
-	int64_t now;                  /* true time, of the event that is handled */
-	int64_t last_step, next_step; /* true time */
-	int64_t clock; /* time in which this node was awake, ms: what timeouts are judged by */
-	int64_t heard; /* clock, when the last datagram came */
-	bool lonely;   /* nobody has been heard for long */
+	int64_t now;                  /* real time of the current event */
+	int64_t last_step, next_step; /* real time */
+	int64_t clock;                /* ms in which this node was awake; timeouts use this clock */
+	int64_t heard;                /* clock value at the last datagram received */
+	bool lonely;                  /* no datagram has come for LONELY_STEPS */
 	uint32_t step;
-	uint32_t hopeful; /* steps */
+	uint32_t hopeful; /* remaining HOPE_STEPS */
 	uint32_t health;
 	uint32_t last_probe;
 	bool left;
@@ -82,30 +84,30 @@ struct gossip {
 	struct spread news[NEWS_KEPT];
 	uint32_t news_head, news_count;
 
-	/* during one event */
-	uint32_t from;             /* whose datagram it is */
-	struct gossip_update told; /* what that one should know of itself; node 0 = nothing */
-	bool answered;             /* it got a datagram */
+	/* Valid during one event: */
+	uint32_t from;             /* sender of the datagram */
+	struct gossip_update told; /* update about the sender, to send to it; node 0 = none */
+	bool answered;             /* a datagram went back to the sender */
 	bool refuted;              /* this node has a new incarnation */
-	bool eager;                /* something is new that should not wait */
-	uint32_t eager_left;       /* in this step */
-	uint32_t answers;          /* that may be given, in 1/8 */
+	bool eager;                /* there is news that should not wait */
+	uint32_t eager_left;       /* NEWS datagrams left in this step */
+	uint32_t answers;          /* budget of ANSWER datagrams, in 1/8 */
 
 	bool sync_wanted;
-	uint32_t sync_from, sync_next; /* the rest of the table is being asked of that node */
-	uint32_t sync_asked;           /* what was asked last */
-	uint32_t sync_step;            /* of the last page, or the end of the last round */
-	uint32_t untried;              /* members never asked, about */
+	uint32_t sync_from, sync_next; /* node asked for the member table; next page */
+	uint32_t sync_asked;           /* the page that was asked for last */
+	uint32_t sync_step;            /* step in which a page was last asked for */
+	uint32_t untried;              /* non-zero if some members may not be pinged yet */
 };
 
 /* suspicion.c */
 void member_update(struct gossip *g, const struct gossip_update *u);
-/* A datagram came from it, or something fresh about it. */
+/* Records that a datagram came from @node. */
 void member_heard(struct gossip *g, uint32_t node, uint32_t incarnation);
 void member_entry(struct gossip *g, const struct gossip_entry *e);
 void member_suspect(struct gossip *g, uint32_t node);
 void suspicions_run(struct gossip *g);
-/* Nobody is heard any more: all are suspected. The first datagram that comes ends that. */
+/* Suspects all members because this node hears nobody. The next datagram ends that. */
 void lonely_begin(struct gossip *g);
 void lonely_end(struct gossip *g);
 void members_sweep(struct gossip *g);
@@ -115,10 +117,13 @@ void news_add(struct gossip *g, uint32_t node, uint32_t incarnation, enum gossip
 uint32_t news_collect(struct gossip *g, struct gossip_update *ret, uint32_t max);
 
 /* probe.c */
-/* Its number for the datagram; 0 = too many are under way, or one for this node is. */
+/*
+ * Starts a probe of @node and returns its id for the datagram. Returns 0 if @node is being probed
+ * already or too many probes are in flight.
+ */
 uint32_t probe_start(struct gossip *g, uint32_t node);
-bool probe_pending(const struct gossip *g, uint32_t node);
-/* Tries a node that somebody else says is not well. */
+bool probe_is_pending(const struct gossip *g, uint32_t node);
+/* Probes a node that another node reports as suspect or dead. */
 void probe_check(struct gossip *g, uint32_t node);
 void probe_relay(struct gossip *g, const struct gossip_datagram *dg);
 void probe_answered(struct gossip *g, const struct gossip_datagram *dg);
@@ -126,8 +131,8 @@ void probes_forget(struct gossip *g, uint32_t node);
 void probes_run(struct gossip *g);
 
 /* exchange.c */
-void send_plain(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe,
-		uint32_t target);
+void send_updates(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe,
+		  uint32_t target);
 void send_entries(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t probe);
 void send_eager(struct gossip *g);
 void exchange_step(struct gossip *g);

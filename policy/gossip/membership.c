@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of members. */
+/* Gossip's table of members, stored in pages by node number; see membership.h. */
 #include "policy/gossip/membership.h"
 
 #include <assert.h>
@@ -86,7 +86,7 @@ struct member *members_add(struct members *ms, uint32_t node)
 	return m;
 }
 
-static void swap(struct members *ms, uint32_t a, uint32_t b)
+static void swap_order(struct members *ms, uint32_t a, uint32_t b)
 {
 	uint16_t x = ms->order[a], y = ms->order[b];
 
@@ -104,9 +104,9 @@ void members_set_state(struct members *ms, struct member *m, enum gossip_state s
 	if (was == member_is_up(m))
 		return;
 	if (was)
-		swap(ms, m->pos, --ms->alive);
+		swap_order(ms, m->pos, --ms->alive);
 	else
-		swap(ms, m->pos, ms->alive++);
+		swap_order(ms, m->pos, ms->alive++);
 }
 
 void members_remove(struct members *ms, uint32_t node)
@@ -114,7 +114,7 @@ void members_remove(struct members *ms, uint32_t node)
 	struct member *m = members_find(ms, node);
 
 	members_set_state(ms, m, GOSSIP_DEAD);
-	swap(ms, m->pos, ms->count - 1);
+	swap_order(ms, m->pos, ms->count - 1);
 	ms->count--;
 	m->flags = 0;
 }

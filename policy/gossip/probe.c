@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Probes: every exchange is one. Who does not answer is tried by three others, who say so when
- * they fail as well (Lifeguard's nack: then it is not this node that is deaf); then it is
- * suspected.
+ * Gossip's failure detector; every exchange is a probe. If a node does not answer, three other
+ * nodes are asked to ping it. They send a NACK if they fail too, which shows that this node is not
+ * the deaf one (Lifeguard). The silent node is then suspected.
  */
 #include "policy/gossip/gossip_priv.h"
 
-static struct probe *probe_of(struct gossip *g, uint32_t node)
+static struct probe *probe_find(struct gossip *g, uint32_t node)
 {
 	for (int i = 0; i < PROBES_MAX; i++)
 		if (g->probes[i].id && g->probes[i].node == node && !g->probes[i].origin)
@@ -36,14 +36,14 @@ static void probe_end(struct gossip *g, struct probe *p)
 	g->probe_count--;
 }
 
-bool probe_pending(const struct gossip *g, uint32_t node)
+bool probe_is_pending(const struct gossip *g, uint32_t node)
 {
-	return g->probe_count && probe_of((struct gossip *)g, node);
+	return g->probe_count && probe_find((struct gossip *)g, node);
 }
 
 uint32_t probe_start(struct gossip *g, uint32_t node)
 {
-	struct probe *p = probe_of(g, node) ? NULL : probe_new(g, node);
+	struct probe *p = probe_find(g, node) ? NULL : probe_new(g, node);
 
 	return p ? p->id : 0;
 }
@@ -53,7 +53,7 @@ void probe_check(struct gossip *g, uint32_t node)
 	uint32_t id = probe_start(g, node);
 
 	if (id)
-		send_plain(g, node, GOSSIP_PING, id, 0);
+		send_updates(g, node, GOSSIP_PING, id, 0);
 }
 
 void probe_relay(struct gossip *g, const struct gossip_datagram *dg)
@@ -67,7 +67,7 @@ void probe_relay(struct gossip *g, const struct gossip_datagram *dg)
 		return;
 	p->origin = dg->from;
 	p->origin_id = dg->probe;
-	send_plain(g, dg->target, GOSSIP_PING, p->id, 0);
+	send_updates(g, dg->target, GOSSIP_PING, p->id, 0);
 }
 
 static void probe_done(struct gossip *g, struct probe *p)
@@ -76,7 +76,7 @@ static void probe_done(struct gossip *g, struct probe *p)
 
 	probe_end(g, p);
 	if (origin)
-		send_plain(g, origin, GOSSIP_ACK, id, 0);
+		send_updates(g, origin, GOSSIP_ACK, id, 0);
 	else if (g->health)
 		g->health--;
 }
@@ -105,19 +105,19 @@ void probes_forget(struct gossip *g, uint32_t node)
 
 /* ------------------------------------------------------------------ time */
 
-/* Others that are well, each once. */
+/* Picks up to RELAYS distinct live members other than @node. Returns their number. */
 static uint32_t pick_helpers(struct gossip *g, uint32_t node, uint32_t ret[RELAYS])
 {
 	uint32_t n = 0;
 
 	for (int tries = 0; tries < 4 * RELAYS && n < RELAYS; tries++) {
 		uint32_t other = members_random_alive(&g->members, &g->random);
-		bool twice = other == 0 || other == node || probe_pending(g, other) ||
-			     members_find(&g->members, other)->state != GOSSIP_ALIVE;
+		bool unsuitable = other == 0 || other == node || probe_is_pending(g, other) ||
+				  members_find(&g->members, other)->state != GOSSIP_ALIVE;
 
 		for (uint32_t i = 0; i < n; i++)
-			twice |= ret[i] == other;
-		if (!twice)
+			unsuitable |= ret[i] == other;
+		if (!unsuitable)
 			ret[n++] = other;
 	}
 	return n;
@@ -130,16 +130,18 @@ static void ask_helpers(struct gossip *g, struct probe *p)
 	p->indirect = true;
 	p->relays = (uint8_t)n;
 	for (uint32_t i = 0; i < n; i++)
-		send_plain(g, helpers[i], GOSSIP_RELAY, p->id, p->node);
-	/* It may be but one datagram that was lost. */
-	send_plain(g, p->node, GOSSIP_PING, p->id, 0);
+		send_updates(g, helpers[i], GOSSIP_RELAY, p->id, p->node);
+	/* Ping again, too: a single datagram may have been lost. */
+	send_updates(g, p->node, GOSSIP_PING, p->id, 0);
 }
 
 static void probe_failed(struct gossip *g, struct probe *p)
 {
 	uint32_t node = p->node;
 
-	/* Others are heard, but not those that were asked: is it this node that misses much? */
+	/*
+	 * Datagrams arrive, but no helper has replied, so this node may be the one that loses them.
+	 */
 	if (p->relays && !p->nacks && g->heard > p->since && g->health < HEALTH_MAX)
 		g->health++;
 	probe_end(g, p);
@@ -152,7 +154,7 @@ static void probe_run(struct gossip *g, struct probe *p)
 
 	if (p->origin) {
 		if (age >= g->config.step_ms) {
-			send_plain(g, p->origin, GOSSIP_NACK, p->origin_id, 0);
+			send_updates(g, p->origin, GOSSIP_NACK, p->origin_id, 0);
 			probe_end(g, p);
 		}
 	} else if (!p->indirect) {

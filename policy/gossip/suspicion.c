@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is believed of members: SWIM's states and incarnations, Lifeguard's suspicion. Two things
- * are added. A sign of life of the last two seconds weighs more than what others say; and a death
- * that is told as hearsay (by = 0: from a table, not as news) makes this node look for itself, so
- * that two halves of a cluster that meet again do not bury each other with old news.
+ * Gossip's beliefs about members: SWIM's states and incarnations, and Lifeguard's suspicion. Two
+ * rules are added. A sign of life within the last two seconds outweighs what other nodes say. A
+ * death that arrives as hearsay (by = 0: from a table, not as news) only triggers a probe, so that
+ * the halves of a healed partition do not declare each other dead with old news.
  */
 #include "policy/gossip/gossip_priv.h"
 
@@ -11,7 +11,7 @@
 
 /* ------------------------------------------------------------------ news to spread */
 
-static uint32_t bits(uint32_t n)
+static uint32_t bit_length(uint32_t n)
 {
 	return n ? 32 - (uint32_t)__builtin_clz(n) : 0;
 }
@@ -21,7 +21,9 @@ static struct spread *news_at(struct gossip *g, uint32_t i)
 	return &g->news[(g->news_head + i) % NEWS_KEPT];
 }
 
-/* What is newest goes first. */
+/*
+ * Queues an update for spreading. It replaces one about the same node, or else goes to the front.
+ */
 void news_add(struct gossip *g, uint32_t node, uint32_t incarnation, enum gossip_state state,
 	      uint32_t by, bool eager)
 {
@@ -42,7 +44,7 @@ void news_add(struct gossip *g, uint32_t node, uint32_t incarnation, enum gossip
 
 uint32_t news_collect(struct gossip *g, struct gossip_update *ret, uint32_t max)
 {
-	uint32_t limit = 3 * bits(g->members.alive) + 2;
+	uint32_t limit = 3 * bit_length(g->members.alive) + 2;
 	uint32_t n = g->news_count < max ? g->news_count : max;
 
 	for (uint32_t i = 0; i < n; i++) {
@@ -92,7 +94,7 @@ static void suspicion_remove(struct gossip *g, uint32_t node)
 		*s = g->suspicions[--g->suspicion_count];
 }
 
-/* True: @by is one more, and that counts. */
+/* Adds @by to the nodes that suspect the member. Returns true if that is a new confirmation. */
 static bool suspicion_confirm(struct suspicion *s, uint32_t by)
 {
 	if (s->count > CONFIRMATIONS)
@@ -104,16 +106,19 @@ static bool suspicion_confirm(struct suspicion *s, uint32_t by)
 	return true;
 }
 
-/* Lifeguard's: max - (max - min) · log(c + 1)/log(k + 1) after c of k confirmations. */
+/*
+ * Returns Lifeguard's timeout after c of k confirmations: max - (max - min) · log(c + 1)/log(k +
+ * 1).
+ */
 static int64_t suspicion_ms(const struct gossip *g, const struct suspicion *s)
 {
 	static const int64_t percent[CONFIRMATIONS + 1][CONFIRMATIONS + 1] = {
 		{100}, {0, 100}, {0, 63, 100}, {0, 50, 79, 100}};
 	uint32_t n = g->members.alive, k = n > 1 ? n - 1 : 0, c = s->count ? s->count - 1 : 0;
-	int64_t log10_n = 30 * (int64_t)bits(n), least;
+	int64_t log10_n = 30 * (int64_t)bit_length(n), least;
 
 	least = 5 * (int64_t)g->config.step_ms * (log10_n > 100 ? log10_n : 100) / 100;
-	/* Cut off, it has nobody who could confirm. */
+	/* A node that is cut off can get no confirmations. */
 	if (g->lonely)
 		return least;
 	k = k < CONFIRMATIONS ? k : CONFIRMATIONS;
@@ -131,8 +136,8 @@ static void forget_facts(struct gossip *g, uint32_t node, struct member *m)
 	m->slot = MEMBER_NO_SLOT;
 }
 
-static void become(struct gossip *g, uint32_t node, struct member *m, enum gossip_state state,
-		   bool added)
+static void change_state(struct gossip *g, uint32_t node, struct member *m, enum gossip_state state,
+			 bool added)
 {
 	struct gossip_news news = {.node = node,
 				   .was = m->state,
@@ -154,12 +159,15 @@ static void become(struct gossip *g, uint32_t node, struct member *m, enum gossi
 		g->ops->news(g->arg, &news);
 }
 
-static bool heard_lately(const struct gossip *g, const struct member *m)
+static bool is_recently_heard(const struct gossip *g, const struct member *m)
 {
 	return m->state == GOSSIP_ALIVE && (uint16_t)(g->step - m->heard) < HEARD_STEPS;
 }
 
-/* Something speaks of an incarnation that this node is not, or has it dead: be a newer one. */
+/*
+ * Takes a higher incarnation, because an update doubts this node or names an incarnation above its
+ * own.
+ */
 static void refute(struct gossip *g, uint32_t incarnation, bool doubted)
 {
 	if (incarnation < g->own.incarnation || g->left)
@@ -178,7 +186,7 @@ static struct member *member_new(struct gossip *g, uint32_t node, uint32_t incar
 	if (!m)
 		return NULL;
 	m->incarnation = incarnation;
-	become(g, node, m, GOSSIP_ALIVE, true);
+	change_state(g, node, m, GOSSIP_ALIVE, true);
 	news_add(g, node, incarnation, GOSSIP_ALIVE, 0, true);
 	return m;
 }
@@ -186,7 +194,7 @@ static struct member *member_new(struct gossip *g, uint32_t node, uint32_t incar
 static void update_alive(struct gossip *g, const struct gossip_update *u, struct member *m)
 {
 	bool newer = m->incarnation < u->incarnation;
-	/* Its first incarnation that is heard of, if it was said to be alive. */
+	/* A member that was added as alive reports its first incarnation: that is no news. */
 	bool expected = m->state == GOSSIP_ALIVE && m->incarnation == 0;
 
 	if (!newer && m->state != GOSSIP_UNKNOWN)
@@ -196,17 +204,17 @@ static void update_alive(struct gossip *g, const struct gossip_update *u, struct
 		g->hopeful = HOPE_STEPS;
 	if (!expected)
 		news_add(g, u->node, u->incarnation, GOSSIP_ALIVE, 0, m->state != GOSSIP_ALIVE);
-	become(g, u->node, m, GOSSIP_ALIVE, false);
+	change_state(g, u->node, m, GOSSIP_ALIVE, false);
 }
 
-static void suspect(struct gossip *g, uint32_t node, struct member *m, uint32_t by)
+static void raise_suspicion(struct gossip *g, uint32_t node, struct member *m, uint32_t by)
 {
 	struct suspicion *s;
 
 	if (m->state == GOSSIP_ALIVE) {
-		become(g, node, m, GOSSIP_SUSPECT, false);
+		change_state(g, node, m, GOSSIP_SUSPECT, false);
 		if (!suspicion_add(g, node))
-			become(g, node, m, GOSSIP_ALIVE, false);
+			change_state(g, node, m, GOSSIP_ALIVE, false);
 	}
 	s = suspicion_find(g, node);
 	if (s && suspicion_confirm(s, by))
@@ -215,23 +223,23 @@ static void suspect(struct gossip *g, uint32_t node, struct member *m, uint32_t 
 
 static void update_suspect(struct gossip *g, const struct gossip_update *u, struct member *m)
 {
-	if (u->incarnation < m->incarnation || heard_lately(g, m) || u->by == 0)
+	if (u->incarnation < m->incarnation || is_recently_heard(g, m) || u->by == 0)
 		return;
 	if (u->incarnation > m->incarnation || m->state == GOSSIP_UNKNOWN)
 		update_alive(g, u, m);
 	if (!member_is_up(m))
 		return;
-	/* About four in the whole cluster look for themselves when they hear it first. */
+	/* About four nodes in the whole cluster probe the suspect when they first hear of it. */
 	if (m->state == GOSSIP_ALIVE && random_below(&g->random, g->members.alive) < 4)
 		probe_check(g, u->node);
-	suspect(g, u->node, m, u->by);
+	raise_suspicion(g, u->node, m, u->by);
 }
 
 static void update_gone(struct gossip *g, const struct gossip_update *u, struct member *m)
 {
 	if (u->incarnation < m->incarnation)
 		return;
-	if (u->state == GOSSIP_DEAD && member_is_up(m) && (heard_lately(g, m) || u->by == 0)) {
+	if (u->state == GOSSIP_DEAD && member_is_up(m) && (is_recently_heard(g, m) || u->by == 0)) {
 		probe_check(g, u->node);
 		return;
 	}
@@ -239,7 +247,7 @@ static void update_gone(struct gossip *g, const struct gossip_update *u, struct 
 	if (m->state != GOSSIP_DEAD && m->state != GOSSIP_LEFT && m->state != GOSSIP_UNKNOWN)
 		news_add(g, u->node, u->incarnation, u->state, u->by, true);
 	if (m->state != GOSSIP_LEFT)
-		become(g, u->node, m, u->state, false);
+		change_state(g, u->node, m, u->state, false);
 }
 
 static void update_self(struct gossip *g, const struct gossip_update *u)
@@ -262,7 +270,7 @@ void member_update(struct gossip *g, const struct gossip_update *u)
 	}
 	m = members_find(&g->members, u->node);
 	if (!m) {
-		/* Nobody needs to know of the death of one it never knew. */
+		/* Ignore the death of a node that was never a member here. */
 		if (u->state != GOSSIP_DEAD && u->state != GOSSIP_LEFT)
 			m = member_new(g, u->node, u->incarnation);
 		if (!m)
@@ -291,12 +299,14 @@ static void sign_of_life(struct gossip *g, uint32_t node, struct member *m)
 {
 	m->heard = (uint16_t)g->step;
 	if (m->state == GOSSIP_SUSPECT)
-		become(g, node, m, GOSSIP_ALIVE, false);
+		change_state(g, node, m, GOSSIP_ALIVE, false);
 }
 
-/* Remembers to tell it what was thought of it: only a new incarnation of its own ends that
- * everywhere. */
-static void tell_it(struct gossip *g, uint32_t node, const struct member *m)
+/*
+ * Arranges to tell @node what this node believed of it. Only a new incarnation from @node corrects
+ * that belief everywhere.
+ */
+static void queue_own_state_update(struct gossip *g, uint32_t node, const struct member *m)
 {
 	g->told = (struct gossip_update){
 		.node = node,
@@ -312,19 +322,19 @@ void member_heard(struct gossip *g, uint32_t node, uint32_t incarnation)
 	struct member *m = members_find(&g->members, node);
 
 	if (m && !member_is_up(m) && m->state != GOSSIP_UNKNOWN)
-		g->sync_wanted = true; /* there may be more of them, where it was */
+		g->sync_wanted = true; /* more nodes may be back from the same partition */
 	member_update(g, &u);
 	m = members_find(&g->members, node);
 	if (!m)
 		return;
 	if (m->state != GOSSIP_ALIVE || m->incarnation > incarnation)
-		tell_it(g, node, m);
+		queue_own_state_update(g, node, m);
 	if (member_is_up(m) && m->incarnation <= incarnation)
 		sign_of_life(g, node, m);
 }
 
-/* Told by others: it was alive when it said that. */
-static void entry_as_sign(struct gossip *g, const struct gossip_entry *e, struct member *m)
+/* Clears a suspicion if the member made the forwarded entry @e after the suspicion began. */
+static void entry_as_sign_of_life(struct gossip *g, const struct gossip_entry *e, struct member *m)
 {
 	const struct suspicion *s;
 	int64_t born = g->now - e->facts.age_ms;
@@ -336,7 +346,7 @@ static void entry_as_sign(struct gossip *g, const struct gossip_entry *e, struct
 		sign_of_life(g, e->facts.node, m);
 }
 
-static void entry_keep(struct gossip *g, const struct gossip_entry *e, struct member *m)
+static void entry_store(struct gossip *g, const struct gossip_entry *e, struct member *m)
 {
 	const struct gossip_entry *have;
 	struct member *lost;
@@ -365,7 +375,7 @@ void member_entry(struct gossip *g, const struct gossip_entry *e)
 		member_update(g, &u);
 		return;
 	}
-	/* What is older than the board's ring is not worth a new member. */
+	/* Ignore an entry that is too old for the board, rather than add a member for it. */
 	if (e->facts.age_ms / g->config.step_ms >= BOARD_RING - 1)
 		return;
 	m = members_find(&g->members, e->facts.node);
@@ -374,8 +384,8 @@ void member_entry(struct gossip *g, const struct gossip_entry *e)
 	m = m ? m : members_find(&g->members, e->facts.node);
 	if (!m || !member_is_up(m) || e->incarnation < m->incarnation)
 		return;
-	entry_as_sign(g, e, m);
-	entry_keep(g, e, m);
+	entry_as_sign_of_life(g, e, m);
+	entry_store(g, e, m);
 }
 
 /* ------------------------------------------------------------------ time */
@@ -385,7 +395,7 @@ void member_suspect(struct gossip *g, uint32_t node)
 	struct member *m = members_find(&g->members, node);
 
 	if (m && member_is_up(m))
-		suspect(g, node, m, g->config.self);
+		raise_suspicion(g, node, m, g->config.self);
 }
 
 void lonely_begin(struct gossip *g)
@@ -400,12 +410,12 @@ void lonely_begin(struct gossip *g)
 
 		if (m->state != GOSSIP_ALIVE)
 			continue;
-		become(g, node, m, GOSSIP_SUSPECT, false);
+		change_state(g, node, m, GOSSIP_SUSPECT, false);
 		s = suspicion_add(g, node);
 		if (s)
 			s->lonely = true;
 		else
-			become(g, node, m, GOSSIP_ALIVE, false);
+			change_state(g, node, m, GOSSIP_ALIVE, false);
 	}
 }
 
@@ -415,20 +425,20 @@ void lonely_end(struct gossip *g)
 	for (uint32_t i = 0; i < g->suspicion_count;) {
 		uint32_t node = g->suspicions[i].node;
 
-		/* Another one takes its place. */
+		/* Removing the suspicion moves another one to index i. */
 		if (g->suspicions[i].lonely)
-			become(g, node, members_find(&g->members, node), GOSSIP_ALIVE, false);
+			change_state(g, node, members_find(&g->members, node), GOSSIP_ALIVE, false);
 		else
 			i++;
 	}
 }
 
-static void bury(struct gossip *g, uint32_t node)
+static void declare_dead(struct gossip *g, uint32_t node)
 {
 	struct member *m = members_find(&g->members, node);
 
 	news_add(g, node, m->incarnation, GOSSIP_DEAD, g->config.self, true);
-	become(g, node, m, GOSSIP_DEAD, false);
+	change_state(g, node, m, GOSSIP_DEAD, false);
 }
 
 void suspicions_run(struct gossip *g)
@@ -436,9 +446,9 @@ void suspicions_run(struct gossip *g)
 	for (uint32_t i = 0; i < g->suspicion_count;) {
 		const struct suspicion *s = &g->suspicions[i];
 
-		/* bury() puts another one in its place. */
+		/* declare_dead() moves another suspicion to index i. */
 		if (g->clock - s->since >= suspicion_ms(g, s))
-			bury(g, s->node);
+			declare_dead(g, s->node);
 		else
 			i++;
 	}

@@ -1,44 +1,53 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The arbiter's table. Presumed abort: only COMMIT is remembered, and it is written before anybody
+ * The state table of a move's arbiter, which runs in the daemon of the job's home. The protocol
+ * presumes abort: only a COMMIT must be remembered, and it reaches the journal before any node
  * hears of it.
  */
 #include "policy/handover/table.h"
 
 static const struct handover_state states[ARBITER_STATES] = {
-	[ARBITER_NONE] = {"NONE", "No such move here. Whoever asks is told whether its copy is the "
-				  "one that the journal names: that one runs, every other dies."},
-	[ARBITER_DONE] = {"DONE", "Over; the machine is thrown away."},
-	[ARBITER_STARTING] = {"STARTING", "PREPARING is being written. Nobody knows of the move."},
-	[ARBITER_PREPARING] = {"PREPARING", "The destination prepares. The job runs undisturbed; "
-					    "may be aborted."},
-	[ARBITER_MOVING] = {"MOVING", "The source dumps, the destination restores; no vote yet. "
-				      "May be aborted."},
-	[ARBITER_DUMPED] = {"DUMPED", "The source has voted: the destination has all it needs, so "
-				      "that even the source's death does not stop the move. May be "
-				      "aborted."},
-	[ARBITER_READY] = {"READY", "The destination has voted, the source has not. May be "
-				    "aborted."},
-	[ARBITER_DECIDING] = {"DECIDING", "Both have voted, COMMIT is being written. Nothing may "
-					  "be said before it is known to be there."},
-	[ARBITER_COMMITTING] = {"COMMITTING", "COMMIT is written, neither has finished. Told again "
-					      "each second, when asked and when a link comes up. "
-					      "There is no way back."},
-	[ARBITER_KILLING] = {"KILLING", "As COMMITTING; settled at the destination (it runs there, "
-					"has ended or is lost), the source's copy is still to go."},
-	[ARBITER_THAWING] = {"THAWING", "As COMMITTING; the source's copy is gone, the "
-					"destination's is still to run."},
-	[ARBITER_ABORTING] = {"ABORTING", "Aborted: the source has not yet said that the job goes "
-					  "on. Told again each second, when asked and when the "
-					  "link comes up."},
+	[ARBITER_NONE] = {"NONE", "Home knows no such move and answers from the journal: the copy "
+				  "that the journal names runs, and every other copy dies."},
+	[ARBITER_DONE] = {"DONE", "The move is over; the daemon frees the machine."},
+	[ARBITER_STARTING] =
+		{"STARTING",
+		 "Home is writing PREPARING to the journal. No other node knows of the move yet."},
+	[ARBITER_PREPARING] =
+		{"PREPARING",
+		 "The destination prepares. The job runs undisturbed. The move may be aborted."},
+	[ARBITER_MOVING] = {"MOVING", "The source dumps, the destination restores, and neither has "
+				      "voted. The move may be aborted."},
+	[ARBITER_DUMPED] = {"DUMPED",
+			    "The source has voted. The destination has all it needs, so even the "
+			    "source's death does not stop the move. The move may be aborted."},
+	[ARBITER_READY] =
+		{"READY",
+		 "The destination has voted, the source has not. The move may be aborted."},
+	[ARBITER_DECIDING] = {"DECIDING",
+			      "Both have voted, and home is writing COMMIT. It sends nothing until "
+			      "the record is known to be in the journal."},
+	[ARBITER_COMMITTING] =
+		{"COMMITTING",
+		 "COMMIT is written and final; neither side has finished. Home repeats the "
+		 "decision each second, when asked and when a link comes up."},
+	[ARBITER_KILLING] = {"KILLING",
+			     "Like COMMITTING, but the destination is done: the job runs there, "
+			     "has ended or is lost. The source has yet to kill its copy."},
+	[ARBITER_THAWING] = {"THAWING", "Like COMMITTING, but the source's copy is gone. The "
+					"destination has yet to thaw its copy."},
+	[ARBITER_ABORTING] =
+		{"ABORTING",
+		 "The move is aborted, but the source has not confirmed that the job continues. "
+		 "Home repeats the decision each second, when asked and when the link comes up."},
 };
 
-/* The source's vote has not come: if it is lost, so is the move. */
+/* The source has not voted in these states, so losing the source aborts the move. */
 #define UNVOTED (IN(ARBITER_PREPARING) | IN(ARBITER_MOVING) | IN(ARBITER_READY))
 #define UNDECIDED (UNVOTED | IN(ARBITER_DUMPED))
 #define COMMITTED (IN(ARBITER_COMMITTING) | IN(ARBITER_KILLING) | IN(ARBITER_THAWING))
 
-/* A repeated vote asks what has been decided, as a query does. */
+/* A repeated vote asks for the decision, just as a query does. */
 #define ASKS_S (ON(DUMPED) | ON(QUERY_S))
 #define ASKS_D (ON(READY) | ON(QUERY_D))
 
@@ -52,7 +61,7 @@ static const struct handover_row rows[] = {
 	    OP_TIMER_RETRY),
 	ROW(IN(ARBITER_NONE), ON(RECOVER), COMMITTED, ARBITER_COMMITTING, OP_COMMIT_D, OP_COMMIT_S,
 	    OP_TIMER_RETRY),
-	/* An abort would let a copy run whose job is no more; NONE has it killed. */
+	/* The job is over, so an abort must not resume its copy. State NONE will have it killed. */
 	ROW(IN(ARBITER_NONE), ON(RECOVER), OVER, ARBITER_DONE, OP_FORGET),
 	ROW(IN(ARBITER_NONE), ON(RECOVER), NONE, ARBITER_ABORTING, OP_ABORT_S, OP_TIMER_RETRY),
 	ROW(IN(ARBITER_NONE), ASKS_S, CURRENT_S, ARBITER_NONE, OP_ABORT_S),
@@ -109,7 +118,7 @@ static const struct handover_row rows[] = {
 	ROW(IN(ARBITER_THAWING), ON(GONE_D), NONE, ARBITER_DONE, OP_TIMER_CLEAR, OP_JOB_ENDED,
 	    OP_NOTE_OK, OP_FORGET),
 	ROW(IN(ARBITER_KILLING), SETTLES_S, NONE, ARBITER_DONE, OP_TIMER_CLEAR, OP_FORGET),
-	/* The job runs at the destination already, and may end there as any other. */
+	/* The job already runs at the destination and may end there like any other job. */
 	ROW(IN(ARBITER_KILLING), ON(GONE_D), NONE, HANDOVER_SAME, OP_JOB_ENDED),
 	ROW(IN(ARBITER_KILLING), ON(DEAD_D), NONE, HANDOVER_SAME, OP_JOB_LOST),
 
@@ -122,7 +131,9 @@ static const struct handover_row rows[] = {
 	ROW(IN(ARBITER_COMMITTING) | IN(ARBITER_THAWING), ON(UP_D), NONE, HANDOVER_SAME,
 	    OP_COMMIT_D),
 	ROW(COMMITTED, ASKS_S, NONE, HANDOVER_SAME, OP_COMMIT_S),
-	/* Declared dead, and back: the job was given up, and must not start to run again. */
+	/*
+	 * The destination was declared dead and is back. The job was given up and must not resume.
+	 */
 	ROW(IN(ARBITER_KILLING), ASKS_D, OVER, HANDOVER_SAME, OP_ABORT_D),
 	ROW(COMMITTED, ASKS_D, NONE, HANDOVER_SAME, OP_COMMIT_D),
 

@@ -1,25 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The destination's table. Until its vote (MoveReady) it may drop what it has by itself, and does
- * so as soon as it cannot reach home; after it, the copy stays frozen until home has decided.
+ * The state table of a move's destination. Until it votes (MoveReady), the destination may drop its
+ * copy by itself, and does so as soon as it cannot reach home. After the vote the copy stays frozen
+ * until home has decided.
  */
 #include "policy/handover/table.h"
 
 static const struct handover_state states[DESTINATION_STATES] = {
-	[DESTINATION_NONE] = {"NONE", "Nothing that this move made is waiting here."},
-	[DESTINATION_DONE] = {"DONE", "Over; the machine is thrown away."},
-	[DESTINATION_PREPARING] = {"PREPARING", "The new guest builds its container. May give up "
-						"by itself, and must when home is out of reach."},
-	[DESTINATION_RESTORING] = {"RESTORING", "The guest receives and restores, frozen. Has not "
-						"voted: may give up by itself, and must when home "
-						"is out of reach."},
-	[DESTINATION_GIVING_UP] = {"GIVING_UP", "Never voted and never will: a late READY of the "
-						"guest is not passed on. The guest is killing what "
-						"it has."},
-	[DESTINATION_READY] = {"READY", "Has voted: frozen until home decides, however long that "
-					"takes. Asks each second."},
-	[DESTINATION_KILLING] = {"KILLING", "Aborted: the guest is killing what it restored."},
-	[DESTINATION_THAWING] = {"THAWING", "Committed: the guest is letting the job run."},
+	[DESTINATION_NONE] = {"NONE", "No copy from this move is waiting here."},
+	[DESTINATION_DONE] = {"DONE", "The move is over; the daemon frees the machine."},
+	[DESTINATION_PREPARING] = {"PREPARING",
+				   "The new guest builds its container. The destination may give "
+				   "up by itself, and must if it cannot reach home."},
+	[DESTINATION_RESTORING] =
+		{"RESTORING",
+		 "The guest receives the job and restores it frozen. The destination has not "
+		 "voted: it may give up by itself, and must if it cannot reach home."},
+	[DESTINATION_GIVING_UP] = {"GIVING_UP",
+				   "The destination will never vote, even if the guest still "
+				   "reports READY. The guest is killing its copy."},
+	[DESTINATION_READY] =
+		{"READY", "The destination has voted. The copy stays frozen until home decides, "
+			  "however long that takes. The destination asks each second."},
+	[DESTINATION_KILLING] = {"KILLING",
+				 "The move is aborted; the guest is killing the restored copy."},
+	[DESTINATION_THAWING] = {"THAWING", "The move is committed; the guest is thawing the job."},
 };
 
 #define UNVOTED (IN(DESTINATION_PREPARING) | IN(DESTINATION_RESTORING))
@@ -28,8 +33,11 @@ static const struct handover_state states[DESTINATION_STATES] = {
 static const struct handover_row rows[] = {
 	ROW(IN(DESTINATION_NONE), ON(PREPARE), ABSENT, DESTINATION_PREPARING, OP_TELL_BEGIN,
 	    OP_TIMER_PREPARE),
-	/* Left over from another try. If it runs, the generation is committed and this message is
-	 * an old one: to answer "failed" would be taken for the death of the job. */
+	/*
+	 * The copy is left over from another attempt. A running copy gets no reply: its generation
+	 * is committed, so this message is stale, and home would take "failed" for the death of the
+	 * job.
+	 */
 	ROW(IN(DESTINATION_NONE), ON(PREPARE), RESTORED, DESTINATION_DONE, OP_SEND_FAILED),
 	ROW(IN(DESTINATION_NONE), ON(ABORT), KNOWN, DESTINATION_DONE, OP_SEND_FINISHED),
 	ROW(IN(DESTINATION_NONE), ON(COMMIT), HAS_RUN, DESTINATION_DONE, OP_SEND_FINISHED),

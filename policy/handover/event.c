@@ -1,31 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What an event is to a machine's table: whether it is of this move at all, from whom, and which
- * row fits.
+ * Matches an event against a hand-over table, for handover_step(): checks that the event belongs to
+ * this move, maps it and its sender to a trigger, and finds the first row that fits.
  */
 #include "policy/handover/table.h"
 #include <assert.h>
 
-static bool same_move(const struct handover *m, const struct handover_event *ev)
+static bool is_same_move(const struct handover *m, const struct handover_event *ev)
 {
 	return ev->ref.move == m->ref.move && ev->ref.job == m->ref.job &&
 	       ev->ref.gen == m->ref.gen;
 }
 
-/* Is @ev from or about the move's source (or its destination)? A move that is not known takes
- * anybody's word for it: the answer goes back there and depends on the journal alone. */
-static bool at_source(const struct handover *m, const struct handover_event *ev)
+/*
+ * Returns true if @ev is from or about the move's source. For an unknown move any node qualifies:
+ * the reply goes back to that node and depends only on the journal.
+ */
+static bool is_at_source(const struct handover *m, const struct handover_event *ev)
 {
 	return m->source == 0 || ev->node == m->source;
 }
 
-static bool at_destination(const struct handover *m, const struct handover_event *ev)
+static bool is_at_destination(const struct handover *m, const struct handover_event *ev)
 {
 	return m->destination == 0 || ev->node == m->destination;
 }
 
-static enum handover_trigger either(const struct handover *m, const struct handover_event *ev,
-				    enum handover_trigger source, enum handover_trigger destination)
+static enum handover_trigger trigger_by_side(const struct handover *m,
+					     const struct handover_event *ev,
+					     enum handover_trigger source,
+					     enum handover_trigger destination)
 {
 	if (m->source == 0 || m->destination == 0)
 		return TRIGGER_NOTHING;
@@ -36,26 +40,26 @@ static enum handover_trigger either(const struct handover *m, const struct hando
 	return TRIGGER_NOTHING;
 }
 
-static enum handover_trigger arbiter_message(const struct handover *m,
-					     const struct handover_event *ev)
+static enum handover_trigger arbiter_message_trigger(const struct handover *m,
+						     const struct handover_event *ev)
 {
 	switch (ev->msg) {
 	case HANDOVER_MSG_PREPARED:
-		return at_destination(m, ev) ? TRIGGER_PREPARED : TRIGGER_NOTHING;
+		return is_at_destination(m, ev) ? TRIGGER_PREPARED : TRIGGER_NOTHING;
 	case HANDOVER_MSG_DUMPED:
-		return at_source(m, ev) ? TRIGGER_DUMPED : TRIGGER_NOTHING;
+		return is_at_source(m, ev) ? TRIGGER_DUMPED : TRIGGER_NOTHING;
 	case HANDOVER_MSG_READY:
-		return at_destination(m, ev) ? TRIGGER_READY : TRIGGER_NOTHING;
+		return is_at_destination(m, ev) ? TRIGGER_READY : TRIGGER_NOTHING;
 	case HANDOVER_MSG_FAILED:
-		return either(m, ev, TRIGGER_FAILED_S, TRIGGER_FAILED_D);
+		return trigger_by_side(m, ev, TRIGGER_FAILED_S, TRIGGER_FAILED_D);
 	case HANDOVER_MSG_FINISHED:
-		return either(m, ev, TRIGGER_FINISHED_S, TRIGGER_FINISHED_D);
+		return trigger_by_side(m, ev, TRIGGER_FINISHED_S, TRIGGER_FINISHED_D);
 	case HANDOVER_MSG_PROGRESS:
-		return either(m, ev, TRIGGER_PROGRESS, TRIGGER_PROGRESS);
+		return trigger_by_side(m, ev, TRIGGER_PROGRESS, TRIGGER_PROGRESS);
 	case HANDOVER_MSG_QUERY:
 		if (ev->source)
-			return at_source(m, ev) ? TRIGGER_QUERY_S : TRIGGER_NOTHING;
-		return at_destination(m, ev) ? TRIGGER_QUERY_D : TRIGGER_NOTHING;
+			return is_at_source(m, ev) ? TRIGGER_QUERY_S : TRIGGER_NOTHING;
+		return is_at_destination(m, ev) ? TRIGGER_QUERY_D : TRIGGER_NOTHING;
 	case HANDOVER_MSG_PREPARE:
 	case HANDOVER_MSG_BEGIN:
 	case HANDOVER_MSG_DECISION:
@@ -64,8 +68,8 @@ static enum handover_trigger arbiter_message(const struct handover *m,
 	return TRIGGER_NOTHING;
 }
 
-static enum handover_trigger participant_message(const struct handover *m,
-						 const struct handover_event *ev)
+static enum handover_trigger participant_message_trigger(const struct handover *m,
+							 const struct handover_event *ev)
 {
 	if (ev->node != m->home)
 		return TRIGGER_NOTHING;
@@ -78,26 +82,28 @@ static enum handover_trigger participant_message(const struct handover *m,
 	return TRIGGER_NOTHING;
 }
 
-static enum handover_trigger message(const struct handover *m, const struct handover_event *ev)
+static enum handover_trigger message_trigger(const struct handover *m,
+					     const struct handover_event *ev)
 {
-	if (!same_move(m, ev))
+	if (!is_same_move(m, ev))
 		return TRIGGER_NOTHING;
-	return m->role == HANDOVER_ARBITER ? arbiter_message(m, ev) : participant_message(m, ev);
+	return m->role == HANDOVER_ARBITER ? arbiter_message_trigger(m, ev)
+					   : participant_message_trigger(m, ev);
 }
 
-static enum handover_trigger link_event(const struct handover *m, const struct handover_event *ev)
+static enum handover_trigger link_trigger(const struct handover *m, const struct handover_event *ev)
 {
 	bool up = ev->kind == HANDOVER_LINK_UP;
 
 	if (m->role == HANDOVER_ARBITER)
-		return up ? either(m, ev, TRIGGER_UP_S, TRIGGER_UP_D)
-			  : either(m, ev, TRIGGER_DOWN_S, TRIGGER_DOWN_D);
+		return up ? trigger_by_side(m, ev, TRIGGER_UP_S, TRIGGER_UP_D)
+			  : trigger_by_side(m, ev, TRIGGER_DOWN_S, TRIGGER_DOWN_D);
 	if (ev->node != m->home)
 		return TRIGGER_NOTHING;
 	return up ? TRIGGER_UP : TRIGGER_DOWN;
 }
 
-static enum handover_trigger guest_event(const struct handover_event *ev)
+static enum handover_trigger guest_trigger(const struct handover_event *ev)
 {
 	static const enum handover_trigger triggers[] = {
 		[HANDOVER_GUEST_PREPARED] = TRIGGER_GUEST_PREPARED,
@@ -114,7 +120,8 @@ static enum handover_trigger guest_event(const struct handover_event *ev)
 	return triggers[ev->guest];
 }
 
-static enum handover_trigger copy_gone(const struct handover *m, const struct handover_event *ev)
+static enum handover_trigger copy_gone_trigger(const struct handover *m,
+					       const struct handover_event *ev)
 {
 	if (m->role != HANDOVER_ARBITER || ev->ref.job != m->ref.job)
 		return TRIGGER_NOTHING;
@@ -133,14 +140,17 @@ enum handover_trigger handover_trigger(const struct handover *m, const struct ha
 	case HANDOVER_RECOVER:
 		return TRIGGER_RECOVER;
 	case HANDOVER_MESSAGE:
-		return message(m, ev);
+		return message_trigger(m, ev);
 	case HANDOVER_LINK_UP:
 	case HANDOVER_LINK_DOWN:
-		return link_event(m, ev);
+		return link_trigger(m, ev);
 	case HANDOVER_NODE_DEAD:
-		/* A participant in doubt waits for its home for ever; it is not told otherwise. */
-		return m->role == HANDOVER_ARBITER ? either(m, ev, TRIGGER_DEAD_S, TRIGGER_DEAD_D)
-						   : TRIGGER_NOTHING;
+		/*
+		 * A participant that has voted waits for its home for ever, even if home is dead.
+		 */
+		return m->role == HANDOVER_ARBITER
+			       ? trigger_by_side(m, ev, TRIGGER_DEAD_S, TRIGGER_DEAD_D)
+			       : TRIGGER_NOTHING;
 	case HANDOVER_TIMER:
 		return TRIGGER_TIMER;
 	case HANDOVER_PERSISTED:
@@ -148,17 +158,17 @@ enum handover_trigger handover_trigger(const struct handover *m, const struct ha
 	case HANDOVER_PERSIST_FAILED:
 		return TRIGGER_PERSIST_FAILED;
 	case HANDOVER_GUEST:
-		return guest_event(ev);
+		return guest_trigger(ev);
 	case HANDOVER_COPY_GONE:
-		return copy_gone(m, ev);
+		return copy_gone_trigger(m, ev);
 	case HANDOVER_ABORT:
 		return m->role == HANDOVER_ARBITER ? TRIGGER_GIVE_UP : TRIGGER_NOTHING;
 	}
 	return TRIGGER_NOTHING;
 }
 
-static bool holds(enum handover_guard guard, const struct handover *m,
-		  const struct handover_event *ev)
+static bool is_guard_met(enum handover_guard guard, const struct handover *m,
+			 const struct handover_event *ev)
 {
 	enum handover_copy copy = m->copy;
 
@@ -215,7 +225,7 @@ const struct handover_row *handover_find(const struct handover *m, const struct 
 		const struct handover_row *row = &table->rows[i];
 
 		if (row->states >> m->state & 1 && row->triggers >> trigger & 1 &&
-		    holds(row->guard, m, ev))
+		    is_guard_met(row->guard, m, ev))
 			return row;
 	}
 	return NULL;

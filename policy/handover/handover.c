@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One step of any of the three machines: what the row that fits does.
+ * Runs one step of any of the three hand-over machines: turns the operations of the matching table
+ * row into actions for the daemon. See handover.h.
  */
 #include "policy/handover/handover.h"
 #include "policy/handover/table.h"
@@ -49,7 +50,7 @@ bool handover_is_current(const struct handover_job *job, const struct handover_r
 		return false;
 	if (source)
 		return job->gen + 1 == ref->gen;
-	/* An aborted move leaves its generation to the next one: only the move tells them apart. */
+	/* The next move reuses an aborted move's generation, so the move number must match too. */
 	return job->gen == ref->gen && job->move == ref->move;
 }
 
@@ -76,14 +77,14 @@ enum handover_copy handover_listed_as(const struct handover *m)
 	return m->role == HANDOVER_SOURCE ? source[m->state] : destination[m->state];
 }
 
-/* For the user who wanted the move, and for the other side's log. */
-static const char *reason(const struct handover_event *ev, enum handover_trigger trigger)
+/* Returns why the move failed, for the user who asked for it and for the other side's log. */
+static const char *failure_text(const struct handover_event *ev, enum handover_trigger trigger)
 {
 	static const char *const texts[TRIGGERS] = {
 		[TRIGGER_START] = "the job is on that node already",
 		[TRIGGER_PERSIST_FAILED] =
-			"the home node cannot write it down (is its /run/mosix full?)",
-		[TRIGGER_TIMER] = "no progress was made in time",
+			"the home node cannot write its journal (is its /run/mosix full?)",
+		[TRIGGER_TIMER] = "the move timed out without progress",
 		[TRIGGER_FAILED_S] = "the source could not send the job",
 		[TRIGGER_FAILED_D] = "the destination could not take the job",
 		[TRIGGER_DOWN_S] = "the link to the source broke",
@@ -92,11 +93,14 @@ static const char *reason(const struct handover_event *ev, enum handover_trigger
 		[TRIGGER_DEAD_D] = "the destination has died",
 		[TRIGGER_GONE_S] = "the job ended before it could move",
 		[TRIGGER_GIVE_UP] = "the move was given up",
-		[TRIGGER_PREPARE] = "an earlier try to move the job here is not yet cleaned up",
-		[TRIGGER_BEGIN] = "the job is not there in a state to be moved",
+		[TRIGGER_PREPARE] =
+			"an earlier attempt to move the job here is still being cleaned up",
+		[TRIGGER_BEGIN] =
+			"the job is not on the source, or cannot be moved in its present state",
 		[TRIGGER_COMMIT] = "the copy is gone",
 		[TRIGGER_GUEST_FAILED] = "the guest failed",
-		[TRIGGER_GUEST_FINISHED] = "no progress was made in time, or home was out of reach",
+		[TRIGGER_GUEST_FINISHED] =
+			"the move timed out without progress, or the home node was unreachable",
 		[TRIGGER_GUEST_ENDED] = "the job ended",
 		[TRIGGER_GUEST_DIED] = "the guest died",
 	};
@@ -106,8 +110,8 @@ static const char *reason(const struct handover_event *ev, enum handover_trigger
 	return texts[trigger] ? texts[trigger] : "";
 }
 
-/* What an operation asks of the driver, but for what depends on the machine and the event. */
-static const struct handover_action shapes[OPS] = {
+/* The action of each operation, without the fields that depend on the machine and the event. */
+static const struct handover_action action_templates[OPS] = {
 	[OP_PERSIST_PREPARING] = {.kind = HANDOVER_PERSIST, .phase = HANDOVER_PHASE_PREPARING},
 	[OP_PERSIST_COMMIT] = {.kind = HANDOVER_PERSIST, .phase = HANDOVER_PHASE_COMMIT},
 	[OP_FORGET] = {.kind = HANDOVER_FORGET},
@@ -142,7 +146,7 @@ static const struct handover_action shapes[OPS] = {
 	[OP_SEND_QUERY] = {.kind = HANDOVER_SEND, .msg = HANDOVER_MSG_QUERY},
 };
 
-static void address(const struct handover *m, struct handover_action *a)
+static void set_receiver(const struct handover *m, struct handover_action *a)
 {
 	if (m->role == HANDOVER_ARBITER) {
 		a->node = a->source ? m->source : m->destination;
@@ -152,10 +156,10 @@ static void address(const struct handover *m, struct handover_action *a)
 	}
 }
 
-static void perform(struct handover *m, enum handover_op op, const struct handover_event *ev,
-		    const char *why, struct handover_actions *acts)
+static void perform_op(struct handover *m, enum handover_op op, const struct handover_event *ev,
+		       const char *why, struct handover_actions *acts)
 {
-	struct handover_action a = shapes[op];
+	struct handover_action a = action_templates[op];
 
 	if (op == OP_SOURCE_GONE) {
 		m->source_gone = true;
@@ -164,7 +168,7 @@ static void perform(struct handover *m, enum handover_op op, const struct handov
 	m->over |= op == OP_JOB_ENDED || op == OP_JOB_LOST;
 
 	if (a.kind == HANDOVER_SEND)
-		address(m, &a);
+		set_receiver(m, &a);
 	if (op == OP_JOB_RUNS) {
 		a.node = m->destination;
 		a.gen = m->ref.gen;
@@ -172,7 +176,7 @@ static void perform(struct handover *m, enum handover_op op, const struct handov
 		a.node = m->source;
 		a.gen = m->ref.gen - 1;
 	}
-	/* A message that is answered with "failed" found nothing to disturb. */
+	/* MoveFailed in direct reply to a message is a refusal: the job was not disturbed. */
 	if (op == OP_SEND_FAILED)
 		a.refused = ev->kind == HANDOVER_MESSAGE || ev->refused;
 	a.text = why;
@@ -181,7 +185,7 @@ static void perform(struct handover *m, enum handover_op op, const struct handov
 	acts->list[acts->count++] = a;
 }
 
-/* What only the driver can bring about, and only out of turn. */
+/* Returns true if an event that matches no row can only be a bug in the driver. */
 static bool is_illegal(const struct handover *m, enum handover_trigger trigger)
 {
 	if (m->role == HANDOVER_ARBITER &&
@@ -191,9 +195,11 @@ static bool is_illegal(const struct handover *m, enum handover_trigger trigger)
 	       trigger == TRIGGER_PERSISTED || trigger == TRIGGER_PERSIST_FAILED;
 }
 
-/* An unknown move's arbiter knows nobody: whoever asks is the one to be answered. */
-static void adopt(struct handover *m, const struct handover_event *ev,
-		  enum handover_trigger trigger)
+/*
+ * The arbiter of an unknown move has no participants. Adopts the sender, so that it gets the reply.
+ */
+static void adopt_sender(struct handover *m, const struct handover_event *ev,
+			 enum handover_trigger trigger)
 {
 	if (m->role != HANDOVER_ARBITER || m->source != 0 || ev->kind != HANDOVER_MESSAGE)
 		return;
@@ -207,7 +213,7 @@ int handover_step(struct handover *m, const struct handover_event *ev, struct ha
 {
 	enum handover_trigger trigger = handover_trigger(m, ev);
 	const struct handover_row *row = handover_find(m, ev);
-	const char *why = reason(ev, trigger);
+	const char *why = failure_text(ev, trigger);
 
 	ret->count = 0;
 	if (!row) {
@@ -215,9 +221,9 @@ int handover_step(struct handover *m, const struct handover_event *ev, struct ha
 		return HANDOVER_E_IGNORED;
 	}
 
-	adopt(m, ev, trigger);
+	adopt_sender(m, ev, trigger);
 	for (size_t i = 0; i < HANDOVER_ROW_OPS && row->ops[i] != OP_END; i++)
-		perform(m, row->ops[i], ev, why, ret);
+		perform_op(m, row->ops[i], ev, why, ret);
 	if (row->next != HANDOVER_SAME)
 		m->state = row->next;
 	return 0;

@@ -1,35 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The hand-over of a job from one node to another: three pure state machines, the arbiter (at the
- * job's home), the source and the destination. Events go in, actions come out; no I/O, no clock,
- * no memory. The tables are in handover_{arbiter,source,destination}.c, drawn in doc/handover.md.
+ * The hand-over of a job from one node to another, as three pure state machines: the arbiter (at
+ * the job's home), the source and the destination. Events go in and actions come out; there is no
+ * I/O, clock or allocation. daemon/moves/ drives them. The tables are in arbiter.c, source.c and
+ * destination.c, and doc/handover.md draws them.
  *
- * How a daemon drives them:
+ * The daemon follows these rules:
  *
  * - It finds the machine by role and move number; MoveDecision says which role it is for. If there
- *   is none, it makes one for the purpose (state NONE) and gives it the event: the rows of NONE are
- *   what is answered to late, repeated and unknown messages. A machine that is in NONE or DONE
- *   after a step is thrown away.
- * - It performs the actions in order. HANDOVER_PERSIST is always the last of a step; the next event
- *   of that machine must be HANDOVER_PERSISTED, or HANDOVER_PERSIST_FAILED if the record is for
- *   certain not in the journal and never will be. A daemon that cannot tell must end itself: its
+ *   is no machine, it creates one in state NONE and gives it the event: the rows of NONE answer
+ *   late, repeated and unknown messages. It frees a machine that is in NONE or DONE after a step.
+ * - It performs the actions in order. HANDOVER_PERSIST is always the last action of a step. That
+ *   machine's next event must be HANDOVER_PERSISTED, or HANDOVER_PERSIST_FAILED if the record is
+ *   certainly not in the journal and never will be. A daemon that cannot tell must exit; its
  *   restart finds out.
- * - A message to a node whose link is down is dropped. Messages to itself (home is the source or
- *   the destination) it puts into a queue of its own, handled after the step.
- * - Every machine has one timer. HANDOVER_TIMER_SET replaces what was set.
- * - What a message carries besides the fields here (token, key, bytes, texts) it copies from the
- *   event that is being handled.
- * - Before it listens to peers, home reads its journal and gives HANDOVER_RECOVER to an arbiter
- *   for each record that names a move. Source and destination get it after GuestHello told that a
- *   copy is in a state of a move.
- * - Until the guest of a copy (a cgroup that is not empty) has said hello to the daemon that runs
- *   now, the copy is HANDOVER_COPY_UNKNOWN. GuestList waits until none is. It says
- *   handover_listed_as() of a copy with a machine, and counts only on the connection it came over.
- * - While an arbiter exists, every end of a copy of its job (GuestExited, missing in GuestList)
- *   goes to it as HANDOVER_COPY_GONE and only its HANDOVER_JOB actions end the job. Without one,
- *   the end of the current copy ends the job.
- * - If a job must end (deputy dead, kill), the arbiter gets HANDOVER_ABORT, and the daemon kills
- *   the copy that a HANDOVER_JOB action then names. GuestKill is only for committed copies.
+ * - It drops a message to a node whose link is down. It queues messages to itself (when home is the
+ *   source or the destination) and handles them after the step.
+ * - It keeps one timer per machine. HANDOVER_TIMER_SET replaces the previous timeout.
+ * - It copies the other fields of a message (token, key, bytes, texts) from the event that it is
+ *   handling.
+ * - Before it listens to peers, home reads its journal and gives HANDOVER_RECOVER to an arbiter for
+ *   each record that names a move. Source and destination get that event when GuestHello reports a
+ *   copy in a state of a move.
+ * - A copy (a cgroup that is not empty) is HANDOVER_COPY_UNKNOWN until its guest has said hello to
+ *   the running daemon. GuestList waits until no copy is unknown. It reports handover_listed_as()
+ *   for a copy with a machine, and is valid only on the connection that carried it.
+ * - While an arbiter exists, every end of a copy of its job (GuestExited, or missing from
+ *   GuestList) goes to it as HANDOVER_COPY_GONE, and only its HANDOVER_JOB actions end the job.
+ *   Without an arbiter, the end of the current copy ends the job.
+ * - If a job must end (dead deputy, kill), the arbiter gets HANDOVER_ABORT, and the daemon kills
+ *   the copy that the following HANDOVER_JOB action names. GuestKill is only for committed copies.
  */
 #ifndef MOSIX_POLICY_HANDOVER_HANDOVER_H
 #define MOSIX_POLICY_HANDOVER_HANDOVER_H
@@ -41,9 +41,9 @@
 enum {
 	HANDOVER_PREPARE_MS = 10000,  /* from MovePrepare to MovePrepared */
 	HANDOVER_PROGRESS_MS = 30000, /* without a sign of progress */
-	HANDOVER_RETRY_MS = 1000,     /* queries, and decisions that were not confirmed yet */
+	HANDOVER_RETRY_MS = 1000,     /* repeats queries and unconfirmed decisions */
 
-	HANDOVER_E_IGNORED = 1, /* handover_step(): the event means nothing here, nothing changed */
+	HANDOVER_E_IGNORED = 1, /* handover_step() ignored the event and changed nothing */
 };
 
 enum handover_role { HANDOVER_ARBITER, HANDOVER_SOURCE, HANDOVER_DESTINATION };
@@ -52,7 +52,7 @@ enum handover_role { HANDOVER_ARBITER, HANDOVER_SOURCE, HANDOVER_DESTINATION };
 enum { HANDOVER_NONE, HANDOVER_DONE };
 
 enum handover_arbiter_state {
-	/* no such move: answers by what the journal says of the job */
+	/* unknown move: replies follow from the journal's record of the job */
 	ARBITER_NONE = HANDOVER_NONE,
 	/* over, the journal has no record of the move */
 	ARBITER_DONE = HANDOVER_DONE,
@@ -65,7 +65,7 @@ enum handover_arbiter_state {
 	ARBITER_COMMITTING, /* committed; neither has finished */
 	ARBITER_KILLING,    /* committed, runs at the destination; the source has not finished */
 	ARBITER_THAWING,    /* committed, gone from the source; the destination has not finished */
-	ARBITER_ABORTING,   /* aborted; the source has not said yet that the job goes on */
+	ARBITER_ABORTING,   /* aborted; the source has not confirmed that the job goes on */
 	ARBITER_STATES,
 };
 
@@ -87,7 +87,7 @@ enum handover_destination_state {
 	DESTINATION_DONE = HANDOVER_DONE,
 	DESTINATION_PREPARING, /* the new guest builds its container */
 	DESTINATION_RESTORING, /* before the vote: may give up */
-	DESTINATION_GIVING_UP, /* never voted, the guest was told to kill what it has */
+	DESTINATION_GIVING_UP, /* never voted, the guest was told to kill its copy */
 	DESTINATION_READY,     /* voted: restored, frozen until told */
 	DESTINATION_KILLING,   /* aborted: the guest was told to kill what it restored */
 	DESTINATION_THAWING,   /* committed: the guest was told to let it run */
@@ -108,16 +108,16 @@ enum handover_msg {
 	HANDOVER_MSG_PROGRESS,
 };
 
-/* What a guest process tells its daemon about a move. */
+/* The reports of a guest to its daemon about a move. */
 enum handover_guest_event {
 	HANDOVER_GUEST_PREPARED, /* destination: waits for images */
 	HANDOVER_GUEST_PROGRESS,
 	HANDOVER_GUEST_DUMPED,   /* source: frozen, all sent; it will wait for a command */
 	HANDOVER_GUEST_READY,    /* destination: restored and frozen; it will wait for a command */
-	HANDOVER_GUEST_FAILED,   /* source: runs again. Destination: nothing is left */
-	HANDOVER_GUEST_FINISHED, /* the last command is carried out */
+	HANDOVER_GUEST_FAILED,   /* source: the job runs again. Destination: nothing is left */
+	HANDOVER_GUEST_FINISHED, /* the last command has been carried out */
 	HANDOVER_GUEST_ENDED,    /* the job exited by itself */
-	HANDOVER_GUEST_DIED, /* guest process gone and its cgroup empty (the daemon sees to it) */
+	HANDOVER_GUEST_DIED,     /* the guest is gone; the daemon has emptied its cgroup */
 };
 
 /* Commands to the guest. They name the move; a guest ignores those of another move. */
@@ -127,7 +127,7 @@ enum handover_guest_command {
 	HANDOVER_GUEST_ABORT,  /* source: thaw the tree. Destination: kill it */
 };
 
-/* What is at a node of the copy that a move is about. */
+/* The state, on one node, of the copy that a move concerns. */
 enum handover_copy {
 	HANDOVER_COPY_UNKNOWN, /* its guest has not yet said hello to this daemon */
 	HANDOVER_COPY_ABSENT,
@@ -141,20 +141,20 @@ enum handover_copy {
 };
 
 struct handover_ref {
-	uint64_t move; /* never used twice by a home, not even over a restart; not 0 */
+	uint64_t move; /* not 0; a home never reuses it, not even after a restart */
 	uint64_t job;
-	uint32_t gen; /* that the move makes: generation at the source + 1 */
+	uint32_t gen; /* the generation that the move creates: the source's + 1 */
 };
 
-/* The journal's word on a job: its one true copy. HANDOVER_PHASE_COMMIT changes it. */
+/* The journal's record of a job's one true copy. HANDOVER_PHASE_COMMIT changes it. */
 struct handover_job {
 	uint64_t job;
 	uint32_t gen;  /* 0 = there is no such job, or it has ended */
 	uint32_t node; /* where (job, gen) is */
-	uint64_t move; /* that made gen; 0 = started there */
+	uint64_t move; /* the move that created gen; 0 = started there */
 };
 
-/* What the journal says of a job's move: one record per job, each replaces the one before. */
+/* The phase of a job's move in the journal. Each job has one record, which the next replaces. */
 enum handover_phase {
 	HANDOVER_PHASE_NONE,
 	HANDOVER_PHASE_PREPARING, /* the job's copy is the source's */
@@ -162,7 +162,7 @@ enum handover_phase {
 };
 
 enum handover_event_kind {
-	HANDOVER_START,     /* arbiter: a user or the balancer wants it */
+	HANDOVER_START,     /* arbiter: a user or the balancer asks for the move */
 	HANDOVER_RECOVER,   /* arbiter: phase from the journal; others: copy's state at init */
 	HANDOVER_MESSAGE,   /* from node: msg, ref, commit, source, refused, text */
 	HANDOVER_LINK_UP,   /* to node */
@@ -191,20 +191,20 @@ struct handover_event {
 };
 
 enum handover_action_kind {
-	HANDOVER_PERSIST,   /* phase, with the machine's ref, source, destination; then wait */
+	HANDOVER_PERSIST,   /* write phase with the machine's ref, source, destination; wait */
 	HANDOVER_FORGET,    /* write HANDOVER_PHASE_NONE; before the job's next record */
 	HANDOVER_SEND,      /* msg about the machine's ref to node; commit, source, refused */
 	HANDOVER_TELL,      /* command to the guest of the copy */
 	HANDOVER_TIMER_SET, /* in ms from now */
 	HANDOVER_TIMER_CLEAR,
 	HANDOVER_JOB,  /* fate: what has become of the job */
-	HANDOVER_NOTE, /* ok, text: the answer to the one who wanted the move; once */
+	HANDOVER_NOTE, /* ok, text: the one reply to the requester of the move */
 };
 
 enum handover_fate {
 	HANDOVER_RUNS,  /* at node as gen: join the link, tell the deputy */
-	HANDOVER_STAYS, /* goes on at node as gen, as if nothing had been */
-	HANDOVER_ENDED, /* the end that was just told (COPY_GONE) is the job's end */
+	HANDOVER_STAYS, /* continues undisturbed at node as gen */
+	HANDOVER_ENDED, /* the end just reported by COPY_GONE is the job's end */
 	HANDOVER_LOST,  /* text says why */
 };
 
@@ -218,10 +218,10 @@ struct handover_action {
 	enum handover_phase phase;
 	enum handover_fate fate;
 	bool commit;
-	bool source; /* of SEND: sender or receiver is the move's source, not its destination */
+	bool source; /* SEND: the participant involved is the source, not the destination */
 	bool refused;
 	bool ok;
-	const char *text; /* FAILED, LOST, NOTE: why, for people; static, or the event's */
+	const char *text; /* FAILED, LOST, NOTE: the reason for users; static, or the event's */
 };
 
 #define HANDOVER_ACTIONS_MAX 8
@@ -237,36 +237,49 @@ struct handover {
 	struct handover_ref ref;
 	uint32_t home;
 	uint32_t source;         /* known to the arbiter only; 0 = unknown move */
-	uint32_t destination;    /* the same */
+	uint32_t destination;    /* likewise */
 	bool source_gone;        /* arbiter: the source's copy is gone, but its vote holds */
 	bool over;               /* arbiter: the job has ended or is lost */
 	enum handover_copy copy; /* source, destination: as found at init */
 	struct handover_job job; /* arbiter: as found at init */
 };
 
-/* @job: what the journal says now. @source and @destination: 0 for a move that is not known. */
+/*
+ * Sets up an arbiter. @job is the journal's current record. @source and @destination are 0 for an
+ * unknown move.
+ */
 void handover_arbiter_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			   const struct handover_job *job, uint32_t source, uint32_t destination);
-/* @copy: state of the copy (ref->job, ref->gen - 1) at this node. */
+/* Sets up a source. @copy is the state of the copy (ref->job, ref->gen - 1) on this node. */
 void handover_source_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			  enum handover_copy copy);
-/* @copy: state of the copy (ref->job, ref->gen) at this node, whichever move made it. */
+/*
+ * Sets up a destination. @copy is the state of the copy (ref->job, ref->gen) on this node,
+ * whichever move made it.
+ */
 void handover_destination_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			       enum handover_copy copy);
 
-/* Takes one event. 0, or HANDOVER_E_IGNORED: @ret is empty and nothing has changed. Asserts on
- * what only a broken driver can do (HANDOVER_START twice, HANDOVER_PERSISTED unasked, ...). */
+/*
+ * Handles one event. Returns 0, or HANDOVER_E_IGNORED if nothing has changed and @ret is empty.
+ * Asserts on events that only a broken driver can send, such as a second HANDOVER_START or an
+ * unrequested HANDOVER_PERSISTED.
+ */
 int handover_step(struct handover *m, const struct handover_event *ev,
 		  struct handover_actions *ret);
 
-/* Is the copy of @node that takes part in move @ref, as its source or destination, the one that
- * @job names? It shall run if so, die if not. Only for moves without an arbiter. */
+/*
+ * Returns true if @job names the copy that takes part in move @ref on @node, as its source or
+ * destination. That copy must run, and any other must die. Only for moves without an arbiter.
+ */
 bool handover_is_current(const struct handover_job *job, const struct handover_ref *ref,
 			 uint32_t node, bool source);
 
-/* What GuestList says of the copy that takes part in @m (source or destination), and what decides
- * whether GuestKill may have it: its guest may not yet have done what it was told. A copy without a
- * machine is what its guest says. */
+/*
+ * Returns the state that GuestList reports for the copy in @m, a source or destination; it also
+ * decides whether GuestKill applies. It comes from the machine because the guest may not have
+ * carried out its last command yet. A copy without a machine has the state that its guest reports.
+ */
 enum handover_copy handover_listed_as(const struct handover *m);
 
 const char *handover_role_name(enum handover_role role);

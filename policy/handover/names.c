@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names of everything in the hand-over tables, for logs, tests and doc/handover.md.
+ * Looks up the hand-over table of a role, and names its states, triggers, operations and guards for
+ * logs, tests and doc/handover.md.
  */
 #include "policy/handover/table.h"
 #include <assert.h>

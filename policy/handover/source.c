@@ -1,21 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The source's table. Until its vote (MoveDumped) it may let the job go on by itself, and does so
- * as soon as it cannot reach home; after it, the copy stays frozen until home has decided.
+ * The state table of a move's source. Until it votes (MoveDumped), the source may resume the job by
+ * itself, and does so as soon as it cannot reach home. After the vote the copy stays frozen until
+ * home has decided.
  */
 #include "policy/handover/table.h"
 
 static const struct handover_state states[SOURCE_STATES] = {
 	[SOURCE_NONE] = {"NONE", "The copy, if there is one, is not in this move."},
-	[SOURCE_DONE] = {"DONE", "Over; the machine is thrown away."},
-	[SOURCE_DUMPING] = {"DUMPING", "The guest freezes, dumps and sends. Has not voted: may "
-				       "give up by itself, and must when home is out of reach."},
-	[SOURCE_GIVING_UP] = {"GIVING_UP", "Never voted and never will: a late DUMPED of the guest "
-					   "is not passed on. The guest is thawing the job."},
-	[SOURCE_DUMPED] = {"DUMPED", "Has voted: frozen until home decides, however long that "
-				     "takes. Asks each second."},
-	[SOURCE_KILLING] = {"KILLING", "Committed: the guest is killing the frozen tree."},
-	[SOURCE_THAWING] = {"THAWING", "Aborted: the guest is thawing the job."},
+	[SOURCE_DONE] = {"DONE", "The move is over; the daemon frees the machine."},
+	[SOURCE_DUMPING] = {"DUMPING",
+			    "The guest freezes, dumps and sends the job. The source has not voted: "
+			    "it may give up by itself, and must if it cannot reach home."},
+	[SOURCE_GIVING_UP] = {"GIVING_UP", "The source will never vote, even if the guest still "
+					   "reports DUMPED. The guest is thawing the job."},
+	[SOURCE_DUMPED] = {"DUMPED",
+			   "The source has voted. The copy stays frozen until home decides, "
+			   "however long that takes. The source asks each second."},
+	[SOURCE_KILLING] = {"KILLING",
+			    "The move is committed; the guest is killing the frozen tree."},
+	[SOURCE_THAWING] = {"THAWING", "The move is aborted; the guest is thawing the job."},
 };
 
 #define ENDS (ON(GUEST_ENDED) | ON(GUEST_DIED))

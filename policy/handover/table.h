@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How the hand-over tables are made. For the machines themselves, their tests and doc/handover.md;
- * drivers include handover.h only.
+ * The structure of the hand-over tables. Only the machines, their tests and the generator of
+ * doc/handover.md include this; drivers include handover.h.
  */
 #ifndef MOSIX_POLICY_HANDOVER_TABLE_H
 #define MOSIX_POLICY_HANDOVER_TABLE_H
 
 #include "policy/handover/handover.h"
 
-/* An event as a table sees it: of the right move and generation, from the right node. S is the
- * source, D the destination. */
+/*
+ * An event as a table sees it, after its move, generation and sender have been checked. S is the
+ * source, D the destination.
+ */
 enum handover_trigger {
 	TRIGGER_NOTHING,
 	TRIGGER_START,
@@ -55,7 +57,7 @@ enum handover_trigger {
 	TRIGGERS,
 };
 
-/* What a row does: each one action, or a change of the machine. */
+/* The operations of a row. Each emits one action or changes the machine. */
 enum handover_op {
 	OP_END,
 	OP_PERSIST_PREPARING,
@@ -97,9 +99,9 @@ enum handover_guard {
 	GUARD_COMMITTED,      /* the journal says COMMIT */
 	GUARD_COMMITTED_OVER, /* the same, and the job has ended since */
 	GUARD_OVER,           /* the job has ended or is lost */
-	GUARD_CURRENT_S,      /* the job's copy is the one of the asking source */
-	GUARD_CURRENT_D,      /* the job's copy is the one of the asking destination */
-	GUARD_SOURCE_GONE,    /* source's vote is in, its copy is no more */
+	GUARD_CURRENT_S,      /* the journal names the asking source's copy */
+	GUARD_CURRENT_D,      /* the journal names the asking destination's copy */
+	GUARD_SOURCE_GONE,    /* the source has voted, but its copy is gone */
 	GUARD_KNOWN,          /* all guests of this node have said hello */
 	GUARD_ABSENT,
 	GUARD_RUNNING,
@@ -113,7 +115,7 @@ enum handover_guard {
 };
 
 #define HANDOVER_ROW_OPS 6
-#define HANDOVER_SAME UINT32_MAX /* next state: the one it is in */
+#define HANDOVER_SAME UINT32_MAX /* as next state: keep the current one */
 
 struct handover_row {
 	uint32_t states;   /* IN(state) | ... */
@@ -137,14 +139,14 @@ struct handover_row {
 
 struct handover_state {
 	const char *name;
-	const char *about; /* what may happen in it */
+	const char *about; /* description for doc/handover.md */
 };
 
 struct handover_table {
 	const char *name;
 	const struct handover_state *states;
 	size_t state_count;
-	const struct handover_row *rows; /* the first that fits counts; none = ignored */
+	const struct handover_row *rows; /* the first match applies; no match = ignored */
 	size_t row_count;
 };
 
@@ -154,9 +156,11 @@ extern const struct handover_table handover_destination_table;
 
 const struct handover_table *handover_table(enum handover_role role);
 
-/* What @ev is to @m's table; TRIGGER_NOTHING: of another move, or from the wrong node. */
+/*
+ * Maps @ev to a trigger. Returns TRIGGER_NOTHING if it is for another move or from the wrong node.
+ */
 enum handover_trigger handover_trigger(const struct handover *m, const struct handover_event *ev);
-/* The row that @ev would take, NULL if none. Changes nothing. */
+/* Returns the row that matches @ev, or NULL. Changes nothing. */
 const struct handover_row *handover_find(const struct handover *m, const struct handover_event *ev);
 
 const char *handover_trigger_name(enum handover_trigger trigger);
