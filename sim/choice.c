@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes to choose from, and what was sent to them. */
+/*
+ * Lists the nodes that a comparison policy can choose from, and debits the jobs sent to them. See
+ * choice.h.
+ */
 #include "sim/choice.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 
 #define SENT_MAX 128u
-#define SAMPLE_US 1000000 /* what a node says of itself may be as old when it says so */
+#define SAMPLE_US 1000000 /* a node's sample may be this old when it is reported */
 
 struct sent {
 	int64_t at_us;
@@ -16,18 +19,18 @@ struct sent {
 
 struct sender {
 	struct sent ring[SENT_MAX];
-	uint32_t count; /* in all */
+	uint32_t count; /* jobs sent in total */
 	uint32_t counter;
 };
 
 struct chooser {
-	struct sender **senders; /* of nodes that sent something */
+	struct sender **senders; /* per node; NULL until first used */
 	struct choice *choices;
-	int64_t *heard_us; /* of each choice: when it said so */
-	uint32_t *where;   /* node: its choice, if listed in this round */
+	int64_t *heard_us; /* per choice: when the node reported its facts */
+	uint32_t *where;   /* per node: its index in choices, if listed in this round */
 	uint32_t *round;
 	uint32_t now;
-	struct sender spare; /* stands in if there is no memory */
+	struct sender spare; /* used if allocating a sender fails */
 };
 
 void chooser_done(struct sim *s)
@@ -88,7 +91,7 @@ void chooser_sent(struct sim *s, uint32_t node, uint32_t to, double memory)
 
 /* ------------------------------------------------------------------ the list */
 
-static void add(struct chooser *c, uint32_t at, const struct node_facts *f, int64_t heard_us)
+static void add_choice(struct chooser *c, uint32_t at, const struct node_facts *f, int64_t heard_us)
 {
 	uint32_t node = node_index(f->node);
 
@@ -105,7 +108,7 @@ static void add(struct chooser *c, uint32_t at, const struct node_facts *f, int6
 	c->round[node] = c->now;
 }
 
-static void debit(struct chooser *c, const struct sender *sender, int64_t margin_us)
+static void debit_sent_jobs(struct chooser *c, const struct sender *sender, int64_t margin_us)
 {
 	uint32_t count = sender->count < SENT_MAX ? sender->count : SENT_MAX;
 
@@ -130,10 +133,10 @@ struct choice *chooser_list(struct sim *s, uint32_t node, uint32_t *ret_count)
 	c->now++;
 	sim_view(s, node, VIEW_NODES, &v);
 	v.self.runnable = 1000 * (n->count + n->coming);
-	add(c, count++, &v.self, SIM_NEVER);
+	add_choice(c, count++, &v.self, SIM_NEVER);
 	for (size_t i = 0; i < v.node_count; i++)
-		add(c, count++, &v.nodes[i], s->now_us - (int64_t)v.nodes[i].age_ms * 1000);
-	debit(c, sender_of(s, node), s->conf->gossip == KNOW_EXACT ? 0 : SAMPLE_US);
+		add_choice(c, count++, &v.nodes[i], s->now_us - (int64_t)v.nodes[i].age_ms * 1000);
+	debit_sent_jobs(c, sender_of(s, node), s->conf->gossip == KNOW_EXACT ? 0 : SAMPLE_US);
 	*ret_count = count;
 	return c->choices;
 }

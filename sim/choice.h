@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the policies of others that are compared have in common: nodes to choose from, with what
- * the node that chooses has sent there since they last said how loaded they are.
+ * Shared by the policies that mosix-sim compares with ours (policy_assign.c, policy_mosix.c): the
+ * list of nodes to choose from. Each entry includes the jobs that the choosing node has sent there
+ * since that node last reported its load.
  */
 #ifndef MOSIX_SIM_CHOICE_H
 #define MOSIX_SIM_CHOICE_H
@@ -10,27 +11,29 @@
 
 struct choice {
 	uint32_t node; /* index */
-	double jobs;   /* that run there or will soon */
+	double jobs;   /* jobs that run there or soon will */
 	double cpus, speed;
 	double memory, free; /* MiB */
 };
 
-/* State of such a policy (sim->state). */
+/* The state of such a policy, in sim->state. */
 struct chooser;
 
 int chooser_init(struct sim *s);
 void chooser_done(struct sim *s);
-/* All nodes that @node knows, itself first with its numbers of this moment. Valid until the next
- * call. @ret_count at least 1. */
+/*
+ * Returns all nodes that @node knows, valid until the next call. @node itself comes first, with its
+ * current numbers, so *ret_count is at least 1.
+ */
 struct choice *chooser_list(struct sim *s, uint32_t node, uint32_t *ret_count);
-/* @node has sent a job to @to. */
+/* Records that @node has sent a job to @to. */
 void chooser_sent(struct sim *s, uint32_t node, uint32_t to, double memory);
-/* A counter of each node, for what it likes. */
+/* Returns a counter of @node that the policy may use freely. */
 uint32_t *chooser_counter(struct sim *s, uint32_t node);
 
-/* MiB that are known of a new job: all, or nothing. */
+/* Returns the size of a new job in MiB if it has a hint, else 0. */
 double known_memory(const struct sim *s, uint32_t job);
-/* Load index of @c with @more jobs. */
+/* Returns the load index of @c with @more jobs added. */
 double choice_load(const struct choice *c, double more);
 
 #endif

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The simulated machines: processor sharing, memory, and which job ends next. */
+/*
+ * The machines of mosix-sim: processor sharing, memory, and the order in which jobs end. See
+ * cluster.h.
+ */
 #include "sim/cluster.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 
-/* Work below this is rounding (times are whole microseconds). */
+/* Less work than this is a rounding error, because times are whole microseconds. */
 #define WORK_EPSILON 1e-12
 
 /* ------------------------------------------------------------------ heap of nodes */
 
-static bool before(const struct cluster *c, uint32_t a, uint32_t b)
+static bool is_due_before(const struct cluster *c, uint32_t a, uint32_t b)
 {
 	int64_t x = c->nodes[a].next_us, y = c->nodes[b].next_us;
 
@@ -27,12 +30,12 @@ static void heap_move(struct cluster *c, uint32_t node)
 {
 	uint32_t at = c->nodes[node].heap, child;
 
-	for (; at && before(c, node, c->heap[(at - 1) / 2]); at = (at - 1) / 2)
+	for (; at && is_due_before(c, node, c->heap[(at - 1) / 2]); at = (at - 1) / 2)
 		heap_set(c, at, c->heap[(at - 1) / 2]);
 	for (; (child = 2 * at + 1) < c->count; at = child) {
-		if (child + 1 < c->count && before(c, c->heap[child + 1], c->heap[child]))
+		if (child + 1 < c->count && is_due_before(c, c->heap[child + 1], c->heap[child]))
 			child++;
-		if (!before(c, c->heap[child], node))
+		if (!is_due_before(c, c->heap[child], node))
 			break;
 		heap_set(c, at, c->heap[child]);
 	}
@@ -63,7 +66,7 @@ static void set_rates(struct cluster *c, struct sim_node *n)
 	n->stay_rate = rate_with(n, n->count + 1);
 }
 
-static void set_next(struct cluster *c, struct sim_node *n)
+static void schedule_next_end(struct cluster *c, struct sim_node *n)
 {
 	double least = HUGE_VAL;
 
@@ -76,10 +79,10 @@ static void set_next(struct cluster *c, struct sim_node *n)
 	heap_move(c, (uint32_t)(n - c->nodes));
 }
 
-static void changed(struct cluster *c, struct sim_node *n)
+static void node_recompute(struct cluster *c, struct sim_node *n)
 {
 	set_rates(c, n);
-	set_next(c, n);
+	schedule_next_end(c, n);
 }
 
 void node_advance(struct sim_node *n, int64_t now_us)
@@ -127,7 +130,7 @@ double job_growth(const struct cluster *c, uint32_t job)
 	return 0.9 * (double)(t->memory / t->grow / t->length) * c->nodes[c->jobs[job].node].rate;
 }
 
-void cluster_weigh(struct cluster *c, uint32_t node, int64_t now_us)
+void cluster_update_memory(struct cluster *c, uint32_t node, int64_t now_us)
 {
 	struct sim_node *n = &c->nodes[node];
 	double used = 0;
@@ -139,7 +142,7 @@ void cluster_weigh(struct cluster *c, uint32_t node, int64_t now_us)
 	n->used = used;
 	set_rates(c, n);
 	if (n->full != full)
-		set_next(c, n);
+		schedule_next_end(c, n);
 }
 
 void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_us)
@@ -148,10 +151,10 @@ void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_u
 
 	node_advance(n, now_us);
 	n->held = fmax(n->held + memory, 0);
-	changed(c, n);
+	node_recompute(c, n);
 }
 
-static int list_add(struct sim_node *n, uint32_t job)
+static int node_add_job(struct sim_node *n, uint32_t job)
 {
 	if (n->count == n->room) {
 		uint32_t more = n->room ? 2 * n->room : 8;
@@ -172,7 +175,7 @@ int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 	struct sim_job *j = &c->jobs[job];
 
 	node_advance(n, now_us);
-	if (list_add(n, job) < 0)
+	if (node_add_job(n, job) < 0)
 		return -ENOMEM;
 	j->slot = n->count - 1;
 	j->node = node;
@@ -181,7 +184,7 @@ int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 	j->came_us = now_us;
 	j->state = JOB_RUNS;
 	n->used += job_memory(c, job);
-	changed(c, n);
+	node_recompute(c, n);
 	return 0;
 }
 
@@ -198,11 +201,11 @@ void cluster_take(struct cluster *c, uint32_t job, int64_t now_us)
 	n->jobs[j->slot] = n->jobs[n->count];
 	c->jobs[n->jobs[j->slot]].slot = j->slot;
 	if (!n->count)
-		n->used = 0; /* no rounding is carried on */
-	changed(c, n);
+		n->used = 0; /* drop accumulated rounding errors */
+	node_recompute(c, n);
 }
 
-uint32_t cluster_ended(struct cluster *c, uint32_t node, int64_t now_us)
+uint32_t cluster_take_ended(struct cluster *c, uint32_t node, int64_t now_us)
 {
 	struct sim_node *n = &c->nodes[node];
 
@@ -216,11 +219,11 @@ uint32_t cluster_ended(struct cluster *c, uint32_t node, int64_t now_us)
 		c->jobs[job].state = JOB_ENDED;
 		return job;
 	}
-	set_next(c, n);
+	schedule_next_end(c, n);
 	return SIM_NOWHERE;
 }
 
-/* ------------------------------------------------------------------ beginning and end */
+/* ------------------------------------------------------------------ set-up and clean-up */
 
 int cluster_init(struct cluster *c, const struct trace *t, const struct sim_conf *conf)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The settings: one table for scenario files and for the command line. */
+/*
+ * Parses and checks the settings of mosix-sim. One table serves scenario files, the command line
+ * and --help.
+ */
 #include "sim/conf.h"
 #include "sim/policy.h"
 #include <errno.h>
@@ -8,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *field(struct sim_conf *c, const struct conf_key *k)
+static void *key_field(struct sim_conf *c, const struct conf_key *k)
 {
 	return (char *)c + k->offset;
 }
@@ -28,7 +31,7 @@ static bool parse_number(const char *text, double min, double max, double *ret)
 
 static bool set_number(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
-	return parse_number(text, k->min, k->max, field(c, k));
+	return parse_number(text, k->min, k->max, key_field(c, k));
 }
 
 static bool set_count(struct sim_conf *c, const struct conf_key *k, const char *text)
@@ -37,7 +40,7 @@ static bool set_count(struct sim_conf *c, const struct conf_key *k, const char *
 
 	if (!parse_number(text, k->min, k->max, &v) || v != floor(v))
 		return false;
-	*(uint32_t *)field(c, k) = (uint32_t)v;
+	*(uint32_t *)key_field(c, k) = (uint32_t)v;
 	return true;
 }
 
@@ -53,7 +56,7 @@ static bool set_seed(struct sim_conf *c, const struct conf_key *k, const char *t
 	return !errno && !*end;
 }
 
-/* "A" or "A-B" */
+/* Parses "A" or "A-B". */
 static bool set_range(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
 	struct range r;
@@ -65,18 +68,18 @@ static bool set_range(struct sim_conf *c, const struct conf_key *k, const char *
 		return false;
 	if (*text || r.low < k->min || r.high < r.low || r.high > k->max)
 		return false;
-	*(struct range *)field(c, k) = r;
+	*(struct range *)key_field(c, k) = r;
 	return true;
 }
 
 static bool set_length(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
-	return dist_parse(field(c, k), text, false);
+	return dist_parse(key_field(c, k), text, false);
 }
 
 static bool set_sizes(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
-	return dist_parse(field(c, k), text, true);
+	return dist_parse(key_field(c, k), text, true);
 }
 
 static bool set_path(struct sim_conf *c, const struct conf_key *k, const char *text)
@@ -85,7 +88,7 @@ static bool set_path(struct sim_conf *c, const struct conf_key *k, const char *t
 
 	if (!n || n >= sizeof(c->trace))
 		return false;
-	memcpy(field(c, k), text, n + 1);
+	memcpy(key_field(c, k), text, n + 1);
 	return true;
 }
 
@@ -124,7 +127,7 @@ static bool set_gossip(struct sim_conf *c, const struct conf_key *k, const char 
 	return false;
 }
 
-/* "START,LENGTH" */
+/* Parses "START,LENGTH". */
 static bool set_partition(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
 	double start, length;
@@ -167,10 +170,10 @@ const struct conf_key conf_keys[] = {
 	 set_count, AT(nodes), 1, SIM_NODES_MAX},
 	{"cluster", "cpus", "A-B", "CPUs of each node; one number may be a fraction: a quota",
 	 set_range, AT(cpus), 0.01, 1024},
-	{"cluster", "speed", "A-B", "speed of its CPUs; 1 is the standard CPU", set_range,
+	{"cluster", "speed", "A-B", "speed of a node's CPUs; 1 is the standard CPU", set_range,
 	 AT(speed), 0.01, 100},
-	{"cluster", "memory", "A-B", "its memory for jobs: 512M, 8G-64G", set_range, AT(memory), 1,
-	 BIG},
+	{"cluster", "memory", "A-B", "memory of each node for jobs: 512M, 8G-64G", set_range,
+	 AT(memory), 1, BIG},
 	{"cluster", "paging", "X", "how much slower jobs run where memory is exceeded", set_number,
 	 AT(paging), 1, 1000},
 	{"cluster", "swap", "SHARE", "swap space as a share of memory; beyond it: OOM", set_number,
@@ -181,7 +184,7 @@ const struct conf_key conf_keys[] = {
 	 set_arrivals, 0, 0, 0},
 	{"jobs", "length", "DIST", "CPU seconds: exp:MEAN, pareto:A,MIN, bpareto:A,MIN,MAX, …",
 	 set_length, AT(length), 0, 0},
-	{"jobs", "job-memory", "DIST", "their sizes: bpareto:1,16M,2G, …", set_sizes,
+	{"jobs", "job-memory", "DIST", "sizes of jobs: bpareto:1,16M,2G, …", set_sizes,
 	 AT(job_memory), 0, 0},
 	{"jobs", "grow", "SHARE", "share of its run in which a job grows to its size", set_number,
 	 AT(grow), 0, 1},
@@ -189,55 +192,55 @@ const struct conf_key conf_keys[] = {
 	 AT(hints), 0, 1},
 	{"jobs", "homes", "N", "jobs start from the first N nodes; 0: from all", set_count,
 	 AT(homes), 0, SIM_NODES_MAX},
-	{"jobs", "skew", "X", "exponent of Zipf's law over these; 0: all alike", set_number,
+	{"jobs", "skew", "X", "exponent of Zipf's law over the homes; 0: uniform", set_number,
 	 AT(skew), 0, 10},
 	{"jobs", "make-units", "N", "a parallel make of N compilations instead of jobs", set_count,
 	 AT(make_units), 0, 1000000},
-	{"jobs", "make-links", "N", "links that wait for their part of these", set_count,
+	{"jobs", "make-links", "N", "link steps, each waiting for its share of units", set_count,
 	 AT(make_links), 0, 100000},
 	{"jobs", "make-jobs", "N", "make -j N", set_count, AT(make_jobs), 1, 1000000},
 	{"jobs", "link-length", "DIST", "CPU seconds of a link", set_length, AT(link_length), 0, 0},
 	{"jobs", "trace", "FILE", "jobs come from this file", set_path, AT(trace), 0, 0},
-	{"moves", "move-fixed", "SECONDS", "what every move takes", set_number, AT(move_fixed), 0,
-	 3600},
+	{"moves", "move-fixed", "SECONDS", "fixed time of every move", set_number, AT(move_fixed),
+	 0, 3600},
 	{"moves", "bandwidth", "MIB/S", "rate at which memory moves", set_number,
 	 AT(move_bandwidth), 0.001, BIG},
-	{"moves", "copyable", "SHARE", "of a job's memory moves while the job runs", set_number,
+	{"moves", "copyable", "SHARE", "share of memory copied while the job runs", set_number,
 	 AT(copyable), 0, 1},
-	{"moves", "writes", "SHARE", "of that memory changes per second", set_number, AT(writes), 0,
-	 1},
-	{"moves", "start-remote", "SECONDS", "a start on another node takes longer by this",
-	 set_number, AT(start_remote), 0, 60},
+	{"moves", "writes", "SHARE", "share of that memory written per second", set_number,
+	 AT(writes), 0, 1},
+	{"moves", "start-remote", "SECONDS", "extra time for a start on another node", set_number,
+	 AT(start_remote), 0, 60},
 	{"gossip", "gossip", "KIND", "auto, real, model or exact", set_gossip, 0, 0, 0},
 	{"gossip", "window", "N", "entries per message; 0: what the daemon uses", set_count,
 	 AT(window), 0, 1000},
 	{"gossip", "candidates", "N", "decisions look at the N freshest nodes; 0: all", set_count,
 	 AT(candidates), 0, SIM_NODES_MAX},
-	{"gossip", "latency", "SECONDS", "of a message", set_number, AT(latency), 0, 60},
+	{"gossip", "latency", "SECONDS", "delay of a message", set_number, AT(latency), 0, 60},
 	{"gossip", "loss", "SHARE", "share of messages that are lost", set_number, AT(loss), 0,
 	 0.999},
 	{"faults", "mtbf", "SECONDS", "mean time between crashes of one node; 0: none", set_number,
 	 AT(mtbf), 0, BIG},
-	{"faults", "repair", "SECONDS", "mean time until it is back", set_number, AT(repair), 1,
-	 BIG},
+	{"faults", "repair", "SECONDS", "mean time until a crashed node is back", set_number,
+	 AT(repair), 1, BIG},
 	{"faults", "partition", "START,LENGTH", "the network is cut in two for LENGTH seconds",
 	 set_partition, 0, 0, 0},
 	{"faults", "partition-share", "SHARE", "share of the nodes on the far side", set_number,
 	 AT(partition_share), 0, 1},
 	{"ours", "hysteresis", "H", "a move must gain (1 + H) times what it costs there",
 	 set_number, AT(hysteresis), 0, 1000},
-	{"ours", "residency", "SECONDS", "a job that came stays as long", set_number, AT(residency),
-	 0, 3600},
-	{"ours", "near-load", "LOAD", "nodes within it are as good as the best", set_number,
+	{"ours", "residency", "SECONDS", "least time that a job stays on a node", set_number,
+	 AT(residency), 0, 3600},
+	{"ours", "near-load", "LOAD", "nodes within this load of the best are equal", set_number,
 	 AT(near_load), 0, 10000},
 	{"ours", "home-threshold", "LOAD", "below this load new jobs stay at home", set_number,
 	 AT(home_threshold), 0, 100000},
 	{"run", "hours", "H", "time in which jobs arrive", set_number, AT(hours), 1e-4,
 	 SIM_HOURS_MAX},
-	{"run", "drain", "H", "time for the rest of them; -1: until all have ended", set_number,
+	{"run", "drain", "H", "extra time for remaining jobs; -1: until all have ended", set_number,
 	 AT(drain), -1, SIM_HOURS_MAX},
-	{"run", "seed", "N", "seed of all chance", set_seed, 0, 0, 0},
-	{"run", "policy", "LIST", "all, or some of those below", set_policies, 0, 0, 0},
+	{"run", "seed", "N", "seed of all random numbers", set_seed, 0, 0, 0},
+	{"run", "policy", "LIST", "all, or some of the policies below", set_policies, 0, 0, 0},
 };
 
 const unsigned int conf_key_count = sizeof(conf_keys) / sizeof(conf_keys[0]);
@@ -283,7 +286,7 @@ int sim_conf_set(struct sim_conf *c, const struct conf_key *k, const char *text,
 	struct sim_conf t = *c;
 
 	if (!k->set(&t, k, text))
-		return err_set(e, -EINVAL, "%s: \"%s\" is not possible; wanted: %s (%s)", k->name,
+		return err_set(e, -EINVAL, "%s: invalid value \"%s\"; expected %s (%s)", k->name,
 			       text, k->arg, k->help);
 	*c = t;
 	return 0;
@@ -292,14 +295,15 @@ int sim_conf_set(struct sim_conf *c, const struct conf_key *k, const char *text,
 int sim_conf_check(const struct sim_conf *c, struct err *e)
 {
 	if (c->cpus.low < c->cpus.high && c->cpus.low < 1)
-		return err_set(e, -EINVAL, "cpus: from one number to another there are whole CPUs");
+		return err_set(e, -EINVAL,
+			       "cpus: a range counts whole CPUs, so it must start at 1 or more");
 	if (c->homes > c->nodes)
 		return err_set(e, -EINVAL, "homes: there are only %u nodes", c->nodes);
 	if (c->arrivals == ARRIVALS_LOAD && !*c->trace && !c->make_units &&
 	    !isfinite(dist_mean(&c->length)))
 		return err_set(e, -EINVAL,
-			       "arrivals: these lengths have no mean; give rate:PER-SECOND or "
-			       "bound them (bpareto)");
+			       "arrivals: load:SHARE needs job lengths with a finite mean; use "
+			       "rate:PER-SECOND or bound the lengths (bpareto)");
 	if (c->make_units && c->make_links > c->make_units)
 		return err_set(e, -EINVAL, "make-links: there are only %u units", c->make_units);
 	return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is simulated: every setting is a key of a scenario file (INI) and an option of the command
- * line with the same name. Presets are scenario files that are built in.
+ * The settings of mosix-sim. Each is both a key in a scenario file (INI) and a command-line option
+ * of the same name. Presets are built-in scenario files.
  */
 #ifndef MOSIX_SIM_CONF_H
 #define MOSIX_SIM_CONF_H
@@ -19,23 +19,23 @@ struct range {
 };
 
 enum arrivals {
-	ARRIVALS_RATE,  /* Poisson, a jobs per second in the whole cluster */
-	ARRIVALS_LOAD,  /* Poisson, at a rate that keeps the share a of all CPUs busy */
-	ARRIVALS_BURST, /* a jobs at once every b seconds */
-	ARRIVALS_ONCE,  /* a jobs at the beginning */
+	ARRIVALS_RATE,  /* Poisson, arrivals_a jobs per second in the whole cluster */
+	ARRIVALS_LOAD,  /* Poisson, keeping the share arrivals_a of all CPUs busy */
+	ARRIVALS_BURST, /* arrivals_a jobs at once every arrivals_b seconds */
+	ARRIVALS_ONCE,  /* arrivals_a jobs at the beginning */
 };
 
 enum know_kind {
 	KNOW_AUTO,  /* real for small clusters, model for large ones */
 	KNOW_REAL,  /* the daemon's own gossip and membership, message by message */
 	KNOW_MODEL, /* the same rules for 10,000 nodes at once; no membership protocol */
-	KNOW_EXACT, /* everybody knows everything at every moment */
+	KNOW_EXACT, /* every node knows everything without delay */
 };
 
 struct sim_conf {
 	/* [cluster] */
 	uint32_t nodes;
-	struct range cpus;   /* per node, whole numbers; or the same part of one for all */
+	struct range cpus;   /* per node: whole numbers, or one fraction for all nodes */
 	struct range speed;  /* of each CPU; 1 is the standard CPU */
 	struct range memory; /* MiB for jobs; drawn evenly on a logarithmic scale */
 	double paging;       /* how much slower jobs are on a node whose memory is exceeded */
@@ -49,9 +49,9 @@ struct sim_conf {
 	double grow;            /* share of its run in which a job grows to its size; 0: at once */
 	double hints;           /* share of jobs whose memory need is known when they start */
 	uint32_t homes;         /* jobs start from the first n nodes; 0: from all */
-	double skew;            /* exponent of Zipf's law over those; 0: all alike */
+	double skew;            /* exponent of Zipf's law over the homes; 0: uniform */
 	uint32_t make_units;    /* jobs of a parallel make; 0: no make */
-	uint32_t make_links;    /* each links its part of the units, a last one links them */
+	uint32_t make_links;    /* each links a share of the units; one more links them all */
 	uint32_t make_jobs;     /* make -j */
 	struct dist link_length;
 	char trace[256]; /* jobs come from this file */
@@ -60,30 +60,30 @@ struct sim_conf {
 	double move_bandwidth; /* MiB/s */
 	double copyable;       /* share of a job's memory that moves while the job runs */
 	double writes;         /* share of that which the job changes per second */
-	double start_remote;   /* seconds that a start on another node takes longer */
+	double start_remote;   /* extra seconds for a start on another node */
 	/* [gossip] */
 	enum know_kind gossip;
 	uint32_t window;     /* entries per message; 0: what the daemon uses */
-	uint32_t candidates; /* a decision looks at the freshest so many nodes; 0: all */
+	uint32_t candidates; /* decisions look at this many freshest nodes; 0: all */
 	double latency;      /* seconds */
-	double loss;         /* share of messages */
+	double loss;         /* share of messages that are lost */
 	/* [faults] */
 	double mtbf;   /* mean seconds between crashes of one node; 0: never */
 	double repair; /* mean seconds until it comes back */
 	double partition_start, partition_length; /* seconds; length 0: none */
-	double partition_share;                   /* of the nodes that are cut off */
+	double partition_share;                   /* share of the nodes that are cut off */
 	/* [ours]: settings of the balancer; negative: its defaults */
 	double hysteresis, residency, near_load, home_threshold;
 	/* [run] */
-	double hours; /* in which jobs arrive */
-	double drain; /* hours more for those that are there then; negative: all the time */
+	double hours; /* time in which jobs arrive */
+	double drain; /* extra hours for the remaining jobs; negative: unlimited */
 	uint64_t seed;
 	uint32_t policies; /* bit n: policy n of sim/policy.h */
 };
 
 struct conf_key {
 	const char *section, *name, *arg, *help;
-	/* False: @text is no such value. */
+	/* Returns false if @text is not a valid value. */
 	bool (*set)(struct sim_conf *c, const struct conf_key *k, const char *text);
 	size_t offset;
 	double min, max;
@@ -93,14 +93,14 @@ extern const struct conf_key conf_keys[];
 extern const unsigned int conf_key_count;
 
 void sim_conf_init(struct sim_conf *c);
-/* 0, or -EINVAL with a sentence in @e. */
+/* Sets @k from @text. Returns 0, or -EINVAL with a message in @e. */
 int sim_conf_set(struct sim_conf *c, const struct conf_key *k, const char *text, struct err *e);
-/* Checks what one key alone does not tell. */
+/* Checks the constraints that involve several keys. */
 int sim_conf_check(const struct sim_conf *c, struct err *e);
 
-/* A preset's name or a file's path. 0 or negative errno; @c is unchanged on failure. */
+/* Loads a preset by name or a file by path. Returns 0, or a negative errno with @c unchanged. */
 int sim_conf_scenario(struct sim_conf *c, const char *name, struct err *e);
-/* INI text; @name for messages. */
+/* Loads settings from INI @text. Error messages call it @name. */
 int sim_conf_text(struct sim_conf *c, const char *name, const char *text, struct err *e);
 
 struct preset {

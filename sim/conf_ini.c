@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Scenario files and the presets, which are such files. */
+/* Reads the scenario files of mosix-sim, and its presets, which have the same INI format. */
 #include "common/cleanup.h"
 #include "sim/conf.h"
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define FILE_SIZE_MAX (64 << 10)
-#define LINE_MAX_INI 199 /* inih passes longer ones on in pieces */
+#define LINE_MAX_INI 199 /* inih splits longer lines */
 
 struct reader {
 	struct sim_conf conf;
@@ -17,7 +17,7 @@ struct reader {
 	bool failed;
 };
 
-static const struct conf_key *find(const char *section, const char *name)
+static const struct conf_key *find_key(const char *section, const char *name)
 {
 	for (unsigned int i = 0; i < conf_key_count; i++)
 		if (!strcmp(conf_keys[i].name, name) && !strcmp(conf_keys[i].section, section))
@@ -28,19 +28,19 @@ static const struct conf_key *find(const char *section, const char *name)
 static int on_value(void *user, const char *section, const char *name, const char *value)
 {
 	struct reader *r = user;
-	const struct conf_key *k = find(section, name);
+	const struct conf_key *k = find_key(section, name);
 
 	if (r->failed)
 		return 0;
 	if (k && !sim_conf_set(&r->conf, k, value, &r->err))
 		return 1;
 	if (!k)
-		err_set(&r->err, 0, "there is no \"%s\" in [%s]", name, section);
+		err_set(&r->err, 0, "unknown key \"%s\" in [%s]", name, section);
 	r->failed = true;
 	return 0;
 }
 
-static unsigned int long_line(const char *text)
+static unsigned int find_long_line(const char *text)
 {
 	unsigned int line = 1;
 
@@ -57,16 +57,16 @@ static unsigned int long_line(const char *text)
 int sim_conf_text(struct sim_conf *c, const char *name, const char *text, struct err *e)
 {
 	struct reader r = {.conf = *c};
-	int line = (int)long_line(text);
+	int line = (int)find_long_line(text);
 
 	if (line)
 		return err_set(e, -EINVAL, "%s:%d: the line is too long", name, line);
 	line = ini_parse_string(text, on_value, &r);
 	if (line < 0)
-		return err_set(e, -ENOMEM, "%s: no memory", name);
+		return err_set(e, -ENOMEM, "%s: out of memory", name);
 	if (line > 0)
 		return err_set(e, -EINVAL, "%s:%d: %s", name, line,
-			       r.failed ? r.err.text : "neither [section] nor name = value");
+			       r.failed ? r.err.text : "expected [section] or name = value");
 	*c = r.conf;
 	return 0;
 }
@@ -78,14 +78,16 @@ static int read_file(const char *path, char **ret, struct err *e)
 	size_t n;
 
 	if (!text)
-		return err_set(e, -ENOMEM, "%s: no memory", path);
+		return err_set(e, -ENOMEM, "%s: out of memory", path);
 	if (!f)
-		return err_sys(e, -errno, "%s is no preset and cannot be opened as a file", path);
+		return err_sys(e, -errno, "%s is not a preset and cannot be opened as a file",
+			       path);
 	n = fread(text, 1, FILE_SIZE_MAX + 1, f);
 	if (ferror(f))
 		return err_sys(e, -EIO, "%s cannot be read", path);
 	if (n > FILE_SIZE_MAX || memchr(text, 0, n))
-		return err_set(e, -EINVAL, "%s is no scenario file", path);
+		return err_set(e, -EINVAL, "%s is not a scenario file: it is too large or not text",
+			       path);
 	*ret = steal_ptr(text);
 	return 0;
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Distributions of job lengths and memory sizes: parsing, drawing, means. */
+/*
+ * Parses mosix-sim's distributions of job lengths and sizes, draws from them, and computes their
+ * means.
+ */
 #include "sim/dist.h"
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,7 +65,7 @@ static bool plain_parse(double *ret, const char *text, const char **ret_end)
 	return end != text && isfinite(*ret);
 }
 
-static bool sensible(const struct dist *d)
+static bool has_valid_params(const struct dist *d)
 {
 	const double *p = d->p;
 
@@ -86,7 +88,7 @@ static bool sensible(const struct dist *d)
 	return false;
 }
 
-/* Has parameter @i of this kind the dimension of what is drawn? */
+/* Returns true if parameter @i of @kind has the same unit as the values drawn. */
 static bool is_size(enum dist_kind kind, unsigned int i)
 {
 	switch (kind) {
@@ -114,7 +116,7 @@ static bool parse_params(struct dist *d, const char *p, bool units)
 						   : plain_parse(&d->p[i], p, &p)))
 			return false;
 	}
-	return !*p && sensible(d);
+	return !*p && has_valid_params(d);
 }
 
 bool dist_parse(struct dist *ret, const char *text, bool units)
@@ -135,17 +137,9 @@ bool dist_parse(struct dist *ret, const char *text, bool units)
 	return false;
 }
 
-void dist_print(const struct dist *d, char *buf, size_t size)
-{
-	int n = snprintf(buf, size, "%s:", kinds[d->kind].name);
-
-	for (unsigned int i = 0; i < kinds[d->kind].params && n >= 0 && (size_t)n < size; i++)
-		n += snprintf(buf + n, size - (size_t)n, "%s%g", i ? "," : "", d->p[i]);
-}
-
 /* ------------------------------------------------------------------ drawing */
 
-/* 0 < x <= 1 */
+/* Draws a uniform x with 0 < x <= 1. */
 static double draw_positive(struct random *r)
 {
 	return 1 - random_unit(r);
@@ -156,7 +150,7 @@ static double draw_exp(struct random *r, double mean)
 	return -mean * log(draw_positive(r));
 }
 
-/* Inverse of the distribution function. */
+/* Draws by inverting the distribution function. */
 static double draw_bpareto(struct random *r, double alpha, double low, double high)
 {
 	double ratio = pow(low / high, alpha);
@@ -164,7 +158,7 @@ static double draw_bpareto(struct random *r, double alpha, double low, double hi
 	return low * pow(1 - random_unit(r) * (1 - ratio), -1 / alpha);
 }
 
-/* Balanced means: each phase contributes half of the work. */
+/* Draws from two exponential phases with balanced means: each contributes half of the work. */
 static double draw_hyper(struct random *r, double mean, double cv2)
 {
 	double p = (1 + sqrt((cv2 - 1) / (cv2 + 1))) / 2;
@@ -172,7 +166,7 @@ static double draw_hyper(struct random *r, double mean, double cv2)
 	return random_unit(r) < p ? draw_exp(r, mean / (2 * p)) : draw_exp(r, mean / (2 * (1 - p)));
 }
 
-/* Box & Muller. */
+/* Draws a standard normal value (Box & Muller). */
 static double draw_normal(struct random *r)
 {
 	double radius = sqrt(-2 * log(draw_positive(r)));

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Distributions of job lengths and memory sizes, written as NAME:PARAMETER,…
- * Sources: Harchol-Balter & Downey, "Exploiting process lifetime distributions for dynamic load
+ * The distributions from which mosix-sim draws job lengths and sizes, written as NAME:PARAMETER,…
+ *
+ * Source: Harchol-Balter & Downey, "Exploiting process lifetime distributions for dynamic load
  * balancing" (lifetimes follow a power law, P(life > t) ~ 1/t).
  */
 #ifndef MOSIX_SIM_DIST_H
@@ -28,16 +29,19 @@ struct dist {
 	double p[3];
 };
 
-/* @units: "K", "M", … behind a number multiply it, in MiB (sizes); otherwise plain numbers.
- * False: not a distribution, or its parameters make no sense. */
+/*
+ * Parses a distribution. With @units, sizes may have a suffix (K, M, …) and are stored in MiB.
+ * Returns false if @text is not a distribution or its parameters are invalid.
+ */
 bool dist_parse(struct dist *ret, const char *text, bool units);
-/* In the same form. */
-void dist_print(const struct dist *d, char *buf, size_t size);
 double dist_draw(const struct dist *d, struct random *r);
-/* The mean; infinite for a Pareto distribution with ALPHA <= 1. */
+/* Returns the mean, which is infinite for a Pareto distribution with ALPHA <= 1. */
 double dist_mean(const struct dist *d);
 
-/* "8G", "512M", "100" (MiB) as MiB. False: not a size. @ret_end: what follows. */
+/*
+ * Parses "8G", "512M" or "100" (MiB) into MiB; returns false if @text is not a size. @ret_end gets
+ * the rest of the text; if it is NULL, nothing may follow.
+ */
 bool size_parse(double *ret, const char *text, const char **ret_end);
 
 #endif

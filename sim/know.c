@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Knowledge without delay, the choice among the kinds, and the formula of gossip's ages. */
+/*
+ * The parts of know.h that are not gossip: exact knowledge without delay, the choice of an
+ * implementation, and the statistics and formula for the age of entries.
+ */
 #include "sim/know.h"
 #include "policy/gossip/gossip.h"
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
 
-/* Up to here the daemon's own gossip takes a bearable time. */
+/* Up to this size, simulating the daemon's own gossip is fast enough. */
 #define REAL_NODES_MAX 256u
 
 /* ------------------------------------------------------------------ exact */

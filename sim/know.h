@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What each node has heard of the others: by the daemon's own gossip and membership, by a model of
- * them that is fast enough for 10,000 nodes, or without any delay.
+ * How the nodes in mosix-sim learn about each other. There are three implementations: the daemon's
+ * own gossip (know_real.c), a model of it that is fast enough for 10,000 nodes (know_model.c), and
+ * exact knowledge without delay (know.c).
  */
 #ifndef MOSIX_SIM_KNOW_H
 #define MOSIX_SIM_KNOW_H
@@ -18,12 +19,12 @@ struct know;
 
 struct know_stats {
 	uint64_t messages, bytes; /* sent by all nodes */
-	double node_seconds;      /* in which they were */
-	/* Ages of what nodes know of others, in steps. */
+	double node_seconds;      /* running time, summed over all nodes */
+	/* Ages of the entries that nodes hold, in steps. */
 	uint64_t ages[KNOW_AGE_BINS];
 	uint64_t age_count;
 	double age_sum, age_max;
-	double max_sum; /* of the largest age that a node has, and how often it was looked at */
+	double max_sum; /* sum of each node's largest age, over max_count samples */
 	uint64_t max_count;
 	uint32_t window;
 };
@@ -32,32 +33,35 @@ struct know_ops {
 	const char *name;
 	struct know *(*new)(struct sim *s);
 	void (*free)(struct know *k);
-	/* Everything that happens before @us. */
+	/* Delivers all messages that are due by @us. */
 	void (*until)(struct know *k, int64_t us);
-	/* A node's gossip step, twice a second. */
+	/* Runs one gossip step of @node; called twice a second. */
 	void (*step)(struct know *k, uint32_t node);
-	/* The node has new facts of itself, once a second. */
+	/* Sets the node's own facts; called once a second. */
 	void (*facts)(struct know *k, uint32_t node, const struct node_facts *f);
 	void (*down)(struct know *k, uint32_t node);
 	void (*up)(struct know *k, uint32_t node);
-	/* What @node knows of others that it believes alive, freshest first. */
+	/* Copies @node's facts about the nodes that it believes alive, freshest first. */
 	size_t (*view)(struct know *k, uint32_t node, struct node_facts *ret, size_t max);
 	uint32_t (*alive)(struct know *k, uint32_t node);
-	/* Adds the ages of what @node knows to the statistics. */
+	/* Adds the ages of @node's entries to the statistics. */
 	void (*ages)(struct know *k, uint32_t node);
 	struct know_stats *(*stats)(struct know *k);
 };
 
 extern const struct know_ops know_exact, know_model, know_real;
 
-/* Which of them the settings ask for. */
+/* Returns the implementation that the settings select. */
 const struct know_ops *know_for(const struct sim_conf *c);
 
 void know_count_age(struct know_stats *s, double steps);
 void know_count_max(struct know_stats *s, double steps);
 
-/* Average and largest age in steps of N nodes with window W, by the formula of Amar, Barak, Drezner
- * and Okun for a step in which every node sends to a random one. */
+/*
+ * Computes the average and the largest age, in steps, for @nodes nodes and @window entries. The
+ * formula is from Amar, Barak, Drezner and Okun, for steps in which every node sends to a random
+ * one.
+ */
 void know_formula(uint32_t nodes, uint32_t window, double *ret_average, double *ret_max);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gossip for large clusters: the rules of policy/gossip/gossip.h for all nodes at once. What a node
- * knows of another is the moment at which that one said so; what it said then is kept once for all,
- * so that an entry is four bytes. Messages arrive at once, and who is dead is known after a fixed
- * time: for the membership protocol itself take the real one.
+ * A model of gossip for large simulated clusters: it applies the rules of policy/gossip/gossip.h to
+ * all nodes at once. A node stores only the time of each other node's report, in four bytes; the
+ * reports themselves are stored once for all nodes. Messages arrive at once, and a death is known
+ * after a fixed time. Use know_real.c to study the membership protocol.
  */
 #include "policy/gossip/wire.h"
 #include "sim/run.h"
@@ -12,10 +12,10 @@
 #include <string.h>
 
 #define LIST_MAX 1023u    /* nodes that a decision can look at */
-#define LIST_LARGE 48u    /* the same in clusters of more nodes than that */
+#define LIST_LARGE 48u    /* that limit in clusters above LIST_MAX nodes */
 #define DETECT_US 5000000 /* from a crash until nobody counts the node any more */
-#define SCAN 400u         /* entries among which the oldest is looked for */
-#define SCAN_LARGE 64u    /* the same in clusters of more nodes than SCAN_NODES */
+#define SCAN 400u         /* entries searched for the oldest one */
+#define SCAN_LARGE 64u    /* that limit in clusters above SCAN_NODES nodes */
 #define SCAN_NODES 4000u
 #define STREAM_GOSSIP 301u
 
@@ -28,15 +28,15 @@ struct know {
 	struct know_stats stats;
 	struct random random;
 	uint32_t count, list_max, window, ring;
-	uint32_t *stamps; /* count × count: slot + 1 at which the other said it; 0: never heard */
+	uint32_t *stamps; /* count × count: slot + 1 of the other node's report; 0: none */
 	uint64_t *lists;  /* count × list_max: stamp << 32 | node, freshest first */
 	uint32_t *list_count;
-	uint32_t *hands;          /* where the search for the oldest entry goes on */
+	uint32_t *hands;          /* per node: where the search for the oldest entry resumes */
 	uint8_t *pulls;           /* the next step is a pull */
-	struct said *said;        /* count × ring: per second */
-	struct node_facts *fixed; /* what never changes of each node */
+	struct said *said;        /* count × ring: each node's report of each second */
+	struct node_facts *fixed; /* per node: the facts that never change */
 	int64_t *down_us;         /* SIM_NEVER: up */
-	uint32_t *marks;          /* scratch: entries that came just now */
+	uint32_t *marks;          /* scratch: equals mark if the node's entry has just come */
 	uint32_t mark;
 	uint64_t *merged;
 };
@@ -56,7 +56,7 @@ static void model_free(struct know *k)
 	free(k);
 }
 
-static bool make_room(struct know *k)
+static bool alloc_tables(struct know *k)
 {
 	size_t n = k->count;
 
@@ -87,7 +87,7 @@ static struct know *model_new(struct sim *s)
 	k->window = s->conf->window ? s->conf->window : GOSSIP_WINDOW;
 	k->stats.window = k->window;
 	random_seed(&k->random, s->conf->seed * 1000 + STREAM_GOSSIP);
-	if (!make_room(k)) {
+	if (!alloc_tables(k)) {
 		model_free(k);
 		return NULL;
 	}
@@ -105,27 +105,27 @@ static uint32_t now_stamp(const struct know *k)
 	return (uint32_t)(k->s->now_us / SLOT_US) + 1;
 }
 
-static uint32_t *row(struct know *k, uint32_t node)
+static uint32_t *stamp_row(struct know *k, uint32_t node)
 {
 	return &k->stamps[(size_t)node * k->count];
 }
 
-static uint64_t *list(struct know *k, uint32_t node)
+static uint64_t *fresh_list(struct know *k, uint32_t node)
 {
 	return &k->lists[(size_t)node * k->list_max];
 }
 
-/* What is news to @to goes into its row; *ret_news gets it. */
+/* Stores the entries that are new to @to in its row and in @ret_news. Returns their number. */
 static uint32_t take_news(struct know *k, uint32_t to, const uint64_t *entries, uint32_t count,
 			  uint64_t *ret_news)
 {
-	uint32_t *stamps = row(k, to), news = 0;
+	uint32_t *stamps = stamp_row(k, to), news = 0;
 
-	/* Rows do not fit in any cache: all misses at once instead of one after the other. */
+	/* The rows fit in no cache, so overlap the misses by prefetching. */
 	for (uint32_t i = 0; i < count; i++)
 		__builtin_prefetch(&stamps[(uint32_t)entries[i]], 1);
 	for (uint32_t i = 0; i < k->list_count[to]; i += 8)
-		__builtin_prefetch(list(k, to) + i, 1);
+		__builtin_prefetch(fresh_list(k, to) + i, 1);
 	k->mark++;
 	for (uint32_t i = 0; i < count; i++) {
 		uint32_t node = (uint32_t)entries[i], stamp = (uint32_t)(entries[i] >> 32);
@@ -139,10 +139,10 @@ static uint32_t take_news(struct know *k, uint32_t to, const uint64_t *entries, 
 	return news;
 }
 
-/* Both sorted; what @news has replaces what the list had of the same node. */
-static void merge(struct know *k, uint32_t to, const uint64_t *news, uint32_t count)
+/* Merges @news into the list of @to, replacing older entries of the same nodes. Both are sorted. */
+static void merge_news(struct know *k, uint32_t to, const uint64_t *news, uint32_t count)
 {
-	uint64_t *old = list(k, to), *out = k->merged;
+	uint64_t *old = fresh_list(k, to), *out = k->merged;
 	uint32_t olds = k->list_count[to], i = 0, o = 0, n = 0;
 
 	while (n < k->list_max && (i < count || o < olds)) {
@@ -163,30 +163,30 @@ static void count_message(struct know *k, uint32_t entries)
 	k->stats.bytes += GOSSIP_WIRE_AROUND + GOSSIP_WIRE_HEAD + entries * GOSSIP_WIRE_ENTRY;
 }
 
-static bool lost(struct know *k, uint32_t from, uint32_t to)
+static bool lose_message(struct know *k, uint32_t from, uint32_t to)
 {
-	return !sim_reachable(k->s, from, to) ||
+	return !sim_is_reachable(k->s, from, to) ||
 	       (k->s->conf->loss > 0 && random_unit(&k->random) < k->s->conf->loss);
 }
 
-/* The freshest entries of @from, its own first. */
-static void give(struct know *k, uint32_t from, uint32_t to)
+/* Sends the freshest entries of @from, its own first, to @to. */
+static void transfer_entries(struct know *k, uint32_t from, uint32_t to)
 {
 	uint64_t entries[GOSSIP_WINDOW_MAX], news[GOSSIP_WINDOW_MAX];
 	uint32_t count = k->list_count[from] < k->window - 1 ? k->list_count[from] : k->window - 1;
 
 	count_message(k, count + 1);
-	if (lost(k, from, to))
+	if (lose_message(k, from, to))
 		return;
 	entries[0] = (uint64_t)now_stamp(k) << 32 | from;
-	memcpy(entries + 1, list(k, from), count * sizeof(*entries));
+	memcpy(entries + 1, fresh_list(k, from), count * sizeof(*entries));
 	count = take_news(k, to, entries, count + 1, news);
-	merge(k, to, news, count);
+	merge_news(k, to, news, count);
 }
 
 /* ------------------------------------------------------------------ steps */
 
-static bool believed_up(const struct know *k, uint32_t node)
+static bool is_believed_up(const struct know *k, uint32_t node)
 {
 	return k->down_us[node] == SIM_NEVER || k->s->now_us - k->down_us[node] < DETECT_US;
 }
@@ -198,21 +198,21 @@ static uint32_t random_peer(struct know *k, uint32_t node)
 	for (int tries = 0; tries < 8; tries++) {
 		to = random_below(&k->random, k->count - 1);
 		to += to >= node;
-		if (believed_up(k, to))
+		if (is_believed_up(k, to))
 			break;
 	}
 	return to;
 }
 
-/* The one of whom it has heard least, among some. */
+/* Returns the peer with the oldest entry in the next part of @node's row. */
 static uint32_t oldest_peer(struct know *k, uint32_t node)
 {
 	uint32_t most = k->count <= SCAN_NODES ? SCAN : SCAN_LARGE, at = k->hands[node];
 	uint32_t scan = k->count < most ? k->count : most, best = node, oldest = UINT32_MAX;
-	const uint32_t *stamps = row(k, node);
+	const uint32_t *stamps = stamp_row(k, node);
 
 	for (uint32_t i = 0; i < scan; i++, at = at + 1 < k->count ? at + 1 : 0) {
-		if (stamps[at] < oldest && at != node && believed_up(k, at)) {
+		if (stamps[at] < oldest && at != node && is_believed_up(k, at)) {
 			best = at;
 			oldest = stamps[at];
 		}
@@ -230,11 +230,11 @@ static void model_step(struct know *k, uint32_t node)
 	k->stats.node_seconds += (double)GOSSIP_STEP_MS / 1000;
 	k->pulls[node] = !k->pulls[node];
 	peer = k->pulls[node] ? random_peer(k, node) : oldest_peer(k, node);
-	count_message(k, 0); /* the question of a pull, or what acknowledges a push */
+	count_message(k, 0); /* the request of a pull, or the ACK of a push */
 	if (k->pulls[node])
-		give(k, node, peer);
-	else if (!lost(k, node, peer))
-		give(k, peer, node);
+		transfer_entries(k, node, peer);
+	else if (!lose_message(k, node, peer))
+		transfer_entries(k, peer, node);
 }
 
 static void model_facts(struct know *k, uint32_t node, const struct node_facts *f)
@@ -249,7 +249,7 @@ static void model_down(struct know *k, uint32_t node)
 {
 	k->down_us[node] = k->s->now_us;
 	k->list_count[node] = 0;
-	memset(row(k, node), 0, k->count * sizeof(*k->stamps));
+	memset(stamp_row(k, node), 0, k->count * sizeof(*k->stamps));
 }
 
 static void model_up(struct know *k, uint32_t node)
@@ -257,9 +257,9 @@ static void model_up(struct know *k, uint32_t node)
 	k->down_us[node] = SIM_NEVER;
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ queries */
 
-/* When it said so, it had its sample of at most a second before. */
+/* Returns the sample that @node reported at @stamp, which was at most a second old then. */
 static const struct said *said_at(const struct know *k, uint32_t node, uint32_t stamp)
 {
 	uint64_t slot = stamp - 1, now = (uint64_t)k->s->now_us / 1000000, second;
@@ -272,7 +272,7 @@ static const struct said *said_at(const struct know *k, uint32_t node, uint32_t 
 
 static size_t model_view(struct know *k, uint32_t node, struct node_facts *ret, size_t max)
 {
-	const uint64_t *entries = list(k, node);
+	const uint64_t *entries = fresh_list(k, node);
 	uint32_t now = now_stamp(k);
 	size_t count = 0;
 
@@ -287,7 +287,7 @@ static size_t model_view(struct know *k, uint32_t node, struct node_facts *ret, 
 		const struct said *said = said_at(k, other, stamp);
 		struct node_facts *f = &ret[count];
 
-		if (!believed_up(k, other))
+		if (!is_believed_up(k, other))
 			continue;
 		*f = k->fixed[other];
 		f->runnable = said->runnable;
@@ -307,17 +307,17 @@ static uint32_t model_alive(struct know *k, uint32_t node)
 	if (!k->s->trace->fault_count)
 		return k->count;
 	for (uint32_t i = 0; i < k->count; i++)
-		down += !believed_up(k, i);
+		down += !is_believed_up(k, i);
 	return k->count - down;
 }
 
 static void model_ages(struct know *k, uint32_t node)
 {
-	const uint32_t *stamps = row(k, node);
+	const uint32_t *stamps = stamp_row(k, node);
 	uint32_t now = now_stamp(k), oldest = 0;
 
 	for (uint32_t i = 0; i < k->count; i++) {
-		if (i == node || !stamps[i] || !believed_up(k, i))
+		if (i == node || !stamps[i] || !is_believed_up(k, i))
 			continue;
 		know_count_age(&k->stats, (double)(now - stamps[i]) / STEP_SLOTS);
 		oldest = now - stamps[i] > oldest ? now - stamps[i] : oldest;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's own gossip and membership (policy/gossip/gossip.h) for every node, and the network
- * between them: each datagram is packed, may be lost, takes its time, is unpacked and handled.
+ * Runs the daemon's own gossip (policy/gossip/gossip.h) on every simulated node, and simulates the
+ * network between them. Each datagram is packed, possibly lost, delayed, unpacked and handled.
  */
 #include "policy/gossip/gossip.h"
 #include "policy/gossip/wire.h"
@@ -18,10 +18,10 @@ struct real_node {
 	uint32_t index, lives;
 };
 
-/* All datagrams take equally long: the first sent is the first to arrive. */
+/* A datagram in flight. All have the same latency, so the queue is first in, first out. */
 struct post {
 	int64_t at_us;
-	uint32_t from, to, length; /* followed by so many bytes */
+	uint32_t from, to, length; /* `length` bytes follow */
 };
 
 struct know {
@@ -37,7 +37,7 @@ struct know {
 
 /* ------------------------------------------------------------------ the network */
 
-static bool queue_room(struct know *k, size_t need)
+static bool queue_reserve(struct know *k, size_t need)
 {
 	size_t size = 2 * (k->tail - k->head + need);
 	uint8_t *p;
@@ -70,7 +70,7 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 	if (post.to >= k->s->c.count ||
 	    (k->s->conf->loss > 0 && random_unit(&k->random) < k->s->conf->loss))
 		return;
-	if (!queue_room(k, sizeof(post) + post.length)) {
+	if (!queue_reserve(k, sizeof(post) + post.length)) {
 		k->s->error = -ENOMEM;
 		return;
 	}
@@ -84,7 +84,7 @@ static void deliver(struct know *k, const struct post *post, const uint8_t *byte
 {
 	struct gossip_unpacked u;
 
-	if (!sim_reachable(k->s, post->from, post->to) || !k->nodes[post->to].gossip)
+	if (!sim_is_reachable(k->s, post->from, post->to) || !k->nodes[post->to].gossip)
 		return;
 	if (gossip_unpack(bytes, post->length, &u) < 0)
 		return;
@@ -92,7 +92,7 @@ static void deliver(struct know *k, const struct post *post, const uint8_t *byte
 	gossip_receive(k->nodes[post->to].gossip, post->at_us / 1000, &u.dg);
 }
 
-/* What an arrival causes is sent at that time, not at the end of the slot. */
+/* Handles each datagram at its arrival time, so replies leave then, not at the end of the slot. */
 static void real_until(struct know *k, int64_t us)
 {
 	int64_t now = k->s->now_us;
@@ -127,7 +127,7 @@ static bool node_start(struct know *k, uint32_t node)
 	n->gossip = gossip_new(&c, random_next(&k->random), sim_now_ms(k->s), &k->ops, n);
 	if (!n->gossip)
 		return false;
-	/* The first time they all know each other; later they have the map, and must find out. */
+	/* At the first start all nodes count as alive. After a crash a node has only the map. */
 	for (uint32_t i = 0; i < k->s->c.count; i++)
 		if (i != node && gossip_add(n->gossip, node_number(i), first, true) < 0)
 			return false;
@@ -190,7 +190,7 @@ static void real_up(struct know *k, uint32_t node)
 		k->s->error = -ENOMEM;
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ queries */
 
 static size_t real_view(struct know *k, uint32_t node, struct node_facts *ret, size_t max)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-sim: which policy would do how well on which cluster. */
+/*
+ * mosix-sim simulates a cluster under several policies and reports how well each does. This file
+ * parses the command line, builds one trace and runs each policy on it.
+ */
 #include "common/cleanup.h"
 #include "sim/policy.h"
 #include "sim/report.h"
@@ -12,7 +15,7 @@
 const char *argp_program_version = "mosix-sim " MOSIX_VERSION;
 
 #define OPTIONS_MAX 64
-#define KEY_FIRST 1000 /* options of the settings' table */
+#define KEY_FIRST 1000 /* argp key of conf_keys[0] */
 
 enum { KEY_SCENARIO = 's', KEY_JSON = 'j', KEY_PLOT = 'p', KEY_WRITE = 'w' };
 
@@ -20,7 +23,7 @@ struct main_opts {
 	struct sim_conf conf;
 	const char *plots, *write_trace;
 	bool json;
-	bool scenario_only; /* first, the scenario; then, what changes it */
+	bool scenario_only; /* first pass: load the scenario, which other options override */
 	bool bad_scenario;
 	struct err err;
 };
@@ -53,7 +56,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		o->write_trace = arg;
 		return 0;
 	case ARGP_KEY_ARG:
-		argp_error(state, "there is nothing to be done with \"%s\"", arg);
+		argp_error(state, "unexpected argument \"%s\"", arg);
 		return EINVAL;
 	default:
 		return ARGP_ERR_UNKNOWN;
@@ -115,14 +118,14 @@ static char *more_help(int key, const char *text, void *input)
 	return out;
 }
 
-static void parse(struct main_opts *o, int argc, char **argv)
+static void parse_command_line(struct main_opts *o, int argc, char **argv)
 {
 	struct argp_option options[OPTIONS_MAX];
 	const struct argp argp = {
 		.options = options,
 		.parser = parse_option,
-		.doc = "Simulate a cluster and its jobs under several policies of where jobs "
-		       "run.\v",
+		.doc = "Simulate a cluster and its jobs under several policies that decide where "
+		       "jobs run.\v",
 		.help_filter = more_help,
 	};
 
@@ -148,13 +151,14 @@ static int run_all(const struct main_opts *o, const struct trace *t, struct repo
 			continue;
 		n = sim_run(&o->conf, t, p, &results[r->count]);
 		if (n < 0)
-			return err_set(e, n, "no memory for a run of \"%s\"", p->name);
+			return err_set(e, n, "out of memory while simulating policy \"%s\"",
+				       p->name);
 		r->count++;
 	}
 	return 0;
 }
 
-static int report(const struct main_opts *o, const struct report *r, struct err *e)
+static int write_reports(const struct main_opts *o, const struct report *r, struct err *e)
 {
 	int n = 0;
 
@@ -169,7 +173,7 @@ static int report(const struct main_opts *o, const struct report *r, struct err 
 	return o->plots ? report_plots(r, o->plots, e) : 0;
 }
 
-static int run(const struct main_opts *o, struct err *e)
+static int simulate(const struct main_opts *o, struct err *e)
 {
 	struct result results[SIM_POLICIES] = {0};
 	struct trace t = {0};
@@ -179,18 +183,18 @@ static int run(const struct main_opts *o, struct err *e)
 	if (!n && o->write_trace)
 		n = trace_write(&t, o->write_trace, e);
 	if (!n && !t.job_count)
-		n = err_set(e, -EINVAL, "no job arrives in this time");
+		n = err_set(e, -EINVAL, "no job arrives in this time; raise --hours or --arrivals");
 	if (!n)
 		n = run_all(o, &t, &r, results, e);
 	if (!n)
-		n = report(o, &r, e);
+		n = write_reports(o, &r, e);
 	for (uint32_t i = 0; i < r.count; i++)
 		result_done(&results[i]);
 	trace_done(&t);
 	return n;
 }
 
-static int fail(const struct err *e, int status)
+static int print_error(const struct err *e, int status)
 {
 	fprintf(stderr, "mosix-sim: %s\n", e->text);
 	return status;
@@ -201,8 +205,8 @@ int main(int argc, char **argv)
 	struct main_opts o = {0};
 	struct err e;
 
-	parse(&o, argc, argv);
+	parse_command_line(&o, argc, argv);
 	if (sim_conf_check(&o.conf, &e) < 0)
-		return fail(&e, 2);
-	return run(&o, &e) < 0 ? fail(&e, 1) : 0;
+		return print_error(&e, 2);
+	return simulate(&o, &e) < 0 ? print_error(&e, 1) : 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The charts of a report. */
+/* Draws the charts for mosix-sim --plot, using plot_svg.h. */
 #include "common/cleanup.h"
 #include "sim/plot_svg.h"
 #include "sim/report.h"
@@ -34,7 +34,7 @@ static void plot_cdf(const struct report *r, FILE *f)
 
 	for (uint32_t i = 0; i < r->count; i++)
 		high = fmax(high, r->results[i].p99 * 1.5);
-	svg_begin(&g, f, "Share of jobs whose slowdown is not larger",
+	svg_begin(&g, f, "Share of jobs with at most this slowdown",
 		  (struct axis){"slowdown", 1, high, true}, (struct axis){"share", 0, 1, false});
 	for (uint32_t i = 0; i < r->count; i++) {
 		const struct result *p = &r->results[i];
@@ -106,15 +106,15 @@ static void plot_ages(const struct report *r, FILE *f)
 	svg_end(&g);
 }
 
-static int plot(const struct report *r, const char *dir, const char *name,
-		void (*draw)(const struct report *, FILE *), struct err *e)
+static int write_chart(const struct report *r, const char *dir, const char *name,
+		       void (*draw)(const struct report *, FILE *), struct err *e)
 {
 	_cleanup_file_ FILE *f = NULL;
 	_cleanup_free_ char *path = NULL;
 
 	if (asprintf(&path, "%s/%s", dir, name) < 0) {
 		path = NULL;
-		return err_set(e, -ENOMEM, "no memory for a chart");
+		return err_set(e, -ENOMEM, "out of memory for a chart");
 	}
 	f = fopen(path, "we");
 	if (!f)
@@ -139,8 +139,8 @@ int report_plots(const struct report *r, const char *dir, struct err *e)
 	int n = 0;
 
 	if (mkdir(dir, 0777) < 0 && errno != EEXIST)
-		return err_sys(e, -errno, "%s cannot be made", dir);
+		return err_sys(e, -errno, "the directory %s cannot be created", dir);
 	for (size_t i = 0; i < sizeof(charts) / sizeof(charts[0]) && !n; i++)
-		n = plot(r, dir, charts[i].name, charts[i].draw, e);
+		n = write_chart(r, dir, charts[i].name, charts[i].draw, e);
 	return n;
 }

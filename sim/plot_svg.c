@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Simple charts as SVG. Numbers are printed with fixed digits, so that equal runs give equal files.
+/*
+ * Writes the SVG for the charts of plot.c. Numbers have a fixed precision, so equal runs give equal
+ * files.
  */
 #include "sim/plot_svg.h"
 #include <math.h>
@@ -18,13 +20,12 @@ static const char *const colours[] = {
 	"#9467bd", "#ff7f0e", "#1f77b4", "#d62728", "#111111",
 };
 
-static const char *colour(const struct svg *g, uint32_t i)
+static const char *colour(uint32_t i)
 {
-	(void)g;
 	return colours[i % (sizeof(colours) / sizeof(colours[0]))];
 }
 
-static double share(const struct axis *a, double v)
+static double axis_position(const struct axis *a, double v)
 {
 	double x;
 
@@ -39,12 +40,12 @@ static double share(const struct axis *a, double v)
 
 static double at_x(const struct svg *g, double v)
 {
-	return LEFT + share(&g->x, v) * (WIDTH - LEFT - RIGHT);
+	return LEFT + axis_position(&g->x, v) * (WIDTH - LEFT - RIGHT);
 }
 
 static double at_y(const struct svg *g, double v)
 {
-	return HEIGHT - BOTTOM - share(&g->y, v) * (HEIGHT - TOP - BOTTOM);
+	return HEIGHT - BOTTOM - axis_position(&g->y, v) * (HEIGHT - TOP - BOTTOM);
 }
 
 /* ------------------------------------------------------------------ axes */
@@ -69,7 +70,7 @@ static void tick_y(struct svg *g, double v)
 		LEFT, y, WIDTH - RIGHT, y, LEFT - 6, y + 4, v);
 }
 
-/* 1, 2 or 5 times a power of ten. */
+/* Rounds @span up to 1, 2 or 5 times a power of ten. */
 static double round_step(double span)
 {
 	double power = pow(10, floor(log10(span))), m = span / power;
@@ -77,7 +78,7 @@ static double round_step(double span)
 	return power * (m <= 1 ? 1 : m <= 2 ? 2 : m <= 5 ? 5 : 10);
 }
 
-static void ticks(struct svg *g, const struct axis *a, void (*tick)(struct svg *, double))
+static void draw_ticks(struct svg *g, const struct axis *a, void (*tick)(struct svg *, double))
 {
 	double step;
 
@@ -103,8 +104,8 @@ void svg_begin(struct svg *g, FILE *f, const char *title, struct axis x, struct 
 		"<text x='%.1f' y='24' font-size='16'>%s</text>\n",
 		WIDTH, HEIGHT, LEFT, title);
 	if (x.label)
-		ticks(g, &x, tick_x);
-	ticks(g, &y, tick_y);
+		draw_ticks(g, &x, tick_x);
+	draw_ticks(g, &y, tick_y);
 	fprintf(f,
 		"<text x='%.1f' y='%.1f' text-anchor='middle'>%s</text>\n"
 		"<text transform='translate(16 %.1f) rotate(-90)' text-anchor='middle'>%s</text>\n",
@@ -124,7 +125,7 @@ void svg_end(struct svg *g)
 
 void svg_line(struct svg *g, const char *name, bool dashed)
 {
-	const char *c = colour(g, g->series), *dash = dashed ? " stroke-dasharray='6 4'" : "";
+	const char *c = colour(g->series), *dash = dashed ? " stroke-dasharray='6 4'" : "";
 	double y = TOP + 12 + 18 * g->series;
 
 	fprintf(g->f,
@@ -153,7 +154,7 @@ void svg_bar(struct svg *g, uint32_t i, uint32_t n, const char *name, double hei
 	double y = at_y(g, height), right = x + wide * 0.7;
 
 	fprintf(g->f, "<rect x='%.1f' y='%.1f' width='%.1f' height='%.1f' fill='%s'/>\n", x, y,
-		wide * 0.7, HEIGHT - BOTTOM - y, colour(g, i));
+		wide * 0.7, HEIGHT - BOTTOM - y, colour(i));
 	fprintf(g->f,
 		"<text x='%.1f' y='%.1f' text-anchor='middle' font-size='11'>%s</text>"
 		"<text x='%.1f' y='%.1f' text-anchor='middle'>%.2f</text>\n",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list of policies. */
+/* The table of the policies that mosix-sim compares, and their lookup by name. */
 #include "sim/policy.h"
 #include <string.h>
 

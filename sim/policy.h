@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the policies have in common that are compared. A policy acts for one node at a time and
- * knows what that node knows: its own numbers and what gossip brought.
+ * The interface of the policies that mosix-sim compares. A policy acts for one node at a time and
+ * sees only what that node knows: its own numbers and what gossip has brought.
  */
 #ifndef MOSIX_SIM_POLICY_H
 #define MOSIX_SIM_POLICY_H
@@ -12,34 +12,34 @@
 
 struct sim;
 
-/* What a node knows at this moment. Valid until the next call of sim_view(). */
+/* A node's current knowledge. Valid until the next call of sim_view(). */
 struct sim_view {
 	struct node_facts self;         /* runnable: the leaving view */
-	const struct node_facts *nodes; /* others, alive as far as known; freshest first */
+	const struct node_facts *nodes; /* other nodes believed alive, freshest first */
 	size_t node_count;
-	uint32_t cluster; /* nodes believed alive, this one too */
+	uint32_t cluster; /* nodes believed alive, this one included */
 	const struct job_facts *jobs;
 	size_t job_count;
 };
 
 struct sim_move {
-	uint32_t job, to; /* index of job and node */
-	uint32_t claimed; /* load index that is expected there */
-	bool load;        /* for the sake of load, not of memory */
+	uint32_t job, to; /* indices of the job and the destination */
+	uint32_t claimed; /* load index expected at the destination */
+	bool load;        /* the move is for load, not for memory */
 };
 
 struct sim_policy {
 	const char *name, *help;
-	bool moves; /* it has decide() */
-	bool again; /* which is asked again when a move has ended, not just once a second */
-	/* 0 or -ENOMEM. May be NULL, as everything else but place(). */
+	bool moves; /* the policy has decide() */
+	bool again; /* call decide() after each move, too, not just once a second */
+	/* Returns 0 or -ENOMEM. All callbacks except place() may be NULL. */
 	int (*init)(struct sim *s);
 	void (*done)(struct sim *s);
-	/* Runnable, in 1/1000, as a node tells others; NULL: the exporting view. */
+	/* Returns the tasks (in 1/1000) that @node reports. NULL means the exporting view. */
 	uint32_t (*tells)(struct sim *s, uint32_t node);
-	/* The node (index) where a new job starts. */
+	/* Returns the index of the node where a new job starts. */
 	uint32_t (*place)(struct sim *s, uint32_t home, uint32_t job);
-	/* Once a second. False: nothing moves. */
+	/* Called once a second. Returns false if no job moves. */
 	bool (*decide)(struct sim *s, uint32_t node, struct sim_move *ret);
 	bool (*accept)(struct sim *s, uint32_t node, uint32_t job, uint32_t claimed);
 	void (*refused)(struct sim *s, uint32_t node, uint32_t job, uint32_t to);
@@ -54,7 +54,7 @@ extern const struct sim_policy policy_none, policy_random, policy_round_robin, p
 	policy_two_choices, policy_epvm, policy_mosix, policy_mosix_best, policy_ours;
 extern const struct sim_policy *const sim_policies[SIM_POLICIES];
 
-/* Bit of that policy, or of all of them for "all"; 0: there is none of that name. */
+/* Returns the bit of the named policy, all bits for "all", or 0 for an unknown name. */
 uint32_t sim_policy_mask(const char *name, size_t len);
 
 /* Node numbers are indices plus one. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Policies that choose a node when a job starts and leave it there.
+ * The policies of mosix-sim that choose a node when a job starts and never move the job.
+ *
  * Sources: Mitzenmacher, "The power of two choices in randomized load balancing"; Amir, Awerbuch,
  * Barak, Borgstrom, Keren, "An opportunity cost approach for job assignment in a scalable computing
  * cluster" (E-PVM).
@@ -8,7 +9,7 @@
 #include "sim/choice.h"
 #include <math.h>
 
-/* ------------------------------------------------------------------ blind ones */
+/* ------------------------------------------------------------------ ignoring load */
 
 static uint32_t place_home(struct sim *s, uint32_t home, uint32_t job)
 {
@@ -34,7 +35,7 @@ const struct sim_policy policy_random = {
 	.place = place_random,
 };
 
-/* Each home goes through all nodes, beginning with itself. */
+/* Each home cycles through all nodes, beginning with itself. */
 static uint32_t place_in_turn(struct sim *s, uint32_t home, uint32_t job)
 {
 	uint32_t turn = (*chooser_counter(s, home))++;
@@ -79,7 +80,7 @@ const struct sim_policy policy_least_loaded = {
 	.place = place_least,
 };
 
-/* Two nodes are asked at this very moment. */
+/* Compares the current load of two random nodes, bypassing gossip. */
 static uint32_t place_of_two(struct sim *s, uint32_t home, uint32_t job)
 {
 	uint32_t best = 0;
@@ -107,7 +108,7 @@ const struct sim_policy policy_two_choices = {
 
 /* ------------------------------------------------------------------ opportunity cost */
 
-/* Of a job with so much memory; @most: the largest load per node that was seen, a power of 2. */
+/* Returns the marginal cost on @c of a job with @memory MiB. @most comes from most_jobs(). */
 static double marginal_cost(const struct choice *c, double memory, double nodes, double most)
 {
 	double load = c->jobs / (c->cpus * c->speed), more = 1 / (c->cpus * c->speed);
@@ -117,8 +118,11 @@ static double marginal_cost(const struct choice *c, double memory, double nodes,
 	       pow(nodes, used + memory / c->memory) - pow(nodes, used);
 }
 
-/* "max_jobs" of the paper: a power of 2 that no node's load is above. There it never shrinks; with
- * news that is seconds old one peak would blunt the costs for ever, so here it does. */
+/*
+ * Returns the paper's "max_jobs": a power of 2 that no node's load exceeds. In the paper it never
+ * shrinks. Here it does, because with news that is seconds old one peak would flatten the costs for
+ * ever.
+ */
 static double most_jobs(const struct choice *c, uint32_t count)
 {
 	double most = 1;

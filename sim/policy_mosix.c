@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The classic rule of MOSIX: the node for which its load plus 1.30 times that of the job is least
- * gets the second-busiest process, if that sum is below the own load; memory comes first.
+ * The classic rule of MOSIX, as a policy of mosix-sim. A node finds the peer whose load plus 1.30
+ * times the job's load is least. If that sum is below its own load, it sends its second-busiest
+ * process there. A memory shortage takes precedence.
+ *
  * Sources: Barak, Guday, Wheeler, "The MOSIX Distributed Operating System"; Barak & Braverman,
  * "Memory ushering in a scalable computing cluster".
  */
@@ -10,16 +12,16 @@
 
 #define JOB_FACTOR 1.30
 #define RESIDENCY_MS 1000u
-#define MEMORY_RESERVE 0.05 /* share that is to stay free */
+#define MEMORY_RESERVE 0.05 /* share of memory to keep free */
 
-static double reserve(double memory)
+static double memory_reserve(double memory)
 {
 	return MEMORY_RESERVE * memory;
 }
 
 /* ------------------------------------------------------------------ memory */
 
-/* The smallest job whose leaving ends the pressure, else the largest. */
+/* Returns the smallest job whose leaving ends the shortage, or else the largest job. */
 static const struct job_facts *job_to_usher(const struct sim_view *v, double wanted)
 {
 	const struct job_facts *best = NULL;
@@ -35,9 +37,10 @@ static const struct job_facts *job_to_usher(const struct sim_view *v, double wan
 	return best;
 }
 
-static bool usher(struct sim *s, uint32_t node, const struct sim_view *v, struct sim_move *ret)
+static bool move_for_memory(struct sim *s, uint32_t node, const struct sim_view *v,
+			    struct sim_move *ret)
 {
-	double free = v->self.mem_free, least = reserve(v->self.mem_total);
+	double free = v->self.mem_free, least = memory_reserve(v->self.mem_total);
 	double over = s->c.nodes[node].used + s->c.nodes[node].held - s->c.nodes[node].memory;
 	const struct job_facts *j;
 	uint32_t count, best = 0;
@@ -48,7 +51,7 @@ static bool usher(struct sim *s, uint32_t node, const struct sim_view *v, struct
 	j = job_to_usher(v, least - free + fmax(over, 0));
 	c = chooser_list(s, node, &count);
 	for (uint32_t i = 1; i < count; i++)
-		if (c[i].free - j->memory >= reserve(c[i].memory) &&
+		if (c[i].free - j->memory >= memory_reserve(c[i].memory) &&
 		    (!best || c[i].free > c[best].free))
 			best = i;
 	if (!best || j->memory == 0)
@@ -59,7 +62,7 @@ static bool usher(struct sim *s, uint32_t node, const struct sim_view *v, struct
 
 /* ------------------------------------------------------------------ load */
 
-static bool busier(const struct job_facts *a, const struct job_facts *b)
+static bool is_busier(const struct job_facts *a, const struct job_facts *b)
 {
 	return a->used > b->used || (a->used == b->used && a->age_ms > b->age_ms);
 }
@@ -73,23 +76,24 @@ static const struct job_facts *second_busiest(const struct sim_view *v)
 
 		if (j->here_ms < RESIDENCY_MS)
 			continue;
-		if (!first || busier(j, first)) {
+		if (!first || is_busier(j, first)) {
 			second = first;
 			first = j;
-		} else if (!second || busier(j, second)) {
+		} else if (!second || is_busier(j, second)) {
 			second = j;
 		}
 	}
 	return second ? second : first;
 }
 
-/* On a node with a CPU for each of its processes only a faster CPU is a gain. */
+/* Returns true if a move to @c can help. If every process has a CPU, only a faster CPU does. */
 static bool can_gain(const struct sim_view *v, const struct choice *c)
 {
 	return v->self.runnable > v->self.cpus || c->speed > v->self.speed / (double)SPEED_STANDARD;
 }
 
-static bool balance(struct sim *s, uint32_t node, const struct sim_view *v, struct sim_move *ret)
+static bool move_for_load(struct sim *s, uint32_t node, const struct sim_view *v,
+			  struct sim_move *ret)
 {
 	double local = load_index(&v->self), least = local;
 	const struct job_facts *j = second_busiest(v);
@@ -103,7 +107,7 @@ static bool balance(struct sim *s, uint32_t node, const struct sim_view *v, stru
 		double load = choice_load(&c[i], JOB_FACTOR * j->demand / 1000);
 
 		if (load >= least || !can_gain(v, &c[i]) ||
-		    c[i].free - j->memory < reserve(c[i].memory))
+		    c[i].free - j->memory < memory_reserve(c[i].memory))
 			continue;
 		least = load;
 		best = i;
@@ -114,13 +118,13 @@ static bool balance(struct sim *s, uint32_t node, const struct sim_view *v, stru
 	return true;
 }
 
-static bool decide(struct sim *s, uint32_t node, struct sim_move *ret)
+static bool mosix_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 {
 	struct sim_view v;
 
 	if (!sim_view(s, node, VIEW_ALL, &v) || !v.job_count)
 		return false;
-	if (!usher(s, node, &v, ret) && !balance(s, node, &v, ret))
+	if (!move_for_memory(s, node, &v, ret) && !move_for_load(s, node, &v, ret))
 		return false;
 	chooser_sent(s, node, ret->to, job_memory(&s->c, ret->job));
 	return true;
@@ -134,7 +138,7 @@ static uint32_t place_home(struct sim *s, uint32_t home, uint32_t job)
 	return home;
 }
 
-/* "mosrun -b": the least loaded node that has the memory. */
+/* Places like "mosrun -b": on the least loaded node that has enough memory. */
 static uint32_t place_best(struct sim *s, uint32_t home, uint32_t job)
 {
 	uint32_t count, best = 0;
@@ -144,7 +148,7 @@ static uint32_t place_best(struct sim *s, uint32_t home, uint32_t job)
 	for (uint32_t i = 0; i < count; i++) {
 		double load = choice_load(&c[i], 1);
 
-		if (load >= least || c[i].free - memory < reserve(c[i].memory))
+		if (load >= least || c[i].free - memory < memory_reserve(c[i].memory))
 			continue;
 		least = load;
 		best = i;
@@ -155,12 +159,12 @@ static uint32_t place_best(struct sim *s, uint32_t home, uint32_t job)
 
 const struct sim_policy policy_mosix = {
 	.name = "mosix",
-	.help = "the classic rule: jobs start at home and move to where load is less",
+	.help = "the classic rule: jobs start at home and move to less loaded nodes",
 	.moves = true,
 	.init = chooser_init,
 	.done = chooser_done,
 	.place = place_home,
-	.decide = decide,
+	.decide = mosix_decide,
 };
 
 const struct sim_policy policy_mosix_best = {
@@ -170,5 +174,5 @@ const struct sim_policy policy_mosix_best = {
 	.init = chooser_init,
 	.done = chooser_done,
 	.place = place_best,
-	.decide = decide,
+	.decide = mosix_decide,
 };

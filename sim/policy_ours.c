@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's own decisions (policy/balance/balance.h), with what the daemon would know. */
+/*
+ * The policy "ours" of mosix-sim: runs the daemon's own balancer (policy/balance/balance.h) on
+ * every node, with the facts that the daemon would have.
+ */
 #include "policy/balance/balance.h"
 #include "sim/run.h"
 #include <errno.h>
@@ -24,7 +27,7 @@ static void ours_done(struct sim *s)
 	s->state = NULL;
 }
 
-static void configure(struct balance_config *ret, const struct sim_conf *c, uint32_t node)
+static void ours_configure(struct balance_config *ret, const struct sim_conf *c, uint32_t node)
 {
 	balance_config_init(ret, node_number(node));
 	if (c->hysteresis >= 0)
@@ -49,7 +52,7 @@ static int ours_init(struct sim *s)
 	for (uint32_t i = 0; o->nodes && i < s->c.count; i++) {
 		uint64_t seed = (s->conf->seed * 1000 + STREAM_OURS) * SIM_NODES_MAX + i;
 
-		configure(&c, s->conf, i);
+		ours_configure(&c, s->conf, i);
 		o->nodes[i] = balance_new(&c, seed, i ? o->nodes[0] : NULL);
 		if (!o->nodes[i])
 			return -ENOMEM;
@@ -57,7 +60,7 @@ static int ours_init(struct sim *s)
 	return o->nodes ? 0 : -ENOMEM;
 }
 
-static struct balance *balancer(struct sim *s, uint32_t node)
+static struct balance *balancer_of(struct sim *s, uint32_t node)
 {
 	return ((struct ours *)s->state)->nodes[node];
 }
@@ -92,7 +95,7 @@ static uint32_t ours_place(struct sim *s, uint32_t home, uint32_t job)
 		return home;
 	sim_job_facts(s, job, &rq.job);
 	rq.job.home = node_number(home);
-	balance_place(balancer(s, home), &v, &rq, &d);
+	balance_place(balancer_of(s, home), &v, &rq, &d);
 	s->claimed = balance_claim(&d, s->tries);
 	return d.to ? node_index(d.to) : home;
 }
@@ -103,7 +106,8 @@ static bool ours_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 	struct balance_view v;
 	struct sim_view room;
 
-	if (!view_for(s, node, VIEW_ALL, &room, &v) || !balance_decide(balancer(s, node), &v, &d))
+	if (!view_for(s, node, VIEW_ALL, &room, &v) ||
+	    !balance_decide(balancer_of(s, node), &v, &d))
 		return false;
 	*ret = (struct sim_move){
 		.job = (uint32_t)(d.job - 1),
@@ -114,7 +118,7 @@ static bool ours_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 	return true;
 }
 
-/* The target is asked with its numbers of this moment. */
+/* Lets the target decide with its current numbers. */
 static bool ours_accept(struct sim *s, uint32_t node, uint32_t job, uint32_t claimed)
 {
 	struct balance_view v;
@@ -124,58 +128,59 @@ static bool ours_accept(struct sim *s, uint32_t node, uint32_t job, uint32_t cla
 	if (!view_for(s, node, VIEW_JOBS, &room, &v))
 		return false;
 	sim_job_facts(s, job, &j);
-	return balance_accept(balancer(s, node), &v, &j, claimed);
+	return balance_accept(balancer_of(s, node), &v, &j, claimed);
 }
 
-/* @to: number of a node, or 0. */
-static uint32_t told(struct sim *s, uint32_t node, uint32_t to)
+/* Returns the load that @node (an index) reports to @to (a node number, or 0 for gossip). */
+static uint32_t reported_load(struct sim *s, uint32_t node, uint32_t to)
 {
 	struct balance_view v;
 	struct sim_view room;
 
-	return view_for(s, node, VIEW_JOBS, &room, &v) ? balance_exported(balancer(s, node), &v, to)
-						       : 0;
+	return view_for(s, node, VIEW_JOBS, &room, &v)
+		       ? balance_exported(balancer_of(s, node), &v, to)
+		       : 0;
 }
 
 static uint32_t ours_tells(struct sim *s, uint32_t node)
 {
-	return told(s, node, 0);
+	return reported_load(s, node, 0);
 }
 
-/* Some messages carry the load of the node that sends them. */
-static void hears(struct sim *s, uint32_t node, uint32_t from)
+/* Gives @node the current load of @from, as refusals and reports of a job's end do. */
+static void hear_load_of(struct sim *s, uint32_t node, uint32_t from)
 {
 	struct node_facts f;
 
-	if (!sim_reachable(s, node, from))
+	if (!sim_is_reachable(s, node, from))
 		return;
 	sim_self_facts(s, from, &f);
-	f.runnable = told(s, from, node_number(node));
-	balance_heard(balancer(s, node), sim_now_ms(s), &f);
+	f.runnable = reported_load(s, from, node_number(node));
+	balance_heard(balancer_of(s, node), sim_now_ms(s), &f);
 }
 
 static void ours_refused(struct sim *s, uint32_t node, uint32_t job, uint32_t to)
 {
-	hears(s, node, to);
-	balance_refused(balancer(s, node), sim_now_ms(s), (uint64_t)job + 1, node_number(to));
+	hear_load_of(s, node, to);
+	balance_refused(balancer_of(s, node), sim_now_ms(s), (uint64_t)job + 1, node_number(to));
 }
 
 static void ours_moved(struct sim *s, uint32_t node, uint32_t job, uint32_t to, bool ok,
 		       double seconds, double memory)
 {
-	balance_moved(balancer(s, node), sim_now_ms(s), (uint64_t)job + 1, node_number(to), ok,
+	balance_moved(balancer_of(s, node), sim_now_ms(s), (uint64_t)job + 1, node_number(to), ok,
 		      (uint32_t)(seconds * 1000), (uint32_t)memory);
 }
 
-/* Its home hears of its end, too. */
+/* The job's home also hears of the end. */
 static void ours_forget(struct sim *s, uint32_t node, uint32_t job)
 {
 	uint32_t home = s->trace->jobs[job].home;
 
-	balance_forget(balancer(s, node), (uint64_t)job + 1);
-	balance_forget(balancer(s, home), (uint64_t)job + 1);
+	balance_forget(balancer_of(s, node), (uint64_t)job + 1);
+	balance_forget(balancer_of(s, home), (uint64_t)job + 1);
 	if (home != node && s->c.nodes[home].alive)
-		hears(s, home, node);
+		hear_load_of(s, home, node);
 }
 
 const struct sim_policy policy_ours = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The scenarios that are built in. */
+/* The built-in scenarios of mosix-sim, in the INI format of scenario files. */
 #include "sim/conf.h"
 
 const struct preset presets[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Results for people, for programs, and as pictures. */
+/* The output of mosix-sim: tables (report_text.c), JSON (report_json.c) and charts (plot.c). */
 #ifndef MOSIX_SIM_REPORT_H
 #define MOSIX_SIM_REPORT_H
 
@@ -16,10 +16,12 @@ struct report {
 };
 
 void report_text(const struct report *r, FILE *out);
-/* 0 or -ENOMEM, -EIO. */
+/* Returns 0, -ENOMEM or -EIO. */
 int report_json(const struct report *r, FILE *out);
-/* slowdown.svg, slowdown-cdf.svg, spread.svg and gossip-age.svg in the directory, which is made if
- * need be. 0 or negative errno with a sentence. */
+/*
+ * Writes slowdown.svg, slowdown-cdf.svg, spread.svg and gossip-age.svg to @dir, creating it if
+ * needed. Returns 0, or a negative errno with a message in @e.
+ */
 int report_plots(const struct report *r, const char *dir, struct err *e);
 
 #endif

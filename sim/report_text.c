@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Results as a table. */
+/* Prints the results as tables, which is the default output of mosix-sim. */
 #include "sim/report.h"
 #include <inttypes.h>
 

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop over events, and what comes of a run. */
+/* The event loop of one run of mosix-sim, and the summary of its results. See run.h. */
 #include "sim/run.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-/* Chance of one purpose does not depend on how much another one takes. */
+/* Each purpose has its own random stream, so that it does not depend on the others' draws. */
 enum stream { STREAM_POLICY = 201, STREAM_NOISE = 202, STREAM_PHASE = 203 };
 
-/* ------------------------------------------------------------------ beginning and end */
+/* ------------------------------------------------------------------ set-up and clean-up */
 
 static void make_phases(struct sim *s)
 {
@@ -29,7 +28,7 @@ static void make_phases(struct sim *s)
 	s->order_first[SLOTS] = at;
 }
 
-static int init(struct sim *s)
+static int run_init(struct sim *s)
 {
 	uint32_t n = s->trace->node_count;
 	double drain = s->conf->drain;
@@ -55,7 +54,7 @@ static int init(struct sim *s)
 	return s->policy->init ? s->policy->init(s) : 0;
 }
 
-static void done(struct sim *s)
+static void run_done(struct sim *s)
 {
 	if (s->policy->done)
 		s->policy->done(s);
@@ -107,27 +106,26 @@ static void on_arrival(struct sim *s)
 
 static void on_end(struct sim *s)
 {
-	uint32_t job = cluster_ended(&s->c, cluster_next(&s->c), s->now_us);
+	uint32_t job = cluster_take_ended(&s->c, cluster_next(&s->c), s->now_us);
 
 	if (job != SIM_NOWHERE)
 		run_ended(s, job);
 }
 
-static int64_t least(int64_t a, int64_t b)
+static int64_t earlier(int64_t a, int64_t b)
 {
 	return a < b ? a : b;
 }
 
-/* One event: at the same time the end of a job comes before the arrival of another. */
+/* Handles the next event. At equal times, the end of a job comes before the arrival of another. */
 static void next_event(struct sim *s)
 {
 	int64_t fault = next_fault(s), end = s->c.nodes[cluster_next(&s->c)].next_us;
 	int64_t transit = transit_next(s), arrival = next_arrival(s);
 	int64_t slot = (int64_t)s->slot * SLOT_US;
-	int64_t now = least(least(fault, end), least(least(transit, arrival), slot));
+	int64_t now = earlier(earlier(fault, end), earlier(earlier(transit, arrival), slot));
 
 	s->now_us = now;
-	s->result->events++;
 	if (fault == now) {
 		on_fault(s);
 	} else if (end == now) {
@@ -146,7 +144,7 @@ static void next_event(struct sim *s)
 
 /* ------------------------------------------------------------------ result */
 
-static int by_value(const void *a, const void *b)
+static int compare_floats(const void *a, const void *b)
 {
 	float x = *(const float *)a, y = *(const float *)b;
 
@@ -174,7 +172,7 @@ static void summarise(struct sim *s)
 	for (uint32_t i = 0; i < r->slowdown_count; i++)
 		sum += (double)r->slowdowns[i];
 	if (r->slowdown_count) {
-		qsort(r->slowdowns, r->slowdown_count, sizeof(*r->slowdowns), by_value);
+		qsort(r->slowdowns, r->slowdown_count, sizeof(*r->slowdowns), compare_floats);
 		r->mean = sum / r->slowdown_count;
 		r->mean_response /= r->slowdown_count;
 		r->worst = (double)r->slowdowns[r->slowdown_count - 1];
@@ -197,35 +195,25 @@ static void summarise_gossip(struct sim *s)
 		r->bytes_per_node = (double)r->gossip.bytes / r->gossip.node_seconds;
 }
 
-static double clock_seconds(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
-
 int sim_run(const struct sim_conf *c, const struct trace *t, const struct sim_policy *p,
 	    struct result *ret)
 {
 	struct result result = {.policy = p->name};
 	struct sim s = {.conf = c, .trace = t, .policy = p, .result = &result};
-	double began = clock_seconds();
 
 	result.slowdowns = calloc((size_t)t->job_count + 1, sizeof(*result.slowdowns));
-	s.error = result.slowdowns ? init(&s) : -ENOMEM;
+	s.error = result.slowdowns ? run_init(&s) : -ENOMEM;
 	while (!s.error && s.ended < t->job_count && s.now_us < s.end_us)
 		next_event(&s);
 	if (!s.error) {
 		summarise(&s);
 		summarise_gossip(&s);
 	}
-	done(&s);
+	run_done(&s);
 	if (s.error < 0) {
 		result_done(&result);
 		return s.error;
 	}
-	result.wall_seconds = clock_seconds() - began;
 	*ret = result;
 	return 0;
 }

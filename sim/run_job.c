@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What happens to jobs: they start, move, end, and are lost with their node. */
+/*
+ * The life of a simulated job: it starts, moves, ends, or is lost with its node. The event loop in
+ * run.c calls these functions.
+ */
 #include "policy/balance/balance.h"
 #include "sim/run.h"
 #include <errno.h>
@@ -12,7 +15,7 @@
 
 /* ------------------------------------------------------------------ jobs under way */
 
-static bool sooner(const struct transit *a, const struct transit *b)
+static bool is_sooner(const struct transit *a, const struct transit *b)
 {
 	return a->at_us < b->at_us || (a->at_us == b->at_us && a->serial < b->serial);
 }
@@ -39,7 +42,7 @@ static void transit_push(struct sim *s, uint32_t job, double seconds, struct tra
 		s->transit_room = more;
 	}
 	s->transit_count++;
-	for (; at && sooner(&t, &s->transit[(at - 1) / 2]); at = (at - 1) / 2)
+	for (; at && is_sooner(&t, &s->transit[(at - 1) / 2]); at = (at - 1) / 2)
 		s->transit[at] = s->transit[(at - 1) / 2];
 	s->transit[at] = t;
 }
@@ -51,9 +54,9 @@ struct transit transit_pop(struct sim *s)
 
 	for (; (child = 2 * at + 1) < s->transit_count; at = child) {
 		if (child + 1 < s->transit_count &&
-		    sooner(&s->transit[child + 1], &s->transit[child]))
+		    is_sooner(&s->transit[child + 1], &s->transit[child]))
 			child++;
-		if (!sooner(&s->transit[child], &last))
+		if (!is_sooner(&s->transit[child], &last))
 			break;
 		s->transit[at] = s->transit[child];
 	}
@@ -63,7 +66,7 @@ struct transit transit_pop(struct sim *s)
 
 /* ------------------------------------------------------------------ start */
 
-static void put(struct sim *s, uint32_t job, uint32_t node)
+static void put_job(struct sim *s, uint32_t job, uint32_t node)
 {
 	bool full = s->c.nodes[node].full, oom = s->c.nodes[node].oom;
 
@@ -72,7 +75,7 @@ static void put(struct sim *s, uint32_t job, uint32_t node)
 	run_check_memory(s, node, full, oom);
 }
 
-static void hold(struct sim *s, uint32_t node, double memory)
+static void hold_memory(struct sim *s, uint32_t node, double memory)
 {
 	bool full = s->c.nodes[node].full, oom = s->c.nodes[node].oom;
 
@@ -89,9 +92,9 @@ static uint32_t home_of(const struct sim *s, uint32_t job)
 	return home;
 }
 
-static bool asked(struct sim *s, uint32_t from, uint32_t job, uint32_t to, uint32_t claimed)
+static bool ask_node(struct sim *s, uint32_t from, uint32_t job, uint32_t to, uint32_t claimed)
 {
-	bool yes = sim_reachable(s, from, to) &&
+	bool yes = sim_is_reachable(s, from, to) &&
 		   (!s->policy->accept || s->policy->accept(s, to, job, claimed));
 
 	if (!yes) {
@@ -103,7 +106,7 @@ static bool asked(struct sim *s, uint32_t from, uint32_t job, uint32_t to, uint3
 	return yes;
 }
 
-static uint32_t place(struct sim *s, uint32_t home, uint32_t job)
+static uint32_t place_job(struct sim *s, uint32_t home, uint32_t job)
 {
 	for (uint32_t i = 0; i < PLACE_TRIES; i++) {
 		uint32_t to;
@@ -111,13 +114,13 @@ static uint32_t place(struct sim *s, uint32_t home, uint32_t job)
 		s->tries = i;
 		to = s->policy->place(s, home, job);
 
-		if (to == home || asked(s, home, job, to, s->claimed))
+		if (to == home || ask_node(s, home, job, to, s->claimed))
 			return to;
 	}
 	return home;
 }
 
-static void start(struct sim *s, uint32_t job)
+static void start_job(struct sim *s, uint32_t job)
 {
 	struct sim_job *j = &s->c.jobs[job];
 	uint32_t home = home_of(s, job), to;
@@ -125,16 +128,16 @@ static void start(struct sim *s, uint32_t job)
 	j->demand = 1000;
 	j->home = home;
 	s->asked_seconds = 0;
-	to = place(s, home, job);
+	to = place_job(s, home, job);
 	s->result->remote_starts += to != home;
 	if (to == home || s->conf->start_remote <= 0) {
-		put(s, job, to);
+		put_job(s, job, to);
 		return;
 	}
 	j->state = JOB_STARTS;
 	j->to = to;
 	s->c.nodes[to].coming++;
-	hold(s, to, job_memory(&s->c, job));
+	hold_memory(s, to, job_memory(&s->c, job));
 	transit_push(s, job, s->conf->start_remote + s->asked_seconds, (struct transit_move){0});
 }
 
@@ -147,13 +150,16 @@ void run_release(struct sim *s, uint32_t job)
 	}
 	s->at_work++;
 	s->c.jobs[job].released_us = s->now_us;
-	start(s, job);
+	start_job(s, job);
 }
 
 /* ------------------------------------------------------------------ moves */
 
-/* The job leaves the node that its last move brought it to: did that move gain anything? Had it
- * stayed, it would have done so much work as its old node's clock for one job more says. */
+/*
+ * Counts the job's last move as useless if it gained nothing. Called when the job leaves the node
+ * to which that move brought it. The source's stay_clock tells how much work the job would have
+ * done had it stayed.
+ */
 static void judge_move(struct sim *s, uint32_t job)
 {
 	struct sim_job *j = &s->c.jobs[job];
@@ -183,7 +189,7 @@ static void remember_move(struct sim *s, uint32_t job, const struct transit_move
 	j->moves++;
 }
 
-/* Each round sends what the job wrote during the round before. */
+/* Computes the copying time and downtime of @m. Each round sends what the job wrote in the last. */
 static void plan_rounds(const struct sim *s, uint32_t job, struct transit_move *m)
 {
 	const struct sim_conf *c = s->conf;
@@ -207,7 +213,7 @@ void run_move(struct sim *s, uint32_t node, const struct sim_move *m)
 {
 	struct transit_move move = {.from = node, .to = m->to, .load = m->load, .rounds = true};
 
-	if (m->to == node || !asked(s, node, m->job, m->to, m->claimed))
+	if (m->to == node || !ask_node(s, node, m->job, m->to, m->claimed))
 		return;
 	node_advance(&s->c.nodes[node], s->now_us);
 	move.memory = job_memory(&s->c, m->job);
@@ -215,7 +221,7 @@ void run_move(struct sim *s, uint32_t node, const struct sim_move *m)
 	s->c.jobs[m->job].copying = true;
 	s->moving[node]++;
 	s->c.nodes[m->to].coming++;
-	hold(s, m->to, move.memory);
+	hold_memory(s, m->to, move.memory);
 	transit_push(s, m->job, move.copying, move);
 }
 
@@ -239,12 +245,12 @@ static void rounds_ended(struct sim *s, uint32_t job, struct transit_move m)
 	j->state = JOB_MOVES;
 	j->to = m.to;
 	j->copying = m.rounds = false;
-	hold(s, m.from, memory);
-	hold(s, m.to, memory - m.memory);
+	hold_memory(s, m.from, memory);
+	hold_memory(s, m.to, memory - m.memory);
 	transit_push(s, job, m.downtime, m);
 }
 
-/* From the beginning, as its user would do. */
+/* Restarts a lost job from the beginning, as its user would. */
 static void start_again(struct sim *s, uint32_t job)
 {
 	struct sim_job *j = &s->c.jobs[job];
@@ -254,7 +260,7 @@ static void start_again(struct sim *s, uint32_t job)
 	j->left = (double)s->trace->jobs[job].length;
 	j->state = JOB_WAITS;
 	j->from = SIM_NOWHERE;
-	start(s, job);
+	start_job(s, job);
 }
 
 static void move_ended(struct sim *s, uint32_t job, double seconds)
@@ -262,7 +268,7 @@ static void move_ended(struct sim *s, uint32_t job, double seconds)
 	struct sim_job *j = &s->c.jobs[job];
 	uint32_t from = j->node, to = j->to;
 	double memory = job_memory(&s->c, job);
-	bool ok = sim_reachable(s, from, to);
+	bool ok = sim_is_reachable(s, from, to);
 
 	s->moving[from]--;
 	cluster_hold(&s->c, from, -memory, s->now_us);
@@ -274,7 +280,7 @@ static void move_ended(struct sim *s, uint32_t job, double seconds)
 	s->result->failed_moves += !ok;
 	if (s->policy->moved)
 		s->policy->moved(s, from, job, to, ok, seconds, memory);
-	put(s, job, ok ? to : from);
+	put_job(s, job, ok ? to : from);
 	if (s->policy->again)
 		run_decide(s, from);
 }
@@ -294,7 +300,7 @@ void run_arrived(struct sim *s, const struct transit *t)
 	}
 	cluster_hold(&s->c, j->to, -job_memory(&s->c, t->job), s->now_us);
 	if (s->c.nodes[j->to].alive)
-		put(s, t->job, j->to);
+		put_job(s, t->job, j->to);
 	else
 		start_again(s, t->job);
 }
@@ -313,7 +319,7 @@ static void release_followers(struct sim *s, uint32_t job)
 	}
 }
 
-static void forget(struct sim *s, uint32_t node, uint32_t job)
+static void forget_job(struct sim *s, uint32_t node, uint32_t job)
 {
 	if (s->policy->forget && s->c.nodes[node].alive)
 		s->policy->forget(s, node, job);
@@ -326,9 +332,9 @@ void run_ended(struct sim *s, uint32_t job)
 
 	j->left = 0;
 	judge_move(s, job);
-	forget(s, j->node, job);
+	forget_job(s, j->node, job);
 	if (j->home != j->node)
-		forget(s, j->home, job);
+		forget_job(s, j->home, job);
 	s->result->slowdowns[s->result->slowdown_count++] =
 		(float)(seconds / trace_ideal(s->trace, job));
 	s->result->mean_response += seconds;

@@ -1,24 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes do each second: sample, tell, decide; and what is noted of them on the way. */
+/*
+ * The periodic work of simulated nodes: they sample, gossip and decide. Also records the statistics
+ * of memory, load and gossip. The event loop in run.c calls run_slot() every tenth of a second.
+ */
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
 
-/* A search for a placement of all jobs is for small clusters; else only single moves are tried. */
+/* Only small clusters are searched for a placement of all jobs; larger ones try single moves. */
 #define FIT_JOBS_MAX 2000u
 #define FIT_NODES_MAX 200u
 
 /* ------------------------------------------------------------------ memory */
 
-static int by_size(const void *a, const void *b)
+static int compare_sizes_descending(const void *a, const void *b)
 {
 	double x = *(const double *)a, y = *(const double *)b;
 
 	return x > y ? -1 : x < y;
 }
 
-/* Largest first, each where it fits best: if this finds a place for all jobs, there is one. */
-static bool all_fit(const struct sim *s)
+/*
+ * Returns true if best-fit, largest job first, places all jobs. It may miss a possible placement.
+ */
+static bool can_fit_all_jobs(const struct sim *s)
 {
 	double jobs[FIT_JOBS_MAX], room[FIT_NODES_MAX];
 	uint32_t count = 0;
@@ -35,7 +40,7 @@ static bool all_fit(const struct sim *s)
 	}
 	for (uint32_t k = 0; k < s->transit_count && count < FIT_JOBS_MAX; k++)
 		jobs[count++] = job_memory(&s->c, s->transit[k].job);
-	qsort(jobs, count, sizeof(*jobs), by_size);
+	qsort(jobs, count, sizeof(*jobs), compare_sizes_descending);
 	for (uint32_t k = 0; k < count; k++) {
 		uint32_t best = SIM_NOWHERE;
 
@@ -49,8 +54,8 @@ static bool all_fit(const struct sim *s)
 	return true;
 }
 
-/* Would the move of a single job end it? */
-static bool one_fits(const struct sim *s, const struct sim_node *full)
+/* Returns true if moving a single job would end the memory overload of @full. */
+static bool can_relieve_by_one_move(const struct sim *s, const struct sim_node *full)
 {
 	double excess = full->used + full->held - full->memory, room = 0;
 
@@ -77,7 +82,8 @@ void run_check_memory(struct sim *s, uint32_t node, bool was_full, bool was_oom)
 	if (!n->full || was_full)
 		return;
 	s->result->overloads++;
-	s->result->avoidable += one_fits(s, n) || (s->c.count <= FIT_NODES_MAX && all_fit(s));
+	s->result->avoidable += can_relieve_by_one_move(s, n) ||
+				(s->c.count <= FIT_NODES_MAX && can_fit_all_jobs(s));
 }
 
 /* ------------------------------------------------------------------ sampling */
@@ -94,7 +100,7 @@ static void sample_jobs(struct sim *s, const struct sim_node *n)
 	}
 }
 
-static void sample(struct sim *s, uint32_t node)
+static void sample_node(struct sim *s, uint32_t node)
 {
 	struct sim_node *n = &s->c.nodes[node];
 	bool full = n->full, oom = n->oom;
@@ -103,7 +109,7 @@ static void sample(struct sim *s, uint32_t node)
 
 	if (s->conf->noise > 0)
 		runnable *= 1 + s->conf->noise * (2 * random_unit(&s->noise) - 1);
-	cluster_weigh(&s->c, node, s->now_us);
+	cluster_update_memory(&s->c, node, s->now_us);
 	run_check_memory(s, node, full, oom);
 	s->result->full_seconds += n->full;
 	sample_jobs(s, n);
@@ -157,7 +163,7 @@ static void note_load(struct sim *s)
 		(float)sqrt(fmax(squares / count - sum * sum / count / count, 0)), (float)most};
 }
 
-/* Ages are looked at when gossip has had the time to settle, at a few nodes each time. */
+/* Samples the ages of entries on some of the nodes, once gossip has had a minute to settle. */
 static void note_ages(struct sim *s, int64_t second)
 {
 	uint32_t step = s->c.count > 64 ? s->c.count / 64 : 1;
@@ -185,7 +191,7 @@ void run_slot(struct sim *s)
 
 		if (!s->c.nodes[node].alive)
 			continue;
-		sample(s, node);
+		sample_node(s, node);
 		s->know_ops->step(s->know, node);
 		run_decide(s, node);
 	}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What happens to a cluster: nodes, faults, and what can be said of a trace without running it. */
+/*
+ * Builds the nodes and faults of a trace, and computes lower bounds for its run time. The jobs come
+ * from trace_jobs.c; see trace.h.
+ */
 #include "sim/trace.h"
 #include "common/cleanup.h"
 #include <errno.h>
@@ -7,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Chance of one purpose does not depend on how much another one takes. */
+/* Each purpose has its own random stream, so that it does not depend on the others' draws. */
 enum stream { STREAM_NODES = 101, STREAM_FAULTS = 102 };
 
 void trace_done(struct trace *t)
@@ -22,7 +25,7 @@ void trace_done(struct trace *t)
 
 /* ------------------------------------------------------------------ nodes */
 
-static double draw_even(struct random *r, struct range a)
+static double draw_uniform(struct random *r, struct range a)
 {
 	return a.low + (a.high - a.low) * random_unit(r);
 }
@@ -47,7 +50,7 @@ static int make_nodes(struct trace *t, const struct sim_conf *c)
 		t->nodes[i].cpus = ceil(c->cpus.low) + floor(span * random_unit(&r));
 		if (c->cpus.low == c->cpus.high)
 			t->nodes[i].cpus = c->cpus.low;
-		t->nodes[i].speed = draw_even(&r, c->speed);
+		t->nodes[i].speed = draw_uniform(&r, c->speed);
 		t->nodes[i].memory = floor(draw_log(&r, c->memory));
 		t->fastest = fmax(t->fastest, t->nodes[i].speed * fmin(t->nodes[i].cpus, 1));
 	}
@@ -56,7 +59,7 @@ static int make_nodes(struct trace *t, const struct sim_conf *c)
 
 /* ------------------------------------------------------------------ faults */
 
-static int by_time(const void *a, const void *b)
+static int compare_faults(const void *a, const void *b)
 {
 	const struct trace_fault *x = a, *y = b;
 
@@ -90,7 +93,7 @@ static int make_faults(struct trace *t, const struct sim_conf *c)
 	if (c->mtbf <= 0)
 		return 0;
 	random_seed(&r, c->seed * 1000 + STREAM_FAULTS);
-	for (uint32_t n = 1; n < c->nodes; n++) { /* one node stays, so that nothing gets stuck */
+	for (uint32_t n = 1; n < c->nodes; n++) { /* node 0 never fails, so jobs can always run */
 		double at = dist_draw(&up, &r);
 
 		for (bool is_up = false; at < end || is_up; is_up = !is_up) {
@@ -102,7 +105,7 @@ static int make_faults(struct trace *t, const struct sim_conf *c)
 		}
 	}
 	if (t->fault_count)
-		qsort(t->faults, t->fault_count, sizeof(*t->faults), by_time);
+		qsort(t->faults, t->fault_count, sizeof(*t->faults), compare_faults);
 	return 0;
 }
 
@@ -137,7 +140,7 @@ int trace_make(struct trace *ret, const struct sim_conf *c, struct err *e)
 	if (!r)
 		r = make_faults(&t, c);
 	if (r < 0)
-		err_set(e, r, "no memory for %u nodes", c->nodes);
+		err_set(e, r, "out of memory for %u nodes", c->nodes);
 	else
 		r = *c->trace ? trace_read(&t, c, c->trace, e) : trace_make_jobs(&t, c, e);
 	if (r < 0) {
@@ -155,7 +158,7 @@ double trace_ideal(const struct trace *t, uint32_t job)
 	return (double)t->jobs[job].length / t->fastest;
 }
 
-/* The longest chain of jobs that wait for each other. */
+/* Returns when the longest chain of dependent jobs ends at the earliest, in seconds. */
 static double longest_chain(const struct trace *t, double *ready)
 {
 	double longest = 0;
@@ -178,7 +181,9 @@ double trace_lower_bound(const struct trace *t)
 
 	for (uint32_t i = 0; i < t->node_count; i++)
 		capacity += t->nodes[i].cpus * t->nodes[i].speed;
-	/* What arrives from some moment on needs the whole cluster for so long. */
+	/*
+	 * The work that arrives from any moment on takes at least this long on the whole cluster.
+	 */
 	for (uint32_t j = t->job_count; j-- > 0;) {
 		rest += (double)t->jobs[j].length;
 		bound = fmax(bound, (double)t->jobs[j].at_us / 1e6 + rest / capacity);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What happens to a cluster, whatever its policy: its nodes, the jobs with their times, and the
- * faults. All policies are run on the same trace.
+ * The input of a simulation that does not depend on the policy: the nodes, the jobs with their
+ * times, and the faults. mosix-sim runs all policies on the same trace.
  */
 #ifndef MOSIX_SIM_TRACE_H
 #define MOSIX_SIM_TRACE_H
@@ -9,17 +9,17 @@
 #include "sim/conf.h"
 
 struct trace_node {
-	double cpus, speed, memory; /* CPUs; of the standard CPU; MiB */
+	double cpus, speed, memory; /* count; relative to the standard CPU; MiB */
 };
 
 struct trace_job {
-	int64_t at_us;  /* of its arrival; it may have to wait for others then */
+	int64_t at_us;  /* arrival; it may then still wait for other jobs */
 	float length;   /* seconds on a standard CPU */
 	float memory;   /* MiB */
 	float grow;     /* share of its run in which it grows to that size */
 	uint32_t home;  /* index of a node */
 	bool hint;      /* its size is known at its start */
-	uint32_t waits; /* for so many other jobs */
+	uint32_t waits; /* number of jobs that it waits for */
 };
 
 struct trace_fault {
@@ -31,31 +31,31 @@ struct trace_fault {
 struct trace {
 	struct trace_node *nodes;
 	uint32_t node_count;
-	double fastest;         /* speed of a job that has the fastest for itself */
+	double fastest;         /* speed of a job alone on the fastest node */
 	struct trace_job *jobs; /* sorted by at_us */
 	uint32_t job_count;
 	uint32_t *next_first; /* job_count + 1: where a job's followers begin in next */
-	uint32_t *next;       /* jobs that wait for it; always later ones */
+	uint32_t *next;       /* followers: jobs that wait for a job; always later ones */
 	uint32_t next_count;
-	uint32_t parallel;          /* at most so many jobs at once (make -j); 0: no limit */
-	struct trace_fault *faults; /* sorted */
+	uint32_t parallel;          /* most jobs at once (make -j); 0: no limit */
+	struct trace_fault *faults; /* sorted by at_us */
 	uint32_t fault_count;
 };
 
-/* Everything out of the settings (and the trace file that they name). 0, -ENOMEM, -EINVAL. */
+/* Builds a trace from the settings and their trace file, if any. Returns 0 or a negative errno. */
 int trace_make(struct trace *ret, const struct sim_conf *c, struct err *e);
 void trace_done(struct trace *t);
 
-/* Jobs only. */
+/* Write, read or generate the jobs of a trace, without its nodes and faults. */
 int trace_write(const struct trace *t, const char *path, struct err *e);
 int trace_read(struct trace *t, const struct sim_conf *c, const char *path, struct err *e);
 int trace_make_jobs(struct trace *t, const struct sim_conf *c, struct err *e);
-/* @pairs: (earlier, later) job numbers. Builds next_first, next, waits. */
+/* Builds next_first, next and waits from @pairs of job indices (earlier, later). */
 int trace_link(struct trace *t, const uint32_t (*pairs)[2], uint32_t count);
 
-/* No policy can be done with all jobs before; seconds from the first arrival. */
+/* Returns the seconds from the first arrival before which no policy can finish all jobs. */
 double trace_lower_bound(const struct trace *t);
-/* Seconds that the job takes at least: alone on the fastest node. */
+/* Returns the seconds that the job takes alone on the fastest node. */
 double trace_ideal(const struct trace *t, uint32_t job);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Jobs: by chance, as a parallel make, or from a file. */
+/*
+ * Creates the jobs of a trace: at random, as a parallel make, or from a trace file. Also writes
+ * such files.
+ */
 #include "common/cleanup.h"
 #include "sim/trace.h"
 #include <errno.h>
@@ -10,10 +13,9 @@
 
 #define STREAM_JOBS 103u
 #define TRACE_LINE_MAX (1 << 20)
-#define WARM_UP \
-	10.0 /* seconds until nodes have heard of each other, before all jobs come at once */
+#define WARM_UP 10.0 /* seconds for gossip to spread before a burst or make begins */
 
-/* ------------------------------------------------------------------ by chance */
+/* ------------------------------------------------------------------ random jobs */
 
 struct maker {
 	const struct sim_conf *c;
@@ -67,7 +69,9 @@ static struct trace_job *add_job(struct trace *t, uint32_t *room)
 	return &t->jobs[t->job_count++];
 }
 
-/* A size that fits on every node: what must overload its home says nothing of a policy. */
+/*
+ * Draws a size that fits on every node. A job that overloads any node says nothing about a policy.
+ */
 static float draw_memory(struct maker *m)
 {
 	double size = dist_draw(&m->c->job_memory, &m->random);
@@ -117,7 +121,7 @@ static int make_bursts(struct maker *m)
 	bool once = m->c->arrivals == ARRIVALS_ONCE;
 	double end = m->c->hours * 3600, step = once ? end : m->c->arrivals_b;
 
-	/* Within a burst they come from the homes in turn; once: the first job on the first. */
+	/* The jobs of a burst come from the homes in turn, beginning with the first. */
 	for (double at = WARM_UP; at < end + WARM_UP; at += step)
 		for (uint32_t i = 0; i < m->c->arrivals_a; i++)
 			if (make_job(m, at, &m->c->length, i % m->home_count) < 0)
@@ -127,7 +131,7 @@ static int make_bursts(struct maker *m)
 
 /* ------------------------------------------------------------------ make */
 
-static int make_make(struct maker *m)
+static int make_parallel_build(struct maker *m)
 {
 	uint32_t units = m->c->make_units, links = m->c->make_links, count = 0;
 	_cleanup_free_ uint32_t(*pairs)[2] = calloc((size_t)units + links + 1, sizeof(*pairs));
@@ -152,12 +156,12 @@ static int make_make(struct maker *m)
 	return trace_link(m->t, (const uint32_t(*)[2])pairs, count);
 }
 
-static int too_many(const struct sim_conf *c, const struct trace *t)
+static bool has_too_many_jobs(const struct sim_conf *c, const struct trace *t)
 {
 	double n = c->hours * 3600;
 
 	if (c->make_units)
-		return 0;
+		return false;
 	if (c->arrivals == ARRIVALS_BURST)
 		n *= c->arrivals_a / c->arrivals_b;
 	else if (c->arrivals == ARRIVALS_ONCE)
@@ -172,19 +176,22 @@ int trace_make_jobs(struct trace *t, const struct sim_conf *c, struct err *e)
 	struct maker m = {.c = c, .t = t};
 	int r;
 
-	if (too_many(c, t))
-		return err_set(e, -EINVAL, "these arrivals make more than %u jobs", SIM_JOBS_MAX);
+	if (has_too_many_jobs(c, t))
+		return err_set(
+			e, -EINVAL,
+			"arrivals: more than %u jobs would arrive; lower --arrivals or --hours",
+			SIM_JOBS_MAX);
 	random_seed(&m.random, c->seed * 1000 + STREAM_JOBS);
 	r = homes_init(&m);
 	if (!r && c->make_units)
-		r = make_make(&m);
+		r = make_parallel_build(&m);
 	else if (!r)
 		r = c->arrivals == ARRIVALS_BURST || c->arrivals == ARRIVALS_ONCE ? make_bursts(&m)
 										  : make_stream(&m);
 	if (!r && !t->next_first)
 		r = trace_link(t, NULL, 0);
 	free(m.homes);
-	return r < 0 ? err_set(e, r, "no memory for the jobs") : 0;
+	return r < 0 ? err_set(e, r, "out of memory for the jobs") : 0;
 }
 
 /* ------------------------------------------------------------------ files */
@@ -328,13 +335,13 @@ int trace_read(struct trace *t, const struct sim_conf *c, const char *path, stru
 	}
 	if (r == -EINVAL)
 		err_set(e, r,
-			"%s:%u: not JOB SECONDS HOME LENGTH MIB GROW HINT [before JOB...], "
+			"%s:%u: expected JOB SECONDS HOME LENGTH MIB GROW HINT [before JOB...], "
 			"numbered from 1, sorted by time, homes 1 to %u",
 			path, number, c->nodes);
 	else if (!r && (r = link_read(&reader)) < 0)
-		err_set(e, r, "%s: a job waits for one that is not there", path);
+		err_set(e, r, "%s: \"before\" names a job that is not in the trace", path);
 	else if (r < 0)
-		err_set(e, r, "%s: no memory", path);
+		err_set(e, r, "%s: out of memory", path);
 	free(reader.pairs);
 	return r;
 }

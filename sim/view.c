@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a node sees of itself, of its jobs and of the others. */
+/*
+ * Turns the simulated state into the facts that a policy may see: those of a node itself, of its
+ * jobs and of the other nodes.
+ */
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
 
-bool sim_reachable(const struct sim *s, uint32_t a, uint32_t b)
+bool sim_is_reachable(const struct sim *s, uint32_t a, uint32_t b)
 {
 	const struct sim_conf *c = s->conf;
 	double seconds = (double)s->now_us / 1e6;
@@ -50,7 +53,7 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 		.age_ms = (uint32_t)((s->now_us - j->released_us) / 1000),
 		.here_ms = (uint32_t)((s->now_us - j->came_us) / 1000),
 	};
-	/* Before a job runs nobody sees its memory. */
+	/* A job's memory is unknown until it runs. */
 	if (runs || j->state == JOB_MOVES)
 		ret->memory = (uint32_t)ceil(job_memory(&s->c, job));
 	ret->copyable = (uint32_t)(ret->memory * s->conf->copyable);
@@ -59,7 +62,7 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 		ret->growth = (uint32_t)ceil(job_growth(&s->c, job));
 }
 
-static bool job_room(struct sim *s, uint32_t count)
+static bool reserve_job_facts(struct sim *s, uint32_t count)
 {
 	uint32_t more = 2 * count + 16;
 	struct job_facts *p;
@@ -88,7 +91,7 @@ const struct sim_view *sim_view(struct sim *s, uint32_t node, enum sim_view_of o
 		ret->node_count = s->know_ops->view(s->know, node, s->facts, max);
 	if (!(of & VIEW_JOBS))
 		return ret;
-	if (!job_room(s, n->count))
+	if (!reserve_job_facts(s, n->count))
 		return NULL;
 	for (uint32_t i = 0; i < n->count; i++)
 		sim_job_facts(s, n->jobs[i], &s->job_facts[i]);
