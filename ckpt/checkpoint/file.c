@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes and reads records. A reader looks at a body only after its seal has passed. */
+/*
+ * Writes and reads the records of a checkpoint file (see file.h). The reader authenticates a body
+ * before it decompresses or uses it.
+ */
 #include "ckpt/checkpoint/file.h"
 
 #include <endian.h>
@@ -15,7 +18,7 @@
 #include "common/fd.h"
 #include "common/net/seal.h"
 
-#define COMPRESS_MIN 256u /* bytes; keeps END at a fixed size, too */
+#define COMPRESS_MIN 256u /* bytes; also keeps END at a fixed size */
 
 struct record_head {
 	uint16_t kind, codec;
@@ -174,7 +177,7 @@ static int read_end(struct checkpoint_file *f, struct err *e)
 	struct record end;
 	int r;
 
-	f->offset = f->size - END_SIZE; /* a head is longer than that */
+	f->offset = f->size - END_SIZE; /* the file's head is longer than END */
 	r = checkpoint_file_read(f, &end, e);
 	if (r < 0)
 		return r;

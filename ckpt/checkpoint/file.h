@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A checkpoint file is a head (common/checkpoint_head.h) and records:
+ * The format of checkpoint files, which mosix-store writes and reads. A file consists of a head
+ * (common/checkpoint_head.h) and records:
  *
  *	u16 kind, u16 codec (ckpt/transfer/codec.h), u32 length, the body: compressed, then sealed
  *
- * Each file has its own key, made from its user's key and its id. A record's offset is its nonce.
- * So nobody can change, drop, move or borrow a record: criu restores the images as root.
+ * Each file has its own key, derived from its user's key and its id. A record's offset is its
+ * nonce. So nobody can change, drop or move a record, or copy one from another file. This matters
+ * because criu restores the images as root.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_FILE_H
 #define MOSIX_CKPT_CHECKPOINT_FILE_H
@@ -22,8 +24,8 @@
 /* A file has BASE, then PAGES and FRAME in the order of the image stream, then SUMS, then END. */
 enum record_kind {
 	RECORD_BASE = 1, /* id and name of the checkpoint that has the unchanged pages; or empty */
-	RECORD_PAGES,    /* frames XFER_PAGES */
-	RECORD_FRAME,    /* one other frame */
+	RECORD_PAGES,    /* XFER_PAGES frames */
+	RECORD_FRAME,    /* one frame of any other kind */
 	RECORD_SUMS,     /* u64 process, then a block of its page sums (ckpt/memory/page_sums.h) */
 	RECORD_END,      /* u64 offset of the first SUMS, or of END */
 };
@@ -40,30 +42,33 @@ struct checkpoint_file {
 	struct checkpoint_head head;
 	struct seal *seal;
 	uint64_t offset;         /* of the next record */
-	uint64_t sums;           /* offset; 0 while a writer has written none */
-	uint64_t size;           /* for readers, with the next two */
-	char base[NAME_MAX + 1]; /* "": the file is complete in itself */
+	uint64_t sums;           /* offset of the first SUMS; 0 until one is written */
+	uint64_t size;           /* this and the next two are set only for reading */
+	char base[NAME_MAX + 1]; /* name of the base; "" if the file needs none */
 	uint8_t base_id[CHECKPOINT_ID_SIZE];
 	uint8_t *buffers[2];
 };
 
 #define CHECKPOINT_FILE_NULL {.fd = -1}
 
-/* All return 0, or negative with a sentence. Call checkpoint_file_done() in either case. */
+/*
+ * All functions return 0, or a negative errno with a message in @e. Call checkpoint_file_done() in
+ * either case.
+ */
 
-/* Creates the file. @base may be NULL. */
+/* Creates the file and writes its head and BASE. @base may be NULL. */
 int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 			   const Mosix__CheckpointOrder *order, const struct checkpoint_file *base,
 			   struct err *e);
 int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, const void *body,
 			  size_t len, struct err *e);
-/* Writes END and waits for the disk. */
+/* Writes END and flushes the file to disk. */
 int checkpoint_file_finish(struct checkpoint_file *f, struct err *e);
 
-/* Opens the file, and checks its head and its end. */
+/* Opens the file, verifies its head, and reads END and BASE. */
 int checkpoint_file_open(struct checkpoint_file *f, int dir, const char *name,
 			 const uint8_t key[KEY_SIZE], struct err *e);
-/* Opens the file that the BASE of @f names. */
+/* Opens the file that the BASE record of @f names. */
 int checkpoint_file_open_base(struct checkpoint_file *base, int dir,
 			      const struct checkpoint_file *f, const uint8_t key[KEY_SIZE],
 			      struct err *e);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Plays a checkpoint to the worker: first the pages of its base, then its own frames. */
+/*
+ * "mosix-store load": sends a checkpoint to the worker as an image stream, first the pages of its
+ * base, then its own frames.
+ */
 #include <errno.h>
 #include <string.h>
 
@@ -19,8 +22,10 @@ static void loader_done(struct loader *l)
 	checkpoint_file_done(&l->base);
 }
 
-/* Home has checked two kinds of heads: those that it made for this job, and the one it started
- * from. */
+/*
+ * True for the two kinds of heads that the home node has checked: those that it made for this job,
+ * and the one from which it restored the job.
+ */
 static bool is_of_job(const Mosix__CheckpointHead *head, const Mosix__JobSpec *spec)
 {
 	return head->spec->job == spec->job ||
@@ -44,7 +49,7 @@ static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 	return 0;
 }
 
-static int play_file(struct store *s, struct checkpoint_file *f, bool only_pages)
+static int send_file(struct store *s, struct checkpoint_file *f, bool only_pages)
 {
 	while (f->offset < f->sums) {
 		struct record record;
@@ -60,12 +65,12 @@ static int play_file(struct store *s, struct checkpoint_file *f, bool only_pages
 	return 0;
 }
 
-static int play_base(struct store *s, struct loader *l)
+static int send_base(struct store *s, struct loader *l)
 {
 	int r = checkpoint_file_open_base(&l->base, l->series.dir, &l->file, l->series.key,
 					  &s->err);
 
-	return r < 0 ? r : play_file(s, &l->base, true);
+	return r < 0 ? r : send_file(s, &l->base, true);
 }
 
 int store_load(struct store *s)
@@ -75,13 +80,15 @@ int store_load(struct store *s)
 	uint8_t answer[XFER_HEADER];
 	int r = open_checkpoint(s, s->order->path, &l);
 
-	/* A restored job was lost before it had a checkpoint of its own. */
+	/*
+	 * If a restored job was lost before its first checkpoint, go back to the file it came from.
+	 */
 	if (r == -ENOENT && s->order->spec->restore_file)
 		r = open_checkpoint(s, s->order->spec->restore_file, &l);
 	if (r == 0 && *l.file.base)
-		r = play_base(s, &l);
+		r = send_base(s, &l);
 	if (r == 0)
-		r = play_file(s, &l.file, false);
+		r = send_file(s, &l.file, false);
 	if (r == 0)
 		(void)stream_read_full(s->worker, answer, sizeof(answer), -1);
 	return r;

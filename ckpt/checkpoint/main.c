@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-store: takes its order, becomes the user, and reports the result. */
+/*
+ * The entry point of mosix-store (see store.h): reads the order, becomes the job's user, saves or
+ * loads the checkpoint, and reports the result to the guest.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -15,9 +18,12 @@
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
 
-#define TELL_MS 1000
+#define SEND_ERROR_MS 1000
 
-/* The real user stays root, so the job's user can neither trace this process nor read its key. */
+/*
+ * Switches to the job's user. The real user stays root, so the job's user can neither trace this
+ * process nor read its key.
+ */
 static int become_user(const Mosix__JobSpec *spec)
 {
 	if (setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0 ||
@@ -27,7 +33,7 @@ static int become_user(const Mosix__JobSpec *spec)
 	return 0;
 }
 
-static int carry_out(struct store *s, const char *verb, const char *tree)
+static int run_order(struct store *s, const char *verb, const char *tree)
 {
 	int r;
 
@@ -61,10 +67,10 @@ int main(int argc, char **argv)
 	}
 	signal(SIGPIPE, SIG_IGN);
 	s.order = msg_read_file(&mosix__checkpoint_order__descriptor, STORE_ORDER_FD);
-	r = carry_out(&s, argv[1], argv[2]);
+	r = run_order(&s, argv[1], argv[2]);
 	if (r < 0)
-		xfer_write_end(s.worker, &s.err, TELL_MS);
+		xfer_write_end(s.worker, &s.err, SEND_ERROR_MS);
 	stream_free(s.worker);
-	/* A leak checker could not trace the process at its exit any more. */
+	/* Skip the exit handlers: a leak checker could no longer trace this process. */
 	_exit(report_result(&s, r) < 0);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads files.img before a checkpoint, and tries each file as the user after a restore. */
+/*
+ * Checks files.img before a checkpoint is written, and checks the user's access to each open file
+ * after a restore. See rights.h.
+ */
 #include "ckpt/checkpoint/rights.h"
 
 #include <errno.h>
@@ -23,7 +26,10 @@
 
 #define CANNOT_HOLD "A checkpoint cannot hold "
 
-/* criu removes its links when the job goes on, but those in /dev/shm are part of the images. */
+/*
+ * True if the file depends on a temporary link that criu removes when the job continues. Links in
+ * /dev/shm are no problem: they are saved with the images.
+ */
 static bool needs_criu_link(const char *name)
 {
 	return strstr(name, "/" LEFTOVER_LINK) &&
@@ -74,8 +80,8 @@ static bool can_open(int root, const char *name, const struct statx *wanted, int
 	       syscall(SYS_faccessat2, fd, "", access, AT_EMPTY_PATH | AT_EACCESS) == 0;
 }
 
-bool rights_allow(const struct rights_user *user, pid_t init, const char *name,
-		  const struct statx *st, int access)
+bool rights_can_open(const struct rights_user *user, pid_t init, const char *name,
+		     const struct statx *st, int access)
 {
 	_cleanup_fd_ int root = -1;
 	char path[32];
@@ -83,12 +89,15 @@ bool rights_allow(const struct rights_user *user, pid_t init, const char *name,
 
 	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
 	root = open(path, O_PATH | O_CLOEXEC);
-	/* The groups stay: they give root nothing, and the worker starts no process any more. */
+	/*
+	 * The groups are not restored: they give root nothing, and the worker starts no more
+	 * processes.
+	 */
 	if (root < 0 || setgroups(user->group_count, user->groups) < 0)
 		return false;
 	setfsgid(user->gid);
 	setfsuid(user->uid);
-	/* Only a second call tells whether the first one has worked. */
+	/* setfsuid() reports no errors; only a second call shows whether the first one worked. */
 	allowed = (uid_t)setfsuid(user->uid) == user->uid && can_open(root, name, st, access);
 	setfsuid(0);
 	setfsgid(0);

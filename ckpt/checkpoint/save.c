@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes the worker's stream to a file, without the pages that the base has already. */
+/*
+ * "mosix-store save": writes the worker's image stream to a checkpoint file, and leaves out the
+ * pages that the base checkpoint already has.
+ */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +21,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-/* The sums are those of the pages that a restore has got at this point of the file. */
+/* Checksums of a process's pages, as a restore will have them at this point of the file. */
 struct process {
 	uint64_t number;
 	struct page_sums *sums;
@@ -42,7 +45,7 @@ struct saver {
 	uint8_t frame[RECORD_MAX];
 };
 
-/* It is large, lives as long as the process, and the handler of SIGTERM needs it. */
+/* Static because it is large and the SIGTERM handler needs it. */
 static struct saver saver;
 
 static void cancel_save(int sig)
@@ -58,7 +61,7 @@ static int out_of_memory(const struct saver *s)
 
 /* ------------------------------------------------------------------ sums */
 
-static struct page_sums *sums_of(struct saver *s, uint64_t number)
+static struct page_sums *get_process_sums(struct saver *s, uint64_t number)
 {
 	struct process *p;
 
@@ -96,7 +99,7 @@ static bool read_sums(struct saver *s, struct checkpoint_file *base)
 	base->offset = base->sums;
 	while (checkpoint_file_read(base, &record, NULL) == 0 && record.len == sizeof(sums)) {
 		memcpy(&sums, record.body, sizeof(sums));
-		to = sums_of(s, le64toh(sums.process));
+		to = get_process_sums(s, le64toh(sums.process));
 		if (!to || page_sums_import(to, &sums.block) < 0)
 			break;
 	}
@@ -133,7 +136,7 @@ static int write_batch(struct saver *s)
 static int save_pages(struct saver *s, const uint8_t *body, size_t len)
 {
 	const uint64_t start = xfer_get64(body), process = xfer_get64(body + 8);
-	struct page_sums *sums = sums_of(s, process);
+	struct page_sums *sums = get_process_sums(s, process);
 	int r = 0;
 
 	for (size_t at = XFER_PAGES_HEAD; r == 0 && at + PAGE_SIZE <= len; at += PAGE_SIZE) {
@@ -150,7 +153,7 @@ static int save_pages(struct saver *s, const uint8_t *body, size_t len)
 	return r;
 }
 
-/* Returns the kind of the frame, or negative. */
+/* Reads one frame from the worker and saves it. Returns the frame's kind, or a negative errno. */
 static int save_frame(struct saver *s)
 {
 	uint8_t *body = s->frame + XFER_HEADER;
@@ -195,7 +198,7 @@ static int write_file(struct saver *s)
 		r = save_frame(s);
 	if (r < 0)
 		return r;
-	/* The job goes on now: it need not wait for the disk. */
+	/* Acknowledge now, so that the job need not wait for the disk. */
 	(void)xfer_write_end(s->store->worker, NULL, -1);
 	FAIL_POINT("store/received");
 	r = s->becomes_base ? write_sums(s) : 0;

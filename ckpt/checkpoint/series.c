@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The directory is the only record of a series, so a series goes on wherever the job moves. */
+/*
+ * Names, publishes and expires checkpoint files (see series.h). The directory is the only record of
+ * a series, so the series continues wherever the job moves.
+ */
 #include "ckpt/checkpoint/series.h"
 
 #include <errno.h>
@@ -15,7 +18,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 
-#define SUFFIX_MAX 48 /* bytes that the longest name adds to NAME */
+#define SUFFIX_MAX 48 /* most bytes that a suffix adds to NAME */
 
 int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e)
 {
@@ -49,7 +52,7 @@ static struct series_name member_name(const struct series *s, uint64_t number)
 	return name;
 }
 
-/* Returns 0 for a name that is not NAME.NUMBER. */
+/* Returns the NUMBER of a file NAME.NUMBER, or 0 for any other name. */
 static uint64_t member_number(const struct series *s, const char *name)
 {
 	const char *dot = strrchr(name, '.');
@@ -85,7 +88,9 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 		return false;
 	if (!*newest.base)
 		return checkpoint_file_open(ret, s->dir, newest.name, s->key, NULL) == 0;
-	/* Changes add up. Start afresh when they save less than half. */
+	/*
+	 * Changes accumulate. Write a complete checkpoint once they reach half of the base's size.
+	 */
 	return checkpoint_file_open_base(ret, s->dir, &newest, s->key, NULL) == 0 &&
 	       newest.size < ret->size / 2;
 }
@@ -121,12 +126,15 @@ struct series_name series_begin(const struct series *s, uint64_t job)
 		if (strncmp(entry->d_name, name.s, len) == 0)
 			unlinkat(s->dir, entry->d_name, 0);
 	}
-	/* A writer on a node that was given up must not publish this file in place of its own. */
+	/*
+	 * Add a random suffix, so that a writer on a node that was declared dead cannot publish
+	 * this file in place of its own.
+	 */
 	snprintf(name.s + len, sizeof(name.s) - len, "%08x", arc4random());
 	return name;
 }
 
-/* Returns the base's number; 0 if the member has no base, or is no checkpoint of this user. */
+/* Returns the number of a member's base; 0 if it has none, or is not a checkpoint of this user. */
 static uint64_t base_number(const struct series *s, uint64_t number, bool *ret_is_checkpoint)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
@@ -136,7 +144,10 @@ static uint64_t base_number(const struct series *s, uint64_t number, bool *ret_i
 	return member_number(s, f.base);
 }
 
-/* After a crash, a member can have an older base than the member before it. */
+/*
+ * Removes the members before @oldest, except for the bases that @oldest to @newest need. Reads all
+ * of those: after a crash, a member can have an older base than the member before it.
+ */
 static void remove_old_members(const struct series *s, DIR *d, uint64_t oldest, uint64_t newest)
 {
 	uint64_t first_needed = oldest, last_needed = 0;

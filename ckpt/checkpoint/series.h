@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The names of checkpoints in their directory. A single checkpoint is the file NAME. A series is
- * NAME.1, NAME.2, …, and NAME is a symbolic link to the newest one. A checkpoint gets its name only
- * when it is complete and on disk.
+ * How mosix-store names checkpoints in their directory. A single checkpoint is the file NAME. A
+ * series is NAME.1, NAME.2, …, and NAME is a symbolic link to the newest one. A checkpoint gets its
+ * name only when it is complete and on disk.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SERIES_H
 #define MOSIX_CKPT_CHECKPOINT_SERIES_H
@@ -28,14 +28,17 @@ void series_done(struct series *s);
 
 /* Opens the file NAME, or the file that the link NAME points to. */
 int series_open_newest(const struct series *s, struct checkpoint_file *ret, struct err *e);
-/* Opens the checkpoint that the job's next one can build on. False: it should be a complete one. */
+/* Opens the base for the job's next checkpoint. Returns false if that should be a complete one. */
 bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_file *ret);
 
-/* Fails if a new checkpoint would replace something else than a checkpoint. */
+/* Fails if a new checkpoint would replace something other than a checkpoint. */
 int series_check_name(const struct series *s, struct err *e);
 /* Removes the job's unfinished files, and returns the name for a new one. */
 struct series_name series_begin(const struct series *s, uint64_t job);
-/* Renames that file. With @keep it joins the series, of which the last @keep stay usable. */
+/*
+ * Gives the file @unfinished its final name. If @keep is not 0, the file joins the series, whose
+ * last @keep members stay usable.
+ */
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e);
 
 #endif

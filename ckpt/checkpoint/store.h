@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-store takes the place of the other node in a move: it writes an image stream
- * (ckpt/transfer/transfer.h) to a checkpoint, or plays a checkpoint as such a stream. It has the
- * rights of the job's user.
+ * (ckpt/transfer/transfer.h) to a checkpoint, or sends a checkpoint as such a stream. It runs with
+ * the rights of the job's user.
  *
  * mosix-guest starts it as "mosix-store save|load TREE" with the descriptors below. TREE is the
  * home node's "/".
@@ -19,7 +19,7 @@
 #define STORE_PROGRAM "mosix-store"
 
 enum {
-	STORE_ORDER_FD = 0,  /* a file with a CheckpointOrder, which it replaces by a GuestSaved */
+	STORE_ORDER_FD = 0,  /* a file: holds a CheckpointOrder, gets a GuestSaved */
 	STORE_STREAM_FD = 1, /* a socket to the worker */
 };
 
@@ -27,7 +27,7 @@ struct store {
 	const Mosix__CheckpointOrder *order;
 	int tree;
 	struct stream *worker;
-	uint64_t bytes; /* of the file that store_save() has written */
+	uint64_t bytes; /* size of the file that store_save() has written */
 	struct err err;
 };
 
