@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Taking image files apart. */
+/* Checks the header of a criu image file and iterates over its entries. See criu_image.h. */
 #include "ckpt/criu/criu_image.h"
 
 #include <endian.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * criu's image files: two magic numbers, then entries of {u32 size; protobuf}, little-endian.
+ * Parses criu's image files for the worker. A file holds two magic numbers, then entries of {u32
+ * size; protobuf}, little-endian.
  */
 #ifndef MOSIX_CKPT_CRIU_CRIU_IMAGE_H
 #define MOSIX_CKPT_CRIU_CRIU_IMAGE_H
@@ -9,7 +10,7 @@
 #include <stdint.h>
 
 #define IMAGE_HEADER 8
-#define IMAGE_MAGIC_COMMON 0x54564319u /* of all kinds; then: */
+#define IMAGE_MAGIC_COMMON 0x54564319u /* the first number; the second gives the kind */
 #define IMAGE_MAGIC_CORE 0x55053847u
 #define IMAGE_MAGIC_FILES 0x56303138u
 #define IMAGE_MAGIC_REMAP_FPATH 0x59133954u
@@ -18,10 +19,13 @@
 /* Types of the entries in files.img. */
 enum { IMAGE_FILE_FIFO = 3, IMAGE_FILE_INOTIFY = 8, IMAGE_FILE_FANOTIFY = 12 };
 
-/* Is it an image of that kind? */
-int image_check(const uint8_t *img, size_t len, uint32_t magic); /* 0 or -EBADMSG */
+/* Returns 0 if @img is an image of the kind @magic, or else -EBADMSG. */
+int image_check(const uint8_t *img, size_t len, uint32_t magic);
 
-/* The next entry: *pos starts at IMAGE_HEADER. 1 = *ret points into @img; 0 = end; -EBADMSG. */
+/*
+ * Gets the entry at *pos, which starts at IMAGE_HEADER, and advances *pos. Returns 1 with *ret
+ * pointing into @img, 0 at the end, or -EBADMSG.
+ */
 int image_next(const uint8_t *img, size_t len, size_t *pos, const uint8_t **ret, size_t *ret_len);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The first error in criu's log is the cause; what follows are its consequences. */
+/*
+ * Builds error messages from criu's log (see criu_log.h). Only the first error in the log counts:
+ * the later ones are its consequences.
+ */
 #include "ckpt/criu/criu_log.h"
 
 #include <ctype.h>
@@ -17,17 +20,17 @@ static const struct {
 } advices[] = {
 	{"Can't lookup mount", "a file is open on a mount that is not the job's: close it"},
 	{"Connected TCP socket", "the job has an open TCP connection: close it and try again"},
-	{"In-flight connection", "a connection waits to be accepted: try again"},
+	{"In-flight connection", "a connection is waiting to be accepted: try again"},
 	{"half of stream unix", "the job is connected to a process outside of it"},
 	{"name-less external socket", "the job is connected to a process outside of it"},
 	{"ghost file", "a deleted file that is still open is too large: close it"},
 	{"outside of its pid namespace", "a process belongs to a session outside of the job"},
-	{"Unable to freeze cgroup", "a process does not react: try again later"},
+	{"Unable to freeze cgroup", "a process cannot be frozen: try again later"},
 	{"already traced", "a debugger or strace is attached: end it"},
 	{"Unable to interrupt", "a debugger or strace is attached: end it"},
 	{"anon_inode:", "the job uses a kernel object that cannot move"},
-	{"Zombies with threads", "a process ended its main thread and goes on without it"},
-	{"Zombie thread", "a process ended its main thread and goes on without it"},
+	{"Zombies with threads", "the main thread of a process has exited before the others"},
+	{"Zombie thread", "the main thread of a process has exited before the others"},
 	{"No space left on device", "there is not enough memory for the images"},
 	{"Cannot allocate memory", "there is not enough memory"},
 	{"on restore: No such file", "a file in use was renamed or removed meanwhile: try again"},
@@ -38,7 +41,7 @@ static const struct {
 	{"Cannot assign requested address", "the job uses an address that the other node lacks"},
 };
 
-/* Complaints that criu makes on success, too. */
+/* Errors that name no cause, or that criu also logs on success. */
 static const char *const noise[] = {
 	"RLIMIT_NOFILE",
 	"Dumping FAILED",
@@ -64,7 +67,10 @@ static const char *advice_for(const char *text)
 	return NULL;
 }
 
-/* "(00.01)  12: Error (criu/x.c:9): mnt: text" -> "mnt: text" */
+/*
+ * Returns the text of an error line, or NULL for other lines: "(00.01) 12: Error (criu/x.c:9): mnt:
+ * text" gives "mnt: text".
+ */
 static const char *message_of(const char *line)
 {
 	const char *p = strstr(line, "Error (");
@@ -75,7 +81,7 @@ static const char *message_of(const char *line)
 	return p ? p + 3 : NULL;
 }
 
-static void copy_clean(char *to, size_t size, const char *from, size_t len)
+static void copy_printable(char *to, size_t size, const char *from, size_t len)
 {
 	size_t n = 0;
 
@@ -90,7 +96,7 @@ static void copy_clean(char *to, size_t size, const char *from, size_t len)
 	to[n] = '\0';
 }
 
-static void find_error(const char *log, char *ret, size_t size)
+static void find_first_error(const char *log, char *ret, size_t size)
 {
 	char line[LINE_MAX_LEN];
 
@@ -98,7 +104,7 @@ static void find_error(const char *log, char *ret, size_t size)
 		const char *end = strchrnul(p, '\n');
 		const char *msg;
 
-		copy_clean(line, sizeof(line), p, (size_t)(end - p));
+		copy_printable(line, sizeof(line), p, (size_t)(end - p));
 		msg = message_of(line);
 		if (msg && !is_noise(msg)) {
 			snprintf(ret, size, "%s", msg);
@@ -114,9 +120,9 @@ void criu_log_sentence(const char *log, const char *errmsg, const char *what, st
 	const char *advice;
 
 	if (log)
-		find_error(log, text, sizeof(text));
+		find_first_error(log, text, sizeof(text));
 	if (!*text && errmsg && !is_noise(errmsg))
-		copy_clean(text, sizeof(text), errmsg, strlen(errmsg));
+		copy_printable(text, sizeof(text), errmsg, strlen(errmsg));
 	if (!*text) {
 		err_set(e, -EIO, "%s and gave no reason.", what);
 		return;

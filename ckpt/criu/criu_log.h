@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What went wrong inside criu, from its log, as a sentence for people.
+ * Turns criu's log into an error message for the user. The worker calls this when a dump or a
+ * restore has failed.
  */
 #ifndef MOSIX_CKPT_CRIU_CRIU_LOG_H
 #define MOSIX_CKPT_CRIU_CRIU_LOG_H
@@ -8,11 +9,15 @@
 #include "common/err.h"
 #include <sys/types.h>
 
-/* @log: criu's log (NUL-terminated); @errmsg: of its answer, used when the log has no error.
- * Writes one sentence that starts with @what ("criu could not save the job"). */
+/*
+ * Writes to @e one sentence that starts with @what ("criu could not save the job"). @log is criu's
+ * log (NUL-terminated). @errmsg comes from criu's reply and is used if the log has no error.
+ */
 void criu_log_sentence(const char *log, const char *errmsg, const char *what, struct err *e);
-/* criu names processes by the node's numbers. Puts those of the job in their place: @inner returns
- * one for a process of the job, and 0 otherwise. */
+/*
+ * Replaces the node's pids, which criu uses, in @e with the pids that the job sees. @inner
+ * translates a pid, and returns 0 if the process is not part of the job.
+ */
 void criu_log_renumber(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg);
 
 #endif

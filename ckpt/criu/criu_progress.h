@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Is criu at work? It says nothing while it saves or restores processes, and with thousands of them
- * that takes longer than a move may go on without a sign. But it uses processor time.
+ * Lets the worker report progress while criu is silent. criu sends nothing while it saves or
+ * restores processes, and with thousands of them that takes longer than a move's timeout. So its
+ * use of CPU time counts as progress.
  */
 #ifndef MOSIX_CKPT_CRIU_CRIU_PROGRESS_H
 #define MOSIX_CKPT_CRIU_CRIU_PROGRESS_H
@@ -12,14 +13,16 @@
 #define PULSE_MS 5000
 
 struct pulse {
-	int64_t felt_ms;
+	int64_t sampled_ms;
 	uint64_t used_usec;
-	unsigned int beats;
+	unsigned int reports;
 };
 
-/* @used_usec: processor time so far. True once in PULSE_MS at most, if at least a hundredth of it
- * was used since the last time; and for no longer than ten minutes in all, as nobody knows whether
- * it will ever be done. */
+/*
+ * Takes a sample of criu's total CPU time, @used_usec, at most once per PULSE_MS. Returns true if
+ * criu has used at least 1 % of that interval since the last sample. Returns true for at most ten
+ * minutes in all, because criu may never finish.
+ */
 bool pulse_beats(struct pulse *p, int64_t now_ms, uint64_t used_usec);
 
 #endif

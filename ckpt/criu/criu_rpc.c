@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starting criu in service mode, and its requests and answers. */
+/* Starts criu in service mode, sends it requests and parses its replies. See criu_rpc.h. */
 #include "ckpt/criu/criu_rpc.h"
 
 #include <errno.h>
@@ -23,8 +23,8 @@
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
-#define KNOWN "/run/criu.kdat"
-#define MESSAGE_MAX (512u << 10) /* requests name all mounts */
+#define KERNEL_FEATURES_CACHE "/run/criu.kdat"
+#define MESSAGE_MAX (512u << 10) /* a request lists all mounts */
 #define ENV_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct criu {
@@ -40,11 +40,11 @@ struct environment {
 	char *list[8];
 };
 
-static char *const *environment(struct environment *e, const struct criu_spawn *s)
+static char *const *build_environment(struct environment *e, const struct criu_spawn *s)
 {
 	size_t n = 0;
 
-	/* The machine's configuration of criu, and its plugins, are for others. */
+	/* Ignore the machine's criu configuration and plugins: they are meant for other uses. */
 	e->list[n++] = (char *)"CRIU_LIBS_DIR=/proc/self/ns"; /* exists, and has no plugins */
 	e->list[n++] = (char *)ENV_PATH;
 	e->list[n++] = (char *)"LC_ALL=C";
@@ -68,7 +68,7 @@ static char *const *environment(struct environment *e, const struct criu_spawn *
 	return e->list;
 }
 
-static void child_exec(const struct criu_spawn *s, int sk, pid_t parent)
+static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 {
 	char arg[16];
 	char *argv[] = {(char *)"criu", (char *)"--no-default-config", (char *)"swrk", arg, NULL};
@@ -94,16 +94,19 @@ static void child_exec(const struct criu_spawn *s, int sk, pid_t parent)
 		dup2(null, i);
 	if (chdir("/") < 0)
 		_exit(127);
-	/* The job's processes inherit it, and criu changes it only where it is not 0. */
+	/*
+	 * Reset oom_score_adj: the job's processes inherit it, and criu restores only values other
+	 * than 0.
+	 */
 	if (s->cgroup)
 		(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	snprintf(arg, sizeof(arg), "%d", sk);
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
-		execve(paths[i], argv, environment(&env, s));
+		execve(paths[i], argv, build_environment(&env, s));
 	_exit(127);
 }
 
-/* Where it is missing criu would start all the same. */
+/* Fails if a restore needs the preload library and it is missing: criu would run without it. */
 static int check_preload(const struct criu_spawn *s, struct err *e)
 {
 	char path[PATH_MAX];
@@ -138,7 +141,7 @@ int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e)
 	setsockopt(mine, SOL_SOCKET, SO_SNDBUFFORCE, &(int){MESSAGE_MAX}, sizeof(int));
 	pid = cgroup_fork(s->cgroup, 0, &c->pidfd);
 	if (pid == 0)
-		child_exec(s, theirs, parent);
+		exec_criu(s, theirs, parent);
 	if (pid < 0) {
 		free(c);
 		return err_sys(e, pid, "Cannot start criu");
@@ -211,11 +214,6 @@ void criu_pause(struct criu *c, bool on)
 		c->paused = on;
 }
 
-bool criu_paused(const struct criu *c)
-{
-	return c->paused;
-}
-
 struct criu *criu_free(struct criu *c, int timeout_ms)
 {
 	if (!c)
@@ -264,7 +262,7 @@ int criu_answer(struct criu *c, bool ok)
 	return criu_request(c, &req);
 }
 
-/* Some notifications carry a descriptor; none that this engine asks for. */
+/* Closes any descriptors that came with a notification. The engine needs none of them. */
 static void close_received(struct msghdr *m)
 {
 	for (struct cmsghdr *h = CMSG_FIRSTHDR(m); h; h = CMSG_NXTHDR(m, h)) {
@@ -280,7 +278,7 @@ static void close_received(struct msghdr *m)
 	}
 }
 
-static ssize_t receive(struct criu *c, void *buf, size_t size)
+static ssize_t receive_reply(struct criu *c, void *buf, size_t size)
 {
 	union {
 		struct cmsghdr align;
@@ -310,7 +308,7 @@ static uint32_t version_number(const CriuVersion *v)
 	       (v->has_sublevel ? (uint32_t)v->sublevel : 0);
 }
 
-static void event_from(const CriuResp *resp, struct criu_event *ret)
+static void reply_to_event(const CriuResp *resp, struct criu_event *ret)
 {
 	memset(ret, 0, sizeof(*ret));
 	if (resp->type == CRIU_REQ_TYPE__NOTIFY) {
@@ -339,7 +337,7 @@ int criu_next(struct criu *c, struct criu_event *ret)
 
 	if (!buf)
 		return -ENOMEM;
-	n = receive(c, buf, MESSAGE_MAX);
+	n = receive_reply(c, buf, MESSAGE_MAX);
 	if (n == -EAGAIN)
 		return 0;
 	if (n < 0)
@@ -347,7 +345,7 @@ int criu_next(struct criu *c, struct criu_event *ret)
 	resp = criu_resp__unpack(NULL, (size_t)n, buf);
 	if (!resp)
 		return -EPROTO;
-	event_from(resp, ret);
+	reply_to_event(resp, ret);
 	criu_resp__free_unpacked(resp, NULL);
 	return 1;
 }
@@ -391,7 +389,7 @@ int criu_learn(struct criu *c, int timeout_ms)
 	struct criu_event ev;
 	int r;
 
-	if (access(KNOWN, F_OK) == 0)
+	if (access(KERNEL_FEATURES_CACHE, F_OK) == 0)
 		return 0;
 	req.type = CRIU_REQ_TYPE__FEATURE_CHECK;
 	req.features = &features;

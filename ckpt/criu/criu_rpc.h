@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One `criu swrk`: started ahead of time, driven over a SOCK_SEQPACKET pair with the messages of
- * criu's own rpc.proto. criu asks at each stage (notify); it goes on when it has its answer.
+ * Controls one `criu swrk` process, which the worker starts ahead of time. The two exchange the
+ * messages of criu's rpc.proto over a SOCK_SEQPACKET pair. criu sends a notification at each stage
+ * and waits for the answer before it continues.
  */
 #ifndef MOSIX_CKPT_CRIU_CRIU_RPC_H
 #define MOSIX_CKPT_CRIU_CRIU_RPC_H
@@ -19,17 +20,16 @@
 struct criu;
 
 struct criu_spawn {
-	const char *cgroup; /* criu's own, and that of what it restores; NULL = the caller's */
-	const int *keep;    /* descriptors that criu has under the same numbers */
+	const char *cgroup; /* for criu and the restored job; NULL = the caller's */
+	const int *keep;    /* descriptors that criu inherits under the same numbers */
 	size_t keep_count;
 	bool die_with_parent; /* SIGKILL when the calling thread ends */
-	int hidden; /* a file of pages that it shall not save (ckpt/memory/hidden_pages.h); 0 = none
-		     */
+	int hidden;           /* file of pages not to save (ckpt/memory/hidden_pages.h); 0 = none */
 };
 
 enum criu_event_kind {
 	CRIU_NOTIFY = 1, /* criu waits for criu_answer() */
-	CRIU_DONE,       /* the answer to the request */
+	CRIU_DONE,       /* the reply to the request */
 };
 
 struct criu_event {
@@ -38,38 +38,49 @@ struct criu_event {
 	pid_t pid;        /* NOTIFY at restore and DONE of a restore: the root task; or 0 */
 	bool success;     /* DONE */
 	uint32_t version; /* DONE of VERSION: 40201 = 4.2.1 */
-	char errmsg[CRIU_ERRMSG_MAX]; /* DONE: what criu says went wrong; may be there on success */
+	char errmsg[CRIU_ERRMSG_MAX]; /* DONE: criu's error text; may be set on success too */
 };
 
-/* 0 or negative (-ENOENT: not installed). */
+/*
+ * Starts criu. Returns 0 or a negative errno. If criu is not installed, the child exits and the
+ * first request or reply fails with -ECONNRESET.
+ */
 int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e);
-/* Closes the socket (criu gives up at its next question), and kills it if it has not ended after
- * @timeout_ms; reaps it. Returns NULL. */
+/*
+ * Closes the socket, which makes criu give up at its next notification. Kills criu if it has not
+ * exited after @timeout_ms, and reaps it. Returns NULL.
+ */
 struct criu *criu_free(struct criu *c, int timeout_ms);
 void criu_freep(struct criu **c);
 
 int criu_fd(const struct criu *c);
 pid_t criu_pid(const struct criu *c);
 int criu_pidfd(const struct criu *c);
-/* Processor time that it has used so far, without its children; 0 = unknown. */
+/* Returns the CPU time that criu has used so far, without its children; 0 if unknown. */
 uint64_t criu_used_usec(const struct criu *c);
 
 int criu_request(struct criu *c, const CriuReq *req);
 int criu_answer(struct criu *c, bool ok);
-/* 1 = an event, 0 = none yet, -ECONNRESET = criu is gone. */
+/*
+ * Reads an event without blocking. Returns 1, 0 if there is none yet, or a negative errno:
+ * -ECONNRESET if criu is gone.
+ */
 int criu_next(struct criu *c, struct criu_event *ret);
-/* The same, but waits; -ETIMEDOUT. */
+/* Like criu_next(), but waits for the event, or returns -ETIMEDOUT. */
 int criu_wait(struct criu *c, struct criu_event *ret, int timeout_ms);
-/* Waits until the process has ended, and reaps it; -ETIMEDOUT. */
+/* Waits until criu has exited, and reaps it. Returns 0 or a negative errno, such as -ETIMEDOUT. */
 int criu_reap(struct criu *c, int timeout_ms);
-/* Stops it and lets it go on: for one that writes faster than others can take. Whoever may outlive
- * this process has to send it SIGCONT. */
+/*
+ * Stops or continues criu, to throttle it when it writes images faster than they can be sent. A
+ * process that cleans up after the caller's death must send criu SIGCONT.
+ */
 void criu_pause(struct criu *c, bool on);
-bool criu_paused(const struct criu *c);
-/* Asks for the version; criu is ready for a request afterwards. */
+/* Asks criu for its version. criu accepts another request afterwards. */
 int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms);
-/* The first criu since the machine was started finds out in 40 ms what the kernel can do, and
- * writes it down: has that done now if it is not. criu is ready for a request afterwards. */
+/*
+ * Makes criu probe the kernel's features now, unless it has cached them. Otherwise the first dump
+ * or restore after boot would spend 40 ms on that. criu accepts another request afterwards.
+ */
 int criu_learn(struct criu *c, int timeout_ms);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which versions of criu and Linux work together. */
+/* Knows which versions of criu and Linux work together. See criu_usable.h. */
 #include "ckpt/criu/criu_usable.h"
 
 #include <errno.h>
@@ -10,7 +10,7 @@
 
 #define KERNEL_MIN 60700u /* PAGEMAP_SCAN, statx of mount ids */
 #define CRIU_MIN 40000u
-#define KERNEL_CHANGED 61600u /* from here on older versions cannot dump any INET socket */
+#define KERNEL_CHANGED 61600u /* from here on, older criu cannot dump INET sockets */
 #define CRIU_CHANGED 40200u
 
 int criu_version(uint32_t *ret)
@@ -26,7 +26,7 @@ int criu_version(uint32_t *ret)
 	return r == -ECONNRESET ? -ENOENT : r;
 }
 
-static int kernel_number(const char *kernel, uint32_t *ret)
+static int parse_kernel_version(const char *kernel, uint32_t *ret)
 {
 	unsigned int major, minor;
 
@@ -36,16 +36,16 @@ static int kernel_number(const char *kernel, uint32_t *ret)
 	return 0;
 }
 
-/* "criu 4.2 or later (…)": where Debian 13 has only an older one. */
-#define NEWER "criu %u.%u or later%s."
+/* Parts of the advice "criu 4.2 or later (…)". WHERE is added if Debian 13's criu is too old. */
+#define NEEDED_VERSION "criu %u.%u or later%s."
 #define WHERE " (the package criu of Debian 14, forky)"
 
 int criu_usable(const char *kernel, uint32_t version, struct err *e)
 {
 	uint32_t k, need;
 
-	if (kernel_number(kernel, &k) < 0)
-		return err_set(e, -ENOTSUP, "The kernel's version \"%s\" cannot be read.", kernel);
+	if (parse_kernel_version(kernel, &k) < 0)
+		return err_set(e, -ENOTSUP, "Cannot parse the kernel version \"%s\".", kernel);
 	if (k < KERNEL_MIN)
 		return err_set(e, -ENOTSUP,
 			       "Jobs cannot move here: Linux %s is too old, install 6.7 or later.",
@@ -53,12 +53,12 @@ int criu_usable(const char *kernel, uint32_t version, struct err *e)
 	need = k >= KERNEL_CHANGED ? CRIU_CHANGED : CRIU_MIN;
 	if (!version)
 		return err_set(e, -ENOTSUP,
-			       "Jobs cannot move here: criu does not run; install " NEWER,
+			       "Jobs cannot move here: criu does not run; install " NEEDED_VERSION,
 			       need / 10000, need / 100 % 100, need > CRIU_MIN ? WHERE : "");
 	if (version < need)
 		return err_set(e, -ENOTSUP,
 			       "Jobs cannot move here: criu %u.%u.%u does not work with Linux %s; "
-			       "install " NEWER,
+			       "install " NEEDED_VERSION,
 			       version / 10000, version / 100 % 100, version % 100, kernel,
 			       need / 10000, need / 100 % 100, need > CRIU_MIN ? WHERE : "");
 	return 0;

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Can jobs move on this node? It depends on criu's version and the kernel's.
- */
+/* Decides from the versions of criu and of the kernel whether jobs can move on this node. */
 #ifndef MOSIX_CKPT_CRIU_CRIU_USABLE_H
 #define MOSIX_CKPT_CRIU_CRIU_USABLE_H
 
@@ -9,11 +7,13 @@
 
 #include "common/err.h"
 
-/* Starts criu and asks; 40201 = 4.2.1. -ENOENT when it is not installed. */
+/* Starts criu and asks for its version (40201 = 4.2.1). Returns -ENOENT if it is not installed. */
 int criu_version(uint32_t *ret);
 
-/* @kernel: as uname says ("6.18.44-fc"). 0, or -ENOTSUP with a sentence that says what to install.
- * @version 0: criu is not there. */
+/*
+ * Returns 0 if the versions work together, or -ENOTSUP with a message that says what to install.
+ * @kernel is the release from uname ("6.18.44-fc"). @version is 0 if criu is missing.
+ */
 int criu_usable(const char *kernel, uint32_t version, struct err *e);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the names in files.img and remap-fpath.img. */
+/* Reads the names of deleted files from files.img and remap-fpath.img. See ghost_files.h. */
 #include "ckpt/criu/ghost_files.h"
 
 #include <errno.h>
@@ -23,14 +23,14 @@
 #define IMAGE_MAX (64u << 20)
 #define REMAP_IMAGE "remap-fpath.img"
 #define REMAP_GHOST 1
-#define ENTRY_MAX 8192 /* the content of the file follows */
+#define ENTRY_MAX 8192 /* covers the first entry; the file's content follows it */
 
 struct img {
 	uint8_t *data;
 	size_t len;
 };
 
-static void find_file(const struct img *files, uint32_t id, char *ret, size_t size)
+static void find_file_name(const struct img *files, uint32_t id, char *ret, size_t size)
 {
 	size_t pos = IMAGE_HEADER, len;
 	const uint8_t *entry;
@@ -78,9 +78,12 @@ static int write_list(int images, const struct img *remaps, const struct img *fi
 
 		if (!m || m->remap_type != REMAP_GHOST)
 			continue;
-		find_file(files, m->orig_id, name, sizeof(name));
-		/* criu makes it under its old name, and then removes what is there; before that it
-		 * changes the owner. It may be anybody's by now. */
+		find_file_name(files, m->orig_id, name, sizeof(name));
+		/*
+		 * Refuse a deleted directory. criu would create it under its old name, change the
+		 * owner of whatever has that name, and then remove it. By now the name may belong
+		 * to anybody.
+		 */
 		if (is_directory(images, m->remap_id))
 			return err_set(e, -EISDIR,
 				       "the job uses the directory %s%s, which has been deleted: "

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which files a restore makes for a moment, for those that the job has open without a name.
+ * Lists the ghost files in a set of images, for the worker. To restore a file that the job has open
+ * but that was deleted, criu creates a temporary "ghost" file, opens it and removes it.
  */
 #ifndef MOSIX_CKPT_CRIU_GHOST_FILES_H
 #define MOSIX_CKPT_CRIU_GHOST_FILES_H
@@ -12,9 +13,11 @@
 
 /* True if the images may hold a deleted file. */
 bool ghosts_may_exist(int images);
-/* Their paths in the job, each with its NUL, the caller's to free(); none: *ret_len is 0. What
- * cannot be read is left out. 0, -ENOMEM, or -EISDIR if there is a directory among them: criu
- * must not restore that. */
+/*
+ * Returns in *ret the paths of the ghost files in the job, each NUL-terminated; *ret_len is 0 if
+ * there are none. The caller frees *ret. Skips entries that cannot be read. Returns 0, -ENOMEM, or
+ * -EISDIR if one is a directory, which criu must not restore.
+ */
 int ghosts_list(int images, char **ret, size_t *ret_len, struct err *e);
 
 #endif

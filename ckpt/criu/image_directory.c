@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Image files in memory. */
+/*
+ * Creates the in-memory directory for criu's images and accesses its files. See image_directory.h.
+ */
 #include "ckpt/criu/image_directory.h"
 
 #include <errno.h>
@@ -16,8 +18,8 @@
 #include "common/fd.h"
 #include "common/system/cgroup_limits.h"
 
-/* criu's names: one of these, then for some a number or "-shmem" and a number. */
-static const char *const names[] = {
+/* The base names of criu's images. A name may continue with "-" and a number. */
+static const char *const image_names[] = {
 	"apparmor",
 	"bpfmap-data",
 	"bpfmap-file",
@@ -147,12 +149,12 @@ static bool is_number(const char *s, size_t len)
 	return len >= 1 && len <= 20 && strspn(s, "0123456789abcdef") >= len;
 }
 
-static bool known_name(const char *name, size_t len)
+static bool is_known_name(const char *name, size_t len)
 {
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-		size_t n = strlen(names[i]);
+	for (size_t i = 0; i < sizeof(image_names) / sizeof(*image_names); i++) {
+		size_t n = strlen(image_names[i]);
 
-		if (len < n || memcmp(name, names[i], n) != 0)
+		if (len < n || memcmp(name, image_names[i], n) != 0)
 			continue;
 		if (len == n || (name[n] == '-' && is_number(name + n + 1, len - n - 1)))
 			return true;
@@ -160,7 +162,7 @@ static bool known_name(const char *name, size_t len)
 	return false;
 }
 
-static bool ends_in(const char *name, size_t len, const char *suffix)
+static bool has_suffix(const char *name, size_t len, const char *suffix)
 {
 	size_t n = strlen(suffix);
 
@@ -174,12 +176,12 @@ bool images_name_ok(const char *name)
 	if (strcmp(name, SHM_IMAGE) == 0 || strcmp(name, SHM_LINKS_IMAGE) == 0)
 		return true;
 
-	if (len == IMAGE_NAME_MAX || !ends_in(name, len, ".img"))
+	if (len == IMAGE_NAME_MAX || !has_suffix(name, len, ".img"))
 		return false;
 	len -= strlen(".img");
-	if (strncmp(name, "tmpfs-", 6) == 0 && ends_in(name, len, ".tar.gz"))
+	if (strncmp(name, "tmpfs-", 6) == 0 && has_suffix(name, len, ".tar.gz"))
 		len -= strlen(".tar.gz");
-	return known_name(name, len);
+	return is_known_name(name, len);
 }
 
 int images_read(int dir, const char *name, size_t max, uint8_t **ret, size_t *ret_len)

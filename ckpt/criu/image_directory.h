@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The directory of criu's image files: a file system in memory that is mounted nowhere and is gone
- * when the last descriptor is closed.
+ * The directory in which the worker keeps criu's image files: a tmpfs that is mounted nowhere and
+ * disappears when its last descriptor is closed.
  */
 #ifndef MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H
 #define MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H
@@ -13,20 +13,27 @@
 #define IMAGE_NAME_MAX 48
 #define IMAGES_LOG "criu.log"
 
-/* A descriptor for use with the *at() calls, or negative. @size: bytes, 0 = no limit. */
+/*
+ * Creates the directory. Returns a descriptor for the *at() calls, or a negative errno. @size is
+ * the limit in bytes; 0 = no limit.
+ */
 int images_open(uint64_t size);
-/* What may be taken for images on this node, or in the container that it is: bytes. More would set
- * the kernel's OOM killer on jobs. */
+/*
+ * Returns how many bytes images may take on this node, or in the container that the node runs in.
+ * Using more would make the kernel's OOM killer attack jobs.
+ */
 uint64_t images_memory(void);
-/* How much of that is in use in the directory: bytes. */
+/* Returns how many bytes the files in the directory take. */
 uint64_t images_used(int dir);
-/* Is @name one of the files that a dump consists of? (Logs and statistics are not.) */
+/* True if @name is one of the files that make up a dump. Logs and statistics are not. */
 bool images_name_ok(const char *name);
-/* A whole file of at most @max bytes; free(). 0 or negative. */
+/*
+ * Reads a whole file of at most @max bytes. The caller frees *ret. Returns 0 or a negative errno.
+ */
 int images_read(int dir, const char *name, size_t max, uint8_t **ret, size_t *ret_len);
 int images_write(int dir, const char *name, const uint8_t *data, size_t len);
 
-/* Calls @fn for each image in the directory until it returns non-zero, and returns that. */
+/* Calls @fn for each image in the directory until it returns non-zero, and returns that value. */
 int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes entries; unknown fields and entries that need no change stay as they are. */
+/*
+ * Rewrites entries of criu's images (see image_fix.h). Unknown fields, and entries that need no
+ * change, stay as they are.
+ */
 #include "ckpt/criu/image_fix.h"
 
 #include <endian.h>
@@ -47,7 +50,7 @@ static int buffer_add_entry(struct buffer *b, const void *data, size_t len)
 	return r < 0 ? r : buffer_add(b, data, len);
 }
 
-static bool signal_waits(const Image__SignalQueue *q, uint64_t blocked)
+static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
 {
 	for (size_t i = 0; q && i < q->n_signals; i++) {
 		const Image__Siginfo *s = q->signals[i];
@@ -75,9 +78,9 @@ static bool fix_core(ProtobufCMessage *m, const void *arg)
 		return false;
 	if (regs->ax != (uint64_t)-EINTR || !call_is_restartable(regs->orig_ax))
 		return false;
-	if (core->thread_core && signal_waits(core->thread_core->signals_p, blocked))
+	if (core->thread_core && has_pending_signal(core->thread_core->signals_p, blocked))
 		return false;
-	if (core->tc && signal_waits(core->tc->signals_s, blocked))
+	if (core->tc && has_pending_signal(core->tc->signals_s, blocked))
 		return false;
 	regs->ax = regs->orig_ax;
 	regs->ip -= SYSCALL_INSN;
@@ -94,7 +97,7 @@ static bool fix_timer(Image__Timerfd *t)
 	return true;
 }
 
-static bool accept_file(Image__RegFile *f, const struct image_names *names)
+static bool relax_file_checks(Image__RegFile *f, const struct image_names *names)
 {
 	bool keeps_size;
 
@@ -108,8 +111,8 @@ static bool accept_file(Image__RegFile *f, const struct image_names *names)
 	return true;
 }
 
-/* criu would remove whatever socket has the name now. */
-static bool drop_name(Image__UnixSocket *s)
+/* Drops the name of a socket that was unlinked: criu would remove any socket that has it now. */
+static bool drop_socket_name(Image__UnixSocket *s)
 {
 	if (!s || !s->deleted || !s->name.len)
 		return false;
@@ -121,7 +124,8 @@ static bool drop_name(Image__UnixSocket *s)
 static bool fix_file(ProtobufCMessage *m, const void *arg)
 {
 	Image__File *f = (Image__File *)m;
-	bool timer = fix_timer(f->tfd), file = accept_file(f->reg, arg), name = drop_name(f->usk);
+	bool timer = fix_timer(f->tfd), file = relax_file_checks(f->reg, arg),
+	     name = drop_socket_name(f->usk);
 
 	return timer || file || name;
 }
@@ -131,7 +135,9 @@ struct fix {
 	const void *arg;
 };
 
-/* Appends the entry, changed if it has to be. 1 = changed, 0, or negative. */
+/*
+ * Appends the entry to @out, fixed if necessary. Returns 1 if it changed, 0, or a negative errno.
+ */
 static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
 		     const uint8_t *entry, size_t len, struct buffer *out)
 {
@@ -141,7 +147,7 @@ static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
 	int r;
 
 	if (len > CHAN_FRAME_MAX)
-		return buffer_add_entry(out, entry, len); /* as full of signals as a queue can be */
+		return buffer_add_entry(out, entry, len); /* a core with a full signal queue */
 	m = msg_unpack(d, entry, len);
 	if (!m)
 		return -EBADMSG;
@@ -207,7 +213,9 @@ int image_fix_files(const uint8_t *img, size_t len, const struct image_names *na
 	return fix_image(IMAGE_MAGIC_FILES, &image__file__descriptor, &fix, img, len, ret, ret_len);
 }
 
-/* An entry that is too long to be unpacked counts as an inotify instance with thousands of watches.
+/*
+ * Returns 1 if the entry is an inotify instance, 0, or -EBADMSG. An entry that is too long to
+ * unpack counts as an instance with thousands of watches.
  */
 static int is_inotify(const uint8_t *entry, size_t len)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What criu loses, put right in its image files before the restore.
+ * Corrects criu's image files where criu would lose state or refuse the restore. The worker applies
+ * these fixes between dump and restore.
  */
 #ifndef MOSIX_CKPT_CRIU_IMAGE_FIX_H
 #define MOSIX_CKPT_CRIU_IMAGE_FIX_H
@@ -10,15 +11,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define IMAGE_FIX_MAX (64u << 20) /* the largest image that is looked at, bytes */
+#define IMAGE_FIX_MAX (64u << 20) /* size of the largest image that is parsed, in bytes */
 
 /*
- * core-*.img: a thread that waited in poll(), nanosleep(), futex() … would return EINTR, which
- * breaks programs that do not expect it. Makes it enter the call again, unless a signal waits that
- * would have interrupted it anyway.
+ * Fixes core-*.img. A thread that was blocked in poll(), nanosleep(), futex() … would get EINTR,
+ * which breaks programs that do not expect it. Makes the thread restart the call, unless a pending
+ * signal would have interrupted it anyway.
  *
- * Returns the number of threads changed; then *ret is a new image, the caller's. 0: *ret is left
- * alone. -EBADMSG: not an image of that kind; -ENOMEM; -EFBIG.
+ * Returns the number of threads changed. If that is above 0, *ret is a new image, which the caller
+ * frees; otherwise *ret is untouched. Errors: -EBADMSG (not an image of that kind), -ENOMEM,
+ * -EFBIG.
  */
 int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len);
 
@@ -29,22 +31,22 @@ struct image_names {
 };
 
 /*
- * files.img: a periodic timerfd that has expired and was not read comes back disarmed. Arms it
- * for one interval.
+ * Fixes files.img. A periodic timerfd that has expired and was not read would come back disarmed:
+ * arms it for one interval. Also drops the names of unlinked unix sockets.
  *
- * Also has criu accept files whose size or mode has changed since the dump, such as logs that
- * others write to: those that @names says yes to (NULL: none). The caller checks by itself that the
- * job gets the right ones. Returns as image_fix_core().
+ * Makes criu accept the files that @names knows (NULL: none) even if their size or mode has changed
+ * since the dump, such as logs that others write to. The caller must check that the job gets the
+ * right files. Returns the same as image_fix_core().
  */
 int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,
 		    size_t *ret_len);
 
-/* files.img: has anybody an inotify(7) instance? 1, 0, or -EBADMSG. */
+/* Returns 1 if files.img contains an inotify(7) instance, 0 if not, or -EBADMSG. */
 int image_has_inotify(const uint8_t *img, size_t len);
 
 /*
- * filelocks.img (or none: @len 0): adds entries. 0, then *ret is a new image, the caller's; or
- * -EBADMSG, -ENOMEM.
+ * Appends entries to filelocks.img, or creates that image if @len is 0. Returns 0 with a new image
+ * in *ret, which the caller frees; or -EBADMSG or -ENOMEM.
  */
 int image_add_locks(const uint8_t *img, size_t len, const ProtobufCBinaryData *entries,
 		    size_t count, uint8_t **ret, size_t *ret_len);
