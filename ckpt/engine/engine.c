@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest's side of the engine: starts the worker, passes commands on, and turns the worker's
- * end, orderly or not, into one event that comes when worker and criu have both gone.
+ * The guest's side of the engine (see engine.h): starts the worker, sends it commands and receives
+ * its events. However the worker ends, the guest gets one final event, after both worker and criu
+ * have exited.
  */
 #include "ckpt/engine/engine.h"
 
@@ -29,8 +30,10 @@
 #include "common/system/cgroup.h"
 
 #define PROGRAM "mosix-ckpt"
-/* A criu without its worker puts the source's processes back in order; when it takes longer than
- * this it has to be killed. */
+/*
+ * If the worker dies at the source, criu gets this long to put the job's processes back in order
+ * before it is killed.
+ */
 #define CRIU_GRACE_S 20
 #define FREE_GRACE_MS 3000
 
@@ -41,7 +44,7 @@ static int program_path(char *ret, size_t size)
 	return (size_t)snprintf(ret, size, "%s/" PROGRAM, spawn_dir()) < size ? 0 : -ENAMETOOLONG;
 }
 
-static void child_exec(const char *path, enum engine_role role, int fd, const char *cgroup)
+static void exec_worker(const char *path, enum engine_role role, int fd, const char *cgroup)
 {
 	char text[16];
 	char *argv[] = {(char *)(uintptr_t)PROGRAM, (char *)(uintptr_t)"source", text,
@@ -60,7 +63,7 @@ static void child_exec(const char *path, enum engine_role role, int fd, const ch
 	_exit(127);
 }
 
-static int watch(struct engine *en, int op, int fd, uint32_t events)
+static int change_epoll(struct engine *en, int op, int fd, uint32_t events)
 {
 	struct epoll_event ev = {.events = events, .data.fd = fd};
 
@@ -72,14 +75,14 @@ static uint32_t to_epoll(short events)
 	return (events & POLLIN ? EPOLLIN : 0u) | (events & POLLOUT ? EPOLLOUT : 0u);
 }
 
-/* The channel may want to write from now on, or no longer. */
-static void update(struct engine *en)
+/* Updates the epoll events of the channel, which may have started or stopped waiting to write. */
+static void update_channel_events(struct engine *en)
 {
 	if (en->chan)
-		watch(en, EPOLL_CTL_MOD, chan_fd(en->chan), to_epoll(chan_events(en->chan)));
+		change_epoll(en, EPOLL_CTL_MOD, chan_fd(en->chan), to_epoll(chan_events(en->chan)));
 }
 
-static int start(struct engine *en, const char *cgroup, const char *worker_cgroup)
+static int start_worker(struct engine *en, const char *cgroup, const char *worker_cgroup)
 {
 	struct stream *s;
 	char path[512];
@@ -101,13 +104,13 @@ static int start(struct engine *en, const char *cgroup, const char *worker_cgrou
 		return r;
 	en->pid = cgroup_fork(worker_cgroup, 0, &en->pidfd);
 	if (en->pid == 0)
-		child_exec(path, en->role, theirs, cgroup);
+		exec_worker(path, en->role, theirs, cgroup);
 	if (en->pid < 0) {
 		r = en->pid;
 		en->pid = 0;
 		return r;
 	}
-	return watch(en, EPOLL_CTL_ADD, chan_fd(en->chan), EPOLLIN);
+	return change_epoll(en, EPOLL_CTL_ADD, chan_fd(en->chan), EPOLLIN);
 }
 
 int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
@@ -123,7 +126,7 @@ int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 		return -ENOMEM;
 	en->role = role;
 	en->pidfd = en->criu = en->timer = en->ep = -1;
-	r = start(en, cgroup, worker_cgroup);
+	r = start_worker(en, cgroup, worker_cgroup);
 	if (r < 0) {
 		engine_free(en);
 		return err_sys(e, r, "Cannot start " PROGRAM);
@@ -132,20 +135,20 @@ int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 	return 0;
 }
 
-/* ------------------------------------------------------------------ the end */
+/* ------------------------------------------------------------------ shutdown */
 
-static bool ended(int pidfd)
+static bool has_exited(int pidfd)
 {
 	struct pollfd p = {.fd = pidfd, .events = POLLIN};
 
 	return pidfd < 0 || poll(&p, 1, 0) > 0;
 }
 
-static void reap(int pidfd)
+static void reap_pidfd(int pidfd)
 {
 	siginfo_t si;
 
-	/* It is not ours if the worker was still there to reap it. */
+	/* This fails harmlessly for a criu that the worker has reaped itself. */
 	waitid(P_PIDFD, (id_t)pidfd, &si, WEXITED | WNOHANG);
 }
 
@@ -176,17 +179,17 @@ struct engine *engine_free(struct engine *en)
 	if (en->pid) {
 		kill_pidfd(en->pidfd);
 		wait_pidfd(en->pidfd, -1);
-		reap(en->pidfd);
+		reap_pidfd(en->pidfd);
 	}
-	if (!ended(en->criu)) {
-		signal_pidfd(en->criu, SIGCONT); /* the worker may have had it wait */
+	if (!has_exited(en->criu)) {
+		signal_pidfd(en->criu, SIGCONT); /* the worker may have paused it */
 		if (en->role == ENGINE_SOURCE)
 			wait_pidfd(en->criu, FREE_GRACE_MS);
 		kill_pidfd(en->criu);
 		wait_pidfd(en->criu, FREE_GRACE_MS);
 	}
 	if (en->criu >= 0)
-		reap(en->criu);
+		reap_pidfd(en->criu);
 	msg_free(en->msg);
 	msg_free(en->last);
 	free(en->ghosts);
@@ -199,7 +202,7 @@ struct engine *engine_free(struct engine *en)
 	return NULL;
 }
 
-static void start_grace(struct engine *en)
+static void start_grace_timer(struct engine *en)
 {
 	struct itimerspec t = {.it_value.tv_sec = CRIU_GRACE_S};
 
@@ -209,24 +212,27 @@ static void start_grace(struct engine *en)
 		return;
 	}
 	timerfd_settime(en->timer, 0, &t, NULL);
-	watch(en, EPOLL_CTL_ADD, en->timer, EPOLLIN);
+	change_epoll(en, EPOLL_CTL_ADD, en->timer, EPOLLIN);
 }
 
-/* The worker has closed its channel: now it and criu have to go. */
+/* Starts waiting for the worker and criu to exit, once the worker has closed its channel. */
 static void worker_closed(struct engine *en)
 {
-	watch(en, EPOLL_CTL_DEL, chan_fd(en->chan), 0);
+	change_epoll(en, EPOLL_CTL_DEL, chan_fd(en->chan), 0);
 	en->chan = chan_free(en->chan);
-	watch(en, EPOLL_CTL_ADD, en->pidfd, EPOLLIN);
-	if (ended(en->criu))
+	change_epoll(en, EPOLL_CTL_ADD, en->pidfd, EPOLLIN);
+	if (has_exited(en->criu))
 		return;
-	watch(en, EPOLL_CTL_ADD, en->criu, EPOLLIN);
-	signal_pidfd(en->criu, SIGCONT); /* the worker may have had it wait */
-	/* At the destination it would let the job run; here it puts it back in order. */
+	change_epoll(en, EPOLL_CTL_ADD, en->criu, EPOLLIN);
+	signal_pidfd(en->criu, SIGCONT); /* the worker may have paused it */
+	/*
+	 * At the destination criu would let the job run, so kill it. At the source it needs time to
+	 * put the job back in order.
+	 */
 	if (en->role == ENGINE_DESTINATION)
 		kill_pidfd(en->criu);
 	else
-		start_grace(en);
+		start_grace_timer(en);
 }
 
 static bool timer_expired(const struct engine *en)
@@ -236,25 +242,26 @@ static bool timer_expired(const struct engine *en)
 	return en->timer >= 0 && read(en->timer, &n, sizeof(n)) == (ssize_t)sizeof(n);
 }
 
-static bool all_gone(struct engine *en)
+/* Reaps the worker and criu, and kills a criu that is overdue. Returns true once both are gone. */
+static bool reap_all(struct engine *en)
 {
 	if (en->pid) {
-		if (!ended(en->pidfd))
+		if (!has_exited(en->pidfd))
 			return false;
-		reap(en->pidfd);
+		reap_pidfd(en->pidfd);
 		en->pid = 0;
-		watch(en, EPOLL_CTL_DEL, en->pidfd, 0);
+		change_epoll(en, EPOLL_CTL_DEL, en->pidfd, 0);
 	}
-	if (!ended(en->criu)) {
+	if (!has_exited(en->criu)) {
 		if (timer_expired(en))
 			kill_pidfd(en->criu);
 		return false;
 	}
 	if (en->criu >= 0)
-		reap(en->criu);
-	/* Nothing more is to be waited for. */
-	watch(en, EPOLL_CTL_DEL, en->criu, 0);
-	watch(en, EPOLL_CTL_DEL, en->timer, 0);
+		reap_pidfd(en->criu);
+	/* Both are gone: stop polling. */
+	change_epoll(en, EPOLL_CTL_DEL, en->criu, 0);
+	change_epoll(en, EPOLL_CTL_DEL, en->timer, 0);
 	return true;
 }
 
@@ -271,7 +278,7 @@ short engine_events(const struct engine *en)
 	return POLLIN;
 }
 
-static void fill(struct engine_event *ret, const Worker__Event *m)
+static void unpack_event(struct engine_event *ret, const Worker__Event *m)
 {
 	memset(ret, 0, sizeof(*ret));
 	ret->kind = (enum engine_event_kind)m->kind;
@@ -306,8 +313,11 @@ int engine_take_late(struct engine *en, struct late_pages *to)
 	return late_list_give(&en->late, to);
 }
 
-/* What the worker knows that has to be known when it is gone. */
-static int take_knowledge(struct engine *en, const Worker__Event *m)
+/*
+ * Stores what the guest needs after the worker is gone: a process with late memory, criu's pidfd,
+ * or the list of ghost files.
+ */
+static int store_worker_info(struct engine *en, const Worker__Event *m)
 {
 	if (m->has_late)
 		return late_list_take(&en->late, chan_take_fd(en->chan), m->late.data, m->late.len);
@@ -325,7 +335,10 @@ static int take_knowledge(struct engine *en, const Worker__Event *m)
 	return 0;
 }
 
-/* 1 = for the caller; 0 = kept or used here; -EPROTO. */
+/*
+ * Handles a frame from the worker. Returns 1 if *ret holds an event for the caller, 0 if the frame
+ * was consumed here, or a negative errno.
+ */
 static int take_frame(struct engine *en, const struct chan_frame *f, struct engine_event *ret)
 {
 	Worker__Event *m = NULL;
@@ -338,7 +351,7 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 		return -EPROTO;
 	}
 	if (m->kind == 0) {
-		r = take_knowledge(en, m);
+		r = store_worker_info(en, m);
 		msg_free(m);
 		return r;
 	}
@@ -348,7 +361,7 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 	}
 	msg_free(en->msg);
 	en->msg = m;
-	fill(ret, m);
+	unpack_event(ret, m);
 	return 1;
 }
 
@@ -380,8 +393,8 @@ static void remove_ghosts(const struct engine *en)
 	leftover_remove(en->ghosts, en->ghosts_len, m, n + 1);
 }
 
-/* What the worker would have done. */
-static void clean(struct engine *en)
+/* Cleans up after a worker that died during a restore: kills the job, removes the ghost files. */
+static void clean_up_restore(struct engine *en)
 {
 	if (!en->restore.cgroup)
 		return;
@@ -404,21 +417,21 @@ int engine_next(struct engine *en, struct engine_event *ret)
 		return 0;
 	if (en->chan) {
 		r = next_frame(en, ret);
-		update(en);
+		update_channel_events(en);
 		if (r >= 0)
 			return r;
 		worker_closed(en);
 	}
-	if (!all_gone(en))
+	if (!reap_all(en))
 		return 0;
 	en->over = true;
 	memset(ret, 0, sizeof(*ret));
 	if (en->last) {
-		fill(ret, en->last);
+		unpack_event(ret, en->last);
 		return 1;
 	}
 	ret->kind = ENGINE_DIED;
-	clean(en);
+	clean_up_restore(en);
 	return 1;
 }
 
@@ -431,9 +444,11 @@ int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMes
 	if (!en->chan)
 		return -EPIPE;
 	r = msg_send(en->chan, (uint16_t)type, m, fd);
-	/* It leaves with the next engine_next(): to write it here would read as well, and of an
-	 * event that is read already nothing tells the caller. */
-	update(en);
+	/*
+	 * Leave the writing to the next engine_next(). Writing here would also read, and the
+	 * descriptor would not wake the caller for an event that is already buffered.
+	 */
+	update_channel_events(en);
 	return r;
 }
 

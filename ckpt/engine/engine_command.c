@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Turns the guest's calls into messages for the worker. */
+/* Turns the guest's calls (see engine.h) into messages for the worker (ckpt/worker.proto). */
 #include <errno.h>
 
 #include "ckpt/checkpoint/rights.h"
@@ -10,32 +10,34 @@
 
 #define GIVE_UP_MS 500
 
-static ProtobufCBinaryData bytes(const void *data, size_t len)
+static ProtobufCBinaryData as_binary_data(const void *data, size_t len)
 {
 	return (ProtobufCBinaryData){.len = len, .data = (uint8_t *)(uintptr_t)data};
 }
 
-static char *str(const char *s)
+static char *as_proto_string(const char *s)
 {
 	return (char *)(uintptr_t)s;
 }
 
-static void mounts_to(const struct engine_mount *m, size_t n, Worker__Mount *to,
-		      Worker__Mount **list)
+static void mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mount *to,
+			      Worker__Mount **list)
 {
 	for (size_t i = 0; i < n; i++) {
 		worker__mount__init(&to[i]);
-		to[i].key = str(m[i].key);
-		to[i].mountpoint = str(m[i].mountpoint);
-		to[i].source = str(m[i].source);
+		to[i].key = as_proto_string(m[i].key);
+		to[i].mountpoint = as_proto_string(m[i].mountpoint);
+		to[i].source = as_proto_string(m[i].source);
 		to[i].has_of_home = true;
 		to[i].of_home = m[i].of_home;
 		list[i] = &to[i];
 	}
 }
 
-/* The list, and behind it the messages. free() it. */
-static Worker__Wait **waits_to(const struct call_waits *w, size_t *ret_count)
+/*
+ * Returns one allocation with an array of pointers followed by the messages. The caller frees it.
+ */
+static Worker__Wait **waits_to_message(const struct call_waits *w, size_t *ret_count)
 {
 	size_t n = w->count < ENGINE_WAITS_MAX ? w->count : ENGINE_WAITS_MAX;
 	Worker__Wait **list = malloc(n * (sizeof(*list) + sizeof(**list)) + 1);
@@ -52,22 +54,25 @@ static Worker__Wait **waits_to(const struct call_waits *w, size_t *ret_count)
 	return list;
 }
 
-/* Which job, and where it goes. @mounts and @list are room for its mounts. */
-static void dump_to(const struct engine_dump *d, Worker__Dump *ret, Worker__Mount *mounts,
-		    Worker__Mount **list)
+/*
+ * Fills in the fields that name the job and its destination. @mounts and @list provide the storage
+ * for the mounts.
+ */
+static void dump_to_message(const struct engine_dump *d, Worker__Dump *ret, Worker__Mount *mounts,
+			    Worker__Mount **list)
 {
 	worker__dump__init(ret);
-	mounts_to(d->mounts, d->mount_count, mounts, list);
+	mounts_to_message(d->mounts, d->mount_count, mounts, list);
 	ret->mounts = list;
 	ret->n_mounts = d->mount_count;
 	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
 	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
 	ret->init = d->init;
-	ret->cgroup = str(d->cgroup);
-	ret->address = str(d->address);
+	ret->cgroup = as_proto_string(d->cgroup);
+	ret->address = as_proto_string(d->address);
 	ret->port = d->port;
-	ret->token = bytes(d->token, PREAMBLE_TOKEN);
-	ret->key = bytes(d->key, ENGINE_KEY_SIZE);
+	ret->token = as_binary_data(d->token, PREAMBLE_TOKEN);
+	ret->key = as_binary_data(d->key, ENGINE_KEY_SIZE);
 }
 
 int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
@@ -77,7 +82,7 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 
 	if (d->mount_count > ENGINE_MOUNTS_MAX)
 		return -E2BIG;
-	dump_to(d, &m, mounts, list);
+	dump_to_message(d, &m, mounts, list);
 	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
 	m.stream_version = d->stream_version;
 	m.copy = memory;
@@ -113,13 +118,13 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 
 	if (d->mount_count > ENGINE_MOUNTS_MAX || d->state_len > ENGINE_STATE_MAX)
 		return -E2BIG;
-	dump_to(d, &m, mounts, list);
+	dump_to_message(d, &m, mounts, list);
 	m.external_ttys = (char **)(uintptr_t)d->external_ttys;
 	m.n_external_ttys = d->external_tty_count;
 	m.has_state = true;
-	m.state = bytes(d->state, d->state_len);
+	m.state = as_binary_data(d->state, d->state_len);
 	if (d->waits)
-		m.waits = waits = waits_to(d->waits, &m.n_waits);
+		m.waits = waits = waits_to_message(d->waits, &m.n_waits);
 	return engine_command(en, WORKER_DUMP, &m.base, -1);
 }
 
@@ -137,7 +142,7 @@ void engine_give_up(struct engine *en, const char *why)
 	Worker__Decide m = WORKER__DECIDE__INIT;
 
 	m.has_commit = true;
-	m.text = str(why);
+	m.text = as_proto_string(why);
 	if (engine_command(en, WORKER_DECIDE, &m.base, -1) == 0 &&
 	    chan_flush(en->chan, GIVE_UP_MS) == 0)
 		engine_wait_worker(en, GIVE_UP_MS);
@@ -149,7 +154,7 @@ int engine_recv(struct engine *en, int bulk, const uint8_t *key)
 	Worker__Recv m = WORKER__RECV__INIT;
 
 	m.has_key = key != NULL;
-	m.key = bytes(key, ENGINE_KEY_SIZE);
+	m.key = as_binary_data(key, ENGINE_KEY_SIZE);
 	return engine_command(en, WORKER_RECV, &m.base, fd);
 }
 
@@ -157,7 +162,7 @@ static int send_inherit(struct engine *en, const struct engine_inherit *in)
 {
 	Worker__Inherit m = WORKER__INHERIT__INIT;
 
-	m.key = str(in->key);
+	m.key = as_proto_string(in->key);
 	return engine_command(en, WORKER_INHERIT, &m.base, in->fd);
 }
 
@@ -174,9 +179,9 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 		err = send_inherit(en, &r->inherit[i]);
 	if (err < 0)
 		return err;
-	mounts_to(r->mounts, r->mount_count, mounts, list);
-	m.root = str(r->root);
-	m.cgroup = str(r->cgroup);
+	mounts_to_message(r->mounts, r->mount_count, mounts, list);
+	m.root = as_proto_string(r->root);
+	m.cgroup = as_proto_string(r->cgroup);
 	m.has_late = m.late = true;
 	if (r->user) {
 		m.has_uid = m.has_gid = true;

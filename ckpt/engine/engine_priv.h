@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The engine's state, for engine.c and engine_command.c. */
+/* The engine's private state, shared by engine.c and engine_command.c. */
 #ifndef MOSIX_CKPT_ENGINE_ENGINE_PRIV_H
 #define MOSIX_CKPT_ENGINE_ENGINE_PRIV_H
 
@@ -11,13 +11,13 @@ struct engine {
 	pid_t pid; /* of the worker; 0 once reaped */
 	int pidfd;
 	int criu;  /* pidfd, or -1 */
-	int timer; /* runs while criu is alone */
+	int timer; /* grace period of a criu that has lost its worker */
 	int ep;
 	struct chan *chan;             /* NULL once the worker has closed it */
-	Worker__Event *msg;            /* what the caller's event points into */
-	Worker__Event *last;           /* the final event, kept until all have gone */
-	bool over;                     /* the final event is delivered */
-	struct engine_restore restore; /* destination: as it was asked for, and what it may leave */
+	Worker__Event *msg;            /* owns the data of the caller's current event */
+	Worker__Event *last;           /* the final event, held until worker and criu exit */
+	bool over;                     /* the final event has been delivered */
+	struct engine_restore restore; /* destination: the request, kept for cleaning up */
 	char *ghosts;
 	size_t ghosts_len;
 	struct late_list late;
@@ -25,7 +25,7 @@ struct engine {
 
 /* Queues a command for the worker. @fd (or -1) is borrowed. */
 int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMessage *m, int fd);
-/* Waits until the worker has ended. */
+/* Waits until the worker has exited, for at most @timeout_ms. */
 void engine_wait_worker(const struct engine *en, int timeout_ms);
 
 #endif

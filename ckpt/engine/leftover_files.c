@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Removes names by list, and finds links by what they are links to. */
+/*
+ * Removes criu's temporary files (see leftover_files.h): ghost files by name, and links by
+ * comparing inodes.
+ */
 #include "ckpt/engine/leftover_files.h"
 
 #include <dirent.h>
@@ -24,7 +27,7 @@
 
 /* ------------------------------------------------------------------ by name */
 
-static bool below(const char *path, const char *mountpoint, size_t *ret_len)
+static bool is_below(const char *path, const char *mountpoint, size_t *ret_len)
 {
 	size_t len = strlen(mountpoint);
 
@@ -41,7 +44,7 @@ static const struct leftover_mount *find_mount(const struct leftover_mount *m, s
 	size_t len;
 
 	for (size_t i = 0; i < count; i++) {
-		if (!below(path, m[i].mountpoint, &len) || (best && len <= *ret_len))
+		if (!is_below(path, m[i].mountpoint, &len) || (best && len <= *ret_len))
 			continue;
 		best = &m[i];
 		*ret_len = len;
@@ -92,7 +95,7 @@ void leftover_remove(const char *list, size_t len, const struct leftover_mount *
 
 /* ------------------------------------------------------------------ links of a dump */
 
-static bool is_same(int dir, const char *name, const struct stat *st)
+static bool is_same_file(int dir, const char *name, const struct stat *st)
 {
 	struct stat other;
 
@@ -109,12 +112,12 @@ static void remove_links_in(int dir, const struct stat *st)
 		return;
 	while ((e = readdir(d)))
 		if (strncmp(e->d_name, LEFTOVER_LINK, strlen(LEFTOVER_LINK)) == 0 &&
-		    is_same(dir, e->d_name, st))
+		    is_same_file(dir, e->d_name, st))
 			unlinkat(dir, e->d_name, 0);
 }
 
-/* A file that is open (or mapped), but not to be found under the name by which it was opened. */
-static void look_at_file(int files, const char *name, const char *root)
+/* Removes criu's links to an open or mapped file that has lost the name by which it was opened. */
+static void remove_links_to_file(int files, const char *name, const char *root)
 {
 	char path[PATH_MAX + 1] = ".";
 	_cleanup_fd_ int dir = -1;
@@ -134,11 +137,11 @@ static void look_at_file(int files, const char *name, const char *root)
 	last = strrchr(path, '/');
 	*last++ = '\0';
 	dir = leftover_open_dir(root, path);
-	if (dir >= 0 && !is_same(dir, last, &st))
+	if (dir >= 0 && !is_same_file(dir, last, &st))
 		remove_links_in(dir, &st);
 }
 
-static void look_at_files(pid_t pid, const char *kind, const char *root)
+static void remove_links_of_process(pid_t pid, const char *kind, const char *root)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct dirent *e;
@@ -148,7 +151,7 @@ static void look_at_files(pid_t pid, const char *kind, const char *root)
 	d = opendir(path);
 	while (d && (e = readdir(d)))
 		if (e->d_name[0] != '.')
-			look_at_file(dirfd(d), e->d_name, root);
+			remove_links_to_file(dirfd(d), e->d_name, root);
 }
 
 void leftover_remove_links(pid_t init, const char *cgroup)
@@ -159,7 +162,7 @@ void leftover_remove_links(pid_t init, const char *cgroup)
 
 	snprintf(root, sizeof(root), "/proc/%d/root", (int)init);
 	for (int i = 0; i < n; i++) {
-		look_at_files(pids[i], "fd", root);
-		look_at_files(pids[i], "map_files", root);
+		remove_links_of_process(pids[i], "fd", root);
+		remove_links_of_process(pids[i], "map_files", root);
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where helpers are. */
+/* Finds the directory of the helper programs. See program_paths.h. */
 #include "ckpt/engine/program_paths.h"
 
 #include <stdlib.h>

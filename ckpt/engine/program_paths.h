@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where the programs are that a move starts.
+ * Locates the helper programs and preload libraries that the guest and the worker need for a move.
  */
 #ifndef MOSIX_CKPT_ENGINE_PROGRAM_PATHS_H
 #define MOSIX_CKPT_ENGINE_PROGRAM_PATHS_H
 
-/* Where the project's own helper programs and libraries are. */
+/* Returns their directory: $MOSIX_LIBEXECDIR if that is set, or else the one set at build time. */
 const char *spawn_dir(void);
 
 #endif
