@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which extended registers are in use is seen through ptrace alone. */
+/*
+ * Finds threads that use AMX registers (see amx.h). Only ptrace shows which extended registers are
+ * in use.
+ */
 #include "ckpt/movable/amx.h"
 
 #include <elf.h>
@@ -21,8 +24,8 @@
 #define XSTATE_BV 512 /* offset of the header in the XSAVE area */
 #define XSTATE_SIZE (64u << 10)
 
-/* Of a stopped thread: which registers are not in their initial state. */
-static int read_bits(pid_t tid, uint64_t *ret)
+/* Reads the mask of a stopped thread's register sets that are not in their initial state. */
+static int read_xstate_bits(pid_t tid, uint64_t *ret)
 {
 	static uint8_t area[XSTATE_SIZE];
 	struct iovec iov = {area, sizeof(area)};
@@ -44,7 +47,7 @@ int amx_thread_uses(pid_t tid, uint64_t bits)
 	r = thread_stop(&stop, tid);
 	if (r < 0)
 		return r;
-	r = read_bits(tid, &used);
+	r = read_xstate_bits(tid, &used);
 	released = thread_release(&stop);
 	if (r == 0)
 		r = released;
@@ -62,7 +65,7 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 		return 0;
 	proc_ns_pid(pid, &inner);
 	if (r < 0)
-		return err_sys(e, r, "Cannot look at the registers of process %d of the job",
+		return err_sys(e, r, "Cannot read the registers of process %d of the job",
 			       (int)inner);
 	return err_set(e, -ENOTSUP,
 		       "Process %d of the job uses AMX tile registers, which cannot be moved: try "

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Descriptors and mappings. */
+/*
+ * The part of movable_check() that checks a process's descriptors and mappings. It also collects
+ * the sockets and pipes for sockets.c.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,18 +21,18 @@
 
 #define LINK_MAX_LEN 400
 #define DELETED " (deleted)"
-#define DELETED_MAX (1ull << 30) /* larger files that have no name any more do not travel */
+#define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 
 /* ------------------------------------------------------------------ paths */
 
-static int by_number(const void *a, const void *b)
+static int compare_mount_ids(const void *a, const void *b)
 {
 	const uint64_t *x = a, *y = b;
 
 	return *x < *y ? -1 : *x > *y;
 }
 
-static bool device_moves(unsigned int major, unsigned int minor)
+static bool can_move_device(unsigned int major, unsigned int minor)
 {
 	if (major == 1)
 		return minor == 3 || minor == 5 || minor == 7 || minor == 8 || minor == 9;
@@ -38,53 +41,61 @@ static bool device_moves(unsigned int major, unsigned int minor)
 	return major >= 136 && major <= 143;
 }
 
-static bool starts(const char *s, const char *with)
+static bool has_prefix(const char *s, const char *with)
 {
 	return strncmp(s, with, strlen(with)) == 0;
 }
 
-static bool on_hugetlb(const char *path)
+static bool is_on_hugetlb(const char *path)
 {
 	struct statfs st;
 
 	return statfs(path, &st) == 0 && st.f_type == HUGETLBFS_MAGIC;
 }
 
-/* criu knows a slave that was put in place of an earlier node's by its key, not by its mount. */
+/*
+ * True for a terminal's slave. It need not be on a mount of the job: criu identifies a slave that
+ * has replaced an earlier node's by its key.
+ */
 static bool is_terminal(const struct statx *st)
 {
 	return S_ISCHR(st->stx_mode) && st->stx_rdev_major >= 136;
 }
 
-static bool on_job_mount(const struct look *l, uint64_t mount)
+static bool is_on_job_mount(const struct scan *scan, uint64_t mount)
 {
-	return bsearch(&mount, l->mounts, l->mount_count, sizeof(mount), by_number);
+	return bsearch(&mount, scan->mounts, scan->mount_count, sizeof(mount), compare_mount_ids);
 }
 
-int look_at_path(struct look *l, const struct look_proc *p, const char *path, const char *name,
-		 const char *what)
+int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
+	      const char *what)
 {
 	struct statx st;
 
-	/* No round trip to a file server, and no symbolic link of the job's is followed. */
+	/*
+	 * This causes no round trip to a file server, and follows none of the job's symbolic links.
+	 */
 	if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_BASIC_STATS | STATX_MNT_ID, &st) < 0)
 		return errno == ENOENT || errno == ESRCH ? -ESRCH : 0;
 	if (S_ISBLK(st.stx_mode) ||
-	    (S_ISCHR(st.stx_mode) && !device_moves(st.stx_rdev_major, st.stx_rdev_minor)))
-		look_reason(l, p, "uses the device %s %s: devices cannot move, close it.", name,
-			    what);
-	else if (!is_terminal(&st) && !on_job_mount(l, st.stx_mnt_id))
-		look_reason(l, p, "has %s %s, which is not on a mount of the job: close it.", name,
-			    what);
+	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
+		scan_add_reason(scan, p, "uses the device %s %s: devices cannot move, close it.",
+				name, what);
+	else if (!is_terminal(&st) && !is_on_job_mount(scan, st.stx_mnt_id))
+		scan_add_reason(scan, p, "has %s %s, which is not on a mount of the job: close it.",
+				name, what);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
-		look_reason(l, p,
-			    "has the deleted file %s %s, which takes more than 1 GiB: close it.",
-			    name, what);
+		scan_add_reason(
+			scan, p,
+			"has the deleted file %s %s, which takes more than 1 GiB: close it.", name,
+			what);
 	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, DELETED))
-		look_reason(l, p, "has %s %s: deleted directories cannot move, leave it.", name,
-			    what);
-	else if (starts(name, "/proc/") && strstr(name, "/task/"))
-		look_reason(l, p, "has %s %s: files of threads cannot move, close it.", name, what);
+		scan_add_reason(scan, p,
+				"has %s %s: deleted directories cannot move, stop using it.", name,
+				what);
+	else if (has_prefix(name, "/proc/") && strstr(name, "/task/"))
+		scan_add_reason(scan, p, "has %s %s: files of threads cannot move, close it.", name,
+				what);
 	return 0;
 }
 
@@ -92,7 +103,7 @@ int look_at_path(struct look *l, const struct look_proc *p, const char *path, co
 
 static const struct {
 	const char *name, *word;
-} kinds[] = {
+} anon_inode_kinds[] = {
 	{"[eventfd]", NULL},
 	{"[eventpoll]", NULL},
 	{"[timerfd]", NULL},
@@ -108,24 +119,26 @@ static const struct {
 	{"kvm", "a virtual machine"},
 };
 
-static void check_anonymous(struct look *l, const struct look_proc *p, int fd, const char *name)
+static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int fd, const char *name)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		if (!starts(name, kinds[i].name))
+	for (size_t i = 0; i < sizeof(anon_inode_kinds) / sizeof(*anon_inode_kinds); i++) {
+		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;
-		if (kinds[i].word)
-			look_reason(l, p, "uses %s (descriptor %d): this cannot move, close it.",
-				    kinds[i].word, fd);
+		if (anon_inode_kinds[i].word)
+			scan_add_reason(scan, p,
+					"uses %s (descriptor %d): this cannot move, close it.",
+					anon_inode_kinds[i].word, fd);
 		return;
 	}
-	look_reason(l, p, "uses a kernel object \"%s\" (descriptor %d) that cannot move: close it.",
-		    name, fd);
+	scan_add_reason(scan, p,
+			"uses a kernel object \"%s\" (descriptor %d) that cannot move: close it.",
+			name, fd);
 }
 
-static int add_end(struct look_ends *e, const struct look_proc *p, int fd, uint64_t ino,
-		   const char *path)
+static int add_endpoint(struct endpoint_list *e, const struct scan_proc *p, int fd, uint64_t ino,
+			const char *path)
 {
-	struct look_end *x;
+	struct endpoint *x;
 	struct stat st;
 
 	if (e->count == e->size) {
@@ -137,36 +150,37 @@ static int add_end(struct look_ends *e, const struct look_proc *p, int fd, uint6
 		e->list = x;
 		e->size = size;
 	}
-	/* The link's mode tells which way it was opened. */
+	/* The mode of the /proc link shows whether it is open for reading or writing. */
 	if (lstat(path, &st) < 0)
 		return 0;
 	x = &e->list[e->count++];
-	*x = (struct look_end){.ino = ino, .proc = *p, .fd = fd};
+	*x = (struct endpoint){.ino = ino, .proc = *p, .fd = fd};
 	x->rd = st.st_mode & S_IRUSR;
 	x->wr = st.st_mode & S_IWUSR;
 	return 0;
 }
 
-static int check_file(struct look *l, const struct look_proc *p, int fd, const char *path,
+static int check_file(struct scan *scan, const struct scan_proc *p, int fd, const char *path,
 		      const char *name)
 {
 	char what[40];
 
-	if (starts(name, "/secretmem")) {
-		look_reason(l, p, "uses secret memory (descriptor %d): this cannot move.", fd);
+	if (has_prefix(name, "/secretmem")) {
+		scan_add_reason(scan, p, "uses secret memory (descriptor %d): this cannot move.",
+				fd);
 		return 0;
 	}
-	if (on_hugetlb(path)) {
-		look_reason(l, p, "has huge pages (descriptor %d): these cannot move.", fd);
+	if (is_on_hugetlb(path)) {
+		scan_add_reason(scan, p, "has huge pages (descriptor %d): these cannot move.", fd);
 		return 0;
 	}
 	if (tasks_is_kernel_file(name))
 		return 0;
 	snprintf(what, sizeof(what), "open (descriptor %d)", fd);
-	return look_at_path(l, p, path, name, what);
+	return scan_path(scan, p, path, name, what);
 }
 
-static int check_fd(struct look *l, const struct look_proc *p, int fd)
+static int check_fd(struct scan *scan, const struct scan_proc *p, int fd)
 {
 	char path[64], name[LINK_MAX_LEN];
 	ssize_t n;
@@ -176,18 +190,18 @@ static int check_fd(struct look *l, const struct look_proc *p, int fd)
 	if (n < 0)
 		return 0; /* closed meanwhile */
 	name[n] = '\0';
-	if (starts(name, "socket:["))
-		return add_end(&l->sockets, p, fd, strtoull(name + 8, NULL, 10), path);
-	if (starts(name, "pipe:["))
-		return add_end(&l->pipes, p, fd, strtoull(name + 6, NULL, 10), path);
-	if (starts(name, "anon_inode:"))
-		check_anonymous(l, p, fd, name + strlen("anon_inode:"));
+	if (has_prefix(name, "socket:["))
+		return add_endpoint(&scan->sockets, p, fd, strtoull(name + 8, NULL, 10), path);
+	if (has_prefix(name, "pipe:["))
+		return add_endpoint(&scan->pipes, p, fd, strtoull(name + 6, NULL, 10), path);
+	if (has_prefix(name, "anon_inode:"))
+		check_anon_inode(scan, p, fd, name + strlen("anon_inode:"));
 	else if (*name == '/')
-		return check_file(l, p, fd, path, name);
+		return check_file(scan, p, fd, path, name);
 	return 0;
 }
 
-int look_at_fds(struct look *l, const struct look_proc *p)
+int scan_fds(struct scan *scan, const struct scan_proc *p)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct dirent *e;
@@ -201,60 +215,62 @@ int look_at_fds(struct look *l, const struct look_proc *p)
 	/* -ESRCH: the process has just closed that descriptor. */
 	while ((r == 0 || r == -ESRCH) && (e = readdir(d))) {
 		if (*e->d_name != '.')
-			r = check_fd(l, p, atoi(e->d_name));
+			r = check_fd(scan, p, atoi(e->d_name));
 	}
 	return r == -ESRCH ? 0 : r;
 }
 
 /* ------------------------------------------------------------------ mappings */
 
-static int check_mapping(struct look *l, const struct look_proc *p, const struct proc_mapping *m,
+static int check_mapping(struct scan *scan, const struct scan_proc *p, const struct proc_mapping *m,
 			 const char *name)
 {
 	char path[PROC_MAPS_LINK_MAX];
 
-	if (starts(name, "anon_inode:[io_uring]") || starts(name, "anon_inode:[perf_event]")) {
-		look_reason(l, p, "uses %s: this cannot move.", name + strlen("anon_inode:"));
+	if (has_prefix(name, "anon_inode:[io_uring]") ||
+	    has_prefix(name, "anon_inode:[perf_event]")) {
+		scan_add_reason(scan, p, "uses %s: this cannot move.",
+				name + strlen("anon_inode:"));
 		return 0;
 	}
-	if (starts(name, "/secretmem")) {
-		look_reason(l, p, "uses secret memory: this cannot move.");
+	if (has_prefix(name, "/secretmem")) {
+		scan_add_reason(scan, p, "uses secret memory: this cannot move.");
 		return 0;
 	}
 	if (*name != '/')
 		return 0;
 	proc_maps_link(m, path);
-	if (starts(name, "/anon_hugepage") || on_hugetlb(path)) {
-		look_reason(l, p, "uses huge pages (hugetlb): these cannot move.");
+	if (has_prefix(name, "/anon_hugepage") || is_on_hugetlb(path)) {
+		scan_add_reason(scan, p, "uses huge pages (hugetlb): these cannot move.");
 		return 0;
 	}
 	return tasks_is_kernel_file(name)
 		       ? 0
-		       : look_at_path(l, p, path, name, "mapped into its memory");
+		       : scan_path(scan, p, path, name, "mapped into its memory");
 }
 
-struct mapping_look {
-	struct look *look;
-	const struct look_proc *process;
-	char last[LINK_MAX_LEN]; /* the name of the mapping before */
+struct mapping_scan {
+	struct scan *scan;
+	const struct scan_proc *process;
+	char last[LINK_MAX_LEN]; /* the name of the previous mapping */
 };
 
-static int look_at_mapping(void *arg, const struct proc_mapping *m)
+static int visit_mapping(void *arg, const struct proc_mapping *m)
 {
-	struct mapping_look *ml = arg;
+	struct mapping_scan *ms = arg;
 	int r;
 
-	/* A library is mapped in several pieces. */
-	if (!*m->name || *m->name == '[' || strcmp(m->name, ml->last) == 0)
+	/* Skip repeated names: a library is mapped in several pieces. */
+	if (!*m->name || *m->name == '[' || strcmp(m->name, ms->last) == 0)
 		return 0;
-	snprintf(ml->last, sizeof(ml->last), "%s", m->name);
-	r = check_mapping(ml->look, ml->process, m, ml->last);
+	snprintf(ms->last, sizeof(ms->last), "%s", m->name);
+	r = check_mapping(ms->scan, ms->process, m, ms->last);
 	return r == -ESRCH ? 0 : r;
 }
 
-int look_at_maps(struct look *l, const struct look_proc *p)
+int scan_maps(struct scan *scan, const struct scan_proc *p)
 {
-	struct mapping_look ml = {.look = l, .process = p};
+	struct mapping_scan ms = {.scan = scan, .process = p};
 
-	return proc_maps_each(p->pid, look_at_mapping, &ml);
+	return proc_maps_each(p->pid, visit_mapping, &ms);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What keeps a job from moving. First all processes with their descriptors and mappings, then the
- * sockets and pipes, because their other ends may belong to any of the processes.
+ * Finds the reasons why a job cannot move (see movable.h). Checks all processes with their
+ * descriptors and mappings first, and sockets and pipes last, because their other ends may belong
+ * to any of the processes.
  */
 #include "ckpt/movable/movable.h"
 
@@ -28,12 +29,13 @@
 #define REASON_MAX 400
 #define SEARCHES 4
 
-const char *const look_ns_names[_LOOK_NS_COUNT] = {
-	[LOOK_PID] = "pid", [LOOK_MNT] = "mnt", [LOOK_USER] = "user",     [LOOK_NET] = "net",
-	[LOOK_IPC] = "ipc", [LOOK_UTS] = "uts", [LOOK_CGROUP] = "cgroup", [LOOK_TIME] = "time",
+const char *const scan_ns_names[_SCAN_NS_COUNT] = {
+	[SCAN_NS_PID] = "pid",       [SCAN_NS_MNT] = "mnt",   [SCAN_NS_USER] = "user",
+	[SCAN_NS_NET] = "net",       [SCAN_NS_IPC] = "ipc",   [SCAN_NS_UTS] = "uts",
+	[SCAN_NS_CGROUP] = "cgroup", [SCAN_NS_TIME] = "time",
 };
 
-/* ------------------------------------------------------------------ sentences */
+/* ------------------------------------------------------------------ reasons */
 
 static void add_reason(struct movable *m, const char *text)
 {
@@ -48,7 +50,7 @@ static void add_reason(struct movable *m, const char *text)
 		m->count++;
 }
 
-void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...)
+void scan_add_reason(struct scan *scan, const struct scan_proc *p, const char *fmt, ...)
 {
 	char text[REASON_MAX];
 	size_t len;
@@ -58,7 +60,7 @@ void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...
 	va_start(ap, fmt);
 	vsnprintf(text + len, sizeof(text) - len, fmt, ap);
 	va_end(ap);
-	add_reason(l->m, text);
+	add_reason(scan->m, text);
 }
 
 void movable_done(struct movable *m)
@@ -70,7 +72,7 @@ void movable_done(struct movable *m)
 
 /* ------------------------------------------------------------------ processes */
 
-static const char *field(const char *status, const char *name)
+static const char *status_field(const char *status, const char *name)
 {
 	const char *p = strstr(status, name);
 
@@ -79,7 +81,7 @@ static const char *field(const char *status, const char *name)
 
 static void parse_comm(const char *status, char *ret, size_t size)
 {
-	const char *p = field(status, "Name:\t");
+	const char *p = status_field(status, "Name:\t");
 	size_t n = 0;
 
 	for (; *p && *p != '\n' && n + 1 < size; p++)
@@ -87,11 +89,13 @@ static void parse_comm(const char *status, char *ret, size_t size)
 	ret[n] = '\0';
 }
 
-/* "NSpid:\t812\t12": one number per pid namespace, ours first. The job's own is that at the depth
- * of its init; a process of a namespace inside the job has more. */
-static void parse_numbers(const char *status, unsigned int job_depth, struct look_proc *ret)
+/*
+ * Parses "NSpid:\t812\t12", which has one pid per namespace, ours first. The job's pid for the
+ * process is the one at the depth of the job's init; a process in a nested namespace has more.
+ */
+static void parse_ns_pids(const char *status, unsigned int job_depth, struct scan_proc *ret)
 {
-	const char *p = field(status, "\nNSpid:");
+	const char *p = status_field(status, "\nNSpid:");
 	char *end;
 
 	for (ret->depth = 0; *p && *p != '\n'; p = end) {
@@ -107,7 +111,7 @@ static void parse_numbers(const char *status, unsigned int job_depth, struct loo
 	}
 }
 
-static int read_process(pid_t pid, unsigned int job_depth, struct look_proc *ret)
+static int read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret)
 {
 	_cleanup_free_ char *status = NULL;
 	char path[32];
@@ -120,33 +124,33 @@ static int read_process(pid_t pid, unsigned int job_depth, struct look_proc *ret
 	memset(ret, 0, sizeof(*ret));
 	ret->pid = ret->inner = pid;
 	parse_comm(status, ret->comm, sizeof(ret->comm));
-	ret->state = *field(status, "\nState:\t");
-	ret->tracer = (pid_t)strtol(field(status, "\nTracerPid:"), NULL, 10);
-	ret->threads = (unsigned int)strtoul(field(status, "\nThreads:"), NULL, 10);
-	parse_numbers(status, job_depth, ret);
+	ret->state = *status_field(status, "\nState:\t");
+	ret->tracer = (pid_t)strtol(status_field(status, "\nTracerPid:"), NULL, 10);
+	ret->threads = (unsigned int)strtoul(status_field(status, "\nThreads:"), NULL, 10);
+	parse_ns_pids(status, job_depth, ret);
 	return 0;
 }
 
-static void check_namespaces(struct look *l, const struct look_proc *p)
+static void check_namespaces(struct scan *scan, const struct scan_proc *p)
 {
-	static const char *const words[_LOOK_NS_COUNT] = {
-		[LOOK_PID] = "process",   [LOOK_MNT] = "mount", [LOOK_USER] = "user",
-		[LOOK_NET] = "network",   [LOOK_IPC] = "IPC",   [LOOK_UTS] = "host name",
-		[LOOK_CGROUP] = "cgroup", [LOOK_TIME] = "time",
+	static const char *const words[_SCAN_NS_COUNT] = {
+		[SCAN_NS_PID] = "process",   [SCAN_NS_MNT] = "mount", [SCAN_NS_USER] = "user",
+		[SCAN_NS_NET] = "network",   [SCAN_NS_IPC] = "IPC",   [SCAN_NS_UTS] = "host name",
+		[SCAN_NS_CGROUP] = "cgroup", [SCAN_NS_TIME] = "time",
 	};
 
-	for (int i = 0; i < _LOOK_NS_COUNT; i++) {
-		ino_t ns = tasks_namespace(p->pid, look_ns_names[i]);
+	for (int i = 0; i < _SCAN_NS_COUNT; i++) {
+		ino_t ns = tasks_namespace(p->pid, scan_ns_names[i]);
 
-		if (ns && l->ns[i] && ns != l->ns[i])
-			look_reason(l, p,
-				    "has a %s namespace of its own: containers inside a job "
-				    "cannot move.",
-				    words[i]);
+		if (ns && scan->ns[i] && ns != scan->ns[i])
+			scan_add_reason(scan, p,
+					"has a %s namespace of its own: containers inside a job "
+					"cannot move.",
+					words[i]);
 	}
 }
 
-static int check_links(struct look *l, const struct look_proc *p)
+static int check_links(struct scan *scan, const struct scan_proc *p)
 {
 	static const struct {
 		const char *link, *what;
@@ -166,25 +170,30 @@ static int check_links(struct look *l, const struct look_proc *p)
 		if (n < 0)
 			return errno == ENOENT ? -ESRCH : -errno;
 		name[n] = '\0';
-		r = look_at_path(l, p, path, name, links[i].what);
+		r = scan_path(scan, p, path, name, links[i].what);
 	}
 	return r;
 }
 
-/* criu does not restore it: under linux32 a program would find itself on another machine. That
- * addresses are not random, as debuggers have it, matters to none that runs already. */
-static void check_personality(struct look *l, const struct look_proc *p)
+/*
+ * criu does not restore the personality, so a program under linux32 would see the machine type
+ * change. ADDR_NO_RANDOMIZE, which debuggers set, does not matter once a program runs.
+ */
+static void check_personality(struct scan *scan, const struct scan_proc *p)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(p->pid, "personality", &text) == 0 &&
 	    strtoul(text, NULL, 16) & ~(unsigned long)ADDR_NO_RANDOMIZE)
-		look_reason(l, p, "runs under linux32 or setarch: start it without.");
+		scan_add_reason(scan, p,
+				"runs under linux32 or setarch: start it without that command.");
 }
 
-/* "notify: signal/tid.812" names a thread to which a timer of timer_create() sends its signal. criu
- * cannot make such a timer for a thread that has ended. */
-static void check_timers(struct look *l, const struct look_proc *p)
+/*
+ * criu cannot restore a timer_create() timer that signals a thread which has exited. In
+ * /proc/PID/timers, "notify: signal/tid.812" names the thread.
+ */
+static void check_timers(struct scan *scan, const struct scan_proc *p)
 {
 	static const char key[] = "/tid.";
 	_cleanup_free_ char *text = NULL;
@@ -196,70 +205,71 @@ static void check_timers(struct look *l, const struct look_proc *p)
 		t += sizeof(key) - 1;
 		snprintf(path, sizeof(path), "/proc/%d/task/%ld", (int)p->pid, strtol(t, NULL, 10));
 		if (access(path, F_OK) < 0 && errno == ENOENT)
-			look_reason(
-				l, p,
+			scan_add_reason(
+				scan, p,
 				"has a timer that signals a thread which has ended: this cannot "
 				"move.");
 	}
 }
 
-int look_at_process(struct look *l, const struct look_proc *p)
+int scan_process(struct scan *scan, const struct scan_proc *p)
 {
 	pid_t tracer = p->tracer;
 	int r;
 
 	if (tracer) {
 		proc_ns_pid(tracer, &tracer);
-		look_reason(l, p, "is traced by process %d: end the debugger or strace.",
-			    (int)tracer);
+		scan_add_reason(scan, p, "is traced by process %d: end the debugger or strace.",
+				(int)tracer);
 	}
-	if (p->depth < l->init.depth) {
-		look_reason(l, p, "was put into the job from outside: end it.");
+	if (p->depth < scan->init.depth) {
+		scan_add_reason(scan, p, "was put into the job from outside: end it.");
 		return 0;
 	}
 	if (p->state == 'Z' && p->threads > 1)
-		look_reason(l, p,
-			    "has ended its first thread while others go on: this cannot move.");
+		scan_add_reason(
+			scan, p,
+			"still has threads after its main thread exited: this cannot move.");
 	if (p->state == 'Z' || p->state == 'X')
 		return 0;
-	check_namespaces(l, p);
-	check_personality(l, p);
-	check_timers(l, p);
-	r = check_links(l, p);
+	check_namespaces(scan, p);
+	check_personality(scan, p);
+	check_timers(scan, p);
+	r = check_links(scan, p);
 	if (r == 0)
-		r = look_at_fds(l, p);
-	return r < 0 ? r : look_at_maps(l, p);
+		r = scan_fds(scan, p);
+	return r < 0 ? r : scan_maps(scan, p);
 }
 
-/* ------------------------------------------------------------------ ends */
+/* ------------------------------------------------------------------ sockets and pipe ends */
 
-static int by_inode(const void *a, const void *b)
+static int compare_inodes(const void *a, const void *b)
 {
-	const struct look_end *x = a, *y = b;
+	const struct endpoint *x = a, *y = b;
 
 	return x->ino < y->ino ? -1 : x->ino > y->ino;
 }
 
-static void sort_ends(struct look_ends *e)
+static void sort_ends(struct endpoint_list *e)
 {
 	if (e->count)
-		qsort(e->list, e->count, sizeof(*e->list), by_inode);
+		qsort(e->list, e->count, sizeof(*e->list), compare_inodes);
 }
 
-const struct look_end *look_find(const struct look_ends *ends, uint64_t ino)
+const struct endpoint *endpoint_find(const struct endpoint_list *ends, uint64_t ino)
 {
-	struct look_end key = {.ino = ino};
-	struct look_end *p;
+	struct endpoint key = {.ino = ino};
+	struct endpoint *p;
 
 	if (!ends->count)
 		return NULL;
-	p = bsearch(&key, ends->list, ends->count, sizeof(key), by_inode);
+	p = bsearch(&key, ends->list, ends->count, sizeof(key), compare_inodes);
 	while (p && p > ends->list && p[-1].ino == ino)
 		p--;
 	return p;
 }
 
-static bool holds(pid_t pid, const char *link, mode_t end)
+static bool process_holds(pid_t pid, const char *link, mode_t end)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	const struct dirent *e;
@@ -275,7 +285,7 @@ static bool holds(pid_t pid, const char *link, mode_t end)
 		if (n <= 0)
 			continue;
 		name[n] = '\0';
-		/* The link's mode tells which way it was opened. */
+		/* The mode of the /proc link shows whether it is open for reading or writing. */
 		if (strcmp(name, link) == 0 &&
 		    (!end || (fstatat(dirfd(d), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 			      st.st_mode & end)))
@@ -284,39 +294,39 @@ static bool holds(pid_t pid, const char *link, mode_t end)
 	return false;
 }
 
-static bool is_held(const struct look *l, const char *link, mode_t end)
+static bool job_holds(const struct scan *scan, const char *link, mode_t end)
 {
 	_cleanup_free_ pid_t *list = NULL;
-	int n = tasks_list(l->cgroup, &list);
+	int n = tasks_list(scan->cgroup, &list);
 	bool held = false;
 
 	for (int i = 0; i < n && !held; i++)
-		held = holds(list[i], link, end);
+		held = process_holds(list[i], link, end);
 	return held;
 }
 
-/* Several times: it may go from a process to its child in the middle of a search. */
-bool look_is_held(const struct look *l, const char *kind, uint64_t ino, mode_t end)
+/* Searches several times: the descriptor may pass from a process to its child during a search. */
+bool scan_is_held(const struct scan *scan, const char *kind, uint64_t ino, mode_t end)
 {
 	bool held = false;
 	char link[64];
 
 	snprintf(link, sizeof(link), "%s:[%" PRIu64 "]", kind, ino);
 	for (int i = 0; i < SEARCHES && !held; i++)
-		held = is_held(l, link, end);
+		held = job_holds(scan, link, end);
 	return held;
 }
 
-bool look_is_stdio(const struct look *l, uint64_t ino)
+bool scan_is_stdio(const struct scan *scan, uint64_t ino)
 {
-	for (size_t i = 0; i < l->stdio_count; i++) {
-		if (l->stdio[i] == ino)
+	for (size_t i = 0; i < scan->stdio_count; i++) {
+		if (scan->stdio[i] == ino)
 			return true;
 	}
 	return false;
 }
 
-int look_get_fd(const struct look_end *e)
+int endpoint_copy_fd(const struct endpoint *e)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(e->proc.pid, e->fd);
 	struct stat st;
@@ -325,83 +335,84 @@ int look_get_fd(const struct look_end *e)
 		return fd;
 	if (fstat(fd, &st) < 0)
 		return -errno;
-	/* The process may have closed it, and have another one under that number. */
+	/* The process may have closed the descriptor and reused its number. */
 	return st.st_ino == e->ino ? steal_fd(&fd) : -EBADF;
 }
 
 /* ------------------------------------------------------------------ the job */
 
-static int by_number(const void *a, const void *b)
+static int compare_mount_ids(const void *a, const void *b)
 {
 	const uint64_t *x = a, *y = b;
 
 	return *x < *y ? -1 : *x > *y;
 }
 
-static int read_mounts(struct look *l)
+static int read_mounts(struct scan *scan)
 {
 	_cleanup_free_ char *text = NULL;
 	char path[40];
 	size_t max = 0;
 	int r;
 
-	snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)l->init.pid);
+	snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)scan->init.pid);
 	r = file_read_at(AT_FDCWD, path, MOUNTINFO_MAX, &text, NULL);
 	if (r < 0)
 		return r == -ENOENT ? -ESRCH : r;
 	for (const char *p = text; *p; p++)
 		max += *p == '\n';
-	l->mounts = calloc(max + 1, sizeof(*l->mounts));
-	if (!l->mounts)
+	scan->mounts = calloc(max + 1, sizeof(*scan->mounts));
+	if (!scan->mounts)
 		return -ENOMEM;
-	for (const char *p = text; *p && l->mount_count < max; p = strchr(p, '\n') + 1)
-		l->mounts[l->mount_count++] = strtoul(p, NULL, 10);
-	qsort(l->mounts, l->mount_count, sizeof(*l->mounts), by_number);
+	for (const char *p = text; *p && scan->mount_count < max; p = strchr(p, '\n') + 1)
+		scan->mounts[scan->mount_count++] = strtoul(p, NULL, 10);
+	qsort(scan->mounts, scan->mount_count, sizeof(*scan->mounts), compare_mount_ids);
 	return 0;
 }
 
-static int look_at_init(struct look *l, pid_t init)
+static int read_init(struct scan *scan, pid_t init)
 {
 	int r;
 
-	r = read_process(init, 0, &l->init);
+	r = read_process(init, 0, &scan->init);
 	if (r < 0)
 		return r;
-	for (int i = 0; i < _LOOK_NS_COUNT; i++)
-		l->ns[i] = tasks_namespace(init, look_ns_names[i]);
-	return read_mounts(l);
+	for (int i = 0; i < _SCAN_NS_COUNT; i++)
+		scan->ns[i] = tasks_namespace(init, scan_ns_names[i]);
+	return read_mounts(scan);
 }
 
-static int look_at_all(struct look *l)
+static int check_processes(struct scan *scan)
 {
 	_cleanup_free_ pid_t *list = NULL;
-	struct look_proc p;
+	struct scan_proc p;
 	int n, r;
 
-	n = tasks_list(l->cgroup, &list);
+	n = tasks_list(scan->cgroup, &list);
 	if (n < 0)
 		return n;
 	for (int i = 0; i < n; i++) {
-		r = read_process(list[i], l->init.depth, &p);
+		r = read_process(list[i], scan->init.depth, &p);
 		if (r == 0)
-			r = look_at_process(l, &p);
-		/* A process may end while it is looked at. */
+			r = scan_process(scan, &p);
+		/* A process may exit during the check. */
 		if (r < 0 && r != -ESRCH)
 			return r;
 	}
-	sort_ends(&l->sockets);
-	sort_ends(&l->pipes);
+	sort_ends(&scan->sockets);
+	sort_ends(&scan->pipes);
 	return 0;
 }
 
-static int look_at_shared_files(struct look *l)
+static int check_shared_files(struct scan *scan)
 {
 	struct err e = {0};
-	int r = shared_files_check(l->init.pid, l->cgroup, SHARED_DELETED | SHARED_MAPPED, &e);
+	int r = shared_files_check(scan->init.pid, scan->cgroup, SHARED_DELETED | SHARED_MAPPED,
+				   &e);
 
 	if (r != -EBUSY)
 		return r;
-	add_reason(l->m, e.text);
+	add_reason(scan->m, e.text);
 	return 0;
 }
 
@@ -409,22 +420,22 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 		  size_t stdio_count)
 {
 	struct movable m = {0};
-	struct look l = {
+	struct scan scan = {
 		.m = &m, .cgroup = cgroup, .stdio = stdio_inodes, .stdio_count = stdio_count};
 	int r;
 
-	r = look_at_init(&l, init);
+	r = read_init(&scan, init);
 	if (r == 0)
-		r = look_at_all(&l);
+		r = check_processes(&scan);
 	if (r == 0)
-		r = look_at_sockets(&l);
+		r = scan_sockets(&scan);
 	if (r == 0)
-		r = look_at_pipes(&l);
+		r = scan_pipes(&scan);
 	if (r == 0)
-		r = look_at_shared_files(&l);
-	free(l.mounts);
-	free(l.sockets.list);
-	free(l.pipes.list);
+		r = check_shared_files(&scan);
+	free(scan.mounts);
+	free(scan.sockets.list);
+	free(scan.pipes.list);
 	if (r < 0)
 		movable_done(&m);
 	else

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What cannot move, found before anything is disturbed, and said in one sentence each that
- * names the process and the descriptor or mapping.
+ * Finds out why a job cannot move, without disturbing it. Each reason is one sentence for the user
+ * that names the process and the descriptor or mapping. The guest calls this before a move.
  */
 #ifndef MOSIX_CKPT_MOVABLE_MOVABLE_H
 #define MOSIX_CKPT_MOVABLE_MOVABLE_H
@@ -17,21 +17,22 @@ struct movable {
 	size_t count;
 };
 
-/* Looks at every process in the cgroup @cgroup, which may run or be frozen. @init: the job's
- * pid 1 (as this node sees it). @stdio_inodes: inodes of the pipes whose other end the guest
- * holds. 0 when the look worked (even with reasons), or a negative errno. */
+/*
+ * Checks every process in @cgroup, which may be running or frozen. @init is the job's pid 1 as this
+ * node sees it. @stdio_inodes are the pipes whose other end the guest holds. Returns 0 if the check
+ * ran, whether or not it found reasons, or a negative errno.
+ */
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count);
 void movable_done(struct movable *m);
 
 enum movable_waiting {
 	MOVABLE_NOTHING,
-	MOVABLE_DATAGRAM,   /* at an internet socket: criu would lose it */
-	MOVABLE_CONNECTION, /* at a unix socket: criu saves it, and cannot always restore it */
+	MOVABLE_DATAGRAM,   /* on an internet socket; criu would lose it */
+	MOVABLE_CONNECTION, /* on a unix socket; criu saves it but may fail to restore it */
 };
 
-/* Looks whether a socket, descriptor @fd of the process, has something that the job has not taken.
- */
+/* Reports whether an unread datagram or an unaccepted connection waits on socket @fd of @pid. */
 enum movable_waiting movable_waiting(pid_t pid, int fd);
 
 #endif

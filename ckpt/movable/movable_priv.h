@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside of movable_check(): what is known while the processes of a job are looked at.
+ * The state and helpers that movable.c, files.c and sockets.c share while movable_check() scans a
+ * job.
  */
 #ifndef MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
 #define MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
@@ -12,21 +13,21 @@
 
 #include "ckpt/movable/movable.h"
 
-enum look_ns {
-	LOOK_PID,
-	LOOK_MNT,
-	LOOK_USER,
-	LOOK_NET,
-	LOOK_IPC,
-	LOOK_UTS,
-	LOOK_CGROUP,
-	LOOK_TIME,
-	_LOOK_NS_COUNT,
+enum scan_ns {
+	SCAN_NS_PID,
+	SCAN_NS_MNT,
+	SCAN_NS_USER,
+	SCAN_NS_NET,
+	SCAN_NS_IPC,
+	SCAN_NS_UTS,
+	SCAN_NS_CGROUP,
+	SCAN_NS_TIME,
+	_SCAN_NS_COUNT,
 };
 
-extern const char *const look_ns_names[_LOOK_NS_COUNT];
+extern const char *const scan_ns_names[_SCAN_NS_COUNT];
 
-struct look_proc {
+struct scan_proc {
 	pid_t pid;   /* as this node sees it */
 	pid_t inner; /* as the job sees it */
 	char comm[32];
@@ -36,54 +37,62 @@ struct look_proc {
 	unsigned int depth; /* of its pid namespace below ours */
 };
 
-/* A socket or a pipe end; sorted by inode. */
-struct look_end {
+/* A socket or one end of a pipe. Lists of these are sorted by inode. */
+struct endpoint {
 	uint64_t ino;
-	struct look_proc proc; /* who has it */
+	struct scan_proc proc; /* the process that holds it */
 	int fd;
 	bool rd, wr; /* pipes: which end */
 };
 
-struct look_ends {
-	struct look_end *list;
+struct endpoint_list {
+	struct endpoint *list;
 	size_t count, size;
 };
 
-struct look {
+struct scan {
 	struct movable *m;
 	const char *cgroup;
-	struct look_proc init;
-	ino_t ns[_LOOK_NS_COUNT]; /* of init */
-	uint64_t *mounts;         /* mount numbers of the job, sorted */
+	struct scan_proc init;
+	ino_t ns[_SCAN_NS_COUNT]; /* of init */
+	uint64_t *mounts;         /* ids of the job's mounts, sorted */
 	size_t mount_count;
 	const ino_t *stdio;
 	size_t stdio_count;
-	struct look_ends sockets, pipes;
+	struct endpoint_list sockets, pipes;
 };
 
-/* Adds a sentence: "Process 12 (name) WHAT". */
-void look_reason(struct look *l, const struct look_proc *p, const char *fmt, ...)
+/* Adds the reason "Process 12 (name) " followed by the formatted text. */
+void scan_add_reason(struct scan *scan, const struct scan_proc *p, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Each looks at one thing, and returns 0 or a negative errno; -ESRCH = it has ended meanwhile. */
-int look_at_process(struct look *l, const struct look_proc *p);
-int look_at_fds(struct look *l, const struct look_proc *p);
-int look_at_maps(struct look *l, const struct look_proc *p);
-int look_at_sockets(struct look *l);
-int look_at_pipes(struct look *l);
+/*
+ * These add the reasons that they find. They return 0 or a negative errno: -ESRCH if the process
+ * has exited.
+ */
+int scan_process(struct scan *scan, const struct scan_proc *p);
+int scan_fds(struct scan *scan, const struct scan_proc *p);
+int scan_maps(struct scan *scan, const struct scan_proc *p);
+int scan_sockets(struct scan *scan);
+int scan_pipes(struct scan *scan);
 
-/* What a /proc path leads to (descriptor, cwd, mapping …): is it on the job's mounts, and no
- * device that cannot move? @what names it in the sentence: "the file %s open (descriptor 7)". */
-int look_at_path(struct look *l, const struct look_proc *p, const char *path, const char *name,
-		 const char *what);
+/*
+ * Checks the file behind a /proc link (descriptor, cwd, mapping …): it must be on one of the job's
+ * mounts, and of a kind that can move. In a reason, @name is followed by @what, such as "open
+ * (descriptor 7)".
+ */
+int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
+	      const char *what);
 
-/* A copy of the descriptor of another process, or negative. */
-int look_get_fd(const struct look_end *e);
-bool look_is_stdio(const struct look *l, uint64_t ino);
-/* The first with that inode, or NULL. */
-const struct look_end *look_find(const struct look_ends *ends, uint64_t ino);
-/* True if a process of the job holds "@kind:[@ino]" by now: it may have been started while the
- * others were looked at. @end: S_IRUSR or S_IWUSR for that end of a pipe, 0 for any. */
-bool look_is_held(const struct look *l, const char *kind, uint64_t ino, mode_t end);
+/* Returns a copy of the process's descriptor, or a negative errno. */
+int endpoint_copy_fd(const struct endpoint *e);
+bool scan_is_stdio(const struct scan *scan, uint64_t ino);
+/* Returns the first entry with the inode @ino, or NULL. */
+const struct endpoint *endpoint_find(const struct endpoint_list *ends, uint64_t ino);
+/*
+ * True if a process of the job holds "@kind:[@ino]" now; that process may have started during the
+ * scan. @end is S_IRUSR or S_IWUSR for that end of a pipe, or 0 for any.
+ */
+bool scan_is_held(const struct scan *scan, const char *kind, uint64_t ino, mode_t end);
 
 #endif

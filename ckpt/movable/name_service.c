@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells such connections by the address of their other end. */
+/*
+ * Recognises connections to name services by their peer's address, and shuts them down. See
+ * name_service.h.
+ */
 #include "ckpt/movable/name_service.h"
 
 #include <poll.h>
@@ -13,25 +16,26 @@
 #include "common/clock.h"
 #include "common/fd.h"
 
-/* For the services to close their ends; they hardly ever need one of these. */
-#define END_MS 500
+/* How long to wait for the services to close their ends. They hardly ever need a millisecond. */
+#define HANGUP_MS 500
 
-static const char *const places[] = {
+static const char *const service_directories[] = {
 	"/var/lib/sss/pipes/",
 	"/run/samba/winbindd/",
 	"/var/run/samba/winbindd/",
 	"/var/lib/samba/winbindd_privileged/",
 };
 
-bool name_service_is(int fd)
+bool name_service_is_connection(int fd)
 {
 	struct sockaddr_un a = {0};
 	socklen_t len = sizeof(a) - 1;
 
 	if (getpeername(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX)
 		return false;
-	for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
-		if (strncmp(a.sun_path, places[i], strlen(places[i])) == 0)
+	for (size_t i = 0; i < sizeof(service_directories) / sizeof(*service_directories); i++) {
+		if (strncmp(a.sun_path, service_directories[i], strlen(service_directories[i])) ==
+		    0)
 			return true;
 	}
 	return false;
@@ -41,35 +45,35 @@ bool name_service_waits(pid_t pid, int number)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
 
-	return fd >= 0 && name_service_is(fd) && call_waits_for(pid, number);
+	return fd >= 0 && name_service_is_connection(fd) && call_waits_for(pid, number);
 }
 
-static int say_end(void *arg, pid_t pid, int number, int fd)
+static int shut_down_connection(void *arg, pid_t pid, int number, int fd)
 {
 	(void)arg;
 	(void)pid;
 	(void)number;
-	if (name_service_is(fd))
+	if (name_service_is_connection(fd))
 		(void)shutdown(fd, SHUT_WR);
 	return 0;
 }
 
-static int wait_end(void *arg, pid_t pid, int number, int fd)
+static int wait_for_hangup(void *arg, pid_t pid, int number, int fd)
 {
 	const int64_t *until = arg, left = *until - clock_ms();
 	struct pollfd p = {.fd = fd};
 
 	(void)pid;
 	(void)number;
-	if (name_service_is(fd))
+	if (name_service_is_connection(fd))
 		(void)poll(&p, 1, left > 0 ? (int)left : 0);
 	return 0;
 }
 
 void name_service_end(const char *cgroup)
 {
-	int64_t until = clock_ms() + END_MS;
+	int64_t until = clock_ms() + HANGUP_MS;
 
-	(void)tasks_each_socket(cgroup, say_end, NULL);
-	(void)tasks_each_socket(cgroup, wait_end, &until);
+	(void)tasks_each_socket(cgroup, shut_down_connection, NULL);
+	(void)tasks_each_socket(cgroup, wait_for_hangup, &until);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connections to the services that know users and groups: SSSD and Samba's winbind. The C library
- * keeps one open in each process that has ever asked, and opens another when it has ended. So a
- * move may end it.
+ * Handles a job's connections to the user and group services SSSD and winbind, for the guest and
+ * the worker. The C library keeps one open in each process that has ever made a lookup, and
+ * reconnects when it was closed. So such a connection need not prevent a move: the move closes it.
  */
 #ifndef MOSIX_CKPT_MOVABLE_NAME_SERVICE_H
 #define MOSIX_CKPT_MOVABLE_NAME_SERVICE_H
@@ -10,11 +10,13 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Is this socket such a connection? */
-bool name_service_is(int fd);
-/* Does process @pid wait for an answer on descriptor @number, if that is such a connection? */
+/* True if the socket @fd is connected to a name service. */
+bool name_service_is_connection(int fd);
+/*
+ * True if descriptor @number of @pid is such a connection and the process is waiting for a reply.
+ */
 bool name_service_waits(pid_t pid, int number);
-/* Ends those of a frozen job. */
+/* Shuts down all name service connections of a frozen job. */
 void name_service_end(const char *cgroup);
 
 #endif

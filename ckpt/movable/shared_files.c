@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects the job's deleted and mapped files, then looks for other users: here, and on /mfs. */
+/*
+ * Collects the job's deleted and mapped files, then looks for other processes that use them, on
+ * this node and through /mfs. See shared_files.h.
+ */
 #include "ckpt/movable/shared_files.h"
 
 #include <errno.h>
@@ -61,7 +64,7 @@ static void read_name(const struct proc_file *file, char ret[NAME_SHOWN])
 
 /* ------------------------------------------------------------------ the job's files */
 
-/* True for memory that only the job can reach. It would make most searches needless work. */
+/* True for memory that only the job can reach. Leaving it out avoids most searches. */
 static bool is_job_memory(const struct proc_file *file)
 {
 	char name[NAME_SHOWN];
@@ -70,7 +73,7 @@ static bool is_job_memory(const struct proc_file *file)
 	return tasks_is_kernel_file(name) || strncmp(name, "/dev/shm/", strlen("/dev/shm/")) == 0;
 }
 
-static unsigned int kind_of(const struct proc_file *file)
+static unsigned int classify_file(const struct proc_file *file)
 {
 	struct stat st;
 
@@ -91,7 +94,7 @@ static int add_candidate(void *arg, const struct proc_file *file)
 			c->use = *file;
 		return 0;
 	}
-	kind = kind_of(file) & s->kinds;
+	kind = classify_file(file) & s->kinds;
 	if (!kind || is_job_memory(file))
 		return 0;
 	c = malloc(sizeof(*c));
@@ -105,7 +108,10 @@ static int add_candidate(void *arg, const struct proc_file *file)
 	return -ENOMEM;
 }
 
-/* Returns a descriptor, or -1. The job runs: its link may lead to a device by now. */
+/*
+ * Returns a descriptor, or -1. Checks the file first: the job is running, so the /proc link may
+ * lead to a device by now.
+ */
 static int open_candidate(const struct candidate *c)
 {
 	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
@@ -143,7 +149,7 @@ static int report_shared(const struct search *s, const struct candidate *c)
 		       c->kind == SHARED_DELETED ? "the deleted file" : "memory in the file", name);
 }
 
-/* The caller's children, such as criu, work for the job. */
+/* True if @pid is not part of the job. The caller's children, such as criu, count as part of it. */
 static bool is_outsider(const struct search *s, pid_t pid)
 {
 	const ino_t pid_namespace = tasks_namespace(pid, "pid");
@@ -198,5 +204,5 @@ int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struc
 		HASH_DEL(s.candidates, c);
 		free(c);
 	}
-	return r == 0 || r == -EBUSY ? r : err_sys(e, r, "Cannot look at the job's files");
+	return r == 0 || r == -EBUSY ? r : err_sys(e, r, "Cannot check the job's files");
 }

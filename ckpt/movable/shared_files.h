@@ -19,8 +19,10 @@ enum shared_kind {
 	SHARED_MAPPED = 2,
 };
 
-/* Looks for files of the given @kinds. Returns 0 if the job has none; -EBUSY, with a sentence that
- * names the first one; or another negative errno. */
+/*
+ * Looks for files of the given @kinds. Returns 0 if the job has none; -EBUSY, with a message that
+ * names the first one; or another negative errno.
+ */
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sockets and pipes: what has its other end outside of the job cannot move. */
+/*
+ * The part of movable_check() that checks sockets and pipes. Those whose other end is outside the
+ * job cannot move.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,12 +27,12 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-#define ICONS_MAX 4096
+#define QUEUED_CLIENTS_MAX 4096
 #define STATE_ESTABLISHED 1
 #define STATE_CLOSE 7
 #define STATE_LISTEN 10
 
-static int option(int fd, int name)
+static int get_socket_option(int fd, int name)
 {
 	socklen_t len = sizeof(int);
 	int value = -1;
@@ -57,8 +60,8 @@ static void address_text(const union address *a, char *ret, size_t size)
 		 ntohs(a->in.sin_port));
 }
 
-/* The wildcard and the loopback are there on every node. */
-static bool address_everywhere(const union address *a)
+/* True for wildcard, loopback and multicast addresses, which exist on every node. */
+static bool is_on_every_node(const union address *a)
 {
 	const struct in6_addr *v6 = &a->in6.sin6_addr;
 	in_addr_t v4;
@@ -73,22 +76,23 @@ static bool address_everywhere(const union address *a)
 	return v4 == INADDR_ANY || v4 >> 24 == 127 || IN_MULTICAST(v4);
 }
 
-static void check_bound(struct look *l, const struct look_end *e, int fd, const char *kind)
+static void check_bound(struct scan *scan, const struct endpoint *e, int fd, const char *kind)
 {
 	union address a = {0};
 	socklen_t len = sizeof(a);
 	char text[64];
 
-	if (getsockname(fd, &a.sa, &len) < 0 || address_everywhere(&a))
+	if (getsockname(fd, &a.sa, &len) < 0 || is_on_every_node(&a))
 		return;
 	address_text(&a, text, sizeof(text));
-	look_reason(l, &e->proc,
-		    "has a %s socket at this node's address %s (descriptor %d): other nodes do not "
-		    "have it, close it.",
-		    kind, text, e->fd);
+	scan_add_reason(
+		scan, &e->proc,
+		"has a %s socket at this node's address %s (descriptor %d): other nodes lack "
+		"that address, close it.",
+		kind, text, e->fd);
 }
 
-static void check_tcp(struct look *l, const struct look_end *e, int fd)
+static void check_tcp(struct scan *scan, const struct endpoint *e, int fd)
 {
 	struct tcp_info info = {0};
 	socklen_t len = sizeof(info);
@@ -98,19 +102,20 @@ static void check_tcp(struct look *l, const struct look_end *e, int fd)
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) < 0)
 		return;
 	if (info.tcpi_state == STATE_LISTEN && info.tcpi_unacked) {
-		look_reason(
-			l, &e->proc,
+		scan_add_reason(
+			scan, &e->proc,
 			"has %u connections that wait to be accepted (descriptor %d): try again.",
 			info.tcpi_unacked, e->fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
-		check_bound(l, e, fd, "TCP");
+		check_bound(scan, e, fd, "TCP");
 	} else {
 		len = sizeof(a);
 		if (getpeername(fd, &a.sa, &len) == 0)
 			address_text(&a, text, sizeof(text));
-		look_reason(
-			l, &e->proc,
-			"has a TCP connection to %s (descriptor %d): close it or wait for its end.",
+		scan_add_reason(
+			scan, &e->proc,
+			"has a TCP connection to %s (descriptor %d): close it or wait until it "
+			"ends.",
 			text, e->fd);
 	}
 }
@@ -125,52 +130,52 @@ static bool has_input(int fd)
 enum movable_waiting movable_waiting(pid_t pid, int fd)
 {
 	_cleanup_fd_ int copy = tasks_copy_fd(pid, fd);
-	int domain = option(copy, SO_DOMAIN);
+	int domain = get_socket_option(copy, SO_DOMAIN);
 
 	if (copy < 0 || !has_input(copy))
 		return MOVABLE_NOTHING;
-	if (domain == AF_UNIX && option(copy, SO_ACCEPTCONN) == 1)
+	if (domain == AF_UNIX && get_socket_option(copy, SO_ACCEPTCONN) == 1)
 		return MOVABLE_CONNECTION;
-	if ((domain == AF_INET || domain == AF_INET6) && option(copy, SO_TYPE) == SOCK_DGRAM)
+	if ((domain == AF_INET || domain == AF_INET6) &&
+	    get_socket_option(copy, SO_TYPE) == SOCK_DGRAM)
 		return MOVABLE_DATAGRAM;
 	return MOVABLE_NOTHING;
 }
 
-/* criu does not take along what waits to be read. */
-static void check_udp(struct look *l, const struct look_end *e, int fd)
+/* Refuses a socket with unread datagrams, because criu does not save them. */
+static void check_udp(struct scan *scan, const struct endpoint *e, int fd)
 {
 	if (has_input(fd))
-		look_reason(l, &e->proc,
-			    "has not read yet what has come to a UDP socket (descriptor %d): try "
-			    "again.",
-			    e->fd);
+		scan_add_reason(scan, &e->proc,
+				"has unread datagrams on a UDP socket (descriptor %d): try again.",
+				e->fd);
 	else
-		check_bound(l, e, fd, "UDP");
+		check_bound(scan, e, fd, "UDP");
 }
 
-static void check_ip(struct look *l, const struct look_end *e, int fd)
+static void check_ip(struct scan *scan, const struct endpoint *e, int fd)
 {
-	int type = option(fd, SO_TYPE), protocol = option(fd, SO_PROTOCOL);
+	int type = get_socket_option(fd, SO_TYPE), protocol = get_socket_option(fd, SO_PROTOCOL);
 
 	if (type == SOCK_STREAM && protocol == IPPROTO_TCP)
-		check_tcp(l, e, fd);
+		check_tcp(scan, e, fd);
 	else if (type == SOCK_STREAM && protocol == IPPROTO_MPTCP)
-		look_reason(l, &e->proc, "has an MPTCP socket (descriptor %d): this cannot move.",
-			    e->fd);
+		scan_add_reason(scan, &e->proc,
+				"has an MPTCP socket (descriptor %d): this cannot move.", e->fd);
 	else if (type == SOCK_DGRAM && (protocol == IPPROTO_UDP || protocol == IPPROTO_UDPLITE))
-		check_udp(l, e, fd);
+		check_udp(scan, e, fd);
 	else if (type != SOCK_RAW)
-		look_reason(l, &e->proc,
-			    "has a socket of protocol %d (descriptor %d): this cannot move.",
-			    protocol, e->fd);
+		scan_add_reason(scan, &e->proc,
+				"has a socket of protocol %d (descriptor %d): this cannot move.",
+				protocol, e->fd);
 }
 
 /* ------------------------------------------------------------------ unix */
 
 struct diag {
-	int fd;          /* NETLINK_SOCK_DIAG in the job's network namespace */
-	uint32_t *icons; /* clients that wait at the job's own listeners */
-	size_t icon_count;
+	int fd;            /* NETLINK_SOCK_DIAG in the job's network namespace */
+	uint32_t *clients; /* inodes of the clients queued at the job's listeners */
+	size_t client_count;
 };
 
 struct unix_state {
@@ -178,27 +183,27 @@ struct unix_state {
 	uint32_t peer; /* inode; 0 = none */
 };
 
-/* A job with its own network is asked about there. */
-static int diag_open(const struct look *l)
+/* Opens a sock_diag socket in the job's network namespace, which may differ from ours. */
+static int diag_open(const struct scan *scan)
 {
 	_cleanup_fd_ int own = -1, job = -1;
 	char path[40];
 	int fd;
 
-	if (tasks_namespace(getpid(), "net") == l->ns[LOOK_NET])
+	if (tasks_namespace(getpid(), "net") == scan->ns[SCAN_NS_NET])
 		return socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)l->init.pid);
+	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)scan->init.pid);
 	own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 	job = open(path, O_RDONLY | O_CLOEXEC);
 	if (own < 0 || job < 0 || setns(job, CLONE_NEWNET) < 0)
 		return -1;
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
 	if (setns(own, CLONE_NEWNET) < 0)
-		abort(); /* nothing that follows would be right */
+		abort(); /* we must not continue in the job's namespace */
 	return fd;
 }
 
-static int diag_ask(int nl, uint32_t ino, void *buf, size_t size)
+static int diag_query(int nl, uint32_t ino, void *buf, size_t size)
 {
 	struct {
 		struct nlmsghdr h;
@@ -221,19 +226,19 @@ static int diag_ask(int nl, uint32_t ino, void *buf, size_t size)
 	return n < 0 ? -errno : (int)n;
 }
 
-static void keep_icons(struct diag *d, const struct rtattr *a)
+static void add_queued_clients(struct diag *d, const struct rtattr *a)
 {
 	size_t n = RTA_PAYLOAD(a) / sizeof(uint32_t);
 	uint32_t *p;
 
-	if (n > ICONS_MAX)
-		n = ICONS_MAX;
-	p = realloc(d->icons, (d->icon_count + n) * sizeof(*p));
+	if (n > QUEUED_CLIENTS_MAX)
+		n = QUEUED_CLIENTS_MAX;
+	p = realloc(d->clients, (d->client_count + n) * sizeof(*p));
 	if (!p)
 		return;
-	memcpy(p + d->icon_count, RTA_DATA(a), n * sizeof(*p));
-	d->icons = p;
-	d->icon_count += n;
+	memcpy(p + d->client_count, RTA_DATA(a), n * sizeof(*p));
+	d->clients = p;
+	d->client_count += n;
 }
 
 static int diag_read(struct diag *d, uint32_t ino, struct unix_state *ret)
@@ -246,7 +251,7 @@ static int diag_read(struct diag *d, uint32_t ino, struct unix_state *ret)
 	const char *p;
 	int n;
 
-	n = diag_ask(d->fd, ino, buf, sizeof(buf));
+	n = diag_query(d->fd, ino, buf, sizeof(buf));
 	if (n < 0)
 		return n;
 	if (!NLMSG_OK(h, (unsigned int)n) || h->nlmsg_type != SOCK_DIAG_BY_FAMILY ||
@@ -264,7 +269,7 @@ static int diag_read(struct diag *d, uint32_t ino, struct unix_state *ret)
 		if (a->rta_type == UNIX_DIAG_PEER && RTA_PAYLOAD(a) >= sizeof(ret->peer))
 			memcpy(&ret->peer, RTA_DATA(a), sizeof(ret->peer));
 		if (a->rta_type == UNIX_DIAG_ICONS)
-			keep_icons(d, a);
+			add_queued_clients(d, a);
 		step = (unsigned int)RTA_ALIGN(a->rta_len);
 		step = step < left ? step : left;
 		p += step;
@@ -273,38 +278,38 @@ static int diag_read(struct diag *d, uint32_t ino, struct unix_state *ret)
 	return 0;
 }
 
-static bool waits_at_own_listener(const struct diag *d, uint64_t ino)
+static bool is_queued_at_own_listener(const struct diag *d, uint64_t ino)
 {
-	for (size_t i = 0; i < d->icon_count; i++) {
-		if (d->icons[i] == ino)
+	for (size_t i = 0; i < d->client_count; i++) {
+		if (d->clients[i] == ino)
 			return true;
 	}
 	return false;
 }
 
-static bool is_in_job(const struct look *l, uint64_t ino)
+static bool is_in_job(const struct scan *scan, uint64_t ino)
 {
-	return look_find(&l->sockets, ino) || look_is_held(l, "socket", ino, 0);
+	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
 }
 
-static void check_unix(struct look *l, struct diag *d, const struct look_end *e)
+static void check_unix(struct scan *scan, struct diag *d, const struct endpoint *e)
 {
 	struct unix_state st;
-	size_t before = d->icon_count;
+	size_t before = d->client_count;
 
 	if (diag_read(d, (uint32_t)e->ino, &st) < 0)
 		return;
-	for (size_t i = before; i < d->icon_count; i++) {
-		if (!is_in_job(l, d->icons[i]))
-			look_reason(l, &e->proc,
-				    "has a connection from outside of the job that waits to be "
-				    "accepted (descriptor %d): try again.",
-				    e->fd);
+	for (size_t i = before; i < d->client_count; i++) {
+		if (!is_in_job(scan, d->clients[i]))
+			scan_add_reason(scan, &e->proc,
+					"has a connection from outside of the job that waits to be "
+					"accepted (descriptor %d): try again.",
+					e->fd);
 	}
-	if (!st.peer || is_in_job(l, st.peer) || waits_at_own_listener(d, e->ino))
+	if (!st.peer || is_in_job(scan, st.peer) || is_queued_at_own_listener(d, e->ino))
 		return;
-	look_reason(
-		l, &e->proc,
+	scan_add_reason(
+		scan, &e->proc,
 		"is connected to a process outside of the job by a unix socket (descriptor %d): "
 		"close it.",
 		e->fd);
@@ -328,108 +333,119 @@ static const char *family_name(int domain)
 	}
 }
 
-/* Listeners first: their queues tell which clients belong to the job. */
-static int check_socket(struct look *l, struct diag *d, const struct look_end *e, bool listeners)
+/*
+ * Checks the socket if its being a listener matches @listeners. Listeners must be checked first:
+ * their queues show which clients belong to the job.
+ */
+static int check_socket(struct scan *scan, struct diag *d, const struct endpoint *e, bool listeners)
 {
-	_cleanup_fd_ int fd = look_get_fd(e);
+	_cleanup_fd_ int fd = endpoint_copy_fd(e);
 	int domain;
 
 	if (fd < 0)
 		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
-	domain = option(fd, SO_DOMAIN);
-	if ((option(fd, SO_ACCEPTCONN) == 1) != listeners)
+	domain = get_socket_option(fd, SO_DOMAIN);
+	if ((get_socket_option(fd, SO_ACCEPTCONN) == 1) != listeners)
 		return 0;
 	switch (domain) {
 	case AF_UNIX:
-		if (!name_service_is(fd))
-			check_unix(l, d, e);
-		/* Under which name should criu have it listen? That one may be another's. */
+		if (!name_service_is_connection(fd))
+			check_unix(scan, d, e);
+		/*
+		 * criu would have no name to listen on: the old one may belong to another socket by
+		 * now.
+		 */
 		if (listeners && named_sockets_is_nameless(fd))
-			look_reason(
-				l, &e->proc,
+			scan_add_reason(
+				scan, &e->proc,
 				"listens at a unix socket whose name was removed (descriptor %d): "
 				"close it.",
 				e->fd);
 		break;
 	case AF_INET:
 	case AF_INET6:
-		check_ip(l, e, fd);
+		check_ip(scan, e, fd);
 		break;
 	case AF_NETLINK:
 		break;
 	default:
-		look_reason(l, &e->proc, "has %s (descriptor %d): this cannot move, close it.",
-			    family_name(domain), e->fd);
+		scan_add_reason(scan, &e->proc,
+				"has %s (descriptor %d): this cannot move, close it.",
+				family_name(domain), e->fd);
 	}
 	return 0;
 }
 
-static int each_socket(struct look *l, struct diag *d, bool listeners)
+static int check_sockets(struct scan *scan, struct diag *d, bool listeners)
 {
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < l->sockets.count; i++) {
-		const struct look_end *e = &l->sockets.list[i];
+	for (size_t i = 0; r == 0 && i < scan->sockets.count; i++) {
+		const struct endpoint *e = &scan->sockets.list[i];
 
-		/* Inherited by several processes, it is still one socket. */
+		/* Check a socket only once, even if several processes have inherited it. */
 		if (i && e[-1].ino == e->ino)
 			continue;
-		r = check_socket(l, d, e, listeners);
+		r = check_socket(scan, d, e, listeners);
 	}
 	return r;
 }
 
-int look_at_sockets(struct look *l)
+int scan_sockets(struct scan *scan)
 {
 	struct diag d = {0};
 	int r;
 
-	if (!l->sockets.count)
+	if (!scan->sockets.count)
 		return 0;
-	d.fd = diag_open(l);
+	d.fd = diag_open(scan);
 	if (d.fd < 0)
 		return -errno;
-	r = each_socket(l, &d, true);
+	r = check_sockets(scan, &d, true);
 	if (r == 0)
-		r = each_socket(l, &d, false);
+		r = check_sockets(scan, &d, false);
 	fd_close(d.fd);
-	free(d.icons);
+	free(d.clients);
 	return r;
 }
 
 /* ------------------------------------------------------------------ pipes */
 
-/* How long a process that ends may take to close its pipes once /proc shows none of them. */
-#define END_MS 20
+/* How long an exiting process may take to close its pipes after they have vanished from /proc. */
+#define EXIT_MS 20
 
-/* Nobody holds the other end any more. */
-static bool is_cut(int fd, int wait_ms)
+/* True if the pipe's other end is closed, or is closed within @wait_ms. */
+static bool is_other_end_closed(int fd, int wait_ms)
 {
 	struct pollfd p = {.fd = fd, .events = 0};
 
 	return poll(&p, 1, wait_ms) > 0 && p.revents & (POLLERR | POLLHUP);
 }
 
-/* An end without its other end in the job: was that closed, or is it held elsewhere? A process that
- * has been started meanwhile may hold it, or may be about to end. Once there is a reason to stay,
- * waiting for that changes nothing. */
-static int check_pipe(struct look *l, const struct look_end *e)
+/*
+ * Checks a pipe of which the scan found only one end in the job. The other end may be closed, or
+ * held by a process that has just started or is exiting. Does not wait for such an exit if the job
+ * has another reason to stay.
+ */
+static int check_pipe(struct scan *scan, const struct endpoint *e)
 {
-	_cleanup_fd_ int fd = look_get_fd(e);
+	_cleanup_fd_ int fd = endpoint_copy_fd(e);
 
 	if (fd < 0)
 		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
-	if (!is_cut(fd, 0) && !look_is_held(l, "pipe", e->ino, e->rd ? S_IWUSR : S_IRUSR) &&
-	    !is_cut(fd, l->m->count ? 0 : END_MS))
-		look_reason(l, &e->proc,
-			    "has a pipe to a process outside of the job (descriptor %d): close it.",
-			    e->fd);
+	if (!is_other_end_closed(fd, 0) &&
+	    !scan_is_held(scan, "pipe", e->ino, e->rd ? S_IWUSR : S_IRUSR) &&
+	    !is_other_end_closed(fd, scan->m->count ? 0 : EXIT_MS))
+		scan_add_reason(
+			scan, &e->proc,
+			"has a pipe to a process outside of the job (descriptor %d): close it.",
+			e->fd);
 	return 0;
 }
 
-int look_at_pipes(struct look *l)
+int scan_pipes(struct scan *scan)
 {
-	const struct look_ends *p = &l->pipes;
+	const struct endpoint_list *p = &scan->pipes;
 	int r = 0;
 
 	for (size_t i = 0, k; r == 0 && i < p->count; i = k) {
@@ -439,8 +455,8 @@ int look_at_pipes(struct look *l)
 			rd |= p->list[k].rd;
 			wr |= p->list[k].wr;
 		}
-		if (rd != wr && !look_is_stdio(l, p->list[i].ino))
-			r = check_pipe(l, &p->list[i]);
+		if (rd != wr && !scan_is_stdio(scan, p->list[i].ino))
+			r = check_pipe(scan, &p->list[i]);
 	}
 	return r;
 }
