@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into criu when it restores a job: gives the job's first process its terminal as soon as
- * it leads the session. A process has a controlling terminal only from its parent at fork(), and
- * criu sets that of the session leader after all others were forked: they would have lost
- * /dev/tty, and shells their job control.
+ * Preloaded into criu when it restores a job: gives the job's first process its terminal as soon as
+ * it becomes session leader. Processes inherit their controlling terminal only at fork(), but criu
+ * sets the leader's after it has forked all others. They would lose /dev/tty, and shells their job
+ * control.
  */
 #include "ckpt/preload/environment.h"
 #include <fcntl.h>
@@ -17,10 +17,12 @@ pid_t setsid(void)
 	const char *path = getenv(CTTY_ENV);
 	int fd;
 
-	/* Only the restored job's pid 1: criu itself is in another pid namespace. */
+	/* Act only in the restored job's pid 1; criu itself is in another pid namespace. */
 	if (sid != 1 || !path)
 		return sid;
-	/* There is none if the job has no terminal. */
+	/*
+	 * Opening makes it the controlling terminal. The path does not exist if the job has none.
+	 */
 	fd = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
 	if (fd >= 0)
 		close(fd);

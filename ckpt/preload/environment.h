@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the library that is preloaded into a restoring criu has to know, by environment variables:
- * the job's terminal (controlling_tty.c) and its cgroup (freeze_guard.c). file_owner.c
- * and symlink_mounts.c see all that they need.
+ * The environment variables that configure the library which is preloaded into criu for a restore:
+ * the job's terminal (controlling_tty.c) and its cgroup (freeze_guard.c). The library's other
+ * parts, file_owner.c and symlink_mounts.c, need no settings.
  */
 #ifndef MOSIX_CKPT_PRELOAD_ENVIRONMENT_H
 #define MOSIX_CKPT_PRELOAD_ENVIRONMENT_H
 
-/* Path of the terminal's slave in the guest's mount namespace; need not exist. Set in the guest
- * when the engine is spawned. */
+/*
+ * Path of the terminal's slave in the guest's mount namespace; it need not exist. The guest sets
+ * this before it spawns the engine.
+ */
 #define CTTY_ENV "MOSIX_JOB_TTY"
 /* The cgroup into which the job is restored. */
 #define GUARD_ENV "MOSIX_JOB_CGROUP"

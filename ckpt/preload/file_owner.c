@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into criu when it restores a job. criu makes deleted files and named sockets anew, and
- * gives them their owner and mode by name, as root. In a directory of the job's user another file
- * may have come to that name just now, such as one of root's: it must not be given away.
+ * Preloaded into criu when it restores a job: keeps criu from changing the owner or mode of the
+ * wrong file. criu recreates deleted files and named sockets, then sets their owner and mode by
+ * name, as root. In between, the job's user could move another file, such as one of root's, to that
+ * name.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,11 +17,11 @@
 #define SYS_fchmodat2 452 /* Linux 6.6 */
 #endif
 
-/* The last file that criu has made. */
+/* The file that criu has created last. */
 static dev_t made_dev;
 static ino_t made_ino;
 
-/* The name that the C library gives to open(). */
+/* criu's calls of open() arrive under this large-file name. */
 int open64(const char *path, int flags, ...);
 
 int open64(const char *path, int flags, ...)
@@ -42,19 +43,19 @@ int open64(const char *path, int flags, ...)
 	return fd;
 }
 
-static bool is_ours(const struct stat *st)
+static bool is_created_by_criu(const struct stat *st)
 {
 	if (S_ISREG(st->st_mode))
 		return st->st_dev == made_dev && st->st_ino == made_ino;
 	return !S_ISDIR(st->st_mode);
 }
 
-static int open_ours(int dir, const char *path)
+static int open_created_file(int dir, const char *path)
 {
 	int fd = openat(dir, path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
 
-	if (fd < 0 || (fstat(fd, &st) == 0 && is_ours(&st)))
+	if (fd < 0 || (fstat(fd, &st) == 0 && is_created_by_criu(&st)))
 		return fd;
 	close(fd);
 	errno = EACCES;
@@ -63,7 +64,7 @@ static int open_ours(int dir, const char *path)
 
 int fchownat(int dir, const char *path, uid_t uid, gid_t gid, int flags)
 {
-	int fd = *path ? open_ours(dir, path) : dir, r;
+	int fd = *path ? open_created_file(dir, path) : dir, r;
 
 	(void)flags;
 	if (fd < 0)
@@ -76,7 +77,7 @@ int fchownat(int dir, const char *path, uid_t uid, gid_t gid, int flags)
 
 int fchmodat(int dir, const char *path, mode_t mode, int flags)
 {
-	int fd = open_ours(dir, path), r;
+	int fd = open_created_file(dir, path), r;
 
 	(void)flags;
 	if (fd < 0)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into criu when it restores a job: not one instruction of the job may run before its
- * cgroup is frozen. By itself criu would let the processes run if it was killed late in a restore
- * (their tracer would be gone), or if the worker was (nobody would say no): two copies. Here the
- * processes die with criu for as long as it traces them, and it lets go of none that is not
- * frozen.
+ * Preloaded into criu when it restores a job: ensures that the job runs no instruction before its
+ * cgroup is frozen. Otherwise the processes would start running if criu, their tracer, were killed
+ * late in the restore, or if the worker were killed and could not stop criu. Two copies would then
+ * run. With this library the processes die with criu while it traces them, and criu can detach from
+ * them only in a frozen cgroup.
  */
 #include "ckpt/preload/environment.h"
 #include "common/fail_point.h"
@@ -21,7 +21,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* criu also traces children of its own, to see what the kernel can do. */
+/*
+ * True if @pid is in another pid namespace. criu also traces its own children to probe the kernel.
+ */
 static bool is_of_job(pid_t pid)
 {
 	struct stat own, other;
@@ -32,7 +34,10 @@ static bool is_of_job(pid_t pid)
 	       own.st_ino != other.st_ino;
 }
 
-/* A process that is stopped in a frozen cgroup goes from one stop to the other. */
+/*
+ * True if the job's cgroup is set to freeze. That suffices: a traced process then goes straight
+ * from its ptrace stop into the freezer.
+ */
 static bool is_frozen(void)
 {
 	const char *cgroup = getenv(GUARD_ENV);
@@ -60,7 +65,7 @@ static void before_detach(pid_t pid)
 	frozen = true;
 }
 
-/* The late part of a restore, in which criu says nothing to the worker. */
+/* Provides a fail point in the late part of a restore, in which criu sends the worker nothing. */
 static void before_step(pid_t pid)
 {
 	static bool seen;
@@ -71,8 +76,8 @@ static void before_step(pid_t pid)
 	FAIL_POINT("ckpt/traced");
 }
 
-/* As in the C library: what is looked at is the result. */
-static long peek(enum __ptrace_request request, pid_t pid, void *addr)
+/* Returns the word that was read, as the C library's ptrace() does for the PEEK requests. */
+static long ptrace_peek(enum __ptrace_request request, pid_t pid, void *addr)
 {
 	long value;
 
@@ -98,7 +103,7 @@ long ptrace(enum __ptrace_request request, ...)
 	case PTRACE_PEEKTEXT:
 	case PTRACE_PEEKDATA:
 	case PTRACE_PEEKUSER:
-		return peek(request, pid, addr);
+		return ptrace_peek(request, pid, addr);
 	case PTRACE_SEIZE:
 	case PTRACE_SETOPTIONS:
 		data |= PTRACE_O_EXITKILL;

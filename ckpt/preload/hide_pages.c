@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into criu and tar when they save a job. Leaves out the pages that the destination has
- * already when they ask which pages a process or a file has. A program that asks in another way
- * saves those pages too, which costs only time.
+ * Preloaded into criu and tar when they save a job. When they ask which pages a process or a file
+ * has, this library hides the pages that the destination already has (ckpt/memory/hidden_pages.h).
+ * A program that asks in another way saves those pages too, which only costs time.
  */
 #include "ckpt/memory/hidden_pages.h"
 
@@ -46,7 +46,7 @@ static void map_list(int fd)
 
 /* Reads the list if it is complete. With @wait, first waits until the worker has completed or
  * cancelled it, or has died. */
-static void load(bool wait)
+static void load_list(bool wait)
 {
 	const char *path = loaded ? NULL : getenv(HIDDEN_ENV);
 	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
@@ -64,8 +64,8 @@ static void load(bool wait)
 	close(fd);
 }
 
-/* Writes the beginning of the descriptor's path, or "". */
-static void name_of(int fd, char ret[NAME_SIZE])
+/* Writes the descriptor's path to @ret, truncated if necessary, or "". */
+static void read_fd_path(int fd, char ret[NAME_SIZE])
 {
 	char link[32];
 	ssize_t n;
@@ -75,7 +75,7 @@ static void name_of(int fd, char ret[NAME_SIZE])
 	ret[n < 0 ? 0 : n] = '\0';
 }
 
-/* The first hidden range of @owner that ends behind @position, or NULL. */
+/* Returns the first hidden range of @owner that ends after @position, or NULL. */
 static const struct hidden *next_hidden(struct hidden_owner owner, uint64_t position)
 {
 	const struct hidden wanted = {.owner = owner, .end = position};
@@ -99,10 +99,10 @@ static bool find_process(int fd, struct hidden_owner *ret)
 {
 	char path[NAME_SIZE], *p;
 
-	load(false);
+	load_list(false);
 	if (!count)
 		return false;
-	name_of(fd, path);
+	read_fd_path(fd, path);
 	p = strstr(path, "/pagemap");
 	while (p && p > path && p[-1] >= '0' && p[-1] <= '9')
 		p--;
@@ -110,8 +110,8 @@ static bool find_process(int fd, struct hidden_owner *ret)
 	return next_hidden(*ret, 0);
 }
 
-/* Asks the kernel for the parts between the hidden ranges. */
-static int scan_rest(int fd, struct pm_scan_arg *arg, struct hidden_owner process)
+/* Runs PAGEMAP_SCAN on the parts between the hidden ranges. */
+static int scan_unhidden(int fd, struct pm_scan_arg *arg, struct hidden_owner process)
 {
 	struct page_region *found = (struct page_region *)(uintptr_t)arg->vec;
 	uint64_t at = arg->start;
@@ -148,22 +148,25 @@ int ioctl(int fd, unsigned long request, ...)
 	va_start(ap, request);
 	arg = va_arg(ap, struct pm_scan_arg *);
 	va_end(ap);
-	/* criu also looks for guard pages that way. */
+	/* Pass on other scans, such as criu's search for guard pages. */
 	if (request != PAGEMAP_SCAN || !(arg->category_anyof_mask & PAGE_IS_PRESENT))
 		return (int)syscall(SYS_ioctl, fd, request, arg);
-	return find_process(fd, &process) ? scan_rest(fd, arg, process) : pagemap_scan(fd, arg);
+	return find_process(fd, &process) ? scan_unhidden(fd, arg, process) : pagemap_scan(fd, arg);
 }
 
-/* Keeps criu from writing into a process whose memory the worker may still read. The first process
- * is the job's init, which has no memory that travels in rounds. */
-static bool may_change(pid_t pid)
+/*
+ * Keeps criu from writing into a process whose memory the worker may still be reading: waits for
+ * the list, and returns false if it was not completed. The first process is exempt: it is the job's
+ * init, whose memory is not pre-copied.
+ */
+static bool wait_until_writable(pid_t pid)
 {
 	static pid_t init;
 
 	if (!init)
 		init = pid;
 	if (pid != init)
-		load(true);
+		load_list(true);
 	return pid == init || loaded;
 }
 
@@ -179,7 +182,7 @@ long ptrace(enum __ptrace_request request, ...)
 	address = va_arg(ap, void *);
 	data = va_arg(ap, void *);
 	va_end(ap);
-	if (request == PTRACE_POKEDATA && !may_change(pid)) {
+	if (request == PTRACE_POKEDATA && !wait_until_writable(pid)) {
 		errno = ECANCELED;
 		return -1;
 	}
@@ -196,15 +199,15 @@ static bool find_file(int fd, struct hidden_owner *ret)
 	char name[NAME_SIZE];
 	struct stat st;
 
-	load(true);
+	load_list(true);
 	if (!count || syscall(SYS_fstat, fd, &st) < 0)
 		return false;
-	name_of(fd, name);
+	read_fd_path(fd, name);
 	*ret = hidden_file(st.st_dev, st.st_ino, name);
 	return next_hidden(*ret, 0);
 }
 
-static off_t seek(int fd, off_t offset, int whence)
+static off_t raw_lseek(int fd, off_t offset, int whence)
 {
 	return syscall(SYS_lseek, fd, offset, whence);
 }
@@ -212,7 +215,7 @@ static off_t seek(int fd, off_t offset, int whence)
 static off_t seek_data(int fd, off_t offset, struct hidden_owner file)
 {
 	for (;;) {
-		const off_t data = seek(fd, offset, SEEK_DATA);
+		const off_t data = raw_lseek(fd, offset, SEEK_DATA);
 		const struct hidden *h = data < 0 ? NULL : next_hidden(file, (uint64_t)data);
 
 		if (!h || (off_t)h->start > data)
@@ -223,25 +226,28 @@ static off_t seek_data(int fd, off_t offset, struct hidden_owner file)
 
 static off_t seek_hole(int fd, off_t offset, struct hidden_owner file)
 {
-	const off_t hole = seek(fd, offset, SEEK_HOLE);
+	const off_t hole = raw_lseek(fd, offset, SEEK_HOLE);
 	const struct hidden *h = hole < 0 ? NULL : next_hidden(file, (uint64_t)offset);
 
 	if (!h || (off_t)h->start >= hole)
 		return hole;
-	return seek(fd, (off_t)h->start > offset ? (off_t)h->start : offset, SEEK_SET);
+	return raw_lseek(fd, (off_t)h->start > offset ? (off_t)h->start : offset, SEEK_SET);
 }
 
-/* Hidden pages look like holes. */
+/* Like lseek(), but makes hidden pages look like holes. */
 static off_t seek_unhidden(int fd, off_t offset, int whence)
 {
 	struct hidden_owner file;
 
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || !find_file(fd, &file))
-		return seek(fd, offset, whence);
+		return raw_lseek(fd, offset, whence);
 	return whence == SEEK_DATA ? seek_data(fd, offset, file) : seek_hole(fd, offset, file);
 }
 
-/* The build gives large-file names to lseek() and fstat(). criu calls those, tar the plain ones. */
+/*
+ * The build maps lseek() and fstat() to their large-file names, which criu calls. tar calls the
+ * plain names.
+ */
 off_t plain_lseek(int fd, off_t offset, int whence) __asm__("lseek");
 int plain_fstat(int fd, struct stat *ret) __asm__("fstat");
 
@@ -255,8 +261,10 @@ off_t plain_lseek(int fd, off_t offset, int whence)
 	return seek_unhidden(fd, offset, whence);
 }
 
-/* tar looks for holes only in a file that has too few blocks for its size. With no block at all, it
- * would take the whole file for a hole. */
+/*
+ * Reports one block for a file with hidden pages. tar looks for holes only in a file that has too
+ * few blocks for its size; with no blocks at all, it would take the whole file for a hole.
+ */
 int plain_fstat(int fd, struct stat *ret)
 {
 	const int r = (int)syscall(SYS_fstat, fd, ret);

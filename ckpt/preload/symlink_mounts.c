@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into criu when it restores a job. The job's mounts come from the guest with "nosymfollow",
- * so that no symbolic link leads criu elsewhere; criu sets other flags of them anew and would lose
- * it.
+ * Preloaded into criu when it restores a job: keeps the "nosymfollow" flag when criu remounts the
+ * job's mounts to set other flags. The guest sets that flag so that no symbolic link can redirect
+ * criu (ckpt/state/symlinks.h).
  */
 #include <sys/mount.h>
 #include <sys/syscall.h>

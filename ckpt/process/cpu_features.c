@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading and comparing CPU features. */
+/* Reads CPU features from /proc/cpuinfo and XCR0, and compares them. See cpu_features.h. */
 #include "ckpt/process/cpu_features.h"
 
 #include <errno.h>
@@ -15,9 +15,9 @@
 #endif
 
 #define CPUINFO_MAX (16u << 20)
-#define NAMED_MAX 8 /* missing flags that the sentence names */
+#define NAMED_MAX 8 /* most missing flags that a message names */
 
-/* For the kernel, the firmware or a hypervisor: no program can use or notice them. Sorted. */
+/* Flags for the kernel, firmware or hypervisor, which programs cannot use or notice. Sorted. */
 static const char *const invisible[] = {
 	"acpi",
 	"aperfmperf",
@@ -159,17 +159,17 @@ static const char *const invisible[] = {
 	"xtpr",
 };
 
-static int compare(const void *a, const void *b)
+static int compare_flags(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static bool visible(const char *flag)
+static bool is_visible_flag(const char *flag)
 {
 	if (strncmp(flag, "cqm", 3) == 0 || strncmp(flag, "hwp", 3) == 0)
 		return false;
 	return !bsearch(&flag, invisible, sizeof(invisible) / sizeof(*invisible),
-			sizeof(*invisible), compare);
+			sizeof(*invisible), compare_flags);
 }
 
 /* ------------------------------------------------------------------ reading */
@@ -196,7 +196,7 @@ void cpu_done(struct cpu *c)
 	memset(c, 0, sizeof(*c));
 }
 
-static void remove_doubles(struct cpu *c)
+static void remove_duplicate_flags(struct cpu *c)
 {
 	size_t n = 0;
 
@@ -209,7 +209,7 @@ static void remove_doubles(struct cpu *c)
 	c->flag_count = n;
 }
 
-static int split(struct cpu *ret, const char *line, size_t len)
+static int parse_flags(struct cpu *ret, const char *line, size_t len)
 {
 	_cleanup_free_ char *copy = strndup(line, len);
 	char *save = NULL;
@@ -225,17 +225,17 @@ static int split(struct cpu *ret, const char *line, size_t len)
 			return -ENOMEM;
 		ret->flag_count++;
 	}
-	qsort(ret->flags, ret->flag_count, sizeof(*ret->flags), compare);
-	remove_doubles(ret);
+	qsort(ret->flags, ret->flag_count, sizeof(*ret->flags), compare_flags);
+	remove_duplicate_flags(ret);
 	return 0;
 }
 
 static bool has_flag(const struct cpu *c, const char *flag)
 {
-	return bsearch(&flag, c->flags, c->flag_count, sizeof(*c->flags), compare);
+	return bsearch(&flag, c->flags, c->flag_count, sizeof(*c->flags), compare_flags);
 }
 
-static void intersect(struct cpu *c, const struct cpu *with)
+static void intersect_flags(struct cpu *c, const struct cpu *with)
 {
 	size_t n = 0;
 
@@ -248,7 +248,7 @@ static void intersect(struct cpu *c, const struct cpu *with)
 	c->flag_count = n;
 }
 
-/* The next "flags : …" line at or after @p: its value, and the length. */
+/* Returns the value of the next "flags : …" line at or after @p, and its length; or NULL. */
 static const char *find_flags(const char *p, size_t *ret_len)
 {
 	while (p) {
@@ -274,16 +274,16 @@ int cpu_parse(struct cpu *ret, const char *cpuinfo)
 	first = find_flags(cpuinfo, &first_len);
 	if (!first)
 		return -EBADMSG;
-	r = split(&all, first, first_len);
+	r = parse_flags(&all, first, first_len);
 	p = find_flags(first + first_len, &len);
 	for (; r == 0 && p; p = find_flags(p + len, &len)) {
 		struct cpu one = {0};
 
 		if (len == first_len && memcmp(p, first, len) == 0)
 			continue;
-		r = split(&one, p, len);
+		r = parse_flags(&one, p, len);
 		if (r == 0)
-			intersect(&all, &one);
+			intersect_flags(&all, &one);
 		cpu_done(&one);
 	}
 	if (r < 0) {
@@ -318,7 +318,7 @@ static size_t list_missing(const struct cpu *from, const struct cpu *to, char *l
 	for (size_t i = 0; i < from->flag_count; i++) {
 		const char *f = from->flags[i];
 
-		if (!visible(f) || has_flag(to, f))
+		if (!is_visible_flag(f) || has_flag(to, f))
 			continue;
 		if (missing < NAMED_MAX && len < size)
 			len += (size_t)snprintf(list + len, size - len, "%s%.32s",

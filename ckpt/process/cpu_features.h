@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What this node's CPUs can do. A program picks instructions when it starts, so it may move only to
- * where all of them exist; MOSIX calls the others unsuitable.
+ * Reads and compares the CPU features of nodes, for mosixd and `mosixctl check`. A program picks
+ * its instructions when it starts, so it may move only to a node that has all of them; MOSIX calls
+ * the other nodes unsuitable.
  */
 #ifndef MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 #define MOSIX_CKPT_PROCESS_CPU_FEATURES_H
@@ -16,20 +17,26 @@
 
 struct cpu {
 	uint64_t xfeatures; /* XCR0; 0 = not known or not x86 */
-	char **flags;       /* as in /proc/cpuinfo, sorted, none twice */
+	char **flags;       /* as in /proc/cpuinfo, sorted, unique */
 	size_t flag_count;
 };
 
-/* 0 or negative. */
+/* Reads this node's features. Returns 0 or a negative errno. */
 int cpu_read(struct cpu *ret);
 void cpu_done(struct cpu *c);
 uint64_t cpu_xcr0(void);
 
-/* From the text of /proc/cpuinfo; only what all processors have. -EBADMSG. */
+/*
+ * Parses the text of /proc/cpuinfo and keeps the flags that all processors have. Returns 0,
+ * -EBADMSG or -ENOMEM.
+ */
 int cpu_parse(struct cpu *ret, const char *cpuinfo);
 
-/* Can what was started on @from go on at @to? If not, the sentence names what is missing; @name is
- * the other node's. Flags must be sorted; flags that no program can see do not count. */
+/*
+ * True if a program that started on @from can continue on @to. If not, @e names the missing
+ * features; @name is the name of the node @to. Flags must be sorted. Flags that programs cannot see
+ * are ignored.
+ */
 bool cpu_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
 
 #endif

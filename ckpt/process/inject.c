@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Single steps: the thread stops behind the instruction, whatever comes in between. */
+/*
+ * Injects system calls into a traced thread (see inject.h). Single-stepping ensures that the thread
+ * stops right after the `syscall` instruction, whatever other stops come first.
+ */
 #include "ckpt/process/inject.h"
 
 #include <elf.h>
@@ -31,8 +34,8 @@ static int find_vdso(void *ret, const struct proc_mapping *m)
 	return strcmp(m->name, "[vdso]") == 0;
 }
 
-/* Address of a `syscall` instruction, or 0. */
-static uint64_t find_place(pid_t pid)
+/* Returns the address of a `syscall` instruction in the process's vDSO, or 0. */
+static uint64_t find_syscall_insn(pid_t pid)
 {
 	static const uint8_t insn[INSN_SIZE] = {0x0f, 0x05};
 	uint8_t code[VDSO_MAX];
@@ -78,15 +81,16 @@ static int set_regs(pid_t tid, const struct user_regs_struct *r)
 	return ptrace(PTRACE_SETREGSET, tid, NT_PRSTATUS, &iov) < 0 ? -errno : 0;
 }
 
-static int set_mask(pid_t tid, uint64_t mask)
+static int set_signal_mask(pid_t tid, uint64_t mask)
 {
 	return ptrace(PTRACE_SETSIGMASK, tid, sizeof(mask), &mask) < 0 ? -errno : 0;
 }
 
-/* In a restartable sequence (rseq(2)) the thread would be found outside of it, and never be told to
- * begin it anew.
+/*
+ * Saves the thread's current restartable sequence (rseq(2)). During the injection the kernel finds
+ * the thread outside the sequence and clears rseq_cs, so the sequence would never be restarted.
  */
-static void save_sequence(struct injection *in)
+static void save_rseq(struct injection *in)
 {
 	struct __ptrace_rseq_configuration c = {0};
 
@@ -106,25 +110,27 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 	int r;
 
 	_Static_assert(sizeof(regs) == sizeof(in->regs), "all registers");
-	*in = (struct injection){.tid = tid, .place = find_place(pid)};
+	*in = (struct injection){.tid = tid, .place = find_syscall_insn(pid)};
 	if (!in->place)
 		return -ENOTSUP;
 	r = get_regs(tid, &regs);
 	memcpy(in->regs, &regs, sizeof(regs));
 	in->stack = regs.rsp;
-	save_sequence(in);
-	/* The job's own filter of system calls is not for ours. */
+	save_rseq(in);
+	/* The job's seccomp filter must not apply to the injected calls. */
 	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
 		r = -errno;
 	if (r == 0 && ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->mask), &in->mask) < 0)
 		r = -errno;
-	/* But for SIGTRAP, by which each step ends: where that is blocked the kernel takes the
-	 * process's handler away. */
-	return r < 0 ? r : set_mask(tid, ~(UINT64_C(1) << (SIGTRAP - 1)));
+	/*
+	 * Block all signals except SIGTRAP, which ends each step: if that is blocked, the kernel
+	 * resets the process's handler for it.
+	 */
+	return r < 0 ? r : set_signal_mask(tid, ~(UINT64_C(1) << (SIGTRAP - 1)));
 }
 
-/* One instruction, or a stop for another reason. */
-static int step(struct injection *in)
+/* Runs the thread for one instruction, or until it stops for another reason. */
+static int single_step(struct injection *in)
 {
 	int status;
 
@@ -133,7 +139,10 @@ static int step(struct injection *in)
 	while (waitpid(in->tid, &status, __WALL) < 0)
 		if (errno != EINTR)
 			return -errno;
-	/* No mask keeps this signal back. Without an event, it has not stopped the process yet. */
+	/*
+	 * SIGSTOP cannot be blocked. Without a ptrace event in the status, it has not stopped the
+	 * process yet.
+	 */
 	in->stop |= status >> 8 == SIGSTOP;
 	return WIFSTOPPED(status) ? 0 : -ESRCH;
 }
@@ -146,14 +155,14 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	memcpy(&r, in->regs, sizeof(r));
 	r.rip = in->place;
 	r.rax = (unsigned long long)nr;
-	r.orig_rax = (unsigned long long)-1; /* no call that the kernel would restart */
+	r.orig_rax = (unsigned long long)-1; /* so that the kernel restarts no call */
 	r.rdi = (unsigned long long)a;
 	r.rsi = (unsigned long long)b;
 	r.rdx = (unsigned long long)c;
 	r.r10 = (unsigned long long)d;
 	e = set_regs(in->tid, &r);
 	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
-		e = step(in);
+		e = single_step(in);
 		if (e == 0)
 			e = get_regs(in->tid, &r);
 		if (e == 0 && r.rip == in->place + INSN_SIZE)
@@ -180,7 +189,7 @@ int inject_end(const struct injection *in)
 
 	memcpy(&regs, in->regs, sizeof(regs));
 	r = set_regs(in->tid, &regs);
-	m = set_mask(in->tid, in->mask);
+	m = set_signal_mask(in->tid, in->mask);
 	if (in->rseq && in->cs && ptrace(PTRACE_POKEDATA, in->tid, in->rseq, in->cs) < 0)
 		m = -errno;
 	if (in->stop && kill(in->tid, SIGSTOP) < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Processes of a cgroup and their threads. */
+/* Lists the processes, threads and sockets of a cgroup through /proc. See tasks.h. */
 #include "ckpt/process/tasks.h"
 
 #include <dirent.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The processes and threads of a copy of a job.
- */
+/* Lists and inspects the processes and threads of a copy of a job, for the guest and the worker. */
 #ifndef MOSIX_CKPT_PROCESS_TASKS_H
 #define MOSIX_CKPT_PROCESS_TASKS_H
 
@@ -10,25 +8,33 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* All processes in a cgroup, the caller's to free(); their number or negative. */
+/*
+ * Lists the processes in a cgroup. Returns their number, or a negative errno. The caller frees
+ * *ret.
+ */
 int tasks_list(const char *cgroup, pid_t **ret);
-/* Calls @fn for each thread until it returns non-zero, and returns that. */
+/* Calls @fn for each thread in the cgroup until it returns non-zero, and returns that value. */
 int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
-/* The same for the threads of one process. */
+/* Like tasks_each_thread(), for the threads of one process. */
 int tasks_each_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
-/* Is the descriptor @name in @fds, a process's /proc/PID/fd, a socket? Asks no file system. */
+/*
+ * True if the entry @name in @fds, a /proc/PID/fd directory, is a socket. Never waits for the file
+ * system of an open file.
+ */
 bool tasks_is_socket(int fds, const char *name);
 /* True if @name, as /proc shows it, is a file that the kernel made to hold a process's memory. */
 bool tasks_is_kernel_file(const char *name);
-/* Calls @fn for each socket that a process has open, until it returns non-zero, and returns that.
- * @number: of the process's descriptor; @fd: a copy, closed afterwards. */
+/*
+ * Calls @fn for each socket that a process in the cgroup has open, until it returns non-zero, and
+ * returns that value. @number is the process's descriptor; @fd is a copy, closed after the call.
+ */
 int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
 		      void *arg);
-/* Bytes of memory that a process has, without files that it maps; 0 = gone. */
+/* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */
 uint64_t tasks_memory(pid_t pid);
-/* A copy of descriptor @number of a process, or negative. */
+/* Returns a copy of descriptor @number of a process, or a negative errno. */
 int tasks_copy_fd(pid_t pid, int number);
-/* The identity of a namespace of a process ("pid", "mnt", …); 0 = gone. */
+/* Returns the inode of a process's namespace ("pid", "mnt", …); 0 if the process has exited. */
 ino_t tasks_namespace(pid_t pid, const char *name);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* PTRACE_SEIZE sends no signal, so that the process does not notice. */
+/*
+ * Stops and releases threads (see thread_stop.h). Uses PTRACE_SEIZE, which sends no signal, so the
+ * process does not notice.
+ */
 #include "ckpt/process/thread_stop.h"
 
 #include <errno.h>
@@ -10,7 +13,7 @@
 
 #include "common/system/proc.h"
 
-#define REST_TICKS 20000 /* of 100 us */
+#define STOP_TICKS 20000 /* of 100 us each */
 
 static bool is_stopped(pid_t tid)
 {
@@ -19,15 +22,18 @@ static bool is_stopped(pid_t tid)
 	return proc_stat(tid, &st) == 0 && st.state == 'T';
 }
 
-/* A stopped thread that is let go runs until it has stopped once more. When criu seizes one just
- * then, its interrupt and the stop are one event; it waits for the second one, and so for ever. */
+/*
+ * Waits until a thread that a signal had stopped is stopped again: after a detach it runs briefly.
+ * If criu seized it just then, the interrupt and the stop would merge into one event, and criu
+ * would wait for ever for the second one.
+ */
 static int wait_stopped(pid_t tid)
 {
 	const struct timespec tick = {.tv_nsec = 100000};
 	struct proc_stat st;
 	int r;
 
-	for (int i = 0; i < REST_TICKS; i++) {
+	for (int i = 0; i < STOP_TICKS; i++) {
 		r = proc_stat(tid, &st);
 		if (r < 0 || st.state == 'T')
 			return r;

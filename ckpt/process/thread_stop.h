@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Stopping one thread for a moment, by ptrace, to look at its registers or to change them. It may
- * be frozen.
+ * Stops threads of a job briefly with ptrace, so that the guest or the worker can read or change
+ * their registers. The threads may be frozen.
  */
 #ifndef MOSIX_CKPT_PROCESS_THREAD_STOP_H
 #define MOSIX_CKPT_PROCESS_THREAD_STOP_H
@@ -15,20 +15,23 @@ struct thread_stop {
 	bool was_stopped; /* by a signal */
 };
 
-/* 0 or negative: -ESRCH when it has ended, -EPERM when it is traced already. */
+/*
+ * Stops a thread. Returns 0 or a negative errno: -ESRCH if it has exited, -EPERM if it is already
+ * traced.
+ */
 int thread_stop(struct thread_stop *t, pid_t tid);
-/* Lets go of it. 0 or negative. */
+/* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
 
-/* Many of them. */
+/* A set of stopped threads. */
 struct thread_stops {
 	struct thread_stop *list;
 	size_t count, size;
 };
 
-/* 0, also if it has ended; or negative. */
+/* Stops a thread and adds it to the set. Returns 0, also if it has exited, or a negative errno. */
 int thread_stops_add(struct thread_stops *s, pid_t tid);
-/* Lets go of all. 0 or negative. */
+/* Releases all threads and empties the set. Returns 0 or the first error. */
 int thread_stops_release(struct thread_stops *s);
 
 #endif
