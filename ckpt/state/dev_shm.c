@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* GNU tar knows sparse files, attributes, links and owners. */
+/*
+ * Saves and restores /dev/shm (see dev_shm.h) with GNU tar, which handles sparse files, attributes,
+ * links and owners.
+ */
 #include "ckpt/state/dev_shm.h"
 
 #include <dirent.h>
@@ -38,7 +41,10 @@ static char *const unpack_args[] = {
 	NULL,
 };
 
-/* Runs tar in @dir with its archive on descriptor @target (0 or 1). @hidden: 0 = none. */
+/*
+ * Starts tar in @dir with @archive as its descriptor @target (0 or 1). @hidden is the file of pages
+ * to leave out, or 0.
+ */
 static pid_t run_tar(const char *dir, char *const *args, int archive, int target, int hidden)
 {
 	struct hidden_environment env;
@@ -82,9 +88,9 @@ static bool is_empty(DIR *d)
 	return true;
 }
 
-/* Starts to pack what @args say into the new image @name. */
-static pid_t pack(const char *dir, int images, int hidden, const char *name, char *const *args,
-		  struct err *e)
+/* Starts tar with @args, writing to the new image @name. Returns its pid or a negative errno. */
+static pid_t start_packing(const char *dir, int images, int hidden, const char *name,
+			   char *const *args, struct err *e)
 {
 	_cleanup_fd_ int fd = openat(images, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	pid_t pid;
@@ -101,7 +107,7 @@ pid_t shm_pack(const char *dir, int images, int hidden, struct err *e)
 
 	if (!d)
 		return err_sys(e, -errno, "Cannot read the job's shared memory files");
-	return is_empty(d) ? 0 : pack(dir, images, hidden, SHM_IMAGE, pack_args, e);
+	return is_empty(d) ? 0 : start_packing(dir, images, hidden, SHM_IMAGE, pack_args, e);
 }
 
 int shm_packed(pid_t pid, struct err *e)
@@ -160,7 +166,7 @@ static bool has_inode(const struct file_names *f, ino_t ino)
 	return false;
 }
 
-/* The links, and the other names of the same files. */
+/* Collects the names of criu's links, and all other names of the same files. */
 static int find_links(DIR *d, struct file_names *f)
 {
 	struct dirent *e;
@@ -196,13 +202,13 @@ int shm_pack_links(const char *dir, int images, int hidden, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot save the job's shared memory files");
 	memcpy(args, base, sizeof(base));
 	memcpy(args + n, f.names, f.n_names * sizeof(*args));
-	r = pack(dir, images, hidden, SHM_LINKS_IMAGE, args, e);
+	r = start_packing(dir, images, hidden, SHM_LINKS_IMAGE, args, e);
 	return r < 0 ? r : shm_packed(r, e);
 }
 
-/* ------------------------------------------------------------------ at the other node */
+/* ------------------------------------------------------------------ the destination */
 
-static int unpack(const char *dir, int images, const char *name)
+static int unpack_image(const char *dir, int images, const char *name)
 {
 	_cleanup_fd_ int fd = openat(images, name, O_RDONLY | O_CLOEXEC);
 	pid_t pid;
@@ -215,9 +221,9 @@ static int unpack(const char *dir, int images, const char *name)
 
 int shm_unpack(const char *dir, int images, struct err *e)
 {
-	int r = unpack(dir, images, SHM_IMAGE);
+	int r = unpack_image(dir, images, SHM_IMAGE);
 
 	if (r == 0)
-		r = unpack(dir, images, SHM_LINKS_IMAGE);
+		r = unpack_image(dir, images, SHM_LINKS_IMAGE);
 	return r < 0 ? err_set(e, r, "tar could not restore the job's files in /dev/shm.") : 0;
 }

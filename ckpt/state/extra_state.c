@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Process numbering, locks at other nodes, and what task_attributes.c and open_files.c add. */
+/*
+ * Saves and restores the state that criu does not carry (see extra_state.h). Handles the last pid
+ * and remote locks itself; task_attributes.c and open_files.c add their parts.
+ */
 #include "ckpt/state/extra_state.h"
 
 #include <dirent.h>
@@ -28,9 +31,9 @@
 #define LAST_PID "/proc/sys/kernel/ns_last_pid"
 #define LOCKS_IMAGE "filelocks.img"
 
-/* ------------------------------------------------------------------ numbering */
+/* ------------------------------------------------------------------ the last pid */
 
-/* Runs in the job's pid namespace, as its newest process. */
+/* Sets the last pid that was allocated. Must run in the job's pid namespace. */
 static int write_last_pid(uint32_t value)
 {
 	char text[16];
@@ -39,9 +42,11 @@ static int write_last_pid(uint32_t value)
 	return file_write_at(AT_FDCWD, LAST_PID, text);
 }
 
-/* Forks into the pid namespace of @init. The new process's own number shows the cursor; with
- * @value it also sets it. */
-static int in_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
+/*
+ * Forks a child into the pid namespace of @init and returns its pid there, which shows how far the
+ * numbering has come. If @value is not 0, the child sets the namespace's last pid to it.
+ */
+static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
 {
 	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
 	_cleanup_fd_ int target = -1;
@@ -119,7 +124,7 @@ int extra_add_locks(int images, const Worker__Extra *x)
 	return r < 0 ? r : images_write(images, LOCKS_IMAGE, more, more_len);
 }
 
-/* ------------------------------------------------------------------ all of it */
+/* ------------------------------------------------------------------ save */
 
 int extra_save(const struct open_files_job *job, const struct extra_time *time, uint8_t **ret,
 	       size_t *ret_len)
@@ -131,7 +136,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time, 
 	if (!x)
 		return -ENOMEM;
 	worker__extra__init(x);
-	r = in_pid_namespace(job->init, 0, &pid);
+	r = probe_pid_namespace(job->init, 0, &pid);
 	if (r < 0)
 		return r;
 	x->has_last_pid = true;
@@ -143,7 +148,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time, 
 		r = open_files_record(job, x);
 	if (r < 0)
 		return r;
-	/* Borrowed, and not to be freed with the rest. */
+	/* The waits are borrowed: unset them again before @x is freed. */
 	x->waits = time->waits;
 	x->n_waits = time->wait_count;
 	x->has_frozen = true;
@@ -154,7 +159,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time, 
 	return r;
 }
 
-/* ------------------------------------------------------------------ back again */
+/* ------------------------------------------------------------------ restore */
 
 int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *x)
 {
@@ -162,7 +167,7 @@ int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *x)
 	int r = 0;
 
 	if (x->last_pid)
-		r = in_pid_namespace(init, x->last_pid, &pid);
+		r = probe_pid_namespace(init, x->last_pid, &pid);
 	if (r == 0 && x->n_threads)
 		r = attributes_restore(cgroup, x);
 	return r;

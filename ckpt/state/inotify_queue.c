@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fills the queue, and does in files of our own what the events tell of. */
+/*
+ * Reads and writes the queue of an inotify instance. inotify_queue.h explains how events are
+ * re-enacted on scratch files.
+ */
 #include "ckpt/state/inotify_queue.h"
 
 #include <errno.h>
@@ -21,17 +24,17 @@
 #define QUEUE_MAX (1u << 20)
 #define EVENT_SIZE sizeof(struct inotify_event)
 #define ROUNDS_MAX 8
-#define SILENT IN_MOVE_SELF /* our own files stay where they are */
+#define SILENT IN_MOVE_SELF /* a mask that never fires: watched scratch files stay put */
 #define ASIDE "aside"
 
 struct queue {
 	int fd;
-	char top[256]; /* our own files */
-	size_t left;   /* events in the queue that fill it */
+	char top[256]; /* the directory of the scratch files */
+	size_t left;   /* filler events that are still in the queue */
 	const struct event_watch *watches;
 	size_t watch_count;
-	bool *own; /* watches that have a file of our own */
-	int guard; /* another instance, which hears what happens meanwhile */
+	bool *has_scratch; /* per watch: a scratch file has its number */
+	int guard;         /* a second instance, which catches real events meanwhile */
 	int *guard_wds;
 };
 
@@ -41,14 +44,14 @@ struct path {
 
 /* ------------------------------------------------------------------ lists */
 
-static bool is_same(const struct event *a, const struct event *b)
+static bool is_same_event(const struct event *a, const struct event *b)
 {
 	return a->wd == b->wd && a->mask == b->mask && strcmp(a->name, b->name) == 0;
 }
 
 int event_list_add(struct event_list *l, const struct event *e)
 {
-	if (l->count && is_same(&l->v[l->count - 1], e))
+	if (l->count && is_same_event(&l->v[l->count - 1], e))
 		return 0;
 	if (l->count == l->size) {
 		size_t size = l->size ? l->size * 2 : 16;
@@ -69,7 +72,7 @@ void event_list_done(struct event_list *l)
 	*l = (struct event_list){0};
 }
 
-static int parse(const uint8_t *buf, size_t len, struct event_list *ret)
+static int parse_events(const uint8_t *buf, size_t len, struct event_list *ret)
 {
 	struct inotify_event h;
 	int r = 0;
@@ -89,7 +92,7 @@ static int parse(const uint8_t *buf, size_t len, struct event_list *ret)
 	return r;
 }
 
-static int bytes_in(int fd)
+static int queued_bytes(int fd)
 {
 	int n;
 
@@ -99,7 +102,7 @@ static int bytes_in(int fd)
 int event_queue_take(int fd, struct event_list *ret)
 {
 	_cleanup_free_ uint8_t *buf = NULL;
-	int n = bytes_in(fd);
+	int n = queued_bytes(fd);
 	ssize_t got;
 
 	if (n <= 0)
@@ -108,20 +111,22 @@ int event_queue_take(int fd, struct event_list *ret)
 	if (!buf)
 		return -ENOMEM;
 	got = read(fd, buf, (size_t)n);
-	return got < 0 ? -errno : parse(buf, (size_t)got, ret);
+	return got < 0 ? -errno : parse_events(buf, (size_t)got, ret);
 }
 
-/* ------------------------------------------------------------------ a full queue */
+/* ------------------------------------------------------------------ filling the queue */
 
-static int path_of(const struct queue *q, int wd, const char *name, struct path *ret)
+static int scratch_path(const struct queue *q, int wd, const char *name, struct path *ret)
 {
 	int n = snprintf(ret->s, sizeof(ret->s), "%s/%d%s%s", q->top, wd, *name ? "/" : "", name);
 
 	return strchr(name, '/') || n >= (int)sizeof(ret->s) ? -ENAMETOOLONG : 0;
 }
 
-/* Changes a file of our own that is watched: two kinds of events in turn, as the kernel makes one
- * of neighbours that are alike. */
+/*
+ * Queues filler events by writing and reading a watched scratch file in turn. The kernel would
+ * merge identical neighbours.
+ */
 static int add_fillers(int file, size_t count)
 {
 	char c = 0;
@@ -133,7 +138,7 @@ static int add_fillers(int file, size_t count)
 	return 0;
 }
 
-static int queue_size(void)
+static int read_queue_limit(void)
 {
 	_cleanup_free_ char *text = NULL;
 	int r = file_read_at(AT_FDCWD, QUEUE_SIZE, 64, &text, NULL);
@@ -142,7 +147,7 @@ static int queue_size(void)
 	return r < 0 ? r : n < 16 || n > QUEUE_MAX ? -ENOTSUP : (int)n;
 }
 
-/* From the front, where the fillers are. */
+/* Removes @count fillers from the front of the queue. */
 static int take_fillers(struct queue *q, size_t count)
 {
 	uint8_t buf[256 * EVENT_SIZE];
@@ -160,12 +165,15 @@ static int take_fillers(struct queue *q, size_t count)
 	return 0;
 }
 
-/* The limit that counts is that of the time when the instance was made. */
-static int fill(struct queue *q)
+/*
+ * Fills the queue until it overflows. Continues for as long as the queue grows, because an instance
+ * keeps the limit that was in force when it was created.
+ */
+static int fill_queue(struct queue *q)
 {
 	_cleanup_fd_ int file = -1;
 	struct path path;
-	int size = queue_size(), before, after, wd, r;
+	int size = read_queue_limit(), before, after, wd, r;
 
 	snprintf(path.s, sizeof(path.s), "%s/filler", q->top);
 	file = open(path.s, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -175,32 +183,32 @@ static int fill(struct queue *q)
 	if (wd < 0)
 		return -errno;
 	r = add_fillers(file, (size_t)size + 2);
-	after = bytes_in(q->fd);
+	after = queued_bytes(q->fd);
 	do {
 		before = after;
 		r = r < 0 ? r : add_fillers(file, 64);
-		after = bytes_in(q->fd);
+		after = queued_bytes(q->fd);
 	} while (r == 0 && after > before && after < (int)(QUEUE_MAX * EVENT_SIZE));
 	q->left = (size_t)after / EVENT_SIZE;
 	inotify_rm_watch(q->fd, wd);
 	if (r == 0 && (after < size * (int)EVENT_SIZE || after > before))
 		r = -ENOTSUP;
-	/* The overflow's event is one more than the limit. */
+	/* The overflow event comes on top of the limit, so remove one filler. */
 	return r < 0 ? r : take_fillers(q, 1);
 }
 
 /* ------------------------------------------------------------------ making an event */
 
-/* Until the next call only events in @mask are made for this watch. */
-static int listen_to(const struct queue *q, int wd, uint32_t mask)
+/* Sets the mask of the watch on a scratch file. */
+static int set_watch_mask(const struct queue *q, int wd, uint32_t mask)
 {
 	struct path path;
 
-	(void)path_of(q, wd, "", &path);
+	(void)scratch_path(q, wd, "", &path);
 	return inotify_add_watch(q->fd, path.s, mask) == wd ? 0 : -EIO;
 }
 
-static void make(const char *path, bool dir)
+static void create_scratch(const char *path, bool dir)
 {
 	_cleanup_fd_ int fd = -1;
 
@@ -224,18 +232,18 @@ static int use_file(const struct queue *q, const struct event *e, const char *pa
 	int fd, r = 0;
 
 	if (bit == IN_OPEN)
-		r = listen_to(q, e->wd, bit);
+		r = set_watch_mask(q, e->wd, bit);
 	fd = open(path, flags | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
 	if (r == 0 && bit != IN_OPEN)
-		r = listen_to(q, e->wd, bit);
+		r = set_watch_mask(q, e->wd, bit);
 	if (r == 0 && bit == IN_MODIFY)
 		r = pwrite(fd, &c, 1, 0) == 1 ? 0 : -EIO;
 	if (r == 0 && bit == IN_ACCESS && !(e->mask & IN_ISDIR))
 		r = pread(fd, &c, 1, 0) == 1 ? 0 : -EIO;
 	if (r == 0 && !(bit & IN_CLOSE))
-		r = listen_to(q, e->wd, SILENT);
+		r = set_watch_mask(q, e->wd, SILENT);
 	close(fd);
 	return r;
 }
@@ -251,12 +259,12 @@ static int change_name(const struct queue *q, const struct event *e, const char 
 	if (e->mask & (IN_CREATE | IN_MOVED_TO))
 		remove(path);
 	if (e->mask & IN_MOVED_TO)
-		make(aside.s, dir);
-	r = listen_to(q, e->wd, e->mask & IN_ALL_EVENTS);
+		create_scratch(aside.s, dir);
+	r = set_watch_mask(q, e->wd, e->mask & IN_ALL_EVENTS);
 	if (r < 0)
 		return r;
 	if (e->mask & IN_CREATE)
-		make(path, dir);
+		create_scratch(path, dir);
 	else if (e->mask & IN_DELETE)
 		r = remove(path);
 	else if (e->mask & IN_MOVED_FROM)
@@ -269,48 +277,49 @@ static int change_name(const struct queue *q, const struct event *e, const char 
 static int make_event(struct queue *q, const struct event *e)
 {
 	struct path path;
-	int r = path_of(q, e->wd, e->name, &path);
+	int r = scratch_path(q, e->wd, e->name, &path);
 
 	if (r == 0)
-		r = listen_to(q, e->wd, SILENT);
+		r = set_watch_mask(q, e->wd, SILENT);
 	if (r < 0)
 		return r;
 	if (*e->name && !(e->mask & (IN_CREATE | IN_MOVED_TO)))
-		make(path.s, e->mask & IN_ISDIR);
+		create_scratch(path.s, e->mask & IN_ISDIR);
 	if (e->mask & (IN_CREATE | IN_DELETE | IN_MOVE))
 		r = change_name(q, e, path.s);
 	else if (e->mask & IN_ATTRIB)
-		r = listen_to(q, e->wd, IN_ATTRIB) < 0 || chmod(path.s, 0700) < 0 ? -EIO : 0;
+		r = set_watch_mask(q, e->wd, IN_ATTRIB) < 0 || chmod(path.s, 0700) < 0 ? -EIO : 0;
 	else
 		r = use_file(q, e, path.s);
-	return r < 0 ? r : listen_to(q, e->wd, SILENT);
+	return r < 0 ? r : set_watch_mask(q, e->wd, SILENT);
 }
 
-/* Both halves at once, so that they belong together. */
+/* Causes both halves of a move with one rename(), so that they share a cookie. */
 static int make_move(struct queue *q, const struct event *from, const struct event *to)
 {
 	struct path old, new;
-	int r = path_of(q, from->wd, from->name, &old);
+	int r = scratch_path(q, from->wd, from->name, &old);
 
 	if (r == 0)
-		r = path_of(q, to->wd, to->name, &new);
+		r = scratch_path(q, to->wd, to->name, &new);
 	if (r == 0)
-		r = listen_to(q, from->wd, SILENT);
+		r = set_watch_mask(q, from->wd, SILENT);
 	if (r == 0)
-		r = listen_to(q, to->wd, SILENT);
+		r = set_watch_mask(q, to->wd, SILENT);
 	if (r < 0)
 		return r;
-	make(old.s, from->mask & IN_ISDIR);
+	create_scratch(old.s, from->mask & IN_ISDIR);
 	remove(new.s);
 	if (from->wd == to->wd)
-		r = listen_to(q, from->wd, IN_MOVE);
-	else if (listen_to(q, from->wd, IN_MOVED_FROM) < 0 || listen_to(q, to->wd, IN_MOVED_TO) < 0)
+		r = set_watch_mask(q, from->wd, IN_MOVE);
+	else if (set_watch_mask(q, from->wd, IN_MOVED_FROM) < 0 ||
+		 set_watch_mask(q, to->wd, IN_MOVED_TO) < 0)
 		r = -EIO;
 	if (r == 0 && rename(old.s, new.s) < 0)
 		r = -errno;
 	if (r == 0)
-		r = listen_to(q, from->wd, SILENT);
-	return r < 0 ? r : listen_to(q, to->wd, SILENT);
+		r = set_watch_mask(q, from->wd, SILENT);
+	return r < 0 ? r : set_watch_mask(q, to->wd, SILENT);
 }
 
 /* ------------------------------------------------------------------ watches */
@@ -332,8 +341,11 @@ static int add_watch(const struct queue *q, int wd, const char *path, uint32_t m
 	return inotify_add_watch(q->fd, path, mask) == wd ? 0 : -EIO;
 }
 
-/* A file or directory of our own gets the number of the event's watch. */
-static int need_own(struct queue *q, int wd)
+/*
+ * Creates a scratch file or directory for the watch @wd, if it has none, and watches it under that
+ * number.
+ */
+static int ensure_scratch(struct queue *q, int wd)
 {
 	size_t at;
 	const struct event_watch *w = find_watch(q, wd, &at);
@@ -342,30 +354,30 @@ static int need_own(struct queue *q, int wd)
 
 	if (!w)
 		return -ENOTSUP;
-	if (q->own[at])
+	if (q->has_scratch[at])
 		return 0;
 	if (fstat(w->target, &st) < 0)
 		return -errno;
-	(void)path_of(q, wd, "", &path);
-	make(path.s, S_ISDIR(st.st_mode));
-	q->own[at] = true;
+	(void)scratch_path(q, wd, "", &path);
+	create_scratch(path.s, S_ISDIR(st.st_mode));
+	q->has_scratch[at] = true;
 	return add_watch(q, wd, path.s, SILENT);
 }
 
-static int put_back(const struct queue *q, size_t at)
+static int restore_watch(const struct queue *q, size_t at)
 {
 	const struct event_watch *w = &q->watches[at];
 	char path[40];
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", w->target);
-	if (q->own[at] && inotify_rm_watch(q->fd, w->wd) < 0)
+	if (q->has_scratch[at] && inotify_rm_watch(q->fd, w->wd) < 0)
 		return -errno;
 	return add_watch(q, w->wd, path, w->mask);
 }
 
-/* ------------------------------------------------------------------ what happens meanwhile */
+/* ------------------------------------------------------------------ the guard instance */
 
-/* Another instance gets the same watches. */
+/* Gives the guard the same watches as the job's instance. */
 static int guard_begin(struct queue *q)
 {
 	char path[40];
@@ -380,7 +392,7 @@ static int guard_begin(struct queue *q)
 	return 0;
 }
 
-/* Adds what it has heard. */
+/* Appends the guard's events to @ret, with the job's watch numbers. */
 static int guard_take(const struct queue *q, struct event_list *ret)
 {
 	struct event_list l = {0};
@@ -399,10 +411,13 @@ static int guard_take(const struct queue *q, struct event_list *ret)
 	return r;
 }
 
-/* ------------------------------------------------------------------ all of them */
+/* ------------------------------------------------------------------ making all events */
 
-/* Events about what is watched itself cannot be made. */
-static bool is_possible(uint32_t mask)
+/*
+ * True if the event can be re-enacted. IN_DELETE_SELF, IN_MOVE_SELF and the kernel's own notices,
+ * such as IN_IGNORED, cannot.
+ */
+static bool can_make_event(uint32_t mask)
 {
 	return !(mask & ~(uint32_t)((IN_ALL_EVENTS & ~(IN_DELETE_SELF | IN_MOVE_SELF)) | IN_ISDIR));
 }
@@ -413,13 +428,13 @@ static bool is_move(const struct event_list *l, size_t i)
 	       l->v[i].mask & IN_MOVED_FROM && l->v[i + 1].mask & IN_MOVED_TO;
 }
 
-static int make_one(struct queue *q, const struct event_list *l, size_t i, bool both)
+static int make_event_at(struct queue *q, const struct event_list *l, size_t i, bool both)
 {
 	const struct event *e = &l->v[i];
-	int r = is_possible(e->mask) ? need_own(q, e->wd) : -ENOTSUP;
+	int r = can_make_event(e->mask) ? ensure_scratch(q, e->wd) : -ENOTSUP;
 
 	if (r == 0 && both)
-		r = need_own(q, e[1].wd);
+		r = ensure_scratch(q, e[1].wd);
 	if (r == 0)
 		r = take_fillers(q, both ? 2 : 1);
 	if (r < 0)
@@ -427,7 +442,7 @@ static int make_one(struct queue *q, const struct event_list *l, size_t i, bool 
 	return both ? make_move(q, e, e + 1) : make_event(q, e);
 }
 
-/* Also those that come meanwhile, until there are none. */
+/* Re-enacts the events in @l, and those that the guard catches meanwhile, until none are left. */
 static int make_events(struct queue *q, struct event_list *l)
 {
 	size_t done = 0;
@@ -437,7 +452,7 @@ static int make_events(struct queue *q, struct event_list *l)
 		for (r = 0; r == 0 && done < l->count; done++) {
 			const bool both = is_move(l, done);
 
-			r = make_one(q, l, done, both);
+			r = make_event_at(q, l, done, both);
 			done += both;
 		}
 		if (r == 0)
@@ -446,7 +461,7 @@ static int make_events(struct queue *q, struct event_list *l)
 	return r;
 }
 
-static size_t bytes_of(const struct event_list *l)
+static size_t event_list_bytes(const struct event_list *l)
 {
 	size_t n = 0;
 
@@ -458,10 +473,12 @@ static size_t bytes_of(const struct event_list *l)
 	return n;
 }
 
-/* Adds the events of @from behind the first @skip, but for those that @l has behind its first
- * @known as well: for moments both the instance and the guard listen. */
-static int add_others(struct event_list *l, size_t known, const struct event_list *from,
-		      size_t skip)
+/*
+ * Appends the events of @from, from index @skip on, to @l. Leaves out those that @l already has
+ * from index @known on: for short periods both the instance and the guard report each event.
+ */
+static int merge_events(struct event_list *l, size_t known, const struct event_list *from,
+			size_t skip)
 {
 	const size_t end = l->count;
 	int r = 0;
@@ -469,7 +486,7 @@ static int add_others(struct event_list *l, size_t known, const struct event_lis
 	for (size_t i = skip; r == 0 && i < from->count; i++) {
 		size_t k = known;
 
-		while (k < end && !is_same(&l->v[k], &from->v[i]))
+		while (k < end && !is_same_event(&l->v[k], &from->v[i]))
 			k++;
 		if (k < end)
 			known = k + 1;
@@ -479,8 +496,11 @@ static int add_others(struct event_list *l, size_t known, const struct event_lis
 	return r;
 }
 
-/* From here on no other events come to the instance. Those that have just come are added. */
-static int take_over(const struct queue *q, struct event_list *l)
+/*
+ * Removes the instance's watches, so that it gets no more real events. Appends the events that have
+ * arrived so far to @l.
+ */
+static int suspend_watches(const struct queue *q, struct event_list *l)
 {
 	struct event_list last = {0}, heard = {0};
 	const size_t count = l->count;
@@ -497,19 +517,22 @@ static int take_over(const struct queue *q, struct event_list *l)
 	if (r == 0)
 		r = guard_take(q, &heard);
 	if (r == 0)
-		r = add_others(l, count, &heard, 0);
+		r = merge_events(l, count, &heard, 0);
 	event_list_done(&last);
 	event_list_done(&heard);
 	return r;
 }
 
-/* The guard listens until the queue has room again. */
-static int give_back(struct queue *q, const struct event_list *l)
+/*
+ * Restores the instance's watches and removes the fillers. The guard keeps its watches until the
+ * queue has room again.
+ */
+static int resume_watches(struct queue *q, const struct event_list *l)
 {
 	int last = 0, r = 0, n;
 
 	for (size_t i = 0; r == 0 && i < q->watch_count; i++) {
-		r = put_back(q, i);
+		r = restore_watch(q, i);
 		last = q->watches[i].wd > last ? q->watches[i].wd : last;
 	}
 	if (r == 0)
@@ -520,26 +543,29 @@ static int give_back(struct queue *q, const struct event_list *l)
 		r = take_fillers(q, q->left);
 	if (r < 0)
 		return r;
-	/* A number that was just in use would be given to the next watch otherwise. */
+	/* Otherwise the next watch would get a number that was in use just now. */
 	(void)ioctl(q->fd, SET_NEXT_WD, last + 1);
-	/* More may have come by now, but not less. */
-	n = bytes_in(q->fd);
-	return n < 0 ? n : (size_t)n < bytes_of(l) ? -EIO : 0;
+	/* The queue must hold at least the events in @l; more may have arrived. */
+	n = queued_bytes(q->fd);
+	return n < 0 ? n : (size_t)n < event_list_bytes(l) ? -EIO : 0;
 }
 
-/* 1: something happened in the last moment, which is in @l now; the queue is empty again. */
+/*
+ * Makes one attempt to queue the events. Returns 0, a negative errno, or 1 if more events arrived
+ * at the last moment: they are then in @l, and the queue is empty again.
+ */
 static int put_once(struct queue *q, struct event_list *l)
 {
 	struct event_list all = {0};
 	size_t count;
-	int r = take_over(q, l);
+	int r = suspend_watches(q, l);
 
 	if (r == 0)
-		r = fill(q);
+		r = fill_queue(q);
 	if (r == 0)
 		r = make_events(q, l);
 	if (r == 0)
-		r = give_back(q, l);
+		r = resume_watches(q, l);
 	count = l->count;
 	if (r == 0)
 		r = guard_take(q, l);
@@ -547,7 +573,7 @@ static int put_once(struct queue *q, struct event_list *l)
 		return r;
 	r = event_queue_take(q->fd, &all);
 	if (r == 0)
-		r = add_others(l, count, &all, count);
+		r = merge_events(l, count, &all, count);
 	event_list_done(&all);
 	return r < 0 ? r : 1;
 }
@@ -556,13 +582,13 @@ static void queue_done(struct queue *q)
 {
 	fd_close(q->guard);
 	free(q->guard_wds);
-	free(q->own);
+	free(q->has_scratch);
 }
 
 int event_queue_put(int fd, const char *tmp, const struct event_watch *watches, size_t watch_count,
 		    struct event_list *events)
 {
-	int r = events->count > 0, size = queue_size();
+	int r = events->count > 0, size = read_queue_limit();
 
 	if (size < 0 || events->count > (size_t)size / 2)
 		return -E2BIG;
@@ -572,12 +598,13 @@ int event_queue_put(int fd, const char *tmp, const struct event_watch *watches, 
 			.watches = watches,
 			.watch_count = watch_count,
 			.guard = inotify_init1(IN_CLOEXEC | IN_NONBLOCK),
-			.own = calloc(watch_count + 1, sizeof(*q.own)),
+			.has_scratch = calloc(watch_count + 1, sizeof(*q.has_scratch)),
 			.guard_wds = calloc(watch_count + 1, sizeof(*q.guard_wds)),
 		};
 
 		snprintf(q.top, sizeof(q.top), "%s/events-XXXXXX", tmp);
-		if (!q.own || !q.guard_wds || q.guard < 0 || !mkdtemp(q.top) || guard_begin(&q) < 0)
+		if (!q.has_scratch || !q.guard_wds || q.guard < 0 || !mkdtemp(q.top) ||
+		    guard_begin(&q) < 0)
 			return i ? -ENOMEM : -E2BIG;
 		r = put_once(&q, events);
 	}

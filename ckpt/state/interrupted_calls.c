@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looks at /proc/TID/syscall and sched, and changes registers by ptrace. */
+/*
+ * Measures waits through /proc/TID/syscall and /proc/TID/sched, and restarts system calls by
+ * changing registers with ptrace. See interrupted_calls.h.
+ */
 #include "ckpt/state/interrupted_calls.h"
 
 #include <elf.h>
@@ -27,19 +30,23 @@
 #include "common/system/proc.h"
 
 #define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
-/* The kernel's own ERESTART_RESTARTBLOCK: it would go on with another call, restart_syscall(), of
- * which nobody could tell what it stands for when it is cut off again. */
+/*
+ * The kernel's internal ERESTART_RESTARTBLOCK. The kernel would continue with restart_syscall(),
+ * and if that were interrupted in turn, the original call could no longer be identified.
+ */
 #define RESTARTBLOCK 516
-/* Below the part of the stack that a function may use without saying so. */
+/* Offset of the scratch space below the stack pointer. It lies beyond the red zone. */
 #define SCRATCH 256
-/* For a group that is frozen already. */
-#define SETTLE_MS 100
-/* A thread may run so late after a thaw. */
-#define NOTICE_USEC 5000
+/* How long to wait for a cgroup that was already frozen to be frozen again. */
+#define REFREEZE_MS 100
+/* A thread may first run this long after a thaw. */
+#define THAW_LATENCY_USEC 5000
 
 /* ------------------------------------------------------------------ which calls */
 
-/* Argument number @argument is the time-out: milliseconds, or the address of a timespec. */
+/*
+ * Argument number @argument of call @nr is the timeout: milliseconds, or the address of a timespec.
+ */
 struct timeout {
 	long nr;
 	int argument;
@@ -65,9 +72,11 @@ static const struct timeout *find_call(uint64_t nr)
 	return NULL;
 }
 
-/* On sockets with a time-out (SO_RCVTIMEO, SO_SNDTIMEO) these return EINTR after a freeze. Their
- * first argument is the descriptor. They begin anew with the whole time-out. connect() cannot begin
- * anew. */
+/*
+ * On sockets with a timeout (SO_RCVTIMEO, SO_SNDTIMEO) these calls return EINTR after a freeze.
+ * Their first argument is the descriptor. They restart with the full timeout. connect() cannot be
+ * restarted.
+ */
 static const long socket_calls[] = {
 	SYS_read,    SYS_readv,    SYS_write,  SYS_writev,  SYS_recvfrom, SYS_recvmsg, SYS_accept,
 	SYS_accept4, SYS_recvmmsg, SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_preadv2, SYS_pwritev2,
@@ -87,7 +96,10 @@ bool call_is_restartable(uint64_t nr)
 	return find_call(nr) || nr == SYS_semop || is_socket_call(nr);
 }
 
-/* NULL: it waits for ever, until a point in time, or not at all. */
+/*
+ * Returns the call's entry if it has a relative timeout. Returns NULL if it waits for ever, until
+ * an absolute time, or not at all.
+ */
 static const struct timeout *find_timeout(uint64_t nr, const uint64_t *args)
 {
 	const struct timeout *t = find_call(nr);
@@ -100,7 +112,7 @@ static const struct timeout *find_timeout(uint64_t nr, const uint64_t *args)
 	return args[t->argument] ? t : NULL;
 }
 
-/* The system call that a thread is in. False: it is in none. */
+/* Reads the system call that a thread is blocked in. Returns false if there is none. */
 static bool read_call(pid_t tid, uint64_t *ret_nr, uint64_t ret_args[ARGUMENTS])
 {
 	_cleanup_free_ char *text = NULL;
@@ -111,11 +123,11 @@ static bool read_call(pid_t tid, uint64_t *ret_nr, uint64_t ret_args[ARGUMENTS])
 		      &a[4], &a[5]) == 1 + ARGUMENTS;
 }
 
-/* ------------------------------------------------------------------ for what */
+/* ------------------------------------------------------------------ waiting for a descriptor */
 
-#define POLL_MAX 64 /* of more descriptors no name service is asked */
+#define POLL_MAX 64 /* no name service lookup polls more descriptors */
 
-static bool polls(pid_t pid, const uint64_t *args, int fd)
+static bool is_polling_fd(pid_t pid, const uint64_t *args, int fd)
 {
 	struct pollfd p[POLL_MAX];
 	size_t n = args[1] < POLL_MAX ? args[1] : POLL_MAX;
@@ -138,7 +150,7 @@ static int thread_waits_for(void *arg, pid_t pid, pid_t tid)
 	if (!read_call(tid, &nr, args))
 		return 0;
 	if (nr == SYS_poll || nr == SYS_ppoll)
-		return polls(pid, args, *fd);
+		return is_polling_fd(pid, args, *fd);
 	return is_socket_call(nr) && (int)args[0] == *fd;
 }
 
@@ -147,14 +159,14 @@ bool call_waits_for(pid_t pid, int fd)
 	return tasks_each_of(pid, thread_waits_for, &fd) > 0;
 }
 
-/* ------------------------------------------------------------------ how long */
+/* ------------------------------------------------------------------ measuring waits */
 
 struct history {
-	uint64_t ran_ns; /* when the thread ran last, by the clock of its CPU; 0 = not known */
+	uint64_t ran_ns; /* when the thread last ran, by its CPU's clock; 0 = unknown */
 	uint64_t sleeps; /* how often it has gone to sleep */
 };
 
-/* Returns the text behind the colon of a line in /proc/TID/sched, or "". */
+/* Returns the text after the colon of a line in /proc/TID/sched, or "". */
 static const char *sched_value(const char *text, const char *name)
 {
 	const char *p = strstr(text, name);
@@ -163,7 +175,7 @@ static const char *sched_value(const char *text, const char *name)
 	return p ? p + 1 : "";
 }
 
-static struct history history_of(pid_t tid)
+static struct history read_sched_history(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
 	unsigned long ms, ns, sleeps;
@@ -175,8 +187,8 @@ static struct history history_of(pid_t tid)
 	return (struct history){ms * 1000000 + ns, sleeps};
 }
 
-/* The clock of a CPU is read by running there. */
-static uint64_t clock_of(int cpu)
+/* Reads the scheduler clock of a CPU by running on it. Changes the caller's affinity. */
+static uint64_t read_cpu_clock(int cpu)
 {
 	cpu_set_t set;
 
@@ -185,7 +197,7 @@ static uint64_t clock_of(int cpu)
 		CPU_SET((size_t)cpu, &set);
 	(void)sched_setaffinity(0, sizeof(set), &set);
 	sched_yield();
-	return history_of((pid_t)syscall(SYS_gettid)).ran_ns;
+	return read_sched_history((pid_t)syscall(SYS_gettid)).ran_ns;
 }
 
 static uint64_t find_wait(const struct call_waits *w, pid_t inner)
@@ -203,11 +215,14 @@ struct measure {
 	struct call_waits now;
 };
 
-/* To the scheduler a thread that was frozen and thawed has run, also if it has not left its call.
+/*
+ * Adds the previous measurement to @usec if the thread has not run since the last thaw. The
+ * scheduler counts a freeze and thaw as running, even if the thread never left its call.
  */
-static uint64_t whole_wait(const struct measure *m, pid_t inner, uint64_t usec)
+static uint64_t total_wait(const struct measure *m, pid_t inner, uint64_t usec)
 {
-	return usec + NOTICE_USEC > m->running_usec ? find_wait(m->before, inner) + usec : usec;
+	return usec + THAW_LATENCY_USEC > m->running_usec ? find_wait(m->before, inner) + usec
+							  : usec;
 }
 
 static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps)
@@ -229,7 +244,7 @@ static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps
 		w->list = list;
 		w->size = size;
 	}
-	w->list[w->count++] = (struct call_wait){inner, whole_wait(m, inner, usec), tid, sleeps};
+	w->list[w->count++] = (struct call_wait){inner, total_wait(m, inner, usec), tid, sleeps};
 	return 0;
 }
 
@@ -243,15 +258,15 @@ static int measure_thread(void *arg, pid_t pid, pid_t tid)
 	(void)pid;
 	if (!read_call(tid, &nr, args) || !find_timeout(nr, args))
 		return 0;
-	h = history_of(tid);
-	now = h.ran_ns && proc_stat(tid, &st) == 0 ? clock_of(st.cpu) : 0;
+	h = read_sched_history(tid);
+	now = h.ran_ns && proc_stat(tid, &st) == 0 ? read_cpu_clock(st.cpu) : 0;
 	if (now <= h.ran_ns)
 		return 0;
 	r = add_wait(arg, tid, (now - h.ran_ns) / 1000, h.sleeps);
 	return r == -ESRCH ? 0 : r;
 }
 
-/* A thread that cannot be measured waits for its whole time-out again. */
+/* Measures all threads. One that cannot be measured will wait for its full timeout again. */
 static void measure_all(const char *cgroup, struct call_waits *w)
 {
 	struct measure m = {.before = w, .running_usec = UINT64_MAX};
@@ -268,13 +283,13 @@ static void measure_all(const char *cgroup, struct call_waits *w)
 	w->measured_ms = clock_ms();
 }
 
-/* The freeze itself wakes a thread once. */
+/* True if the thread has stayed in the call that was measured. The freeze itself wakes it once. */
 static bool is_in_measured_call(const struct call_wait *wait)
 {
 	uint64_t nr, args[ARGUMENTS];
 
 	return read_call(wait->outer_tid, &nr, args) && find_timeout(nr, args) &&
-	       history_of(wait->outer_tid).sleeps <= wait->sleeps + 1;
+	       read_sched_history(wait->outer_tid).sleeps <= wait->sleeps + 1;
 }
 
 int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
@@ -309,8 +324,8 @@ static reg *argument_of(struct user_regs_struct *r, int number)
 	return args[number];
 }
 
-/* Copies the time that is left to the scratch place on the stack. */
-static int write_time(pid_t pid, uint64_t from, uint64_t to, uint64_t usec)
+/* Writes the timespec at @from, reduced by @usec, to the scratch space at @to. */
+static int write_remaining_time(pid_t pid, uint64_t from, uint64_t to, uint64_t usec)
 {
 	struct timespec t;
 	struct iovec own = {&t, sizeof(t)}, theirs = {(void *)(uintptr_t)from, sizeof(t)};
@@ -328,16 +343,20 @@ static int write_time(pid_t pid, uint64_t from, uint64_t to, uint64_t usec)
 	return process_vm_writev(pid, &own, 1, &theirs, 1, 0) == (ssize_t)sizeof(t) ? 0 : -EFAULT;
 }
 
-/* The kernel has written there already what is left: sleep(3) asks for that. */
-static bool is_updated(uint64_t nr, const uint64_t *args)
+/*
+ * True if the kernel has already stored the remaining time in the request, as sleep(3) asks it to.
+ */
+static bool is_timeout_updated(uint64_t nr, const uint64_t *args)
 {
 	return (nr == SYS_nanosleep && args[1] == args[0]) ||
 	       (nr == SYS_clock_nanosleep && args[3] == args[2]);
 }
 
-/* @nr: the call that it enters when it runs. Where that does not work it waits for the whole time
- * again. */
-static void shorten(pid_t tid, struct user_regs_struct *r, uint64_t nr, uint64_t usec)
+/*
+ * Reduces by @usec the timeout of call @nr, which the thread will enter when it runs. If that
+ * fails, the thread waits for the full timeout again.
+ */
+static void shorten_timeout(pid_t tid, struct user_regs_struct *r, uint64_t nr, uint64_t usec)
 {
 	uint64_t args[ARGUMENTS], to = (r->rsp - SCRATCH) & ~15ull;
 	const struct timeout *t;
@@ -346,39 +365,39 @@ static void shorten(pid_t tid, struct user_regs_struct *r, uint64_t nr, uint64_t
 	for (int i = 0; i < ARGUMENTS; i++)
 		args[i] = *argument_of(r, i);
 	t = find_timeout(nr, args);
-	if (!t || !usec || is_updated(nr, args))
+	if (!t || !usec || is_timeout_updated(nr, args))
 		return;
 	value = argument_of(r, t->argument);
 	if (t->milliseconds)
 		*value = *value > usec / 1000 ? *value - usec / 1000 : 0;
-	else if (write_time(tid, *value, to, usec) == 0)
+	else if (write_remaining_time(tid, *value, to, usec) == 0)
 		*value = to;
 }
 
 /* ------------------------------------------------------------------ threads */
 
-/* A 64-bit thread; numbers and registers of calls are others elsewhere. */
+/* True for a 64-bit thread. Other threads use different call numbers and registers. */
 static bool is_native(const struct user_regs_struct *r)
 {
 	return r->cs == 0x33;
 }
 
-static uint64_t mask_of(const char *status, const char *name)
+static uint64_t parse_signal_mask(const char *status, const char *name)
 {
 	const char *p = strstr(status, name);
 
 	return p ? strtoull(p + strlen(name), NULL, 16) : 0;
 }
 
-/* A signal waits for which the program must see EINTR. */
-static bool signal_waits(pid_t tid)
+/* True if an unblocked signal is pending, in which case the program must see EINTR. */
+static bool has_pending_signal(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(tid, "status", &text) < 0)
 		return true;
-	return (mask_of(text, "\nSigPnd:\t") | mask_of(text, "\nShdPnd:\t")) &
-	       ~mask_of(text, "\nSigBlk:\t");
+	return (parse_signal_mask(text, "\nSigPnd:\t") | parse_signal_mask(text, "\nShdPnd:\t")) &
+	       ~parse_signal_mask(text, "\nSigBlk:\t");
 }
 
 static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
@@ -386,9 +405,9 @@ static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 	uint64_t nr = r->orig_rax;
 
 	if (!is_native(r) || (r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) ||
-	    !call_is_restartable(nr) || signal_waits(tid))
+	    !call_is_restartable(nr) || has_pending_signal(tid))
 		return false;
-	shorten(tid, r, nr, usec);
+	shorten_timeout(tid, r, nr, usec);
 	r->rax = nr;
 	r->rip -= SYSCALL_INSN;
 	r->orig_rax = (reg)-1; /* the kernel has nothing to restart */
@@ -404,12 +423,15 @@ static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
 	       code[1] == 0x05;
 }
 
-/* The call may have ended just before the freeze. The registers then hold other data. */
+/*
+ * Shortens the timeout only if the thread is about to enter a call. Its call may have ended just
+ * before the freeze, and the registers then hold other data.
+ */
 static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	if (!is_native(r) || !is_before_call(tid, r))
 		return false;
-	shorten(tid, r, r->rax, usec);
+	shorten_timeout(tid, r, r->rax, usec);
 	return true;
 }
 
@@ -424,7 +446,7 @@ static void forget_wait(struct call_waits *w, pid_t inner)
 struct change {
 	struct call_waits *waits;
 	bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec);
-	bool all; /* also threads of which no wait is known */
+	bool all; /* include threads without a measured wait */
 };
 
 static bool is_socket(pid_t pid, int fd)
@@ -435,26 +457,28 @@ static bool is_socket(pid_t pid, int fd)
 	return tasks_is_socket(AT_FDCWD, path);
 }
 
-/* It goes from one kind of stop to the other, and the kernel cannot tell. */
-static bool is_on_its_way(pid_t tid)
+/* True if the thread is between two kinds of stop, so that the kernel cannot report its call. */
+static bool is_between_stops(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	return proc_read(tid, "syscall", &text) == 0 && strncmp(text, "running", 7) == 0;
 }
 
-/* Is it in a call that could be one of ours? Most threads read from something else than a socket.
+/*
+ * True if the thread may be in a call that needs a restart. This avoids stopping the many threads
+ * that read from something other than a socket.
  */
-static bool is_in_call(pid_t pid, pid_t tid)
+static bool is_in_restartable_call(pid_t pid, pid_t tid)
 {
 	uint64_t nr, args[ARGUMENTS];
 
 	if (!read_call(tid, &nr, args))
-		return is_on_its_way(tid);
+		return is_between_stops(tid);
 	return call_is_restartable(nr) && (!is_socket_call(nr) || is_socket(pid, (int)args[0]));
 }
 
-/* 1 = its registers are others now; 0 or negative. */
+/* Lets @fn change a stopped thread's registers. Returns 1 if it did, 0, or a negative errno. */
 static int change_regs(pid_t tid, uint64_t usec,
 		       bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec))
 {
@@ -463,7 +487,7 @@ static int change_regs(pid_t tid, uint64_t usec,
 
 	if (ptrace(PTRACE_GETREGSET, tid, NT_PRSTATUS, &iov) < 0)
 		return -errno;
-	/* A 32-bit one has fewer. */
+	/* A 32-bit thread has a smaller register set. */
 	if (iov.iov_len != sizeof(regs) || !fn(tid, &regs, usec))
 		return 0;
 	return ptrace(PTRACE_SETREGSET, tid, NT_PRSTATUS, &iov) < 0 ? -errno : 1;
@@ -479,7 +503,7 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 
 	r = proc_ns_pid(tid, &inner);
 	usec = r == 0 ? find_wait(c->waits, inner) : 0;
-	if (r < 0 || (!usec && !(c->all && is_in_call(pid, tid))))
+	if (r < 0 || (!usec && !(c->all && is_in_restartable_call(pid, tid))))
 		return 0;
 	r = thread_stop(&stop, tid);
 	if (r < 0)
@@ -487,7 +511,7 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 	r = change_regs(tid, usec, c->fn);
 	thread_release(&stop);
 	if (r > 0)
-		forget_wait(c->waits, inner); /* it begins anew, with what was left */
+		forget_wait(c->waits, inner); /* the call restarts with the remaining time */
 	return r == -ESRCH || r > 0 ? 0 : r;
 }
 
@@ -495,11 +519,14 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 {
 	struct change c = {w, repair_regs, true};
 
-	/* Here time has gone on while they were frozen. At another node the job's clock has not. */
+	/*
+	 * On this node the time spent frozen counts as waited. After a move it does not, because
+	 * the job's clock has stood still.
+	 */
 	for (size_t i = 0; i < w->count; i++)
 		w->list[i].usec += (uint64_t)(clock_ms() - w->measured_ms) * 1000;
-	/* A signal takes a frozen thread out of its stop for a moment. */
-	if (!cgroup_is_to_freeze(cgroup) || cgroup_freeze(cgroup, SETTLE_MS) < 0)
+	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
+	if (!cgroup_is_to_freeze(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
 		return 0;
 	return tasks_each_thread(cgroup, change_thread, &c);
 }
@@ -508,7 +535,7 @@ int calls_thaw(const char *cgroup, struct call_waits *w)
 {
 	int r = calls_repair(cgroup, w);
 
-	/* Whatever went wrong: it must run. */
+	/* Thaw the job even if the repair has failed. */
 	if (cgroup_thaw(cgroup) < 0)
 		return -errno;
 	w->thawed_ms = clock_ms();

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looks for inotify instances of the job, and compares their watches with the record. */
+/*
+ * Finds the job's inotify instances, matches their watches against the changes that mosix-mfsd has
+ * recorded, and queues the events. See missed_events.h.
+ */
 #include "ckpt/state/missed_events.h"
 
 #include <dirent.h>
@@ -24,17 +27,17 @@
 #include "common/mfs_events.h"
 
 #define FDINFO_MAX (16u << 20)
-#define WATCHES_MAX 10000u /* of one instance; those of others are told nothing */
-#define TMP "/tmp"         /* the worker's own */
+#define WATCHES_MAX 10000u /* per instance; larger instances get no missed events */
+#define TMP "/tmp"         /* private to the worker */
 #define HANDLE_MAX 128u
-#define HANDLE_FUSE 0x81 /* XFS has the same */
+#define HANDLE_FUSE 0x81 /* XFS uses the same value */
 #define DEV_MAJOR_SHIFT 20
 #define LISTENERS_MAX 16u
 
-/* ------------------------------------------------------------------ the record */
+/* ------------------------------------------------------------------ recorded changes */
 
 struct records {
-	struct mfs_event_record *v; /* since the job was frozen, the oldest first */
+	struct mfs_event_record *v; /* since the job was frozen, oldest first */
 	size_t count;
 };
 
@@ -50,14 +53,14 @@ static const struct mfs_event_record *map_ring(void)
 	return at == MAP_FAILED ? NULL : at;
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_record_numbers(const void *a, const void *b)
 {
 	const struct mfs_event_record *x = a, *y = b;
 
 	return (x->number > y->number) - (x->number < y->number);
 }
 
-/* 0 or -ENOMEM. */
+/* Copies the records from the time @since on out of the ring. Returns 0 or -ENOMEM. */
 static int read_records(int64_t since, struct records *ret)
 {
 	const struct mfs_event_record *ring = map_ring();
@@ -69,20 +72,20 @@ static int read_records(int64_t since, struct records *ret)
 		struct mfs_event_record *r = &ret->v[ret->count];
 
 		memcpy(r, &ring[i], sizeof(*r));
-		/* Otherwise it was written meanwhile. */
+		/* Skip a record whose number has changed: it was overwritten during the copy. */
 		if (r->number && r->number == atomic_load(&ring[i].number) && r->ms >= since)
 			ret->count++;
 	}
 	munmap((void *)(uintptr_t)ring, sizeof(*ring) * MFS_EVENTS_COUNT);
 	if (ret->v)
-		qsort(ret->v, ret->count, sizeof(*ret->v), by_number);
+		qsort(ret->v, ret->count, sizeof(*ret->v), compare_record_numbers);
 	return ret->v ? 0 : -ENOMEM;
 }
 
 /* ------------------------------------------------------------------ instances and watches */
 
 struct instance {
-	int fd; /* a copy of the job's */
+	int fd; /* a copy of the job's descriptor */
 	struct event_watch *watches;
 	struct handle {
 		int32_t type;
@@ -90,8 +93,8 @@ struct instance {
 		uint64_t ino;
 		uint32_t dev, pad;
 		uint8_t data[HANDLE_MAX];
-		uint64_t fsid; /* as in the record; 0 as long as nothing there bears this handle */
-	} *handles;            /* of the watches */
+		uint64_t fsid; /* as in the records; 0 if no record has this handle */
+	} *handles;            /* one per watch */
 	size_t count;
 };
 
@@ -116,7 +119,10 @@ static void instances_done(struct instances *l)
 	free(l->v);
 }
 
-/* "inotify wd:1 ino:… sdev:83 mask:2 ignored_mask:0 fhandle-bytes:8 fhandle-type:1 f_handle:…" */
+/*
+ * Parses a line of fdinfo:
+ *	inotify wd:1 ino:… sdev:83 mask:2 ignored_mask:0 fhandle-bytes:8 fhandle-type:1 f_handle:…
+ */
 static bool parse_watch(const char *line, struct event_watch *w, struct handle *h)
 {
 	int at = 0;
@@ -161,8 +167,8 @@ static int read_watches(struct instance *in)
 	return 0;
 }
 
-/* Processes share it after a fork(). */
-static bool is_known(const struct instances *l, int fd)
+/* True if the instance is already in the list. Processes share an instance after fork(). */
+static bool is_known_instance(const struct instances *l, int fd)
 {
 	const pid_t self = getpid();
 
@@ -175,13 +181,12 @@ static bool is_known(const struct instances *l, int fd)
 
 static int add_instance(struct instances *l, pid_t pid, int number)
 {
-	_cleanup_fd_ int pidfd = (int)syscall(SYS_pidfd_open, pid, 0), fd = -1;
+	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
 	struct instance *v;
 
-	fd = pidfd < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
 	if (fd < 0)
-		return -errno;
-	if (is_known(l, fd))
+		return fd;
+	if (is_known_instance(l, fd))
 		return 0;
 	v = reallocarray(l->v, l->count + 1, sizeof(*v));
 	if (!v)
@@ -212,7 +217,7 @@ static int find_instances(pid_t pid, struct instances *ret)
 	return r;
 }
 
-/* ------------------------------------------------------------------ what was missed */
+/* ------------------------------------------------------------------ finding missed events */
 
 static bool has_handle(const struct mfs_event_record *r, const struct handle *h)
 {
@@ -225,7 +230,7 @@ static bool is_about(const struct mfs_event_record *r, const struct handle *h)
 	return has_handle(r, h) && r->fsid == h->fsid;
 }
 
-/* The programs of several nodes may watch it: whose record is longest? */
+/* Returns the listener with the most records for the file, which several nodes may be watching. */
 static uint64_t best_listener(const struct records *l, const struct handle *h)
 {
 	struct {
@@ -248,7 +253,7 @@ static uint64_t best_listener(const struct records *l, const struct handle *h)
 	return all[best].listener;
 }
 
-/* In the order in which they are likely to have happened, if the record has several in one. */
+/* Appends the events of a record that the watch asks for, in their most likely order. */
 static int add_events(const struct mfs_event_record *r, const struct event_watch *w,
 		      struct event_list *ret)
 {
@@ -267,8 +272,11 @@ static int add_events(const struct mfs_event_record *r, const struct event_watch
 	return err;
 }
 
-/* An index of the instance's watches for each record, or -1: what happened stays in order. */
-static void match(const struct records *l, const struct instance *in, int *ret)
+/*
+ * Stores for each record the index of the watch that it belongs to, or -1. Indexing by record keeps
+ * the events in order.
+ */
+static void match_records(const struct records *l, const struct instance *in, int *ret)
 {
 	for (size_t i = 0; i < l->count; i++)
 		ret[i] = -1;
@@ -293,7 +301,7 @@ static int list_missed(const struct records *l, const struct instance *in, struc
 
 	if (!matches)
 		return -ENOMEM;
-	match(l, in, matches);
+	match_records(l, in, matches);
 	for (size_t i = 0; r == 0 && i < l->count; i++) {
 		if (matches[i] >= 0)
 			r = add_events(&l->v[i], &in->watches[matches[i]], ret);
@@ -301,9 +309,9 @@ static int list_missed(const struct records *l, const struct instance *in, struc
 	return r;
 }
 
-/* ------------------------------------------------------------------ telling */
+/* ------------------------------------------------------------------ delivering them */
 
-/* One directory on each file system of the home. */
+/* One directory on each of the home node's file systems. */
 struct mounts {
 	int *fds;
 	size_t count;
@@ -328,7 +336,7 @@ static void mounts_done(struct mounts *m)
 	free(m->fds);
 }
 
-/* Is @fd what the watch is on? Another instance has to show the same. */
+/* True if @fd is the watched file: a watch on it in another instance must show the same handle. */
 static bool is_target(int fd, const struct handle *h)
 {
 	_cleanup_(instance_done) struct instance in = {
@@ -358,7 +366,10 @@ static int open_target(const struct mounts *m, const struct handle *h)
 	return fd;
 }
 
-/* False: one of them is on a file system that has no handles, or that the job alone has. */
+/*
+ * Opens all watched files. Returns false if one is on a file system that has no handles, or that
+ * only the job has.
+ */
 static bool open_targets(const struct mounts *m, struct instance *in)
 {
 	for (size_t i = 0; i < in->count; i++) {
@@ -378,7 +389,10 @@ static bool is_recorded(const struct records *l, const struct handle *h)
 	return false;
 }
 
-/* Handles are the same on different file systems: the root of each ext4 has one. */
+/*
+ * Finds the fsid of each watch whose handle occurs in the records. Handles alone are ambiguous: the
+ * roots of all ext4 file systems have the same one.
+ */
 static void find_file_systems(const struct mounts *m, const struct records *records,
 			      struct instance *in)
 {
@@ -394,7 +408,8 @@ static void find_file_systems(const struct mounts *m, const struct records *reco
 	}
 }
 
-static int tell(const struct mounts *m, const struct records *records, struct instance *in)
+static int deliver_to_instance(const struct mounts *m, const struct records *records,
+			       struct instance *in)
 {
 	struct event_list missed = {0};
 	int r;
@@ -404,17 +419,20 @@ static int tell(const struct mounts *m, const struct records *records, struct in
 	if (r == 0 && missed.count && open_targets(m, in))
 		r = event_queue_put(in->fd, TMP, in->watches, in->count, &missed);
 	event_list_done(&missed);
-	/* More than fits into a queue: nothing was done. */
+	/* -E2BIG: the events do not fit into the queue, and the instance is unchanged. */
 	return r == -E2BIG ? 0 : r;
 }
 
-/* Unlike a disk, FUSE has no major number. */
+/* True for a file on FUSE, which, unlike a disk, has no major device number. */
 static bool is_fuse(const struct handle *h)
 {
 	return h->type == HANDLE_FUSE && h->dev >> DEV_MAJOR_SHIFT == 0;
 }
 
-/* Other nodes' files have events of their own: see mfsfuse/client/inotify/replay.h. */
+/*
+ * True if the job watches a local file. Files of other nodes get their events in another way: see
+ * mfsfuse/client/inotify/replay.h.
+ */
 static bool has_files_of_this_node(const struct instances *l)
 {
 	for (size_t i = 0; i < l->count; i++) {
@@ -426,7 +444,7 @@ static bool has_files_of_this_node(const struct instances *l)
 	return false;
 }
 
-static int tell_all(const struct missed_job *job, struct instances *l)
+static int deliver_to_all(const struct missed_job *job, struct instances *l)
 {
 	static const struct timespec late = {.tv_nsec = MFS_EVENTS_LATE_MS * 1000000};
 	_cleanup_(mounts_done) struct mounts m = {0};
@@ -440,7 +458,7 @@ static int tell_all(const struct missed_job *job, struct instances *l)
 	if (r == 0 && records.count)
 		r = mounts_open(job, &m);
 	for (size_t i = 0; r == 0 && records.count && i < l->count; i++)
-		r = tell(&m, &records, &l->v[i]);
+		r = deliver_to_instance(&m, &records, &l->v[i]);
 	free(records.v);
 	return r;
 }
@@ -454,9 +472,9 @@ int missed_events_tell(const struct missed_job *job, struct err *e)
 	for (int i = 0; r == 0 && i < n; i++) {
 		r = find_instances(pids[i], &l);
 		if (r == -ENOENT || r == -ESRCH || r == -EACCES)
-			r = 0; /* it has ended, or has nothing open any more */
+			r = 0; /* the process has exited, or has closed its files */
 	}
 	if (r == 0)
-		r = tell_all(job, &l);
+		r = deliver_to_all(job, &l);
 	return r < 0 ? err_sys(e, r, "Cannot tell the job which watched files have changed") : 0;
 }

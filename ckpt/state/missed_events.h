@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A job that comes home watches files with inotify(7): tells it what has changed there since it was
- * frozen at the other node. mosix-mfsd has recorded that (common/mfs_events.h), as it tells the
- * other node of such changes.
+ * Gives a job that comes home the inotify(7) events that it has missed since it was frozen at the
+ * other node. The destination's worker takes them from the record that mosix-mfsd keeps while it
+ * reports such changes to the other node (common/mfs_events.h).
  */
 #ifndef MOSIX_CKPT_STATE_MISSED_EVENTS_H
 #define MOSIX_CKPT_STATE_MISSED_EVENTS_H
@@ -14,12 +14,15 @@
 
 struct missed_job {
 	const char *cgroup;
-	const char *const *paths; /* a directory on each of the home's file systems */
+	const char *const *paths; /* a directory on each of the home node's file systems */
 	size_t path_count;
-	int64_t since; /* of clock_ms() */
+	int64_t since; /* when the job was frozen, by clock_ms() */
 };
 
-/* After the restore, before the job runs. 0 or negative: then it must not run. */
+/*
+ * Queues the missed events. Call it after the restore, before the job runs. Returns 0, or a
+ * negative errno, in which case the job must not run.
+ */
 int missed_events_tell(const struct missed_job *job, struct err *e);
 
 #endif

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The kernel knows by which name a socket was bound, also when that has changed since. That must be
- * the socket's last name in the end, or criu takes it for deleted at the next move. rename() does
- * nothing when both names are the same socket's, which is why another thing takes NAME's place
+ * Renames a job's unix sockets around a move (see named_sockets.h).
+ *
+ * The kernel tracks the directory entry that a socket was bound to, even across renames. That entry
+ * must be the one that remains in the end, or criu takes the socket for deleted at the next move.
+ * rename() does nothing if both names belong to the same socket, so a placeholder replaces NAME
  * first.
  */
 #include "ckpt/state/named_sockets.h"
@@ -29,10 +31,10 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 
-/* Opens what the socket is bound to, with O_PATH. (linux/un.h cannot stand beside sys/un.h.) */
+/* Opens the file that a socket is bound to, with O_PATH. (linux/un.h conflicts with sys/un.h.) */
 #define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)
 
-#define ASIDE NAMED_SOCKETS_ASIDE
+#define ASIDE ".mosix-aside."
 #define IN_BETWEEN ".mosix-between."
 #define GROUPS_MAX 1024
 
@@ -62,7 +64,9 @@ static bool is_missing(const struct named *n, const char *name)
 	return fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT;
 }
 
-/* A socket of which no process on this node reads? A datagram socket that connects disturbs nobody.
+/*
+ * True if @name is a socket that no process on this node has open. Probes it by connecting a
+ * datagram socket, which disturbs nobody.
  */
 static bool is_dead(const struct named *n, const char *name)
 {
@@ -82,7 +86,7 @@ static bool add_name(const struct named *n)
 	return linkat(n->dir, n->aside, n->dir, n->name, 0) == 0;
 }
 
-static void step_aside(struct named *n)
+static void move_name_aside(struct named *n)
 {
 	if (n->is_aside || !is_at(n, n->name) || renameat(n->dir, n->name, n->dir, n->aside) < 0)
 		return;
@@ -90,7 +94,7 @@ static void step_aside(struct named *n)
 		(void)renameat2(n->dir, n->aside, n->dir, n->name, RENAME_NOREPLACE);
 }
 
-static void mend(struct named *n)
+static void relink_name(struct named *n)
 {
 	if (!n->is_aside || is_at(n, n->name))
 		return;
@@ -99,9 +103,11 @@ static void mend(struct named *n)
 	(void)add_name(n);
 }
 
-/* Puts a socket that nobody uses in the name's place. If this process is killed then, the next one
- * sees that the name is free. Returns false if the name belongs to another socket. */
-static bool give_way(const struct named *n)
+/*
+ * Replaces NAME with an unused socket. If this process is killed afterwards, the next one sees that
+ * the name is free. Returns false if the name belongs to another socket.
+ */
+static bool put_placeholder(const struct named *n)
 {
 	if (!is_at(n, n->name))
 		return false;
@@ -110,22 +116,22 @@ static bool give_way(const struct named *n)
 	return renameat(n->dir, n->between, n->dir, n->name) == 0;
 }
 
-static void come_back(struct named *n)
+static void move_name_back(struct named *n)
 {
 	if (!n->is_aside) {
-		/* Of a node that ended before it could tidy up. */
+		/* Remove a name left by a node that died before it could clean up. */
 		if (is_dead(n, n->aside))
 			(void)unlinkat(n->dir, n->aside, 0);
 		return;
 	}
-	/* Unless another program on this node has taken the name. */
-	if (is_missing(n, n->name) || give_way(n) || is_dead(n, n->name))
+	/* Take the name back, unless another program on this node has taken it. */
+	if (is_missing(n, n->name) || put_placeholder(n) || is_dead(n, n->name))
 		(void)renameat(n->dir, n->aside, n->dir, n->name);
 	else if (!is_at(n, n->name))
 		(void)unlinkat(n->dir, n->aside, 0);
 }
 
-static void leave(struct named *n)
+static void remove_aside_name(struct named *n)
 {
 	if (n->is_aside)
 		(void)unlinkat(n->dir, n->aside, 0);
@@ -156,7 +162,7 @@ bool named_sockets_is_nameless(int fd)
 	return file >= 0 && !st.st_nlink;
 }
 
-/* Where the socket was bound: an absolute path in the job. */
+/* Gets the absolute path, in the job, to which the socket is bound. */
 static bool find_path(int fd, struct stat *ret_st, char *ret, size_t size)
 {
 	_cleanup_fd_ int file = open_name(fd, ret_st);
@@ -173,7 +179,7 @@ static bool find_path(int fd, struct stat *ret_st, char *ret, size_t size)
 	return true;
 }
 
-/* Nobody else can have the name that it makes. */
+/* Returns a number for a temporary name that nobody else has. */
 static unsigned int random_number(void)
 {
 	unsigned int n = 0;
@@ -181,8 +187,8 @@ static unsigned int random_number(void)
 	return getrandom(&n, sizeof(n), 0) == sizeof(n) ? n : (unsigned int)getpid();
 }
 
-/* False: its names would be too long. */
-static bool name_all(struct named *n, const char *last)
+/* Derives the socket's three names from its current one. Returns false if they are too long. */
+static bool derive_names(struct named *n, const char *last)
 {
 	n->is_aside = strncmp(last, ASIDE, strlen(ASIDE)) == 0;
 	last += n->is_aside ? strlen(ASIDE) : 0;
@@ -192,8 +198,8 @@ static bool name_all(struct named *n, const char *last)
 				random_number()) < sizeof(n->between);
 }
 
-/* From now on this thread uses files as the process does. */
-static int become(pid_t pid)
+/* Makes this thread access files with the credentials of process @pid. */
+static int become_user_of(pid_t pid)
 {
 	gid_t groups[GROUPS_MAX], gid;
 	uid_t uid;
@@ -203,7 +209,7 @@ static int become(pid_t pid)
 	n = r < 0 ? r : proc_groups(pid, groups, GROUPS_MAX);
 	if (n < 0)
 		return n;
-	/* Not glibc's setgroups(), which would change every thread. */
+	/* Avoid glibc's setgroups(), which would change every thread. */
 	if (syscall(SYS_setgroups, n, groups) < 0)
 		return -errno;
 	setfsgid(gid);
@@ -218,14 +224,14 @@ static int become_root(void)
 	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;
 }
 
-struct all {
+struct name_change {
 	const char *root;
 	void (*fn)(struct named *n);
 };
 
-static int change(void *arg, pid_t pid, int number, int fd)
+static int change_socket(void *arg, pid_t pid, int number, int fd)
 {
-	const struct all *all = arg;
+	const struct name_change *change = arg;
 	_cleanup_fd_ int dir = -1;
 	char path[PATH_MAX];
 	struct named n;
@@ -236,45 +242,45 @@ static int change(void *arg, pid_t pid, int number, int fd)
 		return 0;
 	last = strrchr(path, '/');
 	*last++ = '\0';
-	if (become(pid) == 0 && name_all(&n, last)) {
-		n.dir = dir = leftover_open_dir(all->root, *path ? path : "/");
+	if (become_user_of(pid) == 0 && derive_names(&n, last)) {
+		n.dir = dir = leftover_open_dir(change->root, *path ? path : "/");
 		if (dir >= 0)
-			all->fn(&n);
+			change->fn(&n);
 	}
 	return become_root();
 }
 
-static void change_all(pid_t init, const char *cgroup, void (*fn)(struct named *n))
+static void change_sockets(pid_t init, const char *cgroup, void (*fn)(struct named *n))
 {
 	_cleanup_fd_ int fd = -1;
 	char root[32];
-	struct all all = {root, fn};
+	struct name_change change = {root, fn};
 
-	/* Root may open this, the job's user perhaps not. */
+	/* Open the job's root now: the job's user may not be allowed to. */
 	snprintf(root, sizeof(root), "/proc/%d/root", (int)init);
 	fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return;
 	snprintf(root, sizeof(root), "/proc/self/fd/%d", fd);
-	(void)tasks_each_socket(cgroup, change, &all);
+	(void)tasks_each_socket(cgroup, change_socket, &change);
 }
 
 void named_sockets_aside(pid_t init, const char *cgroup)
 {
-	change_all(init, cgroup, step_aside);
+	change_sockets(init, cgroup, move_name_aside);
 }
 
 void named_sockets_mend(pid_t init, const char *cgroup)
 {
-	change_all(init, cgroup, mend);
+	change_sockets(init, cgroup, relink_name);
 }
 
 void named_sockets_back(pid_t init, const char *cgroup)
 {
-	change_all(init, cgroup, come_back);
+	change_sockets(init, cgroup, move_name_back);
 }
 
 void named_sockets_leave(pid_t init, const char *cgroup)
 {
-	change_all(init, cgroup, leave);
+	change_sockets(init, cgroup, remove_aside_name);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names of a job's unix sockets. When criu restores a socket it removes the name and binds a new
- * socket to it. Home's directories are the same for both copies, so a job that stays after all
- * could not be reached any more. Therefore the socket steps aside in each directory while a move is
- * under way: NAME becomes .mosix-aside.NAME, and NAME a second name of it.
+ * Protects the names of a job's unix sockets during a move; the worker and the guest call this.
+ * When criu restores a socket, it removes the name and binds a new socket to it. Both copies see
+ * the same directories of the home node, so a job that stays after all would become unreachable.
+ * Therefore each socket is renamed to .mosix-aside.NAME during a move, and NAME becomes a hard link
+ * to it.
  *
- * All of them change names with the rights of the process that has the socket, and leave alone what
- * they may not change. @init: the job's first process, whose view of the mounts counts.
+ * The functions change names with the rights of the process that holds the socket, and skip names
+ * that it may not change. Paths are resolved in the mounts of @init, the job's first process.
  */
 #ifndef MOSIX_CKPT_STATE_NAMED_SOCKETS_H
 #define MOSIX_CKPT_STATE_NAMED_SOCKETS_H
@@ -14,18 +15,18 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#define NAMED_SOCKETS_ASIDE ".mosix-aside."
-
-/* Was this socket bound to a name that it has no longer? */
+/* True if the socket was bound to a name that has since been removed. */
 bool named_sockets_is_nameless(int fd);
-/* criu has saved the job, and the other copy is not restored yet. */
+/* Renames the sockets aside. Call it after the dump, before the other copy is restored. */
 void named_sockets_aside(pid_t init, const char *cgroup);
-/* The job stays: what the other copy has taken is given back. That may still be at it, so the
- * sockets stay aside. */
+/*
+ * Takes back the names that the other copy has taken, when the job stays. The sockets keep their
+ * aside names too, because that copy's restore may still be running.
+ */
 void named_sockets_mend(pid_t init, const char *cgroup);
-/* No other copy can be there: each socket gets its one name back. */
+/* Gives each socket its single original name back. Call it only when no other copy can exist. */
 void named_sockets_back(pid_t init, const char *cgroup);
-/* The job has left: its names belong to the other copy. */
+/* Removes the aside names after the job has left. The original names belong to the other copy. */
 void named_sockets_leave(pid_t init, const char *cgroup);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looks at /proc/PID/fd, map_files, cwd, root and exe. */
+/*
+ * Records and compares the files behind /proc/PID/fd, map_files, cwd, root and exe. See
+ * open_files.h.
+ */
 #include "ckpt/state/open_files.h"
 
 #include <dirent.h>
@@ -23,11 +26,14 @@
 
 #define MOUNTINFO_MAX (16u << 20)
 #define DELETED " (deleted)"
-#define INODE_MASK ((1ull << 48) - 1) /* mosix-mfs tells nodes apart by what is above */
+#define INODE_MASK ((1ull << 48) - 1) /* mosix-mfs marks the node in the higher bits */
 
-/* A place is the number of a descriptor, or one of these with what is added to it. */
-#define PLACE_MAPPING (1ull << 63) /* the address at which it begins */
-#define PLACE_LINK (1ull << 62)    /* an index of links[] */
+/*
+ * A place says where a process holds a file: a descriptor number, or one of these flags and a
+ * value.
+ */
+#define PLACE_MAPPING (1ull << 63) /* the value is the mapping's start address */
+#define PLACE_LINK (1ull << 62)    /* the value is an index into links[] */
 
 static const char *const links[] = {"cwd", "root", "exe"};
 #define LINK_COUNT (sizeof(links) / sizeof(*links))
@@ -46,7 +52,7 @@ struct process {
 
 /* ------------------------------------------------------------------ mounts */
 
-/* Numbers of the mounts that hold files of the home node. */
+/* The ids of the mounts that hold files of the home node. */
 struct home_mounts {
 	uint64_t *list;
 	size_t count;
@@ -80,7 +86,10 @@ bool open_files_covers(const struct open_files_job *job, const char *name)
 	return covers;
 }
 
-/* "36 35 98:0 /mnt1 /mnt2 rw,noatime …": number and mount point. */
+/*
+ * Parses a line of mountinfo, "36 35 98:0 /mnt1 /mnt2 rw,noatime …", and adds the mount's id if it
+ * holds files of the home node.
+ */
 static void add_mount(struct home_mounts *m, const struct open_files_job *job, char *line)
 {
 	char *save = NULL, *point = strtok_r(line, " ", &save);
@@ -105,7 +114,7 @@ static int find_home_mounts(const struct open_files_job *job, struct home_mounts
 	r = file_read_at(AT_FDCWD, path, MOUNTINFO_MAX, &text, NULL);
 	if (r < 0)
 		return r;
-	/* "/" may stand twice: the tree is bound onto itself. */
+	/* "/" may be listed twice: the tree is bound onto itself. */
 	ret->list = calloc(2 * job->mount_count + 16, sizeof(*ret->list));
 	if (!ret->list)
 		return -ENOMEM;
@@ -164,8 +173,8 @@ static void process_close(struct process *p)
 	free(p->maps);
 }
 
-/* Has it ended, or nothing of its own any more? */
-static bool is_gone(int error)
+/* True if @error means that the process has exited or has already released its files. */
+static bool is_process_gone(int error)
 {
 	return error == -ENOENT || error == -ESRCH || error == -EACCES;
 }
@@ -210,8 +219,8 @@ static bool place_path(const struct process *p, uint64_t place, struct place *re
 	return true;
 }
 
-/* Takes what the kernel knows already: no file server is asked. */
-static int look_at(const struct process *p, uint64_t place, struct statx *ret)
+/* Gets the cached attributes of the file at @place, without asking a file server. */
+static int stat_place(const struct process *p, uint64_t place, struct statx *ret)
 {
 	struct place at;
 
@@ -237,7 +246,7 @@ static int add_place(struct record *rec, uint64_t place)
 	Worker__OpenFiles *f = rec->files;
 	struct statx st;
 
-	if (look_at(rec->process, place, &st) < 0 || !st.stx_nlink ||
+	if (stat_place(rec->process, place, &st) < 0 || !st.stx_nlink ||
 	    !has_mount(rec->mounts, st.stx_mnt_id))
 		return 0;
 	if (f->n_places == rec->size) {
@@ -320,7 +329,7 @@ static int record_all(const struct home_mounts *mounts, const pid_t *pids, size_
 		worker__open_files__init(f);
 		x->files[x->n_files++] = f;
 		r = record_process(mounts, pids[i], f);
-		if (r < 0 && !is_gone(r))
+		if (r < 0 && !is_process_gone(r))
 			return r;
 	}
 	return 0;
@@ -351,7 +360,10 @@ struct comparison {
 	struct err *e;
 };
 
-/* A deleted file has been made again as NAME.cr.NUMBER.ghost, and is another one. */
+/*
+ * True if @name is a deleted file that criu has recreated as NAME.cr.NUMBER.ghost. Such a file has
+ * a new inode.
+ */
 static bool is_ghost(const struct comparison *c, const char *name)
 {
 	size_t len = strlen(name), n;
@@ -373,7 +385,7 @@ struct place_name {
 	char s[PATH_MAX];
 };
 
-static struct place_name name_of(const struct process *p, uint64_t place)
+static struct place_name read_place_name(const struct process *p, uint64_t place)
 {
 	struct place_name name = {"A file of the job"};
 	struct place at;
@@ -386,8 +398,8 @@ static struct place_name name_of(const struct process *p, uint64_t place)
 	return name;
 }
 
-/* Returns the rights that the place gives to the process: R_OK, … */
-static int access_of(const struct process *p, uint64_t place)
+/* Returns the access that the process has through @place: R_OK, … */
+static int place_access(const struct process *p, uint64_t place)
 {
 	struct stat link;
 	struct place at;
@@ -402,13 +414,16 @@ static int access_of(const struct process *p, uint64_t place)
 static int check_rights(const struct comparison *c, const struct process *p, uint64_t place,
 			const struct statx *st)
 {
-	const int access = access_of(p, place);
+	const int access = place_access(p, place);
 	const struct rights_user *user = c->job->user;
-	const struct place_name found = name_of(p, place);
+	const struct place_name found = read_place_name(p, place);
 	const char *name = found.s;
 
-	/* An owner can give himself any right, and no name leads to a deleted file. */
-	if (st->stx_uid == user->uid || rights_allow(user, c->job->init, name, st, access) ||
+	/*
+	 * An owner could grant itself any access. A ghost file has no name to check, so it must be
+	 * readable by all and not open for writing.
+	 */
+	if (st->stx_uid == user->uid || rights_can_open(user, c->job->init, name, st, access) ||
 	    (is_ghost(c, name) && !(access & W_OK) && st->stx_mode & S_IROTH))
 		return 0;
 	return err_set(c->e, -ESTALE, "The job has %s open, which its user may no longer open.",
@@ -420,10 +435,11 @@ static int compare_place(const struct comparison *c, const struct process *p, ui
 {
 	struct statx st;
 
-	if (look_at(p, place, &st) == 0 &&
-	    ((st.stx_ino & INODE_MASK) == inode || is_ghost(c, name_of(p, place).s)))
+	if (stat_place(p, place, &st) == 0 &&
+	    ((st.stx_ino & INODE_MASK) == inode || is_ghost(c, read_place_name(p, place).s)))
 		return c->job->user ? check_rights(c, p, place, &st) : 0;
-	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name_of(p, place).s,
+	return err_set(c->e, -ESTALE, "%s was replaced by another file %s",
+		       read_place_name(p, place).s,
 		       c->job->user ? "after the checkpoint." : "while the job moved. Try again.");
 }
 
@@ -464,11 +480,11 @@ int open_files_compare(const struct open_files_job *job, const Worker__Extra *x,
 	int n, r = 0;
 
 	if (!x->n_files)
-		return 0; /* the source is older */
+		return 0; /* an older source sends no list */
 	n = tasks_list(job->cgroup, &pids);
 	for (int i = 0; r == 0 && i < n; i++) {
 		r = compare_process(&c, pids[i]);
-		if (is_gone(r))
+		if (is_process_gone(r))
 			r = 0;
 	}
 	return n < 0 ? n : r;

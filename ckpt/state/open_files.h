@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The files that a job has open, maps, or stands in. criu opens them by name at the destination,
- * and by then a name may belong to another file. The source therefore records which file is in
- * which place of which process, and the destination compares before it votes.
+ * Verifies that a restored job has the same files open, mapped, or as its directories as before.
+ * criu opens them by name at the destination, and by then a name may belong to another file. So the
+ * source's worker records which process holds which file in which place, and the destination's
+ * worker compares that before the vote.
  *
- * A file is known by its inode number, which is the same at home and through /mfs. It cannot be
- * given to another file meanwhile, since the source still has the file open. Only files of the home
- * node are recorded: all others are made anew at each node, or belong to it.
+ * A file is identified by its inode number, which is the same at home and through /mfs. The number
+ * cannot be reused during a move, since the source still has the file open. Only files of the home
+ * node are recorded: all others are recreated at each node, or belong to that node.
  */
 #ifndef MOSIX_CKPT_STATE_OPEN_FILES_H
 #define MOSIX_CKPT_STATE_OPEN_FILES_H
@@ -24,18 +25,21 @@ struct open_files_job {
 	const char *cgroup;
 	Worker__Mount **mounts;
 	size_t mount_count;
-	const struct rights_user *user; /* who restores it from a checkpoint, or NULL */
+	const struct rights_user *user; /* the user who restores a checkpoint, or NULL */
 };
 
-/* Adds the files of all processes to @x. 0 or negative. */
+/* Adds the files of all processes to @x. Returns 0 or a negative errno. */
 int open_files_record(const struct open_files_job *job, Worker__Extra *x);
-/* -ESTALE, with a sentence that names the file, if a process has another file than the recorded
- * one.
- * @ghosts: the deleted files that criu has made again (ckpt/criu/ghost_files.h). */
+/*
+ * Returns -ESTALE, with a message that names the file, if a process holds a file other than the
+ * recorded one. @ghosts lists the deleted files that criu has recreated (ckpt/criu/ghost_files.h).
+ */
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *x, const char *ghosts,
 		       size_t ghosts_len, struct err *e);
 
-/* Is the file with this name in the job one that is recorded when it is open? */
+/*
+ * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.
+ */
 bool open_files_covers(const struct open_files_job *job, const char *name);
 
 #endif

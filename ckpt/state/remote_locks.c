@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Asks mosix-mfs, through a copy of the process's own descriptor. */
+/*
+ * Asks mosix-mfs for a process's locks, by an ioctl on a copy of the process's descriptor. See
+ * remote_locks.h.
+ */
 #include "ckpt/state/remote_locks.h"
 
 #include <dirent.h>
@@ -8,10 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mfs_ioctl.h"
@@ -19,27 +22,23 @@
 
 #define FUSE_MAGIC 0x65735546
 
-/* criu's */
+/* The kinds of locks in criu's images. */
 #define KIND_POSIX 1
 #define KIND_FLOCK 2
 #define KIND_OFD 4
 
-static int copy_of(pid_t pid, int fd)
-{
-	_cleanup_fd_ int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
-
-	return pidfd < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, pidfd, fd, 0);
-}
-
-/* A copy of the descriptor and what is held through it; or -1. */
-static int ask(struct remote_locks *l, pid_t pid, int fd, struct mfs_locks *ret)
+/*
+ * Gets the locks that are held through descriptor @fd of @pid. Returns a copy of the descriptor, or
+ * -1 if there are no locks.
+ */
+static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_locks *ret)
 {
 	_cleanup_fd_ int copy = -1;
 	struct statfs fs;
 
 	if (l->none)
 		return -1;
-	copy = copy_of(pid, fd);
+	copy = tasks_copy_fd(pid, fd);
 	if (copy < 0 || fstatfs(copy, &fs) < 0 || fs.f_type != FUSE_MAGIC ||
 	    ioctl(copy, MFS_IOC_LOCKS, ret) < 0)
 		return -1;
@@ -50,7 +49,7 @@ static int ask(struct remote_locks *l, pid_t pid, int fd, struct mfs_locks *ret)
 bool remote_locks_writer(struct remote_locks *l, pid_t pid, int fd)
 {
 	struct mfs_locks locks;
-	_cleanup_fd_ int copy = ask(l, pid, fd, &locks);
+	_cleanup_fd_ int copy = query_locks(l, pid, fd, &locks);
 
 	if (copy < 0)
 		return false;
@@ -62,7 +61,10 @@ bool remote_locks_writer(struct remote_locks *l, pid_t pid, int fd)
 	return false;
 }
 
-/* A lock of the open file is in nobody's way who asks through that file. */
+/*
+ * True for an open file description lock. Such a lock does not conflict with a query through the
+ * same open file.
+ */
 static bool is_ofd(int copy, const struct mfs_record_lock *r)
 {
 	struct flock fl = {.l_type = F_WRLCK,
@@ -73,13 +75,14 @@ static bool is_ofd(int copy, const struct mfs_record_lock *r)
 	return fcntl(copy, F_OFD_GETLK, &fl) == 0 && fl.l_type == F_UNLCK;
 }
 
-struct each {
+struct lock_visitor {
 	pid_t pid, inner;
 	int (*fn)(void *arg, const Image__FileLock *lock);
 	void *arg;
 };
 
-static int call(const struct each *e, int fd, uint32_t kind, const struct mfs_record_lock *r)
+static int report_lock(const struct lock_visitor *e, int fd, uint32_t kind,
+		       const struct mfs_record_lock *r)
 {
 	Image__FileLock m = IMAGE__FILE_LOCK__INIT;
 
@@ -93,7 +96,8 @@ static int call(const struct each *e, int fd, uint32_t kind, const struct mfs_re
 	return e->fn(e->arg, &m);
 }
 
-static int each_of_file(const struct each *e, int fd, int copy, const struct mfs_locks *l)
+static int report_file_locks(const struct lock_visitor *e, int fd, int copy,
+			     const struct mfs_locks *l)
 {
 	const struct mfs_record_lock whole = {.type = l->flock == LOCK_EX ? F_WRLCK : F_RDLCK};
 	int r = 0;
@@ -101,14 +105,14 @@ static int each_of_file(const struct each *e, int fd, int copy, const struct mfs
 	if (l->count > MFS_LOCKS_MAX)
 		return -E2BIG;
 	if (l->flock)
-		r = call(e, fd, KIND_FLOCK, &whole);
+		r = report_lock(e, fd, KIND_FLOCK, &whole);
 	for (uint32_t i = 0; r == 0 && i < l->count; i++) {
 		const struct mfs_record_lock *k = &l->list[i];
 
 		if (is_ofd(copy, k))
-			r = call(e, fd, KIND_OFD, k);
+			r = report_lock(e, fd, KIND_OFD, k);
 		else if (k->pid == (uint32_t)e->pid)
-			r = call(e, fd, KIND_POSIX, k);
+			r = report_lock(e, fd, KIND_POSIX, k);
 	}
 	return r;
 }
@@ -116,7 +120,7 @@ static int each_of_file(const struct each *e, int fd, int copy, const struct mfs
 int remote_locks_each(struct remote_locks *l, pid_t pid,
 		      int (*fn)(void *arg, const Image__FileLock *lock), void *arg)
 {
-	struct each each = {.pid = pid, .fn = fn, .arg = arg};
+	struct lock_visitor each = {.pid = pid, .fn = fn, .arg = arg};
 	_cleanup_dir_ DIR *d = NULL;
 	struct mfs_locks locks;
 	struct dirent *e;
@@ -134,9 +138,9 @@ int remote_locks_each(struct remote_locks *l, pid_t pid,
 
 		if (e->d_name[0] == '.')
 			continue;
-		copy = ask(l, pid, fd, &locks);
+		copy = query_locks(l, pid, fd, &locks);
 		if (copy >= 0)
-			r = each_of_file(&each, fd, copy, &locks);
+			r = report_file_locks(&each, fd, copy, &locks);
 	}
 	return r == -ESRCH ? 0 : r;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Locks that a job holds on files of the cluster file system. They are held at the serving node;
- * neither this node's kernel nor criu knows of them.
+ * Lists the locks that a job holds on files in /mfs, for the guest and the worker. The serving node
+ * holds these locks, so neither this node's kernel nor criu knows of them.
  */
 #ifndef MOSIX_CKPT_STATE_REMOTE_LOCKS_H
 #define MOSIX_CKPT_STATE_REMOTE_LOCKS_H
@@ -12,15 +12,17 @@
 
 #include "ckpt/images.pb-c.h"
 
-/* Asks about the files of many processes; stops asking as soon as it knows that there is none. */
+/* State of a query over many processes. It stops asking once mosix-mfs reports no locks at all. */
 struct remote_locks {
 	bool none;
 };
 
-/* Is something locked for writing through the process's descriptor @fd? */
+/* True if a write lock is held through descriptor @fd of process @pid. */
 bool remote_locks_writer(struct remote_locks *l, pid_t pid, int fd);
-/* Calls @fn for each lock that a process holds, as criu would describe it, until it returns
- * non-zero, and returns that. -E2BIG: too many to be listed. */
+/*
+ * Calls @fn for each lock that a process holds, in criu's format, until it returns non-zero, and
+ * returns that value. Returns -E2BIG if a file has too many locks to list.
+ */
 int remote_locks_each(struct remote_locks *l, pid_t pid,
 		      int (*fn)(void *arg, const Image__FileLock *lock), void *arg);
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes the flags of all mounts of a job, from inside of its mount namespace. */
+/*
+ * Clears "nosymfollow" on all mounts of a job, from a child inside the job's mount namespace. See
+ * symlinks.h.
+ */
 #include "ckpt/state/symlinks.h"
 
 #include <errno.h>
@@ -13,7 +16,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-static int follow_in(int ns)
+static int clear_nosymfollow(int ns)
 {
 	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
 
@@ -36,7 +39,7 @@ int symlinks_follow(pid_t init)
 		return -errno;
 	pid = fork();
 	if (pid == 0)
-		_exit(follow_in(ns));
+		_exit(clear_nosymfollow(ns));
 	if (pid < 0)
 		return -errno;
 	while (waitpid(pid, &status, 0) < 0) {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * While criu restores a job, no symbolic link on the job's mounts is followed: the job's user could
- * have put one in the place of a directory since the dump, and criu acts as root.
+ * Lets the worker enable symbolic links again after a restore. While criu restores a job, the job's
+ * mounts are "nosymfollow": criu acts as root, and the job's user could have replaced a directory
+ * with a link since the dump.
  */
 #ifndef MOSIX_CKPT_STATE_SYMLINKS_H
 #define MOSIX_CKPT_STATE_SYMLINKS_H
 
 #include <sys/types.h>
 
-/* From now on they are followed, in the mount namespace of the process @init. 0 or negative. */
+/* Enables symbolic links in the mount namespace of process @init. Returns 0 or a negative errno. */
 int symlinks_follow(pid_t init);
 
 #endif

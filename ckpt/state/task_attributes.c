@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* By system calls and /proc, from outside of the processes. */
+/*
+ * Reads and sets the attributes of the job's threads from outside, through system calls and /proc.
+ * See task_attributes.h.
+ */
 #include "ckpt/state/task_attributes.h"
 
 #include <errno.h>
@@ -46,7 +49,7 @@ static int write_number(pid_t tid, const char *name, uint64_t value)
 struct save {
 	Worker__Extra *extra;
 	size_t size;
-	uint8_t all[CPUS_BYTES]; /* what an unrestricted process here has */
+	uint8_t all[CPUS_BYTES]; /* the affinity of an unrestricted process on this node */
 };
 
 static int get_affinity(pid_t tid, uint8_t *ret)
@@ -59,13 +62,13 @@ static int get_affinity(pid_t tid, uint8_t *ret)
 	return 0;
 }
 
-/* What Linux reports for a thread that never chose. */
+/* Returns the I/O priority that Linux reports for a thread that has never set one. */
 static int default_ioprio(int nice)
 {
 	return IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, (nice + 20) / 5);
 }
 
-static void look_at_priorities(pid_t tid, Worker__Thread *t)
+static void save_priorities(pid_t tid, Worker__Thread *t)
 {
 	int nice, ioprio;
 
@@ -81,7 +84,7 @@ static void look_at_priorities(pid_t tid, Worker__Thread *t)
 	t->ioprio = (uint32_t)ioprio;
 }
 
-static void look_at_numbers(pid_t pid, pid_t tid, Worker__Thread *t)
+static void save_proc_settings(pid_t pid, pid_t tid, Worker__Thread *t)
 {
 	uint64_t value;
 
@@ -95,7 +98,7 @@ static void look_at_numbers(pid_t pid, pid_t tid, Worker__Thread *t)
 	}
 }
 
-static int look_at_affinity(const struct save *s, pid_t tid, Worker__Thread *t)
+static int save_affinity(const struct save *s, pid_t tid, Worker__Thread *t)
 {
 	uint8_t affinity[CPUS_BYTES];
 	int r;
@@ -138,11 +141,11 @@ static int save_thread(void *arg, pid_t pid, pid_t tid)
 	struct save *s = arg;
 	int r;
 
-	r = look_at_affinity(s, tid, &t);
+	r = save_affinity(s, tid, &t);
 	if (r < 0)
 		return r == -ESRCH ? 0 : r;
-	look_at_priorities(tid, &t);
-	look_at_numbers(pid, tid, &t);
+	save_priorities(tid, &t);
+	save_proc_settings(pid, tid, &t);
 	if (!t.has_affinity && !t.has_nice && !t.has_ioprio && !t.has_timer_slack &&
 	    !t.has_core_filter)
 		return 0;
@@ -175,7 +178,7 @@ static const Worker__Thread *find_thread(const Worker__Extra *x, pid_t inner)
 	return NULL;
 }
 
-static int set_numbers(pid_t tid, const Worker__Thread *t)
+static int restore_proc_settings(pid_t tid, const Worker__Thread *t)
 {
 	int r = 0;
 
@@ -199,7 +202,7 @@ static int restore_thread(void *arg, pid_t pid, pid_t tid)
 	t = find_thread(arg, inner);
 	if (!t)
 		return 0;
-	/* EINVAL: none of these CPUs is here, so that the thread may run anywhere. */
+	/* EINVAL means that none of these CPUs exists here; the thread may then run anywhere. */
 	if (t->has_affinity && t->affinity.len <= CPUS_BYTES &&
 	    syscall(SYS_sched_setaffinity, tid, t->affinity.len, t->affinity.data) < 0 &&
 	    errno != EINVAL && errno != ESRCH)
@@ -209,7 +212,7 @@ static int restore_thread(void *arg, pid_t pid, pid_t tid)
 	if (t->has_ioprio && syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, tid, (int)t->ioprio) < 0 &&
 	    errno != ESRCH)
 		return -errno;
-	r = set_numbers(tid, t);
+	r = restore_proc_settings(tid, t);
 	return r == -ESRCH || r == -ENOENT ? 0 : r;
 }
 

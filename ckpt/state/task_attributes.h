@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Attributes of processes and threads that criu does not restore: which CPUs they may use,
- * priorities, timer slack, what core dumps hold. Saved are those that differ from Linux's defaults,
- * which the processes have after a restore.
+ * Saves and restores, for extra_state.c, the attributes of processes and threads that criu does not
+ * restore: CPU affinity, priorities, timer slack and the core dump filter. Only values that differ
+ * from Linux's defaults are saved, since restored processes start with the defaults.
  */
 #ifndef MOSIX_CKPT_STATE_TASK_ATTRIBUTES_H
 #define MOSIX_CKPT_STATE_TASK_ATTRIBUTES_H
 
 #include "ckpt/worker.pb-c.h"
 
-/* Adds those of the processes in @cgroup to @x. 0 or negative. */
+/* Adds the attributes of the threads in @cgroup to @x. Returns 0 or a negative errno. */
 int attributes_save(const char *cgroup, Worker__Extra *x);
-/* CPUs that this node lacks are left out; a thread that could run nowhere then may run everywhere.
+/*
+ * Applies the attributes in @x. Affinities lose the CPUs that this node lacks; a thread that would
+ * be left with none may run on all.
  */
 int attributes_restore(const char *cgroup, const Worker__Extra *x);
 
