@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects the hidden ranges, and writes them to a file in memory. */
+/*
+ * Collects the ranges that criu and tar must skip and writes them to a memfd. Runs in the source's
+ * worker; see hidden_pages.h.
+ */
 #include "ckpt/memory/hidden_pages.h"
 
 #include <errno.h>

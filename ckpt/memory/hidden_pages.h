@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Pages that were sent already, and that criu and tar shall not save again. The worker lists them
- * in a file for the library that it loads into both programs (ckpt/preload/hide_pages.c).
+ * The list of pages that the source has already sent, so that criu and tar do not save them again.
+ * The worker writes it to a file for the library that it preloads into both programs
+ * (ckpt/preload/hide_pages.c).
  *
- * criu begins while the worker still sends the last pages. The worker holds a lock on the file
- * until then, and seals the file when the list is complete.
+ * criu starts while the worker is still sending the last pages. The worker keeps the file locked
+ * until then, and seals it when the list is complete.
  */
 #ifndef MOSIX_CKPT_MEMORY_HIDDEN_PAGES_H
 #define MOSIX_CKPT_MEMORY_HIDDEN_PAGES_H
@@ -15,13 +16,16 @@
 #include <string.h>
 #include <sys/types.h>
 
-/* Names the file: an array of struct hidden in the order of hidden_compare(). A new layout needs a
- * new name here, because an upgrade can replace the library under a running worker. */
+/*
+ * The environment variable with the path of the file, which holds an array of struct hidden sorted
+ * by hidden_compare(). A new layout needs a new variable name, because an upgrade can replace the
+ * library under a running worker.
+ */
 #define HIDDEN_ENV "MOSIX_HIDDEN_LIST"
 
-/* A process, or a file in memory. */
+/* The owner of a range: a process or a shared memory file. */
 struct hidden_owner {
-	uint64_t device; /* 0: a process */
+	uint64_t device; /* 0 for a process */
 	uint64_t number;
 };
 
@@ -36,8 +40,11 @@ static inline struct hidden_owner hidden_process(pid_t pid)
 	return (struct hidden_owner){0, (uint64_t)pid};
 }
 
-/* @name: as /proc shows it. System V segments have inode numbers of their own on the device of all
- * other shared memory. */
+/*
+ * Returns the identity of a shared memory file; @name is its name in /proc. System V segments get a
+ * flag bit, because they number their inodes separately but share the device with all other shared
+ * memory.
+ */
 static inline struct hidden_owner hidden_file(dev_t dev, uint64_t inode, const char *name)
 {
 	const uint64_t system_v = strncmp(name, "/SYSV", strlen("/SYSV")) == 0;
@@ -69,7 +76,7 @@ struct hidden_list {
 	size_t count, size;
 };
 
-/* These three return 0 or negative. */
+/* These three return 0 or a negative errno. */
 int hidden_init(struct hidden_list *h);
 int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start, uint64_t end);
 int hidden_publish(struct hidden_list *h);
@@ -81,7 +88,10 @@ struct hidden_environment {
 	char preload[PATH_MAX], list[64];
 };
 
-/* Writes the two variables that load the library. For a child of the process that has @fd. */
+/*
+ * Formats the two environment variables that load the library. Call it in a child of the process
+ * that holds @fd.
+ */
 void hidden_environment(int fd, struct hidden_environment *ret);
 
 #endif

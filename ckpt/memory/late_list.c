@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An incomplete entry is the last one. */
+/*
+ * Collects the worker's messages about processes with late pages; see late_list.h. Only the last
+ * entry of the list can be incomplete.
+ */
 #include "ckpt/memory/late_list.h"
 
 #include <errno.h>
@@ -10,7 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-static int begin(struct late_list *l, int uffd)
+static int add_process(struct late_list *l, int uffd)
 {
 	struct late_process *p = reallocarray(l->list, l->count + 1, sizeof(*p));
 
@@ -29,7 +32,7 @@ int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len)
 	int r;
 
 	if (!len) {
-		r = begin(l, own);
+		r = add_process(l, own);
 		own = r == 0 ? -1 : own;
 		return r;
 	}

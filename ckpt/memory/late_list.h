@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Processes whose memory comes late, on their way from the worker to the guest: see
- * ckpt/memory/late_pages.h. Each takes two messages, as a message carries one descriptor.
+ * The list of restored processes that get their pages late (ckpt/memory/late_pages.h). The engine
+ * in the destination's guest builds it from the worker's messages. Each process takes two messages,
+ * because a message carries only one file descriptor.
  */
 #ifndef MOSIX_CKPT_MEMORY_LATE_LIST_H
 #define MOSIX_CKPT_MEMORY_LATE_LIST_H
@@ -21,10 +22,12 @@ struct late_list {
 	size_t count;
 };
 
-/* The first message has no data and the userfaultfd, the second one the map and the file. Takes
- * @fd. 0 or negative. */
+/*
+ * Adds a message to the list. The first message of a process carries its userfaultfd and no data,
+ * the second its page file and its map. Takes ownership of @fd. Returns 0 or a negative errno.
+ */
 int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len);
-/* Hands all over. 0 or negative. */
+/* Hands all processes over to @to. Returns 0 or a negative errno. */
 int late_list_give(struct late_list *l, struct late_pages *to);
 void late_list_done(struct late_list *l);
 

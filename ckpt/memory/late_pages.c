@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A member is a process; those that are forked while pages are missing become members, too, and
- * share the file. Which pages a member still misses, a bit for each says; its pieces say where
- * these pages belong, which changes when the process moves its mappings.
+ * Serves page faults of a restored job from the destination's page files; see late_pages.h.
  *
- * All members are served until nobody misses anything: as others have their descriptors as well, a
- * member that has all its pages would still wait for us.
+ * Each served process is a member. A child that is forked while pages are missing becomes a member
+ * too, and shares its parent's page file. A member has a bitmap of its missing pages, and a list of
+ * pieces that maps addresses to those pages. The pieces change when the process moves a mapping.
  *
- * One case is left: a thread forks while another one unmaps, and the kernel tells of the unmapping
- * first. Then the child reads zeros in what its parent has just given up.
+ * All members are served until none lacks a page. Closing a complete member's userfaultfd early
+ * would not release that process, because others hold the descriptor as well.
+ *
+ * One race remains: if one thread forks while another unmaps, and the kernel reports the unmap
+ * first, the child reads zeros in the range that its parent has just unmapped.
  */
 #include "ckpt/memory/late_pages.h"
 
@@ -25,16 +27,16 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-#define AHEAD 16u  /* pages that come along with one that is wanted */
-#define CHUNK 256u /* pages at a time of those that nobody waits for */
-#define EVENTS 16  /* of epoll at a time */
+#define AHEAD 16u  /* pages copied per fault, including read-ahead */
+#define CHUNK 256u /* pages copied at a time in the background */
+#define EVENTS 16  /* epoll events read at a time */
 
 struct store {
 	int fd;
 	unsigned int users;
 };
 
-/* Pages of [start, end) are those from bit @first on; @offset: in the file. */
+/* Maps the addresses [start, end) to the bits from @first on, and to @offset in the page file. */
 struct piece {
 	uint64_t start, end, offset;
 	size_t first;
@@ -45,21 +47,20 @@ struct member {
 	struct store *store;
 	struct piece *pieces; /* in ascending order */
 	size_t count;
-	uint64_t *missing; /* bits */
-	size_t bits, left; /* all of them, and those that are set */
-	size_t next;       /* piece … */
-	uint64_t at;       /* … and address at which to go on */
-	bool stalled; /* threads wait for pages that cannot be given before the next event is read
-		       */
+	uint64_t *missing; /* bitmap, one bit per page */
+	size_t bits, left; /* size of the bitmap; number of set bits */
+	size_t next;       /* the background copy resumes in this piece */
+	uint64_t at;       /* and at this address */
+	bool stalled;      /* faults must wait until the next event is read */
 	struct member *after;
 };
 
 struct late_pages {
 	struct member *members;
 	int ep;
-	uint8_t *room; /* of CHUNK pages */
-	bool asked;    /* somebody has just waited, and may so again in a moment */
-	size_t chunk;  /* so many pages at a time, as long as they stand in one mapping */
+	uint8_t *room; /* buffer for CHUNK pages */
+	bool asked;    /* an event has just arrived; more may follow soon */
+	size_t chunk;  /* pages per copy; shrinks when a copy spans mappings */
 	int (*new_fd)(void *arg, int fd);
 	void *arg;
 };
@@ -71,7 +72,7 @@ static bool is_missing(const struct member *m, size_t bit)
 	return m->missing[bit / 64] >> (bit % 64) & 1;
 }
 
-static void is_there(struct member *m, size_t bit)
+static void clear_missing(struct member *m, size_t bit)
 {
 	if (!is_missing(m, bit))
 		return;
@@ -84,7 +85,7 @@ static size_t bit_of(const struct piece *p, uint64_t address)
 	return p->first + (address - p->start) / PAGE_SIZE;
 }
 
-/* NULL: no page that came early belongs there. */
+/* Returns the piece that contains @address, or NULL if no stored page belongs there. */
 static const struct piece *find_piece(const struct member *m, uint64_t address)
 {
 	size_t low = 0, high = m->count;
@@ -133,7 +134,9 @@ static int member_join(struct late_pages *l, struct member *m)
 		(void)epoll_ctl(l->ep, EPOLL_CTL_DEL, m->uffd, NULL);
 		return r;
 	}
-	/* The oldest first: what a process has, its children inherit. */
+	/*
+	 * Keep the oldest member first: children inherit the pages that their parent already has.
+	 */
 	while (*p)
 		p = &(*p)->after;
 	*p = m;
@@ -242,7 +245,7 @@ static int read_pages(const struct member *m, uint8_t *to, size_t len, uint64_t 
 	return n == (ssize_t)len ? 0 : n < 0 ? -errno : -EIO;
 }
 
-/* The file gets shorter as memory gets fuller, unless another process needs it. */
+/* Frees copied pages in the page file, unless another process still needs the file. */
 static void drop_pages(const struct member *m, uint64_t offset, size_t len)
 {
 	if (m->store->users == 1)
@@ -250,9 +253,12 @@ static void drop_pages(const struct member *m, uint64_t offset, size_t len)
 			  (off_t)len);
 }
 
-/* Bytes that are there now; 0: something is about to change in the mappings, which we are to hear
- * of first; or negative. */
-static ssize_t put(const struct member *m, uint64_t address, const uint8_t *data, size_t len)
+/*
+ * Copies pages into the process. Returns the bytes copied, 0 if an event about changed mappings
+ * must be read first, or a negative errno.
+ */
+static ssize_t copy_to_process(const struct member *m, uint64_t address, const uint8_t *data,
+			       size_t len)
 {
 	struct uffdio_copy c = {.dst = address, .src = (uintptr_t)data, .len = len};
 
@@ -263,14 +269,14 @@ static ssize_t put(const struct member *m, uint64_t address, const uint8_t *data
 	return errno == EAGAIN ? 0 : -errno;
 }
 
-static void wake(const struct member *m, uint64_t address)
+static void wake_page(const struct member *m, uint64_t address)
 {
 	struct uffdio_range r = {address, PAGE_SIZE};
 
 	(void)ioctl(m->uffd, UFFDIO_WAKE, &r);
 }
 
-/* Missing pages from @address on that stand together: @max at most. */
+/* Counts the consecutive missing pages from @address on, up to @max. */
 static size_t count_missing(const struct member *m, const struct piece *p, uint64_t address,
 			    size_t max)
 {
@@ -282,9 +288,12 @@ static size_t count_missing(const struct member *m, const struct piece *p, uint6
 	return n;
 }
 
-/* Gives up to @max of them. How many; 0: later; or negative. */
-static ssize_t give(struct late_pages *l, struct member *m, const struct piece *p, uint64_t address,
-		    size_t max)
+/*
+ * Gives the process up to @max missing pages from @address on. Returns their number, 0 if the
+ * caller must retry later, or a negative errno.
+ */
+static ssize_t give_pages(struct late_pages *l, struct member *m, const struct piece *p,
+			  uint64_t address, size_t max)
 {
 	size_t n = count_missing(m, p, address, max < l->chunk ? max : l->chunk);
 	uint64_t offset = p->offset + (address - p->start);
@@ -293,18 +302,19 @@ static ssize_t give(struct late_pages *l, struct member *m, const struct piece *
 
 	if (r < 0)
 		return r;
-	done = put(m, address, l->room, n * PAGE_SIZE);
-	/* One is there already, or its mapping has ended or been cut in two. */
+	done = copy_to_process(m, address, l->room, n * PAGE_SIZE);
+	/* Retry with fewer pages if one is already present, or the mapping is gone or was split. */
 	while ((done == -EEXIST || done == -ENOENT) && n > 1) {
 		n = l->chunk = n / 2;
-		done = put(m, address, l->room, n * PAGE_SIZE);
+		done = copy_to_process(m, address, l->room, n * PAGE_SIZE);
 	}
-	/* A call that races with mremap() finds no mapping. Only the next one tells of the event.
+	/*
+	 * A copy that races with mremap() finds no mapping. Only a retry reveals the pending event.
 	 */
 	if (done == -ENOENT)
-		done = put(m, address, l->room, PAGE_SIZE);
+		done = copy_to_process(m, address, l->room, PAGE_SIZE);
 	if (done == -EEXIST || done == -ENOENT) {
-		wake(m, address);
+		wake_page(m, address);
 		done = PAGE_SIZE;
 	}
 	if (done <= 0)
@@ -312,12 +322,12 @@ static ssize_t give(struct late_pages *l, struct member *m, const struct piece *
 	if (l->chunk < CHUNK)
 		l->chunk *= 2;
 	for (size_t i = 0; i < (size_t)done / PAGE_SIZE; i++)
-		is_there(m, bit_of(p, address) + i);
+		clear_missing(m, bit_of(p, address) + i);
 	drop_pages(m, offset, (size_t)done);
 	return done / PAGE_SIZE;
 }
 
-/* A page that never had contents, or has lost them since. */
+/* Resolves a fault on a page that never had contents or has since been discarded. */
 static ssize_t give_zeros(const struct member *m, uint64_t address)
 {
 	struct uffdio_zeropage z = {.range = {address, PAGE_SIZE}};
@@ -326,27 +336,30 @@ static ssize_t give_zeros(const struct member *m, uint64_t address)
 		return 1;
 	if (errno != EEXIST && errno != ENOENT)
 		return errno == EAGAIN ? 0 : -errno;
-	/* The threads that wait for this page look at it again. */
-	wake(m, address);
+	/* Make the waiting threads retry the access. */
+	wake_page(m, address);
 	return 1;
 }
 
-/* ------------------------------------------------------------------ what processes do */
+/* ------------------------------------------------------------------ userfaultfd events */
 
-static int on_touch(struct late_pages *l, struct member *m, uint64_t address)
+static int on_page_fault(struct late_pages *l, struct member *m, uint64_t address)
 {
 	const struct piece *p;
 	ssize_t n;
 
 	address &= ~(uint64_t)(PAGE_SIZE - 1);
 	p = find_piece(m, address);
-	n = p && is_missing(m, bit_of(p, address)) ? give(l, m, p, address, AHEAD)
+	n = p && is_missing(m, bit_of(p, address)) ? give_pages(l, m, p, address, AHEAD)
 						   : give_zeros(m, address);
 	m->stalled |= n == 0;
 	return n < 0 ? (int)n : 0;
 }
 
-/* They ask again. Before the event was read that would only have kept us from reading it. */
+/*
+ * Wakes stalled threads so that they fault again. Call it only after all events are read: earlier,
+ * their new faults would keep us from reading the pending event.
+ */
 static void wake_stalled(struct member *m)
 {
 	struct uffdio_range all = {PAGE_SIZE, (UINT64_C(1) << 47) - 2 * PAGE_SIZE};
@@ -356,7 +369,7 @@ static void wake_stalled(struct member *m)
 	m->stalled = false;
 }
 
-/* A child has its parent's memory, as far as that has it. */
+/* Adds a forked child as a member. It lacks the same pages as its parent. */
 static int on_fork(struct late_pages *l, const struct member *parent, int uffd)
 {
 	_cleanup_fd_ int fd = uffd;
@@ -377,7 +390,7 @@ static int on_fork(struct late_pages *l, const struct member *parent, int uffd)
 	return r;
 }
 
-/* These pages are wanted no more: what comes there later is new. */
+/* Forgets the missing pages in [start, end): the process has discarded their contents. */
 static void on_remove(struct member *m, uint64_t start, uint64_t end)
 {
 	for (size_t i = 0; i < m->count; i++) {
@@ -385,7 +398,7 @@ static void on_remove(struct member *m, uint64_t start, uint64_t end)
 
 		for (uint64_t at = p->start > start ? p->start : start; at < end && at < p->end;
 		     at += PAGE_SIZE)
-			is_there(m, bit_of(p, at));
+			clear_missing(m, bit_of(p, at));
 	}
 }
 
@@ -396,8 +409,8 @@ static int by_address(const void *a, const void *b)
 	return x->start < y->start ? -1 : x->start > y->start;
 }
 
-/* The part of a piece in [start, end), if there is one. */
-static bool cut(const struct piece *p, uint64_t start, uint64_t end, struct piece *ret)
+/* Clips a piece to [start, end). Returns false if nothing is left. */
+static bool piece_clip(const struct piece *p, uint64_t start, uint64_t end, struct piece *ret)
 {
 	uint64_t from = p->start > start ? p->start : start, to = p->end < end ? p->end : end;
 
@@ -407,15 +420,17 @@ static bool cut(const struct piece *p, uint64_t start, uint64_t end, struct piec
 	return true;
 }
 
-/* Room for all parts of pieces that one cut makes. */
+/* Allocates enough pieces for all parts that one cut through @count pieces can produce. */
 static struct piece *new_pieces(size_t count)
 {
 	return calloc(count * 3 + 1, sizeof(struct piece));
 }
 
-/* Takes [start, end) out of all pieces; what is there moves to @ret_moved, if that is not NULL. */
-static int cut_all(struct member *m, uint64_t start, uint64_t end, struct piece *ret_moved,
-		   size_t *ret_count)
+/*
+ * Removes [start, end) from all pieces. Stores the removed parts in @ret_moved unless that is NULL.
+ */
+static int remove_from_pieces(struct member *m, uint64_t start, uint64_t end,
+			      struct piece *ret_moved, size_t *ret_count)
 {
 	struct piece *list = new_pieces(m->count);
 	size_t n = 0;
@@ -425,10 +440,10 @@ static int cut_all(struct member *m, uint64_t start, uint64_t end, struct piece 
 	for (size_t i = 0; i < m->count; i++) {
 		const struct piece *p = &m->pieces[i];
 
-		n += cut(p, 0, start, &list[n]);
-		n += cut(p, end, UINT64_MAX, &list[n]);
+		n += piece_clip(p, 0, start, &list[n]);
+		n += piece_clip(p, end, UINT64_MAX, &list[n]);
 		if (ret_moved)
-			*ret_count += cut(p, start, end, &ret_moved[*ret_count]);
+			*ret_count += piece_clip(p, start, end, &ret_moved[*ret_count]);
 	}
 	free(m->pieces);
 	m->pieces = list;
@@ -436,16 +451,16 @@ static int cut_all(struct member *m, uint64_t start, uint64_t end, struct piece 
 	return 0;
 }
 
-static int on_move(struct member *m, uint64_t from, uint64_t to, uint64_t len)
+static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 {
 	struct piece *moved = new_pieces(m->count), *all;
 	size_t n = 0;
-	int r = moved ? cut_all(m, from, from + len, moved, &n) : -ENOMEM;
+	int r = moved ? remove_from_pieces(m, from, from + len, moved, &n) : -ENOMEM;
 
-	/* The move has ended the mapping that was at @to. */
+	/* mremap() has replaced any mapping that was at @to. */
 	on_remove(m, to, to + len);
 	if (r == 0)
-		r = cut_all(m, to, to + len, NULL, NULL);
+		r = remove_from_pieces(m, to, to + len, NULL, NULL);
 	all = r == 0 ? reallocarray(m->pieces, m->count + n + 1, sizeof(*all)) : NULL;
 	if (!all) {
 		free(moved);
@@ -468,11 +483,11 @@ static int on_message(struct late_pages *l, struct member *m, const struct uffd_
 {
 	switch (msg->event) {
 	case UFFD_EVENT_PAGEFAULT:
-		return on_touch(l, m, msg->arg.pagefault.address);
+		return on_page_fault(l, m, msg->arg.pagefault.address);
 	case UFFD_EVENT_FORK:
 		return on_fork(l, m, (int)msg->arg.fork.ufd);
 	case UFFD_EVENT_REMAP:
-		return on_move(m, msg->arg.remap.from, msg->arg.remap.to, msg->arg.remap.len);
+		return on_remap(m, msg->arg.remap.from, msg->arg.remap.to, msg->arg.remap.len);
 	case UFFD_EVENT_REMOVE:
 	case UFFD_EVENT_UNMAP:
 		on_remove(m, msg->arg.remove.start, msg->arg.remove.end);
@@ -482,9 +497,11 @@ static int on_message(struct late_pages *l, struct member *m, const struct uffd_
 	}
 }
 
-/* One message at a time: from when it is read the kernel lets us add pages again, which must be as
- * it says by then. */
-static int listen_to(struct late_pages *l, struct member *m)
+/*
+ * Reads and handles a single message. Once a message is read the kernel accepts copies again, so
+ * the pieces must reflect it before the next copy.
+ */
+static int read_event(struct late_pages *l, struct member *m)
 {
 	struct uffd_msg msg;
 	int r;
@@ -492,30 +509,30 @@ static int listen_to(struct late_pages *l, struct member *m)
 	if (read(m->uffd, &msg, sizeof(msg)) < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
 	r = on_message(l, m, &msg);
-	/* The process has ended, or runs another program. */
+	/* The process has exited or executed another program. */
 	if (r == -ESRCH)
 		m->left = 0;
 	return r == -ESRCH ? 0 : r;
 }
 
-static int listen_to_all(struct late_pages *l)
+static int read_events(struct late_pages *l)
 {
 	struct epoll_event ev[EVENTS];
 	int n = epoll_wait(l->ep, ev, EVENTS, 0), r = 0;
 
 	l->asked = n > 0;
 	for (int i = 0; r == 0 && i < n; i++)
-		r = listen_to(l, ev[i].data.ptr);
-	/* All events are read. */
+		r = read_event(l, ev[i].data.ptr);
+	/* Wake stalled threads once no event is pending. */
 	for (struct member *m = l->members; n == 0 && m; m = m->after)
 		wake_stalled(m);
 	return r;
 }
 
-/* ------------------------------------------------------------------ what nobody asks for */
+/* ------------------------------------------------------------------ background copy */
 
-/* Goes to the next missing page. */
-static const struct piece *find_next(struct member *m)
+/* Advances m->at to the next missing page. Returns its piece, or NULL at the end. */
+static const struct piece *seek_missing(struct member *m)
 {
 	for (; m->next < m->count; m->next++) {
 		const struct piece *p = &m->pieces[m->next];
@@ -527,17 +544,17 @@ static const struct piece *find_next(struct member *m)
 				return p;
 		}
 	}
-	/* A mapping may have moved to where this had been already. */
+	/* Start over: a mapping may have moved to an address that the search has passed. */
 	m->next = 0;
 	m->at = 0;
 	return NULL;
 }
 
-/* How many pages it got. */
+/* Gives a member its next missing pages. Returns their number or a negative errno. */
 static ssize_t give_next(struct late_pages *l, struct member *m)
 {
-	const struct piece *p = find_next(m);
-	ssize_t n = p ? give(l, m, p, m->at, l->asked ? AHEAD : CHUNK) : 0;
+	const struct piece *p = seek_missing(m);
+	ssize_t n = p ? give_pages(l, m, p, m->at, l->asked ? AHEAD : CHUNK) : 0;
 
 	if (n != -ESRCH)
 		return n;
@@ -545,8 +562,8 @@ static ssize_t give_next(struct late_pages *l, struct member *m)
 	return 0;
 }
 
-/* The first that misses something, or NULL. */
-static struct member *find_needy(const struct late_pages *l)
+/* Returns the first member that still lacks pages, or NULL. */
+static struct member *find_incomplete(const struct late_pages *l)
 {
 	struct member *m = l->members;
 
@@ -568,10 +585,10 @@ int late_pages_step(struct late_pages *l, size_t bytes)
 	int r;
 
 	for (;;) {
-		r = listen_to_all(l);
+		r = read_events(l);
 		if (r < 0)
 			return r;
-		m = find_needy(l);
+		m = find_incomplete(l);
 		if (!m)
 			return 1;
 		if (given >= bytes)

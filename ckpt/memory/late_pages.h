@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Memory that a job gets while it runs already. It came to this node before the job, and waits in
- * files. A page that the job touches comes at once; the others follow, whether it wants them or
- * not.
+ * Gives a restored job its memory while it already runs; the destination's guest calls this
+ * (job/guest/late_memory.c). The pages reached this node before the job and wait in files. A page
+ * that the job touches is copied at once, and the others follow in the background.
  *
- * The kernel tells of each touch by userfaultfd(2). When nobody has a process's userfaultfd open
- * any more, pages that are missing read as zeros: whoever serves them must not be the only one that
- * has it.
+ * The kernel reports each fault through userfaultfd(2). Once the last copy of a process's
+ * userfaultfd is closed, its missing pages read as zeros, so the serving process must not be the
+ * only one that holds the descriptor.
  *
- * A core dump that is written meanwhile lacks the pages that are missing.
+ * A core dump that is written meanwhile lacks the missing pages.
  */
 #ifndef MOSIX_CKPT_MEMORY_LATE_PAGES_H
 #define MOSIX_CKPT_MEMORY_LATE_PAGES_H
@@ -18,31 +18,37 @@
 
 #include "ckpt/memory/private_memory.h"
 
-/* The kernel must tell us of these events: else we could give the job a page that it has given up.
- */
+/* The userfaultfd must report these events, or the job could get a page that it has discarded. */
 #define LATE_PAGES_EVENTS                                                                 \
 	(UFFD_FEATURE_EVENT_FORK | UFFD_FEATURE_EVENT_REMAP | UFFD_FEATURE_EVENT_REMOVE | \
 	 UFFD_FEATURE_EVENT_UNMAP)
 
 struct late_pages;
 
-/* @new_fd: called with the userfaultfd of each process, also of those that are forked meanwhile;
- * negative is an error. Or NULL. */
+/*
+ * Creates an empty set of processes. @new_fd, if not NULL, is called with the userfaultfd of each
+ * process, including children forked later; a negative result is an error.
+ */
 int late_pages_new(struct late_pages **ret, int (*new_fd)(void *arg, int fd), void *arg);
-/* Processes that miss pages have them lost then. */
+/* Stops serving. Pages that are still missing are lost. */
 struct late_pages *late_pages_free(struct late_pages *l);
 
-/* A process: @uffd, registered and with LATE_PAGES_EVENTS; @store, a file in which the pages of
- * @map stand at their addresses. Both are taken, also on failure. 0 or negative. */
+/*
+ * Adds a process. @uffd must be registered and have LATE_PAGES_EVENTS. @store is a file that holds
+ * the pages of @map at offsets equal to their addresses. Takes ownership of both descriptors, even
+ * on failure. Returns 0 or a negative errno.
+ */
 int late_pages_add(struct late_pages *l, int uffd, int store, const struct ranges *map);
 
-/* To wait for with poll(): somebody needs a page. */
+/* Returns a descriptor for poll() that is readable when a process waits to be served. */
 int late_pages_fd(const struct late_pages *l);
-/* Serves who waits, then gives about @bytes of what nobody has asked for. 1: nothing is missing any
- * more, and it is time for late_pages_free(), as processes wait for us until then; 0; or negative.
+/*
+ * Serves pending faults, then copies about @bytes of other missing pages. Returns 0 while pages are
+ * missing, or a negative errno. Returns 1 when none is missing: the caller must then call
+ * late_pages_free(), because faults keep blocking until it does.
  */
 int late_pages_step(struct late_pages *l, size_t bytes);
-/* Until nothing is missing. 0 or negative. */
+/* Serves until no page is missing. Returns 0 or a negative errno. */
 int late_pages_finish(struct late_pages *l);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Each process has a file in which pages stand at their addresses, with holes between them. */
+/*
+ * Stores received pages at the destination; see page_store.h. Each process has a sparse file in
+ * which a page's offset equals its address.
+ */
 #include "ckpt/memory/page_store.h"
 
 #include <errno.h>
@@ -30,9 +33,9 @@ struct process {
 	uint32_t pid; /* in the job's pid namespace */
 	int fd;
 	struct ranges map;
-	off_t hole;      /* in the file: the first one behind the start of the map's last range */
-	bool incomplete; /* the map names a page that had not come */
-	pid_t restored;  /* as this node sees it; 0 = not yet */
+	off_t hole;      /* first file hole after the start of the map's last range */
+	bool incomplete; /* the map lists a page that had not arrived */
+	pid_t restored;  /* pid on this node; 0 until it is found */
 	UT_hash_handle hh;
 };
 
@@ -40,7 +43,7 @@ struct page_store {
 	int dir;
 	uint64_t max, bytes;
 	struct process *processes;
-	uint64_t ranges; /* in all maps */
+	uint64_t ranges; /* total over all maps */
 	uint8_t *chunk;
 	struct page_progress progress;
 	uint64_t filled, told;
@@ -80,14 +83,17 @@ uint64_t page_store_bytes(const struct page_store *s)
 	return s->bytes;
 }
 
-/* ------------------------------------------------------------------ what comes */
+/* ------------------------------------------------------------------ receiving pages */
 
-static int open_file(const struct page_store *s, uint32_t pid)
+static int create_page_file(const struct page_store *s, uint32_t pid)
 {
 	char name[32];
 	int fd;
 
-	/* No name of an image. It goes when it is closed. */
+	/*
+	 * This name cannot clash with an image. The file is unlinked at once and lives until it is
+	 * closed.
+	 */
 	snprintf(name, sizeof(name), "memory-%u", pid);
 	fd = openat(s->dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
@@ -96,7 +102,7 @@ static int open_file(const struct page_store *s, uint32_t pid)
 	return fd;
 }
 
-static int find_process(struct page_store *s, uint32_t pid, struct process **ret)
+static int find_or_add_process(struct page_store *s, uint32_t pid, struct process **ret)
 {
 	struct process *p;
 
@@ -110,7 +116,7 @@ static int find_process(struct page_store *s, uint32_t pid, struct process **ret
 	if (!p)
 		return -ENOMEM;
 	p->pid = pid;
-	p->fd = open_file(s, pid);
+	p->fd = create_page_file(s, pid);
 	if (p->fd >= 0)
 		HASH_ADD(hh, s->processes, pid, sizeof(p->pid), p);
 	if (p->fd < 0 || !p->hh.tbl) {
@@ -145,7 +151,7 @@ static int write_pages(int fd, const uint8_t *data, size_t len, uint64_t address
 	return 0;
 }
 
-/* Checks the head of a frame that brings @len bytes of memory, and finds their process. */
+/* Checks the header of a frame with @len bytes of memory, and looks up or adds its process. */
 static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
 {
 	const uint64_t address = xfer_get64(head), owner = xfer_get64(head + 8);
@@ -155,7 +161,7 @@ static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, st
 	if (images_used(s->dir) + len > s->max)
 		return -ENOSPC;
 	s->bytes += len;
-	return find_process(s, (uint32_t)owner, ret);
+	return find_or_add_process(s, (uint32_t)owner, ret);
 }
 
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
@@ -168,7 +174,7 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, xfer_get64(body));
 }
 
-/* False: that page has not come. */
+/* Reads a stored page. Returns false if that page has not arrived. */
 static bool read_page(int fd, uint64_t address, uint8_t ret[PAGE_SIZE])
 {
 	return is_range(address, address + PAGE_SIZE) &&
@@ -195,8 +201,11 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	return r;
 }
 
-/* Pages that should have come and did not are holes in the file, and would read as zeros. The
- * search takes milliseconds for each GiB, so it runs only once, while the source saves the job. */
+/*
+ * Adds a range to the map and checks that all its pages have arrived: a missing page is a hole in
+ * the file and would read as zeros. The search for holes takes milliseconds per GiB, so it runs
+ * only once, while the source saves the job.
+ */
 static int add_to_map(struct process *p, uint64_t start, uint64_t end)
 {
 	if (p->hole < (off_t)end && !p->incomplete)
@@ -212,10 +221,10 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 	int r;
 
 	s->ranges += len / 16;
-	/* In each of them there is a page that came. */
+	/* Each range needs at least one received page, which bounds the number of ranges. */
 	if ((len - 8) % 16 || owner > UINT32_MAX || s->ranges > s->bytes / PAGE_SIZE)
 		return -EPROTO;
-	r = find_process(s, (uint32_t)owner, &p);
+	r = find_or_add_process(s, (uint32_t)owner, &p);
 	for (size_t at = 8; r == 0 && at < len; at += 16) {
 		const uint64_t start = xfer_get64(body + at), end = xfer_get64(body + at + 8);
 		const struct ranges *m = &p->map;
@@ -228,15 +237,17 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 	return r;
 }
 
-/* ------------------------------------------------------------------ where it goes */
+/* ------------------------------------------------------------------ filling processes */
 
 struct target {
 	pid_t pid;
-	int memory; /* /proc/PID/mem; -1: not needed yet */
+	int memory; /* /proc/PID/mem; -1 until needed */
 };
 
-/* Only this way what the process itself may not change can be written. */
-static int force(struct target *t, const uint8_t *data, size_t len, uint64_t address)
+/*
+ * Writes through /proc/PID/mem, the only way to fill pages that the process itself may not write.
+ */
+static int write_through_proc(struct target *t, const uint8_t *data, size_t len, uint64_t address)
 {
 	char path[32];
 
@@ -249,7 +260,7 @@ static int force(struct target *t, const uint8_t *data, size_t len, uint64_t add
 	return write_pages(t->memory, data, len, address);
 }
 
-static int give(struct target *t, const uint8_t *data, size_t len, uint64_t address)
+static int write_to_process(struct target *t, const uint8_t *data, size_t len, uint64_t address)
 {
 	while (len) {
 		struct iovec own = {(void *)(uintptr_t)data, len};
@@ -257,7 +268,7 @@ static int give(struct target *t, const uint8_t *data, size_t len, uint64_t addr
 		ssize_t n = process_vm_writev(t->pid, &own, 1, &theirs, 1, 0);
 
 		if (n < 0 && errno == EFAULT)
-			return force(t, data, len, address);
+			return write_through_proc(t, data, len, address);
 		if (n < 0)
 			return -errno;
 		data += n;
@@ -267,7 +278,7 @@ static int give(struct target *t, const uint8_t *data, size_t len, uint64_t addr
 	return 0;
 }
 
-static int tell(struct page_store *s, size_t len)
+static int report_progress(struct page_store *s, size_t len)
 {
 	s->filled += len;
 	if (!s->progress.fn || s->filled - s->told < PROGRESS_STEP)
@@ -276,7 +287,10 @@ static int tell(struct page_store *s, size_t len)
 	return s->progress.fn(s->progress.arg, s->filled);
 }
 
-/* Gives the memory back as it goes: the job's is needed once, not twice. */
+/*
+ * Copies a range into the process, freeing it in the file along the way so that the node does not
+ * hold the job's memory twice.
+ */
 static int fill_range(struct page_store *s, int fd, struct target *t, const struct range *range)
 {
 	int r = 0;
@@ -287,9 +301,9 @@ static int fill_range(struct page_store *s, int fd, struct target *t, const stru
 
 		if (n != (ssize_t)len)
 			return n < 0 ? -errno : -EBADMSG;
-		r = give(t, s->chunk, len, at);
+		r = write_to_process(t, s->chunk, len, at);
 		if (r == 0)
-			r = tell(s, len);
+			r = report_progress(s, len);
 		fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at, (off_t)len);
 	}
 	return r;
@@ -310,7 +324,10 @@ int page_store_give(struct page_store *s, const struct page_owner *o, const stru
 	return r;
 }
 
-/* Which process is which. -ESRCH: one is missing; -EBADMSG: one lacks pages. */
+/*
+ * Matches the stored processes with the restored ones in @cgroup. Returns -ESRCH if a process is
+ * missing, -EBADMSG if one lacks pages.
+ */
 static int find_owners(struct page_store *s, const char *cgroup)
 {
 	_cleanup_free_ pid_t *list = NULL;

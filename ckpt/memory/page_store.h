@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Pages of a job that came to this node before the job: kept in files in memory until its processes
- * are here.
+ * Holds the pages that reach the destination before the job does. The worker keeps them in tmpfs
+ * files until criu has restored the processes, then copies them in or passes the files to the guest
+ * (ckpt/memory/late_pages.h).
  */
 #ifndef MOSIX_CKPT_MEMORY_PAGE_STORE_H
 #define MOSIX_CKPT_MEMORY_PAGE_STORE_H
@@ -15,39 +16,47 @@
 
 struct page_store;
 
-/* The files are made in @dir (see images_open()), which must stay, and may take @max bytes there.
+/*
+ * Creates a store whose files live in @dir (see images_open()). @dir is borrowed, and its contents
+ * may take up to @max bytes.
  */
 int page_store_new(struct page_store **ret, int dir, uint64_t max);
 struct page_store *page_store_free(struct page_store *s);
 
-/* Bodies of the frames XFER_PAGES, XFER_REPEAT and XFER_MAP. 0 or negative: -EPROTO, -ENOSPC, … */
+/*
+ * These store the body of an XFER_PAGES, XFER_REPEAT or XFER_MAP frame. They return 0 or a negative
+ * errno such as -EPROTO or -ENOSPC.
+ */
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len);
-uint64_t page_store_bytes(const struct page_store *s); /* that came */
+uint64_t page_store_bytes(const struct page_store *s); /* received so far */
 
-/* Called now and then; negative ends it. */
+/* A callback that reports the bytes copied at intervals. A negative result aborts the copy. */
 struct page_progress {
 	int (*fn)(void *arg, uint64_t bytes);
 	void *arg;
 };
 
-/* Gives the restored processes in @cgroup their pages. They must not run. Processes that get more
- * than @max bytes are left out. page_store_give() reports to @p, too. 0 or negative. */
+/*
+ * Gives the restored processes in @cgroup their pages; they must not be running. Skips processes
+ * with more than @max bytes. Later calls of page_store_give() also report to @p. Returns 0 or a
+ * negative errno.
+ */
 int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max,
 		    const struct page_progress *p);
 
-/* A process that has not got its pages yet. */
+/* A process that still waits for its pages. */
 struct page_owner {
-	pid_t pid;                /* as this node sees it */
-	int fd;                   /* the file in which its pages stand at their addresses */
-	const struct ranges *map; /* which these are */
+	pid_t pid;                /* on this node */
+	int fd;                   /* page file: offsets equal addresses */
+	const struct ranges *map; /* the pages that the process must get */
 };
 bool page_store_has_owner(const struct page_store *s);
-/* Calls @fn for each until it returns negative, and returns that, or 0. */
+/* Calls @fn for each waiting process. Stops at the first negative result and returns it, else 0. */
 int page_store_each_owner(struct page_store *s, const char *cgroup,
 			  int (*fn)(void *arg, const struct page_owner *o), void *arg);
-/* Gives it these ones. */
+/* Copies the pages in @part into the process. Returns 0 or a negative errno. */
 int page_store_give(struct page_store *s, const struct page_owner *o, const struct ranges *part);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sums stand in blocks for 2 MiB of memory each, as addresses are far apart. */
+/*
+ * Keeps the page hashes of one process; see page_sums.h. Address spaces are sparse, so the sums are
+ * allocated in blocks that each cover 2 MiB of memory.
+ */
 #include "ckpt/memory/page_sums.h"
 
 #include <endian.h>
@@ -20,18 +23,23 @@
 struct block {
 	uint64_t number;
 	XXH128_hash_t sums[PAGE_SUMS_BLOCK]; /* zero: never sent */
-	unsigned int sent;                   /* how many are not zero */
+	unsigned int sent;                   /* number of non-zero sums */
 	UT_hash_handle hh;
 };
 
 struct page_sums {
 	struct block *blocks;
-	struct block *last; /* used */
-	/* A hash table from sums to addresses. Pages change, so an entry is only a hint. Its low
-	 * bits hold more bits of the sum, which rule out most wrong hints; 0: free. */
+	struct block *last; /* most recently used */
+	/*
+	 * A hash table from sums to addresses. Pages change, so an entry is only a hint. Its low
+	 * bits hold more bits of the sum, which rule out most wrong hints. A free entry is 0.
+	 */
 	uint64_t *hints;
 	size_t hint_count;
-	/* With a known secret, a job's input could hold different pages with the same sum. */
+	/*
+	 * Keys the hash. If it were known, a job's input could hold different pages with the same
+	 * sum.
+	 */
 	uint8_t secret[SECRET_SIZE];
 };
 
@@ -67,8 +75,8 @@ struct page_sums *page_sums_free(struct page_sums *s)
 	return NULL;
 }
 
-/* NULL: nothing of it was sent. */
-static struct block *look_for_block(struct page_sums *s, uint64_t number)
+/* Returns the block, or NULL if none of its pages was sent. */
+static struct block *find_block(struct page_sums *s, uint64_t number)
 {
 	struct block *b = s->last;
 
@@ -77,9 +85,9 @@ static struct block *look_for_block(struct page_sums *s, uint64_t number)
 	return b;
 }
 
-static struct block *find_block(struct page_sums *s, uint64_t number)
+static struct block *find_or_add_block(struct page_sums *s, uint64_t number)
 {
-	struct block *b = look_for_block(s, number);
+	struct block *b = find_block(s, number);
 
 	if (!b) {
 		b = calloc(1, sizeof(*b));
@@ -96,7 +104,7 @@ static struct block *find_block(struct page_sums *s, uint64_t number)
 	return b;
 }
 
-static bool is_never(XXH128_hash_t sum)
+static bool is_unsent(XXH128_hash_t sum)
 {
 	return !sum.low64 && !sum.high64;
 }
@@ -104,7 +112,7 @@ static bool is_never(XXH128_hash_t sum)
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	struct block *b = find_block(s, number / PAGE_SUMS_BLOCK);
+	struct block *b = find_or_add_block(s, number / PAGE_SUMS_BLOCK);
 	XXH128_hash_t sum;
 
 	if (!b)
@@ -112,7 +120,7 @@ int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 	sum = XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
 	if (XXH128_isEqual(sum, b->sums[number % PAGE_SUMS_BLOCK]))
 		return 0;
-	b->sent += is_never(b->sums[number % PAGE_SUMS_BLOCK]);
+	b->sent += is_unsent(b->sums[number % PAGE_SUMS_BLOCK]);
 	b->sums[number % PAGE_SUMS_BLOCK] = sum;
 	return 1;
 }
@@ -120,7 +128,7 @@ int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 static XXH128_hash_t sum_at(struct page_sums *s, uint64_t address)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	const struct block *b = look_for_block(s, number / PAGE_SUMS_BLOCK);
+	const struct block *b = find_block(s, number / PAGE_SUMS_BLOCK);
 
 	return b ? b->sums[number % PAGE_SUMS_BLOCK] : (XXH128_hash_t){0};
 }
@@ -146,11 +154,11 @@ bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret)
 void page_sums_forget(struct page_sums *s, uint64_t address)
 {
 	const uint64_t number = address / PAGE_SIZE;
-	struct block *b = look_for_block(s, number / PAGE_SUMS_BLOCK);
+	struct block *b = find_block(s, number / PAGE_SUMS_BLOCK);
 
 	if (!b)
 		return;
-	b->sent -= !is_never(b->sums[number % PAGE_SUMS_BLOCK]);
+	b->sent -= !is_unsent(b->sums[number % PAGE_SUMS_BLOCK]);
 	b->sums[number % PAGE_SUMS_BLOCK] = (XXH128_hash_t){0};
 }
 
@@ -160,18 +168,18 @@ int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges
 	int r = 0;
 
 	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
-		const struct block *b = look_for_block(s, at / size);
+		const struct block *b = find_block(s, at / size);
 		uint64_t end = (at / size + 1) * size;
 
 		end = end < range->end ? end : range->end;
 		next = !b || b->sent == PAGE_SUMS_BLOCK ? end : at + PAGE_SIZE;
-		if (b && !is_never(b->sums[at / PAGE_SIZE % PAGE_SUMS_BLOCK]))
+		if (b && !is_unsent(b->sums[at / PAGE_SIZE % PAGE_SUMS_BLOCK]))
 			r = ranges_add(ret, at, next);
 	}
 	return r;
 }
 
-/* ------------------------------------------------------------------ sums that are stored */
+/* ------------------------------------------------------------------ sums in checkpoint files */
 
 void page_sums_use_key(struct page_sums *s, const uint8_t *key, size_t len)
 {
@@ -197,7 +205,7 @@ bool page_sums_export(struct page_sums *s, struct page_sums_block *ret)
 
 int page_sums_import(struct page_sums *s, const struct page_sums_block *block)
 {
-	struct block *b = find_block(s, le64toh(block->number));
+	struct block *b = find_or_add_block(s, le64toh(block->number));
 
 	if (!b)
 		return -ENOMEM;
@@ -205,7 +213,7 @@ int page_sums_import(struct page_sums *s, const struct page_sums_block *block)
 	for (size_t i = 0; i < PAGE_SUMS_BLOCK; i++) {
 		b->sums[i] =
 			(XXH128_hash_t){le64toh(block->sums[i][0]), le64toh(block->sums[i][1])};
-		b->sent += !is_never(b->sums[i]);
+		b->sent += !is_unsent(b->sums[i]);
 	}
 	return 0;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the pages of a process contained when they were sent: a hash of each.
+ * Remembers a hash of each page that was sent for a process. The source's worker uses it to find
+ * changed and equal pages, and mosix-store to find pages that have changed since an earlier
+ * checkpoint.
  */
 #ifndef MOSIX_CKPT_MEMORY_PAGE_SUMS_H
 #define MOSIX_CKPT_MEMORY_PAGE_SUMS_H
@@ -13,21 +15,28 @@
 
 struct page_sums;
 
-/* @memory: about how many bytes the process has. Too small a figure only hides some equal pages. */
+/*
+ * Creates an empty set. @memory is the approximate size of the process in bytes; too small a value
+ * only means that some equal pages go unnoticed.
+ */
 int page_sums_new(struct page_sums **ret, uint64_t memory);
 struct page_sums *page_sums_free(struct page_sums *s);
-/* 1: the page at @address has changed since the last call for it, or there was none, and its new
- * contents are noted; 0: it has not; -ENOMEM. */
+/*
+ * Records the contents of the page at @address. Returns 1 if the page is new or has changed since
+ * the last call for it, 0 if it is unchanged, or -ENOMEM.
+ */
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page);
-/* Finds another page that was sent with the contents just noted for @address. If there is none,
- * later searches find this one. */
+/*
+ * Finds another page that was sent with the contents just recorded for @address. If there is none,
+ * returns false and enters this page for later searches.
+ */
 bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret);
-/* As if the page had never been sent. */
+/* Marks the page as never sent. */
 void page_sums_forget(struct page_sums *s, uint64_t address);
-/* Adds those pages of a range to @ret that were sent. 0 or -ENOMEM. */
+/* Adds the sent pages within @range to @ret. Returns 0 or -ENOMEM. */
 int page_sums_sent(struct page_sums *s, const struct range *range, struct ranges *ret);
 
-/* ---------------------------------------------------------------- sums that are stored */
+/* ---------------------------------------------------------------- sums in checkpoint files */
 
 #define PAGE_SUMS_BLOCK 512u
 
@@ -37,11 +46,14 @@ struct page_sums_block {
 	uint64_t sums[PAGE_SUMS_BLOCK][2];
 };
 
-/* Makes the sums the same for everybody who has this secret key. Call it first. */
+/*
+ * Derives the hash secret from @key, so that all holders of the key compute the same sums. Call it
+ * before any sum is recorded.
+ */
 void page_sums_use_key(struct page_sums *s, const uint8_t *key, size_t len);
-/* Takes one block out of @s. False: none is left. */
+/* Moves one block out of @s into @ret. Returns false if none is left. */
 bool page_sums_export(struct page_sums *s, struct page_sums_block *ret);
-/* 0 or -ENOMEM. */
+/* Adds an exported block. Returns 0 or -ENOMEM. */
 int page_sums_import(struct page_sums *s, const struct page_sums_block *block);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * PAGEMAP_SCAN, without a fault of Linux: when the kernel finds more than 512 regions and reaches
- * the end, it leaves walk_end behind the 512th. A scan that goes on from there finds regions twice.
+ * A wrapper for the PAGEMAP_SCAN ioctl that works around a Linux bug: when a scan finds more than
+ * 512 regions and reaches its end, the kernel leaves walk_end just after the 512th. A scan that
+ * resumed there would find regions twice.
  */
 #ifndef MOSIX_CKPT_MEMORY_PAGEMAP_H
 #define MOSIX_CKPT_MEMORY_PAGEMAP_H
@@ -11,8 +12,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Returns the number of regions, or -1 with errno. Avoids ioctl(), which ckpt/preload/hide_pages.c
- * replaces.
+/*
+ * Returns the number of regions, or -1 with errno set. Avoids libc's ioctl(), which
+ * ckpt/preload/hide_pages.c replaces.
  */
 static inline int pagemap_scan(int pagemap, struct pm_scan_arg *arg)
 {

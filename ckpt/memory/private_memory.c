@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads maps, pagemap and smaps_rollup of a process. */
+/*
+ * Implements lists of address ranges, and finds a process's private memory in its /proc files maps,
+ * pagemap, smaps and smaps_rollup. See private_memory.h.
+ */
 #include "ckpt/memory/private_memory.h"
 
 #include <errno.h>
@@ -17,10 +20,10 @@
 #include "common/system/proc_maps.h"
 
 #define REGIONS 1024
-#define ENTRIES 4096u /* of /proc/PID/pagemap that are read at a time */
+#define ENTRIES 4096u /* entries of /proc/PID/pagemap read at a time */
 #define ENTRY_EXCLUSIVE (UINT64_C(1) << 56)
 
-static int append(struct ranges *r, uint64_t start, uint64_t end)
+static int ranges_append(struct ranges *r, uint64_t start, uint64_t end)
 {
 	struct range *list;
 
@@ -40,7 +43,7 @@ static int append(struct ranges *r, uint64_t start, uint64_t end)
 int ranges_add(struct ranges *r, uint64_t start, uint64_t end)
 {
 	if (!r->count || r->list[r->count - 1].end != start)
-		return append(r, start, end);
+		return ranges_append(r, start, end);
 	r->list[r->count - 1].end = end;
 	return 0;
 }
@@ -134,8 +137,8 @@ static int add_area(void *arg, const struct proc_mapping *m)
 	if (m->shared || m->end - m->start < MEMORY_AREA_MIN || strncmp(m->name, "[v", 2) == 0)
 		return 0;
 	if (!m->dev)
-		return append(&a->anonymous, m->start, m->end);
-	return m->writable ? append(&a->of_files, m->start, m->end) : 0;
+		return ranges_append(&a->anonymous, m->start, m->end);
+	return m->writable ? ranges_append(&a->of_files, m->start, m->end) : 0;
 }
 
 int memory_areas(pid_t pid, struct areas *ret)
@@ -153,7 +156,7 @@ void areas_done(struct areas *a)
 	ranges_done(&a->of_files);
 }
 
-/* Pages in memory or swapped out that have none of the properties @without. */
+/* Adds the present or swapped pages that are in none of the PAGE_IS_* categories in @without. */
 static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t without,
 		      struct ranges *ret)
 {
@@ -183,7 +186,7 @@ static int find_pages(int pagemap, uint64_t start, uint64_t end, uint64_t withou
 	return r;
 }
 
-/* To ask for PAGE_IS_FILE would slow the scan down. */
+/* Does not filter by PAGE_IS_FILE, which would slow the scan down. */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 {
 	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO, ret);
@@ -265,30 +268,30 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 	return r;
 }
 
-static uint64_t number_of(const char *text, const char *name)
+static uint64_t parse_field(const char *text, const char *name)
 {
 	const char *p = strstr(text, name);
 
 	return p ? strtoull(p + strlen(name), NULL, 10) : 0;
 }
 
-uint64_t memory_share(pid_t pid)
+uint64_t memory_proportional_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return 0;
-	return (number_of(text, "\nPss_Anon:") + number_of(text, "\nPss_Shmem:") +
-		number_of(text, "\nSwapPss:"))
+	return (parse_field(text, "\nPss_Anon:") + parse_field(text, "\nPss_Shmem:") +
+		parse_field(text, "\nSwapPss:"))
 	       << 10;
 }
 
-bool memory_is_shared(pid_t pid)
+bool memory_is_fork_shared(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return true;
-	/* The share of this process in its pages, against all of them. */
-	return number_of(text, "\nPss_Anon:") < number_of(text, "\nAnonymous:") / 10 * 9;
+	/* Compare the process's proportional share of its anonymous pages with their total. */
+	return parse_field(text, "\nPss_Anon:") < parse_field(text, "\nAnonymous:") / 10 * 9;
 }

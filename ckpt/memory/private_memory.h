@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where a process has memory of its own: its large private mappings, and the pages that are there.
+ * Finds the large private mappings of a process and the pages in them that have contents. Also
+ * defines the lists of address ranges that worker and guest use for a job's memory.
  */
 #ifndef MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H
 #define MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H
@@ -24,19 +25,23 @@ struct ranges {
 	size_t count, size;
 };
 
-/* Appends a range; one that continues the last becomes part of it. 0 or -ENOMEM. */
+/*
+ * Appends a range, merging it with the last one if it starts where that ends. Returns 0 or -ENOMEM.
+ */
 int ranges_add(struct ranges *r, uint64_t start, uint64_t end);
 void ranges_done(struct ranges *r);
 uint64_t ranges_bytes(const struct ranges *r);
 int ranges_copy(struct ranges *ret, const struct ranges *from);
-/* Puts the ranges in ascending order, and joins those that touch or overlap. */
+/* Sorts the ranges by address and merges those that touch or overlap. */
 void ranges_sort(struct ranges *r);
-/* Divides @a into what is in @b, too, and what is not. Both are in ascending order. Adds to the
- * results; 0 or -ENOMEM. */
+/*
+ * Splits @a: appends the parts that are also in @b to @ret_both, and the others to @ret_rest. Both
+ * inputs must be sorted. Returns 0 or -ENOMEM.
+ */
 int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
 		 struct ranges *ret_rest);
 
-/* One range for each mapping, in ascending order. */
+/* The large private mappings of a process: one range per mapping, in ascending order. */
 struct areas {
 	struct ranges anonymous;
 	struct ranges of_files; /* writable ones only */
@@ -45,27 +50,34 @@ struct areas {
 /* True for the ring of io_setup(2). The kernel may write into the memory of a process that has one
  * even after the freeze. */
 bool memory_is_aio_ring(const struct proc_mapping *m);
-/* Fills the empty @ret. A process with such a ring has no areas. 0 or negative. */
+/*
+ * Finds the areas of a process; @ret must be empty. A process with an AIO ring has none. Returns 0
+ * or a negative errno.
+ */
 int memory_areas(pid_t pid, struct areas *ret);
 void areas_done(struct areas *a);
-/* The pages of anonymous memory in [start, end) that have contents, in memory or swapped out.
- * @pagemap is the process's file of that name. Adds to @ret; 0 or negative. */
+/*
+ * Adds to @ret the anonymous pages in [start, end) that have contents, whether present or swapped
+ * out. @pagemap is the open /proc/PID/pagemap. Returns 0 or a negative errno.
+ */
 int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
-/* The same for each of @areas. */
+/* Calls memory_pages() for each of @areas. */
 int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret);
-/* The same for @areas that map files: finds the pages of which the process has its own copy. */
+/* Adds to @ret the pages in the file mappings @areas of which the process has a private copy. */
 int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret);
-/* Removes from @pages those that another process has, too, and those that are swapped out. */
+/* Removes from @pages those that another process also maps, and those that are swapped out. */
 int memory_keep_exclusive(int pagemap, struct ranges *pages);
-/* Pages of [start, end) that count as there to userfaultfd(2): also those that read as zeros and
- * take no memory. */
+/*
+ * Adds to @ret the pages in [start, end) that userfaultfd(2) does not treat as missing. Unlike
+ * memory_pages(), this includes mappings of the zero page.
+ */
 int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
-/* Areas that are empty in a process that is forked (MADV_WIPEONFORK). Adds to @ret. */
+/* Adds to @ret the mappings that a forked child finds empty (MADV_WIPEONFORK). */
 int memory_wiped(pid_t pid, struct ranges *ret);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share
  * counts 1/n. */
-uint64_t memory_share(pid_t pid);
+uint64_t memory_proportional_bytes(pid_t pid);
 /* True if sharing pages since a fork saves the process more than a tenth of its memory. */
-bool memory_is_shared(pid_t pid);
+bool memory_is_fork_shared(pid_t pid);
 
 #endif

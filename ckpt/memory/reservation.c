@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The file is divided into slots. A worker locks the first bytes of its slot, one more than it
- * reserves, so that the slot stays taken when all memory has arrived. */
+/*
+ * Implements memory reservations as byte-range locks; see reservation.h. The file is divided into
+ * slots. A worker locks the first bytes of its slot, one more than it reserves, so that the slot
+ * stays taken when all memory has arrived.
+ */
 #include "ckpt/memory/reservation.h"
 
 #include <errno.h>
@@ -17,7 +20,7 @@
 
 struct reservation {
 	int fd;
-	off_t slot; /* its offset */
+	off_t slot; /* file offset of the slot */
 	uint64_t bytes;
 };
 
@@ -28,7 +31,9 @@ static int lock_range(int fd, short type, off_t start, uint64_t len)
 	return fcntl(fd, F_OFD_SETLK, &lock) < 0 ? -errno : 0;
 }
 
-/* Returns the length of another worker's lock in the range, or 0. @len 0: to the end. */
+/*
+ * Returns the length of another worker's lock in the range, or 0. A @len of 0 means up to the end.
+ */
 static off_t locked_length(int fd, off_t start, off_t len)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_start = start, .l_len = len};
@@ -48,7 +53,7 @@ static uint64_t reserved_by_others(int fd)
 	return sum;
 }
 
-/* Returns the offset of the slot, or a negative errno. */
+/* Locks the first free slot. Returns its offset or a negative errno. */
 static off_t take_slot(int fd, uint64_t bytes)
 {
 	for (off_t at = 0; at < SLOTS * SLOT_SIZE; at += SLOT_SIZE) {

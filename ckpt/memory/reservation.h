@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps moves that arrive at the same time from counting on the same free memory.
+ * Reserves memory for an incoming move, so that concurrent moves do not count on the same free
+ * memory. The destination's worker calls this.
  *
  * Each worker locks a range of one empty file. The length of the range is the memory that the
  * worker still expects, so the kernel ends a reservation when its worker dies. A reservation binds
@@ -17,8 +18,10 @@
 
 struct reservation;
 
-/* Reserves @bytes of the node's @free_bytes. Returns 0, or a negative errno with a sentence:
- * -ENOSPC if the other reservations in the file @path leave too little. */
+/*
+ * Reserves @bytes of the node's @free_bytes. Returns 0, or a negative errno with a message in @e:
+ * -ENOSPC if the other reservations in the file @path leave too little.
+ */
 int reservation_new(struct reservation **ret, const char *path, uint64_t bytes, uint64_t free_bytes,
 		    struct err *e);
 struct reservation *reservation_free(struct reservation *r);

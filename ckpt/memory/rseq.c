@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The images say where the places are. */
+/*
+ * Finds the threads' rseq areas in criu's core images, and saves and restores their contents. See
+ * rseq.h.
+ */
 #include "ckpt/memory/rseq.h"
 
 #include <errno.h>
@@ -13,7 +16,7 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-static int add(struct rseq_places *p, pid_t number, const Image__Rseq *r)
+static int add_place(struct rseq_places *p, pid_t number, const Image__Rseq *r)
 {
 	struct rseq_place *list;
 
@@ -48,7 +51,7 @@ int rseq_find(struct rseq_places *p, const char *name, const uint8_t *img, size_
 		const Image__Rseq *place =
 			core && core->thread_core ? core->thread_core->rseq : NULL;
 
-		r = place && place->address ? add(p, number, place) : 0;
+		r = place && place->address ? add_place(p, number, place) : 0;
 	}
 	return r;
 }

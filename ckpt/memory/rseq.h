@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where the kernel writes for each thread on which CPU it runs (struct rseq). criu registers these
- * places before a process has its memory back, and what the threads had there at the source must
- * not stay: newer kernels write only what changes.
+ * Preserves each thread's struct rseq, where the kernel records the thread's current CPU, while the
+ * destination's worker fills in the job's memory. criu registers these areas before the pages are
+ * copied in. The source's stale values must not overwrite them, because newer kernels write only
+ * the fields that change.
  */
 #ifndef MOSIX_CKPT_MEMORY_RSEQ_H
 #define MOSIX_CKPT_MEMORY_RSEQ_H
@@ -11,11 +12,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define RSEQ_MAX 64u /* bytes of one that are kept */
+#define RSEQ_MAX 64u /* bytes preserved per thread */
 
 struct rseq_place {
-	pid_t number; /* of the thread in the job's pid namespace */
-	pid_t tid;    /* here; 0: not found */
+	pid_t number; /* thread id in the job's pid namespace */
+	pid_t tid;    /* thread id on this node; 0 if not found */
 	uint64_t address;
 	uint32_t size;
 	uint8_t bytes[RSEQ_MAX];
@@ -26,9 +27,12 @@ struct rseq_places {
 	size_t count, size;
 };
 
-/* Adds those of an image core-NUMBER.img. 0, -EBADMSG, -ENOMEM. */
+/* Adds the rseq areas that the image core-NUMBER.img names. Returns 0, -EBADMSG or -ENOMEM. */
 int rseq_find(struct rseq_places *p, const char *name, const uint8_t *img, size_t len);
-/* Before and after the restored processes in @cgroup are given their memory. 0 or negative. */
+/*
+ * Call rseq_save() before the restored processes in @cgroup get their memory, and rseq_put_back()
+ * afterwards. Both return 0 or a negative errno.
+ */
 int rseq_save(struct rseq_places *p, const char *cgroup);
 int rseq_put_back(const struct rseq_places *p);
 

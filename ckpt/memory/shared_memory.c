@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the areas in /proc/PID/maps, and their pages by SEEK_DATA in /proc/PID/map_files. */
+/*
+ * Finds shared areas in /proc/PID/maps, and their pages by SEEK_DATA in /proc/PID/map_files. See
+ * shared_memory.h.
+ */
 #include "ckpt/memory/shared_memory.h"
 
 #include <errno.h>
@@ -19,9 +22,12 @@
 
 struct file {
 	struct hidden_owner id;
-	pid_t carrier;    /* 0: none yet */
-	uint64_t covered; /* the areas end at this offset */
-	/* criu compares a private copy with the file's page, which must then be there. */
+	pid_t carrier;    /* 0 until one is chosen */
+	uint64_t covered; /* file offset at which the last area ends */
+	/*
+	 * Such a file is left to criu, which compares a private page with the file's page and so
+	 * needs the latter.
+	 */
 	bool mapped_privately;
 	UT_hash_handle hh;
 };
@@ -32,7 +38,7 @@ struct search {
 	struct shared_areas *areas;
 };
 
-/* The device on which the kernel keeps all shared memory that has no path. */
+/* Returns the device on which the kernel keeps all shared memory that has no path. */
 static dev_t kernel_device(void)
 {
 	_cleanup_fd_ int fd = memfd_create("probe", MFD_CLOEXEC);
@@ -41,8 +47,8 @@ static dev_t kernel_device(void)
 	return fstat(fd, &st) == 0 ? st.st_dev : 0;
 }
 
-/* Adds the file if it is new. NULL: no memory. */
-static struct file *find_file(struct search *s, struct hidden_owner id)
+/* Looks up a file and adds it if it is new. Returns NULL if out of memory. */
+static struct file *find_or_add_file(struct search *s, struct hidden_owner id)
 {
 	struct file *f;
 
@@ -78,8 +84,11 @@ static int add_area(struct shared_areas *areas, const struct proc_mapping *m, st
 	return 0;
 }
 
-/* Returns 1 if asynchronous I/O keeps all shared memory of the job out of the rounds. */
-static int look_at_mapping(void *arg, const struct proc_mapping *m)
+/*
+ * Adds a mapping as an area if it qualifies. Returns 1 for an AIO ring, which keeps all shared
+ * memory of the job out of the rounds.
+ */
+static int consider_mapping(void *arg, const struct proc_mapping *m)
 {
 	struct search *s = arg;
 	struct file *f;
@@ -88,7 +97,7 @@ static int look_at_mapping(void *arg, const struct proc_mapping *m)
 		return 1;
 	if (!m->dev || (m->dev != s->kernel_dev && m->dev != s->shm_dev))
 		return 0;
-	f = find_file(s, hidden_file(m->dev, m->inode, m->name));
+	f = find_or_add_file(s, hidden_file(m->dev, m->inode, m->name));
 	if (!f)
 		return -ENOMEM;
 	f->mapped_privately |= !m->shared;
@@ -104,7 +113,7 @@ static void drop_privately_mapped(struct search *s)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < areas->count; i++) {
-		const struct file *f = find_file(s, areas->list[i].file);
+		const struct file *f = find_or_add_file(s, areas->list[i].file);
 
 		if (f && !f->mapped_privately)
 			areas->list[kept++] = areas->list[i];
@@ -120,7 +129,7 @@ int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, 
 
 	areas->count = 0;
 	for (int i = 0; (r == 0 || r == -ESRCH) && i < count; i++)
-		r = proc_maps_each(pids[i], look_at_mapping, &s);
+		r = proc_maps_each(pids[i], consider_mapping, &s);
 	if (r == 1)
 		areas->count = 0;
 	drop_privately_mapped(&s);
@@ -137,8 +146,11 @@ void shared_areas_done(struct shared_areas *areas)
 	*areas = (struct shared_areas){0};
 }
 
-/* The job runs, and may have mapped something else there: root must not open just anything. */
-static int open_file(const struct proc_mapping *m)
+/*
+ * Opens the file behind a mapping. Checks it through O_PATH first: the running job may have mapped
+ * something else there, and root must not open an arbitrary file.
+ */
+static int open_mapped_file(const struct proc_mapping *m)
 {
 	char path[PROC_MAPS_LINK_MAX];
 	_cleanup_fd_ int found = -1;
@@ -153,7 +165,10 @@ static int open_file(const struct proc_mapping *m)
 	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
-/* The search for a hole goes on beyond the area, so the next areas of the file use its result. */
+/*
+ * Returns the first hole after @data. The search runs past the end of the area, so @known caches
+ * the result for the file's next areas.
+ */
 static off_t find_hole(int fd, off_t data, struct hidden_owner file, struct shared_extent *known)
 {
 	if (!hidden_is_same(known->file, file) || data < known->start || data >= known->end)
@@ -166,7 +181,7 @@ int shared_area_pages(const struct shared_area *a, struct shared_extent *known, 
 	const struct proc_mapping *m = &a->mapping;
 	const off_t end = (off_t)(m->offset + (m->end - m->start));
 	const uint64_t base = m->start - m->offset;
-	_cleanup_fd_ int fd = open_file(m);
+	_cleanup_fd_ int fd = open_mapped_file(m);
 	int r = 0;
 
 	for (off_t at = (off_t)m->offset; r == 0 && fd >= 0 && at < end;) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job's large shared memory: anonymous mappings, memfds, System V segments and files in its
- * /dev/shm. The first process that maps such a file for writing carries it. The pages travel as
- * pages of that process, and the destination writes them through its restored mapping.
+ * Finds a job's large shared memory for the source's worker: anonymous mappings, memfds, System V
+ * segments and files in its /dev/shm. The first process that maps such a file for writing is its
+ * carrier. The pages travel as pages of that process, and the destination writes them through its
+ * restored mapping.
  */
 #ifndef MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
 #define MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
@@ -12,11 +13,11 @@
 #include "common/system/proc_maps.h"
 
 struct shared_area {
-	struct proc_mapping mapping; /* of the carrier; without its name */
+	struct proc_mapping mapping; /* the carrier's mapping; its name is NULL */
 	struct hidden_owner file;
 };
 
-/* A part of a file that was found to have no hole in this round. Starts as zeros. */
+/* Caches a part of a file that had no hole in this round. Initialise it to zero. */
 struct shared_extent {
 	struct hidden_owner file;
 	off_t start, end;
@@ -28,12 +29,17 @@ struct shared_areas {
 	size_t count, size;
 };
 
-/* Replaces the contents of @areas. @shm_dev: of the job's /dev/shm, or 0. 0 or negative. */
+/*
+ * Replaces @areas with the shared areas of the processes @pids. @shm_dev is the device of the job's
+ * /dev/shm, or 0. Returns 0 or a negative errno.
+ */
 int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, dev_t shm_dev);
 void shared_areas_done(struct shared_areas *areas);
 
-/* Adds the carrier's addresses of the whole pages that the file has, whoever has touched them. An
- * area that is gone has none. 0 or -ENOMEM. */
+/*
+ * Adds to @ret the carrier's addresses of all whole pages that the file holds, no matter which
+ * process touched them. Adds nothing if the mapping is gone. Returns 0 or -ENOMEM.
+ */
 int shared_area_pages(const struct shared_area *a, struct shared_extent *known, struct ranges *ret);
 
 #endif

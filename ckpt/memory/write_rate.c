@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a random sample of the job's pages twice. The job is neither stopped nor traced. */
+/*
+ * Estimates the write rate by reading a random sample of the job's pages twice, without stopping or
+ * tracing the job. See write_rate.h.
+ */
 #include "ckpt/memory/write_rate.h"
 
 #include <errno.h>
@@ -22,14 +25,17 @@ struct sample {
 };
 
 struct survey {
-	uint64_t stride; /* one sample is drawn from each run of so many pages */
-	uint64_t pages;  /* counted so far */
-	uint64_t next;   /* the number of the page to draw next */
+	uint64_t stride; /* one sample is drawn from each run of this many pages */
+	uint64_t pages;  /* pages counted so far */
+	uint64_t next;   /* index of the next page to draw */
 	size_t count;
 	struct sample samples[SAMPLES];
 };
 
-/* Unlike process_vm_readv(), this can be killed while it waits for the memory map. */
+/*
+ * Reads through /proc/PID/mem: unlike process_vm_readv(), that can be killed while it waits for the
+ * lock on the memory map.
+ */
 static bool read_page(const struct sample *s, uint8_t *ret)
 {
 	_cleanup_fd_ int memory = proc_open(s->pid, "mem");
@@ -56,7 +62,7 @@ static void draw_from_range(struct survey *s, pid_t pid, const struct range *ran
 	}
 }
 
-/* Counts the pages that a live move takes out of the downtime. */
+/* Counts and samples the pages of a process that a live move can copy before the freeze. */
 static void draw_from_process(struct survey *s, pid_t pid)
 {
 	_cleanup_(ranges_done) struct ranges pages = {0};
@@ -65,13 +71,16 @@ static void draw_from_process(struct survey *s, pid_t pid)
 
 	if (pagemap < 0 || memory_areas(pid, &areas) < 0 || !areas.anonymous.count ||
 	    memory_pages_in(pagemap, &areas.anonymous, &pages) < 0 ||
-	    (memory_is_shared(pid) && memory_keep_exclusive(pagemap, &pages) < 0))
+	    (memory_is_fork_shared(pid) && memory_keep_exclusive(pagemap, &pages) < 0))
 		return;
 	for (size_t i = 0; i < pages.count; i++)
 		draw_from_range(s, pid, &pages.list[i]);
 }
 
-/* A page that has gone counts as changed: the job has probably replaced it. */
+/*
+ * Returns how many samples change within a second. An unreadable page counts as changed: the job
+ * has probably replaced it.
+ */
 static size_t count_changed(struct survey *s)
 {
 	uint8_t now[PAGE_SIZE];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Estimates how fast a running job changes its memory. That decides how long a live move stops it.
+ * Estimates how fast a running job changes its memory, which determines the downtime of a live
+ * move. The guest runs this in its mosix-writes process (job/guest/probes.c).
  */
 #ifndef MOSIX_CKPT_MEMORY_WRITE_RATE_H
 #define MOSIX_CKPT_MEMORY_WRITE_RATE_H
@@ -12,7 +13,10 @@ struct write_rate {
 	uint64_t written;  /* bytes of these that change within a second */
 };
 
-/* Takes a second, or as long as a process of the job keeps its memory map locked. 0 or negative. */
+/*
+ * Measures the job in @cgroup. Blocks for a second, or for as long as a process of the job keeps
+ * its memory map locked. Returns 0 or a negative errno.
+ */
 int write_rate_measure(const char *cgroup, struct write_rate *ret);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Freezes the job, holds the threads of its large processes by ptrace, and thaws the others. */
+/*
+ * Obtains a userfaultfd from each large process of a job; see write_watch.h. It freezes the job,
+ * stops the threads of those processes by ptrace, thaws the rest and injects the system call.
+ */
 #include "ckpt/memory/write_watch.h"
 
 #include <errno.h>
@@ -21,12 +24,15 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
-/* A job that does not stand still by then waits for a disk or another node: it is left alone. */
+/*
+ * A job that has not frozen within this time is waiting for a disk or another node, and is left
+ * alone.
+ */
 #define PAUSE_MS 100
-/* The contents of smaller processes are compared as fast. */
+/* For smaller processes, comparing page hashes is as fast as tracking writes. */
 #define LARGE ((uint64_t)TEST_NUMBER("ckpt/watched-kib", 16384) << 10)
 #define PROCESSES_MAX 64u
-#define THREADS_MAX 500u /* of a process: each takes about 50 us */
+#define THREADS_MAX 500u /* per process; stopping each takes about 50 us */
 
 struct held {
 	pid_t pid;
@@ -38,15 +44,15 @@ struct watch {
 	size_t count;
 };
 
-/* ------------------------------------------------------------------ which processes */
+/* ------------------------------------------------------------------ choosing processes */
 
 bool watch_is_large(pid_t pid)
 {
 	return tasks_memory(pid) >= LARGE;
 }
 
-/* @only: 0 = all large ones. */
-static int choose(struct watch *w, const char *cgroup, pid_t only)
+/* Chooses the process @only, or all large processes if @only is 0. */
+static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 {
 	_cleanup_free_ pid_t *list = NULL;
 	int n = tasks_list(cgroup, &list);
@@ -58,7 +64,7 @@ static int choose(struct watch *w, const char *cgroup, pid_t only)
 	return n < 0 ? n : 0;
 }
 
-/* ------------------------------------------------------------------ the descriptor */
+/* ------------------------------------------------------------------ opening userfaultfds */
 
 static int hold_thread(void *arg, pid_t pid, pid_t tid)
 {
@@ -69,13 +75,13 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 	(void)pid;
 	if (r < 0)
 		return r == -ESRCH ? 0 : r;
-	/* It waits for its vfork() to end, and counts as frozen. */
+	/* A thread that waits for its vfork() child counts as frozen, but cannot be stopped. */
 	if (st.state == 'D')
 		return -EBUSY;
 	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
 }
 
-static void hold(struct held *h)
+static void hold_process(struct held *h)
 {
 	if (tasks_each_of(h->pid, hold_thread, &h->threads) == 0)
 		return;
@@ -83,8 +89,8 @@ static void hold(struct held *h)
 	h->pid = 0;
 }
 
-/* The process has the descriptor for a moment. */
-static int open_in(pid_t pid)
+/* Makes the process open a userfaultfd, takes a copy and makes it close its own. */
+static int inject_userfaultfd(pid_t pid)
 {
 	const long flags = O_CLOEXEC | O_NONBLOCK | UFFD_USER_MODE_ONLY;
 	struct injection in;
@@ -97,9 +103,9 @@ static int open_in(pid_t pid)
 	return fd;
 }
 
-static void open_one(struct engine *en, const struct held *h)
+static void pass_userfaultfd(struct engine *en, const struct held *h)
 {
-	_cleanup_fd_ int fd = h->pid ? open_in(h->pid) : -1;
+	_cleanup_fd_ int fd = h->pid ? inject_userfaultfd(h->pid) : -1;
 
 	if (fd >= 0)
 		(void)engine_watch(en, h->pid, fd);
@@ -110,7 +116,7 @@ static void watch_processes(struct engine *en, const char *cgroup, struct call_w
 {
 	struct watch w = {0};
 
-	if (choose(&w, cgroup, only) < 0 || !w.count)
+	if (choose_processes(&w, cgroup, only) < 0 || !w.count)
 		return;
 	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0) {
 		(void)calls_thaw(cgroup, waits);
@@ -118,11 +124,11 @@ static void watch_processes(struct engine *en, const char *cgroup, struct call_w
 	}
 	(void)calls_repair(cgroup, waits);
 	for (size_t i = 0; i < w.count; i++)
-		hold(&w.list[i]);
+		hold_process(&w.list[i]);
 	(void)cgroup_thaw(cgroup);
 	waits->thawed_ms = clock_ms();
 	for (size_t i = 0; i < w.count; i++) {
-		open_one(en, &w.list[i]);
+		pass_userfaultfd(en, &w.list[i]);
 		(void)thread_stops_release(&w.list[i].threads);
 	}
 }

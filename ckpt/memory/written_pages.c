@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* userfaultfd(2) in its asynchronous mode, and PAGEMAP_SCAN. */
+/*
+ * Finds written pages with asynchronous userfaultfd(2) write protection and PAGEMAP_SCAN. See
+ * written_pages.h.
+ */
 #include "ckpt/memory/written_pages.h"
 
 #include <errno.h>
@@ -17,10 +20,12 @@ int writes_begin(int uffd)
 	return ioctl(uffd, UFFDIO_API, &api) < 0 ? -errno : 0;
 }
 
-/* Watches a mapping that is new or was moved. Moved pages
- * can bring old protection along (before Linux 6.13): they lose it. To protect them anew here would
- * leave marks in empty places, which count as pages. */
-static int watch(int uffd, const struct range *mapping)
+/*
+ * Registers a new or moved mapping and clears its write protection, which moved pages can bring
+ * along before Linux 6.13. Protecting the range here would leave markers at empty addresses, and
+ * those count as pages.
+ */
+static int register_mapping(int uffd, const struct range *mapping)
 {
 	const struct uffdio_range range = {mapping->start, mapping->end - mapping->start};
 	struct uffdio_register reg = {.range = range, .mode = UFFDIO_REGISTER_MODE_WP};
@@ -31,8 +36,12 @@ static int watch(int uffd, const struct range *mapping)
 	return 0;
 }
 
-/* Adds the written pages to @ret. Without @ret_all it protects them again. */
-static int scan(int pagemap, uint64_t *at, uint64_t end, struct ranges *ret, struct ranges *ret_all)
+/*
+ * Runs one scan from *@at on and adds the written pages to @ret. If @ret_all is NULL it protects
+ * them again; otherwise it adds all pages with contents to @ret_all.
+ */
+static int scan_once(int pagemap, uint64_t *at, uint64_t end, struct ranges *ret,
+		     struct ranges *ret_all)
 {
 	struct page_region regions[REGIONS];
 	struct pm_scan_arg scan = {
@@ -61,28 +70,28 @@ static int scan(int pagemap, uint64_t *at, uint64_t end, struct ranges *ret, str
 	return r;
 }
 
-/* -EPERM: the mapping is not watched. */
-static int scan_all(int pagemap, const struct range *mapping, struct ranges *ret,
-		    struct ranges *ret_all)
+/* Scans a whole mapping. Returns -EPERM if the mapping is not registered. */
+static int scan_mapping(int pagemap, const struct range *mapping, struct ranges *ret,
+			struct ranges *ret_all)
 {
 	uint64_t at = mapping->start;
 	int r = 0;
 
 	while (r == 0 && at < mapping->end)
-		r = scan(pagemap, &at, mapping->end, ret, ret_all);
+		r = scan_once(pagemap, &at, mapping->end, ret, ret_all);
 	return r;
 }
 
-static int find_in(int uffd, int pagemap, const struct range *mapping, struct ranges *ret)
+static int find_in_mapping(int uffd, int pagemap, const struct range *mapping, struct ranges *ret)
 {
-	int r = scan_all(pagemap, mapping, ret, NULL);
+	int r = scan_mapping(pagemap, mapping, ret, NULL);
 
 	if (r != -EPERM)
 		return r;
-	r = watch(uffd, mapping);
+	r = register_mapping(uffd, mapping);
 	if (r == 0)
-		return scan_all(pagemap, mapping, ret, NULL);
-	/* The memory of @uffd is gone: the process has executed another program. */
+		return scan_mapping(pagemap, mapping, ret, NULL);
+	/* The address space of @uffd is gone: the process has executed another program. */
 	if (r == -ENOMEM)
 		return -ESRCH;
 	/* A mapping that cannot be watched counts as written each time. */
@@ -94,14 +103,14 @@ int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ran
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < mappings->count; i++)
-		r = find_in(uffd, pagemap, &mappings->list[i], ret);
+		r = find_in_mapping(uffd, pagemap, &mappings->list[i], ret);
 	return r;
 }
 
-static int find_last_in(int pagemap, const struct range *mapping, struct ranges *ret,
-			struct ranges *ret_all)
+static int find_last_in_mapping(int pagemap, const struct range *mapping, struct ranges *ret,
+				struct ranges *ret_all)
 {
-	int r = scan_all(pagemap, mapping, ret, ret_all);
+	int r = scan_mapping(pagemap, mapping, ret, ret_all);
 
 	if (r != -EPERM)
 		return r;
@@ -115,6 +124,6 @@ int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < mappings->count; i++)
-		r = find_last_in(pagemap, &mappings->list[i], ret, ret_all);
+		r = find_last_in_mapping(pagemap, &mappings->list[i], ret, ret_all);
 	return r;
 }

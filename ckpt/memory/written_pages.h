@@ -1,29 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which pages a process has written. The kernel protects them for whoever has a userfaultfd of the
- * process, and notes the first write to each without anybody's help (Linux 6.7).
+ * Tells the source's worker which pages a process has written between rounds. The kernel
+ * write-protects the pages for the holder of the process's userfaultfd, and records the first write
+ * to each page without waking a handler (Linux 6.7).
  */
 #ifndef MOSIX_CKPT_MEMORY_WRITTEN_PAGES_H
 #define MOSIX_CKPT_MEMORY_WRITTEN_PAGES_H
 
 #include "ckpt/memory/private_memory.h"
 
-/* Takes a new userfaultfd into use. 0 or negative. */
+/* Enables asynchronous write protection on a new userfaultfd. Returns 0 or a negative errno. */
 int writes_begin(int uffd);
 
 /*
- * Finds the pages with contents in @mappings that were written since the last call, or may have
- * been; at first these are all. No thread of the process may run, or the scan would miss what a
- * device or another process is about to write. Adds to @ret; 0 or negative. After an error, as when
- * the process has executed another program, @uffd is of no more use.
+ * Adds to @ret the pages with contents in @mappings that were or may have been written since the
+ * last call; the first call finds all of them. No thread of the process may run, or the scan would
+ * miss pages that a device or another process is about to write. Returns 0 or a negative errno.
+ * After an error, for example when the process has executed another program, @uffd is useless.
  *
- * The call can make the kernel join a mapping with a neighbour that it has not scanned. So the
- * result holds only for @mappings, not for a list that the caller reads afterwards.
+ * The call can make the kernel merge a mapping with a neighbour that was not scanned. So the result
+ * holds only for @mappings, not for a list of mappings that the caller reads afterwards.
  */
 int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
 
-/* Does the same for the last time, so it protects nothing. In the same walk through the page tables
- * it adds all pages with contents to @ret_all. */
+/*
+ * Like writes_find(), but for the last round, so it protects nothing. In the same walk through the
+ * page tables it adds all pages with contents to @ret_all.
+ */
 int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
 		     struct ranges *ret_all);
 
