@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* LZ4 and zstd, and the measurement that chooses between them. */
+/* Wraps LZ4 and zstd, and chooses between them by timing each on a sample. See codec.h. */
 #include "ckpt/transfer/codec.h"
 
 #include <errno.h>
@@ -12,7 +12,7 @@
 #define SAMPLE_PIECES 8u
 #define SAMPLE_PIECE 4096u
 #define SAMPLE_SIZE (SAMPLE_PIECES * SAMPLE_PIECE)
-#define FAST_LINK 1e9 /* bytes per second: from here on encryption sets the pace */
+#define FAST_LINK 1e9 /* bytes per second; on faster links encryption is the bottleneck */
 #define GAIN_MIN 1.1  /* a codec that costs more CPU must be this much faster */
 
 size_t codec_compress(enum codec codec, const uint8_t *data, size_t len, uint8_t *ret, size_t size)
@@ -60,7 +60,10 @@ enum codec codec_best(const struct codec_trial trials[_CODEC_COUNT], double link
 	return best;
 }
 
-/* A trial is so short that one preemption would spoil the time on the wall clock. */
+/*
+ * Returns the thread's CPU time. A trial is so short that one preemption would spoil a wall-clock
+ * measurement.
+ */
 static double cpu_seconds(void)
 {
 	struct timespec t;

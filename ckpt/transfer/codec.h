@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Compression of a job's memory on the wire. The sender compresses one batch while the link
- * carries the batch before, so the slower of the two sets the pace.
+ * Compresses a job's memory for the image stream and for checkpoint files. The sender compresses
+ * one batch while the link carries the previous one, so the slower of the two sets the pace.
  */
 #ifndef MOSIX_CKPT_TRANSFER_CODEC_H
 #define MOSIX_CKPT_TRANSFER_CODEC_H
@@ -18,7 +18,7 @@ enum codec {
 	_CODEC_COUNT,
 };
 
-/* How a codec did on a sample. */
+/* The result of trying a codec on a sample. */
 struct codec_trial {
 	double speed; /* bytes of input per second */
 	double ratio; /* output / input */
@@ -31,7 +31,10 @@ enum codec codec_choose(const uint8_t *data, size_t len, double link);
 
 /* Returns the compressed length, or 0 if the result does not fit into @size bytes. */
 size_t codec_compress(enum codec codec, const uint8_t *data, size_t len, uint8_t *ret, size_t size);
-/* Takes @codec and @data as a peer sent them. Returns the original length, or -EPROTO. */
+/*
+ * Decompresses @data; both @codec and @data may be untrusted. Returns the original length or
+ * -EPROTO.
+ */
 ssize_t codec_expand(uint32_t codec, const uint8_t *data, size_t len, uint8_t *ret, size_t size);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Appends to the last frame and keeps its header current, so the batch is complete at all times. */
+/*
+ * Builds batches of page frames; see page_batch.h. Each addition also updates the header of the
+ * last frame, so the batch is always ready to send.
+ */
 #include "ckpt/transfer/page_batch.h"
 
 #include <endian.h>
@@ -7,7 +10,10 @@
 
 #include "ckpt/transfer/codec.h"
 
-/* Repeated pages take little room, but the receiver should not have to wait for them. */
+/*
+ * Limits the pages per batch: repeated pages take little room, and the receiver should not have to
+ * wait until they fill a batch.
+ */
 #define BATCH_PAGES_MAX 2048u
 
 bool page_batch_is_full(const struct page_batch *b)

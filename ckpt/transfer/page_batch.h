@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Collects the frames PAGES, REPEAT and MAP (ckpt/transfer/transfer.h) into batches and compresses
- * these. Neighbouring pages of a process share a frame.
+ * Collects PAGES, REPEAT and MAP frames (ckpt/transfer/transfer.h) into batches and compresses
+ * them, for the source's worker and mosix-store. Neighbouring pages of a process share a frame.
  */
 #ifndef MOSIX_CKPT_TRANSFER_PAGE_BATCH_H
 #define MOSIX_CKPT_TRANSFER_PAGE_BATCH_H
@@ -13,7 +13,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/transfer/transfer.h"
 
-/* All zero is an empty batch. It is too large for the stack. */
+/* A zeroed structure is an empty batch. It is too large for the stack. */
 struct page_batch {
 	size_t len;
 	size_t pages;
@@ -21,7 +21,7 @@ struct page_batch {
 		struct xfer_head head;
 		size_t offset;
 		uint64_t process, start, end;
-	} last; /* frame, which may still grow */
+	} last; /* the last frame, which may still grow */
 	uint8_t frames[XFER_BATCH_MAX];
 	uint8_t packed[XFER_HEADER + XFER_BATCH_MAX];
 };
@@ -31,15 +31,17 @@ bool page_batch_is_full(const struct page_batch *b);
 
 void page_batch_add_page(struct page_batch *b, uint64_t process, uint64_t address,
 			 const uint8_t *page);
-/* Adds a page that equals the one which was last added for the address @original. */
+/* Adds a page that equals the page most recently added at the address @original. */
 void page_batch_add_repeat(struct page_batch *b, uint64_t process, uint64_t address,
 			   uint64_t original);
-/* Adds a MAP frame with the ranges from index @first on that fit. Returns their number. */
+/* Adds a MAP frame with as many ranges from index @first on as fit. Returns their number. */
 size_t page_batch_add_map(struct page_batch *b, uint64_t process, const struct ranges *map,
 			  size_t first);
 
-/* Empties the batch and returns the bytes to send, valid until the next call on @b. Compresses them
- * if that pays on a link of @link bytes per second; never for HUGE_VAL. */
+/*
+ * Empties the batch and returns the bytes to send, valid until the next call on @b. Compresses them
+ * if that saves time on a link of @link bytes per second; HUGE_VAL disables compression.
+ */
 const uint8_t *page_batch_take(struct page_batch *b, double link, size_t *ret_len);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The receiving end: nothing that comes is believed before it is checked. */
+/*
+ * Receives the image stream (transfer.h) in the destination's worker: writes image files and passes
+ * pages to the page store. All input is untrusted and is checked before use.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -15,12 +18,12 @@
 #include "common/fd.h"
 
 #define BUF_SIZE (256u << 10)
-#define MUCH (64u << 20)
+#define PROGRESS_STEP (64u << 20)
 
 struct file {
 	char name[IMAGE_NAME_MAX];
 	uint64_t size;
-	XXH3_state_t *hash; /* until it has ended */
+	XXH3_state_t *hash; /* NULL once the file has ended */
 };
 
 struct blob {
@@ -36,18 +39,18 @@ struct xfer_receiver {
 	bool all;
 	struct file *files;
 	uint32_t count, size, ended;
-	int fd;         /* of the file written last, */
-	uint32_t fd_id; /* which is this one */
+	int fd;         /* the most recently written file */
+	uint32_t fd_id; /* its id */
 	uint8_t head[XFER_HEADER];
-	size_t head_len; /* bytes of the header that are here */
+	size_t head_len; /* bytes of the header read so far */
 	struct xfer_head h;
 	size_t left;  /* bytes of the body still to come */
-	uint8_t *buf; /* the body, or for DATA a part of it */
+	uint8_t *buf; /* the body, or a part of it for DATA */
 	size_t buf_size, buf_len;
 	struct blob state, extra, need;
-	uint8_t *batch; /* the frames of a PACKED */
+	uint8_t *batch; /* the expanded body of a PACKED frame */
 	struct page_store *pages;
-	uint64_t said; /* of their bytes */
+	uint64_t said; /* bytes of pages at the last XFER_GOT_PROGRESS */
 };
 
 int xfer_receiver_new(struct xfer_receiver **ret, struct stream *s, int dir, uint64_t max_bytes,
@@ -126,7 +129,7 @@ static int take_blob(struct xfer_receiver *x, struct blob *b)
 	return 0;
 }
 
-static bool name_taken(const struct xfer_receiver *x, const char *name)
+static bool is_name_taken(const struct xfer_receiver *x, const char *name)
 {
 	return faccessat(x->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
@@ -159,7 +162,7 @@ static int take_file(struct xfer_receiver *x)
 	f = &x->files[x->count];
 	memset(f, 0, sizeof(*f));
 	memcpy(f->name, x->buf, x->buf_len);
-	if (strlen(f->name) != x->buf_len || !images_name_ok(f->name) || name_taken(x, f->name))
+	if (strlen(f->name) != x->buf_len || !images_name_ok(f->name) || is_name_taken(x, f->name))
 		return -EPROTO;
 	f->hash = XXH3_createState();
 	if (!f->hash)
@@ -172,7 +175,7 @@ static int take_file(struct xfer_receiver *x)
 	return x->fd < 0 ? -errno : 0;
 }
 
-static struct file *open_file(struct xfer_receiver *x)
+static struct file *find_unfinished_file(struct xfer_receiver *x)
 {
 	struct file *f;
 
@@ -194,13 +197,13 @@ static int select_file(struct xfer_receiver *x, const struct file *f)
 
 static int take_data(struct xfer_receiver *x)
 {
-	struct file *f = open_file(x);
+	struct file *f = find_unfinished_file(x);
 	size_t done = 0;
 	int r;
 
 	if (!f)
 		return -EPROTO;
-	/* Both kinds of memory together. */
+	/* Images and stored pages count against the same limit. */
 	if (x->buf_len > x->max_bytes - x->bytes ||
 	    (x->pages && images_used(x->dir) + x->buf_len > x->max_bytes))
 		return -ENOSPC;
@@ -224,7 +227,7 @@ static int take_data(struct xfer_receiver *x)
 
 static int take_end(struct xfer_receiver *x)
 {
-	struct file *f = open_file(x);
+	struct file *f = find_unfinished_file(x);
 
 	if (!f)
 		return -EPROTO;
@@ -246,15 +249,18 @@ static int take_done(struct xfer_receiver *x)
 	return XFER_GOT_ALL;
 }
 
-/* A fast source could keep the caller here for long. */
-static int took_much(struct xfer_receiver *x)
+/*
+ * Returns XFER_GOT_PROGRESS after every PROGRESS_STEP bytes of pages. Otherwise a fast source could
+ * keep the caller from reporting progress for a long time.
+ */
+static int note_progress(struct xfer_receiver *x)
 {
 	const uint64_t bytes = page_store_bytes(x->pages);
 
-	if (bytes - x->said < MUCH)
+	if (bytes - x->said < PROGRESS_STEP)
 		return 0;
 	x->said = bytes;
-	return XFER_GOT_MUCH;
+	return XFER_GOT_PROGRESS;
 }
 
 static int take_memory(struct xfer_receiver *x, const struct xfer_head *h, const uint8_t *body)
@@ -317,10 +323,10 @@ static int take_body(struct xfer_receiver *x)
 	case XFER_REPEAT:
 	case XFER_MAP:
 		r = take_memory(x, &x->h, x->buf);
-		return r < 0 ? r : took_much(x);
+		return r < 0 ? r : note_progress(x);
 	case XFER_PACKED:
 		r = take_packed(x);
-		return r < 0 ? r : took_much(x);
+		return r < 0 ? r : note_progress(x);
 	case XFER_FAIL:
 		return -ECANCELED;
 	case XFER_OK:
@@ -352,7 +358,10 @@ static int start_body(struct xfer_receiver *x)
 	return 0;
 }
 
-/* Reads what is there; 1 = the header resp. this much of a body is complete, 0 = not yet. */
+/*
+ * Reads until @buf holds @size bytes. Returns 1 when it does, 0 if the stream would block, or a
+ * negative errno.
+ */
 static int read_some(struct xfer_receiver *x, uint8_t *buf, size_t size, size_t *len)
 {
 	while (*len < size) {
@@ -367,8 +376,11 @@ static int read_some(struct xfer_receiver *x, uint8_t *buf, size_t size, size_t 
 	return 1;
 }
 
-/* 0 = nothing more now; 1 = go on; XFER_GOT_* + 1; or negative. */
-static int step(struct xfer_receiver *x)
+/*
+ * Reads and handles one frame, or one part of a DATA frame. Returns 0 if the stream would block, 1
+ * to continue, XFER_GOT_* + 1, or a negative errno.
+ */
+static int receive_frame(struct xfer_receiver *x)
 {
 	size_t want;
 	int r;
@@ -398,19 +410,19 @@ int xfer_receiver_pump(struct xfer_receiver *x, struct err *e)
 	int r;
 
 	do
-		r = step(x);
+		r = receive_frame(x);
 	while (r == 1);
 	if (r >= 0)
 		return r ? r - 1 : 0;
 	switch (r) {
 	case -ENOSPC:
-		return err_set(e, r, "The destination has not enough memory for the job.");
+		return err_set(e, r, "The destination does not have enough memory for the job.");
 	case -EBADMSG:
 		return err_set(e, r, "The job's images arrived damaged.");
 	case -ECANCELED:
 		return err_set(e, r, "%.*s", (int)x->h.len, (const char *)x->buf);
 	case -EPROTO:
-		return err_set(e, r, "The source sent what is not an image stream.");
+		return err_set(e, r, "The source sent an invalid image stream.");
 	default:
 		return err_sys(e, r, "The image connection broke");
 	}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The sending end: follows page images as they grow, frees what is sent. */
+/*
+ * Sends the image stream (transfer.h) from the source's worker. Follows the page images while criu
+ * writes them, and frees the parts that are sent.
+ */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,18 +21,18 @@
 #include "common/fd.h"
 
 #define OUT_SIZE (256u << 10) /* a multiple of a TLS record */
-#define SMALL_MAX 4096        /* with less room than this a buffer leaves */
+#define SMALL_MAX 4096        /* the buffer is sent when it has less room than this */
 #define PUNCH_STEP (4u << 20)
 #define PAGE_IMAGE "pages-%u.img"
 #define NO_FILE UINT32_MAX
 
 struct file {
 	char name[IMAGE_NAME_MAX];
-	int fd; /* while it is being sent */
+	int fd; /* open while the file is being sent */
 	uint64_t sent;
-	uint64_t punched; /* freed up to here */
+	uint64_t punched; /* the file is freed up to this offset */
 	bool announced, ended;
-	XXH3_state_t *hash; /* from announced to ended */
+	XXH3_state_t *hash; /* exists between FILE and END */
 };
 
 struct blob {
@@ -46,11 +49,11 @@ struct xfer_sender {
 	struct blob *blobs;
 	struct file *files;
 	uint32_t count, size;
-	uint32_t page_images; /* that xfer_sender_look() has found */
+	uint32_t page_images; /* number that xfer_sender_look() has found */
 	uint32_t newest, shm; /* indexes of the files that still grow; shm may be NO_FILE */
 	uint32_t first;       /* page images before this index have nothing to send now */
 	uint64_t bytes;
-	uint8_t *out; /* the frame on its way */
+	uint8_t *out; /* frames that are being written */
 	size_t out_size, out_len, out_pos;
 	uint8_t in[XFER_HEADER + ERR_MAX];
 	size_t in_len;
@@ -122,7 +125,7 @@ uint64_t xfer_sender_bytes(const struct xfer_sender *x)
 	return x->bytes;
 }
 
-/* ------------------------------------------------------------------ which files */
+/* ------------------------------------------------------------------ finding files */
 
 static int add_file(struct xfer_sender *x, const char *name)
 {
@@ -158,7 +161,7 @@ static int add_if_begun(struct xfer_sender *x, const char *name)
 	return r < 0 ? r : 1;
 }
 
-/* criu numbers page images from 1 on, so nobody has to read the whole directory. */
+/* criu numbers page images from 1, so probing the next name avoids reading the whole directory. */
 int xfer_sender_look(struct xfer_sender *x)
 {
 	char name[IMAGE_NAME_MAX];
@@ -179,7 +182,7 @@ int xfer_sender_look(struct xfer_sender *x)
 	return r;
 }
 
-static int add_rest(void *arg, const char *name)
+static int add_remaining_file(void *arg, const char *name)
 {
 	struct xfer_sender *x = arg;
 	unsigned int number;
@@ -193,14 +196,16 @@ int xfer_sender_finish(struct xfer_sender *x)
 {
 	x->finishing = true;
 	x->first = 0;
-	return images_each(x->dir, add_rest, x);
+	return images_each(x->dir, add_remaining_file, x);
 }
 
 /* ------------------------------------------------------------------ frames */
 
-/* Frames are made one behind the other in x->out: small ones leave together. Their body is there
- * already, behind the space of the header. */
-static uint8_t *body(struct xfer_sender *x)
+/*
+ * Returns where the caller must build the next frame's body, after the space for its header. Frames
+ * accumulate in x->out so that small ones are sent together.
+ */
+static uint8_t *frame_body(struct xfer_sender *x)
 {
 	return x->out + x->out_len + XFER_HEADER;
 }
@@ -218,8 +223,8 @@ static void put_pair(struct xfer_sender *x, enum xfer_kind kind, uint32_t id, ui
 {
 	a = htole64(a);
 	b = htole64(b);
-	memcpy(body(x), &a, sizeof(a));
-	memcpy(body(x) + 8, &b, sizeof(b));
+	memcpy(frame_body(x), &a, sizeof(a));
+	memcpy(frame_body(x) + 8, &b, sizeof(b));
 	put_frame(x, kind, id, 16);
 }
 
@@ -236,14 +241,14 @@ static int next_blob(struct xfer_sender *x)
 		x->out = p;
 		x->out_size = need;
 	}
-	memcpy(body(x), b->data, b->len);
+	memcpy(frame_body(x), b->data, b->len);
 	put_frame(x, b->kind, 0, b->len);
 	x->blobs = b->next;
 	free(b);
 	return 1;
 }
 
-static int announce(struct xfer_sender *x, uint32_t id)
+static int announce_file(struct xfer_sender *x, uint32_t id)
 {
 	struct file *f = &x->files[id];
 	size_t len = strlen(f->name);
@@ -254,14 +259,14 @@ static int announce(struct xfer_sender *x, uint32_t id)
 	f->hash = XXH3_createState();
 	if (!f->hash || XXH3_64bits_reset(f->hash) != XXH_OK)
 		return -ENOMEM;
-	memcpy(body(x), f->name, len);
+	memcpy(frame_body(x), f->name, len);
 	put_frame(x, XFER_FILE, id, len);
 	f->announced = true;
 	return 1;
 }
 
-/* Memory for images is needed once, not twice: what is sent goes. */
-static void punch(struct file *f)
+/* Frees the sent part of a file, so that images do not take memory at both ends. */
+static void free_sent_part(struct file *f)
 {
 	if (f->sent - f->punched < PUNCH_STEP)
 		return;
@@ -270,21 +275,24 @@ static void punch(struct file *f)
 	f->punched = f->sent;
 }
 
-/* 1 = a frame is made; 0 = nothing new in this file. */
+/*
+ * Adds the file's next DATA frame, or its END. Returns 1 if it added a frame, 0 if the file has no
+ * new data, or a negative errno.
+ */
 static int next_data(struct xfer_sender *x, uint32_t id)
 {
 	struct file *f = &x->files[id];
 	size_t room = OUT_SIZE - x->out_len - XFER_HEADER;
 	ssize_t n;
 
-	n = pread(f->fd, body(x), room, (off_t)f->sent);
+	n = pread(f->fd, frame_body(x), room, (off_t)f->sent);
 	if (n < 0)
 		return -errno;
 	if (n > 0) {
-		XXH3_64bits_update(f->hash, body(x), (size_t)n);
+		XXH3_64bits_update(f->hash, frame_body(x), (size_t)n);
 		f->sent += (uint64_t)n;
 		x->bytes += (uint64_t)n;
-		punch(f);
+		free_sent_part(f);
 		put_frame(x, XFER_DATA, id, (size_t)n);
 		return 1;
 	}
@@ -300,17 +308,19 @@ static int next_of_file(struct xfer_sender *x, uint32_t id)
 {
 	if (x->files[id].ended)
 		return 0;
-	return x->files[id].announced ? next_data(x, id) : announce(x, id);
+	return x->files[id].announced ? next_data(x, id) : announce_file(x, id);
 }
 
-/* 1 = a frame was added to x->out; 0 = nothing to send now. */
+/*
+ * Returns 1 if it added a frame to x->out, 0 if there is nothing to send now, or a negative errno.
+ */
 static int next_frame(struct xfer_sender *x)
 {
 	int r;
 
 	if (x->blobs)
 		return next_blob(x);
-	/* criu writes one page image after the other. The pass at the end does not rely on that. */
+	/* criu writes page images one after the other. The final pass does not rely on that. */
 	for (; x->first < x->count; x->first++) {
 		r = next_of_file(x, x->first);
 		if (r)
@@ -332,7 +342,7 @@ bool xfer_sender_wants_write(const struct xfer_sender *x)
 	return x->out_pos < x->out_len;
 }
 
-static int fill(struct xfer_sender *x)
+static int fill_buffer(struct xfer_sender *x)
 {
 	int r;
 
@@ -350,7 +360,7 @@ int xfer_sender_pump(struct xfer_sender *x)
 
 	for (;;) {
 		if (x->out_pos == x->out_len) {
-			r = fill(x);
+			r = fill_buffer(x);
 			if (r < 0)
 				return r;
 			if (!x->out_len)
@@ -369,7 +379,7 @@ int xfer_sender_fail(struct xfer_sender *x, const struct err *why, int timeout_m
 {
 	int r;
 
-	/* The frame that has begun comes first. */
+	/* Finish the partly written frames first. */
 	r = stream_write_full(x->s, x->out + x->out_pos, x->out_len - x->out_pos, timeout_ms);
 	x->out_pos = x->out_len;
 	return r < 0 ? r : xfer_write_end(x->s, why, timeout_ms);
@@ -401,18 +411,22 @@ int xfer_sender_answer(struct xfer_sender *x, struct err *e)
 		return r < 0 ? err_sys(e, r, "The other node closed the image connection") : 0;
 	r = xfer_head_unpack(x->in, &h);
 	if (r < 0 || (h.kind != XFER_OK && h.kind != XFER_FAIL))
-		return err_set(e, -EPROTO, "The other node sent no proper answer.");
+		return err_set(e, -EPROTO,
+			       "The other node sent an invalid reply on the image connection.");
 	r = read_more(x, XFER_HEADER + h.len);
 	if (r <= 0)
 		return r < 0 ? err_sys(e, r, "The other node closed the image connection") : 0;
 	if (h.kind == XFER_OK)
-		return x->done_queued ? 1 : err_set(e, -EPROTO, "The other node answered early.");
+		return x->done_queued ? 1
+				      : err_set(e, -EPROTO,
+						"The other node confirmed the images before all "
+						"were sent.");
 	return err_set(e, -EREMOTEIO, "%.*s", (int)h.len, (const char *)x->in + XFER_HEADER);
 }
 
 int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e)
 {
-	struct xfer_sender x = {.s = s, .done_queued = true}; /* so OK is a proper answer */
+	struct xfer_sender x = {.s = s, .done_queued = true}; /* makes OK a valid reply */
 	struct pollfd p = {.fd = stream_fd(s), .events = POLLIN};
 	uint8_t frame[XFER_HEADER + sizeof(bytes)];
 	int r;

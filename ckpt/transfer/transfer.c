@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Headers of image frames, and the last frame. */
+/*
+ * Packs and checks frame headers of the image stream, and writes its final OK or FAIL. Both ends
+ * use this; see transfer.h.
+ */
 #include "ckpt/transfer/transfer.h"
 
 #include <endian.h>

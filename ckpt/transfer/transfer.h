@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Image files on the wire: frames with a 16-byte little-endian header {u16 kind; u16 zero;
- * u32 id; u32 len; u32 zero}, then the body.
+ * The image stream, which carries a job's memory and criu's images from the source's worker to the
+ * destination's, or between a worker and mosix-store. Each frame has a 16-byte little-endian header
+ * {u16 kind; u16 zero; u32 id; u32 len; u32 zero}, then the body.
  *
- *	PAGES  body = u64 address, u32 process, u32 zero, pages: what the job's memory holds there.
- *	       A page may come again, as the job runs on until STATE
- *	MAP    body = u64 process, {u64 start, u64 end}…: these pages it has; all of them were sent
+ *	PAGES  body = u64 address, u32 process, u32 zero, then the pages from that address on.
+ *	       A page may be sent again, because the job keeps running until STATE
+ *	MAP    body = u64 process, {u64 start, u64 end}…: its pages, all of them already sent
  *	STATE  body = the guest's blob; once
  *	EXTRA  body = worker.Extra; once
  *	FILE   body = name; ids count from 0
  *	DATA   body = the next bytes of file @id
  *	END    body = u64 size, u64 XXH3 of file @id
  *	DONE   body = u64 number of files, u64 bytes of all DATA
- *	OK     from the receiver: everything is there and right
- *	FAIL   from either end, its last word: body = one sentence
+ *	OK     from the receiver: everything has arrived intact
+ *	FAIL   from either end, as its last frame: body = an error message
  *
  * Version 2 (ENGINE_STREAM_VERSION) adds:
  *
@@ -21,8 +22,8 @@
  *	REPEAT body = as PAGES, but for each page the u64 address of an equal page of that process
  *	PACKED body = frames PAGES, REPEAT and MAP, compressed; id = enum codec
  *
- * Page images are sent while criu writes them, all others when it has finished. Both ends are
- * non-blocking: pump when the stream is readable or writable.
+ * Page images are sent while criu writes them, all other images when it has finished. Both ends are
+ * non-blocking: call their pump function when the stream is readable or writable.
  */
 #ifndef MOSIX_CKPT_TRANSFER_TRANSFER_H
 #define MOSIX_CKPT_TRANSFER_TRANSFER_H
@@ -38,8 +39,8 @@
 #define XFER_DATA_MAX (1u << 20)
 #define XFER_EXTRA_MAX (2u << 20)
 #define XFER_FILES_MAX 65536u
-#define XFER_PAGES_HEAD 16u       /* before the pages of PAGES */
-#define XFER_PAGES_MAX 255u       /* pages in one */
+#define XFER_PAGES_HEAD 16u       /* bytes of a PAGES body before its pages */
+#define XFER_PAGES_MAX 255u       /* pages in one PAGES or REPEAT */
 #define XFER_MAP_MAX 65000u       /* ranges in one MAP */
 #define XFER_BATCH_MAX (2u << 20) /* bytes of the frames in one PACKED */
 
@@ -67,35 +68,41 @@ struct xfer_head {
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER]);
-/* Reads a u64 of a body. */
+/* Reads a little-endian u64 from a frame body. */
 uint64_t xfer_get64(const uint8_t *p);
-/* Writes OK, or FAIL with @why. */
+/* Writes FAIL with @why, or OK if @why is NULL. */
 int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms);
-/* 0 or -EPROTO; checks what each kind may have for a length. */
+/* Parses a header and checks the length against the limits of its kind. Returns 0 or -EPROTO. */
 int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret);
 
 /* ---------------------------------------------------------------- the source */
 
 struct xfer_sender;
 
-/* Sends NEED and waits for the answer. 0, or negative with a sentence. */
+/* Sends NEED and waits for the reply. Returns 0, or a negative errno with a message in @e. */
 int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e);
-/* @stream and the directory are borrowed. */
+/* Creates a sender for the images in @dir. Borrows @s and @dir. */
 int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir);
 struct xfer_sender *xfer_sender_free(struct xfer_sender *x);
 /* Queues STATE or EXTRA; the data is copied. */
 int xfer_sender_blob(struct xfer_sender *x, enum xfer_kind kind, const void *data, size_t len);
-/* Looks for page images that criu has begun; to be called now and then while it works. */
+/* Looks for page images that criu has begun. Call it periodically while criu runs. */
 int xfer_sender_look(struct xfer_sender *x);
-/* criu has finished: every file goes out, then DONE. */
+/* Queues all remaining files, then DONE. Call it when criu has finished. */
 int xfer_sender_finish(struct xfer_sender *x);
-/* Writes as much as goes: 1 = everything incl. DONE is written; 0 = not yet; or negative. */
+/*
+ * Writes until the stream would block. Returns 1 once DONE is written, 0 before that, or a negative
+ * errno.
+ */
 int xfer_sender_pump(struct xfer_sender *x);
 bool xfer_sender_wants_write(const struct xfer_sender *x);
 uint64_t xfer_sender_bytes(const struct xfer_sender *x);
-/* The move has failed at this end: tells the other one @why. */
+/* Tells the receiver that the move has failed at this end, and @why. */
 int xfer_sender_fail(struct xfer_sender *x, const struct err *why, int timeout_ms);
-/* The receiver's answer: 1 = OK, 0 = none yet, negative = FAIL (sentence in @e) or broken. */
+/*
+ * Reads the receiver's reply. Returns 1 for OK, 0 if there is none yet, or a negative errno with a
+ * message in @e; -EREMOTEIO means FAIL.
+ */
 int xfer_sender_answer(struct xfer_sender *x, struct err *e);
 
 /* ----------------------------------------------------------- the destination */
@@ -104,25 +111,31 @@ struct xfer_receiver;
 
 enum {
 	_XFER_MORE,
-	XFER_GOT_STATE, /* see xfer_receiver_state() */
-	XFER_GOT_ALL,   /* every file complete and right */
-	XFER_GOT_NEED,  /* see xfer_receiver_need(); the source waits for an answer */
-	XFER_GOT_MUCH,  /* there may be more: time to say so */
+	XFER_GOT_STATE,    /* see xfer_receiver_state() */
+	XFER_GOT_ALL,      /* all files have arrived intact */
+	XFER_GOT_NEED,     /* see xfer_receiver_need(); the source waits for an answer */
+	XFER_GOT_PROGRESS, /* many pages have arrived: report progress */
 };
 
 struct page_store;
 
-/* At most @max_bytes of images are taken. @pages (or NULL: none are taken) is borrowed. */
+/*
+ * Creates a receiver that writes at most @max_bytes of images to @dir. Borrows @pages; if that is
+ * NULL, page frames are a protocol error.
+ */
 int xfer_receiver_new(struct xfer_receiver **ret, struct stream *s, int dir, uint64_t max_bytes,
 		      struct page_store *pages);
 struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x);
-/* 0 = wait for more; XFER_GOT_*: call again; or negative with a sentence. */
+/*
+ * Reads until the stream would block, then returns 0. Returns XFER_GOT_* when the caller must act
+ * and call again, or a negative errno with a message in @e.
+ */
 int xfer_receiver_pump(struct xfer_receiver *x, struct err *e);
 uint64_t xfer_receiver_bytes(const struct xfer_receiver *x);
 uint64_t xfer_receiver_need(const struct xfer_receiver *x);
 const uint8_t *xfer_receiver_state(const struct xfer_receiver *x, size_t *ret_len);
 const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_len);
-/* Sends OK, or FAIL with @why. */
+/* Sends FAIL with @why, or OK if @why is NULL. */
 int xfer_receiver_answer(struct xfer_receiver *x, const struct err *why, int timeout_ms);
 
 #endif
