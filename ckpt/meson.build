@@ -1,5 +1,5 @@
-# The migration engine. The guest links libckpt, which must stay light; what drives criu and the
-# image connection is mosix-ckpt, a program of its own.
+# The migration engine. The guest links libckpt, which must stay small. A separate program, the
+# worker mosix-ckpt, drives criu and the image connection.
 
 fs = import('fs')
 criu_proto = dependency('criu').get_variable('includedir') / 'rpc.proto'
@@ -118,8 +118,8 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
   install_dir: libexecdir,
 )
 
-# Loaded into criu, which has no sanitizer's runtime: when it saves a job (into tar, too), and when it
-# restores one.
+# Preloaded into criu: mosix-criu-dump for a dump (also into tar), mosix-criu for a restore.
+# They are built without sanitizers, because criu lacks their runtime.
 shared_module('mosix-criu-dump', 'preload/hide_pages.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'],

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the pages of one process, and sends those that have changed since they were last sent. */
+/*
+ * Reads the pages of one process and sends those that have changed since they were last sent. The
+ * source's worker calls this for each process in each round (copy_rounds.c).
+ */
 #include <errno.h>
 #include <math.h>
 #include <sys/uio.h>
@@ -11,13 +14,16 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 
-#define PROGRESS_MS 500 /* so often the guest hears how much was sent */
-#define SILENCE_MS 5000 /* … and the other node that something goes on */
+#define PROGRESS_MS 500 /* interval of progress events to the guest */
+#define SILENCE_MS 5000 /* the destination gets a keep-alive frame after this long */
 
 /* ------------------------------------------------------------------ frames */
 
-/* Keeps to the bandwidth that the copy may take: after @len bytes the next ones have to wait. */
-static void slow_down(struct source *s, size_t len)
+/*
+ * Enforces the bandwidth limit: sleeps until the next write is allowed, then accounts for @len
+ * bytes. The last round is not limited.
+ */
+static void limit_bandwidth(struct source *s, size_t len)
 {
 	struct copier *c = s->copier;
 	const int64_t now = clock_usec();
@@ -31,7 +37,9 @@ static void slow_down(struct source *s, size_t len)
 	c->next_usec += (int64_t)len * 8 / s->cmd->bandwidth;
 }
 
-/* Returns the bytes per second against which compression has to pay. */
+/*
+ * Returns the link speed in bytes per second for choosing a codec; HUGE_VAL disables compression.
+ */
 static double link_speed(const struct source *s)
 {
 	const double limit = s->cmd->bandwidth * 1e6 / 8;
@@ -52,14 +60,14 @@ int copy_flush(struct source *s)
 	int r;
 
 	c->sending_usec += clock_usec() - begin;
-	slow_down(s, len);
+	limit_bandwidth(s, len);
 	begin = clock_usec();
 	r = source_write(s, data, len);
 	c->sending_usec += clock_usec() - begin;
 	if (r < 0 || clock_ms() - c->told_ms < PROGRESS_MS)
 		return r;
 	c->told_ms = clock_ms();
-	return worker_tell_copy(s->w, c->sent, c->left, c->round);
+	return worker_tell_round(s->w, c->sent, c->left, c->round);
 }
 
 static int flush_if_full(struct source *s)
@@ -109,8 +117,10 @@ static int send_changed(struct source *s, struct copied_process *p, uint64_t add
 	return r;
 }
 
-/* Returns the bytes read; 0: the first page is unreadable. Falls back to /proc/PID/mem for pages
- * that the process itself may not read. */
+/*
+ * Returns the bytes read, or 0 if the first page is unreadable. Falls back to /proc/PID/mem for
+ * pages that the process itself may not read.
+ */
 static ssize_t read_memory(const struct copied_process *p, uint64_t address, uint8_t *buf,
 			   size_t len)
 {
@@ -124,7 +134,7 @@ static ssize_t read_memory(const struct copied_process *p, uint64_t address, uin
 	return n < 0 ? 0 : n - n % (ssize_t)PAGE_SIZE;
 }
 
-/* Pages that cannot be read, such as guard pages, are for criu. */
+/* Sends the changed pages of a range. Leaves unreadable pages, such as guard pages, to criu. */
 static int copy_range(struct source *s, struct copied_process *p, const struct range *range)
 {
 	static const struct ranges none;
@@ -139,8 +149,7 @@ static int copy_range(struct source *s, struct copied_process *p, const struct r
 		r = send_changed(s, p, at, (size_t)n);
 		if (n == 0)
 			page_sums_forget(p->sums, at);
-		/* Nothing may have changed for long: the other node hears that this one is at work.
-		 */
+		/* If no page has changed for a long time, send an empty map as a keep-alive. */
 		if (r == 0 && clock_ms() - s->copier->told_ms > SILENCE_MS)
 			r = send_map(s, p, &none) < 0 ? -EIO : copy_flush(s);
 		if (r < 0)
@@ -162,10 +171,12 @@ static int copy_ranges(struct source *s, struct copied_process *p, const struct 
 
 /* ------------------------------------------------------------------ kinds of memory */
 
-/* The job stands still. Adds those of the @pages that the other node has to the process's map, and
- * hides them from criu as ranges of @owner, whose position 0 is at address @base. */
-static int leave_out(struct copier *c, struct copied_process *p, const struct ranges *pages,
-		     struct hidden_owner owner, uint64_t base)
+/*
+ * In the last round, adds those of @pages that the destination has to the process's map, and hides
+ * them from criu as ranges of @owner. Position 0 of @owner is at address @base.
+ */
+static int hide_sent_pages(struct copier *c, struct copied_process *p, const struct ranges *pages,
+			   struct hidden_owner owner, uint64_t base)
 {
 	_cleanup_(ranges_done) struct ranges sent = {0};
 	int r = 0;
@@ -178,7 +189,10 @@ static int leave_out(struct copier *c, struct copied_process *p, const struct ra
 	return r < 0 ? r : ranges_copy(&p->map, &sent);
 }
 
-/* Written pages outside of @pages stay on the list: a later round may need them. */
+/*
+ * Sends the written pages that lie within @pages. The others stay on the list, because a later
+ * round may need them.
+ */
 static int copy_written_in(struct source *s, struct copied_process *p, const struct ranges *pages)
 {
 	_cleanup_(ranges_done) struct ranges now = {0}, later = {0};
@@ -194,7 +208,10 @@ static int copy_written_in(struct source *s, struct copied_process *p, const str
 	return ranges_copy(&p->written, &later);
 }
 
-/* Spares a further walk through the page tables where the scan for written pages says enough. */
+/*
+ * Finds the anonymous pages to consider. Reuses the scan for written pages where possible, which
+ * saves another walk through the page tables.
+ */
 static int find_anonymous(const struct copied_process *p, int pagemap, bool last,
 			  struct ranges *ret)
 {
@@ -238,9 +255,9 @@ static int copy_private(struct source *s, struct copied_process *p)
 	if (r == 0)
 		r = copy_ranges(s, p, &of_files);
 	if (r == 0 && c->last)
-		r = leave_out(c, p, &anonymous, hidden_process(p->pid), 0);
+		r = hide_sent_pages(c, p, &anonymous, hidden_process(p->pid), 0);
 	if (r == 0 && c->last)
-		r = leave_out(c, p, &of_files, hidden_process(p->pid), 0);
+		r = hide_sent_pages(c, p, &of_files, hidden_process(p->pid), 0);
 	return r;
 }
 
@@ -253,7 +270,8 @@ static int copy_shared(struct source *s, struct copied_process *p, const struct 
 	if (r == 0)
 		r = copy_ranges(s, p, &pages);
 	if (r == 0 && s->copier->last)
-		r = leave_out(s->copier, p, &pages, a->file, a->mapping.start - a->mapping.offset);
+		r = hide_sent_pages(s->copier, p, &pages, a->file,
+				    a->mapping.start - a->mapping.offset);
 	return r;
 }
 
@@ -270,8 +288,10 @@ static int copy_memory(struct source *s, struct copied_process *p)
 	return r;
 }
 
-/* The file in /proc belongs to the memory that the process had when it was opened, so it is opened
- * anew for each round. */
+/*
+ * Reopens /proc/PID/mem in each round, because the file refers to the address space that the
+ * process had when it was opened.
+ */
 int copy_process(struct source *s, struct copied_process *p)
 {
 	int r;

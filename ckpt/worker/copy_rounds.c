@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Copying a job's memory while the job runs: the source sends all of it, then again what has
- * changed, until little does. What is left is sent when the job stands still, and criu saves only
- * the rest.
+ * Runs the rounds in which the source's worker copies a job's memory while the job runs. It sends
+ * all memory, then repeatedly the changed pages, until few are left. The last round sends those
+ * while the job is frozen, and criu saves only the memory that was not sent.
  */
 #include "ckpt/worker/copy_rounds.h"
 
@@ -21,10 +21,9 @@
 #include "common/system/proc.h"
 
 #define ROUNDS_MAX 10
-#define NEWCOMERS_MAX \
-	2 /* processes that get a round for themselves: a build starts new ones all the time */
+#define NEWCOMERS_MAX 2 /* new processes that get an extra round; a build keeps starting more */
 #define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
-#define DOWNTIME_MS 30         /* where an older mosixd does not say it */
+#define DOWNTIME_MS 30         /* default if an older mosixd sends none */
 
 int copier_new(struct copier **ret)
 {
@@ -69,7 +68,7 @@ struct copier *copier_free(struct copier *c)
 	return NULL;
 }
 
-int copier_hidden(const struct copier *c)
+int copier_hidden_fd(const struct copier *c)
 {
 	return c->hidden.fd;
 }
@@ -102,8 +101,12 @@ static struct copied_process *add_process(struct copier *c, pid_t pid, uint64_t 
 	return NULL;
 }
 
-/* NULL: a new one while the job stands still, one that has ended, or no memory. */
-static struct copied_process *find_process(struct copier *c, pid_t pid, struct proc_stat *ret)
+/*
+ * Looks up a process and adds it if it is new. Returns NULL if it has exited, if it is new in the
+ * last round, or if out of memory.
+ */
+static struct copied_process *find_or_add_process(struct copier *c, pid_t pid,
+						  struct proc_stat *ret)
 {
 	struct copied_process *p;
 
@@ -126,31 +129,33 @@ static void note_fork(struct copier *c, pid_t pid)
 		p->forked = true;
 }
 
-static int copy_one(struct source *s, pid_t pid)
+static int copy_pid(struct source *s, pid_t pid)
 {
 	struct proc_stat st;
-	struct copied_process *p = find_process(s->copier, pid, &st);
+	struct copied_process *p = find_or_add_process(s->copier, pid, &st);
 
 	/* A job can have thousands of small processes, and criu saves those anyway. */
 	if (!p || (s->copier->last && !p->has_sent))
 		return 0;
 	if (!s->copier->last)
-		p->forked = memory_is_shared(pid);
+		p->forked = memory_is_fork_shared(pid);
 	return copy_process(s, p);
 }
 
-/* Those that were forked since the last copy. */
-static void look_for_new(struct copier *c, const pid_t *list, int count)
+/*
+ * Marks the parents of processes that were forked since the previous round: they now share pages.
+ */
+static void note_new_forks(struct copier *c, const pid_t *list, int count)
 {
 	struct proc_stat st;
 
 	for (int i = 0; i < count; i++) {
-		if (!find_process(c, list[i], &st) && memory_is_shared(list[i]))
+		if (!find_or_add_process(c, list[i], &st) && memory_is_fork_shared(list[i]))
 			note_fork(c, st.parent);
 	}
 }
 
-/* ------------------------------------------------------------------ what was written */
+/* ------------------------------------------------------------------ written pages */
 
 int source_watch(struct source *s, const struct chan_frame *f)
 {
@@ -162,13 +167,16 @@ int source_watch(struct source *s, const struct chan_frame *f)
 
 	if (!m || fd < 0)
 		return -EPROTO;
-	p = find_process(s->copier, m->pid, &st);
+	p = find_or_add_process(s->copier, m->pid, &st);
 	if (p && p->uffd < 0 && writes_begin(fd) == 0)
 		p->uffd = steal_fd(&fd);
 	return 0;
 }
 
-/* Adds to the pages that a round before has not sent. */
+/*
+ * Scans a process and adds its written pages to those that earlier rounds left unsent. Drops the
+ * userfaultfd if the scan fails.
+ */
 static void find_written(struct copied_process *p, bool last)
 {
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
@@ -184,7 +192,7 @@ static void find_written(struct copied_process *p, bool last)
 	p->asked = false;
 }
 
-static bool find_all_written(struct copier *c, bool stands)
+static bool find_all_written(struct copier *c, bool paused)
 {
 	struct copied_process *p, *next;
 	bool any = false;
@@ -192,7 +200,7 @@ static bool find_all_written(struct copier *c, bool stands)
 	HASH_ITER (hh, c->processes, p, next) {
 		p->scanned = false;
 		any |= p->uffd >= 0;
-		if (stands && p->uffd >= 0)
+		if (paused && p->uffd >= 0)
 			find_written(p, c->last);
 	}
 	return any;
@@ -208,9 +216,9 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 
 	for (int i = 0; i < n; i++) {
 		struct copied_process *p =
-			watch_is_large(list[i]) ? find_process(c, list[i], &st) : NULL;
+			watch_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
-		if (!p || p->uffd >= 0 || p->asked || memory_is_shared(p->pid))
+		if (!p || p->uffd >= 0 || p->asked || memory_is_fork_shared(p->pid))
 			continue;
 		p->asked = true;
 		return p->pid;
@@ -218,8 +226,10 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 	return 0;
 }
 
-/* Has the guest watch process @unwatched (0: none) and pause the job. 1: the job stands still; 0:
- * it cannot now; negative: the move is given up. */
+/*
+ * Asks the guest to watch process @unwatched (0 for none) and to pause the job. Returns 1 if the
+ * job is paused, 0 if it cannot be paused now, or a negative errno if the move is aborted.
+ */
 static int wait_paused(struct source *s, pid_t unwatched)
 {
 	_cleanup_(msg_freep) Worker__Paused *m = NULL;
@@ -231,14 +241,14 @@ static int wait_paused(struct source *s, pid_t unwatched)
 	if (r < 0)
 		return r;
 	if (f.type == WORKER_DECIDE)
-		return source_given_up(s, &f);
+		return source_take_abort(s, &f);
 	if (f.type == WORKER_PAUSED)
 		m = msg_unpack(&worker__paused__descriptor, f.body, f.len);
 	return m ? m->ok : -EPROTO;
 }
 
-/* About how much is to be looked at in the coming round. */
-static uint64_t estimate(const struct copier *c, const pid_t *list, int count)
+/* Estimates the bytes that the coming round must read. */
+static uint64_t estimate_round_bytes(const struct copier *c, const pid_t *list, int count)
 {
 	uint64_t left = 0;
 
@@ -253,8 +263,10 @@ static uint64_t estimate(const struct copier *c, const pid_t *list, int count)
 	return left;
 }
 
-/* Before each round. */
-static int look_for_written(struct source *s, pid_t unwatched)
+/*
+ * Finds the written pages before a round. Pauses the job for the scan unless it is already frozen.
+ */
+static int scan_before_round(struct source *s, pid_t unwatched)
 {
 	struct copier *c = s->copier;
 	const bool any = find_all_written(c, c->last);
@@ -272,28 +284,31 @@ static int look_for_written(struct source *s, pid_t unwatched)
 
 /* ------------------------------------------------------------------ rounds */
 
-/* Shared memory that appears only in the last round stays with criu. */
-static int look_for_shared(struct copier *c, const pid_t *list, int count)
+/*
+ * Updates the list of shared areas. If the earlier rounds found none, the last round leaves all
+ * shared memory to criu.
+ */
+static int update_shared_areas(struct copier *c, const pid_t *list, int count)
 {
 	if (c->last && !c->shared.count)
 		return 0;
 	return shared_areas_find(&c->shared, list, count, c->shm_dev);
 }
 
-static int copy_all(struct source *s, pid_t unwatched)
+static int copy_round(struct source *s, pid_t unwatched)
 {
 	_cleanup_free_ pid_t *list = NULL;
 	struct copier *c = s->copier;
-	int r = look_for_written(s, unwatched), n = tasks_list(s->cmd->cgroup, &list);
+	int r = scan_before_round(s, unwatched), n = tasks_list(s->cmd->cgroup, &list);
 
 	if (r == 0)
-		r = n < 0 ? n : look_for_shared(c, list, n);
+		r = n < 0 ? n : update_shared_areas(c, list, n);
 	if (c->last)
-		look_for_new(c, list, n);
+		note_new_forks(c, list, n);
 	else
-		c->left = estimate(c, list, n);
+		c->left = estimate_round_bytes(c, list, n);
 	for (int i = 0; r == 0 && i < n; i++)
-		r = copy_one(s, list[i]);
+		r = copy_pid(s, list[i]);
 	if (r == 0)
 		r = copy_flush(s);
 	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "Cannot copy the job's memory") : r;
@@ -321,7 +336,7 @@ int source_copy(struct source *s)
 		int r;
 
 		c->sending_usec = 0;
-		r = copy_all(s, unwatched);
+		r = copy_round(s, unwatched);
 		if (r < 0)
 			return r;
 		FAIL_POINT("ckpt/copied");
@@ -330,10 +345,10 @@ int source_copy(struct source *s)
 		/* Stop when the job writes as fast as we send, or when the rest is sent soon. */
 		if (!unwatched && (c->sent - sent > before / 2 || c->sending_usec <= enough))
 			break;
-		/* All memory of a newcomer comes on top, so the next round may be longer. */
+		/* The next round also sends all memory of the new process, so it may be longer. */
 		before = unwatched ? UINT64_MAX : c->sent - sent;
 	}
-	/* The rest has stopped shrinking, so it will take as long as the last round. */
+	/* The rest has stopped shrinking, so it will take as long as the latest round did. */
 	if (c->sending_usec > enough + NOTICEABLE_USEC)
 		err_set(&s->warning, 0,
 			"The job writes its memory faster than it can be sent, so it will stand "
@@ -351,7 +366,7 @@ int source_copy_last(struct source *s)
 	c->last = true;
 	if (s->copies) {
 		FAIL_POINT("ckpt/last-round");
-		r = copy_all(s, 0);
+		r = copy_round(s, 0);
 		if (r < 0)
 			return r;
 		steps_add(&s->w->steps, "copied the rest");

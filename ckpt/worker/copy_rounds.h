@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state of a copy of a job's memory. copy_rounds.c runs its rounds, and copy_pages.c sends
- * the pages of each process.
+ * The state of the source's worker while it copies a job's memory. copy_rounds.c runs the rounds,
+ * and copy_pages.c sends the pages of each process.
  */
 #ifndef MOSIX_CKPT_WORKER_COPY_ROUNDS_H
 #define MOSIX_CKPT_WORKER_COPY_ROUNDS_H
@@ -20,41 +20,44 @@
 
 struct copied_process {
 	pid_t pid;
-	uint64_t start;  /* of the process: numbers are used again */
-	uint64_t number; /* in the job's pid namespace */
+	uint64_t start;  /* start time, to detect a reused pid */
+	uint64_t number; /* pid in the job's pid namespace */
 	struct page_sums *sums;
-	int memory;            /* its file in /proc, while it is copied */
-	int uffd;              /* finds written pages; -1: hashes of all pages are compared */
+	int memory;            /* /proc/PID/mem, open during copy_process() */
+	int uffd;              /* finds written pages; if -1, all pages are hashed */
 	bool asked;            /* the worker has asked the guest for @uffd */
-	struct ranges written; /* anonymous pages that were found written, and not sent since */
+	struct ranges written; /* anonymous pages found written and not yet sent */
 	struct ranges present; /* all anonymous pages, if the last round has @scanned them */
-	struct areas areas;    /* of this round */
+	struct areas areas;    /* found in this round */
 	bool scanned;          /* @written is complete for @areas; else all pages are compared */
 	bool forked;           /* criu saves the pages that it shares with its relatives */
-	bool has_sent;         /* some of its pages have travelled */
-	struct ranges map;     /* in the last round: the pages that the destination gives it */
+	bool has_sent;         /* at least one page was sent */
+	struct ranges map;     /* last round: the pages that the destination fills in */
 	UT_hash_handle hh;
 };
 
 struct copier {
 	struct copied_process *processes;
-	struct shared_areas shared; /* of this round */
-	dev_t shm_dev;              /* of the job's /dev/shm; 0: not known */
+	struct shared_areas shared; /* found in this round */
+	dev_t shm_dev;              /* device of the job's /dev/shm; 0 if unknown */
 	uint8_t *chunk;
 	struct page_batch *batch;
-	uint64_t sent;        /* bytes of memory, however few of them the wire carried */
-	uint64_t left;        /* bytes to look at in this round, about */
-	uint32_t round;       /* from 1 on */
-	int64_t sending_usec; /* in this round */
-	int64_t next_usec;    /* when the bandwidth allows more */
+	uint64_t sent;        /* bytes of memory, not bytes on the wire */
+	uint64_t left;        /* estimated bytes still to read in this round */
+	uint32_t round;       /* counts from 1 */
+	int64_t sending_usec; /* spent compressing and writing in this round */
+	int64_t next_usec;    /* when the bandwidth limit allows the next write */
 	int64_t told_ms;
 	struct hidden_list hidden;
-	bool last; /* the job stands still */
+	bool last; /* last round: the job is frozen */
 };
 
-/* Queues the changed pages of a process, and in the last round its map. 0 or negative. */
+/*
+ * Queues the changed pages of a process, and in the last round its map. Returns 0 or a negative
+ * errno.
+ */
 int copy_process(struct source *s, struct copied_process *p);
-/* Sends the queued frames. 0 or negative. */
+/* Sends the queued frames. Returns 0 or a negative errno. */
 int copy_flush(struct source *s);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The destination's half of a move: what its parts share.
+ * The state and internal functions of the worker at the destination of a move. restore.c runs the
+ * main loop, and calls receive.c, prepare_images.c and late_memory.c.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H
@@ -19,39 +20,47 @@ struct destination {
 	struct worker *w;
 	int images;
 	struct stream *net;
-	struct reservation *reservation; /* of the memory that is still to come, or NULL */
+	struct reservation *reservation; /* for memory still to arrive, or NULL */
 	struct xfer_receiver *rx;
-	struct page_store *pages; /* that came before the job */
+	struct page_store *pages; /* pages that arrived before the job */
 	struct rseq_places rseq;
 	bool shaken, complete;
 	short net_events;
-	uint64_t told;   /* bytes of the last progress event … */
-	int64_t told_ms; /* … and when that was */
-	int idle_ms;     /* since something last went on */
+	uint64_t told;   /* bytes in the last progress event */
+	int64_t told_ms; /* time of that event */
+	int idle_ms;     /* time since the last activity */
 	int inherit[ENGINE_INHERIT_MAX];
 	char *inherit_key[ENGINE_INHERIT_MAX];
 	size_t inherit_count;
 	Worker__Restore *cmd;
-	Worker__Extra *extra; /* when all images are there */
-	bool has_inotify;     /* so has the job */
+	Worker__Extra *extra; /* set once all images have arrived */
+	bool has_inotify;     /* the job has an inotify instance */
 	struct criu *criu;
 	char *ghosts; /* see ckpt/criu/ghost_files.h */
 	size_t ghosts_len;
-	bool started; /* criu is at work */
+	bool started; /* criu was asked to restore the job */
 	pid_t init;
-	int64_t begun; /* of clock_ms(): the job has just been frozen at the source */
-	pid_t mover;   /* takes criu out of the job's cgroup; 0 = none */
+	int64_t begun; /* clock_ms() when STATE arrived, just after the source froze the job */
+	pid_t mover;   /* child that moves criu out of the job's cgroup, or 0 */
 	struct err err;
 };
 
-/* Something happened on the image connection. 0 or negative with the reason in d->err. */
+/*
+ * Handles an event on the image connection. Returns 0, or a negative errno with a message in
+ * d->err.
+ */
 int destination_on_net(struct destination *d);
 
-/* The restored job is frozen: pages that it has not got yet will come while it runs, or come now. 0
- * or negative. */
-int destination_late(struct destination *d);
+/*
+ * Deals with the pages that the restored, frozen job still lacks: hands them to the guest as late
+ * pages where possible, and copies the others in now. Returns 0 or a negative errno.
+ */
+int destination_hand_over_pages(struct destination *d);
 
-/* When all images are there and the job's mounts are known. 0 or negative with the reason. */
+/*
+ * Adapts the images to this node. Call it once all images have arrived and the job's mounts are
+ * known. Returns 0, or a negative errno with a message in d->err.
+ */
 int destination_fix_images(struct destination *d);
 
 #endif

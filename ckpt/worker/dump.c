@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The source's half: criu dumps into memory while what it has written goes out; when criu is done
- * the cgroup is frozen again, because criu thaws it and its end would let the job run. Then
- * everything waits for the decision.
+ * The main loop of the worker at the source of a move. criu dumps the job into a tmpfs while the
+ * worker sends the images. criu thaws the cgroup, so the worker freezes it again when the dump is
+ * done; otherwise the job would run if criu exited. The worker then waits for the decision.
  */
 #include <errno.h>
 #include <limits.h>
@@ -31,24 +31,27 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
-#define GHOST_LIMIT (1u << 30) /* deleted files that are still open travel up to this size */
+#define GHOST_LIMIT (1u << 30) /* largest open deleted file that can move */
 #define CRIU_TIMEOUT_S 60
 #define CRIU_END_MS 60000
 #define SEIZED "query-ext-files" /* criu's notification once it holds all threads */
 #define TELL_MS 1000
-#define LOOK_MS 5 /* how often new pages are looked for */
+#define LOOK_MS 5 /* interval of checks for new image data */
 
 /* ------------------------------------------------------------------ criu */
 
-static char *text_copy(const char *a, const char *b, const char *c, const char *d)
+static char *concat4(const char *a, const char *b, const char *c, const char *d)
 {
 	char *s;
 
 	return asprintf(&s, "%s%s%s%s", a, b, c, d) < 0 ? NULL : s;
 }
 
-/* "mnt[/dev]:dev" for each mount, then the terminals as they are. */
-static int externals(const Worker__Dump *d, char ***ret, size_t *ret_count)
+/*
+ * Builds criu's list of external resources: "mnt[/dev]:dev" for each mount, then the terminal keys
+ * unchanged.
+ */
+static int build_externals(const Worker__Dump *d, char ***ret, size_t *ret_count)
 {
 	size_t n = d->n_mounts + d->n_external_ttys, i = 0;
 	char **list = calloc(n + 1, sizeof(*list));
@@ -56,7 +59,7 @@ static int externals(const Worker__Dump *d, char ***ret, size_t *ret_count)
 	if (!list)
 		return -ENOMEM;
 	for (size_t k = 0; k < d->n_mounts; k++)
-		list[i++] = text_copy("mnt[", d->mounts[k]->mountpoint, "]:", d->mounts[k]->key);
+		list[i++] = concat4("mnt[", d->mounts[k]->mountpoint, "]:", d->mounts[k]->key);
 	for (size_t k = 0; k < d->n_external_ttys; k++)
 		list[i++] = strdup(d->external_ttys[k]);
 	*ret = list;
@@ -89,7 +92,7 @@ static int request_dump(struct source *s)
 	opts.ghost_limit = GHOST_LIMIT;
 	opts.has_timeout = true;
 	opts.timeout = CRIU_TIMEOUT_S;
-	r = externals(s->cmd, &opts.external, &opts.n_external);
+	r = build_externals(s->cmd, &opts.external, &opts.n_external);
 	req.type = CRIU_REQ_TYPE__DUMP;
 	req.opts = &opts;
 	if (r == 0)
@@ -116,11 +119,14 @@ static int pack_shm(struct source *s)
 
 	if (!source_shm_path(s, path, sizeof(path)))
 		return 0;
-	s->tar = shm_pack(path, s->images, copier_hidden(s->copier), &s->err);
+	s->tar = shm_pack(path, s->images, copier_hidden_fd(s->copier), &s->err);
 	return s->tar < 0 ? s->tar : 0;
 }
 
-/* tar packed /dev/shm while criu was at work. Adds the links that criu has made there since. */
+/*
+ * Waits for tar, which packed /dev/shm while criu ran, then adds the links that criu has made there
+ * since.
+ */
 static int complete_shm(struct source *s)
 {
 	char path[PATH_MAX];
@@ -129,7 +135,7 @@ static int complete_shm(struct source *s)
 	s->tar = 0;
 	if (r < 0 || !source_shm_path(s, path, sizeof(path)))
 		return r;
-	return shm_pack_links(path, s->images, copier_hidden(s->copier), &s->err);
+	return shm_pack_links(path, s->images, copier_hidden_fd(s->copier), &s->err);
 }
 
 static int on_post_dump(struct source *s)
@@ -143,13 +149,13 @@ static int on_post_dump(struct source *s)
 		return err_sys(&s->err, r, "Cannot freeze the job again after saving it");
 	s->dumped = true;
 	steps_add(&s->w->steps, "criu has saved it");
-	criu_pause(s->criu, false); /* it may have finished just before it was to wait */
+	criu_pause(s->criu, false); /* criu may have finished just before it was paused */
 	r = complete_shm(s);
 	if (r == 0 && s->cmd->checkpoint)
 		r = rights_check_images(s->images, &s->err);
 	if (r < 0)
 		return r;
-	/* Before the other node can have all images. */
+	/* This must happen before the destination can have all images. */
 	named_sockets_aside(s->cmd->init, s->cmd->cgroup);
 	if (s->phase != SENDING)
 		return 0;
@@ -160,7 +166,7 @@ static int on_post_dump(struct source *s)
 static int on_notify(struct source *s, const char *script)
 {
 	if (strcmp(script, "post-dump") == 0)
-		return on_post_dump(s); /* no answer: this is where it is held */
+		return on_post_dump(s); /* no reply: criu waits here for the decision */
 	if (strcmp(script, "pre-dump") == 0)
 		FAIL_POINT("ckpt/pre-dump");
 	if (strcmp(script, SEIZED) == 0 && FAIL_POINT("ckpt/seized") < 0)
@@ -168,29 +174,33 @@ static int on_notify(struct source *s, const char *script)
 	return criu_answer(s->criu, true);
 }
 
-/* Sends the last pages while criu looks at the job's namespaces and mappings. Both take
- * milliseconds for each GiB. */
-static int send_rest(struct source *s)
+/*
+ * Sends the last pages while criu reads the job's namespaces and mappings. Both take milliseconds
+ * per GiB.
+ */
+static int send_last_round(struct source *s)
 {
 	int r = source_copy_last(s);
 
 	if (r == 0)
 		r = pack_shm(s);
-	return r < 0 ? r : source_begin(s);
+	return r < 0 ? r : source_start_sending(s);
 }
 
-/* criu goes on, or puts everything back, only when it has its answer. */
+/*
+ * Handles a notification from criu. criu needs a reply even on failure, or it does not roll back.
+ */
 static int take_notify(struct source *s, const char *script)
 {
 	int r = on_notify(s, script);
 
 	if (r < 0 && !s->dumped)
 		criu_answer(s->criu, false);
-	return r == 0 && strcmp(script, SEIZED) == 0 ? send_rest(s) : r;
+	return r == 0 && strcmp(script, SEIZED) == 0 ? send_last_round(s) : r;
 }
 
-/* The job's number of a process that is the job's. */
-static pid_t inner_number(void *arg, pid_t pid)
+/* Translates a pid to the job's pid namespace. Returns 0 if the process is not part of the job. */
+static pid_t job_pid_of(void *arg, pid_t pid)
 {
 	const struct source *s = arg;
 	_cleanup_free_ pid_t *list = NULL;
@@ -213,7 +223,10 @@ static int on_criu(struct source *s)
 	if (r == 0)
 		return 0;
 	if (r < 0 && s->dumped) {
-		/* Its images are complete and the job is frozen: it is not needed to go on. */
+		/*
+		 * The images are complete and the job is frozen, so the move can go on without
+		 * criu.
+		 */
 		s->criu_gone = true;
 		return 0;
 	}
@@ -224,13 +237,16 @@ static int on_criu(struct source *s)
 	if (ev.kind == CRIU_NOTIFY)
 		return take_notify(s, ev.script);
 	worker_criu_error(s->images, ev.errmsg, "criu could not save the job", &s->err);
-	criu_log_renumber(&s->err, inner_number, s);
+	criu_log_renumber(&s->err, job_pid_of, s);
 	return -EIO;
 }
 
 /* ------------------------------------------------------------------ the end */
 
-/* Answers every question with no until criu is gone: it puts the processes back as they were. */
+/*
+ * Aborts the dump by rejecting every notification until criu exits, which makes it put the
+ * processes back as they were. Leaves the job frozen.
+ */
 static void end_criu(struct source *s)
 {
 	bool killed = s->criu_gone;
@@ -265,7 +281,7 @@ static void tell_destination(struct source *s)
 		xfer_write_end(s->net, &s->err, TELL_MS);
 }
 
-static int fail(struct source *s, bool refused)
+static int source_fail(struct source *s, bool refused)
 {
 	tell_destination(s);
 	if (s->criu)
@@ -273,7 +289,7 @@ static int fail(struct source *s, bool refused)
 	return worker_tell_failed(s->w, &s->err, refused);
 }
 
-static int commit(struct source *s)
+static int source_commit(struct source *s)
 {
 	struct criu_event ev;
 	int r;
@@ -283,24 +299,27 @@ static int commit(struct source *s)
 	if (!s->criu_gone && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
 			criu_answer(s->criu, true);
-	/* Whatever became of criu: nothing of this copy may stay. */
+	/* Kill all processes of this copy, even if criu has failed to. */
 	r = cgroup_kill(s->cmd->cgroup, WORKER_FREEZE_MS);
 	s->criu = criu_free(s->criu, WORKER_FREEZE_MS);
 	if (r < 0) {
-		err_sys(&s->err, r, "The copy of the job that has left does not end");
+		err_sys(&s->err, r, "Cannot kill the job's old copy after the move");
 		return worker_tell_failed(s->w, &s->err, false);
 	}
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
 
-static int abandon(struct source *s)
+static int source_abort(struct source *s)
 {
 	FAIL_POINT("ckpt/abort");
 	end_criu(s);
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
 
-/* 0 = nothing yet; 1 = it is over; negative = the guest is gone. */
+/*
+ * Carries out the guest's decision if it has arrived. Returns 1 when that is done, 0 if there is
+ * none yet, or a negative errno if the guest is gone.
+ */
 static int on_guest(struct source *s)
 {
 	_cleanup_(msg_freep) Worker__Decide *d = NULL;
@@ -316,7 +335,7 @@ static int on_guest(struct source *s)
 		return -EPROTO;
 	if (d->commit && s->phase != HELD)
 		return -EPROTO;
-	r = d->commit ? commit(s) : abandon(s);
+	r = d->commit ? source_commit(s) : source_abort(s);
 	return r < 0 ? r : 1;
 }
 
@@ -324,15 +343,15 @@ static int on_guest(struct source *s)
 
 enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
 
-/* While criu writes pages there is no event that says so. */
-static bool must_look(const struct source *s)
+/* True while the worker must poll the images: no event says that criu has written pages. */
+static bool must_poll_images(const struct source *s)
 {
 	return !s->dumped;
 }
 
-static int wait_for(struct source *s, struct pollfd *p)
+static int source_poll(struct source *s, struct pollfd *p)
 {
-	int timeout = s->phase == HELD ? -1 : must_look(s) ? LOOK_MS : WORKER_STALL_MS;
+	int timeout = s->phase == HELD ? -1 : must_poll_images(s) ? LOOK_MS : WORKER_STALL_MS;
 	int r;
 
 	p[POLL_GUEST] = (struct pollfd){chan_fd(s->w->chan), chan_events(s->w->chan), 0};
@@ -345,40 +364,47 @@ static int wait_for(struct source *s, struct pollfd *p)
 		return -errno;
 	s->idle_ms = r ? 0 : s->idle_ms + timeout;
 	if (!s->dumped && !s->criu_gone) {
-		r = worker_feel(s->w, criu_used_usec(s->criu), s->told);
+		r = worker_note_criu_cpu(s->w, criu_used_usec(s->criu), s->told);
 		if (r < 0)
 			return r;
 		if (r > 0)
 			s->idle_ms = 0;
 	}
 	if (s->idle_ms >= WORKER_STALL_MS)
-		return err_set(&s->err, -ETIMEDOUT,
-			       "Nothing went on for %d seconds while the job was sent to %s.",
-			       WORKER_STALL_MS / 1000, s->cmd->address);
+		return err_set(
+			&s->err, -ETIMEDOUT,
+			"The move made no progress for %d seconds while sending the job to %s.",
+			WORKER_STALL_MS / 1000, s->cmd->address);
 	return 0;
 }
 
-/* Negative: the move has failed, for the reason in s->err. 1: it is over, in good order. */
-static int step(struct source *s)
+/*
+ * Runs one iteration of the main loop. Returns 0 to continue, 1 once the decision is carried out,
+ * or a negative errno with a message in s->err.
+ */
+static int source_step(struct source *s)
 {
 	struct pollfd p[POLL_COUNT];
 	int r;
 
-	/* Telling the guest something may bring its next command in: look before each wait. */
+	/*
+	 * Sending an event may read the guest's next command into the channel, so check before each
+	 * wait.
+	 */
 	r = on_guest(s);
 	if (r < 0)
 		return err_sys(&s->err, r, "The guest process is gone");
 	if (r > 0)
 		return r;
-	r = wait_for(s, p);
+	r = source_poll(s, p);
 	if (r == 0 && p[POLL_GUEST].revents)
-		chan_process(s->w->chan); /* what broke shows behind the last frame */
+		chan_process(s->w->chan); /* an error surfaces after the last frame */
 	if (r == 0 && p[POLL_CRIU].revents)
 		r = on_criu(s);
 	if (r == 0 && p[POLL_NET].revents)
 		r = source_on_net(s);
-	if (r == 0 && must_look(s))
-		r = source_look(s);
+	if (r == 0 && must_poll_images(s))
+		r = source_poll_images(s);
 	return r;
 }
 
@@ -396,13 +422,13 @@ static int check_command(const Worker__Dump *d)
 	return 0;
 }
 
-static int start(struct source *s)
+static int start_dump(struct source *s)
 {
 	int r;
 
 	r = check_command(s->cmd);
 	if (r < 0)
-		return err_sys(&s->err, r, "The guest asked for a dump in the wrong way");
+		return err_sys(&s->err, r, "The guest sent an invalid dump command");
 	r = amx_check(s->cmd->cgroup, &s->err);
 	if (r < 0)
 		return r;
@@ -410,10 +436,10 @@ static int start(struct source *s)
 	s->images = images_open(s->memory);
 	if (s->images < 0)
 		return err_sys(&s->err, s->images, "Cannot make a file system for images");
-	/* A guest from before an upgrade asks for all at once. */
+	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
 	r = s->net ? 0 : source_connect(s);
 	if (r == 0)
-		r = source_state(s);
+		r = source_send_state(s);
 	if (r < 0)
 		return r;
 	named_sockets_back(s->cmd->init, s->cmd->cgroup);
@@ -424,17 +450,17 @@ static int start(struct source *s)
 	return source_queue_extra(s);
 }
 
-static int run(struct source *s)
+static int run_dump(struct source *s)
 {
 	int r;
 
-	r = start(s);
+	r = start_dump(s);
 	if (r < 0)
-		return fail(s, r == -ENOTSUP);
+		return source_fail(s, r == -ENOTSUP);
 	do
-		r = step(s);
+		r = source_step(s);
 	while (r == 0);
-	return r < 0 ? fail(s, false) : 0;
+	return r < 0 ? source_fail(s, false) : 0;
 }
 
 static void source_done(struct source *s)
@@ -447,13 +473,13 @@ static void source_done(struct source *s)
 	msg_free(s->cmd);
 }
 
-/* While the job runs. */
-static int copy(struct source *s)
+/* Handles WORKER_COPY while the job runs: connects, reserves memory and copies it in rounds. */
+static int run_copy(struct source *s)
 {
 	int r = check_command(s->cmd);
 
 	if (r < 0)
-		return err_sys(&s->err, r, "The guest asked for a copy in the wrong way");
+		return err_sys(&s->err, r, "The guest sent an invalid copy command");
 	r = s->cmd->checkpoint ? source_connect_store(s) : source_connect(s);
 	s->copies = s->cmd->copy;
 	s->packs = s->cmd->stream_version >= 2;
@@ -468,16 +494,18 @@ static int copy(struct source *s)
 	return r < 0 ? r : worker_tell_copied(s->w, copier_bytes(s->copier), &s->warning);
 }
 
-int source_given_up(struct source *s, const struct chan_frame *f)
+int source_take_abort(struct source *s, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Worker__Decide *d =
 		msg_unpack(&worker__decide__descriptor, f->body, f->len);
 
-	return err_set(&s->err, -ECANCELED, "%s", d && d->text ? d->text : "It was given up");
+	return err_set(&s->err, -ECANCELED, "%s", d && d->text ? d->text : "The move was given up");
 }
 
-/* Until the job stands still and is to be saved: 1. 0: the move has failed; negative: the guest is
- * gone. */
+/*
+ * Handles the guest's commands until WORKER_DUMP, which comes when the job is frozen. Returns 1
+ * then, 0 if the move has failed, or a negative errno if the guest is gone.
+ */
 static int wait_command(struct source *s)
 {
 	struct chan_frame f;
@@ -488,9 +516,11 @@ static int wait_command(struct source *s)
 		if (r < 0)
 			return r;
 		if (f.type == WORKER_DECIDE) {
-			/* Without our reason the other node would say that the connection broke,
-			 * and might be heard first. */
-			(void)source_given_up(s, &f);
+			/*
+			 * Pass the reason on. Otherwise the destination would report a broken
+			 * connection, and its report might arrive first.
+			 */
+			(void)source_take_abort(s, &f);
 			tell_destination(s);
 			return 0;
 		}
@@ -506,14 +536,14 @@ static int wait_command(struct source *s)
 			return -EPROTO;
 		if (f.type == WORKER_DUMP)
 			return 1;
-		if (copy(s) < 0) {
+		if (run_copy(s) < 0) {
 			tell_destination(s);
 			return worker_tell_failed(s->w, &s->err, true);
 		}
 	}
 }
 
-static int prepare(struct source *s)
+static int source_prepare(struct source *s)
 {
 	struct criu_spawn spawn = {0};
 	uint32_t version;
@@ -523,7 +553,7 @@ static int prepare(struct source *s)
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot prepare to copy memory");
 	worker_hurry(true);
-	spawn.hidden = copier_hidden(s->copier);
+	spawn.hidden = copier_hidden_fd(s->copier);
 	r = criu_spawn(&s->criu, &spawn, &s->err);
 	if (r < 0)
 		return r;
@@ -531,7 +561,7 @@ static int prepare(struct source *s)
 	if (r == 0)
 		r = criu_learn(s->criu, WORKER_STALL_MS);
 	if (r < 0)
-		return err_set(&s->err, r, "criu does not start: is it installed?");
+		return err_set(&s->err, r, "Cannot start criu. Check that it is installed.");
 	r = worker_tell_criu(s->w, s->criu);
 	return r < 0 ? r : worker_tell(s->w, ENGINE_READY, 0, 0);
 }
@@ -541,14 +571,14 @@ int worker_source(struct worker *w)
 	struct source s = {.w = w, .images = -1};
 	int r;
 
-	r = prepare(&s);
+	r = source_prepare(&s);
 	if (r < 0)
 		worker_tell_failed(w, &s.err, true);
 	if (r == 0)
 		r = wait_command(&s);
 	s.begun = clock_ms();
 	if (r > 0)
-		r = run(&s);
+		r = run_dump(&s);
 	source_done(&s);
 	return r;
 }

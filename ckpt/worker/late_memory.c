@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The destination's half: the job need not stand still until a large process has all of its memory.
- * Such a process opens /dev/userfaultfd for us, and the guest serves it (ckpt/memory/late_pages.h).
- * It can do so only when it runs: all threads of the job stop for their tracer meanwhile, and die
- * with it.
+ * Sets up late pages in the destination's worker, so that the job can run before a large process
+ * has all its memory. The worker makes each such process open /dev/userfaultfd and passes the
+ * result to the guest, which serves it (ckpt/memory/late_pages.h).
+ *
+ * Injecting these calls needs a thawed cgroup. Meanwhile all threads of the job are in a ptrace
+ * stop, and die if the worker dies.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,10 +32,10 @@
 #include "common/system/proc.h"
 
 #define DEVICE "/dev/userfaultfd"
-/* Its name in the job's /dev, while all of the job stands still. */
+/* The device's temporary name in the job's /dev. It exists only while all threads are stopped. */
 #define JOB_NAME ".mosix-userfaultfd"
 #define JOB_DEVICE "/dev/" JOB_NAME
-/* Below the part of the stack that a function may use without saying so. */
+/* Offset of the scratch area below the stack pointer; it lies beyond the red zone. */
 #define SCRATCH 256
 #define ADDRESS_MAX (UINT64_C(1) << 47)
 #define MAPS_MAX (CHAN_FRAME_MAX / 4 / sizeof(struct range))
@@ -46,15 +48,15 @@ struct opened {
 struct late {
 	struct destination *d;
 	struct thread_stops threads;
-	bool foreign;        /* there is a 32-bit thread, of which that is not known */
-	struct ranges used;  /* pages that the kernel needs for the threads as they stand */
-	struct opened *list; /* of processes with a userfaultfd */
+	bool foreign;        /* a 32-bit thread exists, so @used is incomplete */
+	struct ranges used;  /* pages that the kernel needs for the stopped threads */
+	struct opened *list; /* processes with a userfaultfd */
 	size_t opened;
 };
 
-/* ------------------------------------------------------------------ all threads stop */
+/* ------------------------------------------------------------------ stopping threads */
 
-/* The page with this address, and what may follow in the next one. */
+/* Marks the page of @address as used, and the next page too, since the data may extend into it. */
 static int add_used(struct late *l, uint64_t address)
 {
 	const uint64_t page = address & ~(uint64_t)(PAGE_SIZE - 1);
@@ -62,9 +64,12 @@ static int add_used(struct late *l, uint64_t address)
 	return page && page < ADDRESS_MAX ? ranges_add(&l->used, page, page + 2 * PAGE_SIZE) : 0;
 }
 
-/* Time-outs that are shortened stand below the stack. Other calls go on with what their arguments
- * point to, and some fail where a page is missing. */
-static int look_at_thread(struct late *l, pid_t tid)
+/*
+ * Marks the pages that a thread's interrupted system call may use. A shortened timeout is stored
+ * below the stack pointer. Other calls resume with the data that their arguments point to, and some
+ * fail on a missing page.
+ */
+static int add_syscall_pages(struct late *l, pid_t tid)
 {
 	uint64_t used[INJECT_POINTERS];
 	int r = inject_pointers(tid, used);
@@ -83,12 +88,12 @@ static int stop_thread(void *arg, pid_t pid, pid_t tid)
 	(void)pid;
 	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
 		r = -errno;
-	return r < 0 ? r : look_at_thread(l, tid);
+	return r < 0 ? r : add_syscall_pages(l, tid);
 }
 
-/* ------------------------------------------------------------------ the descriptor */
+/* ------------------------------------------------------------------ opening userfaultfds */
 
-/* The directory of the job's /dev, as this process sees it; NULL: it has none. */
+/* Returns the path of the job's /dev as the worker sees it, or NULL if the job has none. */
 static const char *device_dir(const struct destination *d)
 {
 	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
@@ -98,7 +103,7 @@ static const char *device_dir(const struct destination *d)
 	return NULL;
 }
 
-static int show_device(const char *dir, char *ret, size_t size)
+static int create_device_node(const char *dir, char *ret, size_t size)
 {
 	struct stat st;
 
@@ -110,7 +115,7 @@ static int show_device(const char *dir, char *ret, size_t size)
 	return 0;
 }
 
-/* Swaps what stands below the thread's stack for @buf. */
+/* Exchanges @buf with the scratch area below the thread's stack. */
 static int swap_scratch(pid_t pid, uint64_t address, uint8_t *buf, size_t len)
 {
 	uint8_t old[sizeof(JOB_DEVICE)];
@@ -125,7 +130,7 @@ static int swap_scratch(pid_t pid, uint64_t address, uint8_t *buf, size_t len)
 	return 0;
 }
 
-static int open_in(struct injection *in, pid_t pid, uint64_t path)
+static int inject_open_uffd(struct injection *in, pid_t pid, uint64_t path)
 {
 	long device = inject_call(in, SYS_openat, AT_FDCWD, (long)path, O_RDWR | O_CLOEXEC, 0);
 	long number;
@@ -139,8 +144,11 @@ static int open_in(struct injection *in, pid_t pid, uint64_t path)
 	return fd;
 }
 
-/* Sets @ret to -1 if its memory has to be there before it runs. Negative: the process is not as it
- * was. */
+/*
+ * Makes the process open a userfaultfd. Stores a copy in @ret, or a negative value if the process
+ * must get all its memory before it runs. Returns a negative errno only if the process may have
+ * been left changed.
+ */
 static int open_uffd(pid_t pid, int *ret)
 {
 	uint8_t path[sizeof(JOB_DEVICE)] = JOB_DEVICE;
@@ -154,14 +162,14 @@ static int open_uffd(pid_t pid, int *ret)
 	scratch = (in.stack - SCRATCH) & ~15ull;
 	r = swap_scratch(pid, scratch, path, sizeof(path));
 	if (r == 0) {
-		*ret = open_in(&in, pid, scratch);
+		*ret = inject_open_uffd(&in, pid, scratch);
 		r = swap_scratch(pid, scratch, path, sizeof(path));
 	}
 	e = inject_end(&in);
 	return r < 0 ? r : e;
 }
 
-static int open_one(void *arg, const struct page_owner *o)
+static int open_owner_uffd(void *arg, const struct page_owner *o)
 {
 	struct late *l = arg;
 	struct opened *p = reallocarray(l->list, l->opened + 1, sizeof(*p));
@@ -178,34 +186,40 @@ static int open_one(void *arg, const struct page_owner *o)
 	return r;
 }
 
-/* Whatever fails: no thread may have run, and all are frozen again. */
-static int open_all(struct late *l)
+/*
+ * Opens a userfaultfd in each process that waits for pages. Even on failure no thread may run the
+ * job's code, and all must end up frozen again.
+ */
+static int open_all_uffds(struct late *l)
 {
 	const char *cgroup = l->d->w->cgroup, *dir = device_dir(l->d);
 	char device[512];
 	int r, e;
 
-	if (!dir || show_device(dir, device, sizeof(device)) < 0)
+	if (!dir || create_device_node(dir, device, sizeof(device)) < 0)
 		return 0;
 	r = tasks_each_thread(cgroup, stop_thread, l);
 	if (r == 0)
 		r = cgroup_thaw(cgroup);
 	FAIL_POINT("ckpt/late");
 	if (r == 0 && !l->foreign)
-		r = page_store_each_owner(l->d->pages, cgroup, open_one, l);
+		r = page_store_each_owner(l->d->pages, cgroup, open_owner_uffd, l);
 	unlink(device);
 	e = cgroup_freeze(cgroup, WORKER_FREEZE_MS);
-	/* Else they would run. */
+	/* Keep the threads stopped if the freeze failed, or they would run. */
 	if (e < 0)
 		return e;
 	e = thread_stops_release(&l->threads);
 	return r < 0 ? r : e;
 }
 
-/* ------------------------------------------------------------------ who gets what when */
+/* ------------------------------------------------------------------ early and late pages */
 
-/* Pages that the kernel uses for a thread that ends, when nobody can be asked for them any more. */
-static int add_threads(struct late *l)
+/*
+ * Marks the pages around each thread's rseq area as used. The kernel accesses them when the thread
+ * exits, and at that point no fault can be served.
+ */
+static int add_rseq_pages(struct late *l)
 {
 	const struct rseq_places *p = &l->d->rseq;
 	int r = 0;
@@ -219,8 +233,10 @@ static int add_threads(struct late *l)
 	return r;
 }
 
-/* Divides @from: what is in @b (or what is not, if @others) goes to the process now, and the rest
- * stays. */
+/*
+ * Gives the process the pages of @from that are in @b, or those that are not if @others is set.
+ * Leaves the rest in @from.
+ */
 static int give_now(struct late *l, const struct page_owner *o, struct ranges *from,
 		    const struct ranges *b, bool others)
 {
@@ -235,8 +251,11 @@ static int give_now(struct late *l, const struct page_owner *o, struct ranges *f
 	return r;
 }
 
-/* From now on who touches a missing page there waits, us included. */
-static int watch(int uffd, const struct ranges *areas)
+/*
+ * Registers @areas with the userfaultfd. From then on any access to a missing page there blocks,
+ * even by the worker.
+ */
+static int register_areas(int uffd, const struct ranges *areas)
 {
 	for (size_t i = 0; i < areas->count; i++) {
 		const struct range *a = &areas->list[i];
@@ -249,8 +268,11 @@ static int watch(int uffd, const struct ranges *areas)
 	return 0;
 }
 
-/* Pages that are there already, but are empty or are about to be overwritten. */
-static int find_there(pid_t pid, const struct ranges *areas, struct ranges *ret)
+/*
+ * Finds the pages that are already mapped, so that they cause no fault, although they are empty or
+ * must be overwritten.
+ */
+static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct ranges *ret)
 {
 	_cleanup_fd_ int pagemap = -1;
 	char path[32];
@@ -265,8 +287,10 @@ static int find_there(pid_t pid, const struct ranges *areas, struct ranges *ret)
 	return r;
 }
 
-/* @late holds all pages that the process is to get. Gives it at once those that cannot come late,
- * and leaves the others to the guest. Takes @uffd. */
+/*
+ * Copies in those pages of @late that cannot come late, and hands the others to the guest. On entry
+ * @late holds all pages that the process must get. Takes ownership of @uffd.
+ */
 static int make_late(struct late *l, const struct page_owner *o, int uffd, struct ranges *late)
 {
 	_cleanup_fd_ int fd = uffd;
@@ -282,14 +306,14 @@ static int make_late(struct late *l, const struct page_owner *o, int uffd, struc
 		r = give_now(l, o, late, &wiped, false);
 	if (r == 0)
 		r = give_now(l, o, late, &l->used, false);
-	if (r == 0 && (late->count > MAPS_MAX || watch(fd, &areas.anonymous) < 0)) {
-		/* Else we would wait for ourselves. */
+	if (r == 0 && (late->count > MAPS_MAX || register_areas(fd, &areas.anonymous) < 0)) {
+		/* Close the userfaultfd first, or the worker would block on its own faults. */
 		fd = fd_close(fd);
 		r = page_store_give(l->d->pages, o, late);
 		ranges_done(late);
 	}
 	if (r == 0 && fd >= 0)
-		r = find_there(o->pid, &areas.anonymous, &there);
+		r = find_mapped_pages(o->pid, &areas.anonymous, &there);
 	if (r == 0 && fd >= 0)
 		r = give_now(l, o, late, &there, false);
 	if (r == 0 && late->count)
@@ -300,7 +324,7 @@ static int make_late(struct late *l, const struct page_owner *o, int uffd, struc
 	return r;
 }
 
-static int uffd_of(struct late *l, pid_t pid)
+static int take_uffd(struct late *l, pid_t pid)
 {
 	for (size_t i = 0; i < l->opened; i++) {
 		if (l->list[i].pid == pid)
@@ -309,10 +333,10 @@ static int uffd_of(struct late *l, pid_t pid)
 	return -1;
 }
 
-static int hand_over(void *arg, const struct page_owner *o)
+static int hand_over_process(void *arg, const struct page_owner *o)
 {
 	struct late *l = arg;
-	int uffd = uffd_of(l, o->pid), r;
+	int uffd = take_uffd(l, o->pid), r;
 	struct ranges late = {0};
 
 	if (uffd < 0)
@@ -323,20 +347,20 @@ static int hand_over(void *arg, const struct page_owner *o)
 	return r;
 }
 
-int destination_late(struct destination *d)
+int destination_hand_over_pages(struct destination *d)
 {
 	struct late l = {.d = d};
 	int r;
 
 	if (!page_store_has_owner(d->pages))
 		return 0;
-	r = open_all(&l);
+	r = open_all_uffds(&l);
 	if (r == 0)
-		r = add_threads(&l);
+		r = add_rseq_pages(&l);
 	if (r == 0)
 		r = rseq_save(&d->rseq, d->w->cgroup);
 	if (r == 0)
-		r = page_store_each_owner(d->pages, d->w->cgroup, hand_over, &l);
+		r = page_store_each_owner(d->pages, d->w->cgroup, hand_over_process, &l);
 	if (r == 0)
 		r = rseq_put_back(&d->rseq);
 	for (size_t i = 0; i < l.opened; i++)

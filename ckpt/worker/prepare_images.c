@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes that the destination makes to the images before criu reads them. */
+/*
+ * Adapts the received images in the destination's worker before criu reads them
+ * (ckpt/criu/image_fix.h), and notes the job's rseq areas and use of inotify on the way.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The destination's image connection. */
+/*
+ * Drives the image connection in the destination's worker: completes the handshake, reserves
+ * memory, receives the stream and reports progress to the guest.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -32,11 +35,11 @@ static int images_complete(struct destination *d)
 	return answer_ok(d);
 }
 
-static int tell_progress(struct destination *d)
+static int tell_received_bytes(struct destination *d)
 {
 	uint64_t bytes = xfer_receiver_bytes(d->rx) + page_store_bytes(d->pages);
 
-	/* By time, too: others wait, and a network may be slow. */
+	/* Report after a time as well: on a slow network the move would otherwise time out. */
 	if (bytes == d->told ||
 	    (bytes - d->told < PROGRESS_STEP && clock_ms() - d->told_ms < PROGRESS_MS))
 		return 0;
@@ -65,7 +68,7 @@ static int pass_state_on(struct destination *d)
 	return worker_tell_state(d->w, state, len);
 }
 
-static int receive(struct destination *d)
+static int receive_stream(struct destination *d)
 {
 	int r;
 
@@ -74,13 +77,13 @@ static int receive(struct destination *d)
 		if (d->reservation)
 			reservation_shrink(d->reservation, images_used(d->images));
 		if (r == 0)
-			return tell_progress(d);
+			return tell_received_bytes(d);
 		if (r == XFER_GOT_ALL)
 			return images_complete(d);
 		if (r == XFER_GOT_NEED)
 			r = reserve_memory(d);
-		else if (r == XFER_GOT_MUCH)
-			r = tell_progress(d);
+		else if (r == XFER_GOT_PROGRESS)
+			r = tell_received_bytes(d);
 		else if (r == XFER_GOT_STATE)
 			r = pass_state_on(d);
 	} while (r >= 0);
@@ -103,5 +106,5 @@ int destination_on_net(struct destination *d)
 		steps_add(&d->w->steps, "connected");
 		d->net_events = POLLIN;
 	}
-	return receive(d);
+	return receive_stream(d);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The destination's half: takes the images in, has criu restore them inside the new cgroup, and
- * freezes that before criu lets go of the processes.
+ * The main loop of the worker at the destination of a move. It receives the images, has criu
+ * restore them inside the new cgroup, and freezes that cgroup before criu releases the processes.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -33,12 +33,12 @@
 #include "common/system/proc.h"
 
 #define CRIU_END_MS 10000
-/* Less memory than this is there sooner than its process can be prepared to get it late. */
+/* For a process up to this size, copying its memory in is faster than setting up late pages. */
 #define LATE_BYTES ((uint64_t)TEST_NUMBER("ckpt/late-kib", 16384) << 10)
 
 /* ------------------------------------------------------------------ criu */
 
-/* criu makes a directory in /tmp; here it is one that goes with criu, however that ends. */
+/* Mounts a private /tmp. criu creates a directory there, which must vanish however criu ends. */
 static int hide_tmp(void)
 {
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
@@ -57,15 +57,15 @@ static int spawn_criu(struct destination *d)
 
 	r = hide_tmp();
 	if (r < 0)
-		return err_sys(&d->err, r, "Cannot make criu a /tmp of its own");
+		return err_sys(&d->err, r, "Cannot mount a private /tmp for criu");
 	worker_hurry(true); /* criu gives each restored thread its own nice value */
 	r = criu_spawn(&d->criu, &s, &d->err);
 	steps_add(&d->w->steps, "criu started");
 	return r < 0 ? r : worker_tell_criu(d->w, d->criu);
 }
 
-/* "mnt[dev]:/path/of/dev" for each mount. */
-static int externals(const Worker__Restore *c, char ***ret)
+/* Builds criu's list of external resources: "mnt[dev]:/path/of/dev" for each mount. */
+static int build_externals(const Worker__Restore *c, char ***ret)
 {
 	char **list = calloc(c->n_mounts + 1, sizeof(*list));
 
@@ -121,7 +121,7 @@ static int find_ghosts(struct destination *d)
 	if (r == 0 && d->ghosts_len)
 		r = worker_tell_ghosts(d->w, d->ghosts, d->ghosts_len);
 	if (r == 0)
-		remove_leftovers(d); /* of an attempt before this one */
+		remove_leftovers(d); /* from an earlier attempt */
 	return r;
 }
 
@@ -149,12 +149,15 @@ static int request_restore(struct destination *d)
 		return r;
 	worker_criu_opts(&opts, d->images);
 	opts.root = d->cmd->root;
-	/* Frees images as they are used: the job's memory is needed once, not twice. */
+	/*
+	 * Make criu free the images as it reads them, so that the node does not hold the job's
+	 * memory twice.
+	 */
 	opts.has_auto_dedup = true;
 	opts.auto_dedup = true;
 	opts.has_rst_sibling = true;
 	opts.rst_sibling = true;
-	r = externals(d->cmd, &list);
+	r = build_externals(d->cmd, &list);
 	opts.external = list;
 	opts.n_external = d->cmd->n_mounts;
 	steps_add(&d->w->steps, "images ready");
@@ -185,7 +188,10 @@ static void reap_mover(struct destination *d)
 	d->mover = 0;
 }
 
-/* criu and its helpers were born in the job's cgroup, like what they restored. */
+/*
+ * Moves criu and its helpers to the worker's cgroup. They started in the job's cgroup so that the
+ * restored processes are created there.
+ */
 static int move_criu_out(struct destination *d)
 {
 	_cleanup_free_ pid_t *list = NULL;
@@ -229,7 +235,7 @@ static int put_back_extra(struct destination *d)
 	return r < 0 ? err_sys(&d->err, r, "Cannot complete the job's mounts") : 0;
 }
 
-/* Whoever waits for this move hears that it goes on. */
+/* Reports progress while pages are copied in, so that the move does not time out. */
 static int tell_filled(void *arg, uint64_t bytes)
 {
 	struct destination *d = arg;
@@ -274,7 +280,7 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		r = give_memory(d);
 	if (r == 0)
 		r = criu_answer(d->criu, true);
-	/* While criu detaches. */
+	/* Restore the extra state while criu detaches. */
 	return r < 0 ? r : put_back_extra(d);
 }
 
@@ -293,12 +299,15 @@ static int shorten_waits(struct destination *d)
 {
 	int r = extra_shorten_waits(d->w->cgroup, d->extra);
 
-	return r < 0 ? err_sys(&d->err, r, "Cannot set what is left of the job's time-outs") : 0;
+	return r < 0 ? err_sys(&d->err, r, "Cannot set the remaining time of the job's time-outs")
+		     : 0;
 }
 
 static int tell_missed_events(struct destination *d)
 {
-	/* Before that the other node has told the job. An older one does not say how long it takes.
+	/*
+	 * The source has delivered the events up to the freeze. An older source does not say how
+	 * long ago that was, so assume a second.
 	 */
 	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
 	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};
@@ -309,15 +318,18 @@ static int tell_missed_events(struct destination *d)
 	return missed_events_tell(&job, &d->err);
 }
 
-/* Complete, frozen, and nobody else has a hand in it? */
-static int verify(struct destination *d)
+/*
+ * Checks that criu has exited and that the job is frozen and alive, then completes the job: late
+ * pages, open files, missed inotify events and timeouts.
+ */
+static int complete_restore(struct destination *d)
 {
 	struct proc_stat st;
 	int r;
 
 	r = criu_reap(d->criu, CRIU_END_MS);
 	if (r < 0)
-		return err_set(&d->err, r, "criu does not end after the restore.");
+		return err_set(&d->err, r, "criu did not exit after the restore.");
 	r = cgroup_freeze(d->w->cgroup, WORKER_FREEZE_MS);
 	if (r < 0)
 		return err_sys(&d->err, r, "The restored job cannot be frozen");
@@ -325,7 +337,7 @@ static int verify(struct destination *d)
 	if (r < 0 || st.state == 'Z' || st.state == 'X')
 		return err_set(&d->err, -ESRCH, "The restored job's first process has ended.");
 	steps_add(&d->w->steps, "criu has ended");
-	r = destination_late(d);
+	r = destination_hand_over_pages(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
 	r = compare_files(d);
@@ -334,11 +346,11 @@ static int verify(struct destination *d)
 	return r < 0 ? r : shorten_waits(d);
 }
 
-static int restored(struct destination *d)
+static int on_restored(struct destination *d)
 {
 	int r;
 
-	r = verify(d);
+	r = complete_restore(d);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/restored");
@@ -365,7 +377,7 @@ static int on_criu(struct destination *d)
 		return -EIO;
 	}
 	d->init = ev.pid;
-	return restored(d);
+	return on_restored(d);
 }
 
 /* ------------------------------------------------------------------ the guest */
@@ -440,7 +452,10 @@ static int on_frame(struct destination *d, const struct chan_frame *f)
 	}
 }
 
-/* Telling the guest something may bring its next command in: look before each wait. */
+/*
+ * Handles all pending commands. Call it before each wait: sending an event may read the guest's
+ * next command into the channel.
+ */
 static int take_commands(struct destination *d)
 {
 	struct chan_frame f;
@@ -452,7 +467,7 @@ static int take_commands(struct destination *d)
 			break;
 	}
 	if (r < 0 && !*d->err.text)
-		err_sys(&d->err, r, "The restore was asked for in the wrong way");
+		err_sys(&d->err, r, "Cannot carry out the guest's restore command");
 	return r;
 }
 
@@ -460,20 +475,20 @@ static int take_commands(struct destination *d)
 
 enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
 
-static int feel(struct destination *d)
+static int check_criu_progress(struct destination *d)
 {
 	uint64_t used;
 	int r;
 
 	if (!d->started || cgroup_cpu_usec(d->w->cgroup, &used) < 0)
 		return 0;
-	r = worker_feel(d->w, used + criu_used_usec(d->criu), d->told);
+	r = worker_note_criu_cpu(d->w, used + criu_used_usec(d->criu), d->told);
 	if (r > 0)
 		d->idle_ms = 0;
 	return r < 0 ? r : 0;
 }
 
-static int wait_for(struct destination *d, struct pollfd *p)
+static int destination_poll(struct destination *d, struct pollfd *p)
 {
 	int r;
 
@@ -486,7 +501,7 @@ static int wait_for(struct destination *d, struct pollfd *p)
 	if (r < 0)
 		return -errno;
 	d->idle_ms = r ? 0 : d->idle_ms + PULSE_MS;
-	r = feel(d);
+	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
 	if (d->idle_ms >= WORKER_STALL_MS && d->started && d->cmd->has_uid)
@@ -497,13 +512,17 @@ static int wait_for(struct destination *d, struct pollfd *p)
 			WORKER_STALL_MS / 1000);
 	if (d->idle_ms >= WORKER_STALL_MS)
 		return err_set(&d->err, -ETIMEDOUT,
-			       "Nothing came for %d seconds while the job was moved here.",
+			       "The move made no progress for %d seconds while receiving or "
+			       "restoring the job.",
 			       WORKER_STALL_MS / 1000);
 	return 0;
 }
 
-/* Negative: the move has failed, for the reason in d->err. 1: the job is restored. */
-static int step(struct destination *d)
+/*
+ * Runs one iteration of the main loop. Returns 0 to continue, 1 once the job is restored, or a
+ * negative errno with a message in d->err.
+ */
+static int destination_step(struct destination *d)
 {
 	struct pollfd p[POLL_COUNT];
 	int r;
@@ -512,9 +531,9 @@ static int step(struct destination *d)
 	if (r == 0 && d->complete && d->criu && !d->started)
 		r = request_restore(d);
 	if (r == 0)
-		r = wait_for(d, p);
+		r = destination_poll(d, p);
 	if (r == 0 && p[POLL_GUEST].revents)
-		chan_process(d->w->chan); /* what broke shows behind the last frame */
+		chan_process(d->w->chan); /* an error surfaces after the last frame */
 	if (r == 0 && p[POLL_NET].revents)
 		r = destination_on_net(d);
 	if (r == 0 && p[POLL_CRIU].revents)
@@ -540,8 +559,8 @@ static void destination_done(struct destination *d)
 	msg_free(d->extra);
 }
 
-/* Nothing half-restored may stay. */
-static int fail(struct destination *d)
+/* Reports the failure and removes everything that was partly restored. */
+static int destination_fail(struct destination *d)
 {
 	if (d->rx && !d->complete)
 		xfer_receiver_answer(d->rx, &d->err, 1000);
@@ -554,8 +573,10 @@ static int fail(struct destination *d)
 	return worker_tell_failed(d->w, &d->err, false);
 }
 
-/* So that a node without criu says so before anything is disturbed. */
-static int probe(struct err *e)
+/*
+ * Checks that criu works, so that a node without it refuses the move before the job is disturbed.
+ */
+static int probe_criu(struct err *e)
 {
 	static const struct criu_spawn plain = {.die_with_parent = true};
 	_cleanup_(criu_freep) struct criu *c = NULL;
@@ -568,7 +589,7 @@ static int probe(struct err *e)
 	r = criu_ask_version(c, &version, WORKER_STALL_MS);
 	if (r == 0)
 		r = criu_learn(c, WORKER_STALL_MS);
-	return r < 0 ? err_set(e, r, "criu does not start: is it installed?") : 0;
+	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;
 }
 
 int worker_destination(struct worker *w)
@@ -576,14 +597,14 @@ int worker_destination(struct worker *w)
 	struct destination d = {.w = w, .images = -1};
 	int r;
 
-	r = probe(&d.err);
+	r = probe_criu(&d.err);
 	if (r < 0)
 		return worker_tell_failed(w, &d.err, true);
 	r = worker_tell(w, ENGINE_READY, 0, 0);
 	while (r == 0)
-		r = step(&d);
+		r = destination_step(&d);
 	if (r < 0)
-		r = fail(&d);
+		r = destination_fail(&d);
 	destination_done(&d);
 	return r;
 }

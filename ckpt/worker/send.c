@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The source's image connection: connect, shake hands, send, hear the answer. */
+/*
+ * Drives the image connection in the source's worker: connects, sends the stream, pauses criu when
+ * it outruns the network, and reads the destination's reply.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/tcp.h>
@@ -23,14 +26,17 @@
 
 #define PROGRESS_STEP (32u << 20)
 #define CONNECT_MS 10000
-#define MEASURED_BYTES (256u << 10) /* less says nothing of a link's speed */
+#define MEASURED_BYTES (256u << 10) /* minimum traffic for measuring the link's speed */
 
-/* Images that wait to be sent, in bytes: memory that the node does not have twice, and perhaps has
- * to get rid of the job for. What criu writes until it is noticed comes on top. */
+/*
+ * Bounds of the limit on unsent image bytes. They take memory in addition to the job's own, on a
+ * node that may be moving the job for lack of memory. criu can exceed the limit until the next
+ * check.
+ */
 #define WAITING_MAX (256u << 20)
 #define WAITING_LEAST (16u << 20)
 
-/* A descriptor or negative. */
+/* Returns a connected socket or a negative errno. */
 static int connect_to(const char *address, uint16_t number)
 {
 	const struct timeval limit = {.tv_sec = CONNECT_MS / 1000};
@@ -56,7 +62,7 @@ static int connect_to(const char *address, uint16_t number)
 	fd = socket(a.sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -errno;
-	/* Also ends an attempt to connect. */
+	/* The send timeout also limits connect(). */
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
 	/* The last record of a batch is small; it must not wait for an acknowledgement. */
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
@@ -72,7 +78,9 @@ static int send_preamble(const struct source *s, int fd)
 
 	memcpy(p.token, s->cmd->token.data, PREAMBLE_TOKEN);
 	preamble_pack(&p, buf);
-	/* The first bytes on the connection: they always fit. */
+	/*
+	 * These are the first bytes on the connection, so they always fit into the socket buffer.
+	 */
 	return send(fd, buf, sizeof(buf), MSG_NOSIGNAL) == (ssize_t)sizeof(buf) ? 0 : -EPIPE;
 }
 
@@ -110,7 +118,7 @@ int source_reserve(struct source *s)
 	uint64_t bytes = 0;
 
 	for (int i = 0; i < n; i++)
-		bytes += memory_share(pids[i]);
+		bytes += memory_proportional_bytes(pids[i]);
 	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
 }
 
@@ -154,14 +162,14 @@ int source_write(struct source *s, const void *data, size_t len)
 
 	if (r == 0)
 		return 0;
-	/* The other node may have said why before it went. */
+	/* The destination may have sent a reason before it closed the connection. */
 	if (xfer_sender_new(&x, s->net, -1) < 0 || xfer_sender_answer(x, &s->err) != -EREMOTEIO)
 		err_sys(&s->err, r, "The image connection to %s broke", s->cmd->address);
 	xfer_sender_free(x);
 	return r;
 }
 
-int source_state(struct source *s)
+int source_send_state(struct source *s)
 {
 	const struct xfer_head h = {.kind = XFER_STATE, .len = (uint32_t)s->cmd->state.len};
 	uint8_t head[XFER_HEADER];
@@ -172,14 +180,14 @@ int source_state(struct source *s)
 	return r < 0 ? r : source_write(s, s->cmd->state.data, s->cmd->state.len);
 }
 
-int source_begin(struct source *s)
+int source_start_sending(struct source *s)
 {
 	s->phase = SENDING;
 	s->net_events = POLLIN;
 	return source_send(s);
 }
 
-static int tell_progress(struct source *s)
+static int tell_sent_bytes(struct source *s)
 {
 	uint64_t bytes = xfer_sender_bytes(s->tx);
 
@@ -194,7 +202,7 @@ int source_send(struct source *s)
 	int r;
 
 	r = xfer_sender_pump(s->tx);
-	/* The other node may have said why before it went. */
+	/* The destination may have sent a reason before it closed the connection. */
 	if (r < 0 && xfer_sender_answer(s->tx, &s->err) == -EREMOTEIO)
 		return r;
 	if (r < 0)
@@ -204,17 +212,17 @@ int source_send(struct source *s)
 		s->phase = CONFIRMING;
 		steps_add(&s->w->steps, "sent");
 	}
-	return tell_progress(s);
+	return tell_sent_bytes(s);
 }
 
-static int hold(struct source *s)
+static int on_confirmed(struct source *s)
 {
 	int r;
 
 	r = FAIL_POINT("ckpt/confirmed");
 	if (r < 0)
 		return err_sys(&s->err, r, "The dump was made to fail");
-	/* Somebody may have deleted a file since the guest looked at the job. */
+	/* A file may have been deleted since the guest checked the job. */
 	if (ghosts_may_exist(s->images))
 		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
 	if (r < 0)
@@ -231,21 +239,21 @@ int source_on_net(struct source *s)
 	int r;
 
 	if (s->phase == SENDING || s->phase == CONFIRMING) {
-		/* It may refuse at any time. */
+		/* The destination may send FAIL at any time. */
 		r = xfer_sender_answer(s->tx, &s->err);
 		if (r < 0)
 			return r;
 		if (r > 0)
-			return hold(s);
+			return on_confirmed(s);
 	}
 	return s->phase == SENDING && xfer_sender_wants_write(s->tx) ? source_send(s) : 0;
 }
 
-/* criu writes to memory at its own pace; the network may be slower. */
-static void hold_criu_back(struct source *s)
+/* Pauses criu while too much image data is unsent: it may write faster than the network sends. */
+static void throttle_criu(struct source *s)
 {
 	uint64_t waiting = images_used(s->images), max = s->memory / 4;
-	/* What is left is not yet freed, or is sent when criu is done. */
+	/* Any remaining data is sent but not yet freed, or is sent only after criu has finished. */
 	bool all_sent = s->phase == SENDING && !xfer_sender_wants_write(s->tx);
 
 	if (max > WAITING_MAX)
@@ -258,7 +266,7 @@ static void hold_criu_back(struct source *s)
 		criu_pause(s->criu, false);
 }
 
-int source_look(struct source *s)
+int source_poll_images(struct source *s)
 {
 	uint64_t before;
 	int r = 0;
@@ -272,6 +280,6 @@ int source_look(struct source *s)
 		if (xfer_sender_bytes(s->tx) != before)
 			s->idle_ms = 0;
 	}
-	hold_criu_back(s);
+	throttle_criu(s);
 	return r;
 }

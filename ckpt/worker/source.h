@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The source's half of a move: what its parts share.
+ * The state and internal functions of the worker at the source of a move. dump.c runs the main
+ * loop, send.c the image connection, and copy_rounds.c the copying of memory.
  */
 #ifndef MOSIX_CKPT_WORKER_SOURCE_H
 #define MOSIX_CKPT_WORKER_SOURCE_H
@@ -14,9 +15,9 @@
 
 enum phase {
 	PREPARING,  /* the job runs, or has just been frozen */
-	SENDING,    /* DONE is not out yet */
-	CONFIRMING, /* the receiver checks */
-	HELD,       /* until the guest says how it ends */
+	SENDING,    /* DONE is not written yet */
+	CONFIRMING, /* waiting for the receiver's OK */
+	HELD,       /* waiting for the guest's decision */
 };
 
 struct source {
@@ -25,69 +26,78 @@ struct source {
 	struct criu *criu;
 	bool criu_gone;
 	bool asked;  /* criu was told to save the job */
-	bool dumped; /* criu waits at post-dump (or is gone behind it); frozen again */
+	bool dumped; /* criu has reached post-dump, and the job is frozen again */
 	int images;
 	uint64_t memory; /* bytes that the images may take at a time */
 	pid_t tar;       /* packs /dev/shm */
 	struct stream *net;
 	struct copier *copier;
-	bool copies; /* else all memory comes with criu's images */
+	bool copies; /* if false, all memory travels in criu's images */
 	bool packs;  /* the destination knows version 2 of the stream */
 	struct xfer_sender *tx;
 	enum phase phase;
-	uint64_t told; /* bytes of the last progress event */
-	int idle_ms;   /* since something last went on */
-	int64_t begun; /* of clock_ms(): the job has just been frozen */
+	uint64_t told; /* bytes in the last progress event */
+	int idle_ms;   /* time since the last activity */
+	int64_t begun; /* clock_ms() just after the job was frozen */
 	short net_events;
 	struct err warning; /* for the user, before the job is frozen */
 	struct err err;
 };
 
-/* All return 0 or negative with the reason in s->err. */
+/*
+ * The source_*() functions that return int return 0, or a negative errno with a message in s->err.
+ */
 
-/* The image connection. Waits until it is up. */
+/* Opens the image connection and waits for the TLS handshake. */
 int source_connect(struct source *s);
 /* Takes the socket to mosix-store as the image connection. */
 int source_connect_store(struct source *s);
-/* Has the destination reserve memory for the job. */
+/* Asks the destination to reserve memory for the job. */
 int source_reserve(struct source *s);
-/* Returns the bytes per second that the connection has lately delivered; HUGE_VAL: not known yet.
+/*
+ * Returns the connection's recent delivery rate in bytes per second, or HUGE_VAL if not yet known.
  */
 double source_link_speed(const struct source *s);
-/* Waits until all of it is written. */
+/* Writes to the image connection and blocks until all data is written. */
 int source_write(struct source *s, const void *data, size_t len);
-/* The job stands still: lets the other node prepare. */
-int source_state(struct source *s);
-/* Queues what criu does not save. Must read it before criu touches the job. */
+/*
+ * Sends the guest's blob once the job is frozen, so that the destination can prepare the restore.
+ */
+int source_send_state(struct source *s);
+/* Reads and queues the state that criu does not save. Call it before criu touches the job. */
 int source_queue_extra(struct source *s);
-/* Begins to send images, behind the last pages. */
-int source_begin(struct source *s);
-/* Something happened on the connection. */
+/* Starts sending images. Call it after the last round. */
+int source_start_sending(struct source *s);
+/* Handles an event on the image connection. */
 int source_on_net(struct source *s);
-/* Sends what there is. */
+/* Sends queued image data until the connection would block. */
 int source_send(struct source *s);
-/* Sends what criu has written meanwhile. */
-int source_look(struct source *s);
+/* Sends the image data that criu has written since the last call, and pauses or resumes criu. */
+int source_poll_images(struct source *s);
 
-/* Writes the path of the job's /dev/shm as this process sees it. False: the job has none. */
+/*
+ * Writes the path of the job's /dev/shm as the worker sees it. Returns false if the job has none.
+ */
 bool source_shm_path(const struct source *s, char *ret, size_t size);
 
-/* The guest has given the move up, for a reason in the frame. Returns -ECANCELED. */
-int source_given_up(struct source *s, const struct chan_frame *f);
+/* Takes the guest's reason for aborting the move from a WORKER_DECIDE frame. Returns -ECANCELED. */
+int source_take_abort(struct source *s, const struct chan_frame *f);
 
-/* The job's memory (ckpt/worker/copy_rounds.c), while the job runs and when it stands still. */
+/* These send the job's memory: in rounds while the job runs, and the rest once it is frozen. */
 int source_copy(struct source *s);
 int source_copy_last(struct source *s);
-/* Takes the userfaultfd that comes with a WORKER_WATCH. Leaves no reason in s->err. */
+/* Takes the userfaultfd that comes with a WORKER_WATCH. Does not set s->err. */
 int source_watch(struct source *s, const struct chan_frame *f);
 
 int copier_new(struct copier **ret);
 struct copier *copier_free(struct copier *c);
-/* A file of pages that criu shall leave out (ckpt/memory/hidden_pages.h); filled by
- * source_copy_last(). */
-int copier_hidden(const struct copier *c);
+/*
+ * Returns the file that lists the pages criu must skip (ckpt/memory/hidden_pages.h).
+ * source_copy_last() fills it.
+ */
+int copier_hidden_fd(const struct copier *c);
 /* Makes a criu that waits for that file give up. */
 void copier_cancel(struct copier *c);
-uint64_t copier_bytes(const struct copier *c); /* sent */
+uint64_t copier_bytes(const struct copier *c); /* memory sent so far */
 
 #endif

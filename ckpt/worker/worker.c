@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-ckpt ROLE FD [CGROUP]: start, and what both roles need. */
+/*
+ * The entry point of the worker, which the guest starts as "mosix-ckpt ROLE FD [CGROUP]", and the
+ * code that both roles share: events for the guest and criu's options.
+ */
 #include "ckpt/worker/worker.h"
 
 #include <errno.h>
@@ -27,13 +30,16 @@
 #define HURRY_NICE (-10)
 #define TELL_MS 10000
 
-static int tell(struct worker *w, const Worker__Event *ev, int fd)
+static int send_event(struct worker *w, const Worker__Event *ev, int fd)
 {
 	Worker__Step steps[STEPS_MAX], *list[STEPS_MAX];
 	Worker__Event whole = *ev;
 	int r;
 
-	/* The engine does not pass events without a kind on: their steps wait for the next one. */
+	/*
+	 * The engine does not forward events without a kind, so steps wait for an event that has
+	 * one.
+	 */
 	for (unsigned int i = 0; ev->has_kind && i < w->steps.count; i++) {
 		worker__step__init(&steps[i]);
 		steps[i].name = w->steps.list[i].name;
@@ -58,10 +64,10 @@ int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, p
 	ev.kind = kind;
 	ev.bytes = bytes;
 	ev.pid = pid;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
-int worker_tell_copy(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round)
+int worker_tell_round(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;
 
@@ -70,7 +76,7 @@ int worker_tell_copy(struct worker *w, uint64_t bytes, uint64_t left, uint32_t r
 	ev.bytes = bytes;
 	ev.left = left;
 	ev.round = round;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
 int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning)
@@ -81,10 +87,10 @@ int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warni
 	ev.kind = ENGINE_COPIED;
 	ev.bytes = bytes;
 	ev.text = (char *)(uintptr_t)warning->text;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
-int worker_feel(struct worker *w, uint64_t used_usec, uint64_t bytes)
+int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;
 
@@ -102,7 +108,7 @@ int worker_tell_state(struct worker *w, const uint8_t *data, size_t len)
 	ev.kind = ENGINE_STATE;
 	ev.data.data = (uint8_t *)(uintptr_t)data;
 	ev.data.len = len;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
 int worker_tell_failed(struct worker *w, const struct err *e, bool refused)
@@ -113,7 +119,7 @@ int worker_tell_failed(struct worker *w, const struct err *e, bool refused)
 	ev.kind = ENGINE_FAILED;
 	ev.refused = refused;
 	ev.text = (char *)(uintptr_t)e->text;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
 int worker_tell_ghosts(struct worker *w, const char *list, size_t len)
@@ -123,7 +129,7 @@ int worker_tell_ghosts(struct worker *w, const char *list, size_t len)
 	ev.has_ghosts = true;
 	ev.ghosts.data = (uint8_t *)(uintptr_t)list;
 	ev.ghosts.len = len;
-	return tell(w, &ev, -1);
+	return send_event(w, &ev, -1);
 }
 
 int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map)
@@ -134,8 +140,8 @@ int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges 
 	first.has_late = second.has_late = true;
 	second.late.data = (uint8_t *)map->list;
 	second.late.len = map->count * sizeof(*map->list);
-	r = tell(w, &first, uffd);
-	return r < 0 ? r : tell(w, &second, store);
+	r = send_event(w, &first, uffd);
+	return r < 0 ? r : send_event(w, &second, store);
 }
 
 int worker_tell_criu(struct worker *w, struct criu *c)
@@ -144,7 +150,7 @@ int worker_tell_criu(struct worker *w, struct criu *c)
 
 	ev.has_pid = true;
 	ev.pid = criu_pid(c);
-	return tell(w, &ev, criu_pidfd(c));
+	return send_event(w, &ev, criu_pidfd(c));
 }
 
 void worker_hurry(bool on)
@@ -168,7 +174,7 @@ void worker_criu_opts(CriuOpts *o, int images)
 	o->file_locks = true;
 	o->has_link_remap = true;
 	o->link_remap = true;
-	/* No connections are taken along: nothing to lock. */
+	/* Network connections do not move, so there is nothing to lock. */
 	o->has_network_lock = true;
 	o->network_lock = CRIU_NETWORK_LOCK_METHOD__SKIP;
 }
@@ -185,8 +191,11 @@ void worker_criu_error(int images, const char *errmsg, const char *what, struct 
 		log_err("%s: criu's log: %s", what, (char *)log);
 }
 
-/* Static keys in the kernel's scheduler are flipped when the first perf event comes and when the
- * last goes, which takes up to 16 ms, and criu opens one. Ours spares criu that. */
+/*
+ * Keeps a dummy perf event open to save criu time. criu opens a perf event, and the kernel flips
+ * static keys in the scheduler when the first one is opened and the last one closed, which takes up
+ * to 16 ms.
+ */
 static void hold_perf_event(void)
 {
 	struct perf_event_attr a = {.size = sizeof(a),
@@ -207,7 +216,7 @@ static void raise_limits(void)
 	}
 }
 
-static int set_up(struct worker *w, const char *fd_text)
+static int worker_init(struct worker *w, const char *fd_text)
 {
 	struct stream *s;
 	int fd, r;
@@ -237,7 +246,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-ckpt is started by mosix-guest.\n");
 		return 2;
 	}
-	r = set_up(&w, argv[2]);
+	r = worker_init(&w, argv[2]);
 	if (r < 0) {
 		log_err("mosix-ckpt cannot start: %s", strerror(-r));
 		return 1;
