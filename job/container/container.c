@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The mounts of a job's container, as the guest process keeps them.
+ * Creates and removes the mounts of a job's container in the guest's mount namespace. See
+ * container.h.
  */
 #include "job/container/container.h"
 
@@ -34,7 +35,7 @@ int container_private(struct err *e)
 		return err_sys(e, -errno, "cannot create a mount namespace");
 	if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
 		return err_sys(e, -errno, "cannot detach the mount namespace from the host's");
-	/* Its own tmpfs: the directories vanish with the process, too. */
+	/* Use a private tmpfs, so that the directories vanish with the process too. */
 	if (mount("mosix-job", CONF_JOB_DIR, "tmpfs", MS_NOSUID, "mode=0700") < 0 ||
 	    mount(NULL, CONF_JOB_DIR, NULL, MS_PRIVATE, NULL) < 0)
 		return err_sys(e, -errno, "cannot mount a tmpfs on %s", CONF_JOB_DIR);
@@ -46,7 +47,7 @@ static int path_join(char **ret, const char *a, const char *b)
 	return asprintf(ret, "%s%s", a, b) < 0 ? -ENOMEM : 0;
 }
 
-/* Remembers a mount of the job; @key and @source are copied. */
+/* Records a mount of the job. Copies the strings. */
 static int container_add(struct container *c, const char *key, const char *point,
 			 const char *source, bool of_home)
 {
@@ -61,7 +62,7 @@ static int container_add(struct container *c, const char *key, const char *point
 	return m->key && m->mountpoint && m->source ? 0 : -ENOMEM;
 }
 
-/* An empty directory, or file. */
+/* Creates an empty directory or file to mount on. */
 static int make_target(const char *path, bool dir)
 {
 	_cleanup_free_ char *parent = NULL;
@@ -80,14 +81,16 @@ static int make_target(const char *path, bool dir)
 }
 
 /*
- * A bind of its own that takes no part in what is mounted on @source later, at the new @target. Its
- * flags are the same on every node, whatever carries the tree there: criu sets those of "/" again
- * after a move, and in a user namespace it may not take one away. Jobs lose nothing by them: they
- * have no_new_privs and a /dev of their own. The source is looked up once, it may be far away.
+ * Creates @target and binds @source there privately, so that later mounts on @source do not
+ * propagate to it. Looks @source up only once, because it may be on another node.
  *
- * Symbolic links are not followed, in the source's path nor on the new mount: a user may have put
- * one where a mount point was when the job began, and what goes through here is root. The job's own
- * mount namespace follows them (container_enter(), ckpt/state/symlinks.h).
+ * The mount flags are the same on every node, whichever file system carries the tree there: criu
+ * sets the flags of "/" again after a move, and may not clear one in a user namespace. The flags
+ * cost jobs nothing, since they have no_new_privs and their own /dev.
+ *
+ * Symbolic links are followed neither in the path of @source nor on the new mount: root uses these
+ * paths, and a user may have replaced a mount point by a link since the job started. The job's own
+ * mount namespace does follow links (container_enter(), ckpt/state/symlinks.h).
  */
 static int bind_private(const char *source, const char *target)
 {
@@ -105,7 +108,7 @@ static int bind_private(const char *source, const char *target)
 	found = (int)syscall(SYS_openat2, AT_FDCWD, source, &how, sizeof(how));
 	if (found >= 0)
 		fd = open_tree(found, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
-	/* What it is never changes: a dead server is not asked. */
+	/* A file's type never changes, so use the cached value: the server may be dead. */
 	if (fd < 0 || statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0)
 		return -errno;
 	r = make_target(target, S_ISDIR(st.stx_mode));
@@ -117,14 +120,17 @@ static int bind_private(const char *source, const char *target)
 	return 0;
 }
 
-/* @source bound into the job at @point, under the key KIND@point. */
+/* Binds @source for the job's mount point @point. The mount's key is @kind followed by @point. */
 static int build_bind(struct container *c, const char *kind, const char *source, const char *point,
 		      bool of_home, struct err *e)
 {
 	_cleanup_free_ char *target = NULL, *key = NULL;
 	int r;
 
-	/* Side by side: one below another could not be bound once more without it. */
+	/*
+	 * Keep the binds side by side: a mount with another below it could not be bound again on
+	 * its own.
+	 */
 	if (path_join(&key, kind, point) < 0 ||
 	    asprintf(&target, "%s/ext/bind.%zu", c->dir, c->mount_count) < 0)
 		return -ENOMEM;
@@ -136,7 +142,9 @@ static int build_bind(struct container *c, const char *kind, const char *source,
 
 static int build_binds(struct container *c, const struct container_trees *t, struct err *e)
 {
-	/* At home what users see there: the kernel has one name for it. */
+	/*
+	 * At home, bind the same view that users see there, so that the kernel has one name for it.
+	 */
 	char mfs[sizeof(CONF_MFS_HOME) + 16] = CONF_MFS_HOME;
 	int r = 0;
 
@@ -149,7 +157,10 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
 	}
-	/* A mosix-mfs that runs since before an upgrade may not know the first. */
+	/*
+	 * Elsewhere bind the view for the job's home. A mosix-mfs from before an upgrade may lack
+	 * these views; then bind the plain mount.
+	 */
 	if (strcmp(t->tree, "/") != 0)
 		snprintf(mfs, sizeof(mfs), CONF_MFS_HOME "-%u", t->home_node);
 	if (r >= 0 && t->mfs[0] && access(mfs, F_OK) < 0)
@@ -204,7 +215,9 @@ static int fill_dev(const char *dev)
 	return r;
 }
 
-/* What the home node's /etc/resolv.conf may be a link to: name servers are of the node that asks.
+/*
+ * Copies this node's resolver files into the job's /run. The home node's /etc/resolv.conf may be a
+ * link to one of them, and a job must use the name servers of the node where it runs.
  */
 static void copy_resolver(const char *run)
 {
@@ -240,10 +253,13 @@ static int fill_run(const char *run)
 	return file_replace_at(AT_FDCWD, path, &none, sizeof(none), 0600);
 }
 
-/* The mounts that each node has of its own. @fill puts into it what a job expects to find. */
-static int build_own(struct container *c, const char *key, const char *point, const char *type,
-		     unsigned long flags, const char *options, int (*fill)(const char *path),
-		     struct err *e)
+/*
+ * Mounts a file system that each node provides itself. @fill, if not NULL, creates the files that a
+ * job expects there.
+ */
+static int build_node_mount(struct container *c, const char *key, const char *point,
+			    const char *type, unsigned long flags, const char *options,
+			    int (*fill)(const char *path), struct err *e)
 {
 	_cleanup_free_ char *target = NULL;
 	int r;
@@ -258,10 +274,10 @@ static int build_own(struct container *c, const char *key, const char *point, co
 		r = fill(target);
 	if (r >= 0)
 		r = container_add(c, key, point, target, false);
-	return r < 0 ? err_sys(e, r, "cannot make %s for the job", point) : 0;
+	return r < 0 ? err_sys(e, r, "cannot create %s for the job", point) : 0;
 }
 
-static int build_all(struct container *c, const struct container_trees *t, struct err *e)
+static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
 	char pts[64];
 	int r;
@@ -274,17 +290,20 @@ static int build_all(struct container *c, const struct container_trees *t, struc
 		return r;
 	snprintf(pts, sizeof(pts), "newinstance,ptmxmode=0666,mode=0620,gid=%d",
 		 CONTAINER_TTY_GROUP);
-	r = build_own(c, "sys", "/sys", "sysfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL,
-		      NULL, e);
+	r = build_node_mount(c, "sys", "/sys", "sysfs",
+			     MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL, NULL, e);
 	r = r < 0 ? r
-		  : build_own(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
-			      fill_run, e);
-	r = r < 0 ? r : build_own(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev, e);
+		  : build_node_mount(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
+				     fill_run, e);
 	r = r < 0 ? r
-		  : build_own(c, "pts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, pts, NULL, e);
+		  : build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,
+				     e);
+	r = r < 0 ? r
+		  : build_node_mount(c, "pts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, pts,
+				     NULL, e);
 	return r < 0 ? r
-		     : build_own(c, ENGINE_SHM_KEY, "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV,
-				 "mode=1777", NULL, e);
+		     : build_node_mount(c, ENGINE_SHM_KEY, "/dev/shm", "tmpfs",
+					MS_NOSUID | MS_NODEV, "mode=1777", NULL, e);
 }
 
 int container_build(struct container *ret, uint64_t job, uint32_t gen,
@@ -296,7 +315,7 @@ int container_build(struct container *ret, uint64_t job, uint32_t gen,
 	if (asprintf(&c.dir, "%s/%s.%u", CONF_JOB_DIR, jobid_str(job).s, gen) < 0 ||
 	    path_join(&c.root, c.dir, "/root") < 0)
 		return -ENOMEM;
-	r = build_all(&c, t, e);
+	r = build_mounts(&c, t, e);
 	if (r < 0) {
 		container_done(&c);
 		return r;

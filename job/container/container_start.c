@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The start of a job's first process: new namespaces, its mounts put together, mosix-init.
+ * Starts a job's first process from the guest: creates the namespaces, assembles the container's
+ * mounts and executes mosix-init. See container.h.
  */
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -20,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Steps of container_enter(); with STEP_MOUNT the number of the mount is added. */
+/* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
 enum {
 	STEP_MAPS = 1,
 	STEP_ROOT,
@@ -36,19 +37,19 @@ struct child {
 	const struct container_start *s;
 	int spec_fd;
 	int error_fd; /* write end */
-	int go_fd;    /* a byte comes when the parent has set up what only it can */
-	int go_write; /* the parent's end: closed here, so that its death is noticed */
+	int go_fd;    /* delivers a byte when the parent has done the privileged setup */
+	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
 
-static int step(uint32_t *ret_step, uint32_t n)
+static int step_failed(uint32_t *ret_step, uint32_t n)
 {
 	*ret_step = n;
 	return errno;
 }
 
 /*
- * What in /proc acts on the whole node, and asks for no more than to be opened by user 0. Others
- * cannot open it, and are spared the mounts.
+ * Makes read-only those parts of /proc that affect the whole node and check only for uid 0. Other
+ * users cannot write them anyway, so their jobs skip these mounts.
  */
 static int protect_proc(void)
 {
@@ -76,24 +77,26 @@ int container_enter(const struct container *c, bool by_root, uint32_t *ret_step)
 	struct mount_attr follow = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
 	char path[PATH_MAX];
 
-	/* All of this is in a namespace that the job's user namespace owns: it can neither change
-	 * the guest's mounts nor be seen there. */
+	/*
+	 * These mounts are made in a namespace that the job's user namespace owns, so they neither
+	 * change the guest's mounts nor are visible to it.
+	 */
 	if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
 	    mount(c->root, c->root, NULL, MS_BIND, NULL) < 0 || chdir(c->root) < 0)
-		return step(ret_step, STEP_ROOT);
+		return step_failed(ret_step, STEP_ROOT);
 	for (size_t i = 0; i < c->mount_count; i++) {
 		snprintf(path, sizeof(path), "%s%s", c->root, c->mounts[i].mountpoint);
 		if (mount(c->mounts[i].source, path, NULL, MS_BIND, NULL) < 0)
-			return step(ret_step, STEP_MOUNT + (uint32_t)i);
+			return step_failed(ret_step, STEP_MOUNT + (uint32_t)i);
 	}
 	if (mount("proc", "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0 ||
 	    (by_root && protect_proc() < 0))
-		return step(ret_step, STEP_PROC);
+		return step_failed(ret_step, STEP_PROC);
 	if (mount_setattr(AT_FDCWD, ".", AT_RECURSIVE, &follow, sizeof(follow)) < 0)
-		return step(ret_step, STEP_ROOT);
-	/* The old root ends up on top of the new one and is taken off from there. */
+		return step_failed(ret_step, STEP_ROOT);
+	/* pivot_root() stacks the old root on top of the new one; unmount it from there. */
 	if (syscall(SYS_pivot_root, ".", ".") < 0 || umount2(".", MNT_DETACH) < 0 || chdir("/") < 0)
-		return step(ret_step, STEP_PIVOT);
+		return step_failed(ret_step, STEP_PIVOT);
 	return 0;
 }
 
@@ -106,7 +109,10 @@ static void child_fail(const struct child *k, enum init_stage stage, uint32_t de
 	_exit(126);
 }
 
-/* Descriptors go to their places by way of high numbers, since they may be in each other's. */
+/*
+ * Installs descriptors 0 to 4 and closes all others. Moves them to high numbers first, because one
+ * may occupy another's target number.
+ */
 static int child_fds(const struct child *k)
 {
 	const int *stdio = k->s->stdio;
@@ -156,8 +162,11 @@ static void child_run(struct child *k)
 	child_fail(k, INIT_STAGE_INIT, 0, errno);
 }
 
-/* Signals wait until the child has its own way with them. */
-static pid_t spawn(struct child *k)
+/*
+ * Forks the child into new namespaces. Signals stay blocked until the child has set up its own
+ * handling.
+ */
+static pid_t spawn_child(struct child *k)
 {
 	_cleanup_fd_ int pidfd = -1;
 	sigset_t all, old;
@@ -184,9 +193,12 @@ static int write_proc(pid_t pid, const char *name, const char *text)
 	return file_write_at(AT_FDCWD, path, text);
 }
 
-/* What takes a privilege that ends at the job's user namespace: identity maps, a better priority
- * than ours, hard limits above ours (mosix-init sets the exact ones). */
-static int grant(pid_t pid, const struct container_start *s, struct err *e)
+/*
+ * Applies the settings that need privileges outside the job's user namespace: the identity maps, a
+ * higher priority than the guest's, and hard limits above the guest's. mosix-init sets the exact
+ * limits.
+ */
+static int apply_privileged_setup(pid_t pid, const struct container_start *s, struct err *e)
 {
 	const struct init_spec *spec = s->spec;
 	int r;
@@ -208,7 +220,7 @@ static int grant(pid_t pid, const struct container_start *s, struct err *e)
 		if (r < 0 || l.rlim_max >= spec->limits[i].hard)
 			continue;
 		l.rlim_max = spec->limits[i].hard;
-		/* Not allowed in a confined node: the job gets what the node has. */
+		/* A confined node may not raise the limit; the job then gets the node's. */
 		if (prlimit(pid, resource, &l, NULL) < 0 && errno != EPERM)
 			r = -errno;
 	}
@@ -236,7 +248,7 @@ int container_start(const struct container *c, const struct container_start *s, 
 	pid_t pid;
 
 	if (spec_fd < 0)
-		return err_sys(e, spec_fd, "cannot hand the job's specification over");
+		return err_sys(e, spec_fd, "cannot pass the job's specification to mosix-init");
 	if (pipe2(error_pipe, O_CLOEXEC) < 0)
 		return err_sys(e, -errno, "cannot create a pipe");
 	error_read = error_pipe[0];
@@ -247,10 +259,10 @@ int container_start(const struct container *c, const struct container_start *s, 
 	go_write = go_pipe[1];
 
 	k = (struct child){c, s, spec_fd, error_write, go_read, go_write};
-	pid = spawn(&k);
+	pid = spawn_child(&k);
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = grant(pid, s, e);
+	r = apply_privileged_setup(pid, s, e);
 	if (r >= 0 && write(go_write, "", 1) != 1)
 		r = err_sys(e, -errno, "the job's first process is gone");
 	if (r < 0) {
@@ -267,7 +279,7 @@ static void explain_container(const struct container *c, uint32_t detail, int er
 {
 	static const char *const texts[] = {
 		[STEP_MAPS] = "cannot wait for the job's user map",
-		[STEP_ROOT] = "cannot make the home node's tree the job's",
+		[STEP_ROOT] = "cannot mount the home node's tree as the job's root",
 		[STEP_PROC] = "cannot mount the job's /proc",
 		[STEP_PIVOT] = "cannot enter the job's tree",
 		[STEP_HOSTNAME] = "cannot set the job's host name",

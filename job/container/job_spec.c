@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * A job's specification, checked and turned into what container, stdio and init take.
- */
+/* Validates a JobSpec message and converts it for the guest. See job_spec.h. */
 #include "job/container/job_spec.h"
 
 #include "common/mount_point.h"
@@ -12,7 +10,7 @@
 
 static char *string_from(const ProtobufCBinaryData *b)
 {
-	/* Inside of a string there can be no NUL: what follows it would be lost in silence. */
+	/* Reject an embedded NUL, which would silently truncate the string. */
 	if (b->len && memchr(b->data, '\0', b->len))
 		return NULL;
 	return strndup(b->len ? (const char *)b->data : "", b->len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A job's specification, checked and turned into what container, stdio and init take.
+ * Validates a job's specification (JobSpec) in the guest, and converts it into the parameters for
+ * the container, the standard streams and mosix-init.
  */
 #ifndef MOSIX_JOB_CONTAINER_JOB_SPEC_H
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
@@ -10,14 +11,16 @@
 #include "job/init/init.h"
 #include "proto/mosix.pb-c.h"
 
-/* A NULL-terminated copy; -EINVAL if one has a NUL inside. */
+/* Copies @n byte strings into a NULL-terminated array. Returns -EINVAL if one contains a NUL. */
 int strings_from(const ProtobufCBinaryData *b, size_t n, char ***ret);
 void strings_freep(char ***v);
 
-/* A list of mount points in a JobSpec, each of them valid. The caller's: strings_freep(). */
+/*
+ * Copies and validates a list of mount points from a JobSpec. Free the result with strings_freep().
+ */
 int guest_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e);
 
-/* Groups are borrowed from @spec. */
+/* Builds the parameters for mosix-init. The list of groups is borrowed from @spec. */
 int guest_spec_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
 void guest_spec_done(struct init_spec *s);
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Which mounts of the home node belong to a job's tree.
- */
+/* Selects the mounts of a job's tree from /proc/self/mountinfo. See mounts.h. */
 #include "job/container/mounts.h"
 
 #include "common/cleanup.h"
@@ -23,7 +21,10 @@
 #define MOUNTINFO_MAX (4u << 20)
 #define MFS_TYPE "fuse.mfs"
 
-/* No files of anybody's, wherever they are mounted; or triggers that a bind would not carry. */
+/*
+ * File systems that a job does not get, wherever they are mounted: they hold no user files, or are
+ * triggers that would not work through a bind.
+ */
 static const char *const skipped_types[] = {
 	"autofs",     "binfmt_misc", "bpf",      "cgroup",   "cgroup2", "configfs",
 	"debugfs",    "devpts",      "devtmpfs", "efivarfs", "fusectl", "hugetlbfs",
@@ -31,7 +32,7 @@ static const char *const skipped_types[] = {
 	"securityfs", "selinuxfs",   "sysfs",    "tracefs",  NULL,
 };
 
-static int compare(const void *a, const void *b)
+static int compare_points(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
@@ -56,7 +57,9 @@ static int mounts_add(struct mounts *m, const char *point)
 	return 0;
 }
 
-/* "36 35 98:0 /mnt1 /mnt2 rw,noatime shared:1 - ext3 /dev/root rw" */
+/*
+ * Parses a mountinfo line such as "36 35 98:0 /mnt1 /mnt2 rw,noatime shared:1 - ext3 /dev/root rw".
+ */
 static int mounts_line(struct mounts *m, struct mounts *mfs, char *line,
 		       bool (*visible)(const char *point, unsigned long mount_id))
 {
@@ -84,7 +87,7 @@ static int mounts_line(struct mounts *m, struct mounts *mfs, char *line,
 static void mounts_sort(struct mounts *m)
 {
 	if (m->count)
-		qsort(m->points, m->count, sizeof(*m->points), compare);
+		qsort(m->points, m->count, sizeof(*m->points), compare_points);
 }
 
 int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
@@ -112,8 +115,11 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 	return 0;
 }
 
-/* For what never changes: a dead server is not asked. */
-static bool look(const char *point, unsigned int mask, struct statx *ret)
+/*
+ * Reads attributes that never change from the kernel's cache, so that a dead server cannot block
+ * the caller.
+ */
+static bool statx_cached(const char *point, unsigned int mask, struct statx *ret)
 {
 	return statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC,
 		     mask, ret) == 0;
@@ -123,7 +129,7 @@ static bool is_visible(const char *point, unsigned long mount_id)
 {
 	struct statx st;
 
-	if (!look(point, STATX_MNT_ID, &st))
+	if (!statx_cached(point, STATX_MNT_ID, &st))
 		return false;
 	return !(st.stx_mask & STATX_MNT_ID) || st.stx_mnt_id == mount_id;
 }
@@ -142,7 +148,7 @@ int mounts_add_same(struct mounts *home, struct mounts *same, const char *tree)
 	struct statx st;
 	int r;
 
-	if (!real || strcmp(real, tree) != 0 || !look(tree, STATX_TYPE, &st) ||
+	if (!real || strcmp(real, tree) != 0 || !statx_cached(tree, STATX_TYPE, &st) ||
 	    !S_ISDIR(st.stx_mode))
 		return 0;
 	r = mounts_add(same, tree);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job's standard input and output: creating and closing them. See stdio_move.c for moves and
- * terminal.c for the terminal's own business.
+ * Creates and closes the guest's ends of a job's standard streams; see stdio_ends.h. stdio_move.c
+ * carries them across a move, and terminal.c handles the terminal.
  */
 #include "job/container/stdio_ends.h"
 
@@ -37,7 +37,7 @@ bool stdio_has_tty(const struct stdio *s)
 	return false;
 }
 
-int stdio_own_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job)
+int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job)
 {
 	struct stat st;
 	int fds[2];
@@ -55,8 +55,8 @@ int stdio_own_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job)
 	return 0;
 }
 
-static int create_all(struct stdio *s, const struct stdio_spec *spec, const struct container *c,
-		      int child[3], struct err *e)
+static int create_streams(struct stdio *s, const struct stdio_spec *spec, const struct container *c,
+			  int child[3], struct err *e)
 {
 	int r = 0;
 
@@ -69,7 +69,7 @@ static int create_all(struct stdio *s, const struct stdio_spec *spec, const stru
 		if (i == 2 && s->err_to_out)
 			child[2] = fcntl(child[1], F_DUPFD_CLOEXEC, 3);
 		else
-			r = stdio_own_pipe(s, i, &s->pipes[i], &child[i]);
+			r = stdio_make_pipe(s, i, &s->pipes[i], &child[i]);
 		if (r < 0 || child[i] < 0)
 			return err_sys(e, r < 0 ? r : -errno, "cannot create a pipe for the job");
 	}
@@ -92,7 +92,7 @@ int stdio_create(struct stdio *ret, const struct stdio_spec *spec, const struct 
 	stdio_init(&s);
 	s.err_to_out = spec->err_to_out && spec->kinds[1] == STDIO_KIND_PIPE &&
 		       spec->kinds[2] == STDIO_KIND_PIPE;
-	r = create_all(&s, spec, c, child, e);
+	r = create_streams(&s, spec, c, child, e);
 	if (r < 0) {
 		for (int i = 0; i < 3; i++)
 			if (child[i] >= 0)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest's ends of a job's standard input, output and terminal, and how they move. What waits
- * in a pipe or is typed ahead lives in the node's kernel, and criu does not carry it where the
- * other end of the pipe is outside of what it dumps.
+ * The guest's ends of a job's standard streams and terminal, and their transfer in a move. Unread
+ * pipe contents and type-ahead live in the node's kernel. The guest must carry them itself, because
+ * criu does not save them when the other end is outside the dumped processes.
  */
 #ifndef MOSIX_JOB_CONTAINER_STDIO_ENDS_H
 #define MOSIX_JOB_CONTAINER_STDIO_ENDS_H
@@ -23,11 +23,11 @@
 enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_MAX };
 
 #define STDIO_KEY_MAX 64
-#define STDIO_PIPE_MAX (1u << 20) /* bytes in a pipe */
+#define STDIO_PIPE_MAX (1u << 20) /* most bytes that one pipe can carry across a move */
 
 struct stdio_spec {
 	enum stdio_kind kinds[3];
-	bool err_to_out;               /* both are PIPE and the same pipe */
+	bool err_to_out;               /* stdout and stderr share one pipe */
 	uid_t owner;                   /* of the terminal */
 	const struct winsize *winsize; /* or NULL */
 	const struct termios *termios; /* or NULL */
@@ -36,47 +36,65 @@ struct stdio_spec {
 struct stdio {
 	enum stdio_kind kinds[3];
 	bool err_to_out;
-	/* The guest's end: writing for stdin, reading for the others; -1 = none (any more). When
-	 * the input has ended there is no writer, and pipes[0] only serves to see what is left. */
+	/*
+	 * The guest's ends: the write end for stdin, the read end for the others, or -1 if absent
+	 * or closed. After the end of input, pipes[0] is a read end that only serves to inspect the
+	 * unread bytes.
+	 */
 	int pipes[3];
 	bool input_ended;
 	char pipe_keys[3][STDIO_KEY_MAX]; /* "pipe:[INO]" */
-	/* The slave stays open so that the job may close all of its own. */
+	/*
+	 * The guest keeps the slave open, so that the job can close all its own descriptors of it.
+	 */
 	int master, slave;
 	char slave_path[32]; /* in the job */
 	char tty_key[STDIO_KEY_MAX];
-	struct fifo typed; /* taken off the terminal and not yet back on it */
+	struct fifo typed; /* type-ahead taken off the terminal and not yet put back */
 };
 
 void stdio_init(struct stdio *s);
-/* @ret_child: what the job's process gets (as container_start.stdio); those >= 0 are the caller's
- * to close once the process has been started. */
+/*
+ * Creates the pipes and the terminal. @ret_child receives the job's ends, in the form of
+ * container_start.stdio. The caller closes those >= 0 once the process has started.
+ */
 int stdio_create(struct stdio *ret, const struct stdio_spec *spec, const struct container *c,
 		 int ret_child[3], struct err *e);
-/* Closes everything. */
+/* Closes all descriptors and drops the saved type-ahead. */
 void stdio_done(struct stdio *s);
 
 bool stdio_has_tty(const struct stdio *s);
-/* Closes the writing end of the input, so that the job reads its end. */
+/* Closes the write end of stdin, so that the job reads end of file. */
 int stdio_end_input(struct stdio *s);
-/* Bytes of the input that the job has not read. */
+/* Returns the bytes in the stdin pipe that the job has not read. */
 uint64_t stdio_unread(const struct stdio *s);
-/* A pipe for descriptor @i: the guest's end, non-blocking, and the job's. Sets its key. */
-int stdio_own_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job);
-/* The inodes of the pipes whose other end the guest holds; returns how many (0 … 3). */
+/* Creates the pipe for descriptor @i and sets its key. The guest's end is non-blocking. */
+int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job);
+/*
+ * Stores the inode numbers of the pipes that the guest holds an end of. Returns their count, 0 to
+ * 3.
+ */
 size_t stdio_inodes(const struct stdio *s, ino_t ret[3]);
 
-/* At the source, the job being frozen: takes the terminal's output into the endpoint and what was
- * typed ahead into @typed. Pipes stay as they are. -ENOBUFS: the user's terminal takes nothing. */
+/*
+ * Drains the terminal of a frozen job at the source: output goes to @ep and type-ahead to
+ * @s->typed. Leaves the pipes alone. Returns -ENOBUFS if the user's terminal accepts no more
+ * output.
+ */
 int stdio_freeze(struct stdio *s, struct endpoint *ep);
-/* What stdio_restore() needs; the job is frozen. */
+/* Serialises the state that stdio_restore() needs. The job must be frozen. */
 int stdio_pack(const struct stdio *s, struct packer *p);
-/* The job is going to run, here again or after a restore: gives back what was typed ahead. */
+/*
+ * Puts the type-ahead back on the terminal. Call it before the job runs again, at the source or
+ * after a restore.
+ */
 int stdio_thaw(struct stdio *s);
 
-/* At the destination: new pipes with the old ones' size and contents, a new terminal. Fills at
- * most ENGINE_INHERIT_MAX entries whose keys point into @u's data; descriptors in them belong to
- * the caller and are to be closed when the restore is done. */
+/*
+ * Recreates the streams at the destination: pipes with their old size and contents, and a new
+ * terminal. Fills at most ENGINE_INHERIT_MAX entries of @ret_inherit, whose keys point into @u's
+ * data. The caller owns their descriptors and closes them when the restore is done.
+ */
 int stdio_restore(struct stdio *ret, struct unpacker *u, const struct container *c, uid_t owner,
 		  struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e);
 

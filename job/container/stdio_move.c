@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job's standard input and output across a move.
+ * Carries a job's standard streams across a move: the source's guest packs pipe contents and
+ * terminal state, and the destination's guest recreates them. See stdio_ends.h.
  */
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -32,7 +33,7 @@ int stdio_thaw(struct stdio *s)
 
 /* --------------------------------------------------------------------------------- source */
 
-static int reopen(int fd, int flags)
+static int reopen_nonblocking(int fd, int flags)
 {
 	char path[64];
 
@@ -41,7 +42,7 @@ static int reopen(int fd, int flags)
 	return fd < 0 ? -errno : fd;
 }
 
-static int read_some(int fd, uint8_t *buf, size_t len)
+static int read_exactly(int fd, uint8_t *buf, size_t len)
 {
 	ssize_t n;
 	size_t done = 0;
@@ -51,10 +52,13 @@ static int read_some(int fd, uint8_t *buf, size_t len)
 	return done == len ? 0 : -EIO;
 }
 
-/* A copy of what waits in the pipe, which stays as it is: an aborted move has nothing to undo. */
+/*
+ * Copies the contents of a pipe without consuming them, so that an aborted move has nothing to
+ * undo.
+ */
 static int pipe_contents(int fd, size_t size, uint8_t **ret, size_t *ret_len)
 {
-	_cleanup_fd_ int in = reopen(fd, O_RDONLY), copy_read = -1, copy_write = -1;
+	_cleanup_fd_ int in = reopen_nonblocking(fd, O_RDONLY), copy_read = -1, copy_write = -1;
 	_cleanup_free_ uint8_t *data = NULL;
 	int fds[2], len = 0;
 
@@ -76,7 +80,7 @@ static int pipe_contents(int fd, size_t size, uint8_t **ret, size_t *ret_len)
 			return -errno;
 		if (tee(in, copy_write, (size_t)len, SPLICE_F_NONBLOCK) != len)
 			return -EIO;
-		if (read_some(copy_read, data, (size_t)len) < 0)
+		if (read_exactly(copy_read, data, (size_t)len) < 0)
 			return -EIO;
 	}
 	*ret = steal_ptr(data);
@@ -153,7 +157,7 @@ static int fill_pipe(int fd, uint32_t size, const uint8_t *data, size_t len)
 		return -EPROTO;
 	if (fcntl(fd, F_SETPIPE_SZ, (int)size) < 0)
 		return -errno;
-	out = reopen(fd, O_WRONLY);
+	out = reopen_nonblocking(fd, O_WRONLY);
 	if (out < 0)
 		return out;
 	return fd_write_full(out, data, len);
@@ -169,7 +173,7 @@ static int restore_pipe(struct stdio *s, int i, struct unpacker *u, struct engin
 
 	if (u->failed)
 		return -EPROTO;
-	r = stdio_own_pipe(s, i, &s->pipes[i], &inherit->fd);
+	r = stdio_make_pipe(s, i, &s->pipes[i], &inherit->fd);
 	if (r < 0)
 		return r;
 	inherit->key = key;
@@ -196,7 +200,7 @@ static int restore_tty(struct stdio *s, struct unpacker *u, const struct contain
 	if (r < 0)
 		return r;
 	inherit->key = key;
-	/* An open file of its own: criu gives it the flags that the job's had. */
+	/* criu needs a separate open file, because it sets the job's file flags on it. */
 	inherit->fd = terminal_reopen(s);
 	if (inherit->fd < 0)
 		return inherit->fd;
@@ -205,8 +209,8 @@ static int restore_tty(struct stdio *s, struct unpacker *u, const struct contain
 	return fifo_put(&s->typed, typed, len, STDIO_PIPE_MAX);
 }
 
-static int restore_all(struct stdio *s, struct unpacker *u, const struct container *c, uid_t owner,
-		       struct engine_inherit *inherit, size_t *count)
+static int restore_streams(struct stdio *s, struct unpacker *u, const struct container *c,
+			   uid_t owner, struct engine_inherit *inherit, size_t *count)
 {
 	uint32_t version = unpack_u32(u);
 	int r = 0;
@@ -244,12 +248,12 @@ int stdio_restore(struct stdio *ret, struct unpacker *u, const struct container 
 	int r;
 
 	stdio_init(&s);
-	r = restore_all(&s, u, c, owner, inherit, &count);
+	r = restore_streams(&s, u, c, owner, inherit, &count);
 	if (r < 0) {
 		for (size_t i = 0; i < count; i++)
 			fd_close(inherit[i].fd);
 		stdio_done(&s);
-		return err_sys(e, r, "cannot set the job's standard input and output up again");
+		return err_sys(e, r, "cannot restore the job's standard input and output");
 	}
 	memcpy(ret_inherit, inherit, sizeof(inherit));
 	*ret_count = count;

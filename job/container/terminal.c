@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The job's terminal.
- */
+/* Opens a job's pseudo-terminal, and drains and refills it around a move. See terminal.h. */
 #include "job/container/terminal.h"
 
 #include "common/cleanup.h"
@@ -96,7 +94,10 @@ int terminal_take_output(struct stdio *s, struct endpoint *ep)
 	}
 }
 
-/* In a line discipline that edits lines, a key for the end of file waits as a NUL. */
+/*
+ * Turns NULs back into the EOF character: in canonical mode the line discipline stores a typed EOF
+ * as a NUL.
+ */
 static void restore_eof(uint8_t *buf, size_t len, const struct termios *t)
 {
 	if (!(t->c_lflag & ICANON) || t->c_cc[VEOF] == _POSIX_VDISABLE)
@@ -116,7 +117,7 @@ int terminal_take_input(struct stdio *s)
 	if (tcgetattr(s->slave, &saved) < 0)
 		return -errno;
 	raw = saved;
-	/* Without line editing, half a line can be read as well. */
+	/* Turn canonical mode off, so that an incomplete line can be read too. */
 	raw.c_lflag &= (tcflag_t) ~(ICANON | ECHO | ECHONL | ISIG);
 	raw.c_cc[VMIN] = 0;
 	raw.c_cc[VTIME] = 0;
@@ -131,7 +132,7 @@ int terminal_take_input(struct stdio *s)
 	return r;
 }
 
-/* Keeps the line's end and the end of file as what they are, and takes all else literally. */
+/* Disables all input processing except for the end of line and the end of file. */
 static void make_literal(struct termios *t)
 {
 	t->c_iflag &= (tcflag_t) ~(ICRNL | INLCR | IGNCR | IXON | ISTRIP | IUCLC | PARMRK);
@@ -152,8 +153,10 @@ int terminal_put_input(struct stdio *s)
 	make_literal(&literal);
 	if (tcsetattr(s->slave, TCSANOW, &literal) < 0)
 		return -errno;
-	/* Not through the master: that is asynchronous, and nobody tells when the bytes have
-	 * passed the line discipline. What has no room goes that way later. */
+	/*
+	 * Use TIOCSTI, because a write to the master is asynchronous and nothing says when the
+	 * bytes have passed the line discipline. Bytes that do not fit go through the master later.
+	 */
 	while (done < s->typed.len && done < LDISC_MAX &&
 	       ioctl(s->slave, TIOCSTI, fifo_data(&s->typed) + done) >= 0)
 		done++;

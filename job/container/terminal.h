@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job's terminal: a pair on the job's private devpts, the master held by the guest. What was
- * typed ahead is taken off it before a move and put onto its successor, as bytes that have been
- * through the line discipline already: no echo, no signal, no editing a second time.
+ * A job's terminal is a pseudo-terminal on its private devpts, and the guest holds the master. The
+ * guest takes type-ahead off it before a move and puts it on the new terminal afterwards. Those
+ * bytes have already passed the line discipline, so they must not cause echo, signals or editing
+ * again.
  */
 #ifndef MOSIX_JOB_CONTAINER_TERMINAL_H
 #define MOSIX_JOB_CONTAINER_TERMINAL_H
@@ -12,15 +13,15 @@
 #include "job/link/endpoint.h"
 #include <sys/types.h>
 
-/* A new pair: master, slave, slave_path and tty_key of @s. */
+/* Opens a new pseudo-terminal and sets master, slave, slave_path and tty_key in @s. */
 int terminal_open(struct stdio *s, const struct container *c, uid_t owner);
-/* One more descriptor of the slave, the caller's; or a negative errno. */
+/* Opens the slave again. Returns a descriptor that the caller owns, or a negative errno. */
 int terminal_reopen(const struct stdio *s);
-/* All output that the job has written, into the endpoint. The job is frozen. */
+/* Moves all pending output of the job to @ep. The job must be frozen. */
 int terminal_take_output(struct stdio *s, struct endpoint *ep);
-/* What was typed and not read, behind what @s->typed holds. The job is frozen. */
+/* Moves unread input from the terminal to the end of @s->typed. The job must be frozen. */
 int terminal_take_input(struct stdio *s);
-/* @s->typed back to where it was taken from, as much as there is room for. */
+/* Puts as much of @s->typed back into the terminal's input queue as fits. */
 int terminal_put_input(struct stdio *s);
 
 #endif

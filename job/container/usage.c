@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What the processes of a copy use.
- */
+/* Reads a copy's resource usage from its cgroup and from /proc. See usage.h. */
 #include "job/container/usage.h"
 
 #include "common/cleanup.h"
@@ -21,11 +19,11 @@
 #include <unistd.h>
 
 #define PIDS_MAX 4096
-#define SETTLE_MAX 64    /* processes that are looked at */
-#define SETTLE_TICKS 100 /* of 0.2 ms */
-#define SETTLE_NS 20000  /* of CPU time, after which it has long left the kernel */
+#define SETTLE_MAX 64    /* most processes that usage_settle() waits for */
+#define SETTLE_TICKS 100 /* most polls, 0.2 ms apart */
+#define SETTLE_NS 20000  /* after this much CPU time a process has left the kernel */
 
-static uint64_t resident(pid_t pid)
+static uint64_t resident_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 	unsigned long total, pages;
@@ -38,7 +36,7 @@ static uint64_t resident(pid_t pid)
 	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-static unsigned long long number_of(const char *text, const char *key)
+static unsigned long long parse_field(const char *text, const char *key)
 {
 	unsigned long long n;
 	const char *p = strstr(text, key);
@@ -46,9 +44,11 @@ static unsigned long long number_of(const char *text, const char *key)
 	return p && sscanf(p + strlen(key), "%llu", &n) == 1 ? n : 0;
 }
 
-/* Bytes that it, and those of its children that it has waited for, read from disks and wrote to
- * files there. What comes out of the page cache would do so elsewhere, too; pipes are no files. */
-static uint64_t read_and_written(pid_t pid)
+/*
+ * Returns the bytes of disk I/O of a process and of the children that it has waited for. Pipes do
+ * not count, nor do reads from the page cache, which would be cached on another node too.
+ */
+static uint64_t disk_io_bytes(pid_t pid)
 {
 	char path[64], text[512];
 	_cleanup_fd_ int fd = -1;
@@ -60,7 +60,7 @@ static uint64_t read_and_written(pid_t pid)
 	if (n < 0)
 		return 0;
 	text[n] = '\0';
-	return number_of(text, "\nread_bytes: ") + number_of(text, "\nwrite_bytes: ");
+	return parse_field(text, "\nread_bytes: ") + parse_field(text, "\nwrite_bytes: ");
 }
 
 static int64_t now_ns(void)
@@ -71,8 +71,8 @@ static int64_t now_ns(void)
 	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }
 
-/* The number behind @key in a file that is kept open. */
-static bool number_after(int fd, const char *key, uint64_t *ret)
+/* Rereads an open file and parses the number after @key. */
+static bool read_field(int fd, const char *key, uint64_t *ret)
 {
 	char text[1024];
 	const char *p;
@@ -85,7 +85,7 @@ static bool number_after(int fd, const char *key, uint64_t *ret)
 	return p && sscanf(p + strlen(key), "%" SCNu64, ret) == 1;
 }
 
-static int open_in(const char *cgroup, const char *name)
+static int open_cgroup_file(const char *cgroup, const char *name)
 {
 	char path[512];
 
@@ -97,7 +97,7 @@ int usage_open(struct usage *u, const char *cgroup)
 {
 	*u = (struct usage){.cgroup = cgroup, .pressure = -1};
 	times_open(&u->source, "");
-	u->cpu = open_in(cgroup, "cpu.stat");
+	u->cpu = open_cgroup_file(cgroup, "cpu.stat");
 	u->demand = demand_new(&u->source, NULL, NULL);
 	if (u->cpu < 0 || !u->demand) {
 		int r = u->cpu < 0 ? -errno : -ENOMEM;
@@ -105,8 +105,8 @@ int usage_open(struct usage *u, const char *cgroup)
 		usage_close(u);
 		return r;
 	}
-	/* Not every kernel has it. */
-	u->pressure = open_in(cgroup, "cpu.pressure");
+	/* Not every kernel has this file. */
+	u->pressure = open_cgroup_file(cgroup, "cpu.pressure");
 	return 0;
 }
 
@@ -118,7 +118,10 @@ void usage_close(struct usage *u)
 	times_close(&u->source);
 }
 
-/* What ends without being waited for takes its bytes along: the sum may become less. */
+/*
+ * Adds the growth of @sum to the total. The sum can shrink, because a process that exits without
+ * being waited for takes its count along.
+ */
 static void count_io(struct usage *u, uint64_t sum)
 {
 	if (u->at && sum > u->io_last)
@@ -126,7 +129,7 @@ static void count_io(struct usage *u, uint64_t sum)
 	u->io_last = sum;
 }
 
-static uint32_t share(uint64_t from, uint64_t to, int64_t ns)
+static uint32_t cpu_permille(uint64_t from, uint64_t to, int64_t ns)
 {
 	uint64_t n = to > from && ns > 0 ? (to - from) * 1000000 / (uint64_t)ns : 0;
 
@@ -141,25 +144,26 @@ int usage_look(struct usage *u, struct usage_numbers *ret)
 	pid_t pids[PIDS_MAX];
 	int count;
 
-	if (!number_after(u->cpu, "usage_usec ", &n.cpu_usec))
+	if (!read_field(u->cpu, "usage_usec ", &n.cpu_usec))
 		return -ENOENT;
-	(void)number_after(u->cpu, "system_usec ", &system);
-	(void)number_after(u->pressure, "total=", &waited);
+	(void)read_field(u->cpu, "system_usec ", &system);
+	(void)read_field(u->pressure, "total=", &waited);
 	count = cgroup_pids(u->cgroup, pids, PIDS_MAX);
 	if (count < 0)
 		return count;
 	n.processes = (uint32_t)count;
 	demand_begin(u->demand, now);
 	for (int i = 0; i < count && i < PIDS_MAX; i++) {
-		n.rss += resident(pids[i]);
-		io += read_and_written(pids[i]);
+		n.rss += resident_bytes(pids[i]);
+		io += disk_io_bytes(pids[i]);
 		demand_see(u->demand, pids[i]);
 	}
 	if (u->at) {
-		n.used = share(u->cpu_usec, n.cpu_usec, now - u->at);
-		n.in_kernel = share(u->system_usec, system, now - u->at);
+		n.used = cpu_permille(u->cpu_usec, n.cpu_usec, now - u->at);
+		n.in_kernel = cpu_permille(u->system_usec, system, now - u->at);
 	}
-	n.demand = demand_end(u->demand, n.used, share(u->pressure_usec, waited, now - u->at));
+	n.demand =
+		demand_end(u->demand, n.used, cpu_permille(u->pressure_usec, waited, now - u->at));
 	count_io(u, io);
 	n.file_bytes = u->io_bytes;
 	u->at = now;
@@ -170,8 +174,11 @@ int usage_look(struct usage *u, struct usage_numbers *ret)
 	return 0;
 }
 
-/* Nanoseconds of CPU time that its first thread had, as of the last tick or switch. */
-static uint64_t ran(pid_t pid)
+/*
+ * Returns the CPU time of a process's main thread in nanoseconds, as of the last tick or context
+ * switch.
+ */
+static uint64_t run_time_ns(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 	char path[64];
@@ -184,11 +191,11 @@ static uint64_t ran(pid_t pid)
 	return ns;
 }
 
-static bool has_settled(pid_t pid, uint64_t before)
+static bool has_resumed(pid_t pid, uint64_t before)
 {
 	struct proc_stat st;
 
-	return proc_stat(pid, &st) < 0 || st.state != 'R' || ran(pid) >= before + SETTLE_NS;
+	return proc_stat(pid, &st) < 0 || st.state != 'R' || run_time_ns(pid) >= before + SETTLE_NS;
 }
 
 void usage_settle(const char *cgroup)
@@ -200,9 +207,9 @@ void usage_settle(const char *cgroup)
 
 	n = n < SETTLE_MAX ? n : SETTLE_MAX;
 	for (int i = 0; i < n; i++)
-		before[i] = ran(pids[i]);
+		before[i] = run_time_ns(pids[i]);
 	for (int t = 0; t < SETTLE_TICKS; t++) {
-		while (first < n && has_settled(pids[first], before[first]))
+		while (first < n && has_resumed(pids[first], before[first]))
 			first++;
 		if (first >= n)
 			return;
