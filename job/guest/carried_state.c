@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What travels with the job besides its images: the guest's end of the job link, what waits in
- * pipes and terminal, what is known of the main process.
+ * Packs and unpacks the guest's state that travels with a job besides criu's images: its end of the
+ * job link, the bytes waiting in pipes and terminal, and the state of the main process.
  */
 #include "common/cleanup.h"
 #include "job/guest/guest.h"
@@ -61,11 +61,12 @@ int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct 
 	link = unpack_blob(&u, ENGINE_STATE_MAX, &link_len);
 	if (u.failed || magic != STATE_MAGIC || version != STATE_VERSION ||
 	    (job != g->job && g->move.id))
-		return err_set(e, -EPROTO,
-			       "the source sent a state that this version of MOSIX does not know");
+		return err_set(
+			e, -EPROTO,
+			"the source sent guest state in a format unknown to this version of MOSIX");
 	r = endpoint_unpack(&ep, link, link_len);
 	if (r < 0)
-		return err_sys(e, r, "the source sent a bad state of the job link");
+		return err_sys(e, r, "the source sent invalid job link state");
 	r = stdio_restore(&g->stdio, &u, &g->container, g->spec->uid, g->move.inherit,
 			  &g->move.inherit_count, e);
 	if (r < 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A checkpoint is a move to mosix-store that the source takes back. Home gets its answer when the
- * job runs again and the file is on disk, or at the first failure.
+ * The guest's side of a checkpoint, which is a move to mosix-store that the source then aborts.
+ * Home gets its reply when the job runs again and the file is on disk, or at the first failure.
  */
 #include <string.h>
 
@@ -18,7 +18,7 @@ static void send_saved(struct guest *g, uint64_t req, Mosix__GuestSaved *m)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVED, &m->base);
 }
 
-static void send_error(struct guest *g, uint64_t req, const char *text)
+static void send_save_error(struct guest *g, uint64_t req, const char *text)
 {
 	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
 
@@ -45,11 +45,12 @@ void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m)
 	if (!m->path) {
 		guest_save_cancel(g, "It was cancelled");
 	} else if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move.id) {
-		send_error(g, m->req, "The job is starting, moving or ending; try again");
+		send_save_error(g, m->req, "The job is starting, moving or ending; try again");
 	} else if (g->store.pid) {
-		send_error(g, m->req, "The checkpoint before still waits for its disk; try again");
+		send_save_error(g, m->req,
+				"The previous checkpoint is still being written; try again");
 	} else if (guest_store_start(g, "save", m, &e) < 0) {
-		send_error(g, m->req, e.text);
+		send_save_error(g, m->req, e.text);
 	} else {
 		g->save = (struct guest_save){.req = m->req, .uses_engine = true};
 		guest_source_save(g, basename(m->path));
@@ -78,8 +79,8 @@ void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result)
 	if (!g->save.req)
 		return;
 	if (!result || result->error) {
-		guest_save_cancel(g,
-				  result ? result->error : "The process that writes it was killed");
+		guest_save_cancel(g, result ? result->error
+					    : "The process that writes the checkpoint was killed");
 		return;
 	}
 	g->save.bytes = result->bytes;
@@ -89,7 +90,7 @@ void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result)
 void guest_save_failed(struct guest *g, const char *text)
 {
 	guest_store_cancel(g);
-	send_error(g, g->save.req, text);
+	send_save_error(g, g->save.req, text);
 	g->save = (struct guest_save){0};
 }
 

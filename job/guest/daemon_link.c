@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest's connection to its daemon, which may be restarted at any time: it is dialled again
- * until it is there, for ever, and GuestHello says all that the new daemon needs.
+ * The guest's connection to mosixd, and the dispatch of its messages. The daemon may restart at any
+ * time: the guest redials until it answers, however long that takes, and GuestHello tells the new
+ * daemon all it needs.
  */
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -52,7 +53,7 @@ static void send_hello(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
 }
 
-static void say_farewell(struct guest *g)
+static void send_farewell(struct guest *g)
 {
 	if (!g->farewell || !g->daemon.c)
 		return;
@@ -68,7 +69,7 @@ static void daemon_lost(struct guest *g)
 	guest_save_cancel(g, "mosixd has ended");
 	if (!g->direct.c)
 		guest_link_down(g);
-	/* A daemon that never said what this process is for will not come back for it. */
+	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
 	if (!g->spec) {
 		g->over = true;
 		return;
@@ -76,7 +77,7 @@ static void daemon_lost(struct guest *g)
 	ev_timer_start(g->loop, &g->redial);
 }
 
-static void redial(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_redial_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	int fd = unix_connect(CONF_GUEST_SOCK);
@@ -87,19 +88,19 @@ static void redial(struct ev_loop *loop, ev_timer *w, int revents)
 	ev_timer_stop(loop, w);
 	log_debug("Job %s: connected to mosixd again", jobid_str(g->job).s);
 	send_hello(g);
-	say_farewell(g);
+	send_farewell(g);
 	guest_stats_soon(g);
 }
 
 void guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m)
 {
 	if (g->daemon.c && msg_send(g->daemon.c, type, m, -1) < 0)
-		log_warn("Job %s: a message of type %u to mosixd is lost", jobid_str(g->job).s,
+		log_warn("Job %s: cannot send a message of type %u to mosixd", jobid_str(g->job).s,
 			 type);
 }
 
-/* What came in on the way is dispatched by the loop. */
-void guest_daemon_push(struct guest *g)
+/* Leaves messages that arrive meanwhile for the event loop to dispatch. */
+void guest_daemon_flush(struct guest *g)
 {
 	if (!g->daemon.c)
 		return;
@@ -116,7 +117,7 @@ void guest_farewell(struct guest *g, uint16_t type, const ProtobufCMessage *m)
 		return;
 	}
 	g->farewell = type;
-	say_farewell(g);
+	send_farewell(g);
 }
 
 /* ------------------------------------------------------------------------------ dispatch */
@@ -126,7 +127,7 @@ static void on_assign(struct guest *g, void *m)
 	const Mosix__GuestAssign *a = m;
 
 	if (g->job || !a->job || !a->gen || !a->cgroup || !a->tree) {
-		log_err("mosix-guest: not a valid assignment from mosixd");
+		log_err("mosix-guest: invalid assignment from mosixd");
 		return;
 	}
 	g->cgroup = strdup(a->cgroup);
@@ -153,7 +154,7 @@ static void on_signal(struct guest *g, void *m)
 static void on_kill(struct guest *g, void *m)
 {
 	(void)m;
-	log_info("Job %s: killed on request of its home", jobid_str(g->job).s);
+	log_info("Job %s: killed at the request of its home", jobid_str(g->job).s);
 	g->over = true;
 }
 
@@ -244,7 +245,7 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, &mosix__guest_ref__descriptor, on_link_down},
 };
 
-static void dispatch(struct guest *g, const struct chan_frame *f)
+static void dispatch_daemon_message(struct guest *g, const struct chan_frame *f)
 {
 	if (!g->job && f->type != MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN) {
 		log_err("mosix-guest: message type %u from mosixd before an assignment", f->type);
@@ -264,11 +265,11 @@ static void dispatch(struct guest *g, const struct chan_frame *f)
 		if (m)
 			handlers[i].handle(g, m);
 		else
-			log_err("Job %s: a bad message of type %u from mosixd", jobid_str(g->job).s,
-				f->type);
+			log_err("Job %s: malformed message of type %u from mosixd",
+				jobid_str(g->job).s, f->type);
 		return;
 	}
-	log_warn("Job %s: message type %u from mosixd is not known", jobid_str(g->job).s, f->type);
+	log_warn("Job %s: unknown message type %u from mosixd", jobid_str(g->job).s, f->type);
 }
 
 static void daemon_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -281,12 +282,12 @@ static void daemon_event(struct ev_loop *loop, ev_io *w, int revents)
 	(void)revents;
 	r = chan_process(g->daemon.c);
 	while (r >= 0 && !g->over && (r = chan_next(g->daemon.c, &f)) > 0)
-		dispatch(g, &f);
+		dispatch_daemon_message(g, &f);
 	if (r < 0)
 		daemon_lost(g);
 }
 
-void guest_daemon_settle(struct guest *g)
+void guest_daemon_before_wait(struct guest *g)
 {
 	short events;
 
@@ -305,7 +306,7 @@ int guest_daemon_init(struct guest *g)
 {
 	ev_io_init(&g->daemon.io, daemon_event, -1, 0);
 	g->daemon.io.data = g;
-	ev_timer_init(&g->redial, redial, REDIAL_SECONDS, REDIAL_SECONDS);
+	ev_timer_init(&g->redial, on_redial_timer, REDIAL_SECONDS, REDIAL_SECONDS);
 	g->redial.data = g;
 	fd_set_cloexec(DAEMON_FD, true);
 	return daemon_open(g, DAEMON_FD);

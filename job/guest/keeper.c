@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The keeper uses nothing but the job's control group, so no other node can block it. */
+/* mosix-keeper; see keeper.h. It touches only the job's cgroup, so no other node can block it. */
 #include "job/guest/keeper.h"
 
 #include <errno.h>

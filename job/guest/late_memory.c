@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Memory that comes after the job (ckpt/memory/late_pages.h). If this process ended before the last
- * page has come, the job would read zeros. So a keeper (job/guest/keeper.h) holds the descriptors
- * as well.
+ * Supplies the pages that a restored job still lacks when it resumes (ckpt/memory/late_pages.h). If
+ * the guest died before the last page, the job would read zeros, so a keeper (keeper.h) holds the
+ * userfaultfds as well.
  */
 #include "ckpt/memory/late_pages.h"
 #include "common/job_id.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define STEP_BYTES (1u << 20) /* between two looks at other events */
+#define STEP_BYTES (1u << 20) /* bytes to supply before other events get a turn */
 #define KILL_MS 10000
 #define KEEPER_BYTES (64 << 20)
 
@@ -20,14 +20,14 @@ static int start_keeper(struct guest *g)
 {
 	int r = keeper_start(&g->late.keeper, g->cgroup);
 
-	/* One message for each process, and nobody reads them. */
+	/* The buffer must hold one message per process, because the keeper never reads. */
 	if (r == 0)
 		setsockopt(g->late.keeper.socket, SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES},
 			   sizeof(int));
 	return r;
 }
 
-static int give_keeper(void *arg, int fd)
+static int send_fd_to_keeper(void *arg, int fd)
 {
 	union {
 		struct cmsghdr align;
@@ -59,32 +59,32 @@ void guest_late_end(struct guest *g)
 	l->pages = late_pages_free(l->pages);
 }
 
-static void give(struct guest *g)
+static void supply_pages(struct guest *g)
 {
 	int r = late_pages_step(g->late.pages, STEP_BYTES);
 
 	if (r == 0)
 		return;
 	if (r < 0) {
-		log_err("Job %s: its memory cannot be restored, it is killed: %s",
+		log_err("Job %s: killing it, because its memory cannot be restored: %s",
 			jobid_str(g->job).s, strerror(-r));
 		cgroup_kill(g->cgroup, KILL_MS);
 	}
 	guest_late_end(g);
 }
 
-static void on_touch(struct ev_loop *loop, ev_io *w, int revents)
+static void on_page_fault(struct ev_loop *loop, ev_io *w, int revents)
 {
 	(void)loop;
 	(void)revents;
-	give(w->data);
+	supply_pages(w->data);
 }
 
 static void on_idle(struct ev_loop *loop, ev_idle *w, int revents)
 {
 	(void)loop;
 	(void)revents;
-	give(w->data);
+	supply_pages(w->data);
 }
 
 int guest_late_begin(struct guest *g)
@@ -96,7 +96,7 @@ int guest_late_begin(struct guest *g)
 		return 0;
 	r = start_keeper(g);
 	if (r == 0)
-		r = late_pages_new(&l->pages, give_keeper, g);
+		r = late_pages_new(&l->pages, send_fd_to_keeper, g);
 	if (r == 0)
 		r = engine_take_late(g->move.engine, l->pages);
 	if (r < 0) {
@@ -109,14 +109,14 @@ int guest_late_begin(struct guest *g)
 	return 0;
 }
 
-bool guest_late_waits(const struct guest *g)
+bool guest_late_is_pending(const struct guest *g)
 {
 	return g->late.pages;
 }
 
 void guest_late_init(struct guest *g)
 {
-	ev_io_init(&g->late.io, on_touch, -1, 0);
+	ev_io_init(&g->late.io, on_page_fault, -1, 0);
 	ev_idle_init(&g->late.idle, on_idle);
 	g->late.io.data = g->late.idle.data = g;
 }

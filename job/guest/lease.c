@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Home restores a job with --recover when its node seems dead. But perhaps only the link or mosixd
- * has failed. So a copy away from home runs only while it holds a lease, and home waits until the
- * last lease has ended. A lease counts from the request: a grant that comes late gives no more
- * time. A keeper (job/guest/keeper.h) stops the job if this process dies or hangs.
+ * The guest's side of the lease. Home restores a job with --recover when its node seems dead, but
+ * perhaps only the link or mosixd has failed. So a copy away from home runs only while it holds a
+ * lease, and home waits until the last lease has ended.
+ *
+ * A lease counts from the request, so a late grant gives no extra time. A keeper (keeper.h) stops
+ * the job if the guest dies or hangs.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -20,7 +22,7 @@
 /* A new job has no checkpoint yet, so no second copy can exist. */
 #define FIRST_LEASE_MS 5000
 
-/* Counts the time in which the machine was suspended, too. */
+/* Returns a clock that keeps counting while the machine is suspended. */
 static int64_t lease_clock_ms(void)
 {
 	struct timespec t;
@@ -29,7 +31,7 @@ static int64_t lease_clock_ms(void)
 	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-/* Freezes the job again each time: mosixd, or a move that is given up, may have thawed it. */
+/* Freezes the job anew on each call, because mosixd or an aborted move may have thawed it. */
 static void hold_job(struct guest *g)
 {
 	if (!g->lease.expired)
@@ -107,6 +109,6 @@ void guest_lease_granted(struct guest *g, const Mosix__Lease *m)
 	g->lease.until_ms = m->asked_ms + length;
 	r = g->lease.expired && !g->frozen && !m->frozen ? calls_thaw(g->cgroup, &none) : 0;
 	if (r < 0)
-		log_err("Job %s: cannot be thawed: %s", jobid_str(g->job).s, strerror(-r));
+		log_err("Job %s: cannot thaw it: %s", jobid_str(g->job).s, strerror(-r));
 	g->lease.expired = false;
 }

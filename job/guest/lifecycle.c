@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job itself: start, signals, stops, its end.
+ * The life of the job in its guest: builds the container, starts init, passes signals on, follows
+ * stops and reports the end.
  */
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -27,7 +28,7 @@
 #include <unistd.h>
 
 #define KILL_MS 10000
-#define GROUND_TICKS 50 /* of 0.2 ms, for init to act */
+#define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 
 /* --------------------------------------------------------------------------------- start */
 
@@ -44,7 +45,7 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	guest_farewell(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
 }
 
-void guest_tell_started(struct guest *g)
+void guest_send_started(struct guest *g)
 {
 	Mosix__GuestStarted m = MOSIX__GUEST_STARTED__INIT;
 
@@ -55,7 +56,7 @@ void guest_tell_started(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
 }
 
-static void started(struct guest *g)
+static void on_program_started(struct guest *g)
 {
 	struct err e = {0};
 	int r = guest_job_watch(g, &e);
@@ -66,10 +67,10 @@ static void started(struct guest *g)
 	}
 	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	guest_lease_start(g);
-	guest_tell_started(g);
+	guest_send_started(g);
 }
 
-static void error_event(struct ev_loop *loop, ev_io *w, int revents)
+static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 	struct init_error ie;
@@ -83,13 +84,16 @@ static void error_event(struct ev_loop *loop, ev_io *w, int revents)
 		container_explain(&g->container, &g->init_spec, &ie, &e);
 		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
 	} else {
-		started(g);
+		on_program_started(g);
 	}
 	guest_spec_done(&g->init_spec);
 }
 
-/* The home node's tree at the place where users of /mfs have it. The kernel knows each directory by
- * one path: by another one it would take the directory away from processes that stand in it. */
+/*
+ * Prefers the path at which users of /mfs see the home node's tree. The kernel knows each directory
+ * under one path only: a lookup by another path would take the directory away from processes whose
+ * working directory it is.
+ */
 const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX])
 {
 	_cleanup_fd_ int fd = -1;
@@ -97,12 +101,12 @@ const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX])
 	if (!strcmp(g->tree, "/"))
 		return g->tree;
 	snprintf(buf, GUEST_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(g->job));
-	/* A mosix-mfs that runs since before an upgrade may not know it. */
+	/* A mosix-mfs that was started before an upgrade may not have this path. */
 	fd = open(buf, O_PATH | O_CLOEXEC);
 	return fd < 0 ? g->tree : buf;
 }
 
-int guest_build(struct guest *g, struct err *e)
+int guest_build_container(struct guest *g, struct err *e)
 {
 	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
 	char tree[GUEST_TREE_MAX];
@@ -134,7 +138,7 @@ int guest_build(struct guest *g, struct err *e)
 	return 0;
 }
 
-static int start(struct guest *g, struct err *e)
+static int start_container(struct guest *g, struct err *e)
 {
 	struct guest_stdio_spec stdio;
 	int child[3], r;
@@ -146,7 +150,7 @@ static int start(struct guest *g, struct err *e)
 		.spec = &g->init_spec,
 	};
 
-	r = guest_build(g, e);
+	r = guest_build_container(g, e);
 	if (r < 0)
 		return r;
 	FAIL_POINT("guest/start");
@@ -182,7 +186,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 		guest_destination_load(g, m->restore);
 		return;
 	}
-	r = start(g, &e);
+	r = start_container(g, &e);
 	if (r < 0) {
 		guest_start_failed(g, -r, false, e.text);
 		return;
@@ -195,15 +199,15 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 static void tell_deputy(struct guest *g, enum link_kind kind, int arg)
 {
 	if (endpoint_control_put(g->ep, kind, (uint16_t)arg, NULL, 0) < 0)
-		log_warn("Job %s: its deputy does not hear that it has %s", jobid_str(g->job).s,
+		log_warn("Job %s: cannot tell its deputy that it has %s", jobid_str(g->job).s,
 			 kind == LINK_STOPPED ? "stopped" : "ended");
 }
 
-static void changed(struct guest *g, int status)
+static void on_main_status(struct guest *g, int status)
 {
 	g->status = (uint32_t)status;
 	if (WIFSTOPPED(status)) {
-		/* Said once more by init where a move has restored it as stopped. */
+		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->stopped) {
 			guest_relay_take_tty(g);
 			tell_deputy(g, LINK_STOPPED, WSTOPSIG(status));
@@ -219,7 +223,7 @@ static void changed(struct guest *g, int status)
 	guest_stats_soon(g);
 }
 
-void guest_job_look(struct guest *g)
+void guest_job_read_state(struct guest *g)
 {
 	_cleanup_fd_ int fd = container_open_state(&g->container, O_RDONLY);
 	struct init_state state;
@@ -229,10 +233,10 @@ void guest_job_look(struct guest *g)
 	if (!state.serial || state.serial == g->state_serial)
 		return;
 	g->state_serial = state.serial;
-	changed(g, (int)state.status);
+	on_main_status(g, (int)state.status);
 }
 
-static void watch_event(struct ev_loop *loop, ev_io *w, int revents)
+static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 	uint8_t buf[4096];
@@ -242,10 +246,10 @@ static void watch_event(struct ev_loop *loop, ev_io *w, int revents)
 	while (read(g->watch_fd, buf, sizeof(buf)) > 0)
 		;
 	if (!g->frozen)
-		guest_job_look(g);
+		guest_job_read_state(g);
 }
 
-static void init_event(struct ev_loop *loop, ev_io *w, int revents)
+static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 	struct rusage usage;
@@ -268,7 +272,7 @@ int guest_job_watch(struct guest *g, struct err *e)
 	if (g->init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");
 	fd_set_cloexec(g->init_fd, true);
-	/* Held to the end of this process: else init would take them down before it is gone. */
+	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)g->init);
 	g->mounts_fd = open(path, O_RDONLY | O_CLOEXEC);
 	g->watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
@@ -285,15 +289,17 @@ int guest_job_watch(struct guest *g, struct err *e)
 	guest_io(g, &g->init_io, g->init_fd, EV_READ);
 	guest_io(g, &g->watch_io, g->watch_fd, EV_READ);
 	guest_stats_start(g);
-	/* What happened before is in the file. */
-	guest_job_look(g);
+	/* The file holds any change from before the watch began. */
+	guest_job_read_state(g);
 	return 0;
 }
 
 void guest_job_unwatch(struct guest *g)
 {
 	guest_close(g, &g->init_io, &g->init_fd);
-	/* To close it takes 10 ms and more, which a job's end need not wait for: left to our own.
+	/*
+	 * Leave the inotify descriptor open until we exit: closing it takes 10 ms or more, which
+	 * would delay the job's end.
 	 */
 	ev_io_stop(g->loop, &g->watch_io);
 	guest_stats_stop(g);
@@ -305,7 +311,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 {
 	union sigval v = {.sival_int = sig | (group ? INIT_TO_GROUP : 0)};
 
-	/* It would be none of the state that a move takes along. */
+	/* A signal sent now would not be part of the state that a move carries. */
 	if (g->frozen || g->state == MOSIX__GUEST_STATE__GUEST_STARTING)
 		return false;
 	if (sig < 1 || sig > 64 || !g->init)
@@ -320,8 +326,11 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	return false;
 }
 
-/* The next key shall find it done. A session's leader is the group as whose guests know it. */
-static void wait_ground(const struct guest *g, bool foreground)
+/*
+ * Waits briefly until init has handed the terminal over, so that the next key reaches the right
+ * group. init leads the session, so its pid is also its process group.
+ */
+static void wait_for_foreground_change(const struct guest *g, bool foreground)
 {
 	const struct timespec tick = {.tv_nsec = 200000};
 	pid_t group;
@@ -334,17 +343,17 @@ static void wait_ground(const struct guest *g, bool foreground)
 	}
 }
 
-void guest_ground(struct guest *g, bool foreground)
+void guest_set_foreground(struct guest *g, bool foreground)
 {
 	union sigval v = {.sival_int = foreground ? INIT_FOREGROUND : INIT_BACKGROUND};
 
 	if (!g->init || g->stdio.master < 0)
 		return;
 	if (sigqueue(g->init, INIT_SIGNAL, v) >= 0)
-		wait_ground(g, foreground);
+		wait_for_foreground_change(g, foreground);
 }
 
-static void tell_taken(struct guest *g)
+static void ack_signals(struct guest *g)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 
@@ -355,7 +364,7 @@ static void tell_taken(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNALLED, &m.base);
 }
 
-/* Home sends all that were not taken again and again, in their order. */
+/* Home resends all unacknowledged signals in order, so accept only the next number. */
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
 	if (!m->seq)
@@ -363,7 +372,7 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 	else if (m->seq == g->signal_seq + 1 && guest_signal(g, (int)m->signal, m->group))
 		g->signal_seq++;
 	if (m->seq && m->seq <= g->signal_seq && !g->frozen)
-		tell_taken(g);
+		ack_signals(g);
 }
 
 /* ------------------------------------------------------------------------------- the end */
@@ -391,19 +400,19 @@ static void report_exited(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
 }
 
-void guest_job_settle(struct guest *g)
+void guest_job_before_wait(struct guest *g)
 {
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->frozen)
 		return;
 	if (g->init)
 		return;
 	if (!g->drained) {
-		/* With init the kernel has ended all others. */
-		guest_job_look(g);
+		/* When init died, the kernel killed all other processes of the job. */
+		guest_job_read_state(g);
 		guest_relay_end(g);
 		g->drained = true;
 	}
-	if (guest_relay_finished(g))
+	if (guest_relay_is_finished(g))
 		report_exited(g);
 }
 
@@ -412,7 +421,7 @@ bool guest_kill_all(struct guest *g)
 	int r = cgroup_kill(g->cgroup, KILL_MS);
 
 	if (r < 0 && r != -ENOENT) {
-		log_err("Job %s: not all of its processes die: %s", jobid_str(g->job).s,
+		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->job).s,
 			strerror(-r));
 		return false;
 	}
@@ -430,9 +439,9 @@ bool guest_kill_all(struct guest *g)
 
 void guest_job_init(struct guest *g)
 {
-	ev_io_init(&g->error_io, error_event, -1, 0);
-	ev_io_init(&g->init_io, init_event, -1, 0);
-	ev_io_init(&g->watch_io, watch_event, -1, 0);
+	ev_io_init(&g->error_io, on_init_error, -1, 0);
+	ev_io_init(&g->init_io, on_init_exit, -1, 0);
+	ev_io_init(&g->watch_io, on_state_file, -1, 0);
 	guest_stats_init(g);
 	g->error_io.data = g->init_io.data = g->watch_io.data = g;
 }

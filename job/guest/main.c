@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-guest: arguments, event loop and the end.
+ * main() of mosix-guest (guest.h): prepares the process, runs the event loop, and kills what is
+ * left of the copy at the end.
  */
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -23,8 +24,8 @@
 #include <unistd.h>
 
 static const struct argp argp = {
-	.doc = "Holds one copy of a MOSIX job. Started by mosixd, not by hand: descriptor 3 is the "
-	       "connection to it, on which it says what job that is. Until then it is called "
+	.doc = "Holds one copy of a MOSIX job. Started by mosixd, not by hand. Descriptor 3 is the "
+	       "connection to mosixd, which assigns the job; until then the process is called "
 	       "mosix-spare.",
 };
 
@@ -48,15 +49,15 @@ void guest_close(struct guest *g, ev_io *io, int *fd)
 	*fd = fd_close(*fd);
 }
 
-/* Before the loop waits: whatever the last events made possible. */
-static void settle(struct ev_loop *loop, ev_prepare *w, int revents)
+/* Runs before the loop waits, and does the work that the last events made possible. */
+static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	struct guest *g = w->data;
 
 	(void)revents;
-	guest_job_settle(g);
-	guest_relay_settle(g);
-	guest_daemon_settle(g);
+	guest_job_before_wait(g);
+	guest_relay_before_wait(g);
+	guest_daemon_before_wait(g);
 	if (g->over)
 		ev_break(loop, EVBREAK_ALL);
 }
@@ -66,8 +67,10 @@ static void do_nothing(int sig)
 	(void)sig;
 }
 
-/* The daemon's unit may be stopped, the terminal may go away: the job stays. Only the daemon's
- * word ends it. Not SIG_IGN: that would be passed on to criu, which needs SIGTERM. */
+/*
+ * Keeps the job alive when mosixd's unit stops or the terminal goes away; only a message from the
+ * daemon ends it. Uses an empty handler, because criu would inherit SIG_IGN and needs SIGTERM.
+ */
 static void survive_signals(void)
 {
 	static const int survived[] = {SIGPIPE, SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGTSTP, SIGTTOU};
@@ -78,8 +81,10 @@ static void survive_signals(void)
 		sigaction(survived[i], &sa, NULL);
 }
 
-/* A restored job sets its hard limits again without the right to raise them: it must start from
- * higher ones, which it inherits from here. */
+/*
+ * A restored job sets its hard limits again but may not raise them, so it must inherit higher ones
+ * from the guest.
+ */
 static void raise_hard_limits(void)
 {
 	_cleanup_free_ char *nr_open = NULL;
@@ -94,13 +99,15 @@ static void raise_hard_limits(void)
 		if (getrlimit(resource, &l) < 0)
 			continue;
 		l.rlim_max = i == RLIMIT_NOFILE && files ? files : RLIM_INFINITY;
-		(void)setrlimit(resource, &l); /* not allowed in a confined node */
+		(void)setrlimit(resource, &l); /* fails on a confined node */
 	}
 }
 
-/* The job must not inherit what the administrator has set for mosixd's service, nor the keys in its
- * session keyring. */
-static void leave_service(void)
+/*
+ * Resets what the administrator has set for mosixd's service, and leaves its session keyring: the
+ * job must inherit neither.
+ */
+static void reset_service_settings(void)
 {
 	const struct sched_param normal = {0};
 
@@ -109,20 +116,20 @@ static void leave_service(void)
 	(void)setpriority(PRIO_PROCESS, 0, 0);
 	(void)syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0,
 		      IOPRIO_PRIO_VALUE(IOPRIO_CLASS_NONE, 0));
-	(void)prctl(PR_SET_TIMERSLACK, 50000); /* as Linux gives to a process that never chose */
+	(void)prctl(PR_SET_TIMERSLACK, 50000); /* Linux's default */
 	(void)file_write_at(AT_FDCWD, "/proc/self/coredump_filter", "0x33");
 	(void)syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL);
 }
 
-static int setup(struct guest *g, struct err *e)
+static int setup_guest(struct guest *g, struct err *e)
 {
 	int r;
 
 	(void)prctl(PR_SET_NAME, "mosix-spare");
 	survive_signals();
-	leave_service();
+	reset_service_settings();
 	raise_hard_limits();
-	/* A guest that the kernel picks would take its whole job along. */
+	/* If the OOM killer picked the guest, the whole job would die. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-900");
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
 		return err_sys(e, -errno, "cannot become a subreaper");
@@ -142,11 +149,11 @@ static int setup(struct guest *g, struct err *e)
 	guest_sockets_init(g);
 	guest_late_init(g);
 	guest_store_init(g);
-	ev_prepare_init(&g->prepare, settle);
+	ev_prepare_init(&g->prepare, before_wait);
 	g->prepare.data = g;
 	ev_prepare_start(g->loop, &g->prepare);
 	r = guest_daemon_init(g);
-	return r < 0 ? err_sys(e, r, "descriptor 3 is no connection to mosixd") : 0;
+	return r < 0 ? err_sys(e, r, "descriptor 3 is not a connection to mosixd") : 0;
 }
 
 int main(int argc, char **argv)
@@ -155,7 +162,7 @@ int main(int argc, char **argv)
 	struct err e;
 
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);
-	if (setup(&g, &e) < 0) {
+	if (setup_guest(&g, &e) < 0) {
 		log_err("mosix-guest: %s", e.text);
 		return 1;
 	}

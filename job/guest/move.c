@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What source and destination of a move have in common: the engine, and the arbiter's decision.
- * After its vote (MoveDumped, MoveReady) a copy stays frozen until that comes, however long.
+ * The guest code that source and destination of a move share: the engine's events, progress reports
+ * and the arbiter's decision. After its vote (MoveDumped, MoveReady) a copy stays frozen until the
+ * decision arrives, however long that takes.
  */
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -64,7 +65,7 @@ int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e)
 	return r;
 }
 
-void guest_move_ref(struct guest *g, uint16_t type)
+static Mosix__MoveRef current_move_ref(const struct guest *g)
 {
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
@@ -72,11 +73,25 @@ void guest_move_ref(struct guest *g, uint16_t type)
 	m.move = g->move.id;
 	m.job = g->job;
 	m.gen = g->move.gen;
+	return m;
+}
+
+void guest_move_send_ref(struct guest *g, uint16_t type)
+{
+	const Mosix__MoveRef m = current_move_ref(g);
+
 	guest_send(g, type, &m.base);
 }
 
-/* Sends the message with the steps since the last one. */
-static void tell(struct guest *g, const Mosix__MoveProgress *m)
+void guest_move_farewell(struct guest *g)
+{
+	const Mosix__MoveRef m = current_move_ref(g);
+
+	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
+}
+
+/* Sends @m together with the steps recorded since the last report. */
+static void send_with_steps(struct guest *g, const Mosix__MoveProgress *m)
 {
 	struct steps *s = &g->move.steps;
 	Mosix__MoveProgress whole = *m;
@@ -95,7 +110,7 @@ static void tell(struct guest *g, const Mosix__MoveProgress *m)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &whole.base);
 }
 
-static void tell_now(struct guest *g, const Mosix__MoveProgress *from)
+static void send_progress(struct guest *g, const Mosix__MoveProgress *from)
 {
 	Mosix__MoveProgress m = *from;
 
@@ -106,17 +121,17 @@ static void tell_now(struct guest *g, const Mosix__MoveProgress *from)
 	m.has_move = m.has_job = m.has_bytes = true;
 	m.move = g->move.id;
 	m.job = g->job;
-	tell(g, &m);
-	guest_daemon_push(g);
+	send_with_steps(g, &m);
+	guest_daemon_flush(g);
 }
 
-void guest_move_tell(struct guest *g, const char *phase, uint64_t bytes)
+void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
 	m.phase = (char *)phase;
 	m.bytes = bytes;
-	tell_now(g, &m);
+	send_progress(g, &m);
 }
 
 void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m)
@@ -124,7 +139,7 @@ void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m)
 	if (ev_time() < g->move.told + PROGRESS_SECONDS)
 		return;
 	g->move.told = ev_time();
-	tell_now(g, m);
+	send_progress(g, m);
 }
 
 void guest_move_warn(struct guest *g, const char *text)
@@ -133,10 +148,10 @@ void guest_move_warn(struct guest *g, const char *text)
 
 	log_info("Job %s: %s", jobid_str(g->job).s, text);
 	m.warning = (char *)text;
-	tell_now(g, &m);
+	send_progress(g, &m);
 }
 
-void guest_move_fill(const struct guest *g, Mosix__MoveFailed *m, bool refused, char *text)
+void guest_move_fill_failure(const struct guest *g, Mosix__MoveFailed *m, bool refused, char *text)
 {
 	mosix__move_failed__init(m);
 	m->has_move = m->has_job = m->has_gen = m->has_refused = true;
@@ -161,10 +176,10 @@ void guest_move_release(struct guest *g)
 	mv->state = NULL;
 }
 
-void guest_move_over(struct guest *g, bool commit)
+void guest_move_end(struct guest *g, bool commit)
 {
 	guest_move_release(g);
-	guest_sockets_later(g);
+	guest_sockets_schedule(g);
 	if (g->move.id) {
 		g->move_done = g->move.id;
 		g->move_commit = commit;
@@ -174,14 +189,17 @@ void guest_move_over(struct guest *g, bool commit)
 	explicit_bzero(g->move.key, sizeof(g->move.key));
 }
 
-/* Was it decided before, and said so to a daemon that is gone? */
-static bool is_repeated(struct guest *g, const Mosix__MoveDecision *m)
+/*
+ * Confirms a repeated decision again, because the first MoveFinished may have gone to a daemon that
+ * has died. Returns true if @m was such a repeat.
+ */
+static bool confirm_if_repeated(struct guest *g, const Mosix__MoveDecision *m)
 {
 	if (g->move.id || m->move != g->move_done || m->commit != g->move_commit)
 		return false;
 	g->move.id = m->move;
 	g->move.gen = m->gen;
-	guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
+	guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
 	g->move.id = 0;
 	return true;
 }
@@ -191,16 +209,16 @@ void guest_move_decision(struct guest *g, const Mosix__MoveDecision *m)
 	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED ||
 		     g->state == MOSIX__GUEST_STATE__GUEST_READY;
 
-	if (m->job != g->job || is_repeated(g, m))
+	if (m->job != g->job || confirm_if_repeated(g, m))
 		return;
 	if (!g->move.id || m->move != g->move.id || m->gen != g->move.gen || g->move.decided ||
 	    g->farewell) {
-		log_debug("Job %s: a decision on move %llu, which is not under way here",
+		log_debug("Job %s: ignoring a decision on move %llu, which is not under way here",
 			  jobid_str(g->job).s, (unsigned long long)m->move);
 		return;
 	}
 	if (m->commit && !voted) {
-		log_err("Job %s: a commit without this node's vote is not obeyed",
+		log_err("Job %s: ignoring a commit for which this node has not voted",
 			jobid_str(g->job).s);
 		return;
 	}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A move to here: container, engine, images, vote, and the decision: run or vanish.
- * A start from a checkpoint is a move from mosix-store, without a number and without a vote.
+ * The guest as destination of a move: builds the container, receives and restores the images,
+ * votes, and then runs or discards the copy. A start from a checkpoint is a move from mosix-store,
+ * without a move number and without a vote.
  */
 #include "ckpt/checkpoint/rights.h"
 #include "ckpt/preload/environment.h"
@@ -22,8 +23,8 @@
 
 #define FREEZE_MS 5000
 
-/* Nothing is left here, and the process ends. */
-static void failed(struct guest *g, const char *text)
+/* Destroys the copy and reports the failure. The process then ends. */
+static void destination_failed(struct guest *g, const char *text)
 {
 	Mosix__MoveFailed m;
 
@@ -33,13 +34,15 @@ static void failed(struct guest *g, const char *text)
 		guest_start_failed(g, EIO, false, text);
 		return;
 	}
-	guest_move_fill(g, &m, false, (char *)text);
+	guest_move_fill_failure(g, &m, false, (char *)text);
 	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 }
 
-/* criu is started before it is known whether the job has a terminal: if so, it will be the first
- * on its own devpts. */
-static int spawn(struct guest *g, struct err *e)
+/*
+ * Starts the engine. criu starts before we know whether the job has a terminal; if it has, that
+ * will be the first one on the job's own devpts.
+ */
+static int spawn_destination_engine(struct guest *g, struct err *e)
 {
 	_cleanup_free_ char *tty = NULL;
 	int r;
@@ -51,9 +54,9 @@ static int spawn(struct guest *g, struct err *e)
 	return r;
 }
 
-static int prepare(struct guest *g, struct err *e)
+static int prepare_destination(struct guest *g, struct err *e)
 {
-	int r = guest_build(g, e);
+	int r = guest_build_container(g, e);
 
 	if (r < 0)
 		return r;
@@ -61,7 +64,7 @@ static int prepare(struct guest *g, struct err *e)
 	    getrandom(g->move.key, sizeof(g->move.key), 0) != sizeof(g->move.key))
 		return err_sys(e, -errno, "cannot make a key for the move");
 	steps_add(&g->move.steps, "container is ready");
-	return spawn(g, e);
+	return spawn_destination_engine(g, e);
 }
 
 void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
@@ -80,8 +83,8 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 	g->frozen = true;
 	g->move.steps.count = 0;
 	steps_add(&g->move.steps, "asked");
-	if (prepare(g, &e) < 0)
-		failed(g, e.text);
+	if (prepare_destination(g, &e) < 0)
+		destination_failed(g, e.text);
 }
 
 void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order)
@@ -90,11 +93,11 @@ void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order
 
 	g->move.gen = g->gen;
 	g->frozen = true;
-	if (prepare(g, &e) < 0 || guest_store_start(g, "load", order, &e) < 0)
-		failed(g, e.text);
+	if (prepare_destination(g, &e) < 0 || guest_store_start(g, "load", order, &e) < 0)
+		destination_failed(g, e.text);
 }
 
-static void prepared(struct guest *g)
+static void send_prepared(struct guest *g)
 {
 	Mosix__MovePrepared m = MOSIX__MOVE_PREPARED__INIT;
 
@@ -118,11 +121,11 @@ void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 	if (bulk < 0 || !g->move.engine || m->move != g->move.id ||
 	    g->state != MOSIX__GUEST_STATE__GUEST_RESTORING)
 		return;
-	if (guest_move_refused(engine_recv(g->move.engine, steal_fd(&bulk), g->move.key)))
-		failed(g, "the migration worker does not take the image connection");
+	if (guest_engine_call_failed(engine_recv(g->move.engine, steal_fd(&bulk), g->move.key)))
+		destination_failed(g, "cannot pass the image connection to the migration worker");
 }
 
-static void restore(struct guest *g, const struct engine_event *ev)
+static void start_restore(struct guest *g, const struct engine_event *ev)
 {
 	struct guest_move *mv = &g->move;
 	struct err e = {0};
@@ -137,32 +140,31 @@ static void restore(struct guest *g, const struct engine_event *ev)
 		.user = mv->id ? NULL : &user,
 	};
 
-	/* The keys of what is inherited point into it. */
+	/* Keep a copy: the keys of the inherited descriptors point into it. */
 	mv->state = malloc(ev->data_len ? ev->data_len : 1);
 	if (!mv->state) {
-		failed(g, "out of memory");
+		destination_failed(g, "out of memory");
 		return;
 	}
 	memcpy(mv->state, ev->data, ev->data_len);
 	if (guest_state_unpack(g, mv->state, ev->data_len, &e) < 0) {
-		failed(g, e.text);
+		destination_failed(g, e.text);
 		return;
 	}
 	r.inherit_count = mv->inherit_count;
-	if (guest_move_refused(engine_restore(mv->engine, &r)))
-		failed(g, "the migration worker does not start the restore");
+	if (guest_engine_call_failed(engine_restore(mv->engine, &r)))
+		destination_failed(g, "cannot ask the migration worker to restore the job");
 }
 
-static void run(struct guest *g)
+static void run_restored_job(struct guest *g)
 {
 	struct err e = {0};
 	int r;
 
 	r = stdio_thaw(&g->stdio);
 	if (r < 0)
-		log_err("Job %s: what was typed ahead is lost: %s", jobid_str(g->job).s,
-			strerror(-r));
-	/* Without eyes on it the job would never be seen to end: kill it, and say it is lost. */
+		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
+	/* An unwatched job would never be seen to end: kill it and report it as lost. */
 	if (guest_job_watch(g, &e) < 0) {
 		log_err("Job %s: %s", jobid_str(g->job).s, e.text);
 		cgroup_kill(g->cgroup, FREEZE_MS);
@@ -171,58 +173,58 @@ static void run(struct guest *g)
 	guest_lease_start(g);
 	r = g->lease.expired ? 0 : cgroup_thaw(g->cgroup);
 	if (r < 0)
-		log_err("Job %s: cannot be thawed: %s", jobid_str(g->job).s, strerror(-r));
+		log_err("Job %s: cannot thaw it: %s", jobid_str(g->job).s, strerror(-r));
 	g->frozen = false;
 	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	if (g->move.id)
-		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
+		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
 	else
-		guest_tell_started(g);
-	guest_move_over(g, true);
-	/* Signals and keys that wait for it come after this. */
+		guest_send_started(g);
+	guest_move_end(g, true);
+	/* Deliver waiting signals and keys only after this. */
 	usage_settle(g->cgroup);
 }
 
-/* The job has another terminal now. */
+/* Runs a job from a checkpoint and adapts it to its new terminal. */
 static void run_checkpoint(struct guest *g)
 {
 	struct guest_stdio_spec stdio;
 
-	run(g);
-	guest_ground(g, !g->spec->background);
+	run_restored_job(g);
+	guest_set_foreground(g, !g->spec->background);
 	guest_spec_stdio(g->spec, &stdio);
 	if (g->stdio.master >= 0 && stdio.spec.winsize)
 		(void)ioctl(g->stdio.master, TIOCSWINSZ, stdio.spec.winsize);
 }
 
-static void restored(struct guest *g, const struct engine_event *ev)
+static void on_restored(struct guest *g, const struct engine_event *ev)
 {
 	int r = guest_late_begin(g);
 
 	g->init = ev->pid;
 	guest_move_release(g);
 	if (r < 0) {
-		failed(g, "the restored job cannot be given its memory");
+		destination_failed(g, "cannot supply the restored job's remaining memory");
 		return;
 	}
 	if (!cgroup_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
-		failed(g, "the restored job cannot be frozen");
+		destination_failed(g, "the restored job cannot be frozen");
 		return;
 	}
 	if (FAIL_POINT("destination/restored") < 0) {
-		failed(g, "fail point");
+		destination_failed(g, "fail point");
 		return;
 	}
 	if (!g->move.id) {
 		run_checkpoint(g);
 		return;
 	}
-	guest_move_tell(g, "restored", 0);
+	guest_move_report_phase(g, "restored", 0);
 	g->state = MOSIX__GUEST_STATE__GUEST_READY;
-	guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY);
+	guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY);
 }
 
-static void tell_progress(struct guest *g, uint64_t bytes)
+static void report_restoring(struct guest *g, uint64_t bytes)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
@@ -238,16 +240,16 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 	switch (ev->kind) {
 	case ENGINE_READY:
 		if (g->move.id)
-			prepared(g);
-		else if (guest_move_refused(
+			send_prepared(g);
+		else if (guest_engine_call_failed(
 				 engine_recv(g->move.engine, steal_fd(&g->store.stream), NULL)))
-			failed(g, "the migration worker does not take the checkpoint");
+			destination_failed(g, "cannot pass the checkpoint to the migration worker");
 		break;
 	case ENGINE_STATE:
-		restore(g, ev);
+		start_restore(g, ev);
 		break;
 	case ENGINE_RESTORED:
-		restored(g, ev);
+		on_restored(g, ev);
 		break;
 	case ENGINE_FAILED:
 	case ENGINE_DIED:
@@ -255,12 +257,13 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 		if (voted)
 			guest_move_release(g);
 		else
-			failed(g, ev->text[0] ? ev->text
-					      : "the process that restores the job was killed");
+			destination_failed(
+				g, ev->text[0] ? ev->text
+					       : "the process that restores the job was killed");
 		break;
 	case ENGINE_PROGRESS:
 		if (!voted)
-			tell_progress(g, ev->bytes);
+			report_restoring(g, ev->bytes);
 		break;
 	case ENGINE_DUMPED:
 	case ENGINE_FINISHED:
@@ -271,23 +274,17 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 	}
 }
 
-static void vanish(struct guest *g)
+static void discard_copy(struct guest *g)
 {
-	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
-
 	guest_move_release(g);
 	guest_kill_all(g);
-	m.has_move = m.has_job = m.has_gen = true;
-	m.move = g->move.id;
-	m.job = g->job;
-	m.gen = g->move.gen;
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
+	guest_move_farewell(g);
 }
 
 void guest_destination_decided(struct guest *g, bool commit)
 {
 	if (commit)
-		run(g);
+		run_restored_job(g);
 	else
-		vanish(g);
+		discard_copy(g);
 }

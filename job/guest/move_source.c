@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A move away: look whether it can be, freeze, hand stdio and images to the engine, vote, obey.
+ * The guest as source of a move: checks that the job can move, copies its memory, freezes it, hands
+ * it to the engine for the dump, votes, and obeys the decision.
  *
  *	begin ── walks? ── movable? ── engine ready ── freeze ── dump ── dumped (vote) ── decision
  *	  └───────┴──────────┴────────────┴─────────────┴─────────┴─ failed: runs on
  *
- * A checkpoint goes the same way, but needs no vote: the job always stays.
+ * A checkpoint takes the same steps but needs no vote: the job always stays.
  */
 #include "ckpt/memory/write_watch.h"
 #include "common/cleanup.h"
@@ -22,92 +23,91 @@
 #include <string.h>
 
 #define GIVE_UP_SECONDS 2.0
-#define LOOK_SECONDS 0.5  /* so long what was found counts */
-#define WALK_SECONDS 0.02 /* until it is looked again */
+#define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */
+#define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
 #define DOUBT_SECONDS 0.01
 #define FREEZE_MS 5000
 #define DOUBTS_MAX 5 /* in a row */
 
-static void thaw(struct guest *g)
+static void thaw_job(struct guest *g)
 {
 	int r;
 
 	r = stdio_thaw(&g->stdio);
 	if (r < 0)
-		log_err("Job %s: what was typed ahead is lost: %s", jobid_str(g->job).s,
-			strerror(-r));
+		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
 	r = g->lease.expired ? 0 : calls_thaw(g->cgroup, &g->waits);
 	if (r < 0)
-		log_err("Job %s: cannot be thawed as it was: %s", jobid_str(g->job).s,
-			strerror(-r));
+		log_err("Job %s: cannot thaw it cleanly: %s", jobid_str(g->job).s, strerror(-r));
 	g->frozen = false;
 }
 
-/* While its memory is copied, the job stands still for a moment now and then. */
+/* Pauses the job briefly, as the worker asks now and then while it copies the memory. */
 static void pause_job(struct guest *g, pid_t unwatched)
 {
 	g->move.paused = true;
 	watch_pause(g->move.engine, g->cgroup, &g->waits, unwatched);
 }
 
-static void go_on(struct guest *g)
+static void unpause_job(struct guest *g)
 {
 	int r = g->move.paused ? watch_go_on(g->cgroup, &g->waits) : 0;
 
 	if (r < 0)
-		log_err("Job %s: cannot go on as it was: %s", jobid_str(g->job).s, strerror(-r));
+		log_err("Job %s: cannot resume it cleanly after a pause: %s", jobid_str(g->job).s,
+			strerror(-r));
 	g->move.paused = false;
 }
 
-/* The job runs on here, whatever has happened. */
-static void resume(struct guest *g)
+/* Lets the job run on here, whether it is paused, frozen or neither. */
+static void resume_job(struct guest *g)
 {
-	go_on(g);
+	unpause_job(g);
 	if (g->frozen)
-		thaw(g);
+		thaw_job(g);
 	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	guest_job_look(g);
+	guest_job_read_state(g);
 }
 
-/* Worker and criu are dead, and the job stays here. */
-static void tidy(struct guest *g)
+/* Removes what a dead worker and its criu left behind, once the job is certain to stay. */
+static void tidy_after_dead_worker(struct guest *g)
 {
 	if (g->move.died && g->frozen && g->init && cgroup_freeze(g->cgroup, FREEZE_MS) >= 0)
 		engine_tidy(g->init, g->cgroup);
 	g->move.died = false;
 }
 
-static void failed(struct guest *g, bool refused, const char *text)
+static void source_failed(struct guest *g, bool refused, const char *text)
 {
 	const bool idle = g->move.engine && !g->move.dumps;
 	Mosix__MoveFailed m;
 
 	if (!idle)
 		guest_move_release(g);
-	tidy(g);
-	resume(g);
+	tidy_after_dead_worker(g);
+	resume_job(g);
 	if (idle) {
 		engine_give_up(g->move.engine, text);
 		guest_move_release(g);
 	}
-	guest_move_fill(g, &m, refused, (char *)text);
+	guest_move_fill_failure(g, &m, refused, (char *)text);
 	if (g->save.uses_engine)
 		guest_save_failed(g, text);
 	else
 		guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
-	guest_move_over(g, false);
+	guest_move_end(g, false);
 }
 
 void guest_source_give_up(struct guest *g, const char *why)
 {
 	if (g->save.uses_engine || g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
-		failed(g, false, why);
+		source_failed(g, false, why);
 }
 
 /* ------------------------------------------------------------------ before the freeze */
 
-static void refuse_reasons(struct guest *g, const struct movable *m)
+static void refuse_with_reasons(struct guest *g, const struct movable *m)
 {
 	char text[ERR_MAX];
 	size_t len = 0;
@@ -115,76 +115,80 @@ static void refuse_reasons(struct guest *g, const struct movable *m)
 	for (size_t i = 0; i < m->count && len < sizeof(text) - 1; i++)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? " " : "",
 					m->reasons[i]);
-	failed(g, true, text);
+	source_failed(g, true, text);
 }
 
-/* If not, it has said so, and the move is over. */
-static bool can_move(struct guest *g)
+/* Returns true if the job can move. Otherwise it reports the reasons and ends the move. */
+static bool check_or_refuse(struct guest *g)
 {
 	struct movable m = {0};
 	bool can;
 	int r;
 
 	if (!g->init || g->main_ended) {
-		failed(g, true, "the job has just ended");
+		source_failed(g, true, "the job has just ended");
 		return false;
 	}
 	if (g->input_skip) {
-		failed(g, true, "the job still skips the input that it had before its checkpoint");
+		source_failed(
+			g, true,
+			"the job is still skipping the input that it read before its checkpoint");
 		return false;
 	}
-	/* The job runs, and processes come and go: what is found twice is there. */
-	r = guest_check(g, &m);
+	/* Processes come and go while the job runs, so believe only a repeated finding. */
+	r = guest_check_movable(g, &m);
 	if (r >= 0 && m.count) {
 		movable_done(&m);
-		r = guest_check(g, &m);
+		r = guest_check_movable(g, &m);
 	}
 	if (r < 0)
-		failed(g, true, "the job's processes cannot be looked at");
+		source_failed(g, true, "cannot inspect the job's processes");
 	else if (m.count)
-		refuse_reasons(g, &m);
+		refuse_with_reasons(g, &m);
 	can = r >= 0 && !m.count;
 	movable_done(&m);
 	return can;
 }
 
-/* Looks again a little later, or says why it has given up. Never for a doubt: that ends by itself,
- * and in a job of a thousand processes some looks take seconds. */
-static void wait_for(struct guest *g, const struct guest_moment *m)
+/*
+ * Schedules another check, or fails the move if the time is up. A doubt never fails it: doubts end
+ * by themselves, and a few checks of a job with a thousand processes take seconds.
+ */
+static void retry_or_give_up(struct guest *g, const struct guest_moment *m)
 {
 	struct err e;
 
 	if (!m->doubt && ev_time() >= g->move.give_up) {
 		guest_moment_explain(m, &e);
-		failed(g, true, e.text);
+		source_failed(g, true, e.text);
 		return;
 	}
 	g->move.retry.repeat = m->walk ? WALK_SECONDS : m->doubt ? DOUBT_SECONDS : SHORT_SECONDS;
-	ev_now_update(g->loop); /* the looks took their time */
+	ev_now_update(g->loop); /* the checks may have taken long */
 	ev_timer_again(g->loop, &g->move.retry);
 }
 
-static void prepare(struct guest *g)
+static void prepare_source(struct guest *g)
 {
 	struct guest_moment m;
 	struct err e = {0};
 
-	if (guest_sockets_busy(g) || guest_late_waits(g) || g->lease.expired) {
+	if (guest_sockets_is_busy(g) || guest_late_is_pending(g) || g->lease.expired) {
 		g->move.retry.repeat = WALK_SECONDS;
 		ev_timer_again(g->loop, &g->move.retry);
 		return;
 	}
 	if (!guest_check_moment(g, &m) && m.walk) {
-		wait_for(g, &m);
+		retry_or_give_up(g, &m);
 		free(m.walk);
 		return;
 	}
-	if (!can_move(g))
+	if (!check_or_refuse(g))
 		return;
 	g->move.looked = ev_time();
 	steps_add(&g->move.steps, "looked at");
 	if (guest_move_spawn(g, ENGINE_SOURCE, &e) < 0)
-		failed(g, true, e.text);
+		source_failed(g, true, e.text);
 }
 
 static void begin_source(struct guest *g)
@@ -199,7 +203,7 @@ static void begin_source(struct guest *g)
 	mv->give_up = ev_time() + GIVE_UP_SECONDS;
 	mv->doubts = 0;
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	prepare(g);
+	prepare_source(g);
 }
 
 void guest_source_save(struct guest *g, const char *name)
@@ -223,7 +227,8 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 		  m->token.len == sizeof(mv->token) && m->key.len == sizeof(mv->key);
 
 	if (mv->id) {
-		log_warn("Job %s: it is being moved already", jobid_str(g->job).s);
+		log_warn("Job %s: ignoring a second move while one is under way",
+			 jobid_str(g->job).s);
 		return;
 	}
 	guest_save_cancel(g, "The job has to move; try again");
@@ -232,7 +237,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	if (!ok || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING) {
 		Mosix__MoveFailed f;
 
-		guest_move_fill(g, &f, true, (char *)"the job is not running here");
+		guest_move_fill_failure(g, &f, true, (char *)"the job is not running here");
 		guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &f.base);
 		mv->id = 0;
 		return;
@@ -249,8 +254,8 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	begin_source(g);
 }
 
-/* While the job runs. */
-static void copy(struct guest *g)
+/* Starts to copy the job's memory while the job runs. */
+static void start_memory_copy(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 	const struct engine_dump d = {
@@ -276,29 +281,32 @@ static void copy(struct guest *g)
 		watch_begin(mv->engine, g->cgroup, &g->waits);
 	r = engine_copy(mv->engine, &d, mv->takes_pages);
 	g->store.stream = fd_close(g->store.stream);
-	if (guest_move_refused(r)) {
+	if (guest_engine_call_failed(r)) {
 		err_sys(&e, r, "cannot copy the job's memory");
-		failed(g, true, e.text);
+		source_failed(g, true, e.text);
 	}
 }
 
 /* ---------------------------------------------------------------------------- the freeze */
 
-static void freeze(struct guest *g);
+static void freeze_and_dump(struct guest *g);
 
-/* That may have taken minutes, in which the job did something else. */
-static void copied(struct guest *g)
+/*
+ * Freezes the job after its memory is copied. Copying may have taken minutes, so it first checks
+ * again that the job can move.
+ */
+static void on_memory_copied(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 
-	if (ev_time() > mv->looked + LOOK_SECONDS && !can_move(g))
+	if (ev_time() > mv->looked + LOOK_SECONDS && !check_or_refuse(g))
 		return;
 	mv->give_up = ev_time() + GIVE_UP_SECONDS;
 	mv->doubts = 0;
-	freeze(g);
+	freeze_and_dump(g);
 }
 
-static int dump(struct guest *g, struct err *e)
+static int start_dump(struct guest *g, struct err *e)
 {
 	struct guest_move *mv = &g->move;
 	_cleanup_free_ uint8_t *state = NULL;
@@ -322,26 +330,29 @@ static int dump(struct guest *g, struct err *e)
 
 	r = stdio_freeze(&g->stdio, g->ep);
 	if (r < 0)
-		return err_sys(e, r, "cannot take the job's terminal along");
+		return err_sys(e, r, "cannot save the state of the job's terminal");
 	r = guest_state_pack(g, &state, &state_len);
 	if (r == -EFBIG)
-		return err_set(e, r, "too much waits in the job's pipes; try again");
+		return err_set(e, r, "too much data waits in the job's pipes; try again");
 	if (r < 0)
-		return err_sys(e, r, "cannot take the job's standard input and output along");
+		return err_sys(e, r, "cannot save the job's standard input and output");
 	d.state = state;
 	d.state_len = state_len;
 	mv->dumps = true;
 	r = engine_dump(mv->engine, &d);
-	return guest_move_refused(r) ? err_sys(e, r, "cannot start the dump") : 0;
+	return guest_engine_call_failed(r) ? err_sys(e, r, "cannot start the dump") : 0;
 }
 
 /*
- * What computes is hardly ever stopped in a system call, so whether it begins a walk is in doubt at
- * each look. A program goes from its first look at a directory to the next call at once, unless it
- * waits for a page of its code or data. So after some doubts in a row without that, there is none.
- * What waits for pages all the time has to go one day, too: perhaps for its sake memory is wanted.
+ * Counts doubts, and returns true when there were enough to rule out a walk.
+ *
+ * A computing thread is hardly ever stopped in a system call, so each check leaves in doubt whether
+ * it is beginning a walk. But a program goes from its first stat() of a directory to the next call
+ * at once, unless it waits for a page of its code or data. So several doubts in a row without a
+ * page fault mean that no walk begins. Faults count only for a while: a job that faults all the
+ * time must be able to move too, perhaps just because memory is short.
  */
-static bool doubt_is_over(struct guest_move *mv, const struct guest_moment *m)
+static bool count_doubt(struct guest_move *mv, const struct guest_moment *m)
 {
 	bool waits = m->faults != mv->faults && ev_time() < mv->give_up - GIVE_UP_SECONDS / 2;
 
@@ -350,21 +361,21 @@ static bool doubt_is_over(struct guest_move *mv, const struct guest_moment *m)
 	return mv->doubts > DOUBTS_MAX;
 }
 
-/* Lets the job run on for a little: now is no good moment. */
-static bool bad_moment(struct guest *g)
+/* If this is a bad moment to dump, thaws the job, schedules another try and returns true. */
+static bool postpone_if_bad_moment(struct guest *g)
 {
 	struct guest_moment m;
 
-	if (guest_check_moment(g, &m) || doubt_is_over(&g->move, &m))
+	if (guest_check_moment(g, &m) || count_doubt(&g->move, &m))
 		return false;
-	resume(g);
+	resume_job(g);
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	wait_for(g, &m);
+	retry_or_give_up(g, &m);
 	free(m.walk);
 	return true;
 }
 
-static void freeze(struct guest *g)
+static void freeze_and_dump(struct guest *g)
 {
 	struct err e = {0};
 	int r;
@@ -375,59 +386,59 @@ static void freeze(struct guest *g)
 	r = calls_freeze(g->cgroup, &g->waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
-		failed(g, false, e.text);
+		source_failed(g, false, e.text);
 		return;
 	}
-	guest_job_look(g);
+	guest_job_read_state(g);
 	if (g->main_ended || !g->init) {
-		failed(g, true, "the job has just ended");
+		source_failed(g, true, "the job has just ended");
 		return;
 	}
-	if (bad_moment(g))
+	if (postpone_if_bad_moment(g))
 		return;
 	steps_add(&g->move.steps, "frozen");
-	guest_move_tell(g, "frozen", 0);
-	if (dump(g, &e) < 0)
-		failed(g, false, e.text);
+	guest_move_report_phase(g, "frozen", 0);
+	if (start_dump(g, &e) < 0)
+		source_failed(g, false, e.text);
 	else if (FAIL_POINT("source/frozen") < 0)
-		failed(g, false, "fail point");
+		source_failed(g, false, "fail point");
 }
 
 void guest_source_retry(struct guest *g)
 {
 	ev_timer_stop(g->loop, &g->move.retry);
 	if (g->move.engine)
-		freeze(g);
+		freeze_and_dump(g);
 	else
-		prepare(g);
+		prepare_source(g);
 }
 
 /* ---------------------------------------------------------------------------- the engine */
 
-static void finish(struct guest *g);
+static void carry_out_decision(struct guest *g);
 
-/* After the vote neither the end nor the death of the worker changes what is to be done. */
-static void worker_gone(struct guest *g, const struct engine_event *ev)
+/* Handles a worker that failed or died. After the vote that changes nothing: the decision rules. */
+static void on_worker_gone(struct guest *g, const struct engine_event *ev)
 {
 	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 
 	if (!voted && !g->move.decided) {
-		failed(g, ev->refused,
-		       ev->text[0] ? ev->text : "the process that dumps the job was killed");
+		source_failed(g, ev->refused,
+			      ev->text[0] ? ev->text : "the process that dumps the job was killed");
 		return;
 	}
 	guest_move_release(g);
 	if (g->move.decided) {
-		finish(g);
+		carry_out_decision(g);
 		return;
 	}
-	log_warn("Job %s: the migration worker is gone after its work was done: %s",
+	log_warn("Job %s: the migration worker ended after the dump, before the decision: %s",
 		 jobid_str(g->job).s, ev->text[0] ? ev->text : "killed");
 	if (cgroup_freeze(g->cgroup, FREEZE_MS) < 0)
-		log_err("Job %s: cannot be frozen again", jobid_str(g->job).s);
+		log_err("Job %s: cannot freeze it again", jobid_str(g->job).s);
 }
 
-static void tell_progress(struct guest *g, const struct engine_event *ev)
+static void report_sending(struct guest *g, const struct engine_event *ev)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
@@ -439,12 +450,12 @@ static void tell_progress(struct guest *g, const struct engine_event *ev)
 	guest_move_progress(g, &m);
 }
 
-static void dumped(struct guest *g, uint64_t bytes)
+static void on_dumped(struct guest *g, uint64_t bytes)
 {
-	guest_move_tell(g, "sent", bytes);
+	guest_move_report_phase(g, "sent", bytes);
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
 	if (!g->save.uses_engine) {
-		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
+		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
 		return;
 	}
 	g->move.decided = true;
@@ -457,36 +468,36 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 	switch (ev->kind) {
 	case ENGINE_READY:
 		steps_add(&g->move.steps, "criu is ready");
-		copy(g);
+		start_memory_copy(g);
 		break;
 	case ENGINE_COPIED:
 		if (ev->text[0])
 			guest_move_warn(g, ev->text);
-		copied(g);
+		on_memory_copied(g);
 		break;
 	case ENGINE_PROGRESS:
-		tell_progress(g, ev);
+		report_sending(g, ev);
 		break;
 	case ENGINE_PAUSE:
 		pause_job(g, ev->pid);
 		break;
 	case ENGINE_GO_ON:
-		go_on(g);
+		unpause_job(g);
 		break;
 	case ENGINE_DUMPED:
 		if (!g->move.decided)
-			dumped(g, ev->bytes);
+			on_dumped(g, ev->bytes);
 		break;
 	case ENGINE_FINISHED:
 		guest_move_release(g);
-		finish(g);
+		carry_out_decision(g);
 		break;
 	case ENGINE_DIED:
 		g->move.died = true;
-		worker_gone(g, ev);
+		on_worker_gone(g, ev);
 		break;
 	case ENGINE_FAILED:
-		worker_gone(g, ev);
+		on_worker_gone(g, ev);
 		break;
 	case ENGINE_STATE:
 	case ENGINE_RESTORED:
@@ -496,34 +507,28 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 
 /* -------------------------------------------------------------------------- the decision */
 
-static void leave(struct guest *g)
+static void leave_node(struct guest *g)
 {
-	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
-
 	if (!guest_kill_all(g))
-		return; /* said as finished only when nothing is left; the arbiter asks again */
+		return; /* confirm only when nothing is left; the arbiter asks again */
 	guest_link_down(g);
-	m.has_move = m.has_job = m.has_gen = true;
-	m.move = g->move.id;
-	m.job = g->job;
-	m.gen = g->move.gen;
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
+	guest_move_farewell(g);
 }
 
-static void finish(struct guest *g)
+static void carry_out_decision(struct guest *g)
 {
 	if (g->move.commit) {
-		leave(g);
+		leave_node(g);
 		g->move.decided = !!g->farewell;
 		return;
 	}
-	tidy(g);
-	resume(g);
+	tidy_after_dead_worker(g);
+	resume_job(g);
 	if (g->save.uses_engine)
 		guest_save_resumed(g);
 	else
-		guest_move_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
-	guest_move_over(g, false);
+		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
+	guest_move_end(g, false);
 }
 
 void guest_source_decided(struct guest *g, bool commit)
@@ -532,7 +537,7 @@ void guest_source_decided(struct guest *g, bool commit)
 
 	if (voted && g->move.engine && engine_decide(g->move.engine, commit) >= 0)
 		return;
-	/* The worker is gone, or it is not yet asked anything that it could answer. */
+	/* The worker is gone, or has not reached the point where it waits for a decision. */
 	guest_move_release(g);
-	finish(g);
+	carry_out_decision(g);
 }

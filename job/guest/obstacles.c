@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What keeps the job from moving: what the engine knows, and what is only for a moment. */
+/*
+ * Finds out what keeps the job from moving, for a move and for mosixctl explain: lasting obstacles
+ * (ckpt/movable/movable.h) and short-lived ones (struct guest_moment).
+ */
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/remote_locks.h"
@@ -23,7 +26,7 @@
 
 #define FDINFO_MAX 65536
 
-int guest_check(struct guest *g, struct movable *ret)
+int guest_check_movable(struct guest *g, struct movable *ret)
 {
 	ino_t inodes[3];
 	size_t n = stdio_inodes(&g->stdio, inodes);
@@ -46,18 +49,17 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 			"it has not accepted a connection to one of its unix sockets yet; try "
 			"again in a moment");
 	else if (m->waiting == MOVABLE_DATAGRAM)
-		err_set(e, 0,
-			"it has not read yet what has come to a UDP socket; try again in a moment");
+		err_set(e, 0, "it has unread datagrams on a UDP socket; try again in a moment");
 	else if (m->sent_file)
 		err_set(e, 0,
-			"a descriptor waits in one of its unix sockets; try again when it has "
-			"received that");
+			"a descriptor waits in one of its unix sockets; try again when it has been "
+			"received");
 	else if (m->asks)
-		err_set(e, 0, "it waits for an answer of the name service; try again in a moment");
+		err_set(e, 0, "it waits for a reply from the name service; try again in a moment");
 	else if (m->tty)
 		err_set(e, 0, "it has /dev/tty open; try again when that is closed");
 	else if (m->look)
-		err_set(e, 0, "it begins to read a directory; try again in a moment");
+		err_set(e, 0, "it is about to read a directory; try again in a moment");
 	else
 		err_set(e, 0,
 			"it is reading the directory %s, whose device differs on another "
@@ -65,16 +67,18 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 			m->walk);
 }
 
-/* What only holds now. NULL: there is none; what holds for longer is in @movable. */
-static const char *busy_with(struct guest *g, struct movable *movable, struct err *e)
+/*
+ * Returns a short-lived reason why the job cannot move, or NULL. Lasting reasons go into @movable.
+ */
+static const char *momentary_obstacle(struct guest *g, struct movable *movable, struct err *e)
 {
 	struct guest_moment moment = {0};
 	const char *why = NULL;
 
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || !g->init)
 		return "the job is not running here at the moment";
-	if (guest_check(g, movable) < 0)
-		return "its processes cannot be looked at";
+	if (guest_check_movable(g, movable) < 0)
+		return "its processes cannot be inspected";
 	if (!movable->count && !guest_check_moment(g, &moment) && !moment.vfork) {
 		guest_moment_explain(&moment, e);
 		why = e->text;
@@ -88,7 +92,7 @@ void guest_check_request(struct guest *g, const Mosix__GuestCheck *m)
 	Mosix__GuestChecked a = MOSIX__GUEST_CHECKED__INIT;
 	struct movable movable = {0};
 	struct err e;
-	char *busy = (char *)busy_with(g, &movable, &e);
+	char *busy = (char *)momentary_obstacle(g, &movable, &e);
 
 	a.has_req = a.has_job = a.has_gen = a.has_movable = true;
 	a.req = m->req;
@@ -101,7 +105,10 @@ void guest_check_request(struct guest *g, const Mosix__GuestCheck *m)
 	movable_done(&movable);
 }
 
-/* "lock:\t1: POSIX  ADVISORY  WRITE 359 00:13:11691 0 EOF" for each lock of the process. */
+/*
+ * Scans fdinfo, which has a line like "lock:\t1: POSIX ADVISORY WRITE 359 00:13:11691 0 EOF" for
+ * each lock.
+ */
 static bool has_write_lock(const char *info)
 {
 	char mode[16];
@@ -112,7 +119,10 @@ static bool has_write_lock(const char *info)
 	return false;
 }
 
-/* criu finds what /dev/tty stands for among the terminals that it saves, not with ours. */
+/*
+ * Detects /dev/tty opened on the job's own terminal. criu resolves /dev/tty only among the
+ * terminals that it saves, and ours is external.
+ */
 static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 {
 	struct stat st;
@@ -121,15 +131,18 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
-static bool is_bad(const struct guest_moment *m)
+static bool has_obstacle(const struct guest_moment *m)
 {
 	return m->unknown || m->vfork || m->walk || m->lock || m->tty || m->waiting ||
 	       m->sent_file || m->asks;
 }
 
-/* Not /proc/locks: reading that stops all locking in the system for some milliseconds. */
-static void look_at_files(const struct guest *g, pid_t pid, struct remote_locks *remote,
-			  struct guest_moment *m)
+/*
+ * Checks the descriptors of one process. Takes locks from fdinfo, because reading /proc/locks
+ * stalls all locking in the system for some milliseconds.
+ */
+static void check_descriptors(const struct guest *g, pid_t pid, struct remote_locks *remote,
+			      struct guest_moment *m)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	char path[PATH_MAX], where[64];
@@ -137,7 +150,7 @@ static void look_at_files(const struct guest *g, pid_t pid, struct remote_locks 
 
 	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
 	d = opendir(path);
-	while (d && (e = readdir(d)) && !is_bad(m)) {
+	while (d && (e = readdir(d)) && !has_obstacle(m)) {
 		_cleanup_free_ char *info = NULL;
 
 		snprintf(where, sizeof(where), "../fdinfo/%.20s", e->d_name);
@@ -168,7 +181,7 @@ static bool is_vfork_child(pid_t pid, pid_t parent, const pid_t *pids, int n)
 	return false;
 }
 
-/* At home perhaps not. */
+/* Returns true if the job has a mount of mosix-mfs: always away from home, sometimes at home. */
 static bool uses_mfs(const struct guest *g)
 {
 	for (size_t i = 0; i < g->container.mount_count; i++) {
@@ -192,9 +205,9 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 		ret->faults += st.faults;
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
-	for (int i = 0; i < n && !is_bad(ret); i++)
-		look_at_files(g, pids[i], &remote, ret);
-	if (is_bad(ret))
+	for (int i = 0; i < n && !has_obstacle(ret); i++)
+		check_descriptors(g, pids[i], &remote, ret);
+	if (has_obstacle(ret))
 		return false;
 	for (int i = 0; i < n && g->frozen && !ret->look; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A job has mounts of its own, so fanotify marks on them report nobody else's opens. */
+/*
+ * Counts a job's opens with fanotify; see open_rate.h. The job has its own mounts, so marks on them
+ * report no other process's opens.
+ */
 #include "job/guest/open_rate.h"
 
 #include <errno.h>
@@ -24,7 +27,7 @@
 
 struct counter {
 	int fan;
-	void *seen; /* a tree of the records that name files */
+	void *seen; /* tsearch() tree of the file handles seen so far */
 	uint32_t fresh;
 };
 
@@ -38,8 +41,9 @@ static void mark_mount(int fan, int root, const char *point)
 		fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
 }
 
-/* Marks the mounts with the home node's files. mosix-mfs counts its own requests, and each node has
- * its own /proc and the like.
+/*
+ * Marks the mounts with the home node's files. Skips those of mosix-mfs, which counts its own
+ * requests, and /proc and the like, which each node has.
  */
 static int mark_mounts(int fan, pid_t init)
 {
@@ -79,7 +83,7 @@ static void count_file(struct counter *c, const struct fanotify_event_info_heade
 		free(copy);
 }
 
-/* Events follow each other at multiples of four bytes, so their heads are copied. */
+/* Reads all queued events. Copies each header, because events are aligned to only four bytes. */
 static void count_events(struct counter *c)
 {
 	_Alignas(8) uint8_t events[16384];
@@ -95,7 +99,7 @@ static void count_events(struct counter *c)
 	}
 }
 
-/* Returns the milliseconds that it has taken. */
+/* Counts first opens for half a second. Returns the milliseconds that actually passed. */
 static int64_t count_half(struct counter *c)
 {
 	const int64_t begin = clock_ms();

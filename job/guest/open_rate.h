@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How many different files a job opens at its home, where /mfs does not see it. Each of them would
- * cost a request over the network if the job ran elsewhere.
+ * Measures how many different files a job opens at home, where /mfs does not see it. Each would
+ * cost a request over the network if the job ran elsewhere. Runs in mosix-opens (probes.c).
  */
 #ifndef MOSIX_JOB_GUEST_OPEN_RATE_H
 #define MOSIX_JOB_GUEST_OPEN_RATE_H
@@ -9,8 +9,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Watches the mounts of process @init for a second. Counts first opens of files per second, because
- * another node would have the file cached for later opens. 0 or negative. */
+/*
+ * Watches the mounts of process @init for a second. Counts only first opens of files, per second,
+ * because another node would serve later opens from its cache. Returns 0 or -errno.
+ */
 int open_rate_measure(pid_t init, uint32_t *ret);
 
 #endif

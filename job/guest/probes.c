@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Measures now and then how fast a large job writes its memory (ckpt/memory/write_rate.h), and how
- * many files a job opens at home (job/guest/open_rate.h). Child processes do it, because a job that
- * waits for its home can block whoever reads its memory, and a mount can block whoever looks at it.
+ * many files a job opens at home (open_rate.h). Children of the guest do it, because reading the
+ * memory of a job that waits for its home can block, and so can any access to a mount.
  */
 #include "common/clock.h"
 #include "common/fd.h"
@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SMALL_BYTES (64u << 20) /* the fixed cost of a move outweighs less memory than this */
+#define SMALL_BYTES (64u << 20) /* below this, the fixed cost of a move dominates */
 #define WRITES_PAUSE_MS 10000   /* between measurements, and as much again for each GiB */
 #define OPENS_PAUSE_MS 5000
 #define KERNEL_LEAST 20 /* thousandths of a CPU: a job with less system time opens few files */
@@ -31,7 +31,10 @@ static void probe_stop(struct guest *g, struct guest_probe *p)
 	p->pid = 0;
 }
 
-/* A frozen job does nothing, which says nothing about its next move. */
+/*
+ * Reads the result and ends the probe. Returns false if there is none or the job is frozen: that
+ * says nothing about the cost of its next move.
+ */
 static bool probe_read(struct guest *g, struct guest_probe *p, void *ret, size_t size)
 {
 	const bool good = fd_read_full(p->pipe, ret, size) == 0 && !cgroup_frozen(g->cgroup);
@@ -42,10 +45,10 @@ static bool probe_read(struct guest *g, struct guest_probe *p, void *ret, size_t
 
 static bool probe_is_due(const struct guest *g, const struct guest_probe *p)
 {
-	return !p->pid && clock_ms() >= p->next_ms && !g->move.engine && !guest_late_waits(g);
+	return !p->pid && clock_ms() >= p->next_ms && !g->move.engine && !guest_late_is_pending(g);
 }
 
-/* The child calls @measure, which writes its result to standard output. */
+/* Forks a child that calls @measure, which writes its result to standard output. */
 static void probe_start(struct guest *g, struct guest_probe *p, const char *name,
 			int (*measure)(const struct guest *g),
 			void (*done)(struct ev_loop *loop, ev_io *io, int revents))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Bytes between the job's pipes and terminal and the job link, and frames between the link and
- * whatever path there is. While the copy is frozen the link may go on, since what it says stays
- * true on either node; only nothing is taken from or given to the job.
+ * The guest's end of the job link: copies bytes between the job's pipes and terminal and the link,
+ * and frames between the link and its current path. The link keeps running while the copy is
+ * frozen, because its state stays valid on either node; only I/O with the job pauses.
  */
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -16,11 +16,10 @@
 #include <unistd.h>
 
 #define READ_SIZE (64u << 10)
-#define PATH_QUEUE                                                                    \
-	(128u << 10) /* bytes waiting in a channel before frames wait in the endpoint \
-		      */
+/* Frames wait in the endpoint while a channel has this many bytes queued. */
+#define PATH_QUEUE (128u << 10)
 
-static bool active(const struct guest *g)
+static bool is_relay_active(const struct guest *g)
 {
 	return !g->frozen && (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING ||
 			      g->state == MOSIX__GUEST_STATE__GUEST_DUMPING);
@@ -35,15 +34,18 @@ static int input_fd(const struct guest *g, unsigned int stream)
 	return g->stdio.input_ended ? -1 : g->stdio.pipes[0];
 }
 
-static void input_gone(struct guest *g, unsigned int stream)
+static void close_input(struct guest *g, unsigned int stream)
 {
 	endpoint_break_unread(g->ep, stream, stream == LINK_IN ? stdio_unread(&g->stdio) : 0);
 	if (stream == LINK_IN)
 		guest_close(g, &g->pipe_io[0], &g->stdio.pipes[0]);
 }
 
-/* What was typed before a move and did not fit back into the terminal comes first. */
-static bool typed_first(struct guest *g)
+/*
+ * Writes input that was typed before a move and did not fit back into the terminal; it must precede
+ * new input. Returns true when none is left.
+ */
+static bool flush_typed_ahead(struct guest *g)
 {
 	struct fifo *f = &g->stdio.typed;
 	ssize_t n;
@@ -57,7 +59,10 @@ static bool typed_first(struct guest *g)
 	return true;
 }
 
-/* A restored job gets its input from the start again. False: more of it has to be skipped. */
+/*
+ * Drops input that a restored job read before its checkpoint, because the deputy sends it from the
+ * start again. Returns false while more has to be skipped.
+ */
 static bool skip_input(struct guest *g)
 {
 	const uint8_t *data;
@@ -68,7 +73,10 @@ static bool skip_input(struct guest *g)
 		endpoint_delivered(g->ep, LINK_IN, len);
 		g->input_skip -= len;
 	}
-	/* The job would take this for the true end of its input, and give a wrong result. */
+	/*
+	 * The input ends too early. The job would take that for its true end and give a wrong
+	 * result, so kill it.
+	 */
 	if (g->input_skip && g->init && endpoint_at_end(g->ep, LINK_IN))
 		kill(g->init, SIGKILL);
 	return !g->input_skip;
@@ -83,7 +91,7 @@ static void give_input(struct guest *g, unsigned int stream)
 
 	if (stream == LINK_IN && !skip_input(g))
 		return;
-	g->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !typed_first(g);
+	g->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !flush_typed_ahead(g);
 	while (!g->write_waits[stream] && (len = endpoint_pending(g->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);
 		if (n > 0)
@@ -91,7 +99,7 @@ static void give_input(struct guest *g, unsigned int stream)
 		else if (fd >= 0 && (errno == EAGAIN || errno == EINTR))
 			g->write_waits[stream] = true;
 		else
-			input_gone(g, stream);
+			close_input(g, stream);
 	}
 	if (!endpoint_at_end(g->ep, stream))
 		return;
@@ -104,7 +112,7 @@ static void give_input(struct guest *g, unsigned int stream)
 
 /* -------------------------------------------------------------------------------- output */
 
-static size_t room(const struct guest *g, unsigned int stream)
+static size_t output_room(const struct guest *g, unsigned int stream)
 {
 	size_t space = endpoint_space(g->ep, stream);
 
@@ -115,7 +123,7 @@ static void take_pipe(struct guest *g, int i)
 {
 	unsigned int stream = i == 1 ? LINK_OUT : LINK_ERR;
 	uint8_t buf[READ_SIZE];
-	size_t len = room(g, stream);
+	size_t len = output_room(g, stream);
 	ssize_t n;
 
 	if (!len)
@@ -125,16 +133,18 @@ static void take_pipe(struct guest *g, int i)
 		return;
 	if (n > 0 && endpoint_put(g->ep, stream, buf, (size_t)n) >= 0)
 		return;
-	/* Its end; without memory the job had better see a closed pipe than lose bytes. */
+	/* End of file, or out of memory: a closed pipe is better for the job than lost bytes. */
 	guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
 	endpoint_put_eof(g->ep, stream);
 }
 
-/* False: there is nothing now. */
+/*
+ * Reads the terminal's output once, if there is room. Returns false if there was nothing to read.
+ */
 static bool take_tty(struct guest *g)
 {
 	bool gone = endpoint_broken(g->ep, LINK_TTY_OUT);
-	size_t len = gone ? READ_SIZE : room(g, LINK_TTY_OUT);
+	size_t len = gone ? READ_SIZE : output_room(g, LINK_TTY_OUT);
 	uint8_t buf[READ_SIZE];
 	ssize_t n;
 
@@ -143,7 +153,7 @@ static bool take_tty(struct guest *g)
 	n = read(g->stdio.master, buf, len);
 	if (n <= 0)
 		return false;
-	/* Without anybody who looks at it a terminal still takes what is written. */
+	/* Discard the output if its reader is gone: a terminal still accepts writes then. */
 	if (!gone && endpoint_put(g->ep, LINK_TTY_OUT, buf, (size_t)n) < 0)
 		log_err("Job %s: out of memory, terminal output is lost", jobid_str(g->job).s);
 	return true;
@@ -156,7 +166,7 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (i > 0 && active(g))
+	if (i > 0 && is_relay_active(g))
 		take_pipe(g, i);
 }
 
@@ -165,41 +175,42 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 
 	(void)loop;
-	if (revents & EV_READ && active(g))
+	if (revents & EV_READ && is_relay_active(g))
 		(void)take_tty(g);
 }
 
 void guest_relay_end(struct guest *g)
 {
 	if (g->stdio.kinds[0] == STDIO_KIND_PIPE)
-		input_gone(g, LINK_IN);
+		close_input(g, LINK_IN);
 	if (stdio_has_tty(&g->stdio))
 		endpoint_break(g->ep, LINK_TTY_IN);
 }
 
 void guest_relay_take_tty(struct guest *g)
 {
-	while (active(g) && g->stdio.master >= 0 && room(g, LINK_TTY_OUT) && take_tty(g))
+	while (is_relay_active(g) && g->stdio.master >= 0 && output_room(g, LINK_TTY_OUT) &&
+	       take_tty(g))
 		;
 }
 
-/* Nobody can write to the terminal any more: its end is where there is nothing now. */
+/* Drains and closes the terminal. No writer is left, so an empty read means its end. */
 static void end_tty(struct guest *g)
 {
-	while (room(g, LINK_TTY_OUT) && take_tty(g))
+	while (output_room(g, LINK_TTY_OUT) && take_tty(g))
 		;
-	if (room(g, LINK_TTY_OUT) || endpoint_broken(g->ep, LINK_TTY_OUT)) {
+	if (output_room(g, LINK_TTY_OUT) || endpoint_broken(g->ep, LINK_TTY_OUT)) {
 		endpoint_put_eof(g->ep, LINK_TTY_OUT);
 		guest_close(g, &g->tty_io, &g->stdio.master);
 		g->stdio.slave = fd_close(g->stdio.slave);
 	}
 }
 
-bool guest_relay_finished(const struct guest *g)
+bool guest_relay_is_finished(const struct guest *g)
 {
 	const struct stdio *s = &g->stdio;
 
-	/* The deputy gives back to the user's file what the job did not read. */
+	/* The deputy must learn how much the job read, to rewind the user's file. */
 	if (s->kinds[0] == STDIO_KIND_PIPE && !endpoint_break_known(g->ep, LINK_IN))
 		return false;
 	if (s->kinds[1] == STDIO_KIND_PIPE && !endpoint_finished(g->ep, LINK_OUT))
@@ -211,7 +222,7 @@ bool guest_relay_finished(const struct guest *g)
 
 /* ------------------------------------------------------------------------------- control */
 
-static void obey(struct guest *g)
+static void handle_link_controls(struct guest *g)
 {
 	struct link_frame f;
 
@@ -222,7 +233,7 @@ static void obey(struct guest *g)
 		else if (f.kind == LINK_CONT)
 			(void)guest_signal(g, SIGCONT, true);
 		else if (f.kind == LINK_GROUND)
-			guest_ground(g, f.arg);
+			guest_set_foreground(g, f.arg);
 		else if (f.kind == LINK_WINSIZE && g->stdio.master >= 0)
 			(void)ioctl(g->stdio.master, TIOCSWINSZ, f.data);
 		else if (f.kind == LINK_TERMIOS && g->stdio.slave >= 0)
@@ -271,7 +282,7 @@ void guest_link_frame(struct guest *g, const struct chan_frame *f)
 	if (r >= 0)
 		r = endpoint_receive(g->ep, &lf);
 	if (r < 0) {
-		log_err("Job %s: its deputy sent what cannot be: %s", jobid_str(g->job).s,
+		log_err("Job %s: protocol error from its deputy: %s", jobid_str(g->job).s,
 			strerror(-r));
 		guest_link_down(g);
 	}
@@ -302,16 +313,16 @@ static void fill_path(struct guest *g)
 		link_frame_pack(g->job, g->gen, &f, body);
 		if (f.len)
 			memcpy(body + LINK_REF + LINK_HEADER, f.data, f.len);
-		/* A broken channel says so when it is read. */
+		/* The next read reports a broken channel. */
 		if (chan_send(c, MOSIX__MSG_TYPE__MSG_LINK, body, LINK_REF + LINK_HEADER + f.len,
 			      -1) < 0)
 			break;
 	}
 }
 
-/* ------------------------------------------------------------------------------ settling */
+/* ------------------------------------------------------------------- before the loop waits */
 
-static void watch_job(struct guest *g, bool on)
+static void update_stdio_watchers(struct guest *g, bool on)
 {
 	static const unsigned int streams[3] = {LINK_IN, LINK_OUT, LINK_ERR};
 	bool tty = on && g->stdio.master >= 0;
@@ -329,27 +340,27 @@ static void watch_job(struct guest *g, bool on)
 				 (g->write_waits[LINK_TTY_IN] ? EV_WRITE : 0));
 }
 
-static void close_broken(struct guest *g)
+static void close_broken_outputs(struct guest *g)
 {
 	for (int i = 1; i < 3; i++)
 		if (g->stdio.pipes[i] >= 0 && endpoint_broken(g->ep, i == 1 ? LINK_OUT : LINK_ERR))
 			guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
 }
 
-void guest_relay_settle(struct guest *g)
+void guest_relay_before_wait(struct guest *g)
 {
-	bool on = active(g);
+	bool on = is_relay_active(g);
 	short events;
 
 	if (on) {
-		obey(g);
+		handle_link_controls(g);
 		give_input(g, LINK_IN);
 		give_input(g, LINK_TTY_IN);
-		close_broken(g);
+		close_broken_outputs(g);
 		if (g->drained && g->stdio.master >= 0)
 			end_tty(g);
 	}
-	watch_job(g, on);
+	update_stdio_watchers(g, on);
 	fill_path(g);
 	if (!g->direct.c)
 		return;
@@ -360,7 +371,7 @@ void guest_relay_settle(struct guest *g)
 
 void guest_relay_stop(struct guest *g)
 {
-	watch_job(g, false);
+	update_stdio_watchers(g, false);
 }
 
 void guest_relay_init(struct guest *g)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * After a move that was given up the job's named sockets have two names, until the other copy
- * cannot take them away any more. A process of its own puts that right: home's files may hang, and
- * the guest must not.
+ * After an aborted move each of the job's named sockets keeps a second name until the other copy
+ * can no longer remove the first (ckpt/state/named_sockets.h). This file then restores the single
+ * name. A child process does that, because home's files may hang and the guest must not.
  */
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
@@ -13,11 +13,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* An unreachable node has given its copy up long before. */
+/* An unreachable node gives up its copy long before this time has passed. */
 #define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)
 #define HANG_SECONDS 60
 
-static void reap(struct guest *g)
+static void reap_renamer(struct guest *g)
 {
 	struct guest_sockets *s = &g->sockets;
 
@@ -26,14 +26,14 @@ static void reap(struct guest *g)
 	s->pid = 0;
 }
 
-static void on_ended(struct ev_loop *loop, ev_io *w, int revents)
+static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	(void)loop;
 	(void)revents;
-	reap(w->data);
+	reap_renamer(w->data);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	struct guest_sockets *s = &g->sockets;
@@ -44,7 +44,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	s->pid = fork();
 	if (s->pid == 0) {
-		/* Nobody may wait for the end of what is open here, should home's files hang. */
+		/* Hold no descriptor whose close others wait for: home's files may hang. */
 		close_range(3, ~0u, 0);
 		signal(SIGALRM, SIG_DFL);
 		alarm(HANG_SECONDS);
@@ -60,7 +60,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		guest_io(g, &s->io, s->pidfd, EV_READ);
 }
 
-void guest_sockets_later(struct guest *g)
+void guest_sockets_schedule(struct guest *g)
 {
 	g->sockets.timer.repeat = BACK_SECONDS;
 	ev_timer_again(g->loop, &g->sockets.timer);
@@ -73,15 +73,15 @@ void guest_sockets_stop(struct guest *g)
 		kill(g->sockets.pid, SIGKILL);
 }
 
-bool guest_sockets_busy(const struct guest *g)
+bool guest_sockets_is_busy(const struct guest *g)
 {
 	return g->sockets.pid;
 }
 
 void guest_sockets_init(struct guest *g)
 {
-	ev_timer_init(&g->sockets.timer, on_timer, 0., 0.);
-	ev_io_init(&g->sockets.io, on_ended, -1, 0);
+	ev_timer_init(&g->sockets.timer, start_renamer, 0., 0.);
+	ev_io_init(&g->sockets.io, on_renamer_exit, -1, 0);
 	g->sockets.timer.data = g->sockets.io.data = g;
 	g->sockets.pidfd = -1;
 }

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How the job does, told about once a second while it does something; ever more rarely while it
- * does not, as there may be many such jobs. The daemon says when one seems to be busy again.
+ * Reports the job's usage to mosixd: about once a second while the job is active, and ever more
+ * rarely while it is idle, because there may be many idle jobs. The daemon tells the guest when the
+ * job seems busy again.
  */
 #include "common/job_id.h"
 #include "common/log.h"
 #include "job/guest/guest.h"
 
-#define FIRST 0.2 /* most short jobs are over by then */
+#define FIRST 0.2 /* seconds to the first sample; most short jobs end sooner */
 #define ACTIVE 1.0
 #define IDLE_MAX 64.0
-#define WAKING 0.3 /* from the daemon's word to the first numbers */
+#define WAKING 0.3 /* seconds from the daemon's wake-up to the next report */
 #define IDLE_DEMAND 20
 #define RSS_CHANGE (1u << 20)
 
-static void again_in(struct guest *g, double seconds)
+static void schedule_stats(struct guest *g, double seconds)
 {
 	ev_timer_stop(g->loop, &g->stats);
 	ev_timer_set(&g->stats, seconds, 0.0);
@@ -30,7 +31,7 @@ static bool has_changed(const struct guest *g, const Mosix__GuestStats *m)
 	       m->processes != g->told.processes;
 }
 
-static void tell(struct guest *g, const struct usage_numbers *n)
+static void send_stats(struct guest *g, const struct usage_numbers *n)
 {
 	Mosix__GuestStats m = MOSIX__GUEST_STATS__INIT;
 
@@ -66,7 +67,7 @@ static void tell(struct guest *g, const struct usage_numbers *n)
 	g->told.stopped = m.stopped;
 }
 
-static bool look(struct guest *g, struct usage_numbers *ret)
+static bool sample_usage(struct guest *g, struct usage_numbers *ret)
 {
 	if (!g->usage.demand && usage_open(&g->usage, g->cgroup) < 0)
 		return false;
@@ -85,10 +86,10 @@ static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	/* A look at thousands of processes would take the CPU from criu. */
-	if (!g->frozen && look(g, &n) && !first)
-		tell(g, &n);
-	again_in(g, g->stats_interval);
+	/* Skip a frozen job: sampling thousands of processes would take the CPU from criu. */
+	if (!g->frozen && sample_usage(g, &n) && !first)
+		send_stats(g, &n);
+	schedule_stats(g, g->stats_interval);
 }
 
 void guest_stats_init(struct guest *g)
@@ -101,7 +102,7 @@ void guest_stats_init(struct guest *g)
 void guest_stats_start(struct guest *g)
 {
 	g->stats_interval = ACTIVE;
-	again_in(g, FIRST);
+	schedule_stats(g, FIRST);
 }
 
 void guest_stats_stop(struct guest *g)
@@ -115,10 +116,12 @@ void guest_stats_stop(struct guest *g)
 void guest_stats_soon(struct guest *g)
 {
 	if (ev_is_active(&g->stats))
-		again_in(g, 0.0);
+		schedule_stats(g, 0.0);
 }
 
-/* What it did since the last look, long ago, would be told as if it had done so all the time. */
+/*
+ * Takes a fresh sample first, or the report would average the new activity over the long idle time.
+ */
 void guest_stats_wake(struct guest *g)
 {
 	struct usage_numbers n;
@@ -126,16 +129,19 @@ void guest_stats_wake(struct guest *g)
 	if (!ev_is_active(&g->stats) || g->stats_interval <= ACTIVE)
 		return;
 	g->stats_interval = ACTIVE;
-	again_in(g, look(g, &n) ? WAKING : ACTIVE);
+	schedule_stats(g, sample_usage(g, &n) ? WAKING : ACTIVE);
 }
 
-/* Told of when it is told of anyway, which is soon: a job that uses the network is not idle. */
+/*
+ * Stores the counts for the next report and brings that forward: a job that uses the network is not
+ * idle.
+ */
 void guest_stats_net(struct guest *g, const Mosix__GuestNet *m)
 {
 	g->net_bytes = m->bytes;
 	g->net_rate = m->rate;
 	if (ev_is_active(&g->stats) && g->stats_interval > ACTIVE) {
 		g->stats_interval = ACTIVE;
-		again_in(g, WAKING);
+		schedule_stats(g, WAKING);
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts mosix-store (ckpt/checkpoint/store.h) and collects its result. */
+/* Starts mosix-store (ckpt/checkpoint/store.h) as a child of the guest and collects its result. */
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -43,7 +43,7 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 	_exit(127);
 }
 
-/* Returns a descriptor, or negative. */
+/* Writes the order for mosix-store into a memory file. Returns its descriptor, or -errno. */
 static int write_order(const struct guest *g, const Mosix__CheckpointOrder *order)
 {
 	_cleanup_fd_ int fd = memfd_create("order", MFD_CLOEXEC);

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Walks through directory trees. Programs that walk (find, rm -r, du, fts(3), Python's rmtree)
- * compare the device number of a directory with the one that they were told before, and give up if
- * it is another: and those differ by node. So a job does not move while it walks.
+ * Detects whether a job is walking a directory tree, for obstacles.c. Programs that walk (find, rm
+ * -r, du, fts(3), Python's rmtree) compare a directory's device number with the one that they saw
+ * before, and give up if it has changed. Device numbers differ by node, so a job must not move
+ * during a walk.
  *
- * A walk begins when a directory is looked at (stat), goes on when it is opened, and lasts while
- * directories are open. What opens one to read it says O_NONBLOCK (opendir(3), fts(3)); what opens
- * one as a base for paths does not.
+ * A walk begins with a stat() of a directory, continues with its open(), and lasts while
+ * directories are open. opendir(3) and fts(3) pass O_NONBLOCK when they open a directory to read
+ * it; programs that open one as a base for paths do not.
  *
- * The kernel tells the last system call of a thread only if the thread was stopped when that ended.
- * A thread that was stopped later, between two calls, may or may not have looked at a directory.
+ * The kernel reports a thread's last system call only if the thread was stopped as that call ended.
+ * A thread that was stopped later, between two calls, may or may not have just stat()ed a
+ * directory.
  */
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -32,8 +34,10 @@
 #define STOP_TRIES 100
 #define STOP_WAIT_US 100
 
-/* Only in a tree that comes from the home node: those of each node and the job's own are not
- * expected to stay the same. */
+/*
+ * Counts only directories in trees from the home node. Per-node trees and the job's own are not
+ * expected to stay the same.
+ */
 bool walk_is_open(int fds, const char *name, const char *info, char *path)
 {
 	const char *flags_text = strstr(info, "flags:");
@@ -58,8 +62,8 @@ bool walk_is_open(int fds, const char *name, const char *info, char *path)
 
 /* ------------------------------------------------------------------ the last system call */
 
-/* Where in the process's memory the mode of what it looked at is; 0 if the call is another one. */
-static uint64_t mode_at(long nr, const uint64_t arg[6])
+/* Returns the address at which the stat call @nr stored the file's mode, or 0 for other calls. */
+static uint64_t stat_mode_address(long nr, const uint64_t arg[6])
 {
 	switch (nr) {
 #ifdef SYS_stat
@@ -78,12 +82,11 @@ static uint64_t mode_at(long nr, const uint64_t arg[6])
 }
 
 /*
- * "262 0x3 0x7ffc… …": the system call that a stopped thread comes from; "-1 …": it comes from
- * none. If the thread was let go and stopped again at once it may not have noticed, and be
- * "running" for another moment: without a step of the program, but the kernel does not tell before
- * that is over.
+ * Reads the system call that a stopped thread returns from: "262 0x3 0x7ffc… …", or "-1 …" for
+ * none. A thread that was thawed and frozen again at once may show as "running" for a moment,
+ * although it executes no user code. The kernel reports nothing until that is over, so retry.
  */
-static int last_call(int tasks, const char *tid, char **ret)
+static int read_last_syscall(int tasks, const char *tid, char **ret)
 {
 	char path[64];
 	int r;
@@ -100,22 +103,22 @@ static int last_call(int tasks, const char *tid, char **ret)
 	return -EBUSY;
 }
 
-static enum walk_begun thread_begun(int tasks, const char *tid, int mem)
+static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t arg[6], at;
-	uint16_t mode; /* the low half, where struct stat has more */
+	uint16_t mode; /* the low half of struct stat's wider st_mode */
 	long nr;
 	int n, r;
 
-	r = last_call(tasks, tid, &text);
+	r = read_last_syscall(tasks, tid, &text);
 	if (r < 0)
 		return r == -EBUSY ? WALK_PERHAPS_BEGUN : WALK_NOT_BEGUN;
 	n = sscanf(text, "%ld %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64,
 		   &nr, &arg[0], &arg[1], &arg[2], &arg[3], &arg[4], &arg[5]);
 	if (n > 0 && nr < 0)
 		return WALK_PERHAPS_BEGUN;
-	at = n == 7 ? mode_at(nr, arg) : 0;
+	at = n == 7 ? stat_mode_address(nr, arg) : 0;
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
 	return WALK_NOT_BEGUN;
@@ -136,7 +139,7 @@ enum walk_begun walk_begun(pid_t pid)
 	if (mem < 0 || !tasks)
 		return WALK_NOT_BEGUN;
 	while (all != WALK_BEGUN && (e = readdir(tasks))) {
-		one = e->d_name[0] == '.' ? all : thread_begun(dirfd(tasks), e->d_name, mem);
+		one = e->d_name[0] == '.' ? all : thread_walk_begun(dirfd(tasks), e->d_name, mem);
 		all = one > all ? one : all;
 	}
 	return all;
