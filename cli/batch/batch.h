@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-batch: one job per line of a file. The parts:
+ * mosix-batch runs each line of a file as a job. Each job has its own deputy (cli/run/deputy.h), a
+ * child process that mosix-batch forks but does not execute.
  *
- *	main.c         the command line, and the whole in order
- *	input.c   the lines
- *	state_file.c   what an earlier run has done (--state)
- *	runner.c     starting and ending jobs
- *	output.c  what jobs wrote, progress, the summary
- *
- * Each job has a deputy process, a child of ours that is forked and not executed.
+ *	main.c        the command line and the order of the steps
+ *	input.c       reads the lines
+ *	state_file.c  records finished lines, so that a later run skips them (--state)
+ *	runner.c      starts and ends jobs
+ *	output.c      prints the jobs' output, the progress line and the summary
  */
 #ifndef MOSIX_CLI_BATCH_BATCH_H
 #define MOSIX_CLI_BATCH_BATCH_H
@@ -41,28 +40,28 @@ struct batch_opts {
 
 enum batch_line_state {
 	LINE_WAITING,
-	LINE_SKIPPED, /* an earlier run has done it */
+	LINE_SKIPPED, /* an earlier run has finished it */
 	LINE_RUNNING,
 	LINE_ENDED,
 };
 
 struct batch_line {
 	char *text;
-	size_t number; /* in the file, from 1 */
-	uint64_t hash; /* of the text and of how often it has come before */
-	uint64_t job;  /* 0: was not started */
-	int status;    /* as wait(2) gives it */
+	size_t number; /* line number in the file, from 1 */
+	uint64_t hash; /* of the text and of the count of equal lines before it */
+	uint64_t job;  /* 0: no job was started */
+	int status;    /* as wait(2) returns it */
 	unsigned char state;
-	bool lost; /* with its node, or could not be started */
+	bool lost; /* the job was lost with its node, or could not be started */
 	unsigned int tries;
 };
 
-/* What a deputy tells us of its job; shared memory. */
+/* A deputy's report on its job, in memory shared with the parent. */
 struct batch_report {
 	uint64_t job;
 	uint32_t node;
 	bool lost;
-	char text[ERR_MAX]; /* why it is lost or was not started */
+	char text[ERR_MAX]; /* why the job is lost, did not start, or lost its output */
 };
 
 struct batch_slot {
@@ -72,12 +71,12 @@ struct batch_slot {
 
 struct batch {
 	struct batch_opts opts;
-	struct job_nodes nodes; /* of --nodes; count 0: any */
+	struct job_nodes nodes; /* from --nodes; count 0: any node */
 
 	struct batch_line *lines;
 	size_t count;
-	size_t next;  /* first that may not have been started */
-	size_t shown; /* with --keep-order: those before it */
+	size_t next;  /* index of the first line that may still be waiting */
+	size_t shown; /* with --keep-order: lines before this index are printed */
 
 	struct batch_slot *slots;
 	struct batch_report *reports; /* one for each slot */
@@ -85,45 +84,59 @@ struct batch {
 
 	size_t skipped, succeeded, failed;
 	int state_fd;
-	char dir[PATH_MAX - 64]; /* where outputs are collected */
-	bool own_dir;            /* to be removed */
-	bool tty;                /* progress is shown */
-	bool progress;           /* there is a line of it on the terminal */
-	int64_t begun, drawn;    /* ms */
-	int stop;   /* no more starts: 1 = by ^C or a failure, 2 = jobs are ended too */
-	int signal; /* that stopped it; 0 = none */
+	char dir[PATH_MAX - 64]; /* collects the jobs' output files */
+	bool own_dir;            /* @dir is temporary: remove it at the end */
+	bool tty;                /* standard error is a terminal: show progress */
+	bool progress;           /* a progress line is on the terminal now */
+	int64_t begun, drawn;    /* start of the run, last progress line; ms */
+	int stop;                /* 1 = start no more lines; 2 = also end the running jobs */
+	int signal;              /* the signal that stopped the run; 0 = none */
 };
 
-/* All of @f, without empty lines and those that begin with "#". 0 or -errno with a sentence. */
+/*
+ * Reads all lines of @f except empty ones and those that begin with "#". Returns 0, or -errno with
+ * a message in @e.
+ */
 int batch_read(struct batch *b, FILE *f, struct err *e);
 void batch_free_lines(struct batch *b);
 
-/* Opens or makes the file, marks lines that are done. 0 or -errno with a sentence; *ret_gone: so
- * many that are done are not among the lines any more. */
+/*
+ * Opens or creates the state file and marks finished lines as skipped. *ret_gone counts the
+ * finished lines that are no longer in the input. Returns 0, or -errno with a message in @e.
+ */
 int batch_state_open(struct batch *b, size_t *ret_gone, struct err *e);
-/* @l has ended well, and what it wrote is out. */
+/* Records that @l has succeeded. Call it only after the line's output has been written. */
 int batch_state_add(struct batch *b, const struct batch_line *l, struct err *e);
-/* What was added is on the disk. */
+/* Flushes the added records to disk. */
 int batch_state_sync(struct batch *b, struct err *e);
 
-/* Makes room for b->at_once jobs. */
+/* Allocates slots for b->at_once jobs. */
 int batch_run_init(struct batch *b, struct err *e);
-/* All lines, until nothing runs any more. 0, or -errno of our own trouble. */
+/*
+ * Runs the lines and returns when no job is left. Returns 0, or -errno if mosix-batch itself
+ * failed.
+ */
 int batch_run(struct batch *b, struct err *e);
 void batch_run_done(struct batch *b);
 
-/* Where a line's output goes. */
+/* Creates the directory for the jobs' output files. */
 int batch_output_init(struct batch *b, struct err *e);
 void batch_output_path(const struct batch *b, const struct batch_line *l, const char *kind,
 		       char ret[PATH_MAX]);
-bool batch_ended_well(const struct batch_line *l);
-/* @l has ended: shows what is to be shown by now, and notes which of it is done. */
+bool batch_line_succeeded(const struct batch_line *l);
+/*
+ * Handles the end of @l: prints all output that is due now and records the successful lines among
+ * it in the state file.
+ */
 int batch_output_line(struct batch *b, struct batch_line *l, struct err *e);
-/* Nothing more will end: shows and notes the rest. */
+/*
+ * Prints and records the lines that --keep-order still holds back. Call it after the last job has
+ * ended.
+ */
 int batch_output_rest(struct batch *b, struct err *e);
 void batch_output_done(struct batch *b);
 void batch_progress(struct batch *b, bool now);
-/* One line on standard error, in place of the progress. */
+/* Prints one line on standard error, replacing the progress line. */
 void batch_say(struct batch *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 int batch_summary(struct batch *b, struct err *e);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the lines. */
+/*
+ * Reads the input of mosix-batch and computes the hash that identifies each line in the state file.
+ */
 #include "cli/batch/batch.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
@@ -9,14 +11,14 @@
 #include <uthash.h>
 #include <xxhash.h>
 
-/* How often a text has come so far. */
+/* Counts how often a text has occurred so far. */
 struct seen {
 	uint64_t text;
 	uint64_t times;
 	UT_hash_handle hh;
 };
 
-static struct seen *see(struct seen **table, uint64_t text)
+static struct seen *find_or_add_seen(struct seen **table, uint64_t text)
 {
 	struct seen *s;
 
@@ -31,7 +33,10 @@ static struct seen *see(struct seen **table, uint64_t text)
 	return s;
 }
 
-/* Lines may move in the file: one is known again by its text, equal ones by their order. */
+/*
+ * Identifies each line by its text, and equal lines by their order, because the user may move lines
+ * within the file between runs.
+ */
 static int set_hashes(struct batch *b)
 {
 	struct seen *table = NULL, *s, *tmp;
@@ -40,7 +45,7 @@ static int set_hashes(struct batch *b)
 	for (size_t i = 0; i < b->count && r == 0; i++) {
 		struct batch_line *l = &b->lines[i];
 
-		s = see(&table, XXH3_64bits(l->text, strlen(l->text)));
+		s = find_or_add_seen(&table, XXH3_64bits(l->text, strlen(l->text)));
 		if (s)
 			l->hash = XXH3_64bits_withSeed(l->text, strlen(l->text), s->times++);
 		else
@@ -53,7 +58,7 @@ static int set_hashes(struct batch *b)
 	return r;
 }
 
-static bool is_empty(const char *text)
+static bool is_blank_or_comment(const char *text)
 {
 	text += strspn(text, " \t\r");
 	return !*text || *text == '#';
@@ -76,18 +81,18 @@ static int add_line(struct batch *b, size_t *room, const char *text, size_t numb
 
 /* Removes the line end, and the file's byte-order mark from its first line. The shell interprets
  * the rest. */
-static char *bare_line(char *text, size_t len, bool first)
+static char *trim_line(char *text, size_t len, bool first)
 {
 	while (len && (text[len - 1] == '\n' || text[len - 1] == '\r'))
 		text[--len] = '\0';
 	return text + (first ? text_mark_len(text, len) : 0);
 }
 
-static int not_text(const char *text, size_t len, size_t number, struct err *e)
+static int not_text_error(const char *text, size_t len, size_t number, struct err *e)
 {
 	if (number == 1 && text_is_utf16(text, len))
 		return err_set(e, -EINVAL, "the lines are saved as UTF-16: save them as UTF-8");
-	return err_set(e, -EINVAL, "line %zu is no text (it has a NUL in it)", number);
+	return err_set(e, -EINVAL, "line %zu is not text: it contains a NUL byte", number);
 }
 
 int batch_read(struct batch *b, FILE *f, struct err *e)
@@ -103,9 +108,9 @@ int batch_read(struct batch *b, FILE *f, struct err *e)
 			return err_set(e, -E2BIG, "there are more than %u lines", BATCH_LINES_MAX);
 		if (memchr(text, '\0', (size_t)n) ||
 		    (number == 1 && text_is_utf16(text, (size_t)n)))
-			return not_text(text, (size_t)n, number, e);
-		line = bare_line(text, (size_t)n, number == 1);
-		if (!is_empty(line))
+			return not_text_error(text, (size_t)n, number, e);
+		line = trim_line(text, (size_t)n, number == 1);
+		if (!is_blank_or_comment(line))
 			r = add_line(b, &room, line, number);
 	}
 	if (r == 0 && ferror(f))

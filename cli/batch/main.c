@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-batch: the command line, and the whole in order. */
+/*
+ * main() of mosix-batch: parses the command line, asks mosixd for the size of the cluster and calls
+ * the other parts (batch.h) in order.
+ */
 #include "cli/batch/batch.h"
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
@@ -16,21 +19,22 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Jobs for each processor of the cluster, so that one computes while another waits for files. */
+/* Default number of jobs per processor: one computes while another waits for files. */
 #define JOBS_PER_CPU 2
 
 const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
 static const struct argp_option options[] = {
-	{"jobs", 'j', "N", 0, "so many at a time (2 for each processor of the cluster)", 0},
+	{"jobs", 'j', "N", 0, "run N jobs at a time (default: 2 for each processor of the cluster)",
+	 0},
 	{"nodes", 'r', "NODES", 0, "use these nodes only, like n1,3-5", 0},
 	{"keep-order", 'k', NULL, 0, "show outputs in the order of the lines", 0},
 	{"output", 'o', "DIR", 0, "write outputs to DIR/LINE.out and DIR/LINE.err", 0},
-	{"state", 's', "FILE", 0, "note in FILE what is done, and skip what was", 0},
-	{"retry", 'R', "N", 0, "start a line up to N times again if it is lost with its node", 0},
-	{"fail-fast", 'f', NULL, 0, "end everything when a line fails", 0},
-	{"dry-run", 'd', NULL, 0, "show what would be run, run nothing", 0},
-	{"json", 'J', NULL, 0, "write a summary for programs at the end", 0},
+	{"state", 's', "FILE", 0, "record finished lines in FILE, and skip them next time", 0},
+	{"retry", 'R', "N", 0, "restart a line up to N times if it is lost with its node", 0},
+	{"fail-fast", 'f', NULL, 0, "end all jobs when a line fails", 0},
+	{"dry-run", 'd', NULL, 0, "print the lines instead of running them", 0},
+	{"json", 'J', NULL, 0, "print a summary in JSON at the end", 0},
 	{"verbose", 'v', NULL, 0, "say where each job runs", 0},
 	{0},
 };
@@ -44,11 +48,11 @@ static unsigned int parse_number(struct argp_state *state, const char *text, uns
 	errno = 0;
 	v = strtoul(text, &end, 10);
 	if (*text < '0' || *text > '9' || *end || errno || v < min || v > max)
-		argp_error(state, "'%s' is no number from %u to %u", text, min, max);
+		argp_error(state, "'%s' is not a number from %u to %u", text, min, max);
 	return (unsigned int)v;
 }
 
-static bool *flag_of(struct batch_opts *o, int key)
+static bool *option_flag(struct batch_opts *o, int key)
 {
 	switch (key) {
 	case 'k':
@@ -70,8 +74,8 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
 	struct batch_opts *o = state->input;
 
-	if (flag_of(o, key)) {
-		*flag_of(o, key) = true;
+	if (option_flag(o, key)) {
+		*option_flag(o, key) = true;
 		return 0;
 	}
 	switch (key) {
@@ -92,7 +96,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case ARGP_KEY_ARG:
 		if (o->file)
-			argp_error(state, "there is more than one file");
+			argp_error(state, "give only one file");
 		o->file = arg;
 		return 0;
 	default:
@@ -121,7 +125,7 @@ static bool is_allowed(const struct batch *b, uint32_t node)
 	return !b->nodes.count;
 }
 
-static unsigned int capacity(const struct batch *b, const Mosix__Reply *nodes)
+static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *nodes)
 {
 	unsigned int cpus = 0;
 
@@ -130,7 +134,7 @@ static unsigned int capacity(const struct batch *b, const Mosix__Reply *nodes)
 
 		if (!row->up || !is_allowed(b, row->node))
 			continue;
-		/* What it may use counts, not what the machine has. */
+		/* Count the CPUs that the node may use, which can be fewer than it has. */
 		if (row->load && row->load->cpus)
 			cpus += (row->load->cpus + 999) / 1000;
 		else if (row->info)
@@ -140,8 +144,8 @@ static unsigned int capacity(const struct batch *b, const Mosix__Reply *nodes)
 	return cpus ? cpus * JOBS_PER_CPU : JOBS_PER_CPU;
 }
 
-/* Who is there, and so how many jobs at a time. */
-static int ask_daemon(struct batch *b, struct err *e)
+/* Asks mosixd for the nodes, resolves --nodes and decides how many jobs run at a time. */
+static int plan_concurrency(struct batch *b, struct err *e)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -157,7 +161,7 @@ static int ask_daemon(struct batch *b, struct err *e)
 		r = node_list_parse(b->opts.nodes, nodes, &b->nodes.nodes, &b->nodes.count, e);
 	if (r < 0)
 		return r;
-	b->at_once = b->opts.jobs ? b->opts.jobs : capacity(b, nodes);
+	b->at_once = b->opts.jobs ? b->opts.jobs : cluster_capacity(b, nodes);
 	if (b->at_once > b->count)
 		b->at_once = b->count ? (unsigned int)b->count : 1;
 	return 0;
@@ -174,7 +178,7 @@ static int run_lines(struct batch *b, struct err *e)
 {
 	int r;
 
-	r = ask_daemon(b, e);
+	r = plan_concurrency(b, e);
 	if (r == 0)
 		r = batch_run_init(b, e);
 	if (r == 0)
@@ -186,7 +190,7 @@ static int run_lines(struct batch *b, struct err *e)
 	return r < 0 ? r : batch_summary(b, e);
 }
 
-static int all(struct batch *b, struct err *e)
+static int run_batch(struct batch *b, struct err *e)
 {
 	size_t gone = 0;
 	int r;
@@ -198,7 +202,7 @@ static int all(struct batch *b, struct err *e)
 		return r;
 	if (gone)
 		batch_say(b,
-			  "%zu lines that were done before are not there any more: changed ones "
+			  "%zu lines that were done before are not there any more; changed lines "
 			  "run again",
 			  gone);
 	if (!b->opts.dry_run)
@@ -209,11 +213,11 @@ static int all(struct batch *b, struct err *e)
 	return 0;
 }
 
-static int end_as(const struct batch *b, int r)
+static int exit_status_or_raise(const struct batch *b, int r)
 {
 	if (r < 0)
 		return RUN_EXIT_FAILED;
-	/* So that a shell's loop ends, too. */
+	/* Die by the same signal, so that a loop in the calling shell ends too. */
 	if (b->signal) {
 		sigset_t none;
 
@@ -240,11 +244,11 @@ int main(int argc, char **argv)
 
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, argc, argv, 0, NULL, &b.opts);
-	r = all(&b, &e);
+	r = run_batch(&b, &e);
 	if (r < 0)
 		batch_say(&b, "%s", e.text);
 	b.state_fd = fd_close(b.state_fd);
 	free(b.nodes.nodes);
 	batch_free_lines(&b);
-	return end_as(&b, r);
+	return exit_status_or_raise(&b, r);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the jobs wrote, and the note that it is out; the line of progress; the summary. */
+/*
+ * Everything that mosix-batch prints: the jobs' output, the progress line and the summary. Records
+ * a line in the state file once its output is written.
+ */
 #include "cli/batch/batch.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
@@ -83,7 +86,7 @@ void batch_output_path(const struct batch *b, const struct batch_line *l, const 
 	snprintf(ret, PATH_MAX, "%s/%zu.%s", b->dir, l->number, kind);
 }
 
-static int copy(const char *path, int to)
+static int copy_file_to(const char *path, int to)
 {
 	_cleanup_fd_ int fd = open(path, O_RDONLY | O_CLOEXEC);
 	_cleanup_free_ char *buf = malloc(COPY_SIZE);
@@ -92,7 +95,7 @@ static int copy(const char *path, int to)
 
 	if (!buf)
 		return -ENOMEM;
-	/* A job that could not be started has none. */
+	/* A job that could not be started has no output file. */
 	if (fd < 0)
 		return errno == ENOENT ? 0 : -errno;
 	while (r == 0 && (n = read(fd, buf, COPY_SIZE)) != 0)
@@ -100,7 +103,7 @@ static int copy(const char *path, int to)
 	return r;
 }
 
-static int show(struct batch *b, const struct batch_line *l, struct err *e)
+static int print_output(struct batch *b, const struct batch_line *l, struct err *e)
 {
 	char path[PATH_MAX];
 	int r;
@@ -108,31 +111,34 @@ static int show(struct batch *b, const struct batch_line *l, struct err *e)
 	clear_progress(b);
 	fflush(NULL);
 	batch_output_path(b, l, "out", path);
-	r = copy(path, STDOUT_FILENO);
+	r = copy_file_to(path, STDOUT_FILENO);
 	unlink(path);
 	if (r < 0)
 		return err_sys(e, r, "cannot write the output of line %zu", l->number);
 	batch_output_path(b, l, "err", path);
-	/* Nobody may read it, which is no trouble. */
-	(void)copy(path, STDERR_FILENO);
+	/* Ignore errors: standard error may have no reader. */
+	(void)copy_file_to(path, STDERR_FILENO);
 	unlink(path);
 	return 0;
 }
 
-bool batch_ended_well(const struct batch_line *l)
+bool batch_line_succeeded(const struct batch_line *l)
 {
 	return !l->lost && WIFEXITED(l->status) && WEXITSTATUS(l->status) == 0;
 }
 
-/* Noted once its output is out: a line that a later run skips shows none. */
-static int pass_on(struct batch *b, const struct batch_line *l, struct err *e)
+/*
+ * Prints the line's output and then records its success. The order matters: a later run skips a
+ * recorded line and prints nothing for it.
+ */
+static int print_and_record(struct batch *b, const struct batch_line *l, struct err *e)
 {
-	int r = b->own_dir ? show(b, l, e) : 0;
+	int r = b->own_dir ? print_output(b, l, e) : 0;
 
-	return r == 0 && batch_ended_well(l) ? batch_state_add(b, l, e) : r;
+	return r == 0 && batch_line_succeeded(l) ? batch_state_add(b, l, e) : r;
 }
 
-static bool waits_for_others(const struct batch *b)
+static bool is_output_ordered(const struct batch *b)
 {
 	return b->own_dir && b->opts.keep_order;
 }
@@ -141,14 +147,14 @@ int batch_output_line(struct batch *b, struct batch_line *l, struct err *e)
 {
 	int r = 0;
 
-	if (!waits_for_others(b))
-		r = pass_on(b, l, e);
-	while (waits_for_others(b) && r == 0 && b->shown < b->count) {
+	if (!is_output_ordered(b))
+		r = print_and_record(b, l, e);
+	while (is_output_ordered(b) && r == 0 && b->shown < b->count) {
 		l = &b->lines[b->shown];
 		if (l->state != LINE_SKIPPED && l->state != LINE_ENDED)
 			break;
 		if (l->state == LINE_ENDED)
-			r = pass_on(b, l, e);
+			r = print_and_record(b, l, e);
 		b->shown++;
 	}
 	return r < 0 ? r : batch_state_sync(b, e);
@@ -158,11 +164,11 @@ int batch_output_rest(struct batch *b, struct err *e)
 {
 	int r = 0;
 
-	if (!waits_for_others(b))
+	if (!is_output_ordered(b))
 		return 0;
 	for (; r == 0 && b->shown < b->count; b->shown++)
 		if (b->lines[b->shown].state == LINE_ENDED)
-			r = pass_on(b, &b->lines[b->shown], e);
+			r = print_and_record(b, &b->lines[b->shown], e);
 	return r < 0 ? r : batch_state_sync(b, e);
 }
 
@@ -181,7 +187,7 @@ void batch_output_done(struct batch *b)
 	clear_progress(b);
 	if (!b->own_dir)
 		return;
-	/* Only after trouble is anything left in it. */
+	/* Files are left in the directory only after an error. */
 	for (size_t i = 0; rmdir(b->dir) < 0 && errno == ENOTEMPTY && i < b->count; i++)
 		if (b->lines[i].tries)
 			remove_outputs(b, &b->lines[i]);
@@ -189,7 +195,7 @@ void batch_output_done(struct batch *b)
 
 /* -------------------------------------------------------------------------- summary */
 
-static json_t *failure(const struct batch_line *l)
+static json_t *failure_to_json(const struct batch_line *l)
 {
 	_cleanup_free_ char *text = human_safe(l->text);
 	json_t *o = json_pack("{s:I, s:s, s:i, s:b}", "line", (json_int_t)l->number, "command",
@@ -214,8 +220,8 @@ static int print_json(const struct batch *b)
 	for (size_t i = 0; i < b->count; i++) {
 		const struct batch_line *l = &b->lines[i];
 
-		if (l->state == LINE_ENDED && !batch_ended_well(l))
-			json_array_append_new(failures, failure(l));
+		if (l->state == LINE_ENDED && !batch_line_succeeded(l))
+			json_array_append_new(failures, failure_to_json(l));
 	}
 	all = json_pack("{s:I, s:I, s:I, s:I, s:I, s:f, s:o}", "lines", (json_int_t)b->count,
 			"succeeded", (json_int_t)b->succeeded, "failed", (json_int_t)b->failed,

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts jobs while there are slots, and notes how they end. */
+/*
+ * The main loop of mosix-batch: forks a deputy for each line while slots are free, collects the
+ * results, and handles retries, --fail-fast and signals.
+ */
 #include "cli/batch/batch.h"
 #include "cli/run/deputy.h"
 #include "common/clock.h"
@@ -16,7 +19,7 @@
 #include <unistd.h>
 
 #define TICK_MS 200
-/* What does not end by SIGTERM within that time is killed. */
+/* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */
 #define KILL_MS 5000
 
 /* ------------------------------------------------------------------------- in the child */
@@ -50,7 +53,10 @@ static int set_stdio(const struct batch *b, const struct batch_line *l)
 	return open_as(path, STDERR_FILENO, flags);
 }
 
-/* A group of its own: ^C is for us, and tells jobs nothing by itself. */
+/*
+ * Moves the child into its own process group, so that ^C reaches only the parent, and makes it die
+ * with the parent.
+ */
 static void leave_terminal(pid_t parent)
 {
 	sigset_t none;
@@ -63,7 +69,7 @@ static void leave_terminal(pid_t parent)
 		raise(SIGKILL);
 }
 
-static int stand_for(struct deputy *d, struct batch_report *report)
+static int run_deputy(struct deputy *d, struct batch_report *report)
 {
 	struct deputy_end end;
 	struct err e = {0};
@@ -82,7 +88,7 @@ static int stand_for(struct deputy *d, struct batch_report *report)
 	report->lost = d->lost || d->broken;
 	if (report->lost)
 		snprintf(report->text, sizeof(report->text), "%s",
-			 d->lost && d->text ? d->text : "its deputy could not go on");
+			 d->lost && d->text ? d->text : "its deputy failed");
 	else if (d->output_lost)
 		snprintf(report->text, sizeof(report->text), "cannot write its output: %s",
 			 strerror(-d->output_lost));
@@ -90,7 +96,8 @@ static int stand_for(struct deputy *d, struct batch_report *report)
 	return deputy_end(&end);
 }
 
-static int child(const struct batch *b, const struct batch_line *l, struct batch_report *report)
+static int run_line_in_child(const struct batch *b, const struct batch_line *l,
+			     struct batch_report *report)
 {
 	char *argv[] = {(char *)"/bin/sh", (char *)"-c", l->text, NULL};
 	struct run_opts opts = {
@@ -119,7 +126,7 @@ static int child(const struct batch *b, const struct batch_line *l, struct batch
 		memcpy(d.allowed.nodes, b->nodes.nodes, b->nodes.count * sizeof(*b->nodes.nodes));
 		d.allowed.count = b->nodes.count;
 	}
-	return stand_for(&d, report);
+	return run_deputy(&d, report);
 }
 
 /* ------------------------------------------------------------------------ in the parent */
@@ -136,9 +143,9 @@ static int start_line(struct batch *b, struct batch_slot *s, struct batch_line *
 		return -errno;
 	if (pid == 0) {
 		leave_terminal(parent);
-		/* Its lock ends with the parent: who runs us again after a kill need not wait. */
+		/* Let the lock end with the parent, so that a rerun after a kill need not wait. */
 		fd_close(b->state_fd);
-		_exit(child(b, l, report));
+		_exit(run_line_in_child(b, l, report));
 	}
 	s->pid = pid;
 	s->line = l;
@@ -155,7 +162,7 @@ static struct batch_line *next_line(struct batch *b)
 	return b->next < b->count ? &b->lines[b->next] : NULL;
 }
 
-static int start_some(struct batch *b, struct err *e)
+static int fill_slots(struct batch *b, struct err *e)
 {
 	for (unsigned int i = 0; i < b->at_once && !b->stop; i++) {
 		struct batch_line *l;
@@ -167,7 +174,7 @@ static int start_some(struct batch *b, struct err *e)
 		if (!l)
 			break;
 		r = start_line(b, &b->slots[i], l);
-		/* Those that run may leave room for it. */
+		/* Out of processes: try again when a running job has ended. */
 		if (r == -EAGAIN && b->running)
 			break;
 		if (r < 0)
@@ -214,7 +221,7 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 		return 0;
 	}
 	l->state = LINE_ENDED;
-	if (batch_ended_well(l)) {
+	if (batch_line_succeeded(l)) {
 		b->succeeded++;
 		return batch_output_line(b, l, e);
 	}
@@ -229,7 +236,7 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 	return r;
 }
 
-static int reap(struct batch *b, struct err *e)
+static int reap_deputies(struct batch *b, struct err *e)
 {
 	int status, r = 0;
 	pid_t pid;
@@ -243,8 +250,8 @@ static int reap(struct batch *b, struct err *e)
 	return r;
 }
 
-/* The first ^C lets those that run end, the second one ends them. */
-static void interrupted(struct batch *b, int sig)
+/* The first ^C lets the running jobs finish. A second ^C, or any other signal, ends them. */
+static void on_stop_signal(struct batch *b, int sig)
 {
 	b->signal = sig;
 	b->stop = sig == SIGINT && b->stop == 0 ? 1 : 2;
@@ -261,21 +268,21 @@ static void wait_signals(struct batch *b, const sigset_t *set)
 	int sig = sigtimedwait(set, NULL, &t);
 
 	if (sig > 0 && sig != SIGCHLD)
-		interrupted(b, sig);
+		on_stop_signal(b, sig);
 }
 
-static int loop(struct batch *b, const sigset_t *set, struct err *e)
+static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 {
 	int64_t ending = 0;
 	int r = 0;
 
 	while (r == 0) {
-		r = start_some(b, e);
+		r = fill_slots(b, e);
 		if (r < 0 || (!b->running && (b->stop || !next_line(b))))
 			break;
 		batch_progress(b, false);
 		wait_signals(b, set);
-		r = reap(b, e);
+		r = reap_deputies(b, e);
 		if (b->stop == 2 && !ending)
 			ending = clock_ms() + KILL_MS;
 		if (ending && clock_ms() > ending)
@@ -294,9 +301,9 @@ int batch_run(struct batch *b, struct err *e)
 	for (size_t i = 0; i < sizeof(asked) / sizeof(*asked); i++)
 		sigaddset(&set, asked[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	r = loop(b, &set, e);
+	r = run_until_done(b, &set, e);
 	if (r < 0) {
-		/* In trouble of our own; jobs do not outlive their deputies. */
+		/* mosix-batch itself has failed. Killing the deputies ends their jobs. */
 		end_jobs(b, SIGKILL);
 		while (wait(NULL) > 0)
 			;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The file of --state: a first line that says what it is, then one line for each that has ended
- * well, "HASH NUMBER JOB". Each is written by one write() at the end of the file; what a crash left
- * of a last one counts for nothing.
+ * Reads and writes the file of mosix-batch --state: a header line, then one record "HASH NUMBER
+ * JOB" for each line that succeeded. A single write() appends each record; an incomplete last
+ * record, left by a crash, is discarded.
  */
 #include "cli/batch/batch.h"
 #include "common/cleanup.h"
@@ -44,8 +44,11 @@ static int add_done(struct done **table, const char *line)
 	return 0;
 }
 
-/* @text: the whole file, of which *ret_good bytes are as they should be. */
-static int parse(struct done **table, char *text, size_t *ret_good)
+/*
+ * Adds the records in @text, the whole file, to @table. *ret_good is the length of the file up to
+ * the end of its last complete record.
+ */
+static int parse_records(struct done **table, char *text, size_t *ret_good)
 {
 	char *line = text + strlen(HEADER), *end;
 	int r = 0;
@@ -59,7 +62,7 @@ static int parse(struct done **table, char *text, size_t *ret_good)
 	return r;
 }
 
-static size_t mark(struct batch *b, struct done *table)
+static size_t skip_done_lines(struct batch *b, struct done *table)
 {
 	struct done *d, *tmp;
 	size_t gone = 0;
@@ -101,13 +104,13 @@ static int read_file(struct batch *b, int fd, size_t *ret_gone)
 	r = file_read_at(AT_FDCWD, path, STATE_MAX, &text, &len);
 	if (r < 0)
 		return r;
-	/* Also when we were killed while we wrote just that. */
+	/* The file is new, or an earlier run was killed while it wrote the header. */
 	if (len < strlen(HEADER) && !strncmp(text, HEADER, len))
 		return begin_file(fd);
 	if (strncmp(text, HEADER, strlen(HEADER)) != 0)
 		return -EBADMSG;
-	r = parse(&table, text, &good);
-	*ret_gone = mark(b, table);
+	r = parse_records(&table, text, &good);
+	*ret_gone = skip_done_lines(b, table);
 	if (r == 0 && good < len && ftruncate(fd, (off_t)good) < 0)
 		r = -errno;
 	return r;
@@ -129,14 +132,15 @@ int batch_state_open(struct batch *b, size_t *ret_gone, struct err *e)
 		return err_set(e, -EBUSY, "another mosix-batch uses the state file %s", path);
 	r = read_file(b, fd, ret_gone);
 	if (r == -EBADMSG)
-		return err_set(e, r, "%s is no state file of mosix-batch; name another one", path);
+		return err_set(e, r, "%s is not a state file of mosix-batch; name another one",
+			       path);
 	if (r < 0)
 		return err_sys(e, r, "cannot use the state file %s", path);
 	b->state_fd = steal_fd(&fd);
 	return 0;
 }
 
-static int cannot_write(const struct batch *b, struct err *e)
+static int state_write_error(const struct batch *b, struct err *e)
 {
 	return err_sys(e, -(errno ? errno : ENOSPC), "cannot write the state file %s",
 		       b->opts.state);
@@ -152,10 +156,10 @@ int batch_state_add(struct batch *b, const struct batch_line *l, struct err *e)
 	n = snprintf(text, sizeof(text), "%016" PRIx64 " %zu %s\n", l->hash, l->number,
 		     jobid_str(l->job).s);
 	errno = 0;
-	return write(b->state_fd, text, (size_t)n) == n ? 0 : cannot_write(b, e);
+	return write(b->state_fd, text, (size_t)n) == n ? 0 : state_write_error(b, e);
 }
 
 int batch_state_sync(struct batch *b, struct err *e)
 {
-	return b->state_fd < 0 || fdatasync(b->state_fd) == 0 ? 0 : cannot_write(b, e);
+	return b->state_fd < 0 || fdatasync(b->state_fd) == 0 ? 0 : state_write_error(b, e);
 }

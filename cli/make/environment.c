@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Environments for make's children. */
+/* Builds the environment of make and of its children under mosix-make; see environment.h. */
 #include "cli/make/environment.h"
 #include <stdbool.h>
 #include <stdlib.h>
@@ -7,15 +7,15 @@
 
 #define PRELOAD "LD_PRELOAD="
 #define FLAGS "MAKEFLAGS="
-/* Each job has its own, which moves with it. */
+/* Each job has its own /dev/shm, which moves with it. */
 #define OWN_TMP "TMPDIR=/dev/shm"
 
-static bool begins(const char *text, const char *with)
+static bool starts_with(const char *text, const char *with)
 {
 	return strncmp(text, with, strlen(with)) == 0;
 }
 
-static const char *value_of(char *const env[], const char *name)
+static const char *env_value(char *const env[], const char *name)
 {
 	size_t len = strlen(name);
 
@@ -25,8 +25,10 @@ static const char *value_of(char *const env[], const char *name)
 	return NULL;
 }
 
-/* "LD_PRELOAD=" with those of @list that are not @own, @own in front of them if @loaded; returns
- * the end. */
+/*
+ * Writes "LD_PRELOAD=" and the entries of @list other than @own; if @loaded, @own comes first.
+ * Returns the end of the string.
+ */
 static char *write_preload(char *to, const char *list, const char *own, bool loaded)
 {
 	size_t own_len = strlen(own);
@@ -51,17 +53,20 @@ static char *write_preload(char *to, const char *list, const char *own, bool loa
 
 static bool is_jobserver(const char *flag)
 {
-	return begins(flag, "-j") || begins(flag, "--jobserver-");
+	return starts_with(flag, "-j") || starts_with(flag, "--jobserver-");
 }
 
-/* Behind " -- " are variables, which may contain anything. */
+/*
+ * Writes "MAKEFLAGS=" and @flags without the jobserver options. Copies everything after " -- "
+ * unchanged: variable assignments follow there, and they may contain anything.
+ */
 static char *write_flags(char *to, const char *flags)
 {
 	to = stpcpy(to, FLAGS);
 	while (*flags) {
 		size_t space = strspn(flags, " "), len = strcspn(flags + space, " ");
 
-		if (len == 2 && begins(flags + space, "--"))
+		if (len == 2 && starts_with(flags + space, "--"))
 			return stpcpy(to, flags);
 		if (!is_jobserver(flags + space))
 			to = mempcpy(to, flags, space + len);
@@ -74,7 +79,7 @@ static char *write_flags(char *to, const char *flags)
 struct copy {
 	char **env;
 	size_t count;
-	char *text; /* room for changed strings */
+	char *text; /* free space for changed strings */
 	const char *own;
 	unsigned int how;
 };
@@ -88,13 +93,13 @@ static void copy_preload(struct copy *c, const char *list)
 		c->env[c->count++] = begin;
 }
 
-static void copy_one(struct copy *c, char *var)
+static void copy_variable(struct copy *c, char *var)
 {
-	if (c->own && begins(var, PRELOAD) && c->how & (MAKE_ENV_LOADED | MAKE_ENV_UNLOADED))
-		return; /* was first */
-	if (c->how & MAKE_ENV_CLEAN && begins(var, MAKE_ENV_PREFIX))
+	if (c->own && starts_with(var, PRELOAD) && c->how & (MAKE_ENV_LOADED | MAKE_ENV_UNLOADED))
+		return; /* copy_preload() has already added it */
+	if (c->how & MAKE_ENV_CLEAN && starts_with(var, MAKE_ENV_PREFIX))
 		return;
-	if (c->how & MAKE_ENV_NO_JOBSERVER && begins(var, FLAGS)) {
+	if (c->how & MAKE_ENV_NO_JOBSERVER && starts_with(var, FLAGS)) {
 		c->env[c->count++] = c->text;
 		c->text = write_flags(c->text, var + strlen(FLAGS)) + 1;
 		return;
@@ -104,8 +109,8 @@ static void copy_one(struct copy *c, char *var)
 
 char **make_env_copy(char *const env[], unsigned int how)
 {
-	struct copy c = {.how = how, .own = value_of(env, MAKE_ENV_PRELOAD)};
-	const char *list = value_of(env, "LD_PRELOAD"), *flags = value_of(env, "MAKEFLAGS");
+	struct copy c = {.how = how, .own = env_value(env, MAKE_ENV_PRELOAD)};
+	const char *list = env_value(env, "LD_PRELOAD"), *flags = env_value(env, "MAKEFLAGS");
 	size_t n = 0, room = sizeof(PRELOAD) + sizeof(FLAGS) + 8;
 
 	while (env[n])
@@ -116,12 +121,12 @@ char **make_env_copy(char *const env[], unsigned int how)
 	if (!c.env)
 		return NULL;
 	c.text = (char *)(c.env + n + 3);
-	if (how & MAKE_ENV_OWN_TMP && !value_of(env, "TMPDIR"))
+	if (how & MAKE_ENV_OWN_TMP && !env_value(env, "TMPDIR"))
 		c.env[c.count++] = (char *)OWN_TMP;
 	if (c.own && how & (MAKE_ENV_LOADED | MAKE_ENV_UNLOADED))
 		copy_preload(&c, list ? list : "");
 	for (; *env; env++)
-		copy_one(&c, *env);
+		copy_variable(&c, *env);
 	c.env[c.count] = NULL;
 	return c.env;
 }

@@ -1,28 +1,34 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-make: the environment of what make runs. Nothing but the C library, as make_line.h.
+ * The environment variables of mosix-make, and how it adjusts the environment of the commands that
+ * make runs. Like recipe_line.h, this code is loaded into make and uses only the C library.
  */
 #ifndef MOSIX_CLI_MAKE_ENVIRONMENT_H
 #define MOSIX_CLI_MAKE_ENVIRONMENT_H
 
-/* What mosix-make tells those below it; jobs do not see it. */
+/*
+ * mosix-make passes its settings to the preloaded library and to mosix-line in these variables.
+ * Jobs do not see them.
+ */
 #define MAKE_ENV_PREFIX "MOSIX_MAKE_"
-#define MAKE_ENV_EXE MAKE_ENV_PREFIX "EXE"         /* make's file, by which it knows itself */
-#define MAKE_ENV_PRELOAD MAKE_ENV_PREFIX "PRELOAD" /* the library: our entry in LD_PRELOAD */
-#define MAKE_ENV_LOCAL MAKE_ENV_PREFIX "LOCAL"     /* patterns of --local, one a line */
-#define MAKE_ENV_NODES MAKE_ENV_PREFIX "NODES"     /* numbers, with commas */
+#define MAKE_ENV_EXE MAKE_ENV_PREFIX "EXE"         /* path of make, to recognise that process */
+#define MAKE_ENV_PRELOAD MAKE_ENV_PREFIX "PRELOAD" /* path of our library in LD_PRELOAD */
+#define MAKE_ENV_LOCAL MAKE_ENV_PREFIX "LOCAL"     /* patterns of --local, one per line */
+#define MAKE_ENV_NODES MAKE_ENV_PREFIX "NODES"     /* node numbers, separated by commas */
 #define MAKE_ENV_VERBOSE MAKE_ENV_PREFIX "VERBOSE"
 
 enum {
-	MAKE_ENV_UNLOADED = 1 << 0,     /* LD_PRELOAD without our entry */
-	MAKE_ENV_LOADED = 1 << 1,       /* LD_PRELOAD with it, in front */
-	MAKE_ENV_CLEAN = 1 << 2,        /* without the variables above */
-	MAKE_ENV_NO_JOBSERVER = 1 << 3, /* MAKEFLAGS without -j and what belongs to it */
-	MAKE_ENV_OWN_TMP = 1 << 4, /* temporary files in the job's memory, if TMPDIR is not set */
+	MAKE_ENV_UNLOADED = 1 << 0,     /* remove our library from LD_PRELOAD */
+	MAKE_ENV_LOADED = 1 << 1,       /* put our library first in LD_PRELOAD */
+	MAKE_ENV_CLEAN = 1 << 2,        /* remove the variables above */
+	MAKE_ENV_NO_JOBSERVER = 1 << 3, /* remove -j and --jobserver-* from MAKEFLAGS */
+	MAKE_ENV_OWN_TMP = 1 << 4,      /* if TMPDIR is unset, set it to the job's /dev/shm */
 };
 
-/* A copy of @env, changed so; one block, for free(). Strings that are as they were are borrowed.
- * NULL if there is no memory. */
+/*
+ * Returns a copy of @env, changed as the flags in @how say, or NULL if out of memory. The copy is
+ * one block, for free(); it borrows unchanged strings from @env.
+ */
 char **make_env_copy(char *const env[], unsigned int how);
 
 #endif

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-line: one line of a recipe, as make runs it under mosix-make: "mosix-line FILE ARG0 ARG…".
- * A job on the best node, for which this process stands; at home what has to be there, and
- * everything if no job can be had.
+ * mosix-line runs one line of a recipe; preload.c makes make start it as "mosix-line FILE ARG0
+ * ARG…". It starts the line as a job on the best node and acts as its deputy. It runs the line at
+ * home instead if the line needs that, or if no job can be started.
  */
 #include "cli/make/environment.h"
 #include "cli/make/recipe_line.h"
 #include "cli/run/deputy.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -16,7 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A start that fails so late may have begun: the line is not begun once more. */
+/*
+ * A start that fails later than this may have begun to run, so the line is not run again at home.
+ */
 #define RETRY_MS 10000
 
 struct line {
@@ -24,14 +27,14 @@ struct line {
 	char **argv;
 };
 
-/* In this process, with an environment as make would have given it. */
+/* Executes the line in this process, with the environment changed by the MAKE_ENV_ flags @env. */
 static int run_here(const struct line *l, unsigned int env)
 {
 	char **changed = make_env_copy(environ, env);
 
 	if (changed)
 		environ = changed;
-	/* As make does it: what the kernel cannot run is a script for sh. */
+	/* Like make, execvp() passes a file that the kernel cannot run to sh. */
 	execvp(l->file, l->argv);
 	fprintf(stderr, "mosix-make: %s: %s\n", l->argv[0], strerror(errno));
 	return errno == ENOENT ? RUN_EXIT_NOT_FOUND : RUN_EXIT_CANNOT_RUN;
@@ -51,8 +54,8 @@ static bool has_jobserver(void)
 	       S_ISFIFO(b.st_mode);
 }
 
-/* $(shell …) writes to a pipe that is not make's own standard output. */
-static bool is_function(void)
+/* Returns true for a $(shell …) call, which writes to a pipe other than make's standard output. */
+static bool is_shell_function(void)
 {
 	struct stat own, parents;
 	char path[32];
@@ -64,7 +67,7 @@ static bool is_function(void)
 	       parents.st_ino != own.st_ino;
 }
 
-/* mosix-make has made numbers of the names. */
+/* Parses the list of allowed nodes, whose names mosix-make has already turned into numbers. */
 static int set_nodes(struct deputy *d, const char *text)
 {
 	size_t n = 1;
@@ -83,7 +86,9 @@ static int set_nodes(struct deputy *d, const char *text)
 	return 0;
 }
 
-/* The exit status, or negative: there is no job, and the line has not begun. */
+/*
+ * Returns the line's exit status, or a negative value if no job started and the line has not run.
+ */
 static int run_job(struct deputy *d, const struct line *l)
 {
 	struct deputy_end end;
@@ -93,7 +98,7 @@ static int run_job(struct deputy *d, const struct line *l)
 	status = deputy_start(d, &e);
 	if (status && d->opts->verbose)
 		deputy_say(d, "%s", e.text);
-	if (status && !d->unsure && deputy_now() - d->down_at < RETRY_MS)
+	if (status && !d->unsure && clock_ms() - d->down_at < RETRY_MS)
 		return -EAGAIN;
 	if (status) {
 		deputy_say(d, "%s", e.text);
@@ -105,7 +110,7 @@ static int run_job(struct deputy *d, const struct line *l)
 	return deputy_end(&end);
 }
 
-static int as_job(const struct line *l)
+static int run_line_as_job(const struct line *l)
 {
 	struct run_opts opts = {
 		.self = "mosix-make",
@@ -117,7 +122,7 @@ static int as_job(const struct line *l)
 		.verbose = getenv(MAKE_ENV_VERBOSE),
 	};
 	_cleanup_free_ char *nodes = strdup(getenv(MAKE_ENV_NODES) ? getenv(MAKE_ENV_NODES) : "");
-	/* The jobserver is a pipe or a FIFO of this node: a make inside of the job goes without. */
+	/* The jobserver's pipe exists only on this node, so a make in the job cannot use it. */
 	unsigned int env = MAKE_ENV_CLEAN | MAKE_ENV_NO_JOBSERVER;
 	char **before = environ;
 	char name[64];
@@ -155,8 +160,8 @@ int main(int argc, char **argv)
 	l = (struct line){.file = argv[1], .argv = argv + 2};
 	if (has_jobserver())
 		return run_here(&l, MAKE_ENV_LOADED);
-	if (is_function())
+	if (is_shell_function())
 		return run_here(&l, MAKE_ENV_CLEAN);
-	r = as_job(&l);
+	r = run_line_as_job(&l);
 	return r < 0 ? run_here(&l, MAKE_ENV_CLEAN) : r;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-make: runs make so that the lines of its recipes become jobs. It only prepares the
- * environment and becomes make; preload.c and mosix-line (line_main.c) do the rest.
+ * mosix-make runs make so that the lines of its recipes become jobs. It only prepares the
+ * environment and executes make; preload.c and mosix-line (line_main.c) do the rest.
  */
 #include "cli/daemon_client.h"
 #include "cli/make/environment.h"
@@ -24,22 +24,22 @@
 const char *argp_program_version = "mosix-make " MOSIX_VERSION;
 
 struct make_opts {
-	char *local; /* patterns, one a line */
+	char *local; /* patterns, one per line */
 	const char *nodes;
 	bool verbose;
 };
 
-/* Short ones would be make's, but for the one that everybody knows. */
+/* These have no short form, which would clash with make's options. Only the usual -v has one. */
 enum { OPT_LOCAL = 0x100, OPT_NODES };
 
 static const struct argp_option options[] = {
-	{"local", OPT_LOCAL, "PATTERN", 0, "lines that match PATTERN stay at home (repeatable)", 0},
+	{"local", OPT_LOCAL, "PATTERN", 0, "run lines that match PATTERN at home (repeatable)", 0},
 	{"nodes", OPT_NODES, "NODES", 0, "use these nodes only, like n1,3-5", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where each line runs", 0},
 	{0},
 };
 
-static int failed(const char *text)
+static int print_failure(const char *text)
 {
 	fprintf(stderr, "mosix-make: %s\n", text);
 	return RUN_EXIT_FAILED;
@@ -50,7 +50,7 @@ static void add_pattern(struct make_opts *o, const char *pattern)
 	char *all = NULL;
 
 	if (asprintf(&all, "%s%s\n", o->local ? o->local : "", pattern) < 0)
-		exit(failed("out of memory"));
+		exit(print_failure("out of memory"));
 	free(o->local);
 	o->local = all;
 }
@@ -76,9 +76,11 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	}
 }
 
-/* How many of @argv are ours: our options come first, everything from the first other one on is
- * make's. */
-static int count_own(int argc, char **argv, bool *ret_dashes)
+/*
+ * Returns how many elements of @argv belong to mosix-make. Its options come first; everything from
+ * the first other argument on belongs to make.
+ */
+static int count_own_arguments(int argc, char **argv, bool *ret_dashes)
 {
 	static const char *const with_value[] = {"--local", "--nodes", NULL};
 	static const char *const alone[] = {"-v",      "--verbose", "-?", "--help",
@@ -105,7 +107,9 @@ static int count_own(int argc, char **argv, bool *ret_dashes)
 	return n < argc ? n : argc;
 }
 
-/* "2,3": for mosix-line, which has no time to ask who the names are. */
+/*
+ * Passes --nodes on as numbers, like "2,3", so that mosix-line need not ask mosixd for each line.
+ */
 static int set_nodes(const char *text, const Mosix__Reply *nodes)
 {
 	_cleanup_free_ uint32_t *list = NULL;
@@ -114,18 +118,21 @@ static int set_nodes(const char *text, const Mosix__Reply *nodes)
 	size_t count, used = 0;
 
 	if (node_list_parse(text, nodes, &list, &count, &e) < 0)
-		return failed(e.text);
+		return print_failure(e.text);
 	numbers = malloc(count * 11 + 1);
 	if (!numbers)
-		return failed("out of memory");
+		return print_failure("out of memory");
 	for (size_t i = 0; i < count; i++)
 		used += (size_t)sprintf(numbers + used, "%s%u", i ? "," : "", list[i]);
 	setenv(MAKE_ENV_NODES, numbers, true);
 	return 0;
 }
 
-/* Without a daemon make is still make; what the user asked for by name is not. */
-static int ask_daemon(const struct make_opts *o)
+/*
+ * Checks that mosixd runs and resolves --nodes. Without a daemon make still works, at home, so that
+ * is only a warning unless the user named nodes.
+ */
+static int check_daemon(const struct make_opts *o)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -139,14 +146,17 @@ static int ask_daemon(const struct make_opts *o)
 	if (r == 0 && o->nodes)
 		r = client_ask(c, &q, NULL, NULL, &nodes, &e);
 	if (r < 0 && o->nodes)
-		return failed(e.text);
+		return print_failure(e.text);
 	if (r < 0)
 		fprintf(stderr, "mosix-make: %s; until then everything runs here\n", e.text);
 	return o->nodes ? set_nodes(o->nodes, nodes) : 0;
 }
 
-/* From 4.4 on the jobserver is a FIFO unless it is told otherwise, and then a line's open
- * descriptors do not tell whether make runs in it again. */
+/*
+ * Checks that make is GNU make, and whether it has --jobserver-style. From 4.4 on the jobserver is
+ * a named FIFO by default, and then a line's open descriptors do not show whether it runs a
+ * sub-make.
+ */
 static int check_make(bool *ret_has_style)
 {
 	int major = 0, minor = 0;
@@ -184,9 +194,9 @@ static int become_make(const struct make_opts *o, const char *program, char **ar
 	int n = 0;
 
 	if (!argv || !exe)
-		return failed("out of memory");
+		return print_failure("out of memory");
 	if (check_make(&has_style) < 0)
-		return failed("the 'make' in PATH is not GNU make");
+		return print_failure("the 'make' in PATH is not GNU make");
 	argv[n++] = (char *)"make";
 	if (has_style)
 		argv[n++] = (char *)"--jobserver-style=pipe";
@@ -209,16 +219,16 @@ int main(int argc, char **argv)
 	struct make_opts o = {0};
 	char program[PATH_MAX];
 	bool dashes;
-	int own = count_own(argc, argv, &dashes), status;
+	int own = count_own_arguments(argc, argv, &dashes), status;
 
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, own, argv, 0, NULL, &o);
 	find_program("make", program);
 	if (!program[0]) {
-		failed("there is no 'make' in PATH");
+		print_failure("there is no 'make' in PATH");
 		return RUN_EXIT_NOT_FOUND;
 	}
-	status = ask_daemon(&o);
+	status = check_daemon(&o);
 	if (status)
 		return status;
 	own += dashes;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loaded into make by mosix-make: a command that is to be a job is given to mosix-line instead.
- * That needs no variable of make's: $(SHELL), MAKEFLAGS and what a recipe prints stay what they
- * are, and whatever shell a makefile wants is the job's program. In other programs that inherit it
- * the library does nothing.
+ * The library that mosix-make preloads into make. It wraps posix_spawn() and passes each command
+ * that should become a job to mosix-line. No make variable changes: $(SHELL), MAKEFLAGS and the
+ * echoed recipe stay the same, and the makefile's shell becomes the job's program.
+ *
+ * The library does nothing in other programs that inherit it.
  */
 #include "cli/make/environment.h"
 #include "cli/make/recipe_line.h"
@@ -24,7 +25,7 @@ typedef int spawn_fn(pid_t *restrict, const char *restrict, const posix_spawn_fi
 static spawn_fn *real_spawn;
 static bool is_make;
 
-__attribute__((constructor)) static void look_around(void)
+__attribute__((constructor)) static void preload_init(void)
 {
 	const char *exe = getenv(MAKE_ENV_EXE);
 	char own[4096];
@@ -40,7 +41,7 @@ static bool is_program(const char *path)
 	return strchr(path, '/') && faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
 }
 
-/* mosix-line gets the file and then the arguments, the program's own name first. */
+/* Builds the arguments of mosix-line: the file to run, then the original argv including argv[0]. */
 static char **line_argv(const char *path, char *const argv[])
 {
 	size_t n = 0;
@@ -57,13 +58,16 @@ static char **line_argv(const char *path, char *const argv[])
 	return ret;
 }
 
-/* A line at home is to be what it would be without us; mosix-line decides once more. */
-static unsigned int env_of(enum make_line kind)
+/*
+ * Returns the MAKE_ENV_ flags for a command. A line that runs at home sees no trace of mosix-make;
+ * mosix-line keeps the variables and adjusts the environment itself.
+ */
+static unsigned int env_flags_for(enum make_line kind)
 {
 	return kind == MAKE_LINE_JOB ? MAKE_ENV_UNLOADED : MAKE_ENV_UNLOADED | MAKE_ENV_CLEAN;
 }
 
-/* Exported: takes the place of the C library's. */
+/* Overrides the C library's function. */
 int posix_spawn(pid_t *restrict pid, const char *restrict path,
 		const posix_spawn_file_actions_t *actions, const posix_spawnattr_t *restrict attr,
 		char *const argv[restrict], char *const envp[restrict])
@@ -74,11 +78,11 @@ int posix_spawn(pid_t *restrict pid, const char *restrict path,
 
 	if (!real_spawn)
 		return ENOSYS;
-	/* A command that cannot be run is make's to complain of. */
+	/* Leave a command that cannot be run to make, which reports the error. */
 	if (is_make && argv[0] && is_program(path))
 		kind = make_line_kind(argv, getenv(MAKE_ENV_LOCAL));
 	if (kind != MAKE_LINE_MAKE)
-		env = make_env_copy(envp, env_of(kind));
+		env = make_env_copy(envp, env_flags_for(kind));
 	if (env && kind == MAKE_LINE_JOB)
 		line = line_argv(path, argv);
 	r = real_spawn(pid, line ? LINE_PROGRAM : path, actions, attr, line ? line : argv,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads a line of a recipe as far as needed: which programs it names. What it does not understand
- * is taken for a job, or for a make if that word is in it: both work for every line.
+ * Scans a line of a recipe just enough to find the programs that it names; see recipe_line.h. A
+ * line that the scanner cannot follow counts as a job, or as a sub-make if it contains the word
+ * "make". Both choices work for every line.
  */
 #include "cli/make/recipe_line.h"
 
@@ -15,10 +16,10 @@
 
 static const char *const shells[] = {"sh", "bash", "dash", "ksh", "mksh", "zsh", "ash", NULL};
 static const char *const makes[] = {"make", "gmake", "mosix-make", NULL};
-/* Words behind which a command comes. */
+/* Shell words that a command follows. */
 static const char *const keywords[] = {"if", "then", "elif", "else", "while",   "until", "do",
 				       "!",  "time", "exec", "{",    "command", NULL};
-/* Cheap, and mostly about files at home. */
+/* Commands that are cheap and mostly work on files at home. */
 static const char *const light[] = {
 	":",      ".",          "[",       "ar",   "basename", "cat",   "cd",     "chmod", "cmp",
 	"cp",     "dirname",    "done",    "echo", "esac",     "exit",  "export", "false", "fi",
@@ -27,8 +28,8 @@ static const char *const light[] = {
 	"true",   "umask",      "unset",   "wait", "}",        NULL,
 };
 
-/* They gain rights, which no program can in a job. */
-static const char *const raisers[] = {"sudo", "doas", "su", "pkexec", NULL};
+/* Commands that gain privileges, which is impossible in a job. */
+static const char *const privileged[] = {"sudo", "doas", "su", "pkexec", NULL};
 
 static const char *const compilers[] = {"cc", "c++", "gcc", "g++", "clang", "clang++", NULL};
 
@@ -39,7 +40,7 @@ static const char *base_of(const char *path)
 	return slash ? slash + 1 : path;
 }
 
-/* The text that a shell is to run; NULL if it is no shell, or one that runs something else. */
+/* Returns the script of a shell's -c option, or NULL if @argv is not a shell with -c. */
 static const char *script_of(char *const argv[])
 {
 	if (!argv[0] || !word_list_has(shells, base_of(argv[0])))
@@ -47,7 +48,7 @@ static const char *script_of(char *const argv[])
 	for (size_t i = 1; argv[i] && argv[i][0] == '-'; i++) {
 		const char *flags = argv[i] + 1;
 
-		/* "-ec", "-euo pipefail -c" */
+		/* Handle "-ec" as well as "-euo pipefail -c". */
 		if (flags[0] != '-' && flags[0] && flags[strlen(flags) - 1] == 'o' && argv[i + 1])
 			i++;
 		else if (flags[0] != '-' && strchr(flags, 'c'))
@@ -60,27 +61,27 @@ static const char *script_of(char *const argv[])
 
 struct words {
 	const char *at;
-	char word[WORD_MAX]; /* without quotes, cut where it is too long */
-	bool begins;         /* a command may begin with it */
-	bool odd;            /* there is something that this scanner does not follow */
+	char word[WORD_MAX]; /* without quotes; truncated if too long */
+	bool begins;         /* the word stands where a command may begin */
+	bool odd;            /* the script has syntax that this scanner does not follow */
 };
 
-static void put(struct words *w, size_t *len, char c)
+static void append_to_word(struct words *w, size_t *len, char c)
 {
 	if (*len + 1 < sizeof(w->word))
 		w->word[(*len)++] = c;
 	w->word[*len] = '\0';
 }
 
-/* @w->at is behind an opening quote. */
-static void skip_quoted(struct words *w, size_t *len, char quote)
+/* Appends quoted text to the word. @w->at points just past the opening quote. */
+static void read_quoted(struct words *w, size_t *len, char quote)
 {
 	while (*w->at && *w->at != quote) {
 		if (quote == '"' && *w->at == '\\' && w->at[1])
 			w->at++;
 		else if (quote == '"' && (*w->at == '`' || (*w->at == '$' && w->at[1] == '(')))
 			w->odd = true;
-		put(w, len, *w->at++);
+		append_to_word(w, len, *w->at++);
 	}
 	if (*w->at)
 		w->at++;
@@ -95,29 +96,29 @@ static void read_word(struct words *w)
 		char c = *w->at++;
 
 		if (c == '\'' || c == '"')
-			skip_quoted(w, &len, c);
+			read_quoted(w, &len, c);
 		else if (c == '`' || (c == '$' && *w->at == '('))
 			w->odd = true;
 		else if (c == '\\' && *w->at)
-			put(w, &len, *w->at++);
+			append_to_word(w, &len, *w->at++);
 		else
-			put(w, &len, c);
+			append_to_word(w, &len, c);
 	}
 }
 
-/* ">file", "2>&1", "<<EOF": nothing of that is a command. */
+/* Skips ">file", "2>&1" or "<<EOF", which contain no command. */
 static void skip_redirection(struct words *w)
 {
 	char first = *w->at;
 
 	while (*w->at == '<' || *w->at == '>' || *w->at == '&' || *w->at == '|')
 		w->at++;
-	w->odd |= first == '<' && w->at[-1] == '<'; /* a here document is text */
+	w->odd |= first == '<' && w->at[-1] == '<'; /* a here document follows */
 	w->at += strspn(w->at, " \t");
 	read_word(w);
 }
 
-/* The next word, in or out of a command's beginning; false at the end. */
+/* Reads the next word, whether or not it begins a command. Returns false at the end. */
 static bool next_word(struct words *w)
 {
 	for (;;) {
@@ -150,7 +151,7 @@ static bool is_assignment(const char *word)
 	return n && word[n] == '=';
 }
 
-/* The next word that names a program; false at the end. */
+/* Reads the next word that names a program. Returns false at the end. */
 static bool next_command(struct words *w)
 {
 	while (next_word(w)) {
@@ -163,7 +164,7 @@ static bool next_command(struct words *w)
 			w->begins = true;
 			continue;
 		}
-		/* "for x in words", "case word in": what follows is no command. */
+		/* In "for x in words" and "case word in", the next words are not commands. */
 		if (!strcmp(w->word, "for") || !strcmp(w->word, "case"))
 			continue;
 		return true;
@@ -173,7 +174,7 @@ static bool next_command(struct words *w)
 
 /* ------------------------------------------------------------------------------- decisions */
 
-static bool matches(const char *text, const char *patterns)
+static bool matches_pattern(const char *text, const char *patterns)
 {
 	char glob[PATTERN_MAX + 2];
 
@@ -193,14 +194,14 @@ static bool matches(const char *text, const char *patterns)
 static bool any_matches(char *const argv[], const char *patterns)
 {
 	for (; *argv; argv++)
-		if (matches(*argv, patterns))
+		if (matches_pattern(*argv, patterns))
 			return true;
 	return false;
 }
 
-/* Does one of the words that @next finds name one of these programs? */
-static bool names_one(const char *script, bool (*next)(struct words *w),
-		      const char *const *programs)
+/* Returns true if any word that @next finds in @script names one of @programs. */
+static bool names_any_of(const char *script, bool (*next)(struct words *w),
+			 const char *const *programs)
 {
 	struct words w = {.at = script, .begins = true};
 
@@ -220,7 +221,7 @@ static bool is_light(const char *script)
 	return !w.odd;
 }
 
-/* Also "x86_64-linux-gnu-gcc-14". */
+/* Also recognises names like "x86_64-linux-gnu-gcc-14". */
 static bool is_compiler(const char *path)
 {
 	const char *base = base_of(path);
@@ -255,16 +256,16 @@ enum make_line make_line_kind(char *const argv[], const char *patterns)
 {
 	const char *script = script_of(argv);
 
-	/* Every word: the scanner does not see a command in "env A=b make" and "nice make". */
-	if (script ? names_one(script, next_word, makes)
+	/* Check every word: next_command() misses make in "env A=b make" and "nice make". */
+	if (script ? names_any_of(script, next_word, makes)
 		   : argv[0] && word_list_has(makes, base_of(argv[0])))
 		return MAKE_LINE_MAKE;
 	if (script ? is_light(script) : argv[0] && word_list_has(light, base_of(argv[0])))
 		return MAKE_LINE_LIGHT;
-	if (script ? names_one(script, next_command, raisers)
-		   : argv[0] && word_list_has(raisers, base_of(argv[0])))
+	if (script ? names_any_of(script, next_command, privileged)
+		   : argv[0] && word_list_has(privileged, base_of(argv[0])))
 		return MAKE_LINE_LOCAL;
-	if (patterns && (script ? matches(script, patterns) : any_matches(argv, patterns)))
+	if (patterns && (script ? matches_pattern(script, patterns) : any_matches(argv, patterns)))
 		return MAKE_LINE_LOCAL;
 	return MAKE_LINE_JOB;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds mistakes before the job starts, instead of hours later at its first checkpoint. */
+/*
+ * Checks mosix-run's checkpoint files before the job starts, so that a mistake does not first show
+ * hours later, at the first checkpoint.
+ */
 #include "cli/run/checkpoint_files.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The files behind mosix-run's options --restore and --checkpoint-every. */
+/* The files of mosix-run's options --restore and --checkpoint-every. */
 #ifndef MOSIX_CLI_RUN_CHECKPOINT_FILES_H
 #define MOSIX_CLI_RUN_CHECKPOINT_FILES_H
 
@@ -14,7 +14,10 @@ struct run_checkpoint {
 	char *argv[2];
 };
 
-/* Checks the files and completes @o, which then points into @c. 0, or negative with a sentence. */
+/*
+ * Checks the files and completes @o, which then points into @c. Returns 0, or -errno with a message
+ * in @e.
+ */
 int run_checkpoint_prepare(struct run_checkpoint *c, struct run_opts *o, struct err *e);
 
 #endif

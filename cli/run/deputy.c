@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The deputy's loop, its start and its end. */
+/*
+ * The deputy's life: requests the job, runs the poll() loop, and ends as the job ended. See
+ * deputy.h.
+ */
 #include "cli/run/deputy.h"
 #include "cli/daemon_client.h"
 #include "cli/human.h"
@@ -7,6 +10,7 @@
 #include "cli/run/job_start.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -21,28 +25,19 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define TICK_MS 250
 #define ACK_FLUSH_MS 1000
-/* So long we wait for another daemon when one went away while it started the job. */
+/* How long to wait for a new daemon if the old one went away while it started the job. */
 #define AWAY_MS TEST_NUMBER("deputy/away-ms", 10000)
-
-int64_t deputy_now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
 
 void deputy_say(struct deputy *d, const char *fmt, ...)
 {
 	_cleanup_free_ char *safe = NULL;
 	va_list ap;
 
-	/* Parts of it may come from another node. */
+	/* Sanitise the text: parts of it may come from another node. */
 	va_start(ap, fmt);
 	safe = human_vsafe(fmt, ap);
 	va_end(ap);
@@ -53,7 +48,7 @@ void deputy_say(struct deputy *d, const char *fmt, ...)
 
 void deputy_init(struct deputy *d, const struct run_opts *opts)
 {
-	*d = (struct deputy){.opts = opts, .sigfd = -1, .down_at = deputy_now()};
+	*d = (struct deputy){.opts = opts, .sigfd = -1, .down_at = clock_ms()};
 	if (opts->detach)
 		user_io_init_null(&d->io);
 	else if (opts->saved)
@@ -86,20 +81,23 @@ static int start_failed(const struct deputy *d, struct err *e)
 	return (int)status;
 }
 
-/* The next daemon knows whether it has the job. */
-static bool ask_again(struct deputy *d, int64_t *until)
+/* Reconnects, to ask the next daemon whether it has the job. Returns false on timeout. */
+static bool wait_for_daemon(struct deputy *d, int64_t *until)
 {
 	if (!*until)
-		*until = deputy_now() + AWAY_MS;
+		*until = clock_ms() + AWAY_MS;
 	d->control = chan_free(d->control);
-	while (!d->control && deputy_now() < *until) {
+	while (!d->control && clock_ms() < *until) {
 		poll(NULL, 0, TICK_MS);
 		deputy_path_redial(d);
 	}
 	return d->control;
 }
 
-/* Signals are at their defaults here: our end is the job's. */
+/*
+ * Waits for JobStarted. Signals still have their default actions: if one kills the deputy, the job
+ * ends too.
+ */
 static int wait_started(struct deputy *d, struct err *e)
 {
 	int64_t until = 0;
@@ -112,10 +110,10 @@ static int wait_started(struct deputy *d, struct err *e)
 			deputy_path_message(d, &f);
 			continue;
 		}
-		/* Reset: it was closed before all that we sent was read. */
+		/* ECONNRESET means that the daemon closed the socket before it read the request. */
 		d->unsure = until || r != -ECONNRESET;
-		/* Of a detached job nobody is the deputy. */
-		if (!d->unsure || d->opts->detach || !ask_again(d, &until)) {
+		/* A detached job has no deputy, so the next daemon cannot be asked. */
+		if (!d->unsure || d->opts->detach || !wait_for_daemon(d, &until)) {
 			err_sys(e, r == -EPIPE ? -ECONNRESET : r,
 				"mosixd went away while it started the job");
 			return RUN_EXIT_FAILED;
@@ -125,8 +123,8 @@ static int wait_started(struct deputy *d, struct err *e)
 	return d->start_error ? start_failed(d, e) : 0;
 }
 
-/* Asked on a connection of its own, since the other one may carry anything by now. */
-static Mosix__Reply *ask_names(struct err *e)
+/* Asks for the nodes on a separate connection: the job's own may carry other messages by now. */
+static Mosix__Reply *request_node_names(struct err *e)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	Mosix__Request q = MOSIX__REQUEST__INIT;
@@ -144,12 +142,12 @@ static void say_start(struct deputy *d)
 	char buf[16];
 
 	if (!d->names)
-		d->names = ask_names(NULL);
+		d->names = request_node_names(NULL);
 	deputy_say(d, "job %s runs on %s", jobid_str(d->job).s,
 		   client_node_name(d->names, d->node, buf, sizeof(buf)));
 }
 
-/* Only --on costs a question before the start: who the nodes are that it names. */
+/* Resolves the nodes of --on, the only option that costs a request before the start. */
 static int find_allowed(struct deputy *d, struct err *e)
 {
 	const struct run_opts *o = d->opts;
@@ -158,7 +156,7 @@ static int find_allowed(struct deputy *d, struct err *e)
 
 	if (!o->on)
 		return 0;
-	d->names = ask_names(e);
+	d->names = request_node_names(e);
 	if (!d->names)
 		return -EPROTO;
 	r = node_list_parse(o->on, d->names, &d->allowed.nodes, &d->allowed.count, e);
@@ -203,7 +201,7 @@ int deputy_start(struct deputy *d, struct err *e)
 	sigset_t cont, before;
 	int status;
 
-	/* Home stops the job if SIGSTOP stops us meanwhile. Keep the SIGCONT for deputy_run(). */
+	/* Home stops the job if we get SIGSTOP meanwhile. Keep the SIGCONT for deputy_run(). */
 	sigemptyset(&cont);
 	sigaddset(&cont, SIGCONT);
 	sigprocmask(SIG_BLOCK, &cont, &before);
@@ -220,27 +218,27 @@ static int64_t earlier(int64_t a, int64_t b)
 	return !a || (b && b < a) ? b : a;
 }
 
-/* What was due before and did not lead to anything is looked at again a little later. */
-static int64_t due(int64_t at, int64_t now)
+/* Returns the deadline @at, or one tick from now if it has passed without effect. */
+static int64_t retry_deadline(int64_t at, int64_t now)
 {
 	return at && at <= now ? now + TICK_MS : at;
 }
 
-/* Milliseconds until something is due, -1 = nothing is. */
-static int timeout(const struct deputy *d)
+/* Returns the milliseconds until the next deadline, or -1 if there is none. */
+static int poll_timeout(const struct deputy *d)
 {
-	int64_t now = deputy_now(), at = 0;
+	int64_t now = clock_ms(), at = 0;
 
 	if (!d->control)
 		at = earlier(at, d->redial_at);
 	at = earlier(at, d->stop_by);
-	/* Nobody tells us that we were brought to the foreground without a stop before. */
+	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
 	if (term_exists(&d->io.term) && !d->io.term.raw &&
 	    (d->io.background || user_io_owns_keys(&d->io)))
 		at = earlier(at, now + TICK_MS);
-	at = earlier(at, due(d->keys_at, now));
+	at = earlier(at, retry_deadline(d->keys_at, now));
 	if (d->main_ended && d->fatal)
-		at = earlier(at, due(d->output_at + DEPUTY_ABANDON_MS, now));
+		at = earlier(at, retry_deadline(d->output_at + DEPUTY_ABANDON_MS, now));
 	if (!at)
 		return -1;
 	return at > now ? (int)(at - now) : 0;
@@ -254,40 +252,43 @@ enum {
 	SLOTS = SLOT_STREAMS + DEPUTY_STREAMS
 };
 
-static void set_chan(struct pollfd *p, const struct chan *c)
+static void set_chan_pollfd(struct pollfd *p, const struct chan *c)
 {
 	*p = (struct pollfd){.fd = -1};
 	if (c)
 		*p = (struct pollfd){.fd = chan_fd(c), .events = chan_events(c)};
 }
 
-/* What arrives may end a stream or stop us, and that may leave something to send. */
-static void settle(struct deputy *d)
+/*
+ * Processes pending work until none is left. A received frame may end a stream or stop the deputy,
+ * and that in turn may queue frames to send.
+ */
+static void process_pending(struct deputy *d)
 {
 	bool again;
 
-	deputy_signal_terminal(d);
+	deputy_signal_update_terminal(d);
 	do {
 		deputy_path_run(d);
-		again = deputy_stream_ends(d);
-		again |= deputy_signal_stops(d);
+		again = deputy_stream_close_ended(d);
+		again |= deputy_signal_handle_stops(d);
 	} while (again);
 }
 
-static void step(struct deputy *d)
+static void poll_once(struct deputy *d)
 {
 	struct pollfd p[SLOTS];
 	struct deputy_poll streams;
 
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
-	set_chan(&p[SLOT_CONTROL], d->control);
-	set_chan(&p[SLOT_DIRECT], d->direct);
+	set_chan_pollfd(&p[SLOT_CONTROL], d->control);
+	set_chan_pollfd(&p[SLOT_DIRECT], d->direct);
 	deputy_stream_want(d, &streams);
 	for (int i = 0; i < DEPUTY_STREAMS; i++)
 		p[SLOT_STREAMS + i] =
 			(struct pollfd){.fd = streams.fd[i], .events = streams.events[i]};
 
-	if (poll(p, SLOTS, timeout(d)) < 0) {
+	if (poll(p, SLOTS, poll_timeout(d)) < 0) {
 		if (errno != EINTR)
 			d->broken = -errno;
 		return;
@@ -296,22 +297,22 @@ static void step(struct deputy *d)
 		streams.events[i] = p[SLOT_STREAMS + i].revents;
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
-	deputy_stream_move(d, &streams);
-	if (!d->control && deputy_now() >= d->redial_at)
+	deputy_stream_transfer(d, &streams);
+	if (!d->control && clock_ms() >= d->redial_at)
 		deputy_path_redial(d);
-	settle(d);
+	process_pending(d);
 }
 
-static bool finished(struct deputy *d)
+static bool is_finished(struct deputy *d)
 {
 	if (d->broken)
 		return true;
-	if (deputy_stream_abandoned(d))
+	if (deputy_stream_is_abandoned(d))
 		return true;
 	if (!d->ended)
 		return false;
-	/* Of a lost job comes nothing more than what is here already. */
-	return d->lost ? deputy_stream_idle(d) : deputy_stream_delivered(d);
+	/* A lost job sends no more output: deliver only what has arrived. */
+	return d->lost ? deputy_stream_is_idle(d) : deputy_stream_is_delivered(d);
 }
 
 static void give_back_stdin(struct deputy *d)
@@ -328,13 +329,13 @@ static struct deputy_end end_of_job(struct deputy *d)
 	int status = (int)(d->ended ? d->status : d->main_status);
 
 	if (d->broken)
-		deputy_say(d, "cannot go on: %s", strerror(-d->broken));
+		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->broken));
 	else if (d->lost)
 		deputy_say(d, "job %s is lost: %s", jobid_str(d->job).s,
 			   d->text ? d->text : "its node does not answer");
 	else if (WIFSIGNALED(status))
 		end.signal = WTERMSIG(status);
-	/* A program that writes by itself would have failed. */
+	/* Lost output turns success into failure: a program that wrote directly would fail. */
 	else if (WEXITSTATUS(status) || !d->output_lost)
 		end.exit_status = WEXITSTATUS(status);
 	return end;
@@ -346,9 +347,9 @@ struct deputy_end deputy_run(struct deputy *d)
 
 	d->broken = deputy_signal_init(d);
 	if (!d->broken)
-		settle(d);
-	while (!finished(d))
-		step(d);
+		process_pending(d);
+	while (!is_finished(d))
+		poll_once(d);
 
 	term_set_cooked(&d->io.term);
 	end = end_of_job(d);
@@ -367,8 +368,8 @@ void deputy_set_title(const char *program)
 	prctl(PR_SET_NAME, slash ? slash + 1 : program);
 }
 
-/* Without a core dump: the job has its own. */
-static void die_by(int sig)
+/* Kills the deputy by @sig, without a core dump: the job has written its own. */
+static void die_without_core(int sig)
 {
 	struct rlimit none = {0};
 	sigset_t all;
@@ -386,6 +387,6 @@ int deputy_end(const struct deputy_end *end)
 {
 	if (!end->signal)
 		return end->exit_status;
-	die_by(end->signal);
+	die_without_core(end->signal);
 	return 128 + end->signal;
 }

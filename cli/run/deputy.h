@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The deputy: the process that stands for a job on its home node, until the job has ended and all
- * of its output is delivered. One loop around poll(), no threads.
+ * The deputy represents a job on its home node until the job has ended and all its output is
+ * delivered. mosix-run, mosix-line and mosix-batch use it. It is one poll() loop, without threads.
  *
- *	deputy.c          the loop, start and end
- *	deputy_daemon.c     the daemon's messages, the path of the job link, reconnecting
- *	deputy_stream.c   bytes between the user's descriptors and the link
- *	deputy_signal.c   signals, stopping and continuing, whose terminal it is
+ *	deputy.c         the loop, start and end
+ *	deputy_daemon.c  the daemon's messages, the path of the job link, reconnecting
+ *	deputy_stream.c  copies bytes between the user's descriptors and the link
+ *	deputy_signal.c  signals, job control, foreground and background
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
 #define MOSIX_CLI_RUN_DEPUTY_H
@@ -27,116 +27,124 @@ struct deputy {
 	struct user_io io;
 
 	struct chan *control; /* NULL while there is no daemon */
-	int64_t redial_at;    /* ms, as deputy_now() */
+	int64_t redial_at;    /* ms, as clock_ms() */
 
-	uint64_t job; /* 0 until it is started */
+	uint64_t job; /* 0 until the job is started */
 	bool started;
-	bool unsure;          /* it was asked for, and may run or not */
-	uint32_t start_error; /* exit status; the job does not run */
-	char *text;           /* of JobStarted with an error, of JobEnded when lost */
+	bool unsure;          /* the start was requested, but its outcome is unknown */
+	uint32_t start_error; /* exit status if the job could not be started, else 0 */
+	char *text;           /* error text of JobStarted, or of JobEnded for a lost job */
 	uint32_t node;
-	void *names; /* with --verbose: the answer to OP_NODES */
+	void *names; /* the reply to OP_NODES, with --verbose or --on */
 
 	struct endpoint *ep;
-	uint32_t gen; /* of the copy at the other end of the path */
+	uint32_t gen; /* generation of the copy at the other end of the path */
 	bool path;
-	int64_t down_at;     /* ms: last time that there was none */
-	struct chan *direct; /* NULL: the path leads through the daemon */
+	int64_t down_at;     /* when the path last went down, or the deputy began; ms */
+	struct chan *direct; /* direct path to the guest; NULL: through the daemon */
 
 	struct ufd tty_in, tty_out;
 	uint64_t stdin_read;
-	bool tty_line_open; /* the last line read is not ended by a newline */
-	int64_t keys_at;    /* look again then whether the keyboard is ours */
+	int64_t keys_at; /* when to check again whether we may read the keyboard */
 
 	int sigfd;
-	int64_t stop_by;       /* stop then, even if the job did not say that it stopped; 0 = no */
-	bool cont_again;       /* once the job has all keys: a ^Z may come behind the LINK_CONT */
-	int64_t stale_stop;    /* until then a STOPPED belongs to a stop that is over */
-	bool no_stop;          /* no shell looks after us: the job is never in the background */
-	int64_t stale_sigstop; /* the same, if it is by SIGSTOP */
-	bool cont_under_way;   /* after a SIGSTOP: the job has not yet been continued */
-	bool stopped_self;     /* the SIGCONT that comes is the end of a stop of our own */
+	int64_t stop_by;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
+	bool cont_again;       /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+	int64_t stale_stop;    /* until then, LINK_STOPPED belongs to a stop that is over */
+	bool no_stop;          /* no shell controls us: the job is never in the background */
+	int64_t stale_sigstop; /* like @stale_stop, for a stop by SIGSTOP */
+	bool cont_under_way;   /* after a SIGSTOP: the job has not been continued yet */
+	bool stopped_self;     /* the next SIGCONT ends a stop that we caused ourselves */
 
-	/* The program has ended by this status, its output may still be on its way. */
+	/* The main process has ended with @main_status; its output may still be in flight. */
 	bool main_ended;
 	uint32_t main_status;
-	uint64_t fatal;    /* signals that were passed on: bit number - 1 */
-	int64_t output_at; /* last time that output got any further */
+	uint64_t fatal;    /* signals that were forwarded; signal n is bit n - 1 */
+	int64_t output_at; /* when output last made progress */
 
 	bool ended, lost;
-	uint32_t status; /* as wait(2) gives it */
-	int broken;      /* negative errno: the deputy itself cannot go on */
+	uint32_t status; /* as wait(2) returns it */
+	int broken;      /* negative errno: the deputy itself has failed */
 	int output_lost; /* negative errno: standard output could not be written */
 };
 
-/* So long may a reader take nothing of the output of a job that the user has killed. */
+/*
+ * After the user has killed the job, the deputy drops the remaining output if the reader takes none
+ * of it for this long.
+ */
 #define DEPUTY_ABANDON_MS 2000
 
 /* Result of deputy_run(). */
 struct deputy_end {
-	int exit_status; /* if no signal */
-	int signal;      /* end by this one; 0 = exit */
+	int exit_status; /* valid if @signal is 0 */
+	int signal;      /* the signal to die by; 0 = exit */
 };
 
 void deputy_init(struct deputy *d, const struct run_opts *opts);
 void deputy_done(struct deputy *d);
 
-/* Asks for the job and waits until it runs. 0; positive: the exit status for the user, with a
- * sentence in @e. */
+/*
+ * Requests the job and waits until it runs. Returns 0, or a positive exit status with a message in
+ * @e.
+ */
 int deputy_start(struct deputy *d, struct err *e);
-/* Stands for it until its end. */
+/* Relays the job's streams and signals until it ends. */
 struct deputy_end deputy_run(struct deputy *d);
-/* What main() returns, so that the caller says of us what it would say of the job; does not come
- * back if a signal ended that. */
+/*
+ * Ends like the job, so that the parent sees the same wait status: returns the exit status for
+ * main(), or dies by the job's signal.
+ */
 int deputy_end(const struct deputy_end *end);
-/* ps and top show the job's program, as the caller's child would be called. */
+/* Names this process after the job's program, so that ps and top show what the user started. */
 void deputy_set_title(const char *program);
 
-/* ---- between the files of the deputy */
+/* ---- internal to the deputy's files */
 
-int64_t deputy_now(void);
-/* One line on standard error, whatever mode the terminal is in. */
+/* Prints one line on standard error, in raw as well as cooked terminal mode. */
 void deputy_say(struct deputy *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Reads and sends until neither gets any further. */
+/* Receives and sends frames until neither makes progress. */
 void deputy_path_run(struct deputy *d);
-/* One frame of the control channel. */
+/* Handles one frame from the control channel. */
 void deputy_path_message(struct deputy *d, const struct chan_frame *f);
 void deputy_path_redial(struct deputy *d);
-/* The job could not be reached for longer than a move takes. */
+/* Returns true if the job has been unreachable for longer than a move takes. */
 bool deputy_path_is_lost(const struct deputy *d);
 void deputy_path_send_ack(struct deputy *d);
-/* Through the daemon, for when the link is down; false if there is none. */
+/* Sends a signal through the daemon instead of the job link. Returns false without a daemon. */
 bool deputy_path_signal(struct deputy *d, int sig);
 
 enum { DEPUTY_STREAMS = 5 };
 
 struct deputy_poll {
-	short events[DEPUTY_STREAMS]; /* in: to wait for; later: what there is; by link_stream */
+	short events[DEPUTY_STREAMS]; /* by link_stream: wanted events, later poll()'s results */
 	int fd[DEPUTY_STREAMS];       /* -1 = nothing to wait for */
 };
 
 void deputy_stream_init(struct deputy *d);
 void deputy_stream_want(struct deputy *d, struct deputy_poll *p);
-void deputy_stream_move(struct deputy *d, const struct deputy_poll *p);
-/* Writes what has arrived as far as nothing blocks. */
+void deputy_stream_transfer(struct deputy *d, const struct deputy_poll *p);
+/* Writes as much received output as possible without blocking. */
 void deputy_stream_flush(struct deputy *d);
-/* Closes outputs whose end has come; true if there was one. */
-bool deputy_stream_ends(struct deputy *d);
-/* The user ended the job by a signal, and nobody takes the rest of its output. */
-bool deputy_stream_abandoned(struct deputy *d);
-/* Everything that the job wrote is with the user. */
-bool deputy_stream_delivered(struct deputy *d);
-/* Nothing that has arrived is left. */
-bool deputy_stream_idle(struct deputy *d);
+/* Closes the outputs that have reached their end. Returns true if it closed any. */
+bool deputy_stream_close_ended(struct deputy *d);
+/* Returns true if the user killed the job by a signal and nobody reads its remaining output. */
+bool deputy_stream_is_abandoned(struct deputy *d);
+/* Returns true if all of the job's output is delivered, up to the end of each stream. */
+bool deputy_stream_is_delivered(struct deputy *d);
+/* Returns true if no received output waits to be written. */
+bool deputy_stream_is_idle(struct deputy *d);
 
 int deputy_signal_init(struct deputy *d);
 void deputy_signal_read(struct deputy *d);
-/* The job's stops, and ours that are due; true if there was one. */
-bool deputy_signal_stops(struct deputy *d);
-/* Raw or cooked, as it should be now. */
-void deputy_signal_terminal(struct deputy *d);
-/* The user wants his shell, now. */
+/*
+ * Handles the job's reports that it stopped or ended, and stops or continuations that are due.
+ * Returns true if it handled any.
+ */
+bool deputy_signal_handle_stops(struct deputy *d);
+/* Tells the job whether it is in the foreground, and sets raw mode if the job owns the keys. */
+void deputy_signal_update_terminal(struct deputy *d);
+/* Stops the deputy, or with @group its process group, so that the user gets the shell back. */
 void deputy_signal_stop_now(struct deputy *d, int sig, bool group);
 
 #endif

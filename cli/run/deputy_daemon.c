@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon says, and the path of the job link: a descriptor of its own to a guest on this
- * node, or frames on the control channel. A daemon that goes away takes nothing with it: we dial
- * until there is one again, and tell it whose deputy we are.
+ * The deputy's connection to mosixd, and the path of the job link: either a direct socket to a
+ * guest on this node, or frames on the control channel. The job survives the daemon: the deputy
+ * redials until a new daemon answers, and names its job in DeputyHello.
  */
 #include "cli/daemon_client.h"
 #include "cli/run/deputy.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
@@ -16,14 +17,14 @@
 
 #define REDIAL_MS 200
 #define LOST_MS 1000
-/* Enough to keep a path busy, little enough for signals not to wait long. */
+/* Large enough to keep a path busy, small enough not to delay signals for long. */
 #define PATH_QUEUE (128u << 10)
 
 static void path_down(struct deputy *d)
 {
 	if (d->path) {
 		endpoint_path_down(d->ep);
-		d->down_at = deputy_now();
+		d->down_at = clock_ms();
 	}
 	d->path = false;
 	d->direct = chan_free(d->direct);
@@ -31,10 +32,10 @@ static void path_down(struct deputy *d)
 
 bool deputy_path_is_lost(const struct deputy *d)
 {
-	return !endpoint_synced(d->ep) && deputy_now() - d->down_at >= LOST_MS;
+	return !endpoint_synced(d->ep) && clock_ms() - d->down_at >= LOST_MS;
 }
 
-/* A path that breaks rules or breaks down is left; the daemon makes the next one. */
+/* Drops a path after a protocol or I/O error. The daemon sets up the next one. */
 static void path_failed(struct deputy *d)
 {
 	bool relayed = d->path && !d->direct;
@@ -43,7 +44,7 @@ static void path_failed(struct deputy *d)
 	if (!relayed)
 		return;
 	d->control = chan_free(d->control);
-	d->redial_at = deputy_now() + REDIAL_MS;
+	d->redial_at = clock_ms() + REDIAL_MS;
 }
 
 static void control_lost(struct deputy *d)
@@ -51,7 +52,7 @@ static void control_lost(struct deputy *d)
 	if (d->path && !d->direct)
 		path_down(d);
 	d->control = chan_free(d->control);
-	d->redial_at = deputy_now() + REDIAL_MS;
+	d->redial_at = clock_ms() + REDIAL_MS;
 }
 
 void deputy_path_redial(struct deputy *d)
@@ -59,7 +60,7 @@ void deputy_path_redial(struct deputy *d)
 	Mosix__DeputyHello hello = MOSIX__DEPUTY_HELLO__INIT;
 	struct err e;
 
-	d->redial_at = deputy_now() + REDIAL_MS;
+	d->redial_at = clock_ms() + REDIAL_MS;
 	if (client_connect(&d->control, &e) < 0)
 		return;
 	hello.has_job = true;
@@ -89,7 +90,7 @@ static void on_started(struct deputy *d, Mosix__JobStarted *m)
 
 static void on_ended(struct deputy *d, Mosix__JobEnded *m)
 {
-	/* It may be told again, and an end that was thought good may turn out to be a loss. */
+	/* JobEnded may be repeated, and a normal end may later turn out to be a loss. */
 	if (d->ended && !m->lost)
 		return;
 	d->ended = true;
@@ -133,8 +134,8 @@ static void on_link_down(struct deputy *d, const Mosix__GuestRef *m)
 		path_down(d);
 }
 
-/* Frames of another copy, sent before the path changed, are none of ours. */
-static int link_frame(struct deputy *d, const struct chan_frame *f)
+/* Passes a frame to the endpoint. Ignores frames that another copy sent before the path changed. */
+static int receive_link_frame(struct deputy *d, const struct chan_frame *f)
 {
 	struct link_frame lf;
 	uint64_t job;
@@ -149,7 +150,7 @@ static int link_frame(struct deputy *d, const struct chan_frame *f)
 	return endpoint_receive(d->ep, &lf);
 }
 
-static const ProtobufCMessageDescriptor *descriptor(uint16_t type)
+static const ProtobufCMessageDescriptor *message_descriptor(uint16_t type)
 {
 	switch (type) {
 	case MOSIX__MSG_TYPE__MSG_JOB_STARTED:
@@ -169,11 +170,11 @@ static const ProtobufCMessageDescriptor *descriptor(uint16_t type)
 
 void deputy_path_message(struct deputy *d, const struct chan_frame *f)
 {
-	const ProtobufCMessageDescriptor *desc = descriptor(f->type);
+	const ProtobufCMessageDescriptor *desc = message_descriptor(f->type);
 	_cleanup_(msg_freep) void *m = NULL;
 
 	if (f->type == MOSIX__MSG_TYPE__MSG_LINK) {
-		if (!d->direct && link_frame(d, f) < 0)
+		if (!d->direct && receive_link_frame(d, f) < 0)
 			path_failed(d);
 		return;
 	}
@@ -194,7 +195,7 @@ void deputy_path_message(struct deputy *d, const struct chan_frame *f)
 		on_link_down(d, m);
 }
 
-/* ------------------------------------------------------------------------------ moving */
+/* ------------------------------------------------------------------- receiving and sending */
 
 static bool run_control(struct deputy *d)
 {
@@ -226,7 +227,7 @@ static bool run_direct(struct deputy *d)
 	while (r >= 0 && (r = chan_next(d->direct, &f)) > 0) {
 		any = true;
 		if (f.type == MOSIX__MSG_TYPE__MSG_LINK)
-			r = link_frame(d, &f);
+			r = receive_link_frame(d, &f);
 	}
 	if (r < 0)
 		path_failed(d);
@@ -253,7 +254,7 @@ static bool fill_path(struct deputy *d)
 
 	while (d->path && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(d->ep, &f)) {
 		any = true;
-		/* A broken channel says so again when it is read. */
+		/* The next read reports a broken channel again. */
 		if (send_frame(d, c, &f) < 0)
 			break;
 	}

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Signals and job control. What the user's terminal or anybody else sends to the deputy is meant
- * for the job; what stops the job stops the deputy, so that the shell notices.
+ * The deputy's signals and job control. The deputy forwards the signals that it receives to the
+ * job, and stops itself when the job stops, so that the shell notices.
  */
 #include "cli/run/deputy.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
-/* How long a job may take to say that it stopped before the user gets the shell anyway. */
+/* How long the job may take to report its stop before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300
-/* How late a STOPPED may come that was meant for a stop of ours that is over. */
+/* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
 #define STALE_STOP_MS 1000
-/* The same of one by SIGSTOP, which goes by way of the daemon that looks at us once a second. */
+/* The same for a stop by SIGSTOP, which mosixd passes on: it checks the deputy once a second. */
 #define STALE_SIGSTOP_MS 5000
 
 static bool is_ignored(int sig)
@@ -25,9 +26,12 @@ static bool is_ignored(int sig)
 	return sigaction(sig, NULL, &sa) == 0 && sa.sa_handler == SIG_IGN;
 }
 
-/* Crashes are our own, stops by the terminal are the kernel's to do, and what the caller ignores
- * (nohup) stays ignored: blocked, it would be queued. */
-static void passed_on(sigset_t *ret)
+/*
+ * Returns the signals to forward. Leaves out the deputy's own crashes, stops by the terminal, which
+ * the kernel handles, and signals that the caller ignores (nohup): the kernel would queue those if
+ * they were blocked.
+ */
+static void forwarded_signals(sigset_t *ret)
 {
 	static const int not[] = {SIGSEGV, SIGBUS,  SIGILL,  SIGFPE,  SIGABRT, SIGSYS,
 				  SIGTRAP, SIGCHLD, SIGTTIN, SIGTTOU, SIGPIPE, SIGXFSZ};
@@ -44,8 +48,8 @@ int deputy_signal_init(struct deputy *d)
 {
 	sigset_t set;
 
-	passed_on(&set);
-	/* Both come as errors of a write. */
+	forwarded_signals(&set);
+	/* write() reports both as errors. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
 	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
@@ -60,30 +64,30 @@ int deputy_signal_init(struct deputy *d)
 
 /* ---------------------------------------------------------------------------- stopping */
 
-static void tell_ground(struct deputy *d, bool background)
+static void send_background(struct deputy *d, bool background)
 {
 	if (endpoint_control_put(d->ep, LINK_GROUND, !background, NULL, 0) >= 0)
 		d->io.background = background;
 }
 
-static bool in_background(const struct deputy *d)
+static bool is_in_background(const struct deputy *d)
 {
-	return !d->no_stop && term_exists(&d->io.term) && term_background(&d->io.term);
+	return !d->no_stop && term_exists(&d->io.term) && term_is_background(&d->io.term);
 }
 
-static void follow_ground(struct deputy *d)
+static void update_background(struct deputy *d)
 {
-	bool background = in_background(d);
+	bool background = is_in_background(d);
 
 	if (background != d->io.background)
-		tell_ground(d, background);
+		send_background(d, background);
 }
 
 static void continue_job(struct deputy *d)
 {
 	struct winsize w;
 
-	follow_ground(d);
+	update_background(d);
 	endpoint_control_put(d->ep, LINK_CONT, 0, NULL, 0);
 	d->cont_again = !endpoint_arrived(d->ep, LINK_TTY_IN);
 	if (term_exists(&d->io.term) && term_size(&d->io.term, &w))
@@ -105,7 +109,7 @@ static void stop_self(int sig, bool group)
 	sigemptyset(&one);
 	sigaddset(&one, sig);
 	kill(group ? 0 : getpid(), sig);
-	/* Here we stop, and go on when we are continued. */
+	/* The process stops here until it is continued. */
 	sigprocmask(SIG_UNBLOCK, &one, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 }
@@ -115,15 +119,15 @@ void deputy_signal_stop_now(struct deputy *d, int sig, bool group)
 	deputy_path_run(d);
 	deputy_stream_flush(d);
 	d->stop_by = 0;
-	/* Continued already: a stop now would wipe that signal out, and nobody would repeat it. */
+	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
 	if (is_pending(SIGCONT))
 		return;
 	term_set_cooked(&d->io.term);
-	/* A shell waits for its whole job: a script that started us, a "time", … */
+	/* A shell waits until the whole group stops, including a script or "time" around us. */
 	if (group && sig == SIGTSTP)
-		group = term_exists(&d->io.term) && term_foreground(&d->io.term);
+		group = term_exists(&d->io.term) && term_is_foreground(&d->io.term);
 	stop_self(sig, group);
-	/* The kernel does not stop a group that no shell looks after: the job shall not be then. */
+	/* The kernel does not stop an orphaned process group. Continue the job in that case. */
 	d->stopped_self = is_pending(SIGCONT);
 	if (d->stopped_self)
 		return;
@@ -131,18 +135,18 @@ void deputy_signal_stop_now(struct deputy *d, int sig, bool group)
 	continue_job(d);
 }
 
-static void job_stopped(struct deputy *d, int sig)
+static void on_job_stopped(struct deputy *d, int sig)
 {
 	bool ours = d->stop_by != 0;
 
-	if (deputy_now() < d->stale_stop || (sig == SIGSTOP && deputy_now() < d->stale_sigstop)) {
-		d->stale_stop = 0; /* of the others there may be more */
+	if (clock_ms() < d->stale_stop || (sig == SIGSTOP && clock_ms() < d->stale_sigstop)) {
+		d->stale_stop = 0; /* keep stale_sigstop: more of those may come */
 		continue_job(d);
 		return;
 	}
-	if ((sig == SIGTTIN || sig == SIGTTOU) && !in_background(d)) {
-		/* Now it may. */
-		tell_ground(d, false);
+	if ((sig == SIGTTIN || sig == SIGTTOU) && !is_in_background(d)) {
+		/* We are in the foreground by now, so the job may use its terminal. */
+		send_background(d, false);
 		continue_job(d);
 		return;
 	}
@@ -151,21 +155,21 @@ static void job_stopped(struct deputy *d, int sig)
 	deputy_signal_stop_now(d, sig, sig != SIGSTOP && !ours);
 }
 
-static void main_ended(struct deputy *d, int status)
+static void on_main_ended(struct deputy *d, int status)
 {
 	d->main_ended = true;
 	d->main_status = (uint32_t)status;
-	d->output_at = deputy_now();
+	d->output_at = clock_ms();
 }
 
-bool deputy_signal_stops(struct deputy *d)
+bool deputy_signal_handle_stops(struct deputy *d)
 {
 	struct link_frame f;
 	bool any = false;
 
-	/* The time counts from the job's continuation: the path may be down for long. */
+	/* Count from the moment when the job is continued: the path may be down for long. */
 	if (d->cont_under_way) {
-		d->stale_sigstop = deputy_now() + STALE_SIGSTOP_MS;
+		d->stale_sigstop = clock_ms() + STALE_SIGSTOP_MS;
 		d->cont_under_way = !endpoint_control_finished(d->ep);
 	}
 	while (endpoint_control_next(d->ep, &f)) {
@@ -174,17 +178,17 @@ bool deputy_signal_stops(struct deputy *d)
 		endpoint_control_done(d->ep);
 		any = true;
 		if (kind == LINK_STOPPED && !d->ended)
-			job_stopped(d, arg);
+			on_job_stopped(d, arg);
 		if (kind == LINK_ENDED)
-			main_ended(d, arg);
+			on_main_ended(d, arg);
 	}
 	if (d->cont_again && endpoint_arrived(d->ep, LINK_TTY_IN)) {
 		continue_job(d);
 		any = true;
 	}
-	if (d->stop_by && deputy_now() >= d->stop_by) {
+	if (d->stop_by && clock_ms() >= d->stop_by) {
 		deputy_signal_stop_now(d, SIGTSTP, false);
-		d->stale_stop = deputy_now() + STALE_STOP_MS;
+		d->stale_stop = clock_ms() + STALE_STOP_MS;
 		any = true;
 	}
 	return any;
@@ -192,8 +196,10 @@ bool deputy_signal_stops(struct deputy *d)
 
 /* ----------------------------------------------------------------------------- signals */
 
-/* What the user typed on a cooked terminal goes to the job's own terminal as the same key: there
- * it reaches all processes that it would have reached here. */
+/*
+ * Turns a signal typed on a cooked terminal back into its key and sends that to the job's terminal,
+ * where it reaches all processes that it would have reached here. Returns false if it cannot.
+ */
 static bool send_as_key(struct deputy *d, int sig)
 {
 	unsigned int which = sig == SIGINT ? VINTR : sig == SIGQUIT ? VQUIT : VSUSP;
@@ -203,14 +209,17 @@ static bool send_as_key(struct deputy *d, int sig)
 		return false;
 	if (!term_modes(&d->io.term, &m) || m.c_cc[which] == _POSIX_VDISABLE)
 		return false;
-	/* Without a path it waits for the next one, like anything typed. */
+	/* Without a path the key waits for the next one, like any other input. */
 	if (!endpoint_space(d->ep, LINK_TTY_IN))
 		return false;
 	return endpoint_put(d->ep, LINK_TTY_IN, &m.c_cc[which], 1) >= 0;
 }
 
-/* Without a path it waits for the next one; home has no better way to the job either. */
-static void pass_on(struct deputy *d, int sig, bool group)
+/*
+ * Forwards a signal over the job link. Without a path the signal waits for the next one, because
+ * mosixd has no better way to reach the job.
+ */
+static void forward_signal(struct deputy *d, int sig, bool group)
 {
 	unsigned int arg = (unsigned int)sig | (group ? LINK_SIGNAL_GROUP : 0);
 
@@ -219,7 +228,7 @@ static void pass_on(struct deputy *d, int sig, bool group)
 		deputy_path_signal(d, sig);
 }
 
-static void die_by(struct deputy *d, int sig)
+static void restore_terminal_and_die(struct deputy *d, int sig)
 {
 	sigset_t one;
 
@@ -238,10 +247,10 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	struct winsize w;
 
 	if (sig == SIGCONT) {
-		/* Others of our group stopped and were continued before the job said anything. */
+		/* Our group was stopped and continued before the job reported its stop. */
 		if (d->stop_by)
-			d->stale_stop = deputy_now() + STALE_STOP_MS;
-		/* We did not stop ourselves: by SIGSTOP then, with which home stopped the job. */
+			d->stale_stop = clock_ms() + STALE_STOP_MS;
+		/* Unless we stopped ourselves, SIGSTOP did, and home has stopped the job too. */
 		d->cont_under_way |= !d->stopped_self;
 		d->stopped_self = false;
 		d->stop_by = 0;
@@ -253,15 +262,15 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 			endpoint_control_put(d->ep, LINK_WINSIZE, 0, &w, sizeof(w));
 		return;
 	}
-	/* Only what the user's descriptors do not take is left of the job. */
+	/* The job has ended and only undelivered output is left: take the signal ourselves. */
 	if (d->ended) {
-		die_by(d, sig);
+		restore_terminal_and_die(d, sig);
 		return;
 	}
 	if (!typed || !send_as_key(d, sig))
-		pass_on(d, sig, typed);
+		forward_signal(d, sig, typed);
 	if (sig == SIGTSTP)
-		d->stop_by = deputy_now() + (deputy_path_is_lost(d) ? 1 : STOP_WAIT_MS);
+		d->stop_by = clock_ms() + (deputy_path_is_lost(d) ? 1 : STOP_WAIT_MS);
 }
 
 void deputy_signal_read(struct deputy *d)
@@ -272,13 +281,13 @@ void deputy_signal_read(struct deputy *d)
 		on_signal(d, &info);
 }
 
-void deputy_signal_terminal(struct deputy *d)
+void deputy_signal_update_terminal(struct deputy *d)
 {
 	if (d->ended)
 		return;
-	/* As long as the terminal is raw it is ours. */
+	/* While the terminal is raw, we are in the foreground. */
 	if (!d->io.term.raw)
-		follow_ground(d);
+		update_background(d);
 	if (user_io_owns_keys(&d->io))
 		term_set_raw(&d->io.term);
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Bytes between the user's descriptors and the job link. Only what the link has room for is
- * read, only what was written is acknowledged.
+ * Copies bytes between the user's descriptors and the job link, in the deputy. Reads only as much
+ * as the link has room for, and acknowledges only bytes that were written.
  */
 #include "cli/run/deputy.h"
+#include "common/clock.h"
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -14,7 +15,7 @@
 #define READ_SIZE (64u << 10)
 #define KEYS_MS 250
 
-static bool is_tty(const struct deputy *d)
+static bool has_terminal(const struct deputy *d)
 {
 	return term_exists(&d->io.term);
 }
@@ -25,7 +26,7 @@ void deputy_stream_init(struct deputy *d)
 	enum ufd_way way = t->shared ? UFD_SMALL : UFD_OWN;
 
 	d->tty_in = d->tty_out = UFD_NULL;
-	if (!is_tty(d))
+	if (!has_terminal(d))
 		return;
 	d->tty_in = (struct ufd){.fd = -1, .io = t->fd, .way = way};
 	d->tty_out = (struct ufd){.fd = -1, .io = t->fd, .way = way, .write = true};
@@ -33,7 +34,7 @@ void deputy_stream_init(struct deputy *d)
 
 /* ------------------------------------------------------------------------------- input */
 
-/* The job's line discipline knows an end of file only as a character. */
+/* Sends the control character @which: the job's line discipline knows end of file only as a key. */
 static void put_key(struct deputy *d, unsigned int which)
 {
 	struct termios m;
@@ -52,8 +53,11 @@ static void end_keys(struct deputy *d)
 	d->tty_in = UFD_NULL;
 }
 
-/* Where nothing reaches the job, the key that gives the shell back has to work here. */
-static bool is_escape(const struct deputy *d, const uint8_t *buf, size_t len)
+/*
+ * Detects the suspend key while the job is unreachable. The deputy must then act on the key itself,
+ * so that the user gets the shell back.
+ */
+static bool is_local_suspend(const struct deputy *d, const uint8_t *buf, size_t len)
 {
 	cc_t key = d->io.term.saved.c_cc[VSUSP];
 
@@ -63,25 +67,30 @@ static bool is_escape(const struct deputy *d, const uint8_t *buf, size_t len)
 
 static void keys_typed(struct deputy *d, const uint8_t *buf, size_t len)
 {
-	if (is_escape(d, buf, len)) {
-		deputy_say(d, "the job cannot be reached now; it goes on when it can");
+	if (is_local_suspend(d, buf, len)) {
+		deputy_say(
+			d,
+			"the job cannot be reached now; it continues when the connection is back");
 		deputy_signal_stop_now(d, SIGTSTP, true);
 		return;
 	}
 	endpoint_put(d->ep, LINK_TTY_IN, buf, len);
-	/* A line without a newline ends by the end-of-file key, which read() does not show. */
+	/* A line without a newline was ended by the end-of-file key, which read() hides. */
 	if (!d->io.term.raw && buf[len - 1] != '\n')
 		put_key(d, VEOF);
 }
 
-/* Another program of the pipeline (a pager) takes single keys: then they are not for us. */
+/*
+ * Returns false in the background, or if another program of the pipeline (a pager) reads single
+ * keys.
+ */
 static bool keys_are_ours(struct deputy *d)
 {
-	if (!term_foreground(&d->io.term)) {
+	if (!term_is_foreground(&d->io.term)) {
 		d->io.term.raw = false;
 		return false;
 	}
-	return d->io.term.raw || term_canonical(&d->io.term);
+	return d->io.term.raw || term_is_canonical(&d->io.term);
 }
 
 static void read_keys(struct deputy *d, short events)
@@ -91,7 +100,7 @@ static void read_keys(struct deputy *d, short events)
 	ssize_t n;
 
 	if (!(events & POLLHUP) && !keys_are_ours(d)) {
-		d->keys_at = deputy_now() + KEYS_MS;
+		d->keys_at = clock_ms() + KEYS_MS;
 		return;
 	}
 	n = ufd_read(&d->tty_in, buf, space < sizeof(buf) ? space : sizeof(buf));
@@ -107,7 +116,7 @@ static void read_keys(struct deputy *d, short events)
 
 static void end_stdin(struct deputy *d)
 {
-	/* A seekable one is kept, to give back what the job did not read. */
+	/* Keep a seekable file open, to rewind it to the first byte that the job did not read. */
 	if (!d->io.std[0].seekable)
 		ufd_close(&d->io.std[0]);
 	d->io.in_ended = true;
@@ -129,7 +138,7 @@ static void read_stdin(struct deputy *d)
 			d->broken = (int)n;
 		return;
 	}
-	/* An error reads as the end: there is no way to tell the job. */
+	/* Treat an error as end of file: the link cannot report it to the job. */
 	endpoint_put_eof(d->ep, LINK_IN);
 	end_stdin(d);
 }
@@ -141,7 +150,7 @@ static const char *const stream_names[] = {
 	[LINK_ERR] = "standard error",
 };
 
-static struct ufd *output(struct deputy *d, unsigned int stream)
+static struct ufd *output_fd(struct deputy *d, unsigned int stream)
 {
 	if (stream == LINK_TTY_OUT)
 		return &d->tty_out;
@@ -154,15 +163,15 @@ static void close_output(struct deputy *d, unsigned int stream)
 		d->tty_out = UFD_NULL;
 		return;
 	}
-	/* Nobody waits for the end of a file, and we may still have to say something there. */
+	/* Nobody waits for the end of a regular file, and we may still print a message there. */
 	if (stream == LINK_ERR && d->io.std[2].seekable) {
 		d->io.std[2] = UFD_NULL;
 		return;
 	}
-	/* The reader behind a pipe shall see its end now, not when the job ends. */
+	/* The reader of a pipe must see its end now, not when the job ends. */
 	if (stream == LINK_OUT && d->io.err_to_out)
 		ufd_close(&d->io.std[2]);
-	ufd_close(output(d, stream));
+	ufd_close(output_fd(d, stream));
 }
 
 static void output_failed(struct deputy *d, unsigned int stream, int r)
@@ -183,10 +192,10 @@ static void write_output(struct deputy *d, unsigned int stream)
 
 	if (!len)
 		return;
-	n = ufd_write(output(d, stream), data, len);
+	n = ufd_write(output_fd(d, stream), data, len);
 	if (n > 0) {
 		endpoint_delivered(d->ep, stream, (size_t)n);
-		d->output_at = deputy_now();
+		d->output_at = clock_ms();
 	}
 	if (n < 0 && n != -EAGAIN)
 		output_failed(d, stream, (int)n);
@@ -194,7 +203,7 @@ static void write_output(struct deputy *d, unsigned int stream)
 
 /* -------------------------------------------------------------------------------- both */
 
-static bool used_output(const struct deputy *d, unsigned int stream)
+static bool is_output_used(const struct deputy *d, unsigned int stream)
 {
 	switch (stream) {
 	case LINK_OUT:
@@ -202,7 +211,7 @@ static bool used_output(const struct deputy *d, unsigned int stream)
 	case LINK_ERR:
 		return d->io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && !d->io.err_to_out;
 	case LINK_TTY_OUT:
-		return is_tty(d);
+		return has_terminal(d);
 	default:
 		return false;
 	}
@@ -211,7 +220,7 @@ static bool used_output(const struct deputy *d, unsigned int stream)
 static const unsigned int outputs[] = {LINK_OUT, LINK_ERR, LINK_TTY_OUT};
 #define OUTPUTS (sizeof(outputs) / sizeof(*outputs))
 
-bool deputy_stream_idle(struct deputy *d)
+bool deputy_stream_is_idle(struct deputy *d)
 {
 	const uint8_t *data;
 
@@ -221,21 +230,21 @@ bool deputy_stream_idle(struct deputy *d)
 	return true;
 }
 
-bool deputy_stream_delivered(struct deputy *d)
+bool deputy_stream_is_delivered(struct deputy *d)
 {
 	for (size_t i = 0; i < OUTPUTS; i++)
-		if (used_output(d, outputs[i]) && !endpoint_closed(d->ep, outputs[i]))
+		if (is_output_used(d, outputs[i]) && !endpoint_closed(d->ep, outputs[i]))
 			return false;
 	return true;
 }
 
-bool deputy_stream_abandoned(struct deputy *d)
+bool deputy_stream_is_abandoned(struct deputy *d)
 {
 	int status = (int)d->main_status;
 
-	return d->main_ended && WIFSIGNALED(status) && !deputy_stream_idle(d) &&
+	return d->main_ended && WIFSIGNALED(status) && !deputy_stream_is_idle(d) &&
 	       (d->fatal >> (WTERMSIG(status) - 1) & 1) &&
-	       deputy_now() - d->output_at >= DEPUTY_ABANDON_MS;
+	       clock_ms() - d->output_at >= DEPUTY_ABANDON_MS;
 }
 
 static bool wants_keys(struct deputy *d)
@@ -243,7 +252,7 @@ static bool wants_keys(struct deputy *d)
 	if (d->tty_in.io < 0 || d->ended || endpoint_broken(d->ep, LINK_TTY_IN) ||
 	    !endpoint_space(d->ep, LINK_TTY_IN))
 		return false;
-	if (d->keys_at && deputy_now() < d->keys_at)
+	if (d->keys_at && clock_ms() < d->keys_at)
 		return false;
 	d->keys_at = 0;
 	return d->io.term.raw ||
@@ -255,7 +264,7 @@ static bool wants_stdin(struct deputy *d)
 	if (d->io.in_ended || d->io.std[0].fd < 0)
 		return false;
 	if (d->ended || endpoint_broken(d->ep, LINK_IN)) {
-		/* Its writer shall notice that nobody reads any more. */
+		/* Close it, so that the writer notices that nobody reads any more. */
 		end_stdin(d);
 		return false;
 	}
@@ -280,12 +289,12 @@ void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
 
 		if (!endpoint_pending(d->ep, s, &data))
 			continue;
-		p->fd[s] = output(d, s)->io;
+		p->fd[s] = output_fd(d, s)->io;
 		p->events[s] = POLLOUT;
 	}
 }
 
-void deputy_stream_move(struct deputy *d, const struct deputy_poll *p)
+void deputy_stream_transfer(struct deputy *d, const struct deputy_poll *p)
 {
 	if (p->events[LINK_IN])
 		read_stdin(d);
@@ -304,7 +313,7 @@ void deputy_stream_flush(struct deputy *d)
 		size_t len;
 
 		while ((len = endpoint_pending(d->ep, s, &data)) > 0) {
-			struct pollfd p = {.fd = output(d, s)->io, .events = POLLOUT};
+			struct pollfd p = {.fd = output_fd(d, s)->io, .events = POLLOUT};
 
 			if (poll(&p, 1, 0) <= 0)
 				break;
@@ -315,7 +324,7 @@ void deputy_stream_flush(struct deputy *d)
 	}
 }
 
-bool deputy_stream_ends(struct deputy *d)
+bool deputy_stream_close_ended(struct deputy *d)
 {
 	bool any = false;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The search of execvp(3). */
+/* Searches PATH as execvp(3) does; see find_program.h. */
 #include "cli/run/find_program.h"
 
 #include <fcntl.h>
@@ -28,7 +28,7 @@ void find_program(const char *name, char ret[PATH_MAX])
 		int len;
 
 		end = strchrnul(dir, ':');
-		/* An empty one is the current directory. */
+		/* An empty entry means the current directory. */
 		len = end > dir ? (int)(end - dir) : 0;
 		len = snprintf(ret, PATH_MAX, "%.*s/%s", len ? len : 1, len ? dir : ".", name);
 		if (len < PATH_MAX && is_program(ret))

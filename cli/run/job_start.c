@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects JobStart. The message is built on the stack, from what is there anyway. */
+/*
+ * Builds and sends the deputy's JobStart. The message lives on the stack and borrows its strings.
+ */
 #include "cli/run/job_start.h"
 #include "cli/daemon_client.h"
 #include "cli/run/find_program.h"
@@ -28,7 +30,8 @@ struct parts {
 	char program[PATH_MAX];
 };
 
-size_t job_start_ignored(uint32_t ret[3])
+/* Lists the signals that the caller ignores and the job must ignore too (nohup). */
+static size_t list_ignored_signals(uint32_t ret[3])
 {
 	static const int asked[] = {SIGHUP, SIGINT, SIGQUIT};
 	struct sigaction sa;
@@ -40,7 +43,7 @@ size_t job_start_ignored(uint32_t ret[3])
 	return n;
 }
 
-/* A list of strings as protobuf has it; *ret is the caller's, the strings are not copied. */
+/* Converts a list of strings for protobuf. The caller frees *ret; the strings are not copied. */
 static int list_strings(char *const *list, ProtobufCBinaryData **ret, size_t *ret_count)
 {
 	ProtobufCBinaryData *out;
@@ -97,7 +100,7 @@ static void set_terminal(struct parts *p, const struct user_io *io)
 		p->spec.winsize = &p->winsize;
 	}
 	if (term_modes(&io->term, &p->termios)) {
-		/* What is typed in cooked mode was echoed already. */
+		/* In cooked mode the user's terminal has already echoed the input. */
 		if (io->kind[0] == MOSIX__STDIO_KIND__STDIO_TTY && !user_io_owns_keys(io))
 			p->termios.c_lflag &= (tcflag_t) ~(ECHO | ECHOE | ECHOK | ECHONL);
 		p->spec.has_termios = true;
@@ -106,7 +109,7 @@ static void set_terminal(struct parts *p, const struct user_io *io)
 	}
 }
 
-static void set_surroundings(struct parts *p)
+static void set_inherited(struct parts *p)
 {
 	mode_t mask = umask(0);
 
@@ -119,7 +122,7 @@ static void set_surroundings(struct parts *p)
 	p->spec.cwd.data = (uint8_t *)p->cwd;
 	p->spec.cwd.len = strlen(p->cwd);
 	p->spec.ignored_signals = p->ignored;
-	p->spec.n_ignored_signals = job_start_ignored(p->ignored);
+	p->spec.n_ignored_signals = list_ignored_signals(p->ignored);
 }
 
 static void set_options(struct parts *p, const struct run_opts *o, const struct user_io *io)
@@ -153,7 +156,7 @@ static void set_options(struct parts *p, const struct run_opts *o, const struct 
 	p->start.spec = &p->spec;
 }
 
-/* What balancing is told of the job; what is not said is not sent. */
+/* Sets the hints for placement and balancing. Hints that the user did not give are not sent. */
 static void set_hints(struct parts *p, const struct run_opts *o, const struct job_nodes *allowed)
 {
 	p->start.has_best = p->start.best = o->best;
@@ -183,7 +186,7 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	}
 }
 
-static int send_error(int r, struct err *e)
+static int start_request_error(int r, struct err *e)
 {
 	if (r == -EMSGSIZE || r == -ENOBUFS)
 		return err_set(e, -E2BIG,
@@ -204,20 +207,20 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	mosix__win_size__init(&p.winsize);
 	if (!getcwd(p.cwd, sizeof(p.cwd)) || p.cwd[0] != '/')
 		return err_sys(e, -(errno ? errno : ENOENT),
-			       "the current directory has no name (was it removed?)");
+			       "cannot get the path of the current directory (was it removed?)");
 	r = list_strings(o->argv, &argv, &p.spec.n_argv);
 	if (r >= 0)
 		r = list_strings(environ, &envp, &p.spec.n_envp);
 	if (r < 0)
-		return send_error(r, e);
+		return start_request_error(r, e);
 	p.spec.argv = argv;
 	p.spec.envp = envp;
-	set_surroundings(&p);
+	set_inherited(&p);
 	set_limits(&p);
 	set_terminal(&p, io);
 	set_options(&p, o, io);
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, -1);
-	return r < 0 ? send_error(r, e) : 0;
+	return r < 0 ? start_request_error(r, e) : 0;
 }

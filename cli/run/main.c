@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-run: starts a job and stands for it. */
+/* main() of mosix-run: starts a job and acts as its deputy (deputy.h), unless it is detached. */
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
 #include "common/job_id.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int run(struct deputy *d)
+static int run_job(struct deputy *d)
 {
 	struct deputy_end end;
 	struct err e = {0};
@@ -46,7 +46,7 @@ int main(int argc, char **argv)
 		return RUN_EXIT_FAILED;
 	}
 	deputy_init(&d, &opts);
-	status = run(&d);
+	status = run_job(&d);
 	deputy_done(&d);
 	return status;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-run's command line. Options end at the program's name: what follows is the program's. */
+/*
+ * Parses mosix-run's command line. Options end at the program's name; the rest belongs to the
+ * program.
+ */
 #include "cli/run/options.h"
 #include "cli/version.h"
 #include "common/checkpoint_head.h"
@@ -17,16 +20,17 @@ static const struct argp_option options[] = {
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
 	{"best", 'b', NULL, 0, "start the job on the best node, even if this one is idle", 0},
 	{"on", 'r', "NODES", 0, "run the job on these nodes only, like n1,3-5", 0},
-	{"or-home", 'F', NULL, 0, "with --on: at home if none of them can be had", 0},
+	{"or-home", 'F', NULL, 0, "with --on: run at home if none of those nodes is available", 0},
 	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
-	{"memory", 'm', "SIZE", 0, "the job will need so much memory (M; suffixes K, M, G)", 0},
-	{"cpu-bound", 'c', NULL, 0, "the job computes: its files do not matter", 0},
-	{"io-bound", 'i', NULL, 0, "the job works on files: it stays near them", 0},
-	{"class", 'G', "N", 0, "class of the job, 0 to 7: nodes may take some only", 0},
+	{"memory", 'm', "SIZE", 0, "memory that the job will need (in MiB, or with K, M, G or T)",
+	 0},
+	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
+	{"io-bound", 'i', NULL, 0, "the job mostly uses files: keep it near them", 0},
+	{"class", 'G', "N", 0, "class of the job, 0 to 7; a node may refuse some classes", 0},
 	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", 0},
-	{"detach", 'd', NULL, 0, "print the job's number and leave it alone", 0},
-	{"output", 'o', "FILE", 0, "with --detach: write what the job prints to FILE", 0},
+	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
+	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
 	{NULL, 0, NULL, 0, "Checkpoints:", 1},
 	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
@@ -34,12 +38,13 @@ static const struct argp_option options[] = {
 	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 1},
 	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 1},
 	{"recover", OPT_RECOVER, NULL, 0,
-	 "with --detach: go on from the last checkpoint when the job's node dies", 1},
-	{"restore", OPT_RESTORE, "FILE", 0, "go on from the checkpoint FILE; give no program", 1},
+	 "with --detach: resume from the last checkpoint when the job's node dies", 1},
+	{"restore", OPT_RESTORE, "FILE", 0,
+	 "resume from the checkpoint FILE instead of starting a program", 1},
 	{0},
 };
 
-/* "300" are MiB, as in the classic mosrun. */
+/* Parses a size in bytes. A number without a suffix means MiB, as in the classic mosrun. */
 static uint64_t parse_size(struct argp_state *state, const char *text)
 {
 	static const char suffixes[] = "KMGT";
@@ -56,14 +61,14 @@ static uint64_t parse_size(struct argp_state *state, const char *text)
 		end++;
 	}
 	if (!end || *end || errno || !v || v > UINT64_MAX >> shift)
-		argp_error(state, "'%s' is no size of memory: write it like 512, 512M or 2G", text);
+		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 2G", text);
 	return (uint64_t)v << shift;
 }
 
 static uint32_t parse_class(struct argp_state *state, const char *text)
 {
 	if (*text < '0' || *text > '0' + RUN_CLASS_MAX || text[1])
-		argp_error(state, "'%s' is no class: it is a number from 0 to %d", text,
+		argp_error(state, "'%s' is not a class: use a number from 0 to %d", text,
 			   RUN_CLASS_MAX);
 	return (uint32_t)(*text - '0');
 }
@@ -84,7 +89,7 @@ static uint32_t parse_seconds(struct argp_state *state, const char *text)
 		    seconds <= UINT32_MAX)
 			return (uint32_t)seconds;
 	}
-	argp_error(state, "'%s' is no time of a second or more: write it like 90s, 10m or 2h",
+	argp_error(state, "'%s' is not a time of a second or more: write it like 90s, 10m or 2h",
 		   text);
 	return 0;
 }
@@ -151,8 +156,10 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 			argp_error(state, "%s", rules[i].text);
 }
 
-/* Options that only switch something on; NULL if @key is none. */
-static bool *flag_of(struct run_opts *o, int key)
+/*
+ * Returns the field that the boolean option @key sets, or NULL if @key is another kind of option.
+ */
+static bool *option_flag(struct run_opts *o, int key)
 {
 	switch (key) {
 	case 'b':
@@ -180,8 +187,8 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
 	struct run_opts *o = state->input;
 
-	if (flag_of(o, key)) {
-		*flag_of(o, key) = true;
+	if (option_flag(o, key)) {
+		*option_flag(o, key) = true;
 		return 0;
 	}
 	switch (key) {
@@ -223,8 +230,7 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 		.parser = parse_option,
 		.args_doc = "PROGRAM [ARG...]\n--restore FILE",
 		.doc = "Run PROGRAM as a job that may move among the nodes of the cluster, as if "
-		       "it "
-		       "ran here.\vSee mosix-run(1).",
+		       "it ran here.\vSee mosix-run(1).",
 	};
 	struct run_opts o = {0};
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-run: the command line, and the exit statuses that are its own.
+ * The options of mosix-run, which mosix-line and mosix-batch fill in too, and the exit statuses
+ * that do not come from the job.
  */
 #ifndef MOSIX_CLI_RUN_OPTIONS_H
 #define MOSIX_CLI_RUN_OPTIONS_H
@@ -9,19 +10,19 @@
 #include <stdint.h>
 
 enum {
-	/* As env(1) and timeout(1): anything that is mosix-run's fault or MOSIX's. */
+	/* mosix-run or MOSIX itself failed; env(1) and timeout(1) use the same status. */
 	RUN_EXIT_FAILED = 125,
-	RUN_EXIT_CANNOT_RUN = 126, /* no daemon; the program cannot be executed */
+	RUN_EXIT_CANNOT_RUN = 126, /* no daemon, or the program cannot be executed */
 	RUN_EXIT_NOT_FOUND = 127,  /* there is no such program */
 };
 
 #define RUN_CLASS_MAX 7
 
 struct run_opts {
-	const char *self;    /* whose messages these are; NULL: mosix-run */
-	const char *program; /* the file to run; NULL: argv[0], looked for in PATH */
+	const char *self;    /* prefix of messages; NULL: "mosix-run" */
+	const char *program; /* the file to run; NULL: search PATH for argv[0] */
 	const char *node;    /* number, name or address; NULL: the daemon chooses */
-	const char *name;    /* NULL: the program's */
+	const char *name;    /* name of the job; NULL: the program's name */
 	const char *on;      /* list of nodes, see cli/node_list.h; NULL: any */
 	bool best;
 	bool or_home;
@@ -40,12 +41,12 @@ struct run_opts {
 	const char *restore;                 /* a checkpoint in place of a program, or NULL … */
 	const struct checkpoint_head *saved; /* … and its head, from run_checkpoint_prepare() */
 	bool verbose;
-	bool no_terminal; /* the job gets none: output to one is carried as to a pipe */
-	char **argv;      /* the program and its arguments, ended by NULL */
+	bool no_terminal; /* give the job no terminal; treat one as a pipe */
+	char **argv;      /* the program and its arguments, NULL-terminated */
 	int argc;         /* at least 1 */
 };
 
-/* Exits by itself when the command line is wrong or asks for help. */
+/* Parses the command line. Exits if it is wrong or asks for help. */
 void run_opts_parse(struct run_opts *ret, int argc, char **argv);
 
 #endif

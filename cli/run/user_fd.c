@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading and writing the user's descriptors without blocking and without O_NONBLOCK on them. */
+/*
+ * Reads and writes the user's descriptors without blocking and without setting O_NONBLOCK on them;
+ * see user_fd.h.
+ */
 #include "cli/run/user_fd.h"
 #include "common/fd.h"
 #include <errno.h>
@@ -12,8 +15,10 @@
 /* A terminal with room for one byte may block on a whole line. */
 #define SMALL_WRITE 512
 
-/* Opens what @u is once more: a description of our own, whose flags concern nobody else. Does
- * not work on another user's terminal (su), and on a FIFO without a reader. */
+/*
+ * Reopens @u to get a private open file description, whose flags affect nobody else. Fails for
+ * another user's terminal (su) and for a FIFO without a reader.
+ */
 static bool open_own(struct ufd *u)
 {
 	char path[32];
@@ -31,7 +36,7 @@ static bool open_own(struct ufd *u)
 static void init_char_device(struct ufd *u)
 {
 	u->way = UFD_SMALL;
-	/* Other devices may do more than one wants when they are opened. */
+	/* Reopen only terminals: opening another device may have side effects. */
 	if (isatty(u->fd))
 		open_own(u);
 }
@@ -72,14 +77,14 @@ void ufd_close(struct ufd *u)
 	*u = UFD_NULL;
 }
 
-/* Some FIFOs know no RWF_NOWAIT. */
-static void other_way(struct ufd *u)
+/* Chooses another method for a FIFO that does not support RWF_NOWAIT. */
+static void fall_back_from_nowait(struct ufd *u)
 {
 	if (!open_own(u))
 		u->way = UFD_SMALL;
 }
 
-static ssize_t nowait(struct ufd *u, struct iovec *v)
+static ssize_t transfer_nowait(struct ufd *u, struct iovec *v)
 {
 	return u->write ? pwritev2(u->io, v, 1, -1, RWF_NOWAIT)
 			: preadv2(u->io, v, 1, -1, RWF_NOWAIT);
@@ -91,11 +96,11 @@ static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 	ssize_t n;
 
 	if (u->way == UFD_NOWAIT) {
-		n = nowait(u, &v);
+		n = transfer_nowait(u, &v);
 		if (n >= 0 || (errno != EOPNOTSUPP && errno != EINVAL))
 			return n;
-		/* poll() shall say first whether it may be tried the other way. */
-		other_way(u);
+		/* Report EAGAIN: the new method may block unless poll() comes first. */
+		fall_back_from_nowait(u);
 		errno = EAGAIN;
 		return -1;
 	}
@@ -104,7 +109,7 @@ static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 	return u->write ? write(u->io, buf, len) : read(u->io, buf, len);
 }
 
-static ssize_t result(ssize_t n)
+static ssize_t result_or_errno(ssize_t n)
 {
 	if (n >= 0)
 		return n;
@@ -113,12 +118,12 @@ static ssize_t result(ssize_t n)
 
 ssize_t ufd_read(struct ufd *u, void *buf, size_t len)
 {
-	return result(transfer(u, buf, len));
+	return result_or_errno(transfer(u, buf, len));
 }
 
 ssize_t ufd_write(struct ufd *u, const void *buf, size_t len)
 {
-	return result(transfer(u, (void *)buf, len));
+	return result_or_errno(transfer(u, (void *)buf, len));
 }
 
 void ufd_give_back(const struct ufd *u, off_t got, off_t used)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A standard descriptor of the user's. It is shared with others (the shell, the rest of a
- * pipeline), so its flags are not ours to change; yet no read or write here may block, since
- * signals and the job's other streams must go on.
+ * One of the user's standard descriptors, in the deputy. Other processes share it (the shell, the
+ * rest of a pipeline), so the deputy must not change its flags. Yet no read or write may block,
+ * because signals and the job's other streams must keep flowing.
  */
 #ifndef MOSIX_CLI_RUN_USER_FD_H
 #define MOSIX_CLI_RUN_USER_FD_H
@@ -12,33 +12,38 @@
 #include <sys/types.h>
 
 enum ufd_way {
-	UFD_PLAIN,  /* a regular file: does not block for long */
-	UFD_NOWAIT, /* pipe, socket: RWF_NOWAIT with each call */
-	UFD_OWN,    /* opened once more, with O_NONBLOCK, through /proc */
-	UFD_SMALL,  /* else: little at a time, once poll() says that something fits */
+	UFD_PLAIN,  /* regular file: does not block for long */
+	UFD_NOWAIT, /* pipe or socket: RWF_NOWAIT on each call */
+	UFD_OWN,    /* reopened through /proc with O_NONBLOCK */
+	UFD_SMALL,  /* anything else: small writes, each after poll() */
 };
 
 struct ufd {
-	int fd; /* the user's; -1 = not used (any more) */
-	int io; /* what is read or written: fd, or our own (UFD_OWN) */
+	int fd; /* the user's descriptor; -1 = unused or closed */
+	int io; /* used for I/O: @fd, or our private one (UFD_OWN) */
 	enum ufd_way way;
 	bool write;
 	bool seekable; /* a regular file */
-	off_t start;   /* its offset when it was taken over */
+	off_t start;   /* file offset at ufd_init() */
 };
 
 #define UFD_NULL ((struct ufd){.fd = -1, .io = -1})
 
 void ufd_init(struct ufd *ret, int fd, bool write);
-/* Closes ours and the user's; the number stays occupied, by /dev/null. */
+/* Closes both descriptors. /dev/null takes the number of the user's, so that it stays occupied. */
 void ufd_close(struct ufd *u);
 
-/* > 0; 0 = end of file; -EAGAIN = wait for poll(); other negative: -EPIPE, -EIO, … */
+/*
+ * Both return a byte count, 0 at end of file, -EAGAIN to wait for poll(), or another -errno
+ * (-EPIPE, -EIO, …).
+ */
 ssize_t ufd_read(struct ufd *u, void *buf, size_t len);
 ssize_t ufd_write(struct ufd *u, const void *buf, size_t len);
 
-/* Moves the offset of a seekable descriptor to @used bytes behind its start, as if @got bytes had
- * never been read; does nothing if somebody else moved it. */
+/*
+ * Rewinds a seekable descriptor, from which @got bytes were read, to @used bytes past its start.
+ * Does nothing if another process has moved the offset.
+ */
 void ufd_give_back(const struct ufd *u, off_t got, off_t used);
 
 #endif

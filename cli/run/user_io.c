@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sorts the standard descriptors into nothing, pipes and the terminal. */
+/* Classifies the deputy's standard descriptors as /dev/null, pipe or terminal; see user_io.h. */
 #include "cli/run/user_io.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@ static bool is_null(const struct stat *st)
 	return S_ISCHR(st->st_mode) && st->st_rdev == makedev(1, 3);
 }
 
-/* The first terminal is the job's; another one is carried like any other file. */
+/* Makes the first terminal the job's. Returns false for any other, which is carried as a pipe. */
 static bool take_terminal(struct user_io *io, int fd)
 {
 	unsigned int dev;
@@ -25,13 +25,13 @@ static bool take_terminal(struct user_io *io, int fd)
 	return term_exists(&io->term) && io->term.dev == dev;
 }
 
-static Mosix__StdioKind init_one(struct user_io *io, int fd, bool terminal)
+static Mosix__StdioKind classify_descriptor(struct user_io *io, int fd, bool terminal)
 {
 	struct stat st;
 
 	io->std[fd] = UFD_NULL;
 	if (fstat(fd, &st) < 0) {
-		/* The lowest free number is this one: the ones below are open. */
+		/* open() returns this number, because the lower ones are open. */
 		(void)!open("/dev/null", O_RDWR);
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	}
@@ -39,16 +39,18 @@ static Mosix__StdioKind init_one(struct user_io *io, int fd, bool terminal)
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	if (terminal && S_ISCHR(st.st_mode) && take_terminal(io, fd))
 		return MOSIX__STDIO_KIND__STDIO_TTY;
-	/* Its keys are somebody else's then. */
+	/* A job without a terminal must not steal the user's keys. */
 	if (!terminal && fd == STDIN_FILENO && isatty(fd))
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	ufd_init(&io->std[fd], fd, fd != 0);
 	return MOSIX__STDIO_KIND__STDIO_PIPE;
 }
 
-/* Where the kernel does not tell, one pipe or socket is as good as one description of it; two
- * descriptions of a regular file have an offset each. */
-static bool same_open_file(int a, int b)
+/*
+ * Returns true if @a and @b share one open file description. Without kcmp(2), the same pipe or
+ * socket is good enough; the same regular file is not, because each description has its own offset.
+ */
+static bool is_same_open_file(int a, int b)
 {
 	struct stat sa, sb;
 	long r;
@@ -60,9 +62,9 @@ static bool same_open_file(int a, int b)
 	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
 }
 
-static void note_surroundings(struct user_io *io)
+static void note_background_and_pipe(struct user_io *io)
 {
-	io->background = term_exists(&io->term) && term_background(&io->term);
+	io->background = term_exists(&io->term) && term_is_background(&io->term);
 	io->piped_out = io->kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE && io->std[1].way != UFD_PLAIN;
 }
 
@@ -72,10 +74,10 @@ void user_io_init(struct user_io *ret, bool terminal)
 
 	term_init(&io.term);
 	for (int fd = 0; fd < 3; fd++)
-		io.kind[fd] = init_one(&io, fd, terminal);
+		io.kind[fd] = classify_descriptor(&io, fd, terminal);
 	io.err_to_out = io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
-			io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && same_open_file(1, 2);
-	note_surroundings(&io);
+			io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && is_same_open_file(1, 2);
+	note_background_and_pipe(&io);
 	*ret = io;
 }
 
@@ -94,7 +96,7 @@ void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved)
 			ufd_init(&ret->std[fd], fd, fd != 0);
 	}
 	ret->err_to_out = saved->err_to_out;
-	note_surroundings(ret);
+	note_background_and_pipe(ret);
 }
 
 void user_io_init_null(struct user_io *ret)
@@ -113,7 +115,7 @@ bool user_io_owns_keys(const struct user_io *io)
 		return false;
 	if (io->kind[0] == MOSIX__STDIO_KIND__STDIO_TTY)
 		return true;
-	/* "... | mosix-run less": once nothing more comes through the pipe. */
+	/* In "... | mosix-run less" the job gets the keys once the pipe has ended. */
 	return io->kind[0] == MOSIX__STDIO_KIND__STDIO_PIPE && io->in_ended &&
 	       io->kind[1] == MOSIX__STDIO_KIND__STDIO_TTY;
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What the user gave the job as standard descriptors, and how each is carried.
- */
+/* The standard descriptors that the user gave the job, and how the deputy carries each of them. */
 #ifndef MOSIX_CLI_RUN_USER_IO_H
 #define MOSIX_CLI_RUN_USER_IO_H
 
@@ -13,23 +11,27 @@
 struct user_io {
 	Mosix__StdioKind kind[3];
 	bool err_to_out;   /* 1 and 2 are one open file: both arrive in order on 1 */
-	struct ufd std[3]; /* those that are STDIO_PIPE */
+	struct ufd std[3]; /* used where the kind is STDIO_PIPE */
 	bool in_ended;     /* nothing more is read from std[0] */
-	bool piped_out;    /* output leads to another program, even after its end */
-	struct term term;  /* the one that all STDIO_TTY are */
-	bool background;   /* the job believes that the terminal is not for it */
+	bool piped_out;    /* output goes to another program; stays set after its end */
+	struct term term;  /* the terminal behind every STDIO_TTY */
+	bool background;   /* the job was told that it is in the background */
 };
 
-/* Looks at descriptors 0 to 2; closed ones are opened as /dev/null, so that nothing else can
- * take their numbers. Without @terminal one is carried like any other file. */
+/*
+ * Classifies descriptors 0 to 2. Opens /dev/null for closed ones, so that nothing else takes their
+ * numbers. Without @terminal, a terminal counts as a pipe for output and as /dev/null for input.
+ */
 void user_io_init(struct user_io *ret, bool terminal);
-/* Carries each descriptor as the job with this spec had it when it was saved. */
+/* Gives each descriptor the kind that it had in the checkpointed job @saved. */
 void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved);
-/* None at all: a job that nobody looks after. */
+/* Carries no descriptor at all, as for a detached job. */
 void user_io_init_null(struct user_io *ret);
 
-/* The terminal's keys are for the job alone: nobody else can be reading them, because no pipe
- * leads to or from another program of the same command line. */
+/*
+ * Returns true if the terminal's keys belong to the job alone: no pipe leads to or from another
+ * program of the same command line, which might read them.
+ */
 bool user_io_owns_keys(const struct user_io *io);
 
 #endif

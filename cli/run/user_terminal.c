@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The user's terminal and its modes. */
+/* Opens the user's terminal for the deputy and switches its modes; see user_terminal.h. */
 #include "cli/run/user_terminal.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -14,9 +14,11 @@ void term_init(struct term *t)
 	*t = (struct term){.fd = -1};
 }
 
-/* /dev/tty can be opened even if the terminal belongs to somebody else (su); /proc works for
- * terminals that are not our controlling one. */
-static int open_same(int fd, unsigned int dev)
+/*
+ * Reopens the terminal. /dev/tty works even if another user owns the terminal (su); /proc works for
+ * a terminal that is not our controlling one.
+ */
+static int reopen_terminal(int fd, unsigned int dev)
 {
 	_cleanup_fd_ int tty = -1;
 	unsigned int n;
@@ -34,7 +36,7 @@ void term_take(struct term *t, int fd, unsigned int dev)
 	if (t->fd >= 0)
 		return;
 	t->dev = dev;
-	t->fd = open_same(fd, dev);
+	t->fd = reopen_terminal(fd, dev);
 	if (t->fd < 0) {
 		t->fd = fcntl(fd, F_DUPFD_CLOEXEC, 3);
 		t->shared = true;
@@ -47,22 +49,22 @@ void term_done(struct term *t)
 	t->fd = fd_close(t->fd);
 }
 
-bool term_foreground(const struct term *t)
+bool term_is_foreground(const struct term *t)
 {
-	/* Not our controlling terminal: no job control there, nobody would stop us. */
+	/* ENOTTY: it is not our controlling terminal, so no job control would stop us. */
 	pid_t pgrp = tcgetpgrp(t->fd);
 
 	return pgrp == getpgrp() || (pgrp < 0 && errno == ENOTTY);
 }
 
-bool term_background(const struct term *t)
+bool term_is_background(const struct term *t)
 {
 	pid_t pgrp = tcgetpgrp(t->fd);
 
 	return pgrp > 0 && pgrp != getpgrp();
 }
 
-bool term_canonical(const struct term *t)
+bool term_is_canonical(const struct term *t)
 {
 	struct termios m;
 
@@ -82,7 +84,7 @@ bool term_modes(const struct term *t, struct termios *ret)
 {
 	if (tcgetattr(t->fd, ret) < 0)
 		return false;
-	if (!term_foreground(t))
+	if (!term_is_foreground(t))
 		make_sane(ret);
 	return true;
 }
@@ -92,8 +94,10 @@ bool term_size(const struct term *t, struct winsize *ret)
 	return ioctl(t->fd, TIOCGWINSZ, ret) >= 0;
 }
 
-/* Setting modes from the background stops the caller; should we have been put there just now,
- * this makes it fail or pass instead. */
+/*
+ * Sets the modes with SIGTTOU blocked. If we have just been put in the background, the call then
+ * fails or succeeds instead of stopping us.
+ */
 static bool set_modes(int fd, const struct termios *m)
 {
 	sigset_t ttou, before;
@@ -111,7 +115,7 @@ void term_set_raw(struct term *t)
 {
 	struct termios m;
 
-	if (t->raw || !term_exists(t) || !term_foreground(t) || tcgetattr(t->fd, &m) < 0)
+	if (t->raw || !term_exists(t) || !term_is_foreground(t) || tcgetattr(t->fd, &m) < 0)
 		return;
 	t->saved = m;
 	cfmakeraw(&m);
@@ -123,8 +127,8 @@ void term_set_cooked(struct term *t)
 	if (!t->raw)
 		return;
 	t->raw = false;
-	/* In the background the shell has long set what it wants. */
-	if (term_foreground(t))
+	/* In the background, leave alone the modes that the shell has set since. */
+	if (term_is_foreground(t))
 		set_modes(t->fd, &t->saved);
 }
 
@@ -132,9 +136,9 @@ static const struct term *crash_term;
 
 static void on_crash(int sig)
 {
-	if (crash_term->raw && term_foreground(crash_term))
+	if (crash_term->raw && term_is_foreground(crash_term))
 		tcsetattr(crash_term->fd, TCSANOW, &crash_term->saved);
-	/* SA_RESETHAND: now it kills. */
+	/* SA_RESETHAND has restored the default action, so this kills. */
 	raise(sig);
 }
 
