@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The commands' end of the control socket. */
+/* Sends requests to mosixd over its control socket and waits for replies; see daemon_client.h. */
 #include "cli/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -9,21 +9,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-const char *client_path(void)
+static const char *control_socket_path(void)
 {
 	const char *path = secure_getenv("MOSIX_CONTROL");
 
 	return path && *path ? path : CONF_CONTROL_SOCK;
 }
 
-static int no_daemon(int r, struct err *e)
+static int connect_error(int r, struct err *e)
 {
 	if (r == -ENOENT || r == -ECONNREFUSED)
 		return err_set(e, r,
 			       "mosixd does not run on this node (nothing listens on %s): start it "
 			       "with 'systemctl start mosixd'",
-			       client_path());
-	return err_sys(e, r, "cannot connect to mosixd on %s", client_path());
+			       control_socket_path());
+	return err_sys(e, r, "cannot connect to mosixd on %s", control_socket_path());
 }
 
 int client_connect(struct chan **ret, struct err *e)
@@ -31,16 +31,16 @@ int client_connect(struct chan **ret, struct err *e)
 	struct stream *s = NULL;
 	int fd, r;
 
-	fd = unix_connect(client_path());
+	fd = unix_connect(control_socket_path());
 	if (fd < 0)
-		return no_daemon(fd, e);
+		return connect_error(fd, e);
 	r = stream_new_plain(&s, fd);
 	if (r >= 0)
 		r = chan_new(ret, s, CHAN_FRAME_MAX, CLIENT_QUEUE_MAX);
 	return r < 0 ? err_sys(e, r, "cannot talk to mosixd") : 0;
 }
 
-static int lost(int r, struct err *e)
+static int connection_lost_error(int r, struct err *e)
 {
 	return err_sys(e, r == -EPIPE ? -ECONNRESET : r, "mosixd went away before it answered");
 }
@@ -54,26 +54,26 @@ static int next_reply(struct chan *c, Mosix__Reply **ret, struct err *e)
 	do {
 		r = chan_recv(c, &f, -1);
 		if (r < 0)
-			return lost(r, e);
+			return connection_lost_error(r, e);
 	} while (f.type != MOSIX__MSG_TYPE__MSG_REPLY);
 
 	m = msg_unpack(&mosix__reply__descriptor, f.body, f.len);
 	if (!m)
-		return err_set(e, -EPROTO, "mosixd gave an answer that makes no sense");
+		return err_set(e, -EPROTO, "mosixd sent a malformed reply");
 	*ret = m;
 	return 0;
 }
 
 int client_error(const Mosix__Reply *m, struct err *e)
 {
-	/* An errno; anything else would not survive the way through an int. */
+	/* The error must be an errno; a larger value might not fit a negative int. */
 	int r = m->error < 4096 ? -(int)m->error : -EPROTO;
 
 	if (!m->error)
 		return 0;
 	if (m->text && *m->text)
 		return err_set(e, r, "%s", m->text);
-	return err_sys(e, r, "mosixd refused");
+	return err_sys(e, r, "mosixd refused the request");
 }
 
 int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *progress, void *data,
@@ -85,7 +85,7 @@ int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *prog
 	if (r >= 0)
 		r = chan_flush(c, -1);
 	if (r < 0)
-		return lost(r, e);
+		return connection_lost_error(r, e);
 
 	for (;;) {
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Units and safe text for people; the tables are in table.c. */
+/* Formats numbers and sanitises text for the terminal; see human.h. Tables are in table.c. */
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include <inttypes.h>
@@ -22,7 +22,8 @@ struct human human_bytes(uint64_t bytes)
 	return h;
 }
 
-static void two_units(struct human *h, uint64_t v, uint64_t per, const char *big, const char *small)
+static void format_two_units(struct human *h, uint64_t v, uint64_t per, const char *big,
+			     const char *small)
 {
 	if (v % per)
 		snprintf(h->s, sizeof(h->s), "%" PRIu64 " %s %" PRIu64 " %s", v / per, big, v % per,
@@ -43,11 +44,11 @@ struct human human_usec(uint64_t usec)
 	else if (s < 60)
 		snprintf(h.s, sizeof(h.s), "%" PRIu64 ".%02" PRIu64 " s", s, usec / 10000 % 100);
 	else if (s < 3600)
-		two_units(&h, s, 60, "min", "s");
+		format_two_units(&h, s, 60, "min", "s");
 	else if (s < 86400)
-		two_units(&h, s / 60, 60, "h", "min");
+		format_two_units(&h, s / 60, 60, "h", "min");
 	else
-		two_units(&h, s / 3600, 24, "d", "h");
+		format_two_units(&h, s / 3600, 24, "d", "h");
 	return h;
 }
 
@@ -68,8 +69,8 @@ struct human human_count(uint64_t n, const char *thing)
 	return h;
 }
 
-/* Length of the UTF-8 character at @s; 0 if it is none, or a control character. */
-static size_t safe_char(const unsigned char *s)
+/* Returns the length of the UTF-8 character at @s, or 0 if it is invalid or a control character. */
+static size_t safe_char_length(const unsigned char *s)
 {
 	static const unsigned char lead[] = {0, 0, 0xc2, 0xe0, 0xf0};
 	size_t n, i;
@@ -82,7 +83,7 @@ static size_t safe_char(const unsigned char *s)
 	for (i = 1; i < n; i++)
 		if ((s[i] & 0xc0) != 0x80)
 			return 0;
-	/* C1 controls, of which some terminals make escape sequences; overlong forms. */
+	/* Reject C1 controls, which some terminals take as escapes, and overlong forms. */
 	if ((s[0] == 0xc2 && s[1] < 0xa0) || (s[0] == 0xe0 && s[1] < 0xa0) ||
 	    (s[0] == 0xf0 && s[1] < 0x90))
 		return 0;
@@ -97,7 +98,7 @@ char *human_safe(const char *text)
 	if (!copy)
 		return NULL;
 	for (char *p = copy; *p; p += n) {
-		n = safe_char((const unsigned char *)p);
+		n = safe_char_length((const unsigned char *)p);
 		if (!n) {
 			*p = '?';
 			n = 1;

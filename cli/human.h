@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What people read: aligned tables, sizes and times in the unit that fits, and text from
- * elsewhere made safe for a terminal.
+ * Output for people, shared by the commands in cli/: aligned tables, sizes and times in a fitting
+ * unit, and untrusted text made safe for a terminal.
  */
 #ifndef MOSIX_CLI_HUMAN_H
 #define MOSIX_CLI_HUMAN_H
@@ -19,45 +19,56 @@ struct human {
 	char s[HUMAN_MAX];
 };
 
-/* By value, for printf: human_bytes(n).s is "1.2 MiB", "512 B". */
+/* These return the text by value, for printf(): human_bytes(n).s is "1.2 MiB" or "512 B". */
 struct human human_bytes(uint64_t bytes);
-/* "740 us", "23 ms", "1.25 s", "2 min 5 s", "3 h 12 min", "4 d 2 h" */
+/* Formats a duration: "740 us", "23 ms", "1.25 s", "2 min 5 s", "3 h 12 min", "4 d 2 h". */
 struct human human_usec(uint64_t usec);
-/* Of 1/1000: "17", "1.5", "0.25" */
+/* Formats @n / 1000: "17", "1.5", "0.25". */
 struct human human_thousandths(uint64_t n);
-/* "0 jobs", "1 job", "12 jobs" of "job" */
+/* Formats a count of @thing, here "job": "0 jobs", "1 job", "12 jobs". */
 struct human human_count(uint64_t n, const char *thing);
 
-/* A copy (free()) with everything that could drive a terminal - control characters, invalid
- * UTF-8 - replaced by '?'. NULL reads as "". NULL when out of memory. */
+/*
+ * Returns a copy of @text with control characters and invalid UTF-8, which could drive a terminal,
+ * replaced by '?'. Treats NULL as "". The caller frees the copy; it is NULL if out of memory.
+ */
 char *human_safe(const char *text);
-/* The same of a text that is formatted. NULL when out of memory. */
+/* Like human_safe(), but formats the text first. */
 char *human_vsafe(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
-/* Columns that a string of human_safe() takes, one for each character. */
+/* Returns the screen columns that a result of human_safe() takes, counting one per character. */
 size_t human_width(const char *text);
-/* Bytes of it that go into a line of @width characters: whole words if one fits. */
+/* Returns how many bytes of @text fit a line of @width characters, in whole words if one fits. */
 size_t human_fold(const char *text, size_t width);
 
 struct table;
 
-/* @columns: headers, ended by NULL, which outlive the table; one that starts with '>' is aligned to
- * the right. Text of the last column that is too long for a line is cut, or goes on below if its
- * header starts with '\n'. NULL when out of memory. */
+/*
+ * Creates a table, or returns NULL if out of memory. @columns is a NULL-terminated list of headers
+ * and must outlive the table. A header that starts with '>' aligns its column to the right.
+ * Overlong text in the last column is cut, or wrapped if that header starts with '\n'.
+ */
 struct table *table_new(const char *const columns[]);
 struct table *table_free(struct table *t);
 void table_freep(struct table **t);
-/* Fills the next cell, row by row; the text is made safe. */
+/* Fills the next cell, row by row, with sanitised text. */
 void table_add(struct table *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Leaves columns out until the last one has @room characters in lines of @width (0: without end),
- * or as many as it needs. @spare: their headers, ended by NULL; the first goes first. Returns how
- * many have gone, at least @least: with the number of the last time columns do not come and go from
- * one picture to the next. */
+/*
+ * Hides columns until the last one gets @room characters, or as many as it needs, in lines of
+ * @width (0: unlimited). @spare is a NULL-terminated list of the headers that may be hidden, in
+ * that order. Returns how many it has hidden, at least @least. Pass the previous result as @least,
+ * so that columns do not come and go between redraws.
+ */
 size_t table_fit(struct table *t, const char *const spare[], size_t least, size_t width,
 		 size_t room);
-/* 0, or -ENOMEM when any cell was lost on the way. The last column ends at @width (0: nowhere). */
+/*
+ * Prints the table; the last column ends at @width (0: unlimited). Returns 0, or -ENOMEM if
+ * table_add() lost a cell.
+ */
 int table_print(const struct table *t, FILE *out, size_t width);
-/* The same for a screen that can be scrolled to what is too long: nothing is cut. *ret_heights:
- * how many lines each row has, the first is that of the headers; free(). */
+/*
+ * Like table_print(), but cuts nothing, for a screen that can scroll. *ret_heights holds the number
+ * of lines of each row, the headers first; the caller frees it.
+ */
 int table_print_whole(const struct table *t, FILE *out, size_t width, size_t **ret_heights,
 		      size_t *ret_rows);
 

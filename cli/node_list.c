@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Names and lists of nodes. */
+/* Resolves the node names and lists that users type; see node_list.h. */
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include <errno.h>
@@ -15,7 +15,7 @@ struct list {
 	size_t count;
 };
 
-/* A decimal number up to NUMBER_MAX; *ret_end is behind it. */
+/* Parses a decimal number up to NUMBER_MAX. *ret_end points just past it. */
 static bool parse_number(const char *text, uint32_t *ret, const char **ret_end)
 {
 	uint32_t v = 0;
@@ -62,7 +62,7 @@ static int list_add(struct list *l, uint32_t node)
 	return 0;
 }
 
-/* Nodes that are missing in a range may come later: they stay in the list. */
+/* Adds the range FIRST-LAST, including nodes that do not exist yet: they may join later. */
 static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text, struct err *e)
 {
 	uint32_t first, last;
@@ -77,7 +77,7 @@ static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text
 			       text);
 	if (!first || first > last)
 		return err_set(e, -EINVAL,
-			       "'%.64s' is no range of nodes: write FIRST-LAST, like 3-5", text);
+			       "'%.64s' is not a range of nodes: write FIRST-LAST, like 3-5", text);
 	for (size_t i = 0; i < nodes->n_nodes; i++)
 		known += nodes->nodes[i]->node >= first && nodes->nodes[i]->node <= last;
 	if (!known)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nodes as users name them: one by number, name or address, several as "n1,3-5,name".
+ * Parses nodes as users name them on a command line: one by number, name or address, several as
+ * "n1,3-5,name".
  */
 #ifndef MOSIX_CLI_NODE_LIST_H
 #define MOSIX_CLI_NODE_LIST_H
@@ -12,13 +13,18 @@
 
 #define NODE_LIST_MAX 4096
 
-/* The row of @text in an answer to OP_NODES: a number, a name, an address, or "home" for the
- * asking node. NULL if there is none. */
+/*
+ * Finds @text in @nodes, a reply to OP_NODES. @text is a number, a name, an address, or "home" for
+ * the asking node. Returns NULL if no node matches.
+ */
 const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text);
 
-/* Reads elements separated by commas, each as node_find() takes it or FIRST-LAST by numbers, of
- * which some may be missing. *ret: sorted, each once, free(); never empty. -EINVAL or -ENOENT with
- * a sentence that names the element; -ENOMEM. */
+/*
+ * Parses a comma-separated list. Each element is a node as node_find() takes it, or a range of
+ * numbers FIRST-LAST in which some nodes may be missing. *ret is sorted, free of duplicates and
+ * never empty; the caller frees it. Returns 0, -ENOMEM, or -EINVAL, -ENOENT or -E2BIG with a
+ * message that names the element.
+ */
 int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret, size_t *ret_count,
 		    struct err *e);
 

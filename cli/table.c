@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tables whose columns are as wide as what stands in them. */
+/*
+ * Prints text tables whose columns are as wide as their contents. human.h declares the functions.
+ */
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include <errno.h>
@@ -7,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LAST_MIN 8u /* characters of the last column that are seen however narrow the screen is */
+#define LAST_MIN 8u /* least width of the last column, however narrow the screen is */
 
 struct table {
 	const char *const *columns;
@@ -77,25 +79,25 @@ void table_add(struct table *t, const char *fmt, ...)
 		t->lost = true;
 }
 
-static bool to_right(const struct table *t, size_t col)
+static bool is_right_aligned(const struct table *t, size_t col)
 {
 	return t->columns[col][0] == '>';
 }
 
-static bool goes_on(const struct table *t)
+static bool is_last_wrapped(const struct table *t)
 {
 	return t->columns[t->cols - 1][0] == '\n';
 }
 
-static const char *header(const struct table *t, size_t col)
+static const char *header_text(const struct table *t, size_t col)
 {
 	return t->columns[col] + (t->columns[col][0] == '>' || t->columns[col][0] == '\n');
 }
 
-/* Row 0 has the headers. */
-static const char *cell(const struct table *t, size_t row, size_t col)
+/* Returns a cell's text. Row 0 holds the headers. */
+static const char *cell_text(const struct table *t, size_t row, size_t col)
 {
-	return row ? t->cells[(row - 1) * t->cols + col] : header(t, col);
+	return row ? t->cells[(row - 1) * t->cols + col] : header_text(t, col);
 }
 
 static size_t count_rows(const struct table *t)
@@ -108,7 +110,7 @@ static size_t column_width(const struct table *t, size_t col)
 	size_t width = 0;
 
 	for (size_t row = 0; row < count_rows(t); row++) {
-		size_t w = human_width(cell(t, row, col));
+		size_t w = human_width(cell_text(t, row, col));
 
 		width = w > width ? w : width;
 	}
@@ -120,7 +122,7 @@ static size_t column_width(const struct table *t, size_t col)
 static size_t leave_out(struct table *t, const char *name)
 {
 	for (size_t i = 0; i + 1 < t->cols; i++) {
-		if (t->left_out[i] || strcmp(header(t, i), name) != 0)
+		if (t->left_out[i] || strcmp(header_text(t, i), name) != 0)
 			continue;
 		t->left_out[i] = true;
 		return column_width(t, i) + 2;
@@ -144,8 +146,8 @@ size_t table_fit(struct table *t, const char *const spare[], size_t least, size_
 
 struct layout {
 	size_t widths[TABLE_COLS_MAX];
-	size_t before; /* columns of the screen before the last one */
-	size_t room;   /* for the last one; 0: as much as it needs */
+	size_t before; /* screen columns before the table's last column */
+	size_t room;   /* width of the last column; 0: unlimited */
 	bool cut;
 };
 
@@ -168,15 +170,15 @@ static void print_spaces(FILE *out, size_t n)
 
 static void print_cell(const struct table *t, FILE *out, size_t row, size_t col, size_t width)
 {
-	const char *text = cell(t, row, col);
+	const char *text = cell_text(t, row, col);
 	size_t w = human_width(text), pad = width > w ? width - w : 0;
 
-	print_spaces(out, to_right(t, col) ? pad : 0);
+	print_spaces(out, is_right_aligned(t, col) ? pad : 0);
 	fputs(text, out);
-	print_spaces(out, to_right(t, col) ? 2 : pad + 2);
+	print_spaces(out, is_right_aligned(t, col) ? 2 : pad + 2);
 }
 
-/* At most @max characters (0: all), never half of one. */
+/* Prints at most @max characters (0: all), and never splits a UTF-8 sequence. */
 static void print_cut(FILE *out, const char *text, size_t max)
 {
 	size_t n = 0;
@@ -188,7 +190,7 @@ static void print_cut(FILE *out, const char *text, size_t max)
 	}
 }
 
-/* Returns how many lines it took. */
+/* Prints @text wrapped to the last column's width. Returns the number of lines. */
 static size_t print_folded(FILE *out, const char *text, const struct layout *l)
 {
 	size_t lines = 1;
@@ -208,13 +210,13 @@ static size_t print_folded(FILE *out, const char *text, const struct layout *l)
 static size_t print_row(const struct table *t, FILE *out, size_t row, const struct layout *l)
 {
 	size_t col = t->cols - 1, lines = 1;
-	const char *last = cell(t, row, col);
+	const char *last = cell_text(t, row, col);
 
 	for (size_t i = 0; i + 1 < t->cols; i++)
 		if (!t->left_out[i])
 			print_cell(t, out, row, i, l->widths[i]);
-	print_spaces(out, to_right(t, col) ? l->widths[col] - human_width(last) : 0);
-	if (goes_on(t) && l->room)
+	print_spaces(out, is_right_aligned(t, col) ? l->widths[col] - human_width(last) : 0);
+	if (is_last_wrapped(t) && l->room)
 		lines = print_folded(out, last, l);
 	else
 		print_cut(out, last, row && l->cut ? l->room : 0);
