@@ -1,4 +1,4 @@
-# The cluster file system: wire protocol, server, FUSE client, mount helper.
+# Builds /mfs, the cluster file system: wire protocol, server, FUSE client and mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
   'wire/daemon_link.c', 'client/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
@@ -11,7 +11,7 @@ dep_mfs_wire = declare_dependency(
   dependencies: [dep_tls, dep_proto],
 )
 
-# All of the server but main(): the tests use it too.
+# All of the server except main().
 lib_mfs_srv = static_library('mfs-srv',
   'server/credentials.c', 'server/mounts.c',
   'server/ops/data.c', 'server/ops/readdir.c', 'server/ops/lock.c', 'server/ops/inode.c', 'server/ops/names.c', 'server/ops/open.c', 'server/ops/uses.c', 'server/ops/xattr.c',

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A queue between whoever has something to say, perhaps with locks held, and a thread that may
- * wait. */
+/*
+ * Implements the callback queue of callbacks.h. It separates the producers, which may hold locks,
+ * from the sending thread, which may block.
+ */
 #include "mfsfuse/server/callbacks.h"
 
 #include <stdlib.h>
 
 #include <utlist.h>
 
-/* A client that does not take them for so long has lost its connection, or will. */
+/* A client that lets this many frames pile up has lost its connection, or soon will. */
 #define WAITING_MAX 20000u
-/* Recalls must not have to wait for more events than these. */
+/* Limits the number of events that a recall may have to wait behind. */
 #define EVENTS_MAX 1000u
 
 void callbacks_init(struct callback_queue *q)

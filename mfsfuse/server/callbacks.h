@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Frames that go to a client unasked, waiting for the thread that sends them. */
+/*
+ * The queue of frames that mosix-mfsd sends to a client unasked: recalls, events and queries about
+ * mappings. Each connection has one queue and a thread that drains it (connection.c).
+ */
 #ifndef MOSIX_MFSFUSE_SERVER_CALLBACKS_H
 #define MOSIX_MFSFUSE_SERVER_CALLBACKS_H
 
@@ -22,12 +25,15 @@ struct callback_queue {
 };
 
 void callbacks_init(struct callback_queue *q);
-/* What waits is dropped, and nothing more is taken. */
+/* Drops the queued frames and refuses new ones. */
 void callbacks_close(struct callback_queue *q);
 void callbacks_done(struct callback_queue *q);
-/* @name may be NULL. False: closed, too many wait already, or no memory. */
+/*
+ * Queues a frame; @name may be NULL. Returns false if the queue is closed or full, or without
+ * memory.
+ */
 bool callbacks_add(struct callback_queue *q, const struct mfs_hdr *h, const char *name);
-/* Waits until the queue holds a frame. False: it is closed. */
+/* Waits until the queue holds a frame. Returns false if the queue is closed. */
 bool callbacks_wait(struct callback_queue *q);
 /* Empties the queue and returns its frames, oldest first. The caller frees each. */
 struct callback *callbacks_take(struct callback_queue *q);

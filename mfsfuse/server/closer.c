@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The thread that closes descriptors for others. Their numbers go through a pipe.
+ * Implements close_later() for mosix-mfsd: a thread closes the descriptors whose numbers other
+ * threads write to a pipe.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -27,7 +28,7 @@ static void *close_thread(void *arg)
 	return NULL;
 }
 
-int close_start(void)
+int closer_start(void)
 {
 	pthread_t t;
 	int fds[2];
@@ -36,7 +37,7 @@ int close_start(void)
 		return -errno;
 	pipe_out = fds[0];
 	pipe_in = fds[1];
-	/* When it is full whoever closes does that himself. */
+	/* If the pipe is full, the caller of close_later() closes the descriptor itself. */
 	if (fcntl(pipe_in, F_SETFL, O_NONBLOCK) < 0)
 		return -errno;
 	return -pthread_create(&t, NULL, close_thread, NULL);

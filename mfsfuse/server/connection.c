@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A client's connection. Its idle threads wait in one epoll set, which wakes one of them when data
- * comes. That thread reads a request, arms the set again, and carries the request out itself. So a
- * request costs one wake-up. There is always one more thread than requests in progress.
+ * Serves a client's connection to mosix-mfsd: handshake, HELLO, reading requests, the reply cache,
+ * and sending replies and callbacks.
+ *
+ * The connection's idle threads wait in one epoll set, which wakes one of them when data arrives.
+ * That thread reads a request, rearms the set and runs the request itself, so a request costs one
+ * wake-up. There is always one more thread than there are requests in flight.
  */
 #include "mfsfuse/server/server.h"
 
@@ -27,11 +30,11 @@
 #include "mfsfuse/server/request_order.h"
 
 #define THREADS_MAX 512
-#define THREADS_SPARE 2 /* idle ones beyond these end after SILENCE_MS */
+#define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */
 #define THREAD_STACK (256u << 10)
 #define HANDSHAKE_MS 10000
-#define STRANGERS_MAX 64u /* connections before their handshake */
-#define SILENCE_MS 12000  /* clients ping every second or two */
+#define HANDSHAKES_MAX 64u /* connections in their handshake */
+#define SILENCE_MS 12000   /* clients ping every second or two */
 #define SEND_MS 20000
 
 struct conn {
@@ -46,13 +49,13 @@ struct conn {
 	_Atomic int64_t heard; /* clock_ms() of the last request; 0 while a thread reads */
 	pthread_mutex_t send_lock;
 
-	/* What goes to the client unasked, sent by a thread that is started with the first. */
+	/* Frames for the client that are not replies; callback_thread() sends them. */
 	struct callback_queue callbacks;
 };
 
-static atomic_uint strangers;
+static atomic_uint handshakes;
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ life cycle */
 
 void conn_get(struct conn *c)
 {
@@ -92,7 +95,7 @@ static int wait_writable(int fd)
 	return n < 0 ? -errno : n == 0 ? -ETIMEDOUT : 0;
 }
 
-/* What the header has promised must come, even if the file became shorter meanwhile. */
+/* Pads a reply to the length in its header, for a file that has shrunk meanwhile. */
 static int send_zeros(struct conn *c, size_t len)
 {
 	static const uint8_t zeros[65536];
@@ -124,8 +127,10 @@ static int send_file(struct conn *c, struct reply *rp)
 			continue;
 		}
 		if (n < 0) {
-			/* It is too late for an error. The client will connect and ask again;
-			 * then the file is read first. */
+			/*
+			 * The header is sent, so it is too late for an error reply. The client will
+			 * reconnect and retry; the retry reads the file into a buffer.
+			 */
 			atomic_store(&rp->file->no_sendfile, true);
 			return -EIO;
 		}
@@ -136,7 +141,7 @@ static int send_file(struct conn *c, struct reply *rp)
 	return 0;
 }
 
-/* The body stands right behind room for the header, so that both go out at once. */
+/* The buffer has room for the header in front of the body, so that one write sends both. */
 static int send_reply(struct conn *c, struct reply *rp)
 {
 	uint8_t *start = rp->out.buf - MFS_HDR_SIZE;
@@ -192,8 +197,7 @@ void conn_reply(struct session *s, struct reply *rp)
 		return;
 	/* Recalls go first: the client must stop using what its own request has changed. */
 	send_callbacks(c);
-	/* No plain file goes through TLS, nor from a connection that was plain to one that is not.
-	 */
+	/* sendfile() cannot serve TLS, which may have replaced a plain connection. */
 	if (rp->file && stream_is_tls(c->stream))
 		conn_shut(c);
 	else
@@ -203,7 +207,10 @@ void conn_reply(struct session *s, struct reply *rp)
 
 /* ------------------------------------------------------------------ callbacks */
 
-/* A thread of its own: whoever has a callback may hold locks, or lack the server's descriptors. */
+/*
+ * Sends the queued callbacks. The producers cannot do that: they may hold locks, or lack the
+ * server's descriptors.
+ */
 static void *callback_thread(void *arg)
 {
 	struct conn *c = arg;
@@ -313,7 +320,7 @@ static void reply_init(struct reply *rp, const struct request *rq, uint8_t *buf)
 
 /* ------------------------------------------------------------------ HELLO */
 
-static int hello(struct conn *c, struct request *rq, struct reply *rp)
+static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	struct mfs_hello h, mine = {.version_min = MFS_VERSION_MIN};
@@ -345,7 +352,7 @@ static int hello(struct conn *c, struct request *rq, struct reply *rp)
 	if (rp->h.err)
 		return -EPROTO;
 	session_attach(c->s, c);
-	/* Those that had a session then were shut already. */
+	/* Connections that had a session when the shutdown began are already shut down. */
 	return c->key && atomic_load(&srv.ends) ? -ESHUTDOWN : 0;
 }
 
@@ -360,7 +367,10 @@ static const struct replay *replay_find(const struct session *s, uint64_t xid)
 	return NULL;
 }
 
-/* 1: carry it out; 0: it was or is being done; -EPROTO: the number is in use. */
+/*
+ * Registers the request as in flight. Returns 1 if the caller must run it, 0 if it has run or is
+ * running, or -EPROTO if its xid is in use.
+ */
 static int request_begin(struct session *s, struct request *rq, struct reply *rp)
 {
 	const struct replay *old = NULL;
@@ -371,7 +381,7 @@ static int request_begin(struct session *s, struct request *rq, struct reply *rp
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->busy, &rq->h.xid, sizeof(rq->h.xid), busy);
 	if (busy) {
-		/* Its reply will go to the connection of the day. */
+		/* The running request will reply on whichever connection is current then. */
 		r = rq->h.flags & MFS_FLAG_REPLAY ? 0 : -EPROTO;
 		rp->h.flags = 0;
 	} else if (rq->h.flags & MFS_FLAG_REPLAY) {
@@ -380,7 +390,7 @@ static int request_begin(struct session *s, struct request *rq, struct reply *rp
 	if (old) {
 		rp->h = old->hdr;
 		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
-		rp->h.b = rp->h.c = 0; /* what it granted was lost with the connection */
+		rp->h.b = rp->h.c = 0; /* its grants were lost with the connection */
 		r = 0;
 	}
 	if (r == 1) {
@@ -396,21 +406,21 @@ static void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	pthread_mutex_lock(&s->lock);
 	HASH_DEL(s->busy, rq);
-	if (op_once(rq->h.op)) {
+	if (op_must_run_once(rq->h.op)) {
 		struct replay *slot = &s->replay[s->replay_next++ % REPLAY_SLOTS];
 
 		slot->xid = rq->h.xid;
 		slot->hdr = rp->h;
-		/* Only the first bytes of a file can follow the attributes. */
+		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */
 		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
 		memcpy(slot->body, rp->out.buf, slot->hdr.len);
 	}
 	pthread_mutex_unlock(&s->lock);
 }
 
-static int serve(struct conn *c, struct request *rq)
+static int serve_request(struct conn *c, struct request *rq)
 {
-	_cleanup_(buffer_putp) uint8_t *buf = buffer_take();
+	_cleanup_(reply_buffer_putp) uint8_t *buf = reply_buffer_take();
 	struct reply rp;
 	int r;
 
@@ -418,7 +428,7 @@ static int serve(struct conn *c, struct request *rq)
 		return -ENOMEM;
 	reply_init(&rp, rq, buf);
 	if (!c->s)
-		return rq->h.op == MFS_OP_HELLO ? hello(c, rq, &rp) : -EPROTO;
+		return rq->h.op == MFS_OP_HELLO ? serve_hello(c, rq, &rp) : -EPROTO;
 	if (!op_has_reply(rq->h.op)) {
 		request_run(rq, &rp);
 		return 0;
@@ -433,8 +443,8 @@ static int serve(struct conn *c, struct request *rq)
 			rp.out.len = 0;
 			rp.h.err = (uint32_t)-r;
 		}
-		/* For tests: done, but nobody knows. */
-		if (r == 0 && op_once(rq->h.op) && FAIL_POINT("mfs/done") < 0)
+		/* For tests: the request has run, but its reply is lost. */
+		if (r == 0 && op_must_run_once(rq->h.op) && FAIL_POINT("mfs/done") < 0)
 			conn_shut(c);
 		request_end(c->s, rq, &rp);
 	}
@@ -449,7 +459,7 @@ static int serve(struct conn *c, struct request *rq)
 
 static void *conn_thread(void *arg);
 
-static int thread_start(struct conn *c)
+static int conn_thread_start(struct conn *c)
 {
 	pthread_attr_t a;
 	pthread_t t;
@@ -472,8 +482,10 @@ static int thread_start(struct conn *c)
 	return -r;
 }
 
-/* Lets the next thread read. The socket does not show what TLS has taken from it already, so then
- * its readiness to write wakes a thread. */
+/*
+ * Lets the next thread read. The socket does not show data that TLS has already buffered, so in
+ * that case EPOLLOUT wakes a thread.
+ */
 static int conn_arm(struct conn *c, int how)
 {
 	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT};
@@ -484,7 +496,10 @@ static int conn_arm(struct conn *c, int how)
 	return epoll_ctl(c->epoll, how, stream_fd(c->stream), &e) < 0 ? -errno : 0;
 }
 
-/* 1: this thread reads now; 0: it is no longer needed; negative: the client is silent. */
+/*
+ * Waits for this thread's turn to read. Returns 1 when it has come, 0 if the thread is no longer
+ * needed, or -ETIMEDOUT if the client is silent.
+ */
 static int wait_turn(struct conn *c)
 {
 	struct epoll_event e;
@@ -500,7 +515,7 @@ static int wait_turn(struct conn *c)
 		if (n > 0) {
 			atomic_store(&c->heard, 0);
 			if (!others && !atomic_load(&c->dead))
-				thread_start(c);
+				conn_thread_start(c);
 			return 1;
 		}
 		heard = atomic_load(&c->heard);
@@ -517,21 +532,21 @@ static int take_request(struct conn *c)
 	int r = atomic_load(&c->dead) ? -ECONNRESET : read_request(c, &rq);
 	const bool greeted = c->s;
 
-	/* Nothing else is read before HELLO is through. */
+	/* HELLO must complete before another thread reads. */
 	if (r == 0 && !greeted)
-		r = serve(c, rq);
+		r = serve_request(c, rq);
 	if (r == 0 && greeted)
 		order_enter(rq);
-	/* The next connection may have brought this write again by now, and later ones. */
+	/* The client may have resent this write, and later ones, on a new connection by now. */
 	if (r == 0 && rq->h.flags & MFS_FLAG_BEHIND && atomic_load(&c->dead))
 		r = -ECONNRESET;
 	if (r < 0)
 		conn_shut(c);
-	/* Also after an error: each thread wakes the next one, to end. */
+	/* Rearm even after an error: each thread wakes the next one, so that all of them exit. */
 	(void)conn_arm(c, EPOLL_CTL_MOD);
 	if (r == 0 && greeted) {
 		order_wait(rq);
-		r = serve(c, rq);
+		r = serve_request(c, rq);
 	}
 	if (rq)
 		order_leave(rq);
@@ -539,8 +554,10 @@ static int take_request(struct conn *c)
 	return r;
 }
 
-/* One request. False: this thread is no longer needed, or the connection is over. */
-static bool turn(struct conn *c)
+/*
+ * Serves one request. Returns false if the thread is no longer needed or the connection has ended.
+ */
+static bool conn_serve_next(struct conn *c)
 {
 	int r = wait_turn(c);
 
@@ -550,23 +567,23 @@ static bool turn(struct conn *c)
 		r = take_request(c);
 	if (r < 0) {
 		conn_shut(c);
-		/* At once: other threads may wait for locks for long. */
+		/* Detach now: other threads may stay blocked on file locks for long. */
 		if (c->s)
 			session_detach(c->s, c);
 	}
 	return r == 0;
 }
 
-static int set_up(struct conn *c)
+static int conn_thread_init(struct conn *c)
 {
-	int r = ident_thread_init();
+	int r = credentials_thread_init();
 
 	if (r == 0 && !c->shaken) {
-		if (atomic_fetch_add(&strangers, 1) < STRANGERS_MAX)
+		if (atomic_fetch_add(&handshakes, 1) < HANDSHAKES_MAX)
 			r = stream_handshake_full(c->stream, HANDSHAKE_MS);
 		else
 			r = -EBUSY;
-		atomic_fetch_sub(&strangers, 1);
+		atomic_fetch_sub(&handshakes, 1);
 		c->shaken = r == 0;
 		if (r == 0)
 			c->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -582,8 +599,8 @@ static void *conn_thread(void *arg)
 {
 	struct conn *c = arg;
 
-	if (set_up(c) == 0) {
-		while (turn(c))
+	if (conn_thread_init(c) == 0) {
+		while (conn_serve_next(c))
 			;
 	} else {
 		conn_shut(c);
@@ -608,7 +625,7 @@ int conn_start(struct stream *st, unsigned int key)
 	c->epoll = -1;
 	pthread_mutex_init(&c->send_lock, NULL);
 	callbacks_init(&c->callbacks);
-	r = thread_start(c);
+	r = conn_thread_start(c);
 	conn_put(c);
 	return r;
 }

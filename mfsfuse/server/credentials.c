@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Identities of server threads, and a short-lived cache of the user database.
+ * Switches the credentials of the server's threads (credentials.h), with a short-lived cache of the
+ * user database.
  */
 #include "mfsfuse/server/credentials.h"
 
@@ -25,16 +26,16 @@
 
 #define KEEP_SECONDS 60
 #define GROUPS_MAX 65536
-#define USERS_MAX 10000u /* kept at once; beyond that the cache starts anew */
+#define USERS_MAX 10000u /* cached at once; one more empties the cache */
 #define GID_NOBODY 65534u
 
 struct user {
 	uid_t uid;
 	bool known;
-	gid_t gid;    /* the user's own; of an unknown one what @wanted leads to */
-	gid_t wanted; /* only of an unknown one */
+	gid_t gid;    /* primary group; for an unknown user, derived from @wanted */
+	gid_t wanted; /* unknown users only: the group in the request */
 	time_t until;
-	uint64_t serial; /* differs whenever the groups may differ */
+	uint64_t serial; /* changes whenever the groups may have changed */
 	int group_count;
 	gid_t *groups;
 	UT_hash_handle hh;
@@ -47,7 +48,7 @@ static struct __user_cap_data_struct caps_full[2];
 
 static _Thread_local struct {
 	bool lowered; /* no capability is effective */
-	gid_t gid;    /* as asked for */
+	gid_t gid;    /* as requested */
 	uint64_t serial;
 } me;
 
@@ -63,7 +64,7 @@ static int set_effective(const struct __user_cap_data_struct *from, bool none)
 	return syscall(SYS_capset, &h, d) < 0 ? -errno : 0;
 }
 
-int ident_init(void)
+int credentials_init(void)
 {
 	struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
 
@@ -72,8 +73,8 @@ int ident_init(void)
 	return 0;
 }
 
-/* A thread begins as what the one that started it is at that moment. */
-int ident_thread_init(void)
+/* A new thread inherits the current credentials of its creator, so reset them. */
+int credentials_thread_init(void)
 {
 	int r = set_effective(caps_full, false);
 
@@ -88,19 +89,21 @@ int ident_thread_init(void)
 	return unshare(CLONE_FS) < 0 ? -errno : 0;
 }
 
-void ident_raise(void)
+void credentials_raise(void)
 {
 	if (!me.lowered)
 		return;
-	/* Cannot fail: it only makes effective what is permitted. Without it the work that
-	 * follows fails with EPERM, which harms nobody. */
+	/*
+	 * This cannot fail: it only enables permitted capabilities. If it did fail, the following
+	 * work would fail with a harmless EPERM.
+	 */
 	if (set_effective(caps_full, false) == 0)
 		me.lowered = false;
 }
 
 /* ------------------------------------------------------------------ the user database */
 
-static time_t now(void)
+static time_t now_seconds(void)
 {
 	struct timespec t;
 
@@ -137,13 +140,13 @@ static int read_groups(struct user *u, const char *name)
 	}
 }
 
-/* Some sources of users and groups say so instead of finding none. */
+/* Some NSS modules report a missing user or group with an errno. */
 static bool is_not_found(int error)
 {
 	return error == 0 || error == ENOENT || error == ESRCH;
 }
 
-/* 1, 0 or a negative errno. */
+/* Returns 1 if the group exists, 0 if not, or a negative errno. */
 static int group_exists(gid_t gid)
 {
 	struct group g, *found = NULL;
@@ -156,17 +159,16 @@ static int group_exists(gid_t gid)
 	return found ? 1 : is_not_found(r) ? 0 : -r;
 }
 
-/* @error: why there is no such user. */
-static void read_unknown(struct user *u, gid_t wanted, int error)
+/* Fills in a user that the database did not return. @error is the result of getpwuid_r(). */
+static void user_fill_unknown(struct user *u, gid_t wanted, int error)
 {
 	const int r = group_exists(wanted);
 
 	u->wanted = wanted;
 	u->gid = r == 0 ? wanted : GID_NOBODY;
-	/* The database could not answer: it is asked again, but not for each request of this
-	 * second. */
+	/* The lookup failed: retry it in the next second, not on every request. */
 	if (!is_not_found(error) || r < 0)
-		u->until = now();
+		u->until = now_seconds();
 }
 
 static int user_read(uid_t uid, gid_t wanted, struct user **ret)
@@ -181,7 +183,7 @@ static int user_read(uid_t uid, gid_t wanted, struct user **ret)
 		return -ENOMEM;
 	}
 	u->uid = uid;
-	u->until = now() + KEEP_SECONDS;
+	u->until = now_seconds() + KEEP_SECONDS;
 	r = getpwuid_r(uid, &pw, buf, 65536, &found);
 	if (r == 0 && found) {
 		u->known = true;
@@ -192,7 +194,7 @@ static int user_read(uid_t uid, gid_t wanted, struct user **ret)
 			return r;
 		}
 	} else {
-		read_unknown(u, wanted, r);
+		user_fill_unknown(u, wanted, r);
 	}
 	*ret = u;
 	return 0;
@@ -213,7 +215,7 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 	struct user *u;
 
 	HASH_FIND(hh, users, &uid, sizeof(uid), u);
-	if (u && (u->until < now() || (!u->known && u->wanted != wanted))) {
+	if (u && (u->until < now_seconds() || (!u->known && u->wanted != wanted))) {
 		HASH_DEL(users, u);
 		user_free(u);
 		return NULL;
@@ -221,7 +223,7 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 	return u;
 }
 
-static int user_keep(struct user *u)
+static int user_cache_add(struct user *u)
 {
 	if (HASH_COUNT(users) >= USERS_MAX)
 		users_clear();
@@ -234,7 +236,10 @@ static int user_keep(struct user *u)
 	return 0;
 }
 
-/* Locked on success. The user database is asked without the lock: it may be slow. */
+/*
+ * Finds or loads a user; on success the caller holds the lock. The query of the user database runs
+ * without the lock, because it may be slow.
+ */
 static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 {
 	struct user *u, *fresh = NULL;
@@ -244,7 +249,7 @@ static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 	u = user_find(uid, wanted);
 	if (!u) {
 		pthread_mutex_unlock(&lock);
-		ident_raise();
+		credentials_raise();
 		r = user_read(uid, wanted, &fresh);
 		if (r < 0)
 			return r;
@@ -253,7 +258,7 @@ static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 		if (u) {
 			user_free(fresh);
 		} else {
-			r = user_keep(fresh);
+			r = user_cache_add(fresh);
 			if (r < 0) {
 				pthread_mutex_unlock(&lock);
 				return r;
@@ -265,10 +270,10 @@ static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 	return 0;
 }
 
-void ident_expire(void)
+void credentials_expire(void)
 {
 	struct user *u, *next;
-	time_t t = now();
+	time_t t = now_seconds();
 
 	pthread_mutex_lock(&lock);
 	HASH_ITER (hh, users, u, next) {
@@ -291,11 +296,11 @@ static gid_t choose_gid(const struct user *u, gid_t wanted)
 	return u->gid;
 }
 
-/* ------------------------------------------------------------------ becoming */
+/* ------------------------------------------------------------------ switching users */
 
-static int switch_to(const struct user *u, gid_t gid)
+static int switch_to_user(const struct user *u, gid_t gid)
 {
-	ident_raise();
+	credentials_raise();
 	/* glibc's setgroups() would change every thread of the process. */
 	if (syscall(SYS_setgroups, u->group_count, u->groups) < 0)
 		return -EPERM;
@@ -306,7 +311,7 @@ static int switch_to(const struct user *u, gid_t gid)
 	return 0;
 }
 
-int ident_become(uid_t uid, gid_t gid)
+int credentials_become(uid_t uid, gid_t gid)
 {
 	struct user *u;
 	int r;
@@ -318,7 +323,7 @@ int ident_become(uid_t uid, gid_t gid)
 		return r;
 	if (u->serial != me.serial || gid != me.gid) {
 		me.serial = 0;
-		r = switch_to(u, choose_gid(u, gid));
+		r = switch_to_user(u, choose_gid(u, gid));
 		if (r == 0) {
 			me.serial = u->serial;
 			me.gid = gid;
@@ -329,7 +334,7 @@ int ident_become(uid_t uid, gid_t gid)
 	if (r < 0)
 		return r;
 	if (uid == 0) {
-		ident_raise();
+		credentials_raise();
 	} else if (!me.lowered) {
 		r = set_effective(caps_full, true);
 		me.lowered = r == 0;

@@ -1,30 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Acting as somebody else, one thread at a time: file system user and group, supplementary
- * groups and capabilities of the calling thread alone. A user gets the groups that this node's
- * user database gives, and no capability at all: clearing the fsuid would leave CAP_SYS_ADMIN,
- * CAP_SETFCAP and CAP_SYS_RESOURCE behind, which also open doors in file systems.
+ * Lets a thread of mosix-mfsd act as a client's user. It changes the file system uid and gid, the
+ * supplementary groups and the capabilities of the calling thread only. A user gets the groups from
+ * this node's user database and no capabilities at all: changing the fsuid alone would leave
+ * CAP_SYS_ADMIN, CAP_SETFCAP and CAP_SYS_RESOURCE, which also bypass checks in file systems.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_CREDENTIALS_H
 #define MOSIX_MFSFUSE_SERVER_CREDENTIALS_H
 
 #include <sys/types.h>
 
-/* Once, before any thread: notes the capabilities of the process. 0 or a negative errno. */
-int ident_init(void);
+/*
+ * Saves the capabilities of the process. Call this once, before any thread exists. Returns 0 or a
+ * negative errno.
+ */
+int credentials_init(void);
 
-/* For each thread that will act for others: it gets a umask of its own. */
-int ident_thread_init(void);
+/* Prepares a thread that will act for users, and gives it a umask of its own. */
+int credentials_thread_init(void);
 
-/* From now on the thread acts as @uid. @gid is used if the user database agrees that @uid is in
- * it (or knows neither), otherwise the user's own group. 0, -EPERM, -ENOMEM. */
-int ident_become(uid_t uid, gid_t gid);
+/*
+ * Makes the thread act as @uid. It uses @gid if the user database lists @uid in that group or knows
+ * neither of them, and otherwise the user's primary group. Returns 0, -EPERM or -ENOMEM.
+ */
+int credentials_become(uid_t uid, gid_t gid);
 
-/* All capabilities, for what the server does on its own account; ident_become() ends it. The
- * owner of files made meanwhile would still be the last user. */
-void ident_raise(void);
+/*
+ * Enables all capabilities for the server's own work, until the next credentials_become(). Files
+ * created meanwhile would still belong to the last user.
+ */
+void credentials_raise(void);
 
-/* Forgets what the user database said more than a minute ago. */
-void ident_expire(void);
+/* Drops cached users that are more than a minute old. */
+void credentials_expire(void);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers to the daemon, from the thread of its line. */
+/*
+ * Answers the daemon's barrier requests and sends it statistics. All of this runs in the thread of
+ * the daemon link (mfsfuse/wire/daemon_link.h).
+ */
 #include "mfsfuse/server/daemon_requests.h"
 
 #include <errno.h>
@@ -14,26 +17,26 @@
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
-/* The daemon waits two seconds for each and then goes on. */
+/* Further barriers get no reply; the daemon gives up on each after two seconds. */
 #define WAITING_MAX 16384u
 
-struct settling {
-	struct settling *next;
-	struct chan *c; /* a line that is gone is never answered */
+struct pending_barrier {
+	struct pending_barrier *next;
+	struct chan *c; /* gets no reply once it is closed */
 	uint64_t number, mark;
 };
 
-static struct settling *settling;
+static struct pending_barrier *barriers;
 static unsigned int count;
 static int wake = -1;
 
-int settle_init(void)
+int daemon_barrier_init(void)
 {
 	wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	return wake < 0 ? -errno : wake;
 }
 
-static int answer(struct chan *c, uint64_t number)
+static int send_barrier_reply(struct chan *c, uint64_t number)
 {
 	Mosix__MfsSettle m = MOSIX__MFS_SETTLE__INIT;
 
@@ -42,40 +45,40 @@ static int answer(struct chan *c, uint64_t number)
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SETTLED, &m.base, -1);
 }
 
-int settle_begin(struct chan *c, uint64_t number)
+int daemon_barrier_begin(struct chan *c, uint64_t number)
 {
-	const uint64_t mark = deleg_settle();
-	struct settling *s;
+	const uint64_t mark = deleg_barrier_begin();
+	struct pending_barrier *s;
 
 	if (!mark)
-		return answer(c, number);
+		return send_barrier_reply(c, number);
 	s = count < WAITING_MAX ? malloc(sizeof(*s)) : NULL;
 	if (!s)
 		return 0;
-	*s = (struct settling){.c = c, .number = number, .mark = mark};
-	LL_PREPEND(settling, s);
+	*s = (struct pending_barrier){.c = c, .number = number, .mark = mark};
+	LL_PREPEND(barriers, s);
 	count++;
-	deleg_wake(wake, true);
-	/* It may have been settled before we said that we wait. */
-	return settle_woken(c);
+	deleg_barrier_notify(wake, true);
+	/* The recalls may have completed before the wake-up was enabled. */
+	return daemon_barrier_poll(c);
 }
 
-int settle_woken(struct chan *c)
+int daemon_barrier_poll(struct chan *c)
 {
-	struct settling *s, *next;
+	struct pending_barrier *s, *next;
 	int r = 0;
 
-	LL_FOREACH_SAFE (settling, s, next) {
-		if (!deleg_is_settled(s->mark))
+	LL_FOREACH_SAFE (barriers, s, next) {
+		if (!deleg_barrier_is_done(s->mark))
 			continue;
-		LL_DELETE(settling, s);
+		LL_DELETE(barriers, s);
 		count--;
 		if (s->c == c && r == 0)
-			r = answer(c, s->number);
+			r = send_barrier_reply(c, s->number);
 		free(s);
 	}
-	if (!settling)
-		deleg_wake(wake, false);
+	if (!barriers)
+		deleg_barrier_notify(wake, false);
 	return r;
 }
 
@@ -102,7 +105,7 @@ static void add_session(struct session *s, void *rows)
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-int settle_tick(struct chan *c)
+int daemon_send_statistics(struct chan *c)
 {
 	static struct status_rows status;
 	static uint64_t told;

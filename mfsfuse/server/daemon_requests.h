@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the server tells its daemon: that changes are known to all clients, and what it has done. */
+/*
+ * The callbacks of mosix-mfsd for its link to the daemon. They confirm barriers (all clients know
+ * of all earlier changes) and report statistics.
+ */
 #ifndef MOSIX_MFSFUSE_SERVER_DAEMON_REQUESTS_H
 #define MOSIX_MFSFUSE_SERVER_DAEMON_REQUESTS_H
 
@@ -7,11 +10,11 @@
 
 struct chan;
 
-/* An eventfd for struct dlink_ops, or negative. */
-int settle_init(void);
-int settle_begin(struct chan *c, uint64_t number);
-int settle_woken(struct chan *c);
-/* Counters of requests. */
-int settle_tick(struct chan *c);
+/* Returns the eventfd for struct dlink_ops, or a negative errno. */
+int daemon_barrier_init(void);
+int daemon_barrier_begin(struct chan *c, uint64_t number);
+int daemon_barrier_poll(struct chan *c);
+/* Sends the counters of requests and the rows of the sessions, if they have changed. */
+int daemon_send_statistics(struct chan *c);
 
 #endif

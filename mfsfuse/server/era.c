@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The number of the era is kept in two files: one for the next server of this boot, one on disk for
- * the next boot. The latter has no number while other nodes can change files, so that a power cut
- * begins a new era.
+ * Stores the era's number (era.h) in two files: one in /run for the next server of this boot, and
+ * one on disk for the next boot. The file on disk holds no number while other nodes can change
+ * files, so that a power cut begins a new era.
  */
 #include "mfsfuse/server/era.h"
 
@@ -29,7 +29,7 @@
 #define DISK_FILE CONF_STATE "/mfs-era"
 #define SERVED 0
 
-/* Of the file on disk, together with srv.ends. */
+/* Protects the file on disk together with srv.ends. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 static uint64_t read_number(const char *path)
@@ -47,7 +47,7 @@ static int open_number(const char *path)
 	return open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-/* In place, which a full disk allows. */
+/* Overwrites the file in place, which works even on a full disk. */
 static int write_number(int fd, uint64_t number)
 {
 	char text[32];
@@ -60,34 +60,34 @@ static int write_number(int fd, uint64_t number)
 	return r;
 }
 
-static int write_file(const char *path, uint64_t number)
+static int write_era_file(const char *path, uint64_t number)
 {
 	_cleanup_fd_ int fd = open_number(path);
 
 	return write_number(fd, number);
 }
 
-static void shut_remote(struct session *s, void *arg)
+static void shut_remote_session(struct session *s, void *arg)
 {
 	(void)arg;
 	if (conn_key(s))
 		session_shut(s);
 }
 
-static void write_all(void)
+static void flush_and_save_era(void)
 {
-	/* From now on its file system cannot be unmounted. */
+	/* Open the file first, so that its file system cannot be unmounted meanwhile. */
 	_cleanup_fd_ int fd = open_number(DISK_FILE);
 
-	sessions_each(shut_remote, NULL);
+	sessions_each(shut_remote_session, NULL);
 	mounts_sync();
 	pthread_mutex_lock(&lock);
 	if (atomic_load(&srv.ends) && write_number(fd, srv.era) == 0)
-		log_info("What other nodes have changed here is on disk");
+		log_info("Flushed all changes from other nodes to disk");
 	pthread_mutex_unlock(&lock);
 }
 
-/* SIGPWR is from era_end(), SIGTERM from the service manager when the machine is shut down. */
+/* SIGPWR comes from era_end(), SIGTERM from the service manager when the machine shuts down. */
 static void end_signals(sigset_t *ret)
 {
 	sigemptyset(ret);
@@ -95,7 +95,7 @@ static void end_signals(sigset_t *ret)
 	sigaddset(ret, SIGTERM);
 }
 
-static void *wait_for_end(void *arg)
+static void *era_thread(void *arg)
 {
 	sigset_t set;
 	int sig;
@@ -106,7 +106,7 @@ static void *wait_for_end(void *arg)
 			continue;
 		if (sig == SIGTERM)
 			atomic_store(&srv.ends, true);
-		write_all();
+		flush_and_save_era();
 		if (sig == SIGTERM)
 			_exit(EXIT_SUCCESS);
 	}
@@ -121,16 +121,18 @@ int era_start(void)
 
 	if (!number)
 		number = read_number(DISK_FILE);
-	/* With an old number on disk the next power cut would not be seen. */
-	if (write_file(DISK_FILE, SERVED) < 0)
+	/*
+	 * If the old number stays on disk, the next power cut would go unnoticed: begin a new era.
+	 */
+	if (write_era_file(DISK_FILE, SERVED) < 0)
 		number = 0;
 	if (!number && getrandom(&number, sizeof(number), 0) != sizeof(number))
 		return -EIO;
 	srv.era = number | 1;
-	(void)write_file(BOOT_FILE, srv.era);
+	(void)write_era_file(BOOT_FILE, srv.era);
 	end_signals(&set);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
-	return -pthread_create(&t, NULL, wait_for_end, NULL);
+	return -pthread_create(&t, NULL, era_thread, NULL);
 }
 
 void era_end(bool ends)
@@ -140,7 +142,7 @@ void era_end(bool ends)
 		if (ends)
 			(void)kill(getpid(), SIGPWR);
 		else
-			(void)write_file(DISK_FILE, SERVED);
+			(void)write_era_file(DISK_FILE, SERVED);
 	}
 	pthread_mutex_unlock(&lock);
 }

@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which changes of this node's files a power cut may have taken. An era has a number. It lasts over
- * restarts and reboots, until the node ends without having written everything to its disks. A
- * client that finds another number than before lets the next fsync() of what it had changed last
- * fail (mfsfuse/client/unsynced.h).
+ * Lets clients detect that a power cut may have lost their changes to this node's files. An era has
+ * a number. It lasts across restarts of mosix-mfsd and reboots, until the node goes down without
+ * flushing its disks. A client that sees a new number fails the next fsync() of the files that it
+ * changed last (mfsfuse/client/unsynced.h).
  */
 #ifndef MOSIX_MFSFUSE_SERVER_ERA_H
 #define MOSIX_MFSFUSE_SERVER_ERA_H
 
 #include <stdbool.h>
 
-/* Finds srv.era, and has SIGTERM end this process in order. Before there are threads and anything
- * is served. 0 or a negative errno. */
+/*
+ * Sets srv.era, and makes SIGTERM flush the disks before the process exits. Call this before any
+ * thread exists and before serving anything. Returns 0 or a negative errno.
+ */
 int era_start(void);
-/* The node ends: other nodes are served no more, and what they have changed goes to disk. Or it
- * goes on after all. */
+/*
+ * With @ends, stops serving other nodes and flushes their changes to disk, because the node is
+ * shutting down. Without @ends, resumes the service.
+ */
 void era_end(bool ends);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The writer of the ring. */
+/* Creates and fills the shared ring of file events. See event_record.h. */
 #include "mfsfuse/server/event_record.h"
 
 #include <assert.h>
@@ -22,12 +22,12 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct mfs_event_record *ring;
 static uint64_t last;
 
-int record_start(const char *path)
+int event_record_start(const char *path)
 {
 	_cleanup_fd_ int fd = -1;
 	void *at;
 
-	/* Who reads the old one goes on with that. */
+	/* Readers that have mapped the old file keep it. */
 	unlink(path);
 	fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || ftruncate(fd, SIZE) < 0)
@@ -39,8 +39,8 @@ int record_start(const char *path)
 	return 0;
 }
 
-void record_event(const struct session *listener, const struct object_key *key, uint64_t mask,
-		  uint64_t move, const char *name)
+void event_record_add(const struct session *listener, const struct object_key *key, uint64_t mask,
+		      uint64_t move, const char *name)
 {
 	struct mfs_event_record *r;
 

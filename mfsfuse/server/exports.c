@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Says for each operation which paths it uses, and how. */
+/*
+ * Maps each operation to the paths that it uses and the access that it needs, and checks them
+ * against the exports. See exports.h.
+ */
 #include "mfsfuse/server/exports.h"
 
 #include <errno.h>
@@ -13,10 +16,10 @@
 #include "mfsfuse/server/delegation/object.h"
 
 enum use {
-	USE_PASS, /* goes through it, perhaps to something that is offered below */
+	USE_PASS, /* traverses the path, perhaps to an export below it */
 	USE_READ,
 	USE_WRITE,
-	USE_MOVE, /* the lines for what is below would no longer match */
+	USE_MOVE, /* renames it, so that export lines below it would no longer match */
 };
 
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
@@ -37,7 +40,8 @@ void exports_configure(const Mosix__MfsConfig *config)
 			    : -EPROTO;
 	}
 	if (r < 0)
-		log_err("Cannot take over the exports, so no file is served: %s", strerror(-r));
+		log_err("Cannot load the exports, so no file is served to other nodes: %s",
+			strerror(-r));
 	is_incomplete = r < 0;
 	pthread_rwlock_wrlock(&lock);
 	same = exports_are_equal(&table, &fresh);
@@ -52,7 +56,7 @@ void exports_configure(const Mosix__MfsConfig *config)
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-static bool is_limited(const struct request *rq)
+static bool is_subject_to_exports(const struct request *rq)
 {
 	return has_lines && rq->s->node != srv.node;
 }
@@ -75,8 +79,11 @@ static int check_path(uint32_t node, const char *path, enum use use)
 	return r;
 }
 
-/* @name: in that directory; NULL: the inode itself. The kernel names a file "/" if it has forgotten
- * its place. ESTALE makes the client look it up again, and then the kernel knows. */
+/*
+ * Checks @name in the directory @fd, or @fd itself if @name is NULL. The kernel reports "/" for a
+ * file whose path it has forgotten. ESTALE then makes the client look the file up again, which
+ * restores the path.
+ */
 static int check_fd(const struct request *rq, int fd, const char *name, enum use use)
 {
 	char path[PATH_MAX + 1 + MFS_NAME_MAX + 1];
@@ -92,13 +99,15 @@ static int check_fd(const struct request *rq, int fd, const char *name, enum use
 	return check_path(rq->s->node, path, use);
 }
 
-bool exports_show(const struct request *rq, int dir, const char *name)
+bool exports_can_look_up(const struct request *rq, int dir, const char *name)
 {
-	return !is_limited(rq) || check_fd(rq, dir, name, USE_PASS) == 0;
+	return !is_subject_to_exports(rq) || check_fd(rq, dir, name, USE_PASS) == 0;
 }
 
-/* An inode that cannot be found is left to the operation: it fails, or works on a deleted file that
- * the client has open. */
+/*
+ * An inode that cannot be found passes the check: the operation then fails, or works on a deleted
+ * file that the client has open.
+ */
 static int check_node(const struct request *rq, const struct mfs_fh *fh, const char *name,
 		      enum use use)
 {
@@ -108,7 +117,7 @@ static int check_node(const struct request *rq, const struct mfs_fh *fh, const c
 							      : check_fd(rq, node.fd, name, use);
 }
 
-/* Checks the name at the start of @in, which is all of it if @whole. */
+/* Checks the name at the start of @in. With @whole, the name is all of @in. */
 static int check_name(const struct request *rq, const struct mfs_fh *dir, struct mfs_in *in,
 		      bool whole, enum use use)
 {
@@ -120,8 +129,11 @@ static int check_name(const struct request *rq, const struct mfs_fh *dir, struct
 	return r < 0 ? r : check_node(rq, dir, name, use);
 }
 
-/* A new link in a writable place would let the node change a file that it may only read. */
-static int check_two_places(const struct request *rq, struct mfs_in *in)
+/*
+ * Checks both ends of a link or rename. A link needs write access to its source: a new link in a
+ * writable directory would let the node change a file that it may only read.
+ */
+static int check_link_or_rename(const struct request *rq, struct mfs_in *in)
 {
 	struct mfs_fh to;
 	int r;
@@ -142,13 +154,13 @@ static bool is_open_for_writing(const struct request *rq)
 	       (file.f->flags & O_ACCMODE) != O_RDONLY;
 }
 
-/* Files that are open stay usable as they were opened. */
+/* Open files keep the access that they were opened with. */
 int exports_check(const struct request *rq)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	const struct mfs_fh *fh = &rq->h.node;
 
-	if (!is_limited(rq))
+	if (!is_subject_to_exports(rq))
 		return 0;
 	switch (rq->h.op) {
 	case MFS_OP_LOOKUP:
@@ -180,7 +192,7 @@ int exports_check(const struct request *rq)
 		return check_name(rq, fh, &in, false, USE_WRITE);
 	case MFS_OP_LINK:
 	case MFS_OP_RENAME:
-		return check_two_places(rq, &in);
+		return check_link_or_rename(rq, &in);
 	default:
 		return 0;
 	}

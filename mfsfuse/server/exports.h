@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Holds the requests of other nodes against /etc/mosix/exports (common/config/exports.h), by the
- * path that the kernel gives for the request's inode. Without such a file it costs nothing.
+ * Makes mosix-mfsd enforce /etc/mosix/exports (common/config/exports.h) on the requests of other
+ * nodes. It checks the path that the kernel reports for the request's inode. Without that file the
+ * checks cost nothing.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_EXPORTS_H
 #define MOSIX_MFSFUSE_SERVER_EXPORTS_H
@@ -9,11 +10,11 @@
 #include "mfsfuse/server/server.h"
 #include "proto/mosix.pb-c.h"
 
-/* Takes the daemon's table, and recalls all delegations if it has changed. */
+/* Installs the daemon's table of exports, and recalls the delegations if it has changed. */
 void exports_configure(const Mosix__MfsConfig *config);
-/* Before a request is carried out. 0 or the negative errno for the client. */
+/* Checks a request before it runs. Returns 0 or a negative errno for the client. */
 int exports_check(const struct request *rq);
 /* True if the request's node may look up @name in @dir. */
-bool exports_show(const struct request *rq, int dir, const char *name);
+bool exports_can_look_up(const struct request *rq, int dir, const char *name);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Takes the events apart. */
+/* Parses fanotify's event records into struct fan_event. See fanotify.h. */
 #include "mfsfuse/server/fanotify.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
-/* A handle, and a name behind it if @named. */
+/* Parses a record with a file handle and, if @named, a name after the handle. */
 static void read_object(const void *record, bool named, struct fan_object *ret)
 {
 	const struct fanotify_event_info_fid *info = record;
@@ -57,10 +57,12 @@ static void read_event(const struct fanotify_event_metadata *m, struct fan_event
 	}
 }
 
-/* Events follow each other at multiples of four bytes, but have numbers of eight: copies the first
- * one. Its length; 0: there is none. */
-static size_t take_first(struct fan_buffer *b, const uint8_t *at, size_t left,
-			 struct fan_event *ret)
+/*
+ * Parses the first event at @at. Returns its length, or 0 if there is none. The event is copied
+ * first, because events are aligned to four bytes but contain 64-bit numbers.
+ */
+static size_t parse_first_event(struct fan_buffer *b, const uint8_t *at, size_t left,
+				struct fan_event *ret)
 {
 	size_t len;
 
@@ -93,7 +95,7 @@ void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event
 			continue;
 		if (n <= 0)
 			return;
-		while ((len = take_first(b, b->events + at, (size_t)n - at, &e))) {
+		while ((len = parse_first_event(b, b->events + at, (size_t)n - at, &e))) {
 			take(&e, arg);
 			at += len;
 		}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the events of a fanotify(7) group that reports file handles and names. */
+/*
+ * Reads the events of a fanotify(7) group that reports file handles and names. mosix-mfsd uses this
+ * for recalls (delegation/local_changes.c) and for clients' inotify watches (file_events.c).
+ */
 #ifndef MOSIX_MFSFUSE_SERVER_FANOTIFY_H
 #define MOSIX_MFSFUSE_SERVER_FANOTIFY_H
 
@@ -15,13 +18,13 @@ struct fan_object {
 };
 
 struct fan_event {
-	uint64_t mask; /* FAN_Q_OVERFLOW: events were lost, and there is nothing else in it */
+	uint64_t mask; /* FAN_Q_OVERFLOW: events were lost; no other field is set */
 	pid_t tid;     /* the thread that made the change */
 	struct fan_object dir, self;
-	struct fan_object new_dir; /* of FAN_RENAME; then dir is the old one */
+	struct fan_object new_dir; /* for FAN_RENAME; `dir` is then the old directory */
 };
 
-#define FAN_EVENT_MAX 2048 /* two handles and two names are much less */
+#define FAN_EVENT_MAX 2048 /* ample for two handles and two names */
 
 struct fan_buffer {
 	union {
@@ -31,7 +34,7 @@ struct fan_buffer {
 	uint8_t events[65536];
 };
 
-/* Calls @take for each event that is there. @fan must not block. */
+/* Calls @take for each queued event. @fan must be non-blocking. */
 void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event *e, void *arg),
 	      void *arg);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Each session whose client watches something has a fanotify group and a thread of its own. The
- * numbers of events are the same in inotify, fanotify and on the wire.
+ * Implements MFS_OP_EVENTS and sends the events (file_events.h). Each session whose client watches
+ * a file has its own fanotify group and thread. The event bits are the same in inotify, in fanotify
+ * and on the wire.
  */
 #include "mfsfuse/server/file_events.h"
 
@@ -23,16 +24,16 @@
 #include "mfsfuse/server/event_record.h"
 #include "mfsfuse/server/fanotify.h"
 
-#define WATCHED_MAX 100000u /* of one session */
+#define WATCHED_MAX 100000u /* per session */
 #define WORKERS 4096u
-/* The kernel makes one event of many that are alike while they wait. */
+/* The delay before reading the queue, during which the kernel merges similar events. */
 #define GATHER_MS 10
 
 #define MOVES (FAN_MOVED_FROM | FAN_MOVED_TO)
 #define FILE_EVENTS (FAN_MODIFY | FAN_ATTRIB | FAN_CLOSE_WRITE)
 #define SELF_EVENTS (FAN_DELETE_SELF | FAN_MOVE_SELF)
 
-/* The client knows a directory or file by a handle for each mount that it is seen through. */
+/* The client has a separate handle for each mount through which it sees a directory or file. */
 struct watched_handle {
 	struct mfs_fh fh;
 	uint64_t mask;
@@ -43,7 +44,7 @@ struct watched_handle {
 
 struct watched {
 	struct object_key key;
-	uint64_t mask; /* of all its handles, also of those that are gone */
+	uint64_t mask; /* union over all its handles, including removed ones */
 	struct watched_handle *handles;
 	UT_hash_handle hh;
 };
@@ -53,16 +54,19 @@ struct events {
 	int fan, stop;
 	pthread_t thread;
 	uint64_t last_move;
-	pthread_mutex_t lock; /* of the tables */
+	pthread_mutex_t lock; /* protects the tables */
 	struct watched *watched;
 	struct watched_handle *handles;
 	struct fan_buffer buffer;
 };
 
-/* ------------------------------------------------------------------ who did it */
+/* ------------------------------------------------------------------ origin of changes */
 
-/* A thread belongs to one connection all its life. Two that share a place are told apart by their
- * numbers; the earlier one's changes are then told like those of strangers. */
+/*
+ * Maps thread ids to sessions; a thread serves one connection for its whole life. If two ids share
+ * a slot, the later thread wins, and the earlier one's changes are reported like those of other
+ * processes.
+ */
 static struct {
 	atomic_int tid;
 	_Atomic(struct session *) s;
@@ -80,24 +84,24 @@ void events_note_worker(struct session *s)
 	atomic_store(&workers[(unsigned int)tid % WORKERS].tid, tid);
 }
 
-/* The thread may have ended, and another process may have its number. */
-static bool is_stranger(pid_t tid)
+/* True if @tid belongs to another process, which may have reused the id of an exited thread. */
+static bool is_foreign_thread(pid_t tid)
 {
 	return syscall(SYS_tkill, tid, 0) == 0 && syscall(SYS_tgkill, getpid(), tid, 0) < 0;
 }
 
-static bool works_for(pid_t tid, const struct session *s)
+static bool is_worker_of(pid_t tid, const struct session *s)
 {
 	const unsigned int slot = (unsigned int)tid % WORKERS;
 
 	return atomic_load(&workers[slot].tid) == tid && atomic_load(&workers[slot].s) == s &&
-	       !is_stranger(tid);
+	       !is_foreign_thread(tid);
 }
 
-/* ------------------------------------------------------------------ telling */
+/* ------------------------------------------------------------------ reporting */
 
-static void tell(const struct events *ev, const struct watched_handle *h, uint64_t mask,
-		 uint64_t move, const char *name)
+static void send_event(const struct events *ev, const struct watched_handle *h, uint64_t mask,
+		       uint64_t move, const char *name)
 {
 	const struct mfs_hdr hdr = {
 		.op = MFS_OP_EVENT,
@@ -106,29 +110,32 @@ static void tell(const struct events *ev, const struct watched_handle *h, uint64
 		.c = move,
 	};
 
-	/* Without a connection it is lost; the client will ask for what is new. */
+	/* Without a connection the event is lost; the client will ask for missed events. */
 	if (hdr.a & ~(uint64_t)FAN_ONDIR)
 		(void)conn_callback(ev->s, &hdr, name);
 }
 
-static void record(const struct events *ev, const struct watched *w, uint64_t mask, uint64_t move,
-		   const char *name)
+static void record_watched_event(const struct events *ev, const struct watched *w, uint64_t mask,
+				 uint64_t move, const char *name)
 {
-	record_event(ev->s, &w->key, mask & (w->mask | FAN_ONDIR), move, name);
+	event_record_add(ev->s, &w->key, mask & (w->mask | FAN_ONDIR), move, name);
 }
 
-/* @own: made by the client, whose kernel has told its programs. */
-static void happened(const struct events *ev, const struct watched *w, uint64_t mask,
-		     const char *name, bool own)
+/*
+ * Records an event and sends it to the client. @own: the client made the change itself, and its
+ * kernel has already notified its programs.
+ */
+static void report_event(const struct events *ev, const struct watched *w, uint64_t mask,
+			 const char *name, bool own)
 {
 	const struct watched_handle *h;
 
-	record(ev, w, mask, 0, name);
+	record_watched_event(ev, w, mask, 0, name);
 	LL_FOREACH (own ? NULL : w->handles, h)
-		tell(ev, h, mask, 0, name);
+		send_event(ev, h, mask, 0, name);
 }
 
-static struct watched *find(const struct events *ev, const struct fan_object *o)
+static struct watched *find_watched(const struct events *ev, const struct fan_object *o)
 {
 	struct watched *w = NULL;
 
@@ -137,14 +144,18 @@ static struct watched *find(const struct events *ev, const struct fan_object *o)
 	return w;
 }
 
-static const char *name_of(const struct fan_object *dir)
+static const char *entry_name(const struct fan_object *dir)
 {
 	return dir->name && *dir->name && strcmp(dir->name, ".") != 0 ? dir->name : NULL;
 }
 
-/* The handle of the other directory through the same mount, if both names are to be told. */
-static const struct watched_handle *other_half(const struct watched_handle *h, uint64_t mask,
-					       const struct watched *other, uint64_t other_mask)
+/*
+ * Returns the handle of a rename's other directory on the same mount, if the client watches both
+ * halves of the rename; otherwise NULL.
+ */
+static const struct watched_handle *find_other_half(const struct watched_handle *h, uint64_t mask,
+						    const struct watched *other,
+						    uint64_t other_mask)
 {
 	const struct watched_handle *o;
 
@@ -155,66 +166,68 @@ static const struct watched_handle *other_half(const struct watched_handle *h, u
 	return NULL;
 }
 
-/* The client puts two halves together that come one after the other. */
-static void tell_halves(struct events *ev, const struct fan_event *e, const struct watched *from,
-			const struct watched *to)
+/* Sends both halves of a rename back to back, because the client pairs consecutive events. */
+static void send_rename_events(struct events *ev, const struct fan_event *e,
+			       const struct watched *from, const struct watched *to)
 {
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const struct watched_handle *h, *other;
 
 	LL_FOREACH (from ? from->handles : NULL, h) {
-		other = other_half(h, FAN_MOVED_FROM, to, FAN_MOVED_TO);
-		tell(ev, h, FAN_MOVED_FROM | dir, other ? ++ev->last_move : 0, e->dir.name);
+		other = find_other_half(h, FAN_MOVED_FROM, to, FAN_MOVED_TO);
+		send_event(ev, h, FAN_MOVED_FROM | dir, other ? ++ev->last_move : 0, e->dir.name);
 		if (other)
-			tell(ev, other, FAN_MOVED_TO | dir, ev->last_move, e->new_dir.name);
+			send_event(ev, other, FAN_MOVED_TO | dir, ev->last_move, e->new_dir.name);
 	}
 	LL_FOREACH (to ? to->handles : NULL, h) {
-		if (!other_half(h, FAN_MOVED_TO, from, FAN_MOVED_FROM))
-			tell(ev, h, FAN_MOVED_TO | dir, 0, e->new_dir.name);
+		if (!find_other_half(h, FAN_MOVED_TO, from, FAN_MOVED_FROM))
+			send_event(ev, h, FAN_MOVED_TO | dir, 0, e->new_dir.name);
 	}
 }
 
-static void tell_move(struct events *ev, const struct fan_event *e, bool own)
+static void report_rename(struct events *ev, const struct fan_event *e, bool own)
 {
-	const struct watched *from = find(ev, &e->dir), *to = find(ev, &e->new_dir);
+	const struct watched *from = find_watched(ev, &e->dir), *to = find_watched(ev, &e->new_dir);
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const bool both = from && to && from->mask & FAN_MOVED_FROM && to->mask & FAN_MOVED_TO;
 	const uint64_t move = both ? ++ev->last_move : 0;
 
 	if (from)
-		record(ev, from, FAN_MOVED_FROM | dir, move, e->dir.name);
+		record_watched_event(ev, from, FAN_MOVED_FROM | dir, move, e->dir.name);
 	if (to)
-		record(ev, to, FAN_MOVED_TO | dir, move, e->new_dir.name);
+		record_watched_event(ev, to, FAN_MOVED_TO | dir, move, e->new_dir.name);
 	if (!own)
-		tell_halves(ev, e, from, to);
+		send_rename_events(ev, e, from, to);
 }
 
-/* A change below a watched directory is told by its name there, which also tells who watches the
- * file itself. */
-static void take_event(const struct fan_event *e, void *arg)
+/*
+ * A change in a watched directory is reported with the entry's name. On the client that also
+ * notifies programs that watch the file itself.
+ */
+static void handle_watch_event(const struct fan_event *e, void *arg)
 {
 	struct events *ev = arg;
-	const struct watched *dir = name_of(&e->dir) ? find(ev, &e->dir) : NULL;
-	const struct watched *self = find(ev, &e->self);
+	const struct watched *dir = entry_name(&e->dir) ? find_watched(ev, &e->dir) : NULL;
+	const struct watched *self = find_watched(ev, &e->self);
 	uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS);
 	bool own;
 
 	if (e->mask & FAN_Q_OVERFLOW)
 		return;
-	own = works_for(e->tid, ev->s);
-	/* Who comes home is told of both. */
+	own = is_worker_of(e->tid, ev->s);
+	/* A job that moves home needs a record for the file as well as for the directory. */
 	if (dir && self)
-		record(ev, self, e->mask & FILE_EVENTS, 0, NULL);
+		record_watched_event(ev, self, e->mask & FILE_EVENTS, 0, NULL);
 	if (e->mask & FAN_RENAME)
-		tell_move(ev, e, own);
+		report_rename(ev, e, own);
 	if (dir) {
-		happened(ev, dir, e->mask & ~(uint64_t)(MOVES | SELF_EVENTS), e->dir.name, own);
+		report_event(ev, dir, e->mask & ~(uint64_t)(MOVES | SELF_EVENTS), e->dir.name, own);
 		of_self &= SELF_EVENTS;
 	}
-	if (!self && !name_of(&e->dir))
-		self = find(ev, &e->dir);
+	if (!self && !entry_name(&e->dir))
+		self = find_watched(ev, &e->dir);
 	if (self && of_self)
-		happened(ev, self, of_self | (e->mask & FAN_ONDIR), NULL, own);
+		report_event(ev, self, of_self | (e->mask & FAN_ONDIR), NULL, own);
 }
 
 static void *event_thread(void *arg)
@@ -231,13 +244,13 @@ static void *event_thread(void *arg)
 			continue;
 		nanosleep(&pause, NULL);
 		pthread_mutex_lock(&ev->lock);
-		fan_read(ev->fan, &ev->buffer, take_event, ev);
+		fan_read(ev->fan, &ev->buffer, handle_watch_event, ev);
 		pthread_mutex_unlock(&ev->lock);
 	}
 	return NULL;
 }
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ life cycle */
 
 static void handle_free(struct events *ev, struct watched_handle *h)
 {
@@ -310,9 +323,9 @@ static int events_get(struct session *s, struct events **ret)
 	return r;
 }
 
-/* ------------------------------------------------------------------ what is watched */
+/* ------------------------------------------------------------------ watches */
 
-static int mark(const struct events *ev, unsigned int how, int fd, uint64_t mask)
+static int update_mark(const struct events *ev, unsigned int how, int fd, uint64_t mask)
 {
 	struct stat st;
 
@@ -381,8 +394,8 @@ static struct watched_handle *handle_new(struct events *ev, const struct mfs_fh 
 	return h;
 }
 
-/* With the lock. */
-static int watch(struct events *ev, const struct request *rq, int fd)
+/* Adds the request's events to the watch of @fd. The caller holds ev->lock. */
+static int watch_add(struct events *ev, const struct request *rq, int fd)
 {
 	const uint64_t mask =
 		rq->h.a & (FAN_CREATE | FAN_DELETE | MOVES | FILE_EVENTS | SELF_EVENTS);
@@ -399,31 +412,34 @@ static int watch(struct events *ev, const struct request *rq, int fd)
 		return -ENOSPC;
 	h->mask |= mask;
 	h->w->mask |= mask;
-	return mark(ev, FAN_MARK_ADD, fd, mask);
+	return update_mark(ev, FAN_MARK_ADD, fd, mask);
 }
 
-static void unwatch(struct events *ev, const struct mfs_fh *fh, int fd)
+static void watch_remove(struct events *ev, const struct mfs_fh *fh, int fd)
 {
 	struct watched_handle *h;
 
 	pthread_mutex_lock(&ev->lock);
 	h = find_handle(ev, fh);
 	if (h && fd >= 0 && h->w->handles == h && !h->next)
-		(void)mark(ev, FAN_MARK_REMOVE, fd, h->w->mask);
+		(void)update_mark(ev, FAN_MARK_REMOVE, fd, h->w->mask);
 	if (h)
 		handle_free(ev, h);
 	pthread_mutex_unlock(&ev->lock);
 }
 
-/* ------------------------------------------------------------------ what was missed */
+/* ------------------------------------------------------------------ missed events */
 
 static bool is_since(const struct statx_timestamp *t, int64_t since)
 {
 	return t->tv_sec >= since;
 }
 
-/* How a name came into the directory since then; 0: it was there before. */
-static uint64_t arrival(int dir, const char *name, int64_t since)
+/*
+ * Guesses from timestamps how @name entered @dir after @since. Returns the event mask, or 0 if the
+ * name was there before.
+ */
+static uint64_t guess_arrival_event(int dir, const char *name, int64_t since)
 {
 	struct statx st;
 
@@ -435,7 +451,7 @@ static uint64_t arrival(int dir, const char *name, int64_t since)
 	return S_ISDIR(st.stx_mode) ? FAN_CREATE | FAN_ONDIR : FAN_CREATE | FAN_CLOSE_WRITE;
 }
 
-static void tell_new_names(const struct events *ev, const struct watched_handle *h, int dir,
+static void send_new_names(const struct events *ev, const struct watched_handle *h, int dir,
 			   int64_t since)
 {
 	_cleanup_dir_ DIR *d = NULL;
@@ -445,16 +461,19 @@ static void tell_new_names(const struct events *ev, const struct watched_handle 
 	while (d && (e = readdir(d))) {
 		const uint64_t how = *e->d_name == '.' && (!e->d_name[1] || e->d_name[1] == '.')
 					     ? 0
-					     : arrival(dirfd(d), e->d_name, since);
+					     : guess_arrival_event(dirfd(d), e->d_name, since);
 
 		if (how)
-			tell(ev, h, how, 0, e->d_name);
+			send_event(ev, h, how, 0, e->d_name);
 	}
 }
 
-/* A program that was moved has heard nothing for a while. One more word about a file does no harm;
- * names are told that have come since. With the lock. */
-static void tell_missed(struct events *ev, const struct request *rq, int fd)
+/*
+ * Reports events that a program may have missed while it moved. A file always gets a modification
+ * event, as an extra one is harmless. A directory gets events for its new names. The caller holds
+ * ev->lock.
+ */
+static void send_missed_events(struct events *ev, const struct request *rq, int fd)
 {
 	const int64_t since = time(NULL) - (int64_t)(rq->h.b < INT32_MAX ? rq->h.b : INT32_MAX);
 	struct watched_handle *h;
@@ -464,19 +483,19 @@ static void tell_missed(struct events *ev, const struct request *rq, int fd)
 		return;
 	h = find_handle(ev, &rq->h.node);
 	if (h && !S_ISDIR(st.st_mode))
-		tell(ev, h, FAN_MODIFY, 0, NULL);
+		send_event(ev, h, FAN_MODIFY, 0, NULL);
 	else if (h && st.st_mtim.tv_sec >= since)
-		tell_new_names(ev, h, fd, since);
+		send_new_names(ev, h, fd, since);
 }
 
-/* Who may not read a directory does not learn what is in it. */
-static int may_read(const struct request *rq, int fd)
+/* Checks that the user may read @fd, because events reveal the names in a directory. */
+static int check_read_access(const struct request *rq, int fd)
 {
 	int r = request_become(rq);
 
 	if (r == 0 && syscall(SYS_faccessat2, fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		r = -errno;
-	ident_raise();
+	credentials_raise();
 	return r;
 }
 
@@ -491,19 +510,19 @@ int op_events(struct request *rq, struct reply *rp)
 		return r;
 	r = node_open(rq->s, &rq->h.node, &node);
 	if (!rq->h.a) {
-		unwatch(ev, &rq->h.node, node.fd);
+		watch_remove(ev, &rq->h.node, node.fd);
 		return 0;
 	}
 	if (r < 0 || node.fd < 0)
 		return r;
-	r = may_read(rq, node.fd);
+	r = check_read_access(rq, node.fd);
 	if (r < 0)
 		return r;
-	/* That a file was made must be told before what is done to it from now on. */
+	/* Under the lock, a missed creation is reported before any later event of that file. */
 	pthread_mutex_lock(&ev->lock);
-	r = watch(ev, rq, node.fd);
+	r = watch_add(ev, rq, node.fd);
 	if (r == 0)
-		tell_missed(ev, rq, node.fd);
+		send_missed_events(ev, rq, node.fd);
 	pthread_mutex_unlock(&ev->lock);
 	return r;
 }

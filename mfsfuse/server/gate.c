@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads permission events and answers each of them. */
+/*
+ * Runs the threads of a gate (gate.h), which read fanotify permission events and answer each of
+ * them.
+ */
 #include "mfsfuse/server/gate.h"
 
 #include <errno.h>
@@ -26,7 +29,8 @@ static void gate_answer(const struct gate_event *event, bool allow)
 
 	/* ENOENT: a signal has killed the process that waited. */
 	if (write(event->gate->fan, &response, sizeof(response)) < 0 && errno != ENOENT)
-		log_warn("Cannot let process %d go on: %s", (int)event->tid, strerror(errno));
+		log_warn("Cannot answer the fanotify event that blocks process %d: %s",
+			 (int)event->tid, strerror(errno));
 	close(event->fd);
 }
 
@@ -57,7 +61,7 @@ static bool gate_start_decider(const struct gate_event *event)
 	return false;
 }
 
-static void gate_take(struct gate *gate, const struct fanotify_event_metadata *m)
+static void gate_handle_event(struct gate *gate, const struct fanotify_event_metadata *m)
 {
 	const struct gate_event event = {gate, m->mask, m->fd, m->pid};
 	const bool own_thread = tgkill(getpid(), event.tid, 0) == 0;
@@ -91,7 +95,7 @@ static void *gate_thread(void *arg)
 
 		for (struct fanotify_event_metadata *m = events; FAN_EVENT_OK(m, left);
 		     m = FAN_EVENT_NEXT(m, left))
-			gate_take(gate, m);
+			gate_handle_event(gate, m);
 	}
 	return NULL;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A gate holds up this node's own processes at marked files (permission events of fanotify), until
- * the server has decided about their system call. If the server dies, the kernel lets them go on.
+ * A gate blocks this node's own processes at marked files, using fanotify permission events, until
+ * mosix-mfsd has decided about their system call. If the server dies, the kernel lets them
+ * continue.
  *
- * A gate's threads have a descriptor table of their own: the kernel would fail the local call if
+ * A gate's threads have their own descriptor table, because the kernel would fail the local call if
  * clients had used up the server's descriptors. So the callbacks must use no descriptor of the
- * server but srv.proc.
+ * server except srv.proc.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_GATE_H
 #define MOSIX_MFSFUSE_SERVER_GATE_H
@@ -23,14 +24,21 @@ struct gate_event {
 };
 
 struct gate {
-	/* False lets the call go on. All local users of marked files wait for this function. */
+	/*
+	 * Returns false to allow the call at once. All local users of marked files wait for this.
+	 */
 	bool (*needs_decision)(const struct gate_event *event);
-	/* Runs in a thread of its own and may wait. False fails the call. */
+	/* Runs in a thread of its own and may block. Returns false to refuse the call. */
 	bool (*decide)(const struct gate_event *event);
-	/* The errno of a refused call; before Linux 6.14 only EPERM works. A gate that has one also
-	 * refuses calls when too many wait for a decision. */
+	/*
+	 * The errno of a refused call; before Linux 6.14 only EPERM works. If this is set, the gate
+	 * also refuses calls when too many wait for a decision.
+	 */
 	uint32_t error;
-	/* The gate waits for a write lease on the file. Otherwise the kernel refuses the call. */
+	/*
+	 * If set, the gate waits for a write lease on the file to end. Otherwise such a lease makes
+	 * the kernel refuse the call.
+	 */
 	bool waits_for_leases;
 	int fan; /* for fanotify_mark(); -1: the gate does not run */
 	atomic_uint deciding;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * From handles to inodes and back. Where the file system has persistent handles nothing is kept
- * here; elsewhere (overlayfs, FAT, NFS, …) a descriptor pins the inode for the session. When there
- * are too many, or after a restart, the client finds such inodes again by their names.
+ * Converts between the protocol's handles and inodes for mosix-mfsd, and reads attributes. A file
+ * system with persistent handles needs no state here. On others (overlayfs, FAT, NFS, …) a
+ * descriptor pins the inode for the session. If a pin is evicted or the server restarts, the client
+ * finds the inode again by its name.
  */
 #include "mfsfuse/server/server.h"
 
@@ -27,7 +28,7 @@
 #define STATX_MNT_ID_UNIQUE 0x4000U
 #endif
 
-/* Canonical, as it is a hash key: no holes. */
+/* This is a hash key, so it must have no padding. */
 struct pin_key {
 	uint64_t mount;
 	uint64_t dev;
@@ -59,7 +60,7 @@ int srv_reopen(int fd, int flags)
 
 /* ------------------------------------------------------------------ pins */
 
-/* All of these with the session's lock held. */
+/* The caller of each pin function up to pin_new() holds the session's lock. */
 
 static void pin_drop(struct session *s, struct pin *p)
 {
@@ -85,26 +86,28 @@ static struct pin *pin_find(struct session *s, const struct mfs_fh *fh)
 	return p;
 }
 
-static unsigned int free_pins(void)
+static unsigned int count_free_pins(void)
 {
 	const unsigned int used = atomic_load(&srv.pins);
 
 	return used < srv.pins_max ? srv.pins_max - used : 0;
 }
 
-/* A session may have no more pins than are still free: so there are always some for others. Its
- * client can look the name up again when it needs one that was dropped. */
+/*
+ * Evicts the session's oldest pins until it has fewer than are still free, so that other sessions
+ * always get some. The client looks the name up again when it needs an evicted pin.
+ */
 static bool pin_make_room(struct session *s)
 {
 	struct pin *p, *next;
 
 	DL_FOREACH_SAFE (s->pins_by_use, p, next) {
-		if (HASH_COUNT(s->pins) < free_pins())
+		if (HASH_COUNT(s->pins) < count_free_pins())
 			return true;
 		if (!p->uses)
 			pin_drop(s, p);
 	}
-	return free_pins() > 0;
+	return count_free_pins() > 0;
 }
 
 static struct pin *pin_new(struct session *s, const struct pin_key *key, int fd)
@@ -192,7 +195,7 @@ int node_open(struct session *s, const struct mfs_fh *fh, struct node *ret)
 	int fd;
 
 	*ret = (struct node)NODE_NULL;
-	ident_raise();
+	credentials_raise();
 	switch ((enum mfs_fh_kind)fh->kind) {
 	case MFS_FH_ROOT:
 		ret->fd = srv.root;
@@ -237,12 +240,14 @@ void node_done(struct node *n)
 
 /* ------------------------------------------------------------------ inode to handle */
 
-/* Times of files are as coarse as the clock tick before Linux 6.13, and whole seconds (FAT: two)
- * on some file systems. */
+/*
+ * File timestamps are as coarse as the clock tick before Linux 6.13, and whole seconds (FAT: two)
+ * on some file systems.
+ */
 #define TICK_NS 20000000
 #define COARSE_NS 2100000000
 
-static bool is_recent(const struct statx *x)
+static bool has_recent_mtime(const struct statx *x)
 {
 	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : srv.fine_times ? 0 : TICK_NS;
 	struct timespec now;
@@ -263,7 +268,7 @@ static uint32_t device_flags(const struct statx *x)
 	return device << MFS_ATTR_DEVICE_SHIFT;
 }
 
-static void attr_from(const struct statx *x, struct mfs_attr *a)
+static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 {
 	*a = (struct mfs_attr){
 		.ino = x->stx_ino,
@@ -280,7 +285,7 @@ static void attr_from(const struct statx *x, struct mfs_attr *a)
 		.uid = x->stx_uid,
 		.gid = x->stx_gid,
 		.rdev = (uint32_t)makedev(x->stx_rdev_major, x->stx_rdev_minor),
-		.flags = (is_recent(x) ? MFS_ATTR_RECENT : 0) | device_flags(x),
+		.flags = (has_recent_mtime(x) ? MFS_ATTR_RECENT : 0) | device_flags(x),
 	};
 }
 
@@ -290,7 +295,7 @@ int node_stat(int fd, struct mfs_attr *ret)
 
 	if (statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &x) < 0)
 		return -errno;
-	attr_from(&x, ret);
+	attr_from_statx(&x, ret);
 	return 0;
 }
 
@@ -323,7 +328,7 @@ static void describe_empty(uint64_t ino, uint64_t mount, bool loop, struct mfs_a
 	memcpy(ret->fh.data, &ino, sizeof(ino));
 }
 
-/* 1: made; 0: the file system has none. */
+/* Makes a persistent handle. Returns 1, 0 if the file system has none, or a negative errno. */
 static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 {
 	union {
@@ -352,7 +357,7 @@ static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 
 static uint64_t mount_number(const struct statx *x)
 {
-	/* Old kernels have but the number that is used again after an unmount. */
+	/* Old kernels have only the mount id that is reused after an unmount. */
 	return x->stx_mask & STATX_MNT_ID_UNIQUE ? x->stx_mnt_id : x->stx_mnt_id | 1ull << 63;
 }
 
@@ -386,8 +391,8 @@ int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 	struct statx x;
 	int r;
 
-	ident_raise();
-	/* No synchronising: a mount of our own must not be asked, it would ask us. */
+	credentials_raise();
+	/* Do not synchronise: on a mount of /mfs that would send a request back to this server. */
 	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
 		  STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) < 0)
 		return -errno;
@@ -401,7 +406,7 @@ int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 	if (m.remote &&
 	    statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) < 0)
 		return -errno;
-	attr_from(&x, &a);
+	attr_from_statx(&x, &a);
 	if (is_root(&x)) {
 		*ret = a;
 		return 0;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An event does not name its system call: the gate reads that from /proc. */
+/*
+ * Implements the gates of local_mappings.h. A fanotify event does not name its system call, so the
+ * gates read that from /proc.
+ */
 #include "mfsfuse/server/local_mappings.h"
 
 #include <errno.h>
@@ -22,7 +25,7 @@
 #endif
 #define GUARD_EVENTS (FAN_OPEN_PERM | FAN_PRE_ACCESS)
 #define SYS_MMAP2_I386 192
-/* A thread reports its event before it goes to sleep, and /proc shows calls of sleepers only. */
+/* A thread reports its event before it sleeps, but /proc shows the call only once it sleeps. */
 #define SLEEP_TRIES 5000
 #define SLEEP_PAUSE_US 20
 
@@ -61,7 +64,10 @@ static bool may_open_to_map(const struct system_call *c)
 	return c->number != SYS_openat || (c->args[2] & O_ACCMODE) == O_RDWR;
 }
 
-/* The descriptor's mode counts, as on clients: LMDB reads its mapping and writes by pwrite(). */
+/*
+ * As on clients, the descriptor's mode decides, not the mapping's: LMDB reads its mapping and
+ * writes with pwrite().
+ */
 static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
 {
 	struct stat link;
@@ -73,7 +79,9 @@ static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
 	return fstatat(srv.proc, path, &link, AT_SYMLINK_NOFOLLOW) == 0 && link.st_mode & S_IWUSR;
 }
 
-/* criu maps the files of a job whose frozen copy at the source still has them open. */
+/*
+ * True for criu, which maps the files of a job whose frozen copy at the source still has them open.
+ */
 static bool is_restoring_job(pid_t tid)
 {
 	_cleanup_free_ char *name = read_thread_file(tid, "comm");
@@ -113,7 +121,7 @@ static struct gate gate = {
 	.fan = -1,
 };
 
-/* A program that empties the file or appends to it hardly shares memory through it. */
+/* A program that truncates the file or appends to it is unlikely to share memory through it. */
 static bool local_open_needs_decision(const struct gate_event *event)
 {
 	const struct system_call c = read_system_call(event->tid);
@@ -132,7 +140,7 @@ static bool local_open_decide(const struct gate_event *event)
 	       local_maps_decide(event);
 }
 
-/* For files whose mappings the kernel does not ask about. */
+/* The fallback for files where the kernel sends no event for mmap(). */
 static struct gate open_gate = {
 	.needs_decision = local_open_needs_decision,
 	.decide = local_open_decide,
@@ -153,7 +161,7 @@ void local_maps_guard_opens(bool on)
 	guards_opens = on;
 }
 
-/* An evictable mark keeps no deleted file alive. */
+/* The marks are evictable, so that they keep no deleted file alive. */
 void local_maps_guard(int fd)
 {
 	const unsigned int add = FAN_MARK_ADD | FAN_MARK_EVICTABLE;

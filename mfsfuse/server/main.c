@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-mfsd: serves the files of this node to the others, as the user who asks.
+ * mosix-mfsd serves this node's files to the other nodes, with the credentials of the requesting
+ * user. This file starts the server, accepts connections, applies the daemon's configuration and
+ * runs the periodic clean-up.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +18,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/mfs_events.h"
@@ -32,7 +35,7 @@
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
 
-/* Descriptors that pinned inodes leave to open files and connections. */
+/* Descriptors that pins may not use: they are reserved for open files and connections. */
 #define RESERVED_FDS 8192u
 
 struct srv srv = {.root = -1, .proc = -1};
@@ -47,29 +50,21 @@ static struct {
 
 static pthread_mutex_t key_lock = PTHREAD_MUTEX_INITIALIZER;
 static uint8_t key[KEY_SIZE];
-static unsigned int key_number; /* 0: there is none yet */
-static uint64_t key_outlives;   /* when connections with earlier keys end; milliseconds */
+static unsigned int key_number;    /* 0: there is none yet */
+static uint64_t old_keys_deadline; /* when connections with earlier keys end; milliseconds */
 
 /* ------------------------------------------------------------------ connections */
 
-static uint64_t now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-static void take_key(const uint8_t new_key[KEY_SIZE], uint32_t grace)
+static void install_key(const uint8_t new_key[KEY_SIZE], uint32_t grace)
 {
 	if (key_number && memcmp(key, new_key, KEY_SIZE) == 0)
 		return;
 	memcpy(key, new_key, KEY_SIZE);
 	key_number++;
-	key_outlives = now() + (uint64_t)grace * 1000;
+	old_keys_deadline = (uint64_t)clock_ms() + (uint64_t)grace * 1000;
 }
 
-static void take_config(const Mosix__MfsConfig *c)
+static void apply_config(const Mosix__MfsConfig *c)
 {
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		if (c->nodes[i]->self)
@@ -77,7 +72,7 @@ static void take_config(const Mosix__MfsConfig *c)
 	}
 	pthread_mutex_lock(&key_lock);
 	if (c->has_key && c->key.len == KEY_SIZE)
-		take_key(c->key.data, c->grace);
+		install_key(c->key.data, c->grace);
 	pthread_mutex_unlock(&key_lock);
 	exports_configure(c);
 	local_maps_guard_opens(c->guard_opens);
@@ -93,17 +88,17 @@ static void shut_old_key(struct session *s, void *arg)
 		session_shut(s);
 }
 
-/* A node that still has an earlier key had time to be given the new one. */
+/* Disconnects clients that still use an earlier key, once they have had time to get the new one. */
 static void end_old_keys(void)
 {
 	pthread_mutex_lock(&key_lock);
-	if (key_number > 1 && now() >= key_outlives)
+	if (key_number > 1 && (uint64_t)clock_ms() >= old_keys_deadline)
 		sessions_each(shut_old_key, NULL);
 	pthread_mutex_unlock(&key_lock);
 }
 
-/* A connection past its preamble. */
-static void take_connection(int fd)
+/* Starts to serve a connection whose preamble has been read. */
+static void accept_peer(int fd)
 {
 	unsigned int number;
 	struct stream *s;
@@ -122,10 +117,10 @@ static void take_connection(int fd)
 	if (r == 0)
 		r = conn_start(s, number);
 	if (r < 0)
-		log_warn("a connection was dropped: %s", strerror(-r));
+		log_warn("Cannot serve a new connection: %s", strerror(-r));
 }
 
-static void take_local(int fd)
+static void accept_local(int fd)
 {
 	struct stream *s;
 
@@ -133,8 +128,8 @@ static void take_local(int fd)
 		conn_start(s, 0);
 }
 
-/* Standalone: what the daemon does before it hands a connection over. */
-static void take_raw(int fd)
+/* Reads the preamble in standalone mode, as the daemon does before it hands a connection over. */
+static void accept_standalone(int fd)
 {
 	const struct timeval limit = {.tv_sec = 5};
 	uint8_t buf[PREAMBLE_SIZE];
@@ -143,7 +138,7 @@ static void take_raw(int fd)
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 	if (fd_read_full(fd, buf, sizeof(buf)) == 0 && preamble_unpack(buf, &p) == 0 &&
 	    p.kind == PREAMBLE_MFS)
-		take_connection(fd);
+		accept_peer(fd);
 	else
 		fd_close(fd);
 }
@@ -163,7 +158,7 @@ static void *listen_thread(void *arg)
 		if (fd >= 0)
 			l->take(fd);
 		else if (errno != EINTR && errno != ECONNABORTED)
-			usleep(10000); /* out of descriptors: some will be closed */
+			usleep(10000); /* out of descriptors: wait until some are closed */
 	}
 	return NULL;
 }
@@ -197,7 +192,7 @@ static int tcp_listen(const char *text, struct err *e)
 
 /* ------------------------------------------------------------------ start */
 
-/* Another tree than "/", for tests: it becomes a mount of its own, so that mountinfo has it. */
+/* Serves a tree other than "/", for tests. The tree is bind-mounted so that mountinfo lists it. */
 static int enter_root(struct err *e)
 {
 	if (strcmp(opt.root, "/") == 0)
@@ -220,7 +215,7 @@ static void raise_limits(void)
 	srv.pins_max -= srv.pins_max > 2 * RESERVED_FDS ? RESERVED_FDS : srv.pins_max / 2;
 }
 
-static int prepare(struct err *e)
+static int server_init(struct err *e)
 {
 	int r;
 
@@ -228,11 +223,11 @@ static int prepare(struct err *e)
 	deleg_block_signals();
 	raise_limits();
 	umask(0);
-	r = ident_init();
+	r = credentials_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read own capabilities");
 	if (getrandom(&srv.epoch, sizeof(srv.epoch), 0) != sizeof(srv.epoch))
-		return err_sys(e, -EIO, "no random numbers");
+		return err_sys(e, -EIO, "cannot get random numbers");
 	srv.epoch |= 1;
 	srv.proc = open("/proc/self", O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (srv.proc < 0)
@@ -248,7 +243,7 @@ static int prepare(struct err *e)
 		return err_sys(e, r, "cannot read the served tree");
 	r = opt.listen ? 0 : era_start();
 	if (r == 0)
-		r = close_start();
+		r = closer_start();
 	if (r < 0)
 		return err_sys(e, r, "cannot start a thread");
 	deleg_start();
@@ -266,10 +261,10 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 			return err_sys(e, *ret_local, "cannot listen on %s", opt.socket);
 	}
 	if (!opt.listen) {
-		r = record_start(MFS_EVENTS_PATH);
+		r = event_record_start(MFS_EVENTS_PATH);
 		if (r < 0)
-			log_warn("Jobs that come home do not hear of what has changed meanwhile: "
-				 "cannot make " MFS_EVENTS_PATH ": %s",
+			log_warn("Jobs that move home will miss inotify events: "
+				 "cannot create " MFS_EVENTS_PATH ": %s",
 				 strerror(-r));
 		return 0;
 	}
@@ -285,30 +280,32 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 	return *ret_tcp < 0 ? *ret_tcp : 0;
 }
 
-static int start(struct err *e)
+static int server_start(struct err *e)
 {
 	static struct dlink_ops ops = {
-		.config = take_config,
-		.accept = take_connection,
-		.tick = settle_tick,
-		.settle = settle_begin,
-		.woken = settle_woken,
+		.config = apply_config,
+		.accept = accept_peer,
+		.tick = daemon_send_statistics,
+		.settle = daemon_barrier_begin,
+		.woken = daemon_barrier_poll,
 	};
 	static struct listener local, tcp;
 	int local_fd = -1, tcp_fd = -1, r;
 
-	/* Sockets first: their paths are those outside of the served tree. Threads last. */
+	/*
+	 * Open the sockets first, as their paths lie outside the served tree. Start threads last.
+	 */
 	r = open_listeners(&local_fd, &tcp_fd, e);
 	if (r == 0)
-		r = prepare(e);
+		r = server_init(e);
 	if (r < 0)
 		return r;
 	if (local_fd >= 0)
-		r = start_listener(&local, local_fd, take_local);
+		r = start_listener(&local, local_fd, accept_local);
 	if (r == 0 && tcp_fd >= 0)
-		r = start_listener(&tcp, tcp_fd, take_raw);
+		r = start_listener(&tcp, tcp_fd, accept_standalone);
 	if (r == 0 && !opt.listen) {
-		ops.wake = settle_init();
+		ops.wake = daemon_barrier_init();
 		r = ops.wake < 0 ? ops.wake : dlink_start(&ops);
 	}
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
@@ -316,7 +313,7 @@ static int start(struct err *e)
 
 /* ------------------------------------------------------------------ command line */
 
-static error_t parse(int c, char *arg, struct argp_state *state)
+static error_t parse_option(int c, char *arg, struct argp_state *state)
 {
 	(void)state;
 	switch (c) {
@@ -343,19 +340,19 @@ static error_t parse(int c, char *arg, struct argp_state *state)
 int main(int argc, char **argv)
 {
 	static const struct argp_option options[] = {
-		{"listen", 'l', "ADDRESS:PORT", 0, "serve there, without a daemon", 0},
+		{"listen", 'l', "ADDRESS:PORT", 0, "listen on this address, without a daemon", 0},
 		{"key", 'k', "FILE", 0, "the cluster key, with --listen", 0},
 		{"plain", 'p', NULL, 0, "neither key nor encryption, with --listen", 0},
 		{"root", 'r', "DIRECTORY", 0, "serve this tree instead of /", 0},
-		{"socket", 's', "PATH", 0, "for clients of this node; \"\" = none", 0},
+		{"socket", 's', "PATH", 0, "socket for this node's client; \"\" = none", 0},
 		{0},
 	};
 	static const struct program program = {
 		.name = "mosix-mfsd",
 		.options = options,
-		.parse = parse,
+		.parse = parse_option,
 		.doc = "Serves the files of this node to the cluster. Started by mosixd.",
-		.start = start,
+		.start = server_start,
 	};
 	int status = program_start(&program, argc, argv);
 
@@ -363,9 +360,9 @@ int main(int argc, char **argv)
 		return status;
 	for (;;) {
 		sleep(2);
-		mounts_idle();
+		mounts_close_idle();
 		sessions_expire();
 		end_old_keys();
-		ident_expire();
+		credentials_expire();
 	}
 }

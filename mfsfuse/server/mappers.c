@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Asks each client that has the file open for writing, and reads /proc meanwhile. */
+/*
+ * Sends MFS_OP_ASK_MAPPED to each client that has the file open for writing, and searches /proc
+ * while it waits for the answers. See mappers.h.
+ */
 #include "mfsfuse/server/mappers.h"
 
 #include <stdlib.h>
@@ -23,7 +26,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 static struct question *questions;
 
-static bool is_writing(struct session *s, const struct mfs_fh *node)
+static bool has_file_open_for_writing(struct session *s, const struct mfs_fh *node)
 {
 	struct sfile *f, *next;
 	bool found = false;
@@ -39,7 +42,8 @@ static void ask_session(struct session *s, void *arg)
 {
 	struct question *q = arg;
 
-	if (s != q->asker && s->features & MFS_FEATURE_MAPPERS && is_writing(s, &q->callback.node))
+	if (s != q->asker && s->features & MFS_FEATURE_MAPPERS &&
+	    has_file_open_for_writing(s, &q->callback.node))
 		q->asked += conn_callback(s, &q->callback, NULL);
 }
 
@@ -58,7 +62,7 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 	bool local;
 	int r = 0;
 
-	/* Only the clients that get the question know this number, so no other can answer. */
+	/* The number is random, so that only the clients that get the query can answer it. */
 	arc4random_buf(&q.callback.a, sizeof(q.callback.a));
 	pthread_mutex_lock(&lock);
 	DL_APPEND(questions, &q);

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds out whether programs really have a file mapped, which only their own node can see. */
+/*
+ * Lets mosix-mfsd find out whether any program really has a file mapped. Only the program's own
+ * node can see that.
+ */
 #ifndef MOSIX_MFSFUSE_SERVER_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_MAPPERS_H
 
 #include "mfsfuse/server/server.h"
 
-/* True if a program on another node than that of @asker shares memory through the file @fd.
- * With @asker NULL and @fd -1, this node asks.
- * Waits up to two seconds; a client that does not answer counts as one without a mapping. */
+/*
+ * True if a program on a node other than that of @asker shares memory through the file @fd. If this
+ * node itself asks, @asker is NULL and @fd is -1. Waits up to two seconds; a client that does not
+ * answer counts as having no mapping.
+ */
 bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int fd);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Table of mounts, read from mountinfo whenever a mount is met that is not in it.
+ * Keeps the server's table of mounts (mounts.h). It rereads mountinfo whenever it meets a mount
+ * that is not in the table.
  */
 #include "mfsfuse/server/mounts.h"
 
@@ -27,7 +28,7 @@
 struct mnt {
 	struct mnt *next;
 	struct mount_info info;
-	uint64_t unique; /* 0 = not met yet */
+	uint64_t unique; /* unique mount id; 0 = not seen yet */
 	uint64_t plain;
 	char *path;
 	int fd;
@@ -41,7 +42,7 @@ struct mnt {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct mnt *mounts;
 
-static time_t now(void)
+static time_t now_seconds(void)
 {
 	struct timespec t;
 
@@ -51,7 +52,7 @@ static time_t now(void)
 
 /* ------------------------------------------------------------------ kinds */
 
-static enum mount_kind kind_of(const char *fstype)
+static enum mount_kind fstype_kind(const char *fstype)
 {
 	static const char *const empty[] = {
 		"proc",      "sysfs",   "devtmpfs",    "devpts",    "cgroup",
@@ -66,8 +67,10 @@ static enum mount_kind kind_of(const char *fstype)
 	return word_list_has(empty, fstype) ? MOUNT_EMPTY : MOUNT_SERVE;
 }
 
-/* File systems whose handles find an inode that is no longer in memory. Others, FAT for one,
- * have handles that are good only as long as somebody holds the inode. */
+/*
+ * True for file systems whose handles find an inode that is no longer in memory. On others, such as
+ * FAT, a handle is valid only while the inode is in use.
+ */
 static bool has_handles(const char *fstype)
 {
 	static const char *const good[] = {
@@ -102,7 +105,10 @@ struct line {
 	char *root, *path, *fstype, *source;
 };
 
-/* "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw": false if it is not that. */
+/*
+ * Parses "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw". Returns false for a
+ * malformed line.
+ */
 static bool line_parse(char *s, struct line *ret)
 {
 	char *field[5], *rest = s, *dash;
@@ -138,8 +144,8 @@ static uint64_t wire_id(const struct line *l)
 	return h ? h : 1;
 }
 
-/* A mount that is still the one we know keeps its entry, and thereby its descriptor. */
-static void line_take(const struct line *l)
+/* Adds a line of mountinfo to the table. A known mount keeps its entry and so its descriptor. */
+static void add_mountinfo_line(const struct line *l)
 {
 	uint64_t wire = wire_id(l);
 	struct mnt *m;
@@ -160,12 +166,12 @@ static void line_take(const struct line *l)
 	}
 	m->plain = l->plain;
 	m->info.wire = wire;
-	m->info.kind = kind_of(l->fstype);
+	m->info.kind = fstype_kind(l->fstype);
 	m->info.handles = has_handles(l->fstype);
 	m->info.remote = is_remote(l->fstype);
 	m->fd = m->apart = -1;
 	m->listed = true;
-	/* In front: of several mounts of one thing at one place the last one is on top. */
+	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */
 	m->next = mounts;
 	mounts = m;
 }
@@ -189,7 +195,7 @@ static void drop_unlisted(void)
 	}
 }
 
-static int refresh(void)
+static int read_mountinfo(void)
 {
 	_cleanup_free_ char *text = NULL;
 	char *rest, *s;
@@ -204,7 +210,7 @@ static int refresh(void)
 	rest = text;
 	while ((s = strsep(&rest, "\n"))) {
 		if (line_parse(s, &l))
-			line_take(&l);
+			add_mountinfo_line(&l);
 	}
 	drop_unlisted();
 	return 0;
@@ -212,7 +218,7 @@ static int refresh(void)
 
 /* ------------------------------------------------------------------ finding */
 
-static struct mnt *by_unique(uint64_t unique)
+static struct mnt *find_by_unique_id(uint64_t unique)
 {
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (m->unique == unique)
@@ -221,8 +227,11 @@ static struct mnt *by_unique(uint64_t unique)
 	return NULL;
 }
 
-/* Numbers of mountinfo are used again: right only as mountinfo has just been read. */
-static struct mnt *adopt(int fd, uint64_t unique)
+/*
+ * Finds the entry for @fd and gives it its unique id. The ids in mountinfo are reused, so this is
+ * correct only right after reading mountinfo.
+ */
+static struct mnt *assign_unique_id(int fd, uint64_t unique)
 {
 	struct statx stx;
 
@@ -243,10 +252,10 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 	int r = 0;
 
 	pthread_mutex_lock(&lock);
-	m = by_unique(unique);
+	m = find_by_unique_id(unique);
 	if (!m) {
-		r = refresh();
-		m = r < 0 ? NULL : adopt(fd, unique);
+		r = read_mountinfo();
+		m = r < 0 ? NULL : assign_unique_id(fd, unique);
 	}
 	if (m)
 		*ret = m->info;
@@ -256,7 +265,7 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 	return m ? 0 : -ESTALE;
 }
 
-static struct mnt *by_wire(uint64_t wire)
+static struct mnt *find_by_wire_id(uint64_t wire)
 {
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (m->info.wire == wire && m->listed)
@@ -265,7 +274,7 @@ static struct mnt *by_wire(uint64_t wire)
 	return NULL;
 }
 
-static bool is_mount(const struct mnt *m, int fd)
+static bool is_on_mount(const struct mnt *m, int fd)
 {
 	struct statx stx;
 
@@ -274,25 +283,25 @@ static bool is_mount(const struct mnt *m, int fd)
 	return (stx.stx_mask & STATX_MNT_ID) && stx.stx_mnt_id == m->plain;
 }
 
-static int mount_top(const struct mnt *m)
+static int open_mount_root(const struct mnt *m)
 {
 	_cleanup_fd_ int fd = -1;
 
 	if (m->info.kind != MOUNT_SERVE || !m->info.handles)
 		return -ESTALE;
 	fd = open(m->path, O_PATH | O_CLOEXEC | O_NOFOLLOW);
-	return fd < 0 || !is_mount(m, fd) ? -ESTALE : steal_fd(&fd);
+	return fd < 0 || !is_on_mount(m, fd) ? -ESTALE : steal_fd(&fd);
 }
 
 static int mount_open(struct mnt *m)
 {
-	_cleanup_fd_ int fd = mount_top(m);
+	_cleanup_fd_ int fd = open_mount_root(m);
 	struct stat st;
 	int r;
 
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return -ESTALE;
-	/* The mount of a single file may be that of a pipe or a device. */
+	/* A bind mount of a single file may be a pipe or a device, which must not be opened. */
 	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
 		return -ESTALE;
 	r = srv_reopen(fd, O_RDONLY | O_NOCTTY);
@@ -307,18 +316,18 @@ static struct mnt *mount_get(uint64_t wire)
 	struct mnt *m;
 
 	pthread_mutex_lock(&lock);
-	m = by_wire(wire);
-	if (!m && refresh() == 0)
-		m = by_wire(wire);
+	m = find_by_wire_id(wire);
+	if (!m && read_mountinfo() == 0)
+		m = find_by_wire_id(wire);
 	if (m && m->fd < 0 && mount_open(m) < 0) {
-		/* Perhaps it is another one by now. */
-		m = refresh() == 0 ? by_wire(wire) : NULL;
+		/* Another mount may have replaced it. */
+		m = read_mountinfo() == 0 ? find_by_wire_id(wire) : NULL;
 		if (m && m->fd < 0 && mount_open(m) < 0)
 			m = NULL;
 	}
 	if (m) {
 		m->users++;
-		m->used = now();
+		m->used = now_seconds();
 	}
 	pthread_mutex_unlock(&lock);
 	return m;
@@ -352,7 +361,7 @@ int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int l
 	return fd;
 }
 
-static int mount_apart(struct mnt *m)
+static int make_detached_copy(struct mnt *m)
 {
 	static uint64_t last_number;
 	_cleanup_fd_ int fd = -1, copy = -1;
@@ -360,13 +369,13 @@ static int mount_apart(struct mnt *m)
 
 	if (m->apart >= 0)
 		return 0;
-	fd = mount_top(m);
+	fd = open_mount_root(m);
 	if (fd < 0)
 		return fd;
 	copy = open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH);
 	if (copy < 0)
 		return -errno;
-	/* Handles are not opened by way of an O_PATH descriptor. */
+	/* open_by_handle_at() does not accept an O_PATH descriptor. */
 	r = srv_reopen(copy, O_RDONLY | O_NOCTTY);
 	if (r < 0)
 		return r;
@@ -375,19 +384,19 @@ static int mount_apart(struct mnt *m)
 	return 0;
 }
 
-uint64_t mounts_keep(uint64_t wire)
+uint64_t mounts_detached_id(uint64_t wire)
 {
 	struct mnt *m;
 	uint64_t number;
 
 	pthread_mutex_lock(&lock);
-	m = by_wire(wire);
-	number = m && mount_apart(m) >= 0 ? m->apart_number : 0;
+	m = find_by_wire_id(wire);
+	number = m && make_detached_copy(m) >= 0 ? m->apart_number : 0;
 	pthread_mutex_unlock(&lock);
 	return number;
 }
 
-int mounts_open_apart(const struct mfs_fh *handle, int flags)
+int mounts_open_detached(const struct mfs_fh *handle, int flags)
 {
 	union {
 		struct file_handle fh;
@@ -400,8 +409,8 @@ int mounts_open_apart(const struct mfs_fh *handle, int flags)
 	u.fh.handle_type = handle->type;
 	memcpy(u.fh.f_handle, handle->data, handle->len);
 	pthread_mutex_lock(&lock);
-	m = by_wire(handle->mount);
-	if (m && mount_apart(m) >= 0) {
+	m = find_by_wire_id(handle->mount);
+	if (m && make_detached_copy(m) >= 0) {
 		fd = open_by_handle_at(m->apart, &u.fh,
 				       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
 		if (fd < 0)
@@ -411,10 +420,10 @@ int mounts_open_apart(const struct mfs_fh *handle, int flags)
 	return fd;
 }
 
-void mounts_changed(void)
+void mounts_reload(void)
 {
 	pthread_mutex_lock(&lock);
-	refresh();
+	read_mountinfo();
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (!m->listed) {
 			close_later(m->apart);
@@ -434,8 +443,8 @@ void mounts_no_handles(uint64_t wire)
 	pthread_mutex_unlock(&lock);
 }
 
-/* The first served mount behind @after in the table, opened; *ret_next is where to go on. */
-static int next_served(unsigned int after, unsigned int *ret_next)
+/* Opens the first served mount at or after index @after. *@ret_next is the index to continue at. */
+static int open_next_served(unsigned int after, unsigned int *ret_next)
 {
 	unsigned int n = 0;
 	int fd = -1;
@@ -456,10 +465,10 @@ void mounts_sync(void)
 	unsigned int next = 0;
 
 	pthread_mutex_lock(&lock);
-	(void)refresh();
+	(void)read_mountinfo();
 	pthread_mutex_unlock(&lock);
 	for (;;) {
-		_cleanup_fd_ int fd = next_served(next, &next);
+		_cleanup_fd_ int fd = open_next_served(next, &next);
 
 		if (fd < 0)
 			return;
@@ -467,9 +476,9 @@ void mounts_sync(void)
 	}
 }
 
-void mounts_idle(void)
+void mounts_close_idle(void)
 {
-	time_t t = now() - IDLE_SECONDS;
+	time_t t = now_seconds() - IDLE_SECONDS;
 
 	pthread_mutex_lock(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The mounts below the served tree: which are served, which are shown empty, and a descriptor of
- * each through which file handles are opened. The descriptor is closed when nobody has used it
- * for some seconds, so that the administrator can unmount. Safe to use from any thread.
+ * The mounts in the tree that mosix-mfsd serves. The table says which are served and which are
+ * shown empty, and keeps a descriptor of each for opening file handles. That descriptor is closed
+ * after a few idle seconds, so that the administrator can unmount. All functions are thread-safe.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_MOUNTS_H
 #define MOSIX_MFSFUSE_SERVER_MOUNTS_H
@@ -14,43 +14,52 @@
 
 enum mount_kind {
 	MOUNT_SERVE,
-	MOUNT_EMPTY, /* /proc and the like: what is in there stays here */
-	MOUNT_LOOP,  /* a mount of this file system: never served again */
+	MOUNT_EMPTY, /* /proc and the like, whose contents stay on this node */
+	MOUNT_LOOP,  /* a mount of /mfs itself, which is never re-exported */
 };
 
-/* What a user of the table sees: a copy, never changing. */
+/* A snapshot of an entry of the table, for callers. */
 struct mount_info {
-	uint64_t wire; /* its name on the wire: the same after a restart */
+	uint64_t wire; /* its id in the protocol, stable across restarts */
 	enum mount_kind kind;
 	bool handles; /* gives persistent handles */
-	bool remote;  /* attributes may be stale unless asked to look */
+	bool remote;  /* attributes may be stale unless statx() synchronises */
 };
 
-/* The mount of what @fd is; @unique is its number as statx() gives it. Needs the server's own
- * capabilities. 0 or a negative errno (-ESTALE: such a mount is not there). */
+/*
+ * Finds the mount of @fd; @unique is its id from statx(). Needs the server's capabilities. Returns
+ * 0 or a negative errno (-ESTALE: no such mount).
+ */
 int mounts_find(int fd, uint64_t unique, struct mount_info *ret);
 
-/* Opens a file handle in a mount: an O_PATH descriptor, or a negative errno (-ESTALE). Needs
- * CAP_DAC_READ_SEARCH. */
+/*
+ * Opens a file handle in a mount. Returns an O_PATH descriptor or a negative errno (-ESTALE). Needs
+ * CAP_DAC_READ_SEARCH.
+ */
 int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len);
 
-/* The same with O_RDONLY or O_PATH in @flags, without keeping the mount busy: it goes through a
- * copy of the mount that is not part of the tree. -EAGAIN: somebody has a lease on it. */
-int mounts_open_apart(const struct mfs_fh *fh, int flags);
-/* Makes that copy if need be, and returns a number that no other copy has; 0: there is no such
- * mount. As long as the number stays, the file system has not gone, and neither have its marks. */
-uint64_t mounts_keep(uint64_t wire);
+/*
+ * Opens a handle through a detached copy of its mount, so that the mount does not become busy.
+ * @flags is O_RDONLY or O_PATH. Returns a descriptor or a negative errno (-EAGAIN: the file has a
+ * lease).
+ */
+int mounts_open_detached(const struct mfs_fh *fh, int flags);
+/*
+ * Makes that detached copy if needed and returns its unique number, or 0 if there is no such mount.
+ * While the number stays the same, the file system and its fanotify marks still exist.
+ */
+uint64_t mounts_detached_id(uint64_t wire);
 
-/* The table of mounts is another one. */
-void mounts_changed(void);
+/* Rereads mountinfo after a change, and closes the detached copies of mounts that are gone. */
+void mounts_reload(void);
 
-/* The file system turned out not to have handles after all. */
+/* Records that the file system has turned out not to support handles. */
 void mounts_no_handles(uint64_t wire);
 
-/* Writes to disk what the served mounts have in memory. */
+/* Flushes all served mounts to disk. */
 void mounts_sync(void);
 
-/* Closes what was idle; to be called every few seconds. */
-void mounts_idle(void);
+/* Closes the descriptors of idle mounts. Call this every few seconds. */
+void mounts_close_idle(void);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A stack of free buffers. They are mappings, because malloc() would keep one for each thread. */
+/*
+ * Keeps a stack of free reply buffers (reply_buffers.h). They come from mmap(), because malloc()
+ * would keep one for each thread.
+ */
 #include "mfsfuse/server/reply_buffers.h"
 
 #include <pthread.h>
@@ -14,7 +17,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static uint8_t *free_buffers[FREE_MAX];
 static unsigned int count;
 
-uint8_t *buffer_take(void)
+uint8_t *reply_buffer_take(void)
 {
 	void *buffer;
 
@@ -28,7 +31,7 @@ uint8_t *buffer_take(void)
 	return buffer == MAP_FAILED ? NULL : buffer;
 }
 
-void buffer_putp(uint8_t **buffer)
+void reply_buffer_putp(uint8_t **buffer)
 {
 	bool kept;
 

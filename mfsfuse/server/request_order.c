@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A list of the writes under way and of the requests behind them, oldest first. */
+/*
+ * Implements request_order.h. Each session has a list, oldest first, of its write-behind requests
+ * in flight and of the requests that arrived after them.
+ */
 #include "mfsfuse/server/request_order.h"
 
 #include <utlist.h>
@@ -39,7 +42,7 @@ void order_enter(struct request *rq)
 	pthread_mutex_unlock(&s->lock);
 }
 
-/* With the session's lock. */
+/* The caller holds the session's lock. */
 static void order_remove(struct request *rq)
 {
 	for (struct request *later = rq->next; later; later = later->next) {

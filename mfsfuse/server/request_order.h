@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The order of requests. Threads carry out a session's requests side by side, with one exception: a
- * client has already answered the writes with MFS_FLAG_BEHIND, so all that it sends later must see
- * them. Only requests for the same mount wait, so that a frozen file system holds up no other one.
+ * Orders a session's requests in mosix-mfsd. They run concurrently, with one exception: the client
+ * has already answered writes with MFS_FLAG_BEHIND, so all its later requests must see them. Only
+ * requests for the same mount wait, so that a frozen file system blocks no other.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_REQUEST_ORDER_H
 #define MOSIX_MFSFUSE_SERVER_REQUEST_ORDER_H
 
 #include "mfsfuse/server/server.h"
 
-/* Before the next request is read. */
+/* Records the request's place in the order. Call this before the next request is read. */
 void order_enter(struct request *rq);
-/* Before it is carried out. */
+/* Waits for the earlier writes that the request must see. Call this before running it. */
 void order_wait(struct request *rq);
-/* After its reply was sent. */
+/* Wakes the requests that wait for this one. Call this after sending its reply. */
 void order_leave(struct request *rq);
 
 #endif

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside of mosix-mfsd: the server process, sessions and their open files, requests.
+ * The core types of mosix-mfsd, which all its files share: the server's state, sessions, requests,
+ * inodes and open files.
  *
- * A session is one client for as long as it lives; it outlasts its connection by a grace time so
- * that a broken connection costs nothing: open files, locks and pinned inodes are still there.
- * Threads belong to a connection: one of them reads a request and carries it out itself while
- * the next one reads (session.c, conn.c).
+ * A session holds the state of one client for that client's lifetime. It outlasts its connection by
+ * a grace period, so that open files, locks and pinned inodes survive a broken connection. Threads
+ * belong to a connection: one of them reads a request and runs it while the next one reads
+ * (session.c, connection.c).
  */
 #ifndef MOSIX_MFSFUSE_SERVER_SERVER_H
 #define MOSIX_MFSFUSE_SERVER_SERVER_H
@@ -27,11 +28,11 @@
 struct srv {
 	int root;         /* O_PATH of the served "/" */
 	int proc;         /* /proc/self; the working directory of all threads is its fd/ */
-	atomic_uint node; /* our number; 0 = not known */
-	uint64_t epoch;   /* of this process: tells clients that a restart lost their open files */
-	uint64_t era;     /* tells them that a power cut lost changes (era.h); 0 = not known */
-	atomic_bool ends; /* no other node is served any more */
-	bool fine_times;  /* every change of a file gives it another time of modification */
+	atomic_uint node; /* this node's number; 0 = unknown */
+	uint64_t epoch;   /* random per process: tells clients that a restart lost their files */
+	uint64_t era;     /* tells clients that a power cut lost changes (era.h); 0 = unknown */
+	atomic_bool ends; /* the node is shutting down and serves no other node */
+	bool fine_times;  /* every change of a file gives it a new mtime */
 	unsigned int pins_max;
 	atomic_uint pins;
 };
@@ -48,7 +49,7 @@ struct recall;
 struct events;
 struct writer;
 
-/* What is remembered of a request that must not be done twice. */
+/* An entry of the reply cache: the reply to a recent request that must not run twice. */
 #define REPLAY_SLOTS 128
 
 struct replay {
@@ -61,45 +62,48 @@ struct session {
 	struct session *next;
 	uint8_t id[MFS_SESSION_SIZE];
 	uint32_t node;
-	_Atomic uint64_t features; /* of its client: enum mfs_feature */
+	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 	pthread_mutex_t lock;
 	unsigned int refs;       /* protected by the table's lock */
 	struct conn *conn;       /* the current one, or NULL; a counted reference */
 	uint64_t lost;           /* milliseconds: when conn became NULL */
-	struct request *busy;    /* being carried out, by xid */
+	struct request *busy;    /* requests in flight, by xid */
 	struct request *ordered; /* see request_order.h */
 	struct sfile *files;
 	struct lowner *owners;
 	unsigned int waiting; /* requests that wait for a lock */
 	struct pin *pins, *pins_by_use;
 
-	/* Protected by the lock of all delegations (mfsfuse/server/delegation/delegations.c). */
-	bool delegating;         /* it may be given delegations */
+	/* Protected by deleg.lock (delegation/object.h). */
+	bool delegating;         /* the client accepts grants */
 	struct hold *holds;      /* of directories */
-	struct hold *file_holds; /* of all else */
+	struct hold *file_holds; /* of files and symbolic links */
 	struct recall *recalls;
 
 	uint64_t recall_count;
 
 	atomic_uint_fast64_t requests, read_bytes, written_bytes;
-	struct events *events; /* what its client's programs wait for, or NULL (file_events.c) */
+	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
 
 	struct replay replay[REPLAY_SLOTS];
 	unsigned int replay_next;
 };
 
-/* Finds or makes the session; *ret_resumed says which. 0, -ENOMEM, -EUSERS. */
+/*
+ * Finds or creates the session and takes a reference. *@ret_resumed is true if it existed. Returns
+ * 0, -ENOMEM or -EUSERS.
+ */
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed);
 void session_put(struct session *s);
-/* Makes @c the connection that replies go to; the one before is shut down. */
+/* Makes @c the connection that replies go to, and shuts down the previous one. */
 void session_attach(struct session *s, struct conn *c);
 void session_detach(struct session *s, struct conn *c);
-/* Ends sessions whose client has been away too long; to be called every few seconds. */
+/* Frees the sessions whose grace period is over. Call this every few seconds. */
 void sessions_expire(void);
 void sessions_each(void (*fn)(struct session *s, void *arg), void *arg);
-/* Milliseconds for which it has had no connection; 0 if it has one. */
+/* Returns the milliseconds since the session lost its connection, or 0 if it has one. */
 uint64_t session_away(struct session *s);
-/* Its client must connect anew. */
+/* Shuts down the session's connection, so that the client has to reconnect. */
 void session_shut(struct session *s);
 
 /* ------------------------------------------------------------------ requests */
@@ -109,7 +113,7 @@ struct request {
 	struct mfs_hdr h;
 	uint8_t *body;  /* h.len bytes, malloc()ed */
 	bool cancelled; /* protected by the session's lock */
-	bool waiting;   /* in a lock's queue: lock_wake() is allowed */
+	bool waiting;   /* blocked on a file lock: lock_wake() is allowed */
 	pthread_t thread;
 	/* Protected by the session's lock (request_order.c). */
 	bool is_ordered;
@@ -119,28 +123,35 @@ struct request {
 	UT_hash_handle hh;
 };
 
-/* Data to be sent behind the header straight from a file. */
+/* A reply. Its body comes from a buffer or straight from a file. */
 struct reply {
 	struct mfs_hdr h;
 	struct mfs_out out; /* room for MFS_BODY_MAX bytes */
-	struct sfile *file; /* NULL, or send `len` bytes from `off` of it instead of `out` */
+	struct sfile *file; /* if set, send its `len` bytes at `off` instead of `out` */
 	off_t off;
 	size_t len;
 };
 
-/* Carries @rq out, with the server's own capabilities until request_become(). The result is the
- * request's outcome: 0 or a negative errno for the client. */
+/*
+ * Runs @rq. The thread has the server's capabilities until the operation calls request_become().
+ * Returns 0 or a negative errno for the client.
+ */
 int request_run(struct request *rq, struct reply *rp);
-/* What a request that is in no table of conn.c gets. */
+/*
+ * False for operations that get no reply. These stay out of the session's table of requests in
+ * flight.
+ */
 bool op_has_reply(uint16_t op);
-/* For statistics; NULL: there is no such request. */
+/* Returns the operation's name for statistics, or NULL if there is no such operation. */
 const char *op_name(uint16_t op);
 uint64_t op_count(uint16_t op);
-/* May not be carried out twice. */
-bool op_once(uint16_t op);
+/* True if the operation must not run twice, so that its reply has to be cached. */
+bool op_must_run_once(uint16_t op);
 
-/* The whole life of a connection's threads. Takes the stream. @key numbers the key that it was made
- * with; 0: none, as the client is of this node. */
+/*
+ * Starts the threads that serve a connection until it ends. Takes ownership of @st. @key is the
+ * number of the connection's TLS key, or 0 for the client of this node, which needs none.
+ */
 int conn_start(struct stream *st, unsigned int key);
 void conn_put(struct conn *c);
 void conn_get(struct conn *c);
@@ -148,12 +159,14 @@ void conn_get(struct conn *c);
 void conn_shut(struct conn *c);
 /* Sends a reply on the session's connection, if there is one. */
 void conn_reply(struct session *s, struct reply *rp);
-/* A frame that nobody has asked for: goes out when it can. False: there is no connection, or no
- * memory. */
+/*
+ * Queues a callback frame for the client without waiting for it to be sent. Returns false if there
+ * is no connection, or no room for the frame.
+ */
 bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name);
-/* Files may go through conn_reply() without passing through our memory. */
+/* True if the connection has no TLS, so that conn_reply() can send file data with sendfile(). */
 bool conn_is_plain(struct session *s);
-/* The number of the key of its connection; 0: it has none. */
+/* Returns the number of the key of the session's connection, or 0 if it has none. */
 unsigned int conn_key(struct session *s);
 
 /* ------------------------------------------------------------------ inodes */
@@ -167,34 +180,37 @@ struct node {
 };
 #define NODE_NULL {.fd = -1}
 
-/* Once, when srv.root is known. */
+/* Call this once, after srv.root is open. */
 int node_init(void);
 int node_open(struct session *s, const struct mfs_fh *fh, struct node *ret);
 void node_done(struct node *n);
-/* The same; @empty (a negative errno) when it is an empty directory. */
+/* Like node_open(), but returns @empty (a negative errno) for a directory that is shown empty. */
 int node_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct node *ret);
 
-/* Handle and attributes of what @fd is. @hidden: show it as an
- * empty directory. */
+/* Gets the handle and attributes of @fd. With @hidden, describes it as an empty directory. */
 int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret);
-/* Attributes alone (ret->fh is all zero). */
+/* Gets the attributes only; ret->fh is all zero. */
 int node_stat(int fd, struct mfs_attr *ret);
-/* The same for MFS_FH_EMPTY. */
+/* Fills in the attributes for a handle of kind MFS_FH_EMPTY. */
 void node_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret);
-/* True for the directories of "/" that belong to the node itself. Jobs have their own. */
+/* True for /proc, /sys, /dev and /run. They are local to each node, and jobs have their own. */
 bool node_is_hidden(const struct mfs_fh *dir, const char *name);
-/* The client does not know the inode any more. */
+/* Drops the pin, if any, of an inode that the client has forgotten. */
 void node_forget(struct session *s, const struct mfs_fh *fh);
 void pins_free(struct session *s);
 
-/* Opens once more what a descriptor refers to: -errno or a descriptor. As the thread's user. */
+/* Reopens @fd with the thread's current credentials. Returns a descriptor or a negative errno. */
 int srv_reopen(int fd, int flags);
-/* Closes @fd (-1: nothing) in another thread: for whoever holds a lock that others need. To close
- * the last descriptor of a deleted file may take seconds, and for ever on a file system whose
- * server is away. */
+/*
+ * Closes @fd in another thread; ignores -1. Use this while holding a lock that other threads need:
+ * closing the last descriptor of a deleted file may take seconds, and a close blocks for ever on a
+ * file system whose server is down.
+ */
 void close_later(int fd);
-/* Once, before anything is closed so. 0 or a negative errno. */
-int close_start(void);
+/*
+ * Starts the thread for close_later(). Call this once, beforehand. Returns 0 or a negative errno.
+ */
+int closer_start(void);
 /* "N" for descriptor N: a path relative to the working directory. */
 struct fd_path {
 	char s[16];
@@ -212,11 +228,11 @@ struct sfile {
 	unsigned int refs; /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
-	bool granted;          /* something was granted for as long as it is open */
-	atomic_bool gated;     /* see mfsfuse/server/delegation/write_behind.c */
-	uint64_t refused_ms;   /* … which has refused it then; with the lock of all delegations */
-	struct writer *writer; /* NULL: only read */
-	pthread_mutex_t lock;  /* directories: the position */
+	bool granted;          /* has MFS_GRANT_WHILE_OPEN */
+	atomic_bool gated;     /* marked for the gate of delegation/write_behind.c */
+	uint64_t refused_ms;   /* when MFS_GRANT_WRITES was last refused; under deleg.lock */
+	struct writer *writer; /* NULL if the file is read-only */
+	pthread_mutex_t lock;  /* protects `pos`, the position in a directory */
 	uint64_t pos;
 	UT_hash_handle hh;
 };
@@ -226,11 +242,14 @@ struct new_file {
 	int flags;
 	struct writer *writer; /* or NULL */
 	bool may_map;          /* the client lets programs map it */
-	uint64_t grants;       /* of the reply */
+	uint64_t grants;       /* the grants in the reply */
 };
-/* Takes descriptor and writer in any case. -EEXIST when the number is taken. */
+/*
+ * Adds an open file to the session. Takes ownership of descriptor and writer, even on failure.
+ * Returns -EEXIST if @id is in use.
+ */
 int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n);
-/* -EBADF. A counted reference. */
+/* Finds an open file and takes a reference. Returns 0 or -EBADF. */
 int sfile_get(struct session *s, uint64_t id, struct sfile **ret);
 void sfile_put(struct session *s, struct sfile *f);
 void sfile_release(struct session *s, uint64_t id);
@@ -298,23 +317,31 @@ int op_flock(struct request *rq, struct reply *rp);
 int op_forget(struct request *rq, struct reply *rp);
 int op_cancel(struct request *rq, struct reply *rp);
 void lowners_free(struct session *s);
-/* The signal that ends a wait for a lock; installed once. */
+/* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
 void lock_signal_init(void);
-/* Makes a waiting request look whether it was cancelled. With the session's lock held. */
+/*
+ * Wakes a request that waits for a lock, so that it checks for cancellation. The caller holds the
+ * session's lock.
+ */
 void lock_wake(struct request *rq);
 
-/* From now on as the request's user, until the next ident_raise(): node_open(), node_describe() and
- * mutation_end() do that. */
+/*
+ * Makes the thread act as the request's user until the next credentials_raise(). Note that
+ * node_open(), node_describe() and mutation_end() call that function.
+ */
 int request_become(const struct request *rq);
-/* True if the client of the request has that one of enum mfs_feature. */
-bool request_knows(const struct request *rq, uint64_t feature);
-/* Finds the request's open file, which must be a directory, or none. */
+/* True if the request's client supports @feature (enum mfs_feature). */
+bool request_has_feature(const struct request *rq, uint64_t feature);
+/*
+ * Finds the request's open file. It must be a directory if @dir is set, and must not be one
+ * otherwise.
+ */
 int request_file(struct request *rq, bool dir, struct file_ref *ret);
-/* Opens the directory that the request is about, as who asks. */
+/* Opens the request's directory as the request's user. */
 int request_opendir(struct request *rq);
-/* Answers with the attributes of the request's own inode, which @fd is. */
+/* Puts the attributes of @fd, which is the request's own inode, into the reply. */
 int request_put_attr(const struct request *rq, int fd, struct reply *rp);
-/* The whole body is one name. */
+/* Parses a request body that consists of a single name. */
 int request_name(const struct request *rq, char ret[MFS_NAME_MAX + 1]);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of sessions, and the open files of a session.
+ * Keeps the server's table of sessions and each session's table of open files. server.h says what a
+ * session is.
  */
 #include "mfsfuse/server/server.h"
 
@@ -10,6 +11,7 @@
 #include <time.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
@@ -23,14 +25,6 @@
 static pthread_mutex_t table_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct session *sessions;
 static unsigned int session_count;
-
-static uint64_t now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ------------------------------------------------------------------ the table */
 
@@ -52,7 +46,7 @@ int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *
 		if (s) {
 			memcpy(s->id, id, MFS_SESSION_SIZE);
 			pthread_mutex_init(&s->lock, NULL);
-			s->refs = 1; /* the table's */
+			s->refs = 1; /* the table's reference */
 			s->next = sessions;
 			sessions = s;
 			session_count++;
@@ -98,7 +92,7 @@ void session_detach(struct session *s, struct conn *c)
 	mine = s->conn == c;
 	if (mine) {
 		s->conn = NULL;
-		s->lost = now();
+		s->lost = (uint64_t)clock_ms();
 	}
 	pthread_mutex_unlock(&s->lock);
 	if (mine)
@@ -110,7 +104,7 @@ uint64_t session_away(struct session *s)
 	uint64_t ms;
 
 	pthread_mutex_lock(&s->lock);
-	ms = s->conn ? 0 : now() - s->lost + 1;
+	ms = s->conn ? 0 : (uint64_t)clock_ms() - s->lost + 1;
 	pthread_mutex_unlock(&s->lock);
 	return ms;
 }
@@ -142,7 +136,7 @@ static void session_free(struct session *s)
 	free(s);
 }
 
-/* Requests of a session that is over still wait for locks: let them go. */
+/* Cancels the requests of an expired session, which may still be waiting for locks. */
 static void cancel_waiting(struct session *s)
 {
 	struct request *rq, *next;
@@ -156,12 +150,12 @@ static void cancel_waiting(struct session *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
-static bool is_over(struct session *s)
+static bool session_cancel_if_expired(struct session *s)
 {
 	bool over;
 
 	pthread_mutex_lock(&s->lock);
-	over = !s->conn && s->lost + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < now();
+	over = !s->conn && s->lost + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < (uint64_t)clock_ms();
 	pthread_mutex_unlock(&s->lock);
 	if (over)
 		cancel_waiting(s);
@@ -174,7 +168,7 @@ void sessions_expire(void)
 
 	pthread_mutex_lock(&table_lock);
 	for (p = &sessions; (s = *p);) {
-		if (is_over(s) && s->refs == 1) {
+		if (session_cancel_if_expired(s) && s->refs == 1) {
 			*p = s->next;
 			session_count--;
 			s->next = dead;
@@ -214,7 +208,7 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 		return -ENOMEM;
 	}
 	if (n->may_map)
-		writer_may_map(n->writer, n->fd, node);
+		writer_allow_mapping(n->writer, n->fd, node);
 	f->id = id;
 	f->node = *node;
 	f->fd = n->fd;
@@ -229,7 +223,7 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	HASH_FIND(hh, s->files, &id, sizeof(id), other);
 	if (!other)
 		HASH_ADD(hh, s->files, id, sizeof(f->id), f);
-	/* From then on the client may release it: @f may be gone. */
+	/* Once the lock is dropped, the client may release the file and so free @f. */
 	added = f->hh.tbl;
 	pthread_mutex_unlock(&s->lock);
 	FAIL_POINT("mfs/file-added");
@@ -266,7 +260,9 @@ void sfile_put(struct session *s, struct sfile *f)
 		sfile_free(s, f);
 }
 
-/* flock_soon() waits only for files in the table, so the lock ends before the file leaves it. */
+/*
+ * flock_retry() waits only for files in the table, so unlock the file before it leaves the table.
+ */
 static void end_flock(struct session *s, uint64_t id)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = s};

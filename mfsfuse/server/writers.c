@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A table of inodes, each with a list of its writers, the latest one last. */
+/*
+ * Implements writers.h with a table of inodes. Each inode has a list of its writers, oldest first.
+ */
 #include "mfsfuse/server/writers.h"
 
 #include <errno.h>
@@ -17,13 +19,13 @@
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/local_mappings.h"
 
-/* Milliseconds, on a busy node: between close(2) there and the end of the open file here; */
+/* The time from close(2) on a busy client to the end of the open file here. */
 #define CLOSE_MS 100u
-/* … until a program that uses locks has taken the first one; */
+/* The time that a program which uses locks may need to take its first one. */
 #define LOCK_MS 1000u
-/* … until a process of this node, which may hold its locks for moments only, is seen with one; */
+/* How long to look for a lock of a local process, which may hold its locks only briefly. */
 #define LOCAL_MS 200u
-/* … until any of that is waited for again after it was in vain. */
+/* After a wait has timed out, the same wait is skipped for this long. */
 #define AGAIN_MS TEST_NUMBER("mfs/again-ms", 3000)
 #define LOCAL_AGAIN_MS 60000u
 #define LOCKLESS_SLOTS 256u
@@ -36,8 +38,8 @@ struct file_key {
 struct written {
 	struct file_key key;
 	struct writer *writers;
-	bool locked;          /* a client has taken a lock since this is here */
-	unsigned int mappers; /* writers that may map it */
+	bool locked;          /* a client has taken a lock since this entry was made */
+	unsigned int mappers; /* writers that may map the file */
 	struct mfs_fh node;   /* set while there are such writers */
 	UT_hash_handle hh;
 };
@@ -46,15 +48,15 @@ struct writer {
 	struct writer *prev, *next;
 	struct written *file;
 	const struct session *s;
-	bool reads; /* as well */
+	bool reads; /* also open for reading */
 	bool may_map;
-	bool closing;   /* it disturbs nobody any more */
+	bool closing;   /* it no longer conflicts with other writers */
 	uint64_t since; /* milliseconds */
-	uint64_t again; /* … before which nobody waits for its end or a lock once more */
+	uint64_t again; /* until then, nobody waits again for its close or lock */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t changed = PTHREAD_COND_INITIALIZER; /* a lock, or a writer less */
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER; /* a lock was taken or a writer closed */
 static struct written *files;
 static unsigned int waiting;
 
@@ -65,14 +67,14 @@ static struct {
 	uint64_t until; /* milliseconds */
 } lockless[LOCKLESS_SLOTS];
 
-static unsigned int slot_of(const struct file_key *k)
+static unsigned int lockless_slot(const struct file_key *k)
 {
 	return (unsigned int)((k->ino ^ k->dev) % LOCKLESS_SLOTS);
 }
 
 static bool is_lockless(const struct file_key *k)
 {
-	const unsigned int n = slot_of(k);
+	const unsigned int n = lockless_slot(k);
 
 	return lockless[n].key.ino == k->ino && lockless[n].key.dev == k->dev &&
 	       deleg_now() < lockless[n].until;
@@ -80,13 +82,13 @@ static bool is_lockless(const struct file_key *k)
 
 static void note_lockless(const struct file_key *k)
 {
-	lockless[slot_of(k)].key = *k;
-	lockless[slot_of(k)].until = deleg_now() + LOCAL_AGAIN_MS;
+	lockless[lockless_slot(k)].key = *k;
+	lockless[lockless_slot(k)].until = deleg_now() + LOCAL_AGAIN_MS;
 }
 
 /* ------------------------------------------------------------------ the table */
 
-static bool key_of(int fd, struct file_key *ret)
+static bool get_file_key(int fd, struct file_key *ret)
 {
 	struct stat st;
 
@@ -96,7 +98,7 @@ static bool key_of(int fd, struct file_key *ret)
 	return true;
 }
 
-static struct written *find(const struct file_key *key)
+static struct written *find_written_file(const struct file_key *key)
 {
 	struct written *f = NULL;
 
@@ -104,7 +106,7 @@ static struct written *find(const struct file_key *key)
 	return f;
 }
 
-static struct written *file_new(const struct file_key *key)
+static struct written *written_file_new(const struct file_key *key)
 {
 	struct written *f = calloc(1, sizeof(*f));
 
@@ -123,7 +125,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	struct file_key key;
 	struct writer *w;
 
-	if ((flags & O_ACCMODE) == O_RDONLY || !key_of(fd, &key))
+	if ((flags & O_ACCMODE) == O_RDONLY || !get_file_key(fd, &key))
 		return NULL;
 	w = calloc(1, sizeof(*w));
 	if (!w)
@@ -132,9 +134,9 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	w->reads = (flags & O_ACCMODE) == O_RDWR;
 	w->since = deleg_now();
 	pthread_mutex_lock(&lock);
-	w->file = find(&key);
+	w->file = find_written_file(&key);
 	if (!w->file)
-		w->file = file_new(&key);
+		w->file = written_file_new(&key);
 	if (w->file)
 		DL_APPEND(w->file->writers, w);
 	pthread_mutex_unlock(&lock);
@@ -145,7 +147,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	return w;
 }
 
-void writer_may_map(struct writer *w, int fd, const struct mfs_fh *node)
+void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node)
 {
 	if (!w || !w->reads)
 		return;
@@ -195,7 +197,7 @@ void writer_freep(struct writer **w)
 	writer_free(*w);
 }
 
-void writer_locks(struct writer *w, int fd)
+void writer_note_lock(struct writer *w, int fd)
 {
 	if (!w)
 		return;
@@ -209,8 +211,11 @@ void writer_locks(struct writer *w, int fd)
 
 /* ------------------------------------------------------------------ other nodes */
 
-/* A writer of another session that came before @w, or NULL. @restless: one to be waited for. */
-static struct writer *find_other(const struct writer *w, bool restless)
+/*
+ * Returns an earlier writer than @w from another session, or NULL. With @restless, it skips the
+ * writers for which a wait has recently timed out.
+ */
+static struct writer *find_earlier_writer(const struct writer *w, bool restless)
 {
 	struct writer *o = w->file->writers;
 
@@ -219,15 +224,15 @@ static struct writer *find_other(const struct writer *w, bool restless)
 	return o == w ? NULL : o;
 }
 
-/* The time until which it may be closed, or locked. */
-static uint64_t restless_until(const struct writer *o, const struct writer *w, bool patient)
+/* Returns until when @w waits for @o to close the file or, if @patient, to lock it. */
+static uint64_t conflict_deadline(const struct writer *o, const struct writer *w, bool patient)
 {
 	const uint64_t closed = w->since + CLOSE_MS, locked = o->since + LOCK_MS;
 
 	return patient && locked > closed ? locked : closed;
 }
 
-static void wait_until(uint64_t ms)
+static void wait_for_change(uint64_t ms)
 {
 	const uint64_t now = deleg_now(), left = ms > now ? ms - now : 0;
 	struct timespec t;
@@ -241,31 +246,34 @@ static void wait_until(uint64_t ms)
 	waiting--;
 }
 
-bool writer_is_disturbed(struct writer *w, bool patient)
+bool writer_check_conflict(struct writer *w, bool patient)
 {
 	struct writer *o;
 	bool disturbed;
 
 	pthread_mutex_lock(&lock);
-	while (!w->file->locked && waiting < WAITING_MAX && (o = find_other(w, true))) {
-		const uint64_t end = restless_until(o, w, patient);
+	while (!w->file->locked && waiting < WAITING_MAX && (o = find_earlier_writer(w, true))) {
+		const uint64_t end = conflict_deadline(o, w, patient);
 
 		if (deleg_now() >= end) {
 			o->again = deleg_now() + AGAIN_MS;
 			continue;
 		}
-		wait_until(end);
+		wait_for_change(end);
 	}
-	disturbed = !w->file->locked && find_other(w, false);
+	disturbed = !w->file->locked && find_earlier_writer(w, false);
 	pthread_mutex_unlock(&lock);
 	return disturbed;
 }
 
 /* ------------------------------------------------------------------ this node */
 
-/* A writer of @s that is being closed, as a client that asks has no other file open through which
- * it could be mapped. NULL also if there are others. */
-static struct writer *find_own(const struct written *f, const struct session *s)
+/*
+ * Returns a writer of @s to wait for, or NULL if there is none or other sessions write the file.
+ * Such a writer must be closing: a client asks for the check only if it has no other open file that
+ * could be mapped.
+ */
+static struct writer *find_closing_writer(const struct written *f, const struct session *s)
 {
 	struct writer *o, *own = NULL;
 
@@ -278,24 +286,27 @@ static struct writer *find_own(const struct written *f, const struct session *s)
 	return own;
 }
 
-/* Has a client the file open for writing? Waits a moment for the end of what @s is closing. With
- * the lock. */
-static bool is_known(const struct file_key *key, const struct session *s)
+/*
+ * Waits briefly for the files that @s is closing. Returns true if a client still has the file open
+ * for writing. The caller holds the lock.
+ */
+static bool wait_for_closing_writers(const struct file_key *key, const struct session *s)
 {
 	const uint64_t end = deleg_now() + CLOSE_MS;
 	struct written *f;
 	struct writer *o;
 
-	while ((f = find(key)) && waiting < WAITING_MAX && (o = find_own(f, s))) {
+	while ((f = find_written_file(key)) && waiting < WAITING_MAX &&
+	       (o = find_closing_writer(f, s))) {
 		if (deleg_now() >= end)
 			o->again = deleg_now() + AGAIN_MS;
 		else
-			wait_until(end);
+			wait_for_change(end);
 	}
 	return f;
 }
 
-static bool has_lock(int fd)
+static bool has_record_lock(int fd)
 {
 	struct flock fl = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
@@ -307,7 +318,7 @@ static bool has_client_writer(const struct file_key *key)
 	bool found;
 
 	pthread_mutex_lock(&lock);
-	found = find(key);
+	found = find_written_file(key);
 	pthread_mutex_unlock(&lock);
 	return found;
 }
@@ -316,7 +327,7 @@ bool writers_exist(int fd)
 {
 	struct file_key key;
 
-	return key_of(fd, &key) && has_client_writer(&key);
+	return get_file_key(fd, &key) && has_client_writer(&key);
 }
 
 bool writers_are_local(const struct session *s, int fd, bool patient)
@@ -327,17 +338,17 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	uint64_t end;
 	bool known;
 
-	if (!key_of(fd, &key))
+	if (!get_file_key(fd, &key))
 		return false;
 	pthread_mutex_lock(&lock);
-	known = is_known(&key, s);
+	known = wait_for_closing_writers(&key, s);
 	patient = patient && !is_lockless(&key);
 	pthread_mutex_unlock(&lock);
 	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
 	end = deleg_now() + LOCAL_MS;
 	while (file >= 0 && lease_has_writer(file)) {
 		/* Another request may have opened the file meanwhile. */
-		if (has_lock(file) || has_client_writer(&key))
+		if (has_record_lock(file) || has_client_writer(&key))
 			return false;
 		if (!patient || deleg_now() >= end) {
 			pthread_mutex_lock(&lock);
@@ -352,7 +363,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 
 static bool has_lockless_mapper(const struct file_key *key)
 {
-	const struct written *f = find(key);
+	const struct written *f = find_written_file(key);
 
 	return f && f->mappers && !f->locked;
 }
@@ -362,12 +373,12 @@ bool writers_find_mappable(int fd, struct mfs_fh *ret)
 	struct file_key key;
 	bool found;
 
-	if (!key_of(fd, &key))
+	if (!get_file_key(fd, &key))
 		return false;
 	pthread_mutex_lock(&lock);
 	found = has_lockless_mapper(&key);
 	if (found)
-		*ret = find(&key)->node;
+		*ret = find_written_file(&key)->node;
 	pthread_mutex_unlock(&lock);
 	return found;
 }
@@ -378,11 +389,11 @@ bool writers_wait_until_mappable(int fd)
 	struct file_key key;
 	bool mappable;
 
-	if (!key_of(fd, &key) || has_lock(fd))
+	if (!get_file_key(fd, &key) || has_record_lock(fd))
 		return true;
 	pthread_mutex_lock(&lock);
 	while (has_lockless_mapper(&key) && deleg_now() < end)
-		wait_until(end);
+		wait_for_change(end);
 	mappable = !has_lockless_mapper(&key);
 	pthread_mutex_unlock(&lock);
 	return mappable;

@@ -1,47 +1,60 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who has a file open for writing. Programs on several nodes that map one file do not see what the
- * others store there, unless they protect it with locks of the file. So whoever opens a file for
- * reading and writing while another node has it open for writing, and nobody uses locks, is told
- * that it must not be mapped.
+ * Tracks which clients of mosix-mfsd have a file open for writing. Programs on different nodes that
+ * map one file do not see each other's stores, unless they protect them with file locks. So the
+ * server forbids mappings to a client that opens a file for reading and writing while another node
+ * has it open for writing and no program uses locks.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_WRITERS_H
 #define MOSIX_MFSFUSE_SERVER_WRITERS_H
 
 #include "mfsfuse/server/server.h"
 
-/* One open file, or owner of locks, of a client. */
+/* A client's open file or lock owner. */
 struct writer;
 
-/* Notes that the session has @fd, opened with @flags. NULL: not for writing, or no memory. */
+/*
+ * Records that the session has opened @fd with @flags. Returns NULL if the file is not open for
+ * writing, or without memory.
+ */
 struct writer *writer_new(struct session *s, int fd, int flags);
-/* Notes that its client lets programs map the file. Only writer_close() may end @w afterwards. */
-void writer_may_map(struct writer *w, int fd, const struct mfs_fh *node);
-/* Closes @fd and frees its writer, which may be NULL. close(2) can be slow, and until it returns
- * nobody must take the descriptor for that of a local process. */
+/*
+ * Records that the client lets programs map the file. After this, only writer_close() may free @w.
+ */
+void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node);
+/*
+ * Closes @fd and then frees its writer, which may be NULL. close(2) can be slow, and until it
+ * returns the descriptor must not be mistaken for that of a local process.
+ */
 void writer_close(struct writer *w, int fd);
 void writer_freep(struct writer **w);
 #define _cleanup_writer_ _cleanup_(writer_freep)
-/* A lock was taken through it. NULL is ignored. */
-void writer_locks(struct writer *w, int fd);
+/* Records that the client has taken a lock through @w. Ignores NULL. */
+void writer_note_lock(struct writer *w, int fd);
 
-/* True if another session had the file open for writing before @w, and no client uses locks. Waits
- * a moment for the end of what is being closed, and if @patient for the first lock of who has just
- * opened it; but not again and again. */
-bool writer_is_disturbed(struct writer *w, bool patient);
+/*
+ * Returns true if another session opened the file for writing before @w and no client uses locks.
+ * Waits briefly for files that are being closed and, if @patient, for the first lock of a writer
+ * that has just opened the file. A wait that has timed out is not repeated for a while.
+ */
+bool writer_check_conflict(struct writer *w, bool patient);
 
-/* True if a process of this node has the file open for writing and holds no record lock. That is
- * not known while a client has it open, too. @s is about to open it. Needs the server's own
- * capabilities; waits for a lock if @patient. */
+/*
+ * True if a process of this node has the file open for writing and holds no record lock. The server
+ * cannot tell while a client has the file open for writing too, and returns false then. @s is about
+ * to open the file. Needs the server's capabilities; waits for a lock if @patient.
+ */
 bool writers_are_local(const struct session *s, int fd, bool patient);
 
 /* True if a client has the file open for writing. */
 bool writers_exist(int fd);
 
-/* True if a client may map the file and none uses locks. Clients know the file as @ret. */
+/* True if a client may map the file and no client uses locks. Stores the file's handle in @ret. */
 bool writers_find_mappable(int fd, struct mfs_fh *ret);
-/* Waits a moment until clients that may map the file have closed it or use locks. False: a process
- * of this node must not map it. */
+/*
+ * Waits briefly until the clients that may map the file have closed it or use locks. Returns false
+ * if a process of this node must not map the file.
+ */
 bool writers_wait_until_mappable(int fd);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The line to the daemon.
+ * The thread that connects mosix-mfs or mosix-mfsd to the daemon and dispatches the daemon's
+ * messages. See daemon_link.h.
  */
 #include "mfsfuse/wire/daemon_link.h"
 
@@ -11,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -21,14 +23,14 @@
 #define QUEUE_MAX (64u << 10)
 #define TICK_MS 1000
 
-static unsigned int lines;
+static unsigned int connection_count;
 
-unsigned int dlink_lines(void)
+unsigned int dlink_connection_count(void)
 {
-	return lines;
+	return connection_count;
 }
 
-static int first_fd(void)
+static int inherited_socket(void)
 {
 	struct stat st;
 
@@ -58,7 +60,7 @@ static void take_config(const struct dlink_ops *ops, const struct chan_frame *f)
 	if (m)
 		ops->config(m);
 	else
-		log_err("the daemon's table of nodes cannot be read");
+		log_err("Cannot decode the table of nodes that mosixd sent");
 	msg_free(m);
 }
 
@@ -82,16 +84,10 @@ static int take_frame(const struct dlink_ops *ops, struct chan *c, const struct 
 	return 0;
 }
 
-static uint64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-/* Until something has come. */
-static int wait_for_it(struct chan *c, const struct dlink_ops *ops, uint64_t *ticked)
+/*
+ * Waits for data from the daemon, a wake-up or the next tick, and runs the callbacks that are due.
+ */
+static int dlink_wait(struct chan *c, const struct dlink_ops *ops, uint64_t *ticked)
 {
 	struct pollfd fds[2] = {
 		{.fd = chan_fd(c), .events = chan_events(c)},
@@ -104,14 +100,14 @@ static int wait_for_it(struct chan *c, const struct dlink_ops *ops, uint64_t *ti
 		return -errno;
 	if (ops->woken && fds[1].revents & POLLIN && read(ops->wake, &drop, sizeof(drop)) > 0)
 		r = ops->woken(c);
-	if (r >= 0 && ops->tick && now_ms() - *ticked >= TICK_MS) {
-		*ticked = now_ms();
+	if (r >= 0 && ops->tick && (uint64_t)clock_ms() - *ticked >= TICK_MS) {
+		*ticked = (uint64_t)clock_ms();
 		r = ops->tick(c);
 	}
 	return r;
 }
 
-static void listen_to(struct chan *c, const struct dlink_ops *ops)
+static void dlink_receive(struct chan *c, const struct dlink_ops *ops)
 {
 	uint64_t ticked = 0;
 	struct chan_frame f;
@@ -122,12 +118,12 @@ static void listen_to(struct chan *c, const struct dlink_ops *ops)
 		if (r > 0)
 			r = take_frame(ops, c, &f);
 		else if (r == -ETIMEDOUT)
-			r = wait_for_it(c, ops, &ticked);
+			r = dlink_wait(c, ops, &ticked);
 	} while (r >= 0);
 }
 
-/* Until the line breaks. Takes the descriptor. */
-static void follow(int fd, const struct dlink_ops *ops)
+/* Serves one connection until it breaks. Takes ownership of @fd. */
+static void dlink_serve(int fd, const struct dlink_ops *ops)
 {
 	struct stream *s;
 	struct chan *c;
@@ -136,21 +132,21 @@ static void follow(int fd, const struct dlink_ops *ops)
 		return;
 	if (chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX) < 0)
 		return;
-	lines++;
+	connection_count++;
 	if (say_hello(c, ops) == 0)
-		listen_to(c, ops);
+		dlink_receive(c, ops);
 	chan_free(c);
 }
 
-static void *run(void *arg)
+static void *dlink_thread(void *arg)
 {
 	static const struct timespec pause = {.tv_nsec = 300 * 1000 * 1000};
 	const struct dlink_ops *ops = arg;
-	int fd = first_fd();
+	int fd = inherited_socket();
 
 	for (;;) {
 		if (fd >= 0)
-			follow(fd, ops);
+			dlink_serve(fd, ops);
 		nanosleep(&pause, NULL);
 		fd = unix_connect(CONF_MFS_SOCK);
 	}
@@ -161,5 +157,5 @@ int dlink_start(const struct dlink_ops *ops)
 {
 	pthread_t t;
 
-	return -pthread_create(&t, NULL, run, (void *)(uintptr_t)ops);
+	return -pthread_create(&t, NULL, dlink_thread, (void *)(uintptr_t)ops);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The file-system processes' line to the daemon: descriptor 3 at first, then, when the daemon has
- * gone, its socket again and again. Nothing else in these processes depends on the daemon.
+ * The connection from mosix-mfs and mosix-mfsd to the daemon. It starts on the inherited descriptor
+ * 3. If the daemon goes away, the link keeps reconnecting to the daemon's socket. Nothing else in
+ * these processes depends on the daemon.
  */
 #ifndef MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H
 #define MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H
@@ -13,22 +14,27 @@
 struct chan;
 
 struct dlink_ops {
-	/* All are called from the link's own thread. */
+	/* All callbacks run in the link's own thread. */
 	void (*config)(const Mosix__MfsConfig *c);
-	void (*accept)(int fd); /* takes the descriptor; NULL: not a server */
-	/* About once a second, to say something; NULL: nothing. Negative: the line is broken. */
+	void (*accept)(int fd); /* takes ownership of @fd; NULL in the client */
+	/*
+	 * Runs about once a second and may send messages; may be NULL. A negative result drops the
+	 * connection.
+	 */
 	int (*tick)(struct chan *c);
-	/* The daemon wants to hear when all changes of before are known to the clients; NULL: not a
-	 * server. */
+	/*
+	 * Starts a barrier: the daemon wants a reply once all clients know of all earlier changes.
+	 * NULL in the client.
+	 */
 	int (*settle)(struct chan *c, uint64_t number);
-	/* @wake (an eventfd, or -1) was written to. */
+	/* Runs after a write to @wake, which is an eventfd or -1. */
 	int (*woken)(struct chan *c);
 	int wake;
 };
 
-/* Starts the thread. 0 or a negative errno. @ops stays the caller's and must live on. */
+/* Starts the link's thread. Returns 0 or a negative errno. The caller keeps @ops valid for good. */
 int dlink_start(const struct dlink_ops *ops);
-/* How many lines there have been. For the link's own thread. */
-unsigned int dlink_lines(void);
+/* Returns the number of connections made so far. Only the link's own thread may call this. */
+unsigned int dlink_connection_count(void);
 
 #endif

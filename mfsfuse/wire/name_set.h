@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A set of names, of which only hashes are kept: it may say of a name that it is in when it is not,
- * never the other way round. A set that has become too large has everything in it.
+ * A set of file names, which the client and the server of /mfs use to track delegated names. It
+ * stores only hashes, so it may give false positives but never false negatives. A set that has
+ * grown too large contains every name.
  */
 #ifndef MOSIX_MFSFUSE_WIRE_NAME_SET_H
 #define MOSIX_MFSFUSE_WIRE_NAME_SET_H
@@ -17,7 +18,7 @@ struct nameset {
 
 void nameset_add(struct nameset *s, const char *name);
 bool nameset_has(const struct nameset *s, const char *name);
-/* Takes it out, too. */
+/* Removes @name. Returns true if the set contained it. */
 bool nameset_take(struct nameset *s, const char *name);
 void nameset_clear(struct nameset *s);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The start of both file-system programs. */
+/* Sets up signals and malloc, and parses the command line, for mosix-mfs and mosix-mfsd. */
 #include "mfsfuse/wire/program.h"
 
 #include <malloc.h>
@@ -20,7 +20,7 @@ int program_start(const struct program *p, int argc, char **argv)
 
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	/* Buffers of requests come and go: keep them. */
+	/* Request buffers are allocated and freed all the time: keep their memory in the heap. */
 	mallopt(M_MMAP_THRESHOLD, 8 << 20);
 	mallopt(M_TRIM_THRESHOLD, 64 << 20);
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);

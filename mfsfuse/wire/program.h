@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What mosix-mfs and mosix-mfsd have in common when they start. */
+/* Start-up code that the main() functions of mosix-mfs and mosix-mfsd share. */
 #ifndef MOSIX_MFSFUSE_WIRE_PROGRAM_H
 #define MOSIX_MFSFUSE_WIRE_PROGRAM_H
 
@@ -16,8 +16,10 @@ struct program {
 	int (*start)(struct err *e);
 };
 
-/* Reads the command line and calls start(). EXIT_SUCCESS; or EXIT_FAILURE, and the reason was
- * logged. Before there is any thread. */
+/*
+ * Parses the command line and calls start(). Returns EXIT_SUCCESS, or logs the reason and returns
+ * EXIT_FAILURE. Call this before any thread exists.
+ */
 int program_start(const struct program *p, int argc, char **argv);
 
 #endif

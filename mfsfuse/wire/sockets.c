@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Sockets of both file-system programs.
- */
+/* Parses addresses, sets TCP options and derives the TLS key for mosix-mfs and mosix-mfsd. */
 #include "mfsfuse/wire/sockets.h"
 
 #include <arpa/inet.h>

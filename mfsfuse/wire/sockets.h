@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Sockets of both file-system programs.
- */
+/* Helpers with which mosix-mfs and mosix-mfsd set up the connections between them. */
 #ifndef MOSIX_MFSFUSE_WIRE_SOCKETS_H
 #define MOSIX_MFSFUSE_WIRE_SOCKETS_H
 
@@ -11,14 +9,14 @@
 #include "common/err.h"
 #include "common/net/cluster_key.h"
 
-/* Where mosix-mfsd listens for the mosix-mfs of its own node. */
+/* The socket on which mosix-mfsd listens for the mosix-mfs of its own node. */
 #define MFS_SERVER_SOCK "/run/mosix/mfsd.sock"
 
-/* "ADDRESS:PORT", numeric. 0 or -EINVAL. */
+/* Parses a numeric "ADDRESS:PORT". Returns 0 or -EINVAL. */
 int net_parse(const char *text, struct sockaddr_in *ret, struct err *e);
-/* A dead peer is noticed, small requests do not wait. */
+/* Sets TCP options so that the kernel detects a dead peer and does not delay small requests. */
 void net_tune(int fd);
-/* The key of the file system out of the cluster key in a file. */
+/* Loads the cluster key from @path and derives the file system's key from it. */
 int net_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rows that nobody has changed are not sent again: an idle daemon sleeps. */
+/*
+ * Builds the rows of status_rows.h and detects changes in them. Callers do not resend unchanged
+ * rows, so that an idle daemon can sleep.
+ */
 #include "mfsfuse/wire/status_rows.h"
 
 #include <xxhash.h>
@@ -28,6 +31,7 @@ bool status_is_new(struct status_rows *s)
 {
 	const uint64_t before = s->told;
 
-	s->told = XXH3_64bits_withSeed(s->rows, s->count * sizeof(*s->rows), dlink_lines());
+	s->told = XXH3_64bits_withSeed(s->rows, s->count * sizeof(*s->rows),
+				       dlink_connection_count());
 	return s->told != before;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What mosix-mfs and mosix-mfsd tell the daemon of their connections, for `mosixctl mfs`.
+ * Statistics per connection that mosix-mfs and mosix-mfsd report to the daemon, for `mosixctl mfs`.
  */
 #ifndef MOSIX_MFSFUSE_WIRE_STATUS_ROWS_H
 #define MOSIX_MFSFUSE_WIRE_STATUS_ROWS_H
@@ -9,17 +9,19 @@
 
 #include "proto/mosix.pb-c.h"
 
-#define STATUS_ROWS_MAX 256u /* what one message holds beside its other rows */
+#define STATUS_ROWS_MAX 256u /* fit into one message beside its other rows */
 
 struct status_rows {
 	Mosix__MfsPeerRow rows[STATUS_ROWS_MAX], *list[STATUS_ROWS_MAX];
 	size_t count;
-	uint64_t told; /* a hash of the rows, and of the line that they were told on */
+	uint64_t told; /* hash of the rows last sent and of the number of their connection */
 };
 
-/* Returns a row of zeros in which all fields count, or NULL if there is no room. */
+/* Appends a zeroed row with all fields marked present. Returns NULL if there is no room. */
 Mosix__MfsPeerRow *status_add(struct status_rows *s, uint32_t node);
-/* True once for each change of the rows, and for each new line to the daemon. */
+/*
+ * Returns true once after each change of the rows, and once for each new connection to the daemon.
+ */
 bool status_is_new(struct status_rows *s);
 
 #endif

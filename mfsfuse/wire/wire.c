@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Packing and unpacking of the cluster file system's frames. Nothing here trusts its input.
+ * Packs and unpacks the frames of the /mfs protocol (wire.h) for both client and server. All input
+ * is treated as untrusted.
  */
 #include "mfsfuse/wire/wire.h"
 

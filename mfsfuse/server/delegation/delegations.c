@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Recalls, and fencing off clients that do not obey.
+ * Sends recalls, tracks their acknowledgements, and fences off clients that miss the deadline. It
+ * also implements the daemon's barrier. See delegations.h.
  */
 #include "mfsfuse/server/delegation/delegations.h"
 
@@ -11,11 +12,12 @@
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "mfsfuse/server/delegation/object.h"
 
-#define RECALLS_MAX 4096u /* of one session at a time */
-#define AWAY_MS 2000u     /* a client without a connection has dropped everything by then */
+#define RECALLS_MAX 4096u /* outstanding for one hold */
+#define AWAY_MS 2000u     /* a disconnected client has dropped its cache by then */
 
 struct deleg deleg = {
 	.lock = PTHREAD_MUTEX_INITIALIZER,
@@ -27,10 +29,7 @@ static bool waiting;
 
 uint64_t deleg_now(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	return (uint64_t)clock_ms();
 }
 
 uint64_t deleg_features(void)
@@ -40,7 +39,7 @@ uint64_t deleg_features(void)
 
 /* ------------------------------------------------------------------ recalls */
 
-/* Obeyed, or no longer needed. */
+/* Ends a recall that the client has acknowledged or that is no longer needed. */
 static void recall_end(struct recall *r)
 {
 	struct hold *h = r->h;
@@ -51,7 +50,7 @@ static void recall_end(struct recall *r)
 		r->m->left--;
 	if (h)
 		h->out--;
-	if (h && r->all && h->state == HOLD_GOING)
+	if (h && r->all && h->state == HOLD_RECALLING)
 		hold_free(h);
 	free(r);
 	pthread_cond_broadcast(&deleg.cond);
@@ -59,18 +58,18 @@ static void recall_end(struct recall *r)
 		const uint64_t one = 1;
 
 		if (write(wake_fd, &one, sizeof(one)) < 0)
-			return; /* it is full: somebody will look */
+			return; /* the eventfd is full, so a wake-up is pending */
 	}
 }
 
-/* The client will see that its connection is gone, and drop everything. */
-static void give_up(struct session *s)
+/* Stops granting and disconnects the client, which then drops its whole cache. */
+static void stop_delegating(struct session *s)
 {
 	s->delegating = false;
 	session_shut(s);
 }
 
-static void recall(struct hold *h, uint64_t what, const char *name, struct mutation *m)
+static void recall_send(struct hold *h, uint64_t what, const char *name, struct mutation *m)
 {
 	const struct mfs_hdr hdr = {
 		.op = MFS_OP_RECALL,
@@ -81,13 +80,13 @@ static void recall(struct hold *h, uint64_t what, const char *name, struct mutat
 	struct recall *r = calloc(1, sizeof(*r));
 
 	if (!r) {
-		give_up(h->s);
+		stop_delegating(h->s);
 		return;
 	}
 	r->number = hdr.a;
 	r->s = h->s;
 	r->h = h;
-	r->all = h->state == HOLD_GOING;
+	r->all = h->state == HOLD_RECALLING;
 	r->deadline = deleg_now() + RECALL_MS;
 	r->m = m;
 	if (m)
@@ -96,7 +95,9 @@ static void recall(struct hold *h, uint64_t what, const char *name, struct mutat
 	h->s->recall_count++;
 	DL_APPEND(deleg.recalls, r);
 	DL_APPEND2(h->s->recalls, r, s_prev, s_next);
-	/* Without a connection it waits: for the client to come back, or for the deadline. */
+	/*
+	 * Without a connection, the recall stays until the client returns or the deadline passes.
+	 */
 	if (!conn_callback(h->s, &hdr, name) || h->out > RECALLS_MAX)
 		session_shut(h->s);
 }
@@ -108,18 +109,22 @@ void recall_all(struct hold *h, struct mutation *m)
 	if (h->state == HOLD_FENCED)
 		return;
 	if (h->state == HOLD_LIVE) {
-		h->state = HOLD_GOING;
-		recall(h, what, NULL, m);
+		h->state = HOLD_RECALLING;
+		recall_send(h, what, NULL, m);
 		return;
 	}
-	/* It is on its way; whoever asks now has to wait for it as well. */
+	/* A recall is already in flight. Send another one that this mutation can wait for. */
 	if (m)
-		recall(h, what, NULL, m);
+		recall_send(h, what, NULL, m);
 }
 
-/* One's own kernel has the directory locked, and cannot obey before it is answered. The attributes
- * of a file are dropped before the client reads the reply. */
-static struct mutation *waits_for(const struct hold *h, struct mutation *m)
+/*
+ * Returns @m if it has to wait for the recall of @h, or NULL. A mutation waits for its own client
+ * only if that has the file's contents. The client's kernel keeps a directory locked until the
+ * reply and cannot complete the recall before. The client drops a file's attributes before it reads
+ * the reply.
+ */
+static struct mutation *waiting_mutation(const struct hold *h, struct mutation *m)
 {
 	return m && (h->s != m->s || h->contents) ? m : NULL;
 }
@@ -130,7 +135,7 @@ void object_recall(struct object *o, struct mutation *m)
 
 	o->changed = ++deleg.age;
 	DL_FOREACH_SAFE (o->holds, h, next)
-		recall_all(h, waits_for(h, m));
+		recall_all(h, waiting_mutation(h, m));
 }
 
 void objects_recall(bool attributes_too)
@@ -149,16 +154,16 @@ void object_times_changed(struct object *o, struct mutation *m)
 
 	o->changed = ++deleg.age;
 	DL_FOREACH (o->holds, h) {
-		if (h->state == HOLD_GOING) {
-			recall_all(h, waits_for(h, m));
+		if (h->state == HOLD_RECALLING) {
+			recall_all(h, waiting_mutation(h, m));
 		} else if (h->attr) {
 			h->attr = h->complete = false;
-			recall(h, MFS_RECALL_ATTR, NULL, waits_for(h, m));
+			recall_send(h, MFS_RECALL_ATTR, NULL, waiting_mutation(h, m));
 		}
 	}
 }
 
-static bool is_granted(const struct object *o, const char *name)
+static bool is_name_granted(const struct object *o, const char *name)
 {
 	const struct hold *h;
 
@@ -173,12 +178,14 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 {
 	struct hold *h, *next;
 
-	/* By a local process, which does not wait: what it does next shall find nothing to recall.
+	/*
+	 * A local process made the change and does not wait for recalls. Make sure that its next
+	 * change finds nothing to recall.
 	 */
 	if (!m) {
 		object_add_recent(o, name);
-		if (is_granted(o, name)) {
-			object_is_restless(o);
+		if (is_name_granted(o, name)) {
+			object_set_restless(o);
 			object_recall(o, NULL);
 			return;
 		}
@@ -187,9 +194,9 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 	DL_FOREACH_SAFE (o->holds, h, next) {
 		uint64_t what = 0;
 
-		if (h->state == HOLD_GOING)
-			recall_all(h, waits_for(h, m));
-		/* A kernel knows what it has done itself. */
+		if (h->state == HOLD_RECALLING)
+			recall_all(h, waiting_mutation(h, m));
+		/* A client's kernel knows of its own changes. */
 		if (h->state != HOLD_LIVE || (m && h->s == m->s))
 			continue;
 		if (nameset_take(&h->names, name))
@@ -198,18 +205,18 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 			what |= MFS_RECALL_ATTR;
 		h->attr = h->complete = false;
 		if (what)
-			recall(h, what, what & MFS_RECALL_NAME ? name : NULL, m);
+			recall_send(h, what, what & MFS_RECALL_NAME ? name : NULL, m);
 	}
 }
 
 /* ------------------------------------------------------------------ sessions */
 
-void session_forget(struct session *s, bool all)
+void session_drop_holds(struct session *s, bool all)
 {
 	struct hold *h, *next;
 
 	while (s->recalls) {
-		/* The descriptor of a file stays. */
+		/* Keep the file's descriptor: the client may have the file open. */
 		if (!all && s->recalls->h && s->recalls->h->contents)
 			s->recalls->all = false;
 		recall_end(s->recalls);
@@ -223,16 +230,16 @@ void session_forget(struct session *s, bool all)
 		}
 		h->state = HOLD_FENCED;
 		h->out = 0;
-		object_check(h->o);
+		object_release_unused(h->o);
 	}
 }
 
 void session_fence(struct session *s)
 {
-	log_warn("node %u does not give back what it keeps of our files", s->node);
+	log_warn("Node %u did not answer a cache recall in time; disconnecting it", s->node);
 	if (s->delegating)
-		give_up(s);
-	session_forget(s, false);
+		stop_delegating(s);
+	session_drop_holds(s, false);
 }
 
 int recalls_expire(uint64_t now)
@@ -253,12 +260,15 @@ void deleg_end(struct session *s)
 {
 	pthread_mutex_lock(&deleg.lock);
 	s->delegating = false;
-	session_forget(s, true);
+	session_drop_holds(s, true);
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-/* True: the connection is gone for so long that the client has dropped everything. */
-static void forget_away(struct session *s, void *arg)
+/*
+ * Drops the holds of a session that has been disconnected for so long that its client has dropped
+ * its cache.
+ */
+static void drop_holds_if_away(struct session *s, void *arg)
 {
 	(void)arg;
 	if (session_away(s) < AWAY_MS)
@@ -266,24 +276,24 @@ static void forget_away(struct session *s, void *arg)
 	pthread_mutex_lock(&deleg.lock);
 	if (!s->delegating || session_away(s) >= AWAY_MS) {
 		s->delegating = false;
-		session_forget(s, false);
+		session_drop_holds(s, false);
 	}
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-void deleg_forget_away(void)
+void deleg_drop_disconnected(void)
 {
-	sessions_each(forget_away, NULL);
+	sessions_each(drop_holds_if_away, NULL);
 }
 
-/* ------------------------------------------------------------------ what clients say */
+/* ------------------------------------------------------------------ requests of clients */
 
 int op_delegate(struct request *rq, struct reply *rp)
 {
 	if (deleg.fan < 0)
 		return -EOPNOTSUPP;
 	pthread_mutex_lock(&deleg.lock);
-	session_forget(rq->s, true);
+	session_drop_holds(rq->s, true);
 	rq->s->delegating = true;
 	rp->h.c = ++deleg.age;
 	pthread_mutex_unlock(&deleg.lock);
@@ -307,7 +317,7 @@ int op_recalled(struct request *rq, struct reply *rp)
 	return 0;
 }
 
-/* By way of a recall: something may just be granted again. */
+/* Ends the hold through a recall, because a new grant may be in flight. */
 int op_return(struct request *rq, struct reply *rp)
 {
 	struct hold *h;
@@ -323,21 +333,21 @@ int op_return(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ barrier */
 
-uint64_t deleg_settle(void)
+uint64_t deleg_barrier_begin(void)
 {
 	uint64_t mark = 0;
 
 	if (deleg.fan < 0)
 		return 0;
 	pthread_mutex_lock(&deleg.lock);
-	watch_drain();
+	local_changes_drain();
 	if (deleg.recalls)
 		mark = deleg.age;
 	pthread_mutex_unlock(&deleg.lock);
 	return mark;
 }
 
-bool deleg_is_settled(uint64_t mark)
+bool deleg_barrier_is_done(uint64_t mark)
 {
 	bool settled;
 
@@ -347,7 +357,7 @@ bool deleg_is_settled(uint64_t mark)
 	return settled;
 }
 
-void deleg_wake(int fd, bool is_waiting)
+void deleg_barrier_notify(int fd, bool is_waiting)
 {
 	pthread_mutex_lock(&deleg.lock);
 	wake_fd = fd;

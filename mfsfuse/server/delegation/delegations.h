@@ -1,71 +1,90 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Delegations: what clients may keep of this node's files without asking again, until it is
- * recalled.
+ * Delegations let clients cache this node's files until mosix-mfsd recalls them (doc/files.md).
+ * This header is the interface for the rest of the server; object.h has the internals.
  *
- * A session may hold a directory (then names in it, also that there is no such name, and the
- * directory's attributes may be kept as they are granted with each reply), or a file (contents,
- * attributes, and that anybody may open it): see enum mfs_grant. A client's kernel keeps only what
- * everybody may search or read, so that keeping it says nothing about who is asking. fanotify and
- * leases tell of changes that local processes make, and of our own as well: whoever changes
- * something for a client drains the queue before it answers (struct mutation), and waits until the
- * other clients have obeyed.
+ * A session may hold a directory or a file (see enum mfs_grant). For a directory, each reply may
+ * grant names, including missing ones, and the directory's attributes. For a file, it may grant
+ * contents, attributes, and the right of any user to open it. A client's kernel caches only what
+ * every user may search or read, so its cache does not depend on the calling user.
+ *
+ * fanotify and leases report the changes of local processes, and the server's own too. A thread
+ * that changes something for a client drains the event queue and waits for the other clients to
+ * acknowledge their recalls before it replies (struct mutation).
  */
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 
 #include "mfsfuse/server/server.h"
 
-/* Starts to watch. Nothing is delegated if that is not possible here, which is logged. */
+/* Starts the watch thread. If this node cannot watch files, it logs that and delegates nothing. */
 void deleg_start(void);
-/* Before any thread: blocks the signal of leases. */
+/* Blocks the signals that the watch thread reads. Call this before any thread exists. */
 void deleg_block_signals(void);
-/* What HELLO may offer. */
+/* Returns the delegation features that HELLO may offer. */
 uint64_t deleg_features(void);
 
-/* The session has another connection: no grants until its client says that it keeps nothing. */
+/* Stops grants to a session that has a new connection, until its client confirms an empty cache. */
 void deleg_pause(struct session *s);
-/* It is over. */
+/* Drops all holds and recalls of a session that has ended. */
 void deleg_end(struct session *s);
 
-/* These note in the reply what is granted. The server's own capabilities are needed. */
+/* The grant functions record their grants in the reply. They need the server's capabilities. */
 
-/* Before @name is looked for in the directory that the request is about. */
+/* Grants @name in the request's directory. Call this before looking the name up. */
 void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp);
-/* The same for another directory. Returns the grants, and notes only their age in the reply. */
+/*
+ * Like grant_name(), for another directory. Returns the grants and puts only their age in the
+ * reply.
+ */
 uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int dir, const char *name,
 		       struct reply *rp);
-/* Before the names of the request's directory are read. False: none will be granted. */
+/*
+ * Call this before reading the names of the request's directory. Returns false if none of them will
+ * be granted.
+ */
 bool grant_listing(const struct request *rq, int dir, struct reply *rp);
-/* Before one of them is looked for. False: it is not granted. */
+/* Grants a listed name. Call this before looking it up. Returns false if it is not granted. */
 bool grant_listed(const struct request *rq, const char *name);
-/* When the request has made the directory. */
+/* Grants MFS_GRANT_EMPTY for a directory that the request has just created. */
 void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, struct reply *rp);
-/* Before the attributes of the request's own directory are read. */
+/* Grants the attributes of the request's own directory. Call this before reading them. */
 void grant_attr(const struct request *rq, int dir, struct reply *rp);
-/* The attributes of a directory that the session may have already, which were read just now. */
+/*
+ * Grants @a, the attributes just read of a directory, if the session already holds that directory.
+ */
 void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct reply *rp);
-/* When a directory was opened. */
+/* Grants MFS_GRANT_LIST for a directory that the request has just opened. */
 void grant_list(const struct request *rq, int dir, struct reply *rp);
-/* Before the attributes of a file are read that was opened for reading. */
+/*
+ * Grants the contents of a file that was opened for reading. Call this before reading its
+ * attributes.
+ */
 void grant_file(const struct request *rq, int fd, struct reply *rp);
-/* True if the attributes of @fd are granted; then it reads @a again. Notes only their age in the
- * reply. */
+/*
+ * Tries to grant the attributes of @fd. On success it rereads them into @a and returns true. It
+ * puts only their age in the reply.
+ */
 bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct reply *rp);
-/* Ends what was granted for as long as @f is open. */
+/* Ends the grants that last for as long as @f is open. */
 void grant_end(struct session *s, const struct sfile *f);
-/* A client has opened @fd for writing: recalls its attributes, and waits until others have obeyed.
+/*
+ * Recalls the attributes of @fd, which a client has opened for writing, and waits for the other
+ * clients to acknowledge.
  */
 void deleg_begin_writing(const struct request *rq, int fd);
 
-/* A descriptor of a file that the session holds, opened anew: works without a name. -ESTALE. */
+/*
+ * Reopens a file whose contents the session holds, even if it is unlinked. Returns a descriptor or
+ * a negative errno (-ESTALE: no such hold).
+ */
 int deleg_reopen(struct session *s, const struct mfs_fh *fh);
 
 /* ------------------------------------------------------------------ changes */
 
 #define OBJECT_HANDLE_MAX 24u
 
-/* Names a directory or file as fanotify does. Canonical: a hash key. */
+/* Identifies a directory or file as fanotify does. Unused bytes are zero, as this is a hash key. */
 struct object_key {
 	uint64_t fsid;
 	int32_t type;
@@ -73,7 +92,10 @@ struct object_key {
 	uint8_t data[OBJECT_HANDLE_MAX];
 };
 
-/* 0, or negative: this file system does not tell of all its changes. */
+/*
+ * Gets the key of @fd. Returns 0, or a negative errno if its file system does not report all
+ * changes.
+ */
 int object_key(int fd, struct object_key *ret);
 
 #define MUTATION_DIRS 4
@@ -84,39 +106,45 @@ struct mutation {
 	struct session *s;
 	int tid;
 	bool on, brief;
-	bool times_only; /* it changes nobody's rights */
+	bool times_only; /* it changes no permissions */
 	struct object_key dirs[MUTATION_DIRS];
 	unsigned int dir_count;
-	unsigned int left; /* recalls that it has caused and that are not obeyed yet */
+	unsigned int left; /* its recalls that are not acknowledged yet */
 };
 
-/* A directory that the client's kernel keeps locked until it has the reply. */
+/* Adds a directory that the client's kernel keeps locked until it has the reply. */
 void mutation_dir(struct mutation *m, int fd);
-/* The same for what is there under a name, if that is a directory. */
+/* Like mutation_dir(), for the entry @name in @dir if that is a directory. */
 void mutation_child(struct mutation *m, int dir, const char *name);
 /*
- * Begins the change, after mutation_dir(). Of several changes in one directory only one is made at
- * a time: while its recalls are out, another client may have its kernel's directory locked for a
- * change that waits here, and could not obey. That change is sent back with -ESTALE, at which the
- * kernel looks again and repeats it. @brief: the kernel cannot repeat this change. It waits for no
- * other change, and only briefly for a client that has a change of its own under way.
+ * Begins the change; call mutation_dir() first. Changes in one directory run one at a time. While
+ * the recalls of one change are outstanding, another client's kernel may hold the directory's lock
+ * for a change that waits here, and so cannot complete its recall. The waiting change then fails
+ * with -ESTALE, which makes that kernel look the path up again and retry.
+ *
+ * @brief means that the kernel cannot retry this change. It then waits for no other change, and
+ * only briefly for a client that has a change of its own in flight.
  */
 int mutation_begin(struct mutation *m, const struct request *rq, bool brief);
-/* A change of what @fd is itself: brief if that is a directory. */
+/* Begins a change of the inode @fd itself. The change is brief if @fd is a directory. */
 void mutation_begin_inode(struct mutation *m, const struct request *rq, int fd);
-/* Waits until others have obeyed, those that do not are fenced off; the thread acts as the server
- * again. Without effect if not begun. */
+/*
+ * Waits for the other clients to acknowledge the recalls, and fences off those that do not. The
+ * thread has the server's capabilities afterwards. Does nothing if the change has not begun.
+ */
 void mutation_end(struct mutation *m);
 #define _cleanup_mutation_ _cleanup_(mutation_end)
 
 /* ------------------------------------------------------------------ barrier */
 
-/* Takes in all that has happened. 0: nothing is being recalled; otherwise for deleg_is_settled().
+/*
+ * Processes all queued change events. Returns 0 if no recall is outstanding, or else a mark for
+ * deleg_barrier_is_done().
  */
-uint64_t deleg_settle(void);
-/* What deleg_settle() saw has been obeyed. */
-bool deleg_is_settled(uint64_t mark);
-/* @fd (an eventfd) is written to whenever something was obeyed, as long as somebody waits. */
-void deleg_wake(int fd, bool waiting);
+uint64_t deleg_barrier_begin(void);
+/* True if all recalls that were outstanding at deleg_barrier_begin() have ended. */
+bool deleg_barrier_is_done(uint64_t mark);
+/* While @waiting is set, the end of each recall writes to the eventfd @fd. */
+void deleg_barrier_notify(int fd, bool waiting);
 
 #endif

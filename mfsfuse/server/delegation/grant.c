@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Makes holds, and grants names and directories. The watch is put on a directory or file before it
- * is asked who may search or read it, and all of that before the answer is read: what changes later
- * is recalled, and by its age the client knows an answer that a recall has overtaken.
+ * Creates holds, and grants names and directories to clients (delegations.h).
+ *
+ * The order matters: first watch the directory or file, then check who may search or read it, and
+ * only then read the data for the reply. Any later change causes a recall, and the reply's age
+ * tells the client whether that recall has overtaken the reply.
  */
 #include "mfsfuse/server/delegation/delegations.h"
 
@@ -16,7 +18,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
 
-/* Each keeps an inode in the kernel's memory. */
+/* Each object keeps an inode in the kernel's memory. */
 #define OBJECTS_MAX 300000u
 #define SESSION_DIRS_MAX 20000u
 #define SESSION_FILES_MAX 100000u
@@ -41,25 +43,25 @@ bool has_xattr(int fd, const char *name)
 
 bool grant_begin(const struct request *rq, struct reply *rp)
 {
-	ident_raise();
+	credentials_raise();
 	pthread_mutex_lock(&deleg.lock);
 	if (!rq->s->delegating) {
 		pthread_mutex_unlock(&deleg.lock);
 		return false;
 	}
-	/* The first grant of a reply is the oldest. */
+	/* A reply carries the age of its first grant, which is the oldest. */
 	if (!rp->h.c)
 		rp->h.c = deleg.age;
 	return true;
 }
 
-static bool has_room_for_dirs(struct session *s)
+static bool check_room_for_dir(struct session *s)
 {
 	struct hold *h = s->holds;
 
 	if (HASH_COUNT(s->holds) < SESSION_DIRS_MAX && HASH_COUNT(deleg.objects) < OBJECTS_MAX)
 		return true;
-	/* The oldest one goes, so that there will be. */
+	/* Recall the oldest directory to make room for a later grant. */
 	while (h && h->state != HOLD_LIVE)
 		h = h->hh.next;
 	if (h)
@@ -67,28 +69,31 @@ static bool has_room_for_dirs(struct session *s)
 	return false;
 }
 
-/* The attributes of files expire by themselves. */
+/* No eviction is needed here: grants of file attributes expire by themselves. */
 static bool has_room_for_files(const struct session *s, unsigned int max)
 {
 	return HASH_COUNT(s->file_holds) < max && HASH_COUNT(deleg.objects) < OBJECTS_MAX / 4 * 3;
 }
 
-/* What was changed before the watch began is not known. */
+/*
+ * Starts to watch a new object. A directory that changed recently counts as restless, because the
+ * changed names are unknown.
+ */
 static bool watch_new(struct object *o, int fd)
 {
 	struct stat st;
 
-	if (!watch_object(o, fd))
+	if (!local_changes_watch(o, fd))
 		return false;
-	if (o->dir && (fstat(fd, &st) < 0 || is_fresh(st.st_ctim.tv_sec)))
-		object_is_restless(o);
+	if (o->dir && (fstat(fd, &st) < 0 || is_recent_change(st.st_ctim.tv_sec)))
+		object_set_restless(o);
 	return true;
 }
 
 static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
 			      const struct object_key *key, int fd, bool dir)
 {
-	const bool room = dir ? has_room_for_dirs(s) : has_room_for_files(s, SESSION_FILES_MAX);
+	const bool room = dir ? check_room_for_dir(s) : has_room_for_files(s, SESSION_FILES_MAX);
 	struct hold *h = room ? hold_new(s, fh, key, dir) : NULL;
 
 	if (!h)
@@ -122,7 +127,7 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 
 /* ------------------------------------------------------------------ names */
 
-/* Returns what a name in the directory of @h can be granted as. */
+/* Returns the grants that are possible for names in the directory of @h. */
 static uint64_t name_grants(const struct hold *h)
 {
 	if (!h || h->state != HOLD_LIVE || !h->o->dir || deleg_now() < h->o->restless_until)
@@ -132,7 +137,7 @@ static uint64_t name_grants(const struct hold *h)
 	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
 }
 
-static uint64_t add_name(struct hold *h, const char *name)
+static uint64_t hold_grant_name(struct hold *h, const char *name)
 {
 	const uint64_t grants = name_grants(h);
 
@@ -141,7 +146,7 @@ static uint64_t add_name(struct hold *h, const char *name)
 	nameset_add(&h->names, name);
 	if (!h->names.all)
 		return grants;
-	/* Changes of any name would be told to this session. It begins anew. */
+	/* The set has overflowed, so any changed name would cause a recall. Start afresh. */
 	recall_all(h, NULL);
 	return 0;
 }
@@ -153,7 +158,7 @@ uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int di
 
 	if (!grant_begin(rq, rp))
 		return 0;
-	grants = add_name(grant_hold(rq->s, fh, dir, true), name);
+	grants = hold_grant_name(grant_hold(rq->s, fh, dir, true), name);
 	pthread_mutex_unlock(&deleg.lock);
 	return grants;
 }
@@ -172,21 +177,21 @@ bool grant_listing(const struct request *rq, int dir, struct reply *rp)
 	return rp->h.b;
 }
 
-/* If the hold is another one by now, the client hears of its recall and keeps nothing. */
+/* If the hold was replaced meanwhile, the client gets the old one's recall and caches nothing. */
 bool grant_listed(const struct request *rq, const char *name)
 {
 	bool granted;
 
 	pthread_mutex_lock(&deleg.lock);
 	granted = has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
-		  add_name(hold_find(rq->s, &rq->h.node), name);
+		  hold_grant_name(hold_find(rq->s, &rq->h.node), name);
 	pthread_mutex_unlock(&deleg.lock);
 	return granted;
 }
 
 /* ------------------------------------------------------------------ directories */
 
-static bool is_empty(int dir)
+static bool is_empty_directory(int dir)
 {
 	_cleanup_fd_ int fd = srv_reopen(dir, O_RDONLY | O_DIRECTORY);
 	_Alignas(struct dirent64) char buf[1024];
@@ -198,15 +203,17 @@ static bool is_empty(int dir)
 	return count == 2;
 }
 
-/* The directory is fresh, but if it is still empty under the watch, no change was missed. */
+/*
+ * The directory has just changed, but if it is still empty under the watch, no change was missed.
+ */
 void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, struct reply *rp)
 {
 	struct hold *h;
 
-	if (!request_knows(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
+	if (!request_has_feature(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
 		return;
 	h = grant_hold(rq->s, fh, dir, true);
-	if (h && !h->o->changed && is_empty(dir)) {
+	if (h && !h->o->changed && is_empty_directory(dir)) {
 		h->o->restless_until = 0;
 		h->complete = has_mode(dir, S_IFDIR, S_IXUSR, 0);
 		rp->h.b |= h->complete ? MFS_GRANT_EMPTY : 0;
@@ -226,7 +233,7 @@ void grant_list(const struct request *rq, int dir, struct reply *rp)
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-static void grant_attr_of(struct hold *h, struct reply *rp)
+static void hold_grant_attr(struct hold *h, struct reply *rp)
 {
 	if (h) {
 		h->attr = true;
@@ -240,8 +247,8 @@ void grant_attr(const struct request *rq, int fd, struct reply *rp)
 
 	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
-	if (S_ISDIR(st.st_mode) && !is_fresh(st.st_ctim.tv_sec))
-		grant_attr_of(grant_hold(rq->s, &rq->h.node, fd, true), rp);
+	if (S_ISDIR(st.st_mode) && !is_recent_change(st.st_ctim.tv_sec))
+		hold_grant_attr(grant_hold(rq->s, &rq->h.node, fd, true), rp);
 	pthread_mutex_unlock(&deleg.lock);
 }
 
@@ -249,11 +256,11 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 {
 	struct hold *h;
 
-	if (is_fresh(a->ctime))
+	if (is_recent_change(a->ctime))
 		return;
 	pthread_mutex_lock(&deleg.lock);
 	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
 	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed <= rp->h.c)
-		grant_attr_of(h, rp);
+		hold_grant_attr(h, rp);
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Grants the attributes and the contents of files, in the order that grant.c describes. */
+/* Grants the attributes and contents of files to clients, in the order that grant.c describes. */
 #include "mfsfuse/server/delegation/delegations.h"
 
 #include <errno.h>
@@ -23,28 +23,30 @@
 
 /* ------------------------------------------------------------------ attributes */
 
-static bool may_keep_stat(const struct request *rq, const struct mfs_attr *a)
+static bool can_grant_stat(const struct request *rq, const struct mfs_attr *a)
 {
-	return request_knows(rq, MFS_FEATURE_STAT) && a->fh.kind == MFS_FH_HANDLE &&
-	       (S_ISREG(a->mode) || S_ISLNK(a->mode)) && !is_fresh(a->ctime);
+	return request_has_feature(rq, MFS_FEATURE_STAT) && a->fh.kind == MFS_FH_HANDLE &&
+	       (S_ISREG(a->mode) || S_ISLNK(a->mode)) && !is_recent_change(a->ctime);
 }
 
-/* The writes of clients wait for no recall, so nothing is granted while one has the file open. A
- * client that opens it later finds the hold (deleg_begin_writing()). */
+/*
+ * The writes of clients wait for no recall, so nothing is granted while a client has the file open
+ * for writing. A client that opens it later finds the hold (deleg_begin_writing()).
+ */
 bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct reply *rp)
 {
 	struct mfs_attr now;
 	struct hold *h;
 	bool granted;
 
-	if (!may_keep_stat(rq, a) || !grant_begin(rq, rp))
+	if (!can_grant_stat(rq, a) || !grant_begin(rq, rp))
 		return false;
 	h = grant_hold(rq->s, &a->fh, fd, false);
 	granted = h && !writers_exist(fd);
 	if (granted)
 		hold_renew(h);
 	else if (h)
-		hold_check(h);
+		hold_release_unused(h);
 	pthread_mutex_unlock(&deleg.lock);
 	if (!granted || node_stat(fd, &now) < 0)
 		return false;
@@ -73,14 +75,14 @@ void deleg_begin_writing(const struct request *rq, int fd)
 
 /* ------------------------------------------------------------------ contents */
 
-/* Capabilities of a program are as good as a set-id. */
-static bool is_for_all(int fd)
+/* True if every user may read the file. File capabilities rule that out, as set-id bits do. */
+static bool is_readable_by_all(int fd)
 {
 	return has_mode(fd, S_IFREG, 0444, S_ISUID | S_ISGID) &&
 	       !has_xattr(fd, "system.posix_acl_access") && !has_xattr(fd, "security.capability");
 }
 
-static bool may_execute(int fd)
+static bool is_executable_by_all(int fd)
 {
 	struct statvfs v;
 
@@ -88,13 +90,14 @@ static bool may_execute(int fd)
 	       !(v.f_flag & ST_NOEXEC);
 }
 
-/* The last opens of files by clients, some of which share a place. */
+/* Counts recent opens by clients per file. Files whose hashes collide replace each other. */
 static struct {
-	unsigned int file, count; /* a hash */
+	unsigned int file, count; /* `file` is a hash of the handle */
 	uint64_t since;           /* milliseconds */
 } opens[OPENS];
 
-static bool is_opened_often(const struct mfs_fh *fh)
+/* Counts an open of the file. Returns true if clients open it often. */
+static bool count_open(const struct mfs_fh *fh)
 {
 	const uint64_t now = deleg_now();
 	unsigned int file, slot;
@@ -109,29 +112,35 @@ static bool is_opened_often(const struct mfs_fh *fh)
 	return ++opens[slot].count >= OFTEN;
 }
 
-/* A lease slows down local programs that open the file (lease.c). So files that are likely to
- * be written are delegated beyond their release only while a client opens them again and again,
- * like the headers of a compilation; programs and libraries are at once. With the lock. */
-static bool is_worth_it(const struct mfs_fh *fh, const struct stat *st)
+/*
+ * Decides whether to delegate a file beyond its release. A lease slows down local programs that
+ * open the file (lease.c). So a file that is likely to be written qualifies only while clients open
+ * it again and again, like the headers of a compilation. Programs and libraries qualify at once.
+ * The caller holds deleg.lock.
+ */
+static bool check_worth_delegating(const struct mfs_fh *fh, const struct stat *st)
 {
 	return (st->st_uid == 0 && time(NULL) - st->st_ctim.tv_sec > SETTLED_SECONDS) ||
-	       is_opened_often(fh);
+	       count_open(fh);
 }
 
 /* True while a recall is under way. A new grant would make the writer wait for another one. */
-static bool is_going(const struct object *o)
+static bool is_being_recalled(const struct object *o)
 {
 	const struct hold *h;
 
 	DL_FOREACH (o->holds, h) {
-		if (h->state == HOLD_GOING)
+		if (h->state == HOLD_RECALLING)
 			return true;
 	}
 	return false;
 }
 
-/* If there is none, the session's oldest file goes, so that there will be. */
-static bool has_room_for_lease(struct session *s)
+/*
+ * Returns true if another lease is allowed. Otherwise recalls the session's oldest file, to make
+ * room for a later grant.
+ */
+static bool check_room_for_lease(struct session *s)
 {
 	if (deleg.files < deleg.files_max)
 		return true;
@@ -146,22 +155,22 @@ static bool has_room_for_lease(struct session *s)
 	return false;
 }
 
-/* Returns the session's hold of the request's file, with a lease. Like grant_hold(). */
+/* Like grant_hold() for the request's file, but also takes a lease. */
 static struct hold *hold_leased(const struct request *rq, int fd)
 {
 	const struct mfs_fh *fh = &rq->h.node;
 	struct hold *h = hold_find(rq->s, fh);
 	int file = -1;
 
-	if ((!h || h->o->fd < 0) && has_room_for_lease(rq->s)) {
+	if ((!h || h->o->fd < 0) && check_room_for_lease(rq->s)) {
 		pthread_mutex_unlock(&deleg.lock);
-		file = mounts_open_apart(fh, O_RDONLY);
+		file = mounts_open_detached(fh, O_RDONLY);
 		pthread_mutex_lock(&deleg.lock);
 	}
 	h = grant_hold(rq->s, fh, fd, false);
-	if (h && (is_going(h->o) || !object_keep_file(h->o, &file) ||
+	if (h && (is_being_recalled(h->o) || !object_keep_file(h->o, &file) ||
 		  (!h->o->leased && !lease_take(h->o, fd)))) {
-		hold_check(h);
+		hold_release_unused(h);
 		h = NULL;
 	}
 	close_later(file);
@@ -171,7 +180,7 @@ static struct hold *hold_leased(const struct request *rq, int fd)
 static void grant_contents(struct hold *h, int fd, struct reply *rp)
 {
 	h->contents = true;
-	rp->h.b |= MFS_GRANT_FILE | (may_execute(fd) ? MFS_GRANT_EXEC : 0);
+	rp->h.b |= MFS_GRANT_FILE | (is_executable_by_all(fd) ? MFS_GRANT_EXEC : 0);
 }
 
 static void grant_while_open(struct hold *h, uint64_t file, bool calm, struct reply *rp)
@@ -189,16 +198,16 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 
 	if (rq->h.node.kind != MFS_FH_HANDLE || fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
-	calm = !is_fresh(st.st_ctim.tv_sec);
-	for_long = calm && is_worth_it(&rq->h.node, &st);
-	briefly = request_knows(rq, MFS_FEATURE_STAT) && !lease_is_system_file(fd);
+	calm = !is_recent_change(st.st_ctim.tv_sec);
+	for_long = calm && check_worth_delegating(&rq->h.node, &st);
+	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !lease_is_system_file(fd);
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
-	if (h && for_long && (h->contents || is_for_all(fd)))
+	if (h && for_long && (h->contents || is_readable_by_all(fd)))
 		grant_contents(h, fd, rp);
 	else if (h && briefly && !h->while_open)
 		grant_while_open(h, rq->h.file, calm, rp);
 	else if (h)
-		hold_check(h);
+		hold_release_unused(h);
 	pthread_mutex_unlock(&deleg.lock);
 }
 
@@ -206,14 +215,14 @@ void grant_end(struct session *s, const struct sfile *f)
 {
 	struct hold *h;
 
-	ident_raise();
+	credentials_raise();
 	pthread_mutex_lock(&deleg.lock);
 	h = hold_find(s, &f->node);
 	if (h && h->while_open == f->id) {
 		h->while_open = 0;
 		if (h->lasts)
 			hold_renew(h);
-		hold_check(h);
+		hold_release_unused(h);
 	}
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Leases on delegated files. The kernel holds up whoever opens such a file for writing, or
- * truncates it, until the lease is given back; it makes no difference whether that is a local
- * process or one of our own threads. Other changes do not break a lease: for those there is the
- * watch.
+ * Takes kernel leases on delegated files. The kernel blocks a process that opens such a file for
+ * writing, or truncates it, until the server releases the lease. That applies to local processes
+ * and the server's own threads alike. Other changes do not break a lease; local_changes.c watches
+ * for those.
  *
- * A writer that opens with O_NONBLOCK, as truncate(1) does, would get EAGAIN from the lease. A gate
- * holds it up before it reaches the lease, until that is gone.
+ * A writer that opens with O_NONBLOCK, as truncate(1) does, would get EAGAIN from the lease. So a
+ * gate (gate.h) stops it before it reaches the lease, until the lease is gone.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,18 +19,20 @@
 #include "mfsfuse/server/gate.h"
 #include "mfsfuse/server/signals.h"
 
-/* Both are undone when a lease is given back. Which descriptor it is stands in the signal only if
- * it is not SIGIO. Without an owner the signal goes to the thread that takes the lease, and is lost
- * when that has ended. */
-static bool lease_signal(int fd)
+/*
+ * Sets the lease's signal and owner; the kernel resets both when a lease is released. Only a signal
+ * other than SIGIO carries the descriptor. Without an owner the signal goes to the thread that took
+ * the lease, and is lost if that thread has exited.
+ */
+static bool lease_set_signal(int fd)
 {
 	return fcntl(fd, F_SETSIG, LEASE_SIGNAL) == 0 && fcntl(fd, F_SETOWN, getpid()) == 0;
 }
 
-/* The kernel refuses a read lease then. */
+/* The kernel refuses a read lease while the file has a writer. */
 bool lease_has_writer(int fd)
 {
-	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_RDLCK) < 0)
+	if (!lease_set_signal(fd) || fcntl(fd, F_SETLEASE, F_RDLCK) < 0)
 		return errno == EAGAIN;
 	fcntl(fd, F_SETLEASE, F_UNLCK);
 	return false;
@@ -38,7 +40,7 @@ bool lease_has_writer(int fd)
 
 bool lease_is_alone(int fd)
 {
-	if (!lease_signal(fd) || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
+	if (!lease_set_signal(fd) || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
 		return false;
 	fcntl(fd, F_SETLEASE, F_UNLCK);
 	return true;
@@ -49,7 +51,9 @@ static bool is_writer_at_gate(const struct gate_event *event)
 	return lease_has_writer(event->fd);
 }
 
-/* Opens the file as a writer that waits. No new lease can follow: the local writer counts already.
+/*
+ * Breaks the lease by a blocking open for writing. No new lease can follow, because the kernel
+ * already counts the local writer.
  */
 static bool break_lease(const struct gate_event *event)
 {
@@ -70,7 +74,7 @@ void lease_start(void)
 	gate_start(&gate);
 }
 
-/* Readers pass a gate, too, and the machine must keep working while this server is stopped. */
+/* A gate stops readers too, and the machine must keep working while this server is stopped. */
 bool lease_is_system_file(int fd)
 {
 	static const char *const folders[] = {
@@ -82,7 +86,7 @@ bool lease_is_system_file(int fd)
 
 	if (fstat(fd, &st) == 0 && st.st_uid != 0)
 		return false;
-	/* The kernel names a file "/" if it does not know its place. */
+	/* The kernel reports "/" for a file whose path it does not know. */
 	if (readlink(fd_path(fd).s, path, sizeof(path) - 1) <= 1)
 		return true;
 	for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
@@ -96,7 +100,7 @@ bool lease_take(struct object *o, int fd)
 {
 	if (!lease_is_system_file(fd))
 		fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, o->fd, NULL);
-	o->leased = lease_signal(o->fd) && fcntl(o->fd, F_SETLEASE, F_RDLCK) == 0;
+	o->leased = lease_set_signal(o->fd) && fcntl(o->fd, F_SETLEASE, F_RDLCK) == 0;
 	if (!o->leased)
 		lease_drop(o);
 	return o->leased;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The watch: fanotify marks on what is delegated, the signals of leases, and the table of mounts.
- * Its thread takes in what nobody has drained before.
+ * Detects changes to delegated files and directories, and recalls them. The sources are fanotify
+ * marks, the signals of leases, and the mount table. The watch thread handles the events that no
+ * request has drained, and expires recalls and holds.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -27,11 +28,13 @@
 #define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
 #define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)
 #define DIR_EVENTS (NAME_EVENTS | SELF_EVENTS | FAN_ONDIR)
-/* Stores to a mapping make no event, but its end does. */
+/* A store to a mapping causes no event, but the end of the mapping does. */
 #define FILE_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_CLOSE_WRITE | FAN_MOVE_SELF)
 
-/* Marks of directories stay, there is no descriptor to take them off by: when there are so many,
- * everything is recalled, and all are taken off. */
+/*
+ * Marks of directories stay, because there is no descriptor to remove them with. At this many
+ * marks, the server recalls everything and removes them all.
+ */
 #define MARKS_MAX 50000u
 
 #define TICK_MS 250
@@ -48,17 +51,17 @@ static void marks_flush(void)
 	marks = 0;
 	HASH_ITER (hh, deleg.objects, o, next) {
 		if (!o->marked)
-			continue; /* it may just be made */
+			continue; /* it may be under construction */
 		o->marked = false;
-		object_check(o);
+		object_release_unused(o);
 	}
 }
 
-bool watch_object(struct object *o, int fd)
+bool local_changes_watch(struct object *o, int fd)
 {
 	if (o->dir && ++marks > MARKS_MAX)
 		marks_flush();
-	o->mount = o->dir ? 0 : mounts_keep(o->fh.mount);
+	o->mount = o->dir ? 0 : mounts_detached_id(o->fh.mount);
 	if (!o->dir && !o->mount)
 		return false;
 	o->marked = fanotify_mark(deleg.fan, FAN_MARK_ADD, o->dir ? DIR_EVENTS : FILE_EVENTS,
@@ -66,9 +69,9 @@ bool watch_object(struct object *o, int fd)
 	return o->marked;
 }
 
-void watch_stop(struct object *o)
+void local_changes_unwatch(struct object *o)
 {
-	_cleanup_fd_ int found = o->dir || o->fd >= 0 ? -1 : mounts_open_apart(&o->fh, O_PATH);
+	_cleanup_fd_ int found = o->dir || o->fd >= 0 ? -1 : mounts_open_detached(&o->fh, O_PATH);
 	const int fd = found < 0 ? o->fd : found;
 
 	if (fd >= 0)
@@ -83,19 +86,19 @@ static struct object *find_object(const struct fan_object *o)
 	return o->known ? object_find(&o->key) : NULL;
 }
 
-static bool is_self(const struct fan_object *dir)
+static bool is_self_event(const struct fan_object *dir)
 {
 	return !dir->name || strcmp(dir->name, ".") == 0;
 }
 
-static void take_event(const struct fan_event *e, void *arg)
+static void handle_change_event(const struct fan_event *e, void *arg)
 {
 	struct object *dir = find_object(&e->dir), *self = find_object(&e->self);
 	struct mutation *m;
 
 	(void)arg;
 	if (e->mask & FAN_Q_OVERFLOW) {
-		log_warn("changes come faster than they can be told: all is recalled");
+		log_warn("The queue of file change events overflowed; recalling all delegations");
 		objects_recall(true);
 		return;
 	}
@@ -105,13 +108,13 @@ static void take_event(const struct fan_event *e, void *arg)
 	}
 	if (self && !self->dir)
 		object_recall(self, m);
-	if (e->mask & NAME_EVENTS && dir && !is_self(&e->dir)) {
+	if (e->mask & NAME_EVENTS && dir && !is_self_event(&e->dir)) {
 		object_name_changed(dir, e->dir.name, m);
 		return;
 	}
 	if (self && self->dir)
 		dir = self;
-	else if (!is_self(&e->dir))
+	else if (!is_self_event(&e->dir))
 		dir = NULL;
 	if (!dir || !(e->mask & SELF_EVENTS))
 		return;
@@ -121,16 +124,16 @@ static void take_event(const struct fan_event *e, void *arg)
 		object_recall(dir, m);
 }
 
-void watch_drain(void)
+void local_changes_drain(void)
 {
 	static struct fan_buffer buffer;
 
-	fan_read(deleg.fan, &buffer, take_event, NULL);
+	fan_read(deleg.fan, &buffer, handle_change_event, NULL);
 }
 
 /* ------------------------------------------------------------------ the thread */
 
-static void take_signals(void)
+static void handle_lease_signals(void)
 {
 	struct signalfd_siginfo s;
 
@@ -140,24 +143,26 @@ static void take_signals(void)
 	}
 }
 
-/* A new mount shows other files under the same names, and an unmounted file system loses its marks.
+/*
+ * Handles a change of the mount table. A new mount shows other files under the same names, and an
+ * unmounted file system loses its marks.
  */
-static void take_mounts(void)
+static void handle_mount_change(void)
 {
 	struct object *o, *next;
 
 	objects_recall(false);
-	mounts_changed();
+	mounts_reload();
 	HASH_ITER (hh, deleg.objects, o, next) {
-		if (!o->marked || (!o->dir && o->mount == mounts_keep(o->fh.mount)))
+		if (!o->marked || (!o->dir && o->mount == mounts_detached_id(o->fh.mount)))
 			continue;
 		object_recall(o, NULL);
 		o->marked = false;
-		object_check(o);
+		object_release_unused(o);
 	}
 }
 
-static int next_wait(void)
+static int run_timeouts(void)
 {
 	int ms = recalls_expire(deleg_now());
 
@@ -182,16 +187,16 @@ static void *watch_thread(void *arg)
 			usleep(10000);
 		FAIL_POINT("mfs/watch");
 		pthread_mutex_lock(&deleg.lock);
-		watch_drain();
-		take_signals();
+		local_changes_drain();
+		handle_lease_signals();
 		behind_recall();
 		if (fds[2].revents & (POLLPRI | POLLERR))
-			take_mounts();
-		ms = next_wait();
+			handle_mount_change();
+		ms = run_timeouts();
 		pthread_mutex_unlock(&deleg.lock);
 		if (deleg_now() - ticked > TICK_MS) {
 			ticked = deleg_now();
-			deleg_forget_away();
+			deleg_drop_disconnected();
 		}
 	}
 	return NULL;
@@ -215,7 +220,7 @@ void deleg_block_signals(void)
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 }
 
-static int open_all(void)
+static int open_event_sources(void)
 {
 	sigset_t set;
 
@@ -244,12 +249,12 @@ void deleg_start(void)
 	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
 	lease_start();
 	behind_start();
-	r = open_all();
+	r = open_event_sources();
 	if (r == 0)
 		r = -pthread_create(&t, NULL, watch_thread, NULL);
 	if (r == 0)
 		return;
-	log_warn("changes of files cannot be watched, so that other nodes keep none: %s",
+	log_warn("Cannot watch files for changes, so other nodes will not cache them: %s",
 		 strerror(-r));
 	deleg.fan = fd_close(deleg.fan);
 }

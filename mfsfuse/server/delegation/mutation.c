@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Changes that requests make, one at a time in a directory, and the wait for those who held it.
+ * Serialises the changes that requests make in a directory, and delays each reply until the other
+ * clients have acknowledged the change's recalls. See struct mutation in delegations.h.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +32,7 @@ void mutation_child(struct mutation *m, int dir, const char *name)
 	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	struct statx x, y;
 
-	/* What is mounted there is not what changes, and may not even be asked. */
+	/* Skip a mount point: the mounted file system does not change, and may not respond. */
 	if (fd < 0 || deleg.fan < 0 ||
 	    statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_MNT_ID, &x) < 0 ||
 	    statx(dir, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &y) < 0)
@@ -40,7 +41,7 @@ void mutation_child(struct mutation *m, int dir, const char *name)
 		mutation_dir(m, fd);
 }
 
-static bool has_dir(const struct mutation *m, const struct object_key *key)
+static bool mutation_has_dir(const struct mutation *m, const struct object_key *key)
 {
 	for (unsigned int i = 0; i < m->dir_count; i++) {
 		if (memcmp(&m->dirs[i], key, sizeof(*key)) == 0)
@@ -49,8 +50,8 @@ static bool has_dir(const struct mutation *m, const struct object_key *key)
 	return false;
 }
 
-/* An earlier change is in one of its directories, and somebody holds that. */
-static bool must_wait(const struct mutation *m)
+/* True if an earlier mutation is under way in a directory of @m that a client holds. */
+static bool mutation_must_wait(const struct mutation *m)
 {
 	const struct mutation *other;
 
@@ -60,15 +61,18 @@ static bool must_wait(const struct mutation *m)
 		for (unsigned int i = 0; i < m->dir_count; i++) {
 			const struct object *o = object_find(&m->dirs[i]);
 
-			if (o && object_is_used(o) && has_dir(other, &m->dirs[i]))
+			if (o && object_is_used(o) && mutation_has_dir(other, &m->dirs[i]))
 				return true;
 		}
 	}
 	return false;
 }
 
-/* The session's kernel cannot give back what is recalled from it, as this change has locked it. */
-static bool is_in_the_way(const struct mutation *m)
+/*
+ * Returns true if @m must fail with ESTALE: the client's kernel has locked a directory for @m and
+ * so cannot complete a recall of it. Recalls the whole hold then, and does so only once per hold.
+ */
+static bool try_send_back(const struct mutation *m)
 {
 	for (unsigned int i = 0; i < m->dir_count; i++) {
 		struct object *o = object_find(&m->dirs[i]);
@@ -97,8 +101,8 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	pthread_mutex_lock(&deleg.lock);
 	DL_APPEND(deleg.mutations, m);
 	m->on = true;
-	while (must_wait(m)) {
-		if (is_in_the_way(m)) {
+	while (mutation_must_wait(m)) {
+		if (try_send_back(m)) {
 			r = -ESTALE;
 			break;
 		}
@@ -112,12 +116,12 @@ void mutation_begin_inode(struct mutation *m, const struct request *rq, int fd)
 {
 	struct stat st;
 
-	/* It is not sent back, as it has no directories. */
+	/* This cannot fail with ESTALE, because the mutation has no directories. */
 	(void)mutation_begin(m, rq, fstat(fd, &st) < 0 || S_ISDIR(st.st_mode));
 }
 
-/* Whose recalls it still waits for. */
-static struct session *late_one(const struct mutation *m)
+/* Returns a session that still owes @m an acknowledgement, or NULL. */
+static struct session *find_late_session(const struct mutation *m)
 {
 	const struct recall *r;
 
@@ -145,8 +149,8 @@ static bool may_deadlock(const struct mutation *m)
 	return false;
 }
 
-/* False: some recalls are still out at @end. */
-static bool wait_obeyed_until(const struct mutation *m, uint64_t end)
+/* Waits for the recalls of @m. Returns false if some are still outstanding at @end. */
+static bool wait_for_recalls_until(const struct mutation *m, uint64_t end)
 {
 	const struct timespec t = {
 		.tv_sec = (time_t)(end / 1000),
@@ -158,23 +162,23 @@ static bool wait_obeyed_until(const struct mutation *m, uint64_t end)
 	return !m->left;
 }
 
-static void wait_obeyed(struct mutation *m)
+static void wait_for_recalls(struct mutation *m)
 {
 	const uint64_t begin = deleg_now();
 	struct session *s;
 
-	/* Changes that wait for this one may have to be sent back. */
+	/* Mutations that wait for this one may now have to fail with ESTALE. */
 	if (m->left)
 		pthread_cond_broadcast(&deleg.cond);
 	for (uint64_t ms = DEADLOCK_MS; ms <= RECALL_MS; ms += DEADLOCK_MS) {
-		if (wait_obeyed_until(m, begin + ms) || (m->brief && may_deadlock(m)))
+		if (wait_for_recalls_until(m, begin + ms) || (m->brief && may_deadlock(m)))
 			return;
 	}
-	while (m->left && (s = late_one(m)))
+	while (m->left && (s = find_late_session(m)))
 		session_fence(s);
 }
 
-static void disown(struct mutation *m)
+static void detach_recalls(struct mutation *m)
 {
 	struct recall *r;
 
@@ -189,15 +193,15 @@ void mutation_end(struct mutation *m)
 	if (!m->on)
 		return;
 	FAIL_POINT("mfs/changed");
-	/* The change was the user's; leases and marks are ours. */
-	ident_raise();
+	/* The change ran as the user, but leases and marks belong to the server. */
+	credentials_raise();
 	pthread_mutex_lock(&deleg.lock);
 	if (deleg.objects)
-		watch_drain();
-	/* Also if nobody holds anything any more: a recall that is out points to @m. */
-	wait_obeyed(m);
+		local_changes_drain();
+	/* Wait even if no holds are left: an outstanding recall still points to @m. */
+	wait_for_recalls(m);
 	if (m->left)
-		disown(m);
+		detach_recalls(m);
 	DL_DELETE(deleg.mutations, m);
 	pthread_cond_broadcast(&deleg.cond);
 	pthread_mutex_unlock(&deleg.lock);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The tables of delegated directories and files, and of who holds them. */
+/*
+ * Keeps the tables of delegated directories and files (objects) and of the sessions' holds on them.
+ * See object.h.
+ */
 #include "mfsfuse/server/delegation/object.h"
 
 #include <errno.h>
@@ -14,14 +17,14 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 
-/* A client counts from the moment in which it asked, or released the file. */
+/* A tenth longer than on the client, which counts from its request or its release of the file. */
 #define STAT_MS (TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * 1100u)
 #define EXPIRED_AT_ONCE 256
 
 /* ------------------------------------------------------------------ objects */
 
-/* Local file systems that tell of all their changes. */
-static bool is_local(long type)
+/* True for local file systems that report all their changes. */
+static bool is_watchable_fs(long type)
 {
 	static const long good[] = {
 		0xef53 /* ext4 */,      0x58465342 /* xfs */,  0x01021994 /* tmpfs */,
@@ -44,7 +47,7 @@ int object_key(int fd, struct object_key *ret)
 	struct statfs f;
 	int mount_id;
 
-	if (fstatfs(fd, &f) < 0 || !is_local((long)f.f_type))
+	if (fstatfs(fd, &f) < 0 || !is_watchable_fs((long)f.f_type))
 		return -EOPNOTSUPP;
 	u.fh.handle_bytes = OBJECT_HANDLE_MAX;
 	if (name_to_handle_at(fd, "", &u.fh, &mount_id, AT_EMPTY_PATH) < 0)
@@ -81,8 +84,8 @@ int restless_seconds(void)
 	return (int)TEST_NUMBER("mfs/restless-seconds", 10);
 }
 
-/* Coarse times cannot show a second change that follows soon. */
-bool is_fresh(int64_t ctime)
+/* Coarse timestamps cannot show a second change that follows soon, so they need a longer wait. */
+bool is_recent_change(int64_t ctime)
 {
 	const int seconds = srv.fine_times ? MIN(restless_seconds(), 2) : restless_seconds();
 
@@ -94,13 +97,16 @@ static uint64_t restless_ms(void)
 	return (uint64_t)restless_seconds() * 1000u;
 }
 
-void object_is_restless(struct object *o)
+void object_set_restless(struct object *o)
 {
 	o->restless_until = deleg_now() + restless_ms();
 }
 
-/* The older set is given up when the younger one has been filled for long enough. */
-static void turn_recent(struct object *o)
+/*
+ * Rotates the sets of recently changed names: drops the older one once the newer one has been
+ * filled for restless_seconds().
+ */
+static void rotate_recent(struct object *o)
 {
 	const uint64_t now = deleg_now();
 
@@ -116,13 +122,13 @@ static void turn_recent(struct object *o)
 
 bool object_has_recent(struct object *o, const char *name)
 {
-	turn_recent(o);
+	rotate_recent(o);
 	return nameset_has(&o->recent[0], name) || nameset_has(&o->recent[1], name);
 }
 
 void object_add_recent(struct object *o, const char *name)
 {
-	turn_recent(o);
+	rotate_recent(o);
 	nameset_add(&o->recent[0], name);
 }
 
@@ -155,7 +161,10 @@ bool object_keep_file(struct object *o, int *fd)
 	return true;
 }
 
-/* A client that was fenced off needs no lease, but may still ask for the file that it had open. */
+/*
+ * True if a hold covers the file's contents. A fenced client needs no lease, but may still ask for
+ * the file that it had open.
+ */
 static bool object_has_contents(const struct object *o, bool fenced_too)
 {
 	const struct hold *h;
@@ -168,15 +177,17 @@ static bool object_has_contents(const struct object *o, bool fenced_too)
 	return false;
 }
 
-void object_check(struct object *o)
+void object_release_unused(struct object *o)
 {
-	/* The mark of a directory stays, so its next holder need not wait until it is calm. */
+	/*
+	 * A directory keeps its mark, so that its next holder need not wait out a restless period.
+	 */
 	if (o->dir && o->marked)
 		return;
 	if (o->leased && !object_has_contents(o, false))
 		lease_drop(o);
 	if (o->marked && !object_is_used(o))
-		watch_stop(o);
+		local_changes_unwatch(o);
 	if (o->fd >= 0 && !object_has_contents(o, true)) {
 		HASH_DELETE(by_fd, deleg.by_fd, o);
 		close_later(steal_fd(&o->fd));
@@ -202,7 +213,7 @@ struct hold *hold_find(struct session *s, const struct mfs_fh *fh)
 	return h;
 }
 
-static struct hold **table_of(const struct hold *h)
+static struct hold **hold_table(const struct hold *h)
 {
 	return h->o->dir ? &h->s->holds : &h->s->file_holds;
 }
@@ -220,7 +231,7 @@ struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct o
 	h = malloc(sizeof(*h));
 	if (h) {
 		*h = (struct hold){.o = o, .s = s, .fh = *fh};
-		table = table_of(h);
+		table = hold_table(h);
 		HASH_ADD(hh, *table, fh, sizeof(h->fh), h);
 	}
 	if (h && h->hh.tbl) {
@@ -228,7 +239,7 @@ struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct o
 		return h;
 	}
 	free(h);
-	object_check(o);
+	object_release_unused(o);
 	return NULL;
 }
 
@@ -241,7 +252,7 @@ static void hold_end_stat(struct hold *h)
 
 void hold_free(struct hold *h)
 {
-	struct hold **table = table_of(h);
+	struct hold **table = hold_table(h);
 	struct object *o = h->o;
 
 	for (struct recall *r = h->s->recalls; r && h->out; r = r->s_next) {
@@ -259,15 +270,15 @@ void hold_free(struct hold *h)
 	DL_DELETE(o->holds, h);
 	nameset_clear(&h->names);
 	free(h);
-	object_check(o);
+	object_release_unused(o);
 }
 
-void hold_check(struct hold *h)
+void hold_release_unused(struct hold *h)
 {
 	if (h->state == HOLD_LIVE && !h->contents && !h->until && !h->while_open)
 		hold_free(h);
 	else
-		object_check(h->o);
+		object_release_unused(h->o);
 }
 
 void hold_renew(struct hold *h)
@@ -277,7 +288,7 @@ void hold_renew(struct hold *h)
 	hold_end_stat(h);
 	h->until = deleg_now() + STAT_MS;
 	earlier = deleg.expiring ? deleg.expiring->until_prev : NULL;
-	/* It is the latest one, unless a test has shortened the time. */
+	/* This hold expires last, unless a test has shortened the time. */
 	while (earlier && earlier->until > h->until)
 		earlier = earlier == deleg.expiring ? NULL : earlier->until_prev;
 	DL_APPEND_ELEM2(deleg.expiring, earlier, h, until_prev, until_next);
@@ -291,7 +302,7 @@ bool holds_expire(uint64_t now)
 		if (!h || h->until > now)
 			return false;
 		hold_end_stat(h);
-		hold_check(h);
+		hold_release_unused(h);
 	}
 	return true;
 }

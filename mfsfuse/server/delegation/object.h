@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside of delegations: watched directories and files, who holds them, recalls. All of it is
- * protected by one lock.
+ * The internals of the server's delegations. An object is a watched directory or file; a hold
+ * records the grants that one session has for it. deleg.lock protects all objects, holds and
+ * recalls.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_OBJECT_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_OBJECT_H
@@ -15,13 +16,16 @@ struct object {
 	struct object_key key;
 	bool dir;
 	bool marked;
-	bool leased;      /* files: with fd */
-	int fd;           /* keeps a file whose contents are delegated; else -1 */
-	struct mfs_fh fh; /* files: finds the inode, to take the mark off */
-	uint64_t mount;   /* files: mounts_keep() when it was marked */
-	uint64_t changed; /* when it was seen to change, as of deleg.age */
-	/* Directories: no names are granted before, in milliseconds; and none that were changed in
-	 * the time of these two, each of which is filled for as long as the second one is old. */
+	bool leased;      /* files: `fd` has a read lease */
+	int fd;           /* open while the file's contents are delegated; else -1 */
+	struct mfs_fh fh; /* files: finds the inode in order to remove the mark */
+	uint64_t mount;   /* files: mounts_detached_id() when it was marked */
+	uint64_t changed; /* deleg.age at its last known change */
+	/*
+	 * Directories: no name is granted before restless_until (milliseconds). Neither are the
+	 * recently changed names in `recent`. New names go into recent[0], which was begun at
+	 * recent_since and replaces recent[1] after restless_seconds().
+	 */
 	uint64_t restless_until;
 	struct nameset recent[2];
 	uint64_t recent_since;
@@ -31,8 +35,8 @@ struct object {
 
 enum hold_state {
 	HOLD_LIVE,
-	HOLD_GOING,  /* all of it is being recalled */
-	HOLD_FENCED, /* a file: not delegated any more, but the client may have it open */
+	HOLD_RECALLING, /* a recall of the whole hold is in flight */
+	HOLD_FENCED,    /* files: no longer delegated, but the client may have it open */
 };
 
 struct hold {
@@ -40,26 +44,26 @@ struct hold {
 	struct session *s;
 	struct mfs_fh fh; /* as the session knows it */
 	enum hold_state state;
-	unsigned int out; /* recalls */
+	unsigned int out; /* outstanding recalls */
 
-	/* Of a directory. */
-	struct nameset names; /* that were granted */
+	/* For a directory. */
+	struct nameset names; /* the granted names */
 	bool attr;            /* attributes were granted */
 	bool complete;        /* MFS_GRANT_EMPTY */
-	bool for_all;         /* everybody may search it … */
-	bool list;            /* … and read it */
+	bool for_all;         /* every user may search it */
+	bool list;            /* every user may also read it */
 	bool sent_back;       /* a change was answered with ESTALE */
 
-	/* Of a file. The hold ends when none of the three is left. */
+	/* For a file. The hold ends when none of the first three fields is set. */
 	bool contents;       /* MFS_GRANT_FILE */
-	uint64_t until;      /* MFS_GRANT_STAT, in milliseconds; 0: none */
+	uint64_t until;      /* end of MFS_GRANT_STAT in milliseconds; 0: none */
 	uint64_t while_open; /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
-	bool lasts;          /* MFS_GRANT_STAT begins anew when that file is released */
-	bool writes;         /* it is MFS_GRANT_WRITES */
-	bool wanted;         /* … and a local process waits for its end */
-	uint64_t wrote;      /* … and was last renewed then, in milliseconds */
+	bool lasts;          /* renew MFS_GRANT_STAT when that file is released */
+	bool writes;         /* that file has MFS_GRANT_WRITES */
+	bool wanted;         /* a local process waits for the end of that grant */
+	uint64_t wrote;      /* last renewal of that grant, in milliseconds */
 
-	struct hold *prev, *next;             /* of the object */
+	struct hold *prev, *next;             /* in the object's list */
 	struct hold *until_prev, *until_next; /* in deleg.expiring */
 	struct hold *write_prev, *write_next; /* in deleg.writing */
 	UT_hash_handle hh;
@@ -68,23 +72,23 @@ struct hold {
 struct recall {
 	uint64_t number;
 	struct session *s;
-	struct hold *h; /* NULL: it is over */
+	struct hold *h; /* NULL: the hold has been freed */
 	struct mutation *m;
 	uint64_t deadline; /* milliseconds */
 	bool all;
-	struct recall *prev, *next;     /* of all, oldest first */
-	struct recall *s_prev, *s_next; /* of the session */
+	struct recall *prev, *next;     /* in deleg.recalls, oldest first */
+	struct recall *s_prev, *s_next; /* in the session's list */
 };
 
 struct deleg {
 	pthread_mutex_t lock;
-	pthread_cond_t cond; /* a recall was obeyed, a mutation has ended */
+	pthread_cond_t cond; /* signals the end of a recall, mutation or write grant */
 	int fan;             /* -1: nothing is delegated */
-	uint64_t age;        /* goes up with everything that happens */
+	uint64_t age;        /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
-	struct hold *expiring;         /* those with @until, the earliest first */
-	struct hold *writing;          /* those with @writes */
+	struct hold *expiring;         /* holds with @until, the earliest first */
+	struct hold *writing;          /* holds with @writes */
 	struct recall *recalls;
 	struct mutation *mutations;
 };
@@ -93,35 +97,41 @@ extern struct deleg deleg;
 uint64_t deleg_now(void);
 
 struct object *object_find(const struct object_key *key);
-/* Gives the object a descriptor of its file. Takes *@fd, unless it has one or there is no memory.
+/*
+ * Gives the object a descriptor of its file. Takes ownership of *@fd unless the object already has
+ * one or there is no memory. Returns true if the object has a descriptor now.
  */
 bool object_keep_file(struct object *o, int *fd);
-/* Frees it if nobody holds it; gives the lease back if it serves nobody. */
-void object_check(struct object *o);
+/* Releases the lease, mark and descriptor that no hold needs, and frees an object without holds. */
+void object_release_unused(struct object *o);
 
 struct hold *hold_find(struct session *s, const struct mfs_fh *fh);
-/* Makes the object, too, if it is new. NULL: no memory. */
+/* Creates a hold, and its object if needed. Returns NULL without memory. */
 struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct object_key *key,
 		      bool dir);
 void hold_free(struct hold *h);
-/* Frees a file's hold if it grants nothing, and gives back a lease that serves nobody. */
-void hold_check(struct hold *h);
-/* Begins MFS_GRANT_STAT anew. */
+/* Frees a file's hold if it grants nothing, and releases a lease that no hold needs. */
+void hold_release_unused(struct hold *h);
+/* Starts a new period of MFS_GRANT_STAT. */
 void hold_renew(struct hold *h);
-/* Frees some holds whose time is over. True: there are more. */
+/* Expires a batch of attribute grants. Returns true if more may be due. */
 bool holds_expire(uint64_t now);
 
-/* Does anybody hold it now? */
+/* True if a session that is not fenced off holds the object. */
 bool object_is_used(const struct object *o);
-/* Of a directory nobody knows who changed what, or local processes change names that were granted:
- * for a while none is. */
-void object_is_restless(struct object *o);
-/* What was changed so lately is likely to be changed again, and what local processes do is told
- * behind their backs: nothing is granted of it. */
+/*
+ * Stops granting names in this directory for a while: it has changed in unknown ways, or a local
+ * process has changed a granted name.
+ */
+void object_set_restless(struct object *o);
+/*
+ * Returns for how long a change prevents grants. A recent change is likely to be followed by more,
+ * and local processes do not wait for the recalls that they cause.
+ */
 int restless_seconds(void);
 /* True if the inode has changed so lately that it is likely to change again. */
-bool is_fresh(int64_t ctime);
-/* Has the name been changed, as far as is known, so that it is likely to be changed again? */
+bool is_recent_change(int64_t ctime);
+/* True if the name is known to have changed so recently that it is likely to change again. */
 bool object_has_recent(struct object *o, const char *name);
 void object_add_recent(struct object *o, const char *name);
 
@@ -129,51 +139,63 @@ void recall_all(struct hold *h, struct mutation *m);
 /* Recalls the attributes of a directory whose times a client has set. */
 void object_times_changed(struct object *o, struct mutation *m);
 void object_name_changed(struct object *o, const char *name, struct mutation *m);
-/* Recalls everything that anybody holds of it. */
+/* Recalls all holds of the object. */
 void object_recall(struct object *o, struct mutation *m);
-/* The same for all objects; without @attributes_too not for files whose contents nobody holds. */
+/* Recalls all objects. Without @attributes_too, it skips files whose contents no session holds. */
 void objects_recall(bool attributes_too);
-/* Ends sessions' holds whose recalls are overdue; the milliseconds until the next will be, or -1.
+/*
+ * Fences off the sessions whose recalls are overdue. Returns the milliseconds until the next
+ * deadline, or -1.
  */
 int recalls_expire(uint64_t now);
-/* It has not obeyed in time: what it keeps is worth nothing, and it will learn that. */
+/* Fences off a client that missed its recall deadline: disconnects it and drops its holds. */
 void session_fence(struct session *s);
-/* Nothing of the session is delegated any more. @all: its descriptors neither. */
-void session_forget(struct session *s, bool all);
+/*
+ * Drops the session's holds and recalls. Without @all, files with delegated contents keep their
+ * descriptors, because the client may have them open.
+ */
+void session_drop_holds(struct session *s, bool all);
 
-/* Without the lock: ends the holds of those that have been away too long. */
-void deleg_forget_away(void);
+/*
+ * Drops the holds of clients that have been disconnected for too long. Call this without the lock.
+ */
+void deleg_drop_disconnected(void);
 
-/* Takes the kernel's events in. */
-void watch_drain(void);
-bool watch_object(struct object *o, int fd);
-void watch_stop(struct object *o);
+/* Reads and handles all queued fanotify events. */
+void local_changes_drain(void);
+bool local_changes_watch(struct object *o, int fd);
+void local_changes_unwatch(struct object *o);
 
 /* grant.c has these helpers for the grants of both directories and files. */
 
-/* Takes the lock if the session may be given anything, and notes the age in the reply. */
+/* If the session accepts grants, takes the lock, puts the age in the reply and returns true. */
 bool grant_begin(const struct request *rq, struct reply *rp);
-/* Returns the session's hold of @fd, which it knows as @fh; makes and watches it if need be. Gives
- * the lock up for the moment in which it asks the file system. NULL: nothing can be granted. */
+/*
+ * Returns the session's hold of @fd, whose handle is @fh; creates the hold and starts the watch if
+ * needed. Drops the lock while it queries the file system. Returns NULL if nothing can be granted.
+ */
 struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir);
 
 bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
 bool has_xattr(int fd, const char *name);
 
-/* Recalls the rights to write behind that local processes wait for, or that nobody uses. */
+/* Recalls the write grants that are idle or that a local process waits for. */
 void behind_recall(void);
 
 void lease_start(void);
-/* True for root's files in the folders of the system. No gate may hold up their users. */
+/* True for root's files in the system directories. No gate may block processes that use them. */
 bool lease_is_system_file(int fd);
-/* True if @fd, which writes, is the file's only open file. */
+/* True if @fd, which is open for writing, is the only open file of its inode. */
 bool lease_is_alone(int fd);
-/* True if anybody has the file open for writing, or is just opening it so. @fd only reads. */
+/* True if any process has the file open for writing, or is opening it so. @fd must be read-only. */
 bool lease_has_writer(int fd);
-/* The lease of a file's object. False: somebody writes. @fd: the file in the served tree. */
+/*
+ * Takes a read lease on the object's file. @fd is the same file in the served tree. Returns false
+ * if the file has a writer.
+ */
 bool lease_take(struct object *o, int fd);
 void lease_drop(struct object *o);
-/* The kernel wants the lease on @fd back; -1: any. */
+/* Recalls the file whose lease on @fd the kernel is breaking. With -1 it checks all leases. */
 void lease_broken(int fd);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A gate holds up local processes that open the file. A write lease would do that too, but it fails
- * opens with O_NONBLOCK, which grep and tar use.
+ * Grants and recalls write delegations (write_behind.h). A gate blocks local processes that open
+ * the file. A write lease would do that too, but it fails opens with O_NONBLOCK, which grep and tar
+ * use.
  */
 #include "mfsfuse/server/delegation/write_behind.h"
 
@@ -20,12 +21,12 @@
 
 /* On a fuller disk each write waits for the server, and so reports its own ENOSPC. */
 #define FREE_MIN (UINT64_C(256) << 20)
-/* Then a client that fails holds up no reader any more. */
+/* An idle grant is recalled, so that a client that fails later blocks no reader. */
 #define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)
-#define AGAIN_MS 1000u /* after a refusal */
+#define AGAIN_MS 1000u /* before retrying a refused grant */
 
-/* With the lock. */
-static struct hold *find_writer(const struct object_key *key)
+/* Returns the hold with the file's write grant, or NULL. The caller holds deleg.lock. */
+static struct hold *find_write_hold(const struct object_key *key)
 {
 	const struct object *o = object_find(key);
 	struct hold *h = o ? o->holds : NULL;
@@ -37,11 +38,13 @@ static struct hold *find_writer(const struct object_key *key)
 
 /* ------------------------------------------------------------------ local processes */
 
-/* Asks the watch to recall the right: a gate's threads have none of the server's descriptors. With
- * the lock. */
-static bool want_back(const struct object_key *key)
+/*
+ * Asks the watch thread to recall the write grant, because a gate's threads lack the server's
+ * descriptors. Returns false if there is no such grant. The caller holds deleg.lock.
+ */
+static bool request_write_recall(const struct object_key *key)
 {
-	struct hold *h = find_writer(key);
+	struct hold *h = find_write_hold(key);
 
 	if (h && !h->wanted) {
 		h->wanted = true;
@@ -67,7 +70,10 @@ static bool behind_needs_decision(const struct gate_event *event)
 	return true;
 }
 
-/* No new grant can follow: the local process counts as having the file open. */
+/*
+ * Waits until the write grant has ended. No new grant can follow, because the kernel already counts
+ * the local process as having the file open.
+ */
 static bool behind_decide(const struct gate_event *event)
 {
 	struct object_key key;
@@ -75,7 +81,7 @@ static bool behind_decide(const struct gate_event *event)
 	if (object_key(event->fd, &key) < 0)
 		return true;
 	pthread_mutex_lock(&deleg.lock);
-	while (want_back(&key))
+	while (request_write_recall(&key))
 		pthread_cond_wait(&deleg.cond, &deleg.lock);
 	behind_ungate(event->fd);
 	pthread_mutex_unlock(&deleg.lock);
@@ -85,7 +91,7 @@ static bool behind_decide(const struct gate_event *event)
 static struct gate gate = {
 	.needs_decision = behind_needs_decision,
 	.decide = behind_decide,
-	.waits_for_leases = true, /* that of lease_is_alone() */
+	.waits_for_leases = true, /* for the brief lease of lease_is_alone() */
 	.fan = -1,
 };
 
@@ -101,7 +107,7 @@ void behind_ungate(int fd)
 
 /* ------------------------------------------------------------------ other clients */
 
-bool behind_settle(const struct request *rq, int fd)
+bool behind_flush_others(const struct request *rq, int fd)
 {
 	_cleanup_mutation_ struct mutation m = {.on = false};
 	struct object_key key;
@@ -117,7 +123,7 @@ bool behind_settle(const struct request *rq, int fd)
 		return false;
 	(void)mutation_begin(&m, rq, false);
 	pthread_mutex_lock(&deleg.lock);
-	h = find_writer(&key);
+	h = find_write_hold(&key);
 	foreign = h && h->s != rq->s;
 	if (foreign)
 		recall_all(h, &m);
@@ -127,7 +133,7 @@ bool behind_settle(const struct request *rq, int fd)
 
 /* ------------------------------------------------------------------ grants */
 
-static bool is_wanted(const struct request *rq, int fd)
+static bool can_grant_writes(const struct request *rq, int fd)
 {
 	struct statvfs v;
 
@@ -135,8 +141,10 @@ static bool is_wanted(const struct request *rq, int fd)
 	       (uint64_t)v.f_bavail * v.f_frsize >= FREE_MIN;
 }
 
-/* The mark comes first: a process that has passed the place of the gate counts as having the file
- * open. With the lock. */
+/*
+ * Creates the hold for a write grant. The mark must come first: a process that is already past the
+ * gate counts as having the file open. The caller holds deleg.lock.
+ */
 static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int fd)
 {
 	struct object_key key;
@@ -159,15 +167,17 @@ static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int 
 
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp)
 {
-	if (!is_wanted(rq, fd) || !grant_begin(rq, rp))
+	if (!can_grant_writes(rq, fd) || !grant_begin(rq, rp))
 		return;
 	if (begin_writes(rq, fh, fd))
 		rp->h.b |= MFS_GRANT_WRITES;
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-/* A file that is also open for reading may have the gate of mfsfuse/server/local_mappings.c by now,
- * at which the lease of lease_is_alone() would fail a local open. */
+/*
+ * Starts a write grant for a write-only file. A file that is also open for reading may have the
+ * gate of local_mappings.c by now, where the lease of lease_is_alone() would fail a local open.
+ */
 static bool try_writes(const struct request *rq, struct sfile *f)
 {
 	if ((f->flags & O_ACCMODE) != O_WRONLY || deleg_now() < f->refused_ms + AGAIN_MS)
@@ -184,7 +194,7 @@ void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp)
 {
 	struct hold *h;
 
-	if (!is_wanted(rq, f->fd) || !grant_begin(rq, rp))
+	if (!can_grant_writes(rq, f->fd) || !grant_begin(rq, rp))
 		return;
 	h = hold_find(rq->s, &f->node);
 	if (h ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE : try_writes(rq, f))

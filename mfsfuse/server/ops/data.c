@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations on open files.
+ * The server's operations on the data of open files: READ, WRITE, PATCH, FSYNC, FALLOCATE, LSEEK
+ * and COPY.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +15,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 
-/* Smaller answers are copied: one packet with the header. */
+/* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)
 #define COPY_MAX (64u << 20)
 
@@ -31,8 +32,8 @@ int request_file(struct request *rq, bool dir, struct file_ref *ret)
 	return 0;
 }
 
-/* How much is there to read; 0 at or behind the end. */
-static int available(int fd, uint64_t off, uint64_t size, size_t *ret)
+/* Limits @size to the bytes that the file has from @off on; that is 0 at or beyond its end. */
+static int clamp_to_file_size(int fd, uint64_t off, uint64_t size, size_t *ret)
 {
 	struct stat st;
 
@@ -46,7 +47,7 @@ static int available(int fd, uint64_t off, uint64_t size, size_t *ret)
 	return 0;
 }
 
-static int read_all(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
+static int pread_full(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
 {
 	size_t done = 0;
 
@@ -78,7 +79,7 @@ int op_read(struct request *rq, struct reply *rp)
 		return r;
 	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
 		return -EBADF;
-	r = available(file.f->fd, rq->h.a, rq->h.b, &len);
+	r = clamp_to_file_size(file.f->fd, rq->h.a, rq->h.b, &len);
 	if (r < 0)
 		return r;
 	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_is_plain(rq->s)) {
@@ -87,10 +88,10 @@ int op_read(struct request *rq, struct reply *rp)
 		rp->len = len;
 		return 0;
 	}
-	return read_all(file.f->fd, rp->out.buf, len, (off_t)rq->h.a, &rp->out.len);
+	return pread_full(file.f->fd, rp->out.buf, len, (off_t)rq->h.a, &rp->out.len);
 }
 
-static int write_all(int fd, const uint8_t *buf, size_t len, off_t off, size_t *ret)
+static int pwrite_full(int fd, const uint8_t *buf, size_t len, off_t off, size_t *ret)
 {
 	size_t done = 0;
 
@@ -109,8 +110,10 @@ static int write_all(int fd, const uint8_t *buf, size_t len, off_t off, size_t *
 	return 0;
 }
 
-/* Was it appended, by a server that died before it could say so? Then it is where its writer saw
- * the end of the file. (If others have appended in between, it cannot be told, and is done again.)
+/*
+ * True if a previous server appended this replayed write and died before it replied. The data is
+ * then at the offset where the writer saw the end of the file. If others appended in between, the
+ * check misses it and the write is repeated.
  */
 static bool was_appended(const struct request *rq, int fd)
 {
@@ -123,7 +126,7 @@ static bool was_appended(const struct request *rq, int fd)
 	flags = fcntl(fd, F_GETFL);
 	if (flags < 0 || !(flags & O_APPEND))
 		return false;
-	/* It may be open for writing alone. */
+	/* @fd may be write-only. */
 	file = srv_reopen(fd, O_RDONLY | O_NONBLOCK);
 	there = malloc(rq->h.len);
 	return file >= 0 && there &&
@@ -149,7 +152,7 @@ int op_write(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	FAIL_POINT("mfs/write");
-	r = write_all(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
+	r = pwrite_full(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
 	if (r < 0)
 		return r;
 	rp->h.a = done;
@@ -157,7 +160,7 @@ int op_write(struct request *rq, struct reply *rp)
 	return FAIL_POINT("mfsfuse/server/written");
 }
 
-static int patch(int fd, const struct request *rq)
+static int write_patch_runs(int fd, const struct request *rq)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	size_t done;
@@ -168,7 +171,7 @@ static int patch(int fd, const struct request *rq)
 
 		if (in.bad || len > in.len)
 			return -EPROTO;
-		r = write_all(fd, in.buf, len, (off_t)(rq->h.a + off), &done);
+		r = pwrite_full(fd, in.buf, len, (off_t)(rq->h.a + off), &done);
 		if (r == 0 && done < len)
 			r = -ENOSPC;
 		in.buf += len;
@@ -177,8 +180,10 @@ static int patch(int fd, const struct request *rq)
 	return r;
 }
 
-/* Words of a mapped file that a client has changed; others may be newer here. They are written
- * where they are, also if the file was opened for appending. */
+/*
+ * Writes the words of a mapped file that a client has changed; the other words may be newer here.
+ * They go to their offsets even if the file was opened with O_APPEND.
+ */
 int op_patch(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
@@ -193,7 +198,7 @@ int op_patch(struct request *rq, struct reply *rp)
 		r = not_appending = srv_reopen(file.f->fd, O_WRONLY);
 	if (r >= 0)
 		r = request_become(rq);
-	return r < 0 ? r : patch(not_appending < 0 ? file.f->fd : not_appending, rq);
+	return r < 0 ? r : write_patch_runs(not_appending < 0 ? file.f->fd : not_appending, rq);
 }
 
 int op_fsync(struct request *rq, struct reply *rp)

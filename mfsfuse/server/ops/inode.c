@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations on one inode: find it, read and change its attributes.
+ * The server's operations on a single inode: LOOKUP, PARENT, GETATTR, SETATTR, READLINK, ACCESS,
+ * STATFS and FORGET.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +17,11 @@
 
 /* ------------------------------------------------------------------ finding */
 
-/* These are opened at the client, and the server never hears of it. */
-static int tell_barred(const struct request *rq, int fd, struct mfs_attr *a)
+/*
+ * Sets MFS_ATTR_BARRED if needed. The client's kernel opens fifos and sockets without asking the
+ * server, so the lookup has to check the permissions.
+ */
+static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 {
 	int r;
 
@@ -51,14 +55,14 @@ int op_lookup(struct request *rq, struct reply *rp)
 	if (fd < 0)
 		return -errno;
 	r = node_describe(rq->s, fd, node_is_hidden(&rq->h.node, name), &a);
-	if (r == 0 && S_ISREG(a.mode) && behind_settle(rq, fd))
+	if (r == 0 && S_ISREG(a.mode) && behind_flush_others(rq, fd))
 		r = node_describe(rq->s, fd, false, &a);
 	if (r == 0 && S_ISDIR(a.mode))
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))
 		rp->h.b |= MFS_GRANT_STAT;
 	if (r == 0)
-		r = tell_barred(rq, fd, &a);
+		r = mark_if_barred(rq, fd, &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
@@ -89,8 +93,10 @@ int op_parent(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ attributes */
 
-/* A descriptor for the inode: that of the open file, which works even after the last unlink, or
- * that of the node. */
+/*
+ * Returns a descriptor for the request's inode. It prefers that of the open file, which works even
+ * after the last unlink.
+ */
 static int inode_open(struct request *rq, struct file_ref *file, struct node *node)
 {
 	int r;
@@ -120,7 +126,7 @@ int op_getattr(struct request *rq, struct reply *rp)
 	if (fd < 0)
 		return fd;
 	if (!file.f) {
-		behind_settle(rq, fd);
+		behind_flush_others(rq, fd);
 		grant_attr(rq, fd, rp);
 	}
 	r = node_stat(fd, &a);
@@ -142,7 +148,7 @@ static int set_size(int fd, const struct file_ref *file, uint64_t size)
 	return truncate(fd_path(fd).s, (off_t)size) < 0 ? -errno : 0;
 }
 
-static struct timespec time_of(const struct mfs_setattr *s, bool mtime)
+static struct timespec setattr_time(const struct mfs_setattr *s, bool mtime)
 {
 	uint32_t set = mtime ? MFS_SET_MTIME : MFS_SET_ATIME;
 	uint32_t now = mtime ? MFS_SET_MTIME_NOW : MFS_SET_ATIME_NOW;
@@ -159,7 +165,7 @@ static struct timespec time_of(const struct mfs_setattr *s, bool mtime)
 
 static int set_times(int fd, const struct mfs_setattr *s)
 {
-	const struct timespec t[2] = {time_of(s, false), time_of(s, true)};
+	const struct timespec t[2] = {setattr_time(s, false), setattr_time(s, true)};
 
 	return utimensat(fd, "", t, AT_EMPTY_PATH) < 0 ? -errno : 0;
 }
@@ -172,9 +178,11 @@ static int set_owner(int fd, const struct mfs_setattr *s)
 	return fchownat(fd, "", uid, gid, AT_EMPTY_PATH) < 0 ? -errno : 0;
 }
 
-/* The client's kernel names no attribute in two cases: for chown(path, -1, -1), and before it
- * writes to a set-id program. Both drop the set-id bits. The second is not for the owner alone:
- * then the write itself, which follows, drops them. */
+/*
+ * The client's kernel sends no attribute in two cases: for chown(path, -1, -1), and before it
+ * writes to a set-id program. Both drop the set-id bits. In the second case the writer need not be
+ * the owner; then this fails with EPERM, and the following write drops the bits.
+ */
 static int drop_set_id(int fd)
 {
 	const int r = set_owner(fd, &(struct mfs_setattr){.valid = 0});
@@ -185,7 +193,7 @@ static int drop_set_id(int fd)
 #define SET_OWNER (MFS_SET_UID | MFS_SET_GID)
 #define SET_TIMES (MFS_SET_ATIME | MFS_SET_MTIME | MFS_SET_ATIME_NOW | MFS_SET_MTIME_NOW)
 
-static int set_all(int fd, const struct file_ref *file, const struct mfs_setattr *s)
+static int apply_setattr(int fd, const struct file_ref *file, const struct mfs_setattr *s)
 {
 	int r = 0;
 
@@ -217,17 +225,17 @@ int op_setattr(struct request *rq, struct reply *rp)
 	fd = inode_open(rq, &file, &node);
 	if (fd < 0)
 		return fd;
-	behind_settle(rq, fd);
+	behind_flush_others(rq, fd);
 	r = request_become(rq);
 	if (r < 0)
 		return r;
 	m.times_only = s.valid && !(s.valid & ~(uint32_t)SET_TIMES);
 	mutation_begin_inode(&m, rq, fd);
-	r = set_all(fd, &file, &s);
+	r = apply_setattr(fd, &file, &s);
 	return r < 0 ? r : request_put_attr(rq, fd, rp);
 }
 
-/* ------------------------------------------------------------------ the rest */
+/* ------------------------------------------------------------------ other operations */
 
 int op_readlink(struct request *rq, struct reply *rp)
 {
@@ -261,7 +269,7 @@ int op_access(struct request *rq, struct reply *rp)
 	r = request_become(rq);
 	if (r < 0)
 		return r;
-	/* AT_EACCESS: without it the kernel would check our real uid. */
+	/* Without AT_EACCESS the kernel would check the server's real uid. */
 	if (syscall(SYS_faccessat2, node.fd, "", mask, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return -errno;
 	return 0;

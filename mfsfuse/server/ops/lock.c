@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Locks. A flock is one of the open file's own descriptor. A record lock belongs to an owner (the
- * processes that share a descriptor table) and an inode: each such pair has a descriptor of its
- * own here, whose "open file description" locks stand for the owner's.
+ * The server's operations for file locks. A flock is taken on the descriptor of the open file. A
+ * record lock belongs to an owner (the processes that share a descriptor table) and an inode. Each
+ * such pair (struct lowner) has its own descriptor here, whose open file description locks
+ * represent the owner's locks.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +17,11 @@
 #include "common/fd.h"
 #include "mfsfuse/server/writers.h"
 
-#define WAITING_MAX 400u /* well below the threads of a connection */
-/* Milliseconds for which a lock may outlive a close(): if one is known of, and if not. */
+#define WAITING_MAX 400u /* well below the thread limit of a connection */
+/*
+ * Milliseconds for which a flock may outlive a close(): if the client has reported a close, and if
+ * it has not.
+ */
 #define CLOSED_TICKS TEST_NUMBER("mfs/closed-ticks", 1000)
 #define CLOSE_TICKS 20
 #define CANCEL_TRIES 1000
@@ -32,14 +36,14 @@ struct lowner {
 	int fd;
 	struct writer *writer;
 	unsigned int uses;
-	bool gone; /* its locks have ended, and no other was granted: the last user frees it */
-	atomic_bool closed; /* its file was closed while it was in use, perhaps for the last time */
+	bool gone;          /* unlocked, with no lock granted since: the last user frees it */
+	atomic_bool closed; /* the file was closed during a request, perhaps finally */
 	UT_hash_handle hh;
 };
 
 /* ------------------------------------------------------------------ owners */
 
-/* Never with the session's lock: a file system whose server is away takes its time to close. */
+/* Never call this with the session's lock: close() blocks on a file system whose server is down. */
 static void lowner_free(struct lowner *o)
 {
 	FAIL_POINT("mfs/locks-end");
@@ -82,7 +86,10 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
 		return -ENOLCK;
 	o->key = *key;
 	o->uses = 1;
-	/* Both kinds of lock must be possible, whichever file of the owner comes first. */
+	/*
+	 * Open for reading and writing, so that both lock types work whichever file of the owner
+	 * comes first.
+	 */
 	o->fd = srv_reopen(f->fd, O_RDWR);
 	if (o->fd < 0)
 		o->fd = srv_reopen(f->fd, f->flags & O_ACCMODE);
@@ -90,8 +97,8 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
 		free(o);
 		return -ENOLCK;
 	}
-	o->writer = writer_new(s, o->fd, O_WRONLY); /* there until the locks end */
-	writer_locks(o->writer, o->fd);
+	o->writer = writer_new(s, o->fd, O_WRONLY); /* lasts until the locks end */
+	writer_note_lock(o->writer, o->fd);
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->owners, key, sizeof(*key), other);
 	if (other)
@@ -106,8 +113,10 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
 	return other || added ? 0 : -ENOLCK;
 }
 
-/* Another thread of the program may be waiting for a lock: the descriptor stays until it has done
- * so, and a lock that it is granted later is not touched. */
+/*
+ * Releases all locks of an owner. Another thread of the program may be waiting for a lock: the
+ * descriptor stays open until that wait ends, and a lock granted later is kept.
+ */
 static void lowner_end(struct session *s, const struct lowner_key *key)
 {
 	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
@@ -139,14 +148,14 @@ void lowners_free(struct session *s)
 
 /* ------------------------------------------------------------------ waiting */
 
-static void on_signal(int sig)
+static void on_wake_signal(int sig)
 {
 	(void)sig;
 }
 
 void lock_signal_init(void)
 {
-	const struct sigaction sa = {.sa_handler = on_signal};
+	const struct sigaction sa = {.sa_handler = on_wake_signal};
 
 	sigaction(SIGUSR1, &sa, NULL);
 }
@@ -156,7 +165,7 @@ void lock_wake(struct request *rq)
 	pthread_kill(rq->thread, SIGUSR1);
 }
 
-static int wait_begin(struct request *rq)
+static int lock_wait_begin(struct request *rq)
 {
 	int r = 0;
 
@@ -173,7 +182,7 @@ static int wait_begin(struct request *rq)
 	return r;
 }
 
-static void wait_end(struct request *rq)
+static void lock_wait_end(struct request *rq)
 {
 	pthread_mutex_lock(&rq->s->lock);
 	rq->s->waiting--;
@@ -191,8 +200,7 @@ static bool is_cancelled(struct request *rq)
 	return yes;
 }
 
-/* The signal may come just before the thread begins to wait: it is sent until the request is
- * through. */
+/* The signal may arrive just before the thread blocks, so repeat it until the request has ended. */
 int op_cancel(struct request *rq, struct reply *rp)
 {
 	static const struct timespec tick = {.tv_nsec = 2 * 1000 * 1000};
@@ -217,7 +225,7 @@ int op_cancel(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ record locks */
 
-static int lock_get(const struct request *rq, struct flock *ret)
+static int parse_record_lock(const struct request *rq, struct flock *ret)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	struct mfs_lock l;
@@ -236,13 +244,13 @@ static int lock_get(const struct request *rq, struct flock *ret)
 	return 0;
 }
 
-static struct lowner_key key_of(const struct request *rq)
+static struct lowner_key request_lowner_key(const struct request *rq)
 {
 	return (struct lowner_key){.node = rq->h.node, .owner = rq->h.a};
 }
 
-/* The file must be open, and be the one that is named. */
-static int file_get(struct request *rq, struct file_ref *file)
+/* Finds the request's open file, which must belong to the request's inode. */
+static int get_file_to_lock(struct request *rq, struct file_ref *file)
 {
 	int r;
 
@@ -256,15 +264,15 @@ static int file_get(struct request *rq, struct file_ref *file)
 int op_getlk(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lowner_key key = key_of(rq);
+	const struct lowner_key key = request_lowner_key(rq);
 	struct lowner *o;
 	struct mfs_lock l;
 	struct flock fl;
 	int r;
 
-	r = lock_get(rq, &fl);
+	r = parse_record_lock(rq, &fl);
 	if (r == 0)
-		r = file_get(rq, &file);
+		r = get_file_to_lock(rq, &file);
 	if (r < 0)
 		return r;
 	o = lowner_find(rq->s, &key);
@@ -283,14 +291,14 @@ int op_getlk(struct request *rq, struct reply *rp)
 
 static int record_wait(struct request *rq, int fd, struct flock *fl)
 {
-	int r = wait_begin(rq);
+	int r = lock_wait_begin(rq);
 
 	if (r < 0)
 		return r;
 	do
 		r = fcntl(fd, F_OFD_SETLKW, fl) < 0 ? -errno : 0;
 	while (r == -EINTR && !is_cancelled(rq));
-	wait_end(rq);
+	lock_wait_end(rq);
 	return r;
 }
 
@@ -303,12 +311,14 @@ static int record_lock(struct request *rq, int fd, struct flock *fl)
 	return r;
 }
 
-/* An owner that has no locks yet needs an open file; giving back must work without. 1: there is
- * nothing to give back. */
+/*
+ * Finds or creates the request's lock owner. Creating one needs an open file, but unlocking must
+ * work without. Returns 0, a negative errno, or 1 if there is nothing to unlock.
+ */
 static int lowner_get(struct request *rq, bool unlock, struct lowner **ret)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lowner_key key = key_of(rq);
+	const struct lowner_key key = request_lowner_key(rq);
 	int r;
 
 	*ret = lowner_find(rq->s, &key);
@@ -316,11 +326,14 @@ static int lowner_get(struct request *rq, bool unlock, struct lowner **ret)
 		return 0;
 	if (unlock)
 		return 1;
-	r = file_get(rq, &file);
+	r = get_file_to_lock(rq, &file);
 	return r < 0 ? r : lowner_new(rq->s, &key, file.f, ret);
 }
 
-/* As seen through another descriptor, for which locks of others count as well. */
+/*
+ * True unless the file has no record locks. It tests through another descriptor, so the locks of
+ * other owners count too.
+ */
 static bool may_have_locks(const struct lowner *o)
 {
 	_cleanup_fd_ int fd = srv_reopen(o->fd, O_RDONLY | O_NONBLOCK);
@@ -336,13 +349,15 @@ static void lowner_set_gone(struct session *s, struct lowner *o, bool gone)
 	pthread_mutex_unlock(&s->lock);
 }
 
-/* The client's kernel gives a lock back that was granted after the last close(), and no FLUSH
- * follows. */
+/*
+ * Lets a closed owner end once it has no locks. The client's kernel releases a lock that was
+ * granted after the last close(), and no FLUSH follows.
+ */
 static void lowner_unlocked(struct session *s, struct lowner *o)
 {
 	if (!o->closed)
 		return;
-	/* Before the look: a lock that is granted meanwhile clears it. */
+	/* Set the flag before the test, so that a lock granted meanwhile clears it. */
 	lowner_set_gone(s, o, true);
 	if (may_have_locks(o))
 		lowner_set_gone(s, o, false);
@@ -355,7 +370,7 @@ int op_setlk(struct request *rq, struct reply *rp)
 	int r;
 
 	(void)rp;
-	r = lock_get(rq, &fl);
+	r = parse_record_lock(rq, &fl);
 	if (r == 0)
 		r = lowner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
@@ -372,7 +387,7 @@ int op_setlk(struct request *rq, struct reply *rp)
 /* POSIX: closing any descriptor of a file ends all of the process's locks on it. */
 int op_flush(struct request *rq, struct reply *rp)
 {
-	const struct lowner_key key = key_of(rq);
+	const struct lowner_key key = request_lowner_key(rq);
 
 	(void)rp;
 	lowner_end(rq->s, &key);
@@ -383,18 +398,18 @@ int op_flush(struct request *rq, struct reply *rp)
 
 static int flock_wait(struct request *rq, int fd, int op)
 {
-	int r = wait_begin(rq);
+	int r = lock_wait_begin(rq);
 
 	if (r < 0)
 		return r;
 	do
 		r = flock(fd, op) < 0 ? -errno : 0;
 	while (r == -EINTR && !is_cancelled(rq));
-	wait_end(rq);
+	lock_wait_end(rq);
 	return r;
 }
 
-/* Has the client another open file of this inode with a lock? */
+/* True if the client holds a flock through another open file of this inode. */
 static bool is_locked_by_client(struct session *s, const struct sfile *own)
 {
 	struct sfile *f, *next;
@@ -407,9 +422,11 @@ static bool is_locked_by_client(struct session *s, const struct sfile *own)
 	return locked;
 }
 
-/* Its holder may have closed the file already: the kernel tells the client of that later than it
- * returns from close(). */
-static int flock_soon(struct session *s, const struct sfile *f, int op, unsigned int ticks)
+/*
+ * Retries a non-blocking flock for up to @ticks milliseconds. The holder may already have closed
+ * its file: the kernel tells the client only after close() has returned.
+ */
+static int flock_retry(struct session *s, const struct sfile *f, int op, unsigned int ticks)
 {
 	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
 	int r = -EAGAIN;
@@ -418,7 +435,7 @@ static int flock_soon(struct session *s, const struct sfile *f, int op, unsigned
 		nanosleep(&tick, NULL);
 		r = flock(f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	}
-	/* It went between the two looks. */
+	/* The lock may have been released between the last attempt and the check. */
 	return r == -EAGAIN && flock(f->fd, op | LOCK_NB) == 0 ? 0 : r;
 }
 
@@ -437,10 +454,10 @@ int op_flock(struct request *rq, struct reply *rp)
 	r = flock(file.f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	if (r == -EAGAIN)
 		r = rq->h.b ? flock_wait(rq, file.f->fd, op)
-			    : flock_soon(rq->s, file.f, op, rq->h.c ? CLOSED_TICKS : CLOSE_TICKS);
+			    : flock_retry(rq->s, file.f, op, rq->h.c ? CLOSED_TICKS : CLOSE_TICKS);
 	if (r == 0)
 		file.f->flocked = op != LOCK_UN;
 	if (r == 0 && op != LOCK_UN)
-		writer_locks(file.f->writer, file.f->fd);
+		writer_note_lock(file.f->writer, file.f->fd);
 	return r;
 }

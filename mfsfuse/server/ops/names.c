@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations that make, remove and rename names.
+ * The server's operations that create, remove and rename directory entries: MKNOD, MKDIR, SYMLINK,
+ * LINK, UNLINK, RMDIR and RENAME.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 
-/* A directory in which names change. */
+/* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,
 		    struct node *ret)
 {
@@ -23,7 +24,7 @@ static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation
 	return r;
 }
 
-/* All directories are open; from now on the thread acts as the user. */
+/* Switches to the request's user and begins the mutation. All directories must be open by now. */
 static int change_begin(struct request *rq, struct mutation *m)
 {
 	int r = request_become(rq);
@@ -51,15 +52,17 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 	return 0;
 }
 
-/* The request may have been carried out by an earlier server, whose answer was lost: then it is
- * right that the name is there (or gone) already. */
+/*
+ * True if a replayed request failed with @when. A previous server may have run it and lost the
+ * reply, so the name may rightly exist, or be gone, already.
+ */
 static bool was_done(const struct request *rq, int error, int when)
 {
 	return error == when && rq->h.flags & MFS_FLAG_REPLAY;
 }
 
-/* What is there under the name is what the request would have made. */
-static bool is_made(const struct request *rq, int dir, const char *name, mode_t type)
+/* True if @name has the type and owner that the request would have given it. */
+static bool is_created_by_request(const struct request *rq, int dir, const char *name, mode_t type)
 {
 	struct stat st;
 
@@ -67,9 +70,9 @@ static bool is_made(const struct request *rq, int dir, const char *name, mode_t 
 	       st.st_uid == rq->h.uid;
 }
 
-/* For requests whose body is a name in the directory that they are about, to be made. */
-static int named_in_dir(struct request *rq, struct reply *rp, struct mutation *m,
-			struct node *ret_dir, char ret_name[MFS_NAME_MAX + 1])
+/* Begins a request whose body is a name to create in the request's directory. */
+static int begin_new_name(struct request *rq, struct reply *rp, struct mutation *m,
+			  struct node *ret_dir, char ret_name[MFS_NAME_MAX + 1])
 {
 	int r = request_name(rq, ret_name);
 
@@ -89,12 +92,13 @@ int op_mknod(struct request *rq, struct reply *rp)
 	mode_t mode = (mode_t)(rq->h.a & (S_IFMT | 07777));
 	int r;
 
-	r = named_in_dir(rq, rp, &m, &dir, name);
+	r = begin_new_name(rq, rp, &m, &dir, name);
 	if (r < 0)
 		return r;
 	if (mknodat(dir.fd, name, mode, (dev_t)rq->h.b) < 0) {
 		r = -errno;
-		if (!was_done(rq, r, -EEXIST) || !is_made(rq, dir.fd, name, mode & S_IFMT))
+		if (!was_done(rq, r, -EEXIST) ||
+		    !is_created_by_request(rq, dir.fd, name, mode & S_IFMT))
 			return r;
 	}
 	return describe_name(rq, rp, dir.fd, name);
@@ -107,18 +111,18 @@ int op_mkdir(struct request *rq, struct reply *rp)
 	char name[MFS_NAME_MAX + 1];
 	int r;
 
-	r = named_in_dir(rq, rp, &m, &dir, name);
+	r = begin_new_name(rq, rp, &m, &dir, name);
 	if (r < 0)
 		return r;
 	if (mkdirat(dir.fd, name, (mode_t)(rq->h.a & 07777)) < 0) {
 		r = -errno;
-		if (!was_done(rq, r, -EEXIST) || !is_made(rq, dir.fd, name, S_IFDIR))
+		if (!was_done(rq, r, -EEXIST) || !is_created_by_request(rq, dir.fd, name, S_IFDIR))
 			return r;
 	}
 	return describe_name(rq, rp, dir.fd, name);
 }
 
-/* A name in the body of a request that carries more than that. */
+/* Parses a length-prefixed name from a body that has several fields. */
 static int get_name(struct mfs_in *in, char ret[MFS_NAME_MAX + 1])
 {
 	size_t len;
@@ -156,13 +160,13 @@ int op_symlink(struct request *rq, struct reply *rp)
 		return r;
 	if (symlinkat(target, dir.fd, name) < 0) {
 		r = -errno;
-		if (!was_done(rq, r, -EEXIST) || !is_made(rq, dir.fd, name, S_IFLNK))
+		if (!was_done(rq, r, -EEXIST) || !is_created_by_request(rq, dir.fd, name, S_IFLNK))
 			return r;
 	}
 	return describe_name(rq, rp, dir.fd, name);
 }
 
-static bool is_same(int fd, int dir, const char *name)
+static bool is_same_inode(int fd, int dir, const char *name)
 {
 	struct stat a, b;
 
@@ -201,7 +205,7 @@ int op_link(struct request *rq, struct reply *rp)
 		return r;
 	if (linkat(AT_FDCWD, fd_path(fd).s, dir.fd, name, AT_SYMLINK_FOLLOW) < 0) {
 		r = -errno;
-		if (!was_done(rq, r, -EEXIST) || !is_same(fd, dir.fd, name))
+		if (!was_done(rq, r, -EEXIST) || !is_same_inode(fd, dir.fd, name))
 			return r;
 	}
 	return describe_name(rq, rp, dir.fd, name);

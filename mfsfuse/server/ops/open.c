@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Opening, creating and releasing files and directories.
+ * The server's operations that open, create and release files and directories. They also decide
+ * whether the client may map the file (writers.h).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,25 +18,27 @@
 #include "mfsfuse/server/mappers.h"
 #include "mfsfuse/server/writers.h"
 
-/* What a client's kernel adds when a file is opened to be executed. */
+/* The client's kernel adds this flag when it opens a file for execution. */
 #define FMODE_EXEC 0x20
 
-/* O_DIRECT is left out: alignment is the business of whoever has the buffer. */
+/* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
 #define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
 
-static int flags_of(uint64_t a)
+static int open_flags(uint64_t a)
 {
 	int flags = (int)(a & OPEN_FLAGS) | O_NOCTTY;
 
-	/* The fourth access mode needs both permissions but lets nobody read or write, which the
-	 * client's kernel sees to. */
+	/*
+	 * The fourth access mode needs both permissions but allows neither reads nor writes; the
+	 * client's kernel enforces that.
+	 */
 	if ((flags & O_ACCMODE) == O_ACCMODE)
 		flags = (flags & ~O_ACCMODE) | O_RDWR;
 	return flags;
 }
 
-/* The client's kernel does pipes and sockets itself; a device would be this node's. */
-static int must_be_regular(int fd)
+/* The client's kernel handles pipes and sockets itself, and a device would be this node's. */
+static int check_regular_file(int fd)
 {
 	struct stat st;
 
@@ -48,8 +51,10 @@ static int must_be_regular(int fd)
 	return S_ISREG(st.st_mode) ? 0 : -ENXIO;
 }
 
-/* Whoever executes a program can read it in the process's memory, which a kernel prevents only on
- * its own file systems. So the right to read is needed, too. */
+/*
+ * Opens a program for execution. That needs read permission too: the user can read the program from
+ * the process's memory, which a kernel prevents only on its own file systems.
+ */
 static int open_to_execute(int fd)
 {
 	struct statvfs v;
@@ -60,7 +65,7 @@ static int open_to_execute(int fd)
 		return -EACCES;
 	if (syscall(SYS_faccessat2, fd, "", R_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return -errno;
-	ident_raise();
+	credentials_raise();
 	return srv_reopen(fd, O_RDONLY | O_NOCTTY);
 }
 
@@ -76,37 +81,46 @@ static int put_described(struct request *rq, struct reply *rp, int fd, struct mf
 	return r;
 }
 
-/* ------------------------------------------------------------------ may it be mapped? */
+/* ------------------------------------------------------------------ mapping checks */
 
-/* SQLite, whose programs share memory under locks, opens files without these. */
-static bool is_patient(int flags)
+/*
+ * True if it is worth waiting for the opener's first lock. SQLite, whose programs share memory
+ * under locks, opens files without these flags.
+ */
+static bool is_lock_likely(int flags)
 {
 	return !(flags & (O_APPEND | O_TRUNC));
 }
 
-static bool is_asked(const struct request *rq, int flags)
+static bool needs_map_check(const struct request *rq, int flags)
 {
 	return (rq->h.c == MFS_MAP_REFUSABLE || rq->h.c == MFS_MAP_UNREFUSABLE) &&
 	       (flags & O_ACCMODE) == O_RDWR;
 }
 
-/* Before it is opened, which makes this process one that writes. */
-static bool others_write(const struct request *rq, int fd, int flags)
+/*
+ * True if the request needs a mapping check and a local process writes the file without locks. Call
+ * this before the open, which makes the server a writer too.
+ */
+static bool check_local_writers(const struct request *rq, int fd, int flags)
 {
-	if (!is_asked(rq, flags))
+	if (!needs_map_check(rq, flags))
 		return false;
-	ident_raise();
-	return writers_are_local(rq->s, fd, is_patient(flags));
+	credentials_raise();
+	return writers_are_local(rq->s, fd, is_lock_likely(flags));
 }
 
-/* The client opens the file: notes that, and answers. @others: see others_write(). */
+/*
+ * Registers the client as a writer and puts the result of the mapping check in the reply. @others
+ * is the result of check_local_writers().
+ */
 static struct writer *begin_writing(const struct request *rq, int fd, int flags, bool others,
 				    struct reply *rp)
 {
 	struct writer *w = writer_new(rq->s, fd, flags);
 
-	if (w && is_asked(rq, flags))
-		rp->h.a = others || writer_is_disturbed(w, is_patient(flags));
+	if (w && needs_map_check(rq, flags))
+		rp->h.a = others || writer_check_conflict(w, is_lock_likely(flags));
 	return w;
 }
 
@@ -115,19 +129,24 @@ static bool may_map(const struct request *rq, const struct reply *rp)
 	return rq->h.c == MFS_MAP_UNREFUSABLE || (rq->h.c != MFS_MAP_REFUSED && !rp->h.a);
 }
 
-/* A client that cannot refuse mappings gets no open file while another node has one. An open that
- * has emptied the file must not fail any more. */
+/*
+ * True if the open must fail: the client cannot refuse mappings, and another node has the file
+ * mapped. An open that has already truncated the file must not fail.
+ */
 static bool is_mapped_elsewhere(const struct request *rq, const struct reply *rp, int fd)
 {
 	if (rq->h.c != MFS_MAP_UNREFUSABLE || !rp->h.a || rq->h.a & O_TRUNC)
 		return false;
-	ident_raise();
+	credentials_raise();
 	return mappers_exist(rq->s, &rq->h.node, fd);
 }
 
 /* ------------------------------------------------------------------ operations */
 
-/* The client notices later changes by the attributes, which were read before. */
+/*
+ * Appends the contents of a small file to the reply. The attributes were read first, so the client
+ * detects any later change by them.
+ */
 static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
@@ -138,13 +157,13 @@ static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 		rp->out.len += (size_t)st.st_size;
 }
 
-/* Recalls from other clients what does not hold now that this one has the file open. */
+/* Recalls the grants of other clients that conflict with this open. */
 static void recall_for_open(const struct request *rq, int fd, const struct writer *writer)
 {
 	if (writer)
 		deleg_begin_writing(rq, fd);
 	else
-		behind_settle(rq, fd);
+		behind_flush_others(rq, fd);
 }
 
 int op_open(struct request *rq, struct reply *rp)
@@ -153,18 +172,18 @@ int op_open(struct request *rq, struct reply *rp)
 	_cleanup_node_ struct node node = NODE_NULL;
 	_cleanup_mutation_ struct mutation m = {.on = false};
 	_cleanup_fd_ int fd = -1;
-	int flags = flags_of(rq->h.a), r;
+	int flags = open_flags(rq->h.a), r;
 	bool others;
 
 	r = node_open_real(rq->s, &rq->h.node, -EISDIR, &node);
 	if (r < 0)
 		return r;
-	r = must_be_regular(node.fd);
+	r = check_regular_file(node.fd);
 	if (r < 0)
 		return r;
 	if (flags & O_TRUNC)
-		behind_settle(rq, node.fd);
-	others = others_write(rq, node.fd, flags);
+		behind_flush_others(rq, node.fd);
+	others = check_local_writers(rq, node.fd, flags);
 	r = request_become(rq);
 	if (r < 0)
 		return r;
@@ -187,7 +206,7 @@ int op_open(struct request *rq, struct reply *rp)
 					    may_map(rq, rp), rp->h.b});
 }
 
-static int add_again(struct request *rq, int fd, int flags)
+static int add_open_file(struct request *rq, int fd, int flags)
 {
 	struct writer *writer = writer_new(rq->s, fd, flags);
 
@@ -196,19 +215,19 @@ static int add_again(struct request *rq, int fd, int flags)
 			 &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
 }
 
-/* The permission was checked when the file was opened first; its mode may differ by now. */
+/* The first open checked the permissions; the file's mode may have changed since. */
 int op_reopen(struct request *rq, struct reply *rp)
 {
 	_cleanup_node_ struct node node = NODE_NULL;
 	struct stat st;
-	int flags = flags_of(rq->h.a & ~(uint64_t)O_TRUNC);
+	int flags = open_flags(rq->h.a & ~(uint64_t)O_TRUNC);
 	int fd, r;
 
 	(void)rp;
-	/* The client has opened it without asking: it may have no name any more. */
+	/* The client may have opened the file under a delegation, and it may be unlinked by now. */
 	fd = (flags & O_ACCMODE) == O_RDONLY ? deleg_reopen(rq->s, &rq->h.node) : -ESTALE;
 	if (fd >= 0)
-		return add_again(rq, fd, flags);
+		return add_open_file(rq, fd, flags);
 	r = node_open_real(rq->s, &rq->h.node, -ESTALE, &node);
 	if (r < 0)
 		return r;
@@ -221,19 +240,21 @@ int op_reopen(struct request *rq, struct reply *rp)
 	fd = srv_reopen(node.fd, flags);
 	if (fd < 0)
 		return fd;
-	return add_again(rq, fd, flags);
+	return add_open_file(rq, fd, flags);
 }
 
 struct creation {
 	struct request *rq;
 	struct mutation m;
 	int flags;
-	bool others; /* see others_write() */
+	bool others; /* see check_local_writers() */
 	bool existed;
 };
 
-/* The name is there already: it is opened like any other file. Another kind of file than a
- * regular one was made since the client looked; ESTALE makes its kernel look again. */
+/*
+ * Opens a name that already exists, like any other file. If it is not a regular file, it appeared
+ * after the client's lookup; ESTALE makes the client's kernel look again.
+ */
 static int open_existing(struct creation *c, int dir, const char *name)
 {
 	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -241,20 +262,22 @@ static int open_existing(struct creation *c, int dir, const char *name)
 
 	if (fd < 0)
 		return -errno;
-	if (must_be_regular(fd) < 0)
+	if (check_regular_file(fd) < 0)
 		return -ESTALE;
-	/* No name changes: nobody has to wait while this does. */
+	/* No name changes, so other mutations need not wait while this open blocks. */
 	if (!(c->flags & O_TRUNC))
 		mutation_end(&c->m);
 	if (c->flags & O_TRUNC)
-		behind_settle(c->rq, fd);
+		behind_flush_others(c->rq, fd);
 	c->existed = true;
-	c->others = others_write(c->rq, fd, c->flags);
+	c->others = check_local_writers(c->rq, fd, c->flags);
 	r = request_become(c->rq);
 	return r < 0 ? r : srv_reopen(fd, c->flags);
 }
 
-/* An earlier server made it and died before it could say so. */
+/*
+ * True if a previous server created the file for this replayed request and died before it replied.
+ */
 static bool was_made(const struct request *rq, int dir, const char *name)
 {
 	struct stat st;
@@ -278,7 +301,7 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 	return open_existing(c, dir, name);
 }
 
-static int add_new(const struct creation *c, struct reply *rp, int fd)
+static int add_created_file(const struct creation *c, struct reply *rp, int fd)
 {
 	struct request *rq = c->rq;
 	_cleanup_writer_ struct writer *writer = begin_writing(rq, fd, c->flags, c->others, rp);
@@ -305,7 +328,7 @@ static void creation_end(struct creation *c)
 
 int op_create(struct request *rq, struct reply *rp)
 {
-	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = flags_of(rq->h.a)};
+	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = open_flags(rq->h.a)};
 	_cleanup_node_ struct node dir = NODE_NULL;
 	char name[MFS_NAME_MAX + 1];
 	int fd, r;
@@ -325,14 +348,14 @@ int op_create(struct request *rq, struct reply *rp)
 	umask((mode_t)(rq->h.umask & 0777));
 	fd = create_or_open(&c, dir.fd, name);
 	mutation_end(&c.m);
-	return fd < 0 ? fd : add_new(&c, rp, fd);
+	return fd < 0 ? fd : add_created_file(&c, rp, fd);
 }
 
 int op_tmpfile(struct request *rq, struct reply *rp)
 {
 	_cleanup_node_ struct node dir = NODE_NULL;
 	mode_t mode = (mode_t)(rq->h.b & 07777);
-	int flags = flags_of(rq->h.a);
+	int flags = open_flags(rq->h.a);
 	int fd, r;
 
 	r = node_open_real(rq->s, &rq->h.node, -EROFS, &dir);
@@ -343,7 +366,8 @@ int op_tmpfile(struct request *rq, struct reply *rp)
 	umask((mode_t)(rq->h.umask & 0777));
 	flags &= ~O_TRUNC;
 	fd = open(fd_path(dir.fd).s, flags | O_TMPFILE | O_CLOEXEC | (int)(rq->h.a & O_EXCL), mode);
-	return fd < 0 ? -errno : add_new(&(struct creation){.rq = rq, .flags = flags}, rp, fd);
+	return fd < 0 ? -errno
+		      : add_created_file(&(struct creation){.rq = rq, .flags = flags}, rp, fd);
 }
 
 int request_opendir(struct request *rq)
@@ -363,7 +387,7 @@ int op_opendir(struct request *rq, struct reply *rp)
 	if (fd < 0)
 		return fd;
 	grant_list(rq, fd, rp);
-	return add_again(rq, fd, O_RDONLY);
+	return add_open_file(rq, fd, O_RDONLY);
 }
 
 int op_release(struct request *rq, struct reply *rp)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Operations that read directories. */
+/*
+ * The server's operations that read directories: READDIR, and LIST, which adds attributes and
+ * grants.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -22,7 +25,10 @@ struct linux_dirent64 {
 	char d_name[];
 };
 
-/* Passes on what the kernel gave. False: no room for an entry, *pos is where it starts. */
+/*
+ * Copies entries from getdents64() to @out. Returns false if one does not fit; *@pos is then its
+ * offset.
+ */
 static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mfs_out *out)
 {
 	for (size_t at = 0; at < len;) {
@@ -43,7 +49,10 @@ static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mf
 	return true;
 }
 
-/* Entries from @off on; *pos is where the descriptor stands. 1: those were the last. */
+/*
+ * Reads entries from @off on. *@pos tracks the descriptor's position. Returns 1 at the end of the
+ * directory, 0 if more entries may follow, or a negative errno.
+ */
 static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
 {
 	_Alignas(8) uint8_t buf[32768];
@@ -59,7 +68,7 @@ static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
 		if (n == 0)
 			return 1;
 		if (!put_entries(pos, buf, (size_t)n, out)) {
-			/* The descriptor stands behind what was passed on. */
+			/* The descriptor is now past the last entry that was sent. */
 			*pos = UINT64_MAX;
 			return 0;
 		}
@@ -68,7 +77,7 @@ static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
 	}
 }
 
-/* The client has opened it without asking. */
+/* Reads a directory that the client opened under a delegation, without telling the server. */
 static int read_closed_dir(struct request *rq, struct mfs_out *out)
 {
 	_cleanup_fd_ int fd = request_opendir(rq);
@@ -114,7 +123,7 @@ static bool may_search(const struct request *rq, int dir)
 	       syscall(SYS_faccessat2, dir, "", X_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
 }
 
-/* Stays on the mount: a file system that is mounted there may not answer. */
+/* Opens an entry without crossing a mount point: the file system mounted there may not respond. */
 static int open_entry(int dir, const char *name)
 {
 	const struct open_how how = {.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
@@ -130,7 +139,7 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 	_cleanup_fd_ int fd = -1;
 
 	if (mfs_name(l->entry.name, l->entry.name_len, name) < 0 ||
-	    node_is_hidden(&rq->h.node, name) || !exports_show(rq, dir, name) ||
+	    node_is_hidden(&rq->h.node, name) || !exports_can_look_up(rq, dir, name) ||
 	    !grant_listed(rq, name))
 		return MFS_LISTED_NAME;
 	fd = open_entry(dir, name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of operations.
+ * Dispatches the server's requests to their operations and counts them. It also has the small
+ * helpers that all operations share.
  */
 #include "mfsfuse/server/server.h"
 
@@ -11,7 +12,7 @@
 
 enum {
 	NO_REPLY = 1,
-	ONCE = 2, /* a second time it would fail, or do something else */
+	ONCE = 2, /* a second run would fail or have another effect */
 };
 
 static int op_ping(struct request *rq, struct reply *rp)
@@ -81,7 +82,7 @@ bool op_has_reply(uint16_t op)
 	return op >= MFS_OP_END || !(ops[op].flags & NO_REPLY);
 }
 
-bool op_once(uint16_t op)
+bool op_must_run_once(uint16_t op)
 {
 	return op < MFS_OP_END && ops[op].flags & ONCE;
 }
@@ -103,8 +104,8 @@ int request_run(struct request *rq, struct reply *rp)
 	if (rq->h.op >= MFS_OP_END || !ops[rq->h.op].run)
 		return -ENOSYS;
 	atomic_fetch_add_explicit(&counts[rq->h.op], 1, memory_order_relaxed);
-	/* Whoever the thread worked for before. */
-	ident_raise();
+	/* The thread may still act as the user of its previous request. */
+	credentials_raise();
 	r = exports_check(rq);
 	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
@@ -126,10 +127,10 @@ uint64_t op_count(uint16_t op)
 
 int request_become(const struct request *rq)
 {
-	return ident_become(rq->h.uid, rq->h.gid);
+	return credentials_become(rq->h.uid, rq->h.gid);
 }
 
-bool request_knows(const struct request *rq, uint64_t feature)
+bool request_has_feature(const struct request *rq, uint64_t feature)
 {
 	return rq->s->features & feature;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells a client whether other clients, or processes of this node, have one of its files open. */
+/*
+ * The server's operation USES, which tells a client whether other clients or processes of this node
+ * have one of its files open.
+ */
 #include <errno.h>
 
 #include "common/mfs_ioctl.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Extended attributes, access control lists among them.
- */
+/* The server's operations on extended attributes, which include access control lists. */
 #include <errno.h>
 #include <linux/limits.h>
 #include <sys/xattr.h>
@@ -18,7 +16,7 @@ static int xattr_name(const char *s, size_t len, char ret[XATTR_NAME_MAX + 1])
 	return 0;
 }
 
-static int node_as_user(struct request *rq, int empty, struct node *ret)
+static int open_node_as_user(struct request *rq, int empty, struct node *ret)
 {
 	int r = node_open_real(rq->s, &rq->h.node, empty, ret);
 
@@ -41,18 +39,21 @@ int op_setxattr(struct request *rq, struct reply *rp)
 		return -EINVAL;
 	r = xattr_name(s, len, name);
 	if (r == 0)
-		r = node_as_user(rq, -EROFS, &node);
+		r = open_node_as_user(rq, -EROFS, &node);
 	if (r < 0)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
-	/* Sent again it may meet what it has made itself. */
+	/* A replayed request may find the attribute that it has created itself. */
 	if (rq->h.flags & MFS_FLAG_REPLAY)
 		rq->h.a = 0;
 	r = setxattr(fd_path(node.fd).s, name, in.buf, in.len, (int)rq->h.a);
 	return r < 0 ? -errno : 0;
 }
 
-/* @size is what the user has room for, 0 to ask. The value stands in rp->out already. */
+/*
+ * Completes a reply whose value is already in rp->out. @size is the size of the user's buffer, or 0
+ * if the user asks only for the size.
+ */
 static int put_size(struct reply *rp, ssize_t n, uint64_t size)
 {
 	if (n < 0)
@@ -72,7 +73,7 @@ int op_getxattr(struct request *rq, struct reply *rp)
 
 	r = xattr_name((const char *)rq->body, rq->h.len, name);
 	if (r == 0)
-		r = node_as_user(rq, -ENODATA, &node);
+		r = open_node_as_user(rq, -ENODATA, &node);
 	if (r < 0)
 		return r;
 	return put_size(rp, getxattr(fd_path(node.fd).s, name, rp->out.buf, size), size);
@@ -103,7 +104,7 @@ int op_removexattr(struct request *rq, struct reply *rp)
 	(void)rp;
 	r = xattr_name((const char *)rq->body, rq->h.len, name);
 	if (r == 0)
-		r = node_as_user(rq, -EROFS, &node);
+		r = open_node_as_user(rq, -EROFS, &node);
 	if (r < 0)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
