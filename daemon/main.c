@@ -3,7 +3,6 @@
 #include "common/config/settings.h"
 #include "common/log.h"
 #include "daemon/base/instance.h"
-#include "daemon/base/mosixd.h"
 #include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/node_info.h"
@@ -14,6 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
+
+#include "daemon/lifecycle.h"
 
 const char *argp_program_version = "mosixd " MOSIX_VERSION;
 

@@ -7,11 +7,12 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "daemon/base/local_socket.h"
-#include "daemon/base/mosixd.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "daemon/lifecycle.h"
 
 #define RELOAD_SOCK CONF_RUN "/reload.sock"
 

@@ -29,13 +29,10 @@
 
 struct control {
 	struct local_socket *socket;
-	struct client *clients;
 	uint64_t serial;
-	struct user_share *users;
-	unsigned int count;
 };
 
-static void client_forget(struct control *ct, struct client *c)
+static void client_forget(struct clients *ct, struct client *c)
 {
 	user_share_return(&ct->users, c->share);
 	process_close(&c->process);
@@ -45,32 +42,17 @@ static void client_forget(struct control *ct, struct client *c)
 
 static struct client *client_free(struct client *c)
 {
-	struct control *ct = c->d->control;
+	struct clients *ct = &c->d->clients;
 
 	ev_timer_stop(c->d->loop, &c->idle);
 	if (c->job)
 		deputy_detach(c->job, c);
 	conn_free(c->conn);
-	DL_DELETE(ct->clients, c);
+	DL_DELETE(ct->list, c);
 	ct->count--;
 	requests_client_gone(c->d, c->serial);
 	client_forget(ct, c);
 	return NULL;
-}
-
-int client_fd(const struct client *c)
-{
-	return chan_fd(c->conn->chan);
-}
-
-struct client *control_find(struct mosixd *d, uint64_t serial)
-{
-	struct client *c;
-
-	if (!d->control) /* this daemon ends */
-		return NULL;
-	DL_SEARCH_SCALAR(d->control->clients, c, serial, serial);
-	return c;
 }
 
 static int client_on_request(struct client *c, const struct chan_frame *f)
@@ -160,7 +142,7 @@ static int client_read_credentials(struct client *c, int fd)
 	return r < 0 ? r : client_read_groups(c, fd);
 }
 
-static int client_take_share(struct control *ct, struct client *c)
+static int client_take_share(struct clients *ct, struct client *c)
 {
 	if (c->uid == 0 || ct->count < CLIENTS_MAX)
 		c->share = user_share_take(&ct->users, c->uid);
@@ -170,14 +152,6 @@ static int client_take_share(struct control *ct, struct client *c)
 	if (c->share->connections == 1)
 		c->share->memory.used = jobs_starting_bytes(c->d, c->uid);
 	return 0;
-}
-
-void control_keeps(struct mosixd *d, uid_t uid, ssize_t bytes)
-{
-	struct user_share *s = d->control ? user_share_find(d->control->users, uid) : NULL;
-
-	if (s)
-		s->memory.used += (size_t)bytes;
 }
 
 static void control_on_accept(struct mosixd *d, int fd)
@@ -194,20 +168,20 @@ static void control_on_accept(struct mosixd *d, int fd)
 	c->serial = ++d->control->serial;
 	r = client_read_credentials(c, fd);
 	if (r == 0)
-		r = client_take_share(d->control, c);
+		r = client_take_share(&d->clients, c);
 	if (r == 0)
 		r = local_conn_new(&c->conn, d, steal_fd(&fd), QUEUE_MAX, &client_ops, c);
 	if (r < 0) {
 		fd_close(fd);
-		client_forget(d->control, c);
+		client_forget(&d->clients, c);
 		return;
 	}
 	chan_set_budget(c->conn->chan, &c->share->memory);
 	ev_timer_init(&c->idle, client_on_idle, IDLE_SECONDS, IDLE_SECONDS);
 	c->idle.data = c;
 	ev_timer_start(d->loop, &c->idle);
-	DL_APPEND(d->control->clients, c);
-	d->control->count++;
+	DL_APPEND(d->clients.list, c);
+	d->clients.count++;
 }
 
 int control_new(struct mosixd *d, struct err *e)
@@ -226,8 +200,8 @@ void control_free(struct mosixd *d)
 	if (!ct)
 		return;
 	local_socket_free(ct->socket);
-	while (ct->clients)
-		client_free(ct->clients);
+	while (d->clients.list)
+		client_free(d->clients.list);
 	free(ct);
 	d->control = NULL;
 }

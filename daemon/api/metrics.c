@@ -23,117 +23,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-static const double seconds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
-						      1,    2.5,   5,    10,  30};
-
-/* More than there are. */
-#define MFS_REQUESTS 64
-
-struct metrics {
-	uint64_t started[2];  /* here, elsewhere */
-	uint64_t moves[2][2]; /* [by balancing, by a user][failed, done] */
-	uint64_t decisions[BALANCE_REASONS];
-	uint64_t move_bytes;
-	uint64_t net_bytes;
-	uint64_t gossip_bytes[2]; /* received, sent */
-	uint64_t gossip_datagrams[2];
-	uint64_t gossip_refused;
-	struct histogram duration, downtime;
-	struct served {
-		char request[24];
-		uint64_t count;
-	} served[MFS_REQUESTS];
-	size_t served_count;
-	struct metrics_http *http;
-};
-
-int metrics_new(struct mosixd *d)
-{
-	struct metrics *m = calloc(1, sizeof(*m));
-
-	if (!m)
-		return -ENOMEM;
-	m->duration.bounds = m->downtime.bounds = seconds;
-	d->metrics = m;
-	return 0;
-}
-
-void metrics_free(struct mosixd *d)
-{
-	if (!d->metrics)
-		return;
-	metrics_http_free(d->metrics->http);
-	free(d->metrics);
-	d->metrics = NULL;
-}
-
-/* ------------------------------------------------------------------ counting */
-
-void metrics_job_started(struct mosixd *d, bool elsewhere)
-{
-	if (d->metrics)
-		d->metrics->started[elsewhere]++;
-}
-
-void metrics_move_done(struct mosixd *d, bool by_user, uint64_t total_usec, uint64_t downtime_usec,
-		       uint64_t bytes)
-{
-	if (!d->metrics)
-		return;
-	d->metrics->moves[by_user][true]++;
-	d->metrics->move_bytes += bytes;
-	histogram_add(&d->metrics->duration, (double)total_usec / 1e6);
-	histogram_add(&d->metrics->downtime, (double)downtime_usec / 1e6);
-}
-
-void metrics_move_failed(struct mosixd *d, bool by_user)
-{
-	if (d->metrics)
-		d->metrics->moves[by_user][false]++;
-}
-
-void metrics_decision(struct mosixd *d, enum balance_reason reason)
-{
-	if (d->metrics && reason < BALANCE_REASONS)
-		d->metrics->decisions[reason]++;
-}
-
-void metrics_job_net(struct mosixd *d, uint64_t bytes)
-{
-	if (d->metrics)
-		d->metrics->net_bytes += bytes;
-}
-
-void metrics_gossip_refused(struct mosixd *d)
-{
-	if (d->metrics)
-		d->metrics->gossip_refused++;
-}
-
-void metrics_gossip(struct mosixd *d, bool sent, uint64_t bytes)
-{
-	if (!d->metrics)
-		return;
-	d->metrics->gossip_bytes[sent] += bytes;
-	d->metrics->gossip_datagrams[sent]++;
-}
-
-int metrics_mfs_served(struct mosixd *d, const Mosix__MfsServed *m)
-{
-	struct metrics *t = d->metrics;
-
-	if (!t)
-		return 0;
-	t->served_count = m->n_rows < MFS_REQUESTS ? m->n_rows : MFS_REQUESTS;
-	for (size_t i = 0; i < t->served_count; i++) {
-		const Mosix__MfsServedRow *row = m->rows[i];
-
-		snprintf(t->served[i].request, sizeof(t->served[i].request), "%s",
-			 row->request ? row->request : "");
-		t->served[i].count = row->count;
-	}
-	return 0;
-}
+#include "daemon/mfs/mfs.h"
 
 /* ------------------------------------------------------------------ this node */
 
@@ -229,14 +119,14 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 	      "Jobs of other nodes that run here.");
 	metrics_family(w, "mosix_job_starts", "counter", NULL,
 		       "Jobs of this node that were started.");
-	metrics_sample(w, (double)d->metrics->started[0], "_total", "where", "here");
-	metrics_sample(w, (double)d->metrics->started[1], "_total", "where", "elsewhere");
+	metrics_sample(w, (double)d->counters.started[0], "_total", "where", "here");
+	metrics_sample(w, (double)d->counters.started[1], "_total", "where", "elsewhere");
 	metrics_family(w, "mosix_job_network_bytes", "counter", "bytes",
 		       "Sent and received over TCP by jobs that ran here.");
-	metrics_sample(w, (double)d->metrics->net_bytes, "_total");
+	metrics_sample(w, (double)d->counters.job_tcp_bytes, "_total");
 }
 
-static void write_moves(const struct metrics *m, struct metrics_write *w)
+static void write_moves(const struct counters *m, struct metrics_write *w)
 {
 	metrics_family(w, "mosix_moves", "counter", NULL, "Moves of jobs of this node.");
 	for (int user = 0; user < 2; user++)
@@ -246,10 +136,10 @@ static void write_moves(const struct metrics *m, struct metrics_write *w)
 				       done ? "done" : "failed");
 	metrics_family(w, "mosix_move_duration_seconds", "histogram", "seconds",
 		       "What moves took in all.");
-	metrics_histogram(w, &m->duration);
+	metrics_histogram(w, &m->move_duration);
 	metrics_family(w, "mosix_move_downtime_seconds", "histogram", "seconds",
 		       "How long jobs stood still in moves.");
-	metrics_histogram(w, &m->downtime);
+	metrics_histogram(w, &m->move_downtime);
 	metrics_family(w, "mosix_move_bytes", "counter", "bytes", "Sent in moves.");
 	metrics_sample(w, (double)m->move_bytes, "_total");
 	metrics_family(w, "mosix_decisions", "counter", NULL, "Decisions of balancing.");
@@ -298,7 +188,7 @@ static void write_members(struct mosixd *d, struct metrics_write *w)
 
 static void write_gossip(struct mosixd *d, struct metrics_write *w)
 {
-	const struct metrics *m = d->metrics;
+	const struct counters *m = &d->counters;
 
 	gauge(w, "mosix_gossip_health", NULL, gossip_io_health(d),
 	      "How slow the node takes itself to be: it waits so many times longer for answers.");
@@ -313,16 +203,16 @@ static void write_gossip(struct mosixd *d, struct metrics_write *w)
 	metrics_sample(w, (double)m->gossip_refused, "_total");
 }
 
-static void write_served(const struct metrics *m, struct metrics_write *w)
+static void write_served(const Mosix__MfsServed *m, struct metrics_write *w)
 {
 	/* It tells once a second, and first after it has started. */
-	if (!m->served_count)
+	if (!m || !m->n_rows)
 		return;
 	metrics_family(w, "mosix_mfs_requests", "counter", NULL,
 		       "Requests of other nodes for files of this one, since mosix-mfsd runs.");
-	for (size_t i = 0; i < m->served_count; i++)
-		metrics_sample(w, (double)m->served[i].count, "_total", "request",
-			       m->served[i].request);
+	for (size_t i = 0; i < m->n_rows; i++)
+		metrics_sample(w, (double)m->rows[i]->count, "_total", "request",
+			       m->rows[i]->request ? m->rows[i]->request : "");
 }
 
 /* ------------------------------------------------------------------ the daemon itself */
@@ -370,10 +260,10 @@ char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_load(d, &w);
 	write_pressure(d, &w);
 	write_jobs(d, &w);
-	write_moves(d->metrics, &w);
+	write_moves(&d->counters, &w);
 	write_members(d, &w);
 	write_gossip(d, &w);
-	write_served(d->metrics, &w);
+	write_served(mfs_served(d), &w);
 	write_process(&w);
 	metrics_end(&w);
 	failed = ferror(w.f);
@@ -407,13 +297,18 @@ static char *http_text(void *arg, enum metrics_format format)
 void metrics_listen(struct mosixd *d)
 {
 	const struct sockaddr_in *want = &d->config.conf.metrics_listen;
-	struct metrics *m = d->metrics;
 	struct err e;
 
-	if (m->http && metrics_http_address(m->http)->sin_port == want->sin_port &&
-	    metrics_http_address(m->http)->sin_addr.s_addr == want->sin_addr.s_addr)
+	if (d->metrics_http && metrics_http_address(d->metrics_http)->sin_port == want->sin_port &&
+	    metrics_http_address(d->metrics_http)->sin_addr.s_addr == want->sin_addr.s_addr)
 		return;
-	m->http = metrics_http_free(m->http);
-	if (want->sin_port && metrics_http_new(&m->http, d->loop, want, http_text, d, &e) < 0)
+	d->metrics_http = metrics_http_free(d->metrics_http);
+	if (want->sin_port &&
+	    metrics_http_new(&d->metrics_http, d->loop, want, http_text, d, &e) < 0)
 		log_err("%s", e.text);
+}
+
+void metrics_free(struct mosixd *d)
+{
+	d->metrics_http = metrics_http_free(d->metrics_http);
 }

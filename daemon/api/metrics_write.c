@@ -9,16 +9,6 @@
 
 #define EXACT_MAX 9007199254740992.0 /* whole numbers up to it have all their digits */
 
-void histogram_add(struct histogram *h, double seconds)
-{
-	size_t i = 0;
-
-	while (i < HISTOGRAM_BUCKETS - 1 && seconds > h->bounds[i])
-		i++;
-	h->count[i]++;
-	h->sum += seconds;
-}
-
 static void put_escaped(FILE *f, const char *text)
 {
 	for (; *text; text++) {

@@ -11,16 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define HISTOGRAM_BUCKETS 12
-
-/* Of seconds; the last bucket has no upper bound. */
-struct histogram {
-	const double *bounds; /* HISTOGRAM_BUCKETS - 1 of them, rising; of static storage */
-	uint64_t count[HISTOGRAM_BUCKETS];
-	double sum;
-};
-
-void histogram_add(struct histogram *h, double seconds);
+#include "daemon/base/counters.h"
 
 enum metrics_format {
 	METRICS_OPEN,       /* OpenMetrics 1.0 */

@@ -17,6 +17,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "daemon/guests/usage.h"
+
 void report_status(struct mosixd *d, const struct requester *who)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;

@@ -6,9 +6,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* More would not fit into one answer. */
-#define REPORT_ROWS_MAX 6000u
-
 struct mosixd;
 struct node;
 struct requester;

@@ -34,54 +34,6 @@
 
 /* ------------------------------------------------------------------ answers */
 
-void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m)
-{
-	struct client *c;
-
-	if (who->node) {
-		m->has_req = true;
-		m->req = who->req;
-		if (node_send(d, who->node, MOSIX__MSG_TYPE__MSG_FORWARD_REPLY, &m->base) ==
-		    -EMSGSIZE)
-			request_fail(d, who, EMSGSIZE,
-				     "The answer of %s is too long to be sent: ask there",
-				     node_title(d, d->config.self));
-		return;
-	}
-	if (!who->client)
-		return;
-	c = control_find(d, who->client);
-	if (!c)
-		return;
-	m->has_req = false;
-	if (!m->more && c->pending)
-		c->pending--;
-	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &m->base, -1);
-}
-
-void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)
-{
-	Mosix__Reply m = MOSIX__REPLY__INIT;
-	char text[ERR_MAX];
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	m.has_error = true;
-	m.error = (uint32_t)error;
-	m.text = text;
-	request_answer(d, who, &m);
-}
-
-static void answer_done(struct mosixd *d, const struct requester *who, const char *text)
-{
-	Mosix__Reply m = MOSIX__REPLY__INIT;
-
-	m.text = (char *)text;
-	request_answer(d, who, &m);
-}
-
 void requests_client_gone(struct mosixd *d, uint64_t client)
 {
 	job_waiters_client_gone(d, client);
@@ -114,7 +66,7 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 		char text[160];
 
 		snprintf(text, sizeof(text), "It is on %s already", node_title(d, target->number));
-		answer_done(d, who, text);
+		request_done(d, who, text);
 		return;
 	}
 	mover = *who;
@@ -133,7 +85,7 @@ static void do_cancel(struct job *j, const struct requester *who)
 	if (r < 0)
 		request_fail(j->d, who, -r, "%s", e.text);
 	else
-		answer_done(j->d, who, NULL);
+		request_done(j->d, who, NULL);
 }
 
 static void do_kill(struct job *j, const struct requester *who, const Mosix__Request *m)
@@ -149,7 +101,7 @@ static void do_kill(struct job *j, const struct requester *who, const Mosix__Req
 	if (r < 0)
 		request_fail(d, who, -r, "%s", e.text);
 	else
-		answer_done(d, who, NULL);
+		request_done(d, who, NULL);
 }
 
 static void do_lock(struct job *j, const struct requester *who, bool on)
@@ -160,7 +112,7 @@ static void do_lock(struct job *j, const struct requester *who, bool on)
 	if (r < 0)
 		request_fail(j->d, who, -r, "%s", e.text);
 	else
-		answer_done(j->d, who, NULL);
+		request_done(j->d, who, NULL);
 }
 
 static void do_freeze(struct job *j, const struct requester *who, bool on)
@@ -171,7 +123,7 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 	if (r < 0)
 		request_fail(j->d, who, -r, "%s", e.text);
 	else
-		answer_done(j->d, who, NULL);
+		request_done(j->d, who, NULL);
 }
 
 static void do_explain(struct job *j, const struct requester *who)

@@ -2,9 +2,7 @@
 /* The controls of this node: what is in force, what is kept of it, and who may change it. */
 #include "daemon/balance/admin_priv.h"
 
-#include "common/cleanup.h"
 #include "common/config/settings.h"
-#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/balance/balance.h"
@@ -22,87 +20,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONTROLS_FILE CONF_STATE "/controls"
-#define FILE_MAX 4096
-
-/* One word per line of the file. */
-static const struct word {
-	const char *name;
-	size_t offset;
-} words[] = {
-	{"drain", offsetof(struct controls_kept, drain)},
-	{"block", offsetof(struct controls_kept, block)},
-	{"stay", offsetof(struct controls_kept, stay)},
-	{"balance-off", offsetof(struct controls_kept, off)},
-};
-
-#define WORDS (sizeof(words) / sizeof(words[0]))
-
-static bool *word_of(struct controls_kept *k, const struct word *w)
-{
-	return (bool *)((char *)k + w->offset);
-}
-
-/* ------------------------------------------------------------------ the file */
-
-static void take_line(struct controls_kept *k, const char *line, size_t len)
-{
-	for (size_t i = 0; i < WORDS; i++) {
-		if (strlen(words[i].name) == len && !memcmp(words[i].name, line, len)) {
-			*word_of(k, &words[i]) = true;
-			return;
-		}
-	}
-	if (len && line[0] != '#')
-		log_warn("%s has a line that is not understood; it does not count", CONTROLS_FILE);
-}
-
-/* What cannot be read does not keep the node from working: nothing is in force then. */
-static void load(struct controls_kept *k)
-{
-	_cleanup_free_ char *text = NULL;
-	const char *p;
-	size_t len, n;
-	int r;
-
-	r = file_read_at(AT_FDCWD, CONTROLS_FILE, FILE_MAX, &text, &len);
-	if (r < 0) {
-		if (r != -ENOENT)
-			log_err("Cannot read %s: %s", CONTROLS_FILE, strerror(-r));
-		return;
-	}
-	for (p = text; p < text + len; p += n + 1) {
-		n = strcspn(p, "\n");
-		take_line(k, p, n);
-	}
-}
-
-/* On the disk when this returns 0: it must hold after a power cut. */
-static int store(struct controls_kept *k)
-{
-	_cleanup_fd_ int fd = -1;
-	char text[256] = "";
-	int r;
-
-	for (size_t i = 0; i < WORDS; i++) {
-		if (!*word_of(k, &words[i]))
-			continue;
-		strcat(text, words[i].name);
-		strcat(text, "\n");
-	}
-	r = file_replace_at(AT_FDCWD, CONTROLS_FILE, text, strlen(text), 0644);
-	if (r < 0)
-		return r;
-	fd = open(CONTROLS_FILE, O_RDONLY | O_CLOEXEC);
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
+#include "daemon/guests/usage.h"
 
 int controls_new(struct mosixd *d, struct err *e)
 {
 	d->controls = calloc(1, sizeof(*d->controls));
 	if (!d->controls)
 		return err_sys(e, -ENOMEM, "Cannot keep the node's controls");
-	load(&d->controls->kept);
+	admin_state_load(&d->admin);
 	return 0;
 }
 
@@ -117,24 +42,9 @@ void controls_free(struct mosixd *d)
 
 /* ------------------------------------------------------------------ what is in force */
 
-bool controls_drain(const struct mosixd *d)
-{
-	return d->controls->kept.drain;
-}
-
-bool controls_block(const struct mosixd *d)
-{
-	return d->controls->kept.block;
-}
-
-bool controls_stay(const struct mosixd *d)
-{
-	return d->controls->kept.stay;
-}
-
 bool controls_off(const struct mosixd *d)
 {
-	return d->controls->kept.off || !d->config.conf.balance;
+	return d->admin.balance_off || !d->config.conf.balance;
 }
 
 /* Those of other nodes that are not on their way out. */
@@ -175,7 +85,7 @@ static bool is_owner_busy(struct mosixd *d)
 
 void controls_publish(struct mosixd *d)
 {
-	const struct controls_kept *k = &d->controls->kept;
+	const struct admin_state *k = &d->admin;
 	bool full = guests_count_foreign(d) >= d->config.conf.guests_max;
 	uint32_t flags = 0;
 
@@ -197,14 +107,6 @@ void controls_publish(struct mosixd *d)
 
 /* ------------------------------------------------------------------ requests */
 
-static void answer(struct mosixd *d, const struct requester *who, const char *text)
-{
-	Mosix__Reply m = MOSIX__REPLY__INIT;
-
-	m.text = (char *)text;
-	request_answer(d, who, &m);
-}
-
 /* 0 or negative: then nothing has changed and the asker knows. */
 static int change(struct mosixd *d, const struct requester *who, bool *field, bool on)
 {
@@ -212,10 +114,10 @@ static int change(struct mosixd *d, const struct requester *who, bool *field, bo
 	int r;
 
 	*field = on;
-	r = before == on ? 0 : store(&d->controls->kept);
+	r = before == on ? 0 : admin_state_store(&d->admin);
 	if (r < 0) {
 		*field = before;
-		request_fail(d, who, -r, "Cannot write %s: %s", CONTROLS_FILE, strerror(-r));
+		request_fail(d, who, -r, "Cannot write %s: %s", ADMIN_STATE_FILE, strerror(-r));
 		return r;
 	}
 	controls_publish(d);
@@ -232,12 +134,12 @@ static void set(struct mosixd *d, const struct requester *who, bool *field, bool
 		return;
 	snprintf(text, sizeof(text), "%s %s", node_title(d, d->config.self), what);
 	log_info("%s", text);
-	answer(d, who, text);
+	request_done(d, who, text);
 }
 
 static void set_drain(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	if (change(d, who, &d->controls->kept.drain, true) < 0)
+	if (change(d, who, &d->admin.drain, true) < 0)
 		return;
 	log_info("This node is drained");
 	controls_wait(d, who, m);
@@ -245,7 +147,7 @@ static void set_drain(struct mosixd *d, const struct requester *who, const Mosix
 
 static void set_stay(struct mosixd *d, const struct requester *who, bool on)
 {
-	set(d, who, &d->controls->kept.stay, on,
+	set(d, who, &d->admin.stay, on,
 	    on ? "keeps its jobs from leaving by themselves" : "lets its jobs leave");
 	jobs_send_controls(d);
 }
@@ -258,7 +160,7 @@ static void set_balance(struct mosixd *d, const struct requester *who, bool on)
 			     ": change that and reload mosixd",
 			     node_title(d, d->config.self));
 	else
-		set(d, who, &d->controls->kept.off, !on,
+		set(d, who, &d->admin.balance_off, !on,
 		    on ? "balances its load" : "moves no jobs for the sake of load");
 }
 
@@ -270,7 +172,7 @@ static void set_speed(struct mosixd *d, const struct requester *who, uint32_t sp
 	if (r < 0)
 		request_fail(d, who, -r, "%s", e.text);
 	else
-		answer(d, who, NULL);
+		request_done(d, who, NULL);
 }
 
 bool controls_handles(Mosix__RequestOp op)
@@ -280,7 +182,7 @@ bool controls_handles(Mosix__RequestOp op)
 
 static void node_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	struct controls_kept *k = &d->controls->kept;
+	struct admin_state *k = &d->admin;
 
 	switch ((int)m->op) {
 	case MOSIX__REQUEST_OP__OP_DRAIN:

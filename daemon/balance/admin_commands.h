@@ -20,10 +20,7 @@ struct requester;
 int controls_new(struct mosixd *d, struct err *e);
 void controls_free(struct mosixd *d);
 
-bool controls_drain(const struct mosixd *d); /* everything leaves, nothing comes */
-bool controls_block(const struct mosixd *d); /* no jobs of other nodes come */
-bool controls_stay(const struct mosixd *d);  /* jobs of this home do not leave by themselves */
-bool controls_off(const struct mosixd *d);   /* no balancing: so said, or in mosixd.conf */
+bool controls_off(const struct mosixd *d); /* no balancing: so said, or in mosixd.conf */
 /* Guests must leave: somebody waits for that, or there are more than [guests] max. */
 bool controls_expel(struct mosixd *d);
 /* Tells the samples, and so everybody, what this node takes. */

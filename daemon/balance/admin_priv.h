@@ -3,19 +3,13 @@
 #ifndef MOSIX_DAEMON_BALANCE_ADMIN_PRIV_H
 #define MOSIX_DAEMON_BALANCE_ADMIN_PRIV_H
 
-#include "daemon/api/requests.h"
 #include "daemon/balance/admin_commands.h"
+#include "daemon/cluster/requester.h"
 #include <ev.h>
 
 struct leaving;
 
-/* What is kept. */
-struct controls_kept {
-	bool drain, block, stay, off;
-};
-
 struct controls {
-	struct controls_kept kept;
 	struct leaving *waiting; /* who wants to know when all have left */
 	struct ev_timer timer;   /* runs while somebody waits */
 };

@@ -4,7 +4,6 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/api/metrics.h"
 #include "daemon/balance/admin_commands.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -37,7 +36,7 @@ static void mark_stuck(struct guest *g, int64_t took_usec, const char *why)
 	uint32_t n = s->tries < STUCK_DOUBLINGS ? s->tries : STUCK_DOUBLINGS;
 	int64_t pause = STUCK_USEC << n;
 
-	if (pause < STUCK_SHARE * took_usec && !controls_drain(g->d) && !controls_expel(g->d))
+	if (pause < STUCK_SHARE * took_usec && !g->d->admin.drain && !controls_expel(g->d))
 		pause = STUCK_SHARE * took_usec;
 	s->tries++;
 	s->until_usec = clock_usec() + pause;
@@ -93,7 +92,7 @@ static struct guest *asked_guest(struct mosixd *d)
 
 bool balance_is_urgent(struct guest *g)
 {
-	return controls_drain(g->d) ||
+	return g->d->admin.drain ||
 	       (asked_guest(g->d) == g && g->d->balancer->asked.reason == BALANCE_MEMORY);
 }
 
@@ -118,7 +117,7 @@ static void ask(struct mosixd *d, struct guest *g, const struct balance_decision
 	m.demand = facts.demand;
 	m.memory = (uint64_t)dec->memory << 20;
 	decision_log(d, g->key.job, &numbers, "is to move");
-	metrics_decision(d, (enum balance_reason)numbers.reason);
+	d->counters.decisions[dec->reason]++;
 	if (node_send(d, jobid_home(g->key.job), MOSIX__MSG_TYPE__MSG_MOVE_ASK, &m.base) < 0) {
 		mark_stuck(g, 0, "its home cannot be reached");
 		return;

@@ -9,26 +9,16 @@
 #define MOSIX_DAEMON_BALANCE_BALANCE_H
 
 #include "common/err.h"
+#include "daemon/guests/guests.h"
 #include "policy/balance/balance.h"
 #include "proto/mosix.pb-c.h"
 #include <stdbool.h>
 #include <stdint.h>
 
-#define JOB_CLASS_MAX 7u
-/* That its user may name. */
-#define JOB_NODES_MAX 4096u
-
 struct guest;
 struct job;
 struct mosixd;
 struct node;
-
-/* What the balancer keeps of a copy that did not move when it was to. */
-struct guest_stuck {
-	uint32_t tries;
-	int64_t until_usec;
-	char why[160];
-};
 
 int balance_daemon_new(struct mosixd *d, struct err *e);
 void balance_daemon_free(struct mosixd *d);
@@ -63,8 +53,8 @@ void balance_explain_guest(struct guest *g, Mosix__Decision *ret, char text[ERR_
 int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t claimed,
 			 struct err *e);
 
-/* 1/1000 tasks that node @to shall think this one has. */
-uint32_t balance_tell_tasks(struct mosixd *d, uint32_t to);
+/* Replaces the runnable tasks in @facts by the number that node @to shall see. */
+void balance_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts);
 
 /* Where a new job starts. 0 or negative with a sentence. */
 int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
@@ -72,9 +62,11 @@ int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 /* That node did not take it. */
 void balance_place_refused(struct mosixd *d, uint64_t job, uint32_t node);
 /* A job of this home has ended. */
-void balance_job_over(struct mosixd *d, uint64_t job);
+void balance_job_over(struct job *j);
 
 /* At the node where it runs: its home says how it ended. Negative = not valid. */
 int balance_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m);
+
+extern const struct subscriptions balance_subscriptions;
 
 #endif

@@ -8,8 +8,8 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/api/control_socket.h"
 #include "daemon/balance/balance.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
@@ -241,7 +241,7 @@ static void leaving_free(struct mosixd *d, struct leaving *w)
 
 static bool asker_is_gone(struct mosixd *d, const struct leaving *w)
 {
-	return w->who.client ? !control_find(d, w->who.client) : !w->who.node;
+	return w->who.client ? !clients_find(d, w->who.client) : !w->who.node;
 }
 
 /* ------------------------------------------------------------------ bringing home */

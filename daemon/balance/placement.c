@@ -11,13 +11,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/guests/usage.h"
+
 static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struct place_request *rq)
 {
 	const Mosix__JobSpec *s = m->spec;
 
 	*rq = (struct place_request){
 		.best = m->best,
-		.any_home = job_spec_allows(s, d->config.self) && !controls_drain(d),
+		.any_home = job_spec_allows(s, d->config.self) && !d->admin.drain,
 		.job.job = s->job,
 		.job.home = d->config.self,
 		.job.demand = DEMAND_EXPECTED,
@@ -37,7 +39,7 @@ static int at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret, st
 {
 	const char *title = node_title(d, d->config.self);
 
-	if (controls_drain(d))
+	if (d->admin.drain)
 		return err_set(e, -EAGAIN,
 			       "%s is drained, and no other node can take the job now (see "
 			       "mosixctl nodes)",
@@ -56,7 +58,7 @@ static bool is_possible(struct mosixd *d, const Mosix__JobStart *m, uint32_t nod
 {
 	if (!node_up(nodes_find(d, node)) || !job_spec_allows(m->spec, node))
 		return false;
-	return node != d->config.self || !controls_drain(d);
+	return node != d->config.self || !d->admin.drain;
 }
 
 int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
@@ -67,7 +69,7 @@ int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 	struct balance_view v;
 
 	*ret_decision = dec;
-	if (controls_off(d) && !m->best && !controls_drain(d) &&
+	if (controls_off(d) && !m->best && !d->admin.drain &&
 	    job_spec_allows(m->spec, d->config.self)) {
 		*ret = d->config.self;
 		ret_decision->reason = BALANCE_STAYS_OFF;
@@ -92,10 +94,12 @@ void balance_place_refused(struct mosixd *d, uint64_t job, uint32_t node)
 	balance_refused(d->balancer->core, clock_usec() / 1000, job, node);
 }
 
-void balance_job_over(struct mosixd *d, uint64_t job)
+void balance_job_over(struct job *j)
 {
+	struct mosixd *d = j->d;
+
 	if (d->balancer && !d->stopping)
-		balance_forget(d->balancer->core, job);
+		balance_forget(d->balancer->core, j->id);
 }
 
 int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t claimed,
@@ -104,7 +108,7 @@ int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t c
 	const char *title = node_title(d, d->config.self);
 	struct balance_view v;
 
-	if (controls_drain(d))
+	if (d->admin.drain)
 		return err_set(e, -EAGAIN, "%s is being drained", title);
 	if (j->home == d->config.self)
 		return 0;
@@ -118,11 +122,10 @@ int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t c
 	return 0;
 }
 
-uint32_t balance_tell_tasks(struct mosixd *d, uint32_t to)
+void balance_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
 {
 	struct balance_view v;
 
-	if (!d->balancer || balance_view_self(d, &v) < 0)
-		return sample_facts(d)->runnable;
-	return balance_exported(d->balancer->core, &v, to);
+	if (d->balancer && balance_view_self(d, &v) == 0)
+		facts->runnable = balance_exported(d->balancer->core, &v, to);
 }

@@ -15,6 +15,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "daemon/guests/usage.h"
+
 /* @array of @size bytes each gets room for @count. */
 static int make_room(void *array, size_t *max, size_t count, size_t size)
 {
@@ -200,7 +202,7 @@ int balance_view_self(struct mosixd *d, struct balance_view *ret)
 	*ret = (struct balance_view){
 		.now_ms = clock_usec() / 1000,
 		.self = sample_facts(d),
-		.drain = controls_drain(d),
+		.drain = d->admin.drain,
 		.expel = controls_expel(d),
 		.off = controls_off(d),
 		.fits = fits,

@@ -4,7 +4,6 @@
 
 #include "common/cleanup.h"
 #include "common/config/node_config.h"
-#include "daemon/cluster/gossip_io.h"
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -53,31 +52,12 @@ static int load_files(struct config *c, const char *path, struct err *e)
 	return derive_keys(c, files.key, e);
 }
 
-/* A machine whose name cannot be that of a node goes by its number. */
-static void set_own_name(struct map_node *own)
-{
-	if (gethostname(own->name, sizeof(own->name) - 1) < 0 || map_name_problem(own->name))
-		own->name[0] = '\0';
-}
-
-static int join(struct config *c, struct err *e)
-{
-	int r;
-
-	set_own_name(&c->own);
-	r = gossip_join(c, &c->own.number, &c->own.addr, e);
-	c->self = c->own.number;
-	return r;
-}
-
 int config_load(struct config *ret, const char *path, struct err *e)
 {
 	struct config c = {0};
 	int r;
 
 	r = load_files(&c, path, e);
-	if (r == 0 && !c.in_map)
-		r = join(&c, e);
 	if (r < 0) {
 		config_done(&c);
 		return r;

@@ -26,8 +26,8 @@ struct config {
 	struct map_node own; /* this node, in the map or not */
 };
 
-/* At the start, when a node that no map names may wait for its seeds for up to 3 s. 0 or negative
- * with a sentence in @e; @ret is then untouched. */
+/* Reads the files at the start. A node that no map names has no number yet. Returns 0, or a
+ * negative errno and leaves @ret untouched. */
 int config_load(struct config *ret, const char *path, struct err *e);
 /* The same while the daemon runs with @old. Refuses changes of the node's number and port. */
 int config_reload(struct config *ret, const struct config *old, const char *path, struct err *e);

@@ -7,8 +7,12 @@
 #define MOSIX_DAEMON_BASE_MOSIXD_H
 
 #include "common/clock.h"
+#include "daemon/base/admin_state.h"
 #include "daemon/base/cgroups.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/config.h"
+#include "daemon/base/counters.h"
+#include "daemon/base/events.h"
 #include "proto/mosix.pb-c.h"
 #include <ev.h>
 #include <stdbool.h>
@@ -24,7 +28,7 @@ struct jobs;
 struct listener;
 struct local;
 struct local_socket;
-struct metrics;
+struct metrics_http;
 struct mfs;
 struct moves;
 struct nodes;
@@ -48,6 +52,11 @@ struct mosixd {
 	char cgroup[CGROUP_PATH_MAX];      /* in the file system */
 	char cgroup_name[CGROUP_PATH_MAX]; /* as /proc/PID/cgroup has it */
 
+	struct parts parts;
+	struct admin_state admin;
+	struct clients clients;
+	struct counters counters;
+
 	struct nodes *nodes;
 	struct peer *waiting_peers; /* links that are not up yet */
 	struct gossip_io *gossip;
@@ -66,15 +75,7 @@ struct mosixd {
 	struct controls *controls;
 	struct mfs *mfs;
 	struct settle *settling;
-	struct metrics *metrics;
+	struct metrics_http *metrics_http;
 };
-
-/* With loop and config_path set. 0 or negative; then the process is to end. */
-int mosixd_new(struct mosixd *d, struct err *e);
-/* Jobs, guests and file systems stay. */
-void mosixd_free(struct mosixd *d);
-/* Reads the configuration again. Negative: it was refused, for the reason in @e, and the old one
- * stays. */
-int mosixd_reload(struct mosixd *d, struct err *e);
 
 #endif

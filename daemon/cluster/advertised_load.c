@@ -2,10 +2,8 @@
 /* This node's load. */
 #include "daemon/cluster/advertised_load.h"
 
-#include "daemon/balance/balance.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
 
 void load_from_facts(const struct node_facts *f, Mosix__Load *ret)
@@ -28,8 +26,8 @@ void load_from_facts(const struct node_facts *f, Mosix__Load *ret)
 
 void load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret)
 {
-	*ret = *sample_facts(d);
-	ret->runnable = balance_tell_tasks(d, to);
+	*ret = (struct node_facts){0};
+	PUBLISH(d, describe_load, d, to, ret);
 }
 
 void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)

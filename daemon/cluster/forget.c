@@ -3,11 +3,10 @@
 #include "daemon/cluster/forget.h"
 
 #include "common/log.h"
-#include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/mfs/mfs.h"
+#include "daemon/cluster/requester.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -53,7 +52,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 		log_info("%s has left the cluster for good", node_title(l->d, n->number));
 		gossip_io_forget(n);
 		n->found = false;
-		mfs_reload(l->d);
+		PUBLISH(l->d, nodes_changed, l->d);
 	}
 	leaving_free(l);
 }

@@ -10,8 +10,6 @@
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
-#include "daemon/home/jobs.h"
 #include <arpa/inet.h>
 #include <endian.h>
 #include <stdio.h>
@@ -22,6 +20,14 @@
 
 /* ------------------------------------------------------------------ sending */
 
+static bool has_jobs(struct mosixd *d)
+{
+	struct job_counts counts = {0};
+
+	PUBLISH(d, count_jobs, d, &counts);
+	return counts.home_jobs || counts.copies;
+}
+
 static void send_card_of(struct gossip_io *io, uint32_t to, const struct node *n)
 {
 	uint8_t body[CARD_MAX];
@@ -29,7 +35,7 @@ static void send_card_of(struct gossip_io *io, uint32_t to, const struct node *n
 			 .identity = n->self ? io->identity : n->identity,
 			 .addr = n->addr,
 			 .port = n->port,
-			 .busy = n->self ? jobs_count(io->d) || guests_count(io->d) : n->busy};
+			 .busy = n->self ? has_jobs(io->d) : n->busy};
 	size_t len;
 
 	(void)gossip_io_state(n, &c.incarnation);
@@ -105,7 +111,7 @@ static void on_conflict(struct gossip_io *io, uint32_t number, uint64_t identity
 {
 	if (number != io->d->config.self || identity != io->identity)
 		return;
-	if (io->d->config.fixed || jobs_count(io->d) || guests_count(io->d)) {
+	if (io->d->config.fixed || has_jobs(io->d)) {
 		log_err("Another machine has number %u as well: give one of them another [node] "
 			"number and restart its mosixd",
 			io->d->config.self);

@@ -5,12 +5,11 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
-#include "daemon/cluster/dispatch.h"
+#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/dead_nodes.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -77,12 +76,12 @@ static void handle_news(struct gossip_io *io, const struct gossip_news *news)
 	if (is_up(news->is) && !is_up(news->was)) {
 		if (!n->peer)
 			node_set_problem(n, "%s", "");
-		node_came_alive(n);
+		links_tick(io->d);
 	}
 	if (news->is == GOSSIP_DEAD && !n->problem[0])
 		node_set_problem(n, "it does not answer");
 	if (news->is == GOSSIP_DEAD || news->is == GOSSIP_LEFT)
-		node_died(n, news->is == GOSSIP_LEFT);
+		links_tick(io->d);
 }
 
 static void handle_all_news(struct gossip_io *io)

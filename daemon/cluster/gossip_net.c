@@ -5,7 +5,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "daemon/api/metrics.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/nodes.h"
@@ -19,6 +18,12 @@
 #define HEADERS 28 /* of IPv4 and UDP, per datagram */
 #define AT_ONCE 64 /* datagrams, before others get their turn in the loop */
 
+static void count_datagram(struct gossip_io *io, bool sent, size_t len)
+{
+	io->d->counters.gossip_bytes[sent] += len + HEADERS;
+	io->d->counters.gossip_datagrams[sent]++;
+}
+
 /* ------------------------------------------------------------------ sending */
 
 /* A datagram that cannot be sent is lost, as any may be. */
@@ -28,7 +33,7 @@ static void put(struct gossip_io *io, const struct sockaddr_in *addr, const uint
 		return;
 	(void)sendto(io->io.fd, out, (size_t)len, MSG_DONTWAIT, (const struct sockaddr *)addr,
 		     sizeof(*addr));
-	metrics_gossip(io->d, true, (uint64_t)len + HEADERS);
+	count_datagram(io, true, (size_t)len);
 }
 
 void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockaddr_in *addr,
@@ -97,7 +102,7 @@ static void receive(struct gossip_io *io, const uint8_t *in, size_t len,
 	uint8_t out[SESSION_DATAGRAM_MAX];
 	int n;
 
-	metrics_gossip(io->d, false, len + HEADERS);
+	count_datagram(io, false, len);
 	sessions_open(io->sessions, gossip_now_ms(), in, len, &o);
 	if (o.foreign)
 		on_foreign(io, from);
@@ -110,7 +115,7 @@ static void receive(struct gossip_io *io, const uint8_t *in, size_t len,
 	}
 	switch (o.verdict) {
 	case SESSION_DROP:
-		metrics_gossip_refused(io->d);
+		io->d->counters.gossip_refused++;
 		break;
 	case SESSION_TAKE:
 		gossip_io_datagram(io, &o);

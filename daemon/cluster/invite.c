@@ -6,9 +6,9 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
-#include "daemon/api/requests.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/requester.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

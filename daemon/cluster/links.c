@@ -4,18 +4,13 @@
 
 #include "common/fail_point.h"
 #include "common/log.h"
-#include "daemon/balance/admin_commands.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dial.h"
-#include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
 #include "daemon/cluster/pending_requests.h"
-#include "daemon/guests/guests.h"
-#include "daemon/home/jobs.h"
-#include "daemon/moves/move.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -113,7 +108,7 @@ static struct link_message *take(struct node_link *l)
 	return m;
 }
 
-void link_flush(struct node *n)
+static void link_flush(struct node *n)
 {
 	struct link_message *m;
 
@@ -123,6 +118,21 @@ void link_flush(struct node *n)
 		conn_send_raw(peer_conn(n->peer), m->type, m->body, m->len);
 		free(m);
 	}
+}
+
+void link_went_up(struct node *n)
+{
+	n->lost_ms = 0;
+	PUBLISH(n->d, link_up, n);
+	link_flush(n);
+	pending_requests_node_up(n);
+	PUBLISH(n->d, link_ready, n);
+}
+
+void link_went_down(struct node *n)
+{
+	PUBLISH_TOP_DOWN(n->d, link_down, n);
+	pending_requests_node_down(n);
 }
 
 void link_forget(struct node *n)
@@ -141,10 +151,9 @@ void link_failed(struct node *n)
 		return;
 	n->link.failed_ms = now_ms();
 	link_forget(n);
-	jobs_link_failed(n);
-	moves_link_failed(n);
+	PUBLISH(n->d, link_failed, n);
 	if (lost)
-		node_went_down(n);
+		link_went_down(n);
 }
 
 /* ------------------------------------------------------------------ time */
@@ -171,14 +180,9 @@ static void mark_shared(struct mosixd *d)
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		n->link.shared = false;
 	/* At the start there are none yet. */
-	if (d->jobs)
-		jobs_mark_nodes(d);
-	if (d->guests)
-		guests_mark_nodes(d);
 	if (d->pending)
 		pending_requests_mark_nodes(d);
-	if (d->controls)
-		controls_mark_nodes(d);
+	PUBLISH(d, mark_links, d);
 }
 
 /* A firewall that lets only one of TCP and UDP through shows itself by nothing else. */

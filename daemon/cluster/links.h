@@ -42,8 +42,9 @@ void links_mark(struct mosixd *d, uint32_t node);
 void link_make(struct node *n);
 /* A message for when the link is up. 0, -ENOTCONN: too many wait already; -ENOMEM. */
 int link_queue(struct node *n, uint16_t type, const void *body, size_t len);
-/* The link is up: sends what waited. */
-void link_flush(struct node *n);
+/* Tell the other parts that the link is up, or down. The first also sends the queued messages. */
+void link_went_up(struct node *n);
+void link_went_down(struct node *n);
 /* It could not be reached: what waited is lost, and everybody is told as if a link had been. */
 void link_failed(struct node *n);
 void link_forget(struct node *n);

@@ -11,8 +11,6 @@
 #include "daemon/cluster/invite.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
-#include "daemon/guests/guests.h"
-#include "daemon/mfs/mfs.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -65,10 +63,8 @@ static void hand_on(struct waiting *w, const struct preamble *p)
 		peer_accept(w->d, steal_fd(&w->fd), w->addr);
 		break;
 	case PREAMBLE_BULK:
-		guests_take_bulk(w->d, p->token, steal_fd(&w->fd));
-		break;
 	case PREAMBLE_MFS:
-		mfs_take_connection(w->d, steal_fd(&w->fd));
+		PUBLISH(w->d, connection, w->d, p, &w->fd);
 		break;
 	case PREAMBLE_JOIN:
 		invite_accept(w->d, p->token, steal_fd(&w->fd));

@@ -224,8 +224,10 @@ void nodes_found(struct node *n, struct in_addr addr, uint16_t port, const char 
 	n->addr = addr;
 	if (name && changed)
 		take_name(n, name);
-	if (changed)
-		node_was_found(n);
+	if (!changed)
+		return;
+	links_tick(n->d);
+	PUBLISH(n->d, nodes_changed, n->d);
 }
 
 struct node *nodes_random_alive(struct mosixd *d)

@@ -44,9 +44,9 @@ struct node {
 	struct dial *dial;     /* for nodes that we dial */
 	struct peer *peer;     /* the link, once both Hellos were good */
 	uint64_t epoch;        /* counts the links, from 1 on */
-	int64_t lost_ms;       /* daemon/home/dead_nodes.c: since when it is lost; 0 = it is not */
-	int64_t found_ms;      /* since when it is not, likewise */
-	bool reported_lost;    /* … and the jobs on it were given up */
+	int64_t lost_ms;    /* daemon/cluster/dead_nodes.c: since when it is lost; 0 = it is not */
+	int64_t found_ms;   /* since when it is not, likewise */
+	bool reported_lost; /* … and the jobs on it were given up */
 	Mosix__NodeInfo *info; /* of others, as last told; see node_info() */
 	Mosix__Load load;
 	int64_t load_usec;     /* when it was told */

@@ -96,7 +96,7 @@ static void peer_lost(struct peer *p, const char *why)
 	up = up && !p->d->stopping;
 	peer_free(p);
 	if (up)
-		node_went_down(n);
+		link_went_down(n);
 }
 
 /* For a reason that the administrator has to mend: notes it for the node at that address, too, when
@@ -249,7 +249,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	beat_start(p->d->loop, &p->beat, peer_on_beat, p);
 	log_info("Link to %s (%s) is up", node_title(p->d, n->number), inet_ntoa(p->addr));
 	peer_send_ping(p);
-	node_went_up(n);
+	link_went_up(n);
 }
 
 static int peer_on_hello(struct peer *p, const struct chan_frame *f)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Links to the other daemons. A link counts once both Hellos were good; node_went_up()
- * (daemon/cluster/dispatch.h) is told then, and node_went_down() when it ends.
+ * Links to the other daemons. A link counts once both Hellos were good; link_went_up()
+ * (daemon/cluster/links.h) is told then, and link_went_down() when it ends.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_PEER_H
 #define MOSIX_DAEMON_CLUSTER_PEER_H

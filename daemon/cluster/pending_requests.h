@@ -6,12 +6,13 @@
 #ifndef MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 #define MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 
-#include "daemon/api/requests.h"
+#include "daemon/cluster/requester.h"
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+struct node;
 struct pending_request;
 
 int pending_requests_new(struct mosixd *d);

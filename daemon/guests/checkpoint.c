@@ -8,7 +8,6 @@
 #include "common/net/message.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests_priv.h"
-#include "daemon/home/checkpoints.h"
 
 static void refuse_save(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
 {

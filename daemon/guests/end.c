@@ -14,7 +14,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/moves/move.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +84,7 @@ static void guest_swept(struct guest *g)
 {
 	Mosix__GuestExited *x;
 
-	move_guest_died(g);
+	PUBLISH(g->d, guest_died, g);
 	if (g->leaving) {
 		log_debug("Copy %s has left", guest_title(g));
 		guest_free(g);

@@ -18,9 +18,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/checkpoints.h"
-#include "daemon/moves/move.h"
-#include "daemon/sample/sample.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
 #include <errno.h>
@@ -78,7 +75,7 @@ static int on_exited(struct guest *g, const struct chan_frame *f)
 		return -EPROTO;
 	}
 	guest_ended(g, m);
-	move_guest_ended(g);
+	PUBLISH(g->d, copy_exited, g);
 	return 0;
 }
 
@@ -117,7 +114,7 @@ static int on_checked(struct guest *g, const struct chan_frame *f)
 		return -EPROTO;
 	/* Borrowed for the answer, not the message's own. */
 	msg_free(steal_ptr(m->decision));
-	balance_explain_guest(g, &decision, text);
+	ASK(g->d, explain_copy, g, &decision, text);
 	m->decision = &decision;
 	(void)node_send(g->d, jobid_home(g->key.job), f->type, &m->base);
 	m->decision = NULL;
@@ -144,7 +141,7 @@ static void resume_guest(struct guest *g)
 {
 	if (g->killed)
 		guest_kill(g);
-	move_guest_back(g);
+	PUBLISH(g->d, guest_reconnected, g);
 	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
 		guest_report_exited(g);
 	else
@@ -212,7 +209,7 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_LINK:
 		return on_link(g, f);
 	default:
-		return move_on_guest_frame(g, f);
+		return ASK(g->d, guest_frame, g, f);
 	}
 }
 

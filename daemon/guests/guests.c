@@ -9,7 +9,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/journal.h"
@@ -20,7 +19,6 @@
 #include "daemon/guests/guest_pool.h"
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
-#include "daemon/sample/sample.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -113,7 +111,7 @@ struct guest *guest_add(struct mosixd *d, uint64_t job, uint32_t gen)
 	ev_timer_init(&g->timer, guest_on_timer, 0.0, 0.0);
 	g->timer.data = g;
 	HASH_ADD(hh, d->guests->table, key, sizeof(g->key), g);
-	balance_watch(d);
+	PUBLISH(d, guest_added, d);
 	return g;
 }
 
@@ -132,7 +130,7 @@ struct guest *guest_free(struct guest *g)
 void guest_drop(struct guest *g)
 {
 	HASH_DEL(g->d->guests->table, g);
-	balance_guest_gone(g);
+	PUBLISH(g->d, guest_removed, g);
 	ev_io_stop(g->d->loop, &g->died);
 	ev_timer_stop(g->d->loop, &g->timer);
 	process_close(&g->process);

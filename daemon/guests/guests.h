@@ -9,13 +9,17 @@
 
 #include "common/err.h"
 #include "common/net/preamble.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/process.h"
+#include "daemon/cluster/dispatch.h"
 #include "proto/mosix.pb-c.h"
 #include <ev.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <uthash.h>
+
+#define JOB_CLASS_MAX 7u
+/* That its user may name. */
+#define JOB_NODES_MAX 4096u
 
 struct conn;
 struct mosixd;
@@ -37,6 +41,13 @@ struct guest_word {
 	int64_t born_usec;    /* when it was started, anywhere; by clock_usec() */
 	uint32_t *allowed;    /* nodes that it may run on, sorted; NULL = any */
 	uint32_t allowed_count;
+};
+
+/* What the balancer keeps of a copy that did not move when it was to. */
+struct guest_stuck {
+	uint32_t tries;
+	int64_t until_usec;
+	char why[160];
 };
 
 struct guest {
@@ -70,7 +81,7 @@ struct guest {
 	uint64_t started;       /* seconds since the epoch */
 	uint64_t cpu_usec, rss; /* as last told */
 	bool stopped;
-	struct sample_job *sample; /* daemon/sample/jobs.c */
+	struct sample_job *sample; /* daemon/guests/usage.c */
 	struct guest_word word;
 	struct guest_stuck stuck;
 	UT_hash_handle hh;
@@ -123,9 +134,11 @@ int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheck *m);
 int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m);
 int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 /* The body of a MSG_LINK. */
-int guests_on_link(struct mosixd *d, uint32_t from, const uint8_t *body, size_t len);
+int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
 
 void guests_node_up(struct node *n);
 void guests_node_down(struct node *n);
+
+extern const struct subscriptions guests_subscriptions;
 
 #endif

@@ -3,14 +3,36 @@
 #ifndef MOSIX_DAEMON_GUESTS_GUESTS_PRIV_H
 #define MOSIX_DAEMON_GUESTS_GUESTS_PRIV_H
 
+#include "common/net/channel.h"
 #include "daemon/guests/guests.h"
+#include "daemon/guests/usage.h"
 
 struct local_socket;
+struct sample_of_jobs;
+struct tcp_bytes;
+
+struct sample_of_net {
+	struct tcp_bytes *tcp; /* NULL = not known */
+	int64_t at_ms;         /* of the last look */
+	unsigned int retry;    /* ticks */
+	bool failed;           /* said so */
+};
+
+/* What a copy sends and receives. */
+struct net_use {
+	uint64_t group;                 /* number of its group; 0 = not known yet */
+	uint64_t bytes, rate;           /* since its start; bytes/s, smoothed */
+	uint64_t told_bytes, told_rate; /* to its guest; KiB/s */
+	bool looked;
+	bool heard; /* what the guest had from the daemon before this one */
+};
 
 struct guests {
 	struct guest *table;
 	struct local_socket *socket;
 	bool settled;
+	struct sample_of_net net;
+	uint64_t jobs_usec; /* CPU time of all jobs at the last sample */
 };
 
 /* guests.c */
@@ -40,7 +62,9 @@ void guest_ended(struct guest *g, Mosix__GuestExited *exited);
 int guests_recover(struct mosixd *d);
 void guests_check_settled(struct mosixd *d);
 
-/* daemon/home/dead_nodes.c */
+/* dead_home.c */
+/* Freezes the copies of @home, or kills them if their time has @expired. */
+void guests_home_lost(struct node *home, bool expired);
 /* Its home has said that the copy is the job: if it was frozen because home was dead, it goes on.
  */
 void guest_home_is_back(struct guest *g);
@@ -52,5 +76,24 @@ void guest_word_done(struct guest_word *w);
 void guests_send_list(struct mosixd *d, uint32_t home);
 /* Asks home for a new path of the job link. */
 void guest_ask_link(struct guest *g);
+
+/* usage.c, once a second */
+void sample_jobs_tick(struct mosixd *d, struct sample_of_jobs *ret);
+void sample_jobs_log(struct mosixd *d);
+/* Returns NULL when out of memory. */
+struct net_use *sample_job_net(struct guest *g);
+
+/* traffic.c */
+void sample_net_tick(struct mosixd *d, int64_t now_ms);
+void sample_net_heard(struct guest *g, const Mosix__GuestStats *m);
+void sample_net_free(struct mosixd *d);
+
+/* checkpoint.c */
+int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m);
+int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
+int guest_on_saved(struct guest *g, const struct chan_frame *f);
+int guest_on_lease_request(struct guest *g, const struct chan_frame *f);
+/* Ends the checkpoint under way, as home or the guest process is gone. */
+void guest_cancel_save(struct guest *g);
 
 #endif

@@ -6,15 +6,11 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/balance/admin_commands.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/jobs.h"
-#include "daemon/moves/move.h"
 #include "daemon/sample/sample.h"
 #include "job/link/link.h"
 #include <errno.h>
@@ -34,12 +30,12 @@ int guest_check_room(struct mosixd *d, uint32_t home, struct err *e)
 {
 	uint32_t max = d->config.conf.guests_max;
 
-	if (controls_drain(d))
+	if (d->admin.drain)
 		return err_set(e, -EAGAIN, "%s is being drained (mosixctl undrain)",
 			       node_title(d, d->config.self));
 	if (home == d->config.self)
 		return 0;
-	if (controls_block(d))
+	if (d->admin.block)
 		return err_set(e, -EPERM, "%s takes no jobs of other nodes (mosixctl block)",
 			       node_title(d, d->config.self));
 	if (max == 0)
@@ -78,7 +74,7 @@ static int check_placed(struct mosixd *d, uint32_t home, const Mosix__GuestStart
 
 	j.mem_hint = mib(m->spec->memory_hint);
 	j.job_class = m->spec->job_class <= JOB_CLASS_MAX ? (uint8_t)m->spec->job_class : 0;
-	return balance_check_coming(d, &j, m->claimed_load, e);
+	return ASK(d, admit_job, d, &j, m->claimed_load, e);
 }
 
 int guests_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
@@ -145,14 +141,29 @@ static void report_none(struct mosixd *d, uint32_t home, uint64_t job, uint32_t 
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &x.base);
 }
 
+static void fill_hello(Mosix__GuestHello *m, struct guest *g)
+{
+	mosix__guest_hello__init(m);
+	m->has_job = m->has_gen = m->has_state = m->has_move = m->has_init_pid = m->has_home = true;
+	m->job = g->key.job;
+	m->gen = (uint32_t)g->key.gen;
+	m->state = g->state;
+	m->move = g->move;
+	m->init_pid = g->init_pid;
+	m->home = jobid_home(g->key.job);
+	m->exited = g->exited;
+	PUBLISH(g->d, describe_copy, g, m);
+}
+
 /* An aborted move leaves its generation to the next one: until it is committed, only the move names
  * a copy, and only a decision on the move ends it. */
 static bool may_be_killed(struct guest *g)
 {
-	Mosix__GuestState state = move_listed_as(g);
+	Mosix__GuestHello report;
 
-	return state != MOSIX__GUEST_STATE__GUEST_RESTORING &&
-	       state != MOSIX__GUEST_STATE__GUEST_READY;
+	fill_hello(&report, g);
+	return report.state != MOSIX__GUEST_STATE__GUEST_RESTORING &&
+	       report.state != MOSIX__GUEST_STATE__GUEST_READY;
 }
 
 int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
@@ -208,6 +219,8 @@ int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
 	struct guest *g;
 
+	if (jobid_home(m->job) == d->config.self)
+		return MESSAGE_NOT_MINE;
 	if (find_own(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
 	if (g && g->linked) {
@@ -217,19 +230,22 @@ int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 	return 0;
 }
 
-int guests_on_link(struct mosixd *d, uint32_t from, const uint8_t *body, size_t len)
+int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 {
 	struct link_frame frame;
 	struct guest *g;
 	uint64_t job;
 	uint32_t gen;
 
-	if (link_frame_unpack(body, len, &job, &gen, &frame) < 0 ||
-	    find_own(d, from, job, gen, &g) < 0)
+	if (link_frame_unpack(m->body, m->len, &job, &gen, &frame) < 0)
+		return -EPROTO;
+	if (jobid_home(job) == d->config.self)
+		return MESSAGE_NOT_MINE;
+	if (find_own(d, from, job, gen, &g) < 0)
 		return -EPROTO;
 	if (!g || !g->linked)
 		return 0;
-	conn_send_raw(g->conn, MOSIX__MSG_TYPE__MSG_LINK, body, len);
+	conn_send_raw(g->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
 	return 0;
 }
 
@@ -243,27 +259,6 @@ void guest_ask_link(struct guest *g)
 	m.job = g->key.job;
 	m.gen = (uint32_t)g->key.gen;
 	(void)node_send(g->d, home, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base);
-}
-
-static void fill_hello(Mosix__GuestHello *m, struct guest *g)
-{
-	bool committed;
-
-	mosix__guest_hello__init(m);
-	m->has_job = m->has_gen = m->has_state = m->has_move = m->has_init_pid = m->has_home = true;
-	m->job = g->key.job;
-	m->gen = (uint32_t)g->key.gen;
-	m->state = move_listed_as(g);
-	m->move = g->move;
-	if (g->move) {
-		m->has_other = m->has_source = m->has_committed = true;
-		m->other = g->other;
-		m->source = move_leaves(g, &committed);
-		m->committed = committed;
-	}
-	m->init_pid = g->init_pid;
-	m->home = jobid_home(g->key.job);
-	m->exited = g->exited;
 }
 
 void guests_send_list(struct mosixd *d, uint32_t home)
@@ -317,6 +312,8 @@ void guests_mark_nodes(struct mosixd *d)
 {
 	struct guest *g, *tmp;
 
+	if (!d->guests) /* the daemon is starting */
+		return;
 	HASH_ITER (hh, d->guests->table, g, tmp)
 		links_mark(d, jobid_home(g->key.job));
 }

@@ -145,6 +145,7 @@ void guests_free(struct mosixd *d)
 	local_socket_free(d->guests->socket);
 	HASH_ITER (hh, d->guests->table, g, tmp)
 		guest_drop(g);
+	sample_net_free(d);
 	free(d->guests);
 	d->guests = NULL;
 }

@@ -7,7 +7,6 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/sample/sample.h"

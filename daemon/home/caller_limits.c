@@ -7,7 +7,7 @@
 
 #include "common/cleanup.h"
 #include "common/system/proc.h"
-#include "daemon/api/control_socket.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/process.h"
 #include <errno.h>
 #include <stdlib.h>

@@ -70,7 +70,7 @@ static void recovery_failed(struct job *j, const char *why)
 void recovery_started(struct job *j, const Mosix__GuestStarted *m)
 {
 	if (m->refused) {
-		balance_place_refused(j->d, j->id, j->copy.node);
+		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
 		if (!recovery_plan(j, m->text)) {
 			job_end(j, NULL, m->text);
 			return;

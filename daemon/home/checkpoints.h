@@ -10,12 +10,11 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/net/channel.h"
 #include "common/net/cluster_key.h"
-#include "daemon/api/requests.h"
+#include "daemon/cluster/requester.h"
 
-struct guest;
 struct job;
+struct node;
 
 /* Part of a job at its home. Times are by clock_usec(). */
 struct job_checkpoints {
@@ -67,14 +66,5 @@ void recovery_tick(struct job *j);
 /* Takes the result of the restore. @j may be gone afterwards. */
 void recovery_started(struct job *j, const Mosix__GuestStarted *m);
 int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
-
-/* ---------------------------------------------------------------- daemon/guests/checkpoint.c */
-
-int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m);
-int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
-int guest_on_saved(struct guest *g, const struct chan_frame *f);
-int guest_on_lease_request(struct guest *g, const struct chan_frame *f);
-/* Ends the checkpoint under way, as home or the guest process is gone. */
-void guest_cancel_save(struct guest *g);
 
 #endif

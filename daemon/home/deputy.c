@@ -6,7 +6,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"

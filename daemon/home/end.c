@@ -8,14 +8,13 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/job_store.h"
-#include "daemon/moves/move.h"
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -153,7 +152,7 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	if (j) {
 		note_cpu_time(j, m);
 		if (j->move)
-			move_copy_gone(j, from, m->gen, m);
+			PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
 		else if (j->copy.gen == m->gen && j->copy.node == from)
 			job_end(j, m, NULL);
 		j = jobs_find(d, m->job); /* it may be over */
@@ -201,7 +200,7 @@ void job_kill(struct job *j, const char *why)
 		log_err("Job %s: cannot write that it must end", jobid_str(j->id).s);
 	/* Which copy there is to kill is known when the move has got so far. */
 	if (j->moving)
-		move_abort(j, why);
+		PUBLISH(j->d, moving_job_killed, j, why);
 	else
 		job_send_kill(j);
 }

@@ -11,7 +11,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -102,20 +102,20 @@ int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 	return 0;
 }
 
-int jobs_on_link(struct mosixd *d, uint32_t from, const uint8_t *body, size_t len)
+int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 {
 	struct link_frame frame;
 	struct job *j;
 	uint64_t job;
 	uint32_t gen;
 
-	if (link_frame_unpack(body, len, &job, &gen, &frame) < 0)
+	if (link_frame_unpack(m->body, m->len, &job, &gen, &frame) < 0)
 		return -EPROTO;
 	j = jobs_find(d, job);
 	/* The source of a move may have sent it before it heard of the end of its path. */
 	if (!j || !j->linked || j->copy.node != from || j->copy.gen != gen || !j->client)
 		return 0;
-	conn_send_raw(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK, body, len);
+	conn_send_raw(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
 	return 0;
 }
 

@@ -8,8 +8,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
-#include "daemon/balance/balance.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -17,7 +16,6 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/job_store.h"
-#include "daemon/moves/move.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -97,8 +95,7 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 void job_drop(struct job *j)
 {
 	job_recall_done(j);
-	move_unwanted(j);
-	balance_job_over(j->d, j->id);
+	PUBLISH(j->d, job_dropped, j);
 	job_count_bytes(j, 0);
 	HASH_DEL(j->d->jobs->table, j);
 	ev_io_stop(j->d->loop, &j->deputy_died);
@@ -370,7 +367,7 @@ static void recover(struct job *j)
 	if (j->recall)
 		return;
 	if (j->phase != HANDOVER_PHASE_NONE)
-		move_recover_arbiter(j);
+		PUBLISH(j->d, moving_job_recovered, j);
 	if (!j->deputy.pid && !j->spec->detach) {
 		job_kill(j, "it has no deputy");
 	} else if (j->deputy.pid) {

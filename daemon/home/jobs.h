@@ -9,6 +9,7 @@
 #include "ckpt/process/cpu_features.h"
 #include "common/err.h"
 #include "daemon/base/process.h"
+#include "daemon/cluster/dispatch.h"
 #include "daemon/home/checkpoints.h"
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
@@ -51,6 +52,7 @@ struct job {
 	uint8_t signals[JOB_SIGNALS_MAX];
 
 	struct move *move;         /* that we arbitrate now */
+	uint64_t move_number;      /* of that move; 0 = none */
 	bool moving;               /* and it is not yet known where the job goes on */
 	struct move_asked *asked;  /* that balancing asked for; NULL = nothing */
 	char *move_problem;        /* why the last try to move it failed; NULL = it did not */
@@ -142,7 +144,7 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
 void job_link_update(struct job *j);
 /* The path is gone at one end: tells the other. */
 void job_link_down(struct job *j);
-int jobs_on_link(struct mosixd *d, uint32_t from, const uint8_t *body, size_t len);
+int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
 
 /* From the node where the copy is. Negative = not valid. */
 int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m);
@@ -160,5 +162,7 @@ void jobs_mark_nodes(struct mosixd *d);
 /* What runs there is lost for good (moves_node_dead() has seen to what moves): jobs with a deputy,
  * or those of job_waits_for_node(). */
 void jobs_node_dead(struct node *n, bool detached);
+
+extern const struct subscriptions home_subscriptions;
 
 #endif

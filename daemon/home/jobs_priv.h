@@ -3,9 +3,9 @@
 #ifndef MOSIX_DAEMON_HOME_JOBS_PRIV_H
 #define MOSIX_DAEMON_HOME_JOBS_PRIV_H
 
-#include "daemon/balance/balance.h"
 #include "daemon/home/job_numbers.h"
 #include "daemon/home/jobs.h"
+#include "policy/balance/balance.h"
 
 struct ended_job;
 struct recall_node;

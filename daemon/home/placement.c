@@ -9,8 +9,6 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/api/metrics.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
@@ -105,7 +103,7 @@ int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **re
 		return r;
 	if (m->spec->home_only || (m->node && m->node[0]))
 		return named_node(d, m, ret, e);
-	r = balance_place_job(d, m, &number, dec, e);
+	r = ASK(d, place_job, d, m, &number, dec, e);
 	if (r == 0)
 		*ret = nodes_find(d, number);
 	return r;
@@ -126,7 +124,7 @@ void job_note_place(struct job *j, const struct balance_decision *dec)
 		snprintf(text + len, sizeof(text) - len, ", but cannot move home from there");
 	decision_log(j->d, j->id, &m, dec->one_way ? "is placed one way" : "is placed");
 	decision_keep(j, &m, text);
-	metrics_decision(j->d, dec->reason);
+	j->d->counters.decisions[dec->reason]++;
 }
 
 static int choose_again(struct job *j, uint32_t *ret, struct balance_decision *dec, struct err *e)
@@ -138,8 +136,8 @@ static int choose_again(struct job *j, uint32_t *ret, struct balance_decision *d
 	m.spec = j->spec;
 	m.best = j->best;
 	m.or_home = j->or_home;
-	balance_place_refused(d, j->id, j->copy.node);
-	r = balance_place_job(d, &m, ret, dec, e);
+	PUBLISH(d, place_refused, d, j->id, j->copy.node);
+	r = ASK(d, place_job, d, &m, ret, dec, e);
 	if (r < 0 || (*ret != j->copy.node && j->places < PLACE_TRIES))
 		return r;
 	*ret = d->config.self;

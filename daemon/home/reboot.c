@@ -13,15 +13,16 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/dead_nodes.h"
-#include "daemon/moves/move.h"
 #include "policy/reconcile.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "daemon/guests/copy_state.h"
 
 /* Nodes that have copies of our jobs dial us. They need some seconds to notice that we are back. */
 #define DIAL_MS TEST_NUMBER("recall/dial-ms", 30000)
@@ -223,7 +224,7 @@ static void find(struct job *j, uint32_t from)
 	if (job_save(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	if (j->phase != HANDOVER_PHASE_NONE)
-		move_recover_arbiter(j);
+		PUBLISH(j->d, moving_job_recovered, j);
 	for (unsigned int k = 0; k < r.count; k++) {
 		if (r.copies[k].node != from)
 			(void)job_list_row(d, r.copies[k].node, r.copies[k].hello);

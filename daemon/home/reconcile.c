@@ -9,11 +9,12 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/ended_jobs.h"
-#include "daemon/moves/move.h"
 #include "policy/reconcile.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "daemon/guests/copy_state.h"
 
 /* The journal's word on it. */
 static struct handover_job word_on(const struct job *j, uint64_t id)
@@ -78,8 +79,7 @@ int job_list_row(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 
 	if (j && j->recall)
 		return 0;
-	v = reconcile_guest(&word, j && j->move ? move_number(j->move) : 0, from, &row,
-			    &impossible);
+	v = reconcile_guest(&word, j ? j->move_number : 0, from, &row, &impossible);
 	if (impossible)
 		log_err("%s has copy %s.%u, which should not exist; was the journal lost?",
 			node_title(d, from), jobid_str(h->job).s, h->gen);
@@ -122,7 +122,7 @@ static void find_missing(struct mosixd *d, const struct node *n, const struct re
 		    !reconcile_is_missing(&word, n->number, rows, count))
 			continue;
 		if (j->move)
-			move_copy_gone(j, n->number, j->copy.gen, NULL);
+			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
 		else
 			job_end(j, NULL, text);
 	}

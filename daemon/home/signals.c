@@ -11,7 +11,6 @@
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/moves/move.h"
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -63,7 +62,7 @@ static bool give_up(struct job *j)
 	if (!n || !n->reported_lost)
 		return false;
 	if (j->move) {
-		move_node_dead(j);
+		PUBLISH(d, moving_job_abandoned, j);
 		/* The node at the other end of the move may have it: then it gets the signal. */
 		j = jobs_find(d, id);
 		return !j || j->state == MOSIX__JOB_STATE__JOB_ENDED;

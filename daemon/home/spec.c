@@ -7,8 +7,7 @@
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
-#include "daemon/balance/balance.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "job/container/mounts.h"
 #include <errno.h>
@@ -18,6 +17,8 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <termios.h>
+
+#include "daemon/guests/guests.h"
 
 #define NAME_LEN 63
 #define IGNORED_MAX 64

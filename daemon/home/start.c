@@ -10,9 +10,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/api/control_socket.h"
-#include "daemon/api/metrics.h"
-#include "daemon/balance/balance.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
@@ -84,7 +82,7 @@ void job_count_bytes(struct job *j, size_t bytes)
 {
 	if (bytes == j->spec_bytes)
 		return;
-	control_keeps(j->d, j->spec->uid, (ssize_t)bytes - (ssize_t)j->spec_bytes);
+	clients_charge(j->d, j->spec->uid, (ssize_t)bytes - (ssize_t)j->spec_bytes);
 	j->spec_bytes = bytes;
 }
 
@@ -106,7 +104,7 @@ void job_started(struct job *j)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
 		 j->spec->uid, node_title(j->d, j->copy.node));
-	metrics_job_started(j->d, j->copy.node != j->d->config.self);
+	j->d->counters.started[j->copy.node != j->d->config.self]++;
 	/* That a detached job runs is said when this is on disk. */
 	if (j->unwritten)
 		j->untold = true;

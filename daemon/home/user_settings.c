@@ -7,10 +7,8 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/admin_commands.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/moves/move.h"
 #include <errno.h>
 
 static void send_control(const struct job *j, bool frozen)
@@ -24,7 +22,7 @@ static void send_control(const struct job *j, bool frozen)
 	m.gen = j->copy.gen;
 	m.lock = s->lock;
 	m.frozen = frozen;
-	m.stay = controls_stay(j->d);
+	m.stay = j->d->admin.stay;
 	m.n_allowed = s->n_allowed;
 	m.allowed = s->allowed;
 	if (s->home_only) {
@@ -78,8 +76,8 @@ int job_lock(struct job *j, bool on, struct err *e)
 		return err_sys(e, r, "Cannot write down the lock of job %s (see /run/mosix)",
 			       jobid_str(j->id).s);
 	}
-	if (on && j->moving && move_is_automatic(j))
-		move_abort(j, "it was locked to where it is");
+	if (on && j->moving)
+		PUBLISH(j->d, moving_job_locked, j);
 	job_send_control(j);
 	return 0;
 }

@@ -13,7 +13,6 @@
 #include "common/log.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
-#include "daemon/api/metrics.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
@@ -25,7 +24,6 @@
 #include "daemon/mfs/hang_detector.h"
 #include "daemon/mfs/mount_state.h"
 #include "daemon/mfs/stuck_client.h"
-#include "daemon/sample/sample.h"
 #include "proto/messages.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -34,6 +32,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "daemon/guests/usage.h"
 
 /* How long one that an earlier daemon started has to dial. */
 #define ADOPT_SECONDS 2.0
@@ -241,7 +241,7 @@ static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
 		return -EPROTO;
 	msg_free(s->d->mfs->served);
 	s->d->mfs->served = steal_ptr(m);
-	return metrics_mfs_served(s->d, s->d->mfs->served);
+	return 0;
 }
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)
@@ -428,6 +428,11 @@ void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret)
 		ret->n_mfs_clients = m->served->n_clients;
 		ret->mfs_clients = m->served->clients;
 	}
+}
+
+const Mosix__MfsServed *mfs_served(const struct mosixd *d)
+{
+	return d->mfs->served;
 }
 
 void mfs_reload(struct mosixd *d)

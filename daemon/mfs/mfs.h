@@ -16,6 +16,8 @@ int mfs_new(struct mosixd *d, struct err *e);
 void mfs_free(struct mosixd *d);
 /* Lends the last reports of both processes to an answer to OP_MFS. */
 void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret);
+/* Returns the last report of mosix-mfsd, or NULL before the first. */
+const Mosix__MfsServed *mfs_served(const struct mosixd *d);
 /* The map, the exports or the key may have changed. */
 void mfs_reload(struct mosixd *d);
 /* The node leaves: its files are served to no other one any more, and go to disk. */
@@ -24,5 +26,7 @@ void mfs_leave(struct mosixd *d);
 struct conn *mfs_server_conn(struct mosixd *d);
 /* An accepted connection behind its preamble; takes @fd. */
 void mfs_take_connection(struct mosixd *d, int fd);
+
+extern const struct subscriptions mfs_subscriptions;
 
 #endif

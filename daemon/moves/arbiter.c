@@ -8,8 +8,6 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/api/metrics.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
@@ -42,6 +40,7 @@ static void arbiter_bind(struct move *mv, struct job *j)
 {
 	mv->job = j;
 	j->move = mv;
+	j->move_number = mv->m.ref.move;
 	move_list(mv);
 }
 
@@ -64,6 +63,7 @@ void arbiter_done(struct move *mv)
 	if (!j)
 		return;
 	j->move = NULL;
+	j->move_number = 0;
 	j->moving = false;
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED)
 		move_start_wanted(j);
@@ -236,6 +236,14 @@ static void keep_problem(struct job *j, const char *text)
 	j->move_problem = text ? strdup(text) : NULL;
 }
 
+static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
+{
+	c->moves[by_user][true]++;
+	c->move_bytes += m->bytes;
+	histogram_add(&c->move_duration, (double)m->total_usec / 1e6);
+	histogram_add(&c->move_downtime, (double)m->downtime_usec / 1e6);
+}
+
 void arbiter_note(struct move *mv, const struct handover_action *a)
 {
 	bool by_user = mv->who.client || mv->who.node;
@@ -248,7 +256,7 @@ void arbiter_note(struct move *mv, const struct handover_action *a)
 				 (uint64_t)(now - mv->started_usec));
 	keep_problem(mv->job, a->ok ? NULL : a->text);
 	if (!a->ok) {
-		metrics_move_failed(mv->d, by_user);
+		mv->d->counters.moves[by_user][false]++;
 		log_warn("%s failed: %s", move_title(mv), a->text ? a->text : "?");
 		request_fail(mv->d, &mv->who, EIO, "%s", a->text ? a->text : "The move failed");
 		return;
@@ -257,10 +265,10 @@ void arbiter_note(struct move *mv, const struct handover_action *a)
 	m.downtime_usec = downtime(mv, now);
 	m.total_usec = (uint64_t)(now - mv->started_usec);
 	m.bytes = mv->bytes;
-	metrics_move_done(mv->d, by_user, m.total_usec, m.downtime_usec, m.bytes);
+	count_move(&mv->d->counters, by_user, &m);
 	/* From what it had decided itself, this node has learned already. */
 	if (!mv->who.automatic || mv->m.source != mv->d->config.self)
-		balance_learn_move(mv->d, m.total_usec, m.bytes);
+		PUBLISH(mv->d, move_measured, mv->d, m.total_usec, m.bytes);
 	log_info("%s: done, it was stopped for %.1f ms of %.1f ms, %.1f KiB", move_title(mv),
 		 (double)m.downtime_usec / 1000, (double)m.total_usec / 1000,
 		 (double)m.bytes / 1024);

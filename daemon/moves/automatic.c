@@ -7,7 +7,6 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/admin_commands.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
@@ -60,11 +59,11 @@ static int check(const struct job *j, uint32_t from, const Mosix__MoveAsk *m, st
 		return err_set(e, -EPERM, "It must not run there (mosix-run --on)");
 	if (must_leave(m))
 		return 0;
-	if (controls_bringing(j))
+	if (ASK(j->d, is_wanted_home, j))
 		return err_set(e, -EBUSY, "Its user brings it home");
 	if (j->frozen && m->decision->reason != BALANCE_MEMORY)
 		return err_set(e, -EPERM, "It is frozen");
-	if (controls_stay(j->d))
+	if (j->d->admin.stay)
 		return err_set(e, -EPERM, "The jobs of its home stay where they are");
 	return 0;
 }
@@ -141,7 +140,7 @@ void move_asked_ended(struct move *mv, bool ok, const char *text, uint64_t total
 
 	if (mv->who.bring) {
 		snprintf(j->bring_why, sizeof(j->bring_why), "%s", ok ? "" : text);
-		controls_soon(j->d);
+		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!a)
 		return;
@@ -167,7 +166,7 @@ void move_asked_refused(struct job *j, const struct requester *who, int error, c
 
 	if (who->bring) {
 		snprintf(j->bring_why, sizeof(j->bring_why), "%.150s", text);
-		controls_soon(j->d);
+		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!a)
 		return;

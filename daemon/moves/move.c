@@ -99,11 +99,6 @@ struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home,
 	return NULL;
 }
 
-uint64_t move_number(const struct move *mv)
-{
-	return mv->m.ref.move;
-}
-
 static void set_timer(struct move *mv, uint32_t ms)
 {
 	ev_timer_stop(mv->d->loop, &mv->timer);

@@ -23,19 +23,14 @@ struct requester;
 int moves_new(struct mosixd *d);
 void moves_free(struct mosixd *d);
 
-enum handover_copy copy_state(Mosix__GuestState state);
-
 /* ---- arbiter */
 
 /* Checks what can be checked here and starts; the answer goes to @who. 0 or negative. While the
  * source of an earlier move is still being cleaned up, or a link has to be made first, it waits
  * some seconds for that. */
 int move_start(struct job *j, struct node *target, const struct requester *who, struct err *e);
-/* Is what moves it now a decision, not a user's word? */
-bool move_is_automatic(const struct job *j);
 /* The job ends: its next move will not be. */
 void move_unwanted(struct job *j);
-uint64_t move_number(const struct move *mv);
 void move_abort(struct job *j, const char *why);
 /* Ends the move that a user has asked for, unless the job stands still already. 0 or negative. */
 int move_cancel(struct job *j, struct err *e);
@@ -47,10 +42,8 @@ void move_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__Gue
 
 /* ---- source and destination */
 
-/* What home is told of the copy: its machine may know better than its guest has told so far. */
-Mosix__GuestState move_listed_as(struct guest *g);
-/* Is the copy the source of the move that it takes part in? And has home told it to die? */
-bool move_leaves(struct guest *g, bool *ret_committed);
+/* Adds the copy's move to the report for home. The state machine may know more than the guest. */
+void move_describe_copy(struct guest *g, Mosix__GuestHello *report);
 /* A frame about a move from a guest process. 0 or negative. */
 int move_on_guest_frame(struct guest *g, const struct chan_frame *f);
 /* The job exited by itself. */
@@ -80,5 +73,7 @@ void moves_link_failed(struct node *n);
 /* What runs there is lost for good: of moving jobs those of job_waits_for_node() if @detached,
  * else the others. */
 void moves_node_dead(struct node *n, bool detached);
+
+extern const struct subscriptions moves_subscriptions;
 
 #endif

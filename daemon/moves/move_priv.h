@@ -6,7 +6,7 @@
 #include "common/net/cluster_key.h"
 #include "common/net/preamble.h"
 #include "common/step_times.h"
-#include "daemon/api/requests.h"
+#include "daemon/cluster/requester.h"
 #include "daemon/moves/move.h"
 #include <ev.h>
 #include <utlist.h>
@@ -118,5 +118,8 @@ void move_steps_reply(const struct move *mv, struct move_steps_reply *buf, Mosix
 
 /* send.c */
 void move_send(struct move *mv, const struct handover_event *ev, const struct handover_action *a);
+
+/* arbiter.c: true if balancing, not a user, has asked for the job's move */
+bool move_is_automatic(const struct job *j);
 
 #endif

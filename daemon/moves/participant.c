@@ -19,28 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum handover_copy copy_state(Mosix__GuestState state)
-{
-	switch (state) {
-	case MOSIX__GUEST_STATE__GUEST_STARTING:
-		return HANDOVER_COPY_STARTING;
-	case MOSIX__GUEST_STATE__GUEST_RUNNING:
-		return HANDOVER_COPY_RUNNING;
-	case MOSIX__GUEST_STATE__GUEST_DUMPING:
-		return HANDOVER_COPY_DUMPING;
-	case MOSIX__GUEST_STATE__GUEST_DUMPED:
-		return HANDOVER_COPY_DUMPED;
-	case MOSIX__GUEST_STATE__GUEST_RESTORING:
-		return HANDOVER_COPY_RESTORING;
-	case MOSIX__GUEST_STATE__GUEST_READY:
-		return HANDOVER_COPY_READY;
-	case MOSIX__GUEST_STATE__GUEST_ENDED:
-		return HANDOVER_COPY_ENDED;
-	case _MOSIX__GUEST_STATE_IS_INT_SIZE:
-		break;
-	}
-	return HANDOVER_COPY_UNKNOWN;
-}
+#include "daemon/guests/copy_state.h"
 
 static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref)
 {
@@ -121,7 +100,7 @@ static void begin_source(struct move *mv)
 	mv->begin->address = strdup(address);
 	mv->begin->has_port = true;
 	mv->begin->port = n->port;
-	mv->begin->urgent = balance_is_urgent(g);
+	mv->begin->urgent = ASK(g->d, is_urgent, g);
 	mv->begin->has_urgent = mv->begin->has_bandwidth = mv->begin->has_downtime = true;
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;
@@ -150,7 +129,7 @@ static int check_coming(const struct move *mv, struct err *e)
 	j.demand = m->demand;
 	j.memory = (uint32_t)(m->memory >> 20);
 	j.job_class = m->spec->job_class <= JOB_CLASS_MAX ? (uint8_t)m->spec->job_class : 0;
-	r = balance_check_coming(mv->d, &j, m->claimed_load, e);
+	r = ASK(mv->d, admit_job, mv->d, &j, m->claimed_load, e);
 	if (r < 0 && m->source != mv->d->config.self)
 		load_tell(mv->d, m->source);
 	return r;
@@ -234,44 +213,22 @@ static struct move *move_of(struct guest *g)
 	return mv && guest_of(mv) == g ? mv : NULL;
 }
 
-Mosix__GuestState move_listed_as(struct guest *g)
-{
-	struct move *mv = move_of(g);
-	enum handover_copy copy = copy_state(g->state);
-
-	if (mv && mv->m.state != HANDOVER_NONE && mv->m.state != HANDOVER_DONE)
-		copy = handover_listed_as(&mv->m);
-	/* The other states are none of a move's. */
-	switch (copy) {
-	case HANDOVER_COPY_RUNNING:
-		return MOSIX__GUEST_STATE__GUEST_RUNNING;
-	case HANDOVER_COPY_DUMPING:
-		return MOSIX__GUEST_STATE__GUEST_DUMPING;
-	case HANDOVER_COPY_DUMPED:
-		return MOSIX__GUEST_STATE__GUEST_DUMPED;
-	case HANDOVER_COPY_RESTORING:
-		return MOSIX__GUEST_STATE__GUEST_RESTORING;
-	case HANDOVER_COPY_READY:
-		return MOSIX__GUEST_STATE__GUEST_READY;
-	case HANDOVER_COPY_UNKNOWN:
-	case HANDOVER_COPY_ABSENT:
-	case HANDOVER_COPY_STARTING:
-	case HANDOVER_COPY_ENDED:
-		break;
-	}
-	return g->state;
-}
-
-bool move_leaves(struct guest *g, bool *ret_committed)
+void move_describe_copy(struct guest *g, Mosix__GuestHello *report)
 {
 	const struct move *mv = move_of(g);
-	Mosix__GuestState state = move_listed_as(g);
 
-	*ret_committed = mv && mv->m.role == HANDOVER_SOURCE && mv->m.state == SOURCE_KILLING;
+	if (!g->move)
+		return;
+	if (mv && mv->m.state != HANDOVER_NONE && mv->m.state != HANDOVER_DONE)
+		report->state = guest_state_of(handover_listed_as(&mv->m), g->state);
+	report->has_other = report->has_source = report->has_committed = true;
+	report->other = g->other;
 	if (mv)
-		return mv->m.role == HANDOVER_SOURCE;
-	return state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
-	       state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+		report->source = mv->m.role == HANDOVER_SOURCE;
+	else
+		report->source = g->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+				 g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+	report->committed = mv && report->source && mv->m.state == SOURCE_KILLING;
 }
 
 static void runs_again(struct guest *g)

@@ -7,16 +7,14 @@
 
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "daemon/balance/admin_commands.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
-#include "daemon/guests/guests.h"
-#include "daemon/home/jobs.h"
 #include "daemon/sample/sample_priv.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 /* No divisor of the second, nor of the kernel's ticks, so that it does not always meet the same. */
@@ -90,7 +88,7 @@ static void on_beat(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct sample *s = d->sample;
-	struct sample_of_jobs jobs;
+	struct sample_of_jobs jobs = {0};
 	struct sample_reading r;
 	int64_t now = now_ns();
 
@@ -100,16 +98,14 @@ static void on_beat(struct ev_loop *loop, struct ev_periodic *w, int revents)
 	if (now - s->looked_ns < SHORTEST_NS)
 		return;
 	s->looked_ns = now;
-	sample_jobs_tick(d, &jobs);
+	PUBLISH(d, sample_jobs, d, &jobs);
 	sample_node_look(&s->node, now, &jobs, &r);
 	take(s, &r);
 	feel_memory(d);
 	load_sample(&s->views, r.more.runnable);
-	controls_publish(d);
-	if (log_level >= LOG_DEBUG) {
+	if (log_level >= LOG_DEBUG)
 		log_node(s);
-		sample_jobs_log(d);
-	}
+	PUBLISH(d, sampled, d);
 }
 
 static void on_quick(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -184,7 +180,6 @@ void sample_free(struct mosixd *d)
 	ev_timer_stop(d->loop, &s->quick);
 	sample_speed_free(d);
 	sample_node_close(&s->node);
-	sample_net_free(d);
 	free(s);
 	d->sample = NULL;
 }
@@ -204,13 +199,14 @@ void sample_memory_now(struct mosixd *d)
 const struct node_facts *sample_facts(struct mosixd *d)
 {
 	struct sample *s = d->sample;
-	unsigned int guests = guests_count_foreign(d), jobs = jobs_count(d);
+	struct job_counts n = {0};
 
+	PUBLISH(d, count_jobs, d, &n);
 	s->facts.flags = s->flags | (d->info->criu_problem ? NODE_NO_MOVES : 0);
 	s->facts.speed = sample_speed(d);
 	s->facts.runnable = s->views.leaving;
-	s->facts.guests = (uint16_t)(guests < UINT16_MAX ? guests : UINT16_MAX);
-	s->facts.jobs = (uint16_t)(jobs < UINT16_MAX ? jobs : UINT16_MAX);
+	s->facts.guests = (uint16_t)MIN(n.foreign_copies, UINT16_MAX);
+	s->facts.jobs = (uint16_t)MIN(n.home_jobs, UINT16_MAX);
 	return &s->facts;
 }
 
@@ -228,3 +224,11 @@ void sample_set_classes(struct mosixd *d, uint8_t classes)
 {
 	d->sample->facts.classes = classes;
 }
+
+static void describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
+{
+	(void)to;
+	*facts = *sample_facts(d);
+}
+
+const struct subscriptions sample_subscriptions = {.describe_load = describe_load};

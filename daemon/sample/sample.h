@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct guest;
 struct mosixd;
 
 /* As facts have them; at most UINT32_MAX. */
@@ -54,19 +53,6 @@ void sample_set_classes(struct mosixd *d, uint8_t classes);
 /* An administrator's word on the speed of a CPU here, kept over restarts; 0: as measured. */
 int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e);
 
-/* What is expected of a job of which nothing is known, in 1/1000 tasks. */
-#define DEMAND_EXPECTED 1000u
-
-/* A copy that runs here: job, home, demand, used, memory, growth, copyable, written, net_rate,
- * files and here_ms; what only home or a user knows stays 0 (age_ms: here_ms). */
-void sample_job(struct guest *g, struct job_facts *ret);
-
-/* TCP bytes that it sent and received so far. */
-uint64_t sample_job_net_bytes(struct guest *g);
-
-/* From the parts that hear of it. */
-void sample_guest_stats(struct guest *g, const Mosix__GuestStats *m);
-void sample_guest_gone(struct guest *g);
-void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m);
+extern const struct subscriptions sample_subscriptions;
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Setting up and taking down the daemon's parts, and reloading its configuration. */
-#include "daemon/base/mosixd.h"
+#include "daemon/lifecycle.h"
 
 #include "common/log.h"
 #include "common/net/message.h"
@@ -31,6 +31,28 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
+
+#include "daemon/api/requests.h"
+
+static const struct subscriptions *const parts[] = {
+	&sample_subscriptions, &guests_subscriptions,  &mfs_subscriptions, &home_subscriptions,
+	&moves_subscriptions,  &balance_subscriptions, &api_subscriptions,
+};
+
+/* Gets a number from the seeds for a node that no map names. This may take 3 s. */
+static int join(struct config *c, struct err *e)
+{
+	struct map_node *own = &c->own;
+	int r;
+
+	/* A machine whose name cannot be that of a node goes by its number. */
+	if (gethostname(own->name, sizeof(own->name) - 1) < 0 || map_name_problem(own->name))
+		own->name[0] = '\0';
+	r = gossip_join(c, &own->number, &own->addr, e);
+	c->self = own->number;
+	return r;
+}
 
 static int describe(struct mosixd *d, struct err *e)
 {
@@ -50,8 +72,6 @@ static int tables_new(struct mosixd *d, struct err *e)
 	int r;
 
 	r = nodes_new(d);
-	if (r == 0)
-		r = metrics_new(d);
 	if (r == 0)
 		r = local_new(d);
 	if (r == 0)
@@ -91,7 +111,11 @@ int mosixd_new(struct mosixd *d, struct err *e)
 
 	kernel_limits_raise();
 	d->started_usec = clock_usec();
+	d->parts = (struct parts){parts, sizeof(parts) / sizeof(*parts)};
+	counters_init(&d->counters);
 	r = config_load(&d->config, d->config_path, e);
+	if (r == 0 && !d->config.in_map)
+		r = join(&d->config, e);
 	if (r < 0)
 		return r;
 	log_level = (int)d->config.conf.log_level;

@@ -4,12 +4,11 @@
  * this daemon that looks, once for all of them. A copy's guest keeps its count: it outlives this
  * daemon, and tells home.
  */
-#include "daemon/sample/sample_priv.h"
+#include "daemon/guests/guests_priv.h"
 
 #include "common/log.h"
-#include "daemon/api/metrics.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/guests/guests.h"
+#include "daemon/sample/tcp_bytes.h"
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -98,13 +97,13 @@ static void take(struct mosixd *d, const struct tcp_group *t, int64_t ms)
 
 	u->bytes += t->bytes;
 	u->rate = (3 * u->rate + t->bytes * 1000 / (uint64_t)(ms > 0 ? ms : 1)) / 4;
-	metrics_job_net(d, t->bytes);
+	d->counters.job_tcp_bytes += t->bytes;
 	tell_guest(g, u);
 }
 
 void sample_net_tick(struct mosixd *d, int64_t now_ms)
 {
-	struct sample_of_net *s = &d->sample->net;
+	struct sample_of_net *s = &d->guests->net;
 	size_t count = guests_count(d);
 	struct tcp_group *groups;
 	int r;
@@ -135,5 +134,5 @@ void sample_net_heard(struct guest *g, const Mosix__GuestStats *m)
 
 void sample_net_free(struct mosixd *d)
 {
-	d->sample->net.tcp = tcp_bytes_free(d->sample->net.tcp);
+	d->guests->net.tcp = tcp_bytes_free(d->guests->net.tcp);
 }

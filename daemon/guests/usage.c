@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the copies on this node do: as their guests and the file system tell it. */
-#include "daemon/sample/sample_priv.h"
+#include "daemon/guests/usage.h"
 
 #include "common/clock.h"
 #include "common/fd.h"
@@ -8,8 +8,10 @@
 #include "common/log.h"
 #include "common/system/cgroup_limits.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/guests/guests.h"
+#include "daemon/guests/guests_priv.h"
+#include "daemon/sample/machine.h"
 #include "policy/balance/cost.h"
+#include "policy/balance/load.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,23 +228,23 @@ static void wake(struct guest *g, struct sample_job *s, int64_t now)
 }
 
 /* Have all jobs together used as much as would be worth a look at one of them? */
-static bool any_busy(struct sample *s)
+static bool any_busy(struct mosixd *d)
 {
-	char text[512];
-	uint64_t usec = 0, before = s->jobs_usec;
+	char group[CGROUP_PATH_MAX + 8], text[512];
+	uint64_t usec = 0, before = d->guests->jobs_usec;
 
-	if (limits_read(s->jobs, "cpu.stat", text, sizeof(text)))
+	snprintf(group, sizeof(group), "%s/jobs", d->cgroup);
+	if (limits_read(group, "cpu.stat", text, sizeof(text)))
 		(void)limits_key(text, "usage_usec", &usec);
-	s->jobs_usec = usec;
+	d->guests->jobs_usec = usec;
 	return usec >= before + WAKE_USEC;
 }
 
 void sample_jobs_tick(struct mosixd *d, struct sample_of_jobs *ret)
 {
-	bool any = any_busy(d->sample);
+	bool any = any_busy(d);
 	int64_t now = clock_ms();
 
-	*ret = (struct sample_of_jobs){0};
 	sample_net_tick(d, now);
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
 		struct sample_job *s = job_of(g);
@@ -329,6 +331,8 @@ static void log_job(struct guest *g)
 
 void sample_jobs_log(struct mosixd *d)
 {
+	if (log_level < LOG_DEBUG)
+		return;
 	for (struct guest *g = guests_first(d); g; g = g->hh.next)
 		log_job(g);
 }

@@ -21,8 +21,6 @@ struct node;
 
 /* Each step of gossip. */
 void dead_nodes_tick(struct mosixd *d);
-/* The link to it is up. */
-void dead_nodes_back(struct node *n);
 /* Has it been away for so long that nobody waits for the detached jobs on it any more? */
 bool dead_nodes_is_for_good(const struct node *n);
 

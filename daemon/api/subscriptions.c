@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the messages and events to which users' requests react (daemon/base/events.h). */
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
+
+MESSAGE_HANDLER(requests_on_forward)
+MESSAGE_HANDLER(requests_on_reply)
+MESSAGE_HANDLER(requests_on_checked)
+
+static const struct message_handler messages[] = {
+	{MOSIX__MSG_TYPE__MSG_FORWARD, call_requests_on_forward},
+	{MOSIX__MSG_TYPE__MSG_FORWARD_REPLY, call_requests_on_reply},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECKED, call_requests_on_checked},
+	{0},
+};
+
+const struct subscriptions api_subscriptions = {
+	.messages = messages,
+};

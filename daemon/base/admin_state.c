@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and writes the file that holds the administrator's settings (admin_state.h). */
+#include "daemon/base/admin_state.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stddef.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+
+#define FILE_MAX 4096
+
+/* One word per line of the file. */
+static const struct word {
+	const char *name;
+	size_t offset;
+} words[] = {
+	{"drain", offsetof(struct admin_state, drain)},
+	{"block", offsetof(struct admin_state, block)},
+	{"stay", offsetof(struct admin_state, stay)},
+	{"balance-off", offsetof(struct admin_state, balance_off)},
+};
+
+#define WORDS (sizeof(words) / sizeof(words[0]))
+
+static bool *word_of(struct admin_state *k, const struct word *w)
+{
+	return (bool *)((char *)k + w->offset);
+}
+
+static void take_line(struct admin_state *k, const char *line, size_t len)
+{
+	for (size_t i = 0; i < WORDS; i++) {
+		if (strlen(words[i].name) == len && !memcmp(words[i].name, line, len)) {
+			*word_of(k, &words[i]) = true;
+			return;
+		}
+	}
+	if (len && line[0] != '#')
+		log_warn("%s has a line that is not understood; it does not count",
+			 ADMIN_STATE_FILE);
+}
+
+void admin_state_load(struct admin_state *k)
+{
+	_cleanup_free_ char *text = NULL;
+	const char *p;
+	size_t len, n;
+	int r;
+
+	r = file_read_at(AT_FDCWD, ADMIN_STATE_FILE, FILE_MAX, &text, &len);
+	if (r < 0) {
+		if (r != -ENOENT)
+			log_err("Cannot read %s: %s", ADMIN_STATE_FILE, strerror(-r));
+		return;
+	}
+	for (p = text; p < text + len; p += n + 1) {
+		n = strcspn(p, "\n");
+		take_line(k, p, n);
+	}
+}
+
+int admin_state_store(struct admin_state *k)
+{
+	_cleanup_fd_ int fd = -1;
+	char text[256] = "";
+	int r;
+
+	for (size_t i = 0; i < WORDS; i++) {
+		if (!*word_of(k, &words[i]))
+			continue;
+		strcat(text, words[i].name);
+		strcat(text, "\n");
+	}
+	r = file_replace_at(AT_FDCWD, ADMIN_STATE_FILE, text, strlen(text), 0644);
+	if (r < 0)
+		return r;
+	fd = open(ADMIN_STATE_FILE, O_RDONLY | O_CLOEXEC);
+	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+}

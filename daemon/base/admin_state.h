@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The state that an administrator gives a running node with mosixctl. A file keeps it over restarts
+ * and reboots. Every part may read it; only daemon/balance/admin_commands.c changes it.
+ */
+#ifndef MOSIX_DAEMON_BASE_ADMIN_STATE_H
+#define MOSIX_DAEMON_BASE_ADMIN_STATE_H
+
+#include <stdbool.h>
+
+#include "common/config/settings.h"
+
+#define ADMIN_STATE_FILE CONF_STATE "/controls"
+
+struct admin_state {
+	bool drain;       /* all jobs leave, and none comes */
+	bool block;       /* no job of another node comes */
+	bool stay;        /* balancing does not move the jobs of this home */
+	bool balance_off; /* this node moves no job for the sake of load */
+};
+
+/* Reads the file. If it is unreadable, logs that and sets nothing, so that the node still works. */
+void admin_state_load(struct admin_state *k);
+/* Writes the file and flushes it to disk. Returns 0 or a negative errno. */
+int admin_state_store(struct admin_state *k);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The processes that are connected to control.sock: deputies (mosix-run) and commands (mosixctl).
+ * daemon/api/control_socket.c accepts them; the other parts find them here to send answers.
+ */
+#ifndef MOSIX_DAEMON_BASE_CLIENTS_H
+#define MOSIX_DAEMON_BASE_CLIENTS_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "daemon/base/process.h"
+
+struct conn;
+struct job;
+struct mosixd;
+struct user_share;
+
+struct client {
+	struct mosixd *d;
+	struct conn *conn;
+	uint64_t serial;        /* never used twice: names the client in answers that come later */
+	struct process process; /* that has connected */
+	uid_t uid;
+	gid_t gid;
+	gid_t *groups;
+	uint32_t group_count;
+	struct user_share *share;
+	struct job *job;      /* of a deputy: the job whose link and news this connection carries */
+	bool spoke;           /* its first message was taken */
+	unsigned int pending; /* requests without their last answer */
+	struct ev_timer idle; /* closes those that have nothing to wait for */
+	struct client *prev, *next;
+};
+
+struct clients {
+	struct client *list;
+	struct user_share *users;
+	unsigned int count;
+};
+
+/* Returns NULL if the client has disconnected. */
+struct client *clients_find(const struct mosixd *d, uint64_t serial);
+int client_fd(const struct client *c);
+/* Adds @bytes, which may be negative, to the memory that counts against the user's share. */
+void clients_charge(struct mosixd *d, uid_t uid, ssize_t bytes);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Counts what the daemon has done since its start. Each part increments its own counters in
+ * struct mosixd; daemon/api/metrics.c prints them.
+ */
+#ifndef MOSIX_DAEMON_BASE_COUNTERS_H
+#define MOSIX_DAEMON_BASE_COUNTERS_H
+
+#include <stdint.h>
+
+#include "policy/balance/balance.h"
+
+#define HISTOGRAM_BUCKETS 12
+
+/* A histogram of seconds. The last bucket has no upper bound. */
+struct histogram {
+	const double *bounds; /* HISTOGRAM_BUCKETS - 1 rising values, in static storage */
+	uint64_t count[HISTOGRAM_BUCKETS];
+	double sum;
+};
+
+struct counters {
+	uint64_t started[2];  /* jobs of this home: [here, elsewhere] */
+	uint64_t moves[2][2]; /* of those jobs: [by balancing, by a user][failed, done] */
+	uint64_t move_bytes;
+	struct histogram move_duration, move_downtime;
+	uint64_t decisions[BALANCE_REASONS];
+	uint64_t job_tcp_bytes;   /* sent and received by jobs on this node */
+	uint64_t gossip_bytes[2]; /* [received, sent] */
+	uint64_t gossip_datagrams[2];
+	uint64_t gossip_refused; /* datagrams that were forged or repeated */
+};
+
+void counters_init(struct counters *c);
+void histogram_add(struct histogram *h, double seconds);
+
+#endif

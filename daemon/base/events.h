@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * How a part of the daemon reaches the parts that build on it. It publishes an event and does not
+ * know who listens. Each part lists its subscriptions, to events and to messages from other nodes,
+ * in its subscriptions.c; daemon/lifecycle.c lists the parts.
+ *
+ * Subscribers run at once, inside the publisher's call. To add an event, add a member below.
+ */
+#ifndef MOSIX_DAEMON_BASE_EVENTS_H
+#define MOSIX_DAEMON_BASE_EVENTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "proto/mosix.pb-c.h"
+
+struct balance_decision;
+struct chan_frame;
+struct guest;
+struct job;
+struct job_facts;
+struct message_handler;
+struct mosixd;
+struct node;
+struct node_facts;
+struct preamble;
+struct sample_of_jobs;
+
+struct job_counts {
+	unsigned int home_jobs;      /* jobs whose home is this node */
+	unsigned int copies;         /* copies on this node, of any home */
+	unsigned int foreign_copies; /* live copies of other homes' jobs */
+};
+
+/* A part leaves the members NULL that do not concern it. */
+struct subscriptions {
+	/* Messages from other nodes (daemon/cluster/dispatch.h). Type 0 ends the table. */
+	const struct message_handler *messages;
+
+	/* ---- published by cluster/ */
+
+	/* The link to @n is up. Messages that were queued for it follow the subscribers' own. */
+	void (*link_up)(struct node *n);
+	/* The link to @n is up, and its queue has been sent. */
+	void (*link_ready)(struct node *n);
+	void (*link_down)(struct node *n);
+	/* A link to @n was needed but could not be made. */
+	void (*link_failed)(struct node *n);
+	/* Asks subscribers to call links_mark() for each node to which they need a link. */
+	void (*mark_links)(struct mosixd *d);
+	/* A node has got a new address or name, or has been forgotten. */
+	void (*nodes_changed)(struct mosixd *d);
+	/* @n has been lost for the grace, or for twice as long if @expired. Repeats at each step.
+	 */
+	void (*node_lost)(struct node *n, bool expired);
+	/* Nobody waits for the jobs on @n any longer: the @detached ones, or those with a deputy.
+	 */
+	void (*node_given_up)(struct node *n, bool detached);
+	/* The node's port has accepted a connection. The subscriber that it is for steals @fd. */
+	void (*connection)(struct mosixd *d, const struct preamble *p, int *fd);
+	/* Asks subscribers to fill in the load that this node tells node @to, or all nodes for 0.
+	 */
+	void (*describe_load)(struct mosixd *d, uint32_t to, struct node_facts *facts);
+
+	/* ---- published by cluster/ and sample/ */
+
+	void (*count_jobs)(struct mosixd *d, struct job_counts *counts);
+
+	/* ---- published by sample/, once a second */
+
+	/* Asks subscribers to add what the jobs on this node demand and use. */
+	void (*sample_jobs)(struct mosixd *d, struct sample_of_jobs *sums);
+	/* The node's new sample is complete. */
+	void (*sampled)(struct mosixd *d);
+
+	/* ---- published by guests/ */
+
+	void (*guest_added)(struct mosixd *d);
+	/* @g has left the table and is about to be freed. */
+	void (*guest_removed)(struct guest *g);
+	/* The job has exited by itself. */
+	void (*copy_exited)(struct guest *g);
+	/* The guest process has ended, and nothing is left of the copy. */
+	void (*guest_died)(struct guest *g);
+	/* The guest process has reconnected and told its state. */
+	void (*guest_reconnected)(struct guest *g);
+	/* Handles a frame that guests/ does not know. Negative: the frame is invalid. */
+	int (*guest_frame)(struct guest *g, const struct chan_frame *f);
+	/* Asks subscribers to amend the report about @g that goes to its home. */
+	void (*describe_copy)(struct guest *g, Mosix__GuestHello *report);
+	/* Asks what balancing would decide about @g now. @decision points into @text. */
+	void (*explain_copy)(struct guest *g, Mosix__Decision *decision, char text[ERR_MAX]);
+	/* Asks whether a job that balancing sends here may come; moves/ asks too. Negative: no. */
+	int (*admit_job)(struct mosixd *d, const struct job_facts *job, uint32_t claimed_load,
+			 struct err *e);
+
+	/* ---- published by home/ */
+
+	/* Asks on which node a new job starts. Negative: on none. */
+	int (*place_job)(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
+			 struct balance_decision *ret_decision, struct err *e);
+	/* The chosen node has refused the job. */
+	void (*place_refused)(struct mosixd *d, uint64_t job, uint32_t node);
+	/* @j is about to leave the table. */
+	void (*job_dropped)(struct job *j);
+	/* The next five concern a job that is moving. Subscribers may free it. */
+	void (*moving_job_killed)(struct job *j, const char *why);
+	void (*moving_job_locked)(struct job *j);
+	/* One of its copies has ended, as @m reports, or is missing (@m is NULL). */
+	void (*moving_copy_gone)(struct job *j, uint32_t node, uint32_t gen,
+				 const Mosix__GuestExited *m);
+	/* Its user kills it while its node is dead. */
+	void (*moving_job_abandoned)(struct job *j);
+	/* Its record shows a move that an earlier daemon has left unfinished. */
+	void (*moving_job_recovered)(struct job *j);
+
+	/* ---- published by moves/ */
+
+	/* A job of this home has completed a move that this node's balancing did not decide. */
+	void (*move_measured)(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
+	/* An attempt to bring a job home has succeeded or failed. */
+	void (*bring_ended)(struct mosixd *d);
+	/* Asks whether @g has to leave in a hurry. */
+	bool (*is_urgent)(struct guest *g);
+	/* Asks whether a user waits for @j to come home. */
+	bool (*is_wanted_home)(const struct job *j);
+};
+
+/* The subscribers, from the lowest layer to the highest. */
+struct parts {
+	const struct subscriptions *const *list;
+	size_t count;
+};
+
+/* Calls the subscribers of @event, the lowest layer first. */
+#define PUBLISH(d, event, ...)                                       \
+	do {                                                         \
+		const struct parts parts_ = (d)->parts;              \
+                                                                     \
+		for (size_t i_ = 0; i_ < parts_.count; i_++)         \
+			if (parts_.list[i_]->event)                  \
+				parts_.list[i_]->event(__VA_ARGS__); \
+	} while (0)
+
+/* Calls the highest layer first. Use it when something goes away that the layers build on. */
+#define PUBLISH_TOP_DOWN(d, event, ...)                                  \
+	do {                                                             \
+		const struct parts parts_ = (d)->parts;                  \
+                                                                         \
+		for (size_t i_ = parts_.count; i_ > 0; i_--)             \
+			if (parts_.list[i_ - 1]->event)                  \
+				parts_.list[i_ - 1]->event(__VA_ARGS__); \
+	} while (0)
+
+/* Asks the one part that answers @question, and yields its answer. */
+#define ASK(d, question, ...) \
+	parts_find(&(d)->parts, offsetof(struct subscriptions, question))->question(__VA_ARGS__)
+
+/* For ASK(): returns the part that has set the member at @offset. There must be one. */
+const struct subscriptions *parts_find(const struct parts *parts, size_t offset);
+
+#endif

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Times how long each node has been lost, and tells the other parts (dead_nodes.h). */
+#include "daemon/cluster/dead_nodes.h"
+
+#include "common/fail_point.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/nodes.h"
+#include <errno.h>
+#include <string.h>
+
+/* After so many times the grace a guest whose home is dead is ended. */
+#define END_GRACES TEST_NUMBER("dead-nodes/end-graces", 2)
+/* A detached job waits longer: its home may be repaired or moved to another place. */
+#define DETACHED_MS ((int64_t)TEST_NUMBER("dead-nodes/detached-seconds", 7 * 24 * 3600) * 1000)
+/* By so much two nodes may differ in when they noticed. */
+#define MARGIN_MS TEST_NUMBER("dead-nodes/margin-ms", 10000)
+
+static bool is_lost(const struct node *n)
+{
+	enum gossip_state s = gossip_io_state(n, NULL);
+
+	return !n->peer && s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT;
+}
+
+static void look_at(struct node *n, int64_t now)
+{
+	int64_t grace = (int64_t)n->d->config.conf.grace * 1000, lost;
+	int64_t end_ms = grace * END_GRACES;
+
+	if (!is_lost(n)) {
+		n->found_ms = n->found_ms ? n->found_ms : now;
+		n->lost_ms = 0;
+		n->reported_lost = false;
+		return;
+	}
+	n->found_ms = 0;
+	if (!n->lost_ms)
+		n->lost_ms = now;
+	lost = now - n->lost_ms;
+	if (lost >= DETACHED_MS)
+		PUBLISH_TOP_DOWN(n->d, node_given_up, n, true);
+	if (lost >= grace)
+		PUBLISH(n->d, node_lost, n, lost >= end_ms);
+	if (lost < end_ms + MARGIN_MS || n->reported_lost)
+		return;
+	n->reported_lost = true;
+	PUBLISH_TOP_DOWN(n->d, node_given_up, n, false);
+}
+
+void dead_nodes_tick(struct mosixd *d)
+{
+	int64_t now = clock_usec() / 1000;
+
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (!n->self)
+			look_at(n, now);
+}
+
+bool dead_nodes_is_for_good(const struct node *n)
+{
+	return n->lost_ms && clock_usec() / 1000 - n->lost_ms >= DETACHED_MS;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Holds the one table that pairs both forms of a copy's state (copy_state.h). */
+#include "daemon/guests/copy_state.h"
+
+static const struct {
+	Mosix__GuestState wire;
+	enum handover_copy copy;
+} states[] = {
+	{MOSIX__GUEST_STATE__GUEST_STARTING, HANDOVER_COPY_STARTING},
+	{MOSIX__GUEST_STATE__GUEST_RUNNING, HANDOVER_COPY_RUNNING},
+	{MOSIX__GUEST_STATE__GUEST_DUMPING, HANDOVER_COPY_DUMPING},
+	{MOSIX__GUEST_STATE__GUEST_DUMPED, HANDOVER_COPY_DUMPED},
+	{MOSIX__GUEST_STATE__GUEST_RESTORING, HANDOVER_COPY_RESTORING},
+	{MOSIX__GUEST_STATE__GUEST_READY, HANDOVER_COPY_READY},
+	{MOSIX__GUEST_STATE__GUEST_ENDED, HANDOVER_COPY_ENDED},
+};
+
+#define STATES (sizeof(states) / sizeof(*states))
+
+enum handover_copy copy_state(Mosix__GuestState state)
+{
+	for (size_t i = 0; i < STATES; i++)
+		if (states[i].wire == state)
+			return states[i].copy;
+	return HANDOVER_COPY_UNKNOWN;
+}
+
+Mosix__GuestState guest_state_of(enum handover_copy copy, Mosix__GuestState fallback)
+{
+	for (size_t i = 0; i < STATES; i++)
+		if (states[i].copy == copy)
+			return states[i].wire;
+	return fallback;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Freezes the copies whose home is lost, thaws them when it comes back, and kills them when it
+ * stays away. daemon/cluster/dead_nodes.h gives the times.
+ */
+#include "daemon/guests/guests_priv.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "ckpt/state/interrupted_calls.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+
+static void freeze_copy(struct guest *g)
+{
+	char group[CGROUP_PATH_MAX + 64];
+	int r;
+
+	if (g->frozen_lost || g->saving || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
+		return;
+	guest_cgroup(g, group, sizeof(group));
+	/* Whether it is frozen at once is not waited for. */
+	r = cgroup_freeze(group, 0);
+	if (r < 0 && r != -ETIMEDOUT)
+		log_warn("Guest %s, whose home is dead, cannot be frozen: %s", guest_title(g),
+			 strerror(-r));
+	else
+		log_warn("Guest %s is frozen until %s comes back", guest_title(g),
+			 node_title(g->d, jobid_home(g->key.job)));
+	g->frozen_lost = r >= 0 || r == -ETIMEDOUT;
+}
+
+/* Only home can say that this is still the job: it may have given it up. */
+void guest_home_is_back(struct guest *g)
+{
+	char group[CGROUP_PATH_MAX + 64];
+	struct call_waits none = {0};
+	int r = 0;
+
+	if (!g->frozen_lost)
+		return;
+	guest_cgroup(g, group, sizeof(group));
+	g->frozen_lost = false;
+	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->word.frozen)
+		r = calls_thaw(group, &none);
+	if (r < 0)
+		log_err("Guest %s cannot be thawed: %s", guest_title(g), strerror(-r));
+	else
+		log_info("Guest %s goes on: its home is back", guest_title(g));
+}
+
+static void end_copy(struct guest *g, const struct node *home)
+{
+	if (g->killed)
+		return;
+	if (g->detached && !dead_nodes_is_for_good(home)) {
+		freeze_copy(g);
+		return;
+	}
+	log_warn("Guest %s is ended: its home, %s, stays away", guest_title(g),
+		 node_title(g->d, home->number));
+	guest_kill(g);
+}
+
+void guests_home_lost(struct node *home, bool expired)
+{
+	struct guest *g, *tmp;
+
+	HASH_ITER (hh, home->d->guests->table, g, tmp) {
+		if (jobid_home(g->key.job) != home->number)
+			continue;
+		if (expired)
+			end_copy(g, home);
+		else
+			freeze_copy(g);
+	}
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the messages and events to which the copies on this node react (daemon/base/events.h). */
+#include "common/cleanup.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
+#include "daemon/guests/guests_priv.h"
+
+static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
+{
+	if (p->kind == PREAMBLE_BULK)
+		guests_take_bulk(d, p->token, steal_fd(fd));
+}
+
+static void count_copies(struct mosixd *d, struct job_counts *counts)
+{
+	counts->copies = guests_count(d);
+	counts->foreign_copies = guests_count_foreign(d);
+}
+
+MESSAGE_HANDLER(guests_on_start)
+MESSAGE_HANDLER(guests_on_exited_ack)
+MESSAGE_HANDLER(guests_on_signal)
+MESSAGE_HANDLER(guests_on_kill)
+MESSAGE_HANDLER(guests_on_check)
+MESSAGE_HANDLER(guests_on_control)
+MESSAGE_HANDLER(guests_on_save)
+MESSAGE_HANDLER(guests_on_lease)
+MESSAGE_HANDLER(guests_on_link)
+MESSAGE_HANDLER(guests_on_link_up)
+MESSAGE_HANDLER(guests_on_link_down)
+
+static const struct message_handler messages[] = {
+	{MOSIX__MSG_TYPE__MSG_GUEST_START, call_guests_on_start},
+	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, call_guests_on_exited_ack},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, call_guests_on_signal},
+	{MOSIX__MSG_TYPE__MSG_GUEST_KILL, call_guests_on_kill},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK, call_guests_on_check},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CONTROL, call_guests_on_control},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SAVE, call_guests_on_save},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_guests_on_lease},
+	{MOSIX__MSG_TYPE__MSG_LINK, call_guests_on_link},
+	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_guests_on_link_up},
+	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_guests_on_link_down},
+	{0},
+};
+
+const struct subscriptions guests_subscriptions = {
+	.messages = messages,
+	.link_up = guests_node_up,
+	.link_down = guests_node_down,
+	.mark_links = guests_mark_nodes,
+	.node_lost = guests_home_lost,
+	.connection = on_connection,
+	.count_jobs = count_copies,
+	.sample_jobs = sample_jobs_tick,
+	.sampled = sample_jobs_log,
+};

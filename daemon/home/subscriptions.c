@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the messages and events to which a job's home reacts (daemon/base/events.h). */
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
+#include "daemon/home/jobs.h"
+
+static void mark_links(struct mosixd *d)
+{
+	if (d->jobs) /* NULL while the daemon starts */
+		jobs_mark_nodes(d);
+}
+
+static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
+{
+	counts->home_jobs = jobs_count(d);
+}
+
+MESSAGE_HANDLER(jobs_on_started)
+MESSAGE_HANDLER(jobs_on_exited)
+MESSAGE_HANDLER(jobs_on_stats)
+MESSAGE_HANDLER(jobs_on_signalled)
+MESSAGE_HANDLER(jobs_on_list)
+MESSAGE_HANDLER(checkpoints_on_saved)
+MESSAGE_HANDLER(recovery_on_lease)
+MESSAGE_HANDLER(jobs_on_link)
+MESSAGE_HANDLER(jobs_on_link_down)
+
+static const struct message_handler messages[] = {
+	{MOSIX__MSG_TYPE__MSG_GUEST_STARTED, call_jobs_on_started},
+	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED, call_jobs_on_exited},
+	{MOSIX__MSG_TYPE__MSG_GUEST_STATS, call_jobs_on_stats},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNALLED, call_jobs_on_signalled},
+	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SAVED, call_checkpoints_on_saved},
+	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease},
+	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
+	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
+	{0},
+};
+
+const struct subscriptions home_subscriptions = {
+	.messages = messages,
+	.link_down = jobs_node_down,
+	.link_failed = jobs_link_failed,
+	.mark_links = mark_links,
+	.node_given_up = jobs_node_dead,
+	.count_jobs = count_home_jobs,
+};

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the messages and events to which moves react (daemon/base/events.h). */
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
+#include "daemon/home/jobs.h"
+#include "daemon/moves/move_priv.h"
+
+static void on_job_locked(struct job *j)
+{
+	if (move_is_automatic(j))
+		move_abort(j, "it was locked to where it is");
+}
+
+/* These messages all carry a MoveRef, so their handler needs the type as well. */
+#define MOVE_REF_HANDLER(name, TYPE)                                          \
+	static int name(struct mosixd *d, uint32_t from, void *m)             \
+	{                                                                     \
+		return moves_on_ref(d, from, MOSIX__MSG_TYPE__MSG_##TYPE, m); \
+	}
+MOVE_REF_HANDLER(on_dumped, MOVE_DUMPED)
+MOVE_REF_HANDLER(on_ready, MOVE_READY)
+MOVE_REF_HANDLER(on_finished, MOVE_FINISHED)
+MOVE_REF_HANDLER(on_query, MOVE_QUERY)
+
+MESSAGE_HANDLER(moves_on_ask)
+MESSAGE_HANDLER(moves_on_prepare)
+MESSAGE_HANDLER(moves_on_prepared)
+MESSAGE_HANDLER(moves_on_begin)
+MESSAGE_HANDLER(moves_on_failed)
+MESSAGE_HANDLER(moves_on_decision)
+MESSAGE_HANDLER(moves_on_progress)
+
+static const struct message_handler messages[] = {
+	{MOSIX__MSG_TYPE__MSG_MOVE_ASK, call_moves_on_ask},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, call_moves_on_prepare},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARED, call_moves_on_prepared},
+	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, call_moves_on_begin},
+	{MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, on_dumped},
+	{MOSIX__MSG_TYPE__MSG_MOVE_READY, on_ready},
+	{MOSIX__MSG_TYPE__MSG_MOVE_FAILED, call_moves_on_failed},
+	{MOSIX__MSG_TYPE__MSG_MOVE_DECISION, call_moves_on_decision},
+	{MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, on_finished},
+	{MOSIX__MSG_TYPE__MSG_MOVE_QUERY, on_query},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, call_moves_on_progress},
+	{0},
+};
+
+const struct subscriptions moves_subscriptions = {
+	.messages = messages,
+	.link_up = moves_node_up,
+	.link_ready = moves_link_up,
+	.link_down = moves_node_down,
+	.link_failed = moves_link_failed,
+	.node_given_up = moves_node_dead,
+	.copy_exited = move_guest_ended,
+	.guest_died = move_guest_died,
+	.guest_reconnected = move_guest_back,
+	.guest_frame = move_on_guest_frame,
+	.describe_copy = move_describe_copy,
+	.job_dropped = move_unwanted,
+	.moving_job_killed = move_abort,
+	.moving_job_locked = on_job_locked,
+	.moving_copy_gone = move_copy_gone,
+	.moving_job_abandoned = move_node_dead,
+	.moving_job_recovered = move_recover_arbiter,
+};
