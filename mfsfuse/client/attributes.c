@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Attributes of files, from a server's answer to what the kernel gets.
- */
+/* Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel. */
 #include "mfsfuse/client/client.h"
 
-/* Programs read and write in pieces of this size: each read asks the server whether the file is
- * still the same, so larger ones are better. Database libraries take it as their page size. */
+/*
+ * Programs read and write in pieces of this size. Larger is better, because each read asks the
+ * server whether the file has changed; but database libraries take it as their page size.
+ */
 #define BLKSIZE 65536
 
-/* The upper 16 bits tell nodes and devices apart. File systems do not need them, and
- * ckpt/state/open_files.h leaves them out. */
+/*
+ * The upper 16 bits tell nodes and devices apart. File systems do not need those bits, and
+ * ckpt/state/open_files.h ignores them.
+ */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino)
 {
 	uint32_t device = dir->flags >> MFS_ATTR_DEVICE_SHIFT;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Each inode has a list of those who may not use it, nearly always empty. */
+/*
+ * Keeps for each inode the list, nearly always empty, of users who may not use it. See
+ * denied_names.h.
+ */
 #include "mfsfuse/client/denied_names.h"
 
 #include <errno.h>
@@ -12,11 +15,11 @@
 #include "common/user_count.h"
 
 #define USER_MAX 100000u
-#define DEPTH_MAX 200 /* directories that were moved may form a circle */
+#define DEPTH_MAX 200 /* renamed directories may form a cycle */
 
 struct denied {
-	struct denied *prev, *next;           /* of the inode */
-	struct denied *late_prev, *late_next; /* if the server has to be asked (EHOSTUNREACH) */
+	struct denied *prev, *next;           /* in inode->denied */
+	struct denied *late_prev, *late_next; /* in `late`, while the error is EHOSTUNREACH */
 	struct inode *inode;
 	struct denied_rec *rec;
 };
@@ -26,7 +29,7 @@ static struct user_count *users;
 static struct denied *late;
 static atomic_uint count;
 
-static struct denied *find(uint32_t uid, const struct inode *i)
+static struct denied *find_denial(uint32_t uid, const struct inode *i)
 {
 	struct denied *d;
 
@@ -46,7 +49,7 @@ static void set_error(struct denied *d, int err)
 		DL_APPEND2(late, d, late_prev, late_next);
 }
 
-static void drop(struct inode *i, struct denied *d)
+static void drop_denial(struct inode *i, struct denied *d)
 {
 	set_error(d, 0);
 	DL_DELETE(i->denied, d);
@@ -56,8 +59,8 @@ static void drop(struct inode *i, struct denied *d)
 	atomic_fetch_sub(&count, 1);
 }
 
-/* Takes the record. */
-static bool insert(struct inode *i, struct denied_rec *rec)
+/* Takes ownership of the record, also on failure. */
+static bool insert_denial(struct inode *i, struct denied_rec *rec)
 {
 	struct denied *d = malloc(sizeof(*d));
 	const int err = rec->err;
@@ -76,7 +79,7 @@ static bool insert(struct inode *i, struct denied_rec *rec)
 	return true;
 }
 
-static bool add(const struct fuse_ctx *user, struct inode *i, int err)
+static bool add_denial(const struct fuse_ctx *user, struct inode *i, int err)
 {
 	struct denied_rec *rec = state_take(STATE_DENIED);
 
@@ -87,7 +90,7 @@ static bool add(const struct fuse_ctx *user, struct inode *i, int err)
 	rec->gid = user->gid;
 	rec->err = err;
 	rec->id = 1;
-	return insert(i, rec);
+	return insert_denial(i, rec);
 }
 
 bool denied_add(const struct fuse_ctx *user, struct inode *i, int err)
@@ -96,11 +99,11 @@ bool denied_add(const struct fuse_ctx *user, struct inode *i, int err)
 	bool there = true;
 
 	pthread_mutex_lock(&lock);
-	old = find(user->uid, i);
+	old = find_denial(user->uid, i);
 	if (old)
 		set_error(old, err);
 	else
-		there = add(user, i, err);
+		there = add_denial(user, i, err);
 	pthread_mutex_unlock(&lock);
 	return there;
 }
@@ -112,9 +115,9 @@ void denied_remove(uint32_t uid, struct inode *i)
 	if (!atomic_load(&count))
 		return;
 	pthread_mutex_lock(&lock);
-	d = find(uid, i);
+	d = find_denial(uid, i);
 	if (d)
-		drop(i, d);
+		drop_denial(i, d);
 	pthread_mutex_unlock(&lock);
 }
 
@@ -124,7 +127,7 @@ void denied_forget(struct inode *i)
 		return;
 	pthread_mutex_lock(&lock);
 	while (i->denied)
-		drop(i, i->denied);
+		drop_denial(i, i->denied);
 	pthread_mutex_unlock(&lock);
 }
 
@@ -146,14 +149,16 @@ static int own_error(uint32_t uid, const struct inode *i)
 	int err;
 
 	pthread_mutex_lock(&lock);
-	d = find(uid, i);
+	d = find_denial(uid, i);
 	err = d ? d->rec->err : 0;
 	pthread_mutex_unlock(&lock);
 	return err;
 }
 
-/* The kernel steps from a directory to what it knows there without asking: what is below an inode
- * that is denied is denied, too. */
+/*
+ * Checks the ancestors too, because the kernel walks from a directory to its cached children
+ * without asking us.
+ */
 int denied_error(fuse_req_t req, struct inode *i)
 {
 	const uint32_t uid = fuse_req_ctx(req)->uid;
@@ -187,10 +192,10 @@ bool denied_answer(fuse_req_t req, fuse_ino_t ino)
 	return err;
 }
 
-/* ------------------------------------------------------------------ asking late */
+/* ------------------------------------------------------------------ deferred checks */
 
-/* Takes the server's answer about the name under which the inode was found last. */
-static void done_late(struct call *c, struct result *r)
+/* Processes the reply to a lookup of the name under which the inode was last found. */
+static void done_recheck(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
 	struct denied *d;
@@ -204,13 +209,13 @@ static void done_late(struct call *c, struct result *r)
 		return;
 	}
 	pthread_mutex_lock(&lock);
-	d = find(c->h.uid, c->inode);
+	d = find_denial(c->h.uid, c->inode);
 	if (d)
 		set_error(d, EACCES);
 	pthread_mutex_unlock(&lock);
 }
 
-static void ask_late(struct inode *i, uint32_t uid, uint32_t gid)
+static void send_recheck(struct inode *i, uint32_t uid, uint32_t gid)
 {
 	_cleanup_inode_ struct inode *dir = NULL;
 	char name[MFS_NAME_MAX + 1];
@@ -226,11 +231,11 @@ static void ask_late(struct inode *i, uint32_t uid, uint32_t gid)
 	c->h.uid = uid;
 	c->h.gid = gid;
 	mfs_put_bytes(&c->out, name, strlen(name));
-	call_send(c, done_late);
+	call_send(c, done_recheck);
 }
 
-/* The next one of @p. Until the answer is there it is refused. */
-static bool next_late(const struct peer *p, struct denied_rec *ret)
+/* Copies the next deferred check of @p. The user is refused until the server replies. */
+static bool next_recheck(const struct peer *p, struct denied_rec *ret)
 {
 	struct denied *d;
 
@@ -248,15 +253,15 @@ static bool next_late(const struct peer *p, struct denied_rec *ret)
 	return d;
 }
 
-void denied_up(struct peer *p)
+void denied_recheck(struct peer *p)
 {
 	struct denied_rec rec;
 
-	while (next_late(p, &rec)) {
+	while (next_recheck(p, &rec)) {
 		_cleanup_inode_ struct inode *i = inode_get(rec.inode);
 
 		if (i)
-			ask_late(i, rec.uid, rec.gid);
+			send_recheck(i, rec.uid, rec.gid);
 	}
 }
 
@@ -264,19 +269,19 @@ void denied_up(struct peer *p)
 
 static int restore_result;
 
-static void restore(void *data)
+static void restore_denial(void *data)
 {
 	struct denied_rec *rec = data;
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
 
 	if (!i || !i->peer)
 		state_put(STATE_DENIED, rec);
-	else if (!insert(i, rec))
+	else if (!insert_denial(i, rec))
 		restore_result = -ENOMEM;
 }
 
 int denied_restore(void)
 {
-	state_each(STATE_DENIED, restore);
+	state_each(STATE_DENIED, restore_denial);
 	return restore_result;
 }

@@ -1,36 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names that one user may not look up while the kernel knows them.
+ * mosix-mfs tracks names that the kernel knows but that a particular user may not look up.
  *
- * The kernel looks a name up again, for whoever uses it. An error would make it forget the name for
- * everybody: what is mounted below would vanish, and processes would stand in deleted directories.
- * So the lookup succeeds, and what the user then asks about the inode itself gets the error. That
- * holds for as long as he may have a descriptor of it: until he finds the inode in an allowed way,
- * or the kernel forgets it; a later process in our place goes on with it.
+ * The kernel revalidates a name on behalf of whoever uses it. An error would make it forget the
+ * name for everybody: mounts below it would vanish, and working directories would appear deleted.
+ * So the lookup succeeds, and the user's later requests about the inode get the error instead. The
+ * denial lasts as long as the user may hold a descriptor of the inode: until the user finds it by a
+ * permitted path, or the kernel forgets it. It survives a restart of mosix-mfs.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_DENIED_NAMES_H
 #define MOSIX_MFSFUSE_CLIENT_DENIED_NAMES_H
 
 #include "mfsfuse/client/client.h"
 
-/* @err is a positive errno. EHOSTUNREACH: whether he may is not known; the server will be asked
- * when it is back. False: no room; the lookup has to fail. */
+/*
+ * Denies the inode to the user with @err, a positive errno. EHOSTUNREACH means that the permission
+ * is unknown and will be checked when the server is back. Returns false if there is no room; the
+ * lookup must then fail.
+ */
 bool denied_add(const struct fuse_ctx *user, struct inode *i, int err);
-/* The user has found it in a way that is allowed. */
+/* Lifts the denial, because the user has found the inode by a permitted path. */
 void denied_remove(uint32_t uid, struct inode *i);
-/* The kernel has forgotten it. */
+/* Drops all denials of an inode that the kernel has forgotten. */
 void denied_forget(struct inode *i);
-/* True if anybody is denied the inode: the kernel must then ask each time, or it would not notice
- * that he may use it by now. */
+/*
+ * Returns true if any user is denied the inode. The kernel must then cache nothing, or we would
+ * miss that the user has gained access.
+ */
 bool denied_any(const struct inode *i);
-/* A positive errno, or 0. */
+/* Returns the positive errno with which the caller is denied the inode, or 0. */
 int denied_error(fuse_req_t req, struct inode *i);
-/* Answers a request about the inode, and not about an open file, if it is denied. */
+/*
+ * Answers with the error and returns true if the caller is denied the inode. Not for requests about
+ * an open file.
+ */
 bool denied_answer(fuse_req_t req, fuse_ino_t ino);
 
-/* The peer can be asked again. */
-void denied_up(struct peer *p);
-/* Takes over what an earlier process has noted, after the inodes. */
+/* Sends the deferred permission checks once the peer is connected again. */
+void denied_recheck(struct peer *p);
+/* Restores the denials that an earlier process left. Call it after restoring the inodes. */
 int denied_restore(void);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The inodes that the kernel knows. One inode of a server is one inode here, whatever its names.
+ * The table of inodes that the kernel knows from mosix-mfs, with their references, last attributes
+ * and last names. Each inode of a server is one inode here, however many names it has.
  */
 #include <assert.h>
 #include <errno.h>
@@ -36,10 +37,10 @@ struct place {
 	char name[];
 };
 
-/* Stands for the root and for the names in it: neither peer nor handle. */
+/* Stands for the root and the names in it; it has neither a peer nor a handle. */
 static struct inode root = {.id = FUSE_ROOT_ID, .refs = 1, .nlookup = 1};
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ lifetime */
 
 static size_t place_size(const char *name)
 {
@@ -72,7 +73,7 @@ static void place_remove(struct inode *i)
 	i->by_place.tbl = NULL;
 }
 
-/* Takes the place from the inode that was found there before. */
+/* Replaces the inode that was previously found at this place. */
 static void place_add(struct inode *i)
 {
 	struct inode *old = find_place(i->place);
@@ -106,7 +107,7 @@ static struct inode *find_id(fuse_ino_t id)
 	struct inode *i = NULL;
 	uint64_t key = id;
 
-	if (id == FUSE_ROOT_ID || (id >= CLI_INO_LINK && id < CLI_INO_FIRST))
+	if (id == FUSE_ROOT_ID || (id >= CLIENT_INO_LINK && id < CLIENT_INO_FIRST))
 		return &root;
 	HASH_FIND(by_id, by_id, &key, sizeof(key), i);
 	return i;
@@ -129,15 +130,15 @@ static void inode_destroy(struct inode *i)
 	free(i);
 }
 
-/* Never used again, also not by a later mount: file handles have them. */
+/* Never reuses a number, not even in a later mount, because file handles contain them. */
 static uint64_t next_id(void)
 {
 	struct state_head *h = state_head();
 	struct timespec now;
 
-	if (h->last_id < CLI_INO_FIRST) {
+	if (h->last_id < CLIENT_INO_FIRST) {
 		clock_gettime(CLOCK_REALTIME, &now);
-		/* So many that no mount uses them up as fast as time goes on. */
+		/* 2^30 numbers per second: no mount uses them up faster than the clock advances. */
 		h->last_id = (uint64_t)now.tv_sec << 30 | (uint64_t)now.tv_nsec;
 	}
 	return ++h->last_id;
@@ -153,7 +154,7 @@ static struct inode *inode_new(struct peer *p, const struct mfs_fh *fh)
 	i->peer = p;
 	i->fh = *fh;
 	i->recalled = p->unknown_recall;
-	i->id = fh->kind == MFS_FH_ROOT && !p->view ? CLI_INO_PEER + p->number : next_id();
+	i->id = fh->kind == MFS_FH_ROOT && !p->view ? CLIENT_INO_PEER + p->number : next_id();
 	if (!i->rec || !table_add(i)) {
 		inode_destroy(i);
 		return NULL;
@@ -180,23 +181,26 @@ static void forget_pin(struct inode *i)
 	call_send(c, done_err);
 }
 
-/* Out of the tables already, and unknown to everybody. */
+/* The inode must be out of the tables and have no references. */
 static void inode_free(struct inode *i)
 {
 	deleg_forget(i);
-	copies_free(i, UINT64_MAX);
+	page_copies_free(i, UINT64_MAX);
 	denied_forget(i);
 	if (i->fh.kind == MFS_FH_PIN)
 		forget_pin(i);
 	inode_destroy(i);
 }
 
-/* With the lock held: true if the caller has to free it. */
-static bool inode_over(struct inode *i)
+/*
+ * Removes an unreferenced inode from the tables, and returns true if the caller must free it. Needs
+ * the lock.
+ */
+static bool remove_if_unused(struct inode *i)
 {
 	if (i->nlookup || i->refs)
 		return false;
-	/* A listing that was fetched before that recall may make the inode again. */
+	/* A listing that was fetched before that recall may create the inode again. */
 	if (i->recalled > i->peer->unknown_recall)
 		i->peer->unknown_recall = i->recalled;
 	table_remove(i);
@@ -225,7 +229,7 @@ void inode_ref(struct inode *i)
 void inode_ref_kernel(struct inode *i)
 {
 	pthread_mutex_lock(&lock);
-	i->given_ms = cli_now_ms();
+	i->given_ms = client_now_ms();
 	count_lookups(i, 1);
 	pthread_mutex_unlock(&lock);
 }
@@ -238,7 +242,7 @@ void inode_put(struct inode *i)
 		return;
 	pthread_mutex_lock(&lock);
 	i->refs--;
-	over = inode_over(i);
+	over = remove_if_unused(i);
 	pthread_mutex_unlock(&lock);
 	if (over)
 		inode_free(i);
@@ -258,14 +262,14 @@ void inode_forget(fuse_ino_t id, uint64_t count)
 	i = find_id(id);
 	if (i && i != &root) {
 		count_lookups(i, -(count < i->nlookup ? count : i->nlookup));
-		over = inode_over(i);
+		over = remove_if_unused(i);
 	}
 	pthread_mutex_unlock(&lock);
 	if (over)
 		inode_free(i);
 }
 
-/* ------------------------------------------------------------------ what is known of them */
+/* ------------------------------------------------------------------ names and attributes */
 
 static void set_name(struct inode *i, uint64_t parent, const char *name)
 {
@@ -299,32 +303,35 @@ static struct stamp stamp_of(const struct mfs_attr *a)
 	};
 }
 
-static bool same_data(const struct stamp *a, const struct stamp *b)
+static bool is_same_data(const struct stamp *a, const struct stamp *b)
 {
 	return a->size == b->size && a->mtime == b->mtime && a->mtime_ns == b->mtime_ns;
 }
 
-static bool same_change(const struct stamp *a, const struct stamp *b)
+static bool is_same_ctime(const struct stamp *a, const struct stamp *b)
 {
 	return a->ctime == b->ctime && a->ctime_ns == b->ctime_ns;
 }
 
-/* The kernel drops its pages by itself when it sees another size or time of modification. The
- * time of the last change, which cannot be set back, is compared here when a file is opened.
- * @dropped: the caller has the kernel drop its pages if this is false. */
-static bool update(struct inode *i, const struct mfs_attr *a, bool opened, bool dropped)
+/*
+ * The kernel drops its pages by itself when it sees another size or mtime. When a file is opened,
+ * this also compares the ctime, which cannot be set back. @dropped says that the caller makes the
+ * kernel drop its pages if this returns false.
+ */
+static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool opened, bool dropped)
 {
 	const struct stamp s = stamp_of(a);
 	bool keep = !i->racy;
 
 	if (opened && keep)
-		keep = i->stamp_known && same_data(&i->stamp, &s) && same_change(&i->stamp, &s);
+		keep = i->stamp_known && is_same_data(&i->stamp, &s) &&
+		       is_same_ctime(&i->stamp, &s);
 	i->racy = a->flags & MFS_ATTR_RECENT || (i->racy && !dropped);
 	i->attr = *a;
 	i->attr_known = true;
 	i->rec->ino = a->ino;
 	i->rec->mode = a->mode;
-	if (opened || (i->stamp_known && !same_data(&i->stamp, &s))) {
+	if (opened || (i->stamp_known && !is_same_data(&i->stamp, &s))) {
 		i->stamp = s;
 		i->stamp_known = true;
 	}
@@ -336,7 +343,7 @@ bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened)
 	bool keep;
 
 	pthread_mutex_lock(&lock);
-	keep = update(i, a, opened, true);
+	keep = update_attr_locked(i, a, opened, true);
 	pthread_mutex_unlock(&lock);
 	return keep;
 }
@@ -344,7 +351,7 @@ bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened)
 void inode_shift_time(struct inode *i, struct stat *st)
 {
 	pthread_mutex_lock(&lock);
-	/* One of three, and never the last one again: all of them differ from the true time. */
+	/* Cycle through three values, which differ from each other and from the true time. */
 	st->st_mtim.tv_nsec ^= 1 + i->shifts++ % 3;
 	pthread_mutex_unlock(&lock);
 }
@@ -355,20 +362,22 @@ bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
 	bool is;
 
 	pthread_mutex_lock(&lock);
-	is = i->stamp_known && !i->racy && !i->locks && same_data(&i->stamp, &then) &&
-	     same_change(&i->stamp, &then);
+	is = i->stamp_known && !i->racy && !i->locks && is_same_data(&i->stamp, &then) &&
+	     is_same_ctime(&i->stamp, &then);
 	pthread_mutex_unlock(&lock);
 	return is;
 }
 
-/* The kernel either takes the inode in or gives the reference back. The time limit is for
- * references that an earlier process has counted but never handed over. */
+/*
+ * The kernel either adds the inode or returns the reference. The time limit covers references that
+ * an earlier process counted but never handed over.
+ */
 bool inode_is_arriving(struct inode *i)
 {
 	bool is;
 
 	pthread_mutex_lock(&lock);
-	is = i->nlookup && cli_now_ms() < i->given_ms + ARRIVING_MS;
+	is = i->nlookup && client_now_ms() < i->given_ms + ARRIVING_MS;
 	pthread_mutex_unlock(&lock);
 	return is;
 }
@@ -394,17 +403,19 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 		if (ret_known)
 			*ret_known = i->nlookup > 0;
 		count_lookups(i, 1);
-		i->given_ms = cli_now_ms();
-		update(i, a, false, false);
+		i->given_ms = client_now_ms();
+		update_attr_locked(i, a, false, false);
 		set_name(i, parent, name);
 	}
 	pthread_mutex_unlock(&lock);
 	return i;
 }
 
-/* Attributes of files that are not held may have changed; the kernel would take the size of a
- * lookup for the truth. */
-bool inode_known(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode)
+/*
+ * The attributes of a file that is not delegated may be stale, and the kernel would trust the size
+ * in a lookup's answer.
+ */
+bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode)
 {
 	struct inode *i;
 
@@ -608,8 +619,8 @@ struct mfs_attr inode_attr(struct inode *i)
 
 static int restore_result;
 
-/* What was known of its contents is not. */
-static void restore(void *data)
+/* Restores an inode, assuming nothing about the validity of its cached contents. */
+static void restore_inode(void *data)
 {
 	struct inode_rec *rec = data;
 	struct inode *i = calloc(1, sizeof(*i));
@@ -641,7 +652,7 @@ static void restore(void *data)
 
 int inodes_restore(void)
 {
-	state_each(STATE_INODES, restore);
+	state_each(STATE_INODES, restore_inode);
 	return restore_result;
 }
 
@@ -650,7 +661,7 @@ void inodes_sweep(void)
 	struct inode *i, *next;
 
 	HASH_ITER (by_id, by_id, i, next) {
-		if (inode_over(i))
+		if (remove_if_unused(i))
 			inode_free(i);
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finding the groups. */
+/* Finds and walks the cgroups of jobs. See job_groups.h. */
 #include "mfsfuse/client/job_groups.h"
 
 #include <errno.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which job reads and writes how much of whose files.
+ * Maps callers to jobs by their cgroup, and counts their bytes and requests per node. See
+ * job_usage.h.
  */
 #include "mfsfuse/client/job_usage.h"
 
@@ -21,11 +22,11 @@
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
-#define ROWS_MAX 768u    /* what one message holds; more is not counted */
-#define CALLERS_MAX 4096 /* then all are asked for anew */
-#define KNOWN_MS 2000    /* so long a process number is believed to mean the same */
+#define ROWS_MAX 768u    /* fits one message; further rows are not counted */
+#define CALLERS_MAX 4096 /* the cache of callers is flushed at this size */
+#define KNOWN_MS 2000    /* how long a pid is trusted to mean the same process */
 
-/* A process, and the copy of a job that it is of; job 0 = none. */
+/* A process and the copy of a job that it belongs to; job 0: none. */
 struct caller {
 	pid_t pid;
 	uint32_t gen;
@@ -46,8 +47,8 @@ struct row {
 
 static struct {
 	pthread_mutex_t lock;
-	char jobs[512]; /* what the names of jobs' groups begin with; "" = do not count */
-	char path[512]; /* the same in the file system */
+	char jobs[512]; /* prefix of the names of jobs' cgroups; "": do not count */
+	char path[512]; /* the same as a path in the cgroup file system */
 	struct caller *callers;
 	struct row *rows;
 } usage = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -85,7 +86,7 @@ static void forget_callers(uint64_t now, bool all)
 
 static struct caller *caller_of(pid_t pid)
 {
-	uint64_t now = cli_now_ms();
+	uint64_t now = client_now_ms();
 	struct caller *c;
 
 	HASH_FIND(hh, usage.callers, &pid, sizeof(pid), c);
@@ -174,7 +175,7 @@ bool usage_is_at_home(pid_t pid, uint32_t node)
 
 	if (!usage.jobs[0])
 		return false;
-	/* The kernel writes pages back, perhaps those of a job. */
+	/* The kernel itself is writing pages back, perhaps those of a job. */
 	if (pid <= 0)
 		return job_groups_each(usage.path, is_home_of, &node);
 	pthread_mutex_lock(&usage.lock);
@@ -184,7 +185,7 @@ bool usage_is_at_home(pid_t pid, uint32_t node)
 	return yes;
 }
 
-/* Takes the rows out. */
+/* Returns the rows and leaves the table empty. */
 static struct row *take_rows(void)
 {
 	struct row *rows;
@@ -192,12 +193,12 @@ static struct row *take_rows(void)
 	pthread_mutex_lock(&usage.lock);
 	rows = usage.rows;
 	usage.rows = NULL;
-	forget_callers(cli_now_ms(), false);
+	forget_callers(client_now_ms(), false);
 	pthread_mutex_unlock(&usage.lock);
 	return rows;
 }
 
-static void fill(Mosix__MfsUseRow *m, const struct row *r)
+static void fill_row_message(Mosix__MfsUseRow *m, const struct row *r)
 {
 	mosix__mfs_use_row__init(m);
 	m->has_job = m->has_gen = m->has_node = m->has_read_bytes = m->has_written_bytes = true;
@@ -239,7 +240,7 @@ static void status_collect(struct status_rows *rows)
 	peers_each(collect_peer);
 }
 
-int usage_tell(struct chan *c)
+int usage_report(struct chan *c)
 {
 	static struct status_rows status;
 	static uint64_t told;
@@ -251,7 +252,7 @@ int usage_tell(struct chan *c)
 
 	HASH_ITER (hh, rows, r, next) {
 		if (all && list) {
-			fill(&all[i], r);
+			fill_row_message(&all[i], r);
 			list[i] = &all[i];
 			i++;
 		}

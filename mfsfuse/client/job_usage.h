@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which job reads and writes how much of whose files: counted here, told to the daemon once a
- * second. What the kernel has in its pages does not come here and costs nothing.
+ * mosix-mfs counts how much each job reads and writes on each node, and reports that to the daemon
+ * once a second. Reads from the kernel's page cache cost nothing and are not seen here.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_JOB_USAGE_H
 #define MOSIX_MFSFUSE_CLIENT_JOB_USAGE_H
@@ -13,17 +13,24 @@
 struct chan;
 struct peer;
 
-/* Without it nothing is counted. */
+/* Enables counting per job. */
 void usage_init(void);
-/* @pid, as seen here, waits for its answer, so that it is still known whose it is. */
+/*
+ * Counts bytes. Call it while @pid (in our pid namespace) still waits for its answer, so that its
+ * job can still be found.
+ */
 void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written);
-/* The process has to wait for the peer. */
+/* Counts a request for which the process had to wait for the peer. */
 void usage_count_request(pid_t pid, struct peer *p);
-/* Does the process belong to a job whose home is @node? 0 is the kernel: is there such a job here?
+/*
+ * Returns true if the process belongs to a job whose home is @node. For pid 0, the kernel, returns
+ * true if any such job runs here.
  */
 bool usage_is_at_home(pid_t pid, uint32_t node);
-/* Tells the sums since the last time, and whether requests were taken from the kernel, if there is
- * anything to tell. 0 or negative. */
-int usage_tell(struct chan *c);
+/*
+ * Sends the daemon the sums since the last report, the peers' status and the number of requests
+ * taken from the kernel, if any of them is new. Returns 0 or a negative errno.
+ */
+int usage_report(struct chan *c);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* By the versions in which a fault came and went. */
+/* Lists the kernel versions in which FUSE bugs appeared and were fixed. See kernel_features.h. */
 #include "mfsfuse/client/kernel_features.h"
 
 #include <stdio.h>
@@ -17,19 +17,19 @@ uint32_t kernel_number(void)
 	return TEST_NUMBER("mfs/kernel", KERNEL(major, minor, patch));
 }
 
-static bool between(uint32_t number, uint32_t first, uint32_t last)
+static bool is_between(uint32_t number, uint32_t first, uint32_t last)
 {
 	return number >= first && number <= last;
 }
 
 bool kernel_resends(uint32_t number)
 {
-	return number > KERNEL(6, 12, 95) && /* it came with 6.9, with the fault */
-	       !between(number, KERNEL(6, 13, 0), KERNEL(6, 18, 38)) &&
-	       !between(number, KERNEL(6, 19, 0), KERNEL(7, 1, 3));
+	return number > KERNEL(6, 12, 95) && /* added in 6.9, with the bug */
+	       !is_between(number, KERNEL(6, 13, 0), KERNEL(6, 18, 38)) &&
+	       !is_between(number, KERNEL(6, 19, 0), KERNEL(7, 1, 3));
 }
 
 bool kernel_expires_absence(uint32_t number)
 {
-	return !between(number, KERNEL(6, 19, 0), KERNEL(7, 1, 3));
+	return !is_between(number, KERNEL(6, 19, 0), KERNEL(7, 1, 3));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the running kernel's FUSE can do, as far as only its version tells. */
+/* Tells which FUSE features work in the running kernel, where only its version can tell. */
 #ifndef MOSIX_MFSFUSE_CLIENT_KERNEL_FEATURES_H
 #define MOSIX_MFSFUSE_CLIENT_KERNEL_FEATURES_H
 
@@ -9,12 +9,12 @@
 /* 6.12.57 is 6012057. */
 #define KERNEL(major, minor, patch) ((major) * 1000000u + (minor) * 1000u + (patch))
 
-/* Of the running kernel; 0 = it cannot be read. */
+/* Returns the running kernel's version, or 0 if it cannot be read. */
 uint32_t kernel_number(void);
 
-/* FUSE_NOTIFY_RESEND is there, and does not use memory that is freed (CVE-2026-64265). */
+/* Returns true if FUSE_NOTIFY_RESEND exists and has no use-after-free (CVE-2026-64265). */
 bool kernel_resends(uint32_t number);
-/* FUSE_EXPIRE_ONLY also works for names that are not there. */
+/* Returns true if FUSE_EXPIRE_ONLY also works for negative entries. */
 bool kernel_expires_absence(uint32_t number);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The connection to the kernel. What the kernel and the first process on it have agreed upon in
- * INIT is kept; a later process lets libfuse hear the same INIT once more, without the answer
- * going anywhere, and asks the kernel to send again what the earlier one has not answered.
+ * Mounts the file system or resumes an existing FUSE connection; see kernel_session.h. The first
+ * process saves the kernel's INIT request. A later process replays it to libfuse, discards the
+ * reply, and asks the kernel to resend the requests that were left unanswered.
  */
 #include "mfsfuse/client/kernel_session.h"
 
@@ -30,13 +30,13 @@
 
 static int fuse_fd = -1;
 static const char *mounted_at;
-static bool is_kept; /* by the daemon */
+static bool is_kept; /* the daemon keeps our descriptors */
 static _Thread_local uint64_t unique;
 static _Atomic uint64_t fetched;
 
-/* INIT was received and not answered yet: this long. */
+/* The length of the INIT request while it is received but unanswered; otherwise 0. */
 static uint32_t init_pending;
-/* libfuse hears the INIT of long ago. */
+/* Set while the saved INIT is replayed, to discard libfuse's reply. */
 static bool mute;
 
 uint64_t request_number(void)
@@ -56,8 +56,11 @@ uint64_t session_fetched(void)
 
 /* ------------------------------------------------------------------ between libfuse and kernel */
 
-/* If this process is killed while the kernel copies a request to pages that are not there yet, the
- * kernel ends the request with EIO instead of keeping it for the next process. */
+/*
+ * Faults the buffer in. If this process is killed while the kernel copies a request to pages that
+ * are not present, the kernel fails the request with EIO instead of keeping it for the next
+ * process.
+ */
 static void touch_pages(uint8_t *buf, size_t len)
 {
 	static _Thread_local const uint8_t *touched;
@@ -89,7 +92,9 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 	return n;
 }
 
-/* The kernel allows 128 KiB at most in its INIT, too little to keep a link busy. */
+/*
+ * Raises the read-ahead through sysfs: INIT allows at most 128 KiB, too little to keep a link busy.
+ */
 static void widen_read_ahead(void)
 {
 	struct statx x;
@@ -134,9 +139,9 @@ int session_open(bool kept, struct err *e)
 	if (fuse_fd < 0)
 		return err_sys(e, -errno, "cannot open /dev/fuse; is the module loaded?");
 	if (state_fd < 0 || fd_set_cloexec(state_fd, true) < 0 || fd_set_cloexec(fuse_fd, true) < 0)
-		return err_sys(e, -errno, "cannot have the memory for open files");
+		return err_sys(e, -errno, "cannot create the memory file for the saved state");
 	r = state_open(state_fd);
-	return r < 0 ? err_sys(e, r, "cannot use the memory for open files") : 0;
+	return r < 0 ? err_sys(e, r, "cannot use the memory file with the saved state") : 0;
 }
 
 bool session_is_resumed(void)
@@ -144,9 +149,11 @@ bool session_is_resumed(void)
 	return state_head()->init_len != 0;
 }
 
-/* What a client that was killed for good has left: nobody can use it, and nothing mounts over it.
- * The kernel may not know yet that nobody will answer there: who looked at it would wait for ever.
- * But if the daemon has given us a new connection, it has given that one up. */
+/*
+ * Unmounts what a dead client has left, because nobody can use it and nothing can be mounted over
+ * it. The kernel may not know yet that the mount is dead, so stat() could hang for ever. But if the
+ * daemon has given us a new connection, it has given up the old one, and no check is needed.
+ */
 static void drop_dead_mount(const char *path)
 {
 	struct stat st;
@@ -157,7 +164,7 @@ static void drop_dead_mount(const char *path)
 		umount2(path, MNT_DETACH);
 }
 
-static int mount_it(const char *path, struct err *e)
+static int mount_new(const char *path, struct err *e)
 {
 	char options[128];
 
@@ -170,51 +177,52 @@ static int mount_it(const char *path, struct err *e)
 	if (mount("mosix", path, "fuse.mfs", MS_NOSUID | MS_NODEV, options) < 0)
 		return err_sys(e, -errno, "cannot mount on %s", path);
 	if (!kernel_resends(kernel_number()))
-		log_warn("This kernel cannot repeat its requests: when mosix-mfs dies, files that "
-			 "are open are lost. Linux 6.12.96, 6.18.39, 7.1.4 or later can");
+		log_warn("This kernel cannot repeat its requests: if mosix-mfs dies, open files "
+			 "are lost. Use Linux 6.12.96, 6.18.39, 7.1.4 or later");
 	return 0;
 }
 
-/* ------------------------------------------------------------------ going on */
+/* ------------------------------------------------------------------ resuming */
 
-static void repeat_init(void)
+static void replay_init(void)
 {
 	struct state_head *h = state_head();
 	struct fuse_buf buf = {.size = h->init_len, .mem = h->init};
 
 	mute = true;
-	fuse_session_process_buf(cli.se, &buf);
+	fuse_session_process_buf(client.se, &buf);
 	mute = false;
 }
 
-static int ask_again(struct err *e)
+static int request_resend(struct err *e)
 {
 	const struct fuse_out_header h = {.len = sizeof(h), .error = FUSE_NOTIFY_RESEND};
 
 	if (!kernel_resends(kernel_number()))
 		return err_set(e, -ENOTSUP, "this kernel cannot repeat its requests");
 	if (write(fuse_fd, &h, sizeof(h)) < 0)
-		return err_sys(e, -errno, "the kernel does not repeat its requests");
+		return err_sys(e, -errno, "cannot make the kernel resend unanswered requests");
 	return 0;
 }
 
-static int go_on(struct err *e)
+static int resume_mount(struct err *e)
 {
 	int r = inodes_restore();
 
 	if (r == 0)
 		r = denied_restore();
 	if (r == 0)
-		r = kept_restore();
+		r = name_cache_restore();
 	if (r == 0)
 		r = files_restore();
 	if (r < 0)
-		return err_sys(e, r, "cannot restore what is open");
+		return err_sys(
+			e, r, "cannot restore the inodes and open files of the previous mosix-mfs");
 	inodes_sweep();
-	repeat_init();
-	r = ask_again(e);
+	replay_init();
+	r = request_resend(e);
 	if (r == 0)
-		log_info("going on where an earlier process has ended");
+		log_info("resumed the mount of the previous mosix-mfs");
 	return r;
 }
 
@@ -229,15 +237,15 @@ int session_start(const char *mountpoint, struct err *e)
 
 	mounted_at = mountpoint;
 	snprintf(max_read, sizeof(max_read), "max_read=%u", MFS_DATA_MAX);
-	cli.se = fuse_session_new(&args, &cli_ops, sizeof(cli_ops), NULL);
+	client.se = fuse_session_new(&args, &client_fuse_ops, sizeof(client_fuse_ops), NULL);
 	fuse_opt_free_args(&args);
-	if (!cli.se || fuse_session_custom_io(cli.se, &io, sizeof(io), fuse_fd) != 0)
+	if (!client.se || fuse_session_custom_io(client.se, &io, sizeof(io), fuse_fd) != 0)
 		return err_set(e, -EIO, "cannot make a FUSE session");
-	r = resumed ? go_on(e) : mount_it(mountpoint, e);
+	r = resumed ? resume_mount(e) : mount_new(mountpoint, e);
 	if (r == 0)
 		deleg_take_over();
 	if (r < 0 && resumed)
-		/* Ends it for all that wait. */
+		/* Abort the connection, so that waiting callers get an error. */
 		umount2(mountpoint, MNT_FORCE | MNT_DETACH);
 	return r;
 }
@@ -250,7 +258,7 @@ int session_run(void)
 	fuse_loop_cfg_set_clone_fd(config, 0);
 	fuse_loop_cfg_set_max_threads(config, THREADS);
 	fuse_loop_cfg_set_idle_threads(config, THREADS);
-	r = fuse_session_loop_mt(cli.se, config);
+	r = fuse_session_loop_mt(client.se, config);
 	fuse_loop_cfg_destroy(config);
 	return r;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The connection to the kernel, which may be older than this process: the daemon keeps its
- * descriptor and that of the state (saved_state.h), and whoever is started with both goes on.
+ * The FUSE connection of mosix-mfs, which may be older than this process. The daemon keeps its
+ * descriptor and that of the saved state (saved_state.h); a process that is started with both
+ * resumes the mount.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_KERNEL_SESSION_H
 #define MOSIX_MFSFUSE_CLIENT_KERNEL_SESSION_H
@@ -11,16 +12,15 @@
 
 #include "common/err.h"
 
-/* Opens both files, or takes those that were kept. */
+/* Opens /dev/fuse and the saved state, or with @kept takes the daemon's descriptors. */
 int session_open(bool kept, struct err *e);
-/* Requests that this process has taken from the kernel so far. */
+/* Returns the number of requests that this process has read from the kernel. */
 uint64_t session_fetched(void);
-/* An earlier process has served on this connection. */
+/* Returns true if an earlier process has served this connection. */
 bool session_is_resumed(void);
-/* Mounts on @mountpoint; or goes on with all that the kernel knows: the nodes must be known then.
- */
+/* Mounts on @mountpoint, or resumes the existing mount. To resume, the nodes must be configured. */
 int session_start(const char *mountpoint, struct err *e);
-/* Until it is unmounted. 0 or negative. */
+/* Serves requests until the file system is unmounted. Returns 0 or a negative errno. */
 int session_run(void);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The locks that processes here hold, so that they can be taken again when the server has lost
- * them. All with the peer's lock held.
+ * Keeps each open file's list of record locks, splitting and trimming ranges as POSIX does. See
+ * lock_table.h.
  */
 #include "mfsfuse/client/lock_table.h"
 
@@ -15,9 +15,9 @@ static uint64_t end_of(uint64_t start, uint64_t len)
 	return len && len < UINT64_MAX - start ? start + len : UINT64_MAX;
 }
 
-static bool add(struct file *f, const struct held *h)
+static bool add_lock(struct file *f, const struct held_lock *h)
 {
-	struct held *n = state_take(STATE_LOCKS);
+	struct held_lock *n = state_take(STATE_LOCKS);
 
 	if (!n)
 		return false;
@@ -28,19 +28,19 @@ static bool add(struct file *f, const struct held *h)
 	return true;
 }
 
-/* Cuts [start, end) out of what @owner holds. */
-static void cut(struct file *f, uint64_t owner, uint64_t start, uint64_t end)
+/* Removes [start, end) from the locks of @owner. */
+static void cut_range(struct file *f, uint64_t owner, uint64_t start, uint64_t end)
 {
-	struct held *h, *next;
+	struct held_lock *h, *next;
 
 	LL_FOREACH_SAFE (f->held, h, next) {
 		if (h->owner != owner || h->end <= start || h->start >= end)
 			continue;
 		if (h->start < start && h->end > end) {
-			struct held rest = *h;
+			struct held_lock rest = *h;
 
 			rest.start = end;
-			h->end = add(f, &rest) ? start : h->end;
+			h->end = add_lock(f, &rest) ? start : h->end;
 		} else if (h->start < start) {
 			h->end = start;
 		} else if (h->end > end) {
@@ -52,9 +52,9 @@ static void cut(struct file *f, uint64_t owner, uint64_t start, uint64_t end)
 	}
 }
 
-void held_set(struct file *f, uint64_t owner, const struct mfs_lock *l)
+void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l)
 {
-	struct held h = {
+	struct held_lock h = {
 		.owner = owner,
 		.type = l->type,
 		.pid = l->pid,
@@ -67,16 +67,16 @@ void held_set(struct file *f, uint64_t owner, const struct mfs_lock *l)
 	/* A process may lock through one descriptor and unlock through another. */
 	HASH_ITER (hh, p->files, other, next) {
 		if (other->inode == f->inode && other->held)
-			cut(other, owner, h.start, h.end);
+			cut_range(other, owner, h.start, h.end);
 	}
 	if (l->type != F_UNLCK)
-		add(f, &h);
+		add_lock(f, &h);
 }
 
-bool held_alone(const struct file *f, uint64_t owner)
+bool lock_table_has_exclusive(const struct file *f, uint64_t owner)
 {
 	const struct file *other;
-	const struct held *h;
+	const struct held_lock *h;
 
 	for (other = f->peer->files; other; other = other->hh.next) {
 		LL_FOREACH (other->inode == f->inode ? other->held : NULL, h) {
@@ -87,10 +87,10 @@ bool held_alone(const struct file *f, uint64_t owner)
 	return false;
 }
 
-uint32_t held_type(const struct inode *i, uint64_t owner, uint64_t start, uint64_t *end)
+uint32_t lock_table_type(const struct inode *i, uint64_t owner, uint64_t start, uint64_t *end)
 {
 	const struct file *f;
-	const struct held *h;
+	const struct held_lock *h;
 
 	for (f = i->peer->files; f; f = f->hh.next) {
 		LL_FOREACH (f->inode == i ? f->held : NULL, h) {
@@ -107,14 +107,14 @@ uint32_t held_type(const struct inode *i, uint64_t owner, uint64_t start, uint64
 	return F_UNLCK;
 }
 
-void held_end(struct file *f, uint64_t owner)
+void lock_table_drop_owner(struct file *f, uint64_t owner)
 {
-	held_set(f, owner, &(struct mfs_lock){.type = F_UNLCK});
+	lock_table_set(f, owner, &(struct mfs_lock){.type = F_UNLCK});
 }
 
-void held_free(struct file *f)
+void lock_table_free(struct file *f)
 {
-	struct held *h, *next;
+	struct held_lock *h, *next;
 
 	LL_FOREACH_SAFE (f->held, h, next) {
 		LL_DELETE(f->held, h);
@@ -122,9 +122,9 @@ void held_free(struct file *f)
 	}
 }
 
-void held_restore(void *rec)
+void lock_table_restore(void *rec)
 {
-	struct held *h = rec;
+	struct held_lock *h = rec;
 	const struct file_rec *f = state_at(STATE_FILES, h->record);
 
 	if (f && f->id == h->file && !f->released && f->file)

@@ -1,32 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The locks that processes here hold. With the peer's lock held.
+ * mosix-mfs remembers the record locks that local processes hold, so that it can take them again
+ * when the server has lost them. All functions need the peer's lock.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_LOCK_TABLE_H
 #define MOSIX_MFSFUSE_CLIENT_LOCK_TABLE_H
 
 #include "mfsfuse/client/client.h"
 
-/* A record lock, in STATE_LOCKS; belongs to the file through which it was taken. */
-struct held {
-	uint64_t file; /* its number; first, as in all records */
-	struct held *next;
-	uint64_t record; /* the file's, in STATE_FILES */
+/* A record lock in STATE_LOCKS. It belongs to the file through which it was taken. */
+struct held_lock {
+	uint64_t file; /* the file's number; first, as every record's id */
+	struct held_lock *next;
+	uint64_t record; /* index of the file's record in STATE_FILES */
 	uint64_t owner;
 	uint32_t type, pid;
-	uint64_t start, end; /* end is behind the last byte, or UINT64_MAX */
+	uint64_t start, end; /* end is exclusive, or UINT64_MAX */
 };
 
-/* @owner has now a lock of that type, or none (F_UNLCK), on that range. */
-void held_set(struct file *f, uint64_t owner, const struct mfs_lock *l);
-/* @owner holds an exclusive lock on the file's inode, through whatever file. */
-bool held_alone(const struct file *f, uint64_t owner);
-/* The type of the lock that @owner holds at @start, and up to where that is so: *end is lowered. */
-uint32_t held_type(const struct inode *i, uint64_t owner, uint64_t start, uint64_t *end);
-/* @owner has no more locks on the file's inode. */
-void held_end(struct file *f, uint64_t owner);
-void held_free(struct file *f);
-/* A record of STATE_LOCKS that an earlier process left. */
-void held_restore(void *rec);
+/* Records that @owner now holds a lock of that type on the range, or none with F_UNLCK. */
+void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l);
+/* Returns true if @owner holds an exclusive lock on the file's inode, through any file. */
+bool lock_table_has_exclusive(const struct file *f, uint64_t owner);
+/*
+ * Returns the type of the lock that @owner holds at @start, and lowers *end to where that changes.
+ */
+uint32_t lock_table_type(const struct inode *i, uint64_t owner, uint64_t start, uint64_t *end);
+/* Removes all locks of @owner on the file's inode. */
+void lock_table_drop_owner(struct file *f, uint64_t owner);
+void lock_table_free(struct file *f);
+/* Restores a record of STATE_LOCKS that an earlier process left. */
+void lock_table_restore(void *rec);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-mfs: mounts the cluster file system, every node's tree in one directory.
+ * mosix-mfs: mounts the cluster file system, with every node's tree in one directory. mosixd starts
+ * it. This file has the command line, the start-up and the table of FUSE operations.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -30,7 +31,7 @@
 #define TIMEOUT_MS 10000u
 #define TIMEOUT_MIN_MS 6000u
 
-struct cli cli = {.timeout_ms = TIMEOUT_MS, .server_sock = MFS_SERVER_SOCK};
+struct client client = {.timeout_ms = TIMEOUT_MS, .server_sock = MFS_SERVER_SOCK};
 
 static struct {
 	const char *mountpoint;
@@ -46,7 +47,7 @@ static bool configured;
 
 /* ------------------------------------------------------------------ FUSE */
 
-void cli_init(void *data, struct fuse_conn_info *conn)
+void client_init(void *data, struct fuse_conn_info *conn)
 {
 	static const uint64_t wanted[] = {
 		FUSE_CAP_ASYNC_READ,           FUSE_CAP_ATOMIC_O_TRUNC,
@@ -67,62 +68,61 @@ void cli_init(void *data, struct fuse_conn_info *conn)
 		fuse_set_feature_flag(conn, wanted[i]);
 	for (size_t i = 0; i < sizeof(unwanted) / sizeof(unwanted[0]); i++)
 		fuse_unset_feature_flag(conn, unwanted[i]);
-	/* Without it the kernel can only be told to forget names, and what is mounted there. */
+	/* Without it the kernel can only remove names, which unmounts what is mounted there. */
 	deleg_allow(conn->capable & FUSE_CAP_EXPIRE_ONLY);
-	cli.expires_absence = kernel_expires_absence(kernel_number());
+	client.expires_absence = kernel_expires_absence(kernel_number());
 	conn->max_read = conn->max_write = MFS_DATA_MAX;
 	conn->max_readahead = 8 * MFS_DATA_MAX;
-	/* So that files can be opened that must not be mapped
-	 * (mfsfuse/client/cache/refused_mappings.h). */
+	/* Passthrough lets us refuse mappings (cache/refused_mappings.h). */
 	if (fuse_set_feature_flag(conn, FUSE_CAP_PASSTHROUGH))
 		conn->max_backing_stack_depth = 1;
 	conn->max_background = 64;
 	conn->congestion_threshold = 48;
-	/* Times are whatever the server's file system stores. */
+	/* Do not round times: the server's file system does that. */
 	conn->time_gran = 1;
 }
 
-const struct fuse_lowlevel_ops cli_ops = {
-	.init = cli_init,
+const struct fuse_lowlevel_ops client_fuse_ops = {
+	.init = client_init,
 	.lookup = replay_lookup,
-	.forget = cli_forget,
-	.forget_multi = cli_forget_multi,
+	.forget = client_forget_one,
+	.forget_multi = client_forget_multi,
 	.getattr = replay_getattr,
 	.setattr = replay_setattr,
-	.readlink = cli_readlink,
-	.access = cli_access,
-	.statfs = cli_statfs,
+	.readlink = client_readlink,
+	.access = client_access,
+	.statfs = client_statfs,
 	.mknod = replay_mknod,
 	.mkdir = replay_mkdir,
 	.symlink = replay_symlink,
-	.link = cli_link,
+	.link = client_link,
 	.unlink = replay_unlink,
 	.rmdir = replay_rmdir,
 	.rename = replay_rename,
 	.open = replay_open,
-	.create = cli_create,
-	.tmpfile = cli_tmpfile,
-	.opendir = cli_opendir,
-	.release = cli_release,
-	.releasedir = cli_release,
-	.flush = cli_flush,
-	.read = cli_read,
-	.write = cli_write,
-	.readdir = cli_readdir,
-	.readdirplus = cli_readdirplus,
-	.fsync = cli_fsync,
-	.fsyncdir = cli_fsync,
-	.fallocate = cli_fallocate,
-	.lseek = cli_lseek,
-	.copy_file_range = cli_copy,
-	.setxattr = cli_setxattr,
-	.getxattr = cli_getxattr,
-	.listxattr = cli_listxattr,
-	.removexattr = cli_removexattr,
-	.getlk = cli_getlk,
-	.setlk = cli_setlk,
-	.flock = cli_flock,
-	.ioctl = cli_ioctl,
+	.create = client_create,
+	.tmpfile = client_tmpfile,
+	.opendir = client_opendir,
+	.release = client_release,
+	.releasedir = client_release,
+	.flush = client_flush,
+	.read = client_read,
+	.write = client_write,
+	.readdir = client_readdir,
+	.readdirplus = client_readdirplus,
+	.fsync = client_fsync,
+	.fsyncdir = client_fsync,
+	.fallocate = client_fallocate,
+	.lseek = client_lseek,
+	.copy_file_range = client_copy,
+	.setxattr = client_setxattr,
+	.getxattr = client_getxattr,
+	.listxattr = client_listxattr,
+	.removexattr = client_removexattr,
+	.getlk = client_getlk,
+	.setlk = client_setlk,
+	.flock = client_flock,
+	.ioctl = client_ioctl,
 };
 
 /* ------------------------------------------------------------------ configuration */
@@ -168,7 +168,7 @@ static void wait_for_config(void)
 	pthread_mutex_unlock(&config_lock);
 }
 
-/* "N=ADDRESS:PORT" or "N=self". */
+/* Configures a node from "N=ADDRESS:PORT" or "N=self". */
 static int take_node_text(const char *text, struct err *e)
 {
 	struct node_config c = {.name = ""};
@@ -197,38 +197,41 @@ static void *wait_for_term(void *arg)
 		if (sigwait(set, &sig) != 0)
 			continue;
 		log_info("unmounting %s", opt.mountpoint);
-		/* Whoever still uses it goes on; the session ends with the last of them. */
+		/* If the mount is busy, detach it; the session ends with its last user. */
 		if (umount2(opt.mountpoint, 0) < 0)
 			umount2(opt.mountpoint, MNT_DETACH);
 	}
 	return NULL;
 }
 
-static sigset_t ending;
+static sigset_t term_signals;
 
-/* Before any thread: --node starts one. */
+/* Must run before any thread starts, and --node starts one. */
 static void block_signals(void)
 {
-	sigemptyset(&ending);
-	sigaddset(&ending, SIGTERM);
-	sigaddset(&ending, SIGINT);
-	pthread_sigmask(SIG_BLOCK, &ending, NULL);
+	sigemptyset(&term_signals);
+	sigaddset(&term_signals, SIGTERM);
+	sigaddset(&term_signals, SIGINT);
+	pthread_sigmask(SIG_BLOCK, &term_signals, NULL);
 }
 
 static int start_threads(void)
 {
 	pthread_t t;
-	int r = watch_start();
+	int r = watchdog_start();
 
 	recover_start();
 	deleg_start();
 	maps_start();
 	pages_start();
-	return r < 0 ? r : -pthread_create(&t, NULL, wait_for_term, &ending);
+	return r < 0 ? r : -pthread_create(&t, NULL, wait_for_term, &term_signals);
 }
 
-/* Who uses other places than ours finds the new mount there, too. In a process of its own, as that
- * waits until we serve, without /dev/fuse: as long as anybody has it our death goes unnoticed. */
+/*
+ * Runs "mount.mfs --again", so that other mount points such as /mfs show the new mount. It needs
+ * its own process because it blocks until we serve. It must not inherit /dev/fuse: our death goes
+ * unnoticed while any process has that open.
+ */
 static void mount_again(void)
 {
 	pid_t pid = fork();
@@ -238,15 +241,15 @@ static void mount_again(void)
 	if (pid != 0)
 		return;
 	close_range(3, ~0U, 0);
-	pthread_sigmask(SIG_UNBLOCK, &ending, NULL);
+	pthread_sigmask(SIG_UNBLOCK, &term_signals, NULL);
 	if (fork() == 0)
 		execl(MOUNT_MFS, "mount.mfs", "--again", (char *)NULL);
 	_exit(0);
 }
 
-static int start(struct err *e)
+static int start_client(struct err *e)
 {
-	static const struct dlink_ops ops = {.config = take_config, .tick = usage_tell};
+	static const struct dlink_ops ops = {.config = take_config, .tick = usage_report};
 	uint8_t key[KEY_SIZE];
 	bool resumed;
 	int r = start_threads();
@@ -270,12 +273,12 @@ static int start(struct err *e)
 			return err_sys(e, r, "cannot start a thread");
 	}
 	resumed = session_is_resumed();
-	/* What the kernel knows of nodes must not fail because we do not know them yet. */
+	/* Requests about the kernel's existing inodes must not fail for lack of node addresses. */
 	if (!opt.standalone && resumed)
 		wait_for_config();
 	r = session_start(opt.mountpoint, e);
 	if (r == 0)
-		r = events_start(opt.mountpoint);
+		r = subscriptions_start(opt.mountpoint);
 	if (r == 0 && !opt.standalone && !resumed)
 		mount_again();
 	return r;
@@ -283,7 +286,7 @@ static int start(struct err *e)
 
 /* ------------------------------------------------------------------ command line */
 
-static error_t parse(int c, char *arg, struct argp_state *state)
+static error_t parse_option(int c, char *arg, struct argp_state *state)
 {
 	switch (c) {
 	case 'n':
@@ -295,17 +298,17 @@ static error_t parse(int c, char *arg, struct argp_state *state)
 		opt.key_path = arg;
 		return 0;
 	case 'p':
-		cli.plain = true;
+		client.plain = true;
 		return 0;
 	case 's':
-		cli.server_sock = arg;
+		client.server_sock = arg;
 		return 0;
 	case 'K':
 		opt.kept = true;
 		return 0;
 	case 't':
-		cli.timeout_ms = (unsigned int)strtoul(arg, NULL, 10) * 1000;
-		if (cli.timeout_ms < TIMEOUT_MIN_MS)
+		client.timeout_ms = (unsigned int)strtoul(arg, NULL, 10) * 1000;
+		if (client.timeout_ms < TIMEOUT_MIN_MS)
 			argp_error(state, "a timeout of %s seconds is too short", arg);
 		return 0;
 	case ARGP_KEY_ARG:
@@ -324,21 +327,22 @@ static error_t parse(int c, char *arg, struct argp_state *state)
 int main(int argc, char **argv)
 {
 	static const struct argp_option options[] = {
-		{"node", 'n', "N=ADDRESS:PORT", 0, "a node, without a daemon; N=self for ours", 0},
-		{"key", 'k', "FILE", 0, "the cluster key, with --node", 0},
-		{"plain", 'p', NULL, 0, "neither key nor encryption, with --node", 0},
-		{"socket", 's', "PATH", 0, "of our own node's server", 0},
+		{"node", 'n', "N=ADDRESS:PORT", 0, "add a node, without mosixd; N=self: this one",
+		 0},
+		{"key", 'k', "FILE", 0, "read the cluster key from FILE, with --node", 0},
+		{"plain", 'p', NULL, 0, "use no key and no encryption, with --node", 0},
+		{"socket", 's', "PATH", 0, "socket of this node's file server", 0},
 		{"kept", 'K', NULL, 0, "descriptors 4 and 5 outlive this process", 0},
-		{"timeout", 't', "SECONDS", 0, "wait so long for an unreachable node (10)", 0},
+		{"timeout", 't', "SECONDS", 0, "time to wait for an unreachable node (10)", 0},
 		{0},
 	};
 	static const struct program program = {
 		.name = "mosix-mfs",
 		.options = options,
-		.parse = parse,
+		.parse = parse_option,
 		.args_doc = "MOUNTPOINT",
 		.doc = "Mounts the files of all nodes. Started by mosixd.",
-		.start = start,
+		.start = start_client,
 	};
 	int status;
 

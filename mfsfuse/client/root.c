@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The root of the mount: a directory for each node, named by its number, and a symbolic link to
- * it with the node's name. All of it is answered here.
+ * The root of the mount, which mosix-mfs answers without any server. It has a directory for each
+ * node, named by its number, and a symbolic link to that with the node's name.
  *
- * What users see as /mfs is not the root itself but ".home" in it, and jobs see ".home-N" of their
- * home node: there that node's own tree is a symbolic link to "/". A file would otherwise have a
- * second name on its own node, with another device number, and cp(1) or mv(1) would destroy it when
- * given both.
+ * Users see ".home" in the root as /mfs, and jobs see ".home-N" of their home node. In those
+ * directories the node's own tree is a symbolic link to "/". Otherwise a file would have a second
+ * name on its own node, with another device number, and cp(1) or mv(1) would destroy it when given
+ * both names.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -20,22 +20,23 @@
 
 static bool is_link(fuse_ino_t ino)
 {
-	return ino >= CLI_INO_LINK && ino < CLI_INO_HOME;
+	return ino >= CLIENT_INO_LINK && ino < CLIENT_INO_HOME;
 }
 
-/* The root, or one as a node sees it? */
+/* Returns true for the root and for each ".home-N". */
 static bool is_root(fuse_ino_t ino)
 {
-	return ino == FUSE_ROOT_ID || (ino > CLI_INO_HOME && ino < CLI_INO_FIRST);
+	return ino == FUSE_ROOT_ID || (ino > CLIENT_INO_HOME && ino < CLIENT_INO_FIRST);
 }
 
-/* Whose own tree is "/" there; 0 = nobody's. */
+/* Returns the node whose tree is a link to "/" in this directory, or 0 for none. */
 static uint32_t home_of(fuse_ino_t ino)
 {
-	return ino > CLI_INO_HOME && ino < CLI_INO_FIRST ? (uint32_t)(ino - CLI_INO_HOME) : 0;
+	return ino > CLIENT_INO_HOME && ino < CLIENT_INO_FIRST ? (uint32_t)(ino - CLIENT_INO_HOME)
+							       : 0;
 }
 
-/* 0: it is this node, which may have got another number meanwhile. */
+/* Returns @home, or 0 if it is unknown or is this node, which may have been renumbered. */
 static uint32_t other_home(uint32_t home)
 {
 	const struct peer *p = peer_find(home);
@@ -53,7 +54,7 @@ static void link_stat(uint32_t number, struct stat *st)
 	char target[16];
 
 	*st = (struct stat){
-		.st_ino = CLI_INO_LINK + number,
+		.st_ino = CLIENT_INO_LINK + number,
 		.st_mode = S_IFLNK | 0777,
 		.st_nlink = 1,
 		.st_size = link_target(number, target, sizeof(target)),
@@ -65,7 +66,7 @@ static void root_stat(fuse_ino_t ino, struct stat *st)
 	*st = (struct stat){.st_ino = ino, .st_mode = S_IFDIR | 0755, .st_nlink = 2};
 }
 
-/* A number without sign and leading zeros; 0 if it is not one. */
+/* Parses a node number without sign or leading zeros. Returns 0 if @s is none. */
 static uint32_t parse_number(const char *s)
 {
 	unsigned long n;
@@ -79,7 +80,7 @@ static uint32_t parse_number(const char *s)
 
 static void reply_link(fuse_req_t req, uint32_t number)
 {
-	struct fuse_entry_param e = {.ino = CLI_INO_LINK + number, .generation = 1};
+	struct fuse_entry_param e = {.ino = CLIENT_INO_LINK + number, .generation = 1};
 
 	link_stat(number, &e.attr);
 	fuse_reply_entry(req, &e);
@@ -106,17 +107,19 @@ static void reply_root(fuse_req_t req, fuse_ino_t ino)
 	fuse_reply_entry(req, &e);
 }
 
-/* The node of ".home" or ".home-N"; 0 if the name is another one. */
+/* Returns the node of ".home" or ".home-N", or 0 for any other name. */
 static uint32_t parse_home(const char *name)
 {
 	if (strncmp(name, HOME, strlen(HOME)) != 0)
 		return 0;
 	name += strlen(HOME);
-	return *name == '-' ? parse_number(name + 1) : *name ? 0 : cli.self;
+	return *name == '-' ? parse_number(name + 1) : *name ? 0 : client.self;
 }
 
-/* A node that has left the table can still be reached by its number, as long as we know it:
- * somebody may have something mounted below it. */
+/*
+ * A node that has left the table can still be reached by its number, because something may be
+ * mounted below it.
+ */
 void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	uint32_t number = parse_number(name), home = parse_home(name);
@@ -125,8 +128,8 @@ void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
 		reply_root(req, strcmp(name, ".") == 0 ? parent : FUSE_ROOT_ID);
-	} else if (home && parent == FUSE_ROOT_ID && (home == cli.self || peer_find(home))) {
-		reply_root(req, CLI_INO_HOME + home);
+	} else if (home && parent == FUSE_ROOT_ID && (home == client.self || peer_find(home))) {
+		reply_root(req, CLIENT_INO_HOME + home);
 	} else if (number && number == home_of(parent)) {
 		reply_link(req, 0);
 	} else if (!p) {
@@ -145,7 +148,7 @@ bool root_getattr(fuse_req_t req, fuse_ino_t ino)
 	if (is_root(ino))
 		root_stat(ino, &st);
 	else if (is_link(ino))
-		link_stat((uint32_t)(ino - CLI_INO_LINK), &st);
+		link_stat((uint32_t)(ino - CLIENT_INO_LINK), &st);
 	else
 		return false;
 	fuse_reply_attr(req, &st, 0.0);
@@ -158,21 +161,21 @@ bool root_readlink(fuse_req_t req, fuse_ino_t ino)
 
 	if (!is_link(ino))
 		return false;
-	link_target((uint32_t)(ino - CLI_INO_LINK), target, sizeof(target));
+	link_target((uint32_t)(ino - CLIENT_INO_LINK), target, sizeof(target));
 	fuse_reply_readlink(req, target);
 	return true;
 }
 
 /* ------------------------------------------------------------------ listing */
 
-static bool add(struct entries *l, const char *name, uint64_t ino, mode_t mode, off_t next)
+static bool add_entry(struct entries *l, const char *name, uint64_t ino, mode_t mode, off_t next)
 {
 	const struct fuse_entry_param e = {.attr = {.st_ino = ino, .st_mode = mode}};
 
 	return entries_add(l, name, &e, next);
 }
 
-/* Offsets: 1 and 2 behind the dots, then 4 * node + 1 behind its number, + 2 behind its name. */
+/* Offsets: 1 and 2 follow the dots, 4 * node + 1 a node's number, 4 * node + 2 its name. */
 static bool add_node(struct entries *l, const struct peer *p, uint32_t home, off_t off)
 {
 	bool own = p->number == home;
@@ -180,11 +183,12 @@ static bool add_node(struct entries *l, const struct peer *p, uint32_t home, off
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", p->number);
-	if (off < base + 1 && !add(l, number, own ? CLI_INO_LINK : CLI_INO_PEER + p->number,
-				   own ? S_IFLNK : S_IFDIR, base + 1))
+	if (off < base + 1 &&
+	    !add_entry(l, number, own ? CLIENT_INO_LINK : CLIENT_INO_PEER + p->number,
+		       own ? S_IFLNK : S_IFDIR, base + 1))
 		return false;
 	if (off < base + 2 && *p->name && !parse_number(p->name) &&
-	    !add(l, p->name, CLI_INO_LINK + p->number, S_IFLNK, base + 2))
+	    !add_entry(l, p->name, CLIENT_INO_LINK + p->number, S_IFLNK, base + 2))
 		return false;
 	return true;
 }
@@ -199,9 +203,9 @@ void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool p
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	if (off < 1 && !add(&l, ".", ino, S_IFDIR, 1))
+	if (off < 1 && !add_entry(&l, ".", ino, S_IFDIR, 1))
 		goto out;
-	if (off < 2 && !add(&l, "..", FUSE_ROOT_ID, S_IFDIR, 2))
+	if (off < 2 && !add_entry(&l, "..", FUSE_ROOT_ID, S_IFDIR, 2))
 		goto out;
 	if (!is_root(ino))
 		goto out;

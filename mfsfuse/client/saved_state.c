@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records in a shared memory file. The file is sparse: it has room for as many as anybody could
- * want, and takes memory for those that were used.
+ * Allocates the records of saved_state.h in a shared memory file. The file is sparse: it has room
+ * for far more records than needed, and takes memory only for those that were used.
  */
 #include "mfsfuse/client/saved_state.h"
 
@@ -22,13 +22,13 @@ static const struct {
 } kinds[STATE_KINDS] = {
 	[STATE_INODES] = {sizeof(struct inode_rec), 16u << 20},
 	[STATE_FILES] = {sizeof(struct file_rec), 1u << 20},
-	[STATE_LOCKS] = {sizeof(struct held), 1u << 20},
+	[STATE_LOCKS] = {sizeof(struct held_lock), 1u << 20},
 	[STATE_NAMES] = {sizeof(struct name_rec), STATE_NAMES_MAX},
 	[STATE_DENIED] = {sizeof(struct denied_rec), 1u << 20},
 	[STATE_WRITES] = {sizeof(struct write_rec), STATE_WRITES_MAX},
 };
 
-/* What every record looks like while it is free. */
+/* The layout of any record while it is free. */
 struct free_rec {
 	uint64_t id;
 	struct free_rec *next;
@@ -68,7 +68,7 @@ static size_t total_size(int end)
 	return size;
 }
 
-static int make(void)
+static int init_head(void)
 {
 	int r = key_random(head->session, sizeof(head->session));
 
@@ -80,7 +80,7 @@ static int make(void)
 	return 0;
 }
 
-static int check(void)
+static int check_head(void)
 {
 	if (head->magic != MAGIC || head->init_len > STATE_INIT_MAX)
 		return -EINVAL;
@@ -105,7 +105,7 @@ static void collect_free(enum state_kind kind)
 	}
 }
 
-/* A new file, or one of a process that knew fewer kinds, grows. */
+/* Grows a new file, or one from an older version with fewer kinds of records. */
 static int resize(int fd, size_t size)
 {
 	struct stat st;
@@ -138,7 +138,7 @@ int state_open(int fd)
 		tables[k] = at;
 		at += (size_t)kinds[k].size * kinds[k].count;
 	}
-	r = head->magic ? check() : make();
+	r = head->magic ? check_head() : init_head();
 	for (int k = 0; k < STATE_KINDS && r == 0; k++)
 		collect_free((enum state_kind)k);
 	return r;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts the changes of each inode, and how many of them are known to be on disk. */
+/* Counts each inode's changes, and how many of them are known to be on disk. See unsynced.h. */
 #include "mfsfuse/client/unsynced.h"
 
 #include <fcntl.h>
@@ -8,14 +8,17 @@
 #include "common/log.h"
 #include "mfsfuse/client/client.h"
 
-/* Kernels write changes to disk after half a minute, and take longer when the disk is busy. */
+/*
+ * Changes older than this count as on disk. Kernels write back after half a minute, or later when
+ * the disk is busy.
+ */
 #define WRITTEN_MS 300000u
 
-static void note(struct inode *i)
+static void count_change(struct inode *i)
 {
 	if (!i)
 		return;
-	atomic_store(&i->unsynced.changed_at, cli_now_ms());
+	atomic_store(&i->unsynced.changed_at, client_now_ms());
 	atomic_fetch_add(&i->unsynced.changes, 1);
 }
 
@@ -24,8 +27,8 @@ void unsynced_note(const struct call *c)
 	switch (c->h.op) {
 	case MFS_OP_LINK:
 	case MFS_OP_RENAME:
-		note(c->inode2);
-		note(c->inode);
+		count_change(c->inode2);
+		count_change(c->inode);
 		break;
 	case MFS_OP_SETATTR:
 	case MFS_OP_MKNOD:
@@ -40,14 +43,14 @@ void unsynced_note(const struct call *c)
 	case MFS_OP_PATCH:
 	case MFS_OP_SETXATTR:
 	case MFS_OP_REMOVEXATTR:
-		note(c->inode);
+		count_change(c->inode);
 		break;
 	default:
 		break;
 	}
 }
 
-static void lose(struct inode *i)
+static void count_loss(struct inode *i)
 {
 	struct unsynced *u = &i->unsynced;
 	const uint64_t changes = atomic_load(&u->changes);
@@ -60,19 +63,21 @@ static void lose(struct inode *i)
 
 void unsynced_lost(struct peer *p)
 {
-	log_warn("node %u ended without writing its files to disk: who changed some just before "
-		 "is told by fsync()",
+	log_warn("node %u went down without writing its files to disk; fsync() will fail on "
+		 "recently changed files",
 		 p->number);
-	inodes_each(p, lose);
+	inodes_each(p, count_loss);
 }
 
-/* Whoever has it open for writing has changed it, perhaps at the node from which he moved here, or
- * through an earlier process of this client. */
+/*
+ * A file that is open for writing counts as changed: the job may have written it before it moved
+ * here, or through an earlier mosix-mfs.
+ */
 void unsynced_open(struct file *f)
 {
 	f->losses = atomic_load(&f->inode->unsynced.told);
 	if ((f->flags & O_ACCMODE) != O_RDONLY)
-		note(f->inode);
+		count_change(f->inode);
 }
 
 uint64_t unsynced_count(struct inode *i)

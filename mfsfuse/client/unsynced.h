@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A program away from home survives a power cut of its home, where it would have ended with the
- * machine. What it had changed and not yet confirmed by fsync(2) may be gone from the disk. So that
- * no later fsync(2) confirms it, the next one of each open file fails with EIO.
+ * mosix-mfs reports changes that a power cut at the server may have lost. A job away from home
+ * survives a power cut of its home, where it would have died with the machine. Changes that it had
+ * not yet confirmed with fsync(2) may be gone from the disk. So the next fsync(2) on each open file
+ * fails with EIO instead of confirming them.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_UNSYNCED_H
 #define MOSIX_MFSFUSE_CLIENT_UNSYNCED_H
@@ -16,24 +17,27 @@ struct file;
 struct inode;
 struct peer;
 
-/* Of an inode. */
+/* An inode's counters. */
 struct unsynced {
-	atomic_uint_fast64_t changes;    /* that the server has carried out for us */
-	atomic_uint_fast64_t synced;     /* so many of them are on disk */
+	atomic_uint_fast64_t changes;    /* carried out by the server for us */
+	atomic_uint_fast64_t synced;     /* how many of them are on disk */
 	atomic_uint_fast64_t changed_at; /* milliseconds */
-	atomic_uint losses;              /* power cuts that may have taken some */
-	atomic_uint told;                /* the last one that somebody knows of */
+	atomic_uint losses;              /* power cuts that may have lost changes */
+	atomic_uint told;                /* the last loss reported to any program */
 };
 
-/* The server has answered the call without an error. */
+/* Counts the change, if any, that a successful call has made. */
 void unsynced_note(const struct call *c);
-/* The server of @p was in another era than this one. */
+/* Marks recent unsynced changes as lost. Call it when the server of @p reports a new era. */
 void unsynced_lost(struct peer *p);
-/* @f has been opened. */
+/* Sets up a file that has just been opened. */
 void unsynced_open(struct file *f);
-/* How many changes an fsync() that is sent now confirms. */
+/* Returns the number of changes that an fsync() sent now will confirm. */
 uint64_t unsynced_count(struct inode *i);
-/* It has: false if changes of before are lost and who has @f open does not know. */
+/*
+ * Records that fsync() has confirmed @count changes. Returns false if earlier changes were lost and
+ * that has not been reported on @f yet.
+ */
 bool unsynced_confirm(struct file *f, uint64_t count);
 
 #endif

@@ -1,58 +1,61 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the grant, and has the kernel drop the attributes where it ends without a recall. */
+/*
+ * Tracks attribute grants, and invalidates the kernel's attributes when a grant ends without a
+ * recall. See cached_attributes.h.
+ */
 #include "mfsfuse/client/cache/cached_attributes.h"
 
 #include "common/fail_point.h"
 #include "mfsfuse/client/cache/delegations.h"
 
-uint64_t stat_ms(void)
+uint64_t attr_cache_ms(void)
 {
 	return TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * UINT64_C(1000);
 }
 
-static bool stat_is_granted(const struct inode *i)
+static bool attr_cache_is_granted(const struct inode *i)
 {
 	return i->peer->deleg_on && i->stat.life == i->peer->deleg_life + 1;
 }
 
-/* With the peer's lock. */
-static void stat_begin(struct inode *i, const struct mfs_attr *a)
+/* Needs the peer's lock. */
+static void attr_cache_begin(struct inode *i, const struct mfs_attr *a)
 {
-	if (!stat_is_granted(i))
-		i->stat =
-			(struct kept_stat){.life = i->peer->deleg_life + 1, .opens = i->stat.opens};
+	if (!attr_cache_is_granted(i))
+		i->stat = (struct attr_grant){.life = i->peer->deleg_life + 1,
+					      .opens = i->stat.opens};
 	i->held_attr = *a;
 	i->keeps = i->rec->keeps = true;
 }
 
-void stat_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_ms)
+void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_ms)
 {
-	const uint64_t until = asked_ms + stat_ms();
+	const uint64_t until = asked_ms + attr_cache_ms();
 
 	pthread_mutex_lock(&i->peer->lock);
-	stat_begin(i, a);
+	attr_cache_begin(i, a);
 	i->stat.until = until;
 	i->stat.no_xattrs = a->flags & MFS_ATTR_NO_XATTRS;
 	pthread_mutex_unlock(&i->peer->lock);
 }
 
-double stat_seconds(const struct inode *i)
+double attr_cache_seconds(const struct inode *i)
 {
-	const uint64_t now = cli_now_ms();
+	const uint64_t now = client_now_ms();
 
-	if (!stat_is_granted(i))
+	if (!attr_cache_is_granted(i))
 		return 0.0;
 	if (i->stat.while_open)
-		return (double)stat_ms() / 1000;
+		return (double)attr_cache_ms() / 1000;
 	return i->stat.opens || now >= i->stat.until ? 0.0 : (double)(i->stat.until - now) / 1000;
 }
 
-bool stat_has_no_xattrs(struct inode *i)
+bool attr_cache_has_no_xattrs(struct inode *i)
 {
 	bool none;
 
 	pthread_mutex_lock(&i->peer->lock);
-	none = stat_is_granted(i) && i->stat.no_xattrs && cli_now_ms() < i->stat.until;
+	none = attr_cache_is_granted(i) && i->stat.no_xattrs && client_now_ms() < i->stat.until;
 	pthread_mutex_unlock(&i->peer->lock);
 	return none;
 }
@@ -61,10 +64,10 @@ bool stat_has_no_xattrs(struct inode *i)
 
 static void drop_attributes(const struct inode *i)
 {
-	fuse_lowlevel_notify_inval_inode(cli.se, i->id, -1, 0);
+	fuse_lowlevel_notify_inval_inode(client.se, i->id, -1, 0);
 }
 
-void stat_open(struct file *f)
+void attr_cache_open(struct file *f)
 {
 	pthread_mutex_lock(&f->peer->lock);
 	f->inode->stat.opens++;
@@ -77,19 +80,22 @@ static bool is_same_version(const struct mfs_attr *a, const struct mfs_attr *b)
 	       a->ctime == b->ctime && a->ctime_ns == b->ctime_ns;
 }
 
-/* A local process may have written the file just before, and the recall may still be on its way. */
-void stat_opened(struct file *f, const struct mfs_attr *a, uint64_t grants)
+/*
+ * Compares the versions because a local process at the server may have just written the file, and
+ * the recall may still be in flight.
+ */
+void attr_cache_opened(struct file *f, const struct mfs_attr *a, uint64_t grants)
 {
 	struct inode *i = f->inode;
 	bool leased = grants & (MFS_GRANT_FILE | MFS_GRANT_WHILE_OPEN), drop;
 
 	pthread_mutex_lock(&f->peer->lock);
-	leased |= stat_is_granted(i) && i->stat.while_open;
+	leased |= attr_cache_is_granted(i) && i->stat.while_open;
 	drop = i->stat.life && (!leased || !is_same_version(a, &i->held_attr));
 	if (drop)
 		i->stat.life = 0;
 	if (grants & MFS_GRANT_WHILE_OPEN) {
-		stat_begin(i, a);
+		attr_cache_begin(i, a);
 		i->stat.while_open = f->id;
 		i->stat.lasts = grants & MFS_GRANT_STAT;
 	}
@@ -98,16 +104,16 @@ void stat_opened(struct file *f, const struct mfs_attr *a, uint64_t grants)
 		drop_attributes(i);
 }
 
-void stat_close(struct file *f)
+void attr_cache_close(struct file *f)
 {
-	struct kept_stat *s = &f->inode->stat;
+	struct attr_grant *s = &f->inode->stat;
 	bool drop = false;
 
 	pthread_mutex_lock(&f->peer->lock);
 	s->opens--;
 	if (s->life && s->while_open == f->id) {
 		s->while_open = 0;
-		s->until = cli_now_ms() + stat_ms();
+		s->until = client_now_ms() + attr_cache_ms();
 		drop = !s->lasts || s->opens;
 	}
 	if (drop)

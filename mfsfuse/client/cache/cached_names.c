@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of names, and what the kernel is told of them. */
+/*
+ * Keeps the table of cached names, answers lookups from it, and expires names in the kernel. See
+ * cached_names.h.
+ */
 #include "mfsfuse/client/cache/cached_names.h"
 
 #include <errno.h>
@@ -13,19 +16,19 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
 
-/* How long the kernel may take to take note of an answer that it has: see above. */
+/* How long the kernel may take to apply an answer that it has received: see cached_names.h. */
 #define NOTE_MS 10
 #define USER_MS 60000u /* as long as the server remembers a user's groups */
 
-struct kept {
-	struct inode *dir; /* lives longer than this */
+struct cached_name {
+	struct inode *dir; /* outlives this entry */
 	struct name_rec *rec;
 	uint64_t child;
-	uint64_t known_until;  /* milliseconds: until then the kernel may keep it as known */
-	struct kept_user user; /* if it is granted to one user, … */
-	uint64_t user_until;   /* … until when, in milliseconds; 0: to everybody */
+	uint64_t known_until;  /* ms until which the kernel may cache it as "known" */
+	struct name_user user; /* the user, if it is granted to only one */
+	uint64_t user_until;   /* ms until which that user has it; 0: granted to all */
 	bool revoked;
-	struct kept *prev, *next;
+	struct cached_name *prev, *next;
 	UT_hash_handle hh;
 	size_t key_len;
 	struct {
@@ -35,13 +38,13 @@ struct kept {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct kept *table;
+static struct cached_name *table;
 
 #define KEY_LEN(name) (sizeof(uint64_t) + strlen(name))
 
-static struct kept *find(const struct inode *dir, const char *name)
+static struct cached_name *find_name(const struct inode *dir, const char *name)
 {
-	struct kept *k = NULL;
+	struct cached_name *k = NULL;
 	typeof(k->key) key = {.dir = dir->id};
 
 	if (strlen(name) > STATE_NAME_MAX)
@@ -51,7 +54,7 @@ static struct kept *find(const struct inode *dir, const char *name)
 	return k;
 }
 
-static bool insert(struct kept *k, struct inode *dir, const char *name)
+static bool insert_name(struct cached_name *k, struct inode *dir, const char *name)
 {
 	k->dir = dir;
 	k->key.dir = dir->id;
@@ -63,7 +66,7 @@ static bool insert(struct kept *k, struct inode *dir, const char *name)
 	return true;
 }
 
-static void drop(struct kept *k)
+static void drop_name(struct cached_name *k)
 {
 	HASH_DEL(table, k);
 	DL_DELETE(k->dir->kept, k);
@@ -71,9 +74,9 @@ static void drop(struct kept *k)
 	free(k);
 }
 
-static struct kept *make(struct inode *dir, const char *name)
+static struct cached_name *new_name(struct inode *dir, const char *name)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	if (strlen(name) > STATE_NAME_MAX)
 		return NULL;
@@ -81,7 +84,7 @@ static struct kept *make(struct inode *dir, const char *name)
 	if (!k)
 		return NULL;
 	k->rec = state_take(STATE_NAMES);
-	if (!k->rec || !insert(k, dir, name)) {
+	if (!k->rec || !insert_name(k, dir, name)) {
 		state_put(STATE_NAMES, k->rec);
 		free(k);
 		return NULL;
@@ -92,41 +95,41 @@ static struct kept *make(struct inode *dir, const char *name)
 	return k;
 }
 
-double kept_add(struct inode *dir, const char *name, uint64_t child, bool known,
-		const struct kept_user *user)
+double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool known,
+		      const struct name_user *user)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
+	k = find_name(dir, name);
 	if (!k)
-		k = make(dir, name);
+		k = new_name(dir, name);
 	if (k) {
 		k->child = child;
 		k->revoked = false;
-		/* A listing can come while the kernel has yet to note such an answer. */
+		/* A listing can arrive before the kernel has applied a "known" answer. */
 		if (known || k->known_until)
 			k->known_until =
-				MIN(known ? UINT64_MAX : k->known_until, cli_now_ms() + 1000);
-		k->user = user ? *user : (struct kept_user){0};
-		k->user_until = user ? cli_now_ms() + USER_MS : 0;
+				MIN(known ? UINT64_MAX : k->known_until, client_now_ms() + 1000);
+		k->user = user ? *user : (struct name_user){0};
+		k->user_until = user ? client_now_ms() + USER_MS : 0;
 	}
 	pthread_mutex_unlock(&lock);
 	if (!k || user)
 		return 0.0;
-	return known ? KEPT_KNOWN_SECONDS : KEPT_SECONDS;
+	return known ? CACHED_KNOWN_SECONDS : CACHED_SECONDS;
 }
 
-bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2)
+bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2)
 {
-	struct kept *old, *k = NULL;
+	struct cached_name *old, *k = NULL;
 
 	pthread_mutex_lock(&lock);
-	old = find(dir, name);
-	/* The right to search one directory says nothing of another. */
+	old = find_name(dir, name);
+	/* A user's right to search one directory does not carry over to another. */
 	if (old && old->child && !old->revoked && (!old->user_until || dir == dir2)) {
-		k = find(dir2, name2);
-		k = k ? k : make(dir2, name2);
+		k = find_name(dir2, name2);
+		k = k ? k : new_name(dir2, name2);
 	}
 	if (k && k != old) {
 		k->child = old->child;
@@ -139,9 +142,9 @@ bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const ch
 	return k && k != old;
 }
 
-void kept_make_room(void)
+void name_cache_make_room(void)
 {
-	static uint64_t returned; /* the directory whose recall is on its way */
+	static uint64_t returned; /* the directory whose recall is in flight */
 	struct mfs_hdr h = {.op = MFS_OP_RETURN};
 	struct peer *p = NULL;
 
@@ -153,45 +156,45 @@ void kept_make_room(void)
 	}
 	pthread_mutex_unlock(&lock);
 	if (p)
-		peer_tell(p, &h);
+		peer_notify(p, &h);
 }
 
-void kept_remove(struct inode *dir, const char *name)
+void name_cache_remove(struct inode *dir, const char *name)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
+	k = find_name(dir, name);
 	if (k)
-		drop(k);
+		drop_name(k);
 	pthread_mutex_unlock(&lock);
 }
 
-bool kept_revoke(struct inode *dir, const char *name)
+bool name_cache_revoke(struct inode *dir, const char *name)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
+	k = find_name(dir, name);
 	if (k)
 		k->revoked = true;
 	pthread_mutex_unlock(&lock);
 	return k;
 }
 
-void kept_doubt(struct inode *i)
+void name_cache_doubt(struct inode *i)
 {
 	char name[MFS_NAME_MAX + 1];
 	_cleanup_inode_ struct inode *dir =
 		S_ISDIR(inode_attr(i).mode) ? NULL : inode_place(i, name);
 
 	if (dir)
-		kept_revoke(dir, name);
+		name_cache_revoke(dir, name);
 }
 
-void kept_revoke_all(struct inode *dir)
+void name_cache_revoke_all(struct inode *dir)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
 	DL_FOREACH (dir->kept, k)
@@ -199,7 +202,7 @@ void kept_revoke_all(struct inode *dir)
 	pthread_mutex_unlock(&lock);
 }
 
-bool kept_any(const struct inode *dir)
+bool name_cache_has_any(const struct inode *dir)
 {
 	bool any;
 
@@ -209,27 +212,29 @@ bool kept_any(const struct inode *dir)
 	return any;
 }
 
-void kept_forget(struct inode *dir)
+void name_cache_forget(struct inode *dir)
 {
 	pthread_mutex_lock(&lock);
 	while (dir->kept)
-		drop(dir->kept);
+		drop_name(dir->kept);
 	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ the kernel */
 
-/* The kernel takes the directory's lock for this. It forgets no name by it, lest what is mounted
- * there goes: it asks again. */
-static void tell(uint64_t dir, const char *name)
+/*
+ * Makes the kernel look the name up again; the kernel takes the directory's lock for this. The name
+ * is expired rather than removed, because removal would unmount whatever is mounted there.
+ */
+static void notify_expire(uint64_t dir, const char *name)
 {
-	fuse_lowlevel_notify_expire_entry(cli.se, dir, name, strlen(name));
+	fuse_lowlevel_notify_expire_entry(client.se, dir, name, strlen(name));
 }
 
-/* True: a copy of one that is revoked. */
+/* Copies the next revoked name. Returns false if there is none. */
 static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], bool *ret_known)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
 	DL_FOREACH (dir->kept, k) {
@@ -238,50 +243,50 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 	}
 	if (k) {
 		strcpy(ret_name, k->key.name);
-		*ret_known = k->known_until > cli_now_ms();
+		*ret_known = k->known_until > client_now_ms();
 	}
 	pthread_mutex_unlock(&lock);
 	return k;
 }
 
-/* Unless it was granted anew meanwhile. */
+/* Drops the name, unless it was granted again meanwhile. */
 static void drop_revoked(struct inode *dir, const char *name)
 {
-	struct kept *k;
+	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
+	k = find_name(dir, name);
 	if (k && k->revoked)
-		drop(k);
+		drop_name(k);
 	pthread_mutex_unlock(&lock);
 }
 
-static void wait_noted(void)
+static void wait_for_kernel(void)
 {
 	static const struct timespec pause = {.tv_nsec = NOTE_MS * 1000000};
 
 	nanosleep(&pause, NULL);
 }
 
-void kept_expire(struct inode *dir, const char *name)
+void name_cache_expire(struct inode *dir, const char *name)
 {
-	struct kept *k;
+	struct cached_name *k;
 	bool known;
 
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
-	known = k && k->known_until > cli_now_ms();
+	k = find_name(dir, name);
+	known = k && k->known_until > client_now_ms();
 	pthread_mutex_unlock(&lock);
-	tell(dir->id, name);
+	notify_expire(dir->id, name);
 	if (known) {
-		wait_noted();
-		tell(dir->id, name);
+		wait_for_kernel();
+		notify_expire(dir->id, name);
 	}
 	drop_revoked(dir, name);
 }
 
-/* Those that are known get the second word all together. */
-void kept_expire_revoked(struct inode *dir)
+/* "Known" names must be expired twice; they share one wait before the second round. */
+void name_cache_expire_revoked(struct inode *dir)
 {
 	char name[STATE_NAME_MAX + 1];
 	struct list {
@@ -291,7 +296,7 @@ void kept_expire_revoked(struct inode *dir)
 	bool known;
 
 	while (next_revoked(dir, name, &known)) {
-		tell(dir->id, name);
+		notify_expire(dir->id, name);
 		drop_revoked(dir, name);
 		l = known ? malloc(sizeof(*l)) : NULL;
 		if (!l)
@@ -300,44 +305,47 @@ void kept_expire_revoked(struct inode *dir)
 		LL_PREPEND(again, l);
 	}
 	if (again)
-		wait_noted();
+		wait_for_kernel();
 	LL_FOREACH_SAFE (again, l, tmp) {
-		tell(dir->id, l->name);
+		notify_expire(dir->id, l->name);
 		free(l);
 	}
 }
 
 /* ------------------------------------------------------------------ answers */
 
-static bool is_for(const struct kept *k, const struct fuse_ctx *user)
+static bool is_granted_to(const struct cached_name *k, const struct fuse_ctx *user)
 {
 	return !k->user_until || (k->user.uid == user->uid && k->user.gid == user->gid &&
-				  cli_now_ms() < k->user_until);
+				  client_now_ms() < k->user_until);
 }
 
-bool kept_answer(fuse_req_t req, struct inode *dir, const char *name)
+bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	struct mfs_attr a;
-	struct kept *k;
+	struct cached_name *k;
 	bool answered = false;
 
-	/* Held over the answer: whoever revokes the name afterwards comes after it. */
+	/* Hold the lock until the answer is sent, so that a later revocation follows the answer. */
 	pthread_mutex_lock(&lock);
-	k = find(dir, name);
-	if (k && (k->revoked || !is_for(k, fuse_req_ctx(req))))
+	k = find_name(dir, name);
+	if (k && (k->revoked || !is_granted_to(k, fuse_req_ctx(req))))
 		k = NULL;
 	if (k && !k->child) {
-		reply_absent(req, k->user_until ? 0.0 : KEPT_SECONDS);
+		reply_absent(req, k->user_until ? 0.0 : CACHED_SECONDS);
 		answered = true;
-	} else if (k && inode_known(k->child, &a, &i)) {
+	} else if (k && inode_for_lookup(k->child, &a, &i)) {
 		const double attr_seconds = deleg_attr(i, &a);
 
-		k->known_until = cli_now_ms() + 1000;
+		k->known_until = client_now_ms() + 1000;
 		denied_remove(fuse_req_ctx(req)->uid, i);
-		/* Attributes that are recalled now do not count with the kernel, as it has asked
-		 * before. */
-		reply_kept(req, i, &a, k->user_until ? 0.0 : KEPT_KNOWN_SECONDS, attr_seconds);
+		/*
+		 * A recall of the attributes cannot race with this: the kernel ignores attributes
+		 * that it requested before an invalidation.
+		 */
+		reply_entry_cached(req, i, &a, k->user_until ? 0.0 : CACHED_KNOWN_SECONDS,
+				   attr_seconds);
 		answered = true;
 	}
 	pthread_mutex_unlock(&lock);
@@ -348,11 +356,11 @@ bool kept_answer(fuse_req_t req, struct inode *dir, const char *name)
 
 static int restore_result;
 
-static void restore(void *data)
+static void restore_name(void *data)
 {
 	struct name_rec *rec = data;
 	_cleanup_inode_ struct inode *dir = inode_get(rec->dir);
-	struct kept *k;
+	struct cached_name *k;
 
 	rec->name[STATE_NAME_MAX] = '\0';
 	if (!dir || !dir->peer) {
@@ -360,7 +368,7 @@ static void restore(void *data)
 		return;
 	}
 	k = calloc(1, sizeof(*k));
-	if (!k || !insert(k, dir, rec->name)) {
+	if (!k || !insert_name(k, dir, rec->name)) {
 		restore_result = -ENOMEM;
 		free(k);
 		return;
@@ -370,8 +378,8 @@ static void restore(void *data)
 	k->known_until = UINT64_MAX;
 }
 
-int kept_restore(void)
+int name_cache_restore(void)
 {
-	state_each(STATE_NAMES, restore);
+	state_each(STATE_NAMES, restore_name);
 	return restore_result;
 }

@@ -1,53 +1,60 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The names that the kernel keeps because a server has delegated their directories to us, also
- * those that are not there. Each is written down, beyond our own death, before the kernel hears of
- * it: the kernel cannot be told to ask again about all names of a directory, only about one by one.
+ * mosix-mfs tracks the names, present or absent, that the kernel caches under a directory's
+ * delegation. The kernel can expire names only one by one, not a whole directory. So each name goes
+ * into the saved state, which survives a crash, before the kernel learns it.
  *
- * A name may be kept for good if the kernel has its directory locked until it has the answer: then
- * it is told to ask again after that. It does not lock it when it asks about a name that it knows
- * already, so that it may take note of the answer after it was told to ask again: such a name
- * ("known") is kept for a second only, and in the meantime we answer for the server.
+ * The kernel may cache a name for long if it holds the directory's lock until it has the answer,
+ * because an expiry then always follows the answer. It does not take that lock to revalidate a name
+ * that it already knows, so it may apply the answer after an expiry. The kernel caches such a name
+ * ("known") for only a second; after that we answer in place of the server.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_NAMES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_NAMES_H
 
 #include "mfsfuse/client/client.h"
 
-#define KEPT_SECONDS 3600.0
-#define KEPT_KNOWN_SECONDS 1.0
+#define CACHED_SECONDS 3600.0
+#define CACHED_KNOWN_SECONDS 1.0
 
-struct kept_user {
+struct name_user {
 	uint32_t uid, gid;
 };
 
-/* Notes a name, and returns how long the kernel may keep it. @child is 0 if there is no such name.
- * With @user it is granted to that one alone: then we answer for it, and the kernel keeps nothing.
+/*
+ * Records a name and returns how long the kernel may cache it. @child is 0 if the name is absent.
+ * With @user the grant is for that user alone: then we answer lookups and the kernel caches
+ * nothing.
  */
-double kept_add(struct inode *dir, const char *name, uint64_t child, bool known,
-		const struct kept_user *user);
-/* Follows the kernel in a rename. False: the old name is not kept. */
-bool kept_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2);
-/* Gives the directory with the oldest names back if the table is nearly full. */
-void kept_make_room(void);
-/* It is not kept any more; the kernel knows. */
-void kept_remove(struct inode *dir, const char *name);
-/* True if it was kept: we do not answer for it any more, but the kernel does. */
-bool kept_revoke(struct inode *dir, const char *name);
-/* The server has answered ESTALE for a file. The kernel looks its name up again, and that must
- * reach the server. */
-void kept_doubt(struct inode *i);
-void kept_revoke_all(struct inode *dir);
-/* Has the kernel ask again; returns when it does. Not for threads that answer the kernel. */
-void kept_expire(struct inode *dir, const char *name);
-/* ... about all that were revoked. */
-void kept_expire_revoked(struct inode *dir);
-bool kept_any(const struct inode *dir);
-/* The directory is not known to the kernel any more. */
-void kept_forget(struct inode *dir);
-/* Answers a lookup. False: the server must be asked. */
-bool kept_answer(fuse_req_t req, struct inode *dir, const char *name);
-/* Those that an earlier process left, as revoked. */
-int kept_restore(void);
+double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool known,
+		      const struct name_user *user);
+/* Mirrors a rename in the kernel's cache. Returns false if the old name is not cached. */
+bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2);
+/* Returns the delegation of the directory with the oldest names if the table is nearly full. */
+void name_cache_make_room(void);
+/* Removes a name that the kernel no longer caches. */
+void name_cache_remove(struct inode *dir, const char *name);
+/* Stops answering for the name; the kernel still caches it. Returns true if it was cached. */
+bool name_cache_revoke(struct inode *dir, const char *name);
+/*
+ * Revokes a file's name after the server has answered ESTALE. The kernel then looks the name up
+ * again, and that lookup must reach the server.
+ */
+void name_cache_doubt(struct inode *i);
+void name_cache_revoke_all(struct inode *dir);
+/*
+ * Expires the name in the kernel and waits for that. Threads that answer the kernel must not call
+ * this.
+ */
+void name_cache_expire(struct inode *dir, const char *name);
+/* Does the same for all revoked names of the directory. */
+void name_cache_expire_revoked(struct inode *dir);
+bool name_cache_has_any(const struct inode *dir);
+/* Drops all names of a directory that the kernel has forgotten. */
+void name_cache_forget(struct inode *dir);
+/* Answers a lookup from the cache. Returns false if the server must be asked. */
+bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name);
+/* Restores the names that an earlier process left, as revoked. */
+int name_cache_restore(void);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is granted, and what is recalled. */
+/*
+ * Stores the grants in servers' replies, and carries out recalls by invalidating the kernel's
+ * caches. See delegations.h.
+ */
 #include "mfsfuse/client/cache/delegations.h"
 
 #include <errno.h>
@@ -15,13 +18,13 @@
 
 #define THREADS 12
 
-/* Something that the kernel shall not keep any more. */
-struct job {
+/* A task that makes the kernel drop something from its caches. */
+struct invalidation {
 	struct task t;
 	struct peer *peer;
 	struct inode *inode;
 	uint64_t what;   /* enum mfs_recall */
-	uint64_t number; /* of the recall; 0: nobody has to hear of it */
+	uint64_t number; /* of the recall; 0: no acknowledgement is due */
 	bool drop;       /* counted in peer->drops */
 	char name[MFS_NAME_MAX + 1];
 };
@@ -33,19 +36,22 @@ void deleg_allow(bool is_allowed)
 	allowed = is_allowed;
 }
 
-/* ------------------------------------------------------------------ jobs */
+/* ------------------------------------------------------------------ invalidations */
 
-/* The server takes it in after the writes to that inode. */
-static void tell_obeyed(struct peer *p, const struct mfs_fh *fh, uint64_t number)
+/* Acknowledges a recall. The server processes this after our writes to that inode. */
+static void acknowledge_recall(struct peer *p, const struct mfs_fh *fh, uint64_t number)
 {
-	peer_tell(p, &(struct mfs_hdr){.op = MFS_OP_RECALLED, .node = *fh, .a = number});
+	peer_notify(p, &(struct mfs_hdr){.op = MFS_OP_RECALLED, .node = *fh, .a = number});
 }
 
-/* Has the kernel drop the attributes, and the pages from @offset on unless that is negative. False:
- * it does not know the inode yet, but may be about to take it from an older reply. */
+/*
+ * Makes the kernel drop the attributes, and the pages from @offset on unless that is negative.
+ * Returns false if the kernel does not know the inode yet but may be about to learn it from an
+ * older reply.
+ */
 static bool try_invalidate(struct inode *i, off_t offset)
 {
-	return fuse_lowlevel_notify_inval_inode(cli.se, i->id, offset, 0) != -ENOENT ||
+	return fuse_lowlevel_notify_inval_inode(client.se, i->id, offset, 0) != -ENOENT ||
 	       !inode_is_arriving(i);
 }
 
@@ -55,53 +61,55 @@ static void invalidate(struct inode *i, off_t offset)
 		usleep(1000);
 }
 
-/* The pages of a directory hold its entries. Those of a file go only when the server says so: a job
- * whose home cannot be reached goes on with what it has mapped. They are compared when the file is
- * read or opened next, as those of files that are not delegated. */
-static bool drops_pages(const struct job *j)
+/*
+ * A directory's pages hold its entries and are always dropped. A file's pages are dropped only on
+ * the server's recall, so that a job whose home is unreachable can go on using its mappings. They
+ * are validated at the next read or open, as for files that are not delegated.
+ */
+static bool drops_pages(const struct invalidation *inv)
 {
-	return S_ISDIR(j->inode->attr.mode) || (j->what & MFS_RECALL_ALL && !j->drop);
+	return S_ISDIR(inv->inode->attr.mode) || (inv->what & MFS_RECALL_ALL && !inv->drop);
 }
 
-static void obey(struct job *j)
+static void carry_out(struct invalidation *inv)
 {
-	struct inode *i = j->inode;
+	struct inode *i = inv->inode;
 
-	if (j->drop)
+	if (inv->drop)
 		FAIL_POINT("mfs/drop");
-	if (j->what & MFS_RECALL_NAME)
-		kept_expire(i, j->name);
-	if (j->what & MFS_RECALL_ALL)
-		kept_expire_revoked(i);
-	if (j->what & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
-		invalidate(i, drops_pages(j) ? 0 : -1);
-	if (j->what & MFS_RECALL_ALL)
-		local_end(i, !j->drop);
+	if (inv->what & MFS_RECALL_NAME)
+		name_cache_expire(i, inv->name);
+	if (inv->what & MFS_RECALL_ALL)
+		name_cache_expire_revoked(i);
+	if (inv->what & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
+		invalidate(i, drops_pages(inv) ? 0 : -1);
+	if (inv->what & MFS_RECALL_ALL)
+		local_open_at_server(i, !inv->drop);
 }
 
-static void job_done(struct job *j)
+static void invalidation_done(struct invalidation *inv)
 {
-	struct peer *p = j->peer;
+	struct peer *p = inv->peer;
 
-	if (j->number)
-		tell_obeyed(p, &j->inode->fh, j->number);
-	if (j->drop) {
+	if (inv->number)
+		acknowledge_recall(p, &inv->inode->fh, inv->number);
+	if (inv->drop) {
 		pthread_mutex_lock(&p->lock);
-		j->inode->rec->keeps = j->inode->keeps;
+		inv->inode->rec->keeps = inv->inode->keeps;
 		p->drops--;
 		pthread_mutex_unlock(&p->lock);
 		deleg_ask(p);
 	}
-	inode_put(j->inode);
-	free(j);
+	inode_put(inv->inode);
+	free(inv);
 }
 
-static void run_job(struct task *t)
+static void run_invalidation(struct task *t)
 {
-	struct job *j = (struct job *)(void *)t;
+	struct invalidation *inv = (struct invalidation *)(void *)t;
 
-	obey(j);
-	job_done(j);
+	carry_out(inv);
+	invalidation_done(inv);
 }
 
 void deleg_start(void)
@@ -109,30 +117,31 @@ void deleg_start(void)
 	peers_set_threads(TASK_DELEG, THREADS);
 }
 
-/* Takes the reference of the inode. */
-static bool add_job(struct inode *i, uint64_t what, const char *name, uint64_t number, bool drop)
+/* Takes over the caller's reference to the inode. */
+static bool queue_invalidation(struct inode *i, uint64_t what, const char *name, uint64_t number,
+			       bool drop)
 {
-	struct job *j = calloc(1, sizeof(*j));
+	struct invalidation *inv = calloc(1, sizeof(*inv));
 
-	if (!j) {
+	if (!inv) {
 		inode_put(i);
 		return false;
 	}
-	j->t.run = run_job;
-	j->peer = i->peer;
-	j->inode = i;
-	j->what = what;
-	j->number = number;
-	j->drop = drop;
+	inv->t.run = run_invalidation;
+	inv->peer = i->peer;
+	inv->inode = i;
+	inv->what = what;
+	inv->number = number;
+	inv->drop = drop;
 	if (name)
-		strcpy(j->name, name);
-	peer_work(j->peer, TASK_DELEG, &j->t);
+		strcpy(inv->name, name);
+	peer_work(inv->peer, TASK_DELEG, &inv->t);
 	return true;
 }
 
-/* ------------------------------------------------------------------ up and down */
+/* ------------------------------------------------------------------ start and loss */
 
-static void done_ask(struct call *c, struct result *r)
+static void done_delegate(struct call *c, struct result *r)
 {
 	struct peer *p = c->peer;
 
@@ -163,10 +172,10 @@ void deleg_ask(struct peer *p)
 		return;
 	c = call_new_plain(p, MFS_OP_DELEGATE, &(struct mfs_fh){0}, 0);
 	if (c)
-		call_send(c, done_ask);
+		call_send(c, done_delegate);
 }
 
-void deleg_up(struct peer *p, uint64_t features)
+void deleg_connected(struct peer *p, uint64_t features)
 {
 	pthread_mutex_lock(&p->lock);
 	p->deleg_can = features & MFS_FEATURE_DELEGATIONS;
@@ -180,15 +189,15 @@ static void drop_inode(struct inode *i)
 	struct peer *p = i->peer;
 
 	if (S_ISDIR(i->attr.mode))
-		kept_revoke_all(i);
+		name_cache_revoke_all(i);
 	pthread_mutex_lock(&p->lock);
 	i->given_until = 0;
-	i->keeps = false; /* its record says so when that is true: we may be killed before */
+	i->keeps = false; /* the record follows after the drop: we may be killed before */
 	p->drops++;
 	pthread_mutex_unlock(&p->lock);
-	if (add_job(i, MFS_RECALL_ALL, NULL, 0, true))
+	if (queue_invalidation(i, MFS_RECALL_ALL, NULL, 0, true))
 		return;
-	log_err("no memory: the kernel keeps what may be old by now");
+	log_err("Out of memory: cannot invalidate the kernel's cache, so files may be stale");
 	pthread_mutex_lock(&p->lock);
 	p->drops--;
 	pthread_mutex_unlock(&p->lock);
@@ -221,7 +230,7 @@ void deleg_take_over(void)
 	peers_each(deleg_ask);
 }
 
-/* ------------------------------------------------------------------ granted */
+/* ------------------------------------------------------------------ grants */
 
 bool deleg_is_current(const struct inode *i, uint64_t age)
 {
@@ -233,7 +242,7 @@ bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
 	return r->h && r->h->b & what && deleg_is_current(i, r->h->c);
 }
 
-/* What outlives us must say so before the kernel hears of it. */
+/* The saved state must record this before the kernel gets the answer. */
 void deleg_keep(struct inode *i)
 {
 	pthread_mutex_lock(&i->peer->lock);
@@ -263,16 +272,17 @@ void deleg_take_dir(const struct result *r, struct inode *dir)
 
 double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known)
 {
-	const struct kept_user user = {c->h.uid, c->h.gid};
+	const struct name_user user = {c->h.uid, c->h.gid};
 
-	if ((!child && !cli.expires_absence) ||
+	if ((!child && !client.expires_absence) ||
 	    !deleg_granted(r, c->inode, MFS_GRANT_NAME | MFS_GRANT_OWN)) {
-		kept_remove(c->inode, c->name);
+		name_cache_remove(c->inode, c->name);
 		return 0.0;
 	}
 	deleg_open_dir(c->inode, r->h->b);
-	kept_make_room();
-	return kept_add(c->inode, c->name, child, known, r->h->b & MFS_GRANT_OWN ? &user : NULL);
+	name_cache_make_room();
+	return name_cache_add(c->inode, c->name, child, known,
+			      r->h->b & MFS_GRANT_OWN ? &user : NULL);
 }
 
 static bool is_open_to_all(const struct inode *dir)
@@ -316,7 +326,7 @@ static void drop_attr(struct inode *i)
 	}
 }
 
-/* With the peer's lock. */
+/* Needs the peer's lock. */
 static void note_change(struct call *c)
 {
 	c->peer->dir_changes++;
@@ -332,7 +342,7 @@ void deleg_call_begins(struct call *c)
 	c->dir_changes = p->dir_changes;
 	if (changes_directory(c)) {
 		p->changing++;
-		made_note(c);
+		new_dir_note(c);
 		note_change(c);
 	}
 	pthread_mutex_unlock(&p->lock);
@@ -344,12 +354,12 @@ void deleg_call_ends(struct call *c)
 		return;
 	pthread_mutex_lock(&c->peer->lock);
 	c->peer->changing--;
-	c->peer->changed_ms = cli_now_ms();
+	c->peer->changed_ms = client_now_ms();
 	note_change(c);
 	pthread_mutex_unlock(&c->peer->lock);
 }
 
-/* False: the attributes may be those of before a change of our own. */
+/* Returns false if the attributes may predate one of our own changes. */
 static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a)
 {
 	struct peer *p = c->peer;
@@ -371,13 +381,13 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 {
 	if (!S_ISDIR(a->mode)) {
 		if (deleg_granted(r, i, MFS_GRANT_STAT))
-			stat_take(i, a, c->start);
+			attr_cache_take(i, a, c->start);
 		return r->h && deleg_is_current(i, r->h->c) ? deleg_attr(i, NULL) : 0.0;
 	}
 	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i, a))
 		return 0.0;
 	deleg_keep(i);
-	return KEPT_SECONDS;
+	return CACHED_SECONDS;
 }
 
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a)
@@ -386,7 +396,7 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 	struct peer *p = c->peer;
 	const uint64_t grants = deleg_is_current(i, r->h->c) ? r->h->b : 0;
 
-	stat_opened(c->file, a, grants);
+	attr_cache_opened(c->file, a, grants);
 	if (!(grants & MFS_GRANT_FILE))
 		return;
 	deleg_keep(i);
@@ -409,16 +419,16 @@ bool deleg_may_open(const struct inode *i)
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 {
-	const uint64_t now = cli_now_ms();
+	const uint64_t now = client_now_ms();
 
 	pthread_mutex_lock(&dir->peer->lock);
 	fi->cache_readdir = is_held(dir);
 	fi->keep_cache = fi->cache_readdir && dir->listed_times == dir->held_times &&
 			 now < dir->listed_until;
-	/* The next listing renews the attributes of the files before they expire. */
+	/* Let the next listing renew the files' attributes before they expire. */
 	if (fi->cache_readdir && !fi->keep_cache) {
 		dir->listed_times = dir->held_times;
-		dir->listed_until = now + stat_ms() / 2;
+		dir->listed_until = now + attr_cache_ms() / 2;
 	}
 	pthread_mutex_unlock(&dir->peer->lock);
 }
@@ -428,7 +438,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	double seconds;
 
 	pthread_mutex_lock(&i->peer->lock);
-	seconds = is_held(i) ? KEPT_SECONDS : stat_seconds(i);
+	seconds = is_held(i) ? CACHED_SECONDS : attr_cache_seconds(i);
 	if (seconds > 0 && ret)
 		*ret = i->held_attr;
 	pthread_mutex_unlock(&i->peer->lock);
@@ -449,21 +459,21 @@ bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec)
 	return held;
 }
 
-/* ------------------------------------------------------------------ recalled */
+/* ------------------------------------------------------------------ recalls */
 
-/* False: the kernel keeps nothing of it. */
+/* Returns false if the kernel caches nothing that the recall covers. */
 static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *name)
 {
 	bool kept = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
 
 	if (h->b & MFS_RECALL_NAME)
-		kept |= kept_revoke(i, name);
+		kept |= name_cache_revoke(i, name);
 	if (h->b & MFS_RECALL_ALL)
-		kept_revoke_all(i);
+		name_cache_revoke_all(i);
 	pthread_mutex_lock(&i->peer->lock);
 	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
 		i->held = i->stat.life = i->behind.life = 0;
-		made_free(i);
+		new_dir_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
 		i->open_to_all = i->given_until = 0;
@@ -471,9 +481,11 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
 	return kept;
 }
 
-/* Dropping a file's attributes alone waits for nothing, so this thread does it: the server counts
- * on that being done before the reply that follows. */
-static bool obey_at_once(struct inode *i, uint64_t what)
+/*
+ * Dropping only a file's attributes never blocks, so this thread does it: the server relies on that
+ * being done before the next reply is processed.
+ */
+static bool try_recall_at_once(struct inode *i, uint64_t what)
 {
 	return what == MFS_RECALL_ATTR && !S_ISDIR(i->attr.mode) && try_invalidate(i, -1);
 }
@@ -490,30 +502,32 @@ int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 	i = inode_recalled(p, &h->node, h->a);
 	kept = i && revoke_grants(i, h, name);
 	pthread_mutex_unlock(&p->grants_lock);
-	if (kept && !obey_at_once(i, h->b))
-		return add_job(i, h->b, name, h->a, false) ? 0 : -ENOMEM;
+	if (kept && !try_recall_at_once(i, h->b))
+		return queue_invalidation(i, h->b, name, h->a, false) ? 0 : -ENOMEM;
 	inode_put(i);
-	tell_obeyed(p, &h->node, h->a);
+	acknowledge_recall(p, &h->node, h->a);
 	return 0;
 }
 
 static void expire_later(struct inode *dir, const char *name)
 {
 	deleg_keep(dir);
-	kept_add(dir, name, 0, false, NULL);
-	kept_revoke(dir, name);
+	name_cache_add(dir, name, 0, false, NULL);
+	name_cache_revoke(dir, name);
 	inode_ref(dir);
-	add_job(dir, MFS_RECALL_NAME, name, 0, false);
+	queue_invalidation(dir, MFS_RECALL_NAME, name, 0, false);
 }
 
-void deleg_made(struct inode *dir, const char *name)
+void deleg_expire_created(struct inode *dir, const char *name)
 {
-	if (kept_revoke(dir, name))
+	if (name_cache_revoke(dir, name))
 		expire_later(dir, name);
 }
 
-/* True if the server has granted both names, and the kernel may keep the new one as long as it
- * would have kept the old one. */
+/*
+ * Returns true if the server has granted both names, so that the kernel may cache the new name for
+ * as long as it would have cached the old one.
+ */
 static bool take_rename(const struct call *c, const struct result *r, const char *name2)
 {
 	const uint64_t grant = r->h->b & (MFS_GRANT_NAME | MFS_GRANT_OWN);
@@ -522,7 +536,7 @@ static bool take_rename(const struct call *c, const struct result *r, const char
 	    !(r->h->a & grant) || !deleg_is_current(c->inode2, r->h->c))
 		return false;
 	deleg_keep(c->inode2);
-	if (!kept_move(c->inode, c->name, c->inode2, name2))
+	if (!name_cache_move(c->inode, c->name, c->inode2, name2))
 		return false;
 	deleg_take_name(c, r, 0, false);
 	return true;
@@ -534,8 +548,8 @@ void deleg_renamed(const struct call *c, const struct result *r, const char *nam
 
 	if (take_rename(c, r, name2))
 		return;
-	kept = kept_revoke(c->inode, c->name);
-	kept2 = kept_revoke(c->inode2, name2);
+	kept = name_cache_revoke(c->inode, c->name);
+	kept2 = name_cache_revoke(c->inode2, name2);
 	if (!kept && !kept2)
 		return;
 	expire_later(c->inode, c->name);
@@ -544,9 +558,9 @@ void deleg_renamed(const struct call *c, const struct result *r, const char *nam
 
 void deleg_forget(struct inode *i)
 {
-	kept_forget(i);
-	made_free(i);
-	/* The attributes of a file expire by themselves. */
+	name_cache_forget(i);
+	new_dir_free(i);
+	/* A file's attribute grant expires by itself and need not be returned. */
 	if (i->keeps && i->peer->deleg_on && (i->held || S_ISDIR(i->attr.mode)))
-		peer_tell(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
+		peer_notify(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

@@ -1,90 +1,112 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Delegations, the client's side: what servers have granted, and giving it back. What the kernel
- * keeps is dropped by threads of their own, as the kernel may wait for an answer of ours before it
- * lets go.
+ * The client's side of delegations (doc/files.md): mosix-mfs tracks what servers have granted, and
+ * gives it back on recall. Separate threads invalidate the kernel's caches, because an invalidation
+ * may wait for one of our own answers.
  *
- * Functions "of the peer's thread" are called from there alone: what is granted and what is
- * recalled comes to it in order.
+ * Some functions may be called only from the peer's thread, which receives grants and recalls in
+ * order.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 
 #include "mfsfuse/client/client.h"
 
-/* The kernel can do what is needed. */
+/* Says whether the kernel has the features that delegations need. */
 void deleg_allow(bool allowed);
 void deleg_start(void);
-/* Drops what an earlier process has had the kernel keep; from then on there may be delegations. */
+/* Drops what the kernel caches from an earlier process, then enables delegations. */
 void deleg_take_over(void);
 
-/* Of the peer's thread. */
+/* For the peer's thread only. */
 
-/* A connection is up; what the server offers. */
-void deleg_up(struct peer *p, uint64_t features);
-/* The server is not heard, or gone: nothing is delegated any more. Not with the peer's lock. */
+/* Asks for delegations on a new connection, if the server's @features include them. */
+void deleg_connected(struct peer *p, uint64_t features);
+/* Ends all delegations because the server is silent or gone. Call it without the peer's lock. */
 void deleg_lost(struct peer *p);
-/* -EPROTO. @h is MFS_OP_RECALL. */
+/* Processes an MFS_OP_RECALL. Returns 0, -EPROTO or -ENOMEM. */
 int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body);
 
-/* True if grants of that age for @i still count. Of any thread that has the lock for grants, too.
+/*
+ * Returns true if grants of that age are still valid for @i. Other threads may call this while they
+ * hold peer->grants_lock.
  */
 bool deleg_is_current(const struct inode *i, uint64_t age);
-/* The answer is young enough to be kept, as what is asked for (one of enum mfs_grant). */
+/* Returns true if the reply grants one of @what (enum mfs_grant) and no recall has overtaken it. */
 bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what);
-/* The kernel is told to keep something of the inode. */
+/* Records that the kernel is about to cache something of the inode. */
 void deleg_keep(struct inode *i);
-/* Notes that everybody may search the directory, or read it, if @grants say so. */
+/* Records that everybody may search or read the directory, if @grants say so. */
 void deleg_open_dir(struct inode *dir, uint64_t grants);
-/* Notes what the reply says of the call's name: that it is @child, or with 0 that it is not there.
- * Returns how long the kernel may keep that. @known: see cli_kept.h. */
+/*
+ * Records that the call's name is @child, or absent if @child is 0. Returns how long the kernel may
+ * cache that. For @known see cached_names.h.
+ */
 double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known);
-/* Notes that the directory may be opened here, if the reply says so. */
+/* Records that the directory may be opened without the server, if the reply grants that. */
 void deleg_take_dir(const struct result *r, struct inode *dir);
-/* How long attributes of @i may be kept that came with that reply. */
+/* Stores the reply's grant of @i's attributes and returns how long the kernel may cache them. */
 double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
 			  const struct mfs_attr *a);
-/* Takes what the reply to an OPEN grants. */
+/* Stores the grants in the reply to an OPEN. */
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a);
 
-/* Of any thread. */
+/* For any thread. */
 
-/* The file, or a directory as far as its attributes go, is held: those. */
+/* Returns true, and the attributes, if the file or the directory's attributes are delegated. */
 bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec);
-/* How long the kernel may keep the attributes that are held in any way, which it writes; or 0. */
+/*
+ * Returns how long the kernel may cache the attributes under any grant, or 0. Copies them to @ret
+ * (may be NULL) if they are granted.
+ */
 double deleg_attr(struct inode *i, struct mfs_attr *ret);
-/* Lets the kernel keep the entries of a directory that is being opened, if its attributes are held.
+/*
+ * Lets the kernel cache the entries of a directory that is being opened, if its attributes are
+ * delegated.
  */
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi);
-/* A directory: everybody may search it. */
+/* Returns true if everybody may search the directory. */
 bool deleg_may_search(struct inode *dir);
-/* With the peer's lock: it may be opened without asking. */
+/* Returns true if the inode may be opened without asking the server. Needs the peer's lock. */
 bool deleg_may_open(const struct inode *i);
-/* A call is sent, or ends: of our own changes of directories the server tells us nothing. */
+/*
+ * Call these when a call is sent and when it ends. The server sends no recall for our own directory
+ * changes, so they invalidate the directory's attributes.
+ */
 void deleg_call_begins(struct call *c);
 void deleg_call_ends(struct call *c);
-/* The server has made a name, but whoever asked for it was answered with an error: the kernel must
- * look again, as it may keep that the name is absent. */
-void deleg_made(struct inode *dir, const char *name);
-/* Names in directories have changed places in the kernel, perhaps with the time they are kept. */
+/*
+ * Expires a name that the server has created although its caller got an error. The kernel may still
+ * cache the name as absent.
+ */
+void deleg_expire_created(struct inode *dir, const char *name);
+/* Updates the cached names after a rename. The kernel moves its entry together with the timeout. */
 void deleg_renamed(const struct call *c, const struct result *r, const char *name2);
-/* The kernel does not know the inode any more. */
+/* Gives up the grants of an inode that the kernel has forgotten. */
 void deleg_forget(struct inode *i);
 
-/* Asks for delegations, if nothing of before the connection is left. */
+/* Asks the server for delegations, once nothing is left of the previous ones. */
 void deleg_ask(struct peer *p);
 
-/* ------------------------------------------------------------------ files opened here alone */
+/* ------------------------------------------------------------------ local opens (local_opens.c) */
 
-/* Answers, if the file is held, or everybody may read the directory. */
+/*
+ * Answer an open without the server if the file is delegated, or if everybody may read the
+ * directory. Return true if they have answered.
+ */
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
-bool local_is(const struct file *f);
-/* True: the server does not know the file, or is about to; it is done with, or will be. */
+bool file_is_local(const struct file *f);
+/*
+ * Returns true if the server does not know the file yet; the file is then freed now, or when the
+ * REOPEN in flight ends. On false the caller must free it.
+ */
 bool local_release(struct file *f);
-/* Sends a call about an open file that the server must know. */
+/*
+ * Sends a call about an open file, after opening the file at the server if it was opened locally.
+ */
 void local_call(struct call *c, call_fn *done);
-/* Opens at the server what was opened here alone. @wait: returns when that is done. */
-void local_end(struct inode *i, bool wait);
+/* Opens the inode's local opens at the server. With @wait, returns only when that is done. */
+void local_open_at_server(struct inode *i, bool wait);
 
 #endif

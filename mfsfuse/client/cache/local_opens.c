@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Files that were opened for reading here alone, as they are delegated to us: the server does not
- * know them. It comes to know them when one is read of which the kernel has not all pages, or when
- * the delegation ends; for the latter it keeps a descriptor, so that a file that has no name any
- * more can be opened as well. Of directories it comes to know when the delegation ends; until then
- * each request to read one opens it.
+ * Local opens: mosix-mfs opens delegated files for reading without telling the server.
+ *
+ * It opens such a file at the server when a read misses the kernel's page cache, or when the
+ * delegation ends. The server keeps a descriptor for that, so this works even for a file that has
+ * lost its name. A directory is opened at the server when the delegation ends; until then the
+ * server opens it for each read request.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +16,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 
-/* What the kernel adds when a file is opened to be executed. */
+/* The flag that the kernel adds when it opens a file for execution. */
 #define FMODE_EXEC 0x20
 
 /* ------------------------------------------------------------------ opening */
@@ -30,8 +31,8 @@ static bool may_open(struct inode *i, int flags)
 	return exec || !(flags & FMODE_EXEC);
 }
 
-/* False: it is not held any more, or there is no memory; then the server is asked. */
-static bool add(struct file *f, struct inode *i)
+/* Returns false if the delegation has ended or memory is short; the caller then asks the server. */
+static bool add_local_file(struct file *f, struct inode *i)
 {
 	struct peer *p = i->peer;
 
@@ -47,14 +48,14 @@ static bool add(struct file *f, struct inode *i)
 	return f->hh.tbl != NULL;
 }
 
-static bool answer(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, bool dir)
+static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, bool dir)
 {
 	struct file *f = file_new(req, i, fi->flags, dir);
 	int err;
 
 	if (!f)
 		return false;
-	if (!add(f, i)) {
+	if (!add_local_file(f, i)) {
 		file_free(f, false);
 		return false;
 	}
@@ -73,15 +74,15 @@ static bool answer(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, b
 
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	return !request_is_resent() && may_open(i, fi->flags) && answer(req, i, fi, false);
+	return !request_is_resent() && may_open(i, fi->flags) && answer_locally(req, i, fi, false);
 }
 
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	return !request_is_resent() && deleg_may_search(i) && answer(req, i, fi, true);
+	return !request_is_resent() && deleg_may_search(i) && answer_locally(req, i, fi, true);
 }
 
-bool local_is(const struct file *f)
+bool file_is_local(const struct file *f)
 {
 	bool local;
 
@@ -100,7 +101,7 @@ bool local_release(struct file *f)
 	local = f->local;
 	opening = f->opening;
 	f->gone = true;
-	/* The server must hear of the end after the beginning. */
+	/* The release must reach the server after the REOPEN. */
 	if (opening)
 		f->rec->released = true;
 	pthread_mutex_unlock(&p->lock);
@@ -121,7 +122,7 @@ struct waiter {
 	unsigned int left;
 };
 
-static void waiter_tell(struct waiter *w)
+static void waiter_signal(struct waiter *w)
 {
 	pthread_mutex_lock(&w->lock);
 	w->left--;
@@ -138,7 +139,7 @@ static void done_reopen(struct call *c, struct result *r)
 	if (r->err == EEXIST)
 		r->err = 0;
 	pthread_mutex_lock(&p->lock);
-	/* A directory that has been removed: there is nothing in it. */
+	/* The directory has been removed, so it has no entries. */
 	if (r->err == ESTALE && f->dir)
 		f->err = ENOENT;
 	if (!r->err || f->err) {
@@ -153,11 +154,11 @@ static void done_reopen(struct call *c, struct result *r)
 	if (gone)
 		file_free(f, true);
 	if (c->off)
-		waiter_tell((struct waiter *)(uintptr_t)c->off);
+		waiter_signal((struct waiter *)(uintptr_t)c->off);
 	deleg_ask(p);
 }
 
-/* With the peer's lock. NULL: no memory. */
+/* Needs the peer's lock. Returns NULL if out of memory. */
 static struct call *reopen_call(struct file *f)
 {
 	struct call *c = call_new_plain(f->peer, MFS_OP_REOPEN, &f->inode->fh, 0);
@@ -191,14 +192,13 @@ void local_call(struct call *c, call_fn *done)
 		call_unpark(p, call_park(c, done), ENOMEM);
 		return;
 	}
-	/* Whoever waits can be killed, although this call of ours goes on waiting for the server.
-	 */
+	/* Park the caller's call, so that the caller can be killed while the REOPEN waits. */
 	o->then = call_park(c, done);
 	call_send(o, done_reopen);
 }
 
-/* One that is opened here alone, and not about to be opened there. */
-static struct call *next_local(struct inode *i)
+/* Returns a REOPEN for the inode's next local open that has none in flight, or NULL. */
+static struct call *next_reopen_call(struct inode *i)
 {
 	struct peer *p = i->peer;
 	struct call *c = NULL;
@@ -215,12 +215,12 @@ static struct call *next_local(struct inode *i)
 	return c;
 }
 
-void local_end(struct inode *i, bool wait)
+void local_open_at_server(struct inode *i, bool wait)
 {
 	struct waiter w = {.lock = PTHREAD_MUTEX_INITIALIZER, .cond = PTHREAD_COND_INITIALIZER};
 	struct call *c;
 
-	while ((c = next_local(i))) {
+	while ((c = next_reopen_call(i))) {
 		if (wait) {
 			c->off = (uint64_t)(uintptr_t)&w;
 			pthread_mutex_lock(&w.lock);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Remembers the hashes of all names that we have ever made there. */
+/*
+ * Remembers the hashes of all names that we have ever created in a new directory. See
+ * new_directories.h.
+ */
 #include "mfsfuse/client/cache/new_directories.h"
 
 #include <stdlib.h>
@@ -9,28 +12,31 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/wire/name_set.h"
 
-/* The server takes in local changes before it answers one of ours, and later tells them only after
- * the fact. So we answer only in the midst of our own changes, where that saves time. */
+/*
+ * The server checks for local changes before it answers one of our changes; at other times it
+ * reports them only after the fact. So we answer only during a burst of our own changes, where that
+ * saves time.
+ */
 #define BUSY_MS TEST_NUMBER("mfs/busy-ms", 10)
 
-struct made {
-	uint64_t life; /* of the peer's delegations */
+struct new_dir {
+	uint64_t life; /* peer->deleg_life when it was granted */
 	uint32_t uid;
 	struct nameset names;
 };
 
-void made_begin(struct inode *dir, uint32_t uid)
+void new_dir_begin(struct inode *dir, uint32_t uid)
 {
 	deleg_keep(dir);
 	pthread_mutex_lock(&dir->peer->lock);
-	made_free(dir);
+	new_dir_free(dir);
 	dir->made = malloc(sizeof(*dir->made));
 	if (dir->made)
-		*dir->made = (struct made){.life = dir->peer->deleg_life, .uid = uid};
+		*dir->made = (struct new_dir){.life = dir->peer->deleg_life, .uid = uid};
 	pthread_mutex_unlock(&dir->peer->lock);
 }
 
-void made_note(const struct call *c)
+void new_dir_note(const struct call *c)
 {
 	if (c->inode->made)
 		nameset_add(&c->inode->made->names, c->name);
@@ -38,21 +44,21 @@ void made_note(const struct call *c)
 		nameset_add(&c->inode2->made->names, call_second_name(c));
 }
 
-bool made_lacks(struct inode *dir, const char *name, uint32_t uid)
+bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
 {
 	struct peer *p = dir->peer;
-	const struct made *m;
+	const struct new_dir *m;
 	bool lacks;
 
 	pthread_mutex_lock(&p->lock);
 	m = dir->made;
 	lacks = m && m->life == p->deleg_life && m->uid == uid &&
-		cli_now_ms() <= p->changed_ms + BUSY_MS && !nameset_has(&m->names, name);
+		client_now_ms() <= p->changed_ms + BUSY_MS && !nameset_has(&m->names, name);
 	pthread_mutex_unlock(&p->lock);
 	return lacks;
 }
 
-void made_free(struct inode *dir)
+void new_dir_free(struct inode *dir)
 {
 	if (dir->made)
 		nameset_clear(&dir->made->names);

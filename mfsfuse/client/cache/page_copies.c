@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A table of copies for each inode. */
+/* Keeps a table of page copies for each inode, and builds patches from it. See page_copies.h. */
 #include "mfsfuse/client/cache/page_copies.h"
 
 #include <assert.h>
@@ -7,13 +7,13 @@
 
 #include "common/user_count.h"
 
-/* Neighbouring words may be changed on two nodes at once, the bytes of one word may not. */
+/* Two nodes may change neighbouring words at the same time, but not bytes of the same word. */
 #define WORD 4u
-/* For one user. Pages without a copy are written whole. */
+/* Limits the copies of one user. Pages without a copy are written whole. */
 #define USER_PAGES_MAX 4096u
 
-/* When every second word has changed. */
-static_assert(PAGE / (2 * WORD) * (WORD + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "it is the largest");
+/* A patch is largest when every second word has changed. */
+static_assert(PAGE / (2 * WORD) * (WORD + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "a page's patch fits");
 
 struct page_copy {
 	uint64_t off;
@@ -42,7 +42,7 @@ static void copy_free(struct inode *i, struct page_copy *p)
 	free(p);
 }
 
-/* NULL: no memory, or the user has enough of them. */
+/* Returns NULL if out of memory or if the user has reached the limit. */
 static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
 {
 	struct page_copy *p;
@@ -62,7 +62,7 @@ static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
 	return NULL;
 }
 
-void copies_free(struct inode *i, uint64_t age)
+void page_copies_free(struct inode *i, uint64_t age)
 {
 	struct page_copy *p, *next;
 
@@ -74,8 +74,8 @@ void copies_free(struct inode *i, uint64_t age)
 	pthread_mutex_unlock(&lock);
 }
 
-void copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
-		 size_t size)
+void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
+		      size_t size)
 {
 	if (!i->locks || off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
 		return;
@@ -95,7 +95,7 @@ void copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *dat
 	pthread_mutex_unlock(&lock);
 }
 
-void copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
+void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
 {
 	pthread_mutex_lock(&lock);
 	for (size_t at = 0, n; i->copies && at < len; at += n) {
@@ -109,7 +109,7 @@ void copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t le
 	pthread_mutex_unlock(&lock);
 }
 
-uint64_t copies_age(void)
+uint64_t page_copies_age(void)
 {
 	uint64_t age;
 
@@ -119,9 +119,12 @@ uint64_t copies_age(void)
 	return age;
 }
 
-/* ------------------------------------------------------------------ what was changed */
+/* ------------------------------------------------------------------ patches */
 
-/* The begin of the run of words, up to @end, that differ from @old (or not). */
+/*
+ * Returns the start of the run of words before @end that all differ from @old, or that all match it
+ * if !@differ.
+ */
 static size_t run_begin(const uint8_t *old, const uint8_t *new, size_t end, bool differ)
 {
 	while (end > 0) {
@@ -141,7 +144,7 @@ static void put_run(struct mfs_out *o, size_t off, const uint8_t *data, size_t l
 	mfs_put_bytes(o, data, len);
 }
 
-/* Adds what was changed in the page at @off, and notes it in the copy. */
+/* Appends the changed runs of the page at @off to the patch, and updates the copy. */
 static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const uint8_t *data,
 		     size_t len)
 {
@@ -153,7 +156,8 @@ static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const u
 	memcpy(p->data, data, len);
 }
 
-void copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data, size_t len)
+void page_copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data,
+		       size_t len)
 {
 	pthread_mutex_lock(&lock);
 	for (size_t end = len, begin; end > 0; end = begin) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts the open files of each inode. */
+/*
+ * Counts each inode's mappable and unmappable open files, and answers the server's question whether
+ * a file is mapped here. See refused_mappings.h.
+ */
 #include "mfsfuse/client/cache/refused_mappings.h"
 
 #include <errno.h>
@@ -17,13 +20,13 @@
 #include "common/log.h"
 #include "common/system/proc_files.h"
 
-/* What the kernel adds when a file is opened to be executed. */
+/* The flag that the kernel adds when it opens a file for execution. */
 #define FMODE_EXEC 0x20
 /* A handle that no struct file has: its lower half is 0. */
 #define PLAIN_REFUSED (1ull << 32)
-/* Milliseconds for which a job that was moved here may still have its files open where it was. */
+/* For this long, a job that has moved here may still have its files open at the source. */
 #define MOVED_MS 10000
-#define QUESTIONS_MAX 4096 /* that wait for their answer; further ones get none */
+#define QUESTIONS_MAX 4096 /* unanswered questions; further ones are dropped */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -41,16 +44,18 @@ static int make_backing(void)
 	if (map.fd < 0)
 		return -errno;
 	mq_unlink(name);
-	id = ioctl(fuse_session_fd(cli.se), FUSE_DEV_IOC_BACKING_OPEN, &map);
+	id = ioctl(fuse_session_fd(client.se), FUSE_DEV_IOC_BACKING_OPEN, &map);
 	if (id < 0)
 		id = -errno;
 	close(map.fd);
 	return id;
 }
 
-/* Its number, which is the same as long as the mount exists; 0: the kernel cannot do that, or could
- * not when the file system was mounted. */
-static int32_t backing(void)
+/*
+ * Returns the backing file's id, which stays the same for the life of the mount. Returns 0 if the
+ * kernel has no passthrough, or had none at mount time.
+ */
+static int32_t get_backing_id(void)
 {
 	static bool tried;
 	struct state_head *h = state_head();
@@ -71,7 +76,7 @@ static int32_t backing(void)
 
 /* ------------------------------------------------------------------ jobs that move here */
 
-/* With the lock. */
+/* Needs the lock. */
 static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 {
 	const bool extended = c->peer->features & MFS_FEATURE_MAPPERS;
@@ -81,7 +86,7 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
 	if (i->mappable_rw || (i->moved_here && now <= i->moved_here + MOVED_MS))
 		return MFS_MAP_UNCHECKED;
-	if (!i->mappable && !(c->fi.flags & O_DIRECT) && backing())
+	if (!i->mappable && !(c->fi.flags & O_DIRECT) && get_backing_id())
 		return MFS_MAP_REFUSABLE;
 	return extended ? MFS_MAP_UNREFUSABLE : MFS_MAP_UNCHECKED;
 }
@@ -89,7 +94,7 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 void maps_ask(struct call *c)
 {
 	struct inode *i = c->inode;
-	const uint64_t now = cli_now_ms();
+	const uint64_t now = client_now_ms();
 	bool moving;
 
 	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)
@@ -98,8 +103,7 @@ void maps_ask(struct call *c)
 		c->h.c = MFS_MAP_REFUSABLE;
 		return;
 	}
-	/* criu opens the files of a job that is still there, frozen, at the node that it comes
-	 * from. */
+	/* criu opens a job's files here while the frozen source copy still has them open. */
 	moving = request_is_from_criu(c->req);
 	pthread_mutex_lock(&lock);
 	if (moving)
@@ -110,7 +114,7 @@ void maps_ask(struct call *c)
 
 /* ------------------------------------------------------------------ open files */
 
-/* Such a mapping needs the right to read. */
+/* A mapping needs read access, so write-only files do not count. */
 static void count_mappable(const struct file *f, int change)
 {
 	const int mode = f->flags & O_ACCMODE;
@@ -134,8 +138,8 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 	int err = 0;
 
 	pthread_mutex_lock(&lock);
-	/* What cannot be mapped cannot be read directly from the disk either. */
-	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && backing())
+	/* A file that refuses mappings cannot use O_DIRECT either. */
+	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && get_backing_id())
 		f->no_maps = true;
 	if (i->no_maps) {
 		f->no_maps = true;
@@ -198,7 +202,7 @@ void maps_open_plain(fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 
-	/* Past the pages: otherwise nothing could be refused meanwhile. */
+	/* Bypass the page cache: otherwise no mapping could be refused while this is open. */
 	fi->fh = 0;
 	fi->direct_io = 1;
 	fi->keep_cache = 1;
@@ -258,7 +262,7 @@ static void answer_question(struct task *task)
 
 	q->h.op = MFS_OP_MAPPED;
 	q->h.b = i && is_mapped_here(i);
-	peer_tell(q->peer, &q->h);
+	peer_notify(q->peer, &q->h);
 	question_count--;
 }
 

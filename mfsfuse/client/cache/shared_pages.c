@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writing pages back, and having the kernel drop them. */
+/*
+ * Writes mapped pages back as patches, and makes the kernel drop them around locks. See
+ * shared_pages.h.
+ */
 #include "mfsfuse/client/cache/shared_pages.h"
 
 #include <assert.h>
@@ -18,7 +21,7 @@
 
 static_assert(PATCH_PAGES * COPIES_PATCH_MAX <= MFS_DATA_MAX, "a patch fits into a request");
 
-/* Of what inodes say about their pages. */
+/* Protects the inodes' fields about page drops. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 void pages_expect(struct inode *i)
@@ -28,7 +31,7 @@ void pages_expect(struct inode *i)
 
 /* ------------------------------------------------------------------ writing back */
 
-/* One request of the kernel's, in several to the server. */
+/* One kernel request that is split into several calls. */
 struct write_back {
 	fuse_req_t req;
 	size_t len;
@@ -56,7 +59,7 @@ static void done_patch(struct call *c, struct result *r)
 	write_back_end((struct write_back *)(uintptr_t)c->off, r->err);
 }
 
-/* The changed words from @off on. NULL: no memory. */
+/* Returns a PATCH call with the changed words from @off on, or NULL if out of memory. */
 static struct call *make_patch(struct write_back *w, struct file *f, uint64_t off,
 			       const uint8_t *data, size_t len)
 {
@@ -68,12 +71,14 @@ static struct call *make_patch(struct write_back *w, struct file *f, uint64_t of
 	call_set_file(c, f);
 	c->off = (uint64_t)(uintptr_t)w;
 	c->h.a = off;
-	copies_patch(&c->out, f->inode, off, data, len);
+	page_copies_patch(&c->out, f->inode, off, data, len);
 	return c;
 }
 
-/* Dropping pages waits for requests of the kernel that the threads of FUSE answer. Sending the
- * first page lets it go on, and has threads of its own. */
+/*
+ * A page drop waits for the kernel's write requests, which the FUSE threads receive. It cannot end
+ * until the first page is sent, so sending that has its own threads.
+ */
 void pages_start(void)
 {
 	peers_set_threads(TASK_PAGES, THREADS);
@@ -83,10 +88,10 @@ void pages_start(void)
 /* ------------------------------------------------------------------ the first page */
 
 /*
- * Who shares memory puts what makes the rest valid at the beginning, as SQLite does. While one
- * process writes, another one's lock may have the kernel write the pages back. The first page is
- * taken before the others then, and sent after them: the server never has a beginning that is ahead
- * of the rest.
+ * Programs that share memory, such as SQLite, put the data that validates the rest at the start of
+ * the file. While one process writes, another's lock may make the kernel write the pages back. We
+ * then capture the first page before the others and send it after them, so the server's first page
+ * is never newer than the rest.
  */
 struct first_page {
 	struct task t;
@@ -99,14 +104,14 @@ static void send_first_page(struct task *t)
 {
 	struct first_page *f = (struct first_page *)(void *)t;
 
-	fuse_lowlevel_notify_inval_inode(cli.se, f->inode->id, (off_t)f->end, 0);
+	fuse_lowlevel_notify_inval_inode(client.se, f->inode->id, (off_t)f->end, 0);
 	call_send(f->patch, done_patch);
 	inode_put(f->inode);
 	free(f);
 }
 
-/* False: it can be sent at once. */
-static bool keep_first_page(struct inode *i, uint64_t off, size_t len, struct call *patch)
+/* Defers the patch if it is for the first page of a drop. Returns false if it can be sent now. */
+static bool defer_first_page(struct inode *i, uint64_t off, size_t len, struct call *patch)
 {
 	struct first_page *f = NULL;
 	bool wanted;
@@ -148,7 +153,7 @@ bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_
 		atomic_fetch_add(&w->left, 1);
 		if (!c)
 			write_back_end(w, ENOMEM);
-		else if (!keep_first_page(f->inode, off + at, n, c))
+		else if (!defer_first_page(f->inode, off + at, n, c))
 			call_send(c, done_patch);
 	}
 	write_back_end(w, 0);
@@ -164,7 +169,7 @@ struct drop {
 	void *arg;
 };
 
-/* One at a time of each inode: the others wait there, and keep no thread. */
+/* Runs one drop per inode at a time. The others queue on the inode and occupy no thread. */
 static void add_drop(struct inode *i, struct drop *d)
 {
 	bool now;
@@ -202,7 +207,7 @@ static void end_drop(struct inode *i)
 		peer_work(i->peer, TASK_PAGES, next);
 }
 
-/* The kernel has written back what was changed when its notifications return. */
+/* When a notification returns, the kernel has written back the dirty pages in its range. */
 static void drop_pages(struct task *t)
 {
 	struct drop *d = (struct drop *)(void *)t;
@@ -210,21 +215,21 @@ static void drop_pages(struct task *t)
 	uint64_t age;
 
 	begin_drop(i);
-	age = copies_age();
-	fuse_lowlevel_notify_inval_inode(cli.se, i->id, 0, PAGE);
+	age = page_copies_age();
+	fuse_lowlevel_notify_inval_inode(client.se, i->id, 0, PAGE);
 	pthread_mutex_lock(&lock);
 	i->first_page_waits = false;
 	pthread_mutex_unlock(&lock);
-	fuse_lowlevel_notify_inval_inode(cli.se, i->id, PAGE, 0);
-	copies_free(i, age);
+	fuse_lowlevel_notify_inval_inode(client.se, i->id, PAGE, 0);
+	page_copies_free(i, age);
 	end_drop(i);
 	d->then(d->arg);
 	inode_put(i);
 	free(d);
 }
 
-/* True: some may be there, or are just being dropped. */
-static bool has_pages(struct inode *i)
+/* Counts a new drop and returns true if the kernel may have pages or is dropping them. */
+static bool count_drop_if_needed(struct inode *i)
 {
 	bool has;
 
@@ -239,14 +244,15 @@ void pages_drop(struct inode *i, void (*then)(void *arg), void *arg)
 {
 	struct drop *d;
 
-	/* The server recalls files that are delegated before anybody can change them. */
-	if (deleg_holds(i, NULL, NULL) || !has_pages(i)) {
+	/* A delegated file needs no drop: the server recalls it before anybody can change it. */
+	if (deleg_holds(i, NULL, NULL) || !count_drop_if_needed(i)) {
 		then(arg);
 		return;
 	}
 	d = malloc(sizeof(*d));
 	if (!d) {
-		log_err("no memory: a lock does not bring what other nodes have written");
+		log_err("Out of memory: cannot refresh a file's pages for a lock, so they may be "
+			"stale");
 		pthread_mutex_lock(&lock);
 		i->drops--;
 		pthread_mutex_unlock(&lock);

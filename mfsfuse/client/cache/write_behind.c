@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The client sends a write before it answers it, so its answer to a recall follows the write. */
+/*
+ * Answers writes early and tracks them until the server replies; see write_behind.h. Each write is
+ * sent before it is answered, so the acknowledgement of a recall follows the write.
+ */
 #include "mfsfuse/client/cache/write_behind.h"
 
 #include <errno.h>
@@ -13,9 +16,12 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/job_usage.h"
 
-/* A program that pauses for longer gains nothing, and others see its writes at once. */
+/* A program that pauses longer between writes gains nothing, so others see its writes at once. */
 #define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
-/* A recall waits for the whole window, so the link must carry that in a small part of its time. */
+/*
+ * A recall waits for the whole window, so the link must carry the window well within the recall's
+ * deadline.
+ */
 #define QUICK_MS 200u
 #define WINDOW_LEAST ((size_t)256 << 10)
 #define WINDOW_MOST ((size_t)8 << 20)
@@ -23,15 +29,15 @@
 
 static atomic_uint_fast64_t last_id;
 
-/* With the peer's lock, as is the next one. */
-static bool has_right(const struct file *f)
+/* This and the next function need the peer's lock. */
+static bool has_write_grant(const struct file *f)
 {
 	const struct behind_right *right = &f->inode->behind;
 
 	return f->peer->deleg_on && right->life == f->peer->deleg_life + 1 && right->file == f->id;
 }
 
-static void take_right(struct file *f, const struct result *r)
+static void update_write_grant(struct file *f, const struct result *r)
 {
 	struct behind_right *right = &f->inode->behind;
 
@@ -52,8 +58,8 @@ void behind_ask(struct call *c, int flags)
 void behind_take(struct file *f, const struct result *r)
 {
 	pthread_mutex_lock(&f->peer->lock);
-	take_right(f, r);
-	f->wrote_ms = cli_now_ms();
+	update_write_grant(f, r);
+	f->wrote_ms = client_now_ms();
 	pthread_mutex_unlock(&f->peer->lock);
 }
 
@@ -108,7 +114,7 @@ bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 	return known || err;
 }
 
-/* With the peer's lock. */
+/* Needs the peer's lock. */
 static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
 {
 	struct behind_window *w = &c->peer->behind;
@@ -121,15 +127,17 @@ static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
 		f->last_behind = c->h.xid;
 }
 
-/* Takes the kernel's request from a call that still waits for the server, or returns NULL. With the
- * peer's lock. */
+/*
+ * Takes the kernel's request from a write that is still in flight, so that it can be answered
+ * early. Returns NULL if it cannot be. Needs the peer's lock.
+ */
 static fuse_req_t take_request(struct peer *p, uint64_t xid)
 {
 	struct behind_window *w = &p->behind;
 	struct call *c = call_find(p, xid);
 	struct write_rec *rec;
 
-	if (!c || !c->req || !has_right(c->file) || w->count == WINDOW_COUNT ||
+	if (!c || !c->req || !has_write_grant(c->file) || w->count == WINDOW_COUNT ||
 	    w->bytes + c->size > MAX(w->bytes_max, WINDOW_LEAST))
 		return NULL;
 	rec = state_take(STATE_WRITES);
@@ -140,20 +148,20 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	atomic_signal_fence(memory_order_release);
 	rec->id = ++last_id;
 	enter_window(c, rec, c->file);
-	c->file->wrote_ms = cli_now_ms();
+	c->file->wrote_ms = client_now_ms();
 	w->total++;
 	return steal_ptr(c->req);
 }
 
-/* Chooses the flags of the call. True: it may be answered early. */
+/* Sets the call's flags. Returns true if it may be answered early. */
 static bool choose_flags(struct call *c, int flags)
 {
 	const uint64_t burst_ms = BURST_MS;
 	bool burst, right;
 
 	pthread_mutex_lock(&c->peer->lock);
-	burst = cli_now_ms() <= c->file->wrote_ms + burst_ms;
-	right = has_right(c->file);
+	burst = client_now_ms() <= c->file->wrote_ms + burst_ms;
+	right = has_write_grant(c->file);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (burst || right)
 		behind_ask(c, flags);
@@ -186,13 +194,13 @@ void behind_write(struct call *c, int flags, call_fn *done)
 
 static void adapt_window(struct behind_window *w, const struct call *c)
 {
-	if (cli_now_ms() - c->start > QUICK_MS)
+	if (client_now_ms() - c->start > QUICK_MS)
 		w->bytes_max /= 2;
 	else
 		w->bytes_max = MIN(w->bytes_max + c->size, WINDOW_MOST);
 }
 
-/* With the peer's lock. @f: NULL if it is closed. */
+/* Needs the peer's lock. @f is NULL if the file is closed. */
 static void leave_window(struct call *c, struct file *f, int err)
 {
 	struct behind_window *w = &c->peer->behind;
@@ -215,14 +223,14 @@ void behind_written(struct call *c, const struct result *r)
 	struct file *f;
 
 	if (c->rec && err)
-		log_warn("Node %u has failed a write of user %u that was already answered: %s",
+		log_warn("Node %u failed a write of user %u that was already reported as done: %s",
 			 p->number, c->h.uid, strerror(err));
 	pthread_mutex_lock(&p->lock);
 	f = file_find(p, c->h.file);
 	if (f)
-		take_right(f, r);
+		update_write_grant(f, r);
 	if (f && c->req)
-		f->wrote_ms = cli_now_ms();
+		f->wrote_ms = client_now_ms();
 	adapt_window(&p->behind, c);
 	if (c->rec)
 		leave_window(c, f, err);
@@ -240,8 +248,10 @@ static void done_flush(struct call *c, struct result *r)
 	done_err(c, r);
 }
 
-/* The call waits, unsent, for the last write. If another one does that already, it goes to the
- * server, which answers it behind the writes. */
+/*
+ * Parks the flush until the last write ends. If another flush already waits for that write, this
+ * one goes to the server, which answers it after the writes.
+ */
 void behind_flush(fuse_req_t req, struct file *f)
 {
 	struct peer *p = f->peer;
@@ -287,7 +297,8 @@ static void restore_write(struct write_rec *rec)
 	if (i && i->peer && mfs_hdr_unpack(rec->frame, &h) == 0 && h.len <= MFS_DATA_MAX)
 		c = call_new(NULL, MFS_OP_WRITE, i, h.len);
 	if (!c) {
-		log_err("Cannot repeat a write that an earlier process has answered");
+		log_err("Cannot resend a write that an earlier mosix-mfs reported as done; its "
+			"data may be lost");
 		state_put(STATE_WRITES, rec);
 		return;
 	}
@@ -302,7 +313,7 @@ static void restore_write(struct write_rec *rec)
 	call_send(c, done_restored);
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
 	const struct write_rec *const *x = a, *const *y = b;
 
@@ -318,7 +329,7 @@ void behind_restore(void)
 		if (rec->id)
 			list[count++] = rec;
 	}
-	qsort(list, count, sizeof(*list), by_id);
+	qsort(list, count, sizeof(*list), compare_ids);
 	last_id = count ? list[count - 1]->id : 0;
 	for (size_t n = 0; n < count; n++)
 		restore_write(list[n]);

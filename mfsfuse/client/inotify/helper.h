@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The two halves of mosix-mfs-inotify: see replay.h. */
+/* The two halves of mosix-mfs-inotify: scanning for watches and replaying changes. See replay.h. */
 #ifndef MOSIX_MFSFUSE_CLIENT_INOTIFY_HELPER_H
 #define MOSIX_MFSFUSE_CLIENT_INOTIFY_HELPER_H
 
 #include "mfsfuse/client/inotify/replay.h"
 
-/* Looks at the programs of jobs (of everybody, if there are no jobs on this node) and sends @sock
- * what they have begun to watch on the file system at @mountpoint, and what they watch no more. 0;
- * negative: nobody hears. */
+/*
+ * Scans the processes of jobs (all processes, if this node has no cgroup for jobs) and sends to
+ * @sock the watches that were added or removed on the file system at @mountpoint. Returns 0, or a
+ * negative errno if sending fails.
+ */
 int inotify_scan(const char *mountpoint, int sock);
 
-/* Makes the change there once more. */
+/* Replays the change on the mount, so that the kernel generates its inotify events. */
 void inotify_replay(const char *mountpoint, const struct change *c);
 
 #endif

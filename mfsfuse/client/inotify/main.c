@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-mfs-inotify MOUNTPOINT: lets programs on this node hear of changes that other nodes make to
- * files which they watch. Started by mosix-mfs, with a socket as standard input; ends with it.
+ * mosix-mfs-inotify MOUNTPOINT: gives programs on this node inotify events for changes that other
+ * nodes make (see replay.h). mosix-mfs starts it with a socket as standard input; it exits when
+ * that socket closes.
  */
 #include <errno.h>
 #include <linux/securebits.h>
@@ -15,11 +16,11 @@
 #include "mfsfuse/client/inotify/helper.h"
 
 #define SCAN_MS 1000
-/* Looking at processes takes one part in so many of a processor's time. */
+/* Scanning takes at most 1/SCAN_SHARE of one CPU's time. */
 #define SCAN_SHARE 50
 
-/* False: there is none now. */
-static bool take_change(const char *mountpoint)
+/* Replays the next change from mosix-mfs. Returns false if none is waiting. */
+static bool replay_next_change(const char *mountpoint)
 {
 	struct change c;
 	ssize_t n = recv(0, &c, sizeof(c), MSG_DONTWAIT);
@@ -39,7 +40,7 @@ int main(int argc, char **argv)
 
 	if (argc != 2)
 		return EXIT_FAILURE;
-	/* The user that is put on keeps the capabilities. */
+	/* Keep the capabilities when switching to the replay user. */
 	prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
 	for (;;) {
 		begin = clock_ms();
@@ -51,7 +52,7 @@ int main(int argc, char **argv)
 			begin = end;
 		}
 		if (poll(&p, 1, (int)(next - begin)) > 0)
-			while (take_change(argv[1]))
+			while (replay_next_change(argv[1]))
 				;
 	}
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Makes changes so that the kernel tells those who wait for them. */
+/*
+ * In mosix-mfs-inotify: repeats another node's change on the mount, so that the kernel notifies the
+ * watchers. See replay.h.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,8 +20,8 @@
 
 #define HANDLE_FUSE 0x81
 
-/* For mosix-mfs, which knows what to do by it. */
-static void become(uint32_t flags)
+/* Switches to the replay user. The flags in the uid tell mosix-mfs how to answer. */
+static void become_replay_user(uint32_t flags)
 {
 	setfsuid(REPLAY_UID | flags);
 }
@@ -37,7 +40,7 @@ static int open_inode(int mount, uint64_t inode)
 
 /* ------------------------------------------------------------------ names */
 
-static void make(int dir, const char *name, bool is_dir)
+static void create_name(int dir, const char *name, bool is_dir)
 {
 	static const mode_t types[] = {S_IFREG, S_IFIFO, S_IFSOCK};
 
@@ -65,19 +68,19 @@ static void change_name(int mount, int dir, const struct change *c)
 
 	if (c->new_inode) {
 		other = open_inode(mount, c->new_inode);
-		become(flags);
+		become_replay_user(flags);
 		(void)renameat(dir, c->name, other, c->new_name);
 	} else if (c->mask & IN_MOVED_FROM) {
-		become(flags | REPLAY_GONE | REPLAY_UNKNOWN);
+		become_replay_user(flags | REPLAY_GONE | REPLAY_UNKNOWN);
 		other = open_elsewhere(mount);
 		(void)renameat(dir, c->name, other, REPLAY_SOMETHING);
 	} else if (c->mask & IN_MOVED_TO) {
-		become(flags | REPLAY_UNKNOWN);
+		become_replay_user(flags | REPLAY_UNKNOWN);
 		other = open_elsewhere(mount);
 		(void)renameat(other, REPLAY_SOMETHING, dir, c->name);
 	} else if (c->mask & IN_CREATE) {
-		become(flags);
-		make(dir, c->name, is_dir);
+		become_replay_user(flags);
+		create_name(dir, c->name, is_dir);
 	}
 }
 
@@ -85,11 +88,13 @@ static void remove_name(int dir, const struct change *c)
 {
 	const bool is_dir = c->mask & IN_ISDIR;
 
-	become(REPLAY_NAMES | REPLAY_GONE | (is_dir ? REPLAY_DIR : 0));
+	become_replay_user(REPLAY_NAMES | REPLAY_GONE | (is_dir ? REPLAY_DIR : 0));
 	(void)unlinkat(dir, c->name, is_dir ? AT_REMOVEDIR : 0);
 }
 
-/* For those who watch the thing itself. The name of a directory stays: it has only one. */
+/*
+ * Notifies watchers of the inode itself. A directory is not renamed, as it can have only one name.
+ */
 static void change_self(int mount, const struct change *c)
 {
 	const bool is_dir = c->mask & IN_ISDIR;
@@ -97,7 +102,7 @@ static void change_self(int mount, const struct change *c)
 	char name[32];
 
 	snprintf(name, sizeof(name), "%" PRIx64, c->inode);
-	become(REPLAY_NAMES | (is_dir ? REPLAY_DIR : 0));
+	become_replay_user(REPLAY_NAMES | (is_dir ? REPLAY_DIR : 0));
 	other = open_elsewhere(mount);
 	if (c->mask & IN_DELETE_SELF)
 		(void)unlinkat(other, name, is_dir ? AT_REMOVEDIR : 0);
@@ -123,7 +128,7 @@ static void change_file(int dir, const struct change *c)
 {
 	static const struct timespec modified[2] = {{.tv_nsec = UTIME_OMIT},
 						    {.tv_nsec = UTIME_NOW}};
-	/* What is mounted there is something else. */
+	/* Do not cross into a mount: that would be another file. */
 	const struct open_how how = {
 		.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
 		.resolve = RESOLVE_NO_XDEV,
@@ -131,7 +136,7 @@ static void change_file(int dir, const struct change *c)
 	_cleanup_fd_ int child = -1;
 	int fd = dir;
 
-	become(0);
+	become_replay_user(0);
 	if (*c->name) {
 		child = (int)syscall(SYS_openat2, dir, c->name, &how, sizeof(how));
 		fd = child;
@@ -140,7 +145,7 @@ static void change_file(int dir, const struct change *c)
 		return;
 	if (c->mask & IN_MODIFY)
 		(void)utimensat(fd, "", modified, AT_EMPTY_PATH);
-	/* Both times: a change of attributes. */
+	/* Setting both times generates IN_ATTRIB. */
 	if (c->mask & IN_ATTRIB)
 		(void)utimensat(fd, "", NULL, AT_EMPTY_PATH);
 	if (c->mask & IN_CLOSE_WRITE)

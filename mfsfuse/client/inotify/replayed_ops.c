@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is shown and said to the user of replay.h. Each answer begins with a look at the server. */
+/*
+ * In mosix-mfs: answers the replay user's requests (replay.h). Answers are based on a lookup or
+ * getattr at the server; nothing is changed there.
+ */
 #include "mfsfuse/client/inotify/replayed_ops.h"
 
 #include <errno.h>
@@ -21,7 +24,7 @@ static uint32_t flags_of(fuse_req_t req)
 
 /* ------------------------------------------------------------------ asking the server */
 
-/* As the super-user: the one who asks does not exist there. */
+/* Creates a call as root, because the replay user does not exist at the server. */
 static struct call *inode_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, size_t room)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
@@ -36,8 +39,9 @@ static struct call *inode_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, s
 	return c;
 }
 
-/* @type: what mknod() and its like are going to make; 0 with others. */
-static void look_up(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type, call_fn *done)
+/* @type is the file type that mknod, mkdir or symlink is to create; 0 for other operations. */
+static void send_lookup(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type,
+			call_fn *done)
 {
 	struct call *c = inode_call(req, MFS_OP_LOOKUP, parent, MFS_NAME_MAX);
 
@@ -55,12 +59,12 @@ static void look_up(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 
 enum found {
 	FOUND_NOTHING,
-	FOUND_NEW,   /* our kernel does not know that it is there */
-	FOUND_KNOWN, /* it does: there is nothing to be told */
+	FOUND_NEW,   /* the name exists, but our kernel does not know that */
+	FOUND_KNOWN, /* our kernel knows the name: no event is due */
 	FOUND_ERROR,
 };
 
-static enum found found(const struct call *c, const struct result *r)
+static enum found classify_lookup(const struct call *c, const struct result *r)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	struct mfs_in in = r->in; /* done_entry() will read it again */
@@ -87,7 +91,10 @@ static void reply_made_up(fuse_req_t req, uint32_t flags)
 	fuse_reply_entry(req, &e);
 }
 
-/* What our kernel has found there before, so that those who watch that very file hear of it. */
+/*
+ * Answers with the inode that our kernel last found under the name, so that watchers of that file
+ * get the event.
+ */
 static void reply_earlier(struct call *c, uint32_t flags)
 {
 	_cleanup_inode_ struct inode *i = NULL;
@@ -108,7 +115,7 @@ static void reply_earlier(struct call *c, uint32_t flags)
 
 static void done_lookup_before(struct call *c, struct result *r)
 {
-	const enum found f = found(c, r);
+	const enum found f = classify_lookup(c, r);
 	uint32_t flags;
 
 	if (!c->req || f == FOUND_ERROR) {
@@ -124,7 +131,7 @@ static void done_lookup_before(struct call *c, struct result *r)
 		reply_earlier(c, flags);
 }
 
-/* A watched file or directory that is gone, or has another name. */
+/* Answers with a watched inode, named by its number, that was removed or renamed. */
 static void reply_numbered(fuse_req_t req, const char *name)
 {
 	_cleanup_inode_ struct inode *i = inode_get(strtoull(name, NULL, 16));
@@ -155,9 +162,9 @@ static void lookup_in_elsewhere(fuse_req_t req, const char *name)
 static void lookup_elsewhere(fuse_req_t req, const char *name)
 {
 	const struct fuse_entry_param e = {
-		.ino = CLI_INO_ELSEWHERE,
+		.ino = CLIENT_INO_ELSEWHERE,
 		.generation = 1,
-		.attr = {.st_ino = CLI_INO_ELSEWHERE, .st_mode = S_IFDIR | 0700, .st_nlink = 2},
+		.attr = {.st_ino = CLIENT_INO_ELSEWHERE, .st_mode = S_IFDIR | 0700, .st_nlink = 2},
 	};
 
 	if (strcmp(name, REPLAY_ELSEWHERE) == 0)
@@ -169,14 +176,14 @@ static void lookup_elsewhere(fuse_req_t req, const char *name)
 void replay_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	if (!is_replay(req))
-		cli_lookup(req, parent, name);
+		client_lookup(req, parent, name);
 	else if (parent == FUSE_ROOT_ID)
 		lookup_elsewhere(req, name);
-	else if (parent == CLI_INO_ELSEWHERE)
+	else if (parent == CLIENT_INO_ELSEWHERE)
 		lookup_in_elsewhere(req, name);
 	else
-		look_up(req, parent, name, 0,
-			flags_of(req) & REPLAY_NAMES ? done_lookup_before : done_entry);
+		send_lookup(req, parent, name, 0,
+			    flags_of(req) & REPLAY_NAMES ? done_lookup_before : done_entry);
 }
 
 /* ------------------------------------------------------------------ names that change */
@@ -190,10 +197,10 @@ static mode_t type_of(const struct call *c, const struct result *r)
 	return a.mode & S_IFMT;
 }
 
-/* ENOTSUP: it is of another type. */
-static void done_there(struct call *c, struct result *r)
+/* Accepts the creation if the name is new to our kernel. ENOTSUP means that it has another type. */
+static void done_created(struct call *c, struct result *r)
 {
-	if (r->err == 0 && found(c, r) != FOUND_NEW)
+	if (r->err == 0 && classify_lookup(c, r) != FOUND_NEW)
 		r->err = EEXIST;
 	if (r->err == 0 && type_of(c, r) != c->off)
 		r->err = ENOTSUP;
@@ -203,30 +210,30 @@ static void done_there(struct call *c, struct result *r)
 void replay_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
 {
 	if (is_replay(req))
-		look_up(req, parent, name, mode & S_IFMT, done_there);
+		send_lookup(req, parent, name, mode & S_IFMT, done_created);
 	else
-		cli_mknod(req, parent, name, mode, rdev);
+		client_mknod(req, parent, name, mode, rdev);
 }
 
 void replay_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
 	if (is_replay(req))
-		look_up(req, parent, name, S_IFDIR, done_there);
+		send_lookup(req, parent, name, S_IFDIR, done_created);
 	else
-		cli_mkdir(req, parent, name, mode);
+		client_mkdir(req, parent, name, mode);
 }
 
 void replay_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
 {
 	if (is_replay(req))
-		look_up(req, parent, name, S_IFLNK, done_there);
+		send_lookup(req, parent, name, S_IFLNK, done_created);
 	else
-		cli_symlink(req, target, parent, name);
+		client_symlink(req, target, parent, name);
 }
 
-static void done_gone(struct call *c, struct result *r)
+static void done_removed(struct call *c, struct result *r)
 {
-	const enum found f = found(c, r);
+	const enum found f = classify_lookup(c, r);
 
 	if (f != FOUND_ERROR)
 		r->err = f == FOUND_KNOWN ? EEXIST : 0;
@@ -235,10 +242,10 @@ static void done_gone(struct call *c, struct result *r)
 
 static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	if (parent == CLI_INO_ELSEWHERE)
+	if (parent == CLIENT_INO_ELSEWHERE)
 		fuse_reply_err(req, 0);
 	else
-		look_up(req, parent, name, 0, done_gone);
+		send_lookup(req, parent, name, 0, done_removed);
 }
 
 void replay_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -246,7 +253,7 @@ void replay_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (is_replay(req))
 		remove_name(req, parent, name);
 	else
-		cli_unlink(req, parent, name);
+		client_unlink(req, parent, name);
 }
 
 void replay_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -254,18 +261,18 @@ void replay_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (is_replay(req))
 		remove_name(req, parent, name);
 	else
-		cli_rmdir(req, parent, name);
+		client_rmdir(req, parent, name);
 }
 
 void replay_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t parent2,
 		   const char *name2, unsigned int flags)
 {
 	if (!is_replay(req))
-		cli_rename(req, parent, name, parent2, name2, flags);
-	else if (parent2 == CLI_INO_ELSEWHERE)
+		client_rename(req, parent, name, parent2, name2, flags);
+	else if (parent2 == CLIENT_INO_ELSEWHERE)
 		remove_name(req, parent, name);
 	else
-		look_up(req, parent2, name2, 0, done_err);
+		send_lookup(req, parent2, name2, 0, done_err);
 }
 
 /* ------------------------------------------------------------------ files that change */
@@ -283,7 +290,7 @@ void replay_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	if (is_replay(req))
 		answer_attr(req, ino);
 	else
-		cli_getattr(req, ino, fi);
+		client_getattr(req, ino, fi);
 }
 
 void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
@@ -292,14 +299,14 @@ void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 	if (is_replay(req))
 		answer_attr(req, ino);
 	else
-		cli_setattr(req, ino, st, to_set, fi);
+		client_setattr(req, ino, st, to_set, fi);
 }
 
-/* Only to be closed again. */
+/* The replay user opens a file only to close it again, for IN_CLOSE_WRITE. */
 void replay_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	if (!is_replay(req)) {
-		cli_open(req, ino, fi);
+		client_open(req, ino, fi);
 		return;
 	}
 	maps_open_plain(ino, fi);

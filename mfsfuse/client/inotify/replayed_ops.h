@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations that may be a change which is made once more, as replay.h tells: these are
- * answered here, all others by the functions of the same name in cli.h.
+ * The FUSE operations of mosix-mfs that may belong to a replayed change (replay.h). These functions
+ * answer the replay user's requests and pass all others to the client_ functions of the same name
+ * in client.h.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_INOTIFY_REPLAYED_OPS_H
 #define MOSIX_MFSFUSE_CLIENT_INOTIFY_REPLAYED_OPS_H

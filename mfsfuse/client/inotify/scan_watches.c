@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who watches what: inotify(7) shows it in /proc/PID/fdinfo. */
+/*
+ * In mosix-mfs-inotify: finds the inotify watches on the mount in /proc/PID/fdinfo, and reports
+ * changes in them to mosix-mfs. See replay.h.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,11 +29,14 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define PROCESSES_MAX 4096 /* of one job */
+#define PROCESSES_MAX 4096 /* per job */
 #define USER_ROWS_MAX 10000u
 #define FDINFO_MAX (4 << 20)
-#define HANDLE_FUSE 0x81 /* number of the inode in two halves, generation */
-/* A program that is younger may have been moved here just now, after such a pause. */
+#define HANDLE_FUSE 0x81 /* handle: inode number in two halves, then generation */
+/*
+ * A process younger than YOUNG_SECONDS may have just moved here. It may have missed the changes
+ * during its lifetime and during the move's pause of PAUSE_SECONDS.
+ */
 #define YOUNG_SECONDS 60u
 #define PAUSE_SECONDS 5u
 
@@ -41,13 +47,13 @@ struct row {
 		uint32_t pad;
 	} key;
 	struct watcher w;
-	uint32_t mask; /* in this look */
+	uint32_t mask; /* found in the current scan */
 	UT_hash_handle hh;
 };
 
 static struct row *rows;
 static struct user_count *users;
-static unsigned int kernel_dev; /* of the mount, as the kernel writes it */
+static unsigned int kernel_dev; /* the mount's device, in the kernel's encoding */
 
 /* ------------------------------------------------------------------ a process */
 
@@ -55,7 +61,7 @@ struct owner {
 	uint32_t uid, gid, seconds;
 };
 
-/* NULL: no memory, or the user has enough of them. */
+/* Returns NULL if out of memory or if the user has reached the limit. */
 static struct row *row_new(const struct row_key *key, const struct owner *o)
 {
 	struct row *r;
@@ -87,7 +93,7 @@ static void row_free(struct row *r)
 	free(r);
 }
 
-static void note(uint64_t inode, uint32_t mask, const struct owner *o)
+static void add_watch(uint64_t inode, uint32_t mask, const struct owner *o)
 {
 	const struct row_key key = {.inode = inode, .uid = o->uid};
 	struct row *r;
@@ -99,8 +105,8 @@ static void note(uint64_t inode, uint32_t mask, const struct owner *o)
 		r->mask |= mask;
 }
 
-/* "inotify wd:1 ino:… sdev:83 mask:2 … fhandle-bytes:c fhandle-type:81 f_handle:…" */
-static void take_line(const char *line, const struct owner *o)
+/* Parses "inotify wd:1 ino:… sdev:83 mask:2 … fhandle-bytes:c fhandle-type:81 f_handle:…". */
+static void parse_fdinfo_line(const char *line, const struct owner *o)
 {
 	unsigned int dev, mask, bytes, type;
 	uint32_t high, low;
@@ -111,11 +117,11 @@ static void take_line(const char *line, const struct owner *o)
 		   &dev, &mask, &bytes, &type, &high, &low) != 6 ||
 	    dev != kernel_dev || type != HANDLE_FUSE)
 		return;
-	/* Written byte by byte. */
-	note((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);
+	/* The kernel prints the handle byte by byte. */
+	add_watch((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);
 }
 
-static void take_descriptor(pid_t pid, int number, const struct owner *o)
+static void scan_descriptor(pid_t pid, int number, const struct owner *o)
 {
 	_cleanup_free_ char *text = NULL;
 	char path[64], *save, *line;
@@ -124,7 +130,7 @@ static void take_descriptor(pid_t pid, int number, const struct owner *o)
 	if (file_read_at(AT_FDCWD, path, FDINFO_MAX, &text, NULL) < 0)
 		return;
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
-		take_line(line, o);
+		parse_fdinfo_line(line, o);
 }
 
 static bool owner_of(pid_t pid, struct owner *ret)
@@ -142,7 +148,7 @@ static bool owner_of(pid_t pid, struct owner *ret)
 	return true;
 }
 
-static void take_process(pid_t pid)
+static void scan_process(pid_t pid)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct owner o = {.seconds = 0};
@@ -159,13 +165,13 @@ static void take_process(pid_t pid)
 			continue;
 		target[n] = '\0';
 		if (strcmp(target, "anon_inode:inotify") == 0 && (o.seconds || owner_of(pid, &o)))
-			take_descriptor(pid, atoi(e->d_name), &o);
+			scan_descriptor(pid, atoi(e->d_name), &o);
 	}
 }
 
-/* ------------------------------------------------------------------ all of them */
+/* ------------------------------------------------------------------ all processes */
 
-static bool take_job(const char *path, uint64_t job, void *arg)
+static bool scan_job(const char *path, uint64_t job, void *arg)
 {
 	static pid_t pids[PROCESSES_MAX];
 	int n = cgroup_pids(path, pids, PROCESSES_MAX);
@@ -173,43 +179,43 @@ static bool take_job(const char *path, uint64_t job, void *arg)
 	(void)job;
 	(void)arg;
 	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
-		take_process(pids[i]);
+		scan_process(pids[i]);
 	return false;
 }
 
-/* The group in which each copy of a job has its own. False: there is none. */
+/* Finds the parent cgroup of all jobs' cgroups. Returns false if it does not exist. */
 static bool find_jobs(char path[PATH_MAX])
 {
 	return cgroup_self(path, PATH_MAX) >= 0 && job_groups_from_own(path, PATH_MAX) >= 0 &&
 	       access(path, F_OK) == 0;
 }
 
-static void take_all(void)
+static void scan_all(void)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	const struct dirent *e;
 	char jobs[PATH_MAX];
 
 	if (find_jobs(jobs)) {
-		job_groups_each(jobs, take_job, NULL);
+		job_groups_each(jobs, scan_job, NULL);
 		return;
 	}
 	if (fd_opendir(AT_FDCWD, "/proc", &d) < 0)
 		return;
 	while ((e = readdir(d))) {
 		if (*e->d_name >= '0' && *e->d_name <= '9')
-			take_process((pid_t)strtol(e->d_name, NULL, 10));
+			scan_process((pid_t)strtol(e->d_name, NULL, 10));
 	}
 }
 
-/* ------------------------------------------------------------------ what is new */
+/* ------------------------------------------------------------------ reporting */
 
-static int tell(int sock, const struct watcher *w)
+static int send_watcher(int sock, const struct watcher *w)
 {
 	return send(sock, w, sizeof(*w), MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-static int tell_differences(int sock)
+static int send_differences(int sock)
 {
 	struct row *r, *next;
 	int err = 0;
@@ -217,14 +223,14 @@ static int tell_differences(int sock)
 	HASH_ITER (hh, rows, r, next) {
 		if (r->mask != r->w.mask) {
 			r->w.mask = r->mask;
-			err = err < 0 ? err : tell(sock, &r->w);
+			err = err < 0 ? err : send_watcher(sock, &r->w);
 		}
 		r->mask = 0;
 		if (r->w.mask)
 			continue;
 		row_free(r);
 	}
-	return err < 0 ? err : tell(sock, &(struct watcher){.inode = 0});
+	return err < 0 ? err : send_watcher(sock, &(struct watcher){.inode = 0});
 }
 
 int inotify_scan(const char *mountpoint, int sock)
@@ -233,7 +239,7 @@ int inotify_scan(const char *mountpoint, int sock)
 
 	if (stat(mountpoint, &st) == 0) {
 		kernel_dev = major(st.st_dev) << 20 | minor(st.st_dev);
-		take_all();
+		scan_all();
 	}
-	return tell_differences(sock);
+	return send_differences(sock);
 }

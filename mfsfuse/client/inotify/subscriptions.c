@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the table of watched inodes, and the connection with mosix-mfs-inotify. */
+/*
+ * Keeps the table of watched inodes, and starts and talks to mosix-mfs-inotify. See
+ * subscriptions.h.
+ */
 #include "mfsfuse/client/inotify/subscriptions.h"
 
 #include <errno.h>
@@ -21,7 +24,7 @@
 #define RESTART_SECONDS 5
 
 enum row_state {
-	ROW_NEW, /* the server has to be asked: in the list */
+	ROW_NEW, /* in new_rows: the server must be asked */
 	ROW_ASKED,
 	ROW_TOLD,
 	ROW_REFUSED, /* the user may not read it: counted in inode->unreadable */
@@ -36,24 +39,24 @@ struct row {
 	struct watcher w;
 	struct inode *inode; /* a counted reference */
 	enum row_state state;
-	uint64_t lost; /* milliseconds: when the connection broke; 0: w.seconds counts */
+	uint64_t lost; /* ms when the connection broke; 0: use w.seconds */
 	struct row *prev, *next;
 	UT_hash_handle hh;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct row *rows, *new_rows;
-static int sock = -1; /* to the program */
+static int sock = -1; /* to mosix-mfs-inotify */
 static const char *mountpoint;
 
-/* The first half of a move, until the second one comes. */
+/* The first event of a rename, kept until the second arrives. */
 static struct {
 	struct peer *peer;
 	uint64_t number;
 	struct change c;
 } half;
 
-static struct row *find(uint64_t inode, uint32_t uid)
+static struct row *find_row(uint64_t inode, uint32_t uid)
 {
 	const struct row_key key = {.inode = inode, .uid = uid};
 	struct row *r;
@@ -81,23 +84,23 @@ static enum row_state state_after(int err)
 {
 	if (err == EACCES || err == EPERM)
 		return ROW_REFUSED;
-	/* Of some file systems nothing can be told; of what is gone there is nothing to tell. */
+	/* Other errors are final: the file system reports no events, or the file is gone. */
 	return err == EHOSTUNREACH ? ROW_NEW : ROW_TOLD;
 }
 
-static void done_ask(struct call *c, struct result *r)
+static void done_subscribe(struct call *c, struct result *r)
 {
 	struct row *row;
 
 	pthread_mutex_lock(&lock);
-	row = find(c->inode->id, c->h.uid);
+	row = find_row(c->inode->id, c->h.uid);
 	if (row && row->state == ROW_ASKED)
 		set_state(row, state_after(r->err));
 	pthread_mutex_unlock(&lock);
 }
 
-/* @w->mask 0: no more. */
-static void ask(struct inode *i, const struct watcher *w, uint32_t seconds)
+/* Subscribes to the inode's events at the server, or unsubscribes if @w->mask is 0. */
+static void subscribe(struct inode *i, const struct watcher *w, uint32_t seconds)
 {
 	struct call *c;
 
@@ -110,11 +113,11 @@ static void ask(struct inode *i, const struct watcher *w, uint32_t seconds)
 	c->h.gid = w->gid;
 	c->h.a = w->mask;
 	c->h.b = seconds;
-	call_send(c, done_ask);
+	call_send(c, done_subscribe);
 }
 
-/* True: one that has to be asked about, with a reference of its inode. */
-static bool next_new(struct row *ret)
+/* Copies the next new row and takes a reference to its inode. Returns false if there is none. */
+static bool next_new_row(struct row *ret)
 {
 	struct row *r;
 
@@ -129,9 +132,11 @@ static bool next_new(struct row *ret)
 	return r;
 }
 
-/* Without the lock, as the answer may come at once. If that is an error, the next time is soon
- * enough. */
-static void ask_new(void)
+/*
+ * Subscribes for all new rows. Sends without the lock, because a call may end at once. A row whose
+ * call fails waits for the next round.
+ */
+static void subscribe_new_rows(void)
 {
 	const struct row *each;
 	unsigned int count;
@@ -140,14 +145,14 @@ static void ask_new(void)
 	pthread_mutex_lock(&lock);
 	DL_COUNT(new_rows, each, count);
 	pthread_mutex_unlock(&lock);
-	while (count-- && next_new(&r)) {
-		ask(r.inode, &r.w,
-		    r.lost ? (uint32_t)((cli_now_ms() - r.lost) / 1000) + 2 : r.w.seconds);
+	while (count-- && next_new_row(&r)) {
+		subscribe(r.inode, &r.w,
+			  r.lost ? (uint32_t)((client_now_ms() - r.lost) / 1000) + 2 : r.w.seconds);
 		inode_put(r.inode);
 	}
 }
 
-/* ------------------------------------------------------------------ what the program says */
+/* ------------------------------------------------------------------ reports of watches */
 
 static struct row *row_new(const struct watcher *w, struct inode *i)
 {
@@ -174,7 +179,7 @@ static void add_row(const struct watcher *w, struct inode *i)
 	struct row *r;
 
 	pthread_mutex_lock(&lock);
-	r = find(w->inode, w->uid);
+	r = find_row(w->inode, w->uid);
 	if (!r)
 		r = row_new(w, i);
 	if (r) {
@@ -191,7 +196,7 @@ static void drop_row(uint64_t inode, uint32_t uid)
 	struct row *r;
 
 	pthread_mutex_lock(&lock);
-	r = find(inode, uid);
+	r = find_row(inode, uid);
 	if (r) {
 		set_state(r, ROW_TOLD);
 		HASH_DEL(rows, r);
@@ -202,7 +207,7 @@ static void drop_row(uint64_t inode, uint32_t uid)
 	}
 	pthread_mutex_unlock(&lock);
 	if (i && !i->watched)
-		ask(i, &none, 0);
+		subscribe(i, &none, 0);
 	inode_put(i);
 }
 
@@ -211,7 +216,7 @@ static void take_watcher(const struct watcher *w)
 	_cleanup_inode_ struct inode *i = NULL;
 
 	if (!w->inode) {
-		ask_new();
+		subscribe_new_rows();
 	} else if (!w->mask) {
 		drop_row(w->inode, w->uid);
 	} else {
@@ -221,9 +226,9 @@ static void take_watcher(const struct watcher *w)
 	}
 }
 
-/* ------------------------------------------------------------------ what servers say */
+/* ------------------------------------------------------------------ events from servers */
 
-void events_up(struct peer *p)
+void subscriptions_renew(struct peer *p)
 {
 	struct row *r, *next;
 
@@ -237,7 +242,7 @@ void events_up(struct peer *p)
 	pthread_mutex_unlock(&lock);
 }
 
-/* True: @c is complete. */
+/* Joins the two events of a rename. Returns true if @c is complete. */
 static bool join_halves(struct peer *p, uint64_t number, struct change *c)
 {
 	if (!number)
@@ -256,7 +261,7 @@ static bool join_halves(struct peer *p, uint64_t number, struct change *c)
 	return true;
 }
 
-int events_take(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
+int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	struct change c = {.mask = (uint32_t)h->a};
@@ -270,16 +275,16 @@ int events_take(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 	c.inode = i->id;
 	pthread_mutex_lock(&lock);
 	go = i->watched && !i->unreadable && join_halves(p, h->c, &c);
-	/* If it cannot take more, there is more than anybody wants to know. */
+	/* Drop the change if the socket is full: nobody could use that many events. */
 	if (go && sock >= 0)
 		(void)send(sock, &c, sizeof(c), MSG_DONTWAIT | MSG_NOSIGNAL);
 	pthread_mutex_unlock(&lock);
 	return 0;
 }
 
-/* ------------------------------------------------------------------ the program */
+/* ------------------------------------------------------------------ mosix-mfs-inotify */
 
-/* Beside our own one. */
+/* Finds mosix-mfs-inotify in the directory of our own executable. */
 static int find_program(char path[PATH_MAX])
 {
 	ssize_t n = readlink("/proc/self/exe", path, PATH_MAX - sizeof(PROGRAM));
@@ -338,7 +343,7 @@ static void listen_to_program(void)
 	pthread_mutex_lock(&lock);
 	sock = fd_close(sock);
 	pthread_mutex_unlock(&lock);
-	/* The next one tells all of them again. */
+	/* The next mosix-mfs-inotify reports all watches again. */
 	while (rows)
 		drop_row(rows->key.inode, rows->key.uid);
 }
@@ -364,7 +369,7 @@ static void *program_thread(void *arg)
 	}
 }
 
-int events_start(const char *path)
+int subscriptions_start(const char *path)
 {
 	pthread_t t;
 

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * File events for programs on this node: has the servers tell of changes to files that are watched
- * here, and passes them on to mosix-mfs-inotify. replay.h has the whole way.
+ * mosix-mfs subscribes at the servers to changes of files that programs on this node watch, and
+ * passes them on to mosix-mfs-inotify. replay.h describes the whole path.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_INOTIFY_SUBSCRIPTIONS_H
 #define MOSIX_MFSFUSE_CLIENT_INOTIFY_SUBSCRIPTIONS_H
 
 #include "mfsfuse/client/client.h"
 
-/* When the file system is mounted. */
-int events_start(const char *mountpoint);
+/* Starts mosix-mfs-inotify. Call it once the file system is mounted. */
+int subscriptions_start(const char *mountpoint);
 
-/* Of the peer's thread. */
+/* For the peer's thread only. */
 
-/* A connection is up: the server may have forgotten us, and there may have been changes meanwhile.
+/*
+ * Marks the subscriptions for renewal on a new connection: the server may have forgotten them, and
+ * files may have changed meanwhile.
  */
-void events_up(struct peer *p);
-/* An MFS_OP_EVENT. 0 or -EPROTO. */
-int events_take(struct peer *p, const struct mfs_hdr *h, const uint8_t *body);
+void subscriptions_renew(struct peer *p);
+/* Processes an MFS_OP_EVENT. Returns 0 or -EPROTO. */
+int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint8_t *body);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations on open files.
+ * FUSE operations of mosix-mfs on the contents of open files: read, write, fsync, fallocate, lseek
+ * and copy_file_range.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,8 +14,8 @@
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/job_usage.h"
 
-/* The kernel names the program only when data goes past its pages. */
-static bool to_pages(const struct fuse_file_info *fi)
+/* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
+static bool uses_page_cache(const struct fuse_file_info *fi)
 {
 	return fi->lock_owner == 0;
 }
@@ -22,8 +23,8 @@ static bool to_pages(const struct fuse_file_info *fi)
 static void answer_read(const struct call *c, const uint8_t *data, size_t len)
 {
 	usage_count(c->pid, c->peer, len, 0);
-	if (to_pages(&c->fi))
-		copies_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
+	if (uses_page_cache(&c->fi))
+		page_copies_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
 	fuse_reply_buf(c->req, (const char *)data, len);
 }
 
@@ -37,7 +38,7 @@ static void done_read(struct call *c, struct result *r)
 		answer_read(c, r->in.buf, r->in.len);
 }
 
-void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
+void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
 {
 	struct call *c = call_new_file(req, MFS_OP_READ, fi, 0);
 
@@ -48,9 +49,9 @@ void cli_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fus
 	c->h.a = (uint64_t)off;
 	c->h.b = c->size;
 	c->fi = *fi;
-	if (to_pages(fi))
+	if (uses_page_cache(fi))
 		pages_expect(c->inode);
-	if (to_pages(fi) && first_read(c, answer_read))
+	if (uses_page_cache(fi) && first_bytes_read(c, answer_read))
 		call_free(c);
 	else
 		local_call(c, done_read);
@@ -67,14 +68,14 @@ static void done_write(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	/* What is copied within a node does not come here. */
+	/* A copy within a node transfers no data, so it is not counted. */
 	if (c->h.op == MFS_OP_WRITE)
 		usage_count(c->pid, c->peer, 0, r->h->a);
 	fuse_reply_write(c->req, r->h->a);
 }
 
-void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
-	       struct fuse_file_info *fi)
+void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
+		  struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
 	struct call *c;
@@ -88,14 +89,14 @@ void cli_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off
 	c = call_new_file(req, MFS_OP_WRITE, fi, size);
 	if (!c)
 		return;
-	if (to_pages(fi) && !fi->writepage)
+	if (uses_page_cache(fi) && !fi->writepage)
 		pages_expect(c->inode);
 	if (!fi->writepage)
-		copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
+		page_copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
 	c->size = size;
 	c->h.a = (uint64_t)off;
 	mfs_put_bytes(&c->out, buf, size);
-	if (to_pages(fi))
+	if (uses_page_cache(fi))
 		local_call(c, done_write);
 	else
 		behind_write(c, fi->flags, done_write);
@@ -116,7 +117,7 @@ static void done_fsync(struct call *c, struct result *r)
 	done_err(c, r);
 }
 
-void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+void client_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
 	struct call *c;
 
@@ -133,8 +134,8 @@ void cli_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_in
 	local_call(c, done_fsync);
 }
 
-void cli_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
-		   struct fuse_file_info *fi)
+void client_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
+		      struct fuse_file_info *fi)
 {
 	struct call *c = call_new_file(req, MFS_OP_FALLOCATE, fi, 0);
 
@@ -155,7 +156,7 @@ static void done_lseek(struct call *c, struct result *r)
 		fuse_reply_lseek(c->req, (off_t)r->h->a);
 }
 
-void cli_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct fuse_file_info *fi)
+void client_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct fuse_file_info *fi)
 {
 	struct call *c = call_new_file(req, MFS_OP_LSEEK, fi, 0);
 
@@ -167,9 +168,9 @@ void cli_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct fus
 	local_call(c, done_lseek);
 }
 
-void cli_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_info *fi_in,
-	      fuse_ino_t ino_out, off_t off_out, struct fuse_file_info *fi_out, size_t len,
-	      int flags)
+void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_info *fi_in,
+		 fuse_ino_t ino_out, off_t off_out, struct fuse_file_info *fi_out, size_t len,
+		 int flags)
 {
 	struct file *to = file_of(fi_out);
 	struct call *c;
@@ -188,7 +189,7 @@ void cli_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_
 		call_free(c);
 		return;
 	}
-	/* What changes is the other one. */
+	/* c->inode must be the inode that changes: the destination. */
 	inode_ref(to->inode);
 	c->inode2 = c->inode;
 	c->inode = to->inode;

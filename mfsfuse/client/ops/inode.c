@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations on one inode: lookup, attributes, links' targets, access, statfs.
+ * FUSE operations of mosix-mfs on one inode: lookup, getattr, setattr, readlink, access, statfs.
  *
- * Names and attributes are valid for no time at all, so that every step of a path goes to the
- * server, which checks it for the caller, unless the server has delegated them: then the kernel
- * keeps them, or we answer. The kernel keeps names only in directories that everybody may search.
+ * By default names and attributes have a timeout of 0, so every step of a path goes to the server,
+ * which checks it for the caller. If the server has delegated them, the kernel caches them or we
+ * answer. The kernel caches names only in directories that everybody may search.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "mfsfuse/client/cache/new_directories.h"
 #include "mfsfuse/client/denied_names.h"
 
-/* For the few directories that are empty for ever. */
+/* The timeout for the few directories that are always empty. */
 #define FIXED_SECONDS 3600.0
 
 /* ------------------------------------------------------------------ answers */
@@ -39,13 +39,13 @@ struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, doub
 	return e;
 }
 
-void reply_kept(fuse_req_t req, struct inode *i, const struct mfs_attr *a, double entry_seconds,
-		double attr_seconds)
+void reply_entry_cached(fuse_req_t req, struct inode *i, const struct mfs_attr *a,
+			double entry_seconds, double attr_seconds)
 {
 	const struct fuse_entry_param e = entry_of(i, a, entry_seconds, attr_seconds);
 
 	if (fuse_reply_entry(req, &e) == -ENOENT)
-		inode_forget(i->id, 1); /* the kernel did not get to know it */
+		inode_forget(i->id, 1); /* the kernel did not take the reference */
 }
 
 void reply_absent(fuse_req_t req, double seconds)
@@ -58,29 +58,31 @@ void reply_absent(fuse_req_t req, double seconds)
 
 void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a)
 {
-	reply_kept(req, i, a, 0.0, 0.0);
+	reply_entry_cached(req, i, a, 0.0, 0.0);
 }
 
 /*
- * Fifos and sockets belong to the node where they are used: the kernel opens them without asking
- * us, whatever their modes say. So who may not use one finds an inode of his own, in which nobody
- * else is, and each use of the name asks the server who may.
+ * Fifos and sockets are local to the node where they are used: the kernel opens them without asking
+ * us, whatever their mode. So a user without permission gets a separate inode, which connects to no
+ * permitted user, and each use of the name asks the server for the permission.
  */
-static bool opened_unasked(uint32_t mode)
+static bool is_fifo_or_socket(uint32_t mode)
 {
 	return S_ISFIFO(mode) || S_ISSOCK(mode);
 }
 
-/* How long the name may be kept that the call was about. @known: the kernel may have asked about a
- * name that it knows. */
+/*
+ * Returns how long the kernel may cache the call's name. @known: the kernel may be revalidating a
+ * name that it already knows.
+ */
 static double name_seconds(struct call *c, const struct result *r, const struct mfs_attr *child,
 			   uint64_t id, bool known)
 {
 	if (!c->name)
 		return 0.0;
-	if (!opened_unasked(child->mode))
+	if (!is_fifo_or_socket(child->mode))
 		return deleg_take_name(c, r, id, known);
-	kept_remove(c->inode, c->name);
+	name_cache_remove(c->inode, c->name);
 	return 0.0;
 }
 
@@ -110,7 +112,7 @@ void done_entry(struct call *c, struct result *r)
 			r->err = ENOMEM;
 	}
 	if (made && (r->err || !c->req))
-		deleg_made(c->inode, c->name);
+		deleg_expire_created(c->inode, c->name);
 	if (r->err) {
 		done_err(c, r);
 		return;
@@ -123,14 +125,14 @@ void done_entry(struct call *c, struct result *r)
 	i->rec->finder = c->h.uid + 1;
 	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
 	if (deleg_granted(r, i, MFS_GRANT_EMPTY))
-		made_begin(i, c->h.uid);
-	reply_kept(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
+		new_dir_begin(i, c->h.uid);
+	reply_entry_cached(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
 }
 
 /*
- * The time of modification does not tell whether the file has changed since the kernel read its
- * pages. They must go, but not by a notification: that would wait for pages which the kernel writes
- * back only when it has this answer (to a truncation), and would make it disregard the size in it.
+ * Answers with a shifted mtime, to make the kernel drop pages whose validity the real mtime cannot
+ * prove. A notification would not do: it would wait for pages that the kernel writes back only
+ * after this answer (to a truncation), and would make the kernel ignore the size in the answer.
  */
 static void reply_shifted(fuse_req_t req, struct inode *i, struct stat *st)
 {
@@ -167,18 +169,22 @@ void done_attr(struct call *c, struct result *r)
 
 /* ------------------------------------------------------------------ lookup */
 
-/* Without the server: he has found it before, or everybody could when the server was heard last. */
+/*
+ * Decides without the server: the user has found the inode before, or everybody could search the
+ * directory when the server last answered.
+ */
 static bool may_know(uint32_t uid, const struct inode *dir, const struct inode *i)
 {
 	return uid == 0 || dir->open_to_all || i->rec->finder == uid + 1;
 }
 
 /*
- * A lookup has failed: the server is away, or it has refused the user (@refused). If the kernel
- * heard that it would also take down what is mounted below the name, and make it a deleted one for
- * all who have it open or stand in it. So what was there last still is; using it will fail.
+ * Answers a failed lookup: the server is unreachable, or has refused the user (@refused). An error
+ * would make the kernel unmount everything below the name, and show it as deleted to all who have
+ * it open or as their working directory. So answer with the last known inode; using it will fail.
  */
-static void reply_known(fuse_req_t req, struct inode *dir, const char *name, int err, bool refused)
+static void reply_failed_lookup(fuse_req_t req, struct inode *dir, const char *name, int err,
+				bool refused)
 {
 	const uint32_t uid = fuse_req_ctx(req)->uid;
 	_cleanup_inode_ struct inode *i = NULL;
@@ -191,14 +197,14 @@ static void reply_known(fuse_req_t req, struct inode *dir, const char *name, int
 		return;
 	}
 	a = inode_attr(i);
-	if (!opened_unasked(a.mode) &&
+	if (!is_fifo_or_socket(a.mode) &&
 	    ((!refused && may_know(uid, dir, i)) || denied_add(fuse_req_ctx(req), i, err))) {
 		reply_entry(req, i, &a);
 		return;
 	}
 	inode_forget(i->id, 1);
-	/* The one error by which the kernel does not forget the name. */
-	fuse_reply_err(req, opened_unasked(a.mode) ? err : ENOMEM);
+	/* ENOMEM is the only error on which the kernel keeps the name. */
+	fuse_reply_err(req, is_fifo_or_socket(a.mode) ? err : ENOMEM);
 }
 
 static void done_lookup(struct call *c, struct result *r)
@@ -211,10 +217,13 @@ static void done_lookup(struct call *c, struct result *r)
 		done_entry(c, r);
 		return;
 	}
-	reply_known(c->req, c->inode, c->name, r->err, r->h);
+	reply_failed_lookup(c->req, c->inode, c->name, r->err, r->h);
 }
 
-/* "." and "..", with which NFS servers and open_by_handle_at() find their way. */
+/*
+ * Answers "." and "..", which NFS servers and open_by_handle_at() look up. Returns false for other
+ * names.
+ */
 static bool lookup_dots(fuse_req_t req, struct inode *dir, const char *name)
 {
 	struct call *c;
@@ -234,7 +243,7 @@ static bool lookup_dots(fuse_req_t req, struct inode *dir, const char *name)
 	return true;
 }
 
-void cli_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
+void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *dir = inode_get(parent);
 	struct call *c;
@@ -250,16 +259,16 @@ void cli_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	err = denied_error(req, dir);
 	if (err) {
-		reply_known(req, dir, name, err, err != EHOSTUNREACH);
+		reply_failed_lookup(req, dir, name, err, err != EHOSTUNREACH);
 		return;
 	}
 	if (strlen(name) > MFS_NAME_MAX) {
 		fuse_reply_err(req, ENAMETOOLONG);
 		return;
 	}
-	if (lookup_dots(req, dir, name) || kept_answer(req, dir, name))
+	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	if (made_lacks(dir, name, fuse_req_ctx(req)->uid)) {
+	if (new_dir_lacks(dir, name, fuse_req_ctx(req)->uid)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}
@@ -275,13 +284,13 @@ void cli_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	call_send(c, done_lookup);
 }
 
-void cli_forget(fuse_req_t req, fuse_ino_t ino, uint64_t n)
+void client_forget_one(fuse_req_t req, fuse_ino_t ino, uint64_t n)
 {
 	inode_forget(ino, n);
 	fuse_reply_none(req);
 }
 
-void cli_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *f)
+void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *f)
 {
 	for (size_t i = 0; i < count; i++)
 		inode_forget(f[i].ino, f[i].nlookup);
@@ -295,7 +304,7 @@ static void done_getattr(struct call *c, struct result *r)
 	struct call *again;
 	uint64_t hint;
 
-	/* "ls -l" of all nodes shall not fail for one that is away. */
+	/* "ls -l" of all nodes must not fail because one is unreachable. */
 	if (r->err == EHOSTUNREACH && !r->h && c->req && c->inode->fh.kind == MFS_FH_ROOT) {
 		struct mfs_attr a = inode_attr(c->inode);
 		struct stat st;
@@ -304,10 +313,10 @@ static void done_getattr(struct call *c, struct result *r)
 		fuse_reply_attr(c->req, &st, 0.0);
 		return;
 	}
-	/* A job must not leave the node that knows of its failed write: criu gives up at this. */
+	/* A job must not move away from an unreported write error; EIO makes criu give up. */
 	if (!r->err && c->req && c->inode->behind.failed && request_is_from_criu(c->req))
 		r->err = EIO;
-	/* It has no name any more, but somebody has it open. */
+	/* The file has lost its name but may still be open: retry through an open file. */
 	hint = r->err == ESTALE && c->req && !c->h.file ? file_hint(c->inode) : 0;
 	again = hint ? call_again(c) : NULL;
 	if (!again) {
@@ -318,7 +327,7 @@ static void done_getattr(struct call *c, struct result *r)
 	call_send(again, done_attr);
 }
 
-static bool getattr_held(fuse_req_t req, struct inode *i)
+static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 {
 	struct mfs_attr a;
 	const double seconds = i->peer ? deleg_attr(i, &a) : 0.0;
@@ -331,7 +340,7 @@ static bool getattr_held(fuse_req_t req, struct inode *i)
 	return true;
 }
 
-void cli_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	const struct file *f = file_of(fi);
@@ -344,7 +353,7 @@ void cli_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		fuse_reply_err(req, ESTALE);
 		return;
 	}
-	if (getattr_held(req, i))
+	if (answer_cached_attr(req, i))
 		return;
 	c = call_new(req, MFS_OP_GETATTR, i, 0);
 	if (!c)
@@ -354,7 +363,7 @@ void cli_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	call_send(c, done_getattr);
 }
 
-static uint32_t valid_of(int to_set)
+static uint32_t setattr_mask(int to_set)
 {
 	static const struct {
 		int fuse;
@@ -378,8 +387,8 @@ static uint32_t valid_of(int to_set)
 	return valid;
 }
 
-void cli_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
-		 struct fuse_file_info *fi)
+void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
+		    struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	const struct file *f = file_of(fi);
@@ -399,7 +408,7 @@ void cli_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 	if (to_set & FUSE_SET_ATTR_SIZE)
 		inode_changed(i);
 	mfs_put_setattr(&c->out, &(struct mfs_setattr){
-					 .valid = valid_of(to_set),
+					 .valid = setattr_mask(to_set),
 					 .mode = st->st_mode,
 					 .uid = st->st_uid,
 					 .gid = st->st_gid,
@@ -414,8 +423,8 @@ void cli_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 
 /* ------------------------------------------------------------------ the rest */
 
-/* A symbolic link never changes: another one has another handle. */
-static void link_note(struct inode *i, const char *target)
+/* Caches the target. A symbolic link never changes: a new link has a new handle. */
+static void cache_link_target(struct inode *i, const char *target)
 {
 	pthread_mutex_lock(&i->peer->lock);
 	if (!i->target && i->fh.kind == MFS_FH_HANDLE)
@@ -423,7 +432,7 @@ static void link_note(struct inode *i, const char *target)
 	pthread_mutex_unlock(&i->peer->lock);
 }
 
-static bool link_answer(fuse_req_t req, struct inode *i)
+static bool answer_cached_link(fuse_req_t req, struct inode *i)
 {
 	bool known;
 
@@ -447,11 +456,11 @@ static void done_readlink(struct call *c, struct result *r)
 	}
 	memcpy(target, r->in.buf, r->in.len);
 	target[r->in.len] = '\0';
-	link_note(c->inode, target);
+	cache_link_target(c->inode, target);
 	fuse_reply_readlink(c->req, target);
 }
 
-void cli_readlink(fuse_req_t req, fuse_ino_t ino)
+void client_readlink(fuse_req_t req, fuse_ino_t ino)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	struct call *c;
@@ -463,15 +472,15 @@ void cli_readlink(fuse_req_t req, fuse_ino_t ino)
 		fuse_reply_err(req, i ? EINVAL : ESTALE);
 		return;
 	}
-	if (link_answer(req, i))
+	if (answer_cached_link(req, i))
 		return;
 	c = call_new(req, MFS_OP_READLINK, i, 0);
 	if (c)
 		call_send(c, done_readlink);
 }
 
-/* Everybody may. */
-static bool access_held(fuse_req_t req, struct inode *i, int mask)
+/* Answers and returns true if a delegation says that everybody has this access. */
+static bool answer_cached_access(fuse_req_t req, struct inode *i, int mask)
 {
 	struct mfs_attr a;
 	bool exec, may;
@@ -484,7 +493,7 @@ static bool access_held(fuse_req_t req, struct inode *i, int mask)
 	return may;
 }
 
-void cli_access(fuse_req_t req, fuse_ino_t ino, int mask)
+void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct call *c;
@@ -493,7 +502,7 @@ void cli_access(fuse_req_t req, fuse_ino_t ino, int mask)
 		fuse_reply_err(req, !i ? ESTALE : mask & 2 ? EROFS : 0);
 		return;
 	}
-	if (denied_answer(req, ino) || access_held(req, i, mask))
+	if (denied_answer(req, ino) || answer_cached_access(req, i, mask))
 		return;
 	c = call_new(req, MFS_OP_ACCESS, i, 0);
 	if (!c)
@@ -529,7 +538,7 @@ static void done_statfs(struct call *c, struct result *r)
 				  });
 }
 
-void cli_statfs(fuse_req_t req, fuse_ino_t ino)
+void client_statfs(fuse_req_t req, fuse_ino_t ino)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct call *c;

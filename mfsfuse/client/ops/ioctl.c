@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers the questions of common/mfs_ioctl.h, which a move asks about the files of a job. */
+/*
+ * Answers, in mosix-mfs, the ioctls of common/mfs_ioctl.h, with which a move inspects the files of
+ * a job.
+ */
 #include <errno.h>
 
 #include <utlist.h>
@@ -10,7 +13,7 @@
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {
-	const struct held *h;
+	const struct held_lock *h;
 
 	LL_FOREACH (f->held, h) {
 		if (ret->count < MFS_LOCKS_MAX)
@@ -24,7 +27,7 @@ static void list_locks(const struct file *f, struct mfs_locks *ret)
 	}
 }
 
-/* Of all nodes: who asks looks no further if there are none. */
+/* Counts the locked files on all nodes. The caller checks no further files if there are none. */
 static _Thread_local uint32_t locked_files;
 
 static void count_locked(struct peer *p)
@@ -73,9 +76,9 @@ static void ask_uses(fuse_req_t req, struct file *f)
 	local_call(c, done_uses);
 }
 
-void cli_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
-	       struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
-	       size_t out_len)
+void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
+		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
+		  size_t out_len)
 {
 	struct file *f = file_of(fi);
 

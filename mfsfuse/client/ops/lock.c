@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations on locks. All of them are held by the server, so that they exclude processes of
- * every node, those at home included.
+ * FUSE operations of mosix-mfs on locks, and flush. The server holds all locks, so they exclude
+ * processes on every node, including the file's own.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -54,7 +54,7 @@ static void done_getlk(struct call *c, struct result *r)
 				});
 }
 
-void cli_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
+void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
 {
 	struct call *c = lock_call(req, MFS_OP_GETLK, fi);
 
@@ -65,8 +65,8 @@ void cli_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct
 	local_call(c, done_getlk);
 }
 
-/* What the call asked for. */
-static struct mfs_lock asked_for(const struct call *c)
+/* Returns the lock that the call requested. */
+static struct mfs_lock requested_lock(const struct call *c)
 {
 	struct mfs_in in = {.buf = c->msg + MFS_HDR_SIZE, .len = c->h.len};
 	struct mfs_lock l;
@@ -75,7 +75,7 @@ static struct mfs_lock asked_for(const struct call *c)
 	return l;
 }
 
-/* The locks of one owner, or for flock of one open file. */
+/* Returns true if both calls concern one owner's record locks, or one open file's flock. */
 static bool are_same_locks(const struct call *a, const struct call *b)
 {
 	const bool is_flock = a->h.op == MFS_OP_FLOCK;
@@ -101,7 +101,7 @@ bool lock_must_wait(const struct peer *p, const struct call *c)
 	return false;
 }
 
-/* What has to be sent so that the server has the locks again that the owner believes to hold. */
+/* Creates a call that resets the server's locks to those that the owner believes it holds. */
 static struct call *undo_call(const struct call *c)
 {
 	struct call *u = call_new(NULL, (enum mfs_op)c->h.op, c->inode, 64);
@@ -114,7 +114,7 @@ static struct call *undo_call(const struct call *c)
 	return u;
 }
 
-static void give_flock_back(struct call *c)
+static void undo_flock(struct call *c)
 {
 	struct call *u = undo_call(c);
 	struct file *f;
@@ -128,10 +128,10 @@ static void give_flock_back(struct call *c)
 	call_send(u, done_err);
 }
 
-/* Nobody waited any more when the lock was granted. */
-static void give_back(struct call *c)
+/* Undoes a record lock that was granted after its caller stopped waiting. */
+static void undo_record_lock(struct call *c)
 {
-	const struct mfs_lock l = asked_for(c);
+	const struct mfs_lock l = requested_lock(c);
 	const uint64_t all = l.len ? l.start + l.len : UINT64_MAX;
 
 	for (uint64_t start = l.start, end; start < all; start = end) {
@@ -142,7 +142,7 @@ static void give_back(struct call *c)
 			return;
 		end = all;
 		pthread_mutex_lock(&c->peer->lock);
-		type = held_type(c->inode, c->h.a, start, &end);
+		type = lock_table_type(c->inode, c->h.a, start, &end);
 		pthread_mutex_unlock(&c->peer->lock);
 		mfs_put_lock(&u->out, &(struct mfs_lock){
 					      .type = type,
@@ -153,8 +153,10 @@ static void give_back(struct call *c)
 	}
 }
 
-/* The file may be closed by now if nobody waited. */
-static void note(struct call *c)
+/*
+ * Records the result of a lock call. The file may be closed by now if the caller stopped waiting.
+ */
+static void remember_lock(struct call *c)
 {
 	struct peer *p = c->peer;
 	struct file *f;
@@ -164,16 +166,16 @@ static void note(struct call *c)
 	if (f && c->h.op == MFS_OP_FLOCK) {
 		f->rec->flock = c->h.a == LOCK_UN ? 0 : (int)c->h.a;
 	} else if (f) {
-		const struct mfs_lock l = asked_for(c);
+		const struct mfs_lock l = requested_lock(c);
 
-		held_set(f, c->h.a, &l);
+		lock_table_set(f, c->h.a, &l);
 	}
 	pthread_mutex_unlock(&p->lock);
 }
 
 static bool is_unlock(const struct call *c)
 {
-	return c->h.op == MFS_OP_FLOCK ? c->h.a == LOCK_UN : asked_for(c).type == F_UNLCK;
+	return c->h.op == MFS_OP_FLOCK ? c->h.a == LOCK_UN : requested_lock(c).type == F_UNLCK;
 }
 
 static void answer_granted(void *req)
@@ -185,15 +187,15 @@ static void done_lock(struct call *c, struct result *r)
 {
 	if (r->err == 0 && !c->req && !is_unlock(c)) {
 		if (c->h.op == MFS_OP_FLOCK)
-			give_flock_back(c);
+			undo_flock(c);
 		else
-			give_back(c);
+			undo_record_lock(c);
 		return;
 	}
 	if (r->err == 0) {
-		/* Once more: it may have been thought that there are none. */
+		/* Count it again: a flush may have marked the inode as free of locks meanwhile. */
 		inode_lock_taken(c->inode);
-		note(c);
+		remember_lock(c);
 	}
 	if (r->err == 0 && !is_unlock(c))
 		pages_drop(c->inode, answer_granted, c->req);
@@ -206,24 +208,27 @@ static void send_lock(void *call)
 	local_call(call, done_lock);
 }
 
-/* What was written to mappings under an exclusive lock must be at the server before another node
- * gets the lock: when it is given up, or becomes a shared one. */
+/*
+ * Writes mapped pages back before an exclusive lock is released or becomes shared. They must reach
+ * the server before another node gets the lock.
+ */
 static void lock_or_unlock(struct call *c, bool exclusive)
 {
 	const struct file *f = c->file;
-	bool was_alone;
+	bool was_exclusive;
 
 	pthread_mutex_lock(&c->peer->lock);
-	was_alone = c->h.op == MFS_OP_FLOCK ? f->rec->flock == LOCK_EX : held_alone(f, c->h.a);
+	was_exclusive = c->h.op == MFS_OP_FLOCK ? f->rec->flock == LOCK_EX
+						: lock_table_has_exclusive(f, c->h.a);
 	pthread_mutex_unlock(&c->peer->lock);
-	if (exclusive || !was_alone)
+	if (exclusive || !was_exclusive)
 		send_lock(c);
 	else
 		pages_drop(c->inode, send_lock, c);
 }
 
-void cli_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
-	       int sleep)
+void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
+		  int sleep)
 {
 	struct call *c = lock_call(req, MFS_OP_SETLK, fi);
 
@@ -237,7 +242,10 @@ void cli_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct
 	lock_or_unlock(c, lock->l_type == F_WRLCK);
 }
 
-/* The kernel tells us that a file is closed for good later than it returns from close(). */
+/*
+ * Returns true if another file with a flock on the inode may be closing. The kernel sends the
+ * release only after close() has returned.
+ */
 static bool is_being_closed(const struct file *f)
 {
 	const struct file *other;
@@ -251,7 +259,7 @@ static bool is_being_closed(const struct file *f)
 	return is;
 }
 
-void cli_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
+void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 {
 	struct call *c = lock_call(req, MFS_OP_FLOCK, fi);
 
@@ -266,7 +274,7 @@ void cli_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op
 
 /* ------------------------------------------------------------------ closing */
 
-/* Somebody here holds a lock on it, or waits for one. With the peer's lock. */
+/* Returns true if a local process holds or waits for a record lock on @i. Needs the peer's lock. */
 static bool has_locks(struct peer *p, const struct inode *i)
 {
 	const struct call *c;
@@ -283,7 +291,7 @@ static bool has_locks(struct peer *p, const struct inode *i)
 	return false;
 }
 
-/* Closing it need not be told any more, until a lock is taken. */
+/* If no locks remain, closes need not reach the server until the next lock is taken. */
 static void done_flush(struct call *c, struct result *r)
 {
 	struct peer *p = c->peer;
@@ -299,8 +307,10 @@ static void done_flush(struct call *c, struct result *r)
 	done_err(c, r);
 }
 
-/* The server may have record locks of @owner, and nothing is under way that ends them. With the
- * peer's lock. */
+/*
+ * Returns true if the server may hold record locks of @owner that no call in flight releases. Needs
+ * the peer's lock.
+ */
 static bool may_have_locks(const struct inode *i, uint64_t owner)
 {
 	uint64_t end = UINT64_MAX;
@@ -312,10 +322,10 @@ static bool may_have_locks(const struct inode *i, uint64_t owner)
 		    (c->h.op == MFS_OP_SETLK || c->h.op == MFS_OP_FLUSH))
 			may = c->h.op == MFS_OP_SETLK;
 	}
-	return may || held_type(i, owner, 0, &end) != F_UNLCK || end != UINT64_MAX;
+	return may || lock_table_type(i, owner, 0, &end) != F_UNLCK || end != UINT64_MAX;
 }
 
-void cli_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
 	struct call *c;
@@ -330,7 +340,7 @@ void cli_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		fuse_reply_err(req, 0);
 		return;
 	}
-	/* The server has to hear of a close only if that ends record locks. */
+	/* A close must reach the server only if it may release record locks. */
 	if (!f->inode->locks) {
 		behind_flush(req, f);
 		return;
@@ -344,7 +354,7 @@ void cli_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	c->of_locks = true;
 	pthread_mutex_lock(&f->peer->lock);
 	c->must_arrive = may_have_locks(f->inode, fi->lock_owner);
-	held_end(f, fi->lock_owner);
+	lock_table_drop_owner(f, fi->lock_owner);
 	pthread_mutex_unlock(&f->peer->lock);
 	call_send(c, done_flush);
 }

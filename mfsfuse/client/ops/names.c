@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * FUSE operations that make, remove and rename names.
- */
+/* FUSE operations of mosix-mfs that create, remove and rename names. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -9,7 +7,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
 
-/* A call about a directory of a peer; NULL: answered. */
+/* Creates a call about a name in a peer's directory. On failure, answers @req and returns NULL. */
 static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, const char *name,
 			     size_t room)
 {
@@ -35,13 +33,13 @@ static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, 
 	return c;
 }
 
-static void name_call(struct call *c, call_fn *done)
+static void send_with_name(struct call *c, call_fn *done)
 {
 	mfs_put_bytes(&c->out, c->name, strlen(c->name));
 	call_send(c, done);
 }
 
-void cli_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
+void client_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
 {
 	struct call *c = dir_call(req, MFS_OP_MKNOD, parent, name, MFS_NAME_MAX);
 
@@ -49,17 +47,17 @@ void cli_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		return;
 	c->h.a = mode;
 	c->h.b = rdev;
-	name_call(c, done_entry);
+	send_with_name(c, done_entry);
 }
 
-void cli_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
+void client_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
 	struct call *c = dir_call(req, MFS_OP_MKDIR, parent, name, MFS_NAME_MAX);
 
 	if (!c)
 		return;
 	c->h.a = mode;
-	name_call(c, done_entry);
+	send_with_name(c, done_entry);
 }
 
 static void done_removed(struct call *c, struct result *r)
@@ -69,23 +67,23 @@ static void done_removed(struct call *c, struct result *r)
 	done_err(c, r);
 }
 
-void cli_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
+void client_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_NAME_MAX);
 
 	if (c)
-		name_call(c, done_removed);
+		send_with_name(c, done_removed);
 }
 
-void cli_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
+void client_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct call *c = dir_call(req, MFS_OP_RMDIR, parent, name, MFS_NAME_MAX);
 
 	if (c)
-		name_call(c, done_removed);
+		send_with_name(c, done_removed);
 }
 
-void cli_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
+void client_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
 {
 	struct call *c = dir_call(req, MFS_OP_SYMLINK, parent, name, strlen(target) + 512);
 
@@ -96,7 +94,7 @@ void cli_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const ch
 	call_send(c, done_entry);
 }
 
-void cli_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name)
+void client_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct inode *dir = inode_get(parent);
@@ -116,7 +114,7 @@ void cli_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *nam
 		inode_put(dir);
 		return;
 	}
-	/* The directory is what the answer's entry is in. */
+	/* c->inode is the directory, because done_entry() takes it as the new entry's parent. */
 	c = call_new(req, MFS_OP_LINK, dir, MFS_FH_SIZE + MFS_NAME_MAX + 2);
 	if (c && call_set_name(c, name) < 0) {
 		fuse_reply_err(req, ENOMEM);
@@ -140,9 +138,10 @@ const char *call_second_name(const struct call *c)
 	return c->name + strlen(c->name) + 1;
 }
 
-/* The kernel has what it knows of a name under the other one now, with the time for which that may
- * be kept, which has another directory's delegation. It keeps both directories locked until it has
- * the answer. */
+/*
+ * The kernel moves its entry to the new name together with the timeout, which came from the old
+ * directory's delegation. It keeps both directories locked until it has the answer.
+ */
 static void done_rename(struct call *c, struct result *r)
 {
 	if (!r->err)
@@ -150,7 +149,7 @@ static void done_rename(struct call *c, struct result *r)
 	done_err(c, r);
 }
 
-/* Both names, one behind the other. */
+/* Stores both names in c->name, one after the other. */
 static int set_names(struct call *c, const char *name, const char *name2)
 {
 	const size_t n = strlen(name) + 1, n2 = strlen(name2) + 1;
@@ -165,8 +164,8 @@ static int set_names(struct call *c, const char *name, const char *name2)
 	return 0;
 }
 
-void cli_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t parent2,
-		const char *name2, unsigned int flags)
+void client_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t parent2,
+		   const char *name2, unsigned int flags)
 {
 	_cleanup_inode_ struct inode *dir2 = inode_get(parent2);
 	struct call *c =

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations that open and release files and directories.
+ * FUSE operations of mosix-mfs that open and release files and directories, and the table of open
+ * files.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +17,10 @@
 
 /* ------------------------------------------------------------------ files */
 
-/* A file has the number of the request that opened it: if that is sent to the next process again
- * it is the same file. */
+/*
+ * A file takes the number of the request that opens it, so a request that is resent to the next
+ * process names the same file.
+ */
 struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
 {
 	struct file *f = calloc(1, sizeof(*f));
@@ -33,7 +36,7 @@ struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
 	return f;
 }
 
-static void record(struct file *f)
+static void fill_record(struct file *f)
 {
 	f->rec->file = f;
 	f->rec->inode = f->inode->id;
@@ -53,7 +56,7 @@ struct file *file_find(struct peer *p, uint64_t id)
 	return f;
 }
 
-static struct file *find(struct peer *p, uint64_t id)
+static struct file *lock_and_find_file(struct peer *p, uint64_t id)
 {
 	struct file *f;
 
@@ -68,19 +71,19 @@ bool file_record(struct file *f, struct inode *i)
 	inode_ref(i);
 	f->inode = i;
 	unsynced_open(f);
-	stat_open(f);
+	attr_cache_open(f);
 	f->rec = state_take(STATE_FILES);
 	if (!f->rec)
 		return false;
-	record(f);
+	fill_record(f);
 	return true;
 }
 
 bool file_opened(struct file *f, struct inode *i)
 {
-	struct file *old = find(f->peer, f->id);
+	struct file *old = lock_and_find_file(f->peer, f->id);
 
-	/* An earlier process had opened it, but did not come to say so. */
+	/* An earlier process opened it but died before answering the kernel. */
 	if (old)
 		file_free(old, false);
 	if (!file_record(f, i))
@@ -91,8 +94,10 @@ bool file_opened(struct file *f, struct inode *i)
 	return f->hh.tbl != NULL;
 }
 
-/* The record's number, and part of the file's so that a file that was opened later is not taken
- * for it. */
+/*
+ * The handle has the record's index and part of the file's number, so that a later file in the same
+ * record is not mistaken for this one.
+ */
 uint64_t file_handle(const struct file *f)
 {
 	return (f->id >> 1) << 32 | (uint32_t)(state_number(STATE_FILES, f->rec) + 1);
@@ -132,7 +137,7 @@ void file_release_number(struct peer *p, uint64_t id)
 		call_send(c, done_err);
 }
 
-/* The server knows, or never will. */
+/* Frees the record: the server has received the release, or never will. */
 static void done_release(struct call *c, struct result *r)
 {
 	struct file_rec *rec = state_at(STATE_FILES, c->off);
@@ -149,7 +154,7 @@ static void done_release(struct call *c, struct result *r)
 	state_put(STATE_FILES, rec);
 }
 
-static void tell_release(struct peer *p, struct file_rec *rec)
+static void send_release(struct peer *p, struct file_rec *rec)
 {
 	struct call *c = release_call(p, rec->id);
 
@@ -164,16 +169,16 @@ static void tell_release(struct peer *p, struct file_rec *rec)
 void file_free(struct file *f, bool told)
 {
 	maps_close(f);
-	first_free(f);
-	list_free(f);
+	first_bytes_free(f);
+	listing_free(f);
 	if (f->inode) {
-		stat_close(f);
+		attr_cache_close(f);
 		behind_close(f);
 	}
 	if (f->inode && f->hh.tbl) {
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
-		held_free(f);
+		lock_table_free(f);
 		if (told && f->rec && f->rec->flock)
 			f->inode->flocks_closing++;
 		pthread_mutex_unlock(&f->peer->lock);
@@ -182,7 +187,7 @@ void file_free(struct file *f, bool told)
 		file_release_number(f->peer, f->id);
 	} else if (told) {
 		f->rec->released = true;
-		tell_release(f->peer, f->rec);
+		send_release(f->peer, f->rec);
 	} else {
 		state_put(STATE_FILES, f->rec);
 	}
@@ -210,28 +215,31 @@ uint64_t file_hint(struct inode *i)
 /* ------------------------------------------------------------------ answers */
 
 /*
- * Where data goes. Appending must happen at the server's end of the file, past the kernel's pages.
- * What is written from the beginning goes the same way: the pages would be of little use, and
- * before it writes to them the kernel asks for size and capabilities, each time.
+ * Returns true if the file's I/O bypasses the page cache. Appends must, to land at the server's end
+ * of the file. Files that are written from the start do too: the pages would be of little use, and
+ * the kernel asks for size and capabilities before each write to them.
  */
-static bool past_pages(const struct file *f)
+static bool bypasses_page_cache(const struct file *f)
 {
 	return f->flags & (O_APPEND | O_CREAT | O_TRUNC) || (f->flags & O_ACCMODE) == O_WRONLY;
 }
 
-/* @keep: what the kernel has of it is right. False: r->err says why it cannot be opened. */
-static bool set_mode(struct call *c, struct result *r, bool keep)
+/*
+ * Fills in c->fi. @keep says that the kernel's pages are valid. Returns false and sets r->err if
+ * the file cannot be opened.
+ */
+static bool fill_file_info(struct call *c, struct result *r, bool keep)
 {
 	struct fuse_file_info *fi = &c->fi;
 
 	fi->fh = file_handle(c->file);
-	fi->direct_io = fi->parallel_direct_writes = past_pages(c->file);
+	fi->direct_io = fi->parallel_direct_writes = bypasses_page_cache(c->file);
 	fi->keep_cache = keep && !fi->direct_io;
 	r->err = maps_open(c->file, fi, r->h && r->h->a);
 	return r->err == 0;
 }
 
-/* An open file that the kernel was not told of, or does not want any more. */
+/* Frees a file that the kernel never learnt of or no longer wants. */
 static void drop_file(struct call *c, bool opened)
 {
 	struct file *f = c->file;
@@ -241,7 +249,7 @@ static void drop_file(struct call *c, bool opened)
 		file_free(f, opened);
 }
 
-/* The server has opened the file, or may have before the connection was lost. */
+/* Returns true if the server has opened the file, or may have before the connection broke. */
 static bool may_be_open(const struct call *c, const struct result *r)
 {
 	return r->err == 0 || (!r->h && c->sent_once);
@@ -275,8 +283,8 @@ static void done_open(struct call *c, struct result *r)
 		return;
 	}
 	deleg_take_file(c, r, &a);
-	first_take(c->file, &a, &r->in);
-	if (!set_mode(c, r, inode_update(c->inode, &a, true))) {
+	first_bytes_take(c->file, &a, &r->in);
+	if (!fill_file_info(c, r, inode_update(c->inode, &a, true))) {
 		drop_file(c, true);
 		done_err(c, r);
 		return;
@@ -301,11 +309,11 @@ static void done_opendir(struct call *c, struct result *r)
 		drop_file(c, true);
 }
 
-/* The server has made the file, or opened it, but nobody is told. */
+/* Cleans up after the server has created or opened a file that the kernel will not get. */
 static void undo_create(struct call *c, struct inode *i)
 {
 	if (c->name)
-		deleg_made(c->inode, c->name);
+		deleg_expire_created(c->inode, c->name);
 	if (i)
 		inode_forget(i->id, 1);
 	drop_file(c, true);
@@ -317,7 +325,7 @@ static void done_create(struct call *c, struct result *r)
 	struct fuse_entry_param e = {.generation = 1};
 	struct mfs_attr a;
 
-	/* The kernel keeps what it knew of the name. */
+	/* On an error, the kernel's cached entry for the name stays as it is. */
 	if (r->err) {
 		drop_file(c, may_be_open(c, r));
 		done_err(c, r);
@@ -328,13 +336,13 @@ static void done_create(struct call *c, struct result *r)
 		if (!i)
 			r->err = ENOMEM;
 	}
-	if (r->err || !note_opened(c, i, r) || !set_mode(c, r, false) || !c->req) {
+	if (r->err || !note_opened(c, i, r) || !fill_file_info(c, r, false) || !c->req) {
 		undo_create(c, i);
 		done_err(c, r);
 		return;
 	}
 	inode_update(i, &a, true);
-	stat_opened(c->file, &a, 0);
+	attr_cache_opened(c->file, &a, 0);
 	behind_take(c->file, r);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
@@ -372,17 +380,19 @@ static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, bo
 	return c;
 }
 
-/* An earlier process has opened the file, but did not come to say so: it is open, under the number
- * of the request, and was restored with all others. */
+/*
+ * Answers a resent open that an earlier process carried out but did not answer. The file was
+ * restored with all others, under the number of the request.
+ */
 static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	struct file *f = request_is_resent() ? find(i->peer, request_number()) : NULL;
+	struct file *f = request_is_resent() ? lock_and_find_file(i->peer, request_number()) : NULL;
 
 	if (!f || f->inode != i)
 		return false;
 	fi->fh = file_handle(f);
 	if (!f->dir) {
-		fi->direct_io = past_pages(f);
+		fi->direct_io = bypasses_page_cache(f);
 		fi->keep_cache = 0;
 		maps_open_again(f, fi);
 	}
@@ -391,7 +401,7 @@ static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_in
 	return true;
 }
 
-void cli_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct call *c;
@@ -405,12 +415,12 @@ void cli_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	if (fi->flags & O_TRUNC)
 		inode_changed(c->inode);
-	first_ask(c);
+	first_bytes_ask(c);
 	call_send(c, done_open);
 }
 
-void cli_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
-		struct fuse_file_info *fi)
+void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+		   struct fuse_file_info *fi)
 {
 	struct call *c;
 
@@ -435,7 +445,7 @@ void cli_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode
 	call_send(c, done_create);
 }
 
-void cli_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi)
+void client_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi)
 {
 	struct call *c;
 
@@ -448,13 +458,15 @@ void cli_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_fil
 	call_send(c, done_create);
 }
 
-void cli_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void client_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct call *c;
 
-	/* The root and empty directories need no server. A mount of this file system that is
-	 * served would be a loop. */
+	/*
+	 * The root and empty directories need no server. If the empty directory stands for a mount
+	 * of this file system, opening it would be a loop.
+	 */
 	if (i && (!i->peer || i->fh.kind == MFS_FH_EMPTY)) {
 		fi->fh = 0;
 		if (i->fh.type)
@@ -472,7 +484,7 @@ void cli_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		call_send(c, done_opendir);
 }
 
-void cli_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
 
@@ -487,7 +499,7 @@ void cli_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 static int restore_result;
 
-static void restore(void *data)
+static void restore_file(void *data)
 {
 	struct file_rec *rec = data;
 	struct inode *i = inode_get(rec->inode);
@@ -510,7 +522,7 @@ static void restore(void *data)
 	f->local = rec->local;
 	f->rec = rec;
 	unsynced_open(f);
-	stat_open(f);
+	attr_cache_open(f);
 	i->behind.failed |= rec->write_error != 0;
 	if (!f->dir)
 		maps_restore(f);
@@ -522,7 +534,7 @@ static void restore_open(void *data)
 	const struct file_rec *rec = data;
 
 	if (!rec->released)
-		restore(data);
+		restore_file(data);
 }
 
 static void restore_released(void *data)
@@ -531,7 +543,7 @@ static void restore_released(void *data)
 	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
 
 	if (p)
-		tell_release(p, rec);
+		send_release(p, rec);
 }
 
 static void connect_peer(struct peer *p)
@@ -542,11 +554,11 @@ static void connect_peer(struct peer *p)
 	pthread_mutex_unlock(&p->lock);
 }
 
-/* A connection is made when all is there that is to be opened again. */
+/* Connects last, when everything that must be reopened has been restored. */
 int files_restore(void)
 {
 	state_each(STATE_FILES, restore_open);
-	state_each(STATE_LOCKS, held_restore);
+	state_each(STATE_LOCKS, lock_table_restore);
 	behind_restore();
 	state_each(STATE_FILES, restore_released);
 	peers_each(connect_peer);

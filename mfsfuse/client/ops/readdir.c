@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the last batch with the open directory. The kernel sends one request for it at a time. */
+/*
+ * Fetches directory entries in batches and keeps the last batch with the open directory; see
+ * readdir.h. The kernel sends one request at a time per open directory.
+ */
 #include "mfsfuse/client/ops/readdir.h"
 
 #include <errno.h>
@@ -13,7 +16,10 @@
 
 #define BATCH_BYTES 16384u /* of entries without their attributes */
 #define BATCH_LEAST 1024u  /* holds the longest entry */
-/* Less than the server's quarantine: the kernel may keep entries once that is over. */
+/*
+ * How long a batch is used. This is shorter than the server's delay before it delegates a changed
+ * directory, because the kernel may cache the entries from then on.
+ */
 #define BATCH_MS 900u
 #define PLUS_ENTRY_LEAST 160u /* bytes in the kernel's format */
 
@@ -24,9 +30,9 @@ struct listing {
 	bool last;          /* no entry follows the batch */
 	bool with_attrs;
 	uint64_t grants, age, life, changes, asked_ms;
-	struct kept_user user;
-	uint64_t end;  /* there was nothing after this offset; 0: not known */
-	bool restless; /* a batch was outdated before the kernel had taken it */
+	struct name_user user;
+	uint64_t end;  /* the offset at which the directory ended; 0: unknown */
+	bool restless; /* a batch went stale before the kernel had read it */
 };
 
 /* An answer, and the inodes whose references it gives to the kernel. */
@@ -54,7 +60,7 @@ static void drop_batch(struct listing *l)
 	free(steal_ptr(l->batch));
 }
 
-void list_free(struct file *f)
+void listing_free(struct file *f)
 {
 	if (f->listing)
 		drop_batch(f->listing);
@@ -69,7 +75,7 @@ static bool next_entry(const struct listing *l, struct mfs_in *in, struct mfs_li
 
 /* ------------------------------------------------------------------ answers */
 
-/* With the lock for grants, as are the next ones. */
+/* This and the next functions need peer->grants_lock. */
 static bool is_unchanged(const struct listing *l, struct inode *dir)
 {
 	bool is;
@@ -81,7 +87,10 @@ static bool is_unchanged(const struct listing *l, struct inode *dir)
 	return is;
 }
 
-/* The kernel would take an old size for the truth, and cut off a file that is in use. */
+/*
+ * Withholds attributes that may be stale: the kernel would trust an old size and truncate its view
+ * of a file that is in use.
+ */
 static bool may_give(const struct listing *l, struct peer *p, const struct mfs_listed *e)
 {
 	_cleanup_inode_ struct inode *i = S_ISDIR(e->attr.mode) ? NULL : inode_find(p, &e->attr.fh);
@@ -95,7 +104,10 @@ static bool may_give(const struct listing *l, struct peer *p, const struct mfs_l
 	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age);
 }
 
-/* Makes the entry one that the kernel keeps. The kernel has the directory locked meanwhile. */
+/*
+ * Adds an inode to the entry, so that the kernel caches it. The kernel holds the directory's lock
+ * meanwhile.
+ */
 static void give_inode(struct answer *a, const struct listing *l, struct inode *dir,
 		       struct mfs_listed *e, const char *name, struct fuse_entry_param *ret)
 {
@@ -109,10 +121,10 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 	a->given[a->count++] = i;
 	denied_remove(l->user.uid, i);
 	i->rec->finder = l->user.uid + 1;
-	name_seconds =
-		kept_add(dir, name, i->id, false, l->grants & MFS_GRANT_OWN ? &l->user : NULL);
+	name_seconds = name_cache_add(dir, name, i->id, false,
+				      l->grants & MFS_GRANT_OWN ? &l->user : NULL);
 	if (e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age))
-		stat_take(i, &e->attr, l->asked_ms);
+		attr_cache_take(i, &e->attr, l->asked_ms);
 	if (deleg_is_current(i, l->age))
 		attr_seconds = deleg_attr(i, &e->attr);
 	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
@@ -121,13 +133,14 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 static void note_given(struct inode *dir)
 {
 	pthread_mutex_lock(&dir->peer->lock);
-	dir->given_until = cli_now_ms() + stat_ms() / 4;
+	dir->given_until = client_now_ms() + attr_cache_ms() / 4;
 	pthread_mutex_unlock(&dir->peer->lock);
 }
 
-/* Passes on as many entries as fit; the kernel asks for the rest, and to know that there is none.
+/*
+ * Adds as many entries as fit. The kernel asks again for the rest, and once more to find the end.
  */
-static void fill(struct answer *a, struct listing *l, struct inode *dir)
+static void fill_answer(struct answer *a, struct listing *l, struct inode *dir)
 {
 	const bool granted = l->grants && deleg_is_current(dir, l->age) && is_unchanged(l, dir);
 	const struct mfs_attr dir_attr = inode_attr(dir);
@@ -158,8 +171,8 @@ static void fill(struct answer *a, struct listing *l, struct inode *dir)
 		note_given(dir);
 }
 
-/* A recall that comes later finds the names and attributes in the kernel's hands. */
-static void answer(fuse_req_t req, struct file *f, size_t size, bool plus)
+/* Answers from the batch. A later recall finds the names and attributes already in the kernel. */
+static void reply_entries(fuse_req_t req, struct file *f, size_t size, bool plus)
 {
 	_cleanup_free_ char *buf = malloc(size);
 	_cleanup_free_ struct inode **given = calloc(size / PLUS_ENTRY_LEAST + 1, sizeof(*given));
@@ -170,7 +183,7 @@ static void answer(fuse_req_t req, struct file *f, size_t size, bool plus)
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	fill(&a, f->listing, f->inode);
+	fill_answer(&a, f->listing, f->inode);
 	taken = fuse_reply_buf(req, buf, a.out.used) != -ENOENT;
 	for (size_t n = 0; n < a.count; n++) {
 		if (!taken)
@@ -179,8 +192,10 @@ static void answer(fuse_req_t req, struct file *f, size_t size, bool plus)
 	}
 }
 
-/* The kernel asks again for the entries that did not fit into the program's buffer. False: no entry
- * of the batch is at @offset. */
+/*
+ * Skips to @offset: the kernel asks again for entries that did not fit into the program's buffer.
+ * Returns false if the batch has no entry there.
+ */
 static bool seek_batch(struct listing *l, uint64_t offset)
 {
 	struct mfs_listed e;
@@ -197,13 +212,14 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 	struct peer *p = f->peer;
 	bool usable;
 
-	if (!l->batch || !offset || cli_now_ms() > l->asked_ms + BATCH_MS || !seek_batch(l, offset))
+	if (!l->batch || !offset || client_now_ms() > l->asked_ms + BATCH_MS ||
+	    !seek_batch(l, offset))
 		return false;
 	pthread_mutex_lock(&p->grants_lock);
 	usable = is_unchanged(l, f->inode);
 	l->restless |= !usable;
 	if (usable)
-		answer(req, f, size, plus);
+		reply_entries(req, f, size, plus);
 	pthread_mutex_unlock(&p->grants_lock);
 	return usable;
 }
@@ -224,14 +240,14 @@ static bool take_batch(struct listing *l, const struct call *c, const struct res
 	l->age = l->grants ? r->h->c : c->inode->recalled;
 	l->life = c->peer->deleg_life;
 	l->asked_ms = c->start;
-	l->user = (struct kept_user){c->h.uid, c->h.gid};
+	l->user = (struct name_user){c->h.uid, c->h.gid};
 	return true;
 }
 
-/* In the peer's thread, so no recall comes in between. */
+/* Runs in the peer's thread, so no recall can intervene. */
 static void done_list(struct call *c, struct result *r)
 {
-	/* One that is not open there has been removed. */
+	/* ESTALE for a local open means that the directory has been removed. */
 	if (r->err == ESTALE && !c->h.file)
 		r->err = ENOENT;
 	if (!r->err && c->req && !take_batch(c->file->listing, c, r))
@@ -239,22 +255,25 @@ static void done_list(struct call *c, struct result *r)
 	if (r->err || !c->req)
 		done_err(c, r);
 	else
-		answer(c->req, c->file, c->size, c->off);
+		reply_entries(c->req, c->file, c->size, c->off);
 }
 
-/* A directory that changes is listed again and again, but most of its files are the same. */
+/*
+ * Skips attributes that the kernel got recently: a changing directory is listed again and again,
+ * but most of its files stay the same.
+ */
 static bool needs_attrs(struct inode *dir)
 {
 	bool needs;
 
 	pthread_mutex_lock(&dir->peer->lock);
-	needs = dir->peer->features & MFS_FEATURE_STAT && cli_now_ms() >= dir->given_until;
+	needs = dir->peer->features & MFS_FEATURE_STAT && client_now_ms() >= dir->given_until;
 	pthread_mutex_unlock(&dir->peer->lock);
 	return needs;
 }
 
-static void fetch(fuse_req_t req, const struct fuse_file_info *fi, size_t size, uint64_t offset,
-		  bool plus)
+static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t size,
+			uint64_t offset, bool plus)
 {
 	struct file *f = file_of(fi);
 	const bool with_attrs = plus && !f->listing->restless && needs_attrs(f->inode);
@@ -264,9 +283,9 @@ static void fetch(fuse_req_t req, const struct fuse_file_info *fi, size_t size, 
 		return;
 	drop_batch(f->listing);
 	if (with_attrs)
-		kept_make_room();
-	/* Asks as the user who opened it: the program may have dropped its rights since. */
-	if (local_is(f)) {
+		name_cache_make_room();
+	/* Ask as the user who opened it: the program may have dropped privileges since. */
+	if (file_is_local(f)) {
 		c->h.file = 0;
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
@@ -297,24 +316,25 @@ static void read_directory(fuse_req_t req, fuse_ino_t ino, size_t size, off_t of
 		fuse_reply_err(req, !f ? EBADF : f->err ? f->err : ENOMEM);
 		return;
 	}
-	/* Reports the end once; a program that reads on then sees newer entries. */
+	/* Report the end only once; a program that reads on then sees newer entries. */
 	end = f->listing->end;
 	f->listing->end = 0;
 	if (off && end == (uint64_t)off) {
 		drop_batch(f->listing);
 		fuse_reply_buf(req, NULL, 0);
 	} else if (!answer_from_batch(req, f, size, (uint64_t)off, plus)) {
-		fetch(req, fi, size, (uint64_t)off, plus);
+		fetch_batch(req, fi, size, (uint64_t)off, plus);
 	}
 }
 
-void cli_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
+void client_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+		    struct fuse_file_info *fi)
 {
 	read_directory(req, ino, size, off, fi, false);
 }
 
-void cli_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
-		     struct fuse_file_info *fi)
+void client_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+			struct fuse_file_info *fi)
 {
 	read_directory(req, ino, size, off, fi, true);
 }

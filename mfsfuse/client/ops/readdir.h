@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reading directories. The server sends some hundred entries at a time, with their attributes where
- * it delegates the names. The kernel takes them in smaller pieces, and need not look the names up
- * then.
+ * FUSE operations of mosix-mfs that read directories. The server sends a few hundred entries at a
+ * time, with attributes if it delegates the names. The kernel reads them in smaller pieces and then
+ * needs no lookup for those names.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_READDIR_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_READDIR_H
@@ -17,13 +17,17 @@ struct entries {
 	bool plus; /* READDIRPLUS */
 };
 
-/* With e->ino 0 the kernel gets only name, number and type. False: there is no room. */
+/*
+ * Adds an entry; returns false if it does not fit. If e->ino is 0, the kernel gets only the name,
+ * inode number and type.
+ */
 bool entries_add(struct entries *out, const char *name, const struct fuse_entry_param *e,
 		 off_t next);
 
-void cli_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
-void cli_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
-		     struct fuse_file_info *fi);
-void list_free(struct file *f);
+void client_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+		    struct fuse_file_info *fi);
+void client_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+			struct fuse_file_info *fi);
+void listing_free(struct file *f);
 
 #endif

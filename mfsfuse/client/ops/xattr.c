@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * FUSE operations on extended attributes.
- */
+/* FUSE operations of mosix-mfs on extended attributes. */
 #include <errno.h>
 
 #include "common/cleanup.h"
@@ -31,8 +29,8 @@ static void done_xattr(struct call *c, struct result *r)
 		fuse_reply_buf(c->req, (const char *)r->in.buf, r->in.len);
 }
 
-void cli_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value, size_t size,
-		  int flags)
+void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value,
+		     size_t size, int flags)
 {
 	struct call *c = xattr_call(req, MFS_OP_SETXATTR, ino, strlen(name) + 2 + size);
 
@@ -44,8 +42,11 @@ void cli_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *
 	call_send(c, done_err);
 }
 
-/* The kernel asks whenever a program is started; what is delegated has none. */
-static bool no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)
+/*
+ * The kernel asks for capabilities at every exec, and a delegated file has none. Returns true if it
+ * has answered.
+ */
+static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	struct mfs_attr a;
@@ -63,21 +64,21 @@ static bool has_no_xattrs(fuse_req_t req, fuse_ino_t ino)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 
-	return i && i->peer && stat_has_no_xattrs(i) && !denied_error(req, i);
+	return i && i->peer && attr_cache_has_no_xattrs(i) && !denied_error(req, i);
 }
 
-/* To read other attributes a user needs the right to read the file. */
+/* Returns true if the attribute can be read without read permission on the file. */
 static bool is_public(const char *name)
 {
 	return strncmp(name, "security.", strlen("security.")) == 0 ||
 	       strcmp(name, "system.posix_acl_access") == 0;
 }
 
-void cli_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
+void client_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
 	struct call *c;
 
-	if (no_capabilities(req, ino, name))
+	if (answer_no_capabilities(req, ino, name))
 		return;
 	if (is_public(name) && has_no_xattrs(req, ino)) {
 		fuse_reply_err(req, ENODATA);
@@ -92,7 +93,7 @@ void cli_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 	call_send(c, done_xattr);
 }
 
-void cli_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
+void client_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
 	struct call *c;
 
@@ -111,7 +112,7 @@ void cli_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 	call_send(c, done_xattr);
 }
 
-void cli_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
+void client_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
 	struct call *c = xattr_call(req, MFS_OP_REMOVEXATTR, ino, strlen(name));
 

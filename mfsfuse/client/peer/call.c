@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Calls: from the kernel's request to the frame, and back.
+ * The life of a call in mosix-mfs: built from the kernel's request, sent or parked, and finished by
+ * the server's reply or an error.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +16,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/job_usage.h"
 
-/* Calls of our own have odd numbers, those of the kernel's requests the kernel's even ones. */
+/* Our own calls have odd xids; calls for the kernel use its request numbers, which are even. */
 static atomic_uint_fast64_t last_xid;
 
 uint64_t call_next_xid(void)
@@ -23,7 +24,7 @@ uint64_t call_next_xid(void)
 	struct timespec t;
 	uint64_t none = 0;
 
-	/* Not those of an earlier process. */
+	/* Start from the clock, to avoid the xids of an earlier process. */
 	if (!atomic_load(&last_xid)) {
 		clock_gettime(CLOCK_MONOTONIC, &t);
 		atomic_compare_exchange_strong(
@@ -33,7 +34,7 @@ uint64_t call_next_xid(void)
 	return atomic_fetch_add(&last_xid, 2) + 2;
 }
 
-uint64_t cli_now_ms(void)
+uint64_t client_now_ms(void)
 {
 	struct timespec t;
 
@@ -53,7 +54,7 @@ bool request_is_from_criu(fuse_req_t req)
 	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
 }
 
-/* ------------------------------------------------------------------ making */
+/* ------------------------------------------------------------------ creating */
 
 struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
 {
@@ -106,7 +107,7 @@ void call_set_file(struct call *c, struct file *f)
 {
 	c->file = f;
 	c->h.file = f->id;
-	/* Written back by the kernel on its own account. */
+	/* The kernel's own write-back has no caller: act as the user who opened the file. */
 	if (c->pid == 0) {
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
@@ -135,7 +136,7 @@ int call_set_name(struct call *c, const char *name)
 	return c->name ? 0 : -ENOMEM;
 }
 
-/* Without a body: none of those that are sent again has one. */
+/* Copies no body, because none of the retried calls has one. */
 struct call *call_again(struct call *c)
 {
 	struct call *n = call_new_plain(c->peer, (enum mfs_op)c->h.op, &c->h.node, 0);
@@ -171,11 +172,11 @@ static void fail_early(struct call *c, int err)
 	call_free(c);
 }
 
-/* May be called at once, in which case the call is not sent yet; the watch does the rest. */
+/* libfuse may call this at once, before the call is sent. The watchdog does the rest. */
 static void on_interrupt(fuse_req_t req, void *data)
 {
 	(void)req;
-	watch_interrupt((uint64_t)(uintptr_t)data);
+	watchdog_interrupt((uint64_t)(uintptr_t)data);
 }
 
 static bool table_add(struct peer *p, struct call *c)
@@ -187,7 +188,7 @@ static bool table_add(struct peer *p, struct call *c)
 	return c->in_calls;
 }
 
-/* With the peer's lock held. */
+/* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
 	c->behind = lock_must_wait(p, c);
@@ -197,8 +198,8 @@ static void send_in_turn(struct peer *p, struct call *c)
 		peer_want(p);
 }
 
-/* From here on it ends by call_finish() alone. */
-static void start(struct call *c)
+/* Adds the call to the table and sends it. From here on only call_finish() ends it. */
+static void submit_call(struct call *c)
 {
 	struct peer *p = c->peer;
 
@@ -208,14 +209,16 @@ static void start(struct call *c)
 		call_finish(c, ENOMEM, NULL, NULL, 0);
 		return;
 	}
-	/* In the table, so that an interruption finds it; held, so that it cannot end before the
-	 * kernel's request knows its handler. */
+	/*
+	 * The call is in the table, so an interrupt finds it. It is held, so it cannot end before
+	 * the interrupt handler is registered.
+	 */
 	if (c->req)
 		fuse_req_interrupt_func(c->req, on_interrupt, (void *)(uintptr_t)c->h.xid);
 	pthread_mutex_lock(&p->lock);
 	c->held = false;
 	if (c->interrupted)
-		watch_kick();
+		watchdog_kick();
 	if (!c->parked)
 		send_in_turn(p, c);
 	else if (!p->stream)
@@ -232,9 +235,9 @@ void call_send(struct call *c, call_fn *done)
 	}
 	c->h.len = (uint32_t)c->out.len;
 	c->len = MFS_HDR_SIZE + c->out.len;
-	c->start = cli_now_ms();
+	c->start = client_now_ms();
 	deleg_call_begins(c);
-	start(c);
+	submit_call(c);
 }
 
 uint64_t call_park(struct call *c, call_fn *done)
@@ -256,10 +259,10 @@ uint64_t call_park_again(struct call *c)
 	c->repeated = true;
 	c->parked = true;
 	c->sent = 0;
-	/* A replay stays one: the server before this one may have carried it out. */
+	/* A replay stays a replay: the previous server may have carried it out. */
 	c->sent_once = c->h.flags & MFS_FLAG_REPLAY;
 	c->h.xid = xid;
-	start(c);
+	submit_call(c);
 	return xid;
 }
 
@@ -302,13 +305,13 @@ void call_remove(struct call *c)
 	c->in_calls = false;
 }
 
-bool call_is_left(const struct call *c)
+bool call_is_abandoned(const struct call *c)
 {
 	return !c->req && (c->must_arrive || (c->of_locks && c->sent_once));
 }
 
-/* Those that had to wait for a call about the same locks. */
-static void send_next(struct peer *p)
+/* Sends the calls that were waiting for another call about the same locks. */
+static void send_waiting_locks(struct peer *p)
 {
 	struct call *c, *next;
 
@@ -318,14 +321,14 @@ static void send_next(struct peer *p)
 	}
 }
 
-static void call_over(struct call *c)
+static void retire_call(struct call *c)
 {
 	struct peer *p = c->peer;
 
 	if (c->of_locks) {
 		pthread_mutex_lock(&p->lock);
 		call_remove(c);
-		send_next(p);
+		send_waiting_locks(p);
 		pthread_mutex_unlock(&p->lock);
 	}
 	call_free(c);
@@ -338,14 +341,14 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	if (err == ESTALE && recover_take(c))
 		return;
 	if (err == ESTALE && c->inode)
-		kept_doubt(c->inode);
+		name_cache_doubt(c->inode);
 	if (h && c->req)
 		usage_count_request(c->pid, c->peer);
 	deleg_call_ends(c);
 	if (!err)
 		unsynced_note(c);
 	c->done(c, &r);
-	call_over(c);
+	retire_call(c);
 }
 
 void done_err(struct call *c, struct result *r)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Making a connection: socket, preamble, TLS, HELLO; and, if the server has lost our session,
- * opening again what was open there.
+ * Connects mosix-mfs to a peer: socket, preamble, TLS, HELLO, and then reopen_files(). Runs in the
+ * peer's thread.
  */
 #include "mfsfuse/client/peer/connect.h"
 
@@ -53,7 +53,7 @@ static int send_preamble(int fd)
 	uint8_t buf[PREAMBLE_SIZE];
 
 	preamble_pack(&p, buf);
-	/* The socket is new and has room for it. */
+	/* The socket is new, so its buffer has room for the preamble. */
 	return send(fd, buf, sizeof(buf), MSG_NOSIGNAL) == (ssize_t)sizeof(buf) ? 0 : -EIO;
 }
 
@@ -63,27 +63,27 @@ static int open_stream(const struct sockaddr_in *addr, bool self, struct stream 
 	int fd, r;
 
 	if (self) {
-		fd = unix_connect(cli.server_sock);
+		fd = unix_connect(client.server_sock);
 		return fd < 0 ? fd : stream_new_plain(ret, fd);
 	}
 	fd = tcp_connect(addr);
 	if (fd < 0)
 		return fd;
 	r = send_preamble(fd);
-	if (r == 0 && !cli.plain && !peers_key(key))
+	if (r == 0 && !client.plain && !peers_key(key))
 		r = -ENOKEY;
 	if (r < 0) {
 		fd_close(fd);
 		return r;
 	}
-	r = cli.plain ? stream_new_plain(ret, fd) : stream_new_tls(ret, fd, false, "mfs", key);
+	r = client.plain ? stream_new_plain(ret, fd) : stream_new_tls(ret, fd, false, "mfs", key);
 	explicit_bzero(key, sizeof(key));
 	return r;
 }
 
-/* ------------------------------------------------------------------ before it is up */
+/* ------------------------------------------------------------------ synchronous calls */
 
-static int discard(struct stream *s, size_t len)
+static int discard_body(struct stream *s, size_t len)
 {
 	uint8_t buf[4096];
 	int r = 0;
@@ -97,8 +97,10 @@ static int discard(struct stream *s, size_t len)
 	return r;
 }
 
-/* The header of the reply to @xid. Others are to requests of an earlier process with our session;
- * the kernel gives us those again. */
+/*
+ * Reads the header of the reply to @xid. Skips replies to an earlier process that used our session;
+ * the kernel resends those requests.
+ */
 static int read_reply(struct stream *s, uint64_t xid, struct mfs_hdr *ret)
 {
 	uint8_t buf[MFS_HDR_SIZE];
@@ -110,7 +112,7 @@ static int read_reply(struct stream *s, uint64_t xid, struct mfs_hdr *ret)
 			r = mfs_hdr_unpack(buf, ret);
 		if (r < 0 || ret->xid == xid)
 			return r;
-		r = discard(s, ret->len);
+		r = discard_body(s, ret->len);
 		if (r < 0)
 			return r;
 	}
@@ -136,7 +138,7 @@ int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, st
 	return r;
 }
 
-static int hello(struct peer *p, struct stream *s)
+static int exchange_hello(struct peer *p, struct stream *s)
 {
 	struct mfs_hello h = {
 		.version_min = MFS_VERSION_MIN,
@@ -145,7 +147,7 @@ static int hello(struct peer *p, struct stream *s)
 			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_STAT |
 			    MFS_FEATURE_BEHIND,
 		.epoch = p->epoch,
-		.node = cli.self,
+		.node = client.self,
 	};
 	struct mfs_hdr hdr = {.op = MFS_OP_HELLO}, reply;
 	uint8_t buf[256], body[256];
@@ -166,7 +168,7 @@ static int hello(struct peer *p, struct stream *s)
 	mfs_get_hello(&in, &h);
 	if (in.bad)
 		return -EPROTO;
-	/* All nodes have the same key: nodes may have changed their addresses. */
+	/* Check the number: nodes may have swapped addresses, and all have the same key. */
 	if (h.node && h.node != p->number) {
 		if (p->stranger != h.node)
 			log_warn("node %u answers at the address of node %u", h.node, p->number);
@@ -200,7 +202,7 @@ int peer_connect(struct peer *p, struct stream **ret)
 	if (r == 0)
 		r = stream_handshake_full(s, REPLY_MS);
 	if (r == 0)
-		r = hello(p, s);
+		r = exchange_hello(p, s);
 	if (r == 0)
 		r = reopen_files(p, s);
 	if (r < 0)

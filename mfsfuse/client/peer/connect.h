@@ -1,23 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Making a connection to a peer and finding again what was open there.
+ * Connects to a peer and reopens the files that were open there. For the peer's thread (receiver.c)
+ * only.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_PEER_CONNECT_H
 #define MOSIX_MFSFUSE_CLIENT_PEER_CONNECT_H
 
 #include "mfsfuse/client/client.h"
 
-/* Blocks for some seconds at most. *ret is ready for calls. 0 or a negative errno. */
+/*
+ * Connects, blocking for a few seconds at most; *ret is then ready for calls. Returns 0 or a
+ * negative errno.
+ */
 int peer_connect(struct peer *p, struct stream **ret);
 
-/* A call of the peer's thread while nobody else uses the stream. The reply's body (at most @room
- * bytes) goes to @body. 0, or a negative errno when the connection is broken; the server's answer
- * in @ret. */
+/*
+ * Makes a synchronous call while no other thread uses the stream. Stores the reply's header in @ret
+ * and its body, at most @room bytes, in @body. Returns 0, or a negative errno if the connection is
+ * broken.
+ */
 int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, struct mfs_hdr *ret,
 	      uint8_t *body, size_t room);
 
-/* The server has lost our session: opens again what was open, and locks what was locked. What is
- * lost gives errors from now on. 0, or a negative errno when the connection is broken. */
+/*
+ * Opens the local opens at the server; if the server has lost our session, reopens all files and
+ * retakes their locks. Files that cannot be restored give errors from now on. Returns 0, or a
+ * negative errno if the connection is broken.
+ */
 int reopen_files(struct peer *p, struct stream *s);
 
 #endif

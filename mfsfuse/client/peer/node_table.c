@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of nodes, and the threads that work for one.
+ * The table of peers in mosix-mfs, with their views, the cluster key, and each peer's thread pools.
+ * main.c fills it from the daemon's configuration.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -34,7 +35,7 @@ struct peer *peer_find(uint32_t number)
 	return p;
 }
 
-/* Behind the peer itself come its views. None is ever taken out. */
+/* A peer's views are chained behind it and are never removed. */
 static struct peer *next_view(const struct peer *p)
 {
 	struct peer *next;
@@ -99,7 +100,7 @@ static void workers_init(struct workers *w)
 	pthread_condattr_destroy(&a);
 }
 
-/* NULL: there has been nothing to do for a while. */
+/* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
 static struct task *take_task(struct workers *w)
 {
 	struct timespec end;
@@ -120,7 +121,7 @@ static struct task *take_task(struct workers *w)
 	return t;
 }
 
-static void *work(void *arg)
+static void *worker_thread(void *arg)
 {
 	struct workers *w = arg;
 	struct task *t;
@@ -139,7 +140,7 @@ static void *work(void *arg)
 static int start_worker(struct workers *w)
 {
 	pthread_t t;
-	int r = -pthread_create(&t, NULL, work, w);
+	int r = -pthread_create(&t, NULL, worker_thread, w);
 
 	if (r == 0) {
 		pthread_detach(t);
@@ -175,7 +176,7 @@ static struct peer *peer_new(uint32_t number)
 	for (int k = 0; k < TASK_KINDS; k++)
 		workers_init(&p->workers[k]);
 	p->number = number;
-	p->down_since = cli_now_ms();
+	p->down_since = client_now_ms();
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
@@ -214,7 +215,7 @@ static void copy_config(struct peer *to, struct peer *p)
 	to->self = p->self;
 	to->listed = p->listed;
 	memcpy(to->name, p->name, sizeof(to->name));
-	/* Of a node that is dead nobody waits for the whole time-out again. */
+	/* A new view of a dead node must not wait for the whole timeout again. */
 	if (!p->stream)
 		to->down_since = p->down_since;
 	pthread_mutex_unlock(&p->lock);
@@ -240,7 +241,7 @@ struct peer *peer_view(struct peer *p, uint32_t home)
 	}
 	pthread_rwlock_unlock(&lock);
 	if (v)
-		free(new); /* somebody was faster */
+		free(new); /* another thread was faster */
 	return v ? v : new;
 }
 
@@ -258,15 +259,15 @@ struct peer *peer_by_record(uint32_t record)
 	return p && record >> VIEW_SHIFT ? peer_view(p, record >> VIEW_SHIFT) : p;
 }
 
-static bool same_addr(const struct sockaddr_in *a, const struct sockaddr_in *b)
+static bool is_same_addr(const struct sockaddr_in *a, const struct sockaddr_in *b)
 {
 	return a->sin_addr.s_addr == b->sin_addr.s_addr && a->sin_port == b->sin_port;
 }
 
-static void configure(struct peer *p, const struct node_config *c)
+static void apply_config(struct peer *p, const struct node_config *c)
 {
 	pthread_mutex_lock(&p->lock);
-	if (p->stream && (p->self != c->self || !same_addr(&p->addr, &c->addr)))
+	if (p->stream && (p->self != c->self || !is_same_addr(&p->addr, &c->addr)))
 		p->broken = true;
 	p->addr = c->addr;
 	p->self = c->self;
@@ -286,10 +287,10 @@ int peer_configure(const struct node_config *c)
 		return -ENOMEM;
 	pthread_rwlock_wrlock(&lock);
 	for (struct peer *v = p; v; v = v->views)
-		configure(v, c);
+		apply_config(v, c);
 	named[c->number] = true;
 	if (c->self)
-		cli.self = c->number;
+		client.self = c->number;
 	pthread_rwlock_unlock(&lock);
 	for (; p; p = next_view(p))
 		peer_kick(p);

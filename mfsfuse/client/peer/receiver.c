@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The thread of a peer: connects when somebody has a call, receives replies, notices death.
+ * The peer's thread in mosix-mfs: connects on demand, flushes the send queue, dispatches replies
+ * and callbacks, and detects a dead connection.
  */
 #include <errno.h>
 #include <linux/sockios.h>
@@ -26,25 +27,28 @@
 #define SILENCE_MS 5000u
 #define PING_MS 1500u
 #define RETRY_MS 500u
-/* What is delegated is good for half of the time that the server waits for us (RECALL_MS). */
+/* Delegations survive silence for half the time that the server waits for us (RECALL_MS). */
 #define DELEG_SILENCE_MS 1000u
 #define DELEG_PING_MS 300u
-/* After a failed attempt a node that is long dead is not tried again for that long. */
+/*
+ * For a node that has long been dead, a failed attempt to connect counts for calls that start
+ * within this time.
+ */
 #define TRIED_MS 1000u
-/* For a node to start its mosixd again. */
+/* The time that a node needs to restart its mosixd. */
 #define RESTART_MS 3000u
 #define FORGOTTEN_MS 120000u
 #define IDLE_MS 60000u
 
-/* What is being received. */
+/* The state of a connection's receiving side. */
 struct receiver {
 	uint8_t head[MFS_HDR_SIZE];
 	uint8_t *body;
 	struct mfs_hdr h;
-	size_t have; /* of header and body together */
+	size_t have; /* bytes received of header and body together */
 	uint64_t heard, pinged;
-	uint64_t used; /* by somebody else than the connection itself */
-	int unsent;    /* bytes that TCP had to send */
+	uint64_t used; /* ms when a call, file or watch last needed the connection */
+	int unsent;    /* bytes in TCP's send queue at the last check */
 };
 
 /* ------------------------------------------------------------------ sending */
@@ -54,18 +58,18 @@ void peer_kick(struct peer *p)
 	const uint64_t one = 1;
 
 	if (write(p->wake, &one, sizeof(one)) < 0)
-		return; /* it is full: the thread will wake up anyway */
+		return; /* the eventfd is full: the thread will wake up anyway */
 }
 
-static void sent(struct call *c)
+static void mark_sent(struct call *c)
 {
 	c->sent_once = true;
 	if (c->no_reply)
 		call_free(c);
 }
 
-/* True: all of it is on its way. */
-static bool push(struct peer *p, struct call *c)
+/* Writes as much of the call as the socket takes. Returns true if all of it is sent. */
+static bool write_call(struct peer *p, struct call *c)
 {
 	while (c->sent < c->len) {
 		ssize_t n = stream_write(p->stream, c->msg + c->sent, c->len - c->sent);
@@ -80,7 +84,7 @@ static bool push(struct peer *p, struct call *c)
 	return true;
 }
 
-/* Most nodes of a large cluster are never asked for anything: the first call starts the thread. */
+/* The first call starts the thread, because most nodes of a large cluster are never used. */
 static int start_thread(struct peer *p)
 {
 	pthread_t t;
@@ -103,7 +107,7 @@ void peer_want(struct peer *p)
 		log_err("cannot connect to node %u: %s", p->number, strerror(-r));
 	p->wanted = true;
 	pthread_cond_signal(&p->cond);
-	watch_kick();
+	watchdog_kick();
 }
 
 void peer_send(struct peer *p, struct call *c)
@@ -114,8 +118,8 @@ void peer_send(struct peer *p, struct call *c)
 			call_free(c);
 		return;
 	}
-	if (!p->queue && push(p, c)) {
-		sent(c);
+	if (!p->queue && write_call(p, c)) {
+		mark_sent(c);
 		return;
 	}
 	c->queued = true;
@@ -128,37 +132,37 @@ static void flush_queue(struct peer *p)
 	while (p->queue && !p->broken) {
 		struct call *c = p->queue;
 
-		if (!push(p, c))
+		if (!write_call(p, c))
 			return;
 		DL_DELETE(p->queue, c);
 		c->queued = false;
-		sent(c);
+		mark_sent(c);
 	}
 }
 
 /* ------------------------------------------------------------------ receiving */
 
-static void deliver(struct peer *p, struct receiver *rx)
+static void deliver_reply(struct peer *p, struct receiver *rx)
 {
 	struct call *c;
 
 	pthread_mutex_lock(&p->lock);
 	c = call_find(p, rx->h.xid);
 	if (c && (c->queued || c->held || c->parked || c->behind))
-		c = NULL; /* it cannot have been answered */
-	/* Others wait until what a lock call has done is undone, if that must be. */
+		c = NULL; /* not sent yet, so this is not its reply */
+	/* A lock call stays in the table, so that others wait until any undo is sent. */
 	if (c && c->of_locks)
 		c->held = true;
 	else if (c)
 		call_remove(c);
 	pthread_mutex_unlock(&p->lock);
-	/* Others were given up, or answered twice as they were sent twice. */
+	/* Ignore a reply to a call that was given up, or that was sent and answered twice. */
 	if (c)
 		call_finish(c, (int)rx->h.err, &rx->h, rx->body, rx->h.len);
 }
 
-/* 1: a whole frame is there; 0: not yet; negative: broken. */
-static int receive(struct peer *p, struct receiver *rx)
+/* Returns 1 if a whole frame has arrived, 0 if not yet, or a negative errno. */
+static int receive_frame(struct peer *p, struct receiver *rx)
 {
 	for (;;) {
 		size_t want = MFS_HDR_SIZE - rx->have;
@@ -176,7 +180,7 @@ static int receive(struct peer *p, struct receiver *rx)
 			return 0;
 		if (n <= 0)
 			return n < 0 ? (int)n : -ECONNRESET;
-		rx->heard = cli_now_ms();
+		rx->heard = client_now_ms();
 		rx->have += (size_t)n;
 		if (rx->have != MFS_HDR_SIZE)
 			continue;
@@ -191,12 +195,12 @@ static int receive_all(struct peer *p, struct receiver *rx)
 {
 	int r;
 
-	while ((r = receive(p, rx)) > 0) {
+	while ((r = receive_frame(p, rx)) > 0) {
 		rx->have = 0;
 		if (rx->h.flags & MFS_FLAG_REPLY)
-			deliver(p, rx);
+			deliver_reply(p, rx);
 		else if (rx->h.op == MFS_OP_EVENT)
-			r = events_take(p, &rx->h, rx->body);
+			r = subscriptions_take_event(p, &rx->h, rx->body);
 		else if (rx->h.op == MFS_OP_ASK_MAPPED)
 			maps_take_question(p, &rx->h);
 		else
@@ -207,7 +211,7 @@ static int receive_all(struct peer *p, struct receiver *rx)
 	return r;
 }
 
-void peer_tell(struct peer *p, const struct mfs_hdr *h)
+void peer_notify(struct peer *p, const struct mfs_hdr *h)
 {
 	struct call *c = call_new_plain(p, h->op, &h->node, 0);
 
@@ -223,7 +227,10 @@ void peer_tell(struct peer *p, const struct mfs_hdr *h)
 	pthread_mutex_unlock(&p->lock);
 }
 
-/* On a slow line the answer may stand behind much that is still being sent. */
+/*
+ * Returns true if TCP's send queue is shrinking. On a slow link a ping may wait behind much unsent
+ * data.
+ */
 static bool is_sending(struct peer *p, struct receiver *rx)
 {
 	int unsent = 0, before = rx->unsent;
@@ -234,9 +241,9 @@ static bool is_sending(struct peer *p, struct receiver *rx)
 	return unsent < before;
 }
 
-static int check_life(struct peer *p, struct receiver *rx)
+static int check_liveness(struct peer *p, struct receiver *rx)
 {
-	const uint64_t now = cli_now_ms(), silence = p->deleg_can ? DELEG_PING_MS : PING_MS;
+	const uint64_t now = client_now_ms(), silence = p->deleg_can ? DELEG_PING_MS : PING_MS;
 
 	if (now - rx->heard > SILENCE_MS / 2 && is_sending(p, rx))
 		rx->heard = now;
@@ -248,7 +255,7 @@ static int check_life(struct peer *p, struct receiver *rx)
 		deleg_ask(p);
 	if (now - rx->heard > silence && now - rx->pinged > silence) {
 		rx->pinged = now;
-		peer_tell(p, &(struct mfs_hdr){.op = MFS_OP_PING});
+		peer_notify(p, &(struct mfs_hdr){.op = MFS_OP_PING});
 	}
 	return 0;
 }
@@ -273,7 +280,7 @@ static int wait_event(struct peer *p)
 	if (poll(fds, 2, (int)(p->deleg_can ? DELEG_PING_MS : PING_MS) / 2) < 0 && errno != EINTR)
 		return -errno;
 	if (fds[1].revents & POLLIN && read(p->wake, &drop, sizeof(drop)) < 0)
-		return 0; /* nothing was there */
+		return 0; /* the eventfd was empty */
 	return 0;
 }
 
@@ -286,10 +293,13 @@ static bool has_calls(const struct peer *p)
 	return c;
 }
 
-/* There may be a view of each node for each home. Those that nobody uses are not kept up. */
+/*
+ * Returns true for a view that has long been unused. Each node may have a view for each home, so
+ * idle views are disconnected.
+ */
 static bool is_idle(struct peer *p, struct receiver *rx)
 {
-	const uint64_t now = cli_now_ms();
+	const uint64_t now = client_now_ms();
 
 	if (!p->view)
 		return false;
@@ -300,15 +310,15 @@ static bool is_idle(struct peer *p, struct receiver *rx)
 	return now - rx->used > TEST_NUMBER("mfs/idle-ms", IDLE_MS);
 }
 
-static int serve(struct peer *p, uint8_t *body)
+static int serve_connection(struct peer *p, uint8_t *body)
 {
-	struct receiver rx = {.body = body, .heard = cli_now_ms(), .used = cli_now_ms()};
+	struct receiver rx = {.body = body, .heard = client_now_ms(), .used = client_now_ms()};
 	int r;
 
 	do {
 		r = receive_all(p, &rx);
 		if (r == 0)
-			r = check_life(p, &rx);
+			r = check_liveness(p, &rx);
 		if (r == 0)
 			r = wait_event(p);
 	} while (r == 0 && !is_idle(p, &rx));
@@ -317,8 +327,8 @@ static int serve(struct peer *p, uint8_t *body)
 
 /* ------------------------------------------------------------------ up and down */
 
-/* Calls that were under way when the last connection broke go out again. */
-static void go_up(struct peer *p, struct stream *s)
+/* Installs the new connection and resends the calls that were in flight when the last one broke. */
+static void connection_up(struct peer *p, struct stream *s)
 {
 	struct call *c, *next;
 
@@ -338,22 +348,24 @@ static void go_up(struct peer *p, struct stream *s)
 		peer_send(p, c);
 	}
 	pthread_mutex_unlock(&p->lock);
-	watch_kick();
+	watchdog_kick();
 }
 
-/* Whether to go on trying to connect: not for ever for the sake of calls that are left, as the
- * server ends a session that has no connection for a minute, with all that they are about. */
+/*
+ * Returns true if we should keep trying to connect. Abandoned calls count only for a while: after a
+ * minute without a connection the server ends the session, and with it their files and locks.
+ */
 static bool is_wanted(const struct peer *p)
 {
-	const bool forgotten = cli_now_ms() - p->down_since > FORGOTTEN_MS;
+	const bool forgotten = client_now_ms() - p->down_since > FORGOTTEN_MS;
 	const struct call *c = p->calls;
 
-	while (c && forgotten && call_is_left(c))
+	while (c && forgotten && call_is_abandoned(c))
 		c = c->hh.next;
 	return c || p->files;
 }
 
-static void go_down(struct peer *p)
+static void connection_down(struct peer *p)
 {
 	struct stream *s;
 	struct call *c, *next;
@@ -361,7 +373,7 @@ static void go_down(struct peer *p)
 	pthread_mutex_lock(&p->lock);
 	s = p->stream;
 	p->stream = NULL;
-	p->down_since = cli_now_ms();
+	p->down_since = client_now_ms();
 	p->wanted = is_wanted(p);
 	DL_FOREACH_SAFE (p->queue, c, next) {
 		DL_DELETE(p->queue, c);
@@ -369,7 +381,7 @@ static void go_down(struct peer *p)
 		if (c->no_reply)
 			call_free(c);
 	}
-	/* The next connection is asked when it is time for that. */
+	/* deleg_ask() asks again on the next connection, at the right time. */
 	HASH_ITER (hh, p->calls, c, next) {
 		if (c->h.op == MFS_OP_DELEGATE && !c->held) {
 			call_remove(c);
@@ -379,20 +391,23 @@ static void go_down(struct peer *p)
 	pthread_mutex_unlock(&p->lock);
 	deleg_lost(p);
 	stream_free(s);
-	watch_kick();
+	watchdog_kick();
 }
 
 uint64_t peer_deadline(const struct peer *p, const struct call *c)
 {
-	const unsigned int patience = TEST_NUMBER("mfs/patience-ms", cli.timeout_ms);
+	const unsigned int patience = TEST_NUMBER("mfs/patience-ms", client.timeout_ms);
 
 	if (p->stream)
 		return 0;
 	if (c->start < p->down_since)
-		return p->down_since + cli.timeout_ms - SILENCE_MS;
-	/* Long dead: as soon as an attempt was made for it in vain. But there may have been no
-	 * connection because nobody needed one, and its mosixd is just being started again. */
-	if (c->start - p->down_since > cli.timeout_ms && p->last_try + TRIED_MS >= c->start)
+		return p->down_since + client.timeout_ms - SILENCE_MS;
+	/*
+	 * The node has long been down: give up soon after one failed attempt. Allow RESTART_MS,
+	 * because the connection may merely have been unused and the node's mosixd may be
+	 * restarting.
+	 */
+	if (c->start - p->down_since > client.timeout_ms && p->last_try + TRIED_MS >= c->start)
 		return p->refused ? p->refused_since + RESTART_MS : c->start + RESTART_MS;
 	return c->start + patience;
 }
@@ -410,15 +425,15 @@ static void note_failure(struct peer *p, int r)
 	static const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
 
 	pthread_mutex_lock(&p->lock);
-	if (!p->refused || cli_now_ms() - p->last_try > RESTART_MS)
-		p->refused_since = cli_now_ms();
-	p->last_try = cli_now_ms();
+	if (!p->refused || client_now_ms() - p->last_try > RESTART_MS)
+		p->refused_since = client_now_ms();
+	p->last_try = client_now_ms();
 	p->wanted = is_wanted(p);
 	if (!p->refused)
 		log_warn("node %u (%s) cannot be reached: %s", p->number, p->name, strerror(-r));
 	p->refused = true;
 	pthread_mutex_unlock(&p->lock);
-	watch_kick();
+	watchdog_kick();
 	nanosleep(&pause, NULL);
 }
 
@@ -437,14 +452,14 @@ void *peer_thread(void *arg)
 			note_failure(p, r);
 			continue;
 		}
-		go_up(p, s);
-		deleg_up(p, p->features);
-		events_up(p);
-		denied_up(p);
-		r = serve(p, body);
+		connection_up(p, s);
+		deleg_connected(p, p->features);
+		subscriptions_renew(p);
+		denied_recheck(p);
+		r = serve_connection(p, body);
 		if (r < 0)
 			log_info("connection to node %u lost: %s", p->number, strerror(-r));
-		go_down(p);
+		connection_down(p);
 	}
 	return NULL;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finding inodes again. Where the server's file system has no file handles the server holds a
- * descriptor for each inode that we know; it drops some when there are too many, and loses all in
- * a restart. Then calls are answered with ESTALE: a thread of its own looks the inodes up again
- * under the names by which they were found, from the first directory on that is still known, and
- * repeats the calls.
+ * Recovers, in mosix-mfs, inodes that the server has lost.
+ *
+ * On a file system without file handles, the server holds a descriptor for each inode that we know.
+ * It drops some when there are too many, and loses all in a restart; calls then fail with ESTALE. A
+ * separate thread looks the inodes up again by their last names, starting at the nearest directory
+ * that the server still knows, and retries the calls.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -24,7 +25,7 @@ struct lost {
 
 /* ------------------------------------------------------------------ walking */
 
-static bool recover(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
+static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
 {
 	_cleanup_inode_ struct inode *dir = NULL;
 	char name[MFS_NAME_MAX + 1];
@@ -37,14 +38,14 @@ static bool recover(struct inode *i, lookup_fn *fn, void *data, unsigned int dep
 	if (!dir || dir->peer != i->peer)
 		return false;
 	r = fn(data, i->peer, &dir->fh, name, &a);
-	if (r == -ESTALE && recover(dir, fn, data, depth + 1))
+	if (r == -ESTALE && recover_by_name(dir, fn, data, depth + 1))
 		r = fn(data, i->peer, &dir->fh, name, &a);
 	return r == 0 && mfs_fh_equal(&a.fh, &i->fh);
 }
 
 bool recover_inode(struct inode *i, lookup_fn *fn, void *data)
 {
-	return recover(i, fn, data, 0);
+	return recover_by_name(i, fn, data, 0);
 }
 
 /* ------------------------------------------------------------------ by ordinary calls */
@@ -112,7 +113,7 @@ static void recover_call(struct task *t)
 	free(l);
 }
 
-static struct inode *reference(struct inode *i)
+static struct inode *ref_or_null(struct inode *i)
 {
 	if (i)
 		inode_ref(i);
@@ -131,8 +132,8 @@ bool recover_take(struct call *c)
 	*l = (struct lost){
 		.t = {.run = recover_call},
 		.peer = c->peer,
-		.inode = reference(c->inode),
-		.inode2 = reference(c->inode2),
+		.inode = ref_or_null(c->inode),
+		.inode2 = ref_or_null(c->inode2),
 	};
 	l->xid = call_park_again(c);
 	peer_work(l->peer, TASK_RECOVER, &l->t);

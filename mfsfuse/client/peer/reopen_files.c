@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * After the server's restart: opening again, under the same numbers, what was open there, and
- * taking the locks again that processes here believe to hold. After any other interruption: opening
- * what was opened here alone, as that is delegated no more.
+ * Restores open files at the server when mosix-mfs has reconnected. After a restart of the server,
+ * it reopens all files under their old numbers and retakes the locks that local processes believe
+ * they hold. After any other interruption, it opens only the local opens, because their delegations
+ * have ended.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,21 +19,21 @@
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/peer/connect.h"
 
-/* Copies: files may be closed meanwhile. */
-struct again {
+/* A snapshot of an open file, which may be closed while it is being reopened. */
+struct file_snapshot {
 	uint64_t id;
 	int flags, flock;
 	struct inode *inode;
-	struct held *locks;
+	struct held_lock *locks;
 	size_t lock_count;
 };
 
-struct again_list {
-	struct again *v;
+struct snapshot_list {
+	struct file_snapshot *v;
 	size_t count;
 };
 
-static void again_list_done(struct again_list *l)
+static void snapshot_list_done(struct snapshot_list *l)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		inode_put(l->v[i].inode);
@@ -41,9 +42,9 @@ static void again_list_done(struct again_list *l)
 	free(l->v);
 }
 
-static int copy_locks(const struct file *f, struct again *a)
+static int copy_locks(const struct file *f, struct file_snapshot *a)
 {
-	const struct held *h;
+	const struct held_lock *h;
 	size_t n = 0;
 
 	LL_COUNT(f->held, h, n);
@@ -57,7 +58,7 @@ static int copy_locks(const struct file *f, struct again *a)
 	return 0;
 }
 
-static int copy_files(struct peer *p, struct again_list *ret)
+static int copy_files(struct peer *p, struct snapshot_list *ret)
 {
 	struct file *f, *next;
 	int r = 0;
@@ -67,7 +68,7 @@ static int copy_files(struct peer *p, struct again_list *ret)
 	if (!ret->v)
 		r = -ENOMEM;
 	HASH_ITER (hh, p->files, f, next) {
-		struct again *a;
+		struct file_snapshot *a;
 
 		if (r < 0)
 			break;
@@ -85,8 +86,8 @@ static int copy_files(struct peer *p, struct again_list *ret)
 	return r;
 }
 
-/* The server knows it by now, or never will. */
-static void set_error(struct peer *p, uint64_t id, int err)
+/* Records the result of reopening a file: the server knows it now, or never will. */
+static void set_reopen_result(struct peer *p, uint64_t id, int err)
 {
 	struct file *f;
 	bool closed;
@@ -100,21 +101,21 @@ static void set_error(struct peer *p, uint64_t id, int err)
 		f->rec->local = false;
 	}
 	pthread_mutex_unlock(&p->lock);
-	/* Meanwhile, by somebody who thought that the server does not know it. */
+	/* The file was closed meanwhile, by a thread that assumed the server did not know it. */
 	if (closed)
 		file_release_number(p, id);
 }
 
 /* ------------------------------------------------------------------ calls */
 
-struct way {
+struct sync_link {
 	struct stream *s;
-	int broken; /* the connection, too */
+	int broken; /* negative errno once the connection has broken */
 };
 
-/* The server's answer as a negative errno; w->broken if there was none. */
-static int ask(struct way *w, struct mfs_hdr *h, const struct mfs_out *out, uint8_t *body,
-	       size_t room)
+/* Returns the server's result as 0 or a negative errno, or w->broken if no reply came. */
+static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct mfs_out *out,
+		       uint8_t *body, size_t room)
 {
 	struct mfs_hdr reply;
 	int r;
@@ -140,13 +141,13 @@ static int lookup_sync(void *data, struct peer *p, const struct mfs_fh *dir, con
 	int r;
 
 	mfs_put_bytes(&out, name, strlen(name));
-	r = ask(data, &h, &out, body, sizeof(body));
+	r = call_server(data, &h, &out, body, sizeof(body));
 	if (r == 0)
 		attr_get(p, &in, ret);
 	return r == 0 && in.bad ? -EIO : r;
 }
 
-static int reopen(struct way *w, const struct again *a)
+static int reopen(struct sync_link *w, const struct file_snapshot *a)
 {
 	const struct mfs_out none = {.len = 0};
 	struct mfs_hdr h = {
@@ -157,21 +158,21 @@ static int reopen(struct way *w, const struct again *a)
 		.c = maps_are_refused(a->inode) ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED,
 	};
 	uint8_t body[MFS_ATTR_SIZE];
-	int r = ask(w, &h, &none, body, sizeof(body));
+	int r = call_server(w, &h, &none, body, sizeof(body));
 
 	if (r == -ESTALE && recover_inode(a->inode, lookup_sync, w))
-		r = ask(w, &h, &none, body, sizeof(body));
-	/* The connection may have broken in the middle of this the last time. */
+		r = call_server(w, &h, &none, body, sizeof(body));
+	/* The last attempt may have reopened the file before its connection broke. */
 	return r == -EEXIST ? 0 : r;
 }
 
-static int lock_again(struct way *w, const struct again *a)
+static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 {
 	uint8_t text[64], body[64];
 	int r = 0;
 
 	for (size_t i = 0; i < a->lock_count && r == 0; i++) {
-		const struct held *l = &a->locks[i];
+		const struct held_lock *l = &a->locks[i];
 		struct mfs_out out = {.buf = text, .cap = sizeof(text)};
 		struct mfs_hdr h = {
 			.op = MFS_OP_SETLK,
@@ -185,21 +186,21 @@ static int lock_again(struct way *w, const struct again *a)
 					   .start = l->start,
 					   .len = l->end == UINT64_MAX ? 0 : l->end - l->start,
 				   });
-		r = ask(w, &h, &out, body, sizeof(body));
+		r = call_server(w, &h, &out, body, sizeof(body));
 	}
 	if (r == 0 && a->flock) {
 		const struct mfs_out none = {.len = 0};
 		struct mfs_hdr h = {.op = MFS_OP_FLOCK, .file = a->id, .a = (uint64_t)a->flock};
 
-		r = ask(w, &h, &none, body, sizeof(body));
+		r = call_server(w, &h, &none, body, sizeof(body));
 	}
 	return r;
 }
 
 int reopen_files(struct peer *p, struct stream *s)
 {
-	_cleanup_(again_list_done) struct again_list list = {0};
-	struct way w = {.s = s};
+	_cleanup_(snapshot_list_done) struct snapshot_list list = {0};
+	struct sync_link w = {.s = s};
 	size_t lost = 0;
 	int r = copy_files(p, &list);
 
@@ -208,15 +209,15 @@ int reopen_files(struct peer *p, struct stream *s)
 	if (list.count)
 		FAIL_POINT("mfs/reopen");
 	for (size_t i = 0; i < list.count; i++) {
-		const struct again *a = &list.v[i];
+		const struct file_snapshot *a = &list.v[i];
 
 		r = reopen(&w, a);
-		if (r == 0 && lock_again(&w, a) < 0)
-			r = -EIO; /* somebody else may have changed what it protects */
+		if (r == 0 && retake_locks(&w, a) < 0)
+			r = -EIO; /* others may have changed what the lock protects */
 		if (w.broken < 0)
 			return w.broken;
 		lost += r < 0;
-		set_error(p, a->id, r == 0 ? 0 : r == -EIO ? EIO : ESTALE);
+		set_reopen_result(p, a->id, r == 0 ? 0 : r == -EIO ? EIO : ESTALE);
 	}
 	if (list.count && p->reopen)
 		log_info("node %u: %zu files opened again, %zu lost", p->number, list.count - lost,

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The watch: a thread that ends calls which wait too long for a connection, and calls whose
+ * The watchdog thread of mosix-mfs ends calls that wait too long for a connection, and calls whose
  * caller was killed.
  *
- * The kernel tells of the first signal to a waiting caller and of no other, and a caller in the
- * middle of a file operation must not see EINTR for a signal that it handles. So once a caller
- * was interrupted the watch looks for SIGKILL among its pending signals. Waiting for a lock ends
- * with any signal.
+ * The kernel reports only the first signal to a waiting caller, and a file operation must not fail
+ * with EINTR for a signal that the caller handles. So once a caller is interrupted, the watchdog
+ * polls its pending signals for SIGKILL. Any signal ends a wait for a lock.
  */
 #include <errno.h>
 #include <signal.h>
@@ -27,11 +26,11 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t cond;
 static bool kicked;
 
-/* What a tick found. */
+/* Set by a tick that leaves calls to check at the next one. */
 static bool pending;
 static uint64_t interrupted_xid;
 
-void watch_kick(void)
+void watchdog_kick(void)
 {
 	pthread_mutex_lock(&lock);
 	kicked = true;
@@ -55,7 +54,7 @@ static bool was_killed(pid_t pid)
 
 	snprintf(path, sizeof(path), "/proc/%d/status", pid);
 	if (file_read_at(AT_FDCWD, path, STATUS_MAX, &text, NULL) < 0)
-		return true; /* it is gone */
+		return true; /* the process is gone */
 	return has_sigkill(text, "\nSigPnd:") || has_sigkill(text, "\nShdPnd:");
 }
 
@@ -72,13 +71,18 @@ static void send_cancel(struct peer *p, const struct call *lock_call)
 	peer_send(p, c);
 }
 
-/* True: the caller shall have EINTR now. With the peer's lock held. */
-static bool gives_up(struct peer *p, struct call *c)
+/*
+ * Returns true if the caller must get EINTR now; cancels a wait for a lock at the server. Needs the
+ * peer's lock.
+ */
+static bool handle_interrupt(struct peer *p, struct call *c)
 {
 	if (!c->of_locks)
 		return was_killed(c->pid);
-	/* The kernel closes the file as soon as it has an answer. That must not overtake what
-	 * takes or ends a lock: the server would keep the lock of a process that is gone. */
+	/*
+	 * The kernel closes the file as soon as it has an answer. That must not overtake a lock
+	 * call in flight, or the server would keep the lock of a dead process.
+	 */
 	if (!p->stream || c->parked || c->behind)
 		return c->is_lock || was_killed(c->pid);
 	if (c->is_lock && !c->cancel_sent) {
@@ -99,7 +103,7 @@ static void mark_interrupted(struct peer *p)
 	pthread_mutex_unlock(&p->lock);
 }
 
-void watch_interrupt(uint64_t xid)
+void watchdog_interrupt(uint64_t xid)
 {
 	static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER;
 
@@ -107,28 +111,29 @@ void watch_interrupt(uint64_t xid)
 	interrupted_xid = xid;
 	peers_each(mark_interrupted);
 	pthread_mutex_unlock(&one);
-	watch_kick();
+	watchdog_kick();
 }
 
 /* ------------------------------------------------------------------ ticks */
 
-/* A job whose home is away stands still until that is back: an error would end it. mosixd ends jobs
- * that have waited for too long. */
+/* The most calls of a peer that one tick ends. */
 
 #define BATCH 64
 
 struct ended {
 	struct {
-		struct call *call; /* NULL: it stays, and only its request is answered */
+		struct call *call; /* NULL: the call stays; only its request is answered */
 		fuse_req_t req;
 		int err;
 	} list[BATCH];
 	unsigned int count;
 };
 
-/* The server may be carrying it out, and what it does must be undone when its reply comes; or it
- * has to hear of it in any case. */
-static bool stays(const struct call *c, int err)
+/*
+ * Returns true if the call must stay in the table: it must reach the server in any case, or the
+ * server may be carrying it out and the result must be undone.
+ */
+static bool must_stay(const struct call *c, int err)
 {
 	const bool sent = c->sent_once || c->queued;
 
@@ -140,7 +145,7 @@ static void give_up(struct call *c, int err, struct ended *e)
 	const unsigned int n = e->count++;
 
 	e->list[n].err = err;
-	if (stays(c, err)) {
+	if (must_stay(c, err)) {
 		e->list[n].req = c->req;
 		c->req = NULL;
 	} else {
@@ -149,8 +154,11 @@ static void give_up(struct call *c, int err, struct ended *e)
 	}
 }
 
-/* Until it has ended, lest it is granted what nobody wants: the server may not know it yet. */
-static void cancel_left(struct peer *p, const struct call *c)
+/*
+ * Cancels an abandoned lock wait at each tick until it ends, because the server may not have seen
+ * the call yet and could grant a lock that nobody wants.
+ */
+static void cancel_abandoned(struct peer *p, const struct call *c)
 {
 	if (!p->stream || !c->is_lock)
 		return;
@@ -158,18 +166,18 @@ static void cancel_left(struct peer *p, const struct call *c)
 	pending = true;
 }
 
-static void look_at(struct peer *p, struct call *c, uint64_t now, struct ended *e)
+static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended *e)
 {
 	const uint64_t deadline = peer_deadline(p, c);
 	int err = 0;
 
 	if (c->held)
 		return;
-	if (call_is_left(c)) {
-		cancel_left(p, c);
+	if (call_is_abandoned(c)) {
+		cancel_abandoned(p, c);
 		return;
 	}
-	if (c->interrupted && c->req && gives_up(p, c))
+	if (c->interrupted && c->req && handle_interrupt(p, c))
 		err = EINTR;
 	else if (deadline && deadline <= now && !usage_is_at_home(c->pid, p->number))
 		err = EHOSTUNREACH;
@@ -179,15 +187,15 @@ static void look_at(struct peer *p, struct call *c, uint64_t now, struct ended *
 		pending = true;
 }
 
-static void look_at_peer(struct peer *p)
+static void check_peer(struct peer *p)
 {
 	struct ended e = {.count = 0};
 	struct call *c, *next;
-	uint64_t now = cli_now_ms();
+	uint64_t now = client_now_ms();
 
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->calls, c, next)
-		look_at(p, c, now, &e);
+		check_call(p, c, now, &e);
 	pthread_mutex_unlock(&p->lock);
 	for (unsigned int i = 0; i < e.count; i++) {
 		if (e.list[i].call)
@@ -220,18 +228,18 @@ static void sleep_until_needed(bool tick)
 	pthread_mutex_unlock(&lock);
 }
 
-static void *watch(void *arg)
+static void *watchdog_thread(void *arg)
 {
 	(void)arg;
 	for (;;) {
 		sleep_until_needed(pending);
 		pending = false;
-		peers_each(look_at_peer);
+		peers_each(check_peer);
 	}
 	return NULL;
 }
 
-int watch_start(void)
+int watchdog_start(void)
 {
 	pthread_condattr_t a;
 	pthread_t t;
@@ -240,5 +248,5 @@ int watch_start(void)
 	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
 	pthread_cond_init(&cond, &a);
 	pthread_condattr_destroy(&a);
-	return -pthread_create(&t, NULL, watch, NULL);
+	return -pthread_create(&t, NULL, watchdog_thread, NULL);
 }
