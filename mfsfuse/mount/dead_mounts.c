@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds them in the list of mounts of this process. */
+/* Finds dead bind mounts of the file system in /proc/self/mountinfo. See dead_mounts.h. */
 #include "mfsfuse/mount/dead_mounts.h"
 
 #include <errno.h>
@@ -24,8 +24,8 @@ static bool is_dead(const char *path)
 	return stat(path, &st) < 0 && errno == ENOTCONN;
 }
 
-/* "36 35 0:63 /.home /mfs rw,nosuid,nodev shared:1 - fuse.mfs mosix rw,…" */
-static void look_at(char *line, void (*again)(const char *target, char *options))
+/* Handles a line like "36 35 0:63 /.home /mfs rw,nosuid,nodev shared:1 - fuse.mfs mosix rw,…". */
+static void remount_if_dead(char *line, void (*again)(const char *target, char *options))
 {
 	const bool ours = strstr(line, " - fuse.mfs ");
 	char *fields[6], *save = NULL;
@@ -50,5 +50,5 @@ void mount_dead_each(void (*again)(const char *target, char *options))
 	if (file_read_at(AT_FDCWD, "/proc/self/mountinfo", MOUNTINFO_MAX, &text, NULL) < 0)
 		return;
 	for (char *line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
-		look_at(line, again);
+		remount_if_dead(line, again);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A place where the file system is mounted shows the mount that was there at the time. When
- * mosix-mfs has to make a new one these places stay dead until they are mounted anew.
+ * Serves "mount.mfs --again". A mount point such as /mfs is a bind of the FUSE mount that existed
+ * at the time. When mosix-mfs has to create a new mount, the binds stay dead until they are mounted
+ * again.
  */
 #ifndef MOSIX_MFSFUSE_MOUNT_DEAD_MOUNTS_H
 #define MOSIX_MFSFUSE_MOUNT_DEAD_MOUNTS_H
 
-/* Takes each dead one away, and calls @again with the options that it had. */
+/* Unmounts each dead bind, and calls @again with its path and former options. */
 void mount_dead_each(void (*again)(const char *target, char *options));
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mount.mfs: what mount(8) calls for "mount -t mfs mosix /mfs". The file system is mounted by the
- * daemon's mosix-mfs for as long as the node runs; this shows it at one more place.
+ * mount.mfs: the helper that mount(8) runs for "mount -t mfs mosix /mfs". mosix-mfs keeps the file
+ * system mounted for as long as the node runs; this program binds that mount to one more directory.
  */
 #include <errno.h>
 #include <stdbool.h>
@@ -29,12 +29,15 @@ struct request {
 	bool verbose;
 };
 
-static bool starts(const char *s, const char *prefix)
+static bool starts_with(const char *s, const char *prefix)
 {
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
-/* False: not known. What mount(8), fstab and systemd say to each other is not for us. */
+/*
+ * Applies one option; returns false if it is unknown. Ignores options that are meant for mount(8),
+ * fstab or systemd.
+ */
 static bool take_option(struct request *rq, const char *s)
 {
 	static const char *const ignored[] = {
@@ -55,10 +58,11 @@ static bool take_option(struct request *rq, const char *s)
 		rq->remount = true;
 		return true;
 	}
-	if (!*s || starts(s, "x-") || starts(s, "comment="))
+	if (!*s || starts_with(s, "x-") || starts_with(s, "comment="))
 		return true;
-	/* mount -o remount gives what /proc/mounts says. */
-	if (starts(s, "user_id=") || starts(s, "group_id=") || starts(s, "max_read="))
+	/* "mount -o remount" passes the options from /proc/mounts. */
+	if (starts_with(s, "user_id=") || starts_with(s, "group_id=") ||
+	    starts_with(s, "max_read="))
 		return true;
 	return word_list_has(ignored, s);
 }
@@ -93,7 +97,7 @@ static int check_source(void)
 	return 0;
 }
 
-/* The options of a bind mount are set by a second call. */
+/* Sets the options, which a bind mount accepts only in a second call. */
 static int set_flags(const struct request *rq)
 {
 	unsigned long flags = MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV;
@@ -105,7 +109,7 @@ static int set_flags(const struct request *rq)
 	return mount(NULL, rq->target, NULL, flags, NULL) < 0 ? -errno : 0;
 }
 
-static bool is_same(const char *a, const struct stat *b)
+static bool is_same_file(const char *a, const struct stat *b)
 {
 	struct stat st;
 
@@ -117,10 +121,10 @@ static bool is_mounted(const char *target)
 	struct stat st;
 
 	return stat(target, &st) == 0 &&
-	       (is_same(CONF_MFS_HOME, &st) || is_same(CONF_MFS_MOUNT, &st));
+	       (is_same_file(CONF_MFS_HOME, &st) || is_same_file(CONF_MFS_MOUNT, &st));
 }
 
-/* A mosix-mfs that runs since before an upgrade may not know the first. */
+/* Falls back to the root, because a mosix-mfs from before an upgrade may lack CONF_MFS_HOME. */
 static int bind_to(const char *target)
 {
 	if (mount(CONF_MFS_HOME, target, NULL, MS_BIND, NULL) == 0)
@@ -143,7 +147,7 @@ static int check_target(const struct request *rq)
 	return mounted ? -EBUSY : -EINVAL;
 }
 
-static int mount_it(const struct request *rq)
+static int mount_target(const struct request *rq)
 {
 	int r = check_source();
 
@@ -175,7 +179,7 @@ static void mount_again(const char *target, char *options)
 	struct request rq = {.target = target, .verbose = true};
 
 	if (take_options(&rq, options) == 0)
-		mount_it(&rq);
+		mount_target(&rq);
 }
 
 int main(int argc, char **argv)
@@ -188,7 +192,7 @@ int main(int argc, char **argv)
 		return 0;
 	}
 
-	/* mount(8) gives the options last: getopt() moves the names behind them. */
+	/* mount(8) puts the options last; getopt() moves the operands behind them. */
 	while ((c = getopt(argc, argv, "o:fnsvt:N:")) != -1) {
 		if (c == 'o' && take_options(&rq, optarg) < 0)
 			return 1;
@@ -206,5 +210,5 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	rq.target = argv[optind + 1];
-	return mount_it(&rq) == 0 ? 0 : 32;
+	return mount_target(&rq) == 0 ? 0 : 32;
 }
