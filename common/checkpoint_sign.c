@@ -33,7 +33,7 @@ int checkpoint_head_sign(const Mosix__CheckpointHead *fields, const uint8_t key[
 	memcpy(p.magic, CHECKPOINT_MAGIC, sizeof(p.magic));
 	memcpy(data, &p, sizeof(p));
 	mosix__checkpoint_head__pack(fields, data + sizeof(p));
-	r = seal_close(seal, fields->id.data, data, signed_len, "", 0, data + signed_len);
+	r = seal_encrypt(seal, fields->id.data, data, signed_len, "", 0, data + signed_len);
 	seal_free(seal);
 	if (r == 0)
 		*ret = (ProtobufCBinaryData){signed_len + SEAL_TAG, steal_ptr(data)};
@@ -50,8 +50,8 @@ int checkpoint_head_verify(const struct checkpoint_head *h, const uint8_t key[KE
 
 	if (r < 0)
 		return err_sys(e, r, "Cannot check %s", name);
-	r = seal_open(seal, h->fields->id.data, h->bytes.data, signed_len,
-		      h->bytes.data + signed_len, SEAL_TAG, nothing);
+	r = seal_decrypt(seal, h->fields->id.data, h->bytes.data, signed_len,
+			 h->bytes.data + signed_len, SEAL_TAG, nothing);
 	seal_free(seal);
 	if (r == 0)
 		return 0;

@@ -41,7 +41,7 @@ void mount_point_unescape(char *s)
 	*to = '\0';
 }
 
-bool mount_point_valid(const char *point)
+bool mount_point_is_valid(const char *point)
 {
 	for (size_t i = 0; i < sizeof(node_trees) / sizeof(*node_trees); i++)
 		if (path_is_within(point, node_trees[i]))

@@ -12,7 +12,7 @@
  * True if @point may be a mount point in a job's tree: it is absolute and normalised, is not "/",
  * and lies outside the per-node trees /proc, /sys, /dev and /run.
  */
-bool mount_point_valid(const char *point);
+bool mount_point_is_valid(const char *point);
 
 /*
  * Decodes a path from mountinfo in place. The kernel escapes space, tab, newline and backslash

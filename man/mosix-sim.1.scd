@@ -155,7 +155,7 @@ node by chance.
 	Time after that for those that are still there; -1: until all have ended.
 
 *--seed* _N_
-	Seed of all chance.
+	Seed of all random numbers.
 
 *--policy* _LIST_
 	*all*, or some of those that *--help* lists, with commas.

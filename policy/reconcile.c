@@ -142,8 +142,8 @@ static bool is_outdated(const struct handover_job *record, const struct reconcil
 	return f->guest.state == HANDOVER_COPY_READY && f->guest.move != record->move;
 }
 
-int reconcile_recall(const struct handover_job *record, const struct reconcile_found *found,
-		     size_t count, bool all_told)
+int reconcile_find_true_copy(const struct handover_job *record, const struct reconcile_found *found,
+			     size_t count, bool all_told)
 {
 	int best = -1, best_rank = 0;
 

@@ -61,7 +61,7 @@ struct reconcile_found {
  * Returns the index in @found of the job's true copy, or -1 while more reports are needed. @record
  * is the record on disk. @all_told means that every node has reported or is dead for good.
  */
-int reconcile_recall(const struct handover_job *record, const struct reconcile_found *found,
-		     size_t count, bool all_told);
+int reconcile_find_true_copy(const struct handover_job *record, const struct reconcile_found *found,
+			     size_t count, bool all_told);
 
 #endif

@@ -80,8 +80,9 @@ int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, cons
 	int r;
 
 	memcpy(f->buffers[1], &h, sizeof(h));
-	r = seal_close(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h),
-		       packed ? f->buffers[0] : body, stored - SEAL_TAG, f->buffers[1] + sizeof(h));
+	r = seal_encrypt(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h),
+			 packed ? f->buffers[0] : body, stored - SEAL_TAG,
+			 f->buffers[1] + sizeof(h));
 	if (r == 0)
 		r = fd_write_full(f->fd, f->buffers[1], sizeof(h) + stored);
 	if (r < 0)
@@ -158,8 +159,8 @@ int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct e
 	r = read_exactly(f, f->buffers[0], stored, f->offset + sizeof(h), e);
 	if (r < 0)
 		return r;
-	if (seal_open(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h), f->buffers[0], stored,
-		      f->buffers[1]) < 0)
+	if (seal_decrypt(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h), f->buffers[0], stored,
+			 f->buffers[1]) < 0)
 		return checkpoint_damaged(f->name, e);
 	f->offset += sizeof(h) + stored;
 	*ret = (struct record){le16toh(h.kind), f->buffers[1], stored - SEAL_TAG};

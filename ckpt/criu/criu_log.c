@@ -114,7 +114,7 @@ static void find_first_error(const char *log, char *ret, size_t size)
 	}
 }
 
-void criu_log_sentence(const char *log, const char *errmsg, const char *what, struct err *e)
+void criu_log_to_error(const char *log, const char *errmsg, const char *what, struct err *e)
 {
 	char text[LINE_MAX_LEN] = "";
 	const char *advice;
@@ -134,7 +134,7 @@ void criu_log_sentence(const char *log, const char *errmsg, const char *what, st
 		err_set(e, -EIO, "%s (criu: %s).", what, text);
 }
 
-void criu_log_renumber(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg)
+void criu_log_translate_pids(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg)
 {
 	const struct err old = *e;
 	const char *p = old.text;

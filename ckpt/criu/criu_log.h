@@ -13,11 +13,11 @@
  * Writes to @e one sentence that starts with @what ("criu could not save the job"). @log is criu's
  * log (NUL-terminated). @errmsg comes from criu's reply and is used if the log has no error.
  */
-void criu_log_sentence(const char *log, const char *errmsg, const char *what, struct err *e);
+void criu_log_to_error(const char *log, const char *errmsg, const char *what, struct err *e);
 /*
  * Replaces the node's pids, which criu uses, in @e with the pids that the job sees. @inner
  * translates a pid, and returns 0 if the process is not part of the job.
  */
-void criu_log_renumber(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg);
+void criu_log_translate_pids(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg);
 
 #endif

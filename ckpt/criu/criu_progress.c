@@ -3,14 +3,14 @@
 #include "ckpt/criu/criu_progress.h"
 
 #define REPORTS_MAX 120u
-#define BUSY_USEC (PULSE_MS * 1000 / 100)
+#define BUSY_USEC (CRIU_PROGRESS_MS * 1000 / 100)
 
-bool pulse_beats(struct pulse *p, int64_t now_ms, uint64_t used_usec)
+bool criu_progress_sample(struct criu_progress *p, int64_t now_ms, uint64_t used_usec)
 {
 	uint64_t before = p->used_usec;
 	bool first = !p->sampled_ms;
 
-	if (now_ms - p->sampled_ms < PULSE_MS)
+	if (now_ms - p->sampled_ms < CRIU_PROGRESS_MS)
 		return false;
 	p->sampled_ms = now_ms;
 	p->used_usec = used_usec;

@@ -10,19 +10,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PULSE_MS 5000
+#define CRIU_PROGRESS_MS 5000
 
-struct pulse {
+struct criu_progress {
 	int64_t sampled_ms;
 	uint64_t used_usec;
 	unsigned int reports;
 };
 
 /*
- * Takes a sample of criu's total CPU time, @used_usec, at most once per PULSE_MS. Returns true if
- * criu has used at least 1 % of that interval since the last sample. Returns true for at most ten
- * minutes in all, because criu may never finish.
+ * Takes a sample of criu's total CPU time, @used_usec, at most once per CRIU_PROGRESS_MS. Returns
+ * true if criu has used at least 1 % of that interval since the last sample. Returns true for at
+ * most ten minutes in all, because criu may never finish.
  */
-bool pulse_beats(struct pulse *p, int64_t now_ms, uint64_t used_usec);
+bool criu_progress_sample(struct criu_progress *p, int64_t now_ms, uint64_t used_usec);
 
 #endif

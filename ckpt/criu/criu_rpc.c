@@ -50,7 +50,7 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 	e->list[n++] = (char *)"LC_ALL=C";
 	if (s->cgroup) {
 		snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s/" PRELOAD_LIBRARY,
-			 spawn_dir());
+			 libexec_dir());
 		snprintf(e->cgroup, sizeof(e->cgroup), "%s=%s", GUARD_ENV, s->cgroup);
 		e->list[n++] = e->preload;
 		e->list[n++] = e->cgroup;
@@ -111,7 +111,7 @@ static int check_preload(const struct criu_spawn *s, struct err *e)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" PRELOAD_LIBRARY, spawn_dir());
+	snprintf(path, sizeof(path), "%s/" PRELOAD_LIBRARY, libexec_dir());
 	if (!s->cgroup || access(path, R_OK) == 0)
 		return 0;
 	return err_sys(e, -errno, "Cannot restore a job without %s", path);
@@ -382,7 +382,7 @@ int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms)
 	return 0;
 }
 
-int criu_learn(struct criu *c, int timeout_ms)
+int criu_probe_kernel(struct criu *c, int timeout_ms)
 {
 	CriuFeatures features = CRIU_FEATURES__INIT;
 	CriuReq req = CRIU_REQ__INIT;

@@ -81,6 +81,6 @@ int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms);
  * Makes criu probe the kernel's features now, unless it has cached them. Otherwise the first dump
  * or restore after boot would spend 40 ms on that. criu accepts another request afterwards.
  */
-int criu_learn(struct criu *c, int timeout_ms);
+int criu_probe_kernel(struct criu *c, int timeout_ms);
 
 #endif

@@ -104,12 +104,12 @@ static int read_image(int dir, const char *name, uint32_t magic, struct img *ret
 	return r < 0 ? r : image_check(ret->data, ret->len, magic);
 }
 
-bool ghosts_may_exist(int images)
+bool ghost_files_may_exist(int images)
 {
 	return faccessat(images, REMAP_IMAGE, F_OK, 0) == 0;
 }
 
-int ghosts_list(int images, char **ret, size_t *ret_len, struct err *e)
+int ghost_files_list(int images, char **ret, size_t *ret_len, struct err *e)
 {
 	struct img remaps = {0}, files = {0};
 	FILE *list = open_memstream(ret, ret_len);

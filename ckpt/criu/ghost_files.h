@@ -12,12 +12,12 @@
 #include "common/err.h"
 
 /* True if the images may hold a deleted file. */
-bool ghosts_may_exist(int images);
+bool ghost_files_may_exist(int images);
 /*
  * Returns in *ret the paths of the ghost files in the job, each NUL-terminated; *ret_len is 0 if
  * there are none. The caller frees *ret. Skips entries that cannot be read. Returns 0, -ENOMEM, or
  * -EISDIR if one is a directory, which criu must not restore.
  */
-int ghosts_list(int images, char **ret, size_t *ret_len, struct err *e);
+int ghost_files_list(int images, char **ret, size_t *ret_len, struct err *e);
 
 #endif

@@ -116,7 +116,7 @@ int images_open(uint64_t size)
 	return dir < 0 ? -errno : dir;
 }
 
-uint64_t images_memory(void)
+uint64_t images_memory_budget(void)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t total = UINT64_MAX, free;
@@ -130,8 +130,8 @@ uint64_t images_memory(void)
 	if (!p || sscanf(p, "MemAvailable: %llu", &kib) != 1)
 		return 0;
 	free = kib * 1024;
-	if (limits_find(&limits, "") == 0)
-		limits_memory(&limits, &total, &free);
+	if (cgroup_limits_find(&limits, "") == 0)
+		cgroup_limits_memory(&limits, &total, &free);
 	return free / 10 * 9;
 }
 
@@ -169,7 +169,7 @@ static bool has_suffix(const char *name, size_t len, const char *suffix)
 	return len > n && memcmp(name + len - n, suffix, n) == 0;
 }
 
-bool images_name_ok(const char *name)
+bool images_is_image_name(const char *name)
 {
 	size_t len = strnlen(name, IMAGE_NAME_MAX);
 
@@ -206,7 +206,7 @@ int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg)
 	int r = fd_opendir(dir, ".", &d);
 
 	while (r == 0 && (e = readdir(d))) {
-		if (images_name_ok(e->d_name))
+		if (images_is_image_name(e->d_name))
 			r = fn(arg, e->d_name);
 	}
 	return r;

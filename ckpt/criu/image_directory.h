@@ -22,11 +22,11 @@ int images_open(uint64_t size);
  * Returns how many bytes images may take on this node, or in the container that the node runs in.
  * Using more would make the kernel's OOM killer attack jobs.
  */
-uint64_t images_memory(void);
+uint64_t images_memory_budget(void);
 /* Returns how many bytes the files in the directory take. */
 uint64_t images_used(int dir);
 /* True if @name is one of the files that make up a dump. Logs and statistics are not. */
-bool images_name_ok(const char *name);
+bool images_is_image_name(const char *name);
 /*
  * Reads a whole file of at most @max bytes. The caller frees *ret. Returns 0 or a negative errno.
  */

@@ -41,7 +41,7 @@
 
 static int program_path(char *ret, size_t size)
 {
-	return (size_t)snprintf(ret, size, "%s/" PROGRAM, spawn_dir()) < size ? 0 : -ENAMETOOLONG;
+	return (size_t)snprintf(ret, size, "%s/" PROGRAM, libexec_dir()) < size ? 0 : -ENAMETOOLONG;
 }
 
 static void exec_worker(const char *path, enum engine_role role, int fd, const char *cgroup)
@@ -310,7 +310,7 @@ bool engine_has_late(const struct engine *en)
 
 int engine_take_late(struct engine *en, struct late_pages *to)
 {
-	return late_list_give(&en->late, to);
+	return late_list_hand_over(&en->late, to);
 }
 
 /*
@@ -320,7 +320,8 @@ int engine_take_late(struct engine *en, struct late_pages *to)
 static int store_worker_info(struct engine *en, const Worker__Event *m)
 {
 	if (m->has_late)
-		return late_list_take(&en->late, chan_take_fd(en->chan), m->late.data, m->late.len);
+		return late_list_add_message(&en->late, chan_take_fd(en->chan), m->late.data,
+					     m->late.len);
 	if (!m->has_ghosts) {
 		fd_close(en->criu);
 		en->criu = chan_take_fd(en->chan);
@@ -406,7 +407,7 @@ static void clean_up_restore(struct engine *en)
 void engine_tidy(pid_t init, const char *cgroup)
 {
 	leftover_remove_links(init, cgroup);
-	named_sockets_mend(init, cgroup);
+	named_sockets_relink(init, cgroup);
 }
 
 int engine_next(struct engine *en, struct engine_event *ret)

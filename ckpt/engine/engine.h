@@ -9,7 +9,7 @@
  *
  *	          source                                     destination
  *	prepare   engine_spawn() → READY                     engine_spawn() → READY
- *	pre-copy  watch_begin()
+ *	pre-copy  write_watch_begin()
  *	          engine_copy() → PROGRESS … COPIED          engine_recv()
  *	freeze    the caller: the cgroup, then stdio
  *	hand-over engine_dump() → PROGRESS … DUMPED          → STATE, engine_restore()
@@ -86,11 +86,11 @@ enum engine_event_kind {
 	/* Source: connected and ready for the freeze. @text is a warning, or empty. */
 	ENGINE_COPIED,
 	/*
-	 * Source: the caller must pause the job with watch_pause(). @pid is a process whose writes
-	 * the worker wants to track, or 0.
+	 * Source: the caller must pause the job with write_watch_pause(). @pid is a process whose
+	 * writes the worker wants to track, or 0.
 	 */
 	ENGINE_PAUSE,
-	/* Source: the pause is over; the caller resumes the job with watch_go_on(). */
+	/* Source: the pause is over; the caller resumes the job with write_watch_resume(). */
 	ENGINE_GO_ON,
 };
 

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-const char *spawn_dir(void)
+const char *libexec_dir(void)
 {
 	const char *dir = secure_getenv("MOSIX_LIBEXECDIR");
 

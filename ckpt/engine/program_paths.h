@@ -6,6 +6,6 @@
 #define MOSIX_CKPT_ENGINE_PROGRAM_PATHS_H
 
 /* Returns their directory: $MOSIX_LIBEXECDIR if that is set, or else the one set at build time. */
-const char *spawn_dir(void);
+const char *libexec_dir(void);
 
 #endif

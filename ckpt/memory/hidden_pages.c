@@ -65,6 +65,7 @@ void hidden_done(struct hidden_list *h)
 
 void hidden_environment(int fd, struct hidden_environment *ret)
 {
-	snprintf(ret->preload, sizeof(ret->preload), "LD_PRELOAD=%s/" HIDDEN_LIBRARY, spawn_dir());
+	snprintf(ret->preload, sizeof(ret->preload), "LD_PRELOAD=%s/" HIDDEN_LIBRARY,
+		 libexec_dir());
 	snprintf(ret->list, sizeof(ret->list), HIDDEN_ENV "=/proc/%d/fd/%d", (int)getppid(), fd);
 }

@@ -24,7 +24,7 @@ static int add_process(struct late_list *l, int uffd)
 	return 0;
 }
 
-int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len)
+int late_list_add_message(struct late_list *l, int fd, const uint8_t *data, size_t len)
 {
 	_cleanup_fd_ int own = fd;
 	const size_t n = len / sizeof(struct range);
@@ -46,7 +46,7 @@ int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len)
 	return 0;
 }
 
-int late_list_give(struct late_list *l, struct late_pages *to)
+int late_list_hand_over(struct late_list *l, struct late_pages *to)
 {
 	int r = 0;
 

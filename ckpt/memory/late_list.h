@@ -26,9 +26,9 @@ struct late_list {
  * Adds a message to the list. The first message of a process carries its userfaultfd and no data,
  * the second its page file and its map. Takes ownership of @fd. Returns 0 or a negative errno.
  */
-int late_list_take(struct late_list *l, int fd, const uint8_t *data, size_t len);
+int late_list_add_message(struct late_list *l, int fd, const uint8_t *data, size_t len);
 /* Hands all processes over to @to. Returns 0 or a negative errno. */
-int late_list_give(struct late_list *l, struct late_pages *to);
+int late_list_hand_over(struct late_list *l, struct late_pages *to);
 void late_list_done(struct late_list *l);
 
 #endif

@@ -46,7 +46,7 @@ struct watch {
 
 /* ------------------------------------------------------------------ choosing processes */
 
-bool watch_is_large(pid_t pid)
+bool write_watch_is_large(pid_t pid)
 {
 	return tasks_memory(pid) >= LARGE;
 }
@@ -58,7 +58,7 @@ static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 	int n = tasks_list(cgroup, &list);
 
 	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
-		if (only ? list[i] == only : watch_is_large(list[i]))
+		if (only ? list[i] == only : write_watch_is_large(list[i]))
 			w->list[w->count++].pid = list[i];
 	}
 	return n < 0 ? n : 0;
@@ -83,7 +83,7 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 
 static void hold_process(struct held *h)
 {
-	if (tasks_each_of(h->pid, hold_thread, &h->threads) == 0)
+	if (tasks_each_thread_of(h->pid, hold_thread, &h->threads) == 0)
 		return;
 	(void)thread_stops_release(&h->threads);
 	h->pid = 0;
@@ -133,21 +133,22 @@ static void watch_processes(struct engine *en, const char *cgroup, struct call_w
 	}
 }
 
-void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
+void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
 {
 	watch_processes(en, cgroup, waits, 0);
 }
 
 /* ------------------------------------------------------------------ pauses */
 
-void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits, pid_t unwatched)
+void write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
+		       pid_t unwatched)
 {
 	if (unwatched)
 		watch_processes(en, cgroup, waits, unwatched);
 	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
 }
 
-int watch_go_on(const char *cgroup, struct call_waits *waits)
+int write_watch_resume(const char *cgroup, struct call_waits *waits)
 {
 	return calls_thaw(cgroup, waits);
 }

@@ -14,21 +14,22 @@
 struct engine;
 
 /* True if tracking the writes of this process is faster than comparing its pages. */
-bool watch_is_large(pid_t pid);
+bool write_watch_is_large(pid_t pid);
 
 /*
  * Gives the worker a userfaultfd of each large process; call it before engine_copy(). For other
  * processes, and wherever this fails, the worker compares page hashes.
  */
-void watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits);
+void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits);
 
 /*
- * Answers ENGINE_PAUSE by freezing the job. The caller calls watch_go_on() after ENGINE_GO_ON or
- * when the worker ends. First gives the worker a userfaultfd of process @unwatched, unless that is
- * 0.
+ * Answers ENGINE_PAUSE by freezing the job. The caller calls write_watch_resume() after
+ * ENGINE_GO_ON or when the worker ends. First gives the worker a userfaultfd of process @unwatched,
+ * unless that is 0.
  */
-void watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits, pid_t unwatched);
-/* Thaws the job after watch_pause(). Returns 0 or a negative errno. */
-int watch_go_on(const char *cgroup, struct call_waits *waits);
+void write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
+		       pid_t unwatched);
+/* Thaws the job after write_watch_pause(). Returns 0 or a negative errno. */
+int write_watch_resume(const char *cgroup, struct call_waits *waits);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define REGIONS 1024
 
-int writes_begin(int uffd)
+int written_pages_begin(int uffd)
 {
 	struct uffdio_api api = {.api = UFFD_API, .features = UFFD_FEATURE_WP_ASYNC};
 
@@ -98,7 +98,7 @@ static int find_in_mapping(int uffd, int pagemap, const struct range *mapping, s
 	return memory_pages(pagemap, mapping->start, mapping->end, ret);
 }
 
-int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret)
+int written_pages_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret)
 {
 	int r = 0;
 
@@ -118,8 +118,8 @@ static int find_last_in_mapping(int pagemap, const struct range *mapping, struct
 	return r < 0 ? r : memory_pages(pagemap, mapping->start, mapping->end, ret_all);
 }
 
-int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
-		     struct ranges *ret_all)
+int written_pages_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
+			    struct ranges *ret_all)
 {
 	int r = 0;
 

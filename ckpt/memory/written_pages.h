@@ -10,7 +10,7 @@
 #include "ckpt/memory/private_memory.h"
 
 /* Enables asynchronous write protection on a new userfaultfd. Returns 0 or a negative errno. */
-int writes_begin(int uffd);
+int written_pages_begin(int uffd);
 
 /*
  * Adds to @ret the pages with contents in @mappings that were or may have been written since the
@@ -21,13 +21,13 @@ int writes_begin(int uffd);
  * The call can make the kernel merge a mapping with a neighbour that was not scanned. So the result
  * holds only for @mappings, not for a list of mappings that the caller reads afterwards.
  */
-int writes_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
+int written_pages_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
 
 /*
- * Like writes_find(), but for the last round, so it protects nothing. In the same walk through the
- * page tables it adds all pages with contents to @ret_all.
+ * Like written_pages_find(), but for the last round, so it protects nothing. In the same walk
+ * through the page tables it adds all pages with contents to @ret_all.
  */
-int writes_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
-		     struct ranges *ret_all);
+int written_pages_find_last(int pagemap, const struct ranges *mappings, struct ranges *ret,
+			    struct ranges *ret_all);
 
 #endif

@@ -41,7 +41,7 @@ bool name_service_is_connection(int fd)
 	return false;
 }
 
-bool name_service_waits(pid_t pid, int number)
+bool name_service_is_awaited(pid_t pid, int number)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
 
@@ -70,7 +70,7 @@ static int wait_for_hangup(void *arg, pid_t pid, int number, int fd)
 	return 0;
 }
 
-void name_service_end(const char *cgroup)
+void name_service_disconnect(const char *cgroup)
 {
 	int64_t until = clock_ms() + HANGUP_MS;
 

@@ -15,8 +15,8 @@ bool name_service_is_connection(int fd);
 /*
  * True if descriptor @number of @pid is such a connection and the process is waiting for a reply.
  */
-bool name_service_waits(pid_t pid, int number);
+bool name_service_is_awaited(pid_t pid, int number);
 /* Shuts down all name service connections of a frozen job. */
-void name_service_end(const char *cgroup);
+void name_service_disconnect(const char *cgroup);
 
 #endif

@@ -328,7 +328,7 @@ static size_t list_missing(const struct cpu *from, const struct cpu *to, char *l
 	return missing;
 }
 
-bool cpu_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
+bool cpu_is_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
 {
 	uint64_t features = from->xfeatures & ~to->xfeatures;
 	char list[NAMED_MAX * 40];

@@ -37,6 +37,6 @@ int cpu_parse(struct cpu *ret, const char *cpuinfo);
  * features; @name is the name of the node @to. Flags must be sorted. Flags that programs cannot see
  * are ignored.
  */
-bool cpu_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
+bool cpu_is_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
 
 #endif

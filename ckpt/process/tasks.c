@@ -39,7 +39,7 @@ int tasks_list(const char *cgroup, pid_t **ret)
 	}
 }
 
-int tasks_each_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg)
+int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct dirent *e;
@@ -68,7 +68,7 @@ int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t 
 	if (n < 0)
 		return n;
 	for (int i = 0; r == 0 && i < n; i++)
-		r = tasks_each_of(list[i], fn, arg);
+		r = tasks_each_thread_of(list[i], fn, arg);
 	return r;
 }
 

@@ -16,7 +16,7 @@ int tasks_list(const char *cgroup, pid_t **ret);
 /* Calls @fn for each thread in the cgroup until it returns non-zero, and returns that value. */
 int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
 /* Like tasks_each_thread(), for the threads of one process. */
-int tasks_each_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
+int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
 /*
  * True if the entry @name in @fds, a /proc/PID/fd directory, is a socket. Never waits for the file
  * system of an open file.

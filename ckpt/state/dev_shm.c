@@ -110,7 +110,7 @@ pid_t shm_pack(const char *dir, int images, int hidden, struct err *e)
 	return is_empty(d) ? 0 : start_packing(dir, images, hidden, SHM_IMAGE, pack_args, e);
 }
 
-int shm_packed(pid_t pid, struct err *e)
+int shm_pack_wait(pid_t pid, struct err *e)
 {
 	int r = pid ? wait_tar(pid) : 0;
 
@@ -203,7 +203,7 @@ int shm_pack_links(const char *dir, int images, int hidden, struct err *e)
 	memcpy(args, base, sizeof(base));
 	memcpy(args + n, f.names, f.n_names * sizeof(*args));
 	r = start_packing(dir, images, hidden, SHM_LINKS_IMAGE, args, e);
-	return r < 0 ? r : shm_packed(r, e);
+	return r < 0 ? r : shm_pack_wait(r, e);
 }
 
 /* ------------------------------------------------------------------ the destination */

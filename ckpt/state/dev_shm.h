@@ -16,11 +16,11 @@
 
 /*
  * Starts packing the contents of @dir into the image directory, without the pages that the file
- * @hidden lists (ckpt/memory/hidden_pages.h). Returns the pid to pass to shm_packed(), which waits
- * for it; 0 if @dir is empty; or a negative errno.
+ * @hidden lists (ckpt/memory/hidden_pages.h). Returns the pid to pass to shm_pack_wait(), which
+ * waits for it; 0 if @dir is empty; or a negative errno.
  */
 pid_t shm_pack(const char *dir, int images, int hidden, struct err *e);
-int shm_packed(pid_t pid, struct err *e);
+int shm_pack_wait(pid_t pid, struct err *e);
 /*
  * Saves the links that the dump has made in @dir, together with their files. criu makes them for
  * open files that have lost their first name, such as semaphores.

@@ -156,7 +156,7 @@ static int thread_waits_for(void *arg, pid_t pid, pid_t tid)
 
 bool call_waits_for(pid_t pid, int fd)
 {
-	return tasks_each_of(pid, thread_waits_for, &fd) > 0;
+	return tasks_each_thread_of(pid, thread_waits_for, &fd) > 0;
 }
 
 /* ------------------------------------------------------------------ measuring waits */
@@ -526,7 +526,7 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 	for (size_t i = 0; i < w->count; i++)
 		w->list[i].usec += (uint64_t)(clock_ms() - w->measured_ms) * 1000;
 	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
-	if (!cgroup_is_to_freeze(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
+	if (!cgroup_is_freeze_requested(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
 		return 0;
 	return tasks_each_thread(cgroup, change_thread, &c);
 }

@@ -463,7 +463,7 @@ static int deliver_to_all(const struct missed_job *job, struct instances *l)
 	return r;
 }
 
-int missed_events_tell(const struct missed_job *job, struct err *e)
+int missed_events_deliver(const struct missed_job *job, struct err *e)
 {
 	_cleanup_(instances_done) struct instances l = {0};
 	_cleanup_free_ pid_t *pids = NULL;

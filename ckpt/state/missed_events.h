@@ -23,6 +23,6 @@ struct missed_job {
  * Queues the missed events. Call it after the restore, before the job runs. Returns 0, or a
  * negative errno, in which case the job must not run.
  */
-int missed_events_tell(const struct missed_job *job, struct err *e);
+int missed_events_deliver(const struct missed_job *job, struct err *e);
 
 #endif

@@ -265,22 +265,22 @@ static void change_sockets(pid_t init, const char *cgroup, void (*fn)(struct nam
 	(void)tasks_each_socket(cgroup, change_socket, &change);
 }
 
-void named_sockets_aside(pid_t init, const char *cgroup)
+void named_sockets_move_aside(pid_t init, const char *cgroup)
 {
 	change_sockets(init, cgroup, move_name_aside);
 }
 
-void named_sockets_mend(pid_t init, const char *cgroup)
+void named_sockets_relink(pid_t init, const char *cgroup)
 {
 	change_sockets(init, cgroup, relink_name);
 }
 
-void named_sockets_back(pid_t init, const char *cgroup)
+void named_sockets_move_back(pid_t init, const char *cgroup)
 {
 	change_sockets(init, cgroup, move_name_back);
 }
 
-void named_sockets_leave(pid_t init, const char *cgroup)
+void named_sockets_remove_aside(pid_t init, const char *cgroup)
 {
 	change_sockets(init, cgroup, remove_aside_name);
 }

@@ -18,15 +18,15 @@
 /* True if the socket was bound to a name that has since been removed. */
 bool named_sockets_is_nameless(int fd);
 /* Renames the sockets aside. Call it after the dump, before the other copy is restored. */
-void named_sockets_aside(pid_t init, const char *cgroup);
+void named_sockets_move_aside(pid_t init, const char *cgroup);
 /*
  * Takes back the names that the other copy has taken, when the job stays. The sockets keep their
  * aside names too, because that copy's restore may still be running.
  */
-void named_sockets_mend(pid_t init, const char *cgroup);
+void named_sockets_relink(pid_t init, const char *cgroup);
 /* Gives each socket its single original name back. Call it only when no other copy can exist. */
-void named_sockets_back(pid_t init, const char *cgroup);
+void named_sockets_move_back(pid_t init, const char *cgroup);
 /* Removes the aside names after the job has left. The original names belong to the other copy. */
-void named_sockets_leave(pid_t init, const char *cgroup);
+void named_sockets_remove_aside(pid_t init, const char *cgroup);
 
 #endif

@@ -46,7 +46,7 @@ static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_loc
 	return ret->flock || ret->count ? steal_fd(&copy) : -1;
 }
 
-bool remote_locks_writer(struct remote_locks *l, pid_t pid, int fd)
+bool remote_locks_has_writer(struct remote_locks *l, pid_t pid, int fd)
 {
 	struct mfs_locks locks;
 	_cleanup_fd_ int copy = query_locks(l, pid, fd, &locks);

@@ -18,7 +18,7 @@ struct remote_locks {
 };
 
 /* True if a write lock is held through descriptor @fd of process @pid. */
-bool remote_locks_writer(struct remote_locks *l, pid_t pid, int fd);
+bool remote_locks_has_writer(struct remote_locks *l, pid_t pid, int fd);
 /*
  * Calls @fn for each lock that a process holds, in criu's format, until it returns non-zero, and
  * returns that value. Returns -E2BIG if a file has too many locks to list.

@@ -162,7 +162,8 @@ static int take_file(struct xfer_receiver *x)
 	f = &x->files[x->count];
 	memset(f, 0, sizeof(*f));
 	memcpy(f->name, x->buf, x->buf_len);
-	if (strlen(f->name) != x->buf_len || !images_name_ok(f->name) || is_name_taken(x, f->name))
+	if (strlen(f->name) != x->buf_len || !images_is_image_name(f->name) ||
+	    is_name_taken(x, f->name))
 		return -EPROTO;
 	f->hash = XXH3_createState();
 	if (!f->hash)

@@ -49,7 +49,7 @@ struct xfer_sender {
 	struct blob *blobs;
 	struct file *files;
 	uint32_t count, size;
-	uint32_t page_images; /* number that xfer_sender_look() has found */
+	uint32_t page_images; /* number that xfer_sender_scan() has found */
 	uint32_t newest, shm; /* indexes of the files that still grow; shm may be NO_FILE */
 	uint32_t first;       /* page images before this index have nothing to send now */
 	uint64_t bytes;
@@ -162,7 +162,7 @@ static int add_if_begun(struct xfer_sender *x, const char *name)
 }
 
 /* criu numbers page images from 1, so probing the next name avoids reading the whole directory. */
-int xfer_sender_look(struct xfer_sender *x)
+int xfer_sender_scan(struct xfer_sender *x)
 {
 	char name[IMAGE_NAME_MAX];
 	int r = 0;

@@ -87,7 +87,7 @@ struct xfer_sender *xfer_sender_free(struct xfer_sender *x);
 /* Queues STATE or EXTRA; the data is copied. */
 int xfer_sender_blob(struct xfer_sender *x, enum xfer_kind kind, const void *data, size_t len);
 /* Looks for page images that criu has begun. Call it periodically while criu runs. */
-int xfer_sender_look(struct xfer_sender *x);
+int xfer_sender_scan(struct xfer_sender *x);
 /* Queues all remaining files, then DONE. Call it when criu has finished. */
 int xfer_sender_finish(struct xfer_sender *x);
 /*

@@ -168,7 +168,7 @@ int source_watch(struct source *s, const struct chan_frame *f)
 	if (!m || fd < 0)
 		return -EPROTO;
 	p = find_or_add_process(s->copier, m->pid, &st);
-	if (p && p->uffd < 0 && writes_begin(fd) == 0)
+	if (p && p->uffd < 0 && written_pages_begin(fd) == 0)
 		p->uffd = steal_fd(&fd);
 	return 0;
 }
@@ -184,8 +184,8 @@ static void find_written(struct copied_process *p, bool last)
 
 	areas_done(&p->areas);
 	p->scanned = pagemap >= 0 && memory_areas(p->pid, &p->areas) == 0 &&
-		     (last ? writes_find_last(pagemap, mappings, &p->written, &p->present)
-			   : writes_find(p->uffd, pagemap, mappings, &p->written)) == 0;
+		     (last ? written_pages_find_last(pagemap, mappings, &p->written, &p->present)
+			   : written_pages_find(p->uffd, pagemap, mappings, &p->written)) == 0;
 	if (p->scanned)
 		return;
 	p->uffd = fd_close(p->uffd);
@@ -216,7 +216,7 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 
 	for (int i = 0; i < n; i++) {
 		struct copied_process *p =
-			watch_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
+			write_watch_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
 		if (!p || p->uffd >= 0 || p->asked || memory_is_fork_shared(p->pid))
 			continue;

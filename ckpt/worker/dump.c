@@ -130,7 +130,7 @@ static int pack_shm(struct source *s)
 static int complete_shm(struct source *s)
 {
 	char path[PATH_MAX];
-	int r = shm_packed(s->tar, &s->err);
+	int r = shm_pack_wait(s->tar, &s->err);
 
 	s->tar = 0;
 	if (r < 0 || !source_shm_path(s, path, sizeof(path)))
@@ -156,7 +156,7 @@ static int on_post_dump(struct source *s)
 	if (r < 0)
 		return r;
 	/* This must happen before the destination can have all images. */
-	named_sockets_aside(s->cmd->init, s->cmd->cgroup);
+	named_sockets_move_aside(s->cmd->init, s->cmd->cgroup);
 	if (s->phase != SENDING)
 		return 0;
 	r = xfer_sender_finish(s->tx);
@@ -237,7 +237,7 @@ static int on_criu(struct source *s)
 	if (ev.kind == CRIU_NOTIFY)
 		return take_notify(s, ev.script);
 	worker_criu_error(s->images, ev.errmsg, "criu could not save the job", &s->err);
-	criu_log_renumber(&s->err, job_pid_of, s);
+	criu_log_translate_pids(&s->err, job_pid_of, s);
 	return -EIO;
 }
 
@@ -270,7 +270,7 @@ static void end_criu(struct source *s)
 	if (killed)
 		leftover_remove_links(s->cmd->init, s->cmd->cgroup);
 	if (s->dumped)
-		named_sockets_mend(s->cmd->init, s->cmd->cgroup);
+		named_sockets_relink(s->cmd->init, s->cmd->cgroup);
 }
 
 static void tell_destination(struct source *s)
@@ -295,7 +295,7 @@ static int source_commit(struct source *s)
 	int r;
 
 	FAIL_POINT("ckpt/commit");
-	named_sockets_leave(s->cmd->init, s->cmd->cgroup);
+	named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
 	if (!s->criu_gone && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
 			criu_answer(s->criu, true);
@@ -432,7 +432,7 @@ static int start_dump(struct source *s)
 	r = amx_check(s->cmd->cgroup, &s->err);
 	if (r < 0)
 		return r;
-	s->memory = images_memory();
+	s->memory = images_memory_budget();
 	s->images = images_open(s->memory);
 	if (s->images < 0)
 		return err_sys(&s->err, s->images, "Cannot make a file system for images");
@@ -442,8 +442,8 @@ static int start_dump(struct source *s)
 		r = source_send_state(s);
 	if (r < 0)
 		return r;
-	named_sockets_back(s->cmd->init, s->cmd->cgroup);
-	name_service_end(s->cmd->cgroup);
+	named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
+	name_service_disconnect(s->cmd->cgroup);
 	r = request_dump(s);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot ask criu to save the job");
@@ -559,7 +559,7 @@ static int source_prepare(struct source *s)
 		return r;
 	r = criu_ask_version(s->criu, &version, WORKER_STALL_MS);
 	if (r == 0)
-		r = criu_learn(s->criu, WORKER_STALL_MS);
+		r = criu_probe_kernel(s->criu, WORKER_STALL_MS);
 	if (r < 0)
 		return err_set(&s->err, r, "Cannot start criu. Check that it is installed.");
 	r = worker_tell_criu(s->w, s->criu);

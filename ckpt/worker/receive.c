@@ -51,7 +51,7 @@ static int tell_received_bytes(struct destination *d)
 static int reserve_memory(struct destination *d)
 {
 	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->rx),
-				images_memory(), &d->err);
+				images_memory_budget(), &d->err);
 
 	if (r < 0)
 		return r;

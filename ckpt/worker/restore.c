@@ -116,7 +116,7 @@ static void remove_leftovers(struct destination *d)
 
 static int find_ghosts(struct destination *d)
 {
-	int r = ghosts_list(d->images, &d->ghosts, &d->ghosts_len, &d->err);
+	int r = ghost_files_list(d->images, &d->ghosts, &d->ghosts_len, &d->err);
 
 	if (r == 0 && d->ghosts_len)
 		r = worker_tell_ghosts(d->w, d->ghosts, d->ghosts_len);
@@ -315,7 +315,7 @@ static int tell_missed_events(struct destination *d)
 
 	for (size_t i = 0; i < d->cmd->n_mounts && i < ENGINE_MOUNTS_MAX; i++)
 		paths[job.path_count++] = d->cmd->mounts[i]->source;
-	return missed_events_tell(&job, &d->err);
+	return missed_events_deliver(&job, &d->err);
 }
 
 /*
@@ -403,7 +403,7 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	d->images = images_open(0);
 	if (d->images < 0)
 		return d->images;
-	memory = images_memory();
+	memory = images_memory_budget();
 	r = page_store_new(&d->pages, d->images, memory);
 	return r < 0 ? r : xfer_receiver_new(&d->rx, d->net, d->images, memory, d->pages);
 }
@@ -496,11 +496,11 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	p[POLL_CRIU] = (struct pollfd){d->criu ? criu_fd(d->criu) : -1, POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
 	do
-		r = poll(p, POLL_COUNT, d->net ? PULSE_MS : -1);
+		r = poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1);
 	while (r < 0 && errno == EINTR);
 	if (r < 0)
 		return -errno;
-	d->idle_ms = r ? 0 : d->idle_ms + PULSE_MS;
+	d->idle_ms = r ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
 	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
@@ -588,7 +588,7 @@ static int probe_criu(struct err *e)
 		return r;
 	r = criu_ask_version(c, &version, WORKER_STALL_MS);
 	if (r == 0)
-		r = criu_learn(c, WORKER_STALL_MS);
+		r = criu_probe_kernel(c, WORKER_STALL_MS);
 	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;
 }
 

@@ -223,7 +223,7 @@ static int on_confirmed(struct source *s)
 	if (r < 0)
 		return err_sys(&s->err, r, "The dump was made to fail");
 	/* A file may have been deleted since the guest checked the job. */
-	if (ghosts_may_exist(s->images))
+	if (ghost_files_may_exist(s->images))
 		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
 	if (r < 0)
 		return r;
@@ -273,7 +273,7 @@ int source_poll_images(struct source *s)
 
 	if (s->phase == SENDING) {
 		before = xfer_sender_bytes(s->tx);
-		r = xfer_sender_look(s->tx);
+		r = xfer_sender_scan(s->tx);
 		if (r < 0)
 			return err_sys(&s->err, r, "Cannot read the job's images");
 		r = source_send(s);

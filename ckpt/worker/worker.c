@@ -94,7 +94,7 @@ int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;
 
-	if (!pulse_beats(&w->pulse, clock_ms(), used_usec))
+	if (!criu_progress_sample(&w->pulse, clock_ms(), used_usec))
 		return 0;
 	r = worker_tell(w, ENGINE_PROGRESS, bytes, 0);
 	return r < 0 ? r : 1;
@@ -186,7 +186,7 @@ void worker_criu_error(int images, const char *errmsg, const char *what, struct 
 	size_t len = 0;
 
 	images_read(images, IMAGES_LOG, LOG_MAX, &log, &len);
-	criu_log_sentence((char *)log, errmsg, what, e);
+	criu_log_to_error((char *)log, errmsg, what, e);
 	if (debug && log)
 		log_err("%s: criu's log: %s", what, (char *)log);
 }

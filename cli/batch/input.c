@@ -85,7 +85,7 @@ static char *trim_line(char *text, size_t len, bool first)
 {
 	while (len && (text[len - 1] == '\n' || text[len - 1] == '\r'))
 		text[--len] = '\0';
-	return text + (first ? text_mark_len(text, len) : 0);
+	return text + (first ? text_bom_len(text, len) : 0);
 }
 
 static int not_text_error(const char *text, size_t len, size_t number, struct err *e)

@@ -34,7 +34,7 @@ static int check_json(const struct node_config *k, const char *path)
 
 	for (size_t i = 0; i < k->problem_count; i++)
 		json_array_append_new(problems, ctl_json_str(k->problems[i].text));
-	json_object_set_new(o, "config", k->conf_there ? ctl_json_str(path) : json_null());
+	json_object_set_new(o, "config", k->conf_exists ? ctl_json_str(path) : json_null());
 	json_object_set_new(o, "map", ctl_json_str(k->conf.map_path));
 	json_object_set_new(o, "key", ctl_json_str(k->conf.key_path));
 	json_object_set_new(o, "nodes", json_integer(k->map.count));
@@ -59,7 +59,7 @@ static void print_map(const struct node_config *k)
 
 static void print_conf(const struct node_config *k, const char *path)
 {
-	printf(k->conf_there ? "%s: ok\n" : "%s: not found, the defaults apply\n", path);
+	printf(k->conf_exists ? "%s: ok\n" : "%s: not found, the defaults apply\n", path);
 	if (k->own.number)
 		printf("  this machine is node %u", k->own.number);
 	else if (k->conf.seed_count)

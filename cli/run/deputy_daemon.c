@@ -32,7 +32,7 @@ static void path_down(struct deputy *d)
 
 bool deputy_path_is_lost(const struct deputy *d)
 {
-	return !endpoint_synced(d->ep) && clock_ms() - d->down_at >= LOST_MS;
+	return !endpoint_is_synced(d->ep) && clock_ms() - d->down_at >= LOST_MS;
 }
 
 /* Drops a path after a protocol or I/O error. The daemon sets up the next one. */

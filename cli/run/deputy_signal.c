@@ -89,7 +89,7 @@ static void continue_job(struct deputy *d)
 
 	update_background(d);
 	endpoint_control_put(d->ep, LINK_CONT, 0, NULL, 0);
-	d->cont_again = !endpoint_arrived(d->ep, LINK_TTY_IN);
+	d->cont_again = !endpoint_is_flushed(d->ep, LINK_TTY_IN);
 	if (term_exists(&d->io.term) && term_size(&d->io.term, &w))
 		endpoint_control_put(d->ep, LINK_WINSIZE, 0, &w, sizeof(w));
 }
@@ -170,7 +170,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 	/* Count from the moment when the job is continued: the path may be down for long. */
 	if (d->cont_under_way) {
 		d->stale_sigstop = clock_ms() + STALE_SIGSTOP_MS;
-		d->cont_under_way = !endpoint_control_finished(d->ep);
+		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
 	while (endpoint_control_next(d->ep, &f)) {
 		int kind = f.kind, arg = f.arg;
@@ -182,7 +182,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		if (kind == LINK_ENDED)
 			on_main_ended(d, arg);
 	}
-	if (d->cont_again && endpoint_arrived(d->ep, LINK_TTY_IN)) {
+	if (d->cont_again && endpoint_is_flushed(d->ep, LINK_TTY_IN)) {
 		continue_job(d);
 		any = true;
 	}

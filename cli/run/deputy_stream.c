@@ -48,7 +48,7 @@ static void put_key(struct deputy *d, unsigned int which)
 
 static void end_keys(struct deputy *d)
 {
-	if (!endpoint_broken(d->ep, LINK_TTY_IN))
+	if (!endpoint_is_broken(d->ep, LINK_TTY_IN))
 		endpoint_put_eof(d->ep, LINK_TTY_IN);
 	d->tty_in = UFD_NULL;
 }
@@ -233,7 +233,7 @@ bool deputy_stream_is_idle(struct deputy *d)
 bool deputy_stream_is_delivered(struct deputy *d)
 {
 	for (size_t i = 0; i < OUTPUTS; i++)
-		if (is_output_used(d, outputs[i]) && !endpoint_closed(d->ep, outputs[i]))
+		if (is_output_used(d, outputs[i]) && !endpoint_is_closed(d->ep, outputs[i]))
 			return false;
 	return true;
 }
@@ -249,7 +249,7 @@ bool deputy_stream_is_abandoned(struct deputy *d)
 
 static bool wants_keys(struct deputy *d)
 {
-	if (d->tty_in.io < 0 || d->ended || endpoint_broken(d->ep, LINK_TTY_IN) ||
+	if (d->tty_in.io < 0 || d->ended || endpoint_is_broken(d->ep, LINK_TTY_IN) ||
 	    !endpoint_space(d->ep, LINK_TTY_IN))
 		return false;
 	if (d->keys_at && clock_ms() < d->keys_at)
@@ -263,7 +263,7 @@ static bool wants_stdin(struct deputy *d)
 {
 	if (d->io.in_ended || d->io.std[0].fd < 0)
 		return false;
-	if (d->ended || endpoint_broken(d->ep, LINK_IN)) {
+	if (d->ended || endpoint_is_broken(d->ep, LINK_IN)) {
 		/* Close it, so that the writer notices that nobody reads any more. */
 		end_stdin(d);
 		return false;
@@ -329,7 +329,7 @@ bool deputy_stream_close_ended(struct deputy *d)
 	bool any = false;
 
 	for (size_t i = 0; i < OUTPUTS; i++) {
-		if (!endpoint_at_end(d->ep, outputs[i]))
+		if (!endpoint_is_at_end(d->ep, outputs[i]))
 			continue;
 		endpoint_end_delivered(d->ep, outputs[i]);
 		close_output(d, outputs[i]);

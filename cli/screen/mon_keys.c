@@ -66,7 +66,7 @@ static bool key_node(struct mon *m, int key, struct mon_action *ret)
 	} else if (key == SCREEN_ENTER) {
 		memcpy(m->pending.node, m->input, sizeof(m->pending.node));
 		return finish_prompt(m, ret);
-	} else if (key == SCREEN_RUBOUT && len) {
+	} else if (key == SCREEN_BACKSPACE && len) {
 		m->input[len - 1] = '\0';
 	} else if (key > ' ' && key < 127 && len + 1 < sizeof(m->input)) {
 		m->input[len] = (char)key;
@@ -223,7 +223,7 @@ static bool key_common(struct mon *m, int key)
 {
 	switch (key) {
 	case 'q':
-	case SCREEN_GONE:
+	case SCREEN_HANGUP:
 		m->quit = true;
 		return true;
 	case 'h':
@@ -248,7 +248,7 @@ static bool key_common(struct mon *m, int key)
 
 bool mon_key(struct mon *m, int key, struct mon_action *ret)
 {
-	if (key == SCREEN_GONE)
+	if (key == SCREEN_HANGUP)
 		m->quit = true;
 	if (key == SCREEN_RESIZED || m->quit)
 		return false;

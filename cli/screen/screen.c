@@ -153,14 +153,14 @@ int screen_key(void)
 		{KEY_LEFT, SCREEN_LEFT},      {KEY_RIGHT, SCREEN_RIGHT},
 		{KEY_PPAGE, SCREEN_PAGE_UP},  {KEY_NPAGE, SCREEN_PAGE_DOWN},
 		{KEY_HOME, SCREEN_HOME},      {KEY_END, SCREEN_END},
-		{KEY_RESIZE, SCREEN_RESIZED}, {KEY_BACKSPACE, SCREEN_RUBOUT},
+		{KEY_RESIZE, SCREEN_RESIZED}, {KEY_BACKSPACE, SCREEN_BACKSPACE},
 		{KEY_ENTER, SCREEN_ENTER},    {'\r', SCREEN_ENTER},
-		{'\b', SCREEN_RUBOUT},
+		{'\b', SCREEN_BACKSPACE},
 	};
 	int key = getch();
 
 	if (key == ERR)
-		return has_hung_up() ? SCREEN_GONE : SCREEN_NONE;
+		return has_hung_up() ? SCREEN_HANGUP : SCREEN_NONE;
 	/* Repaint everything on ^L, and after a resize, as terminals differ in what they keep. */
 	if (key == 'L' - '@' || key == KEY_RESIZE)
 		clearok(curscr, TRUE);

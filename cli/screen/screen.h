@@ -15,7 +15,7 @@ enum screen_key {
 	SCREEN_TAB = '\t',
 	SCREEN_ENTER = '\n',
 	SCREEN_ESCAPE = 27,
-	SCREEN_RUBOUT = 127,
+	SCREEN_BACKSPACE = 127,
 	SCREEN_UP = 256,
 	SCREEN_DOWN,
 	SCREEN_LEFT,
@@ -25,7 +25,7 @@ enum screen_key {
 	SCREEN_HOME,
 	SCREEN_END,
 	SCREEN_RESIZED,
-	SCREEN_GONE, /* the terminal has hung up */
+	SCREEN_HANGUP, /* the terminal has hung up */
 };
 
 /*

@@ -158,7 +158,7 @@ static void on_key(struct top *t, int key)
 			t->sort = sorts[i].sort;
 	switch (key) {
 	case 'q':
-	case SCREEN_GONE:
+	case SCREEN_HANGUP:
 		t->quit = true;
 		break;
 	case SCREEN_UP:

@@ -234,8 +234,8 @@ enum export_access exports_access(const struct exports *all, uint32_t node, cons
 	return best ? best->access : EXPORT_WRITE;
 }
 
-bool exports_lead_below(const struct exports *all, uint32_t node, const char *path,
-			enum export_access least)
+bool exports_has_access_below(const struct exports *all, uint32_t node, const char *path,
+			      enum export_access least)
 {
 	for (size_t i = 0; i < all->count; i++) {
 		const struct export *x = &all->list[i];

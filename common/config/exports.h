@@ -49,7 +49,7 @@ bool exports_are_equal(const struct exports *a, const struct exports *b);
  */
 enum export_access exports_access(const struct exports *all, uint32_t node, const char *path);
 /* True if some line gives @node at least the access @least to @path or to a path below it. */
-bool exports_lead_below(const struct exports *all, uint32_t node, const char *path,
-			enum export_access least);
+bool exports_has_access_below(const struct exports *all, uint32_t node, const char *path,
+			      enum export_access least);
 
 #endif

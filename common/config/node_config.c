@@ -117,7 +117,7 @@ static int load_conf(struct node_config *c, const char *path, struct err *e)
 
 	conf_init(&c->conf);
 	r = conf_load(&c->conf, path, e);
-	c->conf_there = r >= 0;
+	c->conf_exists = r >= 0;
 	if (r == -ENOENT && !strcmp(path, CONF_FILE))
 		r = 0;
 	c->conf_good = r >= 0;

@@ -15,7 +15,7 @@
 
 struct node_config {
 	struct conf conf;
-	bool conf_there; /* false: the file is missing, and the defaults apply */
+	bool conf_exists; /* false: the file is missing, and the defaults apply */
 	bool conf_good;
 	struct map map; /* empty if the file is missing, which is allowed with seeds */
 	bool map_good;

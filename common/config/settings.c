@@ -187,7 +187,7 @@ static int set_same_trees(struct reader *r, const struct key *k, const char *val
 	for (word = strtok_r(copy, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
 		if (c->same_count == CONF_SAME_TREES)
 			return conf_fail(r, "%s has more than %d trees", k->name, CONF_SAME_TREES);
-		if (!mount_point_valid(word) || strlen(word) >= sizeof(c->same_trees[0]))
+		if (!mount_point_is_valid(word) || strlen(word) >= sizeof(c->same_trees[0]))
 			return conf_fail(r, "this path cannot be the same on all nodes: %s", word);
 		strcpy(c->same_trees[c->same_count++], word);
 	}
@@ -267,7 +267,7 @@ _Static_assert(KEYS <= KEYS_MAX, "reader.seen is too small");
 
 /* ------------------------------------------------------------------ lines */
 
-size_t conf_name_at(const char *typed, const char *name)
+size_t conf_match_name(const char *typed, const char *name)
 {
 	size_t n;
 
@@ -283,7 +283,7 @@ size_t conf_name_at(const char *typed, const char *name)
 
 static bool is_name(const char *typed, const char *name)
 {
-	size_t len = conf_name_at(typed, name);
+	size_t len = conf_match_name(typed, name);
 
 	return len && !typed[len];
 }

@@ -84,7 +84,7 @@ int conf_load(struct conf *c, const char *path, struct err *e);
  * Returns the length of @name, a section or key, if @typed begins with it, and 0 otherwise. Ignores
  * case and accepts '-' for '_'.
  */
-size_t conf_name_at(const char *typed, const char *name);
+size_t conf_match_name(const char *typed, const char *name);
 
 struct map_node {
 	uint32_t number;   /* 1 … 65535 */

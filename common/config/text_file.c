@@ -16,7 +16,7 @@ bool text_is_utf16(const char *data, size_t len)
 	return len >= 2 && (!memcmp(data, "\xff\xfe", 2) || !memcmp(data, "\xfe\xff", 2));
 }
 
-size_t text_mark_len(const char *data, size_t len)
+size_t text_bom_len(const char *data, size_t len)
 {
 	return len >= 3 && !memcmp(data, "\xef\xbb\xbf", 3) ? 3 : 0;
 }
@@ -49,7 +49,7 @@ static int decode_utf16(char **text, size_t *len)
  */
 static void normalise(char *text, size_t len)
 {
-	const char *p = text + text_mark_len(text, len);
+	const char *p = text + text_bom_len(text, len);
 	char *out = text;
 
 	for (; *p; p++) {

@@ -21,7 +21,7 @@ bool text_is_utf16(const char *data, size_t len);
 /*
  * Returns the length of the UTF-8 byte-order mark at the start of @data: 3, or 0 if there is none.
  */
-size_t text_mark_len(const char *data, size_t len);
+size_t text_bom_len(const char *data, size_t len);
 /* Strips spaces from both ends, in place. */
 char *text_trim(char *line);
 

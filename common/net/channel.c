@@ -196,7 +196,7 @@ void chan_set_check(struct chan *c, chan_check_fn *check, void *arg)
 	c->check_arg = arg;
 }
 
-void chan_rest(struct chan *c)
+void chan_release_buffers(struct chan *c)
 {
 	if (!buf_len(&c->in))
 		buf_replace(&c->in, NULL, 0, 0);
@@ -209,7 +209,7 @@ int chan_fd(const struct chan *c)
 	return stream_fd(c->s);
 }
 
-bool chan_ready(const struct chan *c)
+bool chan_is_ready(const struct chan *c)
 {
 	return c->ready;
 }

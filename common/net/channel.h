@@ -59,12 +59,12 @@ void chan_set_budget(struct chan *c, struct chan_budget *b);
 typedef int chan_check_fn(void *arg, uint16_t type, uint32_t len);
 void chan_set_check(struct chan *c, chan_check_fn *check, void *arg);
 /* Frees the buffers that are empty. This invalidates the bodies of frames returned earlier. */
-void chan_rest(struct chan *c);
+void chan_release_buffers(struct chan *c);
 
 int chan_fd(const struct chan *c);
 short chan_events(const struct chan *c);
 /* True once the handshake is done (at once for plain streams). */
-bool chan_ready(const struct chan *c);
+bool chan_is_ready(const struct chan *c);
 
 /*
  * Advances the handshake, writes and reads. Returns 0, or a negative errno if the channel is

@@ -45,7 +45,7 @@ static int parse_key(const char *path, const char *text, size_t len, uint8_t ret
 			       "%s is not a cluster key: it is saved as UTF-16; save it as plain "
 			       "text",
 			       path);
-	for (size_t i = text_mark_len(text, len); i < len; i++) {
+	for (size_t i = text_bom_len(text, len); i < len; i++) {
 		int digit = hex_digit(text[i]);
 
 		if (text[i] && strchr(" \t\r\n", text[i]))

@@ -41,8 +41,8 @@ struct seal *seal_free(struct seal *s)
 	return NULL;
 }
 
-int seal_close(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about, size_t about_len,
-	       const void *in, size_t len, uint8_t *out)
+int seal_encrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
+		 size_t about_len, const void *in, size_t len, uint8_t *out)
 {
 	size_t n = len + SEAL_TAG;
 
@@ -53,8 +53,8 @@ int seal_close(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *abou
 	return 0;
 }
 
-int seal_open(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about, size_t about_len,
-	      const uint8_t *in, size_t len, void *out)
+int seal_decrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
+		 size_t about_len, const uint8_t *in, size_t len, void *out)
 {
 	size_t n = len;
 

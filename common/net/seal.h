@@ -21,13 +21,13 @@ struct seal *seal_free(struct seal *s); /* returns NULL */
  * Encrypts @len bytes of @in into @len + SEAL_TAG bytes at @out. @about is associated data: it is
  * authenticated but not encrypted. Returns 0 or -EIO.
  */
-int seal_close(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about, size_t about_len,
-	       const void *in, size_t len, uint8_t *out);
+int seal_encrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
+		 size_t about_len, const void *in, size_t len, uint8_t *out);
 /*
  * Verifies and decrypts @len bytes, which include the tag. Returns 0, or -EBADMSG if the message
  * was modified or sealed with another key.
  */
-int seal_open(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about, size_t about_len,
-	      const uint8_t *in, size_t len, void *out);
+int seal_decrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
+		 size_t about_len, const uint8_t *in, size_t len, void *out);
 
 #endif

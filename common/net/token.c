@@ -43,7 +43,7 @@ static int digit_value(char c)
 	return p ? (int)(p - alphabet) : -1;
 }
 
-int token_read(const char *text, struct token *ret)
+int token_parse(const char *text, struct token *ret)
 {
 	uint8_t secret[KEY_SIZE] = {0}, id[KEY_SIZE] = {0};
 	size_t count = 0;

@@ -19,6 +19,6 @@ struct token {
 /* Writes the text of a new random token. Returns 0 or a negative errno. */
 int token_new(char ret[TOKEN_TEXT]);
 /* Parses a token, ignoring case, '-' and blanks. Returns 0, -EINVAL if it is malformed, or -EIO. */
-int token_read(const char *text, struct token *ret);
+int token_parse(const char *text, struct token *ret);
 
 #endif

@@ -246,7 +246,7 @@ int cgroup_thaw(const char *path)
 	return file_write_at(fd, "cgroup.freeze", "0");
 }
 
-bool cgroup_is_to_freeze(const char *path)
+bool cgroup_is_freeze_requested(const char *path)
 {
 	_cleanup_fd_ int group = open_group(path);
 	_cleanup_free_ char *text = NULL;
@@ -255,7 +255,7 @@ bool cgroup_is_to_freeze(const char *path)
 	       *text == '1';
 }
 
-bool cgroup_frozen(const char *path)
+bool cgroup_is_frozen(const char *path)
 {
 	_cleanup_fd_ int group = open_group(path);
 	_cleanup_fd_ int fd = -1;

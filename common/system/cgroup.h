@@ -38,8 +38,8 @@ pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd);
 int cgroup_freeze(const char *path, int timeout_ms);
 int cgroup_thaw(const char *path);
 /* True if a freeze was requested, even if the cgroup is not completely frozen yet. */
-bool cgroup_is_to_freeze(const char *path);
-bool cgroup_frozen(const char *path);
+bool cgroup_is_freeze_requested(const char *path);
+bool cgroup_is_frozen(const char *path);
 /* Sends SIGKILL to every process in the cgroup, frozen or not, and waits until none is left. */
 int cgroup_kill(const char *path, int timeout_ms);
 /*

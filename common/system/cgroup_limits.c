@@ -135,7 +135,7 @@ static void find_chain(struct limits_chain *c, const char *root, const char *gro
 	}
 }
 
-int limits_find(struct limits *l, const char *root)
+int cgroup_limits_find(struct limits *l, const char *root)
 {
 	_cleanup_free_ char *groups = NULL, *mounts = NULL;
 	char path[LIMITS_PATH_MAX];
@@ -156,14 +156,14 @@ int limits_find(struct limits *l, const char *root)
 	return 0;
 }
 
-const char *limits_top(const struct limits *l)
+const char *cgroup_limits_top(const struct limits *l)
 {
 	return l->v2.count ? l->v2.dirs[l->v2.count - 1] : NULL;
 }
 
 /* ------------------------------------------------------------------ reading */
 
-bool limits_read(const char *dir, const char *name, char *buf, unsigned int size)
+bool kernel_file_read(const char *dir, const char *name, char *buf, unsigned int size)
 {
 	char path[LIMITS_PATH_MAX + 64];
 	_cleanup_fd_ int fd = -1;
@@ -180,7 +180,7 @@ bool limits_read(const char *dir, const char *name, char *buf, unsigned int size
 	return true;
 }
 
-bool limits_key(const char *text, const char *key, uint64_t *ret)
+bool kernel_file_value(const char *text, const char *key, uint64_t *ret)
 {
 	size_t len = strlen(key);
 
@@ -195,7 +195,7 @@ static bool read_number(const char *dir, const char *name, uint64_t *ret)
 {
 	char buf[64];
 
-	return limits_read(dir, name, buf, sizeof(buf)) && sscanf(buf, "%" SCNu64, ret) == 1;
+	return kernel_file_read(dir, name, buf, sizeof(buf)) && sscanf(buf, "%" SCNu64, ret) == 1;
 }
 
 /* ------------------------------------------------------------------ CPU */
@@ -204,7 +204,7 @@ static bool quota_v2(const char *dir, uint64_t *quota, uint64_t *period)
 {
 	char buf[64];
 
-	return limits_read(dir, "cpu.max", buf, sizeof(buf)) &&
+	return kernel_file_read(dir, "cpu.max", buf, sizeof(buf)) &&
 	       sscanf(buf, "%" SCNu64 " %" SCNu64, quota, period) == 2;
 }
 
@@ -213,7 +213,7 @@ static bool quota_v1(const char *dir, uint64_t *quota, uint64_t *period)
 	char buf[64];
 	int64_t n;
 
-	if (!limits_read(dir, "cpu.cfs_quota_us", buf, sizeof(buf)) ||
+	if (!kernel_file_read(dir, "cpu.cfs_quota_us", buf, sizeof(buf)) ||
 	    sscanf(buf, "%" SCNd64, &n) != 1 || n <= 0)
 		return false;
 	*quota = (uint64_t)n;
@@ -234,7 +234,7 @@ static void apply_cpu_quotas(const struct limits_chain *c, uint32_t *least)
 	}
 }
 
-uint32_t limits_cpu(const struct limits *l)
+uint32_t cgroup_limits_cpu(const struct limits *l)
 {
 	uint32_t least = 0;
 
@@ -255,8 +255,10 @@ static uint64_t inactive_file(const char *dir, const char *key)
 	char buf[8192];
 	uint64_t n;
 
-	return limits_read(dir, "memory.stat", buf, sizeof(buf)) && limits_key(buf, key, &n) ? n
-											     : 0;
+	return kernel_file_read(dir, "memory.stat", buf, sizeof(buf)) &&
+			       kernel_file_value(buf, key, &n)
+		       ? n
+		       : 0;
 }
 
 static bool apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,
@@ -284,7 +286,7 @@ static bool apply_memory_limits(const struct limits_chain *c, const struct memor
 	return any;
 }
 
-bool limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
+bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
 {
 	static const struct memory_names v2 = {"memory.max", "memory.current", "inactive_file"};
 	static const struct memory_names v1 = {"memory.limit_in_bytes", "memory.usage_in_bytes",
@@ -296,7 +298,7 @@ bool limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
 	return a || b;
 }
 
-void limits_swap(const struct limits *l, uint64_t *total, uint64_t *free)
+void cgroup_limits_swap(const struct limits *l, uint64_t *total, uint64_t *free)
 {
 	static const struct memory_names v2 = {"memory.swap.max", "memory.swap.current", NULL};
 

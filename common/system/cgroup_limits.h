@@ -30,25 +30,25 @@ struct limits {
  * Finds the cgroups through /proc/self/cgroup and /proc/self/mountinfo. Returns 0 or a negative
  * errno; a system without cgroups is not an error.
  */
-int limits_find(struct limits *l, const char *root);
+int cgroup_limits_find(struct limits *l, const char *root);
 
 /* Returns the tightest CPU quota in 1/1000 of a CPU, or 0 if there is none. */
-uint32_t limits_cpu(const struct limits *l);
+uint32_t cgroup_limits_cpu(const struct limits *l);
 
 /*
  * Lowers *@total and *@free, which the caller sets to the machine's values in bytes, to what the
  * cgroups allow. Returns true if a limit lowered *@total.
  */
-bool limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
-/* Like limits_memory(), for swap. */
-void limits_swap(const struct limits *l, uint64_t *total, uint64_t *free);
+bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
+/* Like cgroup_limits_memory(), for swap. */
+void cgroup_limits_swap(const struct limits *l, uint64_t *total, uint64_t *free);
 
 /* Returns the highest visible v2 cgroup, which in a container is the container's own, or NULL. */
-const char *limits_top(const struct limits *l);
+const char *cgroup_limits_top(const struct limits *l);
 
 /* Reads a small kernel file into @buf, truncated to fit. Returns false if it cannot be read. */
-bool limits_read(const char *dir, const char *name, char *buf, unsigned int size);
+bool kernel_file_read(const char *dir, const char *name, char *buf, unsigned int size);
 /* Parses the number after "@key " in a flat keyed file. Returns false if the key is missing. */
-bool limits_key(const char *text, const char *key, uint64_t *ret);
+bool kernel_file_value(const char *text, const char *key, uint64_t *ret);
 
 #endif

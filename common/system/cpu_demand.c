@@ -34,7 +34,7 @@ struct sum {
 };
 
 struct demand {
-	const struct times_source *source;
+	const struct task_times_source *source;
 	bool (*not_ours)(void *arg, pid_t pid);
 	void *arg;
 	struct entry *table;
@@ -47,8 +47,8 @@ struct demand {
 	unsigned int looked;
 };
 
-struct demand *demand_new(const struct times_source *source, bool (*not_ours)(void *arg, pid_t pid),
-			  void *arg)
+struct demand *cpu_demand_new(const struct task_times_source *source,
+			      bool (*not_ours)(void *arg, pid_t pid), void *arg)
 {
 	struct demand *d = calloc(1, sizeof(*d));
 
@@ -66,7 +66,7 @@ static void remove_process(struct demand *d, struct entry *e)
 	free(e);
 }
 
-struct demand *demand_free(struct demand *d)
+struct demand *cpu_demand_free(struct demand *d)
 {
 	struct entry *e, *next;
 
@@ -78,7 +78,7 @@ struct demand *demand_free(struct demand *d)
 	return NULL;
 }
 
-void demand_begin(struct demand *d, int64_t now_ns)
+void cpu_demand_begin(struct demand *d, int64_t now_ns)
 {
 	d->before = d->now;
 	d->now = now_ns;
@@ -113,7 +113,7 @@ static void measure_process(struct demand *d, struct entry *e)
 
 	d->looked++;
 	e->run = e->wait = 0;
-	if (times_of(d->source, e->pid, &t) < 0)
+	if (task_times_read(d->source, e->pid, &t) < 0)
 		t = e->last;
 	/* The pid was reused by another process. */
 	if (t.run < e->last.run)
@@ -161,7 +161,7 @@ static void add_process(struct demand *d, pid_t pid)
 	d->born.wait += e->wait;
 }
 
-void demand_see(struct demand *d, pid_t pid)
+void cpu_demand_add_process(struct demand *d, pid_t pid)
 {
 	struct entry *e;
 
@@ -224,7 +224,7 @@ static uint64_t estimate_wait(const struct demand *d, uint64_t run)
 	return s->run >= UNEXPLAINED ? run * s->wait / s->run : 0;
 }
 
-uint32_t demand_end(struct demand *d, uint32_t used, uint32_t pressure)
+uint32_t cpu_demand_end(struct demand *d, uint32_t used, uint32_t pressure)
 {
 	struct sum s = prune_and_sum(d);
 	uint64_t lost, sum;
@@ -251,7 +251,7 @@ uint32_t demand_end(struct demand *d, uint32_t used, uint32_t pressure)
 	return sum > UINT32_MAX ? UINT32_MAX : (uint32_t)sum;
 }
 
-unsigned int demand_looked(const struct demand *d)
+unsigned int cpu_demand_measured_count(const struct demand *d)
 {
 	return d->looked;
 }

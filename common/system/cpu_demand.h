@@ -23,23 +23,23 @@ struct demand;
  * true for a process that is counted elsewhere; it is called for each new process and again from
  * time to time. Returns NULL if memory runs out.
  */
-struct demand *demand_new(const struct times_source *source, bool (*not_ours)(void *arg, pid_t pid),
-			  void *arg);
-struct demand *demand_free(struct demand *d); /* returns NULL */
+struct demand *cpu_demand_new(const struct task_times_source *source,
+			      bool (*not_ours)(void *arg, pid_t pid), void *arg);
+struct demand *cpu_demand_free(struct demand *d); /* returns NULL */
 
 /*
- * To take a sample, call demand_begin(), demand_see() for each process, and demand_end(). @now_ns
- * is monotonic time.
+ * To take a sample, call cpu_demand_begin(), cpu_demand_add_process() for each process, and
+ * cpu_demand_end(). @now_ns is monotonic time.
  */
-void demand_begin(struct demand *d, int64_t now_ns);
-void demand_see(struct demand *d, pid_t pid);
+void cpu_demand_begin(struct demand *d, int64_t now_ns);
+void cpu_demand_add_process(struct demand *d, pid_t pid);
 /*
  * Returns the average number of runnable tasks, or 0 for the first sample. @used is the CPUs that
  * all processes, including ended ones, got since the last sample. @pressure is the share of the
  * time in which at least one of them waited, or 0 if unknown. All three are in 1/1000.
  */
-uint32_t demand_end(struct demand *d, uint32_t used, uint32_t pressure);
+uint32_t cpu_demand_end(struct demand *d, uint32_t used, uint32_t pressure);
 /* Returns how many processes were measured in the last sample. */
-unsigned int demand_looked(const struct demand *d);
+unsigned int cpu_demand_measured_count(const struct demand *d);
 
 #endif

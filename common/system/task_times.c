@@ -116,7 +116,7 @@ static int find_family(int fd, uint16_t *ret)
 	return 0;
 }
 
-static int times_netlink(const struct times_source *s, pid_t pid, struct times *ret)
+static int times_netlink(const struct task_times_source *s, pid_t pid, struct times *ret)
 {
 	_Alignas(8) char buf[REPLY_MAX];
 	uint32_t number = (uint32_t)pid;
@@ -138,7 +138,7 @@ static int times_netlink(const struct times_source *s, pid_t pid, struct times *
 	return 0;
 }
 
-static int open_netlink(struct times_source *s)
+static int open_netlink(struct task_times_source *s)
 {
 	/* The kernel replies during send(). The timeout only ensures that we never hang. */
 	const struct timeval timeout = {.tv_usec = 100000};
@@ -186,7 +186,7 @@ static bool add_task(int dir, const char *tid, struct times *sum)
 	return true;
 }
 
-static int times_proc(const struct times_source *s, pid_t pid, struct times *ret)
+static int times_proc(const struct task_times_source *s, pid_t pid, struct times *ret)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	struct times sum = {0};
@@ -209,19 +209,19 @@ static int times_proc(const struct times_source *s, pid_t pid, struct times *ret
 
 /* ------------------------------------------------------------------ interface */
 
-void times_open(struct times_source *s, const char *root)
+void task_times_open(struct task_times_source *s, const char *root)
 {
-	*s = (struct times_source){.root = root, .fd = -1};
+	*s = (struct task_times_source){.root = root, .fd = -1};
 	if (!*root && open_netlink(s) < 0)
 		s->fd = -1;
 }
 
-void times_close(struct times_source *s)
+void task_times_close(struct task_times_source *s)
 {
 	s->fd = fd_close(s->fd);
 }
 
-int times_of(const struct times_source *s, pid_t pid, struct times *ret)
+int task_times_read(const struct task_times_source *s, pid_t pid, struct times *ret)
 {
 	return s->fd >= 0 ? times_netlink(s, pid, ret) : times_proc(s, pid, ret);
 }

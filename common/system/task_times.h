@@ -14,7 +14,7 @@
  * The source of the times: the kernel's taskstats, where one short request covers all threads
  * including ended ones, or /proc/PID/task/TID/schedstat if we may not use taskstats.
  */
-struct times_source {
+struct task_times_source {
 	const char *root; /* prefix of /proc; not owned */
 	int fd;           /* netlink socket, or -1 to use /proc */
 	uint16_t family;
@@ -25,11 +25,11 @@ struct times {
 };
 
 /* Chooses the source. Tests pass a @root other than "" to read a fake /proc below it. */
-void times_open(struct times_source *s, const char *root);
-void times_close(struct times_source *s);
+void task_times_open(struct task_times_source *s, const char *root);
+void task_times_close(struct task_times_source *s);
 /*
  * Gets the times of a process. Returns 0 or a negative errno, -ESRCH if there is no such process.
  */
-int times_of(const struct times_source *s, pid_t pid, struct times *ret);
+int task_times_read(const struct task_times_source *s, pid_t pid, struct times *ret);
 
 #endif

@@ -80,7 +80,7 @@ static bool is_owner_busy(struct mosixd *d)
 		sample_job(g, &j);
 		guests += j.demand;
 	}
-	return load_owner_busy(self->flags & NODE_OWNER_BUSY, self, guests);
+	return load_is_owner_busy(self->flags & NODE_OWNER_BUSY, self, guests);
 }
 
 void controls_publish(struct mosixd *d)

@@ -15,7 +15,7 @@
 #define NAMED_MAX 6u
 
 static const char *const whys[] = {
-	[BALANCE_WHY_NOT] = "can take it",
+	[BALANCE_WHY_NONE] = "can take it",
 	[BALANCE_WHY_DRAINED] = "drained",
 	[BALANCE_WHY_BLOCKED] = "blocked: takes no guests",
 	[BALANCE_WHY_FULL] = "full: has as many guests as it takes",
@@ -75,7 +75,7 @@ static const char *why_not(struct mosixd *d, const struct balance_view *v,
 	if (!f)
 		return node_up(n) ? "has said nothing of itself yet" : "cannot be reached";
 	why = balance_why_stays(d->balancer->core, v, j, f);
-	return why == BALANCE_WHY_NOT ? NULL : whys[why];
+	return why == BALANCE_WHY_NONE ? NULL : whys[why];
 }
 
 /* False: some node takes it. */

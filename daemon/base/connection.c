@@ -94,7 +94,7 @@ static int conn_run(struct conn *c)
 	if (c->error)
 		return c->error;
 	broken = chan_process(c->chan);
-	if (!c->ready && chan_ready(c->chan)) {
+	if (!c->ready && chan_is_ready(c->chan)) {
 		c->ready = true;
 		if (c->ops->ready)
 			c->ops->ready(c);
@@ -115,7 +115,7 @@ static int conn_run(struct conn *c)
 /* Many wait for most of their life: none keeps memory that it does not need. */
 static void conn_rest(struct conn *c)
 {
-	chan_rest(c->chan);
+	chan_release_buffers(c->chan);
 	conn_watch(c);
 }
 

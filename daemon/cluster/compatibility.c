@@ -50,7 +50,7 @@ int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, con
 	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
 	int r = check_versions(from, to, e);
 
-	if (r == 0 && !cpu_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e))
+	if (r == 0 && !cpu_is_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e))
 		r = -ENOTSUP;
 	return r;
 }

@@ -134,8 +134,8 @@ static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, s
 	memcpy(in + 2, &theirs, 8);
 	memcpy(in + INNER, body, len);
 	make_nonce(out, nonce);
-	if (seal_close(s->seal, nonce, out, SESSION_HEAD, in, INNER + body_len,
-		       out + SESSION_HEAD) < 0)
+	if (seal_encrypt(s->seal, nonce, out, SESSION_HEAD, in, INNER + body_len,
+			 out + SESSION_HEAD) < 0)
 		return -EIO;
 	return (int)(SESSION_AROUND + body_len);
 }
@@ -194,8 +194,8 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 	    memcmp(in, MAGIC, 4) != 0)
 		return -EBADMSG;
 	make_nonce(in, nonce);
-	ret->foreign = seal_open(s->seal, nonce, in, SESSION_HEAD, in + SESSION_HEAD,
-				 len - SESSION_HEAD, plain) < 0;
+	ret->foreign = seal_decrypt(s->seal, nonce, in, SESSION_HEAD, in + SESSION_HEAD,
+				    len - SESSION_HEAD, plain) < 0;
 	if (ret->foreign)
 		return -EBADMSG;
 	memcpy(&session, in + 4, 8);

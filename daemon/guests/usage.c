@@ -205,7 +205,7 @@ static uint64_t cpu_used(struct guest *g, struct sample_job *s, int64_t now)
 	if (n < 0)
 		return 0;
 	text[n] = '\0';
-	if (!limits_key(text, "usage_usec", &usec))
+	if (!kernel_file_value(text, "usage_usec", &usec))
 		return 0;
 	s->cpu_usec = usec;
 	before = per_second(before, usec, now - s->cpu_ms);
@@ -234,8 +234,8 @@ static bool any_busy(struct mosixd *d)
 	uint64_t usec = 0, before = d->guests->jobs_usec;
 
 	snprintf(group, sizeof(group), "%s/jobs", d->cgroup);
-	if (limits_read(group, "cpu.stat", text, sizeof(text)))
-		(void)limits_key(text, "usage_usec", &usec);
+	if (kernel_file_read(group, "cpu.stat", text, sizeof(text)))
+		(void)kernel_file_value(text, "usage_usec", &usec);
 	d->guests->jobs_usec = usec;
 	return usec >= before + WAKE_USEC;
 }

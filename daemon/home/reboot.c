@@ -159,7 +159,7 @@ static int choose(struct job *j, bool all)
 			.other_told = h->other && number_told(j->d, h->other),
 		};
 	}
-	return reconcile_recall(&r->record, found, r->count, all);
+	return reconcile_find_true_copy(&r->record, found, r->count, all);
 }
 
 /* True if every node that can have the job has reported, and none has it. */

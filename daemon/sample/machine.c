@@ -52,7 +52,7 @@ int sample_node_open(struct sample_node *n, const struct sample_node_config *c)
 	int r;
 
 	*n = (struct sample_node){.c = *c, .loadavg = -1, .source.fd = -1};
-	r = limits_find(&n->limits, c->root);
+	r = cgroup_limits_find(&n->limits, c->root);
 	if (r < 0)
 		return r;
 	if (c->whole) {
@@ -60,8 +60,8 @@ int sample_node_open(struct sample_node *n, const struct sample_node_config *c)
 		n->loadavg = open(path, O_RDONLY | O_CLOEXEC);
 		return n->loadavg < 0 ? -errno : 0;
 	}
-	times_open(&n->source, c->root);
-	n->demand = demand_new(&n->source, c->of_job, c->arg);
+	task_times_open(&n->source, c->root);
+	n->demand = cpu_demand_new(&n->source, c->of_job, c->arg);
 	snprintf(path, sizeof(path), "%s/proc", c->root);
 	n->proc = opendir(path);
 	r = !n->proc ? -errno : !n->demand ? -ENOMEM : 0;
@@ -72,8 +72,8 @@ int sample_node_open(struct sample_node *n, const struct sample_node_config *c)
 
 void sample_node_close(struct sample_node *n)
 {
-	n->demand = demand_free(n->demand);
-	times_close(&n->source);
+	n->demand = cpu_demand_free(n->demand);
+	task_times_close(&n->source);
 	if (n->proc)
 		closedir(n->proc);
 	n->proc = NULL;
@@ -95,8 +95,8 @@ static uint64_t cpu_usec(const char *dir)
 	char text[1024];
 	uint64_t n;
 
-	return dir && limits_read(dir, "cpu.stat", text, sizeof(text)) &&
-			       limits_key(text, "usage_usec", &n)
+	return dir && kernel_file_read(dir, "cpu.stat", text, sizeof(text)) &&
+			       kernel_file_value(text, "usage_usec", &n)
 		       ? n
 		       : 0;
 }
@@ -107,7 +107,7 @@ static bool stalled(const char *dir, const char *name, uint64_t *ret)
 	char text[256];
 	const char *p;
 
-	if (!limits_read(dir, name, text, sizeof(text)) || strncmp(text, "some ", 5) != 0)
+	if (!kernel_file_read(dir, name, text, sizeof(text)) || strncmp(text, "some ", 5) != 0)
 		return false;
 	p = strstr(text, "total=");
 	return p && sscanf(p, "total=%" SCNu64, ret) == 1;
@@ -115,7 +115,7 @@ static bool stalled(const char *dir, const char *name, uint64_t *ret)
 
 static uint64_t stalled_node(const struct sample_node *n, unsigned int which)
 {
-	const char *top = limits_top(&n->limits);
+	const char *top = cgroup_limits_top(&n->limits);
 	char name[32], dir[LIMITS_PATH_MAX];
 	uint64_t usec = 0;
 
@@ -142,15 +142,15 @@ static void look_at_memory(struct sample_node *n, struct sample_reading *ret)
 	char text[4096], dir[LIMITS_PATH_MAX];
 
 	snprintf(dir, sizeof(dir), "%s/proc", n->c.root);
-	if (!limits_read(dir, "meminfo", text, sizeof(text)))
+	if (!kernel_file_read(dir, "meminfo", text, sizeof(text)))
 		return;
 	total = meminfo(text, "MemTotal");
 	free = meminfo(text, "MemAvailable");
-	ret->more.limited |= limits_memory(&n->limits, &total, &free);
+	ret->more.limited |= cgroup_limits_memory(&n->limits, &total, &free);
 	if (n->count % RARELY == 0) {
 		n->swap_total = meminfo(text, "SwapTotal");
 		n->swap_free = meminfo(text, "SwapFree");
-		limits_swap(&n->limits, &n->swap_total, &n->swap_free);
+		cgroup_limits_swap(&n->limits, &n->swap_total, &n->swap_free);
 	}
 	ret->mem_total = mib(total);
 	ret->mem_free = mib(free);
@@ -190,7 +190,8 @@ static uint64_t waited_ns(const struct sample_node *n)
 	uint64_t sum = 0, ns;
 
 	snprintf(dir, sizeof(dir), "%s/proc", n->c.root);
-	if (!limits_read(dir, "schedstat", text, sizeof(text)) || strlen(text) == sizeof(text) - 1)
+	if (!kernel_file_read(dir, "schedstat", text, sizeof(text)) ||
+	    strlen(text) == sizeof(text) - 1)
 		return 0;
 	for (const char *p = text; p; p = strchr(p, '\n') ? strchr(p, '\n') + 1 : NULL)
 		if (strncmp(p, "cpu", 3) == 0 &&
@@ -231,12 +232,12 @@ static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t
 	/* The first look is what all others are compared with. */
 	if (n->at && used < IDLE)
 		return used;
-	demand_begin(n->demand, now_ns);
+	cpu_demand_begin(n->demand, now_ns);
 	rewinddir(n->proc);
 	while ((e = readdir(n->proc)))
 		if (e->d_name[0] >= '1' && e->d_name[0] <= '9')
-			demand_see(n->demand, (pid_t)strtol(e->d_name, NULL, 10));
-	return demand_end(n->demand, used, 0);
+			cpu_demand_add_process(n->demand, (pid_t)strtol(e->d_name, NULL, 10));
+	return cpu_demand_end(n->demand, used, 0);
 }
 
 /* ------------------------------------------------------------------ all */
@@ -252,7 +253,8 @@ static uint32_t look_at_pressure(struct sample_node *n, unsigned int which, int6
 static void look_at_tasks(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 			  struct sample_reading *ret)
 {
-	uint64_t used = cpu_usec(limits_top(&n->limits)), by_jobs = cpu_usec(n->c.jobs), wait = 0;
+	uint64_t used = cpu_usec(cgroup_limits_top(&n->limits)), by_jobs = cpu_usec(n->c.jobs),
+		 wait = 0;
 	uint32_t of_jobs = 0, waiting = 0;
 	int64_t ns = now_ns - n->at;
 
@@ -290,7 +292,7 @@ void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample
 
 	*ret = (struct sample_reading){.cpus = n->c.cpus, .more.limited = !n->c.whole};
 	if (n->count % RARELY == 0)
-		n->quota = limits_cpu(&n->limits);
+		n->quota = cgroup_limits_cpu(&n->limits);
 	if (n->quota) {
 		ret->more.limited = true;
 		ret->cpus = n->quota < ret->cpus ? n->quota : ret->cpus;

@@ -29,7 +29,7 @@ enum { PRESSURE_CPU, PRESSURE_MEMORY, PRESSURE_IO, PRESSURES };
 struct sample_node {
 	struct sample_node_config c;
 	struct limits limits;
-	struct times_source source;
+	struct task_times_source source;
 	struct demand *demand; /* container: of what is no job */
 	DIR *proc;
 	int loadavg;                    /* whole machine */

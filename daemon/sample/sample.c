@@ -65,7 +65,7 @@ static void feel_memory(struct mosixd *d)
 
 	s->stalled = load_smooth_used(s->stalled, s->more.pressure.memory);
 	sample_set_flags(d, NODE_MEMORY_LOW,
-			 load_memory_low(was, &s->facts, s->stalled) ? NODE_MEMORY_LOW : 0);
+			 load_is_memory_low(was, &s->facts, s->stalled) ? NODE_MEMORY_LOW : 0);
 	if (was != ((s->flags & NODE_MEMORY_LOW) != 0))
 		log_info("Memory is %s: %u of %u MiB are free, %u/1000 of the time something waits "
 			 "for memory",

@@ -24,7 +24,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-int container_private(struct err *e)
+int container_unshare_mounts(struct err *e)
 {
 	int r;
 

@@ -48,11 +48,11 @@ struct container_start {
  * Gives the calling process its own mount namespace with an empty /run/mosix/job. The host's mounts
  * and unmounts still propagate into it. Call it once per process.
  */
-int container_private(struct err *e);
+int container_unshare_mounts(struct err *e);
 
 /*
  * The trees that a job's mounts are built from. The lists come from JobSpec and are
- * NULL-terminated; each entry must pass mount_point_valid().
+ * NULL-terminated; each entry must pass mount_point_is_valid().
  */
 struct container_trees {
 	uint32_t home_node;

@@ -41,7 +41,7 @@ int strings_from(const ProtobufCBinaryData *b, size_t n, char ***ret)
 	return 0;
 }
 
-int guest_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e)
+int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e)
 {
 	char **v;
 	int r;
@@ -53,7 +53,7 @@ int guest_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret
 	if (r < 0)
 		return err_sys(e, r, "bad list of the home node's mounts");
 	for (size_t i = 0; v[i]; i++)
-		if (!mount_point_valid(v[i])) {
+		if (!mount_point_is_valid(v[i])) {
 			r = err_set(e, -EINVAL, "%s cannot be a mount point of a job", v[i]);
 			strings_freep(&v);
 			return r;
@@ -85,7 +85,7 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	return 0;
 }
 
-int guest_spec_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e)
+int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e)
 {
 	struct init_spec s = {0};
 	char **argv = NULL, **envp = NULL;
@@ -120,7 +120,7 @@ int guest_spec_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct er
 	return 0;
 }
 
-void guest_spec_done(struct init_spec *s)
+void job_spec_init_done(struct init_spec *s)
 {
 	strings_freep((char ***)&s->argv);
 	strings_freep((char ***)&s->envp);
@@ -130,9 +130,9 @@ void guest_spec_done(struct init_spec *s)
 	*s = (struct init_spec){0};
 }
 
-void guest_spec_stdio(const Mosix__JobSpec *spec, struct guest_stdio_spec *ret)
+void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret)
 {
-	*ret = (struct guest_stdio_spec){0};
+	*ret = (struct job_stdio_spec){0};
 	ret->spec.owner = spec->uid;
 	/* Nobody is there to read what a detached job writes. */
 	for (size_t i = 0; i < 3 && i < spec->n_stdio && !spec->detach; i++)

@@ -18,18 +18,18 @@ void strings_freep(char ***v);
 /*
  * Copies and validates a list of mount points from a JobSpec. Free the result with strings_freep().
  */
-int guest_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e);
+int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e);
 
 /* Builds the parameters for mosix-init. The list of groups is borrowed from @spec. */
-int guest_spec_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
-void guest_spec_done(struct init_spec *s);
+int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
+void job_spec_init_done(struct init_spec *s);
 
-struct guest_stdio_spec {
+struct job_stdio_spec {
 	struct stdio_spec spec; /* points into this structure: do not copy it */
 	struct winsize winsize;
 	struct termios termios;
 };
 
-void guest_spec_stdio(const Mosix__JobSpec *spec, struct guest_stdio_spec *ret);
+void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret);
 
 #endif

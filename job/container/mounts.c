@@ -77,7 +77,7 @@ static int mounts_line(struct mounts *m, struct mounts *mfs, char *line,
 	if (!type || !point)
 		return -EINVAL;
 	mount_point_unescape(point);
-	if (word_list_has(skipped_types, type) || !mount_point_valid(point))
+	if (word_list_has(skipped_types, type) || !mount_point_is_valid(point))
 		return 0;
 	if (visible && !visible(point, id))
 		return 0;

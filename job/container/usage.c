@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #define PIDS_MAX 4096
-#define SETTLE_MAX 64    /* most processes that usage_settle() waits for */
+#define SETTLE_MAX 64    /* most processes that usage_wait_resumed() waits for */
 #define SETTLE_TICKS 100 /* most polls, 0.2 ms apart */
 #define SETTLE_NS 20000  /* after this much CPU time a process has left the kernel */
 
@@ -96,9 +96,9 @@ static int open_cgroup_file(const char *cgroup, const char *name)
 int usage_open(struct usage *u, const char *cgroup)
 {
 	*u = (struct usage){.cgroup = cgroup, .pressure = -1};
-	times_open(&u->source, "");
+	task_times_open(&u->source, "");
 	u->cpu = open_cgroup_file(cgroup, "cpu.stat");
-	u->demand = demand_new(&u->source, NULL, NULL);
+	u->demand = cpu_demand_new(&u->source, NULL, NULL);
 	if (u->cpu < 0 || !u->demand) {
 		int r = u->cpu < 0 ? -errno : -ENOMEM;
 
@@ -112,10 +112,10 @@ int usage_open(struct usage *u, const char *cgroup)
 
 void usage_close(struct usage *u)
 {
-	u->demand = demand_free(u->demand);
+	u->demand = cpu_demand_free(u->demand);
 	u->cpu = fd_close(u->cpu);
 	u->pressure = fd_close(u->pressure);
-	times_close(&u->source);
+	task_times_close(&u->source);
 }
 
 /*
@@ -136,7 +136,7 @@ static uint32_t cpu_permille(uint64_t from, uint64_t to, int64_t ns)
 	return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
 }
 
-int usage_look(struct usage *u, struct usage_numbers *ret)
+int usage_sample(struct usage *u, struct usage_numbers *ret)
 {
 	struct usage_numbers n = {0};
 	uint64_t waited = 0, system = 0, io = 0;
@@ -152,18 +152,18 @@ int usage_look(struct usage *u, struct usage_numbers *ret)
 	if (count < 0)
 		return count;
 	n.processes = (uint32_t)count;
-	demand_begin(u->demand, now);
+	cpu_demand_begin(u->demand, now);
 	for (int i = 0; i < count && i < PIDS_MAX; i++) {
 		n.rss += resident_bytes(pids[i]);
 		io += disk_io_bytes(pids[i]);
-		demand_see(u->demand, pids[i]);
+		cpu_demand_add_process(u->demand, pids[i]);
 	}
 	if (u->at) {
 		n.used = cpu_permille(u->cpu_usec, n.cpu_usec, now - u->at);
 		n.in_kernel = cpu_permille(u->system_usec, system, now - u->at);
 	}
-	n.demand =
-		demand_end(u->demand, n.used, cpu_permille(u->pressure_usec, waited, now - u->at));
+	n.demand = cpu_demand_end(u->demand, n.used,
+				  cpu_permille(u->pressure_usec, waited, now - u->at));
 	count_io(u, io);
 	n.file_bytes = u->io_bytes;
 	u->at = now;
@@ -198,7 +198,7 @@ static bool has_resumed(pid_t pid, uint64_t before)
 	return proc_stat(pid, &st) < 0 || st.state != 'R' || run_time_ns(pid) >= before + SETTLE_NS;
 }
 
-void usage_settle(const char *cgroup)
+void usage_wait_resumed(const char *cgroup)
 {
 	const struct timespec tick = {.tv_nsec = 200000};
 	uint64_t before[SETTLE_MAX];

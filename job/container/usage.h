@@ -15,7 +15,7 @@ struct demand;
 /* The state for sampling one cgroup repeatedly. */
 struct usage {
 	const char *cgroup; /* borrowed */
-	struct times_source source;
+	struct task_times_source source;
 	struct demand *demand;
 	int cpu, pressure; /* cpu.stat and cpu.pressure */
 	int64_t at;        /* time of the last sample; monotonic nanoseconds */
@@ -37,12 +37,12 @@ struct usage_numbers {
 int usage_open(struct usage *u, const char *cgroup);
 void usage_close(struct usage *u);
 /* Takes a sample; the first one has neither demand nor used. Returns 0 or a negative errno. */
-int usage_look(struct usage *u, struct usage_numbers *ret);
+int usage_sample(struct usage *u, struct usage_numbers *ret);
 
 /*
  * Waits briefly until each process has run since the cgroup was thawed. A restored thread re-enters
  * its system call, and a signal that arrived before that would not interrupt the call.
  */
-void usage_settle(const char *cgroup);
+void usage_wait_resumed(const char *cgroup);
 
 #endif

@@ -86,7 +86,7 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	} else {
 		on_program_started(g);
 	}
-	guest_spec_done(&g->init_spec);
+	job_spec_init_done(&g->init_spec);
 }
 
 /*
@@ -121,11 +121,11 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = cgroup_create(g->cgroup);
 	if (r < 0)
 		return err_sys(e, r, "cannot create the control group %s", g->cgroup);
-	r = guest_spec_mounts(g->spec->home_mounts, g->spec->n_home_mounts, &home, e);
+	r = job_spec_mounts(g->spec->home_mounts, g->spec->n_home_mounts, &home, e);
 	if (r >= 0)
-		r = guest_spec_mounts(g->spec->same_trees, g->spec->n_same_trees, &same, e);
+		r = job_spec_mounts(g->spec->same_trees, g->spec->n_same_trees, &same, e);
 	if (r >= 0)
-		r = guest_spec_mounts(g->spec->mfs_mounts, g->spec->n_mfs_mounts, &mfs, e);
+		r = job_spec_mounts(g->spec->mfs_mounts, g->spec->n_mfs_mounts, &mfs, e);
 	if (r < 0)
 		return r;
 	t.home = (const char *const *)home;
@@ -140,7 +140,7 @@ int guest_build_container(struct guest *g, struct err *e)
 
 static int start_container(struct guest *g, struct err *e)
 {
-	struct guest_stdio_spec stdio;
+	struct job_stdio_spec stdio;
 	int child[3], r;
 	struct container_start s = {
 		.cgroup = g->cgroup,
@@ -154,10 +154,10 @@ static int start_container(struct guest *g, struct err *e)
 	if (r < 0)
 		return r;
 	FAIL_POINT("guest/start");
-	r = guest_spec_init(g->spec, &g->init_spec, e);
+	r = job_spec_to_init(g->spec, &g->init_spec, e);
 	if (r < 0)
 		return r;
-	guest_spec_stdio(g->spec, &stdio);
+	job_spec_to_stdio(g->spec, &stdio);
 	r = stdio_create(&g->stdio, &stdio.spec, &g->container, child, e);
 	if (r < 0)
 		return r;

@@ -133,7 +133,7 @@ static int setup_guest(struct guest *g, struct err *e)
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-900");
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
 		return err_sys(e, -errno, "cannot become a subreaper");
-	r = container_private(e);
+	r = container_unshare_mounts(e);
 	if (r < 0)
 		return r;
 	g->loop = ev_loop_new(EVFLAG_AUTO);

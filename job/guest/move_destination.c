@@ -182,17 +182,17 @@ static void run_restored_job(struct guest *g)
 		guest_send_started(g);
 	guest_move_end(g, true);
 	/* Deliver waiting signals and keys only after this. */
-	usage_settle(g->cgroup);
+	usage_wait_resumed(g->cgroup);
 }
 
 /* Runs a job from a checkpoint and adapts it to its new terminal. */
 static void run_checkpoint(struct guest *g)
 {
-	struct guest_stdio_spec stdio;
+	struct job_stdio_spec stdio;
 
 	run_restored_job(g);
 	guest_set_foreground(g, !g->spec->background);
-	guest_spec_stdio(g->spec, &stdio);
+	job_spec_to_stdio(g->spec, &stdio);
 	if (g->stdio.master >= 0 && stdio.spec.winsize)
 		(void)ioctl(g->stdio.master, TIOCSWINSZ, stdio.spec.winsize);
 }
@@ -207,7 +207,7 @@ static void on_restored(struct guest *g, const struct engine_event *ev)
 		destination_failed(g, "cannot supply the restored job's remaining memory");
 		return;
 	}
-	if (!cgroup_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
+	if (!cgroup_is_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
 		destination_failed(g, "the restored job cannot be frozen");
 		return;
 	}

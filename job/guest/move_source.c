@@ -47,12 +47,12 @@ static void thaw_job(struct guest *g)
 static void pause_job(struct guest *g, pid_t unwatched)
 {
 	g->move.paused = true;
-	watch_pause(g->move.engine, g->cgroup, &g->waits, unwatched);
+	write_watch_pause(g->move.engine, g->cgroup, &g->waits, unwatched);
 }
 
 static void unpause_job(struct guest *g)
 {
-	int r = g->move.paused ? watch_go_on(g->cgroup, &g->waits) : 0;
+	int r = g->move.paused ? write_watch_resume(g->cgroup, &g->waits) : 0;
 
 	if (r < 0)
 		log_err("Job %s: cannot resume it cleanly after a pause: %s", jobid_str(g->job).s,
@@ -278,7 +278,7 @@ static void start_memory_copy(struct guest *g)
 	int r;
 
 	if (mv->takes_pages)
-		watch_begin(mv->engine, g->cgroup, &g->waits);
+		write_watch_begin(mv->engine, g->cgroup, &g->waits);
 	r = engine_copy(mv->engine, &d, mv->takes_pages);
 	g->store.stream = fd_close(g->store.stream);
 	if (guest_engine_call_failed(r)) {

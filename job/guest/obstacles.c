@@ -157,15 +157,15 @@ static void check_descriptors(const struct guest *g, pid_t pid, struct remote_lo
 		if (e->d_name[0] == '.' ||
 		    file_read_at(dirfd(d), where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
-		m->lock =
-			!g->save.uses_engine &&
-			(has_write_lock(info) || remote_locks_writer(remote, pid, atoi(e->d_name)));
+		m->lock = !g->save.uses_engine &&
+			  (has_write_lock(info) ||
+			   remote_locks_has_writer(remote, pid, atoi(e->d_name)));
 		m->tty = is_our_tty(dirfd(d), e->d_name, pid, g->init);
 		if (tasks_is_socket(dirfd(d), e->d_name)) {
 			m->waiting = movable_waiting(pid, atoi(e->d_name));
 			m->sent_file =
 				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
-			m->asks = name_service_waits(pid, atoi(e->d_name));
+			m->asks = name_service_is_awaited(pid, atoi(e->d_name));
 		}
 		if (walk_is_open(dirfd(d), e->d_name, info, path))
 			m->walk = strdup(path);

@@ -60,7 +60,7 @@ static int mark_mounts(int fan, pid_t init)
 		return -errno;
 	while ((m = getmntent(mounts))) {
 		if (strcmp(m->mnt_type, "fuse.mfs") != 0 &&
-		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_valid(m->mnt_dir)))
+		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_is_valid(m->mnt_dir)))
 			mark_mount(fan, root, m->mnt_dir);
 	}
 	return 0;

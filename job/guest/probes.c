@@ -37,7 +37,7 @@ static void probe_stop(struct guest *g, struct guest_probe *p)
  */
 static bool probe_read(struct guest *g, struct guest_probe *p, void *ret, size_t size)
 {
-	const bool good = fd_read_full(p->pipe, ret, size) == 0 && !cgroup_frozen(g->cgroup);
+	const bool good = fd_read_full(p->pipe, ret, size) == 0 && !cgroup_is_frozen(g->cgroup);
 
 	probe_stop(g, p);
 	return good;

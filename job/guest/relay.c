@@ -77,7 +77,7 @@ static bool skip_input(struct guest *g)
 	 * The input ends too early. The job would take that for its true end and give a wrong
 	 * result, so kill it.
 	 */
-	if (g->input_skip && g->init && endpoint_at_end(g->ep, LINK_IN))
+	if (g->input_skip && g->init && endpoint_is_at_end(g->ep, LINK_IN))
 		kill(g->init, SIGKILL);
 	return !g->input_skip;
 }
@@ -101,7 +101,7 @@ static void give_input(struct guest *g, unsigned int stream)
 		else
 			close_input(g, stream);
 	}
-	if (!endpoint_at_end(g->ep, stream))
+	if (!endpoint_is_at_end(g->ep, stream))
 		return;
 	if (stream == LINK_IN && fd >= 0) {
 		guest_io(g, &g->pipe_io[0], -1, 0);
@@ -143,7 +143,7 @@ static void take_pipe(struct guest *g, int i)
  */
 static bool take_tty(struct guest *g)
 {
-	bool gone = endpoint_broken(g->ep, LINK_TTY_OUT);
+	bool gone = endpoint_is_broken(g->ep, LINK_TTY_OUT);
 	size_t len = gone ? READ_SIZE : output_room(g, LINK_TTY_OUT);
 	uint8_t buf[READ_SIZE];
 	ssize_t n;
@@ -199,7 +199,7 @@ static void end_tty(struct guest *g)
 {
 	while (output_room(g, LINK_TTY_OUT) && take_tty(g))
 		;
-	if (output_room(g, LINK_TTY_OUT) || endpoint_broken(g->ep, LINK_TTY_OUT)) {
+	if (output_room(g, LINK_TTY_OUT) || endpoint_is_broken(g->ep, LINK_TTY_OUT)) {
 		endpoint_put_eof(g->ep, LINK_TTY_OUT);
 		guest_close(g, &g->tty_io, &g->stdio.master);
 		g->stdio.slave = fd_close(g->stdio.slave);
@@ -211,13 +211,14 @@ bool guest_relay_is_finished(const struct guest *g)
 	const struct stdio *s = &g->stdio;
 
 	/* The deputy must learn how much the job read, to rewind the user's file. */
-	if (s->kinds[0] == STDIO_KIND_PIPE && !endpoint_break_known(g->ep, LINK_IN))
+	if (s->kinds[0] == STDIO_KIND_PIPE && !endpoint_is_break_acked(g->ep, LINK_IN))
 		return false;
-	if (s->kinds[1] == STDIO_KIND_PIPE && !endpoint_finished(g->ep, LINK_OUT))
+	if (s->kinds[1] == STDIO_KIND_PIPE && !endpoint_is_finished(g->ep, LINK_OUT))
 		return false;
-	if (s->kinds[2] == STDIO_KIND_PIPE && !s->err_to_out && !endpoint_finished(g->ep, LINK_ERR))
+	if (s->kinds[2] == STDIO_KIND_PIPE && !s->err_to_out &&
+	    !endpoint_is_finished(g->ep, LINK_ERR))
 		return false;
-	return !stdio_has_tty(s) || endpoint_finished(g->ep, LINK_TTY_OUT);
+	return !stdio_has_tty(s) || endpoint_is_finished(g->ep, LINK_TTY_OUT);
 }
 
 /* ------------------------------------------------------------------------------- control */
@@ -334,7 +335,8 @@ static void update_stdio_watchers(struct guest *g, bool on)
 			 on && endpoint_space(g->ep, streams[i]) ? EV_READ : 0);
 	guest_io(g, &g->tty_io, g->stdio.master,
 		 !tty ? 0
-		      : (endpoint_space(g->ep, LINK_TTY_OUT) || endpoint_broken(g->ep, LINK_TTY_OUT)
+		      : (endpoint_space(g->ep, LINK_TTY_OUT) ||
+					 endpoint_is_broken(g->ep, LINK_TTY_OUT)
 				 ? EV_READ
 				 : 0) |
 				 (g->write_waits[LINK_TTY_IN] ? EV_WRITE : 0));
@@ -343,7 +345,8 @@ static void update_stdio_watchers(struct guest *g, bool on)
 static void close_broken_outputs(struct guest *g)
 {
 	for (int i = 1; i < 3; i++)
-		if (g->stdio.pipes[i] >= 0 && endpoint_broken(g->ep, i == 1 ? LINK_OUT : LINK_ERR))
+		if (g->stdio.pipes[i] >= 0 &&
+		    endpoint_is_broken(g->ep, i == 1 ? LINK_OUT : LINK_ERR))
 			guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
 }
 

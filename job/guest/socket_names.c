@@ -48,7 +48,7 @@ static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 		close_range(3, ~0u, 0);
 		signal(SIGALRM, SIG_DFL);
 		alarm(HANG_SECONDS);
-		named_sockets_back(g->init, g->cgroup);
+		named_sockets_move_back(g->init, g->cgroup);
 		_exit(0);
 	}
 	if (s->pid < 0)

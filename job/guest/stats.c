@@ -71,7 +71,7 @@ static bool sample_usage(struct guest *g, struct usage_numbers *ret)
 {
 	if (!g->usage.demand && usage_open(&g->usage, g->cgroup) < 0)
 		return false;
-	if (usage_look(&g->usage, ret) < 0)
+	if (usage_sample(&g->usage, ret) < 0)
 		return false;
 	if (g->max_rss < ret->rss)
 		g->max_rss = ret->rss;

@@ -36,7 +36,7 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" STORE_PROGRAM, spawn_dir());
+	snprintf(path, sizeof(path), "%s/" STORE_PROGRAM, libexec_dir());
 	signal(SIGTERM, SIG_DFL);
 	if (dup2(order, STORE_ORDER_FD) >= 0 && dup2(stream, STORE_STREAM_FD) >= 0)
 		execl(path, STORE_PROGRAM, verb, tree, NULL);

@@ -57,7 +57,7 @@ bool walk_is_open(int fds, const char *name, const char *info, char *path)
 	if (n <= 0)
 		return false;
 	path[n] = '\0';
-	return mount_point_valid(path) || !strcmp(path, "/");
+	return mount_point_is_valid(path) || !strcmp(path, "/");
 }
 
 /* ------------------------------------------------------------------ the last system call */

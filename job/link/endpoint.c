@@ -81,7 +81,7 @@ void endpoint_path_down(struct endpoint *ep)
 	ep->hello_due = false;
 }
 
-bool endpoint_synced(const struct endpoint *ep)
+bool endpoint_is_synced(const struct endpoint *ep)
 {
 	return ep->up && ep->synced;
 }
@@ -112,19 +112,19 @@ void endpoint_put_eof(struct endpoint *ep, unsigned int stream)
 	sender_of(ep, stream)->eof = true;
 }
 
-bool endpoint_broken(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream)
 {
 	return sender_of(ep, stream)->broken;
 }
 
-bool endpoint_finished(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_finished(const struct endpoint *ep, unsigned int stream)
 {
 	const struct sender *o = sender_of(ep, stream);
 
 	return o->broken || (o->eof && o->eof_acked);
 }
 
-bool endpoint_arrived(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_flushed(const struct endpoint *ep, unsigned int stream)
 {
 	return !sender_of(ep, stream)->queue.len;
 }
@@ -155,7 +155,7 @@ void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len)
 	in->ack_due = true;
 }
 
-bool endpoint_at_end(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
 
@@ -171,7 +171,7 @@ void endpoint_end_delivered(struct endpoint *ep, unsigned int stream)
 	in->ack_due = true;
 }
 
-bool endpoint_closed(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_closed(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
 
@@ -200,7 +200,7 @@ void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t un
 	in->ack_due = true;
 }
 
-bool endpoint_break_known(const struct endpoint *ep, unsigned int stream)
+bool endpoint_is_break_acked(const struct endpoint *ep, unsigned int stream)
 {
 	return receiver_of(ep, stream)->broken_known;
 }
@@ -250,7 +250,7 @@ void endpoint_control_done(struct endpoint *ep)
 	ep->control_ack_due = true;
 }
 
-bool endpoint_control_finished(const struct endpoint *ep)
+bool endpoint_control_is_finished(const struct endpoint *ep)
 {
 	return ep->out.done == ep->out.last;
 }

@@ -10,7 +10,7 @@
  *	user/job closed:   endpoint_put_eof(ep, s)
  *	bytes arrived:     n = endpoint_pending(ep, s, &p); n = write(fd, p, n);
  *	                   endpoint_delivered(ep, s, n)
- *	endpoint_at_end(): close(fd); endpoint_end_delivered(ep, s)
+ *	endpoint_is_at_end(): close(fd); endpoint_end_delivered(ep, s)
  *	write gave EPIPE:  endpoint_break(ep, s)
  *	after any of them: call endpoint_next_to_send()
  *
@@ -45,7 +45,7 @@ void endpoint_freep(struct endpoint **ep);
 void endpoint_path_up(struct endpoint *ep);
 void endpoint_path_down(struct endpoint *ep);
 /* True if the path is up and the peer's HELLO has arrived. */
-bool endpoint_synced(const struct endpoint *ep);
+bool endpoint_is_synced(const struct endpoint *ep);
 
 /*
  * Processes a frame and copies its data. Returns 0, -ENOMEM, or -EPROTO if the peer may not send
@@ -68,11 +68,11 @@ size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
 /* True if the peer sent BROKEN. The owner then closes its read end, so that the writer notices. */
-bool endpoint_broken(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream);
 /* True if all data and the EOF were delivered at the other side, or the stream is broken. */
-bool endpoint_finished(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_finished(const struct endpoint *ep, unsigned int stream);
 /* True if everything that was put so far has been delivered. */
-bool endpoint_arrived(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_flushed(const struct endpoint *ep, unsigned int stream);
 /*
  * Returns how many bytes the other side is known to have consumed: the delivered bytes, minus those
  * left unread if the stream is broken.
@@ -86,10 +86,10 @@ void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
 /*
  * True if the peer sent EOF and all data was delivered, until endpoint_end_delivered() is called.
  */
-bool endpoint_at_end(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream);
 void endpoint_end_delivered(struct endpoint *ep, unsigned int stream);
 /* True after endpoint_end_delivered() or endpoint_break(). */
-bool endpoint_closed(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_closed(const struct endpoint *ep, unsigned int stream);
 /* Reports that the stream's reader is gone: drops the pending data and tells the peer. */
 void endpoint_break(struct endpoint *ep, unsigned int stream);
 /*
@@ -98,7 +98,7 @@ void endpoint_break(struct endpoint *ep, unsigned int stream);
  */
 void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t unread);
 /* True once the peer has acknowledged BROKEN, and so knows how many bytes were consumed. */
-bool endpoint_break_known(const struct endpoint *ep, unsigned int stream);
+bool endpoint_is_break_acked(const struct endpoint *ep, unsigned int stream);
 
 /*
  * Queues a control message. Control messages are delivered once and in order, and the receiver
@@ -114,7 +114,7 @@ int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg,
 bool endpoint_control_next(const struct endpoint *ep, struct link_frame *ret);
 void endpoint_control_done(struct endpoint *ep);
 /* True if the peer has acted on all control messages that were put. */
-bool endpoint_control_finished(const struct endpoint *ep);
+bool endpoint_control_is_finished(const struct endpoint *ep);
 
 /*
  * Serialises all state except the path, for a job that moves. The caller frees *@ret. Returns 0 or

@@ -131,7 +131,7 @@ int daemon_send_statistics(struct chan *c)
 	sessions_each(add_session, &status);
 	m.n_clients = status.count;
 	m.clients = status.list;
-	if (!status_is_new(&status) && sum == told)
+	if (!status_check_changed(&status) && sum == told)
 		return 0;
 	told = sum;
 	m.rows = list;

@@ -69,11 +69,11 @@ static int check_path(uint32_t node, const char *path, enum use use)
 	pthread_rwlock_rdlock(&lock);
 	access = is_incomplete ? EXPORT_NONE : exports_access(&table, node, path);
 	if (access == EXPORT_NONE &&
-	    (use != USE_PASS || !exports_lead_below(&table, node, path, EXPORT_READ)))
+	    (use != USE_PASS || !exports_has_access_below(&table, node, path, EXPORT_READ)))
 		r = -EACCES;
 	else if (access == EXPORT_READ && use >= USE_WRITE)
 		r = -EROFS;
-	else if (use == USE_MOVE && exports_lead_below(&table, node, path, EXPORT_NONE))
+	else if (use == USE_MOVE && exports_has_access_below(&table, node, path, EXPORT_NONE))
 		r = -EBUSY;
 	pthread_rwlock_unlock(&lock);
 	return r;

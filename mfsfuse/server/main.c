@@ -177,7 +177,7 @@ static int tcp_listen(const char *text, struct err *e)
 	_cleanup_fd_ int fd = -1;
 	const int one = 1;
 	struct sockaddr_in a;
-	int r = net_parse(text, &a, e);
+	int r = net_parse_address(text, &a, e);
 
 	if (r < 0)
 		return r;
@@ -271,7 +271,7 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 	if (!opt.plain && !opt.key_path)
 		return err_set(e, -EINVAL, "--listen needs --key or --plain");
 	if (!opt.plain) {
-		r = net_key(opt.key_path, key, e);
+		r = net_load_key(opt.key_path, key, e);
 		if (r < 0)
 			return r;
 		key_number = 1;

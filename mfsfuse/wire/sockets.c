@@ -11,7 +11,7 @@
 
 #define DEAD_MS 10000
 
-int net_parse(const char *text, struct sockaddr_in *ret, struct err *e)
+int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e)
 {
 	const char *colon = strrchr(text, ':');
 	struct sockaddr_in a = {.sin_family = AF_INET};
@@ -44,7 +44,7 @@ void net_tune(int fd)
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof(one));
 }
 
-int net_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
+int net_load_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 {
 	uint8_t cluster[KEY_SIZE];
 	int r = key_load(path, cluster, e);

@@ -13,10 +13,10 @@
 #define MFS_SERVER_SOCK "/run/mosix/mfsd.sock"
 
 /* Parses a numeric "ADDRESS:PORT". Returns 0 or -EINVAL. */
-int net_parse(const char *text, struct sockaddr_in *ret, struct err *e);
+int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e);
 /* Sets TCP options so that the kernel detects a dead peer and does not delay small requests. */
 void net_tune(int fd);
 /* Loads the cluster key from @path and derives the file system's key from it. */
-int net_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e);
+int net_load_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e);
 
 #endif

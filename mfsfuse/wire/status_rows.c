@@ -27,7 +27,7 @@ Mosix__MfsPeerRow *status_add(struct status_rows *s, uint32_t node)
 	return row;
 }
 
-bool status_is_new(struct status_rows *s)
+bool status_check_changed(struct status_rows *s)
 {
 	const uint64_t before = s->told;
 

@@ -22,6 +22,6 @@ Mosix__MfsPeerRow *status_add(struct status_rows *s, uint32_t node);
 /*
  * Returns true once after each change of the rows, and once for each new connection to the daemon.
  */
-bool status_is_new(struct status_rows *s);
+bool status_check_changed(struct status_rows *s);
 
 #endif

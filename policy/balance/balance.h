@@ -143,7 +143,7 @@ void balance_explain(struct balance *b, const struct balance_view *v, const stru
 
 /* Why a node cannot take a job that must leave another node. */
 enum balance_why {
-	BALANCE_WHY_NOT, /* no obstacle: the job may come */
+	BALANCE_WHY_NONE, /* no obstacle: the job may come */
 	BALANCE_WHY_DRAINED,
 	BALANCE_WHY_BLOCKED,
 	BALANCE_WHY_FULL,

@@ -13,7 +13,7 @@ void cost_scale_init(struct cost_scale *s, uint32_t n, double harm)
 	*s = (struct cost_scale){.log2_base = log2(base), .top = base - 1, .harm = harm};
 }
 
-void cost_scale_know(struct cost_scale *s, double time)
+void cost_scale_add_time(struct cost_scale *s, double time)
 {
 	if (time > s->longest)
 		s->longest = time;
@@ -63,7 +63,7 @@ double cost_slope(const struct cost_scale *s, double price)
 	return s->log2_base * M_LN2 * (fmin(price, straight) + 1 / s->top);
 }
 
-double cost_unprice(const struct cost_scale *s, double price)
+double cost_price_inverse(const struct cost_scale *s, double price)
 {
 	double straight = s->top + 2; /* the price of STRAIGHT: (B^2 - 1)/(B - 1) */
 
@@ -108,8 +108,8 @@ void cost_node_price(const struct cost_scale *s, struct cost_node *n)
 }
 
 /* The price is convex, so its tangent is a lower bound. */
-double cost_at_least(const struct cost_scale *s, const struct cost_node *n,
-		     const struct cost_job *j, double after)
+double cost_lower_bound(const struct cost_scale *s, const struct cost_node *n,
+			const struct cost_job *j, double after)
 {
 	double rise = n->slope * (after - n->time);
 	/* With a demand of 1 or more, the job's tasks have the same price as the others. */

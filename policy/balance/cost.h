@@ -74,7 +74,7 @@ struct cost_job {
 /* Starts a scale for a cluster of @n nodes, with no known time yet. */
 void cost_scale_init(struct cost_scale *s, uint32_t n, double harm);
 /* Adds a known time to the scale. Add all times before computing a price. */
-void cost_scale_know(struct cost_scale *s, double time);
+void cost_scale_add_time(struct cost_scale *s, double time);
 
 /* Fills @c from @n, without the price. @tasks (in 1/1000) is separate: it depends on the view. */
 void cost_node_init(struct cost_node *c, const struct node_facts *n, double tasks);
@@ -86,7 +86,7 @@ void cost_job_init(struct cost_job *c, const struct job_facts *j);
  */
 double cost_price(const struct cost_scale *s, double u);
 /* Returns the least u whose price is @price. */
-double cost_unprice(const struct cost_scale *s, double price);
+double cost_price_inverse(const struct cost_scale *s, double price);
 /* Returns the derivative of the price at the point where it equals @price. */
 double cost_slope(const struct cost_scale *s, double price);
 
@@ -101,8 +101,8 @@ void cost_node_price(const struct cost_scale *s, struct cost_node *n);
 double cost_own_time(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double files);
 /* Returns a cheap lower bound of cost_marginal(). @after is cost_time() with the job added. */
-double cost_at_least(const struct cost_scale *s, const struct cost_node *n,
-		     const struct cost_job *j, double after);
+double cost_lower_bound(const struct cost_scale *s, const struct cost_node *n,
+			const struct cost_job *j, double after);
 /* Returns the cost that @j adds to @n, which must be priced. @files comes from cost_files(). */
 double cost_marginal(const struct cost_scale *s, const struct cost_node *n,
 		     const struct cost_job *j, double files);

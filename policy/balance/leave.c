@@ -29,7 +29,7 @@ static struct pick pick_home(struct balance *b, const struct job_facts *j)
 
 		if (t->facts->node != j->home)
 			continue;
-		if (why_not_home(b, t, j) == BALANCE_WHY_NOT)
+		if (why_not_home(b, t, j) == BALANCE_WHY_NONE)
 			return (struct pick){t, target_cost(s, t, j)};
 	}
 	return (struct pick){0};

@@ -41,14 +41,14 @@ uint64_t load_smooth_growth(uint64_t old, uint64_t sample, int64_t ms)
 	return (uint64_t)fmin(kept * (double)old + (1 - kept) * (double)sample, 0x1p63);
 }
 
-bool load_owner_busy(bool was, const struct node_facts *n, uint64_t guests)
+bool load_is_owner_busy(bool was, const struct node_facts *n, uint64_t guests)
 {
 	uint64_t own = n->runnable > guests ? n->runnable - guests : 0;
 
 	return own * (was ? 4 : 2) >= n->cpus;
 }
 
-bool load_memory_low(bool was, const struct node_facts *n, uint32_t stalled)
+bool load_is_memory_low(bool was, const struct node_facts *n, uint32_t stalled)
 {
 	return n->mem_free < n->mem_total / 4 && stalled >= (was ? 25 : 100);
 }

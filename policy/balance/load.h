@@ -36,7 +36,7 @@ uint64_t load_smooth_growth(uint64_t old, uint64_t sample, int64_t ms);
  * Returns true if the node's own users need it. That begins when tasks other than @guests take half
  * of its CPUs, and ends when they take less than a quarter. @was is the previous result.
  */
-bool load_owner_busy(bool was, const struct node_facts *n, uint64_t guests);
+bool load_is_owner_busy(bool was, const struct node_facts *n, uint64_t guests);
 
 /*
  * Returns true if memory is short, judging by pressure rather than by free memory. @stalled is the
@@ -44,7 +44,7 @@ bool load_owner_busy(bool was, const struct node_facts *n, uint64_t guests);
  * shortage begins at a tenth and ends below a fortieth. While a quarter of the memory is free,
  * stalls come from some lower limit and do not count. @was is the previous result.
  */
-bool load_memory_low(bool was, const struct node_facts *n, uint32_t stalled);
+bool load_is_memory_low(bool was, const struct node_facts *n, uint32_t stalled);
 
 /* Returns CPUs times speed, in 1/1000 standard CPUs; at least 1. */
 uint32_t node_capacity(const struct node_facts *n);

@@ -40,7 +40,7 @@ static void target_init(struct balance *b, struct target *t, const struct node_f
 	t->cost.used = fmin(fmax(t->cost.used + memory, 0), t->cost.usable);
 	t->room = n->mem_total ? n->mem_free - memory - node_reserve(b, n) : (double)INFINITY;
 	/* Count one more task: no time that will be compared is much longer. */
-	cost_scale_know(&b->survey->scale, cost_time(&t->cost, 1));
+	cost_scale_add_time(&b->survey->scale, cost_time(&t->cost, 1));
 }
 
 static void add_target(struct balance *b, const struct node_facts *n)
@@ -247,14 +247,14 @@ static enum balance_why why_not_guest(const struct node_facts *n, const struct j
 		return BALANCE_WHY_OWNER;
 	if (n->flags & NODE_NO_GUESTS)
 		return n->flags & NODE_FULL ? BALANCE_WHY_FULL : BALANCE_WHY_BLOCKED;
-	return j->job_class < 8 && (n->classes >> j->job_class & 1) ? BALANCE_WHY_NOT
+	return j->job_class < 8 && (n->classes >> j->job_class & 1) ? BALANCE_WHY_NONE
 								    : BALANCE_WHY_CLASS;
 }
 
 static enum balance_why why_not_by_flags(const struct node_facts *n, const struct job_facts *j,
 					 enum pick_for what)
 {
-	enum balance_why why = BALANCE_WHY_NOT;
+	enum balance_why why = BALANCE_WHY_NONE;
 
 	if (n->flags & NODE_DRAINING)
 		return BALANCE_WHY_DRAINED;
@@ -267,7 +267,7 @@ static enum balance_why why_not_by_flags(const struct node_facts *n, const struc
 	if ((n->flags & NODE_MEMORY_LOW) && what != PICK_LEAVE)
 		return BALANCE_WHY_MEMORY;
 	return (n->flags & NODE_NO_BALANCE) && what == PICK_LOAD ? BALANCE_WHY_REFUSED
-								 : BALANCE_WHY_NOT;
+								 : BALANCE_WHY_NONE;
 }
 
 /* Returns the MiB that @j needs on @t for the purpose @what. */
@@ -307,13 +307,13 @@ enum balance_why pick_why(struct balance *b, const struct target *t, const struc
 		return BALANCE_WHY_MEMORY;
 	if (b->refusal_count && history_is_refused(b, v->now_ms, j->job, t->facts->node))
 		return BALANCE_WHY_REFUSED;
-	return v->fits && !v->fits(v->arg, j, t->facts) ? BALANCE_WHY_CPU : BALANCE_WHY_NOT;
+	return v->fits && !v->fits(v->arg, j, t->facts) ? BALANCE_WHY_CPU : BALANCE_WHY_NONE;
 }
 
 bool pick_allows(struct balance *b, const struct target *t, const struct job_facts *j,
 		 enum pick_for what)
 {
-	return pick_why(b, t, j, what) == BALANCE_WHY_NOT;
+	return pick_why(b, t, j, what) == BALANCE_WHY_NONE;
 }
 
 static void target_price(struct survey *s, struct target *t)
@@ -379,7 +379,7 @@ static double tie_margin(const struct balance *b, const struct cost_job *c, cons
 /* Returns the time at which the job's own price alone equals @cost. */
 static double price_time(const struct survey *s, const struct cost_job *c, double cost)
 {
-	return cost_unprice(&s->scale, cost / fmax(1, c->tasks)) * s->scale.longest;
+	return cost_price_inverse(&s->scale, cost / fmax(1, c->tasks)) * s->scale.longest;
 }
 
 struct near {
@@ -423,7 +423,7 @@ struct pick pick_target(struct balance *b, struct random *r, const struct job_fa
 		if (c.cpu * after + files > longest)
 			continue;
 		target_price(s, t);
-		if (cost_at_least(&s->scale, &t->cost, &c, after) > most)
+		if (cost_lower_bound(&s->scale, &t->cost, &c, after) > most)
 			continue;
 		cost = cost_marginal(&s->scale, &t->cost, &c, files);
 		if (what == PICK_PLACE && cost <= most && target_is_one_way(s, t))

@@ -214,7 +214,8 @@ static bool is_guard_met(enum handover_guard guard, const struct handover *m,
 	return false;
 }
 
-const struct handover_row *handover_find(const struct handover *m, const struct handover_event *ev)
+const struct handover_row *handover_find_row(const struct handover *m,
+					     const struct handover_event *ev)
 {
 	const struct handover_table *table = handover_table(m->role);
 	enum handover_trigger trigger = handover_trigger(m, ev);

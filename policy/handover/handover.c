@@ -212,7 +212,7 @@ static void adopt_sender(struct handover *m, const struct handover_event *ev,
 int handover_step(struct handover *m, const struct handover_event *ev, struct handover_actions *ret)
 {
 	enum handover_trigger trigger = handover_trigger(m, ev);
-	const struct handover_row *row = handover_find(m, ev);
+	const struct handover_row *row = handover_find_row(m, ev);
 	const char *why = failure_text(ev, trigger);
 
 	ret->count = 0;

@@ -161,7 +161,8 @@ const struct handover_table *handover_table(enum handover_role role);
  */
 enum handover_trigger handover_trigger(const struct handover *m, const struct handover_event *ev);
 /* Returns the row that matches @ev, or NULL. Changes nothing. */
-const struct handover_row *handover_find(const struct handover *m, const struct handover_event *ev);
+const struct handover_row *handover_find_row(const struct handover *m,
+					     const struct handover_event *ev);
 
 const char *handover_trigger_name(enum handover_trigger trigger);
 const char *handover_op_name(enum handover_op op);

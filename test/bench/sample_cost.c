@@ -211,7 +211,7 @@ int main(int argc, char **argv)
 	if (sample_node_open(&n, &c) < 0)
 		return EXIT_FAILURE;
 	printf("%s, %u/1000 CPUs of %u\n", c.whole ? "whole machine" : "container",
-	       limits_cpu(&n.limits) ? limits_cpu(&n.limits) : c.cpus, c.cpus);
+	       cgroup_limits_cpu(&n.limits) ? cgroup_limits_cpu(&n.limits) : c.cpus, c.cpus);
 	cost(&n, processes, false);
 	cost(&n, processes, true);
 	accuracy(&n, 0);

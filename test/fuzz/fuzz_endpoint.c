@@ -94,7 +94,7 @@ static void read_local(struct endpoint *ep, unsigned int stream, uint8_t count)
 		len = count * 64u;
 	if (len)
 		endpoint_delivered(ep, stream, len);
-	if (endpoint_at_end(ep, stream))
+	if (endpoint_is_at_end(ep, stream))
 		endpoint_end_delivered(ep, stream);
 }
 

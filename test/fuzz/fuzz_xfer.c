@@ -47,7 +47,7 @@ static uint64_t take_files(void)
 	while ((e = readdir(d))) {
 		if (*e->d_name == '.')
 			continue;
-		fuzz_check(images_name_ok(e->d_name));
+		fuzz_check(images_is_image_name(e->d_name));
 		fuzz_check(fstatat(dir, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0);
 		fuzz_check(S_ISREG(st.st_mode));
 		sum += (uint64_t)st.st_size;

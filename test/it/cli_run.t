@@ -38,7 +38,7 @@ refuses() {
 	says "no node 'frob'" -r n1,frob
 	says "no node '77'" -r 77
 	says "no node within '70-77'" -r 70-77
-	says "'4-2' is no range" -r 4-2
+	says "'4-2' is not a range" -r 4-2
 	says "n4 is not among those of --on 2,3" -r 2,3 -n n4
 	says "exclude each other" -b -n 2
 	says "needs --on" -F

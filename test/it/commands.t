@@ -36,7 +36,7 @@ wrong_lines() {
 	says 2 "does not know the option '--frob'" mosixctl ps --frob
 	says 2 "takes no argument" mosixctl nodes x
 	says 2 "needs a job .*and a node" mosixctl migrate 1.1
-	says 2 "is no job; write HOME.NUMBER" mosixctl explain 1.x
+	says 2 "is not a job number; write HOME.NUMBER" mosixctl explain 1.x
 	says 2 "neither a process number nor a job" mosixctl kill x
 	says 2 "no signal 'FROB'" mosixctl kill -FROB 1.1
 	says 2 "no signal '0'" mosixctl kill -0 1.1

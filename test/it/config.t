@@ -92,7 +92,7 @@ every_kind_of_error() {
 	conf "number out of range" 'printf "[node]\nport = 99999999999999999999\n" >{}' 'mosixd\.conf:2: port must be'
 	conf "negative number" 'printf "[guests]\nmax = -1\n" >{}' 'mosixd\.conf:2: max must be'
 	conf "bad level" 'printf "[log]\nlevel = loud\n" >{}' 'mosixd\.conf:2: level must be'
-	conf "same_trees of each node's own" 'printf "[cluster]\nsame_trees = /usr /proc\n" >{}' 'mosixd\.conf:2: this cannot be the same on all nodes: /proc'
+	conf "same_trees of each node's own" 'printf "[cluster]\nsame_trees = /usr /proc\n" >{}' 'mosixd\.conf:2: this path cannot be the same on all nodes: /proc'
 	conf "relative path" 'printf "[node]\nmap = mosix.map\n" >{}' 'mosixd\.conf:2: an absolute path'
 	conf "set twice" 'printf "[node]\nport = 7250\nport = 7250\n" >{}' 'mosixd\.conf:3: this is set a second time: port'
 	conf "no assignment" 'printf "[node]\nport\n" >{}' 'mosixd\.conf:2: '

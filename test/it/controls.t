@@ -234,7 +234,7 @@ nowhere() {
 	wait_for 10 says "job $id stays for now: no other node can take it: .*n1 \(drained\)"
 	wait_for 10 says "n3 \(blocked[^)]*\), n4 \(blocked"
 	says "job $(job_id held) stays: it is locked"
-	says "interrupt this command ends only the waiting"
+	says "even if you interrupt this command"
 	on_node waits 2
 	# In a script: at once, and when it is interrupted.
 	ctl drain --json -W n2 >"$test_tmp/json"

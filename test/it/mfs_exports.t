@@ -68,7 +68,7 @@ bad_line() { # LINE MESSAGE
 bad_lines() {
 	bad_line '/data ro' ':1: /data: a line needs three columns'
 	bad_line 'data * ro' 'absolute path'
-	bad_line '/data n2,nobody ro' 'nobody: this is no node of the map'
+	bad_line '/data n2,nobody ro' 'nobody: no such node in the map'
 	bad_line '/data * readonly' 'must be rw, ro or none'
 	bad_line '/bin * ro' 'has a symbolic link'
 	fails lab sh n1 systemctl reload mosixd

@@ -113,7 +113,7 @@ try "a timer goes on calling its thread" ticks
 
 datagram() {
 	odd datagram
-	refused datagram 'has not read yet what has come to a UDP socket'
+	refused datagram 'has unread datagrams on a UDP socket'
 	say datagram go
 	wait_for 10 has_line datagram waited
 	job_move datagram n2

@@ -185,7 +185,7 @@ files() {
 	fails rate_of n2 "$id" 2
 }
 
-explains_files() { [[ $(lab sh n1 mosixctl explain "$1") =~ "files: it works on those of n1; on another node it takes" ]]; }
+explains_files() { [[ $(lab sh n1 mosixctl explain "$1") =~ "files: it uses files of n1; on another node it takes" ]]; }
 
 # It moves no byte.
 small_files() {

@@ -198,7 +198,7 @@ by_token() {
 	assert_eq "$(cat "$test_tmp/left")" "$(printf '%s\n' older nodes.old "#seeds =" "#port = 7250" "#map = /etc/mosix/nodes # ours")"
 	token=$(lab sh n1 mosixctl invite -q)
 	assert_match "$token" '^([0-9a-z]{4}-){5}[0-9a-z]{4}$'
-	assert_match "$(fails lab sh n4 mosixctl join n1 --token <<<frob 2>&1)" "no token"
+	assert_match "$(fails lab sh n4 mosixctl join n1 --token <<<frob 2>&1)" "invalid token"
 	assert_match "$(fails lab sh n4 mosixctl join n1 --token <<<"${token%?????}-0000" 2>&1)" "not valid"
 	lab sh n4 mosixctl join n1 --token <<<"$token"
 	wait_for 10 see_each_other n1 n2 n3 n4

@@ -9,7 +9,7 @@
 
 static const char *const head =
 	"# The hand-over, as its tables say\n\n"
-	"Made by `test/sim/handover_doc` from `policy/handover_{arbiter,source,destination}.c`; do "
+	"Made by `test/sim/handover_doc` from `policy/handover/{arbiter,source,destination}.c`; do "
 	"not\nedit. S is the source of the move, D its destination; home is the arbiter's node. An "
 	"event that\nno row of the state names is ignored. The first row that fits counts. How a "
 	"daemon drives the\nmachines is said in `policy/handover/handover.h`; that nothing goes "

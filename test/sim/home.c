@@ -400,7 +400,7 @@ static void recall(struct world *w)
 	};
 	size_t count = all_found(w, found);
 	bool all = has_told(w, 0) && has_told(w, 1) && has_told(w, 2);
-	int i = reconcile_recall(&record, found, count, all);
+	int i = reconcile_find_true_copy(&record, found, count, all);
 
 	if (i < 0 && !all)
 		return;

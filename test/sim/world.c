@@ -144,7 +144,7 @@ void send_to_home(struct world *w, unsigned int node, struct sim_msg msg)
 /* Notes which row is taken. */
 int step_machine(struct handover *m, const struct handover_event *ev, struct handover_actions *acts)
 {
-	const struct handover_row *row = handover_find(m, ev);
+	const struct handover_row *row = handover_find_row(m, ev);
 
 	if (row)
 		sim_rows[m->role][row - handover_table(m->role)->rows] = 1;

@@ -302,7 +302,7 @@ static void feed(struct job *j, unsigned int stream, int *fd)
 		}
 		endpoint_delivered(j->ep, stream, (size_t)n);
 	}
-	if (*fd >= 0 && endpoint_at_end(j->ep, stream)) {
+	if (*fd >= 0 && endpoint_is_at_end(j->ep, stream)) {
 		endpoint_end_delivered(j->ep, stream);
 		*fd = fd_close(*fd);
 	}
@@ -314,7 +314,7 @@ static void drain(struct job *j, unsigned int stream, int *fd)
 	size_t space;
 	ssize_t n;
 
-	if (*fd >= 0 && endpoint_broken(j->ep, stream))
+	if (*fd >= 0 && endpoint_is_broken(j->ep, stream))
 		*fd = fd_close(*fd);
 	while (*fd >= 0 && (space = endpoint_space(j->ep, stream))) {
 		n = read(*fd, buf, space < sizeof(buf) ? space : sizeof(buf));
@@ -416,9 +416,9 @@ static bool delivered(const struct job *j)
 	static const unsigned int outputs[] = {LINK_OUT, LINK_ERR, LINK_TTY_OUT};
 
 	for (size_t i = 0; i < 3; i++)
-		if (j->used[outputs[i]] && !endpoint_finished(j->ep, outputs[i]))
+		if (j->used[outputs[i]] && !endpoint_is_finished(j->ep, outputs[i]))
 			return false;
-	return !j->used[LINK_IN] || endpoint_break_known(j->ep, LINK_IN);
+	return !j->used[LINK_IN] || endpoint_is_break_acked(j->ep, LINK_IN);
 }
 
 static void tell_end(struct job *j)

@@ -154,7 +154,7 @@ static void describe(const struct handover_action *a, char *text, size_t size)
 static void take(const struct handover_event *ev, const char *what, const char *want)
 {
 	const struct handover_table *table = handover_table(m.role);
-	const struct handover_row *row = handover_find(&m, ev);
+	const struct handover_row *row = handover_find_row(&m, ev);
 	struct handover_actions acts;
 	char got[512] = "";
 	int r;

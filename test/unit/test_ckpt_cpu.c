@@ -24,7 +24,7 @@ static bool subset(const char *from, const char *to, struct err *e)
 	snprintf(text[1], sizeof(text[1]), "flags\t\t: %s\n", to);
 	a = parse(text[0]);
 	b = parse(text[1]);
-	yes = cpu_subset(&a, &b, "n2", e);
+	yes = cpu_is_subset(&a, &b, "n2", e);
 	cpu_done(&a);
 	cpu_done(&b);
 	return yes;
@@ -120,8 +120,8 @@ static void test_registers(void **state)
 	struct err e;
 
 	(void)state;
-	assert_true(cpu_subset(&b, &a, "n2", &e));
-	assert_false(cpu_subset(&a, &b, "n2", &e));
+	assert_true(cpu_is_subset(&b, &a, "n2", &e));
+	assert_false(cpu_is_subset(&a, &b, "n2", &e));
 	assert_non_null(strstr(e.text, "0xe0"));
 }
 
@@ -134,7 +134,7 @@ static void test_here(void **state)
 	assert_true(c.flag_count > 0);
 	for (size_t i = 1; i < c.flag_count; i++)
 		assert_true(strcmp(c.flags[i - 1], c.flags[i]) < 0);
-	assert_true(cpu_subset(&c, &c, "here", NULL));
+	assert_true(cpu_is_subset(&c, &c, "here", NULL));
 	cpu_done(&c);
 }
 

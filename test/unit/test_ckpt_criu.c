@@ -33,7 +33,7 @@ static void test_sentence(void **state)
 	struct err e;
 
 	(void)state;
-	criu_log_sentence("(00.004) Warn  (criu/x.c:1): Error in nothing\n"
+	criu_log_to_error("(00.004) Warn  (criu/x.c:1): Error in nothing\n"
 			  "(00.005) Error (criu/util.c:15): rlimit: Can't setup RLIMIT_NOFILE\n"
 			  "(00.009)  12: Error (criu/files-reg.c:1790): Can't lookup mount=7 for "
 			  "fd=3 path=/srv/x.\n"
@@ -50,11 +50,11 @@ static void test_sentence_without_log(void **state)
 	struct err e;
 
 	(void)state;
-	criu_log_sentence(NULL, "some\nreason", "It failed", &e);
+	criu_log_to_error(NULL, "some\nreason", "It failed", &e);
 	assert_string_equal(e.text, "It failed (criu: somereason).");
-	criu_log_sentence("", "rlimit: Can't setup RLIMIT_NOFILE", "It failed", &e);
+	criu_log_to_error("", "rlimit: Can't setup RLIMIT_NOFILE", "It failed", &e);
 	assert_string_equal(e.text, "It failed and gave no reason.");
-	criu_log_sentence("no error here", NULL, "It failed", &e);
+	criu_log_to_error("no error here", NULL, "It failed", &e);
 	assert_string_equal(e.text, "It failed and gave no reason.");
 }
 
@@ -67,7 +67,7 @@ static void test_sentence_hostile(void **state)
 	memset(log, 'x', sizeof(log) - 1);
 	log[sizeof(log) - 1] = '\0';
 	memcpy(log, "Error (a): \x1b[31m", 16);
-	criu_log_sentence(log, NULL, "It failed", &e);
+	criu_log_to_error(log, NULL, "It failed", &e);
 	assert_null(strchr(e.text, '\x1b'));
 	assert_true(strlen(e.text) < ERR_MAX);
 }
@@ -83,13 +83,13 @@ static void test_numbers(void **state)
 	struct err e = {"Task 4711 (pid=4711) of 47110, 14711, 123456789012345 and 3."};
 
 	(void)state;
-	criu_log_renumber(&e, inner, NULL);
+	criu_log_translate_pids(&e, inner, NULL);
 	assert_string_equal(e.text,
 			    "Task 12 (pid=12) of 47110, 14711, 123456789012345 and 1000000.");
 	memset(e.text, '3', ERR_MAX - 1);
 	for (size_t i = 1; i < ERR_MAX - 1; i += 2)
 		e.text[i] = ' ';
-	criu_log_renumber(&e, inner, NULL);
+	criu_log_translate_pids(&e, inner, NULL);
 	assert_int_equal(strlen(e.text), ERR_MAX - 1);
 }
 

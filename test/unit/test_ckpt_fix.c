@@ -363,9 +363,9 @@ static void test_names(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
-		assert_true(images_name_ok(good[i]));
+		assert_true(images_is_image_name(good[i]));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_false(images_name_ok(bad[i]));
+		assert_false(images_is_image_name(bad[i]));
 }
 
 int main(void)

@@ -8,34 +8,34 @@
 
 static void test_works(void **state)
 {
-	struct pulse p = {0};
+	struct criu_progress p = {0};
 
 	(void)state;
 	/* Nothing to compare with yet. */
-	assert_false(pulse_beats(&p, 100000, 700));
-	assert_false(pulse_beats(&p, 104000, 4 * SECOND));
-	assert_true(pulse_beats(&p, 105000, 5 * SECOND));
-	assert_false(pulse_beats(&p, 106000, 6 * SECOND));
-	assert_true(pulse_beats(&p, 110000, 5 * SECOND + 60000));
+	assert_false(criu_progress_sample(&p, 100000, 700));
+	assert_false(criu_progress_sample(&p, 104000, 4 * SECOND));
+	assert_true(criu_progress_sample(&p, 105000, 5 * SECOND));
+	assert_false(criu_progress_sample(&p, 106000, 6 * SECOND));
+	assert_true(criu_progress_sample(&p, 110000, 5 * SECOND + 60000));
 }
 
 static void test_waits(void **state)
 {
-	struct pulse p = {0};
+	struct criu_progress p = {0};
 
 	(void)state;
 	for (int i = 1; i < 100; i++)
-		assert_false(pulse_beats(&p, i * 5000, SECOND + (uint64_t)i * 1000));
+		assert_false(criu_progress_sample(&p, i * 5000, SECOND + (uint64_t)i * 1000));
 }
 
 static void test_not_for_ever(void **state)
 {
-	struct pulse p = {0};
+	struct criu_progress p = {0};
 	unsigned int beats = 0;
 
 	(void)state;
 	for (int i = 1; i < 1000; i++)
-		beats += pulse_beats(&p, i * 5000, (uint64_t)i * SECOND);
+		beats += criu_progress_sample(&p, i * 5000, (uint64_t)i * SECOND);
 	assert_int_equal(beats, 120);
 }
 

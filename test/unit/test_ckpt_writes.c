@@ -101,8 +101,8 @@ static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size
 	snprintf(path, sizeof(path), "/proc/%d/pagemap", (int)pid);
 	pagemap = open(path, O_RDONLY | O_CLOEXEC);
 	assert_int_equal(memory_areas(pid, &areas), 0);
-	assert_int_equal(writes_find_last(pagemap, &areas.anonymous, &last, &present), 0);
-	assert_int_equal(writes_find(uffd, pagemap, &areas.anonymous, &all), 0);
+	assert_int_equal(written_pages_find_last(pagemap, &areas.anonymous, &last, &present), 0);
+	assert_int_equal(written_pages_find(uffd, pagemap, &areas.anonymous, &all), 0);
 	areas_done(&areas);
 	assert_int_equal(ranges_split(&all, &here, &ours, &rest), 0);
 	ranges_done(&rest);
@@ -148,7 +148,7 @@ static void found(void **state)
 		child();
 	assert_int_equal(read(answer[0], &number, 1), 1);
 	uffd = tasks_copy_fd(pid, number);
-	if (uffd < 0 || writes_begin(uffd) < 0)
+	if (uffd < 0 || written_pages_begin(uffd) < 0)
 		skip(); /* may not trace, or an old kernel */
 	assert_int_equal(written(uffd, pid, area, FULL, &first), FULL);
 	assert_int_equal(written(uffd, pid, area, FULL, &first), 0);

@@ -148,13 +148,13 @@ static void test_grows_while_sent(void **state)
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, big, ENGINE_STATE_MAX), 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_EXTRA, "x", 1), 0);
 	make_file(p.from, "pages-1.img", 1000, 0);
-	assert_int_equal(xfer_sender_look(p.tx), 0);
+	assert_int_equal(xfer_sender_scan(p.tx), 0);
 	assert_int_equal(pump(&p, &sent), XFER_GOT_STATE);
 	assert_true(file_size(p.to, "pages-1.img") == 1000);
 	for (unsigned int i = 1; i < 32; i++) {
 		make_file(p.from, "pages-1.img", 256 * 100, 1000 * 31);
 		make_file(p.from, "pages-2.img", 256, 0);
-		assert_int_equal(xfer_sender_look(p.tx), 0);
+		assert_int_equal(xfer_sender_scan(p.tx), 0);
 		pump(&p, &sent);
 	}
 	assert_int_equal(xfer_sender_finish(p.tx), 0);
@@ -189,7 +189,7 @@ static void test_source_gives_up(void **state)
 	(void)state;
 	make_file(p.from, "pages-1.img", 1000, 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, "", 0), 0);
-	assert_int_equal(xfer_sender_look(p.tx), 0);
+	assert_int_equal(xfer_sender_scan(p.tx), 0);
 	assert_int_equal(xfer_sender_pump(p.tx), 0);
 	assert_int_equal(xfer_sender_fail(p.tx, &why, 1000), 0);
 	assert_int_equal(xfer_receiver_pump(p.rx, &e), XFER_GOT_STATE);

@@ -115,12 +115,12 @@ static void keys(void **state)
 {
 	(void)state;
 	reach(1, 0, "", false, true);
-	only("keys", false, "n1 has another key than n2");
+	only("keys", false, "n1 has a different cluster key from n2");
 	reach(1, 0, "", true, false);
 	json_array_append_new(json_object_get(nodes[1].report, "reached"),
 			      json_pack("{s:i, s:s, s:s, s:b, s:b}", "node", 0, "address",
 					"10.0.0.7", "tcp", "", "udp", 0, "foreign", 1));
-	only("keys", false, "10.0.0.7, a seed of n2, has another key");
+	only("keys", false, "10.0.0.7, a seed of n2, has a different cluster key");
 }
 
 static void clocks(void **state)
@@ -147,9 +147,9 @@ static void users(void **state)
 {
 	(void)state;
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "bob", 1005));
-	only("users", false, "bob has the number 1001 on n1, n2; 1005 on n3");
+	only("users", false, "bob has the UID 1001 on n1, n2; 1005 on n3");
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "carol", 1001));
-	only("users", false, "the number 1001 is that of bob on n1, n2; carol on n3");
+	only("users", false, "the UID 1001 belongs to bob on n1, n2; carol on n3");
 	set(2, "users", json_pack("{s:i}", "dave", 1007));
 	judge();
 	assert_int_equal(f.count, 0);
@@ -167,7 +167,7 @@ static void others(void **state)
 {
 	(void)state;
 	set(1, "hostname_address", json_string("127.0.1.1"));
-	only("names", true, "n2 its own name, n2, stands for 127.0.1.1");
+	only("names", true, "n2 the host name n2 resolves to 127.0.1.1");
 	set(1, "hostname_address", json_string("10.0.0.2"));
 	set(1, "enabled", json_false());
 	only("boot", true, "next boot of n2");
@@ -198,7 +198,7 @@ static void absent_nodes(void **state)
 	reach(0, 2, "", false, false);
 	only("ports", false, "n1 cannot reach UDP port 7250 of n3");
 	reach(0, 2, "", false, true);
-	only("keys", false, "n3 has another key than n1");
+	only("keys", false, "n3 has a different cluster key from n1");
 	nodes[2].error = "it did not answer";
 	reach(0, 2, "", true, false);
 	only("nodes", false, "n3: it did not answer");

@@ -46,10 +46,10 @@ def start_errors():
                 ("-r 90-95", "no node within '90-95'"), ("-r ,", "empty"),
                 ("-r 2,3 -n n4", "node n4 is not among"), ("-r 2,3 -n frob", "no node frob"),
                 ("-h -r 2", "exclude"), ("-h -b", "exclude"), ("-n 1 -b", "exclude"), ("-n 1 -F -r 1", "exclude"),
-                ("-F", "--or-home needs --on"), ("-c -i", "exclude"), ("-G 8", "'8' is no class"),
-                ("-G x", "'x' is no class"), ("-m 0", "'0' is no size"), ("-m 5X", "'5X' is no size"),
-                ("-m -5", "'-5' is no size"), ("-m 99999999999999999999", "is no size"),
-                ("-m 99999999T", "is no size")):
+                ("-F", "--or-home needs --on"), ("-c -i", "exclude"), ("-G 8", "'8' is not a class"),
+                ("-G x", "'x' is not a class"), ("-m 0", "'0' is not a memory size"), ("-m 5X", "'5X' is not a memory size"),
+                ("-m -5", "'-5' is not a memory size"), ("-m 99999999999999999999", "is not a memory size"),
+                ("-m 99999999T", "is not a memory size")):
             done = c.run(RUN, *options.split(), "true", check=125)
             assert text in done.stderr, (options, done.stderr)
         assert not [words for words in c.log() if words[0] == "start"]
@@ -112,7 +112,7 @@ def drain_interrupted():
         wait_until(lambda: [w for w in c.log() if w[0] == "OP_DRAIN"], "the drain was asked for")
         p.send_signal(signal.SIGINT)
         assert p.communicate(timeout=20)[1] == (
-            "mosixctl: waiting is over, the drain goes on ('mosixctl undrain n1' ends it)\n")
+            "mosixctl: stopped waiting; the drain goes on ('mosixctl undrain n1' ends it)\n")
         assert p.returncode == -signal.SIGINT, p.returncode
 
 
@@ -152,7 +152,7 @@ def columns_of_jobs():
         jobs = json.loads(c.run(CTL, "ps", "-j", "-s", "-job").stdout)["jobs"]
         assert [j["job"] for j in jobs][:2] == ["1.12", "1.11"]
         assert jobs[0]["cwd"] == "/home/root\x1b[31m" and jobs[0]["memory_total_bytes"] == 4 << 30, jobs[0]
-        for line, text in (("-o frob", "no field 'frob'; there are job, pid"), ("-s -frob", "no field 'frob'"),
+        for line, text in (("-o frob", "no field 'frob'; choose from job, pid"), ("-s -frob", "no field 'frob'"),
                            ("-o job,,pid", "no field ''"), ("-o", "needs"), ("--fields", "needs"),
                            ("-o " + ",".join(["job"] * 21), "too many"), ("--long=x", "does not know")):
             done = c.run(CTL, "ps", *line.split(), check=2)
@@ -192,10 +192,10 @@ def explain():
         assert text == (
             "1.3 can move.\n"
             "Now it stays on n3.\n"
-            "  No node is cheaper by enough.\n"
-            "  cost:  1.5 here, 1.25 on n2; to move, it must be above 1.62 here\n"
+            "  No node is sufficiently cheaper.\n"
+            "  cost:  1.5 here, 1.25 on n2; a move needs a cost above 1.62 here\n"
             "  load:  1.20 here, 0.95 on n2\n"
-            "  move:  takes about 340 ms, and pays after 1.20 s\n"
+            "  move:  takes about 340 ms, and pays off after 1.20 s\n"
             "Before:\n"
             "  2023-11-14 22:13:20  n3 to n2: It cost less there: moved in 210 ms (cost 1.5 here, "
             "1.25 there, threshold 1.62)\n"), text

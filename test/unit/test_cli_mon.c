@@ -377,7 +377,7 @@ static void test_jobs(void **state)
 
 	press(&m, SCREEN_ENTER);
 	type(&m, "nx");
-	press(&m, SCREEN_RUBOUT);
+	press(&m, SCREEN_BACKSPACE);
 	type(&m, "3");
 	draw(&m, 24, 80);
 	assert_true(shown("Move 1.30 to which node (or home)? n3"));

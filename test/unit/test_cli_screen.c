@@ -26,7 +26,7 @@ static void test_no_key(void **state)
 	assert_int_equal(write(p[1], "x", 1), 1);
 	assert_int_equal(screen_key(), SCREEN_NONE);
 	close(p[1]);
-	assert_int_equal(screen_key(), SCREEN_GONE);
+	assert_int_equal(screen_key(), SCREEN_HANGUP);
 	close(p[0]);
 }
 

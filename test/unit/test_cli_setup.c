@@ -79,7 +79,7 @@ static void what_the_administrator_has_written_stays(void **state)
 
 	(void)state;
 	write_conf(own);
-	assert_int_equal(conf_file_take_back(path, "node", "port", &e), 0);
+	assert_int_equal(conf_file_unset_marked(path, "node", "port", &e), 0);
 	assert_conf(own);
 	assert_int_equal(conf_file_unset(path, "cluster", "seeds", &e), 0);
 	assert_conf("[node]\nport = 7251\n[cluster]\n#seeds = n1, n2  # rack 1\n");
@@ -88,8 +88,8 @@ static void what_the_administrator_has_written_stays(void **state)
 	assert_int_equal(conf_file_set(path, "node", "port", "7251", &e), 0);
 	assert_int_equal(conf_file_set(path, "cluster", "grace", "60", &e), 0);
 	assert_conf("[node]\nport = 7251" MARK "\n[cluster]\ngrace = 60" MARK "\n");
-	assert_int_equal(conf_file_take_back(path, "node", "port", &e), 0);
-	assert_int_equal(conf_file_take_back(path, "cluster", "grace", &e), 0);
+	assert_int_equal(conf_file_unset_marked(path, "node", "port", &e), 0);
+	assert_int_equal(conf_file_unset_marked(path, "cluster", "grace", &e), 0);
 	assert_conf("[node]\n#port = 7250\n[cluster]\n#grace = 120\n");
 }
 
@@ -156,12 +156,12 @@ static void letters(void **state)
 static void host_names(void **state)
 {
 	(void)state;
-	assert_true(letter_name_ok("n1.example-2.org"));
-	assert_false(letter_name_ok(""));
-	assert_false(letter_name_ok("-f"));
-	assert_false(letter_name_ok("a b"));
-	assert_false(letter_name_ok("a;reboot"));
-	assert_false(letter_name_ok("a'"));
+	assert_true(letter_is_valid_name("n1.example-2.org"));
+	assert_false(letter_is_valid_name(""));
+	assert_false(letter_is_valid_name("-f"));
+	assert_false(letter_is_valid_name("a b"));
+	assert_false(letter_is_valid_name("a;reboot"));
+	assert_false(letter_is_valid_name("a'"));
 }
 
 int main(void)

@@ -69,9 +69,9 @@ static void test_freeze(void **state)
 
 	(void)state;
 	assert_int_equal(cgroup_enter(group, pid), 0);
-	assert_false(cgroup_frozen(group));
+	assert_false(cgroup_is_frozen(group));
 	assert_int_equal(cgroup_freeze(group, 5000), 0);
-	assert_true(cgroup_frozen(group));
+	assert_true(cgroup_is_frozen(group));
 	before = *ticks;
 	usleep(20000);
 	assert_int_equal(*ticks, before);
@@ -109,7 +109,7 @@ static void test_thaw(void **state)
 	assert_int_equal(cgroup_freeze(group, 5000), 0);
 	before = *ticks;
 	assert_int_equal(cgroup_thaw(group), 0);
-	assert_false(cgroup_frozen(group));
+	assert_false(cgroup_is_frozen(group));
 	while (*ticks == before)
 		usleep(1000);
 	kill(pid, SIGKILL);
@@ -143,11 +143,11 @@ static void test_no_group(void **state)
 	assert_int_equal(cgroup_kill("/no/group", 0), -ENOENT);
 	assert_int_equal(cgroup_pids("/no/group", pids, 1), -ENOENT);
 	assert_int_equal(cgroup_cpu_usec("/no/group", &usec), -ENOENT);
-	assert_false(cgroup_frozen("/no/group"));
+	assert_false(cgroup_is_frozen("/no/group"));
 	assert_int_equal(cgroup_create("/no/group"), -ENOENT);
 	/* A directory, but not a group. */
 	assert_int_equal(cgroup_freeze("/tmp", 0), -ENOENT);
-	assert_false(cgroup_frozen("/tmp"));
+	assert_false(cgroup_is_frozen("/tmp"));
 }
 
 static void test_self(void **state)

@@ -362,7 +362,7 @@ static void test_check(void **state)
 	chan_set_budget(c, &budget);
 	write_frame(peer, 1, 9);
 	assert_int_equal(chan_recv(c, &f, 1000), 1);
-	chan_rest(c);
+	chan_release_buffers(c);
 	assert_int_equal(budget.used, 0);
 	write_frame(peer, 1, 3);
 	assert_int_equal(chan_recv(c, &f, 1000), 1);

@@ -20,7 +20,7 @@
 
 struct world {
 	char *dir;
-	struct times_source source;
+	struct task_times_source source;
 	struct demand *demand;
 	int64_t now;
 };
@@ -28,16 +28,16 @@ struct world {
 static void world_new(struct world *w)
 {
 	*w = (struct world){.dir = test_mkdir(), .now = SECOND};
-	times_open(&w->source, w->dir);
+	task_times_open(&w->source, w->dir);
 	assert_int_equal(w->source.fd, -1);
-	w->demand = demand_new(&w->source, NULL, NULL);
+	w->demand = cpu_demand_new(&w->source, NULL, NULL);
 	assert_non_null(w->demand);
 }
 
 static void world_free(struct world *w)
 {
-	demand_free(w->demand);
-	times_close(&w->source);
+	cpu_demand_free(w->demand);
+	task_times_close(&w->source);
 	test_rmdir(w->dir);
 }
 
@@ -58,10 +58,10 @@ static void set_task(struct world *w, int pid, int tid, uint64_t run, uint64_t w
 static uint32_t second(struct world *w, int count, uint32_t used, uint32_t pressure)
 {
 	w->now += SECOND;
-	demand_begin(w->demand, w->now);
+	cpu_demand_begin(w->demand, w->now);
 	for (int pid = 1; pid <= count; pid++)
-		demand_see(w->demand, pid);
-	return demand_end(w->demand, used, pressure);
+		cpu_demand_add_process(w->demand, pid);
+	return cpu_demand_end(w->demand, used, pressure);
 }
 
 static void test_run_and_wait(void **state)
@@ -136,14 +136,14 @@ static void test_idle(void **state)
 		assert_int_equal(second(&w, 100, 0, 0), 0);
 	for (int i = 0; i < 16; i++) {
 		second(&w, 100, 0, 0);
-		looked += demand_looked(w.demand);
+		looked += cpu_demand_measured_count(w.demand);
 	}
 	assert_in_range(looked, 50, 400);
 	set_task(&w, 77, 77, 1010, 0);
 	assert_in_range(second(&w, 100, 1000, 0), 900, 1200);
 	set_task(&w, 77, 77, 1510, 500);
 	assert_in_range(second(&w, 100, 500, 500), 950, 1050);
-	assert_in_range(demand_looked(w.demand), 1, 40);
+	assert_in_range(cpu_demand_measured_count(w.demand), 1, 40);
 	world_free(&w);
 }
 
@@ -159,8 +159,8 @@ static void test_not_ours(void **state)
 
 	(void)state;
 	world_new(&w);
-	demand_free(w.demand);
-	w.demand = demand_new(&w.source, is_even, NULL);
+	cpu_demand_free(w.demand);
+	w.demand = cpu_demand_new(&w.source, is_even, NULL);
 	for (int pid = 1; pid <= 4; pid++)
 		set_task(&w, pid, pid, 0, 0);
 	second(&w, 4, 0, 0);
@@ -204,10 +204,10 @@ static int64_t now(void)
 
 static uint32_t sample(struct demand *d, const pid_t *pids, int count)
 {
-	demand_begin(d, now());
+	cpu_demand_begin(d, now());
 	for (int i = 0; i < count; i++)
-		demand_see(d, pids[i]);
-	return demand_end(d, 0, 0);
+		cpu_demand_add_process(d, pids[i]);
+	return cpu_demand_end(d, 0, 0);
 }
 
 /* Three busy threads in two processes and one that sleeps are three runnable tasks, however many
@@ -216,11 +216,11 @@ static void test_real(const char *root)
 {
 	const struct timespec pause = {.tv_nsec = 700000000};
 	pid_t pids[3] = {spawn(2), spawn(1), spawn(0)};
-	struct times_source source;
+	struct task_times_source source;
 	struct demand *d;
 
-	times_open(&source, root);
-	d = demand_new(&source, NULL, NULL);
+	task_times_open(&source, root);
+	d = cpu_demand_new(&source, NULL, NULL);
 	nanosleep(&pause, NULL);
 	sample(d, pids, 3);
 	nanosleep(&pause, NULL);
@@ -230,8 +230,8 @@ static void test_real(const char *root)
 		waitpid(pids[i], NULL, 0);
 	}
 	assert_int_equal(sample(d, pids, 3), 0);
-	demand_free(d);
-	times_close(&source);
+	cpu_demand_free(d);
+	task_times_close(&source);
 }
 
 static void test_real_kernel(void **state)
@@ -249,7 +249,7 @@ static void test_real_proc(void **state)
 
 static void test_gone(void **state)
 {
-	struct times_source source;
+	struct task_times_source source;
 	pid_t pid = fork();
 	struct times t;
 
@@ -257,11 +257,11 @@ static void test_gone(void **state)
 	if (pid == 0)
 		_exit(0);
 	waitpid(pid, NULL, 0);
-	times_open(&source, "");
-	assert_true(times_of(&source, pid, &t) < 0);
-	assert_int_equal(times_of(&source, getpid(), &t), 0);
+	task_times_open(&source, "");
+	assert_true(task_times_read(&source, pid, &t) < 0);
+	assert_int_equal(task_times_read(&source, getpid(), &t), 0);
 	assert_true(t.run > 0);
-	times_close(&source);
+	task_times_close(&source);
 }
 
 int main(void)

@@ -14,7 +14,7 @@ static void check_memory(const struct limits *l, uint64_t total, uint64_t free)
 {
 	uint64_t t = 16 * GIB, f = 8 * GIB;
 
-	assert_int_equal(limits_memory(l, &t, &f), total != 16 * GIB);
+	assert_int_equal(cgroup_limits_memory(l, &t, &f), total != 16 * GIB);
 	assert_int_equal(t, total);
 	assert_int_equal(f, free);
 }
@@ -29,17 +29,17 @@ static void test_none(void **state)
 	struct limits l;
 
 	(void)state;
-	assert_int_equal(limits_find(&l, dir), -ENOENT);
+	assert_int_equal(cgroup_limits_find(&l, dir), -ENOENT);
 	put(dir, "proc/self/cgroup", "0::/system.slice/mosixd.service/main\n");
 	put(dir, "proc/self/mountinfo", v2_mount);
 	put(dir, "sys/fs/cgroup/system.slice/mosixd.service/cpu.max", "max 100000\n");
 	put(dir, "sys/fs/cgroup/system.slice/mosixd.service/memory.max", "max\n");
 	put(dir, "sys/fs/cgroup/system.slice/mosixd.service/memory.current", "123456\n");
-	assert_int_equal(limits_find(&l, dir), 0);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
 	assert_int_equal(l.v2.count, 4);
 	assert_int_equal(l.cpu.count, 0);
-	assert_string_equal(limits_top(&l) + strlen(dir), "/sys/fs/cgroup");
-	assert_int_equal(limits_cpu(&l), 0);
+	assert_string_equal(cgroup_limits_top(&l) + strlen(dir), "/sys/fs/cgroup");
+	assert_int_equal(cgroup_limits_cpu(&l), 0);
 	check_memory(&l, 16 * GIB, 8 * GIB);
 	test_rmdir(dir);
 }
@@ -65,15 +65,15 @@ static void test_v2(void **state)
 	put(dir, "sys/fs/cgroup/a.slice/memory.current", "4000000000\n");
 	put(dir, "sys/fs/cgroup/a.slice/memory.swap.max", "104857600\n");
 	put(dir, "sys/fs/cgroup/a.slice/memory.swap.current", "4857600\n");
-	assert_int_equal(limits_find(&l, dir), 0);
-	assert_int_equal(limits_cpu(&l), 1250);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
+	assert_int_equal(cgroup_limits_cpu(&l), 1250);
 	check_memory(&l, 2 * GIB, 4 * GIB - 4000000000ull);
-	limits_swap(&l, &total, &free);
+	cgroup_limits_swap(&l, &total, &free);
 	assert_int_equal(total, 100 * MIB);
 	assert_int_equal(free, 100000000);
 	/* It is looked at anew each time. */
 	put(dir, "sys/fs/cgroup/a.slice/cpu.max", "max 20000\n");
-	assert_int_equal(limits_cpu(&l), 1500);
+	assert_int_equal(cgroup_limits_cpu(&l), 1500);
 	put(dir, "sys/fs/cgroup/a.slice/b.service/memory.current", "2200000000\n");
 	put(dir, "sys/fs/cgroup/a.slice/b.service/memory.stat", "inactive_file 0\n");
 	check_memory(&l, 2 * GIB, 0);
@@ -99,13 +99,13 @@ static void test_v1(void **state)
 	put(dir, "run/cg 1/memory/memory.limit_in_bytes", "536870912\n");
 	put(dir, "run/cg 1/memory/memory.usage_in_bytes", "314572800\n");
 	put(dir, "run/cg 1/memory/memory.stat", "inactive_file 1\ntotal_inactive_file 104857600\n");
-	assert_int_equal(limits_find(&l, dir), 0);
-	assert_int_equal(limits_cpu(&l), 250);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
+	assert_int_equal(cgroup_limits_cpu(&l), 250);
 	check_memory(&l, 512 * MIB, 312 * MIB);
 	/* None. */
 	put(dir, "run/cg 1/cpu/cpu.cfs_quota_us", "-1\n");
 	put(dir, "run/cg 1/memory/memory.limit_in_bytes", "9223372036854771712\n");
-	assert_int_equal(limits_cpu(&l), 0);
+	assert_int_equal(cgroup_limits_cpu(&l), 0);
 	check_memory(&l, 16 * GIB, 8 * GIB);
 	test_rmdir(dir);
 }
@@ -125,9 +125,9 @@ static void test_part_of_tree(void **state)
 	put(dir, "sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
 	put(dir, "sys/fs/cgroup/cpu/sub/cpu.cfs_quota_us", "50000\n");
 	put(dir, "sys/fs/cgroup/cpu/sub/cpu.cfs_period_us", "100000\n");
-	assert_int_equal(limits_find(&l, dir), 0);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
 	assert_int_equal(l.cpu.count, 2);
-	assert_int_equal(limits_cpu(&l), 500);
+	assert_int_equal(cgroup_limits_cpu(&l), 500);
 	assert_int_equal(l.v2.count, 1);
 	test_rmdir(dir);
 }
@@ -140,15 +140,15 @@ static void test_nonsense(void **state)
 	(void)state;
 	put(dir, "proc/self/cgroup", "rubbish\n::\n0::\n5:cpu\n");
 	put(dir, "proc/self/mountinfo", "x\n - cgroup2\n1 2 3:4 / - cgroup cgroup rw,cpu\n");
-	assert_int_equal(limits_find(&l, dir), 0);
-	assert_int_equal(limits_cpu(&l), 0);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
+	assert_int_equal(cgroup_limits_cpu(&l), 0);
 	put(dir, "proc/self/cgroup", "0::/a\n");
 	put(dir, "proc/self/mountinfo", v2_mount);
 	put(dir, "sys/fs/cgroup/a/cpu.max", "0 0\n");
 	put(dir, "sys/fs/cgroup/cpu.max", "99999999999999999999 1\n");
 	put(dir, "sys/fs/cgroup/a/memory.max", "\n");
-	assert_int_equal(limits_find(&l, dir), 0);
-	assert_true(limits_cpu(&l) == 0 || limits_cpu(&l) == UINT32_MAX);
+	assert_int_equal(cgroup_limits_find(&l, dir), 0);
+	assert_true(cgroup_limits_cpu(&l) == 0 || cgroup_limits_cpu(&l) == UINT32_MAX);
 	check_memory(&l, 16 * GIB, 8 * GIB);
 	test_rmdir(dir);
 }

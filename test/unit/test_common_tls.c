@@ -308,7 +308,7 @@ static void test_chan(void **state)
 	for (uint16_t i = 0; i < 10; i++)
 		assert_int_equal(chan_send(a, i, body, i % 2 ? sizeof(body) : i, -1), 0);
 	assert_int_equal(chan_send(a, 1, "x", 1, STDERR_FILENO), -EINVAL);
-	assert_false(chan_ready(a));
+	assert_false(chan_is_ready(a));
 	while (got < 10) {
 		struct chan_frame f;
 		struct pollfd w[2] = {
@@ -331,7 +331,7 @@ static void test_chan(void **state)
 				assert_int_equal(f.type, got++);
 		}
 	}
-	assert_true(chan_ready(a) && chan_ready(b));
+	assert_true(chan_is_ready(a) && chan_is_ready(b));
 }
 
 static void test_chan_wrong_key(void **state)
@@ -349,7 +349,7 @@ static void test_chan_wrong_key(void **state)
 	}
 	assert_int_equal(ra, -EACCES);
 	assert_int_equal(rb, -EACCES);
-	assert_false(chan_ready(a));
+	assert_false(chan_is_ready(a));
 	assert_int_equal(chan_events(a), 0);
 	assert_int_equal(chan_flush(a, 1000), -EACCES);
 }

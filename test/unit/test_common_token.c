@@ -8,8 +8,8 @@ static void assert_same(const char *a, const char *b)
 {
 	struct token x, y;
 
-	assert_int_equal(token_read(a, &x), 0);
-	assert_int_equal(token_read(b, &y), 0);
+	assert_int_equal(token_parse(a, &x), 0);
+	assert_int_equal(token_parse(b, &y), 0);
 	assert_memory_equal(&x, &y, sizeof(x));
 }
 
@@ -35,7 +35,7 @@ static void not_tokens(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
-		assert_int_equal(token_read(texts[i], &t), -EINVAL);
+		assert_int_equal(token_parse(texts[i], &t), -EINVAL);
 }
 
 static void each_is_another(void **state)
@@ -47,8 +47,8 @@ static void each_is_another(void **state)
 	assert_int_equal(token_new(a), 0);
 	assert_int_equal(token_new(b), 0);
 	assert_int_equal(strlen(a), TOKEN_TEXT - 1);
-	assert_int_equal(token_read(a, &x), 0);
-	assert_int_equal(token_read(b, &y), 0);
+	assert_int_equal(token_parse(a, &x), 0);
+	assert_int_equal(token_parse(b, &y), 0);
 	assert_memory_not_equal(x.id, y.id, sizeof(x.id));
 	assert_memory_not_equal(x.key, y.key, sizeof(x.key));
 	/* The name tells nothing of the key. */
@@ -62,14 +62,14 @@ static void each_letter_counts(void **state)
 	struct token x, y;
 
 	(void)state;
-	assert_int_equal(token_read(token, &x), 0);
+	assert_int_equal(token_parse(token, &x), 0);
 	for (size_t i = 0; i < sizeof(token) - 1; i++) {
 		for (const char *c = "12480fgz"; *c; c++) {
 			char other[sizeof(token)];
 
 			memcpy(other, token, sizeof(token));
 			other[i] = *c;
-			assert_int_equal(token_read(other, &y), 0);
+			assert_int_equal(token_parse(other, &y), 0);
 			assert_int_equal(!memcmp(x.key, y.key, sizeof(x.key)), *c == '0');
 		}
 	}

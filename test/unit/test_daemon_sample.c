@@ -147,8 +147,8 @@ static void test_container(void **state)
 	set_process(dir, 100, 0, 0);
 	set_process(dir, 101, 0, 0);
 	node_open(&n, dir, false, path);
-	demand_free(n.demand);
-	n.demand = demand_new(&n.source, is_101, NULL);
+	cpu_demand_free(n.demand);
+	n.demand = cpu_demand_new(&n.source, is_101, NULL);
 	sample_node_look(&n, SECOND, &jobs, &r);
 	assert_int_equal(r.cpus, 250);
 	assert_int_equal(r.mem_total, 512);

@@ -164,7 +164,7 @@ static void consume(struct world *w, unsigned int stream)
 		w->got[stream] += n;
 		endpoint_delivered(w->ep[side], stream, n);
 	}
-	if (endpoint_at_end(w->ep[side], stream)) {
+	if (endpoint_is_at_end(w->ep[side], stream)) {
 		assert_int_equal(w->got[stream], w->want[stream]);
 		endpoint_end_delivered(w->ep[side], stream);
 	}
@@ -232,9 +232,9 @@ static void transmit(struct world *w)
 static bool all_done(const struct world *w)
 {
 	for (unsigned int s = 0; s < LINK_STREAMS; s++)
-		if (!endpoint_finished(w->ep[sender_side(s)], s))
+		if (!endpoint_is_finished(w->ep[sender_side(s)], s))
 			return false;
-	return endpoint_control_finished(w->ep[0]) && endpoint_control_finished(w->ep[1]);
+	return endpoint_control_is_finished(w->ep[0]) && endpoint_control_is_finished(w->ep[1]);
 }
 
 static void world_step(struct world *w, uint32_t trouble)
@@ -334,7 +334,7 @@ static int pair_setup(void **state)
 	endpoint_path_up(p->deputy);
 	endpoint_path_up(p->guest);
 	exchange(p->deputy, p->guest);
-	return endpoint_synced(p->deputy) && endpoint_synced(p->guest) ? 0 : -1;
+	return endpoint_is_synced(p->deputy) && endpoint_is_synced(p->guest) ? 0 : -1;
 }
 
 static int pair_teardown(void **state)
@@ -381,15 +381,15 @@ static void test_broken_survives_a_cut(void **state)
 	endpoint_path_down(p->guest);
 	assert_int_equal(endpoint_put(p->guest, LINK_OUT, "more", 4), 0);
 	endpoint_put_eof(p->guest, LINK_OUT);
-	assert_false(endpoint_finished(p->guest, LINK_OUT));
+	assert_false(endpoint_is_finished(p->guest, LINK_OUT));
 	endpoint_path_up(p->deputy);
 	endpoint_path_up(p->guest);
 	exchange(p->guest, p->deputy);
-	assert_true(endpoint_broken(p->guest, LINK_OUT));
-	assert_true(endpoint_finished(p->guest, LINK_OUT));
-	assert_true(endpoint_break_known(p->deputy, LINK_OUT));
-	assert_true(endpoint_closed(p->deputy, LINK_OUT));
-	assert_false(endpoint_at_end(p->deputy, LINK_OUT));
+	assert_true(endpoint_is_broken(p->guest, LINK_OUT));
+	assert_true(endpoint_is_finished(p->guest, LINK_OUT));
+	assert_true(endpoint_is_break_acked(p->deputy, LINK_OUT));
+	assert_true(endpoint_is_closed(p->deputy, LINK_OUT));
+	assert_false(endpoint_is_at_end(p->deputy, LINK_OUT));
 }
 
 static void test_window_size_is_the_latest(void **state)
@@ -408,7 +408,7 @@ static void test_window_size_is_the_latest(void **state)
 	endpoint_control_done(p->guest);
 	assert_false(endpoint_control_next(p->guest, &f));
 	exchange(p->deputy, p->guest);
-	assert_true(endpoint_control_finished(p->deputy));
+	assert_true(endpoint_control_is_finished(p->deputy));
 }
 
 /* A daemon that restarts may give one end a new path before the other knows that the old is gone.
@@ -423,7 +423,7 @@ static void test_one_sided_new_path(void **state)
 	assert_true(endpoint_next_to_send(p->deputy, &f)); /* lost */
 	endpoint_path_up(p->guest);
 	exchange(p->guest, p->deputy);
-	assert_true(endpoint_synced(p->guest));
+	assert_true(endpoint_is_synced(p->guest));
 	assert_int_equal(endpoint_pending(p->guest, LINK_IN, &data), 3);
 }
 

@@ -132,11 +132,11 @@ static void test_spec_mounts(void **state)
 	struct err e;
 
 	(void)state;
-	assert_int_equal(guest_spec_mounts(good, 1, &v, &e), 0);
+	assert_int_equal(job_spec_mounts(good, 1, &v, &e), 0);
 	assert_string_equal(v[0], "/home");
 	strings_freep(&v);
-	assert_int_equal(guest_spec_mounts(bad, 1, &v, &e), -EINVAL);
-	assert_int_equal(guest_spec_mounts(good, 10000, &v, &e), -EINVAL);
+	assert_int_equal(job_spec_mounts(bad, 1, &v, &e), -EINVAL);
+	assert_int_equal(job_spec_mounts(good, 10000, &v, &e), -EINVAL);
 }
 
 static void test_spec_init(void **state)
@@ -148,19 +148,19 @@ static void test_spec_init(void **state)
 	struct err e;
 
 	(void)state;
-	assert_int_equal(guest_spec_init(&spec, &s, &e), -EINVAL);
+	assert_int_equal(job_spec_to_init(&spec, &s, &e), -EINVAL);
 	spec.has_uid = spec.has_gid = spec.has_cwd = 1;
 	spec.cwd = (ProtobufCBinaryData){1, (uint8_t *)"/"};
-	assert_int_equal(guest_spec_init(&spec, &s, &e), -EINVAL);
+	assert_int_equal(job_spec_to_init(&spec, &s, &e), -EINVAL);
 	spec.n_argv = 1;
 	spec.argv = args;
 	spec.n_ignored_signals = 4;
 	spec.ignored_signals = ignored;
-	assert_int_equal(guest_spec_init(&spec, &s, &e), 0);
+	assert_int_equal(job_spec_to_init(&spec, &s, &e), 0);
 	assert_int_equal(s.ignored, 3);
 	assert_string_equal(s.argv[0], "true");
 	assert_null(s.envp[0]);
-	guest_spec_done(&s);
+	job_spec_init_done(&s);
 }
 
 int main(void)

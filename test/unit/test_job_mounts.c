@@ -102,9 +102,9 @@ static void test_valid(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
-		assert_true(mount_point_valid(good[i]));
+		assert_true(mount_point_is_valid(good[i]));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_false(mount_point_valid(bad[i]));
+		assert_false(mount_point_is_valid(bad[i]));
 }
 
 static void test_this_machine(void **state)
@@ -115,7 +115,7 @@ static void test_this_machine(void **state)
 	assert_int_equal(mounts_home(&m, &mfs), 0);
 	mounts_done(&mfs);
 	for (size_t i = 0; i < m.count; i++) {
-		assert_true(mount_point_valid(m.points[i]));
+		assert_true(mount_point_is_valid(m.points[i]));
 		if (i)
 			assert_true(strcmp(m.points[i - 1], m.points[i]) < 0);
 	}

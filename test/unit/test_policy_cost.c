@@ -33,7 +33,7 @@ static struct cost_scale scale(double longest)
 	struct cost_scale s;
 
 	cost_scale_init(&s, 8, 1);
-	cost_scale_know(&s, longest);
+	cost_scale_add_time(&s, longest);
 	return s;
 }
 
@@ -51,12 +51,12 @@ static void test_price(void **state)
 		double p = cost_price(&s, u);
 
 		assert_true(isfinite(p) && p > last);
-		assert_true(fabs(cost_unprice(&s, p) - u) < 1e-6 * (1 + u));
+		assert_true(fabs(cost_price_inverse(&s, p) - u) < 1e-6 * (1 + u));
 		last = p;
 	}
 	cost_scale_init(&s, 1000, 1);
 	assert_true(fabs(cost_price(&s, 0.5) - (sqrt(1000) - 1) / 999) < 1e-9);
-	assert_true(isinf(cost_unprice(&s, (double)INFINITY)));
+	assert_true(isinf(cost_price_inverse(&s, (double)INFINITY)));
 }
 
 static void test_time(void **state)
@@ -180,7 +180,7 @@ static void test_finite(void **state)
 		cost_node_init(&cn, &n, n.runnable);
 		cost_node_price(&s, &cn);
 		cost_job_init(&cj, &j);
-		assert_true(cost_at_least(&s, &cn, &cj, cost_time(&cn, cj.tasks)) <=
+		assert_true(cost_lower_bound(&s, &cn, &cj, cost_time(&cn, cj.tasks)) <=
 			    c * (1 + 1e-9) + 1e-9);
 	}
 }

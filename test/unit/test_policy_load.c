@@ -176,13 +176,13 @@ static void test_owner(void **state)
 	struct node_facts n = {.cpus = 1000, .runnable = 3000};
 
 	(void)state;
-	assert_false(load_owner_busy(false, &n, 3000));
-	assert_false(load_owner_busy(false, &n, 2501));
-	assert_true(load_owner_busy(false, &n, 2500));
-	assert_true(load_owner_busy(true, &n, 2750));
-	assert_false(load_owner_busy(true, &n, 2751));
+	assert_false(load_is_owner_busy(false, &n, 3000));
+	assert_false(load_is_owner_busy(false, &n, 2501));
+	assert_true(load_is_owner_busy(false, &n, 2500));
+	assert_true(load_is_owner_busy(true, &n, 2750));
+	assert_false(load_is_owner_busy(true, &n, 2751));
 	/* Guests want more than was seen to run. */
-	assert_false(load_owner_busy(true, &n, 9000));
+	assert_false(load_is_owner_busy(true, &n, 9000));
 }
 
 static void test_memory_low(void **state)
@@ -190,14 +190,14 @@ static void test_memory_low(void **state)
 	struct node_facts n = {.mem_total = 4000, .mem_free = 999};
 
 	(void)state;
-	assert_false(load_memory_low(false, &n, 99));
-	assert_true(load_memory_low(false, &n, 100));
-	assert_true(load_memory_low(true, &n, 25));
-	assert_false(load_memory_low(true, &n, 24));
+	assert_false(load_is_memory_low(false, &n, 99));
+	assert_true(load_is_memory_low(false, &n, 100));
+	assert_true(load_is_memory_low(true, &n, 25));
+	assert_false(load_is_memory_low(true, &n, 24));
 	n.mem_free = 1000;
-	assert_false(load_memory_low(true, &n, 1000));
+	assert_false(load_is_memory_low(true, &n, 1000));
 	n = (struct node_facts){0}; /* nothing is known of it */
-	assert_false(load_memory_low(false, &n, 1000));
+	assert_false(load_is_memory_low(false, &n, 1000));
 }
 
 int main(void)

@@ -197,8 +197,8 @@ static void test_recall(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < sizeof(recalls) / sizeof(recalls[0]); i++) {
-		int r = reconcile_recall(&job, recalls[i].found, recalls[i].count,
-					 recalls[i].all_told);
+		int r = reconcile_find_true_copy(&job, recalls[i].found, recalls[i].count,
+						 recalls[i].all_told);
 
 		if (r != recalls[i].index)
 			fail_msg("%s: %d, not %d", recalls[i].what, r, recalls[i].index);

@@ -113,20 +113,20 @@ def by_seed():
 
 def errors():
     """What is wrong with options is said before anything runs, and what failed afterwards."""
-    for line, text in (("--frob", "unrecognized option '--frob'"), ("frob", 'nothing to be done with "frob"'),
-                       ("--nodes", "requires an argument"), ("--nodes 0", 'nodes: "0" is not possible'),
-                       ("--nodes 10001", 'nodes: "10001" is not possible'), ("--seed -1", 'seed: "-1" is not possible'),
-                       ("--policy ours,frob", 'policy: "ours,frob" is not possible'),
-                       ("--scenario /none", "/none is no preset and cannot be opened"),
+    for line, text in (("--frob", "unrecognized option '--frob'"), ("frob", 'unexpected argument "frob"'),
+                       ("--nodes", "requires an argument"), ("--nodes 0", 'nodes: invalid value "0"'),
+                       ("--nodes 10001", 'nodes: invalid value "10001"'), ("--seed -1", 'seed: invalid value "-1"'),
+                       ("--policy ours,frob", 'policy: invalid value "ours,frob"'),
+                       ("--scenario /none", "/none is not a preset and cannot be opened"),
                        ("--nodes 8 --homes 9", "homes: there are only 8 nodes"),
-                       ("--cpus 0.5-2", "cpus: from one number to another"),
-                       ("--length pareto:1,1", "these lengths have no mean")):
+                       ("--cpus 0.5-2", "cpus: a range counts whole CPUs"),
+                       ("--length pareto:1,1", "needs job lengths with a finite mean")):
         said = sim(*line.split(), check=2)
         assert re.match(r"\S*mosix-sim: ", said) and text in said.splitlines()[0], (line, said)
     for line, text in (("--hours 0.0001 --arrivals rate:0.001", "no job arrives in this time"),
                        ("--trace /none", "the trace /none cannot be read: No such file"),
                        ("--write-trace /none/x", "/none/x cannot be written: No such file"),
-                       ("--plot /none/x", "/none/x cannot be made: No such file")):
+                       ("--plot /none/x", "/none/x cannot be created: No such file")):
         said = sim(*SMALL, *line.split(), check=1)
         assert said.startswith("mosix-sim: ") and said.count("\n") == 1 and text in said, (line, said)
     for options in [], ["--json"]:

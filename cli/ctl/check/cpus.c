@@ -39,7 +39,7 @@ static bool read_cpu(const json_t *report, struct cpu *ret)
 
 static bool is_same_kind(const struct cpu *a, const struct cpu *b)
 {
-	return cpu_subset(a, b, "", NULL) && cpu_subset(b, a, "", NULL);
+	return cpu_is_subset(a, b, "", NULL) && cpu_is_subset(b, a, "", NULL);
 }
 
 static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struct kind *kinds)
@@ -65,7 +65,7 @@ static void judge_pair(const struct kind *from, const struct kind *to, struct fi
 {
 	struct err e;
 
-	if (cpu_subset(&from->cpu, &to->cpu, to->nodes.text, &e))
+	if (cpu_is_subset(&from->cpu, &to->cpu, to->nodes.text, &e))
 		return;
 	/* Cut off the advice after the colon, which is meant for a single job. */
 	e.text[strcspn(e.text, ":")] = '\0';

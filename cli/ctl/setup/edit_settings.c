@@ -35,7 +35,7 @@ static const char *skip_blanks(const char *p)
 static bool is_section(const char *line, const char *name)
 {
 	const char *typed = skip_blanks(line + 1);
-	size_t len = conf_name_at(typed, name);
+	size_t len = conf_match_name(typed, name);
 
 	return len && *skip_blanks(typed + len) == ']';
 }
@@ -43,7 +43,7 @@ static bool is_section(const char *line, const char *name)
 /* True if @line has the form "key = …". */
 static bool is_assignment(const char *line, const char *key)
 {
-	size_t len = conf_name_at(line, key);
+	size_t len = conf_match_name(line, key);
 	char next = *skip_blanks(line + len);
 
 	return len && (next == '=' || next == ':');
@@ -232,7 +232,7 @@ int conf_file_unset(const char *path, const char *section, const char *key, stru
 	return unset_setting(path, section, key, false, e);
 }
 
-int conf_file_take_back(const char *path, const char *section, const char *key, struct err *e)
+int conf_file_unset_marked(const char *path, const char *section, const char *key, struct err *e)
 {
 	return unset_setting(path, section, key, true, e);
 }

@@ -80,7 +80,7 @@ static int ask_by_ssh(const struct ctl *ctl, struct letter *ret, struct err *e)
 
 	(void)gethostname(name, sizeof(name) - 1);
 	guess_address(ctl, address);
-	snprintf(remote, sizeof(remote), REMOTE, letter_name_ok(name) ? name : "-", address);
+	snprintf(remote, sizeof(remote), REMOTE, letter_is_valid_name(name) ? name : "-", address);
 	ret_run = run_program(argv, false, &r);
 	if (ret_run < 0)
 		return err_sys(e, ret_run, "cannot run ssh");
@@ -330,7 +330,7 @@ static bool has_valid_invite_args(const struct ctl *ctl)
 {
 	struct in_addr a;
 
-	if (ctl->argc > 0 && strcmp(ctl->argv[0], "-") != 0 && !letter_name_ok(ctl->argv[0]))
+	if (ctl->argc > 0 && strcmp(ctl->argv[0], "-") != 0 && !letter_is_valid_name(ctl->argv[0]))
 		return false;
 	return ctl->argc < 2 || (ctl->argc == 2 && inet_pton(AF_INET, ctl->argv[1], &a) == 1);
 }

@@ -32,7 +32,7 @@ static int deposit_letter(struct ctl *ctl, const char *token, char *text)
 	struct err e;
 	int r;
 
-	r = token_read(token, &t);
+	r = token_parse(token, &t);
 	if (r < 0)
 		return ctl_fail(CTL_FAILED, (err_sys(&e, r, "cannot use the token"), &e));
 	memcpy(secret, t.id, sizeof(t.id));
@@ -106,7 +106,7 @@ static int read_token(struct token *ret, struct err *e)
 		return err_set(e, -EINVAL,
 			       "a token is needed on standard input: 'mosixctl invite' "
 			       "on a node of the cluster prints one");
-	r = token_read(line, ret);
+	r = token_parse(line, ret);
 	explicit_bzero(line, sizeof(line));
 	if (r == -EINVAL)
 		return err_set(e, r,

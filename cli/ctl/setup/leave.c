@@ -249,8 +249,8 @@ static int clean_settings(struct err *e)
 	int r = conf_file_unset(CONF_FILE, "cluster", "seeds", e);
 
 	if (r == 0)
-		r = conf_file_take_back(CONF_FILE, "node", "port", e);
-	return r ? r : conf_file_take_back(CONF_FILE, "cluster", "grace", e);
+		r = conf_file_unset_marked(CONF_FILE, "node", "port", e);
+	return r ? r : conf_file_unset_marked(CONF_FILE, "cluster", "grace", e);
 }
 
 static int clean_files(struct setup *s)

@@ -31,7 +31,7 @@ void letter_done(struct letter *l)
 	l->map = NULL;
 }
 
-bool letter_name_ok(const char *name)
+bool letter_is_valid_name(const char *name)
 {
 	size_t len = strlen(name);
 

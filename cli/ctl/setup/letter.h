@@ -26,7 +26,7 @@ void letter_done(struct letter *l);
  */
 int letter_write(struct ctl *ctl, const char *name, struct letter *ret);
 /* True if @name has only the characters of a host name, and so is safe in a shell command. */
-bool letter_name_ok(const char *name);
+bool letter_is_valid_name(const char *name);
 json_t *letter_to_json(const struct letter *l);
 /*
  * Parses and validates the JSON text of a letter from another machine. Returns 0 or a negative

@@ -77,7 +77,7 @@ int conf_file_set(const char *path, const char *section, const char *key, const 
  */
 int conf_file_unset(const char *path, const char *section, const char *key, struct err *e);
 /* Like conf_file_unset(), but only if conf_file_set() wrote the line. */
-int conf_file_take_back(const char *path, const char *section, const char *key, struct err *e);
+int conf_file_unset_marked(const char *path, const char *section, const char *key, struct err *e);
 /* Replaces the contents of a file, keeping its mode and owner. Follows a symbolic link. */
 int setup_replace_file(const char *path, const char *text, struct err *e);
 

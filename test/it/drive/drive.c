@@ -207,10 +207,10 @@ static void on_event(struct move *m, struct end *e, const struct engine_event *e
 		m->copied = true;
 		break;
 	case ENGINE_PAUSE:
-		watch_pause(m->src.en, m->from->cgroup, &waits, ev->pid);
+		write_watch_pause(m->src.en, m->from->cgroup, &waits, ev->pid);
 		break;
 	case ENGINE_GO_ON:
-		if (watch_go_on(m->from->cgroup, &waits) < 0)
+		if (write_watch_resume(m->from->cgroup, &waits) < 0)
 			wrong("the job cannot go on");
 		break;
 	case ENGINE_READY:
@@ -327,7 +327,7 @@ static void copy_memory(struct move *m, const struct engine_dump *d)
 {
 	double deadline = now_ms() + MOVE_MS;
 
-	watch_begin(m->src.en, m->from->cgroup, &waits);
+	write_watch_begin(m->src.en, m->from->cgroup, &waits);
 	if (engine_copy(m->src.en, d, true) < 0)
 		wrong("engine_copy");
 	while (!m->copied && !m->src.over && !m->dst.over) {
