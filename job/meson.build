@@ -10,7 +10,7 @@ lib_link = static_library('job-link',
 dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc)
 
 lib_job = static_library('job',
-  'container/container.c', 'container/container_start.c', 'container/job_spec.c', 'init/spec.c', 'container/mounts.c', 'container/stdio_ends.c',
+  'container/container.c', 'container/container_start.c', 'container/job_spec.c', 'init/spec.c', 'container/home_mounts.c', 'container/stdio_ends.c',
   'container/stdio_move.c', 'container/terminal.c', 'container/usage.c',
   c_args: job_args,
   include_directories: root_inc,
@@ -30,7 +30,7 @@ executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_fil
 )
 
 executable('mosix-guest',
-  'guest/obstacles.c', 'guest/daemon_link.c', 'guest/move_destination.c', 'guest/lifecycle.c', 'guest/late_memory.c', 'guest/main.c',
+  'guest/obstacles.c', 'guest/daemon_connection.c', 'guest/move_destination.c', 'guest/lifecycle.c', 'guest/late_memory.c', 'guest/main.c',
   'guest/move.c', 'guest/probes.c', 'guest/relay.c', 'guest/socket_names.c', 'guest/move_source.c', 'guest/carried_state.c',
   'guest/lease.c', 'guest/checkpoint.c', 'guest/stats.c', 'guest/store_process.c', 'guest/tree_walks.c', 'guest/keeper.c',
   'guest/open_rate.c',

@@ -4,7 +4,7 @@
  * and --help.
  */
 #include "sim/conf.h"
-#include "sim/policy.h"
+#include "sim/policies/policy.h"
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>

@@ -78,7 +78,7 @@ struct sim_conf {
 	double hours; /* time in which jobs arrive */
 	double drain; /* extra hours for the remaining jobs; negative: unlimited */
 	uint64_t seed;
-	uint32_t policies; /* bit n: policy n of sim/policy.h */
+	uint32_t policies; /* bit n: policy n of sim/policies/policy.h */
 };
 
 struct conf_key {

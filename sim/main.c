@@ -4,8 +4,8 @@
  * parses the command line, builds one trace and runs each policy on it.
  */
 #include "common/cleanup.h"
-#include "sim/policy.h"
-#include "sim/report.h"
+#include "sim/policies/policy.h"
+#include "sim/report/report.h"
 #include "sim/run.h"
 #include <argp.h>
 #include <errno.h>

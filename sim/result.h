@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The measurements of one run of one policy. run.c fills them in, and report.h prints them. */
+/* The measurements of one run of one policy. run.c fills them in, and sim/report/report.h prints
+ * them. */
 #ifndef MOSIX_SIM_RESULT_H
 #define MOSIX_SIM_RESULT_H
 
-#include "sim/know.h"
+#include "sim/knowledge/knowledge.h"
 
 #define RESULT_POINTS 720 /* most points of a curve over time */
 

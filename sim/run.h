@@ -8,8 +8,8 @@
 #define MOSIX_SIM_RUN_H
 
 #include "sim/cluster.h"
-#include "sim/know.h"
-#include "sim/policy.h"
+#include "sim/knowledge/knowledge.h"
+#include "sim/policies/policy.h"
 #include "sim/result.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state and internal functions of the worker at the destination of a move. restore.c runs the
- * main loop, and calls receive.c, prepare_images.c and late_memory.c.
+ * The state and internal functions of the worker at the destination of a move. destination.c runs
+ * the main loop, and calls receive.c, prepare_images.c and late_memory.c.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H

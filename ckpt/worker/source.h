@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state and internal functions of the worker at the source of a move. dump.c runs the main
+ * The state and internal functions of the worker at the source of a move. source.c runs the main
  * loop, send.c the image connection, and copy_rounds.c the copying of memory.
  */
 #ifndef MOSIX_CKPT_WORKER_SOURCE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Invitations: a letter that waits here for one machine which knows the token (common/net/token.h).
- * The machine connects to the node's port, the handshake proves to both that the other knows the
- * token, and the letter is gone as soon as that is done.
+ * Invitations: a letter that waits here for one machine which knows the token
+ * (common/net/join_token.h). The machine connects to the node's port, the handshake proves to both
+ * that the other knows the token, and the letter is gone as soon as that is done.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_INVITE_H
 #define MOSIX_DAEMON_CLUSTER_INVITE_H

@@ -9,7 +9,7 @@
 #include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
-#include "job/container/mounts.h"
+#include "job/container/home_mounts.h"
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "job/container/job_spec.h"
 
 #include "common/mount_point.h"
-#include "job/container/mounts.h"
+#include "job/container/home_mounts.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

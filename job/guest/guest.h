@@ -4,7 +4,7 @@
  * daemon and tells the next one what it needs to know. This header is private to job/guest/.
  *
  *	main.c              process setup, event loop, exit
- *	daemon_link.c       the connection to the daemon and its messages
+ *	daemon_connection.c       the connection to the daemon and its messages
  *	lifecycle.c         start, signals, stops and end of the job
  *	stats.c             reports the job's resource usage
  *	probes.c            measures how fast the job writes its memory and opens files
@@ -180,7 +180,7 @@ struct guest {
 	ev_prepare prepare;
 };
 
-/* daemon_link.c */
+/* daemon_connection.c */
 int guest_daemon_init(struct guest *g);
 /*
  * Sends @m to the daemon. Drops it if there is no connection: GuestHello reports the state later.

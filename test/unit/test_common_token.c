@@ -2,7 +2,7 @@
 /* Tokens: what people type is read in any form, and nothing else is one. */
 #include "test/unit/harness.h"
 
-#include "common/net/token.h"
+#include "common/net/join_token.h"
 
 static void assert_same(const char *a, const char *b)
 {

@@ -5,7 +5,7 @@
 #include "test/unit/harness.h"
 
 #include "common/mount_point.h"
-#include "job/container/mounts.h"
+#include "job/container/home_mounts.h"
 #include <sys/stat.h>
 
 static const char table[] = "22 27 0:21 / /proc rw,relatime shared:1 - proc proc rw\n"

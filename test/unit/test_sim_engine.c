@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The simulated machines against what queueing theory says, and the same bytes for the same seed.
  */
-#include "sim/report.h"
+#include "sim/report/report.h"
 #include "sim/run.h"
 #include "test/unit/sim_setting.h"
 #include <math.h>

@@ -8,8 +8,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/channel.h"
+#include "common/net/join_token.h"
 #include "common/net/message.h"
-#include "common/net/token.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>

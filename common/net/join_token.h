@@ -3,8 +3,8 @@
  * A join token is 120 random bits, such as "k3f0-9x2m-…", that an administrator copies to a machine
  * that is to join the cluster. mosixctl derives from it a public id and the key for one connection.
  */
-#ifndef MOSIX_COMMON_NET_TOKEN_H
-#define MOSIX_COMMON_NET_TOKEN_H
+#ifndef MOSIX_COMMON_NET_JOIN_TOKEN_H
+#define MOSIX_COMMON_NET_JOIN_TOKEN_H
 
 #include "common/net/cluster_key.h"
 #include "common/net/preamble.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The parts of know.h that are not gossip: exact knowledge without delay, the choice of an
+ * The parts of knowledge.h that are not gossip: exact knowledge without delay, the choice of an
  * implementation, and the statistics and formula for the age of entries.
  */
-#include "sim/know.h"
+#include "sim/knowledge/knowledge.h"
 #include "policy/gossip/gossip.h"
 #include "sim/run.h"
 #include <math.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Shared by the policies that mosix-sim compares with ours (policy_assign.c, policy_mosix.c): the
+ * Shared by the policies that mosix-sim compares with ours (assign_once.c, classic_mosix.c): the
  * list of nodes to choose from. Each entry includes the jobs that the choosing node has sent there
  * since that node last reported its load.
  */
-#ifndef MOSIX_SIM_CHOICE_H
-#define MOSIX_SIM_CHOICE_H
+#ifndef MOSIX_SIM_POLICIES_CHOOSER_H
+#define MOSIX_SIM_POLICIES_CHOOSER_H
 
 #include "sim/run.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Creates join tokens, parses their text and derives their id and key; see token.h. */
-#include "common/net/token.h"
+#include "common/net/join_token.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
  * The interface of the policies that mosix-sim compares. A policy acts for one node at a time and
  * sees only what that node knows: its own numbers and what gossip has brought.
  */
-#ifndef MOSIX_SIM_POLICY_H
-#define MOSIX_SIM_POLICY_H
+#ifndef MOSIX_SIM_POLICIES_POLICY_H
+#define MOSIX_SIM_POLICIES_POLICY_H
 
 #include "policy/balance/facts.h"
 #include <stddef.h>

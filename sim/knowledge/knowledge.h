@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * How the nodes in mosix-sim learn about each other. There are three implementations: the daemon's
- * own gossip (know_real.c), a model of it that is fast enough for 10,000 nodes (know_model.c), and
- * exact knowledge without delay (know.c).
+ * own gossip (real_gossip.c), a model of it that is fast enough for 10,000 nodes (gossip_model.c),
+ * and exact knowledge without delay (knowledge.c).
  */
-#ifndef MOSIX_SIM_KNOW_H
-#define MOSIX_SIM_KNOW_H
+#ifndef MOSIX_SIM_KNOWLEDGE_KNOWLEDGE_H
+#define MOSIX_SIM_KNOWLEDGE_KNOWLEDGE_H
 
 #include "policy/balance/facts.h"
 #include "sim/conf.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Selects the mounts of a job's tree from /proc/self/mountinfo. See mounts.h. */
-#include "job/container/mounts.h"
+#include "job/container/home_mounts.h"
 
 #include "common/cleanup.h"
 #include "common/fd.h"

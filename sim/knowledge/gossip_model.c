@@ -3,7 +3,7 @@
  * A model of gossip for large simulated clusters: it applies the rules of policy/gossip/gossip.h to
  * all nodes at once. A node stores only the time of each other node's report, in four bytes; the
  * reports themselves are stored once for all nodes. Messages arrive at once, and a death is known
- * after a fixed time. Use know_real.c to study the membership protocol.
+ * after a fixed time. Use real_gossip.c to study the membership protocol.
  */
 #include "policy/gossip/wire.h"
 #include "sim/run.h"

@@ -6,7 +6,7 @@
  * Barak, Borgstrom, Keren, "An opportunity cost approach for job assignment in a scalable computing
  * cluster" (E-PVM).
  */
-#include "sim/choice.h"
+#include "sim/policies/chooser.h"
 #include <math.h>
 
 /* ------------------------------------------------------------------ ignoring load */

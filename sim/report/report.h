@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The output of mosix-sim: tables (report_text.c), JSON (report_json.c) and charts (plot.c). */
-#ifndef MOSIX_SIM_REPORT_H
-#define MOSIX_SIM_REPORT_H
+#ifndef MOSIX_SIM_REPORT_REPORT_H
+#define MOSIX_SIM_REPORT_REPORT_H
 
 #include "common/err.h"
 #include "sim/result.h"

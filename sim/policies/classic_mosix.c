@@ -7,7 +7,7 @@
  * Sources: Barak, Guday, Wheeler, "The MOSIX Distributed Operating System"; Barak & Braverman,
  * "Memory ushering in a scalable computing cluster".
  */
-#include "sim/choice.h"
+#include "sim/policies/chooser.h"
 #include <math.h>
 
 #define JOB_FACTOR 1.30

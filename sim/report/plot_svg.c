@@ -3,7 +3,7 @@
  * Writes the SVG for the charts of plot.c. Numbers have a fixed precision, so equal runs give equal
  * files.
  */
-#include "sim/plot_svg.h"
+#include "sim/report/plot_svg.h"
 #include <math.h>
 #include <stddef.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Simple SVG charts for plot.c: labelled axes, bars, lines and a legend. */
-#ifndef MOSIX_SIM_PLOT_SVG_H
-#define MOSIX_SIM_PLOT_SVG_H
+#ifndef MOSIX_SIM_REPORT_PLOT_SVG_H
+#define MOSIX_SIM_REPORT_PLOT_SVG_H
 
 #include <stdbool.h>
 #include <stdint.h>

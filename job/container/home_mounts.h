@@ -4,8 +4,8 @@
  * JobSpec. The tree is "/" and the mounts below it, except those that each node provides itself
  * (/proc, /sys, /dev, /run) and MOSIX's own.
  */
-#ifndef MOSIX_JOB_CONTAINER_MOUNTS_H
-#define MOSIX_JOB_CONTAINER_MOUNTS_H
+#ifndef MOSIX_JOB_CONTAINER_HOME_MOUNTS_H
+#define MOSIX_JOB_CONTAINER_HOME_MOUNTS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
  * Lists the nodes that a comparison policy can choose from, and debits the jobs sent to them. See
  * choice.h.
  */
-#include "sim/choice.h"
+#include "sim/policies/chooser.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Draws the charts for mosix-sim --plot, using plot_svg.h. */
 #include "common/cleanup.h"
-#include "sim/plot_svg.h"
-#include "sim/report.h"
+#include "sim/report/plot_svg.h"
+#include "sim/report/report.h"
 #include <errno.h>
 #include <math.h>
 #include <sys/stat.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints the results as JSON, for mosix-sim --json. */
-#include "sim/report.h"
+#include "sim/report/report.h"
 #include <errno.h>
 #include <jansson.h>
 
