@@ -1,7 +1,7 @@
 # Builds /mfs, the cluster file system: wire protocol, server, FUSE client and mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
-  'wire/daemon_link.c', 'client/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
+  'wire/daemon_link.c', 'wire/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_proto, dependency('libxxhash').as_system()],
 )
@@ -31,11 +31,11 @@ mosix_mfsd = executable('mosix-mfsd', 'server/main.c',
   install_dir: libexecdir,
 )
 
-lib_mfs_cli = static_library('mfs-cli',
+lib_mfs_client = static_library('mfs-client',
   'client/attributes.c', 'client/cache/write_behind.c', 'client/peer/call.c', 'client/peer/connect.c', 'client/cache/page_copies.c', 'client/ops/data.c', 'client/cache/delegations.c', 'client/ops/open.c', 'client/cache/first_bytes.c', 'client/lock_table.c',
   'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',
   'client/ops/lock.c', 'client/cache/new_directories.c', 'client/cache/refused_mappings.c', 'client/ops/inode.c', 'client/ops/names.c', 'client/peer/node_table.c',
-  'client/cache/shared_pages.c', 'client/peer/receiver.c', 'client/peer/recover_inodes.c', 'client/peer/reopen_files.c', 'client/inotify/replayed_ops.c', 'client/root.c', 'client/kernel_session.c', 'client/cache/cached_attributes.c', 'client/saved_state.c',
+  'client/cache/shared_pages.c', 'client/peer/thread.c', 'client/peer/recover_inodes.c', 'client/peer/reopen_files.c', 'client/inotify/replayed_ops.c', 'client/root.c', 'client/kernel_session.c', 'client/cache/cached_attributes.c', 'client/saved_state.c',
   'client/unsynced.c', 'client/job_usage.c', 'client/peer/watchdog.c', 'client/ops/xattr.c', 'client/job_groups.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
@@ -44,7 +44,7 @@ lib_mfs_cli = static_library('mfs-cli',
 mosix_mfs = executable('mosix-mfs', 'client/main.c',
   include_directories: root_inc,
   c_args: '-DMOUNT_MFS="@0@/mount.mfs"'.format(sbindir),
-  link_with: lib_mfs_cli,
+  link_with: lib_mfs_client,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
   install: true,
   install_dir: libexecdir,

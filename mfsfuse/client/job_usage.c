@@ -264,7 +264,7 @@ int usage_report(struct chan *c)
 	status_collect(&status);
 	m.n_servers = status.count;
 	m.servers = status.list;
-	if (!status_is_new(&status) && !i && !m.has_fetched)
+	if (!status_check_changed(&status) && !i && !m.has_fetched)
 		return 0;
 	told = m.fetched;
 	m.n_rows = i;

@@ -20,10 +20,10 @@
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/kernel_features.h"
 #include "mfsfuse/client/kernel_session.h"
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/wire/daemon_link.h"
+#include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
 
@@ -179,7 +179,7 @@ static int take_node_text(const char *text, struct err *e)
 		return err_set(e, -EINVAL, "%s is not NUMBER=ADDRESS:PORT", text);
 	if (strcmp(end + 1, "self") == 0)
 		c.self = true;
-	else if (net_parse(end + 1, &c.addr, e) < 0)
+	else if (net_parse_address(end + 1, &c.addr, e) < 0)
 		return -EINVAL;
 	if (peer_configure(&c) < 0)
 		return err_set(e, -EINVAL, "%s: no such node number", text);
@@ -257,7 +257,7 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "cannot start a thread");
 	if (opt.key_path) {
-		r = net_key(opt.key_path, key, e);
+		r = net_load_key(opt.key_path, key, e);
 		if (r < 0)
 			return r;
 		peers_set_key(key);

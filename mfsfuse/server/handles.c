@@ -20,9 +20,9 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/word_list.h"
-#include "mfsfuse/client/kernel_features.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/wire/kernel_features.h"
 
 #ifndef STATX_MNT_ID_UNIQUE
 #define STATX_MNT_ID_UNIQUE 0x4000U

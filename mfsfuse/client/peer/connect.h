@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connects to a peer and reopens the files that were open there. For the peer's thread (receiver.c)
+ * Connects to a peer and reopens the files that were open there. For the peer's thread (thread.c)
  * only.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_PEER_CONNECT_H

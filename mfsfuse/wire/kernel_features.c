@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the kernel versions in which FUSE bugs appeared and were fixed. See kernel_features.h. */
-#include "mfsfuse/client/kernel_features.h"
+#include "mfsfuse/wire/kernel_features.h"
 
 #include <stdio.h>
 #include <sys/utsname.h>

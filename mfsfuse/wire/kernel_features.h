@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells which FUSE features work in the running kernel, where only its version can tell. */
-#ifndef MOSIX_MFSFUSE_CLIENT_KERNEL_FEATURES_H
-#define MOSIX_MFSFUSE_CLIENT_KERNEL_FEATURES_H
+#ifndef MOSIX_MFSFUSE_WIRE_KERNEL_FEATURES_H
+#define MOSIX_MFSFUSE_WIRE_KERNEL_FEATURES_H
 
 #include <stdbool.h>
 #include <stdint.h>
