@@ -61,7 +61,7 @@ terminal() {
 		    t.ends(0)
 	PY
 	lab push n1 "$test_tmp/mon.py" /root/mon.py
-	lab push n1 "$test_dir/../unit/screen.py" /root/screen.py
+	lab push n1 "$test_dir/../unit/cli/screen.py" /root/screen.py
 	lab sh n1 python3 /root/mon.py
 	wait_for 10 job_ended spin
 }

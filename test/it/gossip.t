@@ -1,7 +1,7 @@
 #!/bin/bash
 # Gossip and membership: joining by a seed, leaving, death, a partition; a new key; nodes that leave the map or keep
 # nothing over a boot; datagrams that are forged, replayed or of another key; what becomes of jobs of dead nodes. How soon nodes know and how much they send for it
-# test/unit/test_policy_gossip.c shows by a simulated clock.
+# test/unit/policy/test_gossip.c shows by a simulated clock.
 # everyday: membership: joining, leaving, death, a partition, foreign datagrams, links in a large cluster
 # campaign: more ways to leave, to hang and to return; a foreign key; measured traffic
 # time limit: 500 s

@@ -81,7 +81,7 @@ in_campaign() { ! campaign || echo "$@"; }
 
 needs_fail_points() { requires "needs a build with -Dfailpoints=true" lab sh n1 grep -qa /run/mosix-fail /usr/sbin/mosixd; }
 
-# needs_repeats: with other kernels what is open is lost when mosix-mfs dies (mfsfuse/client/kernel_features.h)
+# needs_repeats: with other kernels what is open is lost when mosix-mfs dies (mfsfuse/wire/kernel_features.h)
 needs_repeats() {
 	requires "needs Linux 6.12.96, 6.18.39, 7.1.4 or later" \
 		lab sh n1 sh -c '! journalctl -u mosixd --no-pager | grep -q "cannot repeat its requests"'

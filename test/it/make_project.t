@@ -36,7 +36,7 @@ observer() {
 		    t.ends(0)
 	PY
 	lab push n1 "$test_tmp/mon.py" /root/mon.py
-	lab push n1 "$test_dir/../unit/screen.py" /root/screen.py
+	lab push n1 "$test_dir/../unit/cli/screen.py" /root/screen.py
 }
 try_or_end "an observer is ready" observer
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Nodes with little memory: jobs that outgrow their node leave it. The kernel's OOM killer never acts where another
 # node has room, and nothing that jobs keep in memory is lost. How early a job has to leave, by how fast it grows,
-# test/unit/test_policy_memory.c shows.
+# test/unit/policy/test_memory.c shows.
 # everyday: jobs that outgrow their node leave it
 # campaign: many small ones, and ones whose need was said
 # time limit: 400 s

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Where jobs go by themselves on four small nodes, and that they respect what users and administrators said of jobs
 # and nodes; explain and the log have the numbers of each decision. How well jobs spread, and when a move pays,
-# test/unit/test_policy_{balance,cluster,place}.c show by a simulated clock.
+# test/unit/policy/test_{balance,cluster,placement}.c show by a simulated clock.
 # everyday: jobs start and move where it is best, as far as users and administrators let them
 # campaign: a job is drawn to its files; its node does not answer
 # time limit: 500 s

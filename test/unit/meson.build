@@ -1,74 +1,74 @@
-# Unit tests: one program per line, NAME: [sources, dependencies]. The source test_NAME.c is added.
-# Each part adds its own lines; the part is the first word of the name.
+# Unit tests: one program per line, AREA_TOPIC: [further sources, dependencies]. Its own source is
+# AREA/test_TOPIC.c.
 
 unit_tests = {
   'common_err': [[], [dep_common]],
   'common_fd': [[], [dep_common]],
-  'common_chan': [[], [dep_common]],
-  'common_msg': [[], [dep_common]],
-  'common_conf': [[], [dep_common]],
+  'common_channel': [[], [dep_common]],
+  'common_message': [[], [dep_common]],
+  'common_settings': [[], [dep_common]],
   'common_tls': [[], [dep_tls]],
-  'common_key': [[], [dep_tls]],
-  'common_token': [[], [dep_tls]],
+  'common_cluster_key': [[], [dep_tls]],
+  'common_join_token': [[], [dep_tls]],
   'common_cgroup': [[], [dep_common]],
   'common_proc': [[], [dep_common]],
   'common_user_count': [[], [dep_common]],
-  'common_fail': [[], [dep_common]],
-  'common_limits': [[], [dep_common]],
-  'common_demand': [[], [dep_common, dependency('threads')]],
+  'common_fail_point': [[], [dep_common]],
+  'common_cgroup_limits': [[], [dep_common]],
+  'common_cpu_demand': [[], [dep_common, dependency('threads')]],
   'policy_arbiter': [[], [dep_policy, dep_proto]],
   'policy_balance': [[], [dep_policy]],
   'policy_cluster': [[], [dep_policy]],
   'policy_cost': [[], [dep_policy]],
   'policy_facts': [[], [dep_policy]],
-  'policy_gossip': [['gossip_world.c'], [dep_policy]],
+  'policy_gossip': [['policy/gossip_world.c'], [dep_policy]],
   'policy_load': [[], [dep_policy]],
   'policy_leave': [[], [dep_policy]],
   'policy_memory': [[], [dep_policy]],
   'policy_participants': [[], [dep_policy]],
-  'policy_place': [[], [dep_policy]],
+  'policy_placement': [[], [dep_policy]],
   'policy_reconcile': [[], [dep_policy]],
   'job_endpoint': [[], [dep_link]],
   'job_init': [[], [dep_job]],
   'job_mounts': [[], [dep_job]],
   'ckpt_amx': [[], [dep_ckpt_worker]],
-  'ckpt_batch': [[], [dep_ckpt_worker]],
-  'ckpt_calls': [[], [dep_ckpt]],
+  'ckpt_page_batch': [[], [dep_ckpt_worker]],
+  'ckpt_interrupted_calls': [[], [dep_ckpt]],
   'ckpt_checkpoint': [[], [dep_ckpt_worker]],
-  'ckpt_cpu': [[], [dep_ckpt]],
+  'ckpt_cpu_features': [[], [dep_ckpt]],
   'ckpt_criu': [[], [dep_ckpt_worker]],
-  'ckpt_events': [[], [dep_ckpt_worker]],
-  'ckpt_fix': [[], [dep_ckpt_worker]],
+  'ckpt_inotify_queue': [[], [dep_ckpt_worker]],
+  'ckpt_image_fix': [[], [dep_ckpt_worker]],
   'ckpt_inject': [[], [dep_ckpt_worker]],
-  'ckpt_late': [[], [dep_ckpt]],
+  'ckpt_late_pages': [[], [dep_ckpt]],
   'ckpt_movable': [[], [dep_ckpt]],
   'ckpt_pages': [[], [dep_ckpt_worker]],
-  'ckpt_pulse': [[], [dep_ckpt_worker]],
+  'ckpt_criu_progress': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],
-  'ckpt_writes': [[], [dep_ckpt_worker]],
-  'ckpt_xfer': [[], [dep_ckpt_worker]],
+  'ckpt_written_pages': [[], [dep_ckpt_worker]],
+  'ckpt_transfer': [[], [dep_ckpt_worker]],
   'cli_find_program': [[], [dep_deputy]],
   'cli_check': [[], [dep_ctl]],
-  'cli_client': [[], [dep_cli, dependency('threads')]],
+  'cli_daemon_client': [[], [dep_cli, dependency('threads')]],
   'cli_human': [[], [dep_cli]],
   'cli_make': [[], [dep_make]],
   'cli_mon': [[], [dep_ctl]],
   'cli_node_list': [[], [dep_cli]],
   'cli_setup': [[], [dep_ctl]],
   'cli_screen': [[], [dep_ctl]],
-  'cli_ufd': [[], [dep_deputy]],
-  'daemon_conn': [[], [dep_daemon]],
+  'cli_user_fd': [[], [dep_deputy]],
+  'daemon_connection': [[], [dep_daemon]],
   'daemon_job': [[], [dep_daemon]],
   'daemon_metrics': [[], [dep_daemon]],
   'daemon_mfs_hung': [[], [dep_daemon]],
   'daemon_move_steps': [[], [dep_daemon]],
   'daemon_sample': [['../../daemon/sample/speed_test.c'], [dep_daemon]],
   'daemon_tcp_bytes': [[], [dep_daemon]],
-  'daemon_session': [[], [dep_daemon]],
-  'daemon_seq': [[], [dep_daemon]],
+  'daemon_gossip_session': [[], [dep_daemon]],
+  'daemon_job_numbers': [[], [dep_daemon]],
   'mfs_job_groups': [['../../mfsfuse/client/job_groups.c'], [dep_mfs_wire]],
-  'mfs_kernel': [[], [dep_mfs_wire]],
-  'mfs_nameset': [[], [dep_mfs_wire]],
+  'mfs_kernel_features': [[], [dep_mfs_wire]],
+  'mfs_name_set': [[], [dep_mfs_wire]],
   'mfs_wire': [[], [dep_mfs_wire]],
   'sim_engine': [[], [dep_sim]],
   'sim_goals': [[], [dep_sim]],
@@ -84,15 +84,17 @@ test_env.set('FUZZ_CORPUS', meson.project_source_root() / 'test/fuzz/corpus')
 
 if dep_cmocka.found()
   foreach name, what : unit_tests
+    area = name.split('_')[0]
+    source = ('/' + name).replace('/' + area + '_', area + '/test_') + '.c'
     test(name,
-      executable('test_' + name, ['test_' + name + '.c'] + what[0],
+      executable('test_' + name, [source] + what[0],
         c_args: lax,
         include_directories: root_inc,
         dependencies: what[1] + [dep_cmocka],
       ),
       protocol: 'tap',
       env: test_env,
-      suite: ['unit', name.split('_')[0]] + (name in searches ? ['search'] : []),
+      suite: ['unit', area] + (name in searches ? ['search'] : []),
       timeout: 60,
     )
   endforeach
@@ -104,7 +106,7 @@ test('light_programs', find_program('light-programs'),
 )
 
 if find_program('python3', required: false).found()
-  test('cli_docs', find_program('cli-docs'),
+  test('cli_docs', find_program('cli/cli-docs'),
     args: [meson.project_source_root(), mosix_run, mosix_make, mosix_batch, mosixctl, mosixd, mosix_mfs, mosix_mfsd,
       mosix_sim],
     suite: ['unit', 'cli'],
@@ -113,7 +115,7 @@ endif
 
 # The deputy against a daemon that runs jobs as plain children. Built by default: "meson test
 # --no-rebuild" does not make what only tests need.
-fake_mosixd = executable('fake_mosixd', 'fake_mosixd.c',
+fake_mosixd = executable('fake_mosixd', 'cli/fake_mosixd.c',
   c_args: lax,
   include_directories: root_inc,
   dependencies: [dep_common, dep_link, cc.find_library('util', required: false)],
@@ -121,7 +123,7 @@ fake_mosixd = executable('fake_mosixd', 'fake_mosixd.c',
 if find_program('python3', required: false).found() and find_program('less', required: false).found()
   foreach modes : [[], ['cut'], ['relay', 'cut'], ['restart']]
     # The longer lists of modes do what the others do, too.
-    test('_'.join(['deputy_fake'] + modes), find_program('deputy_fake.sh'),
+    test('_'.join(['deputy_fake'] + modes), find_program('cli/deputy_fake.sh'),
       args: [fake_mosixd, mosix_run] + modes,
       protocol: 'tap',
       suite: ['unit', 'cli'] + (modes in [[], ['cut']] ? ['campaign'] : []),
@@ -131,7 +133,7 @@ if find_program('python3', required: false).found() and find_program('less', req
 endif
 
 if find_program('python3', required: false).found()
-  test('cli_batch', find_program('test_cli_batch.py'),
+  test('cli_batch', find_program('cli/test_batch.py'),
     args: [fake_mosixd, mosix_batch],
     protocol: 'tap',
     suite: ['unit', 'cli'],
@@ -140,14 +142,14 @@ if find_program('python3', required: false).found()
 endif
 
 # The commands against a daemon of a cluster that does not exist.
-fake_cluster = executable('fake_cluster', 'fake_cluster.c',
+fake_cluster = executable('fake_cluster', 'cli/fake_cluster.c',
   c_args: lax,
   include_directories: root_inc,
   dependencies: [dep_common],
 )
 if find_program('python3', required: false).found()
   foreach name : ['fake', 'help', 'screens']
-    test('cli_' + name, find_program('test_cli_@0@.py'.format(name)),
+    test('cli_' + name, find_program('cli/test_@0@.py'.format(name)),
       args: [fake_cluster, mosixctl, mosix_run],
       protocol: 'tap',
       suite: ['unit', 'cli'],
@@ -157,8 +159,9 @@ if find_program('python3', required: false).found()
 endif
 
 if find_program('python3', required: false).found()
-  test('sim_program', find_program('test_sim_program.py'),
+  test('sim_program', find_program('sim/test_program.py'),
     args: mosix_sim,
+    env: {'PYTHONPATH': meson.current_source_dir() / 'cli'},
     protocol: 'tap',
     suite: ['unit', 'sim'],
     timeout: 60,
@@ -166,7 +169,7 @@ if find_program('python3', required: false).found()
 endif
 
 # Not a test: what a large cluster costs a daemon (see there).
-executable('gossip_peers', 'gossip_peers.c',
+executable('gossip_peers', 'daemon/gossip_peers.c',
   c_args: lax,
   include_directories: root_inc,
   dependencies: [dep_daemon],

@@ -8,7 +8,7 @@ point): changes are made in spurts, with pauses in which it is read.
 
 Drives an agent (agent.py) on each of n1 (home), n2 and n3. What a client changes is to be seen by the
 others when its call has returned. What is changed at home is to be seen soon after. Without a recall it
-would be seen only after an hour (KEPT_SECONDS), so it decides nothing how soon that is; the longest is printed.
+would be seen only after an hour (CACHED_SECONDS), so it decides nothing how soon that is; the longest is printed.
 """
 import json
 import random

@@ -3,7 +3,7 @@
  * Eight nodes that decide for themselves, out of what each knows of the others: seconds late, and
  * of samples that err.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 
 enum { NODES = 8, JOBS = 64, MOVE_MS = 300, TURN_MS = 100 };
 

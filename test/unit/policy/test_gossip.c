@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Gossip and membership on a simulated network: loss, partitions, churn, ages, bytes. */
-#include "test/unit/gossip_world.h"
 #include "test/unit/harness.h"
+#include "test/unit/policy/gossip_world.h"
 #include <math.h>
 
 static struct world *cluster(uint32_t count, uint64_t seed)

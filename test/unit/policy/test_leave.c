@@ -2,7 +2,7 @@
 /*
  * Drain, expel, and the owner before guests.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 
 /* The decided job has left. */
 static void gone(struct world *w)

@@ -2,7 +2,7 @@
 /*
  * Where new jobs start.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 
 static struct place_request request(uint64_t job)
 {

@@ -2,8 +2,8 @@
 /*
  * A few nodes and jobs to make decisions about.
  */
-#ifndef MOSIX_TEST_UNIT_POLICY_WORLD_H
-#define MOSIX_TEST_UNIT_POLICY_WORLD_H
+#ifndef MOSIX_TEST_UNIT_POLICY_POLICY_WORLD_H
+#define MOSIX_TEST_UNIT_POLICY_POLICY_WORLD_H
 
 #include "policy/balance/balance.h"
 #include "policy/balance/load.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A network of gossiping nodes in simulated time. */
-#include "test/unit/gossip_world.h"
+#include "test/unit/policy/gossip_world.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * Whatever the facts are: no decision breaks a rule, all costs are numbers, the same seed decides
  * the same, and it does not take long.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 #include <math.h>
 #include <time.h>
 

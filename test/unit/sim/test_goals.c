@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the daemon's decisions must reach on simulated clusters, at sizes that take seconds. */
 #include "sim/run.h"
-#include "test/unit/sim_setting.h"
+#include "test/unit/sim/sim_setting.h"
 #include <math.h>
 
 static struct sim_conf scenario(const char *name, const char *hours, uint64_t seed)

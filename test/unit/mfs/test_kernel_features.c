@@ -2,7 +2,7 @@
 /* The versions of Linux in which a fault was mended, and those before them. */
 #include "test/unit/harness.h"
 
-#include "mfsfuse/client/kernel_features.h"
+#include "mfsfuse/wire/kernel_features.h"
 
 static void test_resend(void **state)
 {

@@ -3,7 +3,7 @@
  * What jobs cost on nodes.
  */
 #include "policy/balance/cost.h"
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 #include <math.h>
 
 static struct node_facts node(double cpus, double speed, uint32_t tasks)

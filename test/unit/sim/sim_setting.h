@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A setting of a simulated cluster, by its name. */
-#ifndef MOSIX_TEST_UNIT_SIM_SETTING_H
-#define MOSIX_TEST_UNIT_SIM_SETTING_H
+#ifndef MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
+#define MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
 
 #include "test/unit/harness.h"
 

@@ -2,8 +2,8 @@
 /*
  * Steps of the hand-over machines in words: what goes in, what comes out, where they are then.
  */
-#ifndef MOSIX_TEST_UNIT_HANDOVER_STEPS_H
-#define MOSIX_TEST_UNIT_HANDOVER_STEPS_H
+#ifndef MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
+#define MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
 
 #include "policy/handover/table.h"
 #include "test/unit/harness.h"

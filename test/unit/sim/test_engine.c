@@ -3,7 +3,7 @@
  */
 #include "sim/report/report.h"
 #include "sim/run.h"
-#include "test/unit/sim_setting.h"
+#include "test/unit/sim/sim_setting.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * The arbiter of a hand-over, row by row. The last test sees that none was left out.
  */
 #include "proto/mosix.pb-c.h"
-#include "test/unit/handover_steps.h"
+#include "test/unit/policy/handover_steps.h"
 
 static void arbiter(unsigned int state)
 {

@@ -2,7 +2,7 @@
 /*
  * Memory ushering. Nodes of 4096 MiB keep 5 %, 204 MiB.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 
 enum { RESERVE = 204 };
 

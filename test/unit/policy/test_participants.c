@@ -2,7 +2,7 @@
 /*
  * Source and destination of a hand-over, row by row. The last test sees that none was left out.
  */
-#include "test/unit/handover_steps.h"
+#include "test/unit/policy/handover_steps.h"
 
 static void source(unsigned int state)
 {

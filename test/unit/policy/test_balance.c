@@ -2,7 +2,7 @@
 /*
  * Moving for the sake of load and files.
  */
-#include "test/unit/policy_world.h"
+#include "test/unit/policy/policy_world.h"
 #include <math.h>
 
 static void test_nothing(void **state)
