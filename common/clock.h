@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The monotonic clock, which all programs use for deadlines and durations. */
+/* Reads the clocks. Deadlines and durations use the monotonic one. */
 #ifndef MOSIX_COMMON_CLOCK_H
 #define MOSIX_COMMON_CLOCK_H
 
 #include <stdint.h>
+#include <time.h>
 
-/* Return the monotonic time in microseconds and in milliseconds. */
+/* Return the monotonic time in nanoseconds, microseconds and milliseconds. */
+int64_t clock_nsec(void);
 int64_t clock_usec(void);
 int64_t clock_ms(void);
+/* Returns the time of another @clock in nanoseconds, or 0 if it cannot be read. */
+int64_t clock_read_nsec(clockid_t clock);
+/* Returns the monotonic time @ms from now, for pthread_cond_clockwait() and its relatives. */
+struct timespec clock_deadline(int64_t ms);
 
 #endif

@@ -5,12 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -339,4 +341,13 @@ int unix_connect(const char *path)
 	if (connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0)
 		return -errno;
 	return steal_fd(&fd);
+}
+
+int open_resolved(int dir, const char *path, int flags, uint64_t resolve)
+{
+	const struct open_how how = {.flags = (unsigned int)(flags | O_CLOEXEC),
+				     .resolve = resolve};
+	const long fd = syscall(SYS_openat2, dir, path, &how, sizeof(how));
+
+	return fd < 0 ? -errno : (int)fd;
 }

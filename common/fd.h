@@ -59,4 +59,8 @@ int mkdir_p(const char *path, mode_t mode);
 int unix_listen(const char *path, mode_t mode);
 int unix_connect(const char *path);
 
+/* Opens @path with openat2(2), under the RESOLVE_ flags in @resolve. Returns the descriptor or a
+ * negative errno. */
+int open_resolved(int dir, const char *path, int flags, uint64_t resolve);
+
 #endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Grows heap arrays. Unlike utarray.h it reports a lack of memory and does not exit. */
+#ifndef MOSIX_COMMON_ARRAY_H
+#define MOSIX_COMMON_ARRAY_H
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/*
+ * Makes room for @count elements in @array, which has room for @capacity (a size_t). Both are
+ * lvalues, and NULL and 0 at first. Returns 0, or -ENOMEM and leaves them unchanged.
+ */
+#define ARRAY_RESERVE(array, capacity, count) \
+	array_reserve(&(array), &(capacity), (count), sizeof(*(array)))
+
+static inline int array_reserve(void *array_pointer, size_t *capacity, size_t count, size_t size)
+{
+	size_t room = *capacity ? 2 * *capacity : 16;
+	void *array;
+
+	if (count <= *capacity)
+		return 0;
+	if (room < count)
+		room = count;
+	memcpy(&array, array_pointer, sizeof(array));
+	array = reallocarray(array, room, size);
+	if (!array)
+		return -ENOMEM;
+	memcpy(array_pointer, &array, sizeof(array));
+	*capacity = room;
+	return 0;
+}
+
+#endif
