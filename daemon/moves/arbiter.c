@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The arbiter of a move, at the job's home: what is checked before it starts, what is written,
- * what becomes of the job, and what the one who asked is told.
+ * The arbiter of a move, which runs in the daemon of the job's home. It checks and starts the move
+ * and performs the actions of the arbiter's state machine: it writes the journal, updates the job
+ * and replies to the requester.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -18,19 +19,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ------------------------------------------------------------------ machines */
+/* ------------------------------------------------------------------ state machines */
 
 static struct move *arbiter_new(struct mosixd *d, struct job *j, const struct handover_ref *ref,
 				uint32_t source, uint32_t destination)
 {
-	struct handover_job word = {.job = ref->job};
+	struct handover_job recorded = {.job = ref->job};
 	struct move *mv = move_new(d);
 
 	if (!mv)
 		return NULL;
 	if (j && j->state != MOSIX__JOB_STATE__JOB_ENDED)
-		word = j->copy;
-	handover_arbiter_init(&mv->m, d->config.self, ref, &word, source, destination);
+		recorded = j->copy;
+	handover_arbiter_init(&mv->m, d->config.self, ref, &recorded, source, destination);
 	mv->started_usec = clock_usec();
 	steps_add(&mv->steps.home, "asked");
 	return mv;
@@ -41,14 +42,14 @@ static void arbiter_bind(struct move *mv, struct job *j)
 	mv->job = j;
 	j->move = mv;
 	j->move_number = mv->m.ref.move;
-	move_list(mv);
+	move_register(mv);
 }
 
 struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 {
 	struct job *j = jobs_find(d, ref->job);
 
-	/* What has become of the move is not known yet. */
+	/* After a reboot, home does not know the move's outcome until it has found the job. */
 	if (j && j->recall)
 		return NULL;
 	if (j && j->move && j->move->m.ref.move == ref->move)
@@ -56,7 +57,7 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 	return arbiter_new(d, j, ref, 0, 0);
 }
 
-void arbiter_done(struct move *mv)
+void arbiter_release_job(struct move *mv)
 {
 	struct job *j = mv->job;
 
@@ -66,11 +67,11 @@ void arbiter_done(struct move *mv)
 	j->move_number = 0;
 	j->moving = false;
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED)
-		move_start_wanted(j);
+		move_queue_start(j);
 	job_settled(j);
 }
 
-void move_recover_arbiter(struct job *j)
+void arbiter_recover(struct job *j)
 {
 	struct handover_event ev = {.kind = HANDOVER_RECOVER, .phase = j->phase};
 	struct move *mv;
@@ -96,20 +97,22 @@ int move_cancel(struct job *j, struct err *e)
 {
 	const struct jobid_text id = jobid_str(j->id);
 
-	if (j->wanted && !move_wanted_is_automatic(j)) {
-		move_want_end(j, ECANCELED, "The move was cancelled");
+	if (j->wanted && !move_queue_is_automatic(j)) {
+		move_queue_fail(j, ECANCELED, "The move was cancelled");
 		return 0;
 	}
 	if (!j->moving || move_is_automatic(j))
-		return err_set(e, -ESRCH, "Nobody has asked for a move of job %s", id.s);
+		return err_set(e, -ESRCH, "No user has requested a move of job %s", id.s);
 	if (j->move->frozen_usec)
-		return err_set(e, -EBUSY, "Job %s stands still already: its move is nearly over",
-			       id.s);
+		return err_set(
+			e, -EBUSY,
+			"Cannot cancel: job %s is already frozen, and its move is nearly over",
+			id.s);
 	move_abort(j, "The move was cancelled");
 	return 0;
 }
 
-void move_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__GuestExited *m)
+void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__GuestExited *m)
 {
 	struct move *mv = j->move;
 	struct handover_event ev = {.kind = HANDOVER_COPY_GONE, .node = node};
@@ -117,7 +120,7 @@ void move_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__Gue
 	ev.ref.job = j->id;
 	ev.ref.gen = gen;
 	ev.text = m ? m->text : NULL;
-	/* Read in the step alone, after which both job and machine may be gone. */
+	/* Only this step reads it. The job and the move may both be freed afterwards. */
 	mv->exited = m;
 	move_step(mv, &ev);
 }
@@ -132,7 +135,7 @@ static void set_phase(struct job *j, const struct move *mv, enum handover_phase 
 	j->destination = mv->m.destination;
 }
 
-static int commit(struct move *mv)
+static int arbiter_commit(struct move *mv)
 {
 	struct job *j = mv->job;
 	struct handover_job before = j->copy;
@@ -143,7 +146,7 @@ static int commit(struct move *mv)
 	r = job_note_cpu(j, n ? node_info(n) : NULL);
 	if (r < 0)
 		return r;
-	/* The source's frames end here; what they did not bring is in the images. */
+	/* Drop the job link to the source. Any data that it has not delivered is in the images. */
 	job_link_down(j);
 	set_phase(j, mv, HANDOVER_PHASE_COMMIT);
 	j->copy.gen = mv->m.ref.gen;
@@ -175,7 +178,7 @@ int arbiter_persist(struct move *mv, enum handover_phase phase)
 	int r;
 
 	if (phase == HANDOVER_PHASE_COMMIT) {
-		r = commit(mv);
+		r = arbiter_commit(mv);
 	} else {
 		set_phase(j, mv, phase);
 		r = job_save(j);
@@ -195,10 +198,10 @@ void arbiter_forget(struct move *mv)
 		return;
 	j->phase = HANDOVER_PHASE_NONE;
 	if (job_save(j) < 0)
-		log_err("%s: cannot write that it is over", move_title(mv));
+		log_err("%s: cannot record its end in the journal", move_title(mv));
 }
 
-void arbiter_job(struct move *mv, const struct handover_action *a)
+void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 {
 	struct job *j = mv->job;
 
@@ -212,7 +215,7 @@ void arbiter_job(struct move *mv, const struct handover_action *a)
 		job_settled(j);
 		break;
 	case HANDOVER_ENDED:
-		job_end(j, mv->exited, "It is no longer where it was");
+		job_end(j, mv->exited, "It has disappeared from its node");
 		break;
 	case HANDOVER_LOST:
 		job_end(j, NULL, a->text ? a->text : "It was lost in a move");
@@ -220,15 +223,15 @@ void arbiter_job(struct move *mv, const struct handover_action *a)
 	}
 }
 
-static uint64_t downtime(const struct move *mv, int64_t now)
+static uint64_t downtime_usec_of(const struct move *mv, int64_t now)
 {
 	int64_t since = mv->frozen_usec ? mv->frozen_usec : mv->dumped_usec;
 
 	return since ? (uint64_t)(now - since) : 0;
 }
 
-/* For explain. */
-static void keep_problem(struct job *j, const char *text)
+/* Stores why the last move failed, for mosixctl explain. NULL clears the text. */
+static void set_move_problem(struct job *j, const char *text)
 {
 	if (!j)
 		return;
@@ -244,7 +247,7 @@ static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
 	histogram_add(&c->move_downtime, (double)m->downtime_usec / 1e6);
 }
 
-void arbiter_note(struct move *mv, const struct handover_action *a)
+void arbiter_report_result(struct move *mv, const struct handover_action *a)
 {
 	bool by_user = mv->who.client || mv->who.node;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
@@ -252,9 +255,9 @@ void arbiter_note(struct move *mv, const struct handover_action *a)
 	int64_t now = clock_usec();
 
 	if (mv->who.automatic)
-		move_asked_ended(mv, a->ok, a->text ? a->text : "The move failed",
-				 (uint64_t)(now - mv->started_usec));
-	keep_problem(mv->job, a->ok ? NULL : a->text);
+		automatic_move_ended(mv, a->ok, a->text ? a->text : "The move failed",
+				     (uint64_t)(now - mv->started_usec));
+	set_move_problem(mv->job, a->ok ? NULL : a->text);
 	if (!a->ok) {
 		mv->d->counters.moves[by_user][false]++;
 		log_warn("%s failed: %s", move_title(mv), a->text ? a->text : "?");
@@ -262,11 +265,11 @@ void arbiter_note(struct move *mv, const struct handover_action *a)
 		return;
 	}
 	m.has_downtime_usec = m.has_total_usec = m.has_bytes = true;
-	m.downtime_usec = downtime(mv, now);
+	m.downtime_usec = downtime_usec_of(mv, now);
 	m.total_usec = (uint64_t)(now - mv->started_usec);
 	m.bytes = mv->bytes;
 	count_move(&mv->d->counters, by_user, &m);
-	/* From what it had decided itself, this node has learned already. */
+	/* The balancer has already learned from the moves that it asked for itself. */
 	if (!mv->who.automatic || mv->m.source != mv->d->config.self)
 		PUBLISH(mv->d, move_measured, mv->d, m.total_usec, m.bytes);
 	log_info("%s: done, it was stopped for %.1f ms of %.1f ms, %.1f KiB", move_title(mv),
@@ -284,11 +287,14 @@ bool move_is_automatic(const struct job *j)
 	return j->move && j->move->who.automatic;
 }
 
-/* A user's word goes before a decision. */
-static bool gives_way(const struct job *j, const struct requester *who)
+/*
+ * Returns true if @who may displace the job's current and queued moves: a user's request takes
+ * precedence over automatic moves.
+ */
+static bool can_displace(const struct job *j, const struct requester *who)
 {
 	return !who->automatic && (!j->moving || move_is_automatic(j)) &&
-	       (!j->wanted || move_wanted_is_automatic(j));
+	       (!j->wanted || move_queue_is_automatic(j));
 }
 
 static int check_job(const struct job *j, const struct node *target, const struct requester *who,
@@ -300,20 +306,20 @@ static int check_job(const struct job *j, const struct node *target, const struc
 		return job_not_found(j, e);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->checkpoints.lost)
 		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
-	if ((j->moving || j->wanted) && !gives_way(j, who))
+	if ((j->moving || j->wanted) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)
-		return err_set(e, -EPERM, "Job %s is locked to where it is (mosixctl unlock)",
+		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
 			       id.s);
 	if (j->spec->home_only && target->number != j->d->config.self)
 		return err_set(e, -EPERM, "Job %s was started to stay at home", id.s);
 	if (!job_spec_allows(j->spec, target->number))
-		return err_set(e, -EPERM, "Job %s was started to stay off %s (mosix-run --on)",
+		return err_set(e, -EPERM, "Job %s is not allowed to run on %s (mosix-run --on)",
 			       id.s, node_title(j->d, target->number));
 	return 0;
 }
 
-static int check_reach(const struct job *j, const struct node *target, struct err *e)
+static int check_reachable(const struct job *j, const struct node *target, struct err *e)
 {
 	if (!node_up(nodes_find(j->d, j->copy.node)))
 		return err_set(e, -EHOSTUNREACH, "%s, where job %s runs, cannot be reached",
@@ -325,7 +331,8 @@ static int check_reach(const struct job *j, const struct node *target, struct er
 	return 0;
 }
 
-static int start_now(struct job *j, struct node *target, const struct requester *who, struct err *e)
+static int arbiter_start(struct job *j, struct node *target, const struct requester *who,
+			 struct err *e)
 {
 	struct handover_event ev = {.kind = HANDOVER_START};
 	struct handover_ref ref = {.job = j->id, .gen = j->copy.gen + 1};
@@ -347,9 +354,11 @@ static int start_now(struct job *j, struct node *target, const struct requester 
 	return 0;
 }
 
-/* Without a link what is known of a node may be old: the move waits for it. NULL = there are links.
+/*
+ * Returns the target or the job's current node if it has no link, or NULL if both have one. The
+ * move must wait for the link, because the facts about an unlinked node may be stale.
  */
-static struct node *lacks_link(const struct job *j, struct node *target)
+static struct node *find_unlinked_node(const struct job *j, struct node *target)
 {
 	struct node *at = nodes_find(j->d, j->copy.node);
 
@@ -363,23 +372,23 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 
 	r = check_job(j, target, who, e);
 	if (r == 0)
-		r = check_reach(j, target, e);
+		r = check_reachable(j, target, e);
 	if (r < 0)
 		return r;
 	if (j->wanted)
-		move_want_end(j, EBUSY, "Its user moves it");
-	n = lacks_link(j, target);
+		move_queue_fail(j, EBUSY, "A user's move has taken precedence");
+	n = find_unlinked_node(j, target);
 	if (n)
-		return move_want(j, target, who, n, e);
+		return move_queue_add(j, target, who, n, e);
 	r = exchange_check(nodes_find(j->d, j->copy.node), target, &j->cpu, e);
 	if (r == 0 && j->spec->checkpoint_every)
 		r = checkpoint_check_node(target, e);
 	if (r < 0)
 		return r;
 	if (!j->move)
-		return start_now(j, target, who, e);
-	r = move_want(j, target, who, NULL, e);
+		return arbiter_start(j, target, who, e);
+	r = move_queue_add(j, target, who, NULL, e);
 	if (r == 0 && j->moving)
-		move_abort(j, "its user moves it");
+		move_abort(j, "a user's move has taken precedence");
 	return r;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Balancing wants a job elsewhere: its home checks whether that may be, is the move's arbiter, and
- * tells the node that asked how it ended.
+ * Handles automatic moves at the job's home. The balancer of the job's node sends MoveAsk; home
+ * checks that the job may move, starts the move as its arbiter and reports the result in MoveAsked.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -20,18 +20,18 @@ static void send_asked(struct mosixd *d, uint32_t node, Mosix__MoveAsked *m)
 {
 	m->has_job = m->has_gen = m->has_to = true;
 	m->has_moved = m->has_refused = true;
-	/* Where the link is down, it knows that it will hear nothing. */
+	/* If the link is down, the asking node has already stopped waiting for the reply. */
 	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_MOVE_ASKED, &m->base);
 }
 
-/* Of the node, not of the job. */
+/* Returns true if @error is the fault of the target node rather than of the job. */
 static bool is_refusal(int error)
 {
 	return error == EHOSTUNREACH || error == ENOTSUP;
 }
 
-static void refuse(struct mosixd *d, uint32_t node, const Mosix__MoveAsk *ask, int r,
-		   const char *text)
+static void reject_ask(struct mosixd *d, uint32_t node, const Mosix__MoveAsk *ask, int r,
+		       const char *text)
 {
 	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
 
@@ -43,32 +43,33 @@ static void refuse(struct mosixd *d, uint32_t node, const Mosix__MoveAsk *ask, i
 	send_asked(d, node, &m);
 }
 
-/* Somebody said that it must go, not only that it would be better off. */
+/* Returns true if the job has to leave its node, and would not merely run better elsewhere. */
 static bool must_leave(const Mosix__MoveAsk *m)
 {
 	return m->decision->reason == BALANCE_DRAIN || m->decision->reason == BALANCE_OWNER;
 }
 
-static int check(const struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
+static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
 {
 	if (j->copy.node != from || j->copy.gen != m->gen)
-		return err_set(e, -ESTALE, "The job is not there any more");
+		return err_set(e, -ESTALE, "The job has already left that node");
 	if (j->move || j->wanted)
-		return err_set(e, -EBUSY, "Its last move is not quite over");
+		return err_set(e, -EBUSY, "Its previous move has not finished yet");
 	if (!job_spec_allows(j->spec, m->decision->to))
-		return err_set(e, -EPERM, "It must not run there (mosix-run --on)");
+		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
 	if (must_leave(m))
 		return 0;
 	if (ASK(j->d, is_wanted_home, j))
-		return err_set(e, -EBUSY, "Its user brings it home");
+		return err_set(e, -EBUSY, "Its user is bringing it home");
 	if (j->frozen && m->decision->reason != BALANCE_MEMORY)
 		return err_set(e, -EPERM, "It is frozen");
 	if (j->d->admin.stay)
-		return err_set(e, -EPERM, "The jobs of its home stay where they are");
+		return err_set(e, -EPERM,
+			       "Its home does not let jobs move automatically (mosixctl stay)");
 	return 0;
 }
 
-static int start(struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
+static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
 {
 	const struct requester who = {.automatic = true};
 	struct node *target = nodes_find(j->d, m->decision->to);
@@ -87,7 +88,7 @@ static int start(struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct e
 	a->decision.from = from;
 	free(j->asked);
 	j->asked = a;
-	/* Who asked has logged it, too, but that log is on another node. */
+	/* The asking node has logged the decision, but home's log should show it too. */
 	if (from != j->d->config.self)
 		decision_log(j->d, j->id, &a->decision, "is to move");
 	r = move_start(j, target, &who, e);
@@ -109,17 +110,17 @@ int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveAsk *m)
 	if (!j)
 		r = err_set(&e, -ESTALE, "There is no such job");
 	else
-		r = check(j, from, m, &e);
+		r = check_ask(j, from, m, &e);
 	if (r == 0)
-		r = start(j, from, m, &e);
+		r = start_asked_move(j, from, m, &e);
 	if (r < 0)
-		refuse(d, from, m, r, e.text);
+		reject_ask(d, from, m, r, e.text);
 	return 0;
 }
 
-/* ------------------------------------------------------------------ how it ended */
+/* ------------------------------------------------------------------ reporting the result */
 
-static void keep(struct job *j, const struct move_asked *a, bool ok, const char *text)
+static void record_decision(struct job *j, const struct move_asked *a, bool ok, const char *text)
 {
 	char sentence[ERR_MAX], all[ERR_MAX * 2];
 
@@ -132,7 +133,7 @@ static void keep(struct job *j, const struct move_asked *a, bool ok, const char 
 	decision_keep(j, &a->decision, all);
 }
 
-void move_asked_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec)
+void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec)
 {
 	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
 	struct job *j = mv->job;
@@ -145,7 +146,7 @@ void move_asked_ended(struct move *mv, bool ok, const char *text, uint64_t total
 	if (!a)
 		return;
 	j->asked = NULL;
-	keep(j, a, ok, text);
+	record_decision(j, a, ok, text);
 	m.job = j->id;
 	m.gen = mv->m.ref.gen - 1;
 	m.to = mv->m.destination;
@@ -159,7 +160,7 @@ void move_asked_ended(struct move *mv, bool ok, const char *text, uint64_t total
 	free(a);
 }
 
-void move_asked_refused(struct job *j, const struct requester *who, int error, const char *text)
+void automatic_move_refused(struct job *j, const struct requester *who, int error, const char *text)
 {
 	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
 	struct move_asked *a = j->asked;
@@ -171,7 +172,7 @@ void move_asked_refused(struct job *j, const struct requester *who, int error, c
 	if (!a)
 		return;
 	j->asked = NULL;
-	keep(j, a, false, text);
+	record_decision(j, a, false, text);
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.to = a->decision.to;

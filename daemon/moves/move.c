@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The driver of the hand-over machines: an event goes in, its actions are performed in order.
- * Events that come up meanwhile wait; what the machine wants written is written at once, and the
- * outcome is its next event.
+ * Drives the hand-over state machines: feeds each an event and performs the resulting actions in
+ * order. Events that arise during a step are queued. A journal write happens at once, and its
+ * outcome is the machine's next event.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -33,7 +33,7 @@ const char *move_title(const struct move *mv)
 	return text;
 }
 
-static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void move_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	const struct handover_event ev = {.kind = HANDOVER_TIMER};
 
@@ -49,12 +49,12 @@ struct move *move_new(struct mosixd *d)
 	if (!mv)
 		return NULL;
 	mv->d = d;
-	ev_timer_init(&mv->timer, on_timer, 0.0, 0.0);
+	ev_timer_init(&mv->timer, move_on_timer, 0.0, 0.0);
 	mv->timer.data = mv;
 	return mv;
 }
 
-void move_list(struct move *mv)
+void move_register(struct move *mv)
 {
 	DL_APPEND(mv->d->moves->list, mv);
 	mv->listed = true;
@@ -70,7 +70,7 @@ static void move_free(struct move *mv)
 	if (mv->listed)
 		DL_DELETE(mv->d->moves->list, mv);
 	if (mv->m.role == HANDOVER_ARBITER)
-		arbiter_done(mv);
+		arbiter_release_job(mv);
 	explicit_bzero(mv->key, sizeof(mv->key));
 	free(mv);
 }
@@ -106,9 +106,8 @@ static void set_timer(struct move *mv, uint32_t ms)
 	ev_timer_start(mv->d->loop, &mv->timer);
 }
 
-/* True if the outcome of a write is to be told. */
-static bool perform(struct move *mv, const struct handover_event *ev,
-		    const struct handover_action *a)
+/* Performs @a, except for a journal write: for that it returns true, and the caller writes. */
+static bool perform_action(struct move *mv, const struct handover_action *a)
 {
 	switch (a->kind) {
 	case HANDOVER_PERSIST:
@@ -117,7 +116,7 @@ static bool perform(struct move *mv, const struct handover_event *ev,
 		arbiter_forget(mv);
 		break;
 	case HANDOVER_SEND:
-		move_send(mv, ev, a);
+		move_send(mv, a);
 		break;
 	case HANDOVER_TELL:
 		participant_tell(mv, a->command);
@@ -129,10 +128,10 @@ static bool perform(struct move *mv, const struct handover_event *ev,
 		ev_timer_stop(mv->d->loop, &mv->timer);
 		break;
 	case HANDOVER_JOB:
-		arbiter_job(mv, a);
+		arbiter_apply_fate(mv, a);
 		break;
 	case HANDOVER_NOTE:
-		arbiter_note(mv, a);
+		arbiter_report_result(mv, a);
 		break;
 	}
 	return false;
@@ -156,7 +155,7 @@ static void step_once(struct move *mv, const struct handover_event *ev)
 		return;
 	log_step(mv, before);
 	for (size_t i = 0; i < actions.count; i++)
-		persist = perform(mv, ev, &actions.list[i]);
+		persist = perform_action(mv, &actions.list[i]);
 	if (!persist)
 		return;
 	if (arbiter_persist(mv, actions.list[actions.count - 1].phase) < 0)
@@ -164,12 +163,12 @@ static void step_once(struct move *mv, const struct handover_event *ev)
 	step_once(mv, &outcome);
 }
 
-static void enqueue(struct move *mv, const struct handover_event *ev)
+static void defer_event(struct move *mv, const struct handover_event *ev)
 {
 	struct move_event *q = calloc(1, sizeof(*q));
 
 	if (!q) {
-		/* The machine must not miss it; a new daemon finds out by asking. */
+		/* The machine must not miss an event. A restarted daemon recovers by asking. */
 		log_err("Out of memory");
 		abort();
 	}
@@ -186,7 +185,7 @@ void move_step(struct move *mv, const struct handover_event *ev)
 	struct move_event *q;
 
 	if (mv->busy) {
-		enqueue(mv, ev);
+		defer_event(mv, ev);
 		return;
 	}
 	mv->busy = true;
@@ -197,7 +196,7 @@ void move_step(struct move *mv, const struct handover_event *ev)
 		free(q);
 	}
 	mv->busy = false;
-	/* They belonged to the event. */
+	/* These pointers were valid only for the event. */
 	mv->exited = NULL;
 	mv->begin = NULL;
 	mv->prepare = NULL;
@@ -206,30 +205,30 @@ void move_step(struct move *mv, const struct handover_event *ev)
 		move_free(mv);
 }
 
-static bool concerns(const struct move *mv, const struct node *n)
+static bool depends_on_node(const struct move *mv, const struct node *n)
 {
 	return mv->m.role == HANDOVER_ARBITER || mv->m.home == n->number;
 }
 
-static void tell_link(struct node *n, enum handover_event_kind kind)
+static void step_link_event(struct node *n, enum handover_event_kind kind)
 {
 	const struct handover_event ev = {.kind = kind, .node = n->number};
 	struct move *mv, *tmp;
 
-	/* A step frees no other machine than its own. */
+	/* A step can free only its own move. */
 	DL_FOREACH_SAFE (n->d->moves->list, mv, tmp)
-		if (concerns(mv, n))
+		if (depends_on_node(mv, n))
 			move_step(mv, &ev);
 }
 
-void moves_node_up(struct node *n)
+void moves_on_link_up(struct node *n)
 {
-	tell_link(n, HANDOVER_LINK_UP);
+	step_link_event(n, HANDOVER_LINK_UP);
 }
 
-void moves_node_down(struct node *n)
+void moves_on_link_down(struct node *n)
 {
-	tell_link(n, HANDOVER_LINK_DOWN);
+	step_link_event(n, HANDOVER_LINK_DOWN);
 }
 
 static bool has_waiting_job(const struct move *mv, const struct node *n)
@@ -244,11 +243,11 @@ void moves_node_dead(struct node *n, bool detached)
 	struct move *mv, *tmp;
 
 	DL_FOREACH_SAFE (n->d->moves->list, mv, tmp)
-		if (concerns(mv, n) && has_waiting_job(mv, n) == detached)
+		if (depends_on_node(mv, n) && has_waiting_job(mv, n) == detached)
 			move_step(mv, &ev);
 }
 
-void move_node_dead(struct job *j)
+void move_abandon(struct job *j)
 {
 	const struct handover_event ev = {.kind = HANDOVER_NODE_DEAD, .node = j->copy.node};
 

@@ -1,17 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files about moves share among themselves. */
+/* Types and functions that only the files of daemon/moves/ use. */
 #ifndef MOSIX_DAEMON_MOVES_MOVE_PRIV_H
 #define MOSIX_DAEMON_MOVES_MOVE_PRIV_H
 
+#include "common/net/channel.h"
 #include "common/net/cluster_key.h"
 #include "common/net/preamble.h"
 #include "common/step_times.h"
 #include "daemon/cluster/requester.h"
 #include "daemon/moves/move.h"
+#include "policy/handover/handover.h"
+#include "proto/mosix.pb-c.h"
 #include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <utlist.h>
 
-/* What balancing asked for; the job's while its move goes on. */
+struct guest;
+
+/* A balancer's request to move a job. The job owns it until the move ends. */
 struct move_asked {
 	uint32_t from; /* the node that asked */
 	uint32_t demand;
@@ -19,46 +26,46 @@ struct move_asked {
 	Mosix__Decision decision;
 };
 
-/* An event that came up while another was being handled. */
+/* An event that arose while the machine was handling another one. */
 struct move_event {
 	struct handover_event ev;
 	char text[ERR_MAX];
 	struct move_event *next;
 };
 
-/* One role in one move. */
+/* This node's role in one move: a state machine and the data that its actions need. */
 struct move {
 	struct mosixd *d;
 	struct handover m;
 	struct ev_timer timer;
 	struct move_event *queue;
 	bool busy;
-	struct move *prev, *next; /* in moves, but for machines that only answer */
+	struct move *prev, *next; /* in struct moves; unused if the machine only replies */
 	bool listed;
 
 	/* arbiter */
-	struct job *job; /* NULL: there is none with that number */
+	struct job *job; /* NULL if the machine only replies */
 	struct requester who;
-	bool takes_pages;        /* the destination: see MovePrepared */
+	bool takes_pages;        /* from the destination's MovePrepared */
 	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
-	const Mosix__GuestExited *exited; /* of the event that is being handled */
+	const Mosix__GuestExited *exited; /* set only while its event is handled */
 	int64_t started_usec, frozen_usec, dumped_usec;
 	uint64_t bytes;
 	bool refused; /* by the destination */
 	struct {
 		struct steps home;
 		struct steps_there {
-			struct steps steps; /* by the clock of that node */
-			int64_t offset;     /* to add, for the time by our clock */
+			struct steps steps; /* times by that node's clock */
+			int64_t offset;     /* add this to get our clock's time */
 		} source, destination;
 	} steps;
 
 	/* source, destination */
-	Mosix__MoveBegin *begin;        /* of the event that is being handled */
-	Mosix__MovePrepare *prepare;    /* the same */
-	const struct chan_frame *frame; /* the guest's, the same */
+	Mosix__MoveBegin *begin;        /* set only while its event is handled */
+	Mosix__MovePrepare *prepare;    /* likewise */
+	const struct chan_frame *frame; /* from the guest; likewise */
 	enum handover_guest_command told;
 };
 
@@ -68,58 +75,108 @@ struct moves {
 
 /* move.c */
 struct move *move_new(struct mosixd *d);
-/* Puts it where move_find() sees it. */
-void move_list(struct move *mv);
+/* Adds @mv to the list that move_find() searches. */
+void move_register(struct move *mv);
 struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home, uint64_t move);
-/* Handles an event and what comes of it. @mv may be gone afterwards. */
+/* Handles @ev and any events that result from it. May free @mv. */
 void move_step(struct move *mv, const struct handover_event *ev);
-/* "move 1:17 (source)" */
+/* Returns "Move 1:17 of job 1.5 (source)" or the like, in a static buffer. */
 const char *move_title(const struct move *mv);
+void moves_on_link_up(struct node *n);
+void moves_on_link_down(struct node *n);
+/*
+ * Tells the moves that the copies on @n are lost for good. If @detached, it tells only the moves
+ * whose job has waited for @n (job_waits_for_node()); otherwise only the others.
+ */
+void moves_node_dead(struct node *n, bool detached);
+/* Stops waiting for the dead node on which the moving job @j runs. May free @j. */
+void move_abandon(struct job *j);
 
-/* arbiter.c: the arbiter's actions */
+/* arbiter.c */
+/* Returns true if the job's current move is automatic rather than a user's request. */
+bool move_is_automatic(const struct job *j);
+/* Aborts the job's current move, if that is still possible. */
+void move_abort(struct job *j, const char *why);
+/* Resumes the move that an earlier daemon left in the job's record. */
+void arbiter_recover(struct job *j);
+/* Tells the arbiter that a copy of its job has ended, as @m reports, or is missing (@m is NULL). */
+void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__GuestExited *m);
+/* These four perform the machine's actions: PERSIST, FORGET, JOB and NOTE. */
 int arbiter_persist(struct move *mv, enum handover_phase phase);
 void arbiter_forget(struct move *mv);
-void arbiter_job(struct move *mv, const struct handover_action *a);
-void arbiter_note(struct move *mv, const struct handover_action *a);
-void arbiter_done(struct move *mv);
-/* The machine for a message about @ref; one that only answers if there is no such move. */
+void arbiter_apply_fate(struct move *mv, const struct handover_action *a);
+void arbiter_report_result(struct move *mv, const struct handover_action *a);
+/* Detaches the finished @mv from its job, and starts the job's queued move. */
+void arbiter_release_job(struct move *mv);
+/*
+ * Returns the machine for a message about @ref. For an unknown move, creates a machine that only
+ * replies. Returns NULL if memory is short or if home is still looking for the job after a reboot.
+ */
 struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref);
 
-/* queue.c: the next move of a job */
-/* Starts it when there is a link to @link, or (NULL) when the move that goes on is over. */
-int move_want(struct job *j, const struct node *target, const struct requester *who,
-	      struct node *link, struct err *e);
-/* It is not to be: who wanted it is told. */
-void move_want_end(struct job *j, int error, const char *fmt, ...)
+/* queue.c: a job's queued move; there is at most one */
+/*
+ * Queues a move that starts once the link to @link is up or, if @link is NULL, once the job's
+ * current move is over. Returns 0 or -ENOMEM.
+ */
+int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
+		   struct node *link, struct err *e);
+/* Cancels the queued move, which must exist, and reports the error to its requester. */
+void move_queue_fail(struct job *j, int error, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-bool move_wanted_is_automatic(const struct job *j);
-/* What it waited for has come; nothing if there is none. */
-void move_start_wanted(struct job *j);
+bool move_queue_is_automatic(const struct job *j);
+/* Starts the queued move, if there is one. Call it when the wait is over. */
+void move_queue_start(struct job *j);
+/* These start or fail the moves that wait for the link to @n. */
+void move_queue_on_link_ready(struct node *n);
+void move_queue_on_link_failed(struct node *n);
+/* Fails the queued move of a job that has ended. */
+void move_queue_on_job_dropped(struct job *j);
 
-/* automatic.c: it was automatic, and is now over for who wanted it */
-void move_asked_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec);
-/* It has not even started. */
-void move_asked_refused(struct job *j, const struct requester *who, int error, const char *text);
+/* automatic.c */
+/* Handles a balancer's request to move a job of this home. Returns -EPROTO if it is invalid. */
+int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveAsk *m);
+/* Reports the result of an automatic move to the node that asked for it, or to the bring. */
+void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec);
+/* Reports that a queued automatic move has failed before it could start. */
+void automatic_move_refused(struct job *j, const struct requester *who, int error,
+			    const char *text);
 
 /* participant.c: source and destination */
 void participant_tell(struct move *mv, enum handover_guest_command command);
-/* Says @commit to the guest once more if it has been told so before. */
+/* Repeats the decision @commit to the guest, if that was the last command it was sent. */
 void participant_retell(struct move *mv, bool commit);
 struct move *participant_for(struct mosixd *d, enum handover_role role,
 			     const struct handover_ref *ref);
+/* Adds the copy's move to the report for home. The state machine may know more than the guest. */
+void participant_describe_copy(struct guest *g, Mosix__GuestHello *report);
+/* Handles a guest's frame about a move. Returns -EPROTO if it is invalid. */
+int participant_on_guest_frame(struct guest *g, const struct chan_frame *f);
+/* daemon/base/events.h describes these three events. */
+void participant_on_copy_exited(struct guest *g);
+void participant_on_guest_died(struct guest *g);
+void participant_on_guest_reconnected(struct guest *g);
+
+/* receive.c: handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
+int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m);
+int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepared *m);
+int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m);
+/* Handles MOVE_DUMPED, MOVE_READY, MOVE_FINISHED and MOVE_QUERY. */
+int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef *m);
+int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m);
+int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m);
+int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m);
 
 /* timing.c */
 struct move_steps_reply {
 	Mosix__MoveStep steps[3 * STEPS_MAX], *list[3 * STEPS_MAX];
 };
+/* Records the steps that @node, the source or destination, reports in @m. */
 void move_steps_take(struct move *mv, uint32_t node, const Mosix__MoveProgress *m);
-/* Adds them to @m, which then points into @buf and @mv. */
+/* Adds the steps of all three nodes to @m, which then points into @buf and @mv. */
 void move_steps_reply(const struct move *mv, struct move_steps_reply *buf, Mosix__Reply *m);
 
 /* send.c */
-void move_send(struct move *mv, const struct handover_event *ev, const struct handover_action *a);
-
-/* arbiter.c: true if balancing, not a user, has asked for the job's move */
-bool move_is_automatic(const struct job *j);
+void move_send(struct move *mv, const struct handover_action *a);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Source and destination of a move: between the machine and the guest process that does the work.
+ * The source and the destination of a move. Passes the state machine's commands to the guest, which
+ * does the work, and turns the guest's reports into events.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -31,7 +32,7 @@ static struct guest *guest_of(struct move *mv)
 	return guests_find(mv->d, mv->m.ref.job, copy_gen(mv->m.role, &mv->m.ref));
 }
 
-/* What is here of it. A guest of another move is not in the way of this one's questions. */
+/* Returns the state of the move's copy on this node, even if its guest is in another move. */
 static enum handover_copy copy_here(struct mosixd *d, enum handover_role role,
 				    const struct handover_ref *ref)
 {
@@ -54,7 +55,7 @@ static struct move *participant_new(struct mosixd *d, enum handover_role role,
 		handover_source_init(&mv->m, home, ref, copy_here(d, role, ref));
 	else
 		handover_destination_init(&mv->m, home, ref, copy_here(d, role, ref));
-	move_list(mv);
+	move_register(mv);
 	return mv;
 }
 
@@ -77,7 +78,7 @@ static void post_failed(struct move *mv, const char *text)
 		.text = text,
 	};
 
-	/* Called from within a step: it waits until that is over. */
+	/* The caller is inside a step, so the event is queued until that step ends. */
 	move_step(mv, &ev);
 }
 
@@ -89,7 +90,7 @@ static void begin_source(struct move *mv)
 	struct err e;
 
 	if (!n || !node_is_known(n)) {
-		err_set(&e, 0, "%s knows no node %u", node_title(mv->d, mv->d->config.self),
+		err_set(&e, 0, "%s does not know node %u", node_title(mv->d, mv->d->config.self),
 			mv->begin->destination);
 		post_failed(mv, e.text);
 		return;
@@ -115,8 +116,11 @@ static void begin_source(struct move *mv)
 	}
 }
 
-/* A decision may rest on old numbers; a user's word does not. */
-static int check_coming(const struct move *mv, struct err *e)
+/*
+ * Asks the balancer to admit the job of an automatic move, which may have been decided on stale
+ * numbers. A user's move needs no admission.
+ */
+static int check_admission(const struct move *mv, struct err *e)
 {
 	const Mosix__MovePrepare *m = mv->prepare;
 	struct job_facts j = {.job = m->job, .home = mv->m.home};
@@ -124,7 +128,7 @@ static int check_coming(const struct move *mv, struct err *e)
 
 	if (!m->automatic)
 		return 0;
-	/* Not new: it need not be here. */
+	/* A non-zero age marks a running job, which unlike a new one need not come here. */
 	j.age_ms = 1;
 	j.demand = m->demand;
 	j.memory = (uint32_t)(m->memory >> 20);
@@ -144,7 +148,7 @@ static void begin_destination(struct move *mv)
 	FAIL_POINT("daemon/destination/prepare");
 	r = guest_check_room(mv->d, mv->m.home, &e);
 	if (r == 0)
-		r = check_coming(mv, &e);
+		r = check_admission(mv, &e);
 	if (r == 0)
 		r = guest_start(mv->d, mv->prepare->spec, mv->m.ref.job, mv->m.ref.gen,
 				MOSIX__GUEST_STATE__GUEST_RESTORING, &g, &e);
@@ -171,7 +175,7 @@ static void tell_decision(struct move *mv, bool commit)
 	m.gen = mv->m.ref.gen;
 	m.commit = commit;
 	m.source = mv->m.role == HANDOVER_SOURCE;
-	/* To one that is away it is told when it is back. */
+	/* If the guest is disconnected, catch_up_with_guest() repeats the decision later. */
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
 	if (mv->m.role == HANDOVER_SOURCE)
 		FAIL_POINT("daemon/source/decision-told");
@@ -198,7 +202,7 @@ void participant_retell(struct move *mv, bool commit)
 
 /* ------------------------------------------------------------------ from the guest */
 
-/* The machine of the move that the copy is in, as whichever of the two. */
+/* Returns the machine, source or destination, of the move that @g takes part in, or NULL. */
 static struct move *move_of(struct guest *g)
 {
 	uint32_t home = jobid_home(g->key.job);
@@ -213,7 +217,7 @@ static struct move *move_of(struct guest *g)
 	return mv && guest_of(mv) == g ? mv : NULL;
 }
 
-void move_describe_copy(struct guest *g, Mosix__GuestHello *report)
+void participant_describe_copy(struct guest *g, Mosix__GuestHello *report)
 {
 	const struct move *mv = move_of(g);
 
@@ -231,14 +235,15 @@ void move_describe_copy(struct guest *g, Mosix__GuestHello *report)
 	report->committed = mv && report->source && mv->m.state == SOURCE_KILLING;
 }
 
-static void runs_again(struct guest *g)
+static void mark_running(struct guest *g)
 {
 	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	g->move = 0;
 }
 
-/* The copy's state follows what its guest says, before the machine hears of it. */
-static void note_state(struct guest *g, const struct move *mv, enum handover_guest_event what)
+/* Updates the copy's state from its guest's report. Call it before stepping the machine. */
+static void update_copy_state(struct guest *g, const struct move *mv,
+			      enum handover_guest_event what)
 {
 	bool source = mv->m.role == HANDOVER_SOURCE;
 
@@ -251,7 +256,7 @@ static void note_state(struct guest *g, const struct move *mv, enum handover_gue
 		break;
 	case HANDOVER_GUEST_FAILED:
 		if (source)
-			runs_again(g);
+			mark_running(g);
 		else
 			guest_leave(g);
 		break;
@@ -259,7 +264,7 @@ static void note_state(struct guest *g, const struct move *mv, enum handover_gue
 		if (source == (mv->told == HANDOVER_GUEST_COMMIT))
 			guest_leave(g);
 		else
-			runs_again(g);
+			mark_running(g);
 		break;
 	case HANDOVER_GUEST_PREPARED:
 	case HANDOVER_GUEST_PROGRESS:
@@ -269,7 +274,7 @@ static void note_state(struct guest *g, const struct move *mv, enum handover_gue
 	}
 }
 
-static int check_prepared(struct guest *g, const void *message)
+static int store_token(struct guest *g, const void *message)
 {
 	const Mosix__MovePrepared *m = message;
 
@@ -303,7 +308,8 @@ static const struct guest_message *find_message(uint16_t type)
 	return NULL;
 }
 
-static uint64_t field(const void *m, const ProtobufCMessageDescriptor *desc, unsigned int tag)
+static uint64_t get_u64_field(const void *m, const ProtobufCMessageDescriptor *desc,
+			      unsigned int tag)
 {
 	const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field(desc, tag);
 	uint64_t v;
@@ -312,13 +318,14 @@ static uint64_t field(const void *m, const ProtobufCMessageDescriptor *desc, uns
 	return v;
 }
 
-/* Every message of a move begins with its number and the job's. */
-static bool is_about(const void *m, const ProtobufCMessageDescriptor *desc, const struct guest *g)
+/* Checks that @m is about @g's move. In every move message, field 1 is the move and 2 the job. */
+static bool is_about_current_move(const void *m, const ProtobufCMessageDescriptor *desc,
+				  const struct guest *g)
 {
-	return field(m, desc, 1) == g->move && field(m, desc, 2) == g->key.job;
+	return get_u64_field(m, desc, 1) == g->move && get_u64_field(m, desc, 2) == g->key.job;
 }
 
-int move_on_guest_frame(struct guest *g, const struct chan_frame *f)
+int participant_on_guest_frame(struct guest *g, const struct chan_frame *f)
 {
 	const struct guest_message *gm = find_message(f->type);
 	_cleanup_(msg_freep) void *m = NULL;
@@ -330,23 +337,23 @@ int move_on_guest_frame(struct guest *g, const struct chan_frame *f)
 	m = msg_unpack(gm->desc, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	/* A late word about a move that is over. */
-	if (!mv || !is_about(m, gm->desc, g))
+	/* Ignore a late message about a move that is over. */
+	if (!mv || !is_about_current_move(m, gm->desc, g))
 		return 0;
-	if (gm->event == HANDOVER_GUEST_PREPARED && check_prepared(g, m) < 0)
+	if (gm->event == HANDOVER_GUEST_PREPARED && store_token(g, m) < 0)
 		return -EPROTO;
 	ev.guest = gm->event;
 	if (gm->event == HANDOVER_GUEST_FAILED) {
 		ev.text = ((Mosix__MoveFailed *)m)->text;
 		ev.refused = ((Mosix__MoveFailed *)m)->refused;
 	}
-	note_state(g, mv, gm->event);
+	update_copy_state(g, mv, gm->event);
 	mv->frame = f;
 	move_step(mv, &ev);
 	return 0;
 }
 
-static void step_word(struct move *mv, enum handover_guest_event what)
+static void step_guest_event(struct move *mv, enum handover_guest_event what)
 {
 	const struct handover_event ev = {
 		.kind = HANDOVER_GUEST,
@@ -357,27 +364,27 @@ static void step_word(struct move *mv, enum handover_guest_event what)
 	move_step(mv, &ev);
 }
 
-static void step_guest(struct guest *g, enum handover_guest_event what)
+static void step_if_moving(struct guest *g, enum handover_guest_event what)
 {
 	struct move *mv = move_of(g);
 
 	if (mv)
-		step_word(mv, what);
+		step_guest_event(mv, what);
 }
 
-void move_guest_ended(struct guest *g)
+void participant_on_copy_exited(struct guest *g)
 {
-	step_guest(g, HANDOVER_GUEST_ENDED);
+	step_if_moving(g, HANDOVER_GUEST_ENDED);
 }
 
-void move_guest_died(struct guest *g)
+void participant_on_guest_died(struct guest *g)
 {
-	step_guest(g, HANDOVER_GUEST_DIED);
+	step_if_moving(g, HANDOVER_GUEST_DIED);
 }
 
 /* ------------------------------------------------------------------ after a restart */
 
-static void recover(struct guest *g)
+static void participant_recover(struct guest *g)
 {
 	const struct handover_event ev = {.kind = HANDOVER_RECOVER};
 	struct handover_ref ref = {.job = g->key.job, .move = g->move};
@@ -394,8 +401,11 @@ static void recover(struct guest *g)
 	move_step(mv, &ev);
 }
 
-/* What its machine, which stayed here while it was away, makes of its state. */
-static void catch_up(struct guest *g, struct move *mv)
+/*
+ * Resynchronises a reconnected guest and its machine: repeats the decision that the guest has
+ * missed, or gives the machine the report that was lost.
+ */
+static void catch_up_with_guest(struct guest *g, struct move *mv)
 {
 	bool begun = mv->told == HANDOVER_GUEST_BEGIN;
 
@@ -407,16 +417,16 @@ static void catch_up(struct guest *g, struct move *mv)
 		if (!begun)
 			tell_decision(mv, mv->told == HANDOVER_GUEST_COMMIT);
 		else if (g->state == MOSIX__GUEST_STATE__GUEST_DUMPED)
-			step_word(mv, HANDOVER_GUEST_DUMPED);
+			step_guest_event(mv, HANDOVER_GUEST_DUMPED);
 		else if (g->state == MOSIX__GUEST_STATE__GUEST_READY)
-			step_word(mv, HANDOVER_GUEST_READY);
+			step_guest_event(mv, HANDOVER_GUEST_READY);
 		break;
 	case MOSIX__GUEST_STATE__GUEST_RUNNING:
-		/* It has done what it was told, or could not begin and went on. */
-		step_word(mv, begun ? HANDOVER_GUEST_FAILED : HANDOVER_GUEST_FINISHED);
+		/* The guest has carried out the decision, or failed to begin and ran on. */
+		step_guest_event(mv, begun ? HANDOVER_GUEST_FAILED : HANDOVER_GUEST_FINISHED);
 		break;
 	case MOSIX__GUEST_STATE__GUEST_ENDED:
-		step_word(mv, HANDOVER_GUEST_ENDED);
+		step_guest_event(mv, HANDOVER_GUEST_ENDED);
 		break;
 	case MOSIX__GUEST_STATE__GUEST_STARTING:
 	case _MOSIX__GUEST_STATE_IS_INT_SIZE:
@@ -424,9 +434,11 @@ static void catch_up(struct guest *g, struct move *mv)
 	}
 }
 
-/* Whatever move the guest says it is in: one that is over for the guest may not be for its machine.
+/*
+ * Finds the machine for @g's copy regardless of g->move. The guest may have finished a move that is
+ * still open for the machine.
  */
-static struct move *machine_of(struct guest *g)
+static struct move *find_move_by_copy(struct guest *g)
 {
 	struct move *mv;
 
@@ -436,13 +448,13 @@ static struct move *machine_of(struct guest *g)
 	return NULL;
 }
 
-void move_guest_back(struct guest *g)
+void participant_on_guest_reconnected(struct guest *g)
 {
-	struct move *mv = machine_of(g);
+	struct move *mv = find_move_by_copy(g);
 
 	if (mv)
-		catch_up(g, mv);
+		catch_up_with_guest(g, mv);
 	else if (g->move && g->state >= MOSIX__GUEST_STATE__GUEST_DUMPING &&
 		 g->state <= MOSIX__GUEST_STATE__GUEST_READY)
-		recover(g);
+		participant_recover(g);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Moves that are to start when something has happened: when an earlier move of the job is quite
- * over, or when there is a link to a node that has none yet.
+ * Holds a job's next move at its home until the move can start: until the job's previous move has
+ * been cleaned up, or until the link to the source or destination is up.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -14,32 +14,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WANTED_SECONDS 15.0
+#define QUEUE_TIMEOUT_SECONDS 15.0
 
 struct wanted {
 	struct job *job;
 	uint32_t target;
-	uint32_t link; /* the node to which it waits for a link; 0 = for the end of a move */
+	uint32_t link; /* node whose link it waits for; 0 = waits for the previous move */
 	struct requester who;
 	struct ev_timer timer;
 };
 
-static void wanted_free(struct wanted *w)
+static void queued_move_free(struct wanted *w)
 {
 	w->job->wanted = NULL;
 	ev_timer_stop(w->job->d->loop, &w->timer);
 	free(w);
 }
 
-static void fail(struct job *j, const struct requester *who, int error, const char *text)
+static void report_failure(struct job *j, const struct requester *who, int error, const char *text)
 {
 	if (who->automatic)
-		move_asked_refused(j, who, error, text);
+		automatic_move_refused(j, who, error, text);
 	else
 		request_fail(j->d, who, error, "%s", text);
 }
 
-void move_want_end(struct job *j, int error, const char *fmt, ...)
+void move_queue_fail(struct job *j, int error, const char *fmt, ...)
 {
 	struct requester who = j->wanted->who;
 	char text[ERR_MAX];
@@ -48,29 +48,29 @@ void move_want_end(struct job *j, int error, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	wanted_free(j->wanted);
-	fail(j, &who, error, text);
+	queued_move_free(j->wanted);
+	report_failure(j, &who, error, text);
 }
 
-void move_unwanted(struct job *j)
+void move_queue_on_job_dropped(struct job *j)
 {
 	if (j->wanted)
-		move_want_end(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
+		move_queue_fail(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
 }
 
-bool move_wanted_is_automatic(const struct job *j)
+bool move_queue_is_automatic(const struct job *j)
 {
 	return j->wanted->who.automatic;
 }
 
-static void no_link(struct job *j, const struct node *n)
+static void fail_for_missing_link(struct job *j, const struct node *n)
 {
-	move_want_end(j, EHOSTUNREACH,
-		      "There is no link to %s%s%.300s (mosixctl nodes shows what can be reached)",
-		      node_title(j->d, n->number), n->problem[0] ? ": " : "", n->problem);
+	move_queue_fail(j, EHOSTUNREACH,
+			"There is no link to %s%s%.300s (mosixctl nodes shows what can be reached)",
+			node_title(j->d, n->number), n->problem[0] ? ": " : "", n->problem);
 }
 
-static void on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
+static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	struct wanted *w = t->data;
 	struct job *j = w->job;
@@ -79,17 +79,17 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 	(void)loop;
 	(void)revents;
 	if (n)
-		no_link(j, n);
+		fail_for_missing_link(j, n);
 	else
-		move_want_end(j, EBUSY,
-			      "The last move of job %s is not over: %s does not say that its copy "
-			      "is gone",
-			      jobid_str(j->id).s,
-			      node_title(j->d, j->move ? j->move->m.source : 0));
+		move_queue_fail(
+			j, EBUSY,
+			"The previous move of job %s is not over: %s has not confirmed that "
+			"its copy is gone",
+			jobid_str(j->id).s, node_title(j->d, j->move ? j->move->m.source : 0));
 }
 
-int move_want(struct job *j, const struct node *target, const struct requester *who,
-	      struct node *link, struct err *e)
+int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
+		   struct node *link, struct err *e)
 {
 	struct wanted *w = calloc(1, sizeof(*w));
 
@@ -99,7 +99,7 @@ int move_want(struct job *j, const struct node *target, const struct requester *
 	w->target = target->number;
 	w->link = link ? link->number : 0;
 	w->who = *who;
-	ev_timer_init(&w->timer, on_timer, WANTED_SECONDS, 0.0);
+	ev_timer_init(&w->timer, move_queue_on_timeout, QUEUE_TIMEOUT_SECONDS, 0.0);
 	w->timer.data = w;
 	ev_timer_start(j->d->loop, &w->timer);
 	j->wanted = w;
@@ -108,19 +108,19 @@ int move_want(struct job *j, const struct node *target, const struct requester *
 	return 0;
 }
 
-static void answer_there(struct job *j, const struct requester *who)
+static void report_already_there(struct job *j, const struct requester *who)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (who->automatic) {
-		move_asked_refused(j, who, ESTALE, "It is there already");
+		automatic_move_refused(j, who, ESTALE, "It is there already");
 		return;
 	}
 	m.text = (char *)"It is there already";
 	request_answer(j->d, who, &m);
 }
 
-void move_start_wanted(struct job *j)
+void move_queue_start(struct job *j)
 {
 	struct requester who;
 	struct node *target;
@@ -131,39 +131,40 @@ void move_start_wanted(struct job *j)
 		return;
 	who = j->wanted->who;
 	target = nodes_find(j->d, j->wanted->target);
-	wanted_free(j->wanted);
+	queued_move_free(j->wanted);
 	if (target && target->number == j->copy.node && !j->move) {
-		answer_there(j, &who);
+		report_already_there(j, &who);
 		return;
 	}
-	r = target ? move_start(j, target, &who, &e) : err_set(&e, -ENOENT, "The node is gone");
+	r = target ? move_start(j, target, &who, &e)
+		   : err_set(&e, -ENOENT, "The target node is no longer in the cluster");
 	if (r < 0)
-		fail(j, &who, -r, e.text);
+		report_failure(j, &who, -r, e.text);
 }
 
-static bool waits_for(const struct job *j, const struct node *n)
+static bool is_waiting_for_link(const struct job *j, const struct node *n)
 {
 	return j->wanted && j->wanted->link == n->number;
 }
 
-void moves_link_up(struct node *n)
+void move_queue_on_link_ready(struct node *n)
 {
 	struct job *j, *next;
 
 	for (j = jobs_first(n->d); j; j = next) {
 		next = j->hh.next;
-		if (waits_for(j, n))
-			move_start_wanted(j);
+		if (is_waiting_for_link(j, n))
+			move_queue_start(j);
 	}
 }
 
-void moves_link_failed(struct node *n)
+void move_queue_on_link_failed(struct node *n)
 {
 	struct job *j, *next;
 
 	for (j = jobs_first(n->d); j; j = next) {
 		next = j->hh.next;
-		if (waits_for(j, n))
-			no_link(j, n);
+		if (is_waiting_for_link(j, n))
+			fail_for_missing_link(j, n);
 	}
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Messages about moves from other nodes, made into events of the right machine. */
+/*
+ * Validates the move messages of other nodes and turns each into an event for the right state
+ * machine. subscriptions.c registers the handlers.
+ */
 #include "daemon/moves/move_priv.h"
 
 #include "common/fail_point.h"
@@ -10,13 +13,13 @@
 #include <errno.h>
 #include <string.h>
 
-/* Fills a struct handover_ref from any message of a move, if it makes sense at all. */
+/* Fills @ref from any move message @m. Yields false if the move or generation is invalid. */
 #define TAKE_REF(m, ref)                                                        \
 	((ref)->move = (m)->move, (ref)->job = (m)->job, (ref)->gen = (m)->gen, \
 	 (m)->move && (m)->gen > 1)
 
-static struct handover_event message(uint32_t from, enum handover_msg msg,
-				     const struct handover_ref *ref)
+static struct handover_event message_event(uint32_t from, enum handover_msg msg,
+					   const struct handover_ref *ref)
 {
 	return (struct handover_event){
 		.kind = HANDOVER_MESSAGE,
@@ -44,7 +47,7 @@ int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m)
 	mv = participant_for(d, HANDOVER_DESTINATION, &ref);
 	if (!mv)
 		return 0;
-	ev = message(from, HANDOVER_MSG_PREPARE, &ref);
+	ev = message_event(from, HANDOVER_MSG_PREPARE, &ref);
 	mv->prepare = m;
 	move_step(mv, &ev);
 	return 0;
@@ -62,7 +65,7 @@ int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m)
 	mv = participant_for(d, HANDOVER_SOURCE, &ref);
 	if (!mv)
 		return 0;
-	ev = message(from, HANDOVER_MSG_BEGIN, &ref);
+	ev = message_event(from, HANDOVER_MSG_BEGIN, &ref);
 	mv->begin = m;
 	move_step(mv, &ev);
 	return 0;
@@ -79,9 +82,9 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 	mv = participant_for(d, m->source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ref);
 	if (!mv)
 		return 0;
-	/* Home asks again: perhaps the guest could not do it the first time. */
+	/* Home may be repeating a decision that the guest failed to carry out the first time. */
 	participant_retell(mv, m->commit);
-	ev = message(from, HANDOVER_MSG_DECISION, &ref);
+	ev = message_event(from, HANDOVER_MSG_DECISION, &ref);
 	ev.commit = m->commit;
 	move_step(mv, &ev);
 	return 0;
@@ -108,13 +111,13 @@ int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepared *m)
 		memcpy(mv->key, m->key.data, sizeof(mv->key));
 		steps_add(&mv->steps.home, "the other node is ready");
 	}
-	ev = message(from, HANDOVER_MSG_PREPARED, &ref);
+	ev = message_event(from, HANDOVER_MSG_PREPARED, &ref);
 	move_step(mv, &ev);
 	return 0;
 }
 
-/* When things happened, for the report. */
-static void note_time(struct move *mv, uint16_t type)
+/* Records when the dump ended, for the downtime, and passes the message's fail point. */
+static void note_arrival(struct move *mv, uint16_t type)
 {
 	if (type == MOSIX__MSG_TYPE__MSG_MOVE_DUMPED && !mv->dumped_usec) {
 		mv->dumped_usec = clock_usec();
@@ -137,8 +140,8 @@ int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef 
 	mv = arbiter_for(d, &ref);
 	if (!mv)
 		return 0;
-	note_time(mv, type);
-	ev = message(from, (enum handover_msg)type, &ref);
+	note_arrival(mv, type);
+	ev = message_event(from, (enum handover_msg)type, &ref);
 	ev.source = m->source;
 	move_step(mv, &ev);
 	return 0;
@@ -152,7 +155,7 @@ int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 
 	if (!TAKE_REF(m, &ref) || !is_home(d, &ref))
 		return -EPROTO;
-	ev = message(from, HANDOVER_MSG_FAILED, &ref);
+	ev = message_event(from, HANDOVER_MSG_FAILED, &ref);
 	ev.refused = m->refused;
 	ev.text = m->text;
 	mv = arbiter_for(d, &ref);
@@ -164,7 +167,7 @@ int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 	return 0;
 }
 
-static void tell_progress(struct move *mv, const Mosix__MoveProgress *m)
+static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 
@@ -197,8 +200,8 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	if (from == mv->m.source || from == mv->m.destination)
 		move_steps_take(mv, from, m);
 	if (from == mv->m.source)
-		tell_progress(mv, m);
-	ev = message(from, HANDOVER_MSG_PROGRESS, &mv->m.ref);
+		relay_progress(mv, m);
+	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->m.ref);
 	move_step(mv, &ev);
 	return 0;
 }

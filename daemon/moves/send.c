@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The messages of a move to other nodes, as its machine orders them. */
+/* Builds and sends the messages of a move to other nodes, for the HANDOVER_SEND action. */
 #include "daemon/moves/move_priv.h"
 
 #include "common/fail_point.h"
@@ -30,7 +30,7 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &m.base);
 }
 
-static void on_settled(struct mosixd *d, uint64_t move, uint64_t node)
+static void on_barrier_passed(struct mosixd *d, uint64_t move, uint64_t node)
 {
 	struct move *mv = move_find(d, HANDOVER_ARBITER, d->config.self, move);
 
@@ -38,14 +38,18 @@ static void on_settled(struct mosixd *d, uint64_t move, uint64_t node)
 		send_prepare_now(mv, (uint32_t)node);
 }
 
-/* Not before that node knows what was changed here. */
+/* Sends MovePrepare once @node can see all earlier changes to our files (daemon/mfs/barrier.h). */
 static void send_prepare(struct move *mv, uint32_t node)
 {
-	if (node == mv->d->config.self || !mfs_settle(mv->d, on_settled, mv->m.ref.move, node))
+	if (node == mv->d->config.self ||
+	    !mfs_settle(mv->d, on_barrier_passed, mv->m.ref.move, node))
 		send_prepare_now(mv, node);
 }
 
-/* A job that its user has frozen is thawed for the move, but shall not run. */
+/*
+ * Returns true if the job may run while its memory is copied. A job that its user has frozen is
+ * thawed for the move, but must not keep running.
+ */
 static bool is_live(const struct move *mv)
 {
 	if (mv->job->frozen)
@@ -115,16 +119,15 @@ static void send_ref(struct move *mv, uint32_t node, const struct handover_actio
 	(void)node_send(mv->d, node, (uint16_t)a->msg, &m.base);
 }
 
-/* What the guest said goes on as it is. */
-static void send_on(struct move *mv, uint32_t node)
+/* Forwards the guest's frame unchanged. */
+static void forward_guest_frame(struct move *mv, uint32_t node)
 {
 	if (mv->frame)
 		(void)node_send_raw(mv->d, node, mv->frame->type, mv->frame->body, mv->frame->len);
 }
 
-void move_send(struct move *mv, const struct handover_event *ev, const struct handover_action *a)
+void move_send(struct move *mv, const struct handover_action *a)
 {
-	(void)ev;
 	switch (a->msg) {
 	case HANDOVER_MSG_PREPARE:
 		send_prepare(mv, a->node);
@@ -137,7 +140,7 @@ void move_send(struct move *mv, const struct handover_event *ev, const struct ha
 		break;
 	case HANDOVER_MSG_PREPARED:
 	case HANDOVER_MSG_PROGRESS:
-		send_on(mv, a->node);
+		forward_guest_frame(mv, a->node);
 		break;
 	case HANDOVER_MSG_FAILED:
 		send_failed(mv, a->node, a);

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When the steps of a move were done, at all its nodes, by the clock of its home. */
+/*
+ * Collects the times of a move's steps from source and destination, and converts them to the clock
+ * of the job's home for the reply to mosixctl migrate.
+ */
 #include "daemon/moves/move_priv.h"
 
 #include "daemon/base/mosixd.h"
 
-#define USEC_MAX (INT64_MAX / 4) /* what a peer says can be added to without an overflow */
+#define USEC_MAX (INT64_MAX / 4) /* bounds a peer's times, so that sums cannot overflow */
 
-/* A node sends the message right after its last step. So the time of arrival here, less the time of
- * that step there, is the difference of the clocks and the delay of the message. The fastest
- * message gives the best offset. All steps of a node use the same one, which keeps them in order.
+/*
+ * A node sends the message right after its last step. The arrival time here minus the time of that
+ * step is therefore the clock difference plus the message's delay, and the fastest message gives
+ * the best offset. All steps of a node use the same offset, which keeps them in order.
  */
 void move_steps_take(struct move *mv, uint32_t node, const Mosix__MoveProgress *m)
 {
@@ -28,9 +32,9 @@ void move_steps_take(struct move *mv, uint32_t node, const Mosix__MoveProgress *
 	}
 }
 
-/* @offset: from the clock of @s to ours. */
-static void add(const struct move *mv, const struct steps *s, int64_t offset, uint32_t node,
-		struct move_steps_reply *buf, Mosix__Reply *m)
+/* Appends the steps @s of @node to the reply. @offset converts that node's clock to ours. */
+static void append_steps(const struct move *mv, const struct steps *s, int64_t offset,
+			 uint32_t node, struct move_steps_reply *buf, Mosix__Reply *m)
 {
 	for (unsigned int i = 0; i < s->count; i++) {
 		Mosix__MoveStep *step = &buf->steps[m->n_steps];
@@ -50,7 +54,7 @@ void move_steps_reply(const struct move *mv, struct move_steps_reply *buf, Mosix
 	const struct steps_there *source = &mv->steps.source, *destination = &mv->steps.destination;
 
 	m->steps = buf->list;
-	add(mv, &mv->steps.home, 0, mv->m.home, buf, m);
-	add(mv, &source->steps, source->offset, mv->m.source, buf, m);
-	add(mv, &destination->steps, destination->offset, mv->m.destination, buf, m);
+	append_steps(mv, &mv->steps.home, 0, mv->m.home, buf, m);
+	append_steps(mv, &source->steps, source->offset, mv->m.source, buf, m);
+	append_steps(mv, &destination->steps, destination->offset, mv->m.destination, buf, m);
 }
