@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The controls of this node: what is in force, what is kept of it, and who may change it. */
+/*
+ * Carries out the administrator's commands for this node (drain, block, stay and so on), and
+ * derives the flags that the node advertises from them. See admin_commands.h.
+ */
 #include "daemon/balance/admin_priv.h"
 
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/balance.h"
+#include "daemon/balance/balance_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
@@ -26,7 +29,7 @@ int controls_new(struct mosixd *d, struct err *e)
 {
 	d->controls = calloc(1, sizeof(*d->controls));
 	if (!d->controls)
-		return err_sys(e, -ENOMEM, "Cannot keep the node's controls");
+		return err_sys(e, -ENOMEM, "Cannot set up the administrator's commands");
 	admin_state_load(&d->admin);
 	return 0;
 }
@@ -35,19 +38,19 @@ void controls_free(struct mosixd *d)
 {
 	if (!d->controls)
 		return;
-	controls_wait_free(d);
+	evacuation_free_all(d);
 	free(d->controls);
 	d->controls = NULL;
 }
 
-/* ------------------------------------------------------------------ what is in force */
+/* ------------------------------------------------------------------ the state in force */
 
-bool controls_off(const struct mosixd *d)
+bool admin_is_balancing_off(const struct mosixd *d)
 {
 	return d->admin.balance_off || !d->config.conf.balance;
 }
 
-/* Those of other nodes that are not on their way out. */
+/* Counts the copies of other homes' jobs that have not ended and are not leaving. */
 static unsigned int count_staying(struct mosixd *d)
 {
 	unsigned int n = 0;
@@ -60,9 +63,9 @@ static unsigned int count_staying(struct mosixd *d)
 	return n;
 }
 
-bool controls_expel(struct mosixd *d)
+bool admin_must_expel(struct mosixd *d)
 {
-	return controls_expelling(d) || count_staying(d) > d->config.conf.guests_max;
+	return evacuation_is_expelling(d) || count_staying(d) > d->config.conf.guests_max;
 }
 
 static bool is_owner_busy(struct mosixd *d)
@@ -83,19 +86,19 @@ static bool is_owner_busy(struct mosixd *d)
 	return load_is_owner_busy(self->flags & NODE_OWNER_BUSY, self, guests);
 }
 
-void controls_publish(struct mosixd *d)
+void admin_publish_flags(struct mosixd *d)
 {
 	const struct admin_state *k = &d->admin;
 	bool full = guests_count_foreign(d) >= d->config.conf.guests_max;
 	uint32_t flags = 0;
 
-	if (k->block || k->drain || full || controls_expelling(d))
+	if (k->block || k->drain || full || evacuation_is_expelling(d))
 		flags |= NODE_NO_GUESTS;
 	if (full && !k->block && d->config.conf.guests_max)
 		flags |= NODE_FULL;
 	if (k->drain)
 		flags |= NODE_DRAINING;
-	if (controls_off(d))
+	if (admin_is_balancing_off(d))
 		flags |= NODE_NO_BALANCE;
 	if (is_owner_busy(d))
 		flags |= NODE_OWNER_BUSY;
@@ -107,8 +110,11 @@ void controls_publish(struct mosixd *d)
 
 /* ------------------------------------------------------------------ requests */
 
-/* 0 or negative: then nothing has changed and the asker knows. */
-static int change(struct mosixd *d, const struct requester *who, bool *field, bool on)
+/*
+ * Sets @field and stores the state. On failure, restores @field, sends the error to @who and
+ * returns a negative errno.
+ */
+static int change_flag(struct mosixd *d, const struct requester *who, bool *field, bool on)
 {
 	bool before = *field;
 	int r;
@@ -120,17 +126,17 @@ static int change(struct mosixd *d, const struct requester *who, bool *field, bo
 		request_fail(d, who, -r, "Cannot write %s: %s", ADMIN_STATE_FILE, strerror(-r));
 		return r;
 	}
-	controls_publish(d);
-	balance_soon(d);
+	admin_publish_flags(d);
+	balancer_decide_soon(d);
 	return 0;
 }
 
-static void set(struct mosixd *d, const struct requester *who, bool *field, bool on,
-		const char *what)
+static void change_flag_and_reply(struct mosixd *d, const struct requester *who, bool *field,
+				  bool on, const char *what)
 {
 	char text[192];
 
-	if (change(d, who, field, on) < 0)
+	if (change_flag(d, who, field, on) < 0)
 		return;
 	snprintf(text, sizeof(text), "%s %s", node_title(d, d->config.self), what);
 	log_info("%s", text);
@@ -139,16 +145,17 @@ static void set(struct mosixd *d, const struct requester *who, bool *field, bool
 
 static void set_drain(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	if (change(d, who, &d->admin.drain, true) < 0)
+	if (change_flag(d, who, &d->admin.drain, true) < 0)
 		return;
 	log_info("This node is drained");
-	controls_wait(d, who, m);
+	evacuation_start(d, who, m);
 }
 
 static void set_stay(struct mosixd *d, const struct requester *who, bool on)
 {
-	set(d, who, &d->admin.stay, on,
-	    on ? "keeps its jobs from leaving by themselves" : "lets its jobs leave");
+	change_flag_and_reply(d, who, &d->admin.stay, on,
+			      on ? "does not let its jobs move automatically"
+				 : "lets its jobs move automatically");
 	jobs_send_controls(d);
 }
 
@@ -160,8 +167,9 @@ static void set_balance(struct mosixd *d, const struct requester *who, bool on)
 			     ": change that and reload mosixd",
 			     node_title(d, d->config.self));
 	else
-		set(d, who, &d->admin.balance_off, !on,
-		    on ? "balances its load" : "moves no jobs for the sake of load");
+		change_flag_and_reply(d, who, &d->admin.balance_off, !on,
+				      on ? "balances its load"
+					 : "does not move jobs to balance its load");
 }
 
 static void set_speed(struct mosixd *d, const struct requester *who, uint32_t speed)
@@ -175,7 +183,7 @@ static void set_speed(struct mosixd *d, const struct requester *who, uint32_t sp
 		request_done(d, who, NULL);
 }
 
-bool controls_handles(Mosix__RequestOp op)
+bool admin_is_request(Mosix__RequestOp op)
 {
 	return (int)op >= MOSIX__REQUEST_OP__OP_DRAIN && (int)op <= MOSIX__REQUEST_OP__OP_BALANCE;
 }
@@ -189,19 +197,19 @@ static void node_request(struct mosixd *d, const struct requester *who, const Mo
 		set_drain(d, who, m);
 		break;
 	case MOSIX__REQUEST_OP__OP_UNDRAIN:
-		controls_wait_end(d, MOSIX__REQUEST_OP__OP_DRAIN, "The drain was taken back");
-		set(d, who, &k->drain, false, "is no longer drained");
+		evacuation_cancel(d, MOSIX__REQUEST_OP__OP_DRAIN, "The drain was cancelled");
+		change_flag_and_reply(d, who, &k->drain, false, "is no longer drained");
 		break;
 	case MOSIX__REQUEST_OP__OP_BLOCK:
-		set(d, who, &k->block, true, "takes no jobs of other nodes");
+		change_flag_and_reply(d, who, &k->block, true, "takes no jobs of other nodes");
 		break;
 	case MOSIX__REQUEST_OP__OP_UNBLOCK:
-		controls_wait_end(d, MOSIX__REQUEST_OP__OP_EXPEL,
+		evacuation_cancel(d, MOSIX__REQUEST_OP__OP_EXPEL,
 				  "The node takes jobs of other nodes again");
-		set(d, who, &k->block, false, "takes jobs of other nodes");
+		change_flag_and_reply(d, who, &k->block, false, "takes jobs of other nodes");
 		break;
 	case MOSIX__REQUEST_OP__OP_EXPEL:
-		controls_wait(d, who, m);
+		evacuation_start(d, who, m);
 		break;
 	case MOSIX__REQUEST_OP__OP_STAY:
 	case MOSIX__REQUEST_OP__OP_UNSTAY:
@@ -218,10 +226,10 @@ static void node_request(struct mosixd *d, const struct requester *who, const Mo
 	}
 }
 
-void controls_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+void admin_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
 	if (m->op == MOSIX__REQUEST_OP__OP_BRING)
-		controls_wait(d, who, m);
+		evacuation_start(d, who, m);
 	else if (who->uid != 0)
 		request_fail(d, who, EPERM, "Only root may do that");
 	else

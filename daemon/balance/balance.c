@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The node's own decisions: once a second, and at once when a move has ended. */
+/*
+ * The balancer's main loop. Once a second, and as soon as a move has ended, it asks the policy
+ * whether a copy should leave this node, and sends the request to that job's home. It also backs
+ * off from copies that failed to move.
+ */
 #include "daemon/balance/balance_priv.h"
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/admin_commands.h"
+#include "daemon/balance/admin_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
@@ -18,33 +22,35 @@
 #include <sys/random.h>
 
 #define TICK_SECONDS 1.0
-/* For a home that does not answer although its link is up. */
-#define ASK_USEC (180 * 1000000LL)
-/* A copy that did not move is left alone for so long, twice as long each time. */
+/* Timeout for MoveAsked, in case home does not reply although its link is up. */
+#define ASK_TIMEOUT_USEC (180 * 1000000LL)
+/* The pause after a copy has failed to move. It doubles with each failure. */
 #define STUCK_USEC (5 * 1000000LL)
 #define STUCK_DOUBLINGS 7u
-/* It may have stood still for as long as that took, and is not to do so for more than a small part
- * of its time; unless the node is to be left. */
+/*
+ * The pause lasts at least this many times as long as the failed move. The job may have been frozen
+ * throughout, and should lose only a small share of its time. Does not apply during drain or expel.
+ */
 #define STUCK_SHARE 20
 
-/* ------------------------------------------------------------------ what did not move */
+/* ------------------------------------------------------------------ failed moves */
 
-/* @took_usec: 0 if that says nothing of this job. */
+/* Starts a pause for @g. @took_usec is the failed move's duration, or 0 if not due to the job. */
 static void mark_stuck(struct guest *g, int64_t took_usec, const char *why)
 {
 	struct guest_stuck *s = &g->stuck;
 	uint32_t n = s->tries < STUCK_DOUBLINGS ? s->tries : STUCK_DOUBLINGS;
 	int64_t pause = STUCK_USEC << n;
 
-	if (pause < STUCK_SHARE * took_usec && !g->d->admin.drain && !controls_expel(g->d))
+	if (pause < STUCK_SHARE * took_usec && !g->d->admin.drain && !admin_must_expel(g->d))
 		pause = STUCK_SHARE * took_usec;
 	s->tries++;
 	s->until_usec = clock_usec() + pause;
 	snprintf(s->why, sizeof(s->why), "%s", why && why[0] ? why : "its last move failed");
 }
 
-/* Its user lets it run nowhere else. */
-static bool is_bound(const struct guest *g)
+/* Returns true if the job's list of allowed nodes names no other known node. */
+static bool is_bound_to_this_node(const struct guest *g)
 {
 	const struct guest_word *w = &g->word;
 
@@ -54,28 +60,28 @@ static bool is_bound(const struct guest *g)
 	return w->allowed_count != 0;
 }
 
-bool balance_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX])
+bool balancer_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX])
 {
 	if (g->word.lock) {
-		snprintf(why, ERR_MAX, "it is locked to where it is (see mosixctl unlock)");
+		snprintf(why, ERR_MAX, "it is locked to its node (see mosixctl unlock)");
 		return true;
 	}
-	if (is_bound(g)) {
-		snprintf(why, ERR_MAX, "its user lets it run there alone");
+	if (is_bound_to_this_node(g)) {
+		snprintf(why, ERR_MAX, "its user allows it on no other node");
 		return true;
 	}
 	snprintf(why, ERR_MAX, "%s", g->stuck.why);
 	return g->stuck.tries >= tries;
 }
 
-uint32_t balance_pause_s(const struct guest *g)
+uint32_t balancer_pause_s(const struct guest *g)
 {
 	int64_t left = g->stuck.until_usec - clock_usec();
 
 	return left > 0 ? (uint32_t)(left / 1000000) + 1 : 0;
 }
 
-void balance_try_again(struct mosixd *d)
+void balancer_clear_pauses(struct mosixd *d)
 {
 	for (struct guest *g = guests_first(d); g; g = g->hh.next)
 		g->stuck = (struct guest_stuck){0};
@@ -90,7 +96,7 @@ static struct guest *asked_guest(struct mosixd *d)
 	return b->asked.job ? guests_find(d, b->asked.job, b->asked.gen) : NULL;
 }
 
-bool balance_is_urgent(struct guest *g)
+bool balancer_is_urgent(struct guest *g)
 {
 	return g->d->admin.drain ||
 	       (asked_guest(g->d) == g && g->d->balancer->asked.reason == BALANCE_MEMORY);
@@ -101,14 +107,14 @@ static void forget_asked(struct mosixd *d)
 	d->balancer->asked.job = 0;
 }
 
-static void ask(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
+static void ask_home_to_move(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
 {
 	Mosix__MoveAsk m = MOSIX__MOVE_ASK__INIT;
 	Mosix__Decision numbers;
 	struct job_facts facts;
 	struct balancer *b = d->balancer;
 
-	balance_job_facts(g, &facts);
+	balancer_job_facts(g, &facts);
 	decision_pack(&numbers, dec, d->config.self);
 	m.has_job = m.has_gen = m.has_demand = m.has_memory = true;
 	m.job = g->key.job;
@@ -130,7 +136,7 @@ static void ask(struct mosixd *d, struct guest *g, const struct balance_decision
 	b->asked.since_usec = clock_usec();
 }
 
-static struct guest *find_decided(struct mosixd *d, uint64_t job)
+static struct guest *find_running_copy(struct mosixd *d, uint64_t job)
 {
 	for (struct guest *g = guests_first(d); g; g = g->hh.next)
 		if (g->key.job == job && g->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
@@ -138,35 +144,36 @@ static struct guest *find_decided(struct mosixd *d, uint64_t job)
 	return NULL;
 }
 
-static bool is_free(struct mosixd *d)
+/* Forgets a MoveAsk that has timed out or whose copy is gone. Returns true if none is pending. */
+static bool expire_asked(struct mosixd *d)
 {
 	struct balancer *b = d->balancer;
 
 	if (!b->asked.job)
 		return true;
-	if (asked_guest(d) && clock_usec() - b->asked.since_usec < ASK_USEC)
+	if (asked_guest(d) && clock_usec() - b->asked.since_usec < ASK_TIMEOUT_USEC)
 		return false;
 	forget_asked(d);
 	return true;
 }
 
-static void decide(struct mosixd *d)
+static void balancer_decide(struct mosixd *d)
 {
 	struct balance_decision dec;
 	struct balance_view v;
 	struct guest *g;
 
-	if (d->stopping || !guests_count(d) || !is_free(d) || balance_view(d, &v) < 0 ||
+	if (d->stopping || !guests_count(d) || !expire_asked(d) || balancer_view(d, &v) < 0 ||
 	    !v.job_count || !v.node_count)
 		return;
 	if (!balance_decide(d->balancer->core, &v, &dec))
 		return;
-	g = find_decided(d, dec.job);
+	g = find_running_copy(d, dec.job);
 	if (g && dec.to != d->config.self)
-		ask(d, g, &dec);
+		ask_home_to_move(d, g, &dec);
 }
 
-int balance_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m)
+int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m)
 {
 	struct balancer *b = d->balancer;
 	int64_t now = clock_usec() / 1000, took = clock_usec() - b->asked.since_usec;
@@ -189,29 +196,29 @@ int balance_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m)
 			 node_title(d, b->asked.to), m->text ? m->text : "?");
 	forget_asked(d);
 	if (m->moved)
-		balance_soon(d);
-	controls_soon(d);
+		balancer_decide_soon(d);
+	evacuation_update_soon(d);
 	return 0;
 }
 
-void balance_learn_move(struct mosixd *d, uint64_t total_usec, uint64_t bytes)
+void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes)
 {
 	balance_learn(d->balancer->core, (uint32_t)(total_usec / 1000), mib(bytes));
 }
 
-void balance_guest_gone(struct guest *g)
+void balancer_on_guest_removed(struct guest *g)
 {
 	struct balancer *b = g->d->balancer;
 
 	if (!b || g->d->stopping)
 		return;
-	/* What has left is remembered until its new node shows it. */
+	/* The policy must remember a job that has only left, until its new node reports it. */
 	if (g->exited)
 		balance_forget(b->core, g->key.job);
-	controls_publish(g->d);
+	admin_publish_flags(g->d);
 }
 
-void balance_node_down(struct node *n)
+void balancer_on_link_down(struct node *n)
 {
 	if (jobid_home(n->d->balancer->asked.job) == n->number)
 		forget_asked(n->d);
@@ -219,52 +226,52 @@ void balance_node_down(struct node *n)
 
 /* ------------------------------------------------------------------ explaining */
 
-void balance_explain_guest(struct guest *g, Mosix__Decision *ret, char text[ERR_MAX])
+void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_MAX])
 {
 	struct mosixd *d = g->d;
 	struct balance_decision dec = {.job = g->key.job, .to = d->config.self};
 	struct job_facts facts;
 	struct balance_view v;
 
-	if (balance_view(d, &v) == 0) {
-		balance_job_facts(g, &facts);
+	if (balancer_view(d, &v) == 0) {
+		balancer_job_facts(g, &facts);
 		balance_explain(d->balancer->core, &v, &facts, &dec);
 	}
 	decision_pack(ret, &dec, d->config.self);
-	/* Not made, and so not at any time. */
+	/* The decision is hypothetical, so it has no time. */
 	ret->has_at = false;
 	ret->at = 0;
 	decision_text(d, ret, text);
-	if (dec.reason == BALANCE_STAYS_UNMOVABLE && balance_pause_s(g)) {
+	if (dec.reason == BALANCE_STAYS_UNMOVABLE && balancer_pause_s(g)) {
 		size_t len = strlen(text);
 
-		snprintf(text + len, ERR_MAX - len, ", which is tried again in %u s: %s",
-			 balance_pause_s(g), g->stuck.why);
+		snprintf(text + len, ERR_MAX - len, "; the move is tried again in %u s: %s",
+			 balancer_pause_s(g), g->stuck.why);
 	}
 	ret->text = text;
 }
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ timer and lifecycle */
 
-static void on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
+static void balancer_on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	struct mosixd *d = t->data;
 
 	(void)revents;
-	/* An idle node should sleep; who comes starts it again. */
+	/* Let an idle node sleep. The next copy that arrives restarts the timer. */
 	if (!guests_count(d))
 		ev_timer_stop(loop, t);
 	else
-		decide(d);
+		balancer_decide(d);
 }
 
-void balance_watch(struct mosixd *d)
+void balancer_on_guest_added(struct mosixd *d)
 {
 	if (d->balancer && !ev_is_active(&d->balancer->timer))
 		ev_timer_again(d->loop, &d->balancer->timer);
 }
 
-void balance_soon(struct mosixd *d)
+void balancer_decide_soon(struct mosixd *d)
 {
 	struct ev_timer *t = &d->balancer->timer;
 
@@ -273,7 +280,7 @@ void balance_soon(struct mosixd *d)
 	ev_timer_start(d->loop, t);
 }
 
-static void configure(const struct mosixd *d, struct balance_config *c)
+static void fill_policy_config(const struct mosixd *d, struct balance_config *c)
 {
 	const struct conf *conf = &d->config.conf;
 
@@ -291,10 +298,10 @@ void balance_reload(struct mosixd *d)
 {
 	struct balance_config c;
 
-	configure(d, &c);
+	fill_policy_config(d, &c);
 	balance_configure(d->balancer->core, &c);
-	controls_publish(d);
-	balance_soon(d);
+	admin_publish_flags(d);
+	balancer_decide_soon(d);
 }
 
 int balance_daemon_new(struct mosixd *d, struct err *e)
@@ -305,15 +312,15 @@ int balance_daemon_new(struct mosixd *d, struct err *e)
 
 	d->balancer = b;
 	if (!b || getrandom(&seed, sizeof(seed), 0) != sizeof(seed))
-		return err_sys(e, -ENOMEM, "Cannot balance");
-	configure(d, &c);
+		return err_sys(e, -ENOMEM, "Cannot start the balancer");
+	fill_policy_config(d, &c);
 	b->core = balance_new(&c, seed, NULL);
 	if (!b->core)
-		return err_sys(e, -ENOMEM, "Cannot balance");
-	ev_timer_init(&b->timer, on_timer, TICK_SECONDS, TICK_SECONDS);
+		return err_sys(e, -ENOMEM, "Cannot start the balancer");
+	ev_timer_init(&b->timer, balancer_on_timer, TICK_SECONDS, TICK_SECONDS);
 	b->timer.data = d;
 	ev_timer_start(d->loop, &b->timer);
-	controls_publish(d);
+	admin_publish_flags(d);
 	return 0;
 }
 

@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of balancing share. */
+/* The balancer's state, and the functions that only the files of daemon/balance/ use. */
 #ifndef MOSIX_DAEMON_BALANCE_BALANCE_PRIV_H
 #define MOSIX_DAEMON_BALANCE_BALANCE_PRIV_H
 
 #include "daemon/balance/balance.h"
+#include "daemon/guests/guests.h"
+#include "policy/balance/balance.h"
+#include "proto/mosix.pb-c.h"
 #include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct job;
 
 struct balancer {
 	struct balance *core;
 	struct ev_timer timer;
-	/* The decision that is being carried out; job 0 = none. */
+	/* The move that this node has asked a home for and is waiting on; job 0 = none. */
 	struct {
 		uint64_t job;
 		uint32_t gen, to;
@@ -17,16 +24,60 @@ struct balancer {
 		enum balance_reason reason;
 		int64_t since_usec;
 	} asked;
-	/* What the view points to, kept to be filled again. */
+	/* The arrays that the view points to, reused for each view. */
 	struct node_facts *nodes;
 	struct job_facts *jobs;
 	size_t node_max, job_max;
 };
 
-/* view.c: what is known now; valid until the next call. 0 or -ENOMEM. */
-int balance_view(struct mosixd *d, struct balance_view *ret);
-/* Of this node and its copies alone. */
-int balance_view_self(struct mosixd *d, struct balance_view *ret);
-void balance_job_facts(const struct guest *g, struct job_facts *ret);
+/* balance.c */
+/* Schedules a decision for the next turn of the loop. Call it when a job may have to leave. */
+void balancer_decide_soon(struct mosixd *d);
+/* Restarts the timer that decides once a second; it stops while the node has no copies. */
+void balancer_on_guest_added(struct mosixd *d);
+void balancer_on_guest_removed(struct guest *g);
+void balancer_on_link_down(struct node *n);
+/* Learns from a successful move of this home's job that this balancer did not decide. */
+void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
+/* Handles home's reply to our MoveAsk. Returns -EPROTO if it is invalid. */
+int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m);
+/* Returns true if the copy has to leave because this node is drained or its memory runs out. */
+bool balancer_is_urgent(struct guest *g);
+/* Returns true, and fills in @why, if the copy may not move or has failed to move @tries times. */
+bool balancer_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX]);
+/* Returns the seconds until the copy's failed move may be retried, or 0 if it may be now. */
+uint32_t balancer_pause_s(const struct guest *g);
+/* Forgets all failed moves, so that every copy may be tried again at once. */
+void balancer_clear_pauses(struct mosixd *d);
+/* Fills in the decision that would be made about the copy now. @ret points into @text. */
+void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_MAX]);
+
+/* placement.c */
+/* Chooses the node for a new job. Returns 0, or a negative errno and a message in @e. */
+int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
+		       struct balance_decision *ret_decision, struct err *e);
+void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node);
+void balancer_on_job_dropped(struct job *j);
+/* Admits a job that a balancer sends here. Returns 0, or a negative errno and a message in @e. */
+int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t claimed,
+		       struct err *e);
+/* Replaces the runnable tasks in @facts by the number that this node reports to node @to. */
+void balancer_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts);
+
+/* stay_reasons.c */
+/*
+ * Returns true, and fills in @why, if a copy that is not stuck cannot leave yet. Returns false if
+ * it is leaving or only waits for its turn.
+ */
+bool balancer_is_waiting(struct guest *g, char why[ERR_MAX]);
+
+/* view.c */
+/* Builds the current view, which is valid until the next call. Returns 0 or -ENOMEM. */
+int balancer_view(struct mosixd *d, struct balance_view *ret);
+/* Does the same for this node and its copies only. */
+int balancer_view_self(struct mosixd *d, struct balance_view *ret);
+void balancer_job_facts(const struct guest *g, struct job_facts *ret);
+/* Returns true if this node is waiting for the reply to a MoveAsk about @g. */
+bool balancer_has_asked_for(const struct guest *g);
 
 #endif

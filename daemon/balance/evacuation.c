@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Drain, expel, bring: who asked is told how many jobs are left until none is, or until those that
- * are left cannot go. Copies leave by the balancer's decisions; jobs that come home are moved from
- * here. That the asker goes away changes nothing.
+ * Runs the requests that wait for jobs to move: drain, expel and bring. The requester gets progress
+ * replies until no job is left, or until all remaining jobs are stuck. For drain and expel the
+ * balancer moves the copies; for bring this file starts the moves. The work goes on if the
+ * requester disconnects.
  */
 #include "daemon/balance/admin_priv.h"
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/balance.h"
+#include "daemon/balance/balance_priv.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
@@ -24,51 +25,51 @@
 
 #define TICK_SECONDS 0.5
 #define BRING_AT_ONCE 2u
-/* After so many failures a job counts as one that cannot go. */
-#define TRIES 3u
+/* A job counts as stuck after this many failed moves. */
+#define TRIES_MAX 3u
 #define WAITING_MAX 256u
 #define WAITING_PER_USER 16u /* root is never refused */
 #define STAYS_MAX 32u
-#define LOOKS_MAX 64u /* for what keeps a job, at a time */
-/* What keeps jobs is looked up so rarely where there are many nodes. */
-#define LOOK_TICKS 4u
-#define LOOK_AT_ONCE 64u
+#define REASON_LOOKUPS_MAX 64u /* copies examined for a reason to stay, per count */
+/* With more than LARGE_CLUSTER_NODES nodes, count the jobs only once in this many ticks. */
+#define LARGE_CLUSTER_TICKS 4u
+#define LARGE_CLUSTER_NODES 64u
 
-/* One that is not leaving, and why. */
-struct staying {
+/* A job that is not leaving, and the reason. */
+struct staying_job {
 	uint64_t job;
 	bool held;
 	char why[ERR_MAX];
 };
 
-struct leaving {
+struct evacuation {
 	struct requester who;
 	Mosix__RequestOp op;
-	bool all;                   /* bring: every user's */
-	uint32_t before;            /* jobs at the beginning */
-	uint32_t left, told, stuck; /* now; as last told; of those left: cannot go */
-	struct staying *stays;      /* STAYS_MAX */
+	bool all;                   /* bring: the jobs of all users */
+	uint32_t before;            /* jobs at the start */
+	uint32_t left, told, stuck; /* jobs left now, in the last reply, and stuck */
+	struct staying_job *stays;  /* array of STAYS_MAX */
 	unsigned int stay_count, ticks;
-	uint64_t told_stays; /* what was told of them, hashed */
-	struct leaving *next;
+	uint64_t told_stays; /* hash of the stays in the last reply */
+	struct evacuation *next;
 };
 
 /* ------------------------------------------------------------------ counting */
 
-static bool is_leaving(const struct leaving *w, const struct guest *g)
+static bool must_leave(const struct evacuation *w, const struct guest *g)
 {
 	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->leaving)
 		return false;
-	/* What comes in a move is not here yet. */
+	/* A copy that is still arriving does not count yet. */
 	if (g->state == MOSIX__GUEST_STATE__GUEST_RESTORING ||
 	    g->state == MOSIX__GUEST_STATE__GUEST_READY)
 		return false;
 	return w->op == MOSIX__REQUEST_OP__OP_DRAIN || jobid_home(g->key.job) != g->d->config.self;
 }
 
-static void note_stays(struct leaving *w, uint64_t job, bool held, const char *why)
+static void add_staying_job(struct evacuation *w, uint64_t job, bool held, const char *why)
 {
-	struct staying *s = &w->stays[w->stay_count];
+	struct staying_job *s = &w->stays[w->stay_count];
 
 	if (w->stay_count == STAYS_MAX)
 		return;
@@ -78,46 +79,46 @@ static void note_stays(struct leaving *w, uint64_t job, bool held, const char *w
 	w->stay_count++;
 }
 
-static void count_guests(struct mosixd *d, struct leaving *w)
+static void count_guests(struct mosixd *d, struct evacuation *w)
 {
-	unsigned int looks = 0;
+	unsigned int lookups = 0;
 	char why[ERR_MAX];
 
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
 		bool stuck;
 
-		if (!is_leaving(w, g))
+		if (!must_leave(w, g))
 			continue;
 		w->left++;
-		stuck = balance_is_stuck(g, TRIES, why);
+		stuck = balancer_is_stuck(g, TRIES_MAX, why);
 		w->stuck += stuck;
-		/* It is asked of every node. */
+		/* Limit the look-ups, because each one examines every node. */
 		if (w->stay_count < STAYS_MAX &&
-		    (stuck || (looks++ < LOOKS_MAX && balance_waits(g, why))))
-			note_stays(w, g->key.job, stuck, why);
+		    (stuck || (lookups++ < REASON_LOOKUPS_MAX && balancer_is_waiting(g, why))))
+			add_staying_job(w, g->key.job, stuck, why);
 	}
 }
 
-static bool is_away(const struct leaving *w, const struct job *j)
+static bool is_away(const struct evacuation *w, const struct job *j)
 {
 	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed &&
 	       j->copy.node != j->d->config.self && (w->all || j->spec->uid == w->who.uid);
 }
 
-static void count_jobs(struct mosixd *d, struct leaving *w)
+static void count_jobs(struct mosixd *d, struct evacuation *w)
 {
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		if (!is_away(w, j))
 			continue;
 		w->left++;
-		if (j->bring_tries < TRIES || j->moving || j->wanted)
+		if (j->bring_tries < TRIES_MAX || j->moving || j->wanted)
 			continue;
 		w->stuck++;
-		note_stays(w, j->id, true, j->bring_why);
+		add_staying_job(w, j->id, true, j->bring_why);
 	}
 }
 
-static void count(struct mosixd *d, struct leaving *w)
+static void count_remaining(struct mosixd *d, struct evacuation *w)
 {
 	w->left = w->stuck = w->stay_count = 0;
 	if (w->op == MOSIX__REQUEST_OP__OP_BRING)
@@ -126,10 +127,10 @@ static void count(struct mosixd *d, struct leaving *w)
 		count_guests(d, w);
 }
 
-/* ------------------------------------------------------------------ answers */
+/* ------------------------------------------------------------------ replies */
 
-static void fill(Mosix__Reply *m, const struct leaving *w, Mosix__JobStays rows[STAYS_MAX],
-		 Mosix__JobStays *list[STAYS_MAX])
+static void fill_reply(Mosix__Reply *m, const struct evacuation *w, Mosix__JobStays rows[STAYS_MAX],
+		       Mosix__JobStays *list[STAYS_MAX])
 {
 	m->has_left = m->has_done = true;
 	m->left = w->left;
@@ -146,8 +147,8 @@ static void fill(Mosix__Reply *m, const struct leaving *w, Mosix__JobStays rows[
 	m->stays = list;
 }
 
-/* FNV-1a: whether they are the same as those that were told. */
-static uint64_t stays_hash(const struct leaving *w)
+/* Hashes the staying jobs with FNV-1a, to detect changes since the last reply. */
+static uint64_t stays_hash(const struct evacuation *w)
 {
 	uint64_t h = 0xcbf29ce484222325u;
 
@@ -159,7 +160,7 @@ static uint64_t stays_hash(const struct leaving *w)
 	return h;
 }
 
-static void tell_progress(struct mosixd *d, struct leaving *w)
+static void reply_progress(struct mosixd *d, struct evacuation *w)
 {
 	Mosix__JobStays rows[STAYS_MAX], *list[STAYS_MAX];
 	Mosix__Reply m = MOSIX__REPLY__INIT;
@@ -169,18 +170,18 @@ static void tell_progress(struct mosixd *d, struct leaving *w)
 		return;
 	w->told = w->left;
 	w->told_stays = hash;
-	fill(&m, w, rows, list);
+	fill_reply(&m, w, rows, list);
 	m.has_more = m.more = true;
 	request_answer(d, &w->who, &m);
 }
 
-/* Jobs of this home that end with it, as their deputies run here. */
-struct ending {
+/* The jobs that would end if this node were shut down, because their deputies run here. */
+struct ending_jobs {
 	Mosix__JobStays rows[STAYS_MAX], *list[STAYS_MAX];
 	char texts[STAYS_MAX][96];
 };
 
-static void add_ending(Mosix__Reply *m, struct ending *x, const struct job *j)
+static void add_ending(Mosix__Reply *m, struct ending_jobs *x, const struct job *j)
 {
 	const size_t i = m->n_ending;
 
@@ -197,8 +198,8 @@ static void add_ending(Mosix__Reply *m, struct ending *x, const struct job *j)
 	m->n_ending++;
 }
 
-/* What switching this node off would mean for the jobs that were started here. */
-static void fill_ending(Mosix__Reply *m, struct mosixd *d, struct ending *x)
+/* Adds to @m which of this home's jobs would end, or wait, if the node were shut down. */
+static void fill_ending(Mosix__Reply *m, struct mosixd *d, struct ending_jobs *x)
 {
 	m->ending = x->list;
 	m->has_ending_count = m->has_waiting_count = true;
@@ -212,14 +213,14 @@ static void fill_ending(Mosix__Reply *m, struct mosixd *d, struct ending *x)
 	}
 }
 
-static void tell_done(struct mosixd *d, struct leaving *w)
+static void reply_done(struct mosixd *d, struct evacuation *w)
 {
 	Mosix__JobStays rows[STAYS_MAX], *list[STAYS_MAX];
 	Mosix__Reply m = MOSIX__REPLY__INIT;
-	struct ending ending;
+	struct ending_jobs ending;
 	char text[64];
 
-	fill(&m, w, rows, list);
+	fill_reply(&m, w, rows, list);
 	if (w->op == MOSIX__REQUEST_OP__OP_DRAIN)
 		fill_ending(&m, d, &ending);
 	if (w->left) {
@@ -229,17 +230,17 @@ static void tell_done(struct mosixd *d, struct leaving *w)
 	request_answer(d, &w->who, &m);
 }
 
-static void leaving_free(struct mosixd *d, struct leaving *w)
+static void evacuation_free(struct mosixd *d, struct evacuation *w)
 {
 	LL_DELETE(d->controls->waiting, w);
 	free(w->stays);
 	free(w);
 	if (!d->controls->waiting)
 		ev_timer_stop(d->loop, &d->controls->timer);
-	controls_publish(d);
+	admin_publish_flags(d);
 }
 
-static bool asker_is_gone(struct mosixd *d, const struct leaving *w)
+static bool is_requester_gone(struct mosixd *d, const struct evacuation *w)
 {
 	return w->who.client ? !clients_find(d, w->who.client) : !w->who.node;
 }
@@ -257,14 +258,15 @@ static void bring_one(struct job *j)
 	snprintf(j->bring_why, sizeof(j->bring_why), "%.150s", e.text);
 }
 
-static void bring(struct mosixd *d, struct leaving *w)
+static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 {
 	unsigned int moving = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
 		moving += (j->moving || j->wanted) && is_away(w, j);
 	for (struct job *j = jobs_first(d); j && moving < BRING_AT_ONCE; j = j->hh.next) {
-		if (!is_away(w, j) || j->moving || j->move || j->wanted || j->bring_tries >= TRIES)
+		if (!is_away(w, j) || j->moving || j->move || j->wanted ||
+		    j->bring_tries >= TRIES_MAX)
 			continue;
 		bring_one(j);
 		moving++;
@@ -273,36 +275,35 @@ static void bring(struct mosixd *d, struct leaving *w)
 
 /* ------------------------------------------------------------------ waiting */
 
-static void step(struct mosixd *d, struct leaving *w)
+static void evacuation_step(struct mosixd *d, struct evacuation *w)
 {
 	if (w->op == MOSIX__REQUEST_OP__OP_BRING)
-		bring(d, w);
-	if (nodes_count(d) > LOOK_AT_ONCE && w->ticks++ % LOOK_TICKS)
+		bring_next_jobs(d, w);
+	if (nodes_count(d) > LARGE_CLUSTER_NODES && w->ticks++ % LARGE_CLUSTER_TICKS)
 		return;
-	count(d, w);
+	count_remaining(d, w);
 	if (w->left == 0 || w->left == w->stuck) {
-		tell_done(d, w);
-		leaving_free(d, w);
+		reply_done(d, w);
+		evacuation_free(d, w);
 	} else {
-		tell_progress(d, w);
-		/* The work of a bring is done here and goes on; what a drain does, goes on anyway.
-		 */
-		if (w->op == MOSIX__REQUEST_OP__OP_DRAIN && asker_is_gone(d, w))
-			leaving_free(d, w);
+		reply_progress(d, w);
+		/* A drain goes on without this entry. Expel and bring need it to continue. */
+		if (w->op == MOSIX__REQUEST_OP__OP_DRAIN && is_requester_gone(d, w))
+			evacuation_free(d, w);
 	}
 }
 
-static void progress(struct mosixd *d)
+static void evacuation_step_all(struct mosixd *d)
 {
-	struct leaving *w, *next;
+	struct evacuation *w, *next;
 
 	for (w = d->controls->waiting; w; w = next) {
 		next = w->next;
-		step(d, w);
+		evacuation_step(d, w);
 	}
 }
 
-void controls_soon(struct mosixd *d)
+void evacuation_update_soon(struct mosixd *d)
 {
 	struct ev_timer *t = &d->controls->timer;
 
@@ -313,17 +314,17 @@ void controls_soon(struct mosixd *d)
 	ev_timer_start(d->loop, t);
 }
 
-static void on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
+static void evacuation_on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	(void)loop;
 	(void)revents;
-	progress(t->data);
+	evacuation_step_all(t->data);
 }
 
-static bool too_many_wait(const struct mosixd *d, uid_t uid)
+static bool has_too_many_waiters(const struct mosixd *d, uid_t uid)
 {
 	unsigned int all = 0, own = 0;
-	const struct leaving *w;
+	const struct evacuation *w;
 
 	LL_FOREACH (d->controls->waiting, w) {
 		all++;
@@ -332,23 +333,24 @@ static bool too_many_wait(const struct mosixd *d, uid_t uid)
 	return uid != 0 && (all >= WAITING_MAX || own >= WAITING_PER_USER);
 }
 
-static struct leaving *leaving_new(struct mosixd *d, const struct requester *who,
-				   const Mosix__Request *m)
+static struct evacuation *evacuation_new(struct mosixd *d, const struct requester *who,
+					 const Mosix__Request *m)
 {
-	struct leaving *w = too_many_wait(d, who->uid) ? NULL : calloc(1, sizeof(*w));
+	struct evacuation *w = has_too_many_waiters(d, who->uid) ? NULL : calloc(1, sizeof(*w));
 
 	if (w)
 		w->stays = calloc(STAYS_MAX, sizeof(*w->stays));
 	if (!w || !w->stays) {
 		free(w);
-		request_fail(d, who, EAGAIN, "Too many wait for jobs to leave; try again");
+		request_fail(d, who, EAGAIN,
+			     "Too many requests are waiting for jobs to move; try again");
 		return NULL;
 	}
 	w->who = *who;
 	w->op = m->op;
 	w->all = m->all && who->uid == 0;
 	if (!d->controls->waiting) {
-		ev_timer_init(&d->controls->timer, on_timer, TICK_SECONDS, TICK_SECONDS);
+		ev_timer_init(&d->controls->timer, evacuation_on_timer, TICK_SECONDS, TICK_SECONDS);
 		d->controls->timer.data = d;
 		ev_timer_start(d->loop, &d->controls->timer);
 	}
@@ -356,9 +358,9 @@ static struct leaving *leaving_new(struct mosixd *d, const struct requester *who
 	return w;
 }
 
-void controls_wait(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+void evacuation_start(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	struct leaving *w = leaving_new(d, who, m);
+	struct evacuation *w = evacuation_new(d, who, m);
 
 	if (!w)
 		return;
@@ -366,26 +368,26 @@ void controls_wait(struct mosixd *d, const struct requester *who, const Mosix__R
 		if (m->op == MOSIX__REQUEST_OP__OP_BRING && is_away(w, j))
 			j->bring_tries = 0;
 	if (m->op != MOSIX__REQUEST_OP__OP_BRING)
-		balance_try_again(d);
-	count(d, w);
+		balancer_clear_pauses(d);
+	count_remaining(d, w);
 	w->before = w->left;
 	w->told = w->left + 1;
-	controls_publish(d);
-	balance_soon(d);
-	step(d, w);
+	admin_publish_flags(d);
+	balancer_decide_soon(d);
+	evacuation_step(d, w);
 }
 
-bool controls_expelling(const struct mosixd *d)
+bool evacuation_is_expelling(const struct mosixd *d)
 {
-	struct leaving *w;
+	struct evacuation *w;
 
 	LL_SEARCH_SCALAR(d->controls->waiting, w, op, MOSIX__REQUEST_OP__OP_EXPEL);
 	return w != NULL;
 }
 
-bool controls_bringing(const struct job *j)
+bool evacuation_is_bringing(const struct job *j)
 {
-	struct leaving *w;
+	struct evacuation *w;
 
 	LL_FOREACH (j->d->controls->waiting, w)
 		if (w->op == MOSIX__REQUEST_OP__OP_BRING && (w->all || j->spec->uid == w->who.uid))
@@ -393,39 +395,39 @@ bool controls_bringing(const struct job *j)
 	return false;
 }
 
-void controls_wait_end(struct mosixd *d, Mosix__RequestOp op, const char *why)
+void evacuation_cancel(struct mosixd *d, Mosix__RequestOp op, const char *why)
 {
-	struct leaving *w, *next;
+	struct evacuation *w, *next;
 
 	for (w = d->controls->waiting; w; w = next) {
 		next = w->next;
 		if (w->op != op)
 			continue;
 		request_fail(d, &w->who, ECANCELED, "%s", why);
-		leaving_free(d, w);
+		evacuation_free(d, w);
 	}
 }
 
-void controls_node_down(struct node *n)
+void evacuation_on_link_down(struct node *n)
 {
-	struct leaving *w;
+	struct evacuation *w;
 
 	LL_FOREACH (n->d->controls->waiting, w)
 		if (w->who.node == n->number)
 			w->who = (struct requester){.uid = w->who.uid};
 }
 
-void controls_mark_nodes(struct mosixd *d)
+void evacuation_mark_links(struct mosixd *d)
 {
-	struct leaving *w;
+	struct evacuation *w;
 
 	LL_FOREACH (d->controls->waiting, w)
 		links_mark(d, w->who.node);
 }
 
-void controls_wait_free(struct mosixd *d)
+void evacuation_free_all(struct mosixd *d)
 {
-	struct leaving *w, *next;
+	struct evacuation *w, *next;
 
 	ev_timer_stop(d->loop, &d->controls->timer);
 	for (w = d->controls->waiting; w; w = next) {

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where new jobs start, as their home sees it; and whether this node takes what others send. */
+/*
+ * Chooses the node for a new job of this home, and decides whether this node admits a job that
+ * another node's balancer sends. policy/balance/placement.c does the arithmetic.
+ */
 #include "daemon/balance/balance_priv.h"
 
-#include "daemon/balance/admin_commands.h"
+#include "daemon/balance/admin_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
@@ -34,8 +37,8 @@ static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struc
 		rq->job.flags |= JOB_IO_BOUND;
 }
 
-/* Nothing but home is left: may it be home? */
-static int at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret, struct err *e)
+/* Falls back to home, or fails if the job may not start there. */
+static int place_at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret, struct err *e)
 {
 	const char *title = node_title(d, d->config.self);
 
@@ -52,24 +55,23 @@ static int at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret, st
 	return 0;
 }
 
-/* What was decided is known to be possible: gossip may be old, and this node has the last word on
- * what it knows itself. */
-static bool is_possible(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
+/* Checks the policy's choice against this node's own knowledge, because gossip may be stale. */
+static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
 {
 	if (!node_up(nodes_find(d, node)) || !job_spec_allows(m->spec, node))
 		return false;
 	return node != d->config.self || !d->admin.drain;
 }
 
-int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
-		      struct balance_decision *ret_decision, struct err *e)
+int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
+		       struct balance_decision *ret_decision, struct err *e)
 {
 	struct balance_decision dec = {.reason = BALANCE_ONLY, .to = d->config.self};
 	struct place_request rq;
 	struct balance_view v;
 
 	*ret_decision = dec;
-	if (controls_off(d) && !m->best && !d->admin.drain &&
+	if (admin_is_balancing_off(d) && !m->best && !d->admin.drain &&
 	    job_spec_allows(m->spec, d->config.self)) {
 		*ret = d->config.self;
 		ret_decision->reason = BALANCE_STAYS_OFF;
@@ -77,24 +79,24 @@ int balance_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 	}
 	if (m->spec->memory_hint)
 		sample_memory_now(d);
-	if (balance_view(d, &v) < 0)
-		return at_home(d, m, ret, e);
-	v.fits = NULL; /* it has not run anywhere yet */
+	if (balancer_view(d, &v) < 0)
+		return place_at_home(d, m, ret, e);
+	v.fits = NULL; /* a new job relies on no CPU features yet */
 	fill_request(d, m, &rq);
 	balance_place(d->balancer->core, &v, &rq, &dec);
-	if (!is_possible(d, m, dec.to))
-		return at_home(d, m, ret, e);
+	if (!can_start_on(d, m, dec.to))
+		return place_at_home(d, m, ret, e);
 	*ret_decision = dec;
 	*ret = dec.to;
 	return 0;
 }
 
-void balance_place_refused(struct mosixd *d, uint64_t job, uint32_t node)
+void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node)
 {
 	balance_refused(d->balancer->core, clock_usec() / 1000, job, node);
 }
 
-void balance_job_over(struct job *j)
+void balancer_on_job_dropped(struct job *j)
 {
 	struct mosixd *d = j->d;
 
@@ -102,8 +104,7 @@ void balance_job_over(struct job *j)
 		balance_forget(d->balancer->core, j->id);
 }
 
-int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t claimed,
-			 struct err *e)
+int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t claimed, struct err *e)
 {
 	const char *title = node_title(d, d->config.self);
 	struct balance_view v;
@@ -115,17 +116,17 @@ int balance_check_coming(struct mosixd *d, const struct job_facts *j, uint32_t c
 	if (j->job_class <= JOB_CLASS_MAX && !(d->config.conf.guest_classes & 1u << j->job_class))
 		return err_set(e, -EPERM, "%s takes no jobs of class %u", title, j->job_class);
 	sample_memory_now(d);
-	if (balance_view_self(d, &v) < 0)
+	if (balancer_view_self(d, &v) < 0)
 		return err_set(e, -ENOMEM, "%s is out of memory", title);
 	if (!balance_accept(d->balancer->core, &v, j, claimed))
-		return err_set(e, -EAGAIN, "%s is busier than it was thought to be", title);
+		return err_set(e, -EAGAIN, "%s is busier than the sender expected", title);
 	return 0;
 }
 
-void balance_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
+void balancer_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
 {
 	struct balance_view v;
 
-	if (d->balancer && balance_view_self(d, &v) == 0)
+	if (d->balancer && balancer_view_self(d, &v) == 0)
 		facts->runnable = balance_exported(d->balancer->core, &v, to);
 }

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the decisions know: this node and its copies as sampled, the others as they tell. */
+/*
+ * Builds the view from which the policy decides (struct balance_view). The facts about this node
+ * and its copies come from samples, those about other nodes from their Load messages and from
+ * gossip.
+ */
 #include "daemon/balance/balance_priv.h"
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
-#include "daemon/balance/admin_commands.h"
+#include "daemon/balance/admin_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip_io.h"
@@ -17,7 +21,7 @@
 
 #include "daemon/guests/usage.h"
 
-/* @array of @size bytes each gets room for @count. */
+/* Grows *@array, which holds *@max elements of @size bytes, to hold at least @count. */
 static int make_room(void *array, size_t *max, size_t count, size_t size)
 {
 	void *p, *old;
@@ -35,7 +39,7 @@ static int make_room(void *array, size_t *max, size_t count, size_t size)
 
 /* ------------------------------------------------------------------ jobs */
 
-static bool is_asked_for(const struct guest *g)
+bool balancer_has_asked_for(const struct guest *g)
 {
 	const struct balancer *b = g->d->balancer;
 
@@ -53,9 +57,9 @@ static uint32_t flags_of(const struct guest *g)
 		flags |= JOB_FROZEN;
 	if (w->stay)
 		flags |= JOB_STAYS;
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || is_asked_for(g))
+	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || balancer_has_asked_for(g))
 		flags |= JOB_MOVING;
-	if (!w->told || balance_pause_s(g) || !node_up(nodes_find(g->d, jobid_home(g->key.job))))
+	if (!w->told || balancer_pause_s(g) || !node_up(nodes_find(g->d, jobid_home(g->key.job))))
 		flags |= JOB_UNMOVABLE;
 	if (w->cpu_bound)
 		flags |= JOB_CPU_BOUND;
@@ -64,21 +68,21 @@ static uint32_t flags_of(const struct guest *g)
 	return flags;
 }
 
-void balance_job_facts(const struct guest *g, struct job_facts *ret)
+void balancer_job_facts(const struct guest *g, struct job_facts *ret)
 {
 	int64_t age = (clock_usec() - g->word.born_usec) / 1000;
 
 	sample_job((struct guest *)g, ret);
 	ret->flags = flags_of(g);
 	if (!g->word.told) {
-		/* It starts in this moment; what it will need counts already. */
+		/* The job is just starting, but its expected memory counts already. */
 		const struct job *j = jobs_find(g->d, g->key.job);
 
 		if (j)
 			ret->mem_hint = mib(j->spec->memory_hint);
 		return;
 	}
-	/* A test need not wait until moving a job pays. */
+	/* Tests age jobs faster, so that they need not wait until a move pays. */
 	age *= TEST_NUMBER("balance/age-factor", 1);
 	ret->age_ms = age < INT32_MAX ? (uint32_t)age : INT32_MAX;
 	ret->mem_hint = g->word.memory_hint;
@@ -99,7 +103,7 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
 		if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->leaving)
 			continue;
-		balance_job_facts(g, &b->jobs[n++]);
+		balancer_job_facts(g, &b->jobs[n++]);
 	}
 	v->jobs = b->jobs;
 	v->job_count = n;
@@ -108,16 +112,16 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 
 /* ------------------------------------------------------------------ nodes */
 
-/* So old may a Load be at most that comes once a second. */
-#define LINK_MS 1500u
+/* A Load message, which comes once a second, counts as fresh up to this age. */
+#define LOAD_FRESH_MS 1500u
 
-/* As its last Load says. False: it has not said enough. */
-static bool take_load(const struct node *n, struct node_facts *ret)
+/* Fills @ret from the node's last Load message. Returns false if too little is known. */
+static bool facts_from_load(const struct node *n, struct node_facts *ret)
 {
 	const Mosix__Load *l = &n->load;
 	const Mosix__NodeInfo *info = node_info(n);
 
-	/* There is no link to it now. */
+	/* Without a link, prefer gossip. */
 	if (!n->peer && gossip_io_facts(n, ret))
 		return true;
 	if (!l->has_cpus || !l->has_runnable || !info)
@@ -141,14 +145,16 @@ static bool take_load(const struct node *n, struct node_facts *ret)
 	return true;
 }
 
-/* The link brings once a second what is meant for this node; only if that is older does gossip
- * count, if it is fresher. */
-static bool take_facts(const struct node *n, struct node_facts *ret)
+/*
+ * Fills @ret with the best facts about @n. A fresh Load message wins, because it is computed for
+ * this node. Otherwise the newer of Load and gossip wins.
+ */
+static bool best_facts(const struct node *n, struct node_facts *ret)
 {
 	struct node_facts gossip;
-	bool linked = take_load(n, ret);
+	bool linked = facts_from_load(n, ret);
 
-	if (linked && ret->age_ms <= LINK_MS)
+	if (linked && ret->age_ms <= LOAD_FRESH_MS)
 		return true;
 	if (!gossip_io_facts(n, &gossip) || (linked && gossip.age_ms >= ret->age_ms))
 		return linked;
@@ -166,7 +172,7 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	if (r < 0)
 		return r;
 	for (struct node *i = nodes_first(d); i; i = i->hh.next)
-		if (!i->self && node_up(i) && take_facts(i, &b->nodes[n]))
+		if (!i->self && node_up(i) && best_facts(i, &b->nodes[n]))
 			n++;
 	v->nodes = b->nodes;
 	v->node_count = n;
@@ -174,9 +180,11 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	return 0;
 }
 
-/* What runs here may rely on this node's features at least; home knows where else it has been, and
- * refuses what does not suit. */
-static bool fits(void *arg, const struct job_facts *job, const struct node_facts *node)
+/*
+ * Assumes that a running job relies on this node's CPU features. It may rely on more: its home
+ * knows where else it has run, and refuses an unsuitable node.
+ */
+static bool can_run_on(void *arg, const struct job_facts *job, const struct node_facts *node)
 {
 	struct mosixd *d = arg;
 	const struct node *n = nodes_find(d, node->node);
@@ -188,8 +196,8 @@ static bool fits(void *arg, const struct job_facts *job, const struct node_facts
 	return exchange_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
 }
 
-/* A new job may rely on all features of the node where it starts. */
-static bool returns(void *arg, const struct node_facts *node)
+/* Assumes that a new job relies on all CPU features of the node where it starts. */
+static bool can_return_from(void *arg, const struct node_facts *node)
 {
 	struct mosixd *d = arg;
 	const struct node *n = nodes_find(d, node->node);
@@ -197,24 +205,24 @@ static bool returns(void *arg, const struct node_facts *node)
 	return !n || exchange_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
 }
 
-int balance_view_self(struct mosixd *d, struct balance_view *ret)
+int balancer_view_self(struct mosixd *d, struct balance_view *ret)
 {
 	*ret = (struct balance_view){
 		.now_ms = clock_usec() / 1000,
 		.self = sample_facts(d),
 		.drain = d->admin.drain,
-		.expel = controls_expel(d),
-		.off = controls_off(d),
-		.fits = fits,
-		.returns = returns,
+		.expel = admin_must_expel(d),
+		.off = admin_is_balancing_off(d),
+		.fits = can_run_on,
+		.returns = can_return_from,
 		.arg = d,
 	};
 	return fill_jobs(d, ret);
 }
 
-int balance_view(struct mosixd *d, struct balance_view *ret)
+int balancer_view(struct mosixd *d, struct balance_view *ret)
 {
-	int r = balance_view_self(d, ret);
+	int r = balancer_view_self(d, ret);
 
 	return r < 0 ? r : fill_nodes(d, ret);
 }
