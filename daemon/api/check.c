@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs mosix-check for whoever asks, and passes its answer on. */
+/* Runs mosix-check for a "mosixctl check" request and replies with its output. See check.h. */
 #include "daemon/api/check.h"
 
 #include "common/cleanup.h"
@@ -16,9 +16,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SECONDS 30.0
-#define AT_ONCE 8
-/* An answer to another node has to fit into one message. */
+#define TIMEOUT_SECONDS 30.0
+#define RUNNING_MAX 8
+/* A reply to another node must fit into one message. */
 #define ANSWER_MAX (1000u << 10)
 
 struct check {
@@ -75,12 +75,14 @@ static bool make_room(struct check *c)
 	return true;
 }
 
-static void answer(struct check *c)
+static void check_reply(struct check *c)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (!c->len || c->len > ANSWER_MAX) {
-		check_fail(c, EIO, c->len ? "it has too many users" : "see its log");
+		check_fail(c, EIO,
+			   c->len ? "it has too many users"
+				  : "mosix-check printed nothing; see the node's log");
 		return;
 	}
 	c->text[c->len] = '\0';
@@ -104,12 +106,14 @@ static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
 	if (n > 0)
 		c->len += (size_t)n;
 	else if (n == 0)
-		answer(c);
+		check_reply(c);
 	else if (errno != EAGAIN && errno != EINTR)
 		check_fail(c, errno, strerror(errno));
 }
 
-/* The other nodes, as mosix-check reads them. */
+/*
+ * Returns a memfd that lists the other nodes for mosix-check, one "NUMBER ADDRESS PORT" per line.
+ */
 static int list_nodes(struct mosixd *d)
 {
 	_cleanup_free_ char *text = NULL;
@@ -131,7 +135,7 @@ static int list_nodes(struct mosixd *d)
 	return memfd_from("mosix-check", text, len);
 }
 
-static int start(struct check *c)
+static int check_start(struct check *c)
 {
 	const char *const argv[] = {LIBEXECDIR "/mosix-check", c->d->config_path, NULL};
 	_cleanup_fd_ int nodes = list_nodes(c->d), out = -1;
@@ -167,9 +171,9 @@ void check_request(struct mosixd *d, const struct requester *who)
 		request_fail(d, who, EPERM, "Only root may do that");
 		return;
 	}
-	c = running < AT_ONCE ? calloc(1, sizeof(*c)) : NULL;
+	c = running < RUNNING_MAX ? calloc(1, sizeof(*c)) : NULL;
 	if (!c) {
-		request_fail(d, who, EAGAIN, "%s is being checked by others; try again",
+		request_fail(d, who, EAGAIN, "%s is running too many checks; try again",
 			     node_title(d, d->config.self));
 		return;
 	}
@@ -178,9 +182,9 @@ void check_request(struct mosixd *d, const struct requester *who)
 	c->who = *who;
 	c->process = (struct process)PROCESS_NULL;
 	ev_io_init(&c->io, on_output, -1, EV_READ);
-	ev_timer_init(&c->deadline, on_deadline, SECONDS, 0.0);
+	ev_timer_init(&c->deadline, on_deadline, TIMEOUT_SECONDS, 0.0);
 	c->deadline.data = c;
-	r = start(c);
+	r = check_start(c);
 	if (r < 0)
 		check_fail(c, -r, strerror(-r));
 }

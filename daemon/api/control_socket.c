@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* control.sock and its clients. */
+/*
+ * Accepts the clients of control.sock and enforces the per-user limits. Passes requests to
+ * requests.c and a deputy's frames to daemon/home/deputy.c.
+ */
 #include "daemon/api/control_socket.h"
 
 #include "common/cleanup.h"
@@ -24,7 +27,10 @@
 
 #define CLIENTS_MAX 8192
 #define IDLE_SECONDS TEST_NUMBER("control/idle-seconds", 30)
-/* A deputy that reads nothing is cut off here; the link's window keeps honest ones far below. */
+/*
+ * A deputy that stops reading is disconnected when this much is queued. The job link's window keeps
+ * a working deputy far below the limit.
+ */
 #define QUEUE_MAX (8u << 20)
 
 struct control {
@@ -32,7 +38,7 @@ struct control {
 	uint64_t serial;
 };
 
-static void client_forget(struct clients *ct, struct client *c)
+static void client_release(struct clients *ct, struct client *c)
 {
 	user_share_return(&ct->users, c->share);
 	process_close(&c->process);
@@ -51,7 +57,7 @@ static struct client *client_free(struct client *c)
 	DL_DELETE(ct->list, c);
 	ct->count--;
 	requests_client_gone(c->d, c->serial);
-	client_forget(ct, c);
+	client_release(ct, c);
 	return NULL;
 }
 
@@ -89,7 +95,7 @@ static void client_on_closed(struct conn *conn, int error)
 	struct client *c = conn->owner;
 
 	if (error == -ENOBUFS && !c->share->warned++)
-		log_warn("User %u: a connection was closed, its messages take too much memory",
+		log_warn("Closed a connection of user %u: the user's messages take too much memory",
 			 c->uid);
 	client_free(c);
 }
@@ -114,7 +120,7 @@ static int client_read_groups(struct client *c, int fd)
 {
 	socklen_t len = 0;
 
-	/* cppcheck-suppress nullPointer ; with length 0 it only tells the length */
+	/* cppcheck-suppress nullPointer ; with length 0 the call only returns the length */
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len) == 0)
 		return 0;
 	if (errno != ERANGE)
@@ -148,13 +154,13 @@ static int client_take_share(struct clients *ct, struct client *c)
 		c->share = user_share_take(&ct->users, c->uid);
 	if (!c->share)
 		return -EAGAIN;
-	/* It is new, but jobs may still be starting whose deputies have gone. */
+	/* The share is new, but jobs of the user's earlier deputies may still be starting. */
 	if (c->share->connections == 1)
 		c->share->memory.used = jobs_starting_bytes(c->d, c->uid);
 	return 0;
 }
 
-static void control_on_accept(struct mosixd *d, int fd)
+static void control_socket_on_accept(struct mosixd *d, int fd)
 {
 	struct client *c = calloc(1, sizeof(*c));
 	int r = -ENOMEM;
@@ -173,7 +179,7 @@ static void control_on_accept(struct mosixd *d, int fd)
 		r = local_conn_new(&c->conn, d, steal_fd(&fd), QUEUE_MAX, &client_ops, c);
 	if (r < 0) {
 		fd_close(fd);
-		client_forget(&d->clients, c);
+		client_release(&d->clients, c);
 		return;
 	}
 	chan_set_budget(c->conn->chan, &c->share->memory);
@@ -189,8 +195,8 @@ int control_new(struct mosixd *d, struct err *e)
 	d->control = calloc(1, sizeof(*d->control));
 	if (!d->control)
 		return err_sys(e, -ENOMEM, "Cannot open %s", CONF_CONTROL_SOCK);
-	return local_socket_new(&d->control->socket, d, CONF_CONTROL_SOCK, 0666, control_on_accept,
-				e);
+	return local_socket_new(&d->control->socket, d, CONF_CONTROL_SOCK, 0666,
+				control_socket_on_accept, e);
 }
 
 void control_free(struct mosixd *d)

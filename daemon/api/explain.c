@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What home knows of a job, beside what the node says where it runs. */
+/*
+ * Builds the reply to "mosixctl explain" at the job's home. It combines home's knowledge of the job
+ * with the report from the node where the job runs.
+ */
 #include "daemon/api/explain.h"
 
 #include "common/cleanup.h"
@@ -12,12 +15,12 @@
 #include <errno.h>
 #include <utlist.h>
 
-#define LOCKED "It is locked to where it is (mosixctl unlock lets it go)."
-#define FROZEN                                                                                    \
-	"It is frozen (mosixctl continue lets it run); only somebody's word, or lack of memory, " \
-	"moves it."
+#define LOCKED "It is locked to its node (mosixctl unlock lets it move)."
+#define FROZEN                                                                                   \
+	"It is frozen (mosixctl continue lets it run); it moves only on request or for lack of " \
+	"memory."
 
-/* Newest first. */
+/* Lists the decision that would be made now, then the recorded ones, newest first. */
 static size_t add_decisions(const struct job *j, const Mosix__GuestChecked *m,
 			    Mosix__Decision *list[DECISIONS_KEPT + 1])
 {
@@ -28,7 +31,7 @@ static size_t add_decisions(const struct job *j, const Mosix__GuestChecked *m,
 		list[count++] = m->decision;
 	if (!j || !j->decisions)
 		return count;
-	/* In such a list the first one's prev is the last. */
+	/* In a utlist list, the head's prev is the tail. */
 	for (n = j->decisions->prev; count <= DECISIONS_KEPT; n = n->prev) {
 		list[count++] = &n->d;
 		if (n == j->decisions)
@@ -37,7 +40,7 @@ static size_t add_decisions(const struct job *j, const Mosix__GuestChecked *m,
 	return count;
 }
 
-/* True, with the sentence about one of them, if no other node can ever take the job. */
+/* Returns true if no other node can ever take the job. @e then has the reason for one of them. */
 static bool is_stranded(const struct job *j, struct err *e)
 {
 	const struct node *at = nodes_find(j->d, j->copy.node);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The answer to mosixctl explain. */
+/* Builds the reply to "mosixctl explain". requests.c calls it when the job's node has reported. */
 #ifndef MOSIX_DAEMON_API_EXPLAIN_H
 #define MOSIX_DAEMON_API_EXPLAIN_H
 
@@ -9,8 +9,10 @@ struct job;
 struct mosixd;
 struct requester;
 
-/* What keeps it from moving, what would be decided now, and what was decided of it. @j: NULL if it
- * has ended meanwhile. */
+/*
+ * Replies with the reasons why the job cannot move, the decision that would be made now, and past
+ * decisions. @j is NULL if the job has ended meanwhile.
+ */
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
 		    const Mosix__GuestChecked *m);
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counters, and everything as text. A node tells of itself; of the others only how many there are
- * in which state and how old the news of them is, since each can be asked itself. */
+/*
+ * Defines every metric and prints its value. A node reports on itself only, because monitoring can
+ * ask each node. For the other nodes it gives just their number per state and the age of their load
+ * data.
+ */
 #include "daemon/api/metrics.h"
 
 #include "common/cleanup.h"
@@ -27,8 +30,8 @@
 
 /* ------------------------------------------------------------------ this node */
 
-static void gauge(struct metrics_write *w, const char *name, const char *unit, double value,
-		  const char *help)
+static void write_gauge(struct metrics_write *w, const char *name, const char *unit, double value,
+			const char *help)
 {
 	metrics_family(w, name, "gauge", unit, help);
 	metrics_sample(w, value, "");
@@ -40,12 +43,14 @@ static void write_build(struct mosixd *d, struct metrics_write *w)
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", d->config.self);
-	metrics_family(w, "mosix_node", "info", NULL, "This node and its software.");
+	metrics_family(w, "mosix_node", "info", NULL,
+		       "Number and name of this node, and versions of its software.");
 	metrics_sample(w, 1, "_info", "node", number, "name", self ? self->name : "", "version",
 		       d->info->version ? d->info->version : "", "kernel",
 		       d->info->kernel ? d->info->kernel : "");
-	gauge(w, "mosix_uptime_seconds", "seconds", (double)(clock_usec() - d->started_usec) / 1e6,
-	      "How long mosixd has been running.");
+	write_gauge(w, "mosix_uptime_seconds", "seconds",
+		    (double)(clock_usec() - d->started_usec) / 1e6,
+		    "How long mosixd has been running.");
 }
 
 static void write_flags(struct metrics_write *w, uint32_t flags)
@@ -63,7 +68,8 @@ static void write_flags(struct metrics_write *w, uint32_t flags)
 		{NODE_FULL, "full"},
 	};
 
-	metrics_family(w, "mosix_node_flag", "gauge", NULL, "1 if the node says so of itself.");
+	metrics_family(w, "mosix_node_flag", "gauge", NULL,
+		       "1 if the node advertises this flag, otherwise 0.");
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		metrics_sample(w, flags & names[i].flag ? 1 : 0, "", "flag", names[i].name);
 }
@@ -73,17 +79,17 @@ static void write_load(struct mosixd *d, struct metrics_write *w)
 	Mosix__Load l = MOSIX__LOAD__INIT;
 
 	load_fill(d, 0, &l);
-	gauge(w, "mosix_load", NULL, l.load / 100.0,
-	      "Load; 1 is one process that always runs on each standard CPU.");
-	gauge(w, "mosix_cpus", NULL, l.cpus / 1000.0, "CPUs that the node may use.");
-	gauge(w, "mosix_cpu_speed_ratio", "ratio", l.speed / 10000.0,
-	      "Speed of each CPU; 1 is the standard CPU.");
-	gauge(w, "mosix_runnable_tasks", "tasks", l.runnable / 1000.0,
-	      "Tasks that run or want to.");
-	gauge(w, "mosix_memory_size_bytes", "bytes", (double)l.memory_total,
-	      "Memory that the node may use.");
-	gauge(w, "mosix_memory_free_bytes", "bytes", (double)l.memory_free,
-	      "Memory that can be had without harm.");
+	write_gauge(w, "mosix_load", NULL, l.load / 100.0,
+		    "Load of the node; 1 means one busy process per standard CPU.");
+	write_gauge(w, "mosix_cpus", NULL, l.cpus / 1000.0, "CPUs that the node may use.");
+	write_gauge(w, "mosix_cpu_speed_ratio", "ratio", l.speed / 10000.0,
+		    "Speed of each CPU; 1 is the standard CPU.");
+	write_gauge(w, "mosix_runnable_tasks", "tasks", l.runnable / 1000.0,
+		    "Tasks that are running or waiting for a CPU.");
+	write_gauge(w, "mosix_memory_size_bytes", "bytes", (double)l.memory_total,
+		    "Memory that the node may use.");
+	write_gauge(w, "mosix_memory_free_bytes", "bytes", (double)l.memory_free,
+		    "Memory that is available without harm to running work.");
 	write_flags(w, l.flags);
 }
 
@@ -91,17 +97,16 @@ static void write_pressure(struct mosixd *d, struct metrics_write *w)
 {
 	const struct sample_more *m = sample_more(d);
 
-	metrics_family(
-		w, "mosix_pressure_ratio", "gauge", "ratio",
-		"Share of the last second in which something had to wait for it; 0 where the "
-		"kernel does not tell.");
+	metrics_family(w, "mosix_pressure_ratio", "gauge", "ratio",
+		       "Share of the last second in which tasks waited for the resource; 0 if the "
+		       "kernel does not report it.");
 	metrics_sample(w, m->pressure.cpu / 1000.0, "", "resource", "cpu");
 	metrics_sample(w, m->pressure.memory / 1000.0, "", "resource", "memory");
 	metrics_sample(w, m->pressure.io / 1000.0, "", "resource", "io");
-	gauge(w, "mosix_swap_size_bytes", "bytes", (double)m->swap_total * (1 << 20),
-	      "Swap that the node may use.");
-	gauge(w, "mosix_swap_free_bytes", "bytes", (double)m->swap_free * (1 << 20),
-	      "What is left of it.");
+	write_gauge(w, "mosix_swap_size_bytes", "bytes", (double)m->swap_total * (1 << 20),
+		    "Swap that the node may use.");
+	write_gauge(w, "mosix_swap_free_bytes", "bytes", (double)m->swap_free * (1 << 20),
+		    "Swap that is still free.");
 }
 
 /* ------------------------------------------------------------------ jobs and moves */
@@ -115,34 +120,36 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 	metrics_family(w, "mosix_jobs", "gauge", NULL, "Jobs whose home is this node.");
 	metrics_sample(w, here, "", "where", "here");
 	metrics_sample(w, all - here, "", "where", "elsewhere");
-	gauge(w, "mosix_guests", NULL, guests_count_foreign(d),
-	      "Jobs of other nodes that run here.");
+	write_gauge(w, "mosix_guests", NULL, guests_count_foreign(d),
+		    "Jobs of other nodes that run here.");
 	metrics_family(w, "mosix_job_starts", "counter", NULL,
-		       "Jobs of this node that were started.");
+		       "Jobs started with this node as their home.");
 	metrics_sample(w, (double)d->counters.started[0], "_total", "where", "here");
 	metrics_sample(w, (double)d->counters.started[1], "_total", "where", "elsewhere");
 	metrics_family(w, "mosix_job_network_bytes", "counter", "bytes",
-		       "Sent and received over TCP by jobs that ran here.");
+		       "Bytes that jobs sent and received over TCP while they ran here.");
 	metrics_sample(w, (double)d->counters.job_tcp_bytes, "_total");
 }
 
 static void write_moves(const struct counters *m, struct metrics_write *w)
 {
-	metrics_family(w, "mosix_moves", "counter", NULL, "Moves of jobs of this node.");
+	metrics_family(w, "mosix_moves", "counter", NULL, "Moves of jobs whose home is this node.");
 	for (int user = 0; user < 2; user++)
 		for (int done = 0; done < 2; done++)
 			metrics_sample(w, (double)m->moves[user][done], "_total", "by",
 				       user ? "user" : "balance", "result",
 				       done ? "done" : "failed");
 	metrics_family(w, "mosix_move_duration_seconds", "histogram", "seconds",
-		       "What moves took in all.");
+		       "Total duration of successful moves.");
 	metrics_histogram(w, &m->move_duration);
 	metrics_family(w, "mosix_move_downtime_seconds", "histogram", "seconds",
-		       "How long jobs stood still in moves.");
+		       "How long jobs were frozen during successful moves.");
 	metrics_histogram(w, &m->move_downtime);
-	metrics_family(w, "mosix_move_bytes", "counter", "bytes", "Sent in moves.");
+	metrics_family(w, "mosix_move_bytes", "counter", "bytes",
+		       "Bytes sent in successful moves.");
 	metrics_sample(w, (double)m->move_bytes, "_total");
-	metrics_family(w, "mosix_decisions", "counter", NULL, "Decisions of balancing.");
+	metrics_family(w, "mosix_decisions", "counter", NULL,
+		       "Decisions of this node's balancer, by reason.");
 	for (int i = 0; i < BALANCE_REASONS; i++)
 		metrics_sample(w, (double)m->decisions[i], "_total", "reason",
 			       balance_reason_name((enum balance_reason)i));
@@ -176,40 +183,44 @@ static void write_members(struct mosixd *d, struct metrics_write *w)
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		if (node_is_listed(n))
 			count_member(&m, n);
-	metrics_family(w, "mosix_members", "gauge", NULL, "Nodes of the cluster, this one too.");
+	metrics_family(w, "mosix_members", "gauge", NULL,
+		       "Nodes of the cluster by state, including this one.");
 	for (int i = 0; i < REPORT_STATES; i++)
 		metrics_sample(w, m.count[i], "", "state", report_state_name((enum report_state)i));
-	gauge(w, "mosix_news_age_mean_seconds", "seconds",
-	      m.aged ? (double)m.age_sum / m.aged / 1e3 : 0.0,
-	      "Age of what is known of the other nodes' load.");
-	gauge(w, "mosix_news_age_max_seconds", "seconds", m.age_max / 1e3,
-	      "Age of the oldest of it.");
+	write_gauge(w, "mosix_news_age_mean_seconds", "seconds",
+		    m.aged ? (double)m.age_sum / m.aged / 1e3 : 0.0,
+		    "Mean age of the load data about other nodes.");
+	write_gauge(w, "mosix_news_age_max_seconds", "seconds", m.age_max / 1e3,
+		    "Age of the oldest load data about another node.");
 }
 
 static void write_gossip(struct mosixd *d, struct metrics_write *w)
 {
 	const struct counters *m = &d->counters;
 
-	gauge(w, "mosix_gossip_health", NULL, gossip_io_health(d),
-	      "How slow the node takes itself to be: it waits so many times longer for answers.");
-	metrics_family(w, "mosix_gossip_bytes", "counter", "bytes", "Bytes of gossip's datagrams.");
+	write_gauge(w, "mosix_gossip_health", NULL, gossip_io_health(d),
+		    "How slow the node believes it is; gossip timeouts are multiplied by 1 plus "
+		    "this value.");
+	metrics_family(w, "mosix_gossip_bytes", "counter", "bytes", "Bytes in gossip datagrams.");
 	metrics_sample(w, (double)m->gossip_bytes[0], "_total", "direction", "received");
 	metrics_sample(w, (double)m->gossip_bytes[1], "_total", "direction", "sent");
-	metrics_family(w, "mosix_gossip_datagrams", "counter", NULL, "Datagrams of gossip.");
+	metrics_family(w, "mosix_gossip_datagrams", "counter", NULL,
+		       "Gossip datagrams sent and received.");
 	metrics_sample(w, (double)m->gossip_datagrams[0], "_total", "direction", "received");
 	metrics_sample(w, (double)m->gossip_datagrams[1], "_total", "direction", "sent");
-	metrics_family(w, "mosix_gossip_refused_datagrams", "counter", NULL,
-		       "Received, but not sealed with the cluster's key, or repeated.");
+	metrics_family(
+		w, "mosix_gossip_refused_datagrams", "counter", NULL,
+		"Datagrams refused because they were replayed or not sealed with the cluster key.");
 	metrics_sample(w, (double)m->gossip_refused, "_total");
 }
 
 static void write_served(const Mosix__MfsServed *m, struct metrics_write *w)
 {
-	/* It tells once a second, and first after it has started. */
+	/* mosix-mfsd reports once a second; there is no data until its first report. */
 	if (!m || !m->n_rows)
 		return;
 	metrics_family(w, "mosix_mfs_requests", "counter", NULL,
-		       "Requests of other nodes for files of this one, since mosix-mfsd runs.");
+		       "File requests from other nodes since mosix-mfsd started.");
 	for (size_t i = 0; i < m->n_rows; i++)
 		metrics_sample(w, (double)m->rows[i]->count, "_total", "request",
 			       m->rows[i]->request ? m->rows[i]->request : "");
@@ -241,7 +252,8 @@ static void write_process(struct metrics_write *w)
 				       (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6,
 			       "_total");
 	}
-	gauge(w, "process_resident_memory_bytes", "bytes", resident_bytes(), "Memory of mosixd.");
+	write_gauge(w, "process_resident_memory_bytes", "bytes", resident_bytes(),
+		    "Resident memory of mosixd.");
 }
 
 /* ------------------------------------------------------------------ text */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What monitoring reads: counters that the other parts feed, and everything as text (mosixctl
- * metrics, and by HTTP if the configuration says so).
+ * Exports the daemon's metrics as text: to "mosixctl metrics", and over HTTP if the configuration
+ * enables that. The other parts feed the counters (daemon/base/counters.h).
  */
 #ifndef MOSIX_DAEMON_API_METRICS_H
 #define MOSIX_DAEMON_API_METRICS_H
@@ -14,11 +14,13 @@ struct mosixd;
 struct requester;
 
 void metrics_free(struct mosixd *d);
-/* After the configuration: listens, or no longer, as [metrics] listen says. That it cannot is
- * logged and stops nothing. */
+/*
+ * Starts, moves or stops the HTTP server to match [metrics] listen. Call it after loading the
+ * configuration. A failure is only logged.
+ */
 void metrics_listen(struct mosixd *d);
 
-/* Everything, free(); NULL when out of memory. */
+/* Returns all metrics as text, which the caller frees, or NULL when out of memory. */
 char *metrics_text(struct mosixd *d, enum metrics_format format);
 /* Answers OP_METRICS. */
 void metrics_answer(struct mosixd *d, const struct requester *who);

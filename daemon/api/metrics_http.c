@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A connection reads one request, is answered, and then what the client still sends is dropped for
- * a moment: closing with unread bytes would reset the connection and take the answer with it.
+ * The HTTP server for metrics (metrics_http.h). A connection reads one request, sends the response,
+ * and then discards further input for a moment. Closing with unread bytes would reset the
+ * connection, and the client could lose the response.
  */
 #include "daemon/api/metrics_http.h"
 
@@ -18,15 +19,15 @@
 
 #define CLIENTS_MAX 16
 #define REQUEST_MAX 4096
-#define SECONDS 5.0      /* for all of it */
-#define DROP_MAX 1048576 /* bytes behind the request */
+#define TIMEOUT_SECONDS 5.0 /* lifetime of a connection */
+#define DROP_MAX 1048576    /* bytes discarded after the request */
 
 struct http_client {
 	struct metrics_http *h;
 	struct ev_io io;
 	struct ev_timer deadline;
 	int fd;
-	char request[REQUEST_MAX + 1]; /* ends with 0 */
+	char request[REQUEST_MAX + 1]; /* NUL-terminated */
 	size_t got;
 	char *answer;
 	size_t length, sent;
@@ -49,7 +50,7 @@ static void client_free(struct http_client *c)
 	ev_io_stop(c->h->loop, &c->io);
 	ev_timer_stop(c->h->loop, &c->deadline);
 	DL_DELETE(c->h->clients, c);
-	/* There is room for another one again. */
+	/* Resume accepting, now that a slot is free. */
 	if (c->h->count-- == CLIENTS_MAX)
 		ev_io_start(c->h->loop, &c->h->io);
 	fd_close(c->fd);
@@ -59,7 +60,7 @@ static void client_free(struct http_client *c)
 
 /* ------------------------------------------------------------------ the request */
 
-static bool is_metrics(const char *path, size_t len)
+static bool is_metrics_path(const char *path, size_t len)
 {
 	static const char want[] = "/metrics";
 	size_t n = sizeof(want) - 1;
@@ -67,8 +68,8 @@ static bool is_metrics(const char *path, size_t len)
 	return len >= n && !memcmp(path, want, n) && (len == n || path[n] == '?');
 }
 
-/* The status for the first line: METHOD SP PATH SP HTTP/1.x; none of the headers matters. */
-static int judge_line(const char *line, size_t len)
+/* Returns the status for a request line, "METHOD SP PATH SP HTTP/1.x". Headers do not affect it. */
+static int request_line_status(const char *line, size_t len)
 {
 	const char *end = line + len, *path, *version;
 
@@ -79,7 +80,7 @@ static int judge_line(const char *line, size_t len)
 		return 400;
 	if (path - line != 3 || memcmp(line, "GET", 3) != 0)
 		return 405;
-	return is_metrics(path + 1, (size_t)(version - path - 1)) ? 200 : 404;
+	return is_metrics_path(path + 1, (size_t)(version - path - 1)) ? 200 : 404;
 }
 
 int metrics_http_judge(const char *request, size_t len)
@@ -89,10 +90,10 @@ int metrics_http_judge(const char *request, size_t len)
 	if (!end)
 		return len >= REQUEST_MAX ? 431 : 0;
 	end = memchr(request, '\r', len);
-	return judge_line(request, (size_t)(end - request));
+	return request_line_status(request, (size_t)(end - request));
 }
 
-/* OpenMetrics, but for clients that name nothing newer than the format of Prometheus. */
+/* Chooses OpenMetrics, unless the Accept header names text/plain but not OpenMetrics. */
 static enum metrics_format choose_format(const char *request)
 {
 	const char *accept = strcasestr(request, "\r\nAccept:");
@@ -103,9 +104,9 @@ static enum metrics_format choose_format(const char *request)
 	return plain && plain < end && (!open || open > end) ? METRICS_PROMETHEUS : METRICS_OPEN;
 }
 
-/* ------------------------------------------------------------------ the answer */
+/* ------------------------------------------------------------------ the response */
 
-static const char *reason_of(int status)
+static const char *reason_phrase(int status)
 {
 	switch (status) {
 	case 200:
@@ -142,8 +143,9 @@ static int make_answer(struct http_client *c, int status)
 	n = asprintf(&c->answer,
 		     "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s"
 		     "Connection: close\r\n\r\n%s",
-		     status, reason_of(status), body ? types[format] : "text/plain; charset=utf-8",
-		     strlen(text), status == 405 ? "Allow: GET\r\n" : "", text);
+		     status, reason_phrase(status),
+		     body ? types[format] : "text/plain; charset=utf-8", strlen(text),
+		     status == 405 ? "Allow: GET\r\n" : "", text);
 	if (n < 0) {
 		c->answer = NULL;
 		return -ENOMEM;
@@ -152,14 +154,14 @@ static int make_answer(struct http_client *c, int status)
 	return 0;
 }
 
-static void wait_for(struct http_client *c, int events)
+static void client_watch(struct http_client *c, int events)
 {
 	ev_io_stop(c->h->loop, &c->io);
 	ev_io_set(&c->io, c->fd, events);
 	ev_io_start(c->h->loop, &c->io);
 }
 
-/* 0, or negative: it is over. */
+/* Sends more of the response. Returns 0, or a negative errno if the connection must be closed. */
 static int send_answer(struct http_client *c)
 {
 	ssize_t n = send(c->fd, c->answer + c->sent, c->length - c->sent, MSG_NOSIGNAL);
@@ -169,7 +171,7 @@ static int send_answer(struct http_client *c)
 	c->sent += (size_t)n;
 	if (c->sent < c->length)
 		return 0;
-	wait_for(c, EV_READ);
+	client_watch(c, EV_READ);
 	return shutdown(c->fd, SHUT_WR) < 0 ? -errno : 0;
 }
 
@@ -199,11 +201,11 @@ static int read_request(struct http_client *c)
 		return 0;
 	if (make_answer(c, status) < 0)
 		return -ENOMEM;
-	wait_for(c, EV_WRITE);
+	client_watch(c, EV_WRITE);
 	return 0;
 }
 
-/* ------------------------------------------------------------------ in the loop */
+/* ------------------------------------------------------------------ event loop callbacks */
 
 static void client_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 {
@@ -248,12 +250,12 @@ static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
 	c->fd = fd;
 	ev_io_init(&c->io, client_on_io, fd, EV_READ);
 	c->io.data = c;
-	ev_timer_init(&c->deadline, client_on_deadline, SECONDS, 0.0);
+	ev_timer_init(&c->deadline, client_on_deadline, TIMEOUT_SECONDS, 0.0);
 	c->deadline.data = c;
 	ev_io_start(loop, &c->io);
 	ev_timer_start(loop, &c->deadline);
 	DL_APPEND(h->clients, c);
-	/* Others wait in the kernel; the deadline makes room. */
+	/* Further clients wait in the listen backlog. The deadline ensures that a slot frees up. */
 	if (++h->count == CLIENTS_MAX)
 		ev_io_stop(loop, io);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The smallest HTTP server that Prometheus can read: GET /metrics, one request for each connection.
- * Whoever connects is taken for hostile: few connections, short requests, and not for long.
+ * A minimal HTTP server for Prometheus, run in mosixd's loop: GET /metrics, one request per
+ * connection. It treats every client as hostile, and limits the number of connections, the size of
+ * a request and the time that a connection stays open.
  */
 #ifndef MOSIX_DAEMON_API_METRICS_HTTP_H
 #define MOSIX_DAEMON_API_METRICS_HTTP_H
@@ -13,15 +14,18 @@
 
 struct metrics_http;
 
-/* @text: makes what is served, free(); NULL when out of memory. The client chooses the format. */
+/*
+ * Starts listening on @at. @text returns the body in the format that the client chose, or NULL when
+ * out of memory; the server frees it.
+ */
 int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const struct sockaddr_in *at,
 		     char *(*text)(void *arg, enum metrics_format format), void *arg,
 		     struct err *e);
-struct metrics_http *metrics_http_free(struct metrics_http *h); /* NULL is fine; returns NULL */
-/* Where it listens, the port as the kernel chose it if 0 was asked for. */
+struct metrics_http *metrics_http_free(struct metrics_http *h); /* accepts and returns NULL */
+/* Returns the listening address. If port 0 was requested, it has the port that the kernel chose. */
 const struct sockaddr_in *metrics_http_address(const struct metrics_http *h);
 
-/* The status for what has come of a request; 0: it has not all come yet. */
+/* Returns the HTTP status for the bytes received so far, or 0 if the request is incomplete. */
 int metrics_http_judge(const char *request, size_t len);
 
 #endif

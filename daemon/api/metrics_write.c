@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Metrics as text. */
+/* Formats metrics as OpenMetrics or Prometheus text. See metrics_write.h. */
 #include "daemon/api/metrics_write.h"
 
 #include <math.h>
@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define EXACT_MAX 9007199254740992.0 /* whole numbers up to it have all their digits */
+#define EXACT_MAX 9007199254740992.0 /* 2^53: a double holds smaller integers exactly */
 
 static void put_escaped(FILE *f, const char *text)
 {
@@ -30,8 +30,8 @@ static void put_number(FILE *f, double v)
 		fprintf(f, "%.9g", v);
 }
 
-/* Prometheus has no suffixes: its families are called as their samples are. */
-static void describe_plainly(struct metrics_write *w, const char *type)
+/* The Prometheus format has no suffixes, so a family takes the full name of its samples. */
+static void put_prometheus_header(struct metrics_write *w, const char *type)
 {
 	bool info = !strcmp(type, "info");
 	const char *suffix = info ? "_info" : !strcmp(type, "counter") ? "_total" : "";
@@ -45,7 +45,7 @@ void metrics_family(struct metrics_write *w, const char *name, const char *type,
 {
 	snprintf(w->family, sizeof(w->family), "%s", name);
 	if (w->format == METRICS_PROMETHEUS) {
-		describe_plainly(w, type);
+		put_prometheus_header(w, type);
 	} else {
 		fprintf(w->f, "# TYPE %s %s\n", name, type);
 		if (unit)
@@ -87,7 +87,7 @@ void metrics_histogram(struct metrics_write *w, const struct histogram *h)
 			snprintf(bound, sizeof(bound), "%g", h->bounds[i]);
 		else
 			strcpy(bound, "+Inf");
-		/* Bounds are to be written as floating-point numbers. */
+		/* OpenMetrics requires bounds in floating-point notation. */
 		if (!strpbrk(bound, ".eI"))
 			strcat(bound, ".0");
 		metrics_sample(w, (double)total, "_bucket", "le", bound);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Numbers as text: families and samples, with what the format asks for between them. Samples are
- * the same in both formats. Sources: https://github.com/prometheus/OpenMetrics,
- * specification/OpenMetrics.md; https://prometheus.io/docs/instrumenting/exposition_formats.
+ * Writes metric families and samples in the OpenMetrics or Prometheus text format, for metrics.c.
+ * Samples are the same in both formats; only the metadata lines differ.
+ *
+ * Sources: https://github.com/prometheus/OpenMetrics, specification/OpenMetrics.md;
+ * https://prometheus.io/docs/instrumenting/exposition_formats.
  */
 #ifndef MOSIX_DAEMON_API_METRICS_WRITE_H
 #define MOSIX_DAEMON_API_METRICS_WRITE_H
@@ -15,7 +17,7 @@
 
 enum metrics_format {
 	METRICS_OPEN,       /* OpenMetrics 1.0 */
-	METRICS_PROMETHEUS, /* Prometheus 0.0.4: what promtool and the collectors of files read */
+	METRICS_PROMETHEUS, /* Prometheus 0.0.4, for promtool and textfile collectors */
 };
 
 struct metrics_write {
@@ -24,12 +26,16 @@ struct metrics_write {
 	char family[64];
 };
 
-/* @type: "gauge", "counter", "info", "histogram"; @unit: NULL, or what @name ends with. */
+/*
+ * Begins a family. @type is "gauge", "counter", "info" or "histogram". @unit is the last word of
+ * @name, or NULL.
+ */
 void metrics_family(struct metrics_write *w, const char *name, const char *type, const char *unit,
 		    const char *help);
-/* metrics_sample(w, value, suffix, name, label, …): one sample of the last family. The suffix is
- * "",
- * "_total" or "_info"; labels may be any text. */
+/*
+ * metrics_sample(w, value, suffix, label, label_value, ...) writes one sample of the current
+ * family. The suffix is "", "_total" or "_info". Label values may be any text.
+ */
 #define metrics_sample(...) metrics_sample_end(__VA_ARGS__, (const char *)0)
 void metrics_sample_end(struct metrics_write *w, double value, const char *suffix, ...)
 	__attribute__((sentinel));

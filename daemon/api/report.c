@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers about the daemon, the nodes and the jobs. */
+/* Builds the replies to "mosixctl status", "nodes" and "ps". See report.h. */
 #include "daemon/api/report.h"
 
 #include "common/cleanup.h"
@@ -48,7 +48,10 @@ enum report_state report_state(const struct node *n)
 {
 	enum gossip_state s = gossip_io_state(n, NULL);
 
-	/* The same names. A link is as good a sign of life where datagrams do not get through. */
+	/*
+	 * The two enums have the same values. A link proves that a node is alive even if gossip
+	 * datagrams do not get through.
+	 */
 	return s == GOSSIP_UNKNOWN && node_up(n) ? REPORT_ALIVE : (enum report_state)s;
 }
 
@@ -92,7 +95,9 @@ static void fill_node(struct node_row *w, struct node *n)
 	w->row.up = node_up(n);
 	w->row.self = n->self;
 	if (info) {
-		/* Nobody reads a hundred processor flags in a table. */
+		/*
+		 * Leave out the CPU flags: there are a hundred, and the table does not show them.
+		 */
 		w->info = *info;
 		w->info.n_cpu_flags = 0;
 		w->row.info = &w->info;
@@ -114,7 +119,7 @@ static void fill_node(struct node_row *w, struct node *n)
 		w->row.problem = info->criu_problem;
 }
 
-static int by_number(struct node *a, struct node *b)
+static int compare_node_numbers(struct node *a, struct node *b)
 {
 	return a->number < b->number ? -1 : a->number > b->number;
 }
@@ -131,7 +136,7 @@ void report_nodes(struct mosixd *d, const struct requester *who)
 		request_fail(d, who, ENOMEM, "Out of memory");
 		return;
 	}
-	nodes_sort(d, by_number);
+	nodes_sort(d, compare_node_numbers);
 	for (n = nodes_first(d); n && used < REPORT_ROWS_MAX; n = n->hh.next) {
 		if (!node_is_listed(n))
 			continue;
@@ -184,8 +189,8 @@ static const char *job_state_name(const struct job *j)
 	return j->stopped ? "stopped" : "running";
 }
 
-/* As the node tells where it runs. */
-static void add_use(Mosix__JobRow *row, const struct job *j)
+/* Adds the job's resource usage, as last reported by the node where it runs. */
+static void add_job_usage(Mosix__JobRow *row, const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
@@ -226,7 +231,7 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->frozen = j->frozen;
 	row->has_cwd = j->spec->has_cwd;
 	row->cwd = j->spec->cwd;
-	add_use(row, j);
+	add_job_usage(row, j);
 }
 
 static const char *guest_state_name(const struct guest *g)
@@ -248,7 +253,7 @@ static const char *guest_state_name(const struct guest *g)
 	return "ended";
 }
 
-static void add_guest_use(Mosix__JobRow *row, struct guest *g)
+static void add_guest_usage(Mosix__JobRow *row, struct guest *g)
 {
 	struct job_facts f;
 
@@ -279,10 +284,11 @@ static void add_guest(struct job_rows *rs, struct guest *g)
 	row->has_frozen = true;
 	row->frozen = g->word.frozen;
 	row->lock = g->word.lock;
-	add_guest_use(row, g);
+	add_guest_usage(row, g);
 }
 
-static void add_all(struct mosixd *d, struct job_rows *rs, const struct requester *who, bool all)
+static void add_jobs_and_guests(struct mosixd *d, struct job_rows *rs, const struct requester *who,
+				bool all)
 {
 	struct job *j;
 	struct guest *g;
@@ -305,7 +311,7 @@ void report_jobs(struct mosixd *d, const struct requester *who, bool all)
 	rs.rows = calloc(rs.max + 1, sizeof(*rs.rows));
 	rs.list = calloc(rs.max + 1, sizeof(*rs.list));
 	if (rs.rows && rs.list) {
-		add_all(d, &rs, who, all);
+		add_jobs_and_guests(d, &rs, who, all);
 		m.n_jobs = rs.count;
 		m.jobs = rs.list;
 		request_answer(d, who, &m);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers that only look: the daemon's state, the nodes, the jobs. */
+/*
+ * Answers the read-only requests about the daemon, the nodes and the jobs, for requests.c.
+ * metrics.c uses the node states too.
+ */
 #ifndef MOSIX_DAEMON_API_REPORT_H
 #define MOSIX_DAEMON_API_REPORT_H
 
@@ -15,19 +18,21 @@ enum report_state {
 	REPORT_ALIVE,
 	REPORT_SUSPECT,
 	REPORT_DEAD,
-	REPORT_LEFT, /* in order */
+	REPORT_LEFT, /* left the cluster in an orderly way */
 	REPORT_STATES,
 };
 
-/* What this node believes of another; "alive", … */
+/* Returns the state of @n as this node sees it. */
 enum report_state report_state(const struct node *n);
 const char *report_state_name(enum report_state s);
-/* Milliseconds since it told its load; false: it never has. */
+/* Gets the age of @n's gossiped load in ms. Returns false for this node, or if there is none. */
 bool report_age(const struct node *n, uint32_t *ret);
 
 void report_status(struct mosixd *d, const struct requester *who);
 void report_nodes(struct mosixd *d, const struct requester *who);
-/* Jobs whose home is here and guests that are here: the user's own, or everybody's. */
+/*
+ * Lists this home's jobs and other homes' copies here: the requester's own, or those of @all users.
+ */
 void report_jobs(struct mosixd *d, const struct requester *who, bool all);
 
 #endif

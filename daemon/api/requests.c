@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Requests: who may ask what, and where it is answered. */
+/*
+ * Checks who may make a request, and routes the request to its handler or to another node. See
+ * requests.h.
+ */
 #include "daemon/api/requests.h"
 
 #include "common/job_id.h"
@@ -32,7 +35,16 @@
 
 #define CHECK_SECONDS 20.0
 
-/* ------------------------------------------------------------------ answers */
+/* ------------------------------------------------------------------ replies */
+
+/* Replies with the error in @e if @r is negative, and with success otherwise. */
+static void reply_result(struct mosixd *d, const struct requester *who, int r, const struct err *e)
+{
+	if (r < 0)
+		request_fail(d, who, -r, "%s", e->text);
+	else
+		request_done(d, who, NULL);
+}
 
 void requests_client_gone(struct mosixd *d, uint64_t client)
 {
@@ -82,10 +94,7 @@ static void do_cancel(struct job *j, const struct requester *who)
 	struct err e;
 	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e);
 
-	if (r < 0)
-		request_fail(j->d, who, -r, "%s", e.text);
-	else
-		request_done(j->d, who, NULL);
+	reply_result(j->d, who, r, &e);
 }
 
 static void do_kill(struct job *j, const struct requester *who, const Mosix__Request *m)
@@ -94,14 +103,11 @@ static void do_kill(struct job *j, const struct requester *who, const Mosix__Req
 	struct err e;
 	int r;
 
-	/* What is frozen would take it only when it goes on. */
+	/* Thaw the job first: a frozen job takes no signal until it continues. */
 	if (m->signal == SIGKILL && j->frozen)
 		(void)job_freeze(j, false, &e);
-	r = job_signal(j, m->signal, &e); /* @j may be gone afterwards */
-	if (r < 0)
-		request_fail(d, who, -r, "%s", e.text);
-	else
-		request_done(d, who, NULL);
+	r = job_signal(j, m->signal, &e); /* may free @j */
+	reply_result(d, who, r, &e);
 }
 
 static void do_lock(struct job *j, const struct requester *who, bool on)
@@ -109,10 +115,7 @@ static void do_lock(struct job *j, const struct requester *who, bool on)
 	struct err e;
 	int r = job_lock(j, on, &e);
 
-	if (r < 0)
-		request_fail(j->d, who, -r, "%s", e.text);
-	else
-		request_done(j->d, who, NULL);
+	reply_result(j->d, who, r, &e);
 }
 
 static void do_freeze(struct job *j, const struct requester *who, bool on)
@@ -120,10 +123,7 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 	struct err e;
 	int r = job_freeze(j, on, &e);
 
-	if (r < 0)
-		request_fail(j->d, who, -r, "%s", e.text);
-	else
-		request_done(j->d, who, NULL);
+	reply_result(j->d, who, r, &e);
 }
 
 static void do_explain(struct job *j, const struct requester *who)
@@ -153,9 +153,9 @@ int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestChecked *m)
 	return 0;
 }
 
-/* What may be asked of a job, by its owner or root. */
-static void ask_home(struct mosixd *d, const struct requester *who, uint64_t id,
-		     const Mosix__Request *m)
+/* Handles a request about a job of this home. Only the job's owner and root may make one. */
+static void handle_job_request(struct mosixd *d, const struct requester *who, uint64_t id,
+			       const Mosix__Request *m)
 {
 	struct job *j = jobs_find(d, id);
 
@@ -199,12 +199,13 @@ static bool is_about_job(Mosix__RequestOp op)
 	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_CHECKPOINT;
 }
 
-/* ------------------------------------------------------------------ finding the home */
+/* ------------------------------------------------------------------ routing */
 
-static void forward(struct mosixd *d, const struct requester *who, uint32_t node, Mosix__Request *m)
+static void forward_request(struct mosixd *d, const struct requester *who, uint32_t node,
+			    Mosix__Request *m)
 {
 	Mosix__Forward f = MOSIX__FORWARD__INIT;
-	/* An answer may take as long as a move does; a lost link ends the wait. */
+	/* No timeout, because the reply may take as long as a move. A lost link ends the wait. */
 	struct pending_request *p = pending_request_new(d, who, node, 0);
 
 	if (!p)
@@ -216,7 +217,7 @@ static void forward(struct mosixd *d, const struct requester *who, uint32_t node
 	pending_request_send(p, MOSIX__MSG_TYPE__MSG_FORWARD, &f.base);
 }
 
-/* The job that a process of this node belongs to, 0 = none that this user may know of. */
+/* Returns the job that local process @pid belongs to, or 0 if there is none that @who may see. */
 static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t pid)
 {
 	struct job *j = jobs_find_deputy(d, pid);
@@ -230,7 +231,7 @@ static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t 
 	return who->uid && who->uid != g->uid ? 0 : g->key.job;
 }
 
-static void about_job(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+static void route_job_request(struct mosixd *d, const struct requester *who, Mosix__Request *m)
 {
 	uint64_t id = m->job;
 
@@ -241,36 +242,40 @@ static void about_job(struct mosixd *d, const struct requester *who, Mosix__Requ
 	else if (!id)
 		request_fail(d, who, EINVAL, "No job was given");
 	else if (jobid_home(id) == d->config.self)
-		ask_home(d, who, id, m);
+		handle_job_request(d, who, id, m);
 	else if (!nodes_find(d, jobid_home(id)))
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
 	else {
 		m->has_job = true;
 		m->job = id;
 		m->has_pid = false;
-		forward(d, who, jobid_home(id), m);
+		forward_request(d, who, jobid_home(id), m);
 	}
 }
 
 static bool is_about_node(Mosix__RequestOp op)
 {
-	return controls_handles(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
+	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
 	       op == MOSIX__REQUEST_OP__OP_FORGET;
 }
 
-/* On the node that it is about. */
-static void ask_node(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+/* Handles a request about this node. */
+static void handle_node_request(struct mosixd *d, const struct requester *who,
+				const Mosix__Request *m)
 {
 	if (m->op == MOSIX__REQUEST_OP__OP_CHECK)
 		check_request(d, who);
 	else if (m->op == MOSIX__REQUEST_OP__OP_FORGET)
 		forget_request(d, who, m);
 	else
-		controls_request(d, who, m);
+		admin_request(d, who, m);
 }
 
-/* Here if none is named. Who may ask what is checked there, but a user need not disturb others. */
-static void about_node(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+/*
+ * Routes a request to the node that it names, by default this one. That node checks the permission,
+ * but requests that need root are refused here for other users, to spare it the traffic.
+ */
+static void route_node_request(struct mosixd *d, const struct requester *who, Mosix__Request *m)
 {
 	struct node *n = nodes_find(d, d->config.self);
 
@@ -279,12 +284,12 @@ static void about_node(struct mosixd *d, const struct requester *who, Mosix__Req
 	if (!n)
 		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
 	else if (n->self || (who->uid != 0 && m->op != MOSIX__REQUEST_OP__OP_BRING))
-		ask_node(d, who, m);
+		handle_node_request(d, who, m);
 	else
-		forward(d, who, n->number, m);
+		forward_request(d, who, n->number, m);
 }
 
-/* Answer `ps`: running jobs or ended ones. */
+/* Answers "ps" with the running jobs or the ended ones. */
 static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
 	const bool all = m->all && who->uid == 0;
@@ -295,15 +300,15 @@ static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix
 		report_jobs(d, who, all);
 }
 
-/* Answer `ps` for the node that the request names, or for this one. */
-static void about_jobs(struct mosixd *d, const struct requester *who, Mosix__Request *m)
+/* Routes "ps" to the node that the request names, by default this one. */
+static void route_ps(struct mosixd *d, const struct requester *who, Mosix__Request *m)
 {
 	struct node *n = m->node && m->node[0] ? nodes_find_text(d, m->node) : NULL;
 
 	if (m->node && m->node[0] && !n)
 		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
 	else if (n && !n->self)
-		forward(d, who, n->number, m);
+		forward_request(d, who, n->number, m);
 	else
 		answer_ps(d, who, m);
 }
@@ -323,11 +328,11 @@ void request_from_client(struct client *c, Mosix__Request *m)
 
 	c->pending++;
 	if (is_about_job(m->op)) {
-		about_job(d, &who, m);
+		route_job_request(d, &who, m);
 		return;
 	}
 	if (is_about_node(m->op)) {
-		about_node(d, &who, m);
+		route_node_request(d, &who, m);
 		return;
 	}
 	switch ((int)m->op) {
@@ -338,7 +343,7 @@ void request_from_client(struct client *c, Mosix__Request *m)
 		report_nodes(d, &who);
 		break;
 	case MOSIX__REQUEST_OP__OP_PS:
-		about_jobs(d, &who, m);
+		route_ps(d, &who, m);
 		break;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		metrics_answer(d, &who);
@@ -365,9 +370,9 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 	if (is_about_job(m->request->op)) {
 		if (jobid_home(m->request->job) != d->config.self)
 			return -EPROTO;
-		ask_home(d, &who, m->request->job, m->request);
+		handle_job_request(d, &who, m->request->job, m->request);
 	} else if (is_about_node(m->request->op)) {
-		ask_node(d, &who, m->request);
+		handle_node_request(d, &who, m->request);
 	} else if (m->request->op == MOSIX__REQUEST_OP__OP_PS) {
 		answer_ps(d, &who, m->request);
 	} else {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What users ask by mosixctl. Answered here, or by the home node of the job that it is about. A
- * user sees only his own jobs; to him all others do not exist.
+ * The entry point for mosixctl's requests. A request is answered here, or forwarded to the job's
+ * home or to the node that it names. Users see only their own jobs; other users' jobs appear not to
+ * exist.
  */
 #ifndef MOSIX_DAEMON_API_REQUESTS_H
 #define MOSIX_DAEMON_API_REQUESTS_H
