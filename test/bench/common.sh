@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# common.sh - what the benchmarks share. They print figures and judge nothing: noise decides too much
-# on a shared machine; ratios within one run are what to look at.
+# common.sh - helpers for all benchmarks. Benchmarks print figures and never pass or fail, because a shared machine is
+# too noisy. Compare the ratios within one run.
 set -euo pipefail
 bench_dir=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 lab_command=$(realpath "$bench_dir/../lab/lab")
@@ -9,30 +9,30 @@ export PATH=/usr/sbin:/usr/bin:/sbin:/bin # a version manager's python3 may take
 lab() { "$lab_command" "$@"; }
 say() { echo "$*" >&2; }
 
-# await SECONDS COMMAND...: until COMMAND succeeds; ends the benchmark with a message if it does not in that time
+# await SECONDS COMMAND...: retries until COMMAND succeeds; on timeout, ends the benchmark with a message
 await() {
 	local end=$((SECONDS + $1))
 	shift
 	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || { say "${0##*/}: still not: $*" && exit 1; }
+		[ "$SECONDS" -lt "$end" ] || { say "${0##*/}: timed out waiting for: $*" && exit 1; }
 		sleep 0.05
 	done
 }
 
-# bench_lab N [OPTION...]: a lab of its own, ended at the end unless it was up before or KEEP is set
+# bench_lab N [OPTION...]: starts or reuses a lab; ends it on exit unless it was already up or KEEP is set
 bench_lab() {
 	lab ls >/dev/null 2>&1 || [ -n "${KEEP:-}" ] || trap 'lab down >/dev/null' EXIT
 	lab up "$@" --reuse >&2
 }
 
-# bench_tool NAME: a C program of this folder, built on n1 (and every node, /usr is shared by none)
+# bench_tool NODE NAME: compiles NAME.c of this folder into /root/NAME on NODE
 bench_tool() {
 	local n=$1 tool=$2
 	lab push "$n" "$bench_dir/$tool.c" "/root/$tool.c"
 	lab sh "$n" gcc -O2 -D_GNU_SOURCE -pthread -o "/root/$tool" "/root/$tool.c"
 }
 
-# bench_install LAYER NODE...: the programs of test/lab/mktools, on nodes with --writable-usr
+# bench_install LAYER NODE...: installs the programs of test/lab/mktools; the lab needs --writable-usr
 bench_install() {
 	local node
 	for node in "${@:2}"; do
@@ -40,7 +40,7 @@ bench_install() {
 	done
 }
 
-# bench_ssh FROM TO: root on FROM may ssh to TO without a question
+# bench_ssh FROM TO: lets root on FROM ssh to TO without a prompt
 bench_ssh() {
 	lab sh "$2" sh -c 'mkdir -p /run/sshd && rm -f /run/nologin && ssh-keygen -A >/dev/null && (pgrep -x sshd >/dev/null || /usr/sbin/sshd)'
 	lab sh "$1" sh -c '[ -e /root/.ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519'

@@ -1,4 +1,4 @@
-"""The works of test/bench/mfs, and its table. usage: mfs_table.py LAB-COMMAND [ROUNDS [WORK...]]"""
+"""Runs the workloads of test/bench/mfs and prints the table. usage: mfs_table.py LAB-COMMAND [ROUNDS [WORK...]]"""
 import collections
 import os
 import re
@@ -8,7 +8,7 @@ import sys
 import time
 
 SOURCE = "/srv/source"
-CALM = 11  # seconds after which every version of the server delegates what a local process has made
+CALM = 11  # seconds after which every version of the server delegates files that a local process has created
 # way: the node that has the files, and the path under which n2 sees its /srv/bench
 WAYS = {"local": ("n2", "/srv/bench"), "fuse": ("n2", "/srv/fuse"), "mfs": ("n1", "/mfs/1/srv/bench"),
         "sshfs": ("n1", "/srv/sshfs")}
@@ -49,7 +49,7 @@ def requests():
 
 
 def milliseconds(name, way):
-    """dbench runs for a fixed time: for it, the time per 100 MB of its throughput."""
+    """Returns the run time of a workload. dbench runs for a fixed time, so its result is the time per 100 MB."""
     begin, end = shell("n2", f"cd {WAYS[way][1]}/{way}.{name}; echo $EPOCHREALTIME\n"
                              f"{{ {WORKS[name].command}; }} >/dev/null; echo $EPOCHREALTIME").split()
     if name == "dbench":
@@ -58,7 +58,7 @@ def milliseconds(name, way):
 
 
 def mount_fuse(name):
-    """False: the example needs a descriptor for each file, and the machine allows too few."""
+    """Mounts passthrough_ll. Returns False if the file descriptor limit is too low: it needs one for each file."""
     limit = int(shell("n2", """! mountpoint -q /srv/fuse || umount /srv/fuse; ulimit -n hard; ulimit -n
         passthrough_ll -o source=/srv/bench,cache=always,xattr,allow_other /srv/fuse >/dev/null""", "root"))
     return limit > 21000 or MANY not in WORKS[name]

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whole-process time of several commands, run in turns so that noise hits all alike.
- * usage: runtimes [-j N] COUNT -- COMMAND ARG… -- COMMAND ARG… …
- * With -j N of them run at a time (of one command), as under make -j; the last column is then the
- * time of the whole divided by COUNT: what one more costs.
- * Prints for each command: median, 10th and 90th percentile in milliseconds, and the command.
- * A command that fails ends the run with status 1.
+ * Measures the wall-clock time of several commands for test/bench/start. The commands take turns,
+ * so that noise affects all alike.
+ *
+ *	runtimes [-j N] COUNT -- COMMAND ARG… -- COMMAND ARG… …
+ *
+ * Prints for each command the median, 10th and 90th percentile in milliseconds. With -j, N
+ * instances of one command run at a time, as under make -j, and a further column shows the total
+ * time divided by COUNT: the cost of one more run. Exits with status 1 if a command fails.
  */
 #include <fcntl.h>
 #include <spawn.h>
@@ -29,7 +31,7 @@ static double now_ms(void)
 	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_doubles(const void *a, const void *b)
 {
 	double x = *(const double *)a, y = *(const double *)b;
 
@@ -41,7 +43,7 @@ struct run {
 	double start;
 };
 
-static void begin(struct run *r, char **argv)
+static void start_run(struct run *r, char **argv)
 {
 	posix_spawn_file_actions_t null_stdio;
 
@@ -56,8 +58,8 @@ static void begin(struct run *r, char **argv)
 	posix_spawn_file_actions_destroy(&null_stdio);
 }
 
-/* Waits for one of them; its time, and its place in @runs. */
-static double end(struct run *runs, int n, char **argv, int *ret_which)
+/* Waits for one of @runs to exit. Returns its run time in ms, and its index in @ret_which. */
+static double wait_for_run(struct run *runs, int n, char **argv, int *ret_which)
 {
 	int status;
 	pid_t pid = wait(&status);
@@ -78,11 +80,14 @@ static double run_once(char **argv)
 	struct run r;
 	int which;
 
-	begin(&r, argv);
-	return end(&r, 1, argv, &which);
+	start_run(&r, argv);
+	return wait_for_run(&r, 1, argv, &which);
 }
 
-/* @at_once of @count at a time; their times into @times, that of all divided by @count. */
+/*
+ * Runs the command @count times, @at_once at a time, and stores the run times in @times. Returns
+ * the total time divided by @count.
+ */
 static double run_many(char **argv, int count, int at_once, double *times)
 {
 	struct run runs[AT_ONCE_MAX] = {{0}};
@@ -90,18 +95,18 @@ static double run_many(char **argv, int count, int at_once, double *times)
 	int started = 0, ended = 0, slot = 0;
 
 	for (; started < at_once && started < count; started++)
-		begin(&runs[started], argv);
+		start_run(&runs[started], argv);
 	while (ended < count) {
-		times[ended++] = end(runs, at_once, argv, &slot);
+		times[ended++] = wait_for_run(runs, at_once, argv, &slot);
 		if (started++ < count)
-			begin(&runs[slot], argv);
+			start_run(&runs[slot], argv);
 	}
 	return (now_ms() - begun) / count;
 }
 
 static void report(double *times, int count, double each, char **argv)
 {
-	qsort(times, (size_t)count, sizeof(*times), compare);
+	qsort(times, (size_t)count, sizeof(*times), compare_doubles);
 	printf("%8.2f %8.2f %8.2f ", times[count / 2], times[count / 10], times[count * 9 / 10]);
 	if (each > 0)
 		printf("%8.2f ", each);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a sample of this node costs with many processes, and how right it is: prints the CPU time
- * per sample, and the runnable tasks that are seen when 0, 1, 4 and 16 want to run. Then what it
- * costs to know what jobs send: with no connections, with many of others, with many of a job.
+ * Measures the cost and accuracy of sampling a node with many processes, for test/bench/sample.
+ * Prints the CPU time per sample, and how many runnable tasks a sample sees when there are 0, 1, 4
+ * and 16. Then prints the cost of counting the TCP bytes of jobs: with no connections, with many
+ * that belong to other processes, and with many that belong to a job.
  *
  *	sample_cost [PROCESSES [CONTAINER-OR-WHOLE]]
  */
@@ -61,7 +62,7 @@ static pid_t spawn(bool busy)
 		pause();
 }
 
-static void end(const pid_t *pids, int count)
+static void kill_children(const pid_t *pids, int count)
 {
 	for (int i = 0; i < count; i++)
 		kill(pids[i], SIGKILL);
@@ -69,8 +70,8 @@ static void end(const pid_t *pids, int count)
 		waitpid(pids[i], NULL, 0);
 }
 
-/* One second, with the looks that belong to it. */
-static void second(struct sample_node *n, struct sample_reading *r, double *ret_usec)
+/* Samples for one second as mosixd does; stores the CPU time used in @ret_usec. */
+static void sample_one_second(struct sample_node *n, struct sample_reading *r, double *ret_usec)
 {
 	const struct timespec tick = {.tv_nsec = SECOND / (QUICK + 1)};
 	const struct sample_of_jobs none = {0};
@@ -89,7 +90,7 @@ static void second(struct sample_node *n, struct sample_reading *r, double *ret_
 	*ret_usec = usec + cpu_usec() - begin;
 }
 
-static void accuracy(struct sample_node *n, int busy)
+static void print_accuracy(struct sample_node *n, int busy)
 {
 	struct sample_reading r;
 	pid_t pids[16] = {0};
@@ -97,9 +98,9 @@ static void accuracy(struct sample_node *n, int busy)
 
 	for (int i = 0; i < busy; i++)
 		pids[i] = spawn(true);
-	second(n, &r, &usec);
+	sample_one_second(n, &r, &usec);
 	for (int i = 0; i < SAMPLES; i++) {
-		second(n, &r, &usec);
+		sample_one_second(n, &r, &usec);
 		sum += r.more.runnable;
 		if (r.more.runnable > worst)
 			worst = r.more.runnable;
@@ -107,18 +108,18 @@ static void accuracy(struct sample_node *n, int busy)
 	printf("%2d busy: seen %6.2f on average, %6.2f at most; used %.2f CPUs; pressure %.2f\n",
 	       busy, sum / SAMPLES / 1000, worst / 1000, r.more.busy / 1000.0,
 	       r.more.pressure.cpu / 1000.0);
-	end(pids, busy);
+	kill_children(pids, busy);
 }
 
-static void cost(struct sample_node *n, int processes, bool busy)
+static void print_cost(struct sample_node *n, int processes, bool busy)
 {
 	double usec, sum = 0, worst = 0;
 	pid_t pid = busy ? spawn(true) : 0;
 	struct sample_reading r;
 
 	for (int i = 0; i < 5 * SAMPLES; i++) {
-		second(n, &r, &usec);
-		/* All are new at first. */
+		sample_one_second(n, &r, &usec);
+		/* Skip the first samples, in which all processes are still new. */
 		if (i < 3 * SAMPLES)
 			continue;
 		sum += usec;
@@ -129,7 +130,7 @@ static void cost(struct sample_node *n, int processes, bool busy)
 	       "of a CPU\n",
 	       processes, busy ? "one busy" : "all idle", sum, worst, sum / 1e4);
 	if (busy)
-		end(&pid, 1);
+		kill_children(&pid, 1);
 }
 
 /* ------------------------------------------------------------------ network */
@@ -153,7 +154,10 @@ static void connect_many(int count)
 	}
 }
 
-/* @fresh: one more connection before each look, so that there is something to look for. */
+/*
+ * Prints the cost of tcp_bytes_look(). With @fresh, opens a connection before each call, so that
+ * the call cannot skip its search.
+ */
 static void network_cost(const char *what, uint64_t group, unsigned int groups, bool fresh)
 {
 	struct tcp_group *g = calloc(groups, sizeof(*g));
@@ -178,7 +182,7 @@ static void network_cost(const char *what, uint64_t group, unsigned int groups, 
 	free(g);
 }
 
-static void network(void)
+static void print_network_costs(void)
 {
 	char path[512];
 	struct stat st;
@@ -212,14 +216,14 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	printf("%s, %u/1000 CPUs of %u\n", c.whole ? "whole machine" : "container",
 	       cgroup_limits_cpu(&n.limits) ? cgroup_limits_cpu(&n.limits) : c.cpus, c.cpus);
-	cost(&n, processes, false);
-	cost(&n, processes, true);
-	accuracy(&n, 0);
-	accuracy(&n, 1);
-	accuracy(&n, 4);
-	accuracy(&n, 16);
+	print_cost(&n, processes, false);
+	print_cost(&n, processes, true);
+	print_accuracy(&n, 0);
+	print_accuracy(&n, 1);
+	print_accuracy(&n, 4);
+	print_accuracy(&n, 16);
 	sample_node_close(&n);
-	end(pids, processes);
-	network();
+	kill_children(pids, processes);
+	print_network_costs();
 	return EXIT_SUCCESS;
 }

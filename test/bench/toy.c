@@ -85,7 +85,7 @@ int main(int argc, char **argv)
 		last += tick;
 		if (tick > gap)
 			gap = tick;
-		/* A program does not make up for the time in which it stood still. */
+		/* Do not catch up on the writes that were missed while the job was frozen. */
 		due += rate * (tick < 5000000 ? tick : 5000000) / 1000;
 		for (; writes < due / (PAGE_WORDS * sizeof(*mem)); writes++)
 			mem[writes % pages * PAGE_WORDS]++;

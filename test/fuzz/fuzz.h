@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fuzz targets: each checks that hostile bytes are refused or understood, never more. To search:
+ * Shared by the fuzz targets. Each target checks that a parser either rejects hostile input or
+ * parses it correctly. To fuzz:
  *
  *	CC=clang meson setup build-fuzz -Dfuzz=true -Db_sanitize=address,undefined \
  *		-Db_lundef=false
  *	build-fuzz/test/fuzz/fuzz_chan -max_total_time=60 NEW-CORPUS test/fuzz/corpus/chan
  *
- * What is worth keeping goes to test/fuzz/corpus/TARGET (libFuzzer's -merge=1). In any other
- * build the targets replay that corpus, with every prefix of each file and every byte changed.
+ * Add useful inputs to test/fuzz/corpus/TARGET with libFuzzer's -merge=1. In any other build the
+ * targets replay that corpus, with every prefix of each file and every byte changed (replay.c).
  */
 #ifndef MOSIX_TEST_FUZZ_FUZZ_H
 #define MOSIX_TEST_FUZZ_FUZZ_H
@@ -19,13 +20,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* As assert(), in every build. */
-#define fuzz_check(cond)                                                                     \
-	do {                                                                                 \
-		if (!(cond)) {                                                               \
-			fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #cond); \
-			abort();                                                             \
-		}                                                                            \
+/* Like assert(), but active in every build. */
+#define fuzz_check(cond)                                                                         \
+	do {                                                                                     \
+		if (!(cond)) {                                                                   \
+			fprintf(stderr, "%s:%d: check failed: %s\n", __FILE__, __LINE__, #cond); \
+			abort();                                                                 \
+		}                                                                                \
 	} while (0)
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Cards and claims to numbers: what is accepted can be used as it is, and packs to what would be
- * understood in the same way.
+ * Fuzzes the parsers of gossip cards and of claims to node numbers. Accepted input must be safe to
+ * use without further checks, and must pack to equivalent bytes.
  */
 #include <string.h>
 
@@ -20,7 +20,7 @@ static void check_card(const uint8_t *data, size_t size)
 	fuzz_check(!strpbrk(c.name, "/ \n\033"));
 	len = card_pack(&c, again);
 	fuzz_check(len <= size);
-	/* Any number but 0 means busy; the kind is the caller's to look at. */
+	/* Any non-zero byte 21 means busy. Byte 0 is the kind, which the caller checks. */
 	again[0] = data[0];
 	fuzz_check(!again[21] == !data[21]);
 	again[21] = data[21];

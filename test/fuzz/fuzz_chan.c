@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A channel that gets arbitrary bytes, in pieces of the size that the first byte says. Whatever
- * comes out must be what a plain reading of the same bytes gives.
+ * Fuzzes the framing of channels. The first byte sets the size of the pieces in which the rest is
+ * sent. The frames that the channel returns must match those of a simple reference parser.
  */
 #include <errno.h>
 #include <string.h>
@@ -15,13 +15,13 @@
 
 #define BODY_MAX 5000
 
-/* The bytes as they should be cut: position of the next frame. */
+/* Position of the reference parser: the start of the next frame. */
 struct reading {
 	const uint8_t *p;
 	size_t left;
 };
 
-static uint32_t get(const uint8_t *p, unsigned int bytes)
+static uint32_t get_le(const uint8_t *p, unsigned int bytes)
 {
 	uint32_t v = 0;
 
@@ -35,21 +35,21 @@ static void check_frame(struct reading *r, const struct chan_frame *f)
 	uint32_t len;
 
 	fuzz_check(r->left >= CHAN_HEADER);
-	len = get(r->p, 4);
+	len = get_le(r->p, 4);
 	fuzz_check(len <= BODY_MAX && r->left >= CHAN_HEADER + len);
-	fuzz_check(f->len == len && f->type == get(r->p + 4, 2) && !get(r->p + 6, 2));
+	fuzz_check(f->len == len && f->type == get_le(r->p + 4, 2) && !get_le(r->p + 6, 2));
 	fuzz_check(!f->has_fd);
 	fuzz_check(memcmp(f->body, r->p + CHAN_HEADER, len) == 0);
 	r->p += CHAN_HEADER + len;
 	r->left -= CHAN_HEADER + len;
 }
 
-/* At the end: the error must fit what is left. */
+/* Checks that the channel's final error matches the bytes that are left. */
 static void check_end(const struct reading *r, int error)
 {
 	bool header = r->left >= CHAN_HEADER;
-	uint32_t len = header ? get(r->p, 4) : 0, flags = header ? get(r->p + 6, 2) : 0;
-	/* A descriptor is missed when its frame is complete. */
+	uint32_t len = header ? get_le(r->p, 4) : 0, flags = header ? get_le(r->p + 6, 2) : 0;
+	/* The channel notices a missing file descriptor only once the frame is complete. */
 	bool bad =
 		len > BODY_MAX || flags & ~CHAN_FLAG_FD || (flags && r->left >= CHAN_HEADER + len);
 

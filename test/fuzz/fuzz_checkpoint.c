@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A checkpoint file: without the key, no bytes yield another record than the sealed ones. The
- * corpus was sealed with a key of zeros, and each of its records of pages holds only "p".
+ * Fuzzes the reader of checkpoint files: without the key, no input may yield a record that was not
+ * sealed. The corpus was sealed with a key of zeros, and its page records contain only "p".
  */
 #include <fcntl.h>
 #include <unistd.h>

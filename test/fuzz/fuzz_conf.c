@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixd.conf: values in their ranges, or a sentence that names the line.
+ * Fuzzes the parser of mosixd.conf. Accepted values must be in range. An error must name the file
+ * and leave the configuration unchanged.
  */
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One end of a job link against a hostile other end: frames, local events and packed states in
- * any order. First byte: bit 0 = which side, bit 1 = the rest is a packed state. Otherwise steps
- * follow: an operation, and what it needs.
+ * Fuzzes one end of a job link with frames from a hostile peer, local events and packed states, in
+ * any order. In the first byte, bit 0 selects the side and bit 1 says that the rest is a packed
+ * state. Otherwise the rest is a series of steps, each an operation and its arguments.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,7 +16,7 @@ struct input {
 	size_t left;
 };
 
-static uint8_t next(struct input *in)
+static uint8_t next_byte(struct input *in)
 {
 	if (!in->left)
 		return 0;
@@ -24,7 +24,7 @@ static uint8_t next(struct input *in)
 	return *in->p++;
 }
 
-static bool sends(enum endpoint_side side, unsigned int stream)
+static bool is_sender(enum endpoint_side side, unsigned int stream)
 {
 	bool to_guest = stream == LINK_IN || stream == LINK_TTY_IN;
 
@@ -43,11 +43,11 @@ static void drain(struct endpoint *ep)
 	}
 }
 
-/* A frame of at most 255 bytes of data, through the parser or not at all. */
+/* Parses a frame with at most 255 bytes of data and, if it is valid, gives it to @ep. */
 static void receive(struct endpoint *ep, struct input *in)
 {
 	uint8_t body[LINK_REF + LINK_HEADER + 255] = {0};
-	size_t len = LINK_HEADER + next(in);
+	size_t len = LINK_HEADER + next_byte(in);
 	struct link_frame f;
 	uint64_t job;
 	uint32_t gen;
@@ -107,7 +107,7 @@ static void local_control(struct endpoint *ep, uint8_t count)
 	(void)endpoint_control_put(ep, count % _LINK_KIND_MAX, count, "123456789", count % 10u);
 }
 
-/* Only guests move. What was packed must be accepted again, and be the same. */
+/* Checks that a packed state unpacks and packs to the same bytes. Only guests move. */
 static void check_pack(struct endpoint *ep)
 {
 	_cleanup_(endpoint_freep) struct endpoint *again = NULL;
@@ -122,7 +122,7 @@ static void check_pack(struct endpoint *ep)
 
 static void step(struct endpoint *ep, enum endpoint_side side, struct input *in)
 {
-	uint8_t op = next(in);
+	uint8_t op = next_byte(in);
 	unsigned int stream = (op >> 4) % LINK_STREAMS;
 
 	switch (op & 7) {
@@ -133,13 +133,13 @@ static void step(struct endpoint *ep, enum endpoint_side side, struct input *in)
 		endpoint_path_down(ep);
 		break;
 	case 2:
-		if (sends(side, stream))
-			write_local(ep, stream, next(in));
+		if (is_sender(side, stream))
+			write_local(ep, stream, next_byte(in));
 		else
-			read_local(ep, stream, next(in));
+			read_local(ep, stream, next_byte(in));
 		break;
 	case 3:
-		local_control(ep, next(in));
+		local_control(ep, next_byte(in));
 		break;
 	case 4:
 		if (side == ENDPOINT_GUEST)
@@ -155,7 +155,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	_cleanup_(endpoint_freep) struct endpoint *ep = NULL;
 	struct input in = {.p = data, .left = size};
-	uint8_t kind = next(&in);
+	uint8_t kind = next_byte(&in);
 	enum endpoint_side side = kind & 1 ? ENDPOINT_GUEST : ENDPOINT_DEPUTY;
 
 	if (kind & 2) {

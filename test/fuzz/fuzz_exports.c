@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* exports: lines with clean paths and ranges of nodes, or a sentence. */
+/*
+ * Fuzzes the parser of /etc/mosix/exports. Accepted lines must have normalised paths and valid node
+ * ranges. An error must name the file.
+ */
 #include <string.h>
 
 #include "common/cleanup.h"

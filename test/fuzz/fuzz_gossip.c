@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gossip: what is accepted packs to the very same bytes, and a node that takes it in stays sane.
+ * Fuzzes the parser of gossip datagrams. An accepted datagram must pack to the same bytes, and a
+ * node that receives it must stay consistent and must not flood its peers.
  */
 #include <errno.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Requests for metrics: only what asks for them gets them, and what is judged before all of it has
- * come is judged as the whole.
+ * Fuzzes the HTTP parser of the metrics server. Only GET /metrics may get status 200, and a verdict
+ * on a partial request must match the verdict on the whole request.
  */
 #include <string.h>
 

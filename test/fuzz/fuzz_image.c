@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Image files that are put right: a changed one is an image again, and needs no change any more.
- */
+/* Fuzzes the fix-ups of criu images. A fixed image must be valid and need no further fix. */
 #include <errno.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
 #include "test/fuzz/fuzz.h"
 
-static void check(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *), const uint8_t *data,
-		  size_t size)
+static void check_fix(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *),
+		      const uint8_t *data, size_t size)
 {
 	uint8_t *out = NULL, *again = NULL;
 	size_t len = 0, again_len = 0;
@@ -40,10 +38,10 @@ static int fix_files(const uint8_t *data, size_t size, uint8_t **ret, size_t *re
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	check(image_fix_core, data, size);
+	check_fix(image_fix_core, data, size);
 	names.checks_programs = false;
-	check(fix_files, data, size);
+	check_fix(fix_files, data, size);
 	names.checks_programs = true;
-	check(fix_files, data, size);
+	check_fix(fix_files, data, size);
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The letter that a machine gets that joins: nothing but addresses and numbers gets into the
- * configuration, and what was read can be written and read again.
+ * Fuzzes the parser of the letter that mosixctl join receives. Only addresses and numbers may reach
+ * the configuration, and an accepted letter must survive being written and read again.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "cli/ctl/setup/letter.h"
 #include "test/fuzz/fuzz.h"
 
-/* Only the program has it. */
+/* A stub: mosixctl defines this table in its main file, not in the library. */
 const struct subcommand ctl_subcommands[] = {{0}};
 
 static void write_and_read(const struct letter *l)

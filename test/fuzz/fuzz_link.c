@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Frames of the job link: what is accepted is in range and packs to the same header.
+ * Fuzzes the parser of job link frames. An accepted frame must have its fields in range and pack to
+ * the same header.
  */
 #include <errno.h>
 #include <string.h>

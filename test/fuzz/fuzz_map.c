@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix.map: nodes in order, findable in every way, or a sentence.
+ * Fuzzes the parser of mosix.map. Accepted nodes must be sorted, and found by number and by name.
+ * An error must name the file.
  */
 #include <string.h>
 
@@ -20,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	}
 	fuzz_check(m.count <= 65535);
-	/* All of a large map would take too long. */
+	/* Check about 100 nodes: checking all of a large map would take too long. */
 	for (uint32_t i = 0; i < m.count; i += 1 + m.count / 100) {
 		const struct map_node *n = &m.nodes[i];
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Message bodies of every type: what is understood must pack and be understood again the same.
- * First byte: type; second: kind of connection and phase.
+ * Fuzzes the unpacking of all message types. An accepted body must survive packing and unpacking
+ * unchanged. The first byte is the type, the second the kind of connection and the phase.
  */
 #include <errno.h>
 #include <string.h>
@@ -22,7 +22,7 @@ static void check_body(const ProtobufCMessageDescriptor *d, const uint8_t *body,
 		return;
 	fuzz_check(msg_pack(m, &one, &one_len) == 0);
 	again = msg_unpack(d, one, one_len);
-	/* Packing may have made it longer than the budget knew, never wrong. */
+	/* The repacked body may be longer and exceed the unpacking budget; that is no error. */
 	if (!again)
 		return;
 	fuzz_check(msg_pack(again, &two, &two_len) == 0);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Frames of the cluster file system: whatever the bytes are, what is read lies within them, names
- * are single components, and a header that is accepted packs to the same bytes again.
+ * Fuzzes the wire format of /mfs. The parsers must stay within the input, names must be single path
+ * components, and an accepted header must pack to the same bytes.
  */
 #include <errno.h>
 #include <string.h>
@@ -85,7 +85,7 @@ static void check_listed(const uint8_t *data, size_t size)
 	}
 }
 
-/* In the order in which the operations have them. */
+/* Reads the fields of message bodies in the order in which the operations use them. */
 static void check_bodies(const uint8_t *data, size_t size)
 {
 	struct mfs_in in = {.buf = data, .len = size};

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The preamble: what is accepted packs to the very same bytes.
- */
+/* Fuzzes the parser of the connection preamble. Accepted input must pack to the same bytes. */
 #include <errno.h>
 #include <string.h>
 

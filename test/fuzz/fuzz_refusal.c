@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What another node says of why it refuses links: a sentence that can be shown, or nothing. */
+/*
+ * Fuzzes the parser of a peer's reason for refusing links. Accepted text must be printable and pack
+ * to the same bytes.
+ */
 #include <string.h>
 
 #include "daemon/cluster/gossip_card_wire.h"

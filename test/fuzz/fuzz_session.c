@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gossip's datagrams: who has no key gets nothing out of the receiver and changes nothing in it;
- * of who has it, only what is in a session is taken in, once. First byte: where a sealed datagram
- * is damaged, second: how, third: bit 0: as a hello that names the receiver's true session.
+ * Fuzzes the sessions that protect gossip datagrams. A sender without the key must get no reply and
+ * must not change the receiver's state. A datagram from a sender with the key is accepted only
+ * within a session, and only once.
+ *
+ * Byte 0 says where to damage a sealed datagram and byte 1 how. Bit 0 of byte 2 puts the receiver's
+ * real session into the body, as a hello would.
  */
 #include <string.h>
 
 #include "daemon/cluster/gossip_session.h"
 #include "test/fuzz/fuzz.h"
 
-#define LIVES 1000 /* inputs for which two daemons live */
+#define LIVES 1000 /* inputs until both sessions are recreated */
 
 static const uint8_t key[KEY_SIZE] = {1, 2, 3};
 static struct sessions *a, *b; /* nodes 1 and 2, which know each other */
@@ -23,7 +26,7 @@ static void open_at(struct sessions *s, const uint8_t *in, size_t len, struct se
 	fuzz_check(o->verdict == SESSION_DROP || o->len <= SESSION_BODY_MAX);
 }
 
-static void meet(void)
+static void establish_session(void)
 {
 	uint8_t m[SESSION_DATAGRAM_MAX];
 	struct session_opened o;
@@ -47,8 +50,8 @@ static void meet(void)
 	fuzz_check(sessions_known(a, 2) && sessions_known(b, 1));
 }
 
-/* It still hears the other node: nothing has put that into another session. */
-static void check_hears(void)
+/* Checks that node 2 still accepts a datagram of node 1, once: their session is intact. */
+static void check_session_intact(void)
 {
 	uint8_t m[SESSION_DATAGRAM_MAX];
 	struct session_opened o;
@@ -69,7 +72,7 @@ static void check_refused(const uint8_t *in, size_t len)
 	fuzz_check(o.verdict == SESSION_DROP && !o.hello);
 }
 
-/* Node 1 itself says it. */
+/* Has node 1 seal the input, and delivers it damaged, truncated, intact and replayed. */
 static void check_sealed(const uint8_t *data, size_t size)
 {
 	uint8_t body[SESSION_BODY_MAX], m[SESSION_DATAGRAM_MAX], at = data[0], how = data[1];
@@ -104,10 +107,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static unsigned int count;
 
 	if (count++ % LIVES == 0)
-		meet();
+		establish_session();
 	check_refused(data, size);
 	if (size >= 3)
 		check_sealed(data, size);
-	check_hears();
+	check_session_intact();
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A stream of memory and images: whatever comes, only files with good names are made, and "all"
- * means that they are complete.
+ * Fuzzes the receiver of a move's memory and images. It may create only files with valid image
+ * names, and may report XFER_GOT_ALL only if they are complete.
  */
 #include <dirent.h>
 #include <fcntl.h>
@@ -36,7 +36,7 @@ static void open_dir(void)
 	fuzz_check(dir >= 0);
 }
 
-/* Looks at all files, removes them, and returns their size. */
+/* Checks and removes all received files. Returns their total size. */
 static uint64_t take_files(void)
 {
 	_cleanup_dir_ DIR *d = opendir(path);
@@ -62,7 +62,7 @@ static int receive(struct xfer_receiver *x)
 
 	while ((r = xfer_receiver_pump(x, NULL)) > 0)
 		last = r;
-	/* The stream has an end, so that it does not stop in good order. */
+	/* The sender has closed the stream, so the receiver must end with an error. */
 	fuzz_check(r < 0);
 	return last;
 }

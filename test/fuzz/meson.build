@@ -31,7 +31,7 @@ foreach name, what : fuzz_targets
     dependencies: what[1],
     link_args: fuzz_args,
   )
-  # Both kinds of program run every file of the corpus when they get the files as arguments.
+  # With libFuzzer or with replay.c, a target runs the files that it gets as arguments.
   test('fuzz_' + name, find_program('run-corpus'),
     args: [fuzz_exe, meson.current_source_dir() / 'corpus' / name],
     suite: ['unit', 'fuzz'],

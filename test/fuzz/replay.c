@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs a fuzz target on files: as they are, cut at every length, and with each byte changed.
+ * Replaces libFuzzer's main() in ordinary builds. Runs a fuzz target on each file: unchanged,
+ * truncated at every length, and with each byte changed.
  */
 #include <fcntl.h>
 #include <string.h>
@@ -8,13 +9,13 @@
 #include "common/cleanup.h"
 #include "test/fuzz/fuzz.h"
 
-/* Larger files are not varied, only run. */
+/* Larger files are only run unchanged. */
 #define VARY_MAX 512
 #define FILE_MAX (8u << 20)
 
-static void run(const uint8_t *data, size_t len)
+static void run_target(const uint8_t *data, size_t len)
 {
-	/* A copy of the exact size, so that sanitizers see a byte too far. */
+	/* Use a copy of the exact size, so that sanitizers catch a read past the end. */
 	uint8_t *copy = malloc(len ? len : 1);
 
 	fuzz_check(copy);
@@ -24,16 +25,16 @@ static void run(const uint8_t *data, size_t len)
 	free(copy);
 }
 
-static void vary(uint8_t *data, size_t len)
+static void run_variations(uint8_t *data, size_t len)
 {
 	static const uint8_t masks[] = {0x01, 0x80, 0xff};
 
 	for (size_t cut = 0; cut < len; cut++)
-		run(data, cut);
+		run_target(data, cut);
 	for (size_t i = 0; i < len; i++) {
 		for (size_t k = 0; k < sizeof(masks); k++) {
 			data[i] ^= masks[k];
-			run(data, len);
+			run_target(data, len);
 			data[i] ^= masks[k];
 		}
 	}
@@ -54,9 +55,9 @@ static int replay(const char *path)
 		perror(path);
 		return -1;
 	}
-	run(data, len);
+	run_target(data, len);
 	if (len <= VARY_MAX)
-		vary(data, len);
+		run_variations(data, len);
 	return 0;
 }
 

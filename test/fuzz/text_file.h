@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Bytes as a file with a path, for parsers that read files.
- */
+/* Provides fuzz input as a file with a path, for parsers that read files. */
 #ifndef MOSIX_TEST_FUZZ_TEXT_FILE_H
 #define MOSIX_TEST_FUZZ_TEXT_FILE_H
 
@@ -10,7 +8,7 @@
 #include "common/fd.h"
 #include "test/fuzz/fuzz.h"
 
-/* Returns the descriptor, which the caller closes. */
+/* Fills in @path. Returns the file descriptor, which the caller closes. */
 static inline int text_file(const uint8_t *data, size_t size, char path[64])
 {
 	int fd = memfd_from("fuzz", data, size);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# again.sh - runs a command again and again until there is a file "enough" beside it; ends at once if it fails
+# again.sh - repeats a command until the file "enough" exists in the working directory; exits at once if it fails
 # usage: again.sh COMMAND [ARGUMENT...]
 while "$@" || exit; do
 	[ ! -e enough ] || exit 0

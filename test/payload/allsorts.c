@@ -106,7 +106,7 @@ static void threads_round(uint64_t n)
 	pthread_mutex_unlock(&lock);
 }
 
-/* The child answers over a pipe and adds on the shared page. */
+/* Starts a child that answers requests over a pipe and keeps a sum in the shared page. */
 static pid_t child_start(struct shared *sh, int req[2], int ans[2])
 {
 	pid_t pid;
@@ -150,7 +150,7 @@ static void wait_tick(int ep, int tfd)
 		int r = epoll_wait(ep, &ev, 1, -1);
 
 		if (r < 0 && errno == EINTR)
-			continue; /* the interval timer; a move must not show up otherwise */
+			continue; /* from the interval timer; other errors are fatal */
 		if (r < 0)
 			fail("epoll_wait");
 		if (ev.data.fd != tfd) {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Prints what a process has besides memory and files, one "name: value" a line, before and after the file
-"go" is there. With the argument "own" it changes what it may."""
+"""Prints the attributes of this process, one "name: value" per line, at the start and again when the file "go"
+appears. With the argument "own" it first changes attributes that need no privileges."""
 import ctypes
 import os
 import re
@@ -14,7 +14,7 @@ ASKED = {  # prctl() options that return a value
     "dumpable": 3, "keepcaps": 7, "timing": 13, "securebits": 27, "timerslack": 30, "no_new_privs": 39,
     "thp_disable": 42,
 }
-STORED = {"pdeathsig": 2, "tsc": 25, "child_subreaper": 37}  # … and that store it
+STORED = {"pdeathsig": 2, "tsc": 25, "child_subreaper": 37}  # prctl() options that store it through a pointer
 SAME = "Uid Gid Groups SigBlk SigIgn SigCgt CapInh CapPrm CapEff CapBnd CapAmb NoNewPrivs Seccomp Umask".split()
 
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# sqlite3 writing a database in write-ahead-log mode, several transactions from one process.
+# Has one sqlite3 process write many transactions to a database in write-ahead-log mode, then prints a checksum.
 # usage: database.sh ROUNDS FILE
 set -eu
 rounds=${1:-200}

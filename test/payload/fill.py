@@ -3,7 +3,7 @@
 """usage: fill.py zeros|text|noise|restless MIB
 
 Fills memory and prints "ready". At SIGTERM it ends with status 0 if the memory is unchanged. "restless" is
-noise that it turns round by a byte ten times a second.
+noise that the program rotates by one byte ten times a second.
 """
 import random
 import signal

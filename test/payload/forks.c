@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A job that writes all the time, and shares its memory with a child now and then: what a copy of
- * it leaves out for the child's sake must not be forgotten when the child has ended.
+ * A job that writes its memory constantly and forks short-lived children. Pages that a live move
+ * skips while a child shares them must still be sent after the child has exited.
  *
- * usage: forks MIB SECONDS      prints "bad N"; exit status 0 if that is 0
+ * usage: forks MIB SECONDS      prints "bad N"; exit status 0 if N is 0
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,15 +13,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WORDS 512u /* of a page */
+#define WORDS 512u /* per page */
 #define WRITES 3000
 #define REST 300 /* writes between two short sleeps */
 
-static uint64_t *mem; /* the first word of each page says how often it was written */
+static uint64_t *mem; /* the first word of each page holds its version and number */
 static uint32_t *version;
 static unsigned int bad;
 
-static uint64_t next(uint64_t *x)
+static uint64_t next_random(uint64_t *x)
 {
 	*x ^= *x << 13;
 	*x ^= *x >> 7;
@@ -36,7 +36,7 @@ static bool is_right(size_t page)
 static void write_pages(size_t pages, uint64_t *x)
 {
 	for (int i = 0; i < WRITES; i++) {
-		size_t page = next(x) % pages;
+		size_t page = next_random(x) % pages;
 
 		bad += !is_right(page);
 		mem[page * WORDS] = (uint64_t)++version[page] << 32 | page;
@@ -59,12 +59,12 @@ int main(int argc, char **argv)
 		mem[i * WORDS] = i;
 	while (time(NULL) < end) {
 		if (fork() == 0) {
-			usleep((useconds_t)(next(&x) % 60000));
+			usleep((useconds_t)(next_random(&x) % 60000));
 			_exit(0);
 		}
 		write_pages(pages, &x);
 		wait(NULL);
-		usleep((useconds_t)(next(&x) % 50000));
+		usleep((useconds_t)(next_random(&x) % 50000));
 	}
 	for (size_t i = 0; i < pages; i++)
 		bad += !is_right(i);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * grow FILE: takes as many MiB of memory as the number in FILE says, and more when the number
- * grows; prints how many it has whenever it has enough. At SIGTERM it checks that all of the memory
- * is as it was written, and says so.
+ * grow FILE: a job that allocates as many MiB as the number in FILE says, and more when the number
+ * grows. Prints its size after each growth. At SIGTERM it verifies its memory and prints "all
+ * right".
  */
 #include <signal.h>
 #include <stdint.h>
@@ -27,7 +27,7 @@ static uint64_t word(size_t mib, size_t i)
 	return (mib * WORDS + i) * 0x9e3779b97f4a7c15u;
 }
 
-static size_t wanted(const char *path)
+static size_t read_wanted_mib(const char *path)
 {
 	size_t mib = 0;
 	FILE *f = fopen(path, "re");
@@ -40,7 +40,7 @@ static size_t wanted(const char *path)
 	return mib < MOST ? mib : MOST;
 }
 
-static void take(size_t mib)
+static void allocate_mib(size_t mib)
 {
 	memory[mib] = malloc(WORDS * sizeof(uint64_t));
 	if (!memory[mib])
@@ -58,10 +58,10 @@ int main(int argc, char **argv)
 		return 2;
 	signal(SIGTERM, on_term);
 	while (!ended) {
-		size_t want = wanted(argv[1]), before = have;
+		size_t want = read_wanted_mib(argv[1]), before = have;
 
 		while (have < want && !ended)
-			take(have++);
+			allocate_mib(have++);
 		if (have > before && (printf("%zu MiB\n", have) < 0 || fflush(stdout) != 0))
 			return 4;
 		nanosleep(&pause, NULL);

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Reads single keys from its terminal in raw mode and shows what each is; ends at "q"."""
+"""Reads single keys from its terminal in raw mode and prints each in hexadecimal; ends at "q"."""
 import os
 import signal
 import sys

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """usage: ledger.py MIB
 
-Counts on standard output, and notes each number in another page of its random memory and in a deleted file. Once
-the file "stop" exists it ends, with status 0 if memory and file are right.
+Counts on standard output, and records each number in a different page of its random memory and in a deleted file.
+Exits once the file "stop" exists, with status 0 if the memory and the file are correct.
 """
 import os
 import random

@@ -1,6 +1,6 @@
-# Holds locks: shared ones on a (flock) and bytes 10 to 19 of b (fcntl), and an exclusive one on c
-# (flock) as long as there is a file "exclusive". Its file "holds" says which; ends when there is
-# a file "stop".
+# Holds shared locks on a (flock) and on bytes 10 to 19 of b (fcntl), and an exclusive lock on c
+# (flock) while the file "exclusive" exists. Lists the locked files in the file "holds". Exits when
+# the file "stop" exists.
 import fcntl
 import os
 import time

@@ -3,8 +3,8 @@
 """usage: mappings.py KIND MIB [MORE_BYTES]
 
 Maps memory of that kind, fills all but its first MiB with noise, and prints a line. At each SIGUSR1 it changes some
-pages, and prints another line; a child does that where the memory is shared. At SIGTERM it ends with status 0 if the
-memory is right.
+pages, and prints another line; if the memory is shared, a child makes the change. At SIGTERM it exits with status 0
+if the memory is correct.
 """
 import ctypes
 import mmap

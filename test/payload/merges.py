@@ -3,8 +3,8 @@
 """usage: merges.py
 
 Fills a large mapping and prints a line. At SIGUSR1 it replaces all but a small piece by a new mapping, rewrites that
-piece, and prints another line. The kernel joins the two when a userfaultfd watches both. At SIGTERM it ends with
-status 0 if the piece is right.
+piece, and prints another line. The kernel merges the two mappings when a userfaultfd watches both. At SIGTERM it
+exits with status 0 if the piece is correct.
 """
 import ctypes
 import mmap

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Has something unusual (the argument says what), prints "ready", and uses it once the file "go" is there."""
+"""Sets up the unusual resource that the argument names, prints "ready", and uses it once the file "go" exists."""
 import multiprocessing
 import os
 import socket
@@ -25,7 +25,7 @@ def count(lock, name, times):
 
 
 def semaphores():
-    """Workers that are started anew share a lock: a semaphore in /dev/shm whose name is gone."""
+    """Spawned workers share a lock, which is an unlinked semaphore in /dev/shm."""
     context = multiprocessing.get_context("spawn")
     memory = shared_memory.SharedMemory(create=True, size=4)
     lock = context.Lock()
@@ -53,7 +53,7 @@ def datagram():
 
 
 def sent_file():
-    """Only a message in a socket holds the file."""
+    """Keeps a file open only through a descriptor that is in flight in a socket."""
     a, b = socket.socketpair()
     with open("log", "a") as log:
         socket.send_fds(a, [b"."], [log.fileno()])
@@ -65,7 +65,7 @@ def sent_file():
 
 
 def connection():
-    """A child accepts it late."""
+    """Leaves a connection pending on a unix socket; a child accepts it after "go"."""
     listener, client = socket.socket(socket.AF_UNIX), socket.socket(socket.AF_UNIX)
     listener.bind("listener")
     listener.listen()
@@ -97,7 +97,7 @@ def answer(server):
 
 
 def server():
-    """Everybody can ask at the unix socket "asked"."""
+    """Runs an echo server on the unix socket "asked"."""
     path = os.path.abspath("asked")
     with socket.socket(socket.AF_UNIX) as s:
         s.bind(path)
@@ -107,7 +107,7 @@ def server():
 
 
 def users():
-    """Asks the name service as the C library does: over one connection, and over another when that has ended."""
+    """Queries the name service as the C library does: keeps one connection, and reconnects if it breaks."""
     client = None
 
     def ask():
@@ -133,7 +133,7 @@ def users():
 
 
 def multipath():
-    """What a server written in Go does first."""
+    """Tries to create an MPTCP socket, as every server written in Go does first."""
     try:
         socket.socket(socket.AF_INET, socket.SOCK_STREAM, 262).close()
         print("possible")

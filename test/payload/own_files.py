@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Has files open in several ways. Whenever the number in the file "ask" changes, it writes it to two of
-them and prints what it finds in the others."""
+"""Keeps files open in several ways. Whenever the number in the file "ask" changes, writes that number to "log"
+and "data", and prints the contents of "data", a mapping and two directories."""
 import mmap
 import os
 import time

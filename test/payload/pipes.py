@@ -1,5 +1,6 @@
-# Makes its three pipes as large as a user may, and output and error full. When there is a file "go",
-# reads its input to the end. The file "counts" says how many bytes it has written to each, and read.
+# Enlarges its three standard pipes to a user's maximum, and fills stdout and stderr. When the file
+# "go" appears, reads stdin to the end. Writes the byte counts of stdout, stderr and stdin to the
+# file "counts".
 import fcntl
 import os
 import time

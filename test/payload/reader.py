@@ -12,7 +12,7 @@ interrupts = 0
 
 
 def say(text):
-    """What a signal handler may do in the middle of a print()."""
+    """Prints a line unbuffered, which is safe in a signal handler that interrupts print()."""
     os.write(1, text.encode() + b"\n")
 
 
@@ -33,8 +33,8 @@ def read_terminal():
 
 
 def next_line():
-    """The next one that the other thread has read. A signal that comes just before select() ends it by
-    its byte; one just before read() would be seen only when a line has come."""
+    """Returns the next line that the other thread has read. A signal just before select() wakes it through the
+    wake-up pipe, whereas a signal just before a plain read() would be handled only after the next line."""
     while True:
         ready = select.select([lines[0], wake[0]], [], [])[0]
         if wake[0] in ready:

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Appends a record to a file each 100 us: its number and the time. Two copies of it, at whatever
- * nodes and for however short, would leave a number twice.
+ * A job that appends a record with its number and the time to a file every 100 us. If two copies
+ * ever ran, on any nodes and however briefly, a number would appear twice.
+ *
  * usage: records FILE [COUNT]
  */
 #include <fcntl.h>
@@ -35,7 +36,7 @@ int main(int argc, char **argv)
 			return 1;
 		if (i == 0)
 			puts("started"), fflush(stdout);
-		/* Not asleep: wherever it is stopped, it goes on at once. */
+		/* Busy-wait, so that a copy that is thawed writes again at once. */
 		while (now_us() < begin + 100)
 			;
 	}

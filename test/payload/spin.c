@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spin [N]: computes, N million steps or until SIGTERM, then prints how many steps it did and what
- * came out: where a linear congruential generator is after so many, which can be known without
- * doing them (test/it/spin_check.py). Steps that were lost or done twice show.
+ * spin [N]: a job that runs a linear congruential generator for N million steps or until SIGTERM,
+ * then prints the number of steps and the result. test/it/spin_check.py computes the expected
+ * result directly, which reveals steps that were lost or repeated.
  */
 #include <inttypes.h>
 #include <signal.h>

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A job whose memory changes in every way at once: threads map, fill, change, move, shrink, drop,
- * protect and unmap areas, and children check what they have inherited. Every page says what it has
- * to contain. Some areas are shared with the children, locked, of huge pages, or mapped from a
- * file.
+ * protect and unmap areas, and children check the memory that they inherit. A version per page
+ * determines its expected contents. Some areas are shared with the children, locked, backed by huge
+ * pages, or mapped from a file.
  *
- * usage: storm THREADS SECONDS      prints "bad N"; exit status 0 if that is 0. SIGUSR1 ends it
- * early.
+ * usage: storm THREADS SECONDS
+ *
+ * Prints "bad N" and exits with status 0 if N is 0. SIGUSR1 ends it early.
  */
 #include <pthread.h>
 #include <signal.h>
@@ -30,17 +31,17 @@ enum kind { SHARED, LOCKED, HUGE, OF_FILE, PLAIN };
 
 struct area {
 	enum kind kind;
-	uint64_t *mem; /* NULL: none */
+	uint64_t *mem; /* NULL: not mapped */
 	size_t pages;
-	uint32_t version[PAGES_MAX]; /* 0: never written, or dropped: zeros */
+	uint32_t version[PAGES_MAX]; /* 0: all zeros (never written, or dropped) */
 	int prot;
 };
 
-static int zeros; /* a file */
+static int zeros; /* memfd that backs the OF_FILE areas */
 static atomic_uint bad;
 static _Atomic time_t end;
 
-static uint64_t next(uint64_t *x)
+static uint64_t next_random(uint64_t *x)
 {
 	*x ^= *x << 13;
 	*x ^= *x >> 7;
@@ -52,8 +53,8 @@ static uint64_t *page_of(const struct area *a, size_t i)
 	return a->mem + i * PAGE / sizeof(uint64_t);
 }
 
-/* Each word of a page tells its area's page and version apart from all others. */
-static uint64_t word(const struct area *a, size_t i, size_t k)
+/* Returns the expected word @k of page @i, which is unique to its position and version. */
+static uint64_t expected_word(const struct area *a, size_t i, size_t k)
 {
 	return a->version[i] ? (uint64_t)a->version[i] << 32 | (i * 512 + k) : 0;
 }
@@ -70,28 +71,29 @@ static void check_page(const struct area *a, size_t i)
 	const uint64_t *page = page_of(a, i);
 	size_t k = 0;
 
-	while (k < PAGE / sizeof(uint64_t) && page[k] == word(a, i, k))
+	while (k < PAGE / sizeof(uint64_t) && page[k] == expected_word(a, i, k))
 		k += 37;
 	if (k < PAGE / sizeof(uint64_t) && bad++ < REPORTS_MAX)
 		fprintf(stderr, "%d: %p in page %zu of %zu, kind %d, is %lx, not %lx\n", getpid(),
-			(const void *)&page[k], i, a->pages, a->kind, page[k], word(a, i, k));
+			(const void *)&page[k], i, a->pages, a->kind, page[k],
+			expected_word(a, i, k));
 }
 
-static void check(const struct area *a)
+static void check_area(const struct area *a)
 {
 	for (size_t i = 0; i < a->pages; i++)
 		check_page(a, i);
 }
 
-/* Unless it @writes, it only notes what another process has written. */
+/* Changes random pages. Without @writes, only records the changes that a child has made. */
 static void change(struct area *a, uint64_t *x, bool writes)
 {
 	for (size_t n = a->pages / 4 + 1; n; n--) {
-		size_t i = next(x) % a->pages;
+		size_t i = next_random(x) % a->pages;
 
 		a->version[i]++;
 		for (size_t k = 0; writes && k < PAGE / sizeof(uint64_t); k++)
-			page_of(a, i)[k] = word(a, i, k);
+			page_of(a, i)[k] = expected_word(a, i, k);
 	}
 }
 
@@ -103,7 +105,7 @@ static void protect(struct area *a, int prot)
 
 static void drop(struct area *a, uint64_t *x)
 {
-	size_t from = next(x) % a->pages, n = (a->pages - from + 1) / 2;
+	size_t from = next_random(x) % a->pages, n = (a->pages - from + 1) / 2;
 
 	expect(madvise(page_of(a, from), n * PAGE,
 		       a->kind == SHARED ? MADV_REMOVE : MADV_DONTNEED_LOCKED) == 0,
@@ -113,7 +115,7 @@ static void drop(struct area *a, uint64_t *x)
 
 static void resize(struct area *a, uint64_t *x)
 {
-	size_t pages = 1 + next(x) % PAGES_MAX;
+	size_t pages = 1 + next_random(x) % PAGES_MAX;
 	void *p = mremap(a->mem, a->pages * PAGE, pages * PAGE, MREMAP_MAYMOVE);
 
 	expect(p != MAP_FAILED, "mremap", a);
@@ -125,7 +127,7 @@ static void resize(struct area *a, uint64_t *x)
 	a->pages = pages;
 }
 
-static void inherit(struct area *a, uint64_t *x)
+static void check_in_child(struct area *a, uint64_t *x)
 {
 	pid_t pid = fork();
 	int status = 0;
@@ -133,7 +135,7 @@ static void inherit(struct area *a, uint64_t *x)
 	if (pid == 0) {
 		bad = 0;
 		usleep(30000);
-		check(a);
+		check_area(a);
 		change(a, x, true);
 		_exit(bad != 0);
 	}
@@ -147,27 +149,27 @@ static void renew(struct area *a, uint64_t *x)
 	if (a->mem)
 		munmap(a->mem, a->pages * PAGE);
 	memset(a, 0, sizeof(*a));
-	a->pages = 1 + next(x) % PAGES_MAX;
+	a->pages = 1 + next_random(x) % PAGES_MAX;
 	a->prot = PROT_READ | PROT_WRITE;
-	a->kind = next(x) % 4 ? PLAIN : (enum kind)(next(x) % PLAIN);
+	a->kind = next_random(x) % 4 ? PLAIN : (enum kind)(next_random(x) % PLAIN);
 	a->mem = mmap(NULL, a->pages * PAGE, a->prot,
 		      (a->kind == SHARED ? MAP_SHARED : MAP_PRIVATE) |
 			      (a->kind == OF_FILE ? 0 : MAP_ANONYMOUS),
 		      zeros, 0);
 	if (a->mem == MAP_FAILED)
 		abort();
-	/* The user's limit or the kernel may refuse these. */
+	/* RLIMIT_MEMLOCK or the kernel may refuse these. */
 	if (a->kind == LOCKED)
 		(void)mlock(a->mem, a->pages * PAGE);
 	if (a->kind == HUGE)
 		(void)madvise(a->mem, a->pages * PAGE, MADV_HUGEPAGE);
 }
 
-static void turn(struct area *a, uint64_t *x)
+static void random_operation(struct area *a, uint64_t *x)
 {
-	unsigned int what = a->mem ? next(x) % 64 : 63;
+	unsigned int what = a->mem ? next_random(x) % 64 : 63;
 
-	/* Perhaps it was protected for a while, with its contents. */
+	/* An earlier turn may have left the area protected, with its contents intact. */
 	if (a->mem && a->prot != (PROT_READ | PROT_WRITE))
 		protect(a, PROT_READ | PROT_WRITE);
 	if (what == 63)
@@ -177,22 +179,22 @@ static void turn(struct area *a, uint64_t *x)
 	else if (what > 52)
 		drop(a, x);
 	else if (what == 52)
-		inherit(a, x);
+		check_in_child(a, x);
 	else if (what > 40)
 		change(a, x, true);
-	check(a);
+	check_area(a);
 	if (what > 35 && what <= 40)
 		protect(a, what == 40 ? PROT_NONE : PROT_READ);
 }
 
-static void *run(void *seed)
+static void *run_thread(void *seed)
 {
 	uint64_t x = (uintptr_t)seed * 0x9e3779b97f4a7c15u;
 	struct area *areas = calloc(AREAS, sizeof(*areas));
 	const struct timespec rest = {.tv_nsec = 200000};
 
 	while (areas && !bad && time(NULL) < end) {
-		turn(&areas[next(&x) % AREAS], &x);
+		random_operation(&areas[next_random(&x) % AREAS], &x);
 		nanosleep(&rest, NULL);
 	}
 	free(areas);
@@ -220,7 +222,7 @@ int main(int argc, char **argv)
 	printf("begun\n");
 	fflush(stdout);
 	for (int i = 0; i < threads; i++)
-		pthread_create(&t[i], NULL, run, (void *)(uintptr_t)(i + 1));
+		pthread_create(&t[i], NULL, run_thread, (void *)(uintptr_t)(i + 1));
 	for (int i = 0; i < threads; i++)
 		pthread_join(t[i], NULL);
 	printf("bad %u\n", bad);

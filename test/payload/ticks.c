@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A timer has a thread called ten times a second. Prints how often that was since the last line,
- * twice a second, until the file "end" is there. */
+/*
+ * A job with a SIGEV_THREAD timer that fires ten times a second. Twice a second it prints the
+ * number of ticks since the previous line, until the file "end" exists.
+ */
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>

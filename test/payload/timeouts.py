@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Threads wait for 3 s, each in another system call; one more notes for how long all of them stood still.
-Says which of them came back too soon, with an error, or later than 3 s and that time explain."""
+"""Threads wait for 3 s, each in a different system call, while one more measures how long the job was frozen.
+Prints the calls that returned too early, with an error, or later than the timeout and the freeze explain."""
 import ctypes
 import signal
 import threading
@@ -22,7 +22,7 @@ events = ctypes.create_string_buffer(12)
 signals = ctypes.create_string_buffer(128)
 signals[1] = 2  # SIGUSR2 - 1 is bit 11, SIGUSR1 - 1 is bit 9
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
-calls = {  # the call, and what it returns after its time
+calls = {  # the call, and its return value on timeout
     "nanosleep": (lambda: libc.syscall(35, ctypes.byref(time_out), None), 0),
     "clock_nanosleep": (lambda: libc.syscall(230, 1, 0, ctypes.byref(time_out), None), 0),
     "poll": (lambda: libc.poll(None, 0, SECONDS * 1000), 0),

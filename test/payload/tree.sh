@@ -15,7 +15,7 @@ worker() { # reads numbers, answers squares
 }
 
 coproc W { worker; }
-worker_pid=$W_PID # bash forgets it when the worker ends
+worker_pid=$W_PID # bash unsets W_PID when the worker ends
 pid=$$
 for ((i = 1; i <= rounds; i++)); do
 	echo "$i" >&"${W[1]}"
