@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everything that can happen next in the checker's cluster: work that gets done, in any order, and
- * faults, as far as the budget goes.
+ * Defines the actions of the hand-over checker: normal work, in any order, and faults, while the
+ * budget lasts. An action returns false and changes nothing if it is not possible now.
  */
 #include "test/sim/world.h"
 #include <stdio.h>
@@ -15,19 +15,19 @@ static bool spend(uint8_t *budget)
 	return true;
 }
 
-/* Before the first move, faults show nothing that they would not show later. */
-static bool fault(struct world *w)
+/* Spends one fault. Allows none before the first move, where they would show nothing new. */
+static bool spend_fault(struct world *w)
 {
 	return w->last_move != 0 && spend(&w->budget.faults);
 }
 
-/* Can the daemon of @node handle anything now? */
+/* True if the daemon of @node can handle an event now. */
 static bool is_free(const struct world *w, unsigned int node)
 {
 	return w->nodes[node].up && !(is_local(w, node) && home_is_writing(w));
 }
 
-static bool to_home(struct world *w, unsigned int node)
+static bool deliver_to_home(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
@@ -37,7 +37,7 @@ static bool to_home(struct world *w, unsigned int node)
 	return true;
 }
 
-static bool to_node(struct world *w, unsigned int node)
+static bool deliver_to_node(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
@@ -62,7 +62,7 @@ static bool stale_arrives(struct world *w, unsigned int i)
 	return true;
 }
 
-/* Saying it once more on top of what is not read yet shows nothing new. */
+/* True if messages are queued on the link. A retry on top of them would show nothing new. */
 static bool is_busy(const struct world *w, unsigned int node)
 {
 	return w->nodes[node].to_home.count + w->nodes[node].to_node.count > 1;
@@ -75,7 +75,7 @@ static bool home_timer(struct world *w)
 	if (!is_free(w, w->home) || !a->on || a->timer == TIMER_OFF)
 		return false;
 	if (a->timer == TIMER_GIVE_UP) {
-		if (!fault(w))
+		if (!spend_fault(w))
 			return false;
 	} else if (is_busy(w, a->source) || is_busy(w, a->destination)) {
 		return false;
@@ -92,7 +92,7 @@ static bool copy_timer(struct world *w, unsigned int node, unsigned int slot)
 	if (!is_free(w, node) || c->timer == TIMER_OFF)
 		return false;
 	if (c->timer == TIMER_GIVE_UP) {
-		if (!fault(w))
+		if (!spend_fault(w))
 			return false;
 	} else if (is_busy(w, node)) {
 		return false;
@@ -102,9 +102,11 @@ static bool copy_timer(struct world *w, unsigned int node, unsigned int slot)
 	return true;
 }
 
-/* One end notices that the connection is gone. What was on the way to it is lost, but for one
- * message that may turn up later: @keep 1 the first, 2 the last. */
-static bool detect(struct world *w, unsigned int node, bool at_home, unsigned int keep)
+/*
+ * Lets one end notice that the connection is gone. Messages in flight to that end are lost, except
+ * one that may arrive later: the first if @keep is 1, the last if it is 2.
+ */
+static bool detect_cut(struct world *w, unsigned int node, bool at_home, unsigned int keep)
 {
 	struct node *n = &w->nodes[node];
 	struct line *line = at_home ? &n->to_home : &n->to_node;
@@ -143,17 +145,17 @@ static bool connect_link(struct world *w, unsigned int node)
 	return true;
 }
 
-static bool cut(struct world *w, unsigned int node)
+static bool cut_link(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
-	if (is_local(w, node) || !n->whole || !fault(w))
+	if (is_local(w, node) || !n->whole || !spend_fault(w))
 		return false;
 	n->whole = 0;
 	return true;
 }
 
-/* The daemon of @node is killed. What it sent may still arrive; what it did not read is lost. */
+/* Kills the daemon of @node. Messages that it sent may still arrive; unread ones are lost. */
 static void kill_daemon(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
@@ -180,21 +182,21 @@ static void kill_daemon(struct world *w, unsigned int node)
 
 static bool crash(struct world *w, unsigned int node)
 {
-	if (!w->nodes[node].up || !fault(w))
+	if (!w->nodes[node].up || !spend_fault(w))
 		return false;
 	kill_daemon(w, node);
 	return true;
 }
 
-/* Home's daemon is killed when it has done @count of the things that a message asks for. */
-static bool interrupt(struct world *w, unsigned int node, int count)
+/* Kills home's daemon after it has performed @count of the actions that a message triggers. */
+static bool interrupt_home(struct world *w, unsigned int node, int count)
 {
 	struct world next = *w;
 
-	if (!fault(&next))
+	if (!spend_fault(&next))
 		return false;
 	sim_interrupt = count;
-	if (!to_home(&next, node) || sim_interrupt != 0) {
+	if (!deliver_to_home(&next, node) || sim_interrupt != 0) {
 		sim_interrupt = -1;
 		return false;
 	}
@@ -204,12 +206,12 @@ static bool interrupt(struct world *w, unsigned int node, int count)
 	return true;
 }
 
-/* The whole node falls over; at home that takes the deputy with it. */
-static bool power(struct world *w, unsigned int node)
+/* Cuts the power of @node. At home, this kills the deputy too. */
+static bool cut_power(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
-	if (!fault(w))
+	if (!spend_fault(w))
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
 		if (guest_matters(&n->copies[i]))
@@ -235,7 +237,7 @@ static bool sync_journal(struct world *w)
 	return true;
 }
 
-static bool restart(struct world *w, unsigned int node)
+static bool restart_daemon(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
@@ -261,11 +263,11 @@ static bool start_move(struct world *w, unsigned int destination)
 	return true;
 }
 
-static bool dead(struct world *w, unsigned int node)
+static bool declare_dead(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
 
-	if (is_local(w, node) || n->home_sees || !is_free(w, w->home) || !fault(w))
+	if (is_local(w, node) || n->home_sees || !is_free(w, w->home) || !spend_fault(w))
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
 		if (guest_matters(&n->copies[i]))
@@ -283,13 +285,13 @@ static bool deputy_dies(struct world *w)
 	w->excused = 1;
 	if (w->arbiter.on)
 		home_event(w, (struct handover_event){.kind = HANDOVER_ABORT});
-	/* Either there is no move, or the job is known to run behind it. */
+	/* End the job now if no move is under way, or the move can no longer change its node. */
 	if (!w->arbiter.on || w->arbiter.state == ARBITER_KILLING)
 		home_end_job(w);
 	return true;
 }
 
-static bool twice(struct world *w, unsigned int node, bool at_home)
+static bool duplicate_message(struct world *w, unsigned int node, bool at_home)
 {
 	const struct line *line = at_home ? &w->nodes[node].to_home : &w->nodes[node].to_node;
 
@@ -299,25 +301,26 @@ static bool twice(struct world *w, unsigned int node, bool at_home)
 	return true;
 }
 
-static bool persisted(struct world *w, bool ok)
+static bool finish_persist(struct world *w, bool ok)
 {
 	if (!w->nodes[w->home].up || !home_is_writing(w))
 		return false;
-	if (!ok && !fault(w))
+	if (!ok && !spend_fault(w))
 		return false;
 	home_persisted(w, ok);
 	return true;
 }
 
-static bool faulty(struct world *w, bool (*what)(struct world *, unsigned int, unsigned int),
-		   uint8_t *budget, struct act act)
+static bool spend_on_guest(struct world *w,
+			   bool (*what)(struct world *, unsigned int, unsigned int),
+			   uint8_t *budget, struct act act)
 {
 	return w->last_move != 0 && *budget > 0 && what(w, act.node, act.what) && spend(budget);
 }
 
 static bool give_up(struct world *w)
 {
-	if (!w->arbiter.on || !is_free(w, w->home) || !fault(w))
+	if (!w->arbiter.on || !is_free(w, w->home) || !spend_fault(w))
 		return false;
 	home_event(w, (struct handover_event){.kind = HANDOVER_ABORT});
 	return true;
@@ -333,14 +336,13 @@ static bool read_word(struct world *w, struct act act)
 	return true;
 }
 
-/* False: it cannot happen now, and nothing has changed. */
 bool act_do(struct world *w, struct act act)
 {
 	switch ((enum act_kind)act.kind) {
 	case ACT_TO_HOME:
-		return to_home(w, act.node);
+		return deliver_to_home(w, act.node);
 	case ACT_TO_NODE:
-		return to_node(w, act.node);
+		return deliver_to_node(w, act.node);
 	case ACT_STALE:
 		return stale_arrives(w, act.what);
 	case ACT_WORD:
@@ -354,7 +356,7 @@ bool act_do(struct world *w, struct act act)
 	case ACT_PROGRESS:
 		return guest_progress(w, act.node, act.what);
 	case ACT_PERSISTED:
-		return persisted(w, true);
+		return finish_persist(w, true);
 	case ACT_SYNC:
 		return sync_journal(w);
 	case ACT_HOME_TIMER:
@@ -362,52 +364,51 @@ bool act_do(struct world *w, struct act act)
 	case ACT_TIMER:
 		return copy_timer(w, act.node, act.what);
 	case ACT_DETECT_HOME:
-		return detect(w, act.node, true, act.what);
+		return detect_cut(w, act.node, true, act.what);
 	case ACT_DETECT_NODE:
-		return detect(w, act.node, false, act.what);
+		return detect_cut(w, act.node, false, act.what);
 	case ACT_CONNECT:
 		return connect_link(w, act.node);
 	case ACT_RESTART:
-		return restart(w, act.node);
+		return restart_daemon(w, act.node);
 	case ACT_START:
 		return start_move(w, act.node);
 	case ACT_FAIL:
-		return faulty(w, guest_fail, &w->budget.faults, act);
+		return spend_on_guest(w, guest_fail, &w->budget.faults, act);
 	case ACT_EXIT:
-		if (!faulty(w, guest_exit, &w->budget.ends, act))
+		if (!spend_on_guest(w, guest_exit, &w->budget.ends, act))
 			return false;
 		w->excused = 1;
 		return true;
 	case ACT_DIE:
-		return faulty(w, guest_die, &w->budget.faults, act);
+		return spend_on_guest(w, guest_die, &w->budget.faults, act);
 	case ACT_GIVE_UP:
 		return give_up(w);
 	case ACT_KILL:
 		return deputy_dies(w);
 	case ACT_NOT_PERSISTED:
-		return persisted(w, false);
+		return finish_persist(w, false);
 	case ACT_CUT:
-		return cut(w, act.node);
+		return cut_link(w, act.node);
 	case ACT_CRASH:
 		return crash(w, act.node);
 	case ACT_INTERRUPT:
-		return interrupt(w, act.node, act.what + 1);
+		return interrupt_home(w, act.node, act.what + 1);
 	case ACT_POWER:
-		return power(w, act.node);
+		return cut_power(w, act.node);
 	case ACT_DEAD:
-		return dead(w, act.node);
+		return declare_dead(w, act.node);
 	case ACT_TWICE:
-		return twice(w, act.node, act.what);
+		return duplicate_message(w, act.node, act.what);
 	case ACT_REPORT:
-		return faulty(w, guest_report, &w->budget.noise, act);
+		return spend_on_guest(w, guest_report, &w->budget.noise, act);
 	case ACT_KINDS:
 		break;
 	}
 	return false;
 }
 
-/* What gets done without any fault, in the order of preference: whoever can work does, and only
- * when nobody can, time passes. */
+/* The order matters: any possible work comes first, and time passes only when there is none. */
 bool act_work(struct world *w)
 {
 	static const enum act_kind order[] = {
@@ -426,38 +427,38 @@ bool act_work(struct world *w)
 
 enum scope { ONCE, EACH_NODE, EACH_SLOT, EACH_STALE };
 
-/* By kind: what it is about, and how many ways there are to do it. */
+/* For each kind of action: its text in traces, its scope, and its number of variants. */
 static const struct {
 	const char *name;
 	enum scope scope;
 	uint8_t ways;
 } kinds[ACT_KINDS] = {
-	[ACT_TO_HOME] = {"home reads a message of", EACH_NODE, 1},
-	[ACT_TO_NODE] = {"a message of home is read by", EACH_NODE, 1},
+	[ACT_TO_HOME] = {"home reads a message from", EACH_NODE, 1},
+	[ACT_TO_NODE] = {"a message from home is read by", EACH_NODE, 1},
 	[ACT_STALE] = {"a stale message arrives", EACH_STALE, 1},
-	[ACT_WORD] = {"daemon reads a word of its guest:", EACH_SLOT, 1},
-	[ACT_COMMAND] = {"guest reads a word of its daemon:", EACH_SLOT, 1},
+	[ACT_WORD] = {"daemon reads a message from its guest:", EACH_SLOT, 1},
+	[ACT_COMMAND] = {"guest reads a command from its daemon:", EACH_SLOT, 1},
 	[ACT_LIST] = {"GuestList is sent by", EACH_NODE, 1},
 	[ACT_HELLO] = {"guest finds the new daemon:", EACH_SLOT, 1},
-	[ACT_PROGRESS] = {"guest gets on:", EACH_SLOT, 1},
+	[ACT_PROGRESS] = {"guest makes progress:", EACH_SLOT, 1},
 	[ACT_PERSISTED] = {"the journal is written", ONCE, 1},
-	[ACT_SYNC] = {"the journal gets to disk", ONCE, 1},
+	[ACT_SYNC] = {"the journal reaches the disk", ONCE, 1},
 	[ACT_HOME_TIMER] = {"the arbiter's timer fires", ONCE, 1},
 	[ACT_TIMER] = {"timer fires:", EACH_SLOT, 1},
 	[ACT_DETECT_HOME] = {"home sees that the link is cut:", EACH_NODE, 3},
 	[ACT_DETECT_NODE] = {"the link is seen to be cut by", EACH_NODE, 3},
 	[ACT_CONNECT] = {"link comes up:", EACH_NODE, 1},
 	[ACT_RESTART] = {"daemon is restarted:", EACH_NODE, 1},
-	[ACT_START] = {"a move is wanted to", EACH_NODE, 1},
+	[ACT_START] = {"a move is requested to", EACH_NODE, 1},
 	[ACT_FAIL] = {"dump or restore fails:", EACH_SLOT, 1},
 	[ACT_EXIT] = {"the job exits:", EACH_SLOT, 1},
 	[ACT_DIE] = {"guest is killed:", EACH_SLOT, 1},
-	[ACT_GIVE_UP] = {"the user gives the move up", ONCE, 1},
+	[ACT_GIVE_UP] = {"the user cancels the move", ONCE, 1},
 	[ACT_KILL] = {"the deputy dies", ONCE, 1},
 	[ACT_NOT_PERSISTED] = {"the journal cannot be written", ONCE, 1},
 	[ACT_CUT] = {"link is cut:", EACH_NODE, 1},
 	[ACT_CRASH] = {"daemon is killed:", EACH_NODE, 1},
-	[ACT_INTERRUPT] = {"home's daemon is killed in a message of", EACH_NODE, 4},
+	[ACT_INTERRUPT] = {"home's daemon is killed handling a message from", EACH_NODE, 4},
 	[ACT_POWER] = {"node loses power:", EACH_NODE, 1},
 	[ACT_DEAD] = {"node is declared dead:", EACH_NODE, 1},
 	[ACT_REPORT] = {"guest reports progress:", EACH_SLOT, 1},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Breadth-first search through everything that can happen in the checker's cluster, and random
- * walks for what lies beyond.
+ * Searches the states of the hand-over checker: breadth-first through every possible action, and by
+ * random walks that go deeper. See explore.h.
  */
 #include "test/sim/explore.h"
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 
 #define WALK_STEPS 400
 
-/* How a state was reached, by its number in the order of discovery. */
+/* Records how a state was reached. States are numbered in the order of discovery. */
 struct origin {
 	uint32_t parent;
 	struct act act;
@@ -20,15 +20,15 @@ struct origin {
 
 struct search {
 	struct world root;
-	uint64_t *seen; /* hashes, 0 = free; a power of two of them */
+	uint64_t *seen; /* hash set, 0 = free; the size is a power of two */
 	size_t seen_size;
 	struct origin *origins;
-	struct world *queue; /* a ring: numbers head .. count - 1 */
+	struct world *queue; /* ring buffer of the states head .. count - 1 */
 	size_t queue_size;
 	size_t count, head, limit;
 };
 
-static void *must(void *p)
+static void *check_alloc(void *p)
 {
 	if (!p) {
 		fprintf(stderr, "out of memory\n");
@@ -37,7 +37,7 @@ static void *must(void *p)
 	return p;
 }
 
-/* An assertion of the machines is a finding like any other. */
+/* A failed assertion in the state machines is reported like any other violation. */
 static sigjmp_buf on_abort;
 
 static void catch_abort(int sig)
@@ -109,8 +109,8 @@ static void print_path(const struct search *s, size_t number)
 	print_trace(&s->root, acts, count);
 }
 
-/* True if @w was not there before. */
-static bool remember(struct search *s, const struct world *w)
+/* Adds @w to the set of seen states. Returns true if it is new. */
+static bool mark_seen(struct search *s, const struct world *w)
 {
 	uint64_t h = world_hash(w);
 	size_t i = h & (s->seen_size - 1);
@@ -125,7 +125,7 @@ static bool remember(struct search *s, const struct world *w)
 static void grow_queue(struct search *s)
 {
 	size_t size = s->queue_size * 2;
-	struct world *queue = must(malloc(size * sizeof(*queue)));
+	struct world *queue = check_alloc(malloc(size * sizeof(*queue)));
 
 	for (size_t n = s->head; n < s->count; n++)
 		queue[n & (size - 1)] = s->queue[n & (s->queue_size - 1)];
@@ -134,7 +134,7 @@ static void grow_queue(struct search *s)
 	s->queue_size = size;
 }
 
-static void add(struct search *s, const struct world *w, size_t parent, struct act act)
+static void add_state(struct search *s, const struct world *w, size_t parent, struct act act)
 {
 	if (s->count - s->head == s->queue_size)
 		grow_queue(s);
@@ -163,9 +163,9 @@ static void expand(struct search *s, size_t number, struct explore *ret)
 			continue;
 		}
 		ret->steps++;
-		if (!sim_violation && !remember(s, &w))
+		if (!sim_violation && !mark_seen(s, &w))
 			continue;
-		add(s, &w, number, acts[i]);
+		add_state(s, &w, number, acts[i]);
 		judge(&w, true);
 		if (sim_violation)
 			return;
@@ -178,13 +178,13 @@ bool explore_all(const struct world *root, size_t limit, bool verbose, struct ex
 
 	while (s.seen_size < limit * 2)
 		s.seen_size *= 2;
-	s.seen = must(calloc(s.seen_size, sizeof(*s.seen)));
-	s.origins = must(calloc(limit + 1, sizeof(*s.origins)));
-	s.queue = must(calloc(s.queue_size, sizeof(*s.queue)));
+	s.seen = check_alloc(calloc(s.seen_size, sizeof(*s.seen)));
+	s.origins = check_alloc(calloc(limit + 1, sizeof(*s.origins)));
+	s.queue = check_alloc(calloc(s.queue_size, sizeof(*s.queue)));
 	guard_begin();
 
-	remember(&s, root);
-	add(&s, root, 0, (struct act){0});
+	mark_seen(&s, root);
+	add_state(&s, root, 0, (struct act){0});
 	for (; s.head < s.count && !sim_violation && s.count < s.limit; s.head++)
 		expand(&s, s.head, ret);
 	ret->states += s.count;
@@ -205,10 +205,10 @@ static uint64_t next_random(uint64_t *r)
 	return *r >> 11;
 }
 
-/* What a walk is like. */
+/* Parameters of one random walk. */
 struct mood {
-	bool gentle;       /* nothing of the job dies, so it must be there at the end */
-	unsigned int rare; /* one in so many faults that are thought of comes to be */
+	bool gentle;       /* no guest or node dies, so the job must survive */
+	unsigned int rare; /* a fault that is drawn happens once in this many times */
 };
 
 static bool is_chosen(struct act act, const struct mood *mood, uint64_t *r)

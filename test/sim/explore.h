@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Searching the checker's cluster for a state that must not be. The first one found is in
- * sim_violation.
+ * Searches the checker's cluster (world.h) for a state that violates an invariant. sim_violation
+ * describes the first violation found.
  */
 #ifndef MOSIX_TEST_SIM_EXPLORE_H
 #define MOSIX_TEST_SIM_EXPLORE_H
@@ -9,15 +9,15 @@
 #include "test/sim/world.h"
 
 struct explore {
-	size_t states;    /* different ones */
-	size_t steps;     /* between them */
-	size_t overflows; /* steps not followed, since a queue was full */
-	bool complete;    /* nothing was left out but these */
+	size_t states;    /* distinct states visited */
+	size_t steps;     /* transitions taken */
+	size_t overflows; /* steps skipped because a queue was full */
+	bool complete;    /* the search was exhaustive, apart from the overflows */
 };
 
-/* Every state that can be reached from @root, up to @limit of them. True: all are well. */
+/* Visits up to @limit states reachable from @root. Returns true if none is a violation. */
 bool explore_all(const struct world *root, size_t limit, bool verbose, struct explore *ret);
-/* One long random walk. True: all is well. */
+/* Takes one long random walk. Returns true if it finds no violation. */
 bool explore_walk(const struct world *root, uint64_t seed, bool verbose, struct explore *ret);
 
 #endif

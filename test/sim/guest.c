@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guests in the checker. They outlive their daemon, obey it, and never decide; the images go
- * from guest to guest, past the daemons.
+ * Models the guests in the hand-over checker. A guest outlives its daemon, obeys it and never
+ * decides. Images go directly from guest to guest, bypassing the daemons.
  */
 #include "test/sim/world.h"
 #include <string.h>
@@ -11,25 +11,25 @@ static struct copy *copy_at(struct world *w, unsigned int node, unsigned int slo
 	return &w->nodes[node].copies[slot];
 }
 
-/* An event for the daemon; nobody hears those said between two daemons. */
-static void say(struct copy *c, enum handover_guest_event what, unsigned int move)
+/* Sends an event to the daemon. The event is lost if no daemon is connected. */
+static void send_event(struct copy *c, enum handover_guest_event what, unsigned int move)
 {
 	if (c->connected)
 		pipe_push(&c->up, (struct word){.what = (uint8_t)what, .move = (uint8_t)move});
 }
 
-/* Tree and guest are gone, with these last words. */
-static void leave(struct copy *c, enum handover_guest_event what, unsigned int move)
+/* Ends the guest and its processes, and sends @what as its last event. */
+static void end_guest(struct copy *c, enum handover_guest_event what, unsigned int move)
 {
 	c->guest = GUEST_GONE;
 	c->got = 0;
 	memset(&c->down, 0, sizeof(c->down));
-	say(c, what, move);
+	send_event(c, what, move);
 	if (!c->connected)
 		memset(c, 0, sizeof(*c));
 }
 
-static void begin(struct copy *c, const struct word *word)
+static void begin_dump(struct copy *c, const struct word *word)
 {
 	if (c->guest != GUEST_RUNNING)
 		return;
@@ -37,16 +37,16 @@ static void begin(struct copy *c, const struct word *word)
 	c->move = word->move;
 }
 
-static void commit(struct copy *c, const struct word *word)
+static void commit_move(struct copy *c, const struct word *word)
 {
 	if (c->move != word->move)
 		return;
 	if (c->guest == GUEST_DUMPED) {
-		leave(c, HANDOVER_GUEST_FINISHED, c->move);
+		end_guest(c, HANDOVER_GUEST_FINISHED, c->move);
 	} else if (c->guest == GUEST_READY) {
 		c->guest = GUEST_RUNNING;
 		c->got = 0;
-		say(c, HANDOVER_GUEST_FINISHED, c->move);
+		send_event(c, HANDOVER_GUEST_FINISHED, c->move);
 	} else {
 		sim_complain("a guest is told to commit what it has not voted for");
 	}
@@ -62,14 +62,14 @@ static void abort_move(struct copy *c, const struct word *word)
 	case GUEST_SENT:
 	case GUEST_DUMPED:
 		c->guest = GUEST_RUNNING;
-		say(c, HANDOVER_GUEST_FINISHED, c->move);
+		send_event(c, HANDOVER_GUEST_FINISHED, c->move);
 		break;
 	case GUEST_PREPARING:
 	case GUEST_RESTORING:
 	case GUEST_READY:
-		leave(c, HANDOVER_GUEST_FINISHED, c->move);
+		end_guest(c, HANDOVER_GUEST_FINISHED, c->move);
 		break;
-	case GUEST_RUNNING: /* it failed and went on before it heard of this */
+	case GUEST_RUNNING: /* it failed and resumed before the abort arrived */
 	case GUEST_ENDED:
 	case GUEST_FREE:
 	case GUEST_GONE:
@@ -77,7 +77,7 @@ static void abort_move(struct copy *c, const struct word *word)
 	}
 }
 
-/* The guest reads a word of its daemon, even of one that is dead by now. */
+/* Lets the guest handle the next command, even if the daemon that sent it has died since. */
 bool guest_command(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -88,16 +88,16 @@ bool guest_command(struct world *w, unsigned int node, unsigned int slot)
 	word = pipe_pop(&c->down);
 	switch (word.what) {
 	case HANDOVER_GUEST_BEGIN:
-		begin(c, &word);
+		begin_dump(c, &word);
 		break;
 	case HANDOVER_GUEST_COMMIT:
-		commit(c, &word);
+		commit_move(c, &word);
 		break;
 	case HANDOVER_GUEST_ABORT:
 		abort_move(c, &word);
 		break;
 	case TELL_KILL:
-		leave(c, HANDOVER_GUEST_DIED, 0);
+		end_guest(c, HANDOVER_GUEST_DIED, 0);
 		break;
 	default:
 		break;
@@ -105,8 +105,8 @@ bool guest_command(struct world *w, unsigned int node, unsigned int slot)
 	return true;
 }
 
-/* What GuestHello says. */
-static enum handover_copy reported(const struct copy *c)
+/* Returns the state that GuestHello reports. */
+static enum handover_copy reported_state(const struct copy *c)
 {
 	switch ((enum guest)c->guest) {
 	case GUEST_RUNNING:
@@ -131,7 +131,7 @@ static enum handover_copy reported(const struct copy *c)
 	return HANDOVER_COPY_UNKNOWN;
 }
 
-/* It notices that its daemon is gone, leaves unread what that one said, and finds the new one. */
+/* Reconnects the guest to a restarted daemon, and discards unread commands of the old one. */
 bool guest_hello(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -143,13 +143,13 @@ bool guest_hello(struct world *w, unsigned int node, unsigned int slot)
 	pipe_push(&c->up, (struct word){
 				  .what = SAY_HELLO,
 				  .move = c->move,
-				  .state = (uint8_t)reported(c),
+				  .state = (uint8_t)reported_state(c),
 			  });
 	return true;
 }
 
-/* The guest at the other end of the images of @move. */
-static struct copy *receiver(struct world *w, unsigned int move)
+/* Returns the guest that receives the images of @move, or NULL. */
+static struct copy *find_receiver(struct world *w, unsigned int move)
 {
 	for (unsigned int i = 0; i < NODES * SLOTS; i++) {
 		struct copy *c = copy_at(w, i / SLOTS, i % SLOTS);
@@ -170,7 +170,7 @@ bool guest_progress(struct world *w, unsigned int node, unsigned int slot)
 		c->guest = GUEST_FROZEN;
 		return true;
 	case GUEST_FROZEN:
-		other = receiver(w, c->move);
+		other = find_receiver(w, c->move);
 		if (!other)
 			return false;
 		other->got = 1;
@@ -178,17 +178,17 @@ bool guest_progress(struct world *w, unsigned int node, unsigned int slot)
 		return true;
 	case GUEST_SENT:
 		c->guest = GUEST_DUMPED;
-		say(c, HANDOVER_GUEST_DUMPED, c->move);
+		send_event(c, HANDOVER_GUEST_DUMPED, c->move);
 		return true;
 	case GUEST_PREPARING:
 		c->guest = GUEST_RESTORING;
-		say(c, HANDOVER_GUEST_PREPARED, c->move);
+		send_event(c, HANDOVER_GUEST_PREPARED, c->move);
 		return true;
 	case GUEST_RESTORING:
 		if (!c->got)
 			return false;
 		c->guest = GUEST_READY;
-		say(c, HANDOVER_GUEST_READY, c->move);
+		send_event(c, HANDOVER_GUEST_READY, c->move);
 		return true;
 	case GUEST_RUNNING:
 	case GUEST_DUMPED:
@@ -201,7 +201,7 @@ bool guest_progress(struct world *w, unsigned int node, unsigned int slot)
 	return false;
 }
 
-/* A step on the way that nobody votes for. */
+/* Sends a progress report, which is not a vote. */
 bool guest_report(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -209,11 +209,11 @@ bool guest_report(struct world *w, unsigned int node, unsigned int slot)
 	if (!c->connected || c->up.count > 0 ||
 	    (c->guest != GUEST_FROZEN && c->guest != GUEST_RESTORING))
 		return false;
-	say(c, HANDOVER_GUEST_PROGRESS, c->move);
+	send_event(c, HANDOVER_GUEST_PROGRESS, c->move);
 	return true;
 }
 
-/* The worker fails or is killed, before the vote. */
+/* Lets the worker fail or be killed before the vote. */
 bool guest_fail(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -223,11 +223,11 @@ bool guest_fail(struct world *w, unsigned int node, unsigned int slot)
 	case GUEST_FROZEN:
 	case GUEST_SENT:
 		c->guest = GUEST_RUNNING;
-		say(c, HANDOVER_GUEST_FAILED, c->move);
+		send_event(c, HANDOVER_GUEST_FAILED, c->move);
 		return true;
 	case GUEST_PREPARING:
 	case GUEST_RESTORING:
-		leave(c, HANDOVER_GUEST_FAILED, c->move);
+		end_guest(c, HANDOVER_GUEST_FAILED, c->move);
 		return true;
 	case GUEST_RUNNING:
 	case GUEST_DUMPED:
@@ -247,11 +247,11 @@ bool guest_exit(struct world *w, unsigned int node, unsigned int slot)
 	if (c->guest != GUEST_RUNNING && c->guest != GUEST_DUMPING)
 		return false;
 	c->guest = GUEST_ENDED;
-	say(c, HANDOVER_GUEST_ENDED, 0);
+	send_event(c, HANDOVER_GUEST_ENDED, 0);
 	return true;
 }
 
-/* Would the job have needed this copy, or might it soon? */
+/* True if the job depends on this copy, or may soon. */
 bool guest_matters(const struct copy *c)
 {
 	return c->guest == GUEST_RUNNING || c->guest == GUEST_DUMPING || c->guest == GUEST_FROZEN ||
@@ -266,6 +266,6 @@ bool guest_die(struct world *w, unsigned int node, unsigned int slot)
 		return false;
 	if (guest_matters(c))
 		w->excused = 1;
-	leave(c, HANDOVER_GUEST_DIED, 0);
+	end_guest(c, HANDOVER_GUEST_DIED, 0);
 	return true;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checks the hand-over by trying everything: all orders of events with up to a few faults, and
- * random walks with many. With --mutants it checks itself: rules broken on purpose must be found.
+ * Main program of the hand-over checker. Tries all orders of events with up to three faults, then
+ * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
+ * purpose.
  */
 #include "policy/handover/table.h"
 #include "test/sim/explore.h"
@@ -13,12 +14,12 @@
 struct scene {
 	const char *name;
 	uint8_t start; /* node of the job; 0 is home */
-	uint8_t until; /* 0, or: the first move, to destination, has come to this state */
+	uint8_t until; /* start with a move to @destination in this state; 0 = no move */
 	uint8_t destination;
-	bool old; /* its first messages will turn up once more */
+	bool old; /* the first messages of that move will arrive again */
 	bool detached;
 	struct budget budget;
-	size_t limit; /* of states */
+	size_t limit; /* maximum number of states */
 };
 
 #define MANY 150000
@@ -100,7 +101,7 @@ static bool search_scenes(size_t limit)
 	return true;
 }
 
-static bool walks(uint64_t seed, unsigned int count, bool verbose)
+static bool run_walks(uint64_t seed, unsigned int count, bool verbose)
 {
 	struct explore found = {0};
 
@@ -128,7 +129,7 @@ static bool walks(uint64_t seed, unsigned int count, bool verbose)
 	return true;
 }
 
-/* A row that nothing ever took is either not needed, or the cluster lacks something. */
+/* True if every table row was used. An unused row is dead, or the model lacks an event. */
 static bool all_rows_taken(void)
 {
 	bool all = true;
@@ -146,19 +147,19 @@ static bool all_rows_taken(void)
 	return all;
 }
 
-static int check(size_t limit, uint64_t seed, unsigned int walk_count)
+static int check_handover(size_t limit, uint64_t seed, unsigned int walk_count)
 {
-	bool ok = search_scenes(limit) && walks(seed, walk_count, true);
-	/* A short search does not get everywhere. */
+	bool ok = search_scenes(limit) && run_walks(seed, walk_count, true);
+	/* A search with a state limit need not reach every row. */
 	bool all = all_rows_taken() || limit != 0;
 
-	printf("%s 1 - the hand-over keeps its promises\n", ok ? "ok" : "not ok");
+	printf("%s 1 - the hand-over violates no invariant\n", ok ? "ok" : "not ok");
 	printf("%s 2 - every row of the tables was taken\n", all ? "ok" : "not ok");
 	printf("1..2\n");
 	return ok && all ? 0 : 1;
 }
 
-/* Is the broken rule noticed? */
+/* True if the checker finds a violation when @mutant is active. */
 static bool is_caught(size_t mutant, size_t limit, bool verbose)
 {
 	bool caught = false;
@@ -172,7 +173,7 @@ static bool is_caught(size_t mutant, size_t limit, bool verbose)
 		caught = !explore_all(&root, limit, verbose, &found);
 	}
 	if (!caught)
-		caught = !walks(1, 30000, verbose);
+		caught = !run_walks(1, 30000, verbose);
 	mutant_choose(MUTANT_NONE);
 	return caught;
 }
@@ -224,5 +225,5 @@ int main(int argc, char **argv)
 			       2;
 	}
 	return mutants ? check_mutants(only, limit ? limit : 60000)
-		       : check(limit, seed, walk_count);
+		       : check_handover(limit, seed, walk_count);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The home's daemon in the checker: its journal, the arbiter, GuestLists, the job's end. Whatever
- * mosixd does around the arbiter, it does here.
+ * Models home's daemon in the hand-over checker: the journal, the arbiter, GuestList handling and
+ * the end of the job. This file mirrors the code of mosixd around the arbiter.
  */
 #include "test/sim/world.h"
 #include <string.h>
 
-/* Between HANDOVER_PERSIST and its outcome the daemon does nothing else. */
+/* True between HANDOVER_PERSIST and its outcome, when the daemon does nothing else. */
 bool home_is_writing(const struct world *w)
 {
 	return w->arbiter.on &&
@@ -42,7 +42,7 @@ static void kill_copy(struct world *w, unsigned int node, unsigned int gen)
 	send_to_node(w, node, (struct sim_msg){.kind = SIM_KILL, .gen = (uint8_t)gen});
 }
 
-/* That a job is over is on disk before anybody else may forget it. */
+/* Records the end of the job. It must be on disk before any other node may forget the job. */
 static void job_is_over(struct world *w)
 {
 	w->journal.gen = 0;
@@ -52,7 +52,7 @@ static void job_is_over(struct world *w)
 		w->disk = w->journal;
 }
 
-/* The deputy is dead: kill the copy that the journal names, once no move can change that. */
+/* Kills the journal's copy if the deputy is dead. Call it once no move can change that copy. */
 void home_end_job(struct world *w)
 {
 	if (w->journal.gen == 0 || !w->must_end)
@@ -79,7 +79,7 @@ static void persist(struct world *w, const struct handover *m, enum handover_pha
 	j->move = j->ref_move;
 }
 
-static void forget(struct world *w)
+static void forget_move(struct world *w)
 {
 	w->journal.phase = 0;
 	w->journal.ref_move = 0;
@@ -88,34 +88,35 @@ static void forget(struct world *w)
 	w->journal.destination = 0;
 }
 
-static void fate(struct world *w, const struct handover_action *a)
+static void apply_fate(struct world *w, const struct handover_action *a)
 {
 	switch (a->fate) {
 	case HANDOVER_RUNS:
 	case HANDOVER_STAYS:
 		if (w->journal.gen != 0 &&
 		    (a->gen != w->journal.gen || a->node != w->journal.node + 1U))
-			sim_complain("the job is said to run where the journal does not have it");
+			sim_complain("the arbiter and the journal disagree on where the job runs");
 		w->nodes[a->node - 1].held = 0;
 		home_end_job(w);
 		break;
 	case HANDOVER_LOST:
 	case HANDOVER_ENDED:
 		if (w->journal.gen != 0 && !w->excused)
-			sim_complain("the job is given up though nothing of it has died");
+			sim_complain("the job is given up though no copy has died");
 		job_is_over(w);
 		break;
 	}
 }
 
-static void note(struct world *w)
+static void answer_user(struct world *w)
 {
 	if (w->arbiter.noted)
 		sim_complain("the user is answered twice");
 	w->arbiter.noted = 1;
 }
 
-static void perform(struct world *w, const struct handover *m, const struct handover_actions *acts)
+static void perform_actions(struct world *w, const struct handover *m,
+			    const struct handover_actions *acts)
 {
 	for (size_t i = 0; i < acts->count; i++) {
 		const struct handover_action *a = &acts->list[i];
@@ -125,12 +126,12 @@ static void perform(struct world *w, const struct handover *m, const struct hand
 		sim_interrupt--;
 		switch (a->kind) {
 		case HANDOVER_PERSIST:
-			/* Its outcome is a step of its own: ACT_PERSISTED. */
+			/* The outcome is a separate step: ACT_PERSISTED. */
 			if (i + 1 != acts->count)
-				sim_complain("something follows HANDOVER_PERSIST");
+				sim_complain("an action follows HANDOVER_PERSIST");
 			break;
 		case HANDOVER_FORGET:
-			forget(w);
+			forget_move(w);
 			break;
 		case HANDOVER_SEND:
 			send_to_node(w, a->node - 1, msg_of(m, a));
@@ -142,10 +143,10 @@ static void perform(struct world *w, const struct handover *m, const struct hand
 			w->arbiter.timer = TIMER_OFF;
 			break;
 		case HANDOVER_JOB:
-			fate(w, a);
+			apply_fate(w, a);
 			break;
 		case HANDOVER_NOTE:
-			note(w);
+			answer_user(w);
 			break;
 		case HANDOVER_TELL:
 			sim_complain("the arbiter talks to a guest");
@@ -176,7 +177,7 @@ void home_event(struct world *w, struct handover_event ev)
 	w->arbiter.state = (uint8_t)m.state;
 	w->arbiter.source_gone = m.source_gone;
 	w->arbiter.over = m.over;
-	perform(w, &m, &acts);
+	perform_actions(w, &m, &acts);
 	if (sim_interrupt != 0 && (m.state == ARBITER_DONE || m.state == ARBITER_NONE))
 		drop_arbiter(w);
 }
@@ -194,7 +195,7 @@ void home_start(struct world *w, unsigned int destination)
 	home_event(w, (struct handover_event){.kind = HANDOVER_START});
 }
 
-/* The record gets to the journal, or for certain not, and the machine hears of it. */
+/* Completes the journal write, or fails it with nothing written, and tells the arbiter. */
 void home_persisted(struct world *w, bool ok)
 {
 	struct handover m = machine_of(w);
@@ -207,7 +208,7 @@ void home_persisted(struct world *w, bool ok)
 							 : HANDOVER_PERSIST_FAILED});
 }
 
-/* A message of a move that has no arbiter: what NONE has to say to it. */
+/* Answers a message about a move that has no arbiter, using the rows of state NONE. */
 static void unknown_move(struct world *w, unsigned int node, struct sim_msg msg)
 {
 	struct handover_ref ref = {.move = msg.move, .job = JOB, .gen = msg.gen};
@@ -220,12 +221,12 @@ static void unknown_move(struct world *w, unsigned int node, struct sim_msg msg)
 	step_machine(&m, &ev, &acts);
 	for (size_t i = 0; i < acts.count; i++) {
 		if (acts.list[i].kind != HANDOVER_SEND || acts.list[i].node != node + 1)
-			sim_complain("an unknown move does more than answer");
+			sim_complain("a message about an unknown move causes more than a reply");
 		send_to_node(w, node, msg_of(&m, &acts.list[i]));
 	}
 }
 
-/* A copy has ended or is not there any more. */
+/* Handles a copy that has ended or disappeared. */
 static void copy_is_gone(struct world *w, unsigned int node, unsigned int gen)
 {
 	struct handover_event ev = {
@@ -245,15 +246,16 @@ static void copy_is_gone(struct world *w, unsigned int node, unsigned int gen)
 	job_is_over(w);
 }
 
-static void exited(struct world *w, unsigned int node, unsigned int gen)
+static void handle_exited(struct world *w, unsigned int node, unsigned int gen)
 {
 	copy_is_gone(w, node, gen);
-	/* Only when the end is recorded, or was none of the job's, the guest may forget it. */
+	/* Acknowledge only if the end is recorded, or the copy was not the job's current one. */
 	if (w->journal.gen != gen || w->journal.node != node)
 		send_to_node(w, node, (struct sim_msg){.kind = SIM_ACK, .gen = (uint8_t)gen});
 }
 
-static void decide(struct world *w, unsigned int node, const struct reconcile_guest *g, bool commit)
+static void send_decision(struct world *w, unsigned int node, const struct reconcile_guest *g,
+			  bool commit)
 {
 	bool source = g->state == HANDOVER_COPY_DUMPING || g->state == HANDOVER_COPY_DUMPED;
 	int flags = (commit ? FLAG_COMMIT : 0) | (source ? FLAG_SOURCE : 0);
@@ -270,7 +272,7 @@ static void decide(struct world *w, unsigned int node, const struct reconcile_gu
 		     });
 }
 
-static void list_row(struct world *w, unsigned int node, const struct reconcile_guest *g)
+static void reconcile_row(struct world *w, unsigned int node, const struct reconcile_guest *g)
 {
 	struct handover_job job = journal_job(w);
 	uint64_t arbiter = w->arbiter.on ? w->arbiter.move : 0;
@@ -283,20 +285,20 @@ static void list_row(struct world *w, unsigned int node, const struct reconcile_
 		break;
 	case RECONCILE_ENDED:
 	case RECONCILE_ACK:
-		exited(w, node, g->gen);
+		handle_exited(w, node, g->gen);
 		break;
 	case RECONCILE_KILL:
 		kill_copy(w, node, g->gen);
 		break;
 	case RECONCILE_COMMIT:
-		decide(w, node, g, true);
+		send_decision(w, node, g, true);
 		break;
 	case RECONCILE_ABORT:
-		decide(w, node, g, false);
+		send_decision(w, node, g, false);
 		break;
 	}
 	if (impossible && !w->guessed)
-		sim_complain("reconciliation finds a copy that cannot be");
+		sim_complain("reconciliation finds an impossible copy");
 }
 
 static size_t read_list(struct sim_msg msg, struct reconcile_guest guests[SLOTS])
@@ -324,7 +326,7 @@ static void guest_list(struct world *w, unsigned int node, struct sim_msg msg)
 	if (reconcile_is_missing(&job, node + 1, guests, count))
 		copy_is_gone(w, node, job.gen);
 	for (size_t i = 0; i < count; i++)
-		list_row(w, node, &guests[i]);
+		reconcile_row(w, node, &guests[i]);
 }
 
 /* ------------------------------------------------------------------ after a reboot */
@@ -340,7 +342,7 @@ static bool has_told(const struct world *w, unsigned int other)
 	return w->recall.told[other] != 0;
 }
 
-/* Is the node at the other end of the move known? */
+/* True if the node at the other end of @move has reported its copies or is dead. */
 static bool other_told(const struct world *w, unsigned int node, unsigned int move)
 {
 	unsigned int source = w->routes[move] & 0xf, destination = w->routes[move] >> 4;
@@ -348,7 +350,7 @@ static bool other_told(const struct world *w, unsigned int node, unsigned int mo
 	return has_told(w, node == source ? destination : source);
 }
 
-static size_t all_found(const struct world *w, struct reconcile_found found[NODES * SLOTS])
+static size_t collect_copies(const struct world *w, struct reconcile_found found[NODES * SLOTS])
 {
 	size_t count = 0;
 
@@ -371,7 +373,7 @@ static size_t all_found(const struct world *w, struct reconcile_found found[NODE
 	return count;
 }
 
-/* A copy in a move that home does not remember: the move is recovered with what is now known. */
+/* Rebuilds the journal record of a move that home has forgotten, from the copy @g. */
 static void recall_move(struct world *w, const struct reconcile_guest *g)
 {
 	struct journal *j = &w->journal;
@@ -387,8 +389,8 @@ static void recall_move(struct world *w, const struct reconcile_guest *g)
 	j->destination = w->routes[g->move] >> 4;
 }
 
-/* Finds the job by what was told so far. */
-static void recall(struct world *w)
+/* Tries to find the job's true copy among the reports received so far. */
+static void try_find_job(struct world *w)
 {
 	struct reconcile_found found[NODES * SLOTS];
 	struct recall r = w->recall;
@@ -398,7 +400,7 @@ static void recall(struct world *w)
 		.node = w->disk.node + 1U,
 		.move = w->disk.move,
 	};
-	size_t count = all_found(w, found);
+	size_t count = collect_copies(w, found);
 	bool all = has_told(w, 0) && has_told(w, 1) && has_told(w, 2);
 	int i = reconcile_find_true_copy(&record, found, count, all);
 
@@ -408,7 +410,7 @@ static void recall(struct world *w)
 	memset(&w->recall, 0, sizeof(w->recall));
 	if (i < 0) {
 		if (!w->excused)
-			sim_complain("the job is not found though nothing of it has died");
+			sim_complain("the job is not found though no copy has died");
 		job_is_over(w);
 	} else {
 		w->journal.gen = (uint8_t)found[i].guest.gen;
@@ -421,7 +423,7 @@ static void recall(struct world *w)
 			guest_list(w, node, r.list[node]);
 }
 
-/* A copy has ended that was told to run: its row says so from now on. */
+/* Marks a copy as ended in the stored list of @node. */
 static void recall_exited(struct world *w, unsigned int node, unsigned int gen)
 {
 	struct sim_msg *list = &w->recall.list[node];
@@ -447,7 +449,7 @@ static void recall_message(struct world *w, unsigned int node, struct sim_msg ms
 	} else {
 		return;
 	}
-	recall(w);
+	try_find_job(w);
 }
 
 void home_link_down(struct world *w, unsigned int node)
@@ -470,7 +472,7 @@ void home_message(struct world *w, unsigned int node, struct sim_msg msg)
 		guest_list(w, node, msg);
 		return;
 	case SIM_EXITED:
-		exited(w, node, msg.gen);
+		handle_exited(w, node, msg.gen);
 		return;
 	default:
 		break;
@@ -485,7 +487,7 @@ void home_node_dead(struct world *w, unsigned int node)
 {
 	if (w->recall.on) {
 		w->recall.told[node] = 2;
-		recall(w);
+		try_find_job(w);
 		return;
 	}
 	if (w->arbiter.on)

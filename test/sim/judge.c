@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What must be true of the checker's cluster at any moment, and after it has come to rest.
+ * Checks the invariants of the hand-over checker: those that hold in every state, and those that
+ * hold once the cluster has come to rest. Also prints states for traces.
  */
 #include "test/sim/world.h"
 #include <stdio.h>
@@ -13,19 +14,19 @@ static bool is_thawed(const struct copy *c)
 	return c->guest == GUEST_RUNNING || c->guest == GUEST_DUMPING;
 }
 
-static bool runs(const struct world *w, unsigned int node, const struct copy *c)
+static bool is_running(const struct world *w, unsigned int node, const struct copy *c)
 {
 	return is_thawed(c) && !w->nodes[node].held;
 }
 
 static void judge_copy(const struct world *w, unsigned int node, const struct copy *c)
 {
-	if (!runs(w, node, c) || w->journal.gen == 0)
+	if (!is_running(w, node, c) || w->journal.gen == 0)
 		return;
 	if (c->gen > w->journal.gen)
 		sim_complain("a copy runs that was never committed");
 	if (c->gen == w->journal.gen && node != w->journal.node)
-		sim_complain("a copy runs where the journal does not have it");
+		sim_complain("a copy runs on another node than the journal says");
 }
 
 void judge_state(const struct world *w)
@@ -35,7 +36,7 @@ void judge_state(const struct world *w)
 	for (unsigned int i = 0; i < NODES * SLOTS; i++) {
 		const struct copy *c = &w->nodes[i / SLOTS].copies[i % SLOTS];
 
-		thawed += runs(w, i / SLOTS, c);
+		thawed += is_running(w, i / SLOTS, c);
 		whole += guest_matters(c);
 		judge_copy(w, i / SLOTS, c);
 	}
@@ -55,7 +56,7 @@ static bool has_timer(const struct world *w)
 	return false;
 }
 
-/* A second passes, or, if @long_enough, as much as it takes to give up. */
+/* Fires the retry timers and, if @long_enough, the give-up timers too. */
 static void wait_a_while(struct world *w, bool long_enough)
 {
 	uint8_t faults = long_enough ? 1 : 0;
@@ -82,14 +83,14 @@ static void judge_end(const struct world *w)
 		else if (c->guest != GUEST_FREE)
 			others++;
 		if (c->role != 0)
-			sim_complain("at rest, a machine is left");
+			sim_complain("at rest, a state machine is still active");
 	}
 	if (w->journal.gen != 0 && w->nodes[w->journal.node].held)
-		sim_complain("at rest, the job stands still");
+		sim_complain("at rest, the job is still frozen");
 	if (w->recall.on)
 		sim_complain("at rest, the job has not been found");
 	if (w->arbiter.on || w->journal.phase != HANDOVER_PHASE_NONE)
-		sim_complain("at rest, a move is left");
+		sim_complain("at rest, a move is unfinished");
 	if (others > 0)
 		sim_complain("at rest, a copy is left that is not the job's");
 	if (w->journal.gen == 0 && !w->excused)
@@ -100,7 +101,7 @@ static void judge_end(const struct world *w)
 		sim_complain("at rest, the job lives without its deputy");
 }
 
-/* Worlds that are known to come to rest. Most ways there soon meet one of an earlier way. */
+/* Cache of the hashes of worlds known to come to rest. Most paths soon join an earlier one. */
 static uint64_t rested[1 << 20];
 
 void judge_forget(void)
@@ -108,15 +109,15 @@ void judge_forget(void)
 	memset(rested, 0, sizeof(rested));
 }
 
-static uint64_t *place(uint64_t hash)
+static uint64_t *cache_slot(uint64_t hash)
 {
 	return &rested[hash & (sizeof(rested) / sizeof(rested[0]) - 1)];
 }
 
-static void remember_way(const uint64_t *way, size_t count)
+static void remember_path(const uint64_t *way, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		*place(way[i]) = way[i];
+		*cache_slot(way[i]) = way[i];
 }
 
 void judge_rest(struct world w, bool verbose)
@@ -129,12 +130,12 @@ void judge_rest(struct world w, bool verbose)
 	sim_overflow = false;
 	for (steps = 0; !sim_violation; steps++) {
 		if (steps == REST_STEPS) {
-			sim_complain("it does not come to rest");
+			sim_complain("the cluster does not come to rest");
 			break;
 		}
 		way[steps] = world_hash(&w);
-		if (!verbose && *place(way[steps]) == way[steps]) {
-			remember_way(way, steps);
+		if (!verbose && *cache_slot(way[steps]) == way[steps]) {
+			remember_path(way, steps);
 			return;
 		}
 		if (!act_work(&w)) {
@@ -145,10 +146,10 @@ void judge_rest(struct world w, bool verbose)
 		judge_state(&w);
 	}
 	if (sim_overflow)
-		sim_complain("a queue runs full on the way to rest");
+		sim_complain("a queue overflows on the way to rest");
 	judge_end(&w);
 	if (!sim_violation)
-		remember_way(way, steps);
+		remember_path(way, steps);
 	if (verbose)
 		world_print(&w);
 }

@@ -1,4 +1,4 @@
-# The hand-over, checked by trying everything that can happen (see world.h).
+# The model checker of the hand-over (see world.h), and the generator of doc/handover.md.
 handover_check = executable('handover_check',
   'act.c',
   'explore.c',
@@ -15,7 +15,7 @@ handover_check = executable('handover_check',
 )
 test('handover_check', handover_check, args: ['--states=20000', '--walks=500'], protocol: 'tap',
   suite: ['sim', 'policy'], timeout: 180)
-# The whole search takes minutes under sanitizers, which are after other things.
+# Skip the full search under sanitizers: it takes minutes there, and they look for other bugs.
 if not sanitized
   test('handover_search', handover_check, protocol: 'tap', suite: ['sim', 'policy', 'campaign'],
     timeout: 180)

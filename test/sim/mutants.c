@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Each mutant puts one row in front of a machine's table, where it is found first.
+ * Defines the mutants (see mutants.h). Each one prepends a wrong row to a state machine's table, so
+ * that this row matches first.
  */
 #include "test/sim/mutants.h"
 #include "policy/handover/table.h"
@@ -33,7 +34,7 @@ static const struct mutant mutants[] = {
 	 ROW(SRC(NONE), ON(RECOVER), DUMPED, SOURCE_GIVING_UP, OP_TELL_ABORT)},
 	{"source goes on dumping when its daemon is restarted", HANDOVER_SOURCE,
 	 ROW(SRC(NONE), ON(RECOVER), DUMPING, SOURCE_DUMPED, OP_SEND_DUMPED, OP_TIMER_RETRY)},
-	{"source takes commit for abort", HANDOVER_SOURCE,
+	{"source treats a commit as an abort", HANDOVER_SOURCE,
 	 ROW(SRC(DUMPED), ON(COMMIT), NONE, SOURCE_THAWING, OP_TIMER_CLEAR, OP_TELL_ABORT)},
 	{"source does not pass an abort on", HANDOVER_SOURCE,
 	 ROW(SRC(DUMPED), ON(ABORT), NONE, SOURCE_DONE, OP_TIMER_CLEAR, OP_SEND_FINISHED)},
@@ -49,11 +50,11 @@ static const struct mutant mutants[] = {
 	     OP_SEND_READY, OP_TIMER_PROGRESS)},
 	{"destination drops the copy when its daemon is restarted", HANDOVER_DESTINATION,
 	 ROW(DST(NONE), ON(RECOVER), READY, DESTINATION_GIVING_UP, OP_TELL_ABORT)},
-	{"destination says failed of a copy that it does not know", HANDOVER_DESTINATION,
+	{"destination reports failure for an unknown copy", HANDOVER_DESTINATION,
 	 ROW(DST(NONE), ON(COMMIT), NONE, DESTINATION_DONE, OP_SEND_FAILED)},
-	{"destination says failed to an old MovePrepare", HANDOVER_DESTINATION,
+	{"destination answers an old MovePrepare with a failure", HANDOVER_DESTINATION,
 	 ROW(DST(NONE), ON(PREPARE), HAS_RUN, DESTINATION_DONE, OP_SEND_FAILED)},
-	{"destination lets run at once", HANDOVER_DESTINATION,
+	{"destination thaws without waiting for the decision", HANDOVER_DESTINATION,
 	 ROW(DST(RESTORING), ON(GUEST_READY), NONE, DESTINATION_THAWING, OP_SEND_READY,
 	     OP_TIMER_CLEAR, OP_TELL_COMMIT)},
 	{"arbiter commits with the source's vote alone", HANDOVER_ARBITER,
@@ -66,7 +67,7 @@ static const struct mutant mutants[] = {
 	{"arbiter does not write the decision", HANDOVER_ARBITER,
 	 ROW(ARB(DUMPED), ON(READY), NONE, ARBITER_COMMITTING, OP_COMMIT_D, OP_COMMIT_S,
 	     OP_TIMER_RETRY)},
-	{"arbiter commits though that could not be written", HANDOVER_ARBITER,
+	{"arbiter commits though the journal write failed", HANDOVER_ARBITER,
 	 ROW(ARB(DECIDING), ON(PERSIST_FAILED), NONE, ARBITER_COMMITTING, OP_COMMIT_D, OP_COMMIT_S,
 	     OP_TIMER_RETRY)},
 	{"arbiter aborts after its restart in spite of COMMIT", HANDOVER_ARBITER,
@@ -82,7 +83,7 @@ static const struct mutant mutants[] = {
 	{"arbiter aborts for the source only", HANDOVER_ARBITER,
 	 ROW(ARB(DUMPED), ON(TIMER), NONE, ARBITER_DONE, OP_ABORT_S, OP_COMMIT_D, OP_JOB_STAYS,
 	     OP_NOTE_FAILED, OP_FORGET)},
-	{"arbiter takes a dead source for a failed move after its vote", HANDOVER_ARBITER,
+	{"arbiter fails the move when the source dies after its vote", HANDOVER_ARBITER,
 	 ROW(ARB(DUMPED), ON(FAILED_S) | ON(GONE_S), NONE, ARBITER_DONE, OP_ABORT_D, OP_TIMER_CLEAR,
 	     OP_JOB_STAYS, OP_NOTE_FAILED, OP_FORGET)},
 	{"arbiter does not see that an aborted source has finished", HANDOVER_ARBITER,

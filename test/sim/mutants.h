@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Broken rules, to see that the checker finds them. Linked with --wrap=handover_table.
+ * Mutants are hand-over rules that are broken on purpose, to test that the checker detects them.
+ * They rely on linking with --wrap=handover_table.
  */
 #ifndef MOSIX_TEST_SIM_MUTANTS_H
 #define MOSIX_TEST_SIM_MUTANTS_H
@@ -12,7 +13,7 @@
 
 extern const size_t mutant_count;
 
-/* From now on the machines follow the tables with this rule broken. */
+/* Activates @mutant in the state machines' tables. MUTANT_NONE restores the real tables. */
 void mutant_choose(size_t mutant);
 const char *mutant_name(size_t mutant);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A node's daemon in the checker: the source and destination machines of the copies that it holds,
- * and what it tells home.
+ * Models a node's daemon in the hand-over checker: the source and destination state machines of its
+ * copies, and its reports to home.
  */
 #include "test/sim/world.h"
 #include <string.h>
@@ -24,13 +24,13 @@ static void init_machine(struct handover *m, const struct world *w, enum handove
 		handover_destination_init(m, w->home + 1U, ref, view);
 }
 
-static void tell(struct copy *c, uint64_t move, unsigned int what)
+static void tell_guest(struct copy *c, uint64_t move, unsigned int what)
 {
 	if (c->guest != GUEST_GONE)
 		pipe_push(&c->down, (struct word){.what = (uint8_t)what, .move = (uint8_t)move});
 }
 
-/* A new guest, started to restore. */
+/* Starts a guest in restore mode. Returns NULL and sets sim_overflow if no slot is free. */
 static struct copy *add_copy(struct world *w, unsigned int node, const struct handover_ref *ref)
 {
 	for (size_t i = 0; i < SLOTS; i++) {
@@ -56,15 +56,15 @@ static struct copy *perform_tell(struct world *w, unsigned int node, const struc
 {
 	if (command == HANDOVER_GUEST_BEGIN && m->role == HANDOVER_DESTINATION)
 		return add_copy(w, node, &m->ref);
-	tell(c, m->ref.move, command);
+	tell_guest(c, m->ref.move, command);
 	if (command == HANDOVER_GUEST_BEGIN)
 		c->view = HANDOVER_COPY_DUMPING;
 	return c;
 }
 
-/* @c is NULL for a machine made for one message, unless that one makes a copy. */
-static void perform(struct world *w, unsigned int node, const struct handover *m, struct copy *c,
-		    const struct handover_actions *acts)
+/* Performs @acts. @c is NULL if the machine has no copy; an action may then create one. */
+static void perform_actions(struct world *w, unsigned int node, const struct handover *m,
+			    struct copy *c, const struct handover_actions *acts)
 {
 	uint8_t timer = c ? c->timer : TIMER_OFF;
 
@@ -109,7 +109,7 @@ static void perform(struct world *w, unsigned int node, const struct handover *m
 	}
 }
 
-/* Gives @ev to the machine that the copy has. */
+/* Passes @ev to the state machine of the copy, if it has one. */
 void node_event(struct world *w, unsigned int node, unsigned int slot, struct handover_event ev)
 {
 	struct copy *c = &w->nodes[node].copies[slot];
@@ -122,10 +122,10 @@ void node_event(struct world *w, unsigned int node, unsigned int slot, struct ha
 	init_machine(&m, w, c->role, &ref, HANDOVER_COPY_UNKNOWN);
 	m.state = c->state;
 	if (step_machine(&m, &ev, &acts) == 0)
-		perform(w, node, &m, c, &acts);
+		perform_actions(w, node, &m, c, &acts);
 }
 
-/* What home is told of it. */
+/* Returns the state that GuestList reports for @c. */
 static enum handover_copy listed_as(const struct copy *c)
 {
 	struct handover m = {.role = c->role, .state = c->state};
@@ -149,7 +149,7 @@ static struct copy *find_copy(struct world *w, unsigned int node, unsigned int g
 	return NULL;
 }
 
-/* A message about a move that no machine here takes part in. */
+/* Handles a message about a move for which this node has no state machine. */
 static void unknown_move(struct world *w, unsigned int node, enum handover_role role,
 			 const struct handover_event *ev)
 {
@@ -167,7 +167,7 @@ static void unknown_move(struct world *w, unsigned int node, enum handover_role 
 		sim_complain("a copy takes part in two moves");
 		return;
 	}
-	perform(w, node, &m, c, &acts);
+	perform_actions(w, node, &m, c, &acts);
 }
 
 static void move_message(struct world *w, unsigned int node, struct sim_msg msg)
@@ -200,11 +200,11 @@ void node_message(struct world *w, unsigned int node, struct sim_msg msg)
 	c = find_copy(w, node, msg.gen);
 	if (!c || c->view == HANDOVER_COPY_UNKNOWN)
 		return;
-	/* Only a committed copy has this name for itself. */
+	/* Ignore uncommitted copies: a generation is unique only once it is committed. */
 	if (listed_as(c) == HANDOVER_COPY_RESTORING || listed_as(c) == HANDOVER_COPY_READY)
 		return;
 	if (msg.kind == SIM_KILL)
-		tell(c, 0, TELL_KILL);
+		tell_guest(c, 0, TELL_KILL);
 	else if (c->view == HANDOVER_COPY_ENDED)
 		memset(c, 0, sizeof(*c));
 }
@@ -220,7 +220,7 @@ static bool all_known(const struct world *w, unsigned int node)
 	return true;
 }
 
-/* GuestList, if it is due and can be complete. Sooner or later: other messages may go before it. */
+/* Sends GuestList if it is due and all guests are known. Other messages may overtake it. */
 bool node_send_list(struct world *w, unsigned int node)
 {
 	struct node *n = &w->nodes[node];
@@ -262,7 +262,7 @@ void node_link(struct world *w, unsigned int node, bool up)
 		node_event(w, node, i, ev);
 }
 
-static void hello(struct world *w, unsigned int node, unsigned int slot, struct word word)
+static void handle_hello(struct world *w, unsigned int node, unsigned int slot, struct word word)
 {
 	struct copy *c = &w->nodes[node].copies[slot];
 
@@ -286,7 +286,7 @@ static void hello(struct world *w, unsigned int node, unsigned int slot, struct 
 		init_machine(&m, w, source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ref,
 			     word.state);
 		step_machine(&m, &ev, &acts);
-		perform(w, node, &m, c, &acts);
+		perform_actions(w, node, &m, c, &acts);
 		break;
 	}
 	default:
@@ -299,7 +299,7 @@ static void send_exited(struct world *w, unsigned int node, const struct copy *c
 	send_to_home(w, node, (struct sim_msg){.kind = SIM_EXITED, .gen = c->gen});
 }
 
-/* What the daemon believes after an event of the guest. */
+/* Updates the daemon's view of the copy after an event from its guest. */
 static void update_view(struct copy *c, const struct word *word)
 {
 	switch ((enum handover_guest_event)word->what) {
@@ -330,7 +330,7 @@ static bool was_the_job(const struct copy *c)
 	       c->view == HANDOVER_COPY_DUMPED;
 }
 
-/* The daemon reads a word of its guest. */
+/* Lets the daemon handle the next message from the guest. */
 void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = &w->nodes[node].copies[slot];
@@ -340,7 +340,7 @@ void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 	bool died = word.what == HANDOVER_GUEST_DIED && was_the_job(c);
 
 	if (word.what == SAY_HELLO) {
-		hello(w, node, slot, word);
+		handle_hello(w, node, slot, word);
 	} else {
 		update_view(c, &word);
 		if (own)
@@ -359,7 +359,7 @@ void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 	}
 }
 
-/* The daemon is killed: its machines are gone, the guests stay. */
+/* Handles the death of the daemon: its state machines are lost, and the guests stay. */
 void node_lost_daemon(struct world *w, unsigned int node)
 {
 	for (size_t i = 0; i < SLOTS; i++) {

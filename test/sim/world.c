@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Queues and links of the checker's cluster, and the way between its bytes and the machines'
- * structures. Nodes count from 0 here, from 1 in the machines.
+ * Implements the queues and links of the checker's cluster, and converts between its compact state
+ * and the structures of the state machines. Nodes count from 0 here and from 1 in the machines.
  */
 #include "test/sim/world.h"
 #include "policy/handover/table.h"
@@ -103,7 +103,7 @@ struct word pipe_pop(struct pipe *p)
 
 void stale_add(struct world *w, unsigned int node, bool to_home, struct sim_msg msg)
 {
-	/* A list is what a connection begins with: one of an old connection is not looked at. */
+	/* A GuestList belongs to its connection: home ignores one from an old connection. */
 	if (msg.kind == SIM_LIST)
 		return;
 	for (size_t i = 0; i < STALE; i++) {
@@ -141,7 +141,7 @@ void send_to_home(struct world *w, unsigned int node, struct sim_msg msg)
 		line_push(&n->to_home, msg);
 }
 
-/* Notes which row is taken. */
+/* Runs handover_step(), and records in sim_rows which row it takes. */
 int step_machine(struct handover *m, const struct handover_event *ev, struct handover_actions *acts)
 {
 	const struct handover_row *row = handover_find_row(m, ev);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A small cluster for checking the hand-over: three nodes, one job, daemons that drive the real
- * machines of policy/ as mosixd does, guests, links, a journal, and everything that can break.
- * A world is a plain value without pointers: it is copied, compared and hashed as bytes.
+ * The model of the hand-over checker: three nodes, one job, guests, links, a journal, all kinds of
+ * faults, and daemons that drive the real state machines of policy/handover/ as mosixd does. A
+ * world is a plain value without pointers, so it can be copied, compared and hashed as bytes.
  */
 #ifndef MOSIX_TEST_SIM_WORLD_H
 #define MOSIX_TEST_SIM_WORLD_H
@@ -16,9 +16,9 @@
 enum {
 	NODES = 3,
 	SLOTS = 2, /* copies per node */
-	LINE = 7,  /* messages under way in one direction of a link */
+	LINE = 7,  /* messages in flight in one direction of a link */
 	PIPE = 4,  /* the same between daemon and guest */
-	STALE = 2, /* messages of an earlier connection that may still turn up */
+	STALE = 2, /* messages of an earlier connection that may still arrive */
 	JOB = 7,
 	MOVES = 8,
 	SIM_COMMITTED = 15, /* in SIM_LIST: a frozen source that was told to die */
@@ -31,7 +31,7 @@ enum { FLAG_COMMIT = 1, FLAG_SOURCE = 2, FLAG_REFUSED = 4 };
 
 struct sim_msg {
 	uint8_t kind;
-	uint8_t move; /* of SIM_LIST: the three bytes hold two rows of 12 bits */
+	uint8_t move; /* in SIM_LIST, move, gen and flags hold two rows of 12 bits */
 	uint8_t gen;
 	uint8_t flags;
 };
@@ -41,7 +41,7 @@ struct line {
 	struct sim_msg msg[LINE];
 };
 
-/* What a guest process really does. Thawed: RUNNING and DUMPING. */
+/* The real state of a guest process. The job is thawed in RUNNING and DUMPING. */
 enum guest {
 	GUEST_FREE, /* no such copy */
 	GUEST_RUNNING,
@@ -53,10 +53,10 @@ enum guest {
 	GUEST_RESTORING,
 	GUEST_READY,
 	GUEST_ENDED,
-	GUEST_GONE, /* tree and guest are dead; its last words have not been read */
+	GUEST_GONE, /* guest and job processes are dead; the last event is still unread */
 };
 
-/* Words between a guest and its daemon: HANDOVER_GUEST_* events or commands, and these. */
+/* Messages between guest and daemon, besides the HANDOVER_GUEST_* events and commands. */
 enum { SAY_HELLO = 32, TELL_KILL };
 
 struct word {
@@ -75,10 +75,10 @@ enum { TIMER_OFF, TIMER_RETRY, TIMER_GIVE_UP };
 struct copy {
 	uint8_t guest; /* enum guest */
 	uint8_t gen;
-	uint8_t move;      /* the guest's: in which it takes or took part */
+	uint8_t move;      /* the guest's current or last move */
 	uint8_t got;       /* destination: the images are here */
-	uint8_t connected; /* to the daemon that runs now */
-	uint8_t view;      /* what the daemon believes: enum handover_copy */
+	uint8_t connected; /* to the current daemon */
+	uint8_t view;      /* the daemon's view: enum handover_copy */
 	uint8_t role;      /* of the daemon's machine: HANDOVER_SOURCE, ..., 0 = none */
 	uint8_t state;
 	uint8_t ref_move;
@@ -90,10 +90,10 @@ struct copy {
 struct node {
 	uint8_t up;          /* the daemon runs */
 	uint8_t list_due;    /* GuestList is to be sent as soon as all guests are known */
-	uint8_t held;        /* detached jobs stand still here until home asks for them */
+	uint8_t held;        /* detached jobs are frozen here until home confirms them */
 	uint8_t whole;       /* the connection with home is not cut */
-	uint8_t home_sees;   /* it up */
-	uint8_t node_sees;   /* it up */
+	uint8_t home_sees;   /* home considers the connection up */
+	uint8_t node_sees;   /* this node considers the connection up */
 	struct line to_node; /* from home */
 	struct line to_home;
 	struct copy copies[SLOTS];
@@ -123,41 +123,41 @@ struct stale {
 	struct sim_msg msg;
 };
 
-/* What may still go wrong, and how often. */
+/* How many more events of each kind the search may inject. */
 struct budget {
 	uint8_t faults;
 	uint8_t moves;
-	uint8_t ends;  /* exits by itself, kills by the user */
+	uint8_t ends;  /* exits of the job and deaths of the deputy */
 	uint8_t noise; /* stale and repeated messages, reports of progress */
 };
 
-/* Home has lost its journal: what the nodes have told since. */
+/* The nodes' reports since home lost its journal in a reboot. */
 struct recall {
 	uint8_t on;
-	uint8_t told[NODES]; /* 1: it has; 2: it is dead */
+	uint8_t told[NODES]; /* 0: no report yet; 1: has reported; 2: is dead */
 	struct sim_msg list[NODES];
 };
 
 struct world {
 	uint8_t home;
-	uint8_t guessed;  /* the job was found without a node that was declared dead */
-	uint8_t detached; /* there is no deputy, and a record on disk */
+	uint8_t guessed;  /* a dead node's report was missing when home found the job */
+	uint8_t detached; /* the job has no deputy, and has a record on disk */
 	uint8_t must_end; /* the deputy is dead */
 	uint8_t last_move;
-	uint8_t excused; /* a copy died that the job may have depended on, or it was to end */
+	uint8_t excused; /* the job may end: a needed copy died, or it was meant to end */
 	struct journal journal;
-	struct journal disk; /* as it was when it was written last */
+	struct journal disk; /* the journal as last written to disk */
 	struct recall recall;
-	uint8_t routes[MOVES]; /* of each move: its source and, times 16, its destination */
+	uint8_t routes[MOVES]; /* for each move: source | destination << 4 */
 	struct arbiter arbiter;
 	struct budget budget;
 	struct stale stale[STALE];
 	struct node nodes[NODES];
 };
 
-/* What is wrong with the world, or with what the machines did; NULL = nothing yet. */
+/* Describes the first violation found; NULL if there is none yet. */
 extern const char *sim_violation;
-/* A queue ran full in the last step: the step lies outside of what is explored. */
+/* Set if a queue overflowed in the last step. The search then skips that step. */
 extern bool sim_overflow;
 /* How many more actions the arbiter's daemon performs before it is killed; negative = all. */
 extern int sim_interrupt;
@@ -167,7 +167,7 @@ extern uint8_t sim_rows[3][64];
 void sim_complain(const char *what);
 
 void world_init(struct world *w, unsigned int home, unsigned int start);
-/* There is no deputy: the job outlives a reboot of its home. */
+/* Makes the job detached: it has no deputy, and survives a reboot of its home. */
 void world_detach(struct world *w);
 
 uint64_t world_hash(const struct world *w);
@@ -187,7 +187,7 @@ struct sim_msg msg_of(const struct handover *m, const struct handover_action *a)
 struct handover_event event_of(unsigned int from, struct sim_msg msg);
 uint8_t timer_of(uint32_t ms);
 
-/* home.c: what the home's daemon does */
+/* home.c: home's daemon */
 bool home_is_writing(const struct world *w);
 struct handover_job journal_job(const struct world *w);
 void home_start(struct world *w, unsigned int destination);
@@ -200,7 +200,7 @@ void home_restart(struct world *w);
 void home_reboot(struct world *w);
 void home_link_down(struct world *w, unsigned int node);
 
-/* node.c: what a daemon does for the copies on its node, and what the guests do */
+/* node.c and guest.c: a node's daemon and its guests */
 void node_message(struct world *w, unsigned int node, struct sim_msg msg);
 void node_event(struct world *w, unsigned int node, unsigned int slot, struct handover_event ev);
 void node_link(struct world *w, unsigned int node, bool up);
@@ -216,36 +216,36 @@ bool guest_exit(struct world *w, unsigned int node, unsigned int slot);
 bool guest_die(struct world *w, unsigned int node, unsigned int slot);
 bool guest_matters(const struct copy *c);
 
-/* act.c: everything that can happen next */
+/* act.c: the actions. Each comment starts with the fields of struct act that the action uses. */
 enum act_kind {
-	ACT_TO_HOME,       /* node: next message from it is handled */
-	ACT_TO_NODE,       /* node */
-	ACT_STALE,         /* index: a message of an old connection, or a second time */
-	ACT_WORD,          /* node, slot: the daemon reads a word of its guest */
-	ACT_COMMAND,       /* node, slot: the guest reads one of its daemon */
-	ACT_LIST,          /* node: tells home what it has */
+	ACT_TO_HOME,       /* node: home handles the next message from it */
+	ACT_TO_NODE,       /* node: handles the next message from home */
+	ACT_STALE,         /* index: an old or duplicated message arrives */
+	ACT_WORD,          /* node, slot: the daemon reads a message from the guest */
+	ACT_COMMAND,       /* node, slot: the guest reads a command from the daemon */
+	ACT_LIST,          /* node: sends GuestList to home */
 	ACT_HELLO,         /* node, slot: guest finds the new daemon */
-	ACT_PROGRESS,      /* node, slot: the guest gets on with its dump or restore */
+	ACT_PROGRESS,      /* node, slot: the guest's dump or restore advances */
 	ACT_PERSISTED,     /* the journal is written */
-	ACT_SYNC,          /* … to disk */
-	ACT_HOME_TIMER,    /* the arbiter's */
-	ACT_TIMER,         /* node, slot */
+	ACT_SYNC,          /* the journal reaches the disk */
+	ACT_HOME_TIMER,    /* the arbiter's timer fires */
+	ACT_TIMER,         /* node, slot: the copy's timer fires */
 	ACT_DETECT_HOME,   /* node, what: home sees that the connection is cut */
-	ACT_DETECT_NODE,   /* node, what */
-	ACT_CONNECT,       /* node */
-	ACT_RESTART,       /* node: the daemon */
-	ACT_START,         /* node: a move to it is wanted */
+	ACT_DETECT_NODE,   /* node, what: the node sees that the connection is cut */
+	ACT_CONNECT,       /* node: its link with home comes up */
+	ACT_RESTART,       /* node: its daemon restarts */
+	ACT_START,         /* node: a move to it is requested */
 	ACT_FAIL,          /* node, slot: dump or restore fails. From here on: faults */
 	ACT_EXIT,          /* node, slot: the job exits */
 	ACT_DIE,           /* node, slot: the guest is killed */
-	ACT_GIVE_UP,       /* the user does not want the move any more */
+	ACT_GIVE_UP,       /* the user cancels the move */
 	ACT_KILL,          /* the deputy dies */
 	ACT_NOT_PERSISTED, /* the journal cannot be written */
-	ACT_CUT,           /* node: the connection */
-	ACT_CRASH,         /* node: the daemon */
-	ACT_INTERRUPT,     /* node, what: home's daemon, in the middle of a message from it */
-	ACT_POWER,         /* node: all that runs on it */
-	ACT_DEAD,          /* node: declared dead */
+	ACT_CUT,           /* node: its connection with home is cut */
+	ACT_CRASH,         /* node: its daemon is killed */
+	ACT_INTERRUPT,     /* node, what: home's daemon dies while handling its message */
+	ACT_POWER,         /* node: loses power */
+	ACT_DEAD,          /* node: is declared dead */
 	ACT_TWICE,         /* node, what: the next message will come twice */
 	ACT_REPORT,        /* node, slot: the guest reports progress */
 	ACT_KINDS,
@@ -257,20 +257,23 @@ struct act {
 	uint8_t what;
 };
 
-/* Does it, if it can happen now. */
+/* Performs @act. Returns false, with @w unchanged, if it is not possible now. */
 bool act_do(struct world *w, struct act act);
-/* One thing gets done, whatever is next in a fixed order; no faults, no timers. */
+/*
+ * Performs the first possible action in a fixed order, without faults or timers. Returns false if
+ * there is none.
+ */
 bool act_work(struct world *w);
-/* All that might happen; some cannot just now. Returns how many. */
+/* act_list() lists all actions, whether or not they are possible now, and returns the count. */
 #define ACTS_MAX 160
 size_t act_list(struct act ret[ACTS_MAX]);
 void act_print(struct act act);
 
 /* judge.c */
-/* Forgets what came to rest: the rules have changed. */
+/* Clears the cache of worlds that came to rest. Call it when the tables change. */
 void judge_forget(void);
 void judge_state(const struct world *w);
-/* Without further faults, does everything come to rest, and rightly? */
+/* Checks that, without further faults, the cluster comes to rest in a correct state. */
 void judge_rest(struct world w, bool verbose);
 void world_print(const struct world *w);
 
