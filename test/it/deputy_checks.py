@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What a user expects of a program, checked for programs that mosix-run runs.
+"""Checks that a program under mosix-run behaves as it does without: exit status, streams, signals and terminal.
 
 usage: deputy_checks.py [-l] [NAME...]
 
-Needs mosix-run in $PATH and a daemon behind it, real or fake. $JOB_OPTIONS are options of
-mosix-run for every job ("-n n2"), $BULK_MB says how much goes through pipes (default 8).
-Prints TAP; -l lists the names; a name may be given more than once.
+Needs mosix-run in $PATH and a real or fake daemon. $JOB_OPTIONS holds options of mosix-run for
+every job ("-n n2"); $BULK_MB is the number of MiB sent through pipes (default 8).
+Prints TAP. -l lists the names of the checks; a name may be given more than once.
 """
 import ctypes
 import fcntl
@@ -25,7 +25,7 @@ import termios
 import time
 
 RUN = "mosix-run " + os.environ.get("JOB_OPTIONS", "")
-PATIENCE = 5  # times the seconds that an idle machine needs: how busy it is decides no check
+PATIENCE = 5  # factor on the timeouts for an idle machine, so that load fails no check
 BULK = int(os.environ.get("BULK_MB", "8")) << 20
 checks = []
 
@@ -51,12 +51,12 @@ def wait_for(f, what, seconds=10):
     end = time.monotonic() + seconds * PATIENCE
     while not f():
         if time.monotonic() > end:
-            raise Failed("after %g s still not: %s" % (seconds, what))
+            raise Failed("timed out after %g s waiting for: %s" % (seconds, what))
         time.sleep(0.02)
 
 
 def bash(script, stdin=b"", timeout=60, **kw):
-    """Runs a script in which "run" stands for mosix-run; status, stdout, stderr."""
+    """Runs a script in which "run" stands for mosix-run. Returns its status, stdout and stderr."""
     script = "run() { %s \"$@\"; }\n" % RUN + script
     with subprocess.Popen(["bash", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, start_new_session=True, **kw) as p:
@@ -69,12 +69,12 @@ def bash(script, stdin=b"", timeout=60, **kw):
 
 
 def same(script):
-    """The script has the same effect with and without mosix-run."""
+    """Checks that the script has the same effect with and without mosix-run."""
     equal(bash(script), bash("run() { \"$@\"; }\n" + script), script)
 
 
 def start(*command, **kw):
-    """A job as a child of this process, in a group of its own as a shell would start it."""
+    """Starts a job as a child of this process, in its own process group as a shell would."""
     return subprocess.Popen(RUN.split() + list(command), process_group=0, **kw)
 
 
@@ -91,12 +91,12 @@ def state(pid):
         return f.read().rsplit(")", 1)[1].split()[0]
 
 
-# The child itself says when it runs. It would miss a ^C that comes while the shell forks, and the shell waits for it.
+# The child itself prints "ready". It would miss a ^C that arrives while the shell forks, and the shell would wait.
 SHELL_WITH_CHILD = "sh -c 'perl -e \"warn q(ready); sleep 100\"; echo no'"
 
 
 def running(mark):
-    """The processes "sleep MARK" on this machine."""
+    """Returns the pids of the processes "sleep MARK" on this machine."""
     found = []
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
@@ -110,12 +110,12 @@ def running(mark):
 
 
 def unique():
-    """A number of seconds to sleep that nobody else sleeps."""
+    """Returns a unique duration for sleep(1), by which the process can be found."""
     return "100.%09d" % (time.time_ns() % 1000000000)
 
 
 def runs_elsewhere(mark):
-    """Whether the daemon says so of the job that sleeps so long."""
+    """Returns true if the daemon reports the job "sleep MARK" as running."""
     if not os.environ.get("JOB_OPTIONS"):
         return False
     out = subprocess.run(["mosixctl", "ps", "--json"], capture_output=True).stdout
@@ -123,27 +123,27 @@ def runs_elsewhere(mark):
 
 
 def wait_running(mark):
-    """Until the job that sleeps so long runs."""
+    """Waits until the job "sleep MARK" runs."""
     wait_for(lambda: running(mark) or runs_elsewhere(mark), "the job runs")
 
 
-# ------------------------------------------------------------------ status and surroundings
+# ------------------------------------------------------------------ status and environment
 
 
-@check("exit statuses arrive")
+@check("the exit status is passed on")
 def exit_status():
     for n in 0, 1, 42, 255:
         equal(bash("run sh -c 'exit %d'" % n)[0], n, "status")
 
 
-@check("death by a signal looks like the program's own")
+@check("mosix-run dies of the same signal as the program")
 def signal_status():
     for sig in signal.SIGTERM, signal.SIGKILL, signal.SIGSEGV, signal.SIGUSR1:
         p = start("sh", "-c", "kill -%d $$" % sig)
         equal(ended(p), -sig, "status")
 
 
-@check("a program that is not there gives 127, one that is none 126")
+@check("a missing program gives status 127, a file that is not executable 126")
 def cannot_run():
     status, _, err = bash("run /nonexistent/program")
     equal(status, 127, "status")
@@ -154,7 +154,7 @@ def cannot_run():
     equal(bash("run /etc")[0], 126, "status")
 
 
-@check("without a daemon it says what to do, status 126")
+@check("without a daemon, mosix-run says how to start it and exits with 126")
 def no_daemon():
     status, _, err = bash("MOSIX_CONTROL=/nonexistent run true")
     equal(status, 126, "status")
@@ -168,13 +168,13 @@ def usage():
     equal(bash("mosix-run")[0], 125, "status")
 
 
-@check("options behind the program are the program's")
+@check("options after the program's name go to the program")
 def in_order():
     equal(bash("run echo -n --help -v")[1], b"--help -v", "output")
     equal(bash("run -- echo -h")[1], b"-h\n", "output")
 
 
-@check("arguments of any kind arrive as they are")
+@check("arguments of any kind arrive unchanged")
 def arguments():
     same("run printf '<%s>' '' ' a  b ' $'new\\nline' '*' $'\\xff\\x01' 'ü' \"$(printf '%0100000d' 7)\"")
 
@@ -190,7 +190,7 @@ def surroundings():
 # ---------------------------------------------------------------------------------- streams
 
 
-@check("much goes through both pipes and comes out the same")
+@check("bulk data passes through standard input and output unchanged")
 def bulk():
     block = os.urandom(1 << 20)
     data = block * (BULK >> 20)
@@ -198,20 +198,20 @@ def bulk():
     equal(hashlib.sha256(out).digest(), hashlib.sha256(data).digest(), "digest of the output")
 
 
-@check("nothing, an empty pipe and a closed descriptor as standard input are the end of file")
+@check("/dev/null, an empty pipe and a closed descriptor as standard input give end of file")
 def empty_stdin():
     equal(bash("run cat </dev/null"), (0, b"", b""))
     equal(bash("run cat"), (0, b"", b""))
     equal(bash("run wc -c <&-")[1].strip(), b"0", "bytes read")
 
 
-@check("closed and null outputs do not disturb")
+@check("a job runs with its outputs closed or on /dev/null")
 def closed_output():
     equal(bash("run echo a >&-; echo $?")[1][-2:], b"0\n", "status")
     equal(bash("run sh -c 'echo a; echo b >&2' 2>&- >/dev/null; echo $?")[1], b"0\n", "status")
 
 
-@check("standard error is apart")
+@check("standard error is separate from standard output")
 def stderr_apart():
     equal(bash("run sh -c 'echo out; echo err >&2'"), (0, b"out\n", b"err\n"))
 
@@ -235,7 +235,7 @@ def files():
             equal(f.read(), "x\ny\nz\n", "file")
 
 
-@check("what the job leaves of a file is there for the next command")
+@check("the next command can read the part of an input file that the job did not read")
 def give_back():
     with tempfile.NamedTemporaryFile() as f:
         f.write(b"".join(b"%07d\n" % i for i in range(100000)))
@@ -248,14 +248,14 @@ def give_back():
         equal(got.strip(), b"0", "left over")
 
 
-@check("a reader that goes away ends the writer, and is not waited for")
+@check("closing the reading end of a pipe ends the writer at once")
 def sigpipe():
     equal(bash("run yes | head -n 1; echo ${PIPESTATUS[0]}")[1], b"y\n141\n", "output")
     equal(bash("yes | run head -n 1; echo ${PIPESTATUS[0]}")[1], b"y\n141\n", "output")
     equal(bash("run sh -c 'exec <&-; sleep 0.3; echo x' < <(yes)")[1], b"x\n", "output")
 
 
-@check("an output that is closed early reaches its reader")
+@check("the reader gets end of file when the job closes its output early")
 def early_end():
     equal(bash("run sh -c 'echo a; exec >&-; sleep 0.2' | cat; echo ${PIPESTATUS[0]}")[1], b"a\n0\n", "output")
     p = start("sh", "-c", "exec >&-; sleep 100", stdout=subprocess.PIPE)
@@ -306,7 +306,7 @@ def fatal_signal():
 @check("signals work while nobody reads the output")
 def full_output():
     p = start("yes", stdout=subprocess.PIPE)
-    wait_for(lambda: state(p.pid) == "S", "it waits")
+    wait_for(lambda: state(p.pid) == "S", "mosix-run sleeps")
     time.sleep(0.5)
     p.terminate()
     equal(ended(p), -signal.SIGTERM, "status")
@@ -322,7 +322,7 @@ def nohup():
     equal(p.communicate(b"still\n", 10 * PATIENCE)[0], b"still\n", "output")
 
 
-@check("a job that stops is seen to stop, and goes on")
+@check("mosix-run stops when the job stops itself, and SIGCONT continues both")
 def stop():
     p = start("sh", "-c", "kill -STOP $$; echo on", stdout=subprocess.PIPE)
     wait_for(lambda: state(p.pid) == "T", "mosix-run stopped")
@@ -342,9 +342,9 @@ def tstp():
     p.stdout.read()
     select.select([p.stdout], [], [], 5 * PATIENCE)
     if not p.stdout.read():
-        raise Failed("the job does not go on")
+        raise Failed("the job does not continue")
     if state(p.pid) == "T":
-        raise Failed("mosix-run is stopped still")
+        raise Failed("mosix-run is still stopped")
     p.terminate()
     equal(ended(p), -signal.SIGTERM, "status")
 
@@ -352,7 +352,7 @@ def tstp():
 @check("kill -STOP of mosix-run stops the job, kill -CONT continues both")
 def sigstop():
     if "MOSIX_CONTROL" in os.environ:
-        return  # the daemon sees to it, and this one is none
+        return  # this needs the real daemon, not the fake one
     with tempfile.TemporaryDirectory() as d:
         count = os.path.join(d, "count")
         p = start("bash", "-c", "while :; do echo >>%s; sleep 0.05; done" % count)
@@ -374,7 +374,7 @@ def sigstop():
             p.send_signal(signal.SIGSTOP)
             wait_for(lambda: state(p.pid) == "T" and not grows(), "the job has stopped")
             p.send_signal(signal.SIGCONT)
-        wait_for(grows, "the job goes on")
+        wait_for(grows, "the job continues")
         wait_for(lambda: state(p.pid) == "S", "mosix-run waits")
         p.terminate()
         equal(ended(p), -signal.SIGTERM, "status")
@@ -407,7 +407,7 @@ def title():
 
 
 class Terminal:
-    """An interactive shell on a terminal, and somebody who types and reads."""
+    """An interactive shell on a pseudo-terminal, with methods to type and to read."""
 
     PROMPT = "@> "
 
@@ -429,7 +429,7 @@ class Terminal:
         os.write(self.fd, text.encode())
 
     def expect(self, pattern, seconds=10):
-        """Reads until the pattern; returns what came before it."""
+        """Reads until @pattern matches, and returns the text before the match."""
         end = time.monotonic() + seconds * PATIENCE
         while True:
             m = re.search(pattern, self.seen)
@@ -439,7 +439,7 @@ class Terminal:
                 return before
             left = end - time.monotonic()
             if left <= 0 or not select.select([self.fd], [], [], left)[0]:
-                raise Failed("%r did not come, but %r" % (pattern, self.seen))
+                raise Failed("expected %r, got %r" % (pattern, self.seen))
             try:
                 got = os.read(self.fd, 65536).decode("latin-1")
                 self.seen += got
@@ -448,7 +448,7 @@ class Terminal:
                 raise Failed("terminal closed; %r" % self.seen) from e
 
     def command(self, text):
-        """A command that ends; returns what it printed."""
+        """Types a command, waits for the next prompt, and returns the command's output."""
         self.type(text + "\n")
         self.expect(re.escape(text.split("\n")[-1]) + "\r*\n")
         return self.expect("(?<![^\n])" + self.PROMPT).replace("\r", "")
@@ -517,7 +517,7 @@ def ctrl_backslash():
         equal(t.command("echo $?"), "131\n", "status")
 
 
-@check("^Z, fg, what is typed, ^D")
+@check("^Z stops the job, fg continues it, and it reads typed lines until ^D")
 def ctrl_z():
     with Terminal() as t:
         t.begin("run cat")
@@ -528,7 +528,7 @@ def ctrl_z():
             t.type("\x1a")
             t.expect("Stopped.*\n.*" + t.PROMPT)
             equal(bool(t.modes()[3] & termios.ICANON), True, "cooked for the shell")
-            equal(t.command("echo shell"), "shell\n", "the shell's own")
+            equal(t.command("echo shell"), "shell\n", "output of the shell")
             t.begin("fg")
             t.wait_raw()
             t.type("two\n")
@@ -572,7 +572,7 @@ def background_input():
     with Terminal() as t:
         t.begin("run sh -c 'read x; echo \"<$x>\"; read y; echo \"<$y>\"' &")
         t.expect(t.PROMPT)
-        wait_for(lambda: re.search("Stopped.*tty input", t.command("jobs -l")), "stopped by its input")
+        wait_for(lambda: re.search("Stopped.*tty input", t.command("jobs -l")), "stopped by terminal input")
         t.begin("bg")
         t.expect(t.PROMPT)
         wait_for(lambda: re.search("Stopped.*tty input", t.command("jobs -l")), "stopped once more")
@@ -584,7 +584,7 @@ def background_input():
         t.expect("Stopped.*\n.*" + t.PROMPT)
         t.begin("bg")
         t.expect(t.PROMPT)
-        wait_for(lambda: re.search("Stopped.*tty input", t.command("jobs -l")), "and by its second input")
+        wait_for(lambda: re.search("Stopped.*tty input", t.command("jobs -l")), "stopped by its second read")
         t.begin("fg")
         t.wait_raw()
         t.type("two\n")
@@ -602,7 +602,7 @@ def background_modes():
         t.expect(t.PROMPT)
 
 
-@check("a job in the background of no shell does not stop for good")
+@check("an orphaned background job that reads the terminal does not loop between stop and continue")
 def background_orphan():
     with Terminal() as t:
         t.begin("(run sh -c 'echo begun; sleep 0.5; read x </dev/tty; echo \"got $?\"' &)")
@@ -613,16 +613,16 @@ def background_orphan():
             with open("/proc/%d/status" % int(found)) as f:
                 return int(re.search(r"^voluntary_ctxt_switches:\s*(\d+)", f.read(), re.M)[1])
 
-        time.sleep(1)  # by then it reads
+        time.sleep(1)  # by then the job is reading
         before, begin = switches(), time.monotonic()
         time.sleep(0.5)
-        if switches() - before > 40 * (time.monotonic() - begin):  # a busy machine makes it less
-            raise Failed("it is stopped and continued for ever")
-        equal(t.command("echo shell"), "shell\n", "the shell's own")
+        if switches() - before > 40 * (time.monotonic() - begin):  # a busy machine only lowers the rate
+            raise Failed("the job is stopped and continued endlessly")
+        equal(t.command("echo shell"), "shell\n", "output of the shell")
         os.kill(int(found), signal.SIGTERM)
 
 
-@check("output from the background, and with stty tostop none")
+@check("a background job can write to the terminal, but stops with stty tostop")
 def background_output():
     with Terminal() as t:
         t.begin("run echo hello &")
@@ -636,7 +636,7 @@ def background_output():
         t.expect("hidden\r*\n")
 
 
-@check("changes of the window's size arrive")
+@check("changes of the window size reach the job")
 def window():
     with Terminal() as t:
         t.begin("run bash -c 'trap \"stty size; exit\" WINCH; echo ready; while :; do sleep 0.05; done'")
@@ -645,7 +645,7 @@ def window():
         t.expect("41 99\r\n")
 
 
-@check("keys one by one, without echo where the job wants none")
+@check("the job can read single keys and switch echo off")
 def keys():
     with Terminal() as t:
         t.begin("run bash -c 'read -r -s -p secret: x; echo \"<$x>\"; read -r -n 1 y; echo \"<$y>\"'")
@@ -657,7 +657,7 @@ def keys():
         t.expect("k<k>\r\n")
 
 
-@check("a pipeline into a pager: the pager has the keys")
+@check("a pager behind a job in a pipeline gets the keys")
 def pager():
     with Terminal() as t:
         t.begin("run seq 5000 | LESS= LESSCHARSET=ascii less")
@@ -694,17 +694,17 @@ def pipeline_stop():
         t.expect("ready")
         t.type("\x1a")
         t.expect("Stopped.*\n.*" + t.PROMPT)
-        equal(t.command("echo shell"), "shell\n", "the shell's own")
+        equal(t.command("echo shell"), "shell\n", "output of the shell")
         t.begin("fg")
         open(end, "w").close()
         t.expect(t.PROMPT)
 
 
-@check("what comes through a pipe can be paged with keys")
+@check("a pager that runs as a job reads a pipe and gets the keys")
 def paged_job():
     with Terminal() as t:
         t.begin("seq 3000 | run env LESS= LESSCHARSET=ascii less")
-        # One more \r where the daemon was away: output went past the news of the terminal's modes.
+        # There is an extra \r if the daemon was away, because output then overtakes the change of terminal modes.
         t.expect("22\r+\n23\r+\n")
         t.wait_raw()
         t.type("q")
@@ -742,7 +742,7 @@ def hangup():
     wait_for(lambda: not running(mark), "the job is gone")
 
 
-@check("modes are set back when mosix-run crashes")
+@check("the terminal's modes are restored when mosix-run crashes")
 def crash():
     with Terminal() as t:
         before = t.modes()
@@ -756,7 +756,7 @@ def crash():
 
 
 def kill_orphans():
-    """What failed checks left behind; as the subreaper we are the parent of it."""
+    """Kills the processes that failed checks left behind. As a subreaper, this process is their parent."""
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open("/proc/%s/stat" % pid) as f:
@@ -767,7 +767,7 @@ def kill_orphans():
 
 
 def show_processes():
-    """What the failed check waits for; a T in the state is a process that is stopped."""
+    """Prints the processes that a failed check may be waiting for. State T means stopped."""
     rows = subprocess.run(["ps", "-eo", "pid,ppid,pgid,tpgid,stat,wchan:20,args"],
                           capture_output=True, text=True).stdout.splitlines()
     for row in rows:
@@ -776,7 +776,7 @@ def show_processes():
 
 
 def main(args):
-    # whoever started the tests may ignore it (nohup): then jobs would too
+    # The caller may ignore SIGHUP (nohup), and jobs would inherit that.
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
     ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
     if args[:1] == ["-l"]:

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Captures gossip datagrams that come to or leave this node, and sends them again, also damaged.
+"""Captures this node's gossip datagrams and replays them, intact and damaged. gossip.t runs it in the lab.
 
-gossip_replay.py capture FILE COUNT    until there are COUNT, in both directions
-gossip_replay.py replay FILE ADDRESS   each as it was, cut, changed in each part, and with noise; the same
-                                       again in the opposite order; some of them cut everywhere
+gossip_replay.py capture FILE COUNT    saves COUNT incoming and outgoing datagrams
+gossip_replay.py replay FILE ADDRESS   sends each one intact, truncated, with each part changed, and as noise;
+                                       then all in reverse order; then some truncated at every length
 """
 import pickle
 import random
@@ -40,7 +40,7 @@ def variants(body, rng):
         yield body[:at] + bytes([body[at] ^ 1 << rng.randrange(8)]) + body[at + 1:]
     yield body[:rng.randrange(len(body))]
     yield body + b"\0"
-    # Another counter, another session: the seal must not fit any more.
+    # With another counter or another session, authentication must fail.
     yield body[:12] + struct.pack("<I", 0x7fffffff) + body[16:]
     yield body[:4] + rng.randbytes(8) + body[12:]
     yield body[:16] + rng.randbytes(len(body) - 16)
@@ -69,7 +69,7 @@ def replay(path, address):
         sock.sendto(datagram, (address, PORT))
         count += 1
         sent += len(datagram)
-        # Its buffer shall not overflow: each is to be looked at.
+        # Pause so that the receiver's buffer does not overflow: it must process every datagram.
         if count % 32 == 0:
             time.sleep(0.02)
         try:

@@ -1,10 +1,10 @@
 #!/bin/bash
-# mfs.t - the cluster file system without a cluster: server and clients in one set of namespaces
+# mfs.t - tests /mfs without a cluster: mosix-mfsd and mosix-mfs run in one set of namespaces
 #
-# Two clients (A and B) have the same server mounted; what it serves is a tree of its own that the
-# test also sees directly ("home"). The campaign does everything again on overlayfs, which has no
-# file handles.
-# everyday: the file system alone, on ext4: POSIX, permissions, locks, restarts
+# Two clients (A and B) mount the same server. It serves a tree of its own, which the test also
+# accesses directly ("home"). The campaign repeats the steps on overlayfs, which has no file
+# handles. The helper programs are in mfs/.
+# everyday: /mfs without daemons, on ext4: POSIX semantics, permissions, locks, restarts
 # campaign: the same on overlayfs, larger trees, more restarts
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
@@ -25,27 +25,27 @@ bin=${MFS_BIN:-/build/mfsfuse}
 tools=$test_dir/mfs
 requires "there is no FUSE here" test -c /dev/fuse
 
-home=$test_tmp/home # what the server serves
-A=$test_tmp/A/1     # the same through one client
-B=$test_tmp/B/1     # and through another
+home=$test_tmp/home # the tree that the server serves
+A=$test_tmp/A/1     # the same tree through client A
+B=$test_tmp/B/1     # the same tree through client B
 key=$test_tmp/key
 addr=127.0.0.1:7251
 pids=()
-server_files=4096 # descriptors that the server may have
+server_files=4096 # the server's limit of file descriptors
 chmod 755 "$test_tmp"
 
-# How much there is of everything
-names=2000                # in one directory
-headers=linux/netfilter   # the part of /usr/include that programs work on
-operations=500            # random ones
-restarts=2                # of a server, or a client, under load
+# Sizes of the workloads
+names=2000                # files in the large directory
+headers=linux/netfilter   # the part of /usr/include that programs.sh works on
+operations=500            # random operations of fsx.py
+restarts=2                # restarts of the server or a client under load
 if campaign; then
 	names=10000 headers=linux operations=1500 restarts=5
 fi
 
 # ---------------------------------------------------------------- server and clients
 
-# The served tree has users of its own: alice is in the group team.
+# Creates the served tree. It has its own user database, in which alice is a member of the group team.
 make_tree() {
 	mkdir -p "$1"/{etc,tmp,proc,sys,dev,run,srv,home/alice}
 	printf '%s\n' root:x:0:0::/root:/bin/sh alice:x:1001:1001::/home/alice:/bin/sh \
@@ -85,35 +85,35 @@ stop() { # NAME
 	pid=$(cat "$test_tmp/$1.pid" 2>/dev/null) || return 0
 	umount -l "$test_tmp/$1" 2>/dev/null || true
 	kill -9 "$pid" 2>/dev/null || true
-	gone "$pid"
+	wait_for_exit "$pid"
 	rm -f "$test_tmp/$1.pid"
 }
 
-gone() { wait_for 5 fails kill -0 "$1"; }
+wait_for_exit() { wait_for 5 fails kill -0 "$1"; }
 
 kill_server() {
 	server_signal KILL
-	gone "$(cat "$test_tmp/server.pid")"
+	wait_for_exit "$(cat "$test_tmp/server.pid")"
 }
 
 server_signal() {
 	local pid
 	pid=$(cat "$test_tmp/server.pid")
 	kill "-$1" "$pid"
-	# One of its threads takes note first; until then the others go on.
-	[ "$1" != STOP ] || wait_for 5 stopped "$pid"
+	# One thread handles SIGSTOP first; the other threads run until then.
+	[ "$1" != STOP ] || wait_for 5 is_stopped "$pid"
 }
-stopped() { fails grep -qv ') T ' <(cat /proc/"$1"/task/*/stat); }
+is_stopped() { fails grep -qv ') T ' <(cat /proc/"$1"/task/*/stat); }
 
-# as UID COMMAND...: with no group but the user's own
+# as UID COMMAND...: runs COMMAND as that user, without supplementary groups
 as() {
 	local uid=$1
 	shift
 	setpriv --reuid "$uid" --regid "$uid" --clear-groups -- "$@"
 }
 
-# fresh NAME: an empty directory in the served tree that everybody may write to; sets d
-fresh() {
+# fresh_dir NAME: creates an empty, world-writable directory in the served tree and sets $d to its relative path
+fresh_dir() {
 	d=srv/$1
 	rm -rf "${home:?}/$d"
 	mkdir -m 1777 "$home/$d"
@@ -121,16 +121,16 @@ fresh() {
 
 # ---------------------------------------------------------------- metadata
 
-# Made the same way at home and through the mount, two trees must not differ in anything.
+# Two trees that the same commands create, one at home and one through the mount, must be identical.
 same_as_local() {
-	fresh same
+	fresh_dir same
 	mkdir "$home/$d/local" "$home/$d/mfs"
 	(cd "$home/$d/local" && umask 022 && bash -e "$tools/metadata.sh")
 	(cd "$A/$d/mfs" && umask 022 && bash -e "$tools/metadata.sh")
 	assert_eq "$(describe "$home/$d/mfs")" "$(describe "$home/$d/local")" "seen at home"
 	assert_eq "$(describe "$A/$d/mfs")" "$(describe "$home/$d/local")" "seen through the mount"
-	# The very same inode numbers, but for the upper 16 bits, and directory order. (On overlayfs those in a
-	# directory may differ from those of stat(2).)
+	# Inode numbers (apart from the upper 16 bits) and directory order must match, too. Overlayfs is skipped: its
+	# inode numbers in directory entries may differ from those of stat(2).
 	[ "$(stat -f -c %T "$home")" = overlayfs ] || assert_eq "$(inodes "$A/$d/mfs")" "$(inodes "$home/$d/mfs")" "inode numbers"
 }
 inodes() {
@@ -149,20 +149,20 @@ describe() {
 	getfattr -R -h -d -m - . 2>/dev/null | sort)
 }
 
-# Asks for hundreds of things and compares the answers, errors included.
+# Makes hundreds of system calls through the mount and at home, and compares the results, errors included.
 calls_as_local() {
-	fresh calls
+	fresh_dir calls
 	mkdir "$home/$d/local" "$home/$d/mfs"
 	python3 "$tools/as_local.py" "$A/$d/mfs" "$home/$d/local"
 }
 
 umask_and_acl() {
-	fresh acl
+	fresh_dir acl
 	(umask 027 && touch "$A/$d/f" && mkdir "$A/$d/g")
 	assert_eq "$(stat -c %a "$home/$d/f") $(stat -c %a "$home/$d/g")" "640 750"
 	setfacl -d -m u:1002:rw,g::rw,o::- "$home/$d/g"
 	(umask 077 && touch "$A/$d/g/f" "$home/$d/g/local")
-	assert_eq "$(getfacl -cpn "$A/$d/g/f")" "$(getfacl -cpn "$home/$d/g/local")" "inherited list"
+	assert_eq "$(getfacl -cpn "$A/$d/g/f")" "$(getfacl -cpn "$home/$d/g/local")" "inherited ACL"
 	setfacl -m u:1001:rwx "$A/$d/f"
 	assert_match "$(getfacl -cpn "$home/$d/f")" user:1001:rwx
 }
@@ -172,7 +172,7 @@ statfs_like_home() {
 }
 
 rename_kinds() {
-	fresh rename
+	fresh_dir rename
 	echo a >"$A/$d/a" && echo b >"$A/$d/b"
 	python3 "$tools/rename.py" "$A/$d"
 	assert_eq "$(cat "$home/$d/a")" b
@@ -184,7 +184,7 @@ rename_kinds() {
 
 big_directory() {
 	local n
-	fresh big
+	fresh_dir big
 	mkdir "$home/$d/many"
 	(cd "$A/$d/many" && seq -f 'a-name-of-some-length-%g' $names | xargs touch)
 	# shellcheck disable=SC2012
@@ -195,10 +195,10 @@ big_directory() {
 	rmdir "$A/$d/many"
 }
 
-# ---------------------------------------------------------------- who may do what
+# ---------------------------------------------------------------- permissions
 
 permissions() {
-	fresh perm
+	fresh_dir perm
 	echo secret >"$home/$d/root-only" && chmod 600 "$home/$d/root-only"
 	install -o 1001 -g 1001 -m 600 /dev/null "$home/$d/alice"
 	install -o 0 -g 2001 -m 660 /dev/null "$home/$d/team"
@@ -210,19 +210,19 @@ permissions() {
 	fails as 1001 bash -c "echo x >'$A/$d/root-only'"
 	fails as 1002 cat "$A/$d/alice"
 	as 1001 bash -c "echo mine >'$A/$d/alice' && cat '$A/$d/alice'"
-	# The group comes from the server's user database, not from what the client says.
+	# Groups come from the server's user database, not from the client.
 	as 1001 bash -c "echo ours >'$A/$d/team'"
 	fails as 1002 bash -c "echo x >'$A/$d/team'"
 	fails setpriv --reuid 1002 --regid 2001 --clear-groups cat "$A/$d/team"
 	fails setpriv --reuid 1002 --regid 1002 --groups 2001,0 cat "$A/$d/team"
 	cat "$A/$d/root-only" "$A/$d/closed/f"
-	# What one user has just looked up is no answer for another.
+	# A lookup that was cached for one user must not give another user access.
 	cat "$A/$d/closed/f" && fails as 1001 cat "$A/$d/closed/f"
 }
 
-# bob looks at what he may not see. alice, whose it is, stands in it, and has a file of it open.
-undisturbed() {
-	fresh private
+# bob's refused lookups must not invalidate the working directory and the open file in alice's private directory.
+refusal_keeps_cwd() {
+	fresh_dir private
 	as 1001 mkdir -p "$A/$d/p/sub"
 	as 1001 bash -c "echo hers >'$A/$d/p/sub/f' && chmod 700 '$A/$d/p'"
 	(
@@ -236,23 +236,23 @@ undisturbed() {
 		fails as 1002 touch "$A/$d/p/sub/new"
 		fails as 1002 bash -c "cd '$A/$d/p/sub'"
 		assert_match "$(as 1002 cat "$A/$d/p/sub/f" 2>&1)" "Permission denied"
-		assert_eq "$(readlink /proc/self/cwd /proc/self/fd/5)" "$A/$d/p/sub"$'\n'"$A/$d/p/sub/f" "where alice is"
+		assert_eq "$(readlink /proc/self/cwd /proc/self/fd/5)" "$A/$d/p/sub"$'\n'"$A/$d/p/sub/f" "cwd and fd"
 		assert_eq "$(cat f <&5) $(/bin/pwd)" "hers $A/$d/p/sub"
 	)
-	# When he may, he can.
+	# bob gets access once the mode allows it.
 	chmod 755 "$home/$d/p"
 	wait_for 5 as 1002 cat "$A/$d/p/sub/f"
 }
 
-# Nor does he get at it by a descriptor that stands for the file, however long he keeps it.
-stays_closed() {
+# An O_PATH descriptor must not give bob access to alice's private directory, even after a restart of the client.
+o_path_refused() {
 	local fuse state asker tail
-	fresh closed
+	fresh_dir closed
 	rm -f "$test_tmp/go"
 	mkdir -p "$test_tmp/C"
 	rm -f "$test_tmp/state"
 	exec {fuse}<>/dev/fuse {state}<>"$test_tmp/state"
-	start_kept
+	start_kept_client
 	as 1001 mkdir -p "$test_tmp/C/1/$d/p/sub"
 	as 1001 bash -c "echo hers >'$test_tmp/C/1/$d/p/sub/f' && chmod 700 '$test_tmp/C/1/$d/p'"
 	as 1001 tail -f "$test_tmp/C/1/$d/p/sub/f" >"$test_tmp/tail" {fuse}>&- &
@@ -262,7 +262,7 @@ stays_closed() {
 	asker=$!
 	wait_for 10 grep -q ready "$test_tmp/asker"
 	kill_client
-	start_kept
+	start_kept_client
 	touch "$test_tmp/go"
 	wait "$asker" || fails cat "$test_tmp/asker"
 	as 1001 cat "$test_tmp/C/1/$d/p/sub/f"
@@ -272,7 +272,7 @@ stays_closed() {
 }
 
 native_ownership() {
-	fresh own
+	fresh_dir own
 	as 1001 touch "$A/$d/f"
 	assert_eq "$(stat -c '%u %g' "$home/$d/f")" "1001 1001"
 	fails as 1001 chown 1002 "$A/$d/f"
@@ -282,9 +282,9 @@ native_ownership() {
 	as 1001 chmod 4755 "$A/$d/f"
 	assert_eq "$(stat -c %a "$home/$d/f")" 4755
 	as 1001 bash -c "echo x >>'$A/$d/f'"
-	assert_eq "$(stat -c %a "$home/$d/f")" 755 "after a write, set-user-id"
+	assert_eq "$(stat -c %a "$home/$d/f")" 755 "mode of a set-user-id file after a write"
 	chmod 6755 "$A/$d/f" && chown 1002:1002 "$A/$d/f"
-	assert_eq "$(stat -c %a "$home/$d/f")" 755 "after chown, set-user-id"
+	assert_eq "$(stat -c %a "$home/$d/f")" 755 "mode of a set-user-id file after chown"
 	mkdir "$A/$d/s" && chmod 3777 "$A/$d/s" && touch "$A/$d/s/root"
 	fails as 1001 rm -f "$A/$d/s/root"
 	as 1001 touch "$A/$d/s/alice"
@@ -292,9 +292,9 @@ native_ownership() {
 	as 1001 rm "$A/$d/s/alice"
 }
 
-# Everything that a capability other than those of the fsuid would allow.
+# A user must not be able to do anything that needs a capability, including those that setfsuid(2) does not drop.
 no_capabilities() {
-	fresh caps
+	fresh_dir caps
 	install -o 1001 -m 755 /bin/true "$home/$d/f"
 	fails as 1001 mknod "$A/$d/dev" c 1 3
 	fails as 1001 setcap cap_net_raw+ep "$A/$d/f"
@@ -322,7 +322,7 @@ hidden_trees() {
 }
 
 other_mounts() {
-	fresh mounts
+	fresh_dir mounts
 	mkdir "$home/$d/tmpfs" "$home/$d/proc" "$home/$d/loop"
 	mount -t tmpfs t "$home/$d/tmpfs"
 	mount -t proc p "$home/$d/proc"
@@ -333,7 +333,7 @@ other_mounts() {
 	ls -l "$A/$d"
 	fails timeout 5 ls "$A/$d/loop"
 	fails timeout 5 ls "$A/$d/loop/1"
-	# An idle mount is let go.
+	# The server releases an idle mount, so that it can be unmounted.
 	wait_for 20 umount "$home/$d/tmpfs"
 	wait_for 20 umount "$home/$d/loop"
 	umount "$home/$d/proc"
@@ -343,13 +343,13 @@ other_mounts() {
 # ---------------------------------------------------------------- data
 
 unlinked_but_open() {
-	fresh unlink
+	fresh_dir unlink
 	python3 "$tools/unlinked.py" "$A/$d"
 }
 
 append_from_both_sides() {
 	local i
-	fresh append
+	fresh_dir append
 	for i in 1 2 3 4 5; do
 		echo "A$i" >>"$A/$d/f"
 		echo "home$i" >>"$home/$d/f"
@@ -359,63 +359,63 @@ append_from_both_sides() {
 	python3 "$tools/append.py" "$A/$d/g" "$B/$d/g" "$home/$d/g"
 }
 
-fresh_data() {
-	fresh coherent
+coherent_data() {
+	fresh_dir coherent
 	python3 "$tools/coherent.py" "$A/$d/f" "$B/$d/f" "$home/$d/f"
 }
 
 random_operations() {
-	fresh random
+	fresh_dir random
 	timeout 100 python3 "$tools/fsx.py" "$RANDOM" "$operations" "$A/$d/one"
 	timeout 100 python3 "$tools/fsx.py" "$RANDOM" "$operations" "$A/$d/three" "$B/$d/three" "$home/$d/three"
 }
 
-growing() {
-	fresh growing
+growing_log() {
+	fresh_dir growing
 	touch "$home/$d/f"
 	timeout 60 python3 "$tools/growing.py" "$A/$d/f" "$home/$d/f"
 }
 
-truncated() {
-	fresh truncated
+truncate_while_mapped() {
+	fresh_dir truncated
 	head -c 4096 /dev/zero >"$home/$d/f"
 	timeout -s KILL 60 python3 "$tools/truncated.py" "$A/$d/f"
 }
 
-mapped() {
-	fresh mmap
+mappings() {
+	fresh_dir mmap
 	python3 "$tools/mapped.py" "$A/$d/f" "$home/$d/f"
 }
 
 shared_memory() {
-	fresh shared
+	fresh_dir shared
 	timeout 120 python3 "$tools/shared.py" "$A/$d" "$B/$d" "$home/$d"
 }
 
 mapped_by_one() {
-	fresh maps
+	fresh_dir maps
 	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d"
 }
 
 mapped_at_home() {
-	printf '%s\n' 6.14 "$(uname -r)" | sort -CV || skip "this kernel does not ask before it maps a file"
-	[[ $(stat -f -c %T "$home") =~ ext|xfs|btrfs ]] || skip "this file system does not ask before it maps a file"
-	fresh maps-home
+	printf '%s\n' 6.14 "$(uname -r)" | sort -CV || skip "this kernel has no fanotify event for mmap"
+	[[ $(stat -f -c %T "$home") =~ ext|xfs|btrfs ]] || skip "this file system has no fanotify event for mmap"
+	fresh_dir maps-home
 	timeout 60 python3 "$tools/maps.py" "$A/$d" "$B/$d" "$home/$d" home
 }
 
-told_of_changes() {
-	fresh inotify
+inotify_events() {
+	fresh_dir inotify
 	timeout 120 python3 "$tools/inotify.py" "$A/$d" "$home/$d"
 }
 
 sparse() {
-	fresh sparse
+	fresh_dir sparse
 	python3 "$tools/sparse.py" "$A/$d/f" "$home/$d/f"
 }
 
-attributes() {
-	fresh xattr
+extended_attributes() {
+	fresh_dir xattr
 	touch "$A/$d/f"
 	setfattr -n user.a -v one "$A/$d/f"
 	setfattr -n user.b -v "$(head -c 3000 /dev/zero | tr '\0' x)" "$A/$d/f"
@@ -425,19 +425,19 @@ attributes() {
 }
 
 temporary_file() {
-	fresh tmpfile
+	fresh_dir tmpfile
 	python3 "$tools/tmpfile.py" "$A/$d"
 	assert_eq "$(cat "$home/$d/linked")" "temporary"
 }
 
-executed() {
-	fresh exec
+exec_programs() {
+	fresh_dir exec
 	cp /bin/echo "$A/$d/echo"
 	assert_eq "$("$A/$d/echo" hello)" hello
 	printf '#!/bin/sh\necho script $1\n' >"$A/$d/script" && chmod 755 "$A/$d/script"
 	assert_eq "$("$A/$d/script" runs)" "script runs"
 	chmod 711 "$A/$d/echo" "$A/$d/script"
-	fails as 1001 "$A/$d/echo" hello # he could read it in the memory of the process
+	fails as 1001 "$A/$d/echo" hello # alice could read the file from the memory of the process
 	fails as 1001 cat "$A/$d/echo"
 	fails as 1001 "$A/$d/script"
 	chmod 700 "$A/$d/echo"
@@ -453,7 +453,7 @@ executed() {
 }
 
 special_files() {
-	fresh special
+	fresh_dir special
 	mkfifo "$A/$d/fifo"
 	(echo through >"$A/$d/fifo") &
 	assert_eq "$(timeout 5 cat "$A/$d/fifo")" through
@@ -465,10 +465,10 @@ special_files() {
 
 # ---------------------------------------------------------------- locks
 
-# Numbers of inodes are in the handles that NFS servers give out: they may not lead to another file one day.
+# The file handles that NFS servers give out contain inode numbers. An old handle must never lead to another file.
 handles() {
 	local handle
-	fresh handles
+	fresh_dir handles
 	echo one >"$home/$d/one"
 	echo two >"$home/$d/two"
 	start_client C
@@ -482,7 +482,7 @@ handles() {
 }
 
 locks() {
-	fresh locks
+	fresh_dir locks
 	timeout 60 python3 "$tools/locks.py" "$A/$d/f" "$B/$d/f" "$home/$d/f"
 	timeout 60 python3 "$tools/relock.py" "$A/$d/f"
 }
@@ -490,7 +490,7 @@ locks() {
 # ---------------------------------------------------------------- programs
 
 programs() {
-	fresh programs
+	fresh_dir programs
 	mkdir "$home/$d/local" "$home/$d/mfs"
 	(cd "$home/$d/local" && bash -e "$tools/programs.sh" "$headers") >"$test_tmp/local" 2>&1 ||
 		fails tail "$test_tmp/local"
@@ -498,7 +498,7 @@ programs() {
 	assert_eq "$(cat "$test_tmp/mfs")" "$(cat "$test_tmp/local")"
 }
 
-as_a_user() {
+programs_as_user() {
 	mkdir "$home/home/alice/work"
 	chown 1001:1001 "$home/home/alice/work"
 	(cd "$A/home/alice/work" && as 1001 bash -e "$tools/programs.sh" "$headers") >"$test_tmp/mfs" 2>&1 ||
@@ -507,12 +507,13 @@ as_a_user() {
 	rm -rf "$home/home/alice/work"
 }
 
-# ---------------------------------------------------------------- what breaks
+# ---------------------------------------------------------------- failures
 
-# The survivor has files, locks and a directory; "contended" is one that a process at home writes to.
+# survivor.py holds files, locks and a directory across the restart. A process at home has "contended" open for
+# writing.
 server_restart() {
 	local pid writer
-	fresh restart
+	fresh_dir restart
 	truncate -s 4096 "$home/$d/contended"
 	exec {writer}<>"$home/$d/contended"
 	python3 "$tools/survivor.py" "$A/$d/f" "$test_tmp/go" >"$test_tmp/survivor" 2>&1 &
@@ -527,14 +528,14 @@ server_restart() {
 after" "the file at home"
 }
 
-# An operation that was under way when the server died is done once, after its restart.
+# An operation that is in flight when the server dies takes effect exactly once.
 restart_under_load() {
 	local writer i
-	fresh load
+	fresh_dir load
 	python3 "$tools/load.py" "$A/$d" >"$test_tmp/load" 2>&1 &
 	writer=$!
 	for ((i = 0; i < restarts; i++)); do
-		wait_for 20 longer "$home/$d/log" 20
+		wait_for 20 has_grown "$home/$d/log" 20
 		kill_server
 		start_server
 	done
@@ -542,32 +543,32 @@ restart_under_load() {
 	wait "$writer" || fails cat "$test_tmp/load"
 }
 
-# Whoever keeps the connection to the kernel and the state can start a client anew on them.
+# This step holds the /dev/fuse descriptor and the state file, as mosixd does, and restarts the client on them.
 client_restart() {
 	local pid other fuse state writer i
-	fresh kept
+	fresh_dir kept
 	mkdir -p "$test_tmp/C"
 	rm -f "$test_tmp/state"
 	exec {fuse}<>/dev/fuse {state}<>"$test_tmp/state"
-	start_kept
+	start_kept_client
 	python3 "$tools/steady.py" "$test_tmp/C/1/$d" unlinked >"$test_tmp/steady" 2>&1 {fuse}>&- &
 	pid=$!
 	for ((i = 0; i < restarts; i++)); do
-		wait_for 20 longer "$home/$d/log" 3 || fails cat "$test_tmp/steady" "$test_tmp/C.log"
+		wait_for 20 has_grown "$home/$d/log" 3 || fails cat "$test_tmp/steady" "$test_tmp/C.log"
 		kill_client
-		# These come to nobody.
+		# These requests arrive while no client runs.
 		touch "$test_tmp/C/1/$d/meanwhile" {fuse}>&- &
 		other=$!
-		wait_for 5 waits "$other"
-		start_kept
+		wait_for 5 waits_for_fuse "$other"
+		start_kept_client
 		wait "$other"
 		rm "$home/$d/meanwhile"
 	done
 	touch "$home/$d/stop"
 	wait "$pid" || fails cat "$test_tmp/steady"
 	assert_eq "$(cat "$test_tmp/steady")" right
-	# Together with the server: files and locks are found again all the same.
-	fresh kept2
+	# Kill client and server together: open files and locks must still be recovered.
+	fresh_dir kept2
 	truncate -s 4096 "$home/$d/contended"
 	exec {writer}<>"$home/$d/contended"
 	python3 "$tools/survivor.py" "$test_tmp/C/1/$d/f" "$test_tmp/go2" >"$test_tmp/survivor" 2>&1 {fuse}>&- &
@@ -576,21 +577,21 @@ client_restart() {
 	kill_client
 	kill_server
 	(exec {fuse}>&- && start_server)
-	start_kept
+	start_kept_client
 	touch "$test_tmp/go2"
 	wait "$pid" || fails cat "$test_tmp/survivor"
 	exec {writer}>&-
-	# What was open has been closed, once.
+	# The server must have closed every file that was open.
 	wait_for 5 nothing_open
 	kill_client
 	exec {fuse}>&- {state}>&-
-	fails timeout 5 ls "$test_tmp/C/1" # an error, as nobody has the connection any more
+	fails timeout 5 ls "$test_tmp/C/1" # fails, because no process holds the FUSE connection any more
 	stop C
 	rm "$test_tmp/go2"
 }
 
-# in client_restart()
-start_kept() {
+# Starts client C on the caller's descriptors $fuse (/dev/fuse) and $state (the state file).
+start_kept_client() {
 	"$bin/mosix-mfs" --kept --node "1=$addr" --key "$key" "$test_tmp/C" 4<&"$fuse" 5<&"$state" \
 		2>>"$test_tmp/C.log" &
 	echo $! >"$test_tmp/C.pid"
@@ -599,7 +600,7 @@ start_kept() {
 
 kill_client() {
 	kill -9 "$(cat "$test_tmp/C.pid")"
-	gone "$(cat "$test_tmp/C.pid")"
+	wait_for_exit "$(cat "$test_tmp/C.pid")"
 }
 
 nothing_open() {
@@ -609,13 +610,13 @@ nothing_open() {
 		[[ $(readlink "$fd") == */$d/* ]] || continue
 		fd=${fd##*/}
 		flags=$(sed -n 's/^flags:[[:space:]]*//p' "$proc/fdinfo/$fd")
-		# With O_PATH it stands for an inode that the client knows.
+		# An O_PATH descriptor only pins an inode that the client knows; it is not an open file.
 		((8#$flags & 8#10000000)) || fails readlink "$proc/fd/$fd"
 	done
 }
 
-# longer FILE LINES: than when this was asked first
-longer() {
+# has_grown FILE LINES: succeeds once FILE has at least LINES more lines than at the first call
+has_grown() {
 	local n
 	n=$(wc -l <"$1") || return
 	[ -e "$test_tmp/length" ] || echo "$n" >"$test_tmp/length"
@@ -625,7 +626,7 @@ longer() {
 lost_answers() { # error|kill
 	local keeper
 	grep -q mosix-fail "$bin/mosix-mfsd" || skip "the build has no fail points"
-	fresh replay
+	fresh_dir replay
 	rm -f "$test_tmp/replay-failed"
 	mkdir -p "$home/run/mosix-fail"
 	[ "$1" = error ] || keep_server &
@@ -638,8 +639,8 @@ lost_answers() { # error|kill
 	[ ! -e "$test_tmp/replay-failed" ]
 }
 
-# keep_server: starts the server again whenever it has died. Does not wait for it to listen: a client may
-# reach it, and make it die again, before this script looks.
+# keep_server: restarts the server whenever it dies. Does not wait for it to listen: a client may reach it, and make
+# it die again, before this script checks.
 keep_server() {
 	while [ ! -e "$test_tmp/enough" ]; do
 		kill -0 "$(cat "$test_tmp/server.pid")" 2>/dev/null || launch_server
@@ -647,7 +648,7 @@ keep_server() {
 	done
 }
 
-# The server is stopped all the time: who asks it gets an error, and does not wait for its return.
+# While the server is stopped, a caller must get an error instead of waiting for it to continue.
 dead_server() {
 	local t
 	start_client C --timeout 6
@@ -659,16 +660,17 @@ dead_server() {
 	t=$(now_ms)
 	assert_status 1 timeout 100 cat "$test_tmp/C/1/etc/passwd"
 	echo "# the second one after $(($(now_ms) - t)) ms"
-	ls "$test_tmp/C" >/dev/null # the other nodes are not harmed
+	ls "$test_tmp/C" >/dev/null # the root of the mount, which lists the nodes, still works
 	server_signal CONT
 	wait_for 10 cat "$test_tmp/C/1/etc/passwd"
 	stop C
 }
 
-# What a user looks up while nobody can say whether he may is refused when the server is back.
-closed_while_away() {
+# bob looks up paths in a private directory while the server cannot check his permission. He must be refused access to
+# them once the server is back.
+o_path_refused_after_outage() {
 	local asker tail
-	fresh away
+	fresh_dir away
 	start_client C --timeout 6
 	as 1001 mkdir -p "$test_tmp/C/1/$d/p/sub"
 	as 1001 bash -c "echo hers >'$test_tmp/C/1/$d/p/sub/f' && chmod 700 '$test_tmp/C/1/$d/p'"
@@ -689,11 +691,11 @@ closed_while_away() {
 	stop C
 }
 
-# Jobs have mounts on top of directories of their home. The kernel takes them down when it hears
-# that such a directory is gone.
+# Jobs have mounts on top of directories of their home. The kernel detaches such a mount if the client reports that
+# the directory is gone.
 mounts_on_top() {
 	local top=$test_tmp/C/1/srv/top/mount
-	fresh top
+	fresh_dir top
 	mkdir "$home/$d/mount"
 	start_client C --timeout 6
 	mount -t tmpfs tmpfs "$top"
@@ -701,20 +703,20 @@ mounts_on_top() {
 	ls -l "$test_tmp/C/1/srv/top" >/dev/null
 	server_signal STOP
 	fails cat "$test_tmp/C/1/etc/passwd"
-	assert_eq "$(cat "$top/file")" there "while the server is away"
+	assert_eq "$(cat "$top/file")" there "while the server is stopped"
 	server_signal CONT
 	wait_for 10 cat "$test_tmp/C/1/etc/passwd"
-	assert_eq "$(cat "$top/file")" there "when it is back"
+	assert_eq "$(cat "$top/file")" there "after the server has continued"
 	kill_server
 	start_server
 	wait_for 10 cat "$test_tmp/C/1/etc/passwd"
-	assert_eq "$(cat "$top/file")" there "after its restart"
+	assert_eq "$(cat "$top/file")" there "after a restart of the server"
 	umount "$top"
 	stop C
 }
 
-# In the kernel, for an answer of the file system.
-waits() { grep -q request_wait_answer "/proc/$1/stack"; }
+# waits_for_fuse PID: succeeds if the process waits in the kernel for a FUSE reply
+waits_for_fuse() { grep -q request_wait_answer "/proc/$1/stack"; }
 
 killed_while_waiting() {
 	local pid
@@ -723,15 +725,15 @@ killed_while_waiting() {
 	server_signal STOP
 	cat "$test_tmp/C/1/etc/passwd" &
 	pid=$!
-	wait_for 5 waits "$pid"
-	kill -TERM "$pid" # is fatal, too
-	assert_status 143 wait "$pid" # 1 if it had waited for the error
+	wait_for 5 waits_for_fuse "$pid"
+	kill -TERM "$pid" # any fatal signal ends the wait, not only SIGKILL
+	assert_status 143 wait "$pid" # the status would be 1 if cat had waited for the timeout
 	python3 "$tools/stubborn.py" "$test_tmp/C/1/etc/group" &
 	pid=$!
-	wait_for 5 waits "$pid"
-	kill -USR1 "$pid" # handled: it must go on waiting
+	wait_for 5 waits_for_fuse "$pid"
+	kill -USR1 "$pid" # a handled signal must not end the wait
 	sleep 0.5
-	waits "$pid"
+	waits_for_fuse "$pid"
 	kill -KILL "$pid"
 	assert_status 137 wait "$pid"
 	server_signal CONT
@@ -743,7 +745,7 @@ hostile_peer() {
 	cat "$A/etc/passwd" >/dev/null
 }
 
-# requests STEP: with a server of its own, see requests.py
+# requests STEP: runs one step of requests.py, which starts its own server
 requests() {
 	grep -q mosix-fail "$bin/mosix-mfsd" || skip "the build has no fail points"
 	rm -rf "$disk/requests"
@@ -787,84 +789,84 @@ few_fds() {
 	assert_between "$n" 5 $((60 + server_files / 40)) "descriptors of the server"
 }
 
-# ---------------------------------------------------------------- all of it, on each file system
+# ---------------------------------------------------------------- all steps, on each file system
 
-# MFS_ONLY: a regular expression of steps to run, for whoever looks for an error
+# Runs a step only if its name matches the regular expression MFS_ONLY, if that is set. This is for debugging.
 step() { # NAME FUNCTION
 	[[ $1 =~ ${MFS_ONLY:-} ]] || return 0
 	try "$@"
 }
 
-go_on() { server_signal CONT; }
+continue_server() { server_signal CONT; }
 
 requests_all() {
-	step "a lock that is granted after its file was closed is held" requests closed_while_waiting
-	step "it makes no difference whom a thread has served before" requests served_by_anybody
-	step "who has lost its connection holds up nobody who writes" requests lost_client
-	step "a change waits until it is known, also to the last who keeps the file" requests recalled_twice
-	step "a file is released before its opening is answered" requests released_at_once
-	step "the server stands still while it waits for who writes" requests paused_while_waiting
-	step "nobody waits for another user's groups" requests slow_groups
-	step "nobody waits for a file that another one closes" requests slow_close
-	step "a client that looks at very many files leaves room for others" requests many_files
-	step "a file that is watched through two mounts" requests two_mounts
+	step "a lock that is granted after its file was closed is still held" requests closed_while_waiting
+	step "a request does not depend on the user that its thread served before" requests served_by_anybody
+	step "a disconnected client does not block a writer" requests lost_client
+	step "a change waits for its own recall, even after the delegation has ended" requests recalled_twice
+	step "a RELEASE that overtakes the reply to OPEN closes the file" requests released_at_once
+	step "a server that is paused while it waits for a writer still forbids mapping" requests paused_while_waiting
+	step "a slow group lookup does not block other users" requests slow_groups
+	step "a slow close does not block other requests" requests slow_close
+	step "a client that looks up very many files leaves descriptors for others" requests many_files
+	step "a file that is watched through two mounts gets events through both" requests two_mounts
 }
 
 run_all() { # FILE-SYSTEM
 	local on="on $1:"
 	try_or_end "$on server and clients start" start_all
-	step "$on metadata is what it is locally" same_as_local
-	step "$on system calls answer as they do locally" calls_as_local
+	step "$on metadata is the same as on a local file system" same_as_local
+	step "$on system calls return the same results as locally" calls_as_local
 	step "$on umask and access control lists" umask_and_acl
 	step "$on statfs" statfs_like_home
 	step "$on rename with all flags" rename_kinds
 	step "$on a directory of thousands of names, also while they are deleted" big_directory
-	step "$on permissions are those of the caller" permissions
-	step "$on whoever is refused a name disturbs nobody who has it" undisturbed
-	step "$on ... nor gets at what is below it" stays_closed
-	step "$on names that are too long" python3 "$tools/long_names.py" "$A/tmp"
+	step "$on permissions are checked for the calling user" permissions
+	step "$on a refused lookup does not invalidate another user's directory or file" refusal_keeps_cwd
+	step "$on ... and O_PATH gives no access below a private directory" o_path_refused
+	step "$on names that are too long fail with ENAMETOOLONG" python3 "$tools/long_names.py" "$A/tmp"
 	step "$on owner, group and set-user-id change as they do locally" native_ownership
 	step "$on a user has no capability at the server" no_capabilities
 	step "$on /proc, /sys, /dev and /run are empty" hidden_trees
-	step "$on mounts below are followed, but not into ourselves" other_mounts
-	step "$on an unlinked file is there as long as it is open" unlinked_but_open
-	step "$on appending from several sides" append_from_both_sides
-	step "$on what one wrote another reads" fresh_data
-	step "$on random operations, by one way and by three" random_operations
-	step "$on a log that grows" growing
-	step "$on a mapped file gets another length" truncated
-	step "$on mappings, shared and private" mapped
+	step "$on mounts in the served tree are followed, except those of /mfs itself" other_mounts
+	step "$on an unlinked file stays usable while it is open" unlinked_but_open
+	step "$on appends by two clients and home are not lost" append_from_both_sides
+	step "$on a write is visible at once to the other client and at home" coherent_data
+	step "$on random operations through one path and through three match a model" random_operations
+	step "$on a growing log is read completely" growing_log
+	step "$on a file with a dirty mapped page can be truncated and extended" truncate_while_mapped
+	step "$on shared and private mappings" mappings
 	step "$on nodes share memory through a file with locks" shared_memory
 	step "$on without locks only one node can map a file that several write to" mapped_by_one
 	[ "$1" = overlayfs ] || step "$on without locks home cannot map a file that a client writes" mapped_at_home
-	# overlayfs does not tell of all changes.
-	[ "$1" = overlayfs ] || step "$on programs hear of changes made elsewhere" told_of_changes
-	step "$on holes" sparse
-	step "$on extended attributes" attributes
+	# overlayfs does not report all changes.
+	[ "$1" = overlayfs ] || step "$on inotify reports changes made at home" inotify_events
+	step "$on sparse files" sparse
+	step "$on extended attributes" extended_attributes
 	step "$on O_TMPFILE" temporary_file
-	step "$on programs run" executed
+	step "$on programs can be executed" exec_programs
 	step "$on pipes, sockets, devices" special_files
-	step "$on handles of files" handles
-	step "$on locks exclude between mounts and at home" locks
-	step "$on tar, gcc, sqlite, find do what they do locally" programs
-	step "$on the same as a user" as_a_user
-	step "$on open files and locks outlast the server" server_restart
+	step "$on an old file handle never opens another file" handles
+	step "$on locks exclude each other between clients and home" locks
+	step "$on tar, gcc, sqlite and find give the same results as locally" programs
+	step "$on ... also for an ordinary user" programs_as_user
+	step "$on open files and locks survive a restart of the server" server_restart
 	step "$on nothing is lost or done twice when the server dies" restart_under_load
-	step "$on a client goes on where a killed one stopped" client_restart
-	stop C # if that has failed
-	step "$on an answer is lost with the connection" lost_answers error
-	step "$on an answer is lost with the server" lost_answers kill
-	step "$on a dead server makes errors" dead_server
-	! campaign || step "$on whoever looked up closed names meanwhile is refused" closed_while_away
-	go_on # if one of them has failed
-	step "$on mounts on top of directories stay when the server is away" mounts_on_top
-	go_on # if one of them has failed
+	step "$on a new client continues where a killed one stopped" client_restart
+	stop C # in case that step failed
+	step "$on operations run once when a reply is lost with the connection" lost_answers error
+	step "$on operations run once when the server dies before it replies" lost_answers kill
+	step "$on calls fail while the server does not respond" dead_server
+	! campaign || step "$on paths looked up during an outage give no access afterwards" o_path_refused_after_outage
+	continue_server # in case a failed step left it stopped
+	step "$on mounts on top of directories survive an outage of the server" mounts_on_top
+	continue_server # in case a failed step left it stopped
 	step "$on waiting processes can be killed" killed_while_waiting
-	go_on # if one of them has failed
-	step "$on a hostile peer" hostile_peer
-	step "$on a peer with another key" wrong_key
+	continue_server # in case a failed step left it stopped
+	step "$on the server survives malformed requests" hostile_peer
+	step "$on a client with the wrong key is refused" wrong_key
 	step "$on SIGTERM unmounts, SIGHUP does not" clean_unmount
-	[ "$1" = overlayfs ] || try "$on the server has closed what it opened" no_leaks
+	[ "$1" = overlayfs ] || try "$on the server leaks no file descriptors" no_leaks
 	stop_all
 }
 
@@ -882,7 +884,7 @@ stop_all() {
 		stop "$name"
 	done
 	kill -9 "$(cat "$test_tmp/server.pid")" 2>/dev/null
-	gone "$(cat "$test_tmp/server.pid")"
+	wait_for_exit "$(cat "$test_tmp/server.pid")"
 	rm -f "$test_tmp/server.sock" "$test_tmp/go"
 }
 
@@ -892,7 +894,7 @@ chmod 600 "$key"
 
 # ext4 or whatever the build directory is on
 disk=$(mktemp -d /build/mfs-test.XXXXXX)
-export PYTHONDONTWRITEBYTECODE=1 # next to what it imports
+export PYTHONDONTWRITEBYTECODE=1 # Python would write __pycache__ into the source tree
 on_exit "rm -rf '$disk'"
 [ -z "${MFS_KEEP_LOGS:-}" ] || on_exit "mkdir -p '$MFS_KEEP_LOGS' && cp '$test_tmp'/*.log '$MFS_KEEP_LOGS'"
 on_exit "umount -l '$home' '$test_tmp/upper' 2>/dev/null"
@@ -911,6 +913,6 @@ mount -t tmpfs tmpfs "$test_tmp/upper"
 mkdir "$test_tmp"/upper/{up,work}
 mount -t overlay overlay -o "lowerdir=$test_tmp/lower,upperdir=$test_tmp/upper/up,workdir=$test_tmp/upper/work" "$home"
 mount --make-shared "$home"
-# Half of them hold inodes: too few for those that the tests use.
+# The server uses half of its descriptors to pin inodes. This limit makes that too few for the files of the tests.
 server_files=400
 run_all overlayfs

@@ -1,13 +1,13 @@
 #!/bin/bash
-# mfs_access.t - what a user may do to files of another node: what he may do there, and no more
-# everyday: over /mfs a user may do what he may do there, and no more
+# mfs_access.t - checks that a user has the same permissions over /mfs as on the file's own node, and no more
+# everyday: a user has the same permissions over /mfs as on the file's node, and no more
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 2
 
 lab push n1 "$test_dir/mfs/access.py" /srv/access.py
 lab push n2 "$test_dir/mfs/access.py" /srv/access.py
-# The file server knows a user's groups for a minute: a new one asks again.
+# mosix-mfsd caches a user's groups for a minute, so restart it after adding the group.
 lab sh n2 sh -c 'getent group team || { groupadd -g 2001 team && usermod -aG team alice && pkill -KILL -x mosix-mfsd; }'
 on_exit 'lab sh n1 umount /mfs 2>/dev/null'
 lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
@@ -15,7 +15,7 @@ wait_for 20 lab sh n1 test -d /mfs/2/srv
 
 fresh_tree() { lab sh n2 python3 /srv/access.py make /srv/access; }
 
-# at_n2 OPTION...: everything is tried where the files are; over_mfs: from n1
+# at_n2 OPTION...: runs all attempts of access.py on n2, which has the files. over_mfs runs them from n1.
 at_n2() {
 	fresh_tree
 	lab sh n2 setpriv "$@" -- python3 /srv/access.py try /srv/access >"$test_tmp/local"
@@ -25,22 +25,22 @@ over_mfs() {
 	lab sh n1 setpriv "$@" -- python3 /srv/access.py try /mfs/2/srv/access >"$test_tmp/mfs"
 }
 
-same() { # OPTION-OF-SETPRIV...
+same_as_local() { # OPTION-OF-SETPRIV...
 	at_n2 "$@"
 	over_mfs "$@"
 	diff "$test_tmp/local" "$test_tmp/mfs"
 }
 
-outcome() { # LINE-START: of what was tried last over /mfs
+outcome() { # LINE-START: prints the result of that attempt in the last run over /mfs
 	sed -n "s|^$1: ||p" "$test_tmp/mfs"
 }
 
-alice() {
-	same --reuid 1001 --regid 1001 --init-groups
+alice_permissions() {
+	same_as_local --reuid 1001 --regid 1001 --init-groups
 	assert_eq "$(outcome 'root: read')" EACCES
 	assert_eq "$(outcome 'alice: read')" ali
 	assert_eq "$(outcome 'team: read')" tea "by group"
-	assert_eq "$(outcome 'group-less: read')" "gro" "one's own file"
+	assert_eq "$(outcome 'group-less: read')" "gro" "the owner's own file"
 	assert_eq "$(outcome 'unseen/file: read')" EACCES
 	assert_eq "$(outcome 'unseen/: list')" EACCES
 	assert_eq "$(outcome 'sticky/bob: unlink')" EPERM
@@ -49,22 +49,23 @@ alice() {
 	assert_eq "$(outcome 'anybody/: mknod')" EPERM
 }
 
-bob() {
-	same --reuid 1002 --regid 1002 --init-groups
+bob_permissions() {
+	same_as_local --reuid 1002 --regid 1002 --init-groups
 	assert_eq "$(outcome 'alice: read')" EACCES
 	assert_eq "$(outcome 'team: read')" EACCES
 	assert_eq "$(outcome 'bob: read')" bob
 	assert_eq "$(outcome 'shared/: list')" EACCES
 }
 
-the_root() {
-	same --reuid 0 --regid 0 --clear-groups
-	assert_eq "$(outcome 'nobody: read')" nob "root is root"
+root_permissions() {
+	same_as_local --reuid 0 --regid 0 --clear-groups
+	assert_eq "$(outcome 'nobody: read')" nob "root reads a file of mode 000"
 }
 
-nobody() { same --reuid 65534 --regid 65534 --clear-groups; }
+nobody_permissions() { same_as_local --reuid 65534 --regid 65534 --clear-groups; }
 
-# Which groups a user is in is what his node, n2, says: neither more, if he claims one here, nor less.
+# The file's node, n2, decides which groups a user is in. Groups that a process on n1 adds or drops make no
+# difference.
 groups_of_n2() {
 	fails lab sh n1 setpriv --reuid 1002 --regid 1002 --groups 2001,0 cat /mfs/2/srv/access/team
 	fails lab sh n1 setpriv --reuid 1002 --regid 2001 --clear-groups cat /mfs/2/srv/access/team
@@ -72,7 +73,7 @@ groups_of_n2() {
 	lab sh n1 setpriv --reuid 1001 --regid 1001 --clear-groups cat /mfs/2/srv/access/team
 }
 
-# Capabilities without being root are worth nothing at another node.
+# The capabilities of a process that is not root do not count on another node.
 capabilities() {
 	fails lab sh n1 setpriv --reuid 1002 --regid 1002 --clear-groups --inh-caps +all \
 		--ambient-caps +all cat /mfs/2/srv/access/alice
@@ -86,10 +87,10 @@ set_user_id() {
 	assert_eq "$(lab sh -u alice n2 /srv/access/id -u)" 0 "at home"
 	assert_eq "$(lab sh -u alice n1 /mfs/2/srv/access/id -u)" 1001 "over /mfs"
 	fails lab sh -u alice n1 /mfs/2/srv/access/cat /mfs/2/srv/access/root
-	fails lab sh n1 sh -c 'echo x >/mfs/2/srv/access/null' # no device of another node
+	fails lab sh n1 sh -c 'echo x >/mfs/2/srv/access/null' # devices of another node cannot be opened
 	lab sh n2 install -m 711 /usr/bin/id /srv/access/secret
 	lab sh -u alice n2 /srv/access/secret
-	fails lab sh -u alice n1 /mfs/2/srv/access/secret # its memory would give it away
+	fails lab sh -u alice n1 /mfs/2/srv/access/secret # alice could read the file from the memory of the process
 	lab sh n1 /mfs/2/srv/access/secret
 }
 
@@ -102,7 +103,7 @@ tmp_of_others() {
 	lab sh -u alice n1 rm /mfs/2/tmp/alice
 }
 
-# Those of alice's processes on this node, where their modes let only her use some of them
+# A process of alice on n1 creates fifos and sockets below /mfs. Other users may use only those whose mode allows it.
 pipes() {
 	local pid top=/mfs/2/tmp/pipes
 	lab push n1 "$test_dir/mfs/pipes.py" /srv/pipes.py
@@ -127,13 +128,13 @@ socket666: connected'
 	lab sh n1 rm -r "$top"
 }
 
-try "alice may do over /mfs exactly what she may do there" alice
-try "her fifos and sockets are hers" pipes
+try "alice has the same permissions over /mfs as on the file's node" alice_permissions
+try "other users cannot use alice's private fifos and sockets" pipes
 fresh_tree
-try "her groups are those of the other node" groups_of_n2
-try "capabilities are not taken along" capabilities
-try "no set-user-id programs and no devices of other nodes" set_user_id
-try "bob, too, may do exactly what he may do there" bob
-try "... nobody" nobody
-try "... and root" the_root
+try "the file's node decides which groups a user is in" groups_of_n2
+try "capabilities do not apply on another node" capabilities
+try "set-user-id bits and devices of another node have no effect" set_user_id
+try "bob has the same permissions over /mfs as on the file's node" bob_permissions
+try "... and so has the user nobody" nobody_permissions
+try "... and so has root" root_permissions
 try "/tmp of another node is sticky" tmp_of_others

@@ -1,9 +1,9 @@
 #!/bin/bash
-# mfs_caching.t - what /mfs does without waiting for the other node, and that this is still right
+# mfs_caching.t - checks that /mfs answers from its caches where it can, and that those answers are correct
 #
 # n1 has the files; n2 and n3 use them.
-# everyday: listings, attributes and small files need few requests; writes that were answered early survive failures
-# campaign: longer searches against the model of the files
+# everyday: listings, attributes and small files need few requests; write-behind survives failures
+# campaign: longer random runs against a model of the files
 # time limit: 900 s
 . "${0%/*}/lib.sh"
 lab_need 3
@@ -22,14 +22,15 @@ done
 
 at_home() { lab sh -u alice n1 env -C $home bash -ec "$1"; }
 away() { lab sh -u alice "${2:-n2}" env -C $far bash -ec "$1"; }
-fresh() { # [SCRIPT]: what alice makes there
+fresh() { # [SCRIPT]: empties the test directory, then runs SCRIPT in it as alice
 	lab sh n1 sh -c "rm -rf $home && install -d -o alice $home"
 	at_home "${1:-true}"
 	lab sh n1 mosix-run -n n2 true # a job starts only after all recalls
 }
-calm() { sleep 1.1; } # what has changed within the last second is not delegated
+wait_until_delegable() { sleep 1.1; } # the server does not delegate files that changed within the last second
 
-# served REQUEST...: how many of these n1 has answered. Its counters are a second old, so a statfs marks the end.
+# served REQUEST...: prints how many requests of these types n1 has answered. The counters lag by up to a second, so
+# this sends a statfs and waits until that is counted.
 served() {
 	local marks
 	marks=$(counted statfs)
@@ -42,7 +43,7 @@ counted() {
 		'/^mosix_mfs_requests_total/ && $0 ~ names { sum += $2 } END { print sum + 0 }'
 }
 counts_are() { [ "$(counted "$1")" = "$2" ]; }
-needs_few() { # MOST SCRIPT REQUEST...
+assert_requests_at_most() { # MOST SCRIPT REQUEST...
 	local before
 	before=$(served "${@:3}")
 	away "$2" >"$test_tmp/output"
@@ -54,8 +55,8 @@ same_as_home() { [ "$(away "$1")" = "$(at_home "$1")" ]; }
 
 listing() { # MODE of the directory
 	fresh "mkdir -m $1 many; cd many; seq 1500 | split -l 1 -a 3; ln -s xaaa link"
-	calm
-	needs_few 100 'ls -l many; ls -l many; du -s many' lookup getattr getxattr listxattr list readdir
+	wait_until_delegable
+	assert_requests_at_most 100 'ls -l many; ls -l many; du -s many' lookup getattr getxattr listxattr list readdir
 	same_as_home 'ls -l many'
 	at_home 'echo more >>many/xaab; chmod 600 many/xaac; ln many/xaad elsewhere; echo more >>elsewhere; rm many/xaae'
 	wait_for 20 same_as_home 'ls -l many'
@@ -67,13 +68,13 @@ private_listing() {
 	fails lab sh -u bob n2 stat "$far/many/xaaa"
 	assert_match "$(lab sh -u bob n2 stat "$far/many/none" 2>&1)" 'Permission denied'
 }
-try "a listing brings the attributes of its files, and changes of them are seen" listing 755
-try "... also in a private directory, for its owner alone" private_listing
+try "a listing fetches the attributes of its files, and later changes are visible" listing 755
+try "... also in a private directory, but only for its owner" private_listing
 
-# The recall of the attributes is held up, so the reader has to notice the change by itself.
-written_just_before() {
+# The recall of the attributes is delayed, so the reader must detect the change when it opens the file.
+read_after_write() {
 	fresh 'echo short >file'
-	calm
+	wait_until_delegable
 	away 'stat file' >/dev/null
 	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.watch'
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.watch.reached
@@ -82,27 +83,27 @@ written_just_before() {
 	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.watch*'
 	assert_eq "$(<"$test_tmp/output")" "much longer"
 }
-try "a file that was written just before it is opened is read whole" written_just_before
+try "a file that was written just before it is opened is read completely" read_after_write
 
 small_files() {
 	fresh 'seq 200000 | split -l 1000'
-	calm
-	needs_few 20 'cat x*' read getattr
+	wait_until_delegable
+	assert_requests_at_most 20 'cat x*' read getattr
 	seq 200000 | cmp - "$test_tmp/output"
 }
-try "small files come with their open" small_files
+try "the reply to OPEN carries the contents of a small file" small_files
 
 delegated() {
 	lab sh n1 mosixctl mfs --json | python3 -c 'import json, sys; print(sum(c["delegated_files"] for c in json.load(sys.stdin)["clients"]))'
 }
 fewer_delegated() { [ "$(delegated)" -lt "$1" ]; }
-expires() {
+attributes_expire() {
 	local before
 	test_number mfs/stat-seconds 3 n1 n2
 	fresh 'seq 3000 | split -l 1 -a 3'
 	served list >/dev/null
 	before=$(delegated)
-	calm
+	wait_until_delegable
 	away 'ls -l' >/dev/null
 	served list >/dev/null
 	wait_for 30 fewer_delegated $((before + 100))
@@ -110,51 +111,51 @@ expires() {
 	same_as_home 'ls -l'
 	each_node_up rm -f /run/mosix-fail/mfs.stat-seconds
 }
-try "attributes that have expired at the server are asked for again" expires
+try "attributes that have expired at the server are fetched again" attributes_expire
 
 remounted() {
 	fresh 'mkdir disk'
 	lab sh n1 sh -c "mount -t tmpfs -o mode=777 disk $home/disk && echo short >$home/disk/file"
 	lab sh n1 mosix-run -n n2 true
-	calm
+	wait_until_delegable
 	away 'ls -l disk' >/dev/null
 	lab sh n1 sh -c "umount -l $home/disk && mount -t tmpfs -o mode=777 disk $home/disk && echo 'much longer' >$home/disk/file"
 	wait_for 20 same_as_home 'ls -l disk'
 	lab sh n1 umount -l $home/disk
 }
-try "attributes go with their file system" remounted
+try "cached attributes are dropped when their file system is unmounted" remounted
 
 # ---------------------------------------------------------------- making files
 
-own_directory() {
+new_directory_needs_no_lookups() {
 	fresh
 	test_number mfs/busy-ms 60000 n2
-	needs_few 50 'mkdir -p a/b; touch -d 2001-01-01 a a/b; seq 500 | split -l 1 - a/b/x' lookup
+	assert_requests_at_most 50 'mkdir -p a/b; touch -d 2001-01-01 a a/b; seq 500 | split -l 1 - a/b/x' lookup
 	away ': >a/b/theirs' n3
 	away 'test -e a/b/theirs'
 	lab sh n2 rm /run/mosix-fail/mfs.busy-ms
 }
-try "names in a directory that the node has made need no lookup, until another node makes one" own_directory
+try "a client needs no lookups in a directory that it created, until another adds a name" new_directory_needs_no_lookups
 
-# ---------------------------------------------------------------- writing behind
+# ---------------------------------------------------------------- write-behind
 
 test_number mfs/burst-ms 60000 n2
 test_number mfs/writes-idle-ms 60000 n1
 
-tell() { # JSON: to the agent on n2
+ask_agent() { # JSON: sends a command to agent.py on n2 and prints the reply
 	local answer
 	echo "$1" >&"${COPROC[1]}"
 	read -r -t 60 answer <&"${COPROC[0]}"
 	echo "$answer"
 }
-# Has a program on n2 write 20 numbers to descriptor 3, none of which the server carries out.
+# Makes the agent on n2 write 20 numbers to descriptor 3 while a fail point keeps the server from carrying them out.
 write_behind() { # OPEN-FLAGS
 	fresh
 	wait_for 20 delegating
 	coproc lab sh -u alice n2 python3 -u /srv/agent.py
-	assert_eq "$(tell "[\"open_with\", \"$far/file\", $1]")" '["ok", 3]'
+	assert_eq "$(ask_agent "[\"open_with\", \"$far/file\", $1]")" '["ok", 3]'
 	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.write'
-	tell "[\"burst\", 3, [$(for i in {0..19}; do printf '[%d, "%d "],' $((i * 3)) $((i + 10)); done | sed 's/,$//')]]" >"$test_tmp/output"
+	ask_agent "[\"burst\", 3, [$(for i in {0..19}; do printf '[%d, "%d "],' $((i * 3)) $((i + 10)); done | sed 's/,$//')]]" >"$test_tmp/output"
 }
 delegating() {
 	away 'stat . >/dev/null'
@@ -162,10 +163,10 @@ delegating() {
 import json, sys
 sys.exit(not any(s["node"] == 1 and s["delegating"] for s in json.load(sys.stdin)["servers"]))'
 }
-let_write() { lab sh n1 sh -c 'rm -f /run/mosix-fail/mfs.write /run/mosix-fail/mfs.write.reached'; }
-ends_whole() {
+resume_writes() { lab sh n1 sh -c 'rm -f /run/mosix-fail/mfs.write /run/mosix-fail/mfs.write.reached'; }
+assert_writes_arrived() {
 	assert_eq "$(<"$test_tmp/output")" '["ok", null]'
-	assert_eq "$(tell '["close", 3]')" '["ok", null]'
+	assert_eq "$(ask_agent '["close", 3]')" '["ok", null]'
 	assert_eq "$(at_home 'cat file')" "$(echo {10..29}) "
 }
 kill_process() { lab sh "$1" pkill -KILL -x "$2"; }
@@ -177,43 +178,43 @@ reader_waits() {
 	assert_eq "$(lab sh n1 sh -c "grep -c '^10 .* 29 \$' $home/file & reader=\$!
 		until grep -q fanotify /proc/\$reader/wchan; do kill -0 \$reader || exit; done
 		rm /run/mosix-fail/mfs.write; wait")" 1
-	let_write
-	ends_whole
+	resume_writes
+	assert_writes_arrived
 }
-try "writes are answered before the server has them, and a reader at home waits for them" reader_waits
+try "writes return before the server has them, and a reader at home waits for them" reader_waits
 
 both_killed() { # OPEN-FLAGS
 	needs_repeats
 	write_behind "$1"
 	lab net n2 cut
 	kill_process n1 mosix-mfsd
-	let_write
+	resume_writes
 	kill_process n2 mosix-mfs
 	lab net n2 heal
-	ends_whole
+	assert_writes_arrived
 }
-try "they arrive although the link is cut and both client and server are killed" both_killed $new
-try "... and appends arrive once" both_killed $appending
+try "such writes arrive although the link is cut and both client and server are killed" both_killed $new
+try "... and appends arrive exactly once" both_killed $appending
 
 client_frozen() {
 	write_behind $new
 	lab sh n2 pkill -STOP -x mosix-mfs
 	at_home 'cat file' || true
-	let_write
+	resume_writes
 	lab sh n2 pkill -CONT -x mosix-mfs
-	ends_whole
+	assert_writes_arrived
 }
-try "a frozen client does not hold a reader up for long, and loses no write" client_frozen
+try "a frozen client does not block a reader for long, and loses no write" client_frozen
 
 late_error() {
 	write_behind $new
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.write.reached
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
-	assert_eq "$(tell '["close", 3]')" '["error", "EIO"]'
+	assert_eq "$(ask_agent '["close", 3]')" '["error", "EIO"]'
 	lab sh n1 rm /run/mosix-fail/mfsfuse.server.written
-	let_write
+	resume_writes
 }
-try "close reports the error of such a write" late_error
+try "close reports the error of a write that has already returned" late_error
 
 full_disk() {
 	fresh 'mkdir small'
@@ -223,7 +224,7 @@ full_disk() {
 	wait_for 30 lab sh n1 umount -l $home/small
 	assert_match "$(<"$test_tmp/output")" 'error writing .*No space left.*16\+0 records out'
 }
-try "on a disk that is nearly full, the write that fails reports it" full_disk
+try "on a nearly full disk, the failing write itself reports ENOSPC" full_disk
 
 moves_while_writing() {
 	local job node
@@ -242,7 +243,7 @@ while n % 500 or not os.path.exists("end"):
 	lab sh n1 mosixctl wait -q "$job"
 	at_home 'seq $(wc -l <numbers) | cmp - numbers'
 }
-try "a job moves while it writes" moves_while_writing
+try "a job that moves while it writes loses no data" moves_while_writing
 
 # ---------------------------------------------------------------- all together
 

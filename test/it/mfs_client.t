@@ -1,7 +1,7 @@
 #!/bin/bash
-# mfs_client.t - a client and a server agree on names, open files and locks, whatever comes between them
+# mfs_client.t - checks that client and server agree on names, open files and locks after signals, crashes and outages
 #
-# n1 has the files, and n3 one; n2 uses them.
+# n1 has the files, apart from one on n3; n2 uses them.
 # everyday: names, open files and locks of /mfs after interrupted calls and broken connections
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
@@ -10,13 +10,14 @@ unbalanced
 needs_fail_points
 
 on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up sh -c "umount /mfs; rm -rf /run/mosix-fail" 2>/dev/null; each_node_up rm -rf /srv/client'
-on_exit 'lab sh n1 rm -rf /run/mosix-fail' # first: what pauses there holds up the rest
-test_number mfs/restless-seconds 1 n1 n3 # what has been left alone for a second is delegated, not ten
-test_number mfs/settled-seconds 1 n1 n3  # at the first look, if it is root's
+on_exit 'lab sh n1 rm -rf /run/mosix-fail' # runs first: a thread paused there would block the other clean-up
+test_number mfs/restless-seconds 1 n1 n3 # delegate after one second without changes instead of ten
+test_number mfs/settled-seconds 1 n1 n3  # delegate root's files at the first open
 lab sh n2 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 wait_for 20 lab sh n2 test -d /mfs/1/srv
 
-# Each step has a directory of root's on n1, which is delegated, as it was made before the first one.
+# Each step has its own directory on n1, owned by root. All are created now, so that they are old enough to be
+# delegated.
 steps_with_files=(refused_create killed_makers killed_dropping killed_opening killed_under_mapping closed_reconnecting
 	closed_cut_off interrupted_cut_off killed_cut_off mapped_while_closing locked_while_closing)
 lab sh n1 sh -ec 'mkdir -m 755 /srv/client && cd /srv/client && mkdir "$@"
@@ -28,21 +29,22 @@ step() {
 	"$@"
 }
 
-# pause_at NODE NAME, go_on NODE NAME: a fail point
+# pause_at NODE NAME sets a fail point, resume_at clears it, and is_at succeeds once a thread has reached it.
 pause_at() { lab sh "$1" sh -c "install -m 777 -d /run/mosix-fail && echo pause >/run/mosix-fail/$2"; }
-go_on() { lab sh "$1" sh -c "rm -f /run/mosix-fail/$2; rm -f /run/mosix-fail/$2.reached"; }
+resume_at() { lab sh "$1" sh -c "rm -f /run/mosix-fail/$2; rm -f /run/mosix-fail/$2.reached"; }
 is_at() { lab sh "$1" test -e "/run/mosix-fail/$2.reached"; }
 
 # ---------------------------------------------------------------- names
 
-# n2's kernel keeps that the name is not there.
+# n2's kernel caches that the name does not exist. That entry must be recalled even after a failed create.
 refused_create() {
 	fails lab sh -u alice n2 sh -c "test -e $far/new || test -e $far/new || echo x >$far/new"
 	lab sh n1 sh -c "echo there >$home/new"
 	wait_for 20 lab sh n2 cat $far/new
 }
 
-# n1 has made the name when the one who wanted it is killed on n2, which has kept that it is not there.
+# Kills a process on n2 after n1 has created a name for it, but before the reply. n2 has cached that the name does not
+# exist, and must drop that entry.
 killed_maker() { # NAME COMMAND...
 	local name=$1 pid
 	shift
@@ -51,7 +53,7 @@ killed_maker() { # NAME COMMAND...
 	pid=$(lab sh n2 cat /run/maker)
 	lab sh n2 kill -9 "$pid"
 	fails wait $!
-	go_on n1 mfs.done
+	resume_at n1 mfs.done
 	wait_for 20 lab sh n2 ls -d "$far/$name"
 }
 killed_makers() {
@@ -65,17 +67,17 @@ killed_makers() {
 
 # ---------------------------------------------------------------- the client dies
 
-client() { lab sh n2 pgrep -x mosix-mfs; }
+client_pid() { lab sh n2 pgrep -x mosix-mfs; }
 another_client() {
 	local pid
-	pid=$(client) && [ "$pid" != "$1" ]
+	pid=$(client_pid) && [ "$pid" != "$1" ]
 }
 
-# reset: n2 loses its connection to n1, and may connect again
-reset() { lab sh n2 ss -Kt dst 10.77.0.1 dport = :"$mfs_port" >/dev/null; }
+# reset_connection: breaks n2's connection to n1; n2 may reconnect
+reset_connection() { lab sh n2 ss -Kt dst 10.77.0.1 dport = :"$mfs_port" >/dev/null; }
 
-# It is to have the kernel drop what it keeps of n1's files when it is killed. n1 changes something before there is
-# another one. A program stands in the directory.
+# Kills n2's client when it is about to invalidate the kernel's cache of n1's files. n1 creates a file before the next
+# client starts. A program whose working directory is there must see that file.
 killed_dropping() {
 	local pid program daemon
 	needs_repeats
@@ -83,14 +85,14 @@ killed_dropping() {
 		while [ -e /run/inside ]; do sleep 0.05; done; cat new" >"$test_tmp/new" &
 	program=$!
 	wait_for 10 lab sh n2 test -e /run/inside
-	pid=$(client)
+	pid=$(client_pid)
 	pause_at n2 mfs.drop
-	reset
+	reset_connection
 	wait_for 10 is_at n2 mfs.drop
 	daemon=$(lab sh n2 systemctl show -P MainPID mosixd)
 	lab sh n2 kill -STOP "$daemon"
 	lab sh n2 kill -9 "$pid"
-	go_on n2 mfs.drop
+	resume_at n2 mfs.drop
 	lab sh n1 sh -c "echo more >$home/new"
 	lab sh n2 kill -CONT "$daemon"
 	wait_for 20 another_client "$pid"
@@ -100,25 +102,25 @@ killed_dropping() {
 	assert_eq "$(cat "$test_tmp/new")" more
 }
 
-# It has opened a file by itself, and is killed before it can say so.
+# Kills the client after it has opened a delegated file without the server, but before it replies to the kernel.
 killed_opening() {
 	local pid
 	needs_repeats
 	lab sh n2 sh -c "cat $far/f $far/f $far/f"
-	pid=$(client)
+	pid=$(client_pid)
 	lab sh n2 sh -c 'echo kill >/run/mosix-fail/mfs.opened'
 	assert_eq "$(lab sh n2 cat $far/f)" old
 	another_client "$pid"
 }
 
-# A program has written to memory that it shares under a lock, and gives the lock up afterwards.
+# Kills the client while a program has written to a shared mapping under a lock. The unlock must still write it back.
 killed_under_mapping() {
 	local pid mapper
 	needs_repeats
 	lab sh n2 python3 /srv/mapper.py write $far/f /run/mapped &
 	mapper=$!
 	wait_for 10 lab sh n2 test -e /run/mapped
-	pid=$(client)
+	pid=$(client_pid)
 	lab sh n2 kill -9 "$pid"
 	wait_for 20 another_client "$pid"
 	lab sh n2 rm /run/mapped
@@ -130,8 +132,8 @@ killed_under_mapping() {
 
 # ---------------------------------------------------------------- other nodes
 
-# n2's kernel does not let go of what it has kept of n1's files. n2 hears all the same what changes on n3.
-others_go_on() {
+# n2 is stuck invalidating its cache of n1's files. It must still process recalls from n3.
+other_nodes_unaffected() {
 	local program
 	lab sh n2 sh -c "cat /mfs/1/srv/client/*/flock /mfs/1/srv/client/*/flock >/dev/null; cat /mfs/3/srv/client"
 	lab sh n2 sh -c "exec 3</mfs/3/srv/client && cat <&3 && touch /run/inside
@@ -139,78 +141,80 @@ others_go_on() {
 	program=$!
 	wait_for 10 lab sh n2 test -e /run/inside
 	pause_at n2 mfs.drop
-	reset
+	reset_connection
 	wait_for 10 is_at n2 mfs.drop
 	lab sh n3 sh -c 'echo newer >/srv/client'
 	lab sh n2 rm /run/inside
 	wait "$program"
-	go_on n2 mfs.drop
+	resume_at n2 mfs.drop
 	assert_eq "$(cat "$test_tmp/size")" $'old\n6'
 }
 
 # ---------------------------------------------------------------- the connection breaks
 
-# kept_open FILE: n1's server has it open, and not only what names it
-kept_open() {
+# server_has_open FILE: succeeds if n1's server has FILE open other than with O_PATH
+server_has_open() {
 	# shellcheck disable=SC2016
 	lab sh n1 sh -c 'cd /proc/$(pidof mosix-mfsd)/fd && for fd in *; do
 		[ ! "$fd" -ef "$0" ] || grep -q "^flags:.*1.......$" ../fdinfo/$fd || exit 0
 	done; exit 1' "$1"
 }
 
-# n2 has opened the file by itself, and is about to tell n1.
+# A program closes a file that n2 opened without the server, just as n2 reconnects and is about to reopen it on n1.
 closed_reconnecting() {
 	lab sh n2 sh -c "cat $far/f $far/f $far/f; exec 3<$far/f; touch /run/reader; while [ -e /run/reader ]; do sleep 0.05; done" &
 	wait_for 10 lab sh n2 test -e /run/reader
-	pause_at n2 mfs.drop # which would have n1 open it, too
+	pause_at n2 mfs.drop # dropping the cache would also make n1 open the file
 	pause_at n2 mfs.reopen
-	reset
+	reset_connection
 	wait_for 10 is_at n2 mfs.reopen
 	lab sh n2 rm /run/reader
 	wait $!
-	go_on n2 mfs.reopen
-	lab sh n2 ls $far # asks n1
-	go_on n2 mfs.drop
-	wait_for 10 fails kept_open $home/f
+	resume_at n2 mfs.reopen
+	lab sh n2 ls $far # needs a reply from n1
+	resume_at n2 mfs.drop
+	wait_for 10 fails server_has_open $home/f
 }
 
-# holder NODE KIND FILE NOTE: takes a lock, or waits for it
-holder() { lab sh "$1" sh -c "rm -f $4 $4.signal; echo \$\$ >$4.pid; exec python3 /srv/lock_holder.py $2 $3 $4" & }
+# start_holder NODE KIND FILE NOTE: starts lock_holder.py, which takes the lock or waits for it
+start_holder() {
+	lab sh "$1" sh -c "rm -f $4 $4.signal; echo \$\$ >$4.pid; exec python3 /srv/lock_holder.py $2 $3 $4" &
+}
 signal_holder() { lab sh "$1" sh -c "kill -$3 \$(cat $2.pid)"; }
 no_holder() { fails signal_holder "$1" "$2" 0; }
 has_lock() { lab sh "$1" test -e "$2"; }
 is_free() { lab sh n1 python3 /srv/lock_holder.py "$1" "$home/$2"; }
-# A process of another node waits for the lock.
+# Succeeds if n1's kernel shows a waiter for a lock on the file.
 is_waited_for() { lab sh n1 sh -c "grep -q -- \"-> .*:\$(stat -c %i $home/$1) \" /proc/locks"; }
 
-cut() {
+cut_off() {
 	lab net n2 cut
-	reset
+	reset_connection
 }
 
-# Programs on n2 that have locks end while n1 cannot be reached, and n2 has given up telling it.
+# Programs on n2 that hold locks are killed while n1 is unreachable, and n2's unlock requests time out.
 closed_cut_off() {
 	test_number mfs/patience-ms 500 n2
-	for kind in flock record; do holder n2 $kind $far/$kind /run/$kind; done
+	for kind in flock record; do start_holder n2 $kind $far/$kind /run/$kind; done
 	for kind in flock record; do wait_for 10 has_lock n2 /run/$kind; done
-	cut
+	cut_off
 	for kind in flock record; do signal_holder n2 /run/$kind KILL; done
 	for kind in flock record; do wait_for 20 no_holder n2 /run/$kind; done
-	fails lab sh n2 cat $far/none # as long as that takes
+	fails lab sh n2 cat $far/none # waits until requests to n1 time out
 	lab net n2 heal
 	lab sh n2 rm /run/mosix-fail/mfs.patience-ms
 	for kind in flock record; do wait_for 20 is_free $kind $kind; done
 }
 
-# A program on n2 waits for a lock and gets a signal while n1 cannot be reached; then it goes on waiting. It gets
-# the lock before n2 is back, or afterwards.
+# A program on n2 waits for a lock, handles a signal while n1 is unreachable, and waits again. One lock (of kind $1)
+# becomes free before n2 reconnects, the other afterwards.
 interrupted_cut_off() {
 	local kind
-	for kind in flock record; do holder n1 $kind $home/$kind /run/$kind; done
+	for kind in flock record; do start_holder n1 $kind $home/$kind /run/$kind; done
 	for kind in flock record; do wait_for 10 has_lock n1 /run/$kind; done
-	for kind in flock record; do holder n2 $kind $far/$kind /run/$kind; done
+	for kind in flock record; do start_holder n2 $kind $far/$kind /run/$kind; done
 	for kind in flock record; do wait_for 10 is_waited_for $kind; done
-	cut
+	cut_off
 	for kind in flock record; do signal_holder n2 /run/$kind USR1; done
 	for kind in flock record; do wait_for 10 has_lock n2 /run/$kind.signal; done
 	signal_holder n1 /run/$1 KILL
@@ -224,14 +228,14 @@ interrupted_cut_off() {
 	for kind in flock record; do wait_for 20 is_free $kind $kind; done
 }
 
-# A job of n1 on n2 needs a page of a file that n2 has opened by itself.
+# A job of n1 on n2 faults in a page of a file that n2 opened without the server, while n1 is unreachable.
 killed_cut_off() {
 	local pid
 	lab sh n2 sh -c "for i in 1 2 3; do : <$far/f; done"
 	lab sh -u alice n1 mosix-run -n 2 python3 /srv/mapper.py read $home/f >"$test_tmp/job" &
 	wait_for 10 grep ready "$test_tmp/job"
 	pid=$(lab sh n2 pgrep -f '^python3 /srv/mapper.py read')
-	cut
+	cut_off
 	lab sh n2 kill -USR1 "$pid"
 	wait_for 10 lab sh n2 grep -q request_wait "/proc/$pid/wchan"
 	lab sh n2 kill -9 "$pid"
@@ -247,19 +251,19 @@ mapped_while_closing() {
 	lab sh n2 sh -c "echo new >$far/f"
 	wait_for 10 is_at n1 mfs.writer-closes
 	lab sh n2 python3 -c "import mmap, os; mmap.mmap(os.open('$far/f', os.O_RDWR), 0)" || status=$?
-	go_on n1 mfs.writer-closes
+	resume_at n1 mfs.writer-closes
 	return $status
 }
 
-# locked_while_closing POINT: the server stops there while it closes the file of the lock's last holder
+# locked_while_closing POINT: the server pauses at that fail point while it closes the file of the lock's last holder
 locked_while_closing() {
 	lab sh n1 sh -c 'echo 100000 >/run/mosix-fail/mfs.closed-ticks'
 	pause_at n1 "$1"
 	lab sh n2 sh -c "flock 9 9>$far/f"
 	wait_for 10 is_at n1 "$1"
 	lab sh n2 flock -n "$far/f" true &
-	sleep 0.5 # the server's delay: far longer than it waits for a lock whose file is still open
-	go_on n1 "$1"
+	sleep 0.5 # the server's delay: far longer than it would wait for a lock whose file is still open
+	resume_at n1 "$1"
 	lab sh n1 rm /run/mosix-fail/mfs.closed-ticks
 	wait $!
 }
@@ -269,16 +273,16 @@ for file in lock_holder.py mapper.py; do
 done
 mfs_port=$(lab sh n2 ss -tnpH dst 10.77.0.1 | awk '/"mosix-mfs"/ { sub(/.*:/, "", $5); print $5; exit }')
 
-try "a file that could not be made is seen when another node makes it" step refused_create
-try "... so is what a killed program has made" step killed_makers
-try "the client is killed while it drops what it has kept" step killed_dropping
+try "after a refused create, the client sees the file when another node creates it" step refused_create
+try "a name is visible although the program that created it was killed before the reply" step killed_makers
+try "the client is killed while it drops its cache" step killed_dropping
 try "... while it opens a file" step killed_opening
-try "... under a program that shares memory under a lock" step killed_under_mapping
-try "a node whose files are not let go of holds up no other" others_go_on
-try "a file that is closed while a connection is made is closed at its node" step closed_reconnecting
-try "locks of programs that end while their node is cut off are free afterwards" step closed_cut_off
+try "... while a program has changed a shared mapping under a lock" step killed_under_mapping
+try "a stuck cache invalidation for one node does not delay recalls of another" other_nodes_unaffected
+try "a file that is closed during a reconnection is closed at the server, too" step closed_reconnecting
+try "locks of programs that end while their node is cut off are released afterwards" step closed_cut_off
 try "a program that is interrupted while it waits for a lock gets and keeps it" step interrupted_cut_off record
-try "a job that reads from a home that is away can be killed" step killed_cut_off
+try "a job that waits for a page from an unreachable home can be killed" step killed_cut_off
 try "a program can map the file that it has just written and closed" step mapped_while_closing
 for point in mfs.flock-ends mfs.writer-closes; do
 	try "flock -n gets the lock of a closed file while the server is slow at $point" step locked_while_closing $point
@@ -287,8 +291,8 @@ done
 lab sh n1 cp /etc/mosix/mosixd.conf /root/mosixd.conf
 on_exit 'lab sh n1 sh -c "mv /root/mosixd.conf /etc/mosix && systemctl reload mosixd"'
 
-# No kernel asks before it maps a file of tmpfs.
-opens_guarded() { # SETTING STATUS
+# No kernel has a fanotify permission event for mmap on tmpfs, so only guard_opens can protect this file.
+guard_opens_setting() { # SETTING STATUS
 	local file=/tmp/guarded.$1
 	lab sh n1 sh -c "printf '[files]\nguard_opens = $1\n' | cat /root/mosixd.conf - >/etc/mosix/mosixd.conf"
 	lab sh n1 systemctl reload mosixd
@@ -304,5 +308,5 @@ signal.pause()" >"$test_tmp/mapper.$1" &
 	fails wait $!
 	lab sh n1 sh -c "true <>$file && rm $file"
 }
-try "with guard_opens, home cannot open a file to map it while a client has it mapped" opens_guarded yes 1
-try "... and without the setting it can" opens_guarded no 0
+try "with guard_opens, home cannot open a file to map it while a client has it mapped" guard_opens_setting yes 1
+try "... and without the setting it can" guard_opens_setting no 0

@@ -1,9 +1,9 @@
 #!/bin/bash
-# mfs_delegation.t - what nodes keep of the files of another one is never old
+# mfs_delegation.t - checks that nodes never use stale names, attributes or contents of another node's files
 #
 # n1 has the files; n2 and n3 use them. The steps are in mfs/delegation.py.
-# everyday: what other nodes keep of files is never old
-# campaign: longer searches, every kind of failure
+# everyday: cached names, attributes and contents of another node's files are never stale
+# campaign: longer random runs, every kind of failure
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
@@ -14,8 +14,8 @@ needs_fail_points
 for node in n1 n2 n3; do lab push $node "$test_dir/mfs/agent.py" /srv/agent.py; done
 on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up umount /mfs 2>/dev/null; lab sh n1 rm -rf /srv/delegation /var/lib/data /run/mosix-fail'
 lab sh n1 mkdir -p /srv/delegation
-test_number mfs/restless-seconds 1 n1 # what has been left alone for a second is delegated, not ten
-test_number mfs/settled-seconds 1 n1  # at the first look, if it is root's
+test_number mfs/restless-seconds 1 n1 # delegate after one second without changes instead of ten
+test_number mfs/settled-seconds 1 n1  # delegate root's files at the first open
 for node in n2 n3; do
 	lab sh $node sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 	wait_for 20 lab sh $node test -d /mfs/1/srv
@@ -28,11 +28,11 @@ step() {
 	drive "$@"
 }
 
-# served: how many requests n1's server has answered, but for signs of life
+# served: prints how many requests n1's server has answered, not counting pings and the ends of delegations
 served() {
 	lab sh n1 mosixctl metrics | awk '/^mosix_mfs_requests_total/ && !/"(ping|recalled|return)"/ { sum += $2 } END { print sum + 0 }'
 }
-# The counters are a second old.
+# Prints the count once it is stable. The counters lag by up to a second.
 served_steady() {
 	local before now
 	now=$(served)
@@ -47,7 +47,7 @@ served_steady() {
 # ---------------------------------------------------------------- failures
 
 process() { lab sh "$1" pgrep -x "$2"; }
-another() {
+has_new_pid() {
 	local pid
 	pid=$(process "$1" "$2") && [ "$pid" != "$3" ]
 }
@@ -56,7 +56,7 @@ kill_process() { # NODE NAME
 	[ "$2" != mosix-mfs ] || needs_repeats
 	pid=$(process "$1" "$2")
 	lab sh "$1" kill -9 "$pid"
-	wait_for 20 another "$1" "$2" "$pid"
+	wait_for 20 has_new_pid "$1" "$2" "$pid"
 }
 
 server_killed() {
@@ -74,7 +74,7 @@ client_killed() {
 	drive seen
 }
 
-# It is changed while there is nobody at n2 to hear of it.
+# The files change while n2 has no client that could receive the recall.
 client_killed_meanwhile() {
 	local pid daemon status=0
 	step warm
@@ -85,7 +85,7 @@ client_killed_meanwhile() {
 	drive changed || status=$?
 	lab sh n2 kill -CONT "$daemon"
 	[ "$status" = 0 ]
-	wait_for 20 another n2 mosix-mfs "$pid"
+	wait_for 20 has_new_pid n2 mosix-mfs "$pid"
 	drive seen
 }
 
@@ -112,9 +112,9 @@ client_frozen() {
 
 # ---------------------------------------------------------------- jobs
 
-# What make does: it writes a file, then has a job on another node read it. n2 keeps each of them, or
-# that it is not there, when it is written; each is in a directory of its own, as to change a name that is kept
-# ends the delegation of its directory.
+# Works like make: writes a file, then starts a job on another node that reads it. Before the write, n2 has cached
+# each file or its absence. Each file has its own directory, because changing a cached name ends the delegation of the
+# whole directory.
 barrier() { # ROUNDS FILES
 	# shellcheck disable=SC2016
 	lab sh -u alice n1 bash -ec 'rm -rf work && mkdir work && cd work
@@ -141,19 +141,19 @@ barrier() { # ROUNDS FILES
 }
 
 compile='cc -O2 -I. -c -o out.o main.c'
-source_of() {
+write_sources() {
 	lab sh -u alice n1 sh -c 'rm -rf work && mkdir -p work/compile && cd work/compile && for h in a b c d e f; do echo "int $h;" >$h.h; done &&
 		{ for h in a b c d e f; do echo "#include \"$h.h\""; done
 		printf "#include <%s>\n" stdio.h stdlib.h string.h unistd.h errno.h sys/stat.h sys/socket.h pthread.h
 		echo "int main(void) { return puts(\"\"); }"; } >main.c'
 }
 
-# A compilation that was done before asks for next to nothing, once n2 has been given what it needs. What a
-# recall has overtaken is given the next time.
-requests() {
+# A repeated compilation needs very few requests once n2 holds the delegations. A grant that a recall has overtaken is
+# lost until the next run, hence the loop.
+repeated_compilation() {
 	local before after
-	source_of
-	sleep 1.5 # what has just been made is not delegated
+	write_sources
+	sleep 1.5 # the server does not delegate files that have just changed
 	after=$(served_steady)
 	for _ in 1 2 3 4 5 6 7 8; do
 		before=$after
@@ -180,16 +180,16 @@ truncated() { # USER FILE
 	assert_eq "$(lab sh n2 cat "/mfs/1$2")" ""
 }
 
-# kept_open FILE: the server has it open, and not only what names it
-kept_open() {
+# server_has_open FILE: succeeds if n1's server has FILE open other than with O_PATH
+server_has_open() {
 	# shellcheck disable=SC2016
 	lab sh n1 sh -c 'cd /proc/$(pidof mosix-mfsd)/fd && for fd in *; do
 		[ ! "$fd" -ef "$0" ] || grep -q "^flags:.*1.......$" ../fdinfo/$fd || exit 0
 	done; exit 1' "$1"
 }
 
-# A file is closed on n2 while n1 takes back what n2 had kept of it.
-closed_meanwhile() {
+# A file is closed on n2 while n1 recalls its delegation.
+close_during_recall() {
 	local file=/srv/delegation/warm0
 	step warm
 	lab sh n2 sh -c 'install -m 777 -d /run/mosix-fail && echo pause >/run/mosix-fail/mfs.release'
@@ -197,43 +197,43 @@ closed_meanwhile() {
 	wait_for 10 lab sh n2 test -e /run/mosix-fail/mfs.release.reached
 	lab sh n1 sh -c "echo more >>$file"
 	lab sh n2 sh -c 'rm /run/mosix-fail/mfs.release; rm /run/mosix-fail/mfs.release.reached'
-	# Not read before that, which would be a reason to keep it open.
-	wait_for 10 fails kept_open $file
+	# Check this before reading the file again: a read would give the server a reason to keep it open.
+	wait_for 10 fails server_has_open $file
 	assert_eq "$(lab sh n2 cat /mfs/1$file)" oldmore
 }
 
-# A user who was refused is let in as soon as he may, whatever the kernel keeps by then.
-let_in() {
+# A user who was refused gets access as soon as the mode allows it, whatever the kernel has cached by then.
+access_after_chmod() {
 	lab sh -u alice n1 sh -c 'rm -rf shut && mkdir -p shut/sub && echo text >shut/sub/f && chmod 700 shut'
 	lab sh -u alice n2 cat /mfs/1/home/alice/shut/sub/f
 	fails lab sh -u bob n2 cat /mfs/1/home/alice/shut/sub/f
 	lab sh -u alice n1 chmod 755 shut
-	sleep 1.5 # as above
+	sleep 1.5 # until the directory can be delegated again
 	lab sh -u alice n2 sh -c 'for i in 1 2 3; do cat /mfs/1/home/alice/shut/sub/f; done'
 	lab sh -u bob n2 cat /mfs/1/home/alice/shut/sub/f
 }
 
-# kept_directories NAME...: n2 caches their attributes
-kept_directories() {
+# cache_directories NAME...: creates these directories and makes n2 cache their attributes
+cache_directories() {
 	fresh
 	lab sh n1 env -C /srv/delegation mkdir "$@"
-	sleep 2 # as above
+	sleep 2 # until they can be delegated
 	lab sh n2 env -C /mfs/1/srv/delegation stat "$@" "$@" "$@"
 }
 
-# The server's thread for recalls is late.
-own_change() {
+# The server's thread that sends recalls is paused, so the client cannot rely on it.
+own_chmod_visible() {
 	local seen
-	kept_directories own
+	cache_directories own
 	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.callback'
 	seen=$(lab sh n2 sh -c 'cd /mfs/1/srv/delegation && chmod 700 own && stat -c %a own') || true
 	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.callback*'
 	assert_eq "$seen" 700
 }
 
-# n2's client is slow, but well within the two seconds that it has for a recall.
+# n2's client is stopped for half a second, well within its two seconds for answering a recall.
 slow_client() {
-	kept_directories slow
+	cache_directories slow
 	coproc lab sh n2 sh -c 'cd /mfs/1/srv/delegation/slow && stat . >&2 && kill -STOP $0 || exit
 		{ sleep 0.5; kill -CONT $0; } &
 		echo stopped; read -r _; stat -c "mode %a" . >/run/mode; wait' "$(process n2 mosix-mfs)"
@@ -244,32 +244,32 @@ slow_client() {
 	assert_eq "$(lab sh n2 cat /run/mode)" "mode 700"
 }
 
-try "names, changed at home and by others" step names 1 2 40
-try "contents: read, mapped, cut, replaced, removed" step contents 48
-try "who may look at them" step access 6
-try "... who was refused is let in when he may" let_in
-try "a user can truncate a file that another node keeps" truncated alice /home/alice/data
+try "clients see names that home or another client has changed" step names 1 2 40
+try "clients see current contents: read, mapped, truncated, replaced, removed" step contents 48
+try "changes of permissions apply to cached files" step access 6
+try "... and a refused user gets access once the mode allows it" access_after_chmod
+try "a user can truncate a file that another node has cached" truncated alice /home/alice/data
 lab sh n1 install -o alice -m 644 /dev/null /var/lib/data
-try "... also in a folder of the system" truncated alice /var/lib/data
+try "... also in a system directory" truncated alice /var/lib/data
 try "... and so can root" truncated root /srv/delegation/log
-try "a file that is closed while the right to keep it ends is closed at its node, too" closed_meanwhile
-try "directories: what is in them, their times, who may read them" step directories
-try "a client sees the mode that it has just given to a directory" own_change
-try "... and so does another client that is slow to obey the recall" slow_client
+try "a file that is closed during its recall is closed at the server, too" close_during_recall
+try "clients see current entries, times and permissions of directories" step directories
+try "a client sees the mode that it has just given to a directory" own_chmod_visible
+try "... and so does another client that is slow to answer the recall" slow_client
 try "three nodes change one directory at once" step together
-try "a file is replaced while others look at it" step replaced 100
+try "a file is replaced while another node reads it" step replaced 100
 try "a job on another node reads what was written before it was started" barrier 1 8
-try "a compilation that was done before needs few requests" requests
-try "the server is killed" server_killed
-try "the client is killed, and not there when something is changed" client_killed_meanwhile
-try "the client is frozen: who changes something does not wait for its return" client_frozen
+try "a repeated compilation needs few requests" repeated_compilation
+try "nothing is stale after the server is killed" server_killed
+try "nothing is stale when files change while the client is dead" client_killed_meanwhile
+try "a frozen client does not block changes, and sees them afterwards" client_frozen
 campaign || exit 0
 
-try "the client is killed, and back when something is changed" client_killed
-try "the link is cut" link_cut
-try "contents, more often" step contents 200
-try "who may look at them, more often" step access 20
-try "more names" step names 1 4 40
-try "... other ones" step names 2 2 80
+try "nothing is stale when files change after the client was restarted" client_killed
+try "nothing is stale after the link was cut" link_cut
+try "contents, with more rounds" step contents 200
+try "permissions, with more rounds" step access 20
+try "names, with more rounds" step names 1 4 40
+try "... and with another seed" step names 2 2 80
 try "a file is replaced more often" step replaced 1000
 try "jobs read many files that were written before they were started" barrier 5 40

@@ -1,4 +1,5 @@
 #!/bin/bash
+# mfs_exports.t - checks that /etc/mosix/exports limits access to n1's files, and the output of mosixctl mfs
 # everyday: /etc/mosix/exports limits what other nodes read and write; mosixctl mfs shows who uses what
 . "${0%/*}/lib.sh"
 lab_need 3
@@ -17,14 +18,15 @@ on() { lab sh "$1" env -C "/mfs/1$top" bash -ec "$2"; }
 refuses() { assert_match "$(on "$1" "$2" 2>&1)" "$3" "$2"; } # NODE SCRIPT ERROR
 
 takes_effect() {
-	on n2 'for i in 1 2 3 4; do cat "secret things/file"; ls -l "secret things"; sleep 0.6; done' >/dev/null # it is delegated
+	# Read the file until it is delegated.
+	on n2 'for i in 1 2 3 4; do cat "secret things/file"; ls -l "secret things"; sleep 0.6; done' >/dev/null
 	printf '%s\r\n' $'\xef\xbb\xbf# as typed on another system' "$top/data/ N2,3-9 RO" "$top/data/scratch	n2 rw" \
 		"\"$top/secret things\" * none" "\"$top/secret things/public\" all ro" | lab push n1 - /etc/mosix/exports
 	assert_match "$(lab sh n1 mosixctl config check)" 'exports: 4 lines'
 	lab sh n1 systemctl reload mosixd
 	wait_for 20 fails on n2 'cat "secret things/file"'
 }
-try_or_end "a reload takes away what another node had kept" takes_effect
+try_or_end "a reload revokes access to files that another node has cached" takes_effect
 
 read_only() {
 	local change
@@ -37,14 +39,14 @@ read_only() {
 	fails on n2 'test -w data/file'
 	assert_eq "$(lab sh n1 sh -c "cd $top && cat data/file && ls data open | xargs")" $'text\ndata: file scratch open: file'
 }
-try "not even root changes a tree that is offered for reading" read_only
+try "not even root can change a read-only export" read_only
 
 per_node() {
 	on n2 'echo a >data/scratch/file; echo b >open/new'
 	refuses n3 'echo c >data/scratch/file' 'Read-only file system'
 	lab sh n1 sh -c "echo d >>/run/mosix/mfs/1$top/data/file"
 }
-try "the longest path counts, for the nodes that its line names, and not for the node itself" per_node
+try "the longest matching path applies, only to the nodes on its line and never to the node itself" per_node
 
 hidden() {
 	refuses n3 'cat "secret things/file"' 'Permission denied'
@@ -52,14 +54,14 @@ hidden() {
 	assert_eq "$(on n3 'cat "secret things/public/file"')" text
 	refuses n3 'mv ../exports ../renamed' 'Device or resource busy'
 }
-try "a tree that is not offered only leads to what is, and cannot be moved from under its line" hidden
+try "a hidden tree only gives access to exports below it, and its parent cannot be renamed" hidden
 
-forgotten_place() {
+path_not_cached() {
 	on n2 'sleep 2; ls -l open; cat open/file' >/dev/null
-	lab sh n1 sh -c "mount -o remount \$(stat -c %m $top)" # drops the names that the kernel has in memory
+	lab sh n1 sh -c "mount -o remount \$(stat -c %m $top)" # drops the kernel's cached names (dentries)
 	on n2 'echo more >>open/file'
 }
-try "a file can be written after its node's kernel has forgotten its path" forgotten_place
+try "a file can be written after the server's kernel has dropped its path from the cache" path_not_cached
 
 bad_line() { # LINE MESSAGE
 	echo "$1" | lab push n1 - /etc/mosix/exports
@@ -74,7 +76,7 @@ bad_lines() {
 	fails lab sh n1 systemctl reload mosixd
 	refuses n2 'echo >>data/file' 'Read-only file system'
 }
-try "a bad line is named, and the exports stay as they were" bad_lines
+try "a bad line is reported, and the old exports stay in force" bad_lines
 
 shows() { # NODE PYTHON-CONDITION
 	lab sh -u alice "$1" mosixctl mfs --json | python3 -c "import json, sys; m = json.load(sys.stdin); sys.exit(not ($2))"

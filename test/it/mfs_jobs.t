@@ -1,7 +1,7 @@
 #!/bin/bash
-# mfs_jobs.t - jobs that work on files of another node while the file system's processes die
-# everyday: jobs go on while the processes of /mfs die
-# campaign: they die more often
+# mfs_jobs.t - checks that jobs keep using their home's files across moves and crashes of mosix-mfs and mosix-mfsd
+# everyday: jobs keep running when the processes of /mfs are killed
+# campaign: more kills and more moves
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
@@ -23,33 +23,33 @@ wait_for 20 lab sh n1 mosix-run -n 2 true
 rounds() { lab sh n1 sh -c "wc -l </home/alice/work/$1/log 2>/dev/null || echo 0"; }
 more_than() { [ "$(rounds "$1")" -gt "$2" ]; }
 
-# progresses NAME: it has done three more rounds
+# progresses NAME: waits until the job has done three more rounds
 progresses() { wait_for 60 more_than "$1" $(($(rounds "$1") + 2)); }
 
-# one NODE NAME: the process; fails when there is none
-one() { lab sh "$1" pgrep -x "$2"; }
+# pid_of NODE NAME: prints the pid of the process; fails if there is none
+pid_of() { lab sh "$1" pgrep -x "$2"; }
 
-# die NODE NAME...: kills all of them at once, then waits until they are back
-die() {
+# kill_and_wait NODE NAME...: kills these processes at once, then waits until they have been restarted
+kill_and_wait() {
 	local node=$1 name pid pids=()
 	shift
 	[[ " $* " != *" mosix-mfs "* ]] || needs_repeats
 	for name in "$@"; do
-		wait_for 20 one "$node" "$name"
-		pids+=("$(one "$node" "$name")")
+		wait_for 20 pid_of "$node" "$name"
+		pids+=("$(pid_of "$node" "$name")")
 	done
 	lab sh "$node" kill -9 "${pids[@]}"
 	for name in "$@"; do
-		wait_for 20 another "$node" "$name" "${pids[*]}"
+		wait_for 20 has_new_pid "$node" "$name" "${pids[*]}"
 	done
 }
-another() {
+has_new_pid() {
 	local pid
-	pid=$(one "$1" "$2") && [[ " $3 " != *" $pid "* ]]
+	pid=$(pid_of "$1" "$2") && [[ " $3 " != *" $pid "* ]]
 }
 
-# steadily NAME NODE PROCESS... [-- ARG]: a job on n2 goes on while these die again and again
-steadily() {
+# survives_kills NAME NODE PROCESS... [-- ARG]: checks that a job on n2 keeps working while these processes are killed
+survives_kills() {
 	local name=$1 node=$2 args=() processes=()
 	shift 2
 	while [ $# -gt 0 ] && [ "$1" != -- ]; do
@@ -61,21 +61,21 @@ steadily() {
 	job_start "$name" -n 2 -- "python3 $job_base/payload/steady.py . ${args[*]}"
 	progresses "$name"
 	for _ in $(seq "$(campaign && echo 4 || echo 1)"); do
-		die "$node" "${processes[@]}"
+		kill_and_wait "$node" "${processes[@]}"
 		progresses "$name"
 	done
 	lab sh n1 touch "$job_base/work/$name/stop"
 	job_wait "$name" 60
-	assert_eq "$(lab sh n1 cat "$job_base/work/$name/out")" right "what the job says"
+	assert_eq "$(lab sh n1 cat "$job_base/work/$name/out")" right "the job's output"
 }
 
-try "a job's files stay open when its mosix-mfs is killed" steadily client n2 mosix-mfs -- unlinked
-try "... together with mosixd" steadily both n2 mosixd mosix-mfs -- unlinked
-try "... and when the server at home is killed" steadily server n1 mosix-mfsd
+try "a job's files stay open when its mosix-mfs is killed" survives_kills client n2 mosix-mfs -- unlinked
+try "... together with mosixd" survives_kills both n2 mosixd mosix-mfs -- unlinked
+try "... and when the server at home is killed" survives_kills server n1 mosix-mfsd
 
-# A watcher that is moved is told of what happens at home.
+# A job that uses inotify still gets events for changes at home after it has moved.
 tail_says() { lab sh n1 grep -q "$1" "$job_base/work/tail/out"; }
-told() {
+tail_follows() {
 	local node
 	job_dir tail
 	lab sh -u alice n1 touch "$job_base/work/tail/log"
@@ -85,24 +85,25 @@ told() {
 		lab sh -u alice n1 sh -c "echo 'on $node' >>'$job_base/work/tail/log'"
 		wait_for 20 tail_says "on $node"
 	done
-	die n2 mosix-mfs
+	kill_and_wait n2 mosix-mfs
 	lab sh -u alice n1 sh -c "echo later >>'$job_base/work/tail/log'"
 	wait_for 30 tail_says later
 	lab sh n1 mosixctl kill "$(job_id tail)"
 }
-try "tail -f hears of what is written at home, wherever it is" told
+try "tail -f sees writes at home, on whichever node it runs" tail_follows
 
-# What changes at home while a watcher is on its way there. It is told once, in order, and without a further change.
-comes_home() {
+# Files change at home while a watching job moves there. The job must get each event once, in order, and without
+# needing a further change to trigger them.
+events_during_move_home() {
 	local dir=$job_base/work/watcher
 	needs_fail_points
 	job_dir watcher
 	lab sh -u alice n1 sh -c "cd $dir && mkdir dir && touch log dir/old dir/gone dir/both"
 	job_start watcher -n 2 -- "python3 $job_base/payload/watcher.py dir log dir/both"
 	wait_for 20 watcher_says "watching"
-	wait_for 20 hears_of "$dir/log" # from now on n1 tells n2
-	wait_for 20 hears_of "$dir/dir/first"
-	while_it_comes "truncate -s 0 out && echo line >>log && echo line >>dir/both && echo new >dir/new && mv dir/old dir/older && rm dir/gone && mkdir dir/sub"
+	wait_for 20 watcher_reports_write "$dir/log" # from now on n1 sends events to n2
+	wait_for 20 watcher_reports_write "$dir/dir/first"
+	during_move_home "truncate -s 0 out && echo line >>log && echo line >>dir/both && echo new >dir/new && mv dir/old dir/older && rm dir/gone && mkdir dir/sub"
 	wait_for 20 watcher_says "created sub"
 	assert_eq "$(lab sh n1 cat "$dir/out")" "modified log
 written log
@@ -122,12 +123,12 @@ created sub"
 	lab sh n1 mosixctl kill "$(job_id watcher)"
 }
 watcher_says() { lab sh n1 grep -qx "$1" "$job_base/work/watcher/out"; }
-hears_of() { # FILE
+watcher_reports_write() { # FILE
 	lab sh -u alice n1 sh -c "echo more >>$1"
 	sleep 0.2
 	watcher_says "written $(basename "$1")"
 }
-while_it_comes() { # SHELL-COMMAND: alice runs it on n1 while the watcher is on its way there
+during_move_home() { # SHELL-COMMAND: runs it as alice on n1 while the watcher moves there
 	local move
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.received'
 	lab sh n1 mosixctl migrate "$(job_id watcher)" n1 >"$test_tmp/move" 2>&1 &
@@ -137,9 +138,9 @@ while_it_comes() { # SHELL-COMMAND: alice runs it on n1 while the watcher is on 
 	lab sh n1 rm -r /run/mosix-fail
 	wait "$move" || fails cat "$test_tmp/move"
 }
-try "what changes at home while a watcher comes home is told to it there" comes_home
+try "a watcher gets the events for changes at home during its move home" events_during_move_home
 
-# The roots of two ext4 file systems have the same handle.
+# The roots of two ext4 file systems have the same file handle.
 two_roots() {
 	local loop watch="python3 $job_base/payload/watcher.py"
 	needs_fail_points
@@ -147,12 +148,12 @@ two_roots() {
 	mkfs.ext4 -q "$test_tmp/disk"
 	loop=$(losetup -f --show "$test_tmp/disk")
 	lab sh n1 sh -c "mkdir -p /srv/second && mknod /root/disk b 7 ${loop#/dev/loop} && mount /root/disk /srv/second; rm /root/disk; chmod 777 /srv/second"
-	losetup -d "$loop" # once it is unmounted
+	losetup -d "$loop" # takes effect when it is unmounted
 	job_dir watcher
 	job_start watcher -n 2 -- "sh -c '$watch / >root & exec $watch /srv/second'"
 	wait_for 20 watcher_says "watching"
-	wait_for 20 hears_of /srv/second/first
-	while_it_comes "echo new >/srv/second/new"
+	wait_for 20 watcher_reports_write /srv/second/first
+	during_move_home "echo new >/srv/second/new"
 	wait_for 20 watcher_says "written new"
 	lab sh n1 touch /later
 	wait_for 20 lab sh n1 grep -x "created later" "$job_base/work/watcher/root"
@@ -160,11 +161,11 @@ two_roots() {
 	lab sh n1 mosixctl kill "$(job_id watcher)"
 	lab sh n1 sh -c 'rm /later; umount -l /srv/second'
 }
-try "... and not what changes on another file system" two_roots
+try "... and no events of another file system" two_roots
 
-# While a job moves, its copy at the other end has the same files open for writing. That is no other node that writes to
-# them, which would keep the job from mapping them.
-mapped() {
+# While a job moves, its copy on the other node has the same files open for writing. That copy must not count as a
+# second writer, which would keep the job from mapping the files.
+mapping_survives_moves() {
 	local node
 	job_dir mapped
 	lab sh -u alice n1 truncate -s 4096 "$job_base/work/mapped/table"
@@ -179,33 +180,35 @@ mapped() {
 	assert_eq "$(lab sh n1 od -An -tu4 -N4 "$job_base/work/mapped/table" | xargs)" \
 		"$(lab sh n1 tail -n1 "$job_base/work/mapped/out")" "the last number in the file"
 }
-try "a job shares memory through a file before, while and after it moves" mapped
+try "a job shares memory through a file before, while and after it moves" mapping_survives_moves
 
-# A kernel that cannot repeat its requests gets a fresh mount: what was open is lost, all else works.
+# If the kernel cannot resend FUSE requests, mosix-mfs gets a fresh mount: open files are lost, everything else works.
 old_kernel() {
 	needs_fail_points
 	lab sh n2 sh -c 'mkdir -p /run/mosix-fail && echo 6012050 >/run/mosix-fail/mfs.kernel'
-	die n2 mosix-mfs
+	kill_and_wait n2 mosix-mfs
 	wait_for 60 lab sh n1 mosix-run -n 2 true
 	lab sh n2 rm -r /run/mosix-fail
-	die n2 mosix-mfs
+	kill_and_wait n2 mosix-mfs
 	wait_for 60 lab sh n1 mosix-run -n 2 true
 }
-try "on a kernel whose FUSE has a fault, jobs can be started when mosix-mfs has died" old_kernel
+try "on a kernel that cannot resend FUSE requests, jobs start after mosix-mfs has died" old_kernel
 
-# The server dies when it has appended and has not said so.
-appends() {
+# The server dies after it has appended the data, but before it replies.
+append_replayed_once() {
 	needs_fail_points
-	lab sh n1 sh -c 'install -m 777 -d /run/mosix-fail && echo kill >/run/mosix-fail/mfsfuse.server.written' # it acts as the user
+	# The directory is world-writable, because the server acts as the user.
+	lab sh n1 sh -c 'install -m 777 -d /run/mosix-fail && echo kill >/run/mosix-fail/mfsfuse.server.written'
 	lab sh -u alice n1 sh -c 'rm -f work/appended && exec mosix-run -n 2 sh -c "for i in 1 2 3; do echo \$i; done >>work/appended"'
 	fails lab sh n1 test -e /run/mosix-fail/mfsfuse.server.written
 	assert_eq "$(lab sh n1 cat /home/alice/work/appended | xargs)" "1 2 3" "what was appended"
 }
-try "... and at the worst moment for who appends to a file" appends
+try "an append happens once if the server dies before its reply" append_replayed_once
 
-# A job changes a directory, and its home has not answered yet: the directory is locked. The next mosix-mfs has the
-# kernel forget names in it, and so waits for the lock. Killed then, it cannot end before another one gives the answer.
-locked_out() {
+# A job changes a directory, and the kernel holds the directory's lock until home replies. The next mosix-mfs
+# invalidates names in that directory, and so waits for the lock. If it is killed then, it cannot exit until a third
+# one answers the job's request.
+killed_while_invalidating() {
 	local name=locked pid
 	needs_fail_points
 	job_dir "$name"
@@ -221,33 +224,34 @@ locked_out() {
 	PY
 	job_start "$name" -n 2 -- "python3 locked.py"
 	job_goes_on "$name"
-	sleep 1.5 # after a second n2 may keep names in the new directory
+	sleep 1.5 # after a second n2 may cache names in the new directory
 	job_goes_on "$name"
 	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.done'
 	wait_for 10 lab sh n1 test -e /run/mosix-fail/mfs.done.reached
-	pid=$(one n2 mosix-mfs)
+	pid=$(pid_of n2 mosix-mfs)
 	lab sh n2 kill -9 "$pid"
-	wait_for 20 forgets "$pid"
-	pid=$(one n2 mosix-mfs)
+	wait_for 20 new_client_invalidates "$pid"
+	pid=$(pid_of n2 mosix-mfs)
 	lab sh n2 kill -9 "$pid"
-	wait_for 20 another n2 mosix-mfs "$pid"
+	wait_for 20 has_new_pid n2 mosix-mfs "$pid"
 	lab sh n1 rm -r /run/mosix-fail
 	job_goes_on "$name"
 	lab sh n1 touch "$job_base/work/$name/stop"
 	job_wait "$name" 60
 }
-forgets() { # PID: another mosix-mfs than this waits in the kernel
-	another n2 mosix-mfs "$1" && lab sh n2 sh -c 'grep -q fuse_reverse_inval /proc/$(pgrep -x mosix-mfs)/task/*/stack'
+new_client_invalidates() { # PID: succeeds if a mosix-mfs other than PID is blocked in an invalidation
+	has_new_pid n2 mosix-mfs "$1" &&
+		lab sh n2 sh -c 'grep -q fuse_reverse_inval /proc/$(pgrep -x mosix-mfs)/task/*/stack'
 }
-try "... and while it waits for a directory that waits for it" locked_out
+try "a job survives a kill of mosix-mfs while that waits for the lock of the job's directory" killed_while_invalidating
 
-# A client that can do nothing but crash: not a hang, but an error, and a new start.
-hopeless() {
+# If the client crashes at every start, jobs must get errors instead of hanging, and new jobs must work.
+client_keeps_crashing() {
 	local name=hopeless before
 	job_dir "$name"
 	job_start "$name" -n 2 -- "python3 $job_base/payload/steady.py ."
 	progresses "$name"
-	shorten mfs/backoff-ms 200 n2 # the longest pause before a start
+	shorten mfs/backoff-ms 200 n2 # the longest pause before a restart
 	before=$(log_count n2 "mosix-mfs cannot go on")
 	wait_for 20 gives_up "$before"
 	wait_for 30 job_ended "$name"
@@ -255,8 +259,8 @@ hopeless() {
 	wait_for 20 lab sh n2 test -d /run/mosix/mfs/1/etc
 	assert_eq "$(lab sh -u alice n1 mosix-run -n 2 -- cat /etc/hostname)" n1 "a new job"
 }
-gives_up() { # kills each mosix-mfs until mosixd has said once more that it cannot go on
+gives_up() { # COUNT: kills mosix-mfs; succeeds once mosixd has logged more than COUNT times that it gives up
 	lab sh n2 pkill -9 -x mosix-mfs
 	log_has n2 "mosix-mfs cannot go on" "$1"
 }
-try "a mosix-mfs that cannot go on makes errors, and a new one" hopeless
+try "if mosix-mfs keeps crashing, jobs get errors and the mount is replaced" client_keeps_crashing

@@ -1,6 +1,6 @@
 #!/bin/bash
-# mfs_mount.t - /mfs as users mount it: options, fstab, errors; and that it stays
-# everyday: /mfs as users mount it; what is open stays
+# mfs_mount.t - checks mounting /mfs (options, fstab, errors), and that the mount survives restarts and outages
+# everyday: mounting /mfs; open files survive restarts and outages
 # time limit: 300 s
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
@@ -11,7 +11,7 @@ lab sh n1 sh -c 'umount -l /mfs 2>/dev/null; mkdir -p /mfs /srv/mfs' # another t
 lab sh n2 sh -c 'echo there >/srv/file && chmod 644 /srv/file && cp /bin/true /srv/true'
 wait_for 20 lab sh n1 test -d /run/mosix/mfs/2/etc
 
-# refused STATUS MESSAGE COMMAND...: on n1
+# refused STATUS MESSAGE COMMAND...: checks that COMMAND fails on n1 with that exit status and error message
 refused() {
 	local status=$1 message=$2
 	shift 2
@@ -30,8 +30,9 @@ mounted() {
 	assert_eq "$(lab sh n2 cat /srv/new)" new
 }
 
-# stays HOME COMMAND...: a job of HOME runs COMMAND at n1, where somebody stands in a directory of n2
-stays() {
+# cwd_survives_job HOME COMMAND...: a job of HOME runs COMMAND on n1, while a process there has its working directory
+# in n2's tree
+cwd_survives_job() {
 	local home=$1
 	shift
 	lab sh n1 sh -c 'rm -f /run/there /run/go; cd /mfs/2/srv && touch /run/there &&
@@ -46,12 +47,12 @@ stays() {
 # Jobs see /mfs if their home has it.
 same_directory() {
 	lab sh n3 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
-	stays n3 ls /mfs/2/srv
+	cwd_survives_job n3 ls /mfs/2/srv
 }
 
-twice() {
+mounted_twice() {
 	refused 32 'already mounted on /mfs' mount -t mfs mosix /mfs
-	# At another place it can be as well.
+	# A second mount at another place is allowed.
 	lab sh n1 mount -t mfs -o ro,noexec mosix /srv/mfs
 	assert_match "$(options_of /srv/mfs)" 'ro,nosuid,nodev,noexec'
 	fails lab sh n1 touch /srv/mfs/2/srv/new
@@ -60,8 +61,8 @@ twice() {
 	lab sh n1 umount /srv/mfs
 }
 
-# What is mounted on something shared is shared, too, so that others see it come and go.
-shared() {
+# A mount below a shared mount is shared too, so that other mount namespaces see it appear and disappear.
+shared_propagation() {
 	# shellcheck disable=SC2016
 	lab sh n1 unshare -m --propagation unchanged sh -c 'set -e
 		mount -t tmpfs tmpfs /srv/mfs && mount --make-shared /srv/mfs && mkdir /srv/mfs/mfs
@@ -78,12 +79,12 @@ remounted() {
 	assert_match "$(options_of /mfs)" 'rw,nosuid,nodev,noexec'
 	fails lab sh n1 /mfs/2/srv/true
 	lab sh n1 mount -o remount,rw,exec,suid,dev /mfs
-	assert_match "$(options_of /mfs)" 'rw,nosuid,nodev,[^n]' "never set-user-id programs and devices"
+	assert_match "$(options_of /mfs)" 'rw,nosuid,nodev,[^n]' "nosuid and nodev cannot be switched off"
 	lab sh n1 /mfs/2/srv/true
 	refused 32 'not mounted on /srv/mfs' mount.mfs mosix /srv/mfs -o remount,ro
 }
 
-wrong() {
+mount_errors() {
 	refused 1 "unknown mount option 'frobnicate'" mount -t mfs -o ro,frobnicate mosix /srv/mfs
 	refused 32 'No such file' mount.mfs mosix /srv/none
 	refused 1 usage: mount.mfs mosix
@@ -100,7 +101,7 @@ unmounted() {
 	lab sh n1 test -d /run/mosix/mfs/2/etc
 }
 
-# The line of mount.mfs(8).
+# Uses the fstab line from mount.mfs(8).
 in_fstab() {
 	lab sh n1 sh -c 'echo "mosix /mfs mfs noauto,_netdev,nofail,x-systemd.requires=mosixd.service 0 0" >>/etc/fstab
 		systemctl daemon-reload && mount /mfs'
@@ -110,7 +111,7 @@ in_fstab() {
 	assert_eq "$(lab sh n1 cat /mfs/2/srv/file)" there
 }
 
-# A program has a file of n2 open. go_on: it reads on in it, and says what it has read.
+# with_open_file COMMAND...: checks that a file of n2 that a program on n1 has open is still readable after COMMAND
 with_open_file() {
 	local reader
 	lab sh n1 rm -f /run/go /run/open
@@ -121,8 +122,8 @@ with_open_file() {
 	"$@"
 	lab sh n1 touch /run/go
 	wait "$reader"
-	assert_eq "$(cat "$test_tmp/read")" there "what was open"
-	assert_eq "$(lab sh n1 cat /mfs/2/srv/file)" there "opened anew"
+	assert_eq "$(cat "$test_tmp/read")" there "the file that was open"
+	assert_eq "$(lab sh n1 cat /mfs/2/srv/file)" there "the file, opened again"
 }
 
 main_pid() { lab sh "$1" systemctl show -P MainPID mosixd; }
@@ -133,7 +134,7 @@ stop_and_start() {
 	lab sh n1 systemctl start mosixd
 	wait_for 10 knows_client
 }
-# The new daemon has what it needs to start another mosix-mfs on the same mount.
+# Succeeds if the new daemon has stored the two descriptors that it needs to restart mosix-mfs on the same mount.
 knows_client() { assert_eq "$(lab sh n1 systemctl show -P NFileDescriptorStore mosixd)" 2; }
 kill_daemon() {
 	local pid
@@ -162,12 +163,12 @@ stop_kill_start() {
 	kill_client
 }
 
-# hung_after SECONDS: on n1, until usual()
+# hung_after SECONDS: sets the timeout of n1's hang detector, until clear_fail_points
 hung_after() { test_number mfs/hung-seconds "$1" n1; }
-usual() { lab sh n1 rm -rf /run/mosix-fail; }
-on_exit usual
+clear_fail_points() { lab sh n1 rm -rf /run/mosix-fail; }
+on_exit clear_fail_points
 
-is_stopped() { # PID: with all of its threads
+is_stopped() { # PID: succeeds if all its threads are stopped
 	# shellcheck disable=SC2016
 	lab sh n1 sh -c '! grep -h "^State:" "/proc/$0/task/"*/status | grep -qv "T (stopped)"' "$1"
 }
@@ -183,12 +184,13 @@ stop_client() {
 	reader=$!
 	wait_for 60 new_client "$pid"
 	wait "$reader"
-	assert_eq "$(cat "$test_tmp/late")" late "what was read meanwhile"
+	assert_eq "$(cat "$test_tmp/late")" late "the read that waited for the hung client"
 	wait_for 10 log_has n1 "mosix-mfs \(process $pid\) hangs: requests have waited"
-	usual
+	clear_fail_points
 }
 
-# More requests than it has threads wait for longer than a client may hang, until they fail.
+# More requests than the client has threads wait for a frozen server, for longer than the hang timeout, until they
+# fail. mosixd must not take that for a hung client.
 frozen_server() {
 	local pid i readers=()
 	needs_fail_points
@@ -204,22 +206,22 @@ frozen_server() {
 	done
 	lab thaw n2
 	assert_eq "$(cat "$test_tmp"/none* | grep -c 'No route to host')" 40
-	assert_eq "$(lab sh n1 pgrep -x mosix-mfs)" "$pid" "the client"
+	assert_eq "$(lab sh n1 pgrep -x mosix-mfs)" "$pid" "pid of the client"
 	wait_for 20 lab sh n1 cat /mfs/2/srv/file
-	usual
+	clear_fail_points
 }
 on_exit 'lab thaw n2 2>/dev/null'
 
 cut_and_heal() {
 	lab net n2 cut
-	# What n1 keeps of the file counts until it misses n2.
+	# n1 serves the file from its cache until it notices that n2 is unreachable.
 	wait_for 20 fails lab sh n1 timeout 200 cat /mfs/2/srv/file
 	lab sh n1 ls /mfs/3/ >/dev/null
 	lab net n2 heal
 	wait_for 20 lab sh n1 cat /mfs/2/srv/file
 }
 
-# n1's own tree below /mfs is its real one, also for its jobs: programs see that two names are one file.
+# n1's own tree below /mfs is its real tree, also for its jobs, so programs can tell that two names are the same file.
 one_identity() {
 	local node
 	lab sh n1 sh -c 'mountpoint -q /mfs || mount -t mfs mosix /mfs; echo precious >/srv/one; chown -R alice: /srv/one'
@@ -236,8 +238,8 @@ one_identity() {
 	lab sh n1 umount /mfs
 }
 
-# The kernel has given up the connection, as an administrator may have it do when something hangs.
-failed() {
+# Aborts the FUSE connection, as an administrator may do when something hangs.
+aborted_connection() {
 	lab sh n1 sh -ec 'mkdir -p /mfs "/srv/m two"; mount -t mfs mosix /mfs; mount -t mfs -o ro mosix "/srv/m two"
 		mountpoint -q /sys/fs/fuse/connections || mount -t fusectl none /sys/fs/fuse/connections
 		echo 1 >"/sys/fs/fuse/connections/$(mountpoint -d /run/mosix/mfs | cut -d : -f 2)/abort"'
@@ -248,9 +250,9 @@ failed() {
 	lab sh n1 umount /mfs "/srv/m two"
 }
 
-# One client after the other hangs, and cannot end when it is killed: one of its threads has the kernel write a mapped
-# file back, which n2 does not answer.
-hopeless() {
+# Three clients in a row hang, and cannot exit when they are killed: in each, a thread makes the kernel write back a
+# mapped file, and n2 does not reply.
+clients_keep_hanging() {
 	local i pid before programs=() again='mosix-mfs hangs each time .*, which is made anew'
 	needs_fail_points
 	needs_repeats
@@ -280,16 +282,17 @@ hopeless() {
 		fails wait "$i"
 	done
 	lab sh n1 umount /mfs
-	usual
-	answer
+	clear_fail_points
+	resume_n2
 }
 # shellcheck disable=SC2016
 writes_back() { lab sh n1 sh -c 'cat "/proc/$0/task/"*/stack | grep fuse_reverse_inval_inode' "$1"; }
-answer() { lab sh n2 sh -c 'rm -rf /run/mosix-fail; rm -f /srv/late /srv/map?'; }
-on_exit answer
+resume_n2() { lab sh n2 sh -c 'rm -rf /run/mosix-fail; rm -f /srv/late /srv/map?'; }
+on_exit resume_n2
 
-# All nodes have the same key. n1 takes n3's address for n2's, and gets neither's files under the other's name.
-swapped() {
+# All nodes have the same key. With the addresses of n2 and n3 swapped in its map, n1 must not show the files of one
+# under the name of the other.
+swapped_addresses() {
 	lab sh n1 sh -c 'cp /etc/mosix/mosix.map /srv/map &&
 		printf "1 10.77.0.1 1\n2 10.77.0.3 1\n3 10.77.0.2 1\n" >/etc/mosix/mosix.map && systemctl restart mosixd'
 	wait_for 20 lab sh n1 mosixctl status
@@ -303,26 +306,26 @@ on_exit unswapped
 assert_name() { assert_eq "$(lab sh n1 cat "/run/mosix/mfs/${1#n}/etc/hostname")" "$1"; }
 
 try "mount -t mfs mosix /mfs" mounted
-try "jobs that come take nobody's current directory away" stays n2 true
-try "... nor do those that use the same directory" same_directory
-try "not twice at one place; read-only and noexec at another" twice
-try "shared where its directory is" shared
-try "other options later" remounted
-try "what is wrong is said" wrong
+try "an arriving job does not invalidate a working directory below /mfs" cwd_survives_job n2 true
+try "... nor does a job that uses the same directory" same_directory
+try "a second mount fails at the same place, and can be read-only and noexec at another" mounted_twice
+try "a mount below a shared mount is shared" shared_propagation
+try "remount changes the options" remounted
+try "mount errors have clear messages and exit statuses" mount_errors
 try "umount" unmounted
-try "the line in fstab, mount(8) and systemd" in_fstab
-try "what is open stays: mosixd is restarted" with_open_file restart n1
-try "... at the other node" with_open_file restart n2
+try "mount(8) and systemd accept the line in fstab" in_fstab
+try "an open file survives when mosixd is restarted" with_open_file restart n1
+try "... mosixd is restarted on the file's node" with_open_file restart n2
 try "... mosixd is killed" with_open_file kill_daemon n1
-try "... at the other node" with_open_file kill_daemon n2
+try "... mosixd is killed on the file's node" with_open_file kill_daemon n2
 try "... mosixd is stopped for a time" with_open_file stop_and_start
 try "... mosix-mfs is killed" with_open_file kill_client
-try "... under a mosixd that did not start it" with_open_file stop_kill_start
+try "... mosix-mfs is killed under a mosixd that did not start it" with_open_file stop_kill_start
 try "... mosix-mfs hangs" with_open_file stop_client
 try "... the other node hangs, and mosix-mfs waits" with_open_file frozen_server
 try "... the network is cut" with_open_file cut_and_heal
 try "umount" unmounted
-try "a mount that has failed is replaced, wherever it is" failed
-try "... also when no mosix-mfs can go on with it" hopeless
+try "all mounts of an aborted FUSE connection are replaced" aborted_connection
+try "... also when every new mosix-mfs hangs" clients_keep_hanging
 try "a node's own files have one identity" one_identity
-try "two nodes have each other's address" swapped
+try "a node that answers at another node's address is refused" swapped_addresses

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""openmetrics.py [NAME...] <TEXT - checks that the text is OpenMetrics 1.0 as far as MOSIX uses it, and
-that the families NAME are in it. As a module: parse(text) gives {(name, labels): value}."""
+"""openmetrics.py [NAME...] <TEXT - checks that TEXT is valid OpenMetrics 1.0, as far as MOSIX uses it, and has
+the families NAME. As a module: parse(text) returns {(name, labels): value} and the families by name."""
 import re
 import sys
 
@@ -28,7 +28,7 @@ def labels_of(text):
         if not m:
             raise Bad("bad labels: " + text)
         if m[1] in labels:
-            raise Bad("a label twice: " + m[1])
+            raise Bad("duplicate label: " + m[1])
         labels[m[1]] = re.sub(r"\\(.)", lambda e: "\n" if e[1] == "n" else e[1], m[2])
         text = text[m.end():]
     return labels
@@ -45,13 +45,13 @@ class Parser:
         kind, name, value = m.groups()
         if not self.current or self.current.name != name:
             if name in self.families:
-                raise Bad("a family comes twice: " + name)
+                raise Bad("duplicate family: " + name)
             self.finish()
             self.current = self.families[name] = Family(name)
         if self.current.samples:
-            raise Bad("metadata behind samples: " + line)
+            raise Bad("metadata after samples: " + line)
         if getattr(self.current, kind.lower()) is not None:
-            raise Bad("twice: " + line)
+            raise Bad("duplicate metadata: " + line)
         if kind == "TYPE" and value not in SUFFIXES:
             raise Bad("unknown type: " + line)
         if kind == "UNIT" and not name.endswith("_" + value):
@@ -73,7 +73,7 @@ class Parser:
         labels = labels_of(m[2] or "")
         key = m[1], tuple(sorted(labels.items()))
         if key in self.values:
-            raise Bad("twice: " + line)
+            raise Bad("duplicate sample: " + line)
         value = float(m[3])
         if family.type in ("counter", "histogram") and not value >= 0:
             raise Bad("a negative count: " + line)
@@ -97,7 +97,7 @@ class Parser:
 
 def parse(text):
     if not text.endswith("\n# EOF\n"):
-        raise Bad("it does not end with # EOF")
+        raise Bad("the text does not end with # EOF")
     parser = Parser()
     for line in text[:-len("# EOF\n")].splitlines():
         if line.startswith("#"):
@@ -130,7 +130,7 @@ def self_test():
             parse(GOOD.replace(old, new, 1))
         except Bad:
             continue
-        raise AssertionError("not noticed: %r for %r" % (new, old))
+        raise AssertionError("the parser accepts %r in place of %r" % (new, old))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Holds a part of promises.list, which says what that is, against the programs of this node.
+"""Checks one part of promises.list against the programs on this node. promises.list describes its own format.
 
 usage: promises.py LIST PART    with $job and $pid in the environment
 
-For each promise that is broken a line says what is missing.
+Prints one line for each broken promise, with the reason.
 """
 import json
 import os
@@ -20,7 +20,7 @@ SETTING = """setting() {
 
 
 def read(path, part):
-    """Of that part: (exit status, command, [(type, field)])."""
+    """Returns the promises of that part, each as (exit status, command, [(type, field)])."""
     here = False
     promises = []
     with open(path) as f:
@@ -37,7 +37,7 @@ def read(path, part):
 
 
 def values(at, field):
-    """All that is at a field like nodes[].name; KeyError if there is none."""
+    """Returns all values of a field such as nodes[].name. Raises KeyError if there is none."""
     name, _, rest = field.partition(".")
     found = at[name.removesuffix("[]")]
     if name.endswith("[]"):
@@ -54,11 +54,11 @@ def wrong_field(printed, kind, field):
         others = [v for v in values(printed, field) if type(v) not in types]
     except KeyError:
         return "%s is missing" % field
-    return "%s is no %s: %s" % (field, kind, json.dumps(others[0])) if others else None
+    return "%s is not of type %s: %s" % (field, kind, json.dumps(others[0])) if others else None
 
 
 def broken(status, command, fields):
-    """What is wrong, or nothing."""
+    """Runs the command and returns how it breaks its promise, or a false value if it keeps it."""
     done = subprocess.run(["bash", "-c", SETTING + command + "\nexit $?"], capture_output=True, stdin=subprocess.DEVNULL)
     if done.returncode != status:
         said = done.stderr.decode(errors="replace").strip().splitlines() or [""]
@@ -68,7 +68,7 @@ def broken(status, command, fields):
     try:
         printed = json.loads(done.stdout)
     except ValueError:
-        return "this is no JSON: %.60r" % done.stdout.decode(errors="replace")
+        return "the output is not JSON: %.60r" % done.stdout.decode(errors="replace")
     return "; ".join(filter(None, (wrong_field(printed, *f) for f in fields)))
 
 

@@ -1,15 +1,14 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""promtext.py [OPENMETRICS] <TEXT - checks that the text is in the format of Prometheus 0.0.4 and that
-"promtool check metrics" has nothing to say about it. With OPENMETRICS, a file with the same numbers in
-that format, both have the same samples."""
+"""promtext.py [OPENMETRICS] <TEXT - checks that TEXT is in the Prometheus 0.0.4 format and follows the rules of
+"promtool check metrics". If the file OPENMETRICS is given, checks that it has the same samples in that format."""
 import re
 import sys
 
 import openmetrics
 
 TYPES = {"gauge", "counter", "histogram", "summary", "untyped"}
-# What promtool wants to be written in base units, and without abbreviations.
+# Units that promtool rejects: it wants base units without abbreviations.
 UNITS = re.compile(r"_(m|mu|n)?s(_|$)|_(milli|micro|nano)seconds|_(minutes|hours|days|weeks)(_|$)|"
                    r"_([kmgtp]i?b|kilobytes|megabytes|gigabytes|kibibytes|mebibytes|gibibytes|bits)(_|$)|_percent")
 
@@ -19,30 +18,30 @@ class Bad(Exception):
 
 
 def lint(name, kind):
-    """The rules for names that promtool checks."""
+    """Checks a metric's name against promtool's rules."""
     if kind == "counter" and not name.endswith("_total"):
         raise Bad("a counter without _total: " + name)
     if kind != "counter" and name.endswith("_total"):
-        raise Bad("_total, but no counter: " + name)
+        raise Bad("_total on a metric that is not a counter: " + name)
     if kind not in ("histogram", "summary") and re.search("_(count|sum|bucket)$", name):
-        raise Bad("the suffix of a histogram: " + name)
+        raise Bad("a histogram's suffix on another type: " + name)
     if re.search("[A-Z:]", name) or re.search("_(gauge|counter|histogram|summary)(_|$)", name):
         raise Bad("a capital, a colon or a type in the name: " + name)
     if UNITS.search(name):
-        raise Bad("no base unit: " + name)
+        raise Bad("not a base unit: " + name)
 
 
 def parse(text):
-    """{(name, labels): value}"""
+    """Checks the text and returns {(name, labels): value}."""
     kinds, helps, done, values, family = {}, {}, set(), {}, None
     if not text.endswith("\n"):
-        raise Bad("the last line has no end")
+        raise Bad("the last line has no newline")
     for line in text.splitlines():
         m = re.fullmatch("# (TYPE|HELP) (%s) (.+)" % openmetrics.NAME, line)
         if m:
             table = kinds if m[1] == "TYPE" else helps
             if m[2] in table or m[2] in done:
-                raise Bad("twice, or behind its samples: " + line)
+                raise Bad("metadata is duplicated or follows its samples: " + line)
             if m[1] == "TYPE" and m[3] not in TYPES:
                 raise Bad("unknown type: " + line)
             if m[1] == "HELP" and re.sub(r"\\[\\n]", "", m[3]).count("\\"):
@@ -58,13 +57,13 @@ def parse(text):
         if name != m[1] and kinds[name] != "histogram":
             raise Bad("not of the family %s: %s" % (name, line))
         if name != family and name in done:
-            raise Bad("a family comes twice: " + line)
+            raise Bad("duplicate family: " + line)
         family = name
         done.add(name)
         lint(name, kinds[name])
         key = m[1], tuple(sorted(openmetrics.labels_of(m[2] or "").items()))
         if key in values:
-            raise Bad("twice: " + line)
+            raise Bad("duplicate sample: " + line)
         values[key] = float(m[3])
     if set(kinds) - done:
         raise Bad("families without samples: %s" % (set(kinds) - done))
@@ -92,7 +91,7 @@ def self_test():
             parse(GOOD.replace(old, new))
         except Bad:
             continue
-        raise AssertionError("not noticed: %r for %r" % (new, old))
+        raise AssertionError("the parser accepts %r in place of %r" % (new, old))
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Programs on a terminal that move from node to node while they are used: everything that their
-user sees must be, byte by byte, what an unmoved run without mosix-run shows.
+"""Checks programs on a terminal that move from node to node while they are used. The user must see
+exactly the same bytes as in a run without mosix-run.
 
 usage: terminal_checks.py [-l] [NAME...]
 
-Runs on n1 of a cluster with n2 and n3, in the home directory of a user who has payload/ there.
+Runs on n1 of a cluster with n2 and n3, as a user who has payload/ in the home directory.
 """
 import json
 import os
@@ -31,7 +31,7 @@ class Session:
     def __init__(self, moved):
         self.moved, self.moves = moved, 0
         self.t = Terminal(30, 90)
-        # one text, which the shell shows when it stops
+        # Use a variable, so that the shell prints the same command text in both runs when the job stops.
         self.t.command("JOB='%s'; job() { $JOB \"$@\"; }" % ("mosix-run -J terminal --" if moved else "command"))
 
     def begin(self, command):
@@ -46,7 +46,7 @@ class Session:
             self.t.expect(pattern)
 
     def move(self):
-        """To the next of n2, n3 and n1, if this is the moved run."""
+        """In the run with moves, moves the job to the next of n2, n3 and n1."""
         if not self.moved:
             return
         job = [j["job"] for j in jobs() if j["name"] == "terminal"][0]
@@ -65,7 +65,7 @@ class Session:
             self.t.wait_raw()
 
     def end(self):
-        """The program has ended: all that was shown since it began, and its exit status."""
+        """Waits for the program to end, and returns everything shown since its start, with its exit status."""
         self.t.expect(self.t.PROMPT)
         self.t.command("echo status $?")
         return self.t.all[self.from_here:]
@@ -78,7 +78,7 @@ class Session:
 
 
 def same(script, at_least):
-    """The script shows the same, moved and unmoved."""
+    """Checks that the script shows the same output with and without moves, and that it made @at_least moves."""
     shown = []
     for moved in False, True:
         with Session(moved) as s:
@@ -87,7 +87,7 @@ def same(script, at_least):
             if moved and s.moves < at_least:
                 raise dc.Failed("only %d moves" % s.moves)
     at = len(os.path.commonprefix(shown))
-    equal(shown[1][at:], shown[0][at:], "what was shown behind %r" % shown[0][max(at - 100, 0):at])
+    equal(shown[1][at:], shown[0][at:], "output after %r" % shown[0][max(at - 100, 0):at])
 
 
 @check("a program reading its terminal: lines, half lines, a password, sizes, ^C, ^Z and fg")
@@ -160,9 +160,9 @@ def pager():
         same(script, 4)
 
 
-@check("a terminal that is closed hangs up a job that has moved")
+@check("closing the terminal sends SIGHUP to a job that has moved")
 def hangup():
-    """The shell hangs up its jobs, and so does the kernel when the shell has ended: any program gets one signal or two."""
+    """Checks only the first signal: the shell sends SIGHUP, and the kernel may send another when the shell exits."""
     for moved in False, True:
         with tempfile.TemporaryDirectory(dir=os.path.expanduser("~")) as d:
             mark = os.path.join(d, "mark")

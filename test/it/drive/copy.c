@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A container: user, mount, pid, uts and ipc namespaces; all mounts but /proc and /dev/shm are
- * external to criu. */
+/*
+ * Builds the container for one copy of ckpt-drive's job: user, mount, pid, uts and ipc namespaces.
+ * All mounts but /proc and /dev/shm are external to criu.
+ */
 #include "test/it/drive/copy.h"
 
 #include <errno.h>
@@ -88,8 +90,8 @@ static void add_mount(struct copy *c, const char *key, const char *mountpoint)
 	c->mounts[i].source = c->sources[i];
 }
 
-/* Made anew in the container, or not to be seen there. */
-static bool own_tree(const char *point)
+/* Returns true for mounts that the container creates itself or must not see. */
+static bool is_own_tree(const char *point)
 {
 	static const char *const trees[] = {"/proc", "/sys", "/dev", "/run"};
 
@@ -102,7 +104,7 @@ static bool own_tree(const char *point)
 	return strcmp(point, "/") == 0;
 }
 
-/* A bind may be of a single file. */
+/* Bind-mounts a directory or a single file, after creating a mount point of the same type. */
 static void bind_like(const char *from, const char *to)
 {
 	struct stat st;
@@ -121,7 +123,7 @@ static void add_machine_mounts(struct copy *c)
 	while (f && (m = getmntent(f))) {
 		size_t i = c->mount_count;
 
-		if (own_tree(m->mnt_dir))
+		if (is_own_tree(m->mnt_dir))
 			continue;
 		if (i == COPY_MOUNTS || strlen(m->mnt_dir) >= sizeof(c->points[i]))
 			die("too many mounts");
@@ -258,7 +260,10 @@ int copy_init_main(char **argv)
 	return result;
 }
 
-/* Starts itself anew, so that nothing of it is mapped from a mount outside. */
+/*
+ * Enters the container and executes this program again as its init, so that no mapping refers to a
+ * mount outside.
+ */
 __attribute__((noreturn)) static void run_init(const struct copy *c, char **argv, int out)
 {
 	char self[256], number[16], *args[64] = {self, (char *)(uintptr_t)"--init", number};
@@ -283,8 +288,12 @@ static void write_file(pid_t pid, const char *name, const char *text)
 	check(file_write_at(AT_FDCWD, path, text), "write", path);
 }
 
-/* The child makes its namespaces itself: the user namespace first, so that it owns the others. */
-static void child(const struct copy *c, char **argv, int out, int ready, int go, int begun)
+/*
+ * Creates the namespaces and forks init. The user namespace comes first, so that it owns the
+ * others.
+ */
+static void run_namespace_child(const struct copy *c, char **argv, int out, int ready, int go,
+				int begun)
 {
 	int p[2];
 	char b;
@@ -314,7 +323,7 @@ void copy_start(struct copy *c, char **argv)
 	check(pipe2(begun, O_CLOEXEC), "pipe", "");
 	pid = cgroup_fork(c->cgroup, 0, &pidfd);
 	if (pid == 0)
-		child(c, argv, out, ready[1], go[0], begun[1]);
+		run_namespace_child(c, argv, out, ready[1], go[0], begun[1]);
 	check(pid, "start in", c->cgroup);
 	close(out);
 	check(fd_read_full(ready[0], &b, 1), "wait for", "child");
@@ -324,7 +333,7 @@ void copy_start(struct copy *c, char **argv)
 	check(fd_read_full(ready[0], &c->init, sizeof(c->init)), "wait for", "init");
 	waitpid(pid, NULL, 0);
 	close(pidfd);
-	/* Its end comes when init and the program have closed it, the program by its exec. */
+	/* The pipe reaches end of file when init has closed it and the program has called exec. */
 	close(begun[1]);
 	check((int)read(begun[0], &b, 1), "wait for", "program");
 	close(begun[0]);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Test driver of the migration engine: one copy of a job in a small container, as a guest process
- * would make it.
+ * One copy of a job in a small container, like the one that mosix-guest builds. Part of ckpt-drive,
+ * the test driver of the migration engine.
  */
 #ifndef MOSIX_TEST_IT_DRIVE_COPY_H
 #define MOSIX_TEST_IT_DRIVE_COPY_H
@@ -15,7 +15,7 @@
 
 struct copy {
 	int number;
-	char dir[64]; /* what is mounted for it */
+	char dir[64]; /* holds the sources of the copy's mounts */
 	char root[96];
 	char cgroup[256];
 	struct engine_mount mounts[COPY_MOUNTS];
@@ -28,17 +28,17 @@ struct copy {
 	char out_key[32]; /* "pipe:[INODE]" */
 };
 
-/* Makes mounts and cgroup of copy number @n below the cgroup @base. Exits on failure. */
+/* Creates the mounts of copy number @n, and its cgroup below @base. Exits on failure. */
 void copy_prepare(struct copy *c, const char *base, int n);
-/* Starts @argv in it, as a child of an init of its own. */
+/* Starts @argv in the container, as a child of the container's init. */
 void copy_start(struct copy *c, char **argv);
-/* The init inside: DESCRIPTOR PROGRAM [ARG...]. */
+/* Runs the container's init. @argv is DESCRIPTOR PROGRAM [ARG...]. */
 int copy_init_main(char **argv);
-/* A new pipe for a restore; returns the write end. */
+/* Creates the pipe for the job's standard output, and returns its write end. */
 int copy_new_pipe(struct copy *c);
 /* Removes what copy_prepare() made; the processes must have ended. */
 void copy_remove(struct copy *c);
-/* Number of processes in its cgroup. */
+/* Returns the number of processes in the copy's cgroup. */
 int copy_processes(const struct copy *c);
 
 __attribute__((noreturn, format(printf, 1, 2))) void die(const char *fmt, ...);

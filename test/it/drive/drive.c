@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Plays the guests of both nodes and the arbiter, on one node: moves a job to and fro through the
- * real engine, over TLS on the loopback, and says what happened.
+ * ckpt-drive, which test/it/ckpt.t runs, plays both guests and the arbiter on one node. It moves a
+ * job back and forth with the real engine, over TLS on the loopback interface, and reports each
+ * move.
  *
- * usage: ckpt-drive [-n MOVES] [-a N] [-w MS] [-f POINT] [-s] [-r] [-c] [-b] [-x] [-v] -- PROGRAM
- *[ARG...] -n  so many moves (1); -w  pause between two -a  each Nth is aborted when both have voted
- *	-f  fail point (ckpt/NAME) at which the worker kills itself in every move
- *	-s  stops the job before its memory is copied
- *	-r  the first move is not before the program's first output
- *	-x  moves it even if the check before says that it cannot move
- *	-c  with -f: criu is killed there, and the worker goes on
- *	-b  with -f: criu and the worker are killed there, both at once
+ * usage: ckpt-drive [OPTION...] -- PROGRAM [ARG...]
+ *	-n MOVES  number of moves (default 1)
+ *	-w MS     pause between two moves
+ *	-a N      abort every Nth move after both sides have voted
+ *	-f POINT  the worker kills itself at the fail point ckpt/POINT in every move
+ *	-c        with -f: kill criu there instead, and let the worker continue
+ *	-b        with -f: kill both criu and the worker there
+ *	-s        stop the job before its memory is copied
+ *	-r        wait for the program's first output before the first move
+ *	-x        try to move even if the check says that the job cannot move
+ *	-v        print the engine's events
  *
- * Makes the file "moved" after the last move, so that a program can wait for it.
- * The program's standard output is passed on. Exit status: the program's, or 99 when something
- * was not as it must be: both copies or none, a tree that was not intact.
+ * Creates the file "moved" after the last move, so that a program can wait for it. Passes on the
+ * program's standard output. Exits with the program's status, or with 99 if a check fails, for
+ * example if both copies or neither survive, or if the process tree is damaged.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -83,7 +87,7 @@ static double now_ms(void)
 	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-__attribute__((noreturn)) static void wrong(const char *what)
+__attribute__((noreturn)) static void fail_check(const char *what)
 {
 	fprintf(stderr, "drive: WRONG: %s\n", what);
 	fflush(NULL);
@@ -92,7 +96,7 @@ __attribute__((noreturn)) static void wrong(const char *what)
 
 /* ------------------------------------------------------------------ output */
 
-/* Passes on what the job has written; false at its end. */
+/* Passes on the job's output. Returns false at end of file. */
 static bool relay(struct copy *c)
 {
 	char buf[65536];
@@ -134,14 +138,17 @@ static void accept_bulk(struct move *m)
 	}
 	if (preamble_unpack(buf, &p) < 0 || p.kind != PREAMBLE_BULK ||
 	    memcmp(p.token, m->token, PREAMBLE_TOKEN) != 0)
-		wrong("bad preamble");
+		fail_check("bad preamble");
 	engine_recv(m->dst.en, fd, m->key);
 }
 
 /* ------------------------------------------------------------------ events */
 
-/* A task that criu has let go of is on its way from one kind of stop to the other until it gets a
- * processor; it does not run in between. */
+/*
+ * Returns true if the cgroup is set to frozen and all its tasks freeze. This has to wait: a task
+ * that criu has released needs a CPU to get from its ptrace stop into the freezer. It runs none of
+ * its own code in between.
+ */
 static bool is_frozen(const char *cgroup)
 {
 	char path[300], text[2] = "";
@@ -155,7 +162,7 @@ static bool is_frozen(const char *cgroup)
 	return *text == '1' && cgroup_freeze(cgroup, 5000) == 0;
 }
 
-static struct call_waits waits; /* of the copy that runs */
+static struct call_waits waits; /* of the running copy */
 
 static void restore(struct move *m, const struct engine_event *ev)
 {
@@ -168,8 +175,8 @@ static void restore(struct move *m, const struct engine_event *ev)
 				   .inherit_count = 1};
 
 	if (ev->data_len != strlen(STATE_TEXT) || memcmp(ev->data, STATE_TEXT, ev->data_len) != 0)
-		wrong("the guest's state came through changed");
-	/* If the worker is gone meanwhile, an event says so. */
+		fail_check("the guest's state changed in transit");
+	/* If the worker has died meanwhile, an event reports that. */
 	engine_restore(m->dst.en, &r);
 }
 
@@ -184,14 +191,14 @@ static void on_event(struct move *m, struct end *e, const struct engine_event *e
 		e->at_vote = now_ms();
 		m->bytes = ev->bytes;
 		if (!is_frozen(m->from->cgroup))
-			wrong("the source has voted but is not frozen");
+			fail_check("the source has voted but is not frozen");
 		break;
 	case ENGINE_RESTORED:
 		e->voted = e->over = true;
 		e->at_vote = now_ms();
 		m->to->init = ev->pid;
 		if (!is_frozen(m->to->cgroup))
-			wrong("the destination has voted but is not frozen");
+			fail_check("the destination has voted but is not frozen");
 		break;
 	case ENGINE_FINISHED:
 		e->over = true;
@@ -211,7 +218,7 @@ static void on_event(struct move *m, struct end *e, const struct engine_event *e
 		break;
 	case ENGINE_GO_ON:
 		if (write_watch_resume(m->from->cgroup, &waits) < 0)
-			wrong("the job cannot go on");
+			fail_check("cannot resume the job");
 		break;
 	case ENGINE_READY:
 	case ENGINE_PROGRESS:
@@ -231,7 +238,7 @@ static void take_events(struct move *m, struct end *e)
 		on_event(m, e, &ev);
 }
 
-/* The worker has stopped itself at the fail point: kills its criu and lets it go on, or not. */
+/* Kills criu of a worker that has stopped at the fail point. Then continues or kills the worker. */
 static void kill_criu_of(pid_t worker)
 {
 	char cmd[200];
@@ -243,7 +250,7 @@ static void kill_criu_of(pid_t worker)
 		die("kill criu");
 }
 
-static void look_for_stopped(void)
+static void handle_stopped_worker(void)
 {
 	siginfo_t si = {0};
 
@@ -268,12 +275,12 @@ static void wait_events(struct move *m, int timeout_ms)
 	take_events(m, &m->src);
 	take_events(m, &m->dst);
 	if (opt.kill_criu)
-		look_for_stopped();
+		handle_stopped_worker();
 }
 
 /* ------------------------------------------------------------------ one move */
 
-static void arm(void)
+static void arm_fail_point(void)
 {
 	char path[128];
 	FILE *f;
@@ -287,7 +294,7 @@ static void arm(void)
 		die("arm %s", path);
 }
 
-static bool disarm(void)
+static bool disarm_fail_point(void)
 {
 	char path[128];
 
@@ -297,7 +304,7 @@ static bool disarm(void)
 	return unlink(path) < 0;
 }
 
-static pid_t giver; /* gives the copy that runs the memory that it misses */
+static pid_t late_pages_pid; /* the process that supplies late pages to the running copy */
 
 static void give_late(struct engine *en)
 {
@@ -306,9 +313,9 @@ static void give_late(struct engine *en)
 	if (!engine_has_late(en))
 		return;
 	if (late_pages_new(&l, NULL, NULL) < 0 || engine_take_late(en, l) < 0)
-		wrong("cannot take what is late");
-	giver = fork();
-	if (giver == 0)
+		fail_check("cannot take over the late pages");
+	late_pages_pid = fork();
+	if (late_pages_pid == 0)
 		_exit(late_pages_finish(l) < 0);
 	late_pages_free(l);
 }
@@ -317,22 +324,22 @@ static void wait_late(void)
 {
 	int status;
 
-	if (giver && (waitpid(giver, &status, 0) < 0 || status))
-		wrong("not all memory has come");
-	giver = 0;
+	if (late_pages_pid && (waitpid(late_pages_pid, &status, 0) < 0 || status))
+		fail_check("some late pages did not arrive");
+	late_pages_pid = 0;
 }
 
-/* While the job runs. */
+/* Copies the job's memory while the job runs. */
 static void copy_memory(struct move *m, const struct engine_dump *d)
 {
 	double deadline = now_ms() + MOVE_MS;
 
 	write_watch_begin(m->src.en, m->from->cgroup, &waits);
 	if (engine_copy(m->src.en, d, true) < 0)
-		wrong("engine_copy");
+		fail_check("engine_copy");
 	while (!m->copied && !m->src.over && !m->dst.over) {
 		if (now_ms() > deadline)
-			wrong("the copy takes too long");
+			fail_check("the copy takes too long");
 		wait_events(m, 1000);
 		relay(m->from);
 	}
@@ -348,7 +355,7 @@ static void freeze_and_dump(struct move *m)
 				.port = m->port,
 				.token = m->token,
 				.key = m->key,
-				.downtime = 1, /* for many rounds */
+				.downtime = 1, /* forces many rounds */
 				.stream_version = ENGINE_STREAM_VERSION,
 				.state = STATE_TEXT,
 				.state_len = strlen(STATE_TEXT),
@@ -361,10 +368,10 @@ static void freeze_and_dump(struct move *m)
 		return;
 	m->frozen = now_ms();
 	if (calls_freeze(m->from->cgroup, &waits, 5000) < 0)
-		wrong("cannot freeze the job");
+		fail_check("cannot freeze the job");
 	relay(m->from);
 	if (engine_dump(m->src.en, &d) < 0)
-		wrong("engine_dump");
+		fail_check("engine_dump");
 }
 
 static void spawn_engines(struct move *m)
@@ -374,7 +381,7 @@ static void spawn_engines(struct move *m)
 	if (engine_spawn(&m->src.en, ENGINE_SOURCE, NULL, base, &e) < 0 ||
 	    engine_spawn(&m->dst.en, ENGINE_DESTINATION, m->to->cgroup, base, &e) < 0)
 		die("spawn: %s", e.text);
-	/* Both criu are idle before the job is disturbed. */
+	/* Wait until both criu processes are ready before disturbing the job. */
 	for (int ready = 0; ready < 2;) {
 		struct end *e2 = ready == 0 ? &m->src : &m->dst;
 		struct pollfd p = {engine_fd(e2->en), POLLIN, 0};
@@ -397,7 +404,7 @@ static void wait_votes(struct move *m)
 		if (m->src.failed || m->src.died || m->dst.failed || m->dst.died)
 			return;
 		if (now_ms() > deadline)
-			wrong("the move takes too long");
+			fail_check("the move takes too long");
 		wait_events(m, 1000);
 	}
 }
@@ -410,7 +417,7 @@ static void finish_source(struct move *m, bool commit)
 		engine_decide(m->src.en, commit);
 	while (!m->src.over) {
 		if (now_ms() > deadline)
-			wrong("the source does not finish");
+			fail_check("the source does not finish");
 		wait_events(m, 1000);
 	}
 	m->src.en = engine_free(m->src.en);
@@ -419,28 +426,28 @@ static void finish_source(struct move *m, bool commit)
 static void reap(pid_t pid)
 {
 	if (pid > 0 && waitpid(pid, NULL, 0) < 0)
-		wrong("the job's init is no child of the guest");
+		fail_check("the job's init is not a child of the guest");
 }
 
 static void commit(struct move *m)
 {
 	give_late(m->dst.en);
 	m->dst.en = engine_free(m->dst.en);
-	calls_done(&waits); /* the copy has its own, and has not been frozen yet */
+	calls_done(&waits); /* the new copy has its own waits, and was never frozen */
 	if (cgroup_thaw(m->to->cgroup) < 0)
-		wrong("cannot thaw");
+		fail_check("cannot thaw");
 	m->thawed = now_ms();
 	finish_source(m, true);
 	if (m->src.died)
 		cgroup_kill(m->from->cgroup, 5000);
 	if (copy_processes(m->from) != 0)
-		wrong("processes are left at the source");
+		fail_check("processes are left at the source");
 	reap(m->from->init);
 	relay(m->from);
 	copy_remove(m->from);
 }
 
-/* It may have been at its end when the move began. */
+/* Returns true if the job has exited normally, which may happen just as a move begins. */
 static bool ended_by_itself(const struct copy *c)
 {
 	siginfo_t si = {0};
@@ -449,28 +456,28 @@ static bool ended_by_itself(const struct copy *c)
 	       si.si_code == CLD_EXITED;
 }
 
-static void take_back(struct move *m)
+static void abort_move(struct move *m)
 {
 	m->dst.en = engine_free(m->dst.en);
 	if (cgroup_kill(m->to->cgroup, 5000) < 0 || copy_processes(m->to) != 0)
-		wrong("processes are left at the destination");
+		fail_check("processes are left at the destination");
 	if (m->dst.voted)
 		reap(m->to->init);
 	copy_remove(m->to);
 	finish_source(m, false);
 	if (m->src.failed && m->frozen > 0 && !is_frozen(m->from->cgroup))
-		wrong("the source has failed but is not frozen");
+		fail_check("the source has failed but is not frozen");
 	if (copy_processes(m->from) == 0 && !ended_by_itself(m->from))
-		wrong("the job is lost");
+		fail_check("the job is lost");
 	if (m->src.died && m->frozen > 0 && cgroup_freeze(m->from->cgroup, 5000) == 0)
 		engine_tidy(m->from->init, m->from->cgroup);
 	if (calls_thaw(m->from->cgroup, &waits) < 0)
-		wrong("cannot thaw");
+		fail_check("cannot thaw");
 	m->thawed = now_ms();
 }
 
-/* Says what stands against a move; the caller may try it all the same. */
-static bool look(const struct copy *c)
+/* Returns true if the job can move, and prints the obstacles otherwise. */
+static bool check_movable(const struct copy *c)
 {
 	struct movable why = {0};
 	struct stat st;
@@ -478,9 +485,9 @@ static bool look(const struct copy *c)
 	double start = now_ms();
 
 	if (fstat(c->out, &st) < 0 || movable_check(&why, c->init, c->cgroup, &st.st_ino, 1) < 0)
-		wrong("movable_check");
+		fail_check("movable_check");
 	if (opt.verbose)
-		fprintf(stderr, "drive: looked for %.2f ms\n", now_ms() - start);
+		fprintf(stderr, "drive: the check took %.2f ms\n", now_ms() - start);
 	for (size_t i = 0; i < why.count; i++)
 		fprintf(stderr, "drive: cannot move: %s\n", why.reasons[i]);
 	movable = why.count == 0;
@@ -488,7 +495,7 @@ static bool look(const struct copy *c)
 	return movable;
 }
 
-/* True when the job is at @to. */
+/* Tries one move. Returns true if the job now runs in @to. */
 static bool move(struct copy *from, struct copy *to, int number)
 {
 	struct move m = {.from = from, .to = to, .listener = -1};
@@ -499,7 +506,7 @@ static bool move(struct copy *from, struct copy *to, int number)
 	memset(m.key, 9, sizeof(m.key));
 	m.pipe = copy_new_pipe(to);
 	spawn_engines(&m);
-	arm();
+	arm_fail_point();
 	m.start = now_ms();
 	freeze_and_dump(&m);
 	wait_votes(&m);
@@ -508,7 +515,7 @@ static bool move(struct copy *from, struct copy *to, int number)
 	if (done)
 		commit(&m);
 	else
-		take_back(&m);
+		abort_move(&m);
 	close(m.listener);
 	fprintf(stderr,
 		"drive: move %d %s: %.1f MB, frozen after %.1f ms, dumped %.1f, restored %.1f, "
@@ -518,14 +525,14 @@ static bool move(struct copy *from, struct copy *to, int number)
 		m.src.at_vote > 0 ? m.src.at_vote - m.start : 0.0,
 		m.dst.at_vote > 0 ? m.dst.at_vote - m.start : 0.0, m.thawed - m.start,
 		*m.text ? ": " : "", m.text);
-	if (!disarm() && !ended_by_itself(from))
-		wrong("the fail point was not reached");
+	if (!disarm_fail_point() && !ended_by_itself(from))
+		fail_check("the fail point was not reached");
 	return done;
 }
 
 /* ------------------------------------------------------------------ main */
 
-static void parse(int argc, char **argv)
+static void parse_options(int argc, char **argv)
 {
 	int c;
 
@@ -584,7 +591,10 @@ static void set_up(void)
 	signal(SIGPIPE, SIG_IGN);
 }
 
-/* Passes output on for @ms milliseconds, or until the job ends (-1). */
+/*
+ * Passes on output for @ms milliseconds (-1: no limit). Returns false if the job's output ends
+ * first.
+ */
 static bool run_for(struct copy *c, int ms)
 {
 	double end = now_ms() + ms;
@@ -605,7 +615,7 @@ static void wait_output(const struct copy *c)
 	struct pollfd p = {c->out, POLLIN, 0};
 
 	if (poll(&p, 1, 60000) != 1)
-		wrong("the job says nothing");
+		fail_check("the job prints nothing");
 }
 
 int main(int argc, char **argv)
@@ -616,7 +626,7 @@ int main(int argc, char **argv)
 	if (argc > 3 && strcmp(argv[1], "--init") == 0)
 		/* Not by exit(): the leak sanitizer would trace it, and criu could not. */
 		_exit(copy_init_main(argv + 2));
-	parse(argc, argv);
+	parse_options(argc, argv);
 	unlink("moved");
 	set_up();
 	copy_prepare(here, base, n++);
@@ -624,7 +634,7 @@ int main(int argc, char **argv)
 	if (opt.wait_output)
 		wait_output(here);
 	for (int i = 0; i < opt.moves && run_for(here, opt.pause_ms ? opt.pause_ms : 50); i++) {
-		if (!look(here) && !opt.force)
+		if (!check_movable(here) && !opt.force)
 			continue;
 		copy_prepare(there, base, n++);
 		if (move(here, there, i)) {
@@ -637,7 +647,7 @@ int main(int argc, char **argv)
 	close(creat("moved", 0644));
 	run_for(here, -1);
 	if (waitpid(here->init, &status, 0) != here->init)
-		wrong("the job's init is no child of the guest");
+		fail_check("the job's init is not a child of the guest");
 	copy_remove(here);
 	cgroup_remove(base);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 98;

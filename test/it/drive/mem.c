@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A job with memory: fills MIB megabytes, changes RATE pages a second for SECONDS, then checks
- * every page and says for how long it once stood still.
+ * A test job for ckpt-drive. It fills MIB megabytes and changes RATE pages a second for SECONDS.
+ * Then it verifies every page and prints the longest time for which it did not run.
  *
  * usage: ckpt-mem MIB SECONDS [RATE]     exit status 0, or 1 if a page is wrong
  */
@@ -22,12 +22,12 @@ static uint64_t now_ns(void)
 {
 	struct timespec t;
 
-	/* The machine's clock: it goes on while the job does not. */
+	/* Use the real-time clock, which keeps running while the job is frozen. */
 	clock_gettime(CLOCK_REALTIME, &t);
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static uint64_t next(uint64_t x)
+static uint64_t xorshift(uint64_t x)
 {
 	x ^= x << 13;
 	x ^= x >> 7;
@@ -44,15 +44,15 @@ static void fill(size_t page)
 	uint64_t x = seed(page);
 
 	for (size_t i = 0; i < WORDS; i++)
-		mem[page * WORDS + i] = x = next(x);
+		mem[page * WORDS + i] = x = xorshift(x);
 }
 
-static int check(size_t page)
+static int page_is_wrong(size_t page)
 {
 	uint64_t x = seed(page);
 
 	for (size_t i = 0; i < WORDS; i++) {
-		x = next(x);
+		x = xorshift(x);
 		if (mem[page * WORDS + i] != x)
 			return 1;
 	}
@@ -82,7 +82,7 @@ int main(int argc, char **argv)
 		uint64_t t;
 
 		for (; changed < rate * ((last - start) / 1000000) / 1000; changed++) {
-			x = next(x);
+			x = xorshift(x);
 			version[x % pages]++;
 			fill(x % pages);
 		}
@@ -93,7 +93,7 @@ int main(int argc, char **argv)
 		last = t;
 	}
 	for (size_t i = 0; i < pages; i++)
-		bad += (size_t)check(i);
+		bad += (size_t)page_is_wrong(i);
 	printf("pages %zu bad %zu gap %.1f ms\n", pages, bad, (double)gap / 1e6);
 	return bad != 0;
 }

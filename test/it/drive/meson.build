@@ -1,4 +1,4 @@
-# A driver of the migration engine that needs no daemon: see drive.c.
+# ckpt-drive tests the migration engine without a daemon; see drive.c.
 executable('ckpt-drive', 'drive.c', 'copy.c',
   include_directories: root_inc,
   dependencies: [dep_ckpt, dep_common],

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Plays the daemon and the deputy for guest processes (mosix-guest) on one node, without mosixd.
 
-A Job has a deputy, which keeps what the user would see, and one or two guests. Everything runs in
-one thread around pump(); wait() pumps until something is true.
+A job has a Deputy, which records what the user would see, and one or two Guests. Everything runs in
+one thread around pump(); wait() pumps until a condition is true. run.py and move.py have the tests.
 """
 import array, os, select, signal, socket, struct, subprocess, sys, termios, time
 
@@ -45,7 +45,7 @@ class Chan:
                 self.closed = True
 
     def receive(self):
-        """All frames that are there: (type, body) each."""
+        """Returns all complete frames that have arrived, each as (type, body)."""
         while not self.closed:
             try:
                 data, fds, _, _ = socket.recv_fds(self.sock, 1 << 18, 8)
@@ -75,7 +75,7 @@ class Deputy:
     def __init__(self, job):
         self.job, self.gen, self.chan, self.synced = job, 0, None, False
         self.output = {OUT: b"", ERR: b"", TTY_OUT: b""}
-        self.taken = {s: None for s in self.output}  # limit of what is acknowledged, for tests
+        self.taken = {s: None for s in self.output}  # lets a test limit how many bytes are acknowledged
         self.ended = {}
         self.base = {IN: 0, TTY_IN: 0}
         self.sent = dict(self.base)
@@ -122,7 +122,7 @@ class Deputy:
         elif kind == EOF and arg:
             self.break_known = True
         elif kind == EOF:
-            assert seq == len(self.output[stream]), "end of a stream that is not complete"
+            assert seq == len(self.output[stream]), "end of file before all data of the stream"
             self.ended[stream] = True
             self.acked.pop(stream, None)
         elif kind == ACK and stream == CONTROL:
@@ -175,7 +175,7 @@ class Deputy:
                 self.eof_sent.add(s)
                 self.frame(EOF, s, 0, end)
 
-    # what the user does
+    # Actions of the user
     def write(self, data, stream=IN):
         self.queue[stream] += data
         self.pump()
@@ -193,7 +193,7 @@ class Deputy:
 
 
 class Guest:
-    """One mosix-guest, and its daemon's side."""
+    """One mosix-guest process, and the daemon's end of its connection."""
 
     def __init__(self, job, gen, cgroup, remote=None):
         self.job, self.gen, self.cgroup = job, gen, cgroup
@@ -299,8 +299,8 @@ class World:
                         c.inbuf = b"".join(struct.pack("<IHH", len(b), t, 0) + b
                                            for t, b in frames[1:]) + c.inbuf
                         return
-                raise AssertionError("a guest that nobody knows")
-        raise AssertionError("no hello")
+                raise AssertionError("GuestHello from an unknown guest")
+        raise AssertionError("no GuestHello arrived")
 
     def pump(self, timeout=0.02):
         rd, wr = [], []
@@ -328,7 +328,7 @@ class World:
                         g.deputy.receive(body)
 
     def wait(self, what, condition, seconds=10):
-        """So many seconds on an idle machine; a busy one gets five times as long."""
+        """Pumps until @condition() is true. @seconds suits an idle machine; the timeout is five times that."""
         end = time.time() + 5 * seconds
         while not condition():
             if time.time() > end:
@@ -336,7 +336,7 @@ class World:
             self.pump()
 
     def wait_silent(self, g, stream):
-        """Until the job writes nothing for 0.3 s."""
+        """Waits until the job has written nothing for 0.3 s."""
         def silent():
             before, end = len(g.deputy.output[stream]), time.time() + 0.3
             while time.time() < end:
@@ -410,7 +410,7 @@ class World:
         g.send(pb.MSG_GUEST_EXITED_ACK, pb.GuestRef(job=g.job, gen=g.gen))
         self.wait("the end of the guest", lambda: g.process.poll() is not None)
         assert g.process.returncode == 0, g.process.returncode
-        assert not os.path.exists(g.cgroup), "its control group is left"
+        assert not os.path.exists(g.cgroup), "the guest's cgroup was not removed"
         self.guests.remove(g)
         return m
 
@@ -425,7 +425,7 @@ class World:
     moves = 0
 
     def prepare(self, g, remote=None, check=True):
-        """A destination guest for the copy that g holds."""
+        """Starts and returns a destination guest for the copy that @g holds."""
         World.moves += 1
         n = self.new_guest(g.spec, g.gen + 1, g.deputy, remote)
         n.move = World.moves
@@ -439,7 +439,7 @@ class World:
         return n
 
     def begin(self, g, n):
-        """Both have voted, or one of them has failed."""
+        """Starts the move from @g to @n, and waits until both have voted or one has failed."""
         p = n.got(pb.MSG_MOVE_PREPARED)[0]
         port = socket.socket()
         port.bind(("127.0.0.1", 0))
@@ -484,7 +484,7 @@ class World:
         gone, stays = (g, n) if commit else (n, g)
         self.link(stays)
         self.wait("the other guest to end", lambda: gone.process.poll() is not None)
-        assert not os.path.exists(gone.cgroup), "control group is left"
+        assert not os.path.exists(gone.cgroup), "the cgroup of the ended guest was not removed"
         self.guests.remove(gone)
         stays.messages = [x for x in stays.messages
                           if not pb.MSG_MOVE_PREPARE <= x[0] <= pb.MSG_MOVE_BULK]
@@ -497,7 +497,7 @@ class World:
 
 
 def home_mounts():
-    """The mount points below "/" of this node."""
+    """Returns this node's mount points below "/" that a job should see."""
     skipped = {"proc", "sysfs", "devtmpfs", "devpts", "cgroup", "cgroup2", "autofs", "fuse.mfs",
                "mqueue", "hugetlbfs"}
     found = set()

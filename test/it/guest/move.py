@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Moves between two guest processes of one node, with the real engine."""
+"""Tests moves between two guest processes on one node, with the real engine. guest.t runs this file."""
 import os, re, signal, struct, sys, time
 from guestlib import *
 
@@ -20,7 +20,7 @@ def sh(cmd):
 
 
 @test
-def one(w):
+def small_job(w):
     """a small job moves and ends"""
     g = w.start(sh("echo a; read x; echo $x; exit 4"))
     w.wait("a", lambda: g.deputy.output[OUT] == b"a\n")
@@ -33,8 +33,8 @@ def one(w):
 
 
 @test
-def lines(w):
-    """full pipes in both directions, over moves and aborted moves"""
+def full_pipes(w):
+    """no data is lost from full pipes in both directions, over committed and aborted moves"""
     g = w.start(["python3", "-uc", """
 import sys
 n = 0
@@ -49,7 +49,7 @@ print('lines', n, file=sys.stderr)
     g.deputy.write(data)
     g.deputy.close()
     for i in range(COUNT):
-        # the user takes a part of it between two moves
+        # The user reads part of the output between two moves.
         g.deputy.taken[OUT] = 200000 * i
         g.deputy.pump()
         w.wait("progress", lambda: len(g.deputy.output[OUT]) > 200000 * i)
@@ -62,8 +62,8 @@ print('lines', n, file=sys.stderr)
 
 
 @test
-def stuck(w):
-    """a user who does not read, for many moves"""
+def unread_output(w):
+    """no output is lost if the user does not read during many moves"""
     g = w.start(sh("head -c 3000000 /dev/zero | tr '\\0' x; echo done >&2"))
     g.deputy.taken[OUT] = 1000
     w.wait("the window to fill", lambda: len(g.deputy.output[OUT]) >= WINDOW)
@@ -90,7 +90,7 @@ print(n)
 
 @test
 def signal_meanwhile(w):
-    """signals that come while the job is frozen arrive once, where it runs"""
+    """a signal sent while the job is frozen arrives once, at the copy that runs"""
     g = w.start(SIGNAL_COUNTER)
     w.wait("ready", lambda: g.deputy.output[OUT] == b"ready\n")
     for commit in (True, False):
@@ -107,7 +107,7 @@ def signal_meanwhile(w):
 
 @test
 def signals_from_home(w):
-    """numbered signals from home: none taken while frozen, none twice"""
+    """numbered signals from home are not accepted while the job is frozen, and never twice"""
     g = w.start(SIGNAL_COUNTER)
 
     def send(g, seq):
@@ -127,7 +127,7 @@ def signals_from_home(w):
         for x in (g, n):
             send(x, sent + 1)
         g = w.decide(g, n, commit)
-        assert taken(g) <= sent, "taken while it was frozen"
+        assert taken(g) <= sent, "a signal was accepted while the job was frozen"
         for seq in (sent, sent + 1, sent + 1):
             send(g, seq)
         sent += 1
@@ -156,7 +156,7 @@ def stopped(w):
 
 @test
 def continued(w):
-    """a stopped job that is continued as soon as it has moved: nobody hears of a second stop"""
+    """a stopped job that is continued right after a move reports no second stop"""
     g = w.start(sh("while read x; do echo $x; done"))
     for i in range(COUNT):
         g.deputy.say(SIGNAL, signal.SIGSTOP)
@@ -182,7 +182,7 @@ def start_tty(w, argv, **kw):
 
 @test
 def terminal(w):
-    """a terminal: half a line, more lines, size, modes, control, over moves"""
+    """a terminal keeps typed lines, a partial line and its size over moves"""
     g = start_tty(w, ["bash", "-c", f"""
 echo ready
 {UNTIL_MOVED}
@@ -203,14 +203,14 @@ echo end
     m = w.finish(g)
     out = g.deputy.output[TTY_OUT].replace(b"\r\n", b"\n")
     assert m.status == 0, (m, out)
-    # the echo of what was typed comes once
+    # Typed text is echoed only once.
     assert out == (b"ready\nfirst\nsecond\nhal" + b"<first>\n41 121\n<second>\n41 121\n" +
                    b"f line\n<half line>\n41 121\nend\n"), out
 
 
 @test
 def terminal_eof(w):
-    """an end of file that was typed ahead"""
+    """an end of file that was typed ahead survives moves"""
     g = start_tty(w, ["bash", "-c", f"echo ready; {UNTIL_MOVED}; cat; echo end"])
     w.wait("ready", lambda: b"ready" in g.deputy.output[TTY_OUT])
     g.deputy.write(b"text\n\x04", TTY_IN)
@@ -224,7 +224,7 @@ def terminal_eof(w):
 
 @test
 def terminal_keys(w):
-    """Ctrl-Z, continue and Ctrl-C after moves; the controlling terminal"""
+    """Ctrl-Z, continue, Ctrl-C and the controlling terminal work after moves"""
     g = start_tty(w, ["python3", "-uc", """
 import os, time
 print('ready')
@@ -258,8 +258,8 @@ except KeyboardInterrupt:
 
 
 @test
-def terminal_ground(w):
-    """in the background and in the foreground, over moves"""
+def terminal_foreground(w):
+    """a job stays in the background or in the foreground over moves"""
     g = start_tty(w, ["python3", "-uc", """
 import os, time
 while True:
@@ -275,8 +275,8 @@ while True:
     for word in (b"theirs", b"mine", b"theirs"):
         if word == b"mine" or g.gen > 1:
             g.deputy.say(GROUND, word == b"mine")
-            w.wait("that it is done", lambda: g.deputy.control_done == len(g.deputy.control))
-            w.wait("that the job sees it", lambda: g.deputy.output[TTY_OUT].split(b"\r\n")[-2] == word)
+            w.wait("the guest's acknowledgement", lambda: g.deputy.control_done == len(g.deputy.control))
+            w.wait("the job to see the change", lambda: g.deputy.output[TTY_OUT].split(b"\r\n")[-2] == word)
         expect(word)
         g = w.move(g)
         expect(word)
@@ -286,10 +286,10 @@ while True:
 
 @test
 def terminal_flood(w):
-    """much output on a terminal"""
+    """bulk output on a terminal survives moves"""
     g = start_tty(w, ["seq", "1", "200000"])
     for i in range(COUNT):
-        # the user takes a part of it between two moves
+        # The user reads part of the output between two moves.
         g.deputy.taken[TTY_OUT] = 150000 * i
         g.deputy.pump()
         w.wait("progress", lambda: len(g.deputy.output[TTY_OUT]) > 150000 * i)
@@ -303,7 +303,7 @@ def terminal_flood(w):
 
 @test
 def tree_of_processes(w):
-    """a shell with children and a pipeline"""
+    """a shell with children and a pipeline moves"""
     g = w.start(["bash", "-c", f"""
 seq 1 60000 | while read x; do echo $((x * 2)); done | awk '{{s += $1}} END {{print s}}' &
 until [ -e {MOVED} ]; do sleep 0.2; /bin/true; done
@@ -321,7 +321,7 @@ echo status $?
 
 @test
 def closed_streams(w):
-    """broken output, ended input"""
+    """a broken output and an ended input stay so after moves"""
     g = w.start(sh("exec 3>&2; read a; read b || echo end >&2; " + UNTIL_MOVED + "; "
                    "trap '' PIPE; echo x || echo broken >&3"))
     g.deputy.write(b"a\n")
@@ -337,7 +337,7 @@ def closed_streams(w):
 
 @test
 def no_stdio(w):
-    """a job without any standard stream"""
+    """a job without any standard stream moves"""
     g = w.start(sh(f"{UNTIL_MOVED}; echo x > /tmp/done"), stdio=(NULL, NULL, NULL))
     g = w.move(g)
     moved()
@@ -346,7 +346,7 @@ def no_stdio(w):
 
 @test
 def ends_at_the_wrong_moment(w):
-    """the job ends when a move begins"""
+    """a job that ends just as a move begins keeps its exit status"""
     for i in range(8):
         g = w.start(sh(f"sleep 0.0{i}; exit 7"))
         n = w.prepare(g)
@@ -366,7 +366,7 @@ def ends_at_the_wrong_moment(w):
 
 @test
 def refused(w):
-    """what cannot move is said, and goes on"""
+    """a job that cannot move is refused with the reason, and keeps running"""
     g = w.start(["python3", "-uc", """
 import os, sys
 d = os.scandir('/usr')
@@ -395,7 +395,7 @@ sys.stdin.readline()
 
 
 def kill_children(g, name):
-    """The worker or criu of a guest."""
+    """Kills one process called @name (the worker or criu) below the guest. Returns true if there was one."""
     for p in os.listdir("/proc"):
         try:
             stat = open(f"/proc/{p}/stat").read()
@@ -432,8 +432,8 @@ def worker_killed_after_votes(w):
         assert kill_children(g, "mosix-ckpt"), "no worker"
         time.sleep(0.3)
         w.pump()
-        assert open(g.cgroup + "/cgroup.events").read().split()[3] == "1", "the source runs"
-        assert open(n.cgroup + "/cgroup.events").read().split()[3] == "1", "the copy runs"
+        assert open(g.cgroup + "/cgroup.events").read().split()[3] == "1", "the source is not frozen"
+        assert open(n.cgroup + "/cgroup.events").read().split()[3] == "1", "the destination is not frozen"
         g = w.decide(g, n, commit)
         n = len(g.deputy.output[OUT])
         w.wait("output", lambda: len(g.deputy.output[OUT]) > n + 20)
@@ -444,8 +444,8 @@ def worker_killed_after_votes(w):
 
 
 @test
-def daemon_gone_in_doubt(w):
-    """both daemons restart after the votes"""
+def daemons_restart_after_votes(w):
+    """a move completes when both daemons restart after the votes"""
     for commit in (False, True):
         g = w.start(sh("echo a; read x; echo $x"))
         w.wait("a", lambda: g.deputy.output[OUT] == b"a\n")
@@ -460,7 +460,7 @@ def daemon_gone_in_doubt(w):
         assert g.hello.state == pb.GUEST_DUMPED and g.hello.move == n.move, g.hello
         assert n.hello.state == pb.GUEST_READY and n.hello.move == n.move, n.hello
         g = w.decide(g, n, commit)
-        # once more, as an arbiter does that did not hear the answer
+        # Send the decision again, as an arbiter does that has missed the reply.
         g.send(pb.MSG_MOVE_DECISION,
                pb.MoveDecision(move=w.moves, job=g.job, gen=g.gen + (not commit), commit=commit))
         w.wait("finished", lambda: g.got(pb.MSG_MOVE_FINISHED))
@@ -470,7 +470,7 @@ def daemon_gone_in_doubt(w):
 
 @test
 def locks(w):
-    """a file that is locked now and then: not at that moment"""
+    """a job that locks a file most of the time moves between two locks"""
     g = w.start(["python3", "-uc", """
 import fcntl, os, time
 f = open('/tmp/locked', 'w')
@@ -514,7 +514,7 @@ def vfork(w):
 
 @test
 def times(w):
-    """how long a move takes"""
+    """reports how long a move takes"""
     g = w.start(sh("while :; do echo x; sleep 0.001; done"))
     took = []
     for _ in range(COUNT):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Jobs in a guest process: how they start, what they see, how they end."""
+"""Tests jobs in a guest process: how they start, what they see and how they end. guest.t runs this file."""
 import os, re, signal, struct, termios, time
 from guestlib import *
 
@@ -11,7 +11,7 @@ def sh(cmd):
 
 @test
 def hello(w):
-    """output and exit status"""
+    """output and exit status are passed on"""
     g, m = w.run(sh("echo out; echo err >&2; exit 3"))
     assert g.deputy.output[OUT] == b"out\n" and g.deputy.output[ERR] == b"err\n"
     assert m.status == 3 << 8 and not m.lost, m
@@ -27,7 +27,7 @@ def cat(w):
 
 @test
 def null(w):
-    """no standard streams at all"""
+    """a job without standard streams gets /dev/null"""
     g = w.start(sh("cat; echo lost; readlink /proc/self/fd/0 > /tmp/null-test"),
                 stdio=(NULL, NULL, NULL))
     assert w.finish(g).status == 0
@@ -36,7 +36,7 @@ def null(w):
 
 @test
 def relayed(w):
-    """the job link through the daemon's connection"""
+    """the job link works when it is relayed through the daemon's connection"""
     data = os.urandom(300000)
     g, m = w.run(["cat"], data, direct=False)
     assert m.status == 0 and g.deputy.output[OUT] == data
@@ -44,7 +44,7 @@ def relayed(w):
 
 @test
 def one_pipe(w):
-    """standard error into standard output keeps the order"""
+    """standard error merged into standard output keeps the order"""
     g, m = w.run(sh("for i in 1 2 3 4 5; do echo o$i; echo e$i >&2; done"), err_to_out=True)
     assert g.deputy.output[OUT] == b"".join(b"o%d\ne%d\n" % (i, i) for i in range(1, 6))
     assert g.deputy.output[ERR] == b""
@@ -52,7 +52,7 @@ def one_pipe(w):
 
 @test
 def killed(w):
-    """death by a signal"""
+    """death by a signal is reported"""
     g, m = w.run(sh("kill -KILL $$"))
     assert os.WTERMSIG(m.status) == signal.SIGKILL
 
@@ -81,7 +81,7 @@ print(sorted(got))
 
 @test
 def stop(w):
-    """stopped and continued"""
+    """a job can be stopped and continued"""
     g = w.start(sh("while :; do echo tick; sleep 0.02; done"))
     w.wait("ticks", lambda: g.deputy.output[OUT])
     g.deputy.say(SIGNAL, signal.SIGSTOP)
@@ -96,7 +96,7 @@ def stop(w):
 
 @test
 def exec_errors(w):
-    """what cannot be executed is told"""
+    """a program that cannot be executed is reported with its error"""
     g = w.start(["/nonexistent"], check=False)
     assert g.started.exec_error == 2 and "/nonexistent" in g.started.text, g.started
     w.wait("end", lambda: g.process.poll() is not None)
@@ -112,7 +112,7 @@ def exec_errors(w):
 
 @test
 def identity(w):
-    """user, groups, limits, priority, mask, directory, host name, environment"""
+    """the job gets its user, groups, limits, priority, umask, directory, host name and environment"""
     os.makedirs("/tmp/owned", exist_ok=True)
     os.chown("/tmp/owned", 1234, 1234)
     os.chmod("/tmp/owned", 0o700)
@@ -135,8 +135,8 @@ def identity(w):
 
 
 @test
-def hidden(w):
-    """system calls that cannot move do not exist"""
+def hidden_syscalls(w):
+    """system calls whose state cannot move fail with ENOSYS"""
     g, m = w.run(["python3", "-c", """
 import ctypes
 libc = ctypes.CDLL(None, use_errno=True)
@@ -151,8 +151,8 @@ print(libc.syscall(39) > 0)
 
 
 @test
-def tree(w):
-    """the container's mounts"""
+def container_mounts(w):
+    """the container has the expected mounts"""
     os.makedirs("/tmp/x", exist_ok=True)
     open("/tmp/x/file", "w").write("in tmp")
     g, m = w.run(sh("cat /tmp/x/file; cut -d' ' -f5 /proc/self/mountinfo; ls /dev /dev/pts; "
@@ -168,7 +168,7 @@ def tree(w):
 
 @test
 def broken_output(w):
-    """the user's reader goes away: SIGPIPE"""
+    """the job gets SIGPIPE when the user's reader goes away"""
     g = w.start(["yes"])
     w.wait("output", lambda: len(g.deputy.output[OUT]) > 100000)
     g.deputy.break_stream(OUT)
@@ -178,7 +178,7 @@ def broken_output(w):
 
 @test
 def unread_input(w):
-    """how much of its input a job has read"""
+    """the guest reports how much of its input the job has read"""
     g = w.start(["head", "-c", "1000"])
     g.deputy.write(b"x" * 50000)
     g.deputy.close()
@@ -189,8 +189,8 @@ def unread_input(w):
 
 
 @test
-def flow(w):
-    """a user who does not read stops the job"""
+def flow_control(w):
+    """the job blocks while the user does not read its output"""
     g = w.start(["sh", "-c", "head -c 2000000 /dev/zero; echo done >&2"])
     g.deputy.taken[OUT] = 0
     w.wait("the window to fill", lambda: len(g.deputy.output[OUT]) >= WINDOW)
@@ -217,7 +217,7 @@ def start_tty(w, argv, **kw):
 
 @test
 def terminal(w):
-    """a terminal: size, control, keys"""
+    """a job's terminal is its controlling terminal, and passes on size and keys"""
     g = start_tty(w, ["bash", "-c", "tty; stty size; trap 'stty size' WINCH; (until ps -o "
                       "pid,pgid,tpgid,stat -p $$ | tail -1 | grep S; do :; done); echo ready; read line; "
                       "echo got $line; read l2; echo $l2"],
@@ -261,7 +261,7 @@ except KeyboardInterrupt:
 
 
 @test
-def mixed(w):
+def terminal_and_pipes(w):
     """keys and prompts on /dev/tty while input and output are pipes"""
     g = w.start(["bash", "-c", "cat; read -p 'key? ' k </dev/tty 2>/dev/tty; echo got $k; "
                  "echo shown >/dev/tty"], stdio=(PIPE, PIPE, TTY))
@@ -276,7 +276,7 @@ def mixed(w):
 
 @test
 def resolver(w):
-    """the node's name servers"""
+    """the job sees the node's name servers"""
     os.makedirs("/run/systemd/resolve", exist_ok=True)
     open("/run/systemd/resolve/resolv.conf", "w").write("nameserver 192.0.2.1\n")
     g, m = w.run(["cat", "/run/systemd/resolve/resolv.conf"])
@@ -285,13 +285,13 @@ def resolver(w):
 
 @test
 def daemon_restart(w):
-    """the daemon goes away and comes back"""
+    """a job survives a restart of the daemon"""
     g = w.start(sh("echo a; read x; echo $x; exit 5"))
     w.wait("a", lambda: g.deputy.output[OUT] == b"a\n")
     g.chan.sock.close()
     g.chan = None
     time.sleep(0.3)
-    # the direct path works on without a daemon
+    # The direct job link keeps working without a daemon.
     g.deputy.write(b"hello\n")
     w.wait("hello", lambda: g.deputy.output[OUT] == b"a\nhello\n")
     w.listen()
@@ -306,7 +306,7 @@ def daemon_restart(w):
 
 @test
 def kill_guest(w):
-    """nothing is left of a guest that is killed"""
+    """GuestKill leaves no cgroup and no mount behind"""
     g = w.start(sh("sleep 1000 & sleep 1000"))
     g.send(pb.MSG_GUEST_KILL, pb.GuestRef(job=g.job, gen=1))
     w.wait("end", lambda: g.process.poll() is not None)
@@ -316,7 +316,7 @@ def kill_guest(w):
 
 @test
 def stats(w):
-    """statistics"""
+    """the guest reports CPU time, memory and processes"""
     g = w.start(sh("while :; do :; done"))
     w.wait("two reports", lambda: len(g.got(pb.MSG_GUEST_STATS)) >= 2)
     a, b = g.got(pb.MSG_GUEST_STATS)[:2]
@@ -334,8 +334,8 @@ def background(w):
 
 
 @test
-def quick(w):
-    """jobs that end at once, one after the other"""
+def short_jobs(w):
+    """short jobs start and end one after the other"""
     times = []
     for _ in range(5):
         g = w.start(["true"])

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * stranger WHERE KIND WHAT [NUMBER [SEED [COUNT]]]: connects to a daemon and does what it must not.
- * Exit status 0: the daemon did what it should; whether it still lives is for the caller to see.
+ * stranger WHERE KIND WHAT [NUMBER [SEED [COUNT]]] connects to a daemon and violates the protocol;
+ * test/it/hostile.t runs it in the lab. Exit status 0 means that the daemon reacted correctly. The
+ * caller must check that the daemon still runs.
  *
- * WHERE is an address or the path of a local socket, KIND peer, bulk or mfs, NUMBER the node to
- * pose as. The cluster key is read from its usual place.
+ * WHERE is an address or the path of a local socket, KIND is peer, bulk or mfs, and NUMBER is the
+ * node to pose as. The cluster key is read from its usual place.
  */
 #include "test/it/hostile/stranger.h"
 
@@ -153,7 +154,7 @@ static void wrong_key(const struct target *t)
 	expect_no_handshake(s, "a wrong key");
 }
 
-/* The right key of another use. */
+/* Uses a key that is derived from the cluster key, but for another kind of connection. */
 static void other_key(const struct target *t)
 {
 	uint8_t key[KEY_SIZE];
@@ -162,10 +163,10 @@ static void other_key(const struct target *t)
 	if (key_derive(t->cluster, t->kind == PREAMBLE_MFS ? "peer" : "mfs", key) < 0 ||
 	    stream_new_tls(&s, dial(t), false, label(t), key) < 0)
 		die("out of memory");
-	expect_no_handshake(s, "the key of another use");
+	expect_no_handshake(s, "the key for another kind of connection");
 }
 
-/* Frames in clear: a TLS alert may come, no more. */
+/* Sends a frame without TLS. The daemon may answer with a TLS alert, but nothing more. */
 static void no_tls(const struct target *t)
 {
 	static const uint8_t frame[] = {6, 0, 0, 0, 1, 0, 0, 0, 8, 1, 16, 1, 34, 0};
@@ -175,10 +176,11 @@ static void no_tls(const struct target *t)
 	if (send(fd, frame, sizeof(frame), MSG_NOSIGNAL) != sizeof(frame))
 		die("cannot send");
 	if (!fd_is_closed(fd, &got) || got > 16)
-		die("a frame in clear was answered (%zu bytes) or kept", got);
+		die("a frame without TLS was answered (%zu bytes), or the connection stayed open",
+		    got);
 }
 
-/* The right key, but TLS 1.2. */
+/* Offers only TLS 1.2, with the right key. */
 static void tls12(const struct target *t)
 {
 	gnutls_psk_client_credentials_t cred;
@@ -209,8 +211,8 @@ static void tls12(const struct target *t)
 
 /* ------------------------------------------------------------------ with the key */
 
-/* Whoever is refused may find the connection closed before this returns. */
-static void send_off(struct chan *c, const char *what)
+/* Flushes the channel. Only a timeout is an error: the daemon may already have disconnected. */
+static void flush_or_die(struct chan *c, const char *what)
 {
 	if (chan_flush(c, STEP_MS) == -ETIMEDOUT)
 		die("cannot send %s", what);
@@ -228,10 +230,10 @@ static void send_hello(struct chan *c, const struct target *t, uint32_t version)
 	m.info = &info;
 	if (msg_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1) < 0)
 		die("out of memory");
-	send_off(c, "Hello");
+	flush_or_die(c, "Hello");
 }
 
-/* Nothing but what every new link gets comes before the end. */
+/* Checks that the daemon disconnects, and sends only the messages that every new link gets. */
 static void expect_end(struct chan *c, const char *who, unsigned int number)
 {
 	struct chan_frame f;
@@ -271,7 +273,7 @@ static void wrong_node(const struct target *t)
 	chan_free(c);
 }
 
-/* Every message that is not permitted: @phase with the first frame or behind a good Hello. */
+/* Sends each message type that @phase forbids, as the first frame or after a valid Hello. */
 static void forbidden(const struct target *t, enum phase phase)
 {
 	for (uint16_t type = 0; type < 128; type++) {
@@ -284,29 +286,29 @@ static void forbidden(const struct target *t, enum phase phase)
 			send_hello(c, t, 1);
 		if (chan_send(c, type, "", 0, -1) < 0)
 			die("out of memory");
-		send_off(c, "a message");
+		flush_or_die(c, "a message");
 		expect_end(c, "message", type);
 		chan_free(c);
 	}
 }
 
-static void early(const struct target *t)
+static void forbidden_before_hello(const struct target *t)
 {
 	forbidden(t, PHASE_START);
 }
 
-static void late(const struct target *t)
+static void forbidden_after_hello(const struct target *t)
 {
 	forbidden(t, PHASE_OPEN);
 }
 
-/* A header that announces more than any frame may have. */
+/* Sends headers that announce frames above the size limit. */
 static void oversize(const struct target *t)
 {
 	static const uint8_t sizes[][8] = {
 		{0xff, 0xff, 0xff, 0xff, 1, 0, 0, 0},
 		{0x01, 0x00, 0x40, 0x00, 1, 0, 0, 0},
-		{0x01, 0x00, 0x01, 0x00, 1, 0, 0, 0}, /* over what a Hello may have */
+		{0x01, 0x00, 0x01, 0x00, 1, 0, 0, 0}, /* above the limit for a Hello */
 		{0x00, 0x00, 0x00, 0x00, 1, 0, 0xff, 0xff},
 	};
 	_cleanup_free_ uint8_t *body = calloc(1, 65537);
@@ -315,10 +317,10 @@ static void oversize(const struct target *t)
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
 		struct stream *s = dial_secure(t);
 
-		/* The end may come in the middle. */
+		/* The daemon may disconnect before everything is sent. */
 		if (stream_write_full(s, sizes[i], sizeof(sizes[i]), STEP_MS) < 0)
 			die("cannot send");
-		/* A header of the file service is longer. */
+		/* The header of the /mfs protocol is longer, so it needs more bytes. */
 		if (i == 2 || t->kind == PREAMBLE_MFS)
 			(void)stream_write_full(s, body, 65537, STEP_MS);
 		if (!is_closed(s, &got))
@@ -349,10 +351,18 @@ static void garble(const struct target *t)
 static const struct {
 	const char *name;
 	void (*run)(const struct target *t);
-} whats[] = {
-	{"wrong-key", wrong_key}, {"other-key", other_key},   {"no-tls", no_tls}, {"tls12", tls12},
-	{"version", version},     {"wrong-node", wrong_node}, {"early", early},   {"late", late},
-	{"oversize", oversize},   {"handshakes", garble},     {"fuzz", fuzz},
+} tests[] = {
+	{"wrong-key", wrong_key},
+	{"other-key", other_key},
+	{"no-tls", no_tls},
+	{"tls12", tls12},
+	{"version", version},
+	{"wrong-node", wrong_node},
+	{"early", forbidden_before_hello},
+	{"late", forbidden_after_hello},
+	{"oversize", oversize},
+	{"handshakes", garble},
+	{"fuzz", fuzz},
 };
 
 int main(int argc, char **argv)
@@ -374,11 +384,11 @@ int main(int argc, char **argv)
 		count = (unsigned int)strtoul(argv[6], NULL, 10);
 	if (t.where[0] != '/' && key_load(CONF_KEY, t.cluster, &e) < 0)
 		die("%s", e.text);
-	for (size_t i = 0; i < sizeof(whats) / sizeof(*whats); i++) {
-		if (!strcmp(whats[i].name, argv[3])) {
-			whats[i].run(&t);
+	for (size_t i = 0; i < sizeof(tests) / sizeof(*tests); i++) {
+		if (!strcmp(tests[i].name, argv[3])) {
+			tests[i].run(&t);
 			return 0;
 		}
 	}
-	die("it cannot do '%s'", argv[3]);
+	die("unknown test '%s'", argv[3]);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A program that talks to daemons as they do not expect it; see stranger.c. */
+/*
+ * Declarations shared by the two files of stranger, which sends invalid input to the daemons; see
+ * stranger.c.
+ */
 #ifndef MOSIX_TEST_IT_HOSTILE_STRANGER_H
 #define MOSIX_TEST_IT_HOSTILE_STRANGER_H
 
@@ -16,25 +19,28 @@ struct target {
 	uint8_t cluster[KEY_SIZE];
 };
 
-/* Ends the program with a sentence. */
+/* Prints a message and exits with status 1. */
 _Noreturn void die(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* The same numbers for the same seed. */
+/* A pseudo-random generator that gives the same numbers for the same seed. */
 void random_seed(uint64_t seed);
 uint32_t random_below(uint32_t n);
 void random_bytes(uint8_t *p, size_t len);
-/* Changes up to 8 bytes, cuts or repeats a piece; returns the new length (<= @cap). */
+/* Changes up to 8 bytes, and may cut or repeat a piece. Returns the new length (<= @cap). */
 size_t mutate(uint8_t *p, size_t len, size_t cap);
 
-/* A connection that has said its preamble. */
+/* Connects to the target and, over TCP, sends the preamble. Returns the socket. */
 int dial(const struct target *t);
-/* The same with the right key, after the handshake. */
+/* Like dial(), but also does the TLS handshake with the right key over TCP. */
 struct stream *dial_secure(const struct target *t);
-/* True when the other end closes within STEP_MS; *ret is how many bytes came before. */
+/*
+ * Returns true if the other end closes within STEP_MS. Sets *ret to the number of bytes received
+ * before that.
+ */
 bool is_closed(struct stream *s, size_t *ret);
 bool fd_is_closed(int fd, size_t *ret);
 
-/* Each sends @count connections full of nonsense. */
+/* Each of these opens @count connections and sends random input on them. */
 void fuzz_handshake(const struct target *t, unsigned int count);
 void fuzz_peer(const struct target *t, unsigned int count);
 void fuzz_mfs(const struct target *t, unsigned int count);

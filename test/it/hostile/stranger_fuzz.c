@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nonsense for each kind of connection: well-formed messages with wild contents, the same damaged,
- * and noise; all of it from a seed.
+ * The fuzzers of stranger, one for each kind of connection. They send well-formed messages with
+ * random contents, damaged messages and noise. The seed determines all of it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -102,11 +102,14 @@ static void put_varint(struct out *o, uint64_t v)
 	put(o, &byte, 1);
 }
 
-/* Local users may be root, who may do anything to the jobs of node 1. A peer that is not their home
- * may not. */
+/*
+ * The lowest home node in random job numbers. Local fuzzing avoids node 1: it may run as root, who
+ * may do anything to that node's jobs. A peer that is not their home may not, so fuzz_peer()
+ * includes them.
+ */
 static uint32_t lowest_home = 2;
 
-/* Numbers near those that mean something, and the extremes. */
+/* Returns a random number, biased towards meaningful values and extremes. */
 static uint64_t wild_number(void)
 {
 	switch (random_below(6)) {
@@ -114,7 +117,7 @@ static uint64_t wild_number(void)
 		return random_u64();
 	case 1:
 		return UINT64_MAX >> random_below(64);
-	case 2: /* a job */
+	case 2: /* a job number */
 		return (uint64_t)(lowest_home + random_below(4)) << 32 | random_below(4);
 	default:
 		return random_below(70);
@@ -204,7 +207,10 @@ static void put_header(uint8_t *p, uint32_t len, uint16_t type, uint16_t flags)
 	memcpy(p + 6, &flags, 2);
 }
 
-/* A frame for a connection of this kind: mostly one that is permitted there. */
+/*
+ * Builds a random frame, usually of a type that this kind of connection permits. Returns its
+ * length.
+ */
 static size_t wild_frame(uint8_t *buf, enum conn_kind kind, enum phase phase)
 {
 	struct out o = {.p = buf, .len = HEADER, .cap = FRAME_MAX};
@@ -229,7 +235,7 @@ static size_t wild_frame(uint8_t *buf, enum conn_kind kind, enum phase phase)
 	return o.len;
 }
 
-/* Takes what has come, so that nothing blocks. False at the end. */
+/* Discards all input, so that the daemon does not block. Returns false if the connection ended. */
 static bool drain(struct stream *s)
 {
 	char buf[4096];
@@ -241,12 +247,12 @@ static bool drain(struct stream *s)
 	return n == -EAGAIN;
 }
 
-static bool say(struct stream *s, const uint8_t *buf, size_t len)
+static bool send_and_drain(struct stream *s, const uint8_t *buf, size_t len)
 {
 	return stream_write_full(s, buf, len, STEP_MS) == 0 && drain(s);
 }
 
-/* Half of the time it waits for what becomes of it, half of the time it hangs up. */
+/* Closes the connection, in half of the cases after waiting briefly for the daemon to react. */
 static void hang_up(struct stream *s)
 {
 	struct pollfd p = {.fd = stream_fd(s), .events = POLLIN};
@@ -282,10 +288,11 @@ void fuzz_peer(const struct target *t, unsigned int count)
 		bool good = random_below(10) != 0, ok = true;
 
 		if (good)
-			ok = say(s, buf, hello_frame(buf, t->as));
+			ok = send_and_drain(s, buf, hello_frame(buf, t->as));
 		for (uint32_t i = random_below(FRAMES); ok && i > 0; i--)
-			ok = say(s, buf,
-				 wild_frame(buf, CONN_FROM_PEER, good ? PHASE_OPEN : PHASE_START));
+			ok = send_and_drain(
+				s, buf,
+				wild_frame(buf, CONN_FROM_PEER, good ? PHASE_OPEN : PHASE_START));
 		hang_up(s);
 	}
 }
@@ -297,7 +304,7 @@ static enum conn_kind local_kind(const char *path)
 	return strstr(path, "mfs") ? CONN_FROM_MFS : CONN_FROM_USER;
 }
 
-static bool say_with_fd(struct stream *s, uint8_t *buf, size_t len)
+static bool send_with_fd(struct stream *s, uint8_t *buf, size_t len)
 {
 	_cleanup_fd_ int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
 	ssize_t n;
@@ -305,7 +312,8 @@ static bool say_with_fd(struct stream *s, uint8_t *buf, size_t len)
 	if (random_below(4))
 		buf[6] |= 1;
 	n = stream_write_fd(s, buf, len, fd);
-	return n > 0 && ((size_t)n == len || say(s, buf + n, len - (size_t)n)) && drain(s);
+	return n > 0 && ((size_t)n == len || send_and_drain(s, buf + n, len - (size_t)n)) &&
+	       drain(s);
 }
 
 void fuzz_local(const struct target *t, unsigned int count)
@@ -320,7 +328,8 @@ void fuzz_local(const struct target *t, unsigned int count)
 		for (uint32_t i = 0, n = random_below(FRAMES); ok && i < n; i++) {
 			size_t len = wild_frame(buf, kind, i ? PHASE_OPEN : PHASE_START);
 
-			ok = random_below(5) || !len ? say(s, buf, len) : say_with_fd(s, buf, len);
+			ok = random_below(5) || !len ? send_and_drain(s, buf, len)
+						     : send_with_fd(s, buf, len);
 		}
 		hang_up(s);
 	}
@@ -386,16 +395,16 @@ void fuzz_mfs(const struct target *t, unsigned int count)
 		bool ok = true;
 
 		if (random_below(10))
-			ok = say(s, buf, mfs_hello_request(buf));
+			ok = send_and_drain(s, buf, mfs_hello_request(buf));
 		for (uint32_t i = random_below(FRAMES); ok && i > 0; i--)
-			ok = say(s, buf, wild_request(buf));
+			ok = send_and_drain(s, buf, wild_request(buf));
 		hang_up(s);
 	}
 }
 
 /* ------------------------------------------------------------------ before the handshake */
 
-/* What a client with the right key says first. */
+/* Writes the TLS ClientHello of a client with the right key to @buf. Returns its length. */
 static size_t client_hello(const struct target *t, uint8_t *buf, size_t cap)
 {
 	struct stream *s;
@@ -406,7 +415,7 @@ static size_t client_hello(const struct target *t, uint8_t *buf, size_t cap)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0 ||
 	    key_derive(t->cluster, "peer", key) < 0 ||
 	    stream_new_tls(&s, sk[0], false, "peer", key) < 0)
-		die("cannot make a client's first words");
+		die("cannot create a TLS ClientHello");
 	(void)stream_handshake(s);
 	n = recv(sk[1], buf, cap, 0);
 	stream_free(s);
@@ -429,10 +438,10 @@ void fuzz_handshake(const struct target *t, unsigned int count)
 			len = random_below(2000);
 			random_bytes(buf, len);
 		}
-		/* It may be closed already. */
+		/* The daemon may have closed the connection already. */
 		(void)send(fd, buf, len, MSG_NOSIGNAL);
 		shutdown(fd, SHUT_WR);
 		if (!fd_is_closed(fd, &got))
-			die("a connection was kept");
+			die("the daemon did not close a connection");
 	}
 }

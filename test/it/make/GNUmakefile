@@ -1,4 +1,4 @@
-# What mosix-make is compared with make on: nearly everything that can be said of a line.
+# it/make.t runs this file with mosix-make and with make, and compares them. It has nearly every kind of recipe line.
 TEXT := $(shell ls -d /etc; echo shell)
 OTHER != echo bang; exit 3
 export EXPORTED = ex ported

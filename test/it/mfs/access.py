@@ -1,7 +1,7 @@
-"""What a user may do to a tree of files.
+"""Tries every operation on a tree of files with different owners and modes, for mfs_access.t.
 
-access.py make DIR   makes the tree, as root, on its own node
-access.py try DIR    tries everything to it, and prints what came of each attempt
+access.py make DIR   creates the tree; run it as root on the tree's own node
+access.py try DIR    tries each operation on each file, and prints the results
 """
 import errno
 import os
@@ -11,7 +11,7 @@ import sys
 
 ALICE, BOB, TEAM = 1001, 1002, 2001
 
-# name: owner, group, mode; those with a "/" at their end are directories
+# name: (owner, group, mode). Names that end in "/" are directories.
 TREE = {
     "open": (0, 0, 0o666),
     "readable": (0, 0, 0o644),
@@ -21,7 +21,7 @@ TREE = {
     "bob": (BOB, BOB, 0o640),
     "bobs-open": (BOB, BOB, 0o666),
     "team": (0, TEAM, 0o660),
-    "group-less": (ALICE, TEAM, 0o606),  # the group has less than others
+    "group-less": (ALICE, TEAM, 0o606),  # the group has fewer permissions than others
     "setuid": (ALICE, TEAM, 0o4755),
     "unseen/": (0, 0, 0o700),
     "unseen/file": (0, 0, 0o666),
@@ -146,7 +146,8 @@ def attempt(what, name, fn):
         got = fn()
     except OSError as e:
         got = errno.errorcode[e.errno]
-        # The kernel of the user's node denies devices before it asks whether the name may be made.
+        # The kernel of the user's node refuses to create a device before the server checks the directory's
+        # permissions.
         if what == "mknod" and got == "EACCES":
             got = "EPERM"
     print(f"{name}: {what}: {got}")

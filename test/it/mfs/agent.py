@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Does on its node what it is told, one line of JSON at a time, and says what came of it.
+"""Runs file operations on its node for a test that drives it. Reads and writes one line of JSON per operation.
 
     ["op", argument...] -> ["ok", value] or ["error", errno name]
 """
@@ -26,13 +26,13 @@ def kind(path):
 
 
 def times(path):
-    """Its kind, too."""
+    """Returns kind(path), followed by mtime and ctime."""
     st = os.lstat(path)
     return kind(path) + [st.st_mtime_ns, st.st_ctime_ns]
 
 
 def open_read(path):
-    """Kept open, as number."""
+    """Opens the file for reading, keeps it open and returns the descriptor."""
     fd = os.open(path, os.O_RDONLY)
     files[fd] = path
     return fd
@@ -72,7 +72,7 @@ def exchange(a, b):
 
 
 def await_kind(path, want, seconds):
-    """The seconds until it is that (an error's name, or what kind() gives)."""
+    """Polls until the file's mode string, or the name of the error, is @want. Returns the last value and the time."""
     start = time.monotonic()
     while True:
         try:
@@ -85,7 +85,7 @@ def await_kind(path, want, seconds):
 
 
 def fork_as(uid, op, *args):
-    """The same, as somebody else."""
+    """Runs an operation in a child process as the user @uid."""
     r, w = os.pipe()
     pid = os.fork()
     if pid == 0:
@@ -102,7 +102,7 @@ def fork_as(uid, op, *args):
 
 
 def hammer(path, number, count):
-    """Makes and removes names, as many as possible at the same time as others do."""
+    """Creates and removes names as fast as possible while other nodes do the same. Returns the counts of errors."""
     errors = {}
     for i in range(count):
         a, b = f"{path}/{number}.{i % 7}", f"{path}/{number}.{i % 7}.new"
@@ -134,7 +134,9 @@ def replace_often(a, b, count):
 
 
 def read_often(path, last, threads):
-    """How often it was read until it was @last. It is there at all times."""
+    """Reads the file in several threads until it contains @last, and returns the number of reads. The file must
+    exist at all times.
+    """
     counts = [0] * threads
 
     def reader(i):
@@ -208,7 +210,7 @@ OPS = {
     "store_mapped": store_mapped,
     "read_by": read_by,
     "read_open": lambda fd: READS["pread"](fd).decode(),
-    "inode": lambda path: os.stat(path).st_ino % (1 << 48),  # the rest names the node
+    "inode": lambda path: os.stat(path).st_ino % (1 << 48),  # the upper bits identify the node
     "size": lambda path: os.stat(path).st_size,
     "sizes": lambda path: {e.name: e.stat().st_size for e in os.scandir(path)},
     "xattrs": os.listxattr,

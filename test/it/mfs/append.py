@@ -1,4 +1,4 @@
-"""Several processes append to one file by different ways: no line is lost or torn."""
+"""Appends to one file through each given path at once, and checks that no line is lost or torn."""
 import os
 import sys
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""System calls give the same results through the mount as at home, errors included.
+"""Checks that system calls give the same results through the mount as at home, errors included.
 
 usage: as_local.py MOUNTED HOME"""
 import errno
@@ -39,7 +39,7 @@ def set_id(mode, fn):
 
 
 def as_other(fn):
-    """Calls it as a user who does not own the file."""
+    """Calls @fn as a user who does not own the file."""
     os.setegid(1002)
     os.seteuid(1002)
     try:

@@ -1,4 +1,4 @@
-"""What was written by one way is read by every other at once, from descriptors that stay open."""
+"""Checks that a write through one path is visible at once through all others, on descriptors that stay open."""
 import os
 import random
 import sys
@@ -20,7 +20,7 @@ for i in range(400):
     if i % 50 == 0:
         os.ftruncate(random.choice(fds), 4)
         assert {os.stat(p).st_size for p in paths} == {4}
-# A change that the time of modification does not show, as file systems with whole seconds have it.
+# A change must be visible even if mtime stays the same, as on file systems that store whole seconds.
 for i in range(20):
     data = b"%08d" % i
     now = int(time.time()) * 10**9
@@ -28,7 +28,7 @@ for i in range(20):
     os.utime(paths[-1], ns=(now, now))
     for p, f in zip(paths, fds):
         assert os.pread(f, 8, 0) == data, (i, p)
-# Names, too: a name is gone, and there again, at once.
+# Removing, creating and chmod must be visible at once, too.
 for i in range(50):
     a, b = random.sample(paths, 2)
     os.unlink(a)

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Names and contents that are kept by one node and changed by another or at home.
+"""The steps of mfs_delegation.t: one node caches names and contents, and another node or home changes them.
 
     delegation.py LAB-COMMAND STEP
 
-A directory or file is delegated when it has not been changed for a second (ten, but for a fail
-point): changes are made in spurts, with pauses in which it is read.
+The server delegates a directory or file that has not changed for a second (ten without the fail point).
+The steps therefore make changes in bursts, with pauses after which the clients read.
 
-Drives an agent (agent.py) on each of n1 (home), n2 and n3. What a client changes is to be seen by the
-others when its call has returned. What is changed at home is to be seen soon after. Without a recall it
-would be seen only after an hour (CACHED_SECONDS), so it decides nothing how soon that is; the longest is printed.
+Drives an agent (agent.py) on each of n1 (home), n2 and n3. A client's change must be visible to the others as
+soon as its call returns. A change at home must be visible soon after. Without a recall that would take an hour
+(CACHED_SECONDS), so the test can be patient; it only prints the longest delay.
 """
 import json
 import random
@@ -19,8 +19,8 @@ import time
 HOME = "/srv/delegation"
 FAR = "/mfs/1" + HOME
 CALM = 1.5  # seconds without a change, after which names and files are delegated
-PATIENCE = 60  # seconds, after which no recall will come any more
-slowest = {}  # what took longest, in seconds
+PATIENCE = 60  # seconds after which a recall counts as lost
+slowest = {}  # the longest time in seconds, by description
 
 
 class Node:
@@ -61,16 +61,16 @@ def note(what, start):
 
 
 def soon(what, is_so):
-    """Waits until @is_so()."""
+    """Waits until @is_so() returns true; exits after PATIENCE seconds."""
     start = time.monotonic()
     while not is_so():
         if time.monotonic() - start > PATIENCE:
-            sys.exit(f"still not: {what}")
+            sys.exit(f"timed out waiting for: {what}")
     note("until a change at home was seen", start)
 
 
 def same_soon(node, truth, op, *args):
-    """What @node sees will be what home sees."""
+    """Waits until the operation gives the same result on @node as on @truth (home)."""
     want = truth.do(op, *args)
     soon(f"{node.name}: {op} {args}: {want}", lambda: node.do(op, *args) == want)
 
@@ -82,7 +82,7 @@ def same_now(node, truth, op, *args):
 
 
 def change(r, node):
-    """One random change; the paths that it is about."""
+    """Makes one random change on @node, and returns the paths that it may affect."""
     names = [f"/{d}/{n}" for d in ("a", "b") for n in "uvwxyz"]
     a, b = r.sample(names, 2)
     op = r.choice(
@@ -141,17 +141,17 @@ def contents(nodes, count):
         who = (n1, n2, n3)[i % 3]
         start = time.monotonic()
         who.must("overwrite", "/file", text)
-        note("until somebody had written", start)
+        note("until a write had returned", start)
         for node in (n2, n3):
             for op, args in (("read", ["/file"]), ("pread", [node.fd]), ("mapped", [node.m, 8])):
                 got = node.must(op, *args)
                 if got[:8] != text[:8]:
                     sys.exit(f"{node.name}: {op}: {got[:8]} instead of {text[:8]}, written at {who.name}")
-    # A shorter one, one that replaces it, and one that is gone but open.
+    # Truncate the file, replace it, and unlink it while it is open.
     n1.must("truncate", "/file", 50)
     for node in (n2, n3):
         if len(node.must("read", "/file")) != 50:
-            sys.exit(f"{node.name}: a file that was cut has its old size")
+            sys.exit(f"{node.name}: a file that was truncated has its old size")
     for i in range(count // 4):
         n3.must("write", "/other", f"new {i}")
         n2.must("read", "/file")
@@ -164,7 +164,7 @@ def contents(nodes, count):
     fd = n2.must("open", "/file")
     n1.must("unlink", "/file")
     if n2.must("pread", fd) != f"new {i}" or n2.must("fstat", fd) != len(f"new {i}"):
-        sys.exit("n2: an open file has lost its contents with its name")
+        sys.exit("n2: an open file lost its contents when it was unlinked")
     same_soon(n2, n1, "read", "/file")
 
 
@@ -179,13 +179,13 @@ def access(nodes, count):
     time.sleep(CALM)
     for who in (alice, bob):
         if n2.must("as", who, "read", "/open/private/file")[1] != "secret":
-            sys.exit("what everybody may read cannot be read")
+            sys.exit("a world-readable file cannot be read")
     for i in range(count):
         if i == count // 2:
             time.sleep(CALM)
         for mode, want in ((0o700, ["error", "EACCES"]), (0o711, ["ok", "secret"])):
             n1.must("chmod", "/open/private", mode)
-            # Root keeps names in it, whatever its mode.
+            # Root's reads cache names in the directory, whatever its mode.
             n2.must("read", "/open/private/file")
             soon(
                 f"bob gets {want} after chmod {mode:o}",
@@ -193,20 +193,20 @@ def access(nodes, count):
             )
             n2.must("read", "/open/private/file")
             if n2.must("as", bob, "read", "/open/private/file") != want:
-                sys.exit("what root has read is open to bob")
+                sys.exit("root's read changed bob's access to the file")
             if n2.must("as", bob, "enter", "/open/private")[0] != want[0]:
-                sys.exit(f"bob may enter, or not, against mode {mode:o}")
+                sys.exit(f"the result of bob's chdir does not match mode {mode:o}")
     time.sleep(CALM)
     for who in (alice, bob):
         n2.must("as", who, "read", "/open/private/file")
     n1.must("chmod", "/open/private/file", 0o600)
     denied = ["error", "EACCES"]
-    soon("bob may not read it any more", lambda: n2.must("as", bob, "read", "/open/private/file") == denied)
+    soon("bob can no longer read the file", lambda: n2.must("as", bob, "read", "/open/private/file") == denied)
     capabilities(n1, n2)
 
 
 def capabilities(n1, n2):
-    """A program that is given some has them elsewhere as well, whatever was kept of it."""
+    """Checks that file capabilities set at home are visible on a node that has cached the file."""
     n1.must("write", "/open/program", "a program")
     time.sleep(CALM)
     for _ in range(2):
@@ -217,11 +217,11 @@ def capabilities(n1, n2):
     same_soon(n2, n1, "capability", "/open/program")
     n2.must("read", "/open/program")
     if n2.do("capability", "/open/program")[0] != "ok":
-        sys.exit("capabilities are gone after it was opened")
+        sys.exit("the file lost its capabilities after it was opened")
 
 
 def directories(nodes):
-    """Directories that are kept: what is in them, their times, and who may read them."""
+    """Checks the entries, times and permissions of cached directories."""
     n1, n2, n3 = nodes
     bob = 1002
     n1.must("mkdir", "/d")
@@ -248,7 +248,7 @@ def directories(nodes):
                     for op in ("list", "times"):
                         (same_soon if who.home else same_now)(node, n1, op, path)
         time.sleep(CALM)
-    # A directory that moves has other times, too; one that is gone but open has nothing in it.
+    # Renaming a directory changes its times. A directory that is removed while open is empty.
     for who, other in ((n3, "/d2"), (n1, "/d3")):
         for node in (n2, n3):
             same_now(node, n1, "times", "/d/sub")
@@ -265,7 +265,7 @@ def directories(nodes):
             fds[node] = node.must("open", other)
         who.must("rmdir", other)
         if n2.do("list", fds[n2]) != n1.do("list", fds[n1]):
-            sys.exit(f"n2: {n2.do('list', fds[n2])} in a directory that is gone")
+            sys.exit(f"n2: {n2.do('list', fds[n2])} in a removed directory")
     time.sleep(CALM)
     for mode, want in ((0o711, "error"), (0o755, "ok"), (0o700, "error")):
         for _ in range(2):
@@ -278,7 +278,7 @@ def directories(nodes):
 
 
 def together(nodes):
-    """Several nodes make and remove the same names at once: nobody gets a wrong error."""
+    """Has all nodes create and remove the same names at once, and checks that none gets a wrong error."""
     n1, n2, n3 = nodes
     n1.must("mkdir", "/hammer")
     n1.do("chmod", "/hammer", 0o777)
@@ -299,7 +299,7 @@ def together(nodes):
 
 
 def replaced(nodes, count):
-    """A file is replaced again and again by one node while others look at it: everybody gets on."""
+    """Has one node replace a file repeatedly while another reads it, and checks that both finish."""
     n1, n2, n3 = nodes
     n1.must("mkdir", "/r")
     n1.must("chmod", "/r", 0o777)
@@ -311,11 +311,11 @@ def replaced(nodes, count):
         status, value = node.answer()
         if status != "ok":
             sys.exit(f"{node.name}: {value}")
-        print(f"{node.name} is through")
+        print(f"{node.name} has finished")
 
 
 def warm(nodes):
-    """Names, one that is not there, and contents are kept at n2, and after it at n3."""
+    """Makes n2 and then n3 cache names, missing names and contents. changed() and seen() follow it."""
     n1, n2, n3 = nodes
     for i in range(20):
         n1.must("write", f"/warm{i}", "old")
@@ -328,7 +328,7 @@ def warm(nodes):
 
 
 def changed(nodes):
-    """... and changed at home, by unlink, create and write. n3 is well, and sees it."""
+    """Changes the files of warm() at home by unlink, create and write, and checks that the healthy n3 sees that."""
     n1, _, n3 = nodes
     for i in range(20):
         start = time.monotonic()
@@ -343,7 +343,7 @@ def changed(nodes):
 
 
 def seen(nodes):
-    """... is seen at n2, where that is possible at all, at the first look."""
+    """Checks that n2 sees the results of changed() at its first attempt."""
     n1, n2, _ = nodes
     for i in range(20):
         want = ["error", "ENOENT"] if i % 2 else ["ok", "new"]
@@ -351,7 +351,7 @@ def seen(nodes):
         if got != want:
             sys.exit(f"/warm{i}: {got} instead of {want}")
         if n2.do("kind", f"/none{i}")[0] != "ok":
-            sys.exit(f"/none{i} is not there")
+            sys.exit(f"/none{i} does not exist")
 
 
 def main():

@@ -1,4 +1,4 @@
-"""Random operations on one file, by several paths to it, against a model in memory.
+"""Runs random operations on one file through several paths, and compares it with a model in memory.
 
 usage: fsx.py SEED COUNT PATH..."""
 import fcntl
@@ -15,7 +15,7 @@ open(paths[0], "w").close()
 fds = {}
 for path in paths:
     fds[path] = os.open(path, os.O_RDWR)
-    # Only one node could map a file that several write to if none of them used locks.
+    # Take a lock once: without locks, only one node may map a file that several nodes write to.
     fcntl.lockf(fds[path], fcntl.LOCK_EX)
     fcntl.lockf(fds[path], fcntl.LOCK_UN)
 done = []
@@ -54,8 +54,8 @@ def truncate(p, off, data):
 
 
 def map_write(p, off, data):
-    # The last of several is at home, where a store to a mapping need not change the file's time of
-    # modification (tmpfs): nobody can know of it.
+    # The last of several paths is at home. A store to a mapping there need not change mtime (tmpfs), so clients
+    # cannot detect it.
     if not model or (len(paths) > 1 and p == paths[-1]):
         return
     f = os.open(p, os.O_RDWR)
@@ -93,7 +93,7 @@ def allocate(p, off, data):
 def copy(p, off, data):
     n = min(len(data), len(model) // 3)
     if n and off > 2 * n:
-        # The kernel stops at the size that it was told last, without asking for the present one.
+        # Refresh the size: copy_file_range() stops at the size that the kernel has cached.
         os.fstat(fds[p])
         assert os.copy_file_range(fds[p], fds[p], n, 0, off) == n
         grow(off + n)

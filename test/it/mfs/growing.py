@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A log that grows at home (second path) with times of whole seconds is read through the mount (first path):
-a reader gets at least what fstat() has said, and every line once."""
+"""Reads a log through the mount (first path) while it grows at home (second path) with whole-second times.
+
+Checks that the reader gets at least as many bytes as fstat() reported, and every line once.
+"""
 import os
 import sys
 import time

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""File handles, as NFS servers use them. "get PATH" prints one; "open MOUNT HANDLE" says what it leads to."""
+"""Uses file handles as NFS servers do. "get PATH" prints one; "open MOUNT HANDLE" prints the file or the error."""
 import ctypes
 import os
 import sys

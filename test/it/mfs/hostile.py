@@ -1,4 +1,4 @@
-"""Speaks the protocol badly. The server refuses, or closes the connection, and lives on."""
+"""Sends malformed requests to the test's mosix-mfsd, which must refuse them or disconnect, and keep running."""
 import errno
 import os
 import random
@@ -14,7 +14,7 @@ p = Peer(SOCK)
 inside = p.call(LOOKUP, b"srv")[1][:40]
 assert inside != ROOT
 
-# Names that are more, or less, than one component.
+# Names that are not exactly one path component are refused.
 for name in (b"", b".", b"..", b"/", b"../etc", b"srv/x", b"/etc/passwd", b"a\0b", b"\0"):
     for op in (LOOKUP, MKDIR, UNLINK, 20, 25):
         err, _ = p.call(op, name, node=inside)
@@ -26,7 +26,7 @@ for name in (b"", b".", b"..", b"/", b"../etc", b"srv/x", b"/etc/passwd", b"a\0b
         assert p.call(RENAME, inside + string(names[0]) + string(names[1]), node=inside)[0] == errno.EINVAL
 assert p.call(LOOKUP, b"n" * 256, node=inside)[0] == errno.ENAMETOOLONG
 
-# Above the root is the root.
+# The parent of the root is the root.
 assert p.call(PARENT)[1][:40] == ROOT
 up = inside
 for _ in range(5):
@@ -53,10 +53,10 @@ for name in (b"pipe", b"zero"):
 os.unlink(HOME + "/srv/pipe")
 os.unlink(HOME + "/srv/zero")
 
-# Files that are not open, numbers that are taken, sizes that are too much.
+# Files that are not open, file numbers that are in use, and sizes that are too large.
 for op in (READ, WRITE, READDIR, 39, 40, 62):
     assert p.call(op, file=77, b=10, a=1)[0] == errno.EBADF, op
-assert p.call(43, file=77, a=1)[0] == 0  # ends locks, of which there are none
+assert p.call(43, file=77, a=1)[0] == 0  # FLUSH releases locks, and there are none
 assert p.call(CREATE, b"f", node=inside, file=5, a=os.O_RDWR, b=0o600)[0] == 0
 assert p.call(OPEN, node=p.call(LOOKUP, b"f", node=inside)[1][:40], file=5)[0] == errno.EEXIST
 assert p.call(READ, file=5, b=1 << 30)[0] == errno.EINVAL
@@ -70,7 +70,7 @@ assert p.call(999)[0] == errno.ENOSYS
 assert p.call(LOOKUP, b"srv", uid=0xffffffff)[0] == errno.EPERM
 assert p.call(UNLINK, b"f", node=inside)[0] == 0
 
-# Who may search a directory, but not read it, does not hear what is in it.
+# A user who may search a directory, but not read it, cannot watch it.
 os.mkdir(HOME + "/srv/shut")
 os.chmod(HOME + "/srv/shut", 0o711)
 shut = p.call(LOOKUP, b"shut", node=inside)[1][:40]
@@ -80,7 +80,7 @@ assert p.call(EVENTS, node=shut, a=0x100)[0] == (errno.EOPNOTSUPP if FILE_SYSTEM
 assert p.call(EVENTS, node=shut)[0] == 0
 os.rmdir(HOME + "/srv/shut")
 
-# Handles that nobody gave out.
+# Handles that the server never issued.
 random.seed(2)
 for _ in range(300):
     n = random.choice((0, 8, 12, 16, 24))
@@ -92,7 +92,7 @@ for _ in range(300):
     p.call(OPEN, node=fh, file=9)
 assert p.call(PING)[0] == 0
 
-# Frames that are none end the connection.
+# Invalid frames end the connection.
 for bad in (
     lambda q: q.send(PING, length=(1 << 20) + 5000),
     lambda q: q.send(PING, flags=REPLY),
@@ -109,9 +109,9 @@ q = Peer(SOCK, hello=False)
 q.send(HELLO, b"short")
 assert q.is_closed()
 
-# Bodies that are cut, and noise.
+# Truncated bodies, and random bytes.
 for op in range(70):
-    if op == 46:  # an answer to a question that nobody has asked; it gets no reply
+    if op == 46:  # MAPPED, here an answer without a question; it gets no reply
         p.send(op, a=random.getrandbits(64), b=1)
     if op in (1, 2, 3, 46):
         continue

@@ -1,6 +1,6 @@
-"""A program that watches a directory on the mount hears of changes made at home, and once of its own.
+"""Checks that a watch on the mount reports changes made at home, and the watcher's own changes exactly once.
 
-usage: inotify.py WATCHED HOME: the same directory
+usage: inotify.py WATCHED HOME    the same directory through the mount and at home
 """
 import ctypes
 import os
@@ -25,8 +25,8 @@ def watch(path, mask=ALL):
     return wd
 
 
-def heard(seconds):
-    """Events until none has come for so long: (watch, mask, cookie, name)."""
+def read_events(seconds):
+    """Returns the events, as (watch, mask, cookie, name), that arrive until there is a pause of @seconds."""
     events = []
     while select.select([fd], [], [], seconds)[0]:
         data = os.read(fd, 65536)
@@ -38,26 +38,26 @@ def heard(seconds):
 
 
 def expect(*wanted):
-    """These must come, in this order; others may come in between."""
+    """Waits for these (mask, name) events in this order; other events may come in between."""
     events = []
     end = time.monotonic() + 20
     left = list(wanted)
     while left and time.monotonic() < end:
-        for event in heard(0.1):
+        for event in read_events(0.1):
             events.append(event)
             if left and event[1] == left[0][0] and event[3] == left[0][1]:
                 left.pop(0)
-    assert not left, f"{left} did not come, but {events}"
+    assert not left, f"expected {left}, got {events}"
     return events
 
 
-def until_heard(touch, name):
-    """What is watched is found out by looking now and then."""
+def wait_until_watched(touch, name):
+    """Calls @touch until an event for @name arrives. The client finds new watches only by polling."""
     end = time.monotonic() + 30
-    while not any(event[3] == name for event in heard(0.1)):
-        assert time.monotonic() < end, "nothing is heard"
+    while not any(event[3] == name for event in read_events(0.1)):
+        assert time.monotonic() < end, "no event arrives"
         touch()
-    heard(1)
+    read_events(1)
 
 
 os.chdir(home)
@@ -66,7 +66,7 @@ os.mkdir("out")
 for name in "in/old", "out/old":
     open(name, "w").close()
 in_dir = watch(watched + "/in")
-until_heard(lambda: os.utime("in/old"), "old")
+wait_until_watched(lambda: os.utime("in/old"), "old")
 
 with open("in/new", "w") as f:
     f.write("x")
@@ -91,17 +91,17 @@ expect((DELETE, "back"))
 assert sorted(os.listdir(watched + "/in")) == ["link", "old"]
 assert not os.path.exists(watched + "/in/back") and os.path.exists(watched + "/out/old")
 
-# Its own changes are heard once, and those at home were made by nobody else.
+# The watcher's own changes are reported once, and replaying events has not changed any file at home.
 before = sorted((name, os.stat("in/" + name).st_mtime_ns) for name in os.listdir("in"))
-heard(1)
+read_events(1)
 with open(watched + "/in/own", "w") as f:
     f.write("x")
 os.unlink(watched + "/in/own")
-own = [event[1] for event in heard(1) if event[3] == "own"]
+own = [event[1] for event in read_events(1) if event[3] == "own"]
 assert own.count(CREATE) == 1 and own.count(DELETE) == 1 and own.count(CLOSE_WRITE) == 1, own
 assert before == sorted((name, os.stat("in/" + name).st_mtime_ns) for name in os.listdir("in"))
 
-# A file that is watched itself, over its end.
+# Watch a single file while it is modified, renamed and replaced.
 file = watch(watched + "/out/old", MODIFY | DELETE_SELF | MOVE_SELF)
 
 
@@ -110,14 +110,14 @@ def append():
         f.write("line\n")
 
 
-until_heard(append, "")
+wait_until_watched(append, "")
 append()
 assert any(event[:2] == (file, MODIFY) for event in expect((MODIFY, "")))
 os.rename("out/old", "out/older")
 expect((MOVE_SELF, ""))
 os.rename("out/older", "out/old")
 expect((MOVE_SELF, ""))
-assert os.stat(watched + "/out/old").st_size > 0  # another look does not hide what comes now
+assert os.stat(watched + "/out/old").st_size > 0  # a new lookup must not hide the next event
 os.rename("in/old", "out/old")
 os.stat(watched + "/out/old")
 expect((DELETE_SELF, ""))

@@ -1,5 +1,7 @@
-"""Makes, writes, renames and removes files until the file "stop" appears. Every step must succeed
-exactly once, whatever the server does meanwhile."""
+"""Creates, writes, renames and removes files until the file "stop" appears.
+
+Every operation must take effect exactly once, even if the server restarts meanwhile.
+"""
 import os
 import sys
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """lock_holder.py flock|record FILE [NOTE]
 
-Waits for an exclusive lock on FILE, makes the file NOTE when it has the lock, and keeps it until it is killed.
-SIGUSR1 interrupts it, which makes NOTE.signal, and it goes on waiting. Without NOTE: exit status 1 if somebody
-else has the lock.
+Waits for an exclusive lock on FILE, creates the file NOTE once it has the lock, and holds the lock until killed.
+On SIGUSR1 it creates NOTE.signal and keeps waiting. Without NOTE it only tests the lock, and exits with status 1
+if another process holds it.
 """
 import fcntl
 import signal

@@ -1,4 +1,4 @@
-"""Locks of all kinds between two mounts and the home directory."""
+"""Checks record locks and flock() between two clients and home. Arguments: the file's path through each of them."""
 import errno
 import fcntl
 import os
@@ -12,7 +12,7 @@ open(home, "w").close()
 
 
 def try_posix(path, kind=fcntl.LOCK_EX, start=0, length=0):
-    """0 or the errno, from a process of its own."""
+    """Tries to take a record lock in a child process; returns 0 or the errno."""
     pid = os.fork()
     if pid == 0:
         f = os.open(path, os.O_RDWR)
@@ -36,7 +36,7 @@ def try_flock(path, kind=fcntl.LOCK_EX):
 
 
 def until(want, fn, *args):
-    """The release of a file reaches the server a moment after close() has returned."""
+    """Retries until @fn returns @want. The release of a file reaches the server shortly after close() returns."""
     for _ in range(200):
         got = fn(*args)
         if got == want:
@@ -45,8 +45,8 @@ def until(want, fn, *args):
     assert got == want, (got, want, args)
 
 
-def blocked(pid):
-    """Until the process waits in the kernel for the file system's answer."""
+def wait_until_blocked(pid):
+    """Waits until the process is blocked in the kernel on a FUSE reply."""
     for _ in range(500):
         with open(f"/proc/{pid}/stack") as f:
             if "request_wait_answer" in f.read():
@@ -55,7 +55,7 @@ def blocked(pid):
     raise AssertionError(f"process {pid} does not wait for its lock")
 
 
-# Record locks exclude everywhere, by range and kind.
+# Record locks conflict by range and type, through every path.
 a = os.open(A, os.O_RDWR)
 fcntl.lockf(a, fcntl.LOCK_EX, 100, 0)
 for p in (A, B, home):
@@ -67,17 +67,17 @@ for p in (A, B, home):
 fcntl.lockf(a, fcntl.LOCK_UN, 50, 0)
 assert try_posix(B, length=50) == 0 and try_posix(B, start=50, length=50) != 0
 
-# Who holds it.
+# F_GETLK reports the conflicting lock.
 b = os.open(B, os.O_RDWR)
 got = fcntl.fcntl(b, fcntl.F_GETLK, struct.pack("hhqqi", fcntl.F_WRLCK, 0, 0, 0, 0))
 assert struct.unpack("hhqqi", got)[:4] == (fcntl.F_RDLCK, 0, 50, 50), struct.unpack("hhqqi", got)
 
-# Closing any descriptor of the file ends the process's locks.
+# Closing any descriptor of the file releases the process's locks.
 os.close(os.open(A, os.O_RDONLY))
 for p in (A, B, home):
     assert try_posix(p) == 0, p
 
-# A lock of a process at home excludes those of the mount; a waiter gets it when it is free.
+# A lock held at home blocks a client, which gets the lock once it is free.
 h = os.open(home, os.O_RDWR)
 fcntl.lockf(h, fcntl.LOCK_EX)
 r, w = os.pipe()
@@ -91,8 +91,8 @@ if pid == 0:
     os.read(go_r, 1)
     os._exit(0)
 assert os.read(r, 1) == b"1"
-blocked(pid)
-os.stat(A), os.stat(B), open(B).read()  # the waiting lock holds nobody up
+wait_until_blocked(pid)
+os.stat(A), os.stat(B), open(B).read()  # the waiting lock request must not block other requests
 fcntl.lockf(h, fcntl.LOCK_UN)
 assert os.read(r, 1) == b"2"
 assert try_posix(A) != 0
@@ -100,7 +100,7 @@ os.write(go_w, b"1")
 os.waitpid(pid, 0)
 until(0, try_posix, A)
 
-# Waiting ends with a signal, handled or not.
+# A signal ends the wait, whether it is handled or fatal.
 fcntl.lockf(h, fcntl.LOCK_EX)
 for sig, want in ((signal.SIGALRM, 7), (signal.SIGTERM, -signal.SIGTERM), (signal.SIGKILL, -signal.SIGKILL)):
     for lock in (lambda f: fcntl.lockf(f, fcntl.LOCK_EX),):
@@ -111,7 +111,7 @@ for sig, want in ((signal.SIGALRM, 7), (signal.SIGTERM, -signal.SIGTERM), (signa
             signal.signal(signal.SIGALRM, handler)
             lock(os.open(B, os.O_RDWR))
             os._exit(1)
-        blocked(pid)
+        wait_until_blocked(pid)
         os.kill(pid, sig)
         t = time.time()
         assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == want
@@ -119,7 +119,7 @@ for sig, want in ((signal.SIGALRM, 7), (signal.SIGTERM, -signal.SIGTERM), (signa
 fcntl.lockf(h, fcntl.LOCK_UN)
 until(0, try_posix, A)
 
-# flock: by open file, shared and exclusive, also with home.
+# flock() locks belong to the open file, are shared or exclusive, and also conflict with locks at home.
 fcntl.flock(a, fcntl.LOCK_EX)
 for p in (A, B, home):
     assert try_flock(p) == errno.EAGAIN, p
@@ -132,20 +132,20 @@ os.close(a)
 for p in (A, B, home):
     until(0, try_flock, p)
 
-# A flock that waits can be interrupted, and leaves nothing behind.
+# A waiting flock() can be interrupted, and leaves no lock behind.
 f = os.open(home, os.O_RDWR)
 fcntl.flock(f, fcntl.LOCK_EX)
 pid = os.fork()
 if pid == 0:
     fcntl.flock(os.open(A, os.O_RDWR), fcntl.LOCK_EX)
     os._exit(1)
-blocked(pid)
+wait_until_blocked(pid)
 os.kill(pid, signal.SIGKILL)
 os.waitpid(pid, 0)
 fcntl.flock(f, fcntl.LOCK_UN)
 until(0, try_flock, B)
 
-# A killed process's locks are gone. It is closed down while its last requests are under way: often.
+# A killed process loses its locks. Repeat often: its exit races with its last requests.
 for _ in range(30):
     pid = os.fork()
     if pid == 0:

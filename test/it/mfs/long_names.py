@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Names that are too long get the same error as on any file system."""
+"""Checks that every operation fails with ENAMETOOLONG for a name of 256 bytes, as on a local file system."""
 import errno
 import os
 import sys

@@ -1,4 +1,4 @@
-"""Mappings of a file on the mount (first path) and what they are at home (second path)."""
+"""Maps a file on the mount (first path), and checks the mappings against the file at home (second path)."""
 import mmap
 import os
 import sys
@@ -16,7 +16,7 @@ assert open(home, "rb").read()[4999:5004] == b"habch"
 p = mmap.mmap(f, size, flags=mmap.MAP_PRIVATE)
 p[0:1] = b"p"
 assert os.pread(f, 1, 0) == b"h" and p[0:1] == b"p"
-# A new mapping of a file that was changed at home meanwhile.
+# A new mapping shows what was changed at home meanwhile.
 with open(home, "r+b") as g:
     g.seek(100)
     g.write(b"new")
@@ -28,7 +28,7 @@ m.close()
 os.close(f)
 os.fsync(os.open(path, os.O_RDWR))
 assert open(home, "rb").read()[200:203] == b"end"
-# A mapping of a descriptor that appends changes the file where it is mapped.
+# A store to a mapping of an O_APPEND descriptor changes the file in place instead of appending.
 a = os.open(path, os.O_RDWR | os.O_APPEND)
 m = mmap.mmap(a, size)
 m[300:303] = b"app"

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Counts in a file that it maps, without locks, until there is a file "stop". Maps it anew all the time: as long as
-the job is somewhere else as well, frozen, that must work, too."""
+"""A job for mfs_jobs.t: increments a counter in a mapped file, without locks, until the file "stop" appears.
+
+It maps the file again in every round. That must also work while a frozen copy of the job exists on another node.
+"""
 import mmap
 import os
 import struct

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""mapper.py write FILE NOTE: writes to a mapping of FILE under a lock, makes the file NOTE, gives the lock up when
-NOTE is gone, makes NOTE.free, and ends when that is gone.
-mapper.py read FILE: maps FILE, says so, and reads from the mapping when it gets SIGUSR1.
+"""Holds a mapping of a file while a test disturbs the client.
+
+mapper.py write FILE NOTE: writes to a mapping of FILE under a lock and creates the file NOTE. When NOTE is
+removed, it unlocks and creates NOTE.free. When that is removed, it exits.
+mapper.py read FILE: maps FILE, prints "ready", and reads from the mapping when it gets SIGUSR1.
 """
 import fcntl
 import mmap
@@ -11,7 +13,7 @@ import sys
 import time
 
 
-def show(note):
+def create_and_wait(note):
     open(note, "w").close()
     while os.path.exists(note):
         time.sleep(0.05)
@@ -22,13 +24,13 @@ if sys.argv[1] == "write":
     memory = mmap.mmap(file.fileno(), 0)
     fcntl.lockf(file, fcntl.LOCK_EX)
     memory[:3] = b"new"
-    show(sys.argv[3])
+    create_and_wait(sys.argv[3])
     fcntl.lockf(file, fcntl.LOCK_UN)
-    show(sys.argv[3] + ".free")
+    create_and_wait(sys.argv[3] + ".free")
 else:
     file = open(sys.argv[2], "rb")
     memory = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
-    memory.madvise(mmap.MADV_RANDOM)  # the kernel asks for the page itself, and waits
+    memory.madvise(mmap.MADV_RANDOM)  # no read-ahead: the fault requests the page and waits for it
     signal.signal(signal.SIGUSR1, lambda *_: None)
     print("ready", flush=True)
     signal.pause()

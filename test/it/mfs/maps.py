@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A file that several nodes write to without locks can be mapped on one of them.
+"""Checks that only one node can map a file that several nodes write to without locks.
 
-usage: maps.py A B HOME [home]: the same directory through two clients, and where it is; "home": try mappings there
+usage: maps.py A B HOME [home]
+
+A, B and HOME are the same directory through two clients and at home. With "home", it checks mappings at home.
 """
 import errno
 import fcntl
@@ -15,7 +17,7 @@ RW = mmap.PROT_READ | mmap.PROT_WRITE
 
 
 def error_of(function, *args, **kwargs):
-    """The errno with which it fails, or 0."""
+    """Calls @function, closes its result, and returns the errno or 0."""
     try:
         result = function(*args, **kwargs)
     except OSError as e:
@@ -32,7 +34,9 @@ def map_error(fd, flags=mmap.MAP_SHARED, prot=RW):
 
 
 def expect_soon(path, what, wanted=0):
-    """The server hears a moment later than close() returns that a file is closed."""
+    """Reopens @path until mmap gives @wanted, and returns the descriptor. The server learns of a close shortly after
+    close() returns.
+    """
     end = time.monotonic() + 20
     while True:
         fd = os.open(path, os.O_RDWR)
@@ -56,8 +60,8 @@ if sys.argv[4:]:
     h = os.open(home, os.O_RDWR)
     expect(map_error(h), errno.EBUSY, "a shared mapping at home")
     expect(map_error(h, prot=mmap.PROT_READ), errno.EBUSY, "as LMDB maps its data")
-    expect(map_error(h, mmap.MAP_PRIVATE), 0, "a private one")
-    expect(map_error(os.open(home, os.O_RDONLY), prot=mmap.PROT_READ), 0, "one of a reader")
+    expect(map_error(h, mmap.MAP_PRIVATE), 0, "a private mapping at home")
+    expect(map_error(os.open(home, os.O_RDONLY), prot=mmap.PROT_READ), 0, "a mapping of a read-only descriptor")
     if os.fork() == 0:
         with open("/proc/self/comm", "w") as comm:
             comm.write("criu")
@@ -71,7 +75,7 @@ if sys.argv[4:]:
     fcntl.lockf(h, fcntl.LOCK_UN)
     os.close(a)
     os.close(expect_soon(home, "when the client has closed the file"))
-    a = expect_soon(A, "when home came first", errno.ENODEV)
+    a = expect_soon(A, "when home opened the file first", errno.ENODEV)
     again = os.open(A, os.O_RDWR)
     expect(map_error(os.open(home, os.O_RDWR)), 0, "beside a client that cannot map")
     sys.exit()
@@ -82,7 +86,7 @@ memory = mmap.mmap(a, 4096)
 memory[0:5] = b"alone"
 b = os.open(B, os.O_RDWR)
 expect(map_error(b), errno.ENODEV, "a shared mapping on the second node")
-expect(map_error(a), 0, "one more on the first node")
+expect(map_error(a), 0, "a second mapping on the first node")
 memory.flush()
 assert os.pread(b, 5, 0) == b"alone"
 os.pwrite(b, b"bbb", 5000)
@@ -91,7 +95,7 @@ appending = os.open(B, os.O_WRONLY | os.O_APPEND)
 os.write(appending, b"end")
 os.close(appending)
 assert os.fstat(b).st_size == os.stat(home).st_size == 8195
-# Further opens on a node are like the first one.
+# Further opens on a node get the same treatment as its first open.
 expect(error_of(os.open, B, os.O_RDONLY), 0, "opening to read")
 expect(error_of(os.open, B, os.O_RDWR | os.O_CREAT), 0, "opening to create")
 expect(error_of(os.open, B, os.O_RDWR | os.O_DIRECT), errno.EINVAL, "O_DIRECT")
@@ -100,23 +104,24 @@ expect(map_error(again), errno.ENODEV, "a second open file on the second node")
 os.close(b)
 reader = os.open(B, os.O_RDONLY)
 os.close(again)
-expect(map_error(reader, prot=mmap.PROT_READ), errno.ENODEV, "while one of them is open")
+expect(map_error(reader, prot=mmap.PROT_READ), errno.ENODEV, "a reader that was opened beside a refused writer")
 os.close(reader)
-# It is the open file that counts, not the mapping.
+# A mapping keeps the file open, so the second node is still refused.
 os.close(a)
 b = os.open(B, os.O_RDWR)
 expect(map_error(b), errno.ENODEV, "while only a mapping is left")
 os.close(b)
 memory.close()
 
-# When the first node is through it is the other one's turn; readers disturb nobody.
+# Once the first node has closed the file, the second can map it. Readers do not count.
 a = os.open(A, os.O_RDONLY)
-b = expect_soon(B, "alone")
-expect(map_error(a, prot=mmap.PROT_READ), 0, "to read what another node writes")
+b = expect_soon(B, "after the first node has closed the file")
+expect(map_error(a, prot=mmap.PROT_READ), 0, "a read-only mapping of a file that another node writes")
 os.close(a)
 os.close(b)
 
-# A node that has a reader cannot refuse mappings. It refuses the open, but only while there is a mapping elsewhere.
+# A node that already has a reader cannot refuse mappings. It refuses the open instead, but only while another node
+# has the file mapped.
 a = expect_soon(A, "before the reader")
 reader = os.open(B, os.O_RDONLY)
 memory = mmap.mmap(a, 4096)
@@ -127,8 +132,8 @@ expect(error_of(os.open, B, os.O_RDWR), 0, "beside a reader, not mapped elsewher
 os.close(reader)
 os.close(a)
 
-# Who uses locks knows what he does.
-a = expect_soon(A, "the other way round")
+# Programs that use locks are trusted to coordinate their mappings.
+a = expect_soon(A, "before the checks with locks")
 fcntl.lockf(a, fcntl.LOCK_EX)
 fcntl.lockf(a, fcntl.LOCK_UN)
 b = os.open(B, os.O_RDWR)

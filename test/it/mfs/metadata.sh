@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# metadata.sh - makes a tree of all kinds of files here; twice the same commands, twice the same tree
+# metadata.sh - creates all kinds of files in the current directory. Every run creates the same tree, so mfs.t can
+# compare a run on the mount with a local one.
 echo text >file
 : >empty
 mkdir -p a/b/c a/d
@@ -19,5 +20,5 @@ mkdir gone && rmdir gone
 : >gone && rm gone
 chown -h 1001 dangling
 setfattr -n user.colour -v blue big
-# Times of the rest differ from run to run.
+# Fix the remaining times, which would differ from run to run.
 find . ! -path ./a/copy -exec touch -h -d '2020-01-01' {} +

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Readers and writers on home and two nodes, in every way of I/O, against a model of the files.
+"""Runs random readers and writers on home and two clients, with every kind of I/O, against a model of the files.
 
     model.py LAB-COMMAND SEED STEPS
 
-One node acts at a time. Whatever is read must equal the model at once. Sizes and names must too, except that clients
-hear a moment later of what home has changed, and that stat(2) at home does not wait for a client's open file.
+One node acts at a time. Data that is read must equal the model at once. So must sizes and names, with two
+exceptions: clients learn of changes at home a moment later, and stat(2) at home does not wait for a client's writes.
 """
 import os
 import random
@@ -90,23 +90,23 @@ class Model:
             self.do(node, "rename", path, f"/m/{other}")
         elif len(file.data) > 100 and all(h[3] is not file for h in self.open):
             offset, text = self.r.randrange(len(file.data) - 50), f"[{len(self.history)}]"
-            # A client's close may still be on its way; the mapping is refused then.
+            # A client's close may still be in flight; the mapping is refused until it arrives.
             soon("a mapping is allowed", lambda: node.do("store_mapped", path, offset, text)[0] == "ok")
             file.put(offset, text)
 
-    # ---- looks
+    # ---- reads
 
-    def settle(self):
+    def wait_for_sizes(self):
         if self.home_changed:
             for node in self.nodes[1:]:
                 soon(f"{node.name} sees {self.sizes()}", lambda n=node: n.do("sizes", "/m") == ["ok", self.sizes()])
         self.home_changed = False
 
-    def look(self, node, name):
+    def check_read(self, node, name):
         file, path = self.files[name], f"/m/{name}"
         way = self.r.choice(["read", "pread", "mapped", "sendfile", "direct", "size", "sizes"])
         if way in ("size", "sizes"):
-            self.settle()
+            self.wait_for_sizes()
             if not node.home or not any(map(self.writers, self.files.values())):
                 self.expect(self.do(node, way, path if way == "size" else "/m"),
                             len(file.data) if way == "size" else self.sizes())
@@ -125,15 +125,15 @@ class Model:
             holder, fd, _, _ = self.open.pop(self.r.randrange(len(self.open)))
             self.do(holder, "close", fd)
         elif dice < 0.6:
-            self.settle_writes(node, name)
+            self.flush_writers(node, name)
             self.change(node, name)
         else:
-            return self.look(node, name)
+            return self.check_read(node, name)
         self.home_changed |= node.home
         if node.home and names != {n: id(f) for n, f in self.files.items()}:
             self.wait_for_recalls()
 
-    def settle_writes(self, node, name):
+    def flush_writers(self, node, name):
         """truncate(2) at home opens no file, so it does not wait for a client's writes."""
         for holder, fd, _, _ in self.writers(self.files[name]) if node.home else []:
             self.do(holder, "fsync", fd)
@@ -144,8 +144,8 @@ class Model:
                 want = self.home.do("inode", f"/m/{name}")
                 soon(f"{node.name} sees {name}", lambda n=node, p=f"/m/{name}", w=want: n.do("inode", p) == w)
 
-    def rest(self):
-        """Lets the files become calm, and has both clients keep all that they can."""
+    def pause_and_cache(self):
+        """Closes all files, waits until they can be delegated, and makes both clients cache them."""
         while self.open:
             holder, fd, _, _ = self.open.pop()
             self.do(holder, "close", fd)
@@ -153,7 +153,7 @@ class Model:
         for node in self.nodes[1:]:
             self.expect(self.do(node, "sizes", "/m"), self.sizes())
             for name in self.r.sample(sorted(self.files), len(self.files) // 2):
-                self.look(node, name)
+                self.check_read(node, name)
 
 
 def main():
@@ -162,7 +162,7 @@ def main():
     model.nodes[1].must("mkdir", "/m")
     for step in range(steps):
         if step % 100 == 99:
-            model.rest()
+            model.pause_and_cache()
         model.step()
 
 

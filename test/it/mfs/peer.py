@@ -1,4 +1,4 @@
-"""A client of mosix-mfsd that speaks the protocol itself: in any order, and badly if a test wants that."""
+"""A minimal client of mosix-mfsd, with which tests send requests in any order, including malformed ones."""
 import os
 import select
 import socket
@@ -29,13 +29,13 @@ class Peer:
         self.s.settimeout(10)
         self.s.connect(path)
         self.xid = 0
-        self.came = []  # and nobody has asked for it yet
+        self.came = []  # messages that were received but not yet consumed
         if hello:
             body = struct.pack("<IIQQ16sII", 1, 1, 0, 0, os.urandom(16), 9, 0)
             assert self.call(HELLO, body)[0] == 0
 
     def send(self, op, body=b"", node=ROOT, file=0, a=0, b=0, c=0, uid=0, gid=0, length=None, flags=0):
-        """The number of the request."""
+        """Sends a request and returns its number (xid)."""
         self.xid += 1
         n = len(body) if length is None else length
         self.s.sendall(HDR.pack(n, op, flags, self.xid, 0, uid, gid, 0o22, file, a, b, c) + node + body)
@@ -51,7 +51,7 @@ class Peer:
         return data
 
     def next(self, is_wanted):
-        """The first message of that kind; others are kept."""
+        """Returns the first message for which @is_wanted is true, and queues the others."""
         for r in self.came:
             if is_wanted(r):
                 self.came.remove(r)
@@ -67,11 +67,11 @@ class Peer:
         return self.next(lambda r: r.flags == REPLY and r.xid == xid)
 
     def told(self, op):
-        """What the server says unasked."""
+        """Returns the next message of type @op that is not a reply, such as a recall or an event."""
         return self.next(lambda r: r.flags == 0 and r.op == op)
 
     def has_come(self, seconds):
-        """Does anything come in that time?"""
+        """Returns true if data arrives within @seconds."""
         return bool(select.select([self.s], [], [], seconds)[0])
 
     def call(self, op, body=b"", **kw):
@@ -79,7 +79,7 @@ class Peer:
         return r.err, r.body
 
     def find(self, path):
-        """The handle of a file."""
+        """Looks up @path and returns its handle."""
         node = ROOT
         for name in path.encode().split(b"/"):
             err, body = self.call(LOOKUP, name, node=node)

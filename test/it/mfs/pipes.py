@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fifos and sockets in a directory: "make" makes them and answers what comes, "use" says what a user gets of them."""
+"""Tests fifos and sockets in a directory. "make" creates and serves them; "use" prints what the caller can access."""
 import os
 import socket
 import sys

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# programs.sh HEADERS - real programs at work in this directory, on that part of /usr/include; the output is
-# the same wherever it is
+# programs.sh HEADERS - runs real programs in the current directory on a copy of /usr/include/HEADERS. The output must
+# be the same on every file system.
 set -o pipefail
 mkdir linux
 tar -C "/usr/include/$1" -cf - . | tar -C linux -xf -
@@ -24,7 +24,7 @@ for i in $(seq 20); do
 done | sqlite3 test.db
 sqlite3 test.db 'PRAGMA integrity_check; SELECT count(*), sum(a) FROM t;'
 sqlite3 test.db 'PRAGMA journal_mode=DELETE; BEGIN; UPDATE t SET b = b || a; COMMIT; SELECT b FROM t WHERE a = 20;'
-# As version control does it: write aside, rename into place, link, remove.
+# Imitate version control: write a temporary file, link or rename it into place, and remove it.
 mkdir -p objects refs
 for i in $(seq 8); do
 	h=$(echo "$i" | sha256sum | cut -c1-40)

@@ -1,5 +1,4 @@
-"""Deletes all files of a directory while it is being read: every name comes up exactly once. Also
-goes back to remembered places."""
+"""Deletes files of a directory while reading it, and checks that every name appears exactly once."""
 import os
 import sys
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Who opens a file again that nobody else has can lock it, each time."""
+"""Opens, locks and closes a file repeatedly, and checks that the lock of the previous round is always gone."""
 import fcntl
 import os
 import sys
@@ -9,5 +9,5 @@ for n in range(500):
     try:
         fcntl.flock(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        sys.exit("time %d: somebody else has the lock" % n)
+        sys.exit("round %d: the file is still locked" % n)
     os.close(f)

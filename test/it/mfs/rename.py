@@ -1,4 +1,4 @@
-"""renameat2() with its flags in a directory that has the files a and b: at the end they are exchanged."""
+"""Checks the flags of renameat2() in a directory with the files a and b, and leaves the two exchanged."""
 import ctypes
 import errno
 import os

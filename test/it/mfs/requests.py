@@ -1,8 +1,8 @@
-"""Requests in an order that is seldom, and clients that do not answer: what the server then does.
+"""Checks how mosix-mfsd handles rare orders of requests and clients that do not answer. mfs.t runs each step.
 
 usage: requests.py MOSIX-MFSD DIRECTORY STEP
 
-Each step has a server of its own, which serves a new tree in DIRECTORY.
+Each step starts its own server, which serves a new tree in DIRECTORY.
 """
 import errno
 import fcntl
@@ -21,7 +21,7 @@ from peer import (ACCESS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, OPEN, 
 PROGRAM, TREE, STEP = sys.argv[1:]
 SOCK = TREE + ".sock"
 FAIL = TREE + "/run/mosix-fail/"
-FILES = 400  # descriptors that the server may have; half of them are for files that it must keep open
+FILES = 400  # the server's limit of descriptors; half of them are for inodes that it must pin
 GRANT_NAME, GRANT_FILE = 1, 4
 MODIFY, MOVED_FROM, MOVED_TO = 0x2, 0x40, 0x80
 ALICE, BOB, UNKNOWN = 1001, 1002, 5000
@@ -48,7 +48,7 @@ def make_tree():
     write(TREE + "/etc/passwd", "root:x:0:0::/:/bin/sh\nalice:x:1001:1001::/:/bin/sh\nbob:x:1002:1002::/:/bin/sh\n")
     write(TREE + "/etc/group", "root:x:0:\nalice:x:1001:\nbob:x:1002:\n")
     write(TREE + "/srv/f", "contents")
-    # What has just been changed is delegated, too.
+    # Delegate even files that have just changed.
     write(FAIL + "mfs.restless-seconds", "0")
 
 
@@ -73,14 +73,14 @@ def start_server():
 
 
 class Pause:
-    """Holds whoever comes to a fail point, from when somebody is there."""
+    """A fail point that pauses every thread that reaches it, until end(). wait() returns once a thread is there."""
 
     def __init__(self, name):
         self.path = FAIL + name
         write(self.path, "pause")
 
     def wait(self):
-        wait_for(f"nobody comes to {self.path}", lambda: os.path.exists(self.path + ".reached"))
+        wait_for(f"no thread reaches {self.path}", lambda: os.path.exists(self.path + ".reached"))
 
     def end(self):
         os.unlink(self.path)
@@ -91,7 +91,7 @@ def lock(kind):
 
 
 def open_files(server, path):
-    """How often the server has the file open; with O_PATH it only names it."""
+    """Returns how many descriptors the server has for the file, not counting those with O_PATH."""
     count = 0
     for fd in os.listdir(f"/proc/{server.pid}/fd"):
         try:
@@ -105,26 +105,26 @@ def open_files(server, path):
 
 
 def is_in_kernel(server, function):
-    """Does a thread of the server wait there?"""
+    """Returns true if a thread of the server is blocked in that kernel function."""
     for tid in os.listdir(f"/proc/{server.pid}/task"):
         try:
             with open(f"/proc/{server.pid}/task/{tid}/stack") as f:
                 if function in f.read():
                     return True
         except OSError:
-            continue  # it has ended
+            continue  # the thread has exited
     return False
 
 
 def as_user(p, uid):
-    """All threads of the connection have done something for that user last."""
+    """Sends so many requests as @uid that every thread of the connection has last acted as that user."""
     for _ in range(10):
         for xid in [p.send(ACCESS, a=os.R_OK, uid=uid, gid=uid) for _ in range(50)]:
             assert p.answer(xid).err == 0
 
 
-def keep(p, f, name=None):
-    """The client keeps the file, and the name in its directory if there is one."""
+def get_delegation(p, f, name=None):
+    """Gets the client a delegation of the file @f and, if @name is given, of that name in /srv."""
     parent = p.find("srv")
     assert p.call(DELEGATE)[0] == 0
     for number in range(100, 104):
@@ -137,7 +137,7 @@ def keep(p, f, name=None):
 
 
 def is_leased(path):
-    """Whoever writes to it would have to wait."""
+    """Returns true if the file has a lease, for which a writer would have to wait."""
     inode = f":{os.stat(path).st_ino} "
     with open("/proc/locks") as locks:
         return any("LEASE" in line and inode in line for line in locks)
@@ -161,12 +161,12 @@ def closed_while_waiting(server):
         with open("/proc/locks") as locks:
             return any("->" in line and inode in line for line in locks)
 
-    wait_for("the lock is not waited for", waits)
+    wait_for("the lock request does not block", waits)
     assert p.call(FLUSH, node=f, a=7)[0] == 0
     assert other.call(SETLK, lock(fcntl.F_UNLCK), node=f, file=1, a=5)[0] == 0
     assert p.answer(xid).err == 0
-    assert other.call(SETLK, lock(fcntl.F_WRLCK), node=f, file=1, a=5)[0] == errno.EAGAIN, "two have the lock"
-    # That was the last close(): the kernel takes the lock back, and nothing stays open for it.
+    assert other.call(SETLK, lock(fcntl.F_WRLCK), node=f, file=1, a=5)[0] == errno.EAGAIN, "two owners hold the lock"
+    # That was the last close(): the client's kernel releases the lock, and the server keeps no descriptor for it.
     assert p.call(SETLK, lock(fcntl.F_UNLCK), node=f, file=1, a=7)[0] == 0
     assert other.call(SETLK, lock(fcntl.F_WRLCK), node=f, file=1, a=5)[0] == 0
     assert other.call(FLUSH, node=f, a=5)[0] == 0
@@ -174,7 +174,7 @@ def closed_while_waiting(server):
 
 
 def served_by_anybody(_):
-    """What a thread did last, and for whom, makes no difference for the next request."""
+    """A request does not depend on the user for whom its thread acted last."""
     p = Peer(SOCK)
     parent = p.find("srv")
     for n in range(5):
@@ -184,39 +184,39 @@ def served_by_anybody(_):
         as_user(p, BOB)
         assert p.call(WRITE, b"once", flags=REPLAY, **kw)[0] == 0
         with open(f"{TREE}/srv/{name}") as f:
-            assert f.read() == "once", "what was sent again is there twice"
-        # The first watch of a session
+            assert f.read() == "once", "a replayed append was written twice"
+        # The first watch of a session must work on such a thread, too.
         q = Peer(SOCK)
         as_user(q, BOB)
         assert q.call(EVENTS, node=parent, a=MODIFY)[0] == 0
 
 
 def lost_client(_):
-    """A file that a client may still have open, but does not keep any more, can be written to at once."""
+    """A file that a disconnected client may still have open, but no longer caches, can be written at once."""
     path = TREE + "/srv/f"
     lost, p = Peer(SOCK), Peer(SOCK)
     f = lost.find("srv/f")
-    keep(lost, f, b"new")
+    get_delegation(lost, f, b"new")
     parent = p.find("srv")
-    keep(p, f)
+    get_delegation(p, f)
     lost.s.close()
-    # Waits until the server takes it that the lost client keeps nothing.
+    # This waits until the server has fenced off the lost client.
     assert p.call(CREATE, b"new", node=parent, file=1, a=os.O_RDWR, b=0o600)[0] == 0
     as_user(p, BOB)
     assert is_leased(path)
     writer = subprocess.Popen(["truncate", "-s", "0", path])
     assert p.call(PING)[0] == 0
     p.send(RECALLED, a=p.told(RECALL).a)
-    wait_for("a lost client holds up who writes", lambda: not is_leased(path))
+    wait_for("a disconnected client blocks the writer", lambda: not is_leased(path))
     assert writer.wait() == 0
 
 
 def recalled_twice(_):
-    """A change waits for its own recall, also if nothing is delegated any more."""
+    """A change waits for its own recall, even if an earlier recall has ended the delegation."""
     path = TREE + "/srv/f"
     p, other = Peer(SOCK), Peer(SOCK)
     f, same = p.find("srv/f"), other.find("srv/f")
-    keep(p, f)
+    get_delegation(p, f)
     os.chmod(path, 0o645)
     first = p.told(RECALL).a
     pause = Pause("mfs.changed")
@@ -226,13 +226,13 @@ def recalled_twice(_):
     p.send(RECALLED, a=first)
     wait_for("the file stays delegated", lambda: not is_leased(path))
     pause.end()
-    assert not other.has_come(0.3), "a change is answered before another client has obeyed"
+    assert not other.has_come(0.3), "a change was answered before the other client had acknowledged the recall"
     p.send(RECALLED, a=second)
     assert other.answer(xid).err == 0
 
 
 def released_at_once(server):
-    """A number is released before the request that opens a file under it is answered."""
+    """A RELEASE arrives before the server has answered the OPEN with the same file number."""
     p = Peer(SOCK)
     f = p.find("srv/f")
     pause = Pause("mfs.file-added")
@@ -250,32 +250,32 @@ def paused_while_waiting(server):
     p, other = Peer(SOCK), Peer(SOCK)
     f = p.find("srv/f")
     assert other.call(OPEN, node=f, file=1, a=os.O_RDWR)[0] == 0
-    # Waits a tenth of a second for the end of the other one.
+    # This OPEN waits a tenth of a second for the other writer to close the file.
     xid = p.send(OPEN, node=f, file=1, a=os.O_RDWR | os.O_APPEND, c=1)
     time.sleep(0.03)
     server.send_signal(signal.SIGSTOP)
     time.sleep(0.15)
     server.send_signal(signal.SIGCONT)
-    assert p.answer(xid).a == 1, "a file that two write to can be mapped"
+    assert p.answer(xid).a == 1, "a file with two writers may be mapped"
 
 
 def slow_groups(server):
-    """The database of groups takes its time for one user; others are served."""
+    """The group lookup for one user hangs; other users are still served."""
     path = TREE + "/etc/group"
     p = Peer(SOCK)
     as_user(p, ALICE)
     os.mkfifo(path + ".slow")
     os.rename(path + ".slow", path)
     xid = p.send(ACCESS, a=os.R_OK, uid=UNKNOWN, gid=UNKNOWN)
-    # Until somebody opens it for writing
-    wait_for("nobody looks for the group", lambda: is_in_kernel(server, "fifo_open"))
+    # The lookup blocks until the fifo is opened for writing.
+    wait_for("the server does not read the group file", lambda: is_in_kernel(server, "fifo_open"))
     assert p.call(ACCESS, a=os.R_OK, uid=ALICE, gid=ALICE)[0] == 0
     os.close(os.open(path, os.O_WRONLY | os.O_NONBLOCK))
     assert p.answer(xid).err == 0
 
 
 def slow_close(_):
-    """Closing a file takes its time; everybody else is served meanwhile."""
+    """Closing a file is slow; other requests are served meanwhile."""
     p = Peer(SOCK)
     f = p.find("srv/f")
     assert p.call(OPEN, node=f, file=1, a=os.O_RDWR)[0] == 0
@@ -287,9 +287,9 @@ def slow_close(_):
     pause.end()
     assert p.answer(xid).err == 0
     assert p.call(RELEASE, file=1)[0] == 0
-    # The last trace of a deleted file
+    # The same for the server's last descriptor of a deleted file.
     parent = p.find("srv")
-    keep(p, f)
+    get_delegation(p, f)
     pause = Pause("mfs.close")
     os.unlink(TREE + "/srv/f")
     p.send(RECALLED, a=p.told(RECALL).a)
@@ -299,7 +299,7 @@ def slow_close(_):
 
 
 def many_files(_):
-    """A client that has looked at more files than the server can keep leaves room for others."""
+    """A client that looks up more files than the server can pin leaves descriptors for other clients."""
     p, other = Peer(SOCK), Peer(SOCK)
     parent = p.find("srv/overlay")
     for n in range(FILES):
@@ -308,7 +308,7 @@ def many_files(_):
 
 
 def two_mounts(_):
-    """A file that is watched through two mounts: what happens is told of both."""
+    """A file that is watched through two mounts gets its events through both."""
     p = Peer(SOCK)
     for name, mask in (("/f", MODIFY), ("", MOVED_FROM | MOVED_TO)):
         seen = [p.find(top + name) for top in ("srv", "srv2")]
@@ -324,17 +324,17 @@ def two_mounts(_):
             continue
         os.rename(TREE + "/srv/f", TREE + "/srv/g")
         told = [p.told(EVENT) for _ in range(4)]
-        assert [e.a for e in told] == [MOVED_FROM, MOVED_TO] * 2, "the halves of a move are apart"
+        assert [e.a for e in told] == [MOVED_FROM, MOVED_TO] * 2, "the two events of a rename are not adjacent"
         assert [e.node for e in told[::2]] == [e.node for e in told[1::2]] and told[0].node != told[2].node
         assert told[0].c == told[1].c != told[2].c == told[3].c
-    # The end of one watch is not that of the other.
+    # Removing one watch does not remove the other.
     assert p.call(EVENTS, node=seen[0])[0] == 0
     os.rename(TREE + "/srv/g", TREE + "/srv/f")
     assert p.told(EVENT).node == seen[1]
 
 
 def mount_overlay():
-    """Files without persistent handles"""
+    """Prepares an overlayfs, whose files have no persistent handles, and returns the arguments for mount(8)."""
     for name in ("lower", "empty", "srv/overlay"):
         os.mkdir(f"{TREE}/{name}")
     for n in range(FILES):

@@ -1,6 +1,6 @@
-"""Processes on several nodes share memory through a mapped file, and a database that does.
+"""Checks that processes on several nodes can share memory through a mapped file, directly and through SQLite's WAL.
 
-usage: shared.py DIRECTORY…: the same one by several ways
+usage: shared.py DIRECTORY…    the same directory through several paths
 """
 import fcntl
 import mmap
@@ -14,7 +14,7 @@ ROUNDS = 200
 
 
 def in_each_way(work):
-    """Runs work(number, directory) in a process for each way."""
+    """Runs work(number, directory) in one process for each path."""
     pids = []
     for number, way in enumerate(ways):
         pid = os.fork()
@@ -34,7 +34,7 @@ def word(memory, number, more=0):
 
 
 def count_words(number, way):
-    """Adds to a common word under a common lock, and to one of its own under a lock of its own."""
+    """Increments a common word under a common lock, and its own word under its own lock."""
     f = os.open(way + "/words", os.O_RDWR)
     memory = mmap.mmap(f, 4096)
     for i in range(ROUNDS):
@@ -55,7 +55,7 @@ def add_rows(number, way):
 
 
 def look_at_rows(way, end):
-    """Who reads meanwhile sees whole transactions."""
+    """Checks that a concurrent reader sees only whole transactions."""
     db = sqlite3.connect(way + "/db", timeout=60, isolation_level=None)
     n = 0
     while n < end:

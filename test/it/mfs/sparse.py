@@ -1,4 +1,4 @@
-"""Holes: where they are, how they are made, and that copying keeps them."""
+"""Checks sparse files on the mount (first path) against home (second): finding holes, punching them, and copying."""
 import ctypes
 import os
 import shutil

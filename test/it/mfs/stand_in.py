@@ -1,6 +1,8 @@
-"""A user who may not enter a directory holds on to what is in it, and tries to use it later.
+"""Opens paths in a forbidden directory with O_PATH, and checks later that the descriptors give no access.
 
-usage: stand_in.py DIRECTORY GO: DIRECTORY has a file f that everybody may read; the file GO says when
+usage: stand_in.py DIRECTORY GO
+
+DIRECTORY contains a world-readable file f. The checks start when the file GO appears.
 """
 import os
 import sys
@@ -30,8 +32,8 @@ while not os.path.exists(go):
     time.sleep(0.05)
 for _ in range(2):
     if held[0] is not None:
-        refused(lambda: os.open("f", os.O_RDONLY, dir_fd=held[0]), "f in the directory that is held")
-        refused(lambda: os.listdir("/proc/self/fd/%d" % held[0]), "the names in it")
+        refused(lambda: os.open("f", os.O_RDONLY, dir_fd=held[0]), "opening f relative to the O_PATH directory")
+        refused(lambda: os.listdir("/proc/self/fd/%d" % held[0]), "listing the O_PATH directory")
     if held[1] is not None:
-        refused(lambda: os.open("/proc/self/fd/%d" % held[1], os.O_RDONLY), "the file that is held")
-    refused(lambda: os.open(directory + "/f", os.O_RDONLY), "f by its name")
+        refused(lambda: os.open("/proc/self/fd/%d" % held[1], os.O_RDONLY), "reopening the O_PATH file")
+    refused(lambda: os.open(directory + "/f", os.O_RDONLY), "opening f by its path")

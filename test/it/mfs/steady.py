@@ -1,4 +1,4 @@
-"""Works on files in a directory until a file "stop" is there; everything must be as it was written."""
+"""Works on files in a directory until the file "stop" appears, and checks that no data and no lock was lost."""
 import fcntl
 import os
 import random
@@ -36,7 +36,7 @@ for f in [total] + ([secret] if unlinked else []):
     f.seek(0)
     assert f.read() == want
 assert open(d + "/log").read() == "".join(f"{i}\n" for i in range(1, n + 1))
-# The lock is held still: nobody else gets it.
+# The lock must still be held, so another process must not get it.
 pid = os.fork()
 if pid == 0:
     try:

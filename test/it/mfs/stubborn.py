@@ -1,4 +1,4 @@
-"""Reads a file; SIGUSR1 is handled and must not disturb it."""
+"""Reads a file, with a handler for SIGUSR1. That signal must not interrupt the read."""
 import signal
 import sys
 

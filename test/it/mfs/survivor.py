@@ -1,4 +1,4 @@
-"""Has files, locks and a directory while the server dies and comes back."""
+"""Holds files, locks and a directory while the server restarts, and checks that they still work afterwards."""
 import errno
 import fcntl
 import mmap
@@ -44,7 +44,7 @@ def check_locks():
 
 
 def check_contended():
-    """Somebody else writes to it."""
+    """Checks that the file "contended" cannot be mapped, because a process at home has it open for writing."""
     for flags in os.O_RDONLY, os.O_RDWR:
         more = os.open("contended", flags)
         try:

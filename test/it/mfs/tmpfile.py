@@ -1,4 +1,4 @@
-"""A file without a name that gets one."""
+"""Creates a file with O_TMPFILE and links it into the directory."""
 import ctypes
 import os
 import sys

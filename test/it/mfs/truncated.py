@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A file is made longer and shorter while a page of it that was changed by a mapping is not written back yet."""
+"""Extends and truncates a file while a mapping has a dirty page, and checks that the page is not lost."""
 import mmap
 import os
 import sys

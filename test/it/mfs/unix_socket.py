@@ -1,4 +1,4 @@
-"""A unix socket bound and connected on the mount."""
+"""Checks that a Unix socket on the mount can be bound and connected to."""
 import os
 import socket
 import sys

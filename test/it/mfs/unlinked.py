@@ -1,4 +1,4 @@
-"""Unlinked and replaced files that are still open."""
+"""Checks that open files stay usable after they are unlinked or replaced."""
 import os
 import sys
 

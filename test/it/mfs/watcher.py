@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Prints what inotify tells of directories and files: what has happened, and the name.
+"""Watches directories and files with inotify, and prints the type and the name of each event.
 
 usage: watcher.py PATH…"""
 import ctypes

@@ -1,4 +1,4 @@
-# One shell for a whole recipe, and not the usual one.
+# Tests .ONESHELL with a SHELL other than /bin/sh.
 SHELL = /usr/bin/python3
 .SHELLFLAGS = -c
 .ONESHELL:
