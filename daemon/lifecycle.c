@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Setting up and taking down the daemon's parts, and reloading its configuration. */
+/*
+ * Creates and destroys the parts of mosixd in dependency order, and reloads its configuration. A
+ * new part is added here: to parts[], mosixd_new() and mosixd_free().
+ */
 #include "daemon/lifecycle.h"
 
 #include "common/log.h"
@@ -40,13 +43,13 @@ static const struct subscriptions *const parts[] = {
 	&moves_subscriptions,  &balance_subscriptions, &api_subscriptions,
 };
 
-/* Gets a number from the seeds for a node that no map names. This may take 3 s. */
-static int join(struct config *c, struct err *e)
+/* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
+static int join_by_seeds(struct config *c, struct err *e)
 {
 	struct map_node *own = &c->own;
 	int r;
 
-	/* A machine whose name cannot be that of a node goes by its number. */
+	/* If the host name is not a valid node name, the node is known by its number. */
 	if (gethostname(own->name, sizeof(own->name) - 1) < 0 || map_name_problem(own->name))
 		own->name[0] = '\0';
 	r = gossip_join(c, &own->number, &own->addr, e);
@@ -54,7 +57,7 @@ static int join(struct config *c, struct err *e)
 	return r;
 }
 
-static int describe(struct mosixd *d, struct err *e)
+static int read_node_info(struct mosixd *d, struct err *e)
 {
 	const struct map_node *self = config_self(&d->config);
 	int r;
@@ -73,7 +76,7 @@ static int tables_new(struct mosixd *d, struct err *e)
 
 	r = nodes_new(d);
 	if (r == 0)
-		r = local_new(d);
+		r = loopback_new(d);
 	if (r == 0)
 		r = pending_requests_new(d);
 	if (r == 0)
@@ -85,15 +88,15 @@ static int tables_new(struct mosixd *d, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot start") : 0;
 }
 
-/* What an earlier daemon on this node left is taken over before anybody can ask about it. */
-static int take_over(struct mosixd *d, struct err *e)
+/* Recovers the jobs and guests of an earlier daemon. Must run before any socket is served. */
+static int recover_state(struct mosixd *d, struct err *e)
 {
 	int r;
 
 	r = journal_init();
 	if (r < 0)
-		return err_sys(e, r, "Cannot make the journal's folders");
-	r = state_begin(e);
+		return err_sys(e, r, "Cannot create the journal's directories");
+	r = state_directory_init(e);
 	if (r == 0)
 		r = jobs_new(d, e);
 	if (r == 0)
@@ -115,13 +118,13 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	counters_init(&d->counters);
 	r = config_load(&d->config, d->config_path, e);
 	if (r == 0 && !d->config.in_map)
-		r = join(&d->config, e);
+		r = join_by_seeds(&d->config, e);
 	if (r < 0)
 		return r;
 	log_level = (int)d->config.conf.log_level;
 	r = cgroups_init(d, e);
 	if (r == 0)
-		r = describe(d, e);
+		r = read_node_info(d, e);
 	if (r == 0)
 		r = sample_new(d, e);
 	if (r == 0)
@@ -129,7 +132,7 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = controls_new(d, e);
 	if (r == 0)
-		r = take_over(d, e);
+		r = recover_state(d, e);
 	if (r == 0)
 		r = balance_daemon_new(d, e);
 	if (r == 0)
@@ -165,15 +168,18 @@ void mosixd_free(struct mosixd *d)
 	pending_requests_free(d);
 	controls_free(d);
 	balance_daemon_free(d);
-	local_free(d);
+	loopback_free(d);
 	sample_free(d);
 	metrics_free(d);
 	msg_free(d->info);
 	config_done(&d->config);
 }
 
-/* Links that were made with another key are made again. */
-static int take_key(struct mosixd *d, const struct config *c, struct err *e)
+/*
+ * Switches to the cluster key in @c and drops all links, so that they reconnect with it. Returns 1
+ * if the key has changed, 0 if not, or a negative errno.
+ */
+static int apply_cluster_key(struct mosixd *d, const struct config *c, struct err *e)
 {
 	int r;
 
@@ -181,12 +187,12 @@ static int take_key(struct mosixd *d, const struct config *c, struct err *e)
 		return 0;
 	r = gossip_io_rekey(d, c->gossip_key);
 	if (r < 0)
-		return err_sys(e, r, "Cannot take over the cluster key");
+		return err_sys(e, r, "Cannot apply the new cluster key");
 	nodes_unlink(d, "the cluster key has changed");
 	return 1;
 }
 
-static int reload(struct mosixd *d, struct err *e)
+static int reload_config(struct mosixd *d, struct err *e)
 {
 	struct config c;
 	int r;
@@ -194,19 +200,19 @@ static int reload(struct mosixd *d, struct err *e)
 	r = config_reload(&c, &d->config, d->config_path, e);
 	if (r < 0)
 		return r;
-	r = take_key(d, &c, e);
+	r = apply_cluster_key(d, &c, e);
 	if (r < 0) {
 		config_done(&c);
 		return r;
 	}
 	if (r > 0)
-		log_info("The cluster key has changed: links are made again");
+		log_info("The cluster key has changed: reconnecting to the other nodes");
 	config_done(&d->config);
 	d->config = c;
 	log_level = (int)c.conf.log_level;
 	r = nodes_sync(d);
 	if (r < 0)
-		return err_sys(e, r, "Cannot take over all of the map");
+		return err_sys(e, r, "Cannot apply the whole map");
 	mfs_reload(d);
 	metrics_listen(d);
 	balance_reload(d);
@@ -220,7 +226,7 @@ int mosixd_reload(struct mosixd *d, struct err *e)
 	int r;
 
 	notify_reloading();
-	r = reload(d, e);
+	r = reload_config(d, e);
 	if (r < 0)
 		snprintf(status, sizeof(status), "The configuration was not reloaded: %s", e->text);
 	if (r < 0)

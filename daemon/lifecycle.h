@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts, reloads and stops all parts of the daemon, in the right order. */
+/* Starts, reloads and stops all parts of mosixd, in the right order. main.c calls it. */
 #ifndef MOSIX_DAEMON_LIFECYCLE_H
 #define MOSIX_DAEMON_LIFECYCLE_H
 
 #include "daemon/base/mosixd.h"
 
-/* With loop and config_path set. 0 or negative; then the process is to end. */
+/*
+ * Starts all parts; set d->loop and d->config_path first. Returns 0, or a negative errno after
+ * which the process must exit.
+ */
 int mosixd_new(struct mosixd *d, struct err *e);
-/* Jobs, guests and file systems stay. */
+/* Stops all parts. Jobs, guests and the file-system processes keep running. */
 void mosixd_free(struct mosixd *d);
-/* Reads the configuration again. Negative: it was refused, for the reason in @e, and the old one
- * stays. */
+/*
+ * Reloads the configuration. If it is refused, returns a negative errno with the reason in @e and
+ * keeps the old configuration.
+ */
 int mosixd_reload(struct mosixd *d, struct err *e);
 
 #endif

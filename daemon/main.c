@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixd: the node daemon of MOSIX. */
+/*
+ * main() of mosixd, the node daemon: parses the options, handles signals and runs the event loop.
+ * lifecycle.c sets up the daemon's parts.
+ */
 #include "common/config/settings.h"
 #include "common/log.h"
 #include "daemon/base/instance.h"
@@ -65,7 +68,7 @@ static void on_reload(struct ev_loop *loop, struct ev_signal *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	/* The log has the reason, too. */
+	/* mosixd_reload() logs any failure. */
 	(void)mosixd_reload(w->data, &e);
 }
 
@@ -85,7 +88,7 @@ static void watch_signals(struct mosixd *d)
 	ev_signal_init(&term, on_stop, SIGTERM);
 	ev_signal_init(&intr, on_stop, SIGINT);
 	ev_signal_init(&hup, on_reload, SIGHUP);
-	/* The machine is shut down, or an administrator takes the node out. */
+	/* SIGPWR means that the machine shuts down or an administrator takes the node out. */
 	ev_signal_init(&pwr, on_leave, SIGPWR);
 	hup.data = pwr.data = d;
 	ev_signal_start(d->loop, &term);
@@ -107,14 +110,17 @@ static int check_machine(struct mosixd *d, struct err *e)
 	return node_info_check_kernel(u.release, e);
 }
 
-static int run(struct mosixd *d)
+static int run_daemon(struct mosixd *d)
 {
 	struct err e;
 	bool restart;
 
 	if (check_machine(d, &e) < 0 || mosixd_new(d, &e) < 0) {
 		log_err("%s", e.text);
-		/* systemctl status shows no log lines from before the last attempt. */
+		/*
+		 * Put the reason into the status: systemctl status shows no log lines from before
+		 * the last attempt.
+		 */
 		notify_status(e.text);
 		return EXIT_FAILURE;
 	}
@@ -124,17 +130,17 @@ static int run(struct mosixd *d)
 	notify_ready();
 	ev_run(d->loop, 0);
 	notify_stopping();
-	log_info("mosixd ends; jobs and guests go on");
+	log_info("mosixd is exiting; jobs and guests keep running");
 	restart = d->restart;
 	mosixd_free(d);
 	return restart ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
-static int ask_reload(void)
+static int run_reload_command(void)
 {
 	struct err e;
 
-	if (reload_ask(&e) >= 0)
+	if (reload_request(&e) >= 0)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "mosixd: %s\n", e.text);
 	return EXIT_FAILURE;
@@ -147,13 +153,13 @@ int main(int argc, char **argv)
 
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
 	if (a.reload)
-		return ask_reload();
+		return run_reload_command();
 	d.config_path = a.config_path;
-	/* Not libev's default loop: that one reaps every child, and we reap our own. */
+	/* Avoid libev's default loop: it reaps every child, and the daemon reaps its own. */
 	d.loop = ev_loop_new(EVFLAG_AUTO);
 	if (!d.loop) {
 		log_err("Cannot make an event loop");
 		return EXIT_FAILURE;
 	}
-	return run(&d);
+	return run_daemon(&d);
 }

@@ -22,7 +22,7 @@ endif
 dep_daemon_parts = [dependency('threads'), dep_tls, dep_common, dep_policy, dep_ckpt, dep_job, dep_ev,
   dep_systemd]
 
-# All of it but main(), so that the unit tests can have it.
+# Everything but main(), so that unit tests can link it.
 lib_daemon = static_library('daemon',
   gen_journal[1],
   'base/admin_state.c',
@@ -146,7 +146,7 @@ dep_daemon = declare_dependency(
   dependencies: dep_daemon_parts,
 )
 
-# Its work is the same in every build of one compiler, so that nodes can be compared.
+# Fixed options give every build with one compiler the same benchmark, so nodes can be compared.
 executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_test.c',
   override_options: ['b_sanitize=none', 'optimization=2'],
   include_directories: root_inc,
@@ -154,7 +154,7 @@ executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_test.c',
   install_dir: libexecdir,
 )
 
-# What "mosixctl check" asks of a node: it waits for the network and the user database.
+# A node's part of "mosixctl check". A separate program, as it blocks on network and user database.
 executable('mosix-check', 'check/main.c', 'check/ports.c',
   include_directories: root_inc,
   dependencies: [dep_daemon, dependency('jansson', version: '>= 2.10').as_system()],

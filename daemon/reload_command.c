@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reloading with an answer: the daemon sends "+" or, if it refused, "-" and the reason, and closes.
+/*
+ * Implements both ends of "mosixd --reload" (reload_command.h). Connecting to the socket is the
+ * request. The daemon replies "+", or "-" and the reason for refusing, and closes the connection.
  */
 #include "daemon/reload_command.h"
 
@@ -18,12 +20,14 @@
 
 /* ------------------------------------------------------------------ the daemon's side */
 
-static void on_asked(struct mosixd *d, int fd)
+static void on_reload_request(struct mosixd *d, int fd)
 {
 	struct err e = {""};
 	bool good = mosixd_reload(d, &e) >= 0;
 
-	/* A new socket has room for all of it; and who has gone does not want it. */
+	/*
+	 * The reply fits into a new socket's buffer, so sending fails only if the caller has gone.
+	 */
 	(void)send(fd, good ? "+" : "-", 1, MSG_NOSIGNAL);
 	(void)send(fd, e.text, strlen(e.text), MSG_NOSIGNAL);
 	fd_close(fd);
@@ -31,7 +35,7 @@ static void on_asked(struct mosixd *d, int fd)
 
 int reload_new(struct mosixd *d, struct err *e)
 {
-	return local_socket_new(&d->reload, d, RELOAD_SOCK, 0600, on_asked, e);
+	return local_socket_new(&d->reload, d, RELOAD_SOCK, 0600, on_reload_request, e);
 }
 
 void reload_free(struct mosixd *d)
@@ -39,9 +43,9 @@ void reload_free(struct mosixd *d)
 	d->reload = local_socket_free(d->reload);
 }
 
-/* ------------------------------------------------------------------ who asks */
+/* ------------------------------------------------------------------ the command's side */
 
-int reload_ask(struct err *e)
+int reload_request(struct err *e)
 {
 	_cleanup_fd_ int fd = unix_connect(RELOAD_SOCK);
 	char answer[ERR_MAX + 1];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * "mosixd --reload": asks the running daemon to reload its configuration, and learns whether it
- * did. The service manager runs it (ExecReload), as a signal has no answer.
+ * "mosixd --reload" asks the running daemon to reload its configuration and reports the result. The
+ * service manager runs it (ExecReload) because a signal cannot return a result.
  */
 #ifndef MOSIX_DAEMON_RELOAD_COMMAND_H
 #define MOSIX_DAEMON_RELOAD_COMMAND_H
@@ -10,12 +10,14 @@
 
 struct mosixd;
 
-/* In the daemon: a socket of root's, /run/mosix/reload.sock. */
+/* Makes the daemon listen on /run/mosix/reload.sock, which only root can use. */
 int reload_new(struct mosixd *d, struct err *e);
 void reload_free(struct mosixd *d);
 
-/* In another process: waits until the daemon has reloaded. Negative with its sentence if it
- * refused. */
-int reload_ask(struct err *e);
+/*
+ * Asks the daemon to reload, from another process, and waits for the result. If the daemon refuses,
+ * returns a negative errno with the daemon's reason in @e.
+ */
+int reload_request(struct err *e);
 
 #endif

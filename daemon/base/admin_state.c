@@ -14,7 +14,7 @@
 
 #define FILE_MAX 4096
 
-/* One word per line of the file. */
+/* The file has one word per line, for each setting that is on. */
 static const struct word {
 	const char *name;
 	size_t offset;
@@ -27,22 +27,21 @@ static const struct word {
 
 #define WORDS (sizeof(words) / sizeof(words[0]))
 
-static bool *word_of(struct admin_state *k, const struct word *w)
+static bool *setting_of(struct admin_state *k, const struct word *w)
 {
 	return (bool *)((char *)k + w->offset);
 }
 
-static void take_line(struct admin_state *k, const char *line, size_t len)
+static void parse_line(struct admin_state *k, const char *line, size_t len)
 {
 	for (size_t i = 0; i < WORDS; i++) {
 		if (strlen(words[i].name) == len && !memcmp(words[i].name, line, len)) {
-			*word_of(k, &words[i]) = true;
+			*setting_of(k, &words[i]) = true;
 			return;
 		}
 	}
 	if (len && line[0] != '#')
-		log_warn("%s has a line that is not understood; it does not count",
-			 ADMIN_STATE_FILE);
+		log_warn("Ignoring an unknown line in %s", ADMIN_STATE_FILE);
 }
 
 void admin_state_load(struct admin_state *k)
@@ -60,7 +59,7 @@ void admin_state_load(struct admin_state *k)
 	}
 	for (p = text; p < text + len; p += n + 1) {
 		n = strcspn(p, "\n");
-		take_line(k, p, n);
+		parse_line(k, p, n);
 	}
 }
 
@@ -71,7 +70,7 @@ int admin_state_store(struct admin_state *k)
 	int r;
 
 	for (size_t i = 0; i < WORDS; i++) {
-		if (!*word_of(k, &words[i]))
+		if (!*setting_of(k, &words[i]))
 			continue;
 		strcat(text, words[i].name);
 		strcat(text, "\n");

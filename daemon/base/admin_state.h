@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state that an administrator gives a running node with mosixctl. A file keeps it over restarts
- * and reboots. Every part may read it; only daemon/balance/admin_commands.c changes it.
+ * The state that an administrator gives a running node with mosixctl. A file keeps it across
+ * restarts and reboots. Every part may read it; only daemon/balance/admin_commands.c changes it.
  */
 #ifndef MOSIX_DAEMON_BASE_ADMIN_STATE_H
 #define MOSIX_DAEMON_BASE_ADMIN_STATE_H
@@ -13,8 +13,8 @@
 #define ADMIN_STATE_FILE CONF_STATE "/controls"
 
 struct admin_state {
-	bool drain;       /* all jobs leave, and none comes */
-	bool block;       /* no job of another node comes */
+	bool drain;       /* all jobs must leave, and none may arrive */
+	bool block;       /* jobs of other homes may not arrive */
 	bool stay;        /* balancing does not move the jobs of this home */
 	bool balance_off; /* this node moves no job for the sake of load */
 };

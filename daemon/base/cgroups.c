@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The delegated subtree of control groups. */
+/* Finds the daemon's delegated cgroup subtree and creates its groups at start-up (cgroups.h). */
 #include "daemon/base/cgroups.h"
 
 #include "common/system/cgroup.h"
@@ -17,13 +17,13 @@ static int make_group(const struct mosixd *d, const char *name, struct err *e)
 	int r;
 
 	snprintf(path, sizeof(path), "%s/%s", d->cgroup, name);
-	/* An empty one may have been killed: see cgroup_fork(). */
+	/* Recreate an empty group: if it was ever killed, cgroup_fork() into it would fail. */
 	(void)rmdir(path);
 	r = cgroup_create(path);
 	return r < 0 && r != -EEXIST ? err_sys(e, r, "Cannot make the control group %s", path) : 0;
 }
 
-static void cut_end(char *path, const char *end)
+static void strip_suffix(char *path, const char *end)
 {
 	size_t len = strlen(path), n = strlen(end);
 
@@ -43,9 +43,9 @@ int cgroups_init(struct mosixd *d, struct err *e)
 		return err_sys(e, r,
 			       "Cannot find my control group; MOSIX needs control groups v2 at "
 			       "/sys/fs/cgroup");
-	cut_end(d->cgroup, OWN_GROUP);
-	cut_end(d->cgroup_name, OWN_GROUP);
-	cut_end(d->cgroup_name, "/");
+	strip_suffix(d->cgroup, OWN_GROUP);
+	strip_suffix(d->cgroup_name, OWN_GROUP);
+	strip_suffix(d->cgroup_name, "/");
 	r = make_group(d, "main", e);
 	if (r == 0)
 		r = make_group(d, "guests", e);

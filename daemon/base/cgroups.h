@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The delegated subtree of control groups: main (this process), guests (guest and worker
- * processes), jobs/HOME.SEQ.GEN (the copies, made by their guests). Controllers stay off but for
- * limits of users (daemon/base/user_group.h).
+ * The cgroup subtree that is delegated to mosixd: main (the daemon), guests (guest and worker
+ * processes) and jobs/HOME.SEQ.GEN (the copies, created by their guests). Controllers stay off
+ * unless users have limits (daemon/base/user_group.h).
  */
 #ifndef MOSIX_DAEMON_BASE_CGROUPS_H
 #define MOSIX_DAEMON_BASE_CGROUPS_H
@@ -14,7 +14,7 @@
 
 struct mosixd;
 
-/* Finds the subtree and makes the groups; moves this process to main if it is not there. */
+/* Finds the subtree, creates its groups and moves this process into main. */
 int cgroups_init(struct mosixd *d, struct err *e);
 
 #endif

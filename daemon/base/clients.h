@@ -21,17 +21,17 @@ struct user_share;
 struct client {
 	struct mosixd *d;
 	struct conn *conn;
-	uint64_t serial;        /* never used twice: names the client in answers that come later */
-	struct process process; /* that has connected */
+	uint64_t serial;        /* never reused; identifies the client in late answers */
+	struct process process; /* the process that connected */
 	uid_t uid;
 	gid_t gid;
 	gid_t *groups;
 	uint32_t group_count;
 	struct user_share *share;
-	struct job *job;      /* of a deputy: the job whose link and news this connection carries */
-	bool spoke;           /* its first message was taken */
-	unsigned int pending; /* requests without their last answer */
-	struct ev_timer idle; /* closes those that have nothing to wait for */
+	struct job *job;      /* for a deputy: the job that this connection serves */
+	bool spoke;           /* its first message has been received */
+	unsigned int pending; /* requests that await their final answer */
+	struct ev_timer idle; /* closes a client that waits for nothing */
 	struct client *prev, *next;
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The configuration that the daemon runs with. */
+/* Loads and reloads the daemon's configuration, and derives its keys (config.h). */
 #include "daemon/base/config.h"
 
 #include "common/cleanup.h"
@@ -32,7 +32,7 @@ static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err
 	return r < 0 ? err_sys(e, r, "%s: cannot derive keys", c->conf.key_path) : 0;
 }
 
-/* What the files say; a node that no map names has no number yet. */
+/* Reads the configuration files. c->self stays 0 if the map does not list this node. */
 static int load_files(struct config *c, const char *path, struct err *e)
 {
 	_cleanup_(node_config_done) struct node_config files;
@@ -68,8 +68,8 @@ int config_load(struct config *ret, const char *path, struct err *e)
 
 /* ------------------------------------------------------------------ reload */
 
-/* A node that joined keeps its number, if nobody else has it now. */
-static int stay_joined(struct config *c, const struct config *old, struct err *e)
+/* Keeps the number of a node that joined through a seed, unless the new map assigns it. */
+static int keep_joined_number(struct config *c, const struct config *old, struct err *e)
 {
 	if (old->in_map)
 		return err_set(e, -EINVAL,
@@ -86,7 +86,7 @@ static int stay_joined(struct config *c, const struct config *old, struct err *e
 		       c->conf.map_path, c->self);
 }
 
-static int check_same(const struct config *old, const struct config *new, struct err *e)
+static int check_reloadable(const struct config *old, const struct config *new, struct err *e)
 {
 	if (old->self != new->self)
 		return err_set(e, -EINVAL,
@@ -108,9 +108,9 @@ int config_reload(struct config *ret, const struct config *old, const char *path
 
 	r = load_files(&c, path, e);
 	if (r == 0 && !c.in_map)
-		r = stay_joined(&c, old, e);
+		r = keep_joined_number(&c, old, e);
 	if (r == 0)
-		r = check_same(old, &c, e);
+		r = check_reloadable(old, &c, e);
 	if (r < 0) {
 		config_done(&c);
 		return r;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The configuration that the daemon runs with: what the administrator wrote
- * (common/config/node_config.h) and this node's number, which a node that no map names has from its
- * seeds. A reload either takes all of it or leaves the old as it was.
+ * The configuration that mosixd runs with: the administrator's files (common/config/node_config.h),
+ * the derived keys, and this node's number, which comes from the map or else from the seeds. A
+ * reload applies all of the new configuration or none of it.
  */
 #ifndef MOSIX_DAEMON_BASE_CONFIG_H
 #define MOSIX_DAEMON_BASE_CONFIG_H
@@ -21,15 +21,17 @@ struct config {
 	uint8_t mfs_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];
 	uint32_t self;       /* own node number */
-	bool in_map;         /* the map names this node */
-	bool fixed;          /* the administrator set the number, by the map or by [node] number */
-	struct map_node own; /* this node, in the map or not */
+	bool in_map;         /* the map lists this node */
+	bool fixed;          /* the map or [node] number sets the number */
+	struct map_node own; /* this node, whether the map lists it or not */
 };
 
-/* Reads the files at the start. A node that no map names has no number yet. Returns 0, or a
- * negative errno and leaves @ret untouched. */
+/*
+ * Reads the files at start-up. A node that the map does not list has no number yet. Returns 0, or a
+ * negative errno and leaves @ret untouched.
+ */
 int config_load(struct config *ret, const char *path, struct err *e);
-/* The same while the daemon runs with @old. Refuses changes of the node's number and port. */
+/* Like config_load(), while the daemon runs with @old. Refuses a new node number or port. */
 int config_reload(struct config *ret, const struct config *old, const char *path, struct err *e);
 void config_done(struct config *c);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Message channels in the event loop. */
+/* Drives message channels from the event loop, with back pressure (connection.h). */
 #include "daemon/base/connection.h"
 
 #include "common/net/message.h"
@@ -7,16 +7,16 @@
 #include <poll.h>
 #include <stdlib.h>
 
-/* Frames taken in one go before others get their turn. */
+/* Frames to handle in one go before other connections get their turn. */
 #define FRAMES_AT_ONCE 64
 
-/* Makes the callback run soon, whatever the socket says. */
+/* Schedules conn_on_io(), whether or not the socket is ready. */
 static void conn_kick(struct conn *c)
 {
 	ev_feed_event(c->loop, &c->io, EV_CUSTOM);
 }
 
-static void conn_watch(struct conn *c)
+static void conn_update_watcher(struct conn *c)
 {
 	short want = chan_events(c->chan);
 	bool kicked = ev_is_pending(&c->io);
@@ -32,7 +32,7 @@ static void conn_watch(struct conn *c)
 	ev_io_set(&c->io, chan_fd(c->chan), events);
 	if (events)
 		ev_io_start(c->loop, &c->io);
-	/* Stopping it took that back. */
+	/* ev_io_stop() has cancelled the pending event. */
 	if (kicked)
 		conn_kick(c);
 }
@@ -68,7 +68,7 @@ static void conn_destroy(struct conn *c)
 	free(c);
 }
 
-static int conn_take_frames(struct conn *c)
+static int conn_deliver_frames(struct conn *c)
 {
 	struct chan_frame f;
 	int r;
@@ -103,8 +103,8 @@ static int conn_run(struct conn *c)
 	}
 	if (broken < 0)
 		return broken;
-	/* As long as frames wait, the end shows only behind the last of them. */
-	r = conn_take_frames(c);
+	/* The end of the stream is reported only after the last buffered frame. */
+	r = conn_deliver_frames(c);
 	if (r < 0 || c->freed)
 		return r;
 	if (c->blocked && chan_queued(c->chan) < CONN_LOW_WATER)
@@ -112,11 +112,11 @@ static int conn_run(struct conn *c)
 	return c->error;
 }
 
-/* Many wait for most of their life: none keeps memory that it does not need. */
-static void conn_rest(struct conn *c)
+/* Waits for the next event. Releases the buffers first, as many connections are mostly idle. */
+static void conn_idle(struct conn *c)
 {
 	chan_release_buffers(c->chan);
-	conn_watch(c);
+	conn_update_watcher(c);
 }
 
 static void conn_on_io(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -134,7 +134,7 @@ static void conn_on_io(struct ev_loop *loop, struct ev_io *w, int revents)
 	else if (r < 0)
 		c->ops->closed(c, r);
 	else
-		conn_rest(c);
+		conn_idle(c);
 }
 
 static int conn_check(void *arg, uint16_t type, uint32_t len)
@@ -187,12 +187,12 @@ void conn_fail(struct conn *c, int error)
 	conn_kick(c);
 }
 
-static int conn_sent(struct conn *c, int r)
+static int conn_after_send(struct conn *c, int r)
 {
 	if (r < 0)
 		conn_fail(c, r);
 	else if (!c->depth)
-		conn_watch(c);
+		conn_update_watcher(c);
 	return r;
 }
 
@@ -200,14 +200,14 @@ int conn_send(struct conn *c, uint16_t type, const ProtobufCMessage *m, int fd)
 {
 	if (!c || c->freed || c->error)
 		return -ENOTCONN;
-	return conn_sent(c, msg_send(c->chan, type, m, fd));
+	return conn_after_send(c, msg_send(c->chan, type, m, fd));
 }
 
 int conn_send_raw(struct conn *c, uint16_t type, const void *body, size_t len)
 {
 	if (!c || c->freed || c->error)
 		return -ENOTCONN;
-	return conn_sent(c, chan_send(c->chan, type, body, len, -1));
+	return conn_after_send(c, chan_send(c->chan, type, body, len, -1));
 }
 
 void conn_push_back(struct conn *from, struct conn *to)
@@ -219,5 +219,5 @@ void conn_push_back(struct conn *from, struct conn *to)
 	from->blocked_next = to->blocked;
 	to->blocked = from;
 	if (!from->depth)
-		conn_watch(from);
+		conn_update_watcher(from);
 }

@@ -21,14 +21,14 @@ struct histogram {
 
 struct counters {
 	uint64_t started[2];  /* jobs of this home: [here, elsewhere] */
-	uint64_t moves[2][2]; /* of those jobs: [by balancing, by a user][failed, done] */
+	uint64_t moves[2][2]; /* of their moves: [by balancing, by a user][failed, done] */
 	uint64_t move_bytes;
 	struct histogram move_duration, move_downtime;
 	uint64_t decisions[BALANCE_REASONS];
 	uint64_t job_tcp_bytes;   /* sent and received by jobs on this node */
 	uint64_t gossip_bytes[2]; /* [received, sent] */
 	uint64_t gossip_datagrams[2];
-	uint64_t gossip_refused; /* datagrams that were forged or repeated */
+	uint64_t gossip_refused; /* forged or replayed datagrams */
 };
 
 void counters_init(struct counters *c);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How a part of the daemon reaches the parts that build on it. It publishes an event and does not
- * know who listens. Each part lists its subscriptions, to events and to messages from other nodes,
- * in its subscriptions.c; daemon/lifecycle.c lists the parts.
+ * Lets a part of the daemon call the layers that build on it without knowing them: the part
+ * publishes an event, and the subscribers handle it. Each part lists its subscriptions, to events
+ * and to messages from other nodes, in its subscriptions.c; daemon/lifecycle.c lists the parts.
  *
- * Subscribers run at once, inside the publisher's call. To add an event, add a member below.
+ * Subscribers run synchronously, inside the publisher's call. To add an event, add a member below.
  */
 #ifndef MOSIX_DAEMON_BASE_EVENTS_H
 #define MOSIX_DAEMON_BASE_EVENTS_H
@@ -34,7 +34,7 @@ struct job_counts {
 	unsigned int foreign_copies; /* live copies of other homes' jobs */
 };
 
-/* A part leaves the members NULL that do not concern it. */
+/* The callbacks of one part. Members that the part does not need stay NULL. */
 struct subscriptions {
 	/* Messages from other nodes (daemon/cluster/dispatch.h). Type 0 ends the table. */
 	const struct message_handler *messages;
@@ -52,15 +52,20 @@ struct subscriptions {
 	void (*mark_links)(struct mosixd *d);
 	/* A node has got a new address or name, or has been forgotten. */
 	void (*nodes_changed)(struct mosixd *d);
-	/* @n has been lost for the grace, or for twice as long if @expired. Repeats at each step.
+	/*
+	 * @n has been lost for the grace period, or for twice as long if @expired. Repeats at each
+	 * gossip step.
 	 */
 	void (*node_lost)(struct node *n, bool expired);
-	/* Nobody waits for the jobs on @n any longer: the @detached ones, or those with a deputy.
+	/*
+	 * This node stops waiting for the jobs on @n: for the detached ones if @detached, otherwise
+	 * for those with a deputy.
 	 */
 	void (*node_given_up)(struct node *n, bool detached);
-	/* The node's port has accepted a connection. The subscriber that it is for steals @fd. */
+	/* The node's TCP port has accepted a connection. The responsible subscriber steals @fd. */
 	void (*connection)(struct mosixd *d, const struct preamble *p, int *fd);
-	/* Asks subscribers to fill in the load that this node tells node @to, or all nodes for 0.
+	/*
+	 * Asks subscribers to fill in the load that this node advertises to node @to (0: to all).
 	 */
 	void (*describe_load)(struct mosixd *d, uint32_t to, struct node_facts *facts);
 
@@ -84,7 +89,7 @@ struct subscriptions {
 	void (*copy_exited)(struct guest *g);
 	/* The guest process has ended, and nothing is left of the copy. */
 	void (*guest_died)(struct guest *g);
-	/* The guest process has reconnected and told its state. */
+	/* The guest process has reconnected and reported its state. */
 	void (*guest_reconnected)(struct guest *g);
 	/* Handles a frame that guests/ does not know. Negative: the frame is invalid. */
 	int (*guest_frame)(struct guest *g, const struct chan_frame *f);
@@ -92,13 +97,16 @@ struct subscriptions {
 	void (*describe_copy)(struct guest *g, Mosix__GuestHello *report);
 	/* Asks what balancing would decide about @g now. @decision points into @text. */
 	void (*explain_copy)(struct guest *g, Mosix__Decision *decision, char text[ERR_MAX]);
-	/* Asks whether a job that balancing sends here may come; moves/ asks too. Negative: no. */
+	/*
+	 * Asks whether to admit a job that balancing sends here; moves/ asks too. A negative result
+	 * refuses the job.
+	 */
 	int (*admit_job)(struct mosixd *d, const struct job_facts *job, uint32_t claimed_load,
 			 struct err *e);
 
 	/* ---- published by home/ */
 
-	/* Asks on which node a new job starts. Negative: on none. */
+	/* Asks on which node a new job starts. A negative result means that none can take it. */
 	int (*place_job)(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
 			 struct balance_decision *ret_decision, struct err *e);
 	/* The chosen node has refused the job. */
@@ -108,12 +116,12 @@ struct subscriptions {
 	/* The next five concern a job that is moving. Subscribers may free it. */
 	void (*moving_job_killed)(struct job *j, const char *why);
 	void (*moving_job_locked)(struct job *j);
-	/* One of its copies has ended, as @m reports, or is missing (@m is NULL). */
+	/* One of the job's copies has ended, as @m reports, or is missing (@m is NULL). */
 	void (*moving_copy_gone)(struct job *j, uint32_t node, uint32_t gen,
 				 const Mosix__GuestExited *m);
-	/* Its user kills it while its node is dead. */
+	/* The user kills the job while its node is dead. */
 	void (*moving_job_abandoned)(struct job *j);
-	/* Its record shows a move that an earlier daemon has left unfinished. */
+	/* The job's record shows a move that an earlier daemon has left unfinished. */
 	void (*moving_job_recovered)(struct job *j);
 
 	/* ---- published by moves/ */
@@ -122,7 +130,7 @@ struct subscriptions {
 	void (*move_measured)(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
 	/* An attempt to bring a job home has succeeded or failed. */
 	void (*bring_ended)(struct mosixd *d);
-	/* Asks whether @g has to leave in a hurry. */
+	/* Asks whether @g must leave urgently. */
 	bool (*is_urgent)(struct guest *g);
 	/* Asks whether a user waits for @j to come home. */
 	bool (*is_wanted_home)(const struct job *j);

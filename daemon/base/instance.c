@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The lock that keeps a second mosixd out. */
+/* Takes the lock file that keeps a second mosixd from starting (instance.h). */
 #include "daemon/base/instance.h"
 
 #include "common/config/settings.h"
@@ -35,7 +35,7 @@ int instance_lock(bool *ret_again, struct err *e)
 				       "systemctl status mosixd");
 		return err_sys(e, r, "Cannot lock %s", LOCK_FILE);
 	}
-	/* It stays open, and locked, until the process ends. */
+	/* The file stays open and locked until the process exits. */
 	*ret_again = again;
 	return 0;
 }

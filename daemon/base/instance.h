@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* There is one mosixd on a node, and it is root's. */
+/* Ensures that only one mosixd runs on a node, and that it runs as root. */
 #ifndef MOSIX_DAEMON_BASE_INSTANCE_H
 #define MOSIX_DAEMON_BASE_INSTANCE_H
 
 #include "common/err.h"
 #include <stdbool.h>
 
-/* Takes the lock for as long as the process lives. *ret_again: since the node has booted there
- * was an earlier one. -EPERM, -EBUSY, … */
+/*
+ * Takes the lock for the lifetime of the process. Sets *@ret_again if an earlier mosixd has run
+ * since the boot. Returns 0, -EPERM if not root, -EBUSY if another mosixd runs, or another negative
+ * errno.
+ */
 int instance_lock(bool *ret_again, struct err *e);
 
 #endif

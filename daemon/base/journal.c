@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The journal's files. */
+/* Writes, removes and reads the files of the daemon's journal (journal.h). */
 #include "daemon/base/journal.h"
 
 #include "common/cleanup.h"
@@ -68,9 +68,9 @@ int journal_remove(const char *kind, const char *name)
 	return unlinkat(dir, name, 0) < 0 && errno != ENOENT ? -errno : 0;
 }
 
-static void read_one(int dir, const char *kind, const char *name,
-		     const ProtobufCMessageDescriptor *desc, void (*take)(void *arg, void *m),
-		     void *arg)
+static void read_record(int dir, const char *kind, const char *name,
+			const ProtobufCMessageDescriptor *desc, void (*take)(void *arg, void *m),
+			void *arg)
 {
 	_cleanup_(msg_freep) void *m = NULL;
 	_cleanup_free_ char *buf = NULL;
@@ -83,7 +83,7 @@ static void read_one(int dir, const char *kind, const char *name,
 	if (m)
 		take(arg, m);
 	else
-		log_err("%s/%s: this record cannot be read (%s)", kind_path(kind).s, name,
+		log_err("Cannot read the journal record %s/%s: %s", kind_path(kind).s, name,
 			r < 0 ? strerror(-r) : "damaged");
 }
 
@@ -98,13 +98,16 @@ int journal_read(const char *kind, const ProtobufCMessageDescriptor *desc,
 	if (r < 0)
 		return r;
 	while ((e = readdir(d))) {
-		/* Names are numbers; anything else is a file that was not finished. */
+		/*
+		 * Records have numeric names. Skip dot files, and delete files of unfinished
+		 * writes.
+		 */
 		if (e->d_name[0] == '.')
 			continue;
 		if (strstr(e->d_name, ".tmp"))
 			(void)unlinkat(dir, e->d_name, 0);
 		else
-			read_one(dir, kind, e->d_name, desc, take, arg);
+			read_record(dir, kind, e->d_name, desc, take, arg);
 	}
 	return 0;
 }

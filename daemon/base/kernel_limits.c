@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Limits of the kernel's that a node full of jobs would meet. */
+/* Raises the limits on file descriptors and inotify instances (kernel_limits.h). */
 #include "daemon/base/kernel_limits.h"
 
 #include "common/cleanup.h"
@@ -13,7 +13,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* Each guest process has one; the kernel's default of 128 is for all processes of root. */
+/* Each guest needs one instance, and all of root's processes share the default of 128. */
 #define INOTIFY_INSTANCES "/proc/sys/fs/inotify/max_user_instances"
 #define INOTIFY_WANTED 32768ul
 
@@ -26,7 +26,7 @@ static int write_number(const char *path, unsigned long n)
 	return dprintf(fd, "%lu\n", n) < 0 ? -errno : 0;
 }
 
-/* Each job holds some descriptors here. */
+/* Raises the soft limit to the hard limit: the daemon holds several descriptors per job. */
 static void raise_descriptors(void)
 {
 	struct rlimit l;

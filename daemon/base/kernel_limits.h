@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Limits of the kernel's that a node full of jobs would meet. */
+/* Raises, when mosixd starts, the kernel limits that a node full of jobs would hit. */
 #ifndef MOSIX_DAEMON_BASE_KERNEL_LIMITS_H
 #define MOSIX_DAEMON_BASE_KERNEL_LIMITS_H
 
-/* Raises what is too low; what is higher already stays. Failures are logged: fewer jobs will do. */
+/* Never lowers a limit. A failure is not fatal: the node can then run fewer jobs. */
 void kernel_limits_raise(void);
 
 #endif

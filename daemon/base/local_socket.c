@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Listening AF_UNIX sockets. */
+/* Listens on AF_UNIX sockets and accepts their connections (local_socket.h). */
 #include "daemon/base/local_socket.h"
 
 #include "common/fd.h"
@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #define ACCEPT_AT_ONCE 16
-#define ACCEPT_PAUSE 0.1 /* after running out of descriptors */
+#define ACCEPT_PAUSE 0.1 /* seconds, after running out of file descriptors */
 
 struct local_socket {
 	struct mosixd *d;
@@ -19,7 +19,7 @@ struct local_socket {
 	void (*accepted)(struct mosixd *d, int fd);
 };
 
-static void on_io(struct ev_loop *loop, struct ev_io *io, int revents)
+static void local_socket_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 {
 	struct local_socket *ls = io->data;
 	int fd;
@@ -38,7 +38,7 @@ static void on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 	}
 }
 
-static void on_pause(struct ev_loop *loop, struct ev_timer *t, int revents)
+static void local_socket_on_pause(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	struct local_socket *ls = t->data;
 
@@ -63,9 +63,9 @@ int local_socket_new(struct local_socket **ret, struct mosixd *d, const char *pa
 	}
 	ls->d = d;
 	ls->accepted = accepted;
-	ev_io_init(&ls->io, on_io, fd, EV_READ);
+	ev_io_init(&ls->io, local_socket_on_io, fd, EV_READ);
 	ls->io.data = ls;
-	ev_timer_init(&ls->pause, on_pause, ACCEPT_PAUSE, 0.0);
+	ev_timer_init(&ls->pause, local_socket_on_pause, ACCEPT_PAUSE, 0.0);
 	ls->pause.data = ls;
 	ev_io_start(d->loop, &ls->io);
 	*ret = ls;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A listening AF_UNIX socket in the loop, and connections made from what it accepts. */
+/*
+ * Serves the daemon's AF_UNIX sockets in /run/mosix from the event loop, and turns accepted sockets
+ * into connections (connection.h).
+ */
 #ifndef MOSIX_DAEMON_BASE_LOCAL_SOCKET_H
 #define MOSIX_DAEMON_BASE_LOCAL_SOCKET_H
 
@@ -12,13 +15,16 @@ struct conn_ops;
 struct local_socket;
 struct mosixd;
 
-/* @accepted takes the descriptor. The socket file replaces an older one. */
+/* Listens on @path, replacing any old socket file. @accepted owns each new file descriptor. */
 int local_socket_new(struct local_socket **ret, struct mosixd *d, const char *path, mode_t mode,
 		     void (*accepted)(struct mosixd *d, int fd), struct err *e);
-/* NULL is fine; returns NULL. The file stays: a client that dials meanwhile gets ECONNREFUSED. */
+/*
+ * Stops listening but keeps the socket file, so that clients get ECONNREFUSED until the next daemon
+ * listens. Accepts NULL and returns NULL.
+ */
 struct local_socket *local_socket_free(struct local_socket *ls);
 
-/* Takes @fd. */
+/* Wraps the socket @fd in a connection, and takes ownership of @fd. */
 int local_conn_new(struct conn **ret, struct mosixd *d, int fd, size_t max_queue,
 		   const struct conn_ops *ops, void *owner);
 

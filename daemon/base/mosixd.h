@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon: what its parts share. One thread, one loop; every part keeps its own state behind
- * a pointer here and is reached through its own header.
+ * The state that all parts of mosixd share. The daemon runs one event loop in one thread. Each part
+ * keeps its private state behind a pointer here and offers its functions in its own header.
  */
 #ifndef MOSIX_DAEMON_BASE_MOSIXD_H
 #define MOSIX_DAEMON_BASE_MOSIXD_H
@@ -26,7 +26,7 @@ struct guests;
 struct job_store;
 struct jobs;
 struct listener;
-struct local;
+struct loopback;
 struct local_socket;
 struct metrics_http;
 struct mfs;
@@ -45,12 +45,12 @@ struct mosixd {
 	Mosix__NodeInfo *info; /* of this node */
 	int64_t started_usec;  /* by clock_usec() */
 	bool was_running;      /* an earlier daemon may have left processes here */
-	bool restart;          /* it ends to be started again, with another number */
-	bool mesh;             /* so few nodes that all have links to all: daemon/cluster/links.h */
-	bool stopping;         /* what happens now is no news to anybody */
-	/* The delegated subtree, in which main, guests and jobs/ are. */
-	char cgroup[CGROUP_PATH_MAX];      /* in the file system */
-	char cgroup_name[CGROUP_PATH_MAX]; /* as /proc/PID/cgroup has it */
+	bool restart;          /* exiting in order to restart with another node number */
+	bool mesh;             /* every node links to every other (cluster/links.h) */
+	bool stopping;         /* shutting down: do not report what ends now */
+	/* The delegated cgroup subtree, which contains main, guests and jobs. */
+	char cgroup[CGROUP_PATH_MAX];      /* path in the file system */
+	char cgroup_name[CGROUP_PATH_MAX]; /* path as in /proc/PID/cgroup */
 
 	struct parts parts;
 	struct admin_state admin;
@@ -60,7 +60,7 @@ struct mosixd {
 	struct nodes *nodes;
 	struct peer *waiting_peers; /* links that are not up yet */
 	struct gossip_io *gossip;
-	struct local *local;
+	struct loopback *local;
 	struct listener *listener;
 	struct control *control;
 	struct local_socket *reload;

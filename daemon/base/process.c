@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Identities of processes. */
+/* Opens, kills and reaps processes through pidfds (process.h). */
 #include "daemon/base/process.h"
 
 #include "common/cleanup.h"
@@ -25,7 +25,10 @@ bool process_is_over(const struct process *p)
 	return has_ended(p->pidfd);
 }
 
-/* The pidfd is open: if it can still be signalled, what /proc says is of that process. */
+/*
+ * Reads the start time from /proc and compares it with @start, if given. The data belongs to the
+ * right process only if @pidfd can still be signalled afterwards.
+ */
 static int process_fill(struct process *ret, pid_t pid, uint64_t start, int pidfd)
 {
 	struct proc_stat st;

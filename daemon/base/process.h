@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which process: a number alone may be reused, so it goes with the time at which the process
- * started, and with a pidfd while we watch it.
+ * Identifies the processes that the daemon watches, such as deputies and guests. A pid can be
+ * reused, so it is paired with the process's start time, and with a pidfd while the daemon watches
+ * it.
  */
 #ifndef MOSIX_DAEMON_BASE_PROCESS_H
 #define MOSIX_DAEMON_BASE_PROCESS_H
@@ -12,7 +13,7 @@
 
 struct process {
 	pid_t pid;
-	uint64_t start; /* clock ticks since boot, as /proc/PID/stat has it */
+	uint64_t start; /* clock ticks since boot, from /proc/PID/stat */
 	int pidfd;      /* -1 = none */
 };
 
@@ -21,16 +22,19 @@ struct process {
 		.pidfd = -1, \
 	}
 
-/* Opens the running process @pid. If @start is not 0 it must have started then: -ESRCH. */
+/* Opens the running process @pid. Returns -ESRCH if @start is not 0 and not its start time. */
 int process_open(struct process *ret, pid_t pid, uint64_t start);
-/* The process at the other end of an AF_UNIX connection; -ESRCH when it has ended. */
+/* Opens the process at the other end of an AF_UNIX connection; -ESRCH if it has ended. */
 int process_open_peer(struct process *ret, int sock);
 void process_close(struct process *p);
-/* Has it ended? What /proc said of its number before is its own only if not. */
+/*
+ * Returns true if the process has ended. Call it after reading /proc/PID: the data belongs to this
+ * process only if the result is false.
+ */
 bool process_is_over(const struct process *p);
-/* SIGKILL, if it is still that process. */
+/* Sends SIGKILL through the pidfd, so a reused pid is never hit. */
 void process_kill(const struct process *p);
-/* Takes the exit status of a child of ours that ended; nothing for others. */
+/* Reaps the process if it is a child of the daemon and has ended; otherwise does nothing. */
 void process_reap(const struct process *p);
 
 #endif

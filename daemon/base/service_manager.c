@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Notifications to the service manager. */
+/* Implements service_manager.h with sd_notify(), or with stubs if built without systemd. */
 #include "daemon/base/service_manager.h"
 
 #include <stdint.h>
@@ -38,7 +38,7 @@ void notify_keep(const char *name, int fd)
 {
 	char text[128];
 
-	/* Not to be dropped because poll() finds something wrong with it. */
+	/* FDPOLL=0 keeps systemd from dropping the descriptor when poll() reports an error. */
 	snprintf(text, sizeof(text), "FDSTORE=1\nFDNAME=%s\nFDPOLL=0", name);
 	sd_pid_notify_with_fds(0, 0, text, &fd, 1);
 }

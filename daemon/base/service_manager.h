@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells the service manager how the daemon is; does nothing where there is none. */
+/*
+ * Reports the daemon's state to the service manager, and uses its file descriptor store. Without a
+ * service manager these functions do nothing.
+ */
 #ifndef MOSIX_DAEMON_BASE_SERVICE_MANAGER_H
 #define MOSIX_DAEMON_BASE_SERVICE_MANAGER_H
 
@@ -8,10 +11,13 @@ void notify_reloading(void);
 void notify_stopping(void);
 void notify_status(const char *text);
 
-/* Descriptors that the service manager keeps over a restart of the daemon, or its death. */
+/* Add or remove a descriptor that the service manager keeps if the daemon restarts or dies. */
 void notify_keep(const char *name, int fd);
 void notify_drop(const char *name);
-/* Those that an earlier daemon left: @take owns the descriptor. Once, at the start. */
+/*
+ * Passes each descriptor that an earlier daemon stored to @take, which then owns it. Call it once,
+ * at start-up.
+ */
 void notify_kept(void (*take)(void *data, const char *name, int fd), void *data);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts a program in a control group, with one descriptor and a clean slate of signals. */
+/*
+ * Starts a helper program in a cgroup, with only the given file descriptors and with default signal
+ * handling (spawn.h).
+ */
 #include "daemon/base/spawn.h"
 
 #include "common/fd.h"
@@ -25,8 +28,8 @@ static void reset_signals(void)
 	sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* Beyond all that the numbers to be given may be in use for. */
-#define AWAY_FD 64
+/* Descriptors are first copied to this number or above, clear of the numbers they will get. */
+#define SCRATCH_FD_MIN 64
 
 static int move_fd(int fd, int to)
 {
@@ -41,26 +44,27 @@ static int move_fd(int fd, int to)
 static int move_fds(const struct spawn *s)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC), given = 0, r = 0;
-	int away[1 + SPAWN_MORE_MAX];
+	int scratch[1 + SPAWN_MORE_MAX];
 
 	if (null < 0 || dup2(null, STDIN_FILENO) < 0)
 		return -errno;
 	if (s->fd >= 0) {
 		given = 1 + (int)s->more_count;
 		for (int i = 0; i < given; i++) {
-			away[i] = fcntl(i ? s->more[i - 1] : s->fd, F_DUPFD_CLOEXEC, AWAY_FD);
-			if (away[i] < 0)
+			scratch[i] =
+				fcntl(i ? s->more[i - 1] : s->fd, F_DUPFD_CLOEXEC, SCRATCH_FD_MIN);
+			if (scratch[i] < 0)
 				return -errno;
 		}
 	}
 	for (int i = 0; i < given && r == 0; i++)
-		r = move_fd(away[i], SPAWN_FD + i);
+		r = move_fd(scratch[i], SPAWN_FD + i);
 	if (r == 0 && close_range((unsigned int)(SPAWN_FD + given), ~0u, 0) < 0)
 		r = -errno;
 	return r;
 }
 
-static _Noreturn void child(const struct spawn *s)
+static _Noreturn void exec_child(const struct spawn *s)
 {
 	int r;
 
@@ -86,8 +90,8 @@ int spawn_process(struct process *ret, const struct spawn *s)
 	if (pid < 0)
 		return pid;
 	if (pid == 0)
-		child(s);
-	/* It is our child and not yet reaped: its number is its own. */
+		exec_child(s);
+	/* The child has not been reaped, so its pid cannot have been reused. */
 	(void)proc_stat(pid, &st);
 	ret->pid = pid;
 	ret->start = st.start;

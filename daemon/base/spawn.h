@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts one of MOSIX's own programs. */
+/* Starts the daemon's helper programs, such as mosix-guest, mosix-mfs and mosix-check. */
 #ifndef MOSIX_DAEMON_BASE_SPAWN_H
 #define MOSIX_DAEMON_BASE_SPAWN_H
 
@@ -12,7 +12,7 @@ struct spawn {
 	const char *const *argv; /* argv[0] is the path */
 	const char *cgroup;
 	int fd; /* becomes descriptor 3; -1 = none (borrowed) */
-	/* With fd: these become 4 and so on (borrowed). */
+	/* Further descriptors, which become 4 and up (borrowed). Ignored without fd. */
 	const int *more;
 	size_t more_count;
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Control groups of users, and their limits. */
+/* Creates the per-user cgroups and writes their limits (user_group.h). */
 #include "daemon/base/user_group.h"
 
 #include "common/cleanup.h"
@@ -26,7 +26,7 @@ struct limit {
 
 #define LIMITS 3
 
-static void limits_of(const struct mosixd *d, struct limit ret[LIMITS])
+static void configured_limits(const struct mosixd *d, struct limit ret[LIMITS])
 {
 	const struct conf *c = &d->config.conf;
 
@@ -43,12 +43,13 @@ static void limits_of(const struct mosixd *d, struct limit ret[LIMITS])
 			 c->user_cpus * (CPU_PERIOD_USEC / 100), CPU_PERIOD_USEC);
 }
 
-static bool is_set(const struct limit *l)
+static bool is_limit_set(const struct limit *l)
 {
 	return strcmp(l->value, "max") != 0;
 }
 
-static int write_in(const struct mosixd *d, const char *group, const char *file, const char *text)
+static int write_group_file(const struct mosixd *d, const char *group, const char *file,
+			    const char *text)
 {
 	char path[CGROUP_PATH_MAX + 96];
 
@@ -56,15 +57,15 @@ static int write_in(const struct mosixd *d, const char *group, const char *file,
 	return file_write_at(AT_FDCWD, path, text);
 }
 
-/* A group has a controller's files if all above it pass the controller on. */
-static int pass_on(const struct mosixd *d, const char *controller)
+/* Enables @controller for the users' cgroups, which requires enabling it in each ancestor. */
+static int enable_controller(const struct mosixd *d, const char *controller)
 {
 	char text[32];
 	int r;
 
 	snprintf(text, sizeof(text), "+%s", controller);
-	r = write_in(d, "", "cgroup.subtree_control", text);
-	return r < 0 ? r : write_in(d, "/jobs", "cgroup.subtree_control", text);
+	r = write_group_file(d, "", "cgroup.subtree_control", text);
+	return r < 0 ? r : write_group_file(d, "/jobs", "cgroup.subtree_control", text);
 }
 
 static void set_limits(const struct mosixd *d, const char *group)
@@ -72,13 +73,13 @@ static void set_limits(const struct mosixd *d, const char *group)
 	struct limit l[LIMITS];
 	int r;
 
-	limits_of(d, l);
+	configured_limits(d, l);
 	for (size_t i = 0; i < LIMITS; i++) {
-		r = is_set(&l[i]) ? pass_on(d, l[i].controller) : 0;
+		r = is_limit_set(&l[i]) ? enable_controller(d, l[i].controller) : 0;
 		if (r == 0)
-			r = write_in(d, group, l[i].file, l[i].value);
-		/* What was never limited has no file. */
-		if (r < 0 && is_set(&l[i]))
+			r = write_group_file(d, group, l[i].file, l[i].value);
+		/* Resetting a limit may fail: its file is missing if it was never set. */
+		if (r < 0 && is_limit_set(&l[i]))
 			log_err("Users' jobs cannot be limited as [users] says: %s of control "
 				"groups: %s",
 				l[i].file, strerror(-r));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the jobs of one user may take of this node together ([users] in mosixd.conf). Where
- * something is limited, the control groups of a user's copies are made in jobs/user-UID, which has
- * the limits, and not in jobs. Root has none.
+ * Limits the resources that all jobs of one user may use on this node ([users] in mosixd.conf). If
+ * any limit is set, the cgroups of a user's copies are created in jobs/user-UID, which carries the
+ * limits, instead of in jobs. Root is never limited.
  */
 #ifndef MOSIX_DAEMON_BASE_USER_GROUP_H
 #define MOSIX_DAEMON_BASE_USER_GROUP_H
@@ -12,11 +12,11 @@
 
 struct mosixd;
 
-/* Makes the user's group if there shall be one. False: none is needed, or possible. */
+/* Creates the user's cgroup if limits apply. Returns false if none apply or creation fails. */
 bool user_group_make(struct mosixd *d, uint32_t uid);
-/* Removes it if nothing is in it any more. */
+/* Removes the user's cgroup if it is empty. */
 void user_group_tidy(struct mosixd *d, uint32_t uid);
-/* Gives those that are there the limits of a new configuration. */
+/* Applies the limits of a reloaded configuration to the existing users' cgroups. */
 void user_groups_reload(struct mosixd *d);
 
 #endif

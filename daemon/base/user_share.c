@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A table of users that have connections. */
+/* Keeps the table of users who are connected to control.sock, with their quotas (user_share.h). */
 #include "daemon/base/user_share.h"
 
 #include "common/fail_point.h"
@@ -9,7 +9,7 @@
 
 #define CONNECTIONS_MAX 2048
 #define MIB_MIN 64ul
-#define MEMORY_PART 16ul /* of the machine's */
+#define MEMORY_PART 16ul /* a user gets 1/16 of the machine's memory */
 
 static size_t memory_max(uid_t uid)
 {

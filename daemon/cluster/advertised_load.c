@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* This node's load. */
+/* Collects this node's load and converts it to the Load message (advertised_load.h). */
 #include "daemon/cluster/advertised_load.h"
 
 #include "daemon/base/mosixd.h"
@@ -24,7 +24,7 @@ void load_from_facts(const struct node_facts *f, Mosix__Load *ret)
 	ret->cpu_class = f->cpu_class;
 }
 
-void load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret)
+void advertised_load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret)
 {
 	*ret = (struct node_facts){0};
 	PUBLISH(d, describe_load, d, to, ret);
@@ -34,7 +34,7 @@ void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
 {
 	struct node_facts f;
 
-	load_facts(d, to, &f);
+	advertised_load_facts(d, to, &f);
 	load_from_facts(&f, ret);
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* This node's load, as told to the peers with each Ping, to who is refused, and to the home of a
- * job that has ended. */
+/*
+ * The load that this node advertises: in gossip, in each Ping, when it refuses a job, and to the
+ * home of a job that has ended.
+ */
 #ifndef MOSIX_DAEMON_CLUSTER_ADVERTISED_LOAD_H
 #define MOSIX_DAEMON_CLUSTER_ADVERTISED_LOAD_H
 
@@ -9,13 +11,13 @@
 
 struct mosixd;
 
-/* As told to node @to; 0: to all. */
-void load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret);
+/* Return the load as advertised to node @to, or to all nodes if @to is 0. */
+void advertised_load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret);
 void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret);
-/* Now, not with the next Ping. */
+/* Sends the load to @node at once, in an extra Ping. */
 void load_tell(struct mosixd *d, uint32_t node);
 void load_from_facts(const struct node_facts *f, Mosix__Load *ret);
-/* Takes the numbers alone, not what the message holds beside them. */
+/* Copies only the numbers, so @to shares no memory with @from. */
 void load_copy(Mosix__Load *to, const Mosix__Load *from);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Compares what the two have told of themselves. */
+/* Compares the criu versions and CPU features that two nodes have reported (compatibility.h). */
 #include "daemon/cluster/compatibility.h"
 
 #include "daemon/cluster/nodes.h"
 #include <errno.h>
 
-/* From here on images have the number of pages in a place where older versions do not look. */
+/* From this criu version on, images store the page count in a field that older versions ignore. */
 #define CRIU_PAGES_MOVED 40200u
 
 static int check_criu(const struct node *n, struct err *e)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which two nodes can exchange jobs: the one answer that migrate, balancing and explain share. */
+/*
+ * Decides whether a job can move between two nodes, given their criu versions and CPUs. Moves,
+ * balancing, explain and the restore of checkpoints all use this one check.
+ */
 #ifndef MOSIX_DAEMON_CLUSTER_COMPATIBILITY_H
 #define MOSIX_DAEMON_CLUSTER_COMPATIBILITY_H
 
@@ -9,11 +12,14 @@
 
 struct node;
 
-/* 0 if a job can move between them that relies on the features of @cpu (NULL: those of @from).
- * -EAGAIN: not enough is known yet; -ENOTSUP: never. The sentence names the remedy. */
+/*
+ * Returns 0 if a job that needs the features of @cpu (NULL: those of @from) can move from @from to
+ * @to; -EAGAIN if too little is known yet; -ENOTSUP if it cannot. The message in @e names the
+ * remedy.
+ */
 int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
 		   struct err *e);
-/* The same for images that the node @from has saved. Something must be known of @to. */
+/* Does the same for images that node @from has saved. node_info(@to) must not be NULL. */
 int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
 			 struct err *e);
 

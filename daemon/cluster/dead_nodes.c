@@ -9,21 +9,19 @@
 #include <errno.h>
 #include <string.h>
 
-/* After so many times the grace a guest whose home is dead is ended. */
+/* A copy whose home is lost is killed after this many grace periods. */
 #define END_GRACES TEST_NUMBER("dead-nodes/end-graces", 2)
-/* A detached job waits longer: its home may be repaired or moved to another place. */
+/* A detached job waits longer, because its home may be repaired or relocated. */
 #define DETACHED_MS ((int64_t)TEST_NUMBER("dead-nodes/detached-seconds", 7 * 24 * 3600) * 1000)
-/* By so much two nodes may differ in when they noticed. */
+/* Two nodes may notice the same failure this far apart. */
 #define MARGIN_MS TEST_NUMBER("dead-nodes/margin-ms", 10000)
 
 static bool is_lost(const struct node *n)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-
-	return !n->peer && s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT;
+	return !n->peer && !gossip_io_is_alive(n);
 }
 
-static void look_at(struct node *n, int64_t now)
+static void track_node(struct node *n, int64_t now)
 {
 	int64_t grace = (int64_t)n->d->config.conf.grace * 1000, lost;
 	int64_t end_ms = grace * END_GRACES;
@@ -54,7 +52,7 @@ void dead_nodes_tick(struct mosixd *d)
 
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		if (!n->self)
-			look_at(n, now);
+			track_node(n, now);
 }
 
 bool dead_nodes_is_for_good(const struct node *n)

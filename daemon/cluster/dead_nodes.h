@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What becomes of jobs when a node dies, [cluster] grace seconds being G:
+ * Tells the other parts when a node has been lost for too long. A node is lost when there is no
+ * link to it and gossip considers it neither alive nor suspect. With G = [cluster] grace seconds:
  *
- * - G after a guest's home was lost its copy is frozen, after 2 G it is killed. When home comes
- *   back in between and says that the copy is still the job, it goes on.
- * - 2 G + 10 s after the node where a job runs was lost, home reports the job lost to its deputy.
- *   By then the copy is dead even if it was only the network that failed.
- * - Detached jobs have no deputy that could die with the home. They stand still for a week, and
- *   their home waits for them as long, unless it can recover them from a checkpoint.
- *
- * A node is lost when there is no link to it and gossip does not have it alive.
+ * - A copy is frozen G after its home was lost, and killed after 2 G. It resumes if home returns in
+ *   between and confirms that the copy is still the job.
+ * - Home reports a job as lost to its deputy 2 G + 10 s after the job's node was lost. By then the
+ *   copy is dead even if only the network failed.
+ * - Detached jobs have no deputy that could die with the home. They stay frozen for a week, and
+ *   their home waits for them just as long, unless it can recover them from a checkpoint.
  */
 #ifndef MOSIX_DAEMON_HOME_DEAD_NODES_H
 #define MOSIX_DAEMON_HOME_DEAD_NODES_H
@@ -19,9 +18,9 @@
 struct mosixd;
 struct node;
 
-/* Each step of gossip. */
+/* Updates the timers and publishes node_lost and node_given_up. Runs at each gossip step. */
 void dead_nodes_tick(struct mosixd *d);
-/* Has it been away for so long that nobody waits for the detached jobs on it any more? */
+/* Returns true if @n has been lost for so long that even detached jobs are given up. */
 bool dead_nodes_is_for_good(const struct node *n);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Dials one node again and again. */
+/* Connects to one node's TCP port and retries with back-off (dial.h). */
 #include "daemon/cluster/dial.h"
 
 #include "common/cleanup.h"
@@ -26,10 +26,10 @@
 struct dial {
 	struct node *node;
 	struct ev_io connecting;
-	struct ev_timer timer; /* until the next try, or the deadline of connect() */
+	struct ev_timer timer; /* next attempt, or timeout of connect() */
 	struct peer *peer;
 	double backoff;
-	unsigned int refused; /* links that did not come up, in a row */
+	unsigned int refused; /* consecutive links that did not come up */
 	int fd;
 };
 
@@ -40,7 +40,7 @@ static void dial_arm(struct dial *dl, double seconds)
 	ev_timer_start(dl->node->d->loop, &dl->timer);
 }
 
-static void dial_again(struct dial *dl)
+static void dial_schedule_retry(struct dial *dl)
 {
 	ev_io_stop(dl->node->d->loop, &dl->connecting);
 	dl->fd = fd_close(dl->fd);
@@ -48,11 +48,10 @@ static void dial_again(struct dial *dl)
 	dl->backoff = dl->backoff * 1.5 < BACKOFF_MAX ? dl->backoff * 1.5 : BACKOFF_MAX;
 }
 
-/* What to do about it depends on whether the node is there. */
-static const char *what_to_do(const struct node *n, int error)
+/* Returns advice for the administrator, based on @error and on whether gossip hears the node. */
+static const char *connect_advice(const struct node *n, int error)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-	bool alive = s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT;
+	bool alive = gossip_io_is_alive(n);
 
 	if (error == -ECONNREFUSED)
 		return ": mosixd does not run there, or with another [node] port";
@@ -68,12 +67,12 @@ static void dial_failed(struct dial *dl, int error)
 	struct err e;
 
 	err_set(&e, 0, "TCP port %u does not answer (%s)%s", n->port, strerror(-error),
-		what_to_do(n, error));
+		connect_advice(n, error));
 	if (strcmp(n->problem, e.text) != 0)
 		log_warn("Cannot reach %s (%s): %s", node_title(n->d, n->number),
 			 inet_ntoa(n->addr), e.text);
 	node_set_problem(n, "%s", e.text);
-	dial_again(dl);
+	dial_schedule_retry(dl);
 	link_failed(n);
 }
 
@@ -84,7 +83,7 @@ static int send_preamble(int fd)
 	ssize_t n;
 
 	preamble_pack(&p, buf);
-	/* The send buffer of a new connection is empty: it goes whole or not at all. */
+	/* A new connection's send buffer is empty, so there is no partial write. */
 	n = send(fd, buf, sizeof(buf), MSG_NOSIGNAL);
 	if (n < 0)
 		return -errno;
@@ -117,7 +116,7 @@ static void dial_on_connecting(struct ev_loop *loop, struct ev_io *w, int revent
 	dial_connected(w->data);
 }
 
-/* From our own address in the map, by which the other side knows us. */
+/* Starts to connect. Binds to this node's address in the map, which the peer verifies. */
 static int dial_socket(struct dial *dl)
 {
 	struct mosixd *d = dl->node->d;
@@ -165,8 +164,10 @@ static void dial_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	else if (!dl->node->peer && link_is_wanted(dl->node))
 		dial_try(dl);
 	else
-		/* The other side was faster, or the node is gone: links_tick() makes another dial
-		 * when one is wanted. */
+		/*
+		 * The peer connected first, or the link is no longer wanted. links_tick() dials
+		 * again when needed.
+		 */
 		dial_free(dl);
 }
 
@@ -210,8 +211,8 @@ void dial_lost(struct dial *dl, struct peer *p, bool was_up)
 	if (was_up)
 		dl->backoff = BACKOFF_MIN;
 	dl->refused = was_up ? 0 : dl->refused + 1;
-	dial_again(dl);
-	/* Once may be because the other side has dialled at the same time. */
+	dial_schedule_retry(dl);
+	/* A single failure may only mean that both sides dialled at the same time. */
 	if (dl->refused > 1)
 		link_failed(dl->node);
 }

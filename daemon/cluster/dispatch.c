@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Messages between nodes: checked, unpacked, handed on. */
+/*
+ * Passes messages from nodes to their handlers, and queues this node's messages to itself
+ * (dispatch.h).
+ */
 #include "daemon/cluster/dispatch.h"
 
 #include "common/cleanup.h"
@@ -39,23 +42,23 @@ int dispatch(struct mosixd *d, uint32_t from, uint16_t type, const uint8_t *body
 	return m ? call_handlers(d, from, type, m) : -EPROTO;
 }
 
-/* ------------------------------------------------------------------ to this node itself */
+/* ------------------------------------------------------------------ loopback */
 
-struct local_message {
-	struct local_message *next;
+struct loopback_message {
+	struct loopback_message *next;
 	uint16_t type;
 	size_t len;
 	uint8_t body[];
 };
 
-struct local {
+struct loopback {
 	struct ev_prepare prepare;
-	struct local_message *queue, *tail;
+	struct loopback_message *queue, *tail;
 };
 
-int local_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
+int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
 {
-	struct local_message *m = malloc(sizeof(*m) + len);
+	struct loopback_message *m = malloc(sizeof(*m) + len);
 
 	if (!m)
 		return -ENOMEM;
@@ -72,9 +75,9 @@ int local_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
 	return 0;
 }
 
-static struct local_message *local_take(struct local *l)
+static struct loopback_message *loopback_dequeue(struct loopback *l)
 {
-	struct local_message *m = l->queue;
+	struct loopback_message *m = l->queue;
 
 	if (m) {
 		l->queue = m->next;
@@ -84,42 +87,42 @@ static struct local_message *local_take(struct local *l)
 	return m;
 }
 
-static void local_run(struct ev_loop *loop, struct ev_prepare *w, int revents)
+static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int revents)
 {
 	struct mosixd *d = w->data;
-	struct local_message *m;
+	struct loopback_message *m;
 	int r;
 
 	(void)loop;
 	(void)revents;
-	while ((m = local_take(d->local))) {
+	while ((m = loopback_dequeue(d->local))) {
 		r = dispatch(d, d->config.self, m->type, m->body, m->len);
 		if (r < 0)
-			log_err("A message of type %s to this node itself is not valid",
+			log_err("This node sent itself an invalid message of type %s",
 				message_name(m->type));
 		free(m);
 	}
 }
 
-int local_new(struct mosixd *d)
+int loopback_new(struct mosixd *d)
 {
 	d->local = calloc(1, sizeof(*d->local));
 	if (!d->local)
 		return -ENOMEM;
-	ev_prepare_init(&d->local->prepare, local_run);
+	ev_prepare_init(&d->local->prepare, loopback_dispatch);
 	d->local->prepare.data = d;
 	ev_prepare_start(d->loop, &d->local->prepare);
 	return 0;
 }
 
-void local_free(struct mosixd *d)
+void loopback_free(struct mosixd *d)
 {
-	struct local_message *m;
+	struct loopback_message *m;
 
 	if (!d->local)
 		return;
 	ev_prepare_stop(d->loop, &d->local->prepare);
-	while ((m = local_take(d->local)))
+	while ((m = loopback_dequeue(d->local)))
 		free(m);
 	free(d->local);
 	d->local = NULL;

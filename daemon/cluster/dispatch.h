@@ -20,7 +20,7 @@ struct message_handler {
 	int (*handle)(struct mosixd *d, uint32_t from, void *m);
 };
 
-/* The body of a message that is no protobuf. */
+/* The body of a message that is not a protobuf message. */
 struct raw_message {
 	const uint8_t *body;
 	size_t len;
@@ -36,9 +36,9 @@ struct raw_message {
 /* Returns 0, or -EPROTO if @from has broken the protocol: the caller drops the link. */
 int dispatch(struct mosixd *d, uint32_t from, uint16_t type, const uint8_t *body, size_t len);
 
-int local_new(struct mosixd *d);
-void local_free(struct mosixd *d);
-/* Queues a message from this node to itself. The loop dispatches it. */
-int local_send(struct mosixd *d, uint16_t type, const void *body, size_t len);
+int loopback_new(struct mosixd *d);
+void loopback_free(struct mosixd *d);
+/* Queues a message from this node to itself. The event loop dispatches it later. */
+int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Drops nodes that leave for good. */
+/* Polls a departing node until it is gone, then removes it from gossip and listings (forget.h). */
 #include "daemon/cluster/forget.h"
 
 #include "common/log.h"
@@ -12,8 +12,8 @@
 #include <utlist.h>
 
 #define PAUSE_SECONDS 0.5
-#define TRIES 240 /* a node that is still there after two minutes has changed its mind */
-#define AT_ONCE 1024
+#define TRIES 240 /* give up if the node is still there after two minutes */
+#define LEAVING_MAX 1024
 
 struct leaving {
 	struct mosixd *d;
@@ -23,32 +23,30 @@ struct leaving {
 	struct leaving *next;
 };
 
-static struct leaving *list;
+static struct leaving *leaving_nodes;
 
 static void leaving_free(struct leaving *l)
 {
 	ev_timer_stop(l->d->loop, &l->timer);
-	LL_DELETE(list, l);
+	LL_DELETE(leaving_nodes, l);
 	free(l);
 }
 
-static bool is_gone(const struct node *n)
+static bool is_node_gone(const struct node *n)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-
-	return !n->peer && s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT;
+	return !n->peer && !gossip_io_is_alive(n);
 }
 
-static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct leaving *l = w->data;
 	struct node *n = nodes_find(l->d, l->number);
 
 	(void)loop;
 	(void)revents;
-	if (n && !is_gone(n) && ++l->tries < TRIES)
+	if (n && !is_node_gone(n) && ++l->tries < TRIES)
 		return;
-	if (n && is_gone(n) && !n->in_map) {
+	if (n && is_node_gone(n) && !n->in_map) {
 		log_info("%s has left the cluster for good", node_title(l->d, n->number));
 		gossip_io_forget(n);
 		n->found = false;
@@ -62,16 +60,16 @@ static int leaving_new(struct mosixd *d, uint32_t number)
 	struct leaving *l;
 	int count;
 
-	LL_COUNT(list, l, count);
-	l = count < AT_ONCE ? calloc(1, sizeof(*l)) : NULL;
+	LL_COUNT(leaving_nodes, l, count);
+	l = count < LEAVING_MAX ? calloc(1, sizeof(*l)) : NULL;
 	if (!l)
 		return -ENOMEM;
 	l->d = d;
 	l->number = number;
-	ev_timer_init(&l->timer, on_timer, 0.0, PAUSE_SECONDS);
+	ev_timer_init(&l->timer, leaving_on_timer, 0.0, PAUSE_SECONDS);
 	l->timer.data = l;
 	ev_timer_start(d->loop, &l->timer);
-	LL_PREPEND(list, l);
+	LL_PREPEND(leaving_nodes, l);
 	return 0;
 }
 

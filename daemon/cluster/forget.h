@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nodes that leave for good: this node drops them from its table as soon as they are gone, instead
- * of showing them as left or dead for a time. Nodes of the map stay until the map changes.
+ * Forgets nodes that leave the cluster for good: this node drops them as soon as they are gone,
+ * instead of listing them as left or dead for a while. Nodes in the map stay until the map changes.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_FORGET_H
 #define MOSIX_DAEMON_CLUSTER_FORGET_H
@@ -11,7 +11,7 @@
 struct mosixd;
 struct requester;
 
-/* The node with the number m->value leaves, or has left. Only for root. */
+/* Handles the request to forget node m->value, which is leaving or has left. Only for root. */
 void forget_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m);
 
 #endif

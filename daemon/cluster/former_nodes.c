@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that the map no longer names. */
+/*
+ * Remembers the nodes that were removed from the map, and filters them out of gossip
+ * (former_nodes.h).
+ */
 #include "daemon/cluster/former_nodes.h"
 
 #include "common/cleanup.h"
@@ -13,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A line for each node: NUMBER ADDRESS map|former */
+/* The file has one line per node: NUMBER ADDRESS map|former */
 #define NODES_FILE CONF_STATE "/nodes"
 #define LINE_SIZE 40
 #define FILE_SIZE_MAX (65535 * LINE_SIZE)
@@ -25,7 +28,7 @@ static void read_file(void (*take)(void *arg, uint32_t number, struct in_addr ad
 	_cleanup_free_ char *text = NULL;
 	char *rest, *line;
 
-	/* Without it, nothing is known of an earlier map. */
+	/* A missing file means that no earlier map is known. */
 	if (file_read_at(AT_FDCWD, NODES_FILE, FILE_SIZE_MAX, &text, NULL) < 0)
 		return;
 	for (rest = text; (line = strsep(&rest, "\n"));) {
@@ -39,7 +42,7 @@ static void read_file(void (*take)(void *arg, uint32_t number, struct in_addr ad
 	}
 }
 
-static void take_node(void *arg, uint32_t number, struct in_addr addr, bool in_map)
+static void restore_node(void *arg, uint32_t number, struct in_addr addr, bool in_map)
 {
 	struct node *n = nodes_get(arg, number);
 
@@ -52,7 +55,7 @@ static void take_node(void *arg, uint32_t number, struct in_addr addr, bool in_m
 
 void former_nodes_load(struct mosixd *d)
 {
-	read_file(take_node, d);
+	read_file(restore_node, d);
 }
 
 static int write_file(const char *text, size_t len)
@@ -86,9 +89,9 @@ void former_nodes_save(struct mosixd *d)
 			 NODES_FILE, strerror(-r));
 }
 
-/* ------------------------------------------------------------------ what is heard of them */
+/* ------------------------------------------------------------------ filtering gossip */
 
-bool former_node_is(struct mosixd *d, uint32_t number, struct in_addr addr)
+bool is_former_node(struct mosixd *d, uint32_t number, struct in_addr addr)
 {
 	const struct node *n = nodes_find(d, number);
 
@@ -101,34 +104,12 @@ void former_nodes_filter(struct mosixd *d, struct gossip_unpacked *u)
 	uint32_t used = 0;
 
 	for (uint32_t i = 0; i < u->dg.entry_count; i++)
-		if (!former_node_is(d, u->entries[i].facts.node, any))
+		if (!is_former_node(d, u->entries[i].facts.node, any))
 			u->entries[used++] = u->entries[i];
 	u->dg.entry_count = used;
 	used = 0;
 	for (uint32_t i = 0; i < u->dg.update_count; i++)
-		if (!former_node_is(d, u->updates[i].node, any))
+		if (!is_former_node(d, u->updates[i].node, any))
 			u->updates[used++] = u->updates[i];
 	u->dg.update_count = used;
-}
-
-struct number_search {
-	uint32_t number;
-	bool found;
-};
-
-static void compare(void *arg, uint32_t number, struct in_addr addr, bool in_map)
-{
-	struct number_search *s = arg;
-
-	(void)addr;
-	(void)in_map;
-	s->found |= number == s->number;
-}
-
-bool former_map_has(uint32_t number)
-{
-	struct number_search s = {.number = number};
-
-	read_file(compare, &s);
-	return s.found;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Cards: which machine has which number, address and name. A node gives its own to whomever it
- * meets, and those of others to whoever asks. For nodes of the map, the map's word counts.
+ * Exchanges cards, which map a node number to a machine's identity, address and name. A node sends
+ * its own card to each node that it meets, and other nodes' cards on request; the map overrides
+ * cards. This file also resolves duplicate numbers and assigns numbers to joining machines.
  */
 #include "daemon/cluster/gossip_io_priv.h"
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/former_nodes.h"
@@ -52,13 +54,16 @@ void card_send(struct gossip_io *io, uint32_t to)
 		send_card_of(io, to, self);
 }
 
-/* Of a node that is known to exist and cannot be reached: @whom, who spoke of it, or anybody. */
-void card_ask(struct gossip_io *io, uint32_t about, uint32_t whom)
+/*
+ * Requests the card of node @about, whose address is unknown. Asks @whom, which mentioned the node,
+ * or else a random live node.
+ */
+void card_request(struct gossip_io *io, uint32_t about, uint32_t whom)
 {
 	struct node *n = nodes_get(io->d, about), *other = whom ? nodes_find(io->d, whom) : NULL;
 	uint8_t body[SESSION_BODY_MIN] = {CARD_ASK};
 	uint16_t number = htole16((uint16_t)about);
-	int64_t now = gossip_now_ms();
+	int64_t now = clock_ms();
 
 	if (!n || n->self || n->former || now - n->asked_ms < ASK_PAUSE_MS)
 		return;
@@ -71,11 +76,14 @@ void card_ask(struct gossip_io *io, uint32_t about, uint32_t whom)
 	gossip_net_send(io, other->number, body, sizeof(body));
 }
 
-/* ------------------------------------------------------------------ two with one number */
+/* ------------------------------------------------------------------ duplicate numbers */
 
-/* Does the machine that we know keep the number? The map decides, then who has jobs, then who was
- * there first, then the identity: everybody who sees both comes to the same. */
-static bool keeps(const struct node *n, const struct card *c)
+/*
+ * Returns true if the known machine @n keeps its number against the machine of card @c. The
+ * criteria are, in order: the map, having jobs, the earlier start, the lower identity. Every node
+ * that sees both machines reaches the same result.
+ */
+static bool has_precedence(const struct node *n, const struct card *c)
 {
 	uint32_t incarnation;
 
@@ -89,7 +97,7 @@ static bool keeps(const struct node *n, const struct card *c)
 	return n->identity < c->identity;
 }
 
-static void tell_conflict(struct gossip_io *io, const struct card *loser)
+static void send_conflict(struct gossip_io *io, const struct card *loser)
 {
 	const struct sockaddr_in sin = {
 		.sin_family = AF_INET, .sin_addr = loser->addr, .sin_port = htons(loser->port)};
@@ -99,12 +107,10 @@ static void tell_conflict(struct gossip_io *io, const struct card *loser)
 	gossip_net_send_addr(io, loser->number, &sin, body, sizeof(body));
 }
 
-static bool in_conflict(struct gossip_io *io, const struct node *n, const struct card *c)
+static bool is_in_conflict(struct gossip_io *io, const struct node *n, const struct card *c)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-
 	return n->identity && n->identity != c->identity && n->addr.s_addr != c->addr.s_addr &&
-	       (s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT) && io->d->gossip;
+	       gossip_io_is_alive(n) && io->d->gossip;
 }
 
 static void on_conflict(struct gossip_io *io, uint32_t number, uint64_t identity)
@@ -117,7 +123,7 @@ static void on_conflict(struct gossip_io *io, uint32_t number, uint64_t identity
 			io->d->config.self);
 		return;
 	}
-	log_warn("Another machine has number %u: this one takes another", io->d->config.self);
+	log_warn("Another machine has number %u: restarting with a new number", io->d->config.self);
 	(void)identity_save(io->identity, 0, NULL);
 	ev_break(io->d->loop, EVBREAK_ALL);
 	io->d->restart = true;
@@ -130,23 +136,23 @@ static void on_card(struct gossip_io *io, uint32_t from, const struct card *c)
 	struct node *n = nodes_get(io->d, c->number);
 	struct in_addr addr = c->addr;
 
-	/* Others may not have read the new map yet. */
+	/* Ignore other nodes' cards about a former node: they may not have the new map yet. */
 	if (!n || n->self || (n->former && from != c->number))
 		return;
-	if (in_conflict(io, n, c)) {
+	if (is_in_conflict(io, n, c)) {
 		struct card known = {.number = n->number,
 				     .identity = n->identity,
 				     .addr = n->addr,
 				     .port = n->port};
-		bool stays = keeps(n, c);
+		bool stays = has_precedence(n, c);
 
-		tell_conflict(io, stays ? c : &known);
+		send_conflict(io, stays ? c : &known);
 		node_set_problem(n, "two machines have its number: %s and another",
 				 inet_ntoa(n->addr));
 		if (stays)
 			return;
 	}
-	/* What others tell of it must not undo what itself said. */
+	/* A second-hand card must not override what is already known. */
 	if (from != c->number && n->identity && node_is_known(n))
 		return;
 	n->identity = c->identity;
@@ -154,10 +160,10 @@ static void on_card(struct gossip_io *io, uint32_t from, const struct card *c)
 	if (!addr.s_addr)
 		addr = n->addr;
 	if (addr.s_addr)
-		nodes_found(n, addr, c->port, c->name);
+		node_set_found(n, addr, c->port, c->name);
 }
 
-static void on_ask(struct gossip_io *io, uint32_t from, uint32_t number)
+static void on_card_request(struct gossip_io *io, uint32_t from, uint32_t number)
 {
 	const struct node *n = nodes_find(io->d, number);
 
@@ -198,7 +204,7 @@ bool card_receive(struct gossip_io *io, const struct session_opened *o)
 			on_card(io, o->from, &c);
 		return true;
 	case CARD_ASK:
-		on_ask(io, o->from, (uint32_t)o->body[1] | (uint32_t)o->body[2] << 8);
+		on_card_request(io, o->from, (uint32_t)o->body[1] | (uint32_t)o->body[2] << 8);
 		return true;
 	case CARD_CONFLICT:
 		if (claim_unpack(o->body, o->len, CARD_CONFLICT, &number, &identity))
@@ -212,17 +218,20 @@ bool card_receive(struct gossip_io *io, const struct session_opened *o)
 	}
 }
 
-/* ------------------------------------------------------------------ who asks for a number */
+/* ------------------------------------------------------------------ assigning numbers */
 
-static bool is_free(struct mosixd *d, uint32_t number, uint64_t identity)
+static bool is_number_free(struct mosixd *d, uint32_t number, uint64_t identity)
 {
 	const struct node *n = nodes_find(d, number);
 
 	return number && (!n || (!n->in_map && !n->self && n->identity == identity));
 }
 
-/* The number that it had. A machine that keeps nothing over a boot (@forgetful) still has its
- * address; another one may have got that of a node that is away. */
+/*
+ * Returns the number that the machine had before, or 0. A machine that loses its state at each boot
+ * (@forgetful) is recognised by its address. Other machines are not, because they may have
+ * inherited the address of an absent node.
+ */
 static uint32_t earlier_number(struct mosixd *d, uint64_t identity, struct in_addr addr,
 			       bool forgetful)
 {
@@ -249,7 +258,7 @@ static uint32_t choose_number(struct mosixd *d, uint32_t wanted, uint64_t identi
 	for (int i = 0; i < 1000; i++) {
 		uint16_t random;
 
-		if (is_free(d, wanted, identity))
+		if (is_number_free(d, wanted, identity))
 			return wanted;
 		if (key_random((uint8_t *)&random, sizeof(random)) < 0)
 			return 0;
@@ -258,8 +267,8 @@ static uint32_t choose_number(struct mosixd *d, uint32_t wanted, uint64_t identi
 	return 0;
 }
 
-void card_stranger(struct gossip_io *io, const struct session_opened *o,
-		   const struct sockaddr_in *from)
+void card_answer_join(struct gossip_io *io, const struct session_opened *o,
+		      const struct sockaddr_in *from)
 {
 	uint8_t body[JOIN_ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
 	uint32_t wanted, counter = htole32(o->counter);

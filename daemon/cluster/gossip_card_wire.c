@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Cards and numbers as bytes. */
+/* Packs and unpacks cards, claims and refusals (gossip_card_wire.h). */
 #include "daemon/cluster/gossip_card_wire.h"
 
 #include <ctype.h>
@@ -25,7 +25,7 @@ size_t card_pack(const struct card *c, uint8_t *p)
 	return CARD_SIZE + len;
 }
 
-static bool name_ok(const char *name)
+static bool is_name_valid(const char *name)
 {
 	for (; *name; name++)
 		if (!isalnum((unsigned char)*name) && !strchr(".-_", *name))
@@ -53,7 +53,7 @@ bool card_unpack(const uint8_t *p, size_t len, struct card *c)
 	c->identity = le64toh(identity);
 	c->incarnation = le32toh(incarnation);
 	c->busy = p[21];
-	return c->number && c->port && strlen(c->name) == p[22] && name_ok(c->name);
+	return c->number && c->port && strlen(c->name) == p[22] && is_name_valid(c->name);
 }
 
 void claim_pack(uint8_t *p, enum card_kind kind, uint32_t number, uint64_t whose)
@@ -96,7 +96,7 @@ bool refusal_unpack(const uint8_t *p, size_t len, char *ret)
 
 	if (len < 2 || len > REFUSAL_MAX || p[0] != CARD_REFUSAL)
 		return false;
-	/* Short ones are filled up with zeros. */
+	/* Short bodies are padded with zeros. */
 	for (; n < len - 1 && p[1 + n]; n++) {
 		if (p[1 + n] < ' ' || p[1 + n] > '~')
 			return false;

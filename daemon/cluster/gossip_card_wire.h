@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Cards, and who says which number is whose, as bodies of datagrams. No I/O. */
+/*
+ * The wire format of the datagram bodies that mosixd adds to gossip: cards (a node's identity,
+ * address and name), claims to node numbers, and refusals of links. No I/O.
+ */
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
 
@@ -15,7 +18,7 @@ enum card_kind {
 	JOIN_ASK,
 	JOIN_ANSWER,
 	CARD_CONFLICT,
-	CARD_REFUSAL, /* why the sender refuses links of the receiver: a sentence */
+	CARD_REFUSAL, /* text: why the sender refuses the receiver's links */
 };
 
 enum {
@@ -29,29 +32,34 @@ enum {
 struct card {
 	uint32_t number;
 	uint64_t identity;
-	struct in_addr addr; /* 0: as the receiver sees it */
+	struct in_addr addr; /* 0: use the address that the receiver sees */
 	uint16_t port;
 	uint32_t incarnation;
-	bool busy; /* has jobs or guests: cannot have another number */
+	bool busy; /* has jobs or copies, so cannot change its number */
 	char name[CARD_NAME_MAX + 1];
 };
 
-/* @p: CARD_MAX bytes. How many it takes. */
+/* Writes @c to @p, which has room for CARD_MAX bytes. Returns the length. */
 size_t card_pack(const struct card *c, uint8_t *p);
-/* False: not a card. */
+/* Returns false if @p is not a valid card. */
 bool card_unpack(const uint8_t *p, size_t len, struct card *c);
 
-/* So begin JOIN_ASK and CARD_CONFLICT, with the identity that wants the number or is not to have
- * it, and JOIN_ANSWER, with the session of who asked. @p: CLAIM_SIZE bytes. The next byte of
- * JOIN_ASK is 1 if the machine keeps nothing over a boot, its identity neither. */
+/*
+ * Writes a claim of CLAIM_SIZE bytes to @p. Three kinds of body begin with one; @whose is:
+ *
+ * - JOIN_ASK: the identity that wants @number. The next byte is 1 if the machine loses its state,
+ *   and so its identity, at each boot.
+ * - CARD_CONFLICT: the identity that must give up @number.
+ * - JOIN_ANSWER: the session of the machine that asked.
+ */
 void claim_pack(uint8_t *p, enum card_kind kind, uint32_t number, uint64_t whose);
-/* False: not of that kind, or too short. */
+/* Returns false if the body is too short or not of @kind. */
 bool claim_unpack(const uint8_t *p, size_t len, enum card_kind kind, uint32_t *ret_number,
 		  uint64_t *ret_whose);
 
-/* @p: REFUSAL_MAX bytes, of which so many are used. */
+/* Writes @text to @p, which has room for REFUSAL_MAX bytes. Returns the length. */
 size_t refusal_pack(uint8_t *p, const char *text);
-/* False: it is none, or not to be shown. @ret: REFUSAL_MAX bytes. */
+/* Copies the text to @ret (REFUSAL_MAX bytes). Returns false unless it is a printable refusal. */
 bool refusal_unpack(const uint8_t *p, size_t len, char *ret);
 
 #endif

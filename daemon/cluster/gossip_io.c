@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Gossip in the daemon: its time, its news, and what it knows. */
+/*
+ * Runs the gossip protocol from the event loop, and applies its news about nodes to the node table
+ * and the links (gossip_io.h).
+ */
 #include "daemon/cluster/gossip_io_priv.h"
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
@@ -17,15 +21,10 @@
 #include <time.h>
 
 #define STEP_SECONDS (GOSSIP_STEP_MS / 1000.0)
-#define SEEDS_ALONE 4   /* ticks between tries of the seeds while this node is alone */
-#define SEEDS_OTHER 120 /* … and otherwise, lest two parts never hear of each other */
+#define SEEDS_ALONE 4   /* ticks between pings to the seeds while this node is alone */
+#define SEEDS_OTHER 120 /* the same otherwise, so that a split cluster reunites */
 
-int64_t gossip_now_ms(void)
-{
-	return clock_usec() / 1000;
-}
-
-/* ------------------------------------------------------------------ actions of gossip */
+/* ------------------------------------------------------------------ output of gossip */
 
 static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 {
@@ -37,7 +36,7 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 		gossip_net_send(io, to, body, len);
 }
 
-/* Who hears of them may ask gossip for more: they wait until it has returned. */
+/* Queues the news until gossip has returned, because handling it may call into gossip again. */
 static void on_news(void *arg, const struct gossip_news *news)
 {
 	struct gossip_io *io = arg;
@@ -68,7 +67,7 @@ static void handle_news(struct gossip_io *io, const struct gossip_news *news)
 	if (!n || n->self)
 		return;
 	if (!node_is_known(n))
-		card_ask(io, n->number, news->from);
+		card_request(io, n->number, news->from);
 	if (news->is == GOSSIP_SUSPECT)
 		log_debug("%s is suspected to be dead", node_title(io->d, n->number));
 	else if (news->was != GOSSIP_SUSPECT || news->is != GOSSIP_ALIVE)
@@ -86,7 +85,7 @@ static void handle_news(struct gossip_io *io, const struct gossip_news *news)
 
 static void handle_all_news(struct gossip_io *io)
 {
-	/* One may bring more. */
+	/* Handling one item may append more and move the array. */
 	for (size_t i = 0; i < io->news_count; i++) {
 		struct gossip_news news = io->news[i];
 
@@ -95,9 +94,9 @@ static void handle_all_news(struct gossip_io *io)
 	io->news_count = 0;
 }
 
-/* ------------------------------------------------------------------ events for gossip */
+/* ------------------------------------------------------------------ input to gossip */
 
-static void try_seeds(struct gossip_io *io)
+static void ping_seeds(struct gossip_io *io)
 {
 	const struct conf *c = &io->d->config.conf;
 	const struct gossip_datagram ping = {.kind = GOSSIP_PING,
@@ -117,29 +116,29 @@ static void try_seeds(struct gossip_io *io)
 
 		const struct node *n = nodes_find_addr(io->d, sin.sin_addr);
 
-		/* One that is dead may have come back, alone with its own seeds gone. */
+		/* A dead seed may have come back and be alone, if its own seeds are gone. */
 		if (alone || !n || gossip_io_state(n, NULL) != GOSSIP_ALIVE)
 			gossip_net_send_addr(io, 0, &sin, body, len);
 	}
 }
 
-static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct gossip_io *io = w->data;
 	struct node_facts own;
 
 	(void)loop;
 	(void)revents;
-	load_facts(io->d, 0, &own);
+	advertised_load_facts(io->d, 0, &own);
 	gossip_set_facts(io->g, &own);
-	gossip_tick(io->g, gossip_now_ms());
-	try_seeds(io);
+	gossip_tick(io->g, clock_ms());
+	ping_seeds(io);
 	handle_all_news(io);
 	links_tick(io->d);
 	dead_nodes_tick(io->d);
 }
 
-void gossip_io_datagram(struct gossip_io *io, const struct session_opened *o)
+void gossip_io_receive(struct gossip_io *io, const struct session_opened *o)
 {
 	static struct gossip_unpacked u;
 	size_t len = o->len;
@@ -150,18 +149,18 @@ void gossip_io_datagram(struct gossip_io *io, const struct session_opened *o)
 		return;
 	u.dg.from = o->from;
 	former_nodes_filter(io->d, &u);
-	gossip_receive(io->g, gossip_now_ms(), &u.dg);
+	gossip_receive(io->g, clock_ms(), &u.dg);
 	handle_all_news(io);
 }
 
-void gossip_io_met(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr)
+void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr)
 {
 	struct node *n = nodes_get(io->d, number);
 
 	if (!n)
 		return;
 	if (!node_is_known(n))
-		nodes_found(n, addr->sin_addr, ntohs(addr->sin_port), NULL);
+		node_set_found(n, addr->sin_addr, ntohs(addr->sin_port), NULL);
 	(void)gossip_add(io->g, number, false, n->in_map);
 }
 
@@ -187,7 +186,7 @@ int gossip_io_rekey(struct mosixd *d, const uint8_t key[KEY_SIZE])
 		return r;
 	sessions_free(io->sessions);
 	io->sessions = s;
-	/* Their counters are those of the old session. */
+	/* The saved datagrams carry counters of the old session. */
 	memset(io->sent, 0, sizeof(io->sent));
 	return 0;
 }
@@ -198,9 +197,9 @@ void gossip_io_forget(struct node *n)
 		gossip_remove(n->d->gossip->g, n->number);
 }
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ start and stop */
 
-static int start(struct mosixd *d, struct gossip_io *io, struct err *e)
+static int gossip_io_start(struct mosixd *d, struct gossip_io *io, struct err *e)
 {
 	struct gossip_config c;
 	uint64_t seed;
@@ -213,13 +212,15 @@ static int start(struct mosixd *d, struct gossip_io *io, struct err *e)
 	if (r == 0)
 		r = key_random((uint8_t *)&seed, sizeof(seed));
 	if (r < 0)
-		return err_sys(e, r, "Cannot seal gossip");
-	/* Higher than in every earlier life, unless the clock was set back: then the others say so
-	 * and it is raised. */
+		return err_sys(e, r, "Cannot set up encryption for gossip");
+	/*
+	 * The time serves as the incarnation, so it exceeds that of every earlier run. If the clock
+	 * was set back, gossip learns the old one from other nodes and raises it.
+	 */
 	gossip_config_init(&c, d->config.self, (uint32_t)time(NULL));
-	io->g = gossip_new(&c, seed, gossip_now_ms(), &io_ops, io);
+	io->g = gossip_new(&c, seed, clock_ms(), &io_ops, io);
 	if (!io->g)
-		return err_sys(e, -ENOMEM, "Cannot gossip");
+		return err_sys(e, -ENOMEM, "Cannot start gossip");
 	return gossip_net_open(d, e);
 }
 
@@ -229,12 +230,12 @@ int gossip_io_new(struct mosixd *d, struct err *e)
 	int r;
 
 	if (!io)
-		return err_sys(e, -ENOMEM, "Cannot gossip");
+		return err_sys(e, -ENOMEM, "Cannot start gossip");
 	io->d = d;
 	d->gossip = io;
-	ev_timer_init(&io->tick, on_tick, 0.0, STEP_SECONDS);
+	ev_timer_init(&io->tick, gossip_io_on_tick, 0.0, STEP_SECONDS);
 	io->tick.data = io;
-	r = start(d, io, e);
+	r = gossip_io_start(d, io, e);
 	if (r < 0)
 		return r;
 	gossip_io_sync(d);
@@ -260,10 +261,10 @@ void gossip_io_free(struct mosixd *d)
 void gossip_io_leave(struct mosixd *d)
 {
 	log_info("This node leaves the cluster");
-	gossip_leave(d->gossip->g, gossip_now_ms());
+	gossip_leave(d->gossip->g, clock_ms());
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ queries */
 
 enum gossip_state gossip_io_state(const struct node *n, uint32_t *ret_incarnation)
 {
@@ -274,13 +275,18 @@ enum gossip_state gossip_io_state(const struct node *n, uint32_t *ret_incarnatio
 	return gossip_state(n->d->gossip->g, n->number, ret_incarnation);
 }
 
+bool gossip_io_is_alive(const struct node *n)
+{
+	return is_up(gossip_io_state(n, NULL));
+}
+
 bool gossip_io_facts(const struct node *n, struct node_facts *ret)
 {
 	if (n->self) {
-		load_facts(n->d, 0, ret);
+		advertised_load_facts(n->d, 0, ret);
 		return true;
 	}
-	return n->d->gossip && gossip_facts_of(n->d->gossip->g, gossip_now_ms(), n->number, ret);
+	return n->d->gossip && gossip_facts_of(n->d->gossip->g, clock_ms(), n->number, ret);
 }
 
 uint32_t gossip_io_alive(struct mosixd *d)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the parts of gossip on the network share: gossip_io.c (time and news), gossip_net.c (the
- * socket), gossip_card.c (addresses and names), gossip_join.c (the own number). */
+/*
+ * Private to the files behind gossip_io.h: gossip_io.c (timer and news), gossip_net.c (the socket),
+ * gossip_card.c (addresses and names) and gossip_join.c (this node's number).
+ */
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
 
@@ -12,7 +14,7 @@
 
 #define JOIN_ASK_SIZE 24
 
-/* The last datagrams, which are sent again when their receiver turns out to have a new session. */
+/* This many recent datagrams are kept, to be resent if their receiver has a new session. */
 #define SENT_KEPT 8
 struct sent {
 	uint32_t counter;
@@ -30,33 +32,30 @@ struct gossip_io {
 	struct sent sent[SENT_KEPT];
 	unsigned int next_sent;
 	unsigned int ticks;
-	struct gossip_news *news; /* to be handled when gossip has returned */
+	struct gossip_news *news; /* queued until gossip has returned */
 	size_t news_count, news_size;
-	bool left;
 };
-
-int64_t gossip_now_ms(void);
 
 /* gossip_net.c */
 int gossip_net_open(struct mosixd *d, struct err *e);
 void gossip_net_close(struct gossip_io *io);
-/* Of a known address; else its card is asked for, and the datagram is lost. */
+/* Sends @body to node @to. If its address is unknown, drops @body and requests its card. */
 void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, size_t len);
 void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockaddr_in *addr,
 			  const uint8_t *body, size_t len);
 
 /* gossip_io.c */
-void gossip_io_datagram(struct gossip_io *io, const struct session_opened *o);
-/* A hello told that @number is at @addr. */
-void gossip_io_met(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr);
+void gossip_io_receive(struct gossip_io *io, const struct session_opened *o);
+/* Registers node @number, whose hello has arrived from @addr. */
+void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr);
 
 /* gossip_card.c */
 void card_send(struct gossip_io *io, uint32_t to);
-void card_ask(struct gossip_io *io, uint32_t about, uint32_t whom);
-/* True: it was one of the kinds of card_kind. */
+void card_request(struct gossip_io *io, uint32_t about, uint32_t whom);
+/* Handles a card, a request for one, a conflict or a refusal. Returns false for other bodies. */
 bool card_receive(struct gossip_io *io, const struct session_opened *o);
-/* A question from one that has no session. */
-void card_stranger(struct gossip_io *io, const struct session_opened *o,
-		   const struct sockaddr_in *from);
+/* Answers a JOIN_ASK, the only request that is accepted without a session. */
+void card_answer_join(struct gossip_io *io, const struct session_opened *o,
+		      const struct sockaddr_in *from);
 
 #endif

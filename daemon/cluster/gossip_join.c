@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The number of a node that no map names: what it had the last time, else what the seeds give it.
- * This is done before the daemon's loop runs, since the number is in everything.
+ * Chooses the number of a node that is not in the map: its previous number, or else one that a seed
+ * assigns. Runs before the event loop starts, because all parts of mosixd depend on the number.
  */
 #include "daemon/cluster/gossip_io_priv.h"
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/own_address.h"
@@ -36,9 +37,9 @@ static struct in_addr own_address(const struct conf *c)
 
 /* ------------------------------------------------------------------ asking the seeds */
 
-/* False: there is nobody but this node itself. */
-static bool ask_all(int fd, struct sessions *s, const struct conf *c, uint32_t wanted,
-		    uint64_t identity)
+/* Sends JOIN_ASK to every seed. Returns false if there is no seed but this node itself. */
+static bool send_join_requests(int fd, struct sessions *s, const struct conf *c, uint32_t wanted,
+			       uint64_t identity)
 {
 	bool others = false;
 	uint8_t body[JOIN_ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
@@ -61,8 +62,8 @@ static bool ask_all(int fd, struct sessions *s, const struct conf *c, uint32_t w
 	return others;
 }
 
-/* The number that an answer names; 0 = it is none, or not to this life's question. */
-static uint32_t take_answer(int fd, struct sessions *s)
+/* Reads a datagram. Returns the assigned number, or 0 unless it answers this session's request. */
+static uint32_t receive_join_answer(int fd, struct sessions *s)
 {
 	static struct session_opened o;
 	uint8_t in[SESSION_DATAGRAM_MAX + 1];
@@ -72,14 +73,14 @@ static uint32_t take_answer(int fd, struct sessions *s)
 
 	if (n <= 0 || n > SESSION_DATAGRAM_MAX)
 		return 0;
-	sessions_open(s, gossip_now_ms(), in, (size_t)n, &o);
+	sessions_open(s, clock_ms(), in, (size_t)n, &o);
 	if (o.verdict != SESSION_STRANGER || o.len < JOIN_ASK_SIZE ||
 	    !claim_unpack(o.body, o.len, JOIN_ANSWER, &number, &session))
 		return 0;
 	return sessions_is_own(s, session) ? number : 0;
 }
 
-/* 0 = nobody answers. */
+/* Returns the number that a seed assigns, or 0 if none answers. */
 static uint32_t ask_seeds(const struct config *c, uint32_t wanted, uint64_t identity)
 {
 	_cleanup_fd_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -90,51 +91,53 @@ static uint32_t ask_seeds(const struct config *c, uint32_t wanted, uint64_t iden
 		return 0;
 	for (int i = 0; i < ASK_TRIES && !number; i++) {
 		struct pollfd p = {.fd = fd, .events = POLLIN};
-		int64_t end = gossip_now_ms() + ASK_MS, left;
+		int64_t end = clock_ms() + ASK_MS, left;
 
-		if (!ask_all(fd, s, &c->conf, wanted, identity))
+		if (!send_join_requests(fd, s, &c->conf, wanted, identity))
 			break;
-		while (!number && (left = end - gossip_now_ms()) > 0 && poll(&p, 1, (int)left) > 0)
-			number = take_answer(fd, s);
+		while (!number && (left = end - clock_ms()) > 0 && poll(&p, 1, (int)left) > 0)
+			number = receive_join_answer(fd, s);
 	}
 	sessions_free(s);
 	return number;
 }
 
-static void look_at_record(void *found, void *record)
+static void note_running_job(void *found, void *record)
 {
 	const Mosix__JobRecord *m = record;
 
 	*(bool *)found |= m->state != MOSIX__JOB_STATE__JOB_ENDED;
 }
 
-/* A daemon that is restarted finds the jobs of the earlier one, which bear the old number. Of those
- * that have ended only the exit status is kept. */
-static bool has_jobs(const char *kind)
+/*
+ * Returns true if the journal holds a job that has not ended. Such jobs have the old node number in
+ * their ids. Ended jobs do not matter, as only their exit status is kept.
+ */
+static bool has_running_jobs(const char *kind)
 {
 	bool found = false;
 
-	(void)journal_read(kind, &mosix__job_record__descriptor, look_at_record, &found);
+	(void)journal_read(kind, &mosix__job_record__descriptor, note_running_job, &found);
 	return found;
 }
 
-/* The number that this machine had is now another one's in the map. */
+/* Gives up *@number, which the map now assigns to another machine. Fails if jobs still use it. */
 static int give_up_number(const struct config *c, uint32_t *number, struct err *e)
 {
-	if (has_jobs(JOURNAL_JOBS) || has_jobs(JOURNAL_DETACHED))
+	if (has_running_jobs(JOURNAL_JOBS) || has_running_jobs(JOURNAL_DETACHED))
 		return err_set(
 			e, -EEXIST,
 			"%s gives number %u, which this machine has, to another one, and jobs of "
 			"this machine still run: choose another number there",
 			c->conf.map_path, *number);
-	log_info("Number %u is now another node's in %s: this machine takes another", *number,
+	log_info("Number %u now belongs to another node in %s: choosing a new number", *number,
 		 c->conf.map_path);
 	*number = 0;
 	return 0;
 }
 
-/* Without an answer: the one that its address suggests, or the next that the map leaves free. */
-static uint32_t free_number(const struct config *c, uint32_t wanted)
+/* Returns the first number from @wanted on that the map leaves free, or 0. */
+static uint32_t next_unmapped_number(const struct config *c, uint32_t wanted)
 {
 	for (uint32_t i = 0; i < GOSSIP_NODE_MAX; i++) {
 		uint32_t n = (wanted + i - 1) % GOSSIP_NODE_MAX + 1;
@@ -163,7 +166,7 @@ int gossip_join(const struct config *c, uint32_t *ret_number, struct in_addr *re
 		r = give_up_number(c, &number, e);
 	if (r < 0)
 		return r;
-	wanted = free_number(c, wanted ? wanted : 1);
+	wanted = next_unmapped_number(c, wanted ? wanted : 1);
 	if (!number) {
 		number = ask_seeds(c, wanted, identity);
 		if (!number)

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The UDP socket of gossip. */
+/*
+ * Owns gossip's UDP socket: seals and sends datagrams, and passes received ones to gossip_io.c and
+ * gossip_card.c.
+ */
 #include "daemon/cluster/gossip_io_priv.h"
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
@@ -15,8 +19,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define HEADERS 28 /* of IPv4 and UDP, per datagram */
-#define AT_ONCE 64 /* datagrams, before others get their turn in the loop */
+#define HEADERS 28 /* bytes of IPv4 and UDP headers per datagram */
+#define AT_ONCE 64 /* datagrams to read before the loop moves on */
 
 static void count_datagram(struct gossip_io *io, bool sent, size_t len)
 {
@@ -26,8 +30,9 @@ static void count_datagram(struct gossip_io *io, bool sent, size_t len)
 
 /* ------------------------------------------------------------------ sending */
 
-/* A datagram that cannot be sent is lost, as any may be. */
-static void put(struct gossip_io *io, const struct sockaddr_in *addr, const uint8_t *out, int len)
+/* Ignores errors, since gossip tolerates lost datagrams. */
+static void send_datagram(struct gossip_io *io, const struct sockaddr_in *addr, const uint8_t *out,
+			  int len)
 {
 	if (len <= 0)
 		return;
@@ -48,7 +53,7 @@ void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockad
 	s->len = len;
 	memcpy(s->body, body, len);
 	n = sessions_close(io->sessions, to, body, len, out, &s->counter);
-	put(io, addr, out, n);
+	send_datagram(io, addr, out, n);
 }
 
 void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, size_t len)
@@ -59,7 +64,7 @@ void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, siz
 	if (n && n->former)
 		return;
 	if (!n || !node_is_known(n)) {
-		card_ask(io, to, 0);
+		card_request(io, to, 0);
 		return;
 	}
 	addr.sin_addr = n->addr;
@@ -69,8 +74,8 @@ void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, siz
 
 /* ------------------------------------------------------------------ receiving */
 
-static void send_again(struct gossip_io *io, const struct session_opened *o,
-		       const struct sockaddr_in *from)
+static void resend_datagram(struct gossip_io *io, const struct session_opened *o,
+			    const struct sockaddr_in *from)
 {
 	struct sent s;
 
@@ -84,48 +89,49 @@ static void send_again(struct gossip_io *io, const struct session_opened *o,
 	}
 }
 
-/* Sealed by a mosixd, but with another key. Anybody can forge that: it says something only of a
- * node that does not answer otherwise. */
-static void on_foreign(struct gossip_io *io, const struct sockaddr_in *from)
+/*
+ * Handles a datagram that was sealed with another key. Anybody can forge one, so the problem is
+ * noted only for a node that does not answer otherwise.
+ */
+static void on_wrong_key(struct gossip_io *io, const struct sockaddr_in *from)
 {
 	struct node *n = nodes_find_addr(io->d, from->sin_addr);
-	enum gossip_state s = n ? gossip_io_state(n, NULL) : GOSSIP_ALIVE;
 
-	if (n && !n->self && !n->peer && s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT)
+	if (n && !n->self && !n->peer && !gossip_io_is_alive(n))
 		node_set_problem(n, NODE_OTHER_KEY);
 }
 
-static void receive(struct gossip_io *io, const uint8_t *in, size_t len,
-		    const struct sockaddr_in *from)
+static void handle_datagram(struct gossip_io *io, const uint8_t *in, size_t len,
+			    const struct sockaddr_in *from)
 {
 	static struct session_opened o;
 	uint8_t out[SESSION_DATAGRAM_MAX];
 	int n;
 
 	count_datagram(io, false, len);
-	sessions_open(io->sessions, gossip_now_ms(), in, len, &o);
+	sessions_open(io->sessions, clock_ms(), in, len, &o);
 	if (o.foreign)
-		on_foreign(io, from);
-	if (o.verdict != SESSION_DROP && former_node_is(io->d, o.from, from->sin_addr))
+		on_wrong_key(io, from);
+	if (o.verdict != SESSION_DROP && is_former_node(io->d, o.from, from->sin_addr))
 		return;
-	/* One answer to one datagram: who asks for a number gets that. */
+	/* Send one reply per datagram: a joining machine gets its number instead of a hello. */
 	if (o.hello && o.from) {
 		n = sessions_hello(io->sessions, &o, out);
-		put(io, from, out, n);
+		send_datagram(io, from, out, n);
 	}
 	switch (o.verdict) {
 	case SESSION_DROP:
 		io->d->counters.gossip_refused++;
 		break;
 	case SESSION_TAKE:
-		gossip_io_datagram(io, &o);
+		gossip_io_receive(io, &o);
 		break;
 	case SESSION_STRANGER:
-		card_stranger(io, &o, from);
+		card_answer_join(io, &o, from);
 		break;
 	case SESSION_KNOWN:
-		gossip_io_met(io, o.from, from);
-		send_again(io, &o, from);
+		gossip_io_add_node(io, o.from, from);
+		resend_datagram(io, &o, from);
 		card_send(io, o.from);
 		break;
 	}
@@ -143,7 +149,7 @@ static bool receive_one(struct gossip_io *io)
 	if (n < 0)
 		return errno == EINTR || errno == ECONNREFUSED;
 	if (n <= SESSION_DATAGRAM_MAX && len == sizeof(from) && from.sin_family == AF_INET)
-		receive(io, in, (size_t)n, &from);
+		handle_datagram(io, in, (size_t)n, &from);
 	return true;
 }
 

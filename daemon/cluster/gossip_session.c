@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sessions of gossip datagrams. */
+/* Seals and opens gossip datagrams, and tracks each node's session (gossip_session.h). */
 #include "daemon/cluster/gossip_session.h"
 
 #include "common/net/seal.h"
@@ -12,19 +12,19 @@
 #define MAGIC "MXG\1"
 #define INNER (2 + 8)
 #define HELLO_BODY (1 + 8 + 4)
-#define ASKED 8           /* datagrams to one node that a hello may answer */
-#define HELLO_PAUSE_MS 50 /* per node */
-#define HELLOS_SAVED 64   /* for all */
-#define HELLOS_PER_MS 10  /* 1 per so many */
+#define ASKED 8           /* recent datagrams per node that a hello may answer */
+#define HELLO_PAUSE_MS 50 /* between hellos to one node */
+#define HELLO_BURST 64    /* largest burst of hellos, to all nodes */
+#define HELLO_COST_MS 10  /* sustained rate: one hello per this many ms */
 
 struct peer_session {
-	uint32_t node;    /* 0: those at addresses whose number is not known */
+	uint32_t node;    /* 0 stands for all addresses with unknown numbers */
 	uint64_t session; /* 0 = not known */
-	uint32_t highest; /* counter */
-	uint64_t seen;    /* bit n: highest - n was there */
+	uint32_t highest; /* highest counter received */
+	uint64_t seen;    /* bit n: counter highest - n was received */
 	uint32_t asked[ASKED];
 	unsigned int next;
-	int64_t hello_ms; /* of the last hello to it */
+	int64_t hello_ms; /* when the last hello was sent to the node */
 	UT_hash_handle hh;
 };
 
@@ -34,7 +34,7 @@ struct sessions {
 	uint64_t session;
 	uint32_t counter;
 	struct peer_session *peers;
-	int64_t hellos; /* that may be sent, in ms of saved up time */
+	int64_t hellos; /* token bucket for hellos, in ms of credit */
 	int64_t hellos_at;
 };
 
@@ -46,7 +46,7 @@ int sessions_new(struct sessions **ret, const uint8_t key[KEY_SIZE], uint32_t se
 	if (!s)
 		return -ENOMEM;
 	s->self = self;
-	s->hellos = HELLOS_SAVED * HELLOS_PER_MS;
+	s->hellos = HELLO_BURST * HELLO_COST_MS;
 	r = seal_new(&s->seal, key);
 	do {
 		if (r == 0)
@@ -75,7 +75,7 @@ struct sessions *sessions_free(struct sessions *s)
 	return NULL;
 }
 
-static struct peer_session *find(const struct sessions *s, uint32_t node)
+static struct peer_session *peer_session_find(const struct sessions *s, uint32_t node)
 {
 	struct peer_session *p;
 
@@ -83,10 +83,10 @@ static struct peer_session *find(const struct sessions *s, uint32_t node)
 	return p;
 }
 
-/* Nodes have 16 bit numbers: there is an end to them. */
-static struct peer_session *get(struct sessions *s, uint32_t node)
+/* Finds or adds the entry for @node. The table is bounded, as node numbers have 16 bits. */
+static struct peer_session *peer_session_get(struct sessions *s, uint32_t node)
 {
-	struct peer_session *p = find(s, node);
+	struct peer_session *p = peer_session_find(s, node);
 
 	if (p)
 		return p;
@@ -101,7 +101,7 @@ static struct peer_session *get(struct sessions *s, uint32_t node)
 
 bool sessions_known(const struct sessions *s, uint32_t node)
 {
-	const struct peer_session *p = find(s, node);
+	const struct peer_session *p = peer_session_find(s, node);
 
 	return p && p->session;
 }
@@ -137,13 +137,13 @@ static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, s
 	if (seal_encrypt(s->seal, nonce, out, SESSION_HEAD, in, INNER + body_len,
 			 out + SESSION_HEAD) < 0)
 		return -EIO;
-	return (int)(SESSION_AROUND + body_len);
+	return (int)(SESSION_OVERHEAD + body_len);
 }
 
 int sessions_close(struct sessions *s, uint32_t to, const void *body, size_t len, uint8_t *out,
 		   uint32_t *ret_counter)
 {
-	struct peer_session *p = get(s, to);
+	struct peer_session *p = peer_session_get(s, to);
 	int r;
 
 	if (!p)
@@ -161,7 +161,7 @@ int sessions_close(struct sessions *s, uint32_t to, const void *body, size_t len
 
 int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *out)
 {
-	const struct peer_session *p = find(s, o->from);
+	const struct peer_session *p = peer_session_find(s, o->from);
 	bool known = p && p->session == o->session;
 	uint8_t body[HELLO_BODY] = {known ? SESSION_HELLO : SESSION_WELCOME};
 	uint64_t session = htole64(o->session);
@@ -171,9 +171,9 @@ int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *
 	memcpy(body + 1, &session, 8);
 	memcpy(body + 9, &counter, 4);
 	r = seal_for(s, o->session, body, sizeof(body), out);
-	/* A WELCOME is answered by a hello, which must name it. */
-	if (r >= 0 && !known && get(s, o->from)) {
-		struct peer_session *q = get(s, o->from);
+	/* Remember the counter of a WELCOME: the hello that answers it must echo it. */
+	if (r >= 0 && !known && peer_session_get(s, o->from)) {
+		struct peer_session *q = peer_session_get(s, o->from);
 
 		q->asked[q->next++ % ASKED] = s->counter;
 	}
@@ -190,7 +190,7 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 	uint32_t counter;
 	uint16_t from;
 
-	if (len < SESSION_AROUND + SESSION_BODY_MIN || len > SESSION_DATAGRAM_MAX ||
+	if (len < SESSION_OVERHEAD + SESSION_BODY_MIN || len > SESSION_DATAGRAM_MAX ||
 	    memcmp(in, MAGIC, 4) != 0)
 		return -EBADMSG;
 	make_nonce(in, nonce);
@@ -205,14 +205,14 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 	ret->session = le64toh(session);
 	ret->counter = le32toh(counter);
 	ret->from = le16toh(from);
-	ret->len = len - SESSION_AROUND;
+	ret->len = len - SESSION_OVERHEAD;
 	memcpy(ret->body, plain + INNER, ret->len);
 	*ret_to = le64toh(to);
 	return 0;
 }
 
-/* Is it new within the session? Then it is noted. */
-static bool window_take(struct peer_session *p, uint32_t counter)
+/* Records @counter in the replay window. Returns false if it is a replay or too old. */
+static bool replay_window_accept(struct peer_session *p, uint32_t counter)
 {
 	uint32_t back;
 
@@ -230,8 +230,8 @@ static bool window_take(struct peer_session *p, uint32_t counter)
 	return true;
 }
 
-/* Was @counter sent to it and is not answered yet? Then it is now. */
-static bool asked_take(struct peer_session *p, uint32_t counter)
+/* Returns true if datagram @counter was sent to @p and is unanswered, and marks it answered. */
+static bool mark_answered(struct peer_session *p, uint32_t counter)
 {
 	for (int i = 0; p && counter && i < ASKED; i++) {
 		if (p->asked[i] != counter)
@@ -242,17 +242,17 @@ static bool asked_take(struct peer_session *p, uint32_t counter)
 	return false;
 }
 
-static bool hello_allowed(struct sessions *s, int64_t now_ms, uint32_t from)
+static bool take_hello_credit(struct sessions *s, int64_t now_ms, uint32_t from)
 {
-	struct peer_session *p = get(s, from);
+	struct peer_session *p = peer_session_get(s, from);
 
 	s->hellos += now_ms - s->hellos_at;
 	s->hellos_at = now_ms;
-	if (s->hellos > HELLOS_SAVED * HELLOS_PER_MS)
-		s->hellos = HELLOS_SAVED * HELLOS_PER_MS;
-	if (!p || s->hellos < HELLOS_PER_MS || (from && now_ms - p->hello_ms < HELLO_PAUSE_MS))
+	if (s->hellos > HELLO_BURST * HELLO_COST_MS)
+		s->hellos = HELLO_BURST * HELLO_COST_MS;
+	if (!p || s->hellos < HELLO_COST_MS || (from && now_ms - p->hello_ms < HELLO_PAUSE_MS))
 		return false;
-	s->hellos -= HELLOS_PER_MS;
+	s->hellos -= HELLO_COST_MS;
 	p->hello_ms = now_ms;
 	return true;
 }
@@ -268,11 +268,10 @@ static void on_hello(struct sessions *s, int64_t now_ms, struct session_opened *
 	if (le64toh(session) != s->session || o->from == s->self || o->from == 0)
 		return;
 	counter = le32toh(counter);
-	if (asked_take(find(s, o->from), counter))
-		o->echo_to = o->from;
-	else if (!asked_take(find(s, 0), counter))
+	if (!mark_answered(peer_session_find(s, o->from), counter) &&
+	    !mark_answered(peer_session_find(s, 0), counter))
 		return;
-	p = get(s, o->from);
+	p = peer_session_get(s, o->from);
 	if (!p)
 		return;
 	if (p->session != o->session) {
@@ -282,7 +281,7 @@ static void on_hello(struct sessions *s, int64_t now_ms, struct session_opened *
 	}
 	o->verdict = SESSION_KNOWN;
 	o->echo = counter;
-	o->hello = o->body[0] == SESSION_WELCOME && hello_allowed(s, now_ms, o->from);
+	o->hello = o->body[0] == SESSION_WELCOME && take_hello_credit(s, now_ms, o->from);
 }
 
 void sessions_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t len,
@@ -293,19 +292,18 @@ void sessions_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t
 
 	ret->verdict = SESSION_DROP;
 	ret->hello = ret->foreign = false;
-	ret->echo_to = 0;
 	if (unseal(s, in, len, ret, &to) < 0 || ret->session == s->session)
 		return;
 	if (ret->body[0] == SESSION_HELLO || ret->body[0] == SESSION_WELCOME) {
 		on_hello(s, now_ms, ret);
 		return;
 	}
-	p = find(s, ret->from);
+	p = peer_session_find(s, ret->from);
 	if (to == s->session && p && p->session == ret->session && ret->from != s->self) {
-		if (window_take(p, ret->counter))
+		if (replay_window_accept(p, ret->counter))
 			ret->verdict = SESSION_TAKE;
 		return;
 	}
 	ret->verdict = SESSION_STRANGER;
-	ret->hello = hello_allowed(s, now_ms, ret->from);
+	ret->hello = take_hello_credit(s, now_ms, ret->from);
 }

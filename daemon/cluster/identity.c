@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which machine this is. */
+/*
+ * Stores this machine's identity, detects a cloned one, and seeds the job and move numbers of
+ * diskless machines (identity.h).
+ */
 #include "daemon/cluster/identity.h"
 
 #include "common/cleanup.h"
@@ -24,12 +27,15 @@
 
 #define NODE_FILE CONF_STATE "/node"
 #define FILE_SIZE_MAX 128
-#define CARD_TEXT_SIZE 18
+#define MAC_TEXT_SIZE 18
 
-/* ------------------------------------------------------------------ network cards */
+/* ------------------------------------------------------------------ recognising the machine */
 
-/* The first network card as text, or, if @wanted is given, that one if this machine has it. */
-static bool find_card(const char *wanted, char ret[CARD_TEXT_SIZE])
+/*
+ * Writes the first interface's MAC address to @ret, or looks for @wanted if it is not NULL. Returns
+ * false if there is none.
+ */
+static bool find_mac_address(const char *wanted, char ret[MAC_TEXT_SIZE])
 {
 	static const struct ether_addr none;
 	struct ifaddrs *list;
@@ -59,7 +65,7 @@ struct address_search {
 	bool found;
 };
 
-static bool compare(void *arg, struct in_addr addr)
+static bool match_address(void *arg, struct in_addr addr)
 {
 	struct address_search *s = arg;
 
@@ -67,28 +73,28 @@ static bool compare(void *arg, struct in_addr addr)
 	return !s->found;
 }
 
-/* Cards are replaced and addresses change, but hardly both at a time. */
-static bool is_this_machine(const char *address, const char *card)
+/* Accepts a match of either the IP or the MAC address: each may change, but rarely both at once. */
+static bool is_this_machine(const char *address, const char *mac)
 {
 	struct address_search s = {0};
-	char found[CARD_TEXT_SIZE];
+	char found[MAC_TEXT_SIZE];
 
-	if (find_card(card, found) || inet_pton(AF_INET, address, &s.wanted) != 1)
+	if (find_mac_address(mac, found) || inet_pton(AF_INET, address, &s.wanted) != 1)
 		return true;
-	return own_address_each(compare, &s) < 0 || s.found;
+	return own_address_each(match_address, &s) < 0 || s.found;
 }
 
 /* ------------------------------------------------------------------ the file */
 
 int identity_save(uint64_t identity, uint32_t number, struct err *e)
 {
-	char text[FILE_SIZE_MAX], card[CARD_TEXT_SIZE] = "-";
+	char text[FILE_SIZE_MAX], mac[MAC_TEXT_SIZE] = "-";
 	int r = mkdir_p(CONF_STATE, 0700), n;
 
-	if (!find_card(NULL, card))
-		strcpy(card, "-");
+	if (!find_mac_address(NULL, mac))
+		strcpy(mac, "-");
 	n = snprintf(text, sizeof(text), "%u %016" PRIx64 " %s %s\n", number, identity,
-		     inet_ntoa(own_address_first()), card);
+		     inet_ntoa(own_address_first()), mac);
 	if (r == 0)
 		r = file_replace_at(AT_FDCWD, NODE_FILE, text, (size_t)n, 0600);
 	return r < 0 ? err_sys(e, r,
@@ -99,18 +105,18 @@ int identity_save(uint64_t identity, uint32_t number, struct err *e)
 		     : 0;
 }
 
-/* 0 for both: there is no identity, or that of the machine that this one is a copy of. */
-static void parse(const char *text, uint64_t *identity, uint32_t *number)
+/* Sets both results to 0 if the file is invalid or was cloned from another machine. */
+static void parse_identity(const char *text, uint64_t *identity, uint32_t *number)
 {
-	char address[INET_ADDRSTRLEN], card[CARD_TEXT_SIZE];
-	int n = sscanf(text, "%u %" SCNx64 " %15s %17s", number, identity, address, card);
+	char address[INET_ADDRSTRLEN], mac[MAC_TEXT_SIZE];
+	int n = sscanf(text, "%u %" SCNx64 " %15s %17s", number, identity, address, mac);
 
 	if (n < 2 || *number > UINT16_MAX) {
 		*number = 0;
 		*identity = 0;
-	} else if (n == 4 && !is_this_machine(address, card)) {
-		log_info("%s was copied from the machine with address %s: this one joins as a new "
-			 "one",
+	} else if (n == 4 && !is_this_machine(address, mac)) {
+		log_info("%s was copied from the machine with address %s: this machine joins as a "
+			 "new node",
 			 NODE_FILE, address);
 		*number = 0;
 		*identity = 0;
@@ -128,11 +134,11 @@ int identity_load(uint64_t *ret_identity, uint32_t *ret_number, struct err *e)
 	if (r < 0 && r != -ENOENT)
 		return err_sys(e, r, "Cannot read %s", NODE_FILE);
 	if (r == 0)
-		parse(text, &identity, &number);
+		parse_identity(text, &identity, &number);
 	if (!identity) {
 		r = key_random((uint8_t *)&identity, sizeof(identity));
 		if (r < 0)
-			return err_sys(e, r, "Cannot draw an identity");
+			return err_sys(e, r, "Cannot generate an identity for this machine");
 		r = identity_save(identity, number, e);
 		if (r < 0)
 			return r;
@@ -154,8 +160,11 @@ bool state_is_volatile(void)
 		fs.f_type == OVERLAYFS_SUPER_MAGIC);
 }
 
-/* daemon/home/job_numbers.h reads the file. */
-static int begin_at_random(const char *path)
+/*
+ * Creates the counter file @path with a random start, unless it exists. daemon/home/job_numbers.h
+ * reads the file.
+ */
+static int seed_counter_file(const char *path)
 {
 	uint32_t thousands;
 	char text[16];
@@ -170,14 +179,14 @@ static int begin_at_random(const char *path)
 	return file_replace_at(AT_FDCWD, path, text, (size_t)n, 0600);
 }
 
-int state_begin(struct err *e)
+int state_directory_init(struct err *e)
 {
 	int r = mkdir_p(CONF_STATE, 0700);
 
 	if (r < 0 || !state_is_volatile())
 		return r < 0 ? err_sys(e, r, "Cannot make %s", CONF_STATE) : 0;
-	r = begin_at_random(CONF_STATE "/job.seq");
+	r = seed_counter_file(CONF_STATE "/job.seq");
 	if (r == 0)
-		r = begin_at_random(CONF_STATE "/move.seq");
+		r = seed_counter_file(CONF_STATE "/move.seq");
 	return r < 0 ? err_sys(e, r, "Cannot write to %s", CONF_STATE) : 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which machine this is, whatever its number: a random identity, kept in /var/lib/mosix/node with
- * the number that the machine has without a map, and with an address and a network card by which a
- * copy of the file on another machine is noticed.
+ * Identifies this machine independently of its node number. /var/lib/mosix/node holds a random
+ * identity, the number that the machine uses if the map does not list it, and an IP and a MAC
+ * address that reveal when the file was copied to another machine.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_IDENTITY_H
 #define MOSIX_DAEMON_CLUSTER_IDENTITY_H
@@ -11,13 +11,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Draws and keeps an identity if there is none. @ret_number (may be NULL): 0 = it has none yet. */
+/*
+ * Loads the identity, or generates and saves one. Sets *@ret_number, unless it is NULL, to the
+ * saved node number, or to 0 if there is none yet.
+ */
 int identity_load(uint64_t *ret_identity, uint32_t *ret_number, struct err *e);
 int identity_save(uint64_t identity, uint32_t number, struct err *e);
-/* Where /var/lib/mosix is in memory, each boot begins without the next numbers of jobs and moves.
- * Has them begin at a random one then: jobs of an earlier boot may still be on other nodes. */
-int state_begin(struct err *e);
-/* Is nothing of it left after a boot? */
+/*
+ * Creates /var/lib/mosix. If it is volatile, starts the job and move numbers at random values,
+ * because jobs from before the boot may still exist on other nodes.
+ */
+int state_directory_init(struct err *e);
+/* Returns true if /var/lib/mosix is in memory or on an overlay, so that a reboot loses it. */
 bool state_is_volatile(void);
 
 #endif

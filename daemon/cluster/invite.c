@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Letters that wait for machines which join. */
+/* Keeps invitations and hands their letters to joining machines (invite.h). */
 #include "daemon/cluster/invite.h"
 
 #include "common/cleanup.h"
@@ -16,7 +16,7 @@
 
 #define INVITATIONS_MAX 1000
 #define SECONDS_MAX 86400
-#define GUEST_SECONDS 10.0 /* for the handshake and the letter */
+#define DELIVERY_SECONDS 10.0 /* timeout for the handshake and the letter */
 #define QUEUE_MAX (1u << 20)
 
 struct invitation {
@@ -25,16 +25,16 @@ struct invitation {
 	uint8_t key[KEY_SIZE];
 	char *letter;
 	struct ev_timer end;
-	struct conn *conn; /* of the machine that asks, or NULL */
+	struct conn *conn; /* to the joining machine, or NULL */
 	struct ev_timer deadline;
-	bool given; /* its token is worth nothing any more */
+	bool given; /* the letter was sent, so the token is spent */
 	struct invitation *prev, *next;
 };
 
 static struct invitation *invitations;
-static unsigned int count;
+static unsigned int invitation_count;
 
-static void hang_up(struct invitation *i)
+static void invitation_disconnect(struct invitation *i)
 {
 	ev_timer_stop(i->d->loop, &i->deadline);
 	i->conn = conn_free(i->conn);
@@ -42,10 +42,10 @@ static void hang_up(struct invitation *i)
 
 static void invitation_free(struct invitation *i)
 {
-	hang_up(i);
+	invitation_disconnect(i);
 	ev_timer_stop(i->d->loop, &i->end);
 	DL_DELETE(invitations, i);
-	count--;
+	invitation_count--;
 	if (i->letter)
 		explicit_bzero(i->letter, strlen(i->letter));
 	free(i->letter);
@@ -55,25 +55,25 @@ static void invitation_free(struct invitation *i)
 
 /* ------------------------------------------------------------------ the machine that joins */
 
-static void on_ready(struct conn *c)
+static void invitation_on_ready(struct conn *c)
 {
 	struct invitation *i = c->owner;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
-	/* The other end has proved that it knows the token. */
+	/* The handshake has proved that the other end knows the token. */
 	i->given = true;
 	m.text = i->letter;
 	(void)conn_send(c, MOSIX__MSG_TYPE__MSG_REPLY, &m.base, -1);
 }
 
-static int on_frame(struct conn *c, struct chan_frame *f)
+static int invitation_on_frame(struct conn *c, struct chan_frame *f)
 {
 	(void)c;
 	(void)f;
 	return -EPROTO;
 }
 
-static void on_closed(struct conn *c, int error)
+static void invitation_on_closed(struct conn *c, int error)
 {
 	struct invitation *i = c->owner;
 
@@ -82,23 +82,24 @@ static void on_closed(struct conn *c, int error)
 		log_info("A machine has used its invitation to this cluster");
 		invitation_free(i);
 	} else {
-		hang_up(i);
+		invitation_disconnect(i);
 	}
 }
 
-static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void invitation_on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct invitation *i = w->data;
 
 	(void)loop;
 	(void)revents;
-	on_closed(i->conn, -ETIMEDOUT);
+	invitation_on_closed(i->conn, -ETIMEDOUT);
 }
 
-static int talk(struct invitation *i, int fd)
+static int invitation_start_handshake(struct invitation *i, int fd)
 {
-	static const struct conn_ops ops = {
-		.ready = on_ready, .frame = on_frame, .closed = on_closed};
+	static const struct conn_ops ops = {.ready = invitation_on_ready,
+					    .frame = invitation_on_frame,
+					    .closed = invitation_on_closed};
 	struct stream *s;
 	struct chan *c;
 	int r;
@@ -123,13 +124,13 @@ void invite_accept(struct mosixd *d, const uint8_t id[PREAMBLE_TOKEN], int fd)
 			break;
 	if (!i || i->conn)
 		fd_close(fd);
-	else if (talk(i, fd) < 0)
+	else if (invitation_start_handshake(i, fd) < 0)
 		log_warn("Cannot answer a machine that wants to join");
 }
 
-/* ------------------------------------------------------------------ who invites */
+/* ------------------------------------------------------------------ the administrator's request */
 
-static void on_end(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void invitation_on_expiry(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	(void)loop;
 	(void)revents;
@@ -138,7 +139,7 @@ static void on_end(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request *m)
 {
-	struct invitation *i = count < INVITATIONS_MAX ? calloc(1, sizeof(*i)) : NULL;
+	struct invitation *i = invitation_count < INVITATIONS_MAX ? calloc(1, sizeof(*i)) : NULL;
 
 	if (!i)
 		return NULL;
@@ -146,12 +147,12 @@ static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request 
 	i->letter = strdup(m->letter);
 	memcpy(i->id, m->secret.data, sizeof(i->id));
 	memcpy(i->key, m->secret.data + sizeof(i->id), sizeof(i->key));
-	ev_timer_init(&i->end, on_end, m->value, 0.0);
-	ev_timer_init(&i->deadline, on_deadline, GUEST_SECONDS, 0.0);
+	ev_timer_init(&i->end, invitation_on_expiry, m->value, 0.0);
+	ev_timer_init(&i->deadline, invitation_on_deadline, DELIVERY_SECONDS, 0.0);
 	i->end.data = i->deadline.data = i;
 	ev_timer_start(d->loop, &i->end);
 	DL_APPEND(invitations, i);
-	count++;
+	invitation_count++;
 	if (i->letter)
 		return i;
 	invitation_free(i);
@@ -166,7 +167,7 @@ void invite_request(struct mosixd *d, const struct requester *who, const Mosix__
 		request_fail(d, who, EPERM, "Only root may do that");
 	else if (m->secret.len != PREAMBLE_TOKEN + KEY_SIZE || !m->letter || !m->value ||
 		 m->value > SECONDS_MAX)
-		request_fail(d, who, EINVAL, "This is no invitation");
+		request_fail(d, who, EINVAL, "The invitation is malformed");
 	else if (!invitation_new(d, m))
 		request_fail(d, who, EAGAIN,
 			     "There are too many invitations: wait until some are "

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Invitations: a letter that waits here for one machine which knows the token
- * (common/net/join_token.h). The machine connects to the node's port, the handshake proves to both
- * that the other knows the token, and the letter is gone as soon as that is done.
+ * Invitations to join the cluster. mosixd keeps a letter, a text that mosixctl supplies, for the
+ * one machine that knows the token (common/net/join_token.h). That machine connects to the node's
+ * port, and the TLS handshake proves to each side that the other knows the token. The letter is
+ * delivered once and then erased.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_INVITE_H
 #define MOSIX_DAEMON_CLUSTER_INVITE_H
@@ -14,9 +15,9 @@
 struct mosixd;
 struct requester;
 
-/* Keeps a letter for a time; for root of this node alone. */
+/* Stores a letter for m->value seconds. Only root on this node may ask. */
 void invite_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m);
-/* A machine asks for the letter that has this name. Takes @fd. */
+/* Serves a machine that asks for the invitation @id. Takes ownership of @fd. */
 void invite_accept(struct mosixd *d, const uint8_t id[PREAMBLE_TOKEN], int fd);
 
 #endif

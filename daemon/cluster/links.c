@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Links that are made when they are needed. */
+/*
+ * Opens and drops links as they are needed, queues messages until a link is up, and detects
+ * firewalls that block only TCP or only UDP (links.h).
+ */
 #include "daemon/cluster/links.h"
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "daemon/base/connection.h"
@@ -18,8 +22,8 @@
 #include <utlist.h>
 
 #define KEEP_MS TEST_NUMBER("links/keep-ms", 60000)
-#define FAILED_MS 5000 /* for as long it does not count as reachable */
-#define HALF_MS 8000   /* for as long TCP or UDP may be late */
+#define FAILED_MS 5000 /* a node counts as unreachable this long after a failure */
+#define HALF_MS 8000   /* TCP or UDP may lag this long before a firewall is blamed */
 #define QUEUE_MAX 256
 #define QUEUE_BYTES_MAX (8u << 20)
 
@@ -30,11 +34,6 @@ struct link_message {
 	uint8_t body[];
 };
 
-static int64_t now_ms(void)
-{
-	return clock_usec() / 1000;
-}
-
 static bool may_be_alive(const struct node *n)
 {
 	enum gossip_state s = gossip_io_state(n, NULL);
@@ -44,28 +43,25 @@ static bool may_be_alive(const struct node *n)
 
 bool link_is_wanted(const struct node *n)
 {
-	/* Those that gossip has dead are not dialled: when they come back, gossip says so. */
+	/* Do not dial dead nodes: gossip reports when they come back. */
 	if (n->self || !node_is_known(n) || !may_be_alive(n))
 		return false;
 	return n->d->mesh || n->link.queue || n->link.shared ||
-	       now_ms() - n->link.used_ms < KEEP_MS;
+	       clock_ms() - n->link.used_ms < KEEP_MS;
 }
 
 bool link_can_be_made(const struct node *n)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-
-	return !n->d->mesh && !n->self && node_is_known(n) &&
-	       (s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT) &&
-	       (!n->link.failed_ms || now_ms() - n->link.failed_ms >= FAILED_MS);
+	return !n->d->mesh && !n->self && node_is_known(n) && gossip_io_is_alive(n) &&
+	       (!n->link.failed_ms || clock_ms() - n->link.failed_ms >= FAILED_MS);
 }
 
-void link_used(struct node *n)
+void link_mark_used(struct node *n)
 {
-	n->link.used_ms = now_ms();
+	n->link.used_ms = clock_ms();
 }
 
-/* ------------------------------------------------------------------ messages that wait */
+/* ------------------------------------------------------------------ queued messages */
 
 int link_queue(struct node *n, uint16_t type, const void *body, size_t len)
 {
@@ -91,12 +87,12 @@ int link_queue(struct node *n, uint16_t type, const void *body, size_t len)
 
 void link_make(struct node *n)
 {
-	link_used(n);
+	link_mark_used(n);
 	if (!n->dial && !n->peer)
 		(void)dial_new(&n->dial, n);
 }
 
-static struct link_message *take(struct node_link *l)
+static struct link_message *link_dequeue(struct node_link *l)
 {
 	struct link_message *m = l->queue;
 
@@ -113,8 +109,8 @@ static void link_flush(struct node *n)
 	struct link_message *m;
 
 	n->link.failed_ms = 0;
-	/* A failure to send ends the link from the loop, not here. */
-	while (n->peer && (m = take(&n->link))) {
+	/* A failed send closes the link later, from the event loop, so n->peer stays valid here. */
+	while (n->peer && (m = link_dequeue(&n->link))) {
 		conn_send_raw(peer_conn(n->peer), m->type, m->body, m->len);
 		free(m);
 	}
@@ -135,11 +131,11 @@ void link_went_down(struct node *n)
 	pending_requests_node_down(n);
 }
 
-void link_forget(struct node *n)
+void link_discard_queue(struct node *n)
 {
 	struct link_message *m;
 
-	while ((m = take(&n->link)))
+	while ((m = link_dequeue(&n->link)))
 		free(m);
 }
 
@@ -149,16 +145,16 @@ void link_failed(struct node *n)
 
 	if (n->d->mesh || n->peer)
 		return;
-	n->link.failed_ms = now_ms();
-	link_forget(n);
+	n->link.failed_ms = clock_ms();
+	link_discard_queue(n);
 	PUBLISH(n->d, link_failed, n);
 	if (lost)
 		link_went_down(n);
 }
 
-/* ------------------------------------------------------------------ time */
+/* ------------------------------------------------------------------ periodic work */
 
-static void count(struct mosixd *d)
+static void update_mesh(struct mosixd *d)
 {
 	uint32_t alive = 1;
 
@@ -179,18 +175,19 @@ static void mark_shared(struct mosixd *d)
 {
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		n->link.shared = false;
-	/* At the start there are none yet. */
+	/* The list of pending requests may not exist yet during start-up. */
 	if (d->pending)
 		pending_requests_mark_nodes(d);
 	PUBLISH(d, mark_links, d);
 }
 
-/* A firewall that lets only one of TCP and UDP through shows itself by nothing else. */
-static void look_for_firewall(struct node *n)
+/*
+ * Reports a firewall if only one of the link (TCP) and gossip (UDP) works; there is no other sign.
+ */
+static void detect_firewall(struct node *n)
 {
-	enum gossip_state s = gossip_io_state(n, NULL);
-	bool heard = s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT;
-	/* Who dials finds out by itself why there is no link. */
+	bool heard = gossip_io_is_alive(n);
+	/* If this node is the one that dials, dial.c reports why there is no link. */
 	bool waits = n->d->mesh && n->number < n->d->config.self;
 
 	if (n->self || !node_is_known(n) || (n->peer ? heard : !heard || !waits)) {
@@ -202,8 +199,8 @@ static void look_for_firewall(struct node *n)
 	if (n->link.half_ms < 0)
 		return;
 	if (!n->link.half_ms)
-		n->link.half_ms = now_ms();
-	if (now_ms() - n->link.half_ms < HALF_MS || (n->problem[0] && !n->peer))
+		n->link.half_ms = clock_ms();
+	if (clock_ms() - n->link.half_ms < HALF_MS || (n->problem[0] && !n->peer))
 		return;
 	n->link.half_ms = -1;
 	if (n->peer)
@@ -217,7 +214,7 @@ static void look_for_firewall(struct node *n)
 	log_warn("%s (%s): %s", node_title(n->d, n->number), inet_ntoa(n->addr), n->problem);
 }
 
-static void look_at(struct node *n)
+static void open_or_drop_link(struct node *n)
 {
 	bool wanted = link_is_wanted(n);
 	bool ours = n->number > n->d->config.self || !n->d->mesh;
@@ -238,12 +235,12 @@ void links_tick(struct mosixd *d)
 {
 	struct node *n, *tmp;
 
-	count(d);
+	update_mesh(d);
 	if (!d->mesh)
 		mark_shared(d);
 	for (n = nodes_first(d); n; n = tmp) {
 		tmp = n->hh.next;
-		look_at(n);
-		look_for_firewall(n);
+		open_or_drop_link(n);
+		detect_firewall(n);
 	}
 }

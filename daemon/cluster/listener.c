@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The node's TCP port and the preambles. */
+/* Accepts TCP connections and routes each by its preamble (listener.h). */
 #include "daemon/cluster/listener.h"
 
 #include "common/cleanup.h"
@@ -20,10 +20,10 @@
 #include <utlist.h>
 
 #define PREAMBLE_SECONDS TEST_NUMBER("listener/preamble-seconds", 5)
-#define WAITING_MAX 256 /* connections without a preamble or, of peers, Hello */
+#define WAITING_MAX 256 /* connections that have yet to send a preamble or Hello */
 #define WAITING_PER_ADDRESS 16
 #define ACCEPT_AT_ONCE 16
-#define ACCEPT_PAUSE 0.1 /* after running out of descriptors */
+#define ACCEPT_PAUSE 0.1 /* seconds, after running out of file descriptors */
 
 struct waiting {
 	struct mosixd *d;
@@ -43,7 +43,7 @@ struct listener {
 	unsigned int count;
 };
 
-/* Ends the wait; the descriptor is the caller's if it was stolen before. */
+/* Frees @w and closes its socket, unless the caller has stolen it. */
 static void waiting_free(struct waiting *w)
 {
 	struct listener *l = w->d->listener;
@@ -56,7 +56,7 @@ static void waiting_free(struct waiting *w)
 	free(w);
 }
 
-static void hand_on(struct waiting *w, const struct preamble *p)
+static void route_connection(struct waiting *w, const struct preamble *p)
 {
 	switch (p->kind) {
 	case PREAMBLE_PEER:
@@ -89,7 +89,7 @@ static void waiting_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 			return;
 		ev_io_stop(w->d->loop, &w->io);
 		if (preamble_unpack(w->buf, &p) == 0)
-			hand_on(w, &p);
+			route_connection(w, &p);
 	}
 	waiting_free(w);
 }
@@ -101,8 +101,11 @@ static void waiting_on_deadline(struct ev_loop *loop, struct ev_timer *t, int re
 	waiting_free(t->data);
 }
 
-/* Strangers may take all places of strangers, not those of the cluster's nodes. */
-static bool too_many(struct mosixd *d, struct in_addr addr)
+/*
+ * Returns true if a connection from @addr must be refused. Known nodes are exempt from the total
+ * limit, so that strangers cannot lock them out.
+ */
+static bool has_too_many_waiting(struct mosixd *d, struct in_addr addr)
 {
 	unsigned int all, n = peer_count_waiting(d, addr, &all);
 	struct waiting *w;
@@ -145,7 +148,7 @@ static int accept_one(struct mosixd *d)
 		     SOCK_CLOEXEC | SOCK_NONBLOCK);
 	if (fd < 0)
 		return -errno;
-	if (len != sizeof(sin) || too_many(d, sin.sin_addr))
+	if (len != sizeof(sin) || has_too_many_waiting(d, sin.sin_addr))
 		fd_close(fd);
 	else
 		waiting_new(d, fd, sin.sin_addr);

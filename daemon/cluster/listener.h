@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The node's TCP port. Reads the preamble of each connection and hands it on: peer links stay
- * here, image connections go to the guest that waits for their token, file-system connections
- * to mosix-mfsd. Anything else is closed without a word.
+ * Listens on the node's TCP port, reads the preamble of each connection and routes it: peer links
+ * to peer.c, joining machines to invite.c, image connections to the guest that waits for their
+ * token, and file-system connections to mosix-mfsd. Closes any other connection without a reply.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_LISTENER_H
 #define MOSIX_DAEMON_CLUSTER_LISTENER_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node is and can run. */
+/* Collects this node's NodeInfo from the kernel, the CPU and criu (node_info.h). */
 #include "daemon/cluster/node_info.h"
 
 #include "ckpt/criu/criu_usable.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node is and can run, as told to the others. */
+/* Describes this node's hardware, kernel and criu. mosixd sends the result in each Hello. */
 #ifndef MOSIX_DAEMON_CLUSTER_NODE_INFO_H
 #define MOSIX_DAEMON_CLUSTER_NODE_INFO_H
 
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
-/* Refuses kernels that lack what MOSIX needs: -ENOTSUP. */
+/* Returns -ENOTSUP if the kernel @release is too old for MOSIX. */
 int node_info_check_kernel(const char *release, struct err *e);
-/* Asks kernel, processor and criu. A missing criu is no error: criu_problem says it. */
+/* Builds the description. An unusable criu is not an error; criu_problem then gives the reason. */
 int node_info_read(Mosix__NodeInfo **ret, uint32_t node, const char *name, struct err *e);
 
 #endif

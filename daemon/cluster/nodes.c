@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of nodes. */
+/* Keeps the node table in line with the map and gossip, and sends messages to nodes (nodes.h). */
 #include "daemon/cluster/nodes.h"
 
 #include "common/cleanup.h"
@@ -36,7 +36,7 @@ int nodes_new(struct mosixd *d)
 
 static void node_unlink(struct node *n, const char *why)
 {
-	link_forget(n);
+	link_discard_queue(n);
 	n->dial = dial_free(n->dial);
 	if (n->peer)
 		peer_drop(n->peer, why);
@@ -81,7 +81,7 @@ struct node *nodes_get(struct mosixd *d, uint32_t number)
 	return n || number < 1 || number > UINT16_MAX ? n : node_add(d, number);
 }
 
-/* Whose name it is, of all nodes that are called so: the map's, else that of the lowest number. */
+/* Returns the node that owns the name @called: the one in the map, else the lowest number. */
 static const struct node *owner_of_name(struct mosixd *d, const char *called)
 {
 	const struct node *ret = NULL;
@@ -96,9 +96,11 @@ static const struct node *owner_of_name(struct mosixd *d, const char *called)
 	return ret;
 }
 
-/* Machines that run one image may all be called the same: all but one have their number behind it.
+/*
+ * Makes the name @called unique, since machines that boot one image may share a host name. All
+ * nodes but its owner get their number appended.
  */
-static void name_nodes(struct mosixd *d, const char *called)
+static void make_names_unique(struct mosixd *d, const char *called)
 {
 	const struct node *owner = *called ? owner_of_name(d, called) : NULL;
 
@@ -112,11 +114,11 @@ static void name_nodes(struct mosixd *d, const char *called)
 	}
 }
 
-static void take_name(struct node *n, const char *name)
+static void node_set_name(struct node *n, const char *name)
 {
 	n->name[0] = '\0';
 	snprintf(n->called, sizeof(n->called), "%s", map_name_problem(name) ? "" : name);
-	name_nodes(n->d, n->called);
+	make_names_unique(n->d, n->called);
 }
 
 static int node_sync(struct mosixd *d, const struct map_node *m)
@@ -152,7 +154,7 @@ static void leave_map(struct node *n)
 	gossip_io_forget(n);
 }
 
-/* This node need not be in the map. */
+/* Adds this node to the table even if the map does not list it. */
 static int sync_self(struct mosixd *d)
 {
 	const struct map_node *self = config_self(&d->config);
@@ -162,7 +164,7 @@ static int sync_self(struct mosixd *d)
 		return -ENOMEM;
 	n->found = true;
 	n->addr = self->addr;
-	take_name(n, self->name);
+	node_set_name(n, self->name);
 	return 0;
 }
 
@@ -181,7 +183,7 @@ int nodes_sync(struct mosixd *d)
 	HASH_ITER (hh, d->nodes->table, n, tmp) {
 		if (n->in_map && !map_by_number(&d->config.map, n->number))
 			leave_map(n);
-		/* Without a map all join by seeds. */
+		/* Without a map all nodes join through seeds, so none is excluded. */
 		n->former = n->former && d->config.map.count;
 	}
 	r = sync_self(d);
@@ -193,7 +195,7 @@ int nodes_sync(struct mosixd *d)
 	return r;
 }
 
-/* ------------------------------------------------------------------ what gossip finds */
+/* ------------------------------------------------------------------ nodes found by gossip */
 
 bool node_is_known(const struct node *n)
 {
@@ -205,7 +207,7 @@ bool node_is_listed(const struct node *n)
 	return n->in_map || n->self || (n->found && gossip_io_state(n, NULL) != GOSSIP_UNKNOWN);
 }
 
-void nodes_found(struct node *n, struct in_addr addr, uint16_t port, const char *name)
+void node_set_found(struct node *n, struct in_addr addr, uint16_t port, const char *name)
 {
 	bool by_map = n->in_map && !n->vague;
 	bool changed = !node_is_known(n) || (!by_map && n->addr.s_addr != addr.s_addr);
@@ -223,7 +225,7 @@ void nodes_found(struct node *n, struct in_addr addr, uint16_t port, const char 
 	n->former = false;
 	n->addr = addr;
 	if (name && changed)
-		take_name(n, name);
+		node_set_name(n, name);
 	if (!changed)
 		return;
 	links_tick(n->d);
@@ -236,11 +238,9 @@ struct node *nodes_random_alive(struct mosixd *d)
 	unsigned int seen = 0;
 
 	for (n = d->nodes->table; n; n = n->hh.next) {
-		enum gossip_state s = gossip_io_state(n, NULL);
-
-		if (n->self || !node_is_known(n) || (s != GOSSIP_ALIVE && s != GOSSIP_SUSPECT))
+		if (n->self || !node_is_known(n) || !gossip_io_is_alive(n))
 			continue;
-		/* Each as likely as the others; not worth better chance. */
+		/* Reservoir sampling; random() is good enough here. */
 		if ((unsigned int)random() % ++seen == 0)
 			ret = n;
 	}
@@ -252,7 +252,7 @@ uint32_t nodes_alive(struct mosixd *d)
 	return gossip_io_alive(d);
 }
 
-/* ------------------------------------------------------------------ finding */
+/* ------------------------------------------------------------------ look-ups and sending */
 
 struct node *nodes_first(struct mosixd *d)
 {
@@ -364,12 +364,12 @@ int node_send_raw(struct mosixd *d, uint32_t number, uint16_t type, const void *
 
 	if (!node_up(n))
 		return -ENOTCONN;
-	/* Its peer would close the connection. */
+	/* The receiver would close the link on an oversized message. */
 	if (len > message_info(type)->max)
 		return -EMSGSIZE;
 	if (n->self)
-		return local_send(d, type, body, len);
-	link_used(n);
+		return loopback_send(d, type, body, len);
+	link_mark_used(n);
 	if (!n->peer)
 		return link_queue(n, type, body, len);
 	return conn_send_raw(peer_conn(n->peer), type, body, len);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of nodes: every node in the map or found by gossip, this one too, with what is known of
- * it and the link to it. Messages to a node go through here; those to this node come back from the
- * loop, so that home and executing side need not care whether they are the same machine.
+ * The node table holds every node that is in the map or was found by gossip, including this one,
+ * with its state and link. All parts send their messages to nodes through it. A message to this
+ * node itself comes back through the event loop, so a job's home and the node that runs it need not
+ * care whether they are the same machine.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_NODES_H
 #define MOSIX_DAEMON_CLUSTER_NODES_H
@@ -27,29 +28,27 @@ struct node {
 	struct mosixd *d;
 	uint32_t number;
 	struct in_addr addr;
-	char name[64];   /* unique; "" = it goes by its number */
-	char called[64]; /* as the map or it itself says */
+	char name[64];   /* unique; "" = known by its number */
+	char called[64]; /* from the map or its card; may be shared */
 	bool self;
-	bool in_map; /* false: found by gossip, or left over from an earlier map */
-	bool former; /* it was in the map and must not come back by gossip:
-			daemon/cluster/former_nodes.h */
-	bool vague;  /* the map has a name, and /etc/hosts a loopback address: gossip has to find it
-		      */
-	bool found;  /* gossip told its address */
+	bool in_map;           /* false: found by gossip, or left over from an earlier map */
+	bool former;           /* removed from the map; gossip must not re-add it */
+	bool vague;            /* its map name resolves to loopback; gossip must find it */
+	bool found;            /* gossip has supplied its address */
 	uint16_t port;         /* TCP and UDP */
-	uint64_t identity;     /* of the machine, drawn when it joined; 0 = not known */
-	bool busy;             /* it has jobs or guests, as it said when we met */
-	int64_t asked_ms;      /* when its address was asked for */
-	struct node_link link; /* daemon/cluster/links.h */
+	uint64_t identity;     /* random id of the machine; 0 = not known */
+	bool busy;             /* has jobs or copies, according to its card */
+	int64_t asked_ms;      /* when its card was last requested */
+	struct node_link link; /* see links.h */
 	struct dial *dial;     /* for nodes that we dial */
-	struct peer *peer;     /* the link, once both Hellos were good */
-	uint64_t epoch;        /* counts the links, from 1 on */
-	int64_t lost_ms;    /* daemon/cluster/dead_nodes.c: since when it is lost; 0 = it is not */
-	int64_t found_ms;   /* since when it is not, likewise */
-	bool reported_lost; /* … and the jobs on it were given up */
-	Mosix__NodeInfo *info; /* of others, as last told; see node_info() */
+	struct peer *peer;     /* the link, once both Hellos are accepted */
+	uint64_t epoch;        /* counts the links, starting at 1 */
+	int64_t lost_ms;       /* since when it is lost (dead_nodes.h); 0 = not lost */
+	int64_t found_ms;      /* since when it is not lost; 0 = lost */
+	bool reported_lost;    /* its jobs with deputies have been given up */
+	Mosix__NodeInfo *info; /* from its last Hello; use node_info() */
 	Mosix__Load load;
-	int64_t load_usec;     /* when it was told */
+	int64_t load_usec;     /* when load was received */
 	char problem[ERR_MAX]; /* why there is no link; "" = none or not tried */
 	UT_hash_handle hh;
 };
@@ -60,9 +59,9 @@ struct node {
 
 int nodes_new(struct mosixd *d);
 void nodes_free(struct mosixd *d);
-/* Brings the table in line with the map: new nodes are dialled, changed and gone ones dropped. */
+/* Applies the map to the table: dials new nodes and drops links to changed or removed ones. */
 int nodes_sync(struct mosixd *d);
-/* Drops all links; those that are wanted are made again. */
+/* Drops all links. links_tick() reopens those that are wanted. */
 void nodes_unlink(struct mosixd *d, const char *why);
 
 struct node *nodes_first(struct mosixd *d);
@@ -70,39 +69,44 @@ unsigned int nodes_count(struct mosixd *d);
 void nodes_sort(struct mosixd *d, int (*cmp)(struct node *a, struct node *b));
 struct node *nodes_find(struct mosixd *d, uint32_t number);
 struct node *nodes_find_addr(struct mosixd *d, struct in_addr addr);
-/* The node with that number, which is added if need be; NULL if there is no memory. */
+/* Finds or adds node @number. Returns NULL if the number is invalid or memory runs out. */
 struct node *nodes_get(struct mosixd *d, uint32_t number);
-/* Gossip says where it is. Of nodes in the map only the port counts. @name: NULL = not known. */
-void nodes_found(struct node *n, struct in_addr addr, uint16_t port, const char *name);
-/* One of the others that gossip has alive and whose address is known; NULL = there is none. */
+/*
+ * Records the address, port and name (NULL = unknown) that gossip has found for @n. The map
+ * overrides address and name.
+ */
+void node_set_found(struct node *n, struct in_addr addr, uint16_t port, const char *name);
+/* Returns a random other node that is alive and has a known address, or NULL. */
 struct node *nodes_random_alive(struct mosixd *d);
-/* Is its address known? */
+/* Returns true if the address of @n is known. */
 bool node_is_known(const struct node *n);
-/* Is it to be shown? Not those that gossip has forgotten, too. */
+/* Returns true if listings show @n. They omit nodes outside the map that gossip has forgotten. */
 bool node_is_listed(const struct node *n);
-/* How many are alive, this one too. */
+/* Returns the number of live nodes, including this one. */
 uint32_t nodes_alive(struct mosixd *d);
-/* What a user typed: number, name, address. */
+/* Finds a node by the number, name or address that a user typed. */
 struct node *nodes_find_text(struct mosixd *d, const char *text);
-/* True for this node, for those with a link and, where links are made when they are needed, for
- * those that are alive: messages can be sent to it. */
+/*
+ * Returns true if messages can be sent to @n: it is this node, has a link, or is alive and would
+ * get a link on demand.
+ */
 bool node_up(const struct node *n);
-/* True for this node and for those with a link. */
+/* Returns true if @n is this node or has a link. */
 bool node_is_linked(const struct node *n);
-/* Number of the link that a message sent now goes over. */
+/* Returns the epoch of the link that would carry a message sent now. */
 uint64_t node_epoch(const struct node *n);
-/* What it is; NULL = never heard of. */
+/* Returns the description of @n, or NULL if it has never sent a Hello. */
 const Mosix__NodeInfo *node_info(const struct node *n);
-/* What it says of itself, fresh. */
+/* Stores the load that @n has just reported. */
 void node_take_load(struct node *n, const Mosix__Load *load);
-/* "n2" or "node 2", for sentences. Valid until the next call. */
+/* Returns "n2" or "node 2", for messages. Two results are valid at a time. */
 const char *node_title(struct mosixd *d, uint32_t number);
 void node_set_problem(struct node *n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* 0, or -ENOTCONN and other negative numbers: not sent. */
+/* Return 0, or a negative errno such as -ENOTCONN if the message was not sent. */
 int node_send(struct mosixd *d, uint32_t number, uint16_t type, const ProtobufCMessage *m);
 int node_send_raw(struct mosixd *d, uint32_t number, uint16_t type, const void *body, size_t len);
-/* The connection to a remote node, for flow control; NULL if there is none. */
+/* Returns the connection to a remote node, for flow control, or NULL. */
 struct conn *node_conn(struct mosixd *d, uint32_t number);
 
 #endif

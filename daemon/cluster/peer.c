@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One link to another daemon: TLS handshake, Hello both ways, then messages and a Ping each
- * second. Whatever is wrong with it, it is dropped and the dialling side tries again.
+ * Runs one link to another daemon: the TLS handshake, a Hello in each direction, then messages and
+ * a Ping each second. Any error drops the link, and the dialling side retries.
  */
 #include "daemon/cluster/peer.h"
 
@@ -38,15 +38,15 @@
 
 struct peer {
 	struct mosixd *d;
-	struct node *node; /* of a dialled link; of an accepted one once Hello was good */
+	struct node *node; /* NULL for an accepted link until its Hello is checked */
 	struct conn *conn;
-	struct ev_timer deadline; /* until Hello */
-	struct ev_periodic beat;  /* then: Ping */
+	struct ev_timer deadline; /* timeout for Hello */
+	struct ev_periodic tick;  /* sends Ping once the link is up */
 	struct in_addr addr;
-	unsigned int silent; /* seconds */
+	unsigned int silent; /* seconds since the last frame */
 	bool dialled;
 	bool up;
-	bool said;                /* why it ends is in the log already */
+	bool logged;              /* the reason for its end is already logged */
 	struct peer *prev, *next; /* in waiting_peers until up */
 };
 
@@ -55,13 +55,13 @@ static struct peer *peer_free(struct peer *p)
 	if (!p->up)
 		DL_DELETE(p->d->waiting_peers, p);
 	ev_timer_stop(p->d->loop, &p->deadline);
-	ev_periodic_stop(p->d->loop, &p->beat);
+	ev_periodic_stop(p->d->loop, &p->tick);
 	conn_free(p->conn);
 	free(p);
 	return NULL;
 }
 
-/* Whom an accepted connection seems to be from. */
+/* Returns the name of the node that has the address of an accepted connection. */
 static const char *peer_title(const struct peer *p)
 {
 	const struct node *n = nodes_find_addr(p->d, p->addr);
@@ -69,13 +69,13 @@ static const char *peer_title(const struct peer *p)
 	return n ? node_title(p->d, n->number) : "a stranger";
 }
 
-/* What an earlier try has found out tells more. */
-static bool says_nothing(const char *why)
+/* Returns true if @why is too vague to replace the problem that an earlier attempt found. */
+static bool is_vague_reason(const char *why)
 {
 	return !strcmp(why, CLOSED) || !strcmp(why, NOT_WANTED);
 }
 
-/* The end of a link, for whatever reason. */
+/* Ends the link and frees @p. Logs @why and tells the other parts if the link was up. */
 static void peer_lost(struct peer *p, const char *why)
 {
 	struct node *n = p->node;
@@ -83,13 +83,13 @@ static void peer_lost(struct peer *p, const char *why)
 
 	if (up)
 		n->peer = NULL;
-	/* A node that stays away for the same reason is one line in the log, not one per try. */
-	if (!n && !p->said)
+	/* Log a recurring failure once, not at every attempt. */
+	if (!n && !p->logged)
 		log_warn("Link from %s (%s): %s", peer_title(p), inet_ntoa(p->addr), why);
 	else if (n && !p->d->stopping && (up || strcmp(n->problem, why) != 0))
 		log_warn("Link to %s (%s): %s", node_title(p->d, n->number), inet_ntoa(p->addr),
 			 why);
-	if (n && !n->peer && (up || !says_nothing(why) || !n->problem[0]))
+	if (n && !n->peer && (up || !is_vague_reason(why) || !n->problem[0]))
 		node_set_problem(n, "%s", why);
 	if (p->dialled)
 		dial_lost(n->dial, p, up);
@@ -99,15 +99,17 @@ static void peer_lost(struct peer *p, const char *why)
 		link_went_down(n);
 }
 
-/* For a reason that the administrator has to mend: notes it for the node at that address, too, when
- * the node has not got far enough to say which it is. It tries again each second: that is one line
- * in the log. */
+/*
+ * Ends a link for a reason that the administrator must fix. If the peer has not identified itself,
+ * notes the problem for the node with its address. The peer retries each second, so the reason is
+ * logged only once.
+ */
 static void peer_refuse(struct peer *p, const char *why)
 {
 	struct node *n = p->node ? NULL : nodes_find_addr(p->d, p->addr);
 
 	if (n && !n->self && !n->peer) {
-		p->said = !strcmp(n->problem, why);
+		p->logged = !strcmp(n->problem, why);
 		node_set_problem(n, "%s", why);
 	}
 	peer_lost(p, why);
@@ -167,7 +169,7 @@ static void peer_on_deadline(struct ev_loop *loop, struct ev_timer *w, int reven
 	peer_lost(p, "no answer to the handshake");
 }
 
-static void peer_on_beat(struct ev_loop *loop, struct ev_periodic *w, int revents)
+static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
 	struct peer *p = w->data;
 
@@ -180,14 +182,9 @@ static void peer_on_beat(struct ev_loop *loop, struct ev_periodic *w, int revent
 	peer_send_ping(p);
 }
 
-static bool by_lower_of(const struct peer *p, const struct node *n)
+static bool is_dialled_by_lower(const struct peer *p, const struct node *n)
 {
 	return p->dialled == (p->d->config.self < n->number);
-}
-
-static bool by_lower(const struct peer *p)
-{
-	return by_lower_of(p, p->node);
 }
 
 static int hello_check_node(struct peer *p, uint32_t number, struct err *e)
@@ -201,7 +198,7 @@ static int hello_check_node(struct peer *p, uint32_t number, struct err *e)
 			       number);
 	if (n->addr.s_addr != p->addr.s_addr) {
 		card_refuse(p->d, number, p->addr,
-			    "it has another address for it in its map: have the same map on all "
+			    "its map has another address for this node: have the same map on all "
 			    "nodes");
 		return err_set(
 			e, -EPERM,
@@ -209,12 +206,12 @@ static int hello_check_node(struct peer *p, uint32_t number, struct err *e)
 			"on all nodes",
 			number, n->in_map ? " in the map" : "");
 	}
-	/* Where links are made when needed, either side dials. */
+	/* In a mesh only the lower number dials; otherwise either side may. */
 	if (p->dialled ? p->node != n : n->self || (p->d->mesh && n->number > p->d->config.self))
 		return err_set(e, -EPERM, "it says it is node %u, which is not expected there",
 			       number);
-	/* If both did at a time, the one that the lower number dialled stays. */
-	if (n->peer && by_lower(n->peer) && !by_lower_of(p, n))
+	/* If both sides dialled at once, keep the link that the lower number dialled. */
+	if (n->peer && is_dialled_by_lower(n->peer, n) && !is_dialled_by_lower(p, n))
 		return err_set(e, -EALREADY, "there is a link to it already");
 	p->node = n;
 	return 0;
@@ -246,7 +243,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
 	ev_timer_stop(p->d->loop, &p->deadline);
-	beat_start(p->d->loop, &p->beat, peer_on_beat, p);
+	beat_start(p->d->loop, &p->tick, peer_on_tick, p);
 	log_info("Link to %s (%s) is up", node_title(p->d, n->number), inet_ntoa(p->addr));
 	peer_send_ping(p);
 	link_went_up(n);
@@ -291,7 +288,7 @@ static int peer_on_frame(struct conn *c, struct chan_frame *f)
 		return peer_on_hello(p, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_PING)
 		return peer_on_ping(p, f);
-	link_used(p->node);
+	link_mark_used(p->node);
 	r = dispatch(p->d, p->node->number, f->type, f->body, f->len);
 	if (r < 0)
 		log_warn("%s sent a message of type %u that is not valid",
@@ -307,7 +304,7 @@ static void peer_on_closed(struct conn *c, int error)
 		peer_refuse(p, NODE_OTHER_KEY);
 	else if (error == -EPIPE)
 		peer_lost(p, CLOSED);
-	else if (error == -ETIMEDOUT) /* TCP noticed the silence before peer_on_beat() did */
+	else if (error == -ETIMEDOUT) /* TCP timed out before peer_on_tick() did */
 		peer_lost(p, SILENT);
 	else
 		peer_lost(p, strerror(-error));
@@ -361,7 +358,7 @@ static struct peer *peer_new(struct mosixd *d, struct node *n, int fd, struct in
 		free(p);
 		return NULL;
 	}
-	ev_init(&p->beat, peer_on_beat);
+	ev_init(&p->tick, peer_on_tick);
 	ev_timer_init(&p->deadline, peer_on_deadline, HELLO_SECONDS, 0.0);
 	p->deadline.data = p;
 	ev_timer_start(d->loop, &p->deadline);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Links to the other daemons. A link counts once both Hellos were good; link_went_up()
- * (daemon/cluster/links.h) is told then, and link_went_down() when it ends.
+ * The TLS links to other daemons. A link is up once both Hellos are accepted; peer.c then calls
+ * link_went_up() (links.h), and link_went_down() when the link ends.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_PEER_H
 #define MOSIX_DAEMON_CLUSTER_PEER_H
@@ -14,16 +14,18 @@ struct mosixd;
 struct node;
 struct peer;
 
-/* An accepted connection behind its preamble; takes @fd. */
+/* Starts a link on an accepted connection whose preamble has been read. Takes ownership of @fd. */
 void peer_accept(struct mosixd *d, int fd, struct in_addr from);
-/* A connection that we made, behind its preamble; takes @fd. NULL = it could not be used. The
- * node's dial hears of its end by dial_lost(). */
+/*
+ * Starts a link on a dialled connection whose preamble has been sent. Takes ownership of @fd and
+ * returns NULL on failure. Calls dial_lost() when the link ends.
+ */
 struct peer *peer_dialled(struct node *n, int fd);
 void peer_drop(struct peer *p, const char *why);
-/* As @why: says nothing of what is wrong. */
+/* The @why for dropping a link that has no fault. */
 #define NOT_WANTED "no longer wanted"
 struct conn *peer_conn(struct peer *p);
-/* How many links from @addr, and how many at all, are not up yet. */
+/* Returns how many links with @addr are not up yet, and their total in *@ret_all. */
 unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned int *ret_all);
 
 #endif

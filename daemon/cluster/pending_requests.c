@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list of requests that other nodes have to answer. */
+/* Tracks forwarded requests, with their timeouts and link failures (pending_requests.h). */
 #include "daemon/cluster/pending_requests.h"
 
 #include "common/net/message.h"
@@ -13,7 +13,7 @@
 
 #define PENDING_MAX 4096
 #define PENDING_PER_USER 1024 /* root is never refused */
-/* A node that has just come back is alive before there is a link to it. */
+/* Timeout for the link: gossip may report a returning node as alive before its link is up. */
 #define LINK_SECONDS 5.0
 
 struct pending_request {
@@ -22,9 +22,9 @@ struct pending_request {
 	uint64_t number;
 	uint32_t node;
 	double seconds;
-	struct ev_timer timer; /* until the link must be up, then until the answer must be there */
+	struct ev_timer timer; /* timeout for the link, then for the answer */
 	uint16_t type;         /* of the message */
-	uint8_t *body;         /* of the message, as long as it waits for the link */
+	uint8_t *body;         /* the packed message, while it waits for the link */
 	size_t len;
 	struct pending_request *prev, *next;
 };
@@ -62,7 +62,7 @@ void pending_requests_free(struct mosixd *d)
 	d->pending = NULL;
 }
 
-static void say_unreachable(const struct pending_request *p)
+static void fail_unreachable(const struct pending_request *p)
 {
 	const struct node *n = nodes_find(p->d, p->node);
 	bool known = n && n->problem[0];
@@ -71,14 +71,14 @@ static void say_unreachable(const struct pending_request *p)
 		     node_title(p->d, p->node), known ? ": " : "", known ? n->problem : "");
 }
 
-static void on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void pending_request_on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct pending_request *p = w->data;
 
 	(void)loop;
 	(void)revents;
 	if (p->body)
-		say_unreachable(p);
+		fail_unreachable(p);
 	else
 		request_fail(p->d, &p->who, ETIMEDOUT, "%s does not answer; try again",
 			     node_title(p->d, p->node));
@@ -93,7 +93,7 @@ static void set_timeout(struct pending_request *p, double seconds)
 		ev_timer_start(p->d->loop, &p->timer);
 }
 
-static bool are_too_many(const struct pending_requests *ps, uid_t uid)
+static bool is_over_limit(const struct pending_requests *ps, uid_t uid)
 {
 	unsigned int own = 0;
 	const struct pending_request *p;
@@ -109,7 +109,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 					    uint32_t node, double seconds)
 {
 	struct pending_request *p =
-		are_too_many(d->pending, who->uid) ? NULL : calloc(1, sizeof(*p));
+		is_over_limit(d->pending, who->uid) ? NULL : calloc(1, sizeof(*p));
 
 	if (!p) {
 		request_fail(d, who, EAGAIN, "Too many requests wait for an answer; try again");
@@ -120,7 +120,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 	p->node = node;
 	p->seconds = seconds;
 	p->number = ++d->pending->last_number;
-	ev_init(&p->timer, on_timeout);
+	ev_init(&p->timer, pending_request_on_timeout);
 	p->timer.data = p;
 	DL_APPEND(d->pending->list, p);
 	d->pending->count++;
@@ -148,13 +148,11 @@ struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, ui
 	return NULL;
 }
 
-/* ------------------------------------------------------------------ the way there */
+/* ------------------------------------------------------------------ sending */
 
 static bool is_alive(const struct node *n)
 {
-	enum gossip_state s = n ? gossip_io_state(n, NULL) : GOSSIP_UNKNOWN;
-
-	return s == GOSSIP_ALIVE || s == GOSSIP_SUSPECT;
+	return n && gossip_io_is_alive(n);
 }
 
 void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m)
@@ -165,7 +163,7 @@ void pending_request_send(struct pending_request *p, uint16_t type, const Protob
 	if (r == -ENOTCONN && is_alive(nodes_find(p->d, p->node)))
 		r = msg_pack(m, &p->body, &p->len);
 	if (r < 0) {
-		say_unreachable(p);
+		fail_unreachable(p);
 		pending_request_free(p);
 		return;
 	}
@@ -180,7 +178,7 @@ void pending_requests_node_up(struct node *n)
 		if (p->node != n->number || !p->body)
 			continue;
 		if (node_send_raw(n->d, n->number, p->type, p->body, p->len) < 0) {
-			say_unreachable(p);
+			fail_unreachable(p);
 			pending_request_free(p);
 			continue;
 		}

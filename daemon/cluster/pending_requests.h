@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Requests that this node has passed on to another, until the answer is there. Each has an asker,
- * who gets exactly one last answer: that of the other node, or why there is none.
+ * Tracks the requests that mosixd has forwarded to another node until they are answered. Each
+ * requester gets exactly one final answer: the other node's, or an error that says why none came.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 #define MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
@@ -18,21 +18,23 @@ struct pending_request;
 int pending_requests_new(struct mosixd *d);
 void pending_requests_free(struct mosixd *d);
 
-/* Notes that @who waits for an answer of @node; after @seconds (0 = never) he is told that none
- * came. NULL: there are too many already, and he has been told so. */
+/*
+ * Registers that @who waits for an answer from @node, with a timeout of @seconds (0 = none). If too
+ * many requests are pending, sends @who an error and returns NULL.
+ */
 struct pending_request *pending_request_new(struct mosixd *d, const struct requester *who,
 					    uint32_t node, double seconds);
-/* Its number, unique on this node: the message and its answer carry it. */
+/* Returns the request's number, unique on this node. The message and its answer carry it. */
 uint64_t pending_request_number(const struct pending_request *p);
 const struct requester *pending_request_asker(const struct pending_request *p);
-/* Sends the message, once the link is up if the other node is alive. May free @p. */
+/* Sends the message, or waits for the link if the node is alive. Frees @p on failure. */
 void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m);
-/* The one that a message of @type has asked; NULL: none. */
+/* Returns the request @number that was sent to @node as a message of @type, or NULL. */
 struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, uint64_t number,
 					     uint16_t type);
 void pending_request_free(struct pending_request *p);
 
-/* Marks the nodes whose answers are awaited: links to them are needed. */
+/* Calls links_mark() for each node that owes an answer. */
 void pending_requests_mark_nodes(struct mosixd *d);
 void pending_requests_node_up(struct node *n);
 void pending_requests_node_down(struct node *n);

@@ -13,32 +13,34 @@
 
 struct mosixd;
 
-/* More rows would not fit into one answer. */
+/* The most rows that fit into one answer. */
 #define REPORT_ROWS_MAX 6000u
 
 enum move_mode {
 	MOVE_AS_CONFIGURED,
 	MOVE_LIVE, /* the job's memory is copied while the job runs */
-	MOVE_STOP, /* … when it stands still */
+	MOVE_STOP, /* the job is stopped while its memory is copied */
 };
 
-/* Who waits for an answer: a client here, or one of another node. Plain values: the client may be
- * gone when the answer is there. */
+/*
+ * Identifies the client, on this node or another, that waits for an answer. It holds no pointers,
+ * because the client may be gone before the answer is ready.
+ */
 struct requester {
-	uint64_t client; /* serial; 0 = none */
-	uint32_t node;   /* that forwarded it; 0 = none */
-	uint64_t req;    /* its number there */
+	uint64_t client; /* serial of a local client; 0 = none */
+	uint32_t node;   /* node that forwarded the request; 0 = none */
+	uint64_t req;    /* the request's number on that node */
 	uint32_t uid;
-	bool automatic; /* nobody: a decision of this cluster, which gives way to a user's word */
-	bool bring;     /* the same, because a user wants his jobs back */
+	bool automatic;      /* no user: a balancing decision, which yields to users' requests */
+	bool bring;          /* automatic, but because a user wants jobs back home */
 	enum move_mode mode; /* of a move */
 };
 
-/* Sends @m; the last one unless @m->more. Its req is set here. */
+/* Sends the answer @m, which is final unless m->more is set. Overwrites m->req. */
 void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m);
 void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* Sends a last answer that reports success. @text may be NULL. */
+/* Sends a final answer that reports success. @text may be NULL. */
 void request_done(struct mosixd *d, const struct requester *who, const char *text);
 
 #endif
