@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-check: what this node can tell for "mosixctl check". mosixd starts it, since it waits for
- * the network and for the user database. It reads the nodes from descriptor 4, "NUMBER ADDRESS
- * PORT" a line, and writes a JSON object to descriptor 3.
+ * mosix-check collects this node's part of "mosixctl check". mosixd runs it as a separate process
+ * (daemon/api/check.c) because it blocks on the network and on the user database. It reads one
+ * "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to descriptor 3.
  */
 #include "ckpt/process/cpu_features.h"
 #include "common/cleanup.h"
@@ -26,7 +26,7 @@
 #define OUT_FD 3
 #define NODES_FD 4
 #define USERS_MAX 20000
-/* Those of people; services have their own numbers on each machine. */
+/* The uids of people. System accounts may differ between machines. */
 #define UID_FIRST 1000
 #define UID_LAST 59999
 
@@ -35,7 +35,7 @@ struct targets {
 	size_t count, size;
 };
 
-/* ------------------------------------------------------------------ whom to try */
+/* ------------------------------------------------------------------ nodes to probe */
 
 static int add_target(struct targets *t, uint32_t node, struct in_addr addr, uint16_t port)
 {
@@ -71,13 +71,13 @@ static int read_targets(struct targets *t, const struct conf *c)
 	while (f && r == 0 && fscanf(f, "%u %31s %u", &node, text, &port) == 3)
 		if (inet_pton(AF_INET, text, &addr) == 1)
 			r = add_target(t, node, addr, (uint16_t)port);
-	/* A seed that no node has may be one with another key. */
+	/* Probe the seeds too: a seed that is not a known node may have another key. */
 	for (uint32_t i = 0; i < c->seed_count && r == 0; i++)
 		r = add_target(t, 0, c->seeds[i].addr, c->seeds[i].port);
 	return r;
 }
 
-static json_t *reached(const struct targets *t)
+static json_t *probe_results_json(const struct targets *t)
 {
 	json_t *rows = json_array();
 
@@ -98,9 +98,9 @@ static json_t *reached(const struct targets *t)
 	return rows;
 }
 
-/* ------------------------------------------------------------------ what this machine is */
+/* ------------------------------------------------------------------ facts about this machine */
 
-static json_t *users(void)
+static json_t *users_json(void)
 {
 	json_t *o = json_object();
 	const struct passwd *p;
@@ -117,7 +117,7 @@ static json_t *users(void)
 	return o;
 }
 
-/* The address that programs find for this machine's own name. */
+/* Adds the host name and the address to which it resolves. */
 static void add_own_name(json_t *o)
 {
 	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
@@ -157,7 +157,7 @@ static int64_t wall_ms(void)
 	return (int64_t)t.tv_sec * 1000 + t.tv_usec / 1000;
 }
 
-static int report(const struct conf *c, const struct targets *t, int64_t began_ms)
+static int write_report(const struct conf *c, const struct targets *t, int64_t began_ms)
 {
 	_cleanup_free_ char *text = NULL;
 	json_t *o = json_object();
@@ -165,14 +165,14 @@ static int report(const struct conf *c, const struct targets *t, int64_t began_m
 	json_object_set_new(o, "began_ms", json_integer(began_ms));
 	json_object_set_new(o, "port", json_integer(c->port));
 	json_object_set_new(o, "grace", json_integer(c->grace));
-	json_object_set_new(o, "reached", reached(t));
-	json_object_set_new(o, "users", users());
+	json_object_set_new(o, "reached", probe_results_json(t));
+	json_object_set_new(o, "users", users_json());
 	json_object_set_new(
 		o, "enabled",
 		json_boolean(system("systemctl -q is-enabled mosixd >/dev/null 2>&1") == 0));
 	add_own_name(o);
 	add_cpu(o);
-	/* Last of all, since it is compared with the time at which the answer arrives. */
+	/* Take the time last, since it is compared with the time at which the answer arrives. */
 	json_object_set_new(o, "time_ms", json_integer(wall_ms()));
 	text = json_dumps(o, JSON_COMPACT);
 	json_decref(o);
@@ -201,7 +201,7 @@ int main(int argc, char **argv)
 		if (r == 0)
 			r = check_ports(t.list, t.count, key);
 		if (r == 0)
-			r = report(&c, &t, began_ms);
+			r = write_report(&c, &t, began_ms);
 		if (r < 0)
 			err_sys(&e, r, "Cannot check this node");
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which nodes can be reached from here. */
+/* Probes other nodes' TCP and UDP ports and their cluster key, for mosix-check (ports.h). */
 #include "daemon/check/ports.h"
 
 #include "common/cleanup.h"
@@ -19,7 +19,7 @@
 #define UDP_TRIES 6
 #define UDP_MS 500
 #define HANDSHAKE_MS 2000
-#define HANDSHAKES 8 /* a cluster with two keys has one mistake, however many nodes show it */
+#define HANDSHAKES 8 /* at most; a few nodes suffice to show a wrong key */
 #define ASK_SIZE 24
 
 /* ------------------------------------------------------------------ TCP */
@@ -73,8 +73,8 @@ static int try_tcp(struct check_target *targets, size_t count)
 
 /* ------------------------------------------------------------------ UDP */
 
-/* Asks for a free number, as a machine does that joins: any node with the same key answers. */
-static void ask(int fd, struct sessions *s, const struct check_target *t)
+/* Asks for a free number, like a joining machine: every node with the same key answers. */
+static void send_udp_probe(int fd, struct sessions *s, const struct check_target *t)
 {
 	uint8_t body[ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
 	int len;
@@ -86,7 +86,8 @@ static void ask(int fd, struct sessions *s, const struct check_target *t)
 			     sizeof(t->addr));
 }
 
-static void take_answer(int fd, struct sessions *s, struct check_target *targets, size_t count)
+static void receive_udp_answer(int fd, struct sessions *s, struct check_target *targets,
+			       size_t count)
 {
 	static struct session_opened o;
 	uint8_t in[SESSION_DATAGRAM_MAX + 1];
@@ -110,14 +111,15 @@ static void take_answer(int fd, struct sessions *s, struct check_target *targets
 			targets[i].udp = true;
 }
 
-static size_t ask_all(int fd, struct sessions *s, struct check_target *targets, size_t count)
+static size_t probe_silent_targets(int fd, struct sessions *s, struct check_target *targets,
+				   size_t count)
 {
 	size_t silent = 0;
 
 	for (size_t i = 0; i < count; i++) {
 		if (targets[i].udp)
 			continue;
-		ask(fd, s, &targets[i]);
+		send_udp_probe(fd, s, &targets[i]);
 		silent++;
 	}
 	return silent;
@@ -136,13 +138,14 @@ static int try_udp(struct check_target *targets, size_t count, const uint8_t key
 	if (r == 0)
 		r = sessions_new(&s, gossip_key, 0);
 	explicit_bzero(gossip_key, sizeof(gossip_key));
-	for (int i = 0; i < UDP_TRIES && r == 0 && ask_all(fd, s, targets, count); i++) {
+	for (int i = 0; i < UDP_TRIES && r == 0 && probe_silent_targets(fd, s, targets, count);
+	     i++) {
 		struct pollfd p = {.fd = fd, .events = POLLIN};
 		int64_t end = clock_ms() + UDP_MS, left;
 		size_t silent = count;
 
 		while (silent && (left = end - clock_ms()) > 0 && poll(&p, 1, (int)left) > 0) {
-			take_answer(fd, s, targets, count);
+			receive_udp_answer(fd, s, targets, count);
 			silent = 0;
 			for (size_t t = 0; t < count; t++)
 				silent += !targets[t].udp;
@@ -154,7 +157,10 @@ static int try_udp(struct check_target *targets, size_t count, const uint8_t key
 
 /* ------------------------------------------------------------------ keys */
 
-/* A node that takes connections but answers no datagram has another key, or a firewall. */
+/*
+ * Tries a TLS handshake with a node that accepts TCP but ignores UDP, to tell a wrong key from a
+ * firewall.
+ */
 static void try_key(struct check_target *t, const uint8_t key[KEY_SIZE])
 {
 	const struct preamble preamble = {.kind = PREAMBLE_PEER};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tries which nodes this machine can reach, by TCP and by UDP, and whether they have the same key.
- * For the program mosix-check: it waits.
+ * Finds out which nodes this machine can reach by TCP and by UDP, and whether they have the same
+ * cluster key. It blocks, so only mosix-check uses it.
  */
 #ifndef MOSIX_DAEMON_CHECK_PORTS_H
 #define MOSIX_DAEMON_CHECK_PORTS_H
@@ -13,14 +13,14 @@
 
 struct check_target {
 	struct sockaddr_in addr;
-	uint32_t node; /* 0: a seed that no node is known to be */
-	int fd;        /* of the connection that is tried */
-	int tcp;       /* 0 = it can be reached, else an errno */
-	bool udp;      /* a datagram was answered, which takes the same key */
-	bool foreign;  /* it has another key */
+	uint32_t node; /* 0: a seed that is not a known node */
+	int fd;        /* the TCP connection attempt */
+	int tcp;       /* 0 = reachable, else an errno */
+	bool udp;      /* it answered a datagram, so it has the same key */
+	bool foreign;  /* it has another cluster key */
 };
 
-/* Fills in the results of all targets, within a few seconds. 0 or negative. */
+/* Fills in the results of all targets within a few seconds. Returns 0 or a negative errno. */
 int check_ports(struct check_target *targets, size_t count, const uint8_t key[KEY_SIZE]);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The speed of a CPU here: measured at the first start, or an administrator's word; both kept. */
+/*
+ * Provides this node's CPU speed: mosix-speed measures it at the daemon's first start, and an
+ * administrator can override it. /var/lib/mosix/speed keeps both values.
+ */
 #include "daemon/sample/sample_priv.h"
 
 #include "common/cleanup.h"
@@ -24,12 +27,12 @@ uint32_t sample_speed(const struct mosixd *d)
 	return s->set ? s->set : s->measured ? s->measured : SPEED_STANDARD;
 }
 
-static bool is_valid(uint32_t speed)
+static bool is_speed_valid(uint32_t speed)
 {
 	return speed >= SPEED_MIN && speed <= SPEED_MAX;
 }
 
-static void load(struct sample_speed *s)
+static void speed_load(struct sample_speed *s)
 {
 	_cleanup_free_ char *text = NULL;
 	uint32_t measured = 0, set = 0;
@@ -38,11 +41,11 @@ static void load(struct sample_speed *s)
 		return;
 	if (sscanf(text, "measured %u set %u", &measured, &set) < 1)
 		log_warn("%s cannot be read; the speed is measured again", FILE_NAME);
-	s->measured = is_valid(measured) ? measured : 0;
-	s->set = is_valid(set) ? set : 0;
+	s->measured = is_speed_valid(measured) ? measured : 0;
+	s->set = is_speed_valid(set) ? set : 0;
 }
 
-static int save(const struct sample_speed *s)
+static int speed_save(const struct sample_speed *s)
 {
 	char text[64];
 	int n = snprintf(text, sizeof(text), "measured %u\nset %u\n", s->measured, s->set);
@@ -50,7 +53,7 @@ static int save(const struct sample_speed *s)
 	return file_replace_at(AT_FDCWD, FILE_NAME, text, (size_t)n, 0644);
 }
 
-static void on_died(struct ev_loop *loop, struct ev_io *w, int revents)
+static void on_measurement_done(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct sample_speed *s = w->data;
 	unsigned int speed = 0;
@@ -63,18 +66,18 @@ static void on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 	process_close(&s->process);
 	s->fd = fd_close(s->fd);
 	text[n > 0 ? n : 0] = '\0';
-	if (sscanf(text, "%u", &speed) != 1 || !is_valid(speed)) {
+	if (sscanf(text, "%u", &speed) != 1 || !is_speed_valid(speed)) {
 		log_warn("The speed of this node could not be measured; %u is assumed",
 			 SPEED_STANDARD);
 		return;
 	}
 	s->measured = speed;
 	log_info("Speed of a CPU: %u (%u is the standard)", speed, SPEED_STANDARD);
-	if (save(s) < 0)
+	if (speed_save(s) < 0)
 		log_warn("Cannot write %s; the next start measures again", FILE_NAME);
 }
 
-static int measure(struct sample_speed *s)
+static int start_measurement(struct sample_speed *s)
 {
 	static const char *const argv[] = {LIBEXECDIR "/mosix-speed", NULL};
 	char cgroup[CGROUP_PATH_MAX + 16];
@@ -103,10 +106,10 @@ void sample_speed_init(struct mosixd *d)
 
 	s->d = d;
 	s->fd = s->process.pidfd = -1;
-	ev_io_init(&s->died, on_died, -1, EV_READ);
+	ev_io_init(&s->died, on_measurement_done, -1, EV_READ);
 	s->died.data = s;
-	load(s);
-	if (!s->measured && measure(s) < 0)
+	speed_load(s);
+	if (!s->measured && start_measurement(s) < 0)
 		log_warn("The speed of this node cannot be measured; %u is assumed",
 			 SPEED_STANDARD);
 }
@@ -126,11 +129,11 @@ int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e)
 	uint32_t old = s->set;
 	int r;
 
-	if (speed && !is_valid(speed))
+	if (speed && !is_speed_valid(speed))
 		return err_set(e, -EINVAL, "A speed is a number from %u to %u, or 0: as measured",
 			       SPEED_MIN, SPEED_MAX);
 	s->set = speed;
-	r = save(s);
+	r = speed_save(s);
 	if (r < 0) {
 		s->set = old;
 		return err_sys(e, r, "Cannot write %s", FILE_NAME);

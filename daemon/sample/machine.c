@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading what this node has and does. */
+/*
+ * Reads the node's CPU use, runnable tasks, memory and pressure from /proc and cgroups (machine.h).
+ */
 #include "daemon/sample/machine.h"
 
 #include "common/fd.h"
@@ -14,14 +16,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Inode number of the first pid namespace's file, a constant of the kernel's. */
+/* Inode number of the initial pid namespace, a kernel constant. */
 #define FIRST_PID_NS 0xEFFFFFFCu
 #define CPU_SETS 8192
-/* Larger than that, /proc/schedstat costs more than it is worth. */
+/* A larger /proc/schedstat is too expensive to read every second. */
 #define SCHEDSTAT_MAX (64u << 10)
 #define BUSY_JOBS 50 /* 1/1000 CPU */
-#define IDLE 10      /* 1/1000 CPU: nobody need be looked for */
-#define RARELY 8     /* samples between looks at what hardly ever changes */
+#define IDLE 10      /* 1/1000 CPU; below this, skip the scan of /proc */
+#define RARELY 8     /* samples between reads of values that hardly change */
 
 static const char *const pressure_names[PRESSURES] = {"cpu", "memory", "io"};
 
@@ -82,8 +84,8 @@ void sample_node_close(struct sample_node *n)
 
 /* ------------------------------------------------------------------ small readers */
 
-/* @part of @ns, in 1/1000; @part in microseconds. */
-static uint32_t share(uint64_t from, uint64_t to, int64_t ns)
+/* Returns the microseconds between @from and @to as a share of @ns nanoseconds, in 1/1000. */
+static uint32_t time_share(uint64_t from, uint64_t to, int64_t ns)
 {
 	uint64_t n = to > from && ns > 0 ? (to - from) * 1000000 / (uint64_t)ns : 0;
 
@@ -101,8 +103,8 @@ static uint64_t cpu_usec(const char *dir)
 		       : 0;
 }
 
-/* Microseconds in which something waited. */
-static bool stalled(const char *dir, const char *name, uint64_t *ret)
+/* Reads from a pressure file the total microseconds in which some task was stalled. */
+static bool read_stall_usec(const char *dir, const char *name, uint64_t *ret)
 {
 	char text[256];
 	const char *p;
@@ -113,17 +115,17 @@ static bool stalled(const char *dir, const char *name, uint64_t *ret)
 	return p && sscanf(p, "total=%" SCNu64, ret) == 1;
 }
 
-static uint64_t stalled_node(const struct sample_node *n, unsigned int which)
+static uint64_t node_stall_usec(const struct sample_node *n, unsigned int which)
 {
 	const char *top = cgroup_limits_top(&n->limits);
 	char name[32], dir[LIMITS_PATH_MAX];
 	uint64_t usec = 0;
 
 	snprintf(name, sizeof(name), "%s.pressure", pressure_names[which]);
-	if (!n->c.whole && top && stalled(top, name, &usec))
+	if (!n->c.whole && top && read_stall_usec(top, name, &usec))
 		return usec;
 	snprintf(dir, sizeof(dir), "%s/proc/pressure", n->c.root);
-	return stalled(dir, pressure_names[which], &usec) ? usec : 0;
+	return read_stall_usec(dir, pressure_names[which], &usec) ? usec : 0;
 }
 
 /* ------------------------------------------------------------------ memory */
@@ -136,7 +138,7 @@ static uint64_t meminfo(const char *text, const char *key)
 	return p && sscanf(p + strlen(key), ": %" SCNu64 " kB", &kib) == 1 ? kib << 10 : 0;
 }
 
-static void look_at_memory(struct sample_node *n, struct sample_reading *ret)
+static void read_memory(struct sample_node *n, struct sample_reading *ret)
 {
 	uint64_t total, free;
 	char text[4096], dir[LIMITS_PATH_MAX];
@@ -165,7 +167,7 @@ bool sample_node_wants_quick(const struct sample_node *n)
 	return n->c.whole && !n->wait_ns;
 }
 
-/* Of the looking thread there is always one. */
+/* Leaves out the calling thread, which is always running. */
 void sample_node_quick(struct sample_node *n)
 {
 	unsigned int running;
@@ -181,8 +183,10 @@ void sample_node_quick(struct sample_node *n)
 	n->quick_n++;
 }
 
-/* Sum over the CPUs of the time for which tasks waited in their queues; kernels with
- * CONFIG_SCHEDSTATS tell it. */
+/*
+ * Returns the total time that tasks have waited in the run queues of all CPUs, or 0 if unknown.
+ * Needs CONFIG_SCHEDSTATS.
+ */
 static uint64_t waited_ns(const struct sample_node *n)
 {
 	static char text[SCHEDSTAT_MAX];
@@ -209,13 +213,17 @@ static uint32_t runnable_whole(struct sample_node *n, uint32_t busy, int64_t ns)
 	quick = n->quick_n ? 1000 * n->quick_sum / n->quick_n : 0;
 	n->quick_sum = n->quick_n = 0;
 	n->wait_ns = waited;
-	/* An average beats looks at the moment. */
-	return waited && before && ns > 0 ? busy + share(before / 1000, waited / 1000, ns) : quick;
+	/* Prefer the kernel's average over the interval to the instantaneous counts. */
+	return waited && before && ns > 0 ? busy + time_share(before / 1000, waited / 1000, ns)
+					  : quick;
 }
 
 /* ------------------------------------------------------------------ runnable: container */
 
-/* Those of short life, whose guests have told nothing, are seen by what they use. */
+/*
+ * Returns the CPU demand of all jobs. Short-lived jobs, whose guests have not reported, are
+ * estimated from the CPU time that the reports do not explain.
+ */
 static uint32_t demand_of_jobs(const struct sample_of_jobs *jobs, uint32_t used, uint32_t pressure)
 {
 	uint32_t sum = jobs->demand, lost = used > jobs->used ? used - jobs->used : 0;
@@ -229,7 +237,7 @@ static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t
 {
 	struct dirent *e;
 
-	/* The first look is what all others are compared with. */
+	/* Never skip the first scan: it is the baseline for later ones. */
 	if (n->at && used < IDLE)
 		return used;
 	cpu_demand_begin(n->demand, now_ns);
@@ -240,29 +248,29 @@ static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t
 	return cpu_demand_end(n->demand, used, 0);
 }
 
-/* ------------------------------------------------------------------ all */
+/* ------------------------------------------------------------------ the whole sample */
 
-static uint32_t look_at_pressure(struct sample_node *n, unsigned int which, int64_t ns)
+static uint32_t read_pressure(struct sample_node *n, unsigned int which, int64_t ns)
 {
-	uint64_t usec = stalled_node(n, which), before = n->stalled_usec[which];
+	uint64_t usec = node_stall_usec(n, which), before = n->stalled_usec[which];
 
 	n->stalled_usec[which] = usec;
-	return n->at ? share(before, usec, ns) : 0;
+	return n->at ? time_share(before, usec, ns) : 0;
 }
 
-static void look_at_tasks(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
-			  struct sample_reading *ret)
+static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
+		       struct sample_reading *ret)
 {
 	uint64_t used = cpu_usec(cgroup_limits_top(&n->limits)), by_jobs = cpu_usec(n->c.jobs),
 		 wait = 0;
 	uint32_t of_jobs = 0, waiting = 0;
 	int64_t ns = now_ns - n->at;
 
-	(void)(n->c.jobs && stalled(n->c.jobs, "cpu.pressure", &wait));
+	(void)(n->c.jobs && read_stall_usec(n->c.jobs, "cpu.pressure", &wait));
 	if (n->at) {
-		ret->more.busy = share(n->used_usec, used, ns);
-		of_jobs = share(n->jobs_usec, by_jobs, ns);
-		waiting = share(n->jobs_stalled_usec, wait, ns);
+		ret->more.busy = time_share(n->used_usec, used, ns);
+		of_jobs = time_share(n->jobs_usec, by_jobs, ns);
+		waiting = time_share(n->jobs_stalled_usec, wait, ns);
 	}
 	n->used_usec = used;
 	n->jobs_usec = by_jobs;
@@ -271,7 +279,10 @@ static void look_at_tasks(struct sample_node *n, int64_t now_ns, const struct sa
 	if (n->c.whole) {
 		uint32_t all = runnable_whole(n, ret->more.busy, n->at ? ns : 0);
 
-		/* What a quota holds back is in no queue, but a job knows of it. */
+		/*
+		 * Tasks throttled by a quota are in no run queue, but the jobs' demand includes
+		 * them.
+		 */
 		ret->more.runnable = all > jobs->demand ? all : jobs->demand;
 	} else {
 		ret->more.runnable = demand_of_jobs(jobs, of_jobs, waiting) +
@@ -281,7 +292,7 @@ static void look_at_tasks(struct sample_node *n, int64_t now_ns, const struct sa
 
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 {
-	look_at_memory(n, ret);
+	read_memory(n, ret);
 }
 
 void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
@@ -297,11 +308,11 @@ void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample
 		ret->more.limited = true;
 		ret->cpus = n->quota < ret->cpus ? n->quota : ret->cpus;
 	}
-	look_at_memory(n, ret);
-	p->cpu = look_at_pressure(n, PRESSURE_CPU, ns);
-	p->memory = look_at_pressure(n, PRESSURE_MEMORY, ns);
-	p->io = look_at_pressure(n, PRESSURE_IO, ns);
-	look_at_tasks(n, now_ns, jobs, ret);
+	read_memory(n, ret);
+	p->cpu = read_pressure(n, PRESSURE_CPU, ns);
+	p->memory = read_pressure(n, PRESSURE_MEMORY, ns);
+	p->io = read_pressure(n, PRESSURE_IO, ns);
+	read_tasks(n, now_ns, jobs, ret);
 	n->at = now_ns;
 	n->count++;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reading what this node has and does. On a whole machine the kernel's own counts are right; in a
- * container they are those of the machine, and what is ours is found out from control groups and
- * from the processes that we see.
+ * Reads the node's capacity and usage for sample.c. On a whole machine it uses the kernel's global
+ * counters. In a container those describe the host, so it uses cgroups and the visible processes
+ * instead.
  */
 #ifndef MOSIX_DAEMON_SAMPLE_MACHINE_H
 #define MOSIX_DAEMON_SAMPLE_MACHINE_H
@@ -15,11 +15,11 @@
 struct demand;
 
 struct sample_node_config {
-	const char *root; /* in front of every path: "" but in tests; not owned */
+	const char *root; /* prefix of every path, "" except in tests; not owned */
 	bool whole;       /* not in a container */
-	uint32_t cpus;    /* 1/1000, that it may be scheduled on */
-	const char *jobs; /* group of all jobs; not owned */
-	/* Of a process: belongs to a job, which is counted otherwise. */
+	uint32_t cpus;    /* CPUs in the affinity mask, in 1/1000 */
+	const char *jobs; /* cgroup of all jobs; not owned */
+	/* Returns true if @pid belongs to a job; the demand of jobs is counted separately. */
 	bool (*of_job)(void *arg, pid_t pid);
 	void *arg;
 };
@@ -30,23 +30,23 @@ struct sample_node {
 	struct sample_node_config c;
 	struct limits limits;
 	struct task_times_source source;
-	struct demand *demand; /* container: of what is no job */
+	struct demand *demand; /* in a container: demand of processes outside jobs */
 	DIR *proc;
-	int loadavg;                    /* whole machine */
-	uint32_t quick_sum, quick_n;    /* of the looks at it */
-	int64_t at;                     /* of the last sample; ns */
-	unsigned int count;             /* of samples */
-	uint32_t quota;                 /* limits as of the last look at them */
+	int loadavg;                    /* on a whole machine: /proc/loadavg */
+	uint32_t quick_sum, quick_n;    /* sum and count of its readings */
+	int64_t at;                     /* time of the last sample, in ns */
+	unsigned int count;             /* samples taken */
+	uint32_t quota;                 /* CPU limit as last read; 0 = none */
 	uint64_t swap_total, swap_free; /* bytes */
-	/* As of the last sample. */
+	/* Counters at the time of the last sample. */
 	uint64_t used_usec, jobs_usec, wait_ns;
 	uint64_t stalled_usec[PRESSURES], jobs_stalled_usec;
 };
 
-/* What the jobs' guests told last. */
+/* Totals of the guests' latest reports. */
 struct sample_of_jobs {
 	uint32_t demand, used; /* sums, in 1/1000 */
-	uint32_t silent;       /* jobs that have not told anything yet */
+	uint32_t silent;       /* jobs that have not reported yet */
 };
 
 struct sample_reading {
@@ -55,21 +55,24 @@ struct sample_reading {
 	struct sample_more more;
 };
 
-/* Whether this process sees the machine itself, and the CPUs it may be scheduled on. */
+/* Return whether this process is outside any container, and its CPU affinity in 1/1000 CPUs. */
 bool sample_node_is_whole(void);
 uint32_t sample_node_affinity(void);
 
-/* 0 or negative. */
+/* Returns 0 or a negative errno. */
 int sample_node_open(struct sample_node *n, const struct sample_node_config *c);
 void sample_node_close(struct sample_node *n);
-/* A whole machine's runnable tasks, now: several times between two samples, if the first of those
- * has shown that its kernel does not keep count of who waits. */
+/*
+ * If the first sample shows that a whole machine's kernel does not account for run-queue waits, the
+ * caller must poll the number of runnable tasks several times between samples. The first function
+ * tells whether to poll; the second polls once.
+ */
 bool sample_node_wants_quick(const struct sample_node *n);
 void sample_node_quick(struct sample_node *n);
-/* One sample; what is per time is since the one before. @now_ns is monotonic. */
+/* Takes a sample. Rates cover the time since the previous one. @now_ns is monotonic. */
 void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret);
-/* mem_total and mem_free alone, as they are now. */
+/* Reads only the current memory values into @ret. */
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Once a second: what this node has and does. */
+/* Samples the node once a second, smooths the values and publishes them (sample.h). */
 #include "daemon/sample/sample.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
@@ -15,21 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
-/* No divisor of the second, nor of the kernel's ticks, so that it does not always meet the same. */
+/* Polling interval. It shares no rhythm with the second or the kernel's tick, to avoid aliasing. */
 #define QUICK_SECONDS 0.107
 #define SHORTEST_NS 500000000
 
-static int64_t now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
-}
-
-/* The same number, the same features; never 0, which is "not known". */
+/* Hashes the CPU features, so equal features give equal classes. Never returns 0 (unknown). */
 static uint32_t cpu_class(const Mosix__NodeInfo *info)
 {
 	XXH32_hash_t h = XXH32(&info->xfeatures, sizeof(info->xfeatures), 0);
@@ -50,7 +42,7 @@ static bool is_of_job(void *arg, pid_t pid)
 	       strncmp(name + len, "/jobs/", strlen("/jobs/")) == 0;
 }
 
-static void take(struct sample *s, const struct sample_reading *r)
+static void store_reading(struct sample *s, const struct sample_reading *r)
 {
 	s->more = r->more;
 	s->facts.cpus = r->cpus;
@@ -58,7 +50,7 @@ static void take(struct sample *s, const struct sample_reading *r)
 	s->facts.mem_free = r->mem_free;
 }
 
-static void feel_memory(struct mosixd *d)
+static void update_memory_low(struct mosixd *d)
 {
 	struct sample *s = d->sample;
 	bool was = s->flags & NODE_MEMORY_LOW;
@@ -84,31 +76,31 @@ static void log_node(struct sample *s)
 		  p->io);
 }
 
-static void on_beat(struct ev_loop *loop, struct ev_periodic *w, int revents)
+static void sample_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct sample *s = d->sample;
 	struct sample_of_jobs jobs = {0};
 	struct sample_reading r;
-	int64_t now = now_ns();
+	int64_t now = clock_nsec();
 
 	(void)loop;
 	(void)revents;
-	/* Just started, or the clock was set: so short a time says little. */
+	/* Skip an interval that is too short to be meaningful, after start-up or a clock change. */
 	if (now - s->looked_ns < SHORTEST_NS)
 		return;
 	s->looked_ns = now;
 	PUBLISH(d, sample_jobs, d, &jobs);
 	sample_node_look(&s->node, now, &jobs, &r);
-	take(s, &r);
-	feel_memory(d);
+	store_reading(s, &r);
+	update_memory_low(d);
 	load_sample(&s->views, r.more.runnable);
 	if (log_level >= LOG_DEBUG)
 		log_node(s);
 	PUBLISH(d, sampled, d);
 }
 
-static void on_quick(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void sample_on_poll(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct mosixd *d = w->data;
 
@@ -136,10 +128,10 @@ static int open_node(struct mosixd *d)
 	ret = sample_node_open(&s->node, &c);
 	if (ret < 0)
 		return ret;
-	/* Sizes are known at once, what is per time after a second. */
-	s->looked_ns = now_ns();
+	/* The first sample gives the sizes; rates need the next one. */
+	s->looked_ns = clock_nsec();
 	sample_node_look(&s->node, s->looked_ns, &none, &r);
-	take(s, &r);
+	store_reading(s, &r);
 	return 0;
 }
 
@@ -151,8 +143,8 @@ int sample_new(struct mosixd *d, struct err *e)
 	if (!s)
 		return err_sys(e, -ENOMEM, "Cannot sample this node");
 	d->sample = s;
-	ev_init(&s->beat, on_beat);
-	ev_init(&s->quick, on_quick);
+	ev_init(&s->tick, sample_on_tick);
+	ev_init(&s->quick, sample_on_poll);
 	sample_speed_init(d);
 	s->facts.node = d->config.self;
 	s->facts.classes = UINT8_MAX;
@@ -160,8 +152,8 @@ int sample_new(struct mosixd *d, struct err *e)
 	r = open_node(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot find out what this node may use (/proc)");
-	beat_start(d->loop, &s->beat, on_beat, d);
-	/* An idle node should sleep. */
+	beat_start(d->loop, &s->tick, sample_on_tick, d);
+	/* Poll only if necessary, so that an idle node can sleep. */
 	if (!sample_node_wants_quick(&s->node))
 		return 0;
 	ev_timer_set(&s->quick, QUICK_SECONDS, QUICK_SECONDS);
@@ -176,7 +168,7 @@ void sample_free(struct mosixd *d)
 
 	if (!s)
 		return;
-	ev_periodic_stop(d->loop, &s->beat);
+	ev_periodic_stop(d->loop, &s->tick);
 	ev_timer_stop(d->loop, &s->quick);
 	sample_speed_free(d);
 	sample_node_close(&s->node);
@@ -184,7 +176,7 @@ void sample_free(struct mosixd *d)
 	d->sample = NULL;
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ queries and settings */
 
 void sample_memory_now(struct mosixd *d)
 {

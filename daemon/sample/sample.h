@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What this node and the jobs on it do, looked at once a second. The numbers are those of
- * policy/balance/facts.h, and they are as true in a container with a part of a machine as on a
- * whole one.
+ * Samples the load and memory of this node once a second, for balancing, gossip and metrics. The
+ * values are those of policy/balance/facts.h, and are valid in a container as well as on a whole
+ * machine.
  */
 #ifndef MOSIX_DAEMON_SAMPLE_SAMPLE_H
 #define MOSIX_DAEMON_SAMPLE_SAMPLE_H
@@ -15,42 +15,44 @@
 
 struct mosixd;
 
-/* As facts have them; at most UINT32_MAX. */
+/* Converts bytes to MiB, the unit of struct node_facts. Saturates at UINT32_MAX. */
 static inline uint32_t mib(uint64_t bytes)
 {
 	return bytes >> 20 > UINT32_MAX ? UINT32_MAX : (uint32_t)(bytes >> 20);
 }
 
-/* Share of the last second, in 1/1000, in which something had to wait; 0 where not known. */
+/* Share of the last second, in 1/1000, in which some task was stalled; 0 if unknown. */
 struct sample_pressure {
 	uint32_t cpu, memory, io;
 };
 
-/* What is not in struct node_facts. */
+/* The sampled values that struct node_facts lacks. */
 struct sample_more {
 	struct sample_pressure pressure;
 	uint32_t busy;                  /* CPUs that were used, in 1/1000 */
-	uint32_t runnable;              /* of the last second alone, in 1/1000 */
+	uint32_t runnable;              /* in the last second, unsmoothed, in 1/1000 */
 	uint32_t swap_total, swap_free; /* MiB */
-	bool limited;                   /* a part of a machine: a container, or a limit */
+	bool limited;                   /* a container or a limit restricts the node */
 };
 
-/* Starts sampling. 0 or negative. */
+/* Starts sampling. Returns 0 or a negative errno. */
 int sample_new(struct mosixd *d, struct err *e);
 void sample_free(struct mosixd *d);
 
-/* This node as it sees itself, age 0; runnable is the leaving view: for its own decisions. Valid
- * until the next call. Flags and classes are those of sample_set_flags() and sample_set_classes(),
- * and NODE_NO_MOVES if criu cannot be used. */
+/*
+ * Returns this node's facts for its own decisions: the age is 0 and runnable is the leaving view
+ * (policy/balance/load.h). Flags and classes come from sample_set_flags() and sample_set_classes();
+ * NODE_NO_MOVES is added if criu is unusable. The result is valid until the next call.
+ */
 const struct node_facts *sample_facts(struct mosixd *d);
-/* Memory as it is now: a second ago a large job may have been there, or not. */
+/* Refreshes the memory values, as a large job may have come or gone since the last sample. */
 void sample_memory_now(struct mosixd *d);
 const struct sample_more *sample_more(const struct mosixd *d);
 
-/* Flags in @mask become as in @flags (enum node_flag). */
+/* Sets the flags in @mask to their values in @flags (enum node_flag). */
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags);
 void sample_set_classes(struct mosixd *d, uint8_t classes);
-/* An administrator's word on the speed of a CPU here, kept over restarts; 0: as measured. */
+/* Overrides the CPU speed, across restarts. 0 returns to the measured speed. */
 int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e);
 
 extern const struct subscriptions sample_subscriptions;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of sampling share among themselves. */
+/* The state that sample.c and cpu_speed.c share. */
 #ifndef MOSIX_DAEMON_SAMPLE_SAMPLE_PRIV_H
 #define MOSIX_DAEMON_SAMPLE_SAMPLE_PRIV_H
 
@@ -12,24 +12,24 @@
 
 struct sample_speed {
 	struct mosixd *d;
-	uint32_t measured, set; /* 0 = not */
-	struct process process; /* that measures */
-	int fd;                 /* what it writes */
+	uint32_t measured, set; /* 0 = not measured, not overridden */
+	struct process process; /* mosix-speed */
+	int fd;                 /* pipe that carries its result */
 	struct ev_io died;
 };
 
 struct sample {
-	struct ev_periodic beat;
+	struct ev_periodic tick;
 	struct ev_timer quick;
 	int64_t looked_ns;
 	struct sample_node node;
-	char jobs[CGROUP_PATH_MAX + 8]; /* group of all jobs */
+	char jobs[CGROUP_PATH_MAX + 8]; /* cgroup of all jobs */
 	struct load_views views;
 	struct node_facts facts;
 	struct sample_more more;
 	uint32_t stalled; /* pressure.memory, smoothed */
 	struct sample_speed speed;
-	uint32_t flags; /* as others set them */
+	uint32_t flags; /* set by sample_set_flags() */
 };
 
 /* cpu_speed.c */

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosix-speed: measures the CPU and writes a number. Started by mosixd, once. */
+/*
+ * main() of mosix-speed: measures the CPU and writes its speed to descriptor 3, or else to standard
+ * output. mosixd runs it once (cpu_speed.c).
+ */
 #include "daemon/sample/speed_test.h"
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,7 +15,7 @@ int main(void)
 {
 	int fd = fcntl(DAEMON_FD, F_GETFD) >= 0 ? DAEMON_FD : STDOUT_FILENO;
 
-	/* Whoever has work goes first. */
+	/* Yield to real work. */
 	if (nice(19) < 0)
 		return EXIT_FAILURE;
 	return dprintf(fd, "%u\n", speed_measure()) > 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How fast a CPU is. */
+/*
+ * The benchmark of mosix-speed (speed_test.h). Changing its work makes new results incomparable
+ * with stored ones.
+ */
 #include "daemon/sample/speed_test.h"
 
 #include "policy/balance/facts.h"
 #include <stddef.h>
 #include <time.h>
 
-#define STANDARD_NS 500000u /* per piece, of the standard CPU */
+#define STANDARD_NS 500000u /* time per piece on the standard CPU */
 #define TOTAL_NS 150000000
 #define PIECES_MIN 8
 #define PIECES_MAX 4096
 
 #define SORTED 2048
-#define HOPS 65536u /* of 4 bytes: more than the smallest cache */
+#define HOPS 65536u /* 4-byte entries; exceeds the first-level cache */
 #define HOP_STEPS 24576
 #define MULTIPLY_STEPS 98304
 
@@ -26,7 +29,7 @@ static uint32_t next_number(uint32_t *x)
 	return *x;
 }
 
-/* One cycle through all of it, with no order that could be foreseen. */
+/* Links all entries into one cycle, in an order that the CPU cannot predict. */
 static void make_hops(void)
 {
 	uint32_t x = 2463534242u;
@@ -80,7 +83,9 @@ static int64_t cpu_ns(void)
 	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }
 
-/* The fastest tenth is what was least disturbed: the slowest of it, as a single one may be luck. */
+/*
+ * Returns the 10th percentile: the fastest runs were least disturbed, but the minimum may be luck.
+ */
 static int64_t undisturbed(int64_t *ns, size_t n)
 {
 	size_t rank = n / 10;

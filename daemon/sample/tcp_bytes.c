@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Bytes of TCP connections by control group. Netlink is written out as in
- * common/system/task_times.c: libnl knows neither the filter nor the attribute that this is about.
+/*
+ * Counts TCP bytes per cgroup through sock_diag (tcp_bytes.h). It builds netlink messages by hand,
+ * like common/system/task_times.c, because libnl supports neither the cgroup filter nor the cgroup
+ * attribute.
  */
 #include "daemon/sample/tcp_bytes.h"
 
@@ -24,39 +26,39 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define REPLY_MAX 32768 /* the most that the kernel puts into one answer */
+#define REPLY_MAX 32768 /* the largest reply that the kernel sends */
 #define SNMP_MAX 8192
 #define SOCKETS_MAX 65536u
-#define QUIET_LOOKS 2u /* in vain, until the count of connections decides */
-/* The kernel checks a filter in quadratic time. With more groups it is dropped here. */
+#define QUIET_LOOKS 2u /* empty dumps before dumping pauses until a new connection */
+/* The kernel validates a filter in quadratic time, so more groups are filtered in user space. */
 #define FILTER_GROUPS 96u
 
-/* Behind these the kernel may have more. */
+/* The part of struct tcp_info that is needed; the kernel may send more. */
 #define INFO_MIN (offsetof(struct tcp_info, tcpi_bytes_received) + sizeof(uint64_t))
 
-/* enum of the kernel's net/tcp_states.h: those that may have carried something. */
+/* The states (the kernel's net/tcp_states.h) in which a socket may have carried data. */
 #define STATES (1u << 1 | 1u << 2 | 1u << 4 | 1u << 5 | 1u << 8 | 1u << 9 | 1u << 11)
 
 struct connection {
-	uint64_t cookie; /* the kernel's number of the socket */
+	uint64_t cookie; /* the kernel's id of the socket */
 	uint64_t group;
 	uint64_t bytes; /* counted so far */
-	uint32_t seen;  /* look */
+	uint32_t seen;  /* number of the last dump that listed it */
 	UT_hash_handle hh;
 };
 
 struct tcp_bytes {
 	int fd;   /* for dumps */
-	int ends; /* that tells of sockets that are gone; -1 = nobody has any */
-	int snmp; /* -1 = cannot be had */
+	int ends; /* reports destroyed sockets; -1 = none are tracked */
+	int snmp; /* /proc/self/net/snmp; -1 = unavailable */
 	uint32_t look;
-	uint64_t made;      /* connections, ever, in this namespace */
-	unsigned int quiet; /* looks that found none of the groups */
+	uint64_t made;      /* connections ever made in this namespace */
+	unsigned int quiet; /* consecutive dumps without a socket of the groups */
 	struct connection *table;
 };
 
-/* What is said of one socket. */
-struct told {
+/* The kernel's report about one socket. */
+struct socket_report {
 	uint64_t cookie, group, bytes;
 	bool has_group;
 };
@@ -77,7 +79,7 @@ static struct tcp_group *find_group(struct tcp_group *groups, size_t count, uint
 	return count ? bsearch(&key, groups, count, sizeof(*groups), by_id) : NULL;
 }
 
-static struct connection *find(struct tcp_bytes *t, uint64_t cookie)
+static struct connection *connection_find(struct tcp_bytes *t, uint64_t cookie)
 {
 	struct connection *c;
 
@@ -85,7 +87,7 @@ static struct connection *find(struct tcp_bytes *t, uint64_t cookie)
 	return c;
 }
 
-static struct connection *add(struct tcp_bytes *t, const struct told *w)
+static struct connection *connection_add(struct tcp_bytes *t, const struct socket_report *w)
 {
 	struct connection *c;
 
@@ -104,7 +106,7 @@ static struct connection *add(struct tcp_bytes *t, const struct told *w)
 	return c;
 }
 
-static void drop(struct tcp_bytes *t, struct connection *c)
+static void connection_drop(struct tcp_bytes *t, struct connection *c)
 {
 	HASH_DEL(t->table, c);
 	free(c);
@@ -117,16 +119,17 @@ static void count_bytes(struct connection *c, struct tcp_group *g, uint64_t byte
 	c->bytes = bytes;
 }
 
-static void on_alive(struct tcp_bytes *t, const struct told *w, struct tcp_group *groups, size_t n)
+static void on_socket_listed(struct tcp_bytes *t, const struct socket_report *w,
+			     struct tcp_group *groups, size_t n)
 {
 	struct tcp_group *g = w->has_group ? find_group(groups, n, w->group) : NULL;
 	struct connection *c;
 
 	if (!g)
 		return;
-	c = find(t, w->cookie);
+	c = connection_find(t, w->cookie);
 	if (!c) {
-		c = add(t, w);
+		c = connection_add(t, w);
 		if (c && g->old)
 			c->bytes = w->bytes;
 	}
@@ -136,25 +139,26 @@ static void on_alive(struct tcp_bytes *t, const struct told *w, struct tcp_group
 	count_bytes(c, g, w->bytes);
 }
 
-/* The kernel does not say whose it was. */
-static void on_end(struct tcp_bytes *t, const struct told *w, struct tcp_group *groups, size_t n)
+/* Counts a destroyed socket's last bytes. The report lacks the cgroup, so use the stored one. */
+static void on_socket_destroyed(struct tcp_bytes *t, const struct socket_report *w,
+				struct tcp_group *groups, size_t n)
 {
-	struct connection *c = find(t, w->cookie);
+	struct connection *c = connection_find(t, w->cookie);
 
 	if (!c)
 		return;
 	count_bytes(c, find_group(groups, n, c->group), w->bytes);
-	drop(t, c);
+	connection_drop(t, c);
 }
 
-/* Word of its end may come a little after it is gone. */
+/* Drops sockets that two dumps have missed: a socket's final report may arrive a little late. */
 static void forget_unseen(struct tcp_bytes *t)
 {
 	struct connection *c, *next;
 
 	HASH_ITER (hh, t->table, c, next)
 		if (t->look - c->seen > 1)
-			drop(t, c);
+			connection_drop(t, c);
 }
 
 /* ------------------------------------------------------------------ netlink */
@@ -167,7 +171,7 @@ static uint64_t number_at(const char *p)
 	return n;
 }
 
-static bool parse(const char *p, size_t len, struct told *ret)
+static bool parse_socket(const char *p, size_t len, struct socket_report *ret)
 {
 	struct inet_diag_msg m;
 	struct nlattr a;
@@ -176,7 +180,8 @@ static bool parse(const char *p, size_t len, struct told *ret)
 	if (len < sizeof(m))
 		return false;
 	memcpy(&m, p, sizeof(m));
-	*ret = (struct told){.cookie = (uint64_t)m.id.idiag_cookie[1] << 32 | m.id.idiag_cookie[0]};
+	*ret = (struct socket_report){.cookie = (uint64_t)m.id.idiag_cookie[1] << 32 |
+						m.id.idiag_cookie[0]};
 	p += NLMSG_ALIGN(sizeof(m));
 	len -= NLMSG_ALIGN(sizeof(m)) < len ? NLMSG_ALIGN(sizeof(m)) : len;
 	while (len >= sizeof(a)) {
@@ -206,14 +211,15 @@ static bool parse(const char *p, size_t len, struct told *ret)
 	return has_info;
 }
 
-typedef void told_fn(struct tcp_bytes *t, const struct told *w, struct tcp_group *groups, size_t n);
+typedef void socket_report_fn(struct tcp_bytes *t, const struct socket_report *w,
+			      struct tcp_group *groups, size_t n);
 
-/* One answer. 1: more will come; 0: that was all; negative. */
-static int take(struct tcp_bytes *t, const char *buf, size_t len, told_fn *fn,
-		struct tcp_group *groups, size_t n)
+/* Calls @fn for each socket in a reply. Returns 1 if more follow, 0 at the end, or -errno. */
+static int parse_reply(struct tcp_bytes *t, const char *buf, size_t len, socket_report_fn *fn,
+		       struct tcp_group *groups, size_t n)
 {
 	struct nlmsghdr h;
-	struct told w;
+	struct socket_report w;
 	int error;
 
 	while (len >= sizeof(h)) {
@@ -229,7 +235,7 @@ static int take(struct tcp_bytes *t, const char *buf, size_t len, told_fn *fn,
 			return error < 0 ? error : -EPROTO;
 		}
 		if ((h.nlmsg_type == SOCK_DIAG_BY_FAMILY || h.nlmsg_type == TCPDIAG_GETSOCK) &&
-		    parse(buf + sizeof(h), h.nlmsg_len - sizeof(h), &w))
+		    parse_socket(buf + sizeof(h), h.nlmsg_len - sizeof(h), &w))
 			fn(t, &w, groups, n);
 		if (NLMSG_ALIGN(h.nlmsg_len) >= len)
 			break;
@@ -239,8 +245,10 @@ static int take(struct tcp_bytes *t, const char *buf, size_t len, told_fn *fn,
 	return 1;
 }
 
-/* "Is it of this group? Then yes. Else: is it of the next one? …": an answer is yes at the end of
- * the program, no behind it. */
+/*
+ * One step of the filter: accept the socket if it is in this group, else try the next step. A jump
+ * to the exact end of the program accepts; a jump beyond it rejects.
+ */
 struct step {
 	struct inet_diag_bc_op is;
 	uint32_t id[2];
@@ -275,9 +283,12 @@ static size_t fill_filter(struct request *q, const struct tcp_group *groups, siz
 	return q->a.nla_len;
 }
 
-/* The older form of the request is answered for both families in one walk through the kernel's
- * table, which is what a look costs: the table has some hundred thousand places. */
-static int dump(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
+/*
+ * Dumps the groups' sockets. Uses the old request format, which covers IPv4 and IPv6 in one walk of
+ * the kernel's table. That walk dominates the cost, as the table has several hundred thousand
+ * slots.
+ */
+static int dump_sockets(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 {
 	static _Alignas(8) char buf[REPLY_MAX];
 	static struct request q;
@@ -295,13 +306,17 @@ static int dump(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 		return -errno;
 	do {
 		got = recv(t->fd, buf, sizeof(buf), 0);
-		r = got < 0 ? -errno : take(t, buf, (size_t)got, on_alive, groups, count);
+		r = got < 0 ? -errno
+			    : parse_reply(t, buf, (size_t)got, on_socket_listed, groups, count);
 	} while (r > 0);
 	return r;
 }
 
-/* What does not fit into the socket's buffer is lost; a look is due before long. */
-static void take_ends(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
+/*
+ * Reads the reports of destroyed sockets. Reports that overflow the buffer are lost; the next poll
+ * comes soon.
+ */
+static void read_destroyed_sockets(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 {
 	_Alignas(8) char buf[2048];
 	ssize_t got;
@@ -309,7 +324,7 @@ static void take_ends(struct tcp_bytes *t, struct tcp_group *groups, size_t coun
 	while (t->ends >= 0) {
 		got = recv(t->ends, buf, sizeof(buf), MSG_DONTWAIT);
 		if (got >= 0)
-			(void)take(t, buf, (size_t)got, on_end, groups, count);
+			(void)parse_reply(t, buf, (size_t)got, on_socket_destroyed, groups, count);
 		else if (errno != ENOBUFS)
 			return;
 	}
@@ -317,7 +332,7 @@ static void take_ends(struct tcp_bytes *t, struct tcp_group *groups, size_t coun
 
 static int open_diag(uint32_t groups)
 {
-	/* The kernel answers within recv(); should it not, nobody shall wait. */
+	/* The kernel answers within recv(); the timeout only guards the event loop. */
 	const struct timeval timeout = {.tv_usec = 100000};
 	struct sockaddr_nl a = {.nl_family = AF_NETLINK, .nl_groups = groups};
 	_cleanup_fd_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
@@ -328,8 +343,8 @@ static int open_diag(uint32_t groups)
 	return steal_fd(&fd);
 }
 
-/* Each TCP socket that ends here costs a message, so only while it can matter. */
-static void listen_for_ends(struct tcp_bytes *t, bool on)
+/* Subscribes to destroyed sockets only while needed: each one in the namespace costs a message. */
+static void watch_destroyed_sockets(struct tcp_bytes *t, bool on)
 {
 	if (!on)
 		t->ends = fd_close(t->ends);
@@ -338,9 +353,12 @@ static void listen_for_ends(struct tcp_bytes *t, bool on)
 				    1u << (SKNLGRP_INET6_TCP_DESTROY - 1));
 }
 
-/* ------------------------------------------------------------------ looking */
+/* ------------------------------------------------------------------ polling */
 
-/* The "Tcp:" lines are names and numbers; two of the numbers are the connections ever made. */
+/*
+ * Reads how many connections were ever made: ActiveOpens + PassiveOpens in the second "Tcp:" line.
+ * The first line holds the names.
+ */
 static bool connections_made(const struct tcp_bytes *t, uint64_t *ret)
 {
 	char text[SNMP_MAX];
@@ -359,7 +377,8 @@ static bool connections_made(const struct tcp_bytes *t, uint64_t *ret)
 	return true;
 }
 
-static bool is_needless(struct tcp_bytes *t)
+/* Notes new connections in the namespace. Returns true if the next dump can be skipped. */
+static bool update_idle_state(struct tcp_bytes *t)
 {
 	uint64_t made = 0, before = t->made;
 	bool known = connections_made(t, &made);
@@ -375,20 +394,20 @@ int tcp_bytes_look(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 	int r;
 
 	if (!count) {
-		listen_for_ends(t, false);
+		watch_destroyed_sockets(t, false);
 		t->quiet = 0;
 		return 0;
 	}
 	qsort(groups, count, sizeof(*groups), by_id);
-	if (is_needless(t))
+	if (update_idle_state(t))
 		return 0;
 	t->look++;
-	take_ends(t, groups, count);
-	r = dump(t, groups, count);
+	read_destroyed_sockets(t, groups, count);
+	r = dump_sockets(t, groups, count);
 	if (r < 0)
 		return r;
 	forget_unseen(t);
-	listen_for_ends(t, t->table);
+	watch_destroyed_sockets(t, t->table);
 	t->quiet = t->table ? 0 : t->quiet + 1;
 	return 0;
 }
@@ -419,7 +438,7 @@ struct tcp_bytes *tcp_bytes_free(struct tcp_bytes *t)
 	if (!t)
 		return NULL;
 	HASH_ITER (hh, t->table, c, next)
-		drop(t, c);
+		connection_drop(t, c);
 	fd_close(t->fd);
 	fd_close(t->ends);
 	fd_close(t->snmp);

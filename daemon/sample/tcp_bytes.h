@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the TCP connections of control groups carry, as the kernel tells it of each socket by
- * sock_diag: this network namespace alone, IPv4 and IPv6. A connection that is seen once is counted
- * to its end, which the kernel announces; one that is made and closed between two looks is missed.
- * Other protocols have no counts there.
+ * Counts the bytes that the TCP connections of cgroups carry, for daemon/guests/traffic.c. It polls
+ * sock_diag, which covers IPv4 and IPv6 in this network namespace only and has no counts for other
+ * protocols. A connection that was seen once is counted to its end, which the kernel announces; one
+ * that opens and closes between two polls is missed.
  */
 #ifndef MOSIX_DAEMON_SAMPLE_TCP_BYTES_H
 #define MOSIX_DAEMON_SAMPLE_TCP_BYTES_H
@@ -14,19 +14,21 @@
 
 struct tcp_bytes;
 
-/* A group to look at. */
+/* A cgroup to poll. */
 struct tcp_group {
-	uint64_t id;    /* of the group: its directory's inode */
-	bool old;       /* what its connections have carried so far is known */
-	uint64_t bytes; /* answer: sent (and acknowledged) and received since the last look */
-	void *owner;    /* the caller's */
+	uint64_t id;    /* inode number of the cgroup's directory */
+	bool old;       /* the earlier bytes of its connections are already counted */
+	uint64_t bytes; /* result: bytes acknowledged and received since the last poll */
+	void *owner;    /* for the caller's use */
 };
 
-/* 0 or negative: this kernel does not tell. */
+/* Returns 0, or a negative errno if the kernel does not support sock_diag. */
 int tcp_bytes_new(struct tcp_bytes **ret);
 struct tcp_bytes *tcp_bytes_free(struct tcp_bytes *t); /* returns NULL */
-/* Sorts @groups, fills in the bytes. As long as none of them has a connection, and none was made in
- * this namespace since, this is one short file to read. 0 or negative. */
+/*
+ * Sorts @groups and fills in their bytes. While no group has a connection and the namespace has
+ * made no new one, this only reads one short file. Returns 0 or a negative errno.
+ */
 int tcp_bytes_look(struct tcp_bytes *t, struct tcp_group *groups, size_t count);
 
 #endif
