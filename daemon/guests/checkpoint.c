@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Passes checkpoint messages between a guest and its home. While it saves, the guest owns the
- * freezer. */
+/*
+ * Relays checkpoint and lease messages between a guest on this node and the job's home. While the
+ * guest saves a checkpoint it owns the cgroup freezer.
+ */
 #include <errno.h>
 
 #include "common/cleanup.h"

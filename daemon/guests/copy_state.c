@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Holds the one table that pairs both forms of a copy's state (copy_state.h). */
+/* Maps a copy's state on the wire to that of the hand-over machines and back (copy_state.h). */
 #include "daemon/guests/copy_state.h"
 
 static const struct {

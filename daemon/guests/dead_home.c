@@ -24,18 +24,18 @@ static void freeze_copy(struct guest *g)
 	if (g->frozen_lost || g->saving || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
 		return;
 	guest_cgroup(g, group, sizeof(group));
-	/* Whether it is frozen at once is not waited for. */
+	/* Do not wait for the freeze to complete. */
 	r = cgroup_freeze(group, 0);
 	if (r < 0 && r != -ETIMEDOUT)
-		log_warn("Guest %s, whose home is dead, cannot be frozen: %s", guest_title(g),
+		log_warn("Cannot freeze copy %s, whose home is dead: %s", guest_title(g),
 			 strerror(-r));
 	else
-		log_warn("Guest %s is frozen until %s comes back", guest_title(g),
+		log_warn("Copy %s is frozen until %s comes back", guest_title(g),
 			 node_title(g->d, jobid_home(g->key.job)));
 	g->frozen_lost = r >= 0 || r == -ETIMEDOUT;
 }
 
-/* Only home can say that this is still the job: it may have given it up. */
+/* Waiting for the link is not enough: home may have given the job up meanwhile. */
 void guest_home_is_back(struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];
@@ -49,9 +49,9 @@ void guest_home_is_back(struct guest *g)
 	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->word.frozen)
 		r = calls_thaw(group, &none);
 	if (r < 0)
-		log_err("Guest %s cannot be thawed: %s", guest_title(g), strerror(-r));
+		log_err("Cannot thaw copy %s: %s", guest_title(g), strerror(-r));
 	else
-		log_info("Guest %s goes on: its home is back", guest_title(g));
+		log_info("Copy %s continues: its home is back", guest_title(g));
 }
 
 static void end_copy(struct guest *g, const struct node *home)
@@ -62,7 +62,7 @@ static void end_copy(struct guest *g, const struct node *home)
 		freeze_copy(g);
 		return;
 	}
-	log_warn("Guest %s is ended: its home, %s, stays away", guest_title(g),
+	log_warn("Killing copy %s: its home, %s, has not come back", guest_title(g),
 		 node_title(g->d, home->number));
 	guest_kill(g);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The end of a copy. Nothing of it may be left running when its home hears of the end: the
- * control group is killed first and must be empty and removed.
+ * Ends copies on this node and reports that to their homes. No process of a copy may still run when
+ * home learns of its end, so the daemon first kills the cgroup and waits until it can remove it.
  */
 #include "daemon/guests/guests_priv.h"
 
@@ -19,10 +19,10 @@
 #include <string.h>
 
 #define SWEEP_SECONDS 0.02
-/* A process that lives is given longer: the machine may be busy. */
-#define BACK_SECONDS_ALIVE 15.0
-#define BACK_SECONDS 5.0
-/* For a guest process to end by itself when there is no more use for it. */
+/* Time to reconnect. A guest that is known to be alive gets longer: the machine may be busy. */
+#define RECONNECT_SECONDS_ALIVE 15.0
+#define RECONNECT_SECONDS 5.0
+/* Time for a guest to exit by itself before the daemon kills it. */
 #define KILL_SECONDS 5.0
 
 static void guest_arm(struct guest *g, double seconds)
@@ -32,9 +32,9 @@ static void guest_arm(struct guest *g, double seconds)
 	ev_timer_start(g->d->loop, &g->timer);
 }
 
-void guest_expect_back(struct guest *g)
+void guest_await_reconnect(struct guest *g)
 {
-	guest_arm(g, g->process.pidfd >= 0 ? BACK_SECONDS_ALIVE : BACK_SECONDS);
+	guest_arm(g, g->process.pidfd >= 0 ? RECONNECT_SECONDS_ALIVE : RECONNECT_SECONDS);
 }
 
 void guest_report_exited(struct guest *g)
@@ -43,9 +43,9 @@ void guest_report_exited(struct guest *g)
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
 	load_fill(g->d, home, &load);
-	msg_free(steal_ptr(g->exited->load)); /* what a guest says of it is nothing */
+	msg_free(steal_ptr(g->exited->load)); /* never trust a load from a guest */
 	g->exited->load = &load;
-	/* Where there is no link now, the GuestList will say it. */
+	/* If the link is down, the next GuestList carries the report. */
 	(void)node_send(g->d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &g->exited->base);
 	g->exited->load = NULL;
 }
@@ -58,7 +58,7 @@ void guest_ended(struct guest *g, Mosix__GuestExited *exited)
 	guest_report_exited(g);
 }
 
-static Mosix__GuestExited *lost_report(struct guest *g)
+static Mosix__GuestExited *make_lost_report(struct guest *g)
 {
 	Mosix__GuestExited *x = malloc(sizeof(*x));
 
@@ -71,7 +71,7 @@ static Mosix__GuestExited *lost_report(struct guest *g)
 	x->lost = true;
 	x->cpu_usec = g->cpu_usec;
 	x->text = strdup(g->killed ? "The job was killed"
-				   : "The process that held the job ended unexpectedly");
+				   : "The job's guest process ended unexpectedly");
 	if (!x->text) {
 		free(x);
 		return NULL;
@@ -79,7 +79,7 @@ static Mosix__GuestExited *lost_report(struct guest *g)
 	return x;
 }
 
-/* Its process has ended and nothing is left in its group. */
+/* Finishes the end of a copy once its guest has exited and its cgroup is gone. */
 static void guest_swept(struct guest *g)
 {
 	Mosix__GuestExited *x;
@@ -94,12 +94,12 @@ static void guest_swept(struct guest *g)
 		return;
 	log_warn("Copy %s: %s", guest_title(g),
 		 g->killed ? "killed" : "its guest process ended unexpectedly");
-	x = lost_report(g);
+	x = make_lost_report(g);
 	if (x)
 		guest_ended(g, x);
 	else
 		guest_arm(g, 1.0);
-	guests_check_settled(g->d);
+	guests_check_all_known(g->d);
 }
 
 static void guest_sweep(struct guest *g)
@@ -110,7 +110,8 @@ static void guest_sweep(struct guest *g)
 	guest_cgroup(g, group, sizeof(group));
 	r = cgroup_kill(group, 0);
 	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
-		log_warn("Cannot kill what is left of copy %s: %s", guest_title(g), strerror(-r));
+		log_warn("Cannot kill the remaining processes of copy %s: %s", guest_title(g),
+			 strerror(-r));
 	r = cgroup_remove(group);
 	if (r == 0)
 		guest_swept(g);
@@ -125,7 +126,7 @@ static void mark_gone(struct guest *g)
 	g->has_token = false;
 }
 
-/* The sweep may free the copy and step its move: it comes from the loop, as who calls uses both. */
+/* Defers the sweep to the loop: it may free the copy or step its move, which callers still use. */
 void guest_gone(struct guest *g)
 {
 	mark_gone(g);
@@ -134,18 +135,13 @@ void guest_gone(struct guest *g)
 
 void guest_kill(struct guest *g)
 {
-	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
-
 	g->killed = true;
 	if (g->ended || g->process.pidfd < 0) {
 		guest_gone(g);
 		return;
 	}
-	m.has_job = m.has_gen = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
-	/* It clears up after itself if it still can. */
-	if (guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_KILL, &m.base) < 0)
+	/* Let the guest clean up after itself if it is still connected. */
+	if (guest_send_ref(g, MOSIX__MSG_TYPE__MSG_GUEST_KILL) < 0)
 		process_kill(&g->process);
 	else
 		guest_arm(g, KILL_SECONDS);
@@ -163,7 +159,7 @@ void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	} else if (g->killed || g->leaving) {
 		process_kill(&g->process);
 	} else if (!g->conn) {
-		log_warn("Copy %s: its guest process %d does not come back; killing it",
+		log_warn("Copy %s: its guest process %d did not reconnect; killing it",
 			 guest_title(g), (int)g->process.pid);
 		process_kill(&g->process);
 	}
@@ -172,7 +168,7 @@ void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 void guest_leave(struct guest *g)
 {
 	g->leaving = true;
-	/* While there is a connection, its end says that the last frame was read. */
+	/* If still connected, wait for end of file, so that the last frame is read. */
 	if (g->ended && !g->conn)
 		guest_gone(g);
 	else

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connections to guest processes: on the descriptor they were started with, or dialled by them to
- * guest.sock after this daemon was restarted. What they say goes to the copy's home or to the
- * move that the copy takes part in.
+ * Handles the daemon's connections to guests: the socket pair that a guest was started with, or
+ * guest.sock, which it dials after a restart of the daemon. Forwards its messages to the job's
+ * home, and hands those of a move to moves/ through the guest_frame event.
  */
 #include "daemon/guests/guests_priv.h"
 
@@ -28,7 +28,7 @@
 
 #define QUEUE_MAX (8u << 20)
 
-static bool is_of(const struct guest *g, uint64_t job, uint32_t gen)
+static bool is_same_copy(const struct guest *g, uint64_t job, uint32_t gen)
 {
 	return g->key.job == job && g->key.gen == gen;
 }
@@ -45,7 +45,7 @@ static int on_started(struct guest *g, const struct chan_frame *f)
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
 	m = msg_unpack(&mosix__guest_started__descriptor, f->body, f->len);
-	if (!m || !is_of(g, m->job, m->gen))
+	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	if (g->state != MOSIX__GUEST_STATE__GUEST_STARTING)
 		return 0;
@@ -54,7 +54,7 @@ static int on_started(struct guest *g, const struct chan_frame *f)
 	else
 		g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	g->init_pid = m->pid;
-	/* As if it were lost with the link. */
+	/* Simulates a message that is lost with the link. */
 	if (FAIL_POINT("daemon/guest/started") < 0)
 		return 0;
 	load_fill(g->d, jobid_home(g->key.job), &load);
@@ -70,7 +70,7 @@ static int on_exited(struct guest *g, const struct chan_frame *f)
 	Mosix__GuestExited *m;
 
 	m = msg_unpack(&mosix__guest_exited__descriptor, f->body, f->len);
-	if (!m || !is_of(g, m->job, m->gen)) {
+	if (!m || !is_same_copy(g, m->job, m->gen)) {
 		msg_free(m);
 		return -EPROTO;
 	}
@@ -84,12 +84,12 @@ static int on_stats(struct guest *g, const struct chan_frame *f)
 	_cleanup_(msg_freep) Mosix__GuestStats *m = NULL;
 
 	m = msg_unpack(&mosix__guest_stats__descriptor, f->body, f->len);
-	if (!m || !is_of(g, m->job, m->gen))
+	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	g->cpu_usec = m->cpu_usec;
 	g->rss = m->rss;
 	g->stopped = m->stopped;
-	sample_guest_stats(g, m);
+	guest_usage_on_stats(g, m);
 	return forward_home(g, f);
 }
 
@@ -98,7 +98,7 @@ static int on_signalled(struct guest *g, const struct chan_frame *f)
 	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
 
 	m = msg_unpack(&mosix__guest_signal__descriptor, f->body, f->len);
-	if (!m || !is_of(g, m->job, m->gen))
+	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	return forward_home(g, f);
 }
@@ -110,9 +110,9 @@ static int on_checked(struct guest *g, const struct chan_frame *f)
 	char text[ERR_MAX];
 
 	m = msg_unpack(&mosix__guest_checked__descriptor, f->body, f->len);
-	if (!m || !is_of(g, m->job, m->gen))
+	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
-	/* Borrowed for the answer, not the message's own. */
+	/* The reply only borrows the decision, so unset it before the message is freed. */
 	msg_free(steal_ptr(m->decision));
 	ASK(g->d, explain_copy, g, &decision, text);
 	m->decision = &decision;
@@ -127,7 +127,8 @@ static int on_link(struct guest *g, const struct chan_frame *f)
 	struct link_frame frame;
 	uint64_t job;
 
-	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 || !is_of(g, job, gen))
+	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 ||
+	    !is_same_copy(g, job, gen))
 		return -EPROTO;
 	if (!g->linked)
 		return 0;
@@ -136,7 +137,7 @@ static int on_link(struct guest *g, const struct chan_frame *f)
 	return 0;
 }
 
-/* A guest that came back hears again what it may have missed. */
+/* Repeats the orders and reports that may have been lost while the guest was disconnected. */
 static void resume_guest(struct guest *g)
 {
 	if (g->killed)
@@ -148,12 +149,12 @@ static void resume_guest(struct guest *g)
 		guest_ask_link(g);
 }
 
-static int hello_of(struct guest *g, Mosix__GuestHello *m)
+static int apply_hello(struct guest *g, Mosix__GuestHello *m)
 {
-	if (!is_of(g, m->job, m->gen))
+	if (!is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED) {
-		if (!m->exited || !is_of(g, m->exited->job, m->exited->gen))
+		if (!m->exited || !is_same_copy(g, m->exited->job, m->exited->gen))
 			return -EPROTO;
 		msg_free(g->exited);
 		g->exited = steal_ptr(m->exited);
@@ -167,7 +168,7 @@ static int hello_of(struct guest *g, Mosix__GuestHello *m)
 	if (g->word.told)
 		guest_apply_freezer(g);
 	resume_guest(g);
-	guests_check_settled(g->d);
+	guests_check_all_known(g->d);
 	return 0;
 }
 
@@ -176,8 +177,8 @@ static int on_hello(struct guest *g, const struct chan_frame *f)
 	_cleanup_(msg_freep) Mosix__GuestHello *m = NULL;
 
 	m = msg_unpack(&mosix__guest_hello__descriptor, f->body, f->len);
-	/* On the connection that it was started with it has nothing new to say. */
-	return m && is_of(g, m->job, m->gen) ? 0 : -EPROTO;
+	/* On the guest's original connection, a hello carries nothing new. */
+	return m && is_same_copy(g, m->job, m->gen) ? 0 : -EPROTO;
 }
 
 static int guest_on_frame(struct conn *c, struct chan_frame *f)
@@ -185,8 +186,8 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 	struct guest *g = c->owner;
 
 	if (message_check(CONN_FROM_GUEST, PHASE_OPEN, f->type, f->len) < 0) {
-		log_err("The guest of copy %s sent a message of type %u that is not valid",
-			guest_title(g), f->type);
+		log_err("The guest of copy %s sent an invalid message of type %u", guest_title(g),
+			f->type);
 		return -EPROTO;
 	}
 	switch (f->type) {
@@ -223,7 +224,7 @@ static void guest_on_closed(struct conn *c, int error)
 	if (g->ended)
 		guest_gone(g);
 	else
-		guest_expect_back(g);
+		guest_await_reconnect(g);
 }
 
 static const struct conn_ops guest_ops = {
@@ -238,7 +239,7 @@ int guest_connect(struct guest *g, int fd)
 
 /* ------------------------------------------------------------------ guest.sock */
 
-/* A connection that has not yet said which copy it is of. */
+/* A connection on guest.sock that has not yet identified its copy. */
 struct stranger {
 	struct mosixd *d;
 	struct conn *conn;
@@ -272,7 +273,7 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		g->inherited = true;
 	}
 	if (g->ended || (g->process.pid && g->process.pid != p.pid)) {
-		log_err("Process %d says that it holds copy %s, which is process %d's", (int)p.pid,
+		log_err("Process %d claims copy %s, which belongs to process %d", (int)p.pid,
 			guest_title(g), (int)g->process.pid);
 		process_close(&p);
 		return -EPERM;
@@ -288,7 +289,7 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 	g->conn->owner = g;
 	s->conn = NULL;
 	log_info("The guest of copy %s is back (process %d)", guest_title(g), (int)p.pid);
-	r = hello_of(g, m);
+	r = apply_hello(g, m);
 	stranger_free(s);
 	return r;
 }
@@ -321,7 +322,7 @@ static void stranger_on_deadline(struct ev_loop *loop, struct ev_timer *w, int r
 	stranger_free(w->data);
 }
 
-static void on_accepted(struct mosixd *d, int fd)
+static void stranger_accept(struct mosixd *d, int fd)
 {
 	struct stranger *s = calloc(1, sizeof(*s));
 	struct ucred cred;
@@ -344,5 +345,5 @@ static void on_accepted(struct mosixd *d, int fd)
 
 int guest_socket_new(struct mosixd *d, struct err *e)
 {
-	return local_socket_new(&d->guests->socket, d, CONF_GUEST_SOCK, 0600, on_accepted, e);
+	return local_socket_new(&d->guests->socket, d, CONF_GUEST_SOCK, 0600, stranger_accept, e);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Guest processes that wait for their assignment. One is enough for starts by hand; while they come
- * in quick succession (a parallel make) as many are kept as the processors can start at a time.
+ * Keeps idle guest processes ready (guest_pool.h). One is enough for jobs that are started by hand.
+ * During a burst of starts, as from a parallel make, the pool grows to as many as the CPUs can
+ * start at a time.
  */
 #include "daemon/guests/guest_pool.h"
 
@@ -22,13 +23,13 @@
 #include <unistd.h>
 
 #define GUEST_PROGRAM LIBEXECDIR "/mosix-guest"
-/* Not at once: the job that took the last one is to have the processors first. */
+/* Delay the refill, so that the job that took the last process gets the CPUs first. */
 #define REFILL_SECONDS 0.02
-/* Then one by one, for the same reason. */
+/* Further processes start one by one, for the same reason. */
 #define NEXT_SECONDS 0.005
-/* One that dies by itself may do so again and again. */
+/* Back off after a process has died by itself: the next may die too. */
 #define RETRY_SECONDS 1.0
-/* Starts that are so close to each other are a burst, and so long after the last one it is over. */
+/* Starts less than BURST_SECONDS apart form a burst. It ends CALM_SECONDS after the last start. */
 #define BURST_SECONDS 0.5
 #define CALM_SECONDS 3.0
 #define POOL_MAX 66
@@ -36,22 +37,22 @@
 struct slot {
 	struct spare *pool;
 	struct process process;
-	int fd; /* our end of its connection; -1 = there is none, or it is to end */
+	int fd; /* our end of its connection; -1 if the slot is empty or dismissed */
 	struct ev_io died;
 };
 
 struct spare {
 	struct mosixd *d;
 	struct slot *slots;
-	unsigned int count; /* of slots: 2 for each processor and 2 */
-	unsigned int want;  /* so many are to be ready */
-	ev_tstamp taken;    /* when the last one was */
+	unsigned int count; /* number of slots: 2 per CPU, plus 2 */
+	unsigned int want;  /* number of processes to keep ready */
+	ev_tstamp taken;    /* time of the last guest_pool_take() */
 	struct ev_timer refill;
 	struct ev_timer calm;
-	int mounts; /* /proc/self/mountinfo: says when the table has changed */
+	int mounts; /* /proc/self/mountinfo, polled for changes */
 };
 
-static int start(struct mosixd *d, struct process *ret, int *ret_fd)
+static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
 {
 	static const char *const argv[] = {GUEST_PROGRAM, NULL};
 	char group[CGROUP_PATH_MAX + 16];
@@ -71,15 +72,18 @@ static int start(struct mosixd *d, struct process *ret, int *ret_fd)
 	return r;
 }
 
-/* True once after each change: a guest has its mounts from the time when it was started. */
-static bool mounts_changed(const struct spare *s)
+/*
+ * Returns true once after each change of the mount table. A change makes the idle guests useless,
+ * because each has the mounts from the time of its start.
+ */
+static bool poll_mount_change(const struct spare *s)
 {
 	struct pollfd p = {.fd = s->mounts, .events = POLLPRI};
 
 	return poll(&p, 1, 0) != 0;
 }
 
-/* What is to come sooner stays. */
+/* Schedules a refill in @seconds, unless one is due sooner. */
 static void refill_later(struct spare *s, ev_tstamp seconds)
 {
 	if (ev_is_active(&s->refill) && ev_timer_remaining(s->d->loop, &s->refill) <= seconds)
@@ -89,7 +93,7 @@ static void refill_later(struct spare *s, ev_tstamp seconds)
 	ev_timer_start(s->d->loop, &s->refill);
 }
 
-static unsigned int ready(const struct spare *s)
+static unsigned int count_ready(const struct spare *s)
 {
 	unsigned int n = 0;
 
@@ -98,7 +102,7 @@ static unsigned int ready(const struct spare *s)
 	return n;
 }
 
-static struct slot *free_slot(struct spare *s)
+static struct slot *find_empty_slot(struct spare *s)
 {
 	for (unsigned int i = 0; i < s->count; i++)
 		if (s->slots[i].process.pidfd < 0)
@@ -106,8 +110,8 @@ static struct slot *free_slot(struct spare *s)
 	return NULL;
 }
 
-/* Without its connection it ends by itself. */
-static void dismiss(struct spare *s, unsigned int keep)
+/* Dismisses all but @keep idle guests. A guest exits when its connection closes. */
+static void dismiss_idle(struct spare *s, unsigned int keep)
 {
 	for (unsigned int i = 0; i < s->count; i++) {
 		if (s->slots[i].fd < 0)
@@ -119,7 +123,7 @@ static void dismiss(struct spare *s, unsigned int keep)
 	}
 }
 
-static void on_died(struct ev_loop *loop, struct ev_io *w, int revents)
+static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct slot *t = w->data;
 
@@ -136,15 +140,15 @@ static void on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct spare *s = w->data;
-	struct slot *t = free_slot(s);
+	struct slot *t = find_empty_slot(s);
 	int r;
 
 	(void)revents;
-	if (!t || ready(s) >= s->want)
+	if (!t || count_ready(s) >= s->want)
 		return;
-	if (mounts_changed(s))
-		dismiss(s, 0);
-	r = start(s->d, &t->process, &t->fd);
+	if (poll_mount_change(s))
+		dismiss_idle(s, 0);
+	r = spawn_guest(s->d, &t->process, &t->fd);
 	if (r < 0) {
 		log_warn("Cannot start a spare guest process: %s", strerror(-r));
 		return;
@@ -161,10 +165,10 @@ static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 	(void)loop;
 	(void)revents;
 	s->want = 1;
-	dismiss(s, 1);
+	dismiss_idle(s, 1);
 }
 
-/* Doubled with each start of a burst: the starts that follow find what these did not. */
+/* Doubles the pool with each start of a burst, so that later starts find a process ready. */
 static void note_start(struct spare *s)
 {
 	ev_tstamp now = ev_now(s->d->loop);
@@ -179,19 +183,19 @@ static void note_start(struct spare *s)
 	ev_timer_start(s->d->loop, &s->calm);
 }
 
-int spare_take(struct mosixd *d, struct process *ret, int *ret_fd)
+int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 {
 	struct spare *s = d->spare;
 	struct slot *t = s->slots;
 
-	if (mounts_changed(s))
-		dismiss(s, 0);
+	if (poll_mount_change(s))
+		dismiss_idle(s, 0);
 	note_start(s);
 	refill_later(s, REFILL_SECONDS);
 	while (t < s->slots + s->count && t->fd < 0)
 		t++;
 	if (t == s->slots + s->count)
-		return start(d, ret, ret_fd);
+		return spawn_guest(d, ret, ret_fd);
 	ev_io_stop(d->loop, &t->died);
 	*ret = t->process;
 	*ret_fd = steal_fd(&t->fd);
@@ -214,7 +218,7 @@ static int make_slots(struct spare *s)
 		t->pool = s;
 		t->fd = -1;
 		t->process = (struct process)PROCESS_NULL;
-		ev_io_init(&t->died, on_died, -1, EV_READ);
+		ev_io_init(&t->died, on_idle_guest_died, -1, EV_READ);
 		t->died.data = t;
 	}
 	return 0;
@@ -226,7 +230,7 @@ int spare_new(struct mosixd *d, struct err *e)
 
 	if (!s || make_slots(s) < 0) {
 		free(s);
-		return err_sys(e, -ENOMEM, "Cannot keep spare guest processes");
+		return err_sys(e, -ENOMEM, "Cannot create the pool of guest processes");
 	}
 	d->spare = s;
 	s->d = d;

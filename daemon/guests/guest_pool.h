@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-guest processes are kept ready, so that no job's start waits for one to be loaded: one, and
- * more while starts come in quick succession.
+ * The daemon keeps mosix-guest processes ready, so that a new copy need not wait for the program to
+ * load. The pool normally holds one, and more while starts come in quick succession.
  */
 #ifndef MOSIX_DAEMON_GUESTS_GUEST_POOL_H
 #define MOSIX_DAEMON_GUESTS_GUEST_POOL_H
@@ -11,13 +11,15 @@
 
 struct mosixd;
 
-/* Gets the first one ready. */
+/* Creates the pool and schedules the start of its first process. */
 int spare_new(struct mosixd *d, struct err *e);
-/* They end by themselves. */
+/* Frees the pool. The idle processes exit by themselves. */
 void spare_free(struct mosixd *d);
 
-/* A spare one or, when there is none, a new one, and our end of its connection: both are the
- * caller's. 0 or -errno. */
-int spare_take(struct mosixd *d, struct process *ret, int *ret_fd);
+/*
+ * Takes a guest process from the pool, or starts one if the pool is empty. The caller owns the
+ * process and @ret_fd, our end of its connection. Returns 0 or a negative errno.
+ */
+int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of copies on this node, and how one is started. */
+/* Keeps the table of copies on this node, writes their records and starts guests (guests.h). */
 #include "daemon/guests/guests.h"
 
 #include "common/cleanup.h"
@@ -82,7 +82,7 @@ static void guest_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 	process_reap(&g->process);
 	process_close(&g->process);
 	g->ended = true;
-	/* What it said last may still wait in the connection; the end of that comes by itself. */
+	/* The connection may still hold its last messages. If so, wait for end of file. */
 	if (!g->conn)
 		guest_gone(g);
 }
@@ -122,11 +122,10 @@ struct guest *guest_free(struct guest *g)
 	if (journal_remove(JOURNAL_GUESTS, guest_title(g)) < 0)
 		log_warn("Cannot remove the record of copy %s", guest_title(g));
 	guest_drop(g);
-	guests_check_settled(d);
+	guests_check_all_known(d);
 	return NULL;
 }
 
-/* Takes it out of the table, leaving record, group and process alone. */
 void guest_drop(struct guest *g)
 {
 	HASH_DEL(g->d->guests->table, g);
@@ -136,8 +135,8 @@ void guest_drop(struct guest *g)
 	process_close(&g->process);
 	conn_free(g->conn);
 	msg_free(g->exited);
-	sample_guest_gone(g);
-	guest_word_done(&g->word);
+	guest_usage_free(g);
+	guest_settings_done(&g->word);
 	if (g->in_user_group)
 		user_group_tidy(g->d, g->uid);
 	free(g);
@@ -161,7 +160,9 @@ void guest_save(const struct guest *g)
 	m.name = (char *)g->name;
 	m.command = (char *)g->command;
 	r = journal_write(JOURNAL_GUESTS, guest_title(g), &m.base);
-	/* The copy also tells of itself when it dials back; only its title would be lost. */
+	/*
+	 * Not fatal: a guest identifies its copy when it reconnects. Only the description is lost.
+	 */
 	if (r < 0)
 		log_warn("Cannot write the record of copy %s: %s", guest_title(g), strerror(-r));
 }
@@ -169,6 +170,16 @@ void guest_save(const struct guest *g)
 int guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m)
 {
 	return conn_send(g->conn, type, m, -1);
+}
+
+int guest_send_ref(struct guest *g, uint16_t type)
+{
+	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
+
+	m.has_job = m.has_gen = true;
+	m.job = g->key.job;
+	m.gen = (uint32_t)g->key.gen;
+	return guest_send(g, type, &m.base);
 }
 
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size)
@@ -187,7 +198,7 @@ void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size)
 	}
 }
 
-static void describe(struct guest *g, const Mosix__JobSpec *spec)
+static void copy_description(struct guest *g, const Mosix__JobSpec *spec)
 {
 	g->uid = spec->uid;
 	g->detached = spec->detach;
@@ -217,9 +228,9 @@ static int guest_spawn(struct guest *g, struct err *e)
 {
 	int fd, r;
 
-	r = spare_take(g->d, &g->process, &fd);
+	r = guest_pool_take(g->d, &g->process, &fd);
 	if (r < 0)
-		return err_sys(e, r, "Cannot start a process for the guest");
+		return err_sys(e, r, "Cannot start a guest process");
 	r = guest_connect(g, fd);
 	if (r == 0)
 		r = guest_assign(g);
@@ -236,7 +247,7 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
 	g->state = state;
 	g->known = true;
-	describe(g, spec);
+	copy_description(g, spec);
 	g->in_user_group = user_group_make(d, g->uid);
 	r = guest_spawn(g, e);
 	if (r < 0) {
@@ -260,7 +271,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 	HASH_ITER (hh, d->guests->table, g, tmp) {
 		if (!g->has_token || memcmp(g->token, token, PREAMBLE_TOKEN) != 0)
 			continue;
-		/* Good for one connection. */
+		/* A token is valid for one connection only. */
 		g->has_token = false;
 		m.has_move = m.has_job = m.has_gen = true;
 		m.move = g->move;
@@ -269,7 +280,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 		conn_send(g->conn, MOSIX__MSG_TYPE__MSG_MOVE_BULK, &m.base, owned);
 		return;
 	}
-	log_debug("An image connection with an unknown token was closed");
+	log_debug("Closed an image connection with an unknown token");
 }
 
 struct guest *guests_find_pid(struct mosixd *d, pid_t pid)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a home node says to the copies of its jobs on this node, and what it is told of them. */
+/*
+ * Handles the messages that a home sends to the copies of its jobs on this node, and sends each
+ * home the list of its copies (GuestList) when a link comes up.
+ */
 #include "daemon/guests/guests_priv.h"
 
 #include "common/cleanup.h"
@@ -17,8 +20,9 @@
 #include <signal.h>
 #include <stdlib.h>
 
-/* NULL with 0 = there is no such copy; a copy of somebody else's job is an error. */
-static int find_own(struct mosixd *d, uint32_t from, uint64_t job, uint32_t gen, struct guest **ret)
+/* Looks up a copy; *@ret is NULL if there is none. Fails if @from is not the job's home. */
+static int find_copy_of_home(struct mosixd *d, uint32_t from, uint64_t job, uint32_t gen,
+			     struct guest **ret)
 {
 	if (jobid_home(job) != from)
 		return -EPROTO;
@@ -43,7 +47,7 @@ int guest_check_room(struct mosixd *d, uint32_t home, struct err *e)
 			       node_title(d, d->config.self));
 	if (guests_count_foreign(d) >= max)
 		return err_set(e, -EAGAIN,
-			       "%s has as many jobs of other nodes as it takes ([guests] max is "
+			       "%s has reached its limit for jobs of other nodes ([guests] max is "
 			       "%u)",
 			       node_title(d, d->config.self), max);
 	return 0;
@@ -60,7 +64,7 @@ static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStar
 	a.gen = m->gen;
 	a.error = -r;
 	a.text = e->text;
-	/* Known not to run here: who has placed it may place it elsewhere. */
+	/* The job certainly does not run here, so home may place it elsewhere. */
 	a.has_refused = true;
 	a.refused = true;
 	load_fill(d, home, &load);
@@ -68,7 +72,8 @@ static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStar
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &a.base);
 }
 
-static int check_placed(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m, struct err *e)
+static int check_admission(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m,
+			   struct err *e)
 {
 	struct job_facts j = {.job = m->job, .home = home, .demand = 1000};
 
@@ -83,14 +88,14 @@ int guests_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	struct err e;
 	int r;
 
-	r = find_own(d, from, m->job, m->gen, &g);
+	r = find_copy_of_home(d, from, m->job, m->gen, &g);
 	if (r < 0 || !m->spec || !m->gen)
 		return -EPROTO;
 	if (g)
 		return 0;
 	r = guest_check_room(d, from, &e);
 	if (r == 0 && m->placed)
-		r = check_placed(d, from, m, &e);
+		r = check_admission(d, from, m, &e);
 	if (r == 0)
 		r = guest_start(d, m->spec, m->job, m->gen, MOSIX__GUEST_STATE__GUEST_STARTING, &g,
 				&e);
@@ -106,7 +111,7 @@ int guests_on_exited_ack(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
 	struct guest *g;
 
-	if (find_own(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
 	if (!g || g->state != MOSIX__GUEST_STATE__GUEST_ENDED)
 		return 0;
@@ -119,17 +124,17 @@ int guests_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 {
 	struct guest *g;
 
-	if (find_own(d, from, m->job, m->gen, &g) < 0 || m->signal < 1 || m->signal > 64)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0 || m->signal < 1 || m->signal > 64)
 		return -EPROTO;
 	if (!g)
 		return 0;
-	/* Its home sends again what a guest that is away does not take. */
+	/* Home repeats a signal that a disconnected guest misses. */
 	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m->base);
 	return 0;
 }
 
-/* To its home: there is no such copy here (any more). */
-static void report_none(struct mosixd *d, uint32_t home, uint64_t job, uint32_t gen)
+/* Tells @home that this node has no such copy. */
+static void report_missing(struct mosixd *d, uint32_t home, uint64_t job, uint32_t gen)
 {
 	Mosix__GuestExited x = MOSIX__GUEST_EXITED__INIT;
 
@@ -137,7 +142,7 @@ static void report_none(struct mosixd *d, uint32_t home, uint64_t job, uint32_t 
 	x.job = job;
 	x.gen = gen;
 	x.lost = true;
-	x.text = (char *)"The job is no longer there";
+	x.text = (char *)"The job is no longer on its node";
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &x.base);
 }
 
@@ -155,8 +160,11 @@ static void fill_hello(Mosix__GuestHello *m, struct guest *g)
 	PUBLISH(g->d, describe_copy, g, m);
 }
 
-/* An aborted move leaves its generation to the next one: until it is committed, only the move names
- * a copy, and only a decision on the move ends it. */
+/*
+ * Returns false for the destination of an uncommitted move. The next move reuses the generation of
+ * an aborted one, so until the commit only the move's number identifies such a copy, and only a
+ * decision on that move may end it.
+ */
 static bool may_be_killed(struct guest *g)
 {
 	Mosix__GuestHello report;
@@ -170,10 +178,10 @@ int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
 	struct guest *g;
 
-	if (find_own(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
 	if (!g)
-		report_none(d, from, m->job, m->gen);
+		report_missing(d, from, m->job, m->gen);
 	else if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
 		guest_report_exited(g);
 	else if (may_be_killed(g))
@@ -187,7 +195,7 @@ int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheck *m)
 	char *reason = (char *)"The job's guest process does not answer; try again";
 	struct guest *g;
 
-	if (find_own(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
 	if (g && guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK, &m->base) == 0)
 		return 0;
@@ -205,9 +213,9 @@ int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
 {
 	struct guest *g;
 
-	if (find_own(d, from, m->job, m->gen, &g) < 0 || m->direct)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0 || m->direct)
 		return -EPROTO;
-	/* One that is away asks for a new path when it is back. */
+	/* A disconnected guest asks for a new path when it reconnects. */
 	if (!g || !g->conn)
 		return 0;
 	g->linked = true;
@@ -221,7 +229,7 @@ int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 
 	if (jobid_home(m->job) == d->config.self)
 		return MESSAGE_NOT_MINE;
-	if (find_own(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
 	if (g && g->linked) {
 		g->linked = false;
@@ -241,7 +249,7 @@ int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 		return -EPROTO;
 	if (jobid_home(job) == d->config.self)
 		return MESSAGE_NOT_MINE;
-	if (find_own(d, from, job, gen, &g) < 0)
+	if (find_copy_of_home(d, from, job, gen, &g) < 0)
 		return -EPROTO;
 	if (!g || !g->linked)
 		return 0;
@@ -285,13 +293,12 @@ void guests_send_list(struct mosixd *d, uint32_t home)
 
 void guests_node_up(struct node *n)
 {
-	if (n->d->guests->settled)
+	if (n->d->guests->all_known)
 		guests_send_list(n->d, n->number);
 }
 
 void guests_node_down(struct node *n)
 {
-	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 	struct guest *g, *tmp;
 
 	HASH_ITER (hh, n->d->guests->table, g, tmp) {
@@ -301,14 +308,11 @@ void guests_node_down(struct node *n)
 		if (!g->linked)
 			continue;
 		g->linked = false;
-		m.has_job = m.has_gen = true;
-		m.job = g->key.job;
-		m.gen = (uint32_t)g->key.gen;
-		guest_send(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base);
+		guest_send_ref(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN);
 	}
 }
 
-void guests_mark_nodes(struct mosixd *d)
+void guests_mark_links(struct mosixd *d)
 {
 	struct guest *g, *tmp;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finding the copies again after the daemon was restarted: by their records, by the control
- * groups that are there, and by the guests that dial back. Homes hear of this node's copies only
- * when all of them are accounted for, because a copy that is missing counts as lost.
+ * Sets up and frees the table of copies. After a restart of the daemon it finds the copies again:
+ * from their records, from their cgroups, and from the guests that reconnect. Homes get their lists
+ * only when all copies are accounted for, because a home treats a missing copy as lost.
  */
 #include "daemon/guests/guests_priv.h"
 
@@ -23,7 +23,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void take_record(void *arg, void *message)
+static void recover_record(void *arg, void *message)
 {
 	const Mosix__GuestRecord *m = message;
 	struct mosixd *d = arg;
@@ -46,11 +46,11 @@ static void take_record(void *arg, void *message)
 		guest_watch(g);
 	else
 		log_warn("Copy %s: its guest process %d is gone", guest_title(g), m->pid);
-	guest_expect_back(g);
+	guest_await_reconnect(g);
 }
 
-/* @uid: in whose group it is; 0 = in none. */
-static void take_group(struct mosixd *d, const char *name, uint32_t uid)
+/* Recovers the copy of the cgroup @name. @uid is the user whose cgroup contains it, or 0. */
+static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 {
 	uint32_t home, seq, gen;
 	struct guest *g;
@@ -67,12 +67,12 @@ static void take_group(struct mosixd *d, const char *name, uint32_t uid)
 		g->inherited = true;
 		g->uid = uid;
 		log_warn("Copy %s has a control group but no record", guest_title(g));
-		guest_expect_back(g);
+		guest_await_reconnect(g);
 	}
 	g->in_user_group = uid && g->uid == uid;
 }
 
-static int take_groups(struct mosixd *d, const char *below, uint32_t uid)
+static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	char path[CGROUP_PATH_MAX + 64];
@@ -87,9 +87,9 @@ static int take_groups(struct mosixd *d, const char *below, uint32_t uid)
 		if (e->d_type != DT_DIR)
 			continue;
 		if (!uid && sscanf(e->d_name, JOB_USER_GROUP "%" SCNu32, &user) == 1 && user)
-			(void)take_groups(d, e->d_name, user);
+			(void)recover_cgroups(d, e->d_name, user);
 		else
-			take_group(d, e->d_name, uid);
+			recover_cgroup(d, e->d_name, uid);
 	}
 	return 0;
 }
@@ -98,21 +98,21 @@ int guests_recover(struct mosixd *d)
 {
 	int r;
 
-	r = journal_read(JOURNAL_GUESTS, &mosix__guest_record__descriptor, take_record, d);
-	return r < 0 ? r : take_groups(d, "", 0);
+	r = journal_read(JOURNAL_GUESTS, &mosix__guest_record__descriptor, recover_record, d);
+	return r < 0 ? r : recover_cgroups(d, "", 0);
 }
 
-void guests_check_settled(struct mosixd *d)
+void guests_check_all_known(struct mosixd *d)
 {
 	struct guest *g, *tmp;
 	struct node *n;
 
-	if (d->guests->settled)
+	if (d->guests->all_known)
 		return;
 	HASH_ITER (hh, d->guests->table, g, tmp)
 		if (!g->known)
 			return;
-	d->guests->settled = true;
+	d->guests->all_known = true;
 	for (n = nodes_first(d); n; n = n->hh.next)
 		if (node_is_linked(n))
 			guests_send_list(d, n->number);
@@ -120,7 +120,7 @@ void guests_check_settled(struct mosixd *d)
 
 void guests_recovered(struct mosixd *d)
 {
-	guests_check_settled(d);
+	guests_check_all_known(d);
 }
 
 int guests_new(struct mosixd *d, struct err *e)
@@ -129,10 +129,10 @@ int guests_new(struct mosixd *d, struct err *e)
 
 	d->guests = calloc(1, sizeof(*d->guests));
 	if (!d->guests)
-		return err_sys(e, -ENOMEM, "Cannot keep guests");
+		return err_sys(e, -ENOMEM, "Cannot create the table of copies");
 	r = guests_recover(d);
 	if (r < 0)
-		return err_sys(e, r, "Cannot find the copies of jobs that are here");
+		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
 	return guest_socket_new(d, e);
 }
 
@@ -145,7 +145,7 @@ void guests_free(struct mosixd *d)
 	local_socket_free(d->guests->socket);
 	HASH_ITER (hh, d->guests->table, g, tmp)
 		guest_drop(g);
-	sample_net_free(d);
+	guest_traffic_free(d);
 	free(d->guests);
 	d->guests = NULL;
 }

@@ -48,10 +48,10 @@ const struct subscriptions guests_subscriptions = {
 	.messages = messages,
 	.link_up = guests_node_up,
 	.link_down = guests_node_down,
-	.mark_links = guests_mark_nodes,
+	.mark_links = guests_mark_links,
 	.node_lost = guests_home_lost,
 	.connection = on_connection,
 	.count_jobs = count_copies,
-	.sample_jobs = sample_jobs_tick,
-	.sampled = sample_jobs_log,
+	.sample_jobs = guest_usage_tick,
+	.sampled = guest_usage_log,
 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What jobs send and receive. Their sockets are in the node's network, which they share, so it is
- * this daemon that looks, once for all of them. A copy's guest keeps its count: it outlives this
- * daemon, and tells home.
+ * Measures the TCP traffic of the copies on this node, once a second for usage.c. Jobs share the
+ * node's network namespace, so the daemon scans the sockets once for all of them. Each guest keeps
+ * its copy's count, because the guest outlives the daemon and reports to home.
  */
 #include "daemon/guests/guests_priv.h"
 
@@ -15,16 +15,16 @@
 
 #define RETRY_TICKS 60u /* after an error */
 
-static void stop(struct sample_of_net *s, int error)
+static void stop_measuring(struct traffic_sampler *s, int error)
 {
 	if (!s->failed)
-		log_info("What jobs send and receive is not known: %s", strerror(-error));
+		log_info("Cannot measure the network traffic of jobs: %s", strerror(-error));
 	s->failed = true;
 	s->retry = RETRY_TICKS;
 	s->tcp = tcp_bytes_free(s->tcp);
 }
 
-static void start(struct sample_of_net *s)
+static void start_measuring(struct traffic_sampler *s)
 {
 	int r;
 
@@ -36,11 +36,11 @@ static void start(struct sample_of_net *s)
 	}
 	r = tcp_bytes_new(&s->tcp);
 	if (r < 0)
-		stop(s, r);
+		stop_measuring(s, r);
 }
 
-/* 0: not there yet, or not any more. */
-static uint64_t group_of(const struct guest *g)
+/* Returns the id of the copy's cgroup, or 0 if that does not exist. */
+static uint64_t cgroup_id_of(const struct guest *g)
 {
 	char path[CGROUP_PATH_MAX + 64];
 	struct stat st;
@@ -54,12 +54,12 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
 	size_t count = 0;
 
 	for (struct guest *g = guests_first(d); g && count < max; g = g->hh.next) {
-		struct net_use *u = sample_job_net(g);
+		struct guest_traffic *u = guest_usage_traffic(g);
 
 		if (!u)
 			continue;
 		if (!u->group)
-			u->group = group_of(g);
+			u->group = cgroup_id_of(g);
 		if (!u->group)
 			continue;
 		groups[count++] = (struct tcp_group){
@@ -72,13 +72,16 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
 	return count;
 }
 
-/* Its guest hears of it when it is something new, but not before it has told what it knows. */
-static void tell_guest(struct guest *g, struct net_use *u)
+/*
+ * Sends the guest its counts if they have changed. An inherited guest must report its own count
+ * first, or this would overwrite it.
+ */
+static void send_traffic(struct guest *g, struct guest_traffic *u)
 {
 	Mosix__GuestNet m = MOSIX__GUEST_NET__INIT;
 	uint64_t rate = u->rate >> 10;
 
-	if ((u->bytes == u->told_bytes && rate == u->told_rate) || (g->inherited && !u->heard))
+	if ((u->bytes == u->sent_bytes && rate == u->sent_rate) || (g->inherited && !u->heard))
 		return;
 	m.has_job = m.has_gen = m.has_bytes = m.has_rate = true;
 	m.job = g->key.job;
@@ -86,45 +89,45 @@ static void tell_guest(struct guest *g, struct net_use *u)
 	m.bytes = u->bytes;
 	m.rate = rate << 10;
 	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_NET, &m.base);
-	u->told_bytes = u->bytes;
-	u->told_rate = rate;
+	u->sent_bytes = u->bytes;
+	u->sent_rate = rate;
 }
 
-static void take(struct mosixd *d, const struct tcp_group *t, int64_t ms)
+static void add_traffic(struct mosixd *d, const struct tcp_group *t, int64_t ms)
 {
 	struct guest *g = t->owner;
-	struct net_use *u = sample_job_net(g);
+	struct guest_traffic *u = guest_usage_traffic(g);
 
 	u->bytes += t->bytes;
 	u->rate = (3 * u->rate + t->bytes * 1000 / (uint64_t)(ms > 0 ? ms : 1)) / 4;
 	d->counters.job_tcp_bytes += t->bytes;
-	tell_guest(g, u);
+	send_traffic(g, u);
 }
 
-void sample_net_tick(struct mosixd *d, int64_t now_ms)
+void guest_traffic_tick(struct mosixd *d, int64_t now_ms)
 {
-	struct sample_of_net *s = &d->guests->net;
+	struct traffic_sampler *s = &d->guests->net;
 	size_t count = guests_count(d);
 	struct tcp_group *groups;
 	int r;
 
-	start(s);
+	start_measuring(s);
 	if (!s->tcp)
 		return;
 	groups = count ? calloc(count, sizeof(*groups)) : NULL;
 	count = groups ? list_groups(d, groups, count) : 0;
 	r = tcp_bytes_look(s->tcp, groups, count);
 	if (r < 0)
-		stop(s, r);
+		stop_measuring(s, r);
 	for (size_t i = 0; i < count; i++)
-		take(d, &groups[i], now_ms - s->at_ms);
+		add_traffic(d, &groups[i], now_ms - s->at_ms);
 	s->at_ms = now_ms;
 	free(groups);
 }
 
-void sample_net_heard(struct guest *g, const Mosix__GuestStats *m)
+void guest_traffic_on_stats(struct guest *g, const Mosix__GuestStats *m)
 {
-	struct net_use *u = sample_job_net(g);
+	struct guest_traffic *u = guest_usage_traffic(g);
 
 	if (!u || !g->inherited || u->heard)
 		return;
@@ -132,7 +135,7 @@ void sample_net_heard(struct guest *g, const Mosix__GuestStats *m)
 	u->bytes += m->net_bytes;
 }
 
-void sample_net_free(struct mosixd *d)
+void guest_traffic_free(struct mosixd *d)
 {
 	d->guests->net.tcp = tcp_bytes_free(d->guests->net.tcp);
 }

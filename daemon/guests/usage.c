@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the copies on this node do: as their guests and the file system tell it. */
+/* Collects and smooths the CPU, memory and file usage of the copies on this node (usage.h). */
 #include "daemon/guests/usage.h"
 
 #include "common/clock.h"
@@ -19,29 +19,29 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NODES_MAX 8u    /* of which one copy's files are kept apart */
-#define SILENT_MS 1500  /* its guest looks more rarely, since it does nothing */
-#define WAKE_USEC 20000 /* of CPU time in a second: it does something again */
-#define UNTOLD_MS 5000  /* for as long it counts as expected, if its guest says nothing */
+#define NODES_MAX 8u         /* nodes for which a copy's file traffic is tracked */
+#define SILENT_MS 1500       /* a guest that is silent this long has slowed its sampling */
+#define WAKE_USEC 20000      /* CPU time per second above which a job counts as busy */
+#define FIRST_REPORT_MS 5000 /* assume DEMAND_EXPECTED this long without a report */
 
-struct owner {
+struct file_node {
 	uint32_t node;
 	uint64_t now;  /* bytes since the last tick */
 	uint64_t rate; /* bytes/s, smoothed */
 };
 
-struct sample_job {
-	int64_t since_ms;          /* that it is here; clock_ms() */
-	int64_t told_ms, woken_ms; /* 0 = never */
+struct guest_usage {
+	int64_t since_ms;              /* arrival on this node, by clock_ms() */
+	int64_t reported_ms, woken_ms; /* last report, last wake-up; 0 = never */
 	uint32_t demand_now, used_now;
 	uint32_t demand, used;      /* smoothed */
 	uint64_t rss, growth;       /* bytes, bytes/s smoothed */
-	uint64_t file_bytes;        /* as last told */
-	uint64_t copyable, written; /* as last told */
-	uint32_t open_rate;         /* as last told */
-	struct net_use net;
-	struct owner owners[NODES_MAX];
-	int cpu; /* cpu.stat of its group; -1 = not open */
+	uint64_t file_bytes;        /* as last reported */
+	uint64_t copyable, written; /* as last reported */
+	uint32_t open_rate;         /* as last reported */
+	struct guest_traffic net;
+	struct file_node file_nodes[NODES_MAX];
+	int cpu; /* cpu.stat of its cgroup; -1 = not open */
 	uint64_t cpu_usec;
 	int64_t cpu_ms;
 };
@@ -56,11 +56,14 @@ static uint64_t per_second(uint64_t from, uint64_t to, int64_t ms)
 	return to > from ? (to - from) * 1000 / (uint64_t)(ms > 0 ? ms : 1) : 0;
 }
 
-/* NULL: no memory. A copy that an earlier daemon started is as old as its record says. */
-static struct sample_job *job_of(struct guest *g)
+/*
+ * Returns the copy's usage, which it allocates on first use, or NULL when out of memory. An
+ * inherited copy takes its age from its record.
+ */
+static struct guest_usage *usage_of(struct guest *g)
 {
 	int64_t old = g->inherited && g->started ? time(NULL) - (int64_t)g->started : 0;
-	struct sample_job *s = g->sample;
+	struct guest_usage *s = g->usage;
 
 	if (s)
 		return s;
@@ -69,54 +72,54 @@ static struct sample_job *job_of(struct guest *g)
 		return NULL;
 	s->cpu = -1;
 	s->since_ms = clock_ms() - (old > 0 ? old * 1000 : 0);
-	g->sample = s;
+	g->usage = s;
 	return s;
 }
 
 uint64_t sample_job_net_bytes(struct guest *g)
 {
-	return g->sample ? g->sample->net.bytes : 0;
+	return g->usage ? g->usage->net.bytes : 0;
 }
 
-void sample_guest_gone(struct guest *g)
+void guest_usage_free(struct guest *g)
 {
-	if (!g->sample)
+	if (!g->usage)
 		return;
-	fd_close(g->sample->cpu);
-	free(g->sample);
-	g->sample = NULL;
+	fd_close(g->usage->cpu);
+	free(g->usage);
+	g->usage = NULL;
 }
 
-struct net_use *sample_job_net(struct guest *g)
+struct guest_traffic *guest_usage_traffic(struct guest *g)
 {
-	struct sample_job *s = job_of(g);
+	struct guest_usage *s = usage_of(g);
 
 	return s ? &s->net : NULL;
 }
 
 /* ------------------------------------------------------------------ files */
 
-/* Its own place, or that of the one that is used least. */
-static struct owner *owner_of(struct sample_job *s, uint32_t node)
+/* Returns the entry for @node, evicting the least used one if there is none. */
+static struct file_node *file_node_of(struct guest_usage *s, uint32_t node)
 {
-	struct owner *least = &s->owners[0];
+	struct file_node *least = &s->file_nodes[0];
 
 	for (unsigned int i = 0; i < NODES_MAX; i++) {
-		struct owner *o = &s->owners[i];
+		struct file_node *o = &s->file_nodes[i];
 
 		if (o->node == node)
 			return o;
 		if (o->now + o->rate < least->now + least->rate)
 			least = o;
 	}
-	*least = (struct owner){.node = node};
+	*least = (struct file_node){.node = node};
 	return least;
 }
 
-static void roll_owners(struct sample_job *s)
+static void smooth_file_rates(struct guest_usage *s)
 {
 	for (unsigned int i = 0; i < NODES_MAX; i++) {
-		struct owner *o = &s->owners[i];
+		struct file_node *o = &s->file_nodes[i];
 
 		o->rate = smooth(o->rate, o->now);
 		o->now = 0;
@@ -134,51 +137,51 @@ void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m)
 	for (size_t i = 0; i < m->n_rows; i++) {
 		const Mosix__MfsUseRow *row = m->rows[i];
 		struct guest *g = guests_find(d, row->job, row->gen);
-		struct sample_job *s = g ? job_of(g) : NULL;
+		struct guest_usage *s = g ? usage_of(g) : NULL;
 		uint64_t bytes =
 			row->read_bytes + row->written_bytes + request_bytes(row->requests);
 
 		if (!s || !row->node)
 			continue;
-		owner_of(s, row->node)->now += bytes;
+		file_node_of(s, row->node)->now += bytes;
 	}
 }
 
-/* On the node's own disks; elsewhere than at home a job has no files there. */
-static void count_local(struct guest *g, struct sample_job *s, uint64_t file_bytes)
+/* Counts I/O on this node's own disks. Only a job at home has files there. */
+static void count_local_files(struct guest *g, struct guest_usage *s, uint64_t file_bytes)
 {
 	if (file_bytes > s->file_bytes && jobid_home(g->key.job) == g->d->config.self)
-		owner_of(s, g->d->config.self)->now += file_bytes - s->file_bytes;
+		file_node_of(s, g->d->config.self)->now += file_bytes - s->file_bytes;
 	s->file_bytes = file_bytes;
 }
 
-/* ------------------------------------------------------------------ told by the guest */
+/* ------------------------------------------------------------------ reports of the guest */
 
-void sample_guest_stats(struct guest *g, const Mosix__GuestStats *m)
+void guest_usage_on_stats(struct guest *g, const Mosix__GuestStats *m)
 {
-	struct sample_job *s = job_of(g);
+	struct guest_usage *s = usage_of(g);
 	int64_t now = clock_ms();
 	bool first;
 
 	if (!s)
 		return;
-	first = !s->told_ms;
+	first = !s->reported_ms;
 	s->demand_now = m->demand;
 	s->used_now = m->used;
 	s->demand = first ? m->demand : load_smooth_demand(s->demand, m->demand);
 	s->used = first ? m->used : load_smooth_used(s->used, m->used);
 	if (!first) {
-		int64_t ms = now - s->told_ms;
+		int64_t ms = now - s->reported_ms;
 
 		s->growth = load_smooth_growth(s->growth, per_second(s->rss, m->rss, ms), ms);
 	}
-	count_local(g, s, m->file_bytes);
+	count_local_files(g, s, m->file_bytes);
 	s->open_rate = m->open_rate;
 	s->rss = m->rss;
 	s->copyable = m->copyable;
 	s->written = m->written;
-	s->told_ms = now;
-	sample_net_heard(g, m);
+	s->reported_ms = now;
+	guest_traffic_on_stats(g, m);
 }
 
 /* ------------------------------------------------------------------ once a second */
@@ -189,8 +192,8 @@ static bool is_running(const struct guest *g)
 	       g->state == MOSIX__GUEST_STATE__GUEST_DUMPING;
 }
 
-/* CPU time that it got since the last call, microseconds per second. */
-static uint64_t cpu_used(struct guest *g, struct sample_job *s, int64_t now)
+/* Returns the copy's CPU use since the last call, in microseconds per second. */
+static uint64_t sample_cpu(struct guest *g, struct guest_usage *s, int64_t now)
 {
 	char path[CGROUP_PATH_MAX + 64], text[512];
 	uint64_t usec, before = s->cpu_usec;
@@ -213,22 +216,17 @@ static uint64_t cpu_used(struct guest *g, struct sample_job *s, int64_t now)
 	return before;
 }
 
-/* A guest whose job did nothing for a while looks at it ever more rarely. */
-static void wake(struct guest *g, struct sample_job *s, int64_t now)
+/* Asks a silent guest to sample its job now. A guest samples an idle job ever more rarely. */
+static void wake_guest(struct guest *g, struct guest_usage *s, int64_t now)
 {
-	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
-
-	if (!s->told_ms || now - s->told_ms < SILENT_MS || now - s->woken_ms < SILENT_MS)
+	if (!s->reported_ms || now - s->reported_ms < SILENT_MS || now - s->woken_ms < SILENT_MS)
 		return;
 	s->woken_ms = now;
-	m.has_job = m.has_gen = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
-	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_LOOK, &m.base);
+	(void)guest_send_ref(g, MOSIX__MSG_TYPE__MSG_GUEST_LOOK);
 }
 
-/* Have all jobs together used as much as would be worth a look at one of them? */
-static bool any_busy(struct mosixd *d)
+/* Returns true if all jobs together used enough CPU since the last call for one to be busy. */
+static bool sample_total_cpu(struct mosixd *d)
 {
 	char group[CGROUP_PATH_MAX + 8], text[512];
 	uint64_t usec = 0, before = d->guests->jobs_usec;
@@ -240,40 +238,40 @@ static bool any_busy(struct mosixd *d)
 	return usec >= before + WAKE_USEC;
 }
 
-void sample_jobs_tick(struct mosixd *d, struct sample_of_jobs *ret)
+void guest_usage_tick(struct mosixd *d, struct sample_of_jobs *ret)
 {
-	bool any = any_busy(d);
+	bool any = sample_total_cpu(d);
 	int64_t now = clock_ms();
 
-	sample_net_tick(d, now);
+	guest_traffic_tick(d, now);
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
-		struct sample_job *s = job_of(g);
+		struct guest_usage *s = usage_of(g);
 
 		if (!s)
 			continue;
 		if (s->open_rate)
-			owner_of(s, d->config.self)->now +=
+			file_node_of(s, d->config.self)->now +=
 				request_bytes((uint64_t)s->open_rate * COST_REQUESTS_PER_OPEN);
-		roll_owners(s);
+		smooth_file_rates(s);
 		if (!is_running(g))
 			continue;
-		if (any && cpu_used(g, s, now) >= WAKE_USEC)
-			wake(g, s, now);
+		if (any && sample_cpu(g, s, now) >= WAKE_USEC)
+			wake_guest(g, s, now);
 		ret->demand += s->demand_now;
 		ret->used += s->used_now;
-		ret->silent += s->told_ms == 0;
+		ret->silent += s->reported_ms == 0;
 	}
 }
 
-/* ------------------------------------------------------------------ what is known */
+/* ------------------------------------------------------------------ results */
 
 static uint32_t clamp32(uint64_t n)
 {
 	return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
 }
 
-/* The largest first. */
-static void fill_files(const struct sample_job *s, struct job_files *ret)
+/* Fills @ret with the nodes whose files the copy uses most, the busiest first. */
+static void fill_files(const struct guest_usage *s, struct job_files *ret)
 {
 	bool used[NODES_MAX] = {false};
 
@@ -281,28 +279,28 @@ static void fill_files(const struct sample_job *s, struct job_files *ret)
 		unsigned int best = NODES_MAX;
 
 		for (unsigned int i = 0; i < NODES_MAX; i++)
-			if (!used[i] && s->owners[i].rate >> 10 &&
-			    (best == NODES_MAX || s->owners[i].rate > s->owners[best].rate))
+			if (!used[i] && s->file_nodes[i].rate >> 10 &&
+			    (best == NODES_MAX || s->file_nodes[i].rate > s->file_nodes[best].rate))
 				best = i;
 		if (best == NODES_MAX)
 			return;
 		used[best] = true;
-		ret[n].node = s->owners[best].node;
-		ret[n].rate = clamp32(s->owners[best].rate >> 10);
+		ret[n].node = s->file_nodes[best].node;
+		ret[n].rate = clamp32(s->file_nodes[best].rate >> 10);
 	}
 }
 
 void sample_job(struct guest *g, struct job_facts *ret)
 {
-	const struct sample_job *s = job_of(g);
+	const struct guest_usage *s = usage_of(g);
 
 	*ret = (struct job_facts){.job = g->key.job, .home = jobid_home(g->key.job)};
 	if (!s)
 		return;
 	ret->here_ms = ret->age_ms = clamp32((uint64_t)(clock_ms() - s->since_ms));
 	ret->demand = s->demand;
-	/* On a node with much to do it may take a while until its guest gets to it. */
-	if (!s->told_ms && ret->here_ms < UNTOLD_MS)
+	/* On a busy node the guest's first report may be late. */
+	if (!s->reported_ms && ret->here_ms < FIRST_REPORT_MS)
 		ret->demand = DEMAND_EXPECTED;
 	ret->used = s->used;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
@@ -313,7 +311,7 @@ void sample_job(struct guest *g, struct job_facts *ret)
 	fill_files(s, ret->files);
 }
 
-static void log_job(struct guest *g)
+static void log_usage(struct guest *g)
 {
 	char files[JOB_FILE_NODES * 24 + 1] = "";
 	struct job_facts f;
@@ -329,10 +327,10 @@ static void log_job(struct guest *g)
 		  f.net_rate, files);
 }
 
-void sample_jobs_log(struct mosixd *d)
+void guest_usage_log(struct mosixd *d)
 {
 	if (log_level < LOG_DEBUG)
 		return;
 	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		log_job(g);
+		log_usage(g);
 }

@@ -14,19 +14,19 @@
 struct guest;
 struct mosixd;
 
-/* What is expected of a job of which nothing is known, in 1/1000 tasks. */
+/* The demand that is assumed for a job without samples, in thousandths of a task. */
 #define DEMAND_EXPECTED 1000u
 
-/* A copy that runs here: job, home, demand, used, memory, growth, copyable, written, net_rate,
- * files and here_ms; what only home or a user knows stays 0 (age_ms: here_ms). */
+/*
+ * Fills in job, home, demand, used, memory, growth, copyable, written, net_rate, files and here_ms
+ * for a copy, and sets age_ms to here_ms. Fields that only home or the user knows stay 0.
+ */
 void sample_job(struct guest *g, struct job_facts *ret);
 
-/* TCP bytes that it sent and received so far. */
+/* Returns the TCP bytes that the copy has sent and received so far. */
 uint64_t sample_job_net_bytes(struct guest *g);
 
-/* From the parts that hear of it. */
-void sample_guest_stats(struct guest *g, const Mosix__GuestStats *m);
-void sample_guest_gone(struct guest *g);
+/* Adds a report of mosix-mfs to the file traffic of the copies. */
 void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the home of a copy says that its user wants of it: balancing needs it, and the freezer. */
+/*
+ * Stores the settings that a copy's home sends (GuestControl), which balancing reads, and freezes
+ * or thaws the copy accordingly. The sender is daemon/home/user_settings.c.
+ */
 #include "daemon/guests/guests_priv.h"
 
 #include "ckpt/state/interrupted_calls.h"
@@ -25,29 +28,29 @@ void guest_apply_freezer(const struct guest *g)
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || g->saving || g->frozen_lost)
 		return;
 	guest_cgroup(g, group, sizeof(group));
-	/* Whether it is frozen at once is not waited for. */
+	/* Do not wait for the freeze to complete. */
 	r = g->word.frozen ? cgroup_freeze(group, 0) : calls_thaw(group, &none);
 	if (r < 0 && r != -ETIMEDOUT)
-		log_warn("Copy %s cannot be %s: %s", guest_title(g),
+		log_warn("Copy %s could not be %s: %s", guest_title(g),
 			 g->word.frozen ? "frozen" : "continued", strerror(-r));
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_nodes(const void *a, const void *b)
 {
 	const uint32_t *x = a, *y = b;
 
 	return *x < *y ? -1 : *x > *y;
 }
 
-void guest_word_done(struct guest_word *w)
+void guest_settings_done(struct guest_word *w)
 {
 	free(w->allowed);
 	*w = (struct guest_word){0};
 }
 
-static void take_word(struct guest_word *w, Mosix__GuestControl *m)
+static void take_settings(struct guest_word *w, Mosix__GuestControl *m)
 {
-	guest_word_done(w);
+	guest_settings_done(w);
 	w->told = true;
 	w->lock = m->lock;
 	w->frozen = m->frozen;
@@ -62,7 +65,7 @@ static void take_word(struct guest_word *w, Mosix__GuestControl *m)
 	w->allowed = steal_ptr(m->allowed);
 	m->n_allowed = 0;
 	if (w->allowed)
-		qsort(w->allowed, w->allowed_count, sizeof(*w->allowed), by_number);
+		qsort(w->allowed, w->allowed_count, sizeof(*w->allowed), compare_nodes);
 }
 
 int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestControl *m)
@@ -77,7 +80,7 @@ int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestControl *m)
 		return 0;
 	/* An earlier daemon may have frozen it. */
 	frozen = g->word.frozen || (!g->word.told && g->inherited);
-	take_word(&g->word, m);
+	take_settings(&g->word, m);
 	guest_home_is_back(g);
 	if (g->word.frozen || frozen)
 		guest_apply_freezer(g);
