@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Questions to mosix-mfsd whose answers others wait for. */
+/* Sends barrier requests (MfsSettle) to mosix-mfsd and runs their callbacks (barrier.h). */
 #include "daemon/mfs/barrier.h"
 
 #include "common/cleanup.h"
@@ -18,38 +18,39 @@
 struct settle {
 	struct mosixd *d;
 	uint64_t number;
-	mfs_settled_fn *fn;
+	mfs_barrier_fn *fn;
 	uint64_t a, b;
 	struct ev_timer timer;
 	struct settle *prev, *next;
 };
 
-static uint64_t last;
+static uint64_t last_number;
 
-static void settle_free(struct settle *s)
+static void barrier_free(struct settle *s)
 {
 	DL_DELETE(s->d->settling, s);
 	ev_timer_stop(s->d->loop, &s->timer);
 	free(s);
 }
 
-static void settle_end(struct settle *s)
+static void barrier_complete(struct settle *s)
 {
 	const struct settle copy = *s;
 
-	settle_free(s);
+	barrier_free(s);
 	copy.fn(copy.d, copy.a, copy.b);
 }
 
-static void on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void barrier_on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	(void)loop;
 	(void)revents;
-	log_warn("mosix-mfsd does not say whether other nodes know of all changes");
-	settle_end(w->data);
+	log_warn("mosix-mfsd did not confirm its cache recalls in time; other nodes may see stale "
+		 "files");
+	barrier_complete(w->data);
 }
 
-bool mfs_settle(struct mosixd *d, mfs_settled_fn *fn, uint64_t a, uint64_t b)
+bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 {
 	Mosix__MfsSettle m = MOSIX__MFS_SETTLE__INIT;
 	struct conn *c = mfs_server_conn(d);
@@ -58,7 +59,7 @@ bool mfs_settle(struct mosixd *d, mfs_settled_fn *fn, uint64_t a, uint64_t b)
 	if (!s)
 		return false;
 	s->d = d;
-	s->number = ++last;
+	s->number = ++last_number;
 	s->fn = fn;
 	s->a = a;
 	s->b = b;
@@ -69,13 +70,13 @@ bool mfs_settle(struct mosixd *d, mfs_settled_fn *fn, uint64_t a, uint64_t b)
 		return false;
 	}
 	DL_APPEND(d->settling, s);
-	ev_timer_init(&s->timer, on_timeout, WAIT_SECONDS, 0.0);
+	ev_timer_init(&s->timer, barrier_on_timeout, WAIT_SECONDS, 0.0);
 	s->timer.data = s;
 	ev_timer_start(d->loop, &s->timer);
 	return true;
 }
 
-int mfs_on_settled(struct mosixd *d, const struct chan_frame *f)
+int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__MfsSettle *m = NULL;
 	struct settle *s;
@@ -90,18 +91,18 @@ int mfs_on_settled(struct mosixd *d, const struct chan_frame *f)
 			break;
 	}
 	if (s)
-		settle_end(s);
+		barrier_complete(s);
 	return 0;
 }
 
-void mfs_settle_all(struct mosixd *d)
+void mfs_barrier_complete_all(struct mosixd *d)
 {
 	while (d->settling)
-		settle_end(d->settling);
+		barrier_complete(d->settling);
 }
 
-void mfs_settle_free(struct mosixd *d)
+void mfs_barrier_free_all(struct mosixd *d)
 {
 	while (d->settling)
-		settle_free(d->settling);
+		barrier_free(d->settling);
 }

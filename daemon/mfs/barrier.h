@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Other nodes keep of this node's files what was delegated to them. What local processes change is
- * recalled, but they do not wait for that. Before a job goes to another node all that was changed
- * here before must be known there: the job was started because of it.
+ * A barrier waits until other nodes have seen all earlier changes to this node's files. Other nodes
+ * cache those files under delegations. A change by a local process recalls the delegation, but the
+ * process does not wait for the recall. The daemon therefore passes a barrier before it sends a job
+ * to another node: the job may depend on those changes.
  */
 #ifndef MOSIX_DAEMON_MFS_BARRIER_H
 #define MOSIX_DAEMON_MFS_BARRIER_H
@@ -13,17 +14,20 @@
 struct mosixd;
 struct chan_frame;
 
-/* What is to be done then; @a and @b say with what, which may be gone by then. */
-typedef void mfs_settled_fn(struct mosixd *d, uint64_t a, uint64_t b);
+/* Runs after the barrier. @a and @b identify the caller's object, which may be gone by then. */
+typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
 
-/* Calls @fn when mosix-mfsd has answered, or not within two seconds. False: it cannot be asked (and
- * so serves nobody); @fn is not called. */
-bool mfs_settle(struct mosixd *d, mfs_settled_fn *fn, uint64_t a, uint64_t b);
+/*
+ * Calls @fn when mosix-mfsd has replied, or after two seconds. Returns false without calling @fn if
+ * mosix-mfsd cannot be asked, in which case it serves no node either.
+ */
+bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
-/* For mfs.c: an answer, 0 or -EPROTO; and that none will come any more. */
-int mfs_on_settled(struct mosixd *d, const struct chan_frame *f);
-void mfs_settle_all(struct mosixd *d);
-/* Without calling anything. */
-void mfs_settle_free(struct mosixd *d);
+/* For mfs.c: handles a reply from mosix-mfsd. Returns 0 or -EPROTO. */
+int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f);
+/* Runs the callbacks of all pending barriers, because no reply will come. */
+void mfs_barrier_complete_all(struct mosixd *d);
+/* Frees all pending barriers without running their callbacks. */
+void mfs_barrier_free_all(struct mosixd *d);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts beats and not time: nobody has waited while the node, or this daemon, was suspended. */
+/*
+ * Detects a hung mosix-mfs (hang_detector.h). Counts ticks instead of time, so that a suspension of
+ * the node or of the daemon does not count as waiting.
+ */
 #include "daemon/mfs/hang_detector.h"
 
 #include "common/cleanup.h"
@@ -9,9 +12,9 @@
 #include "proto/messages.h"
 #include <errno.h>
 
-#define HUNG_BEATS TEST_NUMBER("mfs/hung-seconds", 30)
-/* After so many the process has gone on where an earlier one has hung. */
-#define GOOD_BEATS 10
+#define HUNG_TICKS TEST_NUMBER("mfs/hung-seconds", 30)
+/* A process that works for this many ticks has got past the point where its predecessor hung. */
+#define GOOD_TICKS 10
 #define AGAIN_MAX 3
 
 void mfs_hung_begin(struct mfs_hung *h)
@@ -19,7 +22,7 @@ void mfs_hung_begin(struct mfs_hung *h)
 	*h = (struct mfs_hung){.again = h->again};
 }
 
-int mfs_hung_on_hello(struct mfs_hung *h, const struct chan_frame *f)
+int hang_detector_on_hello(struct mfs_hung *h, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__MfsHello *m = NULL;
 
@@ -40,40 +43,40 @@ void mfs_hung_usage(struct mfs_hung *h, const Mosix__MfsUsage *m)
 	h->takes = true;
 }
 
-enum mfs_hung_state mfs_hung_beat(struct mfs_hung *h, bool waits)
+enum hang_verdict mfs_hung_beat(struct mfs_hung *h, bool waits)
 {
 	const bool works = !waits || h->takes;
 
 	h->takes = false;
 	if (works) {
 		h->waited = 0;
-		if (++h->worked == GOOD_BEATS)
+		if (++h->worked == GOOD_TICKS)
 			h->again = 0;
 		return MFS_WORKS;
 	}
-	if (!h->counts || ++h->waited < HUNG_BEATS)
+	if (!h->counts || ++h->waited < HUNG_TICKS)
 		return MFS_WORKS;
-	h->counts = false; /* it is killed once */
+	h->counts = false; /* report each process only once */
 	if (++h->again < AGAIN_MAX)
 		return MFS_HANGS;
 	h->again = 0;
 	return MFS_HANGS_AGAIN;
 }
 
-void mfs_hung_look(struct mfs_hung *h, struct mfs_kept *k, const struct process *p)
+void hang_detector_check(struct mfs_hung *h, struct mfs_mount_state *k, const struct process *p)
 {
-	const enum mfs_hung_state state =
-		p->pidfd < 0 ? MFS_WORKS : mfs_hung_beat(h, mfs_kept_waits(k));
+	const enum hang_verdict state =
+		p->pidfd < 0 ? MFS_WORKS : mfs_hung_beat(h, mfs_mount_state_has_requests(k));
 
 	if (state == MFS_WORKS)
 		return;
-	log_warn("mosix-mfs (process %d) hangs: requests have waited for %u s, and it takes none. "
-		 "It is killed",
-		 (int)p->pid, h->waited);
+	log_warn(
+		"mosix-mfs (process %d) hangs: it has read no waiting request for %u s; killing it",
+		(int)p->pid, h->waited);
 	if (state == MFS_HANGS_AGAIN) {
-		log_err("mosix-mfs hangs each time it goes on with its mount, which is made anew; "
+		log_err("mosix-mfs hangs each time it resumes its mount; creating a new mount; "
 			"jobs of other nodes that run here have lost their files");
-		mfs_kept_drop(k);
+		mfs_mount_state_drop(k);
 	}
 	process_kill(p);
 }

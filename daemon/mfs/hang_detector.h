@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A mosix-mfs that lives but hangs: requests wait in the kernel, and it takes none of them. It is
- * killed, so that the next one goes on with the mount. One that waits for a server does not hang:
- * it takes requests while others are not answered yet, and never has all of its threads wait.
+ * Detects a mosix-mfs that is alive but hung: requests wait in the kernel and it reads none of
+ * them. The daemon kills it, so that a new process can resume the mount. Waiting for a server does
+ * not look like a hang: mosix-mfs keeps reading requests while others are in flight, and never
+ * blocks all of its threads.
  */
 #ifndef MOSIX_DAEMON_MFS_HANG_DETECTOR_H
 #define MOSIX_DAEMON_MFS_HANG_DETECTOR_H
@@ -13,26 +14,29 @@
 struct chan_frame;
 
 struct mfs_hung {
-	bool counts;         /* it tells how many requests it has taken */
-	bool takes;          /* some since the last beat */
-	uint64_t fetched;    /* that number */
-	unsigned int waited; /* beats in a row in which requests waited in vain */
-	unsigned int worked; /* other beats */
-	unsigned int again;  /* processes in a row that have hung soon after their start */
+	bool counts;         /* the process reports how many requests it has read */
+	bool takes;          /* it has read some since the last tick */
+	uint64_t fetched;    /* the last reported count */
+	unsigned int waited; /* consecutive ticks in which it read no waiting request */
+	unsigned int worked; /* all other ticks */
+	unsigned int again;  /* consecutive processes that hung soon after their start */
 };
 
-enum mfs_hung_state { MFS_WORKS, MFS_HANGS, MFS_HANGS_AGAIN };
+enum hang_verdict { MFS_WORKS, MFS_HANGS, MFS_HANGS_AGAIN };
 
-/* Another process. */
+/* Resets the detector for a new process. */
 void mfs_hung_begin(struct mfs_hung *h);
-/* What it says. 0 or -EPROTO. */
-int mfs_hung_on_hello(struct mfs_hung *h, const struct chan_frame *f);
+/* Handles the hello of the process. Returns 0 or -EPROTO. */
+int hang_detector_on_hello(struct mfs_hung *h, const struct chan_frame *f);
 void mfs_hung_usage(struct mfs_hung *h, const Mosix__MfsUsage *m);
 
-/* Once a second. @waits: there are requests that nobody has taken. Says once of each process that
- * it hangs; again: so did those before it, and the next one would. */
-enum mfs_hung_state mfs_hung_beat(struct mfs_hung *h, bool waits);
-/* The same, for the process @p with the mount @k, and does what must be done. */
-void mfs_hung_look(struct mfs_hung *h, struct mfs_kept *k, const struct process *p);
+/*
+ * Advances the detector; call it once a second. @waits means that the kernel has unread requests.
+ * Reports a hang once per process. MFS_HANGS_AGAIN means that its predecessors hung too, so the
+ * next one probably would as well.
+ */
+enum hang_verdict mfs_hung_beat(struct mfs_hung *h, bool waits);
+/* Advances the detector for @p and kills it if it hangs. After repeated hangs, also drops @k. */
+void hang_detector_check(struct mfs_hung *h, struct mfs_mount_state *k, const struct process *p);
 
 #endif

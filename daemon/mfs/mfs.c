@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Supervision of the file-system processes. Each is a slot: started when it is not there, adopted
- * when it dials mfs.sock after a restart of this daemon, started again, later and later, when it
- * ends.
+ * Supervises mosix-mfsd and mosix-mfs (mfs.h). Each has a slot. The daemon starts the process if it
+ * is missing, adopts it if it dials mfs.sock after a restart of the daemon, and restarts it with
+ * exponential back-off when it exits.
  */
 #include "daemon/mfs/mfs.h"
 
@@ -35,14 +35,14 @@
 
 #include "daemon/guests/usage.h"
 
-/* How long one that an earlier daemon started has to dial. */
+/* Time for a process of an earlier daemon to dial mfs.sock. */
 #define ADOPT_SECONDS 2.0
 #define BACKOFF_MIN 0.2
 #define BACKOFF_MAX (TEST_NUMBER("mfs/backoff-ms", 5000) / 1000.0)
-/* One that ran this long starts the backoff anew. */
+/* A process that has run this long resets the back-off. */
 #define GOOD_USEC 10000000
-/* A client that ends so often without that cannot go on where the first one stopped. */
-#define QUICK_MAX 8
+/* After this many early exits in a row, assume that the client cannot resume the mount. */
+#define EARLY_EXITS_MAX 8
 #define QUEUE_MAX (8u << 20)
 #define LEAVE_MS 500
 
@@ -55,27 +55,27 @@ struct mfs_slot {
 	struct conn *conn;
 	struct process process;
 	struct ev_io died;
-	struct ev_timer timer; /* until it is to be started */
+	struct ev_timer timer; /* expires at the next start */
 	double backoff;
 	int64_t started_usec;
-	struct mfs_kept *kept; /* what outlives the process, or NULL */
-	unsigned int quick;    /* times that it has ended too soon */
-	struct mfs_hung hung;
+	struct mfs_mount_state *mount; /* descriptors that outlive the process, or NULL */
+	unsigned int early_exits;      /* early exits in a row */
+	struct mfs_hung detector;
 };
 
 struct mfs {
 	struct local_socket *socket;
 	struct mfs_slot slots[SLOTS];
-	struct mfs_kept kept;
+	struct mfs_mount_state mount;
 	struct ev_periodic beat;
-	bool ends; /* the node is about to */
+	bool ends; /* the node is about to leave */
 	/* The last reports of client and server, or NULL. */
 	Mosix__MfsUsage *usage;
 	Mosix__MfsServed *served;
 	uint64_t fetched;
 };
 
-/* ------------------------------------------------------------------ what they are told */
+/* ------------------------------------------------------------------ configuration */
 
 static void fill_node(Mosix__MfsNode *m, const struct node *n, char *address)
 {
@@ -89,7 +89,7 @@ static void fill_node(Mosix__MfsNode *m, const struct node *n, char *address)
 	m->self = n->self;
 }
 
-/* Fills the room for EXPORTS_MAX rows and their addresses. */
+/* @rows and @list must each have room for EXPORTS_MAX entries. */
 static void fill_exports(Mosix__MfsConfig *m, const struct exports *exports, Mosix__MfsExport *rows,
 			 Mosix__MfsExport **list)
 {
@@ -143,7 +143,7 @@ static void send_config(struct mfs_slot *s)
 	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_MFS_CONFIG, &m.base, -1);
 }
 
-/* ------------------------------------------------------------------ a slot's life */
+/* ------------------------------------------------------------------ slots */
 
 static void slot_arm(struct mfs_slot *s, double seconds)
 {
@@ -152,7 +152,7 @@ static void slot_arm(struct mfs_slot *s, double seconds)
 	ev_timer_start(s->d->loop, &s->timer);
 }
 
-static void slot_again(struct mfs_slot *s)
+static void slot_schedule_restart(struct mfs_slot *s)
 {
 	if (s->started_usec && clock_usec() - s->started_usec > GOOD_USEC)
 		s->backoff = BACKOFF_MIN;
@@ -162,32 +162,32 @@ static void slot_again(struct mfs_slot *s)
 		s->backoff = BACKOFF_MAX;
 }
 
-/* Better an error for what is open than a mount that hangs for ever. */
-static void slot_count_quick(struct mfs_slot *s)
+/* Drops the mount after too many early exits: errors on open files beat a mount that hangs. */
+static void slot_count_early_exit(struct mfs_slot *s)
 {
 	if (clock_usec() - s->started_usec > GOOD_USEC) {
-		s->quick = 0;
-	} else if (++s->quick == QUICK_MAX) {
-		log_err("%s cannot go on with its mount, which is made anew; jobs of other nodes "
+		s->early_exits = 0;
+	} else if (++s->early_exits == EARLY_EXITS_MAX) {
+		log_err("%s cannot resume its mount; creating a new mount; jobs of other nodes "
 			"that run here have lost their files",
 			s->title);
-		mfs_kept_drop(s->kept);
-		s->quick = 0;
+		mfs_mount_state_drop(s->mount);
+		s->early_exits = 0;
 	}
 }
 
-/* Starts the slot's next process; the caller has taken care of the old one. */
+/* Schedules the slot's next process. The caller has reaped the old one or handed it over. */
 static void slot_replace(struct mfs_slot *s)
 {
 	ev_io_stop(s->d->loop, &s->died);
-	log_warn("%s (process %d) has ended; it is started again", s->title, (int)s->process.pid);
+	log_warn("%s (process %d) has ended; restarting it", s->title, (int)s->process.pid);
 	process_close(&s->process);
 	s->conn = conn_free(s->conn);
 	if (s == &s->d->mfs->slots[SERVER])
-		mfs_settle_all(s->d);
-	if (s->kept)
-		slot_count_quick(s);
-	slot_again(s);
+		mfs_barrier_complete_all(s->d);
+	if (s->mount)
+		slot_count_early_exit(s);
+	slot_schedule_restart(s);
 }
 
 static void slot_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -200,16 +200,16 @@ static void slot_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 	slot_replace(s);
 }
 
-static void on_beat(struct ev_loop *loop, struct ev_periodic *w, int revents)
+static void supervise_client(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct mfs_slot *s = &d->mfs->slots[CLIENT];
 
 	(void)revents;
-	if (mfs_stuck_take(loop, &s->process))
+	if (stuck_client_take(loop, &s->process))
 		slot_replace(s);
 	else
-		mfs_hung_look(&s->hung, s->kept, &s->process);
+		hang_detector_check(&s->detector, s->mount, &s->process);
 }
 
 static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
@@ -222,7 +222,7 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	sample_mfs_usage(s->d, m);
-	mfs_hung_usage(&s->hung, m);
+	mfs_hung_usage(&s->detector, m);
 	if (m->has_fetched)
 		s->d->mfs->fetched = m->fetched;
 	msg_free(s->d->mfs->usage);
@@ -251,11 +251,11 @@ static int slot_on_frame(struct conn *c, struct chan_frame *f)
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_USAGE)
 		return slot_on_usage(s, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SETTLED)
-		return mfs_on_settled(s->d, f);
+		return mfs_barrier_on_reply(s->d, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SERVED)
 		return slot_on_served(s, f);
-	/* On the connection it was started with it says hello too. */
-	return mfs_hung_on_hello(&s->hung, f);
+	/* A process sends a hello on its original connection too. */
+	return hang_detector_on_hello(&s->detector, f);
 }
 
 static void slot_on_closed(struct conn *c, int error)
@@ -263,10 +263,10 @@ static void slot_on_closed(struct conn *c, int error)
 	struct mfs_slot *s = c->owner;
 
 	(void)error;
-	/* If it has not ended it will dial mfs.sock. */
+	/* If the process is still alive, it will dial mfs.sock. */
 	s->conn = conn_free(c);
 	if (s == &s->d->mfs->slots[SERVER])
-		mfs_settle_all(s->d);
+		mfs_barrier_complete_all(s->d);
 }
 
 static const struct conn_ops slot_ops = {
@@ -279,7 +279,7 @@ static void slot_watch(struct mfs_slot *s)
 	ev_io_stop(s->d->loop, &s->died);
 	ev_io_set(&s->died, s->process.pidfd, EV_READ);
 	ev_io_start(s->d->loop, &s->died);
-	mfs_hung_begin(&s->hung);
+	mfs_hung_begin(&s->detector);
 }
 
 static int slot_spawn(struct mfs_slot *s)
@@ -290,12 +290,12 @@ static int slot_spawn(struct mfs_slot *s)
 	int pair[2], r;
 
 	snprintf(cgroup, sizeof(cgroup), "%s/guests", s->d->cgroup);
-	if (s->kept) {
-		r = mfs_kept_ready(s->kept);
+	if (s->mount) {
+		r = mfs_mount_state_prepare(s->mount);
 		if (r < 0)
 			return r;
-		sp.more = s->kept->fds;
-		sp.more_count = KEPT_COUNT;
+		sp.more = s->mount->fds;
+		sp.more_count = MOUNT_FD_COUNT;
 	}
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
@@ -322,7 +322,7 @@ static void slot_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	r = slot_spawn(s);
 	if (r < 0) {
 		log_err("Cannot start %s: %s", s->title, strerror(-r));
-		slot_again(s);
+		slot_schedule_restart(s);
 		return;
 	}
 	log_info("%s is started (process %d)", s->title, (int)s->process.pid);
@@ -331,7 +331,7 @@ static void slot_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 /* ------------------------------------------------------------------ mfs.sock */
 
-static int adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m)
+static int slot_adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m)
 {
 	struct mfs_slot *s = &d->mfs->slots[m->server ? SERVER : CLIENT];
 	struct process p = {.pidfd = -1};
@@ -341,22 +341,23 @@ static int adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m)
 	if (r < 0)
 		return r;
 	if (s->process.pidfd >= 0 && s->process.pid != p.pid) {
-		/* Ours is the newer one; two of a kind would be in each other's way. */
-		log_warn("A second %s (process %d) is killed", s->title, (int)p.pid);
+		/* Keep ours, which is newer. Two of a kind would conflict. */
+		log_warn("Killing a second %s (process %d)", s->title, (int)p.pid);
 		process_kill(&p);
 		process_close(&p);
 		return -EEXIST;
 	}
 	process_close(&s->process);
 	s->process = p;
-	if (s->kept) {
-		r = mfs_kept_adopt(s->kept, &p);
+	if (s->mount) {
+		r = mfs_mount_state_adopt(s->mount, &p);
 		if (r < 0)
-			log_warn("The mount of %s would not outlive it: %s", s->title,
-				 strerror(-r));
+			log_warn("Cannot copy the descriptors of %s; its mount will not survive a "
+				 "crash: %s",
+				 s->title, strerror(-r));
 	}
 	slot_watch(s);
-	s->hung.counts = m->counts;
+	s->detector.counts = m->counts;
 	ev_timer_stop(d->loop, &s->timer);
 	s->started_usec = clock_usec();
 	conn_free(s->conn);
@@ -375,7 +376,7 @@ static int stranger_on_frame(struct conn *c, struct chan_frame *f)
 	if (message_check(CONN_FROM_MFS, PHASE_START, f->type, f->len) < 0)
 		return -EPROTO;
 	m = msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
-	return m ? adopt(c->owner, c, m) : -EPROTO;
+	return m ? slot_adopt(c->owner, c, m) : -EPROTO;
 }
 
 static void stranger_on_closed(struct conn *c, int error)
@@ -389,15 +390,15 @@ static const struct conn_ops stranger_ops = {
 	.closed = stranger_on_closed,
 };
 
-static void on_accepted(struct mosixd *d, int fd)
+static void stranger_accept(struct mosixd *d, int fd)
 {
 	struct conn *c;
 
-	/* The socket is root's alone, so that these are our own processes. */
+	/* Only root can use the socket, so the peer is one of our own processes. */
 	(void)local_conn_new(&c, d, fd, QUEUE_MAX, &stranger_ops, d);
 }
 
-/* ------------------------------------------------------------------ all */
+/* ------------------------------------------------------------------ interface */
 
 struct conn *mfs_server_conn(struct mosixd *d)
 {
@@ -447,7 +448,7 @@ void mfs_leave(struct mosixd *d)
 
 	d->mfs->ends = true;
 	send_config(s);
-	/* This daemon may be told to end before it looks at the line again. */
+	/* Flush now: the daemon may exit before the loop runs again. */
 	if (s->conn)
 		(void)chan_flush(s->conn->chan, LEAVE_MS);
 }
@@ -470,7 +471,8 @@ static void slot_init(struct mosixd *d, int which, const char *title, const char
 	ev_timer_init(&s->timer, slot_on_timer, 0.0, 0.0);
 	s->timer.data = s;
 	if (stat(path, &st) < 0) {
-		log_warn("%s is not installed: no files of other nodes, no moves away from home",
+		log_warn("%s is not installed: /mfs will not work, and jobs cannot run away from "
+			 "home",
 			 path);
 		return;
 	}
@@ -482,15 +484,15 @@ int mfs_new(struct mosixd *d, struct err *e)
 	d->mfs = calloc(1, sizeof(*d->mfs));
 	if (!d->mfs)
 		return err_sys(e, -ENOMEM, "Cannot supervise the file-system processes");
-	/* Nothing else may be asked of it: what is mounted there may hang. */
+	/* Do not even stat() the directory: the file system mounted there may hang. */
 	if (mkdir(CONF_MFS_MOUNT, 0755) < 0 && errno != EEXIST)
 		return err_sys(e, -errno, "Cannot make %s", CONF_MFS_MOUNT);
-	mfs_kept_init(&d->mfs->kept);
-	d->mfs->slots[CLIENT].kept = &d->mfs->kept;
+	mfs_mount_state_init(&d->mfs->mount);
+	d->mfs->slots[CLIENT].mount = &d->mfs->mount;
 	slot_init(d, SERVER, "mosix-mfsd", LIBEXECDIR "/mosix-mfsd", NULL, NULL);
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
-	beat_start(d->loop, &d->mfs->beat, on_beat, d);
-	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, on_accepted, e);
+	beat_start(d->loop, &d->mfs->beat, supervise_client, d);
+	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }
 
 void mfs_free(struct mosixd *d)
@@ -499,7 +501,7 @@ void mfs_free(struct mosixd *d)
 		return;
 	ev_periodic_stop(d->loop, &d->mfs->beat);
 	local_socket_free(d->mfs->socket);
-	mfs_settle_free(d);
+	mfs_barrier_free_all(d);
 	for (size_t i = 0; i < SLOTS; i++) {
 		struct mfs_slot *s = &d->mfs->slots[i];
 
@@ -508,7 +510,7 @@ void mfs_free(struct mosixd *d)
 		conn_free(s->conn);
 		process_close(&s->process);
 	}
-	mfs_kept_done(&d->mfs->kept);
+	mfs_mount_state_done(&d->mfs->mount);
 	msg_free(d->mfs->usage);
 	msg_free(d->mfs->served);
 	free(d->mfs);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Supervision of the file-system processes: mosix-mfsd, which serves this node's files, and
- * mosix-mfs, which mounts everybody's at /run/mosix/mfs. They outlive this daemon.
+ * The daemon's supervision of the file-system processes: mosix-mfsd, which serves this node's
+ * files, and mosix-mfs, which mounts the files of all nodes at /run/mosix/mfs. Both outlive the
+ * daemon.
  */
 #ifndef MOSIX_DAEMON_MFS_MFS_H
 #define MOSIX_DAEMON_MFS_MFS_H
@@ -14,17 +15,17 @@ struct mosixd;
 
 int mfs_new(struct mosixd *d, struct err *e);
 void mfs_free(struct mosixd *d);
-/* Lends the last reports of both processes to an answer to OP_MFS. */
+/* Points the reply to OP_MFS at the last reports of both processes, without copying them. */
 void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret);
 /* Returns the last report of mosix-mfsd, or NULL before the first. */
 const Mosix__MfsServed *mfs_served(const struct mosixd *d);
-/* The map, the exports or the key may have changed. */
+/* Resends the configuration to both processes after a change of the map, exports or key. */
 void mfs_reload(struct mosixd *d);
-/* The node leaves: its files are served to no other one any more, and go to disk. */
+/* Tells mosix-mfsd that the node leaves: it stops serving peers and flushes files to disk. */
 void mfs_leave(struct mosixd *d);
-/* To mosix-mfsd; NULL: it does not run. */
+/* Returns the connection to mosix-mfsd, or NULL if there is none. */
 struct conn *mfs_server_conn(struct mosixd *d);
-/* An accepted connection behind its preamble; takes @fd. */
+/* Hands mosix-mfsd an accepted connection whose preamble has been read. Takes @fd. */
 void mfs_take_connection(struct mosixd *d, int fd);
 
 extern const struct subscriptions mfs_subscriptions;

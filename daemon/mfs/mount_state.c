@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The descriptors that outlive mosix-mfs. */
+/* Creates, adopts and stores the file descriptors that outlive mosix-mfs (mount_state.h). */
 #include "daemon/mfs/mount_state.h"
 
 #include "common/cleanup.h"
@@ -15,20 +15,20 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-/* What spawn_process() makes of them. */
+/* The number that spawn_process() gives the first of them in the child. */
 #define FIRST_FD 4
 #define FUSE_DEVICE makedev(10, 229)
 
-static const char *const names[KEPT_COUNT] = {
-	[KEPT_FUSE] = "mfs-fuse",
-	[KEPT_STATE] = "mfs-state",
+static const char *const names[MOUNT_FD_COUNT] = {
+	[MOUNT_FD_FUSE] = "mfs-fuse",
+	[MOUNT_FD_STATE] = "mfs-state",
 };
 
-static void take(void *data, const char *name, int fd)
+static void take_stored_fd(void *data, const char *name, int fd)
 {
-	struct mfs_kept *k = data;
+	struct mfs_mount_state *k = data;
 
-	for (int i = 0; i < KEPT_COUNT; i++) {
+	for (int i = 0; i < MOUNT_FD_COUNT; i++) {
 		if (k->fds[i] < 0 && strcmp(name, names[i]) == 0) {
 			k->fds[i] = fd;
 			return;
@@ -37,35 +37,35 @@ static void take(void *data, const char *name, int fd)
 	fd_close(fd);
 }
 
-void mfs_kept_init(struct mfs_kept *k)
+void mfs_mount_state_init(struct mfs_mount_state *k)
 {
-	k->fds[KEPT_FUSE] = k->fds[KEPT_STATE] = -1;
-	notify_kept(take, k);
+	k->fds[MOUNT_FD_FUSE] = k->fds[MOUNT_FD_STATE] = -1;
+	notify_kept(take_stored_fd, k);
 }
 
-void mfs_kept_done(struct mfs_kept *k)
+void mfs_mount_state_done(struct mfs_mount_state *k)
 {
-	for (int i = 0; i < KEPT_COUNT; i++)
+	for (int i = 0; i < MOUNT_FD_COUNT; i++)
 		k->fds[i] = fd_close(k->fds[i]);
 }
 
-void mfs_kept_drop(struct mfs_kept *k)
+void mfs_mount_state_drop(struct mfs_mount_state *k)
 {
-	mfs_kept_done(k);
-	for (int i = 0; i < KEPT_COUNT; i++)
+	mfs_mount_state_done(k);
+	for (int i = 0; i < MOUNT_FD_COUNT; i++)
 		notify_drop(names[i]);
 }
 
-static void keep(struct mfs_kept *k, int fuse, int state)
+static void store_fds(struct mfs_mount_state *k, int fuse, int state)
 {
-	mfs_kept_drop(k);
-	k->fds[KEPT_FUSE] = fuse;
-	k->fds[KEPT_STATE] = state;
-	for (int i = 0; i < KEPT_COUNT; i++)
+	mfs_mount_state_drop(k);
+	k->fds[MOUNT_FD_FUSE] = fuse;
+	k->fds[MOUNT_FD_STATE] = state;
+	for (int i = 0; i < MOUNT_FD_COUNT; i++)
 		notify_keep(names[i], k->fds[i]);
 }
 
-/* Mounted, and neither unmounted nor aborted. */
+/* Returns true if the FUSE connection is mounted, and neither unmounted nor aborted. */
 static bool is_connected(int fd)
 {
 	struct pollfd p = {.fd = fd, .events = POLLIN};
@@ -73,18 +73,18 @@ static bool is_connected(int fd)
 	return fd >= 0 && poll(&p, 1, 0) >= 0 && !(p.revents & (POLLERR | POLLNVAL));
 }
 
-bool mfs_kept_waits(const struct mfs_kept *k)
+bool mfs_mount_state_has_requests(const struct mfs_mount_state *k)
 {
-	struct pollfd p = {.fd = k->fds[KEPT_FUSE], .events = POLLIN};
+	struct pollfd p = {.fd = k->fds[MOUNT_FD_FUSE], .events = POLLIN};
 
 	return poll(&p, 1, 0) > 0 && p.revents == POLLIN;
 }
 
-int mfs_kept_ready(struct mfs_kept *k)
+int mfs_mount_state_prepare(struct mfs_mount_state *k)
 {
 	_cleanup_fd_ int fuse = -1, state = -1;
 
-	if (k->fds[KEPT_STATE] >= 0 && is_connected(k->fds[KEPT_FUSE]))
+	if (k->fds[MOUNT_FD_STATE] >= 0 && is_connected(k->fds[MOUNT_FD_FUSE]))
 		return 0;
 	fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	if (fuse < 0)
@@ -92,14 +92,14 @@ int mfs_kept_ready(struct mfs_kept *k)
 	state = memfd_create("mosix-mfs", MFD_CLOEXEC);
 	if (state < 0)
 		return -errno;
-	keep(k, steal_fd(&fuse), steal_fd(&state));
+	store_fds(k, steal_fd(&fuse), steal_fd(&state));
 	return 0;
 }
 
-int mfs_kept_adopt(struct mfs_kept *k, const struct process *p)
+int mfs_mount_state_adopt(struct mfs_mount_state *k, const struct process *p)
 {
-	_cleanup_fd_ int fuse = pidfd_getfd(p->pidfd, FIRST_FD + KEPT_FUSE, 0);
-	_cleanup_fd_ int state = pidfd_getfd(p->pidfd, FIRST_FD + KEPT_STATE, 0);
+	_cleanup_fd_ int fuse = pidfd_getfd(p->pidfd, FIRST_FD + MOUNT_FD_FUSE, 0);
+	_cleanup_fd_ int state = pidfd_getfd(p->pidfd, FIRST_FD + MOUNT_FD_STATE, 0);
 	struct stat st, st2;
 
 	if (fuse < 0 || state < 0)
@@ -108,6 +108,6 @@ int mfs_kept_adopt(struct mfs_kept *k, const struct process *p)
 		return -errno;
 	if (!S_ISCHR(st.st_mode) || st.st_rdev != FUSE_DEVICE || !S_ISREG(st2.st_mode))
 		return -EBADF;
-	keep(k, steal_fd(&fuse), steal_fd(&state));
+	store_fds(k, steal_fd(&fuse), steal_fd(&state));
 	return 0;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The next one may get stuck as well before the first has ended, so there can be any number. */
+/*
+ * Reaps killed mosix-mfs processes that cannot exit yet (stuck_client.h). There can be any number
+ * of them, because the next may get stuck before the first has exited.
+ */
 #include "daemon/mfs/stuck_client.h"
 
 #include "common/system/proc.h"
@@ -10,7 +13,7 @@ struct stuck {
 	struct ev_io ended;
 };
 
-static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
+static void stuck_on_exited(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct stuck *s = w->data;
 
@@ -21,7 +24,7 @@ static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 	free(s);
 }
 
-bool mfs_stuck_take(struct ev_loop *loop, struct process *p)
+bool stuck_client_take(struct ev_loop *loop, struct process *p)
 {
 	struct proc_stat st;
 	struct stuck *s;
@@ -33,7 +36,7 @@ bool mfs_stuck_take(struct ev_loop *loop, struct process *p)
 		return false;
 	s->process = *p;
 	p->pidfd = -1;
-	ev_io_init(&s->ended, on_ended, s->process.pidfd, EV_READ);
+	ev_io_init(&s->ended, stuck_on_exited, s->process.pidfd, EV_READ);
 	s->ended.data = s;
 	ev_io_start(loop, &s->ended);
 	return true;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A mosix-mfs that was killed, but cannot end yet. One of its threads waits in the kernel: to tell
- * it to forget a name, for the lock of the directory, which whoever changes the directory holds
- * until mosix-mfs answers; or to have it drop pages, until mosix-mfs has written them back. Its
- * pidfd stays silent until the next mosix-mfs has given that answer.
+ * Handles a mosix-mfs that was killed but cannot exit, because one of its threads is blocked in the
+ * kernel. A thread that invalidates a name waits for the directory's lock, which a process that
+ * changes the directory holds until mosix-mfs replies. A thread that invalidates pages waits until
+ * mosix-mfs has written them back. The pidfd reports no exit until the next mosix-mfs has replied,
+ * so the daemon must start that one without waiting.
  */
 #ifndef MOSIX_DAEMON_MFS_STUCK_CLIENT_H
 #define MOSIX_DAEMON_MFS_STUCK_CLIENT_H
@@ -11,7 +12,7 @@
 #include "daemon/base/process.h"
 #include <ev.h>
 
-/* True: @p is such a one. It is taken over, and reaped when it has ended. */
-bool mfs_stuck_take(struct ev_loop *loop, struct process *p);
+/* Returns true if @p is stuck in this way. Then takes @p over and reaps it when it exits. */
+bool stuck_client_take(struct ev_loop *loop, struct process *p);
 
 #endif
