@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Resource limits and the nice value of a new job: at most what the caller has, and exactly that
- * where the caller asks for nothing.
+ * Sets the resource limits and the nice value of a new job, for spec.c. The job gets at most what
+ * the caller has, unless the caller is root, and inherits every value that the request leaves out.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -36,8 +36,10 @@ static uint64_t parse_limit(const char **text)
 	return value;
 }
 
-/* From /proc, since prlimit() needs CAP_SYS_RESOURCE, which root may lack; its lines are in the
- * order of the resources' numbers. */
+/*
+ * Reads the limits from /proc, whose lines are ordered by resource number. prlimit() would need
+ * CAP_SYS_RESOURCE, which root may lack.
+ */
 static int read_limits(pid_t pid, struct limit ret[RLIM_NLIMITS])
 {
 	_cleanup_free_ char *text = NULL;
@@ -136,15 +138,14 @@ static int set_nice(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	return 0;
 }
 
-int job_caller_limit(const struct client *c, Mosix__JobSpec *s, struct err *e)
+int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
 	int r;
 
 	r = set_limits(c, s, e);
 	if (r == 0)
 		r = set_nice(c, s, e);
-	/* If the caller has ended, all of this may be another process's, which has its number now.
-	 */
+	/* If the caller has exited, its pid may have been reused and the values be wrong. */
 	if (r == 0 && process_is_over(&c->process))
 		r = err_set(e, -ESRCH, "The caller has ended");
 	return r;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Home orders checkpoints: one for a user's request, or the next one of a job's series. */
+/*
+ * Orders checkpoints from the job's home (checkpoints.h): a single one at a user's request, or the
+ * next one of a job's series.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
@@ -16,7 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 
-/* Not the cluster key: checkpoints must outlive a change of that. */
+/* Separate from the cluster key, because checkpoints must survive a change of that key. */
 #define SECRET_FILE CONF_STATE "/checkpoint.key"
 #define RETRY_SECONDS 60u
 #define USEC 1000000
@@ -84,13 +87,13 @@ static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointOrder 
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m->base);
 }
 
-static int check_moment(const struct job *j, struct err *e)
+static int check_can_save(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
 	if (j->recall || j->checkpoints.lost || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
-		return err_set(e, -EAGAIN, "It does not run now");
+		return err_set(e, -EAGAIN, "It is not running");
 	if (j->frozen)
 		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
 	if (j->move || j->checkpoints.req)
@@ -124,7 +127,7 @@ static int order_checkpoint(struct job *j, const struct requester *who, const ch
 	free(m.head.data);
 	if (r < 0)
 		return err_sys(e, r, "Cannot ask %s", node_title(j->d, j->copy.node));
-	/* The time is a number that no earlier daemon has used. */
+	/* The time serves as a request number that no earlier daemon has used. */
 	j->checkpoints.req = (uint64_t)now;
 	j->checkpoints.who = *who;
 	j->checkpoints.gen = j->copy.gen;
@@ -145,10 +148,10 @@ bool checkpoint_path_is_bad(const char *path)
 void checkpoint_request(struct job *j, const struct requester *who, const char *path)
 {
 	struct err e;
-	int r = check_moment(j, &e);
+	int r = check_can_save(j, &e);
 
 	if (!path || checkpoint_path_is_bad(path))
-		r = err_set(&e, -EINVAL, "The file has no valid name");
+		r = err_set(&e, -EINVAL, "The file name is not valid");
 	if (r == 0)
 		r = order_checkpoint(j, who, path, &e);
 	if (r < 0)
@@ -166,7 +169,7 @@ bool checkpoint_cancel(const struct job *j)
 
 /* ------------------------------------------------------------------ series */
 
-/* @problem: why the last checkpoint failed, or NULL. */
+/* Schedules the next checkpoint. @problem is why the last one failed, or NULL. */
 static void plan_next(struct job *j, const char *problem)
 {
 	struct job_checkpoints *c = &j->checkpoints;
@@ -189,10 +192,10 @@ void checkpoint_tick(struct job *j)
 
 	if (c->gen != j->copy.gen)
 		checkpoint_fail(j, "It has left its node; try again");
-	/* Count from the job's start, so that restarts of mosixd put off no checkpoint. */
+	/* Count from the job's start, so that a restart of mosixd delays no checkpoint. */
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
-	if (every && now >= c->due_usec && check_moment(j, NULL) == 0 &&
+	if (every && now >= c->due_usec && check_can_save(j, NULL) == 0 &&
 	    order_checkpoint(j, &nobody, j->spec->checkpoint_file, &e) < 0)
 		plan_next(j, e.text);
 }
@@ -226,7 +229,7 @@ void checkpoint_fail(struct job *j, const char *why)
 		refuse_request(j, &j->checkpoints.who, EIO, why);
 }
 
-static void tell_requester(const struct job *j, const Mosix__GuestSaved *m)
+static void reply_to_requester(const struct job *j, const Mosix__GuestSaved *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 
@@ -249,7 +252,7 @@ int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__GuestSaved *m)
 		checkpoint_fail(j, m->error);
 		return 0;
 	}
-	tell_requester(j, m);
+	reply_to_requester(j, m);
 	if (m->more)
 		return 0;
 	j->checkpoints.req = 0;

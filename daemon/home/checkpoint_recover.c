@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Restores a lost job from its last checkpoint, as a new copy of the same job. The journal names
- * the new copy before it starts; the old one is dead, or has no lease (job/guest/lease.c).
- * A daemon that is restarted before that finds out again that the job is lost.
+ * the new copy before it starts. By then the old copy is dead or its lease has expired
+ * (job/guest/lease.c). If the daemon restarts earlier, it detects the loss again.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -15,11 +15,11 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs_priv.h"
 
-#define RECOVERIES_MAX 3u /* from one checkpoint: the job may be what kills its nodes */
+#define RECOVERIES_MAX 3u /* per checkpoint: the job itself may be killing its nodes */
 #define REFUSED_SECONDS 10
 #define LEASE_MIN_SECONDS 5u
-#define STOP_SECONDS 3 /* until a guest has noticed the end of its lease */
-/* The record on disk may lack the job's last moves, each of which made a generation. */
+#define STOP_SECONDS 3 /* time for a guest to notice that its lease has expired */
+/* Skip generations, because the record on disk may lack the job's last moves, which used some. */
 #define GENERATION_LEAP 1000u
 
 int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
@@ -75,7 +75,7 @@ void recovery_started(struct job *j, const Mosix__GuestStarted *m)
 			job_end(j, NULL, m->text);
 			return;
 		}
-		/* The job waits for a node that takes it, however long. */
+		/* A refusal does not count as a try: wait until a node takes the job. */
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
@@ -86,7 +86,7 @@ void recovery_started(struct job *j, const Mosix__GuestStarted *m)
 	}
 }
 
-static bool can_take(const struct node *n, const struct job *j)
+static bool can_restore_on(const struct node *n, const struct job *j)
 {
 	const struct node *last = nodes_find(j->d, j->copy.node);
 
@@ -105,21 +105,21 @@ static const struct node *choose_node(struct job *j)
 
 	m.spec = j->spec;
 	m.best = true;
-	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_take(n, j))
+	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j))
 		return n;
-	for (n = nodes_first(j->d); n && !can_take(n, j);)
+	for (n = nodes_first(j->d); n && !can_restore_on(n, j);)
 		n = n->hh.next;
 	return n;
 }
 
 static void restore_on(struct job *j, const struct node *n)
 {
-	const uint32_t gen = j->recall ? job_recall_record(j)->gen : j->copy.gen;
+	const uint32_t gen = j->recall ? job_search_record(j)->gen : j->copy.gen;
 	struct err e;
 	int r;
 
 	job_send_kill(j); /* its node may have come back meanwhile */
-	job_recall_done(j);
+	job_search_end(j);
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};
 	j->start_epoch = node_epoch(n);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts jobs that have checkpoint options. Home trusts a head only after its signature has passed.
+/*
+ * Starts jobs that have checkpoint options, for start.c (checkpoints.h). Home trusts the head of a
+ * checkpoint file only after verifying its signature.
  */
 #include <errno.h>
 #include <limits.h>
@@ -60,7 +62,10 @@ static int check_group(const Mosix__JobSpec *caller, uint32_t gid, struct err *e
 	return found ? 0 : err_set(e, -EPERM, "The saved job is in group %u, and you are not", gid);
 }
 
-/* The restored processes get their old groups back. */
+/*
+ * Checks that the caller is in all groups of the saved job, because the restored processes get them
+ * back, and that the standard streams match.
+ */
 static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved, struct err *e)
 {
 	int r = check_group(caller, saved->gid, e);
@@ -82,7 +87,7 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 		(b) = first;               \
 	} while (0)
 
-/* criu needs the mounts that it saved. */
+/* Takes the mounts, id, command and CPU features from @head. criu needs the saved mounts. */
 static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
 	Mosix__JobSpec *s = j->spec, *saved = head->spec;
@@ -122,9 +127,12 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
 	return r == 0 && head ? exchange_check_saved(head->node, n, NULL, e) : r;
 }
 
-/* Placement knows nothing of checkpoints. So its choice is checked here, and is final. */
-static int settle_node(struct job *j, const Mosix__JobStart *m, const Mosix__CheckpointHead *head,
-		       struct err *e)
+/*
+ * Checks the node that placement chose, since placement ignores checkpoints, and falls back to
+ * home. The result is final: the job is not placed again.
+ */
+static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__CheckpointHead *head,
+			 struct err *e)
 {
 	const struct node *home = nodes_find(j->d, j->d->config.self);
 	int r = check_node(nodes_find(j->d, j->copy.node), head, e);
@@ -149,7 +157,7 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && j->spec->restore_file)
 		r = open_head(j, m, &head, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
-		r = settle_node(j, m, head.fields, e);
+		r = finalise_node(j, m, head.fields, e);
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)
 		r = err_sys(e, -ENOMEM, "Cannot start the job");
 	return r;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checkpoints (doc/checkpoints.md). Home holds the key, orders each checkpoint and recovers lost
- * jobs. The node where a job runs only passes messages on: no daemon touches a checkpoint's file.
+ * The home side of checkpoints (doc/checkpoints.md). Home holds the key, orders each checkpoint and
+ * recovers lost jobs. The node where a job runs only relays messages: no daemon touches a
+ * checkpoint file.
  */
 #ifndef MOSIX_DAEMON_HOME_CHECKPOINTS_H
 #define MOSIX_DAEMON_HOME_CHECKPOINTS_H
@@ -16,9 +17,9 @@
 struct job;
 struct node;
 
-/* Part of a job at its home. Times are by clock_usec(). */
+/* The checkpoint state in struct job. Times are by clock_usec(). */
 struct job_checkpoints {
-	uint64_t req;         /* the time of the order under way, which is its number; 0: none */
+	uint64_t req;         /* number and time of the order in flight; 0: none */
 	struct requester who; /* who.automatic: nobody waits */
 	uint32_t gen;
 	int64_t due_usec;   /* of the next one in the series; 0: not planned yet */
@@ -27,43 +28,45 @@ struct job_checkpoints {
 
 	bool lost;               /* the job waits for its recovery */
 	unsigned int recoveries; /* since the last checkpoint */
-	int64_t lease_usec;      /* by then its copy has stopped, if home stays silent */
+	int64_t lease_usec;      /* when its copy will have stopped without a new lease */
 };
 
 /* ---------------------------------------------------------------- checkpoint_order.c */
 
 /* Derives the key of a user's checkpoints. Makes this node's secret at the first call. */
 int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e);
-/* 0 if the node is known to save and restore jobs. */
+/* Returns 0 if the node is known to be able to save and restore jobs. */
 int checkpoint_check_node(const struct node *n, struct err *e);
-/* True for a path that is relative or too long; false for NULL. */
+/* Returns true for a path that is relative or too long; false for NULL. */
 bool checkpoint_path_is_bad(const char *path);
 void checkpoint_request(struct job *j, const struct requester *who, const char *path);
-/* Cancels the checkpoint that a user waits for. False: there is none. */
+/* Cancels the checkpoint that a user waits for. Returns false if there is none. */
 bool checkpoint_cancel(const struct job *j);
 /* Tells the requester of the checkpoint under way, if any, that it has failed. */
 void checkpoint_fail(struct job *j, const char *why);
 /* Orders the next checkpoint of a series when it is due. Call it once a second. */
 void checkpoint_tick(struct job *j);
-/* Describes the job's series for explain. False: it has none. */
+/* Describes the job's series for mosixctl explain. Returns false if it has none. */
 bool checkpoint_describe(const struct job *j, struct err *ret);
 int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__GuestSaved *m);
 
 /* ---------------------------------------------------------------- checkpoint_restore.c */
 
-/* Checks the checkpoint options of a new job, and completes it from the head that it restores. May
- * send it home instead of to the node that balancing chose. */
+/*
+ * Checks the checkpoint options of a new job. For a restore, completes the job from the
+ * checkpoint's head. May start the job at home instead of on the node that balancing chose.
+ */
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m);
 
 /* ---------------------------------------------------------------- checkpoint_recover.c */
 
-/* The job's copy is lost. True: the job does not end, recovery_tick() will restore it. */
+/* Handles the loss of the job's copy. Returns true if recovery_tick() will restore the job. */
 bool recovery_plan(struct job *j, const char *why);
-/* Call it once a second. @j may be gone afterwards. */
+/* Restores a lost job once its lease has expired. Call it once a second. May free @j. */
 void recovery_tick(struct job *j);
-/* Takes the result of the restore. @j may be gone afterwards. */
+/* Handles the result of the restore. May free @j. */
 void recovery_started(struct job *j, const Mosix__GuestStarted *m);
 int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a job may rely on of a processor: programs choose instructions when they start, and those
- * started on another node choose by that one. So a job carries the union of all nodes it has been
- * on, and moves only to where all of that is.
+ * Tracks the CPU features that a job may rely on. Programs choose their instructions when they
+ * start, from the CPU of the node where they start. A job therefore carries the union of the
+ * features of all nodes where it has run, and moves only to nodes that have them all.
  */
 #include "daemon/home/jobs.h"
 
@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Both lists are sorted. @ret has room for all; gets copies. */
-static int merge(char **a, size_t na, char **b, size_t nb, struct cpu *ret)
+/* Copies the union of two sorted lists to @ret, which must have room for both. */
+static int merge_flags(char **a, size_t na, char **b, size_t nb, struct cpu *ret)
 {
 	while (na || nb) {
 		int c = !na ? 1 : !nb ? -1 : strcmp(*a, *b);
@@ -45,7 +45,7 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info)
 	sum.flags = calloc(j->cpu.flag_count + info->n_cpu_flags + 1, sizeof(*sum.flags));
 	if (!sum.flags)
 		return -ENOMEM;
-	r = merge(j->cpu.flags, j->cpu.flag_count, info->cpu_flags, info->n_cpu_flags, &sum);
+	r = merge_flags(j->cpu.flags, j->cpu.flag_count, info->cpu_flags, info->n_cpu_flags, &sum);
 	if (r < 0) {
 		cpu_done(&sum);
 		return r;

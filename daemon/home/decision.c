@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Decisions for people. */
+/* Packs, words, logs and remembers balancing decisions (decision.h). */
 #include "daemon/home/decision.h"
 
 #include "common/job_id.h"
@@ -40,30 +40,31 @@ void decision_copy(Mosix__Decision *to, const Mosix__Decision *from)
 {
 	*to = *from;
 	to->text = NULL;
-	/* Fields of a newer version are in the message that @from is part of. */
+	/* Fields of a newer version belong to the message that contains @from. */
 	to->base.n_unknown_fields = 0;
 	to->base.unknown_fields = NULL;
 }
 
-/* What each reason means; those who move and those who stay are said alike. */
+/* The sentence for each reason. Callers may append a clause, such as the outcome of a move. */
 static const char *const sentences[BALANCE_REASONS] = {
-	[BALANCE_NOTHING] = "Nothing is better than where it is",
-	[BALANCE_LOAD] = "It costs less elsewhere",
-	[BALANCE_MEMORY] = "Memory runs out where it is",
-	[BALANCE_OWNER] = "Guests make room for the owner's jobs",
-	[BALANCE_DRAIN] = "The node where it is is drained",
-	[BALANCE_FILES] = "It goes to the files that it works on",
-	[BALANCE_HOME] = "It starts at home, which has little to do",
-	[BALANCE_BEST] = "It starts where it costs least",
-	[BALANCE_ONLY] = "It starts where it can: nothing else may have it, or has as much room",
-	[BALANCE_STAYS_LOCKED] = "It stays: it is locked to where it is",
-	[BALANCE_STAYS_RESIDENCY] = "It stays: it has just come there",
-	[BALANCE_STAYS_COST] = "It stays: no node is cheaper by enough",
-	[BALANCE_STAYS_YOUNG] = "It stays: it has not run for long enough to be worth a move",
-	[BALANCE_STAYS_NOWHERE] = "It stays: no other node may take it",
-	[BALANCE_STAYS_BUSY] = "It stays for now: another job is leaving its node",
-	[BALANCE_STAYS_UNMOVABLE] = "It stays: it could not move",
-	[BALANCE_STAYS_OFF] = "It stays: balancing is off where it is",
+	[BALANCE_NOTHING] = "No other node is better for the job",
+	[BALANCE_LOAD] = "The job costs less on another node",
+	[BALANCE_MEMORY] = "The job's node is running out of memory",
+	[BALANCE_OWNER] = "The job has to make room for the work of the node's owner",
+	[BALANCE_DRAIN] = "The job's node is being drained",
+	[BALANCE_FILES] = "The job works on files of another node",
+	[BALANCE_HOME] = "The job starts at home, where the load is low",
+	[BALANCE_BEST] = "The job starts on the node where it costs least",
+	[BALANCE_ONLY] = "The job starts where it can, as no node with more room will take it",
+	[BALANCE_STAYS_LOCKED] = "The job stays because it is locked to its node",
+	[BALANCE_STAYS_RESIDENCY] = "The job stays because it has only just arrived",
+	[BALANCE_STAYS_COST] = "The job stays because a move would gain too little",
+	[BALANCE_STAYS_YOUNG] =
+		"The job stays because it has not run long enough for a move to pay off",
+	[BALANCE_STAYS_NOWHERE] = "The job stays because no other node may take it",
+	[BALANCE_STAYS_BUSY] = "The job stays for now because another job is leaving its node",
+	[BALANCE_STAYS_UNMOVABLE] = "The job stays because it could not move",
+	[BALANCE_STAYS_OFF] = "The job stays because balancing is off on its node",
 };
 
 void decision_text(struct mosixd *d, const Mosix__Decision *m, char text[ERR_MAX])
@@ -71,7 +72,7 @@ void decision_text(struct mosixd *d, const Mosix__Decision *m, char text[ERR_MAX
 	const char *s = m->reason < BALANCE_REASONS ? sentences[m->reason] : NULL;
 
 	(void)d;
-	snprintf(text, ERR_MAX, "%s", s ? s : "For a reason that this node does not know");
+	snprintf(text, ERR_MAX, "%s", s ? s : "The reason is unknown to this version of MOSIX");
 }
 
 void decision_log(struct mosixd *d, uint64_t job, const Mosix__Decision *m, const char *what)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A decision with its numbers, for messages, logs and people; and the last ones about each job,
- * kept at its home until the job ends.
+ * Converts a balancing decision and its numbers for messages, the log and users. Home keeps the
+ * last decisions about each job until the job ends, for mosixctl explain.
  */
 #ifndef MOSIX_DAEMON_HOME_DECISION_H
 #define MOSIX_DAEMON_HOME_DECISION_H
@@ -16,21 +16,21 @@ struct job;
 struct mosixd;
 
 struct decision_note {
-	Mosix__Decision d; /* its text is the one here */
+	Mosix__Decision d; /* d.text points to @text */
 	char text[256];
 	struct decision_note *prev, *next;
 };
 
-/* @from: the node that decided. The text stays empty. */
+/* Fills @ret from @dec, without a text. @from is the node that decided. */
 void decision_pack(Mosix__Decision *ret, const struct balance_decision *dec, uint32_t from);
-/* The numbers alone, so that @to outlives the message that @from came in. */
+/* Copies only the numbers, so that @to can outlive the message that contains @from. */
 void decision_copy(Mosix__Decision *to, const Mosix__Decision *from);
-/* One sentence without its full stop. */
+/* Writes the reason as one sentence without a full stop. */
 void decision_text(struct mosixd *d, const Mosix__Decision *m, char text[ERR_MAX]);
-/* One line with all numbers: "Job 1.5 @what from n1 to n2 (load): cost …". */
+/* Logs one line with all numbers: "Job 1.5 @what from n1 to n2 (load): cost …". */
 void decision_log(struct mosixd *d, uint64_t job, const Mosix__Decision *m, const char *what);
 
-/* Keeps it as the job's newest, with @text; drops the oldest. */
+/* Stores @m and @text as the job's newest decision. Drops the oldest beyond DECISIONS_KEPT. */
 void decision_keep(struct job *j, const Mosix__Decision *m, const char *text);
 void decisions_done(struct job *j);
 

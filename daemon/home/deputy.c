@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Deputies on control.sock. */
+/* Handles the messages of deputies on control.sock, and ties each to its job (deputy.h). */
 #include "daemon/home/deputy.h"
 
 #include "common/cleanup.h"
@@ -63,9 +63,9 @@ static void refuse_hello(struct client *c, uint64_t job)
 {
 	Mosix__JobEnded m = MOSIX__JOB_ENDED__INIT;
 
-	/* What is written down is found: it was not, or the start has failed. */
+	/* A recorded job would have been found: it was never recorded, or its start failed. */
 	if (!job) {
-		deputy_refuse(c, 125, "mosixd was restarted before it started the job");
+		deputy_refuse(c, EXIT_FAILED, "mosixd was restarted before it started the job");
 		return;
 	}
 	m.has_job = m.has_lost = true;
@@ -88,8 +88,11 @@ static bool is_deputy(const struct job *j, const struct client *c)
 	return same;
 }
 
-/* One that was not told the number of its job asks without: it has no other job. */
-static struct job *find_job(struct client *c, uint64_t id)
+/*
+ * Returns the job whose deputy is @c, or NULL. A deputy that has not learnt its job's number passes
+ * 0; it has only one job.
+ */
+static struct job *find_deputy_job(struct client *c, uint64_t id)
 {
 	struct job *j = id ? jobs_find(c->d, id) : jobs_first(c->d);
 
@@ -106,14 +109,14 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	m = msg_unpack(&mosix__deputy_hello__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	j = find_job(c, m->job);
+	j = find_deputy_job(c, m->job);
 	if (!j) {
 		refuse_hello(c, m->job);
 		return 0;
 	}
 	log_info("Job %s: its deputy is back", jobid_str(j->id).s);
 	deputy_attach(j, c);
-	/* It may not have heard that. */
+	/* The deputy may have missed JobStarted. */
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
 		job_tell_started(j, 0, NULL);
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
@@ -143,7 +146,7 @@ static int on_signal(struct client *c, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	if (job_signal(c->job, m->signal, &e) < 0)
-		log_warn("A signal is lost: %s", e.text);
+		log_warn("Dropped a signal from a deputy: %s", e.text);
 	return 0;
 }
 
@@ -156,7 +159,7 @@ static int on_link(struct client *c, const struct chan_frame *f)
 
 	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 || job != j->id)
 		return -EPROTO;
-	/* Of a path that has changed since it was sent: not an error, and of no use. */
+	/* Silently drop a frame that was sent before the path changed. */
 	if (!j->linked || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
 	(void)node_send_raw(c->d, j->copy.node, f->type, f->body, f->len);
@@ -170,7 +173,7 @@ int deputy_on_frame(struct client *c, struct chan_frame *f)
 		return on_start(c, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO)
 		return on_hello(c, f);
-	/* A job that has just ended may have been forgotten while this was on its way. */
+	/* The job may have ended and been freed while this frame was in flight. */
 	if (!c->job)
 		return 0;
 	switch (f->type) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What deputies (mosix-run) say on control.sock, and what they are told. */
+/* The daemon's side of the conversation with deputies (mosix-run) on control.sock. */
 #ifndef MOSIX_DAEMON_HOME_DEPUTY_H
 #define MOSIX_DAEMON_HOME_DEPUTY_H
 
@@ -8,14 +8,14 @@
 struct client;
 struct job;
 
-/* 0, or negative: the client broke the rules. */
+/* Handles a frame from a deputy. Returns 0, or a negative errno for a protocol error. */
 int deputy_on_frame(struct client *c, struct chan_frame *f);
-/* The client is the job's deputy from now on. */
+/* Makes @c the connection of the job's deputy, and closes any earlier one. */
 void deputy_attach(struct job *j, struct client *c);
-/* Its connection has gone, which does not mean that it has. */
+/* Notes that the connection has closed. The deputy itself may live on and reconnect. */
 void deputy_detach(struct job *j, struct client *c);
 void deputy_tell_moved(struct job *j);
-/* JobStarted with an error, to a client without a job. */
+/* Sends JobStarted with an error to a client that has no job. */
 void deputy_refuse(struct client *c, uint32_t status, const char *text);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The end of a job, natural or not. What a copy reports is acknowledged only when it is written
- * down here (or known to concern nobody); until then the guest keeps it.
+ * Handles the end of a job at its home, whether it exits, is killed or is lost. Home acknowledges a
+ * copy's exit report only after recording it, or if it no longer matters. Until then the guest
+ * keeps the report.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -20,14 +21,14 @@
 #include <stdio.h>
 #include <string.h>
 
-static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
+void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 
 	m.has_job = m.has_gen = true;
 	m.job = job;
 	m.gen = gen;
-	/* Where there is no link, the next GuestList brings it up again. */
+	/* If the link is down, the next GuestList makes home send it again. */
 	(void)node_send(d, node, type, &m.base);
 }
 
@@ -54,11 +55,11 @@ static void log_end(const struct job *j)
 		log_info("Job %s has ended with status 0x%x", jobid_str(j->id).s, j->status);
 }
 
-void job_keep_end(struct job *j)
+void job_archive_end(struct job *j)
 {
 	if (j->spec->detach && ended_jobs_add(j))
-		j->unwritten++;
-	else if (!j->unwritten)
+		j->pending_writes++;
+	else if (!j->pending_writes)
 		job_forget(j);
 }
 
@@ -66,17 +67,20 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 {
 	struct job *j = jobs_find(d, job);
 
-	/* On disk it still runs: without the record in /run the next daemon would look for it. */
+	/*
+	 * The disk still shows the job as running. Keep the record in /run, or the next daemon
+	 * would search for the job.
+	 */
 	if (j && r < 0 && j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return false;
-	if (!j || j->unwritten < writes)
+	if (!j || j->pending_writes < writes)
 		return true;
-	j->unwritten -= writes;
-	if (j->unwritten)
+	j->pending_writes -= writes;
+	if (j->pending_writes)
 		return true;
-	if (j->untold)
+	if (j->start_unconfirmed)
 		job_tell_started(j, 0, NULL);
-	j->untold = false;
+	j->start_unconfirmed = false;
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		job_forget(j);
 	return true;
@@ -86,17 +90,17 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return;
-	/* One that has an exit status has run, even if nobody has said that it began. */
+	/* A job with an exit status has run, even if GuestStarted never arrived. */
 	if (m && !m->lost)
 		job_started(j);
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING) {
-		job_start_failed(j, 125, m && m->text ? m->text : text);
+		job_start_failed(j, EXIT_FAILED, m && m->text ? m->text : text);
 		return;
 	}
 	checkpoint_fail(j, "It has ended");
 	if ((!m || m->lost) && recovery_plan(j, m && m->text ? m->text : text))
 		return;
-	job_recall_done(j);
+	job_search_end(j);
 	j->state = MOSIX__JOB_STATE__JOB_ENDED;
 	j->status = m ? m->status : SIGKILL;
 	j->lost = !m || m->lost;
@@ -105,14 +109,13 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	snprintf(j->text, sizeof(j->text), "%s", m && m->text ? m->text : text ? text : "");
 	j->end_saved = job_save(j) >= 0;
 	if (!j->end_saved)
-		log_err("Job %s: cannot write that it has ended (is /run full?)",
-			jobid_str(j->id).s);
+		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	log_end(j);
 	job_tell_ended(j);
-	job_wait_answer(j);
-	/* With no deputy, or a dead one, nobody will acknowledge it. */
+	job_waiters_notify(j);
+	/* Without a live deputy, no acknowledgement will come. */
 	if (j->deputy.pidfd < 0)
-		job_keep_end(j);
+		job_archive_end(j);
 }
 
 /* ------------------------------------------------------------------ reports of copies */
@@ -123,22 +126,22 @@ static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 		j->cpu_usec = m->cpu_usec;
 }
 
-bool job_end_is_safe(struct job *j, uint32_t from, uint32_t gen)
+bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
 {
 	/* The end of another copy is not the job's. */
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->copy.node != from)
 		return true;
 	if (!j->end_saved)
 		j->end_saved = job_save(j) >= 0;
-	j->end_kept = !j->end_saved || j->unwritten;
-	return !j->end_kept;
+	j->end_unacked = !j->end_saved || j->pending_writes;
+	return !j->end_unacked;
 }
 
 void job_release_end(const struct job *j)
 {
-	if (j->end_kept)
-		send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, j->id,
-			 j->copy.gen);
+	if (j->end_unacked)
+		jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, j->id,
+			      j->copy.gen);
 }
 
 int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
@@ -146,7 +149,7 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	struct job *j = jobs_find(d, m->job);
 
 	node_take_load(nodes_find(d, from), m->load);
-	if (j && j->recall && job_recall_exited(j, from, m))
+	if (j && j->recall && job_search_on_exited(j, from, m))
 		return 0;
 	j = jobs_find(d, m->job);
 	if (j) {
@@ -155,11 +158,11 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 			PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
 		else if (j->copy.gen == m->gen && j->copy.node == from)
 			job_end(j, m, NULL);
-		j = jobs_find(d, m->job); /* it may be over */
+		j = jobs_find(d, m->job); /* it may have been freed */
 	}
-	if (j && !job_end_is_safe(j, from, m->gen))
+	if (j && !job_secure_end(j, from, m->gen))
 		return 0;
-	send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, m->job, m->gen);
+	jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, m->job, m->gen);
 	return 0;
 }
 
@@ -184,10 +187,10 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 
 void job_send_kill(struct job *j)
 {
-	/* When it is found it is killed (job_settled()). */
+	/* job_catch_up() kills the job once it has been found. */
 	if (j->recall)
 		return;
-	send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, j->id, j->copy.gen);
+	jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, j->id, j->copy.gen);
 }
 
 void job_kill(struct job *j, const char *why)
@@ -197,8 +200,8 @@ void job_kill(struct job *j, const char *why)
 	log_info("Job %s is killed: %s", jobid_str(j->id).s, why);
 	j->killed = true;
 	if (job_save(j) < 0)
-		log_err("Job %s: cannot write that it must end", jobid_str(j->id).s);
-	/* Which copy there is to kill is known when the move has got so far. */
+		log_err("Job %s: cannot record that it was killed", jobid_str(j->id).s);
+	/* During a move, only the arbiter knows which copy to kill. */
 	if (j->moving)
 		PUBLISH(j->d, moving_job_killed, j, why);
 	else

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list of ended jobs, and the list of those who wait. */
+/* Keeps the records of ended detached jobs and the requests that wait for jobs (ended_jobs.h). */
 #include "daemon/home/ended_jobs.h"
 
 #include "common/cleanup.h"
@@ -36,7 +36,7 @@ struct waiter {
 
 /* ------------------------------------------------------------------ the list */
 
-static void forget(struct mosixd *d, struct ended_job *x)
+static void ended_job_remove(struct mosixd *d, struct ended_job *x)
 {
 	job_store_remove(d, x->record->job);
 	DL_DELETE(d->jobs->ended, x);
@@ -44,7 +44,7 @@ static void forget(struct mosixd *d, struct ended_job *x)
 	free(x);
 }
 
-/* Forget what is too old, and the oldest of a user who has too many. */
+/* Drops expired records, and the oldest record of @uid if that user is at the limit. */
 static void make_room(struct mosixd *d, uint32_t uid)
 {
 	const uint64_t now = (uint64_t)time(NULL);
@@ -53,7 +53,7 @@ static void make_room(struct mosixd *d, uint32_t uid)
 
 	DL_FOREACH_SAFE (d->jobs->ended, x, next) {
 		if (x->record->ended + KEEP_SECONDS < now) {
-			forget(d, x);
+			ended_job_remove(d, x);
 			continue;
 		}
 		if (x->record->uid != uid)
@@ -62,10 +62,10 @@ static void make_room(struct mosixd *d, uint32_t uid)
 		count++;
 	}
 	if (count >= KEEP_PER_USER)
-		forget(d, oldest);
+		ended_job_remove(d, oldest);
 }
 
-static struct ended_job *find(const struct mosixd *d, uint64_t job)
+static struct ended_job *ended_job_find(const struct mosixd *d, uint64_t job)
 {
 	struct ended_job *x;
 
@@ -75,7 +75,7 @@ static struct ended_job *find(const struct mosixd *d, uint64_t job)
 	return NULL;
 }
 
-static int by_time(const struct ended_job *a, const struct ended_job *b)
+static int compare_end_times(const struct ended_job *a, const struct ended_job *b)
 {
 	if (a->record->ended != b->record->ended)
 		return a->record->ended < b->record->ended ? -1 : 1;
@@ -93,15 +93,15 @@ void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
 		free(x);
 		return;
 	}
-	DL_INSERT_INORDER(d->jobs->ended, x, by_time);
+	DL_INSERT_INORDER(d->jobs->ended, x, compare_end_times);
 }
 
 bool ended_jobs_has(const struct mosixd *d, uint64_t job)
 {
-	return find(d, job);
+	return ended_job_find(d, job);
 }
 
-static void fill(Mosix__JobRecord *m, const struct job *j)
+static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 {
 	mosix__job_record__init(m);
 	m->has_job = m->has_state = m->has_node = m->has_status = m->has_lost = true;
@@ -127,15 +127,15 @@ bool ended_jobs_add(const struct job *j)
 {
 	Mosix__JobRecord m;
 
-	if (find(j->d, j->id))
+	if (ended_job_find(j->d, j->id))
 		return false;
 	make_room(j->d, j->spec->uid);
-	fill(&m, j);
+	fill_end_record(&m, j);
 	ended_jobs_take(j->d, &m);
 	return job_store_write(j->d, j->id, &m.base) == 0;
 }
 
-/* ------------------------------------------------------------------ answers */
+/* ------------------------------------------------------------------ replies */
 
 static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
 {
@@ -189,7 +189,8 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
 
 /* ------------------------------------------------------------------ waiting */
 
-static void answer(struct mosixd *d, const struct requester *who, const Mosix__JobRecord *record)
+static void reply_ended(struct mosixd *d, const struct requester *who,
+			const Mosix__JobRecord *record)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	Mosix__JobRow row, *list = &row;
@@ -206,7 +207,10 @@ static void waiter_free(struct mosixd *d, struct waiter *w)
 	free(w);
 }
 
-/* Of those whose client is on another node nobody says when it is gone: the oldest has to go. */
+/*
+ * Returns true if @uid may add a waiter. At the limit, evicts the user's oldest waiter from another
+ * node, because no node reports when such a client has gone.
+ */
 static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
 {
 	struct waiter *w, *oldest = NULL;
@@ -221,7 +225,8 @@ static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
 		return true;
 	if (!oldest)
 		return false;
-	request_fail(d, &oldest->who, EAGAIN, "Too many wait for the ends of jobs");
+	request_fail(d, &oldest->who, EAGAIN,
+		     "Too many of your requests are waiting for jobs to end");
 	waiter_free(d, oldest);
 	return true;
 }
@@ -243,52 +248,53 @@ static void wait_for_end(struct mosixd *d, const struct requester *who, uint64_t
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (!w) {
-		request_fail(d, who, EAGAIN, "Too many wait for the ends of jobs; try again");
+		request_fail(d, who, EAGAIN,
+			     "Too many of your requests are waiting for jobs to end; try again");
 		return;
 	}
 	w->who = *who;
 	w->job = job;
 	DL_APPEND(d->jobs->waiters, w);
-	/* Who asks may ask again if the answer gets lost. */
+	/* Confirm the wait, so that the requester may ask again if the final reply is lost. */
 	m.has_more = m.more = true;
 	request_answer(d, who, &m);
 }
 
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 {
-	const struct ended_job *x = find(d, job);
+	const struct ended_job *x = ended_job_find(d, job);
 	const struct job *j = jobs_find(d, job);
 	uint32_t owner = x ? x->record->uid : j ? j->spec->uid : who->uid;
 	Mosix__JobRecord m;
 
 	if ((!x && !j) || (who->uid && who->uid != owner)) {
 		request_fail(d, who, ESRCH,
-			     "There is no job %s. How a job has ended is known for detached jobs, "
+			     "There is no job %s. Exit statuses are kept only for detached jobs, "
 			     "for a week",
 			     jobid_str(job).s);
 		return;
 	}
 	if (x) {
-		answer(d, who, x->record);
+		reply_ended(d, who, x->record);
 	} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
 		/* Its deputy is still busy with the output. */
-		fill(&m, j);
-		answer(d, who, &m);
+		fill_end_record(&m, j);
+		reply_ended(d, who, &m);
 	} else {
 		wait_for_end(d, who, job);
 	}
 }
 
-void job_wait_answer(const struct job *j)
+void job_waiters_notify(const struct job *j)
 {
 	struct waiter *w, *next;
 	Mosix__JobRecord m;
 
-	fill(&m, j);
+	fill_end_record(&m, j);
 	DL_FOREACH_SAFE (j->d->jobs->waiters, w, next) {
 		if (w->job != j->id)
 			continue;
-		answer(j->d, &w->who, &m);
+		reply_ended(j->d, &w->who, &m);
 		waiter_free(j->d, w);
 	}
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detached jobs that have ended, for `mosixctl ps --ended`, and whoever waits for the end of a job,
- * for `mosixctl wait`. Their records are on disk (daemon/home/job_store.h) for a week, the last
- * thousand of each user.
+ * Remembers the detached jobs that have ended, for `mosixctl ps --ended`, and the requests that
+ * wait for the end of a job, for `mosixctl wait`. The records stay on disk
+ * (daemon/home/job_store.h) for a week, at most the last thousand of each user.
  */
 #ifndef MOSIX_DAEMON_HOME_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_JOBS_H
@@ -16,25 +16,25 @@ struct mosixd;
 struct node;
 struct requester;
 
-/* Takes over a record that an earlier daemon has written. */
+/* Adds a copy of @record to the list in memory. */
 void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record);
 bool ended_jobs_has(const struct mosixd *d, uint64_t job);
-/* Notes how a detached job has ended. True: job_stored() will say when that is on disk. */
+/* Records how a detached job ended. Returns true if job_stored() will report the write. */
 bool ended_jobs_add(const struct job *j);
 void ended_jobs_free(struct mosixd *d);
 
-/* Answers with the ended jobs of who asks, or of all users. */
+/* Replies with the ended jobs of the requesting user, or of @all users. */
 void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all);
 
-/* Answers when the job has ended, which may have been long ago. */
+/* Replies when the job ends, or at once if it has ended already. */
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job);
-/* Tells whoever waits for this job how it has ended. */
-void job_wait_answer(const struct job *j);
-/* Forgets what a client of this node waited for: it has disconnected. */
+/* Tells all waiters of @j how it ended. */
+void job_waiters_notify(const struct job *j);
+/* Drops the waiters of a local client that has disconnected. */
 void job_waiters_client_gone(struct mosixd *d, uint64_t client);
-/* The node whose users have asked cannot be reached: it has told them so. */
+/* Drops the waiters from @n, whose link is down. That node informs its users itself. */
 void job_waiters_node_down(const struct node *n);
-/* Marks the nodes whose users wait: links to them are needed. */
+/* Marks the links to nodes with waiters as needed. */
 void job_waiters_mark_nodes(struct mosixd *d);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Joining deputy and guest: by a socket pair when the job runs here, otherwise by frames that the
- * two daemons relay. Both ends are told of every new path, and say on it what they have.
+ * Sets up the path of the job link between deputy and guest: a socket pair if the job runs at home,
+ * otherwise frames that the two daemons relay. Home announces each new path to both ends, which
+ * then resynchronise over it.
  */
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
@@ -20,7 +21,7 @@
 #include <errno.h>
 #include <sys/socket.h>
 
-static void fill_up(Mosix__LinkUp *m, const struct job *j, bool direct)
+static void fill_link_up(Mosix__LinkUp *m, const struct job *j, bool direct)
 {
 	mosix__link_up__init(m);
 	m->has_job = m->has_gen = m->has_direct = true;
@@ -40,13 +41,14 @@ static void join_here(struct job *j)
 	if (!g || !g->conn)
 		return;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0) {
-		log_err("Job %s: cannot join it with its deputy: out of descriptors?",
+		log_err("Job %s: cannot create a socket pair for its link to mosix-run (out of "
+			"file descriptors?)",
 			jobid_str(j->id).s);
 		return;
 	}
 	a = pair[0];
 	b = pair[1];
-	fill_up(&m, j, true);
+	fill_link_up(&m, j, true);
 	if (conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, a) == 0 &&
 	    conn_send(g->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, b) == 0)
 		j->linked = true;
@@ -56,8 +58,8 @@ static void join_remote(struct job *j)
 {
 	Mosix__LinkUp m;
 
-	fill_up(&m, j, false);
-	/* The deputy first: what it answers comes after our message to the node. */
+	fill_link_up(&m, j, false);
+	/* Tell the deputy first. Its reply still reaches the node after our LinkUp. */
 	if (conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, -1) == 0 &&
 	    node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base) == 0)
 		j->linked = true;
@@ -86,7 +88,7 @@ void job_link_down(struct job *j)
 	m.gen = j->copy.gen;
 	if (j->client)
 		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base, -1);
-	/* Of a direct path the guest sees the end by itself. */
+	/* On a direct path the guest sees end of file by itself. */
 	if (j->copy.node != j->d->config.self)
 		(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base);
 }
@@ -112,7 +114,7 @@ int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 	if (link_frame_unpack(m->body, m->len, &job, &gen, &frame) < 0)
 		return -EPROTO;
 	j = jobs_find(d, job);
-	/* The source of a move may have sent it before it heard of the end of its path. */
+	/* The source of a move may send frames before it learns that its path is gone. */
 	if (!j || !j->linked || j->copy.node != from || j->copy.gen != gen || !j->client)
 		return 0;
 	conn_send_raw(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
@@ -129,6 +131,6 @@ void jobs_node_down(struct node *n)
 		job_link_down(j);
 		checkpoint_fail(j, "The link to its node broke");
 	}
-	jobs_recall_node_down(n);
+	jobs_search_node_down(n);
 	job_waiters_node_down(n);
 }

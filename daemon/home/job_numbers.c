@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Persistent sequences. */
+/* Allocates numbers for jobs and moves from blocks that are reserved on disk (job_numbers.h). */
 #include "daemon/home/job_numbers.h"
 
 #include "common/cleanup.h"
@@ -23,14 +23,14 @@ int seq_open(struct seq *s, const char *path, struct err *e)
 		return err_sys(e, r, "Cannot read %s", path);
 	if (r == 0 && (sscanf(text, "%" SCNu64, &next) != 1 || next == 0))
 		return err_set(e, -EINVAL,
-			       "%s does not hold a number; write one above the sequence of every "
-			       "job that this node has had, such as 1000000",
+			       "%s does not hold a number; write one that exceeds every job number "
+			       "that this node has used, such as 1000000",
 			       path);
 	*s = (struct seq){.path = path, .next = next, .limit = next};
 	return 0;
 }
 
-static int store(const struct seq *s, uint64_t limit)
+static int write_limit(const struct seq *s, uint64_t limit)
 {
 	_cleanup_fd_ int fd = -1;
 	char text[32];
@@ -49,7 +49,7 @@ int seq_next(struct seq *s, uint64_t *ret)
 	int r;
 
 	if (s->next == s->limit) {
-		r = store(s, s->limit + BLOCK);
+		r = write_limit(s, s->limit + BLOCK);
 		if (r < 0)
 			return r;
 		s->limit += BLOCK;
@@ -60,8 +60,8 @@ int seq_next(struct seq *s, uint64_t *ret)
 
 void seq_close(struct seq *s)
 {
-	/* Where it cannot be written, some numbers are left out: no harm. */
+	/* If the write fails, the next daemon merely skips some numbers. */
 	if (s->next != s->limit)
-		(void)store(s, s->next);
+		(void)write_limit(s, s->next);
 	s->limit = s->next;
 }

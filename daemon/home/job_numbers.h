@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Numbers that are never given twice, not even over a crash or a reboot: blocks of them are
- * reserved in a file before the first of a block is used.
+ * A sequence that never repeats a number, even after a crash or reboot. Home has one for jobs and
+ * one for moves. It reserves each block of numbers in a file before using the first of them.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_NUMBERS_H
 #define MOSIX_DAEMON_HOME_JOB_NUMBERS_H
@@ -10,16 +10,16 @@
 #include <stdint.h>
 
 struct seq {
-	const char *path; /* static */
+	const char *path; /* not copied */
 	uint64_t next;
 	uint64_t limit; /* first number that is not reserved */
 };
 
-/* A missing file counts as 1. */
+/* Reads the sequence from @path. If the file is missing, the sequence starts at 1. */
 int seq_open(struct seq *s, const char *path, struct err *e);
-/* The next number, from 1 on. 0 or a negative errno: the file could not be written. */
+/* Gets the next number. Returns 0, or a negative errno if the file cannot be written. */
 int seq_next(struct seq *s, uint64_t *ret);
-/* Gives back what was reserved and not used. Only before the process ends. */
+/* Gives back the reserved numbers that were not used. Call it only when the daemon exits. */
 void seq_close(struct seq *s);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The thread that writes records of detached jobs to disk. */
+/* Runs the thread that writes the records of detached jobs to disk, and its queue (job_store.h). */
 #include "daemon/home/job_store.h"
 
 #include "common/cleanup.h"
@@ -20,15 +20,15 @@
 #include <unistd.h>
 #include <utlist.h>
 
-/* After a write that failed: the disk may be full. */
-#define AGAIN_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)
+/* Delay before a failed write is retried; the disk may be full. */
+#define RETRY_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)
 
-/* One for each job: a later one takes the place of the one that waits. */
+/* A write or removal. At most one per job is queued: a later order replaces the earlier. */
 struct order {
 	uint64_t job;
 	uint8_t *data; /* NULL: remove the record */
 	size_t len;
-	unsigned int writes; /* that job_stored() is to be told of */
+	unsigned int writes; /* number of writes to report to job_stored() */
 	int result;
 	struct order *prev, *next;
 };
@@ -36,11 +36,11 @@ struct order {
 struct job_store {
 	struct mosixd *d;
 	pthread_t thread;
-	pthread_mutex_t lock; /* of what follows */
+	pthread_mutex_t lock; /* protects the fields down to @stopping */
 	pthread_cond_t cond;
 	struct order *queued, *current, *done;
 	bool stopping;
-	struct order *failed; /* of the loop alone, with the next ones: tried again */
+	struct order *failed; /* to be retried; only the loop uses the fields from here on */
 	struct ev_timer again;
 	struct ev_async written; /* wakes the loop */
 	bool complained;
@@ -54,7 +54,7 @@ static void order_free(struct order *o)
 
 /* ------------------------------------------------------------------ the thread */
 
-static int carry_out(const struct order *o)
+static int execute_order(const struct order *o)
 {
 	_cleanup_fd_ int dir = open(JOURNAL_DETACHED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const struct jobid_text name = jobid_str(o->job);
@@ -87,7 +87,7 @@ static void *write_orders(void *arg)
 	struct order *o;
 
 	while ((o = next_order(s))) {
-		o->result = carry_out(o);
+		o->result = execute_order(o);
 		pthread_mutex_lock(&s->lock);
 		s->current = NULL;
 		DL_APPEND(s->done, o);
@@ -99,11 +99,11 @@ static void *write_orders(void *arg)
 
 /* ------------------------------------------------------------------ the loop */
 
-static void complain(struct job_store *s, const struct order *o)
+static void log_write_error(struct job_store *s, const struct order *o)
 {
 	if (o->result < 0 && !s->complained)
-		log_err("Cannot write to %s: %s. Detached jobs will not outlive a reboot of this "
-			"node before that works",
+		log_err("Cannot write to %s: %s. Until this is fixed, detached jobs will not "
+			"survive a reboot of this node",
 			JOURNAL_DETACHED, strerror(-o->result));
 	s->complained = o->result < 0;
 }
@@ -119,7 +119,7 @@ static struct order *take_done(struct job_store *s)
 	return list;
 }
 
-static struct order *search(struct order *from, uint64_t job)
+static struct order *find_order(struct order *from, uint64_t job)
 {
 	struct order *o;
 
@@ -127,29 +127,32 @@ static struct order *search(struct order *from, uint64_t job)
 	return o;
 }
 
-/* An order of the same job that came later takes over what is owed. False: there is none. */
-static bool is_outdated(struct job_store *s, const struct order *o, struct order *rest)
+/*
+ * Passes the unreported writes of @o to a later order for the same job. Returns false if there is
+ * none.
+ */
+static bool pass_to_later_order(struct job_store *s, const struct order *o, struct order *rest)
 {
-	struct order *later = search(rest, o->job);
+	struct order *later = find_order(rest, o->job);
 
 	pthread_mutex_lock(&s->lock);
 	if (!later)
-		later = search(s->done, o->job);
+		later = find_order(s->done, o->job);
 	if (!later && s->current && s->current->job == o->job)
 		later = s->current;
 	if (!later)
-		later = search(s->queued, o->job);
+		later = find_order(s->queued, o->job);
 	if (later)
 		later->writes += o->writes;
 	pthread_mutex_unlock(&s->lock);
 	return later;
 }
 
-static void try_again(struct job_store *s, struct order *o)
+static void schedule_retry(struct job_store *s, struct order *o)
 {
 	DL_APPEND(s->failed, o);
 	if (!ev_is_active(&s->again)) {
-		ev_timer_set(&s->again, AGAIN_SECONDS, 0.0);
+		ev_timer_set(&s->again, RETRY_SECONDS, 0.0);
 		ev_timer_start(s->d->loop, &s->again);
 	}
 }
@@ -162,17 +165,17 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 	(void)loop;
 	(void)revents;
 	DL_FOREACH_SAFE (take_done(s), o, next) {
-		complain(s, o);
+		log_write_error(s, o);
 		if (o->writes && job_stored(s->d, o->job, o->writes, o->result))
 			o->writes = 0;
-		if (o->result < 0 && !is_outdated(s, o, next))
-			try_again(s, o);
+		if (o->result < 0 && !pass_to_later_order(s, o, next))
+			schedule_retry(s, o);
 		else
 			order_free(o);
 	}
 }
 
-/* The one of the same job, out of the list; NULL if there is none. */
+/* Unlinks and returns the order for @job, or NULL. */
 static struct order *take_earlier(struct order **list, uint64_t job)
 {
 	struct order *o;
@@ -183,7 +186,7 @@ static struct order *take_earlier(struct order **list, uint64_t job)
 	return o;
 }
 
-static void replace(struct order *earlier, struct order *o)
+static void absorb_order(struct order *earlier, struct order *o)
 {
 	if (!earlier)
 		return;
@@ -191,17 +194,17 @@ static void replace(struct order *earlier, struct order *o)
 	order_free(earlier);
 }
 
-static void queue(struct job_store *s, struct order *o)
+static void queue_order(struct job_store *s, struct order *o)
 {
-	replace(take_earlier(&s->failed, o->job), o);
+	absorb_order(take_earlier(&s->failed, o->job), o);
 	pthread_mutex_lock(&s->lock);
-	replace(take_earlier(&s->queued, o->job), o);
+	absorb_order(take_earlier(&s->queued, o->job), o);
 	DL_APPEND(s->queued, o);
 	pthread_cond_signal(&s->cond);
 	pthread_mutex_unlock(&s->lock);
 }
 
-static void on_again(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct job_store *s = w->data;
 	struct order *o, *next, *list = s->failed;
@@ -210,7 +213,7 @@ static void on_again(struct ev_loop *loop, struct ev_timer *w, int revents)
 	(void)revents;
 	s->failed = NULL;
 	DL_FOREACH_SAFE (list, o, next)
-		queue(s, o);
+		queue_order(s, o);
 }
 
 int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *record)
@@ -227,7 +230,7 @@ int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *reco
 		free(o);
 		return r;
 	}
-	queue(d->job_store, o);
+	queue_order(d->job_store, o);
 	return 0;
 }
 
@@ -235,14 +238,14 @@ void job_store_remove(struct mosixd *d, uint64_t job)
 {
 	struct order *o = calloc(1, sizeof(*o));
 
-	/* The next daemon finds that the job is nowhere. */
+	/* The stale record is harmless: the next daemon finds that no node has the job. */
 	if (!o)
 		return;
 	o->job = job;
-	queue(d->job_store, o);
+	queue_order(d->job_store, o);
 }
 
-/* Signals are the loop's. */
+/* Starts the thread with all signals blocked, because the loop handles them. */
 static int start_thread(struct job_store *s)
 {
 	sigset_t all, before;
@@ -261,14 +264,14 @@ int job_store_new(struct mosixd *d, struct err *e)
 	int r;
 
 	if (!s)
-		return err_sys(e, -ENOMEM, "Cannot keep records of detached jobs");
+		return err_sys(e, -ENOMEM, "Cannot create the store for records of detached jobs");
 	s->d = d;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->cond, NULL);
 	ev_async_init(&s->written, on_written);
 	s->written.data = s;
 	ev_async_start(d->loop, &s->written);
-	ev_timer_init(&s->again, on_again, 0.0, 0.0);
+	ev_timer_init(&s->again, on_retry, 0.0, 0.0);
 	s->again.data = s;
 	r = start_thread(s);
 	if (r < 0) {

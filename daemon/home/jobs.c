@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of jobs whose home is here, and their records. */
+/*
+ * Keeps the table of jobs whose home is this node (jobs.h). Writes their records, and reads them
+ * back when the daemon starts.
+ */
 #include "daemon/home/jobs_priv.h"
 
 #include "common/cleanup.h"
@@ -65,7 +68,7 @@ unsigned int jobs_count_user(struct mosixd *d, uint32_t uid)
 
 int jobs_next_move(struct mosixd *d, uint64_t *ret)
 {
-	return seq_next(&d->jobs->move_seq, ret);
+	return seq_next(&d->jobs->move_numbers, ret);
 }
 
 size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid)
@@ -94,9 +97,9 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 
 void job_drop(struct job *j)
 {
-	job_recall_done(j);
+	job_search_end(j);
 	PUBLISH(j->d, job_dropped, j);
-	job_count_bytes(j, 0);
+	job_charge_bytes(j, 0);
 	HASH_DEL(j->d->jobs->table, j);
 	ev_io_stop(j->d->loop, &j->deputy_died);
 	ev_timer_stop(j->d->loop, &j->start_timer);
@@ -150,7 +153,7 @@ static void fill_move(Mosix__JobRecord *m, const struct job *j)
 
 static void fill_record(Mosix__JobRecord *m, const struct job *j)
 {
-	const struct handover_job *copy = j->recall ? job_recall_record(j) : &j->copy;
+	const struct handover_job *copy = j->recall ? job_search_record(j) : &j->copy;
 
 	m->has_job = m->has_state = m->has_gen = m->has_node = m->has_made_by = true;
 	m->job = j->id;
@@ -197,22 +200,24 @@ int job_save(struct job *j)
 	int r;
 
 	fill_record(&m, j);
-	/* What only the start needs, and that may be much. */
+	/* Leave out arguments and environment: only the start needs them, and they may be large. */
 	without.n_argv = without.n_envp = 0;
 	r = msg_pack(&without.base, &spec, &m.spec.len);
 	if (r < 0)
 		return r;
 	m.has_spec = true;
 	m.spec.data = spec;
-	/* How a detached job has ended is written by ended_jobs_add(). */
+	/* ended_jobs_add() writes the last record of a detached job. */
 	if (j->spec->detach && j->state != MOSIX__JOB_STATE__JOB_ENDED &&
 	    job_store_write(j->d, j->id, &m.base) == 0)
-		j->unwritten++;
-	/* Where it is not known where the job is, a new daemon must ask the nodes, too. */
+		j->pending_writes++;
+	/*
+	 * Keep a job that is being searched for out of the journal, so a new daemon searches too.
+	 */
 	return j->recall ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
 }
 
-static void take_move(struct job *j, const Mosix__JobRecord *m)
+static void load_move(struct job *j, const Mosix__JobRecord *m)
 {
 	if (m->phase != HANDOVER_PHASE_PREPARING && m->phase != HANDOVER_PHASE_COMMIT)
 		return;
@@ -224,8 +229,10 @@ static void take_move(struct job *j, const Mosix__JobRecord *m)
 	j->destination = m->destination;
 }
 
-/* An older version's record has only the wall clock, which may have been set since; what an earlier
- * boot has left counts for no more. */
+/*
+ * Falls back to the wall clock, which may have been set since, if the record is from an older
+ * version or an earlier boot.
+ */
 int64_t job_born(const Mosix__JobRecord *m)
 {
 	int64_t now = clock_usec(), age = time(NULL) - (int64_t)m->started;
@@ -235,7 +242,7 @@ int64_t job_born(const Mosix__JobRecord *m)
 	return now - (age > 0 ? age : 0) * 1000000;
 }
 
-static void take_fields(struct job *j, const Mosix__JobRecord *m)
+static void load_fields(struct job *j, const Mosix__JobRecord *m)
 {
 	j->state = m->state;
 	j->copy.gen = m->gen;
@@ -263,7 +270,7 @@ static void take_fields(struct job *j, const Mosix__JobRecord *m)
 		memcpy(j->signals, m->signals.data, j->signal_count);
 }
 
-static void take_record(void *arg, void *message)
+static void load_record(void *arg, void *message)
 {
 	Mosix__JobRecord *m = message;
 	struct mosixd *d = arg;
@@ -283,16 +290,16 @@ static void take_record(void *arg, void *message)
 	}
 	j->spec = spec;
 	j->start_epoch = UINT64_MAX;
-	take_fields(j, m);
-	take_move(j, m);
+	load_fields(j, m);
+	load_move(j, m);
 	j->cpu.xfeatures = m->xfeatures;
 	j->cpu.flags = steal_ptr(m->cpu_flags);
 	j->cpu.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;
 }
 
-/* A record on disk, of a detached job. The one in /run is newer, if there is one. */
-static void take_stored(void *arg, void *message)
+/* Loads a detached job's record from disk, unless /run had one, which is newer. */
+static void load_stored_record(void *arg, void *message)
 {
 	Mosix__JobRecord *m = message;
 	struct mosixd *d = arg;
@@ -304,15 +311,15 @@ static void take_stored(void *arg, void *message)
 	}
 	if (jobs_find(d, m->job))
 		return;
-	/* The monotonic clock began anew. */
+	/* The monotonic clock restarted at the reboot. */
 	m->has_born_usec = false;
-	take_record(d, m);
+	load_record(d, m);
 	j = jobs_find(d, m->job);
 	if (j)
-		job_recall(j);
+		job_search_begin(j);
 }
 
-/* ------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------ start and stop */
 
 int jobs_new(struct mosixd *d, struct err *e)
 {
@@ -321,22 +328,23 @@ int jobs_new(struct mosixd *d, struct err *e)
 
 	d->jobs = js;
 	if (!js)
-		return err_sys(e, -ENOMEM, "Cannot keep jobs");
+		return err_sys(e, -ENOMEM, "Cannot create the table of jobs");
 	jobs_tick_start(d);
 	r = mkdir_p(CONF_STATE, 0755);
 	if (r < 0)
 		return err_sys(e, r, "Cannot make %s", CONF_STATE);
-	r = seq_open(&js->job_seq, JOB_SEQ, e);
+	r = seq_open(&js->job_numbers, JOB_SEQ, e);
 	if (r == 0)
-		r = seq_open(&js->move_seq, MOVE_SEQ, e);
+		r = seq_open(&js->move_numbers, MOVE_SEQ, e);
 	if (r < 0)
 		return r;
 	r = job_store_new(d, e);
 	if (r < 0)
 		return r;
-	r = journal_read(JOURNAL_JOBS, &mosix__job_record__descriptor, take_record, d);
+	r = journal_read(JOURNAL_JOBS, &mosix__job_record__descriptor, load_record, d);
 	if (r == 0)
-		r = journal_read(JOURNAL_DETACHED, &mosix__job_record__descriptor, take_stored, d);
+		r = journal_read(JOURNAL_DETACHED, &mosix__job_record__descriptor,
+				 load_stored_record, d);
 	return r < 0 ? err_sys(e, r, "Cannot read the journal of jobs") : 0;
 }
 
@@ -360,7 +368,7 @@ void job_watch_deputy(struct job *j)
 	ev_io_start(j->d->loop, &j->deputy_died);
 }
 
-static void recover(struct job *j)
+static void resume_after_restart(struct job *j)
 {
 	struct process p = {.pidfd = -1};
 
@@ -380,14 +388,14 @@ static void recover(struct job *j)
 			job_kill(j, "its deputy (mosix-run) has died");
 		}
 	} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
-		job_keep_end(j); /* it may be gone afterwards */
+		job_archive_end(j); /* may free @j */
 		return;
 	} else {
 		/* An older version may have started it, without a record on disk. */
 		(void)job_save(j);
 	}
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
-		job_limit_start(j);
+		job_arm_start_timeout(j);
 	job_remove_if_over(j);
 }
 
@@ -396,7 +404,7 @@ void jobs_recover(struct mosixd *d)
 	struct job *j, *tmp;
 
 	HASH_ITER (hh, d->jobs->table, j, tmp)
-		recover(j);
+		resume_after_restart(j);
 }
 
 void jobs_free(struct mosixd *d)
@@ -409,10 +417,10 @@ void jobs_free(struct mosixd *d)
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		job_drop(j);
 	ended_jobs_free(d);
-	jobs_recall_free(d);
+	jobs_search_free(d);
 	job_store_free(d);
-	seq_close(&d->jobs->job_seq);
-	seq_close(&d->jobs->move_seq);
+	seq_close(&d->jobs->job_numbers);
+	seq_close(&d->jobs->move_numbers);
 	free(d->jobs);
 	d->jobs = NULL;
 }

@@ -1,101 +1,151 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of the home side share among themselves. */
+/* State and functions that only the files of daemon/home/ share. Other parts use jobs.h. */
 #ifndef MOSIX_DAEMON_HOME_JOBS_PRIV_H
 #define MOSIX_DAEMON_HOME_JOBS_PRIV_H
 
+#include "daemon/cluster/dispatch.h"
 #include "daemon/home/job_numbers.h"
 #include "daemon/home/jobs.h"
 #include "policy/balance/balance.h"
 
 struct ended_job;
-struct recall_node;
+struct reported_node;
 struct waiter;
+
+/* Exit statuses of mosix-run, as is usual for programs that run other programs. */
+#define EXIT_FAILED 125
+#define EXIT_CANNOT_RUN 126
+#define EXIT_NOT_FOUND 127
 
 struct jobs {
 	struct job *table;
-	struct ended_job *ended; /* daemon/home/ended_jobs.h, with the next one */
+	struct ended_job *ended; /* with @waiters: daemon/home/ended_jobs.h */
 	struct waiter *waiters;
-	struct recall_node *told; /* daemon/home/reboot.c */
-	unsigned int recalled;    /* jobs of before a reboot that were not found yet */
-	struct seq job_seq;
-	struct seq move_seq;
+	struct reported_node *reported; /* nodes that have listed their copies (reboot.c) */
+	unsigned int searching;         /* jobs from before a reboot that are not found yet */
+	struct seq job_numbers;
+	struct seq move_numbers;
 	struct ev_timer tick;
 };
 
+/* The jobs_on_*() handle messages from a copy's node, and return a negative errno if invalid. */
+
 /* jobs.c */
+unsigned int jobs_count_user(struct mosixd *d, uint32_t uid);
+/* Notes that no deputy waits for the job's end any longer. May free @j. */
+void job_forget(struct job *j);
 struct job *job_add(struct mosixd *d, uint64_t id);
-/* Takes it out of the table, leaving its record. */
+/* Removes the job from the table and frees it, but leaves its record. */
 void job_drop(struct job *j);
-/* Its record and all; not while a move needs it. */
+/* Removes the job and its record if it has ended and neither its deputy nor a move needs it. */
 void job_remove_if_over(struct job *j);
-/* The guest need not keep the end of a job any longer that could not be written down. */
+/* Acknowledges an exit report that job_secure_end() made the guest keep. */
 void job_release_end(const struct job *j);
 void job_watch_deputy(struct job *j);
-/* When it was started, as its record says; by clock_usec(). */
+/* Returns the job's start time according to its record, by clock_usec(). */
 int64_t job_born(const Mosix__JobRecord *m);
 
 /* spec.c */
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* caller_limits.c */
-int job_caller_limit(const struct client *c, Mosix__JobSpec *spec, struct err *e);
+int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* start.c */
-/* So much of the job counts towards its user's share of memory from now on. */
-void job_count_bytes(struct job *j, size_t bytes);
-/* @status: 0 = it runs; else the exit status for the user, and @text says why. */
+int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m);
+/* Fails or places again the jobs whose GuestStart was never sent because the link to @n failed. */
+void jobs_link_failed(struct node *n);
+/* Sets how many bytes of the job count towards its user's share of the daemon's memory. */
+void job_charge_bytes(struct job *j, size_t bytes);
+/* Sends JobStarted. @status is 0 if the job runs, else the exit status, and @text says why. */
 void job_tell_started(struct job *j, uint32_t status, const char *text);
 void job_started(struct job *j);
 void job_start_failed(struct job *j, uint32_t status, const char *text);
-/* Its GuestStart to where it is to run, at once or soon. Negative: not sent. */
+/* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
 int job_send_start(struct job *j);
-/* It is killed if it is not started in a while. */
-void job_limit_start(struct job *j);
+/* Starts the timeout that kills the job if it does not start. */
+void job_arm_start_timeout(struct job *j);
 
 /* placement.c */
-/* @dec: BALANCE_NOTHING if the user has named the node. 0 or negative with a sentence. */
+/*
+ * Chooses the node for a new job. The reason in @dec is BALANCE_NOTHING if the user named the node.
+ * Returns 0, or a negative errno with @e set.
+ */
 int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,
 		    struct balance_decision *dec, struct err *e);
-/* For the log, and for who asks later. */
-void job_note_place(struct job *j, const struct balance_decision *dec);
-/* The node that it was sent to has not taken it (@why), and so does not have it: the next one, or
- * home. False: there is none. */
+/* Logs and counts the placement, and keeps it for mosixctl explain. */
+void job_note_placement(struct job *j, const struct balance_decision *dec);
+/*
+ * Starts the job on another node or at home, after its node certainly did not take it (@why).
+ * Returns false if no node is left to try.
+ */
 bool job_start_elsewhere(struct job *j, const char *why);
 
 /* reboot.c */
-/* The journal in /run does not have this detached job: this node has been rebooted. The job runs,
- * or has ended, on another node. */
-void job_recall(struct job *j);
-/* What the record on disk says of its copy; only while j->recall is set. */
-const struct handover_job *job_recall_record(const struct job *j);
-/* Before anything else is made of a list: it may tell where such jobs are. */
-int jobs_recall_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list);
-/* True: it is not known yet whether that was the job's true copy. The guest keeps its report. */
-bool job_recall_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m);
-/* Gives up those that no node has, when all that can have them have told. */
-void jobs_recall_tick(struct mosixd *d);
+/*
+ * Starts the search for a detached job that is on disk but not in the journal in /run, which means
+ * that this node has rebooted. The job may still run, or have ended, on another node.
+ */
+void job_search_begin(struct job *j);
+/* Returns the copy that the record on disk names. Valid only while j->search is set. */
+const struct handover_job *job_search_record(const struct job *j);
+/* Looks for the missing jobs in a node's list. Call it before any other use of the list. */
+int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list);
+/*
+ * Notes a copy's exit. Returns true if it is not yet known whether that was the job's true copy;
+ * the guest must then keep its report.
+ */
+bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m);
+/* Continues the search, and gives up a job once every node that could have it has reported. */
+void jobs_search_tick(struct mosixd *d);
 /* Forgets the copies that a node has reported: without a link it may have died. */
-void jobs_recall_node_down(const struct node *n);
-void job_recall_done(struct job *j);
-void jobs_recall_free(struct mosixd *d);
+void jobs_search_node_down(const struct node *n);
+void job_search_end(struct job *j);
+void jobs_search_free(struct mosixd *d);
 
 /* reconcile.c */
-/* Deals with one copy that a node has reported. */
-int job_list_row(struct mosixd *d, uint32_t from, Mosix__GuestHello *h);
+int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m);
+/* Marks the links that the jobs of this home need. */
+void jobs_mark_links(struct mosixd *d);
+/*
+ * Ends the jobs on the dead node @n as lost: those for which job_waits_for_node() equals @detached.
+ * Skips jobs that are in a move, which moves/ handles.
+ */
+void jobs_node_dead(struct node *n, bool detached);
+/* Reconciles one copy from a node's list with the journal. */
+int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h);
 
 /* end.c */
+int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m);
+int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
+/* Kills the job, for example because its deputy has died. @why goes to the log. */
+void job_kill(struct job *j, const char *why);
+/* Sends @node a message whose body only names a copy (GuestRef). */
+void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen);
 void job_send_kill(struct job *j);
 void job_tell_ended(struct job *j);
-/* Nobody acknowledges the end of this job: it is over when its end is kept for who asks later. */
-void job_keep_end(struct job *j);
-/* May the guest at @from forget how its copy ended? Not before that is written down; until then it
- * keeps it, or until all is over. */
-bool job_end_is_safe(struct job *j, uint32_t from, uint32_t gen);
+/* Stores the end of a job that has no deputy to acknowledge it, then forgets it. May free @j. */
+void job_archive_end(struct job *j);
+/*
+ * Records the job's end if that is still due. Returns true if the guest at @from may forget how its
+ * copy ended. Otherwise the guest keeps its report until the end is recorded or the job is removed.
+ */
+bool job_secure_end(struct job *j, uint32_t from, uint32_t gen);
+
+/* job_link.c */
+int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
+int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
+void jobs_node_down(struct node *n);
+
+/* user_settings.c */
+/* Sends the job's settings (GuestControl) to the node where it runs. */
+void job_send_control(const struct job *j);
 
 /* signals.c */
-/* Those that the copy has not taken, again. */
+int jobs_on_signalled(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
+/* Resends the signals that the copy has not acknowledged. */
 void job_send_signals(struct job *j);
-/* Starts the timer that, once a second, sends signals again and looks at the deputies. */
+/* Starts home's one-second timer for signals, deputies, checkpoints and the search for jobs. */
 void jobs_tick_start(struct mosixd *d);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * On which node a new job starts: the one that its user named, or the one that balancing chose. A
- * node that was chosen may refuse; it is then certain that the job does not run there, and it is
- * started elsewhere as a new copy. Of a node that does not answer nothing is certain: no other one
- * is tried.
+ * Chooses the node on which a new job starts: the one that the user named, or else the choice of
+ * balancing. If a chosen node refuses, the job certainly does not run there, and home starts it
+ * elsewhere as a new copy. A node that does not reply might run the job, so home then tries no
+ * other.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -19,8 +19,9 @@
 #include <string.h>
 #include <strings.h>
 
-/* The user has named it. */
-static int named_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret, struct err *e)
+/* Looks up and checks the node that the user named. */
+static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,
+			   struct err *e)
 {
 	bool home = m->spec->home_only || !strcasecmp(m->node, "home");
 	struct node *n = home ? nodes_find(d, d->config.self) : nodes_find_text(d, m->node);
@@ -37,7 +38,7 @@ static int named_node(struct mosixd *d, const Mosix__JobStart *m, struct node **
 	return 0;
 }
 
-/* MiB that it has, as last heard; 0: never heard. */
+/* Returns the node's last known total memory in MiB, or 0 if unknown. */
 static uint32_t memory_of(const struct node *n)
 {
 	struct node_facts f;
@@ -49,7 +50,7 @@ static uint32_t memory_of(const struct node *n)
 	return node_info(n) ? (uint32_t)(node_info(n)->memory >> 20) : 0;
 }
 
-/* "900 MiB", "15.6 GiB", "4.0 TiB" */
+/* Formats @mem MiB as "900 MiB", "15.6 GiB" or "4.0 TiB". */
 static const char *size_text(uint32_t mem, char buf[24])
 {
 	if (mem < 1024)
@@ -61,8 +62,10 @@ static const char *size_text(uint32_t mem, char buf[24])
 	return buf;
 }
 
-/* Refuses a job for which all nodes are too small. One that is away may come back, and may be large
- * if nothing is known of it. */
+/*
+ * Refuses a job for which all nodes are too small. An unreachable node counts, because it may come
+ * back, and a node of unknown size counts as large enough.
+ */
 static int check_memory(struct mosixd *d, const Mosix__JobStart *m, struct err *e)
 {
 	uint32_t need = mib(m->spec->memory_hint), most = 0, largest = 0;
@@ -102,14 +105,14 @@ int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **re
 	if (r < 0)
 		return r;
 	if (m->spec->home_only || (m->node && m->node[0]))
-		return named_node(d, m, ret, e);
+		return find_named_node(d, m, ret, e);
 	r = ASK(d, place_job, d, m, &number, dec, e);
 	if (r == 0)
 		*ret = nodes_find(d, number);
 	return r;
 }
 
-void job_note_place(struct job *j, const struct balance_decision *dec)
+void job_note_placement(struct job *j, const struct balance_decision *dec)
 {
 	char text[ERR_MAX];
 	Mosix__Decision m;
@@ -145,7 +148,7 @@ static int choose_again(struct job *j, uint32_t *ret, struct balance_decision *d
 	return job_spec_allows(j->spec, *ret) || j->or_home ? 0 : -EAGAIN;
 }
 
-/* Its copy is now to be there: a new one, of which nobody has heard. 0 or negative. */
+/* Assigns the job to @n as a new generation and records that. Returns 0 or a negative errno. */
 static int place_at(struct job *j, const struct node *n, const struct balance_decision *dec)
 {
 	int r;
@@ -177,6 +180,6 @@ bool job_start_elsewhere(struct job *j, const char *why)
 	n = nodes_find(j->d, node);
 	if (!n || place_at(j, n, &dec) < 0)
 		return false;
-	job_note_place(j, &dec);
+	job_note_placement(j, &dec);
 	return job_send_start(j) >= 0 || job_start_elsewhere(j, "the link to it is down");
 }

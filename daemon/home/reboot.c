@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finding detached jobs again after this node, their home, was rebooted. The journal in /run is
- * gone then; on disk there is a record of each job, which may be older than its last move. The
- * nodes say which copies they have, as at each beginning of a link, and policy/reconcile.h says
- * which of them is the job. Until then nobody is told to do anything with a copy.
+ * Searches for detached jobs after a reboot of this node, their home. The journal in /run is gone,
+ * and a job's record on disk may be older than its last move. Each node lists its copies when its
+ * link comes up, and policy/reconcile.h decides which copy is the job. Until then home sends no
+ * orders to any copy of that job.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -24,85 +24,90 @@
 
 #include "daemon/guests/copy_state.h"
 
-/* Nodes that have copies of our jobs dial us. They need some seconds to notice that we are back. */
+/* Time for the nodes that have copies of our jobs to notice that we are back and dial us. */
 #define DIAL_MS TEST_NUMBER("recall/dial-ms", 30000)
 #define COPIES_MAX 16u
 
-struct recall_copy {
+struct reported_copy {
 	uint32_t node;
 	Mosix__GuestHello *hello;
 };
 
-struct recall {
+struct job_search {
 	struct handover_job record; /* as on disk */
-	struct recall_copy copies[COPIES_MAX];
+	struct reported_copy copies[COPIES_MAX];
 	unsigned int count;
 };
 
-/* A node that has said what it has, over the link with this number. */
-struct recall_node {
+/* A node that has listed its copies, and the epoch of the link over which it did. */
+struct reported_node {
 	uint32_t number;
 	uint64_t epoch;
 	UT_hash_handle hh;
 };
 
-/* ------------------------------------------------------------------ who has told */
+/* ------------------------------------------------------------------ reports of nodes */
 
-/* One that has left had no guests any more. What is away may come back with the job. */
-static bool has_told(struct mosixd *d, const struct node *n)
+/*
+ * Returns true if no report from @n is outstanding. A node that has left the cluster had no guests,
+ * but one that is merely unreachable may come back with the job.
+ */
+static bool has_reported(struct mosixd *d, const struct node *n)
 {
-	struct recall_node *t;
+	struct reported_node *t;
 
 	if (n->self || gossip_io_state(n, NULL) == GOSSIP_LEFT || dead_nodes_is_for_good(n))
 		return true;
-	HASH_FIND(hh, d->jobs->told, &n->number, sizeof(n->number), t);
+	HASH_FIND(hh, d->jobs->reported, &n->number, sizeof(n->number), t);
 	return t && n->peer && t->epoch == n->epoch;
 }
 
-static int note_told(struct mosixd *d, const struct node *n)
+static int note_reported(struct mosixd *d, const struct node *n)
 {
-	struct recall_node *t;
+	struct reported_node *t;
 
-	HASH_FIND(hh, d->jobs->told, &n->number, sizeof(n->number), t);
+	HASH_FIND(hh, d->jobs->reported, &n->number, sizeof(n->number), t);
 	if (!t) {
 		t = calloc(1, sizeof(*t));
 		if (!t)
 			return -ENOMEM;
 		t->number = n->number;
-		HASH_ADD(hh, d->jobs->told, number, sizeof(t->number), t);
+		HASH_ADD(hh, d->jobs->reported, number, sizeof(t->number), t);
 	}
 	t->epoch = n->epoch;
 	return 0;
 }
 
-/* After a boot the table may not have it yet: then it gets it, and with it a link. */
-static bool number_told(struct mosixd *d, uint32_t number)
+/* Like has_reported(), by number. Adds a node that is not yet known, so that it gets a link. */
+static bool check_reported(struct mosixd *d, uint32_t number)
 {
 	const struct node *n = nodes_get(d, number);
 
-	return n && has_told(d, n);
+	return n && has_reported(d, n);
 }
 
-/* Without a link to us it has none of our jobs, if it had the time to notice that we are back. */
-static bool has_none(const struct node *n)
+/* Returns true if @n has had time to dial us and has not, and so has none of our jobs. */
+static bool has_no_copies(const struct node *n)
 {
 	return !n->peer && n->found_ms && clock_usec() / 1000 - n->found_ms >= DIAL_MS;
 }
 
-/* @but_dead: leave out those whose other jobs are given up. */
-static bool all_told(struct mosixd *d, bool but_dead)
+/*
+ * Returns true if all nodes have reported. @but_dead ignores nodes whose other jobs are given up.
+ */
+static bool have_all_reported(struct mosixd *d, bool but_dead)
 {
 	if (clock_usec() - d->started_usec < (int64_t)DIAL_MS * 1000)
 		return false;
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (!has_told(d, n) && !has_none(n) && !(but_dead && n->reported_lost))
+		if (!has_reported(d, n) && !has_no_copies(n) && !(but_dead && n->reported_lost))
 			return false;
 	return true;
 }
 
 /* ------------------------------------------------------------------ copies */
 
-static void forget_copies(struct recall *r, uint32_t node)
+static void forget_copies(struct job_search *r, uint32_t node)
 {
 	unsigned int kept = 0;
 
@@ -115,19 +120,19 @@ static void forget_copies(struct recall *r, uint32_t node)
 	r->count = kept;
 }
 
-static int add_copy(struct recall *r, uint32_t node, const Mosix__GuestHello *h)
+static int add_copy(struct job_search *r, uint32_t node, const Mosix__GuestHello *h)
 {
 	Mosix__GuestHello *copy = r->count < COPIES_MAX ? msg_copy(&h->base) : NULL;
 
 	if (!copy)
 		return -ENOMEM;
-	r->copies[r->count++] = (struct recall_copy){node, copy};
+	r->copies[r->count++] = (struct reported_copy){node, copy};
 	return 0;
 }
 
-void job_recall_done(struct job *j)
+void job_search_end(struct job *j)
 {
-	struct recall *r = j->recall;
+	struct job_search *r = j->recall;
 
 	if (!r)
 		return;
@@ -135,15 +140,15 @@ void job_recall_done(struct job *j)
 		msg_free(r->copies[i].hello);
 	free(r);
 	j->recall = NULL;
-	j->d->jobs->recalled--;
+	j->d->jobs->searching--;
 }
 
-/* ------------------------------------------------------------------ finding one */
+/* ------------------------------------------------------------------ finding a job */
 
-static int choose(struct job *j, bool all)
+static int choose_true_copy(struct job *j, bool all)
 {
 	struct reconcile_found found[COPIES_MAX];
-	struct recall *r = j->recall;
+	struct job_search *r = j->recall;
 
 	for (unsigned int i = 0; i < r->count; i++) {
 		const Mosix__GuestHello *h = r->copies[i].hello;
@@ -156,30 +161,30 @@ static int choose(struct job *j, bool all)
 			.node = r->copies[i].node,
 			.exited = h->exited && !h->exited->lost,
 			.committed = h->committed,
-			.other_told = h->other && number_told(j->d, h->other),
+			.other_told = h->other && check_reported(j->d, h->other),
 		};
 	}
 	return reconcile_find_true_copy(&r->record, found, r->count, all);
 }
 
-/* True if every node that can have the job has reported, and none has it. */
+/* Returns true if every node that can have the job has reported, and none has it. */
 static bool is_gone(struct job *j)
 {
-	const struct recall *r = j->recall;
+	const struct job_search *r = j->recall;
 
-	if (!number_told(j->d, j->copy.node))
+	if (!check_reported(j->d, j->copy.node))
 		return false;
 	for (unsigned int i = 0; i < r->count; i++) {
 		const Mosix__GuestHello *h = r->copies[i].hello;
 
-		if (h->other && !number_told(j->d, h->other))
+		if (h->other && !check_reported(j->d, h->other))
 			return false;
 	}
-	return choose(j, true) < 0;
+	return choose_true_copy(j, true) < 0;
 }
 
-/* The copy is in a move that this node has decided or would have: it is recovered. */
-static void take_move(struct job *j, uint32_t node, const Mosix__GuestHello *h)
+/* Reconstructs the journal state of the move that the copy is in, so that it can be recovered. */
+static void adopt_move(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	if (!h->move || !h->other)
 		return;
@@ -195,44 +200,47 @@ static void take_move(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 		j->copy.move = h->move;
 }
 
-static void take_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
+static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	j->copy = (struct handover_job){.job = j->id, .gen = h->gen, .node = node};
-	take_move(j, node, h);
+	adopt_move(j, node, h);
 	j->state = MOSIX__JOB_STATE__JOB_RUNNING;
 	/* A starting copy may be a recovery, during which the job counts as running. */
 	if (h->state == MOSIX__GUEST_STATE__GUEST_STARTING && !j->spec->recover) {
 		j->state = MOSIX__JOB_STATE__JOB_STARTING;
-		job_limit_start(j);
+		job_arm_start_timeout(j);
 	}
 	log_info("Job %s was found on %s after this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, node));
 }
 
-/* @from: the node whose copies the caller deals with; 0 = none. @j may be gone afterwards. */
-static void find(struct job *j, uint32_t from)
+/*
+ * Ends the search if the reports identify the job's true copy, and reconciles the reported copies.
+ * Skips those on @from (0 = none), which the caller handles. May free @j.
+ */
+static void try_finish_search(struct job *j, uint32_t from)
 {
-	struct recall r = *j->recall;
+	struct job_search r = *j->recall;
 	struct mosixd *d = j->d;
-	int i = choose(j, all_told(d, false));
+	int i = choose_true_copy(j, have_all_reported(d, false));
 
 	if (i < 0)
 		return;
-	j->recall->count = 0; /* they are in r now */
-	job_recall_done(j);
-	take_copy(j, r.copies[i].node, r.copies[i].hello);
+	j->recall->count = 0; /* @r owns the copies now */
+	job_search_end(j);
+	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
 	if (job_save(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	if (j->phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
 	for (unsigned int k = 0; k < r.count; k++) {
 		if (r.copies[k].node != from)
-			(void)job_list_row(d, r.copies[k].node, r.copies[k].hello);
+			(void)job_reconcile_copy(d, r.copies[k].node, r.copies[k].hello);
 		msg_free(r.copies[k].hello);
 	}
 }
 
-static void give_up(struct job *j)
+static void give_up_search(struct job *j)
 {
 	const uint32_t node = j->copy.node;
 	char text[ERR_MAX];
@@ -241,16 +249,16 @@ static void give_up(struct job *j)
 		snprintf(text, sizeof(text), "It ran on %s when that node was restarted",
 			 node_title(j->d, node));
 	else
-		snprintf(text, sizeof(text), "It was no longer on %s when %s had been restarted",
+		snprintf(text, sizeof(text), "It was no longer on %s after the restart of %s",
 			 node_title(j->d, node), node_title(j->d, j->d->config.self));
 	job_end(j, NULL, text);
 }
 
-/* ------------------------------------------------------------------ what happens */
+/* ------------------------------------------------------------------ events */
 
-void job_recall(struct job *j)
+void job_search_begin(struct job *j)
 {
-	struct recall *r = calloc(1, sizeof(*r));
+	struct job_search *r = calloc(1, sizeof(*r));
 
 	if (!r) {
 		log_err("Out of memory");
@@ -261,17 +269,17 @@ void job_recall(struct job *j)
 	j->copy.move = 0;
 	j->phase = HANDOVER_PHASE_NONE;
 	j->recall = r;
-	j->d->jobs->recalled++;
+	j->d->jobs->searching++;
 	log_info("Job %s was on %s before this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, j->copy.node));
 }
 
-const struct handover_job *job_recall_record(const struct job *j)
+const struct handover_job *job_search_record(const struct job *j)
 {
 	return &j->recall->record;
 }
 
-static int take_rows(struct job *j, uint32_t from, const Mosix__GuestList *list)
+static int replace_copies(struct job *j, uint32_t from, const Mosix__GuestList *list)
 {
 	int r = 0;
 
@@ -282,27 +290,27 @@ static int take_rows(struct job *j, uint32_t from, const Mosix__GuestList *list)
 	return r;
 }
 
-int jobs_recall_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list)
+int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list)
 {
 	struct node *n = nodes_find(d, from);
 	struct job *j, *tmp;
 	int r;
 
-	if (!d->jobs->recalled || !n)
+	if (!d->jobs->searching || !n)
 		return 0;
-	r = note_told(d, n);
+	r = note_reported(d, n);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->recall && r == 0)
-			r = take_rows(j, from, list);
+			r = replace_copies(j, from, list);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->recall && r == 0)
-			find(j, from);
+			try_finish_search(j, from);
 	return r;
 }
 
-bool job_recall_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m)
+bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m)
 {
-	struct recall *r = j->recall;
+	struct job_search *r = j->recall;
 
 	for (unsigned int i = 0; r && i < r->count; i++) {
 		Mosix__GuestHello *h = r->copies[i].hello;
@@ -312,29 +320,29 @@ bool job_recall_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m
 		msg_free(h->exited);
 		h->exited = msg_copy(&m->base);
 		h->state = MOSIX__GUEST_STATE__GUEST_ENDED;
-		find(j, from);
+		try_finish_search(j, from);
 		return j->recall;
 	}
 	return r;
 }
 
-void jobs_recall_tick(struct mosixd *d)
+void jobs_search_tick(struct mosixd *d)
 {
 	struct job *j, *tmp;
 
-	if (!d->jobs->recalled)
+	if (!d->jobs->searching)
 		return;
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->recall)
-			find(j, 0);
-	if (!all_told(d, true))
+			try_finish_search(j, 0);
+	if (!have_all_reported(d, true))
 		return;
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->recall && is_gone(j))
-			give_up(j);
+			give_up_search(j);
 }
 
-void jobs_recall_node_down(const struct node *n)
+void jobs_search_node_down(const struct node *n)
 {
 	struct job *j, *tmp;
 
@@ -343,12 +351,12 @@ void jobs_recall_node_down(const struct node *n)
 			forget_copies(j->recall, n->number);
 }
 
-void jobs_recall_free(struct mosixd *d)
+void jobs_search_free(struct mosixd *d)
 {
-	struct recall_node *t, *tmp;
+	struct reported_node *t, *tmp;
 
-	HASH_ITER (hh, d->jobs->told, t, tmp) {
-		HASH_DEL(d->jobs->told, t);
+	HASH_ITER (hh, d->jobs->reported, t, tmp) {
+		HASH_DEL(d->jobs->reported, t);
 		free(t);
 	}
 }

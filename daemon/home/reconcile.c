@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A node says which copies of our jobs it has; what is made of it is policy/reconcile.h's. */
+/*
+ * Compares a node's list of copies (GuestList) with the journal and carries out the verdicts of
+ * policy/reconcile.h. Also ends the jobs of dead nodes.
+ */
 #include "daemon/home/jobs_priv.h"
 
 #include "common/cleanup.h"
@@ -16,22 +19,12 @@
 
 #include "daemon/guests/copy_state.h"
 
-/* The journal's word on it. */
-static struct handover_job word_on(const struct job *j, uint64_t id)
+/* Returns the job's true copy according to the journal; generation 0 if there is none. */
+static struct handover_job recorded_copy(const struct job *j, uint64_t id)
 {
 	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return (struct handover_job){.job = id};
 	return j->copy;
-}
-
-static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, const Mosix__GuestHello *h)
-{
-	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
-
-	m.has_job = m.has_gen = true;
-	m.job = h->job;
-	m.gen = h->gen;
-	(void)node_send(d, node, type, &m.base);
 }
 
 static void send_decision(struct mosixd *d, uint32_t node, const Mosix__GuestHello *h, bool commit)
@@ -49,7 +42,7 @@ static void send_decision(struct mosixd *d, uint32_t node, const Mosix__GuestHel
 	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
 }
 
-/* A copy that is where it should be: what it missed while there was no link. */
+/* Sends the job's true copy the orders that it missed while the link was down. */
 static void resume_job(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	if (j->copy.node != node || j->copy.gen != h->gen || j->moving)
@@ -69,17 +62,17 @@ static struct reconcile_guest row_of(const Mosix__GuestHello *h)
 	};
 }
 
-int job_list_row(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
+int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 {
 	struct job *j = jobs_find(d, h->job);
-	struct handover_job word = word_on(j, h->job);
+	struct handover_job recorded = recorded_copy(j, h->job);
 	const struct reconcile_guest row = row_of(h);
 	bool impossible = false;
 	enum reconcile_verdict v;
 
 	if (j && j->recall)
 		return 0;
-	v = reconcile_guest(&word, j ? j->move_number : 0, from, &row, &impossible);
+	v = reconcile_guest(&recorded, j ? j->move_number : 0, from, &row, &impossible);
 	if (impossible)
 		log_err("%s has copy %s.%u, which should not exist; was the journal lost?",
 			node_title(d, from), jobid_str(h->job).s, h->gen);
@@ -91,13 +84,13 @@ int job_list_row(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 	case RECONCILE_ENDED:
 		return h->exited ? jobs_on_exited(d, from, h->exited) : -EPROTO;
 	case RECONCILE_ACK:
-		/* Ended, but perhaps not yet written down. */
-		if (j && !job_end_is_safe(j, from, h->gen))
+		/* The job has ended, but that may not be recorded yet. */
+		if (j && !job_secure_end(j, from, h->gen))
 			return 0;
-		send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, h);
+		jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, h->job, h->gen);
 		return 0;
 	case RECONCILE_KILL:
-		send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_KILL, h);
+		jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_KILL, h->job, h->gen);
 		return 0;
 	case RECONCILE_COMMIT:
 	case RECONCILE_ABORT:
@@ -107,8 +100,8 @@ int job_list_row(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 	return 0;
 }
 
-static void find_missing(struct mosixd *d, const struct node *n, const struct reconcile_guest *rows,
-			 size_t count)
+static void end_missing_jobs(struct mosixd *d, const struct node *n,
+			     const struct reconcile_guest *rows, size_t count)
 {
 	struct job *j, *tmp;
 	char text[ERR_MAX];
@@ -116,10 +109,10 @@ static void find_missing(struct mosixd *d, const struct node *n, const struct re
 	snprintf(text, sizeof(text), "It is no longer on %s; was that node restarted?",
 		 node_title(d, n->number));
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
-		struct handover_job word = word_on(j, j->id);
+		struct handover_job recorded = recorded_copy(j, j->id);
 
 		if (j->start_epoch == n->epoch ||
-		    !reconcile_is_missing(&word, n->number, rows, count))
+		    !reconcile_is_missing(&recorded, n->number, rows, count))
 			continue;
 		if (j->move)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
@@ -152,11 +145,11 @@ int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m)
 		return -ENOMEM;
 	r = read_rows(d, m, rows);
 	if (r == 0)
-		r = jobs_recall_list(d, from, m);
+		r = jobs_search_on_list(d, from, m);
 	for (size_t i = 0; i < m->n_guests && r == 0; i++)
-		r = job_list_row(d, from, m->guests[i]);
+		r = job_reconcile_copy(d, from, m->guests[i]);
 	if (r == 0 && n)
-		find_missing(d, n, rows, m->n_guests);
+		end_missing_jobs(d, n, rows, m->n_guests);
 	return r;
 }
 
@@ -177,7 +170,7 @@ void jobs_node_dead(struct node *n, bool detached)
 			job_end(j, NULL, text);
 }
 
-void jobs_mark_nodes(struct mosixd *d)
+void jobs_mark_links(struct mosixd *d)
 {
 	struct job *j, *tmp;
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Signals to a job that do not come through its deputy. They are numbered, and kept in the journal
- * until the copy says that it has taken them: as its guest takes none while the copy is frozen, and
- * the number of the last one travels with the copy, a move can neither lose nor double one.
+ * Delivers the signals that do not go over the job link, and runs home's one-second timer. Home
+ * numbers each signal and keeps it in the journal until the copy acknowledges it. A guest accepts
+ * none while its copy is frozen, and the last number travels with the copy, so a move can neither
+ * lose nor duplicate a signal.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -16,7 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void fill(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
+static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
 {
 	mosix__guest_signal__init(m);
 	m->has_job = m->has_gen = m->has_signal = true;
@@ -25,13 +26,12 @@ static void fill(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
 	m->signal = signal;
 }
 
-/* One that does not arrive is sent again: when it is settled where the job runs, or with the next
- * statistics. */
-static void send_one(struct job *j, unsigned int i)
+/* Sends pending signal @i. If it is lost, job_catch_up() or the next tick sends it again. */
+static void send_pending_signal(struct job *j, unsigned int i)
 {
 	Mosix__GuestSignal m;
 
-	fill(&m, j, j->signals[i]);
+	fill_signal(&m, j, j->signals[i]);
 	m.has_seq = true;
 	m.seq = j->signal_seq - j->signal_count + 1 + i;
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
@@ -42,17 +42,20 @@ void job_send_signals(struct job *j)
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return;
 	for (unsigned int i = 0; i < j->signal_count; i++)
-		send_one(j, i);
+		send_pending_signal(j, i);
 }
 
-static void drop(struct job *j, unsigned int count)
+static void drop_signals(struct job *j, unsigned int count)
 {
 	j->signal_count -= count;
 	memmove(j->signals, j->signals + count, j->signal_count);
 }
 
-/* Give up a job on a dead node. If that comes back after all, home has its copy killed. */
-static bool give_up(struct job *j)
+/*
+ * Gives up a job on a dead node. Returns true if the job has ended. If the node comes back after
+ * all, home kills the copy.
+ */
+static bool abandon_on_dead_node(struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 	struct mosixd *d = j->d;
@@ -63,7 +66,7 @@ static bool give_up(struct job *j)
 		return false;
 	if (j->move) {
 		PUBLISH(d, moving_job_abandoned, j);
-		/* The node at the other end of the move may have it: then it gets the signal. */
+		/* The other node of the move may have the job, and then gets the signal. */
 		j = jobs_find(d, id);
 		return !j || j->state == MOSIX__JOB_STATE__JOB_ENDED;
 	}
@@ -81,25 +84,24 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 	if (signal < 1 || signal > 64)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
-		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
+		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	/* A job that its user has killed must not come back if its node dies now. */
 	if (signal == SIGKILL)
 		j->spec->recover = false;
-	if (signal == SIGKILL && give_up(j))
+	if (signal == SIGKILL && abandon_on_dead_node(j))
 		return 0;
 	if (j->signal_count == JOB_SIGNALS_MAX)
-		return err_set(e, -EAGAIN, "%u signals wait for job %s already", JOB_SIGNALS_MAX,
-			       id.s);
+		return err_set(e, -EAGAIN, "%u signals are already pending for job %s",
+			       JOB_SIGNALS_MAX, id.s);
 	j->signals[j->signal_count++] = (uint8_t)signal;
 	j->signal_seq++;
 	r = job_save(j);
 	if (r < 0) {
 		j->signal_count--;
 		j->signal_seq--;
-		return err_sys(e, r, "Cannot write down the signal to job %s (see /run/mosix)",
-			       id.s);
+		return err_sys(e, r, "Cannot record the signal to job %s (see /run/mosix)", id.s);
 	}
-	send_one(j, j->signal_count - 1);
+	send_pending_signal(j, j->signal_count - 1);
 	return 0;
 }
 
@@ -114,19 +116,20 @@ int jobs_on_signalled(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 	if (m->seq < first)
 		return 0;
 	if (m->seq > j->signal_seq) {
-		/* The record from before a reboot was old: they get numbers that the copy takes. */
+		/* The record from before a reboot was stale. Renumber the pending signals. */
 		j->signal_seq = m->seq + j->signal_count;
 		return 0;
 	}
-	/* Not worth a write: should the next daemon send it again, the copy knows its number. */
-	drop(j, (unsigned int)(m->seq - first + 1));
+	/* No journal write is needed: the copy ignores a signal that the next daemon repeats. */
+	drop_signals(j, (unsigned int)(m->seq - first + 1));
 	return 0;
 }
 
-/* Nobody tells that a process was stopped by SIGSTOP, which it cannot handle, so it is looked at.
- * This is no event but a state, and said again as long as it is so. The deputy itself continues the
- * job. */
-static void follow_deputy(struct job *j)
+/*
+ * Stops the job if its deputy is stopped. The deputy cannot catch SIGSTOP, so home polls its state,
+ * and repeats the signal until the job has stopped. The deputy itself continues the job.
+ */
+static void forward_deputy_stop(struct job *j)
 {
 	Mosix__GuestSignal m;
 	struct proc_stat st;
@@ -135,22 +138,22 @@ static void follow_deputy(struct job *j)
 		return;
 	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
 		return;
-	fill(&m, j, SIGSTOP);
+	fill_signal(&m, j, SIGSTOP);
 	m.has_group = m.group = true;
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
 }
 
-static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct job *j, *tmp;
 
 	(void)loop;
 	(void)revents;
-	jobs_recall_tick(d);
+	jobs_search_tick(d);
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		job_send_signals(j);
-		follow_deputy(j);
+		forward_deputy_stop(j);
 		checkpoint_tick(j);
 		recovery_tick(j);
 	}
@@ -160,7 +163,7 @@ void jobs_tick_start(struct mosixd *d)
 {
 	struct ev_timer *t = &d->jobs->tick;
 
-	ev_timer_init(t, on_tick, 1.0, 1.0);
+	ev_timer_init(t, jobs_on_tick, 1.0, 1.0);
 	t->data = d;
 	ev_timer_start(d->loop, t);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a user asks of a new job: every field is checked, and none gives more than the caller has
- * itself. Who the caller is, is filled in here and never taken from the message.
+ * Validates and completes the JobSpec of a new job, for start.c. Every field is checked, and none
+ * may grant more than the caller has. The caller's identity comes from its socket, never from the
+ * message.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -43,15 +44,15 @@ static int check_strings(const Mosix__JobSpec *s, struct err *e)
 		return err_set(e, -EINVAL, "The current directory is not an absolute path");
 	if (s->has_output &&
 	    (!s->output.len || s->output.len >= PATH_MAX || !is_string(&s->output)))
-		return err_set(e, -EINVAL, "The file for the job's output has no valid name");
+		return err_set(e, -EINVAL, "The name of the job's output file is not valid");
 	if (s->has_program &&
 	    (!s->program.len || s->program.len >= PATH_MAX || !is_string(&s->program)))
-		return err_set(e, -EINVAL, "The program is not a path");
+		return err_set(e, -EINVAL, "The program's path is not valid");
 	return 0;
 }
 
-/* It would be kept and sent along, of any size. */
-static int check_known(const Mosix__JobSpec *s, struct err *e)
+/* Rejects unknown fields, which home would otherwise store and forward whatever their size. */
+static int check_unknown_fields(const Mosix__JobSpec *s, struct err *e)
 {
 	size_t unknown = s->base.n_unknown_fields;
 
@@ -60,32 +61,32 @@ static int check_known(const Mosix__JobSpec *s, struct err *e)
 	if (s->winsize)
 		unknown += s->winsize->base.n_unknown_fields;
 	return unknown ? err_set(e, -EINVAL,
-				 "The job is described in words that this mosixd does not "
-				 "know; is it older than mosix-run?")
+				 "The job has options that this mosixd does not know; is it older "
+				 "than mosix-run?")
 		       : 0;
 }
 
-/* Decisions want the list of nodes sorted. */
-static int by_number(const void *a, const void *b)
+/* Balancing needs the list of nodes sorted. */
+static int compare_nodes(const void *a, const void *b)
 {
 	const uint32_t *x = a, *y = b;
 
 	return *x < *y ? -1 : *x > *y;
 }
 
-static int check_wishes(const Mosix__JobSpec *s, struct err *e)
+static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
 {
 	if (s->job_class > JOB_CLASS_MAX)
 		return err_set(e, -EINVAL, "There is no class %u; classes are numbers from 0 to %u",
 			       s->job_class, JOB_CLASS_MAX);
 	if (s->n_allowed > JOB_NODES_MAX)
-		return err_set(e, -EINVAL, "%zu nodes are named; %u are the most", s->n_allowed,
+		return err_set(e, -EINVAL, "%zu nodes are named; the limit is %u", s->n_allowed,
 			       JOB_NODES_MAX);
 	for (size_t i = 0; i < s->n_allowed; i++)
 		if (s->allowed[i] < 1 || s->allowed[i] > NODE_MAX)
 			return err_set(e, -EINVAL, "There is no node %u", s->allowed[i]);
 	if (s->n_allowed)
-		qsort(s->allowed, s->n_allowed, sizeof(*s->allowed), by_number);
+		qsort(s->allowed, s->n_allowed, sizeof(*s->allowed), compare_nodes);
 	return 0;
 }
 
@@ -112,7 +113,7 @@ static int check_numbers(const Mosix__JobSpec *s, struct err *e)
 	return 0;
 }
 
-/* Owned by the message from then on, as if it had been unpacked. */
+/* Sets @field to a copy of @text, which the message then owns like an unpacked string. */
 static int set_string(char **field, const char *text, size_t max)
 {
 	char *copy = strndup(text, max);
@@ -161,8 +162,8 @@ static int set_name(Mosix__JobSpec *s)
 	return set_string(&s->name, name, len);
 }
 
-/* Takes the strings out of @m. */
-static int set_points(ProtobufCBinaryData **ret, size_t *ret_count, struct mounts *m)
+/* Replaces the list *@ret with the mount points of @m, stealing their strings. */
+static int set_mount_points(ProtobufCBinaryData **ret, size_t *ret_count, struct mounts *m)
 {
 	ProtobufCBinaryData *list = calloc(m->count ? m->count : 1, sizeof(*list));
 
@@ -189,13 +190,13 @@ static int set_mounts(const struct conf *conf, Mosix__JobSpec *s)
 	for (uint32_t i = 0; r >= 0 && i < conf->same_count; i++)
 		r = mounts_add_same(&home, &same, conf->same_trees[i]);
 	if (r >= 0)
-		r = set_points(&s->home_mounts, &s->n_home_mounts, &home);
+		r = set_mount_points(&s->home_mounts, &s->n_home_mounts, &home);
 	if (r >= 0)
-		r = set_points(&s->same_trees, &s->n_same_trees, &same);
-	return r < 0 ? r : set_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
+		r = set_mount_points(&s->same_trees, &s->n_same_trees, &same);
+	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
 }
 
-static int fill(const struct client *c, Mosix__JobSpec *s)
+static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 {
 	struct utsname u;
 	int r;
@@ -216,18 +217,18 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
 	int r;
 
-	r = check_known(s, e);
+	r = check_unknown_fields(s, e);
 	if (r == 0)
 		r = check_strings(s, e);
 	if (r == 0)
 		r = check_numbers(s, e);
 	if (r == 0)
-		r = check_wishes(s, e);
+		r = check_placement_options(s, e);
 	if (r == 0)
-		r = job_caller_limit(c, s, e);
+		r = job_apply_caller_limits(c, s, e);
 	if (r < 0)
 		return r;
-	r = fill(c, s);
+	r = complete_spec(c, s);
 	return r < 0 ? err_sys(e, r, "Cannot describe the job") : 0;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starting a job: checked, numbered, written down, then GuestStart to the node where it is to run
- * (which may be this one), then the answer to the deputy.
+ * Starts a job at its home: checks the request, numbers the job, writes its record, sends
+ * GuestStart to the chosen node (which may be this one), and replies to the deputy.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -28,11 +28,7 @@
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096
 #define START_SECONDS TEST_NUMBER("job/start-seconds", 30)
-/* Exit statuses of mosix-run, as of other programs that run programs. */
-#define EXIT_FAILED 125
-#define EXIT_CANNOT_RUN 126
-#define EXIT_NOT_FOUND 127
-/* Beside its text each argument takes its place in the list, and what malloc() adds. */
+/* Overhead of each argument: its entry in the list and the header of malloc(). */
 #define STRING_BYTES 48
 
 void job_tell_started(struct job *j, uint32_t status, const char *text)
@@ -78,7 +74,7 @@ static size_t args_bytes(const Mosix__JobSpec *s)
 	return list_bytes(s->argv, s->n_argv) + list_bytes(s->envp, s->n_envp);
 }
 
-void job_count_bytes(struct job *j, size_t bytes)
+void job_charge_bytes(struct job *j, size_t bytes)
 {
 	if (bytes == j->spec_bytes)
 		return;
@@ -86,11 +82,11 @@ void job_count_bytes(struct job *j, size_t bytes)
 	j->spec_bytes = bytes;
 }
 
-/* They are not sent again, and what was sent has arrived or is lost. */
+/* Frees and uncharges arguments and environment once no GuestStart is due or in flight. */
 static void drop_args(struct job *j)
 {
 	free_args(j);
-	job_count_bytes(j, 0);
+	job_charge_bytes(j, 0);
 }
 
 void job_started(struct job *j)
@@ -105,16 +101,16 @@ void job_started(struct job *j)
 	log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
 		 j->spec->uid, node_title(j->d, j->copy.node));
 	j->d->counters.started[j->copy.node != j->d->config.self]++;
-	/* That a detached job runs is said when this is on disk. */
-	if (j->unwritten)
-		j->untold = true;
+	/* Confirm the start of a detached job only when its record is on disk. */
+	if (j->pending_writes)
+		j->start_unconfirmed = true;
 	else
 		job_tell_started(j, 0, NULL);
 	job_send_control(j);
 	job_link_update(j);
 }
 
-/* It does not run and never will. */
+/* Ends a job that has not run and never will. May free @j. */
 void job_start_failed(struct job *j, uint32_t status, const char *text)
 {
 	log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
@@ -123,7 +119,7 @@ void job_start_failed(struct job *j, uint32_t status, const char *text)
 	j->state = MOSIX__JOB_STATE__JOB_ENDED;
 	j->status = status << 8;
 	snprintf(j->text, sizeof(j->text), "%s", text ? text : "");
-	job_wait_answer(j);
+	job_waiters_notify(j);
 	job_forget(j);
 }
 
@@ -143,7 +139,7 @@ int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m)
 	}
 	node_take_load(n, m->load);
 	if (!m->error && !m->exec_error) {
-		/* If there was no link when it was sent there, this is the first that is heard. */
+		/* The node's CPU was unknown if there was no link when the job was placed. */
 		if (n)
 			(void)job_note_cpu(j, node_info(n));
 		job_started(j);
@@ -183,11 +179,10 @@ void jobs_link_failed(struct node *n)
 	char text[ERR_MAX];
 	struct job *j, *tmp;
 
-	snprintf(text, sizeof(text),
-		 "%s cannot be reached%s%.300s (mosixctl nodes shows what can be)",
+	snprintf(text, sizeof(text), "%s cannot be reached%s%.300s (see mosixctl nodes)",
 		 node_title(n->d, n->number), n->problem[0] ? ": " : "", n->problem);
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
-		/* Of one that has left over an earlier link nothing is certain. */
+		/* A GuestStart that went over an earlier link may have arrived. */
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
 		    j->start_epoch != node_epoch(n))
 			continue;
@@ -196,20 +191,19 @@ void jobs_link_failed(struct node *n)
 	}
 }
 
-/* ------------------------------------------------------------------ asking for it */
+/* ------------------------------------------------------------------ the request */
 
 static int check_room(const struct client *c, struct err *e)
 {
 	if (jobs_count(c->d) >= JOBS_MAX)
-		return err_set(e, -EAGAIN, "This node has %u jobs, which is all it can have",
-			       JOBS_MAX);
+		return err_set(e, -EAGAIN, "This node has reached its limit of %u jobs", JOBS_MAX);
 	if (c->uid && jobs_count_user(c->d, c->uid) >= JOBS_PER_USER)
-		return err_set(e, -EAGAIN, "You have %u jobs, which is all that a user can have",
+		return err_set(e, -EAGAIN, "You have reached the limit of %u jobs per user",
 			       JOBS_PER_USER);
 	return 0;
 }
 
-/* The other half of the user's share is left to his connections. */
+/* Limits starting jobs to half of the user's memory share; connections need the other half. */
 static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct err *e)
 {
 	size_t max = c->share->memory.max / 2;
@@ -223,20 +217,20 @@ static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct e
 		       max >> 20);
 }
 
-/* Decisions want to know whom they are about. */
+/* Numbers the job. This precedes placement, because a decision names its job. */
 static int set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 {
 	uint64_t seq;
 	int r;
 
-	r = seq_next(&d->jobs->job_seq, &seq);
+	r = seq_next(&d->jobs->job_numbers, &seq);
 	if (r == 0 && seq > UINT32_MAX)
 		r = -EOVERFLOW;
 	if (r == 0) {
 		spec->job = jobid_make(d->config.self, (uint32_t)seq);
 		r = jobs_find(d, spec->job) ? -EEXIST : 0;
 	}
-	return r < 0 ? err_sys(e, r, "Cannot number the job (see /var/lib/mosix)") : 0;
+	return r < 0 ? err_sys(e, r, "Cannot allocate a job number (see /var/lib/mosix)") : 0;
 }
 
 static struct job *new_job(struct client *c, Mosix__JobStart *m, const struct node *n,
@@ -286,13 +280,13 @@ static int send_start(struct job *j)
 	m.placed = j->placed && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
 	r = checkpoint_send_start(j, &m);
-	/* One that may be refused is sent again, elsewhere. */
+	/* Keep the arguments of a job that may be refused, to send them to another node. */
 	if (!m.placed)
 		free_args(j);
 	return r;
 }
 
-static void start_failed(struct job *j, int r)
+static void on_send_failed(struct job *j, int r)
 {
 	struct err e;
 
@@ -302,7 +296,7 @@ static void start_failed(struct job *j, int r)
 	job_end(j, NULL, e.text);
 }
 
-static void on_settled(struct mosixd *d, uint64_t job, uint64_t gen)
+static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 {
 	struct job *j = jobs_find(d, job);
 	int r;
@@ -311,18 +305,19 @@ static void on_settled(struct mosixd *d, uint64_t job, uint64_t gen)
 		return;
 	r = send_start(j);
 	if (r < 0)
-		start_failed(j, r);
+		on_send_failed(j, r);
 }
 
-/* To another node not before that knows what was changed here. */
+/* Another node must first see the earlier changes to this node's files (daemon/mfs/barrier.h). */
 int job_send_start(struct job *j)
 {
-	if (j->copy.node != j->d->config.self && mfs_settle(j->d, on_settled, j->id, j->copy.gen))
+	if (j->copy.node != j->d->config.self &&
+	    mfs_settle(j->d, on_barrier_passed, j->id, j->copy.gen))
 		return 0;
 	return send_start(j);
 }
 
-void job_limit_start(struct job *j)
+void job_arm_start_timeout(struct job *j)
 {
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
 	if (j->spec->restore_file)
@@ -332,7 +327,7 @@ void job_limit_start(struct job *j)
 	ev_timer_start(j->d->loop, &j->start_timer);
 }
 
-/* Everything that can be refused is, before there is a record. NULL with a sentence. */
+/* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */
 static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balance_decision *dec,
 			      struct err *e)
 {
@@ -358,7 +353,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 		job_drop(j);
 		return NULL;
 	}
-	job_count_bytes(j, args_bytes(j->spec));
+	job_charge_bytes(j, args_bytes(j->spec));
 	return j;
 }
 
@@ -382,9 +377,9 @@ void job_start(struct client *c, Mosix__JobStart *m)
 		job_start_failed(j, EXIT_FAILED, e.text);
 		return;
 	}
-	job_note_place(j, &dec);
-	job_limit_start(j);
+	job_note_placement(j, &dec);
+	job_arm_start_timeout(j);
 	r = job_send_start(j);
 	if (r < 0)
-		start_failed(j, r);
+		on_send_failed(j, r);
 }

@@ -2,12 +2,12 @@
 /* Lists the messages and events to which a job's home reacts (daemon/base/events.h). */
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
-#include "daemon/home/jobs.h"
+#include "daemon/home/jobs_priv.h"
 
 static void mark_links(struct mosixd *d)
 {
 	if (d->jobs) /* NULL while the daemon starts */
-		jobs_mark_nodes(d);
+		jobs_mark_links(d);
 }
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)

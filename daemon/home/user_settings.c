@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a user says of a running job: lock, freeze. It is written down here, at home, and told to
- * the node where the job runs, again whenever that may not know it.
+ * Handles a user's settings for a running job, such as lock and freeze. Home records them and sends
+ * them to the job's node, again whenever that node may lack them. The receiver is
+ * daemon/guests/user_settings.c.
  */
 #include "daemon/home/jobs_priv.h"
 
@@ -36,7 +37,7 @@ static void send_control(const struct job *j, bool frozen)
 	m.job_class = s->job_class;
 	m.has_age_ms = true;
 	m.age_ms = (uint64_t)(clock_usec() - j->born_usec) / 1000;
-	/* Where there is no link, it is sent when that is up again. */
+	/* If the link is down, home sends the settings again when it comes up. */
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_CONTROL, &m.base);
 }
 
@@ -73,7 +74,7 @@ int job_lock(struct job *j, bool on, struct err *e)
 	r = job_save(j);
 	if (r < 0) {
 		j->spec->lock = before;
-		return err_sys(e, r, "Cannot write down the lock of job %s (see /run/mosix)",
+		return err_sys(e, r, "Cannot record the lock of job %s (see /run/mosix)",
 			       jobid_str(j->id).s);
 	}
 	if (on && j->moving)
@@ -92,13 +93,13 @@ int job_freeze(struct job *j, bool on, struct err *e)
 		return job_not_found(j, e);
 
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed)
-		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
+		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	j->frozen = on;
 	r = job_save(j);
 	if (r < 0) {
 		j->frozen = before;
-		return err_sys(e, r, "Cannot write down that job %s is %s (see /run/mosix)", id.s,
-			       on ? "frozen" : "to go on");
+		return err_sys(e, r, "Cannot record that job %s is %s (see /run/mosix)", id.s,
+			       on ? "frozen" : "continued");
 	}
 	log_info("Job %s is %s", id.s, on ? "frozen" : "continued");
 	job_send_control(j);
