@@ -1,7 +1,7 @@
 #!/bin/bash
-# What a process has besides memory and files (priorities, limits, scores, capabilities, …) is the same after a
-# move, and on nodes whose mosixd has other settings of its own.
-# everyday: priorities, limits, scores, capabilities of processes stay the same
+# Checks that process attributes (priorities, limits, scores, capabilities, …) are the same after a move or a remote
+# start, even if the other node's mosixd runs with different attributes.
+# everyday: priorities, limits, scores and capabilities of processes survive a move
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2
@@ -28,14 +28,14 @@ prepare() {
 	lab sh n2 sh -c 'systemctl daemon-reload; systemctl restart mosixd'
 	wait_for 20 lab sh n1 mosixctl nodes
 }
-try_or_end "mosixd of n2 has settings of its own" prepare
+try_or_end "mosixd of n2 runs with unusual process attributes" prepare
 
-# first, second: what the program has printed before and after "go"
+# first FILE, second FILE: print the program's output from before and from after "go"
 first() { awk '/^all$/ { exit } { print }' "$1"; }
 second() { sed '1,/^all$/d' "$1"; }
 shown() { lab sh n1 grep -q '^all$' "$job_base/work/$1/out"; }
 
-moved() { # [own]
+keeps_attributes() { # [own]
 	set -- "${1:-}"
 	job_dir "same$1"
 	job_start "same$1" -n n1 -- "$job_base/payload/attributes.py $1"
@@ -46,10 +46,10 @@ moved() { # [own]
 	lab pull n1 "$job_base/work/same$1/out" "$test_tmp/out$1"
 	diff <(first "$test_tmp/out$1"; echo all) <(second "$test_tmp/out$1")
 }
-try "a job that moves there keeps what it had" moved
-try "... also what it has changed itself" moved own
+try "a job that moves to n2 keeps its attributes" keeps_attributes
+try "a job keeps the attributes that it has changed itself" keeps_attributes own
 
-started() {
+starts_with_home_attributes() {
 	job_dir there
 	lab sh -u "$job_user" n1 touch work/there/go
 	job_start there -n n2 -- "$job_base/payload/attributes.py"
@@ -57,7 +57,7 @@ started() {
 	lab pull n1 "$job_base/work/there/out" "$test_tmp/there"
 	diff <(first "$test_tmp/out") <(first "$test_tmp/there")
 }
-try "a job that is started there has the same as at home" started
+try "a job that starts on n2 has the same attributes as at home" starts_with_home_attributes
 
 personality() {
 	job_dir old
@@ -67,4 +67,4 @@ personality() {
 	lab sh n1 mosixctl kill "$(job_id old)"
 	wait_for 10 job_ended old
 }
-try "what cannot come along is said" personality
+try "a job under setarch cannot move, and explain says why" personality

@@ -1,8 +1,10 @@
 # shellcheck shell=bash disable=SC2154
-# balance.sh - a cluster whose nodes have a quarter of a CPU each, and jobs that compute on it. Needs lib.sh and
-# jobs.sh. What looks at it costs the nodes nothing (lab sh -x): it would weigh as much as a job.
+# balance.sh - helpers for tests of load balancing: start CPU-bound jobs and find out where they run. Needs lib.sh and
+# jobs.sh. The nodes may have only a quarter of a CPU each, so queries run outside their limits (lab sh -x); otherwise a
+# query would add as much load as a job.
 
-# spin_install: /home/alice/spin and /home/alice/grow on n1, compiled where there are processors
+# spin_install: installs /home/alice/spin and /home/alice/grow on n1; compiles them in the build root, which has all
+# CPUs
 spin_install() {
 	local p
 	for p in spin grow; do
@@ -14,7 +16,7 @@ spin_install() {
 	lab sh -u "$job_user" n1 mkdir -p work
 }
 
-# configure TEXT: as mosixd.conf of every node, until the test ends
+# configure TEXT: makes TEXT the mosixd.conf of every node until the test ends
 configure() {
 	local n
 	on_exit "each_node_up sh -c 'rm -f /etc/mosix/mosixd.conf; systemctl restart mosixd' >/dev/null 2>&1"
@@ -24,8 +26,8 @@ configure() {
 	done
 }
 
-# run_jobs NAME COUNT COMMAND...: NAME1 … NAMEn in the background, as alice on n1, all at once; their output
-# and exit status in work/NAMEi.out, .err, .rc
+# run_jobs NAME COUNT COMMAND...: starts jobs NAME1 … NAMEn at once in the background, as alice on n1. Their output and
+# exit status go to work/NAMEi.out, .err and .rc.
 run_jobs() {
 	local name=$1 count=$2
 	shift 2
@@ -36,7 +38,7 @@ run_jobs() {
 		done' - "$name" "$count" "$@" >/dev/null 2>&1
 }
 
-# where NAME…: the nodes of jobs of n1, by name; of all if none is named. Fails if there is none of that name.
+# where [NAME...]: prints the node of each named job of n1, or of all its jobs. Fails if a name is unknown.
 where() {
 	jobs_json | python3 -c '
 import json, sys
@@ -49,7 +51,7 @@ moves() { jobs_json | python3 -c '
 import json, sys
 print(sum(r["moves"] for r in json.load(sys.stdin)["jobs"]))'; }
 
-# spread COUNT LOW HIGH NODE...: there are COUNT jobs, and each of these nodes has LOW to HIGH of them
+# spread COUNT LOW HIGH NODE...: succeeds if there are COUNT jobs and each NODE has LOW to HIGH of them
 spread() {
 	jobs_json | python3 -c '
 import collections, json, sys

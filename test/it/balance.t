@@ -1,9 +1,9 @@
 #!/bin/bash
-# Eight small nodes balance themselves: jobs that all start on one spread over all, and settle again when there is
-# new load, a node dies, one joins, one is drained; what they compute is right. Many jobs at once do not all
-# go to the same node, equal jobs stay where they are, and a cluster that is cut in two goes on in both halves.
+# Checks load balancing on eight small nodes. Jobs that all start on one node spread over all, and rebalance after new
+# load and when a node dies, joins or is drained; their results stay correct. Jobs started at once do not all go to the
+# same node, equal jobs stay where they are, and jobs keep running in both halves of a partition.
 # time limit: 1500 s
-# campaign: eight nodes balance themselves for minutes: new load, a dead, a joining and a drained node, herds, a partition
+# campaign: eight nodes balance for minutes: new load; a node dies, joins, is drained; bursts of jobs; a partition
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -12,7 +12,7 @@
 . "${0%/*}/balance.sh"
 lab_need 8 --cpu 25
 on_exit "kill_jobs >/dev/null 2>&1"
-grace=6 # seconds that jobs outlive a dead node
+grace=6 # seconds for which jobs outlive a dead node
 
 prepare() {
 	spin_install
@@ -20,18 +20,18 @@ prepare() {
 grace = $grace"
 	wait_for 30 links_up
 }
-try_or_end "programs and configuration" prepare
+try_or_end "the programs are installed and the nodes configured" prepare
 
 # ---------------------------------------------------------------- spreading
 
-sixteen() {
+sixteen_jobs_spread() {
 	local start
 	start=$(now_ms)
 	run_jobs spin 16 /home/alice/spin
 	wait_for 60 spread 16 1 3 1 2 3 4 5 6 7 8
-	echo "# two on each node, or one more or less, after $(($(now_ms) - start)) ms"
+	echo "# 1 to 3 jobs on each node after $(($(now_ms) - start)) ms"
 }
-try_or_end "16 jobs started on n1 spread over eight nodes" sixteen
+try_or_end "16 jobs started on n1 spread over eight nodes" sixteen_jobs_spread
 
 new_load() {
 	lab sh n3 sh -c 'for i in 1 2 3; do systemd-run -q --unit owner$i sh -c "while :; do :; done"; done'
@@ -48,7 +48,7 @@ lost_are_reported() { # NAME...
 	done
 }
 
-# Exactly the jobs that were there are lost.
+# Exactly the jobs that ran on the dead node are lost.
 node_dies() {
 	local lost left name
 	jobs_json >"$test_tmp/before"
@@ -57,7 +57,7 @@ node_dies() {
 import json, sys
 print(*(r["name"] for r in json.load(open(sys.argv[1]))["jobs"] if r["node"] == 4))' "$test_tmp/before")
 	left=$((16 - $(wc -w <<<"$lost")))
-	echo "on n4 were: $lost"
+	echo "jobs on n4: $lost"
 	[ -n "$lost" ]
 	# shellcheck disable=SC2086
 	wait_for $((2 * grace + 40)) lost_are_reported $lost
@@ -67,7 +67,7 @@ print(*(r["name"] for r in json.load(open(sys.argv[1]))["jobs"] if r["node"] == 
 	wait_for 60 spread $left 1 4 1 2 3 5 6 7 8
 	echo $left >"$test_tmp/left"
 }
-try "the jobs of a node that dies are reported, and no other" node_dies
+try "only the jobs of a dead node are reported as lost" node_dies
 
 node_joins() {
 	lab start n4
@@ -82,14 +82,14 @@ drained() {
 	lab sh n1 mosixctl undrain n5
 	wait_for 90 spread "$(cat "$test_tmp/left")" 1 3 1 2 3 4 5 6 7 8
 }
-try "a node that is drained is left by all, and taken again" drained
+try "all jobs leave a drained node, and jobs return after undrain" drained
 
-all_right() {
+results_are_correct() {
 	local name names
 	names=$(jobs_json | python3 -c '
 import json, sys
 print(*(r["name"] for r in json.load(sys.stdin)["jobs"]))')
-	assert_eq "$(wc -w <<<"$names")" "$(cat "$test_tmp/left")" "jobs that are left"
+	assert_eq "$(wc -w <<<"$names")" "$(cat "$test_tmp/left")" "remaining jobs"
 	echo "moves: $(moves)"
 	kill_jobs -TERM
 	for name in $names; do
@@ -99,12 +99,12 @@ print(*(r["name"] for r in json.load(sys.stdin)["jobs"]))')
 	done
 	(cd "$test_tmp" && python3 "$test_dir/spin_check.py" spin*.out)
 }
-try "what they computed is right, through all moves" all_right
+try "the results of the jobs are correct after all moves" results_are_correct
 kill_jobs >/dev/null 2>&1
 
 # ---------------------------------------------------------------- herds and ping-pong
 
-# most_on HOME...: the largest number of jobs that one node has, of these homes, and how many there are
+# most_on HOME...: prints the largest number of jobs on one node and the total, counting the jobs of these homes
 most_on() {
 	local n
 	for n; do lab sh -x "$n" mosixctl ps --all --json; done | python3 -c '
@@ -121,7 +121,7 @@ while text[at:].strip():
 print(max(on.values(), default=0), len(seen))'
 }
 
-# 50 at once from four nodes: 6.25 would be everyone's share.
+# Four nodes start 50 jobs at once; an equal share is 6.25 jobs per node.
 herd() {
 	local n pids=() most all highest=0 begin
 	for n in 1 2 3 4; do
@@ -137,7 +137,7 @@ herd() {
 	done
 	wait "${pids[@]}"
 	echo "at most $highest on one node"
-	assert_between "$highest" 7 12 "the most jobs that a node has"
+	assert_between "$highest" 7 12 "largest number of jobs on one node"
 }
 herd_ends() {
 	local n
@@ -156,38 +156,38 @@ one_on_each() { # COMMAND...
 		lab sh -u alice n1 mosix-run -d -J "equal$i" -n "n$i" "$@"
 	done
 	wait_for 30 spread 8 1 1 1 2 3 4 5 6 7 8
-	sleep $((minutes * 60)) # how long it is right is what is tested
+	sleep $((minutes * 60)) # the test is that nothing moves for this long
 }
-equal() {
+equal_jobs_stay() {
 	one_on_each ./spin
-	assert_eq "$(moves) $(where)" "0 1 2 3 4 5 6 7 8" "moves and places after a time of equal load"
+	assert_eq "$(moves) $(where)" "0 1 2 3 4 5 6 7 8" "moves and nodes after equal load"
 }
-try "eight equal jobs on eight nodes stay where they are for $minutes min" equal
+try "eight equal jobs on eight nodes stay where they are for $minutes min" equal_jobs_stay
 kill_jobs >/dev/null 2>&1
 
-# Each computes for 0.6 to 1 s of every second, as chance will have it.
-noisy() {
+# Each job computes for a random 0.6 to 1 s of every second.
+swinging_load() {
 	# shellcheck disable=SC2016
 	one_on_each bash -c 'while :; do
 			ms=$((600 + RANDOM % 400)) end=$((${EPOCHREALTIME/./} + ms * 1000))
 			while [ ${EPOCHREALTIME/./} -lt $end ]; do :; done
 			sleep "$(printf 0.%03d $((1000 - ms)))"
 		done'
-	assert_eq "$(where | wc -w)" 8 "jobs that are there"
+	assert_eq "$(where | wc -w)" 8 "number of jobs"
 	assert_between "$(moves)" 0 "$minutes" "moves in $minutes min of load that swings by a fifth"
 }
-try "... and move at most once a minute if what each needs swings by a fifth" noisy
+try "jobs whose load swings by a fifth move at most once a minute" swinging_load
 kill_jobs >/dev/null 2>&1
 
 # ---------------------------------------------------------------- a cluster in two halves
 
-halves_seen() { # STATE: each node sees its own half alive, and the other one like that
+halves_seen() { # STATE: each node sees its own half as alive and the other half as STATE
 	local n own="alive alive alive alive" other="$1 $1 $1 $1"
 	for n in 1 2 3 4; do
 		[ "$(states n$n)" = "$own $other" ] && [ "$(states n$((n + 4)))" = "$other $own" ] || return
 	done
 }
-copies() { # of all jobs, on all nodes
+copies() { # lists the copies of all jobs on all nodes
 	local n
 	for n in 1 2 3 4 5 6 7 8; do
 		lab sh -x n$n find /sys/fs/cgroup -path '*/jobs/1.*' -type d -name '1.*'
@@ -197,7 +197,7 @@ heal() {
 	local n
 	for n in 1 2 3 4 5 6 7 8; do lab net n$n heal; done
 }
-ran_on() { # NODE NAME: CPU time there, ms
+ran_on() { # NODE JOB: prints the job's CPU time on NODE in ms
 	lab sh -x "$1" sh -c 'awk "/^usage_usec/ { print int(\$2 / 1000) }" $(find /sys/fs/cgroup -path "*/jobs/$0.*/cpu.stat")' "$2"
 }
 
@@ -206,7 +206,7 @@ partition() {
 	on_exit heal
 	each_node_up sh -c 'sed -i "s/^grace.*/grace = 120/" /etc/mosix/mosixd.conf; systemctl restart mosixd'
 	wait_for 30 links_up
-	# They are locked: what looks at the nodes all the time is load, too, and none is to move for it.
+	# Lock the jobs: the test's polling is load too, and must not make a job move.
 	for i in 1 2 3 4 5 6 7 8; do
 		lab sh -u alice n1 sh -c "cd work && rm -f half$i.rc && { mosix-run -L -J half$i -n n$i /home/alice/spin >half$i.out; echo \$? >half$i.rc; } 2>&1 >/dev/null" &
 	done
@@ -217,17 +217,17 @@ partition() {
 	lab split n1 n2 n3 n4
 	wait_for 30 halves_seen dead
 	took=$(($(now_ms) - start))
-	echo "# both halves knew after $took ms (looking takes a while, too)"
+	echo "# both halves noticed after $took ms (including the time to poll)"
 	for i in 1 2 3 4 5 6 7 8; do before[i]=$(ran_on n$i "${ids[i]}"); done
-	sleep $((60 - took / 1000)) # how long it is cut
+	sleep $((60 - took / 1000)) # the partition lasts a minute
 	halves_seen dead
 	for i in 1 2 3 4 5 6 7 8; do
-		assert_between "$(($(ran_on n$i "${ids[i]}") - before[i]))" 100 60000 "ms that half$i has computed meanwhile"
+		assert_between "$(($(ran_on n$i "${ids[i]}") - before[i]))" 100 60000 "CPU ms of half$i during the partition"
 	done
 	heal
 	start=$(now_ms)
 	wait_for 30 halves_seen alive
-	echo "# and again after $(($(now_ms) - start)) ms"
+	echo "# both halves saw each other again after $(($(now_ms) - start)) ms"
 	wait_for 30 links_up
 	assert_eq "$(copies)" "$(cat "$test_tmp/copies")" "copies of jobs"
 	kill_jobs -TERM
@@ -238,4 +238,4 @@ partition() {
 	done
 	(cd "$test_tmp" && python3 "$test_dir/spin_check.py" half*.out)
 }
-try "cut in two halves for a minute, all jobs go on, once each" partition
+try "during a partition of a minute all jobs keep running, one copy each" partition

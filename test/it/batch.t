@@ -1,5 +1,5 @@
 #!/bin/bash
-# mosix-batch: each line a job; order, state, failures, retries, ^C
+# Checks mosix-batch, which runs each line as a job: order of output, state file, failures, retries and ^C.
 # everyday: mosix-batch: order, state, failures, retries, ^C
 # time limit: 300 s
 . "${0%/*}/lib.sh"
@@ -8,7 +8,7 @@ lab_need 4
 
 on_n1() { lab sh -u alice n1 "$@"; }
 
-# batch OPTION...: on the lines of standard input; its output in $test_tmp/out and err
+# batch OPTION...: runs mosix-batch on the lines of standard input; output goes to $test_tmp/out and err
 batch() { on_n1 mosix-batch "$@" >"$test_tmp/out" 2>"$test_tmp/err"; }
 
 all_lines() {
@@ -16,7 +16,7 @@ all_lines() {
 	assert_eq "$(sort -n -k2 "$test_tmp/out")" "$(seq 16 | sed 's/^/out /')" "standard output"
 	assert_eq "$(sort -n -k2 "$test_tmp/err")" "$(seq 16 | sed 's/^/err /')" "standard error"
 }
-try "all lines run, and what they write arrives" all_lines
+try "all lines run, and their output arrives" all_lines
 
 in_order() {
 	on_n1 rm -f last
@@ -24,7 +24,7 @@ in_order() {
 		'echo >last; echo four' | batch -k -j 4
 	assert_eq "$(tr '\n' ' ' <"$test_tmp/out")" 'one two three four '
 }
-try "with --keep-order in the order of the lines" in_order
+try "--keep-order prints output in the order of the lines" in_order
 
 to_directory() {
 	on_n1 rm -rf results
@@ -32,7 +32,7 @@ to_directory() {
 	assert_eq "$(on_n1 sh -c 'cat results/1.out; cat results/3.err; ls results | wc -l')" "$(printf 'a\n/home/alice\nc\n4')"
 	assert_eq "$(cat "$test_tmp/out" "$test_tmp/err")" ""
 }
-try "with --output a file for each" to_directory
+try "--output writes separate files for each line" to_directory
 
 failures() {
 	assert_status 1 eval "printf '%s\n' true 'exit 3' 'kill -9 \$\$' true | batch"
@@ -45,7 +45,7 @@ failures() {
 	assert_status 125 eval "echo true | on_n1 env MOSIX_CONTROL=/run/nothing mosix-batch"
 	assert_status 0 eval ": | batch"
 }
-try "exit statuses, and what is said of failures" failures
+try "exit statuses and messages of failures" failures
 
 summary() {
 	assert_status 1 eval "printf '%s\n' true 'exit 3' 'echo x >/dev/null' | batch --json -o results"
@@ -57,7 +57,7 @@ summary() {
 		assert (f["line"], f["status"], f["command"], f["lost"]) == (2, 3, "exit 3", False), f
 	PY
 }
-try "a summary in JSON" summary
+try "--json prints a summary" summary
 
 fails_fast() {
 	on_n1 rm -f fast
@@ -66,20 +66,20 @@ fails_fast() {
 	on_n1 test ! -e fast
 	wait_for 5 eval '[ -z "$(lab sh n1 mosixctl ps --all | tail -n +2)" ]'
 }
-try "--fail-fast ends the others" fails_fast
+try "--fail-fast ends the other lines" fails_fast
 
-resumed() {
+resumes_from_state() {
 	on_n1 sh -c 'rm -f state done; printf "%s\n" "echo a >>done" "echo b >>done" "[ -e ready ] && echo c >>done" "echo b >>done" >lines'
 	on_n1 rm -f ready
 	assert_status 1 batch -j 1 -s state lines
 	assert_eq "$(on_n1 cat 'done' | tr '\n' ' ')" 'a b b '
-	# cut in the middle of a record, as by a crash: that line runs again
+	# Cut the last record in the middle, as a crash would: its line runs again.
 	on_n1 sh -c 'truncate -s -3 state; touch ready'
 	batch -j 1 -s state lines
 	assert_eq "$(on_n1 cat 'done' | tr '\n' ' ')" 'a b b c b '
 	batch -s state lines
 	assert_eq "$(on_n1 cat 'done' | wc -l)" 5
-	# moved lines are known again, changed ones are not
+	# Lines that have moved are recognised; changed lines run again.
 	on_n1 sh -c 'printf "%s\n" "echo new >>done" "echo b >>done" "echo changed >>done" "echo b >>done" "[ -e ready ] && echo c >>done" >lines'
 	batch -j 1 -s state lines
 	assert_match "$(cat "$test_tmp/err")" '^mosix-batch: 1 lines that were done before are not there'
@@ -87,10 +87,10 @@ resumed() {
 	assert_status 125 batch -s lines lines
 	assert_eq "$(on_n1 mosix-batch -s state -d lines)" ""
 }
-try "--state: a rerun does what is not done" resumed
+try "--state: a rerun runs only the unfinished lines" resumes_from_state
 
-# kill -9 in the middle: what was noted is not run again, all else is.
-killed() {
+# After kill -9, a rerun skips the lines that the state file records and runs all others.
+resumes_after_kill() {
 	on_n1 sh -c 'rm -f state done ready; for i in 1 2 3 4 5 6; do
 		echo "[ $i -lt 3 ] || while [ ! -e ready ]; do sleep 0.1; done; echo $i >>done"
 	done >lines
@@ -106,7 +106,7 @@ killed() {
 	assert_eq "$(on_n1 cat 'done' | wc -l)" 6
 	lab sh n1 sh -c 'rm -rf /tmp/mosix-batch.*'
 }
-try "after kill -9 a rerun does the rest" killed
+try "after kill -9 a rerun does the rest" resumes_after_kill
 
 lost_batch() {
 	on_n1 mosix-batch -j 1 -R "$1" -r n3 -v lines </dev/null >"$test_tmp/out" 2>"$test_tmp/err"
@@ -122,10 +122,10 @@ lost() {
 	assert_eq "$status" "$2"
 	assert_match "$(cat "$test_tmp/err")" "$3"
 }
-try "a lost line has failed" lost 0 1 'line 1 is lost: '
-try "with --retry it is started again" lost 1 0 'line 1 is started again: '
+try "a line whose job is lost counts as failed" lost 0 1 'line 1 is lost: '
+try "--retry restarts a line whose job is lost" lost 1 0 'line 1 is started again: '
 
-# typed SIGNAL-COUNT: ^C on the terminal of a batch that runs
+# interrupted COUNT: types ^C COUNT times on the terminal of a running batch
 interrupted() {
 	cat >"$test_tmp/ctrl-c.py" <<-'PY'
 		import os, pty, sys, time
@@ -165,10 +165,10 @@ interrupted() {
 	lab push n1 "$test_tmp/ctrl-c.py" /home/alice/ctrl-c.py
 	on_n1 timeout 200 python3 ctrl-c.py "$1"
 }
-try "^C starts no more lines" interrupted 1
+try "after ^C no more lines start" interrupted 1
 try "a second ^C ends the jobs" interrupted 2
 
-ended() {
+jobs_end_with_batch() {
 	on_n1 sh -c 'printf "%s\n" "echo \$\$ >pid1; sleep 100" "sleep 100" >lines; rm -f pid1; mosix-batch lines & echo $! >pid; wait' &
 	wait_for 20 on_n1 test -s pid1
 	on_n1 sh -c 'kill -9 $(cat pid)'
@@ -176,5 +176,5 @@ ended() {
 	wait
 	on_n1 sh -c '! ls -d /tmp/mosix-batch.* 2>/dev/null' || lab sh n1 sh -c 'rm -rf /tmp/mosix-batch.*'
 }
-try "jobs do not outlive it" ended
+try "jobs do not outlive mosix-batch" jobs_end_with_batch
 try "nothing is left" wait_for 10 no_leftovers

@@ -1,6 +1,6 @@
 #!/bin/bash
-# mosixctl checkpoint, mosix-run --restore and --checkpoint-every.
-# everyday: jobs are saved and restored; bad files, other users and failures are refused
+# Checks saving and restoring jobs: mosixctl checkpoint, mosix-run --restore and --checkpoint-every.
+# everyday: jobs are saved and restored; bad files and other users are refused; a failed checkpoint harms no job
 # campaign: more rounds for a job whose memory changes in every way
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -32,11 +32,11 @@ restored() { # FROM TO
 	ledger_ends_well 1
 	files_are "out saved"
 }
-try "a job goes on after a checkpoint at home, and again from there on another node" restored n1 n2
-try "... and the other way round" restored n2 n1
+try "a job continues after a checkpoint at home, and can be restored on another node" restored n1 n2
+try "a job saved on another node can be restored at home" restored n2 n1
 
-# storm checks each of its pages.
-stormy() {
+# payload/storm verifies each of its pages.
+changing_memory() {
 	local i rounds=1
 	! campaign || rounds=10
 	new_directory
@@ -51,7 +51,7 @@ stormy() {
 	here mosixctl wait "$job"
 	assert_eq "$(here cat out)" $'begun\nbad 0'
 }
-try "memory that changes in every way comes back right" stormy
+try "memory that changes in every way is restored correctly" changing_memory
 
 shared_memory() {
 	new_directory
@@ -69,7 +69,7 @@ shared_memory() {
 }
 try "a series holds only the changes of shared memory, too" shared_memory
 
-for_scripts() {
+json_and_options() {
 	ledger_start 4
 	wait_for 20 here sh -c 'mosixctl checkpoint --json "$0" saved >said' "$job"
 	here python3 -c '
@@ -83,7 +83,7 @@ assert 0 < said["downtime_usec"] <= said["total_usec"], said'
 	refused '--recover needs --detach' here mosix-run --checkpoint-every 1m --recover true
 	refused '--restore takes no program' here mosix-run --restore saved true
 }
-try "--json describes a checkpoint, and options that do not fit together are refused" for_scripts
+try "--json describes a checkpoint, and conflicting options are refused" json_and_options
 
 locked() { # FROM TO
 	new_directory
@@ -98,9 +98,9 @@ locked() { # FROM TO
 	kill_job
 }
 try "a job keeps its exclusive lock, and has it again after a restore" locked n1 n2
-try "... also if it was saved on another node" locked n2 n1
+try "a job saved on another node has its exclusive lock after a restore" locked n2 n1
 
-mixed() {
+threads_and_children() {
 	new_directory
 	job_start "$name" -n 2 -- "../../payload/allsorts 1000000"
 	job=$(job_id "$name")
@@ -114,9 +114,9 @@ mixed() {
 	assert_eq "$(here sh -c 'tail -n +2 out | grep -Fxf again')" "$(here cat again)"
 	assert_eq "$(here grep -c . again)" 20
 }
-try "threads, children, timers and pipes go on where they were" mixed
+try "threads, children, timers and pipes continue where they were saved" threads_and_children
 
-piped() {
+piped_input() {
 	new_directory
 	here sh -c "seq 300000 | mosix-run -J $name sh -c 'read a; touch ready; until [ -e stop ]; do sleep 0.1; done; cksum' >out" &
 	wait_for 20 here test -e ready
@@ -128,10 +128,10 @@ piped() {
 	here rm stop
 	refused 'give it the same input again' here mosix-run --restore saved </dev/null
 }
-try "a restored job skips the input that it has read, and fails without it" piped
+try "a restored job skips the input that it has read, and fails without it" piped_input
 
 on_terminal() { here script -qec "$1" /dev/null; }
-typed() {
+terminal_job() {
 	new_directory
 	{
 		echo first
@@ -147,7 +147,7 @@ typed() {
 	assert_match "$(echo third | on_terminal 'mosix-run -n 2 --restore saved')" 'first\+third'
 	refused 'restore it on one' here mosix-run --restore saved
 }
-try "a job on a terminal goes on on another one" typed
+try "a job saved on a terminal continues on another terminal" terminal_job
 
 series() {
 	local last base
@@ -171,7 +171,7 @@ series() {
 }
 try "a series holds only changes, also after a move, and keeps what --keep needs" series
 
-# As after a crash: saved.2 is complete, but the link still points to saved.1.
+# Simulates a crash: saved.2 is complete, but the link still points to saved.1.
 stale_link() {
 	ledger_start 24 --checkpoint-every 1h --checkpoint-file saved --keep 2
 	save
@@ -183,11 +183,11 @@ stale_link() {
 	restore saved
 	ledger_ends_well 1
 }
-try "... and the base of each member that it keeps" stale_link
+try "a series keeps the base of each checkpoint that it keeps" stale_link
 
 # ---------------------------------------------------------------- refusals
 
-# changed OFFSET: the file "bad" is "saved" with another byte there
+# changed OFFSET: copies "saved" to "bad" and changes the byte at OFFSET
 changed() { here perl -0777 -pe "substr(\$_, $1, 1) ^= chr 2" saved | here sh -c 'cat >bad'; }
 
 bad_files() {
@@ -209,7 +209,7 @@ bad_files() {
 	refused 'only user 1001 can restore it, on node 1' lab sh -u alice n2 mosix-run --restore /tmp/saved
 	each_node_up rm -f /tmp/saved
 }
-try "a checkpoint that is changed, cut off, newer, or another's is refused" bad_files
+try "a checkpoint that is changed, truncated, of a newer format or of another user is refused" bad_files
 
 lost_rights() { # NODE
 	local file
@@ -229,8 +229,8 @@ lost_rights() { # NODE
 	here sh -c 'mv roots old && touch roots'
 	refused "$file was replaced by another file after the checkpoint" restore saved -n "$1"
 }
-try "a restore opens no file that the user has lost" lost_rights n1
-try "... on another node neither" lost_rights n2
+try "a restore opens no file that the user may no longer open" lost_rights n1
+try "a restore on another node opens no such file either" lost_rights n2
 
 lost_group() {
 	new_directory
@@ -239,9 +239,9 @@ lost_group() {
 	kill_job
 	refused 'is in group 4242, and you are not' restore saved
 }
-try "... and gives back no group" lost_group
+try "a restore is refused if the user has left one of the job's groups" lost_group
 
-rebuilt() {
+overwritten_program() {
 	new_directory
 	here cp /usr/bin/sleep program
 	job=$(here mosix-run -d ./program 1000)
@@ -250,16 +250,16 @@ rebuilt() {
 	here cp /usr/bin/yes program
 	refused 'program has bad (size|build-ID)' restore saved
 }
-try "a job whose program was overwritten is not restored" rebuilt
+try "a job whose program was overwritten is not restored" overwritten_program
 
-unfit() {
+explains_failure() {
 	new_directory
 	job=$(here mosix-run -d --checkpoint-every 1 sh -c 'mkfifo pipe; exec 3<>pipe; touch ready; exec sleep 1000')
 	wait_for 20 here test -e ready
 	wait_for 20 here sh -c "mosixctl explain $job | grep 'mosix-$job.ckpt every 1 s.* cannot hold the named pipe'"
 	kill_job
 }
-try "explain tells why the checkpoints of a job fail" unfit
+try "explain tells why the checkpoints of a job fail" explains_failure
 
 older_node() {
 	test_number node/checkpoints 0 n3
@@ -273,11 +273,11 @@ older_node() {
 	lab sh n3 sh -c 'rm -r /run/mosix-fail && systemctl restart mosixd'
 	wait_for 30 no_link_down
 }
-try "a node of an older version gets no such job" older_node
+try "a node with an older MOSIX refuses jobs that use checkpoints" older_node
 
 # ---------------------------------------------------------------- failures
 
-bad_places() {
+unwritable_files() {
 	local small
 	ledger_start 4 -n 2
 	small=$job_base/work/$name/small
@@ -291,9 +291,10 @@ bad_places() {
 	lab sh n1 umount -l "$small"
 	ledger_ends_well 0
 }
-try "the job goes on if its checkpoint cannot be written" bad_places
+try "the job goes on if its checkpoint cannot be written" unwritable_files
 
-# disturbed POINT PATTERN COMMAND...: the command runs while a second checkpoint waits at the fail point
+# disturbed POINT PATTERN COMMAND...: runs COMMAND while a second checkpoint waits at the fail point. That checkpoint
+# must fail with a message that matches PATTERN.
 disturbed() {
 	local sum asker
 	save
@@ -306,7 +307,7 @@ disturbed() {
 	wait "$asker"
 	wait_for 20 fails lab sh n2 pgrep -x 'mosix-(store|ckpt)'
 	lab sh n2 rm -r /run/mosix-fail
-	assert_eq "$(here cksum saved)" "$sum" "the checkpoint before"
+	assert_eq "$(here cksum saved)" "$sum" "checksum of the previous checkpoint"
 	job_goes_on "$name"
 }
 

@@ -1,13 +1,13 @@
 #!/bin/bash
-# The migration engine without daemons: ckpt-drive plays guests and arbiter and moves real programs to
-# and fro on one node, through criu, TLS and all. Needs no mosixd.
-# everyday: the migration engine alone: programs move, a fault of each kind is survived
+# Checks the migration engine without mosixd: ckpt-drive plays the guests and the arbiter, and moves real programs back
+# and forth on one node, through criu and TLS.
+# everyday: the migration engine without daemons: programs move, and survive one fault of each kind
 # campaign: more moves, every fault point
 # time limit: 600 s
 . "${0%/*}/lib.sh"
 lab_need 4
 moves=4
-times=1 # how much longer the shorter steps take in a campaign
+times=1 # factor by which a campaign lengthens the short steps
 ! campaign || { moves=20 && times=2; }
 drive=/root/ckpt/ckpt-drive
 
@@ -20,10 +20,10 @@ prepare() {
 	done
 	lab sh n1 sh -c 'cd ckpt && chmod +x ckpt-* *.sh *.py && for p in allsorts forks records storm; do gcc -O2 -D_GNU_SOURCE -pthread -o $p $p.c || exit; done'
 }
-try_or_end "the programs are there" prepare
+try_or_end "the programs are installed" prepare
 
-# moved OPTIONS -- PROGRAM...: what it prints; what the driver says goes to $test_tmp/moves. Memory is copied while the
-# program runs, unless $stops is set.
+# moved OPTIONS -- PROGRAM...: runs PROGRAM under the driver and prints its output; the driver's messages go to
+# $test_tmp/moves. Memory is copied while the program runs, unless $stops is set.
 moved() {
 	lab sh n1 sh -c 'cd /root/ckpt && exec "$0" "$@"' "$drive" ${stops:+-s} "$@" 2>"$test_tmp/moves" || {
 		local status=$?
@@ -32,15 +32,15 @@ moved() {
 	}
 }
 
-# Programs that could end too soon wait for the last move, in bash: dash makes children by vfork(), and criu waits
-# in vain for who is in the middle of that. (Guests choose a better moment.)
+# Programs that could end too soon wait for the last move. They do so in bash: dash uses vfork(), and criu waits in vain
+# for a process that is inside vfork(). (Real guests choose a better moment.)
 until_moved='until [ -e /root/ckpt/moved ]; do sleep 0.02; done'
 
-# committed N, taken_back N: how many moves the driver has made, or taken back
+# committed N, taken_back N: check that the driver has committed, or aborted, N moves
 committed() { assert_eq "$(grep -c ' committed' "$test_tmp/moves")" "$1" "moves"; }
-taken_back() { assert_eq "$(grep -c ' taken back' "$test_tmp/moves")" "$1" "moves taken back"; }
+taken_back() { assert_eq "$(grep -c ' taken back' "$test_tmp/moves")" "$1" "aborted moves"; }
 
-# mostly_committed N: of N moves at least one was made, in a campaign three quarters
+# mostly_committed N: checks that at least one of N moves was committed; in a campaign, three quarters
 mostly_committed() {
 	local made
 	made=$(grep -c ' committed' "$test_tmp/moves") || true
@@ -48,10 +48,10 @@ mostly_committed() {
 	[ "$made" -ge 1 ] && { ! campaign || [ $((made * 4)) -ge $(($1 * 3)) ]; }
 }
 
-# unmoved PROGRAM...: what it prints by itself (with a parent in its own pid namespace)
+# unmoved PROGRAM...: prints the program's output without moves (with a parent in its own pid namespace)
 unmoved() { lab sh n1 sh -c 'cd /root/ckpt && "$@"; exit $?' sh "$@"; }
 
-# same_as_unmoved MOVES COMMAND
+# same_as_unmoved MOVES COMMAND: checks that moves do not change the output of COMMAND
 same_as_unmoved() {
 	unmoved sh -c "$2" >"$test_tmp/want"
 	moved -n "$1" -w 20 -- /bin/bash -c "$2; $until_moved" >"$test_tmp/got"
@@ -69,7 +69,7 @@ memory() {
 	mostly_committed $((2 * times))
 }
 try "64 MiB that change all the time" memory
-stops=1 try "... without a copy while they do" memory
+stops=1 try "64 MiB that change all the time, copied only after the freeze" memory
 
 storm() { # THREADS SECONDS
 	moved -r -n $moves -w 50 -- /bin/bash -c "/root/ckpt/storm $1 $2; $until_moved" >"$test_tmp/got"
@@ -80,16 +80,16 @@ for threads in 3 $(in_campaign 1 16 64); do
 	try "memory that $threads threads map, move, drop, protect and inherit" storm "$threads" $((moves * 2))
 done
 
-# Small processes are treated as large ones: the worker sees what they write, and they get all of their memory
-# late, and are at it at once.
+# as_large COMMAND...: treats small processes as large ones. The worker tracks their writes, and they resume at once and
+# receive all of their memory late.
 as_large() {
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && cd /run/mosix-fail && echo 0 | tee ckpt.late-kib >ckpt.watched-kib'
 	"$@"
 	lab sh n1 rm -r /run/mosix-fail
 }
 if lab sh n1 grep -qa /run/mosix-fail /usr/libexec/mosix/mosix-ckpt; then
-	try "memory that comes while the programs run" as_large storm 16 $((moves * 2))
-	try "... and is taken along again" as_large same_as_unmoved $moves "/root/ckpt/allsorts $((moves * 12))"
+	try "late memory arrives while the programs run" as_large storm 16 $((moves * 2))
+	try "late memory survives further moves" as_large same_as_unmoved $moves "/root/ckpt/allsorts $((moves * 12))"
 fi
 
 forks() {
@@ -115,7 +115,7 @@ aborted() {
 	committed $((moves / 2))
 	taken_back $((moves / 2))
 }
-try "every other move is taken back after both votes" aborted
+try "every other move is aborted after both votes" aborted
 
 shared_files() {
 	assert_eq "$(moved -n $((2 * times)) -w 200 -- /bin/bash -c 'cd /dev/shm && mkdir d && echo one >d/x && ln d/x y &&
@@ -129,14 +129,14 @@ shared_files() {
 try "files in /dev/shm travel" shared_files
 
 other_names() {
-	# a deleted name of a file that has another name; no helper name may stay
+	# The job holds a deleted name of a file that has a second name. No temporary name may remain.
 	assert_eq "$(moved -a 2 -n 2 -w 200 -- /bin/bash -c 'd=$(mktemp -d /root/ckpt/d.XXXXXX) && cd $d && echo x >a && ln a b &&
 		exec 5<a && rm a && { '"$until_moved"'; } && cat <&5 && ls && rm -r $d')" "x
 b"
 	committed 1
 	taken_back 1
 }
-try "a file whose name is gone but has another one" other_names
+try "a file that is open by a deleted name but has a second name" other_names
 
 settings() {
 	assert_eq "$(moved -n $((2 * times)) -w 100 -- /bin/bash -c 'taskset -pc 0 $$ >/dev/null; ionice -c 2 -n 7 -p $$; renice -n 3 $$ >/dev/null
@@ -147,7 +147,7 @@ best-effort: prio 7
 3"
 	committed $((2 * times))
 }
-try "affinity, priorities, and no process number comes twice" settings
+try "affinity and priorities survive moves, and no process ID is reused" settings
 
 priority() {
 	lab sh n1 sh -c 'cd /root/ckpt && exec nice -n -5 ./ckpt-drive -n $1 -w 100 -- /bin/bash -c "$0; nice"' \
@@ -155,7 +155,7 @@ priority() {
 	assert_eq "$(cat "$test_tmp/got")" -5
 	committed "$times"
 }
-try "a priority that only root can give" priority
+try "a priority that only root can set survives moves" priority
 
 no_eintr() {
 	moved -n $((3 * times)) -w 100 -- /usr/bin/python3 -c '
@@ -172,20 +172,20 @@ def sleep(): return libc.usleep(1500000)
 t = [threading.Thread(target=waiter, args=(f,)) for f in (epoll, poll, sleep)]
 [x.start() for x in t]; [x.join() for x in t]
 print(bad)' >"$test_tmp/got"
-	assert_eq "$(cat "$test_tmp/got")" "[]" "system calls that were cut off"
+	assert_eq "$(cat "$test_tmp/got")" "[]" "interrupted system calls"
 	mostly_committed $((3 * times))
 }
-try "system calls that wait are not cut off" no_eintr
+try "blocking system calls are not interrupted" no_eintr
 
-# What is left of a time-out is kept over moves (-a 9), and over those that are taken back (-a 1).
+# The remaining time of a timeout survives committed moves (-a 9) and aborted moves (-a 1).
 timeouts() { # ABORTS
 	assert_eq "$(moved -r -a "$1" -n 5 -w 700 -- /usr/bin/python3 /root/ckpt/timeouts.py | tail -n 1)" "[]" "time-outs"
 	grep -qE ' committed| taken back' "$test_tmp/moves"
 }
-try "time-outs go on over moves" timeouts 9
-try "... and over moves that are taken back" timeouts 1
+try "timeouts continue across moves" timeouts 9
+try "timeouts continue across aborted moves" timeouts 1
 
-# With a time-out of their own (SO_RCVTIMEO) calls on sockets do not begin anew by themselves.
+# The kernel does not restart calls on a socket that has its own timeout (SO_RCVTIMEO).
 socket_timeouts() { # ABORTS
 	assert_eq "$(moved -r -a "$1" -n 3 -w 200 -- /usr/bin/python3 -c '
 import ctypes, os, socket, struct, threading, time
@@ -202,12 +202,12 @@ pairs = [socket.socketpair() for i in range(2)]
 t = [threading.Thread(target=wait, args=a) for a in (("recv", pairs[0][0]), ("read", pairs[1][0]), ("accept", server))]
 [x.start() for x in t]; print("ready", flush=True); [x.join() for x in t]
 os.unlink("/root/ckpt/server")
-print(bad)' | tail -n 1)" "[]" "calls that were cut off"
+print(bad)' | tail -n 1)" "[]" "interrupted calls"
 	lab sh n1 sh -c 'rm -f /root/ckpt/.mosix-aside.server'
 	grep -qE ' committed| taken back' "$test_tmp/moves"
 }
-try "sockets with time-outs are not cut off" socket_timeouts 9
-try "... nor by moves that are taken back" socket_timeouts 1
+try "moves do not interrupt calls on sockets with timeouts" socket_timeouts 9
+try "aborted moves do not interrupt calls on sockets with timeouts" socket_timeouts 1
 
 named_sockets() {
 	assert_eq "$(moved -a 2 -n 4 -w 200 -- /usr/bin/python3 -c '
@@ -228,11 +228,11 @@ print(n > 50, os.path.exists(d + "/name"))')" "True True"
 	committed 2
 	taken_back 2
 }
-try "a server is reached by its name after moves, also those that are taken back" named_sockets
+try "a unix socket is reachable by its name after committed and aborted moves" named_sockets
 
-# ---------------------------------------------------------------- what cannot move
+# ---------------------------------------------------------------- jobs that cannot move
 
-refused() {
+reports_connection() {
 	moved -r -n 1 -- /usr/bin/python3 -c '
 import socket, time
 a = socket.create_server(("127.0.0.1", 0)); b = socket.create_connection(a.getsockname()); c = a.accept()
@@ -240,9 +240,9 @@ print("connected", flush=True); time.sleep(0.3); print("goes on")' >"$test_tmp/g
 	assert_eq "$(tail -n 1 "$test_tmp/got")" "goes on"
 	assert_match "$(cat "$test_tmp/moves")" 'cannot move: Process 2 \(python3\) has a TCP connection to 127.0.0.1:'
 }
-try "an open connection is named before anything is disturbed" refused
+try "an open TCP connection is reported before the job is disturbed" reports_connection
 
-forced() {
+failed_dump() {
 	moved -r -x -n 2 -w 100 -- /usr/bin/python3 -c '
 import os, socket, time
 a = socket.create_server(("127.0.0.1", 0)); b = socket.create_connection(a.getsockname()); c = a.accept()[0]
@@ -251,11 +251,11 @@ while not os.path.exists("/root/ckpt/moved"): time.sleep(0.02)' >"$test_tmp/got"
 	assert_eq "$(wc -l <"$test_tmp/got")" 10 "lines"
 	assert_match "$(cat "$test_tmp/moves")" 'taken back.*open TCP connection'
 }
-try "a dump that fails leaves the job as it was" forced
+try "a dump that fails leaves the job as it was" failed_dump
 
 # ---------------------------------------------------------------- faults
 
-faulty() { # OPTION POINT
+survives_kill() { # OPTION POINT
 	local args=(-n 2 -f "$2")
 	[ "$1" != criu ] || args+=(-c)
 	[ "$2" != abort ] || args+=(-a 1)
@@ -263,17 +263,17 @@ faulty() { # OPTION POINT
 	unmoved /root/ckpt/allsorts 40 | cmp - "$test_tmp/got"
 }
 
-both() { # POINT
-	# 5: a name is gone, the file has another one (the dump makes a link); 6: it has none (the
-	# restore makes a file)
+leaves_no_file() { # POINT
+	# Descriptor 5: its name is deleted but the file has a second one, so the dump creates a link. Descriptor 6: the
+	# file has no name, so the restore creates a file.
 	assert_eq "$(moved -b -f "$1" -n 2 -w 300 -- /bin/bash -c 'd=$(mktemp -d /root/ckpt/d.XXXXXX) && cd $d && echo x >a && ln a b &&
 		exec 5<a 6<>gone && rm a gone && { '"$until_moved"'; } && cat <&5 && ls -A && rm -r $d')" "x
 b"
 	taken_back 2
 }
 
-# The records would show it had two copies run for a moment.
-alone() { # OPTION POINT
+# The records would reveal two copies that ran at once, even for a moment.
+no_second_copy() { # OPTION POINT
 	local records=$((10000 * times)) args=(-r -n 2 -w 100 -f "$2")
 	[ "$1" != criu ] || args+=(-c)
 	moved "${args[@]}" -- /bin/bash -c "/root/ckpt/records /root/ckpt/records.out $records; $until_moved" >/dev/null
@@ -284,30 +284,31 @@ alone() { # OPTION POINT
 
 if lab sh n1 grep -qa /run/mosix-fail /usr/libexec/mosix/mosix-ckpt; then
 	for point in copied confirmed $(in_campaign pre-dump seized frozen-again commit abort); do
-		try "source: worker killed at $point" faulty worker $point
+		try "source: worker killed at $point" survives_kill worker $point
 	done
-	try "source: worker killed while it looks what was written" as_large faulty worker paused
+	try "source: worker killed while it scans for written pages" as_large survives_kill worker paused
 	for point in frozen-again $(in_campaign pre-dump seized confirmed commit abort); do
-		try "source: criu killed at $point" faulty criu $point
+		try "source: criu killed at $point" survives_kill criu $point
 	done
 	for point in detach $(in_campaign unfrozen traced); do
-		try "destination: no second copy runs when criu or worker is killed at $point" alone worker $point
+		try "destination: no second copy runs when criu or worker is killed at $point" \
+			no_second_copy worker $point
 	done
 	for point in unfrozen $(in_campaign pre-resume); do
-		try "destination: no second copy runs when criu is killed at $point" alone criu $point
+		try "destination: no second copy runs when criu is killed at $point" no_second_copy criu $point
 	done
 	for point in post-restore $(in_campaign frozen-again confirmed setup-namespaces pre-resume); do
-		try "no file is left when worker and criu are killed at $point" both $point
+		try "no file is left when worker and criu are killed at $point" leaves_no_file $point
 	done
 	for point in received $(in_campaign setup-namespaces post-restore pre-resume restored); do
-		try "destination: worker killed at $point" faulty worker $point
+		try "destination: worker killed at $point" survives_kill worker $point
 	done
 	for point in pre-resume $(in_campaign received setup-namespaces post-restore); do
-		try "destination: criu killed at $point" faulty criu $point
+		try "destination: criu killed at $point" survives_kill criu $point
 	done
 fi
 
 nothing_left() {
 	assert_eq "$(lab sh n1 sh -c 'pgrep -x "criu|mosix-ckpt|allsorts|ckpt-drive"; ls /run | grep drive; find /root/ckpt /tmp -name "*.ghost" -o -name "link_remap*" -o -name ".criu*"; find /sys/fs/cgroup -name "copy*"')" "" "left"
 }
-try "nothing is left" wait_for 10 nothing_left # what was killed may take a moment to go
+try "nothing is left" wait_for 10 nothing_left # killed processes may take a moment to exit

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What mosixctl shows of a real cluster: fields of jobs, states of nodes, top, and mon on a terminal.
+# Checks what mosixctl shows of a real cluster: fields of jobs, states of nodes, top, and mon on a terminal.
 # everyday: mosixctl ps, nodes, top and mon on a real cluster
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -7,7 +7,7 @@
 . "${0%/*}/jobs.sh"
 lab_need 3
 
-# field JOB-NAME FIELD: as mosixctl ps prints it
+# field JOB-NAME FIELD: prints the field as mosixctl ps shows it
 field() { lab sh n1 mosixctl ps -a -o "name,$2" | awk -v name="$1" '$1 == name { sub(/^[^ ]+ +/, ""); print; found = 1 } END { exit !found }'; }
 is() { [[ $(field "$1" "$2") =~ ^$3\ *$ ]]; }
 
@@ -27,20 +27,20 @@ fields() {
 	lab sh n1 mosixctl top -b -n 2 -d 0.2 | grep -c while | grep -qx 2
 	lab sh n2 mosixctl ps -a -o job,pcpu,state | grep -cE '^1[.][0-9]+ +[1-9][0-9.]* +running'
 }
-try "fields of a job" fields
+try "ps and top show the fields of a job" fields
 
 cpu_ms() { lab sh n1 mosixctl metrics | awk '$1 == "process_cpu_seconds_total" { print int($2 * 1000) }'; }
 watch() {
 	local before spent
 	before=$(cpu_ms)
-	# It ends when nobody reads what it writes.
-	assert_eq "$(lab sh n1 sh -c "mosixctl nodes --watch 0.2 | grep -c -m 3 '^ *1  n1[*] '")" 3 "pictures that follow one another"
+	# mosixctl exits when its reader closes the pipe.
+	assert_eq "$(lab sh n1 sh -c "mosixctl nodes --watch 0.2 | grep -c -m 3 '^ *1  n1[*] '")" 3 "consecutive screens"
 	spent=$(($(cpu_ms) - before))
-	echo "# three pictures cost mosixd $spent ms of CPU time"
+	echo "# three screens cost mosixd $spent ms of CPU time"
 	[ -n "$sanitizers" ] || [ $spent -le 250 ]
 	assert_eq "$(lab sh n1 mosixctl nodes --json | grep -c '"state": "alive"')" "$(lab ls | grep -c ' up$')"
 }
-try "states of nodes" watch
+try "nodes --watch and --json show the states of nodes" watch
 
 terminal() {
 	cat >"$test_tmp/mon.py" <<-'PY'
@@ -65,4 +65,4 @@ terminal() {
 	lab sh n1 python3 /root/mon.py
 	wait_for 10 job_ended spin
 }
-try "mon on a terminal: bars, and a job that is killed" terminal
+try "mon on a terminal shows bars and kills a job" terminal

@@ -1,7 +1,7 @@
 #!/bin/bash
-# mosixctl metrics and the HTTP listener: the text is what Prometheus and its tools read, it counts what
-# happens, and the example files speak of what there is.
-# everyday: Prometheus and its tools can read the metrics, which count what happens
+# Checks mosixctl metrics and the HTTP listener: Prometheus and its tools can read the text, the counters follow events,
+# and the example files use only metrics that exist.
+# everyday: Prometheus and its tools can read the metrics, and the counters follow starts and moves
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -18,7 +18,7 @@ families="mosix_node mosix_uptime_seconds mosix_load mosix_cpus mosix_cpu_speed_
 
 metrics() { lab sh n1 mosixctl metrics; }
 
-# value SAMPLE: of a line like NAME{labels}, which is whole
+# value SAMPLE: prints the value of a sample; SAMPLE is the complete NAME{labels}
 value() { metrics | awk -v name="$1" '$1 == name { print $2; found = 1 } END { exit !found }'; }
 
 valid() {
@@ -27,7 +27,7 @@ valid() {
 	assert_eq "$(value 'mosix_members{state="alive"}')" "$(lab sh n1 mosixctl nodes --json | grep -c '"up": true')"
 	[ "$(value process_resident_memory_bytes)" -gt 1000000 ]
 }
-try "promtool has nothing to say about the text" valid
+try "the text passes promtool's checks" valid
 
 counts() {
 	local starts moves
@@ -47,9 +47,9 @@ counts() {
 	[ "$(value mosix_move_bytes_total)" -gt 10000 ]
 	lab sh n1 mosixctl kill -KILL "$(job_id moves)"
 }
-try "it counts starts and moves" counts
+try "the metrics count starts and moves" counts
 
-# fetch TYPE [ACCEPT]: by HTTP, which must come as that type
+# fetch TYPE [ACCEPT]: fetches the metrics by HTTP; the reply must have content type TYPE
 fetch() { lab sh n1 python3 -c '
 import urllib.request, sys
 accept = {"Accept": sys.argv[2]} if len(sys.argv) > 2 else {}
@@ -70,7 +70,7 @@ by_http() {
 	lab sh n1 sh -c 'cp /root/conf.before /etc/mosix/mosixd.conf; systemctl reload mosixd'
 	wait_for 10 fails fetch openmetrics
 }
-try "Prometheus can fetch it, when the configuration says so" by_http
+try "the metrics are served by HTTP only when that is configured" by_http
 
 examples() {
 	python3 - "$test_dir/../../doc/metrics" "$test_tmp/text" <<-'PY'
@@ -83,4 +83,4 @@ examples() {
 		assert len(used) > 10 and used <= names, used - names
 	PY
 }
-try "the examples speak of what there is" examples
+try "the example files use only metrics that exist" examples

@@ -1,14 +1,13 @@
 #!/bin/bash
-# Where mosix-run starts jobs: lists of nodes, the best node, home if nothing else can be had; and what
-# it refuses.
-# everyday: the options of mosix-run that say where a job runs
+# Checks where mosix-run starts jobs (lists of nodes, the best node, home as a fallback) and which requests it refuses.
+# everyday: the options of mosix-run that choose a job's node
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 lab_need 4
 
 on_n1() { lab sh -u alice n1 "$@"; }
 
-# start_node OPTION...: number of the node where a job with these options starts
+# start_node OPTION...: prints the number of the node where a job with these options starts
 start_node() { on_n1 mosix-run -v "$@" -- true 2>&1 | sed -n 's/^mosix-run: job [0-9.]* runs on n\([0-9]*\)$/\1/p'; }
 
 says() { # PATTERN OPTION...
@@ -16,7 +15,7 @@ says() { # PATTERN OPTION...
 	shift
 	on_n1 mosix-run "$@" -- true 2>"$test_tmp/err" || status=$?
 	assert_eq $status 125 "exit status of mosix-run $*"
-	assert_match "$(cat "$test_tmp/err")" "$pattern" "what mosix-run $* says"
+	assert_match "$(cat "$test_tmp/err")" "$pattern" "message of mosix-run $*"
 }
 
 lists() {
@@ -32,7 +31,7 @@ lists() {
 	assert_match "$(start_node -b)" '^[1-4]$'
 	assert_eq "$(start_node -m 300 -c -G 3 -h)" 1
 }
-try "jobs start where they may" lists
+try "jobs start on the nodes that the options allow" lists
 
 refuses() {
 	says "no node 'frob'" -r n1,frob
@@ -43,9 +42,9 @@ refuses() {
 	says "exclude each other" -b -n 2
 	says "needs --on" -F
 }
-try "what is refused, and why" refuses
+try "invalid nodes and conflicting options are refused with the reason" refuses
 
-# megabytes NODE: its memory, as n1 knows it
+# megabytes NODE: prints the node's usable memory in MiB, as n1 knows it
 megabytes() { lab sh n1 mosixctl nodes --json | python3 -c '
 import json, sys
 print(*[n["memory_usable_bytes"] >> 20 for n in json.load(sys.stdin)["nodes"] if n["node"] == int(sys.argv[1])])' "$1"; }
@@ -58,7 +57,7 @@ too_large() {
 	says "No node has .* of memory" -m 4096G -n n2
 	says "No node that the job may run on has .*: the largest, n2, has" -m 4096G -r n2
 	assert_match "$(start_node -m "$most")" '^[1-4]$'
-	# Nothing is known of a node that was not there since mosixd started: it may be large enough.
+	# A node that mosixd has not seen since it started has an unknown size, so it may be large enough.
 	lab sh n1 sh -c 'cp /etc/mosix/mosix.map /root/map.before; echo "9 10.77.0.99 1" >>/etc/mosix/mosix.map
 		systemctl reload mosixd'
 	on_exit "lab sh n1 sh -c 'mv /root/map.before /etc/mosix/mosix.map && systemctl reload mosixd' >/dev/null 2>&1"
@@ -67,7 +66,7 @@ too_large() {
 	lab sh n1 sh -c 'mv /root/map.before /etc/mosix/mosix.map && systemctl reload mosixd'
 	wait_for 10 says "No node has" -m 4096G
 }
-try "what no node can ever have is refused, with what there is" too_large
+try "a job too large for every node is refused, and the message names the largest node" too_large
 
 # A list restricts moves, too.
 stays_in_list() {
@@ -83,7 +82,7 @@ stays_in_list() {
 	lab sh n1 mosixctl migrate "$id" n2
 	lab sh n1 mosixctl kill -KILL "$id"
 }
-try "the list also counts for moves" stays_in_list
+try "the list of nodes also restricts moves" stays_in_list
 
 down_and_back() {
 	on_exit "lab sh n3 systemctl start mosixd >/dev/null 2>&1"
@@ -98,4 +97,4 @@ sys.exit(not [n for n in json.load(sys.stdin)["nodes"] if n["node"] == 3 and n["
 	lab sh n3 systemctl start mosixd
 	wait_for 20 fails gone
 }
-try "a node that is away, with --or-home and without" down_and_back
+try "a start on a node that is down fails, or runs at home with --or-home" down_and_back

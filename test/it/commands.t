@@ -1,25 +1,25 @@
 #!/bin/bash
-# What the commands say when something is wrong, their exit statuses, and JSON that is JSON whatever
-# a job is called.
+# Checks the error messages and exit statuses of the commands, and that their JSON is valid for any job name.
 # everyday: messages and exit statuses of the commands, JSON with hostile names
-# campaign: jobs with each of these names move
+# campaign: a job with each hostile name moves
 . "${0%/*}/lib.sh"
 lab_need 2
 unbalanced
 
 on_n1() { lab sh -u alice n1 "$@"; }
 
-# says STATUS PATTERN COMMAND...: exits like that, and says so in one line on standard error alone
+# says STATUS PATTERN COMMAND...: checks that COMMAND exits with STATUS, prints one line that matches PATTERN on
+# standard error, and prints nothing on standard output
 says() {
 	local want=$1 pattern=$2 status=0
 	shift 2
 	on_n1 "$@" >"$test_tmp/out" 2>"$test_tmp/err" || status=$?
 	assert_eq "$status" "$want" "exit status of $*"
-	assert_match "$(cat "$test_tmp/err")" "$pattern" "what $* says"
+	assert_match "$(cat "$test_tmp/err")" "$pattern" "message of $*"
 	assert_eq "$(wc -l <"$test_tmp/err") $(wc -c <"$test_tmp/out")" "1 0" "lines of errors, bytes of output of $*"
 }
 
-no_help() {
+all_have_help() {
 	local without
 	# shellcheck disable=SC2016
 	without=$(on_n1 sh -c 'for c; do mosixctl $c --help 2>&1 | grep -q "^Usage: mosixctl" || echo $c; done' - \
@@ -29,9 +29,9 @@ no_help() {
 	assert_match "$(on_n1 mosix-run --help)" '^Usage: mosix-run'
 	assert_match "$(on_n1 mosixctl --version) $(on_n1 mosix-run --version)" '^mosixctl [0-9.]+ mosix-run [0-9.]+$'
 }
-try "every command has help" no_help
+try "every command has help" all_have_help
 
-wrong_lines() {
+usage_errors() {
 	says 2 "no command 'frob'.*mosixctl help" mosixctl frob
 	says 2 "does not know the option '--frob'" mosixctl ps --frob
 	says 2 "takes no argument" mosixctl nodes x
@@ -48,7 +48,7 @@ wrong_lines() {
 	assert_status 125 on_n1 mosix-run -h -n n2 true
 	assert_status 2 on_n1 mosixctl
 }
-try "wrong command lines: status 2, of mosix-run 125" wrong_lines
+try "usage errors exit with 2 (mosix-run: 125)" usage_errors
 
 refused() {
 	says 1 "no job 1.99999" mosixctl migrate 1.99999 n2
@@ -59,13 +59,13 @@ refused() {
 	says 127 "nonexistent" mosix-run /nonexistent
 	says 126 "Permission denied|permission" mosix-run /etc/passwd
 }
-try "what is refused: status 1, and why" refused
+try "refused requests exit with 1 (mosix-run: 125 to 127) and give the reason" refused
 
 no_daemon() {
 	says 3 "systemctl start mosixd" env MOSIX_CONTROL=/run/nothing mosixctl ps
 	says 126 "systemctl start mosixd" env MOSIX_CONTROL=/run/nothing mosix-run true
 }
-try "without a daemon: status 3, of mosix-run 126, and what to do" no_daemon
+try "without a daemon, commands exit with 3 (mosix-run: 126) and say what to do" no_daemon
 
 full_output() {
 	local c status
@@ -78,7 +78,7 @@ full_output() {
 }
 try "an output that cannot be written is an error" full_output
 
-# Names with what a terminal, a table or JSON might take for more than text.
+# Uses names with characters that are special to a terminal, a table or JSON.
 hostile() {
 	cat >"$test_tmp/hostile.py" <<-'PY'
 		import json, subprocess, sys, time

@@ -1,8 +1,8 @@
 #!/bin/bash
-# config.t - mosixd.conf, mosix.map and cluster.key as people write them are understood; errors in them: a start is
-# refused with the file and the line, a reload fails and what ran goes on
+# config.t - checks that mosixd accepts mosixd.conf, mosix.map and cluster.key as people write them. After an error in
+# one of them, a start fails and names the file and line; a reload fails and keeps the old configuration.
 # everyday: errors in each configuration file are refused with file and line
-# campaign: every kind of error in them
+# campaign: every kind of error in these files
 # build: sanitizers
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
@@ -18,32 +18,33 @@ restore() {
 for n in n1 n4; do lab sh $n sh -c 'rm -rf /root/good; cp -a /etc/mosix /root/good'; done
 on_exit "restore >/dev/null 2>&1"
 
-# damage NODE FILE SHELL-COMMAND: from good files; the command writes the new contents, {} is its name
+# damage NODE FILE SHELL-COMMAND: restores the good files, then runs the command to change FILE; {} stands for its path
 damage() {
 	lab sh "$1" sh -c "cd /etc/mosix && rm -rf mosixd.conf mosix.map cluster.key && cp -a /root/good/. . && $(sed "s,{},/etc/mosix/$2,g" <<<"$3")"
 }
 
-# start_fails FILE COMMAND PATTERN: on n4, whose daemon is stopped; the message is what a user reads
+# start_fails FILE COMMAND PATTERN: damages FILE on n4, whose daemon is stopped. Both mosixd and mosixctl config check
+# must fail with a message that matches PATTERN.
 start_fails() {
 	local status=0
 	damage n4 "$1" "$2"
 	lab sh n4 timeout 200 /usr/sbin/mosixd >"$test_tmp/out" 2>&1 || status=$?
 	assert_eq $status 1 "exit status of mosixd: $(head -c 2000 "$test_tmp/out")"
-	assert_match "$(head -c 2000 "$test_tmp/out")" "$3" "what mosixd says"
-	assert_eq "$(wc -l <"$test_tmp/out")" 1 "lines that it says"
+	assert_match "$(head -c 2000 "$test_tmp/out")" "$3" "message of mosixd"
+	assert_eq "$(wc -l <"$test_tmp/out")" 1 "lines in the message"
 	status=0
 	lab sh n4 mosixctl config check >"$test_tmp/out" 2>&1 || status=$?
 	assert_eq $status 1 "exit status of mosixctl config check: $(head -c 2000 "$test_tmp/out")"
-	assert_match "$(head -c 3000 "$test_tmp/out")" "$3" "what mosixctl says"
+	assert_match "$(head -c 3000 "$test_tmp/out")" "$3" "message of mosixctl"
 }
 
-# reload NODE: what a script of an administrator does
+# reload NODE: reloads mosixd as an administrator's script would
 reload() { lab sh "$1" systemctl reload mosixd; }
 
 log_since() { lab sh n1 journalctl -q -o cat -u mosixd --after-cursor "$1" | head -c 20000; }
 refused() { [[ $(log_since "$1") == *"not reloaded"* ]]; }
 
-# reload_fails FILE COMMAND PATTERN: on n1
+# reload_fails FILE COMMAND PATTERN: damages FILE on n1; the reload must fail, and mosixd must keep running
 reload_fails() {
 	local cursor pid
 	cursor=$(lab sh n1 journalctl -q -n 0 --show-cursor | sed -n 's/^-- cursor: //p')
@@ -75,7 +76,7 @@ conf() { try "mosixd.conf: $1" bad mosixd.conf "$2" "$3"; }
 map() { try "mosix.map: $1" bad mosix.map "$2" "$3"; }
 key() { try "cluster.key: $1" bad cluster.key "$2" "$3"; }
 
-# One of each kind: a line that is wrong, a file that cannot be read, what fits nothing else
+# One error of each kind: a wrong line, an unreadable file, a file that is inconsistent with the rest.
 conf "unknown key" 'printf "[node]\nnumbr = 1\n" >{}' 'mosixd\.conf:2: unknown key: numbr'
 conf "bad number" 'printf "[node]\nport = 72x\n" >{}' 'mosixd\.conf:2: port must be a number from 1 to 65535: 72x'
 conf "an endless file" 'rm {}; ln -s /dev/zero {}' 'mosixd\.conf'
@@ -92,7 +93,8 @@ every_kind_of_error() {
 	conf "number out of range" 'printf "[node]\nport = 99999999999999999999\n" >{}' 'mosixd\.conf:2: port must be'
 	conf "negative number" 'printf "[guests]\nmax = -1\n" >{}' 'mosixd\.conf:2: max must be'
 	conf "bad level" 'printf "[log]\nlevel = loud\n" >{}' 'mosixd\.conf:2: level must be'
-	conf "same_trees of each node's own" 'printf "[cluster]\nsame_trees = /usr /proc\n" >{}' 'mosixd\.conf:2: this path cannot be the same on all nodes: /proc'
+	conf "same_trees with a path that is private to each node" \
+		'printf "[cluster]\nsame_trees = /usr /proc\n" >{}' 'mosixd\.conf:2: this path cannot be the same on all nodes: /proc'
 	conf "relative path" 'printf "[node]\nmap = mosix.map\n" >{}' 'mosixd\.conf:2: an absolute path'
 	conf "set twice" 'printf "[node]\nport = 7250\nport = 7250\n" >{}' 'mosixd\.conf:3: this is set a second time: port'
 	conf "no assignment" 'printf "[node]\nport\n" >{}' 'mosixd\.conf:2: '
@@ -127,15 +129,15 @@ every_kind_of_error() {
 }
 ! campaign || every_kind_of_error
 
-# accepted FILE COMMAND: a start on n4 would take it, says mosixctl; a reload on n1 does
+# accepted FILE COMMAND: checks that the file passes mosixctl config check on n4 and a reload on n1
 accepted() {
 	damage n4 "$1" "$2"
 	lab sh n4 mosixctl config check
 	damage n1 "$1" "$2"
 	reload n1
-	assert_eq "$(lab sh n1 mosixctl nodes | wc -l)" 5 "lines with a title and four nodes"
+	assert_eq "$(lab sh n1 mosixctl nodes | wc -l)" 5 "lines (a heading and four nodes)"
 }
-good() { try "understood: $1" accepted "$2" "$3"; }
+good() { try "accepted: $1" accepted "$2" "$3"; }
 
 bom='\357\273\277'
 good "settings with a byte-order mark, CR LF, capitals, comments" mosixd.conf \
@@ -143,7 +145,7 @@ good "settings with a byte-order mark, CR LF, capitals, comments" mosixd.conf \
 good "a map with a byte-order mark and CR LF" mosix.map "{ printf '$bom'; sed 's/\$/\\r/' /root/good/mosix.map; } >{}"
 good "a key with blanks and CR LF" cluster.key "printf ' %s \\r\\n\\r\\n' \$(cat /root/good/cluster.key) >{}"
 
-# hosts LINES: what n4 has in /etc/hosts until the next call
+# hosts LINES: sets /etc/hosts of n4 until the next call
 hosts() {
 	lab sh n4 sh -c '[ -e /root/hosts ] || cp /etc/hosts /root/hosts; printf "127.0.0.1 localhost\n$0" >/etc/hosts' "$1"
 }
@@ -155,16 +157,17 @@ host_names() {
 	damage n4 mosix.map 'printf "1 Server 3\n4 10.77.0.4 1 N4\n" >{}'
 	lab sh n4 mosixctl config check
 }
-try "names of machines in /etc/hosts are as good as addresses" host_names
+try "the map accepts host names from /etc/hosts as well as addresses" host_names
 
-# Debian has a machine's own name at 127.0.1.1: the machine knows itself by it, and tells its real address.
+# Debian maps a machine's own name to 127.0.1.1. The node must recognise itself by that name and report its real
+# address.
 own_name() {
 	hosts "127.0.1.1 $(lab sh n4 hostname)\n"
 	damage n4 mosix.map 'printf "1 10.77.0.1 3 n\n4 $(hostname) 1\n" >{}'
 	lab sh n4 mosixctl config check | grep -F 'this machine is node 4'
 	lab sh n4 mosixctl config check | grep -E '4 +10\.77\.0\.4 '
 }
-try "the name of the machine itself, which is at 127.0.1.1 in /etc/hosts" own_name
+try "a node finds itself in the map by a name that resolves to 127.0.1.1" own_name
 
 seeds_only() {
 	damage n4 mosixd.conf 'rm /etc/mosix/mosix.map; printf "[cluster]\nseeds = 10.77.0.1\n" >{}'
@@ -182,4 +185,4 @@ status_shows_it() {
 	wait_for 30 lab sh n4 systemctl is-active mosixd
 }
 in_status() { { lab sh n4 systemctl status mosixd || true; } | grep -E "$1"; }
-try "systemctl status shows it, and mosixd comes up by itself once it is mended" status_shows_it
+try "systemctl status shows the error, and mosixd starts by itself once the file is repaired" status_shows_it

@@ -1,8 +1,8 @@
 #!/bin/bash
-# What administrators say of nodes and users of their jobs: drain, block, expel, bring, lock, freeze and
-# the rest, who may say it, and that it holds over restarts of the daemon.
-# everyday: drain, block, expel, bring, lock, freeze: who may, what happens, what a restart keeps
-# campaign: the same from another node, and with each kind of wrong name and file
+# Checks the controls that administrators set on nodes and users on their jobs (drain, block, expel, bring, lock, freeze
+# and others): who may set them, their effect, and that they survive restarts of the daemon.
+# everyday: drain, block, expel, bring, lock, freeze: permissions, effects, persistence across restarts
+# campaign: freezing a job on another node; more invalid node names
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -20,8 +20,8 @@ ctl_as() { # USER ARG...
 	lab sh -u "$user" n1 mosixctl "$@"
 }
 
-# restore: undo what a step has changed, whatever became of it. These jobs hardly work: no node has anything to gain by
-# moving them.
+# restore: undoes the changes of a step, whether it passed or failed. The jobs in this file are nearly idle, so no node
+# gains anything by moving them.
 restore() {
 	local n
 	# shellcheck disable=SC2016
@@ -41,15 +41,15 @@ step() {
 	restore >/dev/null 2>&1
 }
 
-# unlike PATTERN USER NODE COMMAND...: those of the commands that USER may give to mosixctl on NODE, or that it does not
-# answer with a message like PATTERN
+# unlike PATTERN USER NODE COMMAND...: runs each mosixctl COMMAND as USER on NODE, and prints those that succeed or
+# whose message does not match PATTERN
 unlike() {
 	# shellcheck disable=SC2016
 	lab sh -u "$2" "$3" sh -c 'pattern=$0
 		for c; do ! out=$(mosixctl $c 2>&1) && echo "$out" | grep -q "$pattern" || echo "$c: $out"; done' "$1" "${@:4}"
 }
 
-# counting NAME [OPTION...]: a job that writes a line ten times a second
+# counting NAME [OPTION...]: starts a job that writes a line ten times a second
 counting() {
 	local name=$1
 	shift
@@ -57,7 +57,7 @@ counting() {
 	job_start "$name" "$@" -- "sh -c 'i=0; while :; do echo \$i; i=\$((i+1)); sleep 0.1; done'"
 	wait_for 10 job_more_lines "$name" 0
 }
-# Its output so far is 0, 1, 2, …: nothing was lost or doubled, whatever was done to it.
+# counted NAME: checks that the job's output so far is 0, 1, 2, …, with no line lost or repeated
 # shellcheck disable=SC2016
 counted() { lab sh n1 awk '$1 != NR - 1 { print "line", NR, $0; exit 1 }' "$job_base/work/$1/out"; }
 none_on() { [ "$(count_on "$1")" = 0 ]; }
@@ -71,26 +71,26 @@ controls_of() { lab sh "$1" sh -c 'cat /var/lib/mosix/controls 2>/dev/null' | tr
 lab sh -u alice n1 mkdir -p work
 restore >/dev/null 2>&1
 
-# ---------------------------------------------------------------- who may
+# ---------------------------------------------------------------- permissions
 
 only_root() {
 	assert_eq "$(unlike "Only root" alice n1 drain undrain expel block unblock stay unstay 'speed 5000' 'balance off' \
-		'drain n2' 'undrain n2' 'block n2' 'speed n2 5000' 'balance off n2')" "" "what a user may say"
+		'drain n2' 'undrain n2' 'block n2' 'speed n2 5000' 'balance off n2')" "" "commands not refused"
 	assert_eq "$(controls_of n1)$(controls_of n2)" "" "controls that a user could set"
 }
-step "what is about a node only root may say" only_root
+step "only root may set the controls of a node" only_root
 
 owners() {
 	local id n
 	counting mine
 	id=$(job_id mine)
 	for n in n1 n2; do
-		assert_eq "$(unlike "no job" bob $n "lock $id" "unlock $id" "freeze $id" "continue $id")" "" "what bob may do on $n"
+		assert_eq "$(unlike "no job" bob $n "lock $id" "unlock $id" "freeze $id" "continue $id")" "" "bob allowed on $n"
 	done
 	lab sh -u alice n2 mosixctl lock "$id"
 	assert_eq "$(job_field mine lock)" true "lock"
 }
-step "a user's word counts for his own jobs, from any node" owners
+step "users control only their own jobs, from any node" owners
 
 names() {
 	local n list=('n2;reboot' $'\e[31mn2')
@@ -101,7 +101,7 @@ names() {
 	done
 	assert_eq "$(ctl drain -q 10.77.0.2)$(controls_of n2)" "drain " "a node by its address"
 }
-step "names of nodes are taken for names" names
+step "hostile node names are treated as unknown nodes" names
 
 bad_file() {
 	lab sh n2 sh -c 'head -c 3000 /dev/urandom >/var/lib/mosix/controls; printf "\nblock\n.drain\ndrainx\n" >>/var/lib/mosix/controls'
@@ -116,7 +116,7 @@ bad_file() {
 	lab sh -u alice n1 mosix-run -n n2 true
 	lab sh n2 rmdir /var/lib/mosix/controls
 }
-step "a file of controls with anything in it does no harm" bad_file
+step "a corrupt controls file does no harm" bad_file
 
 # ---------------------------------------------------------------- jobs
 
@@ -139,7 +139,7 @@ step "a locked job stays, also after a restart of the daemon" locks
 stands_still() {
 	local before
 	before=$(job_lines "$1")
-	sleep 1 # the time in which a running job would write ten lines
+	sleep 1 # a running job would write ten lines in this time
 	assert_eq "$(job_lines "$1")" "$before" "lines of a frozen job"
 }
 
@@ -164,15 +164,15 @@ freezes() {
 	ctl_as alice kill -KILL "$id"
 	wait_for 10 job_ended ice
 }
-step "a frozen job stands still over restarts and moves until it is continued" freezes n1
-! campaign || step "… also on another node" freezes n2
+step "a frozen job stays frozen across restarts and moves until it is continued" freezes n1
+! campaign || step "a job frozen on another node stays frozen too" freezes n2
 
 # ---------------------------------------------------------------- drain
 
 drains() {
 	local i out
 	for i in 1 2; do counting "away$i" -n n2; done
-	lab sh n2 sh -c 'mosix-run -d -h sleep 1000' # stays: its user wanted it at home
+	lab sh n2 sh -c 'mosix-run -d -h sleep 1000' # stays: its user has bound it to its home
 	lab sh n2 sh -c 'mosix-run -d -n home sleep 1000'
 	out=$(ctl drain --json n2 2>&1) || true
 	none_on 2
@@ -192,36 +192,36 @@ drains() {
 	lab sh -u alice n1 mosix-run -n n2 true
 	lab sh n2 sh -c 'mosixctl ps --json | grep -o "2\.[0-9]*" | sort -u | xargs -n 1 mosixctl kill'
 }
-step "a drained node is left by all jobs but those that may not leave, and takes none" drains
+step "all jobs that may move leave a drained node, and it accepts no new ones" drains
 
 is_drained() { assert_eq "$(controls_of "$1")" "drain " "controls of $1"; }
 interrupted() {
 	local i status=0
 	for i in 1 2; do counting "wait$i" -n n2; done
 	for i in n3 n4; do ctl block $i; done
-	assert_status 1 ctl drain n1 # home would take its own, which end with it
+	assert_status 1 ctl drain n1 # or n1 would take its jobs back; exit 1: they would end with n1
 	lab sh n1 mosixctl drain n2 &
 	wait_for 10 is_drained n2
 	lab sh n1 pkill -INT -x mosixctl
 	wait $! || status=$?
 	fails [ "$status" = 0 ]
-	is_drained n2 # although nobody waits for it any more
+	is_drained n2 # although no command waits for the drain any more
 	assert_eq "$(count_on 2)" 2
 	ctl unblock n3
 	wait_for 30 none_on 2
 	counted wait1
 	counted wait2
 }
-step "to interrupt mosixctl ends the waiting, not the drain" interrupted
+step "interrupting mosixctl ends the wait, but not the drain" interrupted
 
-# mosixctl says what keeps the jobs while it waits; they leave once that is gone.
+# While it waits, mosixctl reports why jobs cannot leave; they leave once the obstacle is gone.
 says() { lab sh n1 grep -qE "$1" /root/drain.err; }
 json_when_interrupted() { # JOB
 	local status=0
 	lab sh n1 timeout -s INT 1 mosixctl drain --json n2 >"$test_tmp/json" 2>"$test_tmp/err" || status=$?
 	[ "$status" != 0 ] && stays "$1" False "n3 \(blocked" <"$test_tmp/json" && grep "the drain goes on" "$test_tmp/err"
 }
-nowhere() {
+drain_without_destination() {
 	local id
 	counting held -n n2
 	counting waits -n n2
@@ -229,14 +229,14 @@ nowhere() {
 	ctl lock "$(job_id held)"
 	ctl block n3
 	lab sh n4 sh -c 'printf "[guests]\nmax = 0\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
-	assert_status 1 ctl drain -q n1 # home of jobs that would end with it
+	assert_status 1 ctl drain -q n1 # n1 is home to jobs that would end with it
 	lab sh n1 sh -c 'rm -f /root/drain.*; mosixctl drain n2 >/root/drain.out 2>/root/drain.err; echo $? >/root/drain.rc' &
 	wait_for 10 says "job $id stays for now: no other node can take it: .*n1 \(drained\)"
 	wait_for 10 says "n3 \(blocked[^)]*\), n4 \(blocked"
 	says "job $(job_id held) stays: it is locked"
 	says "even if you interrupt this command"
 	on_node waits 2
-	# In a script: at once, and when it is interrupted.
+	# The JSON lists the obstacles too, both with -W and when the command is interrupted.
 	ctl drain --json -W n2 >"$test_tmp/json"
 	stays "$id" False "n1 \(drained\)" <"$test_tmp/json"
 	stays "$(job_id held)" True "locked" <"$test_tmp/json"
@@ -249,14 +249,14 @@ nowhere() {
 	counted waits
 	counted held
 }
-# stays JOB HELD REGEX: of the JSON
+# stays JOB HELD REGEX: checks the job's entry under "stays" in the JSON on standard input
 stays() {
 	python3 -c '
 import json, re, sys
 rows = [r for r in json.load(sys.stdin)["stays"] if r["job"] == sys.argv[1]]
 assert rows and rows[0]["held"] == (sys.argv[2] == "True") and re.search(sys.argv[3], rows[0]["text"]), rows' "$@"
 }
-step "a drain with no node to go to says what is in the way, and goes on when that is gone" nowhere
+step "a drain with no destination reports the obstacles, and continues when they are gone" drain_without_destination
 
 # ---------------------------------------------------------------- guests
 
@@ -266,12 +266,12 @@ blocks() {
 	assert_match "$(lab sh -u alice n1 mosix-run -n n2 true 2>&1)" "takes no jobs of other nodes"
 	restart_daemon n2
 	assert_match "$(lab sh -u alice n1 mosix-run -n n2 true 2>&1)" "takes no jobs of other nodes"
-	assert_eq "$(job_field inside node)" 2 "where a guest is that was there before"
+	assert_eq "$(job_field inside node)" 2 "node of the guest that was already there"
 	lab sh n2 mosix-run -n n2 true
 	ctl unblock n2
 	lab sh -u alice n1 mosix-run -n n2 true
 }
-step "a blocked node takes no guests and keeps those that it has" blocks
+step "a blocked node accepts no new guests and keeps its current ones" blocks
 
 expels() {
 	local i own
@@ -287,39 +287,39 @@ expels() {
 	lab sh -u alice n1 mosix-run -n n2 true
 	lab sh n2 mosixctl kill "$own"
 }
-step "expel sends the guests away, once" expels
+step "expel sends the guests away but does not block new ones" expels
 
-takes_guests() { # 0 or 1: does n2 say that it takes them
+takes_guests() { # 0 or 1: checks whether n2 reports that it accepts guests
 	lab sh n2 mosixctl metrics | grep "^mosix_node_flag{flag=\"no_guests\"} $((1 - $1))" >/dev/null
 }
-taken_back() {
+cancelled_expel() {
 	local i
 	counting kept -n n2
 	for i in n3 n4; do ctl block $i; done
-	assert_status 1 ctl drain -q n1 # home of jobs that would end with it
+	assert_status 1 ctl drain -q n1 # n1 is home to jobs that would end with it
 	lab sh n1 sh -c 'rm -f /root/expel.*; mosixctl expel n2 >/root/expel.err 2>&1; echo $? >/root/expel.rc' &
 	wait_for 10 takes_guests 0
 	ctl unblock n2
 	wait_for 10 lab sh n1 test -s /root/expel.rc
-	assert_eq "$(lab sh n1 cat /root/expel.rc)" 1 "exit status of an expel that was taken back"
+	assert_eq "$(lab sh n1 cat /root/expel.rc)" 1 "exit status of a cancelled expel"
 	assert_match "$(lab sh n1 cat /root/expel.err)" "takes jobs of other nodes again"
 	takes_guests 1
 	on_node kept 2
 	counted kept
 }
-step "unblock takes back an expel that waits" taken_back
+step "unblock cancels a waiting expel" cancelled_expel
 
 at_most_one() { [ "$(count_on 2)" -le 1 ]; }
-surplus() {
+lowered_maximum() {
 	local i
 	for i in 1 2; do counting "more$i" -n n2; done
 	lab sh n2 sh -c 'printf "[guests]\nmax = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
 	wait_for 20 at_most_one
-	sleep 2 # in which no other job may leave
+	sleep 2 # no other job may leave in this time
 	assert_eq "$(count_on 2)" 1 "guests that may stay"
 	for i in 1 2; do counted "more$i"; done
 }
-step "guests above a lowered maximum leave" surplus
+step "guests above a lowered maximum leave" lowered_maximum
 
 brings() {
 	local i
@@ -327,17 +327,17 @@ brings() {
 	lab sh -u bob n1 mosix-run -d -J bobs -n n2 sleep 1000
 	ctl_as alice bring
 	for i in 2 3; do
-		assert_eq "$(job_field "back$i" node)" 1 "where back$i is"
+		assert_eq "$(job_field "back$i" node)" 1 "node of back$i"
 		counted "back$i"
 	done
-	assert_eq "$(job_field bobs node)" 2 "where somebody else's job is"
+	assert_eq "$(job_field bobs node)" 2 "node of another user's job"
 	ctl bring --all
 	assert_eq "$(job_field bobs node)" 1
 	ctl kill "$(job_id bobs)"
 }
-step "bring moves a user's jobs home, root's all" brings
+step "bring moves a user's own jobs home; with --all, root moves all jobs" brings
 
-# ---------------------------------------------------------------- the rest
+# ---------------------------------------------------------------- other settings
 
 settings() {
 	ctl stay n2
@@ -354,9 +354,9 @@ settings() {
 	ctl balance on n2
 	assert_eq "$(controls_of n2)" ""
 }
-step "what is set is kept, and what is taken back is not" settings
+step "controls survive a restart, and cleared ones are removed" settings
 
-speed_of() { # NODE, as n1 hears of it
+speed_of() { # NODE: prints its speed as n1 knows it
 	lab sh n1 mosixctl nodes --json | python3 -c '
 import json, sys
 print(*(n["speed"] for n in json.load(sys.stdin)["nodes"] if n["name"] == sys.argv[1]))' "$1"
@@ -373,7 +373,7 @@ speeds() {
 	ctl speed n2 0
 	wait_for 10 speed_is n2 "$measured"
 }
-step "a speed that was set counts, also after a restart, until it is taken back" speeds
+step "a speed that was set applies until it is cleared, also after a restart" speeds
 
 bad_config() {
 	local accepted
@@ -387,6 +387,6 @@ bad_config() {
 	lab sh n2 sh -c "printf '[guests]\nclasses = 0 2 7\n[balance]\nenabled = yes\nhysteresis = 40\n' >/etc/mosix/mosixd.conf"
 	lab sh n2 mosixctl config check
 }
-step "wrong settings are named by file and line" bad_config
+step "invalid settings are reported with file and line" bad_config
 
 try "nothing is left" wait_for 10 no_leftovers

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The node daemon: it starts only where it should, links the nodes, keeps jobs over its own restart and
-# death, answers users only about what is theirs, and supervises the file-system processes.
+# Checks mosixd: it starts only when it should, links the nodes, keeps jobs across its own restart or death, answers
+# users only about their own jobs, and supervises the file-system processes.
 # everyday: mosixd: links, restarts, deputies, requests of users, its file-system processes
 # campaign: a cut cable
 # time limit: 400 s
@@ -11,7 +11,7 @@
 lab_need 3
 unbalanced
 
-# restore: put back what a failed step has changed
+# restore: undoes the changes of a failed step
 restore() {
 	lab net n3 heal
 	lab sh n1 sh -c '[ ! -e /etc/mosix/good.map ] || mv /etc/mosix/good.map /etc/mosix/mosix.map'
@@ -21,7 +21,7 @@ restore() {
 	each_node_up systemctl restart mosixd
 }
 
-# step NAME FUNCTION: one that changes the configuration
+# step NAME FUNCTION: like try, for a step that changes the configuration
 step() { try "$@" || restore >/dev/null 2>&1; }
 
 # ---------------------------------------------------------------- starting
@@ -31,14 +31,14 @@ refuses_users() {
 	out=$(lab sh -u alice n1 /usr/sbin/mosixd 2>&1) && return 1
 	assert_match "$out" "must run as root"
 }
-try "it does not start as a user" refuses_users
+try "mosixd refuses to start as an ordinary user" refuses_users
 
 refuses_twice() {
 	local out
 	out=$(lab sh n1 /usr/sbin/mosixd 2>&1) && return 1
 	assert_match "$out" "Another mosixd runs"
 }
-try "it does not start twice" refuses_twice
+try "a second mosixd refuses to start" refuses_twice
 
 up_from_everywhere() {
 	local a
@@ -49,7 +49,7 @@ nodes = json.load(sys.stdin)["nodes"]
 sys.exit(not all(n["up"] for n in nodes if n["node"] <= 3))' || return 1
 	done
 }
-try_or_end "all nodes are up from everywhere" wait_for 10 up_from_everywhere
+try_or_end "every node sees all nodes as up" wait_for 10 up_from_everywhere
 
 bad_key_mode() {
 	lab sh n3 chmod 644 /etc/mosix/cluster.key
@@ -59,7 +59,7 @@ bad_key_mode() {
 	wait_for 10 log_has n3 'cluster.key'
 	wait_for 10 up_from_everywhere
 }
-step "it does not start with a key that others may read" bad_key_mode
+step "mosixd refuses to start with a key that others can read" bad_key_mode
 
 other_key() {
 	lab sh n3 cp -a /etc/mosix/cluster.key /etc/mosix/good.key
@@ -100,12 +100,12 @@ cut_cable() {
 	lab net n3 heal
 	wait_for 10 up_from_everywhere
 }
-! campaign || step "a cut cable is noticed, and so is its end" cut_cable
+! campaign || step "a cut cable and its repair are both noticed" cut_cable
 
 # ---------------------------------------------------------------- the port
 
-# strangers: open connections from n2 to the port of n1 that are none of a node's. Exits when n1 has closed all that say
-# something wrong, and "$1" of "$2" that say nothing; prints how many of these it has closed by then.
+# strangers LEAST COUNT: opens connections from n2 to the port of n1 that do not speak the protocol. Waits until n1 has
+# closed all that send garbage, and LEAST of COUNT silent ones. Prints how many silent ones were closed.
 strangers() {
 	lab sh n2 timeout 100 python3 -c '
 import select, socket, sys
@@ -135,23 +135,23 @@ print(closed([dial() for i in range(int(sys.argv[2]))], int(sys.argv[1])))' "$@"
 port_is_guarded() {
 	needs_fail_points
 	test_number listener/preamble-seconds 600 n1
-	assert_eq "$(strangers 24 40)" 24 "silent connections that n1 closes because 16 of one address are enough"
+	assert_eq "$(strangers 24 40)" 24 "silent connections closed by the limit of 16 per address"
 	lab sh n1 rm /run/mosix-fail/listener.preamble-seconds
 	shorten listener/preamble-seconds 1 n1
-	assert_eq "$(strangers 1 1)" 1 "silent connections that n1 closes because they say nothing"
+	assert_eq "$(strangers 1 1)" 1 "silent connections closed by the timeout"
 	up_from_everywhere
 }
 on_exit "lab sh n1 rm -rf /run/mosix-fail"
-try "strangers at the port get no answer and no more than a few connections" port_is_guarded
+try "foreign clients get no reply and only a few connections" port_is_guarded
 
-# ---------------------------------------------------------------- jobs over restarts
+# ---------------------------------------------------------------- jobs across restarts
 
-# count_start NAME [OPTION...]: a job that writes a number ten times a second, until count_end
+# count_start NAME [OPTION...]: starts a job that writes a number ten times a second, until count_end
 count_start() {
 	job_dir "$1"
 	job_start "$@" -- "sh -c 'i=0; while [ ! -e stop ]; do echo \$i; i=\$((i+1)); sleep 0.1; done; exit 3'"
 }
-# count_end NAME: ends it, and checks that it has written each number once
+# count_end NAME: ends the job and checks that it has written each number once
 count_end() {
 	lab sh -u alice n1 touch "work/$1/stop"
 	wait_for 10 job_ended "$1"
@@ -175,8 +175,8 @@ survives() {
 	for n in n1 n2; do count_end "keep-$n"; done
 }
 lab sh -u alice n1 mkdir -p work
-try "systemctl restart at home and where it runs harms no job" survives restart_daemon
-try "kill -9 at home and where it runs harms no job" survives kill_daemon
+try "jobs survive a restart of mosixd at home and on their node" survives restart_daemon
+try "jobs survive kill -9 of mosixd at home and on their node" survives kill_daemon
 
 ends_while_away() {
 	job_dir away
@@ -204,8 +204,8 @@ deputy_dies() {
 	wait_for 10 nothing_runs "$1"
 	wait_for 5 fails job_id deputy
 }
-try "a killed deputy takes its job along" deputy_dies n1
-try "… also from another node" deputy_dies n2
+try "killing the deputy ends its job" deputy_dies n1
+try "killing the deputy ends its job on another node" deputy_dies n2
 
 deputy_dies_unseen() {
 	job_dir deputy
@@ -217,7 +217,7 @@ deputy_dies_unseen() {
 	lab sh n1 systemctl start mosixd
 	wait_for 20 nothing_runs n2
 }
-try "… also while the daemon is down" deputy_dies_unseen
+try "killing the deputy while the daemon is down ends its job" deputy_dies_unseen
 
 guest_dies() {
 	job_dir guest
@@ -229,8 +229,8 @@ guest_dies() {
 	lab sh "$1" sh -c '! pgrep -x mosix-init'
 	lab sh n1 grep -q lost $job_base/work/guest/err
 }
-try "a killed guest process is a lost job, and said so" guest_dies n1
-try "… also on another node" guest_dies n2
+try "a job whose guest is killed is reported as lost" guest_dies n1
+try "a job whose guest on another node is killed is reported as lost" guest_dies n2
 
 spare_ready() { lab sh n1 pgrep -x mosix-spare; }
 
@@ -239,17 +239,17 @@ spare_dies() {
 	lab sh n1 sh -c 'kill -9 $(pgrep -x mosix-spare)'
 	assert_eq "$(lab sh n1 mosix-run -h echo one)" one "output of a job without a spare guest"
 	wait_for 5 spare_ready
-	assert_eq "$(lab sh n1 mosix-run -h echo two)" two "output of a job with one"
+	assert_eq "$(lab sh n1 mosix-run -h echo two)" two "output of a job with a spare guest"
 }
 try "a killed spare guest process is replaced" spare_dies
 
-# What is mounted while the spare guest waits is there for the job that takes it.
+# A job must see file systems that were mounted while its spare guest was waiting.
 spare_outdated() {
 	wait_for 5 spare_ready
 	lab sh n1 sh -c 'mkdir -p /mnt/a && mount -t tmpfs a /mnt/a && mount --make-private /mnt/a &&
 		mkdir /mnt/a/b && mount -t tmpfs b /mnt/a/b && echo text >/mnt/a/b/file'
 	assert_eq "$(lab sh n1 mosix-run -h cat /mnt/a/b/file)" text "a file on a new mount"
-	assert_eq "$(lab sh n1 mosix-run -n 2 cat /mnt/a/b/file)" text "the same, read elsewhere"
+	assert_eq "$(lab sh n1 mosix-run -n 2 cat /mnt/a/b/file)" text "the file, read on n2"
 	lab sh n1 umount -l /mnt/a/b /mnt/a
 }
 try "a spare guest from before a mount is not used" spare_outdated
@@ -279,11 +279,11 @@ detached() {
 	wait_for 10 fails job_id detached
 	wait_for 10 nothing_runs n2
 }
-try "a detached job has no deputy and ends when told" detached
+try "a detached job has no deputy and ends on mosixctl kill" detached
 
 # ---------------------------------------------------------------- requests
 
-theirs() {
+own_jobs_only() {
 	local id pid
 	job_dir mine
 	job_start mine -- "sleep 1000"
@@ -301,7 +301,7 @@ theirs() {
 	wait_for 10 job_ended mine
 	assert_eq "$(lab sh n1 cat $job_base/work/mine/rc)" 143 "exit status"
 }
-try "a user sees and touches only his own jobs, from any node" theirs
+try "users see and control only their own jobs, from any node" own_jobs_only
 
 by_process() {
 	local pid
@@ -316,7 +316,7 @@ by_process() {
 	lab sh n1 mosixctl kill "$(job_id process)"
 	wait_for 10 job_ended process
 }
-try "a job is named by its deputy or by a process of it" by_process
+try "a job can be named by the pid of its deputy or of one of its processes" by_process
 
 refuse_guests() {
 	local before
@@ -333,7 +333,7 @@ refuse_guests() {
 	lab sh n1 mosixctl kill "$(job_id refused)"
 	wait_for 10 job_ended refused
 }
-step "a node may refuse jobs of others" refuse_guests
+step "a node can refuse the jobs of other nodes" refuse_guests
 
 locked() {
 	job_dir locked
@@ -384,6 +384,6 @@ mfs_kept() {
 	assert_eq "$(lab sh n1 sh -c 'pidof mosix-mfs mosix-mfsd')" "$before" "processes"
 	mfs_back
 }
-try "both survive the daemon" mfs_kept
+try "mosix-mfs and mosix-mfsd survive the death of mosixd" mfs_kept
 
 try "nothing is left" wait_for 10 no_leftovers

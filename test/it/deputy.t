@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a user expects of a program holds for a program that mosix-run runs, at home and elsewhere. Most of the
-# tests are in deputy_checks.py.
+# Checks that a program under mosix-run behaves as it does without it, at home and on another node. Most of the tests
+# are in deputy_checks.py.
 # everyday: mosix-run behaves as the program would: streams, signals, terminal, at home and elsewhere
 # campaign: 200 MB through its pipes
 # time limit: 400 s
@@ -23,10 +23,10 @@ none_left() {
 	}
 }
 
-# has_lines COUNT: the file "out" has more lines than that
+# has_lines COUNT: succeeds if the file "out" has more than COUNT lines
 has_lines() { [ "$(lab sh n1 sh -c 'wc -l </home/alice/out')" -gt "$1" ]; }
 
-# A deputy outlives the daemon of its node, and hears of the end from the next one.
+# A deputy outlives the daemon of its node, and learns of the job's end from the next daemon.
 restarted_daemon() { # OPTIONS
 	local lines
 	lab sh -u alice n1 rm -f out status end
@@ -58,7 +58,7 @@ lab push n1 "$test_dir/deputy_checks.py" /home/alice/deputy_checks.py
 for options in "" "-n n2"; do
 	steps_of "${options:-at home}" \
 		lab sh -u alice n1 env JOB_OPTIONS="$options" BULK_MB=$megabytes python3 deputy_checks.py
-	try "a daemon that is restarted and killed, ${options:-at home}" restarted_daemon "$options"
+	try "the job survives a restart and a kill of mosixd, ${options:-at home}" restarted_daemon "$options"
 done
 try "kill -9 of mosix-run ends a job elsewhere" killed_deputy
 try "no job is left" nothing_left

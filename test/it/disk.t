@@ -1,8 +1,8 @@
 #!/bin/bash
-# disk.t - full file systems: the journal's (/run/mosix), the sequences' (/var/lib/mosix), and what a job
-# writes to. What cannot be written down is not begun; what runs goes on; the reason is said.
-# everyday: full disks: nothing begins that cannot be written down, nothing is lost
-# campaign: every node and moment of a move
+# disk.t - checks full file systems: the journal (/run/mosix), the sequence numbers (/var/lib/mosix) and a job's own
+# files. An operation that cannot be recorded does not start, running jobs continue, and the error gives the reason.
+# everyday: full disks: an operation that cannot be recorded does not start, and nothing is lost
+# campaign: a full disk on each node, before and during a move
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -18,10 +18,10 @@ fill_run() {
 }
 free_run() { lab sh "$1" sh -c 'rm -f /run/fill; mount -o remount,size=50% /run'; }
 
-cover_state() { # with a small file system
+cover_state() { # NODE: mounts a small file system over /var/lib/mosix
 	lab sh "$1" sh -c 'cp -a /var/lib/mosix /tmp/state && mount -t tmpfs -o size=64k,mode=700 none /var/lib/mosix &&
 		mkdir -m 700 /var/lib/mosix/jobs && cd /tmp/state &&
-		cp -a $(ls -A | grep -vx jobs) /var/lib/mosix/' # room for what has ended lately is not needed
+		cp -a $(ls -A | grep -vx jobs) /var/lib/mosix/' # leave out the records of recently ended jobs
 }
 uncover_state() { lab sh "$1" sh -c 'rm -f /var/lib/mosix/fill; cp -a /var/lib/mosix/. /tmp/state/; umount /var/lib/mosix && cp -a /tmp/state/. /var/lib/mosix/; rm -r /tmp/state'; }
 fill_state() { lab sh "$1" sh -c 'cat /dev/zero >/var/lib/mosix/fill; ! echo x >>/var/lib/mosix/fill' 2>/dev/null; }
@@ -37,7 +37,7 @@ restore() {
 }
 on_exit "restore >/dev/null 2>&1"
 
-# step NAME FUNCTION…: one that fills something
+# step NAME FUNCTION…: like try, for a step that fills a file system
 step() {
 	try "$@"
 	restore >/dev/null 2>&1
@@ -68,7 +68,7 @@ no_start_at_home() {
 	free_run n1
 	is_back 1
 }
-step "/run is full at home: no job starts, and why" no_start_at_home
+step "/run is full at home: a start is refused with the reason" no_start_at_home
 
 no_start_remotely() {
 	local status=0
@@ -79,7 +79,7 @@ no_start_remotely() {
 	free_run n3
 	is_back 3
 }
-step "/run is full where a job shall start: it does, or is refused with the reason" no_start_remotely
+step "/run is full on the chosen node: the job starts, or is refused with the reason" no_start_remotely
 
 no_numbers() {
 	cover_state n1
@@ -99,10 +99,10 @@ no_numbers() {
 	is_back 1
 	job_move runner n2
 }
-step "/var/lib/mosix is full at home: no new numbers, nothing is lost" no_numbers
+step "/var/lib/mosix is full at home: no new job numbers, and nothing is lost" no_numbers
 
-# How a detached job has ended is written as soon as there is room, also by the next daemon.
-no_end() {
+# The exit status of a detached job is written as soon as there is room, even by the next daemon.
+detached_end_on_full_disk() {
 	local job
 	lab sh -u alice n1 rm -f go
 	cover_state n1
@@ -115,10 +115,10 @@ no_end() {
 	assert_status 7 lab sh -u alice n1 mosixctl wait "$job"
 	uncover_state n1
 }
-step "/var/lib/mosix is full when a detached job ends: its exit status is not lost" no_end
+step "/var/lib/mosix is full when a detached job ends: its exit status is not lost" detached_end_on_full_disk
 daemons n1 >"$test_tmp/daemons.n1"
 
-no_move() { # NODE: whose /run is full
+move_with_full_run() { # NODE: moves the job while /run of NODE is full
 	local status=0
 	fill_run "$1"
 	lab sh n1 timeout 300 mosixctl migrate "$(job_id runner)" n3 >"$test_tmp/out" 2>&1 || status=$?
@@ -136,11 +136,12 @@ no_move() { # NODE: whose /run is full
 	job_goes_on runner
 	job_move runner n2
 }
-step "/run is full at home: a move is done or refused with the reason" no_move n1
-! campaign || step "… at the source" no_move n2
-! campaign || step "… at the destination" no_move n3
+step "/run is full at home: a move succeeds, or is refused with the reason" move_with_full_run n1
+! campaign || step "/run is full at the source: a move succeeds, or is refused with the reason" move_with_full_run n2
+! campaign || step "/run is full at the destination: a move succeeds, or is refused with the reason" \
+	move_with_full_run n3
 
-# fills_in_between NODE POINT FULL: the move waits at a fail point of NODE while FULL's /run becomes full
+# fills_in_between NODE POINT FULL: fills /run of node FULL while the move waits at a fail point of NODE
 fills_in_between() {
 	local status=0
 	needs_fail_points
@@ -164,14 +165,14 @@ fills_in_between() {
 	job_move runner n2
 }
 step "/run becomes full at the destination during a move" fills_in_between n3 ckpt.received n3
-! campaign || step "… at the source" fills_in_between n2 ckpt.confirmed n2
-! campaign || step "… at home" fills_in_between n2 ckpt.confirmed n1
+! campaign || step "/run becomes full at the source during a move" fills_in_between n2 ckpt.confirmed n2
+! campaign || step "/run becomes full at home during a move" fills_in_between n2 ckpt.confirmed n1
 
 small() {
 	lab sh n1 sh -c 'umount /srv/small 2>/dev/null; mkdir -p /srv/small && mount -t tmpfs -o size=1M,mode=1777 none /srv/small'
 }
 
-# What a program sees when its disk is full; the same at home and elsewhere
+# A program that prints what it sees when its disk is full. The output must be the same on every node.
 writer='import errno, os, sys
 fd = os.open("/srv/small/file", os.O_WRONLY | os.O_CREAT, 0o644)
 done = 0
@@ -203,27 +204,27 @@ no_space_for_jobs() {
 }
 step "a job whose own disk is full sees ENOSPC, wherever it runs" no_space_for_jobs
 
-# says_no_space COMMAND: it fails, and says why in a file
+# says_no_space COMMAND: checks that COMMAND fails with "No space left" on standard error, which goes to a file
 says_no_space() {
 	local status=0
 	# shellcheck disable=SC2016
 	lab sh -u alice n1 timeout 200 bash -c 'eval "$1" 2>/tmp/says; s=$?; cat /tmp/says; exit $s' - "$1" >"$test_tmp/out" || status=$?
 	cat "$test_tmp/out"
 	[ $status != 0 ] && [ $status != 124 ] || {
-		echo "exit status $status of $1: it claims that all went well, or does not end"
+		echo "exit status $status of $1: it reported success or timed out"
 		return 1
 	}
 	grep -q "No space left" "$test_tmp/out"
 }
 
-# As in a shell: a program that cannot write its output fails; here it is MOSIX that writes.
+# A program that cannot write its output fails. The same must hold when MOSIX does the writing.
 no_space_for_output() {
 	local n
 	small
 	lab sh n1 sh -c 'cat /dev/zero >/srv/small/fill' 2>/dev/null || true
 	for n in 1 2; do
 		says_no_space "mosix-run -n $n seq 100000 >/srv/small/out"
-		# The job has ended before anybody writes.
+		# This job ends before its output is written.
 		says_no_space "mosix-run -n $n seq 10 >/srv/small/out"
 	done
 	says_no_space "mosix-run -d true >/srv/small/out"
@@ -233,7 +234,7 @@ no_space_for_output() {
 }
 step "output that cannot be written is an error" no_space_for_output
 
-ends() {
+ends_with_full_run() {
 	local n
 	fill_run n1
 	lab sh -u alice n1 touch work/runner/stop
@@ -243,10 +244,10 @@ ends() {
 	free_run n1
 	for n in n1 n2 n3; do assert_eq "$(daemons $n)" "$(cat "$test_tmp/daemons.$n")" "daemons of $n"; done
 }
-step "a job that ends while /run is full at home: status and output are right" ends
+step "a job that ends while /run is full at home keeps its status and output" ends_with_full_run
 
-# The deputy is stopped and takes neither output nor the end, the link breaks, /run is full when home's daemon dies:
-# only the guest still knows it.
+# Only the guest still knows how the job ended: the deputy is stopped and accepts neither output nor the exit status,
+# the link breaks, and /run is full when the home daemon dies.
 end_with_the_guest() {
 	local deputy
 	job_dir kept
@@ -275,5 +276,5 @@ link_is() {
 		python3 -c 'import json, sys; print(*[n["up"] for n in json.load(sys.stdin)["nodes"] if n["node"] == 2])')" "$1" "n2 is up"
 }
 is_stopped() { assert_eq "$(job_field kept state)" stopped; }
-step "an end that only the guest still knows is not forgotten" end_with_the_guest
+step "an exit status that only the guest still knows is not lost" end_with_the_guest
 try "nothing is left" wait_for 20 no_leftovers

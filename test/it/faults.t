@@ -1,7 +1,7 @@
 #!/bin/bash
-# A process dies, or a node hangs or is cut off, while a job moves from n2 to n3. Exactly one copy of the job
-# goes on, and its output is right. The home of all jobs is n1.
-# everyday: a process killed, a node frozen or cut off during a move: one copy goes on
+# Kills a process, or freezes or cuts off a node, while a job moves from n2 to n3. Checks that exactly one copy of the
+# job continues and that its output is correct. The home of all jobs is n1.
+# everyday: a process is killed, or a node frozen or cut off, during a move: exactly one copy continues
 # campaign: every fault point
 # time limit: 1200 s
 . "${0%/*}/lib.sh"
@@ -14,7 +14,7 @@ for n in n1 n2 n3; do on_exit "lab net $n heal; lab thaw $n; lab sh $n rm -rf /r
 
 job=faults
 
-# copies: one line "NODE JOB.GEN" for each copy that is able to run
+# copies: prints a line "NODE JOB.GEN" for each copy that is able to run
 copies() {
 	local n id
 	id=$(job_id $job) || return
@@ -42,25 +42,26 @@ progresses() {
 }
 more_than() { [ "$(rounds)" -gt "$1" ]; }
 
-# settled: one copy, where the home node says it is, running and making progress
+# settled: checks that exactly one copy runs, makes progress, and is on the node that home reports
 settled() {
 	wait_for 90 one_copy
 	wait_for 60 state_is running
 	progresses
 	one_copy
-	assert_eq "$(copies | cut -d' ' -f1)" "n$(job_field $job node)" "the node that home names"
+	assert_eq "$(copies | cut -d' ' -f1)" "n$(job_field $job node)" "node of the copy"
 }
 state_is() { assert_eq "$(job_field $job state)" "$1" state; }
 
 at_n2() { [ "$(job_field $job node)" = 2 ] || job_move $job n2; }
 
-# linked: home has links to the others, and counts none of them as dead
+# linked: succeeds if home has links to all other nodes and sees them as alive
 linked() {
 	lab sh n1 mosixctl nodes --json | python3 -c 'import json, sys
 sys.exit(not all(n["up"] and n["state"] == "alive" for n in json.load(sys.stdin)["nodes"]))'
 }
 
-# arm NODE POINT ACTION: the step before may have killed a mosixd, cut a link, or failed with its own point armed
+# arm NODE POINT ACTION: arms a fail point. First recovers from the previous step, which may have killed a mosixd, cut a
+# link, or failed with its own fail point armed.
 arm() {
 	each_node_up rm -rf /run/mosix-fail
 	wait_for 60 at_n2
@@ -68,7 +69,7 @@ arm() {
 	lab sh "$1" sh -c "mkdir /run/mosix-fail && echo $3 >/run/mosix-fail/$2"
 }
 
-# fault NODE POINT ACTION: arm the fail point, move n2 -> n3, see that the job goes on
+# fault NODE POINT ACTION: arms the fail point, moves the job from n2 to n3, and checks that it continues
 fault() {
 	local node=$1 point=$2 action=$3
 	arm "$node" "$point" "$action"
@@ -84,7 +85,7 @@ fault() {
 	}
 }
 
-# at_pause NODE POINT COMMAND... : stop the move at a point, do something to the cluster, let it go on
+# at_pause NODE POINT COMMAND...: pauses the move at the fail point, runs COMMAND, and resumes the move
 at_pause() {
 	local node=$1 point=$2
 	shift 2
@@ -98,7 +99,7 @@ at_pause() {
 }
 move_command_ended() { ! kill -0 "$1" 2>/dev/null; }
 
-# cut_off NODE, frozen NODE: until another node has noticed and dropped its link
+# cut_off NODE, frozen NODE: cut off or freeze NODE until another node notices and drops the link
 cut_off() { until_link_drops "$1" "lab net $1 cut" "lab net $1 heal"; }
 frozen() { until_link_drops "$1" "lab freeze $1" "lab thaw $1"; }
 until_link_drops() { # NODE FAULT REPAIR
@@ -151,7 +152,7 @@ for point in $(in_campaign ckpt.received ckpt.restored); do
 done
 try "the output of the job is that of an unmoved run" allsorts_ends_well faults
 
-# ---------------------------------------------------------------- not even for an instant
+# ---------------------------------------------------------------- no second copy, not even for an instant
 
 begin_records() {
 	job_dir records
@@ -160,7 +161,7 @@ begin_records() {
 	progresses
 }
 
-# A second copy, however short its life, would write a number again. (All steps before have seen new records.)
+# Even a short-lived second copy would repeat a number. (Each earlier step has checked that new records appear.)
 records_are_right() {
 	lab sh n1 mosixctl kill -TERM "$(job_id records)"
 	wait_for 20 job_ended records
@@ -177,7 +178,7 @@ for point in ckpt.detach $(in_campaign ckpt.traced); do
 	try "destination: no second copy writes when criu is killed at $point" fault n3 $point kill
 done
 try "no record was written twice" records_are_right
-# The job counts what it has in memory again and again, from the first page on.
+# The job scans its memory again and again, starting at the first page.
 missing_memory() {
 	local i
 	for i in 1 2 3; do
@@ -194,5 +195,5 @@ open(\"wrong\", \"w\")'"
 		fails lab sh n1 test -e "$job_base/work/missing/wrong"
 	done
 }
-try "a job whose guest is killed before all of its memory has come reads no zeros" missing_memory
+try "a job whose guest is killed before all late memory has arrived reads no zeros" missing_memory
 try "nothing is left" wait_for 10 no_leftovers

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Gossip and membership: joining by a seed, leaving, death, a partition; a new key; nodes that leave the map or keep
-# nothing over a boot; datagrams that are forged, replayed or of another key; what becomes of jobs of dead nodes. How soon nodes know and how much they send for it
-# test/unit/policy/test_gossip.c shows by a simulated clock.
+# Checks gossip and membership: joining by a seed, leaving, death and partitions; a new key; nodes that leave the map or
+# keep no state across a boot; datagrams that are forged, replayed or use another key; and the jobs of dead nodes.
+# test/unit/policy/test_gossip.c checks the speed and traffic of gossip with a simulated clock.
 # everyday: membership: joining, leaving, death, a partition, foreign datagrams, links in a large cluster
 # campaign: more ways to leave, to hang and to return; a foreign key; measured traffic
 # time limit: 500 s
@@ -14,7 +14,7 @@ lab_need 4
 needs_fail_points
 lab sh -u alice n1 mkdir -p work
 
-# all_see OTHER STATE NODE...
+# all_see OTHER STATE NODE...: succeeds if each NODE sees OTHER in STATE
 all_see() {
 	local other=$1 state=$2 n
 	shift 2
@@ -44,7 +44,7 @@ configure() {
 			rm -f /var/lib/mosix/node" &
 	done
 	wait
-	# n1 to n3 have a map of themselves; n4 has none, and the others have never heard of it.
+	# n1 to n3 have a map that lists only them. n4 has no map, and the others have never heard of it.
 	for n in n1 n2 n3; do
 		lab sh $n sh -c 'echo "1 10.77.0.1 3 n" >/etc/mosix/mosix.map; systemctl start mosixd'
 	done
@@ -60,7 +60,7 @@ restore() {
 }
 on_exit "restore >/dev/null 2>&1"
 
-address_of() { # NODE OTHER: that NODE has of OTHER
+address_of() { # NODE OTHER: prints the address that NODE has for OTHER
 	lab sh -x "$1" mosixctl nodes --json | python3 -c '
 import json, sys
 print(*[n["address"] for n in json.load(sys.stdin)["nodes"] if n["name"] == sys.argv[1]])' "$2"
@@ -74,13 +74,13 @@ join() {
 	wait_for 10 all_alive
 	assert_eq "$(address_of n2 n4)" 10.77.0.4
 }
-try "a node without a map joins by one seed, and all know it" join
+try "a node without a map joins through one seed, and all nodes learn of it" join
 
-use_it() {
+new_node_runs_jobs() {
 	assert_eq "$(lab sh -u alice n2 mosix-run -n n4 cat /etc/hostname)" "$(lab sh n2 cat /etc/hostname)"
 	assert_eq "$(lab sh -u alice n4 mosix-run -n n3 cat /etc/hostname)" "$(lab sh n4 cat /etc/hostname)"
 }
-try "jobs run there, and its jobs elsewhere" use_it
+try "the new node runs jobs of others, and its jobs run elsewhere" new_node_runs_jobs
 
 keeps_number() {
 	local before
@@ -89,22 +89,22 @@ keeps_number() {
 	wait_for 10 all_alive
 	assert_eq "$(lab sh n4 cat /var/lib/mosix/node)" "$before"
 }
-try "it keeps its number over a restart" keeps_number
+try "the new node keeps its number across a restart" keeps_number
 
-# One that insists on a number that another has is told so, and disturbs nobody.
+# A node that is configured with another node's number logs the conflict and disturbs no other node.
 same_number() {
 	lab sh n4 sh -c 'systemctl stop mosixd; cp /etc/mosix/mosixd.conf /root/mosixd.conf.good
 		cp /var/lib/mosix/node /root/node.good; rm /var/lib/mosix/node
 		printf "[node]\nnumber = 2\n" >>/etc/mosix/mosixd.conf; systemctl start mosixd'
 	wait_for 20 log_has n4 'Another machine has number 2 as well: give one of them another'
-	assert_eq "$(address_of n1 n2) $(address_of n3 n2)" "10.77.0.2 10.77.0.2" "whom the others have as n2"
+	assert_eq "$(address_of n1 n2) $(address_of n3 n2)" "10.77.0.2 10.77.0.2" "address of n2 on n1 and n3"
 	all_see n2 alive n1 n3
 	assert_eq "$(lab sh -u alice n1 mosix-run -n n2 sh -c 'echo it runs')" "it runs"
 	lab sh n4 sh -c 'systemctl stop mosixd; mv /root/mosixd.conf.good /etc/mosix/mosixd.conf
 		mv /root/node.good /var/lib/mosix/node; systemctl start mosixd'
 	wait_for 20 all_alive
 }
-try "a node with a number that another one has is told so" same_number
+try "a node with a duplicate number reports the conflict" same_number
 
 # ---------------------------------------------------------------- leaving, death, a hung node
 
@@ -114,9 +114,9 @@ leave() {
 	lab sh n4 systemctl restart mosixd
 	wait_for 10 all_alive
 }
-try "a node leaves in order, and comes back" leave
+try "a node leaves cleanly and comes back" leave
 
-# returns: it comes back at any moment between two steps of gossip (0.5 s) and two tries to reach it
+# The node returns at various moments between two gossip steps (0.5 s) and between two attempts to reach it.
 returns() {
 	local pause
 	for pause in 0 0.1 0.2 0.3 0.4 0.5; do
@@ -129,7 +129,7 @@ returns() {
 		}
 	done
 }
-! campaign || try "it may come back at any moment" returns
+! campaign || try "a node that has left can come back at any moment" returns
 
 is_off() { lab ls | awk '$1 == "n4" { print $3 }' | grep -qv up; }
 shut_down() {
@@ -139,7 +139,7 @@ shut_down() {
 	lab start n4
 	wait_for 20 all_alive
 }
-! campaign || try "so does one that is shut down" shut_down
+! campaign || try "a node that is shut down leaves cleanly and comes back" shut_down
 
 hung() {
 	lab freeze n2
@@ -147,18 +147,18 @@ hung() {
 	lab thaw n2
 	wait_for 15 all_alive
 }
-! campaign || try "a node that hangs is declared dead, and is alive when it goes on" hung
+! campaign || try "a hung node is declared dead, and alive again when it resumes" hung
 
-# ---------------------------------------------------------------- death, and what becomes of jobs
+# ---------------------------------------------------------------- jobs of dead nodes
 
-# number_of NODE: n4 has another one than in the map that it was in
+# number_of NODE: prints the node's number; that of n4 differs from the one in the original map
 number_of() {
 	lab sh -x n1 mosixctl nodes --json | python3 -c '
 import json, sys
 print(*[n["node"] for n in json.load(sys.stdin)["nodes"] if n["name"] == sys.argv[1]])' "$1"
 }
 at() { [ "$(job_field "$1" node)" = "$(number_of "$2")" ]; }
-# guests_frozen NODE: is a copy on it frozen?
+# guests_frozen NODE: succeeds if a copy on NODE is frozen
 guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/*/cgroup.freeze'; }
 no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/system.slice/mosixd.service/jobs/*.*/'; }
 
@@ -174,40 +174,40 @@ killed() {
 	lab kill n3
 	wait_for 20 all_see n3 dead n1 n2 n4
 }
-try_or_end "a node that dies is known to be dead everywhere" killed
+try_or_end "all nodes see a killed node as dead" killed
 
 lost_job() {
 	wait_for 20 job_ended lost
 	assert_match "$(lab sh n1 cat "$job_base/work/lost/err")" "n3.* is dead"
 }
-try "the deputy hears that its job was lost with its node" lost_job
+try "the deputy reports that its job was lost with its node" lost_job
 try "a guest whose home has died is ended" wait_for 20 no_guests n2
 
-given_up() {
+detached_job_waits() {
 	local job
 	job=$(<"$test_tmp/detached")
 	assert_match "$(lab sh -u alice n1 mosixctl ps | grep "^$job ")" unreachable
 	lab sh -u alice n1 mosixctl kill -KILL "$job"
 	assert_status 125 lab sh -u alice n1 mosixctl wait "$job"
 }
-try "a detached job waits for its node, unless it is killed" given_up
+try "a detached job waits for its node, unless it is killed" detached_job_waits
 
-back() {
+dead_node_returns() {
 	lab start n3
 	wait_for 20 all_alive
 }
-try_or_end "the node is welcome when it is back" back
+try_or_end "a dead node rejoins when it boots" dead_node_returns
 
 heal() { lab net n3 heal; }
 on_exit heal
-# count_start: a job on n3 that writes a number ten times a second
+# count_start: starts a job on n3 that writes a number ten times a second
 count_start() {
 	job_dir alone
 	job_start alone -n n3 -- "bash -c 'for ((i = 1; i < 100000; i++)); do echo \$i; sleep 0.1; done'"
 	wait_for 10 at alone n3
 	wait_for 10 job_more_lines alone 0
 }
-# counted_on: it still runs there, and has lost and doubled nothing
+# counted_on: checks that the job still runs on n3 and has not lost or repeated a number, and ends it
 counted_on() {
 	assert_eq "$(job_field alone state) $(job_field alone node)" "running 3"
 	job_goes_on alone
@@ -219,7 +219,7 @@ counted_on() {
 
 partition() {
 	split() { all_see n3 dead n1 n2 n4 && all_see n1 dead n3 && all_see n2 dead n3 && all_see n4 dead n3; }
-	test_number dead-nodes/end-graces 100000 # nobody gives the job up while this step looks
+	test_number dead-nodes/end-graces 100000 # no node may give up the job during this step
 	count_start
 	lab net n3 cut
 	wait_for 20 split
@@ -233,7 +233,7 @@ partition() {
 }
 try "a partition is seen on both sides; a guest is frozen until its home is back" partition
 
-# There is no home to ask whether the copy is still wanted: the new daemon keeps it until there is.
+# The new daemon cannot ask home whether the copy is still wanted, so it keeps the copy until home is back.
 restarted_meanwhile() {
 	count_start
 	lab net n3 cut
@@ -243,11 +243,11 @@ restarted_meanwhile() {
 	wait_for 20 all_alive
 	counted_on
 }
-try "a daemon that is restarted while the home of its guest is away keeps the guest" restarted_meanwhile
+try "a daemon that restarts while a guest's home is unreachable keeps the guest" restarted_meanwhile
 
 # ---------------------------------------------------------------- a new key, a new map
 
-# note NODE OTHER PATTERN: NODE says that of OTHER
+# note NODE OTHER PATTERN: succeeds if the problem that NODE reports about OTHER matches PATTERN
 note() {
 	lab sh -x "$1" mosixctl nodes --json | python3 -c '
 import json, re, sys
@@ -257,7 +257,7 @@ sys.exit(not re.search(sys.argv[2], nodes[sys.argv[1]]))' "$2" "$3"
 }
 reload() { lab sh "$1" mosixd --reload; }
 
-# A new key at n1: prints it. Then the others get it.
+# make_key: creates a new key on n1 and prints it; give_key installs it on the other nodes
 make_key() {
 	lab sh n1 sh -c 'rm /etc/mosix/cluster.key; mosixctl keygen >&2; cat /etc/mosix/cluster.key; mosixd --reload >&2'
 }
@@ -269,7 +269,7 @@ give_key() { # KEY
 	done
 }
 
-# While the keys differ both sides say so; then jobs go on where they are.
+# While the keys differ, both sides report it. Afterwards jobs continue where they are.
 new_key() {
 	local n key
 	thawed() { ! guests_frozen n3; }
@@ -287,7 +287,7 @@ new_key() {
 	counted_on
 	assert_eq "$(lab sh -u alice n1 mosix-run -n n4 echo there)" there
 }
-try "a new key is taken over while jobs run" new_key
+try "the cluster key can be replaced while jobs run" new_key
 
 files_with_old_key() {
 	local key
@@ -299,9 +299,9 @@ files_with_old_key() {
 	wait_for 20 files
 	wait_for 20 all_alive
 }
-try "a node that keeps the old key loses the files of the others after the grace" files_with_old_key
+try "a node with the old key loses access to the others' files after the grace period" files_with_old_key
 
-# set_map NODE LINES; old_map NODE: for a while
+# set_map NODE LINES: replaces the node's map until old_map NODE restores it
 set_map() {
 	lab sh "$1" sh -c 'cp -n /etc/mosix/mosix.map /root/map.good; printf "$0" >/etc/mosix/mosix.map' "$2"
 	reload "$1"
@@ -310,10 +310,10 @@ old_map() {
 	lab sh "$1" sh -c '[ ! -e /root/map.good ] || mv /root/map.good /etc/mosix/mosix.map'
 	reload "$1"
 }
-# datagrams DIRECTION: that n1 got from n3, or sent to it, since the counters were made
+# datagrams in|out: prints how many datagrams n1 has received from n3, or sent to it, since the counters were created
 datagrams() { lab sh n1 nft list chain ip counted "$1" | grep -oP 'packets \K[0-9]+'; }
 
-# n3 still runs and sends, and n4, which has no map, still speaks of it.
+# n3 keeps running and sending, and n4, which has no map, keeps gossiping about it.
 out_of_map() {
 	local n
 	for n in n1 n2; do set_map $n "1 10.77.0.1 2 n\\n"; done
@@ -338,10 +338,10 @@ back_in_map() {
 	old_map n2
 	wait_for 20 all_alive
 }
-try "a node that leaves the map is forgotten" out_of_map
-try "it is back when the map has it again" back_in_map
+try "a node that is removed from the map is forgotten" out_of_map
+try "the node is back when the map lists it again" back_in_map
 
-firewall() { # PROTOCOL: n2 lets it in no more
+firewall() { # PROTOCOL: makes n2 drop that protocol on port 7250
 	lab sh n2 nft "add table ip closed; add chain ip closed in { type filter hook input priority 0; }
 		add rule ip closed in $1 dport 7250 drop"
 }
@@ -362,21 +362,21 @@ closed_ports() {
 	wait_for 30 note n2 n1 'does not reach TCP port 7250 of this node'
 	assert_match "$(fails lab sh n1 mosixctl unblock n2 2>&1)" 'n2 cannot be reached: TCP port 7250 does not answer'
 	open_firewall
-	# n2 is alive, but the link is still on its way: the request waits for it.
+	# n2 is alive, but the link is not up yet: the request waits for it.
 	lab sh n1 mosixctl unblock n2
 	wait_for 20 note n1 n2 '^$'
 	wait_for 20 note n2 n1 '^$'
 }
-try "a firewall in the way is named on both sides" closed_ports
+try "both sides report a port that a firewall blocks" closed_ports
 
-# Its name is at 127.0.1.1 for n2, which then learns from the others where it is.
+# On n2 the name of n3 resolves to 127.0.1.1, so n2 learns the real address from the other nodes.
 wrong_hosts() {
 	lab sh n2 sh -c 'cp /etc/hosts /root/hosts.good; printf "127.0.0.1 localhost\n127.0.1.1 third\n" >/etc/hosts'
 	set_map n2 "1 10.77.0.1 2 n\\n3 third 1 n3\\n"
 	wait_for 20 all_alive
 	wait_for 10 note n2 n3 '^$'
 	assert_eq "$(address_of n2 n3)" 10.77.0.3
-	lab net n2 cut # so that nobody tells
+	lab net n2 cut # so that no other node can supply the address
 	lab sh n2 systemctl restart mosixd
 	wait_for 10 note n2 n3 'resolves to 127.0.1.1'
 }
@@ -386,10 +386,10 @@ right_hosts() {
 	old_map n2
 	wait_for 20 all_alive
 }
-try "a node whose name resolves to 127.0.1.1 is found by the others' word" wrong_hosts
-try "it is found by the right address, too" right_hosts
+try "a node whose name resolves to 127.0.1.1 is found through gossip" wrong_hosts
+try "the node is found again with the correct map" right_hosts
 
-# ---------------------------------------------------------------- nodes that keep nothing
+# ---------------------------------------------------------------- diskless nodes
 
 boot_anew() {
 	lab kill n4
@@ -400,7 +400,7 @@ boot_anew() {
 diskless() {
 	local number
 	number=$(lab sh n4 cut -d' ' -f1 /var/lib/mosix/node)
-	# As a machine that boots an image: the same files each time, and state in memory.
+	# Simulate a machine that boots from an image: the same files each time, and state only in memory.
 	lab sh n4 sh -c 'rm -rf /var/lib/mosix/*; echo "tmpfs /var/lib/mosix tmpfs mode=700 0 0" >>/etc/fstab'
 	on_exit "lab sh n4 sh -c 'sed -i /tmpfs.mode=700/d /etc/fstab; umount -l /var/lib/mosix' >/dev/null 2>&1"
 	boot_anew
@@ -409,9 +409,9 @@ diskless() {
 	assert_eq "$(lab sh -u alice n1 mosix-run -n n4 echo there)" there
 	assert_eq "$(lab sh -u alice n4 mosix-run -n n2 echo there)" there
 }
-try "a node that keeps nothing over a boot has its number again, and is used" diskless
+try "a diskless node gets the same number after a boot, and runs jobs" diskless
 
-# Copies of one image have one host name, and perhaps a file that says who they are.
+# Machines that boot copies of one image share a host name, and perhaps the file with the node's identity.
 same_image() {
 	local number
 	number=$(lab sh n4 cut -d' ' -f1 /var/lib/mosix/node)
@@ -427,7 +427,7 @@ try "machines that run copies of one image are told apart" same_image
 
 # ---------------------------------------------------------------- hostile datagrams
 
-# What n1 believes of the cluster, but for numbers that change by themselves.
+# beliefs: prints n1's view of the cluster, without the values that change by themselves
 beliefs() {
 	lab sh n1 mosixctl nodes --json | python3 -c '
 import json, sys
@@ -437,7 +437,8 @@ for n in json.load(sys.stdin)["nodes"]:
 
 refused() { metric n1 mosix_gossip_refused_datagrams_total; }
 
-# replay LEAST: sends n1 what was captured and variants of it; n1 refuses at least LEAST of them and changes no belief
+# replay LEAST: sends n1 the captured datagrams and variants of them. n1 must refuse at least LEAST, and its view of the
+# cluster must not change.
 replay() {
 	local before
 	before=$(refused)
@@ -448,14 +449,14 @@ replay() {
 	[ $(($(refused) - before)) -ge "$1" ]
 }
 
-# Captures gossip on n2 for a while, then sends it to n1 again: as it was, changed, cut, in another order.
+# Captures gossip on n2 for a while, then sends it to n1 again: unchanged, modified, truncated and reordered.
 hostile_datagrams() {
 	local before after alive_before sent_before sent_after count=12
 	! campaign || count=40
 	alive_before=$(log_count n1 ' is (dead|left|alive)')
 	lab push n2 "$test_dir/gossip_replay.py" /root/gossip_replay.py
 	lab sh n2 python3 /root/gossip_replay.py capture /root/captured "$count"
-	# What was recorded in this life of n1 …
+	# Replay to the mosixd that ran during the capture.
 	before=$(lab sh n1 systemctl show -p MainPID --value mosixd)
 	sent_before=$(metric n1 'mosix_gossip_bytes_total{direction="sent"}')
 	replay $((10 * count))
@@ -465,13 +466,13 @@ hostile_datagrams() {
 	all_alive
 	assert_eq "$(log_count n1 ' is (dead|left|alive)')" "$alive_before" "changes that n1 saw"
 	echo "answers: $((sent_after - sent_before)) bytes"
-	# … and in the one before.
+	# Replay to a restarted mosixd.
 	lab sh n1 systemctl restart mosixd
 	wait_for 10 all_alive
 	alive_before=$(log_count n1 ' is (dead|left|alive)')
 	replay $((10 * count))
 	all_alive
-	assert_eq "$(log_count n1 ' is (dead|left|alive)')" "$alive_before" "changes that n1 saw then"
+	assert_eq "$(log_count n1 ' is (dead|left|alive)')" "$alive_before" "changes after the restart"
 }
 try "replayed, changed and foreign datagrams change nothing" hostile_datagrams
 
@@ -481,18 +482,18 @@ other_key() {
 	lab sh n4 sh -c 'mv /root/cluster.key /etc/mosix/ && systemctl restart mosixd'
 	wait_for 15 all_alive
 }
-! campaign || try "a node with another key is as good as dead" other_key
+! campaign || try "a node with another key is declared dead" other_key
 
 # ---------------------------------------------------------------- cost
 
-bytes() {
+keeps_sending() {
 	local n start sent
 	start=$(now_ms)
 	declare -A before
 	for n in n1 n2 n3 n4; do
 		before[$n]=$(metric $n 'mosix_gossip_bytes_total{direction="sent"}')
 	done
-	sleep 8 # a span to measure
+	sleep 8 # the measuring interval
 	for n in n1 n2 n3 n4; do
 		sent=$(($(metric $n 'mosix_gossip_bytes_total{direction="sent"}') - before[$n]))
 		echo "# $n sends $((sent * 1000 / ($(now_ms) - start))) bytes/s"
@@ -500,11 +501,11 @@ bytes() {
 	done
 	echo "# $(lab sh n1 sh -c 'grep VmRSS /proc/$(pidof mosixd)/status')"
 }
-! campaign || try "each node goes on sending gossip" bytes
+! campaign || try "each node keeps sending gossip" keeps_sending
 
 # ---------------------------------------------------------------- more nodes than a full mesh
 
-# links NODE: how many its mosixd has; the connections of /mfs use the same port
+# links NODE: counts the links of the node's mosixd, but not the connections of /mfs, which use the same port
 links() { lab sh "$1" ss -Htnp state established '( dport = :7250 or sport = :7250 )' | grep -c '"mosixd"' || true; }
 few_links() { [ "$(links n1)" -le "$1" ]; }
 
@@ -514,7 +515,7 @@ large() {
 	for n in n1 n2 n3 n4; do
 		lab sh $n sh -c 'sed -i "s/^\[cluster\]/&\nmesh = 2/" /etc/mosix/mosixd.conf; systemctl reload mosixd'
 	done
-	wait_for 70 few_links 0 # the nodes drop those that nobody uses
+	wait_for 70 few_links 0 # the nodes drop unused links
 	job_dir large
 	job_start large -n n3 -- "sleep 1000"
 	wait_for 10 at large n3
@@ -537,14 +538,14 @@ unreachable() {
 	wait_for 15 all_alive
 }
 heal4() { lab net n4 heal; }
-try "a link that cannot be made ends a move or a start with a sentence" unreachable
+try "a move or a start fails with a clear message if no link can be made" unreachable
 
-by_itself() {
+automatic_move_waits() {
 	lab sh n3 mosixctl block
-	assert_status 1 lab sh n1 mosixctl drain -q # home of jobs that would end with it
+	assert_status 1 lab sh n1 mosixctl drain -q # n1 is home to jobs that would end with it
 	lab sh n1 mosixctl drain -q n2
 	wait_for 20 at large n4
-	# At the first try: who decided it was not told that it could not be done.
+	# The first attempt must succeed: n2, which decided the move, logs no failure.
 	assert_eq "$(log_count n2 'did not move to .*(no link|Nothing is known|cannot be reached)')" 0 \
 		"moves that failed for want of a link"
 	for n in n1 n2; do lab sh $n mosixctl undrain; done
@@ -554,4 +555,4 @@ by_itself() {
 }
 undo() { each_node_up sh -c "$forget_controls"; }
 on_exit "undo >/dev/null 2>&1"
-try "a decision waits for the link, too" by_itself
+try "an automatic move waits for its link too" automatic_move_waits

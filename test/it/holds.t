@@ -1,7 +1,7 @@
 #!/bin/bash
-# What a job holds when it moves. Shared locks come along; an exclusive lock keeps the job where it is. No lock
-# is ever lost. Pipes may be full and directories open, and home may have many mounts.
-# everyday: locks, full pipes, open directories and mounts come along
+# Checks the resources that a job holds when it moves. Shared locks move with it, an exclusive lock keeps it where it
+# is, and no lock is ever lost. Pipes may be full, directories may be open, and home may have many mounts.
+# everyday: locks, full pipes, open directories and mounts survive moves
 # campaign: hundreds of mounts, many more moves
 # time limit: 400 s
 . "${0%/*}/lib.sh"
@@ -11,9 +11,9 @@ unbalanced
 
 work=$job_base/work/locks
 in_work() { lab sh -u "$job_user" n1 sh -c "cd $work && $1"; }
-holds() { assert_eq "$(in_work 'cat holds')" "$1" "what the job holds"; }
+holds() { assert_eq "$(in_work 'cat holds')" "$1" "locks that the job holds"; }
 
-# bytes START: is a write lock on 5 bytes of b to be had?
+# bytes START: succeeds if a write lock on 5 bytes of file b at START is available
 bytes() {
 	in_work "python3 -c 'import fcntl; fcntl.lockf(open(\"b\", \"r+\"), fcntl.LOCK_EX | fcntl.LOCK_NB, 5, $1)'"
 }
@@ -38,8 +38,8 @@ moved() {
 	shared_locks_hold
 }
 
-# The sentence names the reason, the job keeps its lock, and goes on.
-exclusive_stays() { # WHERE TO
+# The move is refused with the reason; the job keeps its lock and continues.
+exclusive_stays() { # DESTINATION
 	in_work 'touch exclusive'
 	wait_for 10 holds abc
 	fails lab sh n1 mosixctl migrate "$(job_id locks)" "$1" >"$test_tmp/out" 2>&1
@@ -59,24 +59,24 @@ ends() {
 	bytes 12
 }
 
-# moves: how often a job moves, from node to node through this many
+# A job moves $moves times, cycling through $nodes nodes.
 moves=3
 nodes=3
 ! campaign || { moves=20 && nodes=4; }
 
 try_or_end "a job at home holds shared locks" begin
-try "with an exclusive lock it stays at home" exclusive_stays n2
+try "a job with an exclusive lock stays at home" exclusive_stays n2
 for node in n3 $(in_campaign n1 n3) n2; do
-	try "it holds its shared locks after its move to $node" moved $node
+	try "the job holds its shared locks after its move to $node" moved $node
 done
-! campaign || try "with an exclusive lock it does not go to another node" exclusive_stays n3
-try "with an exclusive lock it does not come home" exclusive_stays n1
-try "it comes home with its shared locks" moved n1
-try "its locks end with it" ends
+! campaign || try "a job with an exclusive lock does not move to another node" exclusive_stays n3
+try "a job with an exclusive lock does not move home" exclusive_stays n1
+try "the job moves home with its shared locks" moved n1
+try "the locks are released when the job ends" ends
 
 # ---------------------------------------------------------------- pipes
 
-# Nobody takes the job's output, and it takes no input, until there is a file "go".
+# Nothing reads the job's output, and the job reads no input, until the file "go" exists.
 begin_pipes() {
 	job_dir pipes
 	lab sh -u "$job_user" n1 bash -c 'cd work/pipes
@@ -94,11 +94,11 @@ nothing_is_lost() {
 		"$(lab sh n1 cat $job_base/work/pipes/counts)" "bytes of output, error, input"
 }
 
-try_or_end "a job with large pipes is there" begin_pipes
+try_or_end "a job with large pipes runs" begin_pipes
 for node in n2 n3 n1; do
-	try "all its pipes are as large as can be and full: it moves to $node" job_move pipes $node
+	try "the job moves to $node with full pipes of the maximum size" job_move pipes $node
 done
-try "no byte of that is lost" nothing_is_lost
+try "no byte in the pipes is lost" nothing_is_lost
 
 # ---------------------------------------------------------------- directories
 
@@ -115,11 +115,11 @@ print(sorted(os.listdir(fd)))'"
 	job_wait directory 10
 	assert_eq "$(lab sh n1 cat $job_base/work/directory/out)" "['err', 'out', 'stop']"
 }
-try "a directory is open" begin_directory
+try "a job with an open directory moves" begin_directory
 
 # ---------------------------------------------------------------- walks through trees
 
-# What compares device numbers while it walks: find, du, Python's rmtree (as rm -r does).
+# These programs compare device numbers while they walk a tree: find, du, and Python's rmtree (like rm -r).
 walks() {
 	local i refused=0
 	job_dir walk
@@ -150,11 +150,10 @@ walks() {
 9 False " "exit status and what each walk found"
 	assert_match "$(lab sh n1 cat $job_base/work/walk/err)" '^[0-9]+$'
 }
-try "a job that walks through directories all the time moves, and every walk is whole" walks
+try "a job that constantly walks directories moves, and every walk is complete" walks
 
-# Between a program's two looks at a directory there is hardly anything to catch it at. Here they are
-# all that it does.
-looks() {
+# A move rarely falls between a program's lstat() and fstat() of a directory, so this job does nothing else.
+stats_agree() {
 	local i
 	job_dir looks
 	lab push n1 - $job_base/work/looks/looks.py <<-'PY'
@@ -178,7 +177,7 @@ looks() {
 	job_wait looks 30
 	assert_eq "$(lab sh n1 cat $job_base/work/looks/out)" "all the same"
 }
-try "a job that does nothing but look at a directory and open it moves, and always sees the same" looks
+try "lstat and fstat of a directory always agree while the job moves" stats_agree
 
 # ---------------------------------------------------------------- mounts
 
@@ -201,10 +200,10 @@ many_mounts() {
 	wait_for 20 job_ended mounts
 }
 on_exit "mounts umount >/dev/null 2>&1"
-try "home has $mounts mounts" many_mounts
+try "a job moves while its home has $mounts mounts" many_mounts
 
-# Root makes a job's mounts anew on each node, and may go where the job's user may not. Here a file system that the job
-# has is not mounted at home any more, and alice has put a symbolic link to a directory of root's into its path.
+# Root recreates a job's mounts on each node, and can reach places that the job's user cannot. Here one of the job's
+# file systems is unmounted at home, and alice puts a symbolic link to a directory of root into its path.
 linked() { # NAME FROM TO ALICE'S-COMMAND
 	local point=$job_base/work/$1/way/point node
 	job_dir "$1"
@@ -224,6 +223,7 @@ linked() { # NAME FROM TO ALICE'S-COMMAND
 	assert_eq "$(lab sh n1 cat "$job_base/work/$1/out")" own "what the job could read"
 }
 on_exit "for n in n1 n2; do lab sh \$n rm -rf /srv/bait; done"
-try "no symbolic link is followed to what a job has mounted: one at the mount point, and the job leaves" \
+try "a move away from home follows no symbolic link at a mount point of the job" \
 	linked linked n1 n2 'rmdir way/point && ln -s /srv/bait/point way/point'
-try "... one on the way there, and the job comes home" linked way n2 n1 'mv way old && ln -s /srv/bait way'
+try "a move home follows no symbolic link in the path to a mount point" \
+	linked way n2 n1 'mv way old && ln -s /srv/bait way'

@@ -1,9 +1,9 @@
 #!/bin/bash
-# hostile.t - strangers and liars at every socket of the daemons: without the key, with it, with noise.
-# Afterwards all daemons are the processes that they were and hold what they held, and a job is none the
-# worse. FUZZ_SEED and FUZZ_COUNT (connections per socket) search further.
-# everyday: strangers and liars at every socket of the daemons
-# campaign: more of each
+# hostile.t - sends invalid and random input to every socket of the daemons, with and without the cluster key. Checks
+# that no daemon restarts or leaks descriptors and that a running job is unharmed. Set FUZZ_SEED and FUZZ_COUNT
+# (connections per socket) to search further.
+# everyday: invalid and random input at every socket of the daemons
+# campaign: more input of each kind
 # build: sanitizers
 # time limit: 900 s
 # shellcheck source=test/it/lib.sh
@@ -18,7 +18,7 @@ count=${FUZZ_COUNT:-$(campaign && echo 120 || echo 15)}
 on_exit "lab sh n3 sh -c 'systemctl start mosixd; for i in \$(seq 100 163); do ip addr del 10.77.0.\$i/32 dev lo; done'
 	for n in n1 n4; do lab sh \$n rm -rf /run/mosix-fail; done" >/dev/null 2>&1
 
-# ---------------------------------------------------------------- what must stay as it is
+# ---------------------------------------------------------------- invariants
 
 pids() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs; do echo $p $(pidof $p); done'; }
 fds() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs; do echo $p $(ls /proc/$(pidof $p)/fd | wc -l); done'; }
@@ -38,7 +38,7 @@ same_processes() {
 	done
 }
 
-# same_fds PROGRAMS: as many descriptors as before, but for a connection or two that come and go
+# same_fds PROGRAMS: checks that each has at most 3 descriptors more than before, to allow for passing connections
 same_fds() {
 	local n
 	for n in n1 n4; do
@@ -83,7 +83,7 @@ prepare() {
 }
 try_or_end "a job of n1 runs on n4" prepare
 
-# stranger NODE ARGUMENT...: from n3, which is to NODE a machine of the cluster
+# stranger ADDRESS ARGUMENT...: runs the hostile client on n3, which the target knows as a machine of the cluster
 stranger() { lab sh n3 timeout 600 stranger "$@"; }
 
 # ---------------------------------------------------------------- without the right key
@@ -98,7 +98,7 @@ keyless() {
 	unharmed
 }
 for what in wrong-key other-key no-tls tls12; do
-	try "no connection: $what" keyless $what
+	try "the connection is refused: $what" keyless $what
 done
 
 noise() {
@@ -112,7 +112,7 @@ noise() {
 }
 try "noise and damaged handshakes, for each kind of connection" noise
 
-# connections from 64 addresses that say little or nothing, and slowly
+# Opens connections from 64 addresses that send little or nothing, and slowly.
 slow() { # HOW-MANY
 	lab sh n3 sh -c 'for i in $(seq 100 163); do ip addr add 10.77.0.$i/32 dev lo; done'
 	lab sh n1 ip route add 10.77.0.96/27 via 10.77.0.3
@@ -169,11 +169,11 @@ slow() { # HOW-MANY
 	unharmed
 	wait_for 20 same_fds mosixd
 }
-try "many connections that say nothing, or slowly: few at a time, and each is closed" slow "$(campaign && echo 1000 || echo 600)"
+try "silent and slow connections are limited in number, and each is closed" slow "$(campaign && echo 1000 || echo 600)"
 
 # ---------------------------------------------------------------- with the key
 
-# Only as node 3, from its address, would n4 take a link: then its own daemon must not be in the way.
+# n4 accepts a link from this address only as node 3, so the real daemon of n3 must be stopped.
 posing() {
 	stranger 10.77.0.4 peer "$@"
 	same_processes
@@ -181,12 +181,12 @@ posing() {
 lab sh n3 systemctl stop mosixd
 try "a link of another version" posing version 3
 for node in 0 1 2 4 99; do
-	try "a link that says it is node $node" posing wrong-node $node
+	try "a link that claims to be node $node" posing wrong-node $node
 done
 try "messages before Hello" posing early 3
 try "messages that no peer may send" posing late 3
-try "frames over the limit" posing oversize 3
-try "… of the file service" stranger 10.77.0.4 mfs oversize
+try "oversized frames on a peer link" posing oversize 3
+try "oversized frames to the file server" stranger 10.77.0.4 mfs oversize
 
 fuzz_peer() {
 	posing fuzz 3 "$seed" "$count"
@@ -195,7 +195,7 @@ fuzz_peer() {
 	unharmed
 	wait_for 20 same_fds mosixd
 }
-try "wild messages of a peer" fuzz_peer
+try "random messages from a peer" fuzz_peer
 
 fuzz_mfs() {
 	stranger 10.77.0.4 mfs fuzz 0 "$seed" "$count"
@@ -203,7 +203,7 @@ fuzz_mfs() {
 	unharmed
 	wait_for 20 same_fds mosixd
 }
-try "wild requests for files" fuzz_mfs
+try "random requests to the file server" fuzz_mfs
 
 # ---------------------------------------------------------------- local sockets
 
@@ -215,24 +215,24 @@ fuzz_local() { # USER SOCKET
 	unharmed
 	wait_for 20 same_fds mosixd
 }
-try "wild requests of a user" fuzz_local bob control.sock
+try "random requests from a user" fuzz_local bob control.sock
 
-# To a job of n4, so that n1 passes it on: the link between them bears it, or n1 does not take it.
+# The request is for a job of n4, so n1 forwards it. Either n1 refuses it or the link carries it without breaking.
 long_request() {
 	local links size
 	links="$(links_made)"
 	for size in 1000 62000 64000 64450 64480 65000 65480 65500 65520 65530 70000; do
 		fails lab sh -u bob n1 sh -c 'mosixctl migrate 4.1 "$(head -c '$size' /dev/zero | tr "\\0" x)"' 2>/dev/null
 	done
-	assert_eq "$(links_made)" "$links" "times that links were made"
+	assert_eq "$(links_made)" "$links" "number of links made"
 	unharmed
 }
 links_made() { log_count n1 '^Link to .* is up'; }
-try "requests as long as a user may make them" long_request
-try "wild requests of root" fuzz_local root control.sock
-try "wild guests" fuzz_local root guest.sock
+try "very long requests from a user break no link" long_request
+try "random requests from root" fuzz_local root control.sock
+try "random messages on guest.sock" fuzz_local root guest.sock
 
-# Who says that he is one of these and is not is killed.
+# mosixd kills a process that falsely claims to be a file-system process.
 impostors() {
 	local i status
 	for i in $(seq "$(campaign && echo 10 || echo 2)"); do
@@ -243,8 +243,8 @@ impostors() {
 	unharmed
 	wait_for 20 same_fds mosixd
 }
-try "wild file-system processes" impostors
-try "wild daemons of the file server" fuzz_local root mfsd.sock
+try "random messages on mfs.sock" impostors
+try "random messages on mfsd.sock" fuzz_local root mfsd.sock
 
 # ---------------------------------------------------------------- the end
 
@@ -254,10 +254,10 @@ job_is_right() {
 	lab sh n1 sh -c "cd $job_base/work/witness && seq 0 \$((\$(wc -l <out) - 1)) | cmp - out"
 }
 try "the job's output is right" job_is_right
-# The file service keeps what a client had open for a minute, in case it comes back.
+# The file server keeps a client's open files for a minute, in case the client comes back.
 no_descriptors() {
 	shorten mfs/grace-ms 1000 n1 n4
 	wait_for 100 same_fds 'mosixd|mosix-mfsd|mosix-mfs'
 }
-try "no descriptor is left" no_descriptors
+try "no descriptor has leaked" no_descriptors
 try "nothing is left" wait_for 20 no_leftovers

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A job has files open. While it moves, their names are given to other files: to root's, by its user, or to new
-# ones, as when a log is rotated. The job goes on with its own files, or it stays where it was.
-# everyday: a job that moves keeps its own files, whatever becomes of their names
+# While a job moves, the names of its open files pass to other files: its user links them to files of root, or they are
+# replaced as in log rotation. Checks that the job continues with its own files or stays where it was.
+# everyday: a job that moves keeps its own files, whatever happens to their names
 # campaign: every kind of file, every change, in both directions
 # time limit: 400 s
 . "${0%/*}/lib.sh"
@@ -25,7 +25,7 @@ prepare() {
 }
 
 number=0
-# answers: the job writes to its own files, and reads its own
+# answers: checks that the job still reads and writes its own files
 answers() {
 	number=$((number + 1))
 	as_alice "echo $number.$BASHPID >ask.new && mv ask.new ask"
@@ -35,7 +35,7 @@ answers() {
 }
 has_answered() { lab sh n1 grep -q "^$1 " "$work/out"; }
 
-# What somebody does to a name, and how it is undone.
+# change alters what a name refers to; undo reverts that.
 change() { # HOW NAME
 	case $1 in
 	linked) as_alice "mv $2 $2.old && ln -s /srv/bait/$2 $2" ;;
@@ -48,7 +48,7 @@ undo() { # HOW NAME
 	[ "$1" = deleted ] || as_alice "rm -rf $2 && mv $2.old $2"
 }
 
-# moved HOW NAME: to the other node; the job is saved already, and not restored yet, when the name changes
+# moved HOW NAME: moves the job to the other node, and changes the name between the dump and the restore
 moved() {
 	local to=n2 status=0
 	[ "$(job_field own node)" = 1 ] || to=n1
@@ -68,7 +68,7 @@ moved() {
 	answers
 }
 
-try_or_end "a job has files open, maps one, and stands in a directory" prepare
+try_or_end "a job has open files, a mapped file and a working directory" prepare
 for name in log $(in_campaign data map dir cwd); do
 	for how in linked $(in_campaign rotated renamed); do
 		try "$how while the job moves away: $name" moved "$how" "$name"
@@ -80,14 +80,14 @@ if ! campaign; then
 	try "linked while the job comes home: cwd" moved linked cwd
 	try "renamed while the job moves away: map" moved renamed map
 fi
-# Last, since these have no names any more.
+# These steps come last, because the files have no names afterwards.
 try "deleted while the job moves away: log" moved deleted log
 try "deleted while the job comes home: data" moved deleted data
 ! campaign || try "deleted while the job moves away: map" moved deleted map
 
-# The directory in which a job is gets deleted while the job moves, and a file gets its name. criu, which is root, would
-# take that for the directory: give it its owner and mode, and remove it.
-without_directory() { # FAIL-POINT SECONDS REASON: it is deleted there, and the move goes on after so long
+# The job's working directory is deleted during a move, and a file takes its name. criu runs as root and would mistake
+# the file for the directory: it would set its owner and mode, and remove it.
+without_directory() { # FAIL-POINT SECONDS REASON: deletes it at FAIL-POINT, resumes after SECONDS
 	local id file=$job_base/work/gone/here
 	job_dir gone
 	lab sh -u "$job_user" n1 mkdir work/gone/here
@@ -109,14 +109,14 @@ without_directory() { # FAIL-POINT SECONDS REASON: it is deleted there, and the 
 	assert_eq "$(lab sh n1 cat "$job_base/work/gone/rc")" 143 "exit status"
 }
 job_is_in() { lab sh n1 sh -c "readlink /proc/[0-9]*/cwd | grep -qxF $1"; }
-try "a job whose directory is deleted stays, and whatever has its name now is left alone" \
+try "a job whose directory is deleted stays, and the new file of that name is untouched" \
 	without_directory ckpt.pre-dump 0 'has been deleted'
-# What was found before the job's memory was copied counts for half a second.
-try "... also when that comes to light after its memory was copied" \
+# The result of the check before the memory copy stays valid for half a second.
+try "the job also stays if the directory is deleted after its memory was copied" \
 	without_directory ckpt.copied 0.6 'deleted directories cannot move'
 
 ends() {
 	as_alice "echo end >ask.new && mv ask.new ask"
 	job_wait own 20
 }
-try "it ends as usual" ends
+try "the job ends normally" ends

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A user installs MOSIX on machines with a fresh Debian 13: what README.md says under "Install it" is typed there.
-# campaign: README.md's installation on a fresh Debian 13, lintian, updatedb
+# Installs MOSIX on machines with a fresh Debian 13 by running the commands under "Install it" in README.md.
+# campaign: installation on a fresh Debian 13 as README.md describes it; lintian; updatedb
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -21,7 +21,7 @@ fresh_nodes() {
 		lab sh n1 sh -c 'mkdir -p mosix && tar -x -C mosix'
 }
 
-# typed N: the lines of the Nth block of commands under "Install it"
+# typed N: prints the Nth block of commands under "Install it"
 typed() {
 	awk -v wanted="$1" '/^## / { here = $0 == "## Install it" } !here { next }
 		/^```/ { block += !inside; inside = !inside; next } inside && block == wanted' "$top/README.md"
@@ -42,7 +42,7 @@ package_installed() {
 	lab sh n2 criu --version
 }
 
-# ssh works between machines of one administrator.
+# Sets up ssh for root between the machines, as their administrator would have it.
 with_ssh() {
 	lab sh n1 apt-get install -qy openssh-server
 	lab sh n2 apt-get install -qy openssh-server
@@ -68,20 +68,20 @@ not_searched() {
 		[ "$(locate /srv/only-)" = /srv/only-at-home ]'
 }
 
-clean() {
+lintian_is_clean() {
 	lab sh n1 apt-get install -qy --no-install-recommends lintian
 	assert_eq "$(lab sh n1 lintian --allow-root --profile debian --fail-on error,warning,info --display-info mosix_*.changes)" ""
 }
 
-# needed NAME FUNCTION: as try, where nothing after it makes sense if it fails
+# needed NAME FUNCTION: like try, but ends the file if a step has failed
 needed() {
 	try "$@"
 	[ "$steps_failed" = 0 ] || exit 1
 }
 
-needed "machines with a fresh Debian 13" fresh_nodes
-needed "the package is made as README.md says" package_made
-needed "it is installed, with criu and all libraries, and says what is next" package_installed
+needed "machines with a fresh Debian 13 boot" fresh_nodes
+needed "the package builds as README.md describes" package_made
+needed "the package installs with criu and all libraries, and prints the next steps" package_installed
 try "mosixctl init and join make a cluster" cluster_made
 try "updatedb does not search /mfs" not_searched
-try "lintian has nothing to say" clean
+try "lintian reports nothing" lintian_is_clean

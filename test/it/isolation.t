@@ -1,7 +1,7 @@
 #!/bin/bash
-# isolation.t - what users and jobs must not be able to do: alice's jobs are hers alone, on every node, and a job has
-# no more power over the node that it is on than its user has at home.
-# everyday: what users and jobs must not be able to do
+# isolation.t - checks the limits of users and jobs: only alice controls her jobs, on every node, and a job has no more
+# power over its node than its user has at home.
+# everyday: users cannot reach each other's jobs, and jobs gain no privileges on any node
 # time limit: 300 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -21,7 +21,7 @@ prepare() {
 			getent group team >/dev/null || groupadd -g 2001 team
 			echo secret >/srv/secret-team && chgrp team /srv/secret-team && chmod 640 /srv/secret-team'
 	done
-	# The file server knows a user's groups for a minute: a new one asks again.
+	# The file server caches a user's groups for a minute, so restart it.
 	lab sh n1 sh -c 'gpasswd -a alice team && pkill -KILL -x mosix-mfsd'
 	for n in n1 n2 n3; do
 		lab sh $n sh -c 'mountpoint -q /mfs || systemctl start mfs.mount'
@@ -45,7 +45,7 @@ unharmed() {
 
 no_requests() {
 	local n request
-	for n in n1 n2 n3; do # home, where it runs, and any other
+	for n in n1 n2 n3; do # home, the job's node, and a third node
 		for request in "kill $victim" "kill -KILL $victim" "migrate $victim n3" "migrate $victim home" \
 			"explain $victim"; do
 			# shellcheck disable=SC2086
@@ -61,7 +61,7 @@ no_requests() {
 	done
 	unharmed
 }
-try "bob gets nothing by the job's number, on any node" no_requests
+try "bob cannot see or control the job by its number, on any node" no_requests
 
 no_requests_by_pid() {
 	local inside
@@ -71,9 +71,9 @@ no_requests_by_pid() {
 	done
 	unharmed
 }
-# inside_n2: the processes on n2 that belong to alice's job
+# inside_n2: prints the processes on n2 that belong to alice's job
 inside_n2() { lab sh n2 sh -c 'pgrep -x mosix-guest; pgrep -x mosix-init; pgrep -u alice -x sh'; }
-try "… nor by any process of it" no_requests_by_pid
+try "bob cannot control the job by the pid of any of its processes" no_requests_by_pid
 
 no_signals() {
 	local pid
@@ -83,7 +83,7 @@ no_signals() {
 	fails lab sh -u bob n1 kill -KILL "$deputy"
 	unharmed
 }
-try "… nor by signals and /proc" no_signals
+try "bob cannot reach the job through signals or /proc" no_signals
 
 no_sockets() {
 	local n
@@ -100,7 +100,7 @@ no_sockets() {
 			    sys.exit("bob can connect to " + name)
 			for top in "/var/lib/mosix", "/run/mosix", "/etc/mosix":
 			    for d, dirs, files in os.walk(top):
-			        if d == "/run/mosix": # the files of all nodes: see below
+			        if d == "/run/mosix": # the files of all nodes: checked below
 			            dirs.remove("mfs")
 			        for f in files:
 			            path = os.path.join(d, f)
@@ -116,9 +116,9 @@ no_sockets() {
 	fails lab sh -u bob n1 cat /etc/mosix/cluster.key
 	fails lab sh -u bob n1 ls /var/lib/mosix/
 }
-try "… nor by sockets, the journal or the key" no_sockets
+try "bob cannot access the private sockets, the journal or the key" no_sockets
 
-# As deputy of the job, and with messages that only a deputy, a guest or a peer may send.
+# bob poses as the job's deputy, and sends messages that only a deputy, a guest or a peer may send.
 no_attaching() {
 	lab push n1 "$test_dir/../../proto/mosix.proto" /tmp/mosix.proto
 	lab sh n1 sh -c 'mkdir -p /tmp/pb && protoc -I/tmp --python_out=/tmp/pb /tmp/mosix.proto && chmod -R a+rX /tmp/pb'
@@ -130,7 +130,7 @@ no_attaching() {
 		job, gens = home << 32 | seq, range(4)
 
 		def ask(*messages, silence=60):
-		    "what comes until the daemon closes, or so many seconds of silence"
+		    "Returns the data received until a close or a timeout, and whether the daemon closed."
 		    s = socket.socket(socket.AF_UNIX)
 		    s.connect("/run/mosix/control.sock")
 		    s.settimeout(silence)
@@ -160,29 +160,28 @@ no_attaching() {
 		    for typ, body in types(got):
 		        if typ != pb.MSG_JOB_ENDED or not pb.JobEnded.FromString(body).lost:
 		            sys.exit(f"bob became the deputy: answer {typ}")
-		    # A job of his own does not make him anybody else's deputy.
+		    # A user who is not the job's deputy must not be able to send on its link.
 		    link = struct.pack("<QIIBBHIQ", job, gen, 0, 1, 0, 0, 5, 0) + b"hello"
 		    got, closed = ask((pb.MSG_LINK, link))
 		    if got or not closed:
-		        sys.exit("a link without a job")
+		        sys.exit("a link message without a job was accepted")
 		for name, typ in pb.MsgType.items():
 		    if name in ("MSG_REQUEST", "MSG_JOB_START", "MSG_DEPUTY_HELLO"):
 		        continue
 		    got, closed = ask((typ, b""))
 		    if got or not closed:
-		        sys.exit(f"{name} is taken from a user")
+		        sys.exit(f"{name} was accepted from a user")
 	END
 	unharmed
 }
 try "bob cannot attach himself to the job" no_attaching
 
-# ---------------------------------------------------------------- what a job may not
+# ---------------------------------------------------------------- limits of a job
 
-# in_job USER NODE SHELL-COMMAND: runs it as a job of USER on NODE, the home is n1; output is checked by
-# the caller
+# in_job USER NODE SHELL-COMMAND: runs the command on NODE as a job of USER with home n1, and prints its output
 in_job() { lab sh -u "$1" n1 mosix-run -n "$2" sh -c "$3" 2>&1; }
 
-# denied USER NODE SHELL-COMMAND...: each of them must fail in a job, which tries them all
+# denied USER NODE SHELL-COMMAND...: runs all commands in one job; each must fail
 denied() {
 	local user=$1 n=$2 out
 	shift 2
@@ -201,7 +200,7 @@ no_files() {
 		tries+=("cat $other" "echo x >>$other")
 	done
 	for n in n1 n2 n3; do
-		# The groups that count are those that the serving node knows of.
+		# The user's groups on the serving node decide.
 		assert_eq "$(in_job alice $n 'cat /srv/secret-alice /mfs/n1/srv/secret-team')" $'mine\nsecret'
 		denied alice $n "${tries[@]}" 'cat /mfs/n3/srv/secret-team' 'ls /proc/1/root/' 'ls /proc/1/fd'
 	done
@@ -226,7 +225,7 @@ no_processes() {
 	done
 	unharmed
 }
-try "it sees and signals only its own processes" no_processes
+try "a job sees and signals only its own processes" no_processes
 
 no_privileges() {
 	local n
@@ -242,12 +241,12 @@ no_privileges() {
 }
 try "set-user-ID programs have no effect" no_privileges
 
-# What root's jobs may do at most. Not among it: to set the clock, load modules, boot, read the kernel's memory and
-# log, make devices, mount, and set up networks.
+# The most capabilities that a job of root may have. It cannot set the clock, load modules, reboot, read the kernel's
+# memory or log, create devices, mount, or configure networks.
 capabilities=$'CapBnd:\t00000000918cc1ff'
 
-# Whoever the user is: what changes the node and not his files is not a job's. All nodes of a lab, and the machine
-# below them, have one kernel: of what would change that, only the permission is asked for.
+# No job may change the node itself, whoever its user is. All nodes of a lab share the host's kernel, so for operations
+# that would change the kernel the test checks only the permission.
 no_node() {
 	local n user=$1
 	for n in n1 n2; do
@@ -269,9 +268,9 @@ no_node() {
 	done
 }
 try "a job cannot change the node that it is on" no_node alice
-try "… not even root's" no_node root
+try "a job of root cannot change its node either" no_node root
 
-# A dangerous library of the user's own gets no more power than the user has.
+# A library that the user preloads must run only with the user's own privileges.
 preload() {
 	local n
 	lab sh -u alice n1 sh -c 'cat >evil.c' <<-'END'
@@ -311,10 +310,10 @@ root_moves() {
 read-only
 $capabilities"
 }
-try "root's job stays as confined after moves" root_moves
+try "a job of root stays confined after moves" root_moves
 
-# bob sends halves of 60 messages of 2 MiB each, where a user may have 16 MiB.
-greedy() {
+# bob sends the first half of 60 messages of 2 MiB each, with a limit of 16 MiB per user.
+partial_messages() {
 	needs_fail_points
 	test_number control/user-mib 16 n1
 	on_exit "lab sh n1 rm -r /run/mosix-fail"
@@ -330,15 +329,15 @@ greedy() {
 		        open_.append(s)
 		    except (BrokenPipeError, ConnectionResetError):
 		        pass
-		assert 4 <= len(open_) <= 16, "%d of 60 halves of messages were taken" % len(open_)
+		assert 4 <= len(open_) <= 16, "%d of 60 partial messages were accepted" % len(open_)
 	PY
 	lab sh n1 rm -r /run/mosix-fail
 	lab sh n1 mosixctl ps >/dev/null
 }
-try "what one user sends takes no more memory than a share" greedy
+try "the messages of one user take no more memory than the limit per user" partial_messages
 
-# bob has as many requests wait for his job to come home as he may, and more.
-waiting() {
+# bob exceeds his limit of waiting requests, each of which waits for his job to come home.
+many_waiting_requests() {
 	local i
 	needs_fail_points
 	lab sh -u bob n1 mosix-run -d -J away -n n2 sleep 1000
@@ -350,16 +349,16 @@ waiting() {
 	wait
 	lab sh n1 mosixctl kill "$(job_id away)"
 }
-try "... nor keeps out root who waits for jobs to leave" waiting
+try "the waiting requests of one user do not block an expel by root" many_waiting_requests
 
-# mosixd_kib NODE: what its mosixd has in memory
+# mosixd_kib NODE: prints the resident memory of the node's mosixd
 mosixd_kib() {
 	# shellcheck disable=SC2016
 	lab sh "$1" sh -c 'awk "/^VmRSS/ { print \$2 }" "/proc/$(systemctl show -P MainPID mosixd)/status"'
 }
 
-# bob starts jobs with an environment of a megabyte each, where a user may have 16 MiB and no start comes to its end.
-# They are placed, so that n1 keeps all of it; n2 may refuse some while it is busy.
+# bob starts jobs with an environment of a megabyte each, with a limit of 16 MiB per user, and no start completes. The
+# jobs go through placement, so n1 keeps each whole request: n2 may refuse some while it is busy.
 large='text=$(head -c 120000 /dev/zero | tr "\0" x); large() { env {a..i}="$text" mosix-run "$@"; }'
 bobs() { lab sh -x n1 mosixctl ps --all --json | grep -c '"many'; }
 many_starts() {
@@ -379,13 +378,13 @@ many_starts() {
 	assert_between "$(bobs)" 5 8 "jobs of a megabyte that are being started"
 	[ -n "$sanitizers" ] || assert_between $(($(mosixd_kib n1) - before)) 0 16384 "KiB that mosixd has grown by"
 	lab sh -u alice n1 mosix-run -n n3 true
-	# All his connections end before his jobs do, and there is a new one.
+	# All of bob's connections close before his jobs end, and then he opens a new one.
 	lab sh -u bob n1 pkill -KILL -x mosix-run
 	lab sh -u bob n1 mosix-run -J other -n n3 sleep 1000 >/dev/null 2>&1 &
 	wait_for 10 job_id other
 	lab sh n2 rm -r /run/mosix-fail
 	wait_for 20 fails bobs
-	# Jobs that run do not count.
+	# Running jobs do not count against the limit.
 	lab sh -u bob n1 bash -c "$large"'
 		set -e
 		for i in {1..10}; do ids+=" $(large -n n2 -d sleep 1000)"; done
@@ -394,10 +393,10 @@ many_starts() {
 }
 all_start() { lab sh n1 rm -rf /run/mosix-fail && lab sh n2 rm -rf /run/mosix-fail; }
 on_exit all_start
-try "many jobs that one user starts take no more memory than a share" many_starts
+try "the pending starts of one user take no more memory than the limit per user" many_starts
 all_start
 
-# Where the control groups have the controller (elsewhere the log says that there is none).
+# The limit works only where cgroups have the pids controller; elsewhere mosixd logs that it is missing.
 limited() {
 	local id group
 	lab sh n2 sh -c 'printf "[users]\nprocesses = 40\n" >/etc/mosix/mosixd.conf && systemctl reload mosixd'
@@ -420,7 +419,7 @@ limited() {
 }
 unlimited() { lab sh n2 sh -c 'rm -f /etc/mosix/mosixd.conf; systemctl reload mosixd'; }
 on_exit "unlimited >/dev/null 2>&1"
-try "an administrator can limit what a user's jobs take of a node" limited
+try "an administrator can limit the resources of a user's jobs on a node" limited
 unlimited
 
 ends() {
@@ -428,5 +427,5 @@ ends() {
 	lab sh -u alice n3 mosixctl kill -KILL "$victim"
 	wait_for 10 job_ended victim
 }
-try "alice's job was not harmed, and obeys alice from any node" ends
+try "alice's job is unharmed, and she can kill it from any node" ends
 try "nothing is left" wait_for 10 no_leftovers

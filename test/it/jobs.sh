@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# jobs.sh - jobs under test: start, move, wait, compare. Needs lib.sh.
+# jobs.sh - helpers that start and move jobs, wait for them and compare their output. Needs lib.sh.
 #
 # A job runs as alice on n1 in /home/alice/work/NAME; its output goes to the files out and err there,
 # its exit status to rc. The payload programs are in /home/alice/payload.
@@ -7,19 +7,19 @@
 job_user=alice
 job_base=/home/$job_user
 
-# payload_install: the payload programs on n1, compiled ones built there
+# payload_install: copies the payload programs to n1 and compiles the C programs there
 payload_install() {
 	lab push n1 "${test_dir:?}/../payload" "$job_base/payload"
 	lab sh n1 chown -R "$job_user:" "$job_base/payload"
 	lab sh -u "$job_user" n1 sh -c 'mkdir -p work && cd payload && for c in *.c; do gcc -O2 -D_GNU_SOURCE -pthread -o "${c%.c}" "$c" || exit; done'
 }
 
-# job_dir NAME: a fresh working directory
+# job_dir NAME: creates an empty working directory for the job
 job_dir() {
 	lab sh -u "$job_user" n1 sh -c "rm -rf work/$1 && mkdir -p work/$1"
 }
 
-# job_start NAME [MOSIX-RUN-OPTION...] -- SHELL-COMMAND: in the background; waits until it is known
+# job_start NAME [MOSIX-RUN-OPTION...] -- SHELL-COMMAND: starts a job in the background and waits until n1 lists it
 job_start() {
 	local name=$1 options=()
 	shift
@@ -34,10 +34,11 @@ job_start() {
 	wait_for 10 job_id "$name"
 }
 
-# jobs_json: all jobs that n1 knows; that we ask costs the node nothing
+# jobs_json: prints all jobs that n1 knows; runs outside the node's limits, so it adds no load
 jobs_json() { lab sh -x n1 mosixctl ps --all --json; }
 
-# job_field NAME FIELD: of a job, by name; fails when there is no such job. Each field has a line of its own there.
+# job_field NAME FIELD: prints a field of the named job; fails if there is no such job. Relies on the JSON having one
+# field per line.
 job_field() {
 	jobs_json | awk -v name="\"$1\"" -v field="\"$2\":" '
 		{ value = $0; sub(/^[^:]*: /, "", value); sub(/,$/, "", value) }
@@ -51,7 +52,7 @@ job_field() {
 }
 
 job_id() { job_field "$1" job; }
-# job_worked NAME NODE [MS]: it has used some CPU time (20 ms) since it came to NODE
+# job_worked NAME NODE [MS]: succeeds if the job has used MS (default 20) ms of CPU time since it came to NODE
 job_worked() {
 	local id
 	id=$(job_id "$1") || return 1
@@ -63,15 +64,15 @@ job_worked() {
 
 job_ended() { lab sh n1 test -e "$job_base/work/$1/rc"; }
 
-# job_move NAME NODE: tries again while the job is in a moment in which it cannot move
+# job_move NAME NODE: moves the job; retries while the job is temporarily unable to move
 job_move() {
 	local id
 	id=$(job_id "$1") || return 1
 	wait_for 20 lab sh n1 mosixctl migrate "$id" "$2"
-	assert_eq "$(job_field "$1" node)" "${2#n}" "where $1 is after its move to $2"
+	assert_eq "$(job_field "$1" node)" "${2#n}" "node of $1 after its move to $2"
 }
 
-# job_wait NAME SECONDS: until it ended; its exit status must be 0
+# job_wait NAME SECONDS: waits until the job has ended; its exit status must be 0
 job_wait() {
 	wait_for "$2" job_ended "$1" || {
 		jobs_json
@@ -83,7 +84,7 @@ job_wait() {
 	}
 }
 
-# job_same NAME REFERENCE FILE...: the files of two jobs are the same, byte by byte
+# job_same NAME REFERENCE FILE...: checks that these files of the two jobs are identical
 job_same() {
 	local name=$1 reference=$2 f
 	shift 2
@@ -92,7 +93,7 @@ job_same() {
 	done
 }
 
-# job_goes_on NAME: it writes another line to its output
+# job_goes_on NAME: waits until the job writes another line of output
 job_lines() { lab sh n1 sh -c "wc -l <$job_base/work/$1/out"; }
 job_more_lines() { [ "$(job_lines "$1")" -gt "$2" ]; }
 job_goes_on() {
@@ -101,8 +102,8 @@ job_goes_on() {
 	wait_for 20 job_more_lines "$1" "$before"
 }
 
-# allsorts_start NAME: the program payload/allsorts, which uses a bit of everything, as a job; and without
-# mosix-run in the directory NAME.ref, for comparison
+# allsorts_start NAME: starts payload/allsorts, which uses many kernel features, as a job. Also starts a reference run
+# without mosix-run in the directory NAME.ref.
 allsorts_start() {
 	job_dir "$1"
 	job_dir "$1.ref"
@@ -111,7 +112,7 @@ allsorts_start() {
 	job_start "$1" -- "$job_base/payload/allsorts 1000000"
 }
 
-# allsorts_ends_well NAME: ends both. What the job has written must be what the other one has written.
+# allsorts_ends_well NAME: ends the job and the reference run, and checks that both have written the same
 allsorts_ends_well() {
 	lab sh n1 mosixctl kill -TERM "$(job_id "$1")"
 	wait_for 20 job_ended "$1"
@@ -123,7 +124,7 @@ allsorts_ends_well() {
 		cmp -n \$(stat -c %s $1/allsorts.log) $1/allsorts.log $1.ref/allsorts.log"
 }
 
-# no_leftovers: no job, guest, cgroup or mount of a job is left on any node
+# no_leftovers: succeeds if no job, guest, cgroup or mount of a job is left on any node
 no_leftovers() {
 	local n
 	for n in n1 n2 n3 n4; do
@@ -136,14 +137,14 @@ no_leftovers() {
 	done
 }
 
-# states NODE: in which it sees all nodes
+# states NODE: prints the state of each node as NODE sees it
 states() {
 	lab sh -x "$1" mosixctl nodes --json | python3 -c '
 import json, sys
 print(*[n["state"] for n in json.load(sys.stdin)["nodes"]])'
 }
 
-# see NODE OTHER: the state in which NODE sees OTHER
+# see NODE OTHER: prints the state of OTHER as NODE sees it
 see() {
 	lab sh -x "$1" mosixctl nodes --json | python3 -c '
 import json, sys

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# ledger.sh - payload/ledger.py as a detached job of alice, in a directory for each step. Needs jobs.sh.
+# ledger.sh - runs payload/ledger.py as a detached job of alice, in a new directory for each step. Needs jobs.sh.
 
-# here COMMAND...: as alice at home, in the step's directory
+# here COMMAND...: runs COMMAND as alice on n1, in the step's directory
 here() { lab sh -u alice n1 env -C "${job_base:?}/work/$name" "$@"; }
 
 new_directory() {
@@ -9,14 +9,15 @@ new_directory() {
 	job_dir "$name"
 }
 
-# ledger_start MIB OPTION...: sets $job
+# ledger_start MIB OPTION...: starts the job and sets $job
 ledger_start() {
 	new_directory
 	job=$(here mosix-run -d -J "$name" -o out "${@:2}" ../../payload/ledger.py "$1")
 	job_goes_on "$name"
 }
 
-# ledger_ends_well JUMPS: its count has jumped back at most so often, and never ahead. Two copies would do both.
+# ledger_ends_well JUMPS: ends the job and checks that its count jumped back at most JUMPS times, and never ahead. Two
+# copies that ran at once would cause both kinds of jump.
 ledger_ends_well() {
 	job_goes_on "$name"
 	here touch stop
@@ -34,8 +35,8 @@ kill_job() {
 	assert_status 137 here mosixctl wait "$job"
 }
 
-# newest: the number of the last checkpoint in the series "saved"
+# newest: prints the number of the last checkpoint in the series "saved"
 newest() { here readlink saved | grep -o '[0-9]*$' || echo 0; }
 is_saved_after() { [ "$(newest)" -gt "$1" ]; }
-# next_checkpoint: waits for one that was begun after this call
+# next_checkpoint: waits for a checkpoint that began after this call
 next_checkpoint() { wait_for 30 is_saved_after $(($(newest) + 1)); }

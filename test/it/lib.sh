@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# lib.sh - what every test file in test/it uses. A test file looks like this:
+# lib.sh - steps, assertions and lab setup for every test file in test/it. A test file looks like this:
 #
 #	#!/bin/bash
 #	. "${0%/*}/lib.sh"
@@ -11,12 +11,13 @@
 #	}
 #	try "a file of n1 appears on n2" writes_the_file
 #
-# A step passes if no command in it fails (it runs under set -e, in a subshell: what it assigns is
-# lost). The output of a failed step is shown, of others lines that begin with "# ". Exit status of a
-# file: 0 all passed, 1 some failed, 77 skipped as a whole. Clean up with on_exit; nothing needs to be called at the end.
+# A step passes if no command in it fails. It runs under set -e in a subshell, so its assignments are lost. The report
+# shows all output of a failed step, and the lines that begin with "# " of a passed one. A file exits with 0 if all
+# steps passed, 1 if some failed, and 77 if it was skipped as a whole. Register clean-up with on_exit; a file needs no
+# final call.
 set -uo pipefail
 
-# The system's own tools: elsewhere there may be a python3 that takes ten times as long to start.
+# Use the system's own tools: another python3 in PATH may take ten times as long to start.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 test_dir=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
@@ -26,14 +27,14 @@ export LAB_NAME=${LAB_NAME:-lab}
 
 steps=0
 steps_failed=0
-step_name= # of the one that runs
+step_name= # name of the running step
 step_start=
 exit_commands=("rm -rf '$test_tmp'")
-sanitizers= # "yes" once there is a lab whose programs were built with sanitizers
+sanitizers= # "yes" once a lab is up whose programs were built with sanitizers
 
 lab() { "$lab_command" "$@"; }
 
-# on_exit COMMAND: a shell command to run when the test file ends, however it ends; last in, first out
+# on_exit COMMAND: registers a shell command to run when the test file ends for any reason; last in, first out
 on_exit() { exit_commands+=("$1"); }
 
 finish() {
@@ -50,7 +51,7 @@ finish() {
 	exit "$status"
 }
 
-# step_unfinished: which step was running when the time was over, and what it had said by then
+# step_unfinished: reports which step was running when the time limit expired, and its last output
 step_unfinished() {
 	[ -z "$step_name" ] || echo "# not finished after $(($(now_ms) - step_start)) ms: $step_name"
 	! [ -s "$test_tmp/step" ] || tail -n 20 "$test_tmp/step" | sed 's/^/#   /'
@@ -60,20 +61,20 @@ trap finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# skip REASON: this file (or, inside a step, this step) cannot run here
+# skip REASON: skips this file or, inside a step, this step
 skip() {
 	echo "# SKIP $*"
 	exit 77
 }
 
-# requires REASON COMMAND...: skip unless COMMAND succeeds
+# requires REASON COMMAND...: skips unless COMMAND succeeds
 requires() {
 	local reason=$1
 	shift
 	"$@" >/dev/null 2>&1 || skip "$reason"
 }
 
-# campaign: does this run search further than the everyday run (test/run --all)?
+# campaign: succeeds in the long run (test/run --all), fails in the everyday run
 campaign() { [ -n "${TEST_CAMPAIGN:-}" ]; }
 # in_campaign WORD...: prints the words in a campaign, and nothing in the everyday run. Extends a list:
 #	for step in first $(in_campaign second third); do ...
@@ -81,7 +82,8 @@ in_campaign() { ! campaign || echo "$@"; }
 
 needs_fail_points() { requires "needs a build with -Dfailpoints=true" lab sh n1 grep -qa /run/mosix-fail /usr/sbin/mosixd; }
 
-# needs_repeats: with other kernels what is open is lost when mosix-mfs dies (mfsfuse/wire/kernel_features.h)
+# needs_repeats: skips unless the kernel can resend FUSE requests. Other kernels lose open files when mosix-mfs dies
+# (mfsfuse/wire/kernel_features.h).
 needs_repeats() {
 	requires "needs Linux 6.12.96, 6.18.39, 7.1.4 or later" \
 		lab sh n1 sh -c '! journalctl -u mosixd --no-pager | grep -q "cannot repeat its requests"'
@@ -96,21 +98,21 @@ lab_up_or_end() {
 	}
 }
 
-# leftover_jobs: prints the records that the nodes have of jobs and guests
+# leftover_jobs: lists the job and guest records on all nodes
 leftover_jobs() { each_node_up find /run/mosix/jobs /run/mosix/guests -type f 2>/dev/null; }
-# no_link_down: no mosixd that runs misses a link
+# no_link_down: succeeds if no running mosixd reports a link as down
 no_link_down() { [[ $(each_node_up mosixctl nodes --json) != *'"up": false'* ]]; }
 
-# lab_need N [OPTION...]: a lab of N nodes (and those options of lab up), all of them up and linked. Test files
-# share a lab in any order, so it boots anew if the file before has left jobs behind. Four nodes are made where
-# fewer are needed, so that more files can share them.
+# lab_need N [OPTION...]: provides a lab of N nodes, all up and linked; the options go to "lab up". Test files share a
+# lab in any order, so it is rebooted if the previous file left jobs behind. Without options the lab has at least four
+# nodes, so that more files can share it.
 lab_need() {
 	local count=$1
 	shift
 	[ "$count" -ge 4 ] || [ $# -gt 0 ] || count=4
 	lab_up_or_end "$count" --reuse "$@"
 	if [ -n "$(leftover_jobs)" ] || ! wait_for 4 no_link_down; then
-		echo "# the lab was not clean, and boots anew"
+		echo "# the lab was not clean; rebooting it"
 		lab down
 		lab_up_or_end "$count" "$@"
 		wait_for 20 no_link_down || exit 1
@@ -123,19 +125,19 @@ lab_need() {
 	} >/dev/null 2>&1
 }
 
-# A node runs this with the text of the installed mosixd.conf as $0: other test files change or remove that file.
+# Script for a node: restores mosixd.conf, which tests change or remove. $0 is the text of the installed file.
 forget_settings='[ "$(cat /etc/mosix/mosixd.conf 2>/dev/null)" = "$0" ] ||
 	{ printf "%s\n" "$0" >/etc/mosix/mosixd.conf && systemctl try-reload-or-restart mosixd; }'
-# What a node runs so that it is not drained, blocked, … any more.
+# Script for a node: undoes drain, block, stay and "balance off".
 forget_controls='[ ! -s /var/lib/mosix/controls ] || for c in undrain unblock unstay "balance on"; do mosixctl $c; done'
 
-# unbalanced: jobs stay where the test puts them, until it ends
+# unbalanced: turns balancing off until the test ends, so that jobs stay where the test puts them
 unbalanced() {
 	each_node_up mosixctl balance off >/dev/null
 	on_exit "each_node_up mosixctl balance on >/dev/null 2>&1"
 }
 
-# each_node_up COMMAND...: on every node that runs
+# each_node_up COMMAND...: runs COMMAND on every running node
 each_node_up() {
 	local node
 	for node in $(lab ls | awk '$3 == "up" { print $1 }'); do
@@ -143,7 +145,7 @@ each_node_up() {
 	done
 }
 
-# test_number NAME VALUE [NODE...]: what TEST_NUMBER(NAME) of common/fail_point.h is on these nodes, or on all
+# test_number NAME VALUE [NODE...]: sets TEST_NUMBER(NAME) of common/fail_point.h on these nodes, or on all
 test_number() {
 	local name=$1 value=$2 node
 	shift 2
@@ -153,10 +155,10 @@ test_number() {
 		lab sh "$node" sh -c 'install -m 777 -d /run/mosix-fail && echo "$1" >"/run/mosix-fail/$0"' "${name/\//.}" "$value"
 	done
 }
-# shorten NAME VALUE [NODE...]: the same for a time that the everyday run need not live through; a campaign does
+# shorten NAME VALUE [NODE...]: shortens a timeout with test_number in the everyday run; a campaign keeps the real one
 shorten() { campaign || test_number "$@"; }
 
-# no_reports: fails when a sanitizer complained of any process on any node, and shows what it said
+# no_reports: prints the sanitizer reports of all processes on all nodes; fails if there are any
 no_reports() {
 	local found
 	# shellcheck disable=SC2016
@@ -171,7 +173,7 @@ no_reports() {
 	}
 }
 
-# try NAME FUNCTION [ARG...]: one step, one line of the report
+# try NAME FUNCTION [ARG...]: runs one step and prints its line of the report
 try() {
 	local name=$1 status
 	shift
@@ -202,15 +204,15 @@ try() {
 	esac
 }
 
-# try_or_end: as try, where nothing after it makes sense if it fails
+# try_or_end: like try, but ends the file if the step fails
 try_or_end() {
 	local failed=$steps_failed
-	try "$@" # behind which "||" would switch set -e off in the step
+	try "$@" # no "||" here: it would switch off set -e in the step
 	[ "$steps_failed" = "$failed" ] || exit 1
 }
 
-# steps_of NAME COMMAND...: COMMAND prints "ok 1 - TEXT" or "not ok 1 - TEXT" for each of its tests; each becomes
-# a step "NAME: TEXT"
+# steps_of NAME COMMAND...: runs COMMAND, which prints "ok 1 - TEXT" or "not ok 1 - TEXT" for each of its tests. Reports
+# each as a step "NAME: TEXT".
 steps_of() {
 	local name=$1 line status=0 log=$test_tmp/steps_of
 	shift
@@ -226,27 +228,27 @@ steps_of() {
 		'# '*) [ "$status" != 0 ] || echo "$line" ;;
 		esac
 	done <"$log"
-	[ "$status" = 0 ] || grep -q '^not ok ' "$log" || try "$name comes to its end" fails_as "" "$log"
+	[ "$status" = 0 ] || grep -q '^not ok ' "$log" || try "$name runs to completion" fails_as "" "$log"
 }
-fails_as() { # LINE LOG: shows what stands around the line, or the end of the log
+fails_as() { # LINE LOG: prints the context of LINE, or the end of the log, and fails
 	if [ -n "$1" ]; then grep -m 1 -F -B 20 -A 30 -e "$1" "$2"; else tail -n 50 "$2"; fi
 	return 1
 }
 
-# nap SECONDS: a sleep without a process, which would cost more than most questions
+# nap SECONDS: sleeps without starting a process, which would cost more than most polled commands
 exec {nap_fd}<> <(:)
 nap() { read -r -t "$1" -u "$nap_fd" _ || true; }
 
-# wait_for SECONDS COMMAND...: until COMMAND succeeds; its last output is shown if it never does. SECONDS is the
-# most that an idle machine needs. A busy one gets five times as long: how fast it is decides no test. Asks less
-# and less often, as each question costs the nodes time, too.
+# wait_for SECONDS COMMAND...: polls until COMMAND succeeds; on timeout prints its last output. SECONDS is the most that
+# an idle machine needs. The real limit is five times that, so that a busy machine fails no test. The interval grows,
+# because each poll also costs the nodes time.
 wait_for() {
 	local begin=${EPOCHREALTIME/[.,]/} limit=$(($1 * 5000000)) pause=20000 spent
 	shift
 	until "$@" >"$test_tmp/wait.$BASHPID" 2>&1; do
 		spent=$((${EPOCHREALTIME/[.,]/} - begin))
 		if [ "$spent" -ge "$limit" ]; then
-			echo "after $((spent / 1000000)) s still not: $*"
+			echo "timed out after $((spent / 1000000)) s waiting for: $*"
 			tail -n 20 "$test_tmp/wait.$BASHPID"
 			return 1
 		fi
@@ -263,7 +265,7 @@ fails() {
 	fi
 }
 
-# assert_status STATUS COMMAND...: COMMAND exits with STATUS
+# assert_status STATUS COMMAND...: checks that COMMAND exits with STATUS
 assert_status() {
 	local want=$1 status=0
 	shift
@@ -288,7 +290,7 @@ assert_match() { # GOT EXTENDED-REGEX [WHAT]
 	}
 }
 
-# assert_between GOT LOW HIGH [WHAT]: whole numbers
+# assert_between GOT LOW HIGH [WHAT]: checks that the integer GOT is within LOW..HIGH
 assert_between() {
 	if [ "$1" -lt "$2" ] || [ "$1" -gt "$3" ]; then
 		echo "${4:-wrong value}: $1 is not within $2..$3"
@@ -296,12 +298,12 @@ assert_between() {
 	fi
 }
 
-# log_count NODE PATTERN: lines in mosixd's log since the node was started
+# log_count NODE PATTERN: counts the matching lines in mosixd's log since the node booted
 log_count() { lab sh -x "$1" journalctl -q -b -o cat -u mosixd | grep -cE "$2" || true; }
 
-# log_has NODE PATTERN [BEFORE]: more of these lines than there were before; ask by wait_for, as the journal may be
-# late. Not by grep -q: it ends at the first, and a journalctl that still has something to say then fails, and the
-# pipe with it.
+# log_has NODE PATTERN [BEFORE]: succeeds if more than BEFORE (default 0) lines match. Call it through wait_for, because
+# the journal may lag. It avoids grep -q, which exits at the first match: a journalctl with more output would then fail,
+# and the pipeline with it.
 log_has() { [ "$(log_count "$1" "$2")" -gt "${3:-0}" ]; }
 
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }

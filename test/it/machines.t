@@ -1,6 +1,6 @@
 #!/bin/bash
-# The nodes of a lab share this machine's kernel. Here two virtual machines have Debian 13's own, and its own criu.
-# campaign: the package on two virtual machines with Debian's own kernel and criu: jobs, moves, /mfs, reboots, limits of users
+# Runs the package on two virtual machines with Debian 13's own kernel and criu; lab nodes share the host's kernel.
+# campaign: the package in two virtual machines with Debian's kernel and criu: jobs, moves, /mfs, reboots, user limits
 # time limit: 3600 s
 # machine: alone
 # shellcheck source=test/it/lib.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
-# mosix-make does what make does, but elsewhere
-# everyday: mosix-make does what make does
+# Checks that mosix-make behaves like make while it runs recipe lines as jobs.
+# everyday: mosix-make gives the same output, exit status and files as make
 # campaign: the same with more options and more kinds of failures
 # time limit: 400 s
 . "${0%/*}/lib.sh"
@@ -9,7 +9,7 @@ lab_need 4
 
 on_n1() { lab sh -u alice n1 "$@"; }
 
-# Two copies of the same: plain make works in one, mosix-make in the other.
+# Installs two identical trees: plain make runs in one, mosix-make in the other.
 install() {
 	on_n1 rm -rf plain mosix
 	lab push n1 "$test_dir/make" /home/alice/plain
@@ -17,9 +17,9 @@ install() {
 	on_n1 sh -c 'cd plain && seq 5 >list && printf "sort list\n" >script && chmod +x script &&
 		printf "all: ; @sort list; echo inner\n" >inner.mk && cp -a . ../mosix'
 }
-try_or_end "the test's makefiles are there" install
+try_or_end "the test's makefiles are installed" install
 
-# same ARGUMENT...: output, exit status and files are those of make
+# same ARGUMENT...: checks that mosix-make gives the same output, exit status and files as make
 same() {
 	local status=0 want=0
 	on_n1 sh -c 'cd plain && exec make "$@" </dev/null' - "$@" >"$test_tmp/want" 2>"$test_tmp/want.err" || want=$?
@@ -41,7 +41,7 @@ options() {
 		}
 	done
 }
-try "output, status and files with all kinds of options" options
+try "output, status and files match those of make with various options" options
 
 failures() {
 	local t
@@ -55,7 +55,7 @@ failures() {
 	same nonexistent-target
 	same -f nonexistent-file
 }
-try "lines that fail, and programs that are not there" failures
+try "failing lines and missing programs behave as with make" failures
 
 parallel() {
 	local t kinds=(target)
@@ -69,9 +69,9 @@ parallel() {
 	same -j4 hidden
 	same --jobserver-style=fifo -j2 hidden
 }
-try "-j, with the lines of each target together" parallel
+try "-j with -O keeps the output of each target together" parallel
 
-# A recursive project, one part of which cannot be made: with -j8 as with make, but for the order.
+# One part of a recursive project fails. With -j8 the result must match that of make, except for the order.
 project() {
 	local make args options=("-j8 -k")
 	! campaign || options+=("-j8" "-j8 -k -Otarget" "-n" "-j8 -k --no-print-directory")
@@ -82,7 +82,7 @@ project() {
 		a b c: ; @$(MAKE) -C tree/$@ -f ../../part.mk
 		.PHONY: all a b c
 	MK
-	# .PHONY, lest make look for a way to link an "all" from all.o: what ld says then is in any order
+	# .PHONY keeps make from trying to link "all" from all.o; the errors of ld would come in any order.
 	lab push n1 - /home/alice/part.mk <<-'MK'
 		.PHONY: all
 		all: 1.o 2.o 3.o 4.o
@@ -109,7 +109,7 @@ project() {
 }
 try "a recursive project of which a part fails" project
 
-# where OPTION... TARGET: prints "home" or "job", as one of its lines sees it (a job's /run is empty)
+# where OPTION... TARGET: prints whether the target's line ran at "home" or as a "job" (a job's /run is empty)
 where() {
 	on_n1 mosix-make -f where.mk "$@" 2>&1 </dev/null
 }
@@ -139,9 +139,9 @@ places() {
 	assert_eq "$(cat "$test_tmp/out")" home
 	assert_match "$(cat "$test_tmp/err")" 'systemctl start mosixd.*everything runs here'
 }
-try "what is a job, and what stays at home" places
+try "each kind of line runs as a job or at home, as it should" places
 
-# What only a compiler will read again does not cross the network.
+# Temporary files that only the compiler reads again do not cross the network.
 temporary_files() {
 	on_n1 sh -c 'mkdir -p own && cat >own/gcc && chmod +x own/gcc && cp own/gcc own/other' <<-'SH'
 		#!/bin/sh
@@ -152,7 +152,7 @@ temporary_files() {
 	assert_match "$(on_n1 mosix-make -f own.mk other)" '^/tmp/'
 	assert_match "$(on_n1 env TMPDIR=/var/tmp mosix-make -f own.mk cc)" '^/var/tmp/'
 }
-try "temporary files of compilers" temporary_files
+try "compilers keep their temporary files in /dev/shm" temporary_files
 
 nodes() {
 	on_n1 mosix-make --nodes n3 -v -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"
@@ -162,9 +162,9 @@ nodes() {
 	assert_status 125 on_n1 env MOSIX_CONTROL=/run/nothing mosix-make --nodes n3
 	assert_status 125 on_n1 mosix-make --local
 }
-try "--nodes" nodes
+try "--nodes chooses the nodes of the jobs" nodes
 
-# No more lines at a time than -j says, over two levels of make; and as many: each waits until three have begun.
+# Exactly as many lines as -j allows run at once, across two levels of make. Each line waits until three have begun.
 slots() {
 	cat >"$test_tmp/slots.mk" <<-'MK'
 		N = 1 2 3 4
@@ -181,7 +181,7 @@ slots() {
 }
 try "the jobserver counts jobs" slots
 
-# A chain of quick lines, each made from the one before: nothing is ever older than its source.
+# Builds a chain of quick targets, each from the previous one. No target may be older than its source.
 times() {
 	local last=12
 	! campaign || last=40
@@ -195,12 +195,12 @@ times() {
 	on_n1 make -q -f times.mk
 	on_n1 mosix-make -q -f times.mk
 	on_n1 touch f.$((last - 5))
-	assert_eq "$(on_n1 mosix-make -n -f times.mk | wc -l)" 5 "what is to be made anew"
+	assert_eq "$(on_n1 mosix-make -n -f times.mk | wc -l)" 5 "targets to rebuild"
 	assert_status 1 on_n1 mosix-make -q -f times.mk
 }
-try "times of files are those that make expects" times
+try "file timestamps are as make expects" times
 
-# ^C on make's terminal, or a signal to make alone: all jobs end, and what they made is deleted.
+# After ^C on make's terminal, or a signal to make alone, all jobs end and their targets are deleted.
 interrupted() {
 	cat >"$test_tmp/interrupt.py" <<-'PY'
 		import os, pty, signal, sys, time
@@ -231,7 +231,7 @@ interrupted() {
 		            break
 		        text += data
 		    status = os.waitpid(pid, 0)[1]
-		    # Whether make hears first of the signal or of its children's end makes a difference.
+		    # The status depends on whether make first notices the signal or the end of its children.
 		    assert status in (signal.SIGINT, signal.SIGTERM, 2 << 8), status
 		    assert b"Deleting file 'w1'" in text, text
 		    assert not [i for i in "123" if os.path.exists("w" + i)], text
@@ -243,13 +243,13 @@ interrupted() {
 	wait_for 5 eval '[ -z "$(lab sh n1 mosixctl ps --all | tail -n +2)" ]'
 }
 try "^C ends make and all of its jobs" interrupted key
-try "so does SIGTERM to make" interrupted signal
+try "SIGTERM to make ends make and all of its jobs" interrupted signal
 
 user_preload() {
-	[ -z "$sanitizers" ] || skip "sanitizers want to be loaded first"
+	[ -z "$sanitizers" ] || skip "sanitizers must be loaded first"
 	on_n1 sh -c 'printf "all: ; @sh -c %s\n" "'"'env | grep ^LD_PRELOAD'"'" >pre.mk'
 	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make -f pre.mk)" LD_PRELOAD=libm.so.6
 	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make --local env -f pre.mk)" LD_PRELOAD=libm.so.6
 }
-try "what the user loads is left alone" user_preload
+try "the user's LD_PRELOAD is preserved" user_preload
 try "nothing is left" wait_for 10 no_leftovers

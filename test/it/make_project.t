@@ -1,14 +1,14 @@
 #!/bin/bash
-# A real project of some hundred files, made on eight small nodes: the objects are those of a local make,
-# all nodes take part, and the display shows it
+# Builds a real project of several hundred files on eight small nodes. Checks that the objects equal those of a local
+# make, that all nodes take part, and that mosixctl mon shows it.
 # time limit: 900 s
-# campaign: a real project is made on eight nodes, with the same objects
+# campaign: a real project builds on eight nodes, with the same objects as a local make
 . "${0%/*}/lib.sh"
 . "${0%/*}/project.sh"
 
 fetched() { "${lab_command%/lab}/mksource" busybox; }
-requires "the source of the project can be fetched" fetched
-try_or_end "a local make" project_source "$test_tmp"
+requires "cannot fetch the source of the project" fetched
+try_or_end "a local make builds the reference objects" project_source "$test_tmp"
 
 lab_need 8 --cpu 25
 on_n1() { lab sh -u alice n1 "$@"; }
@@ -19,7 +19,7 @@ unpacked() {
 }
 try_or_end "the project is on n1" unpacked
 
-# Ends as soon as mon shows a bar for each of the eight nodes.
+# Installs a script that exits as soon as mon shows a bar for each of the eight nodes.
 observer() {
 	cat >"$test_tmp/mon.py" <<-'PY'
 		import os, sys
@@ -38,7 +38,7 @@ observer() {
 	lab push n1 "$test_tmp/mon.py" /root/mon.py
 	lab push n1 "$test_dir/../unit/cli/screen.py" /root/screen.py
 }
-try_or_end "an observer is ready" observer
+try_or_end "the script that watches mon is installed" observer
 
 made() {
 	local display
@@ -50,15 +50,15 @@ made() {
 	}
 	wait "$display" || echo "failed" >>"$test_tmp/display"
 }
-try_or_end "mosix-make -j16" made
+try_or_end "mosix-make -j16 builds the project" made
 
 display() { fails grep -A 30 -E '^Traceback|^failed' "$test_tmp/display"; }
-try "the display shows the spread" display
+try "mon shows load on all nodes" display
 
 same_objects() { diff "$test_tmp/objects" <(project_objects n1 project); }
-try "the same objects" same_objects
+try "the objects equal those of the local make" same_objects
 
-# Half of an equal share, at least; home is busy with serving the others' files, and may have less.
+# Each node runs at least half of an equal share. Home may run less, because it serves files to the others.
 spread() {
 	local n jobs total
 	total=$(grep -c 'mosix-make: job .* runs on' "$test_tmp/log")
@@ -75,4 +75,4 @@ up_to_date() {
 	on_n1 sh -c 'cd project && exec mosix-make -j16 "$@"' - "${project_targets[@]}" >"$test_tmp/log" 2>&1
 	fails grep -E '^ *(CC|AR) ' "$test_tmp/log"
 }
-try "nothing is made twice" up_to_date
+try "a second mosix-make rebuilds nothing" up_to_date

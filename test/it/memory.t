@@ -1,9 +1,9 @@
 #!/bin/bash
-# Nodes with little memory: jobs that outgrow their node leave it. The kernel's OOM killer never acts where another
-# node has room, and nothing that jobs keep in memory is lost. How early a job has to leave, by how fast it grows,
-# test/unit/policy/test_memory.c shows.
+# Checks that jobs leave a small node when they outgrow its memory. The kernel's OOM killer never acts while another
+# node has room, and the jobs lose no data. test/unit/policy/test_memory.c checks how early a job must leave for a given
+# rate of growth.
 # everyday: jobs that outgrow their node leave it
-# campaign: many small ones, and ones whose need was said
+# campaign: many small jobs, and jobs that declare their memory with -m
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -12,10 +12,10 @@
 # shellcheck source=test/it/balance.sh
 . "${0%/*}/balance.sh"
 lab_need 4 --mem 512M
-[ -z "$sanitizers" ] || skip "sanitizers need the memory of such small nodes themselves"
+[ -z "$sanitizers" ] || skip "these nodes have too little memory for sanitizers"
 on_exit "kill_jobs >/dev/null 2>&1"
 
-# oom_kills: by the kernel, on any node
+# oom_kills: prints the number of OOM kills on all nodes
 oom_kills() {
 	local n
 	for n in n1 n2 n3 n4; do
@@ -29,17 +29,16 @@ prepare() {
 memory_reserve = 150"
 	wait_for 30 links_up
 }
-try_or_end "programs and configuration" prepare
+try_or_end "the programs are installed and the nodes configured" prepare
 
-all_have() { # COUNT MIB: so many jobs have grown to that size
+all_have() { # COUNT MIB: checks that COUNT jobs have grown to MIB
 	lab sh -x n1 sh -c 'cat "$0"/work/grow*.out' "$job_base" >"$test_tmp/sizes"
 	assert_eq "$(grep -cx "$2 MiB" "$test_tmp/sizes")" "$1" "jobs that have $2 MiB"
 }
 
-# outgrow COUNT HOW MIB...: jobs that mosix-run starts with the options HOW. They grow from one size to the next as
-# soon as no node has more of them than it has room for. Before one of them leaves, those of a node may need 490 MiB
-# at most: the node also holds what it has saved of the one that leaves and not sent yet, which is all of it where
-# processors are busy.
+# outgrow COUNT HOW MIB...: starts COUNT jobs with the mosix-run options HOW. They grow to the next size as soon as
+# every node has room for its jobs. The jobs of a node may need at most 490 MiB before one leaves: the node also holds
+# the unsent part of the leaving job's dump, which is all of it when the processors are busy.
 outgrow() {
 	local count=$1 how=$2 before i mib
 	shift 2
@@ -58,16 +57,16 @@ outgrow() {
 		wait_for 30 lab sh -x n1 test -e "$job_base/work/grow$i.rc"
 		assert_match "$(lab sh -x n1 cat "$job_base/work/grow$i.rc" "$job_base/work/grow$i.out" | xargs)" '^0 .*all right$'
 	done
-	assert_eq "$(oom_kills)" "$before" "processes that the kernel has killed for memory"
+	assert_eq "$(oom_kills)" "$before" "OOM kills"
 }
 step() {
 	try "$@"
 	kill_jobs >/dev/null 2>&1
 }
-# All start at home, which they outgrow together.
+# All jobs start at home and together outgrow it.
 step "three jobs that outgrow their node leave it" outgrow 3 "-n 1" 110 150
 campaign || exit 0
-step "so do eight, each of which is small" outgrow 8 "-n 1" 40 55 75 100
-step "and where nobody says where they start" outgrow 8 "" 40 55 75 100
-# Home has room for one: their need is known.
-step "jobs whose need was said start where there is room" outgrow 4 "-m 250" 250
+step "eight small jobs that outgrow their node leave it" outgrow 8 "-n 1" 40 55 75 100
+step "automatically placed jobs leave a node that they outgrow" outgrow 8 "" 40 55 75 100
+# Home has room for only one of these jobs, and their size is known in advance.
+step "jobs that declare their memory start where there is room" outgrow 4 "-m 250" 250

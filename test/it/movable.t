@@ -1,6 +1,6 @@
 #!/bin/bash
-# Programs with something unusual: what can come along does, and explain knows beforehand what cannot.
-# everyday: semaphores, pools of workers, timers of threads, unread datagrams, files of threads, shared logs; criu's own configuration
+# Checks programs with unusual resources: those that can move do, and explain predicts which cannot.
+# everyday: semaphores, worker pools, thread timers, unread datagrams, thread files, shared logs, criu's configuration
 # time limit: 300 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -18,7 +18,7 @@ refused() { # NAME REASON
 	fails lab sh n1 mosixctl migrate "$(job_id "$1")" n2
 }
 
-# odd NAME: starts it, until it is ready
+# odd NAME: starts payload/odd.py NAME as a job and waits until it is ready
 odd() {
 	job_dir "$1"
 	job_start "$1" -n n1 -- "$job_base/payload/odd.py $1"
@@ -36,8 +36,8 @@ semaphores() {
 }
 try "a lock of Python's multiprocessing is the same lock after moves" semaphores
 
-# Workers end after four pieces of work, so that each move is followed by the start of others: with forkserver by a
-# process that listens on a socket.
+# Workers exit after four tasks, so new workers start after each move. With forkserver, a process that listens on a
+# socket starts them.
 pool() { # forkserver or spawn
 	local node
 	job_dir "$1"
@@ -63,12 +63,12 @@ pool() { # forkserver or spawn
 	job_goes_on "$1"
 	say "$1" stop
 	job_wait "$1" 30
-	assert_eq "$(lab sh n1 sort -u "$job_base/work/$1/out")" True "what each round says"
+	assert_eq "$(lab sh n1 sort -u "$job_base/work/$1/out")" True "result of each round"
 }
-try "a pool of Python's workers that a fork server starts moves while they work" pool forkserver
-try "... and one whose workers are started anew" pool spawn
+try "a Python pool with a fork server moves while it works" pool forkserver
+try "a Python pool with spawned workers moves while it works" pool spawn
 
-# The file has another size by the time that the job is restored.
+# The file's size changes between the dump and the restore.
 shared_log() {
 	local node
 	job_dir log
@@ -109,7 +109,7 @@ ticks() {
 	say ticks end
 	job_wait ticks 10
 }
-try "a timer goes on calling its thread" ticks
+try "a timer keeps signalling its thread after a move" ticks
 
 datagram() {
 	odd datagram
@@ -120,7 +120,7 @@ datagram() {
 	say datagram end
 	job_wait datagram 10
 }
-try "a datagram that waits is not lost: the job moves once it has read it" datagram
+try "an unread datagram is not lost: the job moves once it has read it" datagram
 
 connection() {
 	odd connection
@@ -131,9 +131,9 @@ connection() {
 	say connection end
 	job_wait connection 10
 }
-try "... nor a connection that waits to be accepted" connection
+try "a pending connection is not lost: the job moves once it has accepted it" connection
 
-# Nobody could check that criu reopens the same file.
+# MOSIX cannot check that criu reopens the same file for a descriptor in flight.
 sent_file() {
 	odd sent_file
 	refused sent_file 'a descriptor waits in one of its unix sockets'
@@ -143,9 +143,9 @@ sent_file() {
 	say sent_file end
 	job_wait sent_file 10
 }
-try "... nor a file that one process has sent to another" sent_file
+try "a descriptor in flight is not lost: the job moves once it has received it" sent_file
 
-# One process of the job sends them to the other, which is late half of the time.
+# One process of the job sends datagrams to the other, which lags behind half of the time.
 datagrams() {
 	local node
 	job_dir datagrams
@@ -174,7 +174,7 @@ datagrams() {
 	job_wait datagrams 20
 	assert_eq "$(lab sh n1 cat "$job_base/work/datagrams/out")" "lost 0"
 }
-try "nor do datagrams get lost that come all the time" datagrams
+try "a constant stream of datagrams loses none across moves" datagrams
 
 thread_file() {
 	odd thread_file
@@ -182,10 +182,11 @@ thread_file() {
 	say thread_file go
 	job_wait thread_file 10
 }
-try "a job with a file of one of its threads stays, and explain knows why" thread_file
+try "a job that has a /proc file of one of its threads open stays, and explain says why" thread_file
 
-# The other end of the image connection notices that it breaks, and may be the first to tell home.
-reason() {
+# The destination notices that the image connection breaks, and may report that to home before the source reports the
+# real cause.
+failure_reason() {
 	local i
 	job_dir reason
 	job_start reason -n n2 -- "sleep 1000"
@@ -199,7 +200,7 @@ reason() {
 	lab sh n1 mosixctl kill "$(job_id reason)"
 	wait_for 10 job_ended reason
 }
-try "a failed move says why, and not that a connection broke" reason
+try "a failed move reports its cause, not the broken connection" failure_reason
 
 restart_n2() {
 	lab sh n2 systemctl restart mosixd
@@ -208,7 +209,7 @@ import json, sys
 sys.exit(not all(n[\"up\"] for n in json.load(sys.stdin)[\"nodes\"]))"'
 }
 away() { lab sh -u alice n2 mosix-run -d -r n1 sleep 1000 >"$test_tmp/away"; }
-versions() {
+older_criu() {
 	lab sh n2 sh -c 'mkdir -p /run/mosix-fail && echo 40101 >/run/mosix-fail/node.criu-version'
 	restart_n2
 	job_dir newer
@@ -219,17 +220,17 @@ versions() {
 	job_start older -n n2 -- "sleep 1000"
 	job_move older n1
 	lab sh n1 mosixctl kill "$(job_id older)"
-	# What starts on n1 cannot come back to n2.
+	# A job of n2 that starts on n1 cannot move home.
 	wait_for 10 away
 	assert_match "$(lab sh n2 mosixctl explain "$(cat "$test_tmp/away")")" 'It starts [^.]* but cannot move home from there'
 	lab sh n2 mosixctl kill "$(cat "$test_tmp/away")"
 	lab sh n2 rm -r /run/mosix-fail
 	restart_n2
 }
-try "a node with an older criu gives jobs, but gets none" versions
+try "jobs can leave a node with an older criu, but cannot move to it" older_criu
 
-# An administrator uses criu, too: it has a configuration that no move could do with, and a plugin that is none.
-configured() {
+# The administrator also uses criu, with a configuration that would break every move and with an invalid plugin.
+own_criu_configuration() {
 	local node
 	for node in n1 n2; do lab sh $node sh -c 'mkdir -p /etc/criu && printf "leave-running\nno-such-option\n" >/etc/criu/default.conf'; done
 	lab sh n2 sh -c 'mkdir -p /srv/lib/criu && echo nonsense >/srv/lib/criu/plugin.so &&
@@ -245,7 +246,7 @@ not_configured() {
 	for n in n1 n2; do lab sh $n rm -rf /etc/criu; done
 }
 on_exit "not_configured 2>/dev/null"
-try "what criu is told on the nodes, and its plugins there, have no effect on moves" configured
+try "a node's own criu configuration and plugins do not affect moves" own_criu_configuration
 not_configured
 
 multipath() {
@@ -255,7 +256,7 @@ multipath() {
 	done
 	assert_eq "$(lab sh -u "$job_user" n1 mosix-run -h "$program" multipath)" "$(lab sh -u "$job_user" n1 "$program" multipath)"
 }
-try "jobs have no multipath TCP, but those bound to their home have what the node has" multipath
+try "multipath TCP is hidden from jobs, unless they are bound to their home" multipath
 
 name_service() {
 	lab push n1 - /root/nss.py <<-'PY'
@@ -283,7 +284,7 @@ name_service() {
 	job_wait users 10
 	lab sh n1 sh -c 'systemctl stop nss; rm -r /var/lib/sss'
 }
-try "a connection to the name service is no reason to stay" name_service
+try "a connection to the name service does not keep a job from moving" name_service
 
 asked() { lab sh -u "$job_user" n1 python3 -c "
 import socket
@@ -316,9 +317,9 @@ server() {
 	lab sh n1 mosixctl kill "$(job_id server)"
 	wait_for 10 job_ended server
 }
-try "a server can be asked at its unix socket after moves, also those that were given up" server
+try "a server answers on its unix socket after successful and failed moves" server
 
-# criu removes what has the name of a socket that it restores.
+# criu removes any file that has the name of a socket that it restores.
 taken_name() {
 	local before
 	job_dir taken
@@ -342,4 +343,4 @@ while not os.path.exists(\"end\"): time.sleep(0.02)'"
 	job_wait taken 10
 	lab sh n1 rm /tmp/taken
 }
-try "a socket whose name is gone leaves alone whose name that is now" taken_name
+try "restoring a socket whose name was removed leaves the new file of that name alone" taken_name

@@ -1,7 +1,8 @@
 #!/bin/bash
-# One job moves round and round through three nodes without a failure, and nothing leaks on any of them.
+# Moves one job repeatedly through three nodes, and checks that no move fails and nothing leaks. Also checks migrate
+# --trace, cancelling a move, and the bandwidth limit.
 # everyday: a job moves 21 times, and nothing leaks
-# campaign: 201 times
+# campaign: the job moves 201 times
 # time limit: 900 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -11,9 +12,9 @@ lab_need 4
 unbalanced
 [ -z "$sanitizers" ] && sanitized=0 || sanitized=1
 
-# usage NODE: of mosixd and the file-system processes: descriptors, by kind as well, and memory; then
-# processes, cgroups, mounts. The memory is without the buffers of FUSE's threads, 1 MiB each: how many of these 16
-# have started depends on the load.
+# usage NODE: prints the descriptors (total and by kind) and memory of mosixd and the file-system processes, then the
+# node's numbers of processes, cgroups and mounts. The memory excludes the 1 MiB buffer of each FUSE thread, because the
+# load decides how many of the 16 threads have started.
 usage() {
 	lab sh "$1" bash -c '
 		kinds() {
@@ -36,11 +37,11 @@ usage() {
 		echo "mounts $(wc -l </proc/self/mountinfo)"'
 }
 
-# settled NODE: one guest process is ready, as always when no job came for a while; moves in quick
-# succession make mosixd keep more
-settled() { assert_eq "$(lab sh "$1" pgrep -c -x mosix-spare)" 1 "guest processes that are ready on $1"; }
+# settled NODE: checks that exactly one spare guest is left, as on an idle node; moves in quick succession make mosixd
+# keep more
+settled() { assert_eq "$(lab sh "$1" pgrep -c -x mosix-spare)" 1 "spare guests on $1"; }
 
-# remember WHEN: what is used on each node, into files
+# remember WHEN: saves the resource usage of each node in a file
 remember() {
 	local n
 	for n in n1 n2 n3; do
@@ -49,10 +50,10 @@ remember() {
 	done
 }
 
-# grown NODE: fails when a count grew by more than 4, or memory by more than 8 MiB; says of what kind
-# the descriptors are
+# grown NODE: fails if a count grew by more than 4, or memory by more than 8 MiB; then also prints the kinds of
+# descriptors that grew
 grown() {
-	# sanitizers keep what was freed for a while
+	# Sanitizers hold on to freed memory for a while.
 	join -a 2 -e 0 -o 0,1.2,2.2 "$test_tmp/before.$1" "$test_tmp/after.$1" |
 		awk -v node="$1" -v rss=$((sanitized ? 262144 : 8192)) '
 			/:/ { if ($3 > $2) kinds = kinds "\n  " $0; next }
@@ -61,7 +62,7 @@ grown() {
 			END { if (bad && kinds) print "descriptors on " node ":" kinds; exit bad }'
 }
 
-# The first moves fill caches: what is used is compared from the third on. The job is at home both times.
+# The first moves fill caches, so the baseline is taken after the third. The job is at home at both measurements.
 many_moves() {
 	local i id begin n failed=
 	allsorts_start moves
@@ -79,12 +80,12 @@ many_moves() {
 
 try_or_end "payload programs are built" payload_install
 try "$moves moves of one job, nothing leaks" many_moves
-try "its output is that of an unmoved run" allsorts_ends_well moves
+try "the job's output is that of an unmoved run" allsorts_ends_well moves
 try "nothing is left" wait_for 10 no_leftovers
 ! [ -s "$test_tmp/times" ] || sort -n "$test_tmp/times" | awk '{ t[NR] = $1 } END {
 	printf "# whole command, %d moves: median %d ms, 90 %% %d ms\n", NR, t[int((NR + 1) / 2)], t[int(NR * .9)] }'
 
-traced() { # MODE STEP...: with these among the steps of the source
+traced() { # MODE STEP...: checks that the trace of the source has these steps
 	local job mode=$1
 	shift
 	job=$(lab sh -u alice n1 mosix-run -d -n home sleep 1000)
@@ -103,9 +104,9 @@ traced() { # MODE STEP...: with these among the steps of the source
 		    assert [s for s in steps if s in copies or s in names[1:]] == names[1:], steps
 	PY
 }
-try "a job's memory is copied while it runs; migrate --trace says what was done when, at both ends" \
+try "a live move copies memory while the job runs; migrate --trace shows the steps of both ends" \
 	traced live copied frozen "copied the rest"
-try "... or only when it stands still" traced stop frozen
+try "with --mode stop, memory is copied only after the freeze" traced stop frozen
 
 cancelled() {
 	local job
@@ -124,7 +125,7 @@ mosixctl: The move was cancelled"
 }
 try "^C cancels a move while the job still runs" cancelled
 
-# A mebibyte of noise takes at least 21 ms with 400 Mbit/s, however fast the machine is.
+# A mebibyte of random data takes at least 21 ms at 400 Mbit/s, however fast the machine is.
 limited() {
 	local job
 	lab sh n1 sh -c 'printf "[moves]\nbandwidth = 400\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
@@ -142,4 +143,4 @@ limited() {
 }
 undo_limit() { lab sh n1 sh -c 'rm -f /etc/mosix/mosixd.conf; systemctl reload mosixd'; }
 on_exit undo_limit
-try "a move keeps to [moves] bandwidth, and shows on a terminal how far it is" limited
+try "a move respects [moves] bandwidth, and shows its progress on a terminal" limited

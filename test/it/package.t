@@ -1,7 +1,7 @@
 #!/bin/bash
-# The Debian package: what apt and dpkg do with it on nodes where jobs run and /mfs is in use.
-# everyday: the Debian package: installed, upgraded under jobs and mounts, removed, purged; /mfs after a boot
-# campaign: upgraded from an old version, node by node, in a cluster that works
+# Checks the Debian package: apt and dpkg install, upgrade and remove it on nodes where jobs run and /mfs is in use.
+# everyday: the Debian package is installed, upgraded under jobs and mounts, removed and purged; /mfs after a boot
+# campaign: a node of a working cluster is upgraded from an old version
 # time limit: 900 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -10,18 +10,18 @@
 [[ ! ${LAB_MESON_ARGS:-} =~ sanitize ]] || skip "packages have no sanitizers"
 fstab='mosix /mfs mfs _netdev,nofail,x-systemd.after=mosixd.service,x-systemd.wants=mosixd.service 0 0'
 
-# needed NAME FUNCTION: as try, where nothing after it makes sense if it fails
+# needed NAME FUNCTION: like try, but ends the file if a step has failed
 needed() {
 	try "$@"
 	[ "$steps_failed" = 0 ] || exit 1
 }
 
 made() { "$test_dir/../lab/mkpackage" >"$test_tmp/made"; }
-needed "the package is made" made
+needed "the package builds" made
 package=$(tail -n 1 "$test_tmp/made")
 lab_need 2 --writable-usr --no-start
 
-# plain: nodes without MOSIX, but with the map and the key of a cluster; documentation is installed, too
+# plain: removes MOSIX from the nodes but keeps the cluster's map and key; makes dpkg install documentation too
 plain() {
 	local n
 	lab root sh -c 'cd /install && find . ! -type d -printf "/%P\n"' >"$test_tmp/files"
@@ -33,18 +33,18 @@ plain() {
 		lab push $n "$package" /root/mosix.deb
 	done
 }
-needed "nodes without MOSIX" plain
+needed "MOSIX is removed from the nodes" plain
 
-# Without a package: meson install.
-kept() {
+# Checks installation without a package, by meson install.
+meson_install_keeps_files() {
 	lab root bash -ec 'export DESTDIR=/tmp/new
 		mkdir -p /tmp/new/etc/mosix && cd /tmp/new/etc/mosix && tee mosixd.conf mosix.map cluster.key <<<mine
 		meson install -C /build --no-rebuild --quiet
 		[ "$(cat ./*)" = "$(printf "mine\nmine\nmine")" ] && [ -x /tmp/new/usr/sbin/mosixd ]'
 }
-try "meson install keeps what is in /etc/mosix" kept
+try "meson install keeps what is in /etc/mosix" meson_install_keeps_files
 
-# newer: the same package with a higher version, on both nodes
+# newer: creates the same package with a higher version, on both nodes
 newer() {
 	lab sh n1 sh -ec 'cd /root && dpkg-deb -R mosix.deb new && sed -i "s/^Version: .*/&+next/" new/DEBIAN/control &&
 		dpkg-deb -Znone -b new new.deb >&2 && rm -r new && cat new.deb' | lab push n2 - /root/new.deb
@@ -94,7 +94,7 @@ booted() {
 
 # ---------------------------------------------------------------- upgrade
 
-# Writes a chain of sums, and reads at its end whether all of them are there.
+# This job writes a chain of checksums, and at its end verifies that the file has all of them.
 cat >"$test_tmp/chain.py" <<'END'
 import hashlib, os
 sums, last = [], b""
@@ -108,8 +108,8 @@ with open("chain", "w+") as f:
     assert f.read().split() == sums
 END
 
-# with_users COMMAND...: jobs and mounts are in use while it runs, and notice nothing: a job that computes
-# and moves before and after, mosix-run in a terminal, a file that a process on n1 reads through /mfs
+# with_users COMMAND...: runs COMMAND and checks that it disturbs none of these: a computing job that moves before and
+# after, mosix-run on a terminal, and a process on n1 that reads a file through /mfs
 with_users() {
 	local terminal reader mount
 	lab sh -u alice n1 mkdir -p work
@@ -169,19 +169,19 @@ upgraded() {
 
 # ---------------------------------------------------------------- removal
 
-# left NODE: files of the package, whoever made them
+# left NODE: lists the remaining files of MOSIX, whether dpkg or the programs created them
 left() {
 	lab sh "$1" sh -c 'sed -i /mfs/d /etc/fstab; systemctl daemon-reload
 		find / /usr /run /dev/shm -xdev \( -path /.usr -o -path /root \) -prune -o \
 			\( -name "*mosix*" -o -name "mfs*" -o -name "mount.*mfs*" \) -prune -print' | grep -v mosix-lab | sort
 }
 
-# The guest on n2 goes on elsewhere, and everybody knows that n2 has left.
+# The guest on n2 continues on another node, and the cluster knows that n2 has left.
 removed() {
 	job_dir guest
 	job_start guest -n n2 -- 'sh -c "until [ -e stop ]; do sleep 0.1; done"'
 	apt n2 remove mosix
-	# dpkg and its helpers remember what a purge is to remove.
+	# dpkg and its helpers keep a record of what a purge must remove.
 	assert_eq "$(left n2 | grep -v deb-systemd-helper)" $'/etc/mosix\n/var/lib/dpkg/info/mosix.list\n/var/lib/dpkg/info/mosix.postrm\n/var/lib/mosix'
 	assert_eq "$(lab sh n2 sh -c 'systemctl list-units --all --no-legend "*mfs*" "*mosix*"; pgrep -l mosix; findmnt -t fuse.mfs')" ""
 	assert_eq "$(job_field guest node)" 1
@@ -205,18 +205,18 @@ purged() {
 		assert_eq "$(left $n)" /etc/mosix
 		lab sh $n sh -c 'cd /etc/mosix && ls cluster.key mosix.map'
 	done
-	# A changed configuration, too.
+	# A changed configuration stays too; an unchanged one is removed.
 	lab sh n2 grep -x 'max = 7' /etc/mosix/mosixd.conf
 	fails lab sh n1 test -e /etc/mosix/mosixd.conf
 }
 
-needed "installed: it says what is next, and keeps what is in /etc/mosix" installed
-needed "started by hand; mount /mfs" started
-needed "an upgrade is nothing to jobs and mounts" with_users upgraded
+needed "installation prints the next steps and keeps the files in /etc/mosix" installed
+needed "mosixd starts by hand, and /mfs can be mounted" started
+needed "an upgrade disturbs neither jobs nor mounts" with_users upgraded
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
-try "removed from a node with a guest" removed
-try "removed where a job was started" removed_at_home
-try "purged: map, key and changed configuration stay" purged
+try "removing the package from a node moves its guest away" removed
+try "removing the package from a job's home kills the job" removed_at_home
+try "a purge keeps the map, the key and a changed configuration" purged
 
 # ---------------------------------------------------------------- neighbouring versions
 campaign || exit 0
@@ -227,7 +227,7 @@ history cat-file -e $old 2>/dev/null || {
 	exit 0
 }
 
-# old_version: its files, with this lab, beside the other things that the lab keeps
+# old_version: builds the old version in the lab's cache, using the current lab scripts
 old_version() {
 	local dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old
 	if [ ! -d "$dir" ]; then
@@ -266,5 +266,5 @@ needed "version $old is built" old_version
 lab down
 lab_command=$(cat "$test_tmp/old_lab")
 lab_need 2 --writable-usr
-needed "nodes with version $old" old_nodes
-try "one becomes the package, under jobs and mounts" with_users to_package n2
+needed "the nodes run version $old" old_nodes
+try "one node is upgraded to the package while jobs and mounts are in use" with_users to_package n2

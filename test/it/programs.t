@@ -1,5 +1,5 @@
 #!/bin/bash
-# Real programs go n1 -> n2 -> n3 -> n1 while they work; their output must be that of an unmoved run.
+# Moves real programs n1 -> n2 -> n3 -> n1 while they work; their output must be that of an unmoved run.
 # everyday: real programs move while they work; their output is that of an unmoved run
 # campaign: more programs, larger inputs
 # time limit: 900 s
@@ -8,9 +8,9 @@
 lab_need 4
 unbalanced
 
-# round_trip NAME SETUP COMMAND FILE...: alice's COMMAND runs once as it is, then as a job, again and again until the
-# job has moved n1 -> n2 -> n3 -> n1. The FILEs that it makes, and "said", its output, must be the same each time. Both
-# find in their working directories what SETUP has made.
+# round_trip NAME SETUP COMMAND FILE...: runs COMMAND as alice, once directly and then repeatedly as a job, until the
+# job has moved n1 -> n2 -> n3 -> n1. The FILEs that it creates and its output ("said") must be the same each time.
+# SETUP prepares the working directory for both runs.
 round_trip() {
 	local name=$1 setup=$2 command=$3 node at=n1
 	shift 3
@@ -45,7 +45,7 @@ payload() {
 on_terminal() { lab sh -u alice n1 python3 terminal_checks.py "$1"; }
 try_or_end "payload programs are built" payload
 
-# lines COUNT: a shell command that writes so many lines of numbers, each of about 70 bytes
+# lines COUNT: prints a shell command that writes COUNT lines of numbers, each of about 70 bytes
 lines() { echo "perl -e 'srand 7; print join(\" \", map { int rand 100000 } 1..12), \"\\n\" for 1..$1' >input"; }
 
 try "a shell script with children and pipes" round_trip tree : '/home/alice/payload/tree.sh 10'
@@ -64,7 +64,7 @@ if campaign; then
 		round_trip make '/home/alice/payload/mkproject . 24 40' 'make -s -B -j2 | sort && ./prog' prog
 fi
 
-# These move more often: their user does something, and they move, in turn.
+# These programs move more often: user input and moves alternate.
 try "a program that reads its terminal" on_terminal reader
 ! campaign || try "a program that reads single keys" on_terminal raw
 try "a pager" on_terminal pager

@@ -1,14 +1,15 @@
 # shellcheck shell=bash disable=SC2154
-# project.sh - real C projects for parallel makes. Needs $lab_command.
+# project.sh - prepares real C projects for tests of parallel make. Needs $lab_command.
 #
-# busybox: 290 small files in three directories, a recursive make, and much for make to do before it
-# begins. git: 260 files of usual size, each with hundreds of headers. ffmpeg: 400 that compute, with -O3.
+# busybox: 290 small files in three directories, a recursive make with much work before the first compilation.
+# git: 260 files of usual size, each with hundreds of headers.
+# ffmpeg: 400 files of numeric code, compiled with -O3.
 
 project_use() { # busybox | git | ffmpeg
 	project=$1
 	case $project in
 	busybox) project_targets=(libbb/ coreutils/ util-linux/) ;;
-	# without what notes where it was made: -g and a prefix of ~
+	# Avoid -g and a prefix of ~: they record where the project was built.
 	git)
 		project_targets=(prefix=/usr CFLAGS=-O2 NO_OPENSSL=1 NO_CURL=1 NO_EXPAT=1 NO_GETTEXT=1 NO_TCLTK=1 NO_PERL=1
 			NO_PYTHON=1 libgit.a)
@@ -22,8 +23,8 @@ project_use() { # busybox | git | ffmpeg
 }
 project_use busybox
 
-# project_source DIR: DIR/project.tar, configured and ready for make, and DIR/objects, the sums of what a
-# plain make makes of it. In the build root, with all of the machine's processors.
+# project_source DIR: creates DIR/project.tar, configured and ready for make, and DIR/objects, the checksums of the
+# objects from a plain make. Runs in the build root, with all of the machine's processors.
 project_source() {
 	local archive
 	archive=$("${lab_command%/lab}/mksource" "$project") || return
@@ -43,12 +44,12 @@ project_source() {
 
 tar_filter() { case $1 in *.xz) echo -J ;; *.bz2) echo -j ;; *) echo -z ;; esac; }
 
-# project_install NODE DIR: unpacked afresh as alice's DIR on NODE, from /home/alice/project.tar there
+# project_install NODE DIR: unpacks /home/alice/project.tar on NODE into a new DIR of alice
 project_install() {
 	"$lab_command" sh -u alice "$1" sh -c "rm -rf $2 && mkdir $2 && tar x -C $2 -f project.tar"
 }
 
-# project_objects NODE DIR: the sums of the objects that are there
+# project_objects NODE DIR: prints the checksums of the objects in DIR
 project_objects() {
 	# shellcheck disable=SC2016
 	"$lab_command" sh -u alice "$1" sh -c 'cd "$1" && find . -name "*.o" ! -path "./scripts/*" ! -path "./applets/*" \

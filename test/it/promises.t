@@ -1,7 +1,7 @@
 #!/bin/bash
-# promises.t - promises.list says what users' scripts could rely on at commit 96bdc95: each command in it still ends
-# as it did, and prints the fields that it did.
-# everyday: what users' scripts could do at commit 96bdc95 still works: commands, options, exit codes, JSON fields, settings
+# promises.t - checks compatibility with commit 96bdc95. promises.list records what users' scripts could rely on then;
+# each command in it must still exit with the same status and print the same fields.
+# everyday: scripts written for commit 96bdc95 still work: commands, options, exit codes, JSON fields, settings
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh

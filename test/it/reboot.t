@@ -1,6 +1,6 @@
 #!/bin/bash
-# Detached jobs outlive a reboot and a power cut of their home, with their files and exit statuses.
-# everyday: detached jobs outlive a drained and a dead home; how they ended is kept
+# Checks that detached jobs survive a reboot and a power cut of their home, with their files and exit statuses.
+# everyday: detached jobs survive a reboot and a power cut of their home; their exit statuses are kept
 # campaign: each of four homes in turn, ten jobs each; a power cut at every step of a move
 # time limit: 900 s
 . "${0%/*}/lib.sh"
@@ -14,7 +14,7 @@ count=$(campaign && echo 10 || echo 3) # jobs of each home
 
 on() { lab sh -u alice "$@"; } # NODE COMMAND...
 
-# jobs_start HOME [NODE]: numbered detached jobs that count into files, each on another node than HOME
+# jobs_start HOME [NODE]: starts numbered detached jobs that count into files; on NODE, or else on nodes other than HOME
 jobs_start() {
 	local i others=("${nodes[@]/$1/}")
 	on "$1" sh -c 'rm -rf counts && mkdir counts'
@@ -38,7 +38,7 @@ counted() { [ "$(on "$1" sh -c "cat counts/$count | wc -l")" -gt "$2" ]; } # HOM
 
 all_run() { [ "$(on "$1" mosixctl ps | grep -c ' running .*count.sh')" = "$count" ]; }
 
-# jobs_end_well HOME: they go on, have missed and doubled nothing, and end as they should
+# jobs_end_well HOME: checks that the jobs continue, skip and repeat no number, and exit with the right status
 jobs_end_well() {
 	local i=0 job
 	wait_for 60 all_run "$1"
@@ -57,7 +57,7 @@ boots() {
 	wait_for 60 lab sh "$1" mosixctl status >/dev/null
 }
 
-# mapped_start HOME: a job that counts in a file that it has mapped; prints its number
+# mapped_start HOME NODE: starts a job on NODE that counts in a mapped file; prints the job's number
 mapped_start() {
 	lab push "$1" - /home/alice/mapped.py <<-'PY'
 		import mmap, os, time
@@ -81,7 +81,7 @@ power_cut() {
 	mapped=$(mapped_start "$1" "$2")
 	wait_for 20 on "$1" grep -qa 1 counts/mapped
 	lab kill "$1"
-	# Longer than operations on files of an absent node may take.
+	# Wait longer than the timeout for operations on files of an absent node.
 	nap 12
 	boots "$1"
 	jobs_end_well "$1"
@@ -98,7 +98,7 @@ drain_and_reboot() {
 	jobs_end_well "$1"
 }
 
-# A job changes a file and its directory, confirms both when its home is there again, and once more.
+# A job changes a file and its directory. When its home is back, it calls fsync() twice on each.
 unsynced() {
 	local job
 	on n1 sh -c 'rm -rf counts && mkdir counts'
@@ -137,15 +137,15 @@ unsynced() {
 		"power_cut Input/output error" "power_cut Input/output error" "power_cut confirmed" "power_cut confirmed" \
 		"reboot confirmed" "reboot confirmed" "reboot confirmed" "reboot confirmed")"
 }
-try "fsync fails after a power cut of home that may have taken changes, not after a reboot" unsynced
+try "fsync fails after a power cut of home, which may have lost changes, but not after a reboot" unsynced
 
 for node in n1 $(in_campaign n2 n3 n4); do
 	other=$([ "$node" = n2 ] && echo n3 || echo n2)
-	try "detached jobs of $node outlive a power cut there" power_cut "$node" "$other"
-	try "… and a drain and reboot" drain_and_reboot "$node"
+	try "detached jobs of $node survive a power cut there" power_cut "$node" "$other"
+	try "detached jobs of $node survive a drain and a reboot there" drain_and_reboot "$node"
 done
 
-# impatient NODE: it soon gives up the jobs of a node that it cannot reach
+# impatient NODE: makes NODE quickly give up the jobs on a node that it cannot reach
 impatient() {
 	test_number recall/dial-ms 100 "$1"
 	test_number dead-nodes/margin-ms 0 "$1"
@@ -153,19 +153,19 @@ impatient() {
 patient() { lab sh n1 sh -c 'rm -rf /etc/mosix/mosixd.conf /run/mosix-fail; systemctl reload mosixd'; }
 on_exit "patient >/dev/null 2>&1; lab net n2 heal >/dev/null 2>&1"
 
-# given_up JOB: home counts the job's node as dead, and so lets a job end that it cannot reach
+# given_up JOB: tries to kill JOB; succeeds once home counts the job's node as dead and so drops the unreachable job
 given_up() {
 	on n1 mosixctl kill -KILL "$1" || true
 	[ "$(on n1 mosixctl ps -o job | grep -cx "$1")" = 0 ]
 }
-# still_waited_for OTHER: home gives up the job OTHER, as its user says so, and goes on waiting for those that count
+# still_waited_for OTHER: checks that home gives up the killed job OTHER, but keeps waiting for the counting jobs
 still_waited_for() {
 	wait_for 30 given_up "$1"
 	nap 2 # home looks for jobs to give up each second
 	assert_eq "$(on n1 mosixctl ps | grep -c count.sh)" "$count" "jobs that are waited for"
 }
 
-# Other jobs are given up after twice the grace, detached ones wait for a week.
+# Home gives up other jobs after twice the grace period, but waits a week for detached jobs.
 out_of_reach() {
 	local other
 	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf'
@@ -180,9 +180,9 @@ out_of_reach() {
 	jobs_end_well n1
 	patient
 }
-try "… and wait for a node that cannot be reached" out_of_reach
+try "a rebooted home waits for detached jobs on an unreachable node" out_of_reach
 
-# A move that cannot be taken back yet is no reason to give up the job.
+# A move that cannot be aborted yet is no reason to give up the job.
 out_of_reach_in_move() {
 	local other
 	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
@@ -200,9 +200,9 @@ out_of_reach_in_move() {
 	jobs_end_well n1
 	patient
 }
-! campaign || try "… also in a move" out_of_reach_in_move
+! campaign || try "home waits for a detached job whose node becomes unreachable during a move" out_of_reach_in_move
 
-# cut_in_move STEP: home loses its power when it has come to STEP of a move; the job is there once
+# cut_in_move STEP: cuts the power of home at STEP of a move; exactly one copy of the job must continue
 cut_in_move() {
 	local job
 	jobs_start n1 n2
@@ -219,7 +219,7 @@ cut_in_move() {
 stopped() { lab sh "$1" sh -c "grep -q '^State:.*T' /proc/\$(systemctl show -P MainPID mosixd)/status"; }
 
 for step in commit-persisted $(in_campaign dumped ready finished); do
-	try "home loses its power in a move: $step" cut_in_move "$step"
+	try "home loses power during a move: $step" cut_in_move "$step"
 done
 
 how_they_ended() {
@@ -232,7 +232,7 @@ how_they_ended() {
 	assert_status 127 on n1 mosixctl wait 1.999999
 	assert_status 127 lab sh -u bob n1 mosixctl wait "$job"
 }
-try "how detached jobs have ended is kept" how_they_ended
+try "the exit statuses of detached jobs are kept" how_they_ended
 
 wait_over_restart() {
 	local job
@@ -247,7 +247,7 @@ wait_over_restart() {
 	assert_eq "$(<"$test_tmp/status")" 5 "status on another node"
 	assert_eq "$(<"$test_tmp/status.home")" 5 "status at home"
 }
-try "who waits for a job hears of its end, also over a restart of mosixd" wait_over_restart
+try "mosixctl wait reports the end of a job across a restart of mosixd" wait_over_restart
 
 jobs_of_all() {
 	local a b

@@ -1,6 +1,6 @@
 #!/bin/bash
-# mosix-run --recover.
-# everyday: a job goes on from its last checkpoint when its node fails, and never runs twice
+# Checks mosix-run --recover: after a failure a job continues from its last checkpoint, and two copies never run.
+# everyday: a job continues from its last checkpoint when its node fails, and never runs twice
 # campaign: a cut link; a power cut at home; a node that dies during a move
 # time limit: 600 s
 . "${0%/*}/lib.sh"
@@ -22,7 +22,7 @@ continue_both() { signal_process n2 CONT mosix-guest && signal_daemon CONT; }
 has_no_guest() { fails lab sh "$1" pgrep -x 'mosix-(guest|keeper)'; }
 is_recovered() { log_has n1 "Job $job is restored on"; }
 
-# recovered FAILURE REPAIR [NODE]
+# recovered FAILURE REPAIR [NODE]: starts a job on NODE (default n2), runs FAILURE, waits for recovery, runs REPAIR
 recovered() {
 	wait_for 30 no_link_down
 	ledger_start 1 -n "${3:-n2}" "${series[@]}"
@@ -34,12 +34,14 @@ recovered() {
 	ledger_ends_well 1
 	wait_for 30 has_no_guest n2
 }
-try "a job goes on when the process that holds it is killed" recovered "kill_guest n2" true
-try "... when its node loses power" recovered "lab kill n2" "lab start n2"
-# The old copy still reaches its files.
-try "... and when only mosixd hangs there: the old copy stops first" recovered "signal_daemon STOP" "signal_daemon CONT"
-try "... also if its guest is killed meanwhile" recovered "signal_both STOP KILL" "signal_daemon CONT"
-try "... or hangs too" recovered "signal_both STOP STOP" continue_both
+try "a job is recovered when its guest is killed" recovered "kill_guest n2" true
+try "a job is recovered when its node loses power" recovered "lab kill n2" "lab start n2"
+# The old copy can still reach its files.
+try "a job is recovered when only its node's mosixd hangs; the old copy stops first" \
+	recovered "signal_daemon STOP" "signal_daemon CONT"
+try "a job is recovered when its node's mosixd hangs and its guest is killed" \
+	recovered "signal_both STOP KILL" "signal_daemon CONT"
+try "a job is recovered when its node's mosixd and its guest both hang" recovered "signal_both STOP STOP" continue_both
 
 is_frozen() { lab sh n2 find /sys/fs/cgroup -path "*/$job.*" -name cgroup.events -exec cat {} + | grep 'frozen 1'; }
 other_keeper() { lab sh n2 pgrep -x mosix-keeper | grep -vx "$1"; }
@@ -57,7 +59,7 @@ hung_guest() {
 	signal_process n2 CONT mosix-guest
 	ledger_ends_well 0
 }
-try "a killed keeper is replaced; a job that its keeper has frozen goes on when its guest does" hung_guest
+try "a killed keeper is replaced; a job that its keeper froze resumes when its guest does" hung_guest
 
 silent_home() {
 	wait_for 30 no_link_down
@@ -69,9 +71,9 @@ silent_home() {
 	signal_process n1 CONT mosixd
 	ledger_ends_well 0
 }
-try "a job that has lost its lease goes on when its home answers again" silent_home
+try "a job that has lost its lease resumes when its home answers again" silent_home
 
-ended() {
+limits_of_recovery() {
 	wait_for 30 no_link_down
 	ledger_start 1 -n 2 "${series[@]}"
 	next_checkpoint
@@ -86,7 +88,8 @@ ended() {
 	assert_status 125 here mosixctl wait "$job"
 	assert_match "$(here mosixctl wait "$job" 2>&1)" "Its recovery failed: Cannot open mosix-$job.ckpt"
 }
-try "a killed job stays dead; one without a checkpoint of its own goes back to its start, or is lost" ended
+try "a killed job is not recovered; without a new checkpoint a job returns to the restored one, or is lost" \
+	limits_of_recovery
 
 campaign || exit 0
 
@@ -99,6 +102,6 @@ dies_while_moving() {
 	wait $!
 	lab sh n3 rm -r /run/mosix-fail
 }
-try "a job goes on when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
-try "... when its node dies during a move" recovered dies_while_moving "lab start n2"
-try "... and after a power cut at home, where it ran" recovered power_cut_at_home true n1
+try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
+try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
+try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1

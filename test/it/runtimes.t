@@ -1,5 +1,5 @@
 #!/bin/bash
-# Large runtimes as jobs. Each checks its own data, and only its home has the program.
+# Moves large runtimes while they are busy. Each verifies its own data, and is installed only on its home node.
 # campaign: Java, Node.js, numpy and PostgreSQL move while they are busy
 # time limit: 1200 s
 . "${0%/*}/lib.sh"
@@ -9,7 +9,7 @@ runtimes=$("$test_dir/../lab/mkruntimes") || exit 1
 lab_need 3 --writable-usr
 unbalanced
 
-# Without -P tar makes symbolic links last, and fails if overlayfs has given their directory another inode number.
+# Without -P, tar creates symbolic links last, and fails if overlayfs has changed the inode number of their directory.
 install_runtimes() {
 	(cd "$runtimes" && tar -c usr etc/alternatives etc/java-* etc/ld.so.cache) | lab sh n1 tar -C / -xP
 	lab push n1 "$test_dir/../payload/runtimes" /opt/runtimes
@@ -34,4 +34,4 @@ try "Python with numpy" moves_while_busy numpy /opt/runtimes/arrays.py
 try "PostgreSQL with pgbench" moves_while_busy postgres /opt/runtimes/postgres.sh
 
 only_bad_moments() { assert_eq "$(lab sh n1 journalctl -qo cat -u mosixd | grep 'arbiter) failed' | grep -v 'try again')" ""; }
-try "no move failed, except at a moment in which its job could not move" only_bad_moments
+try "no move failed, except while its job was temporarily unable to move" only_bad_moments

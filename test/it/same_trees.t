@@ -1,6 +1,6 @@
 #!/bin/bash
-# same_trees.t - directories that are the same on all nodes: a job reads those of the node that it is on
-# everyday: directories that are the same on all nodes
+# same_trees.t - checks directories that are declared the same on all nodes: a job reads its current node's copy
+# everyday: jobs read directories listed in same_trees from the node that they run on
 # time limit: 300 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -13,7 +13,7 @@ restore() { lab sh n1 sh -c 'cp -a /root/mosixd.conf /etc/mosix/mosixd.conf && s
 lab sh n1 sh -c 'touch /etc/mosix/mosixd.conf; cp -a /etc/mosix/mosixd.conf /root/mosixd.conf'
 on_exit "restore >/dev/null 2>&1"
 
-# The same but for one file, by which one sees whose it is.
+# The trees are the same except for one file, which shows whose copy a job reads.
 for n in n1 n2 n3; do
 	lab sh "$n" sh -c "rm -rf /srv/same /srv/other; mkdir -p /srv/same/below /srv/other &&
 		echo text >/srv/same/below/text && echo $n | tee /srv/same/node >/srv/other/node"
@@ -28,11 +28,11 @@ starts() {
 	assert_eq "$(on 1 cat /srv/same/node)" n1
 	assert_eq "$(on 3 cat /srv/same/node /srv/other/node)" "n3
 n1"
-	assert_eq "$(on 3 ls /srv)" "$(lab sh n1 ls /srv)" "what there is beside it"
+	assert_eq "$(on 3 ls /srv)" "$(lab sh n1 ls /srv)" "entries of /srv"
 }
-try "a job reads its own node's, and all else of home" starts
+try "a job reads same_trees from its own node, and everything else from home" starts
 
-# What it holds open is there on each node.
+# The files that the job holds open exist on each node.
 moves() {
 	local to want=n2
 	job_dir same
@@ -60,17 +60,17 @@ moves() {
 	job_wait same 10
 	assert_eq "$(lab sh n1 cat $job_base/work/same/rc $job_base/work/same/err)" 0
 }
-try "it moves with files open there, and finds them on each node" moves
+try "a job moves with files open in same_trees, and finds them on each node" moves
 
-different() {
+missing_directory() {
 	lab sh n3 rm -r /srv/same
 	fails on 3 cat /srv/same/node >"$test_tmp/out" 2>&1
 	assert_match "$(cat "$test_tmp/out")" 'cannot bind /srv/same'
 	assert_eq "$(on 2 cat /srv/same/node)" n2
 }
-try "a node that does not have it says so" different
+try "a start on a node that lacks the directory fails with the reason" missing_directory
 
-# n3 still has none.
+# n3 still lacks the directory.
 stays() {
 	job_dir stays
 	job_start stays -n 2 -- 'sh -c "until [ -e stop ]; do sleep 0.1; done"'
@@ -80,10 +80,10 @@ stays() {
 	lab sh -u "$job_user" n1 touch work/stays/stop
 	job_wait stays 10
 }
-try "a job that cannot move there goes on where it is" stays
+try "a move to a node that lacks the directory fails, and the job continues" stays
 
-# A file system whose server never answers is one of them: all goes on.
-silent() {
+# One directory of same_trees is on a file system whose server never answers. Nothing may hang.
+hung_file_system() {
 	lab push n1 - /root/silent.py <<-'PY'
 		import ctypes, os, signal
 		fd = os.open("/dev/fuse", os.O_RDWR)
@@ -98,4 +98,4 @@ silent() {
 	lab sh n1 timeout 200 mosixctl nodes >/dev/null
 }
 on_exit "lab sh n1 sh -c 'systemctl stop silent; umount -l /srv/silent; rmdir /srv/silent' >/dev/null 2>&1"
-try "home waits for no server of such a directory" silent
+try "a hung file system in same_trees does not block the home node" hung_file_system

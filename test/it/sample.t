@@ -1,15 +1,15 @@
 #!/bin/bash
-# What nodes with a quarter of a CPU and 512 MiB know of themselves and of their jobs
-# everyday: what nodes know of their load and their jobs
-# campaign: one busy job, one that begins to compute late, pipes, a restart
+# Checks what nodes with a quarter of a CPU and 512 MiB measure about themselves and their jobs.
+# everyday: nodes measure their own load and the CPU, memory, file and network use of their jobs
+# campaign: one busy job, a job that begins to compute late, pipes, a restart
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 
 lab_need 2 --cpu 25 --mem 512M
 
-# Samples are logged at level debug. A speed that is known makes the load index a number to compare with.
-# Nothing else shall move the jobs about.
+# Turns on debug logging, which prints the samples. Fixes the speed, so that the load index is predictable. Turns
+# balancing off, so that only the test moves jobs.
 prepare() {
 	local n
 	for n in n1 n2; do
@@ -24,8 +24,8 @@ prepare() {
 	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 }
 
-# The log comes here: to ask on the nodes again and again would be work for them. Where they are asked,
-# it is from outside of their limits (lab sh -x).
+# Streams the logs to this machine, because polling them on the nodes would add load. The remaining queries run outside
+# the nodes' limits (lab sh -x).
 follow() {
 	local n
 	for n in n1 n2; do
@@ -34,25 +34,25 @@ follow() {
 	done
 }
 
-# last_line NODE START: what begins like that
+# last_line NODE START: prints the node's last log line that begins with START
 last_line() { tail -n 100 "$test_tmp/$1.log" | grep "^$2" | tail -n 1 | grep .; }
 
-# word_after LINE WORD: the number behind it
+# word_after LINE WORD: prints the number that follows WORD
 word_after() { sed -n "s/.* $2 \([0-9]*\).*/\1/p" <<<"$1 " | grep .; }
 
 node_fact() { word_after "$(last_line "$1" 'Node: ')" "$2"; }
 
-# copy_fact NODE JOB FACT
+# copy_fact NODE JOB FACT: prints a value from the last sample of the job's copy on NODE
 copy_fact() { word_after "$(last_line "$1" "Copy $2\.")" "$3"; }
 
-# within LOW HIGH COMMAND...: what it prints is
+# within LOW HIGH COMMAND...: checks that COMMAND prints a number from LOW to HIGH
 within() {
 	local got low=$1 high=$2
 	shift 2
 	got=$("$@") && assert_between "$got" "$low" "$high" "$*"
 }
 
-# start NAME COMMAND...: a job of root's on n1, in the background
+# start NAME COMMAND...: starts a job of root on n1, in the background
 start() {
 	local name=$1
 	shift
@@ -107,7 +107,7 @@ sizes() {
 	wait_for 30 within 0 300 node_fact n1 runnable
 }
 
-# busy_jobs COUNT: a demand of 1000 each, whatever they get; load 400 each
+# busy_jobs COUNT: checks that each job has a demand of 1000, however much CPU it gets, and adds a load of 400
 busy_jobs() {
 	local i
 	for ((i = 1; i <= $1; i++)); do start "busy$i" sh -c 'while :; do :; done'; done
@@ -117,13 +117,13 @@ busy_jobs() {
 	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + 400)) node_fact n1 runnable
 	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + 400)) node_fact n1 leaving
 	wait_for 30 within $((400 * $1 - 40)) $((400 * $1 + 160)) load_of n1
-	# Less where the machine has not got as much for each node.
+	# The value is lower if the host cannot give each node its full share.
 	wait_for 10 within 50 270 node_fact n1 busy
 	wait_for 20 within 0 300 node_fact n2 runnable
 }
 
-# Four at a time, each over within a second and followed by the next. While that is being started its parent wants to
-# run as well: they live long enough for this not to count.
+# Runs four processes at a time; each ends within a second and is followed by the next. The parent is runnable too while
+# it starts the next one, but the processes live long enough for that not to matter.
 short_processes() {
 	# shellcheck disable=SC2016
 	start make bash -c 'one() { while :; do bash -c "for ((i = 0; i < 20000; i++)); do :; done"; done; }
@@ -132,7 +132,7 @@ short_processes() {
 	wait_for 30 within 3400 5200 node_fact n1 runnable
 }
 
-# By then its guest looks at it only every few seconds.
+# When the job begins to compute, its guest samples it only every few seconds.
 wakes_up() {
 	start sleeper sh -c 'sleep 12; while :; do :; done'
 	wait_for 20 within 0 50 copy_fact n1 "$(job_id sleeper)" demand
@@ -159,12 +159,12 @@ for n in itertools.count():
 	assert_match "$(lab sh n1 mosixctl explain "$(job_id writer)")" 'takes about .*, stops the job for'
 }
 
-# rate_of NODE JOB OWNER: KiB/s from and to OWNER's files, of its copy on NODE
+# rate_of NODE JOB OWNER: prints the KiB/s that the job's copy on NODE reads from and writes to the files of OWNER
 rate_of() {
 	last_line "$1" "Copy $2\." | sed -n "s/.* files.* $3:\([0-9]*\).*/\1/p" | grep .
 }
 
-# The owner that comes first has nearly all of it.
+# mostly NODE JOB OWNER: succeeds if OWNER is listed first, which means that it has nearly all of the job's file traffic
 mostly() { last_line "$1" "Copy $2\." | grep -E " files $3:[0-9]{3,}"; }
 
 # shellcheck disable=SC2016
@@ -178,7 +178,7 @@ files() {
 	wait_for 30 mostly n1 "$(job_id near)" 1
 	wait_for 30 mostly n1 "$(job_id far)" 2
 	fails rate_of n1 "$(job_id far)" 1
-	# On n2 the first one reads what is n1's.
+	# After its move to n2, the first job still reads a file of n1.
 	id=$(job_id near)
 	lab sh n1 mosixctl migrate "$id" n2
 	wait_for 30 mostly n2 "$id" 1
@@ -187,7 +187,7 @@ files() {
 
 explains_files() { [[ $(lab sh n1 mosixctl explain "$1") =~ "files: it uses files of n1; on another node it takes" ]]; }
 
-# It moves no byte.
+# The job opens files but transfers no data.
 small_files() {
 	local id
 	start opens python3 -c '
@@ -201,14 +201,14 @@ for n in itertools.count():
 	wait_for 30 mostly n2 "$id" 1
 }
 
-# Pipes are no files, whatever goes through them.
+# Traffic through pipes does not count as file traffic.
 pipes() {
 	start pipes bash -c 'dd if=/dev/zero bs=64k | dd bs=64k of=/dev/null'
 	wait_for 30 within 900 3000 copy_fact n1 "$(job_id pipes)" demand
 	fails rate_of n1 "$(job_id pipes)" 1
 }
 
-# net_bytes NODE NAME: as mosixctl has it there
+# net_bytes NODE NAME: prints the job's network bytes as mosixctl on NODE reports them
 net_bytes() {
 	lab sh -x "$1" mosixctl ps --all --json | python3 -c '
 import json, sys
@@ -218,7 +218,7 @@ print([r["net_bytes"] for r in json.load(sys.stdin)["jobs"] if r["name"] == sys.
 # A SYN and a FIN count as a byte each.
 sent_mib() { within $(($2 << 20)) $((($2 << 20) + 16)) net_bytes "$1" net; }
 
-# Waits for files between what it does, so that each of that can be looked at.
+# Starts a job that waits for a file before each phase, so that the test can check each phase.
 sender() {
 	lab push n1 - /root/sender.py <<'END'
 import os, socket, time
@@ -255,11 +255,11 @@ network() {
 	sender
 	wait_for 20 sent_mib n1 8
 	wait_for 10 within 100 12000 copy_fact n1 "$(job_id net)" net
-	# What is sent between the last look and the end of a connection is in it as well.
+	# Bytes sent between the last sample and the close of a connection count too.
 	lab sh n1 touch /root/more
 	wait_for 20 sent_mib n1 12
 	! campaign || wait_for 40 within 0 0 copy_fact n1 "$(job_id net)" net
-	# Its guest keeps the number while there is no daemon, its home when it moves.
+	# The guest keeps the count while the daemon is down, and home keeps it across a move.
 	! campaign || lab sh n1 systemctl restart mosixd
 	wait_for 20 sent_mib n1 12
 	wait_for 20 lab sh n1 mosixctl migrate "$(job_id net)" n2
@@ -270,7 +270,7 @@ network() {
 	for n in n1 n2; do lab sh "$n" pkill -x socat; done
 }
 
-# alone FUNCTION [ARG...]: nothing of the step before it is left
+# alone FUNCTION [ARG...]: ends the jobs of the previous step, then runs FUNCTION
 alone() {
 	stop_all
 	wait_for 10 within 0 300 node_fact n1 leaving
@@ -283,11 +283,11 @@ try "the speed was measured once and is kept" measured
 try "a quarter of a CPU and 512 MiB are seen" sizes
 ! campaign || try "one busy job is one runnable task, load 400" alone busy_jobs 1
 try "three busy jobs are three runnable tasks, load 1200" alone busy_jobs 3
-try "processes of short life are seen, four at a time" alone short_processes
+try "short-lived processes are counted, four at a time" alone short_processes
 ! campaign || try "a job that begins to compute after a while is noticed" alone wakes_up
-try "memory of a job and of its node" alone memory
+try "the memory of a job and of its node is measured" alone memory
 try "a node knows how much memory a job writes, and explain uses it" alone writes
 try "bytes are counted for the node whose files are read" alone files
 try "small files count too, at home and away, and explain says so" alone small_files
-! campaign || try "pipes are no files" alone pipes
+! campaign || try "pipes do not count as files" alone pipes
 try "what a job sends is counted, also when it has moved" alone network

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Machines without any configuration become a cluster by mosixctl init and join, and leave it by mosixctl leave.
+# Checks that unconfigured machines form a cluster with mosixctl init and join, and leave it with mosixctl leave.
 # everyday: init, join over ssh and by a token, /mfs after a reboot, leave; each command a second time
-# campaign: a dead node is made to leave
+# campaign: a dead node is removed from the cluster
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 4
@@ -18,7 +18,7 @@ at_once() { # FUNCTION NODE...
 	for p in "${pids[@]}"; do wait "$p" || return; done
 }
 
-# What a node runs so that nothing of MOSIX runs there any more.
+# Script for a node: stops everything that belongs to MOSIX.
 stop_all='systemctl -q disable --now mosixd; systemctl kill -s KILL mosixd 2>/dev/null
 	umount -q -l /mfs /run/mosix/mfs; rm -rf --one-file-system /run/mosix;'
 
@@ -30,7 +30,7 @@ fresh() {
 		: >/etc/fstab'
 }
 
-# All nodes may use ssh as root on n1.
+# Lets all nodes log in to n1 as root by ssh.
 with_ssh() {
 	# shellcheck disable=SC2016
 	lab sh n1 sh -c 'install -d -m 700 /root/.ssh && cd /root/.ssh && ssh-keygen -q -t ed25519 -N "" -f id_ed25519 &&
@@ -49,23 +49,23 @@ restore() {
 
 forget_keys() { lab sh "$1" rm -rf /root/.ssh; }
 
-# ---------------------------------------------------------------- what is asked of them
+# ---------------------------------------------------------------- checks
 
 states_of() { # NODE: "n1 alive, n2 dead, "
 	lab sh -x "$1" mosixctl nodes --json | python3 -c '
 import json, sys
 print(*sorted("%s %s" % (n["name"], n["state"]) for n in json.load(sys.stdin)["nodes"]), sep=", ")'
 }
-see_each_other() { # NODE...: they, and nobody else
+see_each_other() { # NODE...: checks that they see each other as alive, and no other node
 	local n want
 	want=$(printf ', %s alive' "$@")
 	for n; do assert_eq "$(states_of "$n")" "${want#, }" "what $n sees"; done
 }
 
-# traces NODE: everything that the commands change there
+# traces NODE: prints everything that the commands change on NODE
 traces() { lab sh "$1" sh -c 'sha256sum /etc/mosix/* /etc/fstab; cat /var/lib/mosix/node; systemctl is-enabled mosixd'; }
 
-# unchanged NODE COMMAND...: it succeeds, says that nothing has changed, and that is so
+# unchanged NODE COMMAND...: checks that COMMAND reports no change and makes none
 unchanged() {
 	local node=$1 before
 	shift
@@ -74,7 +74,7 @@ unchanged() {
 	assert_eq "$(traces "$node")" "$before" "files"
 }
 
-# ---------------------------------------------------------------- the way that most go
+# ---------------------------------------------------------------- the usual setup
 
 begin() {
 	at_once fresh n1 n2 n3 n4
@@ -88,7 +88,7 @@ undo() {
 on_exit "undo >/dev/null 2>&1"
 try_or_end "four machines on which MOSIX was never set up" begin
 
-# slow_mount NODE: mount(8) there takes so long that mosixd closes the idle connection of mosixctl
+# slow_mount NODE: makes mount(8) on NODE so slow that mosixd closes the idle connection of mosixctl
 slow_mount() {
 	shorten control/idle-seconds 3 "$1"
 	lab sh "$1" install -D /dev/stdin /run/slow/mount <<-'SH'
@@ -107,12 +107,12 @@ three_commands() {
 	wait_for 10 see_each_other n1 n2 n3
 	assert_eq "$(lab sh n1 mosixctl nodes --json | python3 -c 'import json, sys
 print(sorted(n["node"] for n in json.load(sys.stdin)["nodes"]))')" "[1, 2, 3]"
-	# n1, too, has somebody to ask when it has been away for long.
+	# n1 also gets a seed to contact after a long absence.
 	assert_match "$(lab sh n1 grep ^seeds /etc/mosix/mosixd.conf)" "10.77.0.1, 10.77.0.[23]  # set by mosixctl$"
 }
 try_or_end "mosixctl init on the first, mosixctl join on two others at once, one of them slow" three_commands
 
-used() {
+cluster_works() {
 	# shellcheck disable=SC2016
 	lab sh -u alice n2 sh -c 'cd && rm -f fifo && mkfifo fifo
 		mosix-run sh -c "read -r line; cat /etc/hostname" <>fifo >out & job=$!
@@ -121,15 +121,15 @@ used() {
 	assert_eq "$(lab sh n2 cat /home/alice/out)" n2
 	assert_eq "$(lab sh n1 cat /mfs/n3/etc/hostname)" n3
 }
-try "a job moves, and each sees the files of the others" used
+try "a job moves, and nodes see each other's files" cluster_works
 
-again() {
+repeated_commands() {
 	unchanged n1 mosixctl init
 	unchanged n2 mosixctl join n1
 }
-try "a second time the commands change nothing" again
+try "repeating init and join changes nothing" repeated_commands
 
-# orphan_is_listed JOB: n1 lists a job that runs there, and says that its home n2 did not answer
+# orphan_is_listed JOB: checks that n1 lists a job that runs there, and reports that its home n2 did not answer
 orphan_is_listed() {
 	lab sh -x n1 mosixctl ps -acj >"$test_tmp/jobs" && return 1
 	python3 - "$1" "$test_tmp/jobs" <<-'END'
@@ -159,13 +159,13 @@ in_a_map() {
 	assert_eq "$failed" 1
 	assert_match "$(cat "$test_tmp/said")" "1 node still lists n4: The map names it"
 }
-try "a node that a map names is not forgotten, and mosixctl leave says so" in_a_map
+try "mosixctl leave fails for a node that a map still lists, and says why" in_a_map
 
-two_cards() {
+two_addresses() {
 	lab sh n4 sh -c 'rm -r /etc/mosix; ip address add 10.78.0.4/24 dev eth0'
 	assert_match "$(fails lab sh n4 mosixctl init 2>&1)" "--address .*10.77.0.4 .*10.78.0.4"
 	lab sh n4 test ! -e /etc/mosix/cluster.key
-	# The disk is full in the middle of a line.
+	# Simulate a disk that becomes full in the middle of a line.
 	lab sh n4 bash -c 'printf "# %4060s\n" "" >/etc/fstab'
 	assert_match "$(fails lab sh n4 bash -c 'trap "" XFSZ; ulimit -f 4; mosixctl init --address 10.78.0.4' 2>&1)" "cannot write /etc/fstab"
 	assert_eq "$(lab sh n4 sh -c 'wc -l </etc/fstab; : >/etc/fstab')" 1 "lines in /etc/fstab"
@@ -174,7 +174,7 @@ two_cards() {
 	assert_eq "$(lab sh n4 mosixctl init --json --address 10.77.0.4 |
 		python3 -c 'import json, sys; print(json.load(sys.stdin)["address"])')" 10.77.0.4
 }
-try "with several addresses the administrator says which is meant" two_cards
+try "on a machine with several addresses, init needs --address" two_addresses
 
 refused() {
 	local before
@@ -187,11 +187,11 @@ refused() {
 	assert_eq "$(lab sh n3 mosixctl status --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["self"]["flags"])')" "[]"
 	assert_eq "$(traces n3)" "$before" "files"
 }
-try "a machine of another cluster, one without ssh, a user: refused, with what to do" refused
+try "join is refused with advice for a machine of another cluster, without ssh, and for a user" refused
 
 by_token() {
 	local token
-	# Settings of the old cluster, some of them the administrator's.
+	# n4 has settings of the old cluster, some of them made by the administrator.
 	lab sh n4 sh -c 'cd /etc/mosix && echo older >mosix.map.old && echo "1 10.77.0.4 1" | tee mosix.map >nodes
 		printf "[node]\nport = 7251  # set by mosixctl\nmap = /etc/mosix/nodes # ours\n" >>mosixd.conf
 		mosixctl leave -q; cat mosix.map.old; ls nodes.old; grep "#" mosixd.conf; rm mosix.map*' >"$test_tmp/left"
@@ -205,7 +205,7 @@ by_token() {
 	assert_match "$(fails lab sh n3 mosixctl join n1 --token <<<"$token" 2>&1)" "not valid"
 	lab sh n4 mosixctl leave -q
 }
-try "a machine joins by a token instead of ssh, which works once" by_token
+try "a machine joins with a token instead of ssh, and the token works only once" by_token
 
 leave() {
 	local guest
@@ -222,14 +222,14 @@ leave() {
 	lab sh n1 sh -c '! pgrep -fx "sleep 1002"'
 	assert_eq "$(lab sh n3 sh -c 'readlink /etc/fstab; stat -L -c %a /etc/fstab')" "$(printf '/root/before/linked\n640')"
 	wait_for 10 see_each_other n1 n2
-	assert_match "$(lab sh n1 ls /mfs | tr "\n" " ")" "^1 [23] n1 n2 $" # two joined at once
+	assert_match "$(lab sh n1 ls /mfs | tr "\n" " ")" "^1 [23] n1 n2 $" # n2 and n3 joined at once
 	lab sh n3 sh -c 'cmp /etc/mosix/mosixd.conf /root/before/mosix/mosixd.conf && ! test -e /etc/mosix/cluster.key &&
 		! grep mfs /proc/self/mounts /etc/fstab && ! pgrep mosix && ! systemctl is-enabled mosixd'
 	lab sh n3 mosixctl leave
 }
 try "mosixctl leave --force: own jobs end, guests move away, and nothing of MOSIX is left" leave
 
-# dead: a machine that will never come back cannot say so
+# A machine that will never come back cannot announce that it leaves.
 dead() {
 	lab kill n2
 	wait_for 20 dead_is n1 n2

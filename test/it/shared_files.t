@@ -1,7 +1,7 @@
 #!/bin/bash
-# A job and a process outside of it use one file. The job stays if a move would leave each with data of its own.
+# A job and a process outside it use the same file. Checks that the job stays if a move would split their shared data.
 # everyday: a job stays while it shares a deleted file, or mapped memory without locks, with another process
-# campaign: the other process on each node
+# campaign: more combinations of nodes for the job and the other process
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 3
@@ -10,8 +10,8 @@ needs_fail_points
 on_exit 'lab sh n1 rm -rf /run/mosix-fail'
 try_or_end "the programs are built" payload_install
 
-# share JOB-NODE JOB-USE OTHER-NODE OTHER-USE: the other process is a job, too, unless it runs at home. Sets $name
-# and $work.
+# share JOB-NODE JOB-USE OTHER-NODE OTHER-USE: starts the job and the other process, which is a job too unless it runs
+# at home. Sets $name and $work.
 share() {
 	local run=
 	name=share$steps work=$job_base/work/share$steps
@@ -37,7 +37,8 @@ moves_and_ends() { # NODE
 	assert_eq "$(lab sh n1 cat "$work/out")" contents
 }
 
-# stays_while_shared NODE WHAT: explain and migrate name the file
+# stays_while_shared NODE WHAT: checks that explain and migrate name the file, and that the job moves once the other
+# process has ended
 stays_while_shared() {
 	local reason="shares $2 $work/shared.* with a process outside of the job"
 	assert_match "$(lab sh n1 mosixctl explain "$(job_id "$name")" 2>&1)" "$reason"
@@ -53,9 +54,10 @@ deleted() {
 }
 try "a job stays at home while a process there reads the deleted file that the job writes" deleted n1 write n1 read
 try "a job stays away while a process at home writes the deleted file that the job reads" deleted n2 read n1 write
-try "... or a job on a third node does" deleted n2 read n3 write
+try "a job stays away while a job on a third node writes the deleted file that it reads" deleted n2 read n3 write
 if campaign; then
-	try "... or a job on the same node does" deleted n2 read n2 write
+	try "a job stays away while a job on the same node writes the deleted file that it reads" \
+		deleted n2 read n2 write
 	try "a job stays at home while a job elsewhere has its deleted file open" deleted n1 write n2 read
 fi
 
@@ -70,7 +72,7 @@ deleted_late() {
 	end_other
 	moves_and_ends n2
 }
-try "a move is given up if the file is deleted after the freeze" deleted_late
+try "a move is aborted if the file is deleted after the freeze" deleted_late
 
 only_read() {
 	share n1 read n1 read
@@ -85,11 +87,11 @@ mapped() { # NODE
 	stays_while_shared n3 "memory in the file"
 }
 try "a job stays while it shares mapped memory without locks" mapped n1
-! campaign || try "... away from home, too" mapped n2
+! campaign || try "a job away from home stays while it shares mapped memory without locks" mapped n2
 
 locked() {
 	share n1 map-locked n1 map-locked
 	moves_and_ends n2
 	end_other
 }
-try "... and moves if the programs lock the file" locked
+try "a job that shares mapped memory moves if the programs lock the file" locked

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Signals from mosixctl kill and from kill to mosix-run reach a job once each, whatever happens to
-# its move and to the daemons meanwhile. The home of the job is n1; it moves from n2 to n3 and back.
-# everyday: signals reach a job once each, whatever happens to its move
+# Checks that each signal, sent by mosixctl kill or to mosix-run, reaches the job exactly once, whatever happens to its
+# move and to the daemons. The job's home is n1; it moves from n2 to n3 and back.
+# everyday: each signal reaches a job exactly once, whatever happens to its move
 # campaign: every fault point
 # time limit: 600 s
 . "${0%/*}/lib.sh"
@@ -15,7 +15,7 @@ for n in n1 n2 n3; do on_exit "lab sh $n rm -rf /run/mosix-fail"; done >/dev/nul
 sent=$test_tmp/sent # one line per signal: its distance from RTMIN
 : >"$sent"
 
-# by_mosixctl I COUNT: in one go on n1
+# by_mosixctl I COUNT: sends signal RTMIN+I COUNT times, from one shell on n1
 by_mosixctl() {
 	local i
 	lab sh n1 sh -c "for i in \$(seq $2); do mosixctl kill -RTMIN+$1 $(job_id signals) || exit; done"
@@ -48,8 +48,8 @@ at_n2() { [ "$(job_field signals node)" = 2 ] || job_move signals n2; }
 running_at() { [ "$(job_field signals node) $(job_field signals state)" = "$1 running" ]; }
 move_ended() { ! kill -0 "$1" 2>/dev/null; }
 
-# paused NODE POINT WHERE COMMAND...: runs COMMAND while the move from n2 to n3 waits at a fail point;
-# the job then is at node WHERE, with every signal
+# paused NODE POINT WHERE COMMAND...: runs COMMAND while the move from n2 to n3 waits at a fail point. Afterwards the
+# job must run on node WHERE and have received every signal.
 paused() {
 	local node=$1 point=$2 where=$3 move
 	shift 3
@@ -132,13 +132,13 @@ storm() {
 	done
 	wait_for 20 arrived
 }
-try "signals all the time over several moves" storm
+try "a stream of signals across several moves" storm
 
-the_end() {
+all_were_counted() {
 	lab sh n1 mosixctl kill "$(job_id signals)"
 	job_wait signals 20
 	assert_eq "$(lab sh n1 tail -n 1 /home/alice/work/signals/out)" \
 		"counted$(for i in 1 2 3 4; do printf ' %s' "$(grep -cx $i "$sent")"; done)" "the job's count"
 }
-try "the job ends and has counted them all" the_end
+try "the job ends and has counted all signals" all_were_counted
 try "nothing is left" wait_for 10 no_leftovers

@@ -1,5 +1,5 @@
 #!/bin/bash
-# smoke.t - four nodes boot, mosixd is active on each, and they know their place
+# smoke.t - checks that four nodes boot, run mosixd, and reach each other
 # everyday: nodes boot, and reach each other
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"

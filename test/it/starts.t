@@ -1,6 +1,6 @@
 #!/bin/bash
-# The answer to a start is lost, or the daemon of home with it: the job runs once, whoever started it.
-# everyday: a start whose answer is lost happens once
+# Loses the reply to a start, or the home daemon with it. Checks that the job runs once, whichever command started it.
+# everyday: a job runs exactly once even if the reply to its start is lost
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2
@@ -12,7 +12,7 @@ on_exit "lab sh n1 systemctl start mosixd; lab sh n1 sh -c 'cd /home/alice && rm
 on_n1() { lab sh -u alice n1 "$@"; }
 fail_at() { lab sh "$1" sh -c "mkdir -p /run/mosix-fail && echo $3 >/run/mosix-fail/$2"; } # NODE POINT ACTION
 
-# What each of them runs says that it has begun, waits until it may end, and says so again.
+# Each of these runs line.sh, which logs "begun", waits until it may end, and logs "ended".
 as_make() { on_n1 mosix-make --nodes n2 -s -f line.mk </dev/null; }
 as_batch() { on_n1 mosix-batch -r n2 -R 2 lines </dev/null; }
 as_run() { on_n1 mosix-run -n n2 sh line.sh </dev/null; }
@@ -31,9 +31,9 @@ prepare() {
 	lab push n1 - /home/alice/lines <<<'sh line.sh'
 }
 
-log_is() { assert_eq "$(on_n1 sh -c 'cat log 2>/dev/null' | xargs)" "$1" "what the line has said"; }
+log_is() { assert_eq "$(on_n1 sh -c 'cat log 2>/dev/null' | xargs)" "$1" "log of the line"; }
 
-# start_unheard HOW: it runs on n2, and n1 has not heard of that
+# start_unheard HOW: starts the job on n2, but drops the reply, so that n1 does not know that it runs
 start_unheard() {
 	prepare
 	fail_at n2 daemon.guest.started error
@@ -41,7 +41,7 @@ start_unheard() {
 	wait_for 20 log_is begun
 }
 
-# ends_well PID OUTPUT
+# ends_well PID OUTPUT: checks that the command succeeds and prints OUTPUT, and that the line ran once
 ends_well() {
 	wait "$1" || {
 		echo "exit status $?"
@@ -58,7 +58,7 @@ restarted() {
 	start_unheard "$1"
 	lab sh n1 systemctl kill --kill-whom=main -s KILL mosixd
 	lab sh n2 rm -f /run/mosix-fail/daemon.guest.started
-	# A second one would begin now.
+	# A duplicate job would begin now.
 	wait_for 20 eval '[ "$(job_state)" = running ]'
 	log_is begun
 	on_n1 touch go
@@ -69,9 +69,9 @@ job_state() { jobs_json | python3 -c 'import json, sys; print(*[j["state"] for j
 for how in make batch run; do
 	try "mosixd of home is killed while it starts a job: $how" restarted $how out
 done
-try "the same, of a job without output" restarted quiet_make ""
+try "mosixd of home is killed while it starts a job without output" restarted quiet_make ""
 
-# It ends before the next daemon hears of it.
+# The job ends before the next daemon learns that it started.
 ended_meanwhile() {
 	start_unheard "$1"
 	lab sh n1 systemctl stop mosixd
@@ -81,7 +81,7 @@ ended_meanwhile() {
 	ends_well $! ""
 	wait_for 5 none_left
 }
-try "its job has ended before there is another" ended_meanwhile quiet_run
+try "the job ends before mosixd of home is back" ended_meanwhile quiet_run
 
 unheard() {
 	start_unheard "$1"
@@ -90,10 +90,10 @@ unheard() {
 	wait_for 5 none_left
 }
 for how in quiet_make quiet_run; do
-	try "a job of which only the end is heard: $how" unheard $how
+	try "home learns only of the job's end, not of its start: $how" unheard $how
 done
 
-# Nobody says what has become of it: the line has failed.
+# No daemon reports the outcome of the start, so the line counts as failed.
 stopped() {
 	local status=0
 	shorten deputy/away-ms 1000 n1
@@ -108,9 +108,9 @@ stopped() {
 	wait_for 20 none_left
 	log_is begun
 }
-try "mosixd of home does not come back: the line has failed" stopped
+try "the line fails if mosixd of home does not come back" stopped
 
-# No record of it was written: make runs it at home, others say so.
+# The daemon has not recorded the job yet: mosix-make runs the line at home, and mosix-run reports an error.
 not_begun() {
 	prepare
 	on_n1 touch go
@@ -124,9 +124,9 @@ not_begun() {
 	assert_match "$(cat "$test_tmp/err")" 'mosixd was restarted before it started the job'
 	log_is ""
 }
-try "mosixd of home is killed before it takes the job" not_begun
+try "mosixd of home is killed before it records the job" not_begun
 
-# SIGSTOP reaches mosix-run before the answer does, and home stops the job, too.
+# SIGSTOP reaches mosix-run before the reply does, and home stops the job too.
 stopped_early() { # COMMAND: continues the process $deputy
 	local deputy
 	prepare
@@ -151,9 +151,9 @@ without_daemon() {
 	lab sh n1 systemctl start mosixd
 }
 try "mosix-run is stopped while its job starts: SIGCONT continues both" stopped_early at_once
-try "... also if it hears only much later that the job had stopped" stopped_early without_daemon
+try "SIGCONT continues both even if mosix-run learns much later that the job had stopped" stopped_early without_daemon
 
-# Home does not wait for ever for a node that hangs while it starts a job, nor does the next mosixd of home.
+# A start on a node that hangs times out, even if the home daemon restarts meanwhile.
 too_slow() {
 	local status=0
 	prepare
@@ -169,6 +169,6 @@ too_slow() {
 	assert_match "$(cat "$test_tmp/err")" 'did not start the job within (2|30) s'
 	wait_for 10 none_left
 }
-try "a job that hangs while it is started, and home has a new mosixd" too_slow
+try "a start that hangs times out across a restart of mosixd at home" too_slow
 lab sh n2 rm -rf /run/mosix-fail
 try "nothing is left" wait_for 10 no_leftovers

@@ -1,6 +1,6 @@
 #!/bin/bash
-# payload/storm checks each of its pages. All of its processes count as large: the kernel tracks their writes, and
-# they get their memory late.
+# Moves payload/storm, which verifies each of its pages, hundreds of times. All of its processes count as large: the
+# kernel tracks their writes, and they receive their memory late.
 # campaign: no wrong byte in 500 moves of memory that changes in every way
 # time limit: 1800 s
 . "${0%/*}/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Public test suites find the same on /mfs as on a local file system, but for what mosix-mfs(8) says.
-# Debian lacks two of them: PJDFSTEST is the folder with the program pjdfstest and its tests/, FSX is xfstests' fsx.
+# Checks that public test suites give the same results on /mfs as on a local file system, except as mosix-mfs(8)
+# documents. Debian lacks two of them: set PJDFSTEST to the folder with the program pjdfstest and its tests/, and FSX to
+# the fsx of xfstests.
 # campaign: stress-ng's file stressors on /mfs; pjdfstest and fsx, if the variables PJDFSTEST and FSX name them
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
@@ -24,12 +25,12 @@ stressed() {
 }
 try "stress-ng's file stressors, with --verify" stressed
 
-# posix DIR: which steps of pjdfstest fail there, a line each
+# posix DIR: runs pjdfstest in DIR and prints its results; each failed step becomes a line with its file and number
 posix() {
 	lab sh n2 mkdir -p "$1"
 	lab sh n2 bash -s "$1" <<-'SH'
 		cd "$1"
-		mkdir -p /opt/suites/bin # pjdfstest asks for sums with which it makes names
+		mkdir -p /opt/suites/bin # pjdfstest makes file names from openssl checksums
 		printf '#!/bin/sh\nmd5sum | cut -c-32\n' >/opt/suites/bin/openssl
 		chmod 755 /opt/suites/bin/openssl
 		PATH=/opt/suites/bin:$PATH
@@ -38,10 +39,10 @@ posix() {
 		done
 	SH
 }
-# These files give users groups, or take some away, that the node of the files does not know of.
+# These test files change the groups of users in ways that the file's node does not know of.
 other_groups='^not ok \(chmod/00\|chown/00\|chown/05\|open/06\)\.t '
 failures() { grep '^not' "$1" | grep -v "$other_groups"; }
-posix_too() {
+same_posix_results() {
 	[ -n "${PJDFSTEST:-}" ] || skip "PJDFSTEST is not set"
 	lab push n2 "$PJDFSTEST/pjdfstest" /opt/suites/pjdfstest
 	lab push n2 "$PJDFSTEST/tests" /opt/suites/tests
@@ -51,9 +52,9 @@ posix_too() {
 	assert_between "$(grep -c '^ok' "$test_tmp/mfs")" 8000 100000 "steps that pass"
 	assert_eq "$(diff <(failures "$test_tmp/local") <(failures "$test_tmp/mfs"))" ""
 }
-try "pjdfstest" posix_too
+try "pjdfstest has the same failures on /mfs as on ext4" same_posix_results
 
-exercised() {
+fsx_passes() {
 	local seed
 	[ -n "${FSX:-}" ] || skip "FSX is not set"
 	lab push n2 "$FSX" /opt/suites/fsx
@@ -61,4 +62,4 @@ exercised() {
 		lab sh -u alice n2 /opt/suites/fsx -q -N 10000 -S $seed -P /tmp /mfs/1/home/alice/fsx.$seed
 	done
 }
-try "fsx" exercised
+try "fsx finds no error on /mfs" fsx_passes

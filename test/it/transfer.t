@@ -1,6 +1,6 @@
 #!/bin/bash
-# How a job's memory crosses the link, judged by the bytes that the destination's network card receives.
-# everyday: equal pages travel once, a slow link compresses, the destination reserves memory, every kind of memory travels before the freeze
+# Checks how a job's memory crosses the link, by counting the bytes that the destination's network card receives.
+# everyday: equal pages are sent once, slow links compress, memory is reserved, all mappings are sent before the freeze
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem 512M; fi
@@ -20,7 +20,8 @@ ends_well() { # NAME
 }
 received_mib() { lab sh "$1" awk '$1 == "eth0:" { print int($2 / 1048576) }' /proc/net/dev; }
 
-# carries KIND LEAST MOST: MiB on the wire for a job of 64 MiB. The job moves home, where its files need no link.
+# carries KIND LEAST MOST: checks that moving a job of 64 MiB sends LEAST to MOST MiB. The job moves home, so that its
+# file accesses add no traffic.
 carries() {
 	local before mib
 	start "$1" n2 "$1" 64
@@ -52,7 +53,8 @@ lab net n1 heal
 hold() { lab sh "$1" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.$0' "$2"; } # NODE POINT
 held() { wait_for 20 lab sh "$1" test -e "/run/mosix-fail/ckpt.$2.reached"; }                         # NODE POINT
 
-# moves_at_once NAME: the move of the job from n2 is held before the freeze, and will not send its 32 MiB again
+# moves_at_once NAME: resumes the job's move from n2, which is paused before the freeze, and checks that it does not
+# send the job's 32 MiB again
 moves_at_once() {
 	local before
 	before=$(received_mib n1)
@@ -77,7 +79,7 @@ for kind in anonymous memfd system-v shm deleted-shm private-file private-after-
 	try "a mapping travels before the freeze, and its last changes follow: $kind" \
 		copied_early $kind "mappings.py $kind 32 100" # the last page is incomplete
 done
-try "a small mapping that the tracking joins with a new one keeps its last changes" copied_early merges merges.py
+try "a small mapping that tracking merges with a new one keeps its last changes" copied_early merges merges.py
 
 started_meanwhile() {
 	job_dir late
@@ -97,7 +99,7 @@ started_meanwhile() {
 try "a large program that starts during the copy is tracked and copied, too" started_meanwhile
 
 criu_waits() { lab sh n2 sh -c 'grep -q lock /proc/$(pgrep -x criu)/wchan'; }
-last_round_fails() { # NAME NODE: the worker there dies
+last_round_fails() { # NAME NODE: kills the worker on NODE during the last round
 	local move
 	start "$1" n2 restless 32
 	hold n2 last-round
@@ -111,10 +113,11 @@ last_round_fails() { # NAME NODE: the worker there dies
 	job_move "$1" n3
 	ends_well "$1"
 }
-try "criu waits for the last round; the job goes on if the source's worker dies then" last_round_fails source n2
-try "... or the destination's" last_round_fails destination n1
+try "the job continues if the source's worker dies while criu waits for the last round" last_round_fails source n2
+try "the job continues if the destination's worker dies while criu waits for the last round" \
+	last_round_fails destination n1
 
-copies_at() { # NICE NODE COMMAND...: the command makes the job leave NODE
+copies_at() { # NICE NODE COMMAND...: COMMAND makes the job leave NODE; the worker must run at NICE
 	local nice
 	hold "$2" copied
 	lab sh "${@:2}" &
@@ -130,7 +133,7 @@ priority() {
 	copies_at -10 n2 mosixctl drain
 	ends_well polite
 }
-try "a copy goes before jobs only when its node is drained" priority
+try "the worker has priority over jobs only when its node is drained" priority
 lab sh n2 mosixctl undrain >/dev/null
 
 refused() { # NAME MODE
@@ -144,7 +147,7 @@ refused() { # NAME MODE
 # n2 has room for one of the two jobs.
 reserved() {
 	local move
-	[ -z "$sanitizers" ] || skip "sanitizers need the memory of such small nodes themselves"
+	[ -z "$sanitizers" ] || skip "these nodes have too little memory for sanitizers"
 	start first n3 zeros 240
 	start second n4 zeros 240
 	hold n2 reserved
@@ -159,4 +162,4 @@ reserved() {
 	ends_well first
 	ends_well second
 }
-try "a move is refused while another has reserved the memory, until that one's worker dies" reserved
+try "a move is refused while another move has reserved the memory, until that move's worker dies" reserved
