@@ -10,59 +10,63 @@ mosix-batch - run the lines of a file as jobs on the nodes of a cluster
 
 # DESCRIPTION
 
-*mosix-batch* runs each line of _FILE_, or of standard input if there is none or it is *-*, by
-*/bin/sh -c* as a job of its own on the best node (see *mosix-run*(1)), some at a time. Empty lines and
-those that begin with *#* are left out. All lines are read before the first one is started.
+*mosix-batch* runs each line of _FILE_ with */bin/sh -c* as a separate job on the best node (see
+*mosix-run*(1)), several at a time. If _FILE_ is omitted or is *-*, it reads standard input. It
+skips empty lines and lines that begin with *#*, and reads all lines before it starts the first one.
 
-Jobs start in the current directory, with _/dev/null_ as standard input. What a job writes is shown in
-one piece when it has ended, standard output and standard error each on ours. On a terminal a line says
-how far it is; otherwise nothing is said but of lines that fail.
+Jobs start in the current directory, with _/dev/null_ as standard input. When a job ends,
+*mosix-batch* copies the job's standard output and standard error in one piece to its own. On a
+terminal it also shows a progress line. Otherwise it reports only the lines that fail.
 
-*^C* starts no more lines and waits for those that run. A second one, or any SIGTERM, ends them too, by
-SIGTERM and after 5 seconds by SIGKILL. Jobs never outlive *mosix-batch*.
+After *^C*, *mosix-batch* starts no more lines and waits for the running jobs. A second *^C*, or a
+SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds later. Jobs never
+outlive *mosix-batch*.
 
 # OPTIONS
 
 *-j*, *--jobs* _N_
-	Run so many at a time. Otherwise two for each processor of the nodes that can be reached.
+	Run _N_ jobs at a time. The default is two for each processor of the reachable nodes.
 
 *-r*, *--nodes* _NODES_
-	Jobs run on these nodes only: numbers, names, addresses and ranges, as in *n1,3-5*. At home if none
-	of them can be had.
+	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is a list of
+	numbers, names, addresses and ranges, such as *n1,3-5*.
 
 *-k*, *--keep-order*
-	Show what the jobs wrote in the order of the lines.
+	Print the output of the jobs in the order of the input lines.
 
 *-o*, *--output* _DIR_
-	Do not show it: write it to _DIR_/_NUMBER_*.out* and _DIR_/_NUMBER_*.err*, by the number of the line.
+	Write each job's output to _DIR_/_NUMBER_*.out* and _DIR_/_NUMBER_*.err* instead of printing
+	it. _NUMBER_ is the line number.
 
 *-s*, *--state* _FILE_
-	Note in _FILE_ each line that has ended well, and skip those that an earlier run has noted there. A
-	line is known by its text, wherever it is in the file; of equal ones each counts. A line that was
-	changed runs again, and it is said how many that were done are not there any more. Lines that failed
-	run again. With *--keep-order* a line is noted when what it wrote has been shown; lines that still
-	wait for an earlier one when *mosix-batch* is killed run again.
+	Record each successful line in _FILE_, and skip the lines that an earlier run recorded
+	there. Lines are identified by their text, not their position, and identical lines count
+	separately. Failed lines and edited lines run again. *mosix-batch* reports how many recorded
+	lines are no longer in the input. With *--keep-order*, a line is recorded only after its
+	output has been printed. If *mosix-batch* is killed, the lines whose output was still
+	waiting for an earlier line run again.
 
 *-R*, *--retry* _N_
-	Start a line up to _N_ times again if its job was lost with its node or could not be started.
-	Otherwise it has failed.
+	Restart a line up to _N_ times if its job could not be started or was lost with its node.
+	Without this option, such a line counts as failed.
 
 *-f*, *--fail-fast*
-	When a line fails, start no more and end those that run.
+	When a line fails, start no more lines and end the running jobs.
 
 *-d*, *--dry-run*
-	Show number and text of the lines that would be run, and run nothing.
+	Print the number and text of each line that would run, but run nothing.
 
 *-J*, *--json*
-	At the end write a summary to standard output: *lines*, *succeeded*, *failed*, *skipped*,
-	*not_started*, *seconds*, and in *failures* for each line that failed *line*, *command*, *tries*,
-	*lost*, *job*, and *status* or *signal*. Best used with *--output*.
+	Write a JSON summary to standard output at the end. It has the fields *lines*, *succeeded*,
+	*failed*, *skipped*, *not_started*, *seconds* and *failures*. For each failed line,
+	*failures* has *line*, *command*, *tries*, *lost*, *job*, and either *status* or *signal*.
+	Combine this option with *--output* to keep the jobs' output apart from the summary.
 
 *-v*, *--verbose*
-	Say on each job's standard error where it runs and where it moves.
+	Report on each job's standard error where the job runs and where it moves.
 
 *-?*, *--help*, *--usage*
-	Print a short help.
+	Print a short help text.
 
 *-V*, *--version*
 	Print the version.
@@ -70,13 +74,14 @@ SIGTERM and after 5 seconds by SIGKILL. Jobs never outlive *mosix-batch*.
 # EXIT STATUS
 
 |[ *0*
-:< all lines have ended well
+:< all lines succeeded
 |  *1*
-:  some failed; standard error says how many
+:  some lines failed; their number is printed on standard error
 |  *125*
-:  *mosix-batch* itself failed: wrong options, no daemon, a file that cannot be read or written
+:  *mosix-batch* itself failed: the options are invalid, no daemon runs, or a file cannot be read or
+   written
 
-After a signal that stopped it, *mosix-batch* ends by that signal.
+If a signal interrupted the run, *mosix-batch* kills itself with the same signal.
 
 # EXAMPLES
 

@@ -2,20 +2,20 @@ mosix-ckpt(8)
 
 # NAME
 
-mosix-ckpt - carries out one half of a move
+mosix-ckpt - carry out one side of a move
 
 # DESCRIPTION
 
-*mosix-guest*(8) starts one *mosix-ckpt* for each move, at the node that the job leaves and at the
-node where it goes; it is not for use by hand. Each drives one *criu*(8): the first dumps the frozen
-job and sends what *criu* writes over an encrypted connection, the second takes it and has the job
-restored in the new container, frozen until the home node has decided which copy lives.
-For a checkpoint or its restore, *mosix-store*(8) takes the place of the other node.
+For each move, *mosix-guest*(8) starts one *mosix-ckpt* on the source node and one on the
+destination node. Do not run it by hand. Each of the two controls one *criu*(8) process. The source
+dumps the frozen job and sends the images over an encrypted connection. The destination receives
+them and restores the job in a new container, where it stays frozen until the home node decides
+which copy runs. For a checkpoint or a restore, *mosix-store*(8) takes the place of the other node.
 
-That it is killed, or *criu*, does no harm: the job goes on where it was, or, after both nodes
-have said that they are ready, where the home node decides.
+Killing *mosix-ckpt* or *criu* does not harm the job. It continues on the source or, if both nodes
+have already reported that they are ready, on the node that its home chooses.
 
-*criu* is looked for in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_.
+*mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_.
 
 # SEE ALSO
 

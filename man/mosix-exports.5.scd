@@ -2,7 +2,7 @@ mosix-exports(5)
 
 # NAME
 
-mosix-exports - which files a node offers to the others
+mosix-exports - which files a node offers to the other nodes
 
 # SYNOPSIS
 
@@ -10,39 +10,43 @@ _/etc/mosix/exports_
 
 # DESCRIPTION
 
-Without this file, a node offers all of its files to all nodes, for reading and writing. Each line limits or widens
-that for one tree:
+Without this file, a node offers all of its files to all nodes, for reading and writing. Each line
+restricts or widens the access to one directory tree:
 
 	_path_ _nodes_ _access_
 
 _path_
-	An absolute path without symbolic links. Put it in double quotes if it has blanks.
+	An absolute path without symbolic links. Put it in double quotes if it contains blanks.
 
 _nodes_
-	Numbers, names from *mosix.map*(5) or ranges such as *5-9*, with commas between them; or *all*, or an asterisk.
+	A comma-separated list of node numbers, names from *mosix.map*(5) and ranges such as *5-9*.
+	*all* or an asterisk matches every node.
 
 _access_
-	*rw*: users may do what the files' modes allow. *ro*: changes fail with "Read-only file system". *none*: the tree
-	gives "Permission denied".
+	With *rw*, users may do whatever the file modes allow. With *ro*, changes fail with
+	"Read-only file system". With *none*, access to the tree fails with "Permission denied".
 
-For each file and node the line with the longest path counts, and of equal paths the last one. A # starts a comment.
-There can be 256 lines.
+For a given file and node, the matching line with the longest path applies. If several lines have
+that path, the last one applies. A # starts a comment. The file can have up to 256 lines.
 
-*mosixctl config check* checks the file, and *systemctl reload mosixd* puts it into force. Files that are open stay
-usable. If the file has an error, a reload keeps the old lines, and *mosixd*(8) does not start.
+*mosixctl config check* checks the file, and *systemctl reload mosixd* applies it. Files that are
+already open stay usable. If the file contains an error, a reload keeps the old rules, and
+*mosixd*(8) refuses to start.
 
 # NOTES
 
-The lines also hold for this node's own jobs while they run on other nodes. A job that may not read _/usr_ or _/etc_ there
-cannot run there, and one that writes a read-only tree cannot move there.
+The rules also apply to this node's own jobs while they run on other nodes. A job cannot run on a
+node that may not read _/usr_ or _/etc_. A job that writes to a tree cannot move to a node for which
+that tree is read-only.
 
-A directory that leads to an offered tree can be entered and listed. Other nodes cannot rename a directory that a line
-names, or one above it.
+Other nodes can enter and list the directories that lead to an offered tree. They cannot rename a
+directory that a line names, or any directory above it.
 
-The lines go by path. A file that has a second path, through a hard link or a bind mount, may be offered by that one.
+The rules match paths, not files. A file that has a second path, through a hard link or a bind
+mount, may be accessible through that path.
 
-The lines prevent accidents and keep ordinary users out. They do not stop root of another node, who has the cluster key
-and can start a job here.
+The rules prevent accidents and keep ordinary users out. They do not stop root on another node, who
+has the cluster key and can start a job on this node.
 
 # EXAMPLE
 

@@ -2,7 +2,7 @@ mosix-guest(8)
 
 # NAME
 
-mosix-guest - holds one copy of a job on a node
+mosix-guest - hold one copy of a job on a node
 
 # SYNOPSIS
 
@@ -10,29 +10,31 @@ mosix-guest - holds one copy of a job on a node
 
 # DESCRIPTION
 
-*mosixd*(8) starts one *mosix-guest* for each copy of a job that runs on its node, whoever's home
-that is; it is not for use by hand. Descriptor 3 is the connection to *mosixd*, on which it is told
-which job it is for. One more is always kept ready, so that no job's start waits for it to be loaded:
-until it gets its job it is called *mosix-spare*.
+*mosixd*(8) starts one *mosix-guest* for each copy of a job on its node, whatever the job's home. Do
+not run it by hand. File descriptor 3 is the connection on which *mosixd* assigns it a job. The
+daemon always keeps a spare process ready, so that a new job does not wait for the program to load.
+This process is named *mosix-spare* until it gets a job.
 
-The guest process makes the job's container (namespaces, mounts, control group), holds the other ends
-of the job's standard input, output and terminal, starts *mosix-init*(8), and during a move starts
-*mosix-ckpt*(8). It decides nothing by itself.
+The guest process creates the job's container (namespaces, mounts and control group) and holds the
+other ends of the job's standard input, output and terminal. It starts *mosix-init*(8) and, during a
+move, *mosix-ckpt*(8). It makes no decisions of its own.
 
-When *mosixd* is stopped, restarted or killed, the job runs on and its guest process connects to the
-new daemon as soon as that is there. When the guest process itself is killed, the job is lost:
-*mosixd* kills what is left of it, and *mosix-run*(1) says so.
+If *mosixd* is stopped, restarted or killed, the job keeps running, and the guest process connects
+to the new daemon as soon as one starts. If the guest process itself is killed, the job is lost:
+*mosixd* kills its remaining processes, and *mosix-run*(1) reports the loss.
 
-A job with *mosix-run --recover* is restored from its last checkpoint instead. Away from home, its guest process
-freezes it when home stops answering. A child called *mosix-keeper* stops the job if the guest process dies or hangs.
+A job started with *mosix-run --recover* is restored from its last checkpoint instead. While such a
+job is away from home, its guest process freezes it if the home stops answering. A child process
+named *mosix-keeper* stops the job if the guest process dies or hangs.
 
 # FILES
 
 _/run/mosix/guest.sock_
-	Where a new daemon is found.
+	The socket on which the guest process reaches a new daemon.
 
 _/run/mosix/job/_
-	Where each guest process has the mounts of its job, in a mount namespace of its own.
+	The directory in which each guest process mounts its job's file systems, in a private mount
+	namespace.
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mosix-make(1)
 
 # NAME
 
-mosix-make - make whose work is spread over the nodes of a cluster
+mosix-make - run make and spread its work over the nodes of a cluster
 
 # SYNOPSIS
 
@@ -10,71 +10,77 @@ mosix-make - make whose work is spread over the nodes of a cluster
 
 # DESCRIPTION
 
-*mosix-make* runs GNU *make*(1) with the arguments that it is given, and with each line of a recipe
-that is worth it as a job of its own on the best node of the cluster (see *mosix-run*(1)). Makefiles
-need no change. With *-j* about twice the number of processors of the cluster all nodes have work.
+*mosix-make* runs GNU *make*(1) with the given arguments. Each recipe line that does enough work
+runs as a separate job on the best node of the cluster (see *mosix-run*(1)). Makefiles need no
+changes. To keep all nodes busy, set *-j* to about twice the number of processors in the cluster.
 
-What make prints, its exit status, *-n*, *-k*, *-t*, *-q*, *-O* and all other options are what they
-are without MOSIX. A line sees the same files, environment, exit status and signals; *^C* and signals
-to make end all of its jobs as they would end its children.
+The output and exit status of make are the same as without MOSIX, and so
+are *-n*, *-k*, *-t*, *-q*, *-O* and all other options. A line has the same files, environment, exit
+status and signals. *^C* and signals sent to make end its jobs just as they would end its child
+processes.
 
-At home, as plain make would run it, stays
+The following run at home, as they would with plain make:
 
-- a line that runs make again (*$(MAKE)*, or a *+* in front when there is a *-j*), since it shares the
-  job slots of the others; the lines of that make are jobs again,
-- *$(shell* ...*)* and *!=*,
-- a line of nothing but cheap commands, which end sooner than a job starts: *echo*, *mkdir*, *rm*,
-  *cp*, *mv*, *ln*, *touch*, *test*, *install*, *cat*, *ar* and the like,
-- a line with *sudo*, *doas*, *su* or *pkexec*: in a job no program gains rights. Other set-user-ID
-  programs need *--local*;
-- what *--local* says,
-- everything while no daemon runs on this node, or where it refuses a job.
+- lines that run make recursively (*$(MAKE)*, or a leading *+* when *-j* is given), because the
+  sub-make shares job slots with its parent; the lines of the sub-make run as jobs again;
+- *$(shell* ...*)* and *!=*;
+- lines that contain only cheap commands, which finish faster than a job starts: *echo*, *mkdir*,
+  *rm*, *cp*, *mv*, *ln*, *touch*, *test*, *install*, *cat*, *ar* and the like;
+- lines that use *sudo*, *doas*, *su* or *pkexec*, because no program can gain privileges in a job
+  (use *--local* for other set-user-ID programs);
+- lines that match a *--local* pattern;
+- all lines while no daemon runs on this node, and any line whose job the daemon refuses.
 
-A makefile's own *SHELL*, *.SHELLFLAGS* and *.ONESHELL* count as ever. *$(SHELL)* and *MAKEFLAGS* are
-not changed, except that a job does not see the jobserver: a make that is hidden in a script runs its
-lines one after another, within the job.
+A makefile's own *SHELL*, *.SHELLFLAGS* and *.ONESHELL* work as usual. *$(SHELL)* and *MAKEFLAGS*
+are unchanged, except that a job does not see the jobserver. A make that is started from within a
+script therefore runs its lines one at a time, inside that script's job.
 
 # OPTIONS
 
-They come before the arguments for make; *--* ends them.
+These options must come before the arguments for make. *--* marks their end.
 
 *--local* _PATTERN_
-	Lines that match stay at home. _PATTERN_ is one of file names (*\**, *?*, *[*...*]*), and may match
-	anywhere in a line. May be given more than once.
+	Run lines that match _PATTERN_ at home. _PATTERN_ is a shell wildcard pattern (*\**, *?*,
+	*[*...*]*) and can match anywhere in a line. This option can be given more than once.
 
 *--nodes* _NODES_
-	Jobs run on these nodes only: numbers, names, addresses and ranges, as in *n1,3-5*. At home if none
-	of them can be had.
+	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is a list of
+	numbers, names, addresses and ranges, such as *n1,3-5*.
 
 *-v*, *--verbose*
-	Say on standard error where each job runs, and why a line could not be one.
+	Report on standard error where each job runs, and why a line could not run as a job.
 
 *-?*, *--help*, *--usage*
-	Print a short help.
+	Print a short help text.
 
 *-V*, *--version*
 	Print the version.
 
 # EXIT STATUS
 
-That of make. Otherwise 125: wrong options, no node of that name, or make is not GNU make; 126 or 127:
-there is no make that can be run. A line whose node dies has failed with status 125,
-and so has one that was being started when mosixd of this node was stopped for good.
+*mosix-make* exits with the exit status of make. It exits with 125 if the options are invalid, a
+node name is unknown or make is not GNU make, and with 126 or 127 if make cannot be executed or
+found.
+
+A line fails with status 125 if its node dies, or if mosixd on this node is stopped while the line
+is being started and does not come back.
 
 # NOTES
 
-A job has no terminal: its output is carried as through a pipe, and instead of keys it reads an end of
-file. What talks to the terminal (*make menuconfig*) needs plain *make* or *--local*.
+A job has no terminal. Its output goes through a pipe, and it reads end of file instead of keyboard
+input. Run interactive targets (*make menuconfig*) with plain *make* or with *--local*.
 
-Files are written at home, so that their times are by home's clock, on which make relies, whatever node
-wrote them. The clock that programs read is that of the node where they run: keep clocks equal.
+Files are written at home, whichever node runs the job, so the timestamps that make compares all
+come from the home's clock. Programs read the clock of the node where they run, so keep the clocks
+synchronised.
 
-Compilers keep their temporary files in _/dev/shm_, which is memory of the job and moves with it, unless
-*TMPDIR* is set: so these files cross no network. With the job goes what a compiler that crashes leaves
-there for a bug report: to keep it, or where memory is too small for large links, set *TMPDIR* to _/tmp_.
+Unless *TMPDIR* is set, compilers keep their temporary files in _/dev/shm_. That directory is part
+of the job's memory and moves with it, so writing these files causes no network traffic. It
+disappears when the job ends, including any files that a crashed compiler saved for a bug report.
+Set *TMPDIR* to _/tmp_ to keep such files, or if memory is too small for a large link step.
 
-*mosix-make* loads a small library into make (*LD_PRELOAD*). A make that is linked statically runs
-everything at home.
+*mosix-make* loads a small library into make with *LD_PRELOAD*. A statically linked make therefore
+runs everything at home.
 
 # EXAMPLES
 

@@ -2,7 +2,7 @@ mosix-mfs(8)
 
 # NAME
 
-mosix-mfs - mounts the files of all nodes of the cluster
+mosix-mfs - mount the files of all nodes of the cluster
 
 # SYNOPSIS
 
@@ -10,91 +10,103 @@ mosix-mfs - mounts the files of all nodes of the cluster
 
 # DESCRIPTION
 
-*mosix-mfs* shows the tree of every node of the cluster in one directory, usually
-_/run/mosix/mfs_: _3_ is the "/" of node 3, and a symbolic link with the node's name leads to
-it. *mosixd*(8) starts it, tells it which nodes there are, and starts it again if it dies: files
-stay open over that, and operations wait for the next process (before Linux 6.12.96, 6.18.39 and 7.1.4 they
-fail, and what was open is lost). A *mosix-mfs* that hangs, or is stopped, is replaced in the same way when
-it has begun no operation for 30 seconds although some wait. *mosix-mfs* goes on when *mosixd* ends. Use
-*mount.mfs*(8) to have the same at another place, such as _/mfs_.
+*mosix-mfs* shows the file tree of every node in one directory, usually _/run/mosix/mfs_. The
+subdirectory _3_ is the "/" of node 3, and a symbolic link with the node's name points to it. Use
+*mount.mfs*(8) to show the same files in another place, such as _/mfs_.
 
-What a file operation may do is decided by the node that has the file, as if the user with the
-same number had asked there: with that node's groups of the user, and with no privileges. The
-super-user of a node is the super-user on all of them.
+*mosixd*(8) starts *mosix-mfs*, tells it which nodes exist, and restarts it if it dies. Files stay
+open across the restart, and operations wait for the new process. On kernels before Linux 6.12.96,
+6.18.39 and 7.1.4, the operations fail instead and the open files are lost. The daemon also replaces
+a *mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds although
+some are waiting. *mosix-mfs* keeps running when *mosixd* exits.
 
-Nodes keep names, attributes and contents of each other's files until somebody changes them.
-*mosix-consistency*(7) says when a change is seen, and what holds for mappings, locks, databases and crashes.
-*mosix-exports*(5) limits what a node offers, and *mosixctl mfs* shows who uses what.
+The node that stores a file checks the permissions for each operation. It treats the caller like its
+local user with the same user ID, with that user's local groups and without privileges. The
+superuser of one node is the superuser on all nodes.
 
-A program that a user may execute, but not read, runs only at its own node: elsewhere he could read it in
-the memory of the process.
+Nodes cache the names, attributes and contents of each other's files until they change.
+*mosix-consistency*(7) describes when a change becomes visible, and covers mappings, locks,
+databases and crashes. *mosix-exports*(5) limits which files a node offers, and *mosixctl mfs* shows
+which nodes use them.
 
-To jobs of another home, the files of a third node are on another node than to everybody else here: they share
-those as if they ran elsewhere.
+A program that a user may execute but not read runs only on the node that stores it. On any other
+node, the user could read the program from the memory of the process.
 
-Fifos and sockets connect processes on one node. Who may not both read and write one finds one of his own
-under its name, in which nobody else is.
+A job whose home is another node reaches the files of a third node through a separate connection,
+which serves the jobs of that home. The job therefore shares those files with the other processes on
+this node as if it ran on a different node.
 
-The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes are empty, and so are
-mounts of file systems of that kind elsewhere; a mount of this file system cannot be entered
-through another node.
+FIFOs and sockets connect only processes on the same node. A user who lacks read or write permission
+on one gets a separate FIFO or socket under that name, which does not connect to the permitted
+users.
+
+The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes appear empty, and so do other
+mounts of those file system types. Another node's mount of the cluster file system cannot be
+entered.
 
 # DIFFERENCES
 
-System calls on files of other nodes do what they do on the local file system, except for what *mosix-consistency*(7)
-says and:
+System calls behave the same on files of other nodes as on local files, except as described in
+*mosix-consistency*(7) and here:
 
-- The node that has the files looks up the groups of a user in its own user database. Groups that a
-  process has added or dropped (*setgroups*(2)) change nothing there.
-- A user who may not both read and write a fifo can open it all the same. Nobody is at its other end.
-- Where several errors apply, a call may report another one than locally. So a user who may not search a
-  directory can learn the size and the times of a file there that somebody on the same node has used or listed, if he
-  knows its name.
-- *chattr*(1) and *lsattr*(1) fail. The flags that were set at the files' own node are in force everywhere.
-- *fallocate*(2) cannot collapse or insert ranges (FALLOC_FL_COLLAPSE_RANGE, FALLOC_FL_INSERT_RANGE): FUSE
-  does not pass that on.
-- *filefrag*(8) fails, as FUSE has no request for the places of a file on its disk. SEEK_DATA and SEEK_HOLE of
-  *lseek*(2) find its holes.
-- *statx*(2) does not tell when a file was made.
-- *fanotify*(7) reports what processes of the same node do through the mount, and nothing else. File leases
-  (F_SETLEASE) guard against the same processes only. *inotify*(7) reports more: see *mosix*(7).
+- The node that stores the files looks up a user's groups in its own user database. It ignores
+  groups that a process has added or dropped with *setgroups*(2).
+- A user who lacks read or write permission on a FIFO can still open it, but does not reach the
+  permitted users through it.
+- If several errors apply, a call may report a different one than it would locally. A user who may
+  not search a directory can also learn the size and times of a file in it, if the user knows the
+  file's name and somebody on the same node has used or listed the file.
+- *chattr*(1) and *lsattr*(1) fail. Flags that were set on the node that stores the file apply on
+  all nodes.
+- *fallocate*(2) cannot collapse or insert ranges (FALLOC_FL_COLLAPSE_RANGE,
+  FALLOC_FL_INSERT_RANGE), because FUSE does not forward these requests.
+- *filefrag*(8) fails, because FUSE has no request for the location of a file on disk. *lseek*(2)
+  with SEEK_DATA and SEEK_HOLE does find a file's holes.
+- *statx*(2) does not report the creation time of a file.
+- *fanotify*(7) reports only what processes on the same node do through the mount. File leases
+  (F_SETLEASE) likewise protect only against those processes. *inotify*(7) reports more; see
+  *mosix*(7).
 
 # UNREACHABLE NODES
 
-An operation that needs a node which does not answer fails after ten seconds with "No route to
-host"; further operations fail sooner. A process that waits can be killed at any time. When the
-node is back in time the operation goes on. Open files stay open, also when the other node's
-*mosix-mfsd*(8) was restarted, except those that had been deleted, and those on a file system
-that has no file handles (overlayfs, for example), which give "Stale file handle".
+If a node does not answer, an operation that needs it fails after ten seconds with "No route to
+host", and later operations fail sooner. If the node returns in time, the operation continues. A
+waiting process can be killed at any time.
+
+Open files stay open, even if the other node's *mosix-mfsd*(8) was restarted. The exceptions are
+deleted files and files on a file system without file handles, such as overlayfs. Operations on them
+fail with "Stale file handle".
 
 # OPTIONS
 
 *-t*, *--timeout* _SECONDS_
-	How long operations wait for an unreachable node; at least 6, 10 if not given.
+	Set how long operations wait for an unreachable node. The minimum is 6 and the default is
+	10.
 
 *-K*, *--kept*
-	Descriptors 4 and 5 are a _/dev/fuse_ and a memory file (at first empty) that whoever starts
-	*mosix-mfs* keeps. If an earlier process has used them this one goes on in its place.
+	Use file descriptor 4 as _/dev/fuse_ and file descriptor 5 as a memory file, which is
+	initially empty. The process that starts *mosix-mfs* keeps both open. If an earlier
+	*mosix-mfs* used them, the new one takes over from it.
 
 *-s*, *--socket* _PATH_
-	Where the server of this very node listens; _/run/mosix/mfsd.sock_ if not given.
+	Connect to this node's own server at _PATH_. The default is _/run/mosix/mfsd.sock_.
 
-Without a daemon, for tests:
+The following options are for tests without a daemon:
 
 *-n*, *--node* _N_=_ADDRESS:PORT_
-	There is a node _N_, whose server listens there; may be given more than once. _N_=self is
-	this node.
+	Add node _N_, whose server listens at _ADDRESS:PORT_. _N_=self declares this node. This
+	option can be given more than once.
 
 *-k*, *--key* _FILE_
-	The cluster key.
+	Read the cluster key from _FILE_.
 
 *-p*, *--plain*
-	Neither key nor encryption.
+	Use no key and no encryption.
 
 # SIGNALS
 
-SIGTERM and SIGINT unmount; if the mount is busy it is detached, and the process ends with its
-last user. SIGHUP is ignored.
+SIGTERM and SIGINT unmount the file system. If the mount is busy, *mosix-mfs* detaches it and exits
+when the last user has gone. SIGHUP is ignored.
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mosix-mfsd(8)
 
 # NAME
 
-mosix-mfsd - serves the files of this node to the cluster
+mosix-mfsd - serve the files of this node to the cluster
 
 # SYNOPSIS
 
@@ -11,54 +11,56 @@ mosix-mfsd - serves the files of this node to the cluster
 # DESCRIPTION
 
 *mosix-mfsd* gives the other nodes of the cluster access to the files of this node. *mosixd*(8)
-starts it and hands it the connections of other nodes' *mosix-mfs*(8), which prove with the
-cluster key that they belong to the cluster; everything is encrypted. Connections outlast a
-restart of *mosixd*.
+starts it and passes it the connections from *mosix-mfs*(8) on other nodes. These clients
+authenticate with the cluster key, and all traffic is encrypted. Connections survive a restart of
+*mosixd*.
 
-Each request is carried out as the user who asks: with the user's number, the groups that this
-node's user database gives that number (it is asked again after a minute), and without
-capabilities unless the user is the super-user. A node of the cluster is believed when it says
-who its user is.
+*mosix-mfsd* performs each request as the requesting user. It uses that user's ID and the groups
+that this node's user database lists for the ID, which it caches for a minute. It uses no
+capabilities unless the user is the superuser. It trusts the user ID that a node of the cluster
+sends.
 
-All mounted file systems below "/" are served, except _/proc_, _/sys_, _/dev_, _/run_ and
-mounts of such file systems elsewhere, which are empty for others, and mounts of this file
-system. Device files, pipes and sockets are never opened for others. *mosix-exports*(5) sets further limits.
+*mosix-mfsd* serves all file systems mounted below "/", except mounts of the cluster file system
+itself and _/proc_, _/sys_, _/dev_ and _/run_. These four directories, and other mounts of their
+file system types, appear empty to clients. It never opens device files, pipes or sockets for a
+client. *mosix-exports*(5) sets further limits.
 
-Clients are given names and files to keep (see *mosix-consistency*(7)) as far as *fanotify*(7) and file leases
-tell of what local processes change, which is so on ext4, xfs, btrfs, f2fs and tmpfs. A local process
-that opens such a file for writing waits until the clients have given it back, which is well below a
-millisecond as a rule, and two seconds when one of them is dead. Whenever something is mounted or
-unmounted, and when changes come faster than they can be told, all is recalled. An eighth of the file
-descriptors is used for files that are delegated; they keep no file system from being unmounted.
+The server delegates names and files to clients for caching (see *mosix-consistency*(7)) if
+*fanotify*(7) and file leases report local changes to them. That is the case on ext4, xfs, btrfs,
+f2fs and tmpfs. A local process that opens a delegated file for writing waits until the clients have
+returned the delegation. This usually takes well under a millisecond, or two seconds if a client is
+dead. The server recalls all delegations when a file system is mounted or unmounted, and when
+changes occur faster than it can report them. It uses an eighth of its file descriptors for
+delegated files, and these do not prevent unmounting.
 
-A mounted file system can be unmounted when no other node has a file of it open and none has
-used it for some seconds.
+A served file system can be unmounted when no other node has a file open on it or has used it in the
+last few seconds.
 
-When a client's connection breaks, its open files and locks are kept for a minute.
+When a client's connection breaks, the server keeps the client's open files and locks for a minute.
 
-On file systems without file handles (overlayfs, FAT, most network file systems) one descriptor
-is needed for each file that clients know; when these are used up, looking up further files
-fails with "Too many open files in system".
+On file systems without file handles (overlayfs, FAT and most network file systems), the server
+needs one file descriptor for each file that clients know. When it runs out of descriptors, further
+lookups fail with "Too many open files in system".
 
 # OPTIONS
 
 *-s*, *--socket* _PATH_
-	Where the client of this very node connects; _/run/mosix/mfsd.sock_ if not given, none if
-	empty.
+	Listen at _PATH_ for this node's own client. The default is _/run/mosix/mfsd.sock_. An empty
+	_PATH_ disables the socket.
 
 *-r*, *--root* _DIRECTORY_
 	Serve this tree instead of "/".
 
-Without a daemon, for tests:
+The following options are for tests without a daemon:
 
 *-l*, *--listen* _ADDRESS:PORT_
-	Accept connections there.
+	Accept connections at _ADDRESS:PORT_.
 
 *-k*, *--key* _FILE_
-	The cluster key.
+	Read the cluster key from _FILE_.
 
 *-p*, *--plain*
-	Neither key nor encryption.
+	Use no key and no encryption.
 
 # SEE ALSO
 

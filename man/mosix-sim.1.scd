@@ -2,7 +2,7 @@ mosix-sim(1)
 
 # NAME
 
-mosix-sim - simulate a cluster and its jobs under several policies of where jobs run
+mosix-sim - simulate a cluster and compare policies for placing and moving jobs
 
 # SYNOPSIS
 
@@ -10,28 +10,29 @@ mosix-sim - simulate a cluster and its jobs under several policies of where jobs
 
 # DESCRIPTION
 
-*mosix-sim* answers how well jobs would do on a cluster that need not exist: how long they take, how
-often they move, whether memory suffices. It runs the same jobs under several policies, among them the
-very code with which *mosixd*(8) decides, and prints how they compare. Time is simulated: an hour of
-a cluster of 32 nodes takes some seconds. The same settings and seed give the same output, to the byte.
+*mosix-sim* predicts how jobs would perform on a real or hypothetical cluster: how long they take,
+how often they move, and whether there is enough memory. It runs the same jobs under several
+policies and prints a comparison. One of the policies is the actual decision code of *mosixd*(8).
+Time is simulated, so an hour on a cluster of 32 nodes takes a few seconds. The same settings and
+seed always give identical output.
 
-What is simulated, and what is left out, is said in MODEL below.
+MODEL below describes what the simulation includes and what it leaves out.
 
 # OPTIONS
 
-Sizes are in MiB, or have a unit: *512M*, *8G*. Ranges (_A-B_, or a single value) are drawn for each
-node by chance.
+Sizes are in MiB unless they have a unit, as in *512M* or *8G*. An argument shown as _A-B_ is a
+range or a single value. Each node gets a random value from the range.
 
 *-s*, *--scenario* _NAME_
-	Begin with these settings: one of the presets that *--help* lists, or a file (see SCENARIOS). Other
-	options change them, wherever they stand.
+	Start from the settings in _NAME_, which is a preset listed by *--help* or a file (see
+	SCENARIOS). Other options override these settings, wherever they appear on the command line.
 
 *-j*, *--json*
 	Print JSON.
 
 *-p*, *--plot* _DIR_
-	Write charts to _DIR_: _slowdown.svg_, _slowdown-cdf.svg_, _spread.svg_ (of the load, over time) and
-	_gossip-age.svg_.
+	Write charts to _DIR_: _slowdown.svg_, _slowdown-cdf.svg_, _spread.svg_ (the spread of the
+	load over time) and _gossip-age.svg_.
 
 *-w*, *--write-trace* _FILE_
 	Write the jobs to _FILE_ (see TRACES).
@@ -39,149 +40,166 @@ node by chance.
 ## The cluster
 
 *--nodes* _N_
-	Nodes, up to 10000.
+	The number of nodes, up to 10000.
 
 *--cpus* _A-B_
-	CPUs of each node, whole numbers. A single number may be a fraction: a quota of that much.
+	The number of CPUs of each node. A range yields whole numbers. A single value may be a
+	fraction, which simulates a CPU quota.
 
 *--speed* _A-B_
-	Speed of its CPUs; 1 is the standard CPU.
+	The CPU speed of each node, where 1 is the standard CPU.
 
 *--memory* _A-B_
-	Its memory for jobs; drawn evenly on a logarithmic scale.
+	The memory that each node has for jobs, drawn uniformly on a logarithmic scale.
 
 *--paging* _X_
-	While the memory of a node is exceeded, its jobs take _X_ times as long.
+	The factor by which jobs slow down while their node's memory is exceeded.
 
 *--swap* _SHARE_
-	Swap space, as a share of memory. Beyond it the kernel would kill: counted as OOM.
+	The swap space, as a share of memory. Beyond it the kernel would kill processes, which the
+	simulator counts as OOM.
 
 *--noise* _SHARE_
-	Samples of the load are wrong by up to this share.
+	The maximum relative error of load samples.
 
 ## Jobs
 
 *--arrivals* _HOW_
-	*rate:*_N_: on average _N_ jobs per second in the cluster, independently of each other.
-	*load:*_SHARE_: at a rate that keeps this share of all CPUs busy.
-	*burst:*_N_*,*_SECONDS_: _N_ at once, again and again.
-	*once:*_N_: all at the beginning.
+	The pattern in which jobs arrive. With *rate:*_N_, they arrive independently, on average _N_
+	per second in the whole cluster. With *load:*_SHARE_, they arrive at the rate that keeps
+	this share of all CPUs busy. With *burst:*_N_*,*_SECONDS_, _N_ jobs arrive together every
+	_SECONDS_. With *once:*_N_, all _N_ jobs arrive at the start.
 
 *--length* _DIST_
-	Seconds that a job takes on a standard CPU: *fixed:*_X_, *uniform:*_LOW_*,*_HIGH_, *exp:*_MEAN_,
-	*pareto:*_ALPHA_*,*_MIN_, *bpareto:*_ALPHA_*,*_MIN_*,*_MAX_ (bounded), *hyper:*_MEAN_*,*_CV2_
-	(hyper-exponential with this squared coefficient of variation), *lognormal:*_MEDIAN_*,*_SIGMA_.
-	Lifetimes of processes are best described by *pareto* or *bpareto* with an _ALPHA_ of about 1.
+	The distribution of job lengths, in seconds on a standard CPU: *fixed:*_X_,
+	*uniform:*_LOW_*,*_HIGH_, *exp:*_MEAN_, *pareto:*_ALPHA_*,*_MIN_,
+	*bpareto:*_ALPHA_*,*_MIN_*,*_MAX_ (bounded Pareto), *hyper:*_MEAN_*,*_CV2_
+	(hyper-exponential with this squared coefficient of variation) or
+	*lognormal:*_MEDIAN_*,*_SIGMA_. Real process lifetimes are best modelled by *pareto* or
+	*bpareto* with an _ALPHA_ of about 1.
 
 *--job-memory* _DIST_
-	Their sizes, in the same way. What would not fit on the smallest node is cut down.
+	The distribution of job sizes, in the same notation. Sizes are capped so that each job fits
+	on the smallest node.
 
 *--grow* _SHARE_
-	A job begins with a tenth of its size, and has all of it after this share of its run. 0: at once.
+	Each job starts with a tenth of its size and reaches its full size after this share of its
+	run. With 0, it starts at full size.
 
 *--hints* _SHARE_
-	Share of the jobs whose size is known when they start (*mosix-run -m*).
+	The share of jobs whose size is known when they start (*mosix-run -m*).
 
 *--homes* _N_
-	Jobs are started on the first _N_ nodes only; 0: on all.
+	Start jobs only on the first _N_ nodes. 0 means all nodes.
 
 *--skew* _X_
-	Exponent of Zipf's law by which some of these start more jobs than others; 0: all alike.
+	The exponent of the Zipf distribution of jobs over their home nodes. With 0, all homes start
+	jobs equally often.
 
 *--make-units* _N_, *--make-links* _N_, *--link-length* _DIST_, *--make-jobs* _N_
-	Instead of such jobs, a parallel make on the first node: units are compiled (*--length*), each link
-	waits for its part of them, and a last one for all links. No more than *--make-jobs* at once.
+	Simulate a parallel make on the first node instead of independent jobs. *--length* sets the
+	time to compile a unit. Each link step waits for its share of the units, and a final link
+	waits for all other links. At most *--make-jobs* jobs run at a time.
 
 *--trace* _FILE_
-	Jobs come from _FILE_.
+	Read the jobs from _FILE_ (see TRACES).
 
 ## Moves and starts
 
 *--move-fixed* _SECONDS_, *--bandwidth* _MIB/S_
-	A move takes this time and that for the job's memory.
+	A move takes this fixed time, plus the time to transfer the job's memory at this bandwidth.
 
 *--copyable* _SHARE_, *--writes* _SHARE_
-	This share of a job's memory (1) moves in rounds while the job runs, and the job changes this share of it
-	per second (0.05). The job stands still for the fixed time and the rest. *--copyable 0* is the stop mode.
+	*--copyable* is the share of a job's memory that is copied in rounds while the job runs
+	(default 1). *--writes* is the share of that memory that the job changes per second (default
+	0.05). The job is frozen for the fixed time and while the rest is transferred. *--copyable
+	0* simulates the stop mode.
 
 *--start-remote* _SECONDS_
-	A start on another node takes longer by this.
+	The extra time that a start on another node takes.
 
 ## Gossip
 
 *--gossip* _KIND_
-	*real*: the daemon's own gossip and membership, datagram by datagram. *model*: the same rules for
-	large clusters. *exact*: everybody knows everything at every moment. *auto*: *real* up to 256
-	nodes, *model* above.
+	*real* runs the daemon's own gossip and membership code, datagram by datagram. *model*
+	approximates the same rules for large clusters. *exact* gives every node complete and
+	current information. *auto* selects *real* for up to 256 nodes and *model* for more.
 
 *--window* _N_
-	Entries per datagram; 0: what the daemon uses.
+	The number of entries per datagram. 0 selects the daemon's value.
 
 *--candidates* _N_
-	Decisions look at the _N_ nodes of which the news is freshest; 0: at all that are known.
+	Decisions consider only the _N_ nodes with the most recent information. 0 means all known
+	nodes.
 
 *--latency* _SECONDS_, *--loss* _SHARE_
-	Of datagrams.
+	The latency of datagrams, and the share of them that is lost.
 
 ## Faults
 
 *--mtbf* _SECONDS_, *--repair* _SECONDS_
-	Nodes crash so often on average, each (0: never), and are back after so long. Their jobs begin anew.
-	The first node never crashes.
+	The mean time between crashes of each node (0 means never), and the time until a crashed
+	node returns. The jobs of a crashed node restart from the beginning. The first node never
+	crashes.
 
 *--partition* _START_,_LENGTH_, *--partition-share* _SHARE_
-	The network is cut in two for a while; this share of the nodes is on the far side.
+	Split the network in two at _START_ for _LENGTH_. _SHARE_ is the share of nodes on the far
+	side.
 
 ## Settings of mosixd's decisions
 
 *--hysteresis* _H_
-	A move must save more than (1 + _H_) times what it costs there.
+	A move must save more than (1 + _H_) times the job's cost on the destination.
 
 *--residency* _SECONDS_
-	A job that came stays at least as long.
+	The minimum time that a job stays on a node after it arrives.
 
 *--near-load* _LOAD_
-	Nodes whose load is within this of the best are as good.
+	Nodes whose load is within _LOAD_ of the best node count as equally good.
 
 *--home-threshold* _LOAD_
-	New jobs stay at home as long as its load is below this; 100 is one job on one standard CPU.
+	New jobs stay at home while the load there is below _LOAD_. 100 is one job on one standard
+	CPU.
 
 ## The run
 
 *--hours* _H_
-	Time in which jobs arrive.
+	The period during which jobs arrive.
 
 *--drain* _H_
-	Time after that for those that are still there; -1: until all have ended.
+	The additional time for the remaining jobs to finish. With -1, the simulation runs until all
+	jobs have ended.
 
 *--seed* _N_
-	Seed of all random numbers.
+	The seed for all random numbers.
 
 *--policy* _LIST_
-	*all*, or some of those that *--help* lists, with commas.
+	The policies to compare: *all*, or a comma-separated list of those that *--help* shows.
 
 *-?*, *--help*, *--usage*
-	Print a short help.
+	Print a short help text.
 
 *-V*, *--version*
 	Print the version.
 
 # OUTPUT
 
-_slowdown_ is how many times as long a job took as it would have taken alone on the fastest node: the
-mean, the median and two quantiles. _makespan_ is the time at which the last job ended, _/ bound_ the
-same in relation to what no policy could beat, and _spread_ the standard deviation of the nodes' load
-(jobs per standard CPU), averaged over time.
+_slowdown_ is the time that a job took, divided by the time that it would take alone on the fastest
+node. The output shows its mean, its median and two quantiles. _makespan_ is the time at which the
+last job ended, and _/ bound_ is the makespan divided by a lower bound that no policy can beat.
+_spread_ is the standard deviation of the nodes' loads (in jobs per standard CPU), averaged over
+time.
 
-_remote_ counts starts on another node, _moves_ all moves. A move for the sake of load is _useless_
-if the job had got at least as much work done by its end, or by its next move, had it stayed.
-_overloads_ counts how often the memory of a node was exceeded, _avoidable_ those of them when there
-was a placement of all jobs without it, and _refused_ how often, per job, the chosen node declined a
-start or a move. _lost_ jobs were on a node that crashed.
+_remote_ counts starts on another node, and _moves_ counts all moves. A move made because of load is
+_useless_ if staying would have let the job do at least as much work by the time it ended or moved
+again. _overloads_ counts how often a node's memory was exceeded, and _avoidable_ counts the
+overloads that another placement of all jobs would have prevented. _refused_ shows how often, per
+job, the chosen node declined a start or a move. _lost_ counts the jobs that were on a node when it
+crashed.
 
 # SCENARIOS
 
-A file in INI form with the names of the long options:
+A scenario is an INI file whose keys are the names of the long options:
 
 ```
 [cluster]
@@ -197,52 +215,57 @@ length = bpareto:1,0.5,7200
 hours = 8
 ```
 
-Sections are those of the options above: *cluster*, *jobs*, *moves*, *gossip*, *faults*, *ours* and
-*run*. A value with a semicolon after a space has a comment.
+The sections correspond to the groups of options above: *cluster*, *jobs*, *moves*, *gossip*,
+*faults*, *ours* and *run*. After a value, a space followed by a semicolon starts a comment.
 
 # TRACES
 
-A line for each job, sorted by time and numbered from 1:
+A trace has one line for each job. The jobs are sorted by time and numbered from 1:
 
 ```
 JOB SECONDS HOME LENGTH MIB GROW HINT [before JOB...]
 ```
 
-_SECONDS_ is when it arrives, _HOME_ the number of a node, _LENGTH_ its seconds on a standard CPU, _HINT_
-1 if its size is known from the beginning, and the jobs after *before* wait for it; their numbers must
-be larger. A line *parallel* _N_ limits how many run at once. *#* begins a comment.
+_SECONDS_ is the arrival time, _HOME_ is a node number, and _LENGTH_ is the run time in seconds on a
+standard CPU. _HINT_ is 1 if the job's size is known at its start. The jobs listed after *before*
+wait for this job, and must have higher numbers. A line *parallel* _N_ limits how many jobs run at a
+time. *#* starts a comment.
 
 # MODEL
 
-Jobs of a node share its CPUs evenly, and none uses more than one; so the rate of a job is _speed_ · min(1,
-_CPUs_ / _jobs_), divided by *--paging* while memory is exceeded. Jobs compute all the time; files, pipes
-and the terminal are not simulated. Nodes sample their load and decide once a second, gossip every half,
-each at its own moment, and know of others only what they heard. One job at a time leaves a node.
+The jobs on a node share its CPUs evenly, and no job uses more than one CPU. A job therefore runs at
+the rate _speed_ · min(1, _CPUs_ / _jobs_), divided by *--paging* while the node's memory is
+exceeded. Jobs compute all the time; the simulator does not model files, pipes or terminals.
 
-The other policies know what gossip brings, and remember what they sent where until that shows.
-*two-choices* asks both nodes for their load of the moment, as the paper has it, and *mosix* has memory
-ushering, too.
+Nodes sample their load and make decisions once a second, and gossip twice a second. They are not
+synchronised, and they know about other nodes only what gossip has told them. Only one job leaves a
+node at a time.
+
+The other policies use the same gossip information, and remember which jobs they sent to a node
+until its reported load includes them. *two-choices* asks both nodes for their current load, as in
+the original paper. *mosix* includes memory ushering.
 
 # EXIT STATUS
 
-0; 1 if something failed; 2 if the options are wrong.
+The exit status is 0 on success, 1 on failure, and 2 if the options are invalid.
 
 # EXAMPLES
 
-Would a cluster of 200 mixed machines bear a load of 80 %, and what would moving gain?
+Find out whether a cluster of 200 mixed machines can handle a load of 80 %, and how much moving jobs
+helps:
 
 ```
 mosix-sim --nodes 200 --cpus 2-8 --speed 0.5-2 --memory 8G-64G --arrivals load:0.8 \\
 	--length bpareto:1,1,3600 --policy none,e-pvm,mosix,ours --seed 1 --hours 1
 ```
 
-The same with slow links, with charts:
+Simulate the same load with slow links, and draw charts:
 
 ```
 mosix-sim --nodes 200 --arrivals load:0.8 --bandwidth 10 --plot charts
 ```
 
-A parallel make with twice as many jobs at once:
+Simulate a parallel make with twice as many jobs at a time:
 
 ```
 mosix-sim --scenario compile --make-jobs 80

@@ -2,14 +2,16 @@ mosix-store(8)
 
 # NAME
 
-mosix-store - writes or reads one checkpoint
+mosix-store - write or read one checkpoint
 
 # DESCRIPTION
 
-*mosix-guest*(8) starts one *mosix-store* for each checkpoint and each restore; it is not for use by hand. It exchanges
-the job's images with *mosix-ckpt*(8), and opens the checkpoint's file with the rights of the job's user.
+*mosix-guest*(8) starts one *mosix-store* for each checkpoint and each restore. Do not run it by
+hand. It exchanges the job's images with *mosix-ckpt*(8), and opens the checkpoint file with the
+permissions of the job's user.
 
-If it is killed while it writes, the job goes on and the checkpoint before stays as it was.
+If *mosix-store* is killed while it writes, the job keeps running and the previous checkpoint stays
+intact.
 
 # SEE ALSO
 

@@ -6,9 +6,9 @@ mosix - a cluster of Linux machines that works like one
 
 # DESCRIPTION
 
-MOSIX lets ordinary, unmodified programs run on any node of a cluster, and move to another one while
-they work. To whoever started it a program looks as if it had never left: terminal, signals, exit
-status, paths, files and process numbers stay what they were.
+MOSIX runs ordinary, unmodified programs on any node of a cluster and moves them between nodes while
+they run. To its user, a program behaves as if it had never left: its terminal, signals, exit
+status, paths, files and process IDs stay the same.
 
 ```
 $ mosix-run ./simulate &
@@ -20,116 +20,152 @@ $ fg
 # CONCEPTS
 
 *Node*
-	A machine of the cluster, with a number and a name (see *mosix.map*(5)). On each runs *mosixd*(8).
+	A machine in the cluster. Each node has a number and a name (see *mosix.map*(5)) and runs
+	*mosixd*(8).
 
 *Job*
-	A program that was started by *mosix-run*(1), with all processes that it makes. Its number is
-	_HOME.NUMBER_, like *1.17*, in the whole cluster. A job moves as a whole.
+	A program started by *mosix-run*(1), together with all processes that it creates. A job has
+	a cluster-wide number of the form _HOME.NUMBER_, such as *1.17*, and always moves as a
+	whole.
 
 *Home*
-	The node on which a job was started. The job sees the home node's files, wherever it is, decides
-	nothing without it, and ends with it.
+	The node on which a job was started. The job sees the files of its home wherever it runs.
+	The home must approve each move of the job. A job ends when its home goes down, unless it is
+	detached (see *mosixd*(8)).
 
 *Guest*
-	A job on a node that is not its home.
+	A job that runs on a node other than its home.
 
 *Deputy*
-	The process *mosix-run* at home: what the shell knows of the job. Signals and input go to it,
-	output and the exit status come from it, and its end ends the job.
+	The *mosix-run* process at home, which represents the job to the shell. It passes signals
+	and input to the job, and returns the job's output and exit status. The job ends when its
+	deputy ends.
 
 *Move*
-	The job is frozen, its state is sent to the other node, and one decision at the home node lets
-	the copy there run and removes the one here. If anything fails before that, the job goes on
-	where it was. There are never two copies.
+	The transfer of a running job to another node. The source freezes the job and sends its
+	state to the destination. The home then commits the move, which starts the copy at the
+	destination and removes the copy at the source. If anything fails before the commit, the job
+	continues on the source. Two copies never run at the same time.
 
 */mfs*
-	The files of all nodes: _/mfs/NODE/path_, for every user with his own permissions (see
-	*mount.mfs*(8)). On node 1 _/mfs/1_ is a symbolic link to "/".
+	The cluster file system. It shows the files of every node as _/mfs/NODE/path_, and users
+	access them with their own permissions (see *mount.mfs*(8)). On node 1, _/mfs/1_ is a
+	symbolic link to "/".
 
 # WHAT A JOB SEES
 
-A job runs in a container of its own.
+Each job runs in its own container.
 
-- "/" is the home node's, with all file systems that are mounted there, at home directly and elsewhere
-  over the network.
-- _/proc_ shows the processes of the job alone, whose numbers do not change by a move. They begin at a number by
-  chance, as programs name files in _/tmp_ by them. _/dev/shm_ is
-  the job's. _/dev_ has null, zero, full, random, urandom, tty and the job's terminals. _/run_ is empty:
-  there are no daemons of the host to talk to. _/sys_ is that of the node where the job is.
-- The host name is that of the home node; the network is that of the node where the job is.
-- Set-user-ID and set-group-ID programs and file capabilities have no effect.
-- System calls that cannot be moved say that they do not exist: io_uring, mq_open, keyctl, bpf,
-  userfaultfd, fanotify, perf events, Landlock; so does multipath TCP. Programs that can do without use
-  something else. A job that is bound to its home (*mosix-run -h*) has all of them.
-- When the first process ends, the job ends; what it left in the background is killed.
+- "/" is the root directory of the home node, with all file systems that are mounted there. The job
+  accesses it directly at home, and over the network on other nodes.
+- _/proc_ shows only the processes of the job, and a move does not change their IDs. The IDs start
+  at a random number, because programs use them to name files in _/tmp_.
+- _/dev/shm_ is private to the job. _/dev_ contains null, zero, full, random, urandom, tty and the
+  job's terminals.
+- _/run_ is empty, so the job cannot talk to the daemons of the host.
+- _/sys_ and the network belong to the node where the job runs. The host name is that of the home
+  node.
+- Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
+- System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
+  bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
+  TCP. Programs that have a fallback use it. A job that is bound to its home (*mosix-run -h*) can
+  use all of them.
+- The job ends when its first process ends. Any remaining background processes are killed.
 
 # LIMITS
 
-A job cannot move while it holds what cannot be carried along. *mosixctl explain* names it, and a move
-that is refused leaves the job as it was:
+## What prevents a move
 
-- a connected internet socket, a socket bound to an address of the node, vsock;
-- a UDP socket with datagrams that it has not read yet; a unix socket with a connection that it has not
-  accepted yet, or with a descriptor that it has not received yet;
-- a unix socket at which it listens and whose name was removed;
-- a unix socket whose other end is outside of the job (but connections to SSSD and winbind are no obstacle:
-  the C library makes new ones);
-- devices other than those of its _/dev_;
-- _/dev/tty_, as long as it is open and stands for the job's own terminal (a move waits a little for that
-  to end);
-- a deleted directory; a deleted file that takes more than 1 GiB; a file below _/proc/PID/task_;
-- a deleted file that a process outside of the job has open, too, if one of them can write to it;
-- a shared mapping of a file that the job opened for writing, if a process outside of the job maps the file on
-  the same node and nobody holds an *fcntl*(2) lock on it;
-- descriptors of userfaultfd and perf events, secret memory, AMX state in the CPU;
-- a process that was started by *linux32* or *setarch*;
+A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, and a
+refused move does not affect the job.
+
+- a connected internet socket, a socket bound to an address of the node, or a vsock socket;
+- a UDP socket with unread datagrams;
+- a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
+  it has not yet received;
+- a listening unix socket whose name was removed;
+- a unix socket whose other end is outside the job (connections to SSSD and winbind do not count,
+  because the C library reconnects);
+- a pipe to a process outside the job, other than the standard descriptors;
+- a device other than those in the job's _/dev_;
+- an open _/dev/tty_ that refers to the job's own terminal (a move waits briefly for the job to
+  close it);
+- a deleted directory, a deleted file that takes more than 1 GiB, or a file below _/proc/PID/task_;
+- a deleted file that a process outside the job also has open, if either of them can write to it;
+- a shared mapping of a file that the job opened for writing, if a process outside the job maps the
+  file on the same node and no process holds an *fcntl*(2) lock on it;
+- a file descriptor for io_uring, userfaultfd, perf events or a similar kernel object;
+- secret memory, hugetlb pages, or AMX state in the CPU;
+- a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
+  of its own;
 - a timer that signals a thread which has ended.
 
-A job keeps the files that it has open, whatever becomes of their names. While a file's name stands for
-another file (somebody has replaced it, as when a log is rotated), the job may have to stay where it is;
-the message names the file. A deleted file that is still open comes along as a copy with another inode number.
+A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do), or while it holds
+an exclusive lock or a write lock on a file (*flock*(2), *fcntl*(2)). A move waits up to two seconds
+for that to end. Shared locks move with the job.
 
-Nor does it move while it reads directories (as *find*(1) and *rm -r* do), or holds a file locked
-exclusively or for writing (*flock*(2), *fcntl*(2)): a move waits two seconds for the end of that. Shared
-locks come along.
+A job keeps its open files, whatever happens to their names. However, the job may be unable to move
+while the name of an open file refers to a different file, for example after a log rotation. The
+error message names the file.
 
-Of a session that a job has started on a terminal of its own making (*script*, *tmux*, *expect*) only the
-leader can open _/dev/tty_ after a move; the others keep the terminals that they have open. The job's
-own terminal has no such limit.
+## What the destination needs
 
-Jobs move only among nodes with the same kind of CPU: the target must have all features that the nodes
-had where the job was.
+Jobs move only between nodes with the same kind of CPU. The destination must have all CPU features
+of every node on which the job has run.
 
-Programs that wait for changes of files (*inotify*(7), such as *tail -f*) hear of them wherever they run, and of
-those that are made while they move as soon as they go on, but elsewhere than at home not of files that are only opened
-or read. After a move a program may hear once more of what it has heard just before. It may hear late of changes in the
-first second after it has begun to watch, or has come to another node than its home. Each user can watch 10,000 files
-and directories that way.
-Files that are not on ext4, xfs, btrfs, f2fs or tmpfs at home change without a word.
+Before a move begins, the destination must have enough free memory for the whole job.
 
-Not everything stays the same in a move: CPU times of processes start again at zero (*mosixctl ps* adds
-them up), and _st_dev_ of files is not the same at home and elsewhere.
+## What a move changes
 
-Elsewhere than at home inode numbers have 64 bits: 32-bit programs that were built without support for
-large files get EOVERFLOW from *stat*(2) there.
+The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
 
-All nodes trust each other: whoever is root on one, is root on all. A cluster is one domain of trust
-with one key, in which a user has the same number everywhere.
+A deleted file that is still open moves as a copy, with a different inode number.
+
+If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
+only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals
+that they already have open. This limit does not apply to the job's own terminal.
+
+## Files away from home
+
+Creating many small files is much slower on another node than at home, so load balancing keeps such
+jobs near their files. *mosix-consistency*(7) describes when nodes see each other's changes, and
+*mosix-mfs*(8) lists the system calls that behave differently.
+
+A file's device number (_st_dev_) is not the same at home and on other nodes.
+
+Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
+that were built without large file support.
+
+Programs that watch files with *inotify*(7), such as *tail -f*, receive events on every node. They
+receive the events for changes made during a move as soon as they resume. These limits apply:
+
+- Away from home, opening or reading a file generates no event.
+- After a move, a program may receive its most recent events a second time.
+- Events may arrive late during the first second after a program adds a watch or arrives on a node
+  other than its home.
+- Each user can watch 10,000 files and directories on other nodes.
+- Other nodes receive no events for files that are not on ext4, xfs, btrfs, f2fs or tmpfs at home.
+
+## Trust
+
+All nodes that have the cluster key trust each other: root on one node is root on all of them. A
+cluster is a single trust domain with a single key, and each user must have the same user ID on
+every node.
 
 # REQUIREMENTS
 
-Linux 6.7 or newer on x86-64 with control groups v2, and *criu*(8): 4.2 or newer on Linux 6.16 or newer.
-The daemon runs as root.
+MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer. Linux 6.16
+and newer need criu 4.2 or newer. All nodes need CPUs of the same family. The daemon runs as root.
 
 # FILES
 
 _/etc/mosix/mosix.map_, _/etc/mosix/mosixd.conf_, _/etc/mosix/cluster.key_
-	Nodes, configuration, key.
+	The list of nodes, the configuration and the cluster key.
 
 _/run/mosix_
-	Sockets, the journal, what belongs to jobs.
+	Sockets, the journal and the runtime files of jobs.
 
 # SEE ALSO
 
-*mosix-run*(1), *mosixctl*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5), *mosixd.conf*(5), *mount.mfs*(8),
-*mosix-consistency*(7)
+*mosix-run*(1), *mosixctl*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5), *mosixd.conf*(5),
+*mount.mfs*(8), *mosix-consistency*(7)

@@ -10,35 +10,40 @@ _/etc/mosix/mosix.map_
 
 # DESCRIPTION
 
-The map names all nodes of the cluster. It must be the same on all of them. Each line stands for
-one or more nodes:
+The map lists all nodes of the cluster and must be the same on every node. Each line describes one
+or more nodes:
 
 	_number_ _address_ _count_ [_name_]
 
 _number_
-	The number of the (first) node, 1 to 65535. A node's number must never be given to another
-	machine while jobs of it exist.
+	The number of the (first) node, from 1 to 65535. Never give a node's number to another
+	machine while jobs of that node exist.
 
 _address_
-	Its IPv4 address, or a host name that is in _/etc/hosts_. Nodes know each other by it: a
-	connection from another address is refused. A machine may have its own name at 127.0.1.1 there,
-	as Debian writes it; those of the others must have the addresses at which they can be reached.
+	The node's IPv4 address, or a host name from _/etc/hosts_. Nodes identify each other by this
+	address and refuse connections from any other. In _/etc/hosts_, a machine's own name may map
+	to 127.0.1.1, as it does on Debian. The names of the other nodes must map to addresses at
+	which they are reachable.
 
 _count_
-	How many nodes the line stands for. They have consecutive numbers and addresses.
+	The number of nodes that the line describes. They have consecutive numbers and addresses.
 
 _name_
-	With a _count_ of 1 the name of the node, else what its name begins with; the number follows.
-	Without it the name is the one in _/etc/hosts_, if there is one.
+	The name of the node if _count_ is 1. Otherwise it is a prefix, and each node's name is this
+	prefix followed by the node's number. The default is the name in _/etc/hosts_, if there is
+	one.
 
-A *#* begins a comment. Numbers, addresses and names must each be unique. A name has up to 63 letters of
-a to z, digits, dots, hyphens and underscores, and begins with a letter, digit or underscore. Its letter
-case does not matter. It cannot be what commands take for something else: a number, a range like _3-5_, an
-address, *home*, *all*, *on* or *off*. The file may have up to 16 MiB.
+A *#* starts a comment. Numbers, addresses and names must each be unique. The maximum file size is
+16 MiB.
 
-After a change, on every node: *systemctl reload mosixd*. New nodes are linked at once. Those that are gone
-are forgotten: nothing is sent to them and they are not heard, unless the map names them again. With an
-error in the map the command fails, and the old map stays.
+A name consists of up to 63 letters (a to z), digits, dots, hyphens and underscores, and starts with
+a letter, digit or underscore. Names are case-insensitive. A name must not be a word that commands
+interpret differently: a number, a range such as _3-5_, an address, *home*, *all*, *on* or *off*.
+
+After changing the map, run *systemctl reload mosixd* on every node. The daemon connects to new
+nodes at once. It forgets removed nodes: it sends them nothing and ignores their messages until the
+map lists them again. If the map contains an error, the reload fails and the old map stays in
+effect.
 
 # EXAMPLE
 

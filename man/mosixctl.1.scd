@@ -2,7 +2,7 @@ mosixctl(1)
 
 # NAME
 
-mosixctl - see and control jobs and nodes of a MOSIX cluster
+mosixctl - inspect and control the jobs and nodes of a MOSIX cluster
 
 # SYNOPSIS
 
@@ -10,281 +10,323 @@ mosixctl - see and control jobs and nodes of a MOSIX cluster
 
 # DESCRIPTION
 
-*mosixctl* asks the daemon of this node (*mosixd*(8)), which asks others where needed. Users see and
-control their own jobs, root those of all users.
+*mosixctl* sends requests to the daemon of this node (*mosixd*(8)), which contacts other nodes as
+needed. Users can see and control their own jobs. Root can see and control all jobs.
 
-A job is named by its number, like *1.17*, from any node; or by the number of a process on this node:
-of its *mosix-run*(1), or of any process of the job if it runs here.
+On any node, you can specify a job by its number, such as *1.17*. You can also give the ID of a
+process on this node: either the job's *mosix-run*(1) or, if the job runs here, any of its
+processes.
 
 # COMMANDS
 
 *status* [*-j*]
-	This node: the daemon, kernel, load, memory, and how many jobs there are.
+	Show the state of this node: its daemon, kernel, load, memory and number of jobs.
 
 *nodes* [*-jA*] [*-w* [_SECONDS_]]
-	The nodes of the cluster. On a narrow terminal *nodes*, *ps* and *top* leave less important columns
-	out; those of *-o* never are. An asterisk marks this one. STATE is alive, suspect (it does not
-	answer), dead, left (in order), unknown (never heard of) or unlinked (alive, but this node has
-	no connection to it). A load of 1.00 is one process that always runs, on each CPU of a standard
-	machine; SPEED is that of each CPU, 1 the standard one; CPUS and MEMORY are what the node may
-	use; AGE is that of the numbers. NOTES says what the node takes no part in ("no guests", "full": it has
-	as many as it takes, "draining", "owner busy", "memory low", "no balancing"), why it is not
-	linked, or why jobs cannot move there. With *-w* it is shown again every second, or after so
-	many seconds, until *q*; not on a terminal, it is printed again and again.
+	List the nodes of the cluster. An asterisk marks this node.
+
+	STATE is alive, suspect (the node does not answer), dead, left (it left in an orderly way),
+	unknown (it has never been heard from) or unlinked (it is alive, but this node has no
+	connection to it). A load of 1.00 means one busy process on each CPU of a standard machine.
+	SPEED is the speed of each CPU, where 1 is the standard CPU. CPUS and MEMORY are the
+	resources that the node may use. AGE is the age of these figures.
+
+	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
+	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
+	explains why the node is not linked, or why jobs cannot move there.
+
+	With *-w*, refresh the list every second, or every _SECONDS_, until you press *q*. If the
+	output is not a terminal, print the list repeatedly.
+
+	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
+	omit columns selected with *-o*.
 
 *ps* [*-jacel*] [*-o* _FIELDS_] [*-s* _FIELD_]
-	Jobs whose home is this node and jobs that run on it; with *-c* (*--cluster*) those of all nodes:
-	if one does not answer, the others' jobs are shown, and the exit status is 1.
-	With *-e* (*--ended*) detached jobs of this node that have ended within a week, and how; of the
-	other options only *-a* and *-j* go with it. With *-a* those of all users (root), with
-	*-l* many columns, with *-o* those that are listed, separated by commas:
+	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
+	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
+	with status 1. With *-e* (*--ended*), list this node's detached jobs that ended within the
+	last week, and how they ended; only *-a* and *-j* can be combined with it. *-a* includes the
+	jobs of all users (root only), and *-l* shows more columns. *-o* selects columns from this
+	table, separated by commas:
 
 |[ *job*, *pid*, *user*
-:< number, process at home, whose it is
+:< job number, process ID at home, owner
 |  *name*, *command*, *cwd*
 :  name, command line, current directory
 |  *home*, *start*, *node*
-:  where it comes from, was started, and runs now
+:  home node, node where the job started, node where it runs now
 |  *state*
-:  what it does
+:  current state of the job
 |  *pcpu*, *pmem*, *rss*
-:  CPU that it gets in percent of one, memory in percent of its node's, memory
+:  CPU use in percent of one CPU, memory in percent of the node's memory, resident memory
 |  *demand*
-:  tasks that run or want to
+:  number of running or runnable tasks
 |  *procs*, *cpu*, *elapsed*, *moves*
-:  processes, CPU time, time since its start, moves
+:  number of processes, CPU time, time since the start, number of moves
 |  *net*, *netrate*
-:  bytes sent and received over TCP in all, and in a second (see below)
+:  bytes sent and received over TCP, in total and per second (see below)
 
-	TCP connections alone are counted, of IPv4 and IPv6, about once a second: one that is made and
-	closed within a second may be missed. Linux has no such counts for UDP. What goes through /mfs
-	is not in it.
+	The network figures count only TCP connections, over IPv4 and IPv6. They are sampled about
+	once a second, so they may miss a connection that opens and closes within a second. Linux
+	has no such counters for UDP. Traffic through /mfs is not included.
 
 *top* [*-aA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
-	The same jobs and fields on a screen, again every two seconds, those that use most CPU first,
-	until *q*. Keys: *P* CPU, *M* memory, *T* time, *D* demand, *N* node and *J* number to sort by;
-	arrows, page keys. With *-b* or *-n* it is printed, for scripts.
+	Show the same jobs and fields as *ps* on a full screen, with the highest CPU use first, and
+	refresh every two seconds until you press *q*. Press *P* to sort by CPU, *M* by memory, *T*
+	by time, *D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll.
+	With *-b* or *-n*, print plain text for scripts.
 
 *mon* [*-A*] [*-d* _SECONDS_]
-	Every node as a bar on the whole screen, again every second. The bars show the load (*l*),
-	memory (*m*; the light part is free), capacity (*s*: CPUs times speed), guests with the node's
-	own jobs above them (*g*) or utilisation (*u*); *t* is a table instead. Nodes that need a look are
-	yellow, dead ones red; *d* hides those. Arrows, page keys, *Home* and *End* select a node, which
-	is described below; with more nodes than fit the display goes along. *w* changes the width of
-	the bars. *D* drains the selected node, or ends that. Names stand below the bars if they fit, and
-	*draining* at nodes that are drained.
+	Show each node as a bar on a full screen, and refresh every second. The bars show load
+	(*l*), memory (*m*; the light part is free), capacity (*s*; CPUs times speed), guests with
+	the node's own jobs stacked above them (*g*), or utilisation (*u*). *t* shows a table
+	instead. Nodes that need attention are yellow. Dead nodes are red, and *d* hides them. Node
+	names appear below the bars if they fit, and drained nodes are marked *draining*.
 
-	*Tab* or *j* lists the jobs instead: *Enter* moves the selected one to a node that is asked for,
-	*b* brings it home, *L* locks or unlocks it, *f* freezes or continues it, *K* kills it, *o* changes
-	the order. *h* is help, *q* the end. Bars are made of block characters where the locale has UTF-8.
+	The arrow keys, page keys, *Home* and *End* select a node, whose details appear below the
+	bars. The display scrolls if not all nodes fit. *w* changes the width of the bars. *D*
+	drains or undrains the selected node.
+
+	*Tab* or *j* switches to the list of jobs. There, *Enter* asks for a node and moves the
+	selected job to it, *b* brings the job home, *L* locks or unlocks it, *f* freezes or
+	continues it, and *K* kills it. *o* changes the sort order.
+
+	*h* shows help and *q* quits. In a UTF-8 locale, the bars are drawn with block characters.
 
 *migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _PID_|_JOB_ _NODE_|*home*
-	Move a job to that node: a number, a name or an address. Prints how long the job stood still,
-	how long all of it took, and how much was sent; on a terminal also how far the copy of the job's
-	memory is. Ctrl-C cancels the move, unless the job stands still already; other signals end only the
-	waiting. When a move fails the job is where it was, unharmed, and the reason is printed.
+	Move a job to _NODE_, which is a number, a name or an address. Print how long the job was
+	frozen, how long the whole move took, and how much data was sent. On a terminal, also show
+	the progress of the memory copy. Ctrl-C cancels the move unless the job is already frozen.
+	Other signals end *mosixctl* but not the move. If the move fails, the job continues unharmed
+	on its old node and *mosixctl* prints the reason.
 
 *checkpoint* [*-jq*] _PID_|_JOB_ _FILE_
-	Save a job to _FILE_ on its home node, with the rights of the job's user; the job goes on. *mosix-run --restore*
-	starts a new job from there (see CHECKPOINTS in *mosix-run*(1)). _FILE_ may replace only another checkpoint. If it is
-	the job's *--checkpoint-file*, the checkpoint joins that series. Ctrl-C cancels it.
+	Save a job to _FILE_ on its home node, with the permissions of the job's user. The job keeps
+	running. *mosix-run --restore* starts a new job from the file (see CHECKPOINTS in
+	*mosix-run*(1)). An existing _FILE_ is replaced only if it is a checkpoint. If _FILE_ is the
+	job's *--checkpoint-file*, the checkpoint becomes part of that series. Ctrl-C cancels the
+	checkpoint.
 
 *wait* [*-jq*] _PID_|_JOB_...
-	Wait until the jobs have ended. The exit status is that of the last one; 128 and the signal's
-	number if a signal has ended it, 125 if the job was lost or nobody can say how it has ended, 127 if
-	there is no such job, 3 if no daemon runs on this node. How a job has
-	ended is known for detached jobs, for a week. A restart of *mosixd* does not end the waiting.
+	Wait for the jobs to end, and exit with the status of the last one. The status is 128 plus
+	the signal number if a signal killed the job, 125 if the job was lost or its result is
+	unknown, 127 if there is no such job, and 3 if no daemon runs on this node. The result of a
+	detached job stays available for a week. The wait continues across a restart of *mosixd*.
 
 *kill* [*-*_SIGNAL_] _PID_|_JOB_
-	Send a signal to the job's first process: a number or name, TERM if there is none. KILL ends
-	all processes of the job.
+	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
+	TERM. KILL ends all processes of the job.
 
 *explain* [*-j*] _PID_|_JOB_
-	Say whether the job could be moved now, and if not, what it holds that keeps it; what balancing
-	would do with it now, with the numbers: what its leaving would save here and what its coming
-	would cost on the best other node (it moves when the first is above the threshold), the loads,
-	how long the move would take, and how much slower the job is away from its files; and what was decided before. Exit status 1 if it could not be
-	moved.
+	Report whether the job can move now and, if not, what prevents it. Then show what load
+	balancing would do with the job now, followed by its earlier decisions. The figures are the
+	saving on the current node if the job left, the cost on the best other node, the loads, the
+	expected duration of the move, and how much slower the job runs away from its files. The job
+	moves when the saving exceeds the threshold. The exit status is 1 if the job cannot move.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
-	Keep jobs where they are, or let them move again. *migrate* does not move a locked job either.
+	Keep jobs on their current node, or allow them to move again. A lock also prevents
+	*migrate*.
 
 *freeze*, *continue* [*-j*] _PID_|_JOB_...
-	Stop all processes of jobs, and let them go on. They keep their memory, but use no CPU.
+	Stop all processes of the jobs, or resume them. A frozen job keeps its memory but uses no
+	CPU.
 
 *bring* [*-jqaW*] [_NODE_]
-	Bring your jobs home: those whose home is that node. With *-a* those of all users (root).
+	Move your jobs whose home is _NODE_ back to that node. With *-a*, move the jobs of all users
+	(root only).
 
 *mfs* [*-j*]
-	The cluster file system on this node: its mounts, the share of operations that have waited for no other node, the
-	nodes whose files it uses, and those that use its own. STATE is _up_, _down_, or _uncached_ while nothing is
-	delegated. EARLY counts the writes that were answered before the other node had them, and UNSENT their bytes that
-	are still on the way. DIRS and FILES are delegated now. The numbers are up to a second old, and begin anew when a
-	process of the file system restarts.
+	Show the state of the cluster file system on this node: its mounts, the share of operations
+	that did not wait for another node, the nodes whose files this node uses, and the nodes that
+	use this node's files. STATE is _up_, _down_, or _uncached_ while nothing is delegated.
+	EARLY counts the writes that were acknowledged before they reached the other node, and
+	UNSENT shows how many of their bytes are still in flight. DIRS and FILES count the current
+	delegations. The figures are up to a second old, and are reset when a file system process
+	restarts.
 
 *metrics*
-	This node's numbers for monitoring, as text that Prometheus' tools read (*promtool*, the
-	textfile collector): load, memory, jobs, moves and how long they took, decisions by reason, members by state and how old the news of them is, and what
-	*mosixd* itself uses. With *[metrics] listen* in *mosixd.conf*(5) Prometheus can fetch them.
+	Print this node's metrics in the Prometheus text format, as read by *promtool* and the
+	textfile collector. They cover load, memory, jobs, moves and their durations, decisions by
+	reason, cluster members by state, the age of the information about them, and the resources
+	that *mosixd* itself uses. Set *[metrics] listen* in *mosixd.conf*(5) to let Prometheus
+	fetch them.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
-	Make this machine the first node of a new cluster: make the key, have *mosixd*(8) started now and
-	at each boot, and mount /mfs, now and at each boot (a line in _/etc/fstab_). A key, map, seeds or
-	line that is there already is kept; after a failure the command can be typed again. The other nodes
-	reach this machine at the address that it uses towards the rest of the world, unless _ADDRESS_ is
-	given. For root.
+	Make this machine the first node of a new cluster. The command creates the key, starts
+	*mosixd*(8) and mounts /mfs. It also enables both at boot, /mfs through a line in
+	_/etc/fstab_. It keeps any existing key, map, seeds or fstab line, so you can run it again
+	after a failure. The other nodes reach this machine at _ADDRESS_, which defaults to the
+	address that the machine uses for outgoing traffic. Root only.
 
 *join* [*-jq*] [*--address* _ADDRESS_] [*--token*] [_USER_@]_HOST_
-	Make this machine a node of the cluster that _HOST_ is in, as *init* does it. The key comes over
-	*ssh*(1): as root, or as a _USER_ who may use *sudo*(8) there without a password. With *--token* it
-	comes over the port of the nodes instead, and a token that *invite* has printed is read from standard
-	input. If the cluster has a port, a _grace_ or a map of its own, *join* writes them here, too. A
-	machine that is in another cluster has to *leave* that first. For root.
+	Add this machine to the cluster that _HOST_ belongs to, and set it up as *init* does. The
+	command fetches the key over *ssh*(1), either as root or as a _USER_ who can run *sudo*(8)
+	on _HOST_ without a password. With *--token*, it reads a token printed by *invite* from
+	standard input and fetches the key over the cluster's port instead. If the cluster has its
+	own port, _grace_ or map, *join* copies them to this machine. A machine that belongs to
+	another cluster must *leave* it first. Root only.
 
 *leave* [*-jq*] [*--force*] [_NODE_]
-	Take this machine out of its cluster for good: jobs of other nodes move away, /mfs is unmounted,
-	*mosixd* ends and will not start at boot, and the key is removed. The map becomes
-	_mosix.map.old_, and in _mosixd.conf_ the _seeds_ are switched off, and the port and _grace_ that
-	*join* has written. Refuses while jobs run that were
-	started here, while jobs of other nodes cannot leave, and while files below /mfs are in use: then
-	this machine stays a node. With *--force* those jobs end, but jobs that can leave still do. While
-	*mosixd* does not run no job can leave: start it first. Who was root
-	here may have a copy of the key: if that matters, make a new one for the other nodes. With _NODE_ the
-	others forget a node that is gone and cannot say so itself. Nodes that are in a map have to be removed
-	from it (see *mosix.map*(5)); if one still lists the node, the exit status is 1. For root.
+	Remove this machine from its cluster permanently. The command moves the jobs of other nodes
+	away, unmounts /mfs, stops and disables *mosixd*, and deletes the key. It renames the map to
+	_mosix.map.old_. In _mosixd.conf_, it disables _seeds_, and also the port and _grace_ if
+	*join* wrote them. Root only.
+
+	The command fails, and the machine remains a node, if jobs started here are still running,
+	if jobs of other nodes cannot leave, or if files below /mfs are in use. With *--force*, it
+	ends those jobs instead; jobs that can leave still do. No job can leave while *mosixd* is
+	not running, so start it first.
+
+	Anyone who was root on this machine may have a copy of the key. If that is a concern, create
+	a new key for the remaining nodes.
+
+	With _NODE_, make the cluster forget a node that is gone and cannot announce this itself.
+	You must also remove a departed node from every map that lists it (see *mosix.map*(5)). The
+	exit status is 1 if a map still lists the node.
 
 *check* [*-jq*]
-	Ask all nodes, and say what is wrong with the cluster and what to do about it: nodes that do not
-	answer; ports, in both directions and for TCP and UDP; keys; clocks; users who do not have the same
-	number everywhere; CPUs, that is which nodes can exchange jobs; *criu*(8); settings that have to be the
-	same. Hints are about what works but may surprise. Exit status 1 if there is a problem. For root.
+	Query all nodes, and report each problem in the cluster with its remedy. The command checks
+	that the nodes answer, that their TCP and UDP ports are reachable in both directions, and
+	that keys, clocks, user IDs and cluster-wide settings match. It also checks *criu*(8), and
+	which nodes have CPUs that let them exchange jobs. Hints point out things that work but may
+	be surprising. The exit status is 1 if there is a problem. Root only.
 
 *invite* [*-jq*] [_NAME_ [_ADDRESS_]]
-	Print a token with which one machine can *join* the cluster, once and within an hour (or until *mosixd*
-	is restarted). Whoever uses it first gets the key, and so is root on all nodes: show it to nobody else.
-	With *-q* the token alone is printed. _NAME_ and _ADDRESS_ are those of the machine, if they are known.
-	If this node is its own only seed, it gets others. For root.
+	Print a token that lets one machine *join* the cluster. The token works once, and expires
+	after an hour or when *mosixd* restarts. Keep it secret: whoever uses it first gets the key,
+	and with it root access to all nodes. With *-q*, print only the token. _NAME_ and _ADDRESS_
+	identify the joining machine, if you know them. If this node is its own only seed, the
+	command adds the current nodes and the joining machine to its seeds. Root only.
 
 *invite* *--print-key* [_NAME_ [_ADDRESS_]]
-	Print what a machine needs to join the cluster, as JSON: the key, addresses of nodes, a free number.
-	*join* asks for it over ssh. It is not printed on a terminal.
+	Print, as JSON, the data that a machine needs to join the cluster: the key, node addresses
+	and a free node number. *join* runs this command over ssh. It refuses to print to a
+	terminal.
 
 *keygen* [*-f* _FILE_]
-	Make a new cluster key in _/etc/mosix/cluster.key_ or in _FILE_; a file that is there is not
-	replaced. All nodes need the same key.
+	Create a new cluster key in _/etc/mosix/cluster.key_ or in _FILE_. The command never
+	replaces an existing file. All nodes need the same key.
 
 *config check* [*-j*] [_FILE_]
-	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map of nodes and the key that it names, and _/etc/mosix/exports_; errors
-	come with file and line. Needs no daemon.
+	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map and the key that it names, and
+	_/etc/mosix/exports_. Each error is reported with its file and line. This command works
+	without a daemon.
 
 *help* [_COMMAND_]
-	List the commands, or explain one, as *--help* behind it does. A command or option that does not
-	exist is answered with the one that was probably meant.
+	List the commands, or explain _COMMAND_ as its *--help* option does. For an unknown command
+	or option, *mosixctl* suggests the closest match.
 
 ## Nodes
 
-These are for root. _NODE_ is a number, name or address; without it, this node. What is set stays
-set when the daemon is restarted.
+Only root can use these commands. _NODE_ is a number, name or address, and defaults to this node.
+The settings persist when the daemon restarts; *expel* is a one-time action and does not.
 
 *drain* [*-jqW*] [_NODE_]
-	Move everything off the node, jobs that were started there too, and let nothing come, until
-	*undrain*: for maintenance, or when the machine will be taken away. Waits until all have left
-	and shows how many have to. Jobs that no node can take now are named on standard error, with
-	what is in the way on each node; they leave as soon as one can. To interrupt *mosixctl* ends
-	only the waiting. It ends with status 1 when all that is left is held: locked, bound to the
-	node, or could not move three times; and when jobs would end if the node were switched off, as
-	their *mosix-run* runs there. Detached jobs of the node would wait for it.
+	Move all jobs off the node, including those started there, and accept no jobs until
+	*undrain*. Use this before maintenance or before you remove the machine. The command waits
+	until all jobs have left, and shows how many remain. If no node can currently take a job, it
+	lists the job on standard error with the obstacle on each node; the job leaves as soon as a
+	node can take it. Interrupting *mosixctl* ends only the wait, not the drain.
+
+	The exit status is 1 if all remaining jobs are held, which means that they are locked, are
+	bound to the node, or have failed to move three times. It is also 1 if switching the node
+	off would end jobs because their *mosix-run* runs there. The node's detached jobs would wait
+	for it to return.
 
 *undrain* [*-jq*] [_NODE_]
-	Use the node again.
+	End a drain, so that the node accepts jobs again.
 
 *expel* [*-jqW*] [_NODE_]
-	Send the guests that are there away, to other nodes or home. Waits like *drain*. None come by
-	themselves until all have left or those that are there are held; *unblock* takes it back.
+	Move the node's guests to other nodes or to their homes, and wait as *drain* does. No guests
+	arrive automatically until all have left or the remaining ones are held. *unblock* cancels
+	this command.
 
 *block*, *unblock* [*-jq*] [_NODE_]
-	Let no guests come; those that are there may stay. Let them come again.
+	Refuse new guests, or accept them again. Guests that are already on the node can stay.
 
 *stay*, *unstay* [*-jq*] [_NODE_]
-	Jobs whose home it is do not leave by themselves; those that are elsewhere may stay there.
-	*migrate* moves them still.
+	Stop the jobs whose home is this node from leaving it automatically, or allow that again.
+	Jobs that are already on other nodes can stay there, and *migrate* still works.
 
 *speed* [*-jq*] [_NODE_] _VALUE_
-	Set how fast its CPUs are; 10000 is the standard CPU. 0: as measured.
+	Set the speed of the node's CPUs. 10000 is the standard CPU, and 0 selects the measured
+	speed.
 
 *balance* [*-jq*] *on*|*off* [_NODE_]
-	Whether jobs leave the node for the sake of load. Off, they still do when memory runs out.
+	Set whether jobs leave the node because of load. With *off*, they still leave when memory
+	runs out.
 
 # OPTIONS
 
 *-j*, *--json*
-	Print JSON, for programs; see below. Errors are then JSON, too.
+	Print results and errors as JSON (see JSON below).
 
 *-a*, *--all*
-	*ps*, *top*, *bring*: jobs of all users.
+	*ps*, *top*, *bring*: include the jobs of all users.
 
 *-c*, *--cluster*
-	*ps*: jobs of all nodes.
+	*ps*: list the jobs of all nodes.
 
 *-e*, *--ended*
-	*ps*: detached jobs that have ended.
+	*ps*: list detached jobs that have ended.
 
 *-w*, *--watch*
-	*nodes*: again and again, until *q*.
+	*nodes*: refresh the list until you press *q*.
 
 *-d*, *--delay* _SECONDS_
-	*top*, *mon*: time between two pictures.
+	*top*, *mon*: set the time between updates.
 
 *-b*, *--batch*
-	*top*: print, for scripts.
+	*top*: print plain text for scripts.
 
 *-n*, *--count* _N_
-	*top*: print so many times.
+	*top*: print _N_ updates.
 
 *-A*, *--ascii*
-	*nodes*, *top*, *mon*: use no other characters than ASCII, whatever the locale knows.
+	*nodes*, *top*, *mon*: use only ASCII characters, whatever the locale.
 
 *-l*, *--long*
-	*ps*: many columns.
+	*ps*: show more columns.
 
 *-o*, *--fields* _FIELDS_
-	*ps*, *top*: these columns.
+	*ps*, *top*: show these columns.
 
 *-s*, *--sort* _FIELD_
-	*ps*, *top*: sort by that field; *-*_FIELD_: the highest first.
+	*ps*, *top*: sort by this field. *-*_FIELD_ sorts in descending order.
 
 *-q*, *--quiet*
-	*migrate*, *init*, *join*, *leave*, *check* and what is done to nodes: print nothing if it worked;
-	*init* and *join* still print problems of the cluster. *wait*: do not say why a job was lost, or that
-	*mosixd* is away. *invite*: print the token alone.
+	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
+	*init* and *join* still print problems of the cluster. *wait*: do not report why a job was
+	lost or that *mosixd* is down. *invite*: print only the token.
 
 *--trace*
-	*migrate*: print what took how long, on each node.
+	*migrate*: print the duration of each step on each node.
 
 *--mode* *live*|*stop*
-	*migrate*: copy the job's memory while the job runs, or only when it stands still. Without it _live_ in
-	*mosixd.conf*(5) decides.
+	*migrate*: copy the job's memory while the job runs (*live*), or only after freezing it
+	(*stop*). The default comes from _live_ in *mosixd.conf*(5).
 
 *-W*, *--no-wait*
-	*drain*, *expel*, *bring*: end as soon as it has begun.
+	*drain*, *expel*, *bring*: start the operation and exit without waiting.
 
 *-f*, *--file* _FILE_
-	*keygen*: where to write the key.
+	*keygen*: write the key to _FILE_.
 
 *--address* _ADDRESS_
-	*init*, *join*: at which of its addresses the other nodes reach this machine.
+	*init*, *join*: set the address at which the other nodes reach this machine.
 
 *--force*
-	*leave*: end the jobs that would be in the way, and unmount /mfs even if it is in use.
+	*leave*: end the jobs that prevent leaving, and unmount /mfs even if it is in use.
 
 *--token*
 	*join*: read a token from standard input instead of using ssh.
 
 *--print-key*
-	*invite*: print the key and all that a new node needs.
+	*invite*: print the key and everything else that a new node needs.
 
 *-?*, *--help*
-	List the commands; behind a command: explain it.
+	List the commands. After a command, explain that command.
 
 *-V*, *--version*
 	Print the version.
@@ -292,142 +334,173 @@ set when the daemon is restarted.
 # EXIT STATUS
 
 |[ *0*
-:< done
+:< success
 |  *1*
-:  refused or failed, and said why; *explain*: the job cannot move; *check*: there is a problem
+:  the request was refused or failed, and the reason was printed; *explain*: the job cannot move;
+   *check*: there is a problem
 |  *2*
-:  wrong command line
+:  the command line is invalid
 |  *3*
 :  no daemon runs on this node
 
-*wait* ends as the job did: see there.
+*wait* exits with the status of the job, as described under COMMANDS.
 
 # JSON
 
-Fields keep their names and meanings; new ones may be added. Numbers of jobs are strings like "1.17",
-sizes are bytes, loads hundredths.
+Fields keep their names and meanings, but new fields may be added. Job numbers are strings such as
+"1.17". Sizes are in bytes, and loads are in hundredths.
 
-A command that fails prints one object: _error_, the sentence that it also prints on standard error, and
-_exit_status_.
+A command that fails prints one object with the fields _error_ (the message that it also prints on
+standard error) and _exit_status_.
 
-*status*: _version_ of the daemon, _uptime_s_, _nodes_, _nodes_up_, and _self_: an object like those of
-*nodes*, or null.
+*status* prints _version_ (of the daemon), _uptime_s_, _nodes_, _nodes_up_ and _self_, which is
+either null or a node object as printed by *nodes*.
 
-*nodes*: an array _nodes_ of objects:
+*nodes* prints an array _nodes_ of objects:
 
 |[ *node*, *name*, *address*
 :< number, name, address
 |  *self*, *up*
-:  is it this node; is it linked
+:  true for this node; true if the node is linked
 |  *state*, *incarnation*, *age_ms*
-:  as in the table; how often it has said anew that it is alive; age of the numbers (null: not known)
+:  state as in the table; how often the node has announced anew that it is alive; age of the figures
+   (null if unknown)
 |  *problem*, *flags*
-:  why it cannot be used, or ""; what it says of itself
+:  why the node cannot be used, or ""; the flags that the node announces
 |  *load*, *runnable*, *speed*
-:  hundredths; tasks that run or want to, in thousandths; 10000 is the standard CPU
+:  load in hundredths; running or runnable tasks in thousandths; CPU speed, where 10000 is the
+   standard CPU
 |  *cpus*, *memory_bytes*, *memory_free_bytes*
-:  that the machine has; bytes
+:  the machine's CPUs, memory and free memory
 |  *cpus_usable*, *memory_usable_bytes*
-:  that the node may use: thousandths of a CPU, bytes
+:  the CPUs (in thousandths) and memory that the node may use
 |  *jobs*, *guests*
-:  jobs whose home it is; jobs of others that run there
+:  jobs whose home is the node; jobs of other nodes that run on it
 |  *kernel*, *criu*, *version*
-:  its software
+:  the node's software versions
 
-*ps*: an array _jobs_ of objects:
+*ps* prints an array _jobs_ of objects:
 
 |[ *job*, *name*, *command*
 :< number, name, command line
 |  *pid*
-:  of its *mosix-run* at home; 0 if not known
+:  process ID of the job's *mosix-run* at home, or 0 if unknown
 |  *uid*, *user*
-:  whose it is
+:  the job's owner
 |  *home*, *node*, *start_node*
-:  numbers of nodes: home, now, at the start
+:  numbers of the home node, the current node and the node where the job started
 |  *state*
-:  starting, running, stopped, frozen, moving, killed, unreachable (its node is not linked), or ended (a
-   guest whose home does not know it yet)
+:  starting, running, stopped, frozen, moving, killed, unreachable (the job's node is not linked),
+   or ended (a guest has ended, but its home does not know yet)
 |  *cpu_usec*, *rss_bytes*, *moves*
-:  CPU time of all its processes so far, memory now, moves so far
+:  total CPU time of all processes, current memory, number of moves
 |  *started*
-:  seconds since 1970
+:  start time in seconds since 1970
 |  *lock*, *frozen*
-:  may not move; does not run
+:  whether the job is locked to its node; whether it is frozen
 |  *used*, *demand*
-:  CPUs that it gets, tasks that run or want to, in thousandths
+:  CPUs that the job gets; running or runnable tasks (both in thousandths)
 |  *net_bytes*, *net_rate*
-:  sent and received over TCP so far, on all nodes; bytes per second
+:  bytes sent and received over TCP on all nodes, in total and per second
 |  *processes*, *cwd*, *memory_total_bytes*
-:  count; current directory; memory of the node that it runs on
+:  number of processes; current directory; memory of the node where the job runs
 
-With *--cluster* there is also an array _missing_ of the nodes that did not answer: _node_, _name_,
-_text_ (why).
+With *--cluster*, an additional array _missing_ lists the nodes that did not answer. Its objects
+have _node_, _name_ and _text_ (the reason).
 
-*ps --ended*, *wait*: an array _jobs_ of objects:
+*ps --ended* and *wait* print an array _jobs_ of objects:
 
 |[ *job*, *name*, *command*, *uid*, *user*
 :< as above
 |  *home*, *node*
-:  numbers of nodes: home, and where it ran last
+:  numbers of the home node and of the node where the job last ran
 |  *exit_status*
-:  that of *wait*
+:  the status that *wait* returns for the job
 |  *signal*
-:  number of the signal that has ended it, or null
+:  number of the signal that killed the job, or null
 |  *lost*, *problem*
-:  did it not end by itself; why (null: it did)
+:  true if the job was lost instead of ending by itself; the reason, or null
 |  *cpu_usec*, *moves*
 :  as above
 |  *started*, *ended*
-:  seconds since 1970
+:  start and end time in seconds since 1970
 
-*wait* adds _ok_ and _text_. If it cannot be known how a job has ended, _ok_ is false, _text_ says why, and
-there are only _job_, as it was given, and _exit_status_.
+*wait* adds _ok_ and _text_. If the result of a job is unknown, _ok_ is false and _text_ gives the
+reason. The only other fields are then _job_ (as given on the command line) and _exit_status_.
 
-*migrate*: _job_, _from_ and _to_ (numbers of nodes; null if not known), _downtime_usec_, _total_usec_,
-_bytes_. With *--trace* an array _steps_: _node_, _step_ (what was done), _at_usec_ (since the move was asked for,
-by the clock of the job's home), _took_usec_ (since the step before it on the same node).
+*migrate* prints _job_, _from_ and _to_ (node numbers, or null if unknown), _downtime_usec_,
+_total_usec_ and _bytes_. *--trace* adds an array _steps_ of objects with _node_, _step_ (the
+action), _at_usec_ (the time since the move was requested, by the clock of the job's home) and
+_took_usec_ (the time since the previous step on the same node).
 
-*checkpoint*: _file_, _downtime_usec_, _total_usec_, _bytes_ (of the file).
+*checkpoint* prints _file_, _downtime_usec_, _total_usec_ and _bytes_ (the size of the file).
 
-*explain*: _movable_, an array _reasons_ of sentences, and an array _decisions_: first what would be now
-(_at_ is null), then what was. Each has _at_ (seconds since 1970), _reason_ (a word), _stays_, _from_ and
-_to_ (numbers of nodes), _cost_here_, _cost_there_, _threshold_, _load_here_, _load_there_ (hundredths),
-_move_ms_, _downtime_ms_ (the part of it in which the job would stand still; null from an older node),
-_age_needed_ms_, _files_node_ (whose files the job uses most, or 0), _files_time_ (the time that it loses away from
-there, as a share of its work on a CPU), and _text_: how it ended. For a job with *--checkpoint-every* also _checkpoint_, a sentence.
+*explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
+with *--checkpoint-every*, it adds the message _checkpoint_. The first decision is the one that
+would be made now, and the others are past decisions:
 
-*lock*, *unlock*, *freeze*, *continue*: an array _jobs_ of objects: _job_ as it was given, _ok_, and
-_text_: why not.
+|[ *at*
+:< time in seconds since 1970; null for the decision that would be made now
+|  *reason*, *stays*, *text*
+:  the reason as one word; whether the job stays; the outcome
+|  *from*, *to*
+:  node numbers
+|  *cost_here*, *cost_there*, *threshold*
+:  the saving on the current node; the cost on the other node; the value that the saving must exceed
+|  *load_here*, *load_there*
+:  loads in hundredths
+|  *move_ms*, *downtime_ms*
+:  expected duration of the move; the part of it in which the job would be frozen (null from an
+   older node)
+|  *age_needed_ms*
+:  the age that the job must reach before the move pays off
+|  *files_node*, *files_time*
+:  the node whose files the job uses most, or 0; the time that the job loses away from that node, as
+   a share of its CPU work
 
-*drain*, *bring* and the other commands for nodes: _node_ (null: this one), _text_, and where jobs have
-to move: _done_ and _left_ (how many), _waited_ (false: with *-W* they may still be on their way), and
-_stays_, an array of those that are not leaving (32 at most): _job_, _text_ (why), _held_ (false: it
-leaves as soon as a node can take it). *drain* adds, when it has waited, what would become of the node's
-own jobs if it were switched off: _ending_, an array of those that would end (32 at most; _job_, _held_,
-_text_), and _waiting_, how many detached ones would wait for it. *drain*, *expel* and *bring* print all that
-when they are interrupted, too.
+*lock*, *unlock*, *freeze* and *continue* print an array _jobs_ of objects with _job_ (as given on
+the command line), _ok_ and _text_ (the reason for a failure).
 
-*init*, *join*, *leave*: _changed_ (false: all was as it should be), an array _steps_ of objects (_step_,
-_changed_, _text_); the first two also _node_, _name_, _address_, _nodes_ (how many are linked) and
-_problems_, as *check* has them.
+*drain*, *bring* and the other node commands print _node_ (null for this node) and _text_. Commands
+that move jobs add:
 
-*invite*: _token_, _address_ (of this node), _seconds_ (for which it is valid).
+|[ *done*, *left*
+:< number of jobs that have moved; number that remain
+|  *waited*
+:  false with *-W*, in which case jobs may still be moving
+|  *stays*
+:  an array of up to 32 jobs that are not leaving, with _job_, _text_ (the reason) and _held_ (false
+   if the job leaves as soon as a node can take it)
 
-*check*: _ok_, _nodes_ (how many), and two arrays, _problems_ and _hints_, of objects: _check_ (nodes, ports,
-keys, clocks, users, names, cpus, criu, boot or settings), _text_, _remedy_.
+If *drain* has waited, it also reports what switching the node off would do to the node's own jobs.
+_ending_ is an array of up to 32 jobs that would end, with _job_, _held_ and _text_. _waiting_ is
+the number of detached jobs that would wait for the node. *drain*, *expel* and *bring* print all of
+this even when they are interrupted.
 
-*mfs*: _mounts_ (paths), _operations_, _hits_, and the arrays _servers_ and _clients_. Their objects have _node_,
-_connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and _written_bytes_. Servers also have _early_writes_,
-_unsent_bytes_ and _for_home_ (the home of the jobs that use this connection, or null); clients _delegated_directories_,
+*init*, *join* and *leave* print _changed_ (false if nothing needed to change) and an array _steps_
+of objects with _step_, _changed_ and _text_. *init* and *join* add _node_, _name_, _address_,
+_nodes_ (the number of linked nodes) and _problems_ (as for *check*).
+
+*invite* prints _token_, _address_ (of this node) and _seconds_ (how long the token is valid).
+
+*check* prints _ok_, _nodes_ (their number) and the arrays _problems_ and _hints_. Their objects
+have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot or settings), _text_ and
+_remedy_.
+
+*mfs* prints _mounts_ (paths), _operations_, _hits_ and the arrays _servers_ and _clients_. Their
+objects have _node_, _connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and
+_written_bytes_. Servers also have _early_writes_, _unsent_bytes_ and _for_home_ (the home of the
+jobs that use this connection, or null). Clients also have _delegated_directories_,
 _delegated_files_ and _recalls_.
 
-*config check*: _ok_, an array _problems_ of sentences, and what was found: _config_ (null if there is
-no such file), _map_, _key_, _nodes_ (how many), _node_ (0: found by its address), _port_.
+*config check* prints _ok_, an array _problems_ of messages, and the settings that it found:
+_config_ (null if the file does not exist), _map_, _key_, _nodes_ (their number), _node_ (0 if the
+node is identified by its address) and _port_.
 
 # ENVIRONMENT
 
 *MOSIX_CONTROL*
-	The daemon's socket, if it is not _/run/mosix/control.sock_.
+	The path of the daemon's socket. The default is _/run/mosix/control.sock_.
 
 # EXAMPLES
 

@@ -12,16 +12,20 @@ mosixd - the node daemon of MOSIX
 
 # DESCRIPTION
 
-*mosixd* runs on every node of a MOSIX cluster. It gossips with the other nodes about who is alive and how loaded, starts jobs for
-*mosix-run*(1) here or there, moves them while they run, answers *mosixctl*(1), and supervises the
-processes of the cluster's file system. It is started by the service manager:
+*mosixd* runs on every node of a MOSIX cluster. It exchanges liveness and load information with the
+other nodes by gossip, starts jobs for *mosix-run*(1) on this or another node, and moves them while
+they run. It also answers *mosixctl*(1) and supervises the processes of the cluster file system. The
+service manager starts it:
 
 	systemctl enable --now mosixd
 
-The nodes of the cluster and their addresses are in _/etc/mosix/mosix.map_, the same file on all of
-them (see *mosix.map*(5)), or nodes find each other by a seed (_seeds_ in *mosixd.conf*(5)). Nodes trust each other by a common key, _/etc/mosix/cluster.key_, which
-*mosixctl keygen* makes; it must be copied to every node by a safe way and readable by root alone.
-Whoever has it, has the cluster. All links are encrypted with keys derived from it (TLS 1.3).
+Nodes find each other through _/etc/mosix/mosix.map_, which lists all nodes and their addresses and
+is the same on every node (see *mosix.map*(5)), or through a seed (see _seeds_ in *mosixd.conf*(5)).
+
+Nodes authenticate each other with a shared key, _/etc/mosix/cluster.key_, which *mosixctl keygen*
+creates. Copy the key to every node over a secure channel and keep it readable only by root: anyone
+who has it controls the whole cluster. All links are encrypted with TLS 1.3, using keys derived from
+the cluster key.
 
 # OPTIONS
 
@@ -29,113 +33,141 @@ Whoever has it, has the cluster. All links are encrypted with keys derived from 
 	Read _FILE_ instead of _/etc/mosix/mosixd.conf_ (see *mosixd.conf*(5)).
 
 *-r*, *--reload*
-	Have the mosixd that runs read configuration, map and key again, and wait until it has. Exit status 1
-	if it refuses them, with the reason; then all of the old stays. *systemctl reload mosixd* does this.
+	Tell the running daemon to reload its configuration, map and key, and wait for the result.
+	If the daemon rejects them, it keeps all of its old settings, and this command prints the
+	reason and exits with status 1. *systemctl reload mosixd* runs this command.
 
 *-V*, *--version*
 	Print the version.
 
 *-?*, *--help*
-	Print a short help.
+	Print a short help text.
 
 # STOPPING AND RESTARTING
 
-Jobs, guests (jobs of other nodes that run here) and mounted file systems do not depend on the
-daemon: it may be stopped, restarted, upgraded or killed at any time. What is under way is written
-in _/run/mosix_; the next daemon takes it over, and jobs lose nothing. While no daemon runs on a
-node, no job can be started or moved there, and the end of a job is reported only later.
+The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, guests (jobs of other
+nodes that run here) and mounted file systems do not depend on it. The daemon records its work in
+progress in _/run/mosix_ and the next daemon takes over from there, so jobs lose nothing. While no
+daemon runs on a node, no job can start or move there, and the end of a job is reported only when
+the daemon returns.
 
-When a node is rebooted or loses power, its jobs with a terminal or a waiting *mosix-run* end. Detached
-jobs (*mosix-run -d*) that run on other nodes stand still as soon as they need its files, and go on when it is
-back, with their open files. So *mosixctl drain* before a reboot saves all detached jobs; it says which
-others would end. Their records are in _/var/lib/mosix/jobs_, also for a week after their end.
-What a job wrote in the last half minute before its home lost power may be missing from its files, although the job
-goes on; not what an *fsync*(2) had confirmed by then. So that the job does not take the rest for saved, its next
-*fsync*(2) of each file or directory that it had changed fails with EIO, if it has not moved in between.
+When a node reboots or loses power, its jobs end if they have a terminal or a waiting *mosix-run*.
+Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
+need the node's files, and continue with their files still open when it returns. Running *mosixctl
+drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end.
+The daemon keeps a record of each detached job in _/var/lib/mosix/jobs_ until a week after the job
+ends.
 
-To rid a node of its guests, move them away first; *systemctl stop mosixd* does not.
+If a home loses power, its files may lack the data that a job wrote in the last half minute, even
+though the job continues. Data that *fsync*(2) had confirmed is safe. To warn the job of the loss,
+its next *fsync*(2) on each file or directory that it had changed fails with EIO, unless the job has
+moved in the meantime.
+
+*systemctl stop mosixd* does not remove guests from a node. Move them away first.
 
 # ANOTHER KEY
 
-To change the key of the cluster, copy a new one to all nodes and run *systemctl reload mosixd* on each,
-within the _grace_ of *mosixd.conf*(5). A node that was reloaded has no links to nodes with the old key, and
-*mosixctl nodes* names them. Jobs go on meanwhile. After the _grace_ a node with the old key has no files of the
-others either.
+To change the cluster key, copy the new key to all nodes and run *systemctl reload mosixd* on each
+of them within the _grace_ period (see *mosixd.conf*(5)). A reloaded node has no links to nodes that
+still use the old key, and *mosixctl nodes* shows which nodes those are. Jobs keep running in the
+meantime. After the _grace_ period, a node with the old key also loses access to the files of the
+other nodes.
 
 # NODES THAT CANNOT BE REACHED
 
-A link that is silent for 5 seconds is dropped and dialled again until it is up. Jobs go on
-meanwhile on either side; their output and signals wait. A job is lost only when its home or the
-node where it runs is.
+The daemon drops a link that is silent for 5 seconds, and redials until the link is up again. In the
+meantime, jobs on both sides keep running, and their output and signals are queued. A job is lost
+only if its home or the node where it runs is lost.
 
-A node that does not answer is tried by others as well, then suspected, and dead to all within 10
-seconds unless it says otherwise; *mosixctl nodes* shows it. For how long jobs outlive that says
-_grace_ in *mosixd.conf*(5); detached jobs wait for a week. A node that comes back is alive again at once.
+When a node does not answer, other nodes probe it too. If that fails, it becomes suspect, and within
+10 seconds all nodes consider it dead unless it refutes the suspicion. *mosixctl nodes* shows these
+states. _grace_ in *mosixd.conf*(5) sets how long jobs outlive a dead node; detached jobs wait for a
+week. A node that comes back counts as alive at once.
 
-In a move the home node of the job decides, and writes the decision down before it tells anybody.
-Whoever loses it from sight before that goes back to where the job was; afterwards both sides wait
-frozen for its word, so that there are never two copies.
+The job's home decides the outcome of a move, and records the decision before it tells the other
+nodes. If the source or the destination loses contact with the home before it has reported that it
+is ready, the job stays on the source. If it loses contact later, its copy stays frozen until it
+learns the decision. Two copies therefore never run at the same time.
 
 # SIGNALS
 
 *SIGHUP*
-	As *--reload*, without an answer: if anything is wrong only the log says so. The node's own number
-	and the port cannot change this way.
+	Reload as with *--reload*, but report errors only in the log. A reload cannot change the
+	node's own number or the port.
 
 *SIGTERM*, *SIGINT*
-	End the daemon, and nothing else. The other nodes do not mind, if it is back within seconds.
+	Stop the daemon and nothing else. The other nodes are unaffected if it returns within a few
+	seconds.
 
 *SIGPWR*
-	Tell the other nodes that this one leaves, serve them no more files, and write what they have changed to
-	disk. The service does so by itself when the machine is shut down.
+	Tell the other nodes that this node is leaving, stop serving files to them, and flush their
+	changes to disk. The service sends this signal when the machine shuts down.
 
 # REQUIREMENTS
 
-Linux 6.7 with control groups v2 at _/sys/fs/cgroup_, and root. Without a usable *criu*(8), 4.2 or
-newer where the kernel is 6.16 or newer, jobs can be started on any node but not moved; *mosixctl
-nodes* shows which nodes that is true of, and why.
+*mosixd* must run as root on Linux 6.7 or newer, with control groups v2 mounted at _/sys/fs/cgroup_.
+Moving jobs needs a usable *criu*(8), which must be 4.2 or newer on Linux 6.16 and newer. Without
+it, jobs can start on any node but cannot move. *mosixctl nodes* shows which nodes are affected, and
+why.
 
-Nodes must reach each other on one TCP and UDP port, 7250 if not configured otherwise.
+Nodes must be able to reach each other on one port, over both TCP and UDP. The default port is 7250.
 
 # FILES
 
 _/etc/mosix/mosixd.conf_
-	Configuration; need not exist.
+	The configuration (optional).
 
 _/etc/mosix/mosix.map_
-	The nodes.
+	The list of nodes.
 
 _/etc/mosix/exports_
-	Limits which files other nodes may use; need not exist. See *mosix-exports*(5).
+	Limits which files other nodes may use (optional). See *mosix-exports*(5).
 
 _/etc/mosix/cluster.key_
-	The key of the cluster: 64 hexadecimal digits, mode 0600.
+	The cluster key: 64 hexadecimal digits, mode 0600.
 
 _/run/mosix/control.sock_
-	Where users' commands connect.
+	The socket to which user commands connect.
 
 _/run/mosix/jobs_, _/run/mosix/guests_
-	The journal: jobs whose home is here, and copies that are here.
+	The journal. It records the jobs whose home is this node, and the copies of jobs that are on
+	this node.
 
 _/run/mosix/reserved-memory_
-	An empty file. Its locks record the memory that moves to this node have reserved.
+	An empty file. Its locks record the memory that incoming moves have reserved.
 
 _/run/mosix/mfs_
-	The files of all nodes, below their numbers and names.
+	The files of all nodes, under their numbers and names.
 
-_/var/lib/mosix_
-	The next numbers of jobs and moves. If lost, write a number that was not yet used to
-	_job.seq_ and _move.seq_. _speed_ has the speed of a CPU, measured at the first start or set;
-	without the file it is measured again.
-	What *mosixctl* *drain*, *block*, *stay* and *balance off* have set is in _controls_, a word a line.
-	_node_ says which machine this is, and the number that it has without a map. _nodes_ has the nodes that
-	are or were in the map, so that those that have left it stay away. By _mfs-era_ other nodes see whether
-	this one has lost power. *Back up* _checkpoint.key_: without it, no checkpoint of this node's jobs can be restored.
+_/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
+	The next job number and the next move number. If one of these files is lost, write a number
+	that has not been used yet to it.
+
+_/var/lib/mosix/speed_
+	The speed of one CPU, as measured at the first start or set by the administrator. If the
+	file is missing, the daemon measures the speed again.
+
+_/var/lib/mosix/controls_
+	The settings made by *mosixctl drain*, *block*, *stay* and *balance off*, one word per line.
+
+_/var/lib/mosix/node_
+	The identity of this machine, and the node number that it uses without a map.
+
+_/var/lib/mosix/nodes_
+	The nodes that are or were in the map. The daemon uses this list to keep out nodes that were
+	removed from the map.
+
+_/var/lib/mosix/mfs-era_
+	Lets other nodes detect that this node has lost power.
+
+_/var/lib/mosix/checkpoint.key_
+	The key for checkpoints. *Back up this file*: without it, no checkpoint of this node's jobs
+	can be restored.
 
 # DIAGNOSTICS
 
-The daemon logs to the journal (*journalctl -u mosixd*). Every move has a number, such as 3:17, by
-which all nodes that take part name it.
+The daemon logs to the systemd journal (*journalctl -u mosixd*). Each move has a number, such as
+3:17, which all participating nodes use in their logs.
 
 # SEE ALSO
 

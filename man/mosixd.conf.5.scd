@@ -10,146 +10,159 @@ _/etc/mosix/mosixd.conf_
 
 # DESCRIPTION
 
-The file has sections in brackets and lines of the form _key_ = _value_. What follows a *#* or *;*
-at the start of a line or behind a blank is a comment; a value in quotes may have them. The letter case
-of sections, keys and words such as *yes* does not matter. Unknown sections and keys are errors, so that a
-typing mistake does not pass for a setting. Everything has a default; the file need not exist. It may have
-up to 1 MiB.
+The file consists of section names in brackets and lines of the form _key_ = _value_. A *#* or *;*
+starts a comment at the beginning of a line or after a blank, except inside a quoted value. Section
+names, keys and words such as *yes* are case-insensitive. For every yes/no setting, *true*, *on* and
+*1* also mean *yes*, and *false*, *off* and *0* also mean *no*. Unknown sections and keys are
+errors, so that typing mistakes do not go unnoticed. Every setting has a default, and the file is
+optional. The maximum file size is 1 MiB.
 
-After a change: *systemctl reload mosixd*. It fails if the file has an error: the old settings stay, and
-*systemctl status mosixd* names the line. *mosixctl config check* tells before that.
+After changing the file, run *systemctl reload mosixd*. If the file contains an error, the reload
+fails, the old settings stay in effect, and *systemctl status mosixd* shows the line. Use *mosixctl
+config check* to find errors beforehand.
 
 # [NODE]
 
 *number* = _N_
-	The number of this node in the map. The default, 0, means the node with one of this machine's
-	addresses. Takes effect only on a restart of a node without jobs.
+	The number of this node in the map. The default, 0, selects the node that has one of this
+	machine's addresses. A change takes effect only when the daemon restarts while the node has
+	no jobs.
 
 *port* = _PORT_
-	The TCP and UDP port on which the nodes reach each other, the same on all of them. Default 7250. Takes
-	effect on a restart of the daemon.
+	The TCP and UDP port on which the nodes reach each other. It must be the same on all nodes.
+	A change takes effect when the daemon restarts. Default: 7250.
 
 *map* = _FILE_
-	Default _/etc/mosix/mosix.map_; see *mosix.map*(5).
+	The list of nodes; see *mosix.map*(5). Default: _/etc/mosix/mosix.map_.
 
 *key* = _FILE_
-	Default _/etc/mosix/cluster.key_. Must be readable by root alone.
+	The cluster key. The file must be readable only by root. Default: _/etc/mosix/cluster.key_.
 
 # [CLUSTER]
 
 *seeds* = _ADDRESS_[:_PORT_], ...
-	Nodes that can be asked who is in the cluster: up to 16 IPv4 addresses, or names that _/etc/hosts_
-	has. With seeds there need
-	not be a map: a node that the map does not name joins with the number that it had before (kept
-	in _/var/lib/mosix/node_), or *number* above, or one that the seeds find free; all others learn
-	its number, address and name. The first node of such a cluster names itself. Default: none.
+	The nodes that this node asks for the members of the cluster: up to 16 IPv4 addresses or
+	names from _/etc/hosts_. With seeds, the map is optional. A node that is not in the map
+	joins with its previous number (stored in _/var/lib/mosix/node_), with *number* from above,
+	or with a free number that the seeds find. All other nodes then learn its number, address
+	and name. The first node of such a cluster lists itself as a seed. Default: none.
 
 *mesh* = _N_
-	Up to so many nodes all keep links to all. In a larger cluster a link is made when it is
-	needed, and dropped after a minute without use. Default 16.
+	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger
+	cluster, nodes open links on demand and close them after a minute without use. Default: 16.
 
 *same_trees* = _DIRECTORY_ ...
-	Directories that hold the same files on all nodes, up to 8 with spaces between them; _/usr_ where
-	all nodes have the same packages. Jobs of this node read them where they run instead of from here,
-	which saves many programs most of their requests. Nothing checks that they are the same: a
-	job sees, and may change, those of the node that it is on. For jobs each is a file system of
-	its own, as if it were mounted there. A directory that is not there, or has a symbolic link on the
-	way to it, does not count. Default: none.
+	Up to 8 directories, separated by spaces, that hold the same files on all nodes. A typical
+	value is _/usr_, if all nodes have the same packages. Jobs whose home is this node read
+	these directories on the node where they run, which saves many programs most of their
+	network requests. MOSIX does not check that the contents are the same: a job sees, and may
+	change, the files of the node that it is on. To a job, each of these directories looks like
+	a separate mounted file system. A directory is ignored if it does not exist or if its path
+	contains a symbolic link. Default: none.
 
 *grace* = _SECONDS_
-	For how long jobs outlive a node that is lost. After it, jobs of a lost home are frozen where
-	they are; after twice as long they are killed, and 10 s later the home of a job gives it up if
-	the node is lost where it runs. Whoever comes back before goes on. Default 120. It must be the
-	same on all nodes.
+	How long jobs outlive a lost node. If a job's home is lost, the job is frozen after this
+	time and killed after twice this time. If the node where a job runs is lost, the home gives
+	the job up after twice this time plus 10 seconds. If the node returns before then, the job
+	continues. The value must be the same on all nodes. Default: 120.
 
 # [GUESTS]
 
 *max* = _N_
-	How many jobs of other nodes may be on this node at a time; 0 = none. Default 100. If there are
-	more when the number is lowered, those above it leave, to other nodes or home.
+	The maximum number of jobs of other nodes that may be on this node at a time; 0 allows none.
+	If you lower the limit, the excess guests move to other nodes or go home. Default: 100.
 
 *classes* = _N_ ...
-	Which classes of jobs (*mosix-run*(1) *--class*) of other nodes may come by themselves: numbers
-	from 0 to 7 with spaces between them, where 0 stands for jobs without a class. Default: all.
+	The classes of guests (see *--class* in *mosix-run*(1)) that may come to this node
+	automatically. The value is a list of numbers from 0 to 7, separated by spaces; 0 means jobs
+	without a class. Default: all.
 
-*owner_first* = *yes* | *no* (or *true*, *on*, *1* and *false*, *off*, *0*, as everywhere)
-	With *yes*, jobs of other nodes leave one after another when what this node's own users run has to
-	wait for a CPU, and none come while that takes half of the CPUs. Default *no*: all are equal.
+*owner_first* = *yes* | *no*
+	With *yes*, guests leave one at a time when the programs of this node's own users have to
+	wait for a CPU, and no guests arrive while those programs use half of the CPUs. With *no*,
+	guests and local programs are treated equally. Default: *no*.
 
 # [USERS]
 
-Limits for the jobs of each user on this node, wherever their home is; all jobs of a user count together.
-Root has none. They hold for jobs that start or arrive here while there is any limit; new numbers count at
-once after a reload. They need the controllers *memory*, *pids* and *cpu* of control groups v2.
+These settings limit the combined resource use of each user's jobs on this node, whatever their
+home. Root is exempt. The limits cover the jobs that start or arrive here while at least one limit
+is set, and changed values apply to those jobs immediately after a reload. The limits need the
+*memory*, *pids* and *cpu* controllers of control groups v2.
 
 *memory* = _MIB_
-	How much memory. What exceeds it is killed by the kernel (OOM), as in any control group. Default 0: no
-	limit.
+	The memory limit. When the jobs exceed it, the kernel's OOM killer ends processes, as in any
+	control group. Default: 0 (no limit).
 
 *processes* = _N_
-	How many processes and threads; more cannot be forked. Default 0: no limit.
+	The maximum number of processes and threads. Attempts to create more fail. Default: 0 (no
+	limit).
 
 *cpus* = _PERCENT_
-	How much CPU time, in percent of one CPU: 250 is two and a half. Default 0: no limit.
+	The CPU time limit, in percent of one CPU: 250 means two and a half CPUs. Default: 0 (no
+	limit).
 
 # [BALANCE]
 
 *enabled* = *yes* | *no*
-	Whether jobs are placed and moved by their cost. Default *yes*. With *no*, jobs start at home
-	unless their user says otherwise, and none leaves for the sake of load; when memory runs out
-	or the node is drained they leave all the same. *mosixctl balance off* does the same without a
-	change of the file.
+	Whether the daemon places and moves jobs according to their cost. With *no*, jobs start at
+	home unless the user requests otherwise, and no job leaves because of load. Jobs still leave
+	when memory runs out or the node is drained. *mosixctl balance off* has the same effect
+	without a change to this file. Default: *yes*.
 
 *home_threshold* = _LOAD_
-	New jobs stay at home as long as the load of this node is below this, in units of which 100 are
-	one full process on one CPU of standard speed. Default 50.
+	New jobs stay at home while the load of this node is below this value. A load of 100 is one
+	busy process on one CPU of standard speed. Default: 50.
 
 *residency* = _SECONDS_
-	How long a job stays at least where it came, unless memory runs out or it must leave.
-	Default 1.
+	The minimum time that a job stays on a node after it arrives, unless memory runs out or the
+	job must leave. Default: 1.
 
 *hysteresis* = _PERCENT_
-	By how much what a move gains must exceed what it costs. Default 30.
+	The margin by which the gain of a move must exceed its cost. Default: 30.
 
 *memory_reserve* = _MIB_
-	How much memory is to stay free on this node: below that, jobs leave. 0 stands for 5 %, at
-	least 64 MiB. That is the default.
+	The amount of memory to keep free on this node. Jobs leave when less is free. The default,
+	0, means 5 % of the memory, but at least 64 MiB.
 
 # [MOVES]
 
 *live* = *yes* | *no*
-	Whether the memory of a job is copied to the other node while the job still runs, so that it stands still
-	only for what it has changed last. With *no* it stands still for all of its memory. Counts for jobs whose
-	home is this node; *mosixctl migrate --mode* decides for one move. Default *yes*.
+	With *yes*, a move copies the job's memory while the job still runs, and freezes the job
+	only to send its latest changes. With *no*, the job is frozen while all of its memory is
+	sent. The setting applies to jobs whose home is this node, and *mosixctl migrate --mode*
+	overrides it for one move. Default: *yes*.
 
 *bandwidth* = _MBITS_
-	Limit the copy to this many Mbit/s, for each job that leaves this node. The limit counts compressed bytes,
-	and does not apply while the job stands still. 0 means no limit. Default 0.
+	Limit the live copy to this many Mbit/s for each job that leaves this node. The limit counts
+	compressed bytes, and does not apply while the job is frozen. Default: 0 (no limit).
 
 *downtime* = _MILLISECONDS_
-	The copy ends when the job has written so little meanwhile that the rest is sent in this time, or when the
-	rest does not shrink any more. Then the job stands still until the rest is sent, and until its processes are
-	saved and restored. Default 30.
+	The live copy ends when the remaining changed memory can be sent in this time, or when it
+	stops shrinking. The job is then frozen until that memory has been sent and its processes
+	have been saved and restored. Default: 30.
 
 # [FILES]
 
 *guard_opens* = *yes* | *no*
-	Two programs damage a file if they map it on different nodes without locks. Linux 6.14 can refuse such a mapping
-	to this node's programs on ext4, xfs and btrfs. With *yes*, other kernels and file systems refuse to open the file for
-	reading and writing (EPERM) while another node has it mapped. That also hits programs that would not map it.
-	Counts for files that other nodes open from then on; see *mosix-consistency*(7). Default *no*.
+	Two programs corrupt a file if they map it on different nodes without locks. On ext4, xfs
+	and btrfs, Linux 6.14 can refuse such a mapping to this node's programs. This setting
+	protects other kernels and file systems: with *yes*, opening a file for reading and writing
+	fails with EPERM while another node has it mapped. This also affects programs that would not
+	map the file. The setting applies to files that other nodes open after it takes effect; see
+	*mosix-consistency*(7). Default: *no*.
 
 # [METRICS]
 
 *listen* = _ADDRESS_:_PORT_ | *off*
-	Serve the numbers of *mosixctl metrics* by HTTP at _/metrics_, for Prometheus, on that IPv4
-	address and port, like _127.0.0.1:9251_. Everybody who reaches it can read them. Default *off*.
-	An example for Prometheus and a dashboard for Grafana are in doc/metrics of the sources.
+	Serve the output of *mosixctl metrics* to Prometheus over HTTP, at _/metrics_ on this IPv4
+	address and port, for example _127.0.0.1:9251_. Anyone who can reach the port can read the
+	metrics. The directory doc/metrics in the source tree has an example Prometheus
+	configuration and a Grafana dashboard. Default: *off*.
 
 # [LOG]
 
 *level* = *error* | *warning* | *info* | *debug*
-	What is logged. Default *info*.
+	The least severe level that is logged. Default: *info*.
 
 # EXAMPLE
 

@@ -10,37 +10,38 @@ mount.mfs - mount the cluster file system
 
 # DESCRIPTION
 
-Shows the files of all nodes, which *mosix-mfs*(8) keeps mounted on _/run/mosix/mfs_ as long as
-the node takes part in the cluster, in _DIRECTORY_, usually _/mfs_. Fails if *mosixd*(8) does
-not run. With this line in *fstab*(5), which *mosixctl init* adds, it is there after each boot:
+*mount.mfs* makes the files of all nodes available in _DIRECTORY_, usually _/mfs_. They come from
+_/run/mosix/mfs_, which *mosix-mfs*(8) keeps mounted while the node is part of the cluster. The
+command fails if *mosixd*(8) is not running. *mosixctl init* adds this line to *fstab*(5), which
+mounts the file system at each boot:
 
 ```
 mosix /mfs mfs _netdev,nofail,x-systemd.after=mosixd.service,x-systemd.wants=mosixd.service 0 0
 ```
 
-Programs that search whole file systems should not enter it: in _/etc/updatedb.conf_ add
-fuse.mfs to PRUNEFS.
+Programs that search whole file systems should skip this one. For example, add fuse.mfs to PRUNEFS
+in _/etc/updatedb.conf_.
 
-When *mosix-mfs* has had to mount the file system anew, it calls *mount.mfs --again*, which does the same
-wherever it was mounted with this command. Programs get errors for files that they had open there.
+If *mosix-mfs* has to mount the file system afresh, it runs *mount.mfs --again*, which renews every
+mount made with this command. Programs get errors for the files that they had open there.
 
 # OPTIONS
 
 *ro*
-	Nothing can be changed through this mount.
+	Mount the file system read-only.
 
 *noexec*
-	No program can be executed through this mount.
+	Do not allow programs to be executed from this mount.
 
 *remount*
-	Changes the options of a mount.
+	Change the options of an existing mount.
 
 *nosuid* and *nodev* are always in effect. *rw*, *defaults*, *auto*, *noauto*, *user*, *users*,
-*nofail*, *\_netdev*, *comment=*… and *x-*… are accepted and change nothing.
+*nofail*, *\_netdev*, *comment=*… and *x-*… are accepted and ignored.
 
 # EXIT STATUS
 
-0 if it is mounted, 1 if it was called wrongly, 32 if it cannot be mounted.
+The exit status is 0 on success, 1 if the command line is invalid, and 32 if the mount fails.
 
 # SEE ALSO
 
