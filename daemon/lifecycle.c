@@ -130,21 +130,21 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = tables_new(d, e);
 	if (r == 0)
-		r = controls_new(d, e);
+		r = admin_new(d, e);
 	if (r == 0)
 		r = recover_state(d, e);
 	if (r == 0)
-		r = balance_daemon_new(d, e);
+		r = balancer_new(d, e);
 	if (r == 0)
 		r = mfs_new(d, e);
 	if (r == 0)
-		r = spare_new(d, e);
+		r = guest_pool_new(d, e);
 	if (r == 0)
 		r = listener_new(d, e);
 	if (r == 0)
 		r = gossip_io_new(d, e);
 	if (r == 0)
-		r = control_new(d, e);
+		r = control_socket_new(d, e);
 	if (r == 0)
 		r = reload_new(d, e);
 	if (r == 0)
@@ -158,16 +158,16 @@ void mosixd_free(struct mosixd *d)
 	listener_free(d);
 	reload_free(d);
 	gossip_io_free(d);
-	control_free(d);
+	control_socket_free(d);
 	mfs_free(d);
 	moves_free(d);
 	jobs_free(d);
 	guests_free(d);
-	spare_free(d);
+	guest_pool_free(d);
 	nodes_free(d);
 	pending_requests_free(d);
-	controls_free(d);
-	balance_daemon_free(d);
+	admin_free(d);
+	balancer_free(d);
 	loopback_free(d);
 	sample_free(d);
 	metrics_free(d);
@@ -215,7 +215,7 @@ static int reload_config(struct mosixd *d, struct err *e)
 		return err_sys(e, r, "Cannot apply the whole map");
 	mfs_reload(d);
 	metrics_listen(d);
-	balance_reload(d);
+	balancer_reload(d);
 	user_groups_reload(d);
 	return 0;
 }

@@ -106,8 +106,8 @@ static int write_base(struct checkpoint_file *f, const struct checkpoint_file *b
 }
 
 int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
-			   const Mosix__CheckpointOrder *order, const struct checkpoint_file *base,
-			   struct err *e)
+			   const Mosix__CheckpointRequest *order,
+			   const struct checkpoint_file *base, struct err *e)
 {
 	int r;
 

@@ -58,8 +58,8 @@ struct checkpoint_file {
 
 /* Creates the file and writes its head and BASE. @base may be NULL. */
 int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
-			   const Mosix__CheckpointOrder *order, const struct checkpoint_file *base,
-			   struct err *e);
+			   const Mosix__CheckpointRequest *order,
+			   const struct checkpoint_file *base, struct err *e);
 int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, const void *body,
 			  size_t len, struct err *e);
 /* Writes END and flushes the file to disk. */

@@ -48,7 +48,7 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 
 static int report_result(struct store *s, int result)
 {
-	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.has_bytes = true;
 	m.bytes = s->bytes;
@@ -66,7 +66,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
-	s.order = msg_read_file(&mosix__checkpoint_order__descriptor, STORE_ORDER_FD);
+	s.order = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_ORDER_FD);
 	r = run_order(&s, argv[1], argv[2]);
 	if (r < 0)
 		xfer_write_end(s.worker, &s.err, SEND_ERROR_MS);

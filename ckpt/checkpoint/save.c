@@ -178,7 +178,7 @@ static int save_frame(struct saver *s)
 static int create_file(struct saver *s)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file base = CHECKPOINT_FILE_NULL;
-	const Mosix__CheckpointOrder *order = s->store->order;
+	const Mosix__CheckpointRequest *order = s->store->order;
 	bool has_base;
 
 	if (key_derive(order->key.data, "page sums", s->sums_key) < 0)
@@ -207,7 +207,7 @@ static int write_file(struct saver *s)
 
 int store_save(struct store *store)
 {
-	const Mosix__CheckpointOrder *order = store->order;
+	const Mosix__CheckpointRequest *order = store->order;
 	struct saver *s = &saver;
 	int r;
 

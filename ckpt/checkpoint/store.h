@@ -19,12 +19,12 @@
 #define STORE_PROGRAM "mosix-store"
 
 enum {
-	STORE_ORDER_FD = 0,  /* a file: holds a CheckpointOrder, gets a GuestSaved */
+	STORE_ORDER_FD = 0,  /* a file: holds a CheckpointRequest, gets a CheckpointResult */
 	STORE_STREAM_FD = 1, /* a socket to the worker */
 };
 
 struct store {
-	const Mosix__CheckpointOrder *order;
+	const Mosix__CheckpointRequest *order;
 	int tree;
 	struct stream *worker;
 	uint64_t bytes; /* size of the file that store_save() has written */

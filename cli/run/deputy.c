@@ -95,8 +95,8 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 }
 
 /*
- * Waits for JobStarted. Signals still have their default actions: if one kills the deputy, the job
- * ends too.
+ * Waits for JobStartResult. Signals still have their default actions: if one kills the deputy, the
+ * job ends too.
  */
 static int wait_started(struct deputy *d, struct err *e)
 {

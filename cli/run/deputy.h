@@ -33,7 +33,7 @@ struct deputy {
 	bool started;
 	bool unsure;          /* the start was requested, but its outcome is unknown */
 	uint32_t start_error; /* exit status if the job could not be started, else 0 */
-	char *text;           /* error text of JobStarted, or of JobEnded for a lost job */
+	char *text;           /* error text of JobStartResult, or of JobEnded for a lost job */
 	uint32_t node;
 	void *names; /* the reply to OP_NODES, with --verbose or --on */
 

@@ -77,7 +77,7 @@ static void take_text(struct deputy *d, char **text)
 	d->text = steal_ptr(*text);
 }
 
-static void on_started(struct deputy *d, Mosix__JobStarted *m)
+static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 {
 	if (d->started)
 		return;
@@ -153,8 +153,8 @@ static int receive_link_frame(struct deputy *d, const struct chan_frame *f)
 static const ProtobufCMessageDescriptor *message_descriptor(uint16_t type)
 {
 	switch (type) {
-	case MOSIX__MSG_TYPE__MSG_JOB_STARTED:
-		return &mosix__job_started__descriptor;
+	case MOSIX__MSG_TYPE__MSG_JOB_START_RESULT:
+		return &mosix__job_start_result__descriptor;
 	case MOSIX__MSG_TYPE__MSG_JOB_ENDED:
 		return &mosix__job_ended__descriptor;
 	case MOSIX__MSG_TYPE__MSG_JOB_MOVED:
@@ -183,7 +183,7 @@ void deputy_path_message(struct deputy *d, const struct chan_frame *f)
 	m = msg_unpack(desc, f->body, f->len);
 	if (!m)
 		return;
-	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_STARTED)
+	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START_RESULT)
 		on_started(d, m);
 	else if (f->type == MOSIX__MSG_TYPE__MSG_JOB_ENDED)
 		on_ended(d, m);

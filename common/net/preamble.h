@@ -15,7 +15,7 @@
 
 enum preamble_kind {
 	PREAMBLE_PEER = 1, /* daemon to daemon, token all zero */
-	PREAMBLE_BULK = 2, /* images of a move; token from MovePrepared */
+	PREAMBLE_BULK = 2, /* images of a move; token from MovePrepareResult */
 	PREAMBLE_MFS = 3,  /* mfs client to mfs server, token all zero */
 	PREAMBLE_JOIN = 4, /* a joining machine; the id of its token (common/net/join_token.h) */
 };

@@ -33,7 +33,7 @@
  */
 #define QUEUE_MAX (8u << 20)
 
-struct control {
+struct control_socket {
 	struct local_socket *socket;
 	uint64_t serial;
 };
@@ -190,7 +190,7 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 	d->clients.count++;
 }
 
-int control_new(struct mosixd *d, struct err *e)
+int control_socket_new(struct mosixd *d, struct err *e)
 {
 	d->control = calloc(1, sizeof(*d->control));
 	if (!d->control)
@@ -199,9 +199,9 @@ int control_new(struct mosixd *d, struct err *e)
 				control_socket_on_accept, e);
 }
 
-void control_free(struct mosixd *d)
+void control_socket_free(struct mosixd *d)
 {
-	struct control *ct = d->control;
+	struct control_socket *ct = d->control;
 
 	if (!ct)
 		return;

@@ -10,7 +10,7 @@
 
 struct mosixd;
 
-int control_new(struct mosixd *d, struct err *e);
-void control_free(struct mosixd *d);
+int control_socket_new(struct mosixd *d, struct err *e);
+void control_socket_free(struct mosixd *d);
 
 #endif

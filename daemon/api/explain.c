@@ -21,7 +21,7 @@
 	"memory."
 
 /* Lists the decision that would be made now, then the recorded ones, newest first. */
-static size_t add_decisions(const struct job *j, const Mosix__GuestChecked *m,
+static size_t add_decisions(const struct job *j, const Mosix__GuestCheckResult *m,
 			    Mosix__Decision *list[DECISIONS_KEPT + 1])
 {
 	struct decision_note *n;
@@ -47,9 +47,9 @@ static bool is_stranded(const struct job *j, struct err *e)
 	bool stranded = false;
 
 	for (const struct node *n = nodes_first(j->d); at && n; n = n->hh.next) {
-		if (n == at || !node_up(n) || !job_spec_allows(j->spec, n->number))
+		if (n == at || !node_is_reachable(n) || !job_spec_allows(j->spec, n->number))
 			continue;
-		if (exchange_check(at, n, &j->cpu, e) != -ENOTSUP)
+		if (compatibility_check(at, n, &j->cpu, e) != -ENOTSUP)
 			return false;
 		stranded = true;
 	}
@@ -57,7 +57,7 @@ static bool is_stranded(const struct job *j, struct err *e)
 }
 
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
-		    const Mosix__GuestChecked *m)
+		    const Mosix__GuestCheckResult *m)
 {
 	_cleanup_free_ char **reasons = calloc(m->n_reasons + 4, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];

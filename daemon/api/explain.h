@@ -14,6 +14,6 @@ struct requester;
  * decisions. @j is NULL if the job has ended meanwhile.
  */
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
-		    const Mosix__GuestChecked *m);
+		    const Mosix__GuestCheckResult *m);
 
 #endif

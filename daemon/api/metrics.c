@@ -78,7 +78,7 @@ static void write_load(struct mosixd *d, struct metrics_write *w)
 {
 	Mosix__Load l = MOSIX__LOAD__INIT;
 
-	load_fill(d, 0, &l);
+	advertised_load_fill(d, 0, &l);
 	write_gauge(w, "mosix_load", NULL, l.load / 100.0,
 		    "Load of the node; 1 means one busy process per standard CPU.");
 	write_gauge(w, "mosix_cpus", NULL, l.cpus / 1000.0, "CPUs that the node may use.");
@@ -214,7 +214,7 @@ static void write_gossip(struct mosixd *d, struct metrics_write *w)
 	metrics_sample(w, (double)m->gossip_refused, "_total");
 }
 
-static void write_served(const Mosix__MfsServed *m, struct metrics_write *w)
+static void write_served(const Mosix__MfsServerStats *m, struct metrics_write *w)
 {
 	/* mosix-mfsd reports once a second; there is no data until its first report. */
 	if (!m || !m->n_rows)

@@ -83,7 +83,7 @@ static int request_line_status(const char *line, size_t len)
 	return is_metrics_path(path + 1, (size_t)(version - path - 1)) ? 200 : 404;
 }
 
-int metrics_http_judge(const char *request, size_t len)
+int metrics_http_status(const char *request, size_t len)
 {
 	const char *end = memmem(request, len, "\r\n\r\n", 4);
 
@@ -196,7 +196,7 @@ static int read_request(struct http_client *c)
 	if (n == 0)
 		return -EPIPE;
 	c->got += (size_t)n;
-	status = metrics_http_judge(c->request, c->got);
+	status = metrics_http_status(c->request, c->got);
 	if (!status)
 		return 0;
 	if (make_answer(c, status) < 0)

@@ -26,6 +26,6 @@ struct metrics_http *metrics_http_free(struct metrics_http *h); /* accepts and r
 const struct sockaddr_in *metrics_http_address(const struct metrics_http *h);
 
 /* Returns the HTTP status for the bytes received so far, or 0 if the request is incomplete. */
-int metrics_http_judge(const char *request, size_t len);
+int metrics_http_status(const char *request, size_t len);
 
 #endif

@@ -28,7 +28,7 @@ void report_status(struct mosixd *d, const struct requester *who)
 
 	for (n = nodes_first(d); n; n = n->hh.next) {
 		all += node_is_listed(n);
-		up += node_up(n);
+		up += node_is_reachable(n);
 	}
 	snprintf(text, sizeof(text), "%s is node %u; %u of %u nodes are up; %u jobs, %u guests%s%s",
 		 node_title(d, d->config.self), d->config.self, up, all, jobs_count(d),
@@ -52,7 +52,7 @@ enum report_state report_state(const struct node *n)
 	 * The two enums have the same values. A link proves that a node is alive even if gossip
 	 * datagrams do not get through.
 	 */
-	return s == GOSSIP_UNKNOWN && node_up(n) ? REPORT_ALIVE : (enum report_state)s;
+	return s == GOSSIP_UNKNOWN && node_is_reachable(n) ? REPORT_ALIVE : (enum report_state)s;
 }
 
 const char *report_state_name(enum report_state s)
@@ -92,7 +92,7 @@ static void fill_node(struct node_row *w, struct node *n)
 	w->row.name = n->name;
 	w->row.address = w->address;
 	inet_ntop(AF_INET, &n->addr, w->address, sizeof(w->address));
-	w->row.up = node_up(n);
+	w->row.up = node_is_reachable(n);
 	w->row.self = n->self;
 	if (info) {
 		/*
@@ -180,7 +180,7 @@ static const char *job_state_name(const struct job *j)
 		return "killed";
 	if (j->moving)
 		return "moving";
-	if (j->recall || !node_up(nodes_find(j->d, j->copy.node)))
+	if (j->search || !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return "unreachable";
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
 		return "starting";
@@ -240,7 +240,7 @@ static const char *guest_state_name(const struct guest *g)
 	case MOSIX__GUEST_STATE__GUEST_STARTING:
 		return "starting";
 	case MOSIX__GUEST_STATE__GUEST_RUNNING:
-		return g->word.frozen ? "frozen" : g->stopped ? "stopped" : "running";
+		return g->settings.frozen ? "frozen" : g->stopped ? "stopped" : "running";
 	case MOSIX__GUEST_STATE__GUEST_DUMPING:
 	case MOSIX__GUEST_STATE__GUEST_DUMPED:
 	case MOSIX__GUEST_STATE__GUEST_RESTORING:
@@ -257,12 +257,12 @@ static void add_guest_usage(Mosix__JobRow *row, struct guest *g)
 {
 	struct job_facts f;
 
-	sample_job(g, &f);
+	guest_usage_facts(g, &f);
 	row->has_demand = row->has_used = row->has_memory_total = true;
 	row->demand = f.demand;
 	row->used = f.used;
 	row->has_net_bytes = row->has_net_rate = true;
-	row->net_bytes = sample_job_net_bytes(g);
+	row->net_bytes = guest_usage_net_bytes(g);
 	row->net_rate = (uint64_t)f.net_rate << 10;
 	row->memory_total = (uint64_t)sample_facts(g->d)->mem_total << 20;
 }
@@ -282,8 +282,8 @@ static void add_guest(struct job_rows *rs, struct guest *g)
 	row->command = g->command;
 	row->started = g->started;
 	row->has_frozen = true;
-	row->frozen = g->word.frozen;
-	row->lock = g->word.lock;
+	row->frozen = g->settings.frozen;
+	row->lock = g->settings.lock;
 	add_guest_usage(row, g);
 }
 

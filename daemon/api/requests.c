@@ -128,7 +128,7 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 
 static void do_explain(struct job *j, const struct requester *who)
 {
-	Mosix__GuestCheck m = MOSIX__GUEST_CHECK__INIT;
+	Mosix__GuestCheckRequest m = MOSIX__GUEST_CHECK_REQUEST__INIT;
 	struct pending_request *p = pending_request_new(j->d, who, j->copy.node, CHECK_SECONDS);
 
 	if (!p)
@@ -137,18 +137,18 @@ static void do_explain(struct job *j, const struct requester *who)
 	m.req = pending_request_number(p);
 	m.job = j->id;
 	m.gen = j->copy.gen;
-	pending_request_send(p, MOSIX__MSG_TYPE__MSG_GUEST_CHECK, &m.base);
+	pending_request_send(p, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &m.base);
 }
 
-int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestChecked *m)
+int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestCheckResult *m)
 {
 	struct pending_request *p =
-		pending_request_find(d, from, m->req, MOSIX__MSG_TYPE__MSG_GUEST_CHECK);
+		pending_request_find(d, from, m->req, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST);
 	struct job *j = jobs_find(d, m->job);
 
 	if (!p)
 		return 0;
-	explain_answer(d, j, pending_request_asker(p), m);
+	explain_answer(d, j, pending_request_requester(p), m);
 	pending_request_free(p);
 	return 0;
 }
@@ -388,7 +388,7 @@ int requests_on_reply(struct mosixd *d, uint32_t from, Mosix__Reply *m)
 
 	if (!p)
 		return 0;
-	request_answer(d, pending_request_asker(p), m);
+	request_answer(d, pending_request_requester(p), m);
 	if (!m->more)
 		pending_request_free(p);
 	return 0;

@@ -25,22 +25,22 @@
 
 #include "daemon/guests/usage.h"
 
-int controls_new(struct mosixd *d, struct err *e)
+int admin_new(struct mosixd *d, struct err *e)
 {
-	d->controls = calloc(1, sizeof(*d->controls));
-	if (!d->controls)
+	d->evacuations = calloc(1, sizeof(*d->evacuations));
+	if (!d->evacuations)
 		return err_sys(e, -ENOMEM, "Cannot set up the administrator's commands");
 	admin_state_load(&d->admin);
 	return 0;
 }
 
-void controls_free(struct mosixd *d)
+void admin_free(struct mosixd *d)
 {
-	if (!d->controls)
+	if (!d->evacuations)
 		return;
 	evacuation_free_all(d);
-	free(d->controls);
-	d->controls = NULL;
+	free(d->evacuations);
+	d->evacuations = NULL;
 }
 
 /* ------------------------------------------------------------------ the state in force */
@@ -80,7 +80,7 @@ static bool is_owner_busy(struct mosixd *d)
 
 		if (jobid_home(g->key.job) == d->config.self)
 			continue;
-		sample_job(g, &j);
+		guest_usage_facts(g, &j);
 		guests += j.demand;
 	}
 	return load_is_owner_busy(self->flags & NODE_OWNER_BUSY, self, guests);

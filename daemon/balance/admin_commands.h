@@ -14,8 +14,8 @@
 struct mosixd;
 struct requester;
 
-int controls_new(struct mosixd *d, struct err *e);
-void controls_free(struct mosixd *d);
+int admin_new(struct mosixd *d, struct err *e);
+void admin_free(struct mosixd *d);
 
 /* Returns true if admin_request() handles @op: a command for a node, or bring. */
 bool admin_is_request(Mosix__RequestOp op);

@@ -11,7 +11,7 @@ struct evacuation;
 struct job;
 struct node;
 
-struct controls {
+struct evacuations {
 	struct evacuation *waiting; /* drain, expel and bring requests in progress */
 	struct ev_timer timer;      /* runs while the list is not empty */
 };

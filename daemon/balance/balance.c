@@ -22,7 +22,7 @@
 #include <sys/random.h>
 
 #define TICK_SECONDS 1.0
-/* Timeout for MoveAsked, in case home does not reply although its link is up. */
+/* Timeout for MoveResult, in case home does not reply although its link is up. */
 #define ASK_TIMEOUT_USEC (180 * 1000000LL)
 /* The pause after a copy has failed to move. It doubles with each failure. */
 #define STUCK_USEC (5 * 1000000LL)
@@ -52,7 +52,7 @@ static void mark_stuck(struct guest *g, int64_t took_usec, const char *why)
 /* Returns true if the job's list of allowed nodes names no other known node. */
 static bool is_bound_to_this_node(const struct guest *g)
 {
-	const struct guest_word *w = &g->word;
+	const struct guest_settings *w = &g->settings;
 
 	for (uint32_t i = 0; i < w->allowed_count; i++)
 		if (w->allowed[i] != g->d->config.self && nodes_find(g->d, w->allowed[i]))
@@ -62,7 +62,7 @@ static bool is_bound_to_this_node(const struct guest *g)
 
 bool balancer_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX])
 {
-	if (g->word.lock) {
+	if (g->settings.lock) {
 		snprintf(why, ERR_MAX, "it is locked to its node (see mosixctl unlock)");
 		return true;
 	}
@@ -109,7 +109,7 @@ static void forget_asked(struct mosixd *d)
 
 static void ask_home_to_move(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
 {
-	Mosix__MoveAsk m = MOSIX__MOVE_ASK__INIT;
+	Mosix__MoveRequest m = MOSIX__MOVE_REQUEST__INIT;
 	Mosix__Decision numbers;
 	struct job_facts facts;
 	struct balancer *b = d->balancer;
@@ -124,7 +124,7 @@ static void ask_home_to_move(struct mosixd *d, struct guest *g, const struct bal
 	m.memory = (uint64_t)dec->memory << 20;
 	decision_log(d, g->key.job, &numbers, "is to move");
 	d->counters.decisions[dec->reason]++;
-	if (node_send(d, jobid_home(g->key.job), MOSIX__MSG_TYPE__MSG_MOVE_ASK, &m.base) < 0) {
+	if (node_send(d, jobid_home(g->key.job), MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, &m.base) < 0) {
 		mark_stuck(g, 0, "its home cannot be reached");
 		return;
 	}
@@ -144,7 +144,8 @@ static struct guest *find_running_copy(struct mosixd *d, uint64_t job)
 	return NULL;
 }
 
-/* Forgets a MoveAsk that has timed out or whose copy is gone. Returns true if none is pending. */
+/* Forgets a MoveRequest that has timed out or whose copy is gone. Returns true if none is pending.
+ */
 static bool expire_asked(struct mosixd *d)
 {
 	struct balancer *b = d->balancer;
@@ -173,7 +174,7 @@ static void balancer_decide(struct mosixd *d)
 		ask_home_to_move(d, g, &dec);
 }
 
-int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m)
+int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
 	int64_t now = clock_usec() / 1000, took = clock_usec() - b->asked.since_usec;
@@ -190,7 +191,7 @@ int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m)
 		balance_moved(b->core, now, m->job, b->asked.to, m->moved,
 			      (uint32_t)(m->total_usec / 1000), b->asked.memory);
 	if (!m->moved && !m->refused && g)
-		mark_stuck(g, node_up(nodes_find(d, b->asked.to)) ? took : 0, m->text);
+		mark_stuck(g, node_is_reachable(nodes_find(d, b->asked.to)) ? took : 0, m->text);
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s,
 			 node_title(d, b->asked.to), m->text ? m->text : "?");
@@ -294,7 +295,7 @@ static void fill_policy_config(const struct mosixd *d, struct balance_config *c)
 		c->memory_reserve = conf->memory_reserve;
 }
 
-void balance_reload(struct mosixd *d)
+void balancer_reload(struct mosixd *d)
 {
 	struct balance_config c;
 
@@ -304,7 +305,7 @@ void balance_reload(struct mosixd *d)
 	balancer_decide_soon(d);
 }
 
-int balance_daemon_new(struct mosixd *d, struct err *e)
+int balancer_new(struct mosixd *d, struct err *e)
 {
 	struct balancer *b = calloc(1, sizeof(*b));
 	struct balance_config c;
@@ -324,7 +325,7 @@ int balance_daemon_new(struct mosixd *d, struct err *e)
 	return 0;
 }
 
-void balance_daemon_free(struct mosixd *d)
+void balancer_free(struct mosixd *d)
 {
 	struct balancer *b = d->balancer;
 

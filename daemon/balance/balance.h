@@ -2,21 +2,20 @@
 /*
  * mosixd's balancer. It gathers the facts for the policy (policy/balance/balance.h) and carries out
  * the policy's decisions. Each node decides for the copies that run on it, and moves one at a time:
- * it sends MoveAsk to the job's home and gets the result in MoveAsked. The lower layers reach the
- * balancer through events; see subscriptions.c.
+ * it sends MoveRequest to the job's home and gets the result in MoveResult. The lower layers reach
+ * the balancer through events; see subscriptions.c.
  */
 #ifndef MOSIX_DAEMON_BALANCE_BALANCE_H
 #define MOSIX_DAEMON_BALANCE_BALANCE_H
 
 #include "common/err.h"
-#include "daemon/guests/guests.h"
 
 struct mosixd;
 
-int balance_daemon_new(struct mosixd *d, struct err *e);
-void balance_daemon_free(struct mosixd *d);
+int balancer_new(struct mosixd *d, struct err *e);
+void balancer_free(struct mosixd *d);
 /* Applies a changed configuration. */
-void balance_reload(struct mosixd *d);
+void balancer_reload(struct mosixd *d);
 
 extern const struct subscriptions balance_subscriptions;
 

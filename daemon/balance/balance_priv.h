@@ -39,8 +39,8 @@ void balancer_on_guest_removed(struct guest *g);
 void balancer_on_link_down(struct node *n);
 /* Learns from a successful move of this home's job that this balancer did not decide. */
 void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
-/* Handles home's reply to our MoveAsk. Returns -EPROTO if it is invalid. */
-int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveAsked *m);
+/* Handles home's reply to our MoveRequest. Returns -EPROTO if it is invalid. */
+int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m);
 /* Returns true if the copy has to leave because this node is drained or its memory runs out. */
 bool balancer_is_urgent(struct guest *g);
 /* Returns true, and fills in @why, if the copy may not move or has failed to move @tries times. */
@@ -77,7 +77,7 @@ int balancer_view(struct mosixd *d, struct balance_view *ret);
 /* Does the same for this node and its copies only. */
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
 void balancer_job_facts(const struct guest *g, struct job_facts *ret);
-/* Returns true if this node is waiting for the reply to a MoveAsk about @g. */
+/* Returns true if this node is waiting for the reply to a MoveRequest about @g. */
 bool balancer_has_asked_for(const struct guest *g);
 
 #endif

@@ -111,7 +111,7 @@ static void count_jobs(struct mosixd *d, struct evacuation *w)
 		if (!is_away(w, j))
 			continue;
 		w->left++;
-		if (j->bring_tries < TRIES_MAX || j->moving || j->wanted)
+		if (j->bring_tries < TRIES_MAX || j->moving || j->queued)
 			continue;
 		w->stuck++;
 		add_staying_job(w, j->id, true, j->bring_why);
@@ -232,11 +232,11 @@ static void reply_done(struct mosixd *d, struct evacuation *w)
 
 static void evacuation_free(struct mosixd *d, struct evacuation *w)
 {
-	LL_DELETE(d->controls->waiting, w);
+	LL_DELETE(d->evacuations->waiting, w);
 	free(w->stays);
 	free(w);
-	if (!d->controls->waiting)
-		ev_timer_stop(d->loop, &d->controls->timer);
+	if (!d->evacuations->waiting)
+		ev_timer_stop(d->loop, &d->evacuations->timer);
 	admin_publish_flags(d);
 }
 
@@ -263,9 +263,9 @@ static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 	unsigned int moving = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		moving += (j->moving || j->wanted) && is_away(w, j);
+		moving += (j->moving || j->queued) && is_away(w, j);
 	for (struct job *j = jobs_first(d); j && moving < BRING_AT_ONCE; j = j->hh.next) {
-		if (!is_away(w, j) || j->moving || j->move || j->wanted ||
+		if (!is_away(w, j) || j->moving || j->move || j->queued ||
 		    j->bring_tries >= TRIES_MAX)
 			continue;
 		bring_one(j);
@@ -297,7 +297,7 @@ static void evacuation_step_all(struct mosixd *d)
 {
 	struct evacuation *w, *next;
 
-	for (w = d->controls->waiting; w; w = next) {
+	for (w = d->evacuations->waiting; w; w = next) {
 		next = w->next;
 		evacuation_step(d, w);
 	}
@@ -305,9 +305,9 @@ static void evacuation_step_all(struct mosixd *d)
 
 void evacuation_update_soon(struct mosixd *d)
 {
-	struct ev_timer *t = &d->controls->timer;
+	struct ev_timer *t = &d->evacuations->timer;
 
-	if (!d->controls->waiting)
+	if (!d->evacuations->waiting)
 		return;
 	ev_timer_stop(d->loop, t);
 	ev_timer_set(t, 0.0, TICK_SECONDS);
@@ -326,7 +326,7 @@ static bool has_too_many_waiters(const struct mosixd *d, uid_t uid)
 	unsigned int all = 0, own = 0;
 	const struct evacuation *w;
 
-	LL_FOREACH (d->controls->waiting, w) {
+	LL_FOREACH (d->evacuations->waiting, w) {
 		all++;
 		own += w->who.uid == uid;
 	}
@@ -349,12 +349,13 @@ static struct evacuation *evacuation_new(struct mosixd *d, const struct requeste
 	w->who = *who;
 	w->op = m->op;
 	w->all = m->all && who->uid == 0;
-	if (!d->controls->waiting) {
-		ev_timer_init(&d->controls->timer, evacuation_on_timer, TICK_SECONDS, TICK_SECONDS);
-		d->controls->timer.data = d;
-		ev_timer_start(d->loop, &d->controls->timer);
+	if (!d->evacuations->waiting) {
+		ev_timer_init(&d->evacuations->timer, evacuation_on_timer, TICK_SECONDS,
+			      TICK_SECONDS);
+		d->evacuations->timer.data = d;
+		ev_timer_start(d->loop, &d->evacuations->timer);
 	}
-	LL_APPEND(d->controls->waiting, w);
+	LL_APPEND(d->evacuations->waiting, w);
 	return w;
 }
 
@@ -381,7 +382,7 @@ bool evacuation_is_expelling(const struct mosixd *d)
 {
 	struct evacuation *w;
 
-	LL_SEARCH_SCALAR(d->controls->waiting, w, op, MOSIX__REQUEST_OP__OP_EXPEL);
+	LL_SEARCH_SCALAR(d->evacuations->waiting, w, op, MOSIX__REQUEST_OP__OP_EXPEL);
 	return w != NULL;
 }
 
@@ -389,7 +390,7 @@ bool evacuation_is_bringing(const struct job *j)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (j->d->controls->waiting, w)
+	LL_FOREACH (j->d->evacuations->waiting, w)
 		if (w->op == MOSIX__REQUEST_OP__OP_BRING && (w->all || j->spec->uid == w->who.uid))
 			return true;
 	return false;
@@ -399,7 +400,7 @@ void evacuation_cancel(struct mosixd *d, Mosix__RequestOp op, const char *why)
 {
 	struct evacuation *w, *next;
 
-	for (w = d->controls->waiting; w; w = next) {
+	for (w = d->evacuations->waiting; w; w = next) {
 		next = w->next;
 		if (w->op != op)
 			continue;
@@ -412,7 +413,7 @@ void evacuation_on_link_down(struct node *n)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (n->d->controls->waiting, w)
+	LL_FOREACH (n->d->evacuations->waiting, w)
 		if (w->who.node == n->number)
 			w->who = (struct requester){.uid = w->who.uid};
 }
@@ -421,7 +422,7 @@ void evacuation_mark_links(struct mosixd *d)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (d->controls->waiting, w)
+	LL_FOREACH (d->evacuations->waiting, w)
 		links_mark(d, w->who.node);
 }
 
@@ -429,11 +430,11 @@ void evacuation_free_all(struct mosixd *d)
 {
 	struct evacuation *w, *next;
 
-	ev_timer_stop(d->loop, &d->controls->timer);
-	for (w = d->controls->waiting; w; w = next) {
+	ev_timer_stop(d->loop, &d->evacuations->timer);
+	for (w = d->evacuations->waiting; w; w = next) {
 		next = w->next;
 		free(w->stays);
 		free(w);
 	}
-	d->controls->waiting = NULL;
+	d->evacuations->waiting = NULL;
 }

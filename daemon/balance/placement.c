@@ -58,7 +58,7 @@ static int place_at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *r
 /* Checks the policy's choice against this node's own knowledge, because gossip may be stale. */
 static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
 {
-	if (!node_up(nodes_find(d, node)) || !job_spec_allows(m->spec, node))
+	if (!node_is_reachable(nodes_find(d, node)) || !job_spec_allows(m->spec, node))
 		return false;
 	return node != d->config.self || !d->admin.drain;
 }
@@ -78,7 +78,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		return 0;
 	}
 	if (m->spec->memory_hint)
-		sample_memory_now(d);
+		sample_refresh_memory(d);
 	if (balancer_view(d, &v) < 0)
 		return place_at_home(d, m, ret, e);
 	v.fits = NULL; /* a new job relies on no CPU features yet */
@@ -115,7 +115,7 @@ int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t cla
 		return 0;
 	if (j->job_class <= JOB_CLASS_MAX && !(d->config.conf.guest_classes & 1u << j->job_class))
 		return err_set(e, -EPERM, "%s takes no jobs of class %u", title, j->job_class);
-	sample_memory_now(d);
+	sample_refresh_memory(d);
 	if (balancer_view_self(d, &v) < 0)
 		return err_set(e, -ENOMEM, "%s is out of memory", title);
 	if (!balance_accept(d->balancer->core, &v, j, claimed))

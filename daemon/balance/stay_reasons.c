@@ -74,7 +74,7 @@ static const char *refusal_reason(struct mosixd *d, const struct balance_view *v
 	enum balance_why why;
 
 	if (!f)
-		return node_up(n) ? "has not reported its load yet" : "cannot be reached";
+		return node_is_reachable(n) ? "has not reported its load yet" : "cannot be reached";
 	why = balance_why_stays(d->balancer->core, v, j, f);
 	return why == BALANCE_WHY_NONE ? NULL : reason_texts[why];
 }
@@ -112,7 +112,7 @@ bool balancer_is_waiting(struct guest *g, char why[ERR_MAX])
 
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || balancer_has_asked_for(g))
 		return false;
-	if (!node_up(nodes_find(g->d, home))) {
+	if (!node_is_reachable(nodes_find(g->d, home))) {
 		snprintf(why, ERR_MAX, "its home, %s, cannot be reached", node_title(g->d, home));
 		return true;
 	}

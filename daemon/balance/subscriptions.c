@@ -13,14 +13,14 @@ static void on_link_down(struct node *n)
 
 static void mark_links(struct mosixd *d)
 {
-	if (d->controls) /* NULL while the daemon starts */
+	if (d->evacuations) /* NULL while the daemon starts */
 		evacuation_mark_links(d);
 }
 
 MESSAGE_HANDLER(balancer_on_asked)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_ASKED, call_balancer_on_asked},
+	{MOSIX__MSG_TYPE__MSG_MOVE_RESULT, call_balancer_on_asked},
 	{0},
 };
 

@@ -48,7 +48,7 @@ bool balancer_has_asked_for(const struct guest *g)
 
 static uint32_t flags_of(const struct guest *g)
 {
-	const struct guest_word *w = &g->word;
+	const struct guest_settings *w = &g->settings;
 	uint32_t flags = 0;
 
 	if (w->lock)
@@ -59,7 +59,8 @@ static uint32_t flags_of(const struct guest *g)
 		flags |= JOB_STAYS;
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || balancer_has_asked_for(g))
 		flags |= JOB_MOVING;
-	if (!w->told || balancer_pause_s(g) || !node_up(nodes_find(g->d, jobid_home(g->key.job))))
+	if (!w->told || balancer_pause_s(g) ||
+	    !node_is_reachable(nodes_find(g->d, jobid_home(g->key.job))))
 		flags |= JOB_UNMOVABLE;
 	if (w->cpu_bound)
 		flags |= JOB_CPU_BOUND;
@@ -70,11 +71,11 @@ static uint32_t flags_of(const struct guest *g)
 
 void balancer_job_facts(const struct guest *g, struct job_facts *ret)
 {
-	int64_t age = (clock_usec() - g->word.born_usec) / 1000;
+	int64_t age = (clock_usec() - g->settings.born_usec) / 1000;
 
-	sample_job((struct guest *)g, ret);
+	guest_usage_facts((struct guest *)g, ret);
 	ret->flags = flags_of(g);
-	if (!g->word.told) {
+	if (!g->settings.told) {
 		/* The job is just starting, but its expected memory counts already. */
 		const struct job *j = jobs_find(g->d, g->key.job);
 
@@ -85,10 +86,10 @@ void balancer_job_facts(const struct guest *g, struct job_facts *ret)
 	/* Tests age jobs faster, so that they need not wait until a move pays. */
 	age *= TEST_NUMBER("balance/age-factor", 1);
 	ret->age_ms = age < INT32_MAX ? (uint32_t)age : INT32_MAX;
-	ret->mem_hint = g->word.memory_hint;
-	ret->job_class = g->word.job_class;
-	ret->allowed = g->word.allowed;
-	ret->allowed_count = g->word.allowed_count;
+	ret->mem_hint = g->settings.memory_hint;
+	ret->job_class = g->settings.job_class;
+	ret->allowed = g->settings.allowed;
+	ret->allowed_count = g->settings.allowed_count;
 }
 
 static int fill_jobs(struct mosixd *d, struct balance_view *v)
@@ -172,7 +173,7 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	if (r < 0)
 		return r;
 	for (struct node *i = nodes_first(d); i; i = i->hh.next)
-		if (!i->self && node_up(i) && best_facts(i, &b->nodes[n]))
+		if (!i->self && node_is_reachable(i) && best_facts(i, &b->nodes[n]))
 			n++;
 	v->nodes = b->nodes;
 	v->node_count = n;
@@ -193,7 +194,7 @@ static bool can_run_on(void *arg, const struct job_facts *job, const struct node
 		return true;
 	if (!n || !node_info(n))
 		return node->cpu_class == sample_facts(d)->cpu_class;
-	return exchange_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
+	return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
 }
 
 /* Assumes that a new job relies on all CPU features of the node where it starts. */
@@ -202,7 +203,7 @@ static bool can_return_from(void *arg, const struct node_facts *node)
 	struct mosixd *d = arg;
 	const struct node *n = nodes_find(d, node->node);
 
-	return !n || exchange_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
+	return !n || compatibility_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
 }
 
 int balancer_view_self(struct mosixd *d, struct balance_view *ret)

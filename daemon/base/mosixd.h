@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 struct balancer;
-struct control;
-struct controls;
+struct control_socket;
+struct evacuations;
 struct gossip_io;
 struct guests;
 struct job_store;
@@ -35,8 +35,8 @@ struct nodes;
 struct peer;
 struct pending_requests;
 struct sample;
-struct settle;
-struct spare;
+struct pending_barrier;
+struct guest_pool;
 
 struct mosixd {
 	struct ev_loop *loop;
@@ -62,19 +62,19 @@ struct mosixd {
 	struct gossip_io *gossip;
 	struct loopback *local;
 	struct listener *listener;
-	struct control *control;
+	struct control_socket *control;
 	struct local_socket *reload;
 	struct guests *guests;
-	struct spare *spare;
+	struct guest_pool *guest_pool;
 	struct jobs *jobs;
 	struct job_store *job_store;
 	struct moves *moves;
 	struct pending_requests *pending;
 	struct sample *sample;
 	struct balancer *balancer;
-	struct controls *controls;
+	struct evacuations *evacuations;
 	struct mfs *mfs;
-	struct settle *settling;
+	struct pending_barrier *barriers;
 	struct metrics_http *metrics_http;
 };
 

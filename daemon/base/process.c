@@ -20,7 +20,7 @@ static bool has_ended(int pidfd)
 	return pidfd_send_signal(pidfd, 0, NULL, 0) < 0 && errno == ESRCH;
 }
 
-bool process_is_over(const struct process *p)
+bool process_has_ended(const struct process *p)
 {
 	return has_ended(p->pidfd);
 }

@@ -31,7 +31,7 @@ void process_close(struct process *p);
  * Returns true if the process has ended. Call it after reading /proc/PID: the data belongs to this
  * process only if the result is false.
  */
-bool process_is_over(const struct process *p);
+bool process_has_ended(const struct process *p);
 /* Sends SIGKILL through the pidfd, so a reused pid is never hit. */
 void process_kill(const struct process *p);
 /* Reaps the process if it is a child of the daemon and has ended; otherwise does nothing. */

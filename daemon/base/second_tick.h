@@ -17,8 +17,8 @@
 typedef void (*second_tick_fn)(struct ev_loop *loop, struct ev_periodic *w, int revents);
 
 /* Calls @fn every second, with @data in w->data. Stop it with ev_periodic_stop(). */
-static inline void beat_start(struct ev_loop *loop, struct ev_periodic *w, second_tick_fn fn,
-			      void *data)
+static inline void second_tick_start(struct ev_loop *loop, struct ev_periodic *w, second_tick_fn fn,
+				     void *data)
 {
 	ev_periodic_init(w, fn, 0.0, SECOND_TICK_INTERVAL, NULL);
 	w->data = data;

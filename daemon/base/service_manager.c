@@ -34,7 +34,7 @@ void notify_status(const char *text)
 	sd_notifyf(0, "STATUS=%s", text);
 }
 
-void notify_keep(const char *name, int fd)
+void fd_store_add(const char *name, int fd)
 {
 	char text[128];
 
@@ -43,12 +43,12 @@ void notify_keep(const char *name, int fd)
 	sd_pid_notify_with_fds(0, 0, text, &fd, 1);
 }
 
-void notify_drop(const char *name)
+void fd_store_remove(const char *name)
 {
 	sd_notifyf(0, "FDSTOREREMOVE=1\nFDNAME=%s", name);
 }
 
-void notify_kept(void (*take)(void *data, const char *name, int fd), void *data)
+void fd_store_take_all(void (*take)(void *data, const char *name, int fd), void *data)
 {
 	char **names = NULL;
 	int n = sd_listen_fds_with_names(1, &names);
@@ -77,18 +77,18 @@ void notify_status(const char *text)
 	(void)text;
 }
 
-void notify_keep(const char *name, int fd)
+void fd_store_add(const char *name, int fd)
 {
 	(void)name;
 	(void)fd;
 }
 
-void notify_drop(const char *name)
+void fd_store_remove(const char *name)
 {
 	(void)name;
 }
 
-void notify_kept(void (*take)(void *data, const char *name, int fd), void *data)
+void fd_store_take_all(void (*take)(void *data, const char *name, int fd), void *data)
 {
 	(void)take;
 	(void)data;

@@ -12,12 +12,12 @@ void notify_stopping(void);
 void notify_status(const char *text);
 
 /* Add or remove a descriptor that the service manager keeps if the daemon restarts or dies. */
-void notify_keep(const char *name, int fd);
-void notify_drop(const char *name);
+void fd_store_add(const char *name, int fd);
+void fd_store_remove(const char *name);
 /*
  * Passes each descriptor that an earlier daemon stored to @take, which then owns it. Call it once,
  * at start-up.
  */
-void notify_kept(void (*take)(void *data, const char *name, int fd), void *data);
+void fd_store_take_all(void (*take)(void *data, const char *name, int fd), void *data);
 
 #endif

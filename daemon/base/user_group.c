@@ -106,7 +106,7 @@ bool user_group_make(struct mosixd *d, uint32_t uid)
 	return true;
 }
 
-void user_group_tidy(struct mosixd *d, uint32_t uid)
+void user_group_remove_if_empty(struct mosixd *d, uint32_t uid)
 {
 	char path[CGROUP_PATH_MAX + 48];
 

@@ -15,7 +15,7 @@ struct mosixd;
 /* Creates the user's cgroup if limits apply. Returns false if none apply or creation fails. */
 bool user_group_make(struct mosixd *d, uint32_t uid);
 /* Removes the user's cgroup if it is empty. */
-void user_group_tidy(struct mosixd *d, uint32_t uid);
+void user_group_remove_if_empty(struct mosixd *d, uint32_t uid);
 /* Applies the limits of a reloaded configuration to the existing users' cgroups. */
 void user_groups_reload(struct mosixd *d);
 

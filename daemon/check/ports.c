@@ -80,7 +80,7 @@ static void send_udp_probe(int fd, struct sessions *s, const struct check_target
 	int len;
 
 	claim_pack(body, JOIN_ASK, 0, 0);
-	len = sessions_close(s, 0, body, sizeof(body), out, NULL);
+	len = sessions_seal(s, 0, body, sizeof(body), out, NULL);
 	if (len > 0)
 		(void)sendto(fd, out, (size_t)len, 0, (const struct sockaddr *)&t->addr,
 			     sizeof(t->addr));

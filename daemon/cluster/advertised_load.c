@@ -30,7 +30,7 @@ void advertised_load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret
 	PUBLISH(d, describe_load, d, to, ret);
 }
 
-void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
+void advertised_load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
 {
 	struct node_facts f;
 
@@ -38,12 +38,12 @@ void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
 	load_from_facts(&f, ret);
 }
 
-void load_tell(struct mosixd *d, uint32_t node)
+void advertised_load_send(struct mosixd *d, uint32_t node)
 {
 	Mosix__Load load = MOSIX__LOAD__INIT;
 	Mosix__Ping m = MOSIX__PING__INIT;
 
-	load_fill(d, node, &load);
+	advertised_load_fill(d, node, &load);
 	m.load = &load;
 	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_PING, &m.base);
 }

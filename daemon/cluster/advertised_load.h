@@ -13,9 +13,9 @@ struct mosixd;
 
 /* Return the load as advertised to node @to, or to all nodes if @to is 0. */
 void advertised_load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret);
-void load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret);
+void advertised_load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret);
 /* Sends the load to @node at once, in an extra Ping. */
-void load_tell(struct mosixd *d, uint32_t node);
+void advertised_load_send(struct mosixd *d, uint32_t node);
 void load_from_facts(const struct node_facts *f, Mosix__Load *ret);
 /* Copies only the numbers, so @to shares no memory with @from. */
 void load_copy(Mosix__Load *to, const Mosix__Load *from);

@@ -44,8 +44,8 @@ static struct cpu cpu_of(const Mosix__NodeInfo *info)
 	};
 }
 
-int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
-			 struct err *e)
+int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to,
+			      const struct cpu *cpu, struct err *e)
 {
 	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
 	int r = check_versions(from, to, e);
@@ -55,12 +55,12 @@ int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, con
 	return r;
 }
 
-int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
-		   struct err *e)
+int compatibility_check(const struct node *from, const struct node *to, const struct cpu *cpu,
+			struct err *e)
 {
 	int r = check_criu(to, e);
 
 	if (r == 0)
 		r = check_criu(from, e);
-	return r < 0 ? r : exchange_check_saved(node_info(from), to, cpu, e);
+	return r < 0 ? r : compatibility_check_saved(node_info(from), to, cpu, e);
 }

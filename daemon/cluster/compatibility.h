@@ -17,10 +17,10 @@ struct node;
  * @to; -EAGAIN if too little is known yet; -ENOTSUP if it cannot. The message in @e names the
  * remedy.
  */
-int exchange_check(const struct node *from, const struct node *to, const struct cpu *cpu,
-		   struct err *e);
+int compatibility_check(const struct node *from, const struct node *to, const struct cpu *cpu,
+			struct err *e);
 /* Does the same for images that node @from has saved. node_info(@to) must not be NULL. */
-int exchange_check_saved(const Mosix__NodeInfo *from, const struct node *to, const struct cpu *cpu,
-			 struct err *e);
+int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to,
+			      const struct cpu *cpu, struct err *e);
 
 #endif

@@ -55,7 +55,7 @@ void dead_nodes_tick(struct mosixd *d)
 			track_node(n, now);
 }
 
-bool dead_nodes_is_for_good(const struct node *n)
+bool node_is_lost_for_good(const struct node *n)
 {
 	return n->lost_ms && clock_usec() / 1000 - n->lost_ms >= DETACHED_MS;
 }

@@ -21,6 +21,6 @@ struct node;
 /* Updates the timers and publishes node_lost and node_given_up. Runs at each gossip step. */
 void dead_nodes_tick(struct mosixd *d);
 /* Returns true if @n has been lost for so long that even detached jobs are given up. */
-bool dead_nodes_is_for_good(const struct node *n);
+bool node_is_lost_for_good(const struct node *n);
 
 #endif

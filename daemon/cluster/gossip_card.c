@@ -282,7 +282,7 @@ void card_answer_join(struct gossip_io *io, const struct session_opened *o,
 		   choose_number(io->d, wanted, identity, from->sin_addr, o->body[CLAIM_SIZE]),
 		   o->session);
 	memcpy(body + CLAIM_SIZE, &counter, 4);
-	len = sessions_close(io->sessions, 0, body, sizeof(body), out, NULL);
+	len = sessions_seal(io->sessions, 0, body, sizeof(body), out, NULL);
 	if (len > 0)
 		(void)sendto(io->io.fd, out, (size_t)len, MSG_DONTWAIT,
 			     (const struct sockaddr *)from, sizeof(*from));

@@ -55,7 +55,7 @@ static bool send_join_requests(int fd, struct sessions *s, const struct conf *c,
 		if (own_address_towards(c->seeds[i].addr).s_addr == sin.sin_addr.s_addr)
 			continue;
 		others = true;
-		len = sessions_close(s, 0, body, sizeof(body), out, NULL);
+		len = sessions_seal(s, 0, body, sizeof(body), out, NULL);
 		if (len > 0)
 			(void)sendto(fd, out, (size_t)len, 0, (struct sockaddr *)&sin, sizeof(sin));
 	}

@@ -52,7 +52,7 @@ void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockad
 		return;
 	s->len = len;
 	memcpy(s->body, body, len);
-	n = sessions_close(io->sessions, to, body, len, out, &s->counter);
+	n = sessions_seal(io->sessions, to, body, len, out, &s->counter);
 	send_datagram(io, addr, out, n);
 }
 

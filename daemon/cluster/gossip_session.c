@@ -99,7 +99,7 @@ static struct peer_session *peer_session_get(struct sessions *s, uint32_t node)
 	return p;
 }
 
-bool sessions_known(const struct sessions *s, uint32_t node)
+bool sessions_is_known(const struct sessions *s, uint32_t node)
 {
 	const struct peer_session *p = peer_session_find(s, node);
 
@@ -140,8 +140,8 @@ static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, s
 	return (int)(SESSION_OVERHEAD + body_len);
 }
 
-int sessions_close(struct sessions *s, uint32_t to, const void *body, size_t len, uint8_t *out,
-		   uint32_t *ret_counter)
+int sessions_seal(struct sessions *s, uint32_t to, const void *body, size_t len, uint8_t *out,
+		  uint32_t *ret_counter)
 {
 	struct peer_session *p = peer_session_get(s, to);
 	int r;

@@ -65,14 +65,14 @@ struct sessions *sessions_free(struct sessions *s); /* returns NULL */
  * Seals @body for node @to (0: a node known only by address) into @out, which has room for
  * SESSION_DATAGRAM_MAX bytes. Returns the length or a negative errno.
  */
-int sessions_close(struct sessions *s, uint32_t to, const void *body, size_t len, uint8_t *out,
-		   uint32_t *ret_counter);
+int sessions_seal(struct sessions *s, uint32_t to, const void *body, size_t len, uint8_t *out,
+		  uint32_t *ret_counter);
 void sessions_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t len,
 		   struct session_opened *ret);
 /* Builds the hello that sessions_open() asked for. Returns its length or a negative errno. */
 int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *out);
 bool sessions_is_own(const struct sessions *s, uint64_t session);
 /* Returns true if the session of @node is known. */
-bool sessions_known(const struct sessions *s, uint32_t node);
+bool sessions_is_known(const struct sessions *s, uint32_t node);
 
 #endif

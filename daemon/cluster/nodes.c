@@ -307,7 +307,7 @@ struct node *nodes_find_text(struct mosixd *d, const char *text)
 	return NULL;
 }
 
-bool node_up(const struct node *n)
+bool node_is_reachable(const struct node *n)
 {
 	return node_is_linked(n) || (n && link_can_be_made(n));
 }
@@ -362,7 +362,7 @@ int node_send_raw(struct mosixd *d, uint32_t number, uint16_t type, const void *
 {
 	struct node *n = nodes_find(d, number);
 
-	if (!node_up(n))
+	if (!node_is_reachable(n))
 		return -ENOTCONN;
 	/* The receiver would close the link on an oversized message. */
 	if (len > message_info(type)->max)

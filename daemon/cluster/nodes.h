@@ -90,7 +90,7 @@ struct node *nodes_find_text(struct mosixd *d, const char *text);
  * Returns true if messages can be sent to @n: it is this node, has a link, or is alive and would
  * get a link on demand.
  */
-bool node_up(const struct node *n);
+bool node_is_reachable(const struct node *n);
 /* Returns true if @n is this node or has a link. */
 bool node_is_linked(const struct node *n);
 /* Returns the epoch of the link that would carry a message sent now. */

@@ -155,7 +155,7 @@ static void peer_send_ping(struct peer *p)
 	Mosix__Load load = MOSIX__LOAD__INIT;
 	Mosix__Ping m = MOSIX__PING__INIT;
 
-	load_fill(p->d, p->node ? p->node->number : 0, &load);
+	advertised_load_fill(p->d, p->node ? p->node->number : 0, &load);
 	m.load = &load;
 	conn_send(p->conn, MOSIX__MSG_TYPE__MSG_PING, &m.base, -1);
 }
@@ -243,7 +243,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
 	ev_timer_stop(p->d->loop, &p->deadline);
-	beat_start(p->d->loop, &p->tick, peer_on_tick, p);
+	second_tick_start(p->d->loop, &p->tick, peer_on_tick, p);
 	log_info("Link to %s (%s) is up", node_title(p->d, n->number), inet_ntoa(p->addr));
 	peer_send_ping(p);
 	link_went_up(n);

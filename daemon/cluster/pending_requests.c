@@ -132,7 +132,7 @@ uint64_t pending_request_number(const struct pending_request *p)
 	return p->number;
 }
 
-const struct requester *pending_request_asker(const struct pending_request *p)
+const struct requester *pending_request_requester(const struct pending_request *p)
 {
 	return &p->who;
 }

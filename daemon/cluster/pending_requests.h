@@ -26,7 +26,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 					    uint32_t node, double seconds);
 /* Returns the request's number, unique on this node. The message and its answer carry it. */
 uint64_t pending_request_number(const struct pending_request *p);
-const struct requester *pending_request_asker(const struct pending_request *p);
+const struct requester *pending_request_requester(const struct pending_request *p);
 /* Sends the message, or waits for the link if the node is alive. Frees @p on failure. */
 void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m);
 /* Returns the request @number that was sent to @node as a message of @type, or NULL. */

@@ -13,13 +13,13 @@
 
 static void refuse_save(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
 {
-	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.has_req = m.has_job = true;
 	m.req = req;
 	m.job = job;
 	m.error = (char *)why;
-	(void)node_send(d, jobid_home(job), MOSIX__MSG_TYPE__MSG_GUEST_SAVED, &m.base);
+	(void)node_send(d, jobid_home(job), MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m.base);
 }
 
 /* Returns why the copy cannot be saved now, or NULL. */
@@ -32,7 +32,7 @@ static const char *save_obstacle(const struct guest *g)
 	return g->saving || g->frozen_lost ? "The job is busy; try again" : NULL;
 }
 
-int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m)
+int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
 {
 	struct guest *g = guests_find(d, m->job, m->gen);
 	const char *obstacle = save_obstacle(g);
@@ -46,16 +46,16 @@ int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m)
 		refuse_save(d, m->job, m->req, obstacle);
 	} else {
 		g->saving = m->req;
-		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m->base);
+		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 	}
 	return 0;
 }
 
 void guest_cancel_save(struct guest *g)
 {
-	Mosix__CheckpointOrder m = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 
-	if (!g->saving || guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m.base) == 0)
+	if (!g->saving || guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) == 0)
 		return;
 	refuse_save(g->d, g->key.job, g->saving, "The job has ended or left its node");
 	g->saving = 0;
@@ -63,14 +63,14 @@ void guest_cancel_save(struct guest *g)
 
 int guest_on_saved(struct guest *g, const struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__GuestSaved *m =
-		msg_unpack(&mosix__guest_saved__descriptor, f->body, f->len);
+	_cleanup_(msg_freep) Mosix__CheckpointResult *m =
+		msg_unpack(&mosix__checkpoint_result__descriptor, f->body, f->len);
 
 	if (!m || m->job != g->key.job)
 		return -EPROTO;
 	if (!m->more && m->req == g->saving) {
 		g->saving = 0;
-		if (g->word.frozen)
+		if (g->settings.frozen)
 			guest_apply_freezer(g);
 	}
 	(void)node_send(g->d, jobid_home(m->job), f->type, &m->base);

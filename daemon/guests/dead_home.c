@@ -46,7 +46,7 @@ void guest_home_is_back(struct guest *g)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	g->frozen_lost = false;
-	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->word.frozen)
+	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->settings.frozen)
 		r = calls_thaw(group, &none);
 	if (r < 0)
 		log_err("Cannot thaw copy %s: %s", guest_title(g), strerror(-r));
@@ -58,7 +58,7 @@ static void end_copy(struct guest *g, const struct node *home)
 {
 	if (g->killed)
 		return;
-	if (g->detached && !dead_nodes_is_for_good(home)) {
+	if (g->detached && !node_is_lost_for_good(home)) {
 		freeze_copy(g);
 		return;
 	}

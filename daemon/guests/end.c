@@ -42,7 +42,7 @@ void guest_report_exited(struct guest *g)
 	const uint32_t home = jobid_home(g->key.job);
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
-	load_fill(g->d, home, &load);
+	advertised_load_fill(g->d, home, &load);
 	msg_free(steal_ptr(g->exited->load)); /* never trust a load from a guest */
 	g->exited->load = &load;
 	/* If the link is down, the next GuestList carries the report. */

@@ -41,10 +41,10 @@ static int forward_home(struct guest *g, const struct chan_frame *f)
 
 static int on_started(struct guest *g, const struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__GuestStarted *m = NULL;
+	_cleanup_(msg_freep) Mosix__GuestStartResult *m = NULL;
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
-	m = msg_unpack(&mosix__guest_started__descriptor, f->body, f->len);
+	m = msg_unpack(&mosix__guest_start_result__descriptor, f->body, f->len);
 	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	if (g->state != MOSIX__GUEST_STATE__GUEST_STARTING)
@@ -57,7 +57,7 @@ static int on_started(struct guest *g, const struct chan_frame *f)
 	/* Simulates a message that is lost with the link. */
 	if (FAIL_POINT("daemon/guest/started") < 0)
 		return 0;
-	load_fill(g->d, jobid_home(g->key.job), &load);
+	advertised_load_fill(g->d, jobid_home(g->key.job), &load);
 	msg_free(steal_ptr(m->load));
 	m->load = &load;
 	(void)node_send(g->d, jobid_home(g->key.job), f->type, &m->base);
@@ -105,11 +105,11 @@ static int on_signalled(struct guest *g, const struct chan_frame *f)
 
 static int on_checked(struct guest *g, const struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__GuestChecked *m = NULL;
+	_cleanup_(msg_freep) Mosix__GuestCheckResult *m = NULL;
 	Mosix__Decision decision;
 	char text[ERR_MAX];
 
-	m = msg_unpack(&mosix__guest_checked__descriptor, f->body, f->len);
+	m = msg_unpack(&mosix__guest_check_result__descriptor, f->body, f->len);
 	if (!m || !is_same_copy(g, m->job, m->gen))
 		return -EPROTO;
 	/* The reply only borrows the decision, so unset it before the message is freed. */
@@ -165,7 +165,7 @@ static int apply_hello(struct guest *g, Mosix__GuestHello *m)
 	g->state = m->state;
 	g->init_pid = m->init_pid;
 	g->move = m->move;
-	if (g->word.told)
+	if (g->settings.told)
 		guest_apply_freezer(g);
 	resume_guest(g);
 	guests_check_all_known(g->d);
@@ -193,17 +193,17 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 	switch (f->type) {
 	case MOSIX__MSG_TYPE__MSG_GUEST_HELLO:
 		return on_hello(g, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_STARTED:
+	case MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT:
 		return on_started(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
 		return on_exited(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(g, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNALLED:
+	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
 		return on_signalled(g, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_CHECKED:
+	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
 		return on_checked(g, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_SAVED:
+	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
 		return guest_on_saved(g, f);
 	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
 		return guest_on_lease_request(g, f);
@@ -282,7 +282,7 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 	process_close(&g->process);
 	g->process = p;
 	guest_watch(g);
-	guest_save(g);
+	guest_write_record(g);
 	conn_free(g->conn);
 	g->conn = s->conn;
 	g->conn->ops = &guest_ops;

@@ -35,13 +35,13 @@
 #define POOL_MAX 66
 
 struct slot {
-	struct spare *pool;
+	struct guest_pool *pool;
 	struct process process;
 	int fd; /* our end of its connection; -1 if the slot is empty or dismissed */
 	struct ev_io died;
 };
 
-struct spare {
+struct guest_pool {
 	struct mosixd *d;
 	struct slot *slots;
 	unsigned int count; /* number of slots: 2 per CPU, plus 2 */
@@ -76,7 +76,7 @@ static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
  * Returns true once after each change of the mount table. A change makes the idle guests useless,
  * because each has the mounts from the time of its start.
  */
-static bool poll_mount_change(const struct spare *s)
+static bool poll_mount_change(const struct guest_pool *s)
 {
 	struct pollfd p = {.fd = s->mounts, .events = POLLPRI};
 
@@ -84,7 +84,7 @@ static bool poll_mount_change(const struct spare *s)
 }
 
 /* Schedules a refill in @seconds, unless one is due sooner. */
-static void refill_later(struct spare *s, ev_tstamp seconds)
+static void refill_later(struct guest_pool *s, ev_tstamp seconds)
 {
 	if (ev_is_active(&s->refill) && ev_timer_remaining(s->d->loop, &s->refill) <= seconds)
 		return;
@@ -93,7 +93,7 @@ static void refill_later(struct spare *s, ev_tstamp seconds)
 	ev_timer_start(s->d->loop, &s->refill);
 }
 
-static unsigned int count_ready(const struct spare *s)
+static unsigned int count_ready(const struct guest_pool *s)
 {
 	unsigned int n = 0;
 
@@ -102,7 +102,7 @@ static unsigned int count_ready(const struct spare *s)
 	return n;
 }
 
-static struct slot *find_empty_slot(struct spare *s)
+static struct slot *find_empty_slot(struct guest_pool *s)
 {
 	for (unsigned int i = 0; i < s->count; i++)
 		if (s->slots[i].process.pidfd < 0)
@@ -111,7 +111,7 @@ static struct slot *find_empty_slot(struct spare *s)
 }
 
 /* Dismisses all but @keep idle guests. A guest exits when its connection closes. */
-static void dismiss_idle(struct spare *s, unsigned int keep)
+static void dismiss_idle(struct guest_pool *s, unsigned int keep)
 {
 	for (unsigned int i = 0; i < s->count; i++) {
 		if (s->slots[i].fd < 0)
@@ -139,7 +139,7 @@ static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revent
 
 static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	struct spare *s = w->data;
+	struct guest_pool *s = w->data;
 	struct slot *t = find_empty_slot(s);
 	int r;
 
@@ -160,7 +160,7 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	struct spare *s = w->data;
+	struct guest_pool *s = w->data;
 
 	(void)loop;
 	(void)revents;
@@ -169,7 +169,7 @@ static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 }
 
 /* Doubles the pool with each start of a burst, so that later starts find a process ready. */
-static void note_start(struct spare *s)
+static void note_start(struct guest_pool *s)
 {
 	ev_tstamp now = ev_now(s->d->loop);
 
@@ -185,7 +185,7 @@ static void note_start(struct spare *s)
 
 int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 {
-	struct spare *s = d->spare;
+	struct guest_pool *s = d->guest_pool;
 	struct slot *t = s->slots;
 
 	if (poll_mount_change(s))
@@ -203,7 +203,7 @@ int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 	return 0;
 }
 
-static int make_slots(struct spare *s)
+static int make_slots(struct guest_pool *s)
 {
 	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 
@@ -224,15 +224,15 @@ static int make_slots(struct spare *s)
 	return 0;
 }
 
-int spare_new(struct mosixd *d, struct err *e)
+int guest_pool_new(struct mosixd *d, struct err *e)
 {
-	struct spare *s = calloc(1, sizeof(*s));
+	struct guest_pool *s = calloc(1, sizeof(*s));
 
 	if (!s || make_slots(s) < 0) {
 		free(s);
 		return err_sys(e, -ENOMEM, "Cannot create the pool of guest processes");
 	}
-	d->spare = s;
+	d->guest_pool = s;
 	s->d = d;
 	s->want = 1;
 	ev_timer_init(&s->refill, on_refill, 0.0, 0.0);
@@ -246,9 +246,9 @@ int spare_new(struct mosixd *d, struct err *e)
 	return 0;
 }
 
-void spare_free(struct mosixd *d)
+void guest_pool_free(struct mosixd *d)
 {
-	struct spare *s = d->spare;
+	struct guest_pool *s = d->guest_pool;
 
 	if (!s)
 		return;
@@ -262,5 +262,5 @@ void spare_free(struct mosixd *d)
 	fd_close(s->mounts);
 	free(s->slots);
 	free(s);
-	d->spare = NULL;
+	d->guest_pool = NULL;
 }

@@ -12,9 +12,9 @@
 struct mosixd;
 
 /* Creates the pool and schedules the start of its first process. */
-int spare_new(struct mosixd *d, struct err *e);
+int guest_pool_new(struct mosixd *d, struct err *e);
 /* Frees the pool. The idle processes exit by themselves. */
-void spare_free(struct mosixd *d);
+void guest_pool_free(struct mosixd *d);
 
 /*
  * Takes a guest process from the pool, or starts one if the pool is empty. The caller owns the

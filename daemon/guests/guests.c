@@ -136,13 +136,13 @@ void guest_drop(struct guest *g)
 	conn_free(g->conn);
 	msg_free(g->exited);
 	guest_usage_free(g);
-	guest_settings_done(&g->word);
+	guest_settings_done(&g->settings);
 	if (g->in_user_group)
-		user_group_tidy(g->d, g->uid);
+		user_group_remove_if_empty(g->d, g->uid);
 	free(g);
 }
 
-void guest_save(const struct guest *g)
+void guest_write_record(const struct guest *g)
 {
 	Mosix__GuestRecord m = MOSIX__GUEST_RECORD__INIT;
 	int r;
@@ -256,7 +256,7 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 		guest_drop(g);
 		return r;
 	}
-	guest_save(g);
+	guest_write_record(g);
 	guest_watch(g);
 	*ret = g;
 	return 0;

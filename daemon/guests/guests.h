@@ -30,8 +30,8 @@ struct guest_key {
 	uint64_t gen; /* as wide as @job, so that the hash key has no padding */
 };
 
-/* The settings of a copy, as its home last sent them (GuestControl). */
-struct guest_word {
+/* The settings of a copy, as its home last sent them (GuestSettings). */
+struct guest_settings {
 	bool told; /* false until home has sent the fields below */
 	bool lock, frozen, stay;
 	bool cpu_bound, io_bound;
@@ -81,7 +81,7 @@ struct guest {
 	uint64_t cpu_usec, rss; /* as the guest last reported */
 	bool stopped;
 	struct guest_usage *usage; /* daemon/guests/usage.c */
-	struct guest_word word;
+	struct guest_settings settings;
 	struct guest_stuck stuck;
 	UT_hash_handle hh;
 };
@@ -104,7 +104,7 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 		Mosix__GuestState state, struct guest **ret, struct err *e);
 int guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m);
 /* Writes the copy's journal record. Logs a failure. */
-void guest_save(const struct guest *g);
+void guest_write_record(const struct guest *g);
 /* Lets the guest exit by itself, then forgets the copy without a report to its home. */
 void guest_leave(struct guest *g);
 

@@ -84,10 +84,10 @@ void guests_home_lost(struct node *home, bool expired);
 void guest_home_is_back(struct guest *g);
 
 /* user_settings.c */
-int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestControl *m);
+int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m);
 /* Freezes or thaws a running copy as its home last ordered. */
 void guest_apply_freezer(const struct guest *g);
-void guest_settings_done(struct guest_word *w);
+void guest_settings_done(struct guest_settings *w);
 
 /* home_messages.c */
 /* Handlers of messages from a copy's home. They return a negative errno for an invalid message. */
@@ -95,7 +95,7 @@ int guests_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m);
 int guests_on_exited_ack(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 int guests_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
 int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
-int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheck *m);
+int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m);
 int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m);
 int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
@@ -123,7 +123,7 @@ void guest_traffic_on_stats(struct guest *g, const Mosix__GuestStats *m);
 void guest_traffic_free(struct mosixd *d);
 
 /* checkpoint.c */
-int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointOrder *m);
+int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m);
 int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 int guest_on_saved(struct guest *g, const struct chan_frame *f);
 int guest_on_lease_request(struct guest *g, const struct chan_frame *f);

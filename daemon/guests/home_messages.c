@@ -56,7 +56,7 @@ int guest_check_room(struct mosixd *d, uint32_t home, struct err *e)
 static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m, int r,
 			 struct err *e)
 {
-	Mosix__GuestStarted a = MOSIX__GUEST_STARTED__INIT;
+	Mosix__GuestStartResult a = MOSIX__GUEST_START_RESULT__INIT;
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
 	a.has_job = a.has_gen = a.has_error = true;
@@ -67,9 +67,9 @@ static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStar
 	/* The job certainly does not run here, so home may place it elsewhere. */
 	a.has_refused = true;
 	a.refused = true;
-	load_fill(d, home, &load);
+	advertised_load_fill(d, home, &load);
 	a.load = &load;
-	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &a.base);
+	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &a.base);
 }
 
 static int check_admission(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m,
@@ -189,15 +189,15 @@ int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 	return 0;
 }
 
-int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheck *m)
+int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m)
 {
-	Mosix__GuestChecked a = MOSIX__GUEST_CHECKED__INIT;
+	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 	char *reason = (char *)"The job's guest process does not answer; try again";
 	struct guest *g;
 
 	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
-	if (g && guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK, &m->base) == 0)
+	if (g && guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &m->base) == 0)
 		return 0;
 	a.has_req = a.has_job = a.has_gen = a.has_movable = true;
 	a.req = m->req;
@@ -205,7 +205,7 @@ int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheck *m)
 	a.gen = m->gen;
 	a.n_reasons = 1;
 	a.reasons = &reason;
-	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_GUEST_CHECKED, &a.base);
+	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
 	return 0;
 }
 

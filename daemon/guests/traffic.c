@@ -116,7 +116,7 @@ void guest_traffic_tick(struct mosixd *d, int64_t now_ms)
 		return;
 	groups = count ? calloc(count, sizeof(*groups)) : NULL;
 	count = groups ? list_groups(d, groups, count) : 0;
-	r = tcp_bytes_look(s->tcp, groups, count);
+	r = tcp_bytes_poll(s->tcp, groups, count);
 	if (r < 0)
 		stop_measuring(s, r);
 	for (size_t i = 0; i < count; i++)

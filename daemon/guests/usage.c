@@ -76,7 +76,7 @@ static struct guest_usage *usage_of(struct guest *g)
 	return s;
 }
 
-uint64_t sample_job_net_bytes(struct guest *g)
+uint64_t guest_usage_net_bytes(struct guest *g)
 {
 	return g->usage ? g->usage->net.bytes : 0;
 }
@@ -132,7 +132,7 @@ static uint64_t request_bytes(uint64_t requests)
 	return requests * COST_REQUEST_KIB << 10;
 }
 
-void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m)
+void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 {
 	for (size_t i = 0; i < m->n_rows; i++) {
 		const Mosix__MfsUseRow *row = m->rows[i];
@@ -222,7 +222,7 @@ static void wake_guest(struct guest *g, struct guest_usage *s, int64_t now)
 	if (!s->reported_ms || now - s->reported_ms < SILENT_MS || now - s->woken_ms < SILENT_MS)
 		return;
 	s->woken_ms = now;
-	(void)guest_send_ref(g, MOSIX__MSG_TYPE__MSG_GUEST_LOOK);
+	(void)guest_send_ref(g, MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST);
 }
 
 /* Returns true if all jobs together used enough CPU since the last call for one to be busy. */
@@ -290,7 +290,7 @@ static void fill_files(const struct guest_usage *s, struct job_files *ret)
 	}
 }
 
-void sample_job(struct guest *g, struct job_facts *ret)
+void guest_usage_facts(struct guest *g, struct job_facts *ret)
 {
 	const struct guest_usage *s = usage_of(g);
 
@@ -317,7 +317,7 @@ static void log_usage(struct guest *g)
 	struct job_facts f;
 	size_t used = 0;
 
-	sample_job(g, &f);
+	guest_usage_facts(g, &f);
 	for (unsigned int i = 0; i < JOB_FILE_NODES && f.files[i].rate; i++)
 		used += (size_t)snprintf(files + used, sizeof(files) - used, " %u:%u",
 					 f.files[i].node, f.files[i].rate);

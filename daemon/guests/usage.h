@@ -21,12 +21,12 @@ struct mosixd;
  * Fills in job, home, demand, used, memory, growth, copyable, written, net_rate, files and here_ms
  * for a copy, and sets age_ms to here_ms. Fields that only home or the user knows stay 0.
  */
-void sample_job(struct guest *g, struct job_facts *ret);
+void guest_usage_facts(struct guest *g, struct job_facts *ret);
 
 /* Returns the TCP bytes that the copy has sent and received so far. */
-uint64_t sample_job_net_bytes(struct guest *g);
+uint64_t guest_usage_net_bytes(struct guest *g);
 
 /* Adds a report of mosix-mfs to the file traffic of the copies. */
-void sample_mfs_usage(struct mosixd *d, const Mosix__MfsUsage *m);
+void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Stores the settings that a copy's home sends (GuestControl), which balancing reads, and freezes
+ * Stores the settings that a copy's home sends (GuestSettings), which balancing reads, and freezes
  * or thaws the copy accordingly. The sender is daemon/home/user_settings.c.
  */
 #include "daemon/guests/guests_priv.h"
@@ -29,10 +29,10 @@ void guest_apply_freezer(const struct guest *g)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
-	r = g->word.frozen ? cgroup_freeze(group, 0) : calls_thaw(group, &none);
+	r = g->settings.frozen ? cgroup_freeze(group, 0) : calls_thaw(group, &none);
 	if (r < 0 && r != -ETIMEDOUT)
 		log_warn("Copy %s could not be %s: %s", guest_title(g),
-			 g->word.frozen ? "frozen" : "continued", strerror(-r));
+			 g->settings.frozen ? "frozen" : "continued", strerror(-r));
 }
 
 static int compare_nodes(const void *a, const void *b)
@@ -42,13 +42,13 @@ static int compare_nodes(const void *a, const void *b)
 	return *x < *y ? -1 : *x > *y;
 }
 
-void guest_settings_done(struct guest_word *w)
+void guest_settings_done(struct guest_settings *w)
 {
 	free(w->allowed);
-	*w = (struct guest_word){0};
+	*w = (struct guest_settings){0};
 }
 
-static void take_settings(struct guest_word *w, Mosix__GuestControl *m)
+static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
 {
 	guest_settings_done(w);
 	w->told = true;
@@ -68,7 +68,7 @@ static void take_settings(struct guest_word *w, Mosix__GuestControl *m)
 		qsort(w->allowed, w->allowed_count, sizeof(*w->allowed), compare_nodes);
 }
 
-int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestControl *m)
+int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 {
 	struct guest *g;
 	bool frozen;
@@ -79,10 +79,10 @@ int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestControl *m)
 	if (!g)
 		return 0;
 	/* An earlier daemon may have frozen it. */
-	frozen = g->word.frozen || (!g->word.told && g->inherited);
-	take_settings(&g->word, m);
+	frozen = g->settings.frozen || (!g->settings.told && g->inherited);
+	take_settings(&g->settings, m);
 	guest_home_is_back(g);
-	if (g->word.frozen || frozen)
+	if (g->settings.frozen || frozen)
 		guest_apply_freezer(g);
 	return 0;
 }

@@ -146,7 +146,7 @@ int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *s, struct er
 	if (r == 0)
 		r = set_nice(c, s, e);
 	/* If the caller has exited, its pid may have been reused and the values be wrong. */
-	if (r == 0 && process_is_over(&c->process))
+	if (r == 0 && process_has_ended(&c->process))
 		r = err_set(e, -ESRCH, "The caller has ended");
 	return r;
 }

@@ -78,20 +78,20 @@ static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufC
 	return checkpoint_head_sign(&head, key, ret);
 }
 
-static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointOrder *m)
+static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointRequest *m)
 {
 	m->has_req = m->has_job = m->has_gen = true;
 	m->req = req;
 	m->job = j->id;
 	m->gen = j->copy.gen;
-	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SAVE, &m->base);
+	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 }
 
 static int check_can_save(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (j->recall || j->checkpoints.lost || j->killed ||
+	if (j->search || j->checkpoints.lost || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "It is not running");
 	if (j->frozen)
@@ -107,7 +107,7 @@ static int check_can_save(const struct job *j, struct err *e)
 static int order_checkpoint(struct job *j, const struct requester *who, const char *path,
 			    struct err *e)
 {
-	Mosix__CheckpointOrder m = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const char *series = j->spec->checkpoint_file;
 	const int64_t now = clock_usec();
 	uint8_t key[KEY_SIZE];
@@ -160,7 +160,7 @@ void checkpoint_request(struct job *j, const struct requester *who, const char *
 
 bool checkpoint_cancel(const struct job *j)
 {
-	Mosix__CheckpointOrder m = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const struct job_checkpoints *c = &j->checkpoints;
 
 	return c->req && !c->who.automatic && c->gen == j->copy.gen &&
@@ -229,7 +229,7 @@ void checkpoint_fail(struct job *j, const char *why)
 		refuse_request(j, &j->checkpoints.who, EIO, why);
 }
 
-static void reply_to_requester(const struct job *j, const Mosix__GuestSaved *m)
+static void reply_to_requester(const struct job *j, const Mosix__CheckpointResult *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 
@@ -242,7 +242,7 @@ static void reply_to_requester(const struct job *j, const Mosix__GuestSaved *m)
 	request_answer(j->d, &j->checkpoints.who, &a);
 }
 
-int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__GuestSaved *m)
+int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
 {
 	struct job *j = jobs_find(d, m->job);
 

@@ -26,7 +26,7 @@ int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
 	struct job *j = jobs_find(d, m->job);
 
-	if (!j || j->checkpoints.lost || j->recall || j->copy.node != from || j->copy.gen != m->gen)
+	if (!j || j->checkpoints.lost || j->search || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
 	m->has_seconds = m->has_frozen = true;
 	m->seconds = MAX(d->config.conf.grace, LEASE_MIN_SECONDS);
@@ -67,7 +67,7 @@ static void recovery_failed(struct job *j, const char *why)
 	job_end(j, NULL, e.text);
 }
 
-void recovery_started(struct job *j, const Mosix__GuestStarted *m)
+void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->refused) {
 		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
@@ -82,7 +82,7 @@ void recovery_started(struct job *j, const Mosix__GuestStarted *m)
 		recovery_failed(j, m->text);
 	} else {
 		j->text[0] = '\0';
-		job_settled(j);
+		job_catch_up(j);
 	}
 }
 
@@ -92,8 +92,8 @@ static bool can_restore_on(const struct node *n, const struct job *j)
 
 	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
 	       (j->spec->home_only ? n->self : job_spec_allows(j->spec, n->number)) &&
-	       exchange_check_saved(node_info(last && node_info(last) ? last : n), n, &j->cpu,
-				    NULL) == 0;
+	       compatibility_check_saved(node_info(last && node_info(last) ? last : n), n, &j->cpu,
+					 NULL) == 0;
 }
 
 /* Returns the best node that can restore the job, else any, else NULL. */
@@ -114,7 +114,7 @@ static const struct node *choose_node(struct job *j)
 
 static void restore_on(struct job *j, const struct node *n)
 {
-	const uint32_t gen = j->recall ? job_search_record(j)->gen : j->copy.gen;
+	const uint32_t gen = j->search ? job_search_record(j)->gen : j->copy.gen;
 	struct err e;
 	int r;
 
@@ -131,7 +131,7 @@ static void restore_on(struct job *j, const struct node *n)
 	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
 	r = job_note_cpu(j, node_info(n));
 	if (r == 0)
-		r = job_save(j);
+		r = job_write_record(j);
 	if (r == 0)
 		r = job_send_start(j);
 	if (r < 0) {

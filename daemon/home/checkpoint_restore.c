@@ -124,7 +124,7 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
 {
 	int r = checkpoint_check_node(n, e);
 
-	return r == 0 && head ? exchange_check_saved(head->node, n, NULL, e) : r;
+	return r == 0 && head ? compatibility_check_saved(head->node, n, NULL, e) : r;
 }
 
 /*
@@ -166,7 +166,7 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 {
 	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
-	Mosix__CheckpointOrder order = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	Mosix__GuestStart whole = *m;
 	uint8_t key[KEY_SIZE];
 	int r = 0;

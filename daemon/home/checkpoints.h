@@ -48,7 +48,7 @@ void checkpoint_fail(struct job *j, const char *why);
 void checkpoint_tick(struct job *j);
 /* Describes the job's series for mosixctl explain. Returns false if it has none. */
 bool checkpoint_describe(const struct job *j, struct err *ret);
-int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__GuestSaved *m);
+int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m);
 
 /* ---------------------------------------------------------------- checkpoint_restore.c */
 
@@ -67,7 +67,7 @@ bool recovery_plan(struct job *j, const char *why);
 /* Restores a lost job once its lease has expired. Call it once a second. May free @j. */
 void recovery_tick(struct job *j);
 /* Handles the result of the restore. May free @j. */
-void recovery_started(struct job *j, const Mosix__GuestStarted *m);
+void recovery_started(struct job *j, const Mosix__GuestStartResult *m);
 int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 
 #endif

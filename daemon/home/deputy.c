@@ -38,12 +38,12 @@ void deputy_detach(struct job *j, struct client *c)
 
 void deputy_refuse(struct client *c, uint32_t status, const char *text)
 {
-	Mosix__JobStarted m = MOSIX__JOB_STARTED__INIT;
+	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
 	m.has_error = true;
 	m.error = status;
 	m.text = (char *)text;
-	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_STARTED, &m.base, -1);
+	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
 void deputy_tell_moved(struct job *j)
@@ -116,7 +116,7 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	}
 	log_info("Job %s: its deputy is back", jobid_str(j->id).s);
 	deputy_attach(j, c);
-	/* The deputy may have missed JobStarted. */
+	/* The deputy may have missed JobStartResult. */
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
 		job_tell_started(j, 0, NULL);
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)

@@ -15,7 +15,7 @@ void deputy_attach(struct job *j, struct client *c);
 /* Notes that the connection has closed. The deputy itself may live on and reconnect. */
 void deputy_detach(struct job *j, struct client *c);
 void deputy_tell_moved(struct job *j);
-/* Sends JobStarted with an error to a client that has no job. */
+/* Sends JobStartResult with an error to a client that has no job. */
 void deputy_refuse(struct client *c, uint32_t status, const char *text);
 
 #endif

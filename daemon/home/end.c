@@ -90,7 +90,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return;
-	/* A job with an exit status has run, even if GuestStarted never arrived. */
+	/* A job with an exit status has run, even if GuestStartResult never arrived. */
 	if (m && !m->lost)
 		job_started(j);
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING) {
@@ -107,7 +107,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	if (m && m->cpu_usec)
 		j->cpu_usec = m->cpu_usec;
 	snprintf(j->text, sizeof(j->text), "%s", m && m->text ? m->text : text ? text : "");
-	j->end_saved = job_save(j) >= 0;
+	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	log_end(j);
@@ -132,7 +132,7 @@ bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->copy.node != from)
 		return true;
 	if (!j->end_saved)
-		j->end_saved = job_save(j) >= 0;
+		j->end_saved = job_write_record(j) >= 0;
 	j->end_unacked = !j->end_saved || j->pending_writes;
 	return !j->end_unacked;
 }
@@ -149,7 +149,7 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	struct job *j = jobs_find(d, m->job);
 
 	node_take_load(nodes_find(d, from), m->load);
-	if (j && j->recall && job_search_on_exited(j, from, m))
+	if (j && j->search && job_search_on_exited(j, from, m))
 		return 0;
 	j = jobs_find(d, m->job);
 	if (j) {
@@ -188,7 +188,7 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 void job_send_kill(struct job *j)
 {
 	/* job_catch_up() kills the job once it has been found. */
-	if (j->recall)
+	if (j->search)
 		return;
 	jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, j->id, j->copy.gen);
 }
@@ -199,7 +199,7 @@ void job_kill(struct job *j, const char *why)
 		return;
 	log_info("Job %s is killed: %s", jobid_str(j->id).s, why);
 	j->killed = true;
-	if (job_save(j) < 0)
+	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot record that it was killed", jobid_str(j->id).s);
 	/* During a move, only the arbiter knows which copy to kill. */
 	if (j->moving)
@@ -208,7 +208,7 @@ void job_kill(struct job *j, const char *why)
 		job_send_kill(j);
 }
 
-void job_settled(struct job *j)
+void job_catch_up(struct job *j)
 {
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
 		job_remove_if_over(j);

@@ -68,7 +68,8 @@ static void join_remote(struct job *j)
 void job_link_update(struct job *j)
 {
 	if (j->linked || !j->client || j->spec->detach ||
-	    j->state != MOSIX__JOB_STATE__JOB_RUNNING || !node_up(nodes_find(j->d, j->copy.node)))
+	    j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
+	    !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return;
 	if (j->copy.node == j->d->config.self)
 		join_here(j);

@@ -12,7 +12,7 @@
 
 #define BLOCK 64
 
-int seq_open(struct seq *s, const char *path, struct err *e)
+int job_numbers_open(struct job_numbers *s, const char *path, struct err *e)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t next = 1;
@@ -26,11 +26,11 @@ int seq_open(struct seq *s, const char *path, struct err *e)
 			       "%s does not hold a number; write one that exceeds every job number "
 			       "that this node has used, such as 1000000",
 			       path);
-	*s = (struct seq){.path = path, .next = next, .limit = next};
+	*s = (struct job_numbers){.path = path, .next = next, .limit = next};
 	return 0;
 }
 
-static int write_limit(const struct seq *s, uint64_t limit)
+static int write_limit(const struct job_numbers *s, uint64_t limit)
 {
 	_cleanup_fd_ int fd = -1;
 	char text[32];
@@ -44,7 +44,7 @@ static int write_limit(const struct seq *s, uint64_t limit)
 	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
-int seq_next(struct seq *s, uint64_t *ret)
+int job_numbers_next(struct job_numbers *s, uint64_t *ret)
 {
 	int r;
 
@@ -58,7 +58,7 @@ int seq_next(struct seq *s, uint64_t *ret)
 	return 0;
 }
 
-void seq_close(struct seq *s)
+void job_numbers_close(struct job_numbers *s)
 {
 	/* If the write fails, the next daemon merely skips some numbers. */
 	if (s->next != s->limit)

@@ -9,17 +9,17 @@
 #include "common/err.h"
 #include <stdint.h>
 
-struct seq {
+struct job_numbers {
 	const char *path; /* not copied */
 	uint64_t next;
 	uint64_t limit; /* first number that is not reserved */
 };
 
 /* Reads the sequence from @path. If the file is missing, the sequence starts at 1. */
-int seq_open(struct seq *s, const char *path, struct err *e);
+int job_numbers_open(struct job_numbers *s, const char *path, struct err *e);
 /* Gets the next number. Returns 0, or a negative errno if the file cannot be written. */
-int seq_next(struct seq *s, uint64_t *ret);
+int job_numbers_next(struct job_numbers *s, uint64_t *ret);
 /* Gives back the reserved numbers that were not used. Call it only when the daemon exits. */
-void seq_close(struct seq *s);
+void job_numbers_close(struct job_numbers *s);
 
 #endif

@@ -68,7 +68,7 @@ unsigned int jobs_count_user(struct mosixd *d, uint32_t uid)
 
 int jobs_next_move(struct mosixd *d, uint64_t *ret)
 {
-	return seq_next(&d->jobs->move_numbers, ret);
+	return job_numbers_next(&d->jobs->move_numbers, ret);
 }
 
 size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid)
@@ -153,7 +153,7 @@ static void fill_move(Mosix__JobRecord *m, const struct job *j)
 
 static void fill_record(Mosix__JobRecord *m, const struct job *j)
 {
-	const struct handover_job *copy = j->recall ? job_search_record(j) : &j->copy;
+	const struct handover_job *copy = j->search ? job_search_record(j) : &j->copy;
 
 	m->has_job = m->has_state = m->has_gen = m->has_node = m->has_made_by = true;
 	m->job = j->id;
@@ -192,7 +192,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	fill_move(m, j);
 }
 
-int job_save(struct job *j)
+int job_write_record(struct job *j)
 {
 	Mosix__JobRecord m = MOSIX__JOB_RECORD__INIT;
 	_cleanup_free_ uint8_t *spec = NULL;
@@ -214,7 +214,7 @@ int job_save(struct job *j)
 	/*
 	 * Keep a job that is being searched for out of the journal, so a new daemon searches too.
 	 */
-	return j->recall ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
+	return j->search ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
 }
 
 static void load_move(struct job *j, const Mosix__JobRecord *m)
@@ -233,7 +233,7 @@ static void load_move(struct job *j, const Mosix__JobRecord *m)
  * Falls back to the wall clock, which may have been set since, if the record is from an older
  * version or an earlier boot.
  */
-int64_t job_born(const Mosix__JobRecord *m)
+int64_t job_record_born_usec(const Mosix__JobRecord *m)
 {
 	int64_t now = clock_usec(), age = time(NULL) - (int64_t)m->started;
 
@@ -256,7 +256,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->lost = m->lost;
 	snprintf(j->text, sizeof(j->text), "%s", m->text ? m->text : "");
 	j->started = m->started;
-	j->born_usec = job_born(m);
+	j->born_usec = job_record_born_usec(m);
 	j->start_node = m->start_node;
 	j->moves = m->moves;
 	j->cpu_before = m->cpu_usec;
@@ -333,9 +333,9 @@ int jobs_new(struct mosixd *d, struct err *e)
 	r = mkdir_p(CONF_STATE, 0755);
 	if (r < 0)
 		return err_sys(e, r, "Cannot make %s", CONF_STATE);
-	r = seq_open(&js->job_numbers, JOB_SEQ, e);
+	r = job_numbers_open(&js->job_numbers, JOB_SEQ, e);
 	if (r == 0)
-		r = seq_open(&js->move_numbers, MOVE_SEQ, e);
+		r = job_numbers_open(&js->move_numbers, MOVE_SEQ, e);
 	if (r < 0)
 		return r;
 	r = job_store_new(d, e);
@@ -372,7 +372,7 @@ static void resume_after_restart(struct job *j)
 {
 	struct process p = {.pidfd = -1};
 
-	if (j->recall)
+	if (j->search)
 		return;
 	if (j->phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
@@ -392,7 +392,7 @@ static void resume_after_restart(struct job *j)
 		return;
 	} else {
 		/* An older version may have started it, without a record on disk. */
-		(void)job_save(j);
+		(void)job_write_record(j);
 	}
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
 		job_arm_start_timeout(j);
@@ -419,8 +419,8 @@ void jobs_free(struct mosixd *d)
 	ended_jobs_free(d);
 	jobs_search_free(d);
 	job_store_free(d);
-	seq_close(&d->jobs->job_numbers);
-	seq_close(&d->jobs->move_numbers);
+	job_numbers_close(&d->jobs->job_numbers);
+	job_numbers_close(&d->jobs->move_numbers);
 	free(d->jobs);
 	d->jobs = NULL;
 }

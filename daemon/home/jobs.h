@@ -26,7 +26,7 @@ struct move_asked;
 struct mosixd;
 struct node;
 struct job_search;
-struct wanted;
+struct queued_move;
 
 /* The most signals that can be pending at home for one job. */
 #define JOB_SIGNALS_MAX 64u
@@ -51,13 +51,13 @@ struct job {
 	unsigned int signal_count; /* signals that the copy has not acknowledged */
 	uint8_t signals[JOB_SIGNALS_MAX];
 
-	struct move *move;         /* the move that home arbitrates now, or NULL */
-	uint64_t move_number;      /* of that move; 0 = none */
-	bool moving;               /* that move has not yet decided where the job runs */
-	struct move_asked *asked;  /* the move that balancing requested, or NULL */
-	char *move_problem;        /* why the last move failed, or NULL */
-	struct wanted *wanted;     /* the next move; waits for this one or for a link */
-	enum handover_phase phase; /* this and the next three: as in the journal */
+	struct move *move;          /* the move that home arbitrates now, or NULL */
+	uint64_t move_number;       /* of that move; 0 = none */
+	bool moving;                /* that move has not yet decided where the job runs */
+	struct move_asked *asked;   /* the move that balancing requested, or NULL */
+	char *move_problem;         /* why the last move failed, or NULL */
+	struct queued_move *queued; /* the next move; waits for this one or for a link */
+	enum handover_phase phase;  /* this and the next three: as in the journal */
 	struct handover_ref ref;
 	uint32_t source, destination;
 
@@ -66,8 +66,8 @@ struct job {
 	bool end_saved;              /* the journal has recorded the end */
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
-	bool start_unconfirmed;      /* JobStarted is withheld until the record is on disk */
-	struct job_search *recall;   /* set after a reboot until the job is found (reboot.c) */
+	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
+	struct job_search *search;   /* set after a reboot until the job is found (reboot.c) */
 	char text[ERR_MAX];
 
 	uint64_t started;  /* seconds since the epoch */
@@ -123,7 +123,7 @@ int job_lock(struct job *j, bool on, struct err *e);
 /* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
 int job_freeze(struct job *j, bool on, struct err *e);
 /* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
-int job_not_found(const struct job *j, struct err *e);
+int job_search_error(const struct job *j, struct err *e);
 void jobs_send_controls(struct mosixd *d);
 /* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
 void job_thaw_to_move(const struct job *j);
@@ -131,7 +131,7 @@ void job_thaw_to_move(const struct job *j);
  * Does the work that was deferred while the job's location was uncertain: sends the kill, settings
  * and signals, and sets up the job link. May free @j.
  */
-void job_settled(struct job *j);
+void job_catch_up(struct job *j);
 /*
  * Ends the job as @m reports, which may come from another copy. If @m is NULL the job is lost, and
  * @text says why.
@@ -140,7 +140,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text);
 /* Returns true for a detached job that cannot be recovered, and so waits for its dead node. */
 bool job_waits_for_node(const struct job *j);
 /* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */
-int job_save(struct job *j);
+int job_write_record(struct job *j);
 /* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
 int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
 

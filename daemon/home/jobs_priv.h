@@ -23,8 +23,8 @@ struct jobs {
 	struct waiter *waiters;
 	struct reported_node *reported; /* nodes that have listed their copies (reboot.c) */
 	unsigned int searching;         /* jobs from before a reboot that are not found yet */
-	struct seq job_numbers;
-	struct seq move_numbers;
+	struct job_numbers job_numbers;
+	struct job_numbers move_numbers;
 	struct ev_timer tick;
 };
 
@@ -43,7 +43,7 @@ void job_remove_if_over(struct job *j);
 void job_release_end(const struct job *j);
 void job_watch_deputy(struct job *j);
 /* Returns the job's start time according to its record, by clock_usec(). */
-int64_t job_born(const Mosix__JobRecord *m);
+int64_t job_record_born_usec(const Mosix__JobRecord *m);
 
 /* spec.c */
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
@@ -52,12 +52,12 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* start.c */
-int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m);
+int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
 /* Fails or places again the jobs whose GuestStart was never sent because the link to @n failed. */
 void jobs_link_failed(struct node *n);
 /* Sets how many bytes of the job count towards its user's share of the daemon's memory. */
 void job_charge_bytes(struct job *j, size_t bytes);
-/* Sends JobStarted. @status is 0 if the job runs, else the exit status, and @text says why. */
+/* Sends JobStartResult. @status is 0 if the job runs, else the exit status, and @text says why. */
 void job_tell_started(struct job *j, uint32_t status, const char *text);
 void job_started(struct job *j);
 void job_start_failed(struct job *j, uint32_t status, const char *text);
@@ -138,7 +138,7 @@ int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 void jobs_node_down(struct node *n);
 
 /* user_settings.c */
-/* Sends the job's settings (GuestControl) to the node where it runs. */
+/* Sends the job's settings (GuestSettings) to the node where it runs. */
 void job_send_control(const struct job *j);
 
 /* signals.c */

@@ -31,7 +31,7 @@ static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct no
 	if (!job_spec_allows(m->spec, n->number))
 		return err_set(e, -EINVAL, "%s is not among the nodes that the job may run on",
 			       node_title(d, n->number));
-	if (!node_up(n))
+	if (!node_is_reachable(n))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
 			       node_title(d, n->number), n->problem[0] ? ": " : "", n->problem);
 	*ret = n;
@@ -161,7 +161,7 @@ static int place_at(struct job *j, const struct node *n, const struct balance_de
 	j->claimed_load = balance_claim(dec, j->places);
 	cpu_done(&j->cpu);
 	r = job_note_cpu(j, node_info(n));
-	return r < 0 ? r : job_save(j);
+	return r < 0 ? r : job_write_record(j);
 }
 
 bool job_start_elsewhere(struct job *j, const char *why)

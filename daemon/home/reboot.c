@@ -56,7 +56,7 @@ static bool has_reported(struct mosixd *d, const struct node *n)
 {
 	struct reported_node *t;
 
-	if (n->self || gossip_io_state(n, NULL) == GOSSIP_LEFT || dead_nodes_is_for_good(n))
+	if (n->self || gossip_io_state(n, NULL) == GOSSIP_LEFT || node_is_lost_for_good(n))
 		return true;
 	HASH_FIND(hh, d->jobs->reported, &n->number, sizeof(n->number), t);
 	return t && n->peer && t->epoch == n->epoch;
@@ -132,14 +132,14 @@ static int add_copy(struct job_search *r, uint32_t node, const Mosix__GuestHello
 
 void job_search_end(struct job *j)
 {
-	struct job_search *r = j->recall;
+	struct job_search *r = j->search;
 
 	if (!r)
 		return;
 	for (unsigned int i = 0; i < r->count; i++)
 		msg_free(r->copies[i].hello);
 	free(r);
-	j->recall = NULL;
+	j->search = NULL;
 	j->d->jobs->searching--;
 }
 
@@ -148,7 +148,7 @@ void job_search_end(struct job *j)
 static int choose_true_copy(struct job *j, bool all)
 {
 	struct reconcile_found found[COPIES_MAX];
-	struct job_search *r = j->recall;
+	struct job_search *r = j->search;
 
 	for (unsigned int i = 0; i < r->count; i++) {
 		const Mosix__GuestHello *h = r->copies[i].hello;
@@ -170,7 +170,7 @@ static int choose_true_copy(struct job *j, bool all)
 /* Returns true if every node that can have the job has reported, and none has it. */
 static bool is_gone(struct job *j)
 {
-	const struct job_search *r = j->recall;
+	const struct job_search *r = j->search;
 
 	if (!check_reported(j->d, j->copy.node))
 		return false;
@@ -220,16 +220,16 @@ static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
  */
 static void try_finish_search(struct job *j, uint32_t from)
 {
-	struct job_search r = *j->recall;
+	struct job_search r = *j->search;
 	struct mosixd *d = j->d;
 	int i = choose_true_copy(j, have_all_reported(d, false));
 
 	if (i < 0)
 		return;
-	j->recall->count = 0; /* @r owns the copies now */
+	j->search->count = 0; /* @r owns the copies now */
 	job_search_end(j);
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
-	if (job_save(j) < 0)
+	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	if (j->phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
@@ -268,7 +268,7 @@ void job_search_begin(struct job *j)
 	j->copy.gen = 0;
 	j->copy.move = 0;
 	j->phase = HANDOVER_PHASE_NONE;
-	j->recall = r;
+	j->search = r;
 	j->d->jobs->searching++;
 	log_info("Job %s was on %s before this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, j->copy.node));
@@ -276,17 +276,17 @@ void job_search_begin(struct job *j)
 
 const struct handover_job *job_search_record(const struct job *j)
 {
-	return &j->recall->record;
+	return &j->search->record;
 }
 
 static int replace_copies(struct job *j, uint32_t from, const Mosix__GuestList *list)
 {
 	int r = 0;
 
-	forget_copies(j->recall, from);
+	forget_copies(j->search, from);
 	for (size_t i = 0; i < list->n_guests && r == 0; i++)
 		if (list->guests[i]->job == j->id)
-			r = add_copy(j->recall, from, list->guests[i]);
+			r = add_copy(j->search, from, list->guests[i]);
 	return r;
 }
 
@@ -300,17 +300,17 @@ int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList 
 		return 0;
 	r = note_reported(d, n);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
-		if (j->recall && r == 0)
+		if (j->search && r == 0)
 			r = replace_copies(j, from, list);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
-		if (j->recall && r == 0)
+		if (j->search && r == 0)
 			try_finish_search(j, from);
 	return r;
 }
 
 bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m)
 {
-	struct job_search *r = j->recall;
+	struct job_search *r = j->search;
 
 	for (unsigned int i = 0; r && i < r->count; i++) {
 		Mosix__GuestHello *h = r->copies[i].hello;
@@ -321,7 +321,7 @@ bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited
 		h->exited = msg_copy(&m->base);
 		h->state = MOSIX__GUEST_STATE__GUEST_ENDED;
 		try_finish_search(j, from);
-		return j->recall;
+		return j->search;
 	}
 	return r;
 }
@@ -333,12 +333,12 @@ void jobs_search_tick(struct mosixd *d)
 	if (!d->jobs->searching)
 		return;
 	HASH_ITER (hh, d->jobs->table, j, tmp)
-		if (j->recall)
+		if (j->search)
 			try_finish_search(j, 0);
 	if (!have_all_reported(d, true))
 		return;
 	HASH_ITER (hh, d->jobs->table, j, tmp)
-		if (j->recall && is_gone(j))
+		if (j->search && is_gone(j))
 			give_up_search(j);
 }
 
@@ -347,8 +347,8 @@ void jobs_search_node_down(const struct node *n)
 	struct job *j, *tmp;
 
 	HASH_ITER (hh, n->d->jobs->table, j, tmp)
-		if (j->recall)
-			forget_copies(j->recall, n->number);
+		if (j->search)
+			forget_copies(j->search, n->number);
 }
 
 void jobs_search_free(struct mosixd *d)

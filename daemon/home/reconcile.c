@@ -49,7 +49,7 @@ static void resume_job(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 		return;
 	if (h->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
 		job_started(j);
-	job_settled(j);
+	job_catch_up(j);
 }
 
 static struct reconcile_guest row_of(const Mosix__GuestHello *h)
@@ -70,7 +70,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 	bool impossible = false;
 	enum reconcile_verdict v;
 
-	if (j && j->recall)
+	if (j && j->search)
 		return 0;
 	v = reconcile_guest(&recorded, j ? j->move_number : 0, from, &row, &impossible);
 	if (impossible)

@@ -95,7 +95,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 			       JOB_SIGNALS_MAX, id.s);
 	j->signals[j->signal_count++] = (uint8_t)signal;
 	j->signal_seq++;
-	r = job_save(j);
+	r = job_write_record(j);
 	if (r < 0) {
 		j->signal_count--;
 		j->signal_seq--;

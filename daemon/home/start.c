@@ -33,7 +33,7 @@
 
 void job_tell_started(struct job *j, uint32_t status, const char *text)
 {
-	Mosix__JobStarted m = MOSIX__JOB_STARTED__INIT;
+	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
 	if (!j->client)
 		return;
@@ -42,7 +42,7 @@ void job_tell_started(struct job *j, uint32_t status, const char *text)
 	m.error = status;
 	m.text = (char *)text;
 	m.node = j->copy.node;
-	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_STARTED, &m.base, -1);
+	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
 static void free_list(ProtobufCBinaryData **list, size_t *count)
@@ -96,7 +96,7 @@ void job_started(struct job *j)
 	ev_timer_stop(j->d->loop, &j->start_timer);
 	drop_args(j);
 	j->state = MOSIX__JOB_STATE__JOB_RUNNING;
-	if (job_save(j) < 0)
+	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
 		 j->spec->uid, node_title(j->d, j->copy.node));
@@ -123,7 +123,7 @@ void job_start_failed(struct job *j, uint32_t status, const char *text)
 	job_forget(j);
 }
 
-int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStarted *m)
+int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
 {
 	struct job *j = jobs_find(d, m->job);
 	struct node *n = nodes_find(d, from);
@@ -223,7 +223,7 @@ static int set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 	uint64_t seq;
 	int r;
 
-	r = seq_next(&d->jobs->job_numbers, &seq);
+	r = job_numbers_next(&d->jobs->job_numbers, &seq);
 	if (r == 0 && seq > UINT32_MAX)
 		r = -EOVERFLOW;
 	if (r == 0) {
@@ -312,7 +312,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 int job_send_start(struct job *j)
 {
 	if (j->copy.node != j->d->config.self &&
-	    mfs_settle(j->d, on_barrier_passed, j->id, j->copy.gen))
+	    mfs_barrier(j->d, on_barrier_passed, j->id, j->copy.gen))
 		return 0;
 	return send_start(j);
 }
@@ -371,7 +371,7 @@ void job_start(struct client *c, Mosix__JobStart *m)
 		return;
 	}
 	deputy_attach(j, c);
-	r = job_save(j);
+	r = job_write_record(j);
 	if (r < 0) {
 		err_sys(&e, r, "Cannot write the job's record (see /run/mosix)");
 		job_start_failed(j, EXIT_FAILED, e.text);

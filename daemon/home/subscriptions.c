@@ -26,12 +26,12 @@ MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_GUEST_STARTED, call_jobs_on_started},
+	{MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, call_jobs_on_started},
 	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED, call_jobs_on_exited},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS, call_jobs_on_stats},
-	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNALLED, call_jobs_on_signalled},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, call_jobs_on_signalled},
 	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
-	{MOSIX__MSG_TYPE__MSG_GUEST_SAVED, call_checkpoints_on_saved},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_saved},
 	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},

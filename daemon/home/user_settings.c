@@ -14,7 +14,7 @@
 
 static void send_control(const struct job *j, bool frozen)
 {
-	Mosix__GuestControl m = MOSIX__GUEST_CONTROL__INIT;
+	Mosix__GuestSettings m = MOSIX__GUEST_SETTINGS__INIT;
 	const Mosix__JobSpec *s = j->spec;
 	uint32_t home = j->d->config.self;
 
@@ -38,7 +38,7 @@ static void send_control(const struct job *j, bool frozen)
 	m.has_age_ms = true;
 	m.age_ms = (uint64_t)(clock_usec() - j->born_usec) / 1000;
 	/* If the link is down, home sends the settings again when it comes up. */
-	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_CONTROL, &m.base);
+	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, &m.base);
 }
 
 void job_send_control(const struct job *j)
@@ -53,7 +53,7 @@ void job_thaw_to_move(const struct job *j)
 		send_control(j, false);
 }
 
-int job_not_found(const struct job *j, struct err *e)
+int job_search_error(const struct job *j, struct err *e)
 {
 	return err_set(e, -EAGAIN,
 		       "Job %s was on %s before this node was restarted, and has not been found "
@@ -66,12 +66,12 @@ int job_lock(struct job *j, bool on, struct err *e)
 	bool before = j->spec->lock;
 	int r;
 
-	if (j->recall)
-		return job_not_found(j, e);
+	if (j->search)
+		return job_search_error(j, e);
 
 	j->spec->has_lock = true;
 	j->spec->lock = on;
-	r = job_save(j);
+	r = job_write_record(j);
 	if (r < 0) {
 		j->spec->lock = before;
 		return err_sys(e, r, "Cannot record the lock of job %s (see /run/mosix)",
@@ -89,13 +89,13 @@ int job_freeze(struct job *j, bool on, struct err *e)
 	bool before = j->frozen;
 	int r;
 
-	if (j->recall)
-		return job_not_found(j, e);
+	if (j->search)
+		return job_search_error(j, e);
 
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed)
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	j->frozen = on;
-	r = job_save(j);
+	r = job_write_record(j);
 	if (r < 0) {
 		j->frozen = before;
 		return err_sys(e, r, "Cannot record that job %s is %s (see /run/mosix)", id.s,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends barrier requests (MfsSettle) to mosix-mfsd and runs their callbacks (barrier.h). */
+/* Sends barrier requests (MfsBarrier) to mosix-mfsd and runs their callbacks (barrier.h). */
 #include "daemon/mfs/barrier.h"
 
 #include "common/cleanup.h"
@@ -15,27 +15,27 @@
 
 #define WAIT_SECONDS 2.0
 
-struct settle {
+struct pending_barrier {
 	struct mosixd *d;
 	uint64_t number;
 	mfs_barrier_fn *fn;
 	uint64_t a, b;
 	struct ev_timer timer;
-	struct settle *prev, *next;
+	struct pending_barrier *prev, *next;
 };
 
 static uint64_t last_number;
 
-static void barrier_free(struct settle *s)
+static void barrier_free(struct pending_barrier *s)
 {
-	DL_DELETE(s->d->settling, s);
+	DL_DELETE(s->d->barriers, s);
 	ev_timer_stop(s->d->loop, &s->timer);
 	free(s);
 }
 
-static void barrier_complete(struct settle *s)
+static void barrier_complete(struct pending_barrier *s)
 {
-	const struct settle copy = *s;
+	const struct pending_barrier copy = *s;
 
 	barrier_free(s);
 	copy.fn(copy.d, copy.a, copy.b);
@@ -50,11 +50,11 @@ static void barrier_on_timeout(struct ev_loop *loop, struct ev_timer *w, int rev
 	barrier_complete(w->data);
 }
 
-bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 {
-	Mosix__MfsSettle m = MOSIX__MFS_SETTLE__INIT;
+	Mosix__MfsBarrier m = MOSIX__MFS_BARRIER__INIT;
 	struct conn *c = mfs_server_conn(d);
-	struct settle *s = c ? calloc(1, sizeof(*s)) : NULL;
+	struct pending_barrier *s = c ? calloc(1, sizeof(*s)) : NULL;
 
 	if (!s)
 		return false;
@@ -65,11 +65,11 @@ bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 	s->b = b;
 	m.has_number = true;
 	m.number = s->number;
-	if (conn_send(c, MOSIX__MSG_TYPE__MSG_MFS_SETTLE, &m.base, -1) < 0) {
+	if (conn_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER, &m.base, -1) < 0) {
 		free(s);
 		return false;
 	}
-	DL_APPEND(d->settling, s);
+	DL_APPEND(d->barriers, s);
 	ev_timer_init(&s->timer, barrier_on_timeout, WAIT_SECONDS, 0.0);
 	s->timer.data = s;
 	ev_timer_start(d->loop, &s->timer);
@@ -78,15 +78,15 @@ bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 
 int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__MfsSettle *m = NULL;
-	struct settle *s;
+	_cleanup_(msg_freep) Mosix__MfsBarrier *m = NULL;
+	struct pending_barrier *s;
 
 	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
 		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_settle__descriptor, f->body, f->len);
+	m = msg_unpack(&mosix__mfs_barrier__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	DL_FOREACH (d->settling, s) {
+	DL_FOREACH (d->barriers, s) {
 		if (s->number == m->number)
 			break;
 	}
@@ -97,12 +97,12 @@ int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f)
 
 void mfs_barrier_complete_all(struct mosixd *d)
 {
-	while (d->settling)
-		barrier_complete(d->settling);
+	while (d->barriers)
+		barrier_complete(d->barriers);
 }
 
 void mfs_barrier_free_all(struct mosixd *d)
 {
-	while (d->settling)
-		barrier_free(d->settling);
+	while (d->barriers)
+		barrier_free(d->barriers);
 }

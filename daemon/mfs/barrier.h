@@ -21,7 +21,7 @@ typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
  * Calls @fn when mosix-mfsd has replied, or after two seconds. Returns false without calling @fn if
  * mosix-mfsd cannot be asked, in which case it serves no node either.
  */
-bool mfs_settle(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
+bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
 /* For mfs.c: handles a reply from mosix-mfsd. Returns 0 or -EPROTO. */
 int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f);

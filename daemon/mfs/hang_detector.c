@@ -17,12 +17,12 @@
 #define GOOD_TICKS 10
 #define AGAIN_MAX 3
 
-void mfs_hung_begin(struct mfs_hung *h)
+void hang_detector_reset(struct hang_detector *h)
 {
-	*h = (struct mfs_hung){.again = h->again};
+	*h = (struct hang_detector){.again = h->again};
 }
 
-int hang_detector_on_hello(struct mfs_hung *h, const struct chan_frame *f)
+int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__MfsHello *m = NULL;
 
@@ -35,7 +35,7 @@ int hang_detector_on_hello(struct mfs_hung *h, const struct chan_frame *f)
 	return 0;
 }
 
-void mfs_hung_usage(struct mfs_hung *h, const Mosix__MfsUsage *m)
+void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m)
 {
 	if (!m->has_fetched || m->fetched == h->fetched)
 		return;
@@ -43,7 +43,7 @@ void mfs_hung_usage(struct mfs_hung *h, const Mosix__MfsUsage *m)
 	h->takes = true;
 }
 
-enum hang_verdict mfs_hung_beat(struct mfs_hung *h, bool waits)
+enum hang_verdict hang_detector_tick(struct hang_detector *h, bool waits)
 {
 	const bool works = !waits || h->takes;
 
@@ -63,10 +63,11 @@ enum hang_verdict mfs_hung_beat(struct mfs_hung *h, bool waits)
 	return MFS_HANGS_AGAIN;
 }
 
-void hang_detector_check(struct mfs_hung *h, struct mfs_mount_state *k, const struct process *p)
+void hang_detector_check(struct hang_detector *h, struct mfs_mount_state *k,
+			 const struct process *p)
 {
 	const enum hang_verdict state =
-		p->pidfd < 0 ? MFS_WORKS : mfs_hung_beat(h, mfs_mount_state_has_requests(k));
+		p->pidfd < 0 ? MFS_WORKS : hang_detector_tick(h, mfs_mount_state_has_requests(k));
 
 	if (state == MFS_WORKS)
 		return;

@@ -13,7 +13,7 @@
 
 struct chan_frame;
 
-struct mfs_hung {
+struct hang_detector {
 	bool counts;         /* the process reports how many requests it has read */
 	bool takes;          /* it has read some since the last tick */
 	uint64_t fetched;    /* the last reported count */
@@ -25,18 +25,19 @@ struct mfs_hung {
 enum hang_verdict { MFS_WORKS, MFS_HANGS, MFS_HANGS_AGAIN };
 
 /* Resets the detector for a new process. */
-void mfs_hung_begin(struct mfs_hung *h);
+void hang_detector_reset(struct hang_detector *h);
 /* Handles the hello of the process. Returns 0 or -EPROTO. */
-int hang_detector_on_hello(struct mfs_hung *h, const struct chan_frame *f);
-void mfs_hung_usage(struct mfs_hung *h, const Mosix__MfsUsage *m);
+int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f);
+void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m);
 
 /*
  * Advances the detector; call it once a second. @waits means that the kernel has unread requests.
  * Reports a hang once per process. MFS_HANGS_AGAIN means that its predecessors hung too, so the
  * next one probably would as well.
  */
-enum hang_verdict mfs_hung_beat(struct mfs_hung *h, bool waits);
+enum hang_verdict hang_detector_tick(struct hang_detector *h, bool waits);
 /* Advances the detector for @p and kills it if it hangs. After repeated hangs, also drops @k. */
-void hang_detector_check(struct mfs_hung *h, struct mfs_mount_state *k, const struct process *p);
+void hang_detector_check(struct hang_detector *h, struct mfs_mount_state *k,
+			 const struct process *p);
 
 #endif

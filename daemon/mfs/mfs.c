@@ -60,7 +60,7 @@ struct mfs_slot {
 	int64_t started_usec;
 	struct mfs_mount_state *mount; /* descriptors that outlive the process, or NULL */
 	unsigned int early_exits;      /* early exits in a row */
-	struct mfs_hung detector;
+	struct hang_detector detector;
 };
 
 struct mfs {
@@ -71,7 +71,7 @@ struct mfs {
 	bool ends; /* the node is about to leave */
 	/* The last reports of client and server, or NULL. */
 	Mosix__MfsUsage *usage;
-	Mosix__MfsServed *served;
+	Mosix__MfsServerStats *served;
 	uint64_t fetched;
 };
 
@@ -221,8 +221,8 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 	m = msg_unpack(&mosix__mfs_usage__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	sample_mfs_usage(s->d, m);
-	mfs_hung_usage(&s->detector, m);
+	guest_usage_on_mfs_report(s->d, m);
+	hang_detector_on_usage(&s->detector, m);
 	if (m->has_fetched)
 		s->d->mfs->fetched = m->fetched;
 	msg_free(s->d->mfs->usage);
@@ -232,11 +232,11 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 
 static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__MfsServed *m = NULL;
+	_cleanup_(msg_freep) Mosix__MfsServerStats *m = NULL;
 
 	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
 		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_served__descriptor, f->body, f->len);
+	m = msg_unpack(&mosix__mfs_server_stats__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
 	msg_free(s->d->mfs->served);
@@ -250,9 +250,9 @@ static int slot_on_frame(struct conn *c, struct chan_frame *f)
 
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_USAGE)
 		return slot_on_usage(s, f);
-	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SETTLED)
+	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK)
 		return mfs_barrier_on_reply(s->d, f);
-	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SERVED)
+	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS)
 		return slot_on_served(s, f);
 	/* A process sends a hello on its original connection too. */
 	return hang_detector_on_hello(&s->detector, f);
@@ -279,7 +279,7 @@ static void slot_watch(struct mfs_slot *s)
 	ev_io_stop(s->d->loop, &s->died);
 	ev_io_set(&s->died, s->process.pidfd, EV_READ);
 	ev_io_start(s->d->loop, &s->died);
-	mfs_hung_begin(&s->detector);
+	hang_detector_reset(&s->detector);
 }
 
 static int slot_spawn(struct mfs_slot *s)
@@ -431,7 +431,7 @@ void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret)
 	}
 }
 
-const Mosix__MfsServed *mfs_served(const struct mosixd *d)
+const Mosix__MfsServerStats *mfs_served(const struct mosixd *d)
 {
 	return d->mfs->served;
 }
@@ -491,7 +491,7 @@ int mfs_new(struct mosixd *d, struct err *e)
 	d->mfs->slots[CLIENT].mount = &d->mfs->mount;
 	slot_init(d, SERVER, "mosix-mfsd", LIBEXECDIR "/mosix-mfsd", NULL, NULL);
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
-	beat_start(d->loop, &d->mfs->beat, supervise_client, d);
+	second_tick_start(d->loop, &d->mfs->beat, supervise_client, d);
 	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }
 

@@ -18,7 +18,7 @@ void mfs_free(struct mosixd *d);
 /* Points the reply to OP_MFS at the last reports of both processes, without copying them. */
 void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret);
 /* Returns the last report of mosix-mfsd, or NULL before the first. */
-const Mosix__MfsServed *mfs_served(const struct mosixd *d);
+const Mosix__MfsServerStats *mfs_served(const struct mosixd *d);
 /* Resends the configuration to both processes after a change of the map, exports or key. */
 void mfs_reload(struct mosixd *d);
 /* Tells mosix-mfsd that the node leaves: it stops serving peers and flushes files to disk. */

@@ -40,7 +40,7 @@ static void take_stored_fd(void *data, const char *name, int fd)
 void mfs_mount_state_init(struct mfs_mount_state *k)
 {
 	k->fds[MOUNT_FD_FUSE] = k->fds[MOUNT_FD_STATE] = -1;
-	notify_kept(take_stored_fd, k);
+	fd_store_take_all(take_stored_fd, k);
 }
 
 void mfs_mount_state_done(struct mfs_mount_state *k)
@@ -53,7 +53,7 @@ void mfs_mount_state_drop(struct mfs_mount_state *k)
 {
 	mfs_mount_state_done(k);
 	for (int i = 0; i < MOUNT_FD_COUNT; i++)
-		notify_drop(names[i]);
+		fd_store_remove(names[i]);
 }
 
 static void store_fds(struct mfs_mount_state *k, int fuse, int state)
@@ -62,7 +62,7 @@ static void store_fds(struct mfs_mount_state *k, int fuse, int state)
 	k->fds[MOUNT_FD_FUSE] = fuse;
 	k->fds[MOUNT_FD_STATE] = state;
 	for (int i = 0; i < MOUNT_FD_COUNT; i++)
-		notify_keep(names[i], k->fds[i]);
+		fd_store_add(names[i], k->fds[i]);
 }
 
 /* Returns true if the FUSE connection is mounted, and neither unmounted nor aborted. */

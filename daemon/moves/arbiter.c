@@ -50,7 +50,7 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 	struct job *j = jobs_find(d, ref->job);
 
 	/* After a reboot, home does not know the move's outcome until it has found the job. */
-	if (j && j->recall)
+	if (j && j->search)
 		return NULL;
 	if (j && j->move && j->move->m.ref.move == ref->move)
 		return j->move;
@@ -68,7 +68,7 @@ void arbiter_release_job(struct move *mv)
 	j->moving = false;
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED)
 		move_queue_start(j);
-	job_settled(j);
+	job_catch_up(j);
 }
 
 void arbiter_recover(struct job *j)
@@ -97,7 +97,7 @@ int move_cancel(struct job *j, struct err *e)
 {
 	const struct jobid_text id = jobid_str(j->id);
 
-	if (j->wanted && !move_queue_is_automatic(j)) {
+	if (j->queued && !move_queue_is_automatic(j)) {
 		move_queue_fail(j, ECANCELED, "The move was cancelled");
 		return 0;
 	}
@@ -155,7 +155,7 @@ static int arbiter_commit(struct move *mv)
 	j->moves++;
 	j->cpu_before += j->cpu_usec;
 	j->net_before += j->net_bytes;
-	r = job_save(j);
+	r = job_write_record(j);
 	if (r < 0) {
 		j->copy = before;
 		j->phase = phase;
@@ -181,7 +181,7 @@ int arbiter_persist(struct move *mv, enum handover_phase phase)
 		r = arbiter_commit(mv);
 	} else {
 		set_phase(j, mv, phase);
-		r = job_save(j);
+		r = job_write_record(j);
 		if (r < 0)
 			j->phase = HANDOVER_PHASE_NONE;
 	}
@@ -197,7 +197,7 @@ void arbiter_forget(struct move *mv)
 	if (!j)
 		return;
 	j->phase = HANDOVER_PHASE_NONE;
-	if (job_save(j) < 0)
+	if (job_write_record(j) < 0)
 		log_err("%s: cannot record its end in the journal", move_title(mv));
 }
 
@@ -209,10 +209,10 @@ void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 	switch (a->fate) {
 	case HANDOVER_RUNS:
 		deputy_tell_moved(j);
-		job_settled(j);
+		job_catch_up(j);
 		break;
 	case HANDOVER_STAYS:
-		job_settled(j);
+		job_catch_up(j);
 		break;
 	case HANDOVER_ENDED:
 		job_end(j, mv->exited, "It has disappeared from its node");
@@ -294,7 +294,7 @@ bool move_is_automatic(const struct job *j)
 static bool can_displace(const struct job *j, const struct requester *who)
 {
 	return !who->automatic && (!j->moving || move_is_automatic(j)) &&
-	       (!j->wanted || move_queue_is_automatic(j));
+	       (!j->queued || move_queue_is_automatic(j));
 }
 
 static int check_job(const struct job *j, const struct node *target, const struct requester *who,
@@ -302,11 +302,11 @@ static int check_job(const struct job *j, const struct node *target, const struc
 {
 	struct jobid_text id = jobid_str(j->id);
 
-	if (j->recall)
-		return job_not_found(j, e);
+	if (j->search)
+		return job_search_error(j, e);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->checkpoints.lost)
-		return err_set(e, -EAGAIN, "Job %s does not run now", id.s);
-	if ((j->moving || j->wanted) && !can_displace(j, who))
+		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
+	if ((j->moving || j->queued) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
@@ -321,10 +321,10 @@ static int check_job(const struct job *j, const struct node *target, const struc
 
 static int check_reachable(const struct job *j, const struct node *target, struct err *e)
 {
-	if (!node_up(nodes_find(j->d, j->copy.node)))
+	if (!node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return err_set(e, -EHOSTUNREACH, "%s, where job %s runs, cannot be reached",
 			       node_title(j->d, j->copy.node), jobid_str(j->id).s);
-	if (!node_up(target))
+	if (!node_is_reachable(target))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
 			       node_title(j->d, target->number), target->problem[0] ? ": " : "",
 			       target->problem);
@@ -375,12 +375,12 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		r = check_reachable(j, target, e);
 	if (r < 0)
 		return r;
-	if (j->wanted)
+	if (j->queued)
 		move_queue_fail(j, EBUSY, "A user's move has taken precedence");
 	n = find_unlinked_node(j, target);
 	if (n)
 		return move_queue_add(j, target, who, n, e);
-	r = exchange_check(nodes_find(j->d, j->copy.node), target, &j->cpu, e);
+	r = compatibility_check(nodes_find(j->d, j->copy.node), target, &j->cpu, e);
 	if (r == 0 && j->spec->checkpoint_every)
 		r = checkpoint_check_node(target, e);
 	if (r < 0)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Handles automatic moves at the job's home. The balancer of the job's node sends MoveAsk; home
- * checks that the job may move, starts the move as its arbiter and reports the result in MoveAsked.
+ * Handles automatic moves at the job's home. The balancer of the job's node sends MoveRequest; home
+ * checks that the job may move, starts the move as its arbiter and reports the result in
+ * MoveResult.
  */
 #include "daemon/moves/move_priv.h"
 
@@ -16,12 +17,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void send_asked(struct mosixd *d, uint32_t node, Mosix__MoveAsked *m)
+static void send_asked(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)
 {
 	m->has_job = m->has_gen = m->has_to = true;
 	m->has_moved = m->has_refused = true;
 	/* If the link is down, the asking node has already stopped waiting for the reply. */
-	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_MOVE_ASKED, &m->base);
+	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_MOVE_RESULT, &m->base);
 }
 
 /* Returns true if @error is the fault of the target node rather than of the job. */
@@ -30,10 +31,10 @@ static bool is_refusal(int error)
 	return error == EHOSTUNREACH || error == ENOTSUP;
 }
 
-static void reject_ask(struct mosixd *d, uint32_t node, const Mosix__MoveAsk *ask, int r,
+static void reject_ask(struct mosixd *d, uint32_t node, const Mosix__MoveRequest *ask, int r,
 		       const char *text)
 {
-	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
+	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 
 	m.job = ask->job;
 	m.gen = ask->gen;
@@ -44,16 +45,16 @@ static void reject_ask(struct mosixd *d, uint32_t node, const Mosix__MoveAsk *as
 }
 
 /* Returns true if the job has to leave its node, and would not merely run better elsewhere. */
-static bool must_leave(const Mosix__MoveAsk *m)
+static bool must_leave(const Mosix__MoveRequest *m)
 {
 	return m->decision->reason == BALANCE_DRAIN || m->decision->reason == BALANCE_OWNER;
 }
 
-static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
+static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveRequest *m, struct err *e)
 {
 	if (j->copy.node != from || j->copy.gen != m->gen)
 		return err_set(e, -ESTALE, "The job has already left that node");
-	if (j->move || j->wanted)
+	if (j->move || j->queued)
 		return err_set(e, -EBUSY, "Its previous move has not finished yet");
 	if (!job_spec_allows(j->spec, m->decision->to))
 		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
@@ -69,7 +70,8 @@ static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveAsk *m
 	return 0;
 }
 
-static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveAsk *m, struct err *e)
+static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveRequest *m,
+			    struct err *e)
 {
 	const struct requester who = {.automatic = true};
 	struct node *target = nodes_find(j->d, m->decision->to);
@@ -99,7 +101,7 @@ static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveAsk *
 	return r;
 }
 
-int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveAsk *m)
+int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 {
 	struct job *j = jobs_find(d, m->job);
 	struct err e;
@@ -135,7 +137,7 @@ static void record_decision(struct job *j, const struct move_asked *a, bool ok, 
 
 void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec)
 {
-	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
+	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct job *j = mv->job;
 	struct move_asked *a = j->asked;
 
@@ -162,7 +164,7 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 
 void automatic_move_refused(struct job *j, const struct requester *who, int error, const char *text)
 {
-	Mosix__MoveAsked m = MOSIX__MOVE_ASKED__INIT;
+	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct move_asked *a = j->asked;
 
 	if (who->bring) {

@@ -237,7 +237,7 @@ static bool has_waiting_job(const struct move *mv, const struct node *n)
 	       mv->job->copy.node == n->number;
 }
 
-void moves_node_dead(struct node *n, bool detached)
+void moves_on_node_given_up(struct node *n, bool detached)
 {
 	const struct handover_event ev = {.kind = HANDOVER_NODE_DEAD, .node = n->number};
 	struct move *mv, *tmp;

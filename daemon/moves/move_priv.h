@@ -46,7 +46,7 @@ struct move {
 	/* arbiter */
 	struct job *job; /* NULL if the machine only replies */
 	struct requester who;
-	bool takes_pages;        /* from the destination's MovePrepared */
+	bool takes_pages;        /* from the destination's MovePrepareResult */
 	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
@@ -88,7 +88,7 @@ void moves_on_link_down(struct node *n);
  * Tells the moves that the copies on @n are lost for good. If @detached, it tells only the moves
  * whose job has waited for @n (job_waits_for_node()); otherwise only the others.
  */
-void moves_node_dead(struct node *n, bool detached);
+void moves_on_node_given_up(struct node *n, bool detached);
 /* Stops waiting for the dead node on which the moving job @j runs. May free @j. */
 void move_abandon(struct job *j);
 
@@ -135,7 +135,7 @@ void move_queue_on_job_dropped(struct job *j);
 
 /* automatic.c */
 /* Handles a balancer's request to move a job of this home. Returns -EPROTO if it is invalid. */
-int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveAsk *m);
+int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m);
 /* Reports the result of an automatic move to the node that asked for it, or to the bring. */
 void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec);
 /* Reports that a queued automatic move has failed before it could start. */
@@ -159,7 +159,7 @@ void participant_on_guest_reconnected(struct guest *g);
 
 /* receive.c: handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m);
-int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepared *m);
+int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m);
 int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m);
 /* Handles MOVE_DUMPED, MOVE_READY, MOVE_FINISHED and MOVE_QUERY. */
 int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef *m);
@@ -172,7 +172,7 @@ struct move_steps_reply {
 	Mosix__MoveStep steps[3 * STEPS_MAX], *list[3 * STEPS_MAX];
 };
 /* Records the steps that @node, the source or destination, reports in @m. */
-void move_steps_take(struct move *mv, uint32_t node, const Mosix__MoveProgress *m);
+void move_steps_record(struct move *mv, uint32_t node, const Mosix__MoveProgress *m);
 /* Adds the steps of all three nodes to @m, which then points into @buf and @mv. */
 void move_steps_reply(const struct move *mv, struct move_steps_reply *buf, Mosix__Reply *m);
 

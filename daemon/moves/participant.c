@@ -108,7 +108,7 @@ static void begin_source(struct move *mv)
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	g->move = mv->m.ref.move;
 	g->other = mv->begin->destination;
-	guest_save(g);
+	guest_write_record(g);
 	if (guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
 		g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 		g->move = 0;
@@ -135,7 +135,7 @@ static int check_admission(const struct move *mv, struct err *e)
 	j.job_class = m->spec->job_class <= JOB_CLASS_MAX ? (uint8_t)m->spec->job_class : 0;
 	r = ASK(mv->d, admit_job, mv->d, &j, m->claimed_load, e);
 	if (r < 0 && m->source != mv->d->config.self)
-		load_tell(mv->d, m->source);
+		advertised_load_send(mv->d, m->source);
 	return r;
 }
 
@@ -158,7 +158,7 @@ static void begin_destination(struct move *mv)
 	}
 	g->move = mv->m.ref.move;
 	g->other = mv->prepare->source;
-	guest_save(g);
+	guest_write_record(g);
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mv->prepare->base);
 }
 
@@ -276,7 +276,7 @@ static void update_copy_state(struct guest *g, const struct move *mv,
 
 static int store_token(struct guest *g, const void *message)
 {
-	const Mosix__MovePrepared *m = message;
+	const Mosix__MovePrepareResult *m = message;
 
 	if (m->token.len != PREAMBLE_TOKEN || m->key.len != KEY_SIZE)
 		return -EPROTO;
@@ -290,7 +290,7 @@ static const struct guest_message {
 	const ProtobufCMessageDescriptor *desc;
 	enum handover_guest_event event;
 } guest_messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARED, &mosix__move_prepared__descriptor,
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &mosix__move_prepare_result__descriptor,
 	 HANDOVER_GUEST_PREPARED},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &mosix__move_progress__descriptor,
 	 HANDOVER_GUEST_PROGRESS},

@@ -16,7 +16,7 @@
 
 #define QUEUE_TIMEOUT_SECONDS 15.0
 
-struct wanted {
+struct queued_move {
 	struct job *job;
 	uint32_t target;
 	uint32_t link; /* node whose link it waits for; 0 = waits for the previous move */
@@ -24,9 +24,9 @@ struct wanted {
 	struct ev_timer timer;
 };
 
-static void queued_move_free(struct wanted *w)
+static void queued_move_free(struct queued_move *w)
 {
-	w->job->wanted = NULL;
+	w->job->queued = NULL;
 	ev_timer_stop(w->job->d->loop, &w->timer);
 	free(w);
 }
@@ -41,26 +41,26 @@ static void report_failure(struct job *j, const struct requester *who, int error
 
 void move_queue_fail(struct job *j, int error, const char *fmt, ...)
 {
-	struct requester who = j->wanted->who;
+	struct requester who = j->queued->who;
 	char text[ERR_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	queued_move_free(j->wanted);
+	queued_move_free(j->queued);
 	report_failure(j, &who, error, text);
 }
 
 void move_queue_on_job_dropped(struct job *j)
 {
-	if (j->wanted)
+	if (j->queued)
 		move_queue_fail(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
 }
 
 bool move_queue_is_automatic(const struct job *j)
 {
-	return j->wanted->who.automatic;
+	return j->queued->who.automatic;
 }
 
 static void fail_for_missing_link(struct job *j, const struct node *n)
@@ -72,7 +72,7 @@ static void fail_for_missing_link(struct job *j, const struct node *n)
 
 static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	struct wanted *w = t->data;
+	struct queued_move *w = t->data;
 	struct job *j = w->job;
 	const struct node *n = nodes_find(j->d, w->link);
 
@@ -91,7 +91,7 @@ static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int 
 int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
 		   struct node *link, struct err *e)
 {
-	struct wanted *w = calloc(1, sizeof(*w));
+	struct queued_move *w = calloc(1, sizeof(*w));
 
 	if (!w)
 		return err_sys(e, -ENOMEM, "Cannot start the move");
@@ -102,7 +102,7 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 	ev_timer_init(&w->timer, move_queue_on_timeout, QUEUE_TIMEOUT_SECONDS, 0.0);
 	w->timer.data = w;
 	ev_timer_start(j->d->loop, &w->timer);
-	j->wanted = w;
+	j->queued = w;
 	if (link)
 		link_make(link);
 	return 0;
@@ -127,11 +127,11 @@ void move_queue_start(struct job *j)
 	struct err e;
 	int r;
 
-	if (!j->wanted)
+	if (!j->queued)
 		return;
-	who = j->wanted->who;
-	target = nodes_find(j->d, j->wanted->target);
-	queued_move_free(j->wanted);
+	who = j->queued->who;
+	target = nodes_find(j->d, j->queued->target);
+	queued_move_free(j->queued);
 	if (target && target->number == j->copy.node && !j->move) {
 		report_already_there(j, &who);
 		return;
@@ -144,7 +144,7 @@ void move_queue_start(struct job *j)
 
 static bool is_waiting_for_link(const struct job *j, const struct node *n)
 {
-	return j->wanted && j->wanted->link == n->number;
+	return j->queued && j->queued->link == n->number;
 }
 
 void move_queue_on_link_ready(struct node *n)

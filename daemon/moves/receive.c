@@ -92,7 +92,7 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 
 /* ------------------------------------------------------------------ to the arbiter */
 
-int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepared *m)
+int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m)
 {
 	struct handover_ref ref;
 	struct handover_event ev;
@@ -198,7 +198,7 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	if (!mv || mv->m.ref.job != m->job)
 		return 0;
 	if (from == mv->m.source || from == mv->m.destination)
-		move_steps_take(mv, from, m);
+		move_steps_record(mv, from, m);
 	if (from == mv->m.source)
 		relay_progress(mv, m);
 	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->m.ref);

@@ -42,7 +42,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t move, uint64_t node)
 static void send_prepare(struct move *mv, uint32_t node)
 {
 	if (node == mv->d->config.self ||
-	    !mfs_settle(mv->d, on_barrier_passed, mv->m.ref.move, node))
+	    !mfs_barrier(mv->d, on_barrier_passed, mv->m.ref.move, node))
 		send_prepare_now(mv, node);
 }
 

@@ -31,9 +31,9 @@ MESSAGE_HANDLER(moves_on_decision)
 MESSAGE_HANDLER(moves_on_progress)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_ASK, call_moves_on_ask},
+	{MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, call_moves_on_ask},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, call_moves_on_prepare},
-	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARED, call_moves_on_prepared},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, call_moves_on_prepared},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, call_moves_on_begin},
 	{MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, on_dumped},
 	{MOSIX__MSG_TYPE__MSG_MOVE_READY, on_ready},
@@ -51,7 +51,7 @@ const struct subscriptions moves_subscriptions = {
 	.link_ready = move_queue_on_link_ready,
 	.link_down = moves_on_link_down,
 	.link_failed = move_queue_on_link_failed,
-	.node_given_up = moves_node_dead,
+	.node_given_up = moves_on_node_given_up,
 	.copy_exited = participant_on_copy_exited,
 	.guest_died = participant_on_guest_died,
 	.guest_reconnected = participant_on_guest_reconnected,

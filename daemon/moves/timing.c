@@ -14,7 +14,7 @@
  * step is therefore the clock difference plus the message's delay, and the fastest message gives
  * the best offset. All steps of a node use the same offset, which keeps them in order.
  */
-void move_steps_take(struct move *mv, uint32_t node, const Mosix__MoveProgress *m)
+void move_steps_record(struct move *mv, uint32_t node, const Mosix__MoveProgress *m)
 {
 	struct steps_there *t = node == mv->m.source ? &mv->steps.source : &mv->steps.destination;
 	int64_t last = m->n_steps ? m->steps[m->n_steps - 1]->usec : -1, offset;

@@ -162,13 +162,13 @@ static void read_memory(struct sample_node *n, struct sample_reading *ret)
 
 /* ------------------------------------------------------------------ runnable: whole machine */
 
-bool sample_node_wants_quick(const struct sample_node *n)
+bool sample_node_needs_polling(const struct sample_node *n)
 {
 	return n->c.whole && !n->wait_ns;
 }
 
 /* Leaves out the calling thread, which is always running. */
-void sample_node_quick(struct sample_node *n)
+void sample_node_poll_runnable(struct sample_node *n)
 {
 	unsigned int running;
 	char text[128];
@@ -209,7 +209,7 @@ static uint32_t runnable_whole(struct sample_node *n, uint32_t busy, int64_t ns)
 	uint64_t waited = waited_ns(n), before = n->wait_ns;
 	uint32_t quick;
 
-	sample_node_quick(n);
+	sample_node_poll_runnable(n);
 	quick = n->quick_n ? 1000 * n->quick_sum / n->quick_n : 0;
 	n->quick_sum = n->quick_n = 0;
 	n->wait_ns = waited;
@@ -295,7 +295,7 @@ void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 	read_memory(n, ret);
 }
 
-void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
+void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret)
 {
 	struct sample_pressure *p = &ret->more.pressure;

@@ -67,10 +67,10 @@ void sample_node_close(struct sample_node *n);
  * caller must poll the number of runnable tasks several times between samples. The first function
  * tells whether to poll; the second polls once.
  */
-bool sample_node_wants_quick(const struct sample_node *n);
-void sample_node_quick(struct sample_node *n);
+bool sample_node_needs_polling(const struct sample_node *n);
+void sample_node_poll_runnable(struct sample_node *n);
 /* Takes a sample. Rates cover the time since the previous one. @now_ns is monotonic. */
-void sample_node_look(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
+void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret);
 /* Reads only the current memory values into @ret. */
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret);

@@ -91,7 +91,7 @@ static void sample_on_tick(struct ev_loop *loop, struct ev_periodic *w, int reve
 		return;
 	s->looked_ns = now;
 	PUBLISH(d, sample_jobs, d, &jobs);
-	sample_node_look(&s->node, now, &jobs, &r);
+	sample_node_read(&s->node, now, &jobs, &r);
 	store_reading(s, &r);
 	update_memory_low(d);
 	load_sample(&s->views, r.more.runnable);
@@ -106,7 +106,7 @@ static void sample_on_poll(struct ev_loop *loop, struct ev_timer *w, int revents
 
 	(void)loop;
 	(void)revents;
-	sample_node_quick(&d->sample->node);
+	sample_node_poll_runnable(&d->sample->node);
 }
 
 static int open_node(struct mosixd *d)
@@ -130,7 +130,7 @@ static int open_node(struct mosixd *d)
 		return ret;
 	/* The first sample gives the sizes; rates need the next one. */
 	s->looked_ns = clock_nsec();
-	sample_node_look(&s->node, s->looked_ns, &none, &r);
+	sample_node_read(&s->node, s->looked_ns, &none, &r);
 	store_reading(s, &r);
 	return 0;
 }
@@ -152,9 +152,9 @@ int sample_new(struct mosixd *d, struct err *e)
 	r = open_node(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot find out what this node may use (/proc)");
-	beat_start(d->loop, &s->tick, sample_on_tick, d);
+	second_tick_start(d->loop, &s->tick, sample_on_tick, d);
 	/* Poll only if necessary, so that an idle node can sleep. */
-	if (!sample_node_wants_quick(&s->node))
+	if (!sample_node_needs_polling(&s->node))
 		return 0;
 	ev_timer_set(&s->quick, QUICK_SECONDS, QUICK_SECONDS);
 	s->quick.data = d;
@@ -178,7 +178,7 @@ void sample_free(struct mosixd *d)
 
 /* ------------------------------------------------------------------ queries and settings */
 
-void sample_memory_now(struct mosixd *d)
+void sample_refresh_memory(struct mosixd *d)
 {
 	struct sample *s = d->sample;
 	struct sample_reading r = {.mem_total = s->facts.mem_total, .mem_free = s->facts.mem_free};

@@ -46,7 +46,7 @@ void sample_free(struct mosixd *d);
  */
 const struct node_facts *sample_facts(struct mosixd *d);
 /* Refreshes the memory values, as a large job may have come or gone since the last sample. */
-void sample_memory_now(struct mosixd *d);
+void sample_refresh_memory(struct mosixd *d);
 const struct sample_more *sample_more(const struct mosixd *d);
 
 /* Sets the flags in @mask to their values in @flags (enum node_flag). */

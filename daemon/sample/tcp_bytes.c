@@ -389,7 +389,7 @@ static bool update_idle_state(struct tcp_bytes *t)
 	return t->quiet >= QUIET_LOOKS;
 }
 
-int tcp_bytes_look(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
+int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 {
 	int r;
 

@@ -29,6 +29,6 @@ struct tcp_bytes *tcp_bytes_free(struct tcp_bytes *t); /* returns NULL */
  * Sorts @groups and fills in their bytes. While no group has a connection and the namespace has
  * made no new one, this only reads one short file. Returns 0 or a negative errno.
  */
-int tcp_bytes_look(struct tcp_bytes *t, struct tcp_group *groups, size_t count);
+int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count);
 
 #endif

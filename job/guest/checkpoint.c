@@ -8,19 +8,19 @@
 #include "common/clock.h"
 #include "job/guest/guest.h"
 
-static void send_saved(struct guest *g, uint64_t req, Mosix__GuestSaved *m)
+static void send_saved(struct guest *g, uint64_t req, Mosix__CheckpointResult *m)
 {
 	m->has_req = m->has_job = m->has_gen = m->has_more = true;
 	m->has_bytes = m->has_downtime_usec = true;
 	m->req = req;
 	m->job = g->job;
 	m->gen = g->gen;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SAVED, &m->base);
+	guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m->base);
 }
 
 static void send_save_error(struct guest *g, uint64_t req, const char *text)
 {
-	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.error = (char *)text;
 	send_saved(g, req, &m);
@@ -28,7 +28,7 @@ static void send_save_error(struct guest *g, uint64_t req, const char *text)
 
 static void answer_if_complete(struct guest *g)
 {
-	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	if (g->save.uses_engine || g->store.pid)
 		return;
@@ -38,7 +38,7 @@ static void answer_if_complete(struct guest *g)
 	g->save.req = 0;
 }
 
-void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m)
+void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	struct err e;
 
@@ -59,7 +59,7 @@ void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m)
 
 void guest_save_progress(struct guest *g, uint64_t bytes)
 {
-	Mosix__GuestSaved m = MOSIX__GUEST_SAVED__INIT;
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.more = true;
 	m.bytes = bytes;
@@ -74,7 +74,7 @@ void guest_save_resumed(struct guest *g)
 	answer_if_complete(g);
 }
 
-void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result)
+void guest_save_stored(struct guest *g, const Mosix__CheckpointResult *result)
 {
 	if (!g->save.req)
 		return;

@@ -61,7 +61,7 @@ struct guest_move {
 	ev_tstamp told;      /* time of the last progress report */
 	bool decided, commit;
 	bool died;                    /* source: worker and criu died without a report */
-	bool takes_pages;             /* source: from the destination; see MovePrepared */
+	bool takes_pages;             /* source: from the destination; see MovePrepareResult */
 	uint32_t stream_version;      /* likewise */
 	bool dumps;                   /* source: the worker was told to dump */
 	bool urgent;                  /* source: see MoveBegin */
@@ -283,17 +283,17 @@ void guest_source_save(struct guest *g, const char *name);
 void guest_source_give_up(struct guest *g, const char *why);
 
 /* checkpoint.c */
-void guest_save_order(struct guest *g, const Mosix__CheckpointOrder *m);
+void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m);
 void guest_save_cancel(struct guest *g, const char *why);
 void guest_save_progress(struct guest *g, uint64_t bytes);
 void guest_save_resumed(struct guest *g);
 void guest_save_failed(struct guest *g, const char *text);
 /* Handles the end of mosix-store. @result is NULL if it was killed. */
-void guest_save_stored(struct guest *g, const Mosix__GuestSaved *result);
+void guest_save_stored(struct guest *g, const Mosix__CheckpointResult *result);
 
 /* store_process.c */
 void guest_store_init(struct guest *g);
-int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointOrder *order,
+int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointRequest *order,
 		      struct err *e);
 void guest_store_cancel(struct guest *g);
 
@@ -309,14 +309,14 @@ void guest_lease_granted(struct guest *g, const Mosix__Lease *m);
 void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m);        /* takes m->spec */
 void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd); /* takes fd */
 /* Starts the job from a checkpoint. */
-void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order);
+void guest_destination_load(struct guest *g, const Mosix__CheckpointRequest *order);
 void guest_destination_event(struct guest *g, struct engine_event *ev);
 void guest_destination_decided(struct guest *g, bool commit);
 
 /* obstacles.c */
 /* Lists the lasting obstacles to a move. The caller frees *ret with movable_done(). */
 int guest_check_movable(struct guest *g, struct movable *ret);
-void guest_check_request(struct guest *g, const Mosix__GuestCheck *m);
+void guest_check_request(struct guest *g, const Mosix__GuestCheckRequest *m);
 /* Short-lived reasons not to freeze the job for a move just now. */
 struct guest_moment {
 	bool unknown; /* the processes cannot be listed */

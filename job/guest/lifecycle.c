@@ -34,7 +34,7 @@
 
 void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 {
-	Mosix__GuestStarted m = MOSIX__GUEST_STARTED__INIT;
+	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
 	m.has_job = m.has_gen = m.has_error = m.has_exec_error = true;
 	m.job = g->job;
@@ -42,18 +42,18 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
 	m.text = (char *)text;
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
+	guest_farewell(g, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
 void guest_send_started(struct guest *g)
 {
-	Mosix__GuestStarted m = MOSIX__GUEST_STARTED__INIT;
+	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
 	m.has_job = m.has_gen = m.has_error = m.has_exec_error = m.has_pid = true;
 	m.job = g->job;
 	m.gen = g->gen;
 	m.pid = (int32_t)g->init;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_STARTED, &m.base);
+	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
 static void on_program_started(struct guest *g)
@@ -361,7 +361,7 @@ static void ack_signals(struct guest *g)
 	m.job = g->job;
 	m.gen = g->gen;
 	m.seq = g->signal_seq;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNALLED, &m.base);
+	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
 }
 
 /* Home resends all unacknowledged signals in order, so accept only the next number. */

@@ -87,7 +87,7 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 		destination_failed(g, e.text);
 }
 
-void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order)
+void guest_destination_load(struct guest *g, const Mosix__CheckpointRequest *order)
 {
 	struct err e = {0};
 
@@ -99,7 +99,7 @@ void guest_destination_load(struct guest *g, const Mosix__CheckpointOrder *order
 
 static void send_prepared(struct guest *g)
 {
-	Mosix__MovePrepared m = MOSIX__MOVE_PREPARED__INIT;
+	Mosix__MovePrepareResult m = MOSIX__MOVE_PREPARE_RESULT__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_token = m.has_key = true;
 	m.move = g->move.id;
@@ -111,7 +111,7 @@ static void send_prepared(struct guest *g)
 	m.has_stream_version = true;
 	m.stream_version = TEST_NUMBER("destination/stream-version", ENGINE_STREAM_VERSION);
 	steps_add(&g->move.steps, "criu is ready");
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARED, &m.base);
+	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
 }
 
 void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)

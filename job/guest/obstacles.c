@@ -87,9 +87,9 @@ static const char *momentary_obstacle(struct guest *g, struct movable *movable, 
 	return why;
 }
 
-void guest_check_request(struct guest *g, const Mosix__GuestCheck *m)
+void guest_check_request(struct guest *g, const Mosix__GuestCheckRequest *m)
 {
-	Mosix__GuestChecked a = MOSIX__GUEST_CHECKED__INIT;
+	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 	struct movable movable = {0};
 	struct err e;
 	char *busy = (char *)momentary_obstacle(g, &movable, &e);
@@ -101,7 +101,7 @@ void guest_check_request(struct guest *g, const Mosix__GuestCheck *m)
 	a.reasons = busy ? &busy : movable.reasons;
 	a.n_reasons = busy ? 1 : movable.count;
 	a.movable = !a.n_reasons;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECKED, &a.base);
+	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
 	movable_done(&movable);
 }
 

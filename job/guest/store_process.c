@@ -18,14 +18,14 @@
 
 static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 {
-	_cleanup_(msg_freep) Mosix__GuestSaved *result = NULL;
+	_cleanup_(msg_freep) Mosix__CheckpointResult *result = NULL;
 	struct guest *g = w->data;
 	int status;
 
 	(void)loop;
 	(void)revents;
 	if (waitpid(g->store.pid, &status, 0) > 0 && status == 0)
-		result = msg_read_file(&mosix__guest_saved__descriptor, g->store.order);
+		result = msg_read_file(&mosix__checkpoint_result__descriptor, g->store.order);
 	guest_close(g, &g->store.io, &g->store.pidfd);
 	g->store.order = fd_close(g->store.order);
 	g->store.pid = 0;
@@ -44,10 +44,10 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 }
 
 /* Writes the order for mosix-store into a memory file. Returns its descriptor, or -errno. */
-static int write_order(const struct guest *g, const Mosix__CheckpointOrder *order)
+static int write_order(const struct guest *g, const Mosix__CheckpointRequest *order)
 {
 	_cleanup_fd_ int fd = memfd_create("order", MFD_CLOEXEC);
-	Mosix__CheckpointOrder whole = *order;
+	Mosix__CheckpointRequest whole = *order;
 	Mosix__JobSpec spec = *g->spec;
 	int r;
 
@@ -57,7 +57,7 @@ static int write_order(const struct guest *g, const Mosix__CheckpointOrder *orde
 	return r < 0 ? r : steal_fd(&fd);
 }
 
-int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointOrder *order,
+int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointRequest *order,
 		      struct err *e)
 {
 	_cleanup_fd_ int file = write_order(g, order);

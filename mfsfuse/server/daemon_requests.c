@@ -38,11 +38,11 @@ int daemon_barrier_init(void)
 
 static int send_barrier_reply(struct chan *c, uint64_t number)
 {
-	Mosix__MfsSettle m = MOSIX__MFS_SETTLE__INIT;
+	Mosix__MfsBarrier m = MOSIX__MFS_BARRIER__INIT;
 
 	m.has_number = true;
 	m.number = number;
-	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SETTLED, &m.base, -1);
+	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK, &m.base, -1);
 }
 
 int daemon_barrier_begin(struct chan *c, uint64_t number)
@@ -109,18 +109,18 @@ int daemon_send_statistics(struct chan *c)
 {
 	static struct status_rows status;
 	static uint64_t told;
-	Mosix__MfsServed m = MOSIX__MFS_SERVED__INIT;
-	Mosix__MfsServedRow rows[MFS_OP_END], *list[MFS_OP_END];
+	Mosix__MfsServerStats m = MOSIX__MFS_SERVER_STATS__INIT;
+	Mosix__MfsRequestCount rows[MFS_OP_END], *list[MFS_OP_END];
 	uint64_t sum = 0;
 
 	for (uint16_t op = 0; op < MFS_OP_END; op++) {
-		Mosix__MfsServedRow *row = &rows[m.n_rows];
+		Mosix__MfsRequestCount *row = &rows[m.n_rows];
 		const char *name = op_name(op);
 		const uint64_t n = op_count(op);
 
 		if (!name || !n)
 			continue;
-		mosix__mfs_served_row__init(row);
+		mosix__mfs_request_count__init(row);
 		row->request = (char *)(uintptr_t)name;
 		row->has_count = true;
 		row->count = n;
@@ -135,5 +135,5 @@ int daemon_send_statistics(struct chan *c)
 		return 0;
 	told = sum;
 	m.rows = list;
-	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SERVED, &m.base, -1);
+	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS, &m.base, -1);
 }

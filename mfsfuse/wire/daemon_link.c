@@ -66,7 +66,7 @@ static void take_config(const struct dlink_ops *ops, const struct chan_frame *f)
 
 static int take_settle(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
 {
-	Mosix__MfsSettle *m = msg_unpack(&mosix__mfs_settle__descriptor, f->body, f->len);
+	Mosix__MfsBarrier *m = msg_unpack(&mosix__mfs_barrier__descriptor, f->body, f->len);
 	int r = m ? ops->settle(c, m->number) : -EPROTO;
 
 	msg_free(m);
@@ -79,7 +79,7 @@ static int take_frame(const struct dlink_ops *ops, struct chan *c, const struct 
 		take_config(ops, f);
 	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_ACCEPT && f->has_fd && ops->accept)
 		ops->accept(chan_take_fd(c));
-	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SETTLE && ops->settle)
+	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER && ops->settle)
 		return take_settle(ops, c, f);
 	return 0;
 }

@@ -39,7 +39,7 @@
 #include <stdint.h>
 
 enum {
-	HANDOVER_PREPARE_MS = 10000,  /* from MovePrepare to MovePrepared */
+	HANDOVER_PREPARE_MS = 10000,  /* from MovePrepare to MovePrepareResult */
 	HANDOVER_PROGRESS_MS = 30000, /* without a sign of progress */
 	HANDOVER_RETRY_MS = 1000,     /* repeats queries and unconfirmed decisions */
 

@@ -38,7 +38,7 @@ const char *handover_msg_name(enum handover_msg msg)
 	case HANDOVER_MSG_PREPARE:
 		return "MovePrepare";
 	case HANDOVER_MSG_PREPARED:
-		return "MovePrepared";
+		return "MovePrepareResult";
 	case HANDOVER_MSG_BEGIN:
 		return "MoveBegin";
 	case HANDOVER_MSG_DUMPED:
@@ -68,7 +68,7 @@ const char *handover_trigger_name(enum handover_trigger trigger)
 		[TRIGGER_PERSISTED] = "record written",
 		[TRIGGER_PERSIST_FAILED] = "record not written",
 		[TRIGGER_TIMER] = "timer",
-		[TRIGGER_PREPARED] = "MovePrepared from D",
+		[TRIGGER_PREPARED] = "MovePrepareResult from D",
 		[TRIGGER_DUMPED] = "MoveDumped from S",
 		[TRIGGER_READY] = "MoveReady from D",
 		[TRIGGER_PROGRESS] = "MoveProgress",
@@ -134,7 +134,7 @@ const char *handover_op_name(enum handover_op op)
 		[OP_TELL_BEGIN] = "guest: begin",
 		[OP_TELL_COMMIT] = "guest: commit",
 		[OP_TELL_ABORT] = "guest: abort",
-		[OP_SEND_PREPARED] = "MovePrepared",
+		[OP_SEND_PREPARED] = "MovePrepareResult",
 		[OP_SEND_DUMPED] = "MoveDumped",
 		[OP_SEND_READY] = "MoveReady",
 		[OP_SEND_PROGRESS] = "MoveProgress",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Lists the nodes that a comparison policy can choose from, and debits the jobs sent to them. See
- * choice.h.
+ * chooser.h.
  */
 #include "sim/policies/chooser.h"
 #include <errno.h>

@@ -80,13 +80,13 @@ static void sample_one_second(struct sample_node *n, struct sample_reading *r, d
 	for (int i = 0; i < QUICK; i++) {
 		nanosleep(&tick, NULL);
 		begin = cpu_usec();
-		if (sample_node_wants_quick(n))
-			sample_node_quick(n);
+		if (sample_node_needs_polling(n))
+			sample_node_poll_runnable(n);
 		usec += cpu_usec() - begin;
 	}
 	nanosleep(&tick, NULL);
 	begin = cpu_usec();
-	sample_node_look(n, now_ns(), &none, r);
+	sample_node_read(n, now_ns(), &none, r);
 	*ret_usec = usec + cpu_usec() - begin;
 }
 
@@ -155,7 +155,7 @@ static void connect_many(int count)
 }
 
 /*
- * Prints the cost of tcp_bytes_look(). With @fresh, opens a connection before each call, so that
+ * Prints the cost of tcp_bytes_poll(). With @fresh, opens a connection before each call, so that
  * the call cannot skip its search.
  */
 static void network_cost(const char *what, uint64_t group, unsigned int groups, bool fresh)
@@ -172,7 +172,7 @@ static void network_cost(const char *what, uint64_t group, unsigned int groups, 
 		if (fresh)
 			connect_many(1);
 		begin = cpu_usec();
-		if (tcp_bytes_look(t, g, groups) < 0)
+		if (tcp_bytes_poll(t, g, groups) < 0)
 			exit(EXIT_FAILURE);
 		if (i >= LOOKS)
 			usec += cpu_usec() - begin;

@@ -35,7 +35,7 @@ static void establish_session(void)
 	sessions_free(a);
 	sessions_free(b);
 	fuzz_check(sessions_new(&a, key, 1) == 0 && sessions_new(&b, key, 2) == 0);
-	len = sessions_close(a, 2, "text", 4, m, NULL);
+	len = sessions_seal(a, 2, "text", 4, m, NULL);
 	for (int i = 0; i < 3; i++) {
 		struct sessions *to = i % 2 ? a : b;
 
@@ -47,7 +47,7 @@ static void establish_session(void)
 		if (i == 0)
 			memcpy(&session_of_b, m + 4, sizeof(session_of_b));
 	}
-	fuzz_check(sessions_known(a, 2) && sessions_known(b, 1));
+	fuzz_check(sessions_is_known(a, 2) && sessions_is_known(b, 1));
 }
 
 /* Checks that node 2 still accepts a datagram of node 1, once: their session is intact. */
@@ -55,7 +55,7 @@ static void check_session_intact(void)
 {
 	uint8_t m[SESSION_DATAGRAM_MAX];
 	struct session_opened o;
-	int len = sessions_close(a, 2, "\1good", 5, m, NULL);
+	int len = sessions_seal(a, 2, "\1good", 5, m, NULL);
 
 	fuzz_check(len > 0);
 	open_at(b, m, (size_t)len, &o);
@@ -86,7 +86,7 @@ static void check_sealed(const uint8_t *data, size_t size)
 	memcpy(body, data + 3, size);
 	if (true_session && size > 8)
 		memcpy(body + 1, &session_of_b, 8);
-	len = sessions_close(a, 2, body, size, m, NULL);
+	len = sessions_seal(a, 2, body, size, m, NULL);
 	fuzz_check(len > 0 && len <= SESSION_DATAGRAM_MAX);
 	m[at * (unsigned int)len / 256] ^= how;
 	if (how)

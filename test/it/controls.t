@@ -176,7 +176,7 @@ drains() {
 	lab sh n2 sh -c 'mosix-run -d -n home sleep 1000'
 	out=$(ctl drain --json n2 2>&1) || true
 	none_on 2
-	assert_match "$out" "its user lets it run there alone"
+	assert_match "$out" "its user allows it on no other node"
 	assert_eq "$(controls_of n2)" "drain "
 	for i in 1 2; do
 		job_goes_on "away$i"

@@ -343,7 +343,7 @@ many_waiting_requests() {
 	lab sh -u bob n1 mosix-run -d -J away -n n2 sleep 1000
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.received'
 	for i in $(seq 20); do lab sh -u bob n1 mosixctl bring >>"$test_tmp/brings" 2>&1 & done
-	wait_for 10 grep -q 'Too many wait' "$test_tmp/brings"
+	wait_for 10 grep -q 'Too many requests are waiting' "$test_tmp/brings"
 	lab sh n1 timeout 20 mosixctl expel
 	lab sh n1 rm -r /run/mosix-fail
 	wait

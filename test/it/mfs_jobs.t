@@ -252,7 +252,7 @@ client_keeps_crashing() {
 	job_start "$name" -n 2 -- "python3 $job_base/payload/steady.py ."
 	progresses "$name"
 	shorten mfs/backoff-ms 200 n2 # the longest pause before a restart
-	before=$(log_count n2 "mosix-mfs cannot go on")
+	before=$(log_count n2 "mosix-mfs cannot resume its mount")
 	wait_for 20 gives_up "$before"
 	wait_for 30 job_ended "$name"
 	fails lab sh n1 grep -x 0 "$job_base/work/$name/rc"
@@ -261,6 +261,6 @@ client_keeps_crashing() {
 }
 gives_up() { # COUNT: kills mosix-mfs; succeeds once mosixd has logged more than COUNT times that it gives up
 	lab sh n2 pkill -9 -x mosix-mfs
-	log_has n2 "mosix-mfs cannot go on" "$1"
+	log_has n2 "mosix-mfs cannot resume its mount" "$1"
 }
 try "if mosix-mfs keeps crashing, jobs get errors and the mount is replaced" client_keeps_crashing

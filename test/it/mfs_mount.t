@@ -185,7 +185,7 @@ stop_client() {
 	wait_for 60 new_client "$pid"
 	wait "$reader"
 	assert_eq "$(cat "$test_tmp/late")" late "the read that waited for the hung client"
-	wait_for 10 log_has n1 "mosix-mfs \(process $pid\) hangs: requests have waited"
+	wait_for 10 log_has n1 "mosix-mfs \(process $pid\) hangs: it has read no waiting request"
 	clear_fail_points
 }
 
@@ -253,7 +253,7 @@ aborted_connection() {
 # Three clients in a row hang, and cannot exit when they are killed: in each, a thread makes the kernel write back a
 # mapped file, and n2 does not reply.
 clients_keep_hanging() {
-	local i pid before programs=() again='mosix-mfs hangs each time .*, which is made anew'
+	local i pid before programs=() again='mosix-mfs hangs each time .*; creating a new mount'
 	needs_fail_points
 	needs_repeats
 	lab push n1 "$test_dir/mfs/mapper.py" /run/mapper.py

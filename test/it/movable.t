@@ -222,7 +222,7 @@ older_criu() {
 	lab sh n1 mosixctl kill "$(job_id older)"
 	# A job of n2 that starts on n1 cannot move home.
 	wait_for 10 away
-	assert_match "$(lab sh n2 mosixctl explain "$(cat "$test_tmp/away")")" 'It starts [^.]* but cannot move home from there'
+	assert_match "$(lab sh n2 mosixctl explain "$(cat "$test_tmp/away")")" 'The job starts [^.]* but cannot move home from there'
 	lab sh n2 mosixctl kill "$(cat "$test_tmp/away")"
 	lab sh n2 rm -r /run/mosix-fail
 	restart_n2

@@ -84,7 +84,7 @@ explained() {
 		for x in d:
 		    assert x["reason"] and {"cost_here", "cost_there", "threshold"} <= set(x), x
 	PY
-	assert_match "$(ctl explain "$(job_id spread2)")" 'It starts|moved to'
+	assert_match "$(ctl explain "$(job_id spread2)")" 'The job starts|moved to'
 	# Each decision is in the log of the node that made it, with its numbers.
 	wait_for 10 log_has n1 '^Job 1\.[0-9]+ is (placed|to move) from n[1-4] to n[1-4] \([a-z]+\): cost here [0-9.e+-]+, there [0-9.e+-]+, threshold [0-9.e+-]+; load'
 }

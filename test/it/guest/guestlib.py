@@ -216,10 +216,10 @@ class Guest:
 
 
 TYPES = {
-    pb.MSG_GUEST_STARTED: pb.GuestStarted, pb.MSG_GUEST_EXITED: pb.GuestExited,
-    pb.MSG_GUEST_STATS: pb.GuestStats, pb.MSG_GUEST_SIGNALLED: pb.GuestSignal,
-    pb.MSG_GUEST_CHECKED: pb.GuestChecked,
-    pb.MSG_GUEST_HELLO: pb.GuestHello, pb.MSG_MOVE_PREPARED: pb.MovePrepared,
+    pb.MSG_GUEST_START_RESULT: pb.GuestStartResult, pb.MSG_GUEST_EXITED: pb.GuestExited,
+    pb.MSG_GUEST_STATS: pb.GuestStats, pb.MSG_GUEST_SIGNAL_ACK: pb.GuestSignal,
+    pb.MSG_GUEST_CHECK_RESULT: pb.GuestCheckResult,
+    pb.MSG_GUEST_HELLO: pb.GuestHello, pb.MSG_MOVE_PREPARE_RESULT: pb.MovePrepareResult,
     pb.MSG_MOVE_DUMPED: pb.MoveRef, pb.MSG_MOVE_READY: pb.MoveRef,
     pb.MSG_MOVE_FAILED: pb.MoveFailed, pb.MSG_MOVE_FINISHED: pb.MoveRef,
     pb.MSG_MOVE_PROGRESS: pb.MoveProgress, pb.MSG_MOVE_QUERY: pb.MoveRef,
@@ -393,9 +393,9 @@ class World:
         m.spec.CopyFrom(spec)
         g.t0 = time.time()
         g.send(pb.MSG_GUEST_START, m)
-        self.wait("the start", lambda: g.got(pb.MSG_GUEST_STARTED))
+        self.wait("the start", lambda: g.got(pb.MSG_GUEST_START_RESULT))
         g.start_seconds = time.time() - g.t0
-        g.started = g.got(pb.MSG_GUEST_STARTED)[0]
+        g.started = g.got(pb.MSG_GUEST_START_RESULT)[0]
         if check:
             assert not g.started.error and not g.started.exec_error, g.started
             self.link(g, direct)
@@ -433,14 +433,14 @@ class World:
         m.spec.CopyFrom(g.spec)
         del m.spec.argv[:], m.spec.envp[:]
         n.send(pb.MSG_MOVE_PREPARE, m)
-        self.wait("prepared", lambda: n.got(pb.MSG_MOVE_PREPARED) or n.got(pb.MSG_MOVE_FAILED))
+        self.wait("prepared", lambda: n.got(pb.MSG_MOVE_PREPARE_RESULT) or n.got(pb.MSG_MOVE_FAILED))
         if check:
-            assert n.got(pb.MSG_MOVE_PREPARED), n.got(pb.MSG_MOVE_FAILED)
+            assert n.got(pb.MSG_MOVE_PREPARE_RESULT), n.got(pb.MSG_MOVE_FAILED)
         return n
 
     def begin(self, g, n):
         """Starts the move from @g to @n, and waits until both have voted or one has failed."""
-        p = n.got(pb.MSG_MOVE_PREPARED)[0]
+        p = n.got(pb.MSG_MOVE_PREPARE_RESULT)[0]
         port = socket.socket()
         port.bind(("127.0.0.1", 0))
         port.listen(1)

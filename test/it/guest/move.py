@@ -114,7 +114,7 @@ def signals_from_home(w):
         g.send(pb.MSG_GUEST_SIGNAL, pb.GuestSignal(job=g.job, gen=g.gen, seq=seq, signal=COUNTED))
 
     def taken(g):
-        return max([m.seq for m in g.got(pb.MSG_GUEST_SIGNALLED)], default=0)
+        return max([m.seq for m in g.got(pb.MSG_GUEST_SIGNAL_ACK)], default=0)
 
     w.wait("ready", lambda: g.deputy.output[OUT] == b"ready\n")
     send(g, 1)

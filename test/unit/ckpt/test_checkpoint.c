@@ -9,7 +9,7 @@
 
 static const uint8_t key[KEY_SIZE];
 
-static void sign_order(Mosix__CheckpointOrder *order)
+static void sign_order(Mosix__CheckpointRequest *order)
 {
 	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
 	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
@@ -35,7 +35,7 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
 							       base = CHECKPOINT_FILE_NULL;
-	Mosix__CheckpointOrder order = MOSIX__CHECKPOINT_ORDER__INIT;
+	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const struct series_name name = series_begin(s, JOB);
 	const bool has_base = series_open_base(s, JOB, &base);
 	uint8_t page[4096];

@@ -8,7 +8,7 @@ mkdir "$dir/bin"
 ln -s "$(realpath "$2")" "$dir/bin/mosix-run"
 shift 2
 export PATH="$dir/bin:$PATH" MOSIX_CONTROL="$dir/control.sock"
-checks=$(realpath "${0%/*}/../it/deputy_checks.py")
+checks=$(realpath "${0%/*}/../../it/deputy_checks.py")
 cd "$dir" || exit 1
 "$fake" "$MOSIX_CONTROL" "$@" &
 trap 'kill $!; rm -rf "$dir"' EXIT

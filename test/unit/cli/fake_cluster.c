@@ -406,7 +406,7 @@ static void on_request(struct chan *c, const Mosix__Request *q)
 /* Notes what was asked for and starts nothing. */
 static void on_start(struct chan *c, const Mosix__JobStart *m)
 {
-	Mosix__JobStarted a = MOSIX__JOB_STARTED__INIT;
+	Mosix__JobStartResult a = MOSIX__JOB_START_RESULT__INIT;
 	char allowed[512] = "";
 	size_t n = 0;
 
@@ -420,7 +420,7 @@ static void on_start(struct chan *c, const Mosix__JobStart *m)
 	a.has_error = true;
 	a.error = 99;
 	a.text = (char *)"Noted";
-	msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_STARTED, &a.base, -1);
+	msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &a.base, -1);
 	chan_flush(c, -1);
 }
 

@@ -387,7 +387,7 @@ static void reap(struct job *j)
 static void start_job(struct job *j, const struct chan_frame *f)
 {
 	Mosix__JobStart *m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
-	Mosix__JobStarted started = MOSIX__JOB_STARTED__INIT;
+	Mosix__JobStartResult started = MOSIX__JOB_START_RESULT__INIT;
 	int error;
 
 	if (!m || !m->spec || m->spec->n_stdio != 3)
@@ -400,7 +400,7 @@ static void start_job(struct job *j, const struct chan_frame *f)
 		started.error = error == ENOENT ? 127 : 126;
 		started.text = strerror(error);
 	}
-	msg_send(j->control, MOSIX__MSG_TYPE__MSG_JOB_STARTED, &started.base, -1);
+	msg_send(j->control, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &started.base, -1);
 	if (error) {
 		chan_flush(j->control, 1000);
 		exit(0);

@@ -51,7 +51,7 @@ static void send_body(struct virtual_peer *p, uint32_t to, const uint8_t *body, 
 		addr.sin_port = htons((uint16_t)(PORT + to - FIRST));
 	memcpy(kept->body, body, len);
 	kept->len = len;
-	n = sessions_close(p->s, to, body, len, out, &kept->counter);
+	n = sessions_seal(p->s, to, body, len, out, &kept->counter);
 	if (n > 0)
 		(void)sendto(p->fd, out, (size_t)n, 0, (struct sockaddr *)&addr, sizeof(addr));
 }

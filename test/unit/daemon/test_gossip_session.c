@@ -22,7 +22,7 @@ static struct sessions *life(uint32_t number)
 static struct mail from_to(struct sessions *from, uint32_t to, const char *text)
 {
 	struct mail m;
-	int len = sessions_close(from, to, text, strlen(text) + 1, m.bytes, NULL);
+	int len = sessions_seal(from, to, text, strlen(text) + 1, m.bytes, NULL);
 
 	assert_true(len > 0);
 	m.len = (size_t)len;
@@ -98,8 +98,8 @@ static void test_seed(void **state)
 
 	(void)state;
 	meet(a, 0, b);
-	assert_true(sessions_known(a, 2));
-	assert_true(sessions_known(b, 1));
+	assert_true(sessions_is_known(a, 2));
+	assert_true(sessions_is_known(b, 1));
 	sessions_free(a);
 	sessions_free(b);
 }
@@ -146,7 +146,7 @@ static void test_lives(void **state)
 
 	b2 = life(2);
 	assert_int_equal(open_mail(b2, &old).verdict, SESSION_STRANGER);
-	assert_false(sessions_known(b2, 1));
+	assert_false(sessions_is_known(b2, 1));
 	/* A learns the new session by a hello to what it sent, and not by the recorded one. */
 	m = from_to(a, 2, "to the new one");
 	o = open_mail(b2, &m);

@@ -12,10 +12,10 @@
 
 #include "common/net/message.h"
 #include "daemon/api/control_socket.h"
-#include "daemon/balance/balance.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/cluster/node_info.h"
+#include "daemon/guests/guests.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
 
@@ -295,14 +295,14 @@ static void test_born(void **state)
 	(void)state;
 	m.has_started = true;
 	m.started = (uint64_t)time(NULL) - 100;
-	assert_in_range(now - job_born(&m), 98000000, 102000000);
+	assert_in_range(now - job_record_born_usec(&m), 98000000, 102000000);
 	m.has_born_usec = true;
 	m.born_usec = (uint64_t)now - 1234;
-	assert_int_equal(job_born(&m), now - 1234);
+	assert_int_equal(job_record_born_usec(&m), now - 1234);
 	m.born_usec = (uint64_t)now + 3600000000;
-	assert_in_range(now - job_born(&m), 98000000, 102000000);
+	assert_in_range(now - job_record_born_usec(&m), 98000000, 102000000);
 	m.started += 3600;
-	assert_in_range(job_born(&m), now, now + 2000000);
+	assert_in_range(job_record_born_usec(&m), now, now + 2000000);
 }
 
 /* What is kept of a message outlives it, whatever a newer version has put into that. */

@@ -8,38 +8,38 @@
 
 #define LIMIT 30
 
-static void begin(struct mfs_hung *h)
+static void begin(struct hang_detector *h)
 {
-	mfs_hung_begin(h);
+	hang_detector_reset(h);
 	h->counts = true;
 }
 
-static void says(struct mfs_hung *h, uint64_t fetched)
+static void says(struct hang_detector *h, uint64_t fetched)
 {
 	Mosix__MfsUsage m = MOSIX__MFS_USAGE__INIT;
 
 	m.has_fetched = true;
 	m.fetched = fetched;
-	mfs_hung_usage(h, &m);
+	hang_detector_on_usage(h, &m);
 }
 
-static void works(struct mfs_hung *h, unsigned int beats, bool waits)
+static void works(struct hang_detector *h, unsigned int beats, bool waits)
 {
 	for (unsigned int i = 0; i < beats; i++)
-		assert_int_equal(mfs_hung_beat(h, waits), MFS_WORKS);
+		assert_int_equal(hang_detector_tick(h, waits), MFS_WORKS);
 }
 
-static void hangs(struct mfs_hung *h, enum mfs_hung_state how)
+static void hangs(struct hang_detector *h, enum hang_verdict how)
 {
 	works(h, LIMIT - 1, true);
-	assert_int_equal(mfs_hung_beat(h, true), how);
+	assert_int_equal(hang_detector_tick(h, true), how);
 	/* Until it has ended nothing more is to be done. */
 	works(h, 2 * LIMIT, true);
 }
 
 static void test_hangs(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 
 	(void)state;
 	begin(&h);
@@ -50,7 +50,7 @@ static void test_hangs(void **state)
 
 static void test_works(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 
 	(void)state;
 	begin(&h);
@@ -68,7 +68,7 @@ static void test_works(void **state)
 
 static void test_same_number(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 	Mosix__MfsUsage none = MOSIX__MFS_USAGE__INIT;
 
 	(void)state;
@@ -77,22 +77,22 @@ static void test_same_number(void **state)
 	works(&h, LIMIT, true);
 	/* What it says of jobs is no sign of that life. */
 	says(&h, 7);
-	mfs_hung_usage(&h, &none);
-	assert_int_equal(mfs_hung_beat(&h, true), MFS_HANGS);
+	hang_detector_on_usage(&h, &none);
+	assert_int_equal(hang_detector_tick(&h, true), MFS_HANGS);
 }
 
 static void test_older(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 
 	(void)state;
-	mfs_hung_begin(&h);
+	hang_detector_reset(&h);
 	works(&h, 10 * LIMIT, true);
 }
 
 static void test_again(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 
 	(void)state;
 	for (int i = 0; i < 2; i++) {
@@ -110,7 +110,7 @@ static void test_again(void **state)
 
 static void test_not_again(void **state)
 {
-	struct mfs_hung h = {0};
+	struct hang_detector h = {0};
 
 	(void)state;
 	for (int i = 0; i < 10; i++) {

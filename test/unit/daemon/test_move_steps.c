@@ -18,7 +18,7 @@ static void take(struct move *mv, const char *name, int64_t done)
 	step.usec = done;
 	m.steps = &list;
 	m.n_steps = 1;
-	move_steps_take(mv, SOURCE, &m);
+	move_steps_record(mv, SOURCE, &m);
 }
 
 static void slow_message_changes_no_order(void **state)

@@ -58,7 +58,7 @@ static void test_whole(void **state)
 	(void)state;
 	put(dir, "proc/pressure/memory", "some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n");
 	node_open(&n, dir, true, path);
-	sample_node_look(&n, SECOND, &jobs, &r);
+	sample_node_read(&n, SECOND, &jobs, &r);
 	assert_int_equal(r.cpus, 4000);
 	assert_int_equal(r.mem_total, 8192);
 	assert_int_equal(r.mem_free, 6144);
@@ -66,21 +66,21 @@ static void test_whole(void **state)
 	assert_int_equal(r.more.swap_free, 1024);
 	assert_false(r.more.limited);
 	assert_int_equal(r.more.runnable, 0);
-	assert_true(sample_node_wants_quick(&n));
+	assert_true(sample_node_needs_polling(&n));
 	/* Three others than the one that looks, then one: two on average. */
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 4/300 12345\n");
-	sample_node_quick(&n);
+	sample_node_poll_runnable(&n);
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 2/300 12345\n");
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 2000000\nuser_usec 0\n");
 	put_number(dir, "proc/pressure/memory", PRESSURE, 250000);
-	sample_node_look(&n, 2 * SECOND, &jobs, &r);
+	sample_node_read(&n, 2 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 2000);
 	assert_int_equal(r.more.busy, 2000);
 	assert_int_equal(r.more.pressure.memory, 250);
 	assert_int_equal(r.more.pressure.cpu, 0);
 	/* Jobs that a quota holds back are in no queue. */
 	jobs.demand = 5000;
-	sample_node_look(&n, 3 * SECOND, &jobs, &r);
+	sample_node_read(&n, 3 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 5000);
 	sample_node_close(&n);
 	test_rmdir(dir);
@@ -99,14 +99,14 @@ static void test_schedstat(void **state)
 	    "version 17\ntimestamp 1\ncpu0 0 0 0 0 0 0 900 1000000000 7\n"
 	    "domain0 MC 3 1 2 3 4 5 6 7 8\ncpu1 0 0 0 0 0 0 900 2000000000 7\n");
 	node_open(&n, dir, true, path);
-	sample_node_look(&n, SECOND, &jobs, &r);
-	assert_false(sample_node_wants_quick(&n));
+	sample_node_read(&n, SECOND, &jobs, &r);
+	assert_false(sample_node_needs_polling(&n));
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 9/300 12345\n");
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 1500000\n");
 	put(dir, "proc/schedstat",
 	    "version 17\ntimestamp 1\ncpu0 0 0 0 0 0 0 900 1250000000 7\n"
 	    "cpu1 0 0 0 0 0 0 900 2250000000 7\n");
-	sample_node_look(&n, 2 * SECOND, &jobs, &r);
+	sample_node_read(&n, 2 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 2000);
 	sample_node_close(&n);
 	test_rmdir(dir);
@@ -149,7 +149,7 @@ static void test_container(void **state)
 	node_open(&n, dir, false, path);
 	cpu_demand_free(n.demand);
 	n.demand = cpu_demand_new(&n.source, is_101, NULL);
-	sample_node_look(&n, SECOND, &jobs, &r);
+	sample_node_read(&n, SECOND, &jobs, &r);
 	assert_int_equal(r.cpus, 250);
 	assert_int_equal(r.mem_total, 512);
 	assert_int_equal(r.mem_free, 412);
@@ -162,7 +162,7 @@ static void test_container(void **state)
 	put_number(dir, "sys/fs/cgroup/cpu.pressure", PRESSURE, 900000);
 	put_number(dir, "proc/pressure/cpu", PRESSURE, 1);
 	jobs = (struct sample_of_jobs){.demand = 1000, .used = 125};
-	sample_node_look(&n, 2 * SECOND, &jobs, &r);
+	sample_node_read(&n, 2 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 2000);
 	assert_int_equal(r.more.busy, 250);
 	assert_int_equal(r.more.pressure.cpu, 900);
@@ -170,7 +170,7 @@ static void test_container(void **state)
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 500000\n");
 	put(dir, "sys/fs/cgroup/mosixd.service/jobs/cpu.stat", "usage_usec 375000\n");
 	jobs = (struct sample_of_jobs){.silent = 2};
-	sample_node_look(&n, 3 * SECOND, &jobs, &r);
+	sample_node_read(&n, 3 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 2000);
 	sample_node_close(&n);
 	test_rmdir(dir);
@@ -188,7 +188,7 @@ static void test_here(void **state)
 	c.cpus = sample_node_affinity();
 	assert_in_range(c.cpus, 1000, 8192000);
 	assert_int_equal(sample_node_open(&n, &c), 0);
-	sample_node_look(&n, SECOND, &jobs, &r);
+	sample_node_read(&n, SECOND, &jobs, &r);
 	assert_in_range(r.cpus, 1, c.cpus);
 	assert_in_range(r.mem_total, 16, UINT32_MAX);
 	assert_in_range(r.mem_free, 0, r.mem_total);

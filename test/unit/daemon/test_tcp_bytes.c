@@ -88,7 +88,7 @@ static uint64_t look(struct tcp_bytes *t, bool old)
 {
 	struct tcp_group g[2] = {{.id = own_group(), .old = old}, {.id = UINT64_MAX}};
 
-	assert_int_equal(tcp_bytes_look(t, g, 2), 0);
+	assert_int_equal(tcp_bytes_poll(t, g, 2), 0);
 	assert_int_equal(g[0].id == UINT64_MAX ? g[0].bytes : g[1].bytes, 0);
 	return g[0].id == UINT64_MAX ? g[1].bytes : g[0].bytes;
 }
@@ -128,7 +128,7 @@ static int open_or_skip(void **state)
 	/* Not root, no v2 groups, or a kernel that does not tell. */
 	if (!enter_own_network() || !g[0].id || tcp_bytes_new(&t) < 0)
 		return 0;
-	if (tcp_bytes_look(t, g, 1) < 0) {
+	if (tcp_bytes_poll(t, g, 1) < 0) {
 		tcp_bytes_free(t);
 		return 0;
 	}
@@ -208,7 +208,7 @@ static void test_many_groups(void **state)
 	send_bytes(&p, MIB);
 	for (unsigned int i = 1; i <= OTHERS; i++)
 		g[i].id = UINT64_MAX - i;
-	assert_int_equal(tcp_bytes_look(*state, g, OTHERS + 1), 0);
+	assert_int_equal(tcp_bytes_poll(*state, g, OTHERS + 1), 0);
 	for (unsigned int i = 0; i <= OTHERS; i++) {
 		sum += g[i].bytes;
 		own += g[i].id == own_group() ? g[i].bytes : 0;

@@ -269,7 +269,7 @@ static void test_message_numbers(void **state)
 {
 	(void)state;
 	assert_int_equal(HANDOVER_MSG_PREPARE, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE);
-	assert_int_equal(HANDOVER_MSG_PREPARED, MOSIX__MSG_TYPE__MSG_MOVE_PREPARED);
+	assert_int_equal(HANDOVER_MSG_PREPARED, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT);
 	assert_int_equal(HANDOVER_MSG_BEGIN, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN);
 	assert_int_equal(HANDOVER_MSG_DUMPED, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
 	assert_int_equal(HANDOVER_MSG_READY, MOSIX__MSG_TYPE__MSG_MOVE_READY);

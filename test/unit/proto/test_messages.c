@@ -89,9 +89,9 @@ static void test_beginnings(void **state)
 static void test_who_may_not(void **state)
 {
 	static const uint16_t daemons_only[] = {
-		T(MOVE_DECISION), T(GUEST_START), T(GUEST_KILL),  T(GUEST_EXITED_ACK),
-		T(MOVE_PREPARE),  T(MOVE_BEGIN),  T(FORWARD),     T(HELLO),
-		T(MFS_CONFIG),    T(LINK_UP),     T(JOB_STARTED),
+		T(MOVE_DECISION), T(GUEST_START), T(GUEST_KILL),       T(GUEST_EXITED_ACK),
+		T(MOVE_PREPARE),  T(MOVE_BEGIN),  T(FORWARD),          T(HELLO),
+		T(MFS_CONFIG),    T(LINK_UP),     T(JOB_START_RESULT),
 	};
 
 	(void)state;
