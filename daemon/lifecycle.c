@@ -10,7 +10,7 @@
 #include "daemon/api/control_socket.h"
 #include "daemon/api/metrics.h"
 #include "daemon/balance/admin_commands.h"
-#include "daemon/balance/balance.h"
+#include "daemon/balance/balancer.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/kernel_limits.h"
 #include "daemon/base/service_manager.h"

@@ -7,7 +7,7 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/api/check.h"
+#include "daemon/api/check_request.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/explain.h"
 #include "daemon/api/metrics.h"

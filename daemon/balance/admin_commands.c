@@ -8,7 +8,7 @@
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"

@@ -9,7 +9,7 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"

@@ -3,7 +3,7 @@
  * Chooses the node for a new job of this home, and decides whether this node admits a job that
  * another node's balancer sends. policy/balance/placement.c does the arithmetic.
  */
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 
 #include "daemon/balance/admin_priv.h"
 #include "daemon/base/mosixd.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Explains to the user of a drain or expel why a copy that must leave is still here. */
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the messages and events to which balancing reacts (daemon/base/events.h). */
 #include "daemon/balance/admin_priv.h"
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 

@@ -4,7 +4,7 @@
  * and its copies come from samples, those about other nodes from their Load messages and from
  * gossip.
  */
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 
 #include "common/fail_point.h"
 #include "common/job_id.h"

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-check collects this node's part of "mosixctl check". mosixd runs it as a separate process
- * (daemon/api/check.c) because it blocks on the network and on the user database. It reads one
- * "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to descriptor 3.
+ * (daemon/api/check_request.c) because it blocks on the network and on the user database. It reads
+ * one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
+ * descriptor 3.
  */
 #include "ckpt/process/cpu_features.h"
 #include "common/cleanup.h"

@@ -53,7 +53,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 /* Sends the guest a message whose body only names its copy (GuestRef). */
 int guest_send_ref(struct guest *g, uint16_t type);
 
-/* guest_link.c; guest_connect() takes @fd */
+/* guest_connection.c; guest_connect() takes @fd */
 int guest_connect(struct guest *g, int fd);
 int guest_socket_new(struct mosixd *d, struct err *e);
 

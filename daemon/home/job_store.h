@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Stores the records of detached jobs on disk, in /var/lib/mosix/jobs. They survive a reboot or
- * power cut of the home node, so that its jobs on other nodes can continue (daemon/home/reboot.c).
+ * power cut of the home node, so that its jobs on other nodes can continue
+ * (daemon/home/job_search.c).
  *
  * A disk can block a writer for seconds, and the daemon's loop must never block. One thread
  * therefore writes the records, in the order in which they were queued.

@@ -67,7 +67,7 @@ struct job {
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
 	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
-	struct job_search *search;   /* set after a reboot until the job is found (reboot.c) */
+	struct job_search *search;   /* set after a reboot until the job is found (job_search.c) */
 	char text[ERR_MAX];
 
 	uint64_t started;  /* seconds since the epoch */

@@ -21,7 +21,7 @@ struct jobs {
 	struct job *table;
 	struct ended_job *ended; /* with @waiters: daemon/home/ended_jobs.h */
 	struct waiter *waiters;
-	struct reported_node *reported; /* nodes that have listed their copies (reboot.c) */
+	struct reported_node *reported; /* nodes that have listed their copies (job_search.c) */
 	unsigned int searching;         /* jobs from before a reboot that are not found yet */
 	struct job_numbers job_numbers;
 	struct job_numbers move_numbers;
@@ -81,7 +81,7 @@ void job_note_placement(struct job *j, const struct balance_decision *dec);
  */
 bool job_start_elsewhere(struct job *j, const char *why);
 
-/* reboot.c */
+/* job_search.c */
 /*
  * Starts the search for a detached job that is on disk but not in the journal in /run, which means
  * that this node has rebooted. The job may still run, or have ended, on another node.

@@ -11,7 +11,7 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
-#include "daemon/sample/speed_test.h"
+#include "daemon/sample/speed_benchmark.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "common/fd.h"
 #include "common/system/cpu_demand.h"
 #include "daemon/sample/machine.h"
-#include "daemon/sample/speed_test.h"
+#include "daemon/sample/speed_benchmark.h"
 
 #define SECOND 1000000000ll
 

@@ -3,8 +3,8 @@
  * Answers "mosixctl check" for this node. The checks run in a separate program, mosix-check,
  * because they take seconds and block on the network and the user database.
  */
-#ifndef MOSIX_DAEMON_API_CHECK_H
-#define MOSIX_DAEMON_API_CHECK_H
+#ifndef MOSIX_DAEMON_API_CHECK_REQUEST_H
+#define MOSIX_DAEMON_API_CHECK_REQUEST_H
 
 struct mosixd;
 struct requester;

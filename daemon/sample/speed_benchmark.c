@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The benchmark of mosix-speed (speed_test.h). Changing its work makes new results incomparable
- * with stored ones.
+ * The benchmark of mosix-speed (speed_benchmark.h). Changing its work makes new results
+ * incomparable with stored ones.
  */
-#include "daemon/sample/speed_test.h"
+#include "daemon/sample/speed_benchmark.h"
 
 #include "policy/balance/facts.h"
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs mosix-check for a "mosixctl check" request and replies with its output. See check.h. */
-#include "daemon/api/check.h"
+#include "daemon/api/check_request.h"
 
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -4,7 +4,7 @@
  * whether a copy should leave this node, and sends the request to that job's home. It also backs
  * off from copies that failed to move.
  */
-#include "daemon/balance/balance_priv.h"
+#include "daemon/balance/balancer_priv.h"
 
 #include "common/job_id.h"
 #include "common/log.h"

@@ -5,8 +5,8 @@
  * it sends MoveRequest to the job's home and gets the result in MoveResult. The lower layers reach
  * the balancer through events; see subscriptions.c.
  */
-#ifndef MOSIX_DAEMON_BALANCE_BALANCE_H
-#define MOSIX_DAEMON_BALANCE_BALANCE_H
+#ifndef MOSIX_DAEMON_BALANCE_BALANCER_H
+#define MOSIX_DAEMON_BALANCE_BALANCER_H
 
 #include "common/err.h"
 

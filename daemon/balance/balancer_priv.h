@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The balancer's state, and the functions that only the files of daemon/balance/ use. */
-#ifndef MOSIX_DAEMON_BALANCE_BALANCE_PRIV_H
-#define MOSIX_DAEMON_BALANCE_BALANCE_PRIV_H
+#ifndef MOSIX_DAEMON_BALANCE_BALANCER_PRIV_H
+#define MOSIX_DAEMON_BALANCE_BALANCER_PRIV_H
 
-#include "daemon/balance/balance.h"
+#include "daemon/balance/balancer.h"
 #include "daemon/guests/guests.h"
 #include "policy/balance/balance.h"
 #include "proto/mosix.pb-c.h"
@@ -30,7 +30,7 @@ struct balancer {
 	size_t node_max, job_max;
 };
 
-/* balance.c */
+/* balancer.c */
 /* Schedules a decision for the next turn of the loop. Call it when a job may have to leave. */
 void balancer_decide_soon(struct mosixd *d);
 /* Restarts the timer that decides once a second; it stops while the node has no copies. */

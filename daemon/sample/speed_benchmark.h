@@ -3,8 +3,8 @@
  * Measures the speed of a CPU by repeating a fixed piece of work: sorting, multiplying and walking
  * through memory. It counts CPU time, so quotas and other processes hardly affect the result.
  */
-#ifndef MOSIX_DAEMON_SAMPLE_SPEED_TEST_H
-#define MOSIX_DAEMON_SAMPLE_SPEED_TEST_H
+#ifndef MOSIX_DAEMON_SAMPLE_SPEED_BENCHMARK_H
+#define MOSIX_DAEMON_SAMPLE_SPEED_BENCHMARK_H
 
 #include <stdint.h>
 
