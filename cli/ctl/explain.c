@@ -10,39 +10,13 @@
 #include "policy/balance/balance.h"
 #include <time.h>
 
-static const char *reason_sentence(uint32_t reason)
-{
-	static const char *const sentences[BALANCE_REASONS] = {
-		[BALANCE_NOTHING] = "No other node is better",
-		[BALANCE_LOAD] = "The job costs less there",
-		[BALANCE_MEMORY] = "This node is running out of memory",
-		[BALANCE_OWNER] = "The owner needs the node",
-		[BALANCE_DRAIN] = "The node is being drained",
-		[BALANCE_FILES] = "The job's files are there",
-		[BALANCE_HOME] = "The home node has little load",
-		[BALANCE_BEST] = "The job costs least there",
-		[BALANCE_ONLY] = "No other node is allowed, is reachable and has as much room",
-		[BALANCE_STAYS_LOCKED] = "The job is locked",
-		[BALANCE_STAYS_RESIDENCY] = "The job has only just arrived",
-		[BALANCE_STAYS_COST] = "No node is sufficiently cheaper",
-		[BALANCE_STAYS_YOUNG] = "The job is too young for a move to pay off",
-		[BALANCE_STAYS_NOWHERE] = "No other node may take the job",
-		[BALANCE_STAYS_BUSY] = "Another move is under way",
-		[BALANCE_STAYS_UNMOVABLE] = "The job cannot move now",
-		[BALANCE_STAYS_OFF] = "Balancing is off",
-	};
-
-	return reason < BALANCE_REASONS ? sentences[reason]
-					: "This version of mosixctl does not know the reason";
-}
-
 /*
  * Returns the reason for a decision; the caller frees it. Prefers the daemon's text, which also
  * gives the outcome.
  */
 static char *decision_reason(const Mosix__Decision *d)
 {
-	return human_safe(d->text && *d->text ? d->text : reason_sentence(d->reason));
+	return human_safe(d->text && *d->text ? d->text : balance_reason_sentence(d->reason));
 }
 
 static bool is_staying(const Mosix__Decision *d)

@@ -242,7 +242,7 @@ void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_
 	/* The decision is hypothetical, so it has no time. */
 	ret->has_at = false;
 	ret->at = 0;
-	decision_text(d, ret, text);
+	snprintf(text, ERR_MAX, "%s", balance_reason_sentence(ret->reason));
 	if (dec.reason == BALANCE_STAYS_UNMOVABLE && balancer_pause_s(g)) {
 		size_t len = strlen(text);
 

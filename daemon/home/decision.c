@@ -45,36 +45,6 @@ void decision_copy(Mosix__Decision *to, const Mosix__Decision *from)
 	to->base.unknown_fields = NULL;
 }
 
-/* The sentence for each reason. Callers may append a clause, such as the outcome of a move. */
-static const char *const sentences[BALANCE_REASONS] = {
-	[BALANCE_NOTHING] = "No other node is better for the job",
-	[BALANCE_LOAD] = "The job costs less on another node",
-	[BALANCE_MEMORY] = "The job's node is running out of memory",
-	[BALANCE_OWNER] = "The job has to make room for the work of the node's owner",
-	[BALANCE_DRAIN] = "The job's node is being drained",
-	[BALANCE_FILES] = "The job works on files of another node",
-	[BALANCE_HOME] = "The job starts at home, where the load is low",
-	[BALANCE_BEST] = "The job starts on the node where it costs least",
-	[BALANCE_ONLY] = "The job starts where it can, as no node with more room will take it",
-	[BALANCE_STAYS_LOCKED] = "The job stays because it is locked to its node",
-	[BALANCE_STAYS_RESIDENCY] = "The job stays because it has only just arrived",
-	[BALANCE_STAYS_COST] = "The job stays because a move would gain too little",
-	[BALANCE_STAYS_YOUNG] =
-		"The job stays because it has not run long enough for a move to pay off",
-	[BALANCE_STAYS_NOWHERE] = "The job stays because no other node may take it",
-	[BALANCE_STAYS_BUSY] = "The job stays for now because another job is leaving its node",
-	[BALANCE_STAYS_UNMOVABLE] = "The job stays because it could not move",
-	[BALANCE_STAYS_OFF] = "The job stays because balancing is off on its node",
-};
-
-void decision_text(struct mosixd *d, const Mosix__Decision *m, char text[ERR_MAX])
-{
-	const char *s = m->reason < BALANCE_REASONS ? sentences[m->reason] : NULL;
-
-	(void)d;
-	snprintf(text, ERR_MAX, "%s", s ? s : "The reason is unknown to this version of MOSIX");
-}
-
 void decision_log(struct mosixd *d, uint64_t job, const Mosix__Decision *m, const char *what)
 {
 	log_info("Job %s %s from %s to %s (%s): cost here %.3g, there %.3g, threshold %.3g; load "

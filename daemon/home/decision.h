@@ -25,8 +25,6 @@ struct decision_note {
 void decision_pack(Mosix__Decision *ret, const struct balance_decision *dec, uint32_t from);
 /* Copies only the numbers, so that @to can outlive the message that contains @from. */
 void decision_copy(Mosix__Decision *to, const Mosix__Decision *from);
-/* Writes the reason as one sentence without a full stop. */
-void decision_text(struct mosixd *d, const Mosix__Decision *m, char text[ERR_MAX]);
 /* Logs one line with all numbers: "Job 1.5 @what from n1 to n2 (load): cost …". */
 void decision_log(struct mosixd *d, uint64_t job, const Mosix__Decision *m, const char *what);
 

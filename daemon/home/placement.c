@@ -121,7 +121,7 @@ void job_note_placement(struct job *j, const struct balance_decision *dec)
 	if (dec->reason == BALANCE_NOTHING || dec->reason == BALANCE_STAYS_OFF)
 		return;
 	decision_pack(&m, dec, j->d->config.self);
-	decision_text(j->d, &m, text);
+	snprintf(text, ERR_MAX, "%s", balance_reason_sentence(m.reason));
 	len = strlen(text);
 	if (dec->one_way)
 		snprintf(text + len, sizeof(text) - len, ", but cannot move home from there");

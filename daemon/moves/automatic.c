@@ -126,7 +126,7 @@ static void record_decision(struct job *j, const struct move_asked *a, bool ok, 
 {
 	char sentence[ERR_MAX], all[ERR_MAX * 2];
 
-	decision_text(j->d, &a->decision, sentence);
+	snprintf(sentence, ERR_MAX, "%s", balance_reason_sentence(a->decision.reason));
 	if (ok)
 		snprintf(all, sizeof(all), "%s: moved to %s", sentence,
 			 node_title(j->d, a->decision.to));

@@ -6,31 +6,6 @@
 #include "policy/balance/balance_priv.h"
 #include <stdlib.h>
 
-static const char *const reason_names[BALANCE_REASONS] = {
-	[BALANCE_NOTHING] = "nothing",
-	[BALANCE_LOAD] = "load",
-	[BALANCE_MEMORY] = "memory",
-	[BALANCE_OWNER] = "owner",
-	[BALANCE_DRAIN] = "drain",
-	[BALANCE_FILES] = "files",
-	[BALANCE_HOME] = "home",
-	[BALANCE_BEST] = "best",
-	[BALANCE_ONLY] = "only",
-	[BALANCE_STAYS_LOCKED] = "locked",
-	[BALANCE_STAYS_RESIDENCY] = "residency",
-	[BALANCE_STAYS_COST] = "cost",
-	[BALANCE_STAYS_YOUNG] = "young",
-	[BALANCE_STAYS_NOWHERE] = "nowhere",
-	[BALANCE_STAYS_BUSY] = "busy",
-	[BALANCE_STAYS_UNMOVABLE] = "unmovable",
-	[BALANCE_STAYS_OFF] = "off",
-};
-
-const char *balance_reason_name(enum balance_reason r)
-{
-	return (unsigned int)r < BALANCE_REASONS ? reason_names[r] : "unknown";
-}
-
 void balance_config_init(struct balance_config *c, uint32_t self)
 {
 	*c = (struct balance_config){

@@ -105,8 +105,10 @@ enum balance_reason {
 	BALANCE_REASONS,
 };
 
-/* Returns "load", "memory", … for logs and JSON. The caller supplies sentences for users. */
+/* Returns "load", "memory", … for logs and JSON. */
 const char *balance_reason_name(enum balance_reason r);
+/* Returns the sentence for users, without a full stop. @r may come unchecked from the wire. */
+const char *balance_reason_sentence(uint32_t r);
 
 struct balance_decision {
 	enum balance_reason reason;

@@ -192,7 +192,7 @@ def explain():
         assert text == (
             "1.3 can move.\n"
             "Now it stays on n3.\n"
-            "  No node is sufficiently cheaper.\n"
+            "  The job stays because a move would gain too little.\n"
             "  cost:  1.5 here, 1.25 on n2; a move needs a cost above 1.62 here\n"
             "  load:  1.20 here, 0.95 on n2\n"
             "  move:  takes about 340 ms, and pays off after 1.20 s\n"
