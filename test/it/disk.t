@@ -62,7 +62,8 @@ no_start_at_home() {
 	fill_run n1
 	assert_status 125 lab sh -u alice n1 mosix-run true >"$test_tmp/out" 2>&1
 	cat "$test_tmp/out"
-	grep -q "No space left" "$test_tmp/out" && grep -q "/run/mosix" "$test_tmp/out"
+	grep -q "No space left" "$test_tmp/out"
+	grep -q "/run/mosix" "$test_tmp/out"
 	job_goes_on runner
 	lab sh n1 mosixctl ps >/dev/null
 	free_run n1
@@ -88,10 +89,12 @@ no_numbers() {
 	job_goes_on runner
 	assert_status 125 lab sh -u alice n1 mosix-run true >"$test_tmp/out" 2>&1
 	cat "$test_tmp/out"
-	grep -q "No space left" "$test_tmp/out" && grep -q "/var/lib/mosix" "$test_tmp/out"
+	grep -q "No space left" "$test_tmp/out"
+	grep -q "/var/lib/mosix" "$test_tmp/out"
 	lab sh n1 mosixctl migrate "$(job_id runner)" n3 >"$test_tmp/out" 2>&1 && where runner 3 || {
 		cat "$test_tmp/out"
-		grep -q "No space left" "$test_tmp/out" && grep -q "/var/lib/mosix" "$test_tmp/out"
+		grep -q "No space left" "$test_tmp/out"
+		grep -q "/var/lib/mosix" "$test_tmp/out"
 		where runner 2
 	}
 	job_goes_on runner

@@ -84,15 +84,6 @@ job_wait() {
 	}
 }
 
-# job_same NAME REFERENCE FILE...: checks that these files of the two jobs are identical
-job_same() {
-	local name=$1 reference=$2 f
-	shift 2
-	for f; do
-		lab sh n1 cmp "$job_base/work/$name/$f" "$job_base/work/$reference/$f"
-	done
-}
-
 # job_goes_on NAME: waits until the job writes another line of output
 job_lines() { lab sh n1 sh -c "wc -l <$job_base/work/$1/out"; }
 job_more_lines() { [ "$(job_lines "$1")" -gt "$2" ]; }

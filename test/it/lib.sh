@@ -29,23 +29,25 @@ steps=0
 steps_failed=0
 step_name= # name of the running step
 step_start=
-exit_commands=("rm -rf '$test_tmp'")
 sanitizers= # "yes" once a lab is up whose programs were built with sanitizers
 
 lab() { "$lab_command" "$@"; }
 
-# on_exit COMMAND: registers a shell command to run when the test file ends for any reason; last in, first out
-on_exit() { exit_commands+=("$1"); }
+# on_exit COMMAND: registers a shell command to run when the test file ends for any reason; last in, first out.
+# A file holds the commands, because steps run in subshells.
+on_exit() { printf '%s\0' "$1" >>"$test_tmp/.exit-commands"; }
 
 finish() {
-	local status=$? i
+	local status=$? i exit_commands=()
 	trap - EXIT
 	trap '' INT TERM
 	[ "$status" != 143 ] || step_unfinished
 	[ -z "$sanitizers" ] || [ "$status" -gt 1 ] || try "the sanitizers found nothing" no_reports
+	[ ! -e "$test_tmp/.exit-commands" ] || readarray -d '' exit_commands <"$test_tmp/.exit-commands"
 	for ((i = ${#exit_commands[@]} - 1; i >= 0; i--)); do
 		eval "${exit_commands[i]}"
 	done
+	rm -rf "$test_tmp"
 	[ "$status" != 0 ] || echo "1..$steps"
 	[ "$steps_failed" = 0 ] || exit 1
 	exit "$status"

@@ -195,7 +195,7 @@ placed() {
 }
 step "new jobs start on the best node that they are allowed on" placed
 
-# A job that reads files of n2 moves there if it is marked as I/O-bound (-i), but not if it is marked as CPU-bound (-c).
+# A job that reads files of n2 moves there if it is marked as I/O-bound (-i). A CPU-bound job (-c) runs beside it.
 io_bound_job() {
 	lab sh n2 dd if=/dev/urandom of=/srv/data bs=1M count=4
 	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'

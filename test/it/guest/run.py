@@ -203,10 +203,6 @@ def flow_control(w):
     assert len(g.deputy.output[OUT]) == 2000000 and g.deputy.output[ERR] == b"done\n"
 
 
-def tty_spec(**kw):
-    return dict(stdio=(TTY, TTY, TTY), winsize=None, **kw)
-
-
 def start_tty(w, argv, **kw):
     spec = dict(stdio=(TTY, TTY, TTY), **kw)
     g = w.start(argv, check=False, **spec)
