@@ -177,7 +177,7 @@ static void balancer_decide(struct mosixd *d)
 int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
-	int64_t now = clock_usec() / 1000, took = clock_usec() - b->asked.since_usec;
+	int64_t now = clock_ms(), took = clock_usec() - b->asked.since_usec;
 	struct guest *g;
 
 	if (jobid_home(m->job) != from)

@@ -7,6 +7,9 @@
  */
 #include "daemon/balance/admin_priv.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/balance/balancer_priv.h"
@@ -147,16 +150,13 @@ static void fill_reply(Mosix__Reply *m, const struct evacuation *w, Mosix__JobSt
 	m->stays = list;
 }
 
-/* Hashes the staying jobs with FNV-1a, to detect changes since the last reply. */
+/* Hashes the staying jobs, to detect changes since the last reply. */
 static uint64_t stays_hash(const struct evacuation *w)
 {
-	uint64_t h = 0xcbf29ce484222325u;
+	uint64_t h = 1; /* differs from told_stays before the first reply */
 
-	for (unsigned int i = 0; i < w->stay_count; i++) {
-		h = (h ^ w->stays[i].job) * 0x100000001b3u;
-		for (const char *p = w->stays[i].why; *p; p++)
-			h = (h ^ (unsigned char)*p) * 0x100000001b3u;
-	}
+	for (unsigned int i = 0; i < w->stay_count; i++)
+		h = XXH64(w->stays[i].why, strlen(w->stays[i].why), h ^ w->stays[i].job);
 	return h;
 }
 

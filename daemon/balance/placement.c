@@ -93,7 +93,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 
 void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node)
 {
-	balance_refused(d->balancer->core, clock_usec() / 1000, job, node);
+	balance_refused(d->balancer->core, clock_ms(), job, node);
 }
 
 void balancer_on_job_dropped(struct job *j)

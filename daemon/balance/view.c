@@ -6,6 +6,7 @@
  */
 #include "daemon/balance/balancer_priv.h"
 
+#include "common/array.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "daemon/balance/admin_priv.h"
@@ -20,22 +21,6 @@
 #include <stdlib.h>
 
 #include "daemon/guests/usage.h"
-
-/* Grows *@array, which holds *@max elements of @size bytes, to hold at least @count. */
-static int make_room(void *array, size_t *max, size_t count, size_t size)
-{
-	void *p, *old;
-
-	if (count <= *max)
-		return 0;
-	old = *(void **)array;
-	p = reallocarray(old, count, size);
-	if (!p)
-		return -ENOMEM;
-	*(void **)array = p;
-	*max = count;
-	return 0;
-}
 
 /* ------------------------------------------------------------------ jobs */
 
@@ -98,7 +83,7 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 	size_t n = 0;
 	int r;
 
-	r = make_room(&b->jobs, &b->job_max, guests_count(d), sizeof(*b->jobs));
+	r = ARRAY_RESERVE(b->jobs, b->job_max, guests_count(d));
 	if (r < 0)
 		return r;
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
@@ -169,7 +154,7 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	size_t n = 0;
 	int r;
 
-	r = make_room(&b->nodes, &b->node_max, nodes_count(d), sizeof(*b->nodes));
+	r = ARRAY_RESERVE(b->nodes, b->node_max, nodes_count(d));
 	if (r < 0)
 		return r;
 	for (struct node *i = nodes_first(d); i; i = i->hh.next)
@@ -209,7 +194,7 @@ static bool can_return_from(void *arg, const struct node_facts *node)
 int balancer_view_self(struct mosixd *d, struct balance_view *ret)
 {
 	*ret = (struct balance_view){
-		.now_ms = clock_usec() / 1000,
+		.now_ms = clock_ms(),
 		.self = sample_facts(d),
 		.drain = d->admin.drain,
 		.expel = admin_must_expel(d),

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <stddef.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -65,9 +64,7 @@ void admin_state_load(struct admin_state *k)
 
 int admin_state_store(struct admin_state *k)
 {
-	_cleanup_fd_ int fd = -1;
 	char text[256] = "";
-	int r;
 
 	for (size_t i = 0; i < WORDS; i++) {
 		if (!*setting_of(k, &words[i]))
@@ -75,9 +72,5 @@ int admin_state_store(struct admin_state *k)
 		strcat(text, words[i].name);
 		strcat(text, "\n");
 	}
-	r = file_replace_at(AT_FDCWD, ADMIN_STATE_FILE, text, strlen(text), 0644);
-	if (r < 0)
-		return r;
-	fd = open(ADMIN_STATE_FILE, O_RDONLY | O_CLOEXEC);
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+	return file_replace_at(AT_FDCWD, ADMIN_STATE_FILE, text, strlen(text), 0644);
 }

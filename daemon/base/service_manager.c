@@ -2,6 +2,7 @@
 /* Implements service_manager.h with sd_notify(), or with stubs if built without systemd. */
 #include "daemon/base/service_manager.h"
 
+#include "common/clock.h"
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,11 +18,7 @@ void notify_ready(void)
 
 void notify_reloading(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%lld",
-		   (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
+	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%lld", (long long)clock_usec());
 }
 
 void notify_stopping(void)

@@ -6,7 +6,9 @@
  * descriptor 3.
  */
 #include "ckpt/process/cpu_features.h"
+#include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -21,7 +23,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #define OUT_FD 3
@@ -40,19 +41,11 @@ struct targets {
 
 static int add_target(struct targets *t, uint32_t node, struct in_addr addr, uint16_t port)
 {
-	size_t size = t->size ? 2 * t->size : 64;
-	struct check_target *list;
-
 	for (size_t i = 0; i < t->count; i++)
 		if (t->list[i].addr.sin_addr.s_addr == addr.s_addr)
 			return 0;
-	if (t->count == t->size) {
-		list = reallocarray(t->list, size, sizeof(*list));
-		if (!list)
-			return -ENOMEM;
-		t->list = list;
-		t->size = size;
-	}
+	if (ARRAY_RESERVE(t->list, t->size, t->count + 1) < 0)
+		return -ENOMEM;
 	t->list[t->count++] = (struct check_target){
 		.node = node,
 		.addr = {.sin_family = AF_INET, .sin_addr = addr, .sin_port = htons(port)},
@@ -152,10 +145,7 @@ static void add_cpu(json_t *o)
 
 static int64_t wall_ms(void)
 {
-	struct timeval t;
-
-	gettimeofday(&t, NULL);
-	return (int64_t)t.tv_sec * 1000 + t.tv_usec / 1000;
+	return clock_read_nsec(CLOCK_REALTIME) / 1000000;
 }
 
 static int write_report(const struct conf *c, const struct targets *t, int64_t began_ms)

@@ -48,7 +48,7 @@ static void track_node(struct node *n, int64_t now)
 
 void dead_nodes_tick(struct mosixd *d)
 {
-	int64_t now = clock_usec() / 1000;
+	int64_t now = clock_ms();
 
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		if (!n->self)
@@ -57,5 +57,5 @@ void dead_nodes_tick(struct mosixd *d)
 
 bool node_is_lost_for_good(const struct node *n)
 {
-	return n->lost_ms && clock_usec() / 1000 - n->lost_ms >= DETACHED_MS;
+	return n->lost_ms && clock_ms() - n->lost_ms >= DETACHED_MS;
 }

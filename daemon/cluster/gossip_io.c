@@ -5,6 +5,7 @@
  */
 #include "daemon/cluster/gossip_io_priv.h"
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
@@ -40,17 +41,9 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 static void on_news(void *arg, const struct gossip_news *news)
 {
 	struct gossip_io *io = arg;
-	size_t size = io->news_size ? io->news_size * 2 : 16;
-	struct gossip_news *list;
 
-	if (io->news_count == io->news_size) {
-		list = realloc(io->news, size * sizeof(*list));
-		if (!list)
-			return;
-		io->news = list;
-		io->news_size = size;
-	}
-	io->news[io->news_count++] = *news;
+	if (ARRAY_RESERVE(io->news, io->news_size, io->news_count + 1) == 0)
+		io->news[io->news_count++] = *news;
 }
 
 static const struct gossip_ops io_ops = {.send = on_send, .news = on_news};

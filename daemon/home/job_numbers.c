@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #define BLOCK 64
 
@@ -32,16 +31,11 @@ int job_numbers_open(struct job_numbers *s, const char *path, struct err *e)
 
 static int write_limit(const struct job_numbers *s, uint64_t limit)
 {
-	_cleanup_fd_ int fd = -1;
 	char text[32];
-	int n, r;
+	int n;
 
 	n = snprintf(text, sizeof(text), "%" PRIu64 "\n", limit);
-	r = file_replace_at(AT_FDCWD, s->path, text, (size_t)n, 0600);
-	if (r < 0)
-		return r;
-	fd = open(s->path, O_RDONLY | O_CLOEXEC);
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+	return file_replace_at(AT_FDCWD, s->path, text, (size_t)n, 0600);
 }
 
 int job_numbers_next(struct job_numbers *s, uint64_t *ret)

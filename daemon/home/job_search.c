@@ -89,7 +89,7 @@ static bool check_reported(struct mosixd *d, uint32_t number)
 /* Returns true if @n has had time to dial us and has not, and so has none of our jobs. */
 static bool has_no_copies(const struct node *n)
 {
-	return !n->peer && n->found_ms && clock_usec() / 1000 - n->found_ms >= DIAL_MS;
+	return !n->peer && n->found_ms && clock_ms() - n->found_ms >= DIAL_MS;
 }
 
 /*

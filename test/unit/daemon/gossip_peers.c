@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/config/settings.h"
 #include "daemon/cluster/gossip_io_priv.h"
 
@@ -31,14 +32,6 @@ static struct virtual_peer peers[PEERS_MAX];
 static uint32_t count;
 static uint32_t target;
 static struct sockaddr_in target_addr, own_addr;
-
-static int64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
 
 static void send_body(struct virtual_peer *p, uint32_t to, const uint8_t *body, size_t len)
 {
@@ -94,7 +87,7 @@ static void take(struct virtual_peer *p, const uint8_t *in, size_t len, struct s
 	static struct gossip_unpacked u;
 	uint8_t out[SESSION_DATAGRAM_MAX];
 
-	sessions_open(p->s, now_ms(), in, len, &o);
+	sessions_open(p->s, clock_ms(), in, len, &o);
 	if (o.hello) {
 		int n = sessions_hello(p->s, &o, out);
 
@@ -109,7 +102,7 @@ static void take(struct virtual_peer *p, const uint8_t *in, size_t len, struct s
 		on_ask(p, &o);
 	} else if (o.verdict == SESSION_TAKE && gossip_unpack(o.body, o.len, &u) == 0) {
 		u.dg.from = o.from;
-		gossip_receive(p->g, now_ms(), &u.dg);
+		gossip_receive(p->g, clock_ms(), &u.dg);
 	}
 }
 
@@ -137,7 +130,7 @@ static void start(struct virtual_peer *p, uint32_t number, const uint8_t key[KEY
 	p->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	addr.sin_port = htons((uint16_t)(PORT + number - FIRST));
 	gossip_config_init(&c, number, 1);
-	p->g = gossip_new(&c, number, now_ms(), &peer_ops, p);
+	p->g = gossip_new(&c, number, clock_ms(), &peer_ops, p);
 	if (p->fd < 0 || bind(p->fd, (struct sockaddr *)&addr, sizeof(addr)) < 0 || !p->g ||
 	    sessions_new(&p->s, key, number) < 0) {
 		perror("gossip_peers");
@@ -156,12 +149,12 @@ static void run(int64_t end)
 
 	for (uint32_t i = 0; i < count; i++)
 		fds[i] = (struct pollfd){.fd = peers[i].fd, .events = POLLIN};
-	for (int64_t step = now_ms(); step < end; step += 10) {
+	for (int64_t step = clock_ms(); step < end; step += 10) {
 		/* One fiftieth of them ticks each 10 ms. */
 		for (uint32_t i = (uint32_t)(step / 10 % 50); i < count; i += 50)
-			gossip_tick(peers[i].g, now_ms());
-		while (now_ms() < step + 10) {
-			if (poll(fds, count, (int)(step + 10 - now_ms())) <= 0)
+			gossip_tick(peers[i].g, clock_ms());
+		while (clock_ms() < step + 10) {
+			if (poll(fds, count, (int)(step + 10 - clock_ms())) <= 0)
 				break;
 			for (uint32_t i = 0; i < count; i++)
 				if (fds[i].revents)
@@ -189,7 +182,7 @@ int main(int argc, char **argv)
 	count = count < PEERS_MAX ? count : PEERS_MAX;
 	for (uint32_t i = 0; i < count; i++)
 		start(&peers[i], FIRST + i, key);
-	run(now_ms() + 1000 * atoi(argv[5]));
+	run(clock_ms() + 1000 * atoi(argv[5]));
 	printf("%u alive as the last one sees it\n", gossip_alive(peers[count - 1].g));
 	return 0;
 }
