@@ -168,7 +168,7 @@ void check_request(struct mosixd *d, const struct requester *who)
 	int r;
 
 	if (who->uid != 0) {
-		request_fail(d, who, EPERM, "Only root may do that");
+		request_fail_not_root(d, who);
 		return;
 	}
 	c = running < RUNNING_MAX ? calloc(1, sizeof(*c)) : NULL;

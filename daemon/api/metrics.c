@@ -158,7 +158,7 @@ static void write_moves(const struct counters *m, struct metrics_write *w)
 /* ------------------------------------------------------------------ the cluster */
 
 struct members {
-	unsigned int count[REPORT_STATES];
+	unsigned int count[GOSSIP_STATES];
 	uint64_t age_sum;
 	uint32_t age_max;
 	unsigned int aged;
@@ -185,8 +185,8 @@ static void write_members(struct mosixd *d, struct metrics_write *w)
 			count_member(&m, n);
 	metrics_family(w, "mosix_members", "gauge", NULL,
 		       "Nodes of the cluster by state, including this one.");
-	for (int i = 0; i < REPORT_STATES; i++)
-		metrics_sample(w, m.count[i], "", "state", report_state_name((enum report_state)i));
+	for (int i = 0; i < GOSSIP_STATES; i++)
+		metrics_sample(w, m.count[i], "", "state", gossip_state_name((enum gossip_state)i));
 	write_gauge(w, "mosix_news_age_mean_seconds", "seconds",
 		    m.aged ? (double)m.age_sum / m.aged / 1e3 : 0.0,
 		    "Mean age of the load data about other nodes.");

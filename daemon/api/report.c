@@ -44,23 +44,12 @@ void report_status(struct mosixd *d, const struct requester *who)
 
 /* ------------------------------------------------------------------ nodes */
 
-enum report_state report_state(const struct node *n)
+enum gossip_state report_state(const struct node *n)
 {
 	enum gossip_state s = gossip_io_state(n, NULL);
 
-	/*
-	 * The two enums have the same values. A link proves that a node is alive even if gossip
-	 * datagrams do not get through.
-	 */
-	return s == GOSSIP_UNKNOWN && node_is_reachable(n) ? REPORT_ALIVE : (enum report_state)s;
-}
-
-const char *report_state_name(enum report_state s)
-{
-	static const char *const names[REPORT_STATES] = {"unknown", "alive", "suspect", "dead",
-							 "left"};
-
-	return names[s];
+	/* A link proves that a node is alive even if gossip datagrams do not get through. */
+	return s == GOSSIP_UNKNOWN && node_is_reachable(n) ? GOSSIP_ALIVE : s;
 }
 
 bool report_age(const struct node *n, uint32_t *ret)
@@ -111,7 +100,7 @@ static void fill_node(struct node_row *w, struct node *n)
 		w->row.load = &w->load;
 	(void)gossip_io_state(n, &w->row.incarnation);
 	w->row.has_incarnation = w->row.incarnation != 0;
-	w->row.state = (char *)report_state_name(report_state(n));
+	w->row.state = (char *)gossip_state_name(report_state(n));
 	w->row.has_age_ms = report_age(n, &w->row.age_ms);
 	if (n->problem[0])
 		w->row.problem = n->problem;

@@ -9,22 +9,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "policy/gossip/gossip.h"
+
 struct mosixd;
 struct node;
 struct requester;
 
-enum report_state {
-	REPORT_UNKNOWN, /* never heard of */
-	REPORT_ALIVE,
-	REPORT_SUSPECT,
-	REPORT_DEAD,
-	REPORT_LEFT, /* left the cluster in an orderly way */
-	REPORT_STATES,
-};
-
 /* Returns the state of @n as this node sees it. */
-enum report_state report_state(const struct node *n);
-const char *report_state_name(enum report_state s);
+enum gossip_state report_state(const struct node *n);
 /* Gets the age of @n's gossiped load in ms. Returns false for this node, or if there is none. */
 bool report_age(const struct node *n, uint32_t *ret);
 

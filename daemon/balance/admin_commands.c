@@ -231,7 +231,7 @@ void admin_request(struct mosixd *d, const struct requester *who, const Mosix__R
 	if (m->op == MOSIX__REQUEST_OP__OP_BRING)
 		evacuation_start(d, who, m);
 	else if (who->uid != 0)
-		request_fail(d, who, EPERM, "Only root may do that");
+		request_fail_not_root(d, who);
 	else
 		node_request(d, who, m);
 }

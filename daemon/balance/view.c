@@ -162,7 +162,7 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 			n++;
 	v->nodes = b->nodes;
 	v->node_count = n;
-	v->cluster = nodes_alive(d);
+	v->cluster = gossip_io_alive(d);
 	return 0;
 }
 

@@ -20,7 +20,6 @@
 #define UDP_MS 500
 #define HANDSHAKE_MS 2000
 #define HANDSHAKES 8 /* at most; a few nodes suffice to show a wrong key */
-#define ASK_SIZE 24
 
 /* ------------------------------------------------------------------ TCP */
 
@@ -76,11 +75,9 @@ static int try_tcp(struct check_target *targets, size_t count)
 /* Asks for a free number, like a joining machine: every node with the same key answers. */
 static void send_udp_probe(int fd, struct sessions *s, const struct check_target *t)
 {
-	uint8_t body[ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
-	int len;
+	uint8_t out[SESSION_DATAGRAM_MAX];
+	int len = join_ask_seal(s, 0, 0, false, out);
 
-	claim_pack(body, JOIN_ASK, 0, 0);
-	len = sessions_seal(s, 0, body, sizeof(body), out, NULL);
 	if (len > 0)
 		(void)sendto(fd, out, (size_t)len, 0, (const struct sockaddr *)&t->addr,
 			     sizeof(t->addr));
@@ -89,21 +86,14 @@ static void send_udp_probe(int fd, struct sessions *s, const struct check_target
 static void receive_udp_answer(int fd, struct sessions *s, struct check_target *targets,
 			       size_t count)
 {
-	static struct session_opened o;
 	uint8_t in[SESSION_DATAGRAM_MAX + 1];
 	struct sockaddr_in from = {0};
 	socklen_t from_len = sizeof(from);
 	ssize_t n = recvfrom(fd, in, sizeof(in), MSG_DONTWAIT | MSG_TRUNC, (struct sockaddr *)&from,
 			     &from_len);
 	uint32_t number;
-	uint64_t session;
 
-	if (n <= 0 || n > SESSION_DATAGRAM_MAX)
-		return;
-	sessions_open(s, clock_ms(), in, (size_t)n, &o);
-	if (o.verdict != SESSION_STRANGER ||
-	    !claim_unpack(o.body, o.len, JOIN_ANSWER, &number, &session) ||
-	    !sessions_is_own(s, session))
+	if (n <= 0 || !join_answer_open(s, clock_ms(), in, (size_t)n, &number))
 		return;
 	for (size_t i = 0; i < count; i++)
 		if (targets[i].addr.sin_addr.s_addr == from.sin_addr.s_addr &&

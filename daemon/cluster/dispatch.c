@@ -42,60 +42,52 @@ int dispatch(struct mosixd *d, uint32_t from, uint16_t type, const uint8_t *body
 	return m ? call_handlers(d, from, type, m) : -EPROTO;
 }
 
-/* ------------------------------------------------------------------ loopback */
+/* ------------------------------------------------------------------ queues */
 
-struct loopback_message {
-	struct loopback_message *next;
-	uint16_t type;
-	size_t len;
-	uint8_t body[];
-};
-
-struct loopback {
-	struct ev_prepare prepare;
-	struct loopback_message *queue, *tail;
-};
-
-int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
+int message_queue_add(struct queued_message **queue, uint16_t type, const void *body, size_t len)
 {
-	struct loopback_message *m = malloc(sizeof(*m) + len);
+	struct queued_message *m = malloc(sizeof(*m) + len);
 
 	if (!m)
 		return -ENOMEM;
 	m->type = type;
 	m->len = len;
-	m->next = NULL;
 	if (len)
 		memcpy(m->body, body, len);
-	if (d->local->tail)
-		d->local->tail->next = m;
-	else
-		d->local->queue = m;
-	d->local->tail = m;
+	DL_APPEND(*queue, m);
 	return 0;
 }
 
-static struct loopback_message *loopback_dequeue(struct loopback *l)
+struct queued_message *message_queue_take(struct queued_message **queue)
 {
-	struct loopback_message *m = l->queue;
+	struct queued_message *m = *queue;
 
-	if (m) {
-		l->queue = m->next;
-		if (!l->queue)
-			l->tail = NULL;
-	}
+	if (m)
+		DL_DELETE(*queue, m);
 	return m;
+}
+
+/* ------------------------------------------------------------------ loopback */
+
+struct loopback {
+	struct ev_prepare prepare;
+	struct queued_message *queue;
+};
+
+int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
+{
+	return message_queue_add(&d->local->queue, type, body, len);
 }
 
 static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int revents)
 {
 	struct mosixd *d = w->data;
-	struct loopback_message *m;
+	struct queued_message *m;
 	int r;
 
 	(void)loop;
 	(void)revents;
-	while ((m = loopback_dequeue(d->local))) {
+	while ((m = message_queue_take(&d->local->queue))) {
 		r = dispatch(d, d->config.self, m->type, m->body, m->len);
 		if (r < 0)
 			log_err("This node sent itself an invalid message of type %s",
@@ -117,12 +109,12 @@ int loopback_new(struct mosixd *d)
 
 void loopback_free(struct mosixd *d)
 {
-	struct loopback_message *m;
+	struct queued_message *m;
 
 	if (!d->local)
 		return;
 	ev_prepare_stop(d->loop, &d->local->prepare);
-	while ((m = loopback_dequeue(d->local)))
+	while ((m = message_queue_take(&d->local->queue)))
 		free(m);
 	free(d->local);
 	d->local = NULL;

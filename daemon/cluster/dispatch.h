@@ -36,6 +36,19 @@ struct raw_message {
 /* Returns 0, or -EPROTO if @from has broken the protocol: the caller drops the link. */
 int dispatch(struct mosixd *d, uint32_t from, uint16_t type, const uint8_t *body, size_t len);
 
+/* A message that waits for a link or for the event loop. An empty queue is NULL. */
+struct queued_message {
+	struct queued_message *prev, *next;
+	uint16_t type;
+	size_t len;
+	uint8_t body[];
+};
+
+/* Appends a copy of a message to *@queue. Returns 0 or -ENOMEM. */
+int message_queue_add(struct queued_message **queue, uint16_t type, const void *body, size_t len);
+/* Removes and returns the oldest message, which the caller frees, or returns NULL. */
+struct queued_message *message_queue_take(struct queued_message **queue);
+
 int loopback_new(struct mosixd *d);
 void loopback_free(struct mosixd *d);
 /* Queues a message from this node to itself. The event loop dispatches it later. */

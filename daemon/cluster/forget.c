@@ -79,7 +79,7 @@ void forget_request(struct mosixd *d, const struct requester *who, const Mosix__
 	Mosix__Reply answer = MOSIX__REPLY__INIT;
 
 	if (who->uid != 0)
-		request_fail(d, who, EPERM, "Only root may do that");
+		request_fail_not_root(d, who);
 	else if (n && n->self)
 		request_fail(d, who, EINVAL, "This node cannot forget itself");
 	else if (n && n->in_map)

@@ -81,6 +81,34 @@ bool claim_unpack(const uint8_t *p, size_t len, enum card_kind kind, uint32_t *r
 	return true;
 }
 
+int join_ask_seal(struct sessions *s, uint32_t wanted, uint64_t identity, bool is_volatile,
+		  uint8_t out[SESSION_DATAGRAM_MAX])
+{
+	uint8_t body[JOIN_ASK_SIZE] = {0};
+
+	claim_pack(body, JOIN_ASK, wanted, identity);
+	body[CLAIM_SIZE] = is_volatile;
+	return sessions_seal(s, 0, body, sizeof(body), out, NULL);
+}
+
+bool join_answer_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t len,
+		      uint32_t *ret_number)
+{
+	struct session_opened o;
+	uint64_t session;
+	uint32_t number;
+
+	if (len > SESSION_DATAGRAM_MAX)
+		return false;
+	sessions_open(s, now_ms, in, len, &o);
+	if (o.verdict != SESSION_STRANGER || o.len < JOIN_ASK_SIZE ||
+	    !claim_unpack(o.body, o.len, JOIN_ANSWER, &number, &session) ||
+	    !sessions_is_own(s, session))
+		return false;
+	*ret_number = number;
+	return true;
+}
+
 size_t refusal_pack(uint8_t *p, const char *text)
 {
 	size_t len = strnlen(text, REFUSAL_MAX - 1);

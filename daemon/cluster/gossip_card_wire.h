@@ -26,6 +26,7 @@ enum {
 	CARD_SIZE = 1 + 2 + 8 + 4 + 2 + 4 + 1 + 1, /* without the name */
 	CARD_MAX = CARD_SIZE + CARD_NAME_MAX,
 	CLAIM_SIZE = 1 + 2 + 8,
+	JOIN_ASK_SIZE = 24, /* also of JOIN_ANSWER */
 	REFUSAL_MAX = 1 + 200,
 };
 
@@ -56,6 +57,16 @@ void claim_pack(uint8_t *p, enum card_kind kind, uint32_t number, uint64_t whose
 /* Returns false if the body is too short or not of @kind. */
 bool claim_unpack(const uint8_t *p, size_t len, enum card_kind kind, uint32_t *ret_number,
 		  uint64_t *ret_whose);
+
+/* Seals a JOIN_ASK into @out. Returns the length, or a negative errno. */
+int join_ask_seal(struct sessions *s, uint32_t wanted, uint64_t identity, bool is_volatile,
+		  uint8_t out[SESSION_DATAGRAM_MAX]);
+/*
+ * Returns true if the datagram answers a JOIN_ASK of @s, and gets the assigned number. @len may
+ * exceed SESSION_DATAGRAM_MAX; @in is then not read.
+ */
+bool join_answer_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t len,
+		      uint32_t *ret_number);
 
 /* Writes @text to @p, which has room for REFUSAL_MAX bytes. Returns the length. */
 size_t refusal_pack(uint8_t *p, const char *text);

@@ -12,8 +12,6 @@
 #include "policy/gossip/wire.h"
 #include <ev.h>
 
-#define JOIN_ASK_SIZE 24
-
 /* This many recent datagrams are kept, to be resent if their receiver has a new session. */
 #define SENT_KEPT 8
 struct sent {

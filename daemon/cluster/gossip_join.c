@@ -41,11 +41,10 @@ static struct in_addr own_address(const struct conf *c)
 static bool send_join_requests(int fd, struct sessions *s, const struct conf *c, uint32_t wanted,
 			       uint64_t identity)
 {
+	const bool is_volatile = state_is_volatile();
+	uint8_t out[SESSION_DATAGRAM_MAX];
 	bool others = false;
-	uint8_t body[JOIN_ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
 
-	claim_pack(body, JOIN_ASK, wanted, identity);
-	body[CLAIM_SIZE] = state_is_volatile();
 	for (uint32_t i = 0; i < c->seed_count; i++) {
 		struct sockaddr_in sin = {.sin_family = AF_INET,
 					  .sin_addr = c->seeds[i].addr,
@@ -55,7 +54,7 @@ static bool send_join_requests(int fd, struct sessions *s, const struct conf *c,
 		if (own_address_towards(c->seeds[i].addr).s_addr == sin.sin_addr.s_addr)
 			continue;
 		others = true;
-		len = sessions_seal(s, 0, body, sizeof(body), out, NULL);
+		len = join_ask_seal(s, wanted, identity, is_volatile, out);
 		if (len > 0)
 			(void)sendto(fd, out, (size_t)len, 0, (struct sockaddr *)&sin, sizeof(sin));
 	}
@@ -65,19 +64,11 @@ static bool send_join_requests(int fd, struct sessions *s, const struct conf *c,
 /* Reads a datagram. Returns the assigned number, or 0 unless it answers this session's request. */
 static uint32_t receive_join_answer(int fd, struct sessions *s)
 {
-	static struct session_opened o;
 	uint8_t in[SESSION_DATAGRAM_MAX + 1];
 	ssize_t n = recv(fd, in, sizeof(in), MSG_DONTWAIT | MSG_TRUNC);
-	uint64_t session;
 	uint32_t number;
 
-	if (n <= 0 || n > SESSION_DATAGRAM_MAX)
-		return 0;
-	sessions_open(s, clock_ms(), in, (size_t)n, &o);
-	if (o.verdict != SESSION_STRANGER || o.len < JOIN_ASK_SIZE ||
-	    !claim_unpack(o.body, o.len, JOIN_ANSWER, &number, &session))
-		return 0;
-	return sessions_is_own(s, session) ? number : 0;
+	return n > 0 && join_answer_open(s, clock_ms(), in, (size_t)n, &number) ? number : 0;
 }
 
 /* Returns the number that a seed assigns, or 0 if none answers. */

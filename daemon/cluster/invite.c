@@ -164,7 +164,7 @@ void invite_request(struct mosixd *d, const struct requester *who, const Mosix__
 	Mosix__Reply answer = MOSIX__REPLY__INIT;
 
 	if (who->uid != 0 || !who->client)
-		request_fail(d, who, EPERM, "Only root may do that");
+		request_fail_not_root(d, who);
 	else if (m->secret.len != PREAMBLE_TOKEN + KEY_SIZE || !m->letter || !m->value ||
 		 m->value > SECONDS_MAX)
 		request_fail(d, who, EINVAL, "The invitation is malformed");

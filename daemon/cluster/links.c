@@ -11,6 +11,7 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dial.h"
+#include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
@@ -18,21 +19,12 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
 
 #define KEEP_MS TEST_NUMBER("links/keep-ms", 60000)
 #define FAILED_MS 5000 /* a node counts as unreachable this long after a failure */
 #define HALF_MS 8000   /* TCP or UDP may lag this long before a firewall is blamed */
 #define QUEUE_MAX 256
 #define QUEUE_BYTES_MAX (8u << 20)
-
-struct link_message {
-	struct link_message *next;
-	uint16_t type;
-	size_t len;
-	uint8_t body[];
-};
 
 static bool may_be_alive(const struct node *n)
 {
@@ -66,18 +58,11 @@ void link_mark_used(struct node *n)
 int link_queue(struct node *n, uint16_t type, const void *body, size_t len)
 {
 	struct node_link *l = &n->link;
-	struct link_message *m;
 
 	if (l->queued >= QUEUE_MAX || l->queued_bytes + len > QUEUE_BYTES_MAX)
 		return -ENOTCONN;
-	m = malloc(sizeof(*m) + len);
-	if (!m)
+	if (message_queue_add(&l->queue, type, body, len) < 0)
 		return -ENOMEM;
-	m->type = type;
-	m->len = len;
-	if (len)
-		memcpy(m->body, body, len);
-	LL_APPEND(l->queue, m);
 	l->queued++;
 	l->queued_bytes += len;
 	if (!n->dial)
@@ -92,12 +77,11 @@ void link_make(struct node *n)
 		(void)dial_new(&n->dial, n);
 }
 
-static struct link_message *link_dequeue(struct node_link *l)
+static struct queued_message *link_dequeue(struct node_link *l)
 {
-	struct link_message *m = l->queue;
+	struct queued_message *m = message_queue_take(&l->queue);
 
 	if (m) {
-		LL_DELETE(l->queue, m);
 		l->queued--;
 		l->queued_bytes -= m->len;
 	}
@@ -106,7 +90,7 @@ static struct link_message *link_dequeue(struct node_link *l)
 
 static void link_flush(struct node *n)
 {
-	struct link_message *m;
+	struct queued_message *m;
 
 	n->link.failed_ms = 0;
 	/* A failed send closes the link later, from the event loop, so n->peer stays valid here. */
@@ -133,7 +117,7 @@ void link_went_down(struct node *n)
 
 void link_discard_queue(struct node *n)
 {
-	struct link_message *m;
+	struct queued_message *m;
 
 	while ((m = link_dequeue(&n->link)))
 		free(m);

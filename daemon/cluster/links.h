@@ -14,11 +14,11 @@
 
 struct mosixd;
 struct node;
-struct link_message;
+struct queued_message;
 
 /* The link state inside struct node. */
 struct node_link {
-	struct link_message *queue; /* messages that wait for the link */
+	struct queued_message *queue; /* messages that wait for the link */
 	unsigned int queued;
 	size_t queued_bytes;
 	int64_t used_ms;   /* last message in either direction, except Ping */

@@ -247,9 +247,17 @@ struct node *nodes_random_alive(struct mosixd *d)
 	return ret;
 }
 
-uint32_t nodes_alive(struct mosixd *d)
+static int compare_numbers(const void *a, const void *b)
 {
-	return gossip_io_alive(d);
+	const uint32_t *x = a, *y = b;
+
+	return *x < *y ? -1 : *x > *y;
+}
+
+void node_numbers_sort(uint32_t *numbers, size_t count)
+{
+	if (count)
+		qsort(numbers, count, sizeof(*numbers), compare_numbers);
 }
 
 /* ------------------------------------------------------------------ look-ups and sending */

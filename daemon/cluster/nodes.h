@@ -82,8 +82,8 @@ struct node *nodes_random_alive(struct mosixd *d);
 bool node_is_known(const struct node *n);
 /* Returns true if listings show @n. They omit nodes outside the map that gossip has forgotten. */
 bool node_is_listed(const struct node *n);
-/* Returns the number of live nodes, including this one. */
-uint32_t nodes_alive(struct mosixd *d);
+/* Sorts a list of node numbers in ascending order, as balancing needs it. */
+void node_numbers_sort(uint32_t *numbers, size_t count);
 /* Finds a node by the number, name or address that a user typed. */
 struct node *nodes_find_text(struct mosixd *d, const char *text);
 /*

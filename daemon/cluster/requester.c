@@ -50,6 +50,11 @@ void request_fail(struct mosixd *d, const struct requester *who, int error, cons
 	request_answer(d, who, &m);
 }
 
+void request_fail_not_root(struct mosixd *d, const struct requester *who)
+{
+	request_fail(d, who, EPERM, "Only root may do that");
+}
+
 void request_done(struct mosixd *d, const struct requester *who, const char *text)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;

@@ -40,6 +40,8 @@ struct requester {
 void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m);
 void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+/* Refuses a request that only root may make. */
+void request_fail_not_root(struct mosixd *d, const struct requester *who);
 /* Sends a final answer that reports success. @text may be NULL. */
 void request_done(struct mosixd *d, const struct requester *who, const char *text);
 

@@ -12,6 +12,7 @@
 #include "common/system/cgroup.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/sample/sample.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -33,13 +34,6 @@ void guest_apply_freezer(const struct guest *g)
 	if (r < 0 && r != -ETIMEDOUT)
 		log_warn("Copy %s could not be %s: %s", guest_title(g),
 			 g->settings.frozen ? "frozen" : "continued", strerror(-r));
-}
-
-static int compare_nodes(const void *a, const void *b)
-{
-	const uint32_t *x = a, *y = b;
-
-	return *x < *y ? -1 : *x > *y;
 }
 
 void guest_settings_done(struct guest_settings *w)
@@ -64,8 +58,7 @@ static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
 	w->allowed_count = (uint32_t)m->n_allowed;
 	w->allowed = steal_ptr(m->allowed);
 	m->n_allowed = 0;
-	if (w->allowed)
-		qsort(w->allowed, w->allowed_count, sizeof(*w->allowed), compare_nodes);
+	node_numbers_sort(w->allowed, w->allowed_count);
 }
 
 int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)

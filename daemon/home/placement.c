@@ -116,15 +116,12 @@ void job_note_placement(struct job *j, const struct balance_decision *dec)
 {
 	char text[ERR_MAX];
 	Mosix__Decision m;
-	size_t len;
 
 	if (dec->reason == BALANCE_NOTHING || dec->reason == BALANCE_STAYS_OFF)
 		return;
 	decision_pack(&m, dec, j->d->config.self);
-	snprintf(text, ERR_MAX, "%s", balance_reason_sentence(m.reason));
-	len = strlen(text);
-	if (dec->one_way)
-		snprintf(text + len, sizeof(text) - len, ", but cannot move home from there");
+	snprintf(text, sizeof(text), "%s%s", balance_reason_sentence(m.reason),
+		 dec->one_way ? ", but cannot move home from there" : "");
 	decision_log(j->d, j->id, &m, dec->one_way ? "is placed one way" : "is placed");
 	decision_keep(j, &m, text);
 	j->d->counters.decisions[dec->reason]++;

@@ -10,6 +10,7 @@
 #include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 #include "job/container/home_mounts.h"
 #include <errno.h>
 #include <limits.h>
@@ -66,14 +67,6 @@ static int check_unknown_fields(const Mosix__JobSpec *s, struct err *e)
 		       : 0;
 }
 
-/* Balancing needs the list of nodes sorted. */
-static int compare_nodes(const void *a, const void *b)
-{
-	const uint32_t *x = a, *y = b;
-
-	return *x < *y ? -1 : *x > *y;
-}
-
 static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
 {
 	if (s->job_class > JOB_CLASS_MAX)
@@ -85,8 +78,7 @@ static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
 	for (size_t i = 0; i < s->n_allowed; i++)
 		if (s->allowed[i] < 1 || s->allowed[i] > NODE_MAX)
 			return err_set(e, -EINVAL, "There is no node %u", s->allowed[i]);
-	if (s->n_allowed)
-		qsort(s->allowed, s->n_allowed, sizeof(*s->allowed), compare_nodes);
+	node_numbers_sort(s->allowed, s->n_allowed);
 	return 0;
 }
 

@@ -124,9 +124,9 @@ int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 
 static void record_decision(struct job *j, const struct move_asked *a, bool ok, const char *text)
 {
-	char sentence[ERR_MAX], all[ERR_MAX * 2];
+	const char *sentence = balance_reason_sentence(a->decision.reason);
+	char all[ERR_MAX * 2];
 
-	snprintf(sentence, ERR_MAX, "%s", balance_reason_sentence(a->decision.reason));
 	if (ok)
 		snprintf(all, sizeof(all), "%s: moved to %s", sentence,
 			 node_title(j->d, a->decision.to));

@@ -9,18 +9,18 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/channel.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/guests/copy_state.h"
+#include "daemon/guests/guests.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "daemon/guests/copy_state.h"
 
 static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref)
 {
