@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "daemon/base/acceptor.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -37,7 +38,7 @@ struct http_client {
 
 struct metrics_http {
 	struct ev_loop *loop;
-	struct ev_io io;
+	struct acceptor acceptor;
 	struct sockaddr_in at;
 	char *(*text)(void *arg, enum metrics_format format);
 	void *arg;
@@ -52,7 +53,7 @@ static void client_free(struct http_client *c)
 	DL_DELETE(c->h->clients, c);
 	/* Resume accepting, now that a slot is free. */
 	if (c->h->count-- == CLIENTS_MAX)
-		ev_io_start(c->h->loop, &c->h->io);
+		ev_io_start(c->h->loop, &c->h->acceptor.io);
 	fd_close(c->fd);
 	free(c->answer);
 	free(c);
@@ -231,17 +232,12 @@ static void client_on_deadline(struct ev_loop *loop, struct ev_timer *t, int rev
 	client_free(t->data);
 }
 
-static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
+static void on_connection(void *arg, int fd, struct in_addr from)
 {
-	struct metrics_http *h = io->data;
-	struct http_client *c;
-	int fd;
+	struct http_client *c = calloc(1, sizeof(*c));
+	struct metrics_http *h = arg;
 
-	(void)revents;
-	fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-	if (fd < 0)
-		return;
-	c = calloc(1, sizeof(*c));
+	(void)from;
 	if (!c) {
 		fd_close(fd);
 		return;
@@ -252,28 +248,12 @@ static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
 	c->io.data = c;
 	ev_timer_init(&c->deadline, client_on_deadline, TIMEOUT_SECONDS, 0.0);
 	c->deadline.data = c;
-	ev_io_start(loop, &c->io);
-	ev_timer_start(loop, &c->deadline);
+	ev_io_start(h->loop, &c->io);
+	ev_timer_start(h->loop, &c->deadline);
 	DL_APPEND(h->clients, c);
 	/* Further clients wait in the listen backlog. The deadline ensures that a slot frees up. */
 	if (++h->count == CLIENTS_MAX)
-		ev_io_stop(loop, io);
-}
-
-static int open_socket(struct sockaddr_in *at)
-{
-	socklen_t len = sizeof(*at);
-	_cleanup_fd_ int fd = -1;
-	int on = 1;
-
-	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd < 0)
-		return -errno;
-	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
-	    bind(fd, (struct sockaddr *)at, len) < 0 || listen(fd, CLIENTS_MAX) < 0 ||
-	    getsockname(fd, (struct sockaddr *)at, &len) < 0)
-		return -errno;
-	return steal_fd(&fd);
+		ev_io_stop(h->loop, &h->acceptor.io);
 }
 
 int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const struct sockaddr_in *at,
@@ -286,7 +266,7 @@ int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const stru
 	if (!h)
 		return err_sys(e, -ENOMEM, "Cannot serve metrics");
 	h->at = *at;
-	fd = open_socket(&h->at);
+	fd = tcp_listen(&h->at, CLIENTS_MAX);
 	if (fd < 0) {
 		inet_ntop(AF_INET, &at->sin_addr, address, sizeof(address));
 		free(h);
@@ -298,9 +278,7 @@ int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const stru
 	h->loop = loop;
 	h->text = text;
 	h->arg = arg;
-	ev_io_init(&h->io, on_connection, fd, EV_READ);
-	h->io.data = h;
-	ev_io_start(loop, &h->io);
+	acceptor_start(&h->acceptor, loop, fd, on_connection, h);
 	*ret = h;
 	return 0;
 }
@@ -311,8 +289,7 @@ struct metrics_http *metrics_http_free(struct metrics_http *h)
 		return NULL;
 	while (h->clients)
 		client_free(h->clients);
-	ev_io_stop(h->loop, &h->io);
-	fd_close(h->io.fd);
+	acceptor_close(&h->acceptor, h->loop);
 	free(h);
 	return NULL;
 }

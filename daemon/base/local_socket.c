@@ -3,47 +3,24 @@
 #include "daemon/base/local_socket.h"
 
 #include "common/fd.h"
+#include "daemon/base/acceptor.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-
-#define ACCEPT_AT_ONCE 16
-#define ACCEPT_PAUSE 0.1 /* seconds, after running out of file descriptors */
 
 struct local_socket {
 	struct mosixd *d;
-	struct ev_io io;
-	struct ev_timer pause;
+	struct acceptor acceptor;
 	void (*accepted)(struct mosixd *d, int fd);
 };
 
-static void local_socket_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
+static void local_socket_on_accepted(void *arg, int fd, struct in_addr from)
 {
-	struct local_socket *ls = io->data;
-	int fd;
+	struct local_socket *ls = arg;
 
-	(void)revents;
-	for (int i = 0; i < ACCEPT_AT_ONCE; i++) {
-		fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-		if (fd < 0)
-			break;
-		ls->accepted(ls->d, fd);
-	}
-	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
-		ev_io_stop(loop, io);
-		ev_timer_set(&ls->pause, ACCEPT_PAUSE, 0.0);
-		ev_timer_start(loop, &ls->pause);
-	}
-}
-
-static void local_socket_on_pause(struct ev_loop *loop, struct ev_timer *t, int revents)
-{
-	struct local_socket *ls = t->data;
-
-	(void)revents;
-	ev_io_start(loop, &ls->io);
+	(void)from;
+	ls->accepted(ls->d, fd);
 }
 
 int local_socket_new(struct local_socket **ret, struct mosixd *d, const char *path, mode_t mode,
@@ -63,11 +40,7 @@ int local_socket_new(struct local_socket **ret, struct mosixd *d, const char *pa
 	}
 	ls->d = d;
 	ls->accepted = accepted;
-	ev_io_init(&ls->io, local_socket_on_io, fd, EV_READ);
-	ls->io.data = ls;
-	ev_timer_init(&ls->pause, local_socket_on_pause, ACCEPT_PAUSE, 0.0);
-	ls->pause.data = ls;
-	ev_io_start(d->loop, &ls->io);
+	acceptor_start(&ls->acceptor, d->loop, fd, local_socket_on_accepted, ls);
 	*ret = ls;
 	return 0;
 }
@@ -76,9 +49,7 @@ struct local_socket *local_socket_free(struct local_socket *ls)
 {
 	if (!ls)
 		return NULL;
-	ev_io_stop(ls->d->loop, &ls->io);
-	ev_timer_stop(ls->d->loop, &ls->pause);
-	fd_close(ls->io.fd);
+	acceptor_close(&ls->acceptor, ls->d->loop);
 	free(ls);
 	return NULL;
 }

@@ -7,6 +7,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/preamble.h"
+#include "daemon/base/acceptor.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/invite.h"
 #include "daemon/cluster/nodes.h"
@@ -22,8 +23,6 @@
 #define PREAMBLE_SECONDS TEST_NUMBER("listener/preamble-seconds", 5)
 #define WAITING_MAX 256 /* connections that have yet to send a preamble or Hello */
 #define WAITING_PER_ADDRESS 16
-#define ACCEPT_AT_ONCE 16
-#define ACCEPT_PAUSE 0.1 /* seconds, after running out of file descriptors */
 
 struct waiting {
 	struct mosixd *d;
@@ -37,8 +36,7 @@ struct waiting {
 };
 
 struct listener {
-	struct ev_io io;
-	struct ev_timer pause;
+	struct acceptor acceptor;
 	struct waiting *waiting;
 	unsigned int count;
 };
@@ -117,9 +115,10 @@ static bool has_too_many_waiting(struct mosixd *d, struct in_addr addr)
 	return n >= WAITING_PER_ADDRESS;
 }
 
-static void waiting_new(struct mosixd *d, int fd, struct in_addr addr)
+static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 {
-	struct waiting *w = calloc(1, sizeof(*w));
+	struct mosixd *d = arg;
+	struct waiting *w = has_too_many_waiting(d, addr) ? NULL : calloc(1, sizeof(*w));
 
 	if (!w) {
 		fd_close(fd);
@@ -138,68 +137,13 @@ static void waiting_new(struct mosixd *d, int fd, struct in_addr addr)
 	d->listener->count++;
 }
 
-static int accept_one(struct mosixd *d)
-{
-	struct sockaddr_in sin = {0};
-	socklen_t len = sizeof(sin);
-	int fd;
-
-	fd = accept4(d->listener->io.fd, (struct sockaddr *)&sin, &len,
-		     SOCK_CLOEXEC | SOCK_NONBLOCK);
-	if (fd < 0)
-		return -errno;
-	if (len != sizeof(sin) || has_too_many_waiting(d, sin.sin_addr))
-		fd_close(fd);
-	else
-		waiting_new(d, fd, sin.sin_addr);
-	return 0;
-}
-
-static void listener_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
-{
-	struct mosixd *d = io->data;
-	int r = 0;
-
-	(void)revents;
-	for (int i = 0; i < ACCEPT_AT_ONCE && r == 0; i++)
-		r = accept_one(d);
-	if (r == -EMFILE || r == -ENFILE || r == -ENOBUFS || r == -ENOMEM) {
-		ev_io_stop(loop, io);
-		ev_timer_set(&d->listener->pause, ACCEPT_PAUSE, 0.0);
-		ev_timer_start(loop, &d->listener->pause);
-	}
-}
-
-static void listener_on_pause(struct ev_loop *loop, struct ev_timer *t, int revents)
-{
-	struct mosixd *d = t->data;
-
-	(void)revents;
-	ev_io_start(loop, &d->listener->io);
-}
-
-static int listen_socket(uint16_t port)
-{
-	struct sockaddr_in sin = {.sin_family = AF_INET, .sin_port = htons(port)};
-	_cleanup_fd_ int fd = -1;
-	int on = 1;
-
-	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd < 0)
-		return -errno;
-	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0)
-		return -errno;
-	if (bind(fd, (struct sockaddr *)&sin, sizeof(sin)) < 0 || listen(fd, 128) < 0)
-		return -errno;
-	return steal_fd(&fd);
-}
-
 int listener_new(struct mosixd *d, struct err *e)
 {
+	struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(d->config.conf.port)};
 	struct listener *l;
 	int fd;
 
-	fd = listen_socket(d->config.conf.port);
+	fd = tcp_listen(&at, 128);
 	if (fd < 0)
 		return err_sys(e, fd, "Cannot listen on TCP port %u (see [node] port in %s)",
 			       d->config.conf.port, d->config_path);
@@ -208,11 +152,7 @@ int listener_new(struct mosixd *d, struct err *e)
 		fd_close(fd);
 		return err_sys(e, -ENOMEM, "Cannot listen");
 	}
-	ev_io_init(&l->io, listener_on_io, fd, EV_READ);
-	l->io.data = d;
-	ev_timer_init(&l->pause, listener_on_pause, ACCEPT_PAUSE, 0.0);
-	l->pause.data = d;
-	ev_io_start(d->loop, &l->io);
+	acceptor_start(&l->acceptor, d->loop, fd, listener_on_accepted, d);
 	d->listener = l;
 	return 0;
 }
@@ -225,9 +165,7 @@ void listener_free(struct mosixd *d)
 		return;
 	while (l->waiting)
 		waiting_free(l->waiting);
-	ev_io_stop(d->loop, &l->io);
-	ev_timer_stop(d->loop, &l->pause);
-	fd_close(l->io.fd);
+	acceptor_close(&l->acceptor, d->loop);
 	free(l);
 	d->listener = NULL;
 }

@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 static const double bounds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
@@ -315,11 +316,43 @@ static void test_gone(void **state)
 	assert_int_equal(ask(*state, "GET /metrics HTTP/1.1\r\n\r\n"), 200);
 }
 
+/* Without a free file descriptor the server pauses instead of spinning, and later answers. */
+static void test_out_of_descriptors(void **state)
+{
+	struct server s = {
+		.at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)}};
+	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+	struct rlimit before, none;
+	struct metrics_http *h;
+	ev_tstamp end;
+	int fd;
+	char c;
+
+	(void)state;
+	assert_int_equal(metrics_http_new(&h, loop, &s.at, make_body, NULL, NULL), 0);
+	s.at = *metrics_http_address(h);
+	fd = dial(&s);
+	send_text(fd, "GET / HTTP/1.1\r\n\r\n", 18);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+	none = (struct rlimit){.rlim_max = before.rlim_max};
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
+	for (end = ev_now(loop) + 0.3; ev_now(loop) < end;)
+		ev_run(loop, EVRUN_ONCE);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+	assert_in_range(ev_iteration(loop), 1, 50);
+	while (recv(fd, &c, 1, MSG_DONTWAIT) < 0)
+		ev_run(loop, EVRUN_ONCE);
+	fd_close(fd);
+	metrics_http_free(h);
+	ev_loop_destroy(loop);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_open),
 		cmocka_unit_test(test_prometheus),
+		cmocka_unit_test(test_out_of_descriptors),
 		cmocka_unit_test_setup_teardown(test_answer, start_server, stop_server),
 		cmocka_unit_test_setup_teardown(test_format, start_server, stop_server),
 		cmocka_unit_test_setup_teardown(test_refused, start_server, stop_server),
