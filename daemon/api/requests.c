@@ -112,10 +112,11 @@ static void do_kill(struct job *j, const struct requester *who, const Mosix__Req
 
 static void do_lock(struct job *j, const struct requester *who, bool on)
 {
+	struct mosixd *d = j->d;
 	struct err e;
-	int r = job_lock(j, on, &e);
+	int r = job_lock(j, on, &e); /* may free @j */
 
-	reply_result(j->d, who, r, &e);
+	reply_result(d, who, r, &e);
 }
 
 static void do_freeze(struct job *j, const struct requester *who, bool on)

@@ -113,7 +113,10 @@ struct subscriptions {
 	void (*place_refused)(struct mosixd *d, uint64_t job, uint32_t node);
 	/* @j is about to leave the table. */
 	void (*job_dropped)(struct job *j);
-	/* The next five concern a job that is moving. Subscribers may free it. */
+	/*
+	 * The next four concern a job that is moving. Each may free it: even an abort loses the job
+	 * if its source is already gone.
+	 */
 	void (*moving_job_killed)(struct job *j, const char *why);
 	void (*moving_job_locked)(struct job *j);
 	/* One of the job's copies has ended, as @m reports, or is missing (@m is NULL). */
@@ -121,7 +124,7 @@ struct subscriptions {
 				 const Mosix__GuestExited *m);
 	/* The user kills the job while its node is dead. */
 	void (*moving_job_abandoned)(struct job *j);
-	/* The job's record shows a move that an earlier daemon has left unfinished. */
+	/* The job's record shows a move that an earlier daemon left unfinished. Never frees @j. */
 	void (*moving_job_recovered)(struct job *j);
 
 	/* ---- published by moves/ */

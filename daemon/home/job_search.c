@@ -216,16 +216,17 @@ static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 
 /*
  * Ends the search if the reports identify the job's true copy, and reconciles the reported copies.
- * Skips those on @from (0 = none), which the caller handles. May free @j.
+ * Skips those on @from (0 = none), which the caller handles. Returns true if the search has
+ * ended; @j may then have been freed.
  */
-static void try_finish_search(struct job *j, uint32_t from)
+static bool try_finish_search(struct job *j, uint32_t from)
 {
 	struct job_search r = *j->search;
 	struct mosixd *d = j->d;
 	int i = choose_true_copy(j, have_all_reported(d, false));
 
 	if (i < 0)
-		return;
+		return false;
 	j->search->count = 0; /* @r owns the copies now */
 	job_search_end(j);
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
@@ -238,6 +239,7 @@ static void try_finish_search(struct job *j, uint32_t from)
 			(void)job_reconcile_copy(d, r.copies[k].node, r.copies[k].hello);
 		msg_free(r.copies[k].hello);
 	}
+	return true;
 }
 
 static void give_up_search(struct job *j)
@@ -320,8 +322,7 @@ bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited
 		msg_free(h->exited);
 		h->exited = msg_copy(&m->base);
 		h->state = MOSIX__GUEST_STATE__GUEST_ENDED;
-		try_finish_search(j, from);
-		return j->search;
+		return !try_finish_search(j, from);
 	}
 	return r;
 }

@@ -78,8 +78,9 @@ int job_lock(struct job *j, bool on, struct err *e)
 			       jobid_str(j->id).s);
 	}
 	if (on && j->moving)
-		PUBLISH(j->d, moving_job_locked, j);
-	job_send_control(j);
+		PUBLISH(j->d, moving_job_locked, j); /* may free @j */
+	else
+		job_send_control(j);
 	return 0;
 }
 
