@@ -20,6 +20,7 @@
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
 #include <errno.h>
+#include <gnutls/gnutls.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -269,7 +270,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
 	HASH_ITER (hh, d->guests->table, g, tmp) {
-		if (!g->has_token || memcmp(g->token, token, PREAMBLE_TOKEN) != 0)
+		if (!g->has_token || gnutls_memcmp(g->token, token, PREAMBLE_TOKEN) != 0)
 			continue;
 		/* A token is valid for one connection only. */
 		g->has_token = false;

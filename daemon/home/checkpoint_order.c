@@ -110,7 +110,7 @@ static int order_checkpoint(struct job *j, const struct requester *who, const ch
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const char *series = j->spec->checkpoint_file;
 	const int64_t now = clock_usec();
-	uint8_t key[KEY_SIZE];
+	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
 	int r = checkpoint_check_node(nodes_find(j->d, j->copy.node), e);
 
 	if (r == 0)

@@ -108,7 +108,7 @@ static int open_head(const struct job *j, const Mosix__JobStart *m, struct check
 		     struct err *e)
 {
 	const char *name = j->spec->restore_file;
-	uint8_t key[KEY_SIZE];
+	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
 	int r = checkpoint_head_parse(ret, &m->restore_head, name, e);
 
 	if (r == 0)
@@ -168,7 +168,7 @@ int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	Mosix__GuestStart whole = *m;
-	uint8_t key[KEY_SIZE];
+	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
 	int r = 0;
 
 	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/err.h"
 #include "common/net/cluster_key.h"
@@ -32,6 +33,12 @@ struct job_checkpoints {
 };
 
 /* ---------------------------------------------------------------- checkpoint_order.c */
+
+/* Wipes a key when it goes out of scope; for _cleanup_(). */
+static inline void key_wipe(uint8_t (*key)[KEY_SIZE])
+{
+	explicit_bzero(*key, KEY_SIZE);
+}
 
 /* Derives the key of a user's checkpoints. Makes this node's secret at the first call. */
 int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e);

@@ -83,6 +83,7 @@ void moves_free(struct mosixd *d)
 		return;
 	DL_FOREACH_SAFE (d->moves->list, mv, tmp) {
 		ev_timer_stop(d->loop, &mv->timer);
+		explicit_bzero(mv->key, sizeof(mv->key));
 		free(mv);
 	}
 	free(d->moves);
