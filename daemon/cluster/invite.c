@@ -109,9 +109,11 @@ static int invitation_start_handshake(struct invitation *i, int fd)
 		r = chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX);
 	if (r == 0)
 		r = conn_new(&i->conn, i->d->loop, c, &ops, i);
-	if (r == 0)
-		ev_timer_start(i->d->loop, &i->deadline);
-	return r;
+	if (r < 0)
+		return r;
+	ev_timer_set(&i->deadline, DELIVERY_SECONDS, 0.0);
+	ev_timer_start(i->d->loop, &i->deadline);
+	return 0;
 }
 
 void invite_accept(struct mosixd *d, const uint8_t id[PREAMBLE_TOKEN], int fd)
@@ -148,7 +150,7 @@ static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request 
 	memcpy(i->id, m->secret.data, sizeof(i->id));
 	memcpy(i->key, m->secret.data + sizeof(i->id), sizeof(i->key));
 	ev_timer_init(&i->end, invitation_on_expiry, m->value, 0.0);
-	ev_timer_init(&i->deadline, invitation_on_deadline, DELIVERY_SECONDS, 0.0);
+	ev_timer_init(&i->deadline, invitation_on_deadline, 0.0, 0.0);
 	i->end.data = i->deadline.data = i;
 	ev_timer_start(d->loop, &i->end);
 	DL_APPEND(invitations, i);
