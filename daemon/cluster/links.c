@@ -39,7 +39,7 @@ bool link_is_wanted(const struct node *n)
 	if (n->self || !node_is_known(n) || !may_be_alive(n))
 		return false;
 	return n->d->mesh || n->link.queue || n->link.shared ||
-	       clock_ms() - n->link.used_ms < KEEP_MS;
+	       (n->link.used_ms && clock_ms() - n->link.used_ms < KEEP_MS);
 }
 
 bool link_can_be_made(const struct node *n)
