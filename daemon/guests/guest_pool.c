@@ -27,7 +27,7 @@
 #define REFILL_SECONDS 0.02
 /* Further processes start one by one, for the same reason. */
 #define NEXT_SECONDS 0.005
-/* Back off after a process has died by itself: the next may die too. */
+/* Back off after a process has died by itself or failed to start: the next may too. */
 #define RETRY_SECONDS 1.0
 /* Starts less than BURST_SECONDS apart form a burst. It ends CALM_SECONDS after the last start. */
 #define BURST_SECONDS 0.5
@@ -47,6 +47,7 @@ struct guest_pool {
 	unsigned int count; /* number of slots: 2 per CPU, plus 2 */
 	unsigned int want;  /* number of processes to keep ready */
 	ev_tstamp taken;    /* time of the last guest_pool_take() */
+	bool failing;       /* the last refill failed, which has been logged */
 	struct ev_timer refill;
 	struct ev_timer calm;
 	int mounts; /* /proc/self/mountinfo, polled for changes */
@@ -150,9 +151,13 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 		dismiss_idle(s, 0);
 	r = spawn_guest(s->d, &t->process, &t->fd);
 	if (r < 0) {
-		log_warn("Cannot start a spare guest process: %s", strerror(-r));
+		if (!s->failing)
+			log_warn("Cannot start a spare guest process: %s", strerror(-r));
+		s->failing = true;
+		refill_later(s, RETRY_SECONDS);
 		return;
 	}
+	s->failing = false;
 	ev_io_set(&t->died, t->process.pidfd, EV_READ);
 	ev_io_start(loop, &t->died);
 	refill_later(s, NEXT_SECONDS);
