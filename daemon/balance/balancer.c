@@ -19,7 +19,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #define TICK_SECONDS 1.0
 /* Timeout for MoveResult, in case home does not reply although its link is up. */
@@ -312,8 +311,9 @@ int balancer_new(struct mosixd *d, struct err *e)
 	uint64_t seed;
 
 	d->balancer = b;
-	if (!b || getrandom(&seed, sizeof(seed), 0) != sizeof(seed))
+	if (!b)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
+	arc4random_buf(&seed, sizeof(seed));
 	fill_policy_config(d, &c);
 	b->core = balance_new(&c, seed, NULL);
 	if (!b->core)

@@ -154,7 +154,7 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 	m.to = mv->m.destination;
 	m.moved = ok;
 	m.refused = mv->refused;
-	m.text = (char *)text;
+	m.text = ok ? NULL : (char *)text;
 	m.has_total_usec = m.has_bytes = ok;
 	m.total_usec = total_usec;
 	m.bytes = mv->bytes;
