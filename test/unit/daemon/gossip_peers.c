@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gossip_peers KEYFILE NODE ADDRESS COUNT SECONDS - nodes that do nothing but gossip with the
- * daemon NODE at ADDRESS and with each other, to see what a large cluster costs that daemon. They
- * have the numbers from 1000 on and the UDP ports from 20000 on.
+ * gossip_peers KEYFILE NODE ADDRESS COUNT SECONDS
+ *
+ * Simulates COUNT nodes that only gossip, with the daemon NODE at ADDRESS and with each other, to
+ * measure what a large cluster costs that daemon. Their node numbers start at 1000, and their UDP
+ * ports at 20000.
  */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -57,7 +59,7 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 	send_body(arg, to, body, len);
 }
 
-/* Of peer @number; as gossip_card.c has it. */
+/* Sends the card of peer @number, in the format of daemon/cluster/gossip_card_wire.c. */
 static void send_card(struct virtual_peer *p, uint32_t number, uint32_t to)
 {
 	uint8_t low = (uint8_t)number, high = (uint8_t)(number >> 8);
@@ -81,7 +83,8 @@ static void on_ask(struct virtual_peer *p, const struct session_opened *o)
 		send_card(p, number, o->from);
 }
 
-static void take(struct virtual_peer *p, const uint8_t *in, size_t len, struct sockaddr_in *from)
+static void handle_datagram(struct virtual_peer *p, const uint8_t *in, size_t len,
+			    struct sockaddr_in *from)
 {
 	static struct session_opened o;
 	static struct gossip_unpacked u;
@@ -115,12 +118,12 @@ static void receive_all(struct virtual_peer *p)
 
 	while ((n = recvfrom(p->fd, in, sizeof(in), MSG_DONTWAIT, (struct sockaddr *)&from, &len)) >
 	       0)
-		take(p, in, (size_t)n, &from);
+		handle_datagram(p, in, (size_t)n, &from);
 }
 
 static const struct gossip_ops peer_ops = {.send = on_send};
 
-static void start(struct virtual_peer *p, uint32_t number, const uint8_t key[KEY_SIZE])
+static void peer_start(struct virtual_peer *p, uint32_t number, const uint8_t key[KEY_SIZE])
 {
 	struct sockaddr_in addr = own_addr;
 	struct gossip_config c;
@@ -138,7 +141,7 @@ static void start(struct virtual_peer *p, uint32_t number, const uint8_t key[KEY
 	}
 	gossip_set_facts(p->g, &f);
 	gossip_add(p->g, target, false, true);
-	/* It knows its neighbour only; the rest it hears. */
+	/* A peer starts with one neighbour and learns of the others through gossip. */
 	if (number > FIRST)
 		gossip_add(p->g, number - 1, false, true);
 }
@@ -150,7 +153,7 @@ static void run(int64_t end)
 	for (uint32_t i = 0; i < count; i++)
 		fds[i] = (struct pollfd){.fd = peers[i].fd, .events = POLLIN};
 	for (int64_t step = clock_ms(); step < end; step += 10) {
-		/* One fiftieth of them ticks each 10 ms. */
+		/* Every 10 ms, one fiftieth of the peers tick. */
 		for (uint32_t i = (uint32_t)(step / 10 % 50); i < count; i += 50)
 			gossip_tick(peers[i].g, clock_ms());
 		while (clock_ms() < step + 10) {
@@ -181,7 +184,7 @@ int main(int argc, char **argv)
 	count = (uint32_t)atoi(argv[4]);
 	count = count < PEERS_MAX ? count : PEERS_MAX;
 	for (uint32_t i = 0; i < count; i++)
-		start(&peers[i], FIRST + i, key);
+		peer_start(&peers[i], FIRST + i, key);
 	run(clock_ms() + 1000 * atoi(argv[5]));
 	printf("%u alive as the last one sees it\n", gossip_alive(peers[count - 1].g));
 	return 0;

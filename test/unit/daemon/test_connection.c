@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Channels in the daemon's event loop: delivery, flow control, ends, and being freed anywhere.
+ * Tests connections in the daemon's event loop (daemon/base/connection.h): delivery, flow control,
+ * closing, and freeing from inside a callback.
  */
 #include "test/unit/harness.h"
 
@@ -15,10 +16,10 @@ struct end {
 	struct conn *conn;
 	unsigned int frames;
 	uint32_t last_len;
-	int error;  /* with which it was closed */
-	int answer; /* what the callback returns */
+	int error;  /* passed to the closed callback */
+	int answer; /* result of the frame callback */
 	bool free_inside;
-	struct end *pushes; /* each frame goes on to that one */
+	struct end *pushes; /* each frame is forwarded to this end */
 };
 
 static struct ev_loop *loop;
@@ -68,8 +69,8 @@ static void open_pair(struct end *a, struct end *b)
 	open_end(b, pair[1]);
 }
 
-/* Until nothing moves any more. */
-static void settle(void)
+/* Runs the loop long enough to handle all pending events. */
+static void run_loop(void)
 {
 	for (int i = 0; i < 2000; i++)
 		ev_run(loop, EVRUN_NOWAIT);
@@ -97,33 +98,33 @@ static void test_frames(void **state)
 	open_pair(&a, &b);
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(conn_send_raw(a.conn, 7, "hello", 5), 0);
-	settle();
+	run_loop();
 	assert_int_equal(b.frames, 200);
 	assert_int_equal(b.last_len, 5);
 	a.conn = conn_free(a.conn);
-	settle();
+	run_loop();
 	assert_int_equal(b.error, -EPIPE);
 	assert_null(b.conn);
 }
 
-static void test_last_words(void **state)
+static void test_frames_before_close(void **state)
 {
 	struct end a, b;
 
 	(void)state;
 	open_pair(&a, &b);
-	settle();
-	/* All that was said before the end is heard, also more than is taken at a time. */
+	run_loop();
+	/* All frames sent before the close arrive, even more than one wake-up reads. */
 	for (int i = 0; i < 500; i++)
 		assert_int_equal(conn_send_raw(a.conn, 7, "x", 1), 0);
 	ev_run(loop, EVRUN_NOWAIT);
 	a.conn = conn_free(a.conn);
-	settle();
+	run_loop();
 	assert_int_equal(b.frames, 500);
 	assert_int_equal(b.error, -EPIPE);
 }
 
-static void test_refused(void **state)
+static void test_frame_rejected(void **state)
 {
 	struct end a, b;
 
@@ -132,13 +133,13 @@ static void test_refused(void **state)
 	b.answer = -EPROTO;
 	conn_send_raw(a.conn, 7, "x", 1);
 	conn_send_raw(a.conn, 7, "x", 1);
-	settle();
+	run_loop();
 	assert_int_equal(b.frames, 1);
 	assert_int_equal(b.error, -EPROTO);
 	assert_true(a.error == -EPIPE || a.error == -ECONNRESET);
 }
 
-static void test_freed_inside(void **state)
+static void test_freed_in_callback(void **state)
 {
 	struct end a, b;
 
@@ -147,7 +148,7 @@ static void test_freed_inside(void **state)
 	b.free_inside = true;
 	conn_send_raw(a.conn, 7, "x", 1);
 	conn_send_raw(a.conn, 7, "x", 1);
-	settle();
+	run_loop();
 	assert_int_equal(b.frames, 1);
 	assert_int_equal(b.error, 0);
 	assert_null(b.conn);
@@ -166,14 +167,14 @@ static void test_overflow(void **state)
 		r = conn_send_raw(a.conn, 7, body, sizeof(body));
 	assert_int_equal(r, -ENOBUFS);
 	assert_int_equal(conn_send_raw(a.conn, 7, "x", 1), -ENOTCONN);
-	assert_int_equal(a.error, 0); /* not from within the send */
-	settle();
+	assert_int_equal(a.error, 0); /* the send does not call the closed callback */
+	run_loop();
 	assert_int_equal(a.error, -ENOBUFS);
 	assert_null(a.conn);
 	conn_free(b.conn);
 }
 
-/* source -> relay (two ends) -> a sink that is not read at first. */
+/* A source sends through a relay (two ends) to a sink that is not read at first. */
 static void test_push_back(void **state)
 {
 	static const uint8_t body[64 << 10];
@@ -189,7 +190,7 @@ static void test_push_back(void **state)
 	open_end(&out, pair[0]);
 	fd_set_nonblock(pair[1], true);
 	in.pushes = &out;
-	/* The relay keeps a bounded amount, however much is sent. */
+	/* The relay's queue stays bounded, however much the source sends. */
 	for (int i = 0; i < 200; i++) {
 		if (chan_queued(source.conn->chan) < sizeof(body)) {
 			assert_int_equal(conn_send_raw(source.conn, 7, body, sizeof(body)), 0);
@@ -203,7 +204,7 @@ static void test_push_back(void **state)
 	assert_true(chan_queued(out.conn->chan) >= CONN_HIGH_WATER);
 	assert_true(chan_queued(out.conn->chan) < CONN_HIGH_WATER + 2 * sizeof(body));
 	assert_ptr_equal(in.conn->blocked_on, out.conn);
-	/* When the sink is read, all of it comes through. */
+	/* Once the sink is read, all data arrives. */
 	for (int i = 0; i < 20000 && got < sent * (sizeof(body) + CHAN_HEADER); i++) {
 		ssize_t n = read(pair[1], buf, sizeof(buf));
 
@@ -219,7 +220,7 @@ static void test_push_back(void **state)
 	close(pair[1]);
 }
 
-/* Whichever of two that wait for each other goes first, the other is not left hanging. */
+/* Freeing a blocked connection, or the one that blocks it, detaches it from the other. */
 static void test_push_back_freed(void **state)
 {
 	static const uint8_t body[1 << 20];
@@ -235,7 +236,7 @@ static void test_push_back_freed(void **state)
 	conn_free(c.conn);
 	assert_null(b.conn->blocked_on);
 	conn_send_raw(a.conn, 7, "x", 1);
-	settle();
+	run_loop();
 	assert_int_equal(b.frames, 1);
 	for (int i = 0; i < 3; i++)
 		conn_send_raw(a.conn, 7, body, sizeof(body));
@@ -250,9 +251,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_frames, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_last_words, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_refused, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_freed_inside, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_frames_before_close, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_frame_rejected, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_freed_in_callback, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_overflow, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_push_back, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_push_back_freed, setup, teardown),

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sealed datagrams and their sessions: what is forged, replayed, cut or of another key. */
+/*
+ * Tests that gossip sessions (daemon/cluster/gossip_session.h) accept valid datagrams and drop
+ * those that are forged, replayed, truncated or sealed with another key.
+ */
 #include "daemon/cluster/gossip_session.h"
 #include "test/unit/harness.h"
 
@@ -11,7 +14,7 @@ struct mail {
 	size_t len;
 };
 
-static struct sessions *life(uint32_t number)
+static struct sessions *new_sessions(uint32_t number)
 {
 	struct sessions *s;
 
@@ -19,7 +22,7 @@ static struct sessions *life(uint32_t number)
 	return s;
 }
 
-static struct mail from_to(struct sessions *from, uint32_t to, const char *text)
+static struct mail seal_mail(struct sessions *from, uint32_t to, const char *text)
 {
 	struct mail m;
 	int len = sessions_seal(from, to, text, strlen(text) + 1, m.bytes, NULL);
@@ -50,17 +53,17 @@ static struct mail hello(struct sessions *s, const struct session_opened *o)
 	return m;
 }
 
-/* A writes to B for the first time: both know each other's session afterwards. */
-static void meet(struct sessions *a, uint32_t to_b, struct sessions *b)
+/* Performs the handshake from @a to @b. Afterwards each knows the other's session. */
+static void handshake(struct sessions *a, uint32_t to_b, struct sessions *b)
 {
-	struct mail m = from_to(a, to_b, "shorttext");
+	struct mail m = seal_mail(a, to_b, "shorttext");
 	struct session_opened o = open_mail(b, &m);
 	struct mail welcome, back;
 
 	assert_int_equal(o.verdict, SESSION_STRANGER);
 	assert_true(o.hello);
 	welcome = hello(b, &o);
-	/* No answer is longer than what it answers. */
+	/* A reply is never longer than its request, so it cannot amplify a flood. */
 	assert_true(welcome.len <= m.len);
 	o = open_mail(a, &welcome);
 	assert_int_equal(o.verdict, SESSION_KNOWN);
@@ -72,32 +75,32 @@ static void meet(struct sessions *a, uint32_t to_b, struct sessions *b)
 	assert_false(o.hello);
 }
 
-static void test_meeting(void **state)
+static void test_handshake(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct session_opened o;
 	struct mail m;
 
 	(void)state;
-	meet(a, 2, b);
-	m = from_to(a, 2, "what counts");
+	handshake(a, 2, b);
+	m = seal_mail(a, 2, "what counts");
 	o = open_mail(b, &m);
 	assert_int_equal(o.verdict, SESSION_TAKE);
 	assert_int_equal(o.from, 1);
 	assert_string_equal((char *)o.body, "what counts");
-	m = from_to(b, 1, "and back");
+	m = seal_mail(b, 1, "and back");
 	assert_int_equal(open_mail(a, &m).verdict, SESSION_TAKE);
 	sessions_free(a);
 	sessions_free(b);
 }
 
-/* Through an address whose node's number is not known yet. */
+/* The handshake works with a seed, whose node number is not known yet. */
 static void test_seed(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 
 	(void)state;
-	meet(a, 0, b);
+	handshake(a, 0, b);
 	assert_true(sessions_is_known(a, 2));
 	assert_true(sessions_is_known(b, 1));
 	sessions_free(a);
@@ -106,49 +109,49 @@ static void test_seed(void **state)
 
 static void test_replayed(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail kept[200], m;
 
 	(void)state;
-	meet(a, 2, b);
+	handshake(a, 2, b);
 	for (int i = 0; i < 200; i++)
-		kept[i] = from_to(a, 2, "text");
-	/* Some of them out of order. */
+		kept[i] = seal_mail(a, 2, "text");
+	/* Deliver each pair in reverse order. */
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(open_mail(b, &kept[i ^ 1]).verdict, SESSION_TAKE);
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(open_mail(b, &kept[i]).verdict, SESSION_DROP);
-	m = from_to(a, 2, "text");
+	m = seal_mail(a, 2, "text");
 	assert_int_equal(open_mail(b, &m).verdict, SESSION_TAKE);
 	sessions_free(a);
 	sessions_free(b);
 }
 
-/* What was recorded in an earlier life of either counts in no later one. */
-static void test_lives(void **state)
+/* Datagrams recorded before either node restarted are not accepted afterwards. */
+static void test_restarts(void **state)
 {
-	struct sessions *a = life(1), *b = life(2), *a2, *b2;
+	struct sessions *a = new_sessions(1), *b = new_sessions(2), *a2, *b2;
 	struct mail first, old, m, welcome, welcome_again;
 	struct session_opened o;
 
 	(void)state;
-	first = from_to(a, 2, "first");
+	first = seal_mail(a, 2, "first");
 	o = open_mail(b, &first);
 	welcome = hello(b, &o);
 	o = open_mail(a, &welcome);
 	assert_int_equal(o.verdict, SESSION_KNOWN);
 	m = hello(a, &o);
 	assert_int_equal(open_mail(b, &m).verdict, SESSION_KNOWN);
-	/* A hello counts once. */
+	/* A hello is accepted only once. */
 	assert_int_equal(open_mail(a, &welcome).verdict, SESSION_DROP);
 	assert_int_equal(open_mail(b, &m).verdict, SESSION_DROP);
-	old = from_to(a, 2, "old");
+	old = seal_mail(a, 2, "old");
 
-	b2 = life(2);
+	b2 = new_sessions(2);
 	assert_int_equal(open_mail(b2, &old).verdict, SESSION_STRANGER);
 	assert_false(sessions_is_known(b2, 1));
-	/* A learns the new session by a hello to what it sent, and not by the recorded one. */
-	m = from_to(a, 2, "to the new one");
+	/* A learns the new session from a fresh hello, not from the recorded one. */
+	m = seal_mail(a, 2, "to the new one");
 	o = open_mail(b2, &m);
 	assert_int_equal(o.verdict, SESSION_STRANGER);
 	welcome_again = hello(b2, &o);
@@ -158,13 +161,13 @@ static void test_lives(void **state)
 	assert_int_equal(open_mail(a, &welcome).verdict, SESSION_DROP);
 	m = hello(a, &o);
 	assert_int_equal(open_mail(b2, &m).verdict, SESSION_KNOWN);
-	m = from_to(a, 2, "known by now");
+	m = seal_mail(a, 2, "known by now");
 	assert_int_equal(open_mail(b2, &m).verdict, SESSION_TAKE);
 
-	a2 = life(1);
-	meet(a2, 2, b2);
+	a2 = new_sessions(1);
+	handshake(a2, 2, b2);
 	assert_int_equal(open_mail(b2, &m).verdict, SESSION_STRANGER);
-	m = from_to(a2, 2, "now");
+	m = seal_mail(a2, 2, "now");
 	assert_int_equal(open_mail(b2, &m).verdict, SESSION_TAKE);
 	sessions_free(a);
 	sessions_free(b);
@@ -172,14 +175,14 @@ static void test_lives(void **state)
 	sessions_free(b2);
 }
 
-static void test_changed(void **state)
+static void test_tampered(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail m, bad;
 
 	(void)state;
-	meet(a, 2, b);
-	m = from_to(a, 2, "every byte of it counts");
+	handshake(a, 2, b);
+	m = seal_mail(a, 2, "every byte of it counts");
 	for (size_t i = 0; i < m.len; i++) {
 		bad = m;
 		bad.bytes[i] ^= (uint8_t)(1u << i % 8);
@@ -197,13 +200,13 @@ static void test_changed(void **state)
 
 static void test_other_key(void **state)
 {
-	struct sessions *a, *b = life(2);
+	struct sessions *a, *b = new_sessions(2);
 	struct session_opened o;
 	struct mail m;
 
 	(void)state;
 	assert_int_equal(sessions_new(&a, other_key, 1), 0);
-	m = from_to(a, 2, "let me in");
+	m = seal_mail(a, 2, "let me in");
 	o = open_mail(b, &m);
 	assert_int_equal(o.verdict, SESSION_DROP);
 	assert_false(o.hello);
@@ -211,16 +214,16 @@ static void test_other_key(void **state)
 	sessions_free(b);
 }
 
-/* A flood of recorded datagrams gets few answers. */
-static void test_hellos_are_few(void **state)
+/* A flood of datagrams without a session gets only a few replies. */
+static void test_hello_rate_limit(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct session_opened o;
 	unsigned int hellos = 0;
 
 	(void)state;
 	for (int i = 0; i < 10000; i++) {
-		struct mail m = from_to(a, 2, "knock");
+		struct mail m = seal_mail(a, 2, "knock");
 
 		sessions_open(b, now + i / 10, m.bytes, m.len, &o);
 		hellos += o.hello;
@@ -230,15 +233,15 @@ static void test_hellos_are_few(void **state)
 	sessions_free(b);
 }
 
-/* Its own datagrams do not come back to a node as news. */
-static void test_mirrored(void **state)
+/* A node drops its own datagram if that is reflected back to it. */
+static void test_reflected(void **state)
 {
-	struct sessions *a = life(1), *b = life(2);
+	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail m;
 
 	(void)state;
-	meet(a, 2, b);
-	m = from_to(a, 2, "mirror");
+	handshake(a, 2, b);
+	m = seal_mail(a, 2, "mirror");
 	assert_int_equal(open_mail(a, &m).verdict, SESSION_DROP);
 	sessions_free(a);
 	sessions_free(b);
@@ -247,10 +250,10 @@ static void test_mirrored(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_meeting),        cmocka_unit_test(test_seed),
-		cmocka_unit_test(test_replayed),       cmocka_unit_test(test_lives),
-		cmocka_unit_test(test_changed),        cmocka_unit_test(test_other_key),
-		cmocka_unit_test(test_hellos_are_few), cmocka_unit_test(test_mirrored),
+		cmocka_unit_test(test_handshake),        cmocka_unit_test(test_seed),
+		cmocka_unit_test(test_replayed),         cmocka_unit_test(test_restarts),
+		cmocka_unit_test(test_tampered),         cmocka_unit_test(test_other_key),
+		cmocka_unit_test(test_hello_rate_limit), cmocka_unit_test(test_reflected),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a user may ask of a job, what a job may rely on of a processor, and who a process is.
+ * Tests parts of a job's home: the checks of a JobSpec, the CPU features that a job relies on, the
+ * kernel version, process identity, a job's start time and its stored decisions.
  */
 #include "test/unit/harness.h"
 
@@ -34,7 +35,7 @@ static ProtobufCBinaryData bytes(const char *text)
 	return (ProtobufCBinaryData){strlen(text), (uint8_t *)strdup(text)};
 }
 
-/* As one that was unpacked: all of it is msg_free()'s. */
+/* Returns a valid spec, allocated like an unpacked one so that msg_free() frees it. */
 static Mosix__JobSpec *good_spec(void)
 {
 	Mosix__JobSpec *s = malloc(sizeof(*s));
@@ -67,7 +68,7 @@ static int check(Mosix__JobSpec *s)
 	return r;
 }
 
-static void test_good(void **state)
+static void test_valid_spec(void **state)
 {
 	Mosix__JobSpec *s = good_spec();
 
@@ -83,7 +84,7 @@ static void test_good(void **state)
 	msg_free(s);
 }
 
-static void test_not_the_callers_word(void **state)
+static void test_daemon_overrides_identity(void **state)
 {
 	Mosix__JobSpec *s = good_spec();
 
@@ -143,7 +144,7 @@ static void add_unknown(ProtobufCMessage *m)
 		msg_free(s);                         \
 	} while (0)
 
-static void test_refused(void **state)
+static void test_invalid_specs(void **state)
 {
 	(void)state;
 	REFUSED(s->argv[1].data[1] = 0);
@@ -183,7 +184,7 @@ static void test_limits(void **state)
 	assert_int_equal(s->rlimits[0]->hard, 2000);
 	assert_int_equal(s->rlimits[1]->soft, 10);
 	assert_int_equal(s->rlimits[1]->hard, 20);
-	/* Where nothing is asked for: what the caller has. */
+	/* Limits that the spec omits are taken from the caller. */
 	assert_int_equal(s->n_rlimits, RLIM_NLIMITS + 1);
 	for (size_t i = 2; i < s->n_rlimits; i++) {
 		__rlimit_resource_t resource = (__rlimit_resource_t)s->rlimits[i]->resource;
@@ -262,7 +263,7 @@ static void test_process(void **state)
 	assert_int_equal(process_open(&p, pid, 0), 0);
 	assert_int_equal(process_open(&q, pid, p.start), 0);
 	process_close(&q);
-	/* The same number, but another process. */
+	/* The same pid with another start time is another process. */
 	assert_int_equal(process_open(&q, pid, p.start + 1), -ESRCH);
 	assert_int_equal(q.pidfd, -1);
 	assert_int_equal(process_open(&q, 0, 0), -ESRCH);
@@ -286,8 +287,8 @@ static void test_peer(void **state)
 	close(pair[1]);
 }
 
-/* By the clock that nobody sets, where the record has it. */
-static void test_born(void **state)
+/* A job's start time comes from the monotonic clock if the record has a valid one. */
+static void test_start_time(void **state)
 {
 	Mosix__JobRecord m = MOSIX__JOB_RECORD__INIT;
 	int64_t now = clock_usec();
@@ -305,7 +306,7 @@ static void test_born(void **state)
 	assert_in_range(job_record_born_usec(&m), now, now + 2000000);
 }
 
-/* What is kept of a message outlives it, whatever a newer version has put into that. */
+/* A stored decision outlives its message, even if that has fields of a newer version. */
 static void test_decision(void **state)
 {
 	/* Field 3 is 2; field 99 is unknown. */
@@ -329,11 +330,16 @@ static void test_decision(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_good),     cmocka_unit_test(test_not_the_callers_word),
-		cmocka_unit_test(test_refused),  cmocka_unit_test(test_limits),
-		cmocka_unit_test(test_nice),     cmocka_unit_test(test_cpu),
-		cmocka_unit_test(test_kernel),   cmocka_unit_test(test_process),
-		cmocka_unit_test(test_peer),     cmocka_unit_test(test_born),
+		cmocka_unit_test(test_valid_spec),
+		cmocka_unit_test(test_daemon_overrides_identity),
+		cmocka_unit_test(test_invalid_specs),
+		cmocka_unit_test(test_limits),
+		cmocka_unit_test(test_nice),
+		cmocka_unit_test(test_cpu),
+		cmocka_unit_test(test_kernel),
+		cmocka_unit_test(test_process),
+		cmocka_unit_test(test_peer),
+		cmocka_unit_test(test_start_time),
 		cmocka_unit_test(test_decision),
 	};
 

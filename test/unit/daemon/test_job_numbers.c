@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Persistent sequences: no number twice, whatever happens to the process.
- */
+/* Tests that a sequence (daemon/home/job_numbers.h) never repeats a number, even after a crash. */
 #include "test/unit/harness.h"
 
 #include "daemon/home/job_numbers.h"
@@ -44,7 +42,7 @@ static void test_crashes(void **state)
 	uint64_t n, before = 0;
 
 	(void)state;
-	/* Each "process" forgets where it was. */
+	/* Reopening without a close simulates a crash. */
 	for (int i = 0; i < 20; i++) {
 		assert_int_equal(job_numbers_open(&s, path, NULL), 0);
 		for (int k = 0; k <= i * 7; k++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* OpenMetrics text, and its HTTP server against clients that behave and such that do not. */
+/* Tests the text formats of metrics, and their HTTP server with good and bad clients. */
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "daemon/api/metrics_http.h"
@@ -41,7 +41,7 @@ static char *write_text(enum metrics_format format)
 	return text;
 }
 
-static void test_open(void **state)
+static void test_openmetrics(void **state)
 {
 	_cleanup_free_ char *text = write_text(METRICS_OPEN);
 
@@ -78,7 +78,7 @@ static void test_open(void **state)
 				  "# EOF\n");
 }
 
-/* The samples are the same, and each family is called as its samples are. */
+/* The Prometheus format has the same samples, but names each family after its samples. */
 static void test_prometheus(void **state)
 {
 	static const char begin[] = "# TYPE n_info gauge\n"
@@ -107,7 +107,7 @@ struct server {
 	struct sockaddr_in at;
 };
 
-/* More than a socket's buffer takes at once. */
+/* Returns a body that is larger than a socket's buffer. */
 static char *make_body(void *arg, enum metrics_format format)
 {
 	char *text = malloc(BODY_SIZE + 1);
@@ -151,7 +151,7 @@ static int stop_server(void **state)
 	int status;
 
 	kill(s->pid, SIGKILL);
-	/* It must not have ended by itself. */
+	/* The server must not have exited by itself. */
 	return waitpid(s->pid, &status, 0) == s->pid && WIFSIGNALED(status) ? 0 : -1;
 }
 
@@ -175,7 +175,7 @@ static void send_text(int fd, const char *text, size_t len)
 	}
 }
 
-/* All that comes until the end; its status. */
+/* Reads the response until end of file, closes @fd and returns the HTTP status. */
 static int read_answer(int fd, char **ret, size_t *ret_len)
 {
 	size_t room = 2 * BODY_SIZE, got = 0;
@@ -213,7 +213,7 @@ static void test_answer(void **state)
 	size_t len;
 	int fd = dial(*state);
 
-	/* Letter by letter. */
+	/* Send the request one byte at a time. */
 	for (const char *p = request; *p; p++)
 		send_text(fd, p, 1);
 	assert_int_equal(read_answer(fd, &text, &len), 200);
@@ -224,7 +224,7 @@ static void test_answer(void **state)
 	assert_int_equal(text + len - body - 4, BODY_SIZE);
 }
 
-/* Which format comes for a line of the request. */
+/* Returns the format that the server chooses for @header: 'x' OpenMetrics, 'p' Prometheus. */
 static char format_for(const struct server *s, const char *header)
 {
 	_cleanup_free_ char *text = NULL;
@@ -279,13 +279,13 @@ static void test_too_long(void **state)
 
 	assert_non_null(big);
 	memset(big, 'h', 100000);
-	/* The answer arrives although more was sent than was read for it. */
+	/* The response arrives although the server has not read the whole request. */
 	send_text(fd, big, 100000);
 	assert_int_equal(read_answer(fd, &text, &len), 431);
 }
 
-/* Those that say nothing take all places for a while, not for ever. */
-static void test_slow(void **state)
+/* Stalled clients occupy all slots only until they time out. */
+static void test_stalled_clients(void **state)
 {
 	int fds[40];
 
@@ -299,8 +299,8 @@ static void test_slow(void **state)
 	assert_int_equal(ask(*state, "GET /metrics HTTP/1.1\r\n\r\n"), 200);
 }
 
-/* Goes away in the middle of the answer. */
-static void test_gone(void **state)
+/* The server survives clients that reset the connection during the response. */
+static void test_client_resets(void **state)
 {
 	struct linger hard = {.l_onoff = 1};
 	char buf[1000];
@@ -350,15 +350,15 @@ static void test_out_of_descriptors(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_open),
+		cmocka_unit_test(test_openmetrics),
 		cmocka_unit_test(test_prometheus),
 		cmocka_unit_test(test_out_of_descriptors),
 		cmocka_unit_test_setup_teardown(test_answer, start_server, stop_server),
 		cmocka_unit_test_setup_teardown(test_format, start_server, stop_server),
 		cmocka_unit_test_setup_teardown(test_refused, start_server, stop_server),
 		cmocka_unit_test_setup_teardown(test_too_long, start_server, stop_server),
-		cmocka_unit_test_setup_teardown(test_slow, start_server, stop_server),
-		cmocka_unit_test_setup_teardown(test_gone, start_server, stop_server),
+		cmocka_unit_test_setup_teardown(test_stalled_clients, start_server, stop_server),
+		cmocka_unit_test_setup_teardown(test_client_resets, start_server, stop_server),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

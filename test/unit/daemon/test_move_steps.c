@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When the steps of a move were done: nodes have other clocks, and messages take their time. */
+/*
+ * Tests the times of a move's steps (daemon/moves/timing.c) when the nodes' clocks differ and
+ * messages are delayed.
+ */
 #include "test/unit/harness.h"
 
 #include "common/clock.h"
@@ -7,9 +10,9 @@
 #include "daemon/moves/move_priv.h"
 
 #define SOURCE 2
-#define BEHIND 1000000 /* its clock, in microseconds */
+#define BEHIND 1000000 /* offset of the source's clock, in microseconds */
 
-static void take(struct move *mv, const char *name, int64_t done)
+static void report_step(struct move *mv, const char *name, int64_t done)
 {
 	Mosix__MoveStep step = MOSIX__MOVE_STEP__INIT, *list = &step;
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
@@ -21,7 +24,7 @@ static void take(struct move *mv, const char *name, int64_t done)
 	move_steps_record(mv, SOURCE, &m);
 }
 
-static void slow_message_changes_no_order(void **state)
+static void delayed_message_keeps_order(void **state)
 {
 	struct move mv = {.m = {.home = 1, .source = SOURCE, .destination = 3}};
 	const int64_t now = clock_usec(), there = now + BEHIND;
@@ -30,9 +33,9 @@ static void slow_message_changes_no_order(void **state)
 
 	(void)state;
 	mv.started_usec = now - 900000;
-	take(&mv, "frozen", there - 500000); /* comes half a second later */
-	take(&mv, "copied", there - 400000);
-	take(&mv, "sent", there);
+	report_step(&mv, "frozen", there - 500000); /* arrives half a second late */
+	report_step(&mv, "copied", there - 400000);
+	report_step(&mv, "sent", there);
 	move_steps_reply(&mv, &buf, &reply);
 	assert_int_equal(reply.n_steps, 3);
 	assert_string_equal(reply.steps[0]->name, "frozen");
@@ -48,8 +51,8 @@ static void hostile_clock_is_ignored(void **state)
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
 
 	(void)state;
-	take(&mv, "sent", INT64_MAX);
-	take(&mv, "sent", INT64_MIN);
+	report_step(&mv, "sent", INT64_MAX);
+	report_step(&mv, "sent", INT64_MIN);
 	move_steps_reply(&mv, &buf, &reply);
 	assert_int_equal(reply.n_steps, 0);
 }
@@ -57,7 +60,7 @@ static void hostile_clock_is_ignored(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(slow_message_changes_no_order),
+		cmocka_unit_test(delayed_message_keeps_order),
 		cmocka_unit_test(hostile_clock_is_ignored),
 	};
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a node has and does, read from made-up trees of files; and the speed of this machine.
+ * Tests the sampling of a node's resources and load (daemon/sample/machine.h), mostly on fake /proc
+ * and /sys trees, and the speed benchmark.
  */
 #include "test/unit/made_tree.h"
 
@@ -24,7 +25,7 @@ static void put_number(const char *dir, const char *path, const char *format, un
 
 #define PRESSURE "some avg10=0.00 avg60=0.00 avg300=0.00 total=%llu\nfull avg10=0.00 total=0\n"
 
-/* A machine with 4 CPUs, 8 GiB, of which 6 are free. */
+/* Creates the files of a machine with 4 CPUs and 8 GiB, of which 6 are free. */
 static char *machine(void)
 {
 	char *dir = test_mkdir();
@@ -48,7 +49,7 @@ static void node_open(struct sample_node *n, const char *dir, bool whole, char j
 	assert_int_equal(sample_node_open(n, &c), 0);
 }
 
-static void test_whole(void **state)
+static void test_whole_machine(void **state)
 {
 	struct sample_of_jobs jobs = {0};
 	char *dir = machine(), path[512];
@@ -67,7 +68,7 @@ static void test_whole(void **state)
 	assert_false(r.more.limited);
 	assert_int_equal(r.more.runnable, 0);
 	assert_true(sample_node_needs_polling(&n));
-	/* Three others than the one that looks, then one: two on average. */
+	/* Besides the sampler, three tasks are runnable and then one: two on average. */
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 4/300 12345\n");
 	sample_node_poll_runnable(&n);
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 2/300 12345\n");
@@ -78,7 +79,7 @@ static void test_whole(void **state)
 	assert_int_equal(r.more.busy, 2000);
 	assert_int_equal(r.more.pressure.memory, 250);
 	assert_int_equal(r.more.pressure.cpu, 0);
-	/* Jobs that a quota holds back are in no queue. */
+	/* Jobs that a quota throttles are in no run queue, but count as runnable. */
 	jobs.demand = 5000;
 	sample_node_read(&n, 3 * SECOND, &jobs, &r);
 	assert_int_equal(r.more.runnable, 5000);
@@ -86,7 +87,7 @@ static void test_whole(void **state)
 	test_rmdir(dir);
 }
 
-/* A kernel that keeps statistics of its queues knows better than looks at the moment. */
+/* If the kernel has run-queue statistics, the sampler uses them instead of polling. */
 static void test_schedstat(void **state)
 {
 	const struct sample_of_jobs jobs = {0};
@@ -127,8 +128,10 @@ static bool is_101(void *arg, pid_t pid)
 	return pid == 101;
 }
 
-/* A container with a quarter of a CPU and 512 MiB, in which one job and one other process want a
- * CPU each; what the machine does is nothing to it. */
+/*
+ * In a container with a quarter of a CPU and 512 MiB, one job and one other process each want a
+ * CPU. The host's load must not count.
+ */
 static void test_container(void **state)
 {
 	struct sample_of_jobs jobs = {0};
@@ -154,7 +157,7 @@ static void test_container(void **state)
 	assert_int_equal(r.mem_total, 512);
 	assert_int_equal(r.mem_free, 412);
 	assert_true(r.more.limited);
-	/* The job is counted as its guest says, not once more. */
+	/* The job counts once, with the demand that its guest reports. */
 	set_process(dir, 100, 125, 875);
 	set_process(dir, 101, 125, 875);
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 250000\n");
@@ -166,7 +169,7 @@ static void test_container(void **state)
 	assert_int_equal(r.more.runnable, 2000);
 	assert_int_equal(r.more.busy, 250);
 	assert_int_equal(r.more.pressure.cpu, 900);
-	/* Two jobs so young that their guests have told nothing use what there is. */
+	/* Two new jobs, whose guests have not reported yet, use the whole quota. */
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 500000\n");
 	put(dir, "sys/fs/cgroup/mosixd.service/jobs/cpu.stat", "usage_usec 375000\n");
 	jobs = (struct sample_of_jobs){.silent = 2};
@@ -176,8 +179,8 @@ static void test_container(void **state)
 	test_rmdir(dir);
 }
 
-/* This machine, whatever it is. */
-static void test_here(void **state)
+/* The real machine gives plausible values. */
+static void test_real_machine(void **state)
 {
 	const struct sample_of_jobs jobs = {0};
 	struct sample_node_config c = {.root = "", .whole = sample_node_is_whole()};
@@ -204,15 +207,15 @@ static void test_speed(void **state)
 	a = speed_measure();
 	b = speed_measure();
 	assert_in_range(a, SPEED_MIN + 1, SPEED_MAX - 1);
-	/* The same, more or less, whatever else runs here. */
+	/* Two measurements roughly agree, whatever else runs on the machine. */
 	assert_in_range(b, a / 2, a * 2);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_whole),     cmocka_unit_test(test_schedstat),
-		cmocka_unit_test(test_container), cmocka_unit_test(test_here),
+		cmocka_unit_test(test_whole_machine), cmocka_unit_test(test_schedstat),
+		cmocka_unit_test(test_container),     cmocka_unit_test(test_real_machine),
 		cmocka_unit_test(test_speed),
 	};
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Bytes of TCP connections, counted by control group: those of this very process, over loopback.
- * Both ends are in the same group, so each byte counts as sent and as received. Other tests may be
- * in that group too and have connections, so this one has a network of its own.
+ * Tests the counting of TCP bytes per cgroup (daemon/sample/tcp_bytes.h) with this process's own
+ * loopback connections. Both ends are in one cgroup, so each byte counts as sent and as received.
+ * The test has its own network namespace, because other tests in that cgroup may have connections.
  */
 #include "test/unit/harness.h"
 
@@ -84,7 +84,7 @@ static void close_pair(const struct pair *p)
 	close(p->server);
 }
 
-static uint64_t look(struct tcp_bytes *t, bool old)
+static uint64_t poll_bytes(struct tcp_bytes *t, bool old)
 {
 	struct tcp_group g[2] = {{.id = own_group(), .old = old}, {.id = UINT64_MAX}};
 
@@ -93,13 +93,13 @@ static uint64_t look(struct tcp_bytes *t, bool old)
 	return g[0].id == UINT64_MAX ? g[1].bytes : g[0].bytes;
 }
 
-/* The last word on a socket comes a little after it is closed. */
-static uint64_t look_until(struct tcp_bytes *t, uint64_t bytes)
+/* Polls until @bytes are counted. A socket's final count arrives shortly after its close. */
+static uint64_t poll_until(struct tcp_bytes *t, uint64_t bytes)
 {
 	uint64_t sum = 0;
 
 	for (int i = 0; i < 1000 && sum < bytes; i++) {
-		sum += look(t, false);
+		sum += poll_bytes(t, false);
 		if (sum < bytes)
 			usleep(1000);
 	}
@@ -125,7 +125,7 @@ static int open_or_skip(void **state)
 	struct tcp_group g[1] = {{.id = own_group()}};
 	struct tcp_bytes *t;
 
-	/* Not root, no v2 groups, or a kernel that does not tell. */
+	/* Skip without root, cgroup v2 or support in the kernel. */
 	if (!enter_own_network() || !g[0].id || tcp_bytes_new(&t) < 0)
 		return 0;
 	if (tcp_bytes_poll(t, g, 1) < 0) {
@@ -136,7 +136,7 @@ static int open_or_skip(void **state)
 	return 0;
 }
 
-static int close_it(void **state)
+static int close_counter(void **state)
 {
 	tcp_bytes_free(*state);
 	return 0;
@@ -147,14 +147,14 @@ static void count_one(struct tcp_bytes *t, int family)
 	struct pair p = connect_pair(family);
 
 	send_bytes(&p, MIB);
-	assert_about(look(t, false), 2 * MIB);
-	assert_int_equal(look(t, false), 0);
+	assert_about(poll_bytes(t, false), 2 * MIB);
+	assert_int_equal(poll_bytes(t, false), 0);
 	send_bytes(&p, 3 * MIB);
-	assert_about(look(t, false), 6 * MIB);
-	/* What comes between the last look and the end. */
+	assert_about(poll_bytes(t, false), 6 * MIB);
+	/* Bytes sent between the last poll and the close count too. */
 	send_bytes(&p, 2 * MIB);
 	close_pair(&p);
-	assert_about(look_until(t, 4 * MIB), 4 * MIB);
+	assert_about(poll_until(t, 4 * MIB), 4 * MIB);
 }
 
 static void test_counts(void **state)
@@ -165,8 +165,8 @@ static void test_counts(void **state)
 	count_one(*state, AF_INET6);
 }
 
-/* An earlier daemon has counted what is there. */
-static void test_old(void **state)
+/* Bytes that an earlier daemon has counted do not count again. */
+static void test_inherited_group(void **state)
 {
 	struct pair p;
 
@@ -174,13 +174,13 @@ static void test_old(void **state)
 		skip();
 	p = connect_pair(AF_INET);
 	send_bytes(&p, MIB);
-	assert_int_equal(look(*state, true), 0);
+	assert_int_equal(poll_bytes(*state, true), 0);
 	send_bytes(&p, MIB);
-	assert_about(look(*state, false), 2 * MIB);
+	assert_about(poll_bytes(*state, false), 2 * MIB);
 	close_pair(&p);
 }
 
-/* It does not look as long as nobody has a connection, and notices when somebody makes one. */
+/* The counter idles while there are no connections, but notices a new one. */
 static void test_after_quiet(void **state)
 {
 	struct pair p;
@@ -188,14 +188,14 @@ static void test_after_quiet(void **state)
 	if (!*state)
 		skip();
 	for (int i = 0; i < 5; i++)
-		assert_int_equal(look(*state, false), 0);
+		assert_int_equal(poll_bytes(*state, false), 0);
 	p = connect_pair(AF_INET);
 	send_bytes(&p, MIB);
-	assert_about(look(*state, false), 2 * MIB);
+	assert_about(poll_bytes(*state, false), 2 * MIB);
 	close_pair(&p);
 }
 
-/* So many that the kernel is not asked for them alone. */
+/* With too many cgroups for a filter in the kernel, the counts are still right. */
 static void test_many_groups(void **state)
 {
 	struct tcp_group g[OTHERS + 1] = {{.id = own_group()}};
@@ -221,10 +221,10 @@ static void test_many_groups(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_counts, open_or_skip, close_it),
-		cmocka_unit_test_setup_teardown(test_old, open_or_skip, close_it),
-		cmocka_unit_test_setup_teardown(test_after_quiet, open_or_skip, close_it),
-		cmocka_unit_test_setup_teardown(test_many_groups, open_or_skip, close_it),
+		cmocka_unit_test_setup_teardown(test_counts, open_or_skip, close_counter),
+		cmocka_unit_test_setup_teardown(test_inherited_group, open_or_skip, close_counter),
+		cmocka_unit_test_setup_teardown(test_after_quiet, open_or_skip, close_counter),
+		cmocka_unit_test_setup_teardown(test_many_groups, open_or_skip, close_counter),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
