@@ -91,10 +91,11 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 
 static void do_cancel(struct job *j, const struct requester *who)
 {
+	struct mosixd *d = j->d;
 	struct err e;
-	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e);
+	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e); /* may free @j */
 
-	reply_result(j->d, who, r, &e);
+	reply_result(d, who, r, &e);
 }
 
 static void do_kill(struct job *j, const struct requester *who, const Mosix__Request *m)
