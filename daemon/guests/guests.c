@@ -20,7 +20,6 @@
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
 #include <errno.h>
-#include <gnutls/gnutls.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -263,6 +262,16 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 	return 0;
 }
 
+/* Compares in constant time, which does not show how much of a guessed token is right. */
+static bool is_same_token(const uint8_t a[PREAMBLE_TOKEN], const uint8_t b[PREAMBLE_TOKEN])
+{
+	volatile uint8_t difference = 0;
+
+	for (size_t i = 0; i < PREAMBLE_TOKEN; i++)
+		difference |= a[i] ^ b[i];
+	return !difference;
+}
+
 void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd)
 {
 	_cleanup_fd_ int owned = fd;
@@ -270,7 +279,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
 	HASH_ITER (hh, d->guests->table, g, tmp) {
-		if (!g->has_token || gnutls_memcmp(g->token, token, PREAMBLE_TOKEN) != 0)
+		if (!g->has_token || !is_same_token(g->token, token))
 			continue;
 		/* A token is valid for one connection only. */
 		g->has_token = false;
