@@ -103,6 +103,17 @@ int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *prog
 	}
 }
 
+int client_ask_nodes(Mosix__Reply **ret, struct err *e)
+{
+	_cleanup_(chan_freep) struct chan *c = NULL;
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	int r = client_connect(&c, e);
+
+	q.has_op = true;
+	q.op = MOSIX__REQUEST_OP__OP_NODES;
+	return r < 0 ? r : client_ask(c, &q, NULL, NULL, ret, e);
+}
+
 const char *client_node_name(const Mosix__Reply *nodes, uint32_t node, char *buf, size_t size)
 {
 	for (size_t i = 0; nodes && i < nodes->n_nodes; i++)

@@ -31,6 +31,8 @@ typedef bool client_progress_fn(const Mosix__Reply *r, void *data);
  */
 int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *progress, void *data,
 	       Mosix__Reply **ret, struct err *e);
+/* Like client_ask() for OP_NODES, on a connection of its own. */
+int client_ask_nodes(Mosix__Reply **ret, struct err *e);
 /* Returns the reply's error as -errno with its message in @e, or 0 if it reports success. */
 int client_error(const Mosix__Reply *m, struct err *e);
 

@@ -32,6 +32,14 @@ static bool parse_number(const char *text, uint32_t *ret, const char **ret_end)
 	return true;
 }
 
+const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes)
+{
+	for (size_t i = 0; i < nodes->n_nodes; i++)
+		if (nodes->nodes[i]->self)
+			return nodes->nodes[i];
+	return NULL;
+}
+
 const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text)
 {
 	const char *end = NULL;

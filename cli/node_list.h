@@ -18,6 +18,8 @@
  * the asking node. Returns NULL if no node matches.
  */
 const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text);
+/* Returns the row of the asking node in @nodes, or NULL if it is missing. */
+const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes);
 
 /*
  * Parses a comma-separated list. Each element is a node as node_find() takes it, or a range of

@@ -3,6 +3,7 @@
  * Prints text tables whose columns are as wide as their contents. human.h declares the functions.
  */
 #include "cli/human.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include <errno.h>
 #include <stdarg.h>
@@ -49,28 +50,13 @@ void table_freep(struct table **t)
 	*t = table_free(*t);
 }
 
-static bool make_room(struct table *t)
-{
-	size_t room = t->room ? 2 * t->room : 64;
-	char **cells;
-
-	if (t->count < t->room)
-		return true;
-	cells = reallocarray(t->cells, room, sizeof(*cells));
-	if (!cells)
-		return false;
-	t->cells = cells;
-	t->room = room;
-	return true;
-}
-
 void table_add(struct table *t, const char *fmt, ...)
 {
 	char *safe = NULL;
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (make_room(t))
+	if (ARRAY_RESERVE(t->cells, t->room, t->count + 1) == 0)
 		safe = human_vsafe(fmt, ap);
 	va_end(ap);
 	if (safe)

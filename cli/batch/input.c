@@ -3,6 +3,7 @@
  * Reads the input of mosix-batch and computes the hash that identifies each line in the state file.
  */
 #include "cli/batch/batch.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
 #include <errno.h>
@@ -66,15 +67,8 @@ static bool is_blank_or_comment(const char *text)
 
 static int add_line(struct batch *b, size_t *room, const char *text, size_t number)
 {
-	if (b->count == *room) {
-		size_t more = *room ? *room * 2 : 64;
-		struct batch_line *lines = reallocarray(b->lines, more, sizeof(*lines));
-
-		if (!lines)
-			return -ENOMEM;
-		b->lines = lines;
-		*room = more;
-	}
+	if (ARRAY_RESERVE(b->lines, *room, b->count + 1) < 0)
+		return -ENOMEM;
 	b->lines[b->count] = (struct batch_line){.text = strdup(text), .number = number};
 	return b->lines[b->count].text ? (int)(b->count++, 0) : -ENOMEM;
 }

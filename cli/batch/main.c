@@ -147,16 +147,9 @@ static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *
 /* Asks mosixd for the nodes, resolves --nodes and decides how many jobs run at a time. */
 static int plan_concurrency(struct batch *b, struct err *e)
 {
-	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	int r;
+	int r = client_ask_nodes(&nodes, e);
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_NODES;
-	r = client_connect(&c, e);
-	if (r == 0)
-		r = client_ask(c, &q, NULL, NULL, &nodes, e);
 	if (r == 0 && b->opts.nodes)
 		r = node_list_parse(b->opts.nodes, nodes, &b->nodes.nodes, &b->nodes.count, e);
 	if (r < 0)

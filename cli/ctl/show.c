@@ -8,6 +8,7 @@
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
+#include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
@@ -122,14 +123,6 @@ int ctl_nodes(struct ctl *ctl)
 	return print_nodes(ctl);
 }
 
-static const Mosix__NodeRow *self_row(const Mosix__Reply *m)
-{
-	for (size_t i = 0; i < m->n_nodes; i++)
-		if (m->nodes[i]->self)
-			return m->nodes[i];
-	return NULL;
-}
-
 static size_t nodes_up(const Mosix__Reply *m)
 {
 	size_t n = 0;
@@ -141,7 +134,7 @@ static size_t nodes_up(const Mosix__Reply *m)
 
 static json_t *status_json(const Mosix__Reply *status, const Mosix__Reply *nodes)
 {
-	const Mosix__NodeRow *self = self_row(nodes);
+	const Mosix__NodeRow *self = node_find_self(nodes);
 	json_t *o = json_object();
 
 	put(o, "version", ctl_json_str(status->version));
@@ -194,8 +187,8 @@ int ctl_status(struct ctl *ctl)
 	       status->uptime && status->uptime < UINT64_MAX / 1000000
 		       ? human_usec(status->uptime * 1000000).s
 		       : "0 s");
-	if (self_row(nodes))
-		print_self(self_row(nodes));
+	if (node_find_self(nodes))
+		print_self(node_find_self(nodes));
 	printf("Cluster:  %s, %zu up\n", human_count(nodes->n_nodes, "node").s, nodes_up(nodes));
 	return CTL_OK;
 }

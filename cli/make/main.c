@@ -136,15 +136,9 @@ static int check_daemon(const struct make_opts *o)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct err e;
-	int r;
+	int r = o->nodes ? client_ask_nodes(&nodes, &e) : client_connect(&c, &e);
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_NODES;
-	r = client_connect(&c, &e);
-	if (r == 0 && o->nodes)
-		r = client_ask(c, &q, NULL, NULL, &nodes, &e);
 	if (r < 0 && o->nodes)
 		return print_failure(e.text);
 	if (r < 0)

@@ -123,26 +123,12 @@ static int wait_started(struct deputy *d, struct err *e)
 	return d->start_error ? start_failed(d, e) : 0;
 }
 
-/* Asks for the nodes on a separate connection: the job's own may carry other messages by now. */
-static Mosix__Reply *request_node_names(struct err *e)
-{
-	_cleanup_(chan_freep) struct chan *c = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	Mosix__Reply *names = NULL;
-
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_NODES;
-	if (client_connect(&c, e) < 0 || client_ask(c, &q, NULL, NULL, &names, e) < 0)
-		return NULL;
-	return names;
-}
-
 static void say_start(struct deputy *d)
 {
 	char buf[16];
 
 	if (!d->names)
-		d->names = request_node_names(NULL);
+		(void)client_ask_nodes(&d->names, NULL);
 	deputy_say(d, "job %s runs on %s", jobid_str(d->job).s,
 		   client_node_name(d->names, d->node, buf, sizeof(buf)));
 }
@@ -156,8 +142,7 @@ static int find_allowed(struct deputy *d, struct err *e)
 
 	if (!o->on)
 		return 0;
-	d->names = request_node_names(e);
-	if (!d->names)
+	if (client_ask_nodes(&d->names, e) < 0)
 		return -EPROTO;
 	r = node_list_parse(o->on, d->names, &d->allowed.nodes, &d->allowed.count, e);
 	if (r < 0 || !o->node)

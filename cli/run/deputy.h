@@ -35,7 +35,7 @@ struct deputy {
 	uint32_t start_error; /* exit status if the job could not be started, else 0 */
 	char *text;           /* error text of JobStartResult, or of JobEnded for a lost job */
 	uint32_t node;
-	void *names; /* the reply to OP_NODES, with --verbose or --on */
+	Mosix__Reply *names; /* the reply to OP_NODES, with --verbose or --on */
 
 	struct endpoint *ep;
 	uint32_t gen; /* generation of the copy at the other end of the path */

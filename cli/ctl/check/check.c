@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #define WAIT_MS 40000
@@ -45,10 +44,7 @@ static void round_done(struct round *r)
 /* Returns the wall-clock time, for comparison with the clocks of other nodes. */
 static int64_t wall_ms(void)
 {
-	struct timeval t;
-
-	gettimeofday(&t, NULL);
-	return (int64_t)t.tv_sec * 1000 + t.tv_usec / 1000;
+	return clock_read_nsec(CLOCK_REALTIME) / 1000000;
 }
 
 /* ------------------------------------------------------------------ asking */

@@ -5,6 +5,7 @@
  */
 #include "cli/ctl/check/judge.h"
 #include "cli/ctl/check/judge_priv.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include <stdarg.h>
@@ -29,17 +30,7 @@ void findings_done(struct findings *f)
 
 void finding_add(struct findings *f, const char *check, bool hint, char *text, char *remedy)
 {
-	size_t size = f->size ? 2 * f->size : 16;
-	struct finding *list;
-
-	if (f->count == f->size) {
-		list = reallocarray(f->list, size, sizeof(*list));
-		if (list) {
-			f->list = list;
-			f->size = size;
-		}
-	}
-	if (!text || !remedy || f->count == f->size) {
+	if (!text || !remedy || ARRAY_RESERVE(f->list, f->size, f->count + 1) < 0) {
 		f->failed = true;
 		free(text);
 		free(remedy);

@@ -5,6 +5,7 @@
  */
 #include "cli/ctl/setup/setup.h"
 #include "cli/human.h"
+#include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include <arpa/inet.h>
@@ -127,7 +128,7 @@ static int configure_seeds(struct setup *s, bool *ret_first)
 int setup_report(struct setup *s, bool first)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
-	const Mosix__NodeRow *self = NULL;
+	const Mosix__NodeRow *self;
 	unsigned int count = 0;
 	json_t *o, *problems;
 	int r;
@@ -135,11 +136,9 @@ int setup_report(struct setup *s, bool first)
 	r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 	if (r)
 		return r;
-	for (size_t i = 0; i < nodes->n_nodes; i++) {
+	for (size_t i = 0; i < nodes->n_nodes; i++)
 		count += nodes->nodes[i]->up != 0;
-		if (nodes->nodes[i]->self)
-			self = nodes->nodes[i];
-	}
+	self = node_find_self(nodes);
 	if (!self)
 		return CTL_FAILED;
 	o = json_object();

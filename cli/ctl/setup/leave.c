@@ -284,14 +284,6 @@ static bool is_daemon_active(void)
 	return run_succeeds(argv);
 }
 
-static const Mosix__NodeRow *self_of(const Mosix__Reply *nodes)
-{
-	for (size_t i = 0; i < nodes->n_nodes; i++)
-		if (nodes->nodes[i]->self)
-			return nodes->nodes[i];
-	return NULL;
-}
-
 /* Tells the other nodes that this node leaves. Call it once nothing prevents leaving. */
 static int announce_leaving(const struct leaving *l)
 {
@@ -320,7 +312,7 @@ static int leave_with_daemon(struct setup *s)
 	if (r)
 		return r;
 	l.nodes = nodes;
-	l.self = self_of(nodes);
+	l.self = node_find_self(nodes);
 	if (!l.self)
 		return leave_fail(-EPROTO, "the node list from mosixd does not include this node");
 	r = leave_jobs(&l);

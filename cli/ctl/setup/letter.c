@@ -183,13 +183,18 @@ int letter_write(struct ctl *ctl, const char *name, struct letter *ret)
 	return 0;
 }
 
+void letter_key_text(const struct letter *l, char ret[2 * KEY_SIZE + 1])
+{
+	for (size_t i = 0; i < KEY_SIZE; i++)
+		snprintf(ret + 2 * i, 3, "%02x", l->key[i]);
+}
+
 json_t *letter_to_json(const struct letter *l)
 {
 	json_t *o = json_object();
 	char key[2 * KEY_SIZE + 1];
 
-	for (size_t i = 0; i < KEY_SIZE; i++)
-		snprintf(key + 2 * i, 3, "%02x", l->key[i]);
+	letter_key_text(l, key);
 	json_object_set_new(o, "mosix", json_integer(1));
 	json_object_set_new(o, "key", json_string(key));
 	json_object_set_new(o, "number", json_integer(l->number));

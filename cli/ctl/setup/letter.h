@@ -27,6 +27,8 @@ void letter_done(struct letter *l);
 int letter_write(struct ctl *ctl, const char *name, struct letter *ret);
 /* True if @name has only the characters of a host name, and so is safe in a shell command. */
 bool letter_is_valid_name(const char *name);
+/* Writes the key as hexadecimal digits. The caller wipes @ret after use. */
+void letter_key_text(const struct letter *l, char ret[2 * KEY_SIZE + 1]);
 json_t *letter_to_json(const struct letter *l);
 /*
  * Parses and validates the JSON text of a letter from another machine. Returns 0 or a negative

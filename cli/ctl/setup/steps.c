@@ -74,15 +74,14 @@ static int step_fail(const struct err *e)
 
 /* ------------------------------------------------------------------ key */
 
-static int write_key(const char *path, const uint8_t key[KEY_SIZE], struct err *e)
+static int write_key(const char *path, const struct letter *l, struct err *e)
 {
-	char text[2 * KEY_SIZE + 2];
+	char text[2 * KEY_SIZE + 1];
 	int r;
 
-	for (size_t i = 0; i < KEY_SIZE; i++)
-		snprintf(text + 2 * i, 3, "%02x", key[i]);
+	letter_key_text(l, text);
 	text[2 * KEY_SIZE] = '\n';
-	r = file_replace_at(AT_FDCWD, path, text, 2 * KEY_SIZE + 1, 0600);
+	r = file_replace_at(AT_FDCWD, path, text, sizeof(text), 0600);
 	explicit_bzero(text, sizeof(text));
 	return r < 0 ? err_sys(e, r, "cannot write the cluster key %s", path) : 0;
 }
@@ -101,7 +100,7 @@ static int make_key(struct setup *s, const struct letter *l, struct err *e)
 
 	if (r < 0)
 		return r;
-	r = l ? write_key(s->conf.key_path, l->key, e) : key_create(s->conf.key_path, e);
+	r = l ? write_key(s->conf.key_path, l, e) : key_create(s->conf.key_path, e);
 	if (r < 0)
 		return r;
 	/* A stored node number belongs to an earlier cluster. */
