@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Output for people, shared by the commands in cli/: aligned tables, sizes and times in a fitting
- * unit, and untrusted text made safe for a terminal.
+ * Output for people, shared by the commands in cli/: sizes and times in a fitting unit, and
+ * untrusted text made safe for a terminal.
  */
 #ifndef MOSIX_CLI_HUMAN_H
 #define MOSIX_CLI_HUMAN_H
@@ -13,7 +13,6 @@
 #include <stdio.h>
 
 #define HUMAN_MAX 24
-#define TABLE_COLS_MAX 20
 
 struct human {
 	char s[HUMAN_MAX];
@@ -39,37 +38,5 @@ char *human_vsafe(const char *fmt, va_list ap) __attribute__((format(printf, 1, 
 size_t human_width(const char *text);
 /* Returns how many bytes of @text fit a line of @width characters, in whole words if one fits. */
 size_t human_fold(const char *text, size_t width);
-
-struct table;
-
-/*
- * Creates a table, or returns NULL if out of memory. @columns is a NULL-terminated list of headers
- * and must outlive the table. A header that starts with '>' aligns its column to the right.
- * Overlong text in the last column is cut, or wrapped if that header starts with '\n'.
- */
-struct table *table_new(const char *const columns[]);
-struct table *table_free(struct table *t);
-void table_freep(struct table **t);
-/* Fills the next cell, row by row, with sanitised text. */
-void table_add(struct table *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/*
- * Hides columns until the last one gets @room characters, or as many as it needs, in lines of
- * @width (0: unlimited). @spare is a NULL-terminated list of the headers that may be hidden, in
- * that order. Returns how many it has hidden, at least @least. Pass the previous result as @least,
- * so that columns do not come and go between redraws.
- */
-size_t table_fit(struct table *t, const char *const spare[], size_t least, size_t width,
-		 size_t room);
-/*
- * Prints the table; the last column ends at @width (0: unlimited). Returns 0, or -ENOMEM if
- * table_add() lost a cell.
- */
-int table_print(const struct table *t, FILE *out, size_t width);
-/*
- * Like table_print(), but cuts nothing, for a screen that can scroll. *ret_heights holds the number
- * of lines of each row, the headers first; the caller frees it.
- */
-int table_print_whole(const struct table *t, FILE *out, size_t width, size_t **ret_heights,
-		      size_t *ret_rows);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Prints text tables whose columns are as wide as their contents. human.h declares the functions.
- */
+/* Lays out and prints text tables; see table.h. */
+#include "cli/table.h"
 #include "cli/human.h"
 #include "common/array.h"
 #include "common/cleanup.h"

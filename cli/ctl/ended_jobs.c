@@ -3,6 +3,7 @@
 #include "cli/ctl/ended_jobs.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"

@@ -2,6 +2,8 @@
 /* Formats and sorts the columns of job tables; see job_fields.h. */
 #include "cli/ctl/job_fields.h"
 #include "cli/daemon_client.h"
+#include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef MOSIX_CLI_CTL_JOB_FIELDS_H
 #define MOSIX_CLI_CTL_JOB_FIELDS_H
 
-#include "cli/human.h"
+#include "cli/table.h"
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 #include <stdbool.h>

@@ -2,6 +2,7 @@
 /* mosixctl mfs: mounts, connections and delegations of the cluster file system on this node. */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"

@@ -3,6 +3,7 @@
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"

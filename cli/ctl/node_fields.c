@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Formats the state of nodes and the columns of the node table; see node_fields.h. */
 #include "cli/ctl/node_fields.h"
+#include "cli/human.h"
+#include "cli/table.h"
 #include "policy/balance/facts.h"
 #include <stdlib.h>
 #include <string.h>

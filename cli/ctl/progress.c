@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Waits for the end of mosixctl migrate or checkpoint, shows the progress, and cancels the request
- * on ^C.
+ * Draws mosixctl's progress line. Also waits for the end of migrate or checkpoint, and cancels the
+ * request on ^C.
  */
 #include <poll.h>
 #include <signal.h>
@@ -12,8 +12,69 @@
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+
+/* ------------------------------------------------------------------ the progress line */
+
+void progress_init(struct progress *p, const struct ctl *ctl, const char *name)
+{
+	*p = (struct progress){
+		.name = name,
+		.show = !ctl->quiet && !ctl->json && isatty(STDERR_FILENO),
+		.first_only = ctl->no_wait,
+	};
+}
+
+/* Prints the transfer's progress, like ", round 2, 1.2 GiB sent, 300 MiB to go, 250 MiB/s". */
+static void show_bytes(const Mosix__Reply *m, struct progress *p)
+{
+	const int64_t now = clock_ms();
+
+	if (!p->since_ms) {
+		p->since_ms = now;
+		p->before = m->bytes;
+	}
+	if (m->has_round)
+		fprintf(stderr, ", round %u", m->round);
+	fprintf(stderr, ", %s sent", human_bytes(m->bytes).s);
+	if (m->has_left_bytes)
+		fprintf(stderr, ", %s to go", human_bytes(m->left_bytes).s);
+	if (now > p->since_ms + 1000 && m->bytes > p->before)
+		fprintf(stderr, ", %s/s",
+			human_bytes((m->bytes - p->before) * 1000 / (uint64_t)(now - p->since_ms))
+				.s);
+}
+
+bool progress_show(const Mosix__Reply *m, void *progress)
+{
+	_cleanup_free_ char *text = human_safe(m->text);
+	struct progress *p = progress;
+
+	if (p->show && text && !p->first_only) {
+		fputs("\r\033[K", stderr);
+		if (p->name)
+			fprintf(stderr, "%s: ", p->name);
+		if (m->has_left)
+			fprintf(stderr, "%u moved, %u to go%s", m->done, m->left,
+				*text ? ", " : "");
+		fputs(text, stderr);
+		if (m->bytes)
+			show_bytes(m, p);
+		fflush(stderr);
+		p->shown = true;
+	}
+	return !p->first_only;
+}
+
+void progress_wipe(const struct progress *p)
+{
+	if (p->shown)
+		fputs("\r\033[K", stderr);
+}
+
+/* ------------------------------------------------------------------ cancellable requests */
 
 struct interrupts {
 	int fd; /* signalfd; -1 if SIGINT was ignored at start */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Helpers for mosixctl's subcommands: sending requests to mosixd, parsing job numbers and seconds,
- * and printing progress, tables and JSON. ctl.h declares them.
+ * and printing tables and JSON. ctl.h declares them.
  */
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include <errno.h>
@@ -116,62 +116,6 @@ int ctl_parse_seconds(const char *text, int *ret_ms)
 		return ctl_usage("'%s' is not a number of seconds from 0.1 to 86400", text);
 	*ret_ms = (int)(v * 1000);
 	return 0;
-}
-
-void progress_init(struct progress *p, const struct ctl *ctl, const char *name)
-{
-	*p = (struct progress){
-		.name = name,
-		.show = !ctl->quiet && !ctl->json && isatty(STDERR_FILENO),
-		.first_only = ctl->no_wait,
-	};
-}
-
-/* Prints the transfer's progress, like ", round 2, 1.2 GiB sent, 300 MiB to go, 250 MiB/s". */
-static void show_bytes(const Mosix__Reply *m, struct progress *p)
-{
-	const int64_t now = clock_ms();
-
-	if (!p->since_ms) {
-		p->since_ms = now;
-		p->before = m->bytes;
-	}
-	if (m->has_round)
-		fprintf(stderr, ", round %u", m->round);
-	fprintf(stderr, ", %s sent", human_bytes(m->bytes).s);
-	if (m->has_left_bytes)
-		fprintf(stderr, ", %s to go", human_bytes(m->left_bytes).s);
-	if (now > p->since_ms + 1000 && m->bytes > p->before)
-		fprintf(stderr, ", %s/s",
-			human_bytes((m->bytes - p->before) * 1000 / (uint64_t)(now - p->since_ms))
-				.s);
-}
-
-bool progress_show(const Mosix__Reply *m, void *progress)
-{
-	_cleanup_free_ char *text = human_safe(m->text);
-	struct progress *p = progress;
-
-	if (p->show && text && !p->first_only) {
-		fputs("\r\033[K", stderr);
-		if (p->name)
-			fprintf(stderr, "%s: ", p->name);
-		if (m->has_left)
-			fprintf(stderr, "%u moved, %u to go%s", m->done, m->left,
-				*text ? ", " : "");
-		fputs(text, stderr);
-		if (m->bytes)
-			show_bytes(m, p);
-		fflush(stderr);
-		p->shown = true;
-	}
-	return !p->first_only;
-}
-
-void progress_wipe(const struct progress *p)
-{
-	if (p->shown)
-		fputs("\r\033[K", stderr);
 }
 
 int ctl_table_print(const struct table *t)

@@ -9,6 +9,7 @@
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"

@@ -89,7 +89,7 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	d->control = chan_free(d->control);
 	while (!d->control && clock_ms() < *until) {
 		poll(NULL, 0, TICK_MS);
-		deputy_path_redial(d);
+		deputy_daemon_redial(d);
 	}
 	return d->control;
 }
@@ -107,7 +107,7 @@ static int wait_started(struct deputy *d, struct err *e)
 		int r = chan_recv(d->control, &f, -1);
 
 		if (r >= 0) {
-			deputy_path_message(d, &f);
+			deputy_daemon_message(d, &f);
 			continue;
 		}
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
@@ -254,7 +254,7 @@ static void process_pending(struct deputy *d)
 
 	deputy_signal_update_terminal(d);
 	do {
-		deputy_path_run(d);
+		deputy_daemon_run(d);
 		again = deputy_stream_close_ended(d);
 		again |= deputy_signal_handle_stops(d);
 	} while (again);
@@ -284,7 +284,7 @@ static void poll_once(struct deputy *d)
 		deputy_signal_read(d);
 	deputy_stream_transfer(d, &streams);
 	if (!d->control && clock_ms() >= d->redial_at)
-		deputy_path_redial(d);
+		deputy_daemon_redial(d);
 	process_pending(d);
 }
 
@@ -339,7 +339,7 @@ struct deputy_end deputy_run(struct deputy *d)
 	term_set_cooked(&d->io.term);
 	end = end_of_job(d);
 	if (d->ended && d->control) {
-		deputy_path_send_ack(d);
+		deputy_daemon_send_ack(d);
 		chan_flush(d->control, ACK_FLUSH_MS);
 	}
 	give_back_stdin(d);

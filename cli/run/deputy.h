@@ -104,15 +104,15 @@ void deputy_set_title(const char *program);
 void deputy_say(struct deputy *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* Receives and sends frames until neither makes progress. */
-void deputy_path_run(struct deputy *d);
+void deputy_daemon_run(struct deputy *d);
 /* Handles one frame from the control channel. */
-void deputy_path_message(struct deputy *d, const struct chan_frame *f);
-void deputy_path_redial(struct deputy *d);
+void deputy_daemon_message(struct deputy *d, const struct chan_frame *f);
+void deputy_daemon_redial(struct deputy *d);
 /* Returns true if the job has been unreachable for longer than a move takes. */
-bool deputy_path_is_lost(const struct deputy *d);
-void deputy_path_send_ack(struct deputy *d);
+bool deputy_daemon_is_lost(const struct deputy *d);
+void deputy_daemon_send_ack(struct deputy *d);
 /* Sends a signal through the daemon instead of the job link. Returns false without a daemon. */
-bool deputy_path_signal(struct deputy *d, int sig);
+bool deputy_daemon_signal(struct deputy *d, int sig);
 
 enum { DEPUTY_STREAMS = 5 };
 

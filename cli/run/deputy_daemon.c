@@ -30,7 +30,7 @@ static void path_down(struct deputy *d)
 	d->direct = chan_free(d->direct);
 }
 
-bool deputy_path_is_lost(const struct deputy *d)
+bool deputy_daemon_is_lost(const struct deputy *d)
 {
 	return !endpoint_is_synced(d->ep) && clock_ms() - d->down_at >= LOST_MS;
 }
@@ -55,7 +55,7 @@ static void control_lost(struct deputy *d)
 	d->redial_at = clock_ms() + REDIAL_MS;
 }
 
-void deputy_path_redial(struct deputy *d)
+void deputy_daemon_redial(struct deputy *d)
 {
 	Mosix__DeputyHello hello = MOSIX__DEPUTY_HELLO__INIT;
 	struct err e;
@@ -168,7 +168,7 @@ static const ProtobufCMessageDescriptor *message_descriptor(uint16_t type)
 	}
 }
 
-void deputy_path_message(struct deputy *d, const struct chan_frame *f)
+void deputy_daemon_message(struct deputy *d, const struct chan_frame *f)
 {
 	const ProtobufCMessageDescriptor *desc = message_descriptor(f->type);
 	_cleanup_(msg_freep) void *m = NULL;
@@ -207,7 +207,7 @@ static bool run_control(struct deputy *d)
 		return false;
 	r = chan_process(d->control);
 	while (r >= 0 && d->control && (r = chan_next(d->control, &f)) > 0) {
-		deputy_path_message(d, &f);
+		deputy_daemon_message(d, &f);
 		any = true;
 	}
 	if (r < 0 && d->control)
@@ -261,7 +261,7 @@ static bool fill_path(struct deputy *d)
 	return any;
 }
 
-void deputy_path_run(struct deputy *d)
+void deputy_daemon_run(struct deputy *d)
 {
 	bool again;
 
@@ -272,7 +272,7 @@ void deputy_path_run(struct deputy *d)
 	} while (again);
 }
 
-void deputy_path_send_ack(struct deputy *d)
+void deputy_daemon_send_ack(struct deputy *d)
 {
 	Mosix__GuestRef ref = MOSIX__GUEST_REF__INIT;
 
@@ -282,7 +282,7 @@ void deputy_path_send_ack(struct deputy *d)
 	msg_send(d->control, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &ref.base, -1);
 }
 
-bool deputy_path_signal(struct deputy *d, int sig)
+bool deputy_daemon_signal(struct deputy *d, int sig)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 

@@ -116,7 +116,7 @@ static void stop_self(int sig, bool group)
 
 void deputy_signal_stop_now(struct deputy *d, int sig, bool group)
 {
-	deputy_path_run(d);
+	deputy_daemon_run(d);
 	deputy_stream_flush(d);
 	d->stop_by = 0;
 	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
@@ -225,7 +225,7 @@ static void forward_signal(struct deputy *d, int sig, bool group)
 
 	d->fatal |= 1ull << (sig - 1);
 	if (endpoint_control_put(d->ep, LINK_SIGNAL, (uint16_t)arg, NULL, 0) < 0)
-		deputy_path_signal(d, sig);
+		deputy_daemon_signal(d, sig);
 }
 
 static void restore_terminal_and_die(struct deputy *d, int sig)
@@ -270,7 +270,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	if (!typed || !send_as_key(d, sig))
 		forward_signal(d, sig, typed);
 	if (sig == SIGTSTP)
-		d->stop_by = clock_ms() + (deputy_path_is_lost(d) ? 1 : STOP_WAIT_MS);
+		d->stop_by = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
 }
 
 void deputy_signal_read(struct deputy *d)

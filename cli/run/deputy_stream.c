@@ -61,7 +61,7 @@ static bool is_local_suspend(const struct deputy *d, const uint8_t *buf, size_t 
 {
 	cc_t key = d->io.term.saved.c_cc[VSUSP];
 
-	return d->io.term.raw && deputy_path_is_lost(d) && key != _POSIX_VDISABLE &&
+	return d->io.term.raw && deputy_daemon_is_lost(d) && key != _POSIX_VDISABLE &&
 	       memchr(buf, key, len);
 }
 

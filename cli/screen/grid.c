@@ -2,6 +2,7 @@
 /* Draws text, paragraphs and scrolling tables into a grid of characters; see grid.h. */
 #include "cli/screen/grid.h"
 #include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include <errno.h>
 #include <stdarg.h>

@@ -8,6 +8,7 @@
 #include "cli/daemon_client.h"
 #include "cli/human.h"
 #include "cli/screen/mon.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include <errno.h>

@@ -6,9 +6,11 @@
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
+#include "cli/human.h"
 #include "cli/screen/grid.h"
 #include "cli/screen/live_data.h"
 #include "cli/screen/screen.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include <errno.h>

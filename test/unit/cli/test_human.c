@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Units, safe text and tables. */
 #include "cli/human.h"
+#include "cli/table.h"
 #include "common/cleanup.h"
 #include "test/unit/harness.h"
 
