@@ -7,16 +7,6 @@
 
 /* ------------------------------------------------------------------ sending */
 
-static struct gossip_update update_of(const struct gossip *g, uint32_t node, const struct member *m)
-{
-	return (struct gossip_update){
-		.node = node,
-		.incarnation = m->incarnation,
-		.state = m->state,
-		.by = m->state == GOSSIP_SUSPECT ? g->config.self : 0,
-	};
-}
-
 /* Stores the update, if any, that tells @to what this node believes of it. Returns 0 or 1. */
 static uint32_t collect_about_receiver(struct gossip *g, uint32_t to, struct gossip_update *ret)
 {
@@ -29,7 +19,7 @@ static uint32_t collect_about_receiver(struct gossip *g, uint32_t to, struct gos
 	}
 	if (!m || m->state == GOSSIP_ALIVE || m->state == GOSSIP_UNKNOWN)
 		return 0;
-	*ret = update_of(g, to, m);
+	*ret = member_as_update(g, to, m);
 	return 1;
 }
 
@@ -43,7 +33,7 @@ static uint32_t collect_hearsay(struct gossip *g, struct gossip_update *ret)
 		const struct member *m = members_find(ms, node);
 
 		if (m->state != GOSSIP_UNKNOWN && m->state != GOSSIP_SUSPECT)
-			ret[n++] = update_of(g, node, m);
+			ret[n++] = member_as_update(g, node, m);
 	}
 	return n;
 }
@@ -221,7 +211,7 @@ static void send_page(struct gossip *g, const struct gossip_datagram *dg)
 		const struct member *m = members_find(&g->members, node);
 
 		if (m && m->state != GOSSIP_UNKNOWN && m->state != GOSSIP_SUSPECT)
-			updates[page.update_count++] = update_of(g, node, m);
+			updates[page.update_count++] = member_as_update(g, node, m);
 	}
 	page.target = node <= g->members.page_count * 64 ? node : 0;
 	send_datagram(g, dg->from, &page);

@@ -137,4 +137,16 @@ void send_entries(struct gossip *g, uint32_t to, enum gossip_kind kind, uint32_t
 void send_eager(struct gossip *g);
 void exchange_step(struct gossip *g);
 
+/* Returns the update that states what this node believes of @node, whose record is @m. */
+static inline struct gossip_update member_as_update(const struct gossip *g, uint32_t node,
+						    const struct member *m)
+{
+	return (struct gossip_update){
+		.node = node,
+		.incarnation = m->incarnation,
+		.state = m->state,
+		.by = m->state == GOSSIP_SUSPECT ? g->config.self : 0,
+	};
+}
+
 #endif

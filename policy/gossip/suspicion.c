@@ -308,12 +308,7 @@ static void sign_of_life(struct gossip *g, uint32_t node, struct member *m)
  */
 static void queue_own_state_update(struct gossip *g, uint32_t node, const struct member *m)
 {
-	g->told = (struct gossip_update){
-		.node = node,
-		.incarnation = m->incarnation,
-		.state = m->state,
-		.by = m->state == GOSSIP_SUSPECT ? g->config.self : 0,
-	};
+	g->told = member_as_update(g, node, m);
 }
 
 void member_heard(struct gossip *g, uint32_t node, uint32_t incarnation)
