@@ -4,6 +4,7 @@
  * cluster.h.
  */
 #include "sim/cluster.h"
+#include "common/array.h"
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -154,30 +155,16 @@ void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_u
 	node_recompute(c, n);
 }
 
-static int node_add_job(struct sim_node *n, uint32_t job)
-{
-	if (n->count == n->room) {
-		uint32_t more = n->room ? 2 * n->room : 8;
-		uint32_t *p = reallocarray(n->jobs, more, sizeof(*p));
-
-		if (!p)
-			return -ENOMEM;
-		n->jobs = p;
-		n->room = more;
-	}
-	n->jobs[n->count++] = job;
-	return 0;
-}
-
 int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 {
 	struct sim_node *n = &c->nodes[node];
 	struct sim_job *j = &c->jobs[job];
 
 	node_advance(n, now_us);
-	if (node_add_job(n, job) < 0)
+	if (ARRAY_RESERVE(n->jobs, n->room, n->count + 1) < 0)
 		return -ENOMEM;
-	j->slot = n->count - 1;
+	j->slot = n->count++;
+	n->jobs[j->slot] = job;
 	j->node = node;
 	j->since = n->clock;
 	j->finish = n->clock + j->left;

@@ -54,7 +54,8 @@ struct sim_node {
 	double used;                  /* MiB of its jobs */
 	double held;                  /* MiB held for jobs that leave or come */
 	uint32_t *jobs;
-	uint32_t count, room;
+	uint32_t count;
+	size_t room;
 	uint32_t coming;
 	int64_t next_us; /* when the next job ends, if nothing changes */
 	uint32_t heap;   /* index in cluster.heap */

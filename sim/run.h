@@ -47,7 +47,8 @@ struct sim {
 	uint32_t ended;
 	/* heap of jobs that are starting remotely or moving */
 	struct transit *transit;
-	uint32_t transit_count, transit_room, transit_serial;
+	uint32_t transit_count, transit_serial;
+	size_t transit_room;
 	uint8_t *phase;  /* slot of each node */
 	uint32_t *order; /* nodes sorted by phase */
 	uint32_t order_first[SLOTS + 1];
@@ -58,7 +59,7 @@ struct sim {
 	/* buffers for sim_view() */
 	struct node_facts *facts;
 	struct job_facts *job_facts;
-	uint32_t job_room;
+	size_t job_room;
 	struct result *result;
 	uint32_t tries;       /* earlier calls of place() for this job */
 	uint32_t claimed;     /* set by place(): load index expected at the chosen node */

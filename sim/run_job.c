@@ -3,6 +3,7 @@
  * The life of a simulated job: it starts, moves, ends, or is lost with its node. The event loop in
  * run.c calls these functions.
  */
+#include "common/array.h"
 #include "policy/balance/balance.h"
 #include "sim/run.h"
 #include <errno.h>
@@ -30,16 +31,9 @@ static void transit_push(struct sim *s, uint32_t job, double seconds, struct tra
 	struct transit t = {s->now_us + (int64_t)(seconds * 1e6), job, s->transit_serial++, m};
 	uint32_t at = s->transit_count;
 
-	if (at == s->transit_room) {
-		uint32_t more = at ? 2 * at : 256;
-		struct transit *p = reallocarray(s->transit, more, sizeof(*p));
-
-		if (!p) {
-			s->error = -ENOMEM;
-			return;
-		}
-		s->transit = p;
-		s->transit_room = more;
+	if (ARRAY_RESERVE(s->transit, s->transit_room, at + 1) < 0) {
+		s->error = -ENOMEM;
+		return;
 	}
 	s->transit_count++;
 	for (; at && is_sooner(&t, &s->transit[(at - 1) / 2]); at = (at - 1) / 2)

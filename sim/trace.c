@@ -4,6 +4,7 @@
  * from trace_jobs.c; see trace.h.
  */
 #include "sim/trace.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include <errno.h>
 #include <math.h>
@@ -68,17 +69,10 @@ static int compare_faults(const void *a, const void *b)
 	return x->node < y->node ? -1 : x->node > y->node;
 }
 
-static int add_fault(struct trace *t, uint32_t *room, struct trace_fault f)
+static int add_fault(struct trace *t, size_t *room, struct trace_fault f)
 {
-	if (t->fault_count == *room) {
-		uint32_t more = *room ? 2 * *room : 64;
-		struct trace_fault *p = reallocarray(t->faults, more, sizeof(*p));
-
-		if (!p)
-			return -ENOMEM;
-		t->faults = p;
-		*room = more;
-	}
+	if (ARRAY_RESERVE(t->faults, *room, t->fault_count + 1) < 0)
+		return -ENOMEM;
 	t->faults[t->fault_count++] = f;
 	return 0;
 }
@@ -87,7 +81,7 @@ static int make_faults(struct trace *t, const struct sim_conf *c)
 {
 	const struct dist up = {DIST_EXP, {c->mtbf}}, down = {DIST_EXP, {c->repair}};
 	double end = c->hours * 3600;
-	uint32_t room = 0;
+	size_t room = 0;
 	struct random r;
 
 	if (c->mtbf <= 0)

@@ -3,6 +3,7 @@
  * Creates the jobs of a trace: at random, as a parallel make, or from a trace file. Also writes
  * such files.
  */
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "sim/trace.h"
 #include <errno.h>
@@ -223,7 +224,8 @@ int trace_write(const struct trace *t, const char *path, struct err *e)
 struct file_reader {
 	const struct sim_conf *c;
 	struct trace *t;
-	uint32_t room, pair_count, pair_room;
+	uint32_t room, pair_count;
+	size_t pair_room;
 	uint32_t (*pairs)[2];
 };
 
@@ -231,15 +233,8 @@ static int add_pair(struct file_reader *r, uint32_t job, unsigned long next)
 {
 	if (next <= job + 1 || next > SIM_JOBS_MAX)
 		return -EINVAL;
-	if (r->pair_count == r->pair_room) {
-		uint32_t more = r->pair_room ? 2 * r->pair_room : 1024;
-		uint32_t(*p)[2] = reallocarray(r->pairs, more, sizeof(*p));
-
-		if (!p)
-			return -ENOMEM;
-		r->pairs = p;
-		r->pair_room = more;
-	}
+	if (ARRAY_RESERVE(r->pairs, r->pair_room, r->pair_count + 1) < 0)
+		return -ENOMEM;
 	r->pairs[r->pair_count][0] = job;
 	r->pairs[r->pair_count++][1] = (uint32_t)next - 1;
 	return 0;

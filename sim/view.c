@@ -3,6 +3,7 @@
  * Turns the simulated state into the facts that a policy may see: those of a node itself, of its
  * jobs and of the other nodes.
  */
+#include "common/array.h"
 #include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
@@ -62,21 +63,6 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 		ret->growth = (uint32_t)ceil(job_growth(&s->c, job));
 }
 
-static bool reserve_job_facts(struct sim *s, uint32_t count)
-{
-	uint32_t more = 2 * count + 16;
-	struct job_facts *p;
-
-	if (count <= s->job_room)
-		return true;
-	p = reallocarray(s->job_facts, more, sizeof(*p));
-	if (!p)
-		return false;
-	s->job_facts = p;
-	s->job_room = more;
-	return true;
-}
-
 const struct sim_view *sim_view(struct sim *s, uint32_t node, enum sim_view_of of,
 				struct sim_view *ret)
 {
@@ -91,7 +77,7 @@ const struct sim_view *sim_view(struct sim *s, uint32_t node, enum sim_view_of o
 		ret->node_count = s->know_ops->view(s->know, node, s->facts, max);
 	if (!(of & VIEW_JOBS))
 		return ret;
-	if (!reserve_job_facts(s, n->count))
+	if (ARRAY_RESERVE(s->job_facts, s->job_room, n->count) < 0)
 		return NULL;
 	for (uint32_t i = 0; i < n->count; i++)
 		sim_job_facts(s, n->jobs[i], &s->job_facts[i]);

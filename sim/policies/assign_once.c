@@ -11,7 +11,7 @@
 
 /* ------------------------------------------------------------------ ignoring load */
 
-static uint32_t place_home(struct sim *s, uint32_t home, uint32_t job)
+uint32_t policy_place_home(struct sim *s, uint32_t home, uint32_t job)
 {
 	(void)s, (void)job;
 	return home;
@@ -20,7 +20,7 @@ static uint32_t place_home(struct sim *s, uint32_t home, uint32_t job)
 const struct sim_policy policy_none = {
 	.name = "none",
 	.help = "jobs stay where they are started",
-	.place = place_home,
+	.place = policy_place_home,
 };
 
 static uint32_t place_random(struct sim *s, uint32_t home, uint32_t job)

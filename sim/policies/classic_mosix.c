@@ -132,12 +132,6 @@ static bool mosix_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 
 /* ------------------------------------------------------------------ starts */
 
-static uint32_t place_home(struct sim *s, uint32_t home, uint32_t job)
-{
-	(void)s, (void)job;
-	return home;
-}
-
 /* Places like "mosrun -b": on the least loaded node that has enough memory. */
 static uint32_t place_best(struct sim *s, uint32_t home, uint32_t job)
 {
@@ -163,7 +157,7 @@ const struct sim_policy policy_mosix = {
 	.moves = true,
 	.init = chooser_init,
 	.done = chooser_done,
-	.place = place_home,
+	.place = policy_place_home,
 	.decide = mosix_decide,
 };
 
