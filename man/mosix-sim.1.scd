@@ -126,7 +126,8 @@ range or a single value. Each node gets a random value from the range.
 	current information. *auto* selects *real* for up to 256 nodes and *model* for more.
 
 *--window* _N_
-	The number of entries per datagram. 0 selects the daemon's value.
+	The number of entries per datagram. 0 selects the daemon's value. Values above 64, the most
+	that a datagram can hold, count as 64.
 
 *--candidates* _N_
 	Decisions consider only the _N_ nodes with the most recent information. 0 means all known

@@ -84,7 +84,7 @@ static struct know *model_new(struct sim *s)
 	k->count = s->c.count;
 	k->list_max = k->count <= LIST_MAX ? k->count : LIST_LARGE;
 	k->ring = k->count <= LIST_MAX ? 1024 : 128;
-	k->window = s->conf->window ? s->conf->window : GOSSIP_WINDOW;
+	k->window = know_window(s->conf->window);
 	k->stats.window = k->window;
 	random_seed(&k->random, s->conf->seed * 1000 + STREAM_GOSSIP);
 	if (!alloc_tables(k)) {

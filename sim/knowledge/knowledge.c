@@ -111,6 +111,13 @@ const struct know_ops *know_for(const struct sim_conf *c)
 	return c->nodes <= REAL_NODES_MAX ? &know_real : &know_model;
 }
 
+uint32_t know_window(uint32_t setting)
+{
+	if (!setting)
+		return GOSSIP_WINDOW;
+	return setting < GOSSIP_WINDOW_MAX ? setting : GOSSIP_WINDOW_MAX;
+}
+
 void know_count_age(struct know_stats *s, double steps)
 {
 	uint32_t bin = (uint32_t)fmin(steps, KNOW_AGE_BINS - 1);

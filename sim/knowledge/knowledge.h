@@ -64,4 +64,7 @@ void know_count_max(struct know_stats *s, double steps);
  */
 void know_formula(uint32_t nodes, uint32_t window, double *ret_average, double *ret_max);
 
+/* Returns the entries per datagram for the value of --window, limited as in the daemon. */
+uint32_t know_window(uint32_t setting);
+
 #endif

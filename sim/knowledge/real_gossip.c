@@ -80,6 +80,7 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 	k->tail += post.length;
 }
 
+/* @bytes lies in the queue, so it is invalid once gossip_receive() sends a reply. */
 static void deliver(struct know *k, const struct post *post, const uint8_t *bytes)
 {
 	struct gossip_unpacked u;
@@ -98,13 +99,12 @@ static void real_until(struct know *k, int64_t us)
 	int64_t now = k->s->now_us;
 
 	while (k->head < k->tail) {
-		uint8_t bytes[GOSSIP_WIRE_MAX];
+		const uint8_t *bytes = k->queue + k->head + sizeof(struct post);
 		struct post post;
 
 		memcpy(&post, k->queue + k->head, sizeof(post));
 		if (post.at_us > us)
 			break;
-		memcpy(bytes, k->queue + k->head + sizeof(post), post.length);
 		k->head += sizeof(post) + post.length;
 		k->s->now_us = post.at_us;
 		deliver(k, &post, bytes);
@@ -121,8 +121,7 @@ static bool node_start(struct know *k, uint32_t node)
 	bool first = !n->lives++;
 
 	gossip_config_init(&c, node_number(node), n->lives);
-	if (k->s->conf->window)
-		c.window = k->s->conf->window;
+	c.window = know_window(k->s->conf->window);
 	k->stats.window = c.window;
 	n->gossip = gossip_new(&c, random_next(&k->random), sim_now_ms(k->s), &k->ops, n);
 	if (!n->gossip)

@@ -111,6 +111,15 @@ def by_seed():
         assert one != two, one
 
 
+def large_window():
+    """A window that no datagram can hold counts as the largest possible one."""
+    for kind in "real", "model":
+        options = "--nodes", "150", "--hours", "0.01", "--policy", "none", "--gossip", kind, "--json", "--window"
+        largest = sim(*options, "64")
+        assert json.loads(largest)["results"][0]["gossip"]["window"] == 64, largest
+        assert sim(*options, "1000") == largest, kind
+
+
 def errors():
     """What is wrong with options is said before anything runs, and what failed afterwards."""
     for line, text in (("--frob", "unrecognized option '--frob'"), ("frob", 'unexpected argument "frob"'),
@@ -135,4 +144,4 @@ def errors():
         assert said.startswith("mosix-sim: the results cannot be written"), said
 
 
-run_tests([report, charts, by_seed, errors])
+run_tests([report, charts, by_seed, large_window, errors])
