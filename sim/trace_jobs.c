@@ -23,7 +23,8 @@ struct maker {
 	struct trace *t;
 	struct random random;
 	double *homes; /* distribution function over home nodes */
-	uint32_t home_count, room;
+	uint32_t home_count;
+	size_t room;
 };
 
 static int homes_init(struct maker *m)
@@ -55,17 +56,11 @@ static uint32_t draw_home(struct maker *m)
 	return low;
 }
 
-static struct trace_job *add_job(struct trace *t, uint32_t *room)
+/* The limit is generous: a random stream may exceed the expected number that was checked. */
+static struct trace_job *add_job(struct trace *t, size_t *room)
 {
-	if (t->job_count == *room) {
-		uint32_t more = *room ? 2 * *room : 1024;
-		struct trace_job *p = reallocarray(t->jobs, more, sizeof(*p));
-
-		if (!p || more > 2 * SIM_JOBS_MAX)
-			return NULL;
-		t->jobs = p;
-		*room = more;
-	}
+	if (t->job_count >= 2 * SIM_JOBS_MAX || ARRAY_RESERVE(t->jobs, *room, t->job_count + 1) < 0)
+		return NULL;
 	t->jobs[t->job_count] = (struct trace_job){0};
 	return &t->jobs[t->job_count++];
 }
@@ -224,8 +219,8 @@ int trace_write(const struct trace *t, const char *path, struct err *e)
 struct file_reader {
 	const struct sim_conf *c;
 	struct trace *t;
-	uint32_t room, pair_count;
-	size_t pair_room;
+	uint32_t pair_count;
+	size_t room, pair_room;
 	uint32_t (*pairs)[2];
 };
 
@@ -333,7 +328,7 @@ int trace_read(struct trace *t, const struct sim_conf *c, const char *path, stru
 			"%s:%u: expected JOB SECONDS HOME LENGTH MIB GROW HINT [before JOB...], "
 			"numbered from 1, sorted by time, homes 1 to %u",
 			path, number, c->nodes);
-	else if (!r && (r = link_read(&reader)) < 0)
+	else if (!r && (r = link_read(&reader)) == -EINVAL)
 		err_set(e, r, "%s: \"before\" names a job that is not in the trace", path);
 	else if (r < 0)
 		err_set(e, r, "%s: out of memory", path);
