@@ -184,9 +184,9 @@ int ctl_invite(struct ctl *ctl);
 int ctl_leave(struct ctl *ctl);
 int ctl_check(struct ctl *ctl);
 /*
- * Checks the cluster at the end of another command. Returns the problems as a JSON array, and
- * prints them unless --json is set.
+ * Checks the cluster at the end of another command. Stores the problems in *ret as a JSON array,
+ * and prints them unless --json is set. Returns 0, or an exit status if the check itself failed.
  */
-json_t *ctl_check_problems(struct ctl *ctl);
+int ctl_check_problems(struct ctl *ctl, json_t **ret);
 
 #endif

@@ -286,17 +286,17 @@ int ctl_check(struct ctl *ctl)
 	return status;
 }
 
-json_t *ctl_check_problems(struct ctl *ctl)
+int ctl_check_problems(struct ctl *ctl, json_t **ret)
 {
 	struct findings f;
 	size_t nodes;
-	json_t *o;
+	int status = collect_findings(ctl, &f, &nodes);
 
-	if (collect_findings(ctl, &f, &nodes))
-		return json_array();
+	if (status)
+		return status;
 	if (!ctl->json)
 		print_findings(&f, false);
-	o = findings_json(&f, false);
+	*ret = findings_json(&f, false);
 	findings_done(&f);
-	return o;
+	return 0;
 }

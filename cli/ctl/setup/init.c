@@ -131,6 +131,7 @@ int setup_report(struct setup *s, bool first)
 	const Mosix__NodeRow *self;
 	unsigned int count = 0;
 	json_t *o, *problems;
+	struct err e;
 	int r;
 
 	r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
@@ -139,14 +140,18 @@ int setup_report(struct setup *s, bool first)
 	for (size_t i = 0; i < nodes->n_nodes; i++)
 		count += nodes->nodes[i]->up != 0;
 	self = node_find_self(nodes);
-	if (!self)
-		return CTL_FAILED;
+	if (!self) {
+		err_set(&e, -EPROTO, "the node list from mosixd does not include this node");
+		return ctl_fail(CTL_FAILED, &e);
+	}
+	r = ctl_check_problems(s->ctl, &problems);
+	if (r)
+		return r;
 	o = json_object();
 	json_object_set_new(o, "node", json_integer(self->node));
 	json_object_set_new(o, "name", ctl_json_str(self->name));
 	json_object_set_new(o, "address", ctl_json_str(self->address));
 	json_object_set_new(o, "nodes", json_integer(count));
-	problems = ctl_check_problems(s->ctl);
 	if (!json_array_size(problems))
 		setup_note(s, "check", false, "no problem");
 	json_object_set_new(o, "problems", problems);

@@ -305,6 +305,9 @@ static int mount_dir(const char *dir, struct err *e)
 
 		if (ret < 0)
 			return err_sys(e, ret, "cannot run mount");
+		if (!r.output)
+			return err_set(e, -ENOENT, "cannot mount %s: the mount program is missing",
+				       dir);
 		if (r.status == 0)
 			return 0;
 		if (time(NULL) >= end) {
