@@ -80,8 +80,7 @@ static void note_missing(struct job_query *x, const Mosix__NodeRow *n, const cha
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", n->node);
-	fprintf(stderr, "mosixctl: the jobs of %s are missing: %s\n",
-		n->name && *n->name ? n->name : number, why);
+	ctl_warn("the jobs of %s are missing: %s", n->name && *n->name ? n->name : number, why);
 	json_object_set_new(o, "node", json_integer(n->node));
 	json_object_set_new(o, "name", ctl_json_str(n->name));
 	json_object_set_new(o, "text", ctl_json_str(why));

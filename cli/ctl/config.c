@@ -84,7 +84,7 @@ static void check_print(const struct node_config *k, const char *path)
 		printf("%s: ok\n", k->conf.key_path);
 	fflush(stdout);
 	for (size_t i = 0; i < k->problem_count; i++)
-		fprintf(stderr, "mosixctl: %s\n", k->problems[i].text);
+		ctl_warn("%s", k->problems[i].text);
 }
 
 int ctl_config(struct ctl *ctl)

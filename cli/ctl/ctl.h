@@ -93,7 +93,9 @@ void guess_try(struct guess *g, const char *candidate);
  * also printed as JSON.
  */
 void ctl_set_error_context(const struct subcommand *sub, bool json);
-/* Prints "mosixctl: <sentence>" on standard error and returns @status. */
+/* Prints "mosixctl: <sentence>" on standard error, made safe for a terminal. */
+void ctl_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Prints @e with ctl_warn(), also as JSON if that was requested, and returns @status. */
 int ctl_fail(int status, const struct err *e);
 int ctl_usage(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

@@ -74,12 +74,22 @@ void ctl_set_error_context(const struct subcommand *sub, bool json)
 	errors.json = json;
 }
 
+void ctl_warn(const char *fmt, ...)
+{
+	_cleanup_free_ char *safe = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	safe = human_vsafe(fmt, ap);
+	va_end(ap);
+	fprintf(stderr, "mosixctl: %s\n", safe ? safe : "out of memory");
+}
+
 static int print_error(int status, const char *text, const char *hint)
 {
-	_cleanup_free_ char *safe = human_safe(text);
 	json_t *o;
 
-	fprintf(stderr, "mosixctl: %s%s\n", safe ? safe : "", hint);
+	ctl_warn("%s%s", text, hint);
 	if (!errors.json)
 		return status;
 	o = json_object();

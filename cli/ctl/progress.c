@@ -119,10 +119,10 @@ static void cancel_request(const Mosix__Request *request)
 	r = client_connect(&chan, &e);
 	if (r == 0)
 		r = client_ask(chan, &q, NULL, NULL, &m, &e);
-	if (r < 0)
-		fprintf(stderr,
-			"\nmosixctl: %s (press ^C again to stop waiting without cancelling)\n",
-			e.text);
+	if (r < 0) {
+		fputc('\n', stderr);
+		ctl_warn("%s (press ^C again to stop waiting without cancelling)", e.text);
+	}
 }
 
 /* Handles the first ^C. A second one kills mosixctl, even while cancel_request() is waiting. */
@@ -140,13 +140,11 @@ static void on_interrupt(struct interrupts *in, const Mosix__Request *request)
 
 static void show_progress(const Mosix__Reply *m, struct progress *progress)
 {
-	_cleanup_free_ char *warning = human_safe(m->warning);
-
 	if (!m->warning) {
 		progress_show(m, progress);
-	} else if (warning && progress->warns) {
+	} else if (progress->warns) {
 		progress_wipe(progress);
-		fprintf(stderr, "mosixctl: %s\n", warning);
+		ctl_warn("%s", m->warning);
 	}
 }
 

@@ -45,7 +45,7 @@ static int ask_with_retries(struct ctl *ctl, const Mosix__Request *q, Mosix__Rep
 		if (r == 0 || !(gone || accepted) || !is_temporary_error(r))
 			return r;
 		if (!told && !ctl->quiet)
-			fprintf(stderr, "mosixctl: %s; still waiting\n", e->text);
+			ctl_warn("%s; still waiting", e->text);
 		told = true;
 		ctl->chan = chan_free(ctl->chan);
 		sleep(RETRY_SECONDS);

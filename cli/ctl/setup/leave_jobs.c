@@ -261,9 +261,7 @@ void leave_jobs_undo(struct leaving *l)
 	if (r >= 0)
 		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
 	if (r < 0)
-		fprintf(stderr,
-			"mosixctl: this machine stays drained until 'mosixctl undrain': %s\n",
-			e.text);
+		ctl_warn("this machine stays drained until 'mosixctl undrain': %s", e.text);
 	msg_free(m);
 }
 

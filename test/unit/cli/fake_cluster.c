@@ -390,7 +390,10 @@ static void on_request(struct chan *c, const Mosix__Request *q)
 		answer_nodes(c);
 		return;
 	case MOSIX__REQUEST_OP__OP_PS:
-		answer_jobs(c);
+		if (prefix && node_of(q->node) == 2)
+			fail(c, EIO, "No\033[2J answer");
+		else
+			answer_jobs(c);
 		return;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		answer_metrics(c);

@@ -177,6 +177,13 @@ def columns_of_nodes():
         assert c.run(CTL, "status").stdout.startswith("mosixd:")
 
 
+def missing_node():
+    """Neither the name nor the error of a node that does not answer can drive the terminal."""
+    with Cluster(FAKE, 2, 1, "n\a") as c:
+        done = c.run(CTL, "ps", "--cluster", check=1)
+        assert done.stderr == "mosixctl: the jobs of n?2 are missing: No?[2J answer\n", done.stderr
+
+
 def full_disk():
     """Is called one, however much was to be written."""
     with Cluster(FAKE, 60, 300) as c, open("/dev/full", "w") as full:
@@ -225,5 +232,5 @@ def options_of_ended_jobs():
 
 
 run_tests([start_options, start_errors, controls_of_nodes, drain_waits, drain_without_waiting, drain_interrupted,
-           controls_of_jobs, columns_of_jobs, columns_of_nodes, full_disk, explain,
+           controls_of_jobs, columns_of_jobs, columns_of_nodes, missing_node, full_disk, explain,
            wait_errors, options_of_ended_jobs])
