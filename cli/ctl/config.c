@@ -47,7 +47,7 @@ static int check_json(const struct node_config *k, const char *path)
 
 static void print_map(const struct node_config *k)
 {
-	printf("%s: %u nodes\n", k->conf.map_path, k->map.count);
+	printf("%s: %s\n", k->conf.map_path, human_count(k->map.count, "node").s);
 	for (uint32_t i = 0; i < k->map.count; i++) {
 		const struct map_node *n = &k->map.nodes[i];
 		char addr[INET_ADDRSTRLEN] = "?";

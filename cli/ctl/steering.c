@@ -120,12 +120,11 @@ static void control_print(const struct ctl *ctl, const Mosix__Reply *m, const ch
 	else if (m->has_left && (m->more || m->left))
 		printf("%u moved, %u to go\n", m->done, m->left);
 	else if (m->has_left)
-		printf("%s: done, %u jobs moved\n", name, m->done);
+		printf("%s: done, %s moved\n", name, human_count(m->done, "job").s);
 	print_stays(failed ? stderr : stdout, m);
 	if (m->waiting_count)
-		printf("%u detached jobs of the node will pause while it is down and continue when "
-		       "it is back\n",
-		       m->waiting_count);
+		printf("%s of the node will pause while it is down and continue when it is back\n",
+		       human_count(m->waiting_count, "detached job").s);
 }
 
 struct waiting {
