@@ -31,13 +31,15 @@ struct line {
 static int run_here(const struct line *l, unsigned int env)
 {
 	char **changed = make_env_copy(environ, env);
+	int error;
 
 	if (changed)
 		environ = changed;
 	/* Like make, execvp() passes a file that the kernel cannot run to sh. */
 	execvp(l->file, l->argv);
-	fprintf(stderr, "mosix-make: %s: %s\n", l->argv[0], strerror(errno));
-	return errno == ENOENT ? RUN_EXIT_NOT_FOUND : RUN_EXIT_CANNOT_RUN;
+	error = errno;
+	fprintf(stderr, "mosix-make: %s: %s\n", l->argv[0], strerror(error));
+	return error == ENOENT ? RUN_EXIT_NOT_FOUND : RUN_EXIT_CANNOT_RUN;
 }
 
 /* make leaves the jobserver's pipe open for lines with $(MAKE) or a "+", and only for those. */
@@ -124,6 +126,7 @@ static int run_line_as_job(const struct line *l)
 	_cleanup_free_ char *nodes = strdup(getenv(MAKE_ENV_NODES) ? getenv(MAKE_ENV_NODES) : "");
 	/* The jobserver's pipe exists only on this node, so a make in the job cannot use it. */
 	unsigned int env = MAKE_ENV_CLEAN | MAKE_ENV_NO_JOBSERVER;
+	_cleanup_free_ char **changed = NULL;
 	char **before = environ;
 	char name[64];
 	struct deputy d;
@@ -135,15 +138,15 @@ static int run_line_as_job(const struct line *l)
 		opts.argc++;
 	if (make_line_compiles(l->argv))
 		env |= MAKE_ENV_OWN_TMP;
-	environ = make_env_copy(before, env);
-	if (!environ || !nodes)
+	changed = make_env_copy(before, env);
+	if (!changed || !nodes)
 		return -ENOMEM;
+	environ = changed;
 	deputy_init(&d, &opts);
 	r = set_nodes(&d, nodes);
 	if (r == 0)
 		r = run_job(&d, l);
 	deputy_done(&d);
-	free(environ);
 	environ = before;
 	return r;
 }
