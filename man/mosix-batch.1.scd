@@ -54,7 +54,8 @@ outlive *mosix-batch*.
 	When a line fails, start no more lines and end the running jobs.
 
 *-d*, *--dry-run*
-	Print the number and text of each line that would run, but run nothing.
+	Print the number and text of each line that would run, but run nothing. The file of
+	*--state* is only read.
 
 *-J*, *--json*
 	Write a JSON summary to standard output at the end. It has the fields *lines*, *succeeded*,

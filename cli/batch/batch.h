@@ -101,8 +101,9 @@ int batch_read(struct batch *b, FILE *f, struct err *e);
 void batch_free_lines(struct batch *b);
 
 /*
- * Opens or creates the state file and marks finished lines as skipped. *ret_gone counts the
- * finished lines that are no longer in the input. Returns 0, or -errno with a message in @e.
+ * Opens or creates the state file and marks finished lines as skipped; --dry-run only reads it.
+ * *ret_gone counts the finished lines that are no longer in the input. Returns 0, or -errno with a
+ * message in @e.
  */
 int batch_state_open(struct batch *b, size_t *ret_gone, struct err *e);
 /* Records that @l has succeeded. Call it only after the line's output has been written. */

@@ -14,6 +14,7 @@
 #include "common/net/message.h"
 #include <argp.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -222,6 +223,17 @@ static int exit_status_or_raise(const struct batch *b, int r)
 	return b->failed ? 1 : 0;
 }
 
+/*
+ * Occupies closed standard descriptors, so that no file of ours takes their numbers. They are
+ * opened in the wrong direction, so using them still fails.
+ */
+static void occupy_stdio(void)
+{
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0)
+			(void)!open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -235,6 +247,7 @@ int main(int argc, char **argv)
 	struct err e;
 	int r;
 
+	occupy_stdio();
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, argc, argv, 0, NULL, &b.opts);
 	r = run_batch(&b, &e);

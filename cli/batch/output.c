@@ -65,11 +65,12 @@ int batch_output_init(struct batch *b, struct err *e)
 	size_t room = sizeof(b->dir);
 
 	if (!dir) {
-		if (snprintf(b->dir, room, "%s/mosix-batch.XXXXXX", tmp && *tmp ? tmp : "/tmp") >=
-			    (int)room ||
-		    !mkdtemp(b->dir))
-			return err_sys(e, -errno, "cannot make a directory for outputs in %s",
-				       tmp && *tmp ? tmp : "/tmp");
+		tmp = tmp && *tmp ? tmp : "/tmp";
+		if (snprintf(b->dir, room, "%s/mosix-batch.XXXXXX", tmp) >= (int)room)
+			return err_set(e, -ENAMETOOLONG,
+				       "cannot make a directory for outputs: TMPDIR is too long");
+		if (!mkdtemp(b->dir))
+			return err_sys(e, -errno, "cannot make a directory for outputs in %s", tmp);
 		b->own_dir = true;
 		return 0;
 	}

@@ -24,6 +24,7 @@
 
 /* ------------------------------------------------------------------------- in the child */
 
+/* Replaces @fd, which is open: main() has occupied all standard descriptors. */
 static int open_as(const char *path, int fd, int flags)
 {
 	int f = open(path, flags | O_CLOEXEC, 0666);

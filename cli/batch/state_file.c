@@ -106,12 +106,12 @@ static int read_file(struct batch *b, int fd, size_t *ret_gone)
 		return r;
 	/* The file is new, or an earlier run was killed while it wrote the header. */
 	if (len < strlen(HEADER) && !strncmp(text, HEADER, len))
-		return begin_file(fd);
+		return b->opts.dry_run ? 0 : begin_file(fd);
 	if (strncmp(text, HEADER, strlen(HEADER)) != 0)
 		return -EBADMSG;
 	r = parse_records(&table, text, &good);
 	*ret_gone = skip_done_lines(b, table);
-	if (r == 0 && good < len && ftruncate(fd, (off_t)good) < 0)
+	if (r == 0 && good < len && !b->opts.dry_run && ftruncate(fd, (off_t)good) < 0)
 		r = -errno;
 	return r;
 }
@@ -119,17 +119,23 @@ static int read_file(struct batch *b, int fd, size_t *ret_gone)
 int batch_state_open(struct batch *b, size_t *ret_gone, struct err *e)
 {
 	const char *path = b->opts.state;
+	const bool dry = b->opts.dry_run;
 	_cleanup_fd_ int fd = -1;
 	int r;
 
 	*ret_gone = 0;
 	if (!path)
 		return 0;
-	fd = open(path, O_RDWR | O_APPEND | O_CLOEXEC | O_CREAT, 0666);
+	fd = open(path, O_CLOEXEC | (dry ? O_RDONLY : O_RDWR | O_APPEND | O_CREAT), 0666);
+	if (fd < 0 && dry && errno == ENOENT)
+		return 0;
 	if (fd < 0)
 		return err_sys(e, -errno, "cannot open the state file %s", path);
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0)
+	r = flock(fd, LOCK_NB | (dry ? LOCK_SH : LOCK_EX)) < 0 ? -errno : 0;
+	if (r == -EWOULDBLOCK)
 		return err_set(e, -EBUSY, "another mosix-batch uses the state file %s", path);
+	if (r < 0)
+		return err_sys(e, r, "cannot lock the state file %s", path);
 	r = read_file(b, fd, ret_gone);
 	if (r == -EBADMSG)
 		return err_set(e, r, "%s is not a state file of mosix-batch; name another one",

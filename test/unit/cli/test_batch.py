@@ -114,4 +114,37 @@ def progress():
         assert " done" not in d.batch("lines", check=1).stderr, "progress without a terminal"
 
 
-run_tests([in_order_and_resumed, in_order_and_interrupted, progress])
+def dry_run_changes_nothing():
+    with Daemon() as d:
+        d.write("lines", "true\n")
+        assert d.batch("-d", "-s", "state", "lines").stdout == "1\ttrue\n"
+        assert not os.path.exists(d.path("state"))
+        for torn in "mosix-ba", "mosix-batch state 1\n0123":
+            d.write("state", torn)
+            assert d.batch("-d", "-s", "state", "lines").stdout == "1\ttrue\n"
+            assert d.read("state") == torn
+
+
+def closed_descriptors():
+    """Neither a job's files nor the state file take the number of a closed standard descriptor."""
+    with Daemon() as d:
+        def batch(words):
+            return subprocess.run(["sh", "-c", '"$0" ' + words, BATCH], env=d.env, cwd=d.dir, capture_output=True,
+                                  text=True, timeout=60)
+
+        d.write("lines", "cat; echo out; echo err >&2\n")
+        done = batch("-o logs lines <&- >&- 2>&-")
+        assert (done.returncode, d.read("logs/1.out"), d.read("logs/1.err")) == (0, "out\n", "err\n"), done
+        assert batch("-s state lines >&-").returncode == 125
+        assert d.read("state") == "mosix-batch state 1\n", d.read("state")
+
+
+def long_tmpdir():
+    with Daemon() as d:
+        d.write("lines", "true\n")
+        d.env["TMPDIR"] = d.path("x" * 5000)
+        assert "TMPDIR is too long" in d.batch("lines", check=125).stderr
+
+
+run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
+           long_tmpdir])
