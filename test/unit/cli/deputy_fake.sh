@@ -1,6 +1,6 @@
 #!/bin/bash
-# deputy_fake.sh FAKE_MOSIXD MOSIX_RUN [MODE...] - what users expect of mosix-run, with a daemon that
-# is none (fake_mosixd.c): no root, no containers. The modes are that program's.
+# deputy_fake.sh FAKE_MOSIXD MOSIX_RUN [MODE...] - runs test/it/deputy_checks.py against a fake daemon
+# (fake_mosixd.c, which describes the modes). Needs neither root nor containers.
 set -u
 fake=$(realpath "$1")
 dir=$(mktemp -d)

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A daemon of a cluster that does not exist, for tests of mosixctl and of what mosix-run asks for:
- * NODES nodes n1, n2, … and JOBS jobs spread over them, whose numbers follow from their places.
+ * A fake mosixd for tests of mosixctl and of mosix-run's requests. It simulates NODES nodes n1, n2,
+ * … and JOBS jobs spread over them; all their values follow from their indices.
  *
  *	fake_cluster SOCKET NODES JOBS LOG [PREFIX]
  *
- * With a PREFIX nodes are called PREFIX1, PREFIX2, … and say why they cannot be reached, and
- * commands are long.
+ * With a PREFIX the nodes are called PREFIX1, PREFIX2, …, dead nodes have a long problem text,
+ * commands are long, and node 2 fails to list its jobs.
  *
- * Each request is one line in LOG. Every seventh node is dead, every eleventh suspected. Jobs move
- * at once with migrate, with drain one in 50 ms; a locked one does not leave by a drain. All
- * jobs are of user 0 and have node 1, the asked one, as their home.
+ * Each request appends one line to LOG. Every seventh node is dead and every eleventh suspected.
+ * migrate moves a job at once; drain moves one job every 50 ms and skips locked ones. All jobs
+ * belong to user 0, and their home is node 1, the local node.
  */
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -39,7 +39,7 @@
 	"its mosixd has another cluster key than this node: copy the key and restart it"
 #define LONG_COMMAND "python3 /srv/work/simulate.py --steps 100000 --output result.csv"
 
-/* Shared by the processes, one of which serves each connection. */
+/* Shared memory, because each connection is served by its own process. */
 static struct {
 	uint32_t node_count, job_count;
 	uint32_t flags[NODES_MAX], speed[NODES_MAX];
@@ -92,7 +92,7 @@ static uint32_t jobs_on(uint32_t node)
 	return n;
 }
 
-/* ------------------------------------------------------------------ what there is */
+/* ------------------------------------------------------------------ queries */
 
 struct row {
 	Mosix__NodeRow row;
@@ -252,7 +252,7 @@ static void answer_explain(struct chan *c, uint32_t i)
 	answer(c, &m);
 }
 
-/* ------------------------------------------------------------------ what is done */
+/* ------------------------------------------------------------------ commands */
 
 static uint32_t node_of(const char *text)
 {
@@ -406,7 +406,7 @@ static void on_request(struct chan *c, const Mosix__Request *q)
 	}
 }
 
-/* Notes what was asked for and starts nothing. */
+/* Logs the request and starts nothing. */
 static void on_start(struct chan *c, const Mosix__JobStart *m)
 {
 	Mosix__JobStartResult a = MOSIX__JOB_START_RESULT__INIT;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster that does not exist (fake_cluster.c), for tests of the commands, and their report."""
+"""Helpers for the Python unit tests: runs the fake daemon (fake_cluster.c), and reports results as TAP."""
 import os
 import subprocess
 import sys
@@ -9,7 +9,7 @@ import traceback
 
 
 def wait_until(condition, what, seconds=20):
-    """Polls; what it returns at last is the result."""
+    """Polls until condition() is true, and returns its value."""
     end = time.monotonic() + seconds
     while True:
         result = condition()
@@ -20,7 +20,7 @@ def wait_until(condition, what, seconds=20):
 
 
 class Cluster:
-    """with Cluster(fake, nodes, jobs) as c: …; programs find it by c.env"""
+    """A context manager that runs the fake daemon. Programs find it through c.env."""
 
     def __init__(self, program, nodes, jobs, prefix=None):
         self.program, self.nodes, self.jobs, self.prefix = program, nodes, jobs, prefix
@@ -50,14 +50,14 @@ class Cluster:
         self.dir.cleanup()
 
     def log(self):
-        """Requests so far, as lists of words."""
+        """Returns the requests so far, as lists of words."""
         if not os.path.exists(self.log_path):
             return []
         with open(self.log_path) as f:
             return [line.split() for line in f]
 
     def last(self, op):
-        """The last request of that kind, as a dictionary."""
+        """Returns the last request with this operation, as a dictionary."""
         line = [words for words in self.log() if words[0] == op][-1]
         return dict(word.split("=", 1) for word in line[1:])
 
@@ -69,13 +69,13 @@ class Cluster:
 
 
 def run_tests(tests):
-    """TAP; the exit status."""
+    """Runs the tests, prints TAP, and exits with status 1 if any failed."""
     failed = 0
     for number, test in enumerate(tests, 1):
         try:
             test()
             print("ok %d - %s" % (number, test.__name__), flush=True)
-        except Exception:  # whatever it is, it is this test's failure
+        except Exception:  # any exception fails only this test
             failed += 1
             print("not ok %d - %s" % (number, test.__name__))
             print("\n".join("# " + line for line in traceback.format_exc().splitlines()), flush=True)

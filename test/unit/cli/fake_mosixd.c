@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A daemon and a guest in one, for tests of the deputy alone: runs the programs that mosix-run asks
- * for as plain children, with the standard descriptors and the terminal that it asked for, and
- * joins them to it by a real job link. For mosix-batch it is the only node of a cluster. No
- * containers, no moves, no other users.
+ * A fake mosixd and guest in one program, for testing the deputy alone. It runs the requested
+ * programs as plain children, with the requested standard descriptors and terminal, and connects
+ * them to the deputy by a real job link. For mosix-batch it is the only node of a cluster. It has
+ * no containers, moves or other users.
  *
  *	fake_mosixd SOCKET [relay] [cut] [restart]
  *
- * relay: the link goes through the control channel; cut: the path is lost after every 300 kB or so
- * and each second; restart: the control socket with it.
+ * - relay: the link runs over the control channel.
+ * - cut: the link's path breaks after about 300 kB, and once a second.
+ * - restart: like cut, but the control connection breaks too.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,6 +31,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/net/channel.h"
@@ -57,14 +59,6 @@ struct job {
 	int64_t cut_at, up_at;
 };
 
-static int64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 static void die(const char *what)
 {
 	perror(what);
@@ -78,7 +72,7 @@ static char **strings(size_t n, const ProtobufCBinaryData *in)
 	char **out = calloc(n + 1, sizeof(*out));
 
 	for (size_t i = 0; i < n; i++)
-		/* An empty one has no data at all. */
+		/* An empty string has a NULL data pointer. */
 		out[i] = strndup(in[i].len ? (char *)in[i].data : "", in[i].len);
 	return out;
 }
@@ -167,7 +161,7 @@ static int start_stdio(struct job *j, const Mosix__JobSpec *s, int fds[3])
 			j->used[i == 0 ? LINK_IN : i == 1 ? LINK_OUT : LINK_ERR] = true;
 		}
 	}
-	/* To see what is left unread even after its end was delivered. */
+	/* A second reader can count the unread input even after the writer has closed. */
 	if (j->stdin_fd >= 0) {
 		char path[32];
 
@@ -184,7 +178,7 @@ static int start_program(struct job *j, const Mosix__JobSpec *s)
 
 	make_pipe(report);
 	tty = start_stdio(j, s, fds);
-	/* The session's leader is somebody else, or its terminal could not stop the program. */
+	/* This process leads the session: a terminal cannot stop the leader's own group. */
 	setsid();
 	if (tty >= 0)
 		ioctl(tty, TIOCSCTTY, 0);
@@ -215,7 +209,7 @@ static void path_down(struct job *j)
 	j->path = false;
 	j->direct = chan_free(j->direct);
 	endpoint_path_down(j->ep);
-	j->up_at = now_ms() + DOWN_MS;
+	j->up_at = clock_ms() + DOWN_MS;
 	ref.has_job = ref.has_gen = true;
 	ref.job = j->id;
 	ref.gen = 1;
@@ -244,7 +238,7 @@ static void path_up(struct job *j)
 	fd_close(pair[1]);
 	j->path = true;
 	j->moved = 0;
-	j->cut_at = now_ms() + CUT_EVERY_MS;
+	j->cut_at = clock_ms() + CUT_EVERY_MS;
 	endpoint_path_up(j->ep);
 }
 
@@ -370,7 +364,7 @@ static void reap(struct job *j)
 		}
 		j->exited = true;
 		j->status = status;
-		/* In a container everything ends with the program. */
+		/* As in a container, all processes end with the program. */
 		kill(-j->pid, SIGKILL);
 		endpoint_control_put(j->ep, LINK_ENDED, (uint16_t)status, NULL, 0);
 		if (j->stdin_peek >= 0)
@@ -410,7 +404,7 @@ static void start_job(struct job *j, const struct chan_frame *f)
 	msg_free(m);
 }
 
-/* As a guest does: the end is told once all else has arrived. */
+/* Returns true once all output has arrived. Like a guest, report the job's end only then. */
 static bool delivered(const struct job *j)
 {
 	static const unsigned int outputs[] = {LINK_OUT, LINK_ERR, LINK_TTY_OUT};
@@ -433,7 +427,7 @@ static void tell_end(struct job *j)
 	j->told = true;
 }
 
-/* For mosix-batch: one node, this one. */
+/* Replies to mosix-batch with a cluster of only this node. */
 static void answer_nodes(struct job *j)
 {
 	Mosix__NodeRow row = MOSIX__NODE_ROW__INIT, *rows[] = {&row};
@@ -512,7 +506,7 @@ static void faults(struct job *j)
 {
 	if (!cut && !restart)
 		return;
-	if (j->path && (j->moved > CUT_EVERY || now_ms() > j->cut_at)) {
+	if (j->path && (j->moved > CUT_EVERY || clock_ms() > j->cut_at)) {
 		path_down(j);
 		if (restart && j->control) {
 			chan_process(j->control);
@@ -521,7 +515,7 @@ static void faults(struct job *j)
 	}
 }
 
-/* The deputy dialled again; the connection comes from the process that listens. */
+/* Takes over a reconnected deputy, whose socket the listening process passes on. */
 static void take_control(struct job *j, struct stream *redials)
 {
 	struct stream *s;
@@ -560,7 +554,7 @@ static void step(struct job *j, struct stream *redials, int sigfd)
 		take_control(j, redials);
 	run_chan(j, &j->control);
 	run_chan(j, &j->direct);
-	if (j->control && !j->path && j->started && now_ms() > j->up_at)
+	if (j->control && !j->path && j->started && clock_ms() > j->up_at)
 		path_up(j);
 	control_messages(j);
 	feed(j, LINK_IN, &j->stdin_fd);
@@ -578,7 +572,7 @@ static void step(struct job *j, struct stream *redials, int sigfd)
 	faults(j);
 }
 
-/* One process for each job. */
+/* Serves one job, in a process of its own. */
 static void run_job(int fd, int redial_fd, uint64_t id)
 {
 	struct job j = {.id = id,
@@ -608,7 +602,7 @@ static void run_job(int fd, int redial_fd, uint64_t id)
 	exit(0);
 }
 
-/* The job whose deputy dials again, 0 if it is a new one. */
+/* Returns the job of a deputy that reconnects, or 0 for a new connection. */
 static uint64_t redialled(int fd)
 {
 	uint8_t buf[64];

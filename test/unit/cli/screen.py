@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A program on a pseudo-terminal, and what a user would see there: enough of xterm for ncurses."""
+"""Runs a program on a pseudo-terminal and records what a user would see. Emulates enough of xterm for ncurses."""
 import fcntl
 import os
 import pty
@@ -10,14 +10,14 @@ import subprocess
 import termios
 import time
 
-# What xterm sends for these keys while a program uses them.
+# The sequences that xterm sends for these keys in application mode.
 UP, DOWN, RIGHT, LEFT = "\x1bOA", "\x1bOB", "\x1bOC", "\x1bOD"
 PAGE_UP, PAGE_DOWN, HOME, END = "\x1b[5~", "\x1b[6~", "\x1bOH", "\x1bOF"
 TAB, ENTER, ESCAPE = "\t", "\r", "\x1b"
 
 
 class Picture:
-    """What the program draws, kept as lines of characters."""
+    """The screen's contents, as lines of characters."""
 
     def __init__(self, rows, cols):
         self.resize(rows, cols)
@@ -157,13 +157,13 @@ class Picture:
         return "\n".join(self.lines())
 
     def selected(self):
-        """The lines that are shown in reverse, and of those only that part."""
+        """Returns the text in reverse video, one string for each line that has some."""
         return ["".join(c for c, on in zip(line, marks) if on).strip()
                 for line, marks in zip(self.cells, self.reverse) if any(marks)]
 
 
 class Terminal:
-    """with Terminal(argv, env, rows, cols) as t: …"""
+    """A context manager that runs argv on a pseudo-terminal."""
 
     def __init__(self, argv, env, rows=24, cols=80, term="xterm-256color", cwd=None):
         self.picture = Picture(rows, cols)
@@ -226,7 +226,7 @@ class Terminal:
         return self.until(lambda: re.search(pattern, self.picture.text(), re.M), "shown: " + pattern, seconds)
 
     def ends(self, status, seconds=15):
-        """It ends like that, and the terminal is as it was."""
+        """Asserts that the program ends with this status and has restored the terminal."""
         self.until(lambda: self.process.poll() is not None, "ended", seconds)
         while self.read(0):
             pass

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_cli_batch.py FAKE_MOSIXD MOSIX_BATCH - what mosix-batch shows and notes, with a daemon that runs jobs
-as plain children (fake_mosixd.c)."""
+"""test_batch.py FAKE_MOSIXD MOSIX_BATCH - tests the output and the state file of mosix-batch, with a fake daemon
+that runs jobs as plain children (fake_mosixd.c)."""
 import os
 import signal
 import subprocess
@@ -16,7 +16,7 @@ FAKE, BATCH = (os.path.realpath(p) for p in sys.argv[1:3])
 
 
 class Daemon:
-    """with Daemon() as d: …; programs find it by d.env and run in d.dir"""
+    """A context manager that runs the fake daemon. Programs find it through d.env and run in d.dir."""
 
     def __enter__(self):
         self.tmp = tempfile.TemporaryDirectory()
@@ -57,7 +57,7 @@ class Daemon:
 
 
 def in_order_and_resumed():
-    """Killed while output waits for an earlier line: together the two runs show all of it, each once."""
+    """A run is killed while output waits for an earlier line. With the next run, all output appears exactly once."""
     with Daemon() as d:
         d.write("lines", "echo 1\n"
                 "while [ ! -e go ]; do sleep 0.05; done; echo 2\n"
@@ -67,7 +67,7 @@ def in_order_and_resumed():
         with open(d.path("out"), "w") as out:
             p = subprocess.Popen([BATCH, *options], env=d.env, cwd=d.dir, stdout=out, stderr=subprocess.PIPE,
                                  text=True)
-            # The second has one of two places, so the third has ended before the fourth.
+            # Line 2 occupies one of the two slots, so line 3 ends before line 4.
             assert p.stderr.readline() == "mosix-batch: line 4 failed with status 1\n"
             p.send_signal(signal.SIGKILL)
             p.wait()
@@ -81,7 +81,7 @@ def in_order_and_resumed():
 
 
 def in_order_and_interrupted():
-    """What waited for a line that is ended with the batch is shown then, and so it is done."""
+    """On SIGTERM, output that waited for an earlier line is printed, and its line is recorded as done."""
     with Daemon() as d:
         d.write("lines", "while [ ! -e go ]; do sleep 0.05; done; exit 1\necho 2\nexit 3\n")
         options = "-k", "-j", "2", "-s", "state", "lines"
@@ -97,7 +97,7 @@ def in_order_and_interrupted():
 
 
 def progress():
-    """On a terminal a line says how far it is; it is gone where something else is said, and at the end."""
+    """A terminal shows a progress line, which is erased before each message and at the end."""
     with Daemon() as d:
         d.write("lines", "".join("while [ ! -e go%d ]; do sleep 0.05; done%s\n" % (i, "; exit 7" if i == 2 else "")
                                  for i in (1, 2, 3)))

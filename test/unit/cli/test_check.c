@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What mosixctl check finds in the reports of the nodes. */
+/* Tests which problems mosixctl check finds in the nodes' reports. */
 #include "test/unit/harness.h"
 
 #include "cli/ctl/check/judge.h"
@@ -9,7 +9,7 @@
 static struct checked_node nodes[NODES];
 static struct findings f;
 
-/* Three nodes without a problem. */
+/* Creates three nodes without a problem. */
 static int make_nodes(void **state)
 {
 	static const char *const names[NODES] = {"n1", "n2", "n3"};
@@ -61,8 +61,8 @@ static void judge(void)
 	assert_false(f.failed);
 }
 
-/* There is nothing but this. */
-static void only(const char *check, bool hint, const char *text)
+/* Asserts that this is the only finding. */
+static void assert_only_finding(const char *check, bool hint, const char *text)
 {
 	judge();
 	for (size_t i = 0; i < f.count; i++)
@@ -81,7 +81,7 @@ static void set(unsigned int node, const char *key, json_t *value)
 	assert_int_equal(json_object_set_new(nodes[node].report, key, value), 0);
 }
 
-/* What @from says of how it reaches @to. */
+/* Sets the result that @from reports for its probes of @to. */
 static void reach(unsigned int from, unsigned int to, const char *tcp, bool udp, bool foreign)
 {
 	json_t *row =
@@ -103,53 +103,53 @@ static void ports(void **state)
 {
 	(void)state;
 	reach(0, 2, "", false, false);
-	only("ports", false, "n1 cannot reach UDP port 7250 of n3");
+	assert_only_finding("ports", false, "n1 cannot reach UDP port 7250 of n3");
 	reach(1, 2, "", false, false);
-	only("ports", false, "the other nodes cannot reach UDP port 7250 of n3");
+	assert_only_finding("ports", false, "the other nodes cannot reach UDP port 7250 of n3");
 	reach(0, 2, "Connection timed out", false, false);
 	reach(1, 2, "Connection timed out", false, false);
-	only("ports", false, "TCP and UDP port 7250 of n3");
+	assert_only_finding("ports", false, "TCP and UDP port 7250 of n3");
 }
 
 static void keys(void **state)
 {
 	(void)state;
 	reach(1, 0, "", false, true);
-	only("keys", false, "n1 has a different cluster key from n2");
+	assert_only_finding("keys", false, "n1 has a different cluster key from n2");
 	reach(1, 0, "", true, false);
 	json_array_append_new(json_object_get(nodes[1].report, "reached"),
 			      json_pack("{s:i, s:s, s:s, s:b, s:b}", "node", 0, "address",
 					"10.0.0.7", "tcp", "", "udp", 0, "foreign", 1));
-	only("keys", false, "10.0.0.7, a seed of n2, has a different cluster key");
+	assert_only_finding("keys", false, "10.0.0.7, a seed of n2, has a different cluster key");
 }
 
 static void clocks(void **state)
 {
 	(void)state;
-	/* However long an answer takes, it does not make a clock wrong. */
+	/* A slow reply does not count as clock skew. */
 	nodes[1].answered_ms += 60000;
 	judge();
 	assert_int_equal(f.count, 0);
 	nodes[1].answered_ms -= 60000;
 	set(1, "began_ms", json_integer(1000100 + 14000));
 	set(1, "time_ms", json_integer(1003900 + 14000));
-	only("clocks", false, "n2 is 13.9 s ahead");
+	assert_only_finding("clocks", false, "n2 is 13.9 s ahead");
 	set(1, "began_ms", json_integer(1000100 - 5000));
 	set(1, "time_ms", json_integer(1003900 - 5000));
-	only("clocks", false, "n2 is 4.9 s behind");
-	/* If all others differ from us in the same way, it is our clock. */
+	assert_only_finding("clocks", false, "n2 is 4.9 s behind");
+	/* If all other clocks differ in the same way, the local clock is blamed. */
 	set(2, "began_ms", json_integer(1000100 - 5000));
 	set(2, "time_ms", json_integer(1003900 - 5000));
-	only("clocks", false, "n1 is 4.9 s ahead");
+	assert_only_finding("clocks", false, "n1 is 4.9 s ahead");
 }
 
 static void users(void **state)
 {
 	(void)state;
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "bob", 1005));
-	only("users", false, "bob has the UID 1001 on n1, n2; 1005 on n3");
+	assert_only_finding("users", false, "bob has the UID 1001 on n1, n2; 1005 on n3");
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "carol", 1001));
-	only("users", false, "the UID 1001 belongs to bob on n1, n2; carol on n3");
+	assert_only_finding("users", false, "the UID 1001 belongs to bob on n1, n2; carol on n3");
 	set(2, "users", json_pack("{s:i}", "dave", 1007));
 	judge();
 	assert_int_equal(f.count, 0);
@@ -159,27 +159,27 @@ static void cpus(void **state)
 {
 	(void)state;
 	set(2, "cpu_flags", json_pack("[s]", "sse"));
-	only("cpus", true, "jobs that have run on n1, n2 cannot move to n3");
+	assert_only_finding("cpus", true, "jobs that have run on n1, n2 cannot move to n3");
 	assert_non_null(strstr(f.list[0].text, "avx"));
 }
 
-static void others(void **state)
+static void names_boot_settings_criu(void **state)
 {
 	(void)state;
 	set(1, "hostname_address", json_string("127.0.1.1"));
-	only("names", true, "n2 the host name n2 resolves to 127.0.1.1");
+	assert_only_finding("names", true, "n2 the host name n2 resolves to 127.0.1.1");
 	set(1, "hostname_address", json_string("10.0.0.2"));
 	set(1, "enabled", json_false());
-	only("boot", true, "next boot of n2");
+	assert_only_finding("boot", true, "next boot of n2");
 	set(1, "enabled", json_true());
 	set(1, "grace", json_integer(60));
-	only("settings", false, "n1 and n2 have different values of grace");
+	assert_only_finding("settings", false, "n1 and n2 have different values of grace");
 	set(1, "grace", json_integer(120));
 	nodes[1].version = "2";
-	only("settings", true, "n1 has MOSIX 1, and n2 has 2");
+	assert_only_finding("settings", true, "n1 has MOSIX 1, and n2 has 2");
 	nodes[1].version = "1";
 	nodes[1].criu_problem = "criu is too old: install 4.2";
-	only("criu", false, "to or from n2");
+	assert_only_finding("criu", false, "to or from n2");
 	assert_non_null(strstr(f.list[0].remedy, "install 4.2"));
 }
 
@@ -193,19 +193,19 @@ static void absent_nodes(void **state)
 	assert_int_equal(f.count, 0);
 	nodes[2].state = "dead";
 	reach(0, 2, "Connection refused", false, false);
-	only("nodes", false, "n3 is dead (its port: Connection refused)");
-	/* mosixd runs there: it is the port. */
+	assert_only_finding("nodes", false, "n3 is dead (its port: Connection refused)");
+	/* TCP works, so mosixd runs there and the UDP port is to blame. */
 	reach(0, 2, "", false, false);
-	only("ports", false, "n1 cannot reach UDP port 7250 of n3");
+	assert_only_finding("ports", false, "n1 cannot reach UDP port 7250 of n3");
 	reach(0, 2, "", false, true);
-	only("keys", false, "n3 has a different cluster key from n1");
+	assert_only_finding("keys", false, "n3 has a different cluster key from n1");
 	nodes[2].error = "it did not answer";
 	reach(0, 2, "", true, false);
-	only("nodes", false, "n3: it did not answer");
+	assert_only_finding("nodes", false, "n3: it did not answer");
 }
 
-/* A report is what another node sends: nothing in it is taken for granted. */
-static void strange_reports(void **state)
+/* Reports come from other nodes, so malformed ones must not crash the check. */
+static void malformed_reports(void **state)
 {
 	static const char *const texts[] = {
 		"{}",
@@ -229,9 +229,15 @@ static void strange_reports(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		WITH_NODES(no_problem), WITH_NODES(ports),        WITH_NODES(keys),
-		WITH_NODES(clocks),     WITH_NODES(users),        WITH_NODES(cpus),
-		WITH_NODES(others),     WITH_NODES(absent_nodes), WITH_NODES(strange_reports),
+		WITH_NODES(no_problem),
+		WITH_NODES(ports),
+		WITH_NODES(keys),
+		WITH_NODES(clocks),
+		WITH_NODES(users),
+		WITH_NODES(cpus),
+		WITH_NODES(names_boot_settings_criu),
+		WITH_NODES(absent_nodes),
+		WITH_NODES(malformed_reports),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Asking the daemon: answers, progress, errors, and a daemon that goes away or talks nonsense. */
+/* Tests requests to mosixd: replies, progress, errors, lost connections and malformed replies. */
 #include <pthread.h>
 
 #include "cli/daemon_client.h"
@@ -8,7 +8,7 @@
 #include "common/net/message.h"
 #include "test/unit/harness.h"
 
-/* What the other side does after it has read the request. */
+/* A fake daemon in a thread. It reads one request and then calls answer(). */
 struct daemon {
 	struct chan *chan;
 	pthread_t thread;
@@ -89,7 +89,7 @@ static int ask(void (*answer)(struct chan *c), client_progress_fn *progress, voi
 static void answer_progress(struct chan *c)
 {
 	reply(c, true, 0, "a");
-	/* Messages of other kinds are none of a client's business. */
+	/* The client must ignore messages that are not replies. */
 	assert_int_equal(chan_send(c, MOSIX__MSG_TYPE__MSG_JOB_MOVED, "", 0, -1), 0);
 	reply(c, true, 0, "b");
 	reply(c, false, 0, "done");

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_cli_fake.py FAKE_CLUSTER MOSIXCTL MOSIX_RUN - what the commands ask the daemon for, and what
-they make of its answers."""
+"""test_fake.py FAKE_CLUSTER MOSIXCTL MOSIX_RUN - tests the requests that the commands send, and how they
+present the replies, against fake_cluster.c."""
 import json
 import os
 import signal
@@ -15,7 +15,7 @@ FAKE, CTL, RUN = (os.path.realpath(p) for p in sys.argv[1:4])
 
 
 def start_options():
-    """mosix-run's options arrive as meant."""
+    """mosix-run passes its options on to the daemon."""
     with Cluster(FAKE, 8, 0) as c:
         def start(*options):
             done = c.run(RUN, *options, "true", check=99)
@@ -39,7 +39,7 @@ def start_options():
 
 
 def start_errors():
-    """One sentence that names what is wrong, and status 125."""
+    """An invalid option gives one sentence that names it, and status 125."""
     with Cluster(FAKE, 8, 0) as c:
         for options, text in (
                 ("-r n1,frob,3", "no node 'frob'"), ("-r 1,77", "no node '77'"), ("-r 5-3", "'5-3'"),
@@ -55,7 +55,7 @@ def start_errors():
         assert not [words for words in c.log() if words[0] == "start"]
 
 
-def controls_of_nodes():
+def node_commands():
     with Cluster(FAKE, 8, 16) as c:
         for command in "undrain", "block", "unblock", "stay", "unstay", "bring", "expel":
             c.run(CTL, command)
@@ -116,7 +116,7 @@ def drain_interrupted():
         assert p.returncode == -signal.SIGINT, p.returncode
 
 
-def controls_of_jobs():
+def job_commands():
     with Cluster(FAKE, 4, 8) as c:
         c.run(CTL, "lock", "1.1", "1003")
         c.run(CTL, "freeze", "1.2")
@@ -185,7 +185,7 @@ def missing_node():
 
 
 def full_disk():
-    """Is called one, however much was to be written."""
+    """A full disk is reported as such, however long the output is."""
     with Cluster(FAKE, 60, 300) as c, open("/dev/full", "w") as full:
         for line in "ps --json", "nodes --json", "nodes", "top -b -n 1", "metrics", "explain 1.1", "--help", "--version":
             done = subprocess.run([CTL, *line.split()], env=c.env, stdout=full, stderr=subprocess.PIPE, text=True)
@@ -213,7 +213,7 @@ def explain():
 
 
 def wait_errors():
-    """Other statuses than those of jobs, and one JSON object."""
+    """wait's own failures have distinct exit statuses, and print one JSON object."""
     with Cluster(FAKE, 2, 4) as c:
         rows = json.loads(c.run(CTL, "wait", "-j", "1.999", check=127).stdout)["jobs"]
         assert rows == [{"job": "1.999", "exit_status": 127, "ok": False, "text": "There is no such job"}], rows
@@ -225,12 +225,12 @@ def wait_errors():
 
 
 def options_of_ended_jobs():
-    """What --ended would ignore is refused."""
+    """ps --ended refuses the options that it would ignore."""
     with Cluster(FAKE, 2, 4) as c:
         for options in "-ec", "-el", "-e -o job", "-e -s frob":
             assert "ps --ended" in c.run(CTL, "ps", *options.split(), check=2).stderr
 
 
-run_tests([start_options, start_errors, controls_of_nodes, drain_waits, drain_without_waiting, drain_interrupted,
-           controls_of_jobs, columns_of_jobs, columns_of_nodes, missing_node, full_disk, explain,
+run_tests([start_options, start_errors, node_commands, drain_waits, drain_without_waiting, drain_interrupted,
+           job_commands, columns_of_jobs, columns_of_nodes, missing_node, full_disk, explain,
            wait_errors, options_of_ended_jobs])

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The search for a program agrees with execvp(). */
+/* Tests that find_program() searches PATH as execvp() does. */
 #include "cli/run/find_program.h"
 #include "test/unit/harness.h"
 #include <stdio.h>
@@ -36,7 +36,7 @@ static void test_order(void **state)
 	find_in("none:b:a", "prog", "b/prog");
 }
 
-static void test_unfit(void **state)
+static void test_not_executable(void **state)
 {
 	(void)state;
 	find_in("a:b", "plain", "b/plain"); /* a/plain is not executable */
@@ -104,7 +104,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_order),
-		cmocka_unit_test(test_unfit),
+		cmocka_unit_test(test_not_executable),
 		cmocka_unit_test(test_current_directory),
 		cmocka_unit_test(test_no_search),
 		cmocka_unit_test(test_long),

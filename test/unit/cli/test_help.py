@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_cli_help.py FAKE_CLUSTER MOSIXCTL - help on one command, typing mistakes, errors as JSON."""
+"""test_help.py FAKE_CLUSTER MOSIXCTL - tests mosixctl's help, its suggestions for typos, and errors as JSON."""
 import json
 import os
 import re
@@ -19,8 +19,8 @@ def ctl(*args, status=0, **kwargs):
     return done
 
 
-def help_on_one():
-    """help COMMAND tells of that command and its options alone."""
+def command_help():
+    """help COMMAND describes only that command and its options."""
     text = ctl("help", "migrate").stdout
     assert text.startswith("Usage: mosixctl migrate [OPTION...] PID|JOB NODE|home\n"), text
     assert "--quiet" in text and "mosixctl migrate 1.17 n2" in text, text
@@ -32,14 +32,14 @@ def help_on_one():
         assert max(map(len, lines)) <= 88, (command, max(lines, key=len))
 
 
-def mistakes():
+def typos():
     for line, meant in (("migrat 1.1 n2", "'migrate'"), ("mirgate", "'migrate'"), ("undrian", "'undrain'"),
                         ("node", "'nodes'"), ("expl 1.1", "'explain'"), ("help migrat", "'migrate'"),
                         ("ps --jsn", "'--json'"), ("ps --filds=x", "'--fields'"), ("drain --no-wiat", "'--no-wait'")):
         done = ctl(*line.split(), status=2)
         assert "did you mean %s?" % meant in done.stderr, (line, done.stderr)
         assert done.stderr.count("\n") == 1 and not done.stdout, done
-    # What is like nothing, or like an option of another command, is not guessed.
+    # There is no suggestion if nothing is similar, or only another command's option.
     for line in ["frob"], ["x"], ["ps", "--frob"], ["nodes", "--sort=load"], ["x" * 1000], [""], ["ps", "--j="]:
         assert "did you mean" not in ctl(*line, status=2).stderr, line
 
@@ -57,7 +57,7 @@ def json_errors():
         assert "--frob" in error("ps", "-aj", "--frob", status=2)
         assert "frobnicate" in error("frobnicate", "-j", status=2)
         assert error("explain", "-j", "9.9", status=1)
-        # A value that looks like the option is none; nor does a command answer in JSON that has no such option.
+        # No JSON if "j" or "--json" is only a value, or if the command lacks that option.
         for args in (("ps", "-sj", "--frob"), ("kill", "x", "--json"), ("ps", "--frob", "--", "--json")):
             assert not ctl(*args, status=2, env=c.env).stdout, args
     env = dict(os.environ, MOSIX_CONTROL="/nonexistent/socket")
@@ -65,4 +65,4 @@ def json_errors():
     assert o["exit_status"] == 3 and "systemctl start mosixd" in o["error"], o
 
 
-run_tests([help_on_one, mistakes, json_errors])
+run_tests([command_help, typos, json_errors])

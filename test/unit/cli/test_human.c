@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Units, safe text and tables. */
+/* Tests the formatting of units, untrusted text and tables (cli/human.h, cli/table.h). */
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
@@ -13,7 +13,7 @@ static void test_bytes(void **state)
 	assert_string_equal(human_bytes(1024).s, "1.0 KiB");
 	assert_string_equal(human_bytes(1258291).s, "1.2 MiB");
 	assert_string_equal(human_bytes(120u << 20).s, "120 MiB");
-	/* Never "1024.0 KiB". */
+	/* Rounding must not give "1024.0 KiB". */
 	assert_string_equal(human_bytes((1u << 20) - 1).s, "1.0 MiB");
 	assert_string_equal(human_bytes(UINT64_MAX).s, "16.0 EiB");
 }
@@ -70,13 +70,13 @@ static void test_safe(void **state)
 	check_safe("plain text", "plain text");
 	check_safe("gr\xc3\xbc\xc3\x9f", "gr\xc3\xbc\xc3\x9f");
 	check_safe("\xe2\x86\x92 \xf0\x9f\x98\x80", "\xe2\x86\x92 \xf0\x9f\x98\x80");
-	/* Escape sequences, in both encodings of their introducer. */
+	/* Escape sequences that begin with ESC or with the C1 character CSI. */
 	check_safe("\x1b]0;title\x07", "?]0;title?");
 	check_safe("a\xc2\x9b"
 		   "2J",
 		   "a??2J");
 	check_safe("a\nb\tc\x7f", "a?b?c?");
-	/* Cut short, overlong, alone, beyond Unicode. */
+	/* Invalid UTF-8: truncated, overlong, beyond Unicode, and a lone continuation byte. */
 	check_safe("\xc3", "?");
 	check_safe("\xe2\x86", "??");
 	check_safe("\xc0\x9b", "??");
@@ -138,8 +138,7 @@ static void test_cut(void **state)
 			    "\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\n");
 }
 
-/* Columns go in the order that is given, only as far as they must, and stay away if that is wanted.
- */
+/* Columns are hidden in the given order, only as needed, and stay hidden on request. */
 static void test_fit(void **state)
 {
 	static const char *const wide[] = {">ID", "USER", "NODE", "COMMAND", NULL};
@@ -166,7 +165,7 @@ static void test_fit(void **state)
 	}
 }
 
-static void test_below(void **state)
+static void test_wrapped_column(void **state)
 {
 	static const char *const notes[] = {">N", "\nNOTES", NULL};
 	_cleanup_(table_freep) struct table *t = table_new(notes);
@@ -219,11 +218,16 @@ static void test_many_rows(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bytes),   cmocka_unit_test(test_times),
-		cmocka_unit_test(test_numbers), cmocka_unit_test(test_fold),
-		cmocka_unit_test(test_safe),    cmocka_unit_test(test_table),
-		cmocka_unit_test(test_cut),     cmocka_unit_test(test_fit),
-		cmocka_unit_test(test_below),   cmocka_unit_test(test_many_rows),
+		cmocka_unit_test(test_bytes),
+		cmocka_unit_test(test_times),
+		cmocka_unit_test(test_numbers),
+		cmocka_unit_test(test_fold),
+		cmocka_unit_test(test_safe),
+		cmocka_unit_test(test_table),
+		cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_fit),
+		cmocka_unit_test(test_wrapped_column),
+		cmocka_unit_test(test_many_rows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

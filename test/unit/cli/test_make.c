@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which lines of a makefile become jobs, and what is in the environment of which. */
+/* Tests which recipe lines mosix-make runs as jobs, and the environment that it gives them. */
 #include "cli/make/environment.h"
 #include "cli/make/recipe_line.h"
 #include "test/unit/harness.h"
@@ -54,7 +54,7 @@ static void test_jobs(void **state)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_JOB);
 }
 
-static void test_makes(void **state)
+static void test_sub_makes(void **state)
 {
 	static const char *const lines[] = {
 		"make -C sub",
@@ -70,7 +70,7 @@ static void test_makes(void **state)
 	assert_int_equal(kind_of("makeinfo x; ./make-all; cmake .", NULL), MAKE_LINE_JOB);
 }
 
-static void test_rights(void **state)
+static void test_sudo_stays_local(void **state)
 {
 	char *const direct[] = {(char *)"/usr/bin/sudo", (char *)"gcc", NULL};
 
@@ -161,7 +161,7 @@ static const char *value(char **env, const char *name)
 	return NULL;
 }
 
-/* @want NULL: not set. */
+/* Checks one variable in a copy of @env. A NULL @want means that it must be unset. */
 static void check(const char *const *env, unsigned int how, const char *name, const char *want)
 {
 	char **copy = make_env_copy((char *const *)env, how);
@@ -230,11 +230,16 @@ static void test_jobserver(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_light),           cmocka_unit_test(test_jobs),
-		cmocka_unit_test(test_makes),           cmocka_unit_test(test_shells),
-		cmocka_unit_test(test_rights),          cmocka_unit_test(test_patterns),
-		cmocka_unit_test(test_names),           cmocka_unit_test(test_preload),
-		cmocka_unit_test(test_jobserver),       cmocka_unit_test(test_compilers),
+		cmocka_unit_test(test_light),
+		cmocka_unit_test(test_jobs),
+		cmocka_unit_test(test_sub_makes),
+		cmocka_unit_test(test_shells),
+		cmocka_unit_test(test_sudo_stays_local),
+		cmocka_unit_test(test_patterns),
+		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_preload),
+		cmocka_unit_test(test_jobserver),
+		cmocka_unit_test(test_compilers),
 		cmocka_unit_test(test_temporary_files),
 	};
 

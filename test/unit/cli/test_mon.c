@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pictures and keys of mosixctl mon, at 2, 8 and 200 nodes. */
+/* Tests the drawing and the keys of mosixctl mon, mostly with 2, 8 and 200 nodes. */
 #include "cli/screen/mon.h"
 #include "cli/screen/screen.h"
 #include "common/cleanup.h"
@@ -18,7 +18,7 @@ static Mosix__JobRow job_rows[JOBS], *job_list[JOBS];
 static Mosix__Reply jobs;
 static struct grid grid;
 
-/* Node n has load n / 2, up to 10; every tenth is dead. */
+/* Creates nodes whose loads repeat from 0.5 to 10 in steps of 0.5. Every tenth is dead. */
 static void make_nodes(size_t count)
 {
 	mosix__reply__init(&nodes);
@@ -99,7 +99,7 @@ static bool shown(const char *text)
 	return false;
 }
 
-/* How high the bar in a column is, in eighths. */
+/* Returns the height of the bar in a column, in eighths of a row. */
 static unsigned int height(unsigned int col)
 {
 	unsigned int eighths = 0;
@@ -128,7 +128,7 @@ static void press(struct mon *m, int key)
 	assert_false(mon_key(m, key, &none));
 }
 
-static void test_two(void **state)
+static void test_two_nodes(void **state)
 {
 	struct mon m;
 
@@ -137,11 +137,11 @@ static void test_two(void **state)
 	draw(&m, 24, 80);
 	assert_non_null(strstr(line(0), "MOSIX load"));
 	assert_non_null(strstr(line(0), "2 of 2 nodes"));
-	/* 24 rows: title, axis, numbers, and two lines below; 1.00 is the scale. */
+	/* Of 24 rows, title, axis, labels and two status lines leave 19. The scale is 1.00. */
 	assert_int_equal(height(8), 19 * 8 / 2);
 	assert_int_equal(height(8 + 24), 19 * 8);
 	assert_memory_equal(line(1), "      1~", 8);
-	/* Both are called "node", which tells nothing. */
+	/* Both nodes are called "node", so their numbers label the bars. */
 	assert_non_null(strstr(line(21), " 1                       2 "));
 	assert_non_null(strstr(line(22), "1 node: alive, load 0.50"));
 	press(&m, SCREEN_RIGHT);
@@ -149,14 +149,14 @@ static void test_two(void **state)
 	assert_non_null(strstr(line(22), "2 node: alive, load 1.00"));
 }
 
-static void test_eight(void **state)
+static void test_eight_nodes(void **state)
 {
 	struct mon m;
 
 	(void)state;
 	set_up(&m, 8);
 	draw(&m, 24, 80);
-	/* The spread: each is higher than the one before. */
+	/* Each bar is higher than the previous one. */
 	for (unsigned int i = 1; i < 8; i++)
 		assert_true(height(8 + 9 * i) > height(8 + 9 * (i - 1)));
 	type(&m, "m");
@@ -174,13 +174,13 @@ static void test_eight(void **state)
 	draw(&m, 24, 80);
 	assert_int_equal(height(8), 0);
 	assert_true(height(8 + 9 * 6) > height(8 + 9));
-	/* What a node calls itself cannot drive the terminal. */
+	/* A node's name cannot drive the terminal. */
 	type(&m, "t");
 	draw(&m, 24, 80);
 	assert_true(shown("bad?[2Jname"));
 }
 
-static void test_two_hundred(void **state)
+static void test_paging(void **state)
 {
 	bool seen[201] = {0};
 	struct mon m;
@@ -204,11 +204,11 @@ static void test_two_hundred(void **state)
 	assert_int_equal(m.node, 200);
 	assert_non_null(strstr(line(0), "< 129-200 of 200"));
 	assert_true(shown("200 node: dead"));
-	/* The last number is read downwards, below its column. */
+	/* The last node's number is written vertically below its bar. */
 	assert_int_equal(grid_at(&grid, 19, 79)->ch, '2');
 	assert_int_equal(grid_at(&grid, 20, 79)->ch, '0');
 	assert_int_equal(grid_at(&grid, 21, 79)->ch, '0');
-	/* A wide terminal shows all of them. */
+	/* A wide terminal shows all nodes. */
 	draw(&m, 50, 640);
 	assert_null(strstr(line(0), ">"));
 	type(&m, "ww");
@@ -235,7 +235,7 @@ static void test_dead(void **state)
 	assert_true(shown("10 node: dead"));
 }
 
-/* All that fits is written below the bars, and what all names share is the first to go. */
+/* Labels show as much of the names as fits, and drop the common parts first. */
 static void test_names(void **state)
 {
 	static char names[4][24] = {"rack1-a.example", "rack1-b.example", "rack1-c.example",
@@ -256,7 +256,7 @@ static void test_names(void **state)
 		sprintf(names[i], "kelder-\xc3%c%zu", (char)(0xa0 + i), i);
 	draw(&m, 24, 30);
 	assert_non_null(strstr(line(21), " ~0   ~1   ~2   ~3 "));
-	/* Without a name of its own for each, numbers. */
+	/* Labels are numbers unless every node has a unique name. */
 	node_rows[3].name = names[0];
 	draw(&m, 24, 80);
 	assert_null(strstr(line(21), "kelder"));
@@ -266,7 +266,7 @@ static void test_names(void **state)
 	assert_non_null(strstr(line(21), " 4 "));
 }
 
-/* Few nodes fill a wide terminal. */
+/* The bars of a few nodes use the whole width of the terminal. */
 static void test_width(void **state)
 {
 	struct mon m;
@@ -277,7 +277,7 @@ static void test_width(void **state)
 	assert_true(height(8 + 7 * 24 + 22) > 0);
 }
 
-/* A node that is drained is told from an idle one, with a bar and without. */
+/* A drained node is marked as such, at any height, so that it differs from an idle one. */
 static void test_drained(void **state)
 {
 	struct mon m;
@@ -300,7 +300,7 @@ static void test_drained(void **state)
 	loads[0].flags = loads[7].flags = 0;
 }
 
-/* What is wrong and what to do about it are seen whole, and so is the selected node. */
+/* A long error message is shown in full, and does not hide the selected node. */
 static void test_long_message(void **state)
 {
 	struct mon m;
@@ -318,7 +318,7 @@ static void test_long_message(void **state)
 	assert_non_null(strstr(line(22), "1 node: alive"));
 }
 
-/* All views at all sizes: nothing outside the grid, and ASCII if it must be. */
+/* Draws all views at all sizes: they stay within the grid, and use only ASCII without UTF-8. */
 static void test_sizes(void **state)
 {
 	static const size_t counts[] = {0, 1, 2, 8, 200};
@@ -368,7 +368,7 @@ static void test_jobs(void **state)
 	press(&m, SCREEN_END);
 	draw(&m, 24, 80);
 	assert_true(shown("1.30") && !shown(" 1.1 "));
-	/* In another order the selected job stays the same. */
+	/* Sorting keeps the same job selected. */
 	type(&m, "o");
 	draw(&m, 24, 80);
 	assert_true(shown("sorted by pcpu") && shown("1.30: running"));
@@ -407,7 +407,7 @@ static void test_jobs(void **state)
 	assert_true(shown("Killing 1.30: really (y/n)?"));
 	assert_true(mon_key(&m, 'y', &a));
 	assert_int_equal(a.op, MOSIX__REQUEST_OP__OP_KILL);
-	/* The job has ended: another one is selected, nothing is done to it by chance. */
+	/* The selected job has ended. The key must not act on another job by accident. */
 	jobs.n_jobs = 29;
 	assert_false(mon_key(&m, 'L', &a));
 	draw(&m, 24, 80);
@@ -461,12 +461,12 @@ static void test_help(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_two),         cmocka_unit_test(test_eight),
-		cmocka_unit_test(test_two_hundred), cmocka_unit_test(test_dead),
-		cmocka_unit_test(test_sizes),       cmocka_unit_test(test_jobs),
-		cmocka_unit_test(test_drain),       cmocka_unit_test(test_help),
-		cmocka_unit_test(test_names),       cmocka_unit_test(test_width),
-		cmocka_unit_test(test_drained),     cmocka_unit_test(test_long_message),
+		cmocka_unit_test(test_two_nodes), cmocka_unit_test(test_eight_nodes),
+		cmocka_unit_test(test_paging),    cmocka_unit_test(test_dead),
+		cmocka_unit_test(test_sizes),     cmocka_unit_test(test_jobs),
+		cmocka_unit_test(test_drain),     cmocka_unit_test(test_help),
+		cmocka_unit_test(test_names),     cmocka_unit_test(test_width),
+		cmocka_unit_test(test_drained),   cmocka_unit_test(test_long_message),
 	};
 	int r;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lists of nodes: what they mean, and that errors name the element that is wrong. */
+/* Tests the parsing of node lists, and that each error names the invalid element. */
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "test/unit/harness.h"
@@ -31,7 +31,7 @@ static int set_up(void **state)
 	return 0;
 }
 
-/* "1 3 5", or the sentence of the error. */
+/* Returns the parsed nodes, like "1 3 5", or the error message. */
 static const char *parse(const char *text)
 {
 	_cleanup_free_ uint32_t *numbers = NULL;

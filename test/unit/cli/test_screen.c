@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Keys, from a terminal that is played: wgetch() is the test's own.
- */
+/* Tests how screen_key() reads the terminal. The test replaces wgetch() by a stub. */
 #include "test/unit/harness.h"
 
 #include <curses.h>
@@ -14,7 +12,7 @@ int wgetch(WINDOW *w)
 	return ERR;
 }
 
-/* A key that comes just after it was looked for, and the end of the terminal. */
+/* A key that arrives just after wgetch() is not a hang-up; a closed terminal is. */
 static void test_no_key(void **state)
 {
 	int p[2];

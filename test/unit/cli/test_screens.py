@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_cli_screens.py FAKE_CLUSTER MOSIXCTL - mosixctl top, nodes --watch and mon on a terminal."""
+"""test_screens.py FAKE_CLUSTER MOSIXCTL - tests mosixctl top, nodes --watch and mon on a terminal."""
 import os
 import re
 import signal
@@ -43,8 +43,8 @@ def top_on_a_terminal():
         t.ends(0)
 
 
-def command_is_seen():
-    """However narrow the terminal and long the names, but for columns that the user has chosen."""
+def command_is_visible():
+    """The command stays visible with a narrow terminal and long names, unless the user chose the columns."""
     for prefix in None, "rack1-node-":
         with Cluster(FAKE, 8, 12, prefix) as c:
             command = "python3 /srv/work/si" if prefix else "job12"
@@ -69,8 +69,8 @@ def command_is_seen():
                 t.ends(0)
 
 
-def notes_are_whole():
-    """What is to be known of a node is not cut, at any width, once and again and again."""
+def notes_are_not_cut():
+    """A node's notes are never cut, at any width, with or without --watch."""
     text = "its mosixd has another cluster key than this node: copy the key and restart it"
 
     def seen(t):
@@ -114,8 +114,8 @@ def watch_nodes():
         p.wait(timeout=10)
 
 
-def gone_daemon():
-    """Is said, what was there stays, and it goes on when the daemon is back."""
+def daemon_restart():
+    """A lost daemon is reported, the last data stay visible, and updates resume when it is back."""
     with Cluster(FAKE, 8, 4) as c, Terminal([CTL, "nodes", "-w", "0.2"], c.env) as t:
         t.shows(r"^ *8 +n8 ")
         c.stop()
@@ -223,8 +223,8 @@ def mon_at_all_sizes():
         t.ends(0)
 
 
-def mon_ends_well():
-    """However it ends, the terminal is as before; a daemon that goes away does not end it."""
+def mon_restores_terminal():
+    """mon restores the terminal however it ends, and survives the loss of the daemon."""
     with Cluster(FAKE, 8, 24) as c:
         for sig in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
             with Terminal([CTL, "mon"], c.env) as t:
@@ -260,7 +260,7 @@ def mon_without_utf8_and_colours():
 
 def no_terminal():
     with Cluster(FAKE, 2, 1) as c:
-        # ncurses forgets a screen when it does not know the terminal
+        # ncurses leaks its screen if the terminal type is unknown
         env = dict(c.env, ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0")
         with Terminal([CTL, "top"], env, term="frob") as t:
             t.shows("the terminal 'frob' is not known")
@@ -271,5 +271,5 @@ def no_terminal():
         assert t.process.returncode in (0, -signal.SIGHUP), t.process.returncode
 
 
-run_tests([top_for_scripts, top_on_a_terminal, command_is_seen, notes_are_whole, watch_nodes, gone_daemon, mon_shows_the_spread, mon_asks_once_a_second,
-           mon_controls_jobs, mon_at_all_sizes, mon_ends_well, mon_without_utf8_and_colours, no_terminal])
+run_tests([top_for_scripts, top_on_a_terminal, command_is_visible, notes_are_not_cut, watch_nodes, daemon_restart, mon_shows_the_spread, mon_asks_once_a_second,
+           mon_controls_jobs, mon_at_all_sizes, mon_restores_terminal, mon_without_utf8_and_colours, no_terminal])

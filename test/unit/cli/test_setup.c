@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changing single settings in mosixd.conf, and the letter that a machine gets that joins. */
+/* Tests how mosixctl edits single settings in mosixd.conf, and how it parses the join letter. */
 #include "test/unit/harness.h"
 
 #include "cli/ctl/setup/setup.h"
@@ -7,7 +7,7 @@
 #include "common/fd.h"
 #include <sys/stat.h>
 
-/* Only the programs have it. */
+/* The library needs this table, which only mosixctl's main.c defines. */
 const struct subcommand ctl_subcommands[] = {{0}};
 
 #define MARK "  # set by mosixctl"
@@ -39,7 +39,7 @@ static void set_seeds(const char *before, const char *after)
 	assert_int_equal(st.st_mode & 07777, 0640);
 }
 
-static void settings_are_put_where_they_belong(void **state)
+static void set_uses_the_right_section(void **state)
 {
 	(void)state;
 	set_seeds("# a\n[cluster]\n# Nodes\n#seeds =\n#mesh = 16\n[log]\n",
@@ -50,15 +50,15 @@ static void settings_are_put_where_they_belong(void **state)
 		  "[log]\n#seeds =\nlevel = info\n[cluster]\nseeds = 10.0.0.1" MARK "\n");
 	set_seeds("", "[cluster]\nseeds = 10.0.0.1" MARK "\n");
 	set_seeds("[cluster]\n  seeds=1.2.3.4\n", "[cluster]\nseeds = 10.0.0.1" MARK "\n");
-	/* What the administrator has kept for later stays. */
+	/* A value that the administrator has commented out is kept. */
 	set_seeds("[cluster]\n#seeds = 1.2.3.4  # rack 1\n#mesh = 16\n",
 		  "[cluster]\n#seeds = 1.2.3.4  # rack 1\nseeds = 10.0.0.1" MARK "\n#mesh = 16\n");
-	/* As people type and save them. */
+	/* A byte-order mark, CRLF, capitals, blanks and a colon are accepted. */
 	set_seeds("\xef\xbb\xbf[ Cluster ]\r\nSeeds : 1.2.3.4\r\n[Log]\r\n",
 		  "[ Cluster ]\nseeds = 10.0.0.1" MARK "\n[Log]\n");
 }
 
-static void settings_are_taken_back(void **state)
+static void unset_restores_the_file(void **state)
 {
 	static const char text[] = "[cluster]\n# Nodes\n#seeds =\n[log]\nlevel = info\n";
 	struct err e;
@@ -72,7 +72,7 @@ static void settings_are_taken_back(void **state)
 	assert_conf(text);
 }
 
-static void what_the_administrator_has_written_stays(void **state)
+static void unset_keeps_manual_settings(void **state)
 {
 	static const char own[] = "[node]\nport = 7251\n[cluster]\nseeds = n1, n2  # rack 1\n";
 	struct err e;
@@ -167,9 +167,9 @@ static void host_names(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(settings_are_put_where_they_belong),
-		cmocka_unit_test(settings_are_taken_back),
-		cmocka_unit_test(what_the_administrator_has_written_stays),
+		cmocka_unit_test(set_uses_the_right_section),
+		cmocka_unit_test(unset_restores_the_file),
+		cmocka_unit_test(unset_keeps_manual_settings),
 		cmocka_unit_test(a_linked_file_stays_a_link),
 		cmocka_unit_test(letters),
 		cmocka_unit_test(host_names),

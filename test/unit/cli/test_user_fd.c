@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Descriptors that are shared with others are read and written without blocking, unchanged. */
+/*
+ * Tests that the deputy reads and writes shared descriptors without blocking and without changing
+ * their flags (cli/run/user_fd.h).
+ */
 #include <poll.h>
 #include <pty.h>
 #include <signal.h>
@@ -14,7 +17,7 @@
 
 static const char pattern[256 << 10];
 
-/* A call that blocks ends the test. */
+/* Kills the test if a call blocks. */
 static void start_watchdog(void)
 {
 	alarm(20);
@@ -28,7 +31,7 @@ static short ready(const struct ufd *u)
 	return p.revents;
 }
 
-/* Writes as the deputy does until nothing fits; how much did. */
+/* Writes as the deputy does until the descriptor is full. Returns the bytes written. */
 static size_t fill(struct ufd *u)
 {
 	size_t total = 0;
@@ -135,7 +138,7 @@ static void test_terminal_output(void **state)
 	assert_int_equal(w.way, UFD_OWN);
 	n = fill(&w);
 	assert_true(n > 0);
-	/* It goes on when somebody reads. */
+	/* Writing can continue once the other side reads. */
 	while (!ready(&w))
 		assert_true(read(master, buf, sizeof(buf)) > 0);
 	assert_true(fill(&w) > 0);
@@ -145,7 +148,7 @@ static void test_terminal_output(void **state)
 	close(master);
 }
 
-static void test_small(void **state)
+static void test_small_writes(void **state)
 {
 	struct ufd w;
 	int p[2];
@@ -153,7 +156,7 @@ static void test_small(void **state)
 	(void)state;
 	start_watchdog();
 	assert_int_equal(pipe(p), 0);
-	/* As where neither works: another user's FIFO. */
+	/* Force the fallback that is used for another user's FIFO. */
 	w = (struct ufd){.fd = p[1], .io = p[1], .way = UFD_SMALL, .write = true};
 	assert_true(fill(&w) >= 512);
 	close(p[0]);
@@ -195,7 +198,7 @@ static void test_close_keeps_number(void **state)
 	ufd_init(&u, number, true);
 	ufd_close(&u);
 	assert_int_equal(u.fd, -1);
-	/* The reader sees the end, and nobody gets the number. */
+	/* The reader sees end of file, and the descriptor's number stays occupied. */
 	assert_int_equal(read(p[0], &(char){0}, 1), 0);
 	assert_true(fcntl(number, F_GETFD) >= 0);
 	close(number);
@@ -216,7 +219,7 @@ static void test_give_back(void **state)
 	assert_int_equal(ufd_read(&u, buf, 8), 8);
 	ufd_give_back(&u, 8, 3);
 	assert_int_equal(lseek(fd, 0, SEEK_CUR), 5);
-	/* Somebody else read on: his position counts. */
+	/* Another reader has advanced the offset, so it must not be moved back. */
 	ufd_init(&u, fd, false);
 	assert_int_equal(ufd_read(&u, buf, 4), 4);
 	other = dup(fd);
@@ -234,7 +237,7 @@ int main(void)
 		cmocka_unit_test(test_socket),
 		cmocka_unit_test(test_fifo),
 		cmocka_unit_test(test_terminal_output),
-		cmocka_unit_test(test_small),
+		cmocka_unit_test(test_small_writes),
 		cmocka_unit_test(test_errors),
 		cmocka_unit_test(test_close_keeps_number),
 		cmocka_unit_test(test_give_back),

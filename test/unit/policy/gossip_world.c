@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A network of gossiping nodes in simulated time. */
+/* A network of gossiping nodes in simulated time, for test_gossip.c; see gossip_world.h. */
 #include "test/unit/policy/gossip_world.h"
 
 #include <assert.h>
@@ -167,7 +167,7 @@ struct world *world_free(struct world *w)
 	return NULL;
 }
 
-/* ------------------------------------------------------------------ looking */
+/* ------------------------------------------------------------------ queries */
 
 uint32_t world_see(struct world *w, uint32_t part, uint32_t node, enum gossip_state state)
 {
@@ -220,7 +220,10 @@ double world_age(struct world *w)
 
 			if (i == k || !gossip_facts_of(w->nodes[i].g, w->now, k, &f))
 				continue;
-			/* Told age and true age differ by the rounding of a few hops at most. */
+			/*
+			 * The reported age differs from the true age by at most a few hops'
+			 * rounding.
+			 */
 			assert((int64_t)f.age_ms <= w->now - f.mem_free + 10);
 			assert((int64_t)f.age_ms + w->config.step_ms + 700 >= w->now - f.mem_free);
 			sum += f.age_ms;

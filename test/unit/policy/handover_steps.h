@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Steps of the hand-over machines in words: what goes in, what comes out, where they are then.
+ * Lets tests write a step of a hand-over state machine as text: the event, the expected actions,
+ * and the next state.
  */
 #ifndef MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
 #define MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
@@ -15,9 +16,9 @@ static const struct handover_ref ref = {.move = 17, .job = 5, .gen = 4};
 static struct handover m;
 static uint8_t taken[3][64];
 
-/* ------------------------------------------------------------------ events from words */
+/* ------------------------------------------------------------------ parsing events */
 
-/* "S dumped": a message of node S; "D down": its link; ... */
+/* Names of events. "S dumped" is a message from node S; "D down" is the loss of D's link. */
 static const struct {
 	const char *word;
 	enum handover_event_kind kind;
@@ -91,7 +92,7 @@ static struct handover_event event(const char *text)
 	return ev;
 }
 
-/* ------------------------------------------------------------------ actions to words */
+/* ------------------------------------------------------------------ formatting actions */
 
 static const char *sent(const struct handover_action *a)
 {
@@ -185,7 +186,7 @@ static void step(const char *what, const char *want, unsigned int state)
 			 handover_state_name(m.role, state));
 }
 
-/* Sees that no row of the role's table was left out. */
+/* Asserts that the tests have used every row of the role's table. */
 static inline void assert_every_row(enum handover_role role)
 {
 	for (size_t i = 0; i < handover_table(role)->row_count; i++)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * A few nodes and jobs to make decisions about.
- */
+/* A small cluster of nodes and jobs, shared by the tests of policy/balance/. */
 #ifndef MOSIX_TEST_UNIT_POLICY_POLICY_WORLD_H
 #define MOSIX_TEST_UNIT_POLICY_POLICY_WORLD_H
 
@@ -12,7 +10,7 @@
 
 enum { WORLD_NODES = 300, WORLD_JOBS = 64 };
 
-/* Node 1 decides. */
+/* The cluster as seen by node 1, which makes the decisions. */
 struct world {
 	struct balance_config config;
 	struct balance *balance;
@@ -35,7 +33,7 @@ static inline struct node_facts world_node(uint32_t node)
 	};
 }
 
-/* Old enough to move. */
+/* Returns a job that is old enough to move. */
 static inline struct job_facts world_job(uint64_t job)
 {
 	return (struct job_facts){
@@ -49,7 +47,7 @@ static inline struct job_facts world_job(uint64_t job)
 	};
 }
 
-/* @nodes in all, idle, but for @jobs at node 1. */
+/* Creates @nodes nodes. Node 1 runs @jobs jobs, and the others are idle. */
 static inline void world_init(struct world *w, size_t nodes, size_t jobs)
 {
 	*w = (struct world){0};

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The arbiter of a hand-over, row by row. The last test sees that none was left out.
- */
+/* Tests the arbiter's state machine row by row. The last test checks that no row was missed. */
 #include "proto/mosix.pb-c.h"
 #include "test/unit/policy/handover_steps.h"
 
@@ -62,7 +60,7 @@ static void test_arbiter_start(void **state)
 	step("recover-commit", "commit>S, timer 1s", ARBITER_KILLING);
 }
 
-/* What breaks a move before its commit. */
+/* Tests the events that abort a move before its commit. */
 static void test_arbiter_abort(void **state)
 {
 	static const char *const breaks[] = {"D failed", "D down", "timer", "give-up"};
@@ -114,7 +112,7 @@ static void test_arbiter_aborting(void **state)
 	step("S dead", "no timer, job lost, forget", ARBITER_DONE);
 }
 
-/* After its vote the source is no longer needed, but then nothing else may go wrong. */
+/* A move survives the loss of its source after the vote, but a second failure loses the job. */
 static void test_arbiter_source_gone(void **state)
 {
 	static const char *const ways[] = {"S failed", "S gone", "S dead"};
@@ -152,7 +150,7 @@ static void test_arbiter_committed(void **state)
 	for (size_t i = 0; i < 2; i++) {
 		arbiter(ARBITER_COMMITTING);
 		step(loses[i], "job lost, not moved", ARBITER_KILLING);
-		/* It was only thought to be dead: it must not begin to run now. */
+		/* The destination was wrongly declared dead; its copy must not start now. */
 		step("D ready", "abort>D", ARBITER_KILLING);
 		step("D query", "abort>D", ARBITER_KILLING);
 		arbiter(ARBITER_THAWING);
@@ -168,8 +166,8 @@ static void test_arbiter_committed(void **state)
 	step("D dead", "job lost", ARBITER_KILLING);
 }
 
-/* Nobody is left in doubt, and nobody can change it any more. */
-static void test_arbiter_says_again(void **state)
+/* After the commit the arbiter repeats its decision on request, and no event changes it. */
+static void test_arbiter_repeats_commit(void **state)
 {
 	static const unsigned int states[] = {ARBITER_COMMITTING, ARBITER_KILLING, ARBITER_THAWING};
 	static const char *const late[] = {"give-up", "S down", "D down", "D prepared",
@@ -195,18 +193,18 @@ static void test_arbiter_says_again(void **state)
 	step("timer", "commit>D, timer 1s", ARBITER_THAWING);
 }
 
-/* Asked about a move that it does not know, home says what the journal makes of the copy. */
+/* Home answers a query about an unknown move from the job's journal record. */
 static void test_arbiter_unknown(void **state)
 {
 	static const struct {
 		struct handover_job job;
 		const char *source, *destination;
 	} cases[] = {
-		/* it never committed: the source's copy is the job */
+		/* the move never committed, so the source's copy is the job */
 		{{.job = 5, .gen = 3, .node = S}, "abort>S", "abort>D"},
-		/* it committed */
+		/* the move committed */
 		{{.job = 5, .gen = 4, .node = D, .move = 17}, "commit>S", "commit>D"},
-		/* another try committed, to the same node or another */
+		/* another attempt committed, to the same node or to another */
 		{{.job = 5, .gen = 4, .node = D, .move = 18}, "commit>S", "abort>D"},
 		{{.job = 5, .gen = 4, .node = OTHER, .move = 18}, "commit>S", "abort>D"},
 		/* the job has moved on, or has ended */
@@ -228,7 +226,7 @@ static void test_arbiter_unknown(void **state)
 	}
 }
 
-/* Of another move, another generation, or from a node that has no say. */
+/* Messages with the wrong move, generation, job or sender are ignored. */
 static void test_fencing(void **state)
 {
 	static const char *const messages[] = {"S dumped", "D ready", "S failed", "D finished"};
@@ -264,7 +262,7 @@ static void test_reasons(void **state)
 	assert_string_equal(acts.list[3].text, "The disk is full");
 }
 
-/* The daemon passes them on as they are. */
+/* The numbers must match the protocol's, because the daemon does not translate them. */
 static void test_message_numbers(void **state)
 {
 	(void)state;
@@ -295,7 +293,7 @@ int main(void)
 		cmocka_unit_test(test_arbiter_aborting),
 		cmocka_unit_test(test_arbiter_source_gone),
 		cmocka_unit_test(test_arbiter_committed),
-		cmocka_unit_test(test_arbiter_says_again),
+		cmocka_unit_test(test_arbiter_repeats_commit),
 		cmocka_unit_test(test_arbiter_unknown),
 		cmocka_unit_test(test_fencing),
 		cmocka_unit_test(test_reasons),

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Moving for the sake of load and files.
- */
+/* Tests the balancer's decisions to move jobs because of load or files. */
 #include "test/unit/policy/policy_world.h"
 #include <math.h>
 
@@ -14,7 +12,7 @@ static void test_nothing(void **state)
 	assert_false(world_decide(&w));
 	assert_reason(&w, BALANCE_NOTHING);
 	world_done(&w);
-	/* One job on each of equal nodes, and no others at all. */
+	/* Nothing moves if equal nodes have one job each, or if there is no other node. */
 	world_init(&w, 8, 1);
 	for (size_t i = 0; i < 7; i++)
 		w.nodes[i].runnable = 1000;
@@ -40,15 +38,14 @@ static void test_spreads(void **state)
 	assert_true(w.decision.threshold > w.decision.cost_there);
 	assert_int_equal(w.decision.move_ms, 150 + 2 * 20);
 	assert_true(w.decision.age_needed_ms < 60000);
-	/* Not two at a time. */
+	/* Only one job moves at a time. */
 	w.view.now_ms += 100;
 	assert_false(world_decide(&w));
 	assert_reason(&w, BALANCE_STAYS_BUSY);
 	world_done(&w);
 }
 
-/* Three jobs of 1 GiB that are 30 s old. The one that writes least is worth a move, the others are
- * not. */
+/* Of three jobs of 1 GiB that are 30 s old, only the one that writes little is worth a move. */
 static void test_writes_decide(void **state)
 {
 	struct world w;
@@ -71,9 +68,8 @@ static void test_writes_decide(void **state)
 	world_done(&w);
 }
 
-/* 16 jobs started on one of eight quarter-CPU nodes: all moves at once, on what gossip said first.
- */
-static void test_sixteen(void **state)
+/* 16 jobs start on one of eight quarter-CPU nodes. They spread evenly without any new gossip. */
+static void test_sixteen_jobs(void **state)
 {
 	unsigned int count[9] = {0};
 	struct world w;
@@ -107,7 +103,7 @@ static void test_sixteen(void **state)
 	world_done(&w);
 }
 
-/* Two jobs here, nothing elsewhere, and something that keeps them. */
+/* Each of these conditions keeps two jobs here, although the other nodes are idle. */
 static void test_held(void **state)
 {
 	static const struct {
@@ -149,7 +145,7 @@ static void test_age(void **state)
 
 	(void)state;
 	world_init(&w, 4, 2);
-	/* The other will stay: its own time is halved: 25 · 190 ms / 0.5^2 */
+	/* The other job will stay long, so a move halves this one's time: 25 · 190 ms / 0.5^2. */
 	w.jobs[1].age_ms = 3600000;
 	w.jobs[1].flags = JOB_LOCKED;
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
@@ -164,20 +160,22 @@ static void test_age(void **state)
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.job, 1);
 	world_done(&w);
-	/* It need not get away from what is gone soon. */
+	/* A job does not move away from a young job, which will probably end soon. */
 	world_init(&w, 4, 2);
 	w.jobs[1].age_ms = 1500;
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_reason(&w, BALANCE_STAYS_YOUNG);
 	assert_true(w.decision.age_needed_ms > 118000); /* 3040 · 60/1.5 and more */
 	assert_false(world_decide(&w));
-	w.self.runnable = 8000; /* unless that is no job, and is seen twice */
+	w.self.runnable = 8000; /* but it does from other load, if seen twice */
 	assert_false(world_decide(&w));
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.job, 1);
 	world_done(&w);
-	/* Of other work nobody knows how old it is: as of one that has nothing to do with it. Of
-	 * its own batch it knows that it lasts: 4 · 190 ms / 0.5^2. */
+	/*
+	 * Load that is not a job has no known age, and counts like an unrelated job. Jobs of the
+	 * same batch are known to last: 4 · 190 ms / 0.5^2.
+	 */
 	world_init(&w, 4, 1);
 	w.self.runnable = 2000;
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
@@ -187,7 +185,7 @@ static void test_age(void **state)
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_in_range(w.decision.age_needed_ms, 3000, 3100);
 	world_done(&w);
-	/* And unless the other node is faster anyway. */
+	/* The young job does not delay a move to a faster node. */
 	world_init(&w, 4, 2);
 	w.jobs[1].age_ms = 1500;
 	w.nodes[2].speed = 2 * SPEED_STANDARD;
@@ -196,7 +194,7 @@ static void test_age(void **state)
 	assert_int_equal(w.decision.to, 4);
 	assert_in_range(w.decision.age_needed_ms, 18900, 19100);
 	world_done(&w);
-	/* A big one needs more. */
+	/* A large job must be older before it moves. */
 	world_init(&w, 4, 2);
 	w.jobs[0].memory = 1000;
 	w.jobs[0].age_ms = w.jobs[1].age_ms = 10000;
@@ -205,7 +203,7 @@ static void test_age(void **state)
 	world_done(&w);
 }
 
-/* What moves really take is learned. */
+/* The balancer learns how long moves really take. */
 static void test_learns(void **state)
 {
 	struct world w;
@@ -218,14 +216,14 @@ static void test_learns(void **state)
 	}
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_in_range(w.decision.move_ms, 550, 650); /* 400 + 10 · 20 */
-	/* One that hung does not spoil that. */
+	/* A single move that hung does not spoil the estimate. */
 	balance_moved(w.balance, w.view.now_ms, 99, 2, true, 600000, 20);
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_in_range(w.decision.move_ms, 550, 1500);
 	world_done(&w);
 }
 
-/* The job whose move gains most for what it takes. */
+/* The job with the best ratio of gain to moving time goes first. */
 static void test_cheap_first(void **state)
 {
 	struct world w;
@@ -254,9 +252,9 @@ static void test_refused(void **state)
 	world_init(&w, 2, 2);
 	assert_true(world_decide(&w));
 	last = w.view.now_ms;
-	/* Refused again and again: not at once, and each time later. Its facts are always new. */
+	/* Each refusal delays the next attempt for longer, even with fresh facts about the node. */
 	for (unsigned int i = 0; i < 5; i++) {
-		w.jobs[w.decision.job % 2].flags = JOB_LOCKED; /* only the one */
+		w.jobs[w.decision.job % 2].flags = JOB_LOCKED; /* lock the other job */
 		balance_refused(w.balance, w.view.now_ms, w.decision.job, 2);
 		w.nodes[0].age_ms = 0;
 		do
@@ -268,7 +266,7 @@ static void test_refused(void **state)
 		last = w.view.now_ms;
 	}
 	assert_true(gap >= 30000);
-	/* Nothing is remembered of a job that has ended. */
+	/* balance_forget() clears the delay of a job that has ended. */
 	job = w.decision.job;
 	balance_refused(w.balance, w.view.now_ms, job, 2);
 	assert_false(world_decide(&w));
@@ -286,7 +284,7 @@ static void test_failed(void **state)
 	assert_true(world_decide(&w));
 	w.jobs[w.decision.job % 2].flags = JOB_LOCKED;
 	balance_moved(w.balance, w.view.now_ms, w.decision.job, w.decision.to, false, 100, 20);
-	/* Nowhere for a moment, then anywhere else. */
+	/* After a failed move the job waits a moment, and then avoids that node. */
 	assert_false(world_decide(&w));
 	for (uint32_t to = w.decision.to; w.view.now_ms < 1003000;) {
 		w.view.now_ms += 1000;
@@ -296,7 +294,7 @@ static void test_failed(void **state)
 	world_done(&w);
 }
 
-/* A decision that nobody carries out does not block for ever. */
+/* A decision that is never carried out does not block later ones for ever. */
 static void test_pending(void **state)
 {
 	struct world w;
@@ -320,7 +318,7 @@ static void test_files(void **state)
 	struct world w;
 
 	(void)state;
-	/* All nodes are idle but for the job itself; its files are at node 3. */
+	/* The job is alone in the cluster, and its files are on node 3. */
 	world_init(&w, 4, 1);
 	w.jobs[0].files[0] = (struct job_files){3, 8 * 1024};
 	w.jobs[0].age_ms = 120000;
@@ -328,13 +326,13 @@ static void test_files(void **state)
 	assert_reason(&w, BALANCE_FILES);
 	assert_int_equal(w.decision.to, 3);
 	world_done(&w);
-	/* Its user says that this does not count. */
+	/* Files do not count if the user has declared the job CPU-bound. */
 	world_init(&w, 4, 1);
 	w.jobs[0].files[0] = (struct job_files){3, 8 * 1024};
 	w.jobs[0].flags = JOB_CPU_BOUND;
 	assert_false(world_decide(&w));
 	world_done(&w);
-	/* With its files a job stays although there is a faster node. */
+	/* An I/O-bound job stays with its files although there is a faster node. */
 	for (uint32_t io = 0; io < 2; io++) {
 		world_init(&w, 4, 1);
 		w.nodes[0].speed = 2 * SPEED_STANDARD;
@@ -345,7 +343,7 @@ static void test_files(void **state)
 	}
 }
 
-static void test_not_there(void **state)
+static void test_excluded_nodes(void **state)
 {
 	static const uint32_t flags[] = {NODE_NO_GUESTS,  NODE_DRAINING,   NODE_NO_MOVES,
 					 NODE_OWNER_BUSY, NODE_MEMORY_LOW, NODE_NO_BALANCE};
@@ -375,12 +373,12 @@ static void test_explain(void **state)
 	world_init(&w, 8, 3);
 	w.nodes[3].speed = 3 * SPEED_STANDARD;
 	for (uint64_t i = 0; i < 3; i++)
-		balance_explain(w.balance, &w.view, &w.jobs[i], &d); /* no consequences */
+		balance_explain(w.balance, &w.view, &w.jobs[i], &d); /* changes no state */
 	for (uint64_t i = 0; i < 3; i++) {
 		balance_explain(w.balance, &w.view, &w.jobs[i], &d);
 		if (d.reason == BALANCE_LOAD)
 			break;
-		assert_string_equal(balance_reason_name(d.reason), "busy"); /* another goes */
+		assert_string_equal(balance_reason_name(d.reason), "busy"); /* another job moves */
 	}
 	assert_true(world_decide(&w));
 	assert_int_equal(d.job, w.decision.job);
@@ -390,7 +388,7 @@ static void test_explain(void **state)
 	assert_true(d.threshold == w.decision.threshold);
 	assert_true(fabs(d.threshold - 1.3 * d.cost_there) < 1e-9);
 	world_done(&w);
-	/* Nothing better: the numbers say so. */
+	/* If no node is better, the explanation's costs show that. */
 	world_init(&w, 8, 1);
 	balance_explain(w.balance, &w.view, &w.jobs[0], &d);
 	assert_string_equal(balance_reason_name(d.reason), "cost");
@@ -414,13 +412,13 @@ static void test_names(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nothing),       cmocka_unit_test(test_spreads),
-		cmocka_unit_test(test_writes_decide), cmocka_unit_test(test_sixteen),
-		cmocka_unit_test(test_held),          cmocka_unit_test(test_age),
-		cmocka_unit_test(test_learns),        cmocka_unit_test(test_cheap_first),
-		cmocka_unit_test(test_refused),       cmocka_unit_test(test_failed),
-		cmocka_unit_test(test_pending),       cmocka_unit_test(test_files),
-		cmocka_unit_test(test_not_there),     cmocka_unit_test(test_explain),
+		cmocka_unit_test(test_nothing),        cmocka_unit_test(test_spreads),
+		cmocka_unit_test(test_writes_decide),  cmocka_unit_test(test_sixteen_jobs),
+		cmocka_unit_test(test_held),           cmocka_unit_test(test_age),
+		cmocka_unit_test(test_learns),         cmocka_unit_test(test_cheap_first),
+		cmocka_unit_test(test_refused),        cmocka_unit_test(test_failed),
+		cmocka_unit_test(test_pending),        cmocka_unit_test(test_files),
+		cmocka_unit_test(test_excluded_nodes), cmocka_unit_test(test_explain),
 		cmocka_unit_test(test_names),
 	};
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Eight nodes that decide for themselves, out of what each knows of the others: seconds late, and
- * of samples that err.
+ * Tests eight balancers together. Each decides from gossip that is seconds old and from noisy
+ * samples.
  */
 #include "test/unit/policy/policy_world.h"
 
@@ -10,7 +10,7 @@ enum { NODES = 8, JOBS = 64, MOVE_MS = 300, TURN_MS = 100 };
 struct running {
 	struct job_facts facts;
 	uint32_t node;      /* index */
-	int64_t arrives_ms; /* 0: it does not move */
+	int64_t arrives_ms; /* 0: the job is not moving */
 	uint32_t to;
 };
 
@@ -71,7 +71,7 @@ static unsigned int count_at(const struct cluster *c, uint32_t node)
 	return n;
 }
 
-/* Twice a second each node tells another what it knows. */
+/* Passes the knowledge of node @i to a random node. Runs twice a second. */
 static void gossip(struct cluster *c, uint32_t i)
 {
 	uint32_t to = random_below(&c->random, NODES);
@@ -84,7 +84,7 @@ static void gossip(struct cluster *c, uint32_t i)
 	}
 }
 
-/* What node @i knows; valid until the next call. */
+/* Returns the view of node @i, which is valid until the next call. */
 static const struct balance_view *view_of(struct cluster *c, uint32_t i)
 {
 	static struct node_facts self, nodes[NODES];
@@ -180,8 +180,11 @@ static void run(struct cluster *c, int64_t seconds)
 	}
 }
 
-/* 16 jobs on one of eight quarter-CPU nodes: two on each within ten seconds, and then rest. */
-static void test_sixteen(void **state)
+/*
+ * 16 jobs start on one of eight quarter-CPU nodes. They spread within ten seconds, settle at two
+ * per node, and then stay.
+ */
+static void test_sixteen_jobs(void **state)
 {
 	struct cluster c;
 	unsigned int moves;
@@ -219,7 +222,7 @@ static void test_no_ping_pong(void **state)
 static void test_noise(void **state)
 {
 	(void)state;
-	/* One for each, two for each; one idle node, one node with more, half of them with more. */
+	/* Even loads of one to three jobs per node, then uneven ones. */
 	static const uint32_t jobs[] = {8, 16, 24, 7, 9, 12, 4};
 
 	for (size_t k = 0; k < sizeof(jobs) / sizeof(jobs[0]); k++) {
@@ -236,7 +239,7 @@ static void test_noise(void **state)
 	}
 }
 
-/* A job is placed as the daemon does it; returns where. */
+/* Places a job as the daemon does. Returns the node's index. */
 static uint32_t place(struct cluster *c, uint32_t home, uint64_t job)
 {
 	struct place_request rq = {.job = world_job(job), .any_home = true};
@@ -255,8 +258,10 @@ static uint32_t place(struct cluster *c, uint32_t home, uint64_t job)
 	return home;
 }
 
-/* 50 jobs at once from four nodes that know nothing of each other's: none gets more than twice its
- * share. (Without what targets say to it, too.) */
+/*
+ * Four nodes start 50 jobs at once, unaware of each other's. No node gets more than twice its
+ * share, even though the targets' replies do not update the senders' views.
+ */
 static void test_herd(void **state)
 {
 	for (uint64_t seed = 0; seed < 20; seed++) {
@@ -285,7 +290,7 @@ static void test_herd(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_sixteen),
+		cmocka_unit_test(test_sixteen_jobs),
 		cmocka_unit_test(test_no_ping_pong),
 		cmocka_unit_test(test_noise),
 		cmocka_unit_test(test_herd),

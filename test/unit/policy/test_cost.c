@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What jobs cost on nodes.
- */
+/* Tests the cost of a job on a node (policy/balance/cost.h). */
 #include "policy/balance/cost.h"
 #include "test/unit/policy/policy_world.h"
 #include <math.h>
@@ -45,7 +43,7 @@ static void test_price(void **state)
 	(void)state;
 	assert_true(cost_price(&s, 0) == 0);
 	assert_true(fabs(cost_price(&s, 1) - 1) < 1e-12);
-	/* B = 32, not 8: (32^0.5 - 1)/31 */
+	/* The base is 32, not 8: (32^0.5 - 1)/31 */
 	assert_true(fabs(cost_price(&s, 0.5) - 0.15022) < 1e-4);
 	for (double u = 0; u < 1e7; u = u * 1.3 + 0.01) {
 		double p = cost_price(&s, u);
@@ -88,11 +86,11 @@ static void test_speed_counts(void **state)
 
 	(void)state;
 	assert_true(marginal(&s, &fast, &j) < marginal(&s, &slow, &j));
-	fast.runnable = 6000; /* seven share it */
+	fast.runnable = 6000; /* seven tasks share it */
 	assert_true(marginal(&s, &fast, &j) > marginal(&s, &slow, &j));
 }
 
-/* Standard CPUs can be any. */
+/* The ratio of costs does not depend on the choice of the standard CPU. */
 static void test_scale_free(void **state)
 {
 	struct node_facts a = node(2, 0.5, 3), b = node(1, 1.5, 2);
@@ -115,7 +113,7 @@ static void test_others_are_harmed(void **state)
 	(void)state;
 	heavy.harm = 3;
 	assert_true(marginal(&heavy, &n, &j) > marginal(&s, &n, &j));
-	n = node(8, 1, 3); /* there is a CPU for it: nobody is */
+	n = node(8, 1, 3); /* a CPU is free, so no other job is harmed */
 	assert_true(fabs(marginal(&heavy, &n, &j) / marginal(&s, &n, &j) - 1) < 0.1);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whatever the facts are: no decision breaks a rule, all costs are numbers, the same seed decides
- * the same, and it does not take long.
+ * Tests the balancer with random facts: no decision breaks a rule, all costs are finite, the same
+ * seed gives the same decision, and decisions are fast.
  */
 #include "test/unit/policy/policy_world.h"
 #include <math.h>
@@ -90,7 +90,7 @@ static bool is_allowed(const struct job_facts *j, uint32_t node)
 	return !j->allowed;
 }
 
-/* @n may take @j. */
+/* Asserts that @n may take @j. */
 static void check_target(const struct world *w, const struct job_facts *j,
 			 const struct node_facts *n)
 {
@@ -160,7 +160,7 @@ static void test_decisions(void **state)
 		}
 		world_done(&w);
 	}
-	/* The facts were not such that nothing ever happened. */
+	/* Make sure that the random facts led to every kind of decision. */
 	assert_true(count[BALANCE_LOAD] > 500 && count[BALANCE_FILES] > 20);
 	assert_true(count[BALANCE_DRAIN] > 500 && count[BALANCE_OWNER] > 500);
 	assert_true(count[BALANCE_MEMORY] > 500);
@@ -217,7 +217,7 @@ static void test_seed(void **state)
 	}
 }
 
-/* Whatever the nodes are: if all are the same, nothing moves for the sake of load. */
+/* Nothing moves between equal nodes with equal load, whatever their size. */
 static void test_equal(void **state)
 {
 	(void)state;
@@ -251,7 +251,7 @@ static double seconds(void)
 	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9;
 }
 
-/* µs of CPU of one decision that comes to nothing. */
+/* Returns the CPU time, in µs, of one decision that moves nothing. */
 static double measure(size_t nodes, size_t jobs, uint32_t runnable)
 {
 	double start, took;
@@ -280,7 +280,7 @@ static void test_speed(void **state)
 
 	(void)state;
 	printf("# no job %.2f us, 2 jobs %.2f us, 50 jobs %.2f us; 257 nodes\n", idle, equal, busy);
-	/* Far from what is measured: it must hold on a slow machine with checks of memory, too. */
+	/* The limits are generous, so that they hold on a slow machine with sanitizers. */
 	assert_true(idle < 20);
 	assert_true(equal < 200);
 	assert_true(busy < 2000);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Gossip and membership on a simulated network: loss, partitions, churn, ages, bytes. */
+/* Tests gossip and membership on a simulated network: loss, partitions, churn, ages, traffic. */
 #include "test/unit/harness.h"
 #include "test/unit/policy/gossip_world.h"
 #include <math.h>
@@ -98,7 +98,7 @@ static void test_partition(void **state)
 	}
 }
 
-/* One that is cut off knows it as soon as the others do. */
+/* An isolated node notices its isolation as quickly as the others do. */
 static void test_cut_off(void **state)
 {
 	(void)state;
@@ -110,7 +110,7 @@ static void test_cut_off(void **state)
 		w->nodes[1].part = 0;
 		assert_in_range(world_settle(w, 30000), 1, 10000);
 		w->died = 0;
-		/* For a moment: nobody dies. */
+		/* A short interruption causes no deaths. */
 		w->nodes[1].part = 1;
 		world_run(w, 3500);
 		w->nodes[1].part = 0;
@@ -121,7 +121,7 @@ static void test_cut_off(void **state)
 	}
 }
 
-/* A node that hangs for three seconds is suspected, says that it lives, and buries nobody. */
+/* A node that hangs for three seconds is suspected and refutes that. No node is declared dead. */
 static void test_frozen(void **state)
 {
 	unsigned int suspicions = 0;
@@ -149,8 +149,8 @@ static void test_frozen(void **state)
 	assert_true(suspicions > 10);
 }
 
-/* Who is suspected says that it lives, and takes itself to be slow for a while. */
-static void test_doubted(void **state)
+/* A suspected node refutes the suspicion, and considers itself slow for a while. */
+static void test_suspected(void **state)
 {
 	struct world *w = cluster(4, 7);
 	struct gossip *g = w->nodes[1].g;
@@ -168,7 +168,7 @@ static void test_doubted(void **state)
 	gossip_receive(g, w->now, &dg);
 	assert_int_equal(gossip_incarnation(g), doubt.incarnation + 1);
 	assert_int_equal(gossip_health(g), 1);
-	gossip_receive(g, w->now, &dg); /* the same doubt once more */
+	gossip_receive(g, w->now, &dg); /* the same suspicion again */
 	assert_int_equal(gossip_health(g), 1);
 	world_run(w, 10000);
 	assert_int_equal(gossip_health(g), 0);
@@ -176,7 +176,7 @@ static void test_doubted(void **state)
 	world_free(w);
 }
 
-/* Hung for a minute, it is dead to the others, and nobody is to it. */
+/* A node that hangs for a minute is declared dead, but declares no other node dead. */
 static void test_hung(void **state)
 {
 	struct world *w = cluster(8, 5);
@@ -207,7 +207,7 @@ static void test_loss(void **state)
 	world_free(w);
 }
 
-/* ------------------------------------------------------------------ coming and going */
+/* ------------------------------------------------------------------ joining and leaving */
 
 static void test_join(void **state)
 {
@@ -257,7 +257,7 @@ static void test_rejoin(void **state)
 	world_free(w);
 }
 
-/* Its clock was set back: it comes with an incarnation that the others know to be dead. */
+/* A node whose clock was set back rejoins with an incarnation that the others know as dead. */
 static void test_rejoin_low(void **state)
 {
 	struct world *w = cluster(4, 2);
@@ -290,7 +290,7 @@ static void test_churn(void **state)
 	world_free(w);
 }
 
-/* Members of old are forgotten, but for those of the map. */
+/* Nodes that have long been dead are forgotten, unless the map lists them. */
 static void test_tombstones(void **state)
 {
 	struct world *w = cluster(20, 4);
@@ -358,7 +358,7 @@ static void test_memory(void **state)
 	gossip_free(g);
 }
 
-/* ------------------------------------------------------------------ what comes in */
+/* ------------------------------------------------------------------ input */
 
 static void ignore_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 {
@@ -367,7 +367,7 @@ static void ignore_send(void *arg, uint32_t to, const struct gossip_datagram *dg
 	assert_true(gossip_size(dg) <= GOSSIP_WIRE_MAX);
 }
 
-/* Anything at all, as long as it can be unpacked: no crash, and no datagram without end. */
+/* Random datagrams that can be unpacked cause no crash and no flood of replies. */
 static void test_hostile(void **state)
 {
 	const struct gossip_ops ops = {.send = ignore_send};
@@ -452,15 +452,15 @@ static void test_wire(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_wire),    cmocka_unit_test(test_hostile),
-		cmocka_unit_test(test_memory),  cmocka_unit_test(test_ages),
-		cmocka_unit_test(test_killed),  cmocka_unit_test(test_partition),
-		cmocka_unit_test(test_doubted), cmocka_unit_test(test_frozen),
-		cmocka_unit_test(test_hung),    cmocka_unit_test(test_cut_off),
-		cmocka_unit_test(test_join),    cmocka_unit_test(test_leave),
-		cmocka_unit_test(test_rejoin),  cmocka_unit_test(test_rejoin_low),
-		cmocka_unit_test(test_churn),   cmocka_unit_test(test_tombstones),
-		cmocka_unit_test(test_bytes),   cmocka_unit_test(test_loss),
+		cmocka_unit_test(test_wire),      cmocka_unit_test(test_hostile),
+		cmocka_unit_test(test_memory),    cmocka_unit_test(test_ages),
+		cmocka_unit_test(test_killed),    cmocka_unit_test(test_partition),
+		cmocka_unit_test(test_suspected), cmocka_unit_test(test_frozen),
+		cmocka_unit_test(test_hung),      cmocka_unit_test(test_cut_off),
+		cmocka_unit_test(test_join),      cmocka_unit_test(test_leave),
+		cmocka_unit_test(test_rejoin),    cmocka_unit_test(test_rejoin_low),
+		cmocka_unit_test(test_churn),     cmocka_unit_test(test_tombstones),
+		cmocka_unit_test(test_bytes),     cmocka_unit_test(test_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Drain, expel, and the owner before guests.
- */
+/* Tests the moves that clear a node: drain, expel, and guests that make way for the owner. */
 #include "test/unit/policy/policy_world.h"
 
-/* The decided job has left. */
-static void gone(struct world *w)
+/* Completes the move that was just decided. */
+static void finish_move(struct world *w)
 {
 	size_t i = 0;
 
@@ -19,8 +17,10 @@ static void gone(struct world *w)
 	w->self.runnable = (uint32_t)w->view.job_count * 1000;
 }
 
-/* Everything goes that is not locked, whatever else would keep it, to nodes that take it, evenly;
- * and each says so when asked for. */
+/*
+ * A drain moves all unlocked jobs, whatever else would keep them, and spreads them evenly over the
+ * nodes that accept them. balance_explain() agrees.
+ */
 static void test_drain(void **state)
 {
 	unsigned int count[6] = {0};
@@ -41,7 +41,7 @@ static void test_drain(void **state)
 		assert_true(world_decide(&w));
 		assert_reason(&w, BALANCE_DRAIN);
 		count[w.decision.to]++;
-		gone(&w);
+		finish_move(&w);
 	}
 	for (size_t i = 2; i <= 4; i++)
 		assert_in_range(count[i], 3, 4);
@@ -57,13 +57,13 @@ static void test_drain_order(void **state)
 
 	(void)state;
 	world_init(&w, 3, 4);
-	w.self.flags = NODE_DRAINING; /* the same */
+	w.self.flags = NODE_DRAINING; /* has the same effect as view.drain */
 	for (size_t i = 0; i < 4; i++)
 		w.jobs[i].memory = 400 - 100 * (uint32_t)i;
 	for (uint64_t job = 4; job >= 1; job--) {
 		assert_true(world_decide(&w));
-		assert_int_equal(w.decision.job, job); /* the quickest first */
-		gone(&w);
+		assert_int_equal(w.decision.job, job); /* the quickest move first */
+		finish_move(&w);
 	}
 	world_done(&w);
 }
@@ -82,7 +82,7 @@ static void test_nowhere(void **state)
 	assert_reason(&w, BALANCE_STAYS_NOWHERE);
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_reason(&w, BALANCE_STAYS_NOWHERE);
-	/* Home takes its own even so. */
+	/* The job's home takes it despite the lack of memory. */
 	w.jobs[0].home = 2;
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.to, 2);
@@ -103,10 +103,10 @@ static void test_expel(void **state)
 		assert_true(world_decide(&w));
 		assert_reason(&w, BALANCE_OWNER);
 		assert_int_equal(w.decision.job % 2, 0);
-		gone(&w);
+		finish_move(&w);
 	}
 	w.view.off = true;
-	assert_false(world_decide(&w)); /* its own stay */
+	assert_false(world_decide(&w)); /* the node's own jobs stay */
 	world_done(&w);
 }
 
@@ -119,13 +119,13 @@ static void test_expel_home(void **state)
 	w.jobs[0].home = 3;
 	w.view.expel = true;
 	w.nodes[0].flags = NODE_NO_GUESTS;
-	w.nodes[1].flags = NODE_NO_GUESTS; /* but this one's own job is no guest there */
+	w.nodes[1].flags = NODE_NO_GUESTS; /* the job's home, where it is not a guest */
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.to, 3);
 	world_done(&w);
 }
 
-/* Guests go when the owner's own work waits for them, and no more of them than that. */
+/* Guests leave if the owner's work has to wait for them, but only as many as needed. */
 static void test_owner(void **state)
 {
 	struct world w;
@@ -137,35 +137,35 @@ static void test_owner(void **state)
 	w.jobs[0].home = w.jobs[1].home = 3;
 	w.self.runnable = 4000;
 	w.self.flags = NODE_OWNER_BUSY;
-	assert_false(world_decide(&w)); /* there is a CPU for each */
+	assert_false(world_decide(&w)); /* each task has a CPU */
 	w.self.cpus = 3000;
 	assert_true(world_decide(&w));
 	assert_reason(&w, BALANCE_OWNER);
 	assert_in_range(w.decision.job, 1, 2);
-	gone(&w);
-	assert_false(world_decide(&w)); /* three are left for three */
+	finish_move(&w);
+	assert_false(world_decide(&w)); /* three tasks are left for three CPUs */
 	w.self.cpus = 2000;
 	w.jobs[0].flags = w.jobs[1].flags = w.jobs[2].flags = JOB_LOCKED;
-	assert_false(world_decide(&w)); /* it is not told to */
+	assert_false(world_decide(&w)); /* locked jobs stay */
 	w.jobs[0].flags = w.jobs[1].flags = w.jobs[2].flags = 0;
 	assert_true(world_decide(&w));
-	gone(&w);
+	finish_move(&w);
 	w.self.cpus = 1000;
-	assert_false(world_decide(&w)); /* no guests any more */
+	assert_false(world_decide(&w)); /* no guests are left */
 	world_done(&w);
-	/* Guests alone do not drive each other out. */
+	/* Guests do not drive each other out. */
 	world_init(&w, 4, 2);
 	w.view.off = true;
 	w.self.flags = NODE_OWNER_BUSY;
 	w.jobs[0].home = w.jobs[1].home = 3;
 	assert_false(world_decide(&w));
-	w.self.runnable = 3500; /* and what is no job, if it is seen twice */
+	w.self.runnable = 3500; /* other load does, if it is seen twice */
 	assert_false(world_decide(&w));
 	assert_true(world_decide(&w));
 	world_done(&w);
 }
 
-/* Drain is before memory, memory before the owner, that before load. */
+/* The reasons rank in this order: drain, memory, owner, load. */
 static void test_order(void **state)
 {
 	static const enum balance_reason order[] = {BALANCE_DRAIN, BALANCE_MEMORY, BALANCE_OWNER,

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Random numbers and the load index: exact sequences and limits.
- */
+/* Tests the random number generator and the load index against exact values and at their limits. */
 #include "policy/balance/load.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
 
 static void test_random_sequence(void **state)
 {
-	/* The generator's first results for the state {1, 2, 3, 4}, as published with it. */
+	/* The generator's published first results for the state {1, 2, 3, 4}. */
 	static const uint64_t expected[] = {11520, 0, 1509978240, 1215971899390074240};
 	struct random r = {{1, 2, 3, 4}};
 
@@ -19,7 +17,7 @@ static void test_random_sequence(void **state)
 
 static void test_random_seed(void **state)
 {
-	/* splitmix64 from 0 */
+	/* The first results of splitmix64 for the seed 0. */
 	static const uint64_t expected[] = {0xe220a8397b1dcdaf, 0x6e789e6aa1b965f4,
 					    0x06c45d188009454f, 0xf88bb8a8724c81ec};
 	struct random r, other;
@@ -73,7 +71,7 @@ static void test_views(void **state)
 	static const struct {
 		uint32_t sample, leaving, exporting;
 	} steps[] = {
-		{1000, 1000, 1000},               /* the first counts fully */
+		{1000, 1000, 1000},               /* the first sample counts fully */
 		{9000, 4000, 9000},               /* (5·1000 + 3·9000)/8; at once */
 		{9000, 5875, 9000}, {0, 0, 7875}, /* at once; (7·9000 + 0)/8 */
 		{8000, 3000, 8000}, {8000, 4875, 8000},
@@ -130,7 +128,7 @@ static void test_growth(void **state)
 	assert_int_equal(load_smooth_growth(400, 1u << 30, 0), 400);
 	assert_int_equal(load_smooth_growth(400, 1u << 30, -1), 400);
 	assert_int_equal(load_smooth_growth(0, UINT64_MAX, 100000), 1ull << 63);
-	/* It takes 1 GiB in 4 s and sleeps: it is told of after 1, 2, 4 … s. */
+	/* A job allocates 1 GiB in 4 s and then sleeps, with samples after 1, 2, 4 … s. */
 	for (int i = 0; i < 4; i++)
 		growth = load_smooth_growth(growth, 256u << 20, 1000);
 	assert_in_range(growth, 170u << 20, 180u << 20);
@@ -181,7 +179,7 @@ static void test_owner(void **state)
 	assert_true(load_is_owner_busy(false, &n, 2500));
 	assert_true(load_is_owner_busy(true, &n, 2750));
 	assert_false(load_is_owner_busy(true, &n, 2751));
-	/* Guests want more than was seen to run. */
+	/* The guests' demand exceeds the measured load. */
 	assert_false(load_is_owner_busy(true, &n, 9000));
 }
 
@@ -196,7 +194,7 @@ static void test_memory_low(void **state)
 	assert_false(load_is_memory_low(true, &n, 24));
 	n.mem_free = 1000;
 	assert_false(load_is_memory_low(true, &n, 1000));
-	n = (struct node_facts){0}; /* nothing is known of it */
+	n = (struct node_facts){0}; /* the node's memory is unknown */
 	assert_false(load_is_memory_low(false, &n, 1000));
 }
 

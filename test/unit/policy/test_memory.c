@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Memory ushering. Nodes of 4096 MiB keep 5 %, 204 MiB.
- */
+/* Tests the moves that avoid a memory shortage. Nodes have 4096 MiB and reserve 5 %, or 204 MiB. */
 #include "test/unit/policy/policy_world.h"
 
 enum { RESERVE = 204 };
@@ -17,7 +15,7 @@ static void test_enough(void **state)
 	assert_false(world_decide(&w));
 	w.jobs[0].growth = 10;
 	w.self.mem_free = 1000;
-	assert_false(world_decide(&w)); /* there are 80 s */
+	assert_false(world_decide(&w)); /* memory lasts for 80 s */
 	world_done(&w);
 }
 
@@ -28,8 +26,8 @@ static void test_low(void **state)
 	(void)state;
 	world_init(&w, 4, 3);
 	w.self.mem_free = 100;
-	w.jobs[0].memory = 50;   /* too little */
-	w.jobs[1].memory = 2000; /* enough, but it takes longer than */
+	w.jobs[0].memory = 50;   /* frees too little */
+	w.jobs[1].memory = 2000; /* frees enough, but moves more slowly than the next */
 	w.jobs[2].memory = 300;
 	w.jobs[2].age_ms = w.jobs[2].here_ms = 1; /* residency does not count */
 	w.view.off = true;
@@ -44,7 +42,7 @@ static void test_low_all(void **state)
 	struct world w;
 
 	(void)state;
-	/* None is enough alone: the one that helps most for what it takes. */
+	/* If no job frees enough alone, the one that frees most for its moving time goes. */
 	world_init(&w, 4, 3);
 	w.view.off = true;
 	w.self.mem_free = 4;
@@ -54,7 +52,7 @@ static void test_low_all(void **state)
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.job, 2);
 	world_done(&w);
-	/* None may. */
+	/* No job may move. */
 	world_init(&w, 4, 3);
 	w.view.off = true;
 	w.self.mem_free = 4;
@@ -65,7 +63,7 @@ static void test_low_all(void **state)
 	world_done(&w);
 }
 
-/* A job that grows leaves while there is the time to move it. */
+/* A growing job leaves while there is still time to move it. */
 static void test_growth(void **state)
 {
 	double left;
@@ -89,14 +87,16 @@ static void test_growth(void **state)
 		w.view.now_ms += 1000;
 	}
 	assert_reason(&w, BALANCE_MEMORY);
-	/* In time, with a decision to spare, but not for nothing. */
+	/* It leaves with one decision period to spare, but not needlessly early. */
 	assert_true(left > 1 + w.decision.move_ms / 1000.0);
 	assert_true(left < 10);
 	world_done(&w);
 }
 
-/* Memory that jobs were only said to need: those leave for it in time, if there is a node for that;
- * no other does. */
+/*
+ * Jobs leave in time for memory that they have only announced, if another node has room for it.
+ * Other jobs do not leave for that reason.
+ */
 static void test_promise(void **state)
 {
 	struct world w;
@@ -109,7 +109,7 @@ static void test_promise(void **state)
 	assert_false(world_decide(&w));
 	w.jobs[1].mem_hint = 1500;
 	w.jobs[2].mem_hint = 2500;
-	w.jobs[1].growth = w.jobs[2].growth = 100; /* to that, not further */
+	w.jobs[1].growth = w.jobs[2].growth = 100; /* they grow only up to the hint */
 	assert_true(world_decide(&w));
 	assert_reason(&w, BALANCE_MEMORY);
 	assert_in_range(w.decision.job, 2, 3);
@@ -117,7 +117,7 @@ static void test_promise(void **state)
 	world_done(&w);
 }
 
-/* Not where it would be the next to run out. */
+/* A job avoids nodes where memory would run out next. */
 static void test_target(void **state)
 {
 	struct world w;
@@ -135,7 +135,7 @@ static void test_target(void **state)
 	assert_true(world_decide(&w));
 	assert_int_equal(w.decision.to, 4);
 	world_done(&w);
-	/* What it grows to counts: rather the loaded one with room for that. */
+	/* Growth counts: the job prefers a loaded node that has room for it. */
 	world_init(&w, 3, 1);
 	w.view.off = true;
 	w.self.mem_free = 100;
@@ -149,12 +149,12 @@ static void test_target(void **state)
 	w.nodes[1].mem_free = 600;
 	balance_moved(w.balance, w.view.now_ms, 1, 3, false, 1, 1);
 	balance_forget(w.balance, 1);
-	assert_true(world_decide(&w)); /* no other: so there, for now */
+	assert_true(world_decide(&w)); /* the only node that still fits */
 	assert_int_equal(w.decision.to, 2);
 	world_done(&w);
 }
 
-/* The big one fits nowhere: a smaller one makes room for it. */
+/* If the large job fits nowhere, a smaller one leaves to make room for it. */
 static void test_makes_room(void **state)
 {
 	struct world w;
@@ -173,7 +173,7 @@ static void test_makes_room(void **state)
 	world_done(&w);
 }
 
-/* The node feels it before the numbers do. */
+/* NODE_MEMORY_LOW causes a move even if the free memory looks sufficient. */
 static void test_flag(void **state)
 {
 	struct world w;
@@ -186,14 +186,14 @@ static void test_flag(void **state)
 	assert_true(world_decide(&w));
 	assert_reason(&w, BALANCE_MEMORY);
 	world_done(&w);
-	/* Nothing is known of memory. */
+	/* Nothing moves if the node's memory is unknown. */
 	world_init(&w, 3, 1);
 	w.self.mem_total = w.self.mem_free = 0;
 	assert_false(world_decide(&w));
 	world_done(&w);
 }
 
-/* What was promised to a node is not there any more. */
+/* Memory of a job that was just sent to a node counts as used there. */
 static void test_debit(void **state)
 {
 	struct world w;
@@ -211,7 +211,7 @@ static void test_debit(void **state)
 	w.nodes[0].age_ms += 2000;
 	w.view.now_ms += 2000;
 	assert_false(world_decide(&w));
-	w.nodes[0].age_ms = 0; /* it has told how much that was */
+	w.nodes[0].age_ms = 0; /* a fresh report replaces the debit */
 	assert_true(world_decide(&w));
 	world_done(&w);
 }

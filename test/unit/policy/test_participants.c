@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Source and destination of a hand-over, row by row. The last test sees that none was left out.
+ * Tests the state machines of source and destination row by row. The last test checks that no row
+ * was missed.
  */
 #include "test/unit/policy/handover_steps.h"
 
@@ -88,7 +89,7 @@ static void test_source_unknown(void **state)
 		if (c != HANDOVER_COPY_RUNNING)
 			step("begin", "Failed(refused)>home", SOURCE_DONE);
 	}
-	/* Its guest has not said hello: nothing can be said of it. */
+	/* The copy's state is unknown until its guest has said hello, so there is no reply. */
 	handover_source_init(&m, HOME, &ref, HANDOVER_COPY_UNKNOWN);
 	step("commit", "ignored", SOURCE_NONE);
 	step("abort", "ignored", SOURCE_NONE);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Where new jobs start.
- */
+/* Tests where new jobs start, and whether a node accepts them. */
 #include "test/unit/policy/policy_world.h"
 
 static struct place_request request(uint64_t job)
@@ -26,12 +24,12 @@ static void test_home(void **state)
 	struct world w;
 
 	(void)state;
-	/* All the same: home, where its files and its user are. */
+	/* Among equal nodes home wins, because the job's files and user are there. */
 	world_init(&w, 8, 0);
 	assert_int_equal(place(&w, &rq), 1);
 	assert_reason(&w, BALANCE_BEST);
 	world_done(&w);
-	/* Home has something to do. */
+	/* A busy home loses to idle nodes. */
 	world_init(&w, 8, 1);
 	assert_in_range(place(&w, &rq), 2, 8);
 	assert_reason(&w, BALANCE_BEST);
@@ -51,12 +49,12 @@ static void test_threshold(void **state)
 	w.nodes[2].speed = 4 * SPEED_STANDARD;
 	assert_int_equal(place(&w, &rq), 1);
 	assert_reason(&w, BALANCE_HOME);
-	/* What was just placed at home counts. */
+	/* The job that was just placed at home counts as load. */
 	rq.job.job++;
 	assert_int_equal(place(&w, &rq), 4);
 	assert_reason(&w, BALANCE_BEST);
 	world_done(&w);
-	/* -b */
+	/* mosix-run -b ignores the threshold. */
 	world_init(&w, 8, 1);
 	w.config.home_threshold = 150;
 	balance_configure(w.balance, &w.config);
@@ -66,7 +64,7 @@ static void test_threshold(void **state)
 	world_done(&w);
 }
 
-/* Each of what is equally good is chosen, and what was chosen is debited. */
+/* Jobs spread evenly over equal nodes, because each placement is debited. */
 static void test_spreads(void **state)
 {
 	unsigned int count[9] = {0};
@@ -87,7 +85,7 @@ static void test_spreads(void **state)
 	world_done(&w);
 }
 
-static void test_by_chance(void **state)
+static void test_random_among_equals(void **state)
 {
 	unsigned int count[9] = {0};
 	struct world w;
@@ -100,7 +98,7 @@ static void test_by_chance(void **state)
 		balance_free(w.balance);
 		w.balance = balance_new(&w.config, seed, NULL);
 		w.nodes[4].runnable = 2000;
-		w.nodes[5].runnable = 20; /* as good as nothing */
+		w.nodes[5].runnable = 20; /* negligible load */
 		count[place(&w, &rq)]++;
 		world_done(&w);
 	}
@@ -126,7 +124,7 @@ static void test_allowed(void **state)
 	w.nodes[3].flags = NODE_NO_GUESTS;
 	assert_int_equal(place(&w, &rq), 0);
 	assert_reason(&w, BALANCE_STAYS_NOWHERE);
-	/* Without room rather than not at all. */
+	/* A node without enough memory is better than no node. */
 	w.nodes[3].flags = 0;
 	w.nodes[3].mem_free = 10;
 	assert_int_equal(place(&w, &rq), 5);
@@ -140,7 +138,7 @@ static void test_limits(void **state)
 	struct world w;
 
 	(void)state;
-	/* Classes of guests. */
+	/* A node accepts only its classes of guests. */
 	world_init(&w, 4, 3);
 	rq.job.job_class = 2;
 	w.nodes[0].classes = 1 << 1;
@@ -149,11 +147,11 @@ static void test_limits(void **state)
 	assert_int_equal(place(&w, &rq), 3);
 	rq.job.job_class = 0;
 	w.nodes[2].classes = 1 << 3 | 1;
-	assert_int_equal(place(&w, &rq), 4); /* no class is one, too */
+	assert_int_equal(place(&w, &rq), 4); /* class 0 is a class too */
 	rq.job.job_class = 5;
-	assert_int_equal(place(&w, &rq), 1); /* home takes its own */
+	assert_int_equal(place(&w, &rq), 1); /* home accepts any class */
 	world_done(&w);
-	/* Memory that it will need. */
+	/* The job's memory hint must fit. */
 	world_init(&w, 4, 0);
 	rq = request(1);
 	rq.job.mem_hint = 3400;
@@ -164,7 +162,7 @@ static void test_limits(void **state)
 	assert_int_equal(place(&w, &rq), 1);
 	assert_reason(&w, BALANCE_ONLY);
 	world_done(&w);
-	/* Memory that one who is here was said to need, and has not taken yet. */
+	/* Memory that a running job has announced but not yet allocated counts as used. */
 	for (uint32_t said = 0; said <= 2000; said += 2000) {
 		world_init(&w, 4, 1);
 		w.self.runnable = w.jobs[0].demand = 0;
@@ -180,7 +178,7 @@ static void test_limits(void **state)
 			assert_int_equal(place(&w, &rq), 1);
 		world_done(&w);
 	}
-	/* A home that is being emptied, and nodes that take nothing. */
+	/* A draining home gets the job only if no other node accepts it. */
 	world_init(&w, 3, 0);
 	rq = request(1);
 	w.self.flags = NODE_DRAINING;
@@ -217,7 +215,7 @@ static bool from_four_only(void *arg, const struct node_facts *n)
 	return n->node == 4;
 }
 
-/* Rather a node from which the job can come back, unless another is much better. */
+/* A job prefers a node from which it can return, unless another node is much better. */
 static void test_returns(void **state)
 {
 	static const uint32_t nodes[] = {2, 3};
@@ -234,14 +232,14 @@ static void test_returns(void **state)
 		assert_false(w.decision.one_way);
 		world_done(&w);
 	}
-	/* All others have much to do. */
+	/* All nodes but one are busy. */
 	world_init(&w, 5, 2);
 	w.view.returns = from_four_only;
 	w.nodes[0].runnable = w.nodes[2].runnable = w.nodes[3].runnable = 2000;
 	assert_int_equal(place(&w, &rq), 3);
 	assert_true(w.decision.one_way);
 	world_done(&w);
-	/* The user wants it to run on one of these. */
+	/* The user allows only nodes from which the job cannot return. */
 	world_init(&w, 5, 2);
 	w.view.returns = from_four_only;
 	rq.job.allowed = nodes;
@@ -253,7 +251,7 @@ static void test_returns(void **state)
 	world_done(&w);
 }
 
-/* Nothing leaves a node without criu. If that is home, no other is worse. */
+/* No job can leave a node without criu. That is no drawback if home lacks criu too. */
 static void test_no_moves(void **state)
 {
 	struct place_request rq = request(10);
@@ -273,7 +271,7 @@ static void test_no_moves(void **state)
 	world_done(&w);
 }
 
-/* Faster is better than more, for one task. */
+/* A single task prefers a fast CPU to many slow ones. */
 static void test_fast(void **state)
 {
 	struct place_request rq = request(1);
@@ -285,7 +283,7 @@ static void test_fast(void **state)
 	w.nodes[0].speed = SPEED_STANDARD / 2;
 	w.nodes[1].speed = 2 * SPEED_STANDARD;
 	assert_int_equal(place(&w, &rq), 3);
-	/* Four tasks at once. */
+	/* A job with four tasks prefers many CPUs. */
 	rq = request(2);
 	rq.job.demand = 4000;
 	w.self.cpus = 100;
@@ -293,7 +291,7 @@ static void test_fast(void **state)
 	world_done(&w);
 }
 
-/* What an answer of a node said counts until something newer is known of it. */
+/* The facts in a node's reply count until gossip brings newer ones. */
 static void test_heard(void **state)
 {
 	struct place_request rq = request(1);
@@ -307,7 +305,7 @@ static void test_heard(void **state)
 	heard.age_ms = 0;
 	balance_heard(w.balance, w.view.now_ms, &heard);
 	assert_int_equal(place(&w, &rq), 1);
-	w.nodes[0].age_ms = 0; /* newer than that */
+	w.nodes[0].age_ms = 0; /* newer than the reply */
 	w.view.now_ms += 100;
 	rq.job.job = 2;
 	assert_int_equal(place(&w, &rq), 2);
@@ -334,7 +332,7 @@ static void test_refused(void **state)
 	world_done(&w);
 }
 
-/* What is claimed of who is asked next; home has room, or has not. */
+/* Tests the load that is claimed on each attempt, with and without room at home. */
 static void test_claim(void **state)
 {
 	struct place_request rq = request(1);
@@ -355,7 +353,7 @@ static void test_claim(void **state)
 	world_done(&w);
 }
 
-/* The target knows better. */
+/* The target refuses a job if its load is higher than the sender assumed. */
 static void test_accept(void **state)
 {
 	struct job_facts j = world_job(50);
@@ -364,17 +362,17 @@ static void test_accept(void **state)
 	(void)state;
 	world_init(&w, 4, 1);
 	j.home = 2;
-	assert_true(balance_accept(w.balance, &w.view, &j, 100));  /* as the sender thought */
-	assert_false(balance_accept(w.balance, &w.view, &j, 100)); /* the first is on its way */
+	assert_true(balance_accept(w.balance, &w.view, &j, 100));  /* as the sender assumed */
+	assert_false(balance_accept(w.balance, &w.view, &j, 100)); /* the first is in flight */
 	assert_false(balance_accept(w.balance, &w.view, &j, 0));
 	j.job++;
 	assert_true(balance_accept(w.balance, &w.view, &j, 200));
-	j.home = 1; /* its own: no other rule */
+	j.home = 1; /* the same rule holds for the node's own jobs */
 	j.job++;
 	assert_false(balance_accept(w.balance, &w.view, &j, 200));
 	assert_true(balance_accept(w.balance, &w.view, &j, UINT32_MAX));
 	world_done(&w);
-	/* It comes and goes; what was sampled before does not count. */
+	/* A job counts from its arrival to its end, even if no sample has seen it. */
 	world_init(&w, 4, 0);
 	w.self.runnable = 0;
 	w.view.now_ms += 5000;
@@ -407,7 +405,7 @@ static void test_accept_limits(void **state)
 		assert_false(balance_accept(w.balance, &w.view, &j, 1000));
 		world_done(&w);
 	}
-	/* Room, and that of what has not come yet. */
+	/* The memory of a job that was accepted but has not arrived counts as used. */
 	world_init(&w, 4, 0);
 	j.memory = 2000;
 	assert_true(balance_accept(w.balance, &w.view, &j, 1000));
@@ -416,8 +414,10 @@ static void test_accept_limits(void **state)
 	world_done(&w);
 }
 
-/* What a node says of itself has in it who is about to come and who came after the last sample, and
- * not who has ended since. */
+/*
+ * A node's reported load includes jobs that are about to arrive or arrived after the last sample,
+ * and excludes jobs that have ended since.
+ */
 static void test_exported(void **state)
 {
 	struct job_facts j = world_job(7);
@@ -433,15 +433,15 @@ static void test_exported(void **state)
 	j.age_ms = 0;
 	assert_true(balance_accept(w.balance, &w.view, &j, 0));
 	assert_int_equal(balance_exported(w.balance, &w.view, 3), 1000);
-	/* It has come, and counts once. */
+	/* The job has arrived, and counts only once. */
 	w.jobs[0] = j;
 	w.jobs[0].demand = 0;
 	w.jobs[0].here_ms = 100;
 	w.view.job_count = w.self.guests = 1;
 	assert_int_equal(balance_exported(w.balance, &w.view, 3), 1000);
-	/* Its home has debited it. */
+	/* The report to its home omits it, because home has debited it. */
 	assert_int_equal(balance_exported(w.balance, &w.view, 2), 0);
-	/* There is other work, and the job ends. */
+	/* When the job ends, only the other load remains. */
 	w.self.runnable = 1600;
 	w.jobs[0].demand = 1000;
 	w.jobs[0].here_ms = 60000;
@@ -457,7 +457,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_home),          cmocka_unit_test(test_threshold),
-		cmocka_unit_test(test_spreads),       cmocka_unit_test(test_by_chance),
+		cmocka_unit_test(test_spreads),       cmocka_unit_test(test_random_among_equals),
 		cmocka_unit_test(test_allowed),       cmocka_unit_test(test_limits),
 		cmocka_unit_test(test_fits),          cmocka_unit_test(test_returns),
 		cmocka_unit_test(test_no_moves),      cmocka_unit_test(test_fast),

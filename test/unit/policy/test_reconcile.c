@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What home makes of the copies in a GuestList.
- */
+/* Tests home's verdicts on the copies that a node lists in a GuestList (policy/reconcile.h). */
 #include "policy/reconcile.h"
 #include "test/unit/harness.h"
 
 enum { NODE = 2, OTHER = 3, JOB = 5, MOVE = 17 };
 
-/* The job's copy is (JOB, 4), made by MOVE, at NODE. */
+/* The job's valid copy is generation 4 at NODE, created by MOVE. */
 static const struct handover_job job = {.job = JOB, .gen = 4, .node = NODE, .move = MOVE};
 static const struct handover_job no_job = {.job = JOB};
 
@@ -19,7 +17,7 @@ static const struct {
 	uint64_t arbiter;
 	enum reconcile_verdict verdict;
 } cases[] = {
-	/* what runs */
+	/* running copies */
 	{HANDOVER_COPY_RUNNING, 4, 0, NODE, 0, RECONCILE_KEEP},
 	{HANDOVER_COPY_STARTING, 4, 0, NODE, 0, RECONCILE_KEEP},
 	{HANDOVER_COPY_RUNNING, 4, 0, NODE, 18, RECONCILE_KEEP},
@@ -27,25 +25,25 @@ static const struct {
 	{HANDOVER_COPY_RUNNING, 3, 0, OTHER, MOVE, RECONCILE_KILL},
 	{HANDOVER_COPY_RUNNING, 4, 0, OTHER, 0, RECONCILE_KILL},
 	{HANDOVER_COPY_RUNNING, 5, 0, NODE, 0, RECONCILE_KILL},
-	/* what has ended */
+	/* ended copies */
 	{HANDOVER_COPY_ENDED, 4, 0, NODE, 0, RECONCILE_ENDED},
 	{HANDOVER_COPY_ENDED, 3, 0, NODE, 0, RECONCILE_ACK},
 	{HANDOVER_COPY_ENDED, 4, 0, OTHER, 0, RECONCILE_ACK},
-	/* what waits for an arbiter that there is */
+	/* copies in a move whose arbiter exists */
 	{HANDOVER_COPY_DUMPING, 4, 18, NODE, 18, RECONCILE_KEEP},
 	{HANDOVER_COPY_DUMPED, 4, 18, NODE, 18, RECONCILE_KEEP},
 	{HANDOVER_COPY_RESTORING, 5, 18, OTHER, 18, RECONCILE_KEEP},
 	{HANDOVER_COPY_READY, 5, 18, OTHER, 18, RECONCILE_KEEP},
 	{HANDOVER_COPY_DUMPED, 3, MOVE, OTHER, MOVE, RECONCILE_KEEP},
 	{HANDOVER_COPY_READY, 4, MOVE, NODE, MOVE, RECONCILE_KEEP},
-	/* a source in a move that is forgotten: the job's copy goes on, others die */
+	/* sources of a forgotten move: the job's valid copy continues, others die */
 	{HANDOVER_COPY_DUMPED, 4, 18, NODE, 0, RECONCILE_ABORT},
 	{HANDOVER_COPY_DUMPED, 4, 18, NODE, 19, RECONCILE_ABORT},
 	{HANDOVER_COPY_DUMPED, 3, MOVE, OTHER, 0, RECONCILE_COMMIT},
 	{HANDOVER_COPY_DUMPED, 2, 16, NODE, 0, RECONCILE_COMMIT},
 	{HANDOVER_COPY_DUMPING, 4, 18, NODE, 0, RECONCILE_ABORT},
 	{HANDOVER_COPY_DUMPING, 3, MOVE, OTHER, 0, RECONCILE_KILL},
-	/* the same for a destination */
+	/* destinations of a forgotten move */
 	{HANDOVER_COPY_READY, 4, MOVE, NODE, 0, RECONCILE_COMMIT},
 	{HANDOVER_COPY_READY, 4, 16, NODE, 0, RECONCILE_ABORT},
 	{HANDOVER_COPY_READY, 4, 16, OTHER, 0, RECONCILE_ABORT},
@@ -126,7 +124,7 @@ static void test_missing(void **state)
 	guests[1].move = MOVE + 1;
 	assert_false(reconcile_is_missing(&job, NODE, guests, 2));
 
-	/* What another try left behind, or has only begun, is not the job. */
+	/* A copy from another attempt, or one that is still being restored, is not the job. */
 	guests[1].state = HANDOVER_COPY_READY;
 	assert_true(reconcile_is_missing(&job, NODE, guests, 2));
 	guests[1].state = HANDOVER_COPY_RESTORING;
@@ -137,7 +135,7 @@ static void test_missing(void **state)
 	assert_true(reconcile_is_missing(&job, NODE, guests, 2));
 }
 
-/* After a reboot of home: the record on disk is (JOB, 4) by MOVE at NODE. */
+/* Cases after a reboot of home, whose journal has generation 4 at NODE, created by MOVE. */
 static const struct {
 	const char *what;
 	struct reconcile_found found[3];
@@ -145,28 +143,28 @@ static const struct {
 	bool all_told;
 	int index;
 } recalls[] = {
-	{"what runs is the job",
+	{"a running copy is the job",
 	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true},
 	  {.guest = {JOB, 5, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
 	 2,
 	 false,
 	 1},
-	{"an older copy is not",
+	{"an older copy is not the job",
 	 {{.guest = {JOB, 3, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
 	 1,
 	 true,
 	 -1},
-	{"a frozen source waits for word of its destination",
+	{"a frozen source waits for its destination's report",
 	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE}},
 	 1,
 	 false,
 	 -1},
-	{"and goes on if that has nothing that runs",
+	{"a frozen source continues if no copy runs at its destination",
 	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true}},
 	 1,
 	 false,
 	 0},
-	{"but not if it was told to die",
+	{"a source that has seen the commit does not continue",
 	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED},
 	   .node = NODE,
 	   .other_told = true,
@@ -175,17 +173,17 @@ static const struct {
 	 2,
 	 true,
 	 1},
-	{"what was restored waits for all others",
+	{"a restored copy waits for the reports of all nodes",
 	 {{.guest = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 1,
 	 false,
 	 -1},
-	{"what another try has left is not the job",
+	{"a copy from another attempt is not the job",
 	 {{.guest = {JOB, 4, MOVE - 1, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 1,
 	 true,
 	 -1},
-	{"a job that has ended has ended",
+	{"an exited copy wins over a restored one",
 	 {{.guest = {JOB, 4, 0, HANDOVER_COPY_ENDED}, .node = NODE, .exited = true},
 	  {.guest = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 2,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A setting of a simulated cluster, by its name. */
+/* Lets the simulator's tests change a setting by its name. */
 #ifndef MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
 #define MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
 

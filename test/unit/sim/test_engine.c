@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The simulated machines against what queueing theory says, and the same bytes for the same seed.
+/*
+ * Tests the simulator itself: its nodes against queueing theory, its distributions, its input
+ * files, and that the same seed gives the same output.
  */
 #include "sim/report/report.h"
 #include "sim/run.h"
@@ -86,7 +88,9 @@ static void test_many_cpus(void **state)
 	result_done(&r);
 }
 
-/* Two jobs on one CPU, then on two; a slow CPU; memory that does not suffice. */
+/*
+ * Cases computed by hand: two jobs on one CPU, on two, on a slow one, and with too little memory.
+ */
 static void test_by_hand(void **state)
 {
 	static const struct {
@@ -200,7 +204,7 @@ static void test_determinism(void **state)
 	free(other);
 }
 
-/* What is written and read again is the same, links of jobs included. */
+/* A trace that is written and read back is unchanged, including the dependencies of its jobs. */
 static void test_trace_files(void **state)
 {
 	char path[] = "/tmp/mosix-sim-trace.XXXXXX";
@@ -234,10 +238,10 @@ static void test_bad_traces(void **state)
 	static const char *const bad[] = {
 		"2 0 1 1 1 0 0\n",                /* numbers begin with 1 */
 		"1 0 9 1 1 0 0\n",                /* there is no such home */
-		"1 0 1 0 1 0 0\n",                /* nothing to do */
+		"1 0 1 0 1 0 0\n",                /* length 0 */
 		"1 5 1 1 1 0 0\n2 4 1 1 1 0 0\n", /* times go backwards */
 		"1 0 1 1 1 0 0 before 1\n",       /* waits for itself */
-		"1 0 1 1 1 0 0 before 7\n",       /* that one does not exist */
+		"1 0 1 1 1 0 0 before 7\n",       /* job 7 does not exist */
 		"1 0 1 1 1 0 0 after 2\n2 0 1 1 1 0 0\n",
 		"1 nan 1 1 1 0 0\n",
 		"hello\n",

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon's decisions must reach on simulated clusters, at sizes that take seconds. */
+/*
+ * Tests that the daemon's balancing reaches its goals on simulated clusters, at sizes that take
+ * only seconds.
+ */
 #include "sim/run.h"
 #include "test/unit/sim/sim_setting.h"
 #include <math.h>
@@ -18,7 +21,7 @@ static struct sim_conf scenario(const char *name, const char *hours, uint64_t se
 	return c;
 }
 
-/* One policy on the settings' trace. */
+/* Runs one policy on the trace that the settings describe. */
 static struct result run(const struct sim_conf *c, const struct sim_policy *p)
 {
 	struct result r;
@@ -46,7 +49,7 @@ static double mean(const struct sim_conf *c, const struct sim_policy *p)
 	return m;
 }
 
-/* Of the best of both ways to start jobs with the classic rule 10 % less, of E-PVM 30 %. */
+/* Our slowdown is at least 10 % below both variants of classic MOSIX, and 30 % below E-PVM. */
 static void test_slowdown(void **state)
 {
 	(void)state;
@@ -61,7 +64,7 @@ static void test_slowdown(void **state)
 	}
 }
 
-/* Not because the others know too little: with full knowledge nobody is better. */
+/* The lead does not come from the rivals' stale knowledge: it holds with exact knowledge too. */
 static void test_slowdown_exact(void **state)
 {
 	struct sim_conf c = scenario("opportunity", "0.15", 1);
@@ -106,7 +109,7 @@ struct useless_case {
 	uint64_t seeds;
 };
 
-/* Less than one move in twenty is one that the job would have been as well off without. */
+/* Fewer than one move in twenty is useless, that is, gains the job nothing. */
 static void test_useless(void **state)
 {
 	static const struct useless_case cases[] = {
@@ -137,7 +140,7 @@ static void test_useless(void **state)
 	}
 }
 
-/* Equal jobs on equal nodes, with samples that are wrong by up to a fifth. */
+/* Equal jobs on equal nodes do not move, although samples are wrong by up to a fifth. */
 static void test_pingpong(void **state)
 {
 	struct sim_conf c = scenario("pingpong", NULL, 1);
@@ -148,7 +151,7 @@ static void test_pingpong(void **state)
 	result_done(&r);
 }
 
-/* Returns how long four jobs of 2 GiB take that start on the first of four nodes. */
+/* Returns the makespan of four jobs of 2 GiB that start on the first of four nodes. */
 static double large_jobs_take(const char *writes)
 {
 	struct sim_conf c = scenario("pingpong", NULL, 1);
@@ -176,7 +179,7 @@ static void test_quiet_memory_spreads_sooner(void **state)
 	assert_true(large_jobs_take("0.005") < 0.8 * large_jobs_take("1"));
 }
 
-/* Nodes with a quota of a quarter of a CPU, where a move takes half a second. */
+/* Returns settings for nodes with a quarter of a CPU, where a move takes half a second. */
 static struct sim_conf quarters(void)
 {
 	struct sim_conf c = scenario("pingpong", NULL, 1);
@@ -187,7 +190,7 @@ static struct sim_conf quarters(void)
 	return c;
 }
 
-/* One job on each: none moves, and with noise hardly any. */
+/* With one job per node no job moves, and hardly any with noisy samples. */
 static void test_quarters_stay(void **state)
 {
 	struct sim_conf c = quarters();
@@ -203,7 +206,7 @@ static void test_quarters_stay(void **state)
 	result_done(&r);
 }
 
-/* Every node has one to three jobs (two by the mean) so many seconds after the jobs came. */
+/* Returns the seconds from the jobs' arrival until every node has one to three (two on average). */
 static double settled_after(const struct result *r)
 {
 	double at = HUGE_VAL;
@@ -212,7 +215,7 @@ static double settled_after(const struct result *r)
 		const struct result_point *p = &r->points[i];
 
 		if (fabs((double)p->mean - 2 / 0.25) > 0.1)
-			continue; /* one is on its way, or they are not there yet, or have ended */
+			continue; /* a job is moving, has not yet arrived, or has ended */
 		if ((double)p->most > 3.01 / 0.25 || (double)p->spread > 1.01 / 0.25)
 			break;
 		at = (double)p->seconds - 10;
@@ -220,8 +223,10 @@ static double settled_after(const struct result *r)
 	return at;
 }
 
-/* Sixteen jobs on the first of eight such nodes; placed, and started at home so that they have to
- * move, although they are only seconds old. */
+/*
+ * Sixteen jobs from the first of eight quarter-CPU nodes spread quickly, both if they are placed
+ * and if they start at home and must move while only seconds old.
+ */
 static void test_quarters_spread(void **state)
 {
 	(void)state;
@@ -245,7 +250,7 @@ static void test_quarters_spread(void **state)
 	}
 }
 
-/* Sixteen jobs on the first of eight nodes. */
+/* Sixteen jobs from the first of eight nodes spread over all of them. */
 static void test_spreads(void **state)
 {
 	struct sim_conf c = scenario("pingpong", NULL, 1);
@@ -260,19 +265,19 @@ static void test_spreads(void **state)
 	result_done(&r);
 }
 
-/* Bursts of 50 jobs from four nodes. */
+/* Bursts of 50 jobs from four nodes do not crowd onto the same targets. */
 static void test_herd(void **state)
 {
 	struct sim_conf c = scenario("herd", "0.1", 1);
 	struct result r = run(&c, &policy_ours);
 
 	(void)state;
-	/* 50 jobs on 32 nodes: two on each at most. */
+	/* With 50 jobs on 32 nodes, no node should get more than two. */
 	assert_true(r.p99 <= 2.5);
 	result_done(&r);
 }
 
-/* All jobs end in spite of crashes, loss and a cut network. */
+/* All jobs finish despite crashes, lost datagrams and a partition. */
 static void test_faults(void **state)
 {
 	static const char *const names[] = {"churn", "partition"};
@@ -313,7 +318,7 @@ static struct know_stats gossip(uint32_t nodes, const char *kind, double *ret_fo
 	return g;
 }
 
-/* The average age by the formula, and as many bytes for any number of nodes. */
+/* The average age matches the formula, and a node's traffic does not grow with the cluster. */
 static void test_gossip(void **state)
 {
 	static const uint32_t sizes[] = {32, 64, 128, 200, 256};
@@ -334,7 +339,7 @@ static void test_gossip(void **state)
 	assert_true(most <= 1.1 * least);
 }
 
-/* The model of large clusters is as the real thing where both are possible. */
+/* The model for large clusters agrees with the real gossip at a size where both can run. */
 static void test_model(void **state)
 {
 	double formula;

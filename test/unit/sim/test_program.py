@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_sim_program.py MOSIX_SIM - its reports and charts, of a cluster so small that a run takes no time."""
+"""test_program.py MOSIX_SIM - tests mosix-sim's reports, charts and errors, on clusters that run in no time."""
 import json
 import os
 import re
@@ -21,7 +21,7 @@ SVG = "{http://www.w3.org/2000/svg}"
 
 
 def sim(*options, check=0, out=subprocess.PIPE):
-    """Its output; or what it says on standard error, where it is to fail."""
+    """Runs mosix-sim. Returns its output, or its standard error if it is expected to fail."""
     done = subprocess.run([SIM, *options], stdout=out, stderr=subprocess.PIPE, text=True, timeout=60)
     assert done.returncode == check, "%s: status %d, not %d\n%s" % (options, done.returncode, check, done.stderr)
     assert bool(check) == bool(done.stderr), done.stderr
@@ -29,7 +29,7 @@ def sim(*options, check=0, out=subprocess.PIPE):
 
 
 def tables(text):
-    """Those of a report as lists of rows, the first of which are the headers; there are blanks within cells."""
+    """Returns a report's tables as lists of rows, headers first. Cells may contain blanks."""
     return [[re.split(r" {2,}|(?<!/) (?!bound|%|job)", line.strip()) for line in part.splitlines()]
             for part in text.split("\n\n") if part.startswith("policy ")]
 
@@ -51,13 +51,13 @@ def report():
         mean, median, most, nearly_all, makespan, bound = (float(cell.rstrip("s")) for cell in row[1:7])
         assert 1 <= median <= most <= nearly_all and mean >= 1 and makespan > 0 and bound >= 1, row
     assert moves[1][1:3] == ["0", "0"] and int(moves[2][1]) > 0, moves
-    # The same numbers for programs.
+    # --json gives the same numbers.
     found = json.loads(sim(*SOME, "--seed", "5", "--json"))
     assert (found["nodes"], found["seed"]) == (8, 5), found
     for row, counts, r in zip(slowdowns[1:], moves[1:], found["results"], strict=True):
         assert row[:3] == [r["policy"], "%.2f" % r["slowdown"]["mean"], "%.2f" % r["slowdown"]["p50"]], (row, r)
         assert counts[:3] == [r["policy"], str(r["remote_starts"]), str(r["moves"]["all"])], (counts, r)
-    # All policies are those of the help.
+    # By default all policies that --help lists are run.
     known = re.findall(r"^  ([a-z-]+) ", sim("--help").split("\nPolicies:\n")[1], re.M)
     assert set(POLICIES) < set(known), known
     assert [row[0] for row in tables(sim(*SMALL))[0][1:]] == known
@@ -76,7 +76,7 @@ def chart(directory, name):
 
 
 def charts():
-    """Well-formed, with one series for each policy under its name."""
+    """Each chart is well-formed SVG with one labelled series per policy."""
     with tempfile.TemporaryDirectory() as tmp:
         directory = os.path.join(tmp, "charts")
         assert sim(*SOME, "--plot", directory) == sim(*SOME)
@@ -89,7 +89,7 @@ def charts():
         for line in chart(directory, "slowdown-cdf.svg")[1]:
             assert [y for _, y in line] == sorted((y for _, y in line), reverse=True), line
         _, lines, texts, bars = chart(directory, "slowdown.svg")
-        # The background and the frame are none.
+        # Two of the rectangles are the background and the frame.
         assert not lines and len(bars) == len(POLICIES) + 2, bars
         assert [t for t in texts if t in POLICIES] == POLICIES, texts
         means = ["%.2f" % r["slowdown"]["mean"] for r in json.loads(sim(*SOME, "--json"))["results"]]
@@ -99,7 +99,7 @@ def charts():
 
 
 def by_seed():
-    """The same seed gives the same, to the byte; another one does not."""
+    """The same seed gives identical output, and another seed does not."""
     def run(seed):
         with tempfile.TemporaryDirectory() as tmp:
             text = sim(*SMALL, "--seed", seed, "--plot", tmp)
@@ -121,7 +121,7 @@ def large_window():
 
 
 def errors():
-    """What is wrong with options is said before anything runs, and what failed afterwards."""
+    """Invalid options give status 2 before anything runs; later failures give status 1."""
     for line, text in (("--frob", "unrecognized option '--frob'"), ("frob", 'unexpected argument "frob"'),
                        ("--nodes", "requires an argument"), ("--nodes 0", 'nodes: invalid value "0"'),
                        ("--nodes 10001", 'nodes: invalid value "10001"'), ("--seed -1", 'seed: invalid value "-1"'),
