@@ -109,7 +109,7 @@ static void test_destination(void **state)
 	destination(DESTINATION_NONE);
 	step("prepare", "tell begin, timer 10s", DESTINATION_PREPARING);
 	step("prepare", "ignored", DESTINATION_PREPARING);
-	step("guest prepared", "Prepared>home, timer 30s", DESTINATION_RESTORING);
+	step("guest prepared", "PrepareResult>home, timer 30s", DESTINATION_RESTORING);
 	step("guest progress", "Progress>home, timer 30s", DESTINATION_RESTORING);
 	step("commit", "ignored", DESTINATION_RESTORING);
 	step("guest ready", "Ready>home, timer 1s", DESTINATION_READY);
