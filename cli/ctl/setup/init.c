@@ -144,16 +144,16 @@ int setup_report(struct setup *s, bool first)
 		err_set(&e, -EPROTO, "the node list from mosixd does not include this node");
 		return ctl_fail(CTL_FAILED, &e);
 	}
-	r = ctl_check_problems(s->ctl, &problems);
-	if (r)
-		return r;
+	/* The machine is a node even if the check cannot run, which prints its own error. */
+	if (ctl_check_problems(s->ctl, &problems) != 0)
+		problems = json_array();
+	else if (!json_array_size(problems))
+		setup_note(s, "check", false, "no problem");
 	o = json_object();
 	json_object_set_new(o, "node", json_integer(self->node));
 	json_object_set_new(o, "name", ctl_json_str(self->name));
 	json_object_set_new(o, "address", ctl_json_str(self->address));
 	json_object_set_new(o, "nodes", json_integer(count));
-	if (!json_array_size(problems))
-		setup_note(s, "check", false, "no problem");
 	json_object_set_new(o, "problems", problems);
 	r = setup_end(s, o);
 	if (r || s->ctl->json || s->ctl->quiet)
