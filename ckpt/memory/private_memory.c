@@ -16,6 +16,7 @@
 #include "ckpt/memory/pagemap.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/kernel_file.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
@@ -268,21 +269,14 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 	return r;
 }
 
-static uint64_t parse_field(const char *text, const char *name)
-{
-	const char *p = strstr(text, name);
-
-	return p ? strtoull(p + strlen(name), NULL, 10) : 0;
-}
-
 uint64_t memory_proportional_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return 0;
-	return (parse_field(text, "\nPss_Anon:") + parse_field(text, "\nPss_Shmem:") +
-		parse_field(text, "\nSwapPss:"))
+	return (kernel_file_number(text, "Pss_Anon:") + kernel_file_number(text, "Pss_Shmem:") +
+		kernel_file_number(text, "SwapPss:"))
 	       << 10;
 }
 
@@ -293,5 +287,6 @@ bool memory_is_fork_shared(pid_t pid)
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return true;
 	/* Compare the process's proportional share of its anonymous pages with their total. */
-	return parse_field(text, "\nPss_Anon:") < parse_field(text, "\nAnonymous:") / 10 * 9;
+	return kernel_file_number(text, "Pss_Anon:") <
+	       kernel_file_number(text, "Anonymous:") / 10 * 9;
 }

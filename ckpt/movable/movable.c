@@ -20,12 +20,12 @@
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 
-#define STATUS_MAX (64u << 10)
-#define MOUNTINFO_MAX (16u << 20)
 #define REASON_MAX 400
 #define SEARCHES 4
 
@@ -114,13 +114,10 @@ static void parse_ns_pids(const char *status, unsigned int job_depth, struct sca
 static int read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret)
 {
 	_cleanup_free_ char *status = NULL;
-	char path[32];
-	int r;
+	int r = proc_read(pid, "status", &status);
 
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	r = file_read_at(AT_FDCWD, path, STATUS_MAX, &status, NULL);
 	if (r < 0)
-		return r == -ENOENT ? -ESRCH : r;
+		return r;
 	memset(ret, 0, sizeof(*ret));
 	ret->pid = ret->inner = pid;
 	parse_comm(status, ret->comm, sizeof(ret->comm));
@@ -351,23 +348,23 @@ static int compare_mount_ids(const void *a, const void *b)
 static int read_mounts(struct scan *scan)
 {
 	_cleanup_free_ char *text = NULL;
-	char path[40];
-	size_t max = 0;
-	int r;
+	int r = mountinfo_read(scan->init.pid, &text);
+	char *rest = text;
+	struct mountinfo m;
+	size_t size = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)scan->init.pid);
-	r = file_read_at(AT_FDCWD, path, MOUNTINFO_MAX, &text, NULL);
 	if (r < 0)
-		return r == -ENOENT ? -ESRCH : r;
-	for (const char *p = text; *p; p++)
-		max += *p == '\n';
-	scan->mounts = calloc(max + 1, sizeof(*scan->mounts));
-	if (!scan->mounts)
+		return r;
+	/* The list is sorted and searched even if it is empty, so it must not be NULL. */
+	if (ARRAY_RESERVE(scan->mounts, size, 1) < 0)
 		return -ENOMEM;
-	for (const char *p = text; *p && scan->mount_count < max; p = strchr(p, '\n') + 1)
-		scan->mounts[scan->mount_count++] = strtoul(p, NULL, 10);
+	while ((r = mountinfo_next(&rest, &m)) > 0) {
+		if (ARRAY_RESERVE(scan->mounts, size, scan->mount_count + 1) < 0)
+			return -ENOMEM;
+		scan->mounts[scan->mount_count++] = m.id;
+	}
 	qsort(scan->mounts, scan->mount_count, sizeof(*scan->mounts), compare_mount_ids);
-	return 0;
+	return r;
 }
 
 static int read_init(struct scan *scan, pid_t init)

@@ -18,13 +18,13 @@
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
-#define MOUNTINFO_MAX (16u << 20)
 #define DELETED " (deleted)"
 #define INODE_MASK ((1ull << 48) - 1) /* mosix-mfs marks the node in the higher bits */
 
@@ -86,42 +86,24 @@ bool open_files_covers(const struct open_files_job *job, const char *name)
 	return covers;
 }
 
-/*
- * Parses a line of mountinfo, "36 35 98:0 /mnt1 /mnt2 rw,noatime …", and adds the mount's id if it
- * holds files of the home node.
- */
-static void add_mount(struct home_mounts *m, const struct open_files_job *job, char *line)
-{
-	char *save = NULL, *point = strtok_r(line, " ", &save);
-	uint64_t number = point ? strtoull(point, NULL, 10) : 0;
-
-	for (int i = 0; point && i < 4; i++)
-		point = strtok_r(NULL, " ", &save);
-	if (!point)
-		return;
-	mount_point_unescape(point);
-	if (is_of_home(job, point))
-		m->list[m->count++] = number;
-}
-
 static int find_home_mounts(const struct open_files_job *job, struct home_mounts *ret)
 {
 	_cleanup_free_ char *text = NULL;
-	char path[40], *save = NULL;
-	int r;
+	int r = mountinfo_read(job->init, &text);
+	char *rest = text;
+	struct mountinfo m;
+	size_t size = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)job->init);
-	r = file_read_at(AT_FDCWD, path, MOUNTINFO_MAX, &text, NULL);
 	if (r < 0)
 		return r;
-	/* "/" may be listed twice: the tree is bound onto itself. */
-	ret->list = calloc(2 * job->mount_count + 16, sizeof(*ret->list));
-	if (!ret->list)
-		return -ENOMEM;
-	for (char *line = strtok_r(text, "\n", &save);
-	     line && ret->count < 2 * job->mount_count + 16; line = strtok_r(NULL, "\n", &save))
-		add_mount(ret, job, line);
-	return 0;
+	while ((r = mountinfo_next(&rest, &m)) > 0) {
+		if (!is_of_home(job, m.point))
+			continue;
+		if (ARRAY_RESERVE(ret->list, size, ret->count + 1) < 0)
+			return -ENOMEM;
+		ret->list[ret->count++] = m.id;
+	}
+	return r;
 }
 
 static bool has_mount(const struct home_mounts *m, uint64_t number)

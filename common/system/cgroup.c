@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <linux/sched.h>
 #include <mntent.h>
@@ -19,6 +18,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/system/kernel_file.h"
 
 static int open_group(const char *path)
 {
@@ -178,17 +178,13 @@ pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd)
 /* Reads the number after "@key " in a flat keyed file. */
 static int read_key(int fd, const char *key, uint64_t *ret)
 {
-	size_t len = strlen(key);
 	char buf[4096];
 	ssize_t n = pread(fd, buf, sizeof(buf) - 1, 0);
 
 	if (n < 0)
 		return -errno;
 	buf[n] = '\0';
-	for (char *p = buf; p; p = strchr(p, '\n') ? strchr(p, '\n') + 1 : NULL)
-		if (strncmp(p, key, len) == 0 && p[len] == ' ')
-			return sscanf(p + len, "%" SCNu64, ret) == 1 ? 0 : -EIO;
-	return -ENOENT;
+	return kernel_file_value(buf, key, ret) ? 0 : -ENOENT;
 }
 
 /*

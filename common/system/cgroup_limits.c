@@ -9,11 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/system/mountinfo.h"
 
 #define TEXT_MAX (256u << 10)
 
@@ -58,36 +57,14 @@ static bool own_path(const char *text, const char *v1, char *ret, size_t size)
 	return false;
 }
 
-struct mount {
-	char root[LIMITS_PATH_MAX], point[LIMITS_PATH_MAX];
-};
-
-static bool parse_mount(char *line, const char *v1, struct mount *ret)
+/* Finds the first mount of the hierarchy; later mounts show the same cgroups. Modifies @text. */
+static bool find_mount(char *text, const char *v1, struct mountinfo *ret)
 {
-	char *sep = strstr(line, " - ");
-	char type[32], options[256];
+	int r;
 
-	if (!sep || sscanf(sep, " - %31s %*s %255s", type, options) != 2)
-		return false;
-	if (strcmp(type, v1 ? "cgroup" : "cgroup2") != 0 || (v1 && !has_word(options, v1)))
-		return false;
-	if (sscanf(line, "%*s %*s %*s %511s %511s", ret->root, ret->point) != 2)
-		return false;
-	mount_point_unescape(ret->root);
-	mount_point_unescape(ret->point);
-	return true;
-}
-
-/* Finds the first mount of the hierarchy; later mounts show the same cgroups. */
-static bool find_mount(const char *text, const char *v1, struct mount *ret)
-{
-	_cleanup_free_ char *copy = strdup(text);
-	char *save, *line;
-
-	if (!copy)
-		return false;
-	for (line = strtok_r(copy, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
-		if (parse_mount(line, v1, ret))
+	while ((r = mountinfo_next(&text, ret)))
+		if (r > 0 && strcmp(ret->type, v1 ? "cgroup" : "cgroup2") == 0 &&
+		    (!v1 || has_word(ret->options, v1)))
 			return true;
 	return false;
 }
@@ -96,7 +73,7 @@ static bool find_mount(const char *text, const char *v1, struct mount *ret)
  * Returns the part of @path below the mount's root. A container may see the full path although it
  * mounts only its own subtree.
  */
-static const char *below_root(const struct mount *m, const char *path)
+static const char *below_root(const struct mountinfo *m, const char *path)
 {
 	size_t len = strlen(m->root);
 
@@ -111,11 +88,12 @@ static void find_chain(struct limits_chain *c, const char *root, const char *gro
 		       const char *mounts, const char *v1)
 {
 	char path[LIMITS_PATH_MAX], dir[3 * LIMITS_PATH_MAX];
-	struct mount m;
+	_cleanup_free_ char *copy = strdup(mounts);
+	struct mountinfo m;
 	size_t top;
 
 	c->v1 = v1 != NULL;
-	if (!own_path(groups, v1, path, sizeof(path)) || !find_mount(mounts, v1, &m))
+	if (!copy || !own_path(groups, v1, path, sizeof(path)) || !find_mount(copy, v1, &m))
 		return;
 	snprintf(dir, sizeof(dir), "%s%s", root, m.point);
 	top = strlen(dir);
@@ -162,33 +140,6 @@ const char *cgroup_limits_top(const struct limits *l)
 }
 
 /* ------------------------------------------------------------------ reading */
-
-bool kernel_file_read(const char *dir, const char *name, char *buf, unsigned int size)
-{
-	char path[LIMITS_PATH_MAX + 64];
-	_cleanup_fd_ int fd = -1;
-	ssize_t n;
-
-	snprintf(path, sizeof(path), "%s/%s", dir, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = pread(fd, buf, size - 1, 0);
-	if (n < 0)
-		return false;
-	buf[n] = '\0';
-	return true;
-}
-
-bool kernel_file_value(const char *text, const char *key, uint64_t *ret)
-{
-	size_t len = strlen(key);
-
-	for (const char *p = text; p; p = strchr(p, '\n') ? strchr(p, '\n') + 1 : NULL)
-		if (strncmp(p, key, len) == 0 && p[len] == ' ')
-			return sscanf(p + len, "%" SCNu64, ret) == 1;
-	return false;
-}
 
 /* Returns false if the file is missing or says "max". */
 static bool read_number(const char *dir, const char *name, uint64_t *ret)
@@ -253,12 +204,9 @@ struct memory_names {
 static uint64_t inactive_file(const char *dir, const char *key)
 {
 	char buf[8192];
-	uint64_t n;
 
-	return kernel_file_read(dir, "memory.stat", buf, sizeof(buf)) &&
-			       kernel_file_value(buf, key, &n)
-		       ? n
-		       : 0;
+	return kernel_file_read(dir, "memory.stat", buf, sizeof(buf)) ? kernel_file_number(buf, key)
+								      : 0;
 }
 
 static bool apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,

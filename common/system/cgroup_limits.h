@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/system/kernel_file.h"
+
 #define LIMITS_LEVELS 12
 #define LIMITS_PATH_MAX 512
 
@@ -45,10 +47,5 @@ void cgroup_limits_swap(const struct limits *l, uint64_t *total, uint64_t *free)
 
 /* Returns the highest visible v2 cgroup, which in a container is the container's own, or NULL. */
 const char *cgroup_limits_top(const struct limits *l);
-
-/* Reads a small kernel file into @buf, truncated to fit. Returns false if it cannot be read. */
-bool kernel_file_read(const char *dir, const char *name, char *buf, unsigned int size);
-/* Parses the number after "@key " in a flat keyed file. Returns false if the key is missing. */
-bool kernel_file_value(const char *text, const char *key, uint64_t *ret);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Selects the mounts of a job's tree from /proc/self/mountinfo. See mounts.h. */
+/* Selects the mounts of a job's tree from /proc/self/mountinfo. See home_mounts.h. */
 #include "job/container/home_mounts.h"
 
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/system/mountinfo.h"
 #include "common/word_list.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +18,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define MOUNTINFO_MAX (4u << 20)
 #define MFS_TYPE "fuse.mfs"
 
 /*
@@ -57,33 +56,6 @@ static int mounts_add(struct mounts *m, const char *point)
 	return 0;
 }
 
-/*
- * Parses a mountinfo line such as "36 35 98:0 /mnt1 /mnt2 rw,noatime shared:1 - ext3 /dev/root rw".
- */
-static int mounts_line(struct mounts *m, struct mounts *mfs, char *line,
-		       bool (*visible)(const char *point, unsigned long mount_id))
-{
-	char *type = strstr(line, " - "), *save = NULL, *field = NULL, *point = NULL;
-	unsigned long id = strtoul(line, NULL, 10);
-
-	if (!type)
-		return -EINVAL;
-	*type = '\0';
-	type = strtok_r(type + 3, " ", &save);
-	save = NULL;
-	field = strtok_r(line, " ", &save);
-	for (int i = 0; field && i < 4; i++)
-		point = field = strtok_r(NULL, " ", &save);
-	if (!type || !point)
-		return -EINVAL;
-	mount_point_unescape(point);
-	if (word_list_has(skipped_types, type) || !mount_point_is_valid(point))
-		return 0;
-	if (visible && !visible(point, id))
-		return 0;
-	return mounts_add(strcmp(type, MFS_TYPE) != 0 ? m : mfs, point);
-}
-
 static void mounts_sort(struct mounts *m)
 {
 	if (m->count)
@@ -94,19 +66,25 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 		 bool (*visible)(const char *point, unsigned long mount_id))
 {
 	_cleanup_free_ char *text = strdup(mountinfo);
-	char *save = NULL;
 	struct mounts m = {0}, mfs = {0};
-	int r = 0;
+	struct mountinfo line;
+	char *rest = text;
+	int r;
 
 	if (!text)
 		return -ENOMEM;
-	for (char *line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
-		r = mounts_line(&m, &mfs, line, visible);
-		if (r < 0) {
-			mounts_done(&m);
-			mounts_done(&mfs);
-			return r;
-		}
+	while ((r = mountinfo_next(&rest, &line)) > 0) {
+		if (word_list_has(skipped_types, line.type) || !mount_point_is_valid(line.point) ||
+		    (visible && !visible(line.point, line.id)))
+			continue;
+		r = mounts_add(strcmp(line.type, MFS_TYPE) != 0 ? &m : &mfs, line.point);
+		if (r < 0)
+			break;
+	}
+	if (r < 0) {
+		mounts_done(&m);
+		mounts_done(&mfs);
+		return r;
 	}
 	mounts_sort(&m);
 	mounts_sort(&mfs);
@@ -137,7 +115,7 @@ static bool is_visible(const char *point, unsigned long mount_id)
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
 {
 	_cleanup_free_ char *text = NULL;
-	int r = file_read_at(AT_FDCWD, "/proc/self/mountinfo", MOUNTINFO_MAX, &text, NULL);
+	int r = mountinfo_read(0, &text);
 
 	return r < 0 ? r : mounts_parse(ret, ret_mfs, text, is_visible);
 }

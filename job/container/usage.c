@@ -6,6 +6,7 @@
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 #include "common/system/cpu_demand.h"
+#include "common/system/kernel_file.h"
 #include "common/system/proc.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -36,31 +37,18 @@ static uint64_t resident_bytes(pid_t pid)
 	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-static unsigned long long parse_field(const char *text, const char *key)
-{
-	unsigned long long n;
-	const char *p = strstr(text, key);
-
-	return p && sscanf(p + strlen(key), "%llu", &n) == 1 ? n : 0;
-}
-
 /*
  * Returns the bytes of disk I/O of a process and of the children that it has waited for. Pipes do
  * not count, nor do reads from the page cache, which would be cached on another node too.
  */
 static uint64_t disk_io_bytes(pid_t pid)
 {
-	char path[64], text[512];
-	_cleanup_fd_ int fd = -1;
-	ssize_t n;
+	char dir[32], text[512];
 
-	snprintf(path, sizeof(path), "/proc/%d/io", pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	n = fd < 0 ? -1 : pread(fd, text, sizeof(text) - 1, 0);
-	if (n < 0)
+	snprintf(dir, sizeof(dir), "/proc/%d", pid);
+	if (!kernel_file_read(dir, "io", text, sizeof(text)))
 		return 0;
-	text[n] = '\0';
-	return parse_field(text, "\nread_bytes: ") + parse_field(text, "\nwrite_bytes: ");
+	return kernel_file_number(text, "read_bytes:") + kernel_file_number(text, "write_bytes:");
 }
 
 static int64_t now_ns(void)

@@ -2,6 +2,7 @@
 /*
  * What /proc says, and log lines.
  */
+#include "common/system/mountinfo.h"
 #include "test/unit/harness.h"
 
 #include <sched.h>
@@ -91,6 +92,38 @@ static void test_ns_pid(void **state)
 	assert_int_equal(WEXITSTATUS(inner), 0);
 }
 
+static void test_mountinfo(void **state)
+{
+	char text[] = "36 35 98:0 /a\\040b /c\\134d rw shared:1 master:2 - ext3 /dev/root rw,x\n"
+		      "1 2 3:4 / - too few fields\n"
+		      "\n"
+		      "37 35 0:9 / /no-source rw - tmpfs  ro";
+	_cleanup_free_ char *own = NULL;
+	struct mountinfo m;
+	char *rest = text;
+	int r, count = 0;
+
+	(void)state;
+	assert_int_equal(mountinfo_next(&rest, &m), 1);
+	assert_int_equal(m.id, 36);
+	assert_string_equal(m.root, "/a b");
+	assert_string_equal(m.point, "/c\\d");
+	assert_string_equal(m.type, "ext3");
+	assert_string_equal(m.options, "rw,x");
+	assert_int_equal(mountinfo_next(&rest, &m), -EINVAL);
+	assert_int_equal(mountinfo_next(&rest, &m), 1);
+	assert_string_equal(m.type, "tmpfs");
+	assert_string_equal(m.options, "ro");
+	assert_int_equal(mountinfo_next(&rest, &m), 0);
+
+	assert_int_equal(mountinfo_read(INT32_MAX, &own), -ESRCH);
+	assert_int_equal(mountinfo_read(0, &own), 0);
+	for (rest = own; (r = mountinfo_next(&rest, &m)) > 0;)
+		count++;
+	assert_int_equal(r, 0);
+	assert_true(count > 0);
+}
+
 /* ------------------------------------------------------------------ log */
 
 /* What @write logs, from a child whose standard error is a pipe. */
@@ -151,9 +184,8 @@ static void test_log(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_stat),
-		cmocka_unit_test(test_status),
-		cmocka_unit_test(test_ns_pid),
+		cmocka_unit_test(test_stat),   cmocka_unit_test(test_status),
+		cmocka_unit_test(test_ns_pid), cmocka_unit_test(test_mountinfo),
 		cmocka_unit_test(test_log),
 	};
 
