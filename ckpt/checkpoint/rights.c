@@ -70,9 +70,8 @@ int rights_check_images(int images, struct err *e)
 
 static bool can_open(int root, const char *name, const struct statx *wanted, int access)
 {
-	const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
-				     .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS};
-	_cleanup_fd_ int fd = (int)syscall(SYS_openat2, root, name, &how, sizeof(how));
+	_cleanup_fd_ int fd =
+		open_resolved(root, name, O_PATH, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
 	struct stat st;
 
 	return fd >= 0 && fstat(fd, &st) == 0 && st.st_ino == wanted->stx_ino &&

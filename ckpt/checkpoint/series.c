@@ -11,7 +11,6 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -22,8 +21,6 @@
 
 int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e)
 {
-	const struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
-				     .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
 	const char *name = basename(path);
 	char dir[PATH_MAX];
 
@@ -34,9 +31,10 @@ int series_open(struct series *ret, int tree, const char *path, const uint8_t *k
 	snprintf(dir, sizeof(dir), "%.*s", (int)(name - path), path);
 	/* EAGAIN: somebody renamed or mounted something while the kernel followed "..". */
 	do
-		ret->dir = (int)syscall(SYS_openat2, tree, dir, &how, sizeof(how));
-	while (ret->dir < 0 && errno == EAGAIN);
-	return ret->dir < 0 ? err_sys(e, -errno, "Cannot open the directory %s", dir) : 0;
+		ret->dir = open_resolved(tree, dir, O_RDONLY | O_DIRECTORY,
+					 RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
+	while (ret->dir == -EAGAIN);
+	return ret->dir < 0 ? err_sys(e, ret->dir, "Cannot open the directory %s", dir) : 0;
 }
 
 void series_done(struct series *s)

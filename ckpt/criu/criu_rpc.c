@@ -20,6 +20,7 @@
 #include "ckpt/memory/hidden_pages.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
@@ -164,12 +165,9 @@ pid_t criu_pid(const struct criu *c)
 
 uint64_t criu_used_usec(const struct criu *c)
 {
-	struct timespec t;
 	clockid_t clock;
 
-	if (clock_getcpuclockid(c->pid, &clock) != 0 || clock_gettime(clock, &t) < 0)
-		return 0;
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	return clock_getcpuclockid(c->pid, &clock) ? 0 : (uint64_t)clock_read_nsec(clock) / 1000;
 }
 
 int criu_pidfd(const struct criu *c)

@@ -14,6 +14,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/state/interrupted_calls.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
@@ -27,15 +28,8 @@ struct buffer {
 
 static int buffer_add(struct buffer *b, const void *data, size_t len)
 {
-	if (b->len + len > b->size) {
-		size_t size = (b->len + len) * 2;
-		uint8_t *p = realloc(b->data, size);
-
-		if (!p)
-			return -ENOMEM;
-		b->data = p;
-		b->size = size;
-	}
+	if (ARRAY_RESERVE(b->data, b->size, b->len + len) < 0)
+		return -ENOMEM;
 	memcpy(b->data + b->len, data, len);
 	b->len += len;
 	return 0;

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
@@ -54,11 +53,11 @@ static const struct leftover_mount *find_mount(const struct leftover_mount *m, s
 
 int leftover_open_dir(const char *root, const char *path)
 {
-	struct open_how how = {.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
-			       .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
 	_cleanup_fd_ int fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	return fd < 0 ? -1 : (int)syscall(SYS_openat2, fd, path, &how, sizeof(how));
+	return fd < 0 ? -errno
+		      : open_resolved(fd, path, O_PATH | O_DIRECTORY,
+				      RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
 }
 
 static void remove_path(const char *path, const struct leftover_mount *mounts, size_t count)

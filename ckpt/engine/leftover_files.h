@@ -25,7 +25,7 @@ void leftover_remove(const char *list, size_t len, const struct leftover_mount *
 		     size_t count);
 /*
  * Opens the directory @path of a job whose "/" is @root, with O_PATH. The job's symbolic links
- * cannot lead out of @root. Returns the descriptor, or -1.
+ * cannot lead out of @root. Returns the descriptor, or a negative errno.
  */
 int leftover_open_dir(const char *root, const char *path);
 /*

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "ckpt/engine/program_paths.h"
+#include "common/array.h"
 #include "common/fd.h"
 
 #define HIDDEN_LIBRARY "mosix-criu-dump.so"
@@ -26,15 +27,8 @@ int hidden_init(struct hidden_list *h)
 
 int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start, uint64_t end)
 {
-	if (h->count == h->size) {
-		const size_t size = h->size ? h->size * 2 : 64;
-		struct hidden *list = reallocarray(h->list, size, sizeof(*list));
-
-		if (!list)
-			return -ENOMEM;
-		h->list = list;
-		h->size = size;
-	}
+	if (ARRAY_RESERVE(h->list, h->size, h->count + 1) < 0)
+		return -ENOMEM;
 	h->list[h->count++] = (struct hidden){owner, start, end};
 	return 0;
 }

@@ -14,6 +14,7 @@
 #include <sys/param.h>
 
 #include "ckpt/memory/pagemap.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/kernel_file.h"
@@ -26,17 +27,8 @@
 
 static int ranges_append(struct ranges *r, uint64_t start, uint64_t end)
 {
-	struct range *list;
-
-	if (r->count == r->size) {
-		size_t size = r->size ? r->size * 2 : 64;
-
-		list = reallocarray(r->list, size, sizeof(*list));
-		if (!list)
-			return -ENOMEM;
-		r->list = list;
-		r->size = size;
-	}
+	if (ARRAY_RESERVE(r->list, r->size, r->count + 1) < 0)
+		return -ENOMEM;
 	r->list[r->count++] = (struct range){start, end};
 	return 0;
 }

@@ -12,23 +12,15 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
 static int add_place(struct rseq_places *p, pid_t number, const Image__Rseq *r)
 {
-	struct rseq_place *list;
-
-	if (p->count == p->size) {
-		size_t size = p->size ? p->size * 2 : 16;
-
-		list = reallocarray(p->list, size, sizeof(*list));
-		if (!list)
-			return -ENOMEM;
-		p->list = list;
-		p->size = size;
-	}
+	if (ARRAY_RESERVE(p->list, p->size, p->count + 1) < 0)
+		return -ENOMEM;
 	p->list[p->count++] = (struct rseq_place){
 		.number = number,
 		.address = r->address,

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -68,15 +69,8 @@ static struct file *find_or_add_file(struct search *s, struct hidden_owner id)
 
 static int add_area(struct shared_areas *areas, const struct proc_mapping *m, struct file *f)
 {
-	if (areas->count == areas->size) {
-		const size_t size = areas->size ? areas->size * 2 : 16;
-		struct shared_area *list = reallocarray(areas->list, size, sizeof(*list));
-
-		if (!list)
-			return -ENOMEM;
-		areas->list = list;
-		areas->size = size;
-	}
+	if (ARRAY_RESERVE(areas->list, areas->size, areas->count + 1) < 0)
+		return -ENOMEM;
 	areas->list[areas->count] = (struct shared_area){*m, f->id};
 	areas->list[areas->count++].mapping.name = NULL;
 	f->carrier = m->pid;

@@ -16,6 +16,7 @@
 
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/system/proc_maps.h"
 
@@ -141,15 +142,8 @@ static int add_endpoint(struct endpoint_list *e, const struct scan_proc *p, int 
 	struct endpoint *x;
 	struct stat st;
 
-	if (e->count == e->size) {
-		size_t size = e->size ? e->size * 2 : 64;
-
-		x = realloc(e->list, size * sizeof(*x));
-		if (!x)
-			return -ENOMEM;
-		e->list = x;
-		e->size = size;
-	}
+	if (ARRAY_RESERVE(e->list, e->size, e->count + 1) < 0)
+		return -ENOMEM;
 	/* The mode of the /proc link shows whether it is open for reading or writing. */
 	if (lstat(path, &st) < 0)
 		return 0;

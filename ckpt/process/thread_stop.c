@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "common/array.h"
 #include "common/system/proc.h"
 
 #define STOP_TICKS 20000 /* of 100 us each */
@@ -69,15 +70,8 @@ int thread_stops_add(struct thread_stops *s, pid_t tid)
 {
 	int r;
 
-	if (s->count == s->size) {
-		size_t size = s->size ? s->size * 2 : 16;
-		struct thread_stop *list = reallocarray(s->list, size, sizeof(*list));
-
-		if (!list)
-			return -ENOMEM;
-		s->list = list;
-		s->size = size;
-	}
+	if (ARRAY_RESERVE(s->list, s->size, s->count + 1) < 0)
+		return -ENOMEM;
 	r = thread_stop(&s->list[s->count], tid);
 	if (r < 0)
 		return r == -ESRCH ? 0 : r;

@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -53,15 +54,8 @@ int event_list_add(struct event_list *l, const struct event *e)
 {
 	if (l->count && is_same_event(&l->v[l->count - 1], e))
 		return 0;
-	if (l->count == l->size) {
-		size_t size = l->size ? l->size * 2 : 16;
-		struct event *v = reallocarray(l->v, size, sizeof(*v));
-
-		if (!v)
-			return -ENOMEM;
-		l->v = v;
-		l->size = size;
-	}
+	if (ARRAY_RESERVE(l->v, l->size, l->count + 1) < 0)
+		return -ENOMEM;
 	l->v[l->count++] = *e;
 	return 0;
 }

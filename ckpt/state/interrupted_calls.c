@@ -24,6 +24,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/system/cgroup.h"
@@ -228,22 +229,14 @@ static uint64_t total_wait(const struct measure *m, pid_t inner, uint64_t usec)
 static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps)
 {
 	struct call_waits *w = &m->now;
-	struct call_wait *list;
 	pid_t inner;
 	int r;
 
 	r = proc_ns_pid(tid, &inner);
 	if (r < 0)
 		return r;
-	if (w->count == w->size) {
-		size_t size = w->size ? w->size * 2 : 16;
-
-		list = reallocarray(w->list, size, sizeof(*list));
-		if (!list)
-			return -ENOMEM;
-		w->list = list;
-		w->size = size;
-	}
+	if (ARRAY_RESERVE(w->list, w->size, w->count + 1) < 0)
+		return -ENOMEM;
 	w->list[w->count++] = (struct call_wait){inner, total_wait(m, inner, usec), tid, sleeps};
 	return 0;
 }

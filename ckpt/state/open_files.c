@@ -123,15 +123,8 @@ static int add_mapping(void *arg, const struct proc_mapping *m)
 
 	if (!m->inode)
 		return 0;
-	if (p->map_count == p->map_size) {
-		const size_t size = p->map_size ? p->map_size * 2 : 64;
-		struct mapping *maps = reallocarray(p->maps, size, sizeof(*maps));
-
-		if (!maps)
-			return -ENOMEM;
-		p->maps = maps;
-		p->map_size = size;
-	}
+	if (ARRAY_RESERVE(p->maps, p->map_size, p->map_count + 1) < 0)
+		return -ENOMEM;
 	p->maps[p->map_count++] =
 		(struct mapping){m->start, m->end, m->inode ^ (uint64_t)m->dev << 32, m->shared};
 	return 0;
@@ -220,7 +213,7 @@ struct record {
 	const struct home_mounts *mounts;
 	const struct process *process;
 	Worker__OpenFiles *files;
-	size_t size;
+	size_t places_size, inodes_size;
 };
 
 static int add_place(struct record *rec, uint64_t place)
@@ -231,20 +224,9 @@ static int add_place(struct record *rec, uint64_t place)
 	if (stat_place(rec->process, place, &st) < 0 || !st.stx_nlink ||
 	    !has_mount(rec->mounts, st.stx_mnt_id))
 		return 0;
-	if (f->n_places == rec->size) {
-		size_t size = rec->size ? rec->size * 2 : 32;
-		uint64_t *places = reallocarray(f->places, size, sizeof(*places));
-		uint64_t *inodes;
-
-		if (!places)
-			return -ENOMEM;
-		f->places = places;
-		inodes = reallocarray(f->inodes, size, sizeof(*inodes));
-		if (!inodes)
-			return -ENOMEM;
-		f->inodes = inodes;
-		rec->size = size;
-	}
+	if (ARRAY_RESERVE(f->places, rec->places_size, f->n_places + 1) < 0 ||
+	    ARRAY_RESERVE(f->inodes, rec->inodes_size, f->n_inodes + 1) < 0)
+		return -ENOMEM;
 	f->places[f->n_places++] = place;
 	f->inodes[f->n_inodes++] = st.stx_ino & INODE_MASK;
 	return 0;

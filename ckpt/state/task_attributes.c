@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
@@ -119,15 +120,8 @@ static int add_thread(struct save *s, const Worker__Thread *t)
 {
 	Worker__Extra *x = s->extra;
 
-	if (x->n_threads == s->size) {
-		size_t size = s->size ? s->size * 2 : 16;
-		Worker__Thread **p = reallocarray(x->threads, size, sizeof(*p));
-
-		if (!p)
-			return -ENOMEM;
-		x->threads = p;
-		s->size = size;
-	}
+	if (ARRAY_RESERVE(x->threads, s->size, x->n_threads + 1) < 0)
+		return -ENOMEM;
 	x->threads[x->n_threads] = malloc(sizeof(*t));
 	if (!x->threads[x->n_threads])
 		return -ENOMEM;

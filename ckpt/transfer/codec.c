@@ -5,8 +5,9 @@
 #include <errno.h>
 #include <lz4.h>
 #include <string.h>
-#include <time.h>
 #include <zstd.h>
+
+#include "common/clock.h"
 
 #define ZSTD_LEVEL 1
 #define SAMPLE_PIECES 8u
@@ -66,10 +67,7 @@ enum codec codec_best(const struct codec_trial trials[_CODEC_COUNT], double link
  */
 static double cpu_seconds(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+	return (double)clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1e9;
 }
 
 static struct codec_trial try_codec(enum codec codec, const uint8_t sample[SAMPLE_SIZE])

@@ -14,6 +14,7 @@
 #include "ckpt/memory/page_store.h"
 #include "ckpt/transfer/codec.h"
 #include "ckpt/transfer/transfer.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -38,7 +39,8 @@ struct xfer_receiver {
 	uint64_t max_bytes, bytes;
 	bool all;
 	struct file *files;
-	uint32_t count, size, ended;
+	uint32_t count, ended;
+	size_t size;
 	int fd;         /* the most recently written file */
 	uint32_t fd_id; /* its id */
 	uint8_t head[XFER_HEADER];
@@ -134,21 +136,6 @@ static bool is_name_taken(const struct xfer_receiver *x, const char *name)
 	return faccessat(x->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-static int grow_files(struct xfer_receiver *x)
-{
-	uint32_t size = x->size ? x->size * 2 : 64;
-	struct file *f;
-
-	if (x->count < x->size)
-		return 0;
-	f = realloc(x->files, size * sizeof(*f));
-	if (!f)
-		return -ENOMEM;
-	x->files = f;
-	x->size = size;
-	return 0;
-}
-
 static int take_file(struct xfer_receiver *x)
 {
 	struct file *f;
@@ -156,7 +143,7 @@ static int take_file(struct xfer_receiver *x)
 
 	if (x->h.id != x->count || x->count == XFER_FILES_MAX)
 		return -EPROTO;
-	r = grow_files(x);
+	r = ARRAY_RESERVE(x->files, x->size, x->count + 1);
 	if (r < 0)
 		return r;
 	f = &x->files[x->count];

@@ -17,6 +17,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/transfer/transfer.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -48,7 +49,8 @@ struct xfer_sender {
 	bool finishing, done_queued;
 	struct blob *blobs;
 	struct file *files;
-	uint32_t count, size;
+	uint32_t count;
+	size_t size;
 	uint32_t page_images; /* number that xfer_sender_scan() has found */
 	uint32_t newest, shm; /* indexes of the files that still grow; shm may be NO_FILE */
 	uint32_t first;       /* page images before this index have nothing to send now */
@@ -133,15 +135,8 @@ static int add_file(struct xfer_sender *x, const char *name)
 
 	if (x->count == XFER_FILES_MAX)
 		return -E2BIG;
-	if (x->count == x->size) {
-		uint32_t size = x->size ? x->size * 2 : 64;
-
-		f = realloc(x->files, size * sizeof(*f));
-		if (!f)
-			return -ENOMEM;
-		x->files = f;
-		x->size = size;
-	}
+	if (ARRAY_RESERVE(x->files, x->size, x->count + 1) < 0)
+		return -ENOMEM;
 	f = &x->files[x->count];
 	memset(f, 0, sizeof(*f));
 	snprintf(f->name, sizeof(f->name), "%s", name);

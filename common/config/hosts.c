@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "common/config/text_file.h"
 
 #define HOSTS_FILE "/etc/hosts"
@@ -51,15 +52,8 @@ static int by_addr(const void *a, const void *b)
 
 static bool hosts_add(struct hosts *h, size_t *size, const char *name, struct in_addr addr)
 {
-	if (h->count == *size) {
-		size_t more = *size ? *size * 2 : 64;
-		struct host *list = reallocarray(h->by_name, more, sizeof(*list));
-
-		if (!list)
-			return false;
-		h->by_name = list;
-		*size = more;
-	}
+	if (ARRAY_RESERVE(h->by_name, *size, h->count + 1) < 0)
+		return false;
 	h->by_name[h->count] = (struct host){name, addr, h->count};
 	h->count++;
 	return true;

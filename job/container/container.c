@@ -20,7 +20,6 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -100,14 +99,14 @@ static int bind_private(const char *source, const char *target)
 		.attr_clr = MOUNT_ATTR__ATIME | MOUNT_ATTR_NODIRATIME,
 		.propagation = MS_PRIVATE,
 	};
-	struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
 	_cleanup_fd_ int fd = -1, found = -1;
 	struct statx st;
 	int r;
 
-	found = (int)syscall(SYS_openat2, AT_FDCWD, source, &how, sizeof(how));
-	if (found >= 0)
-		fd = open_tree(found, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	found = open_resolved(AT_FDCWD, source, O_PATH, RESOLVE_NO_SYMLINKS);
+	if (found < 0)
+		return found;
+	fd = open_tree(found, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 	/* A file's type never changes, so use the cached value: the server may be dead. */
 	if (fd < 0 || statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0)
 		return -errno;

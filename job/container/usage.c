@@ -3,6 +3,7 @@
 #include "job/container/usage.h"
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 #include "common/system/cpu_demand.h"
@@ -16,7 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/types.h>
-#include <time.h>
 #include <unistd.h>
 
 #define PIDS_MAX 4096
@@ -49,14 +49,6 @@ static uint64_t disk_io_bytes(pid_t pid)
 	if (!kernel_file_read(dir, "io", text, sizeof(text)))
 		return 0;
 	return kernel_file_number(text, "read_bytes:") + kernel_file_number(text, "write_bytes:");
-}
-
-static int64_t now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }
 
 /* Rereads an open file and parses the number after @key. */
@@ -128,7 +120,7 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 {
 	struct usage_numbers n = {0};
 	uint64_t waited = 0, system = 0, io = 0;
-	int64_t now = now_ns();
+	int64_t now = clock_nsec();
 	pid_t pids[PIDS_MAX];
 	int count;
 

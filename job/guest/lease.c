@@ -9,8 +9,8 @@
  */
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
@@ -25,10 +25,7 @@
 /* Returns a clock that keeps counting while the machine is suspended. */
 static int64_t lease_clock_ms(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+	return clock_read_nsec(CLOCK_BOOTTIME) / 1000000;
 }
 
 /* Freezes the job anew on each call, because mosixd or an aborted move may have thawed it. */

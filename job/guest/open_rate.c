@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/fanotify.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -33,9 +32,8 @@ struct counter {
 
 static void mark_mount(int fan, int root, const char *point)
 {
-	const struct open_how how = {.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
-				     .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS};
-	_cleanup_fd_ int fd = (int)syscall(SYS_openat2, root, point, &how, sizeof(how));
+	_cleanup_fd_ int fd = open_resolved(root, point, O_PATH | O_DIRECTORY,
+					    RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
 
 	if (fd >= 0)
 		fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
