@@ -33,6 +33,20 @@ void fd_closep(int *fd)
 	*fd = fd_close(*fd);
 }
 
+struct fd_link fd_link(int fd)
+{
+	struct fd_link path;
+
+	snprintf(path.s, sizeof(path.s), "/proc/self/fd/%d", fd);
+	return path;
+}
+
+int fd_reopen(int fd, int flags)
+{
+	fd = open(fd_link(fd).s, flags | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
 int fd_opendir(int dirfd, const char *path, DIR **ret)
 {
 	int fd = openat(dirfd, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -341,6 +355,32 @@ int unix_connect(const char *path)
 	if (connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0)
 		return -errno;
 	return steal_fd(&fd);
+}
+
+ssize_t unix_send_fd(int sk, const void *buf, size_t len, int fd, int flags)
+{
+	union {
+		struct cmsghdr align;
+		char buf[CMSG_SPACE(sizeof(int))];
+	} control = {0};
+	struct iovec iov = {.iov_base = (void *)(uintptr_t)buf, .iov_len = len};
+	struct msghdr mh = {
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = control.buf,
+		.msg_controllen = sizeof(control.buf),
+	};
+	struct cmsghdr *c = CMSG_FIRSTHDR(&mh);
+	ssize_t n;
+
+	c->cmsg_level = SOL_SOCKET;
+	c->cmsg_type = SCM_RIGHTS;
+	c->cmsg_len = CMSG_LEN(sizeof(int));
+	memcpy(CMSG_DATA(c), &fd, sizeof(fd));
+	do
+		n = sendmsg(sk, &mh, flags | MSG_NOSIGNAL);
+	while (n < 0 && errno == EINTR);
+	return n < 0 ? -errno : n;
 }
 
 int open_resolved(int dir, const char *path, int flags, uint64_t resolve)

@@ -20,6 +20,15 @@ void fd_closep(int *fd);
 int fd_set_nonblock(int fd, bool on);
 int fd_set_cloexec(int fd, bool on);
 
+struct fd_link {
+	char s[32];
+};
+
+/* Returns "/proc/self/fd/@fd", for calls that take a path but no descriptor. */
+struct fd_link fd_link(int fd);
+/* Opens the file behind @fd anew, with @flags. Returns the new descriptor or a negative errno. */
+int fd_reopen(int fd, int flags);
+
 /* Opens a directory for readdir(). @path is relative to @dirfd; "." reopens @dirfd itself. */
 int fd_opendir(int dirfd, const char *path, DIR **ret);
 
@@ -58,6 +67,11 @@ int mkdir_p(const char *path, mode_t mode);
 /* Return a listening or a connected AF_UNIX stream socket, or a negative errno. */
 int unix_listen(const char *path, mode_t mode);
 int unix_connect(const char *path);
+/*
+ * Sends @len bytes, at least one, and a copy of @fd over the AF_UNIX socket @sk, with the MSG_
+ * @flags. Returns the number of bytes sent or a negative errno; never raises SIGPIPE.
+ */
+ssize_t unix_send_fd(int sk, const void *buf, size_t len, int fd, int flags);
 
 /* Opens @path with openat2(2), under the RESOLVE_ flags in @resolve. Returns the descriptor or a
  * negative errno. */

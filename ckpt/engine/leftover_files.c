@@ -21,8 +21,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-
-#define DELETED " (deleted)"
+#include "common/system/proc.h"
 
 /* ------------------------------------------------------------------ by name */
 
@@ -130,9 +129,7 @@ static void remove_links_to_file(int files, const char *name, const char *root)
 	if (n <= 0 || path[1] != '/')
 		return;
 	path[n + 1] = '\0';
-	last = path + 1 + n - strlen(DELETED);
-	if (last > path && strcmp(last, DELETED) == 0)
-		*last = '\0';
+	path[proc_name_length(path)] = '\0';
 	last = strrchr(path, '/');
 	*last++ = '\0';
 	dir = leftover_open_dir(root, path);

@@ -155,8 +155,7 @@ static int open_mapped_file(const struct proc_mapping *m)
 	if (found < 0 || fstat(found, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != m->dev ||
 	    st.st_ino != m->inode)
 		return -1;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", found);
-	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return fd_reopen(found, O_RDONLY | O_NONBLOCK);
 }
 
 /*

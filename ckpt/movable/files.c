@@ -18,10 +18,10 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
 #define LINK_MAX_LEN 400
-#define DELETED " (deleted)"
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 
 /* ------------------------------------------------------------------ paths */
@@ -90,7 +90,7 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 			scan, p,
 			"has the deleted file %s %s, which takes more than 1 GiB: close it.", name,
 			what);
-	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, DELETED))
+	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, PROC_DELETED))
 		scan_add_reason(scan, p,
 				"has %s %s: deleted directories cannot move, stop using it.", name,
 				what);
@@ -197,20 +197,14 @@ static int check_fd(struct scan *scan, const struct scan_proc *p, int fd)
 
 int scan_fds(struct scan *scan, const struct scan_proc *p)
 {
-	_cleanup_dir_ DIR *d = NULL;
-	struct dirent *e;
-	char path[40];
-	int r = 0;
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	int r = proc_fds_open(&f, p->pid);
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)p->pid);
-	d = opendir(path);
-	if (!d)
-		return errno == ENOENT ? -ESRCH : -errno;
+	if (r < 0)
+		return r;
 	/* -ESRCH: the process has just closed that descriptor. */
-	while ((r == 0 || r == -ESRCH) && (e = readdir(d))) {
-		if (*e->d_name != '.')
-			r = check_fd(scan, p, atoi(e->d_name));
-	}
+	while ((r == 0 || r == -ESRCH) && proc_fds_next(&f))
+		r = check_fd(scan, p, f.number);
 	return r == -ESRCH ? 0 : r;
 }
 

@@ -268,24 +268,15 @@ const struct endpoint *endpoint_find(const struct endpoint_list *ends, uint64_t 
 
 static bool process_holds(pid_t pid, const char *link, mode_t end)
 {
-	_cleanup_dir_ DIR *d = NULL;
-	const struct dirent *e;
-	char path[32], name[64];
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	struct stat st;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	if (fd_opendir(AT_FDCWD, path, &d) < 0)
-		return false;
-	while ((e = readdir(d))) {
-		ssize_t n = readlinkat(dirfd(d), e->d_name, name, sizeof(name) - 1);
-		struct stat st;
-
-		if (n <= 0)
-			continue;
-		name[n] = '\0';
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f)) {
 		/* The mode of the /proc link shows whether it is open for reading or writing. */
-		if (strcmp(name, link) == 0 &&
-		    (!end || (fstatat(dirfd(d), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-			      st.st_mode & end)))
+		if (proc_fds_is(&f, link) &&
+		    (!end ||
+		     (fstatat(f.dir, f.name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mode & end)))
 			return true;
 	}
 	return false;

@@ -109,20 +109,18 @@ static int add_candidate(void *arg, const struct proc_file *file)
 }
 
 /*
- * Returns a descriptor, or -1. Checks the file first: the job is running, so the /proc link may
- * lead to a device by now.
+ * Returns a descriptor, or a negative value. Checks the file first: the job is running, so the
+ * /proc link may lead to a device by now.
  */
 static int open_candidate(const struct candidate *c)
 {
 	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
 	struct stat st;
-	char path[32];
 
 	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != c->key.dev ||
 	    st.st_ino != c->key.ino)
 		return -1;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", place);
-	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return fd_reopen(place, O_RDONLY | O_NONBLOCK);
 }
 
 static bool has_record_lock(const struct candidate *c)

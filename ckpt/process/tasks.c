@@ -100,20 +100,16 @@ bool tasks_is_socket(int fds, const char *name)
 
 static int each_socket_of(pid_t pid, int (*fn)(void *arg, pid_t pid, int number, int fd), void *arg)
 {
-	_cleanup_dir_ DIR *d = NULL;
-	struct dirent *e;
-	char path[32];
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	d = opendir(path);
-	while (r == 0 && d && (e = readdir(d))) {
-		int number = atoi(e->d_name);
+	(void)proc_fds_open(&f, pid);
+	while (r == 0 && proc_fds_next(&f)) {
 		_cleanup_fd_ int fd =
-			tasks_is_socket(dirfd(d), e->d_name) ? tasks_copy_fd(pid, number) : -1;
+			tasks_is_socket(f.dir, f.name) ? tasks_copy_fd(pid, f.number) : -1;
 
 		if (fd >= 0)
-			r = fn(arg, pid, number, fd);
+			r = fn(arg, pid, f.number, fd);
 	}
 	return r;
 }

@@ -361,12 +361,10 @@ static int ensure_scratch(struct queue *q, int wd)
 static int restore_watch(const struct queue *q, size_t at)
 {
 	const struct event_watch *w = &q->watches[at];
-	char path[40];
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", w->target);
 	if (q->has_scratch[at] && inotify_rm_watch(q->fd, w->wd) < 0)
 		return -errno;
-	return add_watch(q, w->wd, path, w->mask);
+	return add_watch(q, w->wd, fd_link(w->target).s, w->mask);
 }
 
 /* ------------------------------------------------------------------ the guard instance */
@@ -374,12 +372,9 @@ static int restore_watch(const struct queue *q, size_t at)
 /* Gives the guard the same watches as the job's instance. */
 static int guard_begin(struct queue *q)
 {
-	char path[40];
-
 	for (size_t i = 0; i < q->watch_count; i++) {
-		snprintf(path, sizeof(path), "/proc/self/fd/%d", q->watches[i].target);
-		q->guard_wds[i] =
-			inotify_add_watch(q->guard, path, q->watches[i].mask & IN_ALL_EVENTS);
+		q->guard_wds[i] = inotify_add_watch(q->guard, fd_link(q->watches[i].target).s,
+						    q->watches[i].mask & IN_ALL_EVENTS);
 		if (q->guard_wds[i] < 0)
 			return -errno;
 	}

@@ -25,6 +25,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mfs_events.h"
+#include "common/system/proc.h"
 
 #define FDINFO_MAX (16u << 20)
 #define WATCHES_MAX 10000u /* per instance; larger instances get no missed events */
@@ -198,21 +199,12 @@ static int add_instance(struct instances *l, pid_t pid, int number)
 
 static int find_instances(pid_t pid, struct instances *ret)
 {
-	_cleanup_dir_ DIR *d = NULL;
-	const struct dirent *e;
-	char path[32], target[32];
-	int r;
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	int r = proc_fds_open(&f, pid);
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	r = fd_opendir(AT_FDCWD, path, &d);
-	while (r == 0 && (e = readdir(d))) {
-		ssize_t n = readlinkat(dirfd(d), e->d_name, target, sizeof(target) - 1);
-
-		if (n <= 0)
-			continue;
-		target[n] = '\0';
-		if (strcmp(target, "anon_inode:inotify") == 0)
-			r = add_instance(ret, pid, atoi(e->d_name));
+	while (r == 0 && proc_fds_next(&f)) {
+		if (proc_fds_is(&f, "anon_inode:inotify"))
+			r = add_instance(ret, pid, f.number);
 	}
 	return r;
 }
@@ -341,10 +333,8 @@ static bool is_target(int fd, const struct handle *h)
 {
 	_cleanup_(instance_done) struct instance in = {
 		.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
-	char path[40];
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	return in.fd >= 0 && inotify_add_watch(in.fd, path, IN_DELETE_SELF) >= 0 &&
+	return in.fd >= 0 && inotify_add_watch(in.fd, fd_link(fd).s, IN_DELETE_SELF) >= 0 &&
 	       read_watches(&in) == 0 && in.count == 1 &&
 	       memcmp(&in.handles[0], h, offsetof(struct handle, fsid)) == 0;
 }

@@ -166,13 +166,11 @@ bool named_sockets_is_nameless(int fd)
 static bool find_path(int fd, struct stat *ret_st, char *ret, size_t size)
 {
 	_cleanup_fd_ int file = open_name(fd, ret_st);
-	char link[32];
 	ssize_t n;
 
 	if (file < 0 || !ret_st->st_nlink)
 		return false;
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
-	n = readlink(link, ret, size - 1);
+	n = readlink(fd_link(file).s, ret, size - 1);
 	if (n <= 0 || *ret != '/')
 		return false;
 	ret[n] = '\0';

@@ -25,7 +25,6 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
-#define DELETED " (deleted)"
 #define INODE_MASK ((1ull << 48) - 1) /* mosix-mfs marks the node in the higher bits */
 
 /*
@@ -330,10 +329,8 @@ struct comparison {
  */
 static bool is_ghost(const struct comparison *c, const char *name)
 {
-	size_t len = strlen(name), n;
+	size_t len = proc_name_length(name), n;
 
-	if (len > strlen(DELETED) && strcmp(name + len - strlen(DELETED), DELETED) == 0)
-		len -= strlen(DELETED);
 	for (size_t i = 0; i < c->ghosts_len; i += n + 1) {
 		const char *ghost = c->ghosts + i;
 

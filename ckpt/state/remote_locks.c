@@ -121,26 +121,17 @@ int remote_locks_each(struct remote_locks *l, pid_t pid,
 		      int (*fn)(void *arg, const Image__FileLock *lock), void *arg)
 {
 	struct lock_visitor each = {.pid = pid, .fn = fn, .arg = arg};
-	_cleanup_dir_ DIR *d = NULL;
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	struct mfs_locks locks;
-	struct dirent *e;
-	char path[32];
-	int r;
+	int r = proc_fds_open(&f, pid);
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	d = opendir(path);
-	if (!d)
-		return errno == ENOENT ? 0 : -errno;
-	r = proc_ns_pid(pid, &each.inner);
-	while (r == 0 && (e = readdir(d)) && !l->none) {
-		int fd = atoi(e->d_name);
-		_cleanup_fd_ int copy = -1;
+	if (r == 0)
+		r = proc_ns_pid(pid, &each.inner);
+	while (r == 0 && proc_fds_next(&f) && !l->none) {
+		_cleanup_fd_ int copy = query_locks(l, pid, f.number, &locks);
 
-		if (e->d_name[0] == '.')
-			continue;
-		copy = query_locks(l, pid, fd, &locks);
 		if (copy >= 0)
-			r = report_file_locks(&each, fd, copy, &locks);
+			r = report_file_locks(&each, f.number, copy, &locks);
 	}
 	return r == -ESRCH ? 0 : r;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads /proc/PID/stat and /proc/PID/status; see proc.h. */
+/* Reads /proc/PID/stat, status and fd; see proc.h. */
 #include "common/system/proc.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -141,4 +142,50 @@ int proc_ns_pid(pid_t pid, pid_t *ret)
 		return r;
 	line = strrchr(line, '\t');
 	return line && sscanf(line, "%d", ret) == 1 ? 0 : -EIO;
+}
+
+size_t proc_name_length(const char *name)
+{
+	const size_t len = strlen(name), mark = strlen(PROC_DELETED);
+
+	return len > mark && strcmp(name + len - mark, PROC_DELETED) == 0 ? len - mark : len;
+}
+
+int proc_fds_open(struct proc_fds *f, pid_t pid)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	f->stream = opendir(path);
+	if (!f->stream)
+		return errno == ENOENT ? -ESRCH : -errno;
+	f->dir = dirfd(f->stream);
+	return 0;
+}
+
+bool proc_fds_next(struct proc_fds *f)
+{
+	const struct dirent *e;
+
+	while (f->stream && (e = readdir(f->stream))) {
+		if (*e->d_name == '.')
+			continue;
+		f->name = e->d_name;
+		f->number = atoi(e->d_name);
+		return true;
+	}
+	return false;
+}
+
+bool proc_fds_is(const struct proc_fds *f, const char *target)
+{
+	char link[64];
+	const ssize_t n = readlinkat(f->dir, f->name, link, sizeof(link));
+
+	return n == (ssize_t)strlen(target) && memcmp(link, target, (size_t)n) == 0;
+}
+
+void proc_fds_done(struct proc_fds *f)
+{
+	dir_closep(&f->stream);
 }

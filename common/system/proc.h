@@ -6,8 +6,13 @@
 #ifndef MOSIX_COMMON_SYSTEM_PROC_H
 #define MOSIX_COMMON_SYSTEM_PROC_H
 
+#include <dirent.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+
+/* /proc appends this to the name of a file that has lost that name. */
+#define PROC_DELETED " (deleted)"
 
 struct proc_stat {
 	char state; /* as in /proc/PID/stat: R, S, T, Z, … */
@@ -30,5 +35,22 @@ int proc_fs_ids(pid_t pid, uid_t *ret_uid, gid_t *ret_gid);
 int proc_groups(pid_t pid, gid_t *ret, int max);
 /* Gets the pid in the process's own (innermost) pid namespace. */
 int proc_ns_pid(pid_t pid, pid_t *ret);
+/* Returns the length of a file's @name, as /proc shows it, without PROC_DELETED. */
+size_t proc_name_length(const char *name);
+
+/* A walk over the descriptors of a process. It starts zeroed and ends with proc_fds_done(). */
+struct proc_fds {
+	DIR *stream;
+	int dir;          /* /proc/PID/fd */
+	int number;       /* the current descriptor */
+	const char *name; /* its link in @dir */
+};
+
+int proc_fds_open(struct proc_fds *f, pid_t pid);
+/* Advances to the next descriptor. Returns false at the end, or if proc_fds_open() has failed. */
+bool proc_fds_next(struct proc_fds *f);
+/* True if the current link reads @target, such as "pipe:[7]", of less than 64 bytes. */
+bool proc_fds_is(const struct proc_fds *f, const char *target);
+void proc_fds_done(struct proc_fds *f);
 
 #endif

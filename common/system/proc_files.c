@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/proc.h"
 
 /*
  * Fills in @file from its link. Returns false unless it is a regular file that is open for reading
@@ -34,16 +35,13 @@ static bool describe_file(struct proc_file *file)
 static int walk_descriptors(pid_t pid, proc_file_fn *fn, void *arg)
 {
 	struct proc_file file = {.pid = pid};
-	_cleanup_dir_ DIR *d = NULL;
-	const struct dirent *e;
-	char path[32];
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	d = opendir(path);
-	while (r == 0 && d && (e = readdir(d))) {
-		snprintf(file.link, sizeof(file.link), "%s/%.20s", path, e->d_name);
-		if (*e->d_name != '.' && describe_file(&file))
+	(void)proc_fds_open(&f, pid);
+	while (r == 0 && proc_fds_next(&f)) {
+		snprintf(file.link, sizeof(file.link), "/proc/%d/fd/%d", (int)pid, f.number);
+		if (describe_file(&file))
 			r = fn(arg, &file);
 	}
 	return r;

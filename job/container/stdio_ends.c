@@ -118,15 +118,12 @@ size_t stdio_inodes(const struct stdio *s, ino_t ret[3])
 
 int stdio_end_input(struct stdio *s)
 {
-	char path[64];
-	int fd;
+	const int fd = fd_reopen(s->pipes[0], O_RDONLY | O_NONBLOCK);
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", s->pipes[0]);
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	fd_close(s->pipes[0]);
-	s->pipes[0] = fd;
+	s->pipes[0] = fd < 0 ? -1 : fd;
 	s->input_ended = true;
-	return fd < 0 ? -errno : 0;
+	return fd < 0 ? fd : 0;
 }
 
 uint64_t stdio_unread(const struct stdio *s)

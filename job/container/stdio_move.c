@@ -33,15 +33,6 @@ int stdio_thaw(struct stdio *s)
 
 /* --------------------------------------------------------------------------------- source */
 
-static int reopen_nonblocking(int fd, int flags)
-{
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	fd = open(path, flags | O_NONBLOCK | O_CLOEXEC);
-	return fd < 0 ? -errno : fd;
-}
-
 static int read_exactly(int fd, uint8_t *buf, size_t len)
 {
 	ssize_t n;
@@ -58,7 +49,7 @@ static int read_exactly(int fd, uint8_t *buf, size_t len)
  */
 static int pipe_contents(int fd, size_t size, uint8_t **ret, size_t *ret_len)
 {
-	_cleanup_fd_ int in = reopen_nonblocking(fd, O_RDONLY), copy_read = -1, copy_write = -1;
+	_cleanup_fd_ int in = fd_reopen(fd, O_RDONLY | O_NONBLOCK), copy_read = -1, copy_write = -1;
 	_cleanup_free_ uint8_t *data = NULL;
 	int fds[2], len = 0;
 
@@ -157,7 +148,7 @@ static int fill_pipe(int fd, uint32_t size, const uint8_t *data, size_t len)
 		return -EPROTO;
 	if (fcntl(fd, F_SETPIPE_SZ, (int)size) < 0)
 		return -errno;
-	out = reopen_nonblocking(fd, O_WRONLY);
+	out = fd_reopen(fd, O_WRONLY | O_NONBLOCK);
 	if (out < 0)
 		return out;
 	return fd_write_full(out, data, len);

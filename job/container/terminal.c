@@ -68,12 +68,7 @@ int terminal_open(struct stdio *s, const struct container *c, uid_t owner)
 
 int terminal_reopen(const struct stdio *s)
 {
-	char path[64];
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", s->slave);
-	fd = open(path, O_RDWR | O_NOCTTY | O_CLOEXEC);
-	return fd < 0 ? -errno : fd;
+	return fd_reopen(s->slave, O_RDWR | O_NOCTTY);
 }
 
 int terminal_take_output(struct stdio *s, struct endpoint *ep)

@@ -5,6 +5,7 @@
  * userfaultfds as well.
  */
 #include "ckpt/memory/late_pages.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
@@ -29,24 +30,10 @@ static int start_keeper(struct guest *g)
 
 static int send_fd_to_keeper(void *arg, int fd)
 {
-	union {
-		struct cmsghdr align;
-		char space[CMSG_SPACE(sizeof(int))];
-	} ctl = {0};
 	const struct guest *g = arg;
-	char byte = 0;
-	struct iovec iov = {&byte, 1};
-	struct msghdr m = {.msg_iov = &iov,
-			   .msg_iovlen = 1,
-			   .msg_control = &ctl,
-			   .msg_controllen = sizeof(ctl)};
-	struct cmsghdr *h = CMSG_FIRSTHDR(&m);
+	const ssize_t n = unix_send_fd(g->late.keeper.socket, "", 1, fd, MSG_DONTWAIT);
 
-	h->cmsg_level = SOL_SOCKET;
-	h->cmsg_type = SCM_RIGHTS;
-	h->cmsg_len = CMSG_LEN(sizeof(int));
-	memcpy(CMSG_DATA(h), &fd, sizeof(fd));
-	return sendmsg(g->late.keeper.socket, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+	return n < 0 ? (int)n : 0;
 }
 
 void guest_late_end(struct guest *g)

@@ -279,8 +279,7 @@ int guest_job_watch(struct guest *g, struct err *e)
 	if (g->watch_fd >= 0) {
 		int fd = container_open_state(&g->container, O_RDONLY);
 
-		snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-		if (inotify_add_watch(g->watch_fd, path, IN_MODIFY) < 0)
+		if (inotify_add_watch(g->watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
 			g->watch_fd = fd_close(g->watch_fd);
 		fd_close(fd);
 	}

@@ -144,30 +144,26 @@ static bool has_obstacle(const struct guest_moment *m)
 static void check_descriptors(const struct guest *g, pid_t pid, struct remote_locks *remote,
 			      struct guest_moment *m)
 {
-	_cleanup_dir_ DIR *d = NULL;
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	char path[PATH_MAX], where[64];
-	struct dirent *e;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
-	d = opendir(path);
-	while (d && (e = readdir(d)) && !has_obstacle(m)) {
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f) && !has_obstacle(m)) {
 		_cleanup_free_ char *info = NULL;
 
-		snprintf(where, sizeof(where), "../fdinfo/%.20s", e->d_name);
-		if (e->d_name[0] == '.' ||
-		    file_read_at(dirfd(d), where, FDINFO_MAX, &info, NULL) < 0)
+		snprintf(where, sizeof(where), "../fdinfo/%d", f.number);
+		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
 		m->lock = !g->save.uses_engine &&
-			  (has_write_lock(info) ||
-			   remote_locks_has_writer(remote, pid, atoi(e->d_name)));
-		m->tty = is_our_tty(dirfd(d), e->d_name, pid, g->init);
-		if (tasks_is_socket(dirfd(d), e->d_name)) {
-			m->waiting = movable_waiting(pid, atoi(e->d_name));
+			  (has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
+		m->tty = is_our_tty(f.dir, f.name, pid, g->init);
+		if (tasks_is_socket(f.dir, f.name)) {
+			m->waiting = movable_waiting(pid, f.number);
 			m->sent_file =
 				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
-			m->asks = name_service_is_awaited(pid, atoi(e->d_name));
+			m->asks = name_service_is_awaited(pid, f.number);
 		}
-		if (walk_is_open(dirfd(d), e->d_name, info, path))
+		if (walk_is_open(f.dir, f.name, info, path))
 			m->walk = strdup(path);
 	}
 }
