@@ -380,7 +380,7 @@ int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms)
 	return 0;
 }
 
-int criu_probe_kernel(struct criu *c, int timeout_ms)
+static int probe_kernel(struct criu *c, int timeout_ms)
 {
 	CriuFeatures features = CRIU_FEATURES__INIT;
 	CriuReq req = CRIU_REQ__INIT;
@@ -395,4 +395,14 @@ int criu_probe_kernel(struct criu *c, int timeout_ms)
 	req.keep_open = true;
 	r = criu_request(c, &req);
 	return r < 0 ? r : criu_wait(c, &ev, timeout_ms);
+}
+
+int criu_probe(struct criu *c, int timeout_ms, struct err *e)
+{
+	uint32_t version;
+	int r = criu_ask_version(c, &version, timeout_ms);
+
+	if (r == 0)
+		r = probe_kernel(c, timeout_ms);
+	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;
 }

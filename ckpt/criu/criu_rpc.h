@@ -78,9 +78,10 @@ void criu_pause(struct criu *c, bool on);
 /* Asks criu for its version. criu accepts another request afterwards. */
 int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms);
 /*
- * Makes criu probe the kernel's features now, unless it has cached them. Otherwise the first dump
- * or restore after boot would spend 40 ms on that. criu accepts another request afterwards.
+ * Checks that criu answers, and makes it probe the kernel's features now, unless it has cached
+ * them. Otherwise the first dump or restore after boot would spend 40 ms on that. criu accepts
+ * another request afterwards.
  */
-int criu_probe_kernel(struct criu *c, int timeout_ms);
+int criu_probe(struct criu *c, int timeout_ms, struct err *e);
 
 #endif

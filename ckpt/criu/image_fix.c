@@ -13,13 +13,13 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/inject.h"
 #include "ckpt/state/interrupted_calls.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
 #define MODE_COMPAT 2u
-#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
 
 struct buffer {
 	uint8_t *data;

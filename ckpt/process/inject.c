@@ -21,7 +21,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/system/proc_maps.h"
 
-#define INSN_SIZE 2 /* of `syscall`, 0f 05 */
 #define VDSO_MAX 65536
 #define STEPS_MAX 1000
 #ifndef PTRACE_O_SUSPEND_SECCOMP
@@ -37,7 +36,7 @@ static int find_vdso(void *ret, const struct proc_mapping *m)
 /* Returns the address of a `syscall` instruction in the process's vDSO, or 0. */
 static uint64_t find_syscall_insn(pid_t pid)
 {
-	static const uint8_t insn[INSN_SIZE] = {0x0f, 0x05};
+	static const uint8_t insn[SYSCALL_INSN] = {0x0f, 0x05};
 	uint8_t code[VDSO_MAX];
 	struct proc_mapping vdso;
 	const uint8_t *p;
@@ -165,7 +164,7 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 		e = single_step(in);
 		if (e == 0)
 			e = get_regs(in->tid, &r);
-		if (e == 0 && r.rip == in->place + INSN_SIZE)
+		if (e == 0 && r.rip == in->place + SYSCALL_INSN)
 			return (long)r.rax;
 	}
 	return e < 0 ? e : -ETIMEDOUT;

@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction, 0f 05 */
+
 struct injection {
 	pid_t tid;
 	uint64_t place;    /* address of the `syscall` instruction */

@@ -22,6 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
@@ -30,7 +31,6 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
-#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction */
 /*
  * The kernel's internal ERESTART_RESTARTBLOCK. The kernel would continue with restart_syscall(),
  * and if that were interrupted in turn, the original call could no longer be identified.

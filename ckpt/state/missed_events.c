@@ -304,12 +304,12 @@ static int list_missed(const struct records *l, const struct instance *in, struc
 /* ------------------------------------------------------------------ delivering them */
 
 /* One directory on each of the home node's file systems. */
-struct mounts {
+struct mount_dirs {
 	int *fds;
 	size_t count;
 };
 
-static int mounts_open(const struct missed_job *job, struct mounts *ret)
+static int mount_dirs_open(const struct missed_job *job, struct mount_dirs *ret)
 {
 	ret->fds = calloc(job->path_count + 1, sizeof(*ret->fds));
 	if (!ret->fds)
@@ -321,7 +321,7 @@ static int mounts_open(const struct missed_job *job, struct mounts *ret)
 	return 0;
 }
 
-static void mounts_done(struct mounts *m)
+static void mount_dirs_done(struct mount_dirs *m)
 {
 	for (size_t i = 0; i < m->count; i++)
 		close(m->fds[i]);
@@ -339,7 +339,7 @@ static bool is_target(int fd, const struct handle *h)
 	       memcmp(&in.handles[0], h, offsetof(struct handle, fsid)) == 0;
 }
 
-static int open_target(const struct mounts *m, const struct handle *h)
+static int open_target(const struct mount_dirs *m, const struct handle *h)
 {
 	union {
 		struct file_handle fh;
@@ -360,7 +360,7 @@ static int open_target(const struct mounts *m, const struct handle *h)
  * Opens all watched files. Returns false if one is on a file system that has no handles, or that
  * only the job has.
  */
-static bool open_targets(const struct mounts *m, struct instance *in)
+static bool open_targets(const struct mount_dirs *m, struct instance *in)
 {
 	for (size_t i = 0; i < in->count; i++) {
 		if (in->watches[i].target < 0)
@@ -383,7 +383,7 @@ static bool is_recorded(const struct records *l, const struct handle *h)
  * Finds the fsid of each watch whose handle occurs in the records. Handles alone are ambiguous: the
  * roots of all ext4 file systems have the same one.
  */
-static void find_file_systems(const struct mounts *m, const struct records *records,
+static void find_file_systems(const struct mount_dirs *m, const struct records *records,
 			      struct instance *in)
 {
 	for (size_t i = 0; i < in->count; i++) {
@@ -398,7 +398,7 @@ static void find_file_systems(const struct mounts *m, const struct records *reco
 	}
 }
 
-static int deliver_to_instance(const struct mounts *m, const struct records *records,
+static int deliver_to_instance(const struct mount_dirs *m, const struct records *records,
 			       struct instance *in)
 {
 	struct event_list missed = {0};
@@ -437,7 +437,7 @@ static bool has_files_of_this_node(const struct instances *l)
 static int deliver_to_all(const struct missed_job *job, struct instances *l)
 {
 	static const struct timespec late = {.tv_nsec = MFS_EVENTS_LATE_MS * 1000000};
-	_cleanup_(mounts_done) struct mounts m = {0};
+	_cleanup_(mount_dirs_done) struct mount_dirs m = {0};
 	struct records records = {0};
 	int r;
 
@@ -446,7 +446,7 @@ static int deliver_to_all(const struct missed_job *job, struct instances *l)
 	nanosleep(&late, NULL);
 	r = read_records(job->since, &records);
 	if (r == 0 && records.count)
-		r = mounts_open(job, &m);
+		r = mount_dirs_open(job, &m);
 	for (size_t i = 0; r == 0 && records.count && i < l->count; i++)
 		r = deliver_to_instance(&m, &records, &l->v[i]);
 	free(records.v);

@@ -347,24 +347,6 @@ static int start_body(struct xfer_receiver *x)
 }
 
 /*
- * Reads until @buf holds @size bytes. Returns 1 when it does, 0 if the stream would block, or a
- * negative errno.
- */
-static int read_some(struct xfer_receiver *x, uint8_t *buf, size_t size, size_t *len)
-{
-	while (*len < size) {
-		ssize_t n = stream_read(x->s, buf + *len, size - *len);
-
-		if (n == -EAGAIN)
-			return 0;
-		if (n <= 0)
-			return n < 0 ? (int)n : -ECONNRESET;
-		*len += (size_t)n;
-	}
-	return 1;
-}
-
-/*
  * Reads and handles one frame, or one part of a DATA frame. Returns 0 if the stream would block, 1
  * to continue, XFER_GOT_* + 1, or a negative errno.
  */
@@ -374,7 +356,7 @@ static int receive_frame(struct xfer_receiver *x)
 	int r;
 
 	if (x->head_len < XFER_HEADER) {
-		r = read_some(x, x->head, XFER_HEADER, &x->head_len);
+		r = xfer_read(x->s, x->head, XFER_HEADER, &x->head_len);
 		if (r <= 0)
 			return r;
 		r = start_body(x);
@@ -382,7 +364,7 @@ static int receive_frame(struct xfer_receiver *x)
 			return r;
 	}
 	want = x->left < x->buf_size ? x->left : x->buf_size;
-	r = read_some(x, x->buf, want, &x->buf_len);
+	r = xfer_read(x->s, x->buf, want, &x->buf_len);
 	if (r <= 0)
 		return r;
 	x->left -= want;

@@ -382,33 +382,19 @@ int xfer_sender_fail(struct xfer_sender *x, const struct err *why, int timeout_m
 
 /* ------------------------------------------------------------------ the answer */
 
-static int read_more(struct xfer_sender *x, size_t want)
-{
-	while (x->in_len < want) {
-		ssize_t n = stream_read(x->s, x->in + x->in_len, want - x->in_len);
-
-		if (n == -EAGAIN)
-			return 0;
-		if (n <= 0)
-			return n < 0 ? (int)n : -ECONNRESET;
-		x->in_len += (size_t)n;
-	}
-	return 1;
-}
-
 int xfer_sender_answer(struct xfer_sender *x, struct err *e)
 {
 	struct xfer_head h;
 	int r;
 
-	r = read_more(x, XFER_HEADER);
+	r = xfer_read(x->s, x->in, XFER_HEADER, &x->in_len);
 	if (r <= 0)
 		return r < 0 ? err_sys(e, r, "The other node closed the image connection") : 0;
 	r = xfer_head_unpack(x->in, &h);
 	if (r < 0 || (h.kind != XFER_OK && h.kind != XFER_FAIL))
 		return err_set(e, -EPROTO,
 			       "The other node sent an invalid reply on the image connection.");
-	r = read_more(x, XFER_HEADER + h.len);
+	r = xfer_read(x->s, x->in, XFER_HEADER + h.len, &x->in_len);
 	if (r <= 0)
 		return r < 0 ? err_sys(e, r, "The other node closed the image connection") : 0;
 	if (h.kind == XFER_OK)

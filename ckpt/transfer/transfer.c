@@ -86,3 +86,17 @@ int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms)
 	xfer_head_pack(&h, buf);
 	return stream_write_full(s, buf, XFER_HEADER + h.len, timeout_ms);
 }
+
+int xfer_read(struct stream *s, uint8_t *buf, size_t size, size_t *len)
+{
+	while (*len < size) {
+		ssize_t n = stream_read(s, buf + *len, size - *len);
+
+		if (n == -EAGAIN)
+			return 0;
+		if (n <= 0)
+			return n < 0 ? (int)n : -ECONNRESET;
+		*len += (size_t)n;
+	}
+	return 1;
+}

@@ -70,6 +70,11 @@ struct xfer_head {
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER]);
 /* Reads a little-endian u64 from a frame body. */
 uint64_t xfer_get64(const uint8_t *p);
+/*
+ * Reads until @buf, which holds *@len bytes, holds @size. Returns 1 when it does, 0 if the stream
+ * would block, or a negative errno.
+ */
+int xfer_read(struct stream *s, uint8_t *buf, size_t size, size_t *len);
 /* Writes FAIL with @why, or OK if @why is NULL. */
 int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms);
 /* Parses a header and checks the length against the limits of its kind. Returns 0 or -EPROTO. */

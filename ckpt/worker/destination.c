@@ -580,16 +580,9 @@ static int probe_criu(struct err *e)
 {
 	static const struct criu_spawn plain = {.die_with_parent = true};
 	_cleanup_(criu_freep) struct criu *c = NULL;
-	uint32_t version;
-	int r;
+	int r = criu_spawn(&c, &plain, e);
 
-	r = criu_spawn(&c, &plain, e);
-	if (r < 0)
-		return r;
-	r = criu_ask_version(c, &version, WORKER_STALL_MS);
-	if (r == 0)
-		r = criu_probe_kernel(c, WORKER_STALL_MS);
-	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;
+	return r < 0 ? r : criu_probe(c, WORKER_STALL_MS, e);
 }
 
 int worker_destination(struct worker *w)

@@ -546,7 +546,6 @@ static int wait_command(struct source *s)
 static int source_prepare(struct source *s)
 {
 	struct criu_spawn spawn = {0};
-	uint32_t version;
 	int r;
 
 	r = copier_new(&s->copier);
@@ -555,14 +554,10 @@ static int source_prepare(struct source *s)
 	worker_hurry(true);
 	spawn.hidden = copier_hidden_fd(s->copier);
 	r = criu_spawn(&s->criu, &spawn, &s->err);
-	if (r < 0)
-		return r;
-	r = criu_ask_version(s->criu, &version, WORKER_STALL_MS);
 	if (r == 0)
-		r = criu_probe_kernel(s->criu, WORKER_STALL_MS);
-	if (r < 0)
-		return err_set(&s->err, r, "Cannot start criu. Check that it is installed.");
-	r = worker_tell_criu(s->w, s->criu);
+		r = criu_probe(s->criu, WORKER_STALL_MS, &s->err);
+	if (r == 0)
+		r = worker_tell_criu(s->w, s->criu);
 	return r < 0 ? r : worker_tell(s->w, ENGINE_READY, 0, 0);
 }
 

@@ -23,8 +23,7 @@
 
 /* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
 enum {
-	STEP_MAPS = 1,
-	STEP_ROOT,
+	STEP_ROOT = 1,
 	STEP_PROC,
 	STEP_PIVOT,
 	STEP_HOSTNAME,
@@ -278,7 +277,6 @@ int container_start(const struct container *c, const struct container_start *s, 
 static void explain_container(const struct container *c, uint32_t detail, int error, struct err *e)
 {
 	static const char *const texts[] = {
-		[STEP_MAPS] = "cannot wait for the job's user map",
 		[STEP_ROOT] = "cannot mount the home node's tree as the job's root",
 		[STEP_PROC] = "cannot mount the job's /proc",
 		[STEP_PIVOT] = "cannot enter the job's tree",

@@ -11,7 +11,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "job/guest/guest.h"
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -290,17 +289,13 @@ static void daemon_event(struct ev_loop *loop, ev_io *w, int revents)
 
 void guest_daemon_before_wait(struct guest *g)
 {
-	short events;
-
 	if (!g->daemon.c)
 		return;
 	if (g->farewell_sent && !chan_queued(g->daemon.c)) {
 		g->over = true;
 		return;
 	}
-	events = chan_events(g->daemon.c);
-	guest_io(g, &g->daemon.io, chan_fd(g->daemon.c),
-		 (events & POLLIN ? EV_READ : 0) | (events & POLLOUT ? EV_WRITE : 0));
+	guest_poll(g, &g->daemon.io, chan_fd(g->daemon.c), chan_events(g->daemon.c));
 }
 
 int guest_daemon_init(struct guest *g)

@@ -4,7 +4,7 @@
  * daemon and tells the next one what it needs to know. This header is private to job/guest/.
  *
  *	main.c              process setup, event loop, exit
- *	daemon_connection.c       the connection to the daemon and its messages
+ *	daemon_connection.c the connection to the daemon and its messages
  *	lifecycle.c         start, signals, stops and end of the job
  *	stats.c             reports the job's resource usage
  *	probes.c            measures how fast the job writes its memory and opens files
@@ -382,6 +382,8 @@ int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct 
 
 /* Starts, changes or stops (@events 0) a watcher. */
 void guest_io(struct guest *g, ev_io *io, int fd, int events);
+/* Like guest_io(), but takes POLLIN and POLLOUT. */
+void guest_poll(struct guest *g, ev_io *io, int fd, short events);
 /* Stops the watcher, then closes its descriptor. */
 void guest_close(struct guest *g, ev_io *io, int *fd);
 

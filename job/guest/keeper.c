@@ -16,8 +16,6 @@
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
-#define KILL_MS 10000
-
 static void close_others(unsigned int low, unsigned int high)
 {
 	close_range(0, low - 1, 0);
@@ -39,7 +37,7 @@ __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cg
 		if (read(timer, &ticks, sizeof(ticks)) > 0)
 			(void)cgroup_freeze(cgroup, 0);
 	}
-	cgroup_kill(cgroup, KILL_MS);
+	cgroup_kill(cgroup, JOB_KILL_MS);
 	_exit(0);
 }
 

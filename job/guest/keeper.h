@@ -10,6 +10,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* How long the guest and its keeper wait for a killed job to end. */
+#define JOB_KILL_MS 10000
+
 struct keeper {
 	pid_t pid;  /* 0: there is no keeper, and the other fields mean nothing */
 	int socket; /* the keeper never reads, so descriptors sent here stay open */

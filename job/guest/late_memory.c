@@ -14,7 +14,6 @@
 #include <sys/socket.h>
 
 #define STEP_BYTES (1u << 20) /* bytes to supply before other events get a turn */
-#define KILL_MS 10000
 #define KEEPER_BYTES (64 << 20)
 
 static int start_keeper(struct guest *g)
@@ -55,7 +54,7 @@ static void supply_pages(struct guest *g)
 	if (r < 0) {
 		log_err("Job %s: killing it, because its memory cannot be restored: %s",
 			jobid_str(g->job).s, strerror(-r));
-		cgroup_kill(g->cgroup, KILL_MS);
+		cgroup_kill(g->cgroup, JOB_KILL_MS);
 	}
 	guest_late_end(g);
 }
@@ -87,7 +86,7 @@ int guest_late_begin(struct guest *g)
 	if (r == 0)
 		r = engine_take_late(g->move.engine, l->pages);
 	if (r < 0) {
-		cgroup_kill(g->cgroup, KILL_MS);
+		cgroup_kill(g->cgroup, JOB_KILL_MS);
 		guest_late_end(g);
 		return r;
 	}

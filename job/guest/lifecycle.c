@@ -27,7 +27,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define KILL_MS 10000
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 
 /* --------------------------------------------------------------------------------- start */
@@ -417,7 +416,7 @@ void guest_job_before_wait(struct guest *g)
 
 bool guest_kill_all(struct guest *g)
 {
-	int r = cgroup_kill(g->cgroup, KILL_MS);
+	int r = cgroup_kill(g->cgroup, JOB_KILL_MS);
 
 	if (r < 0 && r != -ENOENT) {
 		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->job).s,

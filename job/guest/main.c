@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <linux/ioprio.h>
 #include <linux/keyctl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -41,6 +42,11 @@ void guest_io(struct guest *g, ev_io *io, int fd, int events)
 		return;
 	ev_io_set(io, fd, events);
 	ev_io_start(g->loop, io);
+}
+
+void guest_poll(struct guest *g, ev_io *io, int fd, short events)
+{
+	guest_io(g, io, fd, (events & POLLIN ? EV_READ : 0) | (events & POLLOUT ? EV_WRITE : 0));
 }
 
 void guest_close(struct guest *g, ev_io *io, int *fd)

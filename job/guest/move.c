@@ -9,7 +9,6 @@
 #include "common/log.h"
 #include "job/guest/guest.h"
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,10 +48,7 @@ static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
 
 void guest_move_watch(struct guest *g)
 {
-	short events = engine_events(g->move.engine);
-
-	guest_io(g, &g->move.engine_io, engine_fd(g->move.engine),
-		 (events & POLLIN ? EV_READ : 0) | (events & POLLOUT ? EV_WRITE : 0));
+	guest_poll(g, &g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
 }
 
 int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e)

@@ -9,7 +9,6 @@
 #include "common/log.h"
 #include "job/guest/guest.h"
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -353,7 +352,6 @@ static void close_broken_outputs(struct guest *g)
 void guest_relay_before_wait(struct guest *g)
 {
 	bool on = is_relay_active(g);
-	short events;
 
 	if (on) {
 		handle_link_controls(g);
@@ -367,9 +365,7 @@ void guest_relay_before_wait(struct guest *g)
 	fill_path(g);
 	if (!g->direct.c)
 		return;
-	events = chan_events(g->direct.c);
-	guest_io(g, &g->direct.io, chan_fd(g->direct.c),
-		 (events & POLLIN ? EV_READ : 0) | (events & POLLOUT ? EV_WRITE : 0));
+	guest_poll(g, &g->direct.io, chan_fd(g->direct.c), chan_events(g->direct.c));
 }
 
 void guest_relay_stop(struct guest *g)
