@@ -103,19 +103,13 @@ static const struct piece *find_piece(const struct member *m, uint64_t address)
 
 /* ------------------------------------------------------------------ members */
 
-static void store_drop(struct store *s)
-{
-	if (--s->users)
-		return;
-	fd_close(s->fd);
-	free(s);
-}
-
 static void member_free(struct member *m)
 {
 	fd_close(m->uffd);
-	if (m->store)
-		store_drop(m->store);
+	if (m->store && !--m->store->users) {
+		fd_close(m->store->fd);
+		free(m->store);
+	}
 	free(m->pieces);
 	free(m->missing);
 	free(m);
@@ -134,9 +128,7 @@ static int member_join(struct late_pages *l, struct member *m)
 		(void)epoll_ctl(l->ep, EPOLL_CTL_DEL, m->uffd, NULL);
 		return r;
 	}
-	/*
-	 * Keep the oldest member first: children inherit the pages that their parent already has.
-	 */
+	/* Keep the oldest member first: children inherit the pages that their parent has. */
 	while (*p)
 		p = &(*p)->after;
 	*p = m;
@@ -426,9 +418,7 @@ static struct piece *new_pieces(size_t count)
 	return calloc(count * 3 + 1, sizeof(struct piece));
 }
 
-/*
- * Removes [start, end) from all pieces. Stores the removed parts in @ret_moved unless that is NULL.
- */
+/* Removes [start, end) from all pieces. Stores the removed parts in @ret_moved, if given. */
 static int remove_from_pieces(struct member *m, uint64_t start, uint64_t end,
 			      struct piece *ret_moved, size_t *ret_count)
 {
@@ -453,7 +443,8 @@ static int remove_from_pieces(struct member *m, uint64_t start, uint64_t end,
 
 static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 {
-	struct piece *moved = new_pieces(m->count), *all;
+	_cleanup_free_ struct piece *moved = new_pieces(m->count);
+	struct piece *all;
 	size_t n = 0;
 	int r = moved ? remove_from_pieces(m, from, from + len, moved, &n) : -ENOMEM;
 
@@ -462,16 +453,13 @@ static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 	if (r == 0)
 		r = remove_from_pieces(m, to, to + len, NULL, NULL);
 	all = r == 0 ? reallocarray(m->pieces, m->count + n + 1, sizeof(*all)) : NULL;
-	if (!all) {
-		free(moved);
+	if (!all)
 		return -ENOMEM;
-	}
 	for (size_t i = 0; i < n; i++) {
 		moved[i].start = moved[i].start - from + to;
 		moved[i].end = moved[i].end - from + to;
 		all[m->count++] = moved[i];
 	}
-	free(moved);
 	qsort(all, m->count, sizeof(*all), by_address);
 	m->pieces = all;
 	m->next = 0;

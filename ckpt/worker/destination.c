@@ -573,9 +573,7 @@ static int destination_fail(struct destination *d)
 	return worker_tell_failed(d->w, &d->err, false);
 }
 
-/*
- * Checks that criu works, so that a node without it refuses the move before the job is disturbed.
- */
+/* Checks that criu works, so that a node without it refuses the move before the job stops. */
 static int probe_criu(struct err *e)
 {
 	static const struct criu_spawn plain = {.die_with_parent = true};
@@ -588,9 +586,8 @@ static int probe_criu(struct err *e)
 int worker_destination(struct worker *w)
 {
 	struct destination d = {.w = w, .images = -1};
-	int r;
+	int r = probe_criu(&d.err);
 
-	r = probe_criu(&d.err);
 	if (r < 0)
 		return worker_tell_failed(w, &d.err, true);
 	r = worker_tell(w, ENGINE_READY, 0, 0);
