@@ -43,18 +43,38 @@ static int wait_stopped(pid_t tid)
 	return -ETIMEDOUT;
 }
 
+/*
+ * Interrupts a seized thread and waits until it has stopped for that reason. A signal may stop it
+ * first; the thread takes that signal now, because a detach would discard it.
+ */
+static int interrupt_thread(pid_t tid)
+{
+	int status;
+
+	for (long sig = 0;; sig = WSTOPSIG(status)) {
+		/* Any stop cancels a pending interrupt, so ask again before the thread continues.
+		 */
+		if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ||
+		    (sig && ptrace(PTRACE_CONT, tid, NULL, sig) < 0))
+			return -errno;
+		while (waitpid(tid, &status, __WALL) < 0)
+			if (errno != EINTR)
+				return -errno;
+		if (!WIFSTOPPED(status))
+			return -ESRCH;
+		if (status >> 16 == PTRACE_EVENT_STOP)
+			return 0;
+	}
+}
+
 int thread_stop(struct thread_stop *t, pid_t tid)
 {
-	int status, r;
+	int r;
 
 	*t = (struct thread_stop){tid, is_stopped(tid)};
 	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
 		return -errno;
-	r = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ? -errno : 0;
-	while (r == 0 && waitpid(tid, &status, __WALL) < 0)
-		r = errno == EINTR ? 0 : -errno;
-	if (r == 0 && !WIFSTOPPED(status))
-		r = -ESRCH;
+	r = interrupt_thread(tid);
 	if (r < 0)
 		ptrace(PTRACE_DETACH, tid, NULL, NULL);
 	return r;

@@ -2,6 +2,7 @@
 /* System calls that another process is made to do, and what it must not notice of them. */
 #include "test/unit/harness.h"
 
+#include <dlfcn.h>
 #include <signal.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -71,11 +72,60 @@ static void stopped_stays_stopped(void **state)
 	end(pid);
 }
 
+static int signal_after_seize;
+
+/* Wraps ptrace(), so that a signal can stop the tracee right after PTRACE_SEIZE. */
+long ptrace(enum __ptrace_request request, ...)
+{
+	long (*real)(enum __ptrace_request, ...), r;
+	void *address, *data;
+	siginfo_t info;
+	va_list ap;
+	pid_t pid;
+
+	va_start(ap, request);
+	pid = va_arg(ap, pid_t);
+	address = va_arg(ap, void *);
+	data = va_arg(ap, void *);
+	va_end(ap);
+	*(void **)&real = dlsym(RTLD_NEXT, "ptrace");
+	r = real(request, pid, address, data);
+	if (request == PTRACE_SEIZE && signal_after_seize) {
+		assert_int_equal(kill(pid, signal_after_seize), 0);
+		assert_int_equal(waitid(P_PID, pid, &info, WSTOPPED | WNOWAIT), 0);
+		signal_after_seize = 0;
+	}
+	return r;
+}
+
+/* The child exits with the number of the first signal that it gets. */
+static void signal_during_stop_is_delivered(void **state)
+{
+	struct sigaction sa = {.sa_handler = _exit};
+	struct thread_stop t;
+	int status;
+	pid_t pid;
+
+	(void)state;
+	sigfillset(&sa.sa_mask);
+	assert_int_equal(sigaction(SIGUSR1, &sa, NULL), 0);
+	assert_int_equal(sigaction(SIGUSR2, &sa, NULL), 0);
+	pid = start();
+	signal_after_seize = SIGUSR1;
+	assert_int_equal(thread_stop(&t, pid), 0);
+	ask_for_its_pid(pid);
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(kill(pid, SIGUSR2), 0);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, W_EXITCODE(SIGUSR1, 0));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(stop_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
+		cmocka_unit_test(signal_during_stop_is_delivered),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
