@@ -260,6 +260,13 @@ int criu_answer(struct criu *c, bool ok)
 	return criu_request(c, &req);
 }
 
+int criu_continue(struct criu *c, struct err *e)
+{
+	const int r = criu_answer(c, true);
+
+	return r < 0 ? err_sys(e, r, "Cannot tell criu to continue") : 0;
+}
+
 /* Closes any descriptors that came with a notification. The engine needs none of them. */
 static void close_received(struct msghdr *m)
 {

@@ -61,6 +61,8 @@ uint64_t criu_used_usec(const struct criu *c);
 
 int criu_request(struct criu *c, const CriuReq *req);
 int criu_answer(struct criu *c, bool ok);
+/* Answers a notification with success. Returns 0, or a negative errno with a message in @e. */
+int criu_continue(struct criu *c, struct err *e);
 /*
  * Reads an event without blocking. Returns 1, 0 if there is none yet, or a negative errno:
  * -ECONNRESET if criu is gone.

@@ -526,11 +526,12 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 
 int calls_thaw(const char *cgroup, struct call_waits *w)
 {
-	int r = calls_repair(cgroup, w);
-
+	const int r = calls_repair(cgroup, w);
 	/* Thaw the job even if the repair has failed. */
-	if (cgroup_thaw(cgroup) < 0)
-		return -errno;
+	const int thawed = cgroup_thaw(cgroup);
+
+	if (thawed < 0)
+		return thawed;
 	w->thawed_ms = clock_ms();
 	return r;
 }

@@ -269,17 +269,17 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		FAIL_POINT("ckpt/post-restore");
 	if (strcmp(ev->script, "setup-namespaces") == 0) {
 		FAIL_POINT("ckpt/setup-namespaces");
-		r = criu_answer(d->criu, true);
+		r = criu_continue(d->criu, &d->err);
 		start_mover(d);
 		return r;
 	}
 	if (strcmp(ev->script, "pre-resume") != 0)
-		return criu_answer(d->criu, true);
+		return criu_continue(d->criu, &d->err);
 	r = on_pre_resume(d);
 	if (r == 0)
 		r = give_memory(d);
 	if (r == 0)
-		r = criu_answer(d->criu, true);
+		r = criu_continue(d->criu, &d->err);
 	/* Restore the extra state while criu detaches. */
 	return r < 0 ? r : put_back_extra(d);
 }

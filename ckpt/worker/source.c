@@ -171,7 +171,7 @@ static int on_notify(struct source *s, const char *script)
 		FAIL_POINT("ckpt/pre-dump");
 	if (strcmp(script, SEIZED) == 0 && FAIL_POINT("ckpt/seized") < 0)
 		return err_set(&s->err, -EIO, "The dump was made to fail.");
-	return criu_answer(s->criu, true);
+	return criu_continue(s->criu, &s->err);
 }
 
 /*

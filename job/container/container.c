@@ -66,6 +66,7 @@ static int make_target(const char *path, bool dir)
 {
 	_cleanup_free_ char *parent = NULL;
 	_cleanup_fd_ int fd = -1;
+	int r;
 
 	if (dir)
 		return mkdir_p(path, 0755);
@@ -73,8 +74,9 @@ static int make_target(const char *path, bool dir)
 	if (!parent)
 		return -ENOMEM;
 	*strrchr(parent, '/') = '\0';
-	if (mkdir_p(parent, 0755) < 0)
-		return -errno;
+	r = mkdir_p(parent, 0755);
+	if (r < 0)
+		return r;
 	fd = open(path, O_CREAT | O_RDONLY | O_CLOEXEC, 0644);
 	return fd < 0 ? -errno : 0;
 }
@@ -308,12 +310,14 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 int container_build(struct container *ret, uint64_t job, uint32_t gen,
 		    const struct container_trees *t, struct err *e)
 {
+	_cleanup_free_ char *dir = NULL;
 	struct container c = {0};
 	int r;
 
-	if (asprintf(&c.dir, "%s/%s.%u", CONF_JOB_DIR, jobid_str(job).s, gen) < 0 ||
-	    path_join(&c.root, c.dir, "/root") < 0)
-		return -ENOMEM;
+	if (asprintf(&dir, "%s/%s.%u", CONF_JOB_DIR, jobid_str(job).s, gen) < 0 ||
+	    path_join(&c.root, dir, "/root") < 0)
+		return err_sys(e, -ENOMEM, "cannot build the job's container");
+	c.dir = steal_ptr(dir);
 	r = build_mounts(&c, t, e);
 	if (r < 0) {
 		container_done(&c);

@@ -88,7 +88,10 @@ static void become_user(const struct init_spec *s)
 	for (size_t i = 0; i < s->limit_count; i++)
 		set_limit(&s->limits[i]);
 	/* A job that never moves needs no filter, but must not gain privileges either. */
-	r = s->stays ? prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) : init_install_filter();
+	if (s->stays)
+		r = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ? -errno : 0;
+	else
+		r = init_install_filter();
 	if (r < 0)
 		exit_with_error(INIT_STAGE_CREDENTIALS, 1, -r);
 	if (setresuid(s->uid, s->uid, s->uid) < 0)
