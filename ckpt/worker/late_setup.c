@@ -288,16 +288,18 @@ static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct range
 }
 
 /*
- * Copies in those pages of @late that cannot come late, and hands the others to the guest. On entry
- * @late holds all pages that the process must get. Takes ownership of @uffd.
+ * Copies in those pages of the process that cannot come late, and hands the others to the guest.
+ * Takes ownership of @uffd. @late is empty on entry, and the caller frees it.
  */
 static int make_late(struct late *l, const struct page_owner *o, int uffd, struct ranges *late)
 {
 	_cleanup_fd_ int fd = uffd;
 	struct ranges wiped = {0}, there = {0};
 	struct areas areas = {0};
-	int r = memory_areas(o->pid, &areas);
+	int r = ranges_copy(late, o->map);
 
+	if (r == 0)
+		r = memory_areas(o->pid, &areas);
 	if (r == 0)
 		r = memory_wiped(o->pid, &wiped);
 	if (r == 0)
@@ -341,8 +343,7 @@ static int hand_over_process(void *arg, const struct page_owner *o)
 
 	if (uffd < 0)
 		return page_store_give(l->d->pages, o, o->map);
-	r = ranges_copy(&late, o->map);
-	r = r < 0 ? r : make_late(l, o, uffd, &late);
+	r = make_late(l, o, uffd, &late);
 	ranges_done(&late);
 	return r;
 }
