@@ -26,6 +26,9 @@
 #define CLOSE_RANGE_CLOEXEC (1U << 2)
 #endif
 
+#define STATE_TRIES 100
+#define STATE_RETRY_USEC 100000
+
 static void exit_with_error(enum init_stage stage, uint32_t detail, int error)
 {
 	struct init_error e = {stage, detail, (uint32_t)error};
@@ -152,16 +155,28 @@ static void release_descriptors(void)
 	(void)close_range(3, ~0U, 0);
 }
 
+/* Waits while the node lacks memory or open files: the job's exit status would be lost. */
+static int open_state(void)
+{
+	for (int tries = 1;; tries++) {
+		int fd = open(INIT_STATE_FILE, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+
+		if (fd >= 0 || (errno != ENFILE && errno != ENOMEM) || tries == STATE_TRIES)
+			return fd;
+		usleep(STATE_RETRY_USEC);
+	}
+}
+
+/* If init exits without leaving a status, the guest treats the job as killed. */
 static void write_state(int status)
 {
 	static struct init_state state;
-	int fd = open(INIT_STATE_FILE, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	int fd = open_state();
 
 	state.serial++;
 	state.status = (uint32_t)status;
 	if (fd < 0)
 		return;
-	/* If init exits without leaving a status, the guest treats the job as killed. */
 	if (pwrite(fd, &state, sizeof(state), 0) < 0)
 		_exit(125);
 	close(fd);
