@@ -7,9 +7,9 @@
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/system/cgroup.h"
 #include "job/guest/guest.h"
 #include <signal.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -42,7 +42,7 @@ static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 	ev_timer_stop(loop, w);
 	if (!g->init || g->move.id)
 		return;
-	s->pid = fork();
+	s->pid = cgroup_fork(NULL, 0, &s->pidfd);
 	if (s->pid == 0) {
 		/* Hold no descriptor whose close others wait for: home's files may hang. */
 		close_range(3, ~0u, 0);
@@ -53,10 +53,7 @@ static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 	if (s->pid < 0)
 		s->pid = 0;
-	if (!s->pid)
-		return;
-	s->pidfd = (int)syscall(SYS_pidfd_open, s->pid, 0);
-	if (s->pidfd >= 0)
+	else
 		guest_io(g, &s->io, s->pidfd, EV_READ);
 }
 
