@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What every unit test includes: cmocka with the headers it wants before it, and small helpers
- * (temporary directories, socket pairs).
+ * Every unit test includes this header. It provides cmocka, the headers that cmocka needs, and
+ * small helpers for temporary directories and socket pairs.
  */
 #ifndef MOSIX_TEST_UNIT_HARNESS_H
 #define MOSIX_TEST_UNIT_HARNESS_H
@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-/* A new directory; test_rmdir() removes it with the files in it. */
+/* Creates a temporary directory; test_rmdir() removes it with its contents. */
 static inline char *test_mkdir(void)
 {
 	char *dir = strdup("/tmp/mosix-test.XXXXXX");
@@ -39,7 +39,7 @@ static inline void test_rmdir(char *dir)
 	free(dir);
 }
 
-/* DIR/NAME, in a static buffer. */
+/* Returns DIR/NAME in a static buffer. */
 static inline const char *test_path(const char *dir, const char *name)
 {
 	static char path[4096];
@@ -62,7 +62,7 @@ static inline void test_socketpair(int fds[2])
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds), 0);
 }
 
-/* How many descriptors this process has open. */
+/* Returns the number of descriptors that this process has open. */
 static inline int test_count_fds(void)
 {
 	int count = 0;

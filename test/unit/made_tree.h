@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Made-up trees of files, as /proc and /sys are. */
+/* Builds fake file trees that stand in for /proc and /sys. */
 #ifndef MOSIX_TEST_UNIT_MADE_TREE_H
 #define MOSIX_TEST_UNIT_MADE_TREE_H
 
@@ -7,7 +7,7 @@
 
 #include "common/fd.h"
 
-/* DIR/PATH with the text; folders are made. */
+/* Writes @text to DIR/PATH, and creates the missing directories. */
 static inline void put(const char *dir, const char *path, const char *text)
 {
 	char full[512], *slash;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which register sets a thread uses. AVX stands for AMX here, which few machines have; it is found
- * in the same way.
+ * Tests the detection of the register sets that a thread uses. Few machines have AMX, so AVX stands
+ * in for it; both are detected in the same way.
  */
 #include "test/unit/harness.h"
 
@@ -16,7 +16,7 @@
 
 #define AVX (1ull << 2)
 
-/* A process that leaves the upper halves of the vector registers in use, or not. */
+/* Starts a process that leaves the upper halves of the vector registers in use if @use is set. */
 static pid_t start(bool use)
 {
 	int p[2];
@@ -52,7 +52,7 @@ static void stop(pid_t pid)
 	assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* It may not have come to its instruction yet. */
+/* Polls until the answer is @want: the child may not have reached its instruction yet. */
 static int uses_soon(pid_t pid, uint64_t bits, int want)
 {
 	int r = -1;
@@ -102,7 +102,7 @@ static void test_gone(void **state)
 	assert_int_equal(amx_thread_uses(pid, AVX), -ESRCH);
 }
 
-/* As in a move: the cgroup is frozen, and stays so. */
+/* The check works in a frozen cgroup, as during a move, and leaves it frozen. */
 static void test_frozen(void **state)
 {
 	char group[3100], self[3000];
@@ -125,8 +125,10 @@ static void test_frozen(void **state)
 	assert_int_equal(cgroup_remove(group), 0);
 }
 
-/* criu takes a stopped process that is just about to stop again for one that it need not wait for
- * twice, and waits for ever. */
+/*
+ * A stopped process must be stopped again when the check returns. If criu seized it just before
+ * that, criu would wait for ever for a second stop.
+ */
 static void test_stopped(void **state)
 {
 	struct proc_stat st;

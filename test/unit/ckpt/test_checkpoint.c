@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Checkpoint files and their series. */
+/* Tests checkpoint files, and which files of a series are kept. */
 #include "test/unit/harness.h"
 
 #include "ckpt/checkpoint/series.h"
@@ -30,7 +30,7 @@ static void sign_order(Mosix__CheckpointRequest *order)
 	assert_int_equal(checkpoint_head_sign(&head, key, &order->head), 0);
 }
 
-/* Adds a checkpoint with so many records. True: it has a base. */
+/* Adds a checkpoint with @records records. Returns true if it has a base. */
 static bool save(const struct series *s, unsigned int records, uint32_t keep)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
@@ -55,7 +55,7 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 	return has_base;
 }
 
-/* Returns the number of its records of pages, or negative if it or its base cannot be read. */
+/* Returns the number of page records, or a negative value if the file or its base is unreadable. */
 static int count_records(int dir, const char *name)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
@@ -75,7 +75,7 @@ static struct series series_in(const char *dir)
 	return (struct series){open(dir, O_RDONLY | O_CLOEXEC), "saved", key};
 }
 
-static void every_byte_counts(void **state)
+static void any_changed_byte_is_detected(void **state)
 {
 	char *dir = test_mkdir();
 	_cleanup_(series_done) struct series s = series_in(dir);
@@ -97,7 +97,7 @@ static void every_byte_counts(void **state)
 	test_rmdir(dir);
 }
 
-static void the_last_ones_stay_usable(void **state)
+static void newest_checkpoints_stay_usable(void **state)
 {
 	static const unsigned int records[] = {40, 1, 2, 30, 40, 1, 1, 1, 1};
 	char *dir = test_mkdir(), name[32];
@@ -129,8 +129,8 @@ static void format_1_opens(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(every_byte_counts),
-		cmocka_unit_test(the_last_ones_stay_usable),
+		cmocka_unit_test(any_changed_byte_is_detected),
+		cmocka_unit_test(newest_checkpoints_stay_usable),
 		cmocka_unit_test(format_1_opens),
 	};
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * CPU features: reading /proc/cpuinfo, and which node is good enough for which.
- */
+/* Tests the parser of /proc/cpuinfo, and the check that a node has all CPU features of another. */
 #include "test/unit/harness.h"
 
 #include "ckpt/process/cpu_features.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * criu from the outside: its version, its errors as sentences, the service.
- */
+/* Tests the interface to criu: its version, the messages made from its log, and its RPC service. */
 #include "test/unit/harness.h"
 
 #include "ckpt/criu/criu_log.h"
@@ -28,7 +26,7 @@ static void test_usable(void **state)
 	assert_int_equal(criu_usable("6.12.1", 0, NULL), -ENOTSUP);
 }
 
-static void test_sentence(void **state)
+static void test_error_message(void **state)
 {
 	struct err e;
 
@@ -45,7 +43,7 @@ static void test_sentence(void **state)
 			    "path=/srv/x).");
 }
 
-static void test_sentence_without_log(void **state)
+static void test_error_message_without_log(void **state)
 {
 	struct err e;
 
@@ -58,7 +56,7 @@ static void test_sentence_without_log(void **state)
 	assert_string_equal(e.text, "It failed and gave no reason.");
 }
 
-static void test_sentence_hostile(void **state)
+static void test_error_message_from_hostile_log(void **state)
 {
 	char log[5000];
 	struct err e;
@@ -119,7 +117,7 @@ static void test_service_is_reaped(void **state)
 		criu_free(c, 0);
 		skip();
 	}
-	/* It answers more than once, is silent when not asked, and goes when the socket closes. */
+	/* criu answers repeatedly, is silent unless asked, and exits when the socket closes. */
 	assert_int_equal(criu_ask_version(c, &version, 10000), 0);
 	assert_int_equal(criu_next(c, &ev), 0);
 	assert_int_equal(criu_wait(c, &ev, 10), -ETIMEDOUT);
@@ -132,9 +130,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_usable),
-		cmocka_unit_test(test_sentence),
-		cmocka_unit_test(test_sentence_without_log),
-		cmocka_unit_test(test_sentence_hostile),
+		cmocka_unit_test(test_error_message),
+		cmocka_unit_test(test_error_message_without_log),
+		cmocka_unit_test(test_error_message_from_hostile_log),
 		cmocka_unit_test(test_numbers),
 		cmocka_unit_test(test_version),
 		cmocka_unit_test(test_service_is_reaped),

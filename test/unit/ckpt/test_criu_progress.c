@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What counts as a sign of work, by a clock of the test's own. */
+/* Tests when criu's CPU use counts as progress, with a simulated clock. */
 #include "test/unit/harness.h"
 
 #include "ckpt/criu/criu_progress.h"
 
-#define SECOND 1000000 /* of work */
+#define SECOND 1000000 /* of CPU time, in microseconds */
 
-static void test_works(void **state)
+static void test_busy_criu_makes_progress(void **state)
 {
 	struct criu_progress p = {0};
 
 	(void)state;
-	/* Nothing to compare with yet. */
+	/* The first sample has no predecessor to compare with. */
 	assert_false(criu_progress_sample(&p, 100000, 700));
 	assert_false(criu_progress_sample(&p, 104000, 4 * SECOND));
 	assert_true(criu_progress_sample(&p, 105000, 5 * SECOND));
@@ -19,7 +19,7 @@ static void test_works(void **state)
 	assert_true(criu_progress_sample(&p, 110000, 5 * SECOND + 60000));
 }
 
-static void test_waits(void **state)
+static void test_idle_criu_makes_none(void **state)
 {
 	struct criu_progress p = {0};
 
@@ -28,7 +28,7 @@ static void test_waits(void **state)
 		assert_false(criu_progress_sample(&p, i * 5000, SECOND + (uint64_t)i * 1000));
 }
 
-static void test_not_for_ever(void **state)
+static void test_progress_is_limited(void **state)
 {
 	struct criu_progress p = {0};
 	unsigned int beats = 0;
@@ -42,9 +42,9 @@ static void test_not_for_ever(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_works),
-		cmocka_unit_test(test_waits),
-		cmocka_unit_test(test_not_for_ever),
+		cmocka_unit_test(test_busy_criu_makes_progress),
+		cmocka_unit_test(test_idle_criu_makes_none),
+		cmocka_unit_test(test_progress_is_limited),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

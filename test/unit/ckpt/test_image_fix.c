@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Images that criu wrote, put right: synthetic ones, and broken ones.
- */
+/* Tests the fix-ups of criu's images, on synthetic images and on broken ones. */
 #include "test/unit/harness.h"
 
 #include <endian.h>
@@ -42,7 +40,7 @@ static void start(struct image *i, uint32_t magic)
 	add32(i, magic);
 }
 
-/* A field of number 1000 that nobody here knows. */
+/* Field number 1000, which our schema does not know. */
 static const uint8_t unknown[] = {0xc2, 0x3e, 0x05, 'h', 'e', 'l', 'l', 'o'};
 
 static void add_message(struct image *i, const ProtobufCMessage *m, bool with_unknown)
@@ -67,7 +65,7 @@ struct parts {
 	int32_t info[32];
 };
 
-/* A thread in system call @nr that is about to return @ax. */
+/* Builds the image of a thread in system call @nr that is about to return @ax. */
 static void make_core(struct parts *p, uint64_t nr, int64_t ax)
 {
 	memset(p, 0, sizeof(*p));
@@ -130,7 +128,7 @@ static void test_restarts(void **state)
 	assert_non_null(c);
 	assert_int_equal(c->thread_info->gpregs->ax, SYS_epoll_wait);
 	assert_int_equal(c->thread_info->gpregs->ip, 0x1000 - 2);
-	/* What is not known here came through. */
+	/* The unknown field has survived. */
 	assert_int_equal(c->base.n_unknown_fields, 1);
 	assert_int_equal(c->base.unknown_fields[0].tag, 1000);
 	msg_free(c);
@@ -183,7 +181,7 @@ static void test_pending_signal(void **state)
 	assert_int_equal(fixes(&p), 1);
 	p.tc.blk_sigset = ~(1ull << 9);
 	assert_int_equal(fixes(&p), 0);
-	/* What is no signal does not count. */
+	/* Invalid signal numbers are ignored. */
 	p.info[0] = 65;
 	assert_int_equal(fixes(&p), 1);
 	p.info[0] = -1;
@@ -239,7 +237,7 @@ static void test_timerfd(void **state)
 	assert_int_equal(g->base.n_unknown_fields, 1);
 	msg_free(g);
 	free(out);
-	/* Armed, not expired, or no periodic one: nothing to do. */
+	/* A timer that is armed, has not expired or is not periodic needs no fix. */
 	t.vnsec = 1;
 	start(&i, MAGIC_FILES);
 	add_message(&i, &f.base, false);
@@ -311,7 +309,7 @@ static void test_broken_images(void **state)
 	make_core(&p, SYS_poll, -EINTR);
 	start(&i, MAGIC_CORE);
 	add_message(&i, &p.core.base, true);
-	/* Cut anywhere but between entries. */
+	/* Truncate the image anywhere except between entries. */
 	for (size_t n = 0; n < i.len; n++) {
 		uint8_t *copy = malloc(n ? n : 1);
 
@@ -327,7 +325,7 @@ static void test_broken_images(void **state)
 	assert_int_equal(image_fix_core(i.data, i.len, &out, &len), -EBADMSG);
 	start(&i, MAGIC_CORE);
 	add32(&i, 4);
-	add32(&i, 0xffffffff); /* no message */
+	add32(&i, 0xffffffff); /* not a message */
 	assert_int_equal(image_fix_core(i.data, i.len, &out, &len), -EBADMSG);
 	assert_int_equal(image_fix_core(i.data, (size_t)IMAGE_FIX_MAX + 1, &out, &len), -EFBIG);
 	assert_null(out);

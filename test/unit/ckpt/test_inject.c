@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* System calls that another process is made to do, and what it must not notice of them. */
+/* Tests that stopping a process and injecting system calls leave its stops and signals intact. */
 #include "test/unit/harness.h"
 
 #include <dlfcn.h>
@@ -36,7 +36,7 @@ static void ask_for_its_pid(pid_t pid)
 	assert_int_equal(inject_end(&in), 0);
 }
 
-static void stop_is_kept(void **state)
+static void sigstop_during_injection_is_kept(void **state)
 {
 	struct thread_stop t;
 	pid_t pid = start();
@@ -123,7 +123,7 @@ static void signal_during_stop_is_delivered(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(stop_is_kept),
+		cmocka_unit_test(sigstop_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(signal_during_stop_is_delivered),
 	};

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Events that are put into the queue of an inotify instance.
- */
+/* Tests the insertion of events into the queue of an inotify instance. */
 #include "test/unit/harness.h"
 
 #include <fcntl.h>
@@ -72,7 +70,7 @@ static void put(struct world *w, const struct event *events, size_t count)
 	event_list_done(&l);
 }
 
-/* The queue has these events and no others. */
+/* Asserts that the queue holds exactly these events. */
 static void expect(const struct world *w, const struct event *events, size_t count)
 {
 	struct event_list l = {0};
@@ -134,8 +132,8 @@ static void make_file(const struct world *w, const char *name)
 	close(open(path, O_WRONLY | O_CREAT, 0600));
 }
 
-/* Watches are as before, and what was in the queue comes after what is put there. */
-static void test_goes_on(void **state)
+/* The watches stay as they were, and events that were already queued follow the inserted ones. */
+static void test_instance_keeps_working(void **state)
 {
 	struct world w;
 
@@ -151,7 +149,7 @@ static void test_goes_on(void **state)
 		put(&w, &missed, 1);
 		make_file(&w, "other/after");
 		expect(&w, all, 3);
-		/* The next watch has a number of its own. */
+		/* The next watch gets an unused number. */
 		assert_true(inotify_add_watch(w.fd, w.top, IN_CREATE) > other);
 	}
 	end_world(&w);
@@ -170,7 +168,7 @@ static void *make_files(void *world)
 	return NULL;
 }
 
-/* While others change the directory, nothing of that is lost or told twice. */
+/* Changes that others make to the directory meanwhile are neither lost nor reported twice. */
 static void test_busy_directory(void **state)
 {
 	struct event_list l = {0};
@@ -202,8 +200,8 @@ static void test_busy_directory(void **state)
 	end_world(&w);
 }
 
-/* What cannot be made is refused. */
-static void test_refuses(void **state)
+/* Events that cannot be generated are refused. */
+static void test_impossible_events(void **state)
 {
 	struct event_list l = {0};
 	struct world w;
@@ -221,9 +219,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_kind),
-		cmocka_unit_test(test_goes_on),
+		cmocka_unit_test(test_instance_keeps_working),
 		cmocka_unit_test(test_busy_directory),
-		cmocka_unit_test(test_refuses),
+		cmocka_unit_test(test_impossible_events),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A thread can leave its system call between the measurement of its wait and the freeze. Plain
- * files stand for the control group here, and SIGSTOP for its freezer.
+ * Tests threads that leave their system call between the measurement of their wait and the freeze.
+ * Plain files stand in for the cgroup, and SIGSTOP for its freezer.
  */
 #include "test/unit/harness.h"
 
@@ -54,7 +54,7 @@ static void stop_child(void)
 	waitpid(child, NULL, WUNTRACED);
 }
 
-/* Lets the child go on to its end, and returns its status. */
+/* Lets the child run to its end, and returns its wait status. */
 static int end_child(void)
 {
 	int status;
@@ -104,7 +104,10 @@ static void await_poll(int number)
 	await_call(child, SYS_poll, HOUR_MS);
 }
 
-/* calls_freeze() has measured when it sleeps in the open() of the fifo cgroup.freeze. */
+/*
+ * Acts as the freezer. calls_freeze() has finished measuring once it blocks in opening the FIFO
+ * cgroup.freeze.
+ */
 static void *freezer(void *wakes_first)
 {
 	char byte;

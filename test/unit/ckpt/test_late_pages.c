@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A process that gets its memory late: a child uses an area in every way while the test gives it
- * the pages.
+ * Tests late pages: a child uses an area of memory in many ways while the test supplies its pages.
  */
 #include "test/unit/harness.h"
 
@@ -68,7 +67,7 @@ static bool moves(void)
 	uint64_t *mem = mremap(page(100), 100 * PAGE_SIZE, 100 * PAGE_SIZE,
 			       MREMAP_MAYMOVE | MREMAP_FIXED, to);
 
-	/* Another one comes to where it was, and goes, too. */
+	/* A new mapping at the old address is empty. Then unmap the moved area. */
 	return mem == to && is_right(mem + 50 * WORDS, 150, 200) &&
 	       mmap(page(100), 100 * PAGE_SIZE, PROT_READ | PROT_WRITE,
 		    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == page(100) &&
@@ -76,7 +75,7 @@ static bool moves(void)
 	       munmap(mem, 100 * PAGE_SIZE) == 0;
 }
 
-/* To where others have not come yet. */
+/* Moves pages on top of others that have not arrived yet. */
 static bool moves_over(void)
 {
 	return mremap(page(800), 50 * PAGE_SIZE, 50 * PAGE_SIZE, MREMAP_MAYMOVE | MREMAP_FIXED,
@@ -100,7 +99,7 @@ static bool forks(void)
 	       is_right(page(310), 310, 400);
 }
 
-/* The kernel writes into it. */
+/* Makes the kernel write into the area. */
 static bool reads(void)
 {
 	int p[2];
@@ -116,7 +115,7 @@ static bool is_split(void)
 	return mprotect(page(600), 10 * PAGE_SIZE, PROT_READ) == 0 && is_right(page(590), 590, 620);
 }
 
-/* The mapping may leave while the kernel is about to put a page there. */
+/* Keeps moving the mapping, which may leave just as the kernel puts a page there. */
 static bool wanders(void)
 {
 	const size_t size = PAGES * PAGE_SIZE;
@@ -186,8 +185,10 @@ static void watch(int uffd)
 	assert_int_equal(ioctl(uffd, UFFDIO_REGISTER, &reg), 0);
 }
 
-/* Until the child has all, or has ended; @bytes: given at a time of what it has not asked for. Its
- * status. */
+/*
+ * Serves the child until it has all pages or has ended, and returns its wait status. Each step also
+ * supplies @bytes that the child has not asked for.
+ */
 static int serve(struct late_pages *l, pid_t pid, size_t bytes)
 {
 	struct pollfd p = {late_pages_fd(l), POLLIN, 0};
@@ -243,7 +244,7 @@ static void on_demand(void **state)
 		try_with(0);
 }
 
-static void in_passing(void **state)
+static void in_the_background(void **state)
 {
 	(void)state;
 	for (int i = 0; i < 5; i++) {
@@ -252,7 +253,7 @@ static void in_passing(void **state)
 	}
 }
 
-static void while_it_moves(void **state)
+static void while_the_mapping_moves(void **state)
 {
 	(void)state;
 	wandering = true;
@@ -260,7 +261,7 @@ static void while_it_moves(void **state)
 		try_with(1u << 20);
 }
 
-static void divided(void **state)
+static void ranges_are_split(void **state)
 {
 	struct range one[] = {{0, 10}, {20, 30}, {40, 50}}, two[] = {{5, 25}, {26, 27}, {45, 60}};
 	const struct ranges a = {one, 3, 3}, b = {two, 3, 3};
@@ -278,7 +279,7 @@ static void divided(void **state)
 	ranges_done(&rest);
 }
 
-static void sorted(void **state)
+static void ranges_are_sorted_and_merged(void **state)
 {
 	struct range list[] = {{40, 50}, {0, 30}, {5, 10}, {30, 35}, {45, 60}};
 	static const struct range want[] = {{0, 35}, {40, 60}};
@@ -293,9 +294,11 @@ static void sorted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(on_demand),      cmocka_unit_test(in_passing),
-		cmocka_unit_test(while_it_moves), cmocka_unit_test(divided),
-		cmocka_unit_test(sorted),
+		cmocka_unit_test(on_demand),
+		cmocka_unit_test(in_the_background),
+		cmocka_unit_test(while_the_mapping_moves),
+		cmocka_unit_test(ranges_are_split),
+		cmocka_unit_test(ranges_are_sorted_and_merged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

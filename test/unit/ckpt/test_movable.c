@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What keeps a job from moving, found on live processes: a child in a cgroup of its own makes one
- * thing after the other. The child is its own job: its mounts and namespaces are the job's.
+ * Tests the obstacles to a move on live processes. For each obstacle a child creates it in a cgroup
+ * of its own. The child acts as the job, so its mounts and namespaces count as the job's.
  */
 #include "test/unit/harness.h"
 
@@ -24,16 +24,19 @@
 #include "ckpt/movable/movable.h"
 #include "common/system/cgroup.h"
 
-static char base[3000], group[3100]; /* each child has a group of its own, killed as a whole */
-static int other[2];                 /* a unix pair of the test, outside of the job */
-static int pipes[2];                 /* a pipe of the test */
+static char base[3000], group[3100]; /* each child has its own cgroup, killed as a whole */
+static int other[2];                 /* the test's socket pair, outside the job */
+static int pipes[2];                 /* the test's pipe, outside the job */
 
 struct child {
 	pid_t pid;
-	bool made; /* what it was to make */
+	bool made; /* the child's function has succeeded */
 };
 
-/* Starts a process in the cgroup that does @fn (0 = it worked) and waits to be killed. */
+/*
+ * Starts a process in the cgroup that calls @fn, which returns 0 on success, and waits to be
+ * killed.
+ */
 static struct child start(int (*fn)(void))
 {
 	struct child c = {0};
@@ -70,8 +73,8 @@ static void stop(struct child *c)
 	assert_int_equal(cgroup_remove(group), 0);
 }
 
-/* Looks at a child that has done @fn; the sentences joined by newlines, in a static buffer. */
-static const char *look_at(int (*fn)(void))
+/* Checks a child that has called @fn. Returns the reasons, one per line, in a static buffer. */
+static const char *check_child(int (*fn)(void))
 {
 	static char text[8192];
 	struct movable m = {0};
@@ -93,10 +96,10 @@ static const char *look_at(int (*fn)(void))
 	return text;
 }
 
-/* The look must say @want (and nothing, if that is empty). */
+/* Asserts that the reasons contain @want, or that there are none if @want is empty. */
 static void expect(int (*fn)(void), const char *want)
 {
-	const char *text = look_at(fn);
+	const char *text = check_child(fn);
 
 	if (!text)
 		skip();
@@ -106,7 +109,7 @@ static void expect(int (*fn)(void), const char *want)
 		fail_msg("\"%s\" is not in \"%s\"", want, text);
 }
 
-/* Nothing of the test's may be open in a job. */
+/* Closes the test's descriptors, which a job must not hold. */
 static void close_all(void)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -234,7 +237,7 @@ static int make_unix(void)
 
 static int make_pipe(void)
 {
-	/* One that is not the job's standard output. */
+	/* The job must hold no other pipe or socket of the test. */
 	close_all();
 	close(other[0]);
 	close(other[1]);
@@ -247,7 +250,7 @@ static int make_pipe(void)
 		return -1;
 	pid = fork();
 	if (pid == 0) {
-		/* Outside of the job: leaves its cgroup again. */
+		/* The parent moves this reader out of the job's cgroup. */
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		close(fds[1]);
 		for (;;)
@@ -287,7 +290,7 @@ static int make_secret(void)
 	return mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0) == MAP_FAILED;
 }
 
-/* A program that is not position-independent begins so low that /proc pads its addresses. */
+/* Maps a file as low as a non-PIE program lies, so that /proc pads the addresses with zeros. */
 static int make_low_mapping(void)
 {
 	int program = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
@@ -348,7 +351,7 @@ static int make_namespace(void)
 
 static int make_large_deleted(void)
 {
-	/* /tmp may be memory. */
+	/* Avoid /tmp, which may be a tmpfs. */
 	int fd = open(".", O_TMPFILE | O_RDWR, 0600);
 
 	close_others();
@@ -357,7 +360,7 @@ static int make_large_deleted(void)
 	return fd < 0 ? -1 : fallocate(fd, 0, 0, ((off_t)1 << 30) + 4096);
 }
 
-/* A thread makes a timer for itself, and ends. */
+/* Runs as a thread that creates a timer for itself and exits. */
 static void *leave_timer(void *arg)
 {
 	struct sigevent ev = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGUSR1};
@@ -490,7 +493,7 @@ static void test_foreign_mount(void **state)
 	close(fd_on_mount);
 }
 
-/* Each child has the only writing end of a pipe of its parent's. */
+/* Forks children, each of which holds the only writing end of a pipe to its parent. */
 static int make_family(void)
 {
 	close_others();
@@ -576,7 +579,7 @@ int main(void)
 		cmocka_unit_test(test_gone),          cmocka_unit_test(test_timer),
 	};
 
-	/* What was open already is not the job's. */
+	/* Inherited descriptors must not count as the job's. */
 	close_range(3, ~0u, 0);
 	return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pages on their way from a batch to the destination's store: repeated, compressed, or hostile. */
+/* Tests how batches of pages reach the destination's store: repeated, compressed or malformed. */
 #include "test/unit/harness.h"
 
 #include <math.h>
@@ -11,7 +11,7 @@
 
 #define PAGES 1200u
 #define BASE 0x10000000u
-#define SLOW_LINK 1.0 /* every codec is faster */
+#define SLOW_LINK 1.0 /* slower than every codec */
 
 static struct page_batch batch;
 static uint8_t memory[PAGES][PAGE_SIZE];
@@ -164,7 +164,9 @@ static void noise_does_not_grow(void **state)
 	assert_in_range(send_once(SLOW_LINK), sizeof(memory), sizeof(memory) + 1000);
 }
 
-/* Few different contents, so that pages often repeat one that has changed since. */
+/*
+ * Uses few different contents, so that a page often equals one that has changed since it was sent.
+ */
 static void originals_change(void **state)
 {
 	struct page_sums *sums;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Memory that is copied before a job moves: which pages a process has, which have changed, and what
- * a destination takes.
+ * Tests the copying of memory before a move: which pages a process has, which have changed, and
+ * which frames the destination accepts.
  */
 #include "test/unit/harness.h"
 
@@ -38,7 +38,7 @@ static void changed_pages(void **state)
 	page[PAGE_SIZE - 1] = 0;
 	assert_int_equal(page_sums_changed(s, 0x7f0000200000, page), 1);
 
-	/* Those that were sent: all but one, and none behind them. */
+	/* All pages but the forgotten one count as sent, and none beyond them. */
 	page_sums_forget(s, 0x7f0000201000);
 	assert_int_equal(page_sums_sent(s, &range, &sent), 0);
 	assert_int_equal(sent.count, 2);
@@ -60,7 +60,7 @@ static bool covers(const struct ranges *r, const uint8_t *start, size_t len)
 	return false;
 }
 
-/* Written pages are found, and no holes. */
+/* Written pages are found, and holes are not. */
 static void own_pages(void **state)
 {
 	uint8_t *mem = mmap(NULL, AREA, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -141,7 +141,7 @@ static void wrong_frames(void **state)
 	put(body, 8, 0x10000);
 	put(body, 16, 0x12000);
 	assert_int_equal(page_store_map(s, body, 24), 0);
-	assert_int_equal(page_store_map(s, body, 24), -EPROTO); /* the same once more */
+	assert_int_equal(page_store_map(s, body, 24), -EPROTO); /* a duplicate */
 	assert_int_equal(page_store_map(s, body, 23), -EPROTO);
 	put(body, 8, 0x20000);
 	put(body, 16, 0x20000);
@@ -151,8 +151,8 @@ static void wrong_frames(void **state)
 	test_rmdir(path);
 }
 
-/* Only so much memory is given to what comes. */
-static void too_much(void **state)
+/* The store refuses pages beyond its memory limit. */
+static void store_limit(void **state)
 {
 	static uint8_t body[XFER_PAGES_HEAD + PAGE_SIZE];
 	char *path = test_mkdir();
@@ -168,7 +168,7 @@ static void too_much(void **state)
 	test_rmdir(path);
 }
 
-/* A thread of process 7 with a place at 0x7000, and one without. */
+/* Process 7 has one thread with an rseq area at 0x7000, and one without. */
 static void cpu_numbers(void **state)
 {
 	Image__Rseq place = IMAGE__RSEQ__INIT;
@@ -201,7 +201,7 @@ static void cpu_numbers(void **state)
 	free(found.list);
 }
 
-/* The kernel scans in pieces of 512 ranges. */
+/* The kernel returns at most 512 ranges per scan. */
 static void scattered_pages_are_found_once(void **state)
 {
 	static const size_t counts[] = {511, 512, 513, 700, 1024, 1025, 1800};
@@ -233,7 +233,7 @@ int main(void)
 		cmocka_unit_test(changed_pages),
 		cmocka_unit_test(own_pages),
 		cmocka_unit_test(wrong_frames),
-		cmocka_unit_test(too_much),
+		cmocka_unit_test(store_limit),
 		cmocka_unit_test(cpu_numbers),
 		cmocka_unit_test(wiped_areas),
 	};

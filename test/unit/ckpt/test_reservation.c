@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Moves to one node share its free memory. */
+/* Tests that concurrent moves to one node share its free memory. */
 #include "test/unit/harness.h"
 
 #include "ckpt/memory/reservation.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Image files from one directory into another, and receivers that get what is wrong.
+ * Tests the image stream: files travel between two directories, and the receiver refuses bad
+ * frames.
  */
 #include "test/unit/harness.h"
 
@@ -75,7 +76,7 @@ static size_t file_size(const char *dir, const char *name)
 	return stat(test_path(dir, name), &st) < 0 ? SIZE_MAX : (size_t)st.st_size;
 }
 
-/* The sender frees what it has sent, so that the content is compared with what was made. */
+/* Compares a file with regenerated contents, because the sender frees the data that it has sent. */
 static void check_file(const char *dir, const char *name, size_t len, unsigned int seed)
 {
 	FILE *f = fopen(test_path(dir, name), "re");
@@ -87,7 +88,9 @@ static void check_file(const char *dir, const char *name, size_t len, unsigned i
 	fclose(f);
 }
 
-/* Pumps both until neither gets on; the receiver's last news. */
+/*
+ * Pumps both ends until the transfer ends or stalls. Returns the receiver's last non-zero result.
+ */
 static int pump(struct pair *p, int *ret_sender)
 {
 	int r = 0, last = 0;
@@ -253,8 +256,8 @@ static void put_file(struct pair *p, uint32_t id, const char *name, const char *
 	put_pair(p, XFER_END, id, len, XXH3_64bits(content, len));
 }
 
-/* What the receiver says of what @fn sends after a proper beginning. */
-static int says(void (*fn)(struct pair *p))
+/* Returns the receiver's result for the frames that @fn sends after a valid beginning. */
+static int receiver_result(void (*fn)(struct pair *p))
 {
 	struct pair p = make_pair(1u << 20);
 	int r;
@@ -375,14 +378,14 @@ static void test_hostile(void **state)
 		end_of_none,  done_with_open_file, after_done,     an_answer};
 
 	(void)state;
-	assert_int_equal(says(all_good), XFER_GOT_ALL);
+	assert_int_equal(receiver_result(all_good), XFER_GOT_ALL);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_int_equal(says(bad[i]), -EPROTO);
-	assert_int_equal(says(wrong_size), -EBADMSG);
-	assert_int_equal(says(wrong_hash), -EBADMSG);
-	assert_int_equal(says(done_with_wrong_count), -EBADMSG);
-	assert_int_equal(says(done_with_wrong_bytes), -EBADMSG);
-	assert_int_equal(says(a_cut), -ECONNRESET);
+		assert_int_equal(receiver_result(bad[i]), -EPROTO);
+	assert_int_equal(receiver_result(wrong_size), -EBADMSG);
+	assert_int_equal(receiver_result(wrong_hash), -EBADMSG);
+	assert_int_equal(receiver_result(done_with_wrong_count), -EBADMSG);
+	assert_int_equal(receiver_result(done_with_wrong_bytes), -EBADMSG);
+	assert_int_equal(receiver_result(a_cut), -ECONNRESET);
 }
 
 static void test_done_without_extra(void **state)
@@ -409,7 +412,10 @@ static void test_heads(void **state)
 	assert_int_equal(out.id, 5);
 	assert_int_equal(out.len, 17);
 	for (int i = 0; i < XFER_HEADER; i++) {
-		/* Every byte counts: reserved ones are zero, high ones are out of range. */
+		/*
+		 * Every byte is checked: reserved bytes must be zero, and high bytes are out of
+		 * range.
+		 */
 		uint8_t keep = buf[i];
 		bool low = i == 0 || i == 4 || i == 5 || (i >= 8 && i <= 10);
 

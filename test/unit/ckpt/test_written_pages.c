@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Which pages a running process writes: a child writes, drops, moves and maps on command.
- */
+/* Tests the tracking of written pages: a child writes, drops, moves and maps memory on command. */
 #include "test/unit/harness.h"
 
 #include <fcntl.h>
@@ -16,8 +14,8 @@
 #include "ckpt/process/tasks.h"
 
 #define AREA (4u << 20)
-#define FULL 100u /* pages of the area with contents … */
-#define LEFT 91u  /* … after some were dropped */
+#define FULL 100u /* pages of the area that have contents */
+#define LEFT 91u  /* pages that remain after some were dropped */
 
 static uint8_t *area, *other; /* at the same addresses in the child */
 static int ask[2], answer[2];
@@ -28,17 +26,17 @@ static void obey(char c)
 	case 'w': /* writes a page */
 		area[7 * PAGE_SIZE]++;
 		break;
-	case 'r': /* reads one that is there, and one that is not */
+	case 'r': /* reads a present page and an absent one */
 		c = (char)(area[8 * PAGE_SIZE] + area[200 * PAGE_SIZE]);
 		break;
-	case 'd': /* drops pages, and writes one of them anew */
+	case 'd': /* drops pages, and writes one of them again */
 		madvise(area, 10 * PAGE_SIZE, MADV_DONTNEED);
 		area[3 * PAGE_SIZE] = 1;
 		break;
 	case 'm': /* moves the area */
 		mremap(area, AREA, AREA, MREMAP_MAYMOVE | MREMAP_FIXED, other);
 		break;
-	case 'n': /* maps another one in its place */
+	case 'n': /* maps a new area in its place */
 		mmap(area, AREA, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED,
 		     -1, 0);
 		area[9 * PAGE_SIZE] = 1;
@@ -59,7 +57,7 @@ static void child(void)
 	_exit(0);
 }
 
-/* In its answer the child has done it, and it waits for the next one. */
+/* Sends a command to the child and waits until the child has carried it out. */
 static void command(char c)
 {
 	assert_int_equal(write(ask[1], &c, 1), 1);
@@ -87,7 +85,10 @@ static size_t count_in(const struct ranges *pages, const struct ranges *area)
 	return n;
 }
 
-/* How many pages at @at were written, and the first of them. @there: that have contents. */
+/*
+ * Returns the number of written pages at @at, and stores the index of the first in @first. Asserts
+ * that @there pages have contents.
+ */
 static size_t written(int uffd, pid_t pid, const uint8_t *at, size_t there, size_t *first)
 {
 	const struct range room = {(uintptr_t)at, (uintptr_t)at + AREA};
@@ -131,7 +132,7 @@ static uint8_t *map(void)
 	return p;
 }
 
-static void found(void **state)
+static void written_pages_are_found(void **state)
 {
 	unsigned char number;
 	size_t first;
@@ -149,7 +150,7 @@ static void found(void **state)
 	assert_int_equal(read(answer[0], &number, 1), 1);
 	uffd = tasks_copy_fd(pid, number);
 	if (uffd < 0 || written_pages_begin(uffd) < 0)
-		skip(); /* may not trace, or an old kernel */
+		skip(); /* no permission to trace, or an old kernel */
 	assert_int_equal(written(uffd, pid, area, FULL, &first), FULL);
 	assert_int_equal(written(uffd, pid, area, FULL, &first), 0);
 	command('r');
@@ -161,7 +162,7 @@ static void found(void **state)
 	command('d');
 	assert_int_equal(written(uffd, pid, area, LEFT, &first), 1);
 	assert_int_equal(first, 3);
-	/* Of pages that were moved nobody has a copy there. */
+	/* Moved pages count as written, because no copy exists for their new address. */
 	command('m');
 	assert_int_equal(written(uffd, pid, other, LEFT, &first), LEFT);
 	assert_int_equal(written(uffd, pid, other, LEFT, &first), 0);
@@ -175,7 +176,7 @@ static void found(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(found)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(written_pages_are_found)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Control groups, on a real cgroup v2; skipped where none may be made.
- */
+/* Tests the cgroup functions on a real cgroup v2. Skipped if no cgroup can be created. */
 #include "test/unit/harness.h"
 
 #include <errno.h>
@@ -14,7 +12,7 @@
 #include "common/system/cgroup.h"
 
 static char group[4096];
-static volatile unsigned int *ticks; /* shared: those who run count it up */
+static volatile unsigned int *ticks; /* shared; running children increment it */
 
 static pid_t spawn_sleeper(void)
 {
@@ -76,7 +74,7 @@ static void test_freeze(void **state)
 	usleep(20000);
 	assert_int_equal(*ticks, before);
 	assert_int_equal(cgroup_freeze(group, 0), 0);
-	/* It is killed without being thawed. */
+	/* A frozen cgroup can be killed without a thaw. */
 	assert_int_equal(cgroup_kill(group, 5000), 0);
 	check_killed(pid);
 }
@@ -145,7 +143,7 @@ static void test_no_group(void **state)
 	assert_int_equal(cgroup_cpu_usec("/no/group", &usec), -ENOENT);
 	assert_false(cgroup_is_frozen("/no/group"));
 	assert_int_equal(cgroup_create("/no/group"), -ENOENT);
-	/* A directory, but not a group. */
+	/* /tmp is a directory, but not a cgroup. */
 	assert_int_equal(cgroup_freeze("/tmp", 0), -ENOENT);
 	assert_false(cgroup_is_frozen("/tmp"));
 }
@@ -185,7 +183,7 @@ static int teardown(void **state)
 	return cgroup_remove(group);
 }
 
-/* cmocka has no words for "nothing can be tested here", TAP has. */
+/* Checks that the tests can run. cmocka cannot skip a whole program, so main() says so in TAP. */
 static bool usable(void)
 {
 	if (setup(NULL) < 0)

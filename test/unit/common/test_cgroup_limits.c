@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Limits of control groups, in made-up trees of files.
- */
+/* Tests the reading of cgroup limits, on fake file trees. */
 #include "test/unit/made_tree.h"
 
 #include "common/fd.h"
@@ -23,7 +21,7 @@ static const char v2_mount[] =
 	"22 1 8:1 / / rw - ext4 /dev/sda1 rw\n"
 	"31 22 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n";
 
-static void test_none(void **state)
+static void test_no_limits(void **state)
 {
 	char *dir = test_mkdir();
 	struct limits l;
@@ -44,7 +42,7 @@ static void test_none(void **state)
 	test_rmdir(dir);
 }
 
-/* The tightest on the way up counts, for each resource. */
+/* For each resource, the tightest limit among the ancestors applies. */
 static void test_v2(void **state)
 {
 	uint64_t total = 2 * GIB, free = 2 * GIB;
@@ -71,7 +69,7 @@ static void test_v2(void **state)
 	cgroup_limits_swap(&l, &total, &free);
 	assert_int_equal(total, 100 * MIB);
 	assert_int_equal(free, 100000000);
-	/* It is looked at anew each time. */
+	/* Each call reads the files again. */
 	put(dir, "sys/fs/cgroup/a.slice/cpu.max", "max 20000\n");
 	assert_int_equal(cgroup_limits_cpu(&l), 1500);
 	put(dir, "sys/fs/cgroup/a.slice/b.service/memory.current", "2200000000\n");
@@ -80,7 +78,7 @@ static void test_v2(void **state)
 	test_rmdir(dir);
 }
 
-/* A node whose limits are on v1, which is mounted elsewhere; "/" is the container's own group. */
+/* The limits are in cgroup v1, mounted at an unusual place; "/" is the container's own cgroup. */
 static void test_v1(void **state)
 {
 	char *dir = test_mkdir();
@@ -102,7 +100,7 @@ static void test_v1(void **state)
 	assert_int_equal(cgroup_limits_find(&l, dir), 0);
 	assert_int_equal(cgroup_limits_cpu(&l), 250);
 	check_memory(&l, 512 * MIB, 312 * MIB);
-	/* None. */
+	/* These values mean no limit. */
 	put(dir, "run/cg 1/cpu/cpu.cfs_quota_us", "-1\n");
 	put(dir, "run/cg 1/memory/memory.limit_in_bytes", "9223372036854771712\n");
 	assert_int_equal(cgroup_limits_cpu(&l), 0);
@@ -110,7 +108,7 @@ static void test_v1(void **state)
 	test_rmdir(dir);
 }
 
-/* Without a namespace of its own a container sees the whole path, but mounts only its part. */
+/* A container without a cgroup namespace sees the whole path, but mounts only its own subtree. */
 static void test_part_of_tree(void **state)
 {
 	char *dir = test_mkdir();
@@ -132,7 +130,7 @@ static void test_part_of_tree(void **state)
 	test_rmdir(dir);
 }
 
-static void test_nonsense(void **state)
+static void test_malformed_files(void **state)
 {
 	char *dir = test_mkdir();
 	struct limits l;
@@ -156,9 +154,11 @@ static void test_nonsense(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_none),     cmocka_unit_test(test_v2),
-		cmocka_unit_test(test_v1),       cmocka_unit_test(test_part_of_tree),
-		cmocka_unit_test(test_nonsense),
+		cmocka_unit_test(test_no_limits),
+		cmocka_unit_test(test_v2),
+		cmocka_unit_test(test_v1),
+		cmocka_unit_test(test_part_of_tree),
+		cmocka_unit_test(test_malformed_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Plain streams and channels: order, bounds, descriptors, and what hostile peers send.
- */
+/* Tests plain streams and channels: order, limits, descriptor passing and hostile input. */
 #include "test/unit/harness.h"
 
 #include <endian.h>
@@ -10,51 +8,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/channel.h"
-
-#define BODY_MAX (1u << 20)
-#define QUEUE_MAX (3u << 20)
-
-/* Two channels that are connected. */
-struct pair {
-	struct chan *a, *b;
-};
-
-static struct chan *make_chan(int fd, uint32_t max_body, size_t max_queue)
-{
-	struct stream *s = NULL;
-	struct chan *c = NULL;
-
-	assert_int_equal(stream_new_plain(&s, fd), 0);
-	assert_int_equal(chan_new(&c, s, max_body, max_queue), 0);
-	return c;
-}
-
-static struct pair make_pair(void)
-{
-	int s[2];
-
-	test_socketpair(s);
-	return (struct pair){
-		.a = make_chan(s[0], BODY_MAX, QUEUE_MAX),
-		.b = make_chan(s[1], BODY_MAX, QUEUE_MAX),
-	};
-}
-
-static void pair_done(struct pair *p)
-{
-	p->a = chan_free(p->a);
-	p->b = chan_free(p->b);
-}
-
-/* A channel, and the bare socket of its peer. */
-static struct chan *make_victim(int *ret_peer)
-{
-	int s[2];
-
-	test_socketpair(s);
-	*ret_peer = s[1];
-	return make_chan(s[0], BODY_MAX, QUEUE_MAX);
-}
+#include "test/unit/common/channel_pair.h"
 
 static void put_header(uint8_t p[CHAN_HEADER], uint32_t len, uint16_t type, uint16_t flags)
 {
@@ -156,7 +110,7 @@ static void test_frames_in_order(void **state)
 	assert_int_equal(chan_recv(p.b, &f, 0), -ETIMEDOUT);
 }
 
-/* Both ends are driven in turns, as an event loop would do it. */
+/* Drives both ends in turn, as an event loop would. */
 static void pump(struct pair *p, uint32_t *ret_sum, unsigned int *ret_count)
 {
 	struct chan_frame f;
@@ -232,7 +186,7 @@ static void test_bytes_dribble_in(void **state)
 	fd_close(peer);
 }
 
-/* An owner that does not take its frames is not flooded, and loses nothing. */
+/* An owner that does not take its frames is not flooded, and loses none. */
 static void test_backpressure(void **state)
 {
 	_cleanup_(pair_done) struct pair p = make_pair();
@@ -281,7 +235,7 @@ static void test_limits(void **state)
 	assert_null(chan_free(NULL));
 }
 
-/* As much of a frame as the socket takes, or all of @len. */
+/* Writes a frame of @len bytes, or as much of it as the socket takes. */
 static void write_frame(int peer, uint16_t type, uint32_t len)
 {
 	static uint8_t zeros[BODY_MAX];
@@ -292,7 +246,7 @@ static void write_frame(int peer, uint16_t type, uint32_t len)
 	assert_true(send(peer, zeros, len, MSG_DONTWAIT) > 0);
 }
 
-/* Reads what there is; how the channel is then. */
+/* Sends @len bytes while the channel reads them. Returns the result of chan_process(). */
 static int take_in(struct chan *c, int peer, uint32_t len)
 {
 	static uint8_t zeros[BODY_MAX];
@@ -320,7 +274,7 @@ static void test_budget(void **state)
 		chan_set_budget(c[i], &budget);
 		write_frame(peer[i], 1, BODY_MAX);
 	}
-	/* Half a message each: one is over the budget, the other goes on. */
+	/* Each channel gets half a message: one exceeds the budget, the other continues. */
 	assert_int_equal(take_in(c[0], peer[0], 400u << 10), 0);
 	assert_int_equal(take_in(c[1], peer[1], 400u << 10), -ENOBUFS);
 	assert_true(budget.used > 0 && budget.used <= budget.max);
@@ -338,7 +292,7 @@ static int only_small(void *arg, uint16_t type, uint32_t len)
 	return type == 1 && len < 10 ? 0 : -EMSGSIZE;
 }
 
-/* Refused by its header alone; what came before is still handed out. */
+/* A frame is refused by its header alone; earlier frames are still delivered. */
 static void test_check(void **state)
 {
 	struct chan_budget budget = {.max = BODY_MAX};
@@ -357,7 +311,7 @@ static void test_check(void **state)
 	assert_true(budget.used > 0);
 	chan_free(c);
 	fd_close(peer);
-	/* An idle one has no buffers. */
+	/* An idle channel holds no buffers. */
 	c = make_victim(&peer);
 	chan_set_budget(c, &budget);
 	write_frame(peer, 1, 9);
@@ -382,7 +336,7 @@ static void test_orderly_end(void **state)
 	assert_int_equal(chan_send(p.a, 2, "words", 5, -1), 0);
 	assert_int_equal(chan_flush(p.a, 1000), 0);
 	p.a = chan_free(p.a);
-	/* What was queued here breaks on the way out, what came in does not. */
+	/* Sending fails, but frames that have already arrived are still delivered. */
 	assert_int_equal(chan_send(p.b, 3, "x", 1, -1), 0);
 	assert_int_equal(chan_process(p.b), 0);
 	assert_int_equal(chan_next(p.b, &f), 1);
@@ -554,7 +508,9 @@ static void test_untaken_fds_are_closed(void **state)
 	assert_int_equal(chan_flush(p.a, 1000), 0);
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(chan_recv(p.b, &f, 1000), 1);
-	/* Some wait unsent, some in the socket, one was handed out and not taken. */
+	/*
+	 * Some descriptors are queued, some are in the socket, and one was delivered but not taken.
+	 */
 	for (int i = 0; i < 10; i++)
 		assert_int_equal(chan_send(p.a, 1, "x", 1, STDERR_FILENO), 0);
 	pair_done(&p);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The cluster key's file and the keys that come from it.
- */
+/* Tests the cluster key's file and the keys that are derived from it. */
 #include "test/unit/harness.h"
 
 #include <sys/stat.h>
@@ -31,7 +29,7 @@ static void test_load(void **state)
 	assert_int_equal(load(HEX, 0400, key, &e), 0);
 }
 
-/* What editors, mail programs and copying by hand put around it. */
+/* Accepts the characters that editors, mail programs and manual copying add around the key. */
 static void test_as_typed(void **state)
 {
 	static const char *const same[] = {
@@ -107,7 +105,7 @@ static void test_bad_files(void **state)
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		assert_int_equal(load(bad[i], 0600, key, &e), -EINVAL);
 		assert_non_null(strstr(e.text, i == UTF16 ? "UTF-16" : "64 hexadecimal digits"));
-		/* What is in the file is nobody's business. */
+		/* The message must not reveal the file's contents. */
 		assert_null(strstr(e.text, "0102"));
 		assert_int_equal(key[0], 7);
 	}
@@ -139,7 +137,7 @@ static void test_create(void **state)
 	umask(old);
 }
 
-/* Against an independent implementation: HKDF-SHA256, no salt, info "mosix peer". */
+/* Compares with an independent implementation: HKDF-SHA256, no salt, info "mosix peer". */
 static void test_derive(void **state)
 {
 	static const uint8_t want[KEY_SIZE] = {0xff, 0xf2, 0x8e, 0x80, 0x80, 0x73, 0xcc, 0x2e,

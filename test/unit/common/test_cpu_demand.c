@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Runnable tasks: of made-up processes, whose times are as the test says, and of real ones.
- */
+/* Tests the count of runnable tasks, on fake processes with given times and on real ones. */
 #include "test/unit/harness.h"
 
 #include <pthread.h>
@@ -41,7 +39,7 @@ static void world_free(struct world *w)
 	test_rmdir(w->dir);
 }
 
-/* Milliseconds since its start. */
+/* Sets a fake thread's total times of running and waiting, in milliseconds. */
 static void set_task(struct world *w, int pid, int tid, uint64_t run, uint64_t wait)
 {
 	char path[256], text[64];
@@ -54,7 +52,7 @@ static void set_task(struct world *w, int pid, int tid, uint64_t run, uint64_t w
 	test_write(path, text);
 }
 
-/* One second later, with processes 1 … @count. */
+/* Advances the clock by a second and samples the processes 1 … @count. */
 static uint32_t second(struct world *w, int count, uint32_t used, uint32_t pressure)
 {
 	w->now += SECOND;
@@ -73,17 +71,19 @@ static void test_run_and_wait(void **state)
 	set_task(&w, 1, 1, 5000, 7000);
 	set_task(&w, 2, 2, 0, 0);
 	assert_int_equal(second(&w, 2, 0, 0), 0);
-	/* Half of a CPU, and it wanted a whole one; two threads of the other got a little. */
+	/*
+	 * Process 1 got half a CPU and wanted a whole one; two threads of process 2 got a little.
+	 */
 	set_task(&w, 1, 1, 5500, 7500);
 	set_task(&w, 2, 2, 100, 900);
 	set_task(&w, 2, 3, 100, 900);
 	assert_int_equal(second(&w, 2, 700, 1000), 3000);
-	/* Nothing. */
+	/* No task has run or waited. */
 	assert_int_equal(second(&w, 2, 0, 0), 0);
 	world_free(&w);
 }
 
-/* A process that came in between has run since then only. */
+/* All times of a process that started between two samples count. */
 static void test_new_and_ended(void **state)
 {
 	struct world w;
@@ -94,19 +94,21 @@ static void test_new_and_ended(void **state)
 	second(&w, 1, 0, 0);
 	set_task(&w, 2, 2, 250, 250);
 	assert_int_equal(second(&w, 2, 250, 250), 500);
-	/* Half of what was used is by processes that have ended; they waited as long as they ran,
-	 * like the one which was as young. */
+	/*
+	 * Processes that have ended used half of the CPU time. They are assumed to have waited as
+	 * long as they ran, like the process that was as young.
+	 */
 	set_task(&w, 2, 2, 500, 1000);
 	assert_int_equal(second(&w, 2, 500, 1000), 250 + 750 + 2 * 250);
 	assert_int_equal(second(&w, 1, 300, 100), 600);
-	/* Nothing is known of those: at least what they used, and that somebody waited. */
+	/* Without such an example, the estimate is their CPU time plus the pressure. */
 	for (int i = 0; i < 30; i++)
 		second(&w, 1, 0, 0);
 	assert_int_equal(second(&w, 1, 300, 600), 900);
 	world_free(&w);
 }
 
-/* A number that is used again is another process. */
+/* A reused pid counts as a new process. */
 static void test_reused(void **state)
 {
 	struct world w;
@@ -122,7 +124,7 @@ static void test_reused(void **state)
 	world_free(&w);
 }
 
-/* Idle processes are looked at rarely, but all of them when one must be busy. */
+/* Idle processes are sampled rarely, but all are sampled when one of them must be busy. */
 static void test_idle(void **state)
 {
 	unsigned int looked = 0;
@@ -179,7 +181,7 @@ static void *spin(void *arg)
 	return arg;
 }
 
-/* A process with @threads busy threads, or none. */
+/* Starts a process with @threads busy threads; with 0 it sleeps. */
 static pid_t spawn(int threads)
 {
 	pid_t pid = fork();
@@ -240,7 +242,7 @@ static void test_real_kernel(void **state)
 	test_real("");
 }
 
-/* The other source, as for those who may not ask the kernel by netlink. */
+/* Uses /proc, the fallback for callers that may not use netlink. */
 static void test_real_proc(void **state)
 {
 	(void)state;

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Sentences for users, job numbers, the preamble.
- */
+/* Tests error messages, job numbers and the preamble. */
 #include "test/unit/harness.h"
 
 #include "common/err.h"
 #include "common/job_id.h"
 #include "common/net/preamble.h"
 
-static void test_sentence(void **state)
+static void test_message(void **state)
 {
 	struct err e;
 
@@ -23,7 +21,7 @@ static void test_sentence(void **state)
 	assert_int_equal(err_wrap(NULL, -EINVAL, "x"), -EINVAL);
 }
 
-static void test_sentence_is_cut(void **state)
+static void test_message_is_truncated(void **state)
 {
 	char big[2 * ERR_MAX];
 	struct err e;
@@ -94,7 +92,7 @@ static void test_preamble(void **state)
 	assert_int_equal(preamble_unpack(buf, &q), 0);
 	assert_int_equal(q.kind, PREAMBLE_BULK);
 	assert_memory_equal(q.token, p.token, PREAMBLE_TOKEN);
-	/* Every byte in front of the token counts. */
+	/* Every byte before the token is checked. */
 	for (size_t i = 0; i < PREAMBLE_SIZE - PREAMBLE_TOKEN; i++) {
 		buf[i] ^= 0x80;
 		assert_int_equal(preamble_unpack(buf, &q), -EPROTO);
@@ -112,7 +110,7 @@ static void test_preamble(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_sentence), cmocka_unit_test(test_sentence_is_cut),
+		cmocka_unit_test(test_message),  cmocka_unit_test(test_message_is_truncated),
 		cmocka_unit_test(test_jobid),    cmocka_unit_test(test_jobid_bad),
 		cmocka_unit_test(test_preamble),
 	};

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Fail points do what the test's file says, once. Needs to write in /run.
- */
+/* Tests that a fail point does what its file says, once. Needs write access to /run. */
 #undef MOSIX_FAILPOINTS
 #define MOSIX_FAILPOINTS
 #include "test/unit/harness.h"
@@ -13,7 +11,7 @@
 
 #include "common/fail_point.h"
 
-/* Not a name of a real one, so that the host's own tests are not disturbed. */
+/* No real fail point has this name, so other tests on this host are not disturbed. */
 #define POINT "test/fail-point"
 #define FILE_NAME FAIL_DIR "/test.fail-point"
 

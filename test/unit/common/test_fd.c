@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Files, descriptors, AF_UNIX sockets.
- */
+/* Tests the helpers for files, descriptors and AF_UNIX sockets. */
 #include "test/unit/harness.h"
 
 #include <sys/mman.h>
@@ -40,7 +38,7 @@ static void test_flags(void **state)
 	assert_int_equal(fd_set_nonblock(-1, true), -EBADF);
 }
 
-static void test_whole(void **state)
+static void test_read_write_full(void **state)
 {
 	int s[2];
 	char buf[8];
@@ -127,7 +125,7 @@ static void test_file_replace(void **state)
 	assert_string_equal(text, "two");
 	free(text);
 	assert_int_equal(file_replace_at(AT_FDCWD, test_path(dir, "f"), "3", 1, 0600), 0);
-	/* A failure leaves the file and nothing besides. */
+	/* A failure keeps the old file and leaves no temporary one. */
 	assert_int_equal(mkdirat(dirfd, "d", 0700), 0);
 	assert_int_equal(file_replace_at(dirfd, "d", "x", 1, 0600), -EISDIR);
 	assert_int_equal(file_replace_at(dirfd, "no/f", "x", 1, 0600), -ENOENT);
@@ -198,7 +196,7 @@ static void test_unix_sockets(void **state)
 	c = unix_connect(path);
 	assert_true(c >= 0);
 	assert_int_equal(fcntl(c, F_GETFD), FD_CLOEXEC);
-	/* A stale name does not hinder the next one. */
+	/* A stale socket file does not prevent a new listener. */
 	fd_closep(&l);
 	assert_int_equal(unix_connect(path), -ECONNREFUSED);
 	l2 = unix_listen(path, 0600);
@@ -215,7 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_close),           cmocka_unit_test(test_flags),
-		cmocka_unit_test(test_whole),           cmocka_unit_test(test_file_read),
+		cmocka_unit_test(test_read_write_full), cmocka_unit_test(test_file_read),
 		cmocka_unit_test(test_file_read_large), cmocka_unit_test(test_file_replace),
 		cmocka_unit_test(test_file_write),      cmocka_unit_test(test_memfd),
 		cmocka_unit_test(test_mkdir_p),         cmocka_unit_test(test_unix_sockets),

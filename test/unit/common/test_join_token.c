@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tokens: what people type is read in any form, and nothing else is one. */
+/* Tests that join tokens are accepted however people type them, and that other text is refused. */
 #include "test/unit/harness.h"
 
 #include "common/net/join_token.h"
@@ -13,14 +13,14 @@ static void assert_same(const char *a, const char *b)
 	assert_memory_equal(&x, &y, sizeof(x));
 }
 
-static void forms(void **state)
+static void spellings_are_equivalent(void **state)
 {
 	(void)state;
 	assert_same("k3f0-9x2m-7bqa-s8de-40tz-w1nc", "K3F09X2M7BQAS8DE40TZW1NC\r\n");
 	assert_same("k3f0-9x2m-7bqa-s8de-40tz-w1nc", " k3fo 9x2m 7bqa s8de 4Otz wlnc ");
 }
 
-static void not_tokens(void **state)
+static void invalid_tokens_are_refused(void **state)
 {
 	static const char *const texts[] = {
 		"",
@@ -38,7 +38,7 @@ static void not_tokens(void **state)
 		assert_int_equal(token_parse(texts[i], &t), -EINVAL);
 }
 
-static void each_is_another(void **state)
+static void new_tokens_differ(void **state)
 {
 	char a[TOKEN_TEXT], b[TOKEN_TEXT];
 	struct token x, y;
@@ -51,11 +51,11 @@ static void each_is_another(void **state)
 	assert_int_equal(token_parse(b, &y), 0);
 	assert_memory_not_equal(x.id, y.id, sizeof(x.id));
 	assert_memory_not_equal(x.key, y.key, sizeof(x.key));
-	/* The name tells nothing of the key. */
+	/* The id must not reveal the key. */
 	assert_memory_not_equal(x.id, x.key, sizeof(x.id));
 }
 
-/* Each of the 120 bits counts. */
+/* Each of the 120 bits affects the key. */
 static void each_letter_counts(void **state)
 {
 	static const char token[] = "000000000000000000000000";
@@ -78,9 +78,9 @@ static void each_letter_counts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(forms),
-		cmocka_unit_test(not_tokens),
-		cmocka_unit_test(each_is_another),
+		cmocka_unit_test(spellings_are_equivalent),
+		cmocka_unit_test(invalid_tokens_are_refused),
+		cmocka_unit_test(new_tokens_differ),
 		cmocka_unit_test(each_letter_counts),
 	};
 

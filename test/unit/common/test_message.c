@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Packing, unpacking within a budget, messages on channels.
- */
+/* Tests packing messages, unpacking them within a memory budget, and sending them on channels. */
 #include "test/unit/harness.h"
 
 #include <malloc.h>
@@ -29,7 +27,7 @@ static void test_round_trip(void **state)
 	assert_true(back->load->memory_free == UINT64_MAX);
 	assert_int_equal(back->load->guests, 7);
 	msg_free(back);
-	/* Every shorter one is refused or means something smaller, but none does harm. */
+	/* A truncated body is refused or yields a smaller message, but does no harm. */
 	for (size_t i = 0; i < len; i++)
 		msg_free(msg_unpack(&mosix__ping__descriptor, buf, i));
 	back = msg_unpack(&mosix__ping__descriptor, NULL, 0);
@@ -72,7 +70,7 @@ static void test_bad_bodies(void **state)
 	assert_null(msg_unpack(&mosix__ping__descriptor, "", (size_t)CHAN_FRAME_MAX + 1));
 }
 
-/* A body of two-byte fields, each of which wants a whole NodeRow: 4 MiB would take 400 MiB. */
+/* Each two-byte field of this body allocates a whole NodeRow: 4 MiB would take 400 MiB. */
 static void test_budget(void **state)
 {
 	size_t len = CHAN_FRAME_MAX;
@@ -91,7 +89,7 @@ static void test_budget(void **state)
 	free(body);
 }
 
-/* What real commands look like fits: very many short arguments. */
+/* A realistic command with very many short arguments fits the budget. */
 static void test_budget_is_enough(void **state)
 {
 	Mosix__JobStart m = MOSIX__JOB_START__INIT, *back;

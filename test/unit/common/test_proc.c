@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What /proc says, and log lines.
- */
+/* Tests the readers of /proc, including mountinfo, and the format of log lines. */
 #include "common/system/mountinfo.h"
 #include "test/unit/harness.h"
 
@@ -126,7 +124,7 @@ static void test_mountinfo(void **state)
 
 /* ------------------------------------------------------------------ log */
 
-/* What @write logs, from a child whose standard error is a pipe. */
+/* Captures the output of @write_log, in a child whose standard error is a pipe. */
 static void catch_log(void (*write_log)(void), char *ret, size_t size)
 {
 	int p[2];

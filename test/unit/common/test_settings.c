@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * mosixd.conf and mosix.map: values, and what is said of bad lines.
- */
+/* Tests the parsers of mosixd.conf and mosix.map: values, and the messages for bad lines. */
 #include "test/unit/harness.h"
 
 #include <arpa/inet.h>
@@ -22,8 +20,8 @@ static int load_map(const char *text, struct map *m, struct err *e)
 	return map_load(m, test_path(dir, "m"), e);
 }
 
-/* The sentence names file and line and holds @what. */
-static void check_sentence(const struct err *e, const char *file, int line, const char *what)
+/* Asserts that the message names the file and line, and contains @what. */
+static void check_message(const struct err *e, const char *file, int line, const char *what)
 {
 	char place[4200];
 
@@ -59,7 +57,7 @@ static void test_conf_trees(void **state)
 
 	(void)state;
 	assert_int_equal(load_conf("[cluster]\nsame_trees = /usr  /opt/x y\n", &c, &e), -EINVAL);
-	check_sentence(&e, "c", 2, "y");
+	check_message(&e, "c", 2, "y");
 	assert_int_equal(load_conf("[cluster]\nsame_trees = /usr  /opt/x\n", &c, &e), 0);
 	assert_int_equal(c.same_count, 2);
 	assert_string_equal(c.same_trees[0], "/usr");
@@ -149,13 +147,13 @@ static void test_conf_bad(void **state)
 		memset(&c, 0x55, sizeof(c));
 		before = c;
 		assert_int_equal(load_conf(bad[i].text, &c, &e), -EINVAL);
-		check_sentence(&e, "c", bad[i].line, bad[i].what);
+		check_message(&e, "c", bad[i].line, bad[i].what);
 		assert_memory_equal(&c, &before, sizeof(c));
 		assert_int_equal(load_conf(bad[i].text, &c, NULL), -EINVAL);
 	}
 }
 
-/* The same settings, as people and their editors write them. */
+/* The same settings in the various forms that people and editors write. */
 static void test_conf_as_typed(void **state)
 {
 	static const char *const same[] = {
@@ -216,7 +214,7 @@ static void test_utf16(void **state)
 	map_done(&m);
 }
 
-/* Each in one line, as long as it can be. */
+/* Each setting is on one line of the greatest possible length. */
 static void test_conf_long(void **state)
 {
 	char text[8192] = "[cluster]\nseeds = ";
@@ -306,7 +304,7 @@ static void test_map_hosts(void **state)
 	struct err e;
 
 	(void)state;
-	/* The one name that every /etc/hosts has. */
+	/* Every /etc/hosts has this name. */
 	assert_int_equal(load_map("1 localhost 1 here\n", &m, &e), 0);
 	check_node(&m.nodes[0], 1, "127.0.0.1", "here");
 	map_done(&m);
@@ -369,7 +367,7 @@ static void test_names(void **state)
 			fail_msg("%s is taken for a name", bad[i]);
 }
 
-/* One line for each node: the time grows with the lines, not with their square. */
+/* With one line per node, parsing takes linear time, not quadratic. */
 static void test_map_lines(void **state)
 {
 	enum { LINES = 65535 };
@@ -441,7 +439,7 @@ static void test_map_bad(void **state)
 		struct err e = {""};
 
 		assert_int_equal(load_map(bad[i].text, &m, &e), -EINVAL);
-		check_sentence(&e, "m", bad[i].line, bad[i].what);
+		check_message(&e, "m", bad[i].line, bad[i].what);
 		assert_int_equal(m.count, 77);
 	}
 	for (size_t i = 0; i < sizeof(twice) / sizeof(twice[0]); i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * TLS streams, and channels on them: right and wrong keys, cuts, strangers.
+ * Tests TLS streams and channels over them: right and wrong keys, cut connections, other protocols.
  */
 #include "test/unit/harness.h"
 
@@ -38,8 +38,8 @@ static void ends_done(struct ends *e)
 	e->server = stream_free(e->server);
 }
 
-/* Drives both until each is done or failed. */
-static void shake(struct ends *e, int *ret_client, int *ret_server)
+/* Drives the handshake at both ends until each has finished or failed. */
+static void run_handshake(struct ends *e, int *ret_client, int *ret_server)
 {
 	int c = 1, s = 1;
 
@@ -58,7 +58,7 @@ static struct ends make_connected(void)
 	struct ends e = make_ends("peer", key_one, "peer", key_one);
 	int c, s;
 
-	shake(&e, &c, &s);
+	run_handshake(&e, &c, &s);
 	assert_int_equal(c, 0);
 	assert_int_equal(s, 0);
 	return e;
@@ -81,13 +81,13 @@ static void test_talk(void **state)
 	assert_int_equal(stream_write(e.server, "yes", 3), 3);
 	assert_int_equal(stream_read_full(e.client, buf, 3, 1000), 0);
 	assert_int_equal(stream_write_fd(e.client, "x", 1, 0), -EINVAL);
-	/* An orderly end is one. */
+	/* An orderly close reads as end of file. */
 	e.client = stream_free(e.client);
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 0);
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 0);
 }
 
-/* Owners may ask for the handshake again and again. */
+/* Calling the handshake again after it has finished is harmless. */
 static void test_handshake_again(void **state)
 {
 	_cleanup_(ends_done) struct ends e = make_connected();
@@ -111,7 +111,7 @@ static void test_wrong_key(void **state)
 	int c, s;
 
 	(void)state;
-	shake(&e, &c, &s);
+	run_handshake(&e, &c, &s);
 	assert_int_equal(s, -EACCES);
 	assert_int_equal(c, -EACCES);
 }
@@ -122,7 +122,7 @@ static void test_wrong_identity(void **state)
 	int c, s;
 
 	(void)state;
-	shake(&e, &c, &s);
+	run_handshake(&e, &c, &s);
 	assert_int_equal(s, -EACCES);
 	assert_int_equal(c, -EACCES);
 }
@@ -147,7 +147,7 @@ static void test_bad_arguments(void **state)
 	fd_close(p[1]);
 }
 
-/* A TCP end or a killed peer: no close_notify. */
+/* The connection closes without close_notify, as when the peer is killed. */
 static void test_cut(void **state)
 {
 	_cleanup_(ends_done) struct ends e = make_connected();
@@ -160,7 +160,7 @@ static void test_cut(void **state)
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), -ECONNRESET);
 }
 
-/* The server reads nothing, so TCP gives up. Nobody has reset the connection. */
+/* The server reads nothing, so TCP times out although the connection was not reset. */
 static void test_silence(void **state)
 {
 	static const char data[1 << 16];
@@ -197,7 +197,7 @@ static void test_cut_in_handshake(void **state)
 	assert_int_equal(stream_handshake(e.client), -ECONNRESET);
 }
 
-/* Someone who forwards the bytes flips one of them. */
+/* A relay between the two ends flips one byte. */
 static void test_tampered(void **state)
 {
 	int a[2], b[2], c = 1, s = 1;
@@ -236,7 +236,7 @@ static void test_tampered(void **state)
 	fd_close(b[1]);
 }
 
-static void test_stranger(void **state)
+static void test_other_protocol(void **state)
 {
 	static const char *const greetings[] = {"GET / HTTP/1.0\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n",
 						"\x16\x03\x01\xff\xff\x01\xff\xff\xff"};
@@ -256,7 +256,7 @@ static void test_stranger(void **state)
 	}
 }
 
-/* Many times what the sockets hold goes through while nobody blocks. */
+/* Transfers many times the size of the socket buffers without blocking. */
 static void test_bulk(void **state)
 {
 	_cleanup_(ends_done) struct ends e = make_connected();
@@ -304,7 +304,7 @@ static void test_chan(void **state)
 
 	(void)state;
 	memset(body, 'x', sizeof(body));
-	/* What is queued before the handshake waits for it. */
+	/* Frames that are queued before the handshake are sent after it. */
 	for (uint16_t i = 0; i < 10; i++)
 		assert_int_equal(chan_send(a, i, body, i % 2 ? sizeof(body) : i, -1), 0);
 	assert_int_equal(chan_send(a, 1, "x", 1, STDERR_FILENO), -EINVAL);
@@ -316,13 +316,13 @@ static void test_chan(void **state)
 			{.fd = chan_fd(b), .events = chan_events(b)},
 		};
 
-		/* If decrypted bytes were forgotten, nothing would wake us. */
+		/* If the channel overlooked buffered decrypted bytes, this poll would time out. */
 		assert_true(poll(w, 2, 2000) > 0);
 		if (w[0].revents)
 			assert_int_equal(chan_process(a), 0);
 		if (w[1].revents)
 			assert_int_equal(chan_process(b), 0);
-		/* At most one at a time, so that frames are left lying. */
+		/* Take at most one frame at a time, so that others stay buffered. */
 		if (chan_next(b, &f) > 0) {
 			assert_int_equal(f.type, got);
 			assert_int_equal(f.len, got % 2 ? sizeof(body) : got);
@@ -377,7 +377,7 @@ int main(void)
 		cmocka_unit_test(test_wrong_key),      cmocka_unit_test(test_wrong_identity),
 		cmocka_unit_test(test_bad_arguments),  cmocka_unit_test(test_cut),
 		cmocka_unit_test(test_silence),        cmocka_unit_test(test_cut_in_handshake),
-		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_stranger),
+		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_other_protocol),
 		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
 		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
 	};

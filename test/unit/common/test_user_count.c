@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What each user may have is counted apart from that of others, and given back.
- */
+/* Tests that each user's resources are counted and released separately. */
 #include "test/unit/harness.h"
 
 #include "common/user_count.h"
 
-static void test_each_user_has_his_own(void **state)
+static void test_users_are_counted_separately(void **state)
 {
 	struct user_count *table = NULL;
 
@@ -26,7 +24,7 @@ static void test_each_user_has_his_own(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_user_has_his_own),
+		cmocka_unit_test(test_users_are_counted_separately),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

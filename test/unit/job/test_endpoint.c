@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The job link between two endpoints over paths that are cut at any byte, while the guest moves:
- * every byte and control message arrives once and in order.
+ * Tests the job link between two endpoints, over paths that are cut at any byte and while the guest
+ * moves. Every byte and control message must arrive once and in order.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -44,9 +44,9 @@ struct wire {
 struct world {
 	uint64_t random;
 	struct endpoint *ep[2]; /* by enum endpoint_side */
-	struct wire wire[2];    /* what that side sent */
+	struct wire wire[2];    /* the bytes that each side has sent */
 	bool up;
-	bool frozen; /* the guest may not deliver: its state is on the way */
+	bool frozen; /* the guest must not deliver: its state is in transit */
 	uint8_t *blob;
 	size_t blob_len;
 	uint64_t put[LINK_STREAMS], got[LINK_STREAMS], want[LINK_STREAMS];
@@ -83,7 +83,7 @@ static void wire_send(struct wire *w, const struct link_frame *f)
 	assert_int_equal(fifo_put(&w->bytes, f->data, f->len, WIRE_MAX), 0);
 }
 
-/* Delivers the first complete frame; false if there is none. */
+/* Delivers the first complete frame. Returns false if there is none. */
 static bool wire_deliver(struct wire *w, struct endpoint *to)
 {
 	struct link_frame f;
@@ -101,7 +101,7 @@ static bool wire_deliver(struct wire *w, struct endpoint *to)
 	return true;
 }
 
-/* The path breaks: of what is under way a part of any length still arrives. */
+/* Breaks the path. A random part of the bytes in flight still arrives. */
 static void path_cut(struct world *w)
 {
 	for (unsigned int side = 0; side < 2; side++) {
@@ -251,7 +251,7 @@ static void world_step(struct world *w, uint32_t trouble)
 	transmit(w);
 	if (w->up && rnd(w, trouble) == 0)
 		path_cut(w);
-	/* One end sees a new path while the other goes on with the old one. */
+	/* One end sees a new path while the other still uses the old one. */
 	if (w->up && rnd(w, trouble) == 0)
 		endpoint_path_up(w->ep[rnd(w, 2)]);
 	if (rnd(w, trouble) == 0) {
@@ -293,14 +293,14 @@ static void test_cuts_and_moves(void **state)
 		world_run(seed, 20 + (uint32_t)seed * 3, 1u << 18);
 }
 
-static void test_calm(void **state)
+static void test_without_faults(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 1; seed <= 5; seed++)
 		world_run(seed, 1u << 30, 1u << 21);
 }
 
-/* Sends everything that both have to send, until neither has. */
+/* Exchanges frames until neither end has any to send. */
 static void exchange(struct endpoint *a, struct endpoint *b)
 {
 	struct link_frame f;
@@ -374,7 +374,7 @@ static void test_broken_survives_a_cut(void **state)
 	exchange(p->guest, p->deputy);
 	assert_int_equal(endpoint_pending(p->deputy, LINK_OUT, &data), 5);
 	endpoint_break(p->deputy, LINK_OUT);
-	/* Sent, but the path is cut before it arrives. */
+	/* The frame is sent, but the path is cut before it arrives. */
 	assert_true(endpoint_next_to_send(p->deputy, &f));
 	assert_int_equal(f.kind, LINK_BROKEN);
 	endpoint_path_down(p->deputy);
@@ -411,8 +411,7 @@ static void test_window_size_is_the_latest(void **state)
 	assert_true(endpoint_control_is_finished(p->deputy));
 }
 
-/* A daemon that restarts may give one end a new path before the other knows that the old is gone.
- */
+/* A restarted daemon may give one end a new path before the other end has lost the old one. */
 static void test_one_sided_new_path(void **state)
 {
 	struct pair *p = *state;
@@ -427,7 +426,7 @@ static void test_one_sided_new_path(void **state)
 	assert_int_equal(endpoint_pending(p->guest, LINK_IN, &data), 3);
 }
 
-static void test_refuses_nonsense(void **state)
+static void test_refuses_invalid_frames(void **state)
 {
 	struct pair *p = *state;
 	struct link_frame bad[] = {
@@ -452,7 +451,7 @@ static void test_refuses_nonsense(void **state)
 		assert_int_equal(endpoint_receive(p->deputy, &bad[i]), -EPROTO);
 }
 
-/* Whatever is done to a packed state, unpacking it is refused or gives a usable endpoint. */
+/* Unpacking a damaged state either fails or yields a usable endpoint. */
 static void test_damaged_state(void **state)
 {
 	struct pair *p = *state;
@@ -491,7 +490,7 @@ static void test_damaged_state(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_calm),
+		cmocka_unit_test(test_without_faults),
 		cmocka_unit_test(test_cuts_and_moves),
 		cmocka_unit_test_setup_teardown(test_window, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
@@ -499,7 +498,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_window_size_is_the_latest, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_one_sided_new_path, pair_setup, pair_teardown),
-		cmocka_unit_test_setup_teardown(test_refuses_nonsense, pair_setup, pair_teardown),
+		cmocka_unit_test_setup_teardown(test_refuses_invalid_frames, pair_setup,
+						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_damaged_state, pair_setup, pair_teardown),
 	};
 

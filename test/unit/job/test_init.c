@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * What the guest tells mosix-init, as bytes; damaged bytes are refused.
- */
+/* Tests the spec that the guest packs for mosix-init, and that damaged specs are refused. */
 #include "test/unit/harness.h"
 
 #include "job/container/job_spec.h"
@@ -65,7 +63,7 @@ static void test_round_trip(void **state)
 	free(p.data);
 }
 
-/* The mosix-init that reads it is that of the job's home, which may be of another version. */
+/* The mosix-init of the job's home reads the spec, and may be of another version. */
 static void test_versions(void **state)
 {
 	struct packer elsewhere = {0}, home = {0};
@@ -103,7 +101,7 @@ static void test_damaged(void **state)
 
 		assert_int_equal(r, -EPROTO);
 	}
-	/* A length that is longer than all there is. */
+	/* Set a length that exceeds the data. */
 	memset(p.data + 12, 0xff, 4);
 	assert_int_equal(init_spec_unpack(&s, p.data, p.len), -EPROTO);
 	free(p.data);

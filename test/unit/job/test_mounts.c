@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Which of a node's mounts belong to a job's tree.
- */
+/* Tests which of a node's mounts belong to a job's tree. */
 #include "test/unit/harness.h"
 
 #include "common/mount_point.h"
@@ -63,7 +61,7 @@ static void test_hidden(void **state)
 	mounts_done(&m);
 }
 
-static void test_nonsense(void **state)
+static void test_malformed_lines(void **state)
 {
 	static const char *const bad[] = {"x\n", "1 2 3\n", "1 2 3 4 - x y z\n", "- - -\n"};
 	struct mounts m = {0}, mfs = {0};
@@ -125,9 +123,9 @@ static void test_this_machine(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parse),    cmocka_unit_test(test_hidden),
-		cmocka_unit_test(test_nonsense), cmocka_unit_test(test_too_many),
-		cmocka_unit_test(test_valid),    cmocka_unit_test(test_this_machine),
+		cmocka_unit_test(test_parse),           cmocka_unit_test(test_hidden),
+		cmocka_unit_test(test_malformed_lines), cmocka_unit_test(test_too_many),
+		cmocka_unit_test(test_valid),           cmocka_unit_test(test_this_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of messages: complete, consistent with what others assume, and strict.
+ * Tests that the table of messages is complete, strict, and consistent with the code that uses it.
  */
 #include "test/unit/harness.h"
 
@@ -31,7 +31,7 @@ static void test_every_type_is_there(void **state)
 		assert_string_equal(m->name, d->values[i].name + strlen("MSG_"));
 		assert_string_equal(message_name(type), m->name);
 		assert_true(m->max <= MESSAGE_MAX);
-		/* Somebody may send it. */
+		/* At least one kind of sender may send the message. */
 		assert_true(m->start | m->open);
 	}
 	for (unsigned int type = 0; type <= UINT16_MAX; type++)
@@ -56,7 +56,7 @@ static void test_sizes(void **state)
 	assert_true(message_info(T(JOB_START))->max < message_info(T(GUEST_START))->max);
 }
 
-static void test_beginnings(void **state)
+static void test_opening_messages(void **state)
 {
 	static const struct {
 		enum conn_kind kind;
@@ -77,7 +77,7 @@ static void test_beginnings(void **state)
 				want |= type && first[i].types[k] == type;
 			assert_int_equal(message_check(first[i].kind, PHASE_START, type, 0),
 					 want ? 0 : -EPROTO);
-			/* Only requests come again. */
+			/* Of the opening messages, only a request may be repeated. */
 			if (want && type != T(REQUEST))
 				assert_int_equal(message_check(first[i].kind, PHASE_OPEN, type, 0),
 						 -EPROTO);
@@ -85,8 +85,8 @@ static void test_beginnings(void **state)
 	}
 }
 
-/* What would hurt most if the wrong one could say it. */
-static void test_who_may_not(void **state)
+/* Checks the messages that would do the most harm if the wrong sender could send them. */
+static void test_forbidden_senders(void **state)
 {
 	static const uint16_t daemons_only[] = {
 		T(MOVE_DECISION), T(GUEST_START), T(GUEST_KILL),       T(GUEST_EXITED_ACK),
@@ -103,7 +103,7 @@ static void test_who_may_not(void **state)
 		assert_int_equal(message_check(CONN_FROM_MFS, PHASE_OPEN, type, 0), -EPROTO);
 		assert_int_equal(message_check(CONN_LINK, PHASE_OPEN, type, 0), -EPROTO);
 	}
-	/* A user of this node is vouched for by its daemon, never by a peer's message. */
+	/* Only the local daemon vouches for a user of this node, never a peer's message. */
 	assert_int_equal(message_check(CONN_FROM_PEER, PHASE_OPEN, T(REQUEST), 0), -EPROTO);
 	assert_int_equal(message_check(CONN_FROM_PEER, PHASE_OPEN, T(JOB_START), 0), -EPROTO);
 	assert_int_equal(message_check(CONN_TO_GUEST, PHASE_START, T(GUEST_START), 0), 0);
@@ -115,8 +115,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_type_is_there),
 		cmocka_unit_test(test_sizes),
-		cmocka_unit_test(test_beginnings),
-		cmocka_unit_test(test_who_may_not),
+		cmocka_unit_test(test_opening_messages),
+		cmocka_unit_test(test_forbidden_senders),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
