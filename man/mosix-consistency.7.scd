@@ -21,7 +21,8 @@ exception. While a client writes to a file in quick succession and no other prog
 arrived by the time *close*(2) or *fsync*(2) returns.
 
 *Names and attributes changed on the server.* Clients see the change shortly afterwards, usually
-within a millisecond, and always before a job that starts or moves later begins to run. Clients do
+within a millisecond. A job sees the changes at its home before it starts, before it continues after
+a move, and before it receives any later input from *mosix-run* or any later signal. Clients do
 not cache names and attributes that changed in the last two seconds (ten seconds before Linux 6.13),
 so they see further changes at once.
 

@@ -162,7 +162,7 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	/* Silently drop a frame that was sent before the path changed. */
 	if (!j->linked || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
-	(void)node_send_raw(c->d, j->copy.node, f->type, f->body, f->len);
+	input_relay_send(j, frame.kind, f);
 	conn_push_back(c->conn, node_conn(c->d, j->copy.node));
 	return 0;
 }

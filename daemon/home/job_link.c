@@ -84,6 +84,7 @@ void job_link_down(struct job *j)
 	if (!j->linked)
 		return;
 	j->linked = false;
+	input_relay_reset(j);
 	m.has_job = m.has_gen = true;
 	m.job = j->id;
 	m.gen = j->copy.gen;

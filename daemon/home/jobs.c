@@ -99,6 +99,7 @@ void job_drop(struct job *j)
 {
 	job_search_end(j);
 	PUBLISH(j->d, job_dropped, j);
+	input_relay_reset(j);
 	job_charge_bytes(j, 0);
 	HASH_DEL(j->d->jobs->table, j);
 	ev_io_stop(j->d->loop, &j->deputy_died);

@@ -11,6 +11,7 @@
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
 #include "daemon/home/checkpoints.h"
+#include "daemon/home/input_relay.h"
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
@@ -46,9 +47,11 @@ struct job {
 	bool linked;           /* the job link between deputy and guest has a path */
 	bool deputy_done;      /* no deputy waits for its end any longer */
 	uint64_t start_epoch;  /* epoch of the node's link when GuestStart was sent */
+	struct input_relay input;
 	struct ev_timer start_timer;
 	uint64_t signal_seq;       /* number of the newest signal */
 	unsigned int signal_count; /* signals that the copy has not acknowledged */
+	unsigned int signals_held; /* the newest of those, which wait for a barrier of /mfs */
 	uint8_t signals[JOB_SIGNALS_MAX];
 
 	struct move *move;          /* the move that home arbitrates now, or NULL */
@@ -118,7 +121,8 @@ void job_start(struct client *c, Mosix__JobStart *m);
 int job_signal(struct job *j, uint32_t signal, struct err *e);
 /* Returns true if the job may run on @node (mosix-run --on). */
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
-/* Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. */
+/* Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
+ * @j. */
 int job_lock(struct job *j, bool on, struct err *e);
 /* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
 int job_freeze(struct job *j, bool on, struct err *e);

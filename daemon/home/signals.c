@@ -17,6 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/mfs/barrier.h"
+
 static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
 {
 	mosix__guest_signal__init(m);
@@ -41,8 +43,29 @@ void job_send_signals(struct job *j)
 {
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return;
-	for (unsigned int i = 0; i < j->signal_count; i++)
+	for (unsigned int i = 0; i + j->signals_held < j->signal_count; i++)
 		send_pending_signal(j, i);
+}
+
+static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
+{
+	struct job *j = jobs_find(d, job);
+
+	(void)unused;
+	if (!j)
+		return;
+	j->signals_held--;
+	job_send_signals(j);
+}
+
+/* The handler of a signal may read files that its sender has just changed. SIGKILL has none. */
+static void send_new_signal(struct job *j, uint32_t signal)
+{
+	if (j->copy.node != j->d->config.self && signal != SIGKILL &&
+	    mfs_barrier(j->d, on_barrier, j->id, 0))
+		j->signals_held++;
+	else
+		job_send_signals(j);
 }
 
 static void drop_signals(struct job *j, unsigned int count)
@@ -101,7 +124,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		j->signal_seq--;
 		return err_sys(e, r, "Cannot record the signal to job %s (see /run/mosix)", id.s);
 	}
-	send_pending_signal(j, j->signal_count - 1);
+	send_new_signal(j, signal);
 	return 0;
 }
 

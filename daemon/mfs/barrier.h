@@ -2,8 +2,8 @@
 /*
  * A barrier waits until other nodes have seen all earlier changes to this node's files. Other nodes
  * cache those files under delegations. A change by a local process recalls the delegation, but the
- * process does not wait for the recall. The daemon therefore passes a barrier before it sends a job
- * to another node: the job may depend on those changes.
+ * process does not wait for the recall. The daemon therefore passes a barrier before it sends a
+ * job, its input or a signal to another node: the job may depend on those changes.
  */
 #ifndef MOSIX_DAEMON_MFS_BARRIER_H
 #define MOSIX_DAEMON_MFS_BARRIER_H

@@ -85,6 +85,37 @@ read_after_write() {
 }
 try "a file that was written just before it is opened is read completely" read_after_write
 
+# Prints the mode of "file" for each line of input and each SIGUSR1. The recall is held up, so the job would see the old
+# mode if it did not wait for the recall.
+told_of_change() { # HOW
+	local deputy answer
+	fresh 'echo text >file; chmod 644 file'
+	wait_until_delegable
+	coproc lab sh -u alice n1 env -C $home sh -c 'echo $$; exec "$@"' - mosix-run -n n2 python3 -uc '
+import os, signal, sys
+def show(*_): print(oct(os.stat("file").st_mode)[-3:])
+signal.signal(signal.SIGUSR1, show)
+show()
+for line in sys.stdin: show()'
+	read -r -t 60 deputy <&"${COPROC[0]}"
+	read -r -t 60 answer <&"${COPROC[0]}"
+	assert_eq "$answer" 644
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.watch'
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.watch.reached
+	case $1 in
+	input) at_home 'chmod 600 file'; echo >&"${COPROC[1]}" ;;
+	signal) at_home "chmod 600 file; kill -USR1 $deputy" ;;
+	mosixctl) at_home "chmod 600 file; mosixctl kill -USR1 $deputy" ;;
+	esac
+	read -r -t 60 answer <&"${COPROC[0]}" || true
+	lab sh n1 sh -c "rm /run/mosix-fail/mfs.watch*; kill $deputy"
+	wait_for 20 fails lab sh n1 test -d "/proc/$deputy"
+	assert_eq "$answer" 600
+}
+try "a job sees a change at home before it reads later input" told_of_change input
+try "... and before it gets a later signal" told_of_change signal
+try "... also from mosixctl kill" told_of_change mosixctl
+
 small_files() {
 	fresh 'seq 200000 | split -l 1000'
 	wait_until_delegable
@@ -105,7 +136,7 @@ attributes_expire() {
 	before=$(delegated)
 	wait_until_delegable
 	away 'ls -l' >/dev/null
-	served list >/dev/null
+	wait_for 20 fails fewer_delegated $((before + 100))
 	wait_for 30 fewer_delegated $((before + 100))
 	at_home 'echo more >>xaaa'
 	same_as_home 'ls -l'
