@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel. */
+/* Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
+ * compares them. */
 #include "mfsfuse/client/client.h"
 
 /*
@@ -41,4 +42,25 @@ void attr_to_stat(const struct mfs_attr *a, struct stat *st)
 		.st_mtim = {.tv_sec = a->mtime, .tv_nsec = a->mtime_ns},
 		.st_ctim = {.tv_sec = a->ctime, .tv_nsec = a->ctime_ns},
 	};
+}
+
+struct stamp stamp_of(const struct mfs_attr *a)
+{
+	return (struct stamp){
+		.size = a->size,
+		.mtime = a->mtime,
+		.ctime = a->ctime,
+		.mtime_ns = a->mtime_ns,
+		.ctime_ns = a->ctime_ns,
+	};
+}
+
+bool stamp_is_same_data(struct stamp a, struct stamp b)
+{
+	return a.size == b.size && a.mtime == b.mtime && a.mtime_ns == b.mtime_ns;
+}
+
+bool stamp_is_same_version(struct stamp a, struct stamp b)
+{
+	return stamp_is_same_data(a, b) && a.ctime == b.ctime && a.ctime_ns == b.ctime_ns;
 }

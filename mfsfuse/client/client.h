@@ -51,8 +51,6 @@ struct client {
 };
 extern struct client client;
 
-uint64_t client_now_ms(void);
-
 /* ------------------------------------------------------------------ threads */
 
 /*
@@ -321,6 +319,11 @@ void inode_ref_kernel(struct inode *i);
 struct inode *inode_of_peer(struct peer *p);
 /* Returns the attributes as last seen. */
 struct mfs_attr inode_attr(struct inode *i);
+
+struct stamp stamp_of(const struct mfs_attr *a);
+/* The first compares size and mtime, the second also the ctime. */
+bool stamp_is_same_data(struct stamp a, struct stamp b);
+bool stamp_is_same_version(struct stamp a, struct stamp b);
 
 void attr_to_stat(const struct mfs_attr *a, struct stat *st);
 /*

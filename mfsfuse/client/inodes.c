@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include <time.h>
 
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/denied_names.h"
@@ -134,12 +134,12 @@ static void inode_destroy(struct inode *i)
 static uint64_t next_id(void)
 {
 	struct state_head *h = state_head();
-	struct timespec now;
 
 	if (h->last_id < CLIENT_INO_FIRST) {
-		clock_gettime(CLOCK_REALTIME, &now);
+		const uint64_t now = (uint64_t)clock_read_nsec(CLOCK_REALTIME);
+
 		/* 2^30 numbers per second: no mount uses them up faster than the clock advances. */
-		h->last_id = (uint64_t)now.tv_sec << 30 | (uint64_t)now.tv_nsec;
+		h->last_id = now / 1000000000 << 30 | now % 1000000000;
 	}
 	return ++h->last_id;
 }
@@ -229,7 +229,7 @@ void inode_ref(struct inode *i)
 void inode_ref_kernel(struct inode *i)
 {
 	pthread_mutex_lock(&lock);
-	i->given_ms = client_now_ms();
+	i->given_ms = (uint64_t)clock_ms();
 	count_lookups(i, 1);
 	pthread_mutex_unlock(&lock);
 }
@@ -292,27 +292,6 @@ static void set_name(struct inode *i, uint64_t parent, const char *name)
 		i->rec->name[0] = '\0';
 }
 
-static struct stamp stamp_of(const struct mfs_attr *a)
-{
-	return (struct stamp){
-		.size = a->size,
-		.mtime = a->mtime,
-		.ctime = a->ctime,
-		.mtime_ns = a->mtime_ns,
-		.ctime_ns = a->ctime_ns,
-	};
-}
-
-static bool is_same_data(const struct stamp *a, const struct stamp *b)
-{
-	return a->size == b->size && a->mtime == b->mtime && a->mtime_ns == b->mtime_ns;
-}
-
-static bool is_same_ctime(const struct stamp *a, const struct stamp *b)
-{
-	return a->ctime == b->ctime && a->ctime_ns == b->ctime_ns;
-}
-
 /*
  * The kernel drops its pages by itself when it sees another size or mtime. When a file is opened,
  * this also compares the ctime, which cannot be set back. @dropped says that the caller makes the
@@ -324,14 +303,13 @@ static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool o
 	bool keep = !i->racy;
 
 	if (opened && keep)
-		keep = i->stamp_known && is_same_data(&i->stamp, &s) &&
-		       is_same_ctime(&i->stamp, &s);
+		keep = i->stamp_known && stamp_is_same_version(i->stamp, s);
 	i->racy = a->flags & MFS_ATTR_RECENT || (i->racy && !dropped);
 	i->attr = *a;
 	i->attr_known = true;
 	i->rec->ino = a->ino;
 	i->rec->mode = a->mode;
-	if (opened || (i->stamp_known && !is_same_data(&i->stamp, &s))) {
+	if (opened || (i->stamp_known && !stamp_is_same_data(i->stamp, s))) {
 		i->stamp = s;
 		i->stamp_known = true;
 	}
@@ -362,8 +340,7 @@ bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
 	bool is;
 
 	pthread_mutex_lock(&lock);
-	is = i->stamp_known && !i->racy && !i->locks && is_same_data(&i->stamp, &then) &&
-	     is_same_ctime(&i->stamp, &then);
+	is = i->stamp_known && !i->racy && !i->locks && stamp_is_same_version(i->stamp, then);
 	pthread_mutex_unlock(&lock);
 	return is;
 }
@@ -377,7 +354,7 @@ bool inode_is_arriving(struct inode *i)
 	bool is;
 
 	pthread_mutex_lock(&lock);
-	is = i->nlookup && client_now_ms() < i->given_ms + ARRIVING_MS;
+	is = i->nlookup && (uint64_t)clock_ms() < i->given_ms + ARRIVING_MS;
 	pthread_mutex_unlock(&lock);
 	return is;
 }
@@ -403,7 +380,7 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 		if (ret_known)
 			*ret_known = i->nlookup > 0;
 		count_lookups(i, 1);
-		i->given_ms = client_now_ms();
+		i->given_ms = (uint64_t)clock_ms();
 		update_attr_locked(i, a, false, false);
 		set_name(i, parent, name);
 	}

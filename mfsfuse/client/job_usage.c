@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
@@ -86,7 +87,7 @@ static void forget_callers(uint64_t now, bool all)
 
 static struct caller *caller_of(pid_t pid)
 {
-	uint64_t now = client_now_ms();
+	uint64_t now = (uint64_t)clock_ms();
 	struct caller *c;
 
 	HASH_FIND(hh, usage.callers, &pid, sizeof(pid), c);
@@ -193,7 +194,7 @@ static struct row *take_rows(void)
 	pthread_mutex_lock(&usage.lock);
 	rows = usage.rows;
 	usage.rows = NULL;
-	forget_callers(client_now_ms(), false);
+	forget_callers((uint64_t)clock_ms(), false);
 	pthread_mutex_unlock(&usage.lock);
 	return rows;
 }

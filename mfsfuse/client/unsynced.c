@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/client.h"
@@ -18,7 +19,7 @@ static void count_change(struct inode *i)
 {
 	if (!i)
 		return;
-	atomic_store(&i->unsynced.changed_at, client_now_ms());
+	atomic_store(&i->unsynced.changed_at, (uint64_t)clock_ms());
 	atomic_fetch_add(&i->unsynced.changes, 1);
 }
 

@@ -16,15 +16,16 @@
 #include <stdlib.h>
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define KEEP_SECONDS 60
+#define KEEP_MS 60000
+#define RETRY_MS 1000 /* after a failed lookup */
 #define GROUPS_MAX 65536
 #define USERS_MAX 10000u /* cached at once; one more empties the cache */
 #define GID_NOBODY 65534u
@@ -32,9 +33,9 @@
 struct user {
 	uid_t uid;
 	bool known;
-	gid_t gid;    /* primary group; for an unknown user, derived from @wanted */
-	gid_t wanted; /* unknown users only: the group in the request */
-	time_t until;
+	gid_t gid;       /* primary group; for an unknown user, derived from @wanted */
+	gid_t wanted;    /* unknown users only: the group in the request */
+	int64_t until;   /* clock_ms() */
 	uint64_t serial; /* changes whenever the groups may have changed */
 	int group_count;
 	gid_t *groups;
@@ -103,14 +104,6 @@ void credentials_raise(void)
 
 /* ------------------------------------------------------------------ the user database */
 
-static time_t now_seconds(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec;
-}
-
 static void user_free(struct user *u)
 {
 	free(u->groups);
@@ -166,9 +159,9 @@ static void user_fill_unknown(struct user *u, gid_t wanted, int error)
 
 	u->wanted = wanted;
 	u->gid = r == 0 ? wanted : GID_NOBODY;
-	/* The lookup failed: retry it in the next second, not on every request. */
+	/* The lookup failed: retry it after a second, not on every request. */
 	if (!is_not_found(error) || r < 0)
-		u->until = now_seconds();
+		u->until = clock_ms() + RETRY_MS;
 }
 
 static int user_read(uid_t uid, gid_t wanted, struct user **ret)
@@ -183,7 +176,7 @@ static int user_read(uid_t uid, gid_t wanted, struct user **ret)
 		return -ENOMEM;
 	}
 	u->uid = uid;
-	u->until = now_seconds() + KEEP_SECONDS;
+	u->until = clock_ms() + KEEP_MS;
 	r = getpwuid_r(uid, &pw, buf, 65536, &found);
 	if (r == 0 && found) {
 		u->known = true;
@@ -215,7 +208,7 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 	struct user *u;
 
 	HASH_FIND(hh, users, &uid, sizeof(uid), u);
-	if (u && (u->until < now_seconds() || (!u->known && u->wanted != wanted))) {
+	if (u && (u->until < clock_ms() || (!u->known && u->wanted != wanted))) {
 		HASH_DEL(users, u);
 		user_free(u);
 		return NULL;
@@ -273,7 +266,7 @@ static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 void credentials_expire(void)
 {
 	struct user *u, *next;
-	time_t t = now_seconds();
+	const int64_t t = clock_ms();
 
 	pthread_mutex_lock(&lock);
 	HASH_ITER (hh, users, u, next) {

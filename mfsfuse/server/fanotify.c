@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parses fanotify's event records into struct fan_event. See fanotify.h. */
+/* Creates fanotify groups and parses their event records into struct fan_event. See fanotify.h. */
 #include "mfsfuse/server/fanotify.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
+
+int fan_open(void)
+{
+	return fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
+				     FAN_REPORT_TID | FAN_UNLIMITED_MARKS | FAN_NONBLOCK |
+				     FAN_CLOEXEC,
+			     O_RDONLY | O_CLOEXEC);
+}
 
 /* Parses a record with a file handle and, if @named, a name after the handle. */
 static void read_object(const void *record, bool named, struct fan_object *ret)

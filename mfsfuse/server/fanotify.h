@@ -34,7 +34,9 @@ struct fan_buffer {
 	uint8_t events[65536];
 };
 
-/* Calls @take for each queued event. @fan must be non-blocking. */
+/* Creates a non-blocking group for fan_read(). Returns its descriptor, or -1 and sets errno. */
+int fan_open(void);
+/* Calls @take for each queued event. */
 void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event *e, void *arg),
 	      void *arg);
 

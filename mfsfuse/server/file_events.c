@@ -297,10 +297,7 @@ static int events_new(struct session *s, struct events **ret)
 	ev->s = s;
 	pthread_mutex_init(&ev->lock, NULL);
 	ev->stop = eventfd(0, EFD_CLOEXEC);
-	ev->fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
-					FAN_REPORT_TID | FAN_UNLIMITED_MARKS | FAN_NONBLOCK |
-					FAN_CLOEXEC,
-				O_RDONLY | O_CLOEXEC);
+	ev->fan = fan_open();
 	r = ev->stop < 0 || ev->fan < 0 ? -errno : 0;
 	if (r == 0)
 		r = -pthread_create(&ev->thread, NULL, event_thread, ev);

@@ -12,12 +12,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/sysmacros.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/credentials.h"
@@ -250,15 +250,16 @@ void node_done(struct node *n)
 static bool has_recent_mtime(const struct statx *x)
 {
 	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : srv.fine_times ? 0 : TICK_NS;
-	struct timespec now;
-	int64_t sec;
+	int64_t now;
 
-	if (!limit || clock_gettime(CLOCK_REALTIME, &now) < 0)
+	if (!limit)
 		return false;
-	sec = now.tv_sec - x->stx_mtime.tv_sec;
-	if (sec < -5 || sec > 5)
+	now = clock_read_nsec(CLOCK_REALTIME);
+	/* Compare the seconds first: a distant mtime would overflow in nanoseconds. */
+	if (x->stx_mtime.tv_sec > now / 1000000000 + 5 ||
+	    x->stx_mtime.tv_sec < now / 1000000000 - 5)
 		return false;
-	return sec * 1000000000 + now.tv_nsec - x->stx_mtime.tv_nsec < limit;
+	return now - x->stx_mtime.tv_sec * 1000000000 - x->stx_mtime.tv_nsec < limit;
 }
 
 static uint32_t device_flags(const struct statx *x)
@@ -331,10 +332,7 @@ static void describe_empty(uint64_t ino, uint64_t mount, bool loop, struct mfs_a
 /* Makes a persistent handle. Returns 1, 0 if the file system has none, or a negative errno. */
 static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 {
-	union {
-		struct file_handle fh;
-		char room[sizeof(struct file_handle) + MFS_FH_DATA];
-	} u;
+	union kernel_handle u;
 	int mount_id;
 
 	if (!m->handles)

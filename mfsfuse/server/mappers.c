@@ -6,10 +6,10 @@
 #include "mfsfuse/server/mappers.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/system/proc_files.h"
 
 #define ANSWER_SECONDS 2
@@ -71,8 +71,7 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 	local = fd >= 0 && fstat(fd, &st) == 0 &&
 		proc_files_of_others(match_local_mapping, &st) > 0;
 
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_sec += ANSWER_SECONDS;
+	end = clock_deadline(ANSWER_SECONDS * 1000);
 	pthread_mutex_lock(&lock);
 	while (r == 0 && !local && !q.mapped && q.answered < q.asked)
 		r = pthread_cond_clockwait(&answered, &lock, CLOCK_MONOTONIC, &end);

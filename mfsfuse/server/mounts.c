@@ -13,16 +13,16 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/server.h"
 
-#define IDLE_SECONDS 5
+#define IDLE_MS 5000
 #define MOUNTINFO_MAX (16u << 20)
 
 struct mnt {
@@ -35,20 +35,12 @@ struct mnt {
 	int apart; /* a detached copy of the mount */
 	uint64_t apart_number;
 	unsigned int users;
-	time_t used;
-	bool listed; /* in the mountinfo that was read last */
+	int64_t used; /* clock_ms() */
+	bool listed;  /* in the mountinfo that was read last */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct mnt *mounts;
-
-static time_t now_seconds(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec;
-}
 
 /* ------------------------------------------------------------------ kinds */
 
@@ -92,6 +84,10 @@ static bool is_remote(const char *fstype)
 
 /* ------------------------------------------------------------------ mountinfo */
 
+/*
+ * FNV-1a. Do not replace it with another hash: the result is part of the persistent handles, which
+ * clients keep across a restart or upgrade of the server.
+ */
 static uint64_t fnv(uint64_t h, const char *s)
 {
 	do {
@@ -327,7 +323,7 @@ static struct mnt *mount_get(uint64_t wire)
 	}
 	if (m) {
 		m->users++;
-		m->used = now_seconds();
+		m->used = clock_ms();
 	}
 	pthread_mutex_unlock(&lock);
 	return m;
@@ -343,10 +339,7 @@ static void mount_put(struct mnt *m)
 int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len)
 {
 	struct mnt *m = mount_get(wire);
-	union {
-		struct file_handle fh;
-		char room[sizeof(struct file_handle) + MFS_FH_DATA];
-	} u;
+	union kernel_handle u;
 	int fd;
 
 	if (!m)
@@ -398,10 +391,7 @@ uint64_t mounts_detached_id(uint64_t wire)
 
 int mounts_open_detached(const struct mfs_fh *handle, int flags)
 {
-	union {
-		struct file_handle fh;
-		char room[sizeof(struct file_handle) + MFS_FH_DATA];
-	} u;
+	union kernel_handle u;
 	struct mnt *m;
 	int fd = -ESTALE;
 
@@ -478,7 +468,7 @@ void mounts_sync(void)
 
 void mounts_close_idle(void)
 {
-	time_t t = now_seconds() - IDLE_SECONDS;
+	const int64_t t = clock_ms() - IDLE_MS;
 
 	pthread_mutex_lock(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {

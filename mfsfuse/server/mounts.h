@@ -7,10 +7,17 @@
 #ifndef MOSIX_MFSFUSE_SERVER_MOUNTS_H
 #define MOSIX_MFSFUSE_SERVER_MOUNTS_H
 
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "mfsfuse/wire/wire.h"
+
+/* A file handle of the kernel, with room for as much data as the protocol carries. */
+union kernel_handle {
+	struct file_handle fh;
+	char room[sizeof(struct file_handle) + MFS_FH_DATA];
+};
 
 enum mount_kind {
 	MOUNT_SERVE,

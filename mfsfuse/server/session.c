@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <time.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"

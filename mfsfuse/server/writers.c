@@ -13,6 +13,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
@@ -77,13 +78,13 @@ static bool is_lockless(const struct file_key *k)
 	const unsigned int n = lockless_slot(k);
 
 	return lockless[n].key.ino == k->ino && lockless[n].key.dev == k->dev &&
-	       deleg_now() < lockless[n].until;
+	       (uint64_t)clock_ms() < lockless[n].until;
 }
 
 static void note_lockless(const struct file_key *k)
 {
 	lockless[lockless_slot(k)].key = *k;
-	lockless[lockless_slot(k)].until = deleg_now() + LOCAL_AGAIN_MS;
+	lockless[lockless_slot(k)].until = (uint64_t)clock_ms() + LOCAL_AGAIN_MS;
 }
 
 /* ------------------------------------------------------------------ the table */
@@ -132,7 +133,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 		return NULL;
 	w->s = s;
 	w->reads = (flags & O_ACCMODE) == O_RDWR;
-	w->since = deleg_now();
+	w->since = (uint64_t)clock_ms();
 	pthread_mutex_lock(&lock);
 	w->file = find_written_file(&key);
 	if (!w->file)
@@ -219,7 +220,8 @@ static struct writer *find_earlier_writer(const struct writer *w, bool restless)
 {
 	struct writer *o = w->file->writers;
 
-	while (o != w && (o->s == w->s || o->closing || (restless && deleg_now() < o->again)))
+	while (o != w &&
+	       (o->s == w->s || o->closing || (restless && (uint64_t)clock_ms() < o->again)))
 		o = o->next;
 	return o == w ? NULL : o;
 }
@@ -234,7 +236,7 @@ static uint64_t conflict_deadline(const struct writer *o, const struct writer *w
 
 static void wait_for_change(uint64_t ms)
 {
-	const uint64_t now = deleg_now(), left = ms > now ? ms - now : 0;
+	const uint64_t now = (uint64_t)clock_ms(), left = ms > now ? ms - now : 0;
 	struct timespec t;
 
 	clock_gettime(CLOCK_REALTIME, &t);
@@ -255,8 +257,8 @@ bool writer_check_conflict(struct writer *w, bool patient)
 	while (!w->file->locked && waiting < WAITING_MAX && (o = find_earlier_writer(w, true))) {
 		const uint64_t end = conflict_deadline(o, w, patient);
 
-		if (deleg_now() >= end) {
-			o->again = deleg_now() + AGAIN_MS;
+		if ((uint64_t)clock_ms() >= end) {
+			o->again = (uint64_t)clock_ms() + AGAIN_MS;
 			continue;
 		}
 		wait_for_change(end);
@@ -280,7 +282,7 @@ static struct writer *find_closing_writer(const struct written *f, const struct 
 	DL_FOREACH (f->writers, o) {
 		if (o->s != s)
 			return NULL;
-		if (o->reads && deleg_now() >= o->again)
+		if (o->reads && (uint64_t)clock_ms() >= o->again)
 			own = o;
 	}
 	return own;
@@ -292,14 +294,14 @@ static struct writer *find_closing_writer(const struct written *f, const struct 
  */
 static bool wait_for_closing_writers(const struct file_key *key, const struct session *s)
 {
-	const uint64_t end = deleg_now() + CLOSE_MS;
+	const uint64_t end = (uint64_t)clock_ms() + CLOSE_MS;
 	struct written *f;
 	struct writer *o;
 
 	while ((f = find_written_file(key)) && waiting < WAITING_MAX &&
 	       (o = find_closing_writer(f, s))) {
-		if (deleg_now() >= end)
-			o->again = deleg_now() + AGAIN_MS;
+		if ((uint64_t)clock_ms() >= end)
+			o->again = (uint64_t)clock_ms() + AGAIN_MS;
 		else
 			wait_for_change(end);
 	}
@@ -345,12 +347,12 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	patient = patient && !is_lockless(&key);
 	pthread_mutex_unlock(&lock);
 	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
-	end = deleg_now() + LOCAL_MS;
+	end = (uint64_t)clock_ms() + LOCAL_MS;
 	while (file >= 0 && lease_has_writer(file)) {
 		/* Another request may have opened the file meanwhile. */
 		if (has_record_lock(file) || has_client_writer(&key))
 			return false;
-		if (!patient || deleg_now() >= end) {
+		if (!patient || (uint64_t)clock_ms() >= end) {
 			pthread_mutex_lock(&lock);
 			note_lockless(&key);
 			pthread_mutex_unlock(&lock);
@@ -385,14 +387,14 @@ bool writers_find_mappable(int fd, struct mfs_fh *ret)
 
 bool writers_wait_until_mappable(int fd)
 {
-	const uint64_t end = deleg_now() + LOCK_MS;
+	const uint64_t end = (uint64_t)clock_ms() + LOCK_MS;
 	struct file_key key;
 	bool mappable;
 
 	if (!get_file_key(fd, &key) || has_record_lock(fd))
 		return true;
 	pthread_mutex_lock(&lock);
-	while (has_lockless_mapper(&key) && deleg_now() < end)
+	while (has_lockless_mapper(&key) && (uint64_t)clock_ms() < end)
 		wait_for_change(end);
 	mappable = !has_lockless_mapper(&key);
 	pthread_mutex_unlock(&lock);

@@ -43,6 +43,9 @@
 #define MFS_FIRST_BYTES_MAX (128u << 10)
 #define MFS_STAT_SECONDS 600
 
+/* The client's kernel adds this to the flags of an OPEN when it opens a file for execution. */
+#define FMODE_EXEC 0x20
+
 enum mfs_op {
 	MFS_OP_NONE = 0,
 	MFS_OP_HELLO = 1,

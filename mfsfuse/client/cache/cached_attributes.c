@@ -5,6 +5,7 @@
  */
 #include "mfsfuse/client/cache/cached_attributes.h"
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/client/cache/delegations.h"
 
@@ -41,7 +42,7 @@ void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_m
 
 double attr_cache_seconds(const struct inode *i)
 {
-	const uint64_t now = client_now_ms();
+	const uint64_t now = (uint64_t)clock_ms();
 
 	if (!attr_cache_is_granted(i))
 		return 0.0;
@@ -55,7 +56,8 @@ bool attr_cache_has_no_xattrs(struct inode *i)
 	bool none;
 
 	pthread_mutex_lock(&i->peer->lock);
-	none = attr_cache_is_granted(i) && i->stat.no_xattrs && client_now_ms() < i->stat.until;
+	none = attr_cache_is_granted(i) && i->stat.no_xattrs &&
+	       (uint64_t)clock_ms() < i->stat.until;
 	pthread_mutex_unlock(&i->peer->lock);
 	return none;
 }
@@ -74,12 +76,6 @@ void attr_cache_open(struct file *f)
 	pthread_mutex_unlock(&f->peer->lock);
 }
 
-static bool is_same_version(const struct mfs_attr *a, const struct mfs_attr *b)
-{
-	return a->size == b->size && a->mtime == b->mtime && a->mtime_ns == b->mtime_ns &&
-	       a->ctime == b->ctime && a->ctime_ns == b->ctime_ns;
-}
-
 /*
  * Compares the versions because a local process at the server may have just written the file, and
  * the recall may still be in flight.
@@ -91,7 +87,8 @@ void attr_cache_opened(struct file *f, const struct mfs_attr *a, uint64_t grants
 
 	pthread_mutex_lock(&f->peer->lock);
 	leased |= attr_cache_is_granted(i) && i->stat.while_open;
-	drop = i->stat.life && (!leased || !is_same_version(a, &i->held_attr));
+	drop = i->stat.life &&
+	       (!leased || !stamp_is_same_version(stamp_of(a), stamp_of(&i->held_attr)));
 	if (drop)
 		i->stat.life = 0;
 	if (grants & MFS_GRANT_WHILE_OPEN) {
@@ -113,7 +110,7 @@ void attr_cache_close(struct file *f)
 	s->opens--;
 	if (s->life && s->while_open == f->id) {
 		s->while_open = 0;
-		s->until = client_now_ms() + attr_cache_ms();
+		s->until = (uint64_t)clock_ms() + attr_cache_ms();
 		drop = !s->lasts || s->opens;
 	}
 	if (drop)

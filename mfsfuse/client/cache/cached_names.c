@@ -13,6 +13,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
 
@@ -109,10 +110,10 @@ double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool 
 		k->revoked = false;
 		/* A listing can arrive before the kernel has applied a "known" answer. */
 		if (known || k->known_until)
-			k->known_until =
-				MIN(known ? UINT64_MAX : k->known_until, client_now_ms() + 1000);
+			k->known_until = MIN(known ? UINT64_MAX : k->known_until,
+					     (uint64_t)clock_ms() + 1000);
 		k->user = user ? *user : (struct name_user){0};
-		k->user_until = user ? client_now_ms() + USER_MS : 0;
+		k->user_until = user ? (uint64_t)clock_ms() + USER_MS : 0;
 	}
 	pthread_mutex_unlock(&lock);
 	if (!k || user)
@@ -243,7 +244,7 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 	}
 	if (k) {
 		strcpy(ret_name, k->key.name);
-		*ret_known = k->known_until > client_now_ms();
+		*ret_known = k->known_until > (uint64_t)clock_ms();
 	}
 	pthread_mutex_unlock(&lock);
 	return k;
@@ -275,7 +276,7 @@ void name_cache_expire(struct inode *dir, const char *name)
 
 	pthread_mutex_lock(&lock);
 	k = find_name(dir, name);
-	known = k && k->known_until > client_now_ms();
+	known = k && k->known_until > (uint64_t)clock_ms();
 	pthread_mutex_unlock(&lock);
 	notify_expire(dir->id, name);
 	if (known) {
@@ -317,7 +318,7 @@ void name_cache_expire_revoked(struct inode *dir)
 static bool is_granted_to(const struct cached_name *k, const struct fuse_ctx *user)
 {
 	return !k->user_until || (k->user.uid == user->uid && k->user.gid == user->gid &&
-				  client_now_ms() < k->user_until);
+				  (uint64_t)clock_ms() < k->user_until);
 }
 
 bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
@@ -338,7 +339,7 @@ bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 	} else if (k && inode_for_lookup(k->child, &a, &i)) {
 		const double attr_seconds = deleg_attr(i, &a);
 
-		k->known_until = client_now_ms() + 1000;
+		k->known_until = (uint64_t)clock_ms() + 1000;
 		denied_remove(fuse_req_ctx(req)->uid, i);
 		/*
 		 * A recall of the attributes cannot race with this: the kernel ignores attributes

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/cached_names.h"
@@ -354,7 +355,7 @@ void deleg_call_ends(struct call *c)
 		return;
 	pthread_mutex_lock(&c->peer->lock);
 	c->peer->changing--;
-	c->peer->changed_ms = client_now_ms();
+	c->peer->changed_ms = (uint64_t)clock_ms();
 	note_change(c);
 	pthread_mutex_unlock(&c->peer->lock);
 }
@@ -419,7 +420,7 @@ bool deleg_may_open(const struct inode *i)
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 {
-	const uint64_t now = client_now_ms();
+	const uint64_t now = (uint64_t)clock_ms();
 
 	pthread_mutex_lock(&dir->peer->lock);
 	fi->cache_readdir = is_held(dir);

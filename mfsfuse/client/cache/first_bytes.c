@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 
 /*
  * The contents expire because a mapping reads pages without checking the attributes, and must not
@@ -38,7 +39,7 @@ void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct mfs
 	f->first = malloc(sizeof(*f->first) + rest->len);
 	if (!f->first)
 		return;
-	*f->first = (struct first_bytes){*a, client_now_ms(), f->inode->recalled};
+	*f->first = (struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->recalled};
 	memcpy(f->first->data, rest->buf, rest->len);
 	total_bytes += rest->len;
 }
@@ -57,7 +58,7 @@ static bool is_still_valid(const struct first_bytes *b, struct inode *i)
 	pthread_mutex_lock(&i->peer->grants_lock);
 	recalled = i->recalled != b->recalled;
 	pthread_mutex_unlock(&i->peer->grants_lock);
-	return !recalled && client_now_ms() <= b->taken_ms + FRESH_MS &&
+	return !recalled && (uint64_t)clock_ms() <= b->taken_ms + FRESH_MS &&
 	       inode_is_unchanged(i, &b->attr);
 }
 

@@ -16,9 +16,6 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 
-/* The flag that the kernel adds when it opens a file for execution. */
-#define FMODE_EXEC 0x20
-
 /* ------------------------------------------------------------------ opening */
 
 static bool may_open(struct inode *i, int flags)

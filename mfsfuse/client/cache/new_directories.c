@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/wire/name_set.h"
@@ -53,7 +54,7 @@ bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
 	pthread_mutex_lock(&p->lock);
 	m = dir->made;
 	lacks = m && m->life == p->deleg_life && m->uid == uid &&
-		client_now_ms() <= p->changed_ms + BUSY_MS && !nameset_has(&m->names, name);
+		(uint64_t)clock_ms() <= p->changed_ms + BUSY_MS && !nameset_has(&m->names, name);
 	pthread_mutex_unlock(&p->lock);
 	return lacks;
 }

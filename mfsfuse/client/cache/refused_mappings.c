@@ -17,11 +17,10 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/system/proc_files.h"
 
-/* The flag that the kernel adds when it opens a file for execution. */
-#define FMODE_EXEC 0x20
 /* A handle that no struct file has: its lower half is 0. */
 #define PLAIN_REFUSED (1ull << 32)
 /* For this long, a job that has moved here may still have its files open at the source. */
@@ -94,7 +93,7 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 void maps_ask(struct call *c)
 {
 	struct inode *i = c->inode;
-	const uint64_t now = client_now_ms();
+	const uint64_t now = (uint64_t)clock_ms();
 	bool moving;
 
 	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)

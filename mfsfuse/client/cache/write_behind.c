@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -59,7 +60,7 @@ void behind_take(struct file *f, const struct result *r)
 {
 	pthread_mutex_lock(&f->peer->lock);
 	update_write_grant(f, r);
-	f->wrote_ms = client_now_ms();
+	f->wrote_ms = (uint64_t)clock_ms();
 	pthread_mutex_unlock(&f->peer->lock);
 }
 
@@ -148,7 +149,7 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	atomic_signal_fence(memory_order_release);
 	rec->id = ++last_id;
 	enter_window(c, rec, c->file);
-	c->file->wrote_ms = client_now_ms();
+	c->file->wrote_ms = (uint64_t)clock_ms();
 	w->total++;
 	return steal_ptr(c->req);
 }
@@ -160,7 +161,7 @@ static bool choose_flags(struct call *c, int flags)
 	bool burst, right;
 
 	pthread_mutex_lock(&c->peer->lock);
-	burst = client_now_ms() <= c->file->wrote_ms + burst_ms;
+	burst = (uint64_t)clock_ms() <= c->file->wrote_ms + burst_ms;
 	right = has_write_grant(c->file);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (burst || right)
@@ -194,7 +195,7 @@ void behind_write(struct call *c, int flags, call_fn *done)
 
 static void adapt_window(struct behind_window *w, const struct call *c)
 {
-	if (client_now_ms() - c->start > QUICK_MS)
+	if ((uint64_t)clock_ms() - c->start > QUICK_MS)
 		w->bytes_max /= 2;
 	else
 		w->bytes_max = MIN(w->bytes_max + c->size, WINDOW_MOST);
@@ -230,7 +231,7 @@ void behind_written(struct call *c, const struct result *r)
 	if (f)
 		update_write_grant(f, r);
 	if (f && c->req)
-		f->wrote_ms = client_now_ms();
+		f->wrote_ms = (uint64_t)clock_ms();
 	adapt_window(&p->behind, c);
 	if (c->rec)
 		leave_window(c, f, err);

@@ -5,6 +5,9 @@
 
 #include "mfsfuse/client/inotify/replay.h"
 
+/* The type of FUSE's file handles: the inode number in two halves, then the generation. */
+#define HANDLE_FUSE 0x81
+
 /*
  * Scans the processes of jobs (all processes, if this node has no cgroup for jobs) and sends to
  * @sock the watches that were added or removed on the file system at @mountpoint. Returns 0, or a

@@ -11,14 +11,11 @@
 #include <string.h>
 #include <sys/fsuid.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/client/inotify/helper.h"
-
-#define HANDLE_FUSE 0x81
 
 /* Switches to the replay user. The flags in the uid tell mosix-mfs how to answer. */
 static void become_replay_user(uint32_t flags)
@@ -128,17 +125,13 @@ static void change_file(int dir, const struct change *c)
 {
 	static const struct timespec modified[2] = {{.tv_nsec = UTIME_OMIT},
 						    {.tv_nsec = UTIME_NOW}};
-	/* Do not cross into a mount: that would be another file. */
-	const struct open_how how = {
-		.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
-		.resolve = RESOLVE_NO_XDEV,
-	};
 	_cleanup_fd_ int child = -1;
 	int fd = dir;
 
 	become_replay_user(0);
 	if (*c->name) {
-		child = (int)syscall(SYS_openat2, dir, c->name, &how, sizeof(how));
+		/* Do not cross into a mount: that would be another file. */
+		child = open_resolved(dir, c->name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
 		fd = child;
 	}
 	if (fd < 0)

@@ -15,10 +15,10 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
@@ -32,7 +32,6 @@
 #define PROCESSES_MAX 4096 /* per job */
 #define USER_ROWS_MAX 10000u
 #define FDINFO_MAX (4 << 20)
-#define HANDLE_FUSE 0x81 /* handle: inode number in two halves, then generation */
 /*
  * A process younger than YOUNG_SECONDS may have just moved here. It may have missed the changes
  * during its lifetime and during the move's pause of PAUSE_SECONDS.
@@ -137,13 +136,11 @@ static bool owner_of(pid_t pid, struct owner *ret)
 {
 	const uint64_t ticks = (uint64_t)sysconf(_SC_CLK_TCK);
 	struct proc_stat st;
-	struct timespec now;
 	uint64_t age;
 
 	if (proc_stat(pid, &st) < 0 || proc_fs_ids(pid, &ret->uid, &ret->gid) < 0)
 		return false;
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	age = (uint64_t)now.tv_sec - st.start / ticks;
+	age = (uint64_t)clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 - st.start / ticks;
 	ret->seconds = PAUSE_SECONDS + (age < YOUNG_SECONDS ? (uint32_t)age : 0);
 	return true;
 }

@@ -16,6 +16,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/client/inotify/replay.h"
@@ -147,7 +148,8 @@ static void subscribe_new_rows(void)
 	pthread_mutex_unlock(&lock);
 	while (count-- && next_new_row(&r)) {
 		subscribe(r.inode, &r.w,
-			  r.lost ? (uint32_t)((client_now_ms() - r.lost) / 1000) + 2 : r.w.seconds);
+			  r.lost ? (uint32_t)(((uint64_t)clock_ms() - r.lost) / 1000) + 2
+				 : r.w.seconds);
 		inode_put(r.inode);
 	}
 }

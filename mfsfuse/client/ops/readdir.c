@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
@@ -133,7 +134,7 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 static void note_given(struct inode *dir)
 {
 	pthread_mutex_lock(&dir->peer->lock);
-	dir->given_until = client_now_ms() + attr_cache_ms() / 4;
+	dir->given_until = (uint64_t)clock_ms() + attr_cache_ms() / 4;
 	pthread_mutex_unlock(&dir->peer->lock);
 }
 
@@ -212,7 +213,7 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 	struct peer *p = f->peer;
 	bool usable;
 
-	if (!l->batch || !offset || client_now_ms() > l->asked_ms + BATCH_MS ||
+	if (!l->batch || !offset || (uint64_t)clock_ms() > l->asked_ms + BATCH_MS ||
 	    !seek_batch(l, offset))
 		return false;
 	pthread_mutex_lock(&p->grants_lock);
@@ -267,7 +268,7 @@ static bool needs_attrs(struct inode *dir)
 	bool needs;
 
 	pthread_mutex_lock(&dir->peer->lock);
-	needs = dir->peer->features & MFS_FEATURE_STAT && client_now_ms() >= dir->given_until;
+	needs = dir->peer->features & MFS_FEATURE_STAT && (uint64_t)clock_ms() >= dir->given_until;
 	pthread_mutex_unlock(&dir->peer->lock);
 	return needs;
 }

@@ -8,9 +8,9 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -21,25 +21,12 @@ static atomic_uint_fast64_t last_xid;
 
 uint64_t call_next_xid(void)
 {
-	struct timespec t;
 	uint64_t none = 0;
 
 	/* Start from the clock, to avoid the xids of an earlier process. */
-	if (!atomic_load(&last_xid)) {
-		clock_gettime(CLOCK_MONOTONIC, &t);
-		atomic_compare_exchange_strong(
-			&last_xid, &none,
-			((uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec) << 1 | 1);
-	}
+	if (!atomic_load(&last_xid))
+		atomic_compare_exchange_strong(&last_xid, &none, (uint64_t)clock_nsec() << 1 | 1);
 	return atomic_fetch_add(&last_xid, 2) + 2;
-}
-
-uint64_t client_now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
 bool request_is_from_criu(fuse_req_t req)
@@ -235,7 +222,7 @@ void call_send(struct call *c, call_fn *done)
 	}
 	c->h.len = (uint32_t)c->out.len;
 	c->len = MFS_HDR_SIZE + c->out.len;
-	c->start = client_now_ms();
+	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	submit_call(c);
 }

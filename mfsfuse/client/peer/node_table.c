@@ -6,10 +6,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
 #include "mfsfuse/client/client.h"
@@ -91,27 +91,20 @@ void peers_set_threads(enum task_kind kind, unsigned int max)
 
 static void workers_init(struct workers *w)
 {
-	pthread_condattr_t a;
-
 	pthread_mutex_init(&w->lock, NULL);
-	pthread_condattr_init(&a);
-	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
-	pthread_cond_init(&w->cond, &a);
-	pthread_condattr_destroy(&a);
+	pthread_cond_init(&w->cond, NULL);
 }
 
 /* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
 static struct task *take_task(struct workers *w)
 {
-	struct timespec end;
+	const struct timespec end = clock_deadline(IDLE_SECONDS * 1000);
 	struct task *t;
 	int r = 0;
 
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_sec += IDLE_SECONDS;
 	w->idle++;
 	while (!w->tasks && r != ETIMEDOUT)
-		r = pthread_cond_timedwait(&w->cond, &w->lock, &end);
+		r = pthread_cond_clockwait(&w->cond, &w->lock, CLOCK_MONOTONIC, &end);
 	w->idle--;
 	t = w->tasks;
 	if (t) {
@@ -176,7 +169,7 @@ static struct peer *peer_new(uint32_t number)
 	for (int k = 0; k < TASK_KINDS; k++)
 		workers_init(&p->workers[k]);
 	p->number = number;
-	p->down_since = client_now_ms();
+	p->down_since = (uint64_t)clock_ms();
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);

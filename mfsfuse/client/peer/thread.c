@@ -14,6 +14,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -180,7 +181,7 @@ static int receive_frame(struct peer *p, struct receiver *rx)
 			return 0;
 		if (n <= 0)
 			return n < 0 ? (int)n : -ECONNRESET;
-		rx->heard = client_now_ms();
+		rx->heard = (uint64_t)clock_ms();
 		rx->have += (size_t)n;
 		if (rx->have != MFS_HDR_SIZE)
 			continue;
@@ -243,7 +244,7 @@ static bool is_sending(struct peer *p, struct receiver *rx)
 
 static int check_liveness(struct peer *p, struct receiver *rx)
 {
-	const uint64_t now = client_now_ms(), silence = p->deleg_can ? DELEG_PING_MS : PING_MS;
+	const uint64_t now = (uint64_t)clock_ms(), silence = p->deleg_can ? DELEG_PING_MS : PING_MS;
 
 	if (now - rx->heard > SILENCE_MS / 2 && is_sending(p, rx))
 		rx->heard = now;
@@ -299,7 +300,7 @@ static bool has_calls(const struct peer *p)
  */
 static bool is_idle(struct peer *p, struct receiver *rx)
 {
-	const uint64_t now = client_now_ms();
+	const uint64_t now = (uint64_t)clock_ms();
 
 	if (!p->view)
 		return false;
@@ -312,7 +313,8 @@ static bool is_idle(struct peer *p, struct receiver *rx)
 
 static int serve_connection(struct peer *p, uint8_t *body)
 {
-	struct receiver rx = {.body = body, .heard = client_now_ms(), .used = client_now_ms()};
+	struct receiver rx = {
+		.body = body, .heard = (uint64_t)clock_ms(), .used = (uint64_t)clock_ms()};
 	int r;
 
 	do {
@@ -357,7 +359,7 @@ static void connection_up(struct peer *p, struct stream *s)
  */
 static bool is_wanted(const struct peer *p)
 {
-	const bool forgotten = client_now_ms() - p->down_since > FORGOTTEN_MS;
+	const bool forgotten = (uint64_t)clock_ms() - p->down_since > FORGOTTEN_MS;
 	const struct call *c = p->calls;
 
 	while (c && forgotten && call_is_abandoned(c))
@@ -373,7 +375,7 @@ static void connection_down(struct peer *p)
 	pthread_mutex_lock(&p->lock);
 	s = p->stream;
 	p->stream = NULL;
-	p->down_since = client_now_ms();
+	p->down_since = (uint64_t)clock_ms();
 	p->wanted = is_wanted(p);
 	DL_FOREACH_SAFE (p->queue, c, next) {
 		DL_DELETE(p->queue, c);
@@ -425,9 +427,9 @@ static void note_failure(struct peer *p, int r)
 	static const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
 
 	pthread_mutex_lock(&p->lock);
-	if (!p->refused || client_now_ms() - p->last_try > RESTART_MS)
-		p->refused_since = client_now_ms();
-	p->last_try = client_now_ms();
+	if (!p->refused || (uint64_t)clock_ms() - p->last_try > RESTART_MS)
+		p->refused_since = (uint64_t)clock_ms();
+	p->last_try = (uint64_t)clock_ms();
 	p->wanted = is_wanted(p);
 	if (!p->refused)
 		log_warn("node %u (%s) cannot be reached: %s", p->number, p->name, strerror(-r));

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
@@ -23,7 +23,7 @@
 #define STATUS_MAX 16384
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t cond;
+static pthread_cond_t cond = PTHREAD_COND_INITIALIZER;
 static bool kicked;
 
 /* Set by a tick that leaves calls to check at the next one. */
@@ -191,7 +191,7 @@ static void check_peer(struct peer *p)
 {
 	struct ended e = {.count = 0};
 	struct call *c, *next;
-	uint64_t now = client_now_ms();
+	uint64_t now = (uint64_t)clock_ms();
 
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->calls, c, next)
@@ -209,19 +209,13 @@ static void check_peer(struct peer *p)
 
 static void sleep_until_needed(bool tick)
 {
-	struct timespec t;
+	const struct timespec t = clock_deadline(TICK_MS);
 
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	t.tv_nsec += TICK_MS * 1000000;
-	if (t.tv_nsec >= 1000000000) {
-		t.tv_nsec -= 1000000000;
-		t.tv_sec++;
-	}
 	pthread_mutex_lock(&lock);
 	while (!kicked) {
 		if (!tick)
 			pthread_cond_wait(&cond, &lock);
-		else if (pthread_cond_timedwait(&cond, &lock, &t) == ETIMEDOUT)
+		else if (pthread_cond_clockwait(&cond, &lock, CLOCK_MONOTONIC, &t) == ETIMEDOUT)
 			break;
 	}
 	kicked = false;
@@ -241,12 +235,7 @@ static void *watchdog_thread(void *arg)
 
 int watchdog_start(void)
 {
-	pthread_condattr_t a;
 	pthread_t t;
 
-	pthread_condattr_init(&a);
-	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
-	pthread_cond_init(&cond, &a);
-	pthread_condattr_destroy(&a);
 	return -pthread_create(&t, NULL, watchdog_thread, NULL);
 }

@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <utlist.h>
@@ -26,11 +25,6 @@ struct deleg deleg = {
 
 static int wake_fd = -1;
 static bool waiting;
-
-uint64_t deleg_now(void)
-{
-	return (uint64_t)clock_ms();
-}
 
 uint64_t deleg_features(void)
 {
@@ -87,7 +81,7 @@ static void recall_send(struct hold *h, uint64_t what, const char *name, struct 
 	r->s = h->s;
 	r->h = h;
 	r->all = h->state == HOLD_RECALLING;
-	r->deadline = deleg_now() + RECALL_MS;
+	r->deadline = (uint64_t)clock_ms() + RECALL_MS;
 	r->m = m;
 	if (m)
 		m->left++;

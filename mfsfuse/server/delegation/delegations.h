@@ -82,7 +82,7 @@ int deleg_reopen(struct session *s, const struct mfs_fh *fh);
 
 /* ------------------------------------------------------------------ changes */
 
-#define OBJECT_HANDLE_MAX 24u
+#define OBJECT_HANDLE_MAX MFS_FH_DATA
 
 /* Identifies a directory or file as fanotify does. Unused bytes are zero, as this is a hash key. */
 struct object_key {

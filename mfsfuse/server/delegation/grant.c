@@ -14,6 +14,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
@@ -130,7 +131,8 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 /* Returns the grants that are possible for names in the directory of @h. */
 static uint64_t name_grants(const struct hold *h)
 {
-	if (!h || h->state != HOLD_LIVE || !h->o->dir || deleg_now() < h->o->restless_until)
+	if (!h || h->state != HOLD_LIVE || !h->o->dir ||
+	    (uint64_t)clock_ms() < h->o->restless_until)
 		return 0;
 	if (h->for_all)
 		return MFS_GRANT_NAME | (h->list ? MFS_GRANT_LIST : 0);

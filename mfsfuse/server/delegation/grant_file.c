@@ -10,6 +10,7 @@
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
@@ -99,7 +100,7 @@ static struct {
 /* Counts an open of the file. Returns true if clients open it often. */
 static bool count_open(const struct mfs_fh *fh)
 {
-	const uint64_t now = deleg_now();
+	const uint64_t now = (uint64_t)clock_ms();
 	unsigned int file, slot;
 
 	HASH_VALUE(fh, sizeof(*fh), file);

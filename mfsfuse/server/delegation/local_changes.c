@@ -15,6 +15,7 @@
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -164,9 +165,9 @@ static void handle_mount_change(void)
 
 static int run_timeouts(void)
 {
-	int ms = recalls_expire(deleg_now());
+	int ms = recalls_expire((uint64_t)clock_ms());
 
-	if (holds_expire(deleg_now()))
+	if (holds_expire((uint64_t)clock_ms()))
 		return 1;
 	return ms < 0 || ms > TICK_MS ? TICK_MS : ms;
 }
@@ -194,8 +195,8 @@ static void *watch_thread(void *arg)
 			handle_mount_change();
 		ms = run_timeouts();
 		pthread_mutex_unlock(&deleg.lock);
-		if (deleg_now() - ticked > TICK_MS) {
-			ticked = deleg_now();
+		if ((uint64_t)clock_ms() - ticked > TICK_MS) {
+			ticked = (uint64_t)clock_ms();
 			deleg_drop_disconnected();
 		}
 	}
@@ -227,10 +228,7 @@ static int open_event_sources(void)
 	signal_set(&set);
 	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	mountinfo = openat(srv.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
-	deleg.fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
-					  FAN_REPORT_TID | FAN_UNLIMITED_MARKS | FAN_NONBLOCK |
-					  FAN_CLOEXEC,
-				  O_RDONLY | O_CLOEXEC);
+	deleg.fan = fan_open();
 	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
 		return -errno;
 	return 0;

@@ -6,12 +6,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "mfsfuse/server/credentials.h"
@@ -164,7 +164,7 @@ static bool wait_for_recalls_until(const struct mutation *m, uint64_t end)
 
 static void wait_for_recalls(struct mutation *m)
 {
-	const uint64_t begin = deleg_now();
+	const uint64_t begin = (uint64_t)clock_ms();
 	struct session *s;
 
 	/* Mutations that wait for this one may now have to fail with ESTALE. */

@@ -14,8 +14,10 @@
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/mounts.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
 #define STAT_MS (TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * 1100u)
@@ -40,10 +42,7 @@ static bool is_watchable_fs(long type)
 
 int object_key(int fd, struct object_key *ret)
 {
-	union {
-		struct file_handle fh;
-		char room[sizeof(struct file_handle) + OBJECT_HANDLE_MAX];
-	} u;
+	union kernel_handle u;
 	struct statfs f;
 	int mount_id;
 
@@ -99,7 +98,7 @@ static uint64_t restless_ms(void)
 
 void object_set_restless(struct object *o)
 {
-	o->restless_until = deleg_now() + restless_ms();
+	o->restless_until = (uint64_t)clock_ms() + restless_ms();
 }
 
 /*
@@ -108,7 +107,7 @@ void object_set_restless(struct object *o)
  */
 static void rotate_recent(struct object *o)
 {
-	const uint64_t now = deleg_now();
+	const uint64_t now = (uint64_t)clock_ms();
 
 	if (now < o->recent_since + restless_ms())
 		return;
@@ -286,7 +285,7 @@ void hold_renew(struct hold *h)
 	struct hold *earlier;
 
 	hold_end_stat(h);
-	h->until = deleg_now() + STAT_MS;
+	h->until = (uint64_t)clock_ms() + STAT_MS;
 	earlier = deleg.expiring ? deleg.expiring->until_prev : NULL;
 	/* This hold expires last, unless a test has shortened the time. */
 	while (earlier && earlier->until > h->until)

@@ -94,8 +94,6 @@ struct deleg {
 };
 extern struct deleg deleg;
 
-uint64_t deleg_now(void);
-
 struct object *object_find(const struct object_key *key);
 /*
  * Gives the object a descriptor of its file. Takes ownership of *@fd unless the object already has

@@ -14,6 +14,7 @@
 
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
@@ -59,7 +60,7 @@ void behind_recall(void)
 
 	DL_FOREACH2(deleg.writing, h, write_next)
 	{
-		if (h->wanted || deleg_now() > h->wrote + IDLE_MS)
+		if (h->wanted || (uint64_t)clock_ms() > h->wrote + IDLE_MS)
 			recall_all(h, NULL);
 	}
 }
@@ -160,7 +161,7 @@ static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int 
 	}
 	h->while_open = rq->h.file;
 	h->writes = true;
-	h->wrote = deleg_now();
+	h->wrote = (uint64_t)clock_ms();
 	DL_APPEND2(deleg.writing, h, write_prev, write_next);
 	return true;
 }
@@ -180,10 +181,10 @@ void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd,
  */
 static bool try_writes(const struct request *rq, struct sfile *f)
 {
-	if ((f->flags & O_ACCMODE) != O_WRONLY || deleg_now() < f->refused_ms + AGAIN_MS)
+	if ((f->flags & O_ACCMODE) != O_WRONLY || (uint64_t)clock_ms() < f->refused_ms + AGAIN_MS)
 		return false;
 	if (!begin_writes(rq, &f->node, f->fd)) {
-		f->refused_ms = deleg_now();
+		f->refused_ms = (uint64_t)clock_ms();
 		return false;
 	}
 	f->gated = true;
@@ -200,6 +201,6 @@ void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp)
 	if (h ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE : try_writes(rq, f))
 		rp->h.b |= MFS_GRANT_WRITES;
 	if (h && rp->h.b)
-		h->wrote = deleg_now();
+		h->wrote = (uint64_t)clock_ms();
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -18,9 +18,6 @@
 #include "mfsfuse/server/mappers.h"
 #include "mfsfuse/server/writers.h"
 
-/* The client's kernel adds this flag when it opens a file for execution. */
-#define FMODE_EXEC 0x20
-
 /* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
 #define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
 

@@ -123,15 +123,6 @@ static bool may_search(const struct request *rq, int dir)
 	       syscall(SYS_faccessat2, dir, "", X_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
 }
 
-/* Opens an entry without crossing a mount point: the file system mounted there may not respond. */
-static int open_entry(int dir, const char *name)
-{
-	const struct open_how how = {.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
-				     .resolve = RESOLVE_NO_XDEV};
-
-	return (int)syscall(SYS_openat2, dir, name, &how, sizeof(how));
-}
-
 static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l, struct reply *rp)
 {
 	char name[MFS_NAME_MAX + 1];
@@ -142,7 +133,8 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 	    node_is_hidden(&rq->h.node, name) || !exports_can_look_up(rq, dir, name) ||
 	    !grant_listed(rq, name))
 		return MFS_LISTED_NAME;
-	fd = open_entry(dir, name);
+	/* Do not cross a mount point: the file system mounted there may not respond. */
+	fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
 	if (fd < 0 || node_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
 		return MFS_LISTED_NAME;
 	if (grant_stat(rq, fd, a, rp))
