@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
- * compares them. */
+/*
+ * Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
+ * compares them.
+ */
 #include "mfsfuse/client/client.h"
 
 /*

@@ -16,6 +16,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inode_places.h"
 
 #define ARRIVING_MS 1500u
 
@@ -29,59 +30,12 @@ static_assert(offsetof(struct inode, fh) == offsetof(struct inode, peer) + sizeo
 #define KEY_LEN (sizeof(struct peer *) + sizeof(struct mfs_fh))
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct inode *by_id, *by_key, *by_place;
-
-/* A name in a directory. */
-struct place {
-	uint64_t parent;
-	char name[];
-};
+static struct inode *by_id, *by_key;
 
 /* Stands for the root and the names in it; it has neither a peer nor a handle. */
 static struct inode root = {.id = FUSE_ROOT_ID, .refs = 1, .nlookup = 1};
 
 /* ------------------------------------------------------------------ lifetime */
-
-static size_t place_size(const char *name)
-{
-	return sizeof(struct place) + strlen(name);
-}
-
-static struct place *place_new(uint64_t parent, const char *name)
-{
-	struct place *p = calloc(1, place_size(name) + 1);
-
-	if (p) {
-		p->parent = parent;
-		strcpy(p->name, name);
-	}
-	return p;
-}
-
-static struct inode *find_place(const struct place *place)
-{
-	struct inode *i = NULL;
-
-	HASH_FIND(by_place, by_place, place, place_size(place->name), i);
-	return i;
-}
-
-static void place_remove(struct inode *i)
-{
-	if (i->by_place.tbl)
-		HASH_DELETE(by_place, by_place, i);
-	i->by_place.tbl = NULL;
-}
-
-/* Replaces the inode that was previously found at this place. */
-static void place_add(struct inode *i)
-{
-	struct inode *old = find_place(i->place);
-
-	if (old)
-		place_remove(old);
-	HASH_ADD_KEYPTR(by_place, by_place, i->place, place_size(i->place->name), i);
-}
 
 static void table_remove(struct inode *i)
 {
@@ -271,27 +225,6 @@ void inode_forget(fuse_ino_t id, uint64_t count)
 
 /* ------------------------------------------------------------------ names and attributes */
 
-static void set_name(struct inode *i, uint64_t parent, const char *name)
-{
-	struct place *place;
-
-	if (!name ||
-	    (i->by_place.tbl && i->place->parent == parent && strcmp(i->place->name, name) == 0))
-		return;
-	place = place_new(parent, name);
-	if (!place)
-		return;
-	place_remove(i);
-	free(i->place);
-	i->place = place;
-	place_add(i);
-	i->rec->parent = parent;
-	if (strlen(name) <= STATE_NAME_MAX)
-		strcpy(i->rec->name, name);
-	else
-		i->rec->name[0] = '\0';
-}
-
 /*
  * The kernel drops its pages by itself when it sees another size or mtime. When a file is opened,
  * this also compares the ctime, which cannot be set back. @dropped says that the caller makes the
@@ -382,7 +315,7 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 		count_lookups(i, 1);
 		i->given_ms = (uint64_t)clock_ms();
 		update_attr_locked(i, a, false, false);
-		set_name(i, parent, name);
+		place_set(i, parent, name);
 	}
 	pthread_mutex_unlock(&lock);
 	return i;
@@ -489,7 +422,7 @@ struct inode *inode_remembered(uint64_t parent, const char *name)
 	if (!place)
 		return NULL;
 	pthread_mutex_lock(&lock);
-	i = find_place(place);
+	i = place_find(place);
 	if (i && !i->nlookup)
 		i = NULL;
 	if (i) {
@@ -624,7 +557,7 @@ static void restore_inode(void *data)
 		return;
 	}
 	if (*rec->name)
-		set_name(i, rec->parent, rec->name);
+		place_set(i, rec->parent, rec->name);
 }
 
 int inodes_restore(void)

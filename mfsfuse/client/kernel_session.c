@@ -21,6 +21,7 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/wire/kernel_features.h"
 
 #define KEPT_FUSE_FD 4

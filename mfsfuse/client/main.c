@@ -21,6 +21,7 @@
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/kernel_features.h"

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 
 #define HOME ".home"

@@ -3,13 +3,15 @@
  * Implements close_later() for mosix-mfsd: a thread closes the descriptors whose numbers other
  * threads write to a pipe.
  */
+#include "mfsfuse/server/closer.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <unistd.h>
 
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "mfsfuse/server/server.h"
 
 static int pipe_out = -1, pipe_in = -1;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Serves a client's connection to mosix-mfsd: handshake, HELLO, reading requests, the reply cache,
- * and sending replies and callbacks.
+ * Serves a client's connection to mosix-mfsd: handshake, HELLO, reading requests, and sending
+ * replies and callbacks.
  *
  * The connection's idle threads wait in one epoll set, which wakes one of them when data arrives.
  * That thread reads a request, rearms the set and runs the request itself, so a request costs one
@@ -13,7 +13,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/param.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -357,66 +356,6 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 }
 
 /* ------------------------------------------------------------------ requests */
-
-static const struct replay *replay_find(const struct session *s, uint64_t xid)
-{
-	for (size_t i = 0; i < REPLAY_SLOTS; i++) {
-		if (s->replay[i].xid == xid && s->replay[i].hdr.flags)
-			return &s->replay[i];
-	}
-	return NULL;
-}
-
-/*
- * Registers the request as in flight. Returns 1 if the caller must run it, 0 if it has run or is
- * running, or -EPROTO if its xid is in use.
- */
-static int request_begin(struct session *s, struct request *rq, struct reply *rp)
-{
-	const struct replay *old = NULL;
-	struct request *busy = NULL;
-	int r = 1;
-
-	rq->thread = pthread_self();
-	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->busy, &rq->h.xid, sizeof(rq->h.xid), busy);
-	if (busy) {
-		/* The running request will reply on whichever connection is current then. */
-		r = rq->h.flags & MFS_FLAG_REPLAY ? 0 : -EPROTO;
-		rp->h.flags = 0;
-	} else if (rq->h.flags & MFS_FLAG_REPLAY) {
-		old = replay_find(s, rq->h.xid);
-	}
-	if (old) {
-		rp->h = old->hdr;
-		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
-		rp->h.b = rp->h.c = 0; /* its grants were lost with the connection */
-		r = 0;
-	}
-	if (r == 1) {
-		HASH_ADD(hh, s->busy, h.xid, sizeof(rq->h.xid), rq);
-		if (!rq->hh.tbl)
-			r = -ENOMEM;
-	}
-	pthread_mutex_unlock(&s->lock);
-	return r;
-}
-
-static void request_end(struct session *s, struct request *rq, struct reply *rp)
-{
-	pthread_mutex_lock(&s->lock);
-	HASH_DEL(s->busy, rq);
-	if (op_must_run_once(rq->h.op)) {
-		struct replay *slot = &s->replay[s->replay_next++ % REPLAY_SLOTS];
-
-		slot->xid = rq->h.xid;
-		slot->hdr = rp->h;
-		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */
-		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
-		memcpy(slot->body, rp->out.buf, slot->hdr.len);
-	}
-	pthread_mutex_unlock(&s->lock);
-}
 
 static int serve_request(struct conn *c, struct request *rq)
 {

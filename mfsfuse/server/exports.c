@@ -124,7 +124,7 @@ static int check_name(const struct request *rq, const struct mfs_fh *dir, struct
 	char name[MFS_NAME_MAX + 1];
 	size_t len = in->len;
 	const char *text = whole ? (const char *)in->buf : mfs_get_string(in, &len);
-	const int r = mfs_name(text, len, name);
+	const int r = mfs_parse_name(text, len, name);
 
 	return r < 0 ? r : check_node(rq, dir, name, use);
 }

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/word_list.h"
+#include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/wire/kernel_features.h"

@@ -22,6 +22,7 @@
 #include "common/log.h"
 #include "common/mfs_events.h"
 #include "common/net/preamble.h"
+#include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/daemon_requests.h"
 #include "mfsfuse/server/delegation/delegations.h"

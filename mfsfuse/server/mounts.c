@@ -20,6 +20,7 @@
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/word_list.h"
+#include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/server.h"
 
 #define IDLE_MS 5000

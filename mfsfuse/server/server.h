@@ -133,6 +133,13 @@ struct reply {
 };
 
 /*
+ * Registers the request as in flight. Returns 1 if the caller must run it, 0 if it has run or is
+ * running, or -EPROTO if its xid is in use.
+ */
+int request_begin(struct session *s, struct request *rq, struct reply *rp);
+/* Ends a request that has run, and caches its reply if it must not run twice. */
+void request_end(struct session *s, struct request *rq, struct reply *rp);
+/*
  * Runs @rq. The thread has the server's capabilities until the operation calls request_become().
  * Returns 0 or a negative errno for the client.
  */
@@ -201,16 +208,6 @@ void pins_free(struct session *s);
 
 /* Reopens @fd with the thread's current credentials. Returns a descriptor or a negative errno. */
 int srv_reopen(int fd, int flags);
-/*
- * Closes @fd in another thread; ignores -1. Use this while holding a lock that other threads need:
- * closing the last descriptor of a deleted file may take seconds, and a close blocks for ever on a
- * file system whose server is down.
- */
-void close_later(int fd);
-/*
- * Starts the thread for close_later(). Call this once, beforehand. Returns 0 or a negative errno.
- */
-int closer_start(void);
 /* "N" for descriptor N: a path relative to the working directory. */
 struct fd_path {
 	char s[16];

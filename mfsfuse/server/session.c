@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps the server's table of sessions and each session's table of open files. server.h says what a
- * session is.
+ * Keeps the server's table of sessions and each session's requests in flight, reply cache and open
+ * files. server.h says what a session is.
  */
 #include "mfsfuse/server/server.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -181,6 +182,64 @@ void sessions_expire(void)
 		dead = s->next;
 		session_free(s);
 	}
+}
+
+/* ------------------------------------------------------------------ requests in flight */
+
+static const struct replay *replay_find(const struct session *s, uint64_t xid)
+{
+	for (size_t i = 0; i < REPLAY_SLOTS; i++) {
+		if (s->replay[i].xid == xid && s->replay[i].hdr.flags)
+			return &s->replay[i];
+	}
+	return NULL;
+}
+
+int request_begin(struct session *s, struct request *rq, struct reply *rp)
+{
+	const struct replay *old = NULL;
+	struct request *busy = NULL;
+	int r = 1;
+
+	rq->thread = pthread_self();
+	pthread_mutex_lock(&s->lock);
+	HASH_FIND(hh, s->busy, &rq->h.xid, sizeof(rq->h.xid), busy);
+	if (busy) {
+		/* The running request will reply on whichever connection is current then. */
+		r = rq->h.flags & MFS_FLAG_REPLAY ? 0 : -EPROTO;
+		rp->h.flags = 0;
+	} else if (rq->h.flags & MFS_FLAG_REPLAY) {
+		old = replay_find(s, rq->h.xid);
+	}
+	if (old) {
+		rp->h = old->hdr;
+		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
+		rp->h.b = rp->h.c = 0; /* its grants were lost with the connection */
+		r = 0;
+	}
+	if (r == 1) {
+		HASH_ADD(hh, s->busy, h.xid, sizeof(rq->h.xid), rq);
+		if (!rq->hh.tbl)
+			r = -ENOMEM;
+	}
+	pthread_mutex_unlock(&s->lock);
+	return r;
+}
+
+void request_end(struct session *s, struct request *rq, struct reply *rp)
+{
+	pthread_mutex_lock(&s->lock);
+	HASH_DEL(s->busy, rq);
+	if (op_must_run_once(rq->h.op)) {
+		struct replay *slot = &s->replay[s->replay_next++ % REPLAY_SLOTS];
+
+		slot->xid = rq->h.xid;
+		slot->hdr = rp->h;
+		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */
+		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
+		memcpy(slot->body, rp->out.buf, slot->hdr.len);
+	}
+	pthread_mutex_unlock(&s->lock);
 }
 
 /* ------------------------------------------------------------------ open files */

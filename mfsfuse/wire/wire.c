@@ -331,7 +331,7 @@ void mfs_get_hello(struct mfs_in *in, struct mfs_hello *h)
 	h->era = in->len ? mfs_get_u64(in) : 0;
 }
 
-int mfs_name(const char *p, size_t len, char *ret)
+int mfs_parse_name(const char *p, size_t len, char *ret)
 {
 	if (len > MFS_NAME_MAX)
 		return -ENAMETOOLONG;
@@ -344,7 +344,7 @@ int mfs_name(const char *p, size_t len, char *ret)
 	return 0;
 }
 
-int mfs_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
+int mfs_parse_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
 {
 	const uint64_t all = MFS_RECALL_NAME | MFS_RECALL_ATTR | MFS_RECALL_ALL;
 
@@ -353,15 +353,15 @@ int mfs_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
 		return -EPROTO;
 	if (!(h->b & MFS_RECALL_NAME))
 		return h->len ? -EPROTO : 0;
-	return mfs_name((const char *)body, h->len, ret_name) < 0 ? -EPROTO : 0;
+	return mfs_parse_name((const char *)body, h->len, ret_name) < 0 ? -EPROTO : 0;
 }
 
-int mfs_event(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
+int mfs_parse_event(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
 {
 	*ret_name = '\0';
 	if (h->op != MFS_OP_EVENT || !h->a)
 		return -EPROTO;
-	return h->len && mfs_name((const char *)body, h->len, ret_name) < 0 ? -EPROTO : 0;
+	return h->len && mfs_parse_name((const char *)body, h->len, ret_name) < 0 ? -EPROTO : 0;
 }
 
 bool mfs_put_dirent(struct mfs_out *o, const struct mfs_dirent *d)
@@ -416,7 +416,7 @@ int mfs_get_listed(struct mfs_in *in, struct mfs_listed *ret)
 		return in->bad ? -EPROTO : 1;
 	mfs_get_attr(in, &ret->attr);
 	if (in->bad || ret->kind > MFS_LISTED_STAT ||
-	    mfs_name(ret->entry.name, ret->entry.name_len, name) < 0)
+	    mfs_parse_name(ret->entry.name, ret->entry.name_len, name) < 0)
 		return -EPROTO;
 	return 1;
 }

@@ -353,16 +353,16 @@ void mfs_get_hello(struct mfs_in *in, struct mfs_hello *h);
  * component other than "." and "..". Copies it with a NUL to @ret (MFS_NAME_MAX + 1 bytes). Returns
  * 0, -EINVAL or -ENAMETOOLONG.
  */
-int mfs_name(const char *p, size_t len, char *ret);
+int mfs_parse_name(const char *p, size_t len, char *ret);
 
 /*
  * Validates a recall and copies its name, or "" if it has none, to @ret_name (MFS_NAME_MAX + 1
  * bytes). Returns 0 or -EPROTO.
  */
-int mfs_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name);
+int mfs_parse_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name);
 
-/* Validates an event and copies its name, like mfs_recall(). */
-int mfs_event(const struct mfs_hdr *h, const uint8_t *body, char *ret_name);
+/* Validates an event and copies its name, like mfs_parse_recall(). */
+int mfs_parse_event(const struct mfs_hdr *h, const uint8_t *body, char *ret_name);
 
 /* Directory entries: {u64 ino, u64 next offset, u16 length, u8 type, name}. */
 #define MFS_DIRENT_SIZE 19u

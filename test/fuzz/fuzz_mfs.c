@@ -12,7 +12,7 @@
 static void check_name(const char *p, size_t len)
 {
 	char name[MFS_NAME_MAX + 1];
-	int r = mfs_name(p, len, name);
+	int r = mfs_parse_name(p, len, name);
 
 	if (r < 0) {
 		fuzz_check(r == -EINVAL || r == -ENAMETOOLONG);
@@ -41,7 +41,7 @@ static void check_recall(const uint8_t *data, size_t size)
 
 	if (mfs_hdr_unpack(data, &h) < 0 || h.len > size - MFS_HDR_SIZE)
 		return;
-	if (mfs_recall(&h, data + MFS_HDR_SIZE, name) < 0)
+	if (mfs_parse_recall(&h, data + MFS_HDR_SIZE, name) < 0)
 		return;
 	fuzz_check(h.a && h.op == MFS_OP_RECALL);
 	fuzz_check(!(h.b & MFS_RECALL_NAME) == !*name && strlen(name) == h.len);
@@ -55,7 +55,7 @@ static void check_event(const uint8_t *data, size_t size)
 
 	if (mfs_hdr_unpack(data, &h) < 0 || h.len > size - MFS_HDR_SIZE)
 		return;
-	if (mfs_event(&h, data + MFS_HDR_SIZE, name) < 0)
+	if (mfs_parse_event(&h, data + MFS_HDR_SIZE, name) < 0)
 		return;
 	fuzz_check(h.a && h.op == MFS_OP_EVENT && strlen(name) == h.len);
 	fuzz_check(!strchr(name, '/') && strcmp(name, "..") != 0);

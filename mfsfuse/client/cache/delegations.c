@@ -15,6 +15,7 @@
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/new_directories.h"
 
 #define THREADS 12
@@ -497,7 +498,7 @@ int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 	struct inode *i;
 	bool kept;
 
-	if (mfs_recall(h, body, name) < 0)
+	if (mfs_parse_recall(h, body, name) < 0)
 		return -EPROTO;
 	pthread_mutex_lock(&p->grants_lock);
 	i = inode_recalled(p, &h->node, h->a);

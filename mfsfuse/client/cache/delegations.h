@@ -88,25 +88,4 @@ void deleg_forget(struct inode *i);
 /* Asks the server for delegations, once nothing is left of the previous ones. */
 void deleg_ask(struct peer *p);
 
-/* ------------------------------------------------------------------ local opens (local_opens.c) */
-
-/*
- * Answer an open without the server if the file is delegated, or if everybody may read the
- * directory. Return true if they have answered.
- */
-bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
-bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
-bool file_is_local(const struct file *f);
-/*
- * Returns true if the server does not know the file yet; the file is then freed now, or when the
- * REOPEN in flight ends. On false the caller must free it.
- */
-bool local_release(struct file *f);
-/*
- * Sends a call about an open file, after opening the file at the server if it was opened locally.
- */
-void local_call(struct call *c, call_fn *done);
-/* Opens the inode's local opens at the server. With @wait, returns only when that is done. */
-void local_open_at_server(struct inode *i, bool wait);
-
 #endif

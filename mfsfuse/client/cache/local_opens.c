@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Local opens: mosix-mfs opens delegated files for reading without telling the server.
- *
- * It opens such a file at the server when a read misses the kernel's page cache, or when the
- * delegation ends. The server keeps a descriptor for that, so this works even for a file that has
- * lost its name. A directory is opened at the server when the delegation ends; until then the
- * server opens it for each read request.
- */
+/* Opens delegated files without the server, and at the server later. See local_opens.h. */
+#include "mfsfuse/client/cache/local_opens.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

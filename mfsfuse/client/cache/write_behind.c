@@ -15,6 +15,7 @@
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/job_usage.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */

@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/inotify/replay.h"
+#include "mfsfuse/client/ops/operations.h"
 
 static bool is_replay(fuse_req_t req)
 {

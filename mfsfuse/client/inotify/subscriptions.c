@@ -269,7 +269,7 @@ int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint
 	struct change c = {.mask = (uint32_t)h->a};
 	bool go;
 
-	if (mfs_event(h, body, c.name) < 0)
+	if (mfs_parse_event(h, body, c.name) < 0)
 		return -EPROTO;
 	i = inode_find(p, &h->node);
 	if (!i)

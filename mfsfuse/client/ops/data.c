@@ -8,11 +8,12 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/ops/operations.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)

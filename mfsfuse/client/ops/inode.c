@@ -16,6 +16,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/new_directories.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/ops/operations.h"
 
 /* The timeout for the few directories that are always empty. */
 #define FIXED_SECONDS 3600.0

@@ -8,8 +8,9 @@
 #include <utlist.h>
 
 #include "common/mfs_ioctl.h"
-#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/ops/operations.h"
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {

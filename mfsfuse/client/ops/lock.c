@@ -7,9 +7,10 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/ops/operations.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {

@@ -10,9 +10,11 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 
 /* ------------------------------------------------------------------ files */

@@ -13,7 +13,9 @@
 #include "common/clock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/ops/operations.h"
 
 #define BATCH_BYTES 16384u /* of entries without their attributes */
 #define BATCH_LEAST 1024u  /* holds the longest entry */

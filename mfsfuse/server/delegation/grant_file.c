@@ -12,6 +12,7 @@
 
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/mounts.h"

@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/mounts.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */

@@ -128,7 +128,7 @@ static int get_name(struct mfs_in *in, char ret[MFS_NAME_MAX + 1])
 	size_t len;
 	const char *s = mfs_get_string(in, &len);
 
-	return in->bad ? -EINVAL : mfs_name(s, len, ret);
+	return in->bad ? -EINVAL : mfs_parse_name(s, len, ret);
 }
 
 int op_symlink(struct request *rq, struct reply *rp)

@@ -129,7 +129,7 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 	struct mfs_attr *a = &l->attr;
 	_cleanup_fd_ int fd = -1;
 
-	if (mfs_name(l->entry.name, l->entry.name_len, name) < 0 ||
+	if (mfs_parse_name(l->entry.name, l->entry.name_len, name) < 0 ||
 	    node_is_hidden(&rq->h.node, name) || !exports_can_look_up(rq, dir, name) ||
 	    !grant_listed(rq, name))
 		return MFS_LISTED_NAME;

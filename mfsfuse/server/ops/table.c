@@ -149,5 +149,5 @@ int request_put_attr(const struct request *rq, int fd, struct reply *rp)
 
 int request_name(const struct request *rq, char ret[MFS_NAME_MAX + 1])
 {
-	return mfs_name((const char *)rq->body, rq->h.len, ret);
+	return mfs_parse_name((const char *)rq->body, rq->h.len, ret);
 }

@@ -195,22 +195,22 @@ static void test_names(void **state)
 	char longest[MFS_NAME_MAX + 1], name[MFS_NAME_MAX + 1];
 
 	(void)state;
-	assert_int_equal(mfs_name("a", 1, name), 0);
+	assert_int_equal(mfs_parse_name("a", 1, name), 0);
 	assert_string_equal(name, "a");
-	assert_int_equal(mfs_name("...", 3, name), 0);
-	assert_int_equal(mfs_name(".a", 2, name), 0);
-	assert_int_equal(mfs_name("..a", 3, name), 0);
-	assert_int_equal(mfs_name("", 0, name), -EINVAL);
-	assert_int_equal(mfs_name(".", 1, name), -EINVAL);
-	assert_int_equal(mfs_name("..", 2, name), -EINVAL);
-	assert_int_equal(mfs_name("/", 1, name), -EINVAL);
-	assert_int_equal(mfs_name("a/b", 3, name), -EINVAL);
-	assert_int_equal(mfs_name("a\0b", 3, name), -EINVAL);
-	assert_int_equal(mfs_name("a\0", 2, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("...", 3, name), 0);
+	assert_int_equal(mfs_parse_name(".a", 2, name), 0);
+	assert_int_equal(mfs_parse_name("..a", 3, name), 0);
+	assert_int_equal(mfs_parse_name("", 0, name), -EINVAL);
+	assert_int_equal(mfs_parse_name(".", 1, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("..", 2, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("/", 1, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("a/b", 3, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("a\0b", 3, name), -EINVAL);
+	assert_int_equal(mfs_parse_name("a\0", 2, name), -EINVAL);
 	memset(longest, 'x', sizeof(longest));
-	assert_int_equal(mfs_name(longest, MFS_NAME_MAX, name), 0);
+	assert_int_equal(mfs_parse_name(longest, MFS_NAME_MAX, name), 0);
 	assert_int_equal(strlen(name), MFS_NAME_MAX);
-	assert_int_equal(mfs_name(longest, MFS_NAME_MAX + 1, name), -ENAMETOOLONG);
+	assert_int_equal(mfs_parse_name(longest, MFS_NAME_MAX + 1, name), -ENAMETOOLONG);
 }
 
 static void test_dirents(void **state)
@@ -253,26 +253,26 @@ static void test_recall(void **state)
 	char name[MFS_NAME_MAX + 1];
 
 	(void)state;
-	assert_int_equal(mfs_recall(&h, body, name), 0);
+	assert_int_equal(mfs_parse_recall(&h, body, name), 0);
 	assert_string_equal(name, "name");
 	h.b = MFS_RECALL_ALL;
-	assert_int_equal(mfs_recall(&h, body, name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, body, name), -EPROTO);
 	h.len = 0;
-	assert_int_equal(mfs_recall(&h, NULL, name), 0);
+	assert_int_equal(mfs_parse_recall(&h, NULL, name), 0);
 	assert_string_equal(name, "");
 	h.b = MFS_RECALL_NAME;
-	assert_int_equal(mfs_recall(&h, NULL, name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, NULL, name), -EPROTO);
 	h.len = 2;
-	assert_int_equal(mfs_recall(&h, (const uint8_t *)"..", name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, (const uint8_t *)"..", name), -EPROTO);
 	h.b = 8;
-	assert_int_equal(mfs_recall(&h, body, name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, body, name), -EPROTO);
 	h.b = MFS_RECALL_ALL;
 	h.len = 0;
 	h.a = 0;
-	assert_int_equal(mfs_recall(&h, NULL, name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, NULL, name), -EPROTO);
 	h.a = 1;
 	h.op = MFS_OP_RECALL + 1;
-	assert_int_equal(mfs_recall(&h, NULL, name), -EPROTO);
+	assert_int_equal(mfs_parse_recall(&h, NULL, name), -EPROTO);
 }
 
 int main(void)

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The index of inodes by directory and name. See inode_places.h. */
+#include "mfsfuse/client/inode_places.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct inode *by_place;
+
+static size_t place_size(const char *name)
+{
+	return sizeof(struct place) + strlen(name);
+}
+
+struct place *place_new(uint64_t parent, const char *name)
+{
+	struct place *p = calloc(1, place_size(name) + 1);
+
+	if (p) {
+		p->parent = parent;
+		strcpy(p->name, name);
+	}
+	return p;
+}
+
+struct inode *place_find(const struct place *place)
+{
+	struct inode *i = NULL;
+
+	HASH_FIND(by_place, by_place, place, place_size(place->name), i);
+	return i;
+}
+
+void place_remove(struct inode *i)
+{
+	if (i->by_place.tbl)
+		HASH_DELETE(by_place, by_place, i);
+	i->by_place.tbl = NULL;
+}
+
+/* Replaces the inode that was previously found at this place. */
+static void place_add(struct inode *i)
+{
+	struct inode *old = place_find(i->place);
+
+	if (old)
+		place_remove(old);
+	HASH_ADD_KEYPTR(by_place, by_place, i->place, place_size(i->place->name), i);
+}
+
+void place_set(struct inode *i, uint64_t parent, const char *name)
+{
+	struct place *place;
+
+	if (!name ||
+	    (i->by_place.tbl && i->place->parent == parent && strcmp(i->place->name, name) == 0))
+		return;
+	place = place_new(parent, name);
+	if (!place)
+		return;
+	place_remove(i);
+	free(i->place);
+	i->place = place;
+	place_add(i);
+	i->rec->parent = parent;
+	if (strlen(name) <= STATE_NAME_MAX)
+		strcpy(i->rec->name, name);
+	else
+		i->rec->name[0] = '\0';
+}
