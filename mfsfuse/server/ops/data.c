@@ -194,6 +194,9 @@ int op_patch(struct request *rq, struct reply *rp)
 	if (rq->h.a > INT64_MAX - UINT32_MAX - MFS_BODY_MAX)
 		return -EFBIG;
 	r = request_file(rq, false, &file);
+	/* The reopen below uses the server's capabilities, so the kernel would not check this. */
+	if (r == 0 && (file.f->flags & O_ACCMODE) == O_RDONLY)
+		return -EBADF;
 	if (r == 0 && fcntl(file.f->fd, F_GETFL) & O_APPEND)
 		r = not_appending = srv_reopen(file.f->fd, O_WRONLY);
 	if (r >= 0)

@@ -65,6 +65,9 @@ assert p.call(WRITE, b"x", file=5, a=(1 << 64) - 1)[0] == errno.EFBIG
 assert p.call(PATCH, b"x", file=5, a=(1 << 64) - 1)[0] == errno.EFBIG
 for body in (b"x", struct.pack("<II", 0, 2) + b"x", struct.pack("<II", 0, 0xffffffff), struct.pack("<II", 0, 1) + b"xy"):
     assert p.call(PATCH, body, file=5)[0] == errno.EPROTO, body
+# A file that is open for reading cannot be patched, even with O_APPEND.
+assert p.call(OPEN, node=p.find("srv/f"), file=6, a=os.O_RDONLY | os.O_APPEND)[0] == 0
+assert p.call(PATCH, struct.pack("<II", 0, 1) + b"x", file=6)[0] == errno.EBADF
 assert p.call(READDIR, file=5, b=4096)[0] == errno.ENOTDIR
 assert p.call(999)[0] == errno.ENOSYS
 assert p.call(LOOKUP, b"srv", uid=0xffffffff)[0] == errno.EPERM
