@@ -214,7 +214,10 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 	if (old) {
 		rp->h = old->hdr;
 		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
-		rp->h.b = rp->h.c = 0; /* its grants were lost with the connection */
+		/* Its grants were lost with the connection. */
+		rp->h.b = rp->h.c = 0;
+		if (rp->h.op == MFS_OP_RENAME)
+			rp->h.a = 0;
 		r = 0;
 	}
 	if (r == 1) {

@@ -16,7 +16,7 @@ import sys
 import time
 
 from peer import (ACCESS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, OPEN, PING, RECALL, RECALLED, RELEASE,
-                  REPLAY, SETATTR, SETLK, WRITE, Peer)
+                  RENAME, REPLAY, SETATTR, SETLK, WRITE, Peer, string)
 
 PROGRAM, TREE, STEP = sys.argv[1:]
 SOCK = TREE + ".sock"
@@ -191,6 +191,19 @@ def served_by_anybody(_):
         assert q.call(EVENTS, node=parent, a=MODIFY)[0] == 0
 
 
+def replayed_rename(_):
+    """The cached reply to a replayed RENAME grants neither name."""
+    p = Peer(SOCK)
+    parent = p.find("srv")
+    assert p.call(DELEGATE)[0] == 0
+    body = parent + string(b"f") + string(b"g")
+    first = p.answer(p.send(RENAME, body, node=parent))
+    assert first.err == 0 and first.a & first.b & GRANT_NAME, "the names are not delegated"
+    p.xid -= 1
+    again = p.answer(p.send(RENAME, body, node=parent, flags=REPLAY))
+    assert (again.err, again.a, again.b) == (0, 0, 0)
+
+
 def lost_client(_):
     """A file that a disconnected client may still have open, but no longer caches, can be written at once."""
     path = TREE + "/srv/f"
@@ -353,6 +366,7 @@ STEPS = {
     for step in (
         closed_while_waiting,
         served_by_anybody,
+        replayed_rename,
         lost_client,
         recalled_twice,
         released_at_once,
