@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/err.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -159,12 +160,11 @@ static void take_config(const Mosix__MfsConfig *c)
 
 static void wait_for_config(void)
 {
-	struct timespec end;
+	const struct timespec end = clock_deadline(CONFIG_SECONDS * 1000);
 
-	clock_gettime(CLOCK_REALTIME, &end);
-	end.tv_sec += CONFIG_SECONDS;
 	pthread_mutex_lock(&config_lock);
-	while (!configured && pthread_cond_timedwait(&config_cond, &config_lock, &end) == 0)
+	while (!configured &&
+	       pthread_cond_clockwait(&config_cond, &config_lock, CLOCK_MONOTONIC, &end) == 0)
 		;
 	pthread_mutex_unlock(&config_lock);
 }

@@ -236,15 +236,10 @@ static uint64_t conflict_deadline(const struct writer *o, const struct writer *w
 
 static void wait_for_change(uint64_t ms)
 {
-	const uint64_t now = (uint64_t)clock_ms(), left = ms > now ? ms - now : 0;
-	struct timespec t;
+	const struct timespec t = clock_deadline((int64_t)ms - clock_ms());
 
-	clock_gettime(CLOCK_REALTIME, &t);
-	t.tv_nsec += (long)left * 1000000;
-	t.tv_sec += t.tv_nsec / 1000000000;
-	t.tv_nsec %= 1000000000;
 	waiting++;
-	pthread_cond_timedwait(&changed, &lock, &t);
+	pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &t);
 	waiting--;
 }
 

@@ -236,14 +236,10 @@ static int open_event_sources(void)
 
 void deleg_start(void)
 {
-	pthread_condattr_t a;
 	pthread_t t;
 	int r;
 
-	pthread_condattr_init(&a);
-	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
-	pthread_cond_init(&deleg.cond, &a);
-	pthread_condattr_destroy(&a);
+	pthread_cond_init(&deleg.cond, NULL);
 	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
 	lease_start();
 	behind_start();

@@ -152,12 +152,10 @@ static bool may_deadlock(const struct mutation *m)
 /* Waits for the recalls of @m. Returns false if some are still outstanding at @end. */
 static bool wait_for_recalls_until(const struct mutation *m, uint64_t end)
 {
-	const struct timespec t = {
-		.tv_sec = (time_t)(end / 1000),
-		.tv_nsec = (long)(end % 1000) * 1000000,
-	};
+	const struct timespec t = clock_deadline((int64_t)end - clock_ms());
 
-	while (m->left && pthread_cond_timedwait(&deleg.cond, &deleg.lock, &t) != ETIMEDOUT)
+	while (m->left &&
+	       pthread_cond_clockwait(&deleg.cond, &deleg.lock, CLOCK_MONOTONIC, &t) != ETIMEDOUT)
 		;
 	return !m->left;
 }
