@@ -173,8 +173,13 @@ void deleg_ask(struct peer *p)
 	if (!go)
 		return;
 	c = call_new_plain(p, MFS_OP_DELEGATE, &(struct mfs_fh){0}, 0);
-	if (c)
+	if (c) {
 		call_send(c, done_delegate);
+		return;
+	}
+	pthread_mutex_lock(&p->lock);
+	p->deleg_asked = false; /* the peer's thread will ask again */
+	pthread_mutex_unlock(&p->lock);
 }
 
 void deleg_connected(struct peer *p, uint64_t features)

@@ -507,7 +507,7 @@ static void restore_file(void *data)
 	struct inode *i = inode_get(rec->inode);
 	struct file *f = calloc(1, sizeof(*f));
 
-	rec->file = f;
+	rec->file = NULL; /* it points into the earlier process */
 	if (!f || !i || !i->peer || peer_record(i->peer) != rec->peer) {
 		restore_result = f ? -EINVAL : -ENOMEM;
 		inode_put(i);
@@ -523,6 +523,7 @@ static void restore_file(void *data)
 	f->dir = rec->dir;
 	f->local = rec->local;
 	f->rec = rec;
+	rec->file = f;
 	unsynced_open(f);
 	attr_cache_open(f);
 	i->behind.failed |= rec->write_error != 0;

@@ -179,18 +179,22 @@ static struct peer *peer_new(uint32_t number)
 
 struct peer *peer_get(uint32_t number)
 {
-	struct peer *p = peer_find(number);
+	struct peer *p = peer_find(number), *new;
 
 	if (p || number == 0 || number > NODE_MAX)
 		return p;
-	p = peer_new(number);
-	if (!p)
+	new = peer_new(number);
+	if (!new)
 		return NULL;
 	pthread_rwlock_wrlock(&lock);
-	peers[number] = p;
+	if (!peers[number])
+		peers[number] = new;
+	p = peers[number];
 	if (number > highest)
 		highest = number;
 	pthread_rwlock_unlock(&lock);
+	if (p != new)
+		free(new); /* another thread was faster */
 	return p;
 }
 

@@ -442,14 +442,16 @@ static void note_failure(struct peer *p, int r)
 void *peer_thread(void *arg)
 {
 	struct peer *p = arg;
-	_cleanup_free_ uint8_t *body = malloc(MFS_BODY_MAX);
+	_cleanup_free_ uint8_t *body = NULL;
 	int r;
 
-	while (body) {
+	for (;;) {
 		struct stream *s;
 
 		wait_wanted(p);
-		r = peer_connect(p, &s);
+		if (!body)
+			body = malloc(MFS_BODY_MAX);
+		r = body ? peer_connect(p, &s) : -ENOMEM;
 		if (r < 0) {
 			note_failure(p, r);
 			continue;
