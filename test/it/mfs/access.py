@@ -120,8 +120,9 @@ def attempts(path, top):
         yield "append", lambda: write(path, os.O_APPEND)
         yield "truncate", lambda: os.truncate(path, 4)
         yield "replace", lambda: write(path, os.O_TRUNC)
-        yield "getxattr", lambda: os.listxattr(path)
+        yield "listxattr", lambda: os.listxattr(path)
         yield "setxattr", lambda: os.setxattr(path, "user.x", b"1")
+        yield "getxattr", lambda: os.getxattr(path, "user.x")
         yield "trusted", lambda: os.setxattr(path, "trusted.x", b"1")
         yield "capability", lambda: os.setxattr(path, "security.capability", bytes.fromhex(
             "0100000200000000000000000000000000000000"))

@@ -12,8 +12,8 @@ import signal
 import stat
 import struct
 import sys
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 libc = ctypes.CDLL(None, use_errno=True)
 files = {}
@@ -71,19 +71,6 @@ def exchange(a, b):
         raise OSError(ctypes.get_errno(), "renameat2")
 
 
-def await_kind(path, want, seconds):
-    """Polls until the file's mode string, or the name of the error, is @want. Returns the last value and the time."""
-    start = time.monotonic()
-    while True:
-        try:
-            got = kind(path)[0]
-        except OSError as e:
-            got = errno.errorcode[e.errno]
-        waited = time.monotonic() - start
-        if got == want or waited > seconds:
-            return [got, waited]
-
-
 def fork_as(uid, op, *args):
     """Runs an operation in a child process as the user @uid."""
     r, w = os.pipe()
@@ -137,19 +124,17 @@ def read_often(path, last, threads):
     """Reads the file in several threads until it contains @last, and returns the number of reads. The file must
     exist at all times.
     """
-    counts = [0] * threads
 
-    def reader(i):
+    def reader(_):
+        count = 0
         while read(path) != last:
             os.stat(path)
-            counts[i] += 1
+            count += 1
+        return count
 
-    running = [threading.Thread(target=reader, args=(i,)) for i in range(threads)]
-    for t in running:
-        t.start()
-    for t in running:
-        t.join()
-    return sum(counts)
+    # map() raises a reader's exception in this thread.
+    with ThreadPoolExecutor(threads) as pool:
+        return sum(pool.map(reader, range(threads)))
 
 
 def burst(fd, writes):
@@ -238,7 +223,6 @@ OPS = {
     "truncate": os.truncate,
     "list": lambda path: sorted(os.listdir(path)),
     "times": times,
-    "await": await_kind,
     "as": fork_as,
     "hammer": hammer,
     "replace_often": replace_often,
