@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finding the control groups of jobs, here in ordinary directories. */
+/*
+ * Tests how the client of /mfs finds the cgroups of jobs. Ordinary directories stand in for the
+ * cgroups.
+ */
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "mfsfuse/client/job_groups.h"
@@ -8,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void test_own(void **state)
+static void test_jobs_group_from_own_group(void **state)
 {
 	char group[64] = "/system.slice/mosixd.service/guests", small[8] = "/guests";
 
@@ -21,14 +24,14 @@ static void test_own(void **state)
 	assert_true(job_groups_from_own(small, sizeof(small)) < 0);
 }
 
-static bool note(const char *path, uint64_t job, void *sum)
+static bool add_home(const char *path, uint64_t job, void *sum)
 {
 	assert_non_null(strstr(path, jobid_str(job).s));
 	*(uint64_t *)sum += jobid_home(job);
 	return jobid_home(job) == 100;
 }
 
-static void test_each(void **state)
+static void test_each_visits_all_jobs(void **state)
 {
 	static const char *const groups[] = {"1.7.1", "user-1001/20.3.2", "user-1001/10.4.1",
 					     "user-0", "cgroup.stat"};
@@ -44,7 +47,7 @@ static void test_each(void **state)
 		snprintf(group, sizeof(group), "%s%s", path, groups[i]);
 		assert_int_equal(mkdir_p(group, 0700), 0);
 	}
-	assert_false(job_groups_each(path, note, &sum));
+	assert_false(job_groups_each(path, add_home, &sum));
 	assert_int_equal(sum, 31);
 	snprintf(path, sizeof(path), "rm -r %s", top);
 	assert_int_equal(system(path), 0);
@@ -53,8 +56,8 @@ static void test_each(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_own),
-		cmocka_unit_test(test_each),
+		cmocka_unit_test(test_jobs_group_from_own_group),
+		cmocka_unit_test(test_each_visits_all_jobs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

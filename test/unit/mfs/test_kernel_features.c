@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The versions of Linux in which a fault was mended, and those before them. */
+/*
+ * Tests the kernel version checks of /mfs with the releases that fixed a bug and those just before
+ * them.
+ */
 #include "test/unit/harness.h"
 
 #include "mfsfuse/wire/kernel_features.h"
 
-static void test_resend(void **state)
+static void test_kernels_that_resend(void **state)
 {
 	static const uint32_t good[] = {KERNEL(6, 12, 96), KERNEL(6, 18, 39), KERNEL(7, 1, 4),
 					KERNEL(7, 2, 0)};
@@ -24,7 +27,7 @@ static void test_resend(void **state)
 		assert_false(kernel_resends(bad[i]));
 }
 
-static void test_absence(void **state)
+static void test_kernels_that_expire_negative_entries(void **state)
 {
 	(void)state;
 	assert_true(kernel_expires_absence(KERNEL(6, 18, 0)));
@@ -32,7 +35,7 @@ static void test_absence(void **state)
 	assert_true(kernel_expires_absence(KERNEL(7, 1, 4)));
 }
 
-static void test_running(void **state)
+static void test_running_kernel_number(void **state)
 {
 	(void)state;
 	assert_true(kernel_number() >= KERNEL(6, 0, 0));
@@ -41,9 +44,9 @@ static void test_running(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_resend),
-		cmocka_unit_test(test_absence),
-		cmocka_unit_test(test_running),
+		cmocka_unit_test(test_kernels_that_resend),
+		cmocka_unit_test(test_kernels_that_expire_negative_entries),
+		cmocka_unit_test(test_running_kernel_number),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

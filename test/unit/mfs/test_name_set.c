@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The set of names that were granted: what was put in is in, what was taken out is not, and a set
- * that has become too large has everything in it.
+ * Tests the set in which the file server remembers granted names. A set that has grown too large
+ * claims to contain every name.
  */
 #include "test/unit/harness.h"
 
@@ -15,7 +15,7 @@ static const char *name_of(unsigned int n)
 	return name;
 }
 
-static void test_in_and_out(void **state)
+static void test_add_and_take(void **state)
 {
 	struct nameset s = {.slots = NULL};
 
@@ -30,8 +30,8 @@ static void test_in_and_out(void **state)
 	nameset_clear(&s);
 }
 
-/* However they were pushed out of their places: taking one out loses no other. */
-static void test_against_a_plain_set(void **state)
+/* Removing a name must not lose other names that collisions have moved to later slots. */
+static void test_random_steps_match_a_plain_set(void **state)
 {
 	enum { NAMES = 500, STEPS = 200000 };
 	static bool in[NAMES];
@@ -58,7 +58,7 @@ static void test_against_a_plain_set(void **state)
 	nameset_clear(&s);
 }
 
-static void test_too_many(void **state)
+static void test_overflowed_set_contains_every_name(void **state)
 {
 	struct nameset s = {.slots = NULL};
 
@@ -75,9 +75,9 @@ static void test_too_many(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_in_and_out),
-		cmocka_unit_test(test_against_a_plain_set),
-		cmocka_unit_test(test_too_many),
+		cmocka_unit_test(test_add_and_take),
+		cmocka_unit_test(test_random_steps_match_a_plain_set),
+		cmocka_unit_test(test_overflowed_set_contains_every_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Frames of the cluster file system: round trips, and what must be refused.
+ * Tests the wire format of /mfs: valid messages survive a round trip, and invalid ones are refused.
  */
 #include "test/unit/harness.h"
 
@@ -36,7 +36,7 @@ static struct mfs_hdr some_hdr(void)
 	};
 }
 
-static void test_header(void **state)
+static void test_header_round_trip(void **state)
 {
 	struct mfs_hdr h = some_hdr(), back;
 	uint8_t buf[MFS_HDR_SIZE];
@@ -45,7 +45,7 @@ static void test_header(void **state)
 	mfs_hdr_pack(&h, buf);
 	assert_int_equal(mfs_hdr_unpack(buf, &back), 0);
 	assert_memory_equal(&h, &back, sizeof(h));
-	/* Little-endian, length first: the format does not depend on the machine. */
+	/* The format is the same on every machine: little-endian, with the length first. */
 	assert_int_equal(buf[0], 17);
 	assert_int_equal(buf[4], MFS_OP_LOOKUP);
 	assert_int_equal(buf[64], 0x88);
@@ -68,7 +68,7 @@ static void test_header_refused(void **state)
 	h.node.len = MFS_FH_DATA + 1;
 	mfs_hdr_pack(&h, buf);
 	assert_int_equal(mfs_hdr_unpack(buf, &back), -EPROTO);
-	/* Two handles of one inode must not differ: no bytes behind the end. */
+	/* Unused bytes must be zero, so that two handles of one inode are equal. */
 	h = some_hdr();
 	h.node.data[8] = 1;
 	mfs_hdr_pack(&h, buf);
@@ -77,11 +77,11 @@ static void test_header_refused(void **state)
 	h.node.kind = MFS_FH_ROOT;
 	mfs_hdr_pack(&h, buf);
 	assert_int_equal(mfs_hdr_unpack(buf, &back), -EPROTO);
-	/* The output is untouched. */
+	/* A failure leaves the output untouched. */
 	assert_int_equal(back.xid, 42);
 }
 
-static void test_bodies(void **state)
+static void test_body_round_trips(void **state)
 {
 	const struct mfs_attr a = {
 		.fh = some_fh(),
@@ -136,7 +136,7 @@ static void test_bodies(void **state)
 	assert_memory_equal(&l, &l2, sizeof(l));
 	assert_memory_equal(&f, &f2, sizeof(f));
 	assert_memory_equal(&h, &h2, sizeof(h));
-	/* Every shorter one is noticed. */
+	/* Every truncation of the attributes is detected. */
 	for (size_t n = 0; n < MFS_ATTR_SIZE; n++) {
 		in = (struct mfs_in){.buf = buf, .len = n};
 		mfs_get_attr(&in, &a2);
@@ -144,7 +144,7 @@ static void test_bodies(void **state)
 	}
 }
 
-static void test_no_room(void **state)
+static void test_output_overflow(void **state)
 {
 	uint8_t buf[16] = {0};
 	struct mfs_out out = {.buf = buf, .cap = 10};
@@ -156,7 +156,7 @@ static void test_no_room(void **state)
 	assert_true(out.bad);
 	assert_int_equal(out.len, 8);
 	assert_int_equal(buf[8], 0);
-	/* It stays bad. */
+	/* After an overflow, even data that would fit is not written. */
 	mfs_put_bytes(&out, "x", 1);
 	assert_int_equal(out.len, 8);
 }
@@ -180,7 +180,7 @@ static void test_strings(void **state)
 	mfs_get_string(&in, &len);
 	assert_int_equal(len, 0);
 	assert_false(in.bad);
-	/* A length that reaches behind the end. */
+	/* The string's length exceeds the body. */
 	in = (struct mfs_in){.buf = (const uint8_t *)"\x05\x00name", .len = 6};
 	mfs_get_string(&in, &len);
 	assert_true(in.bad);
@@ -278,10 +278,10 @@ static void test_recall(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_header),  cmocka_unit_test(test_header_refused),
-		cmocka_unit_test(test_bodies),  cmocka_unit_test(test_no_room),
-		cmocka_unit_test(test_strings), cmocka_unit_test(test_names),
-		cmocka_unit_test(test_dirents), cmocka_unit_test(test_recall),
+		cmocka_unit_test(test_header_round_trip), cmocka_unit_test(test_header_refused),
+		cmocka_unit_test(test_body_round_trips),  cmocka_unit_test(test_output_overflow),
+		cmocka_unit_test(test_strings),           cmocka_unit_test(test_names),
+		cmocka_unit_test(test_dirents),           cmocka_unit_test(test_recall),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
