@@ -29,9 +29,13 @@ _access_
 For a given file and node, the matching line with the longest path applies. If several lines have
 that path, the last one applies. A # starts a comment. The file can have up to 256 lines.
 
-*mosixctl config check* checks the file, and *systemctl reload mosixd* applies it. Files that are
-already open stay usable. If the file contains an error, a reload keeps the old rules, and
-*mosixd*(8) refuses to start.
+*mosixctl config check* checks the file, and *systemctl reload mosixd* applies it. If the file
+contains an error, a reload keeps the old rules, and *mosixd*(8) refuses to start.
+
+Files that are already open stay usable, although *fstat*(2) may fail in a tree that is now hidden.
+If *mosix-mfsd*(8) restarts, or a node is cut off for more than a minute, the node must open its
+files again, and the present rules apply. A file that they forbid then fails with "Stale file
+handle". So may a file that was renamed while it was open.
 
 # NOTES
 
@@ -45,8 +49,10 @@ directory that a line names, or any directory above it.
 The rules match paths, not files. A file that has a second path, through a hard link or a bind
 mount, may be accessible through that path.
 
-The rules prevent accidents and keep ordinary users out. They do not stop root on another node, who
-has the cluster key and can start a job on this node.
+The rules prevent accidents and keep ordinary users out. *They do not protect against root on
+another node.* All nodes hold the same cluster key, and this node believes the number that another
+node claims. Root there can therefore pose as any node, including this one, to which no rule
+applies. Root there can also start a job on this node.
 
 # EXAMPLE
 

@@ -17,7 +17,7 @@
 
 enum use {
 	USE_PASS, /* traverses the path, perhaps to an export below it */
-	USE_READ,
+	USE_READ, /* for a directory, the same as USE_PASS */
 	USE_WRITE,
 	USE_MOVE, /* renames it, so that export lines below it would no longer match */
 };
@@ -94,6 +94,8 @@ static int check_fd(const struct request *rq, int fd, const char *name, enum use
 	path[n] = '\0';
 	if (n == 1 && !has_mode(fd, S_IFDIR, 0, 0))
 		return -ESTALE;
+	if (use == USE_READ && has_mode(fd, S_IFDIR, 0, 0))
+		use = USE_PASS;
 	if (name)
 		snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", n == 1 ? "" : "/", name);
 	return check_path(rq->s->node, path, use);
@@ -130,6 +132,21 @@ static int check_name(const struct request *rq, const struct mfs_fh *dir, struct
 }
 
 /*
+ * Checks a change of the inode itself. If the request names an open file, the operation acts on
+ * that file and ignores the handle. With @by_descriptor, a file that is open for writing passes.
+ */
+static int check_change(const struct request *rq, bool by_descriptor)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+
+	if (!rq->h.file || sfile_get(rq->s, rq->h.file, &file.f) < 0)
+		return check_node(rq, &rq->h.node, NULL, USE_WRITE);
+	if (by_descriptor && (file.f->flags & O_ACCMODE) != O_RDONLY)
+		return 0;
+	return check_node(rq, &file.f->node, NULL, USE_WRITE);
+}
+
+/*
  * Checks both ends of a link or rename. A link needs write access to its source: a new link in a
  * writable directory would let the node change a file that it may only read.
  */
@@ -140,21 +157,49 @@ static int check_link_or_rename(const struct request *rq, struct mfs_in *in)
 
 	mfs_get_fh(in, &to);
 	if (rq->h.op == MFS_OP_LINK)
-		r = check_node(rq, &rq->h.node, NULL, USE_WRITE);
+		r = check_change(rq, false);
 	else
 		r = check_name(rq, &rq->h.node, in, false, USE_MOVE);
 	return r < 0 ? r : check_name(rq, &to, in, false, USE_MOVE);
 }
 
-static bool is_open_for_writing(const struct request *rq)
+/* True if the client has the request's inode open, or may have opened it under a delegation. */
+static bool is_open(const struct request *rq)
 {
-	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	const struct hold *h;
+	bool delegated;
 
-	return sfile_get(rq->s, rq->h.file, &file.f) == 0 &&
-	       (file.f->flags & O_ACCMODE) != O_RDONLY;
+	pthread_mutex_lock(&deleg.lock);
+	h = hold_find(rq->s, &rq->h.node);
+	delegated = h && (h->contents || h->o->dir);
+	pthread_mutex_unlock(&deleg.lock);
+	return delegated || sfiles_have_node(rq->s, &rq->h.node);
 }
 
-/* Open files keep the access that they were opened with. */
+/*
+ * Checks read access to the inode. An open inode passes: the requests for fstat(2) or fgetxattr(2)
+ * do not name the open file, and a REOPEN that follows a recall must not fail.
+ */
+static int check_read(const struct request *rq)
+{
+	const int r = check_node(rq, &rq->h.node, NULL, USE_READ);
+
+	return r < 0 && is_open(rq) ? 0 : r;
+}
+
+/*
+ * Checks a request for attributes. The root passes, so that "ls -l /mfs" works. So does a file
+ * whose path is forgotten: the client's kernel does not retry fstat(2) after ESTALE, and it opens
+ * fifos and O_PATH descriptors without telling the server.
+ */
+static int check_stat(const struct request *rq)
+{
+	const int r = check_read(rq);
+
+	return r == -ESTALE || rq->h.node.kind == MFS_FH_ROOT ? 0 : r;
+}
+
+/* The switch has no default, so that the compiler demands a case for each new operation. */
 int exports_check(const struct request *rq)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
@@ -162,22 +207,32 @@ int exports_check(const struct request *rq)
 
 	if (!is_subject_to_exports(rq))
 		return 0;
-	switch (rq->h.op) {
+	switch ((enum mfs_op)rq->h.op) {
 	case MFS_OP_LOOKUP:
 		return check_name(rq, fh, &in, true, USE_PASS);
+	case MFS_OP_PARENT:
 	case MFS_OP_OPENDIR:
 	case MFS_OP_READDIR:
 	case MFS_OP_LIST:
 	case MFS_OP_READLINK:
 	case MFS_OP_EVENTS:
 		return check_node(rq, fh, NULL, USE_PASS);
+	case MFS_OP_GETATTR:
+	case MFS_OP_STATFS:
+		return check_stat(rq);
+	case MFS_OP_GETXATTR:
+	case MFS_OP_LISTXATTR:
+		return check_read(rq);
 	case MFS_OP_ACCESS:
 		return check_node(rq, fh, NULL, rq->h.a & W_OK ? USE_WRITE : USE_PASS);
 	case MFS_OP_OPEN:
 		return check_node(rq, fh, NULL,
 				  rq->h.a & (O_ACCMODE | O_TRUNC) ? USE_WRITE : USE_READ);
+	case MFS_OP_REOPEN:
+		/* Only the client says that the file was open, so the present rules decide. */
+		return rq->h.a & O_ACCMODE ? check_node(rq, fh, NULL, USE_WRITE) : check_read(rq);
 	case MFS_OP_SETATTR:
-		return is_open_for_writing(rq) ? 0 : check_node(rq, fh, NULL, USE_WRITE);
+		return check_change(rq, true);
 	case MFS_OP_TMPFILE:
 	case MFS_OP_SETXATTR:
 	case MFS_OP_REMOVEXATTR:
@@ -193,7 +248,37 @@ int exports_check(const struct request *rq)
 	case MFS_OP_LINK:
 	case MFS_OP_RENAME:
 		return check_link_or_rename(rq, &in);
-	default:
+	/* These act on open files, which keep the access that they were opened with. */
+	case MFS_OP_RELEASE:
+	case MFS_OP_READ:
+	case MFS_OP_WRITE:
+	case MFS_OP_PATCH:
+	case MFS_OP_FSYNC:
+	case MFS_OP_FALLOCATE:
+	case MFS_OP_LSEEK:
+	case MFS_OP_COPY:
+	case MFS_OP_USES:
+	case MFS_OP_FLUSH:
+	case MFS_OP_GETLK:
+	case MFS_OP_SETLK:
+	case MFS_OP_FLOCK:
+	/* These concern only the session. */
+	case MFS_OP_PING:
+	case MFS_OP_CANCEL:
+	case MFS_OP_FORGET:
+	case MFS_OP_MAPPED:
+	case MFS_OP_DELEGATE:
+	case MFS_OP_RECALLED:
+	case MFS_OP_RETURN:
 		return 0;
+	/* These are not requests of a session. */
+	case MFS_OP_NONE:
+	case MFS_OP_HELLO:
+	case MFS_OP_END:
+	case MFS_OP_RECALL:
+	case MFS_OP_EVENT:
+	case MFS_OP_ASK_MAPPED:
+		break;
 	}
+	return -EACCES;
 }

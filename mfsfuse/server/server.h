@@ -249,6 +249,8 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 /* Finds an open file and takes a reference. Returns 0 or -EBADF. */
 int sfile_get(struct session *s, uint64_t id, struct sfile **ret);
 void sfile_put(struct session *s, struct sfile *f);
+/* True if the session has the inode open. Searches all its files. */
+bool sfiles_have_node(struct session *s, const struct mfs_fh *node);
 void sfile_release(struct session *s, uint64_t id);
 void sfiles_free(struct session *s);
 

@@ -310,6 +310,17 @@ int sfile_get(struct session *s, uint64_t id, struct sfile **ret)
 	return 0;
 }
 
+bool sfiles_have_node(struct session *s, const struct mfs_fh *node)
+{
+	const struct sfile *f;
+
+	pthread_mutex_lock(&s->lock);
+	for (f = s->files; f && !mfs_fh_equal(&f->node, node);)
+		f = f->hh.next;
+	pthread_mutex_unlock(&s->lock);
+	return f != NULL;
+}
+
 void sfile_put(struct session *s, struct sfile *f)
 {
 	bool last;

@@ -11,15 +11,27 @@ for node in n2 n3; do
 	lab sh $node sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 	wait_for 20 lab sh $node test -d /mfs/1/srv
 done
-lab sh n1 sh -c "rm -rf $top; mkdir -p $top && cd $top && mkdir -p open data/scratch 'secret things/public' &&
+lab sh n1 sh -c "rm -rf $top; mkdir -p $top && cd $top && mkdir -p open many data/scratch 'secret things/public' &&
+	seq -f many/%g 100 | xargs touch &&
 	for d in open data 'secret things' 'secret things/public'; do echo text >\"\$d/file\"; done"
 
 on() { lab sh "$1" env -C "/mfs/1$top" bash -ec "$2"; }
 refuses() { assert_match "$(on "$1" "$2" 2>&1)" "$3" "$2"; } # NODE SCRIPT ERROR
+shows() { # NODE PYTHON-CONDITION
+	lab sh -u alice "$1" mosixctl mfs --json | python3 -c "import json, sys; m = json.load(sys.stdin); sys.exit(not ($2))"
+}
+drop_names() { lab sh n1 sh -c "mount -o remount \$(stat -c %m $top)"; } # empties the kernel's cache of dentries
+
+n2_holds() { shows n1 "sum(c['delegated_files'] for c in m['clients'] if c['node'] == 2) >= $1"; } # FILES
+# is_delegated FILE: reads the file on n2. True if n1 has delegated its contents: that takes a lease, attributes do not.
+is_delegated() {
+	on n2 "for i in 1 2 3 4; do cat '$1'; done" && n2_holds 1 &&
+		lab sh n1 sh -c "grep \"LEASE.*:\$(stat -c %i '$top/$1') \" /proc/locks"
+}
 
 takes_effect() {
-	# Read the file until it is delegated.
-	on n2 'for i in 1 2 3 4; do cat "secret things/file"; ls -l "secret things"; sleep 0.6; done' >/dev/null
+	wait_for 20 is_delegated "secret things/file"
+	on n2 'ls -l "secret things"' >/dev/null
 	printf '%s\r\n' $'\xef\xbb\xbf# as typed on another system' "$top/data/ N2,3-9 RO" "$top/data/scratch	n2 rw" \
 		"\"$top/secret things\" * none" "\"$top/secret things/public\" all ro" | lab push n1 - /etc/mosix/exports
 	assert_match "$(lab sh n1 mosixctl config check)" 'exports: 4 lines'
@@ -56,10 +68,12 @@ hidden() {
 }
 try "a hidden tree only gives access to exports below it, and its parent cannot be renamed" hidden
 
+are_listed_files_delegated() { on n2 'ls -l many' && n2_holds 100; }
 path_not_cached() {
-	on n2 'sleep 2; ls -l open; cat open/file' >/dev/null
-	lab sh n1 sh -c "mount -o remount \$(stat -c %m $top)" # drops the kernel's cached names (dentries)
-	on n2 'echo more >>open/file'
+	wait_for 20 are_listed_files_delegated
+	on n2 'cat many/1'
+	drop_names
+	on n2 'echo more >>many/1'
 }
 try "a file can be written after the server's kernel has dropped its path from the cache" path_not_cached
 
@@ -78,9 +92,6 @@ bad_lines() {
 }
 try "a bad line is reported, and the old exports stay in force" bad_lines
 
-shows() { # NODE PYTHON-CONDITION
-	lab sh -u alice "$1" mosixctl mfs --json | python3 -c "import json, sys; m = json.load(sys.stdin); sys.exit(not ($2))"
-}
 status() {
 	on n2 'head -c 3000000 /dev/zero >open/large; cat open/large >/dev/null'
 	wait_for 20 shows n2 '"/mfs" in m["mounts"] and 0 < m["hits"] < m["operations"] and
@@ -90,3 +101,51 @@ status() {
 	assert_match "$(<"$test_tmp/output")" 'Mounts: .* /mfs.*Hits: +[0-9]+ %.*uses the files of:.*n1 +up +[0-9]+ +[0-9]+ +[0-9.]+ [MG]iB'
 }
 try "mosixctl mfs shows mounts, connections, delegations, hits and bytes" status
+
+# A process on n2 keeps files open while the exports change and n1's server restarts.
+lab push n2 "$test_dir/mfs/agent.py" /srv/agent.py
+ask() { # OPERATION JSON-ARGUMENTS: prints the answer of agent.py
+	local answer
+	echo "[\"$1\", $2]" >&"$to_agent"
+	read -r -t 100 -u "$from_agent" answer
+	echo "$answer"
+}
+open_as() { ask open_with "\"/mfs/1$top/$1\", $2" | tr -dc 0-9; } # FILE FLAGS: prints the descriptor
+is_refused() { assert_eq "$(ask "$@")" '["error", "EACCES"]'; }
+has_ended() { ! lab sh n1 test -e "/proc/$1"; }
+open_files() {
+	local read=0 write=1 path=$((8#10000000)) kept frozen cached hidden handle server fd
+	lab sh n1 sh -c "cd $top && mkdir frozen hidden &&
+		echo text | tee open/kept frozen/file hidden/cached hidden/file hidden/handle"
+	coproc agent { lab sh n2 python3 /srv/agent.py; }
+	exec {from_agent}<&"${agent[0]}" {to_agent}>&"${agent[1]}"
+	wait_for 20 is_delegated hidden/cached
+	cached=$(open_as hidden/cached $read) hidden=$(open_as hidden/file $read) handle=$(open_as hidden/handle $path)
+	kept=$(open_as open/kept $write) frozen=$(open_as frozen/file $write)
+
+	printf '%s\n' "$top/frozen all ro" "$top/hidden all none" | lab push n1 - /etc/mosix/exports
+	lab sh n1 systemctl reload mosixd
+	# Do not probe the hidden tree: after a refused lookup, n2 itself refuses fstat below it (denied_names.h).
+	wait_for 20 fails on n2 'test -w frozen/file'
+	lab sh n1 sh -c "touch $top/hidden/*" # recalls the attributes
+	wait_for 20 is_refused fstat "$handle" # O_PATH does not open the file
+	is_refused xattrs "\"/proc/self/fd/$handle\""
+	assert_eq "$(ask burst "$frozen, [[0, \"a\"]]") $(ask fsync "$frozen")" '["ok", null] ["ok", null]'
+	for fd in "$cached" "$hidden"; do
+		assert_eq "$(ask pread "$fd") $(ask fstat "$fd") $(ask xattrs "$fd")" '["ok", "text\n"] ["ok", 5] ["ok", []]'
+	done
+
+	# Freeze n2, so that it reopens its files only after n1 has forgotten their paths.
+	server=$(lab sh n1 pgrep -x mosix-mfsd)
+	lab freeze n2
+	lab sh n1 kill -KILL "$server"
+	wait_for 20 has_ended "$server"
+	drop_names
+	lab thaw n2
+	wait_for 20 on n2 'cat open/file'
+	assert_eq "$(ask burst "$kept, [[0, \"b\"]]") $(ask fsync "$kept")" '["ok", null] ["ok", null]'
+	assert_eq "$(ask burst "$frozen, [[0, \"b\"]]")" '["error", "ESTALE"]'
+	assert_eq "$(lab sh n1 cat $top/open/kept $top/frozen/file)" $'bext\naext'
+	for fd in "$cached" "$hidden" "$handle" "$kept" "$frozen"; do ask close "$fd"; done
+}
+try "open files outlast a change of the exports, but after a restart of the server the new exports decide" open_files

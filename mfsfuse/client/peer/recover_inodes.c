@@ -25,6 +25,11 @@ struct lost {
 
 /* ------------------------------------------------------------------ walking */
 
+static bool is_pinned(const struct inode *i)
+{
+	return i && i->fh.kind == MFS_FH_PIN;
+}
+
 static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
 {
 	_cleanup_inode_ struct inode *dir = NULL;
@@ -32,13 +37,11 @@ static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned
 	struct mfs_attr a;
 	int r;
 
-	if (i->fh.kind != MFS_FH_PIN)
-		return true;
 	dir = depth < DEPTH_MAX ? inode_place(i, name) : NULL;
 	if (!dir || dir->peer != i->peer)
 		return false;
 	r = fn(data, i->peer, &dir->fh, name, &a);
-	if (r == -ESTALE && recover_by_name(dir, fn, data, depth + 1))
+	if (r == -ESTALE && is_pinned(dir) && recover_by_name(dir, fn, data, depth + 1))
 		r = fn(data, i->peer, &dir->fh, name, &a);
 	return r == 0 && mfs_fh_equal(&a.fh, &i->fh);
 }
@@ -96,16 +99,11 @@ static int lookup_wait(void *data, struct peer *p, const struct mfs_fh *dir, con
 	return -a.err;
 }
 
-static bool is_pinned(const struct inode *i)
-{
-	return i && i->fh.kind == MFS_FH_PIN;
-}
-
 static void recover_call(struct task *t)
 {
 	struct lost *l = (struct lost *)(void *)t;
-	const bool found = (!l->inode || recover_inode(l->inode, lookup_wait, NULL)) &&
-			   (!l->inode2 || recover_inode(l->inode2, lookup_wait, NULL));
+	const bool found = (!is_pinned(l->inode) || recover_inode(l->inode, lookup_wait, NULL)) &&
+			   (!is_pinned(l->inode2) || recover_inode(l->inode2, lookup_wait, NULL));
 
 	call_unpark(l->peer, l->xid, found ? 0 : ESTALE);
 	inode_put(l->inode);

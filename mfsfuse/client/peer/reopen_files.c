@@ -160,6 +160,7 @@ static int reopen(struct sync_link *w, const struct file_snapshot *a)
 	uint8_t body[MFS_ATTR_SIZE];
 	int r = call_server(w, &h, &none, body, sizeof(body));
 
+	/* The server has lost the inode's pin, or the path that it needs to check its exports. */
 	if (r == -ESTALE && recover_inode(a->inode, lookup_sync, w))
 		r = call_server(w, &h, &none, body, sizeof(body));
 	/* The last attempt may have reopened the file before its connection broke. */

@@ -212,7 +212,10 @@ static int add_open_file(struct request *rq, int fd, int flags)
 			 &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
 }
 
-/* The first open checked the permissions; the file's mode may have changed since. */
+/*
+ * The first open checked the permissions; the file's mode may have changed since. Only the exports
+ * are checked again (exports.c).
+ */
 int op_reopen(struct request *rq, struct reply *rp)
 {
 	_cleanup_node_ struct node node = NODE_NULL;
