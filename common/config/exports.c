@@ -240,7 +240,8 @@ bool exports_has_access_below(const struct exports *all, uint32_t node, const ch
 	for (size_t i = 0; i < all->count; i++) {
 		const struct export *x = &all->list[i];
 
-		if (x->access >= least && export_has_node(x, node) && path_is_within(x->path, path))
+		if (export_has_node(x, node) && path_is_within(x->path, path) &&
+		    exports_access(all, node, x->path) >= least)
 			return true;
 	}
 	return false;

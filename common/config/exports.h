@@ -48,7 +48,8 @@ bool exports_are_equal(const struct exports *a, const struct exports *b);
  * among equal paths, the last line does. Without a matching line the result is EXPORT_WRITE.
  */
 enum export_access exports_access(const struct exports *all, uint32_t node, const char *path);
-/* True if some line gives @node at least the access @least to @path or to a path below it. */
+/* True if a line that is in force gives @node at least the access @least to @path or to a path
+ * below it. */
 bool exports_has_access_below(const struct exports *all, uint32_t node, const char *path,
 			      enum export_access least);
 

@@ -33,8 +33,9 @@ takes_effect() {
 	wait_for 20 is_delegated "secret things/file"
 	on n2 'ls -l "secret things"' >/dev/null
 	printf '%s\r\n' $'\xef\xbb\xbf# as typed on another system' "$top/data/ N2,3-9 RO" "$top/data/scratch	n2 rw" \
-		"\"$top/secret things\" * none" "\"$top/secret things/public\" all ro" | lab push n1 - /etc/mosix/exports
-	assert_match "$(lab sh n1 mosixctl config check)" 'exports: 4 lines'
+		"\"$top/secret things\" * none" "\"$top/secret things/public\" all ro" \
+		"$top/many * rw" "$top/many n3 none" | lab push n1 - /etc/mosix/exports
+	assert_match "$(lab sh n1 mosixctl config check)" 'exports: 6 lines'
 	lab sh n1 systemctl reload mosixd
 	wait_for 20 fails on n2 'cat "secret things/file"'
 }
@@ -64,6 +65,7 @@ hidden() {
 	refuses n3 'cat "secret things/file"' 'Permission denied'
 	refuses n3 'ls -l "secret things"' "cannot access .*file.*Permission denied"
 	assert_eq "$(on n3 'cat "secret things/public/file"')" text
+	refuses n3 'ls many' 'Permission denied' # a later line overrides the one that offers it
 	refuses n3 'mv ../exports ../renamed' 'Device or resource busy'
 }
 try "a hidden tree only gives access to exports below it, and its parent cannot be renamed" hidden
