@@ -27,7 +27,7 @@ int mountinfo_read(pid_t pid, char **ret)
 /* Parses a line such as "36 35 98:0 /mnt1 /mnt2 rw,noatime shared:1 - ext3 /dev/root rw". */
 static int parse_line(char *line, struct mountinfo *ret)
 {
-	enum { ID, PARENT, DEVICE, ROOT, POINT, FIELDS };
+	enum { ID, PARENT, DEVICE, ROOT, POINT, OPTIONS, FIELDS };
 	char *tail = strstr(line, " - "), *field[FIELDS];
 	const char *type;
 
@@ -39,11 +39,15 @@ static int parse_line(char *line, struct mountinfo *ret)
 		field[i] = strsep(&line, " ");
 	type = strsep(&tail, " ");
 	strsep(&tail, " "); /* the source, which may be empty */
-	if (!field[POINT] || !*type)
+	if (!field[OPTIONS] || !*type)
 		return -EINVAL;
 	mount_point_unescape(field[ROOT]);
 	mount_point_unescape(field[POINT]);
-	*ret = (struct mountinfo){strtoull(field[ID], NULL, 10), field[ROOT], field[POINT], type,
+	*ret = (struct mountinfo){strtoull(field[ID], NULL, 10),
+				  field[ROOT],
+				  field[POINT],
+				  field[OPTIONS],
+				  type,
 				  tail ? tail : ""};
 	return 1;
 }

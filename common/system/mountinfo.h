@@ -11,6 +11,7 @@ struct mountinfo {
 	uint64_t id;
 	const char *root; /* the directory of the file system that is mounted */
 	const char *point;
+	char *mount_options;
 	const char *type;
 	const char *options; /* of the file system, not of the mount */
 };
