@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends requests to mosixd over its control socket and waits for replies; see daemon_client.h. */
 #include "cli/daemon_client.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 static const char *control_socket_path(void)
 {

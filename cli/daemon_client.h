@@ -6,10 +6,11 @@
 #ifndef MOSIX_CLI_DAEMON_CLIENT_H
 #define MOSIX_CLI_DAEMON_CLIENT_H
 
+#include <stdbool.h>
+
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
 
 #define CLIENT_QUEUE_MAX (8u << 20)
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Formats numbers and sanitises text for the terminal; see human.h. Tables are in table.c. */
 #include "cli/human.h"
-#include "common/cleanup.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/cleanup.h"
 
 struct human human_bytes(uint64_t bytes)
 {

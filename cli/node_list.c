@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Resolves the node names and lists that users type; see node_list.h. */
 #include "cli/node_list.h"
-#include "common/cleanup.h"
+
 #include <errno.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "common/cleanup.h"
 
 #define NUMBER_MAX 65535u
 

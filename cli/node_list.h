@@ -6,10 +6,11 @@
 #ifndef MOSIX_CLI_NODE_LIST_H
 #define MOSIX_CLI_NODE_LIST_H
 
-#include "common/err.h"
-#include "proto/mosix.pb-c.h"
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
 #define NODE_LIST_MAX 4096
 

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lays out and prints text tables; see table.h. */
 #include "cli/table.h"
-#include "cli/human.h"
-#include "common/array.h"
-#include "common/cleanup.h"
+
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/human.h"
+#include "common/array.h"
+#include "common/cleanup.h"
 
 #define LAST_MIN 8u /* least width of the last column, however narrow the screen is */
 

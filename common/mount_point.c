@@ -2,8 +2,8 @@
 /* Validates mount points and compares paths; see mount_point.h. */
 #include "common/mount_point.h"
 
-#include <linux/limits.h>
 #include <string.h>
+#include <linux/limits.h>
 
 static const char *const node_trees[] = {"/proc", "/sys", "/dev", "/run"};
 

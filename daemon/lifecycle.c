@@ -5,10 +5,17 @@
  */
 #include "daemon/lifecycle.h"
 
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/metrics.h"
+#include "daemon/api/requests.h"
 #include "daemon/balance/admin_commands.h"
 #include "daemon/balance/balancer.h"
 #include "daemon/base/journal.h"
@@ -30,13 +37,6 @@
 #include "daemon/moves/move.h"
 #include "daemon/reload_command.h"
 #include "daemon/sample/sample.h"
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
-#include <unistd.h>
-
-#include "daemon/api/requests.h"
 
 static const struct subscriptions *const parts[] = {
 	&sample_subscriptions, &guests_subscriptions,  &mfs_subscriptions, &home_subscriptions,

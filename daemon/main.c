@@ -3,21 +3,21 @@
  * main() of mosixd, the node daemon: parses the options, handles signals and runs the event loop.
  * lifecycle.c sets up the daemon's parts.
  */
-#include "common/config/settings.h"
-#include "common/log.h"
-#include "daemon/base/instance.h"
-#include "daemon/base/service_manager.h"
-#include "daemon/cluster/gossip_io.h"
-#include "daemon/cluster/node_info.h"
-#include "daemon/mfs/mfs.h"
-#include "daemon/reload_command.h"
 #include <argp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
 
+#include "common/config/settings.h"
+#include "common/log.h"
+#include "daemon/base/instance.h"
+#include "daemon/base/service_manager.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/node_info.h"
 #include "daemon/lifecycle.h"
+#include "daemon/mfs/mfs.h"
+#include "daemon/reload_command.h"
 
 const char *argp_program_version = "mosixd " MOSIX_VERSION;
 

@@ -5,15 +5,15 @@
  */
 #include "daemon/reload_command.h"
 
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/fd.h"
-#include "daemon/base/local_socket.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "daemon/base/local_socket.h"
 #include "daemon/lifecycle.h"
 
 #define RELOAD_SOCK CONF_RUN "/reload.sock"

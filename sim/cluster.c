@@ -4,10 +4,12 @@
  * cluster.h.
  */
 #include "sim/cluster.h"
-#include "common/array.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
+
+#include "common/array.h"
 
 /* Less work than this is a rounding error, because times are whole microseconds. */
 #define WORK_EPSILON 1e-12

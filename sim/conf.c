@@ -4,12 +4,14 @@
  * and --help.
  */
 #include "sim/conf.h"
-#include "sim/policies/policy.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "sim/policies/policy.h"
 
 static void *key_field(struct sim_conf *c, const struct conf_key *k)
 {

@@ -6,9 +6,10 @@
 #ifndef MOSIX_SIM_CONF_H
 #define MOSIX_SIM_CONF_H
 
+#include <stdint.h>
+
 #include "common/err.h"
 #include "sim/dist.h"
-#include <stdint.h>
 
 #define SIM_NODES_MAX 10000u
 #define SIM_JOBS_MAX 20000000u

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads the scenario files of mosix-sim, and its presets, which have the same INI format. */
-#include "common/cleanup.h"
 #include "sim/conf.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ini.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/cleanup.h"
 
 #define FILE_SIZE_MAX (64 << 10)
 #define LINE_MAX_INI 199 /* inih splits longer lines */

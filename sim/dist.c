@@ -4,6 +4,7 @@
  * means.
  */
 #include "sim/dist.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,9 +8,10 @@
 #ifndef MOSIX_SIM_DIST_H
 #define MOSIX_SIM_DIST_H
 
-#include "policy/random.h"
 #include <stdbool.h>
 #include <stddef.h>
+
+#include "policy/random.h"
 
 enum dist_kind {
 	DIST_FIXED,     /* fixed:X */

@@ -3,14 +3,15 @@
  * mosix-sim simulates a cluster under several policies and reports how well each does. This file
  * parses the command line, builds one trace and runs each policy on it.
  */
-#include "common/cleanup.h"
-#include "sim/policies/policy.h"
-#include "sim/report/report.h"
-#include "sim/run.h"
 #include <argp.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/cleanup.h"
+#include "sim/policies/policy.h"
+#include "sim/report/report.h"
+#include "sim/run.h"
 
 const char *argp_program_version = "mosix-sim " MOSIX_VERSION;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The event loop of one run of mosix-sim, and the summary of its results. See run.h. */
 #include "sim/run.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>

@@ -3,12 +3,14 @@
  * The life of a simulated job: it starts, moves, ends, or is lost with its node. The event loop in
  * run.c calls these functions.
  */
-#include "common/array.h"
-#include "policy/balance/balance.h"
 #include "sim/run.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
+
+#include "common/array.h"
+#include "policy/balance/balance.h"
 
 /* The limits of ckpt/worker/copy_rounds.c. */
 #define ROUNDS_MAX 10

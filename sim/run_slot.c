@@ -4,6 +4,7 @@
  * of memory, load and gossip. The event loop in run.c calls run_slot() every tenth of a second.
  */
 #include "sim/run.h"
+
 #include <math.h>
 #include <stdlib.h>
 

@@ -4,12 +4,14 @@
  * from trace_jobs.c; see trace.h.
  */
 #include "sim/trace.h"
-#include "common/array.h"
-#include "common/cleanup.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
 
 /* Each purpose has its own random stream, so that it does not depend on the others' draws. */
 enum stream { STREAM_NODES = 101, STREAM_FAULTS = 102 };

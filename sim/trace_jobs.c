@@ -3,14 +3,16 @@
  * Creates the jobs of a trace: at random, as a parallel make, or from a trace file. Also writes
  * such files.
  */
-#include "common/array.h"
-#include "common/cleanup.h"
 #include "sim/trace.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
 
 #define STREAM_JOBS 103u
 #define TRACE_LINE_MAX (1 << 20)

@@ -3,10 +3,11 @@
  * Turns the simulated state into the facts that a policy may see: those of a node itself, of its
  * jobs and of the other nodes.
  */
-#include "common/array.h"
-#include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
+
+#include "common/array.h"
+#include "sim/run.h"
 
 bool sim_is_reachable(const struct sim *s, uint32_t a, uint32_t b)
 {

@@ -6,8 +6,9 @@
 #ifndef MOSIX_CKPT_CRIU_CRIU_LOG_H
 #define MOSIX_CKPT_CRIU_CRIU_LOG_H
 
-#include "common/err.h"
 #include <sys/types.h>
+
+#include "common/err.h"
 
 /*
  * Writes to @e one sentence that starts with @what ("criu could not save the job"). @log is criu's

@@ -7,10 +7,10 @@
 #ifndef MOSIX_CKPT_MEMORY_PAGEMAP_H
 #define MOSIX_CKPT_MEMORY_PAGEMAP_H
 
-#include <linux/fs.h>
 #include <stdint.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/fs.h>
 
 /*
  * Returns the number of regions, or -1 with errno set. Avoids libc's ioctl(), which

@@ -6,8 +6,8 @@
 #include "ckpt/memory/written_pages.h"
 
 #include <errno.h>
-#include <linux/userfaultfd.h>
 #include <sys/ioctl.h>
+#include <linux/userfaultfd.h>
 
 #include "ckpt/memory/pagemap.h"
 

@@ -5,11 +5,12 @@
  * sets the leader's after it has forked all others. They would lose /dev/tty, and shells their job
  * control.
  */
-#include "ckpt/preload/environment.h"
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "ckpt/preload/environment.h"
 
 pid_t setsid(void)
 {

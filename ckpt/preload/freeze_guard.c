@@ -6,8 +6,6 @@
  * run. With this library the processes die with criu while it traces them, and criu can detach from
  * them only in a frozen cgroup.
  */
-#include "ckpt/preload/environment.h"
-#include "common/fail_point.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -20,6 +18,9 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "ckpt/preload/environment.h"
+#include "common/fail_point.h"
 
 /*
  * True if @pid is in another pid namespace. criu also traces its own children to probe the kernel.

@@ -4,8 +4,6 @@
  * has, this library hides the pages that the destination already has (ckpt/memory/hidden_pages.h).
  * A program that asks in another way saves those pages too, which only costs time.
  */
-#include "ckpt/memory/hidden_pages.h"
-
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,6 +20,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ckpt/memory/hidden_pages.h"
 #include "ckpt/memory/pagemap.h"
 
 #define NAME_SIZE 256

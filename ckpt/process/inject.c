@@ -7,7 +7,6 @@
 
 #include <elf.h>
 #include <errno.h>
-#include <linux/rseq.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,6 +16,7 @@
 #include <sys/uio.h>
 #include <sys/user.h>
 #include <sys/wait.h>
+#include <linux/rseq.h>
 
 #include "ckpt/process/tasks.h"
 #include "common/system/proc_maps.h"

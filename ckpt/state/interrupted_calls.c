@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/futex.h>
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
@@ -21,6 +20,7 @@
 #include <sys/user.h>
 #include <time.h>
 #include <unistd.h>
+#include <linux/futex.h>
 
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"

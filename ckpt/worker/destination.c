@@ -3,6 +3,8 @@
  * The main loop of the worker at the destination of a move. It receives the images, has criu
  * restore them inside the new cgroup, and freezes that cgroup before criu releases the processes.
  */
+#include "ckpt/worker/destination.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -23,7 +25,6 @@
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
-#include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

@@ -5,11 +5,11 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <linux/tcp.h>
 #include <math.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <linux/tcp.h>
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/image_directory.h"

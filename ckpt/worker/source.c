@@ -4,6 +4,8 @@
  * worker sends the images. criu thaws the cgroup, so the worker freezes it again when the dump is
  * done; otherwise the job would run if criu exited. The worker then waits for the decision.
  */
+#include "ckpt/worker/source.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -21,7 +23,6 @@
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/named_sockets.h"
 #include "ckpt/transfer/transfer.h"
-#include "ckpt/worker/source.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

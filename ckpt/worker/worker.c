@@ -6,7 +6,6 @@
 #include "ckpt/worker/worker.h"
 
 #include <errno.h>
-#include <linux/perf_event.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/perf_event.h>
 
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"

@@ -12,14 +12,15 @@
 #ifndef MOSIX_CLI_BATCH_BATCH_H
 #define MOSIX_CLI_BATCH_BATCH_H
 
-#include "cli/run/job_start.h"
-#include "common/err.h"
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>
+
+#include "cli/run/job_start.h"
+#include "common/err.h"
 
 #define BATCH_LINES_MAX 10000000u
 #define BATCH_AT_ONCE_MAX 1024u

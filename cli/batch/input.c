@@ -2,15 +2,16 @@
 /*
  * Reads the input of mosix-batch and computes the hash that identifies each line in the state file.
  */
-#include "cli/batch/batch.h"
-#include "common/array.h"
-#include "common/cleanup.h"
-#include "common/config/text_file.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
 #include <xxhash.h>
+
+#include "cli/batch/batch.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/config/text_file.h"
 
 /* Counts how often a text has occurred so far. */
 struct seen {

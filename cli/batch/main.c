@@ -3,6 +3,14 @@
  * main() of mosix-batch: parses the command line, asks mosixd for the size of the cluster and calls
  * the other parts (batch.h) in order.
  */
+#include <argp.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "cli/batch/batch.h"
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
@@ -12,13 +20,6 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include <argp.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 /* Default number of jobs per processor: one computes while another waits for files. */
 #define JOBS_PER_CPU 2

@@ -3,12 +3,6 @@
  * Everything that mosix-batch prints: the jobs' output, the progress line and the summary. Records
  * a line in the state file once its output is written.
  */
-#include "cli/batch/batch.h"
-#include "cli/human.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/fd.h"
-#include "common/job_id.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -18,6 +12,13 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "cli/batch/batch.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/job_id.h"
 
 #define DRAW_MS 200
 #define COPY_SIZE (64u << 10)

@@ -3,10 +3,6 @@
  * The main loop of mosix-batch: forks a deputy for each line while slots are free, collects the
  * results, and handles retries, --fail-fast and signals.
  */
-#include "cli/batch/batch.h"
-#include "cli/run/deputy.h"
-#include "common/clock.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -17,6 +13,11 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "cli/batch/batch.h"
+#include "cli/run/deputy.h"
+#include "common/clock.h"
+#include "common/fd.h"
 
 #define TICK_MS 200
 /* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */

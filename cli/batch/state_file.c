@@ -4,10 +4,6 @@
  * JOB" for each line that succeeded. A single write() appends each record; an incomplete last
  * record, left by a crash, is discarded.
  */
-#include "cli/batch/batch.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/job_id.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,6 +12,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 #include <uthash.h>
+
+#include "cli/batch/batch.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
 
 #define HEADER "mosix-batch state 1\n"
 #define STATE_MAX (1u << 30)

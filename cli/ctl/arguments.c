@@ -4,11 +4,12 @@
  * name, and prints them for --help. One table lists all options; each subcommand names those that
  * it accepts.
  */
-#include "cli/ctl/ctl.h"
-#include "common/cleanup.h"
 #include <ctype.h>
 #include <stddef.h>
 #include <string.h>
+
+#include "cli/ctl/ctl.h"
+#include "common/cleanup.h"
 
 static const struct option {
 	char letter; /* a digit: no short option, only an ID for struct subcommand */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends requests to mosixd and reads its replies without blocking; see async_client.h. */
 #include "cli/ctl/async_client.h"
-#include "common/net/message.h"
+
 #include <errno.h>
+
+#include "common/net/message.h"
 
 void async_client_done(struct async_client *a)
 {

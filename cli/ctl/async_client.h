@@ -7,8 +7,9 @@
 #ifndef MOSIX_CLI_CTL_ASYNC_CLIENT_H
 #define MOSIX_CLI_CTL_ASYNC_CLIENT_H
 
-#include "cli/daemon_client.h"
 #include <poll.h>
+
+#include "cli/daemon_client.h"
 
 struct async_client {
 	struct chan *chan; /* NULL: not connected */

@@ -4,12 +4,14 @@
  * each job's home.
  */
 #include "cli/ctl/cluster_jobs.h"
-#include "cli/daemon_client.h"
-#include "common/cleanup.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/daemon_client.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
 
 bool ctl_can_answer(const Mosix__NodeRow *n)
 {

@@ -3,15 +3,16 @@
  * mosixctl keygen and config check: create the cluster key and validate the configuration files.
  * Both work without a running daemon.
  */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/config/node_config.h"
 #include "common/config/settings.h"
 #include "common/net/cluster_key.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <string.h>
-#include <sys/stat.h>
 
 int ctl_keygen(struct ctl *ctl)
 {

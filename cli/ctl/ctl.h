@@ -6,10 +6,11 @@
 #ifndef MOSIX_CLI_CTL_CTL_H
 #define MOSIX_CLI_CTL_CTL_H
 
-#include "cli/daemon_client.h"
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
+
+#include "cli/daemon_client.h"
 
 struct table;
 

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl ps --ended: lists the detached jobs that have ended, with their exit status. */
 #include "cli/ctl/ended_jobs.h"
+
+#include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+
 #include "cli/ctl/job_fields.h"
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
-#include <string.h>
-#include <sys/wait.h>
-#include <time.h>
 
 #define EXIT_LOST 125
 

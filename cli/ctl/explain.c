@@ -3,12 +3,13 @@
  * mosixctl explain: prints whether a job can move, and the balancer's decisions about it with their
  * costs and loads.
  */
+#include <time.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "policy/balance/balance.h"
-#include <time.h>
 
 /*
  * Returns the reason for a decision; the caller frees it. Prefers the daemon's text, which also

@@ -3,11 +3,12 @@
  * Prints mosixctl's help and error messages, and suggests corrections for mistyped commands and
  * options.
  */
+#include <stdarg.h>
+#include <string.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
-#include <stdarg.h>
-#include <string.h>
 
 static struct {
 	const struct subcommand *sub;

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Formats and sorts the columns of job tables; see job_fields.h. */
 #include "cli/ctl/job_fields.h"
-#include "cli/daemon_client.h"
-#include "cli/human.h"
-#include "cli/table.h"
-#include "common/cleanup.h"
-#include "common/job_id.h"
+
 #include <errno.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#include "cli/daemon_client.h"
+#include "cli/human.h"
+#include "cli/table.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
 
 struct job_field {
 	const char *name;

@@ -3,11 +3,12 @@
 #ifndef MOSIX_CLI_CTL_JOB_FIELDS_H
 #define MOSIX_CLI_CTL_JOB_FIELDS_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "cli/table.h"
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
-#include <stddef.h>
 
 #define JOB_FIELDS_MAX TABLE_COLS_MAX
 

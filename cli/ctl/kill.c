@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl kill: parses the signal and asks mosixd to send it to a job. */
-#include "cli/ctl/ctl.h"
-#include "common/cleanup.h"
-#include "common/net/message.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/ctl/ctl.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
 
 /* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */
 static int signal_number(const char *text)

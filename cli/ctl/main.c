@@ -3,11 +3,12 @@
  * The entry point of mosixctl, and the table of its subcommands with their help texts. Options are
  * parsed in arguments.c.
  */
-#include "cli/ctl/ctl.h"
-#include "cli/version.h"
 #include <locale.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "cli/ctl/ctl.h"
+#include "cli/version.h"
 
 #define GROUP(title) {.text = (title)}
 

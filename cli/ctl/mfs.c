@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl mfs: mounts, connections and delegations of the cluster file system on this node. */
+#include <inttypes.h>
+#include <mntent.h>
+#include <string.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include <inttypes.h>
-#include <mntent.h>
-#include <string.h>
 
 static json_t *list_mounts(void)
 {

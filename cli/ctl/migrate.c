@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl migrate: moves a job and reports how long that took. */
+#include <inttypes.h>
+#include <langinfo.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
@@ -7,10 +12,6 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
-#include <inttypes.h>
-#include <langinfo.h>
-#include <stdlib.h>
-#include <string.h>
 
 /*
  * The job's previous node and the names of the nodes. Only the report uses them, so the move does

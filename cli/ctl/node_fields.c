@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Formats the state of nodes and the columns of the node table; see node_fields.h. */
 #include "cli/ctl/node_fields.h"
+
+#include <stdlib.h>
+#include <string.h>
+
 #include "cli/human.h"
 #include "cli/table.h"
 #include "policy/balance/facts.h"
-#include <stdlib.h>
-#include <string.h>
 
 static const Mosix__NodeInfo no_info = MOSIX__NODE_INFO__INIT;
 static const Mosix__Load no_load = MOSIX__LOAD__INIT;

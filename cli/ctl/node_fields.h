@@ -3,9 +3,10 @@
 #ifndef MOSIX_CLI_CTL_NODE_FIELDS_H
 #define MOSIX_CLI_CTL_NODE_FIELDS_H
 
+#include <stdbool.h>
+
 #include "cli/table.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
 
 /* Return the node's information and load, or empty messages if unknown; never NULL. */
 const Mosix__NodeInfo *node_info_of(const Mosix__NodeRow *row);

@@ -3,18 +3,19 @@
  * Helpers for mosixctl's subcommands: sending requests to mosixd, parsing job numbers and seconds,
  * and printing tables and JSON. ctl.h declares them.
  */
-#include "cli/ctl/ctl.h"
-#include "cli/human.h"
-#include "cli/table.h"
-#include "common/cleanup.h"
-#include "common/job_id.h"
-#include "common/net/message.h"
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+
+#include "cli/ctl/ctl.h"
+#include "cli/human.h"
+#include "cli/table.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
 
 static bool is_hung_up(const struct chan *c)
 {

@@ -3,6 +3,9 @@
  * mosixctl status, nodes, metrics and ps: fetch the state of nodes and jobs from mosixd, and print
  * it as text or JSON.
  */
+#include <inttypes.h>
+#include <string.h>
+
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
@@ -13,8 +16,6 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
-#include <inttypes.h>
-#include <string.h>
 
 static const char *text_of(const char *text)
 {

@@ -4,16 +4,18 @@
  * balance) or several jobs (lock, freeze), and their opposites.
  */
 #include "cli/ctl/steering.h"
-#include "cli/ctl/ctl.h"
-#include "cli/human.h"
-#include "common/cleanup.h"
-#include "common/job_id.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "cli/ctl/ctl.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
 
 /* ------------------------------------------------------------------ interruption */
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl wait: waits until jobs have ended, and exits with the status of the last one. */
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "cli/ctl/ended_jobs.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <unistd.h>
 
 #define EXIT_NO_JOB 127  /* like the shell's wait */
 #define EXIT_UNKNOWN 125 /* not 1, which would look like the job's own failure */

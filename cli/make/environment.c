@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Builds the environment of make and of its children under mosix-make; see environment.h. */
 #include "cli/make/environment.h"
+
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>

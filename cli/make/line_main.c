@@ -4,11 +4,6 @@
  * ARG…". It starts the line as a job on the best node and acts as its deputy. It runs the line at
  * home instead if the line needs that, or if no job can be started.
  */
-#include "cli/make/environment.h"
-#include "cli/make/recipe_line.h"
-#include "cli/run/deputy.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -16,6 +11,12 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "cli/make/environment.h"
+#include "cli/make/recipe_line.h"
+#include "cli/run/deputy.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
 
 /*
  * A start that fails later than this may have begun to run, so the line is not run again at home.

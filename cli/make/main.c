@@ -3,6 +3,14 @@
  * mosix-make runs make so that the lines of its recipes become jobs. It only prepares the
  * environment and executes make; preload.c and mosix-line (line_main.c) do the rest.
  */
+#include <argp.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "cli/daemon_client.h"
 #include "cli/make/environment.h"
 #include "cli/node_list.h"
@@ -11,13 +19,6 @@
 #include "cli/version.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include <argp.h>
-#include <errno.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #define PRELOAD_LIBRARY MOSIX_LIBEXECDIR "/mosix-make.so"
 

@@ -6,8 +6,6 @@
  *
  * The library does nothing in other programs that inherit it.
  */
-#include "cli/make/environment.h"
-#include "cli/make/recipe_line.h"
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "cli/make/environment.h"
+#include "cli/make/recipe_line.h"
 
 #define LINE_PROGRAM MOSIX_LIBEXECDIR "/mosix-line"
 

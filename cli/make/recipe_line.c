@@ -6,10 +6,11 @@
  */
 #include "cli/make/recipe_line.h"
 
-#include "common/word_list.h"
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "common/word_list.h"
 
 #define WORD_MAX 256
 #define PATTERN_MAX 1024

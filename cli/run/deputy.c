@@ -4,17 +4,7 @@
  * deputy.h.
  */
 #include "cli/run/deputy.h"
-#include "cli/daemon_client.h"
-#include "cli/human.h"
-#include "cli/node_list.h"
-#include "cli/run/job_start.h"
-#include "common/checkpoint_head.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/fail_point.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -26,6 +16,18 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "cli/daemon_client.h"
+#include "cli/human.h"
+#include "cli/node_list.h"
+#include "cli/run/job_start.h"
+#include "common/checkpoint_head.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
 
 #define TICK_MS 250
 #define ACK_FLUSH_MS 1000

@@ -11,15 +11,16 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
 #define MOSIX_CLI_RUN_DEPUTY_H
 
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/signalfd.h>
+
 #include "cli/run/job_start.h"
 #include "cli/run/options.h"
 #include "cli/run/user_io.h"
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "job/link/endpoint.h"
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/signalfd.h>
 
 struct deputy {
 	const struct run_opts *opts;

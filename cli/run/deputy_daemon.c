@@ -4,16 +4,18 @@
  * guest on this node, or frames on the control channel. The job survives the daemon: the deputy
  * redials until a new daemon answers, and names its job in DeputyHello.
  */
-#include "cli/daemon_client.h"
 #include "cli/run/deputy.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define REDIAL_MS 200
 #define LOST_MS 1000

@@ -4,13 +4,15 @@
  * job, and stops itself when the job stops, so that the shell notices.
  */
 #include "cli/run/deputy.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/fd.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
 
 /* How long the job may take to report its stop before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300

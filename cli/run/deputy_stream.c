@@ -4,13 +4,15 @@
  * as the link has room for, and acknowledges only bytes that were written.
  */
 #include "cli/run/deputy.h"
-#include "common/clock.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "common/clock.h"
 
 #define READ_SIZE (64u << 10)
 #define KEYS_MS 250

@@ -3,11 +3,7 @@
  * Builds and sends the deputy's JobStart. The message lives on the stack and borrows its strings.
  */
 #include "cli/run/job_start.h"
-#include "cli/daemon_client.h"
-#include "cli/run/find_program.h"
-#include "common/checkpoint_head.h"
-#include "common/cleanup.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
@@ -17,6 +13,12 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "cli/daemon_client.h"
+#include "cli/run/find_program.h"
+#include "common/checkpoint_head.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
 
 struct parts {
 	Mosix__JobStart start;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* main() of mosix-run: starts a job and acts as its deputy (deputy.h), unless it is detached. */
-#include "cli/run/checkpoint_files.h"
-#include "cli/run/deputy.h"
-#include "common/job_id.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/run/checkpoint_files.h"
+#include "cli/run/deputy.h"
+#include "common/job_id.h"
 
 static int run_job(struct deputy *d)
 {

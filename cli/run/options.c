@@ -4,13 +4,15 @@
  * program.
  */
 #include "cli/run/options.h"
-#include "cli/version.h"
-#include "common/checkpoint_head.h"
+
 #include <argp.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/version.h"
+#include "common/checkpoint_head.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 

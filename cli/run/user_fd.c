@@ -4,13 +4,15 @@
  * see user_fd.h.
  */
 #include "cli/run/user_fd.h"
-#include "common/fd.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "common/fd.h"
 
 /* A terminal with room for one byte may block on a whole line. */
 #define SMALL_WRITE 512

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Classifies the deputy's standard descriptors as /dev/null, pipe or terminal; see user_io.h. */
 #include "cli/run/user_io.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/kcmp.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include <linux/kcmp.h>
 
 static bool is_null(const struct stat *st)
 {

@@ -3,10 +3,11 @@
 #ifndef MOSIX_CLI_RUN_USER_IO_H
 #define MOSIX_CLI_RUN_USER_IO_H
 
+#include <stdbool.h>
+
 #include "cli/run/user_fd.h"
 #include "cli/run/user_terminal.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
 
 struct user_io {
 	Mosix__StdioKind kind[3];

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Opens the user's terminal for the deputy and switches its modes; see user_terminal.h. */
 #include "cli/run/user_terminal.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 void term_init(struct term *t)
 {

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Draws text, paragraphs and scrolling tables into a grid of characters; see grid.h. */
 #include "cli/screen/grid.h"
-#include "cli/human.h"
-#include "cli/table.h"
-#include "common/cleanup.h"
+
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <wchar.h>
+
+#include "cli/human.h"
+#include "cli/table.h"
+#include "common/cleanup.h"
 
 int grid_reset(struct grid *g, unsigned int rows, unsigned int cols)
 {

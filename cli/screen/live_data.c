@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Polls mosixd for nodes and jobs; see live_data.h. */
 #include "cli/screen/live_data.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/net/message.h"
 
 void live_init(struct live *l, int interval_ms)
 {

@@ -6,9 +6,10 @@
 #ifndef MOSIX_CLI_SCREEN_LIVE_DATA_H
 #define MOSIX_CLI_SCREEN_LIVE_DATA_H
 
-#include "cli/ctl/async_client.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "cli/ctl/async_client.h"
 
 struct live {
 	int interval_ms;

@@ -7,10 +7,11 @@
 #ifndef MOSIX_CLI_SCREEN_MON_H
 #define MOSIX_CLI_SCREEN_MON_H
 
-#include "cli/screen/grid.h"
-#include "proto/mosix.pb-c.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "cli/screen/grid.h"
+#include "proto/mosix.pb-c.h"
 
 enum mon_view {
 	/* bar charts of the nodes */

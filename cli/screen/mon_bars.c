@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Draws the bar charts of mosixctl mon: one bar per node, with a scale and labels. */
-#include "cli/ctl/node_fields.h"
-#include "cli/human.h"
 #include "cli/screen/mon.h"
-#include "policy/balance/facts.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/ctl/node_fields.h"
+#include "cli/human.h"
+#include "policy/balance/facts.h"
 
 #define AXIS 8u      /* columns for the scale and its line */
 #define CELL_MAX 24u /* most columns per node, unless a label needs more */

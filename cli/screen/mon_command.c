@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl mon: the main loop, which connects the model (mon.h) to the terminal and to mosixd. */
+#include "cli/screen/mon.h"
+
+#include <unistd.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "cli/screen/live_data.h"
-#include "cli/screen/mon.h"
 #include "cli/screen/screen.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include <unistd.h>
 
 struct monitor {
 	struct live live;

@@ -3,18 +3,20 @@
  * Draws the screen of mosixctl mon: the title, the current view, a line about the selection, and a
  * footer with the prompt, a message or key hints. mon_bars.c draws the bar charts.
  */
-#include "cli/ctl/job_fields.h"
-#include "cli/ctl/node_fields.h"
-#include "cli/daemon_client.h"
-#include "cli/human.h"
 #include "cli/screen/mon.h"
-#include "cli/table.h"
-#include "common/cleanup.h"
-#include "common/job_id.h"
+
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/ctl/job_fields.h"
+#include "cli/ctl/node_fields.h"
+#include "cli/daemon_client.h"
+#include "cli/human.h"
+#include "cli/table.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
 
 #define ROWS_LEAST 8u
 #define COLS_LEAST 30u

@@ -3,16 +3,18 @@
  * Handles the keys of mosixctl mon: turns them into changes of view and selection, prompts, and
  * actions for mon_command.c to send.
  */
+#include "cli/screen/mon.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
-#include "cli/screen/mon.h"
 #include "cli/screen/screen.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "policy/balance/facts.h"
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
 
 void mon_action_text(const struct mon_action *a, char *buf, size_t size)
 {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Shortens node names to labels that fit below the bars of mosixctl mon. */
-#include "cli/human.h"
 #include "cli/screen/mon.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/human.h"
 
 static const char *name_of(const Mosix__NodeRow *row)
 {

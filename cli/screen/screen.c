@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Shows grids on the terminal and reads keys, using ncurses; see screen.h. */
 #include "cli/screen/screen.h"
+
 #include <curses.h>
 #include <errno.h>
 #include <langinfo.h>

@@ -3,6 +3,13 @@
  * mosixctl top and nodes --watch: show a table of jobs or nodes and refresh it periodically, on the
  * full screen or as plain text.
  */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
@@ -13,12 +20,6 @@
 #include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include <errno.h>
-#include <poll.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 struct top {
 	struct live live;

@@ -6,8 +6,9 @@
 #ifndef MOSIX_COMMON_CONFIG_EXPORTS_H
 #define MOSIX_COMMON_CONFIG_EXPORTS_H
 
-#include "common/config/settings.h"
 #include <stddef.h>
+
+#include "common/config/settings.h"
 
 #define CONF_EXPORTS CONF_DIR "/exports"
 #define EXPORTS_MAX 256       /* lines */

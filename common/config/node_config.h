@@ -6,12 +6,13 @@
 #ifndef MOSIX_COMMON_CONFIG_NODE_CONFIG_H
 #define MOSIX_COMMON_CONFIG_NODE_CONFIG_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "common/config/exports.h"
 #include "common/config/settings.h"
 #include "common/err.h"
 #include "common/net/cluster_key.h"
-#include <stdbool.h>
-#include <stddef.h>
 
 struct node_config {
 	struct conf conf;

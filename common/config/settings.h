@@ -7,10 +7,11 @@
 #ifndef MOSIX_COMMON_CONFIG_SETTINGS_H
 #define MOSIX_COMMON_CONFIG_SETTINGS_H
 
-#include "common/err.h"
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/err.h"
 
 #define CONF_DIR "/etc/mosix"
 #define CONF_FILE CONF_DIR "/mosixd.conf"

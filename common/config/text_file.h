@@ -6,9 +6,10 @@
 #ifndef MOSIX_COMMON_CONFIG_TEXT_FILE_H
 #define MOSIX_COMMON_CONFIG_TEXT_FILE_H
 
-#include "common/err.h"
 #include <stdbool.h>
 #include <stddef.h>
+
+#include "common/err.h"
 
 /*
  * Reads a file of up to @max bytes into *@ret, which the caller frees. The text has no byte-order

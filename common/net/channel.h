@@ -16,10 +16,11 @@
 #ifndef MOSIX_COMMON_NET_CHANNEL_H
 #define MOSIX_COMMON_NET_CHANNEL_H
 
-#include "common/net/stream.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/net/stream.h"
 
 #define CHAN_HEADER 8
 #define CHAN_FRAME_MAX (4u << 20) /* hard limit for a body of any type */

@@ -7,9 +7,10 @@
 #ifndef MOSIX_COMMON_NET_CLUSTER_KEY_H
 #define MOSIX_COMMON_NET_CLUSTER_KEY_H
 
-#include "common/err.h"
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/err.h"
 
 #define KEY_SIZE 32
 

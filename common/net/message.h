@@ -6,10 +6,11 @@
 #ifndef MOSIX_COMMON_NET_MESSAGE_H
 #define MOSIX_COMMON_NET_MESSAGE_H
 
-#include "common/net/channel.h"
 #include <protobuf-c/protobuf-c.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/net/channel.h"
 
 /* Packs @m, which stays the caller's, and queues it. Returns the same as chan_send(). */
 int msg_send(struct chan *c, uint16_t type, const ProtobufCMessage *m, int fd);

@@ -6,9 +6,10 @@
 #ifndef MOSIX_COMMON_NET_SEAL_H
 #define MOSIX_COMMON_NET_SEAL_H
 
-#include "common/net/cluster_key.h"
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/net/cluster_key.h"
 
 enum { SEAL_NONCE = 12, SEAL_TAG = 16 };
 

@@ -2,12 +2,6 @@
 /* Runs mosix-check for a "mosixctl check" request and replies with its output. See check.h. */
 #include "daemon/api/check_request.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "daemon/api/requests.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/base/spawn.h"
-#include "daemon/cluster/nodes.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "daemon/api/requests.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/spawn.h"
+#include "daemon/cluster/nodes.h"
 
 #define TIMEOUT_SECONDS 30.0
 #define RUNNING_MAX 8

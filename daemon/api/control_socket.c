@@ -5,6 +5,12 @@
  */
 #include "daemon/api/control_socket.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -19,11 +25,6 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "proto/messages.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <utlist.h>
 
 #define CLIENTS_MAX 8192
 #define IDLE_SECONDS TEST_NUMBER("control/idle-seconds", 30)

@@ -5,6 +5,9 @@
  */
 #include "daemon/api/explain.h"
 
+#include <errno.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
@@ -12,8 +15,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
-#include <errno.h>
-#include <utlist.h>
 
 #define LOCKED "It is locked to its node (mosixctl unlock lets it move)."
 #define FROZEN                                                                                   \

@@ -6,6 +6,13 @@
  */
 #include "daemon/api/metrics.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -18,15 +25,8 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
 #include "daemon/home/jobs.h"
-#include "daemon/sample/sample.h"
-#include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/resource.h>
-#include <unistd.h>
-
 #include "daemon/mfs/mfs.h"
+#include "daemon/sample/sample.h"
 
 /* ------------------------------------------------------------------ this node */
 

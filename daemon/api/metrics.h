@@ -6,9 +6,10 @@
 #ifndef MOSIX_DAEMON_API_METRICS_H
 #define MOSIX_DAEMON_API_METRICS_H
 
-#include "daemon/api/metrics_write.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "daemon/api/metrics_write.h"
 
 struct mosixd;
 struct requester;

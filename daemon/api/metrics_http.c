@@ -6,9 +6,6 @@
  */
 #include "daemon/api/metrics_http.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "daemon/base/acceptor.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -17,6 +14,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "daemon/base/acceptor.h"
 
 #define CLIENTS_MAX 16
 #define REQUEST_MAX 4096

@@ -7,10 +7,11 @@
 #ifndef MOSIX_DAEMON_API_METRICS_HTTP_H
 #define MOSIX_DAEMON_API_METRICS_HTTP_H
 
-#include "common/err.h"
-#include "daemon/api/metrics_write.h"
 #include <ev.h>
 #include <netinet/in.h>
+
+#include "common/err.h"
+#include "daemon/api/metrics_write.h"
 
 struct metrics_http;
 

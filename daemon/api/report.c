@@ -2,6 +2,11 @@
 /* Builds the replies to "mosixctl status", "nodes" and "ps". See report.h. */
 #include "daemon/api/report.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/api/requests.h"
@@ -10,14 +15,9 @@
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
+#include "daemon/guests/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-
-#include "daemon/guests/usage.h"
 
 void report_status(struct mosixd *d, const struct requester *who)
 {

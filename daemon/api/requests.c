@@ -5,6 +5,15 @@
  */
 #include "daemon/api/requests.h"
 
+#include <errno.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <utlist.h>
+
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/api/check_request.h"
@@ -24,14 +33,6 @@
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
-#include <errno.h>
-#include <signal.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-#include <utlist.h>
 
 #define CHECK_SECONDS 20.0
 

@@ -7,10 +7,11 @@
 #ifndef MOSIX_DAEMON_API_REQUESTS_H
 #define MOSIX_DAEMON_API_REQUESTS_H
 
-#include "daemon/cluster/requester.h"
-#include "proto/mosix.pb-c.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "daemon/cluster/requester.h"
+#include "proto/mosix.pb-c.h"
 
 struct client;
 struct mosixd;

@@ -3,19 +3,6 @@
  * Carries out the administrator's commands for this node (drain, block, stay and so on), and
  * derives the flags that the node advertises from them. See admin_commands.h.
  */
-#include "daemon/balance/admin_priv.h"
-
-#include "common/config/settings.h"
-#include "common/job_id.h"
-#include "common/log.h"
-#include "daemon/balance/balancer_priv.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
-#include "daemon/home/jobs.h"
-#include "daemon/sample/sample.h"
-#include "policy/balance/facts.h"
-#include "policy/balance/load.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -23,7 +10,19 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/config/settings.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "daemon/balance/admin_priv.h"
+#include "daemon/balance/balancer_priv.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests.h"
 #include "daemon/guests/usage.h"
+#include "daemon/home/jobs.h"
+#include "daemon/sample/sample.h"
+#include "policy/balance/facts.h"
+#include "policy/balance/load.h"
 
 int admin_new(struct mosixd *d, struct err *e)
 {

@@ -7,9 +7,10 @@
 #ifndef MOSIX_DAEMON_BALANCE_ADMIN_COMMANDS_H
 #define MOSIX_DAEMON_BALANCE_ADMIN_COMMANDS_H
 
+#include <stdbool.h>
+
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
 
 struct mosixd;
 struct requester;

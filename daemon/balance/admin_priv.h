@@ -3,9 +3,10 @@
 #ifndef MOSIX_DAEMON_BALANCE_ADMIN_PRIV_H
 #define MOSIX_DAEMON_BALANCE_ADMIN_PRIV_H
 
+#include <ev.h>
+
 #include "daemon/balance/admin_commands.h"
 #include "daemon/cluster/requester.h"
-#include <ev.h>
 
 struct evacuation;
 struct job;

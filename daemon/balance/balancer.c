@@ -4,21 +4,21 @@
  * whether a copy should leave this node, and sends the request to that job's home. It also backs
  * off from copies that failed to move.
  */
-#include "daemon/balance/balancer_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/balance/admin_priv.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define TICK_SECONDS 1.0
 /* Timeout for MoveResult, in case home does not reply although its link is up. */

@@ -3,13 +3,14 @@
 #ifndef MOSIX_DAEMON_BALANCE_BALANCER_PRIV_H
 #define MOSIX_DAEMON_BALANCE_BALANCER_PRIV_H
 
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "daemon/balance/balancer.h"
 #include "daemon/guests/guests.h"
 #include "policy/balance/balance.h"
 #include "proto/mosix.pb-c.h"
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 struct job;
 

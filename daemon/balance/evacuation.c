@@ -8,6 +8,11 @@
 #include "daemon/balance/admin_priv.h"
 
 #define XXH_INLINE_ALL
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
 #include <xxhash.h>
 
 #include "common/job_id.h"
@@ -20,11 +25,6 @@
 #include "daemon/guests/guests.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
 
 #define TICK_SECONDS 0.5
 #define BRING_AT_ONCE 2u

@@ -3,18 +3,17 @@
  * Chooses the node for a new job of this home, and decides whether this node admits a job that
  * another node's balancer sends. policy/balance/placement.c does the arithmetic.
  */
-#include "daemon/balance/balancer_priv.h"
-
-#include "daemon/balance/admin_priv.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/cluster/nodes.h"
-#include "daemon/home/jobs.h"
-#include "daemon/sample/sample.h"
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/balance/admin_priv.h"
+#include "daemon/balance/balancer_priv.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/guests/usage.h"
+#include "daemon/home/jobs.h"
+#include "daemon/sample/sample.h"
 
 static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struct place_request *rq)
 {

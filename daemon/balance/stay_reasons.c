@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Explains to the user of a drain or expel why a copy that must leave is still here. */
-#include "daemon/balance/balancer_priv.h"
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "common/job_id.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 /* The explanation names at most this many nodes. */
 #define NAMED_MAX 6u

@@ -4,23 +4,22 @@
  * and its copies come from samples, those about other nodes from their Load messages and from
  * gossip.
  */
-#include "daemon/balance/balancer_priv.h"
+#include <errno.h>
+#include <stdlib.h>
 
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "daemon/balance/admin_priv.h"
+#include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
+#include "daemon/guests/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
-#include <errno.h>
-#include <stdlib.h>
-
-#include "daemon/guests/usage.h"
 
 /* ------------------------------------------------------------------ jobs */
 

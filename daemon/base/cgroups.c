@@ -2,12 +2,13 @@
 /* Finds the daemon's delegated cgroup subtree and creates its groups at start-up (cgroups.h). */
 #include "daemon/base/cgroups.h"
 
-#include "common/system/cgroup.h"
-#include "daemon/base/mosixd.h"
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/system/cgroup.h"
+#include "daemon/base/mosixd.h"
 
 #define OWN_GROUP "/main"
 

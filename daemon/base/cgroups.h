@@ -7,8 +7,9 @@
 #ifndef MOSIX_DAEMON_BASE_CGROUPS_H
 #define MOSIX_DAEMON_BASE_CGROUPS_H
 
-#include "common/err.h"
 #include <stddef.h>
+
+#include "common/err.h"
 
 #define CGROUP_PATH_MAX 512
 

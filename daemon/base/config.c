@@ -2,11 +2,12 @@
 /* Loads and reloads the daemon's configuration, and derives its keys (config.h). */
 #include "daemon/base/config.h"
 
-#include "common/cleanup.h"
-#include "common/config/node_config.h"
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/node_config.h"
 
 void config_done(struct config *c)
 {

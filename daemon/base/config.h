@@ -7,11 +7,12 @@
 #ifndef MOSIX_DAEMON_BASE_CONFIG_H
 #define MOSIX_DAEMON_BASE_CONFIG_H
 
+#include <stdint.h>
+
 #include "common/config/exports.h"
 #include "common/config/settings.h"
 #include "common/err.h"
 #include "common/net/cluster_key.h"
-#include <stdint.h>
 
 struct config {
 	struct conf conf;

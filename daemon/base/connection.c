@@ -2,10 +2,11 @@
 /* Drives message channels from the event loop, with back pressure (connection.h). */
 #include "daemon/base/connection.h"
 
-#include "common/net/message.h"
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+
+#include "common/net/message.h"
 
 /* Frames to handle in one go before other connections get their turn. */
 #define FRAMES_AT_ONCE 64

@@ -7,11 +7,12 @@
 #ifndef MOSIX_DAEMON_BASE_CONNECTION_H
 #define MOSIX_DAEMON_BASE_CONNECTION_H
 
-#include "common/net/channel.h"
 #include <ev.h>
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/net/channel.h"
 
 /*
  * Back pressure, in queued bytes: above the high mark a connection blocks the connections that feed

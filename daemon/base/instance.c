@@ -2,13 +2,14 @@
 /* Takes the lock file that keeps a second mosixd from starting (instance.h). */
 #include "daemon/base/instance.h"
 
-#include "common/config/settings.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
+
+#include "common/config/settings.h"
+#include "common/fd.h"
 
 #define LOCK_FILE CONF_RUN "/mosixd.lock"
 

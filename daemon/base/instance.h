@@ -3,8 +3,9 @@
 #ifndef MOSIX_DAEMON_BASE_INSTANCE_H
 #define MOSIX_DAEMON_BASE_INSTANCE_H
 
-#include "common/err.h"
 #include <stdbool.h>
+
+#include "common/err.h"
 
 /*
  * Takes the lock for the lifetime of the process. Sets *@ret_again if an earlier mosixd has run

@@ -2,16 +2,17 @@
 /* Writes, removes and reads the files of the daemon's journal (journal.h). */
 #include "daemon/base/journal.h"
 
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/net/message.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/message.h"
 
 #define RECORD_MAX (1u << 20)
 

@@ -7,8 +7,9 @@
 #ifndef MOSIX_DAEMON_BASE_JOURNAL_H
 #define MOSIX_DAEMON_BASE_JOURNAL_H
 
-#include "common/config/settings.h"
 #include <protobuf-c/protobuf-c.h>
+
+#include "common/config/settings.h"
 
 /* Kinds of records. Each is a directory in /run/mosix, or an absolute path. */
 #define JOURNAL_JOBS "jobs"

@@ -2,9 +2,6 @@
 /* Raises the limits on file descriptors and inotify instances (kernel_limits.h). */
 #include "daemon/base/kernel_limits.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/log.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,6 +9,10 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
 
 /* Each guest needs one instance, and all of root's processes share the default of 128. */
 #define INOTIFY_INSTANCES "/proc/sys/fs/inotify/max_user_instances"

@@ -2,12 +2,13 @@
 /* Listens on AF_UNIX sockets and accepts their connections (local_socket.h). */
 #include "daemon/base/local_socket.h"
 
+#include <errno.h>
+#include <stdlib.h>
+
 #include "common/fd.h"
 #include "daemon/base/acceptor.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
-#include <errno.h>
-#include <stdlib.h>
 
 struct local_socket {
 	struct mosixd *d;

@@ -6,9 +6,10 @@
 #ifndef MOSIX_DAEMON_BASE_LOCAL_SOCKET_H
 #define MOSIX_DAEMON_BASE_LOCAL_SOCKET_H
 
-#include "common/err.h"
 #include <stddef.h>
 #include <sys/types.h>
+
+#include "common/err.h"
 
 struct conn;
 struct conn_ops;

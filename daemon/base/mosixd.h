@@ -6,6 +6,10 @@
 #ifndef MOSIX_DAEMON_BASE_MOSIXD_H
 #define MOSIX_DAEMON_BASE_MOSIXD_H
 
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "common/clock.h"
 #include "daemon/base/admin_state.h"
 #include "daemon/base/cgroups.h"
@@ -14,9 +18,6 @@
 #include "daemon/base/counters.h"
 #include "daemon/base/events.h"
 #include "proto/mosix.pb-c.h"
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 struct balancer;
 struct control_socket;

@@ -2,14 +2,15 @@
 /* Opens, kills and reaps processes through pidfds (process.h). */
 #include "daemon/base/process.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/system/proc.h"
 #include <errno.h>
 #include <signal.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
 
 #ifndef SO_PEERPIDFD
 #define SO_PEERPIDFD 77

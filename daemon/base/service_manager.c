@@ -2,11 +2,12 @@
 /* Implements service_manager.h with sd_notify(), or with stubs if built without systemd. */
 #include "daemon/base/service_manager.h"
 
-#include "common/clock.h"
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+
+#include "common/clock.h"
 
 #ifdef HAVE_SYSTEMD
 #include <systemd/sd-daemon.h>

@@ -5,16 +5,17 @@
  */
 #include "daemon/base/spawn.h"
 
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/system/cgroup.h"
-#include "common/system/proc.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
 
 #define SPAWN_FD 3
 

@@ -3,8 +3,9 @@
 #ifndef MOSIX_DAEMON_BASE_SPAWN_H
 #define MOSIX_DAEMON_BASE_SPAWN_H
 
-#include "daemon/base/process.h"
 #include <stddef.h>
+
+#include "daemon/base/process.h"
 
 #define SPAWN_MORE_MAX 2
 

@@ -2,13 +2,6 @@
 /* Creates the per-user cgroups and writes their limits (user_group.h). */
 #include "daemon/base/user_group.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
-#include "common/system/cgroup.h"
-#include "daemon/base/cgroups.h"
-#include "daemon/base/mosixd.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "daemon/base/cgroups.h"
+#include "daemon/base/mosixd.h"
 
 #define CPU_PERIOD_USEC 100000ul
 

@@ -2,10 +2,11 @@
 /* Keeps the table of users who are connected to control.sock, with their quotas (user_share.h). */
 #include "daemon/base/user_share.h"
 
-#include "common/fail_point.h"
 #include <stdint.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include "common/fail_point.h"
 
 #define CONNECTIONS_MAX 2048
 #define MIB_MIN 64ul

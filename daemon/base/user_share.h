@@ -6,9 +6,10 @@
 #ifndef MOSIX_DAEMON_BASE_USER_SHARE_H
 #define MOSIX_DAEMON_BASE_USER_SHARE_H
 
-#include "common/net/channel.h"
 #include <sys/types.h>
 #include <uthash.h>
+
+#include "common/net/channel.h"
 
 struct user_share {
 	uid_t uid;

@@ -5,15 +5,6 @@
  * one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
  * descriptor 3.
  */
-#include "ckpt/process/cpu_features.h"
-#include "common/array.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/config/settings.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/net/cluster_key.h"
-#include "daemon/check/ports.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
@@ -24,6 +15,16 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "ckpt/process/cpu_features.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/cluster_key.h"
+#include "daemon/check/ports.h"
 
 #define OUT_FD 3
 #define NODES_FD 4

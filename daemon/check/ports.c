@@ -2,18 +2,19 @@
 /* Probes other nodes' TCP and UDP ports and their cluster key, for mosix-check (ports.h). */
 #include "daemon/check/ports.h"
 
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/fd.h"
-#include "common/net/preamble.h"
-#include "common/net/stream.h"
-#include "daemon/cluster/gossip_card_wire.h"
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/net/preamble.h"
+#include "common/net/stream.h"
+#include "daemon/cluster/gossip_card_wire.h"
 
 #define TCP_MS 3000
 #define UDP_TRIES 6

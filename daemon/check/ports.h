@@ -6,10 +6,11 @@
 #ifndef MOSIX_DAEMON_CHECK_PORTS_H
 #define MOSIX_DAEMON_CHECK_PORTS_H
 
-#include "common/net/cluster_key.h"
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
+
+#include "common/net/cluster_key.h"
 
 struct check_target {
 	struct sockaddr_in addr;

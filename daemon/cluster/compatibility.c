@@ -2,8 +2,9 @@
 /* Compares the criu versions and CPU features that two nodes have reported (compatibility.h). */
 #include "daemon/cluster/compatibility.h"
 
-#include "daemon/cluster/nodes.h"
 #include <errno.h>
+
+#include "daemon/cluster/nodes.h"
 
 /* From this criu version on, images store the page count in a field that older versions ignore. */
 #define CRIU_PAGES_MOVED 40200u

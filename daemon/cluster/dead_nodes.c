@@ -2,12 +2,13 @@
 /* Times how long each node has been lost, and tells the other parts (dead_nodes.h). */
 #include "daemon/cluster/dead_nodes.h"
 
+#include <errno.h>
+#include <string.h>
+
 #include "common/fail_point.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
-#include <string.h>
 
 /* A copy whose home is lost is killed after this many grace periods. */
 #define END_GRACES TEST_NUMBER("dead-nodes/end-graces", 2)

@@ -2,6 +2,14 @@
 /* Connects to one node's TCP port and retries with back-off (dial.h). */
 #include "daemon/cluster/dial.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ev.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -11,13 +19,6 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <ev.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define BACKOFF_MIN 0.2
 #define BACKOFF_MAX 1.0

@@ -5,15 +5,16 @@
  */
 #include "daemon/cluster/dispatch.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "proto/messages.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
 
 static int call_handlers(struct mosixd *d, uint32_t from, uint16_t type, void *m)
 {

@@ -2,14 +2,15 @@
 /* Polls a departing node until it is gone, then removes it from gossip and listings (forget.h). */
 #include "daemon/cluster/forget.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <utlist.h>
+
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <utlist.h>
 
 #define PAUSE_SECONDS 0.5
 #define TRIES 240 /* give up if the node is still there after two minutes */

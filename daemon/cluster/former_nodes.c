@@ -5,16 +5,17 @@
  */
 #include "daemon/cluster/former_nodes.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/cluster/nodes.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 
 /* The file has one line per node: NUMBER ADDRESS map|former */
 #define NODES_FILE CONF_STATE "/nodes"

@@ -8,11 +8,12 @@
 #ifndef MOSIX_DAEMON_CLUSTER_FORMER_NODES_H
 #define MOSIX_DAEMON_CLUSTER_FORMER_NODES_H
 
-#include "common/config/settings.h"
-#include "policy/gossip/wire.h"
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/config/settings.h"
+#include "policy/gossip/wire.h"
 
 struct mosixd;
 struct node;

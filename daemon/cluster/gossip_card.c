@@ -4,19 +4,19 @@
  * its own card to each node that it meets, and other nodes' cards on request; the map overrides
  * cards. This file also resolves duplicate numbers and assigns numbers to joining machines.
  */
-#include "daemon/cluster/gossip_io_priv.h"
-
-#include "common/clock.h"
-#include "common/log.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/cluster/former_nodes.h"
-#include "daemon/cluster/identity.h"
-#include "daemon/cluster/nodes.h"
 #include <arpa/inet.h>
 #include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/clock.h"
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/former_nodes.h"
+#include "daemon/cluster/gossip_io_priv.h"
+#include "daemon/cluster/identity.h"
+#include "daemon/cluster/nodes.h"
 
 #define ASK_PAUSE_MS 1000
 

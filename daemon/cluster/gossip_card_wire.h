@@ -6,11 +6,12 @@
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
 
-#include "daemon/cluster/gossip_session.h"
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "daemon/cluster/gossip_session.h"
 
 enum card_kind {
 	CARD = SESSION_OTHER,

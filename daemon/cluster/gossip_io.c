@@ -3,7 +3,11 @@
  * Runs the gossip protocol from the event loop, and applies its news about nodes to the node table
  * and the links (gossip_io.h).
  */
-#include "daemon/cluster/gossip_io_priv.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
 
 #include "common/array.h"
 #include "common/clock.h"
@@ -12,14 +16,10 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/former_nodes.h"
+#include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #define STEP_SECONDS (GOSSIP_STEP_MS / 1000.0)
 #define SEEDS_ALONE 4   /* ticks between pings to the seeds while this node is alone */

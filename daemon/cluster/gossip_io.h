@@ -7,12 +7,13 @@
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_IO_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_IO_H
 
-#include "common/err.h"
-#include "common/net/cluster_key.h"
-#include "policy/gossip/gossip.h"
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/err.h"
+#include "common/net/cluster_key.h"
+#include "policy/gossip/gossip.h"
 
 struct config;
 struct mosixd;

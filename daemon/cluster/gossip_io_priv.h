@@ -6,11 +6,12 @@
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
 
+#include <ev.h>
+
 #include "daemon/cluster/gossip_card_wire.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/gossip_session.h"
 #include "policy/gossip/wire.h"
-#include <ev.h>
 
 /* This many recent datagrams are kept, to be resent if their receiver has a new session. */
 #define SENT_KEPT 8

@@ -3,7 +3,13 @@
  * Chooses the number of a node that is not in the map: its previous number, or else one that a seed
  * assigns. Runs before the event loop starts, because all parts of mosixd depend on the number.
  */
-#include "daemon/cluster/gossip_io_priv.h"
+#include <arpa/inet.h>
+#include <endian.h>
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -13,15 +19,9 @@
 #include "daemon/base/config.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/journal.pb-c.h"
-#include <arpa/inet.h>
-#include <endian.h>
-#include <errno.h>
-#include <poll.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define ASK_TRIES 6
 #define ASK_MS 500

@@ -3,7 +3,12 @@
  * Owns gossip's UDP socket: seals and sends datagrams, and passes received ones to gossip_io.c and
  * gossip_card.c.
  */
-#include "daemon/cluster/gossip_io_priv.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -11,13 +16,8 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/former_nodes.h"
+#include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/nodes.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define HEADERS 28 /* bytes of IPv4 and UDP headers per datagram */
 #define AT_ONCE 64 /* datagrams to read before the loop moves on */

@@ -2,12 +2,13 @@
 /* Seals and opens gossip datagrams, and tracks each node's session (gossip_session.h). */
 #include "daemon/cluster/gossip_session.h"
 
-#include "common/net/seal.h"
 #include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
+
+#include "common/net/seal.h"
 
 #define MAGIC "MXG\1"
 #define INNER (2 + 8)

@@ -18,10 +18,11 @@
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_SESSION_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_SESSION_H
 
-#include "common/net/cluster_key.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "common/net/cluster_key.h"
 
 enum {
 	SESSION_HEAD = 16,                            /* not encrypted */

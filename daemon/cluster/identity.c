@@ -5,18 +5,11 @@
  */
 #include "daemon/cluster/identity.h"
 
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/net/cluster_key.h"
-#include "common/net/own_address.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
 #include <inttypes.h>
-#include <linux/magic.h>
 #include <net/ethernet.h>
 #include <netinet/ether.h>
 #include <netpacket/packet.h>
@@ -24,6 +17,14 @@
 #include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+#include <linux/magic.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/cluster_key.h"
+#include "common/net/own_address.h"
 
 #define NODE_FILE CONF_STATE "/node"
 #define FILE_SIZE_MAX 128

@@ -7,9 +7,10 @@
 #ifndef MOSIX_DAEMON_CLUSTER_IDENTITY_H
 #define MOSIX_DAEMON_CLUSTER_IDENTITY_H
 
-#include "common/err.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/err.h"
 
 /*
  * Loads the identity, or generates and saves one. Sets *@ret_number, unless it is NULL, to the

@@ -2,6 +2,11 @@
 /* Keeps invitations and hands their letters to joining machines (invite.h). */
 #include "daemon/cluster/invite.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -9,10 +14,6 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/requester.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
 
 #define INVITATIONS_MAX 1000
 #define SECONDS_MAX 86400

@@ -8,9 +8,10 @@
 #ifndef MOSIX_DAEMON_CLUSTER_INVITE_H
 #define MOSIX_DAEMON_CLUSTER_INVITE_H
 
+#include <stdint.h>
+
 #include "common/net/preamble.h"
 #include "proto/mosix.pb-c.h"
-#include <stdint.h>
 
 struct mosixd;
 struct requester;

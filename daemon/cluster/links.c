@@ -5,6 +5,10 @@
  */
 #include "daemon/cluster/links.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
+
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
@@ -16,9 +20,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
 #include "daemon/cluster/pending_requests.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdlib.h>
 
 #define KEEP_MS TEST_NUMBER("links/keep-ms", 60000)
 #define FAILED_MS 5000 /* a node counts as unreachable this long after a failure */

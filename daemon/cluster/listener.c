@@ -2,6 +2,14 @@
 /* Accepts TCP connections and routes each by its preamble (listener.h). */
 #include "daemon/cluster/listener.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -12,13 +20,6 @@
 #include "daemon/cluster/invite.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-#include <utlist.h>
 
 #define PREAMBLE_SECONDS TEST_NUMBER("listener/preamble-seconds", 5)
 #define WAITING_MAX 256 /* connections that have yet to send a preamble or Hello */

@@ -2,12 +2,6 @@
 /* Collects this node's NodeInfo from the kernel, the CPU and criu (node_info.h). */
 #include "daemon/cluster/node_info.h"
 
-#include "ckpt/criu/criu_usable.h"
-#include "ckpt/process/cpu_features.h"
-#include "common/cleanup.h"
-#include "common/fail_point.h"
-#include "common/fd.h"
-#include "common/net/message.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +9,13 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+
+#include "ckpt/criu/criu_usable.h"
+#include "ckpt/process/cpu_features.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/net/message.h"
 
 #define KERNEL_MAJOR 6
 #define KERNEL_MINOR 7

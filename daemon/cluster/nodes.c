@@ -2,6 +2,14 @@
 /* Keeps the node table in line with the map and gossip, and sends messages to nodes (nodes.h). */
 #include "daemon/cluster/nodes.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
 #include "common/log.h"
@@ -16,13 +24,6 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/peer.h"
 #include "proto/messages.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 struct nodes {
 	struct node *table;

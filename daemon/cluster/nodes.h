@@ -8,16 +8,17 @@
 #ifndef MOSIX_DAEMON_CLUSTER_NODES_H
 #define MOSIX_DAEMON_CLUSTER_NODES_H
 
-#include "common/err.h"
-#include "daemon/cluster/links.h"
-#include "policy/balance/facts.h"
-#include "proto/mosix.pb-c.h"
 #include <netinet/in.h>
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uthash.h>
+
+#include "common/err.h"
+#include "daemon/cluster/links.h"
+#include "policy/balance/facts.h"
+#include "proto/mosix.pb-c.h"
 
 struct conn;
 struct dial;

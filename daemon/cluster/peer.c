@@ -5,6 +5,14 @@
  */
 #include "daemon/cluster/peer.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -19,13 +27,6 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "proto/messages.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <netinet/tcp.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
 
 #define PEER_VERSION_MIN 1
 #define PEER_VERSION_MAX 1

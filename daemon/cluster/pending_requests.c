@@ -2,14 +2,15 @@
 /* Tracks forwarded requests, with their timeouts and link failures (pending_requests.h). */
 #include "daemon/cluster/pending_requests.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <utlist.h>
+
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <utlist.h>
 
 #define PENDING_MAX 4096
 #define PENDING_PER_USER 1024 /* root is never refused */

@@ -6,11 +6,12 @@
 #ifndef MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 #define MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 
-#include "daemon/cluster/requester.h"
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "daemon/cluster/requester.h"
 
 struct node;
 struct pending_request;

@@ -3,8 +3,6 @@
  * Freezes the copies whose home is lost, thaws them when it comes back, and kills them when it
  * stays away. daemon/cluster/dead_nodes.h gives the times.
  */
-#include "daemon/guests/guests_priv.h"
-
 #include <errno.h>
 #include <string.h>
 
@@ -15,6 +13,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
 
 static void freeze_copy(struct guest *g)
 {

@@ -3,7 +3,9 @@
  * Ends copies on this node and reports that to their homes. No process of a copy may still run when
  * home learns of its end, so the daemon first kills the cgroup and waits until it can remove it.
  */
-#include "daemon/guests/guests_priv.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -14,9 +16,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
+#include "daemon/guests/guests_priv.h"
 
 #define SWEEP_SECONDS 0.02
 /* Time to reconnect. A guest that is known to be alive gets longer: the machine may be busy. */

@@ -4,7 +4,11 @@
  * guest.sock, which it dials after a restart of the daemon. Forwards its messages to the job's
  * home, and hands those of a move to moves/ through the guest_frame event.
  */
-#include "daemon/guests/guests_priv.h"
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -18,13 +22,9 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
-#include <errno.h>
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 
 #define QUEUE_MAX (8u << 20)
 

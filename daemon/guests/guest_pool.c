@@ -6,12 +6,6 @@
  */
 #include "daemon/guests/guest_pool.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/system/cgroup.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/base/spawn.h"
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
@@ -21,6 +15,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/spawn.h"
 
 #define GUEST_PROGRAM LIBEXECDIR "/mosix-guest"
 /* Delay the refill, so that the job that took the last process gets the CPUs first. */

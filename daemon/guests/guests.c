@@ -2,6 +2,13 @@
 /* Keeps the table of copies on this node, writes their records and starts guests (guests.h). */
 #include "daemon/guests/guests.h"
 
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -19,12 +26,6 @@
 #include "daemon/guests/guest_pool.h"
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 struct guest *guests_find(struct mosixd *d, uint64_t job, uint32_t gen)
 {

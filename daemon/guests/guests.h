@@ -7,15 +7,16 @@
 #ifndef MOSIX_DAEMON_GUESTS_GUESTS_H
 #define MOSIX_DAEMON_GUESTS_GUESTS_H
 
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <uthash.h>
+
 #include "common/err.h"
 #include "common/net/preamble.h"
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
 #include "proto/mosix.pb-c.h"
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <uthash.h>
 
 #define JOB_CLASS_MAX 7u
 /* The most nodes that a user may list as allowed for a job. */

@@ -3,7 +3,9 @@
  * Handles the messages that a home sends to the copies of its jobs on this node, and sends each
  * home the list of its copies (GuestList) when a link comes up.
  */
-#include "daemon/guests/guests_priv.h"
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -14,11 +16,9 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
 #include "daemon/sample/sample.h"
 #include "job/link/link.h"
-#include <errno.h>
-#include <signal.h>
-#include <stdlib.h>
 
 /* Looks up a copy; *@ret is NULL if there is none. Fails if @from is not the job's home. */
 static int find_copy_of_home(struct mosixd *d, uint32_t from, uint64_t job, uint32_t gen,

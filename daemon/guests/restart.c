@@ -4,7 +4,12 @@
  * from their records, from their cgroups, and from the guests that reconnect. Homes get their lists
  * only when all copies are accounted for, because a home treats a missing copy as lost.
  */
-#include "daemon/guests/guests_priv.h"
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -15,13 +20,8 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_group.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
-#include <dirent.h>
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void recover_record(void *arg, void *message)
 {

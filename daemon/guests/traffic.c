@@ -4,14 +4,14 @@
  * node's network namespace, so the daemon scans the sockets once for all of them. Each guest keeps
  * its copy's count, because the guest outlives the daemon and reports to home.
  */
-#include "daemon/guests/guests_priv.h"
-
-#include "common/log.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/sample/tcp_bytes.h"
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/guests/guests_priv.h"
+#include "daemon/sample/tcp_bytes.h"
 
 #define RETRY_TICKS 60u /* after an error */
 

@@ -2,6 +2,13 @@
 /* Collects and smooths the CPU, memory and file usage of the copies on this node (usage.h). */
 #include "daemon/guests/usage.h"
 
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -12,12 +19,6 @@
 #include "daemon/sample/machine.h"
 #include "policy/balance/cost.h"
 #include "policy/balance/load.h"
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #define NODES_MAX 8u         /* nodes for which a copy's file traffic is tracked */
 #define SILENT_MS 1500       /* a guest that is silent this long has slowed its sampling */

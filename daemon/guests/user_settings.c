@@ -3,7 +3,9 @@
  * Stores the settings that a copy's home sends (GuestSettings), which balancing reads, and freezes
  * or thaws the copy accordingly. The sender is daemon/home/user_settings.c.
  */
-#include "daemon/guests/guests_priv.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "ckpt/state/interrupted_calls.h"
 #include "common/cleanup.h"
@@ -13,10 +15,8 @@
 #include "daemon/base/cgroups.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests_priv.h"
 #include "daemon/sample/sample.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
  * move; guest_on_saved() applies it after a checkpoint. */

@@ -3,16 +3,16 @@
  * Sets the resource limits and the nice value of a new job, for spec.c. The job gets at most what
  * the caller has, unless the caller is root, and inherits every value that the request leaves out.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
 
 #include "common/cleanup.h"
 #include "common/system/proc.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/process.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/resource.h>
+#include "daemon/home/jobs_priv.h"
 
 #define LIMIT_NAME_WIDTH 26
 

@@ -4,11 +4,11 @@
  * start, from the CPU of the node where they start. A job therefore carries the union of the
  * features of all nodes where it has run, and moves only to nodes that have them all.
  */
-#include "daemon/home/jobs.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "daemon/home/jobs.h"
 
 /* Copies the union of two sorted lists to @ret, which must have room for both. */
 static int merge_flags(char **a, size_t na, char **b, size_t nb, struct cpu *ret)

@@ -2,15 +2,16 @@
 /* Packs, words, logs and remembers balancing decisions (decision.h). */
 #include "daemon/home/decision.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <utlist.h>
+
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
-#include <stdio.h>
-#include <stdlib.h>
-#include <time.h>
-#include <utlist.h>
 
 void decision_pack(Mosix__Decision *ret, const struct balance_decision *dec, uint32_t from)
 {

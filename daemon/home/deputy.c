@@ -2,6 +2,8 @@
 /* Handles the messages of deputies on control.sock, and ties each to its job (deputy.h). */
 #include "daemon/home/deputy.h"
 
+#include <errno.h>
+
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -12,7 +14,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs_priv.h"
 #include "job/link/link.h"
-#include <errno.h>
 
 void deputy_attach(struct job *j, struct client *c)
 {

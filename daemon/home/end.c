@@ -4,7 +4,10 @@
  * copy's exit report only after recording it, or if it no longer matters. Until then the guest
  * keeps the report.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
@@ -16,10 +19,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/job_store.h"
-#include <errno.h>
-#include <signal.h>
-#include <stdio.h>
-#include <string.h>
+#include "daemon/home/jobs_priv.h"
 
 void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {

@@ -2,6 +2,12 @@
 /* Keeps the records of ended detached jobs and the requests that wait for jobs (ended_jobs.h). */
 #include "daemon/home/ended_jobs.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -13,11 +19,6 @@
 #include "daemon/cluster/requester.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-#include <utlist.h>
 
 #define KEEP_SECONDS (7 * 24 * 3600u)
 #define KEEP_PER_USER 1000u

@@ -7,9 +7,10 @@
 #ifndef MOSIX_DAEMON_HOME_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_JOBS_H
 
-#include "daemon/journal.pb-c.h"
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "daemon/journal.pb-c.h"
 
 struct job;
 struct mosixd;

@@ -4,8 +4,8 @@
  * otherwise frames that the two daemons relay. Home announces each new path to both ends, which
  * then resynchronise over it.
  */
-#include "daemon/home/ended_jobs.h"
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <sys/socket.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -17,9 +17,9 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
+#include "daemon/home/ended_jobs.h"
+#include "daemon/home/jobs_priv.h"
 #include "job/link/link.h"
-#include <errno.h>
-#include <sys/socket.h>
 
 static void fill_link_up(Mosix__LinkUp *m, const struct job *j, bool direct)
 {

@@ -2,12 +2,13 @@
 /* Allocates numbers for jobs and moves from blocks that are reserved on disk (job_numbers.h). */
 #include "daemon/home/job_numbers.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 #define BLOCK 64
 

@@ -6,8 +6,9 @@
 #ifndef MOSIX_DAEMON_HOME_JOB_NUMBERS_H
 #define MOSIX_DAEMON_HOME_JOB_NUMBERS_H
 
-#include "common/err.h"
 #include <stdint.h>
+
+#include "common/err.h"
 
 struct job_numbers {
 	const char *path; /* not copied */

@@ -5,7 +5,10 @@
  * link comes up, and policy/reconcile.h decides which copy is the job. Until then home sends no
  * orders to any copy of that job.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -16,13 +19,9 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "policy/reconcile.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "daemon/guests/copy_state.h"
+#include "daemon/home/jobs_priv.h"
+#include "policy/reconcile.h"
 
 /* Time for the nodes that have copies of our jobs to notice that we are back and dial us. */
 #define DIAL_MS TEST_NUMBER("recall/dial-ms", 30000)

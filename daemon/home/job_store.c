@@ -2,14 +2,6 @@
 /* Runs the thread that writes the records of detached jobs to disk, and its queue (job_store.h). */
 #include "daemon/home/job_store.h"
 
-#include "common/cleanup.h"
-#include "common/fail_point.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
-#include "common/net/message.h"
-#include "daemon/base/journal.h"
-#include "daemon/base/mosixd.h"
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
@@ -19,6 +11,15 @@
 #include <string.h>
 #include <unistd.h>
 #include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "daemon/base/journal.h"
+#include "daemon/base/mosixd.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
 #define RETRY_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)

@@ -10,10 +10,11 @@
 #ifndef MOSIX_DAEMON_HOME_JOB_STORE_H
 #define MOSIX_DAEMON_HOME_JOB_STORE_H
 
-#include "common/err.h"
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/err.h"
 
 struct mosixd;
 

@@ -3,7 +3,11 @@
  * Keeps the table of jobs whose home is this node (jobs.h). Writes their records, and reads them
  * back when the daemon starts.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -19,11 +23,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/job_store.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
+#include "daemon/home/jobs_priv.h"
 
 #define JOB_SEQ CONF_STATE "/job.seq"
 #define MOVE_SEQ CONF_STATE "/move.seq"

@@ -6,6 +6,11 @@
 #ifndef MOSIX_DAEMON_HOME_JOBS_H
 #define MOSIX_DAEMON_HOME_JOBS_H
 
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <uthash.h>
+
 #include "ckpt/process/cpu_features.h"
 #include "common/err.h"
 #include "daemon/base/events.h"
@@ -15,10 +20,6 @@
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <uthash.h>
 
 struct client;
 struct decision_note;

@@ -5,7 +5,10 @@
  * elsewhere as a new copy. A node that does not reply might run the job, so home then tries no
  * other.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
@@ -13,11 +16,8 @@
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
+#include "daemon/home/jobs_priv.h"
 #include "daemon/sample/sample.h"
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
 
 /* Looks up and checks the node that the user named. */
 static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,

@@ -3,7 +3,11 @@
  * Compares a node's list of copies (GuestList) with the journal and carries out the verdicts of
  * policy/reconcile.h. Also ends the jobs of dead nodes.
  */
-#include "daemon/home/jobs_priv.h"
+#include "policy/reconcile.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -11,13 +15,9 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/ended_jobs.h"
-#include "policy/reconcile.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "daemon/guests/copy_state.h"
+#include "daemon/home/ended_jobs.h"
+#include "daemon/home/jobs_priv.h"
 
 /* Returns the job's true copy according to the journal; generation 0 if there is none. */
 static struct handover_job recorded_copy(const struct job *j, uint64_t id)

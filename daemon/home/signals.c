@@ -5,18 +5,17 @@
  * none while its copy is frozen, and the last number travels with the copy, so a move can neither
  * lose nor duplicate a signal.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
-#include <signal.h>
-#include <stdio.h>
-#include <string.h>
-
+#include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 
 static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)

@@ -4,14 +4,6 @@
  * may grant more than the caller has. The caller's identity comes from its socket, never from the
  * message.
  */
-#include "daemon/home/jobs_priv.h"
-
-#include "common/cleanup.h"
-#include "common/net/message.h"
-#include "daemon/base/clients.h"
-#include "daemon/base/mosixd.h"
-#include "daemon/cluster/nodes.h"
-#include "job/container/home_mounts.h"
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -20,7 +12,14 @@
 #include <sys/utsname.h>
 #include <termios.h>
 
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
+#include "daemon/home/jobs_priv.h"
+#include "job/container/home_mounts.h"
 
 #define NAME_LEN 63
 #define IGNORED_MAX 64

@@ -3,7 +3,11 @@
  * Starts a job at its home: checks the request, numbers the job, writes its record, sends
  * GuestStart to the chosen node (which may be this one), and replies to the deputy.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -18,12 +22,8 @@
 #include "daemon/guests/guests.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
+#include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096

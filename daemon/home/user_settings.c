@@ -4,13 +4,13 @@
  * them to the job's node, again whenever that node may lack them. The receiver is
  * daemon/guests/user_settings.c.
  */
-#include "daemon/home/jobs_priv.h"
+#include <errno.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
+#include "daemon/home/jobs_priv.h"
 
 static void send_control(const struct job *j, bool frozen)
 {

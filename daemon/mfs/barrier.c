@@ -2,6 +2,10 @@
 /* Sends barrier requests (MfsBarrier) to mosix-mfsd and runs their callbacks (barrier.h). */
 #include "daemon/mfs/barrier.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <utlist.h>
+
 #include "common/cleanup.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -9,9 +13,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/mfs/mfs.h"
 #include "proto/messages.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <utlist.h>
 
 #define WAIT_SECONDS 2.0
 

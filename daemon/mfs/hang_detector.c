@@ -5,12 +5,13 @@
  */
 #include "daemon/mfs/hang_detector.h"
 
+#include <errno.h>
+
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "proto/messages.h"
-#include <errno.h>
 
 #define HUNG_TICKS TEST_NUMBER("mfs/hung-seconds", 30)
 /* A process that works for this many ticks has got past the point where its predecessor hung. */

@@ -6,6 +6,14 @@
  */
 #include "daemon/mfs/mfs.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -20,20 +28,12 @@
 #include "daemon/base/second_tick.h"
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/usage.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/hang_detector.h"
 #include "daemon/mfs/mount_state.h"
 #include "daemon/mfs/stuck_client.h"
 #include "proto/messages.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include "daemon/guests/usage.h"
 
 /* Time for a process of an earlier daemon to dial mfs.sock. */
 #define ADOPT_SECONDS 2.0

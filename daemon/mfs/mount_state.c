@@ -2,10 +2,6 @@
 /* Creates, adopts and stores the file descriptors that outlive mosix-mfs (mount_state.h). */
 #include "daemon/mfs/mount_state.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "daemon/base/service_manager.h"
-#include "daemon/base/spawn.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -14,6 +10,11 @@
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "daemon/base/service_manager.h"
+#include "daemon/base/spawn.h"
 
 /* The number that spawn_process() gives the first of them in the child. */
 #define FIRST_FD 4

@@ -5,8 +5,9 @@
  */
 #include "daemon/mfs/stuck_client.h"
 
-#include "common/system/proc.h"
 #include <stdlib.h>
+
+#include "common/system/proc.h"
 
 struct stuck {
 	struct process process;

@@ -9,8 +9,9 @@
 #ifndef MOSIX_DAEMON_MFS_STUCK_CLIENT_H
 #define MOSIX_DAEMON_MFS_STUCK_CLIENT_H
 
-#include "daemon/base/process.h"
 #include <ev.h>
+
+#include "daemon/base/process.h"
 
 /* Returns true if @p is stuck in this way. Then takes @p over and reaps it when it exits. */
 bool stuck_client_take(struct ev_loop *loop, struct process *p);

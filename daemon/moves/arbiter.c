@@ -4,7 +4,10 @@
  * and performs the actions of the arbiter's state machine: it writes the journal, updates the job
  * and replies to the requester.
  */
-#include "daemon/moves/move_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -14,10 +17,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "daemon/moves/move_priv.h"
 
 /* ------------------------------------------------------------------ state machines */
 

@@ -4,7 +4,10 @@
  * checks that the job may move, starts the move as its arbiter and reports the result in
  * MoveResult.
  */
-#include "daemon/moves/move_priv.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
@@ -12,10 +15,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "daemon/moves/move_priv.h"
 
 static void send_asked(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)
 {

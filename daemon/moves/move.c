@@ -4,7 +4,11 @@
  * order. Events that arise during a step are queued. A journal write happens at once, and its
  * outcome is the machine's next event.
  */
-#include "daemon/moves/move_priv.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -12,11 +16,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "daemon/moves/move_priv.h"
 
 int moves_new(struct mosixd *d)
 {

@@ -3,6 +3,11 @@
 #ifndef MOSIX_DAEMON_MOVES_MOVE_PRIV_H
 #define MOSIX_DAEMON_MOVES_MOVE_PRIV_H
 
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <utlist.h>
+
 #include "common/net/channel.h"
 #include "common/net/cluster_key.h"
 #include "common/net/preamble.h"
@@ -11,10 +16,6 @@
 #include "daemon/moves/move.h"
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <utlist.h>
 
 struct guest;
 

@@ -3,7 +3,11 @@
  * The source and the destination of a move. Passes the state machine's commands to the guest, which
  * does the work, and turns the guest's reports into events.
  */
-#include "daemon/moves/move_priv.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -16,11 +20,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/copy_state.h"
 #include "daemon/guests/guests.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "daemon/moves/move_priv.h"
 
 static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref)
 {

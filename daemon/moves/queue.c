@@ -3,16 +3,16 @@
  * Holds a job's next move at its home until the move can start: until the job's previous move has
  * been cleaned up, or until the link to the source or destination is up.
  */
-#include "daemon/moves/move_priv.h"
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
-#include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include "daemon/moves/move_priv.h"
 
 #define QUEUE_TIMEOUT_SECONDS 15.0
 

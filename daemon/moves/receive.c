@@ -3,15 +3,15 @@
  * Validates the move messages of other nodes and turns each into an event for the right state
  * machine. subscriptions.c registers the handlers.
  */
-#include "daemon/moves/move_priv.h"
+#include <errno.h>
+#include <string.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include <errno.h>
-#include <string.h>
+#include "daemon/moves/move_priv.h"
 
 /* Fills @ref from any move message @m. Yields false if the move or generation is invalid. */
 #define TAKE_REF(m, ref)                                                        \

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Builds and sends the messages of a move to other nodes, for the HANDOVER_SEND action. */
-#include "daemon/moves/move_priv.h"
-
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/barrier.h"
+#include "daemon/moves/move_priv.h"
 
 static void send_prepare_now(struct move *mv, uint32_t node)
 {

@@ -3,9 +3,8 @@
  * Collects the times of a move's steps from source and destination, and converts them to the clock
  * of the job's home for the reply to mosixctl migrate.
  */
-#include "daemon/moves/move_priv.h"
-
 #include "daemon/base/mosixd.h"
+#include "daemon/moves/move_priv.h"
 
 #define USEC_MAX (INT64_MAX / 4) /* bounds a peer's times, so that sums cannot overflow */
 

@@ -3,7 +3,11 @@
  * Provides this node's CPU speed: mosix-speed measures it at the daemon's first start, and an
  * administrator can override it. /var/lib/mosix/speed keeps both values.
  */
-#include "daemon/sample/sample_priv.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -11,12 +15,8 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
+#include "daemon/sample/sample_priv.h"
 #include "daemon/sample/speed_benchmark.h"
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #define FILE_NAME CONF_STATE "/speed"
 

@@ -4,8 +4,6 @@
  */
 #include "daemon/sample/machine.h"
 
-#include "common/fd.h"
-#include "common/system/cpu_demand.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,6 +13,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "common/fd.h"
+#include "common/system/cpu_demand.h"
 
 /* Inode number of the initial pid namespace, a kernel constant. */
 #define FIRST_PID_NS 0xEFFFFFFCu

@@ -7,10 +7,11 @@
 #ifndef MOSIX_DAEMON_SAMPLE_MACHINE_H
 #define MOSIX_DAEMON_SAMPLE_MACHINE_H
 
+#include <dirent.h>
+
 #include "common/system/cgroup_limits.h"
 #include "common/system/task_times.h"
 #include "daemon/sample/sample.h"
-#include <dirent.h>
 
 struct demand;
 

@@ -3,6 +3,11 @@
 #include "daemon/sample/sample.h"
 
 #define XXH_INLINE_ALL
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "common/clock.h"
@@ -11,11 +16,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
 #include "daemon/sample/sample_priv.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/param.h>
 
 /* Polling interval. It shares no rhythm with the second or the kernel's tick, to avoid aliasing. */
 #define QUICK_SECONDS 0.107

@@ -7,11 +7,12 @@
 #ifndef MOSIX_DAEMON_SAMPLE_SAMPLE_H
 #define MOSIX_DAEMON_SAMPLE_SAMPLE_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "common/err.h"
 #include "policy/balance/facts.h"
 #include "proto/mosix.pb-c.h"
-#include <stdbool.h>
-#include <stdint.h>
 
 struct mosixd;
 

@@ -3,12 +3,13 @@
 #ifndef MOSIX_DAEMON_SAMPLE_SAMPLE_PRIV_H
 #define MOSIX_DAEMON_SAMPLE_SAMPLE_PRIV_H
 
+#include <ev.h>
+
 #include "daemon/base/cgroups.h"
 #include "daemon/base/process.h"
 #include "daemon/sample/machine.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
-#include <ev.h>
 
 struct sample_speed {
 	struct mosixd *d;

@@ -5,9 +5,10 @@
  */
 #include "daemon/sample/speed_benchmark.h"
 
-#include "policy/balance/facts.h"
 #include <stddef.h>
 #include <time.h>
+
+#include "policy/balance/facts.h"
 
 #define STANDARD_NS 500000u /* time per piece on the standard CPU */
 #define TOTAL_NS 150000000

@@ -3,11 +3,12 @@
  * main() of mosix-speed: measures the CPU and writes its speed to descriptor 3, or else to standard
  * output. mosixd runs it once (cpu_speed.c).
  */
-#include "daemon/sample/speed_benchmark.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include "daemon/sample/speed_benchmark.h"
 
 #define DAEMON_FD 3
 

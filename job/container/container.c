@@ -5,15 +5,9 @@
  */
 #include "job/container/container.h"
 
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/word_list.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +16,13 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include <linux/openat2.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/word_list.h"
 
 int container_unshare_mounts(struct err *e)
 {

@@ -15,13 +15,14 @@
 #ifndef MOSIX_JOB_CONTAINER_CONTAINER_H
 #define MOSIX_JOB_CONTAINER_CONTAINER_H
 
-#include "ckpt/engine/engine.h"
-#include "common/err.h"
-#include "job/init/init.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+
+#include "ckpt/engine/engine.h"
+#include "common/err.h"
+#include "job/init/init.h"
 
 struct container {
 	char *dir;

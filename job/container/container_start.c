@@ -3,10 +3,8 @@
  * Starts a job's first process from the guest: creates the namespaces, assembles the container's
  * mounts and executes mosix-init. See container.h.
  */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/system/cgroup.h"
 #include "job/container/container.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -20,6 +18,10 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
 
 /* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
 enum {

@@ -2,14 +2,9 @@
 /* Selects the mounts of a job's tree from /proc/self/mountinfo. See home_mounts.h. */
 #include "job/container/home_mounts.h"
 
-#include "common/cleanup.h"
-#include "common/mount_point.h"
-#include "common/system/mountinfo.h"
-#include "common/word_list.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/stat.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +12,12 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/stat.h>
+
+#include "common/cleanup.h"
+#include "common/mount_point.h"
+#include "common/system/mountinfo.h"
+#include "common/word_list.h"
 
 #define MFS_TYPE "fuse.mfs"
 

@@ -2,11 +2,12 @@
 /* Validates a JobSpec message and converts it for the guest. See job_spec.h. */
 #include "job/container/job_spec.h"
 
-#include "common/mount_point.h"
-#include "job/container/home_mounts.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/mount_point.h"
+#include "job/container/home_mounts.h"
 
 static char *string_from(const ProtobufCBinaryData *b)
 {

@@ -5,14 +5,15 @@
  */
 #include "job/container/stdio_ends.h"
 
-#include "common/fd.h"
-#include "job/container/terminal.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "common/fd.h"
+#include "job/container/terminal.h"
 
 void stdio_init(struct stdio *s)
 {

@@ -7,18 +7,19 @@
 #ifndef MOSIX_JOB_CONTAINER_STDIO_ENDS_H
 #define MOSIX_JOB_CONTAINER_STDIO_ENDS_H
 
-#include "ckpt/engine/engine.h"
-#include "common/err.h"
-#include "job/container/container.h"
-#include "job/link/endpoint.h"
-#include "job/link/fifo.h"
-#include "job/link/pack.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 #include <sys/types.h>
 #include <termios.h>
+
+#include "ckpt/engine/engine.h"
+#include "common/err.h"
+#include "job/container/container.h"
+#include "job/link/endpoint.h"
+#include "job/link/fifo.h"
+#include "job/link/pack.h"
 
 enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_MAX };
 

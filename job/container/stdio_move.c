@@ -3,16 +3,17 @@
  * Carries a job's standard streams across a move: the source's guest packs pipe contents and
  * terminal state, and the destination's guest recreates them. See stdio_ends.h.
  */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "job/container/stdio_ends.h"
-#include "job/container/terminal.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "job/container/stdio_ends.h"
+#include "job/container/terminal.h"
 
 #define STDIO_VERSION 1u
 

@@ -2,8 +2,6 @@
 /* Opens a job's pseudo-terminal, and drains and refills it around a move. See terminal.h. */
 #include "job/container/terminal.h"
 
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,6 +11,9 @@
 #include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 /* The line discipline holds 4095 bytes, the driver's buffers below it 64 KiB. */
 #define TYPED_MAX (128u << 10)

@@ -8,10 +8,11 @@
 #ifndef MOSIX_JOB_CONTAINER_TERMINAL_H
 #define MOSIX_JOB_CONTAINER_TERMINAL_H
 
+#include <sys/types.h>
+
 #include "job/container/container.h"
 #include "job/container/stdio_ends.h"
 #include "job/link/endpoint.h"
-#include <sys/types.h>
 
 /* Opens a new pseudo-terminal and sets master, slave, slave_path and tty_key in @s. */
 int terminal_open(struct stdio *s, const struct container *c, uid_t owner);

@@ -2,13 +2,6 @@
 /* Reads a copy's resource usage from its cgroup and from /proc. See usage.h. */
 #include "job/container/usage.h"
 
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/fd.h"
-#include "common/system/cgroup.h"
-#include "common/system/cpu_demand.h"
-#include "common/system/kernel_file.h"
-#include "common/system/proc.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -18,6 +11,14 @@
 #include <string.h>
 #include <sys/types.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "common/system/cpu_demand.h"
+#include "common/system/kernel_file.h"
+#include "common/system/proc.h"
 
 #define PIDS_MAX 4096
 #define SETTLE_MAX 64    /* most processes that usage_wait_resumed() waits for */

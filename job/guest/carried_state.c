@@ -3,10 +3,11 @@
  * Packs and unpacks the guest's state that travels with a job besides criu's images: its end of the
  * job link, the bytes waiting in pipes and terminal, and the state of the main process.
  */
-#include "common/cleanup.h"
-#include "job/guest/guest.h"
 #include <errno.h>
 #include <stdlib.h>
+
+#include "common/cleanup.h"
+#include "job/guest/guest.h"
 
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
 #define STATE_VERSION 2u       /* checkpoints store it: keep reading each version from 2 on */

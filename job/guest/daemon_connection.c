@@ -4,6 +4,12 @@
  * time: the guest redials until it answers, however long that takes, and GuestHello tells the new
  * daemon all it needs.
  */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -11,11 +17,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "job/guest/guest.h"
-#include <stdlib.h>
-#include <string.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define DAEMON_FD 3
 #define REDIAL_SECONDS 0.2

@@ -24,6 +24,11 @@
 #ifndef MOSIX_JOB_GUEST_GUEST_H
 #define MOSIX_JOB_GUEST_GUEST_H
 
+#include <errno.h>
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "ckpt/engine/engine.h"
 #include "ckpt/memory/write_rate.h"
 #include "ckpt/movable/movable.h"
@@ -35,10 +40,6 @@
 #include "job/guest/keeper.h"
 #include "job/link/endpoint.h"
 #include "proto/mosix.pb-c.h"
-#include <errno.h>
-#include <ev.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 /* A channel in the event loop. */
 struct guest_chan {

@@ -4,14 +4,15 @@
  * the guest died before the last page, the job would read zeros, so a keeper (keeper.h) holds the
  * userfaultfds as well.
  */
+#include <string.h>
+#include <sys/socket.h>
+
 #include "ckpt/memory/late_pages.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "job/guest/guest.h"
-#include <string.h>
-#include <sys/socket.h>
 
 #define STEP_BYTES (1u << 20) /* bytes to supply before other events get a turn */
 #define KEEPER_BYTES (64 << 20)

@@ -3,16 +3,6 @@
  * The life of the job in its guest: builds the container, starts init, passes signals on, follows
  * stops and reports the end.
  */
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/fail_point.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
-#include "common/net/message.h"
-#include "common/system/cgroup.h"
-#include "job/container/job_spec.h"
-#include "job/guest/guest.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -26,6 +16,17 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "common/system/cgroup.h"
+#include "job/container/job_spec.h"
+#include "job/guest/guest.h"
 
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 

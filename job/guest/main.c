@@ -3,16 +3,9 @@
  * main() of mosix-guest (guest.h): prepares the process, runs the event loop, and kills what is
  * left of the copy at the end.
  */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/log.h"
-#include "common/system/cgroup.h"
-#include "job/guest/guest.h"
 #include <argp.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/ioprio.h>
-#include <linux/keyctl.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -23,6 +16,14 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/ioprio.h>
+#include <linux/keyctl.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "job/guest/guest.h"
 
 static const struct argp argp = {
 	.doc = "Holds one copy of a MOSIX job. Started by mosixd, not by hand. Descriptor 3 is the "

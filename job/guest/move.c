@@ -4,13 +4,14 @@
  * and the arbiter's decision. After its vote (MoveDumped, MoveReady) a copy stays frozen until the
  * decision arrives, however long that takes.
  */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "job/guest/guest.h"
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define PROGRESS_SECONDS 0.2
 

@@ -4,6 +4,12 @@
  * votes, and then runs or discards the copy. A start from a checkpoint is a move from mosix-store,
  * without a move number and without a vote.
  */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
 #include "ckpt/checkpoint/rights.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
@@ -15,11 +21,6 @@
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
 #include "job/guest/guest.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/random.h>
 
 #define FREEZE_MS 5000
 

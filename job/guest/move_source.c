@@ -8,6 +8,11 @@
  *
  * A checkpoint takes the same steps but needs no vote: the job always stays.
  */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "ckpt/memory/write_watch.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -17,10 +22,6 @@
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "job/guest/guest.h"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define GIVE_UP_SECONDS 2.0
 #define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */

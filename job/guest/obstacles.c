@@ -3,6 +3,18 @@
  * Finds out what keeps the job from moving, for a move and for mosixctl explain: lasting obstacles
  * (ckpt/movable/movable.h) and short-lived ones (struct guest_moment).
  */
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include <linux/kcmp.h>
+
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/remote_locks.h"
@@ -12,17 +24,6 @@
 #include "common/log.h"
 #include "common/system/proc.h"
 #include "job/guest/guest.h"
-#include <dirent.h>
-#include <errno.h>
-#include <limits.h>
-#include <linux/kcmp.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
 
 #define FDINFO_MAX 65536
 

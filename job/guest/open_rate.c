@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <mntent.h>
 #include <search.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include <string.h>
 #include <sys/fanotify.h>
 #include <unistd.h>
+#include <linux/openat2.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"

@@ -4,17 +4,18 @@
  * many files a job opens at home (open_rate.h). Children of the guest do it, because reading the
  * memory of a job that waits for its home can block, and so can any access to a mount.
  */
-#include "common/clock.h"
-#include "common/fd.h"
-#include "common/system/cgroup.h"
-#include "job/guest/guest.h"
-#include "job/guest/open_rate.h"
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "job/guest/guest.h"
+#include "job/guest/open_rate.h"
 
 #define SMALL_BYTES (64u << 20) /* below this, the fixed cost of a move dominates */
 #define WRITES_PAUSE_MS 10000   /* between measurements, and as much again for each GiB */

@@ -4,15 +4,16 @@
  * and frames between the link and its current path. The link keeps running while the copy is
  * frozen, because its state stays valid on either node; only I/O with the job pauses.
  */
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
-#include "job/guest/guest.h"
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "job/guest/guest.h"
 
 #define READ_SIZE (64u << 10)
 /* Frames wait in the endpoint while a channel has this many bytes queued. */

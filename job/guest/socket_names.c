@@ -4,14 +4,15 @@
  * can no longer remove the first (ckpt/state/named_sockets.h). This file then restores the single
  * name. A child process does that, because home's files may hang and the guest must not.
  */
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 #include "job/guest/guest.h"
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 /* An unreachable node gives up its copy long before this time has passed. */
 #define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)

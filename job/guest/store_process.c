@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts mosix-store (ckpt/checkpoint/store.h) as a child of the guest and collects its result. */
+#include "ckpt/checkpoint/store.h"
+
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -8,7 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ckpt/checkpoint/store.h"
 #include "ckpt/engine/program_paths.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

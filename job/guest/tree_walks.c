@@ -13,10 +13,6 @@
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
  * directory.
  */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/mount_point.h"
-#include "job/guest/guest.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -29,6 +25,11 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/mount_point.h"
+#include "job/guest/guest.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100

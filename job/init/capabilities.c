@@ -4,12 +4,13 @@
  * keeps those for working with files and processes. Without the others it cannot change its mounts,
  * and so cannot remove the ones that protect the node's settings in /proc.
  */
-#include "job/init/init.h"
 #include <errno.h>
-#include <linux/capability.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/capability.h>
+
+#include "job/init/init.h"
 
 #define BIT(cap) (1ULL << (cap))
 

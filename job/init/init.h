@@ -19,10 +19,11 @@
 #ifndef MOSIX_JOB_INIT_INIT_H
 #define MOSIX_JOB_INIT_INIT_H
 
-#include "job/link/pack.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "job/link/pack.h"
 
 #define INIT_PATH MOSIX_LIBEXECDIR "/mosix-init"
 #define INIT_SPEC_FD 3

@@ -5,7 +5,6 @@
  * then reaps children, forwards signals and writes each state change of the program to a file. It
  * uses little memory and holds no descriptors that a move would have to handle.
  */
-#include "job/init/init.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -20,6 +19,8 @@
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
+
+#include "job/init/init.h"
 
 /* From linux/close_range.h, which clashes with glibc's unistd.h on some releases. */
 #ifndef CLOSE_RANGE_CLOEXEC

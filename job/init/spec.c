@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Serialises struct init_spec (init.h): the guest packs it and mosix-init unpacks it. */
-#include "job/init/init.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "job/init/init.h"
 
 /*
  * The guest passes the specification to the mosix-init of the job's home, which may be older or

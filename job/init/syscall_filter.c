@@ -4,16 +4,17 @@
  * cannot move to another node fail as if the kernel lacked them, so programs fall back to calls
  * that can.
  */
-#include "job/init/init.h"
 #include <errno.h>
-#include <linux/audit.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <stddef.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+
+#include "job/init/init.h"
 
 #define COUNT(a) (sizeof(a) / sizeof(*(a)))
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))

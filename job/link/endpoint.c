@@ -6,11 +6,12 @@
  */
 #include "job/link/endpoint.h"
 
-#include "job/link/endpoint_priv.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "job/link/endpoint_priv.h"
 
 #define HELLO_LEN (8 * (LINK_STREAMS + 1))
 #define HELLO_ANSWER 1 /* arg of a HELLO that is a reply; it gets no reply itself */

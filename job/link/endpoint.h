@@ -21,10 +21,11 @@
 #ifndef MOSIX_JOB_LINK_ENDPOINT_H
 #define MOSIX_JOB_LINK_ENDPOINT_H
 
-#include "job/link/link.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "job/link/link.h"
 
 /* The most that a sender buffers per stream: the window, plus the output of a drained terminal. */
 #define ENDPOINT_STREAM_MAX (LINK_WINDOW + (1u << 20))

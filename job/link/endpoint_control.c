@@ -3,12 +3,13 @@
  * Validates and queues the control messages of an endpoint: signals, terminal settings and job
  * control. The interface is in endpoint_priv.h.
  */
-#include "job/link/endpoint_priv.h"
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <termios.h>
+
+#include "job/link/endpoint_priv.h"
 
 static bool is_signal(uint16_t arg)
 {

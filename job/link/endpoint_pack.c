@@ -3,12 +3,13 @@
  * Serialises the guest's endpoint, so that it can travel with the job in a move or a checkpoint;
  * see endpoint.h.
  */
-#include "common/cleanup.h"
-#include "job/link/endpoint_priv.h"
-#include "job/link/pack.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/cleanup.h"
+#include "job/link/endpoint_priv.h"
+#include "job/link/pack.h"
 
 #define ENDPOINT_VERSION 1u
 /* Larger offsets cannot occur in practice and could cause overflows. */

@@ -2,9 +2,10 @@
 /* Encodes and decodes the frames of the job link; link.h describes the format. */
 #include "job/link/link.h"
 
-#include "job/link/pack.h"
 #include <errno.h>
 #include <stdbool.h>
+
+#include "job/link/pack.h"
 
 static void put_uint(uint8_t *b, uint64_t v, unsigned int bytes)
 {

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"

@@ -6,7 +6,6 @@
 #include "mfsfuse/server/callbacks.h"
 
 #include <stdlib.h>
-
 #include <utlist.h>
 
 /* A client that lets this many frames pile up has lost its connection, or soon will. */

@@ -7,8 +7,6 @@
  * That thread reads a request, rearms the set and runs the request itself, so a request costs one
  * wake-up. There is always one more thread than there are requests in flight.
  */
-#include "mfsfuse/server/server.h"
-
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -27,6 +25,7 @@
 #include "mfsfuse/server/file_events.h"
 #include "mfsfuse/server/reply_buffers.h"
 #include "mfsfuse/server/request_order.h"
+#include "mfsfuse/server/server.h"
 
 #define THREADS_MAX 512
 #define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */

@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <grp.h>
-#include <linux/capability.h>
 #include <pthread.h>
 #include <pwd.h>
 #include <sched.h>
@@ -17,6 +16,7 @@
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/capability.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"

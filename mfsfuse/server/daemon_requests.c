@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-
 #include <utlist.h>
 
 #include "common/net/channel.h"

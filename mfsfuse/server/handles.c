@@ -5,15 +5,12 @@
  * descriptor pins the inode for the session. If a pin is evicted or the server restarts, the client
  * finds the inode again by its name.
  */
-#include "mfsfuse/server/server.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"
@@ -23,6 +20,7 @@
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/kernel_features.h"
 
 #ifndef STATX_MNT_ID_UNIQUE

@@ -6,7 +6,6 @@
 #include "mfsfuse/server/mappers.h"
 
 #include <stdlib.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"

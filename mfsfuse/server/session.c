@@ -3,8 +3,6 @@
  * Keeps the server's table of sessions and each session's requests in flight, reply cache and open
  * files. server.h says what a session is.
  */
-#include "mfsfuse/server/server.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -17,6 +15,7 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
+#include "mfsfuse/server/server.h"
 #include "mfsfuse/server/writers.h"
 
 #define GRACE_MS 60000

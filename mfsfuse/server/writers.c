@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"

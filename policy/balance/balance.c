@@ -3,8 +3,9 @@
  * The balancer of one node: its set-up, and the order in which it tries the reasons for a move
  * (drain, memory, owner, load). See balance.h.
  */
-#include "policy/balance/balance_priv.h"
 #include <stdlib.h>
+
+#include "policy/balance/balance_priv.h"
 
 void balance_config_init(struct balance_config *c, uint32_t self)
 {

@@ -32,8 +32,9 @@
 #ifndef MOSIX_POLICY_BALANCE_BALANCE_H
 #define MOSIX_POLICY_BALANCE_BALANCE_H
 
-#include "policy/balance/facts.h"
 #include <stddef.h>
+
+#include "policy/balance/facts.h"
 
 struct balance;
 

@@ -16,9 +16,10 @@
  * T_mig is the time in which the job stands still, which depends on what it writes. Its size only
  * delays the gain, so the job merely has to be likely to outlive the copying.
  */
+#include <math.h>
+
 #include "policy/balance/balance_priv.h"
 #include "policy/balance/load.h"
-#include <math.h>
 
 /* A job that would gain a smaller share of its time stays: the samples err by as much. */
 #define GAIN_LEAST 0.125

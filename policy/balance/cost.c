@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Computes what a job costs on a node, for the survey. cost.h explains the formulas. */
 #include "policy/balance/cost.h"
+
 #include <math.h>
 
 /* Above this multiple of the longest known time, the price continues as a straight line. */

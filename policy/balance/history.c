@@ -3,8 +3,9 @@
  * What the balancer remembers between decisions: debits, refusals, facts from peers' replies, the
  * move under way, and the estimated duration of moves.
  */
-#include "policy/balance/balance_priv.h"
 #include <math.h>
+
+#include "policy/balance/balance_priv.h"
 
 /* Returns a free entry, or the oldest one if the table is full. */
 static struct debit *new_debit(struct balance *b)

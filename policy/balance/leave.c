@@ -4,8 +4,9 @@
  * moves for load. If an administrator or the owner ordered the move, only a user's lock holds a
  * job.
  */
-#include "policy/balance/balance_priv.h"
 #include <math.h>
+
+#include "policy/balance/balance_priv.h"
 
 /* Guests stay while the owner's own work is below this many 1/1000 tasks. */
 #define OWNER_WORK 200.0

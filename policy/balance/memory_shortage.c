@@ -6,8 +6,9 @@
  *
  * Source: Barak & Braverman, "Memory ushering in a scalable computing cluster".
  */
-#include "policy/balance/balance_priv.h"
 #include <math.h>
+
+#include "policy/balance/balance_priv.h"
 
 /* Seconds until the next decision, plus the lag of the memory samples. */
 #define MARGIN 2.0

@@ -3,9 +3,10 @@
  * The balancer's decisions about arriving jobs: where a new job starts (at its home), and whether a
  * node accepts a job that another node sends (at the target).
  */
+#include <math.h>
+
 #include "policy/balance/balance_priv.h"
 #include "policy/balance/load.h"
-#include <math.h>
 
 /* Another node must be cheaper by this share, because the job's files and its user are at home. */
 #define HOME_BONUS 0.05

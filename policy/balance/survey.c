@@ -3,10 +3,11 @@
  * Builds the survey on which every decision of the balancer is based: this node and a set of
  * targets, with debits applied. Also picks the best target for a job.
  */
-#include "policy/balance/balance_priv.h"
-#include "policy/balance/load.h"
 #include <math.h>
 #include <stdlib.h>
+
+#include "policy/balance/balance_priv.h"
+#include "policy/balance/load.h"
 
 /* Slots of the survey that are reserved for one job's home, file nodes and allowed nodes. */
 #define TARGETS_FOR_JOB 16

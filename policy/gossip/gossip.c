@@ -3,10 +3,10 @@
  * The entry points of gossip, except gossip_receive(): set-up, the step timer, and queries. See
  * gossip.h.
  */
-#include "policy/gossip/gossip_priv.h"
-
 #include <errno.h>
 #include <stdlib.h>
+
+#include "policy/gossip/gossip_priv.h"
 
 const char *gossip_state_name(enum gossip_state s)
 {

@@ -16,10 +16,11 @@
 #ifndef MOSIX_POLICY_GOSSIP_GOSSIP_H
 #define MOSIX_POLICY_GOSSIP_GOSSIP_H
 
-#include "policy/balance/facts.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "policy/balance/facts.h"
 
 enum {
 	GOSSIP_NODE_MAX = 65535, /* node numbers run from 1 to this */

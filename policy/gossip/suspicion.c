@@ -5,9 +5,9 @@
  * death that arrives as hearsay (by = 0: from a table, not as news) only triggers a probe, so that
  * the halves of a healed partition do not declare each other dead with old news.
  */
-#include "policy/gossip/gossip_priv.h"
-
 #include <stdlib.h>
+
+#include "policy/gossip/gossip_priv.h"
 
 /* ------------------------------------------------------------------ news to spread */
 

@@ -3,8 +3,9 @@
  * Matches an event against a hand-over table, for handover_step(): checks that the event belongs to
  * this move, maps it and its sender to a trigger, and finds the first row that fits.
  */
-#include "policy/handover/table.h"
 #include <assert.h>
+
+#include "policy/handover/table.h"
 
 static bool is_same_move(const struct handover *m, const struct handover_event *ev)
 {

@@ -4,8 +4,10 @@
  * row into actions for the daemon. See handover.h.
  */
 #include "policy/handover/handover.h"
-#include "policy/handover/table.h"
+
 #include <assert.h>
+
+#include "policy/handover/table.h"
 
 void handover_arbiter_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			   const struct handover_job *job, uint32_t source, uint32_t destination)

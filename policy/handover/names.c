@@ -3,8 +3,9 @@
  * Looks up the hand-over table of a role, and names its states, triggers, operations and guards for
  * logs, tests and doc/handover.md.
  */
-#include "policy/handover/table.h"
 #include <assert.h>
+
+#include "policy/handover/table.h"
 
 const struct handover_table *handover_table(enum handover_role role)
 {

@@ -5,11 +5,12 @@
  * reports themselves are stored once for all nodes. Messages arrive at once, and a death is known
  * after a fixed time. Use real_gossip.c to study the membership protocol.
  */
-#include "policy/gossip/wire.h"
-#include "sim/run.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "policy/gossip/wire.h"
+#include "sim/run.h"
 
 #define LIST_MAX 1023u    /* nodes that a decision can look at */
 #define LIST_LARGE 48u    /* that limit in clusters above LIST_MAX nodes */

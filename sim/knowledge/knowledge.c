@@ -4,10 +4,12 @@
  * implementation, and the statistics and formula for the age of entries.
  */
 #include "sim/knowledge/knowledge.h"
-#include "policy/gossip/gossip.h"
-#include "sim/run.h"
+
 #include <math.h>
 #include <stdlib.h>
+
+#include "policy/gossip/gossip.h"
+#include "sim/run.h"
 
 /* Up to this size, simulating the daemon's own gossip is fast enough. */
 #define REAL_NODES_MAX 256u

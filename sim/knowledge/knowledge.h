@@ -7,10 +7,11 @@
 #ifndef MOSIX_SIM_KNOWLEDGE_KNOWLEDGE_H
 #define MOSIX_SIM_KNOWLEDGE_KNOWLEDGE_H
 
-#include "policy/balance/facts.h"
-#include "sim/conf.h"
 #include <stddef.h>
 #include <stdint.h>
+
+#include "policy/balance/facts.h"
+#include "sim/conf.h"
 
 struct sim;
 struct know;

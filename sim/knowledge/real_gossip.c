@@ -3,12 +3,13 @@
  * Runs the daemon's own gossip (policy/gossip/gossip.h) on every simulated node, and simulates the
  * network between them. Each datagram is packed, possibly lost, delayed, unpacked and handled.
  */
-#include "policy/gossip/gossip.h"
-#include "policy/gossip/wire.h"
-#include "sim/run.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "policy/gossip/gossip.h"
+#include "policy/gossip/wire.h"
+#include "sim/run.h"
 
 #define STREAM_GOSSIP 302u
 

@@ -6,8 +6,9 @@
  * Barak, Borgstrom, Keren, "An opportunity cost approach for job assignment in a scalable computing
  * cluster" (E-PVM).
  */
-#include "sim/policies/chooser.h"
 #include <math.h>
+
+#include "sim/policies/chooser.h"
 
 /* ------------------------------------------------------------------ ignoring load */
 

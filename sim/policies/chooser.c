@@ -4,6 +4,7 @@
  * chooser.h.
  */
 #include "sim/policies/chooser.h"
+
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>

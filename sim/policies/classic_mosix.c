@@ -7,8 +7,9 @@
  * Sources: Barak, Guday, Wheeler, "The MOSIX Distributed Operating System"; Barak & Braverman,
  * "Memory ushering in a scalable computing cluster".
  */
-#include "sim/policies/chooser.h"
 #include <math.h>
+
+#include "sim/policies/chooser.h"
 
 #define JOB_FACTOR 1.30
 #define RESIDENCY_MS 1000u

@@ -3,10 +3,11 @@
  * The policy "ours" of mosix-sim: runs the daemon's own balancer (policy/balance/balance.h) on
  * every node, with the facts that the daemon would have.
  */
-#include "policy/balance/balance.h"
-#include "sim/run.h"
 #include <errno.h>
 #include <stdlib.h>
+
+#include "policy/balance/balance.h"
+#include "sim/run.h"
 
 #define STREAM_OURS 401u
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table of the policies that mosix-sim compares, and their lookup by name. */
 #include "sim/policies/policy.h"
+
 #include <string.h>
 
 const struct sim_policy *const sim_policies[SIM_POLICIES] = {

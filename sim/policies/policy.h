@@ -6,9 +6,10 @@
 #ifndef MOSIX_SIM_POLICIES_POLICY_H
 #define MOSIX_SIM_POLICIES_POLICY_H
 
-#include "policy/balance/facts.h"
 #include <stddef.h>
 #include <stdint.h>
+
+#include "policy/balance/facts.h"
 
 struct sim;
 

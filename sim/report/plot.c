@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Draws the charts for mosix-sim --plot, using plot_svg.h. */
-#include "common/cleanup.h"
-#include "sim/report/plot_svg.h"
-#include "sim/report/report.h"
 #include <errno.h>
 #include <math.h>
 #include <sys/stat.h>
+
+#include "common/cleanup.h"
+#include "sim/report/plot_svg.h"
+#include "sim/report/report.h"
 
 #define CDF_POINTS 400u
 

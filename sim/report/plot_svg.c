@@ -4,6 +4,7 @@
  * files.
  */
 #include "sim/report/plot_svg.h"
+
 #include <math.h>
 #include <stddef.h>
 

@@ -3,10 +3,11 @@
 #ifndef MOSIX_SIM_REPORT_REPORT_H
 #define MOSIX_SIM_REPORT_REPORT_H
 
+#include <stdio.h>
+
 #include "common/err.h"
 #include "sim/result.h"
 #include "sim/trace.h"
-#include <stdio.h>
 
 struct report {
 	const struct sim_conf *conf;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints the results as JSON, for mosix-sim --json. */
 #include "sim/report/report.h"
+
 #include <errno.h>
 #include <jansson.h>
 

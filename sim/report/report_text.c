@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints the results as tables, which is the default output of mosix-sim. */
 #include "sim/report/report.h"
+
 #include <inttypes.h>
 
 static double share(uint64_t a, uint64_t b)

@@ -7,11 +7,6 @@
  *
  *	sample_cost [PROCESSES [CONTAINER-OR-WHOLE]]
  */
-#include "daemon/sample/machine.h"
-
-#include "common/system/cgroup.h"
-#include "common/system/cpu_demand.h"
-#include "daemon/sample/tcp_bytes.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -25,6 +20,11 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "common/system/cgroup.h"
+#include "common/system/cpu_demand.h"
+#include "daemon/sample/machine.h"
+#include "daemon/sample/tcp_bytes.h"
 
 #define SECOND 1000000000ll
 #define PROCESSES_MAX 5000

@@ -3,10 +3,11 @@
  * Fuzzes the parsers of gossip cards and of claims to node numbers. Accepted input must be safe to
  * use without further checks, and must pack to equivalent bytes.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <string.h>
 
 #include "daemon/cluster/gossip_card_wire.h"
-#include "test/fuzz/fuzz.h"
 
 static void check_card(const uint8_t *data, size_t size)
 {

@@ -3,6 +3,8 @@
  * Fuzzes the framing of channels. The first byte sets the size of the pieces in which the rest is
  * sent. The frames that the channel returns must match those of a simple reference parser.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,7 +13,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/channel.h"
-#include "test/fuzz/fuzz.h"
 
 #define BODY_MAX 5000
 

@@ -3,13 +3,14 @@
  * Fuzzes the reader of checkpoint files: without the key, no input may yield a record that was not
  * sealed. The corpus was sealed with a key of zeros, and its page records contain only "p".
  */
+#include "test/fuzz/fuzz.h"
+
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/file.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

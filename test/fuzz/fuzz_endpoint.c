@@ -4,12 +4,13 @@
  * any order. In the first byte, bit 0 selects the side and bit 1 says that the rest is a packed
  * state. Otherwise the rest is a series of steps, each an operation and its arguments.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "job/link/endpoint.h"
-#include "test/fuzz/fuzz.h"
 
 struct input {
 	const uint8_t *p;

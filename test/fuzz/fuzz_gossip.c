@@ -3,11 +3,12 @@
  * Fuzzes the parser of gossip datagrams. An accepted datagram must pack to the same bytes, and a
  * node that receives it must stay consistent and must not flood its peers.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "policy/gossip/wire.h"
-#include "test/fuzz/fuzz.h"
 
 static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 {

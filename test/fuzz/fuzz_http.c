@@ -3,10 +3,11 @@
  * Fuzzes the HTTP parser of the metrics server. Only GET /metrics may get status 200, and a verdict
  * on a partial request must match the verdict on the whole request.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <string.h>
 
 #include "daemon/api/metrics_http.h"
-#include "test/fuzz/fuzz.h"
 
 #define GET "GET /metrics"
 

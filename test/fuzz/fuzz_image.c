@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fuzzes the fix-ups of criu images. A fixed image must be valid and need no further fix. */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
-#include "test/fuzz/fuzz.h"
 
 static void check_fix(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *),
 		      const uint8_t *data, size_t size)

@@ -3,11 +3,12 @@
  * Fuzzes the parser of the letter that mosixctl join receives. Only addresses and numbers may reach
  * the configuration, and an accepted letter must survive being written and read again.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/ctl/setup/letter.h"
-#include "test/fuzz/fuzz.h"
 
 /* A stub: mosixctl defines this table in its main file, not in the library. */
 const struct subcommand ctl_subcommands[] = {{0}};

@@ -3,11 +3,12 @@
  * Fuzzes the parser of job link frames. An accepted frame must have its fields in range and pack to
  * the same header.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "job/link/link.h"
-#include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,13 +3,14 @@
  * Fuzzes the unpacking of all message types. An accepted body must survive packing and unpacking
  * unchanged. The first byte is the type, the second the kind of connection and the phase.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "proto/messages.h"
-#include "test/fuzz/fuzz.h"
 
 static void check_body(const ProtobufCMessageDescriptor *d, const uint8_t *body, size_t len)
 {

@@ -3,11 +3,12 @@
  * Fuzzes the wire format of /mfs. The parsers must stay within the input, names must be single path
  * components, and an accepted header must pack to the same bytes.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "mfsfuse/wire/wire.h"
-#include "test/fuzz/fuzz.h"
 
 static void check_name(const char *p, size_t len)
 {

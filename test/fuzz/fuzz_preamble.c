@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fuzzes the parser of the connection preamble. Accepted input must pack to the same bytes. */
+#include "test/fuzz/fuzz.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "common/net/preamble.h"
-#include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,10 +3,11 @@
  * Fuzzes the parser of a peer's reason for refusing links. Accepted text must be printable and pack
  * to the same bytes.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <string.h>
 
 #include "daemon/cluster/gossip_card_wire.h"
-#include "test/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

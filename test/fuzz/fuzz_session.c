@@ -7,10 +7,11 @@
  * Byte 0 says where to damage a sealed datagram and byte 1 how. Bit 0 of byte 2 puts the receiver's
  * real session into the body, as a hello would.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <string.h>
 
 #include "daemon/cluster/gossip_session.h"
-#include "test/fuzz/fuzz.h"
 
 #define LIVES 1000 /* inputs until both sessions are recreated */
 

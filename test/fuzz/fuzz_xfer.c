@@ -3,6 +3,8 @@
  * Fuzzes the receiver of a move's memory and images. It may create only files with valid image
  * names, and may report XFER_GOT_ALL only if they are complete.
  */
+#include "test/fuzz/fuzz.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
@@ -15,7 +17,6 @@
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "test/fuzz/fuzz.h"
 
 #define MAX_BYTES 50000
 #define MAX_MEMORY (16u << 20)

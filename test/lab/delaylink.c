@@ -6,8 +6,6 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/if_tun.h>
-#include <linux/virtio_net.h>
 #include <net/if.h>
 #include <poll.h>
 #include <stdint.h>
@@ -18,6 +16,8 @@
 #include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
+#include <linux/if_tun.h>
+#include <linux/virtio_net.h>
 
 #define QUEUE_FRAMES 4096
 #define FRAME_MAX (65536 + 64) /* a GSO frame and its header */

@@ -3,9 +3,10 @@
  * Defines the actions of the hand-over checker: normal work, in any order, and faults, while the
  * budget lasts. An action returns false and changes nothing if it is not possible now.
  */
-#include "test/sim/world.h"
 #include <stdio.h>
 #include <string.h>
+
+#include "test/sim/world.h"
 
 static bool spend(uint8_t *budget)
 {

@@ -4,6 +4,7 @@
  * random walks that go deeper. See explore.h.
  */
 #include "test/sim/explore.h"
+
 #include <setjmp.h>
 #include <signal.h>
 #include <stdio.h>

@@ -3,8 +3,9 @@
  * Models the guests in the hand-over checker. A guest outlives its daemon, obeys it and never
  * decides. Images go directly from guest to guest, bypassing the daemons.
  */
-#include "test/sim/world.h"
 #include <string.h>
+
+#include "test/sim/world.h"
 
 static struct copy *copy_at(struct world *w, unsigned int node, unsigned int slot)
 {

@@ -4,12 +4,13 @@
  * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
  * purpose.
  */
-#include "policy/handover/table.h"
-#include "test/sim/explore.h"
-#include "test/sim/mutants.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "policy/handover/table.h"
+#include "test/sim/explore.h"
+#include "test/sim/mutants.h"
 
 struct scene {
 	const char *name;

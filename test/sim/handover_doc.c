@@ -3,10 +3,11 @@
  * Generates doc/handover.md from the hand-over tables, on standard output. With --check FILE it
  * verifies that FILE is up to date instead.
  */
-#include "policy/handover/table.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "policy/handover/table.h"
 
 static const char *const head =
 	"# The hand-over state machines\n\n"

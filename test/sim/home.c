@@ -3,8 +3,9 @@
  * Models home's daemon in the hand-over checker: the journal, the arbiter, GuestList handling and
  * the end of the job. This file mirrors the code of mosixd around the arbiter.
  */
-#include "test/sim/world.h"
 #include <string.h>
+
+#include "test/sim/world.h"
 
 /* True between HANDOVER_PERSIST and its outcome, when the daemon does nothing else. */
 bool home_is_writing(const struct world *w)

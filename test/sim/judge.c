@@ -3,9 +3,10 @@
  * Checks the invariants of the hand-over checker: those that hold in every state, and those that
  * hold once the cluster has come to rest. Also prints states for traces.
  */
-#include "test/sim/world.h"
 #include <stdio.h>
 #include <string.h>
+
+#include "test/sim/world.h"
 
 #define REST_STEPS 600
 

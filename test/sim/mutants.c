@@ -4,8 +4,10 @@
  * that this row matches first.
  */
 #include "test/sim/mutants.h"
-#include "policy/handover/table.h"
+
 #include <string.h>
+
+#include "policy/handover/table.h"
 
 #define ROWS_MAX 64
 

@@ -3,8 +3,9 @@
  * Models a node's daemon in the hand-over checker: the source and destination state machines of its
  * copies, and its reports to home.
  */
-#include "test/sim/world.h"
 #include <string.h>
+
+#include "test/sim/world.h"
 
 static struct handover_ref ref_of(const struct copy *c)
 {

@@ -4,9 +4,11 @@
  * and the structures of the state machines. Nodes count from 0 here and from 1 in the machines.
  */
 #include "test/sim/world.h"
-#include "policy/handover/table.h"
+
 #include <stdio.h>
 #include <string.h>
+
+#include "policy/handover/table.h"
 
 const char *sim_violation;
 bool sim_overflow;

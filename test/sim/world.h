@@ -7,11 +7,12 @@
 #ifndef MOSIX_TEST_SIM_WORLD_H
 #define MOSIX_TEST_SIM_WORLD_H
 
-#include "policy/handover/handover.h"
-#include "policy/reconcile.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "policy/handover/handover.h"
+#include "policy/reconcile.h"
 
 enum {
 	NODES = 3,

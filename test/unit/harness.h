@@ -17,7 +17,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
 #include <cmocka.h>
 
 /* Creates a temporary directory; test_rmdir() removes it with its contents. */

@@ -3,9 +3,8 @@
 #ifndef MOSIX_TEST_UNIT_MADE_TREE_H
 #define MOSIX_TEST_UNIT_MADE_TREE_H
 
-#include "test/unit/harness.h"
-
 #include "common/fd.h"
+#include "test/unit/harness.h"
 
 /* Writes @text to DIR/PATH, and creates the missing directories. */
 static inline void put(const char *dir, const char *path, const char *text)

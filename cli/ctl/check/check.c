@@ -3,16 +3,17 @@
  * mosixctl check: requests a report from all nodes in parallel, has judge.c evaluate the reports,
  * and prints the problems and hints that it finds.
  */
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "cli/ctl/check/judge.h"
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/net/message.h"
-#include <errno.h>
-#include <poll.h>
-#include <string.h>
-#include <unistd.h>
 
 #define WAIT_MS 40000
 

@@ -3,11 +3,12 @@
  * mosixctl check: finds nodes that cannot exchange jobs. A job moves only to a CPU that has all
  * features of the CPUs on which it has run.
  */
+#include <stdlib.h>
+#include <string.h>
+
 #include "ckpt/process/cpu_features.h"
 #include "cli/ctl/check/judge_priv.h"
 #include "common/cleanup.h"
-#include <stdlib.h>
-#include <string.h>
 
 /* A group of nodes with equal CPU features, which can exchange jobs in both directions. */
 struct kind {

@@ -4,14 +4,16 @@
  * and cpus.c hold the remaining checks.
  */
 #include "cli/ctl/check/judge.h"
-#include "cli/ctl/check/judge_priv.h"
-#include "common/array.h"
-#include "common/cleanup.h"
-#include "common/config/settings.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cli/ctl/check/judge_priv.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
 
 #define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */
 

@@ -3,10 +3,11 @@
  * mosixctl check: finds users whose UID differs between nodes, and UIDs that belong to different
  * users. Both matter because jobs and files carry the UID, not the name.
  */
-#include "cli/ctl/check/judge_priv.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "cli/ctl/check/judge_priv.h"
 
 #define SHOWN 10
 

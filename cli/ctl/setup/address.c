@@ -3,14 +3,15 @@
  * Examines this machine's IPv4 addresses, so that mosixctl init and join can choose the one that
  * other nodes use.
  */
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <string.h>
 #include <sys/socket.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 /*
  * An address outside all local networks, used to look up the default route. No packet is sent to

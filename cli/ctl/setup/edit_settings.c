@@ -4,17 +4,18 @@
  * file is kept, normalised as by text_read() (UTF-8, line ends, blanks). Each written setting gets
  * a mark, by which 'mosixctl leave' tells it from the administrator's settings.
  */
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
-#include "common/config/settings.h"
-#include "common/config/text_file.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/config/text_file.h"
+#include "common/fd.h"
 
 #define FILE_MAX (64 << 10)
 #define MARK "# set by mosixctl"

@@ -3,14 +3,15 @@
  * mosixctl init: makes this machine the first node of a cluster. Also prints the final report,
  * which mosixctl join shares.
  */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <string.h>
+
 #include "cli/ctl/setup/setup.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include <arpa/inet.h>
-#include <errno.h>
-#include <string.h>
 
 /* ------------------------------------------------------------------ the address */
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl invite runs on a node, and hands the letter (letter.h) to a machine that joins. */
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
 
 static bool has_seed(const char *seeds, const char *address)
 {

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl join adds this machine to an existing cluster, with a letter from invite.c. */
-#include "cli/ctl/setup/setup.h"
-#include "cli/human.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/net/message.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +8,12 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
 
 #define JOIN_SECONDS 20
 #define CONNECT_MS 5000

@@ -4,12 +4,6 @@
  * letter (letter.h) for whoever knows the token. The joining machine fetches it over TLS, with a
  * key that both sides derive from the token.
  */
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/net/channel.h"
-#include "common/net/join_token.h"
-#include "common/net/message.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
@@ -17,6 +11,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/channel.h"
+#include "common/net/join_token.h"
+#include "common/net/message.h"
 
 #define VALID_SECONDS 3600
 #define ANSWER_MS 10000

@@ -4,12 +4,7 @@
  * cluster forget a dead node. leave_jobs.c deals with the jobs.
  */
 #include "cli/ctl/setup/leave.h"
-#include "cli/ctl/cluster_jobs.h"
-#include "cli/human.h"
-#include "cli/node_list.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/net/message.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <mntent.h>
@@ -17,6 +12,13 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
+
+#include "cli/ctl/cluster_jobs.h"
+#include "cli/human.h"
+#include "cli/node_list.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
 
 #define FSTAB_MAX (1 << 20)
 #define OLD_MAX 1000u

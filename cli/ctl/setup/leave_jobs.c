@@ -4,20 +4,22 @@
  * that were started here cannot run without their home, so they must end first: their waiters learn
  * of the end, and no copy stays on another node.
  */
-#include "cli/ctl/node_fields.h"
 #include "cli/ctl/setup/leave.h"
-#include "cli/ctl/steering.h"
-#include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/job_id.h"
-#include "common/net/message.h"
-#include "policy/balance/facts.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "cli/ctl/node_fields.h"
+#include "cli/ctl/steering.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
+#include "policy/balance/facts.h"
 
 #define LISTED_MAX 4u
 #define POLL_MS 200

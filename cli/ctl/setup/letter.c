@@ -4,11 +4,7 @@
  * node number for that machine.
  */
 #include "cli/ctl/setup/letter.h"
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
-#include "common/config/text_file.h"
-#include "common/fd.h"
-#include "common/net/message.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +13,12 @@
 #include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/config/text_file.h"
+#include "common/fd.h"
+#include "common/net/message.h"
 
 #define MAP_MAX (1 << 20)
 #define NODES_MAX 65535

@@ -3,9 +3,6 @@
  * Runs the programs that mosixctl init, join and leave need (systemctl, mount, ssh) and captures
  * their output.
  */
-#include "cli/ctl/setup/setup.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>
@@ -13,6 +10,10 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 #define OUTPUT_MAX (4u << 20)
 

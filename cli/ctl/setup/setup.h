@@ -7,11 +7,12 @@
 #ifndef MOSIX_CLI_CTL_SETUP_SETUP_H
 #define MOSIX_CLI_CTL_SETUP_SETUP_H
 
+#include <netinet/in.h>
+
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/setup/letter.h"
 #include "common/config/settings.h"
 #include "common/net/cluster_key.h"
-#include <netinet/in.h>
 
 #define SETUP_NODE_FILE CONF_STATE "/node"
 /* The mount wants mosixd but does not require it: a restart of the daemon must not unmount /mfs. */

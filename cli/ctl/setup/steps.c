@@ -3,10 +3,6 @@
  * The steps that mosixctl init and join share: key, seeds, node number, service and /mfs. See
  * setup.h.
  */
-#include "cli/ctl/setup/setup.h"
-#include "cli/human.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <mntent.h>
@@ -15,6 +11,11 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "cli/ctl/setup/setup.h"
+#include "cli/human.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 #define FSTAB "/etc/fstab"
 #define MOUNT_SECONDS 15

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"

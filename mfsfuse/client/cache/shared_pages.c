@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-
 #include <utlist.h>
 
 #include "common/log.h"

@@ -5,12 +5,12 @@
  * that socket closes.
  */
 #include <errno.h>
-#include <linux/securebits.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <linux/securebits.h>
 
 #include "common/clock.h"
 #include "mfsfuse/client/inotify/helper.h"

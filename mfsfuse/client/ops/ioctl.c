@@ -4,7 +4,6 @@
  * a job.
  */
 #include <errno.h>
-
 #include <utlist.h>
 
 #include "common/mfs_ioctl.h"

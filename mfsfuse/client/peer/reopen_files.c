@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
-
 #include <utlist.h>
 
 #include "common/cleanup.h"

@@ -4,14 +4,13 @@
  * and callbacks, and detects a dead connection.
  */
 #include <errno.h>
-#include <linux/sockios.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-
 #include <utlist.h>
+#include <linux/sockios.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"

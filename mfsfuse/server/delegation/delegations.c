@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"

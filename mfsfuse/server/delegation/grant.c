@@ -6,8 +6,6 @@
  * only then read the data for the reply. Any later change causes a recall, and the reply's age
  * tells the client whether that recall has overtaken the reply.
  */
-#include "mfsfuse/server/delegation/delegations.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +15,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
 
 /* Each object keeps an inode in the kernel's memory. */

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Grants the attributes and contents of files to clients, in the order that grant.c describes. */
-#include "mfsfuse/server/delegation/delegations.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
 #include <time.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/writers.h"

@@ -12,7 +12,6 @@
 #include <sys/fanotify.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"

@@ -11,7 +11,6 @@
 #include <sys/param.h>
 #include <sys/vfs.h>
 #include <time.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"

@@ -11,7 +11,6 @@
 #include <sys/fanotify.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-
 #include <utlist.h>
 
 #include "common/clock.h"

@@ -3,12 +3,11 @@
  * Dispatches the server's requests to their operations and counts them. It also has the small
  * helpers that all operations share.
  */
-#include "mfsfuse/server/server.h"
-
 #include <errno.h>
 
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/server.h"
 
 enum {
 	NO_REPLY = 1,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The server's operations on extended attributes, which include access control lists. */
 #include <errno.h>
-#include <linux/limits.h>
 #include <sys/xattr.h>
+#include <linux/limits.h>
 
 #include "common/cleanup.h"
 #include "mfsfuse/server/delegation/delegations.h"

@@ -3,6 +3,8 @@
  * The fuzzers of stranger, one for each kind of connection. They send well-formed messages with
  * random contents, damaged messages and noise. The seed determines all of it.
  */
+#include "test/it/hostile/stranger.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -17,7 +19,6 @@
 #include "mfsfuse/wire/wire.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
-#include "test/it/hostile/stranger.h"
 
 #define FRAME_MAX 8192
 #define FRAMES 40 /* at most, per connection */

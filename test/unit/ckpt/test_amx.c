@@ -3,8 +3,6 @@
  * Tests the detection of the register sets that a thread uses. Few machines have AMX, so AVX stands
  * in for it; both are detected in the same way.
  */
-#include "test/unit/harness.h"
-
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -13,6 +11,7 @@
 #include "ckpt/process/cpu_features.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
+#include "test/unit/harness.h"
 
 #define AVX (1ull << 2)
 

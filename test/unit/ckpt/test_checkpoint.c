@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests checkpoint files, and which files of a series are kept. */
-#include "test/unit/harness.h"
-
 #include "ckpt/checkpoint/series.h"
 #include "common/cleanup.h"
+#include "test/unit/harness.h"
 
 #define JOB UINT64_C(0x100000007)
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the parser of /proc/cpuinfo, and the check that a node has all CPU features of another. */
-#include "test/unit/harness.h"
-
 #include "ckpt/process/cpu_features.h"
+#include "test/unit/harness.h"
 
 static struct cpu parse(const char *text)
 {

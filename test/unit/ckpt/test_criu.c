@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the interface to criu: its version, the messages made from its log, and its RPC service. */
-#include "test/unit/harness.h"
-
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/criu_rpc.h"
 #include "ckpt/criu/criu_usable.h"
+#include "test/unit/harness.h"
 
 static void test_usable(void **state)
 {

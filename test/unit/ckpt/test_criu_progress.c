@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests when criu's CPU use counts as progress, with a simulated clock. */
-#include "test/unit/harness.h"
-
 #include "ckpt/criu/criu_progress.h"
+#include "test/unit/harness.h"
 
 #define SECOND 1000000 /* of CPU time, in microseconds */
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the fix-ups of criu's images, on synthetic images and on broken ones. */
-#include "test/unit/harness.h"
-
 #include <endian.h>
 #include <sys/syscall.h>
 
@@ -10,6 +8,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "common/net/message.h"
+#include "test/unit/harness.h"
 
 #define MAGIC_COMMON 0x54564319u
 #define MAGIC_CORE 0x55053847u

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that stopping a process and injecting system calls leave its stops and signals intact. */
-#include "test/unit/harness.h"
-
 #include <dlfcn.h>
 #include <signal.h>
 #include <sys/ptrace.h>
@@ -10,6 +8,7 @@
 
 #include "ckpt/process/inject.h"
 #include "ckpt/process/thread_stop.h"
+#include "test/unit/harness.h"
 
 static pid_t start(void)
 {

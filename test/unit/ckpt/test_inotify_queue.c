@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the insertion of events into the queue of an inotify instance. */
-#include "test/unit/harness.h"
-
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -12,6 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/state/inotify_queue.h"
+#include "test/unit/harness.h"
 
 struct world {
 	char top[32];

@@ -3,8 +3,6 @@
  * Tests threads that leave their system call between the measurement of their wait and the freeze.
  * Plain files stand in for the cgroup, and SIGSTOP for its freezer.
  */
-#include "test/unit/harness.h"
-
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -17,6 +15,7 @@
 #include "ckpt/state/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/system/proc.h"
+#include "test/unit/harness.h"
 
 #define HOUR_MS 3600000
 

@@ -2,10 +2,7 @@
 /*
  * Tests late pages: a child uses an area of memory in many ways while the test supplies its pages.
  */
-#include "test/unit/harness.h"
-
 #include <fcntl.h>
-#include <linux/userfaultfd.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -13,9 +10,11 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <linux/userfaultfd.h>
 
 #include "ckpt/memory/late_pages.h"
 #include "ckpt/process/tasks.h"
+#include "test/unit/harness.h"
 
 #define PAGES 1024u
 #define WORDS (PAGE_SIZE / sizeof(uint64_t))

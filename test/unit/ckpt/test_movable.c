@@ -3,10 +3,7 @@
  * Tests the obstacles to a move on live processes. For each obstacle a child creates it in a cgroup
  * of its own. The child acts as the job, so its mounts and namespaces count as the job's.
  */
-#include "test/unit/harness.h"
-
 #include <arpa/inet.h>
-#include <linux/userfaultfd.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -20,9 +17,11 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
+#include <linux/userfaultfd.h>
 
 #include "ckpt/movable/movable.h"
 #include "common/system/cgroup.h"
+#include "test/unit/harness.h"
 
 static char base[3000], group[3100]; /* each child has its own cgroup, killed as a whole */
 static int other[2];                 /* the test's socket pair, outside the job */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how batches of pages reach the destination's store: repeated, compressed or malformed. */
-#include "test/unit/harness.h"
-
 #include <math.h>
 
 #include "ckpt/memory/page_store.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/transfer/codec.h"
 #include "ckpt/transfer/page_batch.h"
+#include "test/unit/harness.h"
 
 #define PAGES 1200u
 #define BASE 0x10000000u

@@ -3,8 +3,6 @@
  * Tests the copying of memory before a move: which pages a process has, which have changed, and
  * which frames the destination accepts.
  */
-#include "test/unit/harness.h"
-
 #include <endian.h>
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -16,6 +14,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/memory/rseq.h"
 #include "ckpt/transfer/transfer.h"
+#include "test/unit/harness.h"
 
 #define AREA (4u << 20)
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that concurrent moves to one node share its free memory. */
-#include "test/unit/harness.h"
-
 #include "ckpt/memory/reservation.h"
+#include "test/unit/harness.h"
 
 #define GIB (UINT64_C(1) << 30)
 

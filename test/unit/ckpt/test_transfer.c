@@ -3,8 +3,6 @@
  * Tests the image stream: files travel between two directories, and the receiver refuses bad
  * frames.
  */
-#include "test/unit/harness.h"
-
 #include <endian.h>
 #include <sys/stat.h>
 #include <xxhash.h>
@@ -13,6 +11,7 @@
 #include "ckpt/engine/engine.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/fd.h"
+#include "test/unit/harness.h"
 
 struct pair {
 	char *from, *to;

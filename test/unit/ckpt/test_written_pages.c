@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the tracking of written pages: a child writes, drops, moves and maps memory on command. */
-#include "test/unit/harness.h"
-
 #include <fcntl.h>
-#include <linux/userfaultfd.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <linux/userfaultfd.h>
 
 #include "ckpt/memory/written_pages.h"
 #include "ckpt/process/tasks.h"
+#include "test/unit/harness.h"
 
 #define AREA (4u << 20)
 #define FULL 100u /* pages of the area that have contents */

@@ -12,13 +12,6 @@
  * migrate moves a job at once; drain moves one job every 50 ms and skips locked ones. All jobs
  * belong to user 0, and their home is node 1, the local node.
  */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "common/job_id.h"
-#include "common/net/channel.h"
-#include "common/net/message.h"
-#include "policy/balance/balance.h"
-#include "proto/mosix.pb-c.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -32,6 +25,14 @@
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/net/channel.h"
+#include "common/net/message.h"
+#include "policy/balance/balance.h"
+#include "proto/mosix.pb-c.h"
 
 #define NODES_MAX 1000
 #define JOBS_MAX 5000

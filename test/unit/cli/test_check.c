@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which problems mosixctl check finds in the nodes' reports. */
-#include "test/unit/harness.h"
-
 #include "cli/ctl/check/judge.h"
+#include "test/unit/harness.h"
 
 #define NODES 3
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that find_program() searches PATH as execvp() does. */
-#include "cli/run/find_program.h"
-#include "test/unit/harness.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "cli/run/find_program.h"
+#include "test/unit/harness.h"
 
 static char base[] = "/tmp/find-program.XXXXXX";
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which recipe lines mosix-make runs as jobs, and the environment that it gives them. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "cli/make/environment.h"
 #include "cli/make/recipe_line.h"
 #include "test/unit/harness.h"
-#include <stdlib.h>
-#include <string.h>
 
 static enum make_line kind_of(const char *script, const char *patterns)
 {

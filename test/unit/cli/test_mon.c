@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the drawing and the keys of mosixctl mon, mostly with 2, 8 and 200 nodes. */
+#include <locale.h>
+
 #include "cli/screen/mon.h"
 #include "cli/screen/screen.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "policy/balance/facts.h"
 #include "test/unit/harness.h"
-#include <locale.h>
 
 #define NODES_MAX 70000
 #define JOBS 30

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how screen_key() reads the terminal. The test replaces wgetch() by a stub. */
-#include "test/unit/harness.h"
-
 #include <curses.h>
 
 #include "cli/screen/screen.h"
+#include "test/unit/harness.h"
 
 int wgetch(WINDOW *w)
 {

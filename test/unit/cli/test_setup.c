@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how mosixctl edits single settings in mosixd.conf, and how it parses the join letter. */
-#include "test/unit/harness.h"
+#include <sys/stat.h>
 
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include <sys/stat.h>
+#include "test/unit/harness.h"
 
 /* The library needs this table, which only mosixctl's main.c defines. */
 const struct subcommand ctl_subcommands[] = {{0}};

@@ -3,9 +3,8 @@
 #ifndef MOSIX_TEST_UNIT_COMMON_CHANNEL_PAIR_H
 #define MOSIX_TEST_UNIT_COMMON_CHANNEL_PAIR_H
 
-#include "test/unit/harness.h"
-
 #include "common/net/channel.h"
+#include "test/unit/harness.h"
 
 #define BODY_MAX (1u << 20)
 #define QUEUE_MAX (3u << 20)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the cgroup functions on a real cgroup v2. Skipped if no cgroup can be created. */
-#include "test/unit/harness.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -10,6 +8,7 @@
 #include <sys/wait.h>
 
 #include "common/system/cgroup.h"
+#include "test/unit/harness.h"
 
 static char group[4096];
 static volatile unsigned int *ticks; /* shared; running children increment it */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the reading of cgroup limits, on fake file trees. */
-#include "test/unit/made_tree.h"
-
 #include "common/fd.h"
 #include "common/system/cgroup_limits.h"
+#include "test/unit/made_tree.h"
 
 #define GIB (1ull << 30)
 #define MIB (1ull << 20)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests plain streams and channels: order, limits, descriptor passing and hostile input. */
-#include "test/unit/harness.h"
-
 #include <endian.h>
 #include <poll.h>
 
@@ -9,6 +7,7 @@
 #include "common/fd.h"
 #include "common/net/channel.h"
 #include "test/unit/common/channel_pair.h"
+#include "test/unit/harness.h"
 
 static void put_header(uint8_t p[CHAN_HEADER], uint32_t len, uint16_t type, uint16_t flags)
 {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the cluster key's file and the keys that are derived from it. */
-#include "test/unit/harness.h"
-
 #include <sys/stat.h>
 
 #include "common/net/cluster_key.h"
+#include "test/unit/harness.h"
 
 #define HEX "000102030405060708090a0b0c0d0e0f101112131415161718191A1B1C1D1E1F"
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the count of runnable tasks, on fake processes with given times and on real ones. */
-#include "test/unit/harness.h"
-
 #include <pthread.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -10,6 +8,7 @@
 #include "common/fd.h"
 #include "common/system/cpu_demand.h"
 #include "common/system/task_times.h"
+#include "test/unit/harness.h"
 
 #define SECOND 1000000000ll
 #define MS 1000000ull

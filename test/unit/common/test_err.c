@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests error messages, job numbers and the preamble. */
-#include "test/unit/harness.h"
-
 #include "common/err.h"
 #include "common/job_id.h"
 #include "common/net/preamble.h"
+#include "test/unit/harness.h"
 
 static void test_message(void **state)
 {

@@ -2,14 +2,13 @@
 /* Tests that a fail point does what its file says, once. Needs write access to /run. */
 #undef MOSIX_FAILPOINTS
 #define MOSIX_FAILPOINTS
-#include "test/unit/harness.h"
-
 #include <poll.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "common/fail_point.h"
+#include "test/unit/harness.h"
 
 /* No real fail point has this name, so other tests on this host are not disturbed. */
 #define POINT "test/fail-point"

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the helpers for files, descriptors and AF_UNIX sockets. */
-#include "test/unit/harness.h"
-
 #include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "test/unit/harness.h"
 
 static void test_close(void **state)
 {

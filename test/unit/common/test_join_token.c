@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that join tokens are accepted however people type them, and that other text is refused. */
-#include "test/unit/harness.h"
-
 #include "common/net/join_token.h"
+#include "test/unit/harness.h"
 
 static void assert_same(const char *a, const char *b)
 {

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests packing messages, unpacking them within a memory budget, and sending them on channels. */
-#include "test/unit/harness.h"
-
 #include <malloc.h>
 #include <sys/resource.h>
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "proto/mosix.pb-c.h"
+#include "test/unit/harness.h"
 
 static void test_round_trip(void **state)
 {

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the readers of /proc, including mountinfo, and the format of log lines. */
-#include "common/system/mountinfo.h"
-#include "test/unit/harness.h"
-
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -11,7 +8,9 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/system/mountinfo.h"
 #include "common/system/proc.h"
+#include "test/unit/harness.h"
 
 static pid_t spawn_named(const char *name)
 {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the parsers of mosixd.conf and mosix.map: values, and the messages for bad lines. */
-#include "test/unit/harness.h"
-
 #include <arpa/inet.h>
 
 #include "common/config/settings.h"
+#include "test/unit/harness.h"
 
 static char *dir;
 

@@ -2,8 +2,6 @@
 /*
  * Tests TLS streams and channels over them: right and wrong keys, cut connections, other protocols.
  */
-#include "test/unit/harness.h"
-
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -12,6 +10,7 @@
 #include "common/fd.h"
 #include "common/net/channel.h"
 #include "common/net/stream.h"
+#include "test/unit/harness.h"
 
 static const uint8_t key_one[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 static const uint8_t key_two[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdeF";

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that each user's resources are counted and released separately. */
-#include "test/unit/harness.h"
-
 #include "common/user_count.h"
+#include "test/unit/harness.h"
 
 static void test_users_are_counted_separately(void **state)
 {

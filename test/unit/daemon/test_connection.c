@@ -3,12 +3,11 @@
  * Tests connections in the daemon's event loop (daemon/base/connection.h): delivery, flow control,
  * closing, and freeing from inside a callback.
  */
-#include "test/unit/harness.h"
-
 #include <ev.h>
 
 #include "common/fd.h"
 #include "daemon/base/connection.h"
+#include "test/unit/harness.h"
 
 #define QUEUE_MAX (8u << 20)
 

@@ -3,9 +3,8 @@
  * Tests daemon/mfs/hang_detector.h, which decides that mosix-mfs hangs if requests wait for many
  * ticks while its count of fetched requests stands still.
  */
-#include "test/unit/harness.h"
-
 #include "daemon/mfs/hang_detector.h"
+#include "test/unit/harness.h"
 
 #define LIMIT 30
 

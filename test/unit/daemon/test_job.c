@@ -3,8 +3,6 @@
  * Tests parts of a job's home: the checks of a JobSpec, the CPU features that a job relies on, the
  * kernel version, process identity, a job's start time and its stored decisions.
  */
-#include "test/unit/harness.h"
-
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -19,6 +17,7 @@
 #include "daemon/guests/guests.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
+#include "test/unit/harness.h"
 
 static struct mosixd d = {.config.self = 3};
 static gid_t groups[] = {20, 30};

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that a sequence (daemon/home/job_numbers.h) never repeats a number, even after a crash. */
-#include "test/unit/harness.h"
-
 #include "daemon/home/job_numbers.h"
+#include "test/unit/harness.h"
 
 static char *dir;
 static const char *path;

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the text formats of metrics, and their HTTP server with good and bad clients. */
-#include "common/cleanup.h"
-#include "common/fd.h"
-#include "daemon/api/metrics_http.h"
-#include "daemon/api/metrics_write.h"
-#include "test/unit/harness.h"
 #include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "daemon/api/metrics_http.h"
+#include "daemon/api/metrics_write.h"
+#include "test/unit/harness.h"
 
 static const double bounds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
 						     1,    2.5,   5,    10,  30};

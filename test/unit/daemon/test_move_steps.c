@@ -3,11 +3,10 @@
  * Tests the times of a move's steps (daemon/moves/timing.c) when the nodes' clocks differ and
  * messages are delayed.
  */
-#include "test/unit/harness.h"
-
 #include "common/clock.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/moves/move_priv.h"
+#include "test/unit/harness.h"
 
 #define SOURCE 2
 #define BEHIND 1000000 /* offset of the source's clock, in microseconds */

@@ -3,12 +3,11 @@
  * Tests the sampling of a node's resources and load (daemon/sample/machine.h), mostly on fake /proc
  * and /sys trees, and the speed benchmark.
  */
-#include "test/unit/made_tree.h"
-
 #include "common/fd.h"
 #include "common/system/cpu_demand.h"
 #include "daemon/sample/machine.h"
 #include "daemon/sample/speed_benchmark.h"
+#include "test/unit/made_tree.h"
 
 #define SECOND 1000000000ll
 

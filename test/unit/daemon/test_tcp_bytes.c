@@ -4,11 +4,6 @@
  * loopback connections. Both ends are in one cgroup, so each byte counts as sent and as received.
  * The test has its own network namespace, because other tests in that cgroup may have connections.
  */
-#include "test/unit/harness.h"
-
-#include "common/fd.h"
-#include "common/system/cgroup.h"
-#include "daemon/sample/tcp_bytes.h"
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -17,6 +12,11 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "common/fd.h"
+#include "common/system/cgroup.h"
+#include "daemon/sample/tcp_bytes.h"
+#include "test/unit/harness.h"
 
 #define MIB (1u << 20)
 #define OTHERS 200u

@@ -14,24 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-
 #include <cmocka.h>
 
 #include "common/cleanup.h"
 #include "job/link/endpoint.h"
 #include "job/link/fifo.h"
-#include <cmocka.h>
-#include <errno.h>
-#include <setjmp.h>
-#include <signal.h>
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/ioctl.h>
 
 #define WIRE_MAX (8u << 20)
 #define FRAME_HEAD (LINK_REF + LINK_HEADER)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the spec that the guest packs for mosix-init, and that damaged specs are refused. */
-#include "test/unit/harness.h"
-
 #include "job/container/job_spec.h"
 #include "job/init/init.h"
+#include "test/unit/harness.h"
 
 static const uint32_t groups[] = {4, 27, 100};
 static const char *const argv[] = {"prog", "", "two words", NULL};

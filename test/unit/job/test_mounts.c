@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which of a node's mounts belong to a job's tree. */
-#include "test/unit/harness.h"
+#include <sys/stat.h>
 
 #include "common/mount_point.h"
 #include "job/container/home_mounts.h"
-#include <sys/stat.h>
+#include "test/unit/harness.h"
 
 static const char table[] = "22 27 0:21 / /proc rw,relatime shared:1 - proc proc rw\n"
 			    "23 27 0:22 / /sys rw,relatime shared:2 - sysfs sysfs rw\n"

@@ -3,13 +3,14 @@
  * Tests how the client of /mfs finds the cgroups of jobs. Ordinary directories stand in for the
  * cgroups.
  */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "mfsfuse/client/job_groups.h"
 #include "test/unit/harness.h"
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void test_jobs_group_from_own_group(void **state)
 {

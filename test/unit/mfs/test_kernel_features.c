@@ -3,9 +3,8 @@
  * Tests the kernel version checks of /mfs with the releases that fixed a bug and those just before
  * them.
  */
-#include "test/unit/harness.h"
-
 #include "mfsfuse/wire/kernel_features.h"
+#include "test/unit/harness.h"
 
 static void test_kernels_that_resend(void **state)
 {

@@ -3,9 +3,8 @@
  * Tests the set in which the file server remembers granted names. A set that has grown too large
  * claims to contain every name.
  */
-#include "test/unit/harness.h"
-
 #include "mfsfuse/wire/name_set.h"
+#include "test/unit/harness.h"
 
 static const char *name_of(unsigned int n)
 {

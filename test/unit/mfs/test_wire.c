@@ -2,9 +2,8 @@
 /*
  * Tests the wire format of /mfs: valid messages survive a round trip, and invalid ones are refused.
  */
-#include "test/unit/harness.h"
-
 #include "mfsfuse/wire/wire.h"
+#include "test/unit/harness.h"
 
 static struct mfs_fh some_fh(void)
 {

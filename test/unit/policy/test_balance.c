@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the balancer's decisions to move jobs because of load or files. */
-#include "test/unit/policy/policy_world.h"
 #include <math.h>
+
+#include "test/unit/policy/policy_world.h"
 
 static void test_nothing(void **state)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the cost of a job on a node (policy/balance/cost.h). */
+#include <math.h>
+
 #include "policy/balance/cost.h"
 #include "test/unit/policy/policy_world.h"
-#include <math.h>
 
 static struct node_facts node(double cpus, double speed, uint32_t tasks)
 {

@@ -3,9 +3,10 @@
  * Tests the balancer with random facts: no decision breaks a rule, all costs are finite, the same
  * seed gives the same decision, and decisions are fast.
  */
-#include "test/unit/policy/policy_world.h"
 #include <math.h>
 #include <time.h>
+
+#include "test/unit/policy/policy_world.h"
 
 static struct random chance;
 

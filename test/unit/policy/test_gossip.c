@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests gossip and membership on a simulated network: loss, partitions, churn, ages, traffic. */
+#include <math.h>
+
 #include "test/unit/harness.h"
 #include "test/unit/policy/gossip_world.h"
-#include <math.h>
 
 static struct world *cluster(uint32_t count, uint64_t seed)
 {

@@ -2,12 +2,11 @@
 /*
  * Tests that the table of messages is complete, strict, and consistent with the code that uses it.
  */
-#include "test/unit/harness.h"
-
 #include "common/net/channel.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
+#include "test/unit/harness.h"
 
 #define T(name) MOSIX__MSG_TYPE__MSG_##name
 

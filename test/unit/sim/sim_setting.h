@@ -3,9 +3,8 @@
 #ifndef MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
 #define MOSIX_TEST_UNIT_SIM_SIM_SETTING_H
 
-#include "test/unit/harness.h"
-
 #include "sim/conf.h"
+#include "test/unit/harness.h"
 
 static inline void set(struct sim_conf *c, const char *name, const char *value)
 {

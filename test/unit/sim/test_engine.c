@@ -3,12 +3,13 @@
  * Tests the simulator itself: its nodes against queueing theory, its distributions, its input
  * files, and that the same seed gives the same output.
  */
-#include "sim/report/report.h"
-#include "sim/run.h"
-#include "test/unit/sim/sim_setting.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "sim/report/report.h"
+#include "sim/run.h"
+#include "test/unit/sim/sim_setting.h"
 
 static struct result run(const struct sim_conf *c, const struct sim_policy *p)
 {

@@ -3,9 +3,10 @@
  * Tests that the daemon's balancing reaches its goals on simulated clusters, at sizes that take
  * only seconds.
  */
+#include <math.h>
+
 #include "sim/run.h"
 #include "test/unit/sim/sim_setting.h"
-#include <math.h>
 
 static struct sim_conf scenario(const char *name, const char *hours, uint64_t seed)
 {
