@@ -19,8 +19,8 @@ struct table {
 	bool left_out[TABLE_COLS_MAX];
 	char **cells;
 	size_t count;
-	size_t room;
-	bool lost;
+	size_t size;
+	bool out_of_memory;
 };
 
 struct table *table_new(const char *const columns[])
@@ -35,7 +35,7 @@ struct table *table_new(const char *const columns[])
 	return t;
 }
 
-struct table *table_free(struct table *t)
+static struct table *table_free(struct table *t)
 {
 	if (!t)
 		return NULL;
@@ -57,13 +57,13 @@ void table_add(struct table *t, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (ARRAY_RESERVE(t->cells, t->room, t->count + 1) == 0)
+	if (ARRAY_RESERVE(t->cells, t->size, t->count + 1) == 0)
 		safe = human_vsafe(fmt, ap);
 	va_end(ap);
 	if (safe)
 		t->cells[t->count++] = safe;
 	else
-		t->lost = true;
+		t->out_of_memory = true;
 }
 
 static bool is_right_aligned(const struct table *t, size_t col)
@@ -215,7 +215,7 @@ int table_print(const struct table *t, FILE *out, size_t width)
 {
 	struct layout l;
 
-	if (t->lost)
+	if (t->out_of_memory)
 		return -ENOMEM;
 	lay_out(t, width, &l);
 	l.cut = true;
@@ -230,7 +230,7 @@ int table_print_whole(const struct table *t, FILE *out, size_t width, size_t **r
 	size_t *heights = calloc(count_rows(t), sizeof(*heights));
 	struct layout l;
 
-	if (t->lost || !heights) {
+	if (t->out_of_memory || !heights) {
 		free(heights);
 		return -ENOMEM;
 	}

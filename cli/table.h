@@ -16,7 +16,6 @@ struct table;
  * Overlong text in the last column is cut, or wrapped if that header starts with '\n'.
  */
 struct table *table_new(const char *const columns[]);
-struct table *table_free(struct table *t);
 void table_freep(struct table **t);
 /* Fills the next cell, row by row, with sanitised text. */
 void table_add(struct table *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

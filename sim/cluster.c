@@ -26,12 +26,12 @@ static bool is_due_before(const struct cluster *c, uint32_t a, uint32_t b)
 static void heap_set(struct cluster *c, uint32_t at, uint32_t node)
 {
 	c->heap[at] = node;
-	c->nodes[node].heap = at;
+	c->nodes[node].heap_index = at;
 }
 
 static void heap_move(struct cluster *c, uint32_t node)
 {
-	uint32_t at = c->nodes[node].heap, child;
+	uint32_t at = c->nodes[node].heap_index, child;
 
 	for (; at && is_due_before(c, node, c->heap[(at - 1) / 2]); at = (at - 1) / 2)
 		heap_set(c, at, c->heap[(at - 1) / 2]);
@@ -61,7 +61,7 @@ static double rate_with(const struct sim_node *n, uint32_t count)
 
 static void set_rates(struct cluster *c, struct sim_node *n)
 {
-	double need = n->used + n->held;
+	double need = n->memory_used + n->memory_reserved;
 
 	n->full = need > n->memory;
 	n->oom = need > n->memory * (1 + c->swap);
@@ -74,8 +74,8 @@ static void schedule_next_end(struct cluster *c, struct sim_node *n)
 	double least = HUGE_VAL;
 
 	for (uint32_t i = 0; i < n->count; i++)
-		if (c->jobs[n->jobs[i]].finish < least)
-			least = c->jobs[n->jobs[i]].finish;
+		if (c->jobs[n->jobs[i]].finish_clock < least)
+			least = c->jobs[n->jobs[i]].finish_clock;
 	n->next_us = SIM_NEVER;
 	if (n->count)
 		n->next_us = n->last_us + (int64_t)ceil(fmax(least - n->clock, 0) / n->rate * 1e6);
@@ -99,13 +99,13 @@ void node_advance(struct sim_node *n, int64_t now_us)
 
 /* ------------------------------------------------------------------ jobs */
 
-double job_left(const struct cluster *c, uint32_t job)
+static double job_left(const struct cluster *c, uint32_t job)
 {
 	const struct sim_job *j = &c->jobs[job];
 
 	if (j->state != JOB_RUNS)
-		return j->left;
-	return fmax(j->finish - c->nodes[j->node].clock, 0);
+		return j->work_left;
+	return fmax(j->finish_clock - c->nodes[j->node].clock, 0);
 }
 
 static double job_done_share(const struct cluster *c, uint32_t job)
@@ -142,7 +142,7 @@ void cluster_update_memory(struct cluster *c, uint32_t node, int64_t now_us)
 	node_advance(n, now_us);
 	for (uint32_t i = 0; i < n->count; i++)
 		used += job_memory(c, n->jobs[i]);
-	n->used = used;
+	n->memory_used = used;
 	set_rates(c, n);
 	if (n->full != full)
 		schedule_next_end(c, n);
@@ -153,7 +153,7 @@ void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_u
 	struct sim_node *n = &c->nodes[node];
 
 	node_advance(n, now_us);
-	n->held = fmax(n->held + memory, 0);
+	n->memory_reserved = fmax(n->memory_reserved + memory, 0);
 	node_recompute(c, n);
 }
 
@@ -163,16 +163,16 @@ int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 	struct sim_job *j = &c->jobs[job];
 
 	node_advance(n, now_us);
-	if (ARRAY_RESERVE(n->jobs, n->room, n->count + 1) < 0)
+	if (ARRAY_RESERVE(n->jobs, n->jobs_size, n->count + 1) < 0)
 		return -ENOMEM;
 	j->slot = n->count++;
 	n->jobs[j->slot] = job;
 	j->node = node;
-	j->since = n->clock;
-	j->finish = n->clock + j->left;
-	j->came_us = now_us;
+	j->since_clock = n->clock;
+	j->finish_clock = n->clock + j->work_left;
+	j->arrived_us = now_us;
 	j->state = JOB_RUNS;
-	n->used += job_memory(c, job);
+	n->memory_used += job_memory(c, job);
 	node_recompute(c, n);
 	return 0;
 }
@@ -183,14 +183,14 @@ void cluster_take(struct cluster *c, uint32_t job, int64_t now_us)
 	struct sim_node *n = &c->nodes[j->node];
 
 	node_advance(n, now_us);
-	n->used = fmax(n->used - job_memory(c, job), 0);
-	j->left = job_left(c, job);
+	n->memory_used = fmax(n->memory_used - job_memory(c, job), 0);
+	j->work_left = job_left(c, job);
 	j->state = JOB_WAITS;
 	n->count--;
 	n->jobs[j->slot] = n->jobs[n->count];
 	c->jobs[n->jobs[j->slot]].slot = j->slot;
 	if (!n->count)
-		n->used = 0; /* drop accumulated rounding errors */
+		n->memory_used = 0; /* drop accumulated rounding errors */
 	node_recompute(c, n);
 }
 
@@ -202,7 +202,7 @@ uint32_t cluster_take_ended(struct cluster *c, uint32_t node, int64_t now_us)
 	for (uint32_t i = 0; i < n->count; i++) {
 		uint32_t job = n->jobs[i];
 
-		if (c->jobs[job].finish - n->clock > WORK_EPSILON * (1 + n->clock))
+		if (c->jobs[job].finish_clock - n->clock > WORK_EPSILON * (1 + n->clock))
 			continue;
 		cluster_take(c, job, now_us);
 		c->jobs[job].state = JOB_ENDED;
@@ -241,8 +241,8 @@ int cluster_init(struct cluster *c, const struct trace *t, const struct sim_conf
 		set_rates(c, n);
 	}
 	for (uint32_t i = 0; i < t->job_count; i++) {
-		c->jobs[i].left = (double)t->jobs[i].length;
-		c->jobs[i].waits = t->jobs[i].waits;
+		c->jobs[i].work_left = (double)t->jobs[i].length;
+		c->jobs[i].waits_for = t->jobs[i].waits_for;
 	}
 	return 0;
 }

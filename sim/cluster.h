@@ -25,12 +25,12 @@ enum job_state {
 };
 
 struct sim_job {
-	double left; /* standard CPU seconds of work left when the node's clock read `since` */
-	double since;
-	double finish;       /* the node's clock value at which the job ends */
+	double work_left; /* standard CPU seconds, when the node's clock read @since_clock */
+	double since_clock;
+	double finish_clock; /* the node's clock value at which the job ends */
 	int64_t released_us; /* when it was started, after any waiting */
 	uint32_t home;       /* the node that started it */
-	int64_t came_us;     /* when it came to its node */
+	int64_t arrived_us;  /* when it came to its node */
 	uint32_t node;       /* where it runs, or from where it moves */
 	uint32_t to;         /* where it starts or moves to */
 	uint32_t slot;       /* index in its node's list */
@@ -41,9 +41,9 @@ struct sim_job {
 	bool load_move;        /* its last move was for the sake of load */
 	/* The last move: its source, the work left then, and the source's stay_clock then. */
 	uint32_t from;
-	float left_then;
-	double stayed_then;
-	uint32_t waits;
+	float work_left_at_move;
+	double stay_clock_at_move;
+	uint32_t waits_for;
 };
 
 struct sim_node {
@@ -51,14 +51,14 @@ struct sim_node {
 	int64_t last_us;              /* when the clocks were last advanced */
 	double clock, rate;           /* work done per job, and its rate per second */
 	double stay_clock, stay_rate; /* the same with one more job */
-	double used;                  /* MiB of its jobs */
-	double held;                  /* MiB held for jobs that leave or come */
+	double memory_used;           /* MiB of its jobs */
+	double memory_reserved;       /* MiB held for jobs that leave or come */
 	uint32_t *jobs;
 	uint32_t count;
-	size_t room;
-	uint32_t coming;
-	int64_t next_us; /* when the next job ends, if nothing changes */
-	uint32_t heap;   /* index in cluster.heap */
+	size_t jobs_size;
+	uint32_t incoming;
+	int64_t next_us;     /* when the next job ends, if nothing changes */
+	uint32_t heap_index; /* index in cluster.heap */
 	bool alive, full /* memory exceeded */, oom;
 	struct load_views views;
 	uint32_t sample; /* runnable tasks in 1/1000, with noise */
@@ -83,7 +83,6 @@ void node_advance(struct sim_node *n, int64_t now_us);
 double job_memory(const struct cluster *c, uint32_t job);
 /* Returns the job's growth in MiB/s. */
 double job_growth(const struct cluster *c, uint32_t job);
-double job_left(const struct cluster *c, uint32_t job);
 
 /* Put the job on a node, or take it off. cluster_put() returns 0 or -ENOMEM. */
 int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us);

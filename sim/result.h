@@ -20,12 +20,12 @@ struct result {
 	uint32_t slowdown_count;
 	double mean, p50, p95, p99, worst;
 	double mean_response; /* seconds */
-	double makespan, bound;
+	double makespan, makespan_bound;
 	uint64_t remote_starts, moves, failed_moves, refused;
 	uint64_t load_moves, useless_moves; /* useless_moves are a subset of load_moves */
 	uint64_t memory_moves;
-	uint64_t overloads, avoidable, ooms; /* how often memory was exceeded on a node */
-	double full_seconds;                 /* node seconds with memory exceeded */
+	uint64_t overloads, avoidable_overloads, ooms; /* how often memory was exceeded on a node */
+	double full_seconds;                           /* node seconds with memory exceeded */
 	struct result_point *points;
 	uint32_t point_count;
 	double mean_spread;

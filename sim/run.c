@@ -38,11 +38,11 @@ static int run_init(struct sim *s)
 		return -ENOMEM;
 	s->phase = calloc(n, sizeof(*s->phase));
 	s->order = calloc(n, sizeof(*s->order));
-	s->moving = calloc(n, sizeof(*s->moving));
+	s->outgoing = calloc(n, sizeof(*s->outgoing));
 	s->ready = calloc((size_t)s->trace->job_count + 1, sizeof(*s->ready));
 	s->facts = calloc(n, sizeof(*s->facts));
 	s->result->points = calloc(RESULT_POINTS, sizeof(*s->result->points));
-	if (!s->phase || !s->order || !s->moving || !s->ready || !s->facts || !s->result->points)
+	if (!s->phase || !s->order || !s->outgoing || !s->ready || !s->facts || !s->result->points)
 		return -ENOMEM;
 	make_phases(s);
 	random_seed(&s->random, s->conf->seed * 1000 + STREAM_POLICY);
@@ -64,7 +64,7 @@ static void run_done(struct sim *s)
 	cluster_done(&s->c);
 	free(s->phase);
 	free(s->order);
-	free(s->moving);
+	free(s->outgoing);
 	free(s->ready);
 	free(s->facts);
 	free(s->job_facts);
@@ -101,7 +101,7 @@ static void on_arrival(struct sim *s)
 {
 	uint32_t job = s->next_job++;
 
-	if (!s->c.jobs[job].waits)
+	if (!s->c.jobs[job].waits_for)
 		run_release(s, job);
 }
 
@@ -169,7 +169,7 @@ static void summarise(struct sim *s)
 
 	r->jobs = s->trace->job_count;
 	r->unfinished = r->jobs - s->ended;
-	r->bound = trace_lower_bound(s->trace);
+	r->makespan_bound = trace_lower_bound(s->trace);
 	for (uint32_t i = 0; i < r->slowdown_count; i++)
 		sum += (double)r->slowdowns[i];
 	if (r->slowdown_count) {

@@ -26,8 +26,8 @@ struct transit {
 		uint32_t from, to;
 		double memory;            /* MiB reserved at the destination while the job runs */
 		double copying, downtime; /* seconds */
-		bool load;                /* the move is for the sake of load */
-		bool rounds;              /* this event ends the copying, not the move */
+		bool for_load;            /* the move is for the sake of load */
+		bool ends_copying;        /* this event ends the copying, not the move */
 	} move;
 };
 
@@ -48,22 +48,22 @@ struct sim {
 	/* heap of jobs that are starting remotely or moving */
 	struct transit *transit;
 	uint32_t transit_count, transit_serial;
-	size_t transit_room;
+	size_t transit_size;
 	uint8_t *phase;  /* slot of each node */
 	uint32_t *order; /* nodes sorted by phase */
 	uint32_t order_first[SLOTS + 1];
 	/* queue of jobs that only the limit of make -j holds back */
 	uint32_t *ready;
-	uint32_t ready_head, ready_count, at_work;
-	uint32_t *moving; /* per node: number of jobs that are leaving */
+	uint32_t ready_head, ready_count, running_count;
+	uint32_t *outgoing; /* per node: number of jobs that are leaving */
 	/* buffers for sim_view() */
 	struct node_facts *facts;
 	struct job_facts *job_facts;
-	size_t job_room;
+	size_t job_facts_size;
 	struct result *result;
-	uint32_t tries;       /* earlier calls of place() for this job */
-	uint32_t claimed;     /* set by place(): load index expected at the chosen node */
-	double asked_seconds; /* time spent on requests that were refused */
+	uint32_t tries;         /* earlier calls of place() for this job */
+	uint32_t claimed;       /* set by place(): load index expected at the chosen node */
+	double refused_seconds; /* time spent on requests that were refused */
 	int error;
 };
 

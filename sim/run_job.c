@@ -33,7 +33,7 @@ static void transit_push(struct sim *s, uint32_t job, double seconds, struct tra
 	struct transit t = {s->now_us + (int64_t)(seconds * 1e6), job, s->transit_serial++, m};
 	uint32_t at = s->transit_count;
 
-	if (ARRAY_RESERVE(s->transit, s->transit_room, at + 1) < 0) {
+	if (ARRAY_RESERVE(s->transit, s->transit_size, at + 1) < 0) {
 		s->error = -ENOMEM;
 		return;
 	}
@@ -95,7 +95,7 @@ static bool ask_node(struct sim *s, uint32_t from, uint32_t job, uint32_t to, ui
 
 	if (!yes) {
 		s->result->refused++;
-		s->asked_seconds += 2 * s->conf->latency;
+		s->refused_seconds += 2 * s->conf->latency;
 		if (s->policy->refused)
 			s->policy->refused(s, from, job, to);
 	}
@@ -123,7 +123,7 @@ static void start_job(struct sim *s, uint32_t job)
 
 	j->demand = 1000;
 	j->home = home;
-	s->asked_seconds = 0;
+	s->refused_seconds = 0;
 	to = place_job(s, home, job);
 	s->result->remote_starts += to != home;
 	if (to == home || s->conf->start_remote <= 0) {
@@ -132,19 +132,19 @@ static void start_job(struct sim *s, uint32_t job)
 	}
 	j->state = JOB_STARTS;
 	j->to = to;
-	s->c.nodes[to].coming++;
+	s->c.nodes[to].incoming++;
 	hold_memory(s, to, job_memory(&s->c, job));
-	transit_push(s, job, s->conf->start_remote + s->asked_seconds, (struct transit_move){0});
+	transit_push(s, job, s->conf->start_remote + s->refused_seconds, (struct transit_move){0});
 }
 
 void run_release(struct sim *s, uint32_t job)
 {
 	s->c.jobs[job].from = SIM_NOWHERE;
-	if (s->trace->parallel && s->at_work >= s->trace->parallel) {
+	if (s->trace->parallel && s->running_count >= s->trace->parallel) {
 		s->ready[s->ready_head + s->ready_count++] = job;
 		return;
 	}
-	s->at_work++;
+	s->running_count++;
 	s->c.jobs[job].released_us = s->now_us;
 	start_job(s, job);
 }
@@ -167,7 +167,7 @@ static void judge_move(struct sim *s, uint32_t job)
 	if (!from->alive)
 		return;
 	node_advance(from, s->now_us);
-	if (from->stay_clock - j->stayed_then >= (double)j->left_then - j->left)
+	if (from->stay_clock - j->stay_clock_at_move >= (double)j->work_left_at_move - j->work_left)
 		s->result->useless_moves++;
 }
 
@@ -176,11 +176,11 @@ static void remember_move(struct sim *s, uint32_t job, const struct transit_move
 	struct sim_job *j = &s->c.jobs[job];
 
 	j->from = m->from;
-	j->left_then = (float)j->left;
-	j->stayed_then = s->c.nodes[m->from].stay_clock;
-	j->load_move = m->load;
-	s->result->load_moves += m->load;
-	s->result->memory_moves += !m->load;
+	j->work_left_at_move = (float)j->work_left;
+	j->stay_clock_at_move = s->c.nodes[m->from].stay_clock;
+	j->load_move = m->for_load;
+	s->result->load_moves += m->for_load;
+	s->result->memory_moves += !m->for_load;
 	s->result->moves++;
 	j->moves++;
 }
@@ -207,7 +207,8 @@ static void plan_rounds(const struct sim *s, uint32_t job, struct transit_move *
 
 void run_move(struct sim *s, uint32_t node, const struct sim_move *m)
 {
-	struct transit_move move = {.from = node, .to = m->to, .load = m->load, .rounds = true};
+	struct transit_move move = {
+		.from = node, .to = m->to, .for_load = m->for_load, .ends_copying = true};
 
 	if (m->to == node || !ask_node(s, node, m->job, m->to, m->claimed))
 		return;
@@ -215,8 +216,8 @@ void run_move(struct sim *s, uint32_t node, const struct sim_move *m)
 	move.memory = job_memory(&s->c, m->job);
 	plan_rounds(s, m->job, &move);
 	s->c.jobs[m->job].copying = true;
-	s->moving[node]++;
-	s->c.nodes[m->to].coming++;
+	s->outgoing[node]++;
+	s->c.nodes[m->to].incoming++;
 	hold_memory(s, m->to, move.memory);
 	transit_push(s, m->job, move.copying, move);
 }
@@ -228,8 +229,8 @@ static void rounds_ended(struct sim *s, uint32_t job, struct transit_move m)
 	double memory;
 
 	if (j->state != JOB_RUNS || !j->copying || j->node != m.from) {
-		s->moving[m.from]--;
-		s->c.nodes[m.to].coming--;
+		s->outgoing[m.from]--;
+		s->c.nodes[m.to].incoming--;
 		cluster_hold(&s->c, m.to, -m.memory, s->now_us);
 		return;
 	}
@@ -240,7 +241,7 @@ static void rounds_ended(struct sim *s, uint32_t job, struct transit_move m)
 	remember_move(s, job, &m);
 	j->state = JOB_MOVES;
 	j->to = m.to;
-	j->copying = m.rounds = false;
+	j->copying = m.ends_copying = false;
 	hold_memory(s, m.from, memory);
 	hold_memory(s, m.to, memory - m.memory);
 	transit_push(s, job, m.downtime, m);
@@ -253,7 +254,7 @@ static void start_again(struct sim *s, uint32_t job)
 
 	s->result->lost++;
 	j->copying = false;
-	j->left = (double)s->trace->jobs[job].length;
+	j->work_left = (double)s->trace->jobs[job].length;
 	j->state = JOB_WAITS;
 	j->from = SIM_NOWHERE;
 	start_job(s, job);
@@ -266,7 +267,7 @@ static void move_ended(struct sim *s, uint32_t job, double seconds)
 	double memory = job_memory(&s->c, job);
 	bool ok = sim_is_reachable(s, from, to);
 
-	s->moving[from]--;
+	s->outgoing[from]--;
 	cluster_hold(&s->c, from, -memory, s->now_us);
 	cluster_hold(&s->c, to, -memory, s->now_us);
 	if (!s->c.nodes[from].alive) {
@@ -277,7 +278,7 @@ static void move_ended(struct sim *s, uint32_t job, double seconds)
 	if (s->policy->moved)
 		s->policy->moved(s, from, job, to, ok, seconds, memory);
 	put_job(s, job, ok ? to : from);
-	if (s->policy->again)
+	if (s->policy->decides_after_move)
 		run_decide(s, from);
 }
 
@@ -285,11 +286,11 @@ void run_arrived(struct sim *s, const struct transit *t)
 {
 	struct sim_job *j = &s->c.jobs[t->job];
 
-	if (t->move.rounds) {
+	if (t->move.ends_copying) {
 		rounds_ended(s, t->job, t->move);
 		return;
 	}
-	s->c.nodes[j->to].coming--;
+	s->c.nodes[j->to].incoming--;
 	if (j->state == JOB_MOVES) {
 		move_ended(s, t->job, t->move.copying + t->move.downtime);
 		return;
@@ -310,7 +311,7 @@ static void release_followers(struct sim *s, uint32_t job)
 	for (uint32_t k = t->next_first[job]; k < t->next_first[job + 1]; k++) {
 		uint32_t next = t->next[k];
 
-		if (!--s->c.jobs[next].waits && next < s->next_job)
+		if (!--s->c.jobs[next].waits_for && next < s->next_job)
 			run_release(s, next);
 	}
 }
@@ -326,7 +327,7 @@ void run_ended(struct sim *s, uint32_t job)
 	struct sim_job *j = &s->c.jobs[job];
 	double seconds = (double)(s->now_us - j->released_us) / 1e6;
 
-	j->left = 0;
+	j->work_left = 0;
 	judge_move(s, job);
 	forget_job(s, j->node, job);
 	if (j->home != j->node)
@@ -336,9 +337,9 @@ void run_ended(struct sim *s, uint32_t job)
 	s->result->mean_response += seconds;
 	s->result->makespan = (double)(s->now_us - s->trace->jobs[0].at_us) / 1e6;
 	s->ended++;
-	s->at_work--;
+	s->running_count--;
 	release_followers(s, job);
-	if (s->ready_count && s->at_work < s->trace->parallel) {
+	if (s->ready_count && s->running_count < s->trace->parallel) {
 		s->ready_count--;
 		run_release(s, s->ready[s->ready_head++]);
 	}

@@ -58,13 +58,13 @@ static bool can_fit_all_jobs(const struct sim *s)
 /* Returns true if moving a single job would end the memory overload of @full. */
 static bool can_relieve_by_one_move(const struct sim *s, const struct sim_node *full)
 {
-	double excess = full->used + full->held - full->memory, room = 0;
+	double excess = full->memory_used + full->memory_reserved - full->memory, room = 0;
 
 	for (uint32_t i = 0; i < s->c.count; i++) {
 		const struct sim_node *n = &s->c.nodes[i];
 
 		if (n != full && n->alive)
-			room = fmax(room, n->memory - n->used - n->held);
+			room = fmax(room, n->memory - n->memory_used - n->memory_reserved);
 	}
 	for (uint32_t k = 0; k < full->count; k++) {
 		double size = job_memory(&s->c, full->jobs[k]);
@@ -83,8 +83,8 @@ void run_check_memory(struct sim *s, uint32_t node, bool was_full, bool was_oom)
 	if (!n->full || was_full)
 		return;
 	s->result->overloads++;
-	s->result->avoidable += can_relieve_by_one_move(s, n) ||
-				(s->c.count <= FIT_NODES_MAX && can_fit_all_jobs(s));
+	s->result->avoidable_overloads += can_relieve_by_one_move(s, n) ||
+					  (s->c.count <= FIT_NODES_MAX && can_fit_all_jobs(s));
 }
 
 /* ------------------------------------------------------------------ sampling */
@@ -105,7 +105,7 @@ static void sample_node(struct sim *s, uint32_t node)
 {
 	struct sim_node *n = &s->c.nodes[node];
 	bool full = n->full, oom = n->oom;
-	double runnable = 1000.0 * (n->count + n->coming);
+	double runnable = 1000.0 * (n->count + n->incoming);
 	struct node_facts f;
 
 	if (s->conf->noise > 0)
@@ -117,15 +117,16 @@ static void sample_node(struct sim *s, uint32_t node)
 	n->sample = (uint32_t)runnable;
 	load_sample(&n->views, n->sample);
 	sim_self_facts(s, node, &f);
-	f.runnable = s->policy->tells ? s->policy->tells(s, node) : n->views.exporting;
-	s->know_ops->facts(s->know, node, &f);
+	f.runnable =
+		s->policy->reported_tasks ? s->policy->reported_tasks(s, node) : n->views.exporting;
+	s->know_ops->set_facts(s->know, node, &f);
 }
 
 void run_decide(struct sim *s, uint32_t node)
 {
 	struct sim_move m;
 
-	if (!s->policy->moves || s->moving[node] || !s->c.nodes[node].count)
+	if (!s->policy->moves || s->outgoing[node] || !s->c.nodes[node].count)
 		return;
 	if (s->policy->decide(s, node, &m))
 		run_move(s, node, &m);
@@ -173,7 +174,7 @@ static void note_ages(struct sim *s, int64_t second)
 		return;
 	for (uint32_t i = (uint32_t)(second / 7) % step; i < s->c.count; i += step)
 		if (s->c.nodes[i].alive)
-			s->know_ops->ages(s->know, i);
+			s->know_ops->record_ages(s->know, i);
 }
 
 /* ------------------------------------------------------------------ slot */
@@ -182,7 +183,7 @@ void run_slot(struct sim *s)
 {
 	uint32_t phase = (uint32_t)(s->slot % SLOTS), other = (phase + STEP_SLOTS) % SLOTS;
 
-	s->know_ops->until(s->know, s->now_us);
+	s->know_ops->deliver_until(s->know, s->now_us);
 	if (!phase && (s->now_us / 1000000) % point_every(s) == 0)
 		note_load(s);
 	if (!phase)

@@ -122,7 +122,7 @@ int trace_link(struct trace *t, const uint32_t (*pairs)[2], uint32_t count)
 	memcpy(fill, t->next_first, ((size_t)t->job_count + 1) * sizeof(*fill));
 	for (uint32_t i = 0; i < count; i++) {
 		t->next[fill[pairs[i][0]]++] = pairs[i][1];
-		t->jobs[pairs[i][1]].waits++;
+		t->jobs[pairs[i][1]].waits_for++;
 	}
 	t->next_count = count;
 	return 0;

@@ -13,13 +13,13 @@ struct trace_node {
 };
 
 struct trace_job {
-	int64_t at_us;  /* arrival; it may then still wait for other jobs */
-	float length;   /* seconds on a standard CPU */
-	float memory;   /* MiB */
-	float grow;     /* share of its run in which it grows to that size */
-	uint32_t home;  /* index of a node */
-	bool hint;      /* its size is known at its start */
-	uint32_t waits; /* number of jobs that it waits for */
+	int64_t at_us;      /* arrival; it may then still wait for other jobs */
+	float length;       /* seconds on a standard CPU */
+	float memory;       /* MiB */
+	float grow;         /* share of its run in which it grows to that size */
+	uint32_t home;      /* index of a node */
+	bool hint;          /* its size is known at its start */
+	uint32_t waits_for; /* number of jobs that it waits for */
 };
 
 struct trace_fault {

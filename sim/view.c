@@ -25,7 +25,7 @@ bool sim_is_reachable(const struct sim *s, uint32_t a, uint32_t b)
 void sim_self_facts(const struct sim *s, uint32_t node, struct node_facts *ret)
 {
 	const struct sim_node *n = &s->c.nodes[node];
-	double free = fmax(n->memory - n->used - n->held, 0);
+	double free = fmax(n->memory - n->memory_used - n->memory_reserved, 0);
 
 	*ret = (struct node_facts){
 		.node = node_number(node),
@@ -53,7 +53,7 @@ void sim_job_facts(struct sim *s, uint32_t job, struct job_facts *ret)
 		.used = j->used,
 		.mem_hint = t->hint ? (uint32_t)ceil((double)t->memory) : 0,
 		.age_ms = (uint32_t)((s->now_us - j->released_us) / 1000),
-		.here_ms = (uint32_t)((s->now_us - j->came_us) / 1000),
+		.here_ms = (uint32_t)((s->now_us - j->arrived_us) / 1000),
 	};
 	/* A job's memory is unknown until it runs. */
 	if (runs || j->state == JOB_MOVES)
@@ -70,15 +70,16 @@ const struct sim_view *sim_view(struct sim *s, uint32_t node, enum sim_view_of o
 	struct sim_node *n = &s->c.nodes[node];
 	uint32_t max = s->conf->candidates ? s->conf->candidates : s->c.count;
 
-	s->know_ops->until(s->know, s->now_us);
+	s->know_ops->deliver_until(s->know, s->now_us);
 	node_advance(n, s->now_us);
-	*ret = (struct sim_view){.nodes = s->facts, .cluster = s->know_ops->alive(s->know, node)};
+	*ret = (struct sim_view){.nodes = s->facts,
+				 .alive_count = s->know_ops->alive_count(s->know, node)};
 	sim_self_facts(s, node, &ret->self);
 	if (of & VIEW_NODES)
 		ret->node_count = s->know_ops->view(s->know, node, s->facts, max);
 	if (!(of & VIEW_JOBS))
 		return ret;
-	if (ARRAY_RESERVE(s->job_facts, s->job_room, n->count) < 0)
+	if (ARRAY_RESERVE(s->job_facts, s->job_facts_size, n->count) < 0)
 		return NULL;
 	for (uint32_t i = 0; i < n->count; i++)
 		sim_job_facts(s, n->jobs[i], &s->job_facts[i]);

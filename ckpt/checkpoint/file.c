@@ -87,8 +87,8 @@ int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, cons
 		r = fd_write_full(f->fd, f->buffers[1], sizeof(h) + stored);
 	if (r < 0)
 		return err_sys(e, r, "Cannot write %s", f->name);
-	if (kind == RECORD_SUMS && !f->sums)
-		f->sums = f->offset;
+	if (kind == RECORD_SUMS && !f->sums_offset)
+		f->sums_offset = f->offset;
 	f->offset += sizeof(h) + stored;
 	return 0;
 }
@@ -125,7 +125,7 @@ int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 
 int checkpoint_file_finish(struct checkpoint_file *f, struct err *e)
 {
-	const uint64_t sums = htole64(f->sums ? f->sums : f->offset);
+	const uint64_t sums = htole64(f->sums_offset ? f->sums_offset : f->offset);
 	int r = checkpoint_file_write(f, RECORD_END, &sums, sizeof(sums), e);
 
 	return r == 0 && fsync(f->fd) < 0 ? err_sys(e, -errno, "Cannot write %s", f->name) : r;
@@ -182,9 +182,9 @@ static int read_end(struct checkpoint_file *f, struct err *e)
 	r = checkpoint_file_read(f, &end, e);
 	if (r < 0)
 		return r;
-	if (end.kind != RECORD_END || end.len != sizeof(f->sums))
+	if (end.kind != RECORD_END || end.len != sizeof(f->sums_offset))
 		return checkpoint_damaged(f->name, e);
-	f->sums = xfer_get64(end.body);
+	f->sums_offset = xfer_get64(end.body);
 	return 0;
 }
 
@@ -201,7 +201,7 @@ static int read_base(struct checkpoint_file *f, struct err *e)
 		return checkpoint_damaged(f->name, e);
 	if (base.len > CHECKPOINT_ID_SIZE) {
 		memcpy(f->base_id, base.body, CHECKPOINT_ID_SIZE);
-		memcpy(f->base, base.body + CHECKPOINT_ID_SIZE, base.len - CHECKPOINT_ID_SIZE);
+		memcpy(f->base_name, base.body + CHECKPOINT_ID_SIZE, base.len - CHECKPOINT_ID_SIZE);
 	}
 	return 0;
 }
@@ -231,9 +231,10 @@ int checkpoint_file_open_base(struct checkpoint_file *base, int dir,
 			      const struct checkpoint_file *f, const uint8_t key[KEY_SIZE],
 			      struct err *e)
 {
-	int r = checkpoint_file_open(base, dir, f->base, key, e);
+	int r = checkpoint_file_open(base, dir, f->base_name, key, e);
 
 	if (r == 0 && memcmp(base->head.fields->id.data, f->base_id, CHECKPOINT_ID_SIZE) != 0)
 		r = err_set(e, -ESTALE, "Another checkpoint has that name now");
-	return r < 0 ? err_wrap(e, r, "%s holds only the changes since %s", f->name, f->base) : 0;
+	return r < 0 ? err_wrap(e, r, "%s holds only the changes since %s", f->name, f->base_name)
+		     : 0;
 }

@@ -35,23 +35,23 @@ static bool is_of_job(const Mosix__CheckpointHead *head, const Mosix__JobSpec *s
 
 static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 {
-	const uint8_t *key = s->order->key.data;
+	const uint8_t *key = s->request->key.data;
 	int r;
 
 	loader_done(l);
-	r = series_open(&l->series, s->tree, path, key, &s->err);
+	r = series_open(&l->series, s->tree_fd, path, key, &s->err);
 	if (r == 0)
 		r = series_open_newest(&l->series, &l->file, &s->err);
 	if (r < 0)
 		return r;
-	if (!is_of_job(l->file.head.fields, s->order->spec))
+	if (!is_of_job(l->file.head.fields, s->request->spec))
 		return err_set(&s->err, -ENOENT, "%s is a checkpoint of another job", path);
 	return 0;
 }
 
 static int send_file(struct store *s, struct checkpoint_file *f, bool only_pages)
 {
-	while (f->offset < f->sums) {
+	while (f->offset < f->sums_offset) {
 		struct record record;
 		int r = checkpoint_file_read(f, &record, &s->err);
 
@@ -78,14 +78,14 @@ int store_load(struct store *s)
 	_cleanup_(loader_done) struct loader l = {
 		{.dir = -1}, CHECKPOINT_FILE_NULL, CHECKPOINT_FILE_NULL};
 	uint8_t answer[XFER_HEADER];
-	int r = open_checkpoint(s, s->order->path, &l);
+	int r = open_checkpoint(s, s->request->path, &l);
 
 	/*
 	 * If a restored job was lost before its first checkpoint, go back to the file it came from.
 	 */
-	if (r == -ENOENT && s->order->spec->restore_file)
-		r = open_checkpoint(s, s->order->spec->restore_file, &l);
-	if (r == 0 && *l.file.base)
+	if (r == -ENOENT && s->request->spec->restore_file)
+		r = open_checkpoint(s, s->request->spec->restore_file, &l);
+	if (r == 0 && *l.file.base_name)
 		r = send_base(s, &l);
 	if (r == 0)
 		r = send_file(s, &l.file, false);

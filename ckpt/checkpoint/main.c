@@ -37,10 +37,11 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 {
 	int r;
 
-	if (!s->order || !s->order->spec || s->order->key.len != KEY_SIZE || !s->order->path)
+	if (!s->request || !s->request->spec || s->request->key.len != KEY_SIZE ||
+	    !s->request->path)
 		return err_set(&s->err, -EPROTO, STORE_PROGRAM " got an incomplete order");
-	s->tree = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	r = s->tree < 0 ? -errno : become_user(s->order->spec);
+	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	r = s->tree_fd < 0 ? -errno : become_user(s->request->spec);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot reach the files of the job's home");
 	return strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
@@ -53,7 +54,7 @@ static int report_result(struct store *s, int result)
 	m.has_bytes = true;
 	m.bytes = s->bytes;
 	m.error = result < 0 ? s->err.text : NULL;
-	return msg_write_file(STORE_ORDER_FD, &m.base);
+	return msg_write_file(STORE_REQUEST_FD, &m.base);
 }
 
 int main(int argc, char **argv)
@@ -66,7 +67,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
-	s.order = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_ORDER_FD);
+	s.request = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_REQUEST_FD);
 	r = run_order(&s, argv[1], argv[2]);
 	if (r < 0)
 		xfer_write_end(s.worker, &s.err, SEND_ERROR_MS);

@@ -96,7 +96,7 @@ static bool read_sums(struct saver *s, struct checkpoint_file *base)
 	struct page_sums *to;
 	struct record record;
 
-	base->offset = base->sums;
+	base->offset = base->sums_offset;
 	while (checkpoint_file_read(base, &record, NULL) == 0 && record.len == sizeof(sums)) {
 		memcpy(&sums, record.body, sizeof(sums));
 		to = get_process_sums(s, le64toh(sums.process));
@@ -178,7 +178,7 @@ static int save_frame(struct saver *s)
 static int create_file(struct saver *s)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file base = CHECKPOINT_FILE_NULL;
-	const Mosix__CheckpointRequest *order = s->store->order;
+	const Mosix__CheckpointRequest *order = s->store->request;
 	bool has_base;
 
 	if (key_derive(order->key.data, "page sums", s->sums_key) < 0)
@@ -207,12 +207,12 @@ static int write_file(struct saver *s)
 
 int store_save(struct store *store)
 {
-	const Mosix__CheckpointRequest *order = store->order;
+	const Mosix__CheckpointRequest *order = store->request;
 	struct saver *s = &saver;
 	int r;
 
 	s->store = store;
-	r = series_open(&s->series, store->tree, order->path, order->key.data, &store->err);
+	r = series_open(&s->series, store->tree_fd, order->path, order->key.data, &store->err);
 	if (r == 0)
 		r = series_check_name(&s->series, &store->err);
 	if (r < 0)

@@ -84,7 +84,7 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 	if (series_open_newest(s, &newest, NULL) < 0 || !member_number(s, newest.name) ||
 	    newest.head.fields->spec->job != job)
 		return false;
-	if (!*newest.base)
+	if (!*newest.base_name)
 		return checkpoint_file_open(ret, s->dir, newest.name, s->key, NULL) == 0;
 	/*
 	 * Changes accumulate. Write a complete checkpoint once they reach half of the base's size.
@@ -139,7 +139,7 @@ static uint64_t base_number(const struct series *s, uint64_t number, bool *ret_i
 
 	*ret_is_checkpoint =
 		checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->key, NULL) == 0;
-	return member_number(s, f.base);
+	return member_number(s, f.base_name);
 }
 
 /*

@@ -19,13 +19,13 @@
 #define STORE_PROGRAM "mosix-store"
 
 enum {
-	STORE_ORDER_FD = 0,  /* a file: holds a CheckpointRequest, gets a CheckpointResult */
-	STORE_STREAM_FD = 1, /* a socket to the worker */
+	STORE_REQUEST_FD = 0, /* a file: holds a CheckpointRequest, gets a CheckpointResult */
+	STORE_STREAM_FD = 1,  /* a socket to the worker */
 };
 
 struct store {
-	const Mosix__CheckpointRequest *order;
-	int tree;
+	const Mosix__CheckpointRequest *request;
+	int tree_fd;
 	struct stream *worker;
 	uint64_t bytes; /* size of the file that store_save() has written */
 	struct err err;

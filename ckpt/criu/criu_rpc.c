@@ -60,8 +60,8 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 		snprintf(e->tty, sizeof(e->tty), "%s=%s", CTTY_ENV, getenv(CTTY_ENV));
 		e->list[n++] = e->tty;
 	}
-	if (s->hidden) {
-		hidden_environment(s->hidden, &e->hidden);
+	if (s->hidden_fd) {
+		hidden_environment(s->hidden_fd, &e->hidden);
 		e->list[n++] = e->hidden.preload;
 		e->list[n++] = e->hidden.list;
 	}
@@ -87,8 +87,8 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	setsid();
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	for (size_t i = 0; i < s->keep_count; i++)
-		fd_set_cloexec(s->keep[i], false);
+	for (size_t i = 0; i < s->keep_fd_count; i++)
+		fd_set_cloexec(s->keep_fds[i], false);
 	fd_set_cloexec(sk, false);
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int i = 0; null >= 0 && i < 3; i++)

@@ -20,11 +20,11 @@
 struct criu;
 
 struct criu_spawn {
-	const char *cgroup; /* for criu and the restored job; NULL = the caller's */
-	const int *keep;    /* descriptors that criu inherits under the same numbers */
-	size_t keep_count;
+	const char *cgroup;  /* for criu and the restored job; NULL = the caller's */
+	const int *keep_fds; /* descriptors that criu inherits under the same numbers */
+	size_t keep_fd_count;
 	bool die_with_parent; /* SIGKILL when the calling thread ends */
-	int hidden;           /* file of pages not to save (ckpt/memory/hidden_pages.h); 0 = none */
+	int hidden_fd;        /* file of pages not to save (ckpt/memory/hidden_pages.h); 0 = none */
 };
 
 enum criu_event_kind {

@@ -77,7 +77,7 @@ static bool fix_core(ProtobufCMessage *m, const void *arg)
 	if (core->tc && has_pending_signal(core->tc->signals_s, blocked))
 		return false;
 	regs->ax = regs->orig_ax;
-	regs->ip -= SYSCALL_INSN;
+	regs->ip -= SYSCALL_INSN_LEN;
 	return true;
 }
 

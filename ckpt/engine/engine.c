@@ -67,7 +67,7 @@ static int change_epoll(struct engine *en, int op, int fd, uint32_t events)
 {
 	struct epoll_event ev = {.events = events, .data.fd = fd};
 
-	return epoll_ctl(en->ep, op, fd, &ev) < 0 ? -errno : 0;
+	return epoll_ctl(en->epoll_fd, op, fd, &ev) < 0 ? -errno : 0;
 }
 
 static uint32_t to_epoll(short events)
@@ -93,8 +93,8 @@ static int start_worker(struct engine *en, const char *cgroup, const char *worke
 		return r;
 	if (access(path, X_OK) < 0)
 		return -errno;
-	en->ep = epoll_create1(EPOLL_CLOEXEC);
-	if (en->ep < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
+	en->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	if (en->epoll_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
 	_cleanup_fd_ int theirs = sk[1];
 	r = stream_new_plain(&s, sk[0]);
@@ -125,7 +125,7 @@ int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 	if (!en)
 		return -ENOMEM;
 	en->role = role;
-	en->pidfd = en->criu = en->timer = en->ep = -1;
+	en->pidfd = en->criu_pidfd = en->grace_timer = en->epoll_fd = -1;
 	r = start_worker(en, cgroup, worker_cgroup);
 	if (r < 0) {
 		engine_free(en);
@@ -181,23 +181,23 @@ struct engine *engine_free(struct engine *en)
 		wait_pidfd(en->pidfd, -1);
 		reap_pidfd(en->pidfd);
 	}
-	if (!has_exited(en->criu)) {
-		signal_pidfd(en->criu, SIGCONT); /* the worker may have paused it */
+	if (!has_exited(en->criu_pidfd)) {
+		signal_pidfd(en->criu_pidfd, SIGCONT); /* the worker may have paused it */
 		if (en->role == ENGINE_SOURCE)
-			wait_pidfd(en->criu, FREE_GRACE_MS);
-		kill_pidfd(en->criu);
-		wait_pidfd(en->criu, FREE_GRACE_MS);
+			wait_pidfd(en->criu_pidfd, FREE_GRACE_MS);
+		kill_pidfd(en->criu_pidfd);
+		wait_pidfd(en->criu_pidfd, FREE_GRACE_MS);
 	}
-	if (en->criu >= 0)
-		reap_pidfd(en->criu);
-	msg_free(en->msg);
-	msg_free(en->last);
+	if (en->criu_pidfd >= 0)
+		reap_pidfd(en->criu_pidfd);
+	msg_free(en->current_event);
+	msg_free(en->final_event);
 	free(en->ghosts);
 	late_list_done(&en->late);
 	fd_close(en->pidfd);
-	fd_close(en->criu);
-	fd_close(en->timer);
-	fd_close(en->ep);
+	fd_close(en->criu_pidfd);
+	fd_close(en->grace_timer);
+	fd_close(en->epoll_fd);
 	free(en);
 	return NULL;
 }
@@ -206,13 +206,13 @@ static void start_grace_timer(struct engine *en)
 {
 	struct itimerspec t = {.it_value.tv_sec = CRIU_GRACE_S};
 
-	en->timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-	if (en->timer < 0) {
-		kill_pidfd(en->criu);
+	en->grace_timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+	if (en->grace_timer < 0) {
+		kill_pidfd(en->criu_pidfd);
 		return;
 	}
-	timerfd_settime(en->timer, 0, &t, NULL);
-	change_epoll(en, EPOLL_CTL_ADD, en->timer, EPOLLIN);
+	timerfd_settime(en->grace_timer, 0, &t, NULL);
+	change_epoll(en, EPOLL_CTL_ADD, en->grace_timer, EPOLLIN);
 }
 
 /* Starts waiting for the worker and criu to exit, once the worker has closed its channel. */
@@ -221,16 +221,16 @@ static void worker_closed(struct engine *en)
 	change_epoll(en, EPOLL_CTL_DEL, chan_fd(en->chan), 0);
 	en->chan = chan_free(en->chan);
 	change_epoll(en, EPOLL_CTL_ADD, en->pidfd, EPOLLIN);
-	if (has_exited(en->criu))
+	if (has_exited(en->criu_pidfd))
 		return;
-	change_epoll(en, EPOLL_CTL_ADD, en->criu, EPOLLIN);
-	signal_pidfd(en->criu, SIGCONT); /* the worker may have paused it */
+	change_epoll(en, EPOLL_CTL_ADD, en->criu_pidfd, EPOLLIN);
+	signal_pidfd(en->criu_pidfd, SIGCONT); /* the worker may have paused it */
 	/*
 	 * At the destination criu would let the job run, so kill it. At the source it needs time to
 	 * put the job back in order.
 	 */
 	if (en->role == ENGINE_DESTINATION)
-		kill_pidfd(en->criu);
+		kill_pidfd(en->criu_pidfd);
 	else
 		start_grace_timer(en);
 }
@@ -239,7 +239,7 @@ static bool timer_expired(const struct engine *en)
 {
 	uint64_t n;
 
-	return en->timer >= 0 && read(en->timer, &n, sizeof(n)) == (ssize_t)sizeof(n);
+	return en->grace_timer >= 0 && read(en->grace_timer, &n, sizeof(n)) == (ssize_t)sizeof(n);
 }
 
 /* Reaps the worker and criu, and kills a criu that is overdue. Returns true once both are gone. */
@@ -252,16 +252,16 @@ static bool reap_all(struct engine *en)
 		en->pid = 0;
 		change_epoll(en, EPOLL_CTL_DEL, en->pidfd, 0);
 	}
-	if (!has_exited(en->criu)) {
+	if (!has_exited(en->criu_pidfd)) {
 		if (timer_expired(en))
-			kill_pidfd(en->criu);
+			kill_pidfd(en->criu_pidfd);
 		return false;
 	}
-	if (en->criu >= 0)
-		reap_pidfd(en->criu);
+	if (en->criu_pidfd >= 0)
+		reap_pidfd(en->criu_pidfd);
 	/* Both are gone: stop polling. */
-	change_epoll(en, EPOLL_CTL_DEL, en->criu, 0);
-	change_epoll(en, EPOLL_CTL_DEL, en->timer, 0);
+	change_epoll(en, EPOLL_CTL_DEL, en->criu_pidfd, 0);
+	change_epoll(en, EPOLL_CTL_DEL, en->grace_timer, 0);
 	return true;
 }
 
@@ -269,7 +269,7 @@ static bool reap_all(struct engine *en)
 
 int engine_fd(const struct engine *en)
 {
-	return en->ep;
+	return en->epoll_fd;
 }
 
 short engine_events(const struct engine *en)
@@ -283,7 +283,7 @@ static void unpack_event(struct engine_event *ret, const Worker__Event *m)
 	memset(ret, 0, sizeof(*ret));
 	ret->kind = (enum engine_event_kind)m->kind;
 	ret->bytes = m->bytes;
-	ret->left = m->left;
+	ret->bytes_left = m->left;
 	ret->round = m->round;
 	ret->pid = m->pid;
 	ret->refused = m->refused;
@@ -323,8 +323,8 @@ static int store_worker_info(struct engine *en, const Worker__Event *m)
 		return late_list_add_message(&en->late, chan_take_fd(en->chan), m->late.data,
 					     m->late.len);
 	if (!m->has_ghosts) {
-		fd_close(en->criu);
-		en->criu = chan_take_fd(en->chan);
+		fd_close(en->criu_pidfd);
+		en->criu_pidfd = chan_take_fd(en->chan);
 		return 0;
 	}
 	free(en->ghosts);
@@ -347,7 +347,7 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 
 	if (f->type == WORKER_EVENT)
 		m = msg_unpack(&worker__event__descriptor, f->body, f->len);
-	if (!m || m->kind == ENGINE_DIED || m->kind > ENGINE_GO_ON || en->last) {
+	if (!m || m->kind == ENGINE_DIED || m->kind > ENGINE_GO_ON || en->final_event) {
 		msg_free(m);
 		return -EPROTO;
 	}
@@ -357,11 +357,11 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 		return r;
 	}
 	if (is_final(m->kind)) {
-		en->last = m;
+		en->final_event = m;
 		return 0;
 	}
-	msg_free(en->msg);
-	en->msg = m;
+	msg_free(en->current_event);
+	en->current_event = m;
 	unpack_event(ret, m);
 	return 1;
 }
@@ -414,7 +414,7 @@ int engine_next(struct engine *en, struct engine_event *ret)
 {
 	int r;
 
-	if (en->over)
+	if (en->final_delivered)
 		return 0;
 	if (en->chan) {
 		r = next_frame(en, ret);
@@ -425,10 +425,10 @@ int engine_next(struct engine *en, struct engine_event *ret)
 	}
 	if (!reap_all(en))
 		return 0;
-	en->over = true;
+	en->final_delivered = true;
 	memset(ret, 0, sizeof(*ret));
-	if (en->last) {
-		unpack_event(ret, en->last);
+	if (en->final_event) {
+		unpack_event(ret, en->final_event);
 		return 1;
 	}
 	ret->kind = ENGINE_DIED;

@@ -97,8 +97,8 @@ enum engine_event_kind {
 struct engine_event {
 	enum engine_event_kind kind;
 	uint64_t bytes;
-	uint64_t left;  /* PROGRESS of a pre-copy: estimated bytes of this round */
-	uint32_t round; /* the pre-copy round, from 1; 0 for other progress */
+	uint64_t bytes_left; /* PROGRESS of a pre-copy: estimated bytes of this round */
+	uint32_t round;      /* the pre-copy round, from 1; 0 for other progress */
 	pid_t pid;
 	bool refused;
 	char text[ERR_MAX];
@@ -136,11 +136,11 @@ struct engine_dump {
 	const uint8_t *token;    /* PREAMBLE_TOKEN bytes */
 	const uint8_t *key;      /* ENGINE_KEY_SIZE bytes */
 	bool urgent;             /* engine_copy(): gets the CPU ahead of jobs */
-	uint32_t bandwidth;      /* engine_copy(): Mbit/s at most; 0 = no limit */
-	uint32_t downtime;       /* engine_copy(): ends when the rest takes this many ms */
+	uint32_t bandwidth_mbit; /* engine_copy(): Mbit/s at most; 0 = no limit */
+	uint32_t downtime_ms;    /* engine_copy(): ends when the rest takes this many ms */
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
 	bool checkpoint;         /* the stream goes to the file that @address names */
-	int store;               /* socket to mosix-store, for engine_copy() (borrowed) */
+	int store_fd;            /* socket to mosix-store, for engine_copy() (borrowed) */
 	const void *state;       /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */

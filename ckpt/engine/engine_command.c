@@ -87,9 +87,9 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	m.stream_version = d->stream_version;
 	m.copy = memory;
 	m.has_urgent = m.urgent = d->urgent;
-	m.bandwidth = d->bandwidth;
-	m.downtime = d->downtime;
-	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store : -1);
+	m.bandwidth = d->bandwidth_mbit;
+	m.downtime = d->downtime_ms;
+	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store_fd : -1);
 }
 
 int engine_watch(struct engine *en, pid_t pid, int uffd)

@@ -10,13 +10,13 @@ struct engine {
 	enum engine_role role;
 	pid_t pid; /* of the worker; 0 once reaped */
 	int pidfd;
-	int criu;  /* pidfd, or -1 */
-	int timer; /* grace period of a criu that has lost its worker */
-	int ep;
+	int criu_pidfd;  /* pidfd, or -1 */
+	int grace_timer; /* grace period of a criu that has lost its worker */
+	int epoll_fd;
 	struct chan *chan;             /* NULL once the worker has closed it */
-	Worker__Event *msg;            /* owns the data of the caller's current event */
-	Worker__Event *last;           /* the final event, held until worker and criu exit */
-	bool over;                     /* the final event has been delivered */
+	Worker__Event *current_event;  /* owns the data of the caller's current event */
+	Worker__Event *final_event;    /* the final event, held until worker and criu exit */
+	bool final_delivered;          /* the final event has been delivered */
 	struct engine_restore restore; /* destination: the request, kept for cleaning up */
 	char *ghosts;
 	size_t ghosts_len;

@@ -29,7 +29,7 @@ int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start,
 {
 	if (ARRAY_RESERVE(h->list, h->size, h->count + 1) < 0)
 		return -ENOMEM;
-	h->list[h->count++] = (struct hidden){owner, start, end};
+	h->list[h->count++] = (struct hidden_range){owner, start, end};
 	return 0;
 }
 

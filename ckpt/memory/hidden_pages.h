@@ -17,9 +17,9 @@
 #include <sys/types.h>
 
 /*
- * The environment variable with the path of the file, which holds an array of struct hidden sorted
- * by hidden_compare(). A new layout needs a new variable name, because an upgrade can replace the
- * library under a running worker.
+ * The environment variable with the path of the file, which holds an array of struct hidden_range
+ * sorted by hidden_compare(). A new layout needs a new variable name, because an upgrade can
+ * replace the library under a running worker.
  */
 #define HIDDEN_ENV "MOSIX_HIDDEN_LIST"
 
@@ -30,7 +30,7 @@ struct hidden_owner {
 };
 
 /* Addresses in a process, or offsets in a file. The ranges of one owner do not overlap. */
-struct hidden {
+struct hidden_range {
 	struct hidden_owner owner;
 	uint64_t start, end;
 };
@@ -59,7 +59,7 @@ static inline bool hidden_is_same(struct hidden_owner a, struct hidden_owner b)
 
 static inline int hidden_compare(const void *first, const void *second)
 {
-	const struct hidden *a = first, *b = second;
+	const struct hidden_range *a = first, *b = second;
 
 	if (a->owner.device != b->owner.device)
 		return a->owner.device < b->owner.device ? -1 : 1;
@@ -72,7 +72,7 @@ static inline int hidden_compare(const void *first, const void *second)
 
 struct hidden_list {
 	int fd; /* the file; empty until hidden_publish() */
-	struct hidden *list;
+	struct hidden_range *list;
 	size_t count, size;
 };
 

@@ -42,7 +42,7 @@ int late_list_add_message(struct late_list *l, int fd, const uint8_t *data, size
 	if (!p->map.list)
 		return -ENOMEM;
 	memcpy(p->map.list, data, n * sizeof(struct range));
-	p->store = steal_fd(&own);
+	p->page_fd = steal_fd(&own);
 	return 0;
 }
 
@@ -53,7 +53,7 @@ int late_list_hand_over(struct late_list *l, struct late_pages *to)
 	for (size_t i = 0; r == 0 && i < l->count; i++) {
 		struct late_process *p = &l->list[i];
 
-		r = late_pages_add(to, steal_fd(&p->uffd), steal_fd(&p->store), &p->map);
+		r = late_pages_add(to, steal_fd(&p->uffd), steal_fd(&p->page_fd), &p->map);
 	}
 	return r;
 }
@@ -62,7 +62,7 @@ void late_list_done(struct late_list *l)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		fd_close(l->list[i].uffd);
-		fd_close(l->list[i].store);
+		fd_close(l->list[i].page_fd);
 		ranges_done(&l->list[i].map);
 	}
 	free(l->list);

@@ -16,7 +16,7 @@ struct late_pages;
 
 struct late_list {
 	struct late_process {
-		int uffd, store;
+		int uffd, page_fd;
 		struct ranges map;
 	} *list;
 	size_t count;

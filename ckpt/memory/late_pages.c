@@ -47,20 +47,20 @@ struct member {
 	struct store *store;
 	struct piece *pieces; /* in ascending order */
 	size_t count;
-	uint64_t *missing; /* bitmap, one bit per page */
-	size_t bits, left; /* size of the bitmap; number of set bits */
-	size_t next;       /* the background copy resumes in this piece */
-	uint64_t at;       /* and at this address */
-	bool stalled;      /* faults must wait until the next event is read */
-	struct member *after;
+	uint64_t *missing;          /* bitmap, one bit per page */
+	size_t bits, missing_count; /* size of the bitmap; number of set bits */
+	size_t next_piece;          /* the background copy resumes in this piece */
+	uint64_t next_address;      /* and at this address */
+	bool stalled;               /* faults must wait until the next event is read */
+	struct member *next_member;
 };
 
 struct late_pages {
 	struct member *members;
-	int ep;
-	uint8_t *room; /* buffer for CHUNK pages */
-	bool asked;    /* an event has just arrived; more may follow soon */
-	size_t chunk;  /* pages per copy; shrinks when a copy spans mappings */
+	int epoll_fd;
+	uint8_t *buffer;   /* buffer for CHUNK pages */
+	bool recent_event; /* an event has just arrived; more may follow soon */
+	size_t chunk;      /* pages per copy; shrinks when a copy spans mappings */
 	int (*new_fd)(void *arg, int fd);
 	void *arg;
 };
@@ -77,7 +77,7 @@ static void clear_missing(struct member *m, size_t bit)
 	if (!is_missing(m, bit))
 		return;
 	m->missing[bit / 64] &= ~(UINT64_C(1) << (bit % 64));
-	m->left--;
+	m->missing_count--;
 }
 
 static size_t bit_of(const struct piece *p, uint64_t address)
@@ -121,16 +121,16 @@ static int member_join(struct late_pages *l, struct member *m)
 	struct member **p = &l->members;
 	int r;
 
-	if (epoll_ctl(l->ep, EPOLL_CTL_ADD, m->uffd, &ev) < 0)
+	if (epoll_ctl(l->epoll_fd, EPOLL_CTL_ADD, m->uffd, &ev) < 0)
 		return -errno;
 	r = l->new_fd ? l->new_fd(l->arg, m->uffd) : 0;
 	if (r < 0) {
-		(void)epoll_ctl(l->ep, EPOLL_CTL_DEL, m->uffd, NULL);
+		(void)epoll_ctl(l->epoll_fd, EPOLL_CTL_DEL, m->uffd, NULL);
 		return r;
 	}
 	/* Keep the oldest member first: children inherit the pages that their parent has. */
 	while (*p)
-		p = &(*p)->after;
+		p = &(*p)->next_member;
 	*p = m;
 	return 0;
 }
@@ -144,10 +144,10 @@ int late_pages_new(struct late_pages **ret, int (*new_fd)(void *arg, int fd), vo
 	l->chunk = CHUNK;
 	l->new_fd = new_fd;
 	l->arg = arg;
-	l->ep = epoll_create1(EPOLL_CLOEXEC);
-	l->room = malloc(CHUNK * PAGE_SIZE);
+	l->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	l->buffer = malloc(CHUNK * PAGE_SIZE);
 	*ret = l;
-	if (l->ep >= 0 && l->room)
+	if (l->epoll_fd >= 0 && l->buffer)
 		return 0;
 	*ret = late_pages_free(l);
 	return -ENOMEM;
@@ -160,11 +160,11 @@ struct late_pages *late_pages_free(struct late_pages *l)
 	if (!l)
 		return NULL;
 	while ((m = l->members)) {
-		l->members = m->after;
+		l->members = m->next_member;
 		member_free(m);
 	}
-	fd_close(l->ep);
-	free(l->room);
+	fd_close(l->epoll_fd);
+	free(l->buffer);
 	free(l);
 	return NULL;
 }
@@ -206,7 +206,7 @@ static int member_from(struct member **ret, const struct ranges *map)
 	}
 	for (size_t i = 0; i < bits; i++)
 		(*ret)->missing[i / 64] |= UINT64_C(1) << (i % 64);
-	(*ret)->left = bits;
+	(*ret)->missing_count = bits;
 	return 0;
 }
 
@@ -290,21 +290,21 @@ static ssize_t give_pages(struct late_pages *l, struct member *m, const struct p
 	size_t n = count_missing(m, p, address, max < l->chunk ? max : l->chunk);
 	uint64_t offset = p->offset + (address - p->start);
 	ssize_t done;
-	int r = read_pages(m, l->room, n * PAGE_SIZE, offset);
+	int r = read_pages(m, l->buffer, n * PAGE_SIZE, offset);
 
 	if (r < 0)
 		return r;
-	done = copy_to_process(m, address, l->room, n * PAGE_SIZE);
+	done = copy_to_process(m, address, l->buffer, n * PAGE_SIZE);
 	/* Retry with fewer pages if one is already present, or the mapping is gone or was split. */
 	while ((done == -EEXIST || done == -ENOENT) && n > 1) {
 		n = l->chunk = n / 2;
-		done = copy_to_process(m, address, l->room, n * PAGE_SIZE);
+		done = copy_to_process(m, address, l->buffer, n * PAGE_SIZE);
 	}
 	/*
 	 * A copy that races with mremap() finds no mapping. Only a retry reveals the pending event.
 	 */
 	if (done == -ENOENT)
-		done = copy_to_process(m, address, l->room, PAGE_SIZE);
+		done = copy_to_process(m, address, l->buffer, PAGE_SIZE);
 	if (done == -EEXIST || done == -ENOENT) {
 		wake_page(m, address);
 		done = PAGE_SIZE;
@@ -373,7 +373,7 @@ static int on_fork(struct late_pages *l, const struct member *parent, int uffd)
 	m->uffd = steal_fd(&fd);
 	memcpy(m->pieces, parent->pieces, parent->count * sizeof(*m->pieces));
 	memcpy(m->missing, parent->missing, (parent->bits / 64 + 1) * sizeof(*m->missing));
-	m->left = parent->left;
+	m->missing_count = parent->missing_count;
 	m->store = parent->store;
 	m->store->users++;
 	r = member_join(l, m);
@@ -462,8 +462,8 @@ static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 	}
 	qsort(all, m->count, sizeof(*all), by_address);
 	m->pieces = all;
-	m->next = 0;
-	m->at = 0;
+	m->next_piece = 0;
+	m->next_address = 0;
 	return 0;
 }
 
@@ -499,42 +499,42 @@ static int read_event(struct late_pages *l, struct member *m)
 	r = on_message(l, m, &msg);
 	/* The process has exited or executed another program. */
 	if (r == -ESRCH)
-		m->left = 0;
+		m->missing_count = 0;
 	return r == -ESRCH ? 0 : r;
 }
 
 static int read_events(struct late_pages *l)
 {
 	struct epoll_event ev[EVENTS];
-	int n = epoll_wait(l->ep, ev, EVENTS, 0), r = 0;
+	int n = epoll_wait(l->epoll_fd, ev, EVENTS, 0), r = 0;
 
-	l->asked = n > 0;
+	l->recent_event = n > 0;
 	for (int i = 0; r == 0 && i < n; i++)
 		r = read_event(l, ev[i].data.ptr);
 	/* Wake stalled threads once no event is pending. */
-	for (struct member *m = l->members; n == 0 && m; m = m->after)
+	for (struct member *m = l->members; n == 0 && m; m = m->next_member)
 		wake_stalled(m);
 	return r;
 }
 
 /* ------------------------------------------------------------------ background copy */
 
-/* Advances m->at to the next missing page. Returns its piece, or NULL at the end. */
+/* Advances m->next_address to the next missing page. Returns its piece, or NULL at the end. */
 static const struct piece *seek_missing(struct member *m)
 {
-	for (; m->next < m->count; m->next++) {
-		const struct piece *p = &m->pieces[m->next];
+	for (; m->next_piece < m->count; m->next_piece++) {
+		const struct piece *p = &m->pieces[m->next_piece];
 
-		if (m->at < p->start || m->at >= p->end)
-			m->at = p->start;
-		for (; m->at < p->end; m->at += PAGE_SIZE) {
-			if (is_missing(m, bit_of(p, m->at)))
+		if (m->next_address < p->start || m->next_address >= p->end)
+			m->next_address = p->start;
+		for (; m->next_address < p->end; m->next_address += PAGE_SIZE) {
+			if (is_missing(m, bit_of(p, m->next_address)))
 				return p;
 		}
 	}
 	/* Start over: a mapping may have moved to an address that the search has passed. */
-	m->next = 0;
-	m->at = 0;
+	m->next_piece = 0;
+	m->next_address = 0;
 	return NULL;
 }
 
@@ -542,11 +542,11 @@ static const struct piece *seek_missing(struct member *m)
 static ssize_t give_next(struct late_pages *l, struct member *m)
 {
 	const struct piece *p = seek_missing(m);
-	ssize_t n = p ? give_pages(l, m, p, m->at, l->asked ? AHEAD : CHUNK) : 0;
+	ssize_t n = p ? give_pages(l, m, p, m->next_address, l->recent_event ? AHEAD : CHUNK) : 0;
 
 	if (n != -ESRCH)
 		return n;
-	m->left = 0;
+	m->missing_count = 0;
 	return 0;
 }
 
@@ -555,14 +555,14 @@ static struct member *find_incomplete(const struct late_pages *l)
 {
 	struct member *m = l->members;
 
-	while (m && !m->left)
-		m = m->after;
+	while (m && !m->missing_count)
+		m = m->next_member;
 	return m;
 }
 
 int late_pages_fd(const struct late_pages *l)
 {
-	return l->ep;
+	return l->epoll_fd;
 }
 
 int late_pages_step(struct late_pages *l, size_t bytes)

@@ -46,7 +46,7 @@ struct page_store {
 	uint64_t ranges; /* total over all maps */
 	uint8_t *chunk;
 	struct page_progress progress;
-	uint64_t filled, told;
+	uint64_t filled, reported;
 };
 
 int page_store_new(struct page_store **ret, int dir, uint64_t max)
@@ -281,9 +281,9 @@ static int write_to_process(struct target *t, const uint8_t *data, size_t len, u
 static int report_progress(struct page_store *s, size_t len)
 {
 	s->filled += len;
-	if (!s->progress.fn || s->filled - s->told < PROGRESS_STEP)
+	if (!s->progress.fn || s->filled - s->reported < PROGRESS_STEP)
 		return 0;
-	s->told = s->filled;
+	s->reported = s->filled;
 	return s->progress.fn(s->progress.arg, s->filled);
 }
 

@@ -17,19 +17,19 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-static int add_place(struct rseq_places *p, pid_t number, const Image__Rseq *r)
+static int add_area(struct rseq_areas *p, pid_t number, const Image__Rseq *r)
 {
 	if (ARRAY_RESERVE(p->list, p->size, p->count + 1) < 0)
 		return -ENOMEM;
-	p->list[p->count++] = (struct rseq_place){
-		.number = number,
+	p->list[p->count++] = (struct rseq_area){
+		.inner_tid = number,
 		.address = r->address,
 		.size = r->size < RSEQ_MAX ? r->size : RSEQ_MAX,
 	};
 	return 0;
 }
 
-int rseq_find(struct rseq_places *p, const char *name, const uint8_t *img, size_t len)
+int rseq_find(struct rseq_areas *p, const char *name, const uint8_t *img, size_t len)
 {
 	const pid_t number = (pid_t)strtol(name + sizeof("core-") - 1, NULL, 10);
 	size_t pos = IMAGE_HEADER, size;
@@ -40,35 +40,35 @@ int rseq_find(struct rseq_places *p, const char *name, const uint8_t *img, size_
 		_cleanup_(msg_freep) Image__Core *core =
 			size > CHAN_FRAME_MAX ? NULL
 					      : msg_unpack(&image__core__descriptor, entry, size);
-		const Image__Rseq *place =
+		const Image__Rseq *area =
 			core && core->thread_core ? core->thread_core->rseq : NULL;
 
-		r = place && place->address ? add_place(p, number, place) : 0;
+		r = area && area->address ? add_area(p, number, area) : 0;
 	}
 	return r;
 }
 
 static int find_thread(void *arg, pid_t pid, pid_t tid)
 {
-	struct rseq_places *p = arg;
+	struct rseq_areas *p = arg;
 	pid_t number;
 
 	(void)pid;
 	if (proc_ns_pid(tid, &number) < 0)
 		return 0;
 	for (size_t i = 0; i < p->count; i++) {
-		if (p->list[i].number == number)
+		if (p->list[i].inner_tid == number)
 			p->list[i].tid = tid;
 	}
 	return 0;
 }
 
-int rseq_save(struct rseq_places *p, const char *cgroup)
+int rseq_save(struct rseq_areas *p, const char *cgroup)
 {
 	int r = p->count ? tasks_each_thread(cgroup, find_thread, p) : 0;
 
 	for (size_t i = 0; r == 0 && i < p->count; i++) {
-		struct rseq_place *x = &p->list[i];
+		struct rseq_area *x = &p->list[i];
 		struct iovec own = {x->bytes, x->size};
 		struct iovec theirs = {(void *)(uintptr_t)x->address, x->size};
 
@@ -80,10 +80,10 @@ int rseq_save(struct rseq_places *p, const char *cgroup)
 	return r;
 }
 
-int rseq_put_back(const struct rseq_places *p)
+int rseq_put_back(const struct rseq_areas *p)
 {
 	for (size_t i = 0; i < p->count; i++) {
-		const struct rseq_place *x = &p->list[i];
+		const struct rseq_area *x = &p->list[i];
 		struct iovec own = {(void *)(uintptr_t)x->bytes, x->size};
 		struct iovec theirs = {(void *)(uintptr_t)x->address, x->size};
 

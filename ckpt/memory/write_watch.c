@@ -34,13 +34,13 @@
 #define PROCESSES_MAX 64u
 #define THREADS_MAX 500u /* per process; stopping each takes about 50 us */
 
-struct held {
+struct paused_process {
 	pid_t pid;
 	struct thread_stops threads;
 };
 
 struct watch {
-	struct held list[PROCESSES_MAX];
+	struct paused_process list[PROCESSES_MAX];
 	size_t count;
 };
 
@@ -81,7 +81,7 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
 }
 
-static void hold_process(struct held *h)
+static void hold_process(struct paused_process *h)
 {
 	if (tasks_each_thread_of(h->pid, hold_thread, &h->threads) == 0)
 		return;
@@ -103,7 +103,7 @@ static int inject_userfaultfd(pid_t pid)
 	return fd;
 }
 
-static void pass_userfaultfd(struct engine *en, const struct held *h)
+static void pass_userfaultfd(struct engine *en, const struct paused_process *h)
 {
 	_cleanup_fd_ int fd = h->pid ? inject_userfaultfd(h->pid) : -1;
 

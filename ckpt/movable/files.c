@@ -136,10 +136,10 @@ static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int f
 			name, fd);
 }
 
-static int add_endpoint(struct endpoint_list *e, const struct scan_proc *p, int fd, uint64_t ino,
+static int add_endpoint(struct scan_end_list *e, const struct scan_proc *p, int fd, uint64_t ino,
 			const char *path)
 {
-	struct endpoint *x;
+	struct scan_end *x;
 	struct stat st;
 
 	if (ARRAY_RESERVE(e->list, e->size, e->count + 1) < 0)
@@ -148,9 +148,9 @@ static int add_endpoint(struct endpoint_list *e, const struct scan_proc *p, int 
 	if (lstat(path, &st) < 0)
 		return 0;
 	x = &e->list[e->count++];
-	*x = (struct endpoint){.ino = ino, .proc = *p, .fd = fd};
-	x->rd = st.st_mode & S_IRUSR;
-	x->wr = st.st_mode & S_IWUSR;
+	*x = (struct scan_end){.ino = ino, .proc = *p, .fd = fd};
+	x->readable = st.st_mode & S_IRUSR;
+	x->writable = st.st_mode & S_IWUSR;
 	return 0;
 }
 

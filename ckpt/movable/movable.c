@@ -56,11 +56,11 @@ void scan_add_reason(struct scan *scan, const struct scan_proc *p, const char *f
 	size_t len;
 	va_list ap;
 
-	len = (size_t)snprintf(text, sizeof(text), "Process %d (%s) ", (int)p->inner, p->comm);
+	len = (size_t)snprintf(text, sizeof(text), "Process %d (%s) ", (int)p->inner_pid, p->comm);
 	va_start(ap, fmt);
 	vsnprintf(text + len, sizeof(text) - len, fmt, ap);
 	va_end(ap);
-	add_reason(scan->m, text);
+	add_reason(scan->result, text);
 }
 
 void movable_done(struct movable *m)
@@ -98,14 +98,14 @@ static void parse_ns_pids(const char *status, unsigned int job_depth, struct sca
 	const char *p = status_field(status, "\nNSpid:");
 	char *end;
 
-	for (ret->depth = 0; *p && *p != '\n'; p = end) {
+	for (ret->pid_ns_depth = 0; *p && *p != '\n'; p = end) {
 		long v = strtol(p, &end, 10);
 
 		if (end == p)
 			break;
-		ret->depth++;
-		if (!job_depth || ret->depth <= job_depth)
-			ret->inner = (pid_t)v;
+		ret->pid_ns_depth++;
+		if (!job_depth || ret->pid_ns_depth <= job_depth)
+			ret->inner_pid = (pid_t)v;
 		while (*end == '\t' || *end == ' ')
 			end++;
 	}
@@ -119,7 +119,7 @@ static int read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret
 	if (r < 0)
 		return r;
 	memset(ret, 0, sizeof(*ret));
-	ret->pid = ret->inner = pid;
+	ret->pid = ret->inner_pid = pid;
 	parse_comm(status, ret->comm, sizeof(ret->comm));
 	ret->state = *status_field(status, "\nState:\t");
 	ret->tracer = (pid_t)strtol(status_field(status, "\nTracerPid:"), NULL, 10);
@@ -219,7 +219,7 @@ int scan_process(struct scan *scan, const struct scan_proc *p)
 		scan_add_reason(scan, p, "is traced by process %d: end the debugger or strace.",
 				(int)tracer);
 	}
-	if (p->depth < scan->init.depth) {
+	if (p->pid_ns_depth < scan->init.pid_ns_depth) {
 		scan_add_reason(scan, p, "was put into the job from outside: end it.");
 		return 0;
 	}
@@ -242,21 +242,21 @@ int scan_process(struct scan *scan, const struct scan_proc *p)
 
 static int compare_inodes(const void *a, const void *b)
 {
-	const struct endpoint *x = a, *y = b;
+	const struct scan_end *x = a, *y = b;
 
 	return x->ino < y->ino ? -1 : x->ino > y->ino;
 }
 
-static void sort_ends(struct endpoint_list *e)
+static void sort_ends(struct scan_end_list *e)
 {
 	if (e->count)
 		qsort(e->list, e->count, sizeof(*e->list), compare_inodes);
 }
 
-const struct endpoint *endpoint_find(const struct endpoint_list *ends, uint64_t ino)
+const struct scan_end *endpoint_find(const struct scan_end_list *ends, uint64_t ino)
 {
-	struct endpoint key = {.ino = ino};
-	struct endpoint *p;
+	struct scan_end key = {.ino = ino};
+	struct scan_end *p;
 
 	if (!ends->count)
 		return NULL;
@@ -314,7 +314,7 @@ bool scan_is_stdio(const struct scan *scan, uint64_t ino)
 	return false;
 }
 
-int endpoint_copy_fd(const struct endpoint *e)
+int endpoint_copy_fd(const struct scan_end *e)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(e->proc.pid, e->fd);
 	struct stat st;
@@ -380,7 +380,7 @@ static int check_processes(struct scan *scan)
 	if (n < 0)
 		return n;
 	for (int i = 0; i < n; i++) {
-		r = read_process(list[i], scan->init.depth, &p);
+		r = read_process(list[i], scan->init.pid_ns_depth, &p);
 		if (r == 0)
 			r = scan_process(scan, &p);
 		/* A process may exit during the check. */
@@ -400,7 +400,7 @@ static int check_shared_files(struct scan *scan)
 
 	if (r != -EBUSY)
 		return r;
-	add_reason(scan->m, e.text);
+	add_reason(scan->result, e.text);
 	return 0;
 }
 
@@ -409,7 +409,7 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 {
 	struct movable m = {0};
 	struct scan scan = {
-		.m = &m, .cgroup = cgroup, .stdio = stdio_inodes, .stdio_count = stdio_count};
+		.result = &m, .cgroup = cgroup, .stdio = stdio_inodes, .stdio_count = stdio_count};
 	int r;
 
 	r = read_init(&scan, init);

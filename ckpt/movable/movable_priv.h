@@ -28,30 +28,30 @@ enum scan_ns {
 extern const char *const scan_ns_names[_SCAN_NS_COUNT];
 
 struct scan_proc {
-	pid_t pid;   /* as this node sees it */
-	pid_t inner; /* as the job sees it */
+	pid_t pid;       /* as this node sees it */
+	pid_t inner_pid; /* as the job sees it */
 	char comm[32];
 	char state;
 	unsigned int threads;
 	pid_t tracer;
-	unsigned int depth; /* of its pid namespace below ours */
+	unsigned int pid_ns_depth; /* of its pid namespace below ours */
 };
 
 /* A socket or one end of a pipe. Lists of these are sorted by inode. */
-struct endpoint {
+struct scan_end {
 	uint64_t ino;
 	struct scan_proc proc; /* the process that holds it */
 	int fd;
-	bool rd, wr; /* pipes: which end */
+	bool readable, writable; /* pipes: which end */
 };
 
-struct endpoint_list {
-	struct endpoint *list;
+struct scan_end_list {
+	struct scan_end *list;
 	size_t count, size;
 };
 
 struct scan {
-	struct movable *m;
+	struct movable *result;
 	const char *cgroup;
 	struct scan_proc init;
 	ino_t ns[_SCAN_NS_COUNT]; /* of init */
@@ -59,7 +59,7 @@ struct scan {
 	size_t mount_count;
 	const ino_t *stdio;
 	size_t stdio_count;
-	struct endpoint_list sockets, pipes;
+	struct scan_end_list sockets, pipes;
 };
 
 /* Adds the reason "Process 12 (name) " followed by the formatted text. */
@@ -85,10 +85,10 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 	      const char *what);
 
 /* Returns a copy of the process's descriptor, or a negative errno. */
-int endpoint_copy_fd(const struct endpoint *e);
+int endpoint_copy_fd(const struct scan_end *e);
 bool scan_is_stdio(const struct scan *scan, uint64_t ino);
 /* Returns the first entry with the inode @ino, or NULL. */
-const struct endpoint *endpoint_find(const struct endpoint_list *ends, uint64_t ino);
+const struct scan_end *endpoint_find(const struct scan_end_list *ends, uint64_t ino);
 /*
  * True if a process of the job holds "@kind:[@ino]" now; that process may have started during the
  * scan. @end is S_IRUSR or S_IWUSR for that end of a pipe, or 0 for any.

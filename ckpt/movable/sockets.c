@@ -76,7 +76,7 @@ static bool is_on_every_node(const union address *a)
 	return v4 == INADDR_ANY || v4 >> 24 == 127 || IN_MULTICAST(v4);
 }
 
-static void check_bound(struct scan *scan, const struct endpoint *e, int fd, const char *kind)
+static void check_bound(struct scan *scan, const struct scan_end *e, int fd, const char *kind)
 {
 	union address a = {0};
 	socklen_t len = sizeof(a);
@@ -92,7 +92,7 @@ static void check_bound(struct scan *scan, const struct endpoint *e, int fd, con
 		kind, text, e->fd);
 }
 
-static void check_tcp(struct scan *scan, const struct endpoint *e, int fd)
+static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	struct tcp_info info = {0};
 	socklen_t len = sizeof(info);
@@ -143,7 +143,7 @@ enum movable_waiting movable_waiting(pid_t pid, int fd)
 }
 
 /* Refuses a socket with unread datagrams, because criu does not save them. */
-static void check_udp(struct scan *scan, const struct endpoint *e, int fd)
+static void check_udp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	if (has_input(fd))
 		scan_add_reason(scan, &e->proc,
@@ -153,7 +153,7 @@ static void check_udp(struct scan *scan, const struct endpoint *e, int fd)
 		check_bound(scan, e, fd, "UDP");
 }
 
-static void check_ip(struct scan *scan, const struct endpoint *e, int fd)
+static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
 {
 	int type = get_socket_option(fd, SO_TYPE), protocol = get_socket_option(fd, SO_PROTOCOL);
 
@@ -292,7 +292,7 @@ static bool is_in_job(const struct scan *scan, uint64_t ino)
 	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
 }
 
-static void check_unix(struct scan *scan, struct diag *d, const struct endpoint *e)
+static void check_unix(struct scan *scan, struct diag *d, const struct scan_end *e)
 {
 	struct unix_state st;
 	size_t before = d->client_count;
@@ -337,7 +337,7 @@ static const char *family_name(int domain)
  * Checks the socket if its being a listener matches @listeners. Listeners must be checked first:
  * their queues show which clients belong to the job.
  */
-static int check_socket(struct scan *scan, struct diag *d, const struct endpoint *e, bool listeners)
+static int check_socket(struct scan *scan, struct diag *d, const struct scan_end *e, bool listeners)
 {
 	_cleanup_fd_ int fd = endpoint_copy_fd(e);
 	int domain;
@@ -381,7 +381,7 @@ static int check_sockets(struct scan *scan, struct diag *d, bool listeners)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < scan->sockets.count; i++) {
-		const struct endpoint *e = &scan->sockets.list[i];
+		const struct scan_end *e = &scan->sockets.list[i];
 
 		/* Check a socket only once, even if several processes have inherited it. */
 		if (i && e[-1].ino == e->ino)
@@ -427,15 +427,15 @@ static bool is_other_end_closed(int fd, int wait_ms)
  * held by a process that has just started or is exiting. Does not wait for such an exit if the job
  * has another reason to stay.
  */
-static int check_pipe(struct scan *scan, const struct endpoint *e)
+static int check_pipe(struct scan *scan, const struct scan_end *e)
 {
 	_cleanup_fd_ int fd = endpoint_copy_fd(e);
 
 	if (fd < 0)
 		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
 	if (!is_other_end_closed(fd, 0) &&
-	    !scan_is_held(scan, "pipe", e->ino, e->rd ? S_IWUSR : S_IRUSR) &&
-	    !is_other_end_closed(fd, scan->m->count ? 0 : EXIT_MS))
+	    !scan_is_held(scan, "pipe", e->ino, e->readable ? S_IWUSR : S_IRUSR) &&
+	    !is_other_end_closed(fd, scan->result->count ? 0 : EXIT_MS))
 		scan_add_reason(
 			scan, &e->proc,
 			"has a pipe to a process outside of the job (descriptor %d): close it.",
@@ -445,15 +445,15 @@ static int check_pipe(struct scan *scan, const struct endpoint *e)
 
 int scan_pipes(struct scan *scan)
 {
-	const struct endpoint_list *p = &scan->pipes;
+	const struct scan_end_list *p = &scan->pipes;
 	int r = 0;
 
 	for (size_t i = 0, k; r == 0 && i < p->count; i = k) {
 		bool rd = false, wr = false;
 
 		for (k = i; k < p->count && p->list[k].ino == p->list[i].ino; k++) {
-			rd |= p->list[k].rd;
-			wr |= p->list[k].wr;
+			rd |= p->list[k].readable;
+			wr |= p->list[k].writable;
 		}
 		if (rd != wr && !scan_is_stdio(scan, p->list[i].ino))
 			r = check_pipe(scan, &p->list[i]);

@@ -26,7 +26,7 @@
 #define NAME_SIZE 256
 
 static bool loaded;
-static const struct hidden *list;
+static const struct hidden_range *list;
 static size_t count;
 
 static void map_list(int fd)
@@ -75,9 +75,9 @@ static void read_fd_path(int fd, char ret[NAME_SIZE])
 }
 
 /* Returns the first hidden range of @owner that ends after @position, or NULL. */
-static const struct hidden *next_hidden(struct hidden_owner owner, uint64_t position)
+static const struct hidden_range *next_hidden(struct hidden_owner owner, uint64_t position)
 {
-	const struct hidden wanted = {.owner = owner, .end = position};
+	const struct hidden_range wanted = {.owner = owner, .end = position};
 	size_t low = 0, high = count;
 
 	while (low < high) {
@@ -117,7 +117,7 @@ static int scan_unhidden(int fd, struct pm_scan_arg *arg, struct hidden_owner pr
 	int n = 0, r;
 
 	while (at < arg->end && (unsigned int)n < arg->vec_len) {
-		const struct hidden *h = next_hidden(process, at);
+		const struct hidden_range *h = next_hidden(process, at);
 		struct pm_scan_arg part = *arg;
 
 		if (h && h->start <= at) {
@@ -215,7 +215,7 @@ static off_t seek_data(int fd, off_t offset, struct hidden_owner file)
 {
 	for (;;) {
 		const off_t data = raw_lseek(fd, offset, SEEK_DATA);
-		const struct hidden *h = data < 0 ? NULL : next_hidden(file, (uint64_t)data);
+		const struct hidden_range *h = data < 0 ? NULL : next_hidden(file, (uint64_t)data);
 
 		if (!h || (off_t)h->start > data)
 			return data;
@@ -226,7 +226,7 @@ static off_t seek_data(int fd, off_t offset, struct hidden_owner file)
 static off_t seek_hole(int fd, off_t offset, struct hidden_owner file)
 {
 	const off_t hole = raw_lseek(fd, offset, SEEK_HOLE);
-	const struct hidden *h = hole < 0 ? NULL : next_hidden(file, (uint64_t)offset);
+	const struct hidden_range *h = hole < 0 ? NULL : next_hidden(file, (uint64_t)offset);
 
 	if (!h || (off_t)h->start >= hole)
 		return hole;

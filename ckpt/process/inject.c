@@ -36,7 +36,7 @@ static int find_vdso(void *ret, const struct proc_mapping *m)
 /* Returns the address of a `syscall` instruction in the process's vDSO, or 0. */
 static uint64_t find_syscall_insn(pid_t pid)
 {
-	static const uint8_t insn[SYSCALL_INSN] = {0x0f, 0x05};
+	static const uint8_t insn[SYSCALL_INSN_LEN] = {0x0f, 0x05};
 	uint8_t code[VDSO_MAX];
 	struct proc_mapping vdso;
 	const uint8_t *p;
@@ -62,7 +62,7 @@ static int get_regs(pid_t tid, struct user_regs_struct *r)
 	return iov.iov_len == sizeof(*r) && r->cs == 0x33 ? 0 : -ENOTSUP;
 }
 
-int inject_pointers(pid_t tid, uint64_t ret[INJECT_POINTERS])
+int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES])
 {
 	struct user_regs_struct r = {0};
 	int e = get_regs(tid, &r);
@@ -96,11 +96,11 @@ static void save_rseq(struct injection *in)
 	if (ptrace(PTRACE_GET_RSEQ_CONFIGURATION, in->tid, sizeof(c), &c) < (long)sizeof(c) ||
 	    !c.rseq_abi_pointer)
 		return;
-	in->rseq = c.rseq_abi_pointer + offsetof(struct rseq, rseq_cs);
+	in->rseq_cs_address = c.rseq_abi_pointer + offsetof(struct rseq, rseq_cs);
 	errno = 0;
-	in->cs = (uint64_t)ptrace(PTRACE_PEEKDATA, in->tid, in->rseq, NULL);
+	in->saved_rseq_cs = (uint64_t)ptrace(PTRACE_PEEKDATA, in->tid, in->rseq_cs_address, NULL);
 	if (errno)
-		in->rseq = 0;
+		in->rseq_cs_address = 0;
 }
 
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
@@ -108,18 +108,19 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 	struct user_regs_struct regs;
 	int r;
 
-	_Static_assert(sizeof(regs) == sizeof(in->regs), "all registers");
-	*in = (struct injection){.tid = tid, .place = find_syscall_insn(pid)};
-	if (!in->place)
+	_Static_assert(sizeof(regs) == sizeof(in->saved_regs), "all registers");
+	*in = (struct injection){.tid = tid, .syscall_address = find_syscall_insn(pid)};
+	if (!in->syscall_address)
 		return -ENOTSUP;
 	r = get_regs(tid, &regs);
-	memcpy(in->regs, &regs, sizeof(regs));
-	in->stack = regs.rsp;
+	memcpy(in->saved_regs, &regs, sizeof(regs));
+	in->stack_pointer = regs.rsp;
 	save_rseq(in);
 	/* The job's seccomp filter must not apply to the injected calls. */
 	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
 		r = -errno;
-	if (r == 0 && ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->mask), &in->mask) < 0)
+	if (r == 0 &&
+	    ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->saved_sigmask), &in->saved_sigmask) < 0)
 		r = -errno;
 	/*
 	 * Block all signals except SIGTRAP, which ends each step: if that is blocked, the kernel
@@ -142,7 +143,7 @@ static int single_step(struct injection *in)
 	 * SIGSTOP cannot be blocked. Without a ptrace event in the status, it has not stopped the
 	 * process yet.
 	 */
-	in->stop |= status >> 8 == SIGSTOP;
+	in->sigstop_pending |= status >> 8 == SIGSTOP;
 	return WIFSTOPPED(status) ? 0 : -ESRCH;
 }
 
@@ -151,8 +152,8 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	struct user_regs_struct r;
 	int e;
 
-	memcpy(&r, in->regs, sizeof(r));
-	r.rip = in->place;
+	memcpy(&r, in->saved_regs, sizeof(r));
+	r.rip = in->syscall_address;
 	r.rax = (unsigned long long)nr;
 	r.orig_rax = (unsigned long long)-1; /* so that the kernel restarts no call */
 	r.rdi = (unsigned long long)a;
@@ -164,7 +165,7 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 		e = single_step(in);
 		if (e == 0)
 			e = get_regs(in->tid, &r);
-		if (e == 0 && r.rip == in->place + SYSCALL_INSN)
+		if (e == 0 && r.rip == in->syscall_address + SYSCALL_INSN_LEN)
 			return (long)r.rax;
 	}
 	return e < 0 ? e : -ETIMEDOUT;
@@ -186,12 +187,13 @@ int inject_end(const struct injection *in)
 	struct user_regs_struct regs;
 	int r, m;
 
-	memcpy(&regs, in->regs, sizeof(regs));
+	memcpy(&regs, in->saved_regs, sizeof(regs));
 	r = set_regs(in->tid, &regs);
-	m = set_signal_mask(in->tid, in->mask);
-	if (in->rseq && in->cs && ptrace(PTRACE_POKEDATA, in->tid, in->rseq, in->cs) < 0)
+	m = set_signal_mask(in->tid, in->saved_sigmask);
+	if (in->rseq_cs_address && in->saved_rseq_cs &&
+	    ptrace(PTRACE_POKEDATA, in->tid, in->rseq_cs_address, in->saved_rseq_cs) < 0)
 		m = -errno;
-	if (in->stop && kill(in->tid, SIGSTOP) < 0)
+	if (in->sigstop_pending && kill(in->tid, SIGSTOP) < 0)
 		m = -errno;
 	return r < 0 ? r : m;
 }

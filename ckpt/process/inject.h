@@ -12,17 +12,17 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define SYSCALL_INSN 2 /* bytes of the `syscall` instruction, 0f 05 */
+#define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
 struct injection {
 	pid_t tid;
-	uint64_t place;    /* address of the `syscall` instruction */
-	uint64_t mask;     /* the saved signal mask */
-	uint64_t rseq;     /* address of rseq_cs, or 0 */
-	uint64_t cs;       /* the saved value of rseq_cs */
-	uint64_t stack;    /* the thread's stack pointer */
-	bool stop;         /* a SIGSTOP arrived, which inject_end() sends again */
-	uint64_t regs[27]; /* struct user_regs_struct */
+	uint64_t syscall_address; /* address of the `syscall` instruction */
+	uint64_t saved_sigmask;   /* the thread's own signal mask */
+	uint64_t rseq_cs_address; /* of the thread's rseq_cs field (rseq(2)), or 0 */
+	uint64_t saved_rseq_cs;   /* the value of that field */
+	uint64_t stack_pointer;
+	bool sigstop_pending;    /* a SIGSTOP arrived, which inject_end() sends again */
+	uint64_t saved_regs[27]; /* struct user_regs_struct */
 };
 
 /*
@@ -31,13 +31,6 @@ struct injection {
  * 64-bit thread.
  */
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options);
-#define INJECT_POINTERS 8
-
-/*
- * Gets the addresses that the thread's current system call may access: the top of its stack, and
- * the call's arguments, which need not be pointers. Returns 0 or a negative errno.
- */
-int inject_pointers(pid_t tid, uint64_t ret[INJECT_POINTERS]);
 /* Makes the thread enter system call @nr. Returns the call's value, or a negative errno. */
 long inject_call(struct injection *in, long nr, long a, long b, long c, long d);
 /*
@@ -47,5 +40,14 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d);
 int inject_take_fd(struct injection *in, pid_t pid, long number);
 /* Restores the thread's saved state. Returns 0 or a negative errno. */
 int inject_end(const struct injection *in);
+
+#define THREAD_CALL_ADDRESSES 8
+
+/*
+ * Gets the addresses that a stopped thread's current system call may access: the top of its stack,
+ * and the call's arguments, which need not be pointers. Only reads registers, so it needs no
+ * inject_begin(). Returns 0 or a negative errno.
+ */
+int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES]);
 
 #endif

@@ -84,43 +84,43 @@ static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
 
 static int add_lock(void *arg, const Image__FileLock *lock)
 {
-	Worker__Extra *x = arg;
+	Worker__Extra *extra = arg;
 	ProtobufCBinaryData *p;
 
-	p = realloc(x->locks, (x->n_locks + 1) * sizeof(*p));
+	p = realloc(extra->locks, (extra->n_locks + 1) * sizeof(*p));
 	if (!p)
 		return -ENOMEM;
-	x->locks = p;
-	p += x->n_locks;
+	extra->locks = p;
+	p += extra->n_locks;
 	if (msg_pack(&lock->base, &p->data, &p->len) < 0)
 		return -ENOMEM;
-	x->n_locks++;
+	extra->n_locks++;
 	return 0;
 }
 
-static int save_locks(Worker__Extra *x, const char *cgroup)
+static int save_locks(Worker__Extra *extra, const char *cgroup)
 {
 	_cleanup_free_ pid_t *pids = NULL;
 	struct remote_locks l = {0};
 	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
 
 	for (int i = 0; r == 0 && i < n; i++)
-		r = remote_locks_each(&l, pids[i], add_lock, x);
+		r = remote_locks_each(&l, pids[i], add_lock, extra);
 	return r;
 }
 
-int extra_add_locks(int images, const Worker__Extra *x)
+int extra_add_locks(int images, const Worker__Extra *extra)
 {
 	_cleanup_free_ uint8_t *img = NULL, *more = NULL;
 	size_t img_len = 0, more_len;
 	int r;
 
-	if (!x->n_locks)
+	if (!extra->n_locks)
 		return 0;
 	r = images_read(images, LOCKS_IMAGE, IMAGE_FIX_MAX, &img, &img_len);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	r = image_add_locks(img, img_len, x->locks, x->n_locks, &more, &more_len);
+	r = image_add_locks(img, img_len, extra->locks, extra->n_locks, &more, &more_len);
 	return r < 0 ? r : images_write(images, LOCKS_IMAGE, more, more_len);
 }
 
@@ -129,63 +129,63 @@ int extra_add_locks(int images, const Worker__Extra *x)
 int extra_save(const struct open_files_job *job, const struct extra_time *time, uint8_t **ret,
 	       size_t *ret_len)
 {
-	_cleanup_(msg_freep) Worker__Extra *x = malloc(sizeof(*x));
+	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
 	uint32_t pid;
 	int r;
 
-	if (!x)
+	if (!extra)
 		return -ENOMEM;
-	worker__extra__init(x);
+	worker__extra__init(extra);
 	r = probe_pid_namespace(job->init, 0, &pid);
 	if (r < 0)
 		return r;
-	x->has_last_pid = true;
-	x->last_pid = pid - 1;
-	r = attributes_save(job->cgroup, x);
+	extra->has_last_pid = true;
+	extra->last_pid = pid - 1;
+	r = attributes_save(job->cgroup, extra);
 	if (r == 0)
-		r = save_locks(x, job->cgroup);
+		r = save_locks(extra, job->cgroup);
 	if (r == 0)
-		r = open_files_record(job, x);
+		r = open_files_record(job, extra);
 	if (r < 0)
 		return r;
-	/* The waits are borrowed: unset them again before @x is freed. */
-	x->waits = time->waits;
-	x->n_waits = time->wait_count;
-	x->has_frozen = true;
-	x->frozen = time->frozen_ms;
-	r = msg_pack(&x->base, ret, ret_len);
-	x->waits = NULL;
-	x->n_waits = 0;
+	/* The waits are borrowed: unset them again before @extra is freed. */
+	extra->waits = time->waits;
+	extra->n_waits = time->wait_count;
+	extra->has_frozen = true;
+	extra->frozen = time->frozen_ms;
+	r = msg_pack(&extra->base, ret, ret_len);
+	extra->waits = NULL;
+	extra->n_waits = 0;
 	return r;
 }
 
 /* ------------------------------------------------------------------ restore */
 
-int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *x)
+int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *extra)
 {
 	uint32_t pid;
 	int r = 0;
 
-	if (x->last_pid)
-		r = probe_pid_namespace(init, x->last_pid, &pid);
-	if (r == 0 && x->n_threads)
-		r = attributes_restore(cgroup, x);
+	if (extra->last_pid)
+		r = probe_pid_namespace(init, extra->last_pid, &pid);
+	if (r == 0 && extra->n_threads)
+		r = attributes_restore(cgroup, extra);
 	return r;
 }
 
-int extra_shorten_waits(const char *cgroup, const Worker__Extra *x)
+int extra_shorten_waits(const char *cgroup, const Worker__Extra *extra)
 {
 	struct call_waits w = {0};
 	int r;
 
-	if (!x->n_waits)
+	if (!extra->n_waits)
 		return 0;
-	w.list = calloc(x->n_waits, sizeof(*w.list));
+	w.list = calloc(extra->n_waits, sizeof(*w.list));
 	if (!w.list)
 		return -ENOMEM;
-	for (; w.count < x->n_waits; w.count++)
-		w.list[w.count] = (struct call_wait){.tid = x->waits[w.count]->tid,
-						     .usec = x->waits[w.count]->usec};
+	for (; w.count < extra->n_waits; w.count++)
+		w.list[w.count] = (struct call_wait){.tid = extra->waits[w.count]->tid,
+						     .usec = extra->waits[w.count]->usec};
 	r = calls_shorten(cgroup, &w);
 	calls_done(&w);
 	return r;

@@ -23,13 +23,13 @@ struct extra_time {
 int extra_save(const struct open_files_job *job, const struct extra_time *time, uint8_t **ret,
 	       size_t *ret_len);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
-int extra_add_locks(int images, const Worker__Extra *x);
+int extra_add_locks(int images, const Worker__Extra *extra);
 /* Restores the last pid and the attributes of threads (see attributes_restore()). */
-int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *x);
+int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *extra);
 /*
  * Shortens the timeouts of blocked threads by the time that they have already waited. Call it after
  * the restore, before the job runs.
  */
-int extra_shorten_waits(const char *cgroup, const Worker__Extra *x);
+int extra_shorten_waits(const char *cgroup, const Worker__Extra *extra);
 
 #endif

@@ -44,24 +44,24 @@ struct path {
 
 /* ------------------------------------------------------------------ lists */
 
-static bool is_same_event(const struct event *a, const struct event *b)
+static bool is_same_event(const struct queued_event *a, const struct queued_event *b)
 {
 	return a->wd == b->wd && a->mask == b->mask && strcmp(a->name, b->name) == 0;
 }
 
-int event_list_add(struct event_list *l, const struct event *e)
+int event_list_add(struct event_list *l, const struct queued_event *e)
 {
-	if (l->count && is_same_event(&l->v[l->count - 1], e))
+	if (l->count && is_same_event(&l->list[l->count - 1], e))
 		return 0;
-	if (ARRAY_RESERVE(l->v, l->size, l->count + 1) < 0)
+	if (ARRAY_RESERVE(l->list, l->size, l->count + 1) < 0)
 		return -ENOMEM;
-	l->v[l->count++] = *e;
+	l->list[l->count++] = *e;
 	return 0;
 }
 
 void event_list_done(struct event_list *l)
 {
-	free(l->v);
+	free(l->list);
 	*l = (struct event_list){0};
 }
 
@@ -71,12 +71,12 @@ static int parse_events(const uint8_t *buf, size_t len, struct event_list *ret)
 	int r = 0;
 
 	for (size_t at = 0; r == 0 && at + sizeof(h) <= len; at += sizeof(h) + h.len) {
-		struct event e = {.wd = 0};
+		struct queued_event e = {.wd = 0};
 
 		memcpy(&h, buf + at, sizeof(h));
 		e.wd = h.wd;
 		e.mask = h.mask;
-		e.move = h.cookie;
+		e.cookie = h.cookie;
 		if (h.len > sizeof(e.name) + EVENT_SIZE || at + sizeof(h) + h.len > len)
 			return -EPROTO;
 		memcpy(e.name, buf + at + sizeof(h), h.len < 255 ? h.len : 255);
@@ -215,7 +215,7 @@ static void create_scratch(const char *path, bool dir)
 }
 
 /* Causes an event by opening the file, using it and closing it. */
-static int use_file(const struct queue *q, const struct event *e, const char *path)
+static int use_file(const struct queue *q, const struct queued_event *e, const char *path)
 {
 	const uint32_t bit = e->mask & IN_ALL_EVENTS;
 	int flags = e->mask & IN_ISDIR                   ? O_RDONLY | O_DIRECTORY
@@ -241,7 +241,7 @@ static int use_file(const struct queue *q, const struct event *e, const char *pa
 	return r;
 }
 
-static int change_name(const struct queue *q, const struct event *e, const char *path)
+static int change_name(const struct queue *q, const struct queued_event *e, const char *path)
 {
 	const bool dir = e->mask & IN_ISDIR;
 	struct path aside;
@@ -267,7 +267,7 @@ static int change_name(const struct queue *q, const struct event *e, const char 
 	return r < 0 ? -errno : 0;
 }
 
-static int make_event(struct queue *q, const struct event *e)
+static int make_event(struct queue *q, const struct queued_event *e)
 {
 	struct path path;
 	int r = scratch_path(q, e->wd, e->name, &path);
@@ -288,7 +288,8 @@ static int make_event(struct queue *q, const struct event *e)
 }
 
 /* Causes both halves of a move with one rename(), so that they share a cookie. */
-static int make_move(struct queue *q, const struct event *from, const struct event *to)
+static int make_move(struct queue *q, const struct queued_event *from,
+		     const struct queued_event *to)
 {
 	struct path old, new;
 	int r = scratch_path(q, from->wd, from->name, &old);
@@ -349,7 +350,7 @@ static int ensure_scratch(struct queue *q, int wd)
 		return -ENOTSUP;
 	if (q->has_scratch[at])
 		return 0;
-	if (fstat(w->target, &st) < 0)
+	if (fstat(w->target_fd, &st) < 0)
 		return -errno;
 	(void)scratch_path(q, wd, "", &path);
 	create_scratch(path.s, S_ISDIR(st.st_mode));
@@ -363,7 +364,7 @@ static int restore_watch(const struct queue *q, size_t at)
 
 	if (q->has_scratch[at] && inotify_rm_watch(q->fd, w->wd) < 0)
 		return -errno;
-	return add_watch(q, w->wd, fd_link(w->target).s, w->mask);
+	return add_watch(q, w->wd, fd_link(w->target_fd).s, w->mask);
 }
 
 /* ------------------------------------------------------------------ the guard instance */
@@ -372,7 +373,7 @@ static int restore_watch(const struct queue *q, size_t at)
 static int guard_begin(struct queue *q)
 {
 	for (size_t i = 0; i < q->watch_count; i++) {
-		q->guard_wds[i] = inotify_add_watch(q->guard, fd_link(q->watches[i].target).s,
+		q->guard_wds[i] = inotify_add_watch(q->guard, fd_link(q->watches[i].target_fd).s,
 						    q->watches[i].mask & IN_ALL_EVENTS);
 		if (q->guard_wds[i] < 0)
 			return -errno;
@@ -388,10 +389,10 @@ static int guard_take(const struct queue *q, struct event_list *ret)
 
 	for (size_t i = 0; r == 0 && i < l.count; i++) {
 		for (size_t k = 0; k < q->watch_count; k++) {
-			if (l.v[i].wd != q->guard_wds[k] || l.v[i].mask & IN_IGNORED)
+			if (l.list[i].wd != q->guard_wds[k] || l.list[i].mask & IN_IGNORED)
 				continue;
-			l.v[i].wd = q->watches[k].wd;
-			r = event_list_add(ret, &l.v[i]);
+			l.list[i].wd = q->watches[k].wd;
+			r = event_list_add(ret, &l.list[i]);
 			break;
 		}
 	}
@@ -412,13 +413,14 @@ static bool can_make_event(uint32_t mask)
 
 static bool is_move(const struct event_list *l, size_t i)
 {
-	return i + 1 < l->count && l->v[i].move && l->v[i].move == l->v[i + 1].move &&
-	       l->v[i].mask & IN_MOVED_FROM && l->v[i + 1].mask & IN_MOVED_TO;
+	return i + 1 < l->count && l->list[i].cookie &&
+	       l->list[i].cookie == l->list[i + 1].cookie && l->list[i].mask & IN_MOVED_FROM &&
+	       l->list[i + 1].mask & IN_MOVED_TO;
 }
 
 static int make_event_at(struct queue *q, const struct event_list *l, size_t i, bool both)
 {
-	const struct event *e = &l->v[i];
+	const struct queued_event *e = &l->list[i];
 	int r = can_make_event(e->mask) ? ensure_scratch(q, e->wd) : -ENOTSUP;
 
 	if (r == 0 && both)
@@ -454,7 +456,7 @@ static size_t event_list_bytes(const struct event_list *l)
 	size_t n = 0;
 
 	for (size_t i = 0; i < l->count; i++) {
-		const size_t len = strlen(l->v[i].name);
+		const size_t len = strlen(l->list[i].name);
 
 		n += EVENT_SIZE + (len ? (len + EVENT_SIZE) / EVENT_SIZE * EVENT_SIZE : 0);
 	}
@@ -474,12 +476,12 @@ static int merge_events(struct event_list *l, size_t known, const struct event_l
 	for (size_t i = skip; r == 0 && i < from->count; i++) {
 		size_t k = known;
 
-		while (k < end && !is_same_event(&l->v[k], &from->v[i]))
+		while (k < end && !is_same_event(&l->list[k], &from->list[i]))
 			k++;
 		if (k < end)
 			known = k + 1;
 		else
-			r = event_list_add(l, &from->v[i]);
+			r = event_list_add(l, &from->list[i]);
 	}
 	return r;
 }
@@ -499,8 +501,8 @@ static int suspend_watches(const struct queue *q, struct event_list *l)
 	if (r == 0)
 		r = event_queue_take(q->fd, &last);
 	for (size_t i = 0; r == 0 && i < last.count; i++) {
-		if (!(last.v[i].mask & IN_IGNORED))
-			r = event_list_add(l, &last.v[i]);
+		if (!(last.list[i].mask & IN_IGNORED))
+			r = event_list_add(l, &last.list[i]);
 	}
 	if (r == 0)
 		r = guard_take(q, &heard);

@@ -22,23 +22,23 @@
 struct event_watch {
 	int wd;
 	uint32_t mask; /* of the watch */
-	int target;    /* O_PATH descriptor of the watched file */
+	int target_fd; /* O_PATH descriptor of the watched file */
 };
 
-struct event {
+struct queued_event {
 	int wd;
-	uint32_t mask; /* one event, perhaps with IN_ISDIR */
-	uint32_t move; /* cookie that pairs two adjacent events as the halves of a move */
+	uint32_t mask;   /* one event, perhaps with IN_ISDIR */
+	uint32_t cookie; /* cookie that pairs two adjacent events as the halves of a move */
 	char name[256];
 };
 
 struct event_list {
-	struct event *v;
+	struct queued_event *list;
 	size_t count, size;
 };
 
 /* Appends an event. Like the kernel, drops it if it equals the last one. Returns 0 or -ENOMEM. */
-int event_list_add(struct event_list *l, const struct event *e);
+int event_list_add(struct event_list *l, const struct queued_event *e);
 void event_list_done(struct event_list *l);
 
 /* Takes all events out of the queue and appends them to @ret. Returns 0 or a negative errno. */

@@ -402,18 +402,18 @@ static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 		return false;
 	shorten_timeout(tid, r, nr, usec);
 	r->rax = nr;
-	r->rip -= SYSCALL_INSN;
+	r->rip -= SYSCALL_INSN_LEN;
 	r->orig_rax = (reg)-1; /* the kernel has nothing to restart */
 	return true;
 }
 
 static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
 {
-	uint8_t code[SYSCALL_INSN];
+	uint8_t code[SYSCALL_INSN_LEN];
 	struct iovec own = {code, sizeof(code)}, theirs = {(void *)(uintptr_t)r->rip, sizeof(code)};
 
-	return process_vm_readv(tid, &own, 1, &theirs, 1, 0) == SYSCALL_INSN && code[0] == 0x0f &&
-	       code[1] == 0x05;
+	return process_vm_readv(tid, &own, 1, &theirs, 1, 0) == SYSCALL_INSN_LEN &&
+	       code[0] == 0x0f && code[1] == 0x05;
 }
 
 /*

@@ -107,7 +107,7 @@ struct instances {
 static void instance_done(struct instance *in)
 {
 	for (size_t i = 0; i < in->count; i++)
-		fd_close(in->watches[i].target);
+		fd_close(in->watches[i].target_fd);
 	free(in->watches);
 	free(in->handles);
 	fd_close(in->fd);
@@ -128,7 +128,7 @@ static bool parse_watch(const char *line, struct event_watch *w, struct handle *
 {
 	int at = 0;
 
-	*w = (struct event_watch){.target = -1};
+	*w = (struct event_watch){.target_fd = -1};
 	memset(h, 0, sizeof(*h));
 	if (sscanf(line,
 		   "inotify wd:%x ino:%lx sdev:%x mask:%x ignored_mask:%*x fhandle-bytes:%x "
@@ -251,7 +251,7 @@ static int add_events(const struct mfs_event_record *r, const struct event_watch
 {
 	static const uint32_t order[] = {IN_MOVED_FROM, IN_MOVED_TO,    IN_CREATE, IN_MODIFY,
 					 IN_ATTRIB,     IN_CLOSE_WRITE, IN_DELETE};
-	struct event e = {.wd = w->wd, .move = r->move};
+	struct queued_event e = {.wd = w->wd, .cookie = r->move};
 	int err = 0;
 
 	memcpy(e.name, r->name, sizeof(e.name));
@@ -363,9 +363,9 @@ static int open_target(const struct mount_dirs *m, const struct handle *h)
 static bool open_targets(const struct mount_dirs *m, struct instance *in)
 {
 	for (size_t i = 0; i < in->count; i++) {
-		if (in->watches[i].target < 0)
-			in->watches[i].target = open_target(m, &in->handles[i]);
-		if (in->watches[i].target < 0)
+		if (in->watches[i].target_fd < 0)
+			in->watches[i].target_fd = open_target(m, &in->handles[i]);
+		if (in->watches[i].target_fd < 0)
 			return false;
 	}
 	return true;
@@ -392,8 +392,8 @@ static void find_file_systems(const struct mount_dirs *m, const struct records *
 
 		if (!is_recorded(records, h))
 			continue;
-		in->watches[i].target = open_target(m, h);
-		if (in->watches[i].target >= 0 && fstatfs(in->watches[i].target, &f) == 0)
+		in->watches[i].target_fd = open_target(m, h);
+		if (in->watches[i].target_fd >= 0 && fstatfs(in->watches[i].target_fd, &f) == 0)
 			memcpy(&h->fsid, &f.f_fsid, sizeof(h->fsid));
 	}
 }
@@ -444,7 +444,7 @@ static int deliver_to_all(const struct missed_job *job, struct instances *l)
 	if (!has_files_of_this_node(l))
 		return 0;
 	nanosleep(&late, NULL);
-	r = read_records(job->since, &records);
+	r = read_records(job->frozen_at_ms, &records);
 	if (r == 0 && records.count)
 		r = mount_dirs_open(job, &m);
 	for (size_t i = 0; r == 0 && records.count && i < l->count; i++)

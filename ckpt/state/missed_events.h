@@ -16,7 +16,7 @@ struct missed_job {
 	const char *cgroup;
 	const char *const *paths; /* a directory on each of the home node's file systems */
 	size_t path_count;
-	int64_t since; /* when the job was frozen, by clock_ms() */
+	int64_t frozen_at_ms; /* when the job was frozen, by clock_ms() */
 };
 
 /*

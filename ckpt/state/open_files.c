@@ -155,7 +155,7 @@ static bool is_process_gone(int error)
 
 /* ------------------------------------------------------------------ places */
 
-struct place {
+struct place_path {
 	char path[64]; /* below /proc/PID */
 };
 
@@ -174,7 +174,7 @@ static const struct mapping *mapping_at(const struct process *p, uint64_t addres
 	return low < p->map_count && p->maps[low].start <= address ? &p->maps[low] : NULL;
 }
 
-static bool place_path(const struct process *p, uint64_t place, struct place *ret)
+static bool place_path(const struct process *p, uint64_t place, struct place_path *ret)
 {
 	const struct mapping *m;
 
@@ -196,7 +196,7 @@ static bool place_path(const struct process *p, uint64_t place, struct place *re
 /* Gets the cached attributes of the file at @place, without asking a file server. */
 static int stat_place(const struct process *p, uint64_t place, struct statx *ret)
 {
-	struct place at;
+	struct place_path at;
 
 	if (!place_path(p, place, &at))
 		return -ENOENT;
@@ -278,10 +278,10 @@ static int record_process(const struct home_mounts *mounts, pid_t pid, Worker__O
 }
 
 static int record_all(const struct home_mounts *mounts, const pid_t *pids, size_t count,
-		      Worker__Extra *x)
+		      Worker__Extra *extra)
 {
-	x->files = calloc(count + 1, sizeof(*x->files));
-	if (!x->files)
+	extra->files = calloc(count + 1, sizeof(*extra->files));
+	if (!extra->files)
 		return -ENOMEM;
 	for (size_t i = 0; i < count; i++) {
 		Worker__OpenFiles *f = malloc(sizeof(*f));
@@ -290,7 +290,7 @@ static int record_all(const struct home_mounts *mounts, const pid_t *pids, size_
 		if (!f)
 			return -ENOMEM;
 		worker__open_files__init(f);
-		x->files[x->n_files++] = f;
+		extra->files[extra->n_files++] = f;
 		r = record_process(mounts, pids[i], f);
 		if (r < 0 && !is_process_gone(r))
 			return r;
@@ -298,7 +298,7 @@ static int record_all(const struct home_mounts *mounts, const pid_t *pids, size_
 	return 0;
 }
 
-int open_files_record(const struct open_files_job *job, Worker__Extra *x)
+int open_files_record(const struct open_files_job *job, Worker__Extra *extra)
 {
 	_cleanup_free_ pid_t *pids = NULL;
 	struct home_mounts mounts = {0};
@@ -308,7 +308,7 @@ int open_files_record(const struct open_files_job *job, Worker__Extra *x)
 		return n;
 	r = find_home_mounts(job, &mounts);
 	if (r == 0)
-		r = record_all(&mounts, pids, (size_t)n, x);
+		r = record_all(&mounts, pids, (size_t)n, extra);
 	free(mounts.list);
 	return r;
 }
@@ -349,7 +349,7 @@ struct place_name {
 static struct place_name read_place_name(const struct process *p, uint64_t place)
 {
 	struct place_name name = {"A file of the job"};
-	struct place at;
+	struct place_path at;
 	ssize_t n = 0;
 
 	if (place_path(p, place, &at))
@@ -363,7 +363,7 @@ static struct place_name read_place_name(const struct process *p, uint64_t place
 static int place_access(const struct process *p, uint64_t place)
 {
 	struct stat link;
-	struct place at;
+	struct place_path at;
 
 	if (place & PLACE_LINK)
 		return F_OK;
@@ -404,11 +404,11 @@ static int compare_place(const struct comparison *c, const struct process *p, ui
 		       c->job->user ? "after the checkpoint." : "while the job moved. Try again.");
 }
 
-static const Worker__OpenFiles *find_files(const Worker__Extra *x, pid_t pid)
+static const Worker__OpenFiles *find_files(const Worker__Extra *extra, pid_t pid)
 {
-	for (size_t i = 0; i < x->n_files; i++) {
-		if (x->files[i]->pid == pid)
-			return x->files[i];
+	for (size_t i = 0; i < extra->n_files; i++) {
+		if (extra->files[i]->pid == pid)
+			return extra->files[i];
 	}
 	return NULL;
 }
@@ -433,14 +433,14 @@ static int compare_process(const struct comparison *c, pid_t pid)
 	return r;
 }
 
-int open_files_compare(const struct open_files_job *job, const Worker__Extra *x, const char *ghosts,
-		       size_t ghosts_len, struct err *e)
+int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
+		       const char *ghosts, size_t ghosts_len, struct err *e)
 {
-	const struct comparison c = {job, x, ghosts, ghosts_len, e};
+	const struct comparison c = {job, extra, ghosts, ghosts_len, e};
 	_cleanup_free_ pid_t *pids = NULL;
 	int n, r = 0;
 
-	if (!x->n_files)
+	if (!extra->n_files)
 		return 0; /* an older source sends no list */
 	n = tasks_list(job->cgroup, &pids);
 	for (int i = 0; r == 0 && i < n; i++) {

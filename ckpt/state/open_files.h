@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Verifies that a restored job has the same files open, mapped, or as its directories as before.
- * criu opens them by name at the destination, and by then a name may belong to another file. So the
- * source's worker records which process holds which file in which place, and the destination's
- * worker compares that before the vote.
+ * Verifies that a restored job uses the same files as the original did. criu reopens files by name,
+ * and by then a name may belong to another file. So the source's worker records the file behind
+ * each descriptor, mapping, working directory, root directory and executable of every process, and
+ * the destination's worker compares them before the vote. The restore of a checkpoint makes the
+ * same comparison, and also checks that the user may still open each file.
  *
  * A file is identified by its inode number, which is the same at home and through /mfs. The number
  * cannot be reused during a move, since the source still has the file open. Only files of the home
@@ -28,14 +29,15 @@ struct open_files_job {
 	const struct rights_user *user; /* the user who restores a checkpoint, or NULL */
 };
 
-/* Adds the files of all processes to @x. Returns 0 or a negative errno. */
-int open_files_record(const struct open_files_job *job, Worker__Extra *x);
+/* Records the files of all processes in @extra. Returns 0 or a negative errno. */
+int open_files_record(const struct open_files_job *job, Worker__Extra *extra);
 /*
  * Returns -ESTALE, with a message that names the file, if a process holds a file other than the
- * recorded one. @ghosts lists the deleted files that criu has recreated (ckpt/criu/ghost_files.h).
+ * one recorded in @extra, or one that @job->user may no longer open. @ghosts lists the deleted
+ * files that criu has recreated (ckpt/criu/ghost_files.h).
  */
-int open_files_compare(const struct open_files_job *job, const Worker__Extra *x, const char *ghosts,
-		       size_t ghosts_len, struct err *e);
+int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
+		       const char *ghosts, size_t ghosts_len, struct err *e);
 
 /*
  * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.

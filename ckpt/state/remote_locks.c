@@ -36,13 +36,13 @@ static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_loc
 	_cleanup_fd_ int copy = -1;
 	struct statfs fs;
 
-	if (l->none)
+	if (l->mfs_has_none)
 		return -1;
 	copy = tasks_copy_fd(pid, fd);
 	if (copy < 0 || fstatfs(copy, &fs) < 0 || fs.f_type != FUSE_MAGIC ||
 	    ioctl(copy, MFS_IOC_LOCKS, ret) < 0)
 		return -1;
-	l->none = !ret->files;
+	l->mfs_has_none = !ret->files;
 	return ret->flock || ret->count ? steal_fd(&copy) : -1;
 }
 
@@ -127,7 +127,7 @@ int remote_locks_each(struct remote_locks *l, pid_t pid,
 
 	if (r == 0)
 		r = proc_ns_pid(pid, &each.inner);
-	while (r == 0 && proc_fds_next(&f) && !l->none) {
+	while (r == 0 && proc_fds_next(&f) && !l->mfs_has_none) {
 		_cleanup_fd_ int copy = query_locks(l, pid, f.number, &locks);
 
 		if (copy >= 0)

@@ -14,7 +14,7 @@
 
 /* State of a query over many processes. It stops asking once mosix-mfs reports no locks at all. */
 struct remote_locks {
-	bool none;
+	bool mfs_has_none;
 };
 
 /* True if a write lock is held through descriptor @fd of process @pid. */

@@ -118,14 +118,14 @@ static int save_affinity(const struct save *s, pid_t tid, Worker__Thread *t)
 
 static int add_thread(struct save *s, const Worker__Thread *t)
 {
-	Worker__Extra *x = s->extra;
+	Worker__Extra *extra = s->extra;
 
-	if (ARRAY_RESERVE(x->threads, s->size, x->n_threads + 1) < 0)
+	if (ARRAY_RESERVE(extra->threads, s->size, extra->n_threads + 1) < 0)
 		return -ENOMEM;
-	x->threads[x->n_threads] = malloc(sizeof(*t));
-	if (!x->threads[x->n_threads])
+	extra->threads[extra->n_threads] = malloc(sizeof(*t));
+	if (!extra->threads[extra->n_threads])
 		return -ENOMEM;
-	*x->threads[x->n_threads++] = *t;
+	*extra->threads[extra->n_threads++] = *t;
 	return 0;
 }
 
@@ -152,9 +152,9 @@ static int save_thread(void *arg, pid_t pid, pid_t tid)
 	return r == -ESRCH ? 0 : r;
 }
 
-int attributes_save(const char *cgroup, Worker__Extra *x)
+int attributes_save(const char *cgroup, Worker__Extra *extra)
 {
-	struct save s = {.extra = x};
+	struct save s = {.extra = extra};
 	int r;
 
 	r = get_affinity(0, s.all);
@@ -163,11 +163,11 @@ int attributes_save(const char *cgroup, Worker__Extra *x)
 
 /* ------------------------------------------------------------------ restore */
 
-static const Worker__Thread *find_thread(const Worker__Extra *x, pid_t inner)
+static const Worker__Thread *find_thread(const Worker__Extra *extra, pid_t inner)
 {
-	for (size_t i = 0; i < x->n_threads; i++) {
-		if (x->threads[i]->tid == inner)
-			return x->threads[i];
+	for (size_t i = 0; i < extra->n_threads; i++) {
+		if (extra->threads[i]->tid == inner)
+			return extra->threads[i];
 	}
 	return NULL;
 }
@@ -210,7 +210,7 @@ static int restore_thread(void *arg, pid_t pid, pid_t tid)
 	return r == -ESRCH || r == -ENOENT ? 0 : r;
 }
 
-int attributes_restore(const char *cgroup, const Worker__Extra *x)
+int attributes_restore(const char *cgroup, const Worker__Extra *extra)
 {
-	return tasks_each_thread(cgroup, restore_thread, (void *)(uintptr_t)x);
+	return tasks_each_thread(cgroup, restore_thread, (void *)(uintptr_t)extra);
 }

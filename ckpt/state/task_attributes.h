@@ -9,12 +9,12 @@
 
 #include "ckpt/worker.pb-c.h"
 
-/* Adds the attributes of the threads in @cgroup to @x. Returns 0 or a negative errno. */
-int attributes_save(const char *cgroup, Worker__Extra *x);
+/* Adds the attributes of the threads in @cgroup to @extra. Returns 0 or a negative errno. */
+int attributes_save(const char *cgroup, Worker__Extra *extra);
 /*
- * Applies the attributes in @x. Affinities lose the CPUs that this node lacks; a thread that would
- * be left with none may run on all.
+ * Applies the attributes in @extra. Affinities lose the CPUs that this node lacks; a thread that
+ * would be left with none may run on all.
  */
-int attributes_restore(const char *cgroup, const Worker__Extra *x);
+int attributes_restore(const char *cgroup, const Worker__Extra *extra);
 
 #endif

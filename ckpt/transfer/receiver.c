@@ -37,7 +37,7 @@ struct xfer_receiver {
 	struct stream *s;
 	int dir;
 	uint64_t max_bytes, bytes;
-	bool all;
+	bool complete;
 	struct file *files;
 	uint32_t count, ended;
 	size_t size;
@@ -52,7 +52,7 @@ struct xfer_receiver {
 	struct blob state, extra, need;
 	uint8_t *batch; /* the expanded body of a PACKED frame */
 	struct page_store *pages;
-	uint64_t said; /* bytes of pages at the last XFER_GOT_PROGRESS */
+	uint64_t reported_bytes; /* bytes of pages at the last XFER_GOT_PROGRESS */
 };
 
 int xfer_receiver_new(struct xfer_receiver **ret, struct stream *s, int dir, uint64_t max_bytes,
@@ -233,7 +233,7 @@ static int take_done(struct xfer_receiver *x)
 		return -EPROTO;
 	if (xfer_get64(x->buf) != x->count || xfer_get64(x->buf + 8) != x->bytes)
 		return -EBADMSG;
-	x->all = true;
+	x->complete = true;
 	return XFER_GOT_ALL;
 }
 
@@ -245,9 +245,9 @@ static int note_progress(struct xfer_receiver *x)
 {
 	const uint64_t bytes = page_store_bytes(x->pages);
 
-	if (bytes - x->said < PROGRESS_STEP)
+	if (bytes - x->reported_bytes < PROGRESS_STEP)
 		return 0;
-	x->said = bytes;
+	x->reported_bytes = bytes;
 	return XFER_GOT_PROGRESS;
 }
 
@@ -288,7 +288,7 @@ static int take_body(struct xfer_receiver *x)
 {
 	int r;
 
-	if (x->all)
+	if (x->complete)
 		return -EPROTO;
 	switch (x->h.kind) {
 	case XFER_STATE:

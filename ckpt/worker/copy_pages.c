@@ -28,13 +28,13 @@ static void limit_bandwidth(struct source *s, size_t len)
 	struct copier *c = s->copier;
 	const int64_t now = clock_usec();
 
-	if (!s->cmd->bandwidth || c->last)
+	if (!s->cmd->bandwidth || c->last_round)
 		return;
-	if (c->next_usec > now)
-		usleep((useconds_t)(c->next_usec - now));
+	if (c->next_write_usec > now)
+		usleep((useconds_t)(c->next_write_usec - now));
 	else
-		c->next_usec = now;
-	c->next_usec += (int64_t)len * 8 / s->cmd->bandwidth;
+		c->next_write_usec = now;
+	c->next_write_usec += (int64_t)len * 8 / s->cmd->bandwidth;
 }
 
 /*
@@ -45,10 +45,10 @@ static double link_speed(const struct source *s)
 	const double limit = s->cmd->bandwidth * 1e6 / 8;
 	double speed;
 
-	if (!s->packs)
+	if (!s->can_pack)
 		return HUGE_VAL;
 	speed = source_link_speed(s);
-	return s->cmd->bandwidth && !s->copier->last && limit < speed ? limit : speed;
+	return s->cmd->bandwidth && !s->copier->last_round && limit < speed ? limit : speed;
 }
 
 int copy_flush(struct source *s)
@@ -64,10 +64,10 @@ int copy_flush(struct source *s)
 	begin = clock_usec();
 	r = source_write(s, data, len);
 	c->sending_usec += clock_usec() - begin;
-	if (r < 0 || clock_ms() - c->told_ms < PROGRESS_MS)
+	if (r < 0 || clock_ms() - c->reported_ms < PROGRESS_MS)
 		return r;
-	c->told_ms = clock_ms();
-	return worker_tell_round(s->w, c->sent, c->left, c->round);
+	c->reported_ms = clock_ms();
+	return worker_tell_round(s->w, c->bytes_sent, c->bytes_left, c->round);
 }
 
 static int flush_if_full(struct source *s)
@@ -81,11 +81,11 @@ static int send_page(struct source *s, struct copied_process *p, uint64_t addres
 	struct copier *c = s->copier;
 	uint64_t original;
 
-	if (s->packs && page_sums_find_equal(p->sums, address, &original))
-		page_batch_add_repeat(c->batch, p->number, address, original);
+	if (s->can_pack && page_sums_find_equal(p->sums, address, &original))
+		page_batch_add_repeat(c->batch, p->inner_pid, address, original);
 	else
-		page_batch_add_page(c->batch, p->number, address, page);
-	c->sent += PAGE_SIZE;
+		page_batch_add_page(c->batch, p->inner_pid, address, page);
+	c->bytes_sent += PAGE_SIZE;
 	p->has_sent = true;
 	return flush_if_full(s);
 }
@@ -96,7 +96,7 @@ static int send_map(struct source *s, const struct copied_process *p, const stru
 	int r;
 
 	do {
-		done += page_batch_add_map(s->copier->batch, p->number, map, done);
+		done += page_batch_add_map(s->copier->batch, p->inner_pid, map, done);
 		r = flush_if_full(s);
 	} while (r == 0 && done < map->count);
 	return r;
@@ -130,7 +130,7 @@ static ssize_t read_memory(const struct copied_process *p, uint64_t address, uin
 	if (n < 0 && errno == ESRCH)
 		return -ESRCH;
 	if (n <= 0)
-		n = pread(p->memory, buf, len, (off_t)address);
+		n = pread(p->mem_fd, buf, len, (off_t)address);
 	return n < 0 ? 0 : n - n % (ssize_t)PAGE_SIZE;
 }
 
@@ -150,12 +150,13 @@ static int copy_range(struct source *s, struct copied_process *p, const struct r
 		if (n == 0)
 			page_sums_forget(p->sums, at);
 		/* If no page has changed for a long time, send an empty map as a keep-alive. */
-		if (r == 0 && clock_ms() - s->copier->told_ms > SILENCE_MS)
+		if (r == 0 && clock_ms() - s->copier->reported_ms > SILENCE_MS)
 			r = send_map(s, p, &none) < 0 ? -EIO : copy_flush(s);
 		if (r < 0)
 			return r;
 		at += n ? (uint64_t)n : PAGE_SIZE;
-		s->copier->left -= s->copier->left < (uint64_t)n ? s->copier->left : (uint64_t)n;
+		s->copier->bytes_left -=
+			s->copier->bytes_left < (uint64_t)n ? s->copier->bytes_left : (uint64_t)n;
 	}
 	return 0;
 }
@@ -248,15 +249,15 @@ static int copy_private(struct source *s, struct copied_process *p)
 {
 	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
 	struct copier *c = s->copier;
-	int r = find_private(p, c->last, &anonymous, &of_files);
+	int r = find_private(p, c->last_round, &anonymous, &of_files);
 
 	if (r == 0)
 		r = p->scanned ? copy_written_in(s, p, &anonymous) : copy_ranges(s, p, &anonymous);
 	if (r == 0)
 		r = copy_ranges(s, p, &of_files);
-	if (r == 0 && c->last)
+	if (r == 0 && c->last_round)
 		r = hide_sent_pages(c, p, &anonymous, hidden_process(p->pid), 0);
-	if (r == 0 && c->last)
+	if (r == 0 && c->last_round)
 		r = hide_sent_pages(c, p, &of_files, hidden_process(p->pid), 0);
 	return r;
 }
@@ -269,7 +270,7 @@ static int copy_shared(struct source *s, struct copied_process *p, const struct 
 
 	if (r == 0)
 		r = copy_ranges(s, p, &pages);
-	if (r == 0 && s->copier->last)
+	if (r == 0 && s->copier->last_round)
 		r = hide_sent_pages(s->copier, p, &pages, a->file,
 				    a->mapping.start - a->mapping.offset);
 	return r;
@@ -296,9 +297,9 @@ int copy_process(struct source *s, struct copied_process *p)
 {
 	int r;
 
-	p->memory = proc_open(p->pid, "mem");
-	r = p->memory < 0 ? -ESRCH : copy_memory(s, p);
-	p->memory = fd_close(p->memory);
+	p->mem_fd = proc_open(p->pid, "mem");
+	r = p->mem_fd < 0 ? -ESRCH : copy_memory(s, p);
+	p->mem_fd = fd_close(p->mem_fd);
 	if (r < 0 && r != -ESRCH)
 		return r;
 	ranges_sort(&p->map);

@@ -75,7 +75,7 @@ int copier_hidden_fd(const struct copier *c)
 
 uint64_t copier_bytes(const struct copier *c)
 {
-	return c->sent;
+	return c->bytes_sent;
 }
 
 /* ------------------------------------------------------------------ processes */
@@ -90,8 +90,8 @@ static struct copied_process *add_process(struct copier *c, pid_t pid, uint64_t 
 		return NULL;
 	}
 	p->pid = pid;
-	p->start = start;
-	p->number = (uint64_t)inner;
+	p->start_time = start;
+	p->inner_pid = (uint64_t)inner;
 	p->uffd = -1;
 	HASH_ADD_INT(c->processes, pid, p);
 	if (p->hh.tbl)
@@ -113,11 +113,11 @@ static struct copied_process *find_or_add_process(struct copier *c, pid_t pid,
 	HASH_FIND_INT(c->processes, &pid, p);
 	if (proc_stat(pid, ret) < 0 || ret->state == 'Z')
 		return NULL;
-	if (p && p->start != ret->start) {
+	if (p && p->start_time != ret->start) {
 		process_free(c, p);
 		p = NULL;
 	}
-	return p || c->last ? p : add_process(c, pid, ret->start);
+	return p || c->last_round ? p : add_process(c, pid, ret->start);
 }
 
 static void note_fork(struct copier *c, pid_t pid)
@@ -135,9 +135,9 @@ static int copy_pid(struct source *s, pid_t pid)
 	struct copied_process *p = find_or_add_process(s->copier, pid, &st);
 
 	/* A job can have thousands of small processes, and criu saves those anyway. */
-	if (!p || (s->copier->last && !p->has_sent))
+	if (!p || (s->copier->last_round && !p->has_sent))
 		return 0;
-	if (!s->copier->last)
+	if (!s->copier->last_round)
 		p->forked = memory_is_fork_shared(pid);
 	return copy_process(s, p);
 }
@@ -189,7 +189,7 @@ static void find_written(struct copied_process *p, bool last)
 	if (p->scanned)
 		return;
 	p->uffd = fd_close(p->uffd);
-	p->asked = false;
+	p->uffd_requested = false;
 }
 
 static bool find_all_written(struct copier *c, bool paused)
@@ -201,7 +201,7 @@ static bool find_all_written(struct copier *c, bool paused)
 		p->scanned = false;
 		any |= p->uffd >= 0;
 		if (paused && p->uffd >= 0)
-			find_written(p, c->last);
+			find_written(p, c->last_round);
 	}
 	return any;
 }
@@ -218,9 +218,9 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 		struct copied_process *p =
 			write_watch_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
-		if (!p || p->uffd >= 0 || p->asked || memory_is_fork_shared(p->pid))
+		if (!p || p->uffd >= 0 || p->uffd_requested || memory_is_fork_shared(p->pid))
 			continue;
-		p->asked = true;
+		p->uffd_requested = true;
 		return p->pid;
 	}
 	return 0;
@@ -234,7 +234,7 @@ static int wait_paused(struct source *s, pid_t unwatched)
 {
 	_cleanup_(msg_freep) Worker__Paused *m = NULL;
 	struct chan_frame f;
-	int r = worker_tell(s->w, ENGINE_PAUSE, s->copier->sent, unwatched);
+	int r = worker_tell(s->w, ENGINE_PAUSE, s->copier->bytes_sent, unwatched);
 
 	while (r == 0 && (r = chan_recv(s->w->chan, &f, -1)) >= 0 && f.type == WORKER_WATCH)
 		r = source_watch(s, &f);
@@ -269,17 +269,17 @@ static uint64_t estimate_round_bytes(const struct copier *c, const pid_t *list, 
 static int scan_before_round(struct source *s, pid_t unwatched)
 {
 	struct copier *c = s->copier;
-	const bool any = find_all_written(c, c->last);
+	const bool any = find_all_written(c, c->last_round);
 	int r;
 
-	if (c->last || (!any && !unwatched))
+	if (c->last_round || (!any && !unwatched))
 		return 0;
 	r = wait_paused(s, unwatched);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/paused");
 	(void)find_all_written(c, r);
-	return worker_tell(s->w, ENGINE_GO_ON, c->sent, 0);
+	return worker_tell(s->w, ENGINE_GO_ON, c->bytes_sent, 0);
 }
 
 /* ------------------------------------------------------------------ rounds */
@@ -290,7 +290,7 @@ static int scan_before_round(struct source *s, pid_t unwatched)
  */
 static int update_shared_areas(struct copier *c, const pid_t *list, int count)
 {
-	if (c->last && !c->shared.count)
+	if (c->last_round && !c->shared.count)
 		return 0;
 	return shared_areas_find(&c->shared, list, count, c->shm_dev);
 }
@@ -303,10 +303,10 @@ static int copy_round(struct source *s, pid_t unwatched)
 
 	if (r == 0)
 		r = n < 0 ? n : update_shared_areas(c, list, n);
-	if (c->last)
+	if (c->last_round)
 		note_new_forks(c, list, n);
 	else
-		c->left = estimate_round_bytes(c, list, n);
+		c->bytes_left = estimate_round_bytes(c, list, n);
 	for (int i = 0; r == 0 && i < n; i++)
 		r = copy_pid(s, list[i]);
 	if (r == 0)
@@ -332,7 +332,7 @@ int source_copy(struct source *s)
 
 	c->shm_dev = shm_device(s);
 	for (c->round = 1; c->round <= ROUNDS_MAX; c->round++) {
-		const uint64_t sent = c->sent;
+		const uint64_t sent = c->bytes_sent;
 		int r;
 
 		c->sending_usec = 0;
@@ -343,10 +343,10 @@ int source_copy(struct source *s)
 		unwatched = newcomers < NEWCOMERS_MAX ? choose_unwatched(c, s->cmd->cgroup) : 0;
 		newcomers += unwatched != 0;
 		/* Stop when the job writes as fast as we send, or when the rest is sent soon. */
-		if (!unwatched && (c->sent - sent > before / 2 || c->sending_usec <= enough))
+		if (!unwatched && (c->bytes_sent - sent > before / 2 || c->sending_usec <= enough))
 			break;
 		/* The next round also sends all memory of the new process, so it may be longer. */
-		before = unwatched ? UINT64_MAX : c->sent - sent;
+		before = unwatched ? UINT64_MAX : c->bytes_sent - sent;
 	}
 	/* The rest has stopped shrinking, so it will take as long as the latest round did. */
 	if (c->sending_usec > enough + NOTICEABLE_USEC)
@@ -363,8 +363,8 @@ int source_copy_last(struct source *s)
 	struct copier *c = s->copier;
 	int r;
 
-	c->last = true;
-	if (s->copies) {
+	c->last_round = true;
+	if (s->precopies) {
 		FAIL_POINT("ckpt/last-round");
 		r = copy_round(s, 0);
 		if (r < 0)

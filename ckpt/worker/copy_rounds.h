@@ -20,12 +20,12 @@
 
 struct copied_process {
 	pid_t pid;
-	uint64_t start;  /* start time, to detect a reused pid */
-	uint64_t number; /* pid in the job's pid namespace */
+	uint64_t start_time; /* start time, to detect a reused pid */
+	uint64_t inner_pid;  /* pid in the job's pid namespace */
 	struct page_sums *sums;
-	int memory;            /* /proc/PID/mem, open during copy_process() */
+	int mem_fd;            /* /proc/PID/mem, open during copy_process() */
 	int uffd;              /* finds written pages; if -1, all pages are hashed */
-	bool asked;            /* the worker has asked the guest for @uffd */
+	bool uffd_requested;   /* the worker has asked the guest for @uffd */
 	struct ranges written; /* anonymous pages found written and not yet sent */
 	struct ranges present; /* all anonymous pages, if the last round has @scanned them */
 	struct areas areas;    /* found in this round */
@@ -42,14 +42,14 @@ struct copier {
 	dev_t shm_dev;              /* device of the job's /dev/shm; 0 if unknown */
 	uint8_t *chunk;
 	struct page_batch *batch;
-	uint64_t sent;        /* bytes of memory, not bytes on the wire */
-	uint64_t left;        /* estimated bytes still to read in this round */
-	uint32_t round;       /* counts from 1 */
-	int64_t sending_usec; /* spent compressing and writing in this round */
-	int64_t next_usec;    /* when the bandwidth limit allows the next write */
-	int64_t told_ms;
+	uint64_t bytes_sent;     /* bytes of memory, not bytes on the wire */
+	uint64_t bytes_left;     /* estimated bytes still to read in this round */
+	uint32_t round;          /* counts from 1 */
+	int64_t sending_usec;    /* spent compressing and writing in this round */
+	int64_t next_write_usec; /* when the bandwidth limit allows the next write */
+	int64_t reported_ms;
 	struct hidden_list hidden;
-	bool last; /* last round: the job is frozen */
+	bool last_round; /* last round: the job is frozen */
 };
 
 /*

@@ -51,8 +51,8 @@ static int hide_tmp(void)
 static int spawn_criu(struct destination *d)
 {
 	struct criu_spawn s = {.cgroup = d->w->cgroup,
-			       .keep = d->inherit,
-			       .keep_count = d->inherit_count,
+			       .keep_fds = d->inherit,
+			       .keep_fd_count = d->inherit_count,
 			       .die_with_parent = true};
 	int r;
 
@@ -117,7 +117,7 @@ static void remove_leftovers(struct destination *d)
 
 static int find_ghosts(struct destination *d)
 {
-	int r = ghost_files_list(d->images, &d->ghosts, &d->ghosts_len, &d->err);
+	int r = ghost_files_list(d->images_fd, &d->ghosts, &d->ghosts_len, &d->err);
 
 	if (r == 0 && d->ghosts_len)
 		r = worker_tell_ghosts(d->w, d->ghosts, d->ghosts_len);
@@ -130,7 +130,7 @@ static int unpack_shm(struct destination *d)
 {
 	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
 		if (strcmp(d->cmd->mounts[i]->key, ENGINE_SHM_KEY) == 0)
-			return shm_unpack(d->cmd->mounts[i]->source, d->images, &d->err);
+			return shm_unpack(d->cmd->mounts[i]->source, d->images_fd, &d->err);
 	}
 	return 0;
 }
@@ -148,7 +148,7 @@ static int request_restore(struct destination *d)
 		r = unpack_shm(d);
 	if (r < 0)
 		return r;
-	worker_criu_opts(&opts, d->images);
+	worker_criu_opts(&opts, d->images_fd);
 	opts.root = d->cmd->root;
 	/*
 	 * Make criu free the images as it reads them, so that the node does not hold the job's
@@ -167,7 +167,7 @@ static int request_restore(struct destination *d)
 	for (size_t i = 0; list && i < d->cmd->n_mounts; i++)
 		free(list[i]);
 	free(list);
-	d->started = true;
+	d->restore_requested = true;
 	return r < 0 ? err_sys(&d->err, r, "Cannot ask criu to restore the job") : 0;
 }
 
@@ -175,18 +175,18 @@ static int request_restore(struct destination *d)
  * has made the job's first process, so a child moves it while the restore goes on. */
 static void start_mover(struct destination *d)
 {
-	d->mover = fork();
-	if (d->mover != 0)
+	d->cgroup_helper = fork();
+	if (d->cgroup_helper != 0)
 		return;
 	close_range(3, ~0u, 0);
-	_exit(cgroup_enter(d->w->home, criu_pid(d->criu)) < 0);
+	_exit(cgroup_enter(d->w->own_cgroup, criu_pid(d->criu)) < 0);
 }
 
 static void reap_mover(struct destination *d)
 {
-	while (d->mover > 0 && waitpid(d->mover, NULL, 0) < 0 && errno == EINTR)
+	while (d->cgroup_helper > 0 && waitpid(d->cgroup_helper, NULL, 0) < 0 && errno == EINTR)
 		;
-	d->mover = 0;
+	d->cgroup_helper = 0;
 }
 
 /*
@@ -205,7 +205,7 @@ static int move_criu_out(struct destination *d)
 		return n;
 	for (int i = 0; r == 0 && i < n; i++) {
 		if (tasks_namespace(list[i], "pid") == own)
-			r = cgroup_enter(d->w->home, list[i]);
+			r = cgroup_enter(d->w->own_cgroup, list[i]);
 		if (r == -ESRCH)
 			r = 0;
 	}
@@ -241,7 +241,7 @@ static int tell_filled(void *arg, uint64_t bytes)
 {
 	struct destination *d = arg;
 
-	return worker_tell(d->w, ENGINE_PROGRESS, d->told + bytes, 0);
+	return worker_tell(d->w, ENGINE_PROGRESS, d->reported_bytes + bytes, 0);
 }
 
 static int give_memory(struct destination *d)
@@ -312,7 +312,7 @@ static int tell_missed_events(struct destination *d)
 	 */
 	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
 	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};
-	struct missed_job job = {d->w->cgroup, paths, 1, d->begun - before};
+	struct missed_job job = {d->w->cgroup, paths, 1, d->begun_ms - before};
 
 	for (size_t i = 0; i < d->cmd->n_mounts && i < ENGINE_MOUNTS_MAX; i++)
 		paths[job.path_count++] = d->cmd->mounts[i]->source;
@@ -357,7 +357,7 @@ static int on_restored(struct destination *d)
 	FAIL_POINT("ckpt/restored");
 	steps_add(&d->w->steps, "checked");
 	r = worker_tell(d->w, ENGINE_RESTORED,
-			xfer_receiver_bytes(d->rx) + page_store_bytes(d->pages), d->init);
+			xfer_receiver_bytes(d->receiver) + page_store_bytes(d->pages), d->init);
 	return r < 0 ? r : 1;
 }
 
@@ -374,7 +374,8 @@ static int on_criu(struct destination *d)
 	if (ev.kind == CRIU_NOTIFY)
 		return on_notify(d, &ev);
 	if (!ev.success || ev.pid <= 0) {
-		worker_criu_error(d->images, ev.errmsg, "criu could not restore the job", &d->err);
+		worker_criu_error(d->images_fd, ev.errmsg, "criu could not restore the job",
+				  &d->err);
 		return -EIO;
 	}
 	d->init = ev.pid;
@@ -401,12 +402,12 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	if (r < 0)
 		return r;
 	d->net_events = POLLIN;
-	d->images = images_open(0);
-	if (d->images < 0)
-		return d->images;
+	d->images_fd = images_open(0);
+	if (d->images_fd < 0)
+		return d->images_fd;
 	memory = images_memory_budget();
-	r = page_store_new(&d->pages, d->images, memory);
-	return r < 0 ? r : xfer_receiver_new(&d->rx, d->net, d->images, memory, d->pages);
+	r = page_store_new(&d->pages, d->images_fd, memory);
+	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
 }
 
 static int on_inherit(struct destination *d, const struct chan_frame *f)
@@ -481,9 +482,9 @@ static int check_criu_progress(struct destination *d)
 	uint64_t used;
 	int r;
 
-	if (!d->started || cgroup_cpu_usec(d->w->cgroup, &used) < 0)
+	if (!d->restore_requested || cgroup_cpu_usec(d->w->cgroup, &used) < 0)
 		return 0;
-	r = worker_note_criu_cpu(d->w, used + criu_used_usec(d->criu), d->told);
+	r = worker_note_criu_cpu(d->w, used + criu_used_usec(d->criu), d->reported_bytes);
 	if (r > 0)
 		d->idle_ms = 0;
 	return r < 0 ? r : 0;
@@ -505,7 +506,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
-	if (d->idle_ms >= WORKER_STALL_MS && d->started && d->cmd->has_uid)
+	if (d->idle_ms >= WORKER_STALL_MS && d->restore_requested && d->cmd->has_uid)
 		return err_set(
 			&d->err, -ETIMEDOUT,
 			"The restore has waited for %d seconds. Does another program, or the "
@@ -529,7 +530,7 @@ static int destination_step(struct destination *d)
 	int r;
 
 	r = take_commands(d);
-	if (r == 0 && d->complete && d->criu && !d->started)
+	if (r == 0 && d->images_complete && d->criu && !d->restore_requested)
 		r = request_restore(d);
 	if (r == 0)
 		r = destination_poll(d, p);
@@ -548,12 +549,12 @@ static void destination_done(struct destination *d)
 		fd_close(d->inherit[i]);
 		free(d->inherit_key[i]);
 	}
-	xfer_receiver_free(d->rx);
+	xfer_receiver_free(d->receiver);
 	reservation_free(d->reservation);
 	page_store_free(d->pages);
 	free(d->rseq.list);
 	stream_free(d->net);
-	fd_close(d->images);
+	fd_close(d->images_fd);
 	criu_free(d->criu, 0);
 	free(d->ghosts);
 	msg_free(d->cmd);
@@ -563,13 +564,13 @@ static void destination_done(struct destination *d)
 /* Reports the failure and removes everything that was partly restored. */
 static int destination_fail(struct destination *d)
 {
-	if (d->rx && !d->complete)
-		xfer_receiver_answer(d->rx, &d->err, 1000);
+	if (d->receiver && !d->images_complete)
+		xfer_receiver_answer(d->receiver, &d->err, 1000);
 	reap_mover(d);
 	d->criu = criu_free(d->criu, 0);
 	if (d->cmd)
 		cgroup_kill(d->w->cgroup, WORKER_FREEZE_MS);
-	if (d->started)
+	if (d->restore_requested)
 		remove_leftovers(d);
 	return worker_tell_failed(d->w, &d->err, false);
 }
@@ -586,7 +587,7 @@ static int probe_criu(struct err *e)
 
 int worker_destination(struct worker *w)
 {
-	struct destination d = {.w = w, .images = -1};
+	struct destination d = {.w = w, .images_fd = -1};
 	int r = probe_criu(&d.err);
 
 	if (r < 0)

@@ -18,17 +18,17 @@
 
 struct destination {
 	struct worker *w;
-	int images;
+	int images_fd;
 	struct stream *net;
 	struct reservation *reservation; /* for memory still to arrive, or NULL */
-	struct xfer_receiver *rx;
+	struct xfer_receiver *receiver;
 	struct page_store *pages; /* pages that arrived before the job */
-	struct rseq_places rseq;
-	bool shaken, complete;
+	struct rseq_areas rseq;
+	bool handshake_done, images_complete;
 	short net_events;
-	uint64_t told;   /* bytes in the last progress event */
-	int64_t told_ms; /* time of that event */
-	int idle_ms;     /* time since the last activity */
+	uint64_t reported_bytes; /* bytes in the last progress event */
+	int64_t reported_ms;     /* time of that event */
+	int idle_ms;             /* time since the last activity */
 	int inherit[ENGINE_INHERIT_MAX];
 	char *inherit_key[ENGINE_INHERIT_MAX];
 	size_t inherit_count;
@@ -38,10 +38,10 @@ struct destination {
 	struct criu *criu;
 	char *ghosts; /* see ckpt/criu/ghost_files.h */
 	size_t ghosts_len;
-	bool started; /* criu was asked to restore the job */
+	bool restore_requested; /* criu was asked to restore the job */
 	pid_t init;
-	int64_t begun; /* clock_ms() when STATE arrived, just after the source froze the job */
-	pid_t mover;   /* child that moves criu out of the job's cgroup, or 0 */
+	int64_t begun_ms; /* clock_ms() when STATE arrived, just after the source froze the job */
+	pid_t cgroup_helper; /* child that moves criu out of the job's cgroup, or 0 */
 	struct err err;
 };
 

@@ -48,10 +48,10 @@ struct opened {
 struct late {
 	struct destination *d;
 	struct thread_stops threads;
-	bool foreign;        /* a 32-bit thread exists, so @used is incomplete */
-	struct ranges used;  /* pages that the kernel needs for the stopped threads */
-	struct opened *list; /* processes with a userfaultfd */
-	size_t opened;
+	bool has_32bit_thread; /* a 32-bit thread exists, so @used is incomplete */
+	struct ranges used;    /* pages that the kernel needs for the stopped threads */
+	struct opened *list;   /* processes with a userfaultfd */
+	size_t count;
 };
 
 /* ------------------------------------------------------------------ stopping threads */
@@ -71,12 +71,12 @@ static int add_used(struct late *l, uint64_t address)
  */
 static int add_syscall_pages(struct late *l, pid_t tid)
 {
-	uint64_t used[INJECT_POINTERS];
-	int r = inject_pointers(tid, used);
+	uint64_t used[THREAD_CALL_ADDRESSES];
+	int r = thread_call_addresses(tid, used);
 
-	for (size_t i = 0; r == 0 && i < INJECT_POINTERS; i++)
+	for (size_t i = 0; r == 0 && i < THREAD_CALL_ADDRESSES; i++)
 		r = add_used(l, used[i]);
-	l->foreign |= r == -ENOTSUP;
+	l->has_32bit_thread |= r == -ENOTSUP;
 	return r == -ESRCH || r == -ENOTSUP ? 0 : r;
 }
 
@@ -159,7 +159,7 @@ static int open_uffd(pid_t pid, int *ret)
 	*ret = -1;
 	if (inject_begin(&in, pid, pid, PTRACE_O_EXITKILL) < 0)
 		return 0;
-	scratch = (in.stack - SCRATCH) & ~15ull;
+	scratch = (in.stack_pointer - SCRATCH) & ~15ull;
 	r = swap_scratch(pid, scratch, path, sizeof(path));
 	if (r == 0) {
 		*ret = inject_open_uffd(&in, pid, scratch);
@@ -172,7 +172,7 @@ static int open_uffd(pid_t pid, int *ret)
 static int open_owner_uffd(void *arg, const struct page_owner *o)
 {
 	struct late *l = arg;
-	struct opened *p = reallocarray(l->list, l->opened + 1, sizeof(*p));
+	struct opened *p = reallocarray(l->list, l->count + 1, sizeof(*p));
 	struct uffdio_api api = {.api = UFFD_API, .features = LATE_PAGES_EVENTS};
 	_cleanup_fd_ int fd = -1;
 	int r;
@@ -182,7 +182,7 @@ static int open_owner_uffd(void *arg, const struct page_owner *o)
 	l->list = p;
 	r = open_uffd(o->pid, &fd);
 	if (r == 0 && fd >= 0 && ioctl(fd, UFFDIO_API, &api) == 0)
-		l->list[l->opened++] = (struct opened){o->pid, steal_fd(&fd)};
+		l->list[l->count++] = (struct opened){o->pid, steal_fd(&fd)};
 	return r;
 }
 
@@ -202,7 +202,7 @@ static int open_all_uffds(struct late *l)
 	if (r == 0)
 		r = cgroup_thaw(cgroup);
 	FAIL_POINT("ckpt/late");
-	if (r == 0 && !l->foreign)
+	if (r == 0 && !l->has_32bit_thread)
 		r = page_store_each_owner(l->d->pages, cgroup, open_owner_uffd, l);
 	unlink(device);
 	e = cgroup_freeze(cgroup, WORKER_FREEZE_MS);
@@ -221,7 +221,7 @@ static int open_all_uffds(struct late *l)
  */
 static int add_rseq_pages(struct late *l)
 {
-	const struct rseq_places *p = &l->d->rseq;
+	const struct rseq_areas *p = &l->d->rseq;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < p->count; i++) {
@@ -328,7 +328,7 @@ static int make_late(struct late *l, const struct page_owner *o, int uffd, struc
 
 static int take_uffd(struct late *l, pid_t pid)
 {
-	for (size_t i = 0; i < l->opened; i++) {
+	for (size_t i = 0; i < l->count; i++) {
 		if (l->list[i].pid == pid)
 			return steal_fd(&l->list[i].uffd);
 	}
@@ -364,7 +364,7 @@ int destination_hand_over_pages(struct destination *d)
 		r = page_store_each_owner(d->pages, d->w->cgroup, hand_over_process, &l);
 	if (r == 0)
 		r = rseq_put_back(&d->rseq);
-	for (size_t i = 0; i < l.opened; i++)
+	for (size_t i = 0; i < l.count; i++)
 		fd_close(l.list[i].uffd);
 	free(l.list);
 	ranges_done(&l.used);

@@ -35,7 +35,7 @@ static int fix_image(void *arg, const char *name)
 
 	if (!core && strcmp(name, "files.img") != 0)
 		return 0;
-	r = images_read(d->images, name, IMAGE_FIX_MAX, &img, &len);
+	r = images_read(d->images_fd, name, IMAGE_FIX_MAX, &img, &len);
 	if (r == 0 && !core)
 		r = image_has_inotify(img, len);
 	if (r == 0 && core)
@@ -45,7 +45,7 @@ static int fix_image(void *arg, const char *name)
 	d->has_inotify = d->has_inotify || r;
 	r = core ? image_fix_core(img, len, &fixed, &fixed_len)
 		 : image_fix_files(img, len, d->extra->n_files ? &names : NULL, &fixed, &fixed_len);
-	return r <= 0 ? r : images_write(d->images, name, fixed, fixed_len);
+	return r <= 0 ? r : images_write(d->images_fd, name, fixed, fixed_len);
 }
 
 int destination_fix_images(struct destination *d)
@@ -54,10 +54,10 @@ int destination_fix_images(struct destination *d)
 	size_t len;
 	int r;
 
-	extra = xfer_receiver_extra(d->rx, &len);
+	extra = xfer_receiver_extra(d->receiver, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
-	r = d->extra ? images_each(d->images, fix_image, d) : -EBADMSG;
+	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
 	if (r == 0)
-		r = extra_add_locks(d->images, d->extra);
+		r = extra_add_locks(d->images_fd, d->extra);
 	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;
 }

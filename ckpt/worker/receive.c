@@ -19,7 +19,7 @@
 
 static int answer_ok(struct destination *d)
 {
-	int r = xfer_receiver_answer(d->rx, NULL, WORKER_STALL_MS);
+	int r = xfer_receiver_answer(d->receiver, NULL, WORKER_STALL_MS);
 
 	return r < 0 ? err_sys(&d->err, r, "The image connection broke") : 0;
 }
@@ -27,7 +27,7 @@ static int answer_ok(struct destination *d)
 static int images_complete(struct destination *d)
 {
 	d->reservation = reservation_free(d->reservation);
-	d->complete = true;
+	d->images_complete = true;
 	steps_add(&d->w->steps, "received");
 	d->net_events = 0;
 	FAIL_POINT("ckpt/received");
@@ -37,20 +37,20 @@ static int images_complete(struct destination *d)
 
 static int tell_received_bytes(struct destination *d)
 {
-	uint64_t bytes = xfer_receiver_bytes(d->rx) + page_store_bytes(d->pages);
+	uint64_t bytes = xfer_receiver_bytes(d->receiver) + page_store_bytes(d->pages);
 
 	/* Report after a time as well: on a slow network the move would otherwise time out. */
-	if (bytes == d->told ||
-	    (bytes - d->told < PROGRESS_STEP && clock_ms() - d->told_ms < PROGRESS_MS))
+	if (bytes == d->reported_bytes || (bytes - d->reported_bytes < PROGRESS_STEP &&
+					   clock_ms() - d->reported_ms < PROGRESS_MS))
 		return 0;
-	d->told = bytes;
-	d->told_ms = clock_ms();
+	d->reported_bytes = bytes;
+	d->reported_ms = clock_ms();
 	return worker_tell(d->w, ENGINE_PROGRESS, bytes, 0);
 }
 
 static int reserve_memory(struct destination *d)
 {
-	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->rx),
+	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->receiver),
 				images_memory_budget(), &d->err);
 
 	if (r < 0)
@@ -62,9 +62,9 @@ static int reserve_memory(struct destination *d)
 static int pass_state_on(struct destination *d)
 {
 	size_t len;
-	const uint8_t *state = xfer_receiver_state(d->rx, &len);
+	const uint8_t *state = xfer_receiver_state(d->receiver, &len);
 
-	d->begun = clock_ms();
+	d->begun_ms = clock_ms();
 	return worker_tell_state(d->w, state, len);
 }
 
@@ -73,9 +73,9 @@ static int receive_stream(struct destination *d)
 	int r;
 
 	do {
-		r = xfer_receiver_pump(d->rx, &d->err);
+		r = xfer_receiver_pump(d->receiver, &d->err);
 		if (d->reservation)
-			reservation_shrink(d->reservation, images_used(d->images));
+			reservation_shrink(d->reservation, images_used(d->images_fd));
 		if (r == 0)
 			return tell_received_bytes(d);
 		if (r == XFER_GOT_ALL)
@@ -94,7 +94,7 @@ int destination_on_net(struct destination *d)
 {
 	int r;
 
-	if (!d->shaken) {
+	if (!d->handshake_done) {
 		r = stream_handshake(d->net);
 		if (r > 0) {
 			d->net_events = r == STREAM_E_WANT_READ ? POLLIN : POLLOUT;
@@ -102,7 +102,7 @@ int destination_on_net(struct destination *d)
 		}
 		if (r < 0)
 			return err_sys(&d->err, r, "The image connection was refused");
-		d->shaken = true;
+		d->handshake_done = true;
 		steps_add(&d->w->steps, "connected");
 		d->net_events = POLLIN;
 	}

@@ -140,18 +140,18 @@ int source_queue_extra(struct source *s)
 	const struct extra_time time = {
 		.waits = s->cmd->waits,
 		.wait_count = s->cmd->n_waits,
-		.frozen_ms = (uint64_t)(clock_ms() - s->begun),
+		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
 	};
 	_cleanup_free_ uint8_t *extra = NULL;
 	size_t len;
 	int r;
 
-	r = xfer_sender_new(&s->tx, s->net, s->images);
+	r = xfer_sender_new(&s->sender, s->net, s->images_fd);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot send the job's images");
 	r = extra_save(&job, &time, &extra, &len);
 	if (r == 0)
-		r = xfer_sender_blob(s->tx, XFER_EXTRA, extra, len);
+		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra, len);
 	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's processes") : 0;
 }
 
@@ -182,18 +182,18 @@ int source_send_state(struct source *s)
 
 int source_start_sending(struct source *s)
 {
-	s->phase = SENDING;
+	s->phase = SOURCE_SENDING;
 	s->net_events = POLLIN;
 	return source_send(s);
 }
 
 static int tell_sent_bytes(struct source *s)
 {
-	uint64_t bytes = xfer_sender_bytes(s->tx);
+	uint64_t bytes = xfer_sender_bytes(s->sender);
 
-	if (bytes - s->told < PROGRESS_STEP)
+	if (bytes - s->reported_bytes < PROGRESS_STEP)
 		return 0;
-	s->told = bytes;
+	s->reported_bytes = bytes;
 	return worker_tell(s->w, ENGINE_PROGRESS, bytes, 0);
 }
 
@@ -201,15 +201,15 @@ int source_send(struct source *s)
 {
 	int r;
 
-	r = xfer_sender_pump(s->tx);
+	r = xfer_sender_pump(s->sender);
 	/* The destination may have sent a reason before it closed the connection. */
-	if (r < 0 && xfer_sender_answer(s->tx, &s->err) == -EREMOTEIO)
+	if (r < 0 && xfer_sender_answer(s->sender, &s->err) == -EREMOTEIO)
 		return r;
 	if (r < 0)
 		return err_sys(&s->err, r, "The image connection to %s broke", s->cmd->address);
-	s->net_events = (short)(POLLIN | (xfer_sender_wants_write(s->tx) ? POLLOUT : 0));
+	s->net_events = (short)(POLLIN | (xfer_sender_wants_write(s->sender) ? POLLOUT : 0));
 	if (r > 0) {
-		s->phase = CONFIRMING;
+		s->phase = SOURCE_CONFIRMING;
 		steps_add(&s->w->steps, "sent");
 	}
 	return tell_sent_bytes(s);
@@ -223,38 +223,39 @@ static int on_confirmed(struct source *s)
 	if (r < 0)
 		return err_sys(&s->err, r, "The dump was made to fail");
 	/* A file may have been deleted since the guest checked the job. */
-	if (ghost_files_may_exist(s->images))
+	if (ghost_files_may_exist(s->images_fd))
 		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
 	if (r < 0)
 		return r;
-	s->phase = HELD;
+	s->phase = SOURCE_AWAITS_DECISION;
 	steps_add(&s->w->steps, "confirmed");
 	s->net_events = 0;
-	return worker_tell(s->w, ENGINE_DUMPED, copier_bytes(s->copier) + xfer_sender_bytes(s->tx),
-			   0);
+	return worker_tell(s->w, ENGINE_DUMPED,
+			   copier_bytes(s->copier) + xfer_sender_bytes(s->sender), 0);
 }
 
 int source_on_net(struct source *s)
 {
 	int r;
 
-	if (s->phase == SENDING || s->phase == CONFIRMING) {
+	if (s->phase == SOURCE_SENDING || s->phase == SOURCE_CONFIRMING) {
 		/* The destination may send FAIL at any time. */
-		r = xfer_sender_answer(s->tx, &s->err);
+		r = xfer_sender_answer(s->sender, &s->err);
 		if (r < 0)
 			return r;
 		if (r > 0)
 			return on_confirmed(s);
 	}
-	return s->phase == SENDING && xfer_sender_wants_write(s->tx) ? source_send(s) : 0;
+	return s->phase == SOURCE_SENDING && xfer_sender_wants_write(s->sender) ? source_send(s)
+										: 0;
 }
 
 /* Pauses criu while too much image data is unsent: it may write faster than the network sends. */
 static void throttle_criu(struct source *s)
 {
-	uint64_t waiting = images_used(s->images), max = s->memory / 4;
+	uint64_t waiting = images_used(s->images_fd), max = s->images_budget / 4;
 	/* Any remaining data is sent but not yet freed, or is sent only after criu has finished. */
-	bool all_sent = s->phase == SENDING && !xfer_sender_wants_write(s->tx);
+	bool all_sent = s->phase == SOURCE_SENDING && !xfer_sender_wants_write(s->sender);
 
 	if (max > WAITING_MAX)
 		max = WAITING_MAX;
@@ -271,13 +272,13 @@ int source_poll_images(struct source *s)
 	uint64_t before;
 	int r = 0;
 
-	if (s->phase == SENDING) {
-		before = xfer_sender_bytes(s->tx);
-		r = xfer_sender_scan(s->tx);
+	if (s->phase == SOURCE_SENDING) {
+		before = xfer_sender_bytes(s->sender);
+		r = xfer_sender_scan(s->sender);
 		if (r < 0)
 			return err_sys(&s->err, r, "Cannot read the job's images");
 		r = source_send(s);
-		if (xfer_sender_bytes(s->tx) != before)
+		if (xfer_sender_bytes(s->sender) != before)
 			s->idle_ms = 0;
 	}
 	throttle_criu(s);

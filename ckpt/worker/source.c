@@ -85,7 +85,7 @@ static int request_dump(struct source *s)
 	CriuOpts opts = CRIU_OPTS__INIT;
 	int r;
 
-	worker_criu_opts(&opts, s->images);
+	worker_criu_opts(&opts, s->images_fd);
 	opts.has_pid = true;
 	opts.pid = s->cmd->init;
 	opts.freeze_cgroup = s->cmd->cgroup;
@@ -99,7 +99,7 @@ static int request_dump(struct source *s)
 	if (r == 0)
 		r = criu_request(s->criu, &req);
 	externals_free(opts.external, opts.n_external);
-	s->asked = r == 0;
+	s->dump_requested = r == 0;
 	return r;
 }
 
@@ -120,8 +120,8 @@ static int pack_shm(struct source *s)
 
 	if (!source_shm_path(s, path, sizeof(path)))
 		return 0;
-	s->tar = shm_pack(path, s->images, copier_hidden_fd(s->copier), &s->err);
-	return s->tar < 0 ? s->tar : 0;
+	s->tar_pid = shm_pack(path, s->images_fd, copier_hidden_fd(s->copier), &s->err);
+	return s->tar_pid < 0 ? s->tar_pid : 0;
 }
 
 /*
@@ -131,12 +131,12 @@ static int pack_shm(struct source *s)
 static int complete_shm(struct source *s)
 {
 	char path[PATH_MAX];
-	int r = shm_pack_wait(s->tar, &s->err);
+	int r = shm_pack_wait(s->tar_pid, &s->err);
 
-	s->tar = 0;
+	s->tar_pid = 0;
 	if (r < 0 || !source_shm_path(s, path, sizeof(path)))
 		return r;
-	return shm_pack_links(path, s->images, copier_hidden_fd(s->copier), &s->err);
+	return shm_pack_links(path, s->images_fd, copier_hidden_fd(s->copier), &s->err);
 }
 
 static int on_post_dump(struct source *s)
@@ -153,14 +153,14 @@ static int on_post_dump(struct source *s)
 	criu_pause(s->criu, false); /* criu may have finished just before it was paused */
 	r = complete_shm(s);
 	if (r == 0 && s->cmd->checkpoint)
-		r = rights_check_images(s->images, &s->err);
+		r = rights_check_images(s->images_fd, &s->err);
 	if (r < 0)
 		return r;
 	/* This must happen before the destination can have all images. */
 	named_sockets_move_aside(s->cmd->init, s->cmd->cgroup);
-	if (s->phase != SENDING)
+	if (s->phase != SOURCE_SENDING)
 		return 0;
-	r = xfer_sender_finish(s->tx);
+	r = xfer_sender_finish(s->sender);
 	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's images") : source_send(s);
 }
 
@@ -228,16 +228,16 @@ static int on_criu(struct source *s)
 		 * The images are complete and the job is frozen, so the move can go on without
 		 * criu.
 		 */
-		s->criu_gone = true;
+		s->criu_exited = true;
 		return 0;
 	}
 	if (r < 0) {
-		s->criu_gone = true;
+		s->criu_exited = true;
 		return err_set(&s->err, r, "criu ended unexpectedly while it saved the job.");
 	}
 	if (ev.kind == CRIU_NOTIFY)
 		return take_notify(s, ev.script);
-	worker_criu_error(s->images, ev.errmsg, "criu could not save the job", &s->err);
+	worker_criu_error(s->images_fd, ev.errmsg, "criu could not save the job", &s->err);
 	criu_log_translate_pids(&s->err, job_pid_of, s);
 	return -EIO;
 }
@@ -250,18 +250,18 @@ static int on_criu(struct source *s)
  */
 static void end_criu(struct source *s)
 {
-	bool killed = s->criu_gone;
+	bool killed = s->criu_exited;
 	struct criu_event ev;
 
-	if (!s->asked) {
+	if (!s->dump_requested) {
 		s->criu = criu_free(s->criu, 0);
 		return;
 	}
 	copier_cancel(s->copier);
 	criu_pause(s->criu, false);
-	if (s->dumped && !s->criu_gone)
+	if (s->dumped && !s->criu_exited)
 		criu_answer(s->criu, false);
-	while (!s->criu_gone && criu_wait(s->criu, &ev, CRIU_END_MS) > 0) {
+	while (!s->criu_exited && criu_wait(s->criu, &ev, CRIU_END_MS) > 0) {
 		if (ev.kind == CRIU_DONE)
 			break;
 		criu_answer(s->criu, false);
@@ -276,8 +276,8 @@ static void end_criu(struct source *s)
 
 static void tell_destination(struct source *s)
 {
-	if (s->tx)
-		xfer_sender_fail(s->tx, &s->err, TELL_MS);
+	if (s->sender)
+		xfer_sender_fail(s->sender, &s->err, TELL_MS);
 	else if (s->net)
 		xfer_write_end(s->net, &s->err, TELL_MS);
 }
@@ -297,7 +297,7 @@ static int source_commit(struct source *s)
 
 	FAIL_POINT("ckpt/commit");
 	named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
-	if (!s->criu_gone && criu_answer(s->criu, true) == 0)
+	if (!s->criu_exited && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
 			criu_answer(s->criu, true);
 	/* Kill all processes of this copy, even if criu has failed to. */
@@ -334,7 +334,7 @@ static int on_guest(struct source *s)
 		d = msg_unpack(&worker__decide__descriptor, f.body, f.len);
 	if (!d)
 		return -EPROTO;
-	if (d->commit && s->phase != HELD)
+	if (d->commit && s->phase != SOURCE_AWAITS_DECISION)
 		return -EPROTO;
 	r = d->commit ? source_commit(s) : source_abort(s);
 	return r < 0 ? r : 1;
@@ -352,11 +352,13 @@ static bool must_poll_images(const struct source *s)
 
 static int source_poll(struct source *s, struct pollfd *p)
 {
-	int timeout = s->phase == HELD ? -1 : must_poll_images(s) ? LOOK_MS : WORKER_STALL_MS;
+	int timeout = s->phase == SOURCE_AWAITS_DECISION ? -1
+		      : must_poll_images(s)              ? LOOK_MS
+							 : WORKER_STALL_MS;
 	int r;
 
 	p[POLL_GUEST] = (struct pollfd){chan_fd(s->w->chan), chan_events(s->w->chan), 0};
-	p[POLL_CRIU] = (struct pollfd){s->criu_gone ? -1 : criu_fd(s->criu), POLLIN, 0};
+	p[POLL_CRIU] = (struct pollfd){s->criu_exited ? -1 : criu_fd(s->criu), POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){s->net_events ? stream_fd(s->net) : -1, s->net_events, 0};
 	do
 		r = poll(p, POLL_COUNT, timeout);
@@ -364,8 +366,8 @@ static int source_poll(struct source *s, struct pollfd *p)
 	if (r < 0)
 		return -errno;
 	s->idle_ms = r ? 0 : s->idle_ms + timeout;
-	if (!s->dumped && !s->criu_gone) {
-		r = worker_note_criu_cpu(s->w, criu_used_usec(s->criu), s->told);
+	if (!s->dumped && !s->criu_exited) {
+		r = worker_note_criu_cpu(s->w, criu_used_usec(s->criu), s->reported_bytes);
 		if (r < 0)
 			return r;
 		if (r > 0)
@@ -433,10 +435,10 @@ static int start_dump(struct source *s)
 	r = amx_check(s->cmd->cgroup, &s->err);
 	if (r < 0)
 		return r;
-	s->memory = images_memory_budget();
-	s->images = images_open(s->memory);
-	if (s->images < 0)
-		return err_sys(&s->err, s->images, "Cannot make a file system for images");
+	s->images_budget = images_memory_budget();
+	s->images_fd = images_open(s->images_budget);
+	if (s->images_fd < 0)
+		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");
 	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
 	r = s->net ? 0 : source_connect(s);
 	if (r == 0)
@@ -466,10 +468,10 @@ static int run_dump(struct source *s)
 
 static void source_done(struct source *s)
 {
-	xfer_sender_free(s->tx);
+	xfer_sender_free(s->sender);
 	stream_free(s->net);
 	copier_free(s->copier);
-	fd_close(s->images);
+	fd_close(s->images_fd);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	msg_free(s->cmd);
 }
@@ -482,12 +484,12 @@ static int run_copy(struct source *s)
 	if (r < 0)
 		return err_sys(&s->err, r, "The guest sent an invalid copy command");
 	r = s->cmd->checkpoint ? source_connect_store(s) : source_connect(s);
-	s->copies = s->cmd->copy;
-	s->packs = s->cmd->stream_version >= 2;
-	if (r == 0 && s->packs)
+	s->precopies = s->cmd->copy;
+	s->can_pack = s->cmd->stream_version >= 2;
+	if (r == 0 && s->can_pack)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);
-	if (r == 0 && s->copies)
+	if (r == 0 && s->precopies)
 		r = source_copy(s);
 	worker_hurry(true);
 	if (r == 0)
@@ -553,7 +555,7 @@ static int source_prepare(struct source *s)
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot prepare to copy memory");
 	worker_hurry(true);
-	spawn.hidden = copier_hidden_fd(s->copier);
+	spawn.hidden_fd = copier_hidden_fd(s->copier);
 	r = criu_spawn(&s->criu, &spawn, &s->err);
 	if (r == 0)
 		r = criu_probe(s->criu, WORKER_STALL_MS, &s->err);
@@ -564,7 +566,7 @@ static int source_prepare(struct source *s)
 
 int worker_source(struct worker *w)
 {
-	struct source s = {.w = w, .images = -1};
+	struct source s = {.w = w, .images_fd = -1};
 	int r;
 
 	r = source_prepare(&s);
@@ -572,7 +574,7 @@ int worker_source(struct worker *w)
 		worker_tell_failed(w, &s.err, true);
 	if (r == 0)
 		r = wait_command(&s);
-	s.begun = clock_ms();
+	s.begun_ms = clock_ms();
 	if (r > 0)
 		r = run_dump(&s);
 	source_done(&s);

@@ -14,31 +14,31 @@
 #include "ckpt/worker/worker.h"
 
 enum phase {
-	PREPARING,  /* the job runs, or has just been frozen */
-	SENDING,    /* DONE is not written yet */
-	CONFIRMING, /* waiting for the receiver's OK */
-	HELD,       /* waiting for the guest's decision */
+	SOURCE_PREPARING,       /* the job runs, or has just been frozen */
+	SOURCE_SENDING,         /* DONE is not written yet */
+	SOURCE_CONFIRMING,      /* waiting for the receiver's OK */
+	SOURCE_AWAITS_DECISION, /* waiting for the guest's decision */
 };
 
 struct source {
 	struct worker *w;
 	Worker__Dump *cmd;
 	struct criu *criu;
-	bool criu_gone;
-	bool asked;  /* criu was told to save the job */
-	bool dumped; /* criu has reached post-dump, and the job is frozen again */
-	int images;
-	uint64_t memory; /* bytes that the images may take at a time */
-	pid_t tar;       /* packs /dev/shm */
+	bool criu_exited;
+	bool dump_requested; /* criu was told to save the job */
+	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
+	int images_fd;
+	uint64_t images_budget; /* bytes that the images may take at a time */
+	pid_t tar_pid;          /* packs /dev/shm */
 	struct stream *net;
 	struct copier *copier;
-	bool copies; /* if false, all memory travels in criu's images */
-	bool packs;  /* the destination knows version 2 of the stream */
-	struct xfer_sender *tx;
+	bool precopies; /* if false, all memory travels in criu's images */
+	bool can_pack;  /* the destination knows version 2 of the stream */
+	struct xfer_sender *sender;
 	enum phase phase;
-	uint64_t told; /* bytes in the last progress event */
-	int idle_ms;   /* time since the last activity */
-	int64_t begun; /* clock_ms() just after the job was frozen */
+	uint64_t reported_bytes; /* bytes in the last progress event */
+	int idle_ms;             /* time since the last activity */
+	int64_t begun_ms;        /* clock_ms() just after the job was frozen */
 	short net_events;
 	struct err warning; /* for the user, before the job is frozen */
 	struct err err;

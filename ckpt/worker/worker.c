@@ -94,7 +94,7 @@ int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;
 
-	if (!criu_progress_sample(&w->pulse, clock_ms(), used_usec))
+	if (!criu_progress_sample(&w->criu_progress, clock_ms(), used_usec))
 		return 0;
 	r = worker_tell(w, ENGINE_PROGRESS, bytes, 0);
 	return r < 0 ? r : 1;
@@ -233,7 +233,7 @@ static int worker_init(struct worker *w, const char *fd_text)
 	if (r == 0)
 		r = chan_new(&w->chan, s, CHAN_FRAME_MAX, WORKER_QUEUE_MAX);
 	if (r == 0)
-		r = cgroup_self(w->home, sizeof(w->home));
+		r = cgroup_self(w->own_cgroup, sizeof(w->own_cgroup));
 	return r;
 }
 

@@ -39,11 +39,11 @@ enum worker_frame {
 };
 
 struct worker {
-	struct chan *chan;          /* to the guest */
-	const char *cgroup;         /* destination: the new copy's cgroup */
-	char home[256];             /* the worker's own cgroup */
-	struct criu_progress pulse; /* tracks criu's CPU use */
-	struct steps steps;         /* not yet reported to the guest */
+	struct chan *chan;                  /* to the guest */
+	const char *cgroup;                 /* destination: the new copy's cgroup */
+	char own_cgroup[256];               /* the worker's own cgroup */
+	struct criu_progress criu_progress; /* tracks criu's CPU use */
+	struct steps steps;                 /* not yet reported to the guest */
 };
 
 /*

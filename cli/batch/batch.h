@@ -76,8 +76,8 @@ struct batch {
 
 	struct batch_line *lines;
 	size_t count;
-	size_t next;  /* index of the first line that may still be waiting */
-	size_t shown; /* with --keep-order: lines before this index are printed */
+	size_t next;    /* index of the first line that may still be waiting */
+	size_t printed; /* with --keep-order: lines before this index are printed */
 
 	struct batch_slot *slots;
 	struct batch_report *reports; /* one for each slot */
@@ -85,13 +85,13 @@ struct batch {
 
 	size_t skipped, succeeded, failed;
 	int state_fd;
-	char dir[PATH_MAX - 64]; /* collects the jobs' output files */
-	bool own_dir;            /* @dir is temporary: remove it at the end */
-	bool tty;                /* standard error is a terminal: show progress */
-	bool progress;           /* a progress line is on the terminal now */
-	int64_t begun, drawn;    /* start of the run, last progress line; ms */
-	int stop;                /* 1 = start no more lines; 2 = also end the running jobs */
-	int signal;              /* the signal that stopped the run; 0 = none */
+	char dir[PATH_MAX - 64];    /* collects the jobs' output files */
+	bool own_dir;               /* @dir is temporary: remove it at the end */
+	bool tty;                   /* standard error is a terminal: show progress */
+	bool progress_shown;        /* a progress line is on the terminal now */
+	int64_t begun_ms, drawn_ms; /* start of the run, last progress line; ms */
+	int stop_level;             /* 1 = start no more lines; 2 = also end the running jobs */
+	int signal;                 /* the signal that stopped the run; 0 = none */
 };
 
 /*

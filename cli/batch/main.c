@@ -244,7 +244,7 @@ int main(int argc, char **argv)
 		.doc = "Run each line of FILE, or of standard input, as a job on the best node of "
 		       "the cluster.\vSee mosix-batch(1).",
 	};
-	struct batch b = {.state_fd = -1, .begun = clock_ms(), .tty = isatty(STDERR_FILENO)};
+	struct batch b = {.state_fd = -1, .begun_ms = clock_ms(), .tty = isatty(STDERR_FILENO)};
 	struct err e;
 	int r;
 

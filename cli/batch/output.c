@@ -25,9 +25,9 @@
 
 static void clear_progress(struct batch *b)
 {
-	if (b->progress)
+	if (b->progress_shown)
 		fputs("\r\033[K", stderr);
-	b->progress = false;
+	b->progress_shown = false;
 }
 
 void batch_say(struct batch *b, const char *fmt, ...)
@@ -44,13 +44,13 @@ void batch_say(struct batch *b, const char *fmt, ...)
 
 void batch_progress(struct batch *b, bool now)
 {
-	int64_t t = clock_ms(), s = (t - b->begun) / 1000;
+	int64_t t = clock_ms(), s = (t - b->begun_ms) / 1000;
 	size_t done = b->skipped + b->succeeded + b->failed;
 
-	if (!b->tty || (!now && t - b->drawn < DRAW_MS))
+	if (!b->tty || (!now && t - b->drawn_ms < DRAW_MS))
 		return;
-	b->drawn = t;
-	b->progress = true;
+	b->drawn_ms = t;
+	b->progress_shown = true;
 	fprintf(stderr, "\r%zu of %zu done, %u running", done, b->count, b->running);
 	if (b->failed)
 		fprintf(stderr, ", %zu failed", b->failed);
@@ -151,13 +151,13 @@ int batch_output_line(struct batch *b, struct batch_line *l, struct err *e)
 
 	if (!is_output_ordered(b))
 		r = print_and_record(b, l, e);
-	while (is_output_ordered(b) && r == 0 && b->shown < b->count) {
-		l = &b->lines[b->shown];
+	while (is_output_ordered(b) && r == 0 && b->printed < b->count) {
+		l = &b->lines[b->printed];
 		if (l->state != LINE_SKIPPED && l->state != LINE_ENDED)
 			break;
 		if (l->state == LINE_ENDED)
 			r = print_and_record(b, l, e);
-		b->shown++;
+		b->printed++;
 	}
 	return r < 0 ? r : batch_state_sync(b, e);
 }
@@ -168,9 +168,9 @@ int batch_output_rest(struct batch *b, struct err *e)
 
 	if (!is_output_ordered(b))
 		return 0;
-	for (; r == 0 && b->shown < b->count; b->shown++)
-		if (b->lines[b->shown].state == LINE_ENDED)
-			r = print_and_record(b, &b->lines[b->shown], e);
+	for (; r == 0 && b->printed < b->count; b->printed++)
+		if (b->lines[b->printed].state == LINE_ENDED)
+			r = print_and_record(b, &b->lines[b->printed], e);
 	return r < 0 ? r : batch_state_sync(b, e);
 }
 
@@ -229,7 +229,7 @@ static int print_json(const struct batch *b)
 			"succeeded", (json_int_t)b->succeeded, "failed", (json_int_t)b->failed,
 			"skipped", (json_int_t)b->skipped, "not_started",
 			(json_int_t)(b->count - ended), "seconds",
-			(double)(clock_ms() - b->begun) / 1e3, "failures", failures);
+			(double)(clock_ms() - b->begun_ms) / 1e3, "failures", failures);
 	if (!all || json_dumpf(all, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6)) < 0)
 		r = -(errno ? errno : EIO);
 	putchar('\n');

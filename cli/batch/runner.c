@@ -87,13 +87,13 @@ static int run_deputy(struct deputy *d, struct batch_report *report)
 	report->node = d->node;
 	end = deputy_run(d);
 	report->node = d->node;
-	report->lost = d->lost || d->broken;
+	report->lost = d->lost || d->own_error;
 	if (report->lost)
 		snprintf(report->text, sizeof(report->text), "%s",
-			 d->lost && d->text ? d->text : "its deputy failed");
-	else if (d->output_lost)
+			 d->lost && d->error_text ? d->error_text : "its deputy failed");
+	else if (d->output_error)
 		snprintf(report->text, sizeof(report->text), "cannot write its output: %s",
-			 strerror(-d->output_lost));
+			 strerror(-d->output_error));
 	deputy_done(d);
 	return deputy_end(&end);
 }
@@ -103,7 +103,7 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 {
 	char *argv[] = {(char *)"/bin/sh", (char *)"-c", l->text, NULL};
 	struct run_opts opts = {
-		.self = "mosix-batch",
+		.message_prefix = "mosix-batch",
 		.best = true,
 		.or_home = true,
 		.no_terminal = true,
@@ -166,7 +166,7 @@ static struct batch_line *next_line(struct batch *b)
 
 static int fill_slots(struct batch *b, struct err *e)
 {
-	for (unsigned int i = 0; i < b->at_once && !b->stop; i++) {
+	for (unsigned int i = 0; i < b->at_once && !b->stop_level; i++) {
 		struct batch_line *l;
 		int r;
 
@@ -216,7 +216,7 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 	l->status = status;
 	l->job = rep->job;
 	l->lost = rep->lost;
-	if (l->lost && l->tries <= b->opts.retry && !b->stop) {
+	if (l->lost && l->tries <= b->opts.retry && !b->stop_level) {
 		batch_say(b, "line %zu is started again: %s", l->number, rep->text);
 		l->state = LINE_WAITING;
 		b->next = (size_t)(l - b->lines) < b->next ? (size_t)(l - b->lines) : b->next;
@@ -229,10 +229,10 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 	}
 	b->failed++;
 	r = batch_output_line(b, l, e);
-	if (b->stop < 2)
+	if (b->stop_level < 2)
 		say_failure(b, l, rep);
-	if (b->opts.fail_fast && b->stop < 2) {
-		b->stop = 2;
+	if (b->opts.fail_fast && b->stop_level < 2) {
+		b->stop_level = 2;
 		end_jobs(b, SIGTERM);
 	}
 	return r;
@@ -256,11 +256,11 @@ static int reap_deputies(struct batch *b, struct err *e)
 static void on_stop_signal(struct batch *b, int sig)
 {
 	b->signal = sig;
-	b->stop = sig == SIGINT && b->stop == 0 ? 1 : 2;
-	if (b->stop == 1 && b->running)
+	b->stop_level = sig == SIGINT && b->stop_level == 0 ? 1 : 2;
+	if (b->stop_level == 1 && b->running)
 		batch_say(b, "no more lines are started; %u still run (^C again ends them)",
 			  b->running);
-	if (b->stop == 2)
+	if (b->stop_level == 2)
 		end_jobs(b, SIGTERM);
 }
 
@@ -280,12 +280,12 @@ static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 
 	while (r == 0) {
 		r = fill_slots(b, e);
-		if (r < 0 || (!b->running && (b->stop || !next_line(b))))
+		if (r < 0 || (!b->running && (b->stop_level || !next_line(b))))
 			break;
 		batch_progress(b, false);
 		wait_signals(b, set);
 		r = reap_deputies(b, e);
-		if (b->stop == 2 && !ending)
+		if (b->stop_level == 2 && !ending)
 			ending = clock_ms() + KILL_MS;
 		if (ending && clock_ms() > ending)
 			end_jobs(b, SIGKILL);

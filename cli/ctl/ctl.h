@@ -54,7 +54,7 @@ struct subcommand {
 	const char *options; /* letters of the accepted options; j is --json */
 	const char *args;
 	const char *text;
-	const char *more;     /* for "help COMMAND": sentences, in lines of up to 80 columns */
+	const char *details;  /* for "help COMMAND": sentences, in lines of up to 80 columns */
 	const char *examples; /* one per line, or NULL */
 };
 
@@ -137,13 +137,13 @@ int ctl_parse_seconds(const char *text, int *ret_ms);
 
 /* The progress line on a terminal. */
 struct progress {
-	const char *name; /* prefix of the line, or NULL */
-	bool show;        /* standard error is a terminal; no --quiet or --json */
-	bool warns;       /* print warnings, even without a terminal */
-	bool shown;       /* a line was printed and must be erased */
-	bool first_only;  /* stop waiting after the first progress reply */
-	int64_t since_ms; /* time of the first reply with a byte count */
-	uint64_t before;  /* that byte count */
+	const char *name;     /* prefix of the line, or NULL */
+	bool enabled;         /* standard error is a terminal; no --quiet or --json */
+	bool warns;           /* print warnings, even without a terminal */
+	bool line_drawn;      /* a line was printed and must be erased */
+	bool first_only;      /* stop waiting after the first progress reply */
+	int64_t since_ms;     /* time of the first reply with a byte count */
+	uint64_t since_bytes; /* that byte count */
 };
 
 void progress_init(struct progress *p, const struct ctl *ctl, const char *name);

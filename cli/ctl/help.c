@@ -144,7 +144,8 @@ const struct subcommand *ctl_find_subcommand(const char *name)
 static void print_command_help(FILE *out, const struct subcommand *sub)
 {
 	fprintf(out, "Usage: mosixctl %s%s%s%s\n\n%s\n\nOptions:\n", sub->name,
-		*sub->options ? " [OPTION...]" : "", *sub->args ? " " : "", sub->args, sub->more);
+		*sub->options ? " [OPTION...]" : "", *sub->args ? " " : "", sub->args,
+		sub->details);
 	ctl_print_options(out, sub);
 	if (strstr(sub->args, "JOB"))
 		fputs("\nA job is named by its number, like 1.17, or by a process on this node.\n",

@@ -22,7 +22,7 @@ void progress_init(struct progress *p, const struct ctl *ctl, const char *name)
 {
 	*p = (struct progress){
 		.name = name,
-		.show = !ctl->quiet && !ctl->json && isatty(STDERR_FILENO),
+		.enabled = !ctl->quiet && !ctl->json && isatty(STDERR_FILENO),
 		.first_only = ctl->no_wait,
 	};
 }
@@ -34,16 +34,17 @@ static void show_bytes(const Mosix__Reply *m, struct progress *p)
 
 	if (!p->since_ms) {
 		p->since_ms = now;
-		p->before = m->bytes;
+		p->since_bytes = m->bytes;
 	}
 	if (m->has_round)
 		fprintf(stderr, ", round %u", m->round);
 	fprintf(stderr, ", %s sent", human_bytes(m->bytes).s);
 	if (m->has_left_bytes)
 		fprintf(stderr, ", %s to go", human_bytes(m->left_bytes).s);
-	if (now > p->since_ms + 1000 && m->bytes > p->before)
+	if (now > p->since_ms + 1000 && m->bytes > p->since_bytes)
 		fprintf(stderr, ", %s/s",
-			human_bytes((m->bytes - p->before) * 1000 / (uint64_t)(now - p->since_ms))
+			human_bytes((m->bytes - p->since_bytes) * 1000 /
+				    (uint64_t)(now - p->since_ms))
 				.s);
 }
 
@@ -52,7 +53,7 @@ bool progress_show(const Mosix__Reply *m, void *progress)
 	_cleanup_free_ char *text = human_safe(m->text);
 	struct progress *p = progress;
 
-	if (p->show && text && !p->first_only) {
+	if (p->enabled && text && !p->first_only) {
 		fputs("\r\033[K", stderr);
 		if (p->name)
 			fprintf(stderr, "%s: ", p->name);
@@ -63,14 +64,14 @@ bool progress_show(const Mosix__Reply *m, void *progress)
 		if (m->bytes)
 			show_bytes(m, p);
 		fflush(stderr);
-		p->shown = true;
+		p->line_drawn = true;
 	}
 	return !p->first_only;
 }
 
 void progress_wipe(const struct progress *p)
 {
-	if (p->shown)
+	if (p->line_drawn)
 		fputs("\r\033[K", stderr);
 }
 

@@ -132,7 +132,7 @@ static void control_print(const struct ctl *ctl, const Mosix__Reply *m, const ch
 struct waiting {
 	struct ctl *ctl;
 	struct progress progress;
-	char *said; /* the list of staying jobs, as last printed */
+	char *last_printed; /* the list of staying jobs, as last printed */
 };
 
 /* Prints the jobs that cannot leave, above the progress line, whenever that list changes. */
@@ -145,15 +145,15 @@ static void print_changed_stays(struct waiting *w, const Mosix__Reply *m)
 	if (!f)
 		return;
 	print_stays(f, m);
-	if (fclose(f) != 0 || (w->said && !strcmp(w->said, text)))
+	if (fclose(f) != 0 || (w->last_printed && !strcmp(w->last_printed, text)))
 		return;
 	progress_wipe(&w->progress);
 	fputs(text, stderr);
-	if (m->n_stays && (!w->said || !w->said[0]))
+	if (m->n_stays && (!w->last_printed || !w->last_printed[0]))
 		fputs("Jobs leave as soon as they can, even if you interrupt this command.\n",
 		      stderr);
-	free(w->said);
-	w->said = steal_ptr(text);
+	free(w->last_printed);
+	w->last_printed = steal_ptr(text);
 }
 
 static void update_progress_json(const struct waiting *w, const Mosix__Reply *m)
@@ -196,7 +196,7 @@ static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 	q->has_op = true;
 	r = ctl_ask(ctl, q, show_waiting, &w, &m);
 	progress_wipe(&w.progress);
-	free(w.said);
+	free(w.last_printed);
 	/* The final result is printed below, so the signal handler must not print the progress. */
 	old_json = progress_json;
 	progress_json = NULL;

@@ -101,7 +101,7 @@ static int run_job(struct deputy *d, const struct line *l)
 	status = deputy_start(d, &e);
 	if (status && d->opts->verbose)
 		deputy_say(d, "%s", e.text);
-	if (status && !d->unsure && clock_ms() - d->down_at < RETRY_MS)
+	if (status && !d->start_unknown && clock_ms() - d->path_down_at < RETRY_MS)
 		return -EAGAIN;
 	if (status) {
 		deputy_say(d, "%s", e.text);
@@ -116,7 +116,7 @@ static int run_job(struct deputy *d, const struct line *l)
 static int run_line_as_job(const struct line *l)
 {
 	struct run_opts opts = {
-		.self = "mosix-make",
+		.message_prefix = "mosix-make",
 		.program = l->file,
 		.argv = l->argv,
 		.best = true,

@@ -54,7 +54,7 @@ static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct 
 				i);
 	}
 	o->restore = c->restore;
-	o->saved = &c->head;
+	o->restore_head = &c->head;
 	c->argv[0] = c->head.fields->spec->name ? c->head.fields->spec->name : c->restore;
 	o->argv = c->argv;
 	o->argc = 1;

@@ -44,17 +44,18 @@ void deputy_say(struct deputy *d, const char *fmt, ...)
 	safe = human_vsafe(fmt, ap);
 	va_end(ap);
 	if (safe)
-		dprintf(STDERR_FILENO, "%s: %s%s", d->opts->self ? d->opts->self : "mosix-run",
-			safe, d->io.term.raw ? "\r\n" : "\n");
+		dprintf(STDERR_FILENO, "%s: %s%s",
+			d->opts->message_prefix ? d->opts->message_prefix : "mosix-run", safe,
+			d->io.term.raw ? "\r\n" : "\n");
 }
 
 void deputy_init(struct deputy *d, const struct run_opts *opts)
 {
-	*d = (struct deputy){.opts = opts, .sigfd = -1, .down_at = clock_ms()};
+	*d = (struct deputy){.opts = opts, .sigfd = -1, .path_down_at = clock_ms()};
 	if (opts->detach)
 		user_io_init_null(&d->io);
-	else if (opts->saved)
-		user_io_init_like(&d->io, opts->saved->fields->spec);
+	else if (opts->restore_head)
+		user_io_init_like(&d->io, opts->restore_head->fields->spec);
 	else
 		user_io_init(&d->io, !opts->no_terminal);
 	deputy_stream_init(d);
@@ -63,12 +64,12 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 void deputy_done(struct deputy *d)
 {
 	term_done(&d->io.term);
-	d->control = chan_free(d->control);
+	d->daemon = chan_free(d->daemon);
 	d->direct = chan_free(d->direct);
 	d->ep = endpoint_free(d->ep);
 	d->sigfd = fd_close(d->sigfd);
-	free(steal_ptr(d->text));
-	msg_free(steal_ptr(d->names));
+	free(steal_ptr(d->error_text));
+	msg_free(steal_ptr(d->node_table));
 	free(steal_ptr(d->allowed.nodes));
 }
 
@@ -76,8 +77,8 @@ static int start_failed(const struct deputy *d, struct err *e)
 {
 	uint32_t status = d->start_error < 256 ? d->start_error : RUN_EXIT_FAILED;
 
-	if (d->text && *d->text)
-		err_set(e, 0, "%s", d->text);
+	if (d->error_text && *d->error_text)
+		err_set(e, 0, "%s", d->error_text);
 	else
 		err_set(e, 0, "mosixd could not start %s", d->opts->argv[0]);
 	return (int)status;
@@ -88,12 +89,12 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 {
 	if (!*until)
 		*until = clock_ms() + AWAY_MS;
-	d->control = chan_free(d->control);
-	while (!d->control && clock_ms() < *until) {
+	d->daemon = chan_free(d->daemon);
+	while (!d->daemon && clock_ms() < *until) {
 		poll(NULL, 0, TICK_MS);
 		deputy_daemon_redial(d);
 	}
-	return d->control;
+	return d->daemon;
 }
 
 /*
@@ -106,22 +107,22 @@ static int wait_started(struct deputy *d, struct err *e)
 
 	while (!d->started) {
 		struct chan_frame f;
-		int r = chan_recv(d->control, &f, -1);
+		int r = chan_recv(d->daemon, &f, -1);
 
 		if (r >= 0) {
 			deputy_daemon_message(d, &f);
 			continue;
 		}
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
-		d->unsure = until || r != -ECONNRESET;
+		d->start_unknown = until || r != -ECONNRESET;
 		/* A detached job has no deputy, so the next daemon cannot be asked. */
-		if (!d->unsure || d->opts->detach || !wait_for_daemon(d, &until)) {
+		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
 			err_sys(e, r == -EPIPE ? -ECONNRESET : r,
 				"mosixd went away while it started the job");
 			return RUN_EXIT_FAILED;
 		}
 	}
-	d->unsure = false;
+	d->start_unknown = false;
 	return d->start_error ? start_failed(d, e) : 0;
 }
 
@@ -129,10 +130,10 @@ static void say_start(struct deputy *d)
 {
 	char buf[16];
 
-	if (!d->names)
-		(void)client_ask_nodes(&d->names, NULL);
+	if (!d->node_table)
+		(void)client_ask_nodes(&d->node_table, NULL);
 	deputy_say(d, "job %s runs on %s", jobid_str(d->job).s,
-		   client_node_name(d->names, d->node, buf, sizeof(buf)));
+		   client_node_name(d->node_table, d->node, buf, sizeof(buf)));
 }
 
 /* Resolves the nodes of --on, the only option that costs a request before the start. */
@@ -144,12 +145,12 @@ static int find_allowed(struct deputy *d, struct err *e)
 
 	if (!o->on)
 		return 0;
-	if (client_ask_nodes(&d->names, e) < 0)
+	if (client_ask_nodes(&d->node_table, e) < 0)
 		return -EPROTO;
-	r = node_list_parse(o->on, d->names, &d->allowed.nodes, &d->allowed.count, e);
+	r = node_list_parse(o->on, d->node_table, &d->allowed.nodes, &d->allowed.count, e);
 	if (r < 0 || !o->node)
 		return r;
-	row = node_find(d->names, o->node);
+	row = node_find(d->node_table, o->node);
 	for (size_t i = 0; row && i < d->allowed.count; i++)
 		if (d->allowed.nodes[i] == row->node)
 			return 0;
@@ -163,7 +164,7 @@ static int request_job(struct deputy *d, struct err *e)
 {
 	int r;
 
-	r = client_connect(&d->control, e);
+	r = client_connect(&d->daemon, e);
 	if (r < 0)
 		return RUN_EXIT_CANNOT_RUN;
 	if (find_allowed(d, e) < 0)
@@ -172,7 +173,7 @@ static int request_job(struct deputy *d, struct err *e)
 	if (r < 0)
 		err_sys(e, r, "cannot start a job");
 	else
-		r = job_start_send(d->control, d->opts, &d->allowed, &d->io, e);
+		r = job_start_send(d->daemon, d->opts, &d->allowed, &d->io, e);
 	if (r == -E2BIG)
 		return RUN_EXIT_CANNOT_RUN;
 	if (r < 0)
@@ -216,15 +217,15 @@ static int poll_timeout(const struct deputy *d)
 {
 	int64_t now = clock_ms(), at = 0;
 
-	if (!d->control)
+	if (!d->daemon)
 		at = earlier(at, d->redial_at);
-	at = earlier(at, d->stop_by);
+	at = earlier(at, d->stop_deadline);
 	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
 	if (term_exists(&d->io.term) && !d->io.term.raw &&
 	    (d->io.background || user_io_owns_keys(&d->io)))
 		at = earlier(at, now + TICK_MS);
-	at = earlier(at, retry_deadline(d->keys_at, now));
-	if (d->main_ended && d->fatal)
+	at = earlier(at, retry_deadline(d->keyboard_check_at, now));
+	if (d->main_ended && d->forwarded_signals)
 		at = earlier(at, retry_deadline(d->output_at + DEPUTY_ABANDON_MS, now));
 	if (!at)
 		return -1;
@@ -268,7 +269,7 @@ static void poll_once(struct deputy *d)
 	struct deputy_poll streams;
 
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
-	set_chan_pollfd(&p[SLOT_CONTROL], d->control);
+	set_chan_pollfd(&p[SLOT_CONTROL], d->daemon);
 	set_chan_pollfd(&p[SLOT_DIRECT], d->direct);
 	deputy_stream_want(d, &streams);
 	for (int i = 0; i < DEPUTY_STREAMS; i++)
@@ -277,7 +278,7 @@ static void poll_once(struct deputy *d)
 
 	if (poll(p, SLOTS, poll_timeout(d)) < 0) {
 		if (errno != EINTR)
-			d->broken = -errno;
+			d->own_error = -errno;
 		return;
 	}
 	for (int i = 0; i < DEPUTY_STREAMS; i++)
@@ -285,14 +286,14 @@ static void poll_once(struct deputy *d)
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
 	deputy_stream_transfer(d, &streams);
-	if (!d->control && clock_ms() >= d->redial_at)
+	if (!d->daemon && clock_ms() >= d->redial_at)
 		deputy_daemon_redial(d);
 	process_pending(d);
 }
 
 static bool is_finished(struct deputy *d)
 {
-	if (d->broken)
+	if (d->own_error)
 		return true;
 	if (deputy_stream_is_abandoned(d))
 		return true;
@@ -315,15 +316,15 @@ static struct deputy_end end_of_job(struct deputy *d)
 	struct deputy_end end = {.exit_status = RUN_EXIT_FAILED};
 	int status = (int)(d->ended ? d->status : d->main_status);
 
-	if (d->broken)
-		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->broken));
+	if (d->own_error)
+		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->own_error));
 	else if (d->lost)
 		deputy_say(d, "job %s is lost: %s", jobid_str(d->job).s,
-			   d->text ? d->text : "its node does not answer");
+			   d->error_text ? d->error_text : "its node does not answer");
 	else if (WIFSIGNALED(status))
 		end.signal = WTERMSIG(status);
 	/* Lost output turns success into failure: a program that wrote directly would fail. */
-	else if (WEXITSTATUS(status) || !d->output_lost)
+	else if (WEXITSTATUS(status) || !d->output_error)
 		end.exit_status = WEXITSTATUS(status);
 	return end;
 }
@@ -332,17 +333,17 @@ struct deputy_end deputy_run(struct deputy *d)
 {
 	struct deputy_end end;
 
-	d->broken = deputy_signal_init(d);
-	if (!d->broken)
+	d->own_error = deputy_signal_init(d);
+	if (!d->own_error)
 		process_pending(d);
 	while (!is_finished(d))
 		poll_once(d);
 
 	term_set_cooked(&d->io.term);
 	end = end_of_job(d);
-	if (d->ended && d->control) {
+	if (d->ended && d->daemon) {
 		deputy_daemon_send_ack(d);
-		chan_flush(d->control, ACK_FLUSH_MS);
+		chan_flush(d->daemon, ACK_FLUSH_MS);
 	}
 	give_back_stdin(d);
 	return end;

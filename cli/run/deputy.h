@@ -27,46 +27,46 @@ struct deputy {
 	struct job_nodes allowed;
 	struct user_io io;
 
-	struct chan *control; /* NULL while there is no daemon */
-	int64_t redial_at;    /* ms, as clock_ms() */
+	struct chan *daemon; /* NULL while there is no daemon */
+	int64_t redial_at;   /* ms, as clock_ms() */
 
 	uint64_t job; /* 0 until the job is started */
 	bool started;
-	bool unsure;          /* the start was requested, but its outcome is unknown */
+	bool start_unknown;   /* the start was requested, but its outcome is unknown */
 	uint32_t start_error; /* exit status if the job could not be started, else 0 */
-	char *text;           /* error text of JobStartResult, or of JobEnded for a lost job */
+	char *error_text;     /* error text of JobStartResult, or of JobEnded for a lost job */
 	uint32_t node;
-	Mosix__Reply *names; /* the reply to OP_NODES, with --verbose or --on */
+	Mosix__Reply *node_table; /* the reply to OP_NODES, with --verbose or --on */
 
 	struct endpoint *ep;
 	uint32_t gen; /* generation of the copy at the other end of the path */
-	bool path;
-	int64_t down_at;     /* when the path last went down, or the deputy began; ms */
-	struct chan *direct; /* direct path to the guest; NULL: through the daemon */
+	bool path_up;
+	int64_t path_down_at; /* when the path last went down, or the deputy began; ms */
+	struct chan *direct;  /* direct path to the guest; NULL: through the daemon */
 
 	struct ufd tty_in, tty_out;
 	uint64_t stdin_read;
-	int64_t keys_at; /* when to check again whether we may read the keyboard */
+	int64_t keyboard_check_at; /* when to check again whether we may read the keyboard */
 
 	int sigfd;
-	int64_t stop_by;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
-	bool cont_again;       /* repeat LINK_CONT once the job has all keys: ^Z may be one */
-	int64_t stale_stop;    /* until then, LINK_STOPPED belongs to a stop that is over */
-	bool no_stop;          /* no shell controls us: the job is never in the background */
-	int64_t stale_sigstop; /* like @stale_stop, for a stop by SIGSTOP */
-	bool cont_under_way;   /* after a SIGSTOP: the job has not been continued yet */
-	bool stopped_self;     /* the next SIGCONT ends a stop that we caused ourselves */
+	int64_t stop_deadline;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
+	bool cont_again;             /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+	int64_t stale_stop_until;    /* until then, LINK_STOPPED belongs to a stop that is over */
+	bool no_job_control;         /* no shell controls us: the job is never in the background */
+	int64_t stale_sigstop_until; /* like @stale_stop_until, for a stop by SIGSTOP */
+	bool cont_under_way;         /* after a SIGSTOP: the job has not been continued yet */
+	bool stopped_self;           /* the next SIGCONT ends a stop that we caused ourselves */
 
 	/* The main process has ended with @main_status; its output may still be in flight. */
 	bool main_ended;
 	uint32_t main_status;
-	uint64_t fatal;    /* signals that were forwarded; signal n is bit n - 1 */
-	int64_t output_at; /* when output last made progress */
+	uint64_t forwarded_signals; /* signals that were forwarded; signal n is bit n - 1 */
+	int64_t output_at;          /* when output last made progress */
 
 	bool ended, lost;
-	uint32_t status; /* as wait(2) returns it */
-	int broken;      /* negative errno: the deputy itself has failed */
-	int output_lost; /* negative errno: standard output could not be written */
+	uint32_t status;  /* as wait(2) returns it */
+	int own_error;    /* negative errno: the deputy itself has failed */
+	int output_error; /* negative errno: standard output could not be written */
 };
 
 /*

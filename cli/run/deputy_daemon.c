@@ -24,36 +24,36 @@
 
 static void path_down(struct deputy *d)
 {
-	if (d->path) {
+	if (d->path_up) {
 		endpoint_path_down(d->ep);
-		d->down_at = clock_ms();
+		d->path_down_at = clock_ms();
 	}
-	d->path = false;
+	d->path_up = false;
 	d->direct = chan_free(d->direct);
 }
 
 bool deputy_daemon_is_lost(const struct deputy *d)
 {
-	return !endpoint_is_synced(d->ep) && clock_ms() - d->down_at >= LOST_MS;
+	return !endpoint_is_synced(d->ep) && clock_ms() - d->path_down_at >= LOST_MS;
 }
 
 /* Drops a path after a protocol or I/O error. The daemon sets up the next one. */
 static void path_failed(struct deputy *d)
 {
-	bool relayed = d->path && !d->direct;
+	bool relayed = d->path_up && !d->direct;
 
 	path_down(d);
 	if (!relayed)
 		return;
-	d->control = chan_free(d->control);
+	d->daemon = chan_free(d->daemon);
 	d->redial_at = clock_ms() + REDIAL_MS;
 }
 
 static void control_lost(struct deputy *d)
 {
-	if (d->path && !d->direct)
+	if (d->path_up && !d->direct)
 		path_down(d);
-	d->control = chan_free(d->control);
+	d->daemon = chan_free(d->daemon);
 	d->redial_at = clock_ms() + REDIAL_MS;
 }
 
@@ -63,11 +63,11 @@ void deputy_daemon_redial(struct deputy *d)
 	struct err e;
 
 	d->redial_at = clock_ms() + REDIAL_MS;
-	if (client_connect(&d->control, &e) < 0)
+	if (client_connect(&d->daemon, &e) < 0)
 		return;
 	hello.has_job = true;
 	hello.job = d->job;
-	if (msg_send(d->control, MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO, &hello.base, -1) < 0)
+	if (msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO, &hello.base, -1) < 0)
 		control_lost(d);
 }
 
@@ -75,8 +75,8 @@ void deputy_daemon_redial(struct deputy *d)
 
 static void take_text(struct deputy *d, char **text)
 {
-	free(d->text);
-	d->text = steal_ptr(*text);
+	free(d->error_text);
+	d->error_text = steal_ptr(*text);
 }
 
 static void on_started(struct deputy *d, Mosix__JobStartResult *m)
@@ -107,7 +107,7 @@ static void on_moved(struct deputy *d, const Mosix__JobMoved *m)
 
 	if (d->opts->verbose && d->node != m->node)
 		deputy_say(d, "job %s moved to %s", jobid_str(d->job).s,
-			   client_node_name(d->names, m->node, buf, sizeof(buf)));
+			   client_node_name(d->node_table, m->node, buf, sizeof(buf)));
 	d->node = m->node;
 }
 
@@ -117,7 +117,7 @@ static void on_link_up(struct deputy *d, const Mosix__LinkUp *m)
 	struct chan *direct = NULL;
 
 	if (m->direct) {
-		int fd = chan_take_fd(d->control);
+		int fd = chan_take_fd(d->daemon);
 
 		if (fd < 0 || stream_new_plain(&s, fd) < 0 ||
 		    chan_new(&direct, s, LINK_BODY_MAX, 2 * PATH_QUEUE) < 0)
@@ -126,7 +126,7 @@ static void on_link_up(struct deputy *d, const Mosix__LinkUp *m)
 	path_down(d);
 	d->direct = direct;
 	d->gen = m->gen;
-	d->path = true;
+	d->path_up = true;
 	endpoint_path_up(d->ep);
 }
 
@@ -147,7 +147,7 @@ static int receive_link_frame(struct deputy *d, const struct chan_frame *f)
 	r = link_frame_unpack(f->body, f->len, &job, &gen, &lf);
 	if (r < 0)
 		return r;
-	if (!d->path || job != d->job || gen != d->gen)
+	if (!d->path_up || job != d->job || gen != d->gen)
 		return 0;
 	return endpoint_receive(d->ep, &lf);
 }
@@ -205,14 +205,14 @@ static bool run_control(struct deputy *d)
 	bool any = false;
 	int r;
 
-	if (!d->control)
+	if (!d->daemon)
 		return false;
-	r = chan_process(d->control);
-	while (r >= 0 && d->control && (r = chan_next(d->control, &f)) > 0) {
+	r = chan_process(d->daemon);
+	while (r >= 0 && d->daemon && (r = chan_next(d->daemon, &f)) > 0) {
 		deputy_daemon_message(d, &f);
 		any = true;
 	}
-	if (r < 0 && d->control)
+	if (r < 0 && d->daemon)
 		control_lost(d);
 	return any;
 }
@@ -250,11 +250,11 @@ static int send_frame(struct deputy *d, struct chan *c, const struct link_frame 
 
 static bool fill_path(struct deputy *d)
 {
-	struct chan *c = d->direct ? d->direct : d->control;
+	struct chan *c = d->direct ? d->direct : d->daemon;
 	struct link_frame f;
 	bool any = false;
 
-	while (d->path && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(d->ep, &f)) {
+	while (d->path_up && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(d->ep, &f)) {
 		any = true;
 		/* The next read reports a broken channel again. */
 		if (send_frame(d, c, &f) < 0)
@@ -281,17 +281,17 @@ void deputy_daemon_send_ack(struct deputy *d)
 	ref.has_job = ref.has_gen = true;
 	ref.job = d->job;
 	ref.gen = d->gen;
-	msg_send(d->control, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &ref.base, -1);
+	msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &ref.base, -1);
 }
 
 bool deputy_daemon_signal(struct deputy *d, int sig)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 
-	if (!d->control)
+	if (!d->daemon)
 		return false;
 	m.has_job = m.has_signal = true;
 	m.job = d->job;
 	m.signal = (uint32_t)sig;
-	return msg_send(d->control, MOSIX__MSG_TYPE__MSG_JOB_SIGNAL, &m.base, -1) >= 0;
+	return msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_JOB_SIGNAL, &m.base, -1) >= 0;
 }

@@ -74,7 +74,7 @@ static void send_background(struct deputy *d, bool background)
 
 static bool is_in_background(const struct deputy *d)
 {
-	return !d->no_stop && term_exists(&d->io.term) && term_is_background(&d->io.term);
+	return !d->no_job_control && term_exists(&d->io.term) && term_is_background(&d->io.term);
 }
 
 static void update_background(struct deputy *d)
@@ -120,7 +120,7 @@ void deputy_signal_stop_now(struct deputy *d, int sig, bool group)
 {
 	deputy_daemon_run(d);
 	deputy_stream_flush(d);
-	d->stop_by = 0;
+	d->stop_deadline = 0;
 	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
 	if (is_pending(SIGCONT))
 		return;
@@ -133,16 +133,17 @@ void deputy_signal_stop_now(struct deputy *d, int sig, bool group)
 	d->stopped_self = is_pending(SIGCONT);
 	if (d->stopped_self)
 		return;
-	d->no_stop |= sig == SIGTTIN || sig == SIGTTOU;
+	d->no_job_control |= sig == SIGTTIN || sig == SIGTTOU;
 	continue_job(d);
 }
 
 static void on_job_stopped(struct deputy *d, int sig)
 {
-	bool ours = d->stop_by != 0;
+	bool ours = d->stop_deadline != 0;
 
-	if (clock_ms() < d->stale_stop || (sig == SIGSTOP && clock_ms() < d->stale_sigstop)) {
-		d->stale_stop = 0; /* keep stale_sigstop: more of those may come */
+	if (clock_ms() < d->stale_stop_until ||
+	    (sig == SIGSTOP && clock_ms() < d->stale_sigstop_until)) {
+		d->stale_stop_until = 0; /* keep stale_sigstop: more of those may come */
 		continue_job(d);
 		return;
 	}
@@ -171,7 +172,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 
 	/* Count from the moment when the job is continued: the path may be down for long. */
 	if (d->cont_under_way) {
-		d->stale_sigstop = clock_ms() + STALE_SIGSTOP_MS;
+		d->stale_sigstop_until = clock_ms() + STALE_SIGSTOP_MS;
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
 	while (endpoint_control_next(d->ep, &f)) {
@@ -188,9 +189,9 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		continue_job(d);
 		any = true;
 	}
-	if (d->stop_by && clock_ms() >= d->stop_by) {
+	if (d->stop_deadline && clock_ms() >= d->stop_deadline) {
 		deputy_signal_stop_now(d, SIGTSTP, false);
-		d->stale_stop = clock_ms() + STALE_STOP_MS;
+		d->stale_stop_until = clock_ms() + STALE_STOP_MS;
 		any = true;
 	}
 	return any;
@@ -207,7 +208,7 @@ static bool send_as_key(struct deputy *d, int sig)
 	unsigned int which = sig == SIGINT ? VINTR : sig == SIGQUIT ? VQUIT : VSUSP;
 	struct termios m;
 
-	if (d->tty_in.io < 0 || (sig != SIGINT && sig != SIGQUIT && sig != SIGTSTP))
+	if (d->tty_in.io_fd < 0 || (sig != SIGINT && sig != SIGQUIT && sig != SIGTSTP))
 		return false;
 	if (!term_modes(&d->io.term, &m) || m.c_cc[which] == _POSIX_VDISABLE)
 		return false;
@@ -225,7 +226,7 @@ static void forward_signal(struct deputy *d, int sig, bool group)
 {
 	unsigned int arg = (unsigned int)sig | (group ? LINK_SIGNAL_GROUP : 0);
 
-	d->fatal |= 1ull << (sig - 1);
+	d->forwarded_signals |= 1ull << (sig - 1);
 	if (endpoint_control_put(d->ep, LINK_SIGNAL, (uint16_t)arg, NULL, 0) < 0)
 		deputy_daemon_signal(d, sig);
 }
@@ -250,12 +251,12 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 
 	if (sig == SIGCONT) {
 		/* Our group was stopped and continued before the job reported its stop. */
-		if (d->stop_by)
-			d->stale_stop = clock_ms() + STALE_STOP_MS;
+		if (d->stop_deadline)
+			d->stale_stop_until = clock_ms() + STALE_STOP_MS;
 		/* Unless we stopped ourselves, SIGSTOP did, and home has stopped the job too. */
 		d->cont_under_way |= !d->stopped_self;
 		d->stopped_self = false;
-		d->stop_by = 0;
+		d->stop_deadline = 0;
 		continue_job(d);
 		return;
 	}
@@ -272,7 +273,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	if (!typed || !send_as_key(d, sig))
 		forward_signal(d, sig, typed);
 	if (sig == SIGTSTP)
-		d->stop_by = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
+		d->stop_deadline = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
 }
 
 void deputy_signal_read(struct deputy *d)

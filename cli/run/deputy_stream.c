@@ -30,8 +30,8 @@ void deputy_stream_init(struct deputy *d)
 	d->tty_in = d->tty_out = UFD_NULL;
 	if (!has_terminal(d))
 		return;
-	d->tty_in = (struct ufd){.fd = -1, .io = t->fd, .way = way};
-	d->tty_out = (struct ufd){.fd = -1, .io = t->fd, .way = way, .write = true};
+	d->tty_in = (struct ufd){.fd = -1, .io_fd = t->fd, .way = way};
+	d->tty_out = (struct ufd){.fd = -1, .io_fd = t->fd, .way = way, .write = true};
 }
 
 /* ------------------------------------------------------------------------------- input */
@@ -102,7 +102,7 @@ static void read_keys(struct deputy *d, short events)
 	ssize_t n;
 
 	if (!(events & POLLHUP) && !keys_are_ours(d)) {
-		d->keys_at = clock_ms() + KEYS_MS;
+		d->keyboard_check_at = clock_ms() + KEYS_MS;
 		return;
 	}
 	n = ufd_read(&d->tty_in, buf, space < sizeof(buf) ? space : sizeof(buf));
@@ -137,7 +137,7 @@ static void read_stdin(struct deputy *d)
 		d->stdin_read += (uint64_t)n;
 		n = endpoint_put(d->ep, LINK_IN, buf, (size_t)n);
 		if (n < 0)
-			d->broken = (int)n;
+			d->own_error = (int)n;
 		return;
 	}
 	/* Treat an error as end of file: the link cannot report it to the job. */
@@ -180,7 +180,7 @@ static void output_failed(struct deputy *d, unsigned int stream, int r)
 {
 	if (r != -EPIPE && r != -EIO && stream_names[stream]) {
 		deputy_say(d, "cannot write to %s: %s", stream_names[stream], strerror(-r));
-		d->output_lost = stream == LINK_OUT ? r : d->output_lost;
+		d->output_error = stream == LINK_OUT ? r : d->output_error;
 	}
 	endpoint_break(d->ep, stream);
 	close_output(d, stream);
@@ -245,18 +245,18 @@ bool deputy_stream_is_abandoned(struct deputy *d)
 	int status = (int)d->main_status;
 
 	return d->main_ended && WIFSIGNALED(status) && !deputy_stream_is_idle(d) &&
-	       (d->fatal >> (WTERMSIG(status) - 1) & 1) &&
+	       (d->forwarded_signals >> (WTERMSIG(status) - 1) & 1) &&
 	       clock_ms() - d->output_at >= DEPUTY_ABANDON_MS;
 }
 
 static bool wants_keys(struct deputy *d)
 {
-	if (d->tty_in.io < 0 || d->ended || endpoint_is_broken(d->ep, LINK_TTY_IN) ||
+	if (d->tty_in.io_fd < 0 || d->ended || endpoint_is_broken(d->ep, LINK_TTY_IN) ||
 	    !endpoint_space(d->ep, LINK_TTY_IN))
 		return false;
-	if (d->keys_at && clock_ms() < d->keys_at)
+	if (d->keyboard_check_at && clock_ms() < d->keyboard_check_at)
 		return false;
-	d->keys_at = 0;
+	d->keyboard_check_at = 0;
 	return d->io.term.raw ||
 	       (d->io.kind[0] == MOSIX__STDIO_KIND__STDIO_TTY && !user_io_owns_keys(&d->io));
 }
@@ -279,11 +279,11 @@ void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
 
 	*p = (struct deputy_poll){.fd = {-1, -1, -1, -1, -1}};
 	if (wants_stdin(d)) {
-		p->fd[LINK_IN] = d->io.std[0].io;
+		p->fd[LINK_IN] = d->io.std[0].io_fd;
 		p->events[LINK_IN] = POLLIN;
 	}
 	if (wants_keys(d)) {
-		p->fd[LINK_TTY_IN] = d->tty_in.io;
+		p->fd[LINK_TTY_IN] = d->tty_in.io_fd;
 		p->events[LINK_TTY_IN] = POLLIN;
 	}
 	for (size_t i = 0; i < OUTPUTS; i++) {
@@ -291,7 +291,7 @@ void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
 
 		if (!endpoint_pending(d->ep, s, &data))
 			continue;
-		p->fd[s] = output_fd(d, s)->io;
+		p->fd[s] = output_fd(d, s)->io_fd;
 		p->events[s] = POLLOUT;
 	}
 }
@@ -315,7 +315,7 @@ void deputy_stream_flush(struct deputy *d)
 		size_t len;
 
 		while ((len = endpoint_pending(d->ep, s, &data)) > 0) {
-			struct pollfd p = {.fd = output_fd(d, s)->io, .events = POLLOUT};
+			struct pollfd p = {.fd = output_fd(d, s)->io_fd, .events = POLLOUT};
 
 			if (poll(&p, 1, 0) <= 0)
 				break;

@@ -182,9 +182,9 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	p->spec.checkpoint_file = (char *)o->checkpoint_file;
 	p->spec.has_recover = p->spec.recover = o->recover;
 	p->spec.restore_file = (char *)o->restore;
-	if (o->saved) {
+	if (o->restore_head) {
 		p->start.has_restore_head = true;
-		p->start.restore_head = o->saved->bytes;
+		p->start.restore_head = o->restore_head->bytes;
 	}
 }
 

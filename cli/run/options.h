@@ -19,11 +19,11 @@ enum {
 #define RUN_CLASS_MAX 7
 
 struct run_opts {
-	const char *self;    /* prefix of messages; NULL: "mosix-run" */
-	const char *program; /* the file to run; NULL: search PATH for argv[0] */
-	const char *node;    /* number, name or address; NULL: the daemon chooses */
-	const char *name;    /* name of the job; NULL: the program's name */
-	const char *on;      /* list of nodes, see cli/node_list.h; NULL: any */
+	const char *message_prefix; /* prefix of messages; NULL: "mosix-run" */
+	const char *program;        /* the file to run; NULL: search PATH for argv[0] */
+	const char *node;           /* number, name or address; NULL: the daemon chooses */
+	const char *name;           /* name of the job; NULL: the program's name */
+	const char *on;             /* list of nodes, see cli/node_list.h; NULL: any */
 	bool best;
 	bool or_home;
 	bool cpu_bound;
@@ -38,8 +38,9 @@ struct run_opts {
 	uint32_t keep;               /* 0: the default */
 	const char *checkpoint_file; /* NULL: the default */
 	bool recover;
-	const char *restore;                 /* a checkpoint in place of a program, or NULL … */
-	const struct checkpoint_head *saved; /* … and its head, from run_checkpoint_prepare() */
+	const char *restore; /* a checkpoint in place of a program, or NULL … */
+	const struct checkpoint_head
+		*restore_head; /* … and its head, from run_checkpoint_prepare() */
 	bool verbose;
 	bool no_terminal; /* give the job no terminal; treat one as a pipe */
 	char **argv;      /* the program and its arguments, NULL-terminated */

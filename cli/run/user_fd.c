@@ -30,7 +30,7 @@ static bool open_own(struct ufd *u)
 	fd = open(path, (u->write ? O_WRONLY : O_RDONLY) | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0)
 		return false;
-	u->io = fd;
+	u->io_fd = fd;
 	u->way = UFD_OWN;
 	return true;
 }
@@ -45,7 +45,7 @@ static void init_char_device(struct ufd *u)
 
 void ufd_init(struct ufd *ret, int fd, bool write)
 {
-	struct ufd u = {.fd = fd, .io = fd, .way = UFD_SMALL, .write = write};
+	struct ufd u = {.fd = fd, .io_fd = fd, .way = UFD_SMALL, .write = write};
 	struct stat st;
 
 	if (fstat(fd, &st) < 0) {
@@ -54,8 +54,8 @@ void ufd_init(struct ufd *ret, int fd, bool write)
 	}
 	if (S_ISREG(st.st_mode)) {
 		u.way = UFD_PLAIN;
-		u.start = lseek(fd, 0, SEEK_CUR);
-		u.seekable = u.start >= 0;
+		u.start_offset = lseek(fd, 0, SEEK_CUR);
+		u.seekable = u.start_offset >= 0;
 	} else if (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)) {
 		u.way = UFD_NOWAIT;
 	} else if (S_ISCHR(st.st_mode)) {
@@ -68,8 +68,8 @@ void ufd_close(struct ufd *u)
 {
 	int null;
 
-	if (u->io != u->fd)
-		fd_close(u->io);
+	if (u->io_fd != u->fd)
+		fd_close(u->io_fd);
 	if (u->fd >= 0) {
 		null = open("/dev/null", O_RDWR | O_CLOEXEC);
 		if (null < 0 || dup2(null, u->fd) < 0)
@@ -88,8 +88,8 @@ static void fall_back_from_nowait(struct ufd *u)
 
 static ssize_t transfer_nowait(struct ufd *u, struct iovec *v)
 {
-	return u->write ? pwritev2(u->io, v, 1, -1, RWF_NOWAIT)
-			: preadv2(u->io, v, 1, -1, RWF_NOWAIT);
+	return u->write ? pwritev2(u->io_fd, v, 1, -1, RWF_NOWAIT)
+			: preadv2(u->io_fd, v, 1, -1, RWF_NOWAIT);
 }
 
 static ssize_t transfer(struct ufd *u, void *buf, size_t len)
@@ -108,7 +108,7 @@ static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 	}
 	if (u->way == UFD_SMALL && u->write && len > SMALL_WRITE)
 		len = SMALL_WRITE;
-	return u->write ? write(u->io, buf, len) : read(u->io, buf, len);
+	return u->write ? write(u->io_fd, buf, len) : read(u->io_fd, buf, len);
 }
 
 static ssize_t result_or_errno(ssize_t n)
@@ -132,6 +132,6 @@ void ufd_give_back(const struct ufd *u, off_t got, off_t used)
 {
 	if (!u->seekable || used > got)
 		return;
-	if (lseek(u->fd, 0, SEEK_CUR) == u->start + got)
-		lseek(u->fd, u->start + used, SEEK_SET);
+	if (lseek(u->fd, 0, SEEK_CUR) == u->start_offset + got)
+		lseek(u->fd, u->start_offset + used, SEEK_SET);
 }

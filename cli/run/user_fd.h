@@ -19,15 +19,15 @@ enum ufd_way {
 };
 
 struct ufd {
-	int fd; /* the user's descriptor; -1 = unused or closed */
-	int io; /* used for I/O: @fd, or our private one (UFD_OWN) */
+	int fd;    /* the user's descriptor; -1 = unused or closed */
+	int io_fd; /* used for I/O: @fd, or our private one (UFD_OWN) */
 	enum ufd_way way;
 	bool write;
-	bool seekable; /* a regular file */
-	off_t start;   /* file offset at ufd_init() */
+	bool seekable;      /* a regular file */
+	off_t start_offset; /* file offset at ufd_init() */
 };
 
-#define UFD_NULL ((struct ufd){.fd = -1, .io = -1})
+#define UFD_NULL ((struct ufd){.fd = -1, .io_fd = -1})
 
 void ufd_init(struct ufd *ret, int fd, bool write);
 /* Closes both descriptors. /dev/null takes the number of the user's, so that it stays occupied. */

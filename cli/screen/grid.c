@@ -106,7 +106,9 @@ unsigned int grid_paragraph(struct grid *g, unsigned int row, unsigned int end,
 	return row;
 }
 
-void grid_style_row(struct grid *g, unsigned int row, unsigned int col, enum grid_style style)
+/* Applies @style to @row, from @col to its end. */
+static void grid_style_row(struct grid *g, unsigned int row, unsigned int col,
+			   enum grid_style style)
 {
 	for (; col < g->cols; col++)
 		if (grid_at(g, row, col))
@@ -119,9 +121,9 @@ void grid_fit(const struct grid *g, struct table *t, const char *const spare[], 
 	      struct grid_scroll *s)
 {
 	if (s->cols != g->cols)
-		s->spared = 0;
+		s->dropped_columns = 0;
 	s->cols = g->cols;
-	s->spared = table_fit(t, spare, s->spared, g->cols, room);
+	s->dropped_columns = table_fit(t, spare, s->dropped_columns, g->cols, room);
 }
 
 /* The extent of a table in lines, without the header, and the range of the selected row's lines. */

@@ -62,8 +62,6 @@ unsigned int grid_print(struct grid *g, unsigned int row, unsigned int col, enum
  */
 unsigned int grid_paragraph(struct grid *g, unsigned int row, unsigned int end,
 			    enum grid_style style, const char *text);
-/* Applies @style to @row, from @col to its end. */
-void grid_style_row(struct grid *g, unsigned int row, unsigned int col, enum grid_style style);
 
 struct table;
 /* The visible part of a table. */
@@ -73,7 +71,7 @@ struct grid_scroll {
 	int selected; /* highlighted row; -1 = none */
 
 	/* State of grid_fit(): the number of dropped columns, and the grid's width at that time. */
-	size_t spared;
+	size_t dropped_columns;
 	unsigned int cols;
 };
 

@@ -26,7 +26,7 @@ enum mon_view {
 	MON_HELP,
 };
 
-#define MON_BARS MON_STATUS /* lower views are bar charts */
+#define MON_FIRST_TABLE MON_STATUS /* lower views are bar charts */
 
 enum mon_width {
 	MON_AUTO,
@@ -54,22 +54,24 @@ struct mon {
 	const Mosix__Reply *nodes, *jobs;
 	const char *problem; /* why updates fail; "" or NULL if they work */
 
-	enum mon_view view, bars, before_help;
+	enum mon_view view;
+	enum mon_view node_view; /* the last view of the nodes; leaving MON_JOBS returns to it */
+	enum mon_view view_before_help;
 	enum mon_width width;
 	bool hide_dead;
-	uint32_t node; /* selected node; 0: none */
-	uint64_t job;  /* selected job; 0: none */
-	unsigned int sort;
+	uint32_t selected_node; /* 0: none */
+	uint64_t selected_job;  /* 0: none */
+	unsigned int sort_index;
 
 	/* The scroll position, kept from one update to the next. */
-	size_t first, page; /* index of the first visible bar; entries per page */
+	size_t first_bar, page_size; /* index of the first visible bar; entries per page */
 	struct grid_scroll table;
 
 	enum mon_prompt prompt;
 	struct mon_action pending; /* the action that the prompt asks about */
 	char input[64];
 	char message[256];
-	bool message_bad;
+	bool message_is_error;
 	bool quit;
 };
 
@@ -91,7 +93,6 @@ const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count);
 /* Returns the index of the selected node in @rows, or 0 if it is not there. */
 size_t mon_selected(const struct mon *m, const Mosix__NodeRow *const *rows, size_t count);
 const Mosix__JobRow *mon_selected_job(const struct mon *m);
-const char *mon_sort_field(const struct mon *m);
 /*
  * mon_labels() returns a label of at most @width characters for each node: its name, without the
  * common prefix and domain if the names are too long. The caller frees the array. NULL means that

@@ -205,7 +205,7 @@ static void draw_node(const struct chart *c, unsigned int col, const Mosix__Node
 static void draw_label(const struct chart *c, unsigned int col, const Mosix__NodeRow *row,
 		       const struct mon_label *label)
 {
-	bool selected = c->m->node == row->node;
+	bool selected = c->m->selected_node == row->node;
 	enum grid_style style = selected ? GRID_SELECTED : style_of(row);
 	unsigned int y = c->top + c->height + 1, len;
 	char text[GRID_COLS_MAX];
@@ -278,13 +278,13 @@ static void choose_page(struct mon *m, const struct chart *c, size_t selected, s
 {
 	size_t room = c->g->cols > AXIS ? (c->g->cols - AXIS) / c->cell : 1;
 
-	m->page = room ? room : 1;
-	if (selected < m->first)
-		m->first = selected;
-	if (selected >= m->first + m->page)
-		m->first = selected - m->page + 1;
-	if (m->first + m->page > count)
-		m->first = count > m->page ? count - m->page : 0;
+	m->page_size = room ? room : 1;
+	if (selected < m->first_bar)
+		m->first_bar = selected;
+	if (selected >= m->first_bar + m->page_size)
+		m->first_bar = selected - m->page_size + 1;
+	if (m->first_bar + m->page_size > count)
+		m->first_bar = count > m->page_size ? count - m->page_size : 0;
 }
 
 void mon_draw_bars(struct mon *m, struct grid *g, unsigned int top, unsigned int end,
@@ -308,8 +308,8 @@ void mon_draw_bars(struct mon *m, struct grid *g, unsigned int top, unsigned int
 	c.scale = choose_scale(m->view, most);
 	choose_page(m, &c, mon_selected(m, rows, count), count);
 	draw_axis(&c);
-	for (size_t i = m->first; i < count && i < m->first + m->page; i++) {
-		unsigned int col = AXIS + (unsigned int)(i - m->first) * c.cell;
+	for (size_t i = m->first_bar; i < count && i < m->first_bar + m->page_size; i++) {
+		unsigned int col = AXIS + (unsigned int)(i - m->first_bar) * c.cell;
 
 		draw_node(&c, col, rows[i]);
 		draw_label(&c, col, rows[i], c.labels ? &c.labels[i] : NULL);

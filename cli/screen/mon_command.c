@@ -15,7 +15,7 @@ struct monitor {
 	struct live live;
 	struct mon mon;
 	struct grid grid;
-	struct mon_action doing; /* the action in flight while live.action is busy */
+	struct mon_action in_flight; /* the action in flight while live.action is busy */
 };
 
 static void start_action(struct monitor *x, const struct mon_action *a)
@@ -31,12 +31,12 @@ static void start_action(struct monitor *x, const struct mon_action *a)
 	q.has_signal = a->signal != 0;
 	q.signal = a->signal;
 	q.node = a->node[0] ? (char *)a->node : NULL;
-	mon_action_text(&x->doing, text, sizeof(text));
+	mon_action_text(&x->in_flight, text, sizeof(text));
 	if (x->live.action.busy) {
 		mon_say(&x->mon, true, "%s is still in progress: wait until it has finished", text);
 		return;
 	}
-	x->doing = *a;
+	x->in_flight = *a;
 	mon_action_text(a, text, sizeof(text));
 	if (async_client_send(&x->live.action, &q, &e) < 0)
 		mon_say(&x->mon, true, "%s", e.text);
@@ -49,7 +49,7 @@ static void take_answer(struct monitor *x, const Mosix__Reply *m)
 	struct err e = {0};
 	char text[128];
 
-	mon_action_text(&x->doing, text, sizeof(text));
+	mon_action_text(&x->in_flight, text, sizeof(text));
 	live_refresh_now(&x->live);
 	if (client_error(m, &e) < 0) {
 		mon_say(&x->mon, true, "%s: %s", text, e.text);

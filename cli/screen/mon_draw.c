@@ -34,7 +34,7 @@ void mon_say(struct mon *m, bool bad, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(m->message, sizeof(m->message), fmt, ap);
 	va_end(ap);
-	m->message_bad = bad;
+	m->message_is_error = bad;
 }
 
 /* ------------------------------------------------------------------ selection */
@@ -54,7 +54,7 @@ const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count)
 size_t mon_selected(const struct mon *m, const Mosix__NodeRow *const *rows, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (rows[i]->node == m->node)
+		if (rows[i]->node == m->selected_node)
 			return i;
 	return 0;
 }
@@ -62,16 +62,16 @@ size_t mon_selected(const struct mon *m, const Mosix__NodeRow *const *rows, size
 const Mosix__JobRow *mon_selected_job(const struct mon *m)
 {
 	for (size_t i = 0; m->jobs && i < m->jobs->n_jobs; i++)
-		if (m->jobs->jobs[i]->job == m->job)
+		if (m->jobs->jobs[i]->job == m->selected_job)
 			return m->jobs->jobs[i];
 	return NULL;
 }
 
-const char *mon_sort_field(const struct mon *m)
+static const char *mon_sort_field(const struct mon *m)
 {
 	static const char *const fields[] = {"job", "-pcpu", "-rss", "node"};
 
-	return fields[m->sort % (sizeof(fields) / sizeof(*fields))];
+	return fields[m->sort_index % (sizeof(fields) / sizeof(*fields))];
 }
 
 /* ------------------------------------------------------------------ title and footer */
@@ -98,10 +98,10 @@ static void draw_title(const struct mon *m, struct grid *g, size_t count)
 		grid_print(g, 0, col, GRID_PLAIN, "  %s, sorted by %s",
 			   human_count(m->jobs ? m->jobs->n_jobs : 0, "job").s,
 			   mon_sort_field(m) + (*mon_sort_field(m) == '-'));
-	else if (m->view < MON_BARS && count > m->page)
-		grid_print(g, 0, col, GRID_PLAIN, "  %s%zu-%zu of %zu%s", m->first ? "< " : "",
-			   m->first + 1, m->first + m->page, count,
-			   m->first + m->page < count ? " >" : "");
+	else if (m->view < MON_FIRST_TABLE && count > m->page_size)
+		grid_print(g, 0, col, GRID_PLAIN, "  %s%zu-%zu of %zu%s", m->first_bar ? "< " : "",
+			   m->first_bar + 1, m->first_bar + m->page_size, count,
+			   m->first_bar + m->page_size < count ? " >" : "");
 	if (g->cols >= 70)
 		grid_text(g, 0, g->cols - 14, GRID_DIM, "h help  q quit");
 }
@@ -176,7 +176,8 @@ static void draw_footer(const struct mon *m, struct grid *g, unsigned int y)
 		grid_print(g, y, 0, GRID_TITLE, "%s: really (y/n)?", text);
 	} else if (*message_of(m)) {
 		grid_paragraph(g, y, g->rows,
-			       message_of(m) != m->message || m->message_bad ? GRID_BAD : GRID_GOOD,
+			       message_of(m) != m->message || m->message_is_error ? GRID_BAD
+										  : GRID_GOOD,
 			       message_of(m));
 	} else if (m->view == MON_JOBS) {
 		grid_text(g, y, 0, GRID_DIM,
@@ -227,7 +228,7 @@ static int draw_status(struct mon *m, struct grid *g, unsigned int end,
 		grid_fit(g, t, node_spare_columns, NODE_NOTES_ROOM, &m->table);
 	m->table.selected = count ? (int)mon_selected(m, rows, count) : -1;
 	r = grid_table(g, 1, end, t, &m->table);
-	m->page = end > 3 ? end - 2 : 1;
+	m->page_size = end > 3 ? end - 2 : 1;
 	return r < 0 ? r : 0;
 }
 
@@ -249,13 +250,13 @@ static int draw_jobs(struct mon *m, struct grid *g, unsigned int end)
 	if (t)
 		grid_fit(g, t, spare, JOB_COMMAND_ROOM, &m->table);
 	if (!mon_selected_job(m))
-		m->job = jobs->n_jobs ? jobs->jobs[0]->job : 0;
+		m->selected_job = jobs->n_jobs ? jobs->jobs[0]->job : 0;
 	m->table.selected = -1;
 	for (size_t i = 0; i < jobs->n_jobs; i++)
-		if (jobs->jobs[i]->job == m->job)
+		if (jobs->jobs[i]->job == m->selected_job)
 			m->table.selected = (int)i;
 	r = grid_table(g, 1, end, t, &m->table);
-	m->page = end > 3 ? end - 2 : 1;
+	m->page_size = end > 3 ? end - 2 : 1;
 	return r < 0 ? r : 0;
 }
 
@@ -292,7 +293,7 @@ static int draw_view(struct mon *m, struct grid *g, unsigned int end,
 		return r;
 	}
 	if (count)
-		m->node = rows[mon_selected(m, rows, count)]->node;
+		m->selected_node = rows[mon_selected(m, rows, count)]->node;
 	if (m->view == MON_STATUS)
 		r = draw_status(m, g, end, rows, count);
 	else

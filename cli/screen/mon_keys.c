@@ -2,6 +2,9 @@
 /*
  * Handles the keys of mosixctl mon: turns them into changes of view and selection, prompts, and
  * actions for mon_command.c to send.
+ *
+ * A function with a parameter @ret returns true if *ret holds an action to send now. A try_*_key()
+ * function returns true if the key was one of its own.
  */
 #include "cli/screen/mon.h"
 
@@ -59,7 +62,8 @@ static bool finish_prompt(struct mon *m, struct mon_action *ret)
 	return true;
 }
 
-static bool key_node(struct mon *m, int key, struct mon_action *ret)
+/* Edits the name of the node to move a job to. */
+static bool node_prompt_key(struct mon *m, int key, struct mon_action *ret)
 {
 	size_t len = strlen(m->input);
 
@@ -77,7 +81,7 @@ static bool key_node(struct mon *m, int key, struct mon_action *ret)
 	return false;
 }
 
-static bool key_confirm(struct mon *m, int key, struct mon_action *ret)
+static bool confirm_prompt_key(struct mon *m, int key, struct mon_action *ret)
 {
 	if (key == 'y' || key == 'Y')
 		return finish_prompt(m, ret);
@@ -121,7 +125,8 @@ static void select_node(struct mon *m, int key)
 
 	rows = mon_shown(m, &count);
 	if (rows && count)
-		m->node = rows[move_to(key, mon_selected(m, rows, count), count, m->page)]->node;
+		m->selected_node =
+			rows[move_to(key, mon_selected(m, rows, count), count, m->page_size)]->node;
 }
 
 static void select_job(struct mon *m, int key)
@@ -129,19 +134,20 @@ static void select_job(struct mon *m, int key)
 	size_t count = m->jobs ? m->jobs->n_jobs : 0, at = count;
 
 	for (size_t i = 0; i < count; i++)
-		if (m->jobs->jobs[i]->job == m->job)
+		if (m->jobs->jobs[i]->job == m->selected_job)
 			at = i;
 	/*
 	 * If the selected job has ended, only the next drawing selects another one. So a key never
 	 * acts on a job that the user has not seen selected.
 	 */
 	if (at < count)
-		m->job = m->jobs->jobs[move_to(key, at, count, m->page)]->job;
+		m->selected_job = m->jobs->jobs[move_to(key, at, count, m->page_size)]->job;
 }
 
 /* ------------------------------------------------------------------ actions */
 
-static bool key_job(struct mon *m, int key, struct mon_action *ret)
+/* Turns @key into an action on the selected job, or opens the prompt that the action needs. */
+static bool job_action_key(struct mon *m, int key, struct mon_action *ret)
 {
 	const Mosix__JobRow *row = mon_selected_job(m);
 	struct mon_action a = {0};
@@ -178,26 +184,26 @@ static bool key_job(struct mon *m, int key, struct mon_action *ret)
 	return m->prompt == MON_NO_PROMPT;
 }
 
-static void key_drain(struct mon *m)
+static void prompt_for_drain(struct mon *m)
 {
 	struct mon_action a = {.op = MOSIX__REQUEST_OP__OP_DRAIN};
 
 	for (size_t i = 0; m->nodes && i < m->nodes->n_nodes; i++) {
 		const Mosix__NodeRow *row = m->nodes->nodes[i];
 
-		if (row->node == m->node && node_load_of(row)->flags & NODE_DRAINING)
+		if (row->node == m->selected_node && node_load_of(row)->flags & NODE_DRAINING)
 			a.op = MOSIX__REQUEST_OP__OP_UNDRAIN;
 	}
-	if (!m->node)
+	if (!m->selected_node)
 		return;
-	snprintf(a.node, sizeof(a.node), "%u", m->node);
+	snprintf(a.node, sizeof(a.node), "%u", m->selected_node);
 	m->pending = a;
 	m->prompt = MON_CONFIRM;
 }
 
 /* ------------------------------------------------------------------ views */
 
-static bool key_view(struct mon *m, int key)
+static bool try_view_key(struct mon *m, int key)
 {
 	static const struct {
 		int key;
@@ -208,7 +214,7 @@ static bool key_view(struct mon *m, int key)
 	for (size_t i = 0; i < sizeof(views) / sizeof(*views); i++) {
 		if (views[i].key != key)
 			continue;
-		m->view = m->bars = views[i].view;
+		m->view = m->node_view = views[i].view;
 		m->table = (struct grid_scroll){.selected = -1};
 		return true;
 	}
@@ -217,11 +223,11 @@ static bool key_view(struct mon *m, int key)
 
 static void toggle_jobs(struct mon *m)
 {
-	m->view = m->view == MON_JOBS ? m->bars : MON_JOBS;
+	m->view = m->view == MON_JOBS ? m->node_view : MON_JOBS;
 	m->table = (struct grid_scroll){.selected = -1};
 }
 
-static bool key_common(struct mon *m, int key)
+static bool try_common_key(struct mon *m, int key)
 {
 	switch (key) {
 	case 'q':
@@ -230,7 +236,7 @@ static bool key_common(struct mon *m, int key)
 		return true;
 	case 'h':
 	case '?':
-		m->before_help = m->view;
+		m->view_before_help = m->view;
 		m->view = MON_HELP;
 		return true;
 	case 'j':
@@ -244,7 +250,7 @@ static bool key_common(struct mon *m, int key)
 		m->width = (m->width + 1) % MON_WIDTHS;
 		return true;
 	default:
-		return key_view(m, key);
+		return try_view_key(m, key);
 	}
 }
 
@@ -255,26 +261,26 @@ bool mon_key(struct mon *m, int key, struct mon_action *ret)
 	if (key == SCREEN_RESIZED || m->quit)
 		return false;
 	if (m->prompt == MON_ASK_NODE)
-		return key_node(m, key, ret);
+		return node_prompt_key(m, key, ret);
 	if (m->prompt == MON_CONFIRM)
-		return key_confirm(m, key, ret);
+		return confirm_prompt_key(m, key, ret);
 	m->message[0] = '\0';
 	if (m->view == MON_HELP && key != 'q') {
-		m->view = m->before_help;
+		m->view = m->view_before_help;
 		return false;
 	}
-	if (key_common(m, key))
+	if (try_common_key(m, key))
 		return false;
 	if (m->view == MON_JOBS && key == 'o') {
-		m->sort++;
+		m->sort_index++;
 		return false;
 	}
 	if (m->view == MON_JOBS) {
 		select_job(m, key);
-		return key_job(m, key, ret);
+		return job_action_key(m, key, ret);
 	}
 	select_node(m, key);
 	if (key == 'D')
-		key_drain(m);
+		prompt_for_drain(m);
 	return false;
 }

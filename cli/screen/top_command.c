@@ -35,7 +35,7 @@ struct top {
 /* ------------------------------------------------------------------ drawing */
 
 struct sums {
-	unsigned int nodes, there, guests;
+	unsigned int nodes, up, guests;
 	uint64_t load, cpus, runnable;
 };
 
@@ -49,7 +49,7 @@ static struct sums sum_up(const Mosix__Reply *nodes)
 		s.nodes++;
 		if (!node_is_present(row))
 			continue;
-		s.there++;
+		s.up++;
 		s.load += node_load_of(row)->load;
 		s.guests += node_load_of(row)->guests;
 		s.cpus += node_cpus(row);
@@ -68,9 +68,8 @@ static void format_heading(const struct top *t, char *buf, size_t size)
 
 	if (localtime_r(&now, &tm))
 		strftime(when, sizeof(when), "%T", &tm);
-	n = snprintf(buf, size, "MOSIX %s  %u of %u nodes, %s CPUs, mean load %.2f, %s", when,
-		     s.there, s.nodes, human_thousandths(s.cpus).s,
-		     s.there ? (double)s.load / s.there / 100 : 0.0,
+	n = snprintf(buf, size, "MOSIX %s  %u of %u nodes, %s CPUs, mean load %.2f, %s", when, s.up,
+		     s.nodes, human_thousandths(s.cpus).s, s.up ? (double)s.load / s.up / 100 : 0.0,
 		     human_count(s.guests, "guest").s);
 	if (!t->nodes && t->live.jobs && n > 0 && (size_t)n < size)
 		snprintf(buf + n, size - (size_t)n, ", %s",

@@ -308,6 +308,26 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 					MS_NOSUID | MS_NODEV, "mode=1777", NULL, e);
 }
 
+/* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */
+static void container_done(struct container *c)
+{
+	while (c->mount_count) {
+		struct engine_mount *m = &c->mounts[--c->mount_count];
+
+		if (m->source)
+			(void)umount2(m->source, MNT_DETACH);
+		free((char *)m->key);
+		free((char *)m->mountpoint);
+		free((char *)m->source);
+	}
+	if (c->root)
+		(void)umount2(c->root, MNT_DETACH);
+	free(c->mounts);
+	free(c->root);
+	free(c->dir);
+	*c = (struct container){0};
+}
+
 int container_build(struct container *ret, uint64_t job, uint32_t gen,
 		    const struct container_trees *t, struct err *e)
 {
@@ -326,25 +346,6 @@ int container_build(struct container *ret, uint64_t job, uint32_t gen,
 	}
 	*ret = c;
 	return 0;
-}
-
-void container_done(struct container *c)
-{
-	while (c->mount_count) {
-		struct engine_mount *m = &c->mounts[--c->mount_count];
-
-		if (m->source)
-			(void)umount2(m->source, MNT_DETACH);
-		free((char *)m->key);
-		free((char *)m->mountpoint);
-		free((char *)m->source);
-	}
-	if (c->root)
-		(void)umount2(c->root, MNT_DETACH);
-	free(c->mounts);
-	free(c->root);
-	free(c->dir);
-	*c = (struct container){0};
 }
 
 int container_open_state(const struct container *c, int flags)

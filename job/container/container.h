@@ -66,8 +66,6 @@ struct container_trees {
 /* Creates the mounts for one copy of a job. */
 int container_build(struct container *ret, uint64_t job, uint32_t gen,
 		    const struct container_trees *t, struct err *e);
-/* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */
-void container_done(struct container *c);
 
 /*
  * Starts mosix-init as a child of the caller. *@ret_error_fd delivers one struct init_error if the
@@ -78,13 +76,6 @@ int container_start(const struct container *c, const struct container_start *s, 
 /* Turns a struct init_error into a message. File names come from @spec, as the user gave them. */
 void container_explain(const struct container *c, const struct init_spec *spec,
 		       const struct init_error *ie, struct err *e);
-
-/*
- * Runs in the child of container_start(): assembles the mounts in its new mount namespace and makes
- * them its root. If @by_root is set, the job's user is root and parts of /proc become read-only.
- * Returns 0, or a positive errno with the failed step in @ret_step.
- */
-int container_enter(const struct container *c, bool by_root, uint32_t *ret_step);
 
 /*
  * Opens mosix-init's state file in the job's /run, which container_build() has created. Returns the

@@ -73,7 +73,12 @@ static int protect_proc(void)
 	return 0;
 }
 
-int container_enter(const struct container *c, bool by_root, uint32_t *ret_step)
+/*
+ * Runs in the child of container_start(): assembles the mounts in its new mount namespace and makes
+ * them its root. If @by_root is set, the job's user is root and parts of /proc become read-only.
+ * Returns 0, or a positive errno with the failed step in @ret_step.
+ */
+static int container_enter(const struct container *c, bool by_root, uint32_t *ret_step)
 {
 	struct mount_attr follow = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
 	char path[PATH_MAX];

@@ -80,9 +80,9 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	}
 	for (size_t i = 0; i < spec->n_ignored_signals; i++)
 		if (spec->ignored_signals[i] >= 1 && spec->ignored_signals[i] <= 64)
-			s->ignored |= 1ull << (spec->ignored_signals[i] - 1);
+			s->ignored_signals |= 1ull << (spec->ignored_signals[i] - 1);
 	s->background = spec->background;
-	s->stays = spec->home_only;
+	s->never_moves = spec->home_only;
 	return 0;
 }
 

@@ -26,7 +26,7 @@ void stdio_done(struct stdio *s)
 		fd_close(s->pipes[i]);
 	fd_close(s->master);
 	fd_close(s->slave);
-	fifo_clear(&s->typed);
+	fifo_clear(&s->type_ahead);
 	stdio_init(s);
 }
 

@@ -51,7 +51,7 @@ struct stdio {
 	int master, slave;
 	char slave_path[32]; /* in the job */
 	char tty_key[STDIO_KEY_MAX];
-	struct fifo typed; /* type-ahead taken off the terminal and not yet put back */
+	struct fifo type_ahead; /* type-ahead taken off the terminal and not yet put back */
 };
 
 void stdio_init(struct stdio *s);
@@ -79,7 +79,7 @@ size_t stdio_inodes(const struct stdio *s, ino_t ret[3]);
 
 /*
  * Drains the terminal of a frozen job at the source: output goes to @ep and type-ahead to
- * @s->typed. Leaves the pipes alone. Returns -ENOBUFS if the user's terminal accepts no more
+ * @s->type_ahead. Leaves the pipes alone. Returns -ENOBUFS if the user's terminal accepts no more
  * output.
  */
 int stdio_freeze(struct stdio *s, struct endpoint *ep);

@@ -109,7 +109,7 @@ static int pack_tty(const struct stdio *s, struct packer *p)
 		return -errno;
 	pack_blob(p, s->tty_key, STDIO_KEY_MAX);
 	pack_raw(p, &ws, sizeof(ws));
-	pack_blob(p, fifo_data(&s->typed), s->typed.len);
+	pack_blob(p, fifo_data(&s->type_ahead), s->type_ahead.len);
 	return 0;
 }
 
@@ -198,7 +198,7 @@ static int restore_tty(struct stdio *s, struct unpacker *u, const struct contain
 		return inherit->fd;
 	if (ioctl(s->master, TIOCSWINSZ, &ws) < 0)
 		return -errno;
-	return fifo_put(&s->typed, typed, len, STDIO_PIPE_MAX);
+	return fifo_put(&s->type_ahead, typed, len, STDIO_PIPE_MAX);
 }
 
 static int restore_streams(struct stdio *s, struct unpacker *u, const struct container *c,

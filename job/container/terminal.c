@@ -121,7 +121,7 @@ int terminal_take_input(struct stdio *s)
 		return -errno;
 	while (r >= 0 && (n = read(s->slave, buf, sizeof(buf))) > 0) {
 		restore_eof(buf, (size_t)n, &saved);
-		r = fifo_put(&s->typed, buf, (size_t)n, TYPED_MAX);
+		r = fifo_put(&s->type_ahead, buf, (size_t)n, TYPED_MAX);
 	}
 	if (tcsetattr(s->slave, TCSANOW, &saved) < 0)
 		return -errno;
@@ -141,7 +141,7 @@ int terminal_put_input(struct stdio *s)
 	struct termios saved, literal;
 	size_t done = 0;
 
-	if (!s->typed.len)
+	if (!s->type_ahead.len)
 		return 0;
 	if (tcgetattr(s->slave, &saved) < 0)
 		return -errno;
@@ -153,10 +153,10 @@ int terminal_put_input(struct stdio *s)
 	 * Use TIOCSTI, because a write to the master is asynchronous and nothing says when the
 	 * bytes have passed the line discipline. Bytes that do not fit go through the master later.
 	 */
-	while (done < s->typed.len && done < LDISC_MAX &&
-	       ioctl(s->slave, TIOCSTI, fifo_data(&s->typed) + done) >= 0)
+	while (done < s->type_ahead.len && done < LDISC_MAX &&
+	       ioctl(s->slave, TIOCSTI, fifo_data(&s->type_ahead) + done) >= 0)
 		done++;
-	fifo_drop(&s->typed, done);
+	fifo_drop(&s->type_ahead, done);
 	if (tcsetattr(s->slave, TCSANOW, &saved) < 0)
 		return -errno;
 	return 0;

@@ -20,9 +20,9 @@ int terminal_open(struct stdio *s, const struct container *c, uid_t owner);
 int terminal_reopen(const struct stdio *s);
 /* Moves all pending output of the job to @ep. The job must be frozen. */
 int terminal_take_output(struct stdio *s, struct endpoint *ep);
-/* Moves unread input from the terminal to the end of @s->typed. The job must be frozen. */
+/* Moves unread input from the terminal to the end of @s->type_ahead. The job must be frozen. */
 int terminal_take_input(struct stdio *s);
-/* Puts as much of @s->typed back into the terminal's input queue as fits. */
+/* Puts as much of @s->type_ahead back into the terminal's input queue as fits. */
 int terminal_put_input(struct stdio *s);
 
 #endif

@@ -21,9 +21,9 @@
 #include "common/system/proc.h"
 
 #define PIDS_MAX 4096
-#define SETTLE_MAX 64    /* most processes that usage_wait_resumed() waits for */
-#define SETTLE_TICKS 100 /* most polls, 0.2 ms apart */
-#define SETTLE_NS 20000  /* after this much CPU time a process has left the kernel */
+#define RESUME_PIDS_MAX 64   /* most processes that usage_wait_resumed() waits for */
+#define RESUME_POLLS_MAX 100 /* most polls, 0.2 ms apart */
+#define RESUME_CPU_NS 20000  /* CPU time after which a process is assumed to have resumed */
 
 static uint64_t resident_bytes(pid_t pid)
 {
@@ -76,26 +76,26 @@ static int open_cgroup_file(const char *cgroup, const char *name)
 
 int usage_open(struct usage *u, const char *cgroup)
 {
-	*u = (struct usage){.cgroup = cgroup, .pressure = -1};
+	*u = (struct usage){.cgroup = cgroup, .pressure_fd = -1};
 	task_times_open(&u->source, "");
-	u->cpu = open_cgroup_file(cgroup, "cpu.stat");
+	u->cpu_stat_fd = open_cgroup_file(cgroup, "cpu.stat");
 	u->demand = cpu_demand_new(&u->source, NULL, NULL);
-	if (u->cpu < 0 || !u->demand) {
-		int r = u->cpu < 0 ? -errno : -ENOMEM;
+	if (u->cpu_stat_fd < 0 || !u->demand) {
+		int r = u->cpu_stat_fd < 0 ? -errno : -ENOMEM;
 
 		usage_close(u);
 		return r;
 	}
 	/* Not every kernel has this file. */
-	u->pressure = open_cgroup_file(cgroup, "cpu.pressure");
+	u->pressure_fd = open_cgroup_file(cgroup, "cpu.pressure");
 	return 0;
 }
 
 void usage_close(struct usage *u)
 {
 	u->demand = cpu_demand_free(u->demand);
-	u->cpu = fd_close(u->cpu);
-	u->pressure = fd_close(u->pressure);
+	u->cpu_stat_fd = fd_close(u->cpu_stat_fd);
+	u->pressure_fd = fd_close(u->pressure_fd);
 	task_times_close(&u->source);
 }
 
@@ -105,9 +105,9 @@ void usage_close(struct usage *u)
  */
 static void count_io(struct usage *u, uint64_t sum)
 {
-	if (u->at && sum > u->io_last)
-		u->io_bytes += sum - u->io_last;
-	u->io_last = sum;
+	if (u->sampled_ns && sum > u->last_io_sum)
+		u->file_bytes += sum - u->last_io_sum;
+	u->last_io_sum = sum;
 }
 
 static uint32_t cpu_permille(uint64_t from, uint64_t to, int64_t ns)
@@ -125,10 +125,10 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 	pid_t pids[PIDS_MAX];
 	int count;
 
-	if (!read_field(u->cpu, "usage_usec ", &n.cpu_usec))
+	if (!read_field(u->cpu_stat_fd, "usage_usec ", &n.cpu_usec))
 		return -ENOENT;
-	(void)read_field(u->cpu, "system_usec ", &system);
-	(void)read_field(u->pressure, "total=", &waited);
+	(void)read_field(u->cpu_stat_fd, "system_usec ", &system);
+	(void)read_field(u->pressure_fd, "total=", &waited);
 	count = cgroup_pids(u->cgroup, pids, PIDS_MAX);
 	if (count < 0)
 		return count;
@@ -139,15 +139,15 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 		io += disk_io_bytes(pids[i]);
 		cpu_demand_add_process(u->demand, pids[i]);
 	}
-	if (u->at) {
-		n.used = cpu_permille(u->cpu_usec, n.cpu_usec, now - u->at);
-		n.in_kernel = cpu_permille(u->system_usec, system, now - u->at);
+	if (u->sampled_ns) {
+		n.used = cpu_permille(u->cpu_usec, n.cpu_usec, now - u->sampled_ns);
+		n.in_kernel = cpu_permille(u->system_usec, system, now - u->sampled_ns);
 	}
 	n.demand = cpu_demand_end(u->demand, n.used,
-				  cpu_permille(u->pressure_usec, waited, now - u->at));
+				  cpu_permille(u->pressure_usec, waited, now - u->sampled_ns));
 	count_io(u, io);
-	n.file_bytes = u->io_bytes;
-	u->at = now;
+	n.file_bytes = u->file_bytes;
+	u->sampled_ns = now;
 	u->cpu_usec = n.cpu_usec;
 	u->system_usec = system;
 	u->pressure_usec = waited;
@@ -176,20 +176,21 @@ static bool has_resumed(pid_t pid, uint64_t before)
 {
 	struct proc_stat st;
 
-	return proc_stat(pid, &st) < 0 || st.state != 'R' || run_time_ns(pid) >= before + SETTLE_NS;
+	return proc_stat(pid, &st) < 0 || st.state != 'R' ||
+	       run_time_ns(pid) >= before + RESUME_CPU_NS;
 }
 
 void usage_wait_resumed(const char *cgroup)
 {
 	const struct timespec tick = {.tv_nsec = 200000};
-	uint64_t before[SETTLE_MAX];
-	pid_t pids[SETTLE_MAX];
-	int n = cgroup_pids(cgroup, pids, SETTLE_MAX), first = 0;
+	uint64_t before[RESUME_PIDS_MAX];
+	pid_t pids[RESUME_PIDS_MAX];
+	int n = cgroup_pids(cgroup, pids, RESUME_PIDS_MAX), first = 0;
 
-	n = n < SETTLE_MAX ? n : SETTLE_MAX;
+	n = n < RESUME_PIDS_MAX ? n : RESUME_PIDS_MAX;
 	for (int i = 0; i < n; i++)
 		before[i] = run_time_ns(pids[i]);
-	for (int t = 0; t < SETTLE_TICKS; t++) {
+	for (int t = 0; t < RESUME_POLLS_MAX; t++) {
 		while (first < n && has_resumed(pids[first], before[first]))
 			first++;
 		if (first >= n)

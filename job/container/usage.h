@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Measures the CPU time, memory and disk I/O of a copy's processes. The guest samples these for the
- * daemon (job/guest/stats.c).
+ * daemon (job/guest/stats.c). usage_wait_resumed() accounts for nothing: it watches CPU time to
+ * guess when the processes of a restored copy are running again.
  */
 #ifndef MOSIX_JOB_CONTAINER_USAGE_H
 #define MOSIX_JOB_CONTAINER_USAGE_H
@@ -17,10 +18,11 @@ struct usage {
 	const char *cgroup; /* borrowed */
 	struct task_times_source source;
 	struct demand *demand;
-	int cpu, pressure; /* cpu.stat and cpu.pressure */
-	int64_t at;        /* time of the last sample; monotonic nanoseconds */
+	int cpu_stat_fd, pressure_fd; /* cpu.stat and cpu.pressure */
+	int64_t sampled_ns;           /* time of the last sample; monotonic nanoseconds */
 	uint64_t cpu_usec, system_usec, pressure_usec;
-	uint64_t io_last, io_bytes;
+	uint64_t last_io_sum; /* disk I/O of the processes that existed at the last sample */
+	uint64_t file_bytes;  /* disk I/O since usage_open() */
 };
 
 struct usage_numbers {
@@ -40,8 +42,10 @@ void usage_close(struct usage *u);
 int usage_sample(struct usage *u, struct usage_numbers *ret);
 
 /*
- * Waits briefly until each process has run since the cgroup was thawed. A restored thread re-enters
- * its system call, and a signal that arrived before that would not interrupt the call.
+ * Waits, for about 20 ms at most, until each process seems to have run since the cgroup was thawed.
+ * A restored thread re-enters its system call, and a signal that arrived before that would not
+ * interrupt the call. This is a heuristic: it looks only at the main threads of the first 64
+ * processes, and takes one that sleeps or has used a little CPU time as resumed.
  */
 void usage_wait_resumed(const char *cgroup);
 

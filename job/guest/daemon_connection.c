@@ -55,10 +55,10 @@ static void send_hello(struct guest *g)
 
 static void send_farewell(struct guest *g)
 {
-	if (!g->farewell || !g->daemon.c)
+	if (!g->farewell_type || !g->daemon.c)
 		return;
-	g->farewell_sent =
-		chan_send(g->daemon.c, g->farewell, g->farewell_body, g->farewell_len, -1) >= 0;
+	g->farewell_sent = chan_send(g->daemon.c, g->farewell_type, g->farewell_body,
+				     g->farewell_len, -1) >= 0;
 }
 
 static void daemon_lost(struct guest *g)
@@ -71,7 +71,7 @@ static void daemon_lost(struct guest *g)
 		guest_link_down(g);
 	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
 	if (!g->spec) {
-		g->over = true;
+		g->quit = true;
 		return;
 	}
 	ev_timer_start(g->loop, &g->redial);
@@ -110,13 +110,13 @@ void guest_daemon_flush(struct guest *g)
 
 void guest_farewell(struct guest *g, uint16_t type, const ProtobufCMessage *m)
 {
-	if (g->farewell)
+	if (g->farewell_type)
 		return;
 	if (msg_pack(m, &g->farewell_body, &g->farewell_len) < 0) {
-		g->over = true;
+		g->quit = true;
 		return;
 	}
-	g->farewell = type;
+	g->farewell_type = type;
 	send_farewell(g);
 }
 
@@ -133,7 +133,7 @@ static void on_assign(struct guest *g, void *m)
 	g->cgroup = strdup(a->cgroup);
 	g->tree = strdup(a->tree);
 	if (!g->cgroup || !g->tree) {
-		g->over = true;
+		g->quit = true;
 		return;
 	}
 	g->job = a->job;
@@ -155,14 +155,14 @@ static void on_kill(struct guest *g, void *m)
 {
 	(void)m;
 	log_info("Job %s: killed at the request of its home", jobid_str(g->job).s);
-	g->over = true;
+	g->quit = true;
 }
 
 static void on_exited_ack(struct guest *g, void *m)
 {
 	(void)m;
 	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
-		g->over = true;
+		g->quit = true;
 }
 
 static void on_check(struct guest *g, void *m)
@@ -282,7 +282,7 @@ static void daemon_event(struct ev_loop *loop, ev_io *w, int revents)
 	(void)loop;
 	(void)revents;
 	r = chan_process(g->daemon.c);
-	while (r >= 0 && !g->over && (r = chan_next(g->daemon.c, &f)) > 0)
+	while (r >= 0 && !g->quit && (r = chan_next(g->daemon.c, &f)) > 0)
 		dispatch_daemon_message(g, &f);
 	if (r < 0)
 		daemon_lost(g);
@@ -293,7 +293,7 @@ void guest_daemon_before_wait(struct guest *g)
 	if (!g->daemon.c)
 		return;
 	if (g->farewell_sent && !chan_queued(g->daemon.c)) {
-		g->over = true;
+		g->quit = true;
 		return;
 	}
 	guest_poll(g, &g->daemon.io, chan_fd(g->daemon.c), chan_events(g->daemon.c));

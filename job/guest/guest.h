@@ -53,18 +53,18 @@ struct guest_move {
 	uint32_t gen; /* the generation that the move creates */
 	struct engine *engine;
 	ev_io engine_io;
-	ev_timer retry;   /* source: waits for a better moment to move */
-	ev_tstamp looked; /* source: time of the last check that the job can move */
-	ev_tstamp give_up;
-	int64_t frozen_usec; /* source: when the job was frozen for its dump */
-	unsigned int doubts; /* source: checks in a row that ended in doubt */
-	uint64_t faults;     /* source: page faults at the last check */
-	ev_tstamp told;      /* time of the last progress report */
+	ev_timer retry;       /* source: waits for a better moment to move */
+	ev_tstamp checked_at; /* source: time of the last check that the job can move */
+	ev_tstamp give_up_at;
+	int64_t frozen_usec;   /* source: when the job was frozen for its dump */
+	unsigned int doubts;   /* source: checks in a row that ended in doubt */
+	uint64_t faults;       /* source: page faults at the last check */
+	ev_tstamp reported_at; /* time of the last progress report */
 	bool decided, commit;
-	bool died;                    /* source: worker and criu died without a report */
+	bool engine_died;             /* source: worker and criu died without a report */
 	bool takes_pages;             /* source: from the destination; see MovePrepareResult */
 	uint32_t stream_version;      /* likewise */
-	bool dumps;                   /* source: the worker was told to dump */
+	bool dump_requested;          /* source: the worker was told to dump */
 	bool urgent;                  /* source: see MoveBegin */
 	uint32_t bandwidth, downtime; /* source: see [moves] in mosixd.conf(5) */
 	bool paused;                  /* source: the job is paused for the worker */
@@ -88,7 +88,7 @@ struct guest {
 
 	Mosix__GuestState state;
 	Mosix__JobSpec *spec;
-	bool built; /* the container exists */
+	bool has_container; /* the container exists */
 	struct container container;
 	struct stdio stdio;
 	struct endpoint *ep;
@@ -106,23 +106,23 @@ struct guest {
 	uint32_t status;       /* wait status of that change */
 	bool stopped;
 	bool main_ended;  /* @status is final */
-	bool drained;     /* init is gone; only remaining output is relayed */
+	bool init_exited; /* init is gone; only remaining output is relayed */
 	uint64_t max_rss; /* bytes */
 	Mosix__GuestExited exited;
 	ev_timer stats;
 	double stats_interval; /* seconds */
 	struct usage usage;
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
-	struct usage_told {
+	struct usage_reported {
 		uint64_t rss, net_rate;
 		uint32_t demand, processes;
 		bool stopped;
-	} told;
+	} reported;
 
 	struct guest_chan daemon;
 	ev_timer redial;
 	struct guest_chan direct;
-	bool path; /* the job link has a path (LinkUp) */
+	bool path_up; /* the job link has a path (LinkUp) */
 	bool write_waits[LINK_STREAMS];
 	bool frozen;         /* no I/O or signal passes to or from the job */
 	uint64_t signal_seq; /* number of the last signal accepted from home */
@@ -150,7 +150,7 @@ struct guest {
 	} late;
 	struct guest_store {
 		pid_t pid; /* 0 = none */
-		int pidfd, order;
+		int pidfd, request_fd;
 		int stream; /* socket to mosix-store, until the worker takes it */
 		ev_io io;
 	} store;
@@ -169,14 +169,14 @@ struct guest {
 	} lease;
 	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
 	struct guest_move move;
-	uint64_t move_done; /* the last finished move, in case its decision is repeated */
-	bool move_commit;
+	uint64_t last_move_id; /* the last finished move, in case its decision is repeated */
+	bool last_move_committed;
 
 	/* The last message before the process ends. It is sent again to a restarted daemon. */
-	uint16_t farewell;
+	uint16_t farewell_type;
 	uint8_t *farewell_body;
 	size_t farewell_len;
-	bool farewell_sent, over;
+	bool farewell_sent, quit;
 
 	ev_prepare prepare;
 };
@@ -201,7 +201,6 @@ void guest_job_init(struct guest *g);
 void guest_start(struct guest *g, Mosix__GuestStart *m); /* takes m->spec */
 /* Watches init and its state file, after a start or a restore. Returns 0 or -errno. */
 int guest_job_watch(struct guest *g, struct err *e);
-void guest_job_unwatch(struct guest *g);
 /* Reads the state file now and handles any change. */
 void guest_job_read_state(struct guest *g);
 /* Has init deliver @sig. Returns false if the job cannot accept a signal now. */
@@ -255,7 +254,6 @@ static inline bool guest_engine_call_failed(int r)
 }
 /* Starts the engine for the current move. Returns -errno with a message in @e on failure. */
 int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e);
-void guest_move_watch(struct guest *g);
 void guest_move_send_ref(struct guest *g, uint16_t type);
 /* Sends MoveFinished as the last message of this process. */
 void guest_move_farewell(struct guest *g);
@@ -320,21 +318,21 @@ int guest_check_movable(struct guest *g, struct movable *ret);
 void guest_check_request(struct guest *g, const Mosix__GuestCheckRequest *m);
 /* Short-lived reasons not to freeze the job for a move just now. */
 struct guest_moment {
-	bool unknown; /* the processes cannot be listed */
-	bool vfork;   /* criu cannot stop a parent until its vfork() child has executed */
-	bool lock;    /* a write lock, which the frozen original would keep from the copy */
+	bool unknown;    /* the processes cannot be listed */
+	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
+	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
-	bool sent_file;  /* a descriptor is in flight: criu would reopen it by name, unchecked */
-	bool asks;       /* a process waits for the name service */
-	bool tty;        /* /dev/tty is open and refers to the job's own terminal */
-	char *walk;      /* a directory that is being read; the caller frees the path */
-	bool look;       /* a thread has just stat()ed a directory (known only if frozen) */
-	bool doubt;      /* @look cannot be determined; never set with another reason */
-	uint64_t faults; /* how often the processes have waited for a page, unless @vfork */
+	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
+	bool name_lookup;  /* a process waits for the name service */
+	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
+	char *walked_dir;  /* a directory that is being read; the caller frees the path */
+	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
+	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
+	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
 /* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
 bool guest_check_moment(struct guest *g, struct guest_moment *ret);
-/* Describes the reason in @m for the user. Must not be called for a mere @doubt. */
+/* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
 void guest_moment_explain(const struct guest_moment *m, struct err *e);
 
 /* tree_walks.c */

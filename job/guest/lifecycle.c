@@ -134,7 +134,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	r = container_build(&g->container, g->job, g->gen, &t, e);
 	if (r < 0)
 		return r;
-	g->built = true;
+	g->has_container = true;
 	return 0;
 }
 
@@ -249,6 +249,17 @@ static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 		guest_job_read_state(g);
 }
 
+static void guest_job_unwatch(struct guest *g)
+{
+	guest_close(g, &g->init_io, &g->init_fd);
+	/*
+	 * Leave the inotify descriptor open until we exit: closing it takes 10 ms or more, which
+	 * would delay the job's end.
+	 */
+	ev_io_stop(g->loop, &g->watch_io);
+	guest_stats_stop(g);
+}
+
 static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
@@ -291,17 +302,6 @@ int guest_job_watch(struct guest *g, struct err *e)
 	/* The file holds any change from before the watch began. */
 	guest_job_read_state(g);
 	return 0;
-}
-
-void guest_job_unwatch(struct guest *g)
-{
-	guest_close(g, &g->init_io, &g->init_fd);
-	/*
-	 * Leave the inotify descriptor open until we exit: closing it takes 10 ms or more, which
-	 * would delay the job's end.
-	 */
-	ev_io_stop(g->loop, &g->watch_io);
-	guest_stats_stop(g);
 }
 
 /* ------------------------------------------------------------------------------- signals */
@@ -405,11 +405,11 @@ void guest_job_before_wait(struct guest *g)
 		return;
 	if (g->init)
 		return;
-	if (!g->drained) {
+	if (!g->init_exited) {
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
 		guest_relay_end(g);
-		g->drained = true;
+		g->init_exited = true;
 	}
 	if (guest_relay_is_finished(g))
 		report_exited(g);

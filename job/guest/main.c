@@ -65,7 +65,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	guest_job_before_wait(g);
 	guest_relay_before_wait(g);
 	guest_daemon_before_wait(g);
-	if (g->over)
+	if (g->quit)
 		ev_break(loop, EVBREAK_ALL);
 }
 

@@ -20,6 +20,11 @@ static bool is_destination(const struct guest *g)
 	return g->move.gen == g->gen;
 }
 
+static void guest_move_watch(struct guest *g)
+{
+	guest_poll(g, &g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
+}
+
 static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
@@ -45,11 +50,6 @@ static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
 	}
 	if (g->move.engine)
 		guest_move_watch(g);
-}
-
-void guest_move_watch(struct guest *g)
-{
-	guest_poll(g, &g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
 }
 
 int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e)
@@ -133,9 +133,9 @@ void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 
 void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m)
 {
-	if (ev_time() < g->move.told + PROGRESS_SECONDS)
+	if (ev_time() < g->move.reported_at + PROGRESS_SECONDS)
 		return;
-	g->move.told = ev_time();
+	g->move.reported_at = ev_time();
 	send_progress(g, m);
 }
 
@@ -178,8 +178,8 @@ void guest_move_end(struct guest *g, bool commit)
 	guest_move_release(g);
 	guest_sockets_schedule(g);
 	if (g->move.id) {
-		g->move_done = g->move.id;
-		g->move_commit = commit;
+		g->last_move_id = g->move.id;
+		g->last_move_committed = commit;
 	}
 	g->move.id = 0;
 	g->move.decided = false;
@@ -192,7 +192,7 @@ void guest_move_end(struct guest *g, bool commit)
  */
 static bool confirm_if_repeated(struct guest *g, const Mosix__MoveDecision *m)
 {
-	if (g->move.id || m->move != g->move_done || m->commit != g->move_commit)
+	if (g->move.id || m->move != g->last_move_id || m->commit != g->last_move_committed)
 		return false;
 	g->move.id = m->move;
 	g->move.gen = m->gen;
@@ -209,7 +209,7 @@ void guest_move_decision(struct guest *g, const Mosix__MoveDecision *m)
 	if (m->job != g->job || confirm_if_repeated(g, m))
 		return;
 	if (!g->move.id || m->move != g->move.id || m->gen != g->move.gen || g->move.decided ||
-	    g->farewell) {
+	    g->farewell_type) {
 		log_debug("Job %s: ignoring a decision on move %llu, which is not under way here",
 			  jobid_str(g->job).s, (unsigned long long)m->move);
 		return;

@@ -74,14 +74,14 @@ static void resume_job(struct guest *g)
 /* Removes what a dead worker and its criu left behind, once the job is certain to stay. */
 static void tidy_after_dead_worker(struct guest *g)
 {
-	if (g->move.died && g->frozen && g->init && cgroup_freeze(g->cgroup, FREEZE_MS) >= 0)
+	if (g->move.engine_died && g->frozen && g->init && cgroup_freeze(g->cgroup, FREEZE_MS) >= 0)
 		engine_tidy(g->init, g->cgroup);
-	g->move.died = false;
+	g->move.engine_died = false;
 }
 
 static void source_failed(struct guest *g, bool refused, const char *text)
 {
-	const bool idle = g->move.engine && !g->move.dumps;
+	const bool idle = g->move.engine && !g->move.dump_requested;
 	Mosix__MoveFailed m;
 
 	if (!idle)
@@ -159,12 +159,14 @@ static void retry_or_give_up(struct guest *g, const struct guest_moment *m)
 {
 	struct err e;
 
-	if (!m->doubt && ev_time() >= g->move.give_up) {
+	if (!m->dir_stat_unknown && ev_time() >= g->move.give_up_at) {
 		guest_moment_explain(m, &e);
 		source_failed(g, true, e.text);
 		return;
 	}
-	g->move.retry.repeat = m->walk ? WALK_SECONDS : m->doubt ? DOUBT_SECONDS : SHORT_SECONDS;
+	g->move.retry.repeat = m->walked_dir         ? WALK_SECONDS
+			       : m->dir_stat_unknown ? DOUBT_SECONDS
+						     : SHORT_SECONDS;
 	ev_now_update(g->loop); /* the checks may have taken long */
 	ev_timer_again(g->loop, &g->move.retry);
 }
@@ -179,14 +181,14 @@ static void prepare_source(struct guest *g)
 		ev_timer_again(g->loop, &g->move.retry);
 		return;
 	}
-	if (!guest_check_moment(g, &m) && m.walk) {
+	if (!guest_check_moment(g, &m) && m.walked_dir) {
 		retry_or_give_up(g, &m);
-		free(m.walk);
+		free(m.walked_dir);
 		return;
 	}
 	if (!check_or_refuse(g))
 		return;
-	g->move.looked = ev_time();
+	g->move.checked_at = ev_time();
 	steps_add(&g->move.steps, "looked at");
 	if (guest_move_spawn(g, ENGINE_SOURCE, &e) < 0)
 		source_failed(g, true, e.text);
@@ -198,10 +200,10 @@ static void begin_source(struct guest *g)
 
 	guest_sockets_stop(g);
 	guest_probes_stop(g);
-	mv->dumps = false;
+	mv->dump_requested = false;
 	mv->steps.count = 0;
 	steps_add(&mv->steps, "asked");
-	mv->give_up = ev_time() + GIVE_UP_SECONDS;
+	mv->give_up_at = ev_time() + GIVE_UP_SECONDS;
 	mv->doubts = 0;
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	prepare_source(g);
@@ -268,12 +270,12 @@ static void start_memory_copy(struct guest *g)
 		.port = mv->port,
 		.token = mv->token,
 		.key = mv->key,
-		.bandwidth = mv->bandwidth,
-		.downtime = mv->downtime,
+		.bandwidth_mbit = mv->bandwidth,
+		.downtime_ms = mv->downtime,
 		.urgent = mv->urgent,
 		.stream_version = mv->stream_version,
 		.checkpoint = g->save.uses_engine,
-		.store = g->store.stream,
+		.store_fd = g->store.stream,
 	};
 	struct err e = {0};
 	int r;
@@ -300,9 +302,9 @@ static void on_memory_copied(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 
-	if (ev_time() > mv->looked + LOOK_SECONDS && !check_or_refuse(g))
+	if (ev_time() > mv->checked_at + LOOK_SECONDS && !check_or_refuse(g))
 		return;
-	mv->give_up = ev_time() + GIVE_UP_SECONDS;
+	mv->give_up_at = ev_time() + GIVE_UP_SECONDS;
 	mv->doubts = 0;
 	freeze_and_dump(g);
 }
@@ -339,7 +341,7 @@ static int start_dump(struct guest *g, struct err *e)
 		return err_sys(e, r, "cannot save the job's standard input and output");
 	d.state = state;
 	d.state_len = state_len;
-	mv->dumps = true;
+	mv->dump_requested = true;
 	r = engine_dump(mv->engine, &d);
 	return guest_engine_call_failed(r) ? err_sys(e, r, "cannot start the dump") : 0;
 }
@@ -355,9 +357,9 @@ static int start_dump(struct guest *g, struct err *e)
  */
 static bool count_doubt(struct guest_move *mv, const struct guest_moment *m)
 {
-	bool waits = m->faults != mv->faults && ev_time() < mv->give_up - GIVE_UP_SECONDS / 2;
+	bool waits = m->faults != mv->faults && ev_time() < mv->give_up_at - GIVE_UP_SECONDS / 2;
 
-	mv->doubts = !m->doubt ? 0 : waits ? 1 : mv->doubts + 1;
+	mv->doubts = !m->dir_stat_unknown ? 0 : waits ? 1 : mv->doubts + 1;
 	mv->faults = m->faults;
 	return mv->doubts > DOUBTS_MAX;
 }
@@ -372,7 +374,7 @@ static bool postpone_if_bad_moment(struct guest *g)
 	resume_job(g);
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	retry_or_give_up(g, &m);
-	free(m.walk);
+	free(m.walked_dir);
 	return true;
 }
 
@@ -446,7 +448,7 @@ static void report_sending(struct guest *g, const struct engine_event *ev)
 	m.phase = (char *)"sending";
 	m.bytes = ev->bytes;
 	m.has_left = m.has_round = ev->round > 0;
-	m.left = ev->left;
+	m.left = ev->bytes_left;
 	m.round = ev->round;
 	guest_move_progress(g, &m);
 }
@@ -494,7 +496,7 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 		carry_out_decision(g);
 		break;
 	case ENGINE_DIED:
-		g->move.died = true;
+		g->move.engine_died = true;
 		on_worker_gone(g, ev);
 		break;
 	case ENGINE_FAILED:
@@ -520,7 +522,7 @@ static void carry_out_decision(struct guest *g)
 {
 	if (g->move.commit) {
 		leave_node(g);
-		g->move.decided = !!g->farewell;
+		g->move.decided = !!g->farewell_type;
 		return;
 	}
 	tidy_after_dead_worker(g);

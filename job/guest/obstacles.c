@@ -43,7 +43,7 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 		err_set(e, 0,
 			"one of its processes waits for a child that has not executed its "
 			"program yet (vfork); try again in a moment");
-	else if (m->lock)
+	else if (m->write_lock)
 		err_set(e, 0, "it holds a file locked for writing; try again when it does not");
 	else if (m->waiting == MOVABLE_CONNECTION)
 		err_set(e, 0,
@@ -51,21 +51,21 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 			"again in a moment");
 	else if (m->waiting == MOVABLE_DATAGRAM)
 		err_set(e, 0, "it has unread datagrams on a UDP socket; try again in a moment");
-	else if (m->sent_file)
+	else if (m->fd_in_flight)
 		err_set(e, 0,
 			"a descriptor waits in one of its unix sockets; try again when it has been "
 			"received");
-	else if (m->asks)
+	else if (m->name_lookup)
 		err_set(e, 0, "it waits for a reply from the name service; try again in a moment");
-	else if (m->tty)
+	else if (m->dev_tty_open)
 		err_set(e, 0, "it has /dev/tty open; try again when that is closed");
-	else if (m->look)
+	else if (m->dir_stat)
 		err_set(e, 0, "it is about to read a directory; try again in a moment");
 	else
 		err_set(e, 0,
 			"it is reading the directory %s, whose device differs on another "
 			"node; try again in a moment",
-			m->walk);
+			m->walked_dir);
 }
 
 /*
@@ -84,7 +84,7 @@ static const char *momentary_obstacle(struct guest *g, struct movable *movable, 
 		guest_moment_explain(&moment, e);
 		why = e->text;
 	}
-	free(moment.walk);
+	free(moment.walked_dir);
 	return why;
 }
 
@@ -134,8 +134,8 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 
 static bool has_obstacle(const struct guest_moment *m)
 {
-	return m->unknown || m->vfork || m->walk || m->lock || m->tty || m->waiting ||
-	       m->sent_file || m->asks;
+	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
+	       m->waiting || m->fd_in_flight || m->name_lookup;
 }
 
 /*
@@ -155,17 +155,18 @@ static void check_descriptors(const struct guest *g, pid_t pid, struct remote_lo
 		snprintf(where, sizeof(where), "../fdinfo/%d", f.number);
 		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
-		m->lock = !g->save.uses_engine &&
-			  (has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
-		m->tty = is_our_tty(f.dir, f.name, pid, g->init);
+		m->write_lock =
+			!g->save.uses_engine &&
+			(has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
+		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, g->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
-			m->sent_file =
+			m->fd_in_flight =
 				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
-			m->asks = name_service_is_awaited(pid, f.number);
+			m->name_lookup = name_service_is_awaited(pid, f.number);
 		}
 		if (walk_is_open(f.dir, f.name, info, path))
-			m->walk = strdup(path);
+			m->walked_dir = strdup(path);
 	}
 }
 
@@ -190,7 +191,7 @@ static bool uses_mfs(const struct guest *g)
 
 bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 {
-	struct remote_locks remote = {.none = !uses_mfs(g)};
+	struct remote_locks remote = {.mfs_has_none = !uses_mfs(g)};
 	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
 	int n = tasks_list(g->cgroup, &pids);
@@ -206,11 +207,12 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 		check_descriptors(g, pids[i], &remote, ret);
 	if (has_obstacle(ret))
 		return false;
-	for (int i = 0; i < n && g->frozen && !ret->look; i++) {
+	for (int i = 0; i < n && g->frozen && !ret->dir_stat; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);
 
-		ret->look = begun == WALK_BEGUN;
-		ret->doubt = !ret->look && (ret->doubt || begun == WALK_PERHAPS_BEGUN);
+		ret->dir_stat = begun == WALK_BEGUN;
+		ret->dir_stat_unknown =
+			!ret->dir_stat && (ret->dir_stat_unknown || begun == WALK_PERHAPS_BEGUN);
 	}
-	return !ret->look && !ret->doubt;
+	return !ret->dir_stat && !ret->dir_stat_unknown;
 }

@@ -47,7 +47,7 @@ static void close_input(struct guest *g, unsigned int stream)
  */
 static bool flush_typed_ahead(struct guest *g)
 {
-	struct fifo *f = &g->stdio.typed;
+	struct fifo *f = &g->stdio.type_ahead;
 	ssize_t n;
 
 	while (f->len) {
@@ -249,7 +249,7 @@ void guest_link_down(struct guest *g)
 {
 	ev_io_stop(g->loop, &g->direct.io);
 	g->direct.c = chan_free(g->direct.c);
-	g->path = false;
+	g->path_up = false;
 	endpoint_path_down(g->ep);
 }
 
@@ -264,7 +264,7 @@ void guest_link_up(struct guest *g, const Mosix__LinkUp *m, int fd)
 			jobid_str(g->job).s);
 		return;
 	}
-	g->path = true;
+	g->path_up = true;
 	endpoint_path_up(g->ep);
 }
 
@@ -275,7 +275,7 @@ void guest_link_frame(struct guest *g, const struct chan_frame *f)
 	uint32_t gen;
 	int r;
 
-	if (!g->path)
+	if (!g->path_up)
 		return;
 	r = link_frame_unpack(f->body, f->len, &job, &gen, &lf);
 	if (r >= 0 && (job != g->job || gen != g->gen))
@@ -310,7 +310,7 @@ static void fill_path(struct guest *g)
 	uint8_t body[LINK_BODY_MAX];
 	struct link_frame f;
 
-	while (g->path && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(g->ep, &f)) {
+	while (g->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(g->ep, &f)) {
 		link_frame_pack(g->job, g->gen, &f, body);
 		if (f.len)
 			memcpy(body + LINK_REF + LINK_HEADER, f.data, f.len);
@@ -359,7 +359,7 @@ void guest_relay_before_wait(struct guest *g)
 		give_input(g, LINK_IN);
 		give_input(g, LINK_TTY_IN);
 		close_broken_outputs(g);
-		if (g->drained && g->stdio.master >= 0)
+		if (g->init_exited && g->stdio.master >= 0)
 			end_tty(g);
 	}
 	update_stdio_watchers(g, on);

@@ -24,11 +24,12 @@ static void schedule_stats(struct guest *g, double seconds)
 
 static bool has_changed(const struct guest *g, const Mosix__GuestStats *m)
 {
-	uint64_t rss = g->told.rss > m->rss ? g->told.rss - m->rss : m->rss - g->told.rss;
+	uint64_t rss =
+		g->reported.rss > m->rss ? g->reported.rss - m->rss : m->rss - g->reported.rss;
 
-	return m->demand >= IDLE_DEMAND || g->told.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
-	       m->net_rate != g->told.net_rate || m->stopped != g->told.stopped ||
-	       m->processes != g->told.processes;
+	return m->demand >= IDLE_DEMAND || g->reported.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
+	       m->net_rate != g->reported.net_rate || m->stopped != g->reported.stopped ||
+	       m->processes != g->reported.processes;
 }
 
 static void send_stats(struct guest *g, const struct usage_numbers *n)
@@ -60,11 +61,11 @@ static void send_stats(struct guest *g, const struct usage_numbers *n)
 		g->stats_interval = ACTIVE;
 	else if (g->stats_interval < IDLE_MAX)
 		g->stats_interval *= 2;
-	g->told.demand = m.demand;
-	g->told.rss = m.rss;
-	g->told.net_rate = m.net_rate;
-	g->told.processes = m.processes;
-	g->told.stopped = m.stopped;
+	g->reported.demand = m.demand;
+	g->reported.rss = m.rss;
+	g->reported.net_rate = m.net_rate;
+	g->reported.processes = m.processes;
+	g->reported.stopped = m.stopped;
 }
 
 static bool sample_usage(struct guest *g, struct usage_numbers *ret)
@@ -81,7 +82,7 @@ static bool sample_usage(struct guest *g, struct usage_numbers *ret)
 static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
-	bool first = !g->usage.at;
+	bool first = !g->usage.sampled_ns;
 	struct usage_numbers n;
 
 	(void)loop;
@@ -96,7 +97,7 @@ void guest_stats_init(struct guest *g)
 {
 	ev_init(&g->stats, stats_event);
 	g->stats.data = g;
-	g->usage.cpu = g->usage.pressure = g->usage.source.fd = -1;
+	g->usage.cpu_stat_fd = g->usage.pressure_fd = g->usage.source.fd = -1;
 }
 
 void guest_stats_start(struct guest *g)
@@ -110,7 +111,7 @@ void guest_stats_stop(struct guest *g)
 	ev_timer_stop(g->loop, &g->stats);
 	guest_probes_stop(g);
 	usage_close(&g->usage);
-	g->usage.at = 0;
+	g->usage.sampled_ns = 0;
 }
 
 void guest_stats_soon(struct guest *g)

@@ -26,9 +26,9 @@ static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 	(void)loop;
 	(void)revents;
 	if (waitpid(g->store.pid, &status, 0) > 0 && status == 0)
-		result = msg_read_file(&mosix__checkpoint_result__descriptor, g->store.order);
+		result = msg_read_file(&mosix__checkpoint_result__descriptor, g->store.request_fd);
 	guest_close(g, &g->store.io, &g->store.pidfd);
-	g->store.order = fd_close(g->store.order);
+	g->store.request_fd = fd_close(g->store.request_fd);
 	g->store.pid = 0;
 	guest_save_stored(g, result);
 }
@@ -39,7 +39,7 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 
 	snprintf(path, sizeof(path), "%s/" STORE_PROGRAM, libexec_dir());
 	signal(SIGTERM, SIG_DFL);
-	if (dup2(order, STORE_ORDER_FD) >= 0 && dup2(stream, STORE_STREAM_FD) >= 0)
+	if (dup2(order, STORE_REQUEST_FD) >= 0 && dup2(stream, STORE_STREAM_FD) >= 0)
 		execl(path, STORE_PROGRAM, verb, tree, NULL);
 	_exit(127);
 }
@@ -77,7 +77,7 @@ int guest_store_start(struct guest *g, const char *verb, const Mosix__Checkpoint
 		return err_sys(e, pid, "Cannot start " STORE_PROGRAM);
 	}
 	g->store.pid = pid;
-	g->store.order = steal_fd(&file);
+	g->store.request_fd = steal_fd(&file);
 	g->store.stream = ends[0];
 	guest_io(g, &g->store.io, g->store.pidfd, EV_READ);
 	return 0;
@@ -94,5 +94,5 @@ void guest_store_init(struct guest *g)
 {
 	ev_io_init(&g->store.io, store_ended, -1, 0);
 	g->store.io.data = g;
-	g->store.pidfd = g->store.order = g->store.stream = -1;
+	g->store.pidfd = g->store.request_fd = g->store.stream = -1;
 }

@@ -76,9 +76,9 @@ struct init_spec {
 	uint32_t umask;
 	struct init_limit limits[INIT_LIMITS_MAX];
 	size_t limit_count;
-	uint64_t ignored; /* bit n - 1: signal n is ignored */
-	bool background;  /* start in the background, without the terminal */
-	bool stays;       /* the job never moves, so it needs no system-call filter */
+	uint64_t ignored_signals; /* bit n - 1: signal n is ignored */
+	bool background;          /* start in the background, without the terminal */
+	bool never_moves;         /* the job never moves, so it needs no system-call filter */
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	const char *program; /* a path, or a name to look up in PATH */

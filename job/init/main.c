@@ -92,7 +92,7 @@ static void become_user(const struct init_spec *s)
 	for (size_t i = 0; i < s->limit_count; i++)
 		set_limit(&s->limits[i]);
 	/* A job that never moves needs no filter, but must not gain privileges either. */
-	if (s->stays)
+	if (s->never_moves)
 		r = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ? -errno : 0;
 	else
 		r = init_install_filter();
@@ -127,7 +127,7 @@ static void exec_program(int tty)
 	(void)setpgid(0, 0);
 	if (tty >= 0 && !s.background)
 		(void)tcsetpgrp(tty, getpid());
-	reset_signals(s.ignored);
+	reset_signals(s.ignored_signals);
 	umask((mode_t)s.umask);
 	become_user(&s);
 	if (chdir(s.cwd) < 0)

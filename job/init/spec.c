@@ -31,7 +31,7 @@ static void pack_strings(struct packer *p, const char *const *v)
 
 void init_spec_pack(struct packer *p, const struct init_spec *s)
 {
-	pack_u32(p, s->stays ? SPEC_VERSION_STAYS : SPEC_VERSION);
+	pack_u32(p, s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION);
 	pack_u32(p, s->uid);
 	pack_u32(p, s->gid);
 	pack_u32(p, (uint32_t)s->group_count);
@@ -44,9 +44,9 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_u64(p, s->limits[i].soft);
 		pack_u64(p, s->limits[i].hard);
 	}
-	pack_u64(p, s->ignored);
+	pack_u64(p, s->ignored_signals);
 	pack_u8(p, s->background);
-	if (s->stays)
+	if (s->never_moves)
 		pack_u8(p, true);
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
@@ -118,9 +118,9 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 		s->limits[i].soft = unpack_u64(u);
 		s->limits[i].hard = unpack_u64(u);
 	}
-	s->ignored = unpack_u64(u);
+	s->ignored_signals = unpack_u64(u);
 	s->background = unpack_bool(u);
-	s->stays = version == SPEC_VERSION_STAYS && unpack_bool(u);
+	s->never_moves = version == SPEC_VERSION_STAYS && unpack_bool(u);
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

@@ -69,7 +69,7 @@ void endpoint_freep(struct endpoint **ep)
 
 void endpoint_path_up(struct endpoint *ep)
 {
-	ep->up = true;
+	ep->path_up = true;
 	ep->synced = false;
 	ep->hello_due = true;
 	ep->hello_arg = 0;
@@ -77,14 +77,14 @@ void endpoint_path_up(struct endpoint *ep)
 
 void endpoint_path_down(struct endpoint *ep)
 {
-	ep->up = false;
+	ep->path_up = false;
 	ep->synced = false;
 	ep->hello_due = false;
 }
 
 bool endpoint_is_synced(const struct endpoint *ep)
 {
-	return ep->up && ep->synced;
+	return ep->path_up && ep->synced;
 }
 
 /* ------------------------------------------------------------------------- sending streams */
@@ -134,7 +134,7 @@ uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream)
 {
 	const struct sender *o = sender_of(ep, stream);
 
-	return o->broken ? o->taken : o->base;
+	return o->broken ? o->consumed : o->base;
 }
 
 /* ----------------------------------------------------------------------- receiving streams */
@@ -160,7 +160,7 @@ bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
 
-	return in->eof && !in->queue.len && !in->closed && !in->broken;
+	return in->eof && !in->queue.len && !in->eof_delivered && !in->broken;
 }
 
 void endpoint_end_delivered(struct endpoint *ep, unsigned int stream)
@@ -168,7 +168,7 @@ void endpoint_end_delivered(struct endpoint *ep, unsigned int stream)
 	struct receiver *in = receiver_of(ep, stream);
 
 	assert(in->eof && !in->queue.len);
-	in->closed = true;
+	in->eof_delivered = true;
 	in->ack_due = true;
 }
 
@@ -176,14 +176,14 @@ bool endpoint_is_closed(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
 
-	return in->closed || in->broken;
+	return in->eof_delivered || in->broken;
 }
 
 void endpoint_break(struct endpoint *ep, unsigned int stream)
 {
 	struct receiver *in = receiver_of(ep, stream);
 
-	if (!in->broken && !in->closed)
+	if (!in->broken && !in->eof_delivered)
 		endpoint_break_unread(ep, stream, 0);
 }
 
@@ -193,7 +193,7 @@ void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t un
 
 	if (in->broken)
 		return;
-	in->taken = in->delivered - (unread < in->delivered ? unread : in->delivered);
+	in->consumed = in->delivered - (unread < in->delivered ? unread : in->delivered);
 	in->delivered += in->queue.len;
 	fifo_clear(&in->queue);
 	in->broken = true;
@@ -203,7 +203,7 @@ void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t un
 
 bool endpoint_is_break_acked(const struct endpoint *ep, unsigned int stream)
 {
-	return receiver_of(ep, stream)->broken_known;
+	return receiver_of(ep, stream)->broken_acked;
 }
 
 /* -------------------------------------------------------------------------------- control */
@@ -215,9 +215,9 @@ int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg,
 
 	if (r < 0)
 		return r;
-	for (uint64_t seq = ep->control_ever + 1; kind == LINK_WINSIZE && seq <= ep->out.last;
+	for (uint64_t seq = ep->control_sent_max + 1; kind == LINK_WINSIZE && seq <= ep->out.last;
 	     seq++) {
-		struct control *c = control_slot(&ep->out, seq);
+		struct control_message *c = control_slot(&ep->out, seq);
 
 		if (c->kind == LINK_WINSIZE) {
 			memcpy(c->data, data, len);
@@ -230,7 +230,7 @@ int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg,
 bool endpoint_control_next(const struct endpoint *ep, struct link_frame *ret)
 {
 	struct control_queue *q = &((struct endpoint *)ep)->in;
-	const struct control *c = control_slot(q, q->done + 1);
+	const struct control_message *c = control_slot(q, q->done + 1);
 
 	if (q->done == q->last)
 		return false;
@@ -285,13 +285,13 @@ static int receive_eof(struct endpoint *ep, const struct link_frame *f)
 	struct receiver *in = receiver_of(ep, f->stream);
 
 	if (f->arg & LINK_EOF_BROKEN) {
-		in->broken_known = in->broken;
+		in->broken_acked = in->broken;
 		return in->broken ? 0 : -EPROTO;
 	}
 	if (f->seq != in->delivered + in->queue.len)
 		return -EPROTO;
 	in->eof = true;
-	in->ack_due = in->ack_due || in->closed;
+	in->ack_due = in->ack_due || in->eof_delivered;
 	return 0;
 }
 
@@ -300,7 +300,7 @@ static int receive_ack(struct endpoint *ep, const struct link_frame *f)
 	struct sender *o;
 
 	if (f->stream == LINK_CONTROL) {
-		if (f->seq > ep->control_ever)
+		if (f->seq > ep->control_sent_max)
 			return -EPROTO;
 		if (f->seq > ep->out.done)
 			ep->out.done = f->seq;
@@ -335,7 +335,7 @@ static void sender_break(struct sender *o, uint64_t taken)
 	fifo_clear(&o->queue);
 	o->broken = true;
 	/* The peer cannot have read more than was put. */
-	o->taken = taken < o->base ? taken : o->base;
+	o->consumed = taken < o->base ? taken : o->base;
 }
 
 static uint64_t hello_get(const struct link_frame *f, unsigned int i)
@@ -361,7 +361,7 @@ static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 		if (is_sender(ep, s) && !o->broken && hello_get(f, s) > o->base + o->queue.len)
 			return -EPROTO;
 	}
-	if (hello_get(f, LINK_CONTROL) > ep->control_ever)
+	if (hello_get(f, LINK_CONTROL) > ep->control_sent_max)
 		return -EPROTO;
 
 	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
@@ -372,8 +372,8 @@ static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 			o->sent = hello_get(f, s) > o->base ? hello_get(f, s) : o->base;
 			o->eof_sent = false;
 		} else {
-			in->ack_due = in->delivered > 0 || in->closed;
-			in->broken_due = in->broken && !in->broken_known;
+			in->ack_due = in->delivered > 0 || in->eof_delivered;
+			in->broken_due = in->broken && !in->broken_acked;
 		}
 	}
 	ep->control_sent = hello_get(f, LINK_CONTROL);
@@ -405,7 +405,7 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 {
 	bool sends = f->stream < LINK_STREAMS && is_sender(ep, f->stream);
 
-	if (!ep->up || (!ep->synced && f->kind != LINK_HELLO))
+	if (!ep->path_up || (!ep->synced && f->kind != LINK_HELLO))
 		return 0;
 	switch (f->kind) {
 	case LINK_HELLO:
@@ -455,14 +455,15 @@ static void next_hello(struct endpoint *ep, struct link_frame *ret)
 static bool next_from_receiver(struct receiver *in, uint8_t stream, struct link_frame *ret)
 {
 	if (in->broken_due) {
-		*ret = (struct link_frame){.kind = LINK_BROKEN, .stream = stream, .seq = in->taken};
+		*ret = (struct link_frame){
+			.kind = LINK_BROKEN, .stream = stream, .seq = in->consumed};
 		in->broken_due = false;
 		return true;
 	}
 	if (in->ack_due) {
 		*ret = (struct link_frame){.kind = LINK_ACK, .stream = stream};
 		ret->seq = in->delivered;
-		ret->arg = in->closed ? LINK_ACK_EOF : 0;
+		ret->arg = in->eof_delivered ? LINK_ACK_EOF : 0;
 		in->ack_due = false;
 		return true;
 	}
@@ -471,7 +472,7 @@ static bool next_from_receiver(struct receiver *in, uint8_t stream, struct link_
 
 static bool next_control(struct endpoint *ep, struct link_frame *ret)
 {
-	const struct control *c;
+	const struct control_message *c;
 
 	if (ep->control_ack_due) {
 		*ret = (struct link_frame){
@@ -482,8 +483,8 @@ static bool next_control(struct endpoint *ep, struct link_frame *ret)
 	if (ep->control_sent >= ep->out.last)
 		return false;
 	c = control_slot(&ep->out, ++ep->control_sent);
-	if (ep->control_ever < ep->control_sent)
-		ep->control_ever = ep->control_sent;
+	if (ep->control_sent_max < ep->control_sent)
+		ep->control_sent_max = ep->control_sent;
 	*ret = (struct link_frame){
 		.kind = c->kind,
 		.arg = c->arg,
@@ -524,7 +525,7 @@ static bool next_from_sender(struct sender *o, uint8_t stream, struct link_frame
 
 bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 {
-	if (!ep->up)
+	if (!ep->path_up)
 		return false;
 	if (ep->hello_due) {
 		next_hello(ep, ret);

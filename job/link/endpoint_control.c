@@ -54,7 +54,7 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 	return ok ? 0 : -EINVAL;
 }
 
-struct control *control_slot(struct control_queue *q, uint64_t seq)
+struct control_message *control_slot(struct control_queue *q, uint64_t seq)
 {
 	return &q->messages[seq % ENDPOINT_CONTROL_QUEUE];
 }
@@ -62,12 +62,12 @@ struct control *control_slot(struct control_queue *q, uint64_t seq)
 int control_append(struct control_queue *q, enum link_kind kind, uint16_t arg, const void *data,
 		   size_t len)
 {
-	struct control *c;
+	struct control_message *c;
 
 	if (q->last - q->done >= ENDPOINT_CONTROL_QUEUE)
 		return -ENOBUFS;
 	c = control_slot(q, ++q->last);
-	*c = (struct control){.kind = kind, .arg = arg, .len = (uint32_t)len};
+	*c = (struct control_message){.kind = kind, .arg = arg, .len = (uint32_t)len};
 	if (len)
 		memcpy(c->data, data, len);
 	return 0;

@@ -21,7 +21,7 @@ static void sender_pack(struct packer *p, const struct sender *o)
 	pack_u8(p, o->eof);
 	pack_u8(p, o->eof_acked);
 	pack_u8(p, o->broken);
-	pack_u64(p, o->taken);
+	pack_u64(p, o->consumed);
 	pack_blob(p, fifo_data(&o->queue), o->queue.len);
 }
 
@@ -29,10 +29,10 @@ static void receiver_pack(struct packer *p, const struct receiver *in)
 {
 	pack_u64(p, in->delivered);
 	pack_u8(p, in->eof);
-	pack_u8(p, in->closed);
+	pack_u8(p, in->eof_delivered);
 	pack_u8(p, in->broken);
-	pack_u8(p, in->broken_known);
-	pack_u64(p, in->taken);
+	pack_u8(p, in->broken_acked);
+	pack_u64(p, in->consumed);
 	pack_blob(p, fifo_data(&in->queue), in->queue.len);
 }
 
@@ -41,7 +41,7 @@ static void control_pack(struct packer *p, const struct control_queue *q)
 	pack_u64(p, q->done);
 	pack_u32(p, (uint32_t)(q->last - q->done));
 	for (uint64_t seq = q->done + 1; seq <= q->last; seq++) {
-		const struct control *c = &q->messages[seq % ENDPOINT_CONTROL_QUEUE];
+		const struct control_message *c = &q->messages[seq % ENDPOINT_CONTROL_QUEUE];
 
 		pack_u8(p, (uint8_t)c->kind);
 		pack_u32(p, c->arg);
@@ -84,7 +84,7 @@ static int sender_unpack(struct unpacker *u, struct sender *o)
 	o->eof = unpack_bool(u);
 	o->eof_acked = unpack_bool(u);
 	o->broken = unpack_bool(u);
-	o->taken = unpack_u64(u);
+	o->consumed = unpack_u64(u);
 	if (o->base > OFFSET_MAX)
 		u->failed = true;
 	return queue_unpack(u, &o->queue, ENDPOINT_STREAM_MAX);
@@ -94,10 +94,10 @@ static int receiver_unpack(struct unpacker *u, struct receiver *in)
 {
 	in->delivered = unpack_u64(u);
 	in->eof = unpack_bool(u);
-	in->closed = unpack_bool(u);
+	in->eof_delivered = unpack_bool(u);
 	in->broken = unpack_bool(u);
-	in->broken_known = unpack_bool(u);
-	in->taken = unpack_u64(u);
+	in->broken_acked = unpack_bool(u);
+	in->consumed = unpack_u64(u);
 	if (in->delivered > OFFSET_MAX)
 		u->failed = true;
 	return queue_unpack(u, &in->queue, LINK_WINDOW);
@@ -146,7 +146,7 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len)
 	control_unpack(&u, &ep->in, ENDPOINT_DEPUTY);
 	if (u.failed || u.len)
 		return -EPROTO;
-	ep->control_sent = ep->control_ever = ep->out.last;
+	ep->control_sent = ep->control_sent_max = ep->out.last;
 	*ret = steal_ptr(ep);
 	return 0;
 }
@@ -164,8 +164,8 @@ uint64_t endpoint_restart(struct endpoint *ep)
 		*in = (struct receiver){.queue = in->queue};
 	}
 	ep->out.done = ep->out.last = ep->in.done = ep->in.last = 0;
-	ep->control_sent = ep->control_ever = 0;
-	if (!input.closed && !input.broken)
+	ep->control_sent = ep->control_sent_max = 0;
+	if (!input.eof_delivered && !input.broken)
 		return input.delivered;
 	endpoint_break(ep, LINK_IN);
 	return 0;

@@ -14,22 +14,22 @@ struct sender {
 	bool eof_sent; /* on this path */
 	bool eof_acked;
 	bool broken;
-	bool answer_due; /* the reply to BROKEN must still be sent */
-	uint64_t taken;  /* once broken: bytes that the receiver consumed */
+	bool answer_due;   /* the reply to BROKEN must still be sent */
+	uint64_t consumed; /* once broken: bytes that the receiver consumed */
 };
 
 struct receiver {
 	struct fifo queue; /* received, not delivered */
 	uint64_t delivered;
-	bool eof;    /* the stream ends after the queued bytes */
-	bool closed; /* the EOF was delivered */
+	bool eof;           /* the stream ends after the queued bytes */
+	bool eof_delivered; /* the EOF was delivered */
 	bool broken;
-	bool broken_known; /* the sender has acknowledged BROKEN */
-	uint64_t taken;    /* once broken: bytes that the reader consumed */
+	bool broken_acked; /* the sender has acknowledged BROKEN */
+	uint64_t consumed; /* once broken: bytes that the reader consumed */
 	bool ack_due, broken_due;
 };
 
-struct control {
+struct control_message {
 	enum link_kind kind;
 	uint16_t arg;
 	uint32_t len;
@@ -39,7 +39,7 @@ struct control {
 /* A ring that holds the messages done + 1 … last, each in the slot given by its number. */
 struct control_queue {
 	uint64_t done, last;
-	struct control messages[ENDPOINT_CONTROL_QUEUE];
+	struct control_message messages[ENDPOINT_CONTROL_QUEUE];
 };
 
 struct endpoint {
@@ -49,16 +49,16 @@ struct endpoint {
 		struct receiver in;
 	} streams[LINK_STREAMS];
 	struct control_queue out, in;
-	uint64_t control_sent; /* on this path */
-	uint64_t control_ever; /* highest number sent on any path; sent messages are final */
+	uint64_t control_sent;     /* on this path */
+	uint64_t control_sent_max; /* highest number sent on any path; sent messages are final */
 	bool control_ack_due;
-	bool up, synced, hello_due;
+	bool path_up, synced, hello_due;
 	uint16_t hello_arg;
-	unsigned int turn;
+	unsigned int turn; /* the stream that was served last */
 	uint8_t hello[8 * (LINK_STREAMS + 1)];
 };
 
-struct control *control_slot(struct control_queue *q, uint64_t seq);
+struct control_message *control_slot(struct control_queue *q, uint64_t seq);
 /* Returns 0, or -EINVAL if the side @from may not send such a message. */
 int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, size_t len);
 /* Returns 0, or -ENOBUFS if the queue is full. */

@@ -20,7 +20,7 @@
 #define SCAN_NODES 4000u
 #define STREAM_GOSSIP 301u
 
-struct said {
+struct load_sample {
 	uint32_t runnable, mem_free, guests;
 };
 
@@ -32,12 +32,12 @@ struct know {
 	uint32_t *stamps; /* count × count: slot + 1 of the other node's report; 0: none */
 	uint64_t *lists;  /* count × list_max: stamp << 32 | node, freshest first */
 	uint32_t *list_count;
-	uint32_t *hands;          /* per node: where the search for the oldest entry resumes */
-	uint8_t *pulls;           /* the next step is a pull */
-	struct said *said;        /* count × ring: each node's report of each second */
-	struct node_facts *fixed; /* per node: the facts that never change */
-	int64_t *down_us;         /* SIM_NEVER: up */
-	uint32_t *marks;          /* scratch: equals mark if the node's entry has just come */
+	uint32_t *hands;             /* per node: where the search for the oldest entry resumes */
+	uint8_t *pulls;              /* the next step is a pull */
+	struct load_sample *reports; /* count × ring: each node's report of each second */
+	struct node_facts *fixed;    /* per node: the facts that never change */
+	int64_t *down_us;            /* SIM_NEVER: up */
+	uint32_t *marks;             /* scratch: equals mark if the node's entry has just come */
 	uint32_t mark;
 	uint64_t *merged;
 };
@@ -49,7 +49,7 @@ static void model_free(struct know *k)
 	free(k->list_count);
 	free(k->hands);
 	free(k->pulls);
-	free(k->said);
+	free(k->reports);
 	free(k->fixed);
 	free(k->down_us);
 	free(k->marks);
@@ -66,12 +66,12 @@ static bool alloc_tables(struct know *k)
 	k->list_count = calloc(n, sizeof(*k->list_count));
 	k->hands = calloc(n, sizeof(*k->hands));
 	k->pulls = calloc(n, sizeof(*k->pulls));
-	k->said = calloc(n * k->ring, sizeof(*k->said));
+	k->reports = calloc(n * k->ring, sizeof(*k->reports));
 	k->fixed = calloc(n, sizeof(*k->fixed));
 	k->down_us = calloc(n, sizeof(*k->down_us));
 	k->marks = calloc(n, sizeof(*k->marks));
 	k->merged = calloc((size_t)k->list_max + 1, sizeof(*k->merged));
-	return k->stamps && k->lists && k->list_count && k->hands && k->pulls && k->said &&
+	return k->stamps && k->lists && k->list_count && k->hands && k->pulls && k->reports &&
 	       k->fixed && k->down_us && k->marks && k->merged;
 }
 
@@ -242,8 +242,8 @@ static void model_facts(struct know *k, uint32_t node, const struct node_facts *
 {
 	uint64_t second = (uint64_t)k->s->now_us / 1000000;
 
-	k->said[(size_t)node * k->ring + second % k->ring] =
-		(struct said){f->runnable, f->mem_free, f->jobs};
+	k->reports[(size_t)node * k->ring + second % k->ring] =
+		(struct load_sample){f->runnable, f->mem_free, f->jobs};
 }
 
 static void model_down(struct know *k, uint32_t node)
@@ -261,14 +261,14 @@ static void model_up(struct know *k, uint32_t node)
 /* ------------------------------------------------------------------ queries */
 
 /* Returns the sample that @node reported at @stamp, which was at most a second old then. */
-static const struct said *said_at(const struct know *k, uint32_t node, uint32_t stamp)
+static const struct load_sample *said_at(const struct know *k, uint32_t node, uint32_t stamp)
 {
 	uint64_t slot = stamp - 1, now = (uint64_t)k->s->now_us / 1000000, second;
 
 	second = slot < k->s->phase[node] ? 0 : (slot - k->s->phase[node]) / SLOTS;
 	if (second + k->ring <= now)
 		second = now + 1 - k->ring;
-	return &k->said[(size_t)node * k->ring + second % k->ring];
+	return &k->reports[(size_t)node * k->ring + second % k->ring];
 }
 
 static size_t model_view(struct know *k, uint32_t node, struct node_facts *ret, size_t max)
@@ -285,7 +285,7 @@ static size_t model_view(struct know *k, uint32_t node, struct node_facts *ret, 
 	}
 	for (uint32_t i = 0; i < k->list_count[node] && count < max; i++) {
 		uint32_t other = (uint32_t)entries[i], stamp = (uint32_t)(entries[i] >> 32);
-		const struct said *said = said_at(k, other, stamp);
+		const struct load_sample *said = said_at(k, other, stamp);
 		struct node_facts *f = &ret[count];
 
 		if (!is_believed_up(k, other))
@@ -340,13 +340,13 @@ const struct know_ops know_model = {
 	.name = "model",
 	.new = model_new,
 	.free = model_free,
-	.until = model_until,
+	.deliver_until = model_until,
 	.step = model_step,
-	.facts = model_facts,
+	.set_facts = model_facts,
 	.down = model_down,
 	.up = model_up,
 	.view = model_view,
-	.alive = model_alive,
-	.ages = model_ages,
+	.alive_count = model_alive,
+	.record_ages = model_ages,
 	.stats = model_stats,
 };

@@ -61,7 +61,7 @@ static size_t exact_view(struct know *k, uint32_t node, struct node_facts *ret, 
 		if (i == node || !s->c.nodes[i].alive)
 			continue;
 		sim_self_facts(s, i, &ret[count]);
-		ret[count++].runnable = 1000 * (s->c.nodes[i].count + s->c.nodes[i].coming);
+		ret[count++].runnable = 1000 * (s->c.nodes[i].count + s->c.nodes[i].incoming);
 	}
 	return count;
 }
@@ -85,14 +85,14 @@ const struct know_ops know_exact = {
 	.name = "exact",
 	.new = exact_new,
 	.free = exact_free,
-	.until = exact_until,
+	.deliver_until = exact_until,
 	.step = exact_step,
-	.facts = exact_facts,
+	.set_facts = exact_facts,
 	.down = exact_step,
 	.up = exact_step,
 	.view = exact_view,
-	.alive = exact_alive,
-	.ages = exact_step,
+	.alive_count = exact_alive,
+	.record_ages = exact_step,
 	.stats = exact_stats,
 };
 

@@ -35,18 +35,18 @@ struct know_ops {
 	struct know *(*new)(struct sim *s);
 	void (*free)(struct know *k);
 	/* Delivers all messages that are due by @us. */
-	void (*until)(struct know *k, int64_t us);
+	void (*deliver_until)(struct know *k, int64_t us);
 	/* Runs one gossip step of @node; called twice a second. */
 	void (*step)(struct know *k, uint32_t node);
 	/* Sets the node's own facts; called once a second. */
-	void (*facts)(struct know *k, uint32_t node, const struct node_facts *f);
+	void (*set_facts)(struct know *k, uint32_t node, const struct node_facts *f);
 	void (*down)(struct know *k, uint32_t node);
 	void (*up)(struct know *k, uint32_t node);
 	/* Copies @node's facts about the nodes that it believes alive, freshest first. */
 	size_t (*view)(struct know *k, uint32_t node, struct node_facts *ret, size_t max);
-	uint32_t (*alive)(struct know *k, uint32_t node);
+	uint32_t (*alive_count)(struct know *k, uint32_t node);
 	/* Adds the ages of @node's entries to the statistics. */
-	void (*ages)(struct know *k, uint32_t node);
+	void (*record_ages)(struct know *k, uint32_t node);
 	struct know_stats *(*stats)(struct know *k);
 };
 

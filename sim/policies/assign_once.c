@@ -91,7 +91,7 @@ static uint32_t place_of_two(struct sim *s, uint32_t home, uint32_t job)
 	for (int i = 0; i < 2; i++) {
 		uint32_t at = random_below(&s->random, s->c.count);
 		const struct sim_node *n = &s->c.nodes[at];
-		double load = (n->count + n->coming + 1) / n->cpus / n->speed;
+		double load = (n->count + n->incoming + 1) / n->cpus / n->speed;
 
 		if (load < least) {
 			least = load;

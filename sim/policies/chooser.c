@@ -133,7 +133,7 @@ struct choice *chooser_list(struct sim *s, uint32_t node, uint32_t *ret_count)
 
 	c->now++;
 	sim_view(s, node, VIEW_NODES, &v);
-	v.self.runnable = 1000 * (n->count + n->coming);
+	v.self.runnable = 1000 * (n->count + n->incoming);
 	add_choice(c, count++, &v.self, SIM_NEVER);
 	for (size_t i = 0; i < v.node_count; i++)
 		add_choice(c, count++, &v.nodes[i], s->now_us - (int64_t)v.nodes[i].age_ms * 1000);

@@ -42,7 +42,8 @@ static bool move_for_memory(struct sim *s, uint32_t node, const struct sim_view 
 			    struct sim_move *ret)
 {
 	double free = v->self.mem_free, least = memory_reserve(v->self.mem_total);
-	double over = s->c.nodes[node].used + s->c.nodes[node].held - s->c.nodes[node].memory;
+	double over = s->c.nodes[node].memory_used + s->c.nodes[node].memory_reserved -
+		      s->c.nodes[node].memory;
 	const struct job_facts *j;
 	uint32_t count, best = 0;
 	struct choice *c;

@@ -78,7 +78,7 @@ static bool view_for(struct sim *s, uint32_t node, enum sim_view_of of, struct s
 		.self = &room->self,
 		.nodes = room->nodes,
 		.node_count = room->node_count,
-		.cluster = room->cluster,
+		.cluster = room->alive_count,
 		.jobs = room->jobs,
 		.job_count = room->job_count,
 	};
@@ -114,7 +114,7 @@ static bool ours_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 		.job = (uint32_t)(d.job - 1),
 		.to = node_index(d.to),
 		.claimed = d.load_there,
-		.load = d.reason == BALANCE_LOAD,
+		.for_load = d.reason == BALANCE_LOAD,
 	};
 	return true;
 }
@@ -188,10 +188,10 @@ const struct sim_policy policy_ours = {
 	.name = "ours",
 	.help = "what mosixd does",
 	.moves = true,
-	.again = true,
+	.decides_after_move = true,
 	.init = ours_init,
 	.done = ours_done,
-	.tells = ours_tells,
+	.reported_tasks = ours_tells,
 	.place = ours_place,
 	.decide = ours_decide,
 	.accept = ours_accept,

@@ -18,7 +18,7 @@ struct sim_view {
 	struct node_facts self;         /* runnable: the leaving view */
 	const struct node_facts *nodes; /* other nodes believed alive, freshest first */
 	size_t node_count;
-	uint32_t cluster; /* nodes believed alive, this one included */
+	uint32_t alive_count; /* nodes believed alive, this one included */
 	const struct job_facts *jobs;
 	size_t job_count;
 };
@@ -26,18 +26,18 @@ struct sim_view {
 struct sim_move {
 	uint32_t job, to; /* indices of the job and the destination */
 	uint32_t claimed; /* load index expected at the destination */
-	bool load;        /* the move is for load, not for memory */
+	bool for_load;    /* the move is for load, not for memory */
 };
 
 struct sim_policy {
 	const char *name, *help;
-	bool moves; /* the policy has decide() */
-	bool again; /* call decide() after each move, too, not just once a second */
+	bool moves;              /* the policy has decide() */
+	bool decides_after_move; /* call decide() after each move, too, not just once a second */
 	/* Returns 0 or -ENOMEM. All callbacks except place() may be NULL. */
 	int (*init)(struct sim *s);
 	void (*done)(struct sim *s);
 	/* Returns the tasks (in 1/1000) that @node reports. NULL means the exporting view. */
-	uint32_t (*tells)(struct sim *s, uint32_t node);
+	uint32_t (*reported_tasks)(struct sim *s, uint32_t node);
 	/* Returns the index of the node where a new job starts. */
 	uint32_t (*place)(struct sim *s, uint32_t home, uint32_t job);
 	/* Called once a second. Returns false if no job moves. */

@@ -24,8 +24,8 @@ static json_t *moves_json(const struct result *p)
 static json_t *memory_json(const struct result *p)
 {
 	return json_pack("{s:I, s:I, s:I, s:f}", "overloads", (json_int_t)p->overloads, "avoidable",
-			 (json_int_t)p->avoidable, "oom", (json_int_t)p->ooms, "node_seconds",
-			 p->full_seconds);
+			 (json_int_t)p->avoidable_overloads, "oom", (json_int_t)p->ooms,
+			 "node_seconds", p->full_seconds);
 }
 
 static json_t *gossip_json(const struct result *p)
@@ -48,8 +48,9 @@ static json_t *result_json(const struct result *p)
 			 (int)p->unfinished, "lost", (int)p->lost, "remote_starts",
 			 (json_int_t)p->remote_starts, "slowdown", slowdown_json(p),
 			 "response_seconds", p->mean_response, "makespan_seconds", p->makespan,
-			 "lower_bound_seconds", p->bound, "load_spread", p->mean_spread, "moves",
-			 moves_json(p), "memory", memory_json(p), "gossip", gossip_json(p));
+			 "lower_bound_seconds", p->makespan_bound, "load_spread", p->mean_spread,
+			 "moves", moves_json(p), "memory", memory_json(p), "gossip",
+			 gossip_json(p));
 }
 
 int report_json(const struct report *r, FILE *out)

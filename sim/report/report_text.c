@@ -36,7 +36,8 @@ static void print_slowdowns(const struct report *r, FILE *out)
 
 		fprintf(out, "%-13s %8.2f %7.2f %7.2f %8.2f %8.0fs %9.2f %6.2f %9u\n", p->policy,
 			p->mean, p->p50, p->p95, p->p99, p->makespan,
-			p->bound > 0 ? p->makespan / p->bound : 0, p->mean_spread, p->unfinished);
+			p->makespan_bound > 0 ? p->makespan / p->makespan_bound : 0, p->mean_spread,
+			p->unfinished);
 	}
 }
 
@@ -50,8 +51,8 @@ static void print_moves(const struct report *r, FILE *out)
 		fprintf(out, "%-13s %9" PRIu64 " %9" PRIu64 " %8.3f %6.1f %% %9" PRIu64, p->policy,
 			p->remote_starts, p->moves, share(p->moves, p->jobs),
 			100 * share(p->useless_moves, p->load_moves), p->overloads);
-		fprintf(out, " %9" PRIu64 " %6" PRIu64 " %8.3f %6u\n", p->avoidable, p->ooms,
-			share(p->refused, p->jobs), p->lost);
+		fprintf(out, " %9" PRIu64 " %6" PRIu64 " %8.3f %6u\n", p->avoidable_overloads,
+			p->ooms, share(p->refused, p->jobs), p->lost);
 	}
 }
 

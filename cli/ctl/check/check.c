@@ -261,7 +261,7 @@ static int collect_findings(struct ctl *ctl, struct findings *ret, size_t *ret_n
 		return status;
 	check_judge(r.checked, r.count, ret);
 	*ret_nodes = r.count;
-	if (!ret->failed)
+	if (!ret->out_of_memory)
 		return 0;
 	findings_done(ret);
 	return ctl_fail(CTL_FAILED, (err_set(&e, -ENOMEM, "out of memory"), &e));

@@ -13,7 +13,7 @@
 /* A group of nodes with equal CPU features, which can exchange jobs in both directions. */
 struct kind {
 	struct cpu cpu;
-	struct names nodes;
+	struct node_names nodes;
 };
 
 /* Reads the CPU from a report. The caller frees ret->flags; the strings in it belong to @report. */
@@ -85,7 +85,7 @@ void judge_cpus(const struct checked_node *nodes, size_t count, struct findings 
 	size_t n;
 
 	if (!kinds) {
-		f->failed = true;
+		f->out_of_memory = true;
 		return;
 	}
 	n = group_by_cpu(nodes, count, kinds);

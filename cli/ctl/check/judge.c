@@ -33,7 +33,7 @@ void findings_done(struct findings *f)
 void finding_add(struct findings *f, const char *check, bool hint, char *text, char *remedy)
 {
 	if (!text || !remedy || ARRAY_RESERVE(f->list, f->size, f->count + 1) < 0) {
-		f->failed = true;
+		f->out_of_memory = true;
 		free(text);
 		free(remedy);
 		return;
@@ -54,7 +54,7 @@ char *format_text(const char *fmt, ...)
 	return n < 0 ? NULL : s;
 }
 
-void names_add(struct names *n, const char *name)
+void names_add(struct node_names *n, const char *name)
 {
 	size_t len = strlen(n->text);
 
@@ -72,7 +72,7 @@ void names_add(struct names *n, const char *name)
  * different key (foreign), or both protocols (silent).
  */
 struct reach {
-	struct names tcp, udp, foreign, silent;
+	struct node_names tcp, udp, foreign, silent;
 	unsigned int tried;
 };
 
@@ -118,7 +118,7 @@ static void collect_attempts(const struct checked_node *nodes, size_t count, uin
 }
 
 static void add_blocked(struct findings *f, const struct checked_node *to, const char *what,
-			const struct names *from, unsigned int tried, json_int_t port)
+			const struct node_names *from, unsigned int tried, json_int_t port)
 {
 	if (!from->count)
 		return;
@@ -133,7 +133,7 @@ static void add_blocked(struct findings *f, const struct checked_node *to, const
 			    to->name, (long long)port, (long long)port, (long long)port));
 }
 
-static void add_foreign(struct findings *f, const char *name, const struct names *others)
+static void add_foreign(struct findings *f, const char *name, const struct node_names *others)
 {
 	finding_add(f, "keys", false,
 		    format_text("%s has a different cluster key from %s", name, others->text),

@@ -34,7 +34,7 @@ struct finding {
 struct findings {
 	struct finding *list;
 	size_t count, size;
-	bool failed; /* out of memory: the list is incomplete */
+	bool out_of_memory; /* out of memory: the list is incomplete */
 };
 
 /* The names of all checks, in order, terminated by NULL. */

@@ -6,16 +6,19 @@
 #include "cli/ctl/check/judge.h"
 
 /* A list of node names like "n1, n2, n3". It ends in "..." if it is too long. */
-struct names {
+struct node_names {
 	char text[120];
 	unsigned int count;
 };
 
-void names_add(struct names *n, const char *name);
+void names_add(struct node_names *n, const char *name);
 
 /* Returns a newly allocated formatted string, or NULL. */
 char *format_text(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Appends a finding and takes ownership of @text and @remedy. Sets f->failed if either is NULL. */
+/*
+ * Appends a finding and takes ownership of @text and @remedy. Sets f->out_of_memory if either is
+ * NULL.
+ */
 void finding_add(struct findings *f, const char *check, bool hint, char *text, char *remedy);
 
 /* users.c */

@@ -21,7 +21,7 @@
 #define MARK "# set by mosixctl"
 
 /* The places in the text where a setting is or could go. Each is NULL if it does not exist. */
-struct place {
+struct setting_position {
 	const char *header;  /* just after the header of its section */
 	const char *comment; /* a commented-out line with the default value */
 	const char *note;    /* just after a commented-out other value, which is kept */
@@ -97,9 +97,9 @@ static bool has_default_value(const char *line, const char *key)
 	return !len || (len == strlen(default_value(key, usual)) && !memcmp(value, usual, len));
 }
 
-static struct place find_place(const char *text, const char *section, const char *key)
+static struct setting_position find_place(const char *text, const char *section, const char *key)
 {
-	struct place ret = {0};
+	struct setting_position ret = {0};
 	bool inside = false;
 
 	for (const char *p = text; *p; p = next_line(p)) {
@@ -165,7 +165,7 @@ int conf_file_set(const char *path, const char *section, const char *key, const 
 {
 	_cleanup_free_ char *text = NULL, *new = NULL;
 	const char *from, *to, *end;
-	struct place p;
+	struct setting_position p;
 	int r;
 
 	r = read_conf(path, &text, e);
@@ -213,7 +213,7 @@ static int unset_setting(const char *path, const char *section, const char *key,
 			 struct err *e)
 {
 	_cleanup_free_ char *text = NULL, *new = NULL;
-	struct place p;
+	struct setting_position p;
 	int r;
 
 	r = read_conf(path, &text, e);

@@ -73,7 +73,7 @@ static int ask_by_ssh(const struct ctl *ctl, struct letter *ret, struct err *e)
 	char remote[sizeof(REMOTE) + HOST_NAME_MAX + INET_ADDRSTRLEN];
 	const char *host = ctl->argv[0];
 	const char *const argv[] = {"ssh", "-o", "ConnectTimeout=15", "--", host, remote, NULL};
-	_cleanup_(run_done) struct run r;
+	_cleanup_(run_done) struct program_result r;
 	int ret_run;
 
 	(void)gethostname(name, sizeof(name) - 1);

@@ -9,8 +9,8 @@ struct leaving {
 	struct setup *s;
 	const Mosix__Reply *nodes; /* all nodes, including this one */
 	const Mosix__NodeRow *self;
-	bool drained;           /* this command started the drain */
-	unsigned int unreached; /* jobs started here that did not end when killed */
+	bool started_drain;            /* this command started the drain */
+	unsigned int unreachable_jobs; /* jobs started here that did not end when killed */
 };
 
 /*

@@ -130,7 +130,7 @@ static int end_own_jobs(struct leaving *l)
 	struct err e;
 	int r = list_jobs(l, OWN, &before, NULL);
 
-	if (r || before.count <= l->unreached)
+	if (r || before.count <= l->unreachable_jobs)
 		return r;
 	if (!l->s->ctl->force)
 		return ctl_fail(
@@ -144,7 +144,7 @@ static int end_own_jobs(struct leaving *l)
 	r = wait_until_gone(l, OWN, &left);
 	if (r)
 		return r;
-	l->unreached = left.count;
+	l->unreachable_jobs = left.count;
 	if (before.count > left.count)
 		setup_note(l->s, "jobs", true, "%u started on this machine: ended",
 			   before.count - left.count);
@@ -178,8 +178,8 @@ static int drain_node(struct leaving *l, Mosix__Reply **ret)
 
 	q.has_op = true;
 	q.op = MOSIX__REQUEST_OP__OP_DRAIN;
-	l->drained = !(node_load_of(l->self)->flags & NODE_DRAINING);
-	if (l->drained)
+	l->started_drain = !(node_load_of(l->self)->flags & NODE_DRAINING);
+	if (l->started_drain)
 		ctl_set_interrupt_message("this machine stays drained", "undrain");
 	progress_init(&progress, ctl, "jobs");
 	r = ctl_ask(ctl, &q, ctl->force ? stop_at_first_reply : progress_show, &progress, ret);
@@ -253,7 +253,7 @@ void leave_jobs_undo(struct leaving *l)
 	struct err e;
 	int r;
 
-	if (!l->drained)
+	if (!l->started_drain)
 		return;
 	q.has_op = true;
 	q.op = MOSIX__REQUEST_OP__OP_UNDRAIN;

@@ -44,7 +44,7 @@ bool letter_is_valid_name(const char *name)
 
 /* ------------------------------------------------------------------ a free number */
 
-struct given {
+struct number_choice {
 	const char *name; /* of the joining machine; "" = unknown */
 	uint32_t number;  /* its earlier or newly chosen number; 0 = none */
 	bool taken[NODES_MAX + 1];
@@ -54,7 +54,7 @@ struct given {
  * Marks the numbers reserved for other machines, and copies those lines to @keep. Reuses a number
  * reserved for the joining machine.
  */
-static void read_given(FILE *f, struct given *g, FILE *keep, time_t now)
+static void read_given(FILE *f, struct number_choice *g, FILE *keep, time_t now)
 {
 	char name[HOST_NAME_MAX + 2];
 	long long at;
@@ -75,7 +75,7 @@ static void read_given(FILE *f, struct given *g, FILE *keep, time_t now)
 /*
  * Marks the numbers that nodes have. Returns false if the joining machine is already a linked node.
  */
-static bool read_nodes(const Mosix__Reply *nodes, struct given *g)
+static bool read_nodes(const Mosix__Reply *nodes, struct number_choice *g)
 {
 	for (size_t i = 0; i < nodes->n_nodes; i++) {
 		const Mosix__NodeRow *row = nodes->nodes[i];
@@ -94,7 +94,7 @@ static bool read_nodes(const Mosix__Reply *nodes, struct given *g)
 	return true;
 }
 
-static uint32_t choose_number(struct given *g)
+static uint32_t choose_number(struct number_choice *g)
 {
 	for (uint32_t n = 1; n <= NODES_MAX && !g->number; n++)
 		if (!g->taken[n])
@@ -109,7 +109,7 @@ static uint32_t choose_number(struct given *g)
  */
 static uint32_t reserve_number(const Mosix__Reply *nodes, const char *name)
 {
-	_cleanup_free_ struct given *g = calloc(1, sizeof(*g));
+	_cleanup_free_ struct number_choice *g = calloc(1, sizeof(*g));
 	_cleanup_free_ char *text = NULL;
 	_cleanup_file_ FILE *f = NULL;
 	int fd = open(GIVEN_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);

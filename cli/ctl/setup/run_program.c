@@ -19,7 +19,7 @@
 
 extern char **environ;
 
-void run_done(struct run *r)
+void run_done(struct program_result *r)
 {
 	/* The output may contain the cluster key. */
 	if (r->output)
@@ -72,13 +72,13 @@ static char *read_all(int fd)
 	return NULL;
 }
 
-int run_program(const char *const argv[], bool errors, struct run *ret)
+int run_program(const char *const argv[], bool errors, struct program_result *ret)
 {
 	_cleanup_fd_ int in = -1, out = -1;
 	int fds[2], status, r;
 	pid_t pid;
 
-	*ret = (struct run){.status = 127};
+	*ret = (struct program_result){.status = 127};
 	if (pipe2(fds, O_CLOEXEC) < 0)
 		return -errno;
 	in = fds[0];
@@ -99,7 +99,7 @@ int run_program(const char *const argv[], bool errors, struct run *ret)
 
 bool run_succeeds(const char *const argv[])
 {
-	_cleanup_(run_done) struct run r;
+	_cleanup_(run_done) struct program_result r;
 
 	return run_program(argv, true, &r) == 0 && r.status == 0;
 }

@@ -110,7 +110,7 @@ int connect_within(const struct sockaddr_in *sin, int timeout_ms);
 
 /* ------------------------------------------------------------------ run_program.c */
 
-struct run {
+struct program_result {
 	int status;   /* exit status; 128 + signal; 127: program not found */
 	char *output; /* freed by run_done(); NULL if the program was not found */
 };
@@ -120,8 +120,8 @@ struct run {
  * ret->output, and with @errors its standard error too; otherwise the program inherits ours.
  * Returns 0 or a negative errno.
  */
-int run_program(const char *const argv[], bool errors, struct run *ret);
-void run_done(struct run *r);
+int run_program(const char *const argv[], bool errors, struct program_result *ret);
+void run_done(struct program_result *r);
 /* True if the program runs and exits with status 0. */
 bool run_succeeds(const char *const argv[]);
 

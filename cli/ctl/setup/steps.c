@@ -197,7 +197,7 @@ int setup_number(struct setup *s, uint32_t number)
 static int systemctl(const char *verb, struct err *e)
 {
 	const char *const argv[] = {"systemctl", verb, "mosixd", NULL};
-	_cleanup_(run_done) struct run r;
+	_cleanup_(run_done) struct program_result r;
 	int ret = run_program(argv, true, &r);
 
 	if (ret < 0)
@@ -217,7 +217,7 @@ static void explain_start_failure(struct err *e)
 {
 	const char *const argv[] = {"systemctl", "show",   "-p", "StatusText",
 				    "--value",   "mosixd", NULL};
-	_cleanup_(run_done) struct run r;
+	_cleanup_(run_done) struct program_result r;
 
 	if (run_program(argv, true, &r) < 0 || r.status != 0 || r.output[0] == '\n')
 		return;
@@ -301,7 +301,7 @@ static int mount_dir(const char *dir, struct err *e)
 	time_t end = time(NULL) + MOUNT_SECONDS;
 
 	for (;;) {
-		_cleanup_(run_done) struct run r;
+		_cleanup_(run_done) struct program_result r;
 		int ret = run_program(argv, true, &r);
 
 		if (ret < 0)

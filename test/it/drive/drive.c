@@ -355,7 +355,7 @@ static void freeze_and_dump(struct move *m)
 				.port = m->port,
 				.token = m->token,
 				.key = m->key,
-				.downtime = 1, /* forces many rounds */
+				.downtime_ms = 1, /* forces many rounds */
 				.stream_version = ENGINE_STREAM_VERSION,
 				.state = STATE_TEXT,
 				.state_len = strlen(STATE_TEXT),

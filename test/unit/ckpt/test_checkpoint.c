@@ -62,9 +62,9 @@ static int count_records(int dir, const char *name)
 	int count = 0, r = checkpoint_file_open(&f, dir, name, key, NULL);
 	struct record record;
 
-	if (r == 0 && *f.base)
+	if (r == 0 && *f.base_name)
 		r = checkpoint_file_open_base(&base, dir, &f, key, NULL);
-	for (; r == 0 && f.offset < f.sums; count++)
+	for (; r == 0 && f.offset < f.sums_offset; count++)
 		r = checkpoint_file_read(&f, &record, NULL);
 	return r < 0 ? r : count;
 }

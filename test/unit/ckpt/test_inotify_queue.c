@@ -25,8 +25,8 @@ static void watch(struct world *w, int i, const char *name, uint32_t mask)
 	snprintf(path, sizeof(path), "%s/%s", w->top, name);
 	w->watches[i].mask = mask;
 	w->watches[i].wd = inotify_add_watch(w->fd, path, mask);
-	w->watches[i].target = open(path, O_PATH | O_CLOEXEC);
-	assert_true(w->watches[i].wd > 0 && w->watches[i].target >= 0);
+	w->watches[i].target_fd = open(path, O_PATH | O_CLOEXEC);
+	assert_true(w->watches[i].wd > 0 && w->watches[i].target_fd >= 0);
 }
 
 static void make_world(struct world *w)
@@ -53,13 +53,13 @@ static void end_world(struct world *w)
 	char command[64];
 
 	for (int i = 0; i < 3; i++)
-		close(w->watches[i].target);
+		close(w->watches[i].target_fd);
 	close(w->fd);
 	snprintf(command, sizeof(command), "rm -r %s", w->top);
 	assert_int_equal(system(command), 0);
 }
 
-static void put(struct world *w, const struct event *events, size_t count)
+static void put(struct world *w, const struct queued_event *events, size_t count)
 {
 	struct event_list l = {0};
 
@@ -70,18 +70,18 @@ static void put(struct world *w, const struct event *events, size_t count)
 }
 
 /* Asserts that the queue holds exactly these events. */
-static void expect(const struct world *w, const struct event *events, size_t count)
+static void expect(const struct world *w, const struct queued_event *events, size_t count)
 {
 	struct event_list l = {0};
 
 	assert_int_equal(event_queue_take(w->fd, &l), 0);
 	for (size_t i = 0; i < l.count && i < count; i++) {
-		assert_int_equal(l.v[i].wd, events[i].wd);
-		assert_int_equal(l.v[i].mask, events[i].mask);
-		assert_string_equal(l.v[i].name, events[i].name);
-		assert_int_equal(l.v[i].move != 0, events[i].move != 0);
-		if (i && events[i].move && events[i].move == events[i - 1].move)
-			assert_int_equal(l.v[i].move, l.v[i - 1].move);
+		assert_int_equal(l.list[i].wd, events[i].wd);
+		assert_int_equal(l.list[i].mask, events[i].mask);
+		assert_string_equal(l.list[i].name, events[i].name);
+		assert_int_equal(l.list[i].cookie != 0, events[i].cookie != 0);
+		if (i && events[i].cookie && events[i].cookie == events[i - 1].cookie)
+			assert_int_equal(l.list[i].cookie, l.list[i - 1].cookie);
 	}
 	assert_int_equal(l.count, count);
 	event_list_done(&l);
@@ -95,7 +95,7 @@ static void test_every_kind(void **state)
 	make_world(&w);
 	{
 		const int dir = w.watches[0].wd, file = w.watches[1].wd, other = w.watches[2].wd;
-		const struct event events[] = {
+		const struct queued_event events[] = {
 			{dir, IN_CREATE, 0, "new"},
 			{dir, IN_OPEN, 0, "new"},
 			{dir, IN_MODIFY, 0, "new"},
@@ -140,8 +140,8 @@ static void test_instance_keeps_working(void **state)
 	make_world(&w);
 	{
 		const int other = w.watches[2].wd;
-		const struct event missed = {other, IN_CREATE, 0, "missed"};
-		const struct event all[] = {
+		const struct queued_event missed = {other, IN_CREATE, 0, "missed"};
+		const struct queued_event all[] = {
 			missed, {other, IN_CREATE, 0, "before"}, {other, IN_CREATE, 0, "after"}};
 
 		make_file(&w, "other/before");
@@ -178,7 +178,7 @@ static void test_busy_directory(void **state)
 	(void)state;
 	make_world(&w);
 	{
-		const struct event missed = {w.watches[2].wd, IN_CREATE, 0, "missed"};
+		const struct queued_event missed = {w.watches[2].wd, IN_CREATE, 0, "missed"};
 
 		assert_int_equal(pthread_create(&thread, NULL, make_files, &w), 0);
 		put(&w, &missed, 1);
@@ -187,10 +187,10 @@ static void test_busy_directory(void **state)
 	assert_int_equal(event_queue_take(w.fd, &l), 0);
 	assert_int_equal(l.count, FILES + 1);
 	for (size_t i = 0; i < l.count; i++) {
-		int n = atoi(l.v[i].name);
+		int n = atoi(l.list[i].name);
 
-		assert_int_equal(l.v[i].mask, IN_CREATE);
-		if (strcmp(l.v[i].name, "missed") == 0)
+		assert_int_equal(l.list[i].mask, IN_CREATE);
+		if (strcmp(l.list[i].name, "missed") == 0)
 			continue;
 		assert_true(n < FILES && !seen[n]);
 		seen[n] = true;
@@ -208,7 +208,8 @@ static void test_impossible_events(void **state)
 	(void)state;
 	make_world(&w);
 	assert_int_equal(
-		event_list_add(&l, &(struct event){w.watches[0].wd, IN_DELETE_SELF, 0, ""}), 0);
+		event_list_add(&l, &(struct queued_event){w.watches[0].wd, IN_DELETE_SELF, 0, ""}),
+		0);
 	assert_int_equal(event_queue_put(w.fd, w.top, w.watches, 3, &l), -ENOTSUP);
 	event_list_done(&l);
 	end_world(&w);

@@ -174,7 +174,7 @@ static void cpu_numbers(void **state)
 	Image__ThreadCore thread = IMAGE__THREAD_CORE__INIT;
 	Image__Core core = IMAGE__CORE__INIT;
 	const uint32_t magic[2] = {htole32(IMAGE_MAGIC_COMMON), htole32(IMAGE_MAGIC_CORE)};
-	struct rseq_places found = {0};
+	struct rseq_areas found = {0};
 	uint8_t img[256];
 	uint32_t len;
 
@@ -193,7 +193,7 @@ static void cpu_numbers(void **state)
 		thread.rseq = NULL;
 	}
 	assert_int_equal(found.count, 1);
-	assert_int_equal(found.list[0].number, 7);
+	assert_int_equal(found.list[0].inner_tid, 7);
 	assert_int_equal(found.list[0].address, 0x7000);
 	assert_int_equal(found.list[0].size, RSEQ_MAX);
 	assert_int_equal(rseq_find(&found, "core-7.img", img, 11), -EBADMSG);

@@ -57,7 +57,7 @@ static void judge(void)
 {
 	findings_done(&f);
 	check_judge(nodes, NODES, &f);
-	assert_false(f.failed);
+	assert_false(f.out_of_memory);
 }
 
 /* Asserts that this is the only finding. */

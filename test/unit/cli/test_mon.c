@@ -192,17 +192,18 @@ static void test_paging(void **state)
 	assert_non_null(strstr(line(0), "1-72 of 200 >"));
 	for (int page = 0; page < 4; page++) {
 		draw(&m, 24, 80);
-		assert_int_equal(m.page, 72);
-		for (size_t i = m.first; i < m.first + m.page; i++)
+		assert_int_equal(m.page_size, 72);
+		for (size_t i = m.first_bar; i < m.first_bar + m.page_size; i++)
 			seen[i + 1] = true;
-		assert_true(m.node > m.first && m.node <= m.first + m.page);
+		assert_true(m.selected_node > m.first_bar &&
+			    m.selected_node <= m.first_bar + m.page_size);
 		press(&m, SCREEN_PAGE_DOWN);
 	}
 	for (size_t i = 1; i <= 200; i++)
 		assert_true(seen[i]);
 	press(&m, SCREEN_END);
 	draw(&m, 24, 80);
-	assert_int_equal(m.node, 200);
+	assert_int_equal(m.selected_node, 200);
 	assert_non_null(strstr(line(0), "< 129-200 of 200"));
 	assert_true(shown("200 node: dead"));
 	/* The last node's number is written vertically below its bar. */
@@ -214,7 +215,7 @@ static void test_paging(void **state)
 	assert_null(strstr(line(0), ">"));
 	type(&m, "ww");
 	draw(&m, 24, 80);
-	assert_int_equal(m.page, 36);
+	assert_int_equal(m.page_size, 36);
 }
 
 static void test_dead(void **state)
@@ -362,7 +363,7 @@ static void test_jobs(void **state)
 	press(&m, SCREEN_TAB);
 	draw(&m, 24, 80);
 	assert_true(shown("30 jobs, sorted by job"));
-	assert_int_equal(m.job, jobid_make(1, 1));
+	assert_int_equal(m.selected_job, jobid_make(1, 1));
 	press(&m, SCREEN_DOWN);
 	draw(&m, 24, 80);
 	assert_int_equal(grid_at(&grid, 3, 0)->style, GRID_SELECTED);
@@ -412,7 +413,7 @@ static void test_jobs(void **state)
 	jobs.n_jobs = 29;
 	assert_false(mon_key(&m, 'L', &a));
 	draw(&m, 24, 80);
-	assert_int_equal(m.job, jobid_make(1, 1));
+	assert_int_equal(m.selected_job, jobid_make(1, 1));
 	press(&m, SCREEN_TAB);
 	assert_int_equal(m.view, MON_LOAD);
 }

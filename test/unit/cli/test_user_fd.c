@@ -25,7 +25,7 @@ static void start_watchdog(void)
 
 static short ready(const struct ufd *u)
 {
-	struct pollfd p = {.fd = u->io, .events = u->write ? POLLOUT : POLLIN};
+	struct pollfd p = {.fd = u->io_fd, .events = u->write ? POLLOUT : POLLIN};
 
 	assert_true(poll(&p, 1, 0) >= 0);
 	return p.revents;
@@ -157,7 +157,7 @@ static void test_small_writes(void **state)
 	start_watchdog();
 	assert_int_equal(pipe(p), 0);
 	/* Force the fallback that is used for another user's FIFO. */
-	w = (struct ufd){.fd = p[1], .io = p[1], .way = UFD_SMALL, .write = true};
+	w = (struct ufd){.fd = p[1], .io_fd = p[1], .way = UFD_SMALL, .write = true};
 	assert_true(fill(&w) >= 512);
 	close(p[0]);
 	close(p[1]);

@@ -18,7 +18,7 @@ static void fill(struct init_spec *s)
 		.umask = 022,
 		.limits = {{7, 1024, 1u << 20}, {3, UINT64_MAX, UINT64_MAX}},
 		.limit_count = 2,
-		.ignored = 1,
+		.ignored_signals = 1,
 		.cwd = "/home/user",
 		.program = "/usr/bin/prog",
 		.argv = argv,
@@ -50,7 +50,7 @@ static void test_round_trip(void **state)
 	assert_int_equal(b.umask, 022);
 	assert_int_equal(b.limit_count, 2);
 	assert_memory_equal(b.limits, a.limits, 2 * sizeof(*a.limits));
-	assert_int_equal(b.ignored, 1);
+	assert_int_equal(b.ignored_signals, 1);
 	assert_string_equal(b.cwd, "/home/user");
 	assert_string_equal(b.program, "/usr/bin/prog");
 	for (int i = 0; i < 3; i++)
@@ -74,14 +74,14 @@ static void test_versions(void **state)
 	init_spec_pack(&elsewhere, &s);
 	memcpy(&version, elsewhere.data, sizeof(version));
 	assert_int_equal(version, 2);
-	s.stays = true;
+	s.never_moves = true;
 	init_spec_pack(&home, &s);
 	assert_int_equal(home.len, elsewhere.len + 1);
 	assert_int_equal(init_spec_unpack(&s, elsewhere.data, elsewhere.len), 0);
-	assert_false(s.stays);
+	assert_false(s.never_moves);
 	done(&s);
 	assert_int_equal(init_spec_unpack(&s, home.data, home.len), 0);
-	assert_true(s.stays);
+	assert_true(s.never_moves);
 	done(&s);
 	free(elsewhere.data);
 	free(home.data);
@@ -154,7 +154,7 @@ static void test_spec_init(void **state)
 	spec.n_ignored_signals = 4;
 	spec.ignored_signals = ignored;
 	assert_int_equal(job_spec_to_init(&spec, &s, &e), 0);
-	assert_int_equal(s.ignored, 3);
+	assert_int_equal(s.ignored_signals, 3);
 	assert_string_equal(s.argv[0], "true");
 	assert_null(s.envp[0]);
 	job_spec_init_done(&s);

@@ -34,7 +34,7 @@ static struct result run(const struct sim_conf *c, const struct sim_policy *p)
 	trace_done(&t);
 	print_message("# %s: slowdown %.2f, makespan %.2f of the bound, %u moves, %u useless, "
 		      "%u overloads, %.2f refusals per job\n",
-		      p->name, r.mean, r.makespan / r.bound, (unsigned int)r.moves,
+		      p->name, r.mean, r.makespan / r.makespan_bound, (unsigned int)r.moves,
 		      (unsigned int)r.useless_moves, (unsigned int)r.overloads,
 		      (double)r.refused / r.jobs);
 	return r;
@@ -86,7 +86,7 @@ static void test_compile(void **state)
 	struct result r = run(&c, &policy_ours);
 
 	(void)state;
-	assert_true(r.makespan <= 1.15 * r.bound);
+	assert_true(r.makespan <= 1.15 * r.makespan_bound);
 	result_done(&r);
 }
 
@@ -97,7 +97,7 @@ static void test_memory(void **state)
 		struct sim_conf c = scenario("memory", "0.5", seed);
 		struct result r = run(&c, &policy_ours);
 
-		assert_int_equal(r.avoidable, 0);
+		assert_int_equal(r.avoidable_overloads, 0);
 		assert_int_equal(r.ooms, 0);
 		result_done(&r);
 	}
