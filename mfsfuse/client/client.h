@@ -45,7 +45,7 @@ struct client {
 	struct fuse_session *se;
 	unsigned int timeout_ms; /* how long a call may wait for an unreachable node */
 	uint32_t self;           /* this node's number; 0: unknown */
-	bool plain;
+	bool no_tls;             /* connect to servers without TLS */
 	const char *server_sock; /* socket of this node's server */
 	bool expires_absence;    /* the kernel can expire negative entries */
 };
@@ -84,9 +84,9 @@ struct workers {
 
 struct peer {
 	uint32_t number;
-	uint32_t view;       /* 0, or the home of the jobs that use this view: peer_view() */
-	struct peer *views;  /* next view of the same node; view 0 heads the list */
-	atomic_uint watched; /* inotify watches on its inodes (inotify/subscriptions.c) */
+	uint32_t view;          /* 0, or the home of the jobs that use this view: peer_view() */
+	struct peer *next_view; /* next view of the same node; view 0 heads the list */
+	atomic_uint inotify_watches; /* inotify watches on its inodes (inotify/subscriptions.c) */
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 
@@ -98,34 +98,35 @@ struct peer {
 
 	/* The connection. Only the peer's thread creates, reads and frees the stream. */
 	struct stream *stream; /* NULL: not connected */
-	int wake;              /* eventfd that wakes the peer's thread; -1: no thread yet */
+	int wake_fd;           /* eventfd that wakes the peer's thread; -1: no thread yet */
 	bool broken;           /* the connection must be closed */
 	bool wanted;           /* a call or open file needs the connection */
-	bool refused;          /* the last attempt to connect failed, and that was logged */
-	uint64_t refused_since;
-	uint32_t stranger;   /* the wrong node that answered at this address, last logged */
-	uint64_t down_since; /* milliseconds */
-	uint64_t last_try;   /* end of the last attempt to connect */
-	uint64_t epoch;
-	uint64_t era; /* the server's, see unsynced.h; 0: unknown */
-	bool reopen;  /* the server has lost our open files */
+	bool connect_failed;   /* the last attempt to connect failed, and that was logged */
+	uint64_t connect_failed_since;
+	uint32_t wrong_node;      /* the wrong node that answered at this address, last logged */
+	uint64_t down_since;      /* milliseconds */
+	uint64_t last_connect_ms; /* end of the last attempt to connect */
+	uint64_t epoch;           /* the server's; changes when it restarts */
+	uint64_t era;             /* the server's, see unsynced.h; 0: unknown */
+	bool needs_reopen;        /* the server has lost our open files */
 
 	/* Delegations (cache/delegations.c). */
-	uint64_t features;       /* the server's: enum mfs_feature */
-	bool deleg_can;          /* the server supports delegations */
-	bool deleg_asked;        /* MFS_OP_DELEGATE is in flight */
-	bool deleg_on;           /* delegations are in force */
-	uint64_t deleg_age;      /* minimum age of a reply that may be cached */
-	uint64_t deleg_life;     /* counts how often all delegations were lost */
-	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
-	uint64_t changed_ms;     /* when the last such change ended */
-	uint64_t unknown_recall; /* number of the last recall of an unknown inode */
+	uint64_t features;         /* the server's: enum mfs_feature */
+	bool deleg_supported;      /* the server supports delegations */
+	bool deleg_requested;      /* MFS_OP_DELEGATE is in flight */
+	bool deleg_on;             /* delegations are in force */
+	uint64_t deleg_min_age;    /* minimum age of a reply that may be cached */
+	uint64_t deleg_generation; /* counts how often all delegations were lost */
+	uint64_t dir_changes;      /* counts starts and ends of our own directory changes */
+	uint64_t dir_changed_ms;   /* when the last such change ended */
+	uint64_t unknown_recall;   /* number of the last recall of an unknown inode */
 	/* Held while processing a recall, and while using a grant outside the peer's thread. */
 	pthread_mutex_t grants_lock;
-	struct behind_window behind;
-	unsigned int drops;     /* inodes that are being dropped from the kernel's cache */
-	unsigned int changing;  /* our own directory changes in flight */
-	unsigned int reopening; /* local opens that are being sent to the server */
+	struct write_window write_window;
+	unsigned int
+		pending_invalidations; /* inodes that are being dropped from the kernel's cache */
+	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
+	unsigned int reopening;             /* local opens that are being sent to the server */
 
 	struct {
 		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
@@ -148,8 +149,6 @@ void peers_set_threads(enum task_kind kind, unsigned int max);
 
 /* Returns the peer with that node number, or NULL. Peers are never freed. */
 struct peer *peer_find(uint32_t number);
-/* Like peer_find(), but creates a missing peer, without an address. */
-struct peer *peer_get(uint32_t number);
 /*
  * Returns a separate peer for the same node, for jobs whose home is @home.
  *
@@ -177,8 +176,6 @@ void peers_sweep(void);
 void peers_set_key(const uint8_t key[32]);
 bool peers_key(uint8_t ret[32]);
 
-/* Runs the peer's thread; @arg is the peer. */
-void *peer_thread(void *arg);
 /* Sends or queues the call; without a connection, requests one. Needs the peer's lock. */
 void peer_send(struct peer *p, struct call *c);
 /* Asks the peer's thread to connect. */
@@ -199,21 +196,21 @@ struct inode {
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 	struct mfs_attr attr;        /* as last seen */
 	bool attr_known;
-	atomic_bool has_pages;    /* the kernel may have cached pages since the last lock */
-	struct page_copy *copies; /* copies of pages that may be mapped (page_copies.c) */
-	unsigned int drops;       /* page drops, queued or running (shared_pages.c) */
-	bool dropping;            /* a drop is running; next_drops wait for it */
+	atomic_bool has_pages;         /* the kernel may have cached pages since the last lock */
+	struct page_copy *page_copies; /* copies of pages that may be mapped (page_copies.c) */
+	unsigned int page_drops;       /* page drops, queued or running (shared_pages.c) */
+	bool dropping_pages;           /* a drop is running; next_drops wait for it */
 	struct task *next_drops;
-	bool first_page_waits;    /* the first page must be sent after the others */
-	unsigned int no_maps;     /* open files that must not be mapped (refused_mappings.c) */
-	unsigned int mappable;    /* open files that may be mapped */
-	unsigned int mappable_rw; /* mappable files that are open for writing */
-	uint64_t moved_here;      /* ms when a job that has it open moved here; 0: never */
-	unsigned int watched;     /* users who watch it with inotify (subscriptions.c) */
-	unsigned int unreadable;  /* watching users who may not read it */
-	bool racy;                /* cached pages may date from an MFS_ATTR_RECENT moment */
-	uint8_t shifts;           /* see inode_shift_time() */
-	bool stamp_known;         /* the kernel's pages match `stamp` */
+	bool first_page_waits;        /* the first page must be sent after the others */
+	unsigned int unmappable;      /* open files that must not be mapped (refused_mappings.c) */
+	unsigned int mappable;        /* open files that may be mapped */
+	unsigned int mappable_rw;     /* mappable files that are open for writing */
+	uint64_t job_arrived_ms;      /* ms when a job that has it open moved here; 0: never */
+	unsigned int watchers;        /* users who watch it with inotify (subscriptions.c) */
+	unsigned int denied_watchers; /* watching users who may not read it */
+	bool racy;                    /* cached pages may date from an MFS_ATTR_RECENT moment */
+	uint8_t mtime_shifts;         /* see inode_shift_time() */
+	bool stamp_known;             /* the kernel's pages match `stamp` */
 	struct stamp {
 		uint64_t size;
 		int64_t mtime, ctime;
@@ -222,29 +219,29 @@ struct inode {
 	struct place *place; /* where it was last found; NULL: unknown */
 
 	/*
-	 * Delegations. Only the peer's thread writes `recalled`; the peer's lock protects grants.
-	 * A grant is stored as peer->deleg_life + 1, so it lapses when delegations are lost.
+	 * Delegations. Only the peer's thread writes last_recall; the peer's lock protects grants.
+	 * A grant is stored as peer->deleg_generation + 1, so it lapses when delegations are lost.
 	 */
-	uint64_t recalled;    /* the number of the last recall */
-	uint64_t held;        /* grant of a file, or of a directory's attributes */
-	bool held_exec;       /* everybody may also execute the file */
-	uint64_t open_to_all; /* grant: everybody may search the directory */
-	bool list_to_all;     /* everybody may also read the directory */
-	bool keeps;           /* the kernel may cache something of this inode */
-	struct mfs_attr held_attr;
-	struct attr_grant stat;
-	struct behind_right behind;
-	uint64_t given_ms;        /* when the kernel was last given a reference */
-	uint64_t changes;         /* counts starts and ends of our own changes in this directory */
-	uint64_t held_times;      /* counts new grants of the directory's attributes */
-	uint64_t listed_times;    /* held_times when the kernel began to cache the entries */
-	uint64_t listed_until;    /* ms until which the kernel may cache the entries */
-	uint64_t given_until;     /* ms until which listings need no attributes; peer's lock */
-	struct new_dir *made;     /* set if we made this directory (new_directories.c) */
-	struct cached_name *kept; /* cached names in this directory (cached_names.c) */
-	struct denied *denied;    /* users who may not use it (denied_names.c) */
-	char *target;             /* of a symbolic link; protected by the peer's lock */
-	struct inode *next_keeping;
+	uint64_t last_recall;       /* the number of the last recall */
+	uint64_t grant;             /* grant of a file, or of a directory's attributes */
+	bool grant_exec;            /* everybody may also execute the file */
+	uint64_t search_grant;      /* grant: everybody may search the directory */
+	bool grant_list;            /* everybody may also read the directory */
+	bool kernel_caches;         /* the kernel may cache something of this inode */
+	struct mfs_attr grant_attr; /* the attributes that the grants cover */
+	struct attr_grant stat_grant;
+	struct write_grant write_grant;
+	uint64_t referenced_ms; /* when the kernel was last given a reference */
+	uint64_t dir_changes;   /* counts starts and ends of our own changes in this directory */
+	uint64_t grant_count;   /* counts new grants of the directory's attributes */
+	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
+	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
+	uint64_t attrs_listed_until; /* ms until which listings need no attributes; peer's lock */
+	struct new_dir *new_dir;     /* set if we made this directory (new_directories.c) */
+	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
+	struct denied *denied;            /* users who may not use it (denied_names.c) */
+	char *target;                     /* of a symbolic link; protected by the peer's lock */
+	struct inode *next_cached;        /* temporary list of inodes_each_cached() */
 
 	struct unsynced unsynced; /* our changes that a power cut may lose */
 	struct inode_rec *rec;    /* its record in the saved state */
@@ -276,7 +273,7 @@ struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t n
 /* Resets the recall numbers, because a new server counts from the beginning. */
 void inodes_forget_recalls(struct peer *p);
 /* Calls @fn for each inode of @p that the kernel may cache. @fn must put the reference. */
-void inodes_each_keeping(struct peer *p, void (*fn)(struct inode *i));
+void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i));
 /* Calls @fn for each inode of @p, with the table's lock held. */
 void inodes_each(struct peer *p, void (*fn)(struct inode *i));
 void inode_forget(fuse_ino_t id, uint64_t count);
@@ -350,26 +347,24 @@ struct file {
 	int flags;
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
 	bool dir;
-	bool no_maps, counted;     /* see cache/refused_mappings.h */
-	bool local;                /* unknown to the server; peer's lock, as for the next two */
-	unsigned int opening;      /* REOPEN calls in flight */
-	bool gone;                 /* released by the kernel: start no new call on it */
-	bool flushed;              /* a descriptor was closed, perhaps the last; peer's lock */
-	struct listing *listing;   /* a directory's fetched entries (ops/readdir.c) */
-	struct first_bytes *first; /* contents that came with OPEN (first_bytes.c) */
-	uint64_t wrote_ms;         /* when it was created or last written; peer's lock */
-	uint64_t last_behind;      /* last early-answered write in flight, or 0; peer's lock */
-	int err;                   /* the server could not reopen it, or its locks are lost */
-	unsigned int losses;       /* power cuts already reported on it (unsynced.h) */
-	struct held_lock *held;    /* record locks taken through it */
-	struct file_rec *rec;      /* its record in the saved state */
+	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
+	bool local;                 /* a local open; peer's lock, as for the next two */
+	unsigned int opening;       /* REOPEN calls in flight */
+	bool released;              /* released by the kernel: start no new call on it */
+	bool flushed;               /* a descriptor was closed, perhaps the last; peer's lock */
+	struct listing *listing;    /* a directory's fetched entries (ops/readdir.c) */
+	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
+	uint64_t wrote_ms;               /* when it was created or last written; peer's lock */
+	uint64_t last_early_write;    /* last early-answered write in flight, or 0; peer's lock */
+	int err;                      /* the server could not reopen it, or its locks are lost */
+	unsigned int reported_losses; /* power cuts already reported on it (unsynced.h) */
+	struct held_lock *locks;      /* record locks taken through it */
+	struct file_rec *rec;         /* its record in the saved state */
 	UT_hash_handle hh;
 };
 
 struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir);
-/* Adds a file that the server has opened to the peer's table. Returns false if out of memory. */
-bool file_opened(struct file *f, struct inode *i);
-/* Does the first half of file_opened(): writes the file's record to the saved state. */
+/* Writes the file's record to the saved state. Returns false if there is no room. */
 bool file_record(struct file *f, struct inode *i);
 /* Convert between a file and the handle that the kernel uses for it. */
 uint64_t file_handle(const struct file *f);
@@ -377,8 +372,8 @@ struct file *file_of(const struct fuse_file_info *fi);
 /* Returns the peer's open file with that number, or NULL. Needs the peer's lock. */
 struct file *file_find(struct peer *p, uint64_t id);
 int files_restore(void);
-/* Frees the file, and releases it at the server if @told. */
-void file_free(struct file *f, bool told);
+/* Frees the file, and releases it at the server if @at_server. */
+void file_free(struct file *f, bool at_server);
 /* Makes the server close a file number that may be open there but is not open here. */
 void file_release_number(struct peer *p, uint64_t id);
 /*
@@ -403,17 +398,18 @@ struct call {
 	uint8_t *msg;     /* header and body */
 	struct mfs_out out;
 	size_t len, sent;
-	bool in_calls, held, sent_once, queued, no_reply;
-	bool parked;      /* in the table, but unsent until call_unpark() */
-	bool behind;      /* unsent until earlier calls end: lock_must_wait() */
-	bool must_arrive; /* send it even if the caller stops waiting */
-	bool undoes;      /* undoes a lock whose caller stopped waiting */
-	bool is_lock;     /* waits for a lock: any signal interrupts it */
-	bool of_locks;    /* takes or releases locks */
+	bool in_calls, sent_once, queued, no_reply;
+	bool busy;             /* a thread is submitting or finishing it: others leave it alone */
+	bool parked;           /* in the table, but unsent until call_unpark() */
+	bool awaits_abandoned; /* unsent for now: see lock_must_wait() */
+	bool must_arrive;      /* send it even if the caller stops waiting */
+	bool is_undo;          /* undoes a lock whose caller stopped waiting */
+	bool waits_for_lock;   /* any signal interrupts it */
+	bool changes_locks;    /* takes or releases locks */
 	bool interrupted, cancel_sent;
-	bool repeated;  /* ESTALE is final */
-	uint64_t start; /* milliseconds */
-	fuse_req_t req; /* NULL: no kernel request waits (any more) */
+	bool stale_retried; /* ESTALE is final */
+	uint64_t start;     /* milliseconds */
+	fuse_req_t req;     /* NULL: no kernel request waits (any more) */
 	pid_t pid;
 	call_fn *done;
 
@@ -426,7 +422,7 @@ struct call {
 	uint64_t off;
 	uint64_t dir_changes;  /* peer->dir_changes when the call was sent */
 	struct write_rec *rec; /* a write that was answered early */
-	uint64_t then;         /* xid of a parked call that waits for this one; 0: none */
+	uint64_t parked_xid;   /* xid of a parked call that waits for this one; 0: none */
 
 	UT_hash_handle hh;
 	struct call *prev, *next; /* in peer->queue */
@@ -447,7 +443,8 @@ uint64_t request_number(void);
 /* Returns true if an earlier process received the current request and may have carried it out. */
 bool request_is_resent(void);
 /* Like call_new(), but without a kernel request or an inode. */
-struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room);
+struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh,
+			       size_t room);
 /* Returns an xid that neither this process nor an earlier one has used. */
 uint64_t call_next_xid(void);
 /* Returns the peer's waiting call with that number, or NULL. Needs the peer's lock. */

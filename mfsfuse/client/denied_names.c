@@ -222,7 +222,7 @@ static void send_recheck(struct inode *i, uint32_t uid, uint32_t gid)
 
 	dir = inode_place(i, name);
 	if (dir && dir->peer == i->peer)
-		c = call_new_plain(i->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
+		c = call_new_internal(i->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
 	if (!c)
 		return;
 	inode_ref(i);

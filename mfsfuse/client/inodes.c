@@ -106,7 +106,7 @@ static struct inode *inode_new(struct peer *p, const struct mfs_fh *fh)
 	i->rec = state_take(STATE_INODES);
 	i->peer = p;
 	i->fh = *fh;
-	i->recalled = p->unknown_recall;
+	i->last_recall = p->unknown_recall;
 	i->id = fh->kind == MFS_FH_ROOT && !p->view ? CLIENT_INO_PEER + p->number : next_id();
 	if (!i->rec || !table_add(i)) {
 		inode_destroy(i);
@@ -126,7 +126,7 @@ static void count_lookups(struct inode *i, uint64_t n)
 
 static void forget_pin(struct inode *i)
 {
-	struct call *c = call_new_plain(i->peer, MFS_OP_FORGET, &i->fh, MFS_FH_SIZE);
+	struct call *c = call_new_internal(i->peer, MFS_OP_FORGET, &i->fh, MFS_FH_SIZE);
 
 	if (!c)
 		return;
@@ -154,8 +154,8 @@ static bool remove_if_unused(struct inode *i)
 	if (i->nlookup || i->refs)
 		return false;
 	/* A listing that was fetched before that recall may create the inode again. */
-	if (i->recalled > i->peer->unknown_recall)
-		i->peer->unknown_recall = i->recalled;
+	if (i->last_recall > i->peer->unknown_recall)
+		i->peer->unknown_recall = i->last_recall;
 	table_remove(i);
 	return true;
 }
@@ -182,7 +182,7 @@ void inode_ref(struct inode *i)
 void inode_ref_kernel(struct inode *i)
 {
 	pthread_mutex_lock(&lock);
-	i->given_ms = (uint64_t)clock_ms();
+	i->referenced_ms = (uint64_t)clock_ms();
 	count_lookups(i, 1);
 	pthread_mutex_unlock(&lock);
 }
@@ -262,7 +262,7 @@ void inode_shift_time(struct inode *i, struct stat *st)
 {
 	pthread_mutex_lock(&lock);
 	/* Cycle through three values, which differ from each other and from the true time. */
-	st->st_mtim.tv_nsec ^= 1 + i->shifts++ % 3;
+	st->st_mtim.tv_nsec ^= 1 + i->mtime_shifts++ % 3;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -286,7 +286,7 @@ bool inode_is_arriving(struct inode *i)
 	bool is;
 
 	pthread_mutex_lock(&lock);
-	is = i->nlookup && (uint64_t)clock_ms() < i->given_ms + ARRIVING_MS;
+	is = i->nlookup && (uint64_t)clock_ms() < i->referenced_ms + ARRIVING_MS;
 	pthread_mutex_unlock(&lock);
 	return is;
 }
@@ -312,7 +312,7 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 		if (ret_known)
 			*ret_known = i->nlookup > 0;
 		count_lookups(i, 1);
-		i->given_ms = (uint64_t)clock_ms();
+		i->referenced_ms = (uint64_t)clock_ms();
 		update_attr_locked(i, a, false, false);
 		place_set(i, parent, name);
 	}
@@ -352,7 +352,7 @@ struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t n
 	i = find_key(p, fh);
 	if (i) {
 		i->refs++;
-		i->recalled = number;
+		i->last_recall = number;
 	} else {
 		p->unknown_recall = number;
 	}
@@ -368,7 +368,7 @@ void inodes_forget_recalls(struct peer *p)
 	p->unknown_recall = 0;
 	HASH_ITER (by_id, by_id, i, next) {
 		if (i->peer == p)
-			i->recalled = 0;
+			i->last_recall = 0;
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -385,19 +385,19 @@ struct inode *inode_find(struct peer *p, const struct mfs_fh *fh)
 	return i;
 }
 
-void inodes_each_keeping(struct peer *p, void (*fn)(struct inode *i))
+void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i))
 {
 	struct inode *i, *next, *list = NULL;
 
 	pthread_mutex_lock(&lock);
 	HASH_ITER (by_id, by_id, i, next) {
-		if (i->peer != p || !i->keeps)
+		if (i->peer != p || !i->kernel_caches)
 			continue;
 		i->refs++;
-		LL_PREPEND2(list, i, next_keeping);
+		LL_PREPEND2(list, i, next_cached);
 	}
 	pthread_mutex_unlock(&lock);
-	LL_FOREACH_SAFE2(list, i, next, next_keeping)
+	LL_FOREACH_SAFE2(list, i, next, next_cached)
 	fn(i);
 }
 
@@ -548,7 +548,7 @@ static void restore_inode(void *data)
 	i->racy = true;
 	i->attr = (struct mfs_attr){.ino = rec->ino, .mode = rec->mode, .nlink = 1};
 	i->attr_known = rec->mode != 0;
-	i->keeps = rec->keeps;
+	i->kernel_caches = rec->kernel_caches;
 	rec->name[STATE_NAME_MAX] = '\0';
 	if (!i->peer || !table_add(i)) {
 		free(i);

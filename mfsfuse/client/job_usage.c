@@ -23,9 +23,9 @@
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
-#define ROWS_MAX 768u    /* fits one message; further rows are not counted */
-#define CALLERS_MAX 4096 /* the cache of callers is flushed at this size */
-#define KNOWN_MS 2000    /* how long a pid is trusted to mean the same process */
+#define ROWS_MAX 768u        /* fits one message; further rows are not counted */
+#define CALLERS_MAX 4096     /* the cache of callers is flushed at this size */
+#define CALLER_CACHE_MS 2000 /* how long a pid is trusted to mean the same process */
 
 /* A process and the copy of a job that it belongs to; job 0: none. */
 struct caller {
@@ -106,7 +106,7 @@ static struct caller *caller_of(pid_t pid)
 			return NULL;
 		}
 	}
-	c->until_ms = now + KNOWN_MS;
+	c->until_ms = now + CALLER_CACHE_MS;
 	find_job(c);
 	return c;
 }
@@ -219,7 +219,7 @@ static void collect_peer(struct peer *p)
 	Mosix__MfsPeerRow *row;
 
 	pthread_mutex_lock(&p->lock);
-	row = p->wake < 0 ? NULL : status_add(collected, p->number);
+	row = p->wake_fd < 0 ? NULL : status_add(collected, p->number);
 	if (row) {
 		row->view = p->view;
 		row->connected = p->stream != NULL;
@@ -228,8 +228,8 @@ static void collect_peer(struct peer *p)
 		row->requests = p->counts.requests;
 		row->read_bytes = p->counts.read_bytes;
 		row->written_bytes = p->counts.written_bytes;
-		row->early_writes = p->behind.total;
-		row->unsent_bytes = p->behind.bytes;
+		row->early_writes = p->write_window.total;
+		row->unsent_bytes = p->write_window.bytes;
 	}
 	pthread_mutex_unlock(&p->lock);
 }
@@ -244,7 +244,7 @@ static void status_collect(struct status_rows *rows)
 int usage_report(struct chan *c)
 {
 	static struct status_rows status;
-	static uint64_t told;
+	static uint64_t sent_fetched;
 	struct row *rows = take_rows(), *r, *next;
 	unsigned int n = HASH_COUNT(rows), i = 0;
 	_cleanup_free_ Mosix__MfsUseRow *all = calloc(n ? n : 1, sizeof(*all));
@@ -261,13 +261,13 @@ int usage_report(struct chan *c)
 		free(r);
 	}
 	m.fetched = session_fetched();
-	m.has_fetched = m.fetched != told;
+	m.has_fetched = m.fetched != sent_fetched;
 	status_collect(&status);
 	m.n_servers = status.count;
 	m.servers = status.list;
 	if (!status_check_changed(&status) && !i && !m.has_fetched)
 		return 0;
-	told = m.fetched;
+	sent_fetched = m.fetched;
 	m.n_rows = i;
 	m.rows = list;
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_USAGE, &m.base, -1);

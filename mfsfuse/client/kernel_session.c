@@ -24,14 +24,14 @@
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/wire/kernel_features.h"
 
-#define KEPT_FUSE_FD 4
-#define KEPT_STATE_FD 5
+#define DAEMON_FUSE_FD 4
+#define DAEMON_STATE_FD 5
 #define THREADS 16
 #define READ_AHEAD_KIB "1024"
 
 static int fuse_fd = -1;
 static const char *mounted_at;
-static bool is_kept; /* the daemon keeps our descriptors */
+static bool has_daemon_fds; /* the daemon keeps our descriptors */
 static _Thread_local uint64_t unique;
 static _Atomic uint64_t fetched;
 
@@ -130,13 +130,13 @@ static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 
 /* ------------------------------------------------------------------ opening */
 
-int session_open(bool kept, struct err *e)
+int session_open(bool daemon_fds, struct err *e)
 {
-	int state_fd = kept ? KEPT_STATE_FD : memfd_create("mosix-mfs", MFD_CLOEXEC);
+	int state_fd = daemon_fds ? DAEMON_STATE_FD : memfd_create("mosix-mfs", MFD_CLOEXEC);
 	int r;
 
-	is_kept = kept;
-	fuse_fd = kept ? KEPT_FUSE_FD : open("/dev/fuse", O_RDWR | O_CLOEXEC);
+	has_daemon_fds = daemon_fds;
+	fuse_fd = daemon_fds ? DAEMON_FUSE_FD : open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	if (fuse_fd < 0)
 		return err_sys(e, -errno, "cannot open /dev/fuse; is the module loaded?");
 	if (state_fd < 0 || fd_set_cloexec(state_fd, true) < 0 || fd_set_cloexec(fuse_fd, true) < 0)
@@ -159,7 +159,7 @@ static void drop_dead_mount(const char *path)
 {
 	struct stat st;
 
-	if (is_kept)
+	if (has_daemon_fds)
 		umount2(path, MNT_FORCE | MNT_DETACH);
 	else if (stat(path, &st) < 0 && errno == ENOTCONN)
 		umount2(path, MNT_DETACH);

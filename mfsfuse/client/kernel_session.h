@@ -12,8 +12,8 @@
 
 #include "common/err.h"
 
-/* Opens /dev/fuse and the saved state, or with @kept takes the daemon's descriptors. */
-int session_open(bool kept, struct err *e);
+/* Opens /dev/fuse and the saved state, or with @daemon_fds takes the daemon's descriptors. */
+int session_open(bool daemon_fds, struct err *e);
 /* Returns the number of requests that this process has read from the kernel. */
 uint64_t session_fetched(void);
 /* Returns true if an earlier process has served this connection. */

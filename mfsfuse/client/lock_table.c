@@ -23,7 +23,7 @@ static bool add_lock(struct file *f, const struct held_lock *h)
 	*n = *h;
 	n->file = f->id;
 	n->record = state_number(STATE_FILES, f->rec);
-	LL_PREPEND(f->held, n);
+	LL_PREPEND(f->locks, n);
 	return true;
 }
 
@@ -32,7 +32,7 @@ static void cut_range(struct file *f, uint64_t owner, uint64_t start, uint64_t e
 {
 	struct held_lock *h, *next;
 
-	LL_FOREACH_SAFE (f->held, h, next) {
+	LL_FOREACH_SAFE (f->locks, h, next) {
 		if (h->owner != owner || h->end <= start || h->start >= end)
 			continue;
 		if (h->start < start && h->end > end) {
@@ -45,7 +45,7 @@ static void cut_range(struct file *f, uint64_t owner, uint64_t start, uint64_t e
 		} else if (h->end > end) {
 			h->start = end;
 		} else {
-			LL_DELETE(f->held, h);
+			LL_DELETE(f->locks, h);
 			state_put(STATE_LOCKS, h);
 		}
 	}
@@ -65,7 +65,7 @@ void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l)
 
 	/* A process may lock through one descriptor and unlock through another. */
 	HASH_ITER (hh, p->files, other, next) {
-		if (other->inode == f->inode && other->held)
+		if (other->inode == f->inode && other->locks)
 			cut_range(other, owner, h.start, h.end);
 	}
 	if (l->type != F_UNLCK)
@@ -78,7 +78,7 @@ bool lock_table_has_exclusive(const struct file *f, uint64_t owner)
 	const struct held_lock *h;
 
 	for (other = f->peer->files; other; other = other->hh.next) {
-		LL_FOREACH (other->inode == f->inode ? other->held : NULL, h) {
+		LL_FOREACH (other->inode == f->inode ? other->locks : NULL, h) {
 			if (h->owner == owner && h->type == F_WRLCK)
 				return true;
 		}
@@ -92,7 +92,7 @@ uint32_t lock_table_type(const struct inode *i, uint64_t owner, uint64_t start, 
 	const struct held_lock *h;
 
 	for (f = i->peer->files; f; f = f->hh.next) {
-		LL_FOREACH (f->inode == i ? f->held : NULL, h) {
+		LL_FOREACH (f->inode == i ? f->locks : NULL, h) {
 			if (h->owner != owner || h->end <= start || h->start >= *end)
 				continue;
 			if (h->start > start) {
@@ -115,8 +115,8 @@ void lock_table_free(struct file *f)
 {
 	struct held_lock *h, *next;
 
-	LL_FOREACH_SAFE (f->held, h, next) {
-		LL_DELETE(f->held, h);
+	LL_FOREACH_SAFE (f->locks, h, next) {
+		LL_DELETE(f->locks, h);
 		state_put(STATE_LOCKS, h);
 	}
 }
@@ -127,7 +127,7 @@ void lock_table_restore(void *rec)
 	const struct file_rec *f = state_at(STATE_FILES, h->record);
 
 	if (f && f->id == h->file && !f->released && f->file)
-		LL_PREPEND(f->file->held, h);
+		LL_PREPEND(f->file->locks, h);
 	else
 		state_put(STATE_LOCKS, h);
 }

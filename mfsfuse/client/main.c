@@ -39,7 +39,7 @@ static struct {
 	const char *mountpoint;
 	const char *key_path;
 	bool standalone;
-	bool kept;
+	bool daemon_fds;
 	struct err err;
 } opt;
 
@@ -49,7 +49,7 @@ static bool configured;
 
 /* ------------------------------------------------------------------ FUSE */
 
-void client_init(void *data, struct fuse_conn_info *conn)
+static void client_init(void *data, struct fuse_conn_info *conn)
 {
 	static const uint64_t wanted[] = {
 		FUSE_CAP_ASYNC_READ,           FUSE_CAP_ATOMIC_O_TRUNC,
@@ -264,7 +264,7 @@ static int start_client(struct err *e)
 		peers_set_key(key);
 		explicit_bzero(key, sizeof(key));
 	}
-	r = session_open(opt.kept, e);
+	r = session_open(opt.daemon_fds, e);
 	if (r < 0)
 		return r;
 	if (!opt.standalone) {
@@ -299,13 +299,13 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		opt.key_path = arg;
 		return 0;
 	case 'p':
-		client.plain = true;
+		client.no_tls = true;
 		return 0;
 	case 's':
 		client.server_sock = arg;
 		return 0;
 	case 'K':
-		opt.kept = true;
+		opt.daemon_fds = true;
 		return 0;
 	case 't':
 		client.timeout_ms = (unsigned int)strtoul(arg, NULL, 10) * 1000;

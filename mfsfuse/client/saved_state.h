@@ -32,7 +32,7 @@ struct inode_rec {
 	uint64_t id, parent, nlookup, ino;
 	uint32_t peer, mode;
 	struct mfs_fh fh;
-	bool keeps; /* the kernel may cache its attributes, contents or names */
+	bool kernel_caches; /* the kernel may cache its attributes, contents or names */
 	uint8_t pad[3];
 	uint32_t finder;               /* uid + 1 of its last finder; 0: unknown */
 	char name[STATE_NAME_MAX + 1]; /* "" if the name is too long */
@@ -87,7 +87,7 @@ struct state_head {
 	uint32_t init_len;                 /* 0: the kernel's INIT was not answered yet */
 	uint8_t init[STATE_INIT_MAX];
 	struct state_table denied;
-	int32_t backing; /* see cache/refused_mappings.c; 0: none */
+	int32_t backing_id; /* see cache/refused_mappings.c; 0: none */
 	struct state_table writes;
 };
 

@@ -76,7 +76,7 @@ void unsynced_lost(struct peer *p)
  */
 void unsynced_open(struct file *f)
 {
-	f->losses = atomic_load(&f->inode->unsynced.told);
+	f->reported_losses = atomic_load(&f->inode->unsynced.reported);
 	if ((f->flags & O_ACCMODE) != O_RDONLY)
 		count_change(f->inode);
 }
@@ -93,9 +93,9 @@ bool unsynced_confirm(struct file *f, uint64_t count)
 
 	if (atomic_load(&u->synced) < count)
 		atomic_store(&u->synced, count);
-	if (f->losses == losses)
+	if (f->reported_losses == losses)
 		return true;
-	f->losses = losses;
-	atomic_store(&u->told, losses);
+	f->reported_losses = losses;
+	atomic_store(&u->reported, losses);
 	return false;
 }

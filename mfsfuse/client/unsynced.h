@@ -23,7 +23,7 @@ struct unsynced {
 	atomic_uint_fast64_t synced;     /* how many of them are on disk */
 	atomic_uint_fast64_t changed_at; /* milliseconds */
 	atomic_uint losses;              /* power cuts that may have lost changes */
-	atomic_uint told;                /* the last loss reported to any program */
+	atomic_uint reported;            /* the last loss reported to any program */
 };
 
 /* Counts the change, if any, that a successful call has made. */

@@ -41,10 +41,11 @@ struct conn {
 	atomic_uint refs;
 	atomic_uint threads, idle;
 	atomic_bool dead;
-	bool shaken; /* the handshake is done; set before there is a second thread */
+	bool handshake_done; /* the handshake is done; set before there is a second thread */
 	unsigned int key;
-	int epoll;             /* disarmed while a thread reads */
-	_Atomic int64_t heard; /* clock_ms() of the last request; 0 while a thread reads */
+	int epoll; /* disarmed while a thread reads */
+	_Atomic int64_t
+		last_request_ms; /* clock_ms() of the last request; 0 while a thread reads */
 	pthread_mutex_t send_lock;
 
 	/* Frames for the client that are not replies; callback_thread() sends them. */
@@ -182,7 +183,8 @@ static void send_callbacks(struct conn *c)
 	pthread_mutex_unlock(&c->send_lock);
 }
 
-void conn_reply(struct session *s, struct reply *rp)
+/* Sends a reply on the session's connection, if there is one. */
+static void conn_reply(struct session *s, struct reply *rp)
 {
 	struct conn *c;
 
@@ -249,7 +251,7 @@ bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name)
 	return added;
 }
 
-bool conn_is_plain(struct session *s)
+bool conn_has_no_tls(struct session *s)
 {
 	bool plain;
 
@@ -339,9 +341,9 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 		mine.resumed = resumed;
 	}
 	mine.version_max = h.version_max < MFS_VERSION_MAX ? h.version_max : MFS_VERSION_MAX;
-	mine.epoch = srv.epoch;
-	mine.era = srv.era;
-	mine.node = srv.node;
+	mine.epoch = server.epoch;
+	mine.era = server.era;
+	mine.node = server.node;
 	mine.features = h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
 				      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS);
 	memcpy(mine.session, h.session, sizeof(mine.session));
@@ -351,7 +353,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 		return -EPROTO;
 	session_attach(c->s, c);
 	/* Connections that had a session when the shutdown began are already shut down. */
-	return c->key && atomic_load(&srv.ends) ? -ESHUTDOWN : 0;
+	return c->key && atomic_load(&server.shutting_down) ? -ESHUTDOWN : 0;
 }
 
 /* ------------------------------------------------------------------ requests */
@@ -386,10 +388,11 @@ static int serve_request(struct conn *c, struct request *rq)
 			conn_shut(c);
 		request_end(c->s, rq, &rp);
 	}
+	/* request_begin() clears the flags if another thread will send the reply. */
 	if (rp.h.flags)
 		conn_reply(c->s, &rp);
 	if (rp.file)
-		sfile_put(c->s, rp.file);
+		served_file_put(c->s, rp.file);
 	return 0;
 }
 
@@ -430,7 +433,7 @@ static int conn_arm(struct conn *c, int how)
 
 	if (stream_pending(c->stream))
 		e.events |= EPOLLOUT;
-	atomic_store(&c->heard, clock_ms());
+	atomic_store(&c->last_request_ms, clock_ms());
 	return epoll_ctl(c->epoll, how, stream_fd(c->stream), &e) < 0 ? -errno : 0;
 }
 
@@ -451,12 +454,12 @@ static int wait_turn(struct conn *c)
 		n = epoll_wait(c->epoll, &e, 1, SILENCE_MS);
 		others = atomic_fetch_sub(&c->idle, 1) - 1;
 		if (n > 0) {
-			atomic_store(&c->heard, 0);
+			atomic_store(&c->last_request_ms, 0);
 			if (!others && !atomic_load(&c->dead))
 				conn_thread_start(c);
 			return 1;
 		}
-		heard = atomic_load(&c->heard);
+		heard = atomic_load(&c->last_request_ms);
 		if (n == 0 && heard && clock_ms() - heard >= SILENCE_MS)
 			return -ETIMEDOUT;
 		if (n == 0 && others >= THREADS_SPARE)
@@ -516,13 +519,13 @@ static int conn_thread_init(struct conn *c)
 {
 	int r = credentials_thread_init();
 
-	if (r == 0 && !c->shaken) {
+	if (r == 0 && !c->handshake_done) {
 		if (atomic_fetch_add(&handshakes, 1) < HANDSHAKES_MAX)
 			r = stream_handshake_full(c->stream, HANDSHAKE_MS);
 		else
 			r = -EBUSY;
 		atomic_fetch_sub(&handshakes, 1);
-		c->shaken = r == 0;
+		c->handshake_done = r == 0;
 		if (r == 0)
 			c->epoll = epoll_create1(EPOLL_CLOEXEC);
 		if (r == 0)

@@ -24,7 +24,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define KEEP_MS 60000
+#define USER_CACHE_MS 60000
 #define RETRY_MS 1000 /* after a failed lookup */
 #define GROUPS_MAX 65536
 #define USERS_MAX 10000u /* cached at once; one more empties the cache */
@@ -33,10 +33,10 @@
 struct user {
 	uid_t uid;
 	bool known;
-	gid_t gid;       /* primary group; for an unknown user, derived from @wanted */
-	gid_t wanted;    /* unknown users only: the group in the request */
-	int64_t until;   /* clock_ms() */
-	uint64_t serial; /* changes whenever the groups may have changed */
+	gid_t gid;           /* primary group; for an unknown user, derived from requested_gid */
+	gid_t requested_gid; /* unknown users only: the group in the request */
+	int64_t expires_ms;  /* clock_ms() */
+	uint64_t serial;     /* changes whenever the groups may have changed */
 	int group_count;
 	gid_t *groups;
 	UT_hash_handle hh;
@@ -157,11 +157,11 @@ static void user_fill_unknown(struct user *u, gid_t wanted, int error)
 {
 	const int r = group_exists(wanted);
 
-	u->wanted = wanted;
+	u->requested_gid = wanted;
 	u->gid = r == 0 ? wanted : GID_NOBODY;
 	/* The lookup failed: retry it after a second, not on every request. */
 	if (!is_not_found(error) || r < 0)
-		u->until = clock_ms() + RETRY_MS;
+		u->expires_ms = clock_ms() + RETRY_MS;
 }
 
 static int user_read(uid_t uid, gid_t wanted, struct user **ret)
@@ -176,7 +176,7 @@ static int user_read(uid_t uid, gid_t wanted, struct user **ret)
 		return -ENOMEM;
 	}
 	u->uid = uid;
-	u->until = clock_ms() + KEEP_MS;
+	u->expires_ms = clock_ms() + USER_CACHE_MS;
 	r = getpwuid_r(uid, &pw, buf, 65536, &found);
 	if (r == 0 && found) {
 		u->known = true;
@@ -208,7 +208,7 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 	struct user *u;
 
 	HASH_FIND(hh, users, &uid, sizeof(uid), u);
-	if (u && (u->until < clock_ms() || (!u->known && u->wanted != wanted))) {
+	if (u && (u->expires_ms < clock_ms() || (!u->known && u->requested_gid != wanted))) {
 		HASH_DEL(users, u);
 		user_free(u);
 		return NULL;
@@ -270,7 +270,7 @@ void credentials_expire(void)
 
 	pthread_mutex_lock(&lock);
 	HASH_ITER (hh, users, u, next) {
-		if (u->until < t) {
+		if (u->expires_ms < t) {
 			HASH_DEL(users, u);
 			user_free(u);
 		}

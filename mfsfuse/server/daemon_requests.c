@@ -107,7 +107,7 @@ static void add_session(struct session *s, void *rows)
 int daemon_send_statistics(struct chan *c)
 {
 	static struct status_rows status;
-	static uint64_t told;
+	static uint64_t sent_sum;
 	Mosix__MfsServerStats m = MOSIX__MFS_SERVER_STATS__INIT;
 	Mosix__MfsRequestCount rows[MFS_OP_END], *list[MFS_OP_END];
 	uint64_t sum = 0;
@@ -130,9 +130,9 @@ int daemon_send_statistics(struct chan *c)
 	sessions_each(add_session, &status);
 	m.n_clients = status.count;
 	m.clients = status.list;
-	if (!status_check_changed(&status) && sum == told)
+	if (!status_check_changed(&status) && sum == sent_sum)
 		return 0;
-	told = sum;
+	sent_sum = sum;
 	m.rows = list;
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS, &m.base, -1);
 }

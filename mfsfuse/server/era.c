@@ -27,9 +27,9 @@
 
 #define BOOT_FILE CONF_RUN "/mfs-era"
 #define DISK_FILE CONF_STATE "/mfs-era"
-#define SERVED 0
+#define ERA_IN_USE 0 /* in DISK_FILE while other nodes can change files */
 
-/* Protects the file on disk together with srv.ends. */
+/* Protects the file on disk together with server.shutting_down. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 static uint64_t read_number(const char *path)
@@ -82,7 +82,7 @@ static void flush_and_save_era(void)
 	sessions_each(shut_remote_session, NULL);
 	mounts_sync();
 	pthread_mutex_lock(&lock);
-	if (atomic_load(&srv.ends) && write_number(fd, srv.era) == 0)
+	if (atomic_load(&server.shutting_down) && write_number(fd, server.era) == 0)
 		log_info("Flushed all changes from other nodes to disk");
 	pthread_mutex_unlock(&lock);
 }
@@ -105,7 +105,7 @@ static void *era_thread(void *arg)
 		if (sigwait(&set, &sig))
 			continue;
 		if (sig == SIGTERM)
-			atomic_store(&srv.ends, true);
+			atomic_store(&server.shutting_down, true);
 		flush_and_save_era();
 		if (sig == SIGTERM)
 			_exit(EXIT_SUCCESS);
@@ -124,12 +124,12 @@ int era_start(void)
 	/*
 	 * If the old number stays on disk, the next power cut would go unnoticed: begin a new era.
 	 */
-	if (write_era_file(DISK_FILE, SERVED) < 0)
+	if (write_era_file(DISK_FILE, ERA_IN_USE) < 0)
 		number = 0;
 	if (!number && getrandom(&number, sizeof(number), 0) != sizeof(number))
 		return -EIO;
-	srv.era = number | 1;
-	(void)write_era_file(BOOT_FILE, srv.era);
+	server.era = number | 1;
+	(void)write_era_file(BOOT_FILE, server.era);
 	end_signals(&set);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 	return -pthread_create(&t, NULL, era_thread, NULL);
@@ -138,11 +138,11 @@ int era_start(void)
 void era_end(bool ends)
 {
 	pthread_mutex_lock(&lock);
-	if (srv.era && ends != atomic_exchange(&srv.ends, ends)) {
+	if (server.era && ends != atomic_exchange(&server.shutting_down, ends)) {
 		if (ends)
 			(void)kill(getpid(), SIGPWR);
 		else
-			(void)write_era_file(DISK_FILE, SERVED);
+			(void)write_era_file(DISK_FILE, ERA_IN_USE);
 	}
 	pthread_mutex_unlock(&lock);
 }

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 /*
- * Sets srv.era, and makes SIGTERM flush the disks before the process exits. Call this before any
+ * Sets server.era, and makes SIGTERM flush the disks before the process exits. Call this before any
  * thread exists and before serving anything. Returns 0 or a negative errno.
  */
 int era_start(void);

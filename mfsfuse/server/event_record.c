@@ -14,7 +14,7 @@
 #include "common/fd.h"
 #include "common/mfs_events.h"
 
-#define SIZE (sizeof(struct mfs_event_record) * MFS_EVENTS_COUNT)
+#define RECORDS_SIZE (sizeof(struct mfs_event_record) * MFS_EVENTS_COUNT)
 
 static_assert(OBJECT_HANDLE_MAX == MFS_EVENTS_HANDLE, "the same handles");
 
@@ -30,9 +30,9 @@ int event_record_start(const char *path)
 	/* Readers that have mapped the old file keep it. */
 	unlink(path);
 	fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0 || ftruncate(fd, SIZE) < 0)
+	if (fd < 0 || ftruncate(fd, RECORDS_SIZE) < 0)
 		return -errno;
-	at = mmap(NULL, SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	at = mmap(NULL, RECORDS_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (at == MAP_FAILED)
 		return -errno;
 	ring = at;

@@ -58,7 +58,7 @@ void exports_configure(const Mosix__MfsConfig *config)
 
 static bool is_subject_to_exports(const struct request *rq)
 {
-	return has_lines && rq->s->node != srv.node;
+	return has_lines && rq->s->node != server.node;
 }
 
 static int check_path(uint32_t node, const char *path, enum use use)
@@ -113,10 +113,11 @@ bool exports_can_look_up(const struct request *rq, int dir, const char *name)
 static int check_node(const struct request *rq, const struct mfs_fh *fh, const char *name,
 		      enum use use)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 
-	return node_open(rq->s, fh, &node) < 0 || node.fd < 0 ? 0
-							      : check_fd(rq, node.fd, name, use);
+	return inode_fd_open(rq->s, fh, &node) < 0 || node.fd < 0
+		       ? 0
+		       : check_fd(rq, node.fd, name, use);
 }
 
 /* Checks the name at the start of @in. With @whole, the name is all of @in. */
@@ -139,7 +140,7 @@ static int check_change(const struct request *rq, bool by_descriptor)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 
-	if (!rq->h.file || sfile_get(rq->s, rq->h.file, &file.f) < 0)
+	if (!rq->h.file || served_file_get(rq->s, rq->h.file, &file.f) < 0)
 		return check_node(rq, &rq->h.node, NULL, USE_WRITE);
 	if (by_descriptor && (file.f->flags & O_ACCMODE) != O_RDONLY)
 		return 0;
@@ -173,7 +174,7 @@ static bool is_open(const struct request *rq)
 	h = hold_find(rq->s, &rq->h.node);
 	delegated = h && (h->contents || h->o->dir);
 	pthread_mutex_unlock(&deleg.lock);
-	return delegated || sfiles_have_node(rq->s, &rq->h.node);
+	return delegated || session_has_open_file(rq->s, &rq->h.node);
 }
 
 /*

@@ -74,18 +74,18 @@ static size_t parse_first_event(struct fan_buffer *b, const uint8_t *at, size_t 
 {
 	size_t len;
 
-	if (left < sizeof(b->one.meta))
+	if (left < sizeof(b->current.meta))
 		return 0;
-	memcpy(&b->one.meta, at, sizeof(b->one.meta));
-	len = b->one.meta.event_len;
-	if (len < sizeof(b->one.meta) || len > left)
+	memcpy(&b->current.meta, at, sizeof(b->current.meta));
+	len = b->current.meta.event_len;
+	if (len < sizeof(b->current.meta) || len > left)
 		return 0;
-	if (len > sizeof(b->one) || b->one.meta.mask & FAN_Q_OVERFLOW) {
+	if (len > sizeof(b->current) || b->current.meta.mask & FAN_Q_OVERFLOW) {
 		*ret = (struct fan_event){.mask = FAN_Q_OVERFLOW};
 		return len;
 	}
-	memcpy(b->one.room, at, len);
-	read_event(&b->one.meta, ret);
+	memcpy(b->current.room, at, len);
+	read_event(&b->current.meta, ret);
 	return len;
 }
 

@@ -30,7 +30,7 @@ struct fan_buffer {
 	union {
 		struct fanotify_event_metadata meta;
 		uint8_t room[FAN_EVENT_MAX];
-	} one;
+	} current;
 	uint8_t events[65536];
 };
 

@@ -24,11 +24,11 @@
 #include "mfsfuse/server/fanotify.h"
 
 #define WATCHED_MAX 100000u /* per session */
-#define WORKERS 4096u
+#define THREAD_SLOTS 4096u
 /* The delay before reading the queue, during which the kernel merges similar events. */
 #define GATHER_MS 10
 
-#define MOVES (FAN_MOVED_FROM | FAN_MOVED_TO)
+#define RENAME_EVENTS (FAN_MOVED_FROM | FAN_MOVED_TO)
 #define FILE_EVENTS (FAN_MODIFY | FAN_ATTRIB | FAN_CLOSE_WRITE)
 #define SELF_EVENTS (FAN_DELETE_SELF | FAN_MOVE_SELF)
 
@@ -36,12 +36,12 @@
 struct watched_handle {
 	struct mfs_fh fh;
 	uint64_t mask;
-	struct watched *w;
+	struct watched_object *w;
 	struct watched_handle *next; /* of the same directory or file */
 	UT_hash_handle hh;
 };
 
-struct watched {
+struct watched_object {
 	struct object_key key;
 	uint64_t mask; /* union over all its handles, including removed ones */
 	struct watched_handle *handles;
@@ -54,7 +54,7 @@ struct events {
 	pthread_t thread;
 	uint64_t last_move;
 	pthread_mutex_t lock; /* protects the tables */
-	struct watched *watched;
+	struct watched_object *watched;
 	struct watched_handle *handles;
 	struct fan_buffer buffer;
 };
@@ -69,7 +69,7 @@ struct events {
 static struct {
 	atomic_int tid;
 	_Atomic(struct session *) s;
-} workers[WORKERS];
+} thread_sessions[THREAD_SLOTS];
 
 void events_note_worker(struct session *s)
 {
@@ -79,8 +79,8 @@ void events_note_worker(struct session *s)
 	if (noted == s)
 		return;
 	noted = s;
-	atomic_store(&workers[(unsigned int)tid % WORKERS].s, s);
-	atomic_store(&workers[(unsigned int)tid % WORKERS].tid, tid);
+	atomic_store(&thread_sessions[(unsigned int)tid % THREAD_SLOTS].s, s);
+	atomic_store(&thread_sessions[(unsigned int)tid % THREAD_SLOTS].tid, tid);
 }
 
 /* True if @tid belongs to another process, which may have reused the id of an exited thread. */
@@ -91,10 +91,10 @@ static bool is_foreign_thread(pid_t tid)
 
 static bool is_worker_of(pid_t tid, const struct session *s)
 {
-	const unsigned int slot = (unsigned int)tid % WORKERS;
+	const unsigned int slot = (unsigned int)tid % THREAD_SLOTS;
 
-	return atomic_load(&workers[slot].tid) == tid && atomic_load(&workers[slot].s) == s &&
-	       !is_foreign_thread(tid);
+	return atomic_load(&thread_sessions[slot].tid) == tid &&
+	       atomic_load(&thread_sessions[slot].s) == s && !is_foreign_thread(tid);
 }
 
 /* ------------------------------------------------------------------ reporting */
@@ -114,8 +114,8 @@ static void send_event(const struct events *ev, const struct watched_handle *h, 
 		(void)conn_callback(ev->s, &hdr, name);
 }
 
-static void record_watched_event(const struct events *ev, const struct watched *w, uint64_t mask,
-				 uint64_t move, const char *name)
+static void record_watched_event(const struct events *ev, const struct watched_object *w,
+				 uint64_t mask, uint64_t move, const char *name)
 {
 	event_record_add(ev->s, &w->key, mask & (w->mask | FAN_ONDIR), move, name);
 }
@@ -124,7 +124,7 @@ static void record_watched_event(const struct events *ev, const struct watched *
  * Records an event and sends it to the client. @own: the client made the change itself, and its
  * kernel has already notified its programs.
  */
-static void report_event(const struct events *ev, const struct watched *w, uint64_t mask,
+static void report_event(const struct events *ev, const struct watched_object *w, uint64_t mask,
 			 const char *name, bool own)
 {
 	const struct watched_handle *h;
@@ -134,9 +134,9 @@ static void report_event(const struct events *ev, const struct watched *w, uint6
 		send_event(ev, h, mask, 0, name);
 }
 
-static struct watched *find_watched(const struct events *ev, const struct fan_object *o)
+static struct watched_object *find_watched(const struct events *ev, const struct fan_object *o)
 {
-	struct watched *w = NULL;
+	struct watched_object *w = NULL;
 
 	if (o->known)
 		HASH_FIND(hh, ev->watched, &o->key, sizeof(o->key), w);
@@ -153,7 +153,7 @@ static const char *entry_name(const struct fan_object *dir)
  * halves of the rename; otherwise NULL.
  */
 static const struct watched_handle *find_other_half(const struct watched_handle *h, uint64_t mask,
-						    const struct watched *other,
+						    const struct watched_object *other,
 						    uint64_t other_mask)
 {
 	const struct watched_handle *o;
@@ -167,7 +167,7 @@ static const struct watched_handle *find_other_half(const struct watched_handle 
 
 /* Sends both halves of a rename back to back, because the client pairs consecutive events. */
 static void send_rename_events(struct events *ev, const struct fan_event *e,
-			       const struct watched *from, const struct watched *to)
+			       const struct watched_object *from, const struct watched_object *to)
 {
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const struct watched_handle *h, *other;
@@ -186,7 +186,8 @@ static void send_rename_events(struct events *ev, const struct fan_event *e,
 
 static void report_rename(struct events *ev, const struct fan_event *e, bool own)
 {
-	const struct watched *from = find_watched(ev, &e->dir), *to = find_watched(ev, &e->new_dir);
+	const struct watched_object *from = find_watched(ev, &e->dir),
+				    *to = find_watched(ev, &e->new_dir);
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const bool both = from && to && from->mask & FAN_MOVED_FROM && to->mask & FAN_MOVED_TO;
 	const uint64_t move = both ? ++ev->last_move : 0;
@@ -206,8 +207,8 @@ static void report_rename(struct events *ev, const struct fan_event *e, bool own
 static void handle_watch_event(const struct fan_event *e, void *arg)
 {
 	struct events *ev = arg;
-	const struct watched *dir = entry_name(&e->dir) ? find_watched(ev, &e->dir) : NULL;
-	const struct watched *self = find_watched(ev, &e->self);
+	const struct watched_object *dir = entry_name(&e->dir) ? find_watched(ev, &e->dir) : NULL;
+	const struct watched_object *self = find_watched(ev, &e->self);
 	uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS);
 	bool own;
 
@@ -220,7 +221,8 @@ static void handle_watch_event(const struct fan_event *e, void *arg)
 	if (e->mask & FAN_RENAME)
 		report_rename(ev, e, own);
 	if (dir) {
-		report_event(ev, dir, e->mask & ~(uint64_t)(MOVES | SELF_EVENTS), e->dir.name, own);
+		report_event(ev, dir, e->mask & ~(uint64_t)(RENAME_EVENTS | SELF_EVENTS),
+			     e->dir.name, own);
 		of_self &= SELF_EVENTS;
 	}
 	if (!self && !entry_name(&e->dir))
@@ -253,7 +255,7 @@ static void *event_thread(void *arg)
 
 static void handle_free(struct events *ev, struct watched_handle *h)
 {
-	struct watched *w = h->w;
+	struct watched_object *w = h->w;
 
 	HASH_DEL(ev->handles, h);
 	LL_DELETE(w->handles, h);
@@ -328,13 +330,13 @@ static int update_mark(const struct events *ev, unsigned int how, int fd, uint64
 	if (fstat(fd, &st) < 0)
 		return -errno;
 	if (S_ISDIR(st.st_mode)) {
-		if (mask & MOVES)
+		if (mask & RENAME_EVENTS)
 			mask |= FAN_RENAME;
 		mask |= FAN_EVENT_ON_CHILD | FAN_ONDIR;
 	} else {
 		mask &= FILE_EVENTS | SELF_EVENTS;
 	}
-	mask &= ~(uint64_t)MOVES;
+	mask &= ~(uint64_t)RENAME_EVENTS;
 	return fanotify_mark(ev->fan, how, mask, AT_FDCWD, fd_path(fd).s) < 0 ? -errno : 0;
 }
 
@@ -346,9 +348,9 @@ static struct watched_handle *find_handle(const struct events *ev, const struct 
 	return h;
 }
 
-static struct watched *watched_get(struct events *ev, const struct object_key *key)
+static struct watched_object *watched_get(struct events *ev, const struct object_key *key)
 {
-	struct watched *w = NULL;
+	struct watched_object *w = NULL;
 
 	HASH_FIND(hh, ev->watched, key, sizeof(*key), w);
 	if (w)
@@ -394,7 +396,7 @@ static struct watched_handle *handle_new(struct events *ev, const struct mfs_fh 
 static int watch_add(struct events *ev, const struct request *rq, int fd)
 {
 	const uint64_t mask =
-		rq->h.a & (FAN_CREATE | FAN_DELETE | MOVES | FILE_EVENTS | SELF_EVENTS);
+		rq->h.a & (FAN_CREATE | FAN_DELETE | RENAME_EVENTS | FILE_EVENTS | SELF_EVENTS);
 	struct object_key key;
 	struct watched_handle *h;
 	int r = object_key(fd, &key);
@@ -497,14 +499,14 @@ static int check_read_access(const struct request *rq, int fd)
 
 int op_events(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	struct events *ev;
 	int r = events_get(rq->s, &ev);
 
 	(void)rp;
 	if (r < 0)
 		return r;
-	r = node_open(rq->s, &rq->h.node, &node);
+	r = inode_fd_open(rq->s, &rq->h.node, &node);
 	if (!rq->h.a) {
 		watch_remove(ev, &rq->h.node, node.fd);
 		return 0;

@@ -74,12 +74,12 @@ static void gate_handle_event(struct gate *gate, const struct fanotify_event_met
 
 static void gate_unshare_descriptors(const struct gate *gate)
 {
-	const int last = MAX(gate->fan, srv.proc);
+	const int last = MAX(gate->fan, server.proc);
 
 	if (close_range((unsigned int)last + 1, ~0u, CLOSE_RANGE_UNSHARE) < 0)
 		return;
 	for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
-		if (fd != gate->fan && fd != srv.proc)
+		if (fd != gate->fan && fd != server.proc)
 			close(fd);
 	}
 }

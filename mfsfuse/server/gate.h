@@ -6,7 +6,7 @@
  *
  * A gate's threads have their own descriptor table, because the kernel would fail the local call if
  * clients had used up the server's descriptors. So the callbacks must use no descriptor of the
- * server except srv.proc.
+ * server except server.proc.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_GATE_H
 #define MOSIX_MFSFUSE_SERVER_GATE_H

@@ -34,6 +34,10 @@ struct pin_key {
 	uint64_t ino;
 };
 
+/*
+ * A descriptor that the server keeps for a session, so that a handle of kind MFS_FH_PIN stays
+ * valid. Pins stand in for persistent file handles where the file system has none.
+ */
 struct pin {
 	struct pin_key key;
 	int fd;
@@ -50,7 +54,7 @@ struct fd_path fd_path(int fd)
 	return p;
 }
 
-int srv_reopen(int fd, int flags)
+int reopen_fd(int fd, int flags)
 {
 	int r = open(fd_path(fd).s, flags | O_CLOEXEC);
 
@@ -67,7 +71,7 @@ static void pin_drop(struct session *s, struct pin *p)
 	DL_DELETE(s->pins_by_use, p);
 	close_later(p->fd);
 	free(p);
-	atomic_fetch_sub(&srv.pins, 1);
+	atomic_fetch_sub(&server.pins, 1);
 }
 
 static struct pin *pin_find(struct session *s, const struct mfs_fh *fh)
@@ -87,9 +91,9 @@ static struct pin *pin_find(struct session *s, const struct mfs_fh *fh)
 
 static unsigned int count_free_pins(void)
 {
-	const unsigned int used = atomic_load(&srv.pins);
+	const unsigned int used = atomic_load(&server.pins);
 
-	return used < srv.pins_max ? srv.pins_max - used : 0;
+	return used < server.pins_max ? server.pins_max - used : 0;
 }
 
 /*
@@ -120,8 +124,7 @@ static struct pin *pin_new(struct session *s, const struct pin_key *key, int fd)
 		return NULL;
 	p->key = *key;
 	/* A duplicate of an open file would keep it open for writing, and keep its locks. */
-	p->fd = fcntl(fd, F_GETFL) & O_PATH ? fcntl(fd, F_DUPFD_CLOEXEC, 0)
-					    : srv_reopen(fd, O_PATH);
+	p->fd = fcntl(fd, F_GETFL) & O_PATH ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : reopen_fd(fd, O_PATH);
 	if (p->fd >= 0)
 		HASH_ADD(hh, s->pins, key, sizeof(p->key), p);
 	if (!p->hh.tbl) {
@@ -130,11 +133,11 @@ static struct pin *pin_new(struct session *s, const struct pin_key *key, int fd)
 		return NULL;
 	}
 	DL_APPEND(s->pins_by_use, p);
-	atomic_fetch_add(&srv.pins, 1);
+	atomic_fetch_add(&server.pins, 1);
 	return p;
 }
 
-static int pin_use(struct session *s, const struct mfs_fh *fh, struct node *ret)
+static int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret)
 {
 	struct pin *p;
 
@@ -168,7 +171,7 @@ static int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struc
 	return p ? 0 : -ENFILE;
 }
 
-void node_forget(struct session *s, const struct mfs_fh *fh)
+void pin_forget(struct session *s, const struct mfs_fh *fh)
 {
 	struct pin *p;
 
@@ -189,15 +192,15 @@ void pins_free(struct session *s)
 
 /* ------------------------------------------------------------------ handle to inode */
 
-int node_open(struct session *s, const struct mfs_fh *fh, struct node *ret)
+int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret)
 {
 	int fd;
 
-	*ret = (struct node)NODE_NULL;
+	*ret = (struct inode_fd)INODE_FD_NULL;
 	credentials_raise();
 	switch ((enum mfs_fh_kind)fh->kind) {
 	case MFS_FH_ROOT:
-		ret->fd = srv.root;
+		ret->fd = server.root;
 		return 0;
 	case MFS_FH_EMPTY:
 		return 0;
@@ -216,16 +219,16 @@ int node_open(struct session *s, const struct mfs_fh *fh, struct node *ret)
 	return -ESTALE;
 }
 
-int node_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct node *ret)
+int inode_fd_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct inode_fd *ret)
 {
-	int r = node_open(s, fh, ret);
+	int r = inode_fd_open(s, fh, ret);
 
 	if (r < 0)
 		return r;
 	return ret->fd < 0 ? empty : 0;
 }
 
-void node_done(struct node *n)
+void inode_fd_done(struct inode_fd *n)
 {
 	if (n->owned)
 		fd_close(n->fd);
@@ -234,7 +237,7 @@ void node_done(struct node *n)
 		n->pin->uses--;
 		pthread_mutex_unlock(&n->s->lock);
 	}
-	*n = (struct node)NODE_NULL;
+	*n = (struct inode_fd)INODE_FD_NULL;
 }
 
 /* ------------------------------------------------------------------ inode to handle */
@@ -248,7 +251,7 @@ void node_done(struct node *n)
 
 static bool has_recent_mtime(const struct statx *x)
 {
-	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : srv.fine_times ? 0 : TICK_NS;
+	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : server.fine_times ? 0 : TICK_NS;
 	int64_t now;
 
 	if (!limit)
@@ -289,7 +292,7 @@ static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 	};
 }
 
-int node_stat(int fd, struct mfs_attr *ret)
+int inode_stat(int fd, struct mfs_attr *ret)
 {
 	struct statx x;
 
@@ -309,7 +312,7 @@ static void attr_empty(uint64_t ino, struct mfs_attr *ret)
 	};
 }
 
-void node_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret)
+void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret)
 {
 	uint64_t ino = 0;
 
@@ -334,13 +337,13 @@ static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 	union kernel_handle u;
 	int mount_id;
 
-	if (!m->handles)
+	if (!m->has_handles)
 		return 0;
 	u.fh.handle_bytes = MFS_FH_DATA;
 	if (name_to_handle_at(fd, "", &u.fh, &mount_id, AT_EMPTY_PATH) < 0) {
 		if (errno != EOPNOTSUPP && errno != EOVERFLOW)
 			return -errno;
-		mounts_no_handles(m->wire);
+		mounts_no_handles(m->wire_id);
 		return 0;
 	}
 	if (u.fh.handle_bytes > MFS_FH_DATA || u.fh.handle_type < 0 || u.fh.handle_type > 0xffff)
@@ -360,10 +363,11 @@ static uint64_t mount_number(const struct statx *x)
 
 static struct statx root_id;
 
-int node_init(void)
+int handles_init(void)
 {
-	srv.fine_times = kernel_number() >= KERNEL(6, 13, 0);
-	if (statx(srv.root, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &root_id))
+	server.fine_times = kernel_number() >= KERNEL(6, 13, 0);
+	if (statx(server.root, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE,
+		  &root_id))
 		return -errno;
 	return 0;
 }
@@ -374,14 +378,14 @@ static bool is_root(const struct statx *x)
 	       x->stx_dev_minor == root_id.stx_dev_minor && x->stx_mnt_id == root_id.stx_mnt_id;
 }
 
-bool node_is_hidden(const struct mfs_fh *dir, const char *name)
+bool name_is_hidden(const struct mfs_fh *dir, const char *name)
 {
 	static const char *const hidden[] = {"proc", "sys", "dev", "run", NULL};
 
 	return dir->kind == MFS_FH_ROOT && word_list_has(hidden, name);
 }
 
-int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
+int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 {
 	struct mount_info m;
 	struct mfs_attr a;
@@ -397,7 +401,7 @@ int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 	if (r < 0)
 		return r;
 	if (hidden || m.kind != MOUNT_SERVE) {
-		describe_empty(x.stx_ino, m.wire, m.kind == MOUNT_LOOP, ret);
+		describe_empty(x.stx_ino, m.wire_id, m.kind == MOUNT_LOOP, ret);
 		return 0;
 	}
 	if (m.remote &&
@@ -408,7 +412,7 @@ int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 		*ret = a;
 		return 0;
 	}
-	a.fh.mount = m.wire;
+	a.fh.mount = m.wire_id;
 	r = handle_make(fd, &m, &a.fh);
 	if (r == 0)
 		r = pin_make(s, makedev(x.stx_dev_major, x.stx_dev_minor), x.stx_ino, fd, &a.fh);

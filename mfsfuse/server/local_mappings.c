@@ -40,7 +40,7 @@ static char *read_thread_file(pid_t tid, const char *name)
 	char path[48], *text = NULL;
 
 	snprintf(path, sizeof(path), "../%d/%s", (int)tid, name);
-	return file_read_at(srv.proc, path, 256, &text, NULL) < 0 ? NULL : text;
+	return file_read_at(server.proc, path, 256, &text, NULL) < 0 ? NULL : text;
 }
 
 static struct system_call read_system_call(pid_t tid)
@@ -76,7 +76,8 @@ static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
 	if ((c->number != SYS_mmap && c->number != SYS_MMAP2_I386) || !(c->args[3] & MAP_SHARED))
 		return false;
 	snprintf(path, sizeof(path), "../%d/fd/%d", (int)tid, (int)c->args[4]);
-	return fstatat(srv.proc, path, &link, AT_SYMLINK_NOFOLLOW) == 0 && link.st_mode & S_IWUSR;
+	return fstatat(server.proc, path, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       link.st_mode & S_IWUSR;
 }
 
 /*
@@ -89,7 +90,7 @@ static bool is_restoring_job(pid_t tid)
 	char path[32];
 
 	snprintf(path, sizeof(path), "../%d", (int)tid);
-	return name && strcmp(name, "criu\n") == 0 && fstatat(srv.proc, path, &owner, 0) == 0 &&
+	return name && strcmp(name, "criu\n") == 0 && fstatat(server.proc, path, &owner, 0) == 0 &&
 	       owner.st_uid == 0;
 }
 

@@ -38,14 +38,14 @@
 /* Descriptors that pins may not use: they are reserved for open files and connections. */
 #define RESERVED_FDS 8192u
 
-struct srv srv = {.root = -1, .proc = -1};
+struct server server = {.root = -1, .proc = -1};
 
 static struct {
 	const char *listen; /* standalone: no daemon */
 	const char *key_path;
 	const char *root;
 	const char *socket;
-	bool plain;
+	bool no_tls;
 } opt = {.root = "/", .socket = MFS_SERVER_SOCK};
 
 static pthread_mutex_t key_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -68,7 +68,7 @@ static void apply_config(const Mosix__MfsConfig *c)
 {
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		if (c->nodes[i]->self)
-			srv.node = c->nodes[i]->node;
+			server.node = c->nodes[i]->node;
 	}
 	pthread_mutex_lock(&key_lock);
 	if (c->has_key && c->key.len == KEY_SIZE)
@@ -107,9 +107,9 @@ static void accept_peer(int fd)
 	net_tune(fd);
 	pthread_mutex_lock(&key_lock);
 	number = key_number;
-	if (opt.plain)
+	if (opt.no_tls)
 		r = stream_new_plain(&s, fd);
-	else if (number && !atomic_load(&srv.ends))
+	else if (number && !atomic_load(&server.shutting_down))
 		r = stream_new_tls(&s, fd, true, "mfs", key);
 	else
 		fd_close(fd);
@@ -145,7 +145,7 @@ static void accept_standalone(int fd)
 
 struct listener {
 	int fd;
-	void (*take)(int fd);
+	void (*accepted)(int fd);
 };
 
 static void *listen_thread(void *arg)
@@ -156,7 +156,7 @@ static void *listen_thread(void *arg)
 		int fd = accept4(l->fd, NULL, NULL, SOCK_CLOEXEC);
 
 		if (fd >= 0)
-			l->take(fd);
+			l->accepted(fd);
 		else if (errno != EINTR && errno != ECONNABORTED)
 			usleep(10000); /* out of descriptors: wait until some are closed */
 	}
@@ -168,7 +168,7 @@ static int start_listener(struct listener *l, int fd, void (*take)(int fd))
 	pthread_t t;
 
 	l->fd = fd;
-	l->take = take;
+	l->accepted = take;
 	return -pthread_create(&t, NULL, listen_thread, l);
 }
 
@@ -211,8 +211,8 @@ static void raise_limits(void)
 		return;
 	l.rlim_cur = l.rlim_max;
 	setrlimit(RLIMIT_NOFILE, &l);
-	srv.pins_max = l.rlim_max > UINT32_MAX ? UINT32_MAX : (unsigned int)l.rlim_max;
-	srv.pins_max -= srv.pins_max > 2 * RESERVED_FDS ? RESERVED_FDS : srv.pins_max / 2;
+	server.pins_max = l.rlim_max > UINT32_MAX ? UINT32_MAX : (unsigned int)l.rlim_max;
+	server.pins_max -= server.pins_max > 2 * RESERVED_FDS ? RESERVED_FDS : server.pins_max / 2;
 }
 
 static int server_init(struct err *e)
@@ -226,19 +226,19 @@ static int server_init(struct err *e)
 	r = credentials_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read own capabilities");
-	if (getrandom(&srv.epoch, sizeof(srv.epoch), 0) != sizeof(srv.epoch))
+	if (getrandom(&server.epoch, sizeof(server.epoch), 0) != sizeof(server.epoch))
 		return err_sys(e, -EIO, "cannot get random numbers");
-	srv.epoch |= 1;
-	srv.proc = open("/proc/self", O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (srv.proc < 0)
+	server.epoch |= 1;
+	server.proc = open("/proc/self", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (server.proc < 0)
 		return err_sys(e, -errno, "cannot open /proc/self; is /proc mounted?");
 	r = enter_root(e);
 	if (r < 0)
 		return r;
-	srv.root = open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (srv.root < 0 || fchdir(srv.proc) < 0 || chdir("fd") < 0)
+	server.root = open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (server.root < 0 || fchdir(server.proc) < 0 || chdir("fd") < 0)
 		return err_sys(e, -errno, "cannot open the served tree");
-	r = node_init();
+	r = handles_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read the served tree");
 	r = opt.listen ? 0 : era_start();
@@ -268,9 +268,9 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 				 strerror(-r));
 		return 0;
 	}
-	if (!opt.plain && !opt.key_path)
+	if (!opt.no_tls && !opt.key_path)
 		return err_set(e, -EINVAL, "--listen needs --key or --plain");
-	if (!opt.plain) {
+	if (!opt.no_tls) {
 		r = net_load_key(opt.key_path, key, e);
 		if (r < 0)
 			return r;
@@ -286,7 +286,7 @@ static int server_start(struct err *e)
 		.config = apply_config,
 		.accept = accept_peer,
 		.tick = daemon_send_statistics,
-		.settle = daemon_barrier_begin,
+		.barrier = daemon_barrier_begin,
 		.woken = daemon_barrier_poll,
 	};
 	static struct listener local, tcp;
@@ -305,8 +305,8 @@ static int server_start(struct err *e)
 	if (r == 0 && tcp_fd >= 0)
 		r = start_listener(&tcp, tcp_fd, accept_standalone);
 	if (r == 0 && !opt.listen) {
-		ops.wake = daemon_barrier_init();
-		r = ops.wake < 0 ? ops.wake : dlink_start(&ops);
+		ops.wake_fd = daemon_barrier_init();
+		r = ops.wake_fd < 0 ? ops.wake_fd : dlink_start(&ops);
 	}
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
@@ -330,7 +330,7 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		opt.socket = arg;
 		return 0;
 	case 'p':
-		opt.plain = true;
+		opt.no_tls = true;
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;

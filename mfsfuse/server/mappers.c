@@ -13,8 +13,8 @@
 
 #define ANSWER_SECONDS 2
 
-struct question {
-	struct question *prev, *next;
+struct mapping_query {
+	struct mapping_query *prev, *next;
 	const struct session *asker;
 	struct mfs_hdr callback;
 	unsigned int asked, answered;
@@ -23,11 +23,11 @@ struct question {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
-static struct question *questions;
+static struct mapping_query *questions;
 
 static bool has_file_open_for_writing(struct session *s, const struct mfs_fh *node)
 {
-	struct sfile *f, *next;
+	struct served_file *f, *next;
 	bool found = false;
 
 	pthread_mutex_lock(&s->lock);
@@ -39,7 +39,7 @@ static bool has_file_open_for_writing(struct session *s, const struct mfs_fh *no
 
 static void ask_session(struct session *s, void *arg)
 {
-	struct question *q = arg;
+	struct mapping_query *q = arg;
 
 	if (s != q->asker && s->features & MFS_FEATURE_MAPPERS &&
 	    has_file_open_for_writing(s, &q->callback.node))
@@ -55,7 +55,8 @@ static int match_local_mapping(void *arg, const struct proc_file *file)
 
 bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int fd)
 {
-	struct question q = {.asker = asker, .callback = {.op = MFS_OP_ASK_MAPPED, .node = *node}};
+	struct mapping_query q = {.asker = asker,
+				  .callback = {.op = MFS_OP_ASK_MAPPED, .node = *node}};
 	struct timespec end;
 	struct stat st;
 	bool local;
@@ -81,7 +82,7 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 
 int op_mapped(struct request *rq, struct reply *rp)
 {
-	struct question *q;
+	struct mapping_query *q;
 
 	(void)rp;
 	pthread_mutex_lock(&lock);

@@ -29,15 +29,15 @@
 struct mnt {
 	struct mnt *next;
 	struct mount_info info;
-	uint64_t unique; /* unique mount id; 0 = not seen yet */
-	uint64_t plain;
+	uint64_t unique_id;    /* the id that is never reused; 0 = not seen yet */
+	uint64_t mountinfo_id; /* the id in mountinfo, which the kernel reuses */
 	char *path;
 	int fd;
-	int apart; /* a detached copy of the mount */
-	uint64_t apart_number;
+	int detached_fd; /* a detached copy of the mount */
+	uint64_t detached_id;
 	unsigned int users;
-	int64_t used; /* clock_ms() */
-	bool listed;  /* in the mountinfo that was read last */
+	int64_t used_ms; /* clock_ms() */
+	bool listed;     /* in the mountinfo that was read last */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -97,8 +97,8 @@ static uint64_t fnv(uint64_t h, const char *s)
 	return h;
 }
 
-struct line {
-	uint64_t plain;
+struct mountinfo_line {
+	uint64_t mountinfo_id;
 	char *root, *path, *fstype, *source;
 };
 
@@ -106,7 +106,7 @@ struct line {
  * Parses "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw". Returns false for a
  * malformed line.
  */
-static bool line_parse(char *s, struct line *ret)
+static bool line_parse(char *s, struct mountinfo_line *ret)
 {
 	char *field[5], *rest = s, *dash;
 
@@ -119,7 +119,7 @@ static bool line_parse(char *s, struct line *ret)
 	if (!dash)
 		return false;
 	rest = dash + 3;
-	ret->plain = strtoull(field[0], NULL, 10);
+	ret->mountinfo_id = strtoull(field[0], NULL, 10);
 	ret->root = field[3];
 	ret->path = field[4];
 	ret->fstype = strsep(&rest, " ");
@@ -130,7 +130,7 @@ static bool line_parse(char *s, struct line *ret)
 	return true;
 }
 
-static uint64_t wire_id(const struct line *l)
+static uint64_t wire_id(const struct mountinfo_line *l)
 {
 	uint64_t h = 0xcbf29ce484222325u;
 
@@ -142,13 +142,13 @@ static uint64_t wire_id(const struct line *l)
 }
 
 /* Adds a line of mountinfo to the table. A known mount keeps its entry and so its descriptor. */
-static void add_mountinfo_line(const struct line *l)
+static void add_mountinfo_line(const struct mountinfo_line *l)
 {
 	uint64_t wire = wire_id(l);
 	struct mnt *m;
 
 	for (m = mounts; m; m = m->next) {
-		if (m->plain == l->plain && m->info.wire == wire) {
+		if (m->mountinfo_id == l->mountinfo_id && m->info.wire_id == wire) {
 			m->listed = true;
 			return;
 		}
@@ -161,12 +161,12 @@ static void add_mountinfo_line(const struct line *l)
 		free(m);
 		return;
 	}
-	m->plain = l->plain;
-	m->info.wire = wire;
+	m->mountinfo_id = l->mountinfo_id;
+	m->info.wire_id = wire;
 	m->info.kind = fstype_kind(l->fstype);
-	m->info.handles = has_handles(l->fstype);
+	m->info.has_handles = has_handles(l->fstype);
 	m->info.remote = is_remote(l->fstype);
-	m->fd = m->apart = -1;
+	m->fd = m->detached_fd = -1;
 	m->listed = true;
 	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */
 	m->next = mounts;
@@ -186,7 +186,7 @@ static void drop_unlisted(void)
 		}
 		*p = m->next;
 		close_later(m->fd);
-		close_later(m->apart);
+		close_later(m->detached_fd);
 		free(m->path);
 		free(m);
 	}
@@ -196,10 +196,10 @@ static int read_mountinfo(void)
 {
 	_cleanup_free_ char *text = NULL;
 	char *rest, *s;
-	struct line l;
+	struct mountinfo_line l;
 	int r;
 
-	r = file_read_at(srv.proc, "mountinfo", MOUNTINFO_MAX, &text, NULL);
+	r = file_read_at(server.proc, "mountinfo", MOUNTINFO_MAX, &text, NULL);
 	if (r < 0)
 		return r;
 	for (struct mnt *m = mounts; m; m = m->next)
@@ -218,7 +218,7 @@ static int read_mountinfo(void)
 static struct mnt *find_by_unique_id(uint64_t unique)
 {
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->unique == unique)
+		if (m->unique_id == unique)
 			return m;
 	}
 	return NULL;
@@ -235,8 +235,8 @@ static struct mnt *assign_unique_id(int fd, uint64_t unique)
 	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &stx) < 0)
 		return NULL;
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->plain == stx.stx_mnt_id && m->listed) {
-			m->unique = unique;
+		if (m->mountinfo_id == stx.stx_mnt_id && m->listed) {
+			m->unique_id = unique;
 			return m;
 		}
 	}
@@ -265,7 +265,7 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 static struct mnt *find_by_wire_id(uint64_t wire)
 {
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->info.wire == wire && m->listed)
+		if (m->info.wire_id == wire && m->listed)
 			return m;
 	}
 	return NULL;
@@ -277,14 +277,14 @@ static bool is_on_mount(const struct mnt *m, int fd)
 
 	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &stx) < 0)
 		return false;
-	return (stx.stx_mask & STATX_MNT_ID) && stx.stx_mnt_id == m->plain;
+	return (stx.stx_mask & STATX_MNT_ID) && stx.stx_mnt_id == m->mountinfo_id;
 }
 
 static int open_mount_root(const struct mnt *m)
 {
 	_cleanup_fd_ int fd = -1;
 
-	if (m->info.kind != MOUNT_SERVE || !m->info.handles)
+	if (m->info.kind != MOUNT_SERVE || !m->info.has_handles)
 		return -ESTALE;
 	fd = open(m->path, O_PATH | O_CLOEXEC | O_NOFOLLOW);
 	return fd < 0 || !is_on_mount(m, fd) ? -ESTALE : steal_fd(&fd);
@@ -301,7 +301,7 @@ static int mount_open(struct mnt *m)
 	/* A bind mount of a single file may be a pipe or a device, which must not be opened. */
 	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
 		return -ESTALE;
-	r = srv_reopen(fd, O_RDONLY | O_NOCTTY);
+	r = reopen_fd(fd, O_RDONLY | O_NOCTTY);
 	if (r < 0)
 		return -ESTALE;
 	m->fd = r;
@@ -324,7 +324,7 @@ static struct mnt *mount_get(uint64_t wire)
 	}
 	if (m) {
 		m->users++;
-		m->used = clock_ms();
+		m->used_ms = clock_ms();
 	}
 	pthread_mutex_unlock(&lock);
 	return m;
@@ -361,7 +361,7 @@ static int make_detached_copy(struct mnt *m)
 	_cleanup_fd_ int fd = -1, copy = -1;
 	int r;
 
-	if (m->apart >= 0)
+	if (m->detached_fd >= 0)
 		return 0;
 	fd = open_mount_root(m);
 	if (fd < 0)
@@ -370,11 +370,11 @@ static int make_detached_copy(struct mnt *m)
 	if (copy < 0)
 		return -errno;
 	/* open_by_handle_at() does not accept an O_PATH descriptor. */
-	r = srv_reopen(copy, O_RDONLY | O_NOCTTY);
+	r = reopen_fd(copy, O_RDONLY | O_NOCTTY);
 	if (r < 0)
 		return r;
-	m->apart = r;
-	m->apart_number = ++last_number;
+	m->detached_fd = r;
+	m->detached_id = ++last_number;
 	return 0;
 }
 
@@ -385,7 +385,7 @@ uint64_t mounts_detached_id(uint64_t wire)
 
 	pthread_mutex_lock(&lock);
 	m = find_by_wire_id(wire);
-	number = m && make_detached_copy(m) >= 0 ? m->apart_number : 0;
+	number = m && make_detached_copy(m) >= 0 ? m->detached_id : 0;
 	pthread_mutex_unlock(&lock);
 	return number;
 }
@@ -402,7 +402,7 @@ int mounts_open_detached(const struct mfs_fh *handle, int flags)
 	pthread_mutex_lock(&lock);
 	m = find_by_wire_id(handle->mount);
 	if (m && make_detached_copy(m) >= 0) {
-		fd = open_by_handle_at(m->apart, &u.fh,
+		fd = open_by_handle_at(m->detached_fd, &u.fh,
 				       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
 		if (fd < 0)
 			fd = -errno;
@@ -417,8 +417,8 @@ void mounts_reload(void)
 	read_mountinfo();
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (!m->listed) {
-			close_later(m->apart);
-			m->apart = -1;
+			close_later(m->detached_fd);
+			m->detached_fd = -1;
 		}
 	}
 	pthread_mutex_unlock(&lock);
@@ -428,8 +428,8 @@ void mounts_no_handles(uint64_t wire)
 {
 	pthread_mutex_lock(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->info.wire == wire)
-			m->info.handles = false;
+		if (m->info.wire_id == wire)
+			m->info.has_handles = false;
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -473,7 +473,7 @@ void mounts_close_idle(void)
 
 	pthread_mutex_lock(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->fd >= 0 && !m->users && m->used < t) {
+		if (m->fd >= 0 && !m->users && m->used_ms < t) {
 			close_later(m->fd);
 			m->fd = -1;
 		}

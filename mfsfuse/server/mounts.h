@@ -27,10 +27,10 @@ enum mount_kind {
 
 /* A snapshot of an entry of the table, for callers. */
 struct mount_info {
-	uint64_t wire; /* its id in the protocol, stable across restarts */
+	uint64_t wire_id; /* its id in the protocol, stable across restarts */
 	enum mount_kind kind;
-	bool handles; /* gives persistent handles */
-	bool remote;  /* attributes may be stale unless statx() synchronises */
+	bool has_handles; /* gives persistent handles */
+	bool remote;      /* attributes may be stale unless statx() synchronises */
 };
 
 /*

@@ -33,15 +33,15 @@ uint8_t *reply_buffer_take(void)
 
 void reply_buffer_putp(uint8_t **buffer)
 {
-	bool kept;
+	bool pooled;
 
 	if (!*buffer)
 		return;
 	pthread_mutex_lock(&lock);
-	kept = count < FREE_MAX;
-	if (kept)
+	pooled = count < FREE_MAX;
+	if (pooled)
 		free_buffers[count++] = *buffer;
 	pthread_mutex_unlock(&lock);
-	if (!kept)
+	if (!pooled)
 		munmap(*buffer, BUFFER_SIZE);
 }

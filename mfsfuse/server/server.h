@@ -25,36 +25,36 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-struct srv {
+struct server {
 	int root;         /* O_PATH of the served "/" */
 	int proc;         /* /proc/self; the working directory of all threads is its fd/ */
 	atomic_uint node; /* this node's number; 0 = unknown */
 	uint64_t epoch;   /* random per process: tells clients that a restart lost their files */
 	uint64_t era;     /* tells clients that a power cut lost changes (era.h); 0 = unknown */
-	atomic_bool ends; /* the node is shutting down and serves no other node */
-	bool fine_times;  /* every change of a file gives it a new mtime */
+	atomic_bool shutting_down; /* the node is shutting down and serves no other node */
+	bool fine_times;           /* every change of a file gives it a new mtime */
 	unsigned int pins_max;
 	atomic_uint pins;
 };
-extern struct srv srv;
+extern struct server server;
 
 /* ------------------------------------------------------------------ sessions */
 
 struct conn;
-struct sfile;
-struct lowner;
+struct served_file;
+struct lock_owner;
 struct pin;
 struct hold;
 struct recall;
 struct events;
 struct writer;
 
-/* An entry of the reply cache: the reply to a recent request that must not run twice. */
-#define REPLAY_SLOTS 128
+#define REPLY_CACHE_SLOTS 128
 
-struct replay {
+/* An entry of the reply cache: the reply to a recent request that must not run twice. */
+struct cached_reply {
 	uint64_t xid;
-	struct mfs_hdr hdr;
+	struct mfs_hdr hdr; /* hdr.flags is 0 while the slot is unused */
 	uint8_t body[MFS_ATTR_SIZE];
 };
 
@@ -64,15 +64,15 @@ struct session {
 	uint32_t node;
 	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 	pthread_mutex_t lock;
-	unsigned int refs;       /* protected by the table's lock */
-	struct conn *conn;       /* the current one, or NULL; a counted reference */
-	uint64_t lost;           /* milliseconds: when conn became NULL */
-	struct request *busy;    /* requests in flight, by xid */
-	struct request *ordered; /* see request_order.h */
-	struct sfile *files;
-	struct lowner *owners;
-	unsigned int waiting; /* requests that wait for a lock */
-	struct pin *pins, *pins_by_use;
+	unsigned int refs;         /* protected by the table's lock */
+	struct conn *conn;         /* the current one, or NULL; a counted reference */
+	uint64_t disconnected_ms;  /* when conn became NULL */
+	struct request *in_flight; /* running requests, by xid */
+	struct request *ordered;   /* see request_order.h */
+	struct served_file *files;
+	struct lock_owner *lock_owners;
+	unsigned int lock_waiters;      /* requests that wait for a lock */
+	struct pin *pins, *pins_by_use; /* see struct pin in handles.c */
 
 	/* Protected by deleg.lock (delegation/object.h). */
 	bool delegating;         /* the client accepts grants */
@@ -85,8 +85,8 @@ struct session {
 	atomic_uint_fast64_t requests, read_bytes, written_bytes;
 	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
 
-	struct replay replay[REPLAY_SLOTS];
-	unsigned int replay_next;
+	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
+	unsigned int reply_cache_next; /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
 };
 
 /*
@@ -101,8 +101,8 @@ void session_detach(struct session *s, struct conn *c);
 /* Frees the sessions whose grace period is over. Call this every few seconds. */
 void sessions_expire(void);
 void sessions_each(void (*fn)(struct session *s, void *arg), void *arg);
-/* Returns the milliseconds since the session lost its connection, or 0 if it has one. */
-uint64_t session_away(struct session *s);
+/* Returns the milliseconds (at least 1) since the session lost its connection; 0 if it has one. */
+uint64_t session_disconnected_ms(struct session *s);
 /* Shuts down the session's connection, so that the client has to reconnect. */
 void session_shut(struct session *s);
 
@@ -126,15 +126,16 @@ struct request {
 /* A reply. Its body comes from a buffer or straight from a file. */
 struct reply {
 	struct mfs_hdr h;
-	struct mfs_out out; /* room for MFS_BODY_MAX bytes */
-	struct sfile *file; /* if set, send its `len` bytes at `off` instead of `out` */
+	struct mfs_out out;       /* room for MFS_BODY_MAX bytes */
+	struct served_file *file; /* if set, send its `len` bytes at `off` instead of `out` */
 	off_t off;
 	size_t len;
 };
 
 /*
- * Registers the request as in flight. Returns 1 if the caller must run it, 0 if it has run or is
- * running, or -EPROTO if its xid is in use.
+ * Registers the request as in flight. Returns 1 if the caller must run it, -EPROTO if its xid is in
+ * use, or -ENOMEM. Returns 0 for a resent request that has run (@rp then holds the cached reply) or
+ * is still running (rp->h.flags is then 0: send no reply).
  */
 int request_begin(struct session *s, struct request *rq, struct reply *rp);
 /* Ends a request that has run, and caches its reply if it must not run twice. */
@@ -164,50 +165,49 @@ void conn_put(struct conn *c);
 void conn_get(struct conn *c);
 /* Shuts the socket down, so that its threads end. */
 void conn_shut(struct conn *c);
-/* Sends a reply on the session's connection, if there is one. */
-void conn_reply(struct session *s, struct reply *rp);
 /*
  * Queues a callback frame for the client without waiting for it to be sent. Returns false if there
  * is no connection, or no room for the frame.
  */
 bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name);
-/* True if the connection has no TLS, so that conn_reply() can send file data with sendfile(). */
-bool conn_is_plain(struct session *s);
+/* True if the connection has no TLS, so that a reply can send file data with sendfile(). */
+bool conn_has_no_tls(struct session *s);
 /* Returns the number of the key of the session's connection, or 0 if it has none. */
 unsigned int conn_key(struct session *s);
 
 /* ------------------------------------------------------------------ inodes */
 
 /* An O_PATH descriptor of the inode that a handle names. */
-struct node {
-	int fd; /* -1: a directory that is shown empty */
-	bool owned;
+struct inode_fd {
+	int fd;     /* -1: a directory that is shown empty */
+	bool owned; /* inode_fd_done() closes fd */
 	struct pin *pin;
 	struct session *s;
 };
-#define NODE_NULL {.fd = -1}
+#define INODE_FD_NULL {.fd = -1}
 
-/* Call this once, after srv.root is open. */
-int node_init(void);
-int node_open(struct session *s, const struct mfs_fh *fh, struct node *ret);
-void node_done(struct node *n);
-/* Like node_open(), but returns @empty (a negative errno) for a directory that is shown empty. */
-int node_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct node *ret);
+/* Call this once, after server.root is open. */
+int handles_init(void);
+int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret);
+void inode_fd_done(struct inode_fd *n);
+/* Like inode_fd_open(), but returns @empty (a negative errno) for a directory that is shown empty.
+ */
+int inode_fd_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct inode_fd *ret);
 
 /* Gets the handle and attributes of @fd. With @hidden, describes it as an empty directory. */
-int node_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret);
+int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret);
 /* Gets the attributes only; ret->fh is all zero. */
-int node_stat(int fd, struct mfs_attr *ret);
+int inode_stat(int fd, struct mfs_attr *ret);
 /* Fills in the attributes for a handle of kind MFS_FH_EMPTY. */
-void node_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret);
+void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret);
 /* True for /proc, /sys, /dev and /run. They are local to each node, and jobs have their own. */
-bool node_is_hidden(const struct mfs_fh *dir, const char *name);
+bool name_is_hidden(const struct mfs_fh *dir, const char *name);
 /* Drops the pin, if any, of an inode that the client has forgotten. */
-void node_forget(struct session *s, const struct mfs_fh *fh);
+void pin_forget(struct session *s, const struct mfs_fh *fh);
 void pins_free(struct session *s);
 
 /* Reopens @fd with the thread's current credentials. Returns a descriptor or a negative errno. */
-int srv_reopen(int fd, int flags);
+int reopen_fd(int fd, int flags);
 /* "N" for descriptor N: a path relative to the working directory. */
 struct fd_path {
 	char s[16];
@@ -216,7 +216,8 @@ struct fd_path fd_path(int fd);
 
 /* ------------------------------------------------------------------ open files */
 
-struct sfile {
+/* A file or directory that a client has open. The client chooses its id. */
+struct served_file {
 	uint64_t id;
 	struct mfs_fh node;
 	int fd;
@@ -225,11 +226,11 @@ struct sfile {
 	unsigned int refs; /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
-	bool granted;          /* has MFS_GRANT_WHILE_OPEN */
-	atomic_bool gated;     /* marked for the gate of delegation/write_behind.c */
-	uint64_t refused_ms;   /* when MFS_GRANT_WRITES was last refused; under deleg.lock */
-	struct writer *writer; /* NULL if the file is read-only */
-	pthread_mutex_t lock;  /* protects `pos`, the position in a directory */
+	bool has_open_grant;        /* has MFS_GRANT_WHILE_OPEN */
+	atomic_bool has_write_gate; /* see delegation/write_behind.c */
+	uint64_t write_refused_ms;  /* last refusal of MFS_GRANT_WRITES; deleg.lock */
+	struct writer *writer;      /* NULL if the file is read-only */
+	pthread_mutex_t lock;       /* protects `pos`, the position in a directory */
 	uint64_t pos;
 	UT_hash_handle hh;
 };
@@ -245,22 +246,22 @@ struct new_file {
  * Adds an open file to the session. Takes ownership of descriptor and writer, even on failure.
  * Returns -EEXIST if @id is in use.
  */
-int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n);
+int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
+		    const struct new_file *n);
 /* Finds an open file and takes a reference. Returns 0 or -EBADF. */
-int sfile_get(struct session *s, uint64_t id, struct sfile **ret);
-void sfile_put(struct session *s, struct sfile *f);
+int served_file_get(struct session *s, uint64_t id, struct served_file **ret);
+void served_file_put(struct session *s, struct served_file *f);
 /* True if the session has the inode open. Searches all its files. */
-bool sfiles_have_node(struct session *s, const struct mfs_fh *node);
-void sfile_release(struct session *s, uint64_t id);
-void sfiles_free(struct session *s);
+bool session_has_open_file(struct session *s, const struct mfs_fh *node);
+void served_file_release(struct session *s, uint64_t id);
 
 struct file_ref {
 	struct session *s;
-	struct sfile *f;
+	struct served_file *f;
 };
 void file_ref_done(struct file_ref *r);
 #define _cleanup_file_ref_ _cleanup_(file_ref_done)
-#define _cleanup_node_ _cleanup_(node_done)
+#define _cleanup_inode_fd_ _cleanup_(inode_fd_done)
 
 /* ------------------------------------------------------------------ operations */
 
@@ -315,7 +316,7 @@ int op_setlk(struct request *rq, struct reply *rp);
 int op_flock(struct request *rq, struct reply *rp);
 int op_forget(struct request *rq, struct reply *rp);
 int op_cancel(struct request *rq, struct reply *rp);
-void lowners_free(struct session *s);
+void lock_owners_free(struct session *s);
 /* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
 void lock_signal_init(void);
 /*
@@ -326,7 +327,7 @@ void lock_wake(struct request *rq);
 
 /*
  * Makes the thread act as the request's user until the next credentials_raise(). Note that
- * node_open(), node_describe() and mutation_end() call that function.
+ * inode_fd_open(), inode_describe() and mutation_end() call that function.
  */
 int request_become(const struct request *rq);
 /* True if the request's client supports @feature (enum mfs_feature). */

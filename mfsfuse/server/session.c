@@ -25,6 +25,8 @@ static pthread_mutex_t table_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct session *sessions;
 static unsigned int session_count;
 
+static void served_files_free(struct session *s);
+
 /* ------------------------------------------------------------------ the table */
 
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed)
@@ -91,19 +93,19 @@ void session_detach(struct session *s, struct conn *c)
 	mine = s->conn == c;
 	if (mine) {
 		s->conn = NULL;
-		s->lost = (uint64_t)clock_ms();
+		s->disconnected_ms = (uint64_t)clock_ms();
 	}
 	pthread_mutex_unlock(&s->lock);
 	if (mine)
 		conn_put(c);
 }
 
-uint64_t session_away(struct session *s)
+uint64_t session_disconnected_ms(struct session *s)
 {
 	uint64_t ms;
 
 	pthread_mutex_lock(&s->lock);
-	ms = s->conn ? 0 : (uint64_t)clock_ms() - s->lost + 1;
+	ms = s->conn ? 0 : (uint64_t)clock_ms() - s->disconnected_ms + 1;
 	pthread_mutex_unlock(&s->lock);
 	return ms;
 }
@@ -128,8 +130,8 @@ static void session_free(struct session *s)
 {
 	deleg_end(s);
 	events_end(s);
-	lowners_free(s);
-	sfiles_free(s);
+	lock_owners_free(s);
+	served_files_free(s);
 	pins_free(s);
 	pthread_mutex_destroy(&s->lock);
 	free(s);
@@ -141,7 +143,7 @@ static void cancel_waiting(struct session *s)
 	struct request *rq, *next;
 
 	pthread_mutex_lock(&s->lock);
-	HASH_ITER (hh, s->busy, rq, next) {
+	HASH_ITER (hh, s->in_flight, rq, next) {
 		rq->cancelled = true;
 		if (rq->waiting)
 			lock_wake(rq);
@@ -151,14 +153,15 @@ static void cancel_waiting(struct session *s)
 
 static bool session_cancel_if_expired(struct session *s)
 {
-	bool over;
+	bool expired;
 
 	pthread_mutex_lock(&s->lock);
-	over = !s->conn && s->lost + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < (uint64_t)clock_ms();
+	expired = !s->conn &&
+		  s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < (uint64_t)clock_ms();
 	pthread_mutex_unlock(&s->lock);
-	if (over)
+	if (expired)
 		cancel_waiting(s);
-	return over;
+	return expired;
 }
 
 void sessions_expire(void)
@@ -185,42 +188,53 @@ void sessions_expire(void)
 
 /* ------------------------------------------------------------------ requests in flight */
 
-static const struct replay *replay_find(const struct session *s, uint64_t xid)
+/*
+ * Returns the cached reply to request @xid, or NULL. Every reply has MFS_FLAG_REPLY, so a slot
+ * without flags has never been filled and must not match xid 0.
+ */
+static const struct cached_reply *reply_cache_find(const struct session *s, uint64_t xid)
 {
-	for (size_t i = 0; i < REPLAY_SLOTS; i++) {
-		if (s->replay[i].xid == xid && s->replay[i].hdr.flags)
-			return &s->replay[i];
+	for (size_t i = 0; i < REPLY_CACHE_SLOTS; i++) {
+		if (s->reply_cache[i].xid == xid && s->reply_cache[i].hdr.flags)
+			return &s->reply_cache[i];
 	}
 	return NULL;
 }
 
 int request_begin(struct session *s, struct request *rq, struct reply *rp)
 {
-	const struct replay *old = NULL;
-	struct request *busy = NULL;
+	const struct cached_reply *old = NULL;
+	struct request *running = NULL;
 	int r = 1;
 
 	rq->thread = pthread_self();
 	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->busy, &rq->h.xid, sizeof(rq->h.xid), busy);
-	if (busy) {
-		/* The running request will reply on whichever connection is current then. */
-		r = rq->h.flags & MFS_FLAG_REPLAY ? 0 : -EPROTO;
+	HASH_FIND(hh, s->in_flight, &rq->h.xid, sizeof(rq->h.xid), running);
+	if (running) {
+		/*
+		 * The running request will reply on whichever connection is current then. Clearing
+		 * MFS_FLAG_REPLY tells the caller to send nothing now.
+		 */
+		r = rq->h.flags & MFS_FLAG_RESENT ? 0 : -EPROTO;
 		rp->h.flags = 0;
-	} else if (rq->h.flags & MFS_FLAG_REPLAY) {
-		old = replay_find(s, rq->h.xid);
+	} else if (rq->h.flags & MFS_FLAG_RESENT) {
+		old = reply_cache_find(s, rq->h.xid);
 	}
 	if (old) {
 		rp->h = old->hdr;
 		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
-		/* Its grants were lost with the connection. */
+		/*
+		 * The broken connection has ended all grants, so strip them from the reply: b holds
+		 * the grants (enum mfs_grant), c their age, and a of a RENAME the new name's
+		 * grants.
+		 */
 		rp->h.b = rp->h.c = 0;
 		if (rp->h.op == MFS_OP_RENAME)
 			rp->h.a = 0;
 		r = 0;
 	}
 	if (r == 1) {
-		HASH_ADD(hh, s->busy, h.xid, sizeof(rq->h.xid), rq);
+		HASH_ADD(hh, s->in_flight, h.xid, sizeof(rq->h.xid), rq);
 		if (!rq->hh.tbl)
 			r = -ENOMEM;
 	}
@@ -231,9 +245,10 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	pthread_mutex_lock(&s->lock);
-	HASH_DEL(s->busy, rq);
+	HASH_DEL(s->in_flight, rq);
 	if (op_must_run_once(rq->h.op)) {
-		struct replay *slot = &s->replay[s->replay_next++ % REPLAY_SLOTS];
+		struct cached_reply *slot =
+			&s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS];
 
 		slot->xid = rq->h.xid;
 		slot->hdr = rp->h;
@@ -246,20 +261,21 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ open files */
 
-static void sfile_free(struct session *s, struct sfile *f)
+static void served_file_free(struct session *s, struct served_file *f)
 {
-	if (f->granted || f->gated)
+	if (f->has_open_grant || f->has_write_gate)
 		grant_end(s, f);
-	if (f->gated)
+	if (f->has_write_gate)
 		behind_ungate(f->fd);
 	writer_close(f->writer, f->fd);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
 }
 
-int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const struct new_file *n)
+int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
+		    const struct new_file *n)
 {
-	struct sfile *f = calloc(1, sizeof(*f)), *other = NULL;
+	struct served_file *f = calloc(1, sizeof(*f)), *other = NULL;
 	struct stat st;
 	bool added;
 
@@ -275,8 +291,8 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	f->flags = n->flags;
 	f->writer = n->writer;
 	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
-	f->granted = n->grants & MFS_GRANT_WHILE_OPEN;
-	f->gated = n->grants & MFS_GRANT_WRITES;
+	f->has_open_grant = n->grants & MFS_GRANT_WHILE_OPEN;
+	f->has_write_gate = n->grants & MFS_GRANT_WRITES;
 	f->refs = 1;
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_mutex_lock(&s->lock);
@@ -288,15 +304,15 @@ int sfile_add(struct session *s, uint64_t id, const struct mfs_fh *node, const s
 	pthread_mutex_unlock(&s->lock);
 	FAIL_POINT("mfs/file-added");
 	if (!added) {
-		sfile_free(s, f);
+		served_file_free(s, f);
 		return other ? -EEXIST : -ENOMEM;
 	}
 	return 0;
 }
 
-int sfile_get(struct session *s, uint64_t id, struct sfile **ret)
+int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 {
-	struct sfile *f = NULL;
+	struct served_file *f = NULL;
 
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->files, &id, sizeof(id), f);
@@ -309,9 +325,9 @@ int sfile_get(struct session *s, uint64_t id, struct sfile **ret)
 	return 0;
 }
 
-bool sfiles_have_node(struct session *s, const struct mfs_fh *node)
+bool session_has_open_file(struct session *s, const struct mfs_fh *node)
 {
-	const struct sfile *f;
+	const struct served_file *f;
 
 	pthread_mutex_lock(&s->lock);
 	for (f = s->files; f && !mfs_fh_equal(&f->node, node);)
@@ -320,7 +336,7 @@ bool sfiles_have_node(struct session *s, const struct mfs_fh *node)
 	return f != NULL;
 }
 
-void sfile_put(struct session *s, struct sfile *f)
+void served_file_put(struct session *s, struct served_file *f)
 {
 	bool last;
 
@@ -328,7 +344,7 @@ void sfile_put(struct session *s, struct sfile *f)
 	last = --f->refs == 0;
 	pthread_mutex_unlock(&s->lock);
 	if (last)
-		sfile_free(s, f);
+		served_file_free(s, f);
 }
 
 /*
@@ -338,15 +354,15 @@ static void end_flock(struct session *s, uint64_t id)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = s};
 
-	if (sfile_get(s, id, &file.f) < 0 || !file.f->flocked)
+	if (served_file_get(s, id, &file.f) < 0 || !file.f->flocked)
 		return;
 	FAIL_POINT("mfs/flock-ends");
 	(void)flock(file.f->fd, LOCK_UN);
 }
 
-void sfile_release(struct session *s, uint64_t id)
+void served_file_release(struct session *s, uint64_t id)
 {
-	struct sfile *f = NULL;
+	struct served_file *f = NULL;
 	bool last = false;
 
 	end_flock(s, id);
@@ -358,22 +374,22 @@ void sfile_release(struct session *s, uint64_t id)
 	}
 	pthread_mutex_unlock(&s->lock);
 	if (last)
-		sfile_free(s, f);
+		served_file_free(s, f);
 }
 
-void sfiles_free(struct session *s)
+static void served_files_free(struct session *s)
 {
-	struct sfile *f, *next;
+	struct served_file *f, *next;
 
 	HASH_ITER (hh, s->files, f, next) {
 		HASH_DEL(s->files, f);
-		sfile_free(s, f);
+		served_file_free(s, f);
 	}
 }
 
 void file_ref_done(struct file_ref *r)
 {
 	if (r->f)
-		sfile_put(r->s, r->f);
+		served_file_put(r->s, r->f);
 	r->f = NULL;
 }

@@ -14,6 +14,6 @@
  * Wakes the watch thread when a local process waits for a client's writes
  * (delegation/write_behind.c).
  */
-#define BEHIND_SIGNAL (LEASE_SIGNAL + 1)
+#define WRITE_GRANT_SIGNAL (LEASE_SIGNAL + 1)
 
 #endif

@@ -26,8 +26,8 @@
 /* How long to look for a lock of a local process, which may hold its locks only briefly. */
 #define LOCAL_MS 200u
 /* After a wait has timed out, the same wait is skipped for this long. */
-#define AGAIN_MS TEST_NUMBER("mfs/again-ms", 3000)
-#define LOCAL_AGAIN_MS 60000u
+#define SKIP_WAIT_MS TEST_NUMBER("mfs/again-ms", 3000)
+#define SKIP_LOCAL_WAIT_MS 60000u
 #define LOCKLESS_SLOTS 256u
 #define WAITING_MAX 64u
 
@@ -35,7 +35,7 @@ struct file_key {
 	uint64_t dev, ino;
 };
 
-struct written {
+struct written_file {
 	struct file_key key;
 	struct writer *writers;
 	bool locked;          /* a client has taken a lock since this entry was made */
@@ -46,18 +46,18 @@ struct written {
 
 struct writer {
 	struct writer *prev, *next;
-	struct written *file;
+	struct written_file *file;
 	const struct session *s;
 	bool reads; /* also open for reading */
 	bool may_map;
-	bool closing;   /* it no longer conflicts with other writers */
-	uint64_t since; /* milliseconds */
-	uint64_t again; /* until then, nobody waits again for its close or lock */
+	bool closing;           /* it no longer conflicts with other writers */
+	uint64_t opened_ms;     /* milliseconds */
+	uint64_t no_wait_until; /* until then, nobody waits again for its close or lock */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER; /* a lock was taken or a writer closed */
-static struct written *files;
+static struct written_file *files;
 static unsigned int waiting;
 
 /* ------------------------------------------------------------------ files without locks */
@@ -83,7 +83,7 @@ static bool is_lockless(const struct file_key *k)
 static void note_lockless(const struct file_key *k)
 {
 	lockless[lockless_slot(k)].key = *k;
-	lockless[lockless_slot(k)].until = (uint64_t)clock_ms() + LOCAL_AGAIN_MS;
+	lockless[lockless_slot(k)].until = (uint64_t)clock_ms() + SKIP_LOCAL_WAIT_MS;
 }
 
 /* ------------------------------------------------------------------ the table */
@@ -98,17 +98,17 @@ static bool get_file_key(int fd, struct file_key *ret)
 	return true;
 }
 
-static struct written *find_written_file(const struct file_key *key)
+static struct written_file *find_written_file(const struct file_key *key)
 {
-	struct written *f = NULL;
+	struct written_file *f = NULL;
 
 	HASH_FIND(hh, files, key, sizeof(*key), f);
 	return f;
 }
 
-static struct written *written_file_new(const struct file_key *key)
+static struct written_file *written_file_new(const struct file_key *key)
 {
-	struct written *f = calloc(1, sizeof(*f));
+	struct written_file *f = calloc(1, sizeof(*f));
 
 	if (!f)
 		return NULL;
@@ -132,7 +132,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 		return NULL;
 	w->s = s;
 	w->reads = (flags & O_ACCMODE) == O_RDWR;
-	w->since = (uint64_t)clock_ms();
+	w->opened_ms = (uint64_t)clock_ms();
 	pthread_mutex_lock(&lock);
 	w->file = find_written_file(&key);
 	if (!w->file)
@@ -161,7 +161,7 @@ void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node)
 
 static void writer_free(struct writer *w)
 {
-	struct written *f;
+	struct written_file *f;
 
 	if (!w)
 		return;
@@ -212,15 +212,15 @@ void writer_note_lock(struct writer *w, int fd)
 /* ------------------------------------------------------------------ other nodes */
 
 /*
- * Returns an earlier writer than @w from another session, or NULL. With @restless, it skips the
- * writers for which a wait has recently timed out.
+ * Returns an earlier writer than @w from another session, or NULL. With @skip_timed_out, it skips
+ * the writers for which a wait has recently timed out.
  */
-static struct writer *find_earlier_writer(const struct writer *w, bool restless)
+static struct writer *find_earlier_writer(const struct writer *w, bool skip_timed_out)
 {
 	struct writer *o = w->file->writers;
 
-	while (o != w &&
-	       (o->s == w->s || o->closing || (restless && (uint64_t)clock_ms() < o->again)))
+	while (o != w && (o->s == w->s || o->closing ||
+			  (skip_timed_out && (uint64_t)clock_ms() < o->no_wait_until)))
 		o = o->next;
 	return o == w ? NULL : o;
 }
@@ -228,7 +228,7 @@ static struct writer *find_earlier_writer(const struct writer *w, bool restless)
 /* Returns until when @w waits for @o to close the file or, if @patient, to lock it. */
 static uint64_t conflict_deadline(const struct writer *o, const struct writer *w, bool patient)
 {
-	const uint64_t closed = w->since + CLOSE_MS, locked = o->since + LOCK_MS;
+	const uint64_t closed = w->opened_ms + CLOSE_MS, locked = o->opened_ms + LOCK_MS;
 
 	return patient && locked > closed ? locked : closed;
 }
@@ -252,7 +252,7 @@ bool writer_check_conflict(struct writer *w, bool patient)
 		const uint64_t end = conflict_deadline(o, w, patient);
 
 		if ((uint64_t)clock_ms() >= end) {
-			o->again = (uint64_t)clock_ms() + AGAIN_MS;
+			o->no_wait_until = (uint64_t)clock_ms() + SKIP_WAIT_MS;
 			continue;
 		}
 		wait_for_change(end);
@@ -269,14 +269,14 @@ bool writer_check_conflict(struct writer *w, bool patient)
  * Such a writer must be closing: a client asks for the check only if it has no other open file that
  * could be mapped.
  */
-static struct writer *find_closing_writer(const struct written *f, const struct session *s)
+static struct writer *find_closing_writer(const struct written_file *f, const struct session *s)
 {
 	struct writer *o, *own = NULL;
 
 	DL_FOREACH (f->writers, o) {
 		if (o->s != s)
 			return NULL;
-		if (o->reads && (uint64_t)clock_ms() >= o->again)
+		if (o->reads && (uint64_t)clock_ms() >= o->no_wait_until)
 			own = o;
 	}
 	return own;
@@ -289,13 +289,13 @@ static struct writer *find_closing_writer(const struct written *f, const struct 
 static bool wait_for_closing_writers(const struct file_key *key, const struct session *s)
 {
 	const uint64_t end = (uint64_t)clock_ms() + CLOSE_MS;
-	struct written *f;
+	struct written_file *f;
 	struct writer *o;
 
 	while ((f = find_written_file(key)) && waiting < WAITING_MAX &&
 	       (o = find_closing_writer(f, s))) {
 		if ((uint64_t)clock_ms() >= end)
-			o->again = (uint64_t)clock_ms() + AGAIN_MS;
+			o->no_wait_until = (uint64_t)clock_ms() + SKIP_WAIT_MS;
 		else
 			wait_for_change(end);
 	}
@@ -340,7 +340,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	known = wait_for_closing_writers(&key, s);
 	patient = patient && !is_lockless(&key);
 	pthread_mutex_unlock(&lock);
-	file = known ? -1 : srv_reopen(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+	file = known ? -1 : reopen_fd(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
 	end = (uint64_t)clock_ms() + LOCAL_MS;
 	while (file >= 0 && lease_has_writer(file)) {
 		/* Another request may have opened the file meanwhile. */
@@ -359,7 +359,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 
 static bool has_lockless_mapper(const struct file_key *key)
 {
-	const struct written *f = find_written_file(key);
+	const struct written_file *f = find_written_file(key);
 
 	return f && f->mappers && !f->locked;
 }

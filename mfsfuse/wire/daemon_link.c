@@ -64,10 +64,10 @@ static void take_config(const struct dlink_ops *ops, const struct chan_frame *f)
 	msg_free(m);
 }
 
-static int take_settle(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
+static int take_barrier(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
 {
 	Mosix__MfsBarrier *m = msg_unpack(&mosix__mfs_barrier__descriptor, f->body, f->len);
-	int r = m ? ops->settle(c, m->number) : -EPROTO;
+	int r = m ? ops->barrier(c, m->number) : -EPROTO;
 
 	msg_free(m);
 	return r;
@@ -79,8 +79,8 @@ static int take_frame(const struct dlink_ops *ops, struct chan *c, const struct 
 		take_config(ops, f);
 	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_ACCEPT && f->has_fd && ops->accept)
 		ops->accept(chan_take_fd(c));
-	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER && ops->settle)
-		return take_settle(ops, c, f);
+	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER && ops->barrier)
+		return take_barrier(ops, c, f);
 	return 0;
 }
 
@@ -91,14 +91,14 @@ static int dlink_wait(struct chan *c, const struct dlink_ops *ops, uint64_t *tic
 {
 	struct pollfd fds[2] = {
 		{.fd = chan_fd(c), .events = chan_events(c)},
-		{.fd = ops->wake, .events = POLLIN},
+		{.fd = ops->wake_fd, .events = POLLIN},
 	};
 	uint64_t drop;
 	int r = 0;
 
 	if (poll(fds, ops->woken ? 2 : 1, ops->tick ? TICK_MS : -1) < 0 && errno != EINTR)
 		return -errno;
-	if (ops->woken && fds[1].revents & POLLIN && read(ops->wake, &drop, sizeof(drop)) > 0)
+	if (ops->woken && fds[1].revents & POLLIN && read(ops->wake_fd, &drop, sizeof(drop)) > 0)
 		r = ops->woken(c);
 	if (r >= 0 && ops->tick && (uint64_t)clock_ms() - *ticked >= TICK_MS) {
 		*ticked = (uint64_t)clock_ms();

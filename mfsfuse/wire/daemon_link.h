@@ -26,10 +26,10 @@ struct dlink_ops {
 	 * Starts a barrier: the daemon wants a reply once all clients know of all earlier changes.
 	 * NULL in the client.
 	 */
-	int (*settle)(struct chan *c, uint64_t number);
-	/* Runs after a write to @wake, which is an eventfd or -1. */
+	int (*barrier)(struct chan *c, uint64_t number);
+	/* Runs after a write to wake_fd, which is an eventfd or -1. */
 	int (*woken)(struct chan *c);
-	int wake;
+	int wake_fd;
 };
 
 /* Starts the link's thread. Returns 0 or a negative errno. The caller keeps @ops valid for good. */

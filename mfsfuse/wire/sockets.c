@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define DEAD_MS 10000
+#define DEAD_PEER_MS 10000
 
 int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e)
 {
@@ -37,7 +37,7 @@ bad:
 
 void net_tune(int fd)
 {
-	const int one = 1, dead = DEAD_MS;
+	const int one = 1, dead = DEAD_PEER_MS;
 
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead, sizeof(dead));

@@ -29,9 +29,9 @@ Mosix__MfsPeerRow *status_add(struct status_rows *s, uint32_t node)
 
 bool status_check_changed(struct status_rows *s)
 {
-	const uint64_t before = s->told;
+	const uint64_t before = s->sent_hash;
 
-	s->told = XXH3_64bits_withSeed(s->rows, s->count * sizeof(*s->rows),
-				       dlink_connection_count());
-	return s->told != before;
+	s->sent_hash = XXH3_64bits_withSeed(s->rows, s->count * sizeof(*s->rows),
+					    dlink_connection_count());
+	return s->sent_hash != before;
 }

@@ -14,7 +14,7 @@
 struct status_rows {
 	Mosix__MfsPeerRow rows[STATUS_ROWS_MAX], *list[STATUS_ROWS_MAX];
 	size_t count;
-	uint64_t told; /* hash of the rows last sent and of the number of their connection */
+	uint64_t sent_hash; /* hash of the rows last sent and of the number of their connection */
 };
 
 /* Appends a zeroed row with all fields marked present. Returns NULL if there is no room. */

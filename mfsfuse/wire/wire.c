@@ -56,7 +56,7 @@ void mfs_put_string(struct mfs_out *o, const char *s, size_t len)
 	mfs_put_bytes(o, s, len);
 }
 
-void mfs_get_bytes(struct mfs_in *in, void *p, size_t len)
+static void mfs_get_bytes(struct mfs_in *in, void *p, size_t len)
 {
 	if (in->bad || len > in->len) {
 		in->bad = true;

@@ -202,7 +202,7 @@ enum mfs_recall {
 
 enum mfs_flag {
 	MFS_FLAG_REPLY = 1,
-	MFS_FLAG_REPLAY = 2, /* resent after a broken connection; may have run already */
+	MFS_FLAG_RESENT = 2, /* resent after a broken connection; may have run already */
 	/* OPEN: a small file's whole contents may follow its attributes in the reply. */
 	MFS_FLAG_FIRST_BYTES = 4,
 	MFS_FLAG_WANTS_WRITES = 8, /* CREATE, WRITE: asks for MFS_GRANT_WRITES */
@@ -212,7 +212,7 @@ enum mfs_flag {
 enum mfs_fh_kind {
 	MFS_FH_ROOT = 0,   /* the server's "/" */
 	MFS_FH_HANDLE = 1, /* a persistent file handle of the file system */
-	MFS_FH_PIN = 2,    /* valid only while the server holds a descriptor of the inode */
+	MFS_FH_PIN = 2,    /* valid only while the server keeps a descriptor (a pin) */
 	MFS_FH_EMPTY = 3,  /* a directory that is shown empty */
 	_MFS_FH_N,
 };
@@ -236,9 +236,9 @@ struct mfs_hdr {
 	uint32_t uid; /* requests: the calling user */
 	uint32_t gid;
 	uint32_t umask;
-	uint64_t file;
-	uint64_t a, b, c;
-	struct mfs_fh node;
+	uint64_t file;      /* number of an open file, chosen by the client */
+	uint64_t a, b, c;   /* see enum mfs_op; in replies, b and c: see enum mfs_grant */
+	struct mfs_fh node; /* the inode that the message is about, not a cluster node */
 };
 
 enum mfs_attr_flag {
@@ -327,7 +327,6 @@ void mfs_put_bytes(struct mfs_out *o, const void *p, size_t len);
 void mfs_put_string(struct mfs_out *o, const char *s, size_t len);
 uint32_t mfs_get_u32(struct mfs_in *in);
 uint64_t mfs_get_u64(struct mfs_in *in);
-void mfs_get_bytes(struct mfs_in *in, void *p, size_t len);
 /* Returns a pointer into the body; the string is not terminated. */
 const char *mfs_get_string(struct mfs_in *in, size_t *ret_len);
 

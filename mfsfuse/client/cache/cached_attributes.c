@@ -16,17 +16,17 @@ uint64_t attr_cache_ms(void)
 
 static bool attr_cache_is_granted(const struct inode *i)
 {
-	return i->peer->deleg_on && i->stat.life == i->peer->deleg_life + 1;
+	return i->peer->deleg_on && i->stat_grant.generation == i->peer->deleg_generation + 1;
 }
 
 /* Needs the peer's lock. */
 static void attr_cache_begin(struct inode *i, const struct mfs_attr *a)
 {
 	if (!attr_cache_is_granted(i))
-		i->stat = (struct attr_grant){.life = i->peer->deleg_life + 1,
-					      .opens = i->stat.opens};
-	i->held_attr = *a;
-	i->keeps = i->rec->keeps = true;
+		i->stat_grant = (struct attr_grant){.generation = i->peer->deleg_generation + 1,
+						    .opens = i->stat_grant.opens};
+	i->grant_attr = *a;
+	i->kernel_caches = i->rec->kernel_caches = true;
 }
 
 void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_ms)
@@ -35,8 +35,8 @@ void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_m
 
 	pthread_mutex_lock(&i->peer->lock);
 	attr_cache_begin(i, a);
-	i->stat.until = until;
-	i->stat.no_xattrs = a->flags & MFS_ATTR_NO_XATTRS;
+	i->stat_grant.until = until;
+	i->stat_grant.no_xattrs = a->flags & MFS_ATTR_NO_XATTRS;
 	pthread_mutex_unlock(&i->peer->lock);
 }
 
@@ -46,9 +46,11 @@ double attr_cache_seconds(const struct inode *i)
 
 	if (!attr_cache_is_granted(i))
 		return 0.0;
-	if (i->stat.while_open)
+	if (i->stat_grant.while_open)
 		return (double)attr_cache_ms() / 1000;
-	return i->stat.opens || now >= i->stat.until ? 0.0 : (double)(i->stat.until - now) / 1000;
+	return i->stat_grant.opens || now >= i->stat_grant.until
+		       ? 0.0
+		       : (double)(i->stat_grant.until - now) / 1000;
 }
 
 bool attr_cache_has_no_xattrs(struct inode *i)
@@ -56,8 +58,8 @@ bool attr_cache_has_no_xattrs(struct inode *i)
 	bool none;
 
 	pthread_mutex_lock(&i->peer->lock);
-	none = attr_cache_is_granted(i) && i->stat.no_xattrs &&
-	       (uint64_t)clock_ms() < i->stat.until;
+	none = attr_cache_is_granted(i) && i->stat_grant.no_xattrs &&
+	       (uint64_t)clock_ms() < i->stat_grant.until;
 	pthread_mutex_unlock(&i->peer->lock);
 	return none;
 }
@@ -72,7 +74,7 @@ static void drop_attributes(const struct inode *i)
 void attr_cache_open(struct file *f)
 {
 	pthread_mutex_lock(&f->peer->lock);
-	f->inode->stat.opens++;
+	f->inode->stat_grant.opens++;
 	pthread_mutex_unlock(&f->peer->lock);
 }
 
@@ -86,15 +88,15 @@ void attr_cache_opened(struct file *f, const struct mfs_attr *a, uint64_t grants
 	bool leased = grants & (MFS_GRANT_FILE | MFS_GRANT_WHILE_OPEN), drop;
 
 	pthread_mutex_lock(&f->peer->lock);
-	leased |= attr_cache_is_granted(i) && i->stat.while_open;
-	drop = i->stat.life &&
-	       (!leased || !stamp_is_same_version(stamp_of(a), stamp_of(&i->held_attr)));
+	leased |= attr_cache_is_granted(i) && i->stat_grant.while_open;
+	drop = i->stat_grant.generation &&
+	       (!leased || !stamp_is_same_version(stamp_of(a), stamp_of(&i->grant_attr)));
 	if (drop)
-		i->stat.life = 0;
+		i->stat_grant.generation = 0;
 	if (grants & MFS_GRANT_WHILE_OPEN) {
 		attr_cache_begin(i, a);
-		i->stat.while_open = f->id;
-		i->stat.lasts = grants & MFS_GRANT_STAT;
+		i->stat_grant.while_open = f->id;
+		i->stat_grant.renew_on_release = grants & MFS_GRANT_STAT;
 	}
 	pthread_mutex_unlock(&f->peer->lock);
 	if (drop)
@@ -103,18 +105,18 @@ void attr_cache_opened(struct file *f, const struct mfs_attr *a, uint64_t grants
 
 void attr_cache_close(struct file *f)
 {
-	struct attr_grant *s = &f->inode->stat;
+	struct attr_grant *s = &f->inode->stat_grant;
 	bool drop = false;
 
 	pthread_mutex_lock(&f->peer->lock);
 	s->opens--;
-	if (s->life && s->while_open == f->id) {
+	if (s->generation && s->while_open == f->id) {
 		s->while_open = 0;
 		s->until = (uint64_t)clock_ms() + attr_cache_ms();
-		drop = !s->lasts || s->opens;
+		drop = !s->renew_on_release || s->opens;
 	}
 	if (drop)
-		s->life = 0;
+		s->generation = 0;
 	pthread_mutex_unlock(&f->peer->lock);
 	if (drop)
 		drop_attributes(f->inode);

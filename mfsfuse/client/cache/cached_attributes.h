@@ -17,12 +17,12 @@ struct file;
 struct inode;
 struct mfs_attr;
 
-/* Protected by the peer's lock. The attributes themselves are in inode->held_attr. */
+/* Protected by the peer's lock. The attributes themselves are in inode->grant_attr. */
 struct attr_grant {
-	uint64_t life;       /* peer->deleg_life + 1 when granted; 0: not granted */
-	uint64_t until;      /* milliseconds */
-	uint64_t while_open; /* the open file for which the server has a lease; 0: none */
-	bool lasts;          /* the grant restarts when that file is released */
+	uint64_t generation;   /* peer->deleg_generation + 1 when granted; 0: not granted */
+	uint64_t until;        /* milliseconds */
+	uint64_t while_open;   /* the open file for which the server has a lease; 0: none */
+	bool renew_on_release; /* the grant restarts when that file is released */
 	bool no_xattrs;
 	unsigned int opens; /* number of open files */
 };

@@ -18,8 +18,8 @@
 #include "mfsfuse/client/ops/operations.h"
 
 /* How long the kernel may take to apply an answer that it has received: see cached_names.h. */
-#define NOTE_MS 10
-#define USER_MS 60000u /* as long as the server remembers a user's groups */
+#define KERNEL_APPLY_MS 10
+#define USER_GRANT_MS 60000u /* as long as the server remembers a user's groups */
 
 struct cached_name {
 	struct inode *dir; /* outlives this entry */
@@ -63,14 +63,14 @@ static bool insert_name(struct cached_name *k, struct inode *dir, const char *na
 	HASH_ADD_KEYPTR(hh, table, &k->key, KEY_LEN(name), k);
 	if (!k->hh.tbl)
 		return false;
-	DL_APPEND(dir->kept, k);
+	DL_APPEND(dir->cached_names, k);
 	return true;
 }
 
 static void drop_name(struct cached_name *k)
 {
 	HASH_DEL(table, k);
-	DL_DELETE(k->dir->kept, k);
+	DL_DELETE(k->dir->cached_names, k);
 	state_put(STATE_NAMES, k->rec);
 	free(k);
 }
@@ -113,7 +113,7 @@ double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool 
 			k->known_until = MIN(known ? UINT64_MAX : k->known_until,
 					     (uint64_t)clock_ms() + 1000);
 		k->user = user ? *user : (struct name_user){0};
-		k->user_until = user ? (uint64_t)clock_ms() + USER_MS : 0;
+		k->user_until = user ? (uint64_t)clock_ms() + USER_GRANT_MS : 0;
 	}
 	pthread_mutex_unlock(&lock);
 	if (!k || user)
@@ -198,26 +198,16 @@ void name_cache_revoke_all(struct inode *dir)
 	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	DL_FOREACH (dir->kept, k)
+	DL_FOREACH (dir->cached_names, k)
 		k->revoked = true;
 	pthread_mutex_unlock(&lock);
-}
-
-bool name_cache_has_any(const struct inode *dir)
-{
-	bool any;
-
-	pthread_mutex_lock(&lock);
-	any = dir->kept != NULL;
-	pthread_mutex_unlock(&lock);
-	return any;
 }
 
 void name_cache_forget(struct inode *dir)
 {
 	pthread_mutex_lock(&lock);
-	while (dir->kept)
-		drop_name(dir->kept);
+	while (dir->cached_names)
+		drop_name(dir->cached_names);
 	pthread_mutex_unlock(&lock);
 }
 
@@ -238,7 +228,7 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 	struct cached_name *k;
 
 	pthread_mutex_lock(&lock);
-	DL_FOREACH (dir->kept, k) {
+	DL_FOREACH (dir->cached_names, k) {
 		if (k->revoked)
 			break;
 	}
@@ -264,7 +254,7 @@ static void drop_revoked(struct inode *dir, const char *name)
 
 static void wait_for_kernel(void)
 {
-	static const struct timespec pause = {.tv_nsec = NOTE_MS * 1000000};
+	static const struct timespec pause = {.tv_nsec = KERNEL_APPLY_MS * 1000000};
 
 	nanosleep(&pause, NULL);
 }

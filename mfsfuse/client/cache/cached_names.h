@@ -49,7 +49,6 @@ void name_cache_revoke_all(struct inode *dir);
 void name_cache_expire(struct inode *dir, const char *name);
 /* Does the same for all revoked names of the directory. */
 void name_cache_expire_revoked(struct inode *dir);
-bool name_cache_has_any(const struct inode *dir);
 /* Drops all names of a directory that the kernel has forgotten. */
 void name_cache_forget(struct inode *dir);
 /* Answers a lookup from the cache. Returns false if the server must be asked. */

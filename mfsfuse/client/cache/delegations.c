@@ -25,9 +25,9 @@ struct invalidation {
 	struct task t;
 	struct peer *peer;
 	struct inode *inode;
-	uint64_t what;   /* enum mfs_recall */
-	uint64_t number; /* of the recall; 0: no acknowledgement is due */
-	bool drop;       /* counted in peer->drops */
+	uint64_t recall_mask; /* enum mfs_recall */
+	uint64_t number;      /* of the recall; 0: no acknowledgement is due */
+	bool deleg_lost;      /* not a recall; counted in peer->pending_invalidations */
 	char name[MFS_NAME_MAX + 1];
 };
 
@@ -70,23 +70,24 @@ static void invalidate(struct inode *i, off_t offset)
  */
 static bool drops_pages(const struct invalidation *inv)
 {
-	return S_ISDIR(inv->inode->attr.mode) || (inv->what & MFS_RECALL_ALL && !inv->drop);
+	return S_ISDIR(inv->inode->attr.mode) ||
+	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
 }
 
 static void carry_out(struct invalidation *inv)
 {
 	struct inode *i = inv->inode;
 
-	if (inv->drop)
+	if (inv->deleg_lost)
 		FAIL_POINT("mfs/drop");
-	if (inv->what & MFS_RECALL_NAME)
+	if (inv->recall_mask & MFS_RECALL_NAME)
 		name_cache_expire(i, inv->name);
-	if (inv->what & MFS_RECALL_ALL)
+	if (inv->recall_mask & MFS_RECALL_ALL)
 		name_cache_expire_revoked(i);
-	if (inv->what & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
+	if (inv->recall_mask & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
 		invalidate(i, drops_pages(inv) ? 0 : -1);
-	if (inv->what & MFS_RECALL_ALL)
-		local_open_at_server(i, !inv->drop);
+	if (inv->recall_mask & MFS_RECALL_ALL)
+		local_open_at_server(i, !inv->deleg_lost);
 }
 
 static void invalidation_done(struct invalidation *inv)
@@ -95,10 +96,10 @@ static void invalidation_done(struct invalidation *inv)
 
 	if (inv->number)
 		acknowledge_recall(p, &inv->inode->fh, inv->number);
-	if (inv->drop) {
+	if (inv->deleg_lost) {
 		pthread_mutex_lock(&p->lock);
-		inv->inode->rec->keeps = inv->inode->keeps;
-		p->drops--;
+		inv->inode->rec->kernel_caches = inv->inode->kernel_caches;
+		p->pending_invalidations--;
 		pthread_mutex_unlock(&p->lock);
 		deleg_ask(p);
 	}
@@ -121,7 +122,7 @@ void deleg_start(void)
 
 /* Takes over the caller's reference to the inode. */
 static bool queue_invalidation(struct inode *i, uint64_t what, const char *name, uint64_t number,
-			       bool drop)
+			       bool lost)
 {
 	struct invalidation *inv = calloc(1, sizeof(*inv));
 
@@ -132,9 +133,9 @@ static bool queue_invalidation(struct inode *i, uint64_t what, const char *name,
 	inv->t.run = run_invalidation;
 	inv->peer = i->peer;
 	inv->inode = i;
-	inv->what = what;
+	inv->recall_mask = what;
 	inv->number = number;
-	inv->drop = drop;
+	inv->deleg_lost = lost;
 	if (name)
 		strcpy(inv->name, name);
 	peer_work(inv->peer, TASK_DELEG, &inv->t);
@@ -149,10 +150,10 @@ static void done_delegate(struct call *c, struct result *r)
 
 	pthread_mutex_lock(&p->grants_lock);
 	pthread_mutex_lock(&p->lock);
-	p->deleg_asked = false;
+	p->deleg_requested = false;
 	if (r->err == 0) {
 		p->deleg_on = true;
-		p->deleg_age = r->h->c;
+		p->deleg_min_age = r->h->c;
 	}
 	pthread_mutex_unlock(&p->lock);
 	pthread_mutex_unlock(&p->grants_lock);
@@ -166,27 +167,27 @@ void deleg_ask(struct peer *p)
 	bool go;
 
 	pthread_mutex_lock(&p->lock);
-	go = ready && allowed && p->stream && p->deleg_can && !p->deleg_on && !p->deleg_asked &&
-	     !p->drops && !p->reopening;
-	p->deleg_asked = p->deleg_asked || go;
+	go = ready && allowed && p->stream && p->deleg_supported && !p->deleg_on &&
+	     !p->deleg_requested && !p->pending_invalidations && !p->reopening;
+	p->deleg_requested = p->deleg_requested || go;
 	pthread_mutex_unlock(&p->lock);
 	if (!go)
 		return;
-	c = call_new_plain(p, MFS_OP_DELEGATE, &(struct mfs_fh){0}, 0);
+	c = call_new_internal(p, MFS_OP_DELEGATE, &(struct mfs_fh){0}, 0);
 	if (c) {
 		call_send(c, done_delegate);
 		return;
 	}
 	pthread_mutex_lock(&p->lock);
-	p->deleg_asked = false; /* the peer's thread will ask again */
+	p->deleg_requested = false; /* the peer's thread will ask again */
 	pthread_mutex_unlock(&p->lock);
 }
 
 void deleg_connected(struct peer *p, uint64_t features)
 {
 	pthread_mutex_lock(&p->lock);
-	p->deleg_can = features & MFS_FEATURE_DELEGATIONS;
-	p->deleg_asked = false;
+	p->deleg_supported = features & MFS_FEATURE_DELEGATIONS;
+	p->deleg_requested = false;
 	pthread_mutex_unlock(&p->lock);
 	deleg_ask(p);
 }
@@ -198,15 +199,15 @@ static void drop_inode(struct inode *i)
 	if (S_ISDIR(i->attr.mode))
 		name_cache_revoke_all(i);
 	pthread_mutex_lock(&p->lock);
-	i->given_until = 0;
-	i->keeps = false; /* the record follows after the drop: we may be killed before */
-	p->drops++;
+	i->attrs_listed_until = 0;
+	i->kernel_caches = false; /* the record follows after the drop: we may be killed before */
+	p->pending_invalidations++;
 	pthread_mutex_unlock(&p->lock);
 	if (queue_invalidation(i, MFS_RECALL_ALL, NULL, 0, true))
 		return;
 	log_err("Out of memory: cannot invalidate the kernel's cache, so files may be stale");
 	pthread_mutex_lock(&p->lock);
-	p->drops--;
+	p->pending_invalidations--;
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -218,16 +219,16 @@ void deleg_lost(struct peer *p)
 	pthread_mutex_lock(&p->lock);
 	was_on = p->deleg_on;
 	p->deleg_on = false;
-	p->deleg_life++;
+	p->deleg_generation++;
 	pthread_mutex_unlock(&p->lock);
 	pthread_mutex_unlock(&p->grants_lock);
 	if (was_on)
-		inodes_each_keeping(p, drop_inode);
+		inodes_each_cached(p, drop_inode);
 }
 
 static void take_over_peer(struct peer *p)
 {
-	inodes_each_keeping(p, drop_inode);
+	inodes_each_cached(p, drop_inode);
 }
 
 void deleg_take_over(void)
@@ -241,7 +242,7 @@ void deleg_take_over(void)
 
 bool deleg_is_current(const struct inode *i, uint64_t age)
 {
-	return i->peer->deleg_on && age >= i->peer->deleg_age && age >= i->recalled;
+	return i->peer->deleg_on && age >= i->peer->deleg_min_age && age >= i->last_recall;
 }
 
 bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
@@ -253,8 +254,8 @@ bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
 void deleg_keep(struct inode *i)
 {
 	pthread_mutex_lock(&i->peer->lock);
-	i->keeps = true;
-	i->rec->keeps = true;
+	i->kernel_caches = true;
+	i->rec->kernel_caches = true;
 	pthread_mutex_unlock(&i->peer->lock);
 }
 
@@ -266,8 +267,8 @@ void deleg_open_dir(struct inode *dir, uint64_t grants)
 	if (!(grants & (MFS_GRANT_NAME | MFS_GRANT_LIST)))
 		return;
 	pthread_mutex_lock(&p->lock);
-	dir->open_to_all = p->deleg_life + 1;
-	dir->list_to_all = grants & MFS_GRANT_LIST;
+	dir->search_grant = p->deleg_generation + 1;
+	dir->grant_list = grants & MFS_GRANT_LIST;
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -294,7 +295,7 @@ double deleg_take_name(const struct call *c, const struct result *r, uint64_t ch
 
 static bool is_open_to_all(const struct inode *dir)
 {
-	return dir->peer->deleg_on && dir->open_to_all == dir->peer->deleg_life + 1;
+	return dir->peer->deleg_on && dir->search_grant == dir->peer->deleg_generation + 1;
 }
 
 bool deleg_may_search(struct inode *dir)
@@ -328,8 +329,8 @@ static bool changes_directory(const struct call *c)
 static void drop_attr(struct inode *i)
 {
 	if (i && S_ISDIR(i->attr.mode)) {
-		i->held = 0;
-		i->changes++;
+		i->grant = 0;
+		i->dir_changes++;
 	}
 }
 
@@ -348,7 +349,7 @@ void deleg_call_begins(struct call *c)
 	pthread_mutex_lock(&p->lock);
 	c->dir_changes = p->dir_changes;
 	if (changes_directory(c)) {
-		p->changing++;
+		p->dir_changes_in_flight++;
 		new_dir_note(c);
 		note_change(c);
 	}
@@ -360,8 +361,8 @@ void deleg_call_ends(struct call *c)
 	if (!changes_directory(c))
 		return;
 	pthread_mutex_lock(&c->peer->lock);
-	c->peer->changing--;
-	c->peer->changed_ms = (uint64_t)clock_ms();
+	c->peer->dir_changes_in_flight--;
+	c->peer->dir_changed_ms = (uint64_t)clock_ms();
 	note_change(c);
 	pthread_mutex_unlock(&c->peer->lock);
 }
@@ -373,11 +374,11 @@ static bool take_attr(const struct call *c, struct inode *i, const struct mfs_at
 	bool taken;
 
 	pthread_mutex_lock(&p->lock);
-	taken = !p->changing && c->dir_changes == p->dir_changes;
+	taken = !p->dir_changes_in_flight && c->dir_changes == p->dir_changes;
 	if (taken) {
-		i->held_times += i->held != p->deleg_life + 1;
-		i->held = p->deleg_life + 1;
-		i->held_attr = *a;
+		i->grant_count += i->grant != p->deleg_generation + 1;
+		i->grant = p->deleg_generation + 1;
+		i->grant_attr = *a;
 	}
 	pthread_mutex_unlock(&p->lock);
 	return taken;
@@ -408,20 +409,20 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 		return;
 	deleg_keep(i);
 	pthread_mutex_lock(&p->lock);
-	i->held = p->deleg_life + 1;
-	i->held_exec = grants & MFS_GRANT_EXEC;
-	i->held_attr = *a;
+	i->grant = p->deleg_generation + 1;
+	i->grant_exec = grants & MFS_GRANT_EXEC;
+	i->grant_attr = *a;
 	pthread_mutex_unlock(&p->lock);
 }
 
 static bool is_held(const struct inode *i)
 {
-	return i->peer->deleg_on && i->held == i->peer->deleg_life + 1;
+	return i->peer->deleg_on && i->grant == i->peer->deleg_generation + 1;
 }
 
 bool deleg_may_open(const struct inode *i)
 {
-	return S_ISDIR(i->attr.mode) ? is_open_to_all(i) && i->list_to_all : is_held(i);
+	return S_ISDIR(i->attr.mode) ? is_open_to_all(i) && i->grant_list : is_held(i);
 }
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
@@ -430,11 +431,11 @@ void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 
 	pthread_mutex_lock(&dir->peer->lock);
 	fi->cache_readdir = is_held(dir);
-	fi->keep_cache = fi->cache_readdir && dir->listed_times == dir->held_times &&
+	fi->keep_cache = fi->cache_readdir && dir->listed_grant_count == dir->grant_count &&
 			 now < dir->listed_until;
 	/* Let the next listing renew the files' attributes before they expire. */
 	if (fi->cache_readdir && !fi->keep_cache) {
-		dir->listed_times = dir->held_times;
+		dir->listed_grant_count = dir->grant_count;
 		dir->listed_until = now + attr_cache_ms() / 2;
 	}
 	pthread_mutex_unlock(&dir->peer->lock);
@@ -447,7 +448,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	pthread_mutex_lock(&i->peer->lock);
 	seconds = is_held(i) ? CACHED_SECONDS : attr_cache_seconds(i);
 	if (seconds > 0 && ret)
-		*ret = i->held_attr;
+		*ret = i->grant_attr;
 	pthread_mutex_unlock(&i->peer->lock);
 	return seconds;
 }
@@ -459,9 +460,9 @@ bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec)
 	pthread_mutex_lock(&i->peer->lock);
 	held = is_held(i);
 	if (held && ret_attr)
-		*ret_attr = i->held_attr;
+		*ret_attr = i->grant_attr;
 	if (held && ret_exec)
-		*ret_exec = i->held_exec;
+		*ret_exec = i->grant_exec;
 	pthread_mutex_unlock(&i->peer->lock);
 	return held;
 }
@@ -471,21 +472,21 @@ bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec)
 /* Returns false if the kernel caches nothing that the recall covers. */
 static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *name)
 {
-	bool kept = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
+	bool cached = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
 
 	if (h->b & MFS_RECALL_NAME)
-		kept |= name_cache_revoke(i, name);
+		cached |= name_cache_revoke(i, name);
 	if (h->b & MFS_RECALL_ALL)
 		name_cache_revoke_all(i);
 	pthread_mutex_lock(&i->peer->lock);
 	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
-		i->held = i->stat.life = i->behind.life = 0;
+		i->grant = i->stat_grant.generation = i->write_grant.generation = 0;
 		new_dir_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
-		i->open_to_all = i->given_until = 0;
+		i->search_grant = i->attrs_listed_until = 0;
 	pthread_mutex_unlock(&i->peer->lock);
-	return kept;
+	return cached;
 }
 
 /*
@@ -501,15 +502,15 @@ int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 {
 	char name[MFS_NAME_MAX + 1];
 	struct inode *i;
-	bool kept;
+	bool cached;
 
 	if (mfs_parse_recall(h, body, name) < 0)
 		return -EPROTO;
 	pthread_mutex_lock(&p->grants_lock);
 	i = inode_recalled(p, &h->node, h->a);
-	kept = i && revoke_grants(i, h, name);
+	cached = i && revoke_grants(i, h, name);
 	pthread_mutex_unlock(&p->grants_lock);
-	if (kept && !try_recall_at_once(i, h->b))
+	if (cached && !try_recall_at_once(i, h->b))
 		return queue_invalidation(i, h->b, name, h->a, false) ? 0 : -ENOMEM;
 	inode_put(i);
 	acknowledge_recall(p, &h->node, h->a);
@@ -551,13 +552,13 @@ static bool take_rename(const struct call *c, const struct result *r, const char
 
 void deleg_renamed(const struct call *c, const struct result *r, const char *name2)
 {
-	bool kept, kept2;
+	bool cached, cached2;
 
 	if (take_rename(c, r, name2))
 		return;
-	kept = name_cache_revoke(c->inode, c->name);
-	kept2 = name_cache_revoke(c->inode2, name2);
-	if (!kept && !kept2)
+	cached = name_cache_revoke(c->inode, c->name);
+	cached2 = name_cache_revoke(c->inode2, name2);
+	if (!cached && !cached2)
 		return;
 	expire_later(c->inode, c->name);
 	expire_later(c->inode2, name2);
@@ -568,6 +569,6 @@ void deleg_forget(struct inode *i)
 	name_cache_forget(i);
 	new_dir_free(i);
 	/* A file's attribute grant expires by itself and need not be returned. */
-	if (i->keeps && i->peer->deleg_on && (i->held || S_ISDIR(i->attr.mode)))
+	if (i->kernel_caches && i->peer->deleg_on && (i->grant || S_ISDIR(i->attr.mode)))
 		peer_notify(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

@@ -18,7 +18,7 @@
 
 struct first_bytes {
 	struct mfs_attr attr;
-	uint64_t taken_ms, recalled;
+	uint64_t taken_ms, last_recall;
 	uint8_t data[];
 };
 
@@ -36,11 +36,11 @@ void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct mfs
 {
 	if (!rest->len || rest->len != a->size)
 		return;
-	f->first = malloc(sizeof(*f->first) + rest->len);
-	if (!f->first)
+	f->first_bytes = malloc(sizeof(*f->first_bytes) + rest->len);
+	if (!f->first_bytes)
 		return;
-	*f->first = (struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->recalled};
-	memcpy(f->first->data, rest->buf, rest->len);
+	*f->first_bytes = (struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->last_recall};
+	memcpy(f->first_bytes->data, rest->buf, rest->len);
 	total_bytes += rest->len;
 }
 
@@ -56,7 +56,7 @@ static bool is_still_valid(const struct first_bytes *b, struct inode *i)
 	bool recalled;
 
 	pthread_mutex_lock(&i->peer->grants_lock);
-	recalled = i->recalled != b->recalled;
+	recalled = i->last_recall != b->last_recall;
 	pthread_mutex_unlock(&i->peer->grants_lock);
 	return !recalled && (uint64_t)clock_ms() <= b->taken_ms + FRESH_MS &&
 	       inode_is_unchanged(i, &b->attr);
@@ -67,8 +67,8 @@ static struct first_bytes *swap_first(struct file *f, struct first_bytes *b)
 	struct first_bytes *old;
 
 	pthread_mutex_lock(&f->peer->lock);
-	old = f->first;
-	f->first = b;
+	old = f->first_bytes;
+	f->first_bytes = b;
 	pthread_mutex_unlock(&f->peer->lock);
 	return old;
 }
@@ -93,5 +93,5 @@ bool first_bytes_read(const struct call *c,
 
 void first_bytes_free(struct file *f)
 {
-	free_contents(steal_ptr(f->first));
+	free_contents(steal_ptr(f->first_bytes));
 }

@@ -92,7 +92,7 @@ bool local_release(struct file *f)
 	pthread_mutex_lock(&p->lock);
 	local = f->local;
 	opening = f->opening;
-	f->gone = true;
+	f->released = true;
 	/* The release must reach the server after the REOPEN. */
 	if (opening)
 		f->rec->released = true;
@@ -139,10 +139,10 @@ static void done_reopen(struct call *c, struct result *r)
 		f->rec->local = false;
 	}
 	p->reopening--;
-	gone = --f->opening == 0 && f->gone;
+	gone = --f->opening == 0 && f->released;
 	pthread_mutex_unlock(&p->lock);
-	if (c->then)
-		call_unpark(p, c->then, r->err);
+	if (c->parked_xid)
+		call_unpark(p, c->parked_xid, r->err);
 	if (gone)
 		file_free(f, true);
 	if (c->off)
@@ -153,7 +153,7 @@ static void done_reopen(struct call *c, struct result *r)
 /* Needs the peer's lock. Returns NULL if out of memory. */
 static struct call *reopen_call(struct file *f)
 {
-	struct call *c = call_new_plain(f->peer, MFS_OP_REOPEN, &f->inode->fh, 0);
+	struct call *c = call_new_internal(f->peer, MFS_OP_REOPEN, &f->inode->fh, 0);
 
 	if (!c)
 		return NULL;
@@ -185,7 +185,7 @@ void local_call(struct call *c, call_fn *done)
 		return;
 	}
 	/* Park the caller's call, so that the caller can be killed while the REOPEN waits. */
-	o->then = call_park(c, done);
+	o->parked_xid = call_park(c, done);
 	call_send(o, done_reopen);
 }
 
@@ -198,7 +198,7 @@ static struct call *next_reopen_call(struct inode *i)
 
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->files, f, next) {
-		if (f->inode == i && f->local && !f->opening && !f->gone) {
+		if (f->inode == i && f->local && !f->opening && !f->released) {
 			c = reopen_call(f);
 			break;
 		}

@@ -21,7 +21,7 @@
 #define BUSY_MS TEST_NUMBER("mfs/busy-ms", 10)
 
 struct new_dir {
-	uint64_t life; /* peer->deleg_life when it was granted */
+	uint64_t generation; /* peer->deleg_generation when it was granted */
 	uint32_t uid;
 	struct nameset names;
 };
@@ -31,18 +31,19 @@ void new_dir_begin(struct inode *dir, uint32_t uid)
 	deleg_keep(dir);
 	pthread_mutex_lock(&dir->peer->lock);
 	new_dir_free(dir);
-	dir->made = malloc(sizeof(*dir->made));
-	if (dir->made)
-		*dir->made = (struct new_dir){.life = dir->peer->deleg_life, .uid = uid};
+	dir->new_dir = malloc(sizeof(*dir->new_dir));
+	if (dir->new_dir)
+		*dir->new_dir =
+			(struct new_dir){.generation = dir->peer->deleg_generation, .uid = uid};
 	pthread_mutex_unlock(&dir->peer->lock);
 }
 
 void new_dir_note(const struct call *c)
 {
-	if (c->inode->made)
-		nameset_add(&c->inode->made->names, c->name);
-	if (c->h.op == MFS_OP_RENAME && c->inode2->made)
-		nameset_add(&c->inode2->made->names, call_second_name(c));
+	if (c->inode->new_dir)
+		nameset_add(&c->inode->new_dir->names, c->name);
+	if (c->h.op == MFS_OP_RENAME && c->inode2->new_dir)
+		nameset_add(&c->inode2->new_dir->names, call_second_name(c));
 }
 
 bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
@@ -52,16 +53,17 @@ bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
 	bool lacks;
 
 	pthread_mutex_lock(&p->lock);
-	m = dir->made;
-	lacks = m && m->life == p->deleg_life && m->uid == uid &&
-		(uint64_t)clock_ms() <= p->changed_ms + BUSY_MS && !nameset_has(&m->names, name);
+	m = dir->new_dir;
+	lacks = m && m->generation == p->deleg_generation && m->uid == uid &&
+		(uint64_t)clock_ms() <= p->dir_changed_ms + BUSY_MS &&
+		!nameset_has(&m->names, name);
 	pthread_mutex_unlock(&p->lock);
 	return lacks;
 }
 
 void new_dir_free(struct inode *dir)
 {
-	if (dir->made)
-		nameset_clear(&dir->made->names);
-	free(steal_ptr(dir->made));
+	if (dir->new_dir)
+		nameset_clear(&dir->new_dir->names);
+	free(steal_ptr(dir->new_dir));
 }

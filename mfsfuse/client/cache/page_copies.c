@@ -19,7 +19,7 @@ struct page_copy {
 	uint64_t off;
 	uint64_t age;
 	uint32_t uid;
-	UT_hash_handle hh; /* in inode->copies */
+	UT_hash_handle hh; /* in inode->page_copies */
 	uint8_t data[PAGE];
 };
 
@@ -31,13 +31,13 @@ static struct page_copy *copy_find(struct inode *i, uint64_t off)
 {
 	struct page_copy *p;
 
-	HASH_FIND(hh, i->copies, &off, sizeof(off), p);
+	HASH_FIND(hh, i->page_copies, &off, sizeof(off), p);
 	return p;
 }
 
 static void copy_free(struct inode *i, struct page_copy *p)
 {
-	HASH_DEL(i->copies, p);
+	HASH_DEL(i->page_copies, p);
 	user_count_remove(&users, p->uid);
 	free(p);
 }
@@ -53,7 +53,7 @@ static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
 	if (p) {
 		p->off = off;
 		p->uid = uid;
-		HASH_ADD(hh, i->copies, off, sizeof(p->off), p);
+		HASH_ADD(hh, i->page_copies, off, sizeof(p->off), p);
 		if (p->hh.tbl)
 			return p;
 		free(p);
@@ -67,7 +67,7 @@ void page_copies_free(struct inode *i, uint64_t age)
 	struct page_copy *p, *next;
 
 	pthread_mutex_lock(&lock);
-	HASH_ITER (hh, i->copies, p, next) {
+	HASH_ITER (hh, i->page_copies, p, next) {
 		if (p->age <= age)
 			copy_free(i, p);
 	}
@@ -98,7 +98,7 @@ void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
 {
 	pthread_mutex_lock(&lock);
-	for (size_t at = 0, n; i->copies && at < len; at += n) {
+	for (size_t at = 0, n; i->page_copies && at < len; at += n) {
 		const size_t in_page = (off + at) % PAGE;
 		struct page_copy *p = copy_find(i, off + at - in_page);
 

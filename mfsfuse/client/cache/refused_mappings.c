@@ -21,11 +21,11 @@
 #include "common/log.h"
 #include "common/system/proc_files.h"
 
-/* A handle that no struct file has: its lower half is 0. */
-#define PLAIN_REFUSED (1ull << 32)
+/* A value of fi->fh that no struct file has: its lower half is 0. */
+#define NO_FILE_HANDLE (1ull << 32)
 /* For this long, a job that has moved here may still have its files open at the source. */
 #define MOVED_MS 10000
-#define QUESTIONS_MAX 4096 /* unanswered questions; further ones are dropped */
+#define QUERIES_MAX 4096 /* unanswered queries; further ones are dropped */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -60,17 +60,17 @@ static int32_t get_backing_id(void)
 	struct state_head *h = state_head();
 	int id;
 
-	if (h->backing || tried)
-		return h->backing;
+	if (h->backing_id || tried)
+		return h->backing_id;
 	tried = true;
 	id = make_backing();
 	if (id > 0)
-		h->backing = id;
+		h->backing_id = id;
 	else
 		log_warn("The kernel cannot refuse mappings (%s): programs cannot open a file for "
 			 "reading and writing while another node maps it without locks.",
 			 strerror(-id));
-	return h->backing;
+	return h->backing_id;
 }
 
 /* ------------------------------------------------------------------ jobs that move here */
@@ -81,9 +81,9 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 	const bool extended = c->peer->features & MFS_FEATURE_MAPPERS;
 	const struct inode *i = c->inode;
 
-	if (i->no_maps)
+	if (i->unmappable)
 		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
-	if (i->mappable_rw || (i->moved_here && now <= i->moved_here + MOVED_MS))
+	if (i->mappable_rw || (i->job_arrived_ms && now <= i->job_arrived_ms + MOVED_MS))
 		return MFS_MAP_UNCHECKED;
 	if (!i->mappable && !(c->fi.flags & O_DIRECT) && get_backing_id())
 		return MFS_MAP_REFUSABLE;
@@ -106,7 +106,7 @@ void maps_ask(struct call *c)
 	moving = request_is_from_criu(c->req);
 	pthread_mutex_lock(&lock);
 	if (moving)
-		i->moved_here = now;
+		i->job_arrived_ms = now;
 	c->h.c = choose_check(c, now);
 	pthread_mutex_unlock(&lock);
 }
@@ -126,7 +126,7 @@ static void count_mappable(const struct file *f, int change)
 
 static void refuse_maps(struct fuse_file_info *fi)
 {
-	fi->backing_id = state_head()->backing;
+	fi->backing_id = state_head()->backing_id;
 	fi->direct_io = 1;
 	fi->keep_cache = 0;
 }
@@ -140,14 +140,14 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 	/* A file that refuses mappings cannot use O_DIRECT either. */
 	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && get_backing_id())
 		f->no_maps = true;
-	if (i->no_maps) {
+	if (i->unmappable) {
 		f->no_maps = true;
 		err = fi->flags & FMODE_EXEC ? ETXTBSY : fi->flags & O_DIRECT ? EINVAL : 0;
 	}
-	f->counted = true;
+	f->maps_counted = true;
 	f->rec->no_maps = f->no_maps;
 	if (f->no_maps) {
-		i->no_maps++;
+		i->unmappable++;
 		refuse_maps(fi);
 	} else {
 		count_mappable(f, 1);
@@ -167,30 +167,30 @@ bool maps_are_refused(const struct inode *i)
 	bool refused;
 
 	pthread_mutex_lock(&lock);
-	refused = i->no_maps;
+	refused = i->unmappable;
 	pthread_mutex_unlock(&lock);
 	return refused;
 }
 
 void maps_close(struct file *f)
 {
-	if (!f->counted)
+	if (!f->maps_counted)
 		return;
 	pthread_mutex_lock(&lock);
 	if (f->no_maps)
-		f->inode->no_maps--;
+		f->inode->unmappable--;
 	else
 		count_mappable(f, -1);
-	f->counted = false;
+	f->maps_counted = false;
 	pthread_mutex_unlock(&lock);
 }
 
 void maps_restore(struct file *f)
 {
 	f->no_maps = f->rec->no_maps;
-	f->counted = true;
+	f->maps_counted = true;
 	if (f->no_maps)
-		f->inode->no_maps++;
+		f->inode->unmappable++;
 	else
 		count_mappable(f, 1);
 }
@@ -206,9 +206,9 @@ void maps_open_plain(fuse_ino_t ino, struct fuse_file_info *fi)
 	fi->direct_io = 1;
 	fi->keep_cache = 1;
 	pthread_mutex_lock(&lock);
-	if (i && i->no_maps) {
-		i->no_maps++;
-		fi->fh = PLAIN_REFUSED;
+	if (i && i->unmappable) {
+		i->unmappable++;
+		fi->fh = NO_FILE_HANDLE;
 		refuse_maps(fi);
 	}
 	pthread_mutex_unlock(&lock);
@@ -216,18 +216,18 @@ void maps_open_plain(fuse_ino_t ino, struct fuse_file_info *fi)
 
 void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
 {
-	_cleanup_inode_ struct inode *i = fi->fh == PLAIN_REFUSED ? inode_get(ino) : NULL;
+	_cleanup_inode_ struct inode *i = fi->fh == NO_FILE_HANDLE ? inode_get(ino) : NULL;
 
 	if (!i)
 		return;
 	pthread_mutex_lock(&lock);
-	i->no_maps--;
+	i->unmappable--;
 	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ the server's question */
 
-struct question {
+struct mapping_query {
 	struct task task;
 	struct peer *peer;
 	struct mfs_hdr h;
@@ -256,7 +256,7 @@ static bool is_mapped_here(struct inode *i)
 
 static void answer_question(struct task *task)
 {
-	_cleanup_free_ struct question *q = (struct question *)task;
+	_cleanup_free_ struct mapping_query *q = (struct mapping_query *)task;
 	_cleanup_inode_ struct inode *i = inode_find(q->peer, &q->h.node);
 
 	q->h.op = MFS_OP_MAPPED;
@@ -267,12 +267,12 @@ static void answer_question(struct task *task)
 
 void maps_take_question(struct peer *p, const struct mfs_hdr *h)
 {
-	struct question *q = question_count < QUESTIONS_MAX ? malloc(sizeof(*q)) : NULL;
+	struct mapping_query *q = question_count < QUERIES_MAX ? malloc(sizeof(*q)) : NULL;
 
 	if (!q)
 		return;
 	question_count++;
-	*q = (struct question){.task.run = answer_question, .peer = p, .h = *h};
+	*q = (struct mapping_query){.task.run = answer_question, .peer = p, .h = *h};
 	peer_work(p, TASK_MAPPED, &q->task);
 }
 

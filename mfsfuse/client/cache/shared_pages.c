@@ -161,21 +161,21 @@ bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_
 
 /* ------------------------------------------------------------------ dropping */
 
-struct drop {
+struct page_drop {
 	struct task t;
 	struct inode *inode;
-	void (*then)(void *arg);
+	void (*done)(void *arg);
 	void *arg;
 };
 
 /* Runs one drop per inode at a time. The others queue on the inode and occupy no thread. */
-static void add_drop(struct inode *i, struct drop *d)
+static void add_drop(struct inode *i, struct page_drop *d)
 {
 	bool now;
 
 	pthread_mutex_lock(&lock);
-	now = !i->dropping;
-	i->dropping = true;
+	now = !i->dropping_pages;
+	i->dropping_pages = true;
 	if (!now)
 		DL_APPEND(i->next_drops, &d->t);
 	pthread_mutex_unlock(&lock);
@@ -196,11 +196,11 @@ static void end_drop(struct inode *i)
 	struct task *next;
 
 	pthread_mutex_lock(&lock);
-	i->drops--;
+	i->page_drops--;
 	next = i->next_drops;
 	if (next)
 		DL_DELETE(i->next_drops, next);
-	i->dropping = next;
+	i->dropping_pages = next;
 	pthread_mutex_unlock(&lock);
 	if (next)
 		peer_work(i->peer, TASK_PAGES, next);
@@ -209,7 +209,7 @@ static void end_drop(struct inode *i)
 /* When a notification returns, the kernel has written back the dirty pages in its range. */
 static void drop_pages(struct task *t)
 {
-	struct drop *d = (struct drop *)(void *)t;
+	struct page_drop *d = (struct page_drop *)(void *)t;
 	struct inode *i = d->inode;
 	uint64_t age;
 
@@ -222,7 +222,7 @@ static void drop_pages(struct task *t)
 	fuse_lowlevel_notify_inval_inode(client.se, i->id, PAGE, 0);
 	page_copies_free(i, age);
 	end_drop(i);
-	d->then(d->arg);
+	d->done(d->arg);
 	inode_put(i);
 	free(d);
 }
@@ -233,19 +233,19 @@ static bool count_drop_if_needed(struct inode *i)
 	bool has;
 
 	pthread_mutex_lock(&lock);
-	has = i->drops || atomic_load(&i->has_pages);
-	i->drops += has;
+	has = i->page_drops || atomic_load(&i->has_pages);
+	i->page_drops += has;
 	pthread_mutex_unlock(&lock);
 	return has;
 }
 
-void pages_drop(struct inode *i, void (*then)(void *arg), void *arg)
+void pages_drop(struct inode *i, void (*done)(void *arg), void *arg)
 {
-	struct drop *d;
+	struct page_drop *d;
 
 	/* A delegated file needs no drop: the server recalls it before anybody can change it. */
 	if (deleg_holds(i, NULL, NULL) || !count_drop_if_needed(i)) {
-		then(arg);
+		done(arg);
 		return;
 	}
 	d = malloc(sizeof(*d));
@@ -253,12 +253,12 @@ void pages_drop(struct inode *i, void (*then)(void *arg), void *arg)
 		log_err("Out of memory: cannot refresh a file's pages for a lock, so they may be "
 			"stale");
 		pthread_mutex_lock(&lock);
-		i->drops--;
+		i->page_drops--;
 		pthread_mutex_unlock(&lock);
-		then(arg);
+		done(arg);
 		return;
 	}
 	inode_ref(i);
-	*d = (struct drop){.t = {.run = drop_pages}, .inode = i, .then = then, .arg = arg};
+	*d = (struct page_drop){.t = {.run = drop_pages}, .inode = i, .done = done, .arg = arg};
 	add_drop(i, d);
 }

@@ -29,9 +29,9 @@ bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_
 		      size_t len);
 
 /*
- * Makes the kernel write back and drop its pages of @i, then calls @then: from another thread, or
+ * Makes the kernel write back and drop its pages of @i, then calls @done: from another thread, or
  * at once if there are no pages.
  */
-void pages_drop(struct inode *i, void (*then)(void *arg), void *arg);
+void pages_drop(struct inode *i, void (*done)(void *arg), void *arg);
 
 #endif

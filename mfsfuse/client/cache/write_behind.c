@@ -25,8 +25,8 @@
  * deadline.
  */
 #define QUICK_MS 200u
-#define WINDOW_LEAST ((size_t)256 << 10)
-#define WINDOW_MOST ((size_t)8 << 20)
+#define WINDOW_BYTES_MIN ((size_t)256 << 10)
+#define WINDOW_BYTES_MAX ((size_t)8 << 20)
 #define WINDOW_COUNT (STATE_WRITES_MAX / 2)
 
 static atomic_uint_fast64_t last_id;
@@ -34,20 +34,21 @@ static atomic_uint_fast64_t last_id;
 /* This and the next function need the peer's lock. */
 static bool has_write_grant(const struct file *f)
 {
-	const struct behind_right *right = &f->inode->behind;
+	const struct write_grant *grant = &f->inode->write_grant;
 
-	return f->peer->deleg_on && right->life == f->peer->deleg_life + 1 && right->file == f->id;
+	return f->peer->deleg_on && grant->generation == f->peer->deleg_generation + 1 &&
+	       grant->file == f->id;
 }
 
 static void update_write_grant(struct file *f, const struct result *r)
 {
-	struct behind_right *right = &f->inode->behind;
+	struct write_grant *grant = &f->inode->write_grant;
 
 	if (deleg_granted(r, f->inode, MFS_GRANT_WRITES)) {
-		right->life = f->peer->deleg_life + 1;
-		right->file = f->id;
-	} else if (right->file == f->id) {
-		right->life = 0;
+		grant->generation = f->peer->deleg_generation + 1;
+		grant->file = f->id;
+	} else if (grant->file == f->id) {
+		grant->generation = 0;
 	}
 }
 
@@ -85,7 +86,7 @@ int behind_take_error(struct file *f)
 	err = f->rec->write_error;
 	f->rec->write_error = 0;
 	if (err)
-		f->inode->behind.failed = false;
+		f->inode->write_grant.failed = false;
 	pthread_mutex_unlock(&f->peer->lock);
 	return err;
 }
@@ -119,14 +120,14 @@ bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 /* Needs the peer's lock. */
 static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
 {
-	struct behind_window *w = &c->peer->behind;
+	struct write_window *w = &c->peer->write_window;
 
 	c->rec = rec;
 	c->must_arrive = true;
 	w->count++;
 	w->bytes += c->size;
 	if (f)
-		f->last_behind = c->h.xid;
+		f->last_early_write = c->h.xid;
 }
 
 /*
@@ -135,12 +136,12 @@ static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
  */
 static fuse_req_t take_request(struct peer *p, uint64_t xid)
 {
-	struct behind_window *w = &p->behind;
+	struct write_window *w = &p->write_window;
 	struct call *c = call_find(p, xid);
 	struct write_rec *rec;
 
 	if (!c || !c->req || !has_write_grant(c->file) || w->count == WINDOW_COUNT ||
-	    w->bytes + c->size > MAX(w->bytes_max, WINDOW_LEAST))
+	    w->bytes + c->size > MAX(w->bytes_max, WINDOW_BYTES_MIN))
 		return NULL;
 	rec = state_take(STATE_WRITES);
 	if (!rec)
@@ -159,15 +160,15 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 static bool choose_flags(struct call *c, int flags)
 {
 	const uint64_t burst_ms = BURST_MS;
-	bool burst, right;
+	bool burst, granted;
 
 	pthread_mutex_lock(&c->peer->lock);
 	burst = (uint64_t)clock_ms() <= c->file->wrote_ms + burst_ms;
-	right = has_write_grant(c->file);
+	granted = has_write_grant(c->file);
 	pthread_mutex_unlock(&c->peer->lock);
-	if (burst || right)
+	if (burst || granted)
 		behind_ask(c, flags);
-	if (burst && right && c->h.flags & MFS_FLAG_WANTS_WRITES)
+	if (burst && granted && c->h.flags & MFS_FLAG_WANTS_WRITES)
 		c->h.flags |= MFS_FLAG_BEHIND;
 	return c->h.flags & MFS_FLAG_BEHIND;
 }
@@ -194,25 +195,25 @@ void behind_write(struct call *c, int flags, call_fn *done)
 	usage_count(pid, p, 0, size);
 }
 
-static void adapt_window(struct behind_window *w, const struct call *c)
+static void adapt_window(struct write_window *w, const struct call *c)
 {
 	if ((uint64_t)clock_ms() - c->start > QUICK_MS)
 		w->bytes_max /= 2;
 	else
-		w->bytes_max = MIN(w->bytes_max + c->size, WINDOW_MOST);
+		w->bytes_max = MIN(w->bytes_max + c->size, WINDOW_BYTES_MAX);
 }
 
 /* Needs the peer's lock. @f is NULL if the file is closed. */
 static void leave_window(struct call *c, struct file *f, int err)
 {
-	struct behind_window *w = &c->peer->behind;
+	struct write_window *w = &c->peer->write_window;
 
 	if (err && f && !f->rec->write_error) {
 		f->rec->write_error = (uint16_t)err;
-		f->inode->behind.failed = true;
+		f->inode->write_grant.failed = true;
 	}
-	if (f && f->last_behind == c->h.xid)
-		f->last_behind = 0;
+	if (f && f->last_early_write == c->h.xid)
+		f->last_early_write = 0;
 	w->count--;
 	w->bytes -= c->size;
 	state_put(STATE_WRITES, steal_ptr(c->rec));
@@ -233,12 +234,12 @@ void behind_written(struct call *c, const struct result *r)
 		update_write_grant(f, r);
 	if (f && c->req)
 		f->wrote_ms = (uint64_t)clock_ms();
-	adapt_window(&p->behind, c);
+	adapt_window(&p->write_window, c);
 	if (c->rec)
 		leave_window(c, f, err);
 	pthread_mutex_unlock(&p->lock);
-	if (c->then)
-		call_unpark(p, c->then, EALREADY);
+	if (c->parked_xid)
+		call_unpark(p, c->parked_xid, EALREADY);
 }
 
 /* ------------------------------------------------------------------ closing */
@@ -262,7 +263,7 @@ void behind_flush(fuse_req_t req, struct file *f)
 	bool waits;
 
 	pthread_mutex_lock(&p->lock);
-	last = f->last_behind;
+	last = f->last_early_write;
 	pthread_mutex_unlock(&p->lock);
 	if (!last) {
 		fuse_reply_err(req, behind_error(f));
@@ -275,9 +276,9 @@ void behind_flush(fuse_req_t req, struct file *f)
 	xid = call_park(c, done_flush);
 	pthread_mutex_lock(&p->lock);
 	write = call_find(p, last);
-	waits = write && !write->then;
+	waits = write && !write->parked_xid;
 	if (waits)
-		write->then = xid;
+		write->parked_xid = xid;
 	pthread_mutex_unlock(&p->lock);
 	if (!waits)
 		call_unpark(p, xid, 0);
@@ -305,7 +306,7 @@ static void restore_write(struct write_rec *rec)
 		return;
 	}
 	c->h = h;
-	c->h.flags |= MFS_FLAG_REPLAY;
+	c->h.flags |= MFS_FLAG_RESENT;
 	c->sent_once = true;
 	c->size = h.len;
 	mfs_put_bytes(&c->out, rec->frame + MFS_HDR_SIZE, h.len);

@@ -18,14 +18,14 @@ struct fuse_req;
 struct result;
 
 /* An inode's write grant. The peer's lock protects this and the next structure. */
-struct behind_right {
-	uint64_t life; /* peer->deleg_life + 1 when granted; 0: not granted */
-	uint64_t file; /* the open file that has the grant */
-	bool failed;   /* an open file has an unreported write error */
+struct write_grant {
+	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
+	uint64_t file;       /* the open file that has the grant */
+	bool failed;         /* an open file has an unreported write error */
 };
 
 /* A peer's writes that were answered early and are still in flight. */
-struct behind_window {
+struct write_window {
 	unsigned int count;
 	size_t bytes;
 	size_t bytes_max; /* follows the speed of the link */

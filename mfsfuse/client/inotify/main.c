@@ -13,7 +13,7 @@
 #include <linux/securebits.h>
 
 #include "common/clock.h"
-#include "mfsfuse/client/inotify/helper.h"
+#include "mfsfuse/client/inotify/scan_and_replay.h"
 
 #define SCAN_MS 1000
 /* Scanning takes at most 1/SCAN_SHARE of one CPU's time. */

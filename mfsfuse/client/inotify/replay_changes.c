@@ -15,7 +15,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/client/inotify/helper.h"
+#include "mfsfuse/client/inotify/scan_and_replay.h"
 
 /* Switches to the replay user. The flags in the uid tell mosix-mfs how to answer. */
 static void become_replay_user(uint32_t flags)
@@ -23,12 +23,13 @@ static void become_replay_user(uint32_t flags)
 	setfsuid(REPLAY_UID | flags);
 }
 
+/* Opens the inode with that id by its kernel handle; see FUSE_HANDLE_TYPE for the layout. */
 static int open_inode(int mount, uint64_t inode)
 {
 	union {
 		struct file_handle fh;
 		char room[sizeof(struct file_handle) + 12];
-	} u = {.fh = {.handle_bytes = 12, .handle_type = HANDLE_FUSE}};
+	} u = {.fh = {.handle_bytes = 12, .handle_type = FUSE_HANDLE_TYPE}};
 	const uint32_t words[3] = {(uint32_t)(inode >> 32), (uint32_t)inode, 1};
 
 	memcpy(u.fh.f_handle, words, sizeof(words));

@@ -23,7 +23,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 #include "common/user_count.h"
-#include "mfsfuse/client/inotify/helper.h"
+#include "mfsfuse/client/inotify/scan_and_replay.h"
 #include "mfsfuse/client/job_groups.h"
 
 #define HASH_NONFATAL_OOM 1
@@ -114,7 +114,7 @@ static void parse_fdinfo_line(const char *line, const struct owner *o)
 		   "inotify wd:%*x ino:%*x sdev:%x mask:%x ignored_mask:%*x fhandle-bytes:%x "
 		   "fhandle-type:%x f_handle:%8" SCNx32 "%8" SCNx32,
 		   &dev, &mask, &bytes, &type, &high, &low) != 6 ||
-	    dev != kernel_dev || type != HANDLE_FUSE)
+	    dev != kernel_dev || type != FUSE_HANDLE_TYPE)
 		return;
 	/* The kernel prints the handle byte by byte. */
 	add_watch((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);

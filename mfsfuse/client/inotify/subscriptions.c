@@ -24,10 +24,10 @@
 #define RESTART_SECONDS 5
 
 enum row_state {
-	ROW_NEW, /* in new_rows: the server must be asked */
-	ROW_ASKED,
-	ROW_TOLD,
-	ROW_REFUSED, /* the user may not read it: counted in inode->unreadable */
+	ROW_NEW,      /* in new_rows: the server must be asked */
+	ROW_PENDING,  /* the request is in flight */
+	ROW_ANSWERED, /* subscribed, or failed for good */
+	ROW_REFUSED,  /* the user may not read it: counted in inode->denied_watchers */
 };
 
 /* An inode that a user's programs watch. */
@@ -39,7 +39,7 @@ struct row {
 	struct watcher w;
 	struct inode *inode; /* a counted reference */
 	enum row_state state;
-	uint64_t lost; /* ms when the connection broke; 0: use w.seconds */
+	uint64_t disconnected_ms; /* when the connection broke; 0: use w.seconds */
 	struct row *prev, *next;
 	UT_hash_handle hh;
 };
@@ -54,7 +54,7 @@ static struct {
 	struct peer *peer;
 	uint64_t number;
 	struct change c;
-} half;
+} pending_rename;
 
 static struct row *find_row(uint64_t inode, uint32_t uid)
 {
@@ -70,12 +70,12 @@ static void set_state(struct row *r, enum row_state state)
 	if (r->state == ROW_NEW)
 		DL_DELETE(new_rows, r);
 	if (r->state == ROW_REFUSED)
-		r->inode->unreadable--;
+		r->inode->denied_watchers--;
 	r->state = state;
 	if (state == ROW_NEW)
 		DL_APPEND(new_rows, r);
 	if (state == ROW_REFUSED)
-		r->inode->unreadable++;
+		r->inode->denied_watchers++;
 }
 
 /* ------------------------------------------------------------------ asking servers */
@@ -85,7 +85,7 @@ static enum row_state state_after(int err)
 	if (err == EACCES || err == EPERM)
 		return ROW_REFUSED;
 	/* Other errors are final: the file system reports no events, or the file is gone. */
-	return err == EHOSTUNREACH ? ROW_NEW : ROW_TOLD;
+	return err == EHOSTUNREACH ? ROW_NEW : ROW_ANSWERED;
 }
 
 static void done_subscribe(struct call *c, struct result *r)
@@ -94,7 +94,7 @@ static void done_subscribe(struct call *c, struct result *r)
 
 	pthread_mutex_lock(&lock);
 	row = find_row(c->inode->id, c->h.uid);
-	if (row && row->state == ROW_ASKED)
+	if (row && row->state == ROW_PENDING)
 		set_state(row, state_after(r->err));
 	pthread_mutex_unlock(&lock);
 }
@@ -124,7 +124,7 @@ static bool next_new_row(struct row *ret)
 	pthread_mutex_lock(&lock);
 	r = new_rows;
 	if (r) {
-		set_state(r, ROW_ASKED);
+		set_state(r, ROW_PENDING);
 		*ret = *r;
 		inode_ref(r->inode);
 	}
@@ -147,8 +147,10 @@ static void subscribe_new_rows(void)
 	pthread_mutex_unlock(&lock);
 	while (count-- && next_new_row(&r)) {
 		subscribe(r.inode, &r.w,
-			  r.lost ? (uint32_t)(((uint64_t)clock_ms() - r.lost) / 1000) + 2
-				 : r.w.seconds);
+			  r.disconnected_ms
+				  ? (uint32_t)(((uint64_t)clock_ms() - r.disconnected_ms) / 1000) +
+					    2
+				  : r.w.seconds);
 		inode_put(r.inode);
 	}
 }
@@ -169,9 +171,9 @@ static struct row *row_new(const struct watcher *w, struct inode *i)
 	}
 	inode_ref(i);
 	r->inode = i;
-	i->watched++;
-	i->peer->watched++;
-	r->state = ROW_TOLD;
+	i->watchers++;
+	i->peer->inotify_watches++;
+	r->state = ROW_ANSWERED;
 	return r;
 }
 
@@ -199,15 +201,15 @@ static void drop_row(uint64_t inode, uint32_t uid)
 	pthread_mutex_lock(&lock);
 	r = find_row(inode, uid);
 	if (r) {
-		set_state(r, ROW_TOLD);
+		set_state(r, ROW_ANSWERED);
 		HASH_DEL(rows, r);
 		i = r->inode;
-		i->watched--;
-		i->peer->watched--;
+		i->watchers--;
+		i->peer->inotify_watches--;
 		free(r);
 	}
 	pthread_mutex_unlock(&lock);
-	if (i && !i->watched)
+	if (i && !i->watchers)
 		subscribe(i, &none, 0);
 	inode_put(i);
 }
@@ -235,10 +237,10 @@ void subscriptions_renew(struct peer *p)
 
 	pthread_mutex_lock(&lock);
 	HASH_ITER (hh, rows, r, next) {
-		if (r->inode->peer != p || (r->state != ROW_ASKED && r->state != ROW_TOLD))
+		if (r->inode->peer != p || (r->state != ROW_PENDING && r->state != ROW_ANSWERED))
 			continue;
 		set_state(r, ROW_NEW);
-		r->lost = p->down_since;
+		r->disconnected_ms = p->down_since;
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -249,16 +251,16 @@ static bool join_halves(struct peer *p, uint64_t number, struct change *c)
 	if (!number)
 		return true;
 	if (c->mask & IN_MOVED_FROM) {
-		half.peer = p;
-		half.number = number;
-		half.c = *c;
+		pending_rename.peer = p;
+		pending_rename.number = number;
+		pending_rename.c = *c;
 		return false;
 	}
-	if (half.peer != p || half.number != number)
+	if (pending_rename.peer != p || pending_rename.number != number)
 		return true;
-	half.c.new_inode = c->inode;
-	memcpy(half.c.new_name, c->name, sizeof(half.c.new_name));
-	*c = half.c;
+	pending_rename.c.new_inode = c->inode;
+	memcpy(pending_rename.c.new_name, c->name, sizeof(pending_rename.c.new_name));
+	*c = pending_rename.c;
 	return true;
 }
 
@@ -275,7 +277,7 @@ int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint
 		return 0;
 	c.inode = i->id;
 	pthread_mutex_lock(&lock);
-	go = i->watched && !i->unreadable && join_halves(p, h->c, &c);
+	go = i->watchers && !i->denied_watchers && join_halves(p, h->c, &c);
 	/* Drop the change if the socket is full: nobody could use that many events. */
 	if (go && sock >= 0)
 		(void)send(sock, &c, sizeof(c), MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -176,7 +176,7 @@ void done_attr(struct call *c, struct result *r)
  */
 static bool may_know(uint32_t uid, const struct inode *dir, const struct inode *i)
 {
-	return uid == 0 || dir->open_to_all || i->rec->finder == uid + 1;
+	return uid == 0 || dir->search_grant || i->rec->finder == uid + 1;
 }
 
 /*
@@ -315,7 +315,7 @@ static void done_getattr(struct call *c, struct result *r)
 		return;
 	}
 	/* A job must not move away from an unreported write error; EIO makes criu give up. */
-	if (!r->err && c->req && c->inode->behind.failed && request_is_from_criu(c->req))
+	if (!r->err && c->req && c->inode->write_grant.failed && request_is_from_criu(c->req))
 		r->err = EIO;
 	/* The file has lost its name but may still be open: retry through an open file. */
 	hint = r->err == ESTALE && c->req && !c->h.file ? file_hint(c->inode) : 0;

@@ -15,7 +15,7 @@ static void list_locks(const struct file *f, struct mfs_locks *ret)
 {
 	const struct held_lock *h;
 
-	LL_FOREACH (f->held, h) {
+	LL_FOREACH (f->locks, h) {
 		if (ret->count < MFS_LOCKS_MAX)
 			ret->list[ret->count] = (struct mfs_record_lock){
 				.type = h->type,
@@ -36,7 +36,7 @@ static void count_locked(struct peer *p)
 
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->files, f, next)
-		locked_files += f->rec->flock || f->held;
+		locked_files += f->rec->flock || f->locks;
 	pthread_mutex_unlock(&p->lock);
 }
 

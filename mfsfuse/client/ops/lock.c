@@ -19,7 +19,7 @@ static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_
 	if (!c)
 		return NULL;
 	c->h.a = fi->lock_owner;
-	c->of_locks = true;
+	c->changes_locks = true;
 	return c;
 }
 
@@ -81,7 +81,7 @@ static bool are_same_locks(const struct call *a, const struct call *b)
 {
 	const bool is_flock = a->h.op == MFS_OP_FLOCK;
 
-	if (!a->of_locks || !b->of_locks || is_flock != (b->h.op == MFS_OP_FLOCK))
+	if (!a->changes_locks || !b->changes_locks || is_flock != (b->h.op == MFS_OP_FLOCK))
 		return false;
 	return is_flock ? a->h.file == b->h.file : a->inode == b->inode && a->h.a == b->h.a;
 }
@@ -91,12 +91,13 @@ bool lock_must_wait(const struct peer *p, const struct call *c)
 	const struct call *other;
 	bool older = true;
 
-	if (!c->of_locks || c->undoes)
+	if (!c->changes_locks || c->is_undo)
 		return false;
 	for (other = p->calls; other; other = other->hh.next) {
 		if (other == c)
 			older = false;
-		else if (!other->req && (older || !other->behind) && are_same_locks(other, c))
+		else if (!other->req && (older || !other->awaits_abandoned) &&
+			 are_same_locks(other, c))
 			return true;
 	}
 	return false;
@@ -110,7 +111,7 @@ static struct call *undo_call(const struct call *c)
 	if (u) {
 		u->h.file = c->h.file;
 		u->h.a = c->h.a;
-		u->of_locks = u->undoes = u->must_arrive = true;
+		u->changes_locks = u->is_undo = u->must_arrive = true;
 	}
 	return u;
 }
@@ -239,7 +240,7 @@ void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, str
 	if (lock->l_type != F_UNLCK)
 		inode_lock_taken(c->inode);
 	put_lock(c, lock);
-	c->h.b = c->is_lock = sleep != 0;
+	c->h.b = c->waits_for_lock = sleep != 0;
 	lock_or_unlock(c, lock->l_type == F_WRLCK);
 }
 
@@ -268,7 +269,7 @@ void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 	if (!c)
 		return;
 	c->h.a = (uint64_t)(op & ~LOCK_NB);
-	c->h.b = c->is_lock = !(op & LOCK_NB) && op != LOCK_UN;
+	c->h.b = c->waits_for_lock = !(op & LOCK_NB) && op != LOCK_UN;
 	c->h.c = op & LOCK_NB && is_being_closed(c->file);
 	lock_or_unlock(c, c->h.a == LOCK_EX);
 }
@@ -286,7 +287,7 @@ static bool has_locks(struct peer *p, const struct inode *i)
 			return true;
 	}
 	for (f = p->files; f; f = f->hh.next) {
-		if (f->inode == i && f->held)
+		if (f->inode == i && f->locks)
 			return true;
 	}
 	return false;
@@ -352,7 +353,7 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	call_set_file(c, f);
 	c->off = f->inode->locks;
 	c->h.a = fi->lock_owner;
-	c->of_locks = true;
+	c->changes_locks = true;
 	pthread_mutex_lock(&f->peer->lock);
 	c->must_arrive = may_have_locks(f->inode, fi->lock_owner);
 	lock_table_drop_owner(f, fi->lock_owner);

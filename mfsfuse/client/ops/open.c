@@ -81,7 +81,8 @@ bool file_record(struct file *f, struct inode *i)
 	return true;
 }
 
-bool file_opened(struct file *f, struct inode *i)
+/* Adds a file that the server has opened to the peer's table. Returns false if out of memory. */
+static bool file_opened(struct file *f, struct inode *i)
 {
 	struct file *old = lock_and_find_file(f->peer, f->id);
 
@@ -122,7 +123,7 @@ struct file *file_of(const struct fuse_file_info *fi)
 
 static struct call *release_call(struct peer *p, uint64_t id)
 {
-	struct call *c = call_new_plain(p, MFS_OP_RELEASE, &(struct mfs_fh){0}, 0);
+	struct call *c = call_new_internal(p, MFS_OP_RELEASE, &(struct mfs_fh){0}, 0);
 
 	if (c) {
 		c->h.file = id;
@@ -168,7 +169,7 @@ static void send_release(struct peer *p, struct file_rec *rec)
 	call_send(c, done_release);
 }
 
-void file_free(struct file *f, bool told)
+void file_free(struct file *f, bool at_server)
 {
 	maps_close(f);
 	first_bytes_free(f);
@@ -181,13 +182,13 @@ void file_free(struct file *f, bool told)
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
 		lock_table_free(f);
-		if (told && f->rec && f->rec->flock)
+		if (at_server && f->rec && f->rec->flock)
 			f->inode->flocks_closing++;
 		pthread_mutex_unlock(&f->peer->lock);
 	}
-	if (told && !f->rec) {
+	if (at_server && !f->rec) {
 		file_release_number(f->peer, f->id);
-	} else if (told) {
+	} else if (at_server) {
 		f->rec->released = true;
 		send_release(f->peer, f->rec);
 	} else {
@@ -526,7 +527,7 @@ static void restore_file(void *data)
 	rec->file = f;
 	unsynced_open(f);
 	attr_cache_open(f);
-	i->behind.failed |= rec->write_error != 0;
+	i->write_grant.failed |= rec->write_error != 0;
 	if (!f->dir)
 		maps_restore(f);
 	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);

@@ -28,7 +28,6 @@ void reply_absent(fuse_req_t req, double seconds);
 void reply_entry_cached(fuse_req_t req, struct inode *i, const struct mfs_attr *a,
 			double entry_seconds, double attr_seconds);
 
-void client_init(void *data, struct fuse_conn_info *conn);
 void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 void client_forget_one(fuse_req_t req, fuse_ino_t ino, uint64_t n);
 void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *f);

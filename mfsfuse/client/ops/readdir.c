@@ -18,13 +18,13 @@
 #include "mfsfuse/client/ops/operations.h"
 
 #define BATCH_BYTES 16384u /* of entries without their attributes */
-#define BATCH_LEAST 1024u  /* holds the longest entry */
+#define BATCH_MIN 1024u    /* holds the longest entry */
 /*
  * How long a batch is used. This is shorter than the server's delay before it delegates a changed
  * directory, because the kernel may cache the entries from then on.
  */
 #define BATCH_MS 900u
-#define PLUS_ENTRY_LEAST 160u /* bytes in the kernel's format */
+#define PLUS_ENTRY_MIN 160u /* bytes in the kernel's format */
 
 struct listing {
 	uint8_t *batch;     /* NULL: none */
@@ -32,16 +32,18 @@ struct listing {
 	uint64_t offset;    /* of that entry */
 	bool last;          /* no entry follows the batch */
 	bool with_attrs;
-	uint64_t grants, age, life, changes, asked_ms;
+	uint64_t grants, age;             /* from the server's reply */
+	uint64_t generation, dir_changes; /* of peer and inode, to detect a stale batch */
+	uint64_t asked_ms;
 	struct name_user user;
-	uint64_t end;  /* the offset at which the directory ended; 0: unknown */
-	bool restless; /* a batch went stale before the kernel had read it */
+	uint64_t end;    /* the offset at which the directory ended; 0: unknown */
+	bool went_stale; /* a batch went stale before the kernel had read it */
 };
 
-/* An answer, and the inodes whose references it gives to the kernel. */
-struct answer {
+/* A reply to the kernel, and the inodes whose references it gives to the kernel. */
+struct readdir_reply {
 	struct entries out;
-	struct inode **given;
+	struct inode **inodes;
 	size_t count;
 };
 
@@ -84,8 +86,8 @@ static bool is_unchanged(const struct listing *l, struct inode *dir)
 	bool is;
 
 	pthread_mutex_lock(&dir->peer->lock);
-	is = l->life == dir->peer->deleg_life && l->changes == dir->changes &&
-	     l->age >= dir->recalled;
+	is = l->generation == dir->peer->deleg_generation && l->dir_changes == dir->dir_changes &&
+	     l->age >= dir->last_recall;
 	pthread_mutex_unlock(&dir->peer->lock);
 	return is;
 }
@@ -102,7 +104,7 @@ static bool may_give(const struct listing *l, struct peer *p, const struct mfs_l
 	if (!i)
 		return true;
 	pthread_mutex_lock(&p->lock);
-	is_open = i->stat.opens;
+	is_open = i->stat_grant.opens;
 	pthread_mutex_unlock(&p->lock);
 	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age);
 }
@@ -111,7 +113,7 @@ static bool may_give(const struct listing *l, struct peer *p, const struct mfs_l
  * Adds an inode to the entry, so that the kernel caches it. The kernel holds the directory's lock
  * meanwhile.
  */
-static void give_inode(struct answer *a, const struct listing *l, struct inode *dir,
+static void give_inode(struct readdir_reply *a, const struct listing *l, struct inode *dir,
 		       struct mfs_listed *e, const char *name, struct fuse_entry_param *ret)
 {
 	struct inode *i;
@@ -121,7 +123,7 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 	i = inode_learn(dir->peer, &e->attr, dir->id, name, NULL);
 	if (!i)
 		return;
-	a->given[a->count++] = i;
+	a->inodes[a->count++] = i;
 	denied_remove(l->user.uid, i);
 	i->rec->finder = l->user.uid + 1;
 	name_seconds = name_cache_add(dir, name, i->id, false,
@@ -133,17 +135,17 @@ static void give_inode(struct answer *a, const struct listing *l, struct inode *
 	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
 }
 
-static void note_given(struct inode *dir)
+static void note_attrs_listed(struct inode *dir)
 {
 	pthread_mutex_lock(&dir->peer->lock);
-	dir->given_until = (uint64_t)clock_ms() + attr_cache_ms() / 4;
+	dir->attrs_listed_until = (uint64_t)clock_ms() + attr_cache_ms() / 4;
 	pthread_mutex_unlock(&dir->peer->lock);
 }
 
 /*
  * Adds as many entries as fit. The kernel asks again for the rest, and once more to find the end.
  */
-static void fill_answer(struct answer *a, struct listing *l, struct inode *dir)
+static void fill_answer(struct readdir_reply *a, struct listing *l, struct inode *dir)
 {
 	const bool granted = l->grants && deleg_is_current(dir, l->age) && is_unchanged(l, dir);
 	const struct mfs_attr dir_attr = inode_attr(dir);
@@ -171,18 +173,18 @@ static void fill_answer(struct answer *a, struct listing *l, struct inode *dir)
 	}
 	l->end = l->last ? offset : 0;
 	if (granted && l->last)
-		note_given(dir);
+		note_attrs_listed(dir);
 }
 
 /* Answers from the batch. A later recall finds the names and attributes already in the kernel. */
 static void reply_entries(fuse_req_t req, struct file *f, size_t size, bool plus)
 {
 	_cleanup_free_ char *buf = malloc(size);
-	_cleanup_free_ struct inode **given = calloc(size / PLUS_ENTRY_LEAST + 1, sizeof(*given));
-	struct answer a = {.out = {req, buf, size, 0, plus}, .given = given};
+	_cleanup_free_ struct inode **inodes = calloc(size / PLUS_ENTRY_MIN + 1, sizeof(*inodes));
+	struct readdir_reply a = {.out = {req, buf, size, 0, plus}, .inodes = inodes};
 	bool taken;
 
-	if (!buf || !given) {
+	if (!buf || !inodes) {
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
@@ -190,8 +192,8 @@ static void reply_entries(fuse_req_t req, struct file *f, size_t size, bool plus
 	taken = fuse_reply_buf(req, buf, a.out.used) != -ENOENT;
 	for (size_t n = 0; n < a.count; n++) {
 		if (!taken)
-			inode_forget(given[n]->id, 1);
-		inode_put(given[n]);
+			inode_forget(inodes[n]->id, 1);
+		inode_put(inodes[n]);
 	}
 }
 
@@ -220,7 +222,7 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 		return false;
 	pthread_mutex_lock(&p->grants_lock);
 	usable = is_unchanged(l, f->inode);
-	l->restless |= !usable;
+	l->went_stale |= !usable;
 	if (usable)
 		reply_entries(req, f, size, plus);
 	pthread_mutex_unlock(&p->grants_lock);
@@ -240,8 +242,8 @@ static bool take_batch(struct listing *l, const struct call *c, const struct res
 	l->last = r->h->a;
 	l->with_attrs = c->h.op == MFS_OP_LIST;
 	l->grants = l->with_attrs ? r->h->b : 0;
-	l->age = l->grants ? r->h->c : c->inode->recalled;
-	l->life = c->peer->deleg_life;
+	l->age = l->grants ? r->h->c : c->inode->last_recall;
+	l->generation = c->peer->deleg_generation;
 	l->asked_ms = c->start;
 	l->user = (struct name_user){c->h.uid, c->h.gid};
 	return true;
@@ -270,7 +272,8 @@ static bool needs_attrs(struct inode *dir)
 	bool needs;
 
 	pthread_mutex_lock(&dir->peer->lock);
-	needs = dir->peer->features & MFS_FEATURE_STAT && (uint64_t)clock_ms() >= dir->given_until;
+	needs = dir->peer->features & MFS_FEATURE_STAT &&
+		(uint64_t)clock_ms() >= dir->attrs_listed_until;
 	pthread_mutex_unlock(&dir->peer->lock);
 	return needs;
 }
@@ -279,7 +282,7 @@ static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t 
 			uint64_t offset, bool plus)
 {
 	struct file *f = file_of(fi);
-	const bool with_attrs = plus && !f->listing->restless && needs_attrs(f->inode);
+	const bool with_attrs = plus && !f->listing->went_stale && needs_attrs(f->inode);
 	struct call *c = call_new_file(req, with_attrs ? MFS_OP_LIST : MFS_OP_READDIR, fi, 0);
 
 	if (!c)
@@ -294,12 +297,12 @@ static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t 
 		c->h.gid = f->gid;
 	}
 	pthread_mutex_lock(&f->peer->lock);
-	f->listing->changes = f->inode->changes;
+	f->listing->dir_changes = f->inode->dir_changes;
 	pthread_mutex_unlock(&f->peer->lock);
 	c->size = size;
 	c->off = plus;
 	c->h.a = offset;
-	c->h.b = f->listing->restless ? MAX(MIN(size / 4, BATCH_BYTES), BATCH_LEAST) : BATCH_BYTES;
+	c->h.b = f->listing->went_stale ? MAX(MIN(size / 4, BATCH_BYTES), BATCH_MIN) : BATCH_BYTES;
 	call_send(c, done_list);
 }
 

@@ -43,7 +43,7 @@ bool request_is_from_criu(fuse_req_t req)
 
 /* ------------------------------------------------------------------ creating */
 
-struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
+struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
 {
 	struct call *c = calloc(1, sizeof(*c));
 
@@ -64,7 +64,7 @@ struct call *call_new_plain(struct peer *p, enum mfs_op op, const struct mfs_fh 
 
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
 {
-	struct call *c = call_new_plain(i->peer, op, &i->fh, room);
+	struct call *c = call_new_internal(i->peer, op, &i->fh, room);
 
 	if (!c) {
 		if (req)
@@ -84,7 +84,7 @@ struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t ro
 		c->h.xid = request_number();
 		if (request_is_resent()) {
 			c->sent_once = true;
-			c->h.flags = MFS_FLAG_REPLAY;
+			c->h.flags = MFS_FLAG_RESENT;
 		}
 	}
 	return c;
@@ -126,7 +126,7 @@ int call_set_name(struct call *c, const char *name)
 /* Copies no body, because none of the retried calls has one. */
 struct call *call_again(struct call *c)
 {
-	struct call *n = call_new_plain(c->peer, (enum mfs_op)c->h.op, &c->h.node, 0);
+	struct call *n = call_new_internal(c->peer, (enum mfs_op)c->h.op, &c->h.node, 0);
 
 	if (!n)
 		return NULL;
@@ -178,8 +178,8 @@ static bool table_add(struct peer *p, struct call *c)
 /* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
-	c->behind = lock_must_wait(p, c);
-	if (!c->behind)
+	c->awaits_abandoned = lock_must_wait(p, c);
+	if (!c->awaits_abandoned)
 		peer_send(p, c);
 	else if (!p->stream)
 		peer_want(p);
@@ -191,19 +191,19 @@ static void submit_call(struct call *c)
 	struct peer *p = c->peer;
 
 	mfs_hdr_pack(&c->h, c->msg);
-	c->held = true;
+	c->busy = true;
 	if (!table_add(p, c)) {
 		call_finish(c, ENOMEM, NULL, NULL, 0);
 		return;
 	}
 	/*
-	 * The call is in the table, so an interrupt finds it. It is held, so it cannot end before
+	 * The call is in the table, so an interrupt finds it. It is busy, so it cannot end before
 	 * the interrupt handler is registered.
 	 */
 	if (c->req)
 		fuse_req_interrupt_func(c->req, on_interrupt, (void *)(uintptr_t)c->h.xid);
 	pthread_mutex_lock(&p->lock);
-	c->held = false;
+	c->busy = false;
 	if (c->interrupted)
 		watchdog_kick();
 	if (!c->parked)
@@ -243,11 +243,11 @@ uint64_t call_park_again(struct call *c)
 	pthread_mutex_lock(&c->peer->lock);
 	call_remove(c);
 	pthread_mutex_unlock(&c->peer->lock);
-	c->repeated = true;
+	c->stale_retried = true;
 	c->parked = true;
 	c->sent = 0;
-	/* A replay stays a replay: the previous server may have carried it out. */
-	c->sent_once = c->h.flags & MFS_FLAG_REPLAY;
+	/* A resent call stays marked as resent: the previous server may have carried it out. */
+	c->sent_once = c->h.flags & MFS_FLAG_RESENT;
 	c->h.xid = xid;
 	submit_call(c);
 	return xid;
@@ -294,7 +294,7 @@ void call_remove(struct call *c)
 
 bool call_is_abandoned(const struct call *c)
 {
-	return !c->req && (c->must_arrive || (c->of_locks && c->sent_once));
+	return !c->req && (c->must_arrive || (c->changes_locks && c->sent_once));
 }
 
 /* Sends the calls that were waiting for another call about the same locks. */
@@ -303,7 +303,7 @@ static void send_waiting_locks(struct peer *p)
 	struct call *c, *next;
 
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->behind)
+		if (c->awaits_abandoned)
 			send_in_turn(p, c);
 	}
 }
@@ -312,7 +312,7 @@ static void retire_call(struct call *c)
 {
 	struct peer *p = c->peer;
 
-	if (c->of_locks) {
+	if (c->changes_locks) {
 		pthread_mutex_lock(&p->lock);
 		call_remove(c);
 		send_waiting_locks(p);

@@ -70,13 +70,13 @@ static int open_stream(const struct sockaddr_in *addr, bool self, struct stream 
 	if (fd < 0)
 		return fd;
 	r = send_preamble(fd);
-	if (r == 0 && !client.plain && !peers_key(key))
+	if (r == 0 && !client.no_tls && !peers_key(key))
 		r = -ENOKEY;
 	if (r < 0) {
 		fd_close(fd);
 		return r;
 	}
-	r = client.plain ? stream_new_plain(ret, fd) : stream_new_tls(ret, fd, false, "mfs", key);
+	r = client.no_tls ? stream_new_plain(ret, fd) : stream_new_tls(ret, fd, false, "mfs", key);
 	explicit_bzero(key, sizeof(key));
 	return r;
 }
@@ -170,13 +170,13 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		return -EPROTO;
 	/* Check the number: nodes may have swapped addresses, and all have the same key. */
 	if (h.node && h.node != p->number) {
-		if (p->stranger != h.node)
+		if (p->wrong_node != h.node)
 			log_warn("node %u answers at the address of node %u", h.node, p->number);
-		p->stranger = h.node;
+		p->wrong_node = h.node;
 		return -EREMCHG;
 	}
 	if (!h.resumed || h.epoch != p->epoch)
-		p->reopen = true;
+		p->needs_reopen = true;
 	if (h.epoch != p->epoch)
 		inodes_forget_recalls(p);
 	p->epoch = h.epoch;
@@ -207,7 +207,7 @@ int peer_connect(struct peer *p, struct stream **ret)
 		r = reopen_files(p, s);
 	if (r < 0)
 		return r;
-	p->reopen = false;
+	p->needs_reopen = false;
 	*ret = steal_ptr(s);
 	return 0;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connects to a peer and reopens the files that were open there. For the peer's thread (thread.c)
- * only.
+ * Sets up a connection of mosix-mfs to a peer (connect.c) and restores the open files on it
+ * (reopen_files.c). All of this runs in the peer's thread (thread.c), before other threads can send
+ * calls on the connection.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_PEER_CONNECT_H
 #define MOSIX_MFSFUSE_CLIENT_PEER_CONNECT_H
@@ -15,17 +16,19 @@
 int peer_connect(struct peer *p, struct stream **ret);
 
 /*
- * Makes a synchronous call while no other thread uses the stream. Stores the reply's header in @ret
- * and its body, at most @room bytes, in @body. Returns 0, or a negative errno if the connection is
- * broken.
+ * Sends a request and waits for its reply. connect.c and reopen_files.c use this while no other
+ * thread knows the stream. Stores the reply's header in @ret and its body, at most @room bytes, in
+ * @body. Returns 0, or a negative errno if the connection is broken.
  */
 int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, struct mfs_hdr *ret,
 	      uint8_t *body, size_t room);
 
 /*
- * Opens the local opens at the server; if the server has lost our session, reopens all files and
- * retakes their locks. Files that cannot be restored give errors from now on. Returns 0, or a
- * negative errno if the connection is broken.
+ * Makes the server open the files that programs have open here and that it does not know. These are
+ * the files opened under a delegation (cache/local_opens.h), which ended with the old connection.
+ * If the server has lost our session, they are all files, and their locks are taken again. Files
+ * that cannot be restored give errors from now on. Returns 0, or a negative errno if the connection
+ * is broken.
  */
 int reopen_files(struct peer *p, struct stream *s);
 

@@ -40,7 +40,7 @@ static struct peer *next_view(const struct peer *p)
 	struct peer *next;
 
 	pthread_rwlock_rdlock(&lock);
-	next = p->views;
+	next = p->next_view;
 	pthread_rwlock_unlock(&lock);
 	return next;
 }
@@ -172,11 +172,12 @@ static struct peer *peer_new(uint32_t number)
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
-	p->wake = -1;
+	p->wake_fd = -1;
 	return p;
 }
 
-struct peer *peer_get(uint32_t number)
+/* Like peer_find(), but creates a missing peer, without an address. */
+static struct peer *peer_get(uint32_t number)
 {
 	struct peer *p = peer_find(number), *new;
 
@@ -228,12 +229,12 @@ struct peer *peer_view(struct peer *p, uint32_t home)
 		return NULL;
 	new->view = home;
 	pthread_rwlock_wrlock(&lock);
-	for (v = p->views; v && v->view != home;)
-		v = v->views;
+	for (v = p->next_view; v && v->view != home;)
+		v = v->next_view;
 	if (!v) {
 		copy_config(new, p);
-		new->views = p->views;
-		p->views = new;
+		new->next_view = p->next_view;
+		p->next_view = new;
 	}
 	pthread_rwlock_unlock(&lock);
 	if (v)
@@ -282,7 +283,7 @@ int peer_configure(const struct node_config *c)
 	if (!p)
 		return -ENOMEM;
 	pthread_rwlock_wrlock(&lock);
-	for (struct peer *v = p; v; v = v->views)
+	for (struct peer *v = p; v; v = v->next_view)
 		apply_config(v, c);
 	named[c->number] = true;
 	if (c->self)

@@ -16,7 +16,7 @@
 #define DEPTH_MAX 200u
 
 /* The inodes of a parked call. */
-struct lost {
+struct recovery {
 	struct task t;
 	struct peer *peer;
 	struct inode *inode, *inode2;
@@ -53,10 +53,10 @@ bool recover_inode(struct inode *i, lookup_fn *fn, void *data)
 
 /* ------------------------------------------------------------------ by ordinary calls */
 
-struct answer {
+struct lookup_result {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
-	bool there;
+	bool arrived;
 	int err;
 	struct mfs_attr attr;
 };
@@ -64,7 +64,7 @@ struct answer {
 /* The answer is on the waiter's stack; c->off is its address. */
 static void done_answer(struct call *c, struct result *r)
 {
-	struct answer *a = (struct answer *)(uintptr_t)c->off;
+	struct lookup_result *a = (struct lookup_result *)(uintptr_t)c->off;
 
 	pthread_mutex_lock(&a->lock);
 	a->err = r->err;
@@ -73,7 +73,7 @@ static void done_answer(struct call *c, struct result *r)
 		if (r->in.bad)
 			a->err = EIO;
 	}
-	a->there = true;
+	a->arrived = true;
 	pthread_cond_signal(&a->cond);
 	pthread_mutex_unlock(&a->lock);
 }
@@ -81,18 +81,19 @@ static void done_answer(struct call *c, struct result *r)
 static int lookup_wait(void *data, struct peer *p, const struct mfs_fh *dir, const char *name,
 		       struct mfs_attr *ret)
 {
-	struct answer a = {.lock = PTHREAD_MUTEX_INITIALIZER, .cond = PTHREAD_COND_INITIALIZER};
-	struct call *c = call_new_plain(p, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
+	struct lookup_result a = {.lock = PTHREAD_MUTEX_INITIALIZER,
+				  .cond = PTHREAD_COND_INITIALIZER};
+	struct call *c = call_new_internal(p, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
 
 	(void)data;
 	if (!c)
 		return -ENOMEM;
 	c->off = (uint64_t)(uintptr_t)&a;
-	c->repeated = true;
+	c->stale_retried = true;
 	mfs_put_bytes(&c->out, name, strlen(name));
 	call_send(c, done_answer);
 	pthread_mutex_lock(&a.lock);
-	while (!a.there)
+	while (!a.arrived)
 		pthread_cond_wait(&a.cond, &a.lock);
 	pthread_mutex_unlock(&a.lock);
 	*ret = a.attr;
@@ -101,7 +102,7 @@ static int lookup_wait(void *data, struct peer *p, const struct mfs_fh *dir, con
 
 static void recover_call(struct task *t)
 {
-	struct lost *l = (struct lost *)(void *)t;
+	struct recovery *l = (struct recovery *)(void *)t;
 	const bool found = (!is_pinned(l->inode) || recover_inode(l->inode, lookup_wait, NULL)) &&
 			   (!is_pinned(l->inode2) || recover_inode(l->inode2, lookup_wait, NULL));
 
@@ -120,14 +121,14 @@ static struct inode *ref_or_null(struct inode *i)
 
 bool recover_take(struct call *c)
 {
-	struct lost *l;
+	struct recovery *l;
 
-	if (c->repeated || (!is_pinned(c->inode) && !is_pinned(c->inode2)))
+	if (c->stale_retried || (!is_pinned(c->inode) && !is_pinned(c->inode2)))
 		return false;
 	l = malloc(sizeof(*l));
 	if (!l)
 		return false;
-	*l = (struct lost){
+	*l = (struct recovery){
 		.t = {.run = recover_call},
 		.peer = c->peer,
 		.inode = ref_or_null(c->inode),

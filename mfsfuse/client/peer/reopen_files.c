@@ -2,8 +2,8 @@
 /*
  * Restores open files at the server when mosix-mfs has reconnected. After a restart of the server,
  * it reopens all files under their old numbers and retakes the locks that local processes believe
- * they hold. After any other interruption, it opens only the local opens, because their delegations
- * have ended.
+ * they hold. After any other interruption, it opens only the files that the server never knew
+ * (cache/local_opens.h), because their delegations have ended.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -46,13 +46,13 @@ static int copy_locks(const struct file *f, struct file_snapshot *a)
 	const struct held_lock *h;
 	size_t n = 0;
 
-	LL_COUNT(f->held, h, n);
+	LL_COUNT(f->locks, h, n);
 	if (!n)
 		return 0;
 	a->locks = calloc(n, sizeof(*a->locks));
 	if (!a->locks)
 		return -ENOMEM;
-	LL_FOREACH (f->held, h)
+	LL_FOREACH (f->locks, h)
 		a->locks[a->lock_count++] = *h;
 	return 0;
 }
@@ -71,7 +71,7 @@ static int copy_files(struct peer *p, struct snapshot_list *ret)
 
 		if (r < 0)
 			break;
-		if (f->gone || (!p->reopen && !f->local))
+		if (f->released || (!p->needs_reopen && !f->local))
 			continue;
 		a = &ret->v[ret->count++];
 		a->id = f->id;
@@ -93,7 +93,7 @@ static void set_reopen_result(struct peer *p, uint64_t id, int err)
 
 	pthread_mutex_lock(&p->lock);
 	f = file_find(p, id);
-	closed = !f || f->gone;
+	closed = !f || f->released;
 	if (!closed) {
 		f->err = err;
 		f->local = false;
@@ -109,22 +109,22 @@ static void set_reopen_result(struct peer *p, uint64_t id, int err)
 
 struct sync_link {
 	struct stream *s;
-	int broken; /* negative errno once the connection has broken */
+	int err; /* negative errno once the connection has broken */
 };
 
-/* Returns the server's result as 0 or a negative errno, or w->broken if no reply came. */
+/* Returns the server's result as 0 or a negative errno, or w->err if no reply came. */
 static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct mfs_out *out,
 		       uint8_t *body, size_t room)
 {
 	struct mfs_hdr reply;
 	int r;
 
-	if (w->broken < 0)
-		return w->broken;
+	if (w->err < 0)
+		return w->err;
 	h->xid = call_next_xid();
 	r = call_sync(w->s, h, out, &reply, body, room);
 	if (r < 0) {
-		w->broken = r;
+		w->err = r;
 		return r;
 	}
 	return -(int)reply.err;
@@ -214,12 +214,12 @@ int reopen_files(struct peer *p, struct stream *s)
 		r = reopen(&w, a);
 		if (r == 0 && retake_locks(&w, a) < 0)
 			r = -EIO; /* others may have changed what the lock protects */
-		if (w.broken < 0)
-			return w.broken;
+		if (w.err < 0)
+			return w.err;
 		lost += r < 0;
 		set_reopen_result(p, a->id, r == 0 ? 0 : r == -EIO ? EIO : ESTALE);
 	}
-	if (list.count && p->reopen)
+	if (list.count && p->needs_reopen)
 		log_info("node %u: %zu files opened again, %zu lost", p->number, list.count - lost,
 			 lost);
 	return 0;

@@ -34,10 +34,11 @@
  * For a node that has long been dead, a failed attempt to connect counts for calls that start
  * within this time.
  */
-#define TRIED_MS 1000u
+#define RECENT_ATTEMPT_MS 1000u
 /* The time that a node needs to restart its mosixd. */
 #define RESTART_MS 3000u
-#define FORGOTTEN_MS 120000u
+/* After this long without a connection, the server has certainly ended our session. */
+#define SESSION_EXPIRED_MS 120000u
 #define IDLE_MS 60000u
 
 /* The state of a connection's receiving side. */
@@ -45,10 +46,10 @@ struct receiver {
 	uint8_t head[MFS_HDR_SIZE];
 	uint8_t *body;
 	struct mfs_hdr h;
-	size_t have; /* bytes received of header and body together */
-	uint64_t heard, pinged;
-	uint64_t used; /* ms when a call, file or watch last needed the connection */
-	int unsent;    /* bytes in TCP's send queue at the last check */
+	size_t have;                     /* bytes received of header and body together */
+	uint64_t received_ms, pinged_ms; /* when bytes last arrived; when we last sent PING */
+	uint64_t used_ms;                /* when a call, file or watch last needed the connection */
+	int unsent;                      /* bytes in TCP's send queue at the last check */
 };
 
 /* ------------------------------------------------------------------ sending */
@@ -57,7 +58,7 @@ void peer_kick(struct peer *p)
 {
 	const uint64_t one = 1;
 
-	if (write(p->wake, &one, sizeof(one)) < 0)
+	if (write(p->wake_fd, &one, sizeof(one)) < 0)
 		return; /* the eventfd is full: the thread will wake up anyway */
 }
 
@@ -84,24 +85,26 @@ static bool write_call(struct peer *p, struct call *c)
 	return true;
 }
 
+static void *peer_thread(void *arg);
+
 /* The first call starts the thread, because most nodes of a large cluster are never used. */
 static int start_thread(struct peer *p)
 {
 	pthread_t t;
 	int r;
 
-	p->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (p->wake < 0)
+	p->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (p->wake_fd < 0)
 		return -errno;
 	r = -pthread_create(&t, NULL, peer_thread, p);
 	if (r < 0)
-		p->wake = fd_close(p->wake);
+		p->wake_fd = fd_close(p->wake_fd);
 	return r;
 }
 
 void peer_want(struct peer *p)
 {
-	int r = p->wake < 0 ? start_thread(p) : 0;
+	int r = p->wake_fd < 0 ? start_thread(p) : 0;
 
 	if (r < 0)
 		log_err("cannot connect to node %u: %s", p->number, strerror(-r));
@@ -148,11 +151,11 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 
 	pthread_mutex_lock(&p->lock);
 	c = call_find(p, rx->h.xid);
-	if (c && (c->queued || c->held || c->parked || c->behind))
+	if (c && (c->queued || c->busy || c->parked || c->awaits_abandoned))
 		c = NULL; /* not sent yet, so this is not its reply */
 	/* A lock call stays in the table, so that others wait until any undo is sent. */
-	if (c && c->of_locks)
-		c->held = true;
+	if (c && c->changes_locks)
+		c->busy = true;
 	else if (c)
 		call_remove(c);
 	pthread_mutex_unlock(&p->lock);
@@ -180,7 +183,7 @@ static int receive_frame(struct peer *p, struct receiver *rx)
 			return 0;
 		if (n <= 0)
 			return n < 0 ? (int)n : -ECONNRESET;
-		rx->heard = (uint64_t)clock_ms();
+		rx->received_ms = (uint64_t)clock_ms();
 		rx->have += (size_t)n;
 		if (rx->have != MFS_HDR_SIZE)
 			continue;
@@ -213,7 +216,7 @@ static int receive_all(struct peer *p, struct receiver *rx)
 
 void peer_notify(struct peer *p, const struct mfs_hdr *h)
 {
-	struct call *c = call_new_plain(p, h->op, &h->node, 0);
+	struct call *c = call_new_internal(p, h->op, &h->node, 0);
 
 	if (!c)
 		return;
@@ -243,18 +246,19 @@ static bool is_sending(struct peer *p, struct receiver *rx)
 
 static int check_liveness(struct peer *p, struct receiver *rx)
 {
-	const uint64_t now = (uint64_t)clock_ms(), silence = p->deleg_can ? DELEG_PING_MS : PING_MS;
+	const uint64_t now = (uint64_t)clock_ms(),
+		       silence = p->deleg_supported ? DELEG_PING_MS : PING_MS;
 
-	if (now - rx->heard > SILENCE_MS / 2 && is_sending(p, rx))
-		rx->heard = now;
-	if (now - rx->heard > SILENCE_MS)
+	if (now - rx->received_ms > SILENCE_MS / 2 && is_sending(p, rx))
+		rx->received_ms = now;
+	if (now - rx->received_ms > SILENCE_MS)
 		return -ETIMEDOUT;
-	if (p->deleg_on && now - rx->heard > DELEG_SILENCE_MS)
+	if (p->deleg_on && now - rx->received_ms > DELEG_SILENCE_MS)
 		deleg_lost(p);
-	else if (now - rx->heard < DELEG_PING_MS)
+	else if (now - rx->received_ms < DELEG_PING_MS)
 		deleg_ask(p);
-	if (now - rx->heard > silence && now - rx->pinged > silence) {
-		rx->pinged = now;
+	if (now - rx->received_ms > silence && now - rx->pinged_ms > silence) {
+		rx->pinged_ms = now;
 		peer_notify(p, &(struct mfs_hdr){.op = MFS_OP_PING});
 	}
 	return 0;
@@ -264,7 +268,7 @@ static int wait_event(struct peer *p)
 {
 	struct pollfd fds[2] = {
 		{.fd = stream_fd(p->stream), .events = POLLIN},
-		{.fd = p->wake, .events = POLLIN},
+		{.fd = p->wake_fd, .events = POLLIN},
 	};
 	uint64_t drop;
 	bool broken;
@@ -277,9 +281,10 @@ static int wait_event(struct peer *p)
 	pthread_mutex_unlock(&p->lock);
 	if (broken)
 		return -ECONNRESET;
-	if (poll(fds, 2, (int)(p->deleg_can ? DELEG_PING_MS : PING_MS) / 2) < 0 && errno != EINTR)
+	if (poll(fds, 2, (int)(p->deleg_supported ? DELEG_PING_MS : PING_MS) / 2) < 0 &&
+	    errno != EINTR)
 		return -errno;
-	if (fds[1].revents & POLLIN && read(p->wake, &drop, sizeof(drop)) < 0)
+	if (fds[1].revents & POLLIN && read(p->wake_fd, &drop, sizeof(drop)) < 0)
 		return 0; /* the eventfd was empty */
 	return 0;
 }
@@ -304,16 +309,16 @@ static bool is_idle(struct peer *p, struct receiver *rx)
 	if (!p->view)
 		return false;
 	pthread_mutex_lock(&p->lock);
-	if (p->files || has_calls(p) || atomic_load(&p->watched))
-		rx->used = now;
+	if (p->files || has_calls(p) || atomic_load(&p->inotify_watches))
+		rx->used_ms = now;
 	pthread_mutex_unlock(&p->lock);
-	return now - rx->used > TEST_NUMBER("mfs/idle-ms", IDLE_MS);
+	return now - rx->used_ms > TEST_NUMBER("mfs/idle-ms", IDLE_MS);
 }
 
 static int serve_connection(struct peer *p, uint8_t *body)
 {
 	struct receiver rx = {
-		.body = body, .heard = (uint64_t)clock_ms(), .used = (uint64_t)clock_ms()};
+		.body = body, .received_ms = (uint64_t)clock_ms(), .used_ms = (uint64_t)clock_ms()};
 	int r;
 
 	do {
@@ -336,14 +341,14 @@ static void connection_up(struct peer *p, struct stream *s)
 	pthread_mutex_lock(&p->lock);
 	p->stream = s;
 	p->broken = false;
-	p->refused = false;
+	p->connect_failed = false;
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->held || c->parked || c->behind)
+		if (c->busy || c->parked || c->awaits_abandoned)
 			continue;
 		c->sent = 0;
 		c->cancel_sent = false;
 		if (c->sent_once) {
-			c->h.flags |= MFS_FLAG_REPLAY;
+			c->h.flags |= MFS_FLAG_RESENT;
 			mfs_hdr_pack(&c->h, c->msg);
 		}
 		peer_send(p, c);
@@ -358,10 +363,10 @@ static void connection_up(struct peer *p, struct stream *s)
  */
 static bool is_wanted(const struct peer *p)
 {
-	const bool forgotten = (uint64_t)clock_ms() - p->down_since > FORGOTTEN_MS;
+	const bool session_expired = (uint64_t)clock_ms() - p->down_since > SESSION_EXPIRED_MS;
 	const struct call *c = p->calls;
 
-	while (c && forgotten && call_is_abandoned(c))
+	while (c && session_expired && call_is_abandoned(c))
 		c = c->hh.next;
 	return c || p->files;
 }
@@ -384,7 +389,7 @@ static void connection_down(struct peer *p)
 	}
 	/* deleg_ask() asks again on the next connection, at the right time. */
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->h.op == MFS_OP_DELEGATE && !c->held) {
+		if (c->h.op == MFS_OP_DELEGATE && !c->busy) {
 			call_remove(c);
 			call_free(c);
 		}
@@ -408,8 +413,10 @@ uint64_t peer_deadline(const struct peer *p, const struct call *c)
 	 * because the connection may merely have been unused and the node's mosixd may be
 	 * restarting.
 	 */
-	if (c->start - p->down_since > client.timeout_ms && p->last_try + TRIED_MS >= c->start)
-		return p->refused ? p->refused_since + RESTART_MS : c->start + RESTART_MS;
+	if (c->start - p->down_since > client.timeout_ms &&
+	    p->last_connect_ms + RECENT_ATTEMPT_MS >= c->start)
+		return p->connect_failed ? p->connect_failed_since + RESTART_MS
+					 : c->start + RESTART_MS;
 	return c->start + patience;
 }
 
@@ -426,19 +433,20 @@ static void note_failure(struct peer *p, int r)
 	static const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
 
 	pthread_mutex_lock(&p->lock);
-	if (!p->refused || (uint64_t)clock_ms() - p->last_try > RESTART_MS)
-		p->refused_since = (uint64_t)clock_ms();
-	p->last_try = (uint64_t)clock_ms();
+	if (!p->connect_failed || (uint64_t)clock_ms() - p->last_connect_ms > RESTART_MS)
+		p->connect_failed_since = (uint64_t)clock_ms();
+	p->last_connect_ms = (uint64_t)clock_ms();
 	p->wanted = is_wanted(p);
-	if (!p->refused)
+	if (!p->connect_failed)
 		log_warn("node %u (%s) cannot be reached: %s", p->number, p->name, strerror(-r));
-	p->refused = true;
+	p->connect_failed = true;
 	pthread_mutex_unlock(&p->lock);
 	watchdog_kick();
 	nanosleep(&pause, NULL);
 }
 
-void *peer_thread(void *arg)
+/* Runs the peer's thread; @arg is the peer. */
+static void *peer_thread(void *arg)
 {
 	struct peer *p = arg;
 	_cleanup_free_ uint8_t *body = NULL;

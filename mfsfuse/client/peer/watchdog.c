@@ -60,7 +60,7 @@ static bool was_killed(pid_t pid)
 
 static void send_cancel(struct peer *p, const struct call *lock_call)
 {
-	struct call *c = call_new_plain(p, MFS_OP_CANCEL, &lock_call->h.node, 0);
+	struct call *c = call_new_internal(p, MFS_OP_CANCEL, &lock_call->h.node, 0);
 
 	if (!c)
 		return;
@@ -77,15 +77,15 @@ static void send_cancel(struct peer *p, const struct call *lock_call)
  */
 static bool handle_interrupt(struct peer *p, struct call *c)
 {
-	if (!c->of_locks)
+	if (!c->changes_locks)
 		return was_killed(c->pid);
 	/*
 	 * The kernel closes the file as soon as it has an answer. That must not overtake a lock
 	 * call in flight, or the server would keep the lock of a dead process.
 	 */
-	if (!p->stream || c->parked || c->behind)
-		return c->is_lock || was_killed(c->pid);
-	if (c->is_lock && !c->cancel_sent) {
+	if (!p->stream || c->parked || c->awaits_abandoned)
+		return c->waits_for_lock || was_killed(c->pid);
+	if (c->waits_for_lock && !c->cancel_sent) {
 		c->cancel_sent = true;
 		send_cancel(p, c);
 	}
@@ -120,7 +120,7 @@ void watchdog_interrupt(uint64_t xid)
 
 #define BATCH 64
 
-struct ended {
+struct ended_calls {
 	struct {
 		struct call *call; /* NULL: the call stays; only its request is answered */
 		fuse_req_t req;
@@ -137,10 +137,10 @@ static bool must_stay(const struct call *c, int err)
 {
 	const bool sent = c->sent_once || c->queued;
 
-	return c->must_arrive || (sent && (err == EINTR || c->of_locks));
+	return c->must_arrive || (sent && (err == EINTR || c->changes_locks));
 }
 
-static void give_up(struct call *c, int err, struct ended *e)
+static void give_up(struct call *c, int err, struct ended_calls *e)
 {
 	const unsigned int n = e->count++;
 
@@ -160,18 +160,18 @@ static void give_up(struct call *c, int err, struct ended *e)
  */
 static void cancel_abandoned(struct peer *p, const struct call *c)
 {
-	if (!p->stream || !c->is_lock)
+	if (!p->stream || !c->waits_for_lock)
 		return;
 	send_cancel(p, c);
 	pending = true;
 }
 
-static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended *e)
+static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended_calls *e)
 {
 	const uint64_t deadline = peer_deadline(p, c);
 	int err = 0;
 
-	if (c->held)
+	if (c->busy)
 		return;
 	if (call_is_abandoned(c)) {
 		cancel_abandoned(p, c);
@@ -189,7 +189,7 @@ static void check_call(struct peer *p, struct call *c, uint64_t now, struct ende
 
 static void check_peer(struct peer *p)
 {
-	struct ended e = {.count = 0};
+	struct ended_calls e = {.count = 0};
 	struct call *c, *next;
 	uint64_t now = (uint64_t)clock_ms();
 

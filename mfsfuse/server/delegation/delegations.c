@@ -14,8 +14,8 @@
 #include "common/log.h"
 #include "mfsfuse/server/delegation/object.h"
 
-#define RECALLS_MAX 4096u /* outstanding for one hold */
-#define AWAY_MS 2000u     /* a disconnected client has dropped its cache by then */
+#define RECALLS_MAX 4096u     /* outstanding for one hold */
+#define DISCONNECTED_MS 2000u /* a disconnected client has dropped its cache by then */
 
 struct deleg deleg = {
 	.lock = PTHREAD_MUTEX_INITIALIZER,
@@ -40,10 +40,10 @@ static void recall_end(struct recall *r)
 	DL_DELETE(deleg.recalls, r);
 	DL_DELETE2(r->s->recalls, r, s_prev, s_next);
 	if (r->m)
-		r->m->left--;
+		r->m->pending_recalls--;
 	if (h)
-		h->out--;
-	if (h && r->all && h->state == HOLD_RECALLING)
+		h->pending_recalls--;
+	if (h && r->whole_hold && h->state == HOLD_RECALLING)
 		hold_free(h);
 	free(r);
 	pthread_cond_broadcast(&deleg.cond);
@@ -79,19 +79,19 @@ static void recall_send(struct hold *h, uint64_t what, const char *name, struct 
 	r->number = hdr.a;
 	r->s = h->s;
 	r->h = h;
-	r->all = h->state == HOLD_RECALLING;
+	r->whole_hold = h->state == HOLD_RECALLING;
 	r->deadline = (uint64_t)clock_ms() + RECALL_MS;
 	r->m = m;
 	if (m)
-		m->left++;
-	h->out++;
+		m->pending_recalls++;
+	h->pending_recalls++;
 	h->s->recall_count++;
 	DL_APPEND(deleg.recalls, r);
 	DL_APPEND2(h->s->recalls, r, s_prev, s_next);
 	/*
 	 * Without a connection, the recall stays until the client returns or the deadline passes.
 	 */
-	if (!conn_callback(h->s, &hdr, name) || h->out > RECALLS_MAX)
+	if (!conn_callback(h->s, &hdr, name) || h->pending_recalls > RECALLS_MAX)
 		session_shut(h->s);
 }
 
@@ -126,7 +126,7 @@ void object_recall(struct object *o, struct mutation *m)
 {
 	struct hold *h, *next;
 
-	o->changed = ++deleg.age;
+	o->changed_age = ++deleg.age;
 	DL_FOREACH_SAFE (o->holds, h, next)
 		recall_all(h, waiting_mutation(h, m));
 }
@@ -145,12 +145,12 @@ void object_times_changed(struct object *o, struct mutation *m)
 {
 	struct hold *h;
 
-	o->changed = ++deleg.age;
+	o->changed_age = ++deleg.age;
 	DL_FOREACH (o->holds, h) {
 		if (h->state == HOLD_RECALLING) {
 			recall_all(h, waiting_mutation(h, m));
 		} else if (h->attr) {
-			h->attr = h->complete = false;
+			h->attr = h->reports_new_names = false;
 			recall_send(h, MFS_RECALL_ATTR, NULL, waiting_mutation(h, m));
 		}
 	}
@@ -178,12 +178,12 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 	if (!m) {
 		object_add_recent(o, name);
 		if (is_name_granted(o, name)) {
-			object_set_restless(o);
+			object_pause_grants(o);
 			object_recall(o, NULL);
 			return;
 		}
 	}
-	o->changed = ++deleg.age;
+	o->changed_age = ++deleg.age;
 	DL_FOREACH_SAFE (o->holds, h, next) {
 		uint64_t what = 0;
 
@@ -194,9 +194,9 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 			continue;
 		if (nameset_take(&h->names, name))
 			what |= MFS_RECALL_NAME;
-		if (h->attr || h->complete)
+		if (h->attr || h->reports_new_names)
 			what |= MFS_RECALL_ATTR;
-		h->attr = h->complete = false;
+		h->attr = h->reports_new_names = false;
 		if (what)
 			recall_send(h, what, what & MFS_RECALL_NAME ? name : NULL, m);
 	}
@@ -204,14 +204,18 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 
 /* ------------------------------------------------------------------ sessions */
 
-void session_drop_holds(struct session *s, bool all)
+/*
+ * Drops the session's holds and recalls. Without @all, files with delegated contents keep their
+ * descriptors, because the client may have them open.
+ */
+static void session_drop_holds(struct session *s, bool all)
 {
 	struct hold *h, *next;
 
 	while (s->recalls) {
 		/* Keep the file's descriptor: the client may have the file open. */
 		if (!all && s->recalls->h && s->recalls->h->contents)
-			s->recalls->all = false;
+			s->recalls->whole_hold = false;
 		recall_end(s->recalls);
 	}
 	HASH_ITER (hh, s->holds, h, next)
@@ -222,7 +226,7 @@ void session_drop_holds(struct session *s, bool all)
 			continue;
 		}
 		h->state = HOLD_FENCED;
-		h->out = 0;
+		h->pending_recalls = 0;
 		object_release_unused(h->o);
 	}
 }
@@ -264,10 +268,10 @@ void deleg_end(struct session *s)
 static void drop_holds_if_away(struct session *s, void *arg)
 {
 	(void)arg;
-	if (session_away(s) < AWAY_MS)
+	if (session_disconnected_ms(s) < DISCONNECTED_MS)
 		return;
 	pthread_mutex_lock(&deleg.lock);
-	if (!s->delegating || session_away(s) >= AWAY_MS) {
+	if (!s->delegating || session_disconnected_ms(s) >= DISCONNECTED_MS) {
 		s->delegating = false;
 		session_drop_holds(s, false);
 	}
@@ -342,12 +346,12 @@ uint64_t deleg_barrier_begin(void)
 
 bool deleg_barrier_is_done(uint64_t mark)
 {
-	bool settled;
+	bool done;
 
 	pthread_mutex_lock(&deleg.lock);
-	settled = !deleg.recalls || deleg.recalls->number > mark;
+	done = !deleg.recalls || deleg.recalls->number > mark;
 	pthread_mutex_unlock(&deleg.lock);
-	return settled;
+	return done;
 }
 
 void deleg_barrier_notify(int fd, bool is_waiting)

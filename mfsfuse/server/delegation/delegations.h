@@ -67,7 +67,7 @@ void grant_file(const struct request *rq, int fd, struct reply *rp);
  */
 bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct reply *rp);
 /* Ends the grants that last for as long as @f is open. */
-void grant_end(struct session *s, const struct sfile *f);
+void grant_end(struct session *s, const struct served_file *f);
 /*
  * Recalls the attributes of @fd, which a client has opened for writing, and waits for the other
  * clients to acknowledge.
@@ -105,11 +105,12 @@ struct mutation {
 	struct mutation *prev, *next;
 	struct session *s;
 	int tid;
-	bool on, brief;
+	bool begun;
+	bool brief;      /* see mutation_begin() */
 	bool times_only; /* it changes no permissions */
 	struct object_key dirs[MUTATION_DIRS];
 	unsigned int dir_count;
-	unsigned int left; /* its recalls that are not acknowledged yet */
+	unsigned int pending_recalls; /* its recalls that are not acknowledged yet */
 };
 
 /* Adds a directory that the client's kernel keeps locked until it has the reply. */

@@ -76,8 +76,8 @@ static bool has_room_for_files(const struct session *s, unsigned int max)
 }
 
 /*
- * Starts to watch a new object. A directory that changed recently counts as restless, because the
- * changed names are unknown.
+ * Starts to watch a new object. Grants pause for a directory that changed recently, because
+ * the changed names are unknown.
  */
 static bool watch_new(struct object *o, int fd)
 {
@@ -86,7 +86,7 @@ static bool watch_new(struct object *o, int fd)
 	if (!local_changes_watch(o, fd))
 		return false;
 	if (o->dir && (fstat(fd, &st) < 0 || is_recent_change(st.st_ctim.tv_sec)))
-		object_set_restless(o);
+		object_pause_grants(o);
 	return true;
 }
 
@@ -102,9 +102,9 @@ static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
 		hold_free(h);
 		return NULL;
 	}
-	h->for_all =
+	h->all_may_search =
 		dir && has_mode(fd, S_IFDIR, 0111, 0) && !has_xattr(fd, "system.posix_acl_access");
-	h->list = h->for_all && has_mode(fd, S_IFDIR, 0444, 0);
+	h->all_may_list = h->all_may_search && has_mode(fd, S_IFDIR, 0444, 0);
 	return h;
 }
 
@@ -131,10 +131,10 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 static uint64_t name_grants(const struct hold *h)
 {
 	if (!h || h->state != HOLD_LIVE || !h->o->dir ||
-	    (uint64_t)clock_ms() < h->o->restless_until)
+	    (uint64_t)clock_ms() < h->o->no_grants_until)
 		return 0;
-	if (h->for_all)
-		return MFS_GRANT_NAME | (h->list ? MFS_GRANT_LIST : 0);
+	if (h->all_may_search)
+		return MFS_GRANT_NAME | (h->all_may_list ? MFS_GRANT_LIST : 0);
 	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
 }
 
@@ -194,7 +194,7 @@ bool grant_listed(const struct request *rq, const char *name)
 
 static bool is_empty_directory(int dir)
 {
-	_cleanup_fd_ int fd = srv_reopen(dir, O_RDONLY | O_DIRECTORY);
+	_cleanup_fd_ int fd = reopen_fd(dir, O_RDONLY | O_DIRECTORY);
 	_Alignas(struct dirent64) char buf[1024];
 	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
 	unsigned int count = 0;
@@ -214,10 +214,10 @@ void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, str
 	if (!request_has_feature(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
 		return;
 	h = grant_hold(rq->s, fh, dir, true);
-	if (h && !h->o->changed && is_empty_directory(dir)) {
-		h->o->restless_until = 0;
-		h->complete = has_mode(dir, S_IFDIR, S_IXUSR, 0);
-		rp->h.b |= h->complete ? MFS_GRANT_EMPTY : 0;
+	if (h && !h->o->changed_age && is_empty_directory(dir)) {
+		h->o->no_grants_until = 0;
+		h->reports_new_names = has_mode(dir, S_IFDIR, S_IXUSR, 0);
+		rp->h.b |= h->reports_new_names ? MFS_GRANT_EMPTY : 0;
 	}
 	pthread_mutex_unlock(&deleg.lock);
 }
@@ -229,7 +229,7 @@ void grant_list(const struct request *rq, int dir, struct reply *rp)
 	if (!grant_begin(rq, rp))
 		return;
 	h = grant_hold(rq->s, &rq->h.node, dir, true);
-	if (h && h->list)
+	if (h && h->all_may_list)
 		rp->h.b |= MFS_GRANT_LIST;
 	pthread_mutex_unlock(&deleg.lock);
 }
@@ -261,7 +261,7 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 		return;
 	pthread_mutex_lock(&deleg.lock);
 	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
-	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed <= rp->h.c)
+	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed_age <= rp->h.c)
 		hold_grant_attr(h, rp);
 	pthread_mutex_unlock(&deleg.lock);
 }

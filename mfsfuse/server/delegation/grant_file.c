@@ -16,10 +16,10 @@
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/writers.h"
 
-#define OPENS 4096u
-#define OFTEN 3u
-#define OFTEN_MS 10000u
-#define SETTLED_SECONDS TEST_NUMBER("mfs/settled-seconds", 3600)
+#define OPEN_COUNT_SLOTS 4096u
+#define FREQUENT_OPENS 3u
+#define FREQUENT_OPENS_MS 10000u
+#define UNCHANGED_SECONDS TEST_NUMBER("mfs/settled-seconds", 3600)
 
 /* ------------------------------------------------------------------ attributes */
 
@@ -48,7 +48,7 @@ bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct rep
 	else if (h)
 		hold_release_unused(h);
 	pthread_mutex_unlock(&deleg.lock);
-	if (!granted || node_stat(fd, &now) < 0)
+	if (!granted || inode_stat(fd, &now) < 0)
 		return false;
 	now.fh = a->fh;
 	*a = now;
@@ -59,7 +59,7 @@ bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct rep
 
 void deleg_begin_writing(const struct request *rq, int fd)
 {
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct object_key key;
 	struct object *o;
 
@@ -94,7 +94,7 @@ static bool is_executable_by_all(int fd)
 static struct {
 	unsigned int file, count; /* `file` is a hash of the handle */
 	uint64_t since;           /* milliseconds */
-} opens[OPENS];
+} opens[OPEN_COUNT_SLOTS];
 
 /* Counts an open of the file. Returns true if clients open it often. */
 static bool count_open(const struct mfs_fh *fh)
@@ -103,13 +103,13 @@ static bool count_open(const struct mfs_fh *fh)
 	unsigned int file, slot;
 
 	HASH_VALUE(fh, sizeof(*fh), file);
-	slot = file % OPENS;
-	if (opens[slot].file != file || now - opens[slot].since > OFTEN_MS) {
+	slot = file % OPEN_COUNT_SLOTS;
+	if (opens[slot].file != file || now - opens[slot].since > FREQUENT_OPENS_MS) {
 		opens[slot].file = file;
 		opens[slot].since = now;
 		opens[slot].count = 0;
 	}
-	return ++opens[slot].count >= OFTEN;
+	return ++opens[slot].count >= FREQUENT_OPENS;
 }
 
 /*
@@ -120,7 +120,7 @@ static bool count_open(const struct mfs_fh *fh)
  */
 static bool check_worth_delegating(const struct mfs_fh *fh, const struct stat *st)
 {
-	return (st->st_uid == 0 && time(NULL) - st->st_ctim.tv_sec > SETTLED_SECONDS) ||
+	return (st->st_uid == 0 && time(NULL) - st->st_ctim.tv_sec > UNCHANGED_SECONDS) ||
 	       count_open(fh);
 }
 
@@ -186,7 +186,7 @@ static void grant_contents(struct hold *h, int fd, struct reply *rp)
 static void grant_while_open(struct hold *h, uint64_t file, bool calm, struct reply *rp)
 {
 	h->while_open = file;
-	h->lasts = calm;
+	h->renew_on_release = calm;
 	rp->h.b |= MFS_GRANT_WHILE_OPEN | (calm ? MFS_GRANT_STAT : 0);
 }
 
@@ -211,7 +211,7 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-void grant_end(struct session *s, const struct sfile *f)
+void grant_end(struct session *s, const struct served_file *f)
 {
 	struct hold *h;
 
@@ -220,7 +220,7 @@ void grant_end(struct session *s, const struct sfile *f)
 	h = hold_find(s, &f->node);
 	if (h && h->while_open == f->id) {
 		h->while_open = 0;
-		if (h->lasts)
+		if (h->renew_on_release)
 			hold_renew(h);
 		hold_release_unused(h);
 	}
@@ -235,7 +235,7 @@ int deleg_reopen(struct session *s, const struct mfs_fh *fh)
 	pthread_mutex_lock(&deleg.lock);
 	h = hold_find(s, fh);
 	if (h && h->contents)
-		fd = srv_reopen(h->o->fd, O_RDONLY | O_NOCTTY);
+		fd = reopen_fd(h->o->fd, O_RDONLY | O_NOCTTY);
 	pthread_mutex_unlock(&deleg.lock);
 	return fd;
 }

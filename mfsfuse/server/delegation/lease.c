@@ -61,7 +61,7 @@ static bool break_lease(const struct gate_event *event)
 	int writer;
 
 	snprintf(path, sizeof(path), "task/%d/fd/%d", (int)gettid(), event->fd);
-	writer = openat(srv.proc, path, O_WRONLY | O_APPEND | O_CLOEXEC);
+	writer = openat(server.proc, path, O_WRONLY | O_APPEND | O_CLOEXEC);
 	if (writer >= 0)
 		close(writer);
 	return true;

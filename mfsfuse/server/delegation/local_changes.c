@@ -138,7 +138,7 @@ static void handle_lease_signals(void)
 	struct signalfd_siginfo s;
 
 	while (read(signals, &s, sizeof(s)) == sizeof(s)) {
-		if (s.ssi_signo != (uint32_t)BEHIND_SIGNAL)
+		if (s.ssi_signo != (uint32_t)WRITE_GRANT_SIGNAL)
 			lease_broken(s.ssi_signo == (uint32_t)LEASE_SIGNAL ? s.ssi_fd : -1);
 	}
 }
@@ -208,7 +208,7 @@ static void signal_set(sigset_t *ret)
 {
 	sigemptyset(ret);
 	sigaddset(ret, LEASE_SIGNAL);
-	sigaddset(ret, BEHIND_SIGNAL);
+	sigaddset(ret, WRITE_GRANT_SIGNAL);
 	sigaddset(ret, SIGIO);
 }
 
@@ -226,7 +226,7 @@ static int open_event_sources(void)
 
 	signal_set(&set);
 	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	mountinfo = openat(srv.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
+	mountinfo = openat(server.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
 	deleg.fan = fan_open();
 	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
 		return -errno;
@@ -239,7 +239,7 @@ void deleg_start(void)
 	int r;
 
 	pthread_cond_init(&deleg.cond, NULL);
-	deleg.files_max = srv.pins_max / 8 < 50000 ? srv.pins_max / 8 : 50000;
+	deleg.files_max = server.pins_max / 8 < 50000 ? server.pins_max / 8 : 50000;
 	lease_start();
 	behind_start();
 	r = open_event_sources();

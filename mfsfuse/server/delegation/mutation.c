@@ -78,9 +78,9 @@ static bool try_send_back(const struct mutation *m)
 		struct hold *h;
 
 		DL_FOREACH (o ? o->holds : NULL, h) {
-			if (h->s != m->s || !h->out || h->sent_back)
+			if (h->s != m->s || !h->pending_recalls || h->estale_sent)
 				continue;
-			h->sent_back = true;
+			h->estale_sent = true;
 			recall_all(h, NULL);
 			return true;
 		}
@@ -99,7 +99,7 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	m->brief = brief;
 	pthread_mutex_lock(&deleg.lock);
 	DL_APPEND(deleg.mutations, m);
-	m->on = true;
+	m->begun = true;
 	while (mutation_must_wait(m)) {
 		if (try_send_back(m)) {
 			r = -ESTALE;
@@ -153,10 +153,10 @@ static bool wait_for_recalls_until(const struct mutation *m, uint64_t end)
 {
 	const struct timespec t = clock_deadline((int64_t)end - clock_ms());
 
-	while (m->left &&
+	while (m->pending_recalls &&
 	       pthread_cond_clockwait(&deleg.cond, &deleg.lock, CLOCK_MONOTONIC, &t) != ETIMEDOUT)
 		;
-	return !m->left;
+	return !m->pending_recalls;
 }
 
 static void wait_for_recalls(struct mutation *m)
@@ -165,13 +165,13 @@ static void wait_for_recalls(struct mutation *m)
 	struct session *s;
 
 	/* Mutations that wait for this one may now have to fail with ESTALE. */
-	if (m->left)
+	if (m->pending_recalls)
 		pthread_cond_broadcast(&deleg.cond);
 	for (uint64_t ms = DEADLOCK_MS; ms <= RECALL_MS; ms += DEADLOCK_MS) {
 		if (wait_for_recalls_until(m, begin + ms) || (m->brief && may_deadlock(m)))
 			return;
 	}
-	while (m->left && (s = find_late_session(m)))
+	while (m->pending_recalls && (s = find_late_session(m)))
 		session_fence(s);
 }
 
@@ -187,7 +187,7 @@ static void detach_recalls(struct mutation *m)
 
 void mutation_end(struct mutation *m)
 {
-	if (!m->on)
+	if (!m->begun)
 		return;
 	FAIL_POINT("mfs/changed");
 	/* The change ran as the user, but leases and marks belong to the server. */
@@ -197,10 +197,10 @@ void mutation_end(struct mutation *m)
 		local_changes_drain();
 	/* Wait even if no holds are left: an outstanding recall still points to @m. */
 	wait_for_recalls(m);
-	if (m->left)
+	if (m->pending_recalls)
 		detach_recalls(m);
 	DL_DELETE(deleg.mutations, m);
 	pthread_cond_broadcast(&deleg.cond);
 	pthread_mutex_unlock(&deleg.lock);
-	m->on = false;
+	m->begun = false;
 }

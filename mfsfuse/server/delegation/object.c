@@ -78,7 +78,11 @@ bool object_is_used(const struct object *o)
 	return false;
 }
 
-int restless_seconds(void)
+/*
+ * Returns for how long a change prevents grants. A recent change is likely to be followed by more,
+ * and local processes do not wait for the recalls that they cause.
+ */
+static int grant_pause_seconds(void)
 {
 	return (int)TEST_NUMBER("mfs/restless-seconds", 10);
 }
@@ -86,35 +90,36 @@ int restless_seconds(void)
 /* Coarse timestamps cannot show a second change that follows soon, so they need a longer wait. */
 bool is_recent_change(int64_t ctime)
 {
-	const int seconds = srv.fine_times ? MIN(restless_seconds(), 2) : restless_seconds();
+	const int seconds =
+		server.fine_times ? MIN(grant_pause_seconds(), 2) : grant_pause_seconds();
 
 	return llabs((int64_t)time(NULL) - ctime) < seconds;
 }
 
-static uint64_t restless_ms(void)
+static uint64_t grant_pause_ms(void)
 {
-	return (uint64_t)restless_seconds() * 1000u;
+	return (uint64_t)grant_pause_seconds() * 1000u;
 }
 
-void object_set_restless(struct object *o)
+void object_pause_grants(struct object *o)
 {
-	o->restless_until = (uint64_t)clock_ms() + restless_ms();
+	o->no_grants_until = (uint64_t)clock_ms() + grant_pause_ms();
 }
 
 /*
  * Rotates the sets of recently changed names: drops the older one once the newer one has been
- * filled for restless_seconds().
+ * filled for grant_pause_seconds().
  */
 static void rotate_recent(struct object *o)
 {
 	const uint64_t now = (uint64_t)clock_ms();
 
-	if (now < o->recent_since + restless_ms())
+	if (now < o->recent_since + grant_pause_ms())
 		return;
 	nameset_clear(&o->recent[1]);
 	o->recent[1] = o->recent[0];
 	o->recent[0] = (struct nameset){.slots = NULL};
-	if (now >= o->recent_since + 2 * restless_ms())
+	if (now >= o->recent_since + 2 * grant_pause_ms())
 		nameset_clear(&o->recent[1]);
 	o->recent_since = now;
 }
@@ -179,7 +184,7 @@ static bool object_has_contents(const struct object *o, bool fenced_too)
 void object_release_unused(struct object *o)
 {
 	/*
-	 * A directory keeps its mark, so that its next holder need not wait out a restless period.
+	 * A directory keeps its mark, so that its next holder need not wait out a pause of grants.
 	 */
 	if (o->dir && o->marked)
 		return;
@@ -244,9 +249,9 @@ struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct o
 
 static void hold_end_stat(struct hold *h)
 {
-	if (h->until)
+	if (h->stat_until)
 		DL_DELETE2(deleg.expiring, h, until_prev, until_next);
-	h->until = 0;
+	h->stat_until = 0;
 }
 
 void hold_free(struct hold *h)
@@ -254,10 +259,10 @@ void hold_free(struct hold *h)
 	struct hold **table = hold_table(h);
 	struct object *o = h->o;
 
-	for (struct recall *r = h->s->recalls; r && h->out; r = r->s_next) {
+	for (struct recall *r = h->s->recalls; r && h->pending_recalls; r = r->s_next) {
 		if (r->h == h) {
 			r->h = NULL;
-			h->out--;
+			h->pending_recalls--;
 		}
 	}
 	hold_end_stat(h);
@@ -274,7 +279,7 @@ void hold_free(struct hold *h)
 
 void hold_release_unused(struct hold *h)
 {
-	if (h->state == HOLD_LIVE && !h->contents && !h->until && !h->while_open)
+	if (h->state == HOLD_LIVE && !h->contents && !h->stat_until && !h->while_open)
 		hold_free(h);
 	else
 		object_release_unused(h->o);
@@ -285,10 +290,10 @@ void hold_renew(struct hold *h)
 	struct hold *earlier;
 
 	hold_end_stat(h);
-	h->until = (uint64_t)clock_ms() + STAT_MS;
+	h->stat_until = (uint64_t)clock_ms() + STAT_MS;
 	earlier = deleg.expiring ? deleg.expiring->until_prev : NULL;
 	/* This hold expires last, unless a test has shortened the time. */
-	while (earlier && earlier->until > h->until)
+	while (earlier && earlier->stat_until > h->stat_until)
 		earlier = earlier == deleg.expiring ? NULL : earlier->until_prev;
 	DL_APPEND_ELEM2(deleg.expiring, earlier, h, until_prev, until_next);
 }
@@ -298,7 +303,7 @@ bool holds_expire(uint64_t now)
 	for (int i = 0; i < EXPIRED_AT_ONCE; i++) {
 		struct hold *h = deleg.expiring;
 
-		if (!h || h->until > now)
+		if (!h || h->stat_until > now)
 			return false;
 		hold_end_stat(h);
 		hold_release_unused(h);

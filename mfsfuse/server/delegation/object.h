@@ -16,17 +16,17 @@ struct object {
 	struct object_key key;
 	bool dir;
 	bool marked;
-	bool leased;      /* files: `fd` has a read lease */
-	int fd;           /* open while the file's contents are delegated; else -1 */
-	struct mfs_fh fh; /* files: finds the inode in order to remove the mark */
-	uint64_t mount;   /* files: mounts_detached_id() when it was marked */
-	uint64_t changed; /* deleg.age at its last known change */
+	bool leased;          /* files: `fd` has a read lease */
+	int fd;               /* open while the file's contents are delegated; else -1 */
+	struct mfs_fh fh;     /* files: finds the inode in order to remove the mark */
+	uint64_t mount;       /* files: mounts_detached_id() when it was marked */
+	uint64_t changed_age; /* deleg.age at its last known change */
 	/*
-	 * Directories: no name is granted before restless_until (milliseconds). Neither are the
+	 * Directories: no name is granted before no_grants_until (milliseconds). Neither are the
 	 * recently changed names in `recent`. New names go into recent[0], which was begun at
-	 * recent_since and replaces recent[1] after restless_seconds().
+	 * recent_since and replaces recent[1] after grant_pause_seconds().
 	 */
-	uint64_t restless_until;
+	uint64_t no_grants_until;
 	struct nameset recent[2];
 	uint64_t recent_since;
 	struct hold *holds;
@@ -44,24 +44,24 @@ struct hold {
 	struct session *s;
 	struct mfs_fh fh; /* as the session knows it */
 	enum hold_state state;
-	unsigned int out; /* outstanding recalls */
+	unsigned int pending_recalls;
 
 	/* For a directory. */
-	struct nameset names; /* the granted names */
-	bool attr;            /* attributes were granted */
-	bool complete;        /* MFS_GRANT_EMPTY */
-	bool for_all;         /* every user may search it */
-	bool list;            /* every user may also read it */
-	bool sent_back;       /* a change was answered with ESTALE */
+	struct nameset names;   /* the granted names */
+	bool attr;              /* attributes were granted */
+	bool reports_new_names; /* MFS_GRANT_EMPTY */
+	bool all_may_search;
+	bool all_may_list; /* implies all_may_search */
+	bool estale_sent;  /* a change was answered with ESTALE */
 
 	/* For a file. The hold ends when none of the first three fields is set. */
-	bool contents;       /* MFS_GRANT_FILE */
-	uint64_t until;      /* end of MFS_GRANT_STAT in milliseconds; 0: none */
-	uint64_t while_open; /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
-	bool lasts;          /* renew MFS_GRANT_STAT when that file is released */
-	bool writes;         /* that file has MFS_GRANT_WRITES */
-	bool wanted;         /* a local process waits for the end of that grant */
-	uint64_t wrote;      /* last renewal of that grant, in milliseconds */
+	bool contents;         /* MFS_GRANT_FILE */
+	uint64_t stat_until;   /* end of MFS_GRANT_STAT in milliseconds; 0: none */
+	uint64_t while_open;   /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
+	bool renew_on_release; /* renew MFS_GRANT_STAT when that file is released */
+	bool writes;           /* that file has MFS_GRANT_WRITES */
+	bool has_local_waiter; /* a local process waits for the end of that grant */
+	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
 
 	struct hold *prev, *next;             /* in the object's list */
 	struct hold *until_prev, *until_next; /* in deleg.expiring */
@@ -74,8 +74,8 @@ struct recall {
 	struct session *s;
 	struct hold *h; /* NULL: the hold has been freed */
 	struct mutation *m;
-	uint64_t deadline; /* milliseconds */
-	bool all;
+	uint64_t deadline;              /* milliseconds */
+	bool whole_hold;                /* MFS_RECALL_ALL */
 	struct recall *prev, *next;     /* in deleg.recalls, oldest first */
 	struct recall *s_prev, *s_next; /* in the session's list */
 };
@@ -87,8 +87,8 @@ struct deleg {
 	uint64_t age;        /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
-	struct hold *expiring;         /* holds with @until, the earliest first */
-	struct hold *writing;          /* holds with @writes */
+	struct hold *expiring;         /* holds with stat_until, the earliest first */
+	struct hold *writing;          /* holds with MFS_GRANT_WRITES */
 	struct recall *recalls;
 	struct mutation *mutations;
 };
@@ -121,12 +121,7 @@ bool object_is_used(const struct object *o);
  * Stops granting names in this directory for a while: it has changed in unknown ways, or a local
  * process has changed a granted name.
  */
-void object_set_restless(struct object *o);
-/*
- * Returns for how long a change prevents grants. A recent change is likely to be followed by more,
- * and local processes do not wait for the recalls that they cause.
- */
-int restless_seconds(void);
+void object_pause_grants(struct object *o);
 /* True if the inode has changed so lately that it is likely to change again. */
 bool is_recent_change(int64_t ctime);
 /* True if the name is known to have changed so recently that it is likely to change again. */
@@ -148,11 +143,6 @@ void objects_recall(bool attributes_too);
 int recalls_expire(uint64_t now);
 /* Fences off a client that missed its recall deadline: disconnects it and drops its holds. */
 void session_fence(struct session *s);
-/*
- * Drops the session's holds and recalls. Without @all, files with delegated contents keep their
- * descriptors, because the client may have them open.
- */
-void session_drop_holds(struct session *s, bool all);
 
 /*
  * Drops the holds of clients that have been disconnected for too long. Call this without the lock.

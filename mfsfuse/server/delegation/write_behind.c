@@ -23,7 +23,7 @@
 #define FREE_MIN (UINT64_C(256) << 20)
 /* An idle grant is recalled, so that a client that fails later blocks no reader. */
 #define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)
-#define AGAIN_MS 1000u /* before retrying a refused grant */
+#define RETRY_GRANT_MS 1000u /* before retrying a refused grant */
 
 /* Returns the hold with the file's write grant, or NULL. The caller holds deleg.lock. */
 static struct hold *find_write_hold(const struct object_key *key)
@@ -46,9 +46,9 @@ static bool request_write_recall(const struct object_key *key)
 {
 	struct hold *h = find_write_hold(key);
 
-	if (h && !h->wanted) {
-		h->wanted = true;
-		kill(getpid(), BEHIND_SIGNAL);
+	if (h && !h->has_local_waiter) {
+		h->has_local_waiter = true;
+		kill(getpid(), WRITE_GRANT_SIGNAL);
 	}
 	return h;
 }
@@ -59,7 +59,7 @@ void behind_recall(void)
 
 	DL_FOREACH2(deleg.writing, h, write_next)
 	{
-		if (h->wanted || (uint64_t)clock_ms() > h->wrote + IDLE_MS)
+		if (h->has_local_waiter || (uint64_t)clock_ms() > h->writes_renewed_ms + IDLE_MS)
 			recall_all(h, NULL);
 	}
 }
@@ -109,7 +109,7 @@ void behind_ungate(int fd)
 
 bool behind_flush_others(const struct request *rq, int fd)
 {
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct object_key key;
 	struct hold *h;
 	bool foreign;
@@ -160,7 +160,7 @@ static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int 
 	}
 	h->while_open = rq->h.file;
 	h->writes = true;
-	h->wrote = (uint64_t)clock_ms();
+	h->writes_renewed_ms = (uint64_t)clock_ms();
 	DL_APPEND2(deleg.writing, h, write_prev, write_next);
 	return true;
 }
@@ -178,19 +178,20 @@ void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd,
  * Starts a write grant for a write-only file. A file that is also open for reading may have the
  * gate of local_mappings.c by now, where the lease of lease_is_alone() would fail a local open.
  */
-static bool try_writes(const struct request *rq, struct sfile *f)
+static bool try_writes(const struct request *rq, struct served_file *f)
 {
-	if ((f->flags & O_ACCMODE) != O_WRONLY || (uint64_t)clock_ms() < f->refused_ms + AGAIN_MS)
+	if ((f->flags & O_ACCMODE) != O_WRONLY ||
+	    (uint64_t)clock_ms() < f->write_refused_ms + RETRY_GRANT_MS)
 		return false;
 	if (!begin_writes(rq, &f->node, f->fd)) {
-		f->refused_ms = (uint64_t)clock_ms();
+		f->write_refused_ms = (uint64_t)clock_ms();
 		return false;
 	}
-	f->gated = true;
+	f->has_write_gate = true;
 	return true;
 }
 
-void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp)
+void behind_grant(const struct request *rq, struct served_file *f, struct reply *rp)
 {
 	struct hold *h;
 
@@ -200,6 +201,6 @@ void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp)
 	if (h ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE : try_writes(rq, f))
 		rp->h.b |= MFS_GRANT_WRITES;
 	if (h && rp->h.b)
-		h->wrote = (uint64_t)clock_ms();
+		h->writes_renewed_ms = (uint64_t)clock_ms();
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server's side of write delegations. A client that is the only one to have a file open may
+ * The server's side of write-behind. A client that is the only one to have a file open may
  * answer its programs' writes before the server has them. Another process that opens the file, or
  * asks for its attributes from another node, waits until the client has sent its last write and
  * returned the grant.
@@ -17,7 +17,7 @@ void behind_start(void);
  */
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp);
 /* Grants or renews MFS_GRANT_WRITES after a write. */
-void behind_grant(const struct request *rq, struct sfile *f, struct reply *rp);
+void behind_grant(const struct request *rq, struct served_file *f, struct reply *rp);
 /* Lets local processes open the file freely again. Call this before closing a gated descriptor. */
 void behind_ungate(int fd);
 

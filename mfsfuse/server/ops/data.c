@@ -24,7 +24,7 @@ int request_file(struct request *rq, bool dir, struct file_ref *ret)
 	int r;
 
 	ret->s = rq->s;
-	r = sfile_get(rq->s, rq->h.file, &ret->f);
+	r = served_file_get(rq->s, rq->h.file, &ret->f);
 	if (r < 0)
 		return r;
 	if (ret->f->dir != dir)
@@ -82,7 +82,7 @@ int op_read(struct request *rq, struct reply *rp)
 	r = clamp_to_file_size(file.f->fd, rq->h.a, rq->h.b, &len);
 	if (r < 0)
 		return r;
-	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_is_plain(rq->s)) {
+	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_has_no_tls(rq->s)) {
 		rp->file = steal_ptr(file.f);
 		rp->off = (off_t)rq->h.a;
 		rp->len = len;
@@ -111,7 +111,7 @@ static int pwrite_full(int fd, const uint8_t *buf, size_t len, off_t off, size_t
 }
 
 /*
- * True if a previous server appended this replayed write and died before it replied. The data is
+ * True if a previous server appended this resent write and died before it replied. The data is
  * then at the offset where the writer saw the end of the file. If others appended in between, the
  * check misses it and the write is repeated.
  */
@@ -121,13 +121,13 @@ static bool was_appended(const struct request *rq, int fd)
 	_cleanup_free_ uint8_t *there = NULL;
 	int flags;
 
-	if (!(rq->h.flags & MFS_FLAG_REPLAY) || !rq->h.len)
+	if (!(rq->h.flags & MFS_FLAG_RESENT) || !rq->h.len)
 		return false;
 	flags = fcntl(fd, F_GETFL);
 	if (flags < 0 || !(flags & O_APPEND))
 		return false;
 	/* @fd may be write-only. */
-	file = srv_reopen(fd, O_RDONLY | O_NONBLOCK);
+	file = reopen_fd(fd, O_RDONLY | O_NONBLOCK);
 	there = malloc(rq->h.len);
 	return file >= 0 && there &&
 	       pread(file, there, rq->h.len, (off_t)rq->h.a) == (ssize_t)rq->h.len &&
@@ -198,7 +198,7 @@ int op_patch(struct request *rq, struct reply *rp)
 	if (r == 0 && (file.f->flags & O_ACCMODE) == O_RDONLY)
 		return -EBADF;
 	if (r == 0 && fcntl(file.f->fd, F_GETFL) & O_APPEND)
-		r = not_appending = srv_reopen(file.f->fd, O_WRONLY);
+		r = not_appending = reopen_fd(file.f->fd, O_WRONLY);
 	if (r >= 0)
 		r = request_become(rq);
 	return r < 0 ? r : write_patch_runs(not_appending < 0 ? file.f->fd : not_appending, rq);
@@ -210,7 +210,7 @@ int op_fsync(struct request *rq, struct reply *rp)
 	int r;
 
 	(void)rp;
-	r = sfile_get(rq->s, rq->h.file, &file.f);
+	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
 	r = rq->h.a ? fdatasync(file.f->fd) : fsync(file.f->fd);
@@ -265,7 +265,7 @@ int op_copy(struct request *rq, struct reply *rp)
 		return -EINVAL;
 	r = request_file(rq, false, &from);
 	if (r == 0)
-		r = sfile_get(rq->s, id, &to.f);
+		r = served_file_get(rq->s, id, &to.f);
 	if (r == 0)
 		r = request_become(rq);
 	if (r < 0)

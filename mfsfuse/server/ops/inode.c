@@ -35,7 +35,7 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 
 int op_lookup(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	_cleanup_fd_ int fd = -1;
 	char name[MFS_NAME_MAX + 1];
 	struct mfs_attr a;
@@ -44,7 +44,7 @@ int op_lookup(struct request *rq, struct reply *rp)
 	r = request_name(rq, name);
 	if (r < 0)
 		return r;
-	r = node_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &dir);
+	r = inode_fd_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &dir);
 	if (r < 0)
 		return r;
 	grant_name(rq, dir.fd, name, rp);
@@ -54,9 +54,9 @@ int op_lookup(struct request *rq, struct reply *rp)
 	fd = openat(dir.fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
-	r = node_describe(rq->s, fd, node_is_hidden(&rq->h.node, name), &a);
+	r = inode_describe(rq->s, fd, name_is_hidden(&rq->h.node, name), &a);
 	if (r == 0 && S_ISREG(a.mode) && behind_flush_others(rq, fd))
-		r = node_describe(rq->s, fd, false, &a);
+		r = inode_describe(rq->s, fd, false, &a);
 	if (r == 0 && S_ISDIR(a.mode))
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))
@@ -71,12 +71,12 @@ int op_lookup(struct request *rq, struct reply *rp)
 /* The root's parent is the root: there is nothing above "/". */
 int op_parent(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	_cleanup_fd_ int fd = -1;
 	struct mfs_attr a;
 	int r;
 
-	r = node_open_real(rq->s, &rq->h.node, -ESTALE, &dir);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -ESTALE, &dir);
 	if (r < 0)
 		return r;
 	r = request_become(rq);
@@ -85,7 +85,7 @@ int op_parent(struct request *rq, struct reply *rp)
 	fd = openat(dir.fd, "..", O_PATH | O_NOFOLLOW | O_CLOEXEC | O_DIRECTORY);
 	if (fd < 0)
 		return -errno;
-	r = node_describe(rq->s, fd, false, &a);
+	r = inode_describe(rq->s, fd, false, &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
@@ -97,28 +97,28 @@ int op_parent(struct request *rq, struct reply *rp)
  * Returns a descriptor for the request's inode. It prefers that of the open file, which works even
  * after the last unlink.
  */
-static int inode_open(struct request *rq, struct file_ref *file, struct node *node)
+static int inode_open(struct request *rq, struct file_ref *file, struct inode_fd *node)
 {
 	int r;
 
 	if (rq->h.file) {
 		file->s = rq->s;
-		if (sfile_get(rq->s, rq->h.file, &file->f) == 0)
+		if (served_file_get(rq->s, rq->h.file, &file->f) == 0)
 			return file->f->fd;
 	}
-	r = node_open_real(rq->s, &rq->h.node, -EROFS, node);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, node);
 	return r < 0 ? r : node->fd;
 }
 
 int op_getattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	_cleanup_file_ref_ struct file_ref file = {0};
 	struct mfs_attr a;
 	int fd, r;
 
 	if (rq->h.node.kind == MFS_FH_EMPTY) {
-		node_stat_empty(&rq->h.node, &a);
+		inode_stat_empty(&rq->h.node, &a);
 		mfs_put_attr(&rp->out, &a);
 		return 0;
 	}
@@ -129,7 +129,7 @@ int op_getattr(struct request *rq, struct reply *rp)
 		behind_flush_others(rq, fd);
 		grant_attr(rq, fd, rp);
 	}
-	r = node_stat(fd, &a);
+	r = inode_stat(fd, &a);
 	if (r < 0)
 		return r;
 	a.fh = rq->h.node;
@@ -212,10 +212,10 @@ static int apply_setattr(int fd, const struct file_ref *file, const struct mfs_s
 
 int op_setattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	_cleanup_file_ref_ struct file_ref file = {0};
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct mfs_setattr s;
 	int fd, r;
 
@@ -239,12 +239,12 @@ int op_setattr(struct request *rq, struct reply *rp)
 
 int op_readlink(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	char target[MFS_TARGET_MAX + 1];
 	ssize_t n;
 	int r;
 
-	r = node_open_real(rq->s, &rq->h.node, -EINVAL, &node);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -EINVAL, &node);
 	if (r < 0)
 		return r;
 	n = readlinkat(node.fd, "", target, sizeof(target));
@@ -256,12 +256,12 @@ int op_readlink(struct request *rq, struct reply *rp)
 
 int op_access(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	int mask = (int)(rq->h.a & 7);
 	int r;
 
 	(void)rp;
-	r = node_open(rq->s, &rq->h.node, &node);
+	r = inode_fd_open(rq->s, &rq->h.node, &node);
 	if (r < 0)
 		return r;
 	if (node.fd < 0)
@@ -277,14 +277,14 @@ int op_access(struct request *rq, struct reply *rp)
 
 int op_statfs(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	struct statvfs v;
 	int r;
 
-	r = node_open(rq->s, &rq->h.node, &node);
+	r = inode_fd_open(rq->s, &rq->h.node, &node);
 	if (r < 0)
 		return r;
-	if (fstatvfs(node.fd < 0 ? srv.root : node.fd, &v) < 0)
+	if (fstatvfs(node.fd < 0 ? server.root : node.fd, &v) < 0)
 		return -errno;
 	mfs_put_statfs(&rp->out, &(struct mfs_statfs){
 					 .bsize = v.f_bsize,
@@ -311,7 +311,7 @@ int op_forget(struct request *rq, struct reply *rp)
 
 		mfs_get_fh(&in, &fh);
 		if (!in.bad)
-			node_forget(rq->s, &fh);
+			pin_forget(rq->s, &fh);
 	}
 	return 0;
 }

@@ -2,7 +2,7 @@
 /*
  * The server's operations for file locks. A flock is taken on the descriptor of the open file. A
  * record lock belongs to an owner (the processes that share a descriptor table) and an inode. Each
- * such pair (struct lowner) has its own descriptor here, whose open file description locks
+ * such pair (struct lock_owner) has its own descriptor here, whose open file description locks
  * represent the owner's locks.
  */
 #include <errno.h>
@@ -22,21 +22,21 @@
  * Milliseconds for which a flock may outlive a close(): if the client has reported a close, and if
  * it has not.
  */
-#define CLOSED_TICKS TEST_NUMBER("mfs/closed-ticks", 1000)
-#define CLOSE_TICKS 20
+#define REPORTED_CLOSE_MS TEST_NUMBER("mfs/closed-ticks", 1000)
+#define UNREPORTED_CLOSE_MS 20
 #define CANCEL_TRIES 1000
 
-struct lowner_key {
+struct lock_owner_key {
 	struct mfs_fh node;
 	uint64_t owner;
 };
 
-struct lowner {
-	struct lowner_key key;
+struct lock_owner {
+	struct lock_owner_key key;
 	int fd;
 	struct writer *writer;
-	unsigned int uses;
-	bool gone;          /* unlocked, with no lock granted since: the last user frees it */
+	unsigned int refs;
+	bool unlocked;      /* holds no lock any more: the last reference frees it */
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
 	UT_hash_handle hh;
 };
@@ -44,55 +44,55 @@ struct lowner {
 /* ------------------------------------------------------------------ owners */
 
 /* Never call this with the session's lock: close() blocks on a file system whose server is down. */
-static void lowner_free(struct lowner *o)
+static void lock_owner_free(struct lock_owner *o)
 {
 	FAIL_POINT("mfs/locks-end");
 	writer_close(o->writer, o->fd);
 	free(o);
 }
 
-static void lowner_put(struct session *s, struct lowner *o)
+static void lock_owner_put(struct session *s, struct lock_owner *o)
 {
 	bool last;
 
 	pthread_mutex_lock(&s->lock);
-	last = --o->uses == 0 && o->gone;
+	last = --o->refs == 0 && o->unlocked;
 	if (last)
-		HASH_DEL(s->owners, o);
+		HASH_DEL(s->lock_owners, o);
 	pthread_mutex_unlock(&s->lock);
 	if (last)
-		lowner_free(o);
+		lock_owner_free(o);
 }
 
-static struct lowner *lowner_find(struct session *s, const struct lowner_key *key)
+static struct lock_owner *lock_owner_find(struct session *s, const struct lock_owner_key *key)
 {
-	struct lowner *o = NULL;
+	struct lock_owner *o = NULL;
 
 	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->owners, key, sizeof(*key), o);
+	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
 	if (o)
-		o->uses++;
+		o->refs++;
 	pthread_mutex_unlock(&s->lock);
 	return o;
 }
 
-static int lowner_new(struct session *s, const struct lowner_key *key, const struct sfile *f,
-		      struct lowner **ret)
+static int lock_owner_new(struct session *s, const struct lock_owner_key *key,
+			  const struct served_file *f, struct lock_owner **ret)
 {
-	struct lowner *o = calloc(1, sizeof(*o)), *other = NULL;
+	struct lock_owner *o = calloc(1, sizeof(*o)), *other = NULL;
 	bool added;
 
 	if (!o)
 		return -ENOLCK;
 	o->key = *key;
-	o->uses = 1;
+	o->refs = 1;
 	/*
 	 * Open for reading and writing, so that both lock types work whichever file of the owner
 	 * comes first.
 	 */
-	o->fd = srv_reopen(f->fd, O_RDWR);
+	o->fd = reopen_fd(f->fd, O_RDWR);
 	if (o->fd < 0)
-		o->fd = srv_reopen(f->fd, f->flags & O_ACCMODE);
+		o->fd = reopen_fd(f->fd, f->flags & O_ACCMODE);
 	if (o->fd < 0) {
 		free(o);
 		return -ENOLCK;
@@ -100,16 +100,16 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
 	o->writer = writer_new(s, o->fd, O_WRONLY); /* lasts until the locks end */
 	writer_note_lock(o->writer, o->fd);
 	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->owners, key, sizeof(*key), other);
+	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), other);
 	if (other)
-		other->uses++;
+		other->refs++;
 	else
-		HASH_ADD(hh, s->owners, key, sizeof(o->key), o);
+		HASH_ADD(hh, s->lock_owners, key, sizeof(o->key), o);
 	added = o->hh.tbl;
 	pthread_mutex_unlock(&s->lock);
 	*ret = other ? other : o;
 	if (!added)
-		lowner_free(o);
+		lock_owner_free(o);
 	return other || added ? 0 : -ENOLCK;
 }
 
@@ -117,32 +117,32 @@ static int lowner_new(struct session *s, const struct lowner_key *key, const str
  * Releases all locks of an owner. Another thread of the program may be waiting for a lock: the
  * descriptor stays open until that wait ends, and a lock granted later is kept.
  */
-static void lowner_end(struct session *s, const struct lowner_key *key)
+static void lock_owner_end(struct session *s, const struct lock_owner_key *key)
 {
 	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-	struct lowner *o = NULL;
+	struct lock_owner *o = NULL;
 
 	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->owners, key, sizeof(*key), o);
+	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
 	if (o) {
-		o->closed = o->uses > 0;
-		o->gone = true;
-		o->uses++;
+		o->closed = o->refs > 0;
+		o->unlocked = true;
+		o->refs++;
 	}
 	pthread_mutex_unlock(&s->lock);
 	if (!o)
 		return;
 	(void)fcntl(o->fd, F_OFD_SETLK, &all);
-	lowner_put(s, o);
+	lock_owner_put(s, o);
 }
 
-void lowners_free(struct session *s)
+void lock_owners_free(struct session *s)
 {
-	struct lowner *o, *next;
+	struct lock_owner *o, *next;
 
-	HASH_ITER (hh, s->owners, o, next) {
-		HASH_DEL(s->owners, o);
-		lowner_free(o);
+	HASH_ITER (hh, s->lock_owners, o, next) {
+		HASH_DEL(s->lock_owners, o);
+		lock_owner_free(o);
 	}
 }
 
@@ -172,10 +172,10 @@ static int lock_wait_begin(struct request *rq)
 	pthread_mutex_lock(&rq->s->lock);
 	if (rq->cancelled) {
 		r = -EINTR;
-	} else if (rq->s->waiting >= WAITING_MAX) {
+	} else if (rq->s->lock_waiters >= WAITING_MAX) {
 		r = -ENOLCK;
 	} else {
-		rq->s->waiting++;
+		rq->s->lock_waiters++;
 		rq->waiting = true;
 	}
 	pthread_mutex_unlock(&rq->s->lock);
@@ -185,7 +185,7 @@ static int lock_wait_begin(struct request *rq)
 static void lock_wait_end(struct request *rq)
 {
 	pthread_mutex_lock(&rq->s->lock);
-	rq->s->waiting--;
+	rq->s->lock_waiters--;
 	rq->waiting = false;
 	pthread_mutex_unlock(&rq->s->lock);
 }
@@ -209,7 +209,7 @@ int op_cancel(struct request *rq, struct reply *rp)
 	(void)rp;
 	for (int i = 0; i < CANCEL_TRIES; i++) {
 		pthread_mutex_lock(&rq->s->lock);
-		HASH_FIND(hh, rq->s->busy, &rq->h.a, sizeof(rq->h.a), other);
+		HASH_FIND(hh, rq->s->in_flight, &rq->h.a, sizeof(rq->h.a), other);
 		if (other) {
 			other->cancelled = true;
 			if (other->waiting)
@@ -244,9 +244,9 @@ static int parse_record_lock(const struct request *rq, struct flock *ret)
 	return 0;
 }
 
-static struct lowner_key request_lowner_key(const struct request *rq)
+static struct lock_owner_key request_lock_owner_key(const struct request *rq)
 {
-	return (struct lowner_key){.node = rq->h.node, .owner = rq->h.a};
+	return (struct lock_owner_key){.node = rq->h.node, .owner = rq->h.a};
 }
 
 /* Finds the request's open file, which must belong to the request's inode. */
@@ -255,7 +255,7 @@ static int get_file_to_lock(struct request *rq, struct file_ref *file)
 	int r;
 
 	file->s = rq->s;
-	r = sfile_get(rq->s, rq->h.file, &file->f);
+	r = served_file_get(rq->s, rq->h.file, &file->f);
 	if (r == 0 && !mfs_fh_equal(&file->f->node, &rq->h.node))
 		r = -EBADF;
 	return r;
@@ -264,8 +264,8 @@ static int get_file_to_lock(struct request *rq, struct file_ref *file)
 int op_getlk(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lowner_key key = request_lowner_key(rq);
-	struct lowner *o;
+	const struct lock_owner_key key = request_lock_owner_key(rq);
+	struct lock_owner *o;
 	struct mfs_lock l;
 	struct flock fl;
 	int r;
@@ -275,10 +275,10 @@ int op_getlk(struct request *rq, struct reply *rp)
 		r = get_file_to_lock(rq, &file);
 	if (r < 0)
 		return r;
-	o = lowner_find(rq->s, &key);
+	o = lock_owner_find(rq->s, &key);
 	r = fcntl(o ? o->fd : file.f->fd, F_OFD_GETLK, &fl) < 0 ? -errno : 0;
 	if (o)
-		lowner_put(rq->s, o);
+		lock_owner_put(rq->s, o);
 	if (r < 0)
 		return r;
 	l.type = (uint32_t)fl.l_type;
@@ -315,37 +315,37 @@ static int record_lock(struct request *rq, int fd, struct flock *fl)
  * Finds or creates the request's lock owner. Creating one needs an open file, but unlocking must
  * work without. Returns 0, a negative errno, or 1 if there is nothing to unlock.
  */
-static int lowner_get(struct request *rq, bool unlock, struct lowner **ret)
+static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **ret)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lowner_key key = request_lowner_key(rq);
+	const struct lock_owner_key key = request_lock_owner_key(rq);
 	int r;
 
-	*ret = lowner_find(rq->s, &key);
+	*ret = lock_owner_find(rq->s, &key);
 	if (*ret)
 		return 0;
 	if (unlock)
 		return 1;
 	r = get_file_to_lock(rq, &file);
-	return r < 0 ? r : lowner_new(rq->s, &key, file.f, ret);
+	return r < 0 ? r : lock_owner_new(rq->s, &key, file.f, ret);
 }
 
 /*
  * True unless the file has no record locks. It tests through another descriptor, so the locks of
  * other owners count too.
  */
-static bool may_have_locks(const struct lowner *o)
+static bool may_have_locks(const struct lock_owner *o)
 {
-	_cleanup_fd_ int fd = srv_reopen(o->fd, O_RDONLY | O_NONBLOCK);
+	_cleanup_fd_ int fd = reopen_fd(o->fd, O_RDONLY | O_NONBLOCK);
 	struct flock fl = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
 	return fd < 0 || fcntl(fd, F_OFD_GETLK, &fl) < 0 || fl.l_type != F_UNLCK;
 }
 
-static void lowner_set_gone(struct session *s, struct lowner *o, bool gone)
+static void lock_owner_set_unlocked(struct session *s, struct lock_owner *o, bool unlocked)
 {
 	pthread_mutex_lock(&s->lock);
-	o->gone = gone;
+	o->unlocked = unlocked;
 	pthread_mutex_unlock(&s->lock);
 }
 
@@ -353,44 +353,44 @@ static void lowner_set_gone(struct session *s, struct lowner *o, bool gone)
  * Lets a closed owner end once it has no locks. The client's kernel releases a lock that was
  * granted after the last close(), and no FLUSH follows.
  */
-static void lowner_unlocked(struct session *s, struct lowner *o)
+static void lock_owner_after_unlock(struct session *s, struct lock_owner *o)
 {
 	if (!o->closed)
 		return;
 	/* Set the flag before the test, so that a lock granted meanwhile clears it. */
-	lowner_set_gone(s, o, true);
+	lock_owner_set_unlocked(s, o, true);
 	if (may_have_locks(o))
-		lowner_set_gone(s, o, false);
+		lock_owner_set_unlocked(s, o, false);
 }
 
 int op_setlk(struct request *rq, struct reply *rp)
 {
-	struct lowner *o;
+	struct lock_owner *o;
 	struct flock fl;
 	int r;
 
 	(void)rp;
 	r = parse_record_lock(rq, &fl);
 	if (r == 0)
-		r = lowner_get(rq, fl.l_type == F_UNLCK, &o);
+		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
 		return r < 0 ? r : 0;
 	r = record_lock(rq, o->fd, &fl);
 	if (r == 0 && fl.l_type == F_UNLCK)
-		lowner_unlocked(rq->s, o);
+		lock_owner_after_unlock(rq->s, o);
 	else if (r == 0)
-		lowner_set_gone(rq->s, o, false);
-	lowner_put(rq->s, o);
+		lock_owner_set_unlocked(rq->s, o, false);
+	lock_owner_put(rq->s, o);
 	return r;
 }
 
 /* POSIX: closing any descriptor of a file ends all of the process's locks on it. */
 int op_flush(struct request *rq, struct reply *rp)
 {
-	const struct lowner_key key = request_lowner_key(rq);
+	const struct lock_owner_key key = request_lock_owner_key(rq);
 
 	(void)rp;
-	lowner_end(rq->s, &key);
+	lock_owner_end(rq->s, &key);
 	return 0;
 }
 
@@ -410,9 +410,9 @@ static int flock_wait(struct request *rq, int fd, int op)
 }
 
 /* True if the client holds a flock through another open file of this inode. */
-static bool is_locked_by_client(struct session *s, const struct sfile *own)
+static bool is_locked_by_client(struct session *s, const struct served_file *own)
 {
-	struct sfile *f, *next;
+	struct served_file *f, *next;
 	bool locked = false;
 
 	pthread_mutex_lock(&s->lock);
@@ -426,7 +426,7 @@ static bool is_locked_by_client(struct session *s, const struct sfile *own)
  * Retries a non-blocking flock for up to @ticks milliseconds. The holder may already have closed
  * its file: the kernel tells the client only after close() has returned.
  */
-static int flock_retry(struct session *s, const struct sfile *f, int op, unsigned int ticks)
+static int flock_retry(struct session *s, const struct served_file *f, int op, unsigned int ticks)
 {
 	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
 	int r = -EAGAIN;
@@ -448,13 +448,14 @@ int op_flock(struct request *rq, struct reply *rp)
 	if (rq->h.a != LOCK_SH && rq->h.a != LOCK_EX && rq->h.a != LOCK_UN)
 		return -EINVAL;
 	op = (int)rq->h.a;
-	r = sfile_get(rq->s, rq->h.file, &file.f);
+	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
 	r = flock(file.f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	if (r == -EAGAIN)
 		r = rq->h.b ? flock_wait(rq, file.f->fd, op)
-			    : flock_retry(rq->s, file.f, op, rq->h.c ? CLOSED_TICKS : CLOSE_TICKS);
+			    : flock_retry(rq->s, file.f, op,
+					  rq->h.c ? REPORTED_CLOSE_MS : UNREPORTED_CLOSE_MS);
 	if (r == 0)
 		file.f->flocked = op != LOCK_UN;
 	if (r == 0 && op != LOCK_UN)

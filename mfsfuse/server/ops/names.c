@@ -15,9 +15,9 @@
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,
-		    struct node *ret)
+		    struct inode_fd *ret)
 {
-	int r = node_open_real(rq->s, fh, -EROFS, ret);
+	int r = inode_fd_open_real(rq->s, fh, -EROFS, ret);
 
 	if (r == 0)
 		mutation_dir(m, ret->fd);
@@ -43,7 +43,7 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 
 	if (fd < 0)
 		return -errno;
-	r = node_describe(rq->s, fd, false, &a);
+	r = inode_describe(rq->s, fd, false, &a);
 	if (r < 0)
 		return r;
 	if (rq->h.op == MFS_OP_MKDIR)
@@ -53,12 +53,12 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 }
 
 /*
- * True if a replayed request failed with @when. A previous server may have run it and lost the
+ * True if a resent request failed with @when. A previous server may have run it and lost the
  * reply, so the name may rightly exist, or be gone, already.
  */
 static bool was_done(const struct request *rq, int error, int when)
 {
-	return error == when && rq->h.flags & MFS_FLAG_REPLAY;
+	return error == when && rq->h.flags & MFS_FLAG_RESENT;
 }
 
 /* True if @name has the type and owner that the request would have given it. */
@@ -72,7 +72,7 @@ static bool is_created_by_request(const struct request *rq, int dir, const char 
 
 /* Begins a request whose body is a name to create in the request's directory. */
 static int begin_new_name(struct request *rq, struct reply *rp, struct mutation *m,
-			  struct node *ret_dir, char ret_name[MFS_NAME_MAX + 1])
+			  struct inode_fd *ret_dir, char ret_name[MFS_NAME_MAX + 1])
 {
 	int r = request_name(rq, ret_name);
 
@@ -86,8 +86,8 @@ static int begin_new_name(struct request *rq, struct reply *rp, struct mutation 
 
 int op_mknod(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[MFS_NAME_MAX + 1];
 	mode_t mode = (mode_t)(rq->h.a & (S_IFMT | 07777));
 	int r;
@@ -106,8 +106,8 @@ int op_mknod(struct request *rq, struct reply *rp)
 
 int op_mkdir(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[MFS_NAME_MAX + 1];
 	int r;
 
@@ -133,8 +133,8 @@ static int get_name(struct mfs_in *in, char ret[MFS_NAME_MAX + 1])
 
 int op_symlink(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1], target[MFS_TARGET_MAX + 1];
 	const char *s;
@@ -176,8 +176,8 @@ static bool is_same_inode(int fd, int dir, const char *name)
 
 int op_link(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL, node = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL, node = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1];
@@ -188,10 +188,10 @@ int op_link(struct request *rq, struct reply *rp)
 	r = get_name(&in, name);
 	if (r < 0)
 		return r;
-	if (rq->h.file && sfile_get(rq->s, rq->h.file, &file.f) == 0) {
+	if (rq->h.file && served_file_get(rq->s, rq->h.file, &file.f) == 0) {
 		fd = file.f->fd;
 	} else {
-		r = node_open_real(rq->s, &rq->h.node, -EPERM, &node);
+		r = inode_fd_open_real(rq->s, &rq->h.node, -EPERM, &node);
 		if (r < 0)
 			return r;
 		fd = node.fd;
@@ -213,8 +213,8 @@ int op_link(struct request *rq, struct reply *rp)
 
 static int remove_name(struct request *rq, struct reply *rp, int flags)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[MFS_NAME_MAX + 1];
 	int r;
 
@@ -245,8 +245,8 @@ int op_rmdir(struct request *rq, struct reply *rp)
 
 int op_rename(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node from = NODE_NULL, to = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd from = INODE_FD_NULL, to = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1], name2[MFS_NAME_MAX + 1];
 	struct mfs_fh fh2;

@@ -63,13 +63,13 @@ static int open_to_execute(int fd)
 	if (syscall(SYS_faccessat2, fd, "", R_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return -errno;
 	credentials_raise();
-	return srv_reopen(fd, O_RDONLY | O_NOCTTY);
+	return reopen_fd(fd, O_RDONLY | O_NOCTTY);
 }
 
 static int put_described(struct request *rq, struct reply *rp, int fd, struct mfs_fh *ret)
 {
 	struct mfs_attr a;
-	int r = node_describe(rq->s, fd, false, &a);
+	int r = inode_describe(rq->s, fd, false, &a);
 
 	if (r == 0) {
 		*ret = a.fh;
@@ -166,13 +166,13 @@ static void recall_for_open(const struct request *rq, int fd, const struct write
 int op_open(struct request *rq, struct reply *rp)
 {
 	_cleanup_writer_ struct writer *writer = NULL;
-	_cleanup_node_ struct node node = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	_cleanup_fd_ int fd = -1;
 	int flags = open_flags(rq->h.a), r;
 	bool others;
 
-	r = node_open_real(rq->s, &rq->h.node, -EISDIR, &node);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -EISDIR, &node);
 	if (r < 0)
 		return r;
 	r = check_regular_file(node.fd);
@@ -186,7 +186,7 @@ int op_open(struct request *rq, struct reply *rp)
 		return r;
 	if (flags & O_TRUNC)
 		mutation_begin_inode(&m, rq, node.fd);
-	fd = rq->h.a & FMODE_EXEC ? open_to_execute(node.fd) : srv_reopen(node.fd, flags);
+	fd = rq->h.a & FMODE_EXEC ? open_to_execute(node.fd) : reopen_fd(node.fd, flags);
 	if (fd < 0)
 		return fd;
 	if ((flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY)
@@ -198,9 +198,9 @@ int op_open(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	put_first_bytes(rq, fd, rp);
-	return sfile_add(rq->s, rq->h.file, &rq->h.node,
-			 &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
-					    may_map(rq, rp), rp->h.b});
+	return served_file_add(rq->s, rq->h.file, &rq->h.node,
+			       &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
+						  may_map(rq, rp), rp->h.b});
 }
 
 static int add_open_file(struct request *rq, int fd, int flags)
@@ -208,8 +208,9 @@ static int add_open_file(struct request *rq, int fd, int flags)
 	struct writer *writer = writer_new(rq->s, fd, flags);
 
 	recall_for_open(rq, fd, writer);
-	return sfile_add(rq->s, rq->h.file, &rq->h.node,
-			 &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
+	return served_file_add(
+		rq->s, rq->h.file, &rq->h.node,
+		&(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0});
 }
 
 /*
@@ -218,7 +219,7 @@ static int add_open_file(struct request *rq, int fd, int flags)
  */
 int op_reopen(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	struct stat st;
 	int flags = open_flags(rq->h.a & ~(uint64_t)O_TRUNC);
 	int fd, r;
@@ -228,7 +229,7 @@ int op_reopen(struct request *rq, struct reply *rp)
 	fd = (flags & O_ACCMODE) == O_RDONLY ? deleg_reopen(rq->s, &rq->h.node) : -ESTALE;
 	if (fd >= 0)
 		return add_open_file(rq, fd, flags);
-	r = node_open_real(rq->s, &rq->h.node, -ESTALE, &node);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -ESTALE, &node);
 	if (r < 0)
 		return r;
 	if (fstat(node.fd, &st) < 0)
@@ -237,7 +238,7 @@ int op_reopen(struct request *rq, struct reply *rp)
 		flags = O_RDONLY | O_DIRECTORY;
 	else if (!S_ISREG(st.st_mode))
 		return -ESTALE;
-	fd = srv_reopen(node.fd, flags);
+	fd = reopen_fd(node.fd, flags);
 	if (fd < 0)
 		return fd;
 	return add_open_file(rq, fd, flags);
@@ -247,7 +248,7 @@ struct creation {
 	struct request *rq;
 	struct mutation m;
 	int flags;
-	bool others; /* see check_local_writers() */
+	bool has_local_writers; /* see check_local_writers() */
 	bool existed;
 };
 
@@ -270,19 +271,19 @@ static int open_existing(struct creation *c, int dir, const char *name)
 	if (c->flags & O_TRUNC)
 		behind_flush_others(c->rq, fd);
 	c->existed = true;
-	c->others = check_local_writers(c->rq, fd, c->flags);
+	c->has_local_writers = check_local_writers(c->rq, fd, c->flags);
 	r = request_become(c->rq);
-	return r < 0 ? r : srv_reopen(fd, c->flags);
+	return r < 0 ? r : reopen_fd(fd, c->flags);
 }
 
 /*
- * True if a previous server created the file for this replayed request and died before it replied.
+ * True if a previous server created the file for this resent request and died before it replied.
  */
 static bool was_made(const struct request *rq, int dir, const char *name)
 {
 	struct stat st;
 
-	return rq->h.flags & MFS_FLAG_REPLAY && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	return rq->h.flags & MFS_FLAG_RESENT && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 	       S_ISREG(st.st_mode) && st.st_size == 0 && st.st_uid == rq->h.uid;
 }
 
@@ -304,7 +305,8 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 static int add_created_file(const struct creation *c, struct reply *rp, int fd)
 {
 	struct request *rq = c->rq;
-	_cleanup_writer_ struct writer *writer = begin_writing(rq, fd, c->flags, c->others, rp);
+	_cleanup_writer_ struct writer *writer =
+		begin_writing(rq, fd, c->flags, c->has_local_writers, rp);
 	_cleanup_fd_ int owned = fd;
 	struct mfs_fh fh;
 	int r;
@@ -316,9 +318,9 @@ static int add_created_file(const struct creation *c, struct reply *rp, int fd)
 		return r;
 	if (writer && !c->existed)
 		behind_grant_new(rq, &fh, fd, rp);
-	return sfile_add(rq->s, rq->h.file, &fh,
-			 &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
-					    may_map(rq, rp), rp->h.b});
+	return served_file_add(rq->s, rq->h.file, &fh,
+			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
+						  may_map(rq, rp), rp->h.b});
 }
 
 static void creation_end(struct creation *c)
@@ -329,13 +331,13 @@ static void creation_end(struct creation *c)
 int op_create(struct request *rq, struct reply *rp)
 {
 	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = open_flags(rq->h.a)};
-	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	char name[MFS_NAME_MAX + 1];
 	int fd, r;
 
 	r = request_name(rq, name);
 	if (r == 0)
-		r = node_open_real(rq->s, &rq->h.node, -EROFS, &dir);
+		r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, &dir);
 	if (r < 0)
 		return r;
 	mutation_dir(&c.m, dir.fd);
@@ -353,12 +355,12 @@ int op_create(struct request *rq, struct reply *rp)
 
 int op_tmpfile(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	mode_t mode = (mode_t)(rq->h.b & 07777);
 	int flags = open_flags(rq->h.a);
 	int fd, r;
 
-	r = node_open_real(rq->s, &rq->h.node, -EROFS, &dir);
+	r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, &dir);
 	if (r == 0)
 		r = request_become(rq);
 	if (r < 0)
@@ -372,12 +374,12 @@ int op_tmpfile(struct request *rq, struct reply *rp)
 
 int request_opendir(struct request *rq)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
-	int r = node_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &node);
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
+	int r = inode_fd_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &node);
 
 	if (r == 0)
 		r = request_become(rq);
-	return r < 0 ? r : srv_reopen(node.fd, O_RDONLY | O_DIRECTORY);
+	return r < 0 ? r : reopen_fd(node.fd, O_RDONLY | O_DIRECTORY);
 }
 
 int op_opendir(struct request *rq, struct reply *rp)
@@ -393,6 +395,6 @@ int op_opendir(struct request *rq, struct reply *rp)
 int op_release(struct request *rq, struct reply *rp)
 {
 	(void)rp;
-	sfile_release(rq->s, rq->h.file);
+	served_file_release(rq->s, rq->h.file);
 	return 0;
 }

@@ -130,12 +130,12 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 	_cleanup_fd_ int fd = -1;
 
 	if (mfs_parse_name(l->entry.name, l->entry.name_len, name) < 0 ||
-	    node_is_hidden(&rq->h.node, name) || !exports_can_look_up(rq, dir, name) ||
+	    name_is_hidden(&rq->h.node, name) || !exports_can_look_up(rq, dir, name) ||
 	    !grant_listed(rq, name))
 		return MFS_LISTED_NAME;
 	/* Do not cross a mount point: the file system mounted there may not respond. */
 	fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
-	if (fd < 0 || node_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
+	if (fd < 0 || inode_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
 		return MFS_LISTED_NAME;
 	if (grant_stat(rq, fd, a, rp))
 		return MFS_LISTED_STAT;
@@ -145,7 +145,7 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 
 int op_list(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node dir = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	_cleanup_free_ uint8_t *names = NULL;
 	struct mfs_listed l;
 	struct mfs_out out;
@@ -158,7 +158,7 @@ int op_list(struct request *rq, struct reply *rp)
 	names = malloc(MFS_LIST_MAX);
 	if (!names)
 		return -ENOMEM;
-	granted = node_open_real(rq->s, &rq->h.node, -ENOENT, &dir) == 0 &&
+	granted = inode_fd_open_real(rq->s, &rq->h.node, -ENOENT, &dir) == 0 &&
 		  grant_listing(rq, dir.fd, rp) && may_search(rq, dir.fd);
 	out = (struct mfs_out){.buf = names, .cap = rq->h.b};
 	r = read_entries(rq, &out, rp);

@@ -137,7 +137,7 @@ bool request_has_feature(const struct request *rq, uint64_t feature)
 int request_put_attr(const struct request *rq, int fd, struct reply *rp)
 {
 	struct mfs_attr a;
-	int r = node_stat(fd, &a);
+	int r = inode_stat(fd, &a);
 
 	if (r < 0)
 		return r;

@@ -24,7 +24,7 @@ static void add_use(struct use_search *search, bool writes)
 static void add_session_uses(struct session *s, void *arg)
 {
 	struct use_search *search = arg;
-	struct sfile *f, *next;
+	struct served_file *f, *next;
 
 	if (s == search->asker)
 		return;
@@ -53,7 +53,7 @@ int op_uses(struct request *rq, struct reply *rp)
 
 	if (rq->h.uid != 0)
 		return -EPERM;
-	r = sfile_get(rq->s, rq->h.file, &file.f);
+	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
 	if (fstat(file.f->fd, &search.st) < 0)

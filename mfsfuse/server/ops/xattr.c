@@ -16,18 +16,18 @@ static int xattr_name(const char *s, size_t len, char ret[XATTR_NAME_MAX + 1])
 	return 0;
 }
 
-static int open_node_as_user(struct request *rq, int empty, struct node *ret)
+static int open_node_as_user(struct request *rq, int empty, struct inode_fd *ret)
 {
-	int r = node_open_real(rq->s, &rq->h.node, empty, ret);
+	int r = inode_fd_open_real(rq->s, &rq->h.node, empty, ret);
 
 	return r < 0 ? r : request_become(rq);
 }
 
 int op_setxattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[XATTR_NAME_MAX + 1];
 	const char *s;
 	size_t len;
@@ -43,8 +43,8 @@ int op_setxattr(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
-	/* A replayed request may find the attribute that it has created itself. */
-	if (rq->h.flags & MFS_FLAG_REPLAY)
+	/* A resent request may find the attribute that it has created itself. */
+	if (rq->h.flags & MFS_FLAG_RESENT)
 		rq->h.a = 0;
 	r = setxattr(fd_path(node.fd).s, name, in.buf, in.len, (int)rq->h.a);
 	return r < 0 ? -errno : 0;
@@ -66,7 +66,7 @@ static int put_size(struct reply *rp, ssize_t n, uint64_t size)
 
 int op_getxattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	uint64_t size = rq->h.a < MFS_XATTR_MAX ? rq->h.a : MFS_XATTR_MAX;
 	char name[XATTR_NAME_MAX + 1];
 	int r;
@@ -81,11 +81,11 @@ int op_getxattr(struct request *rq, struct reply *rp)
 
 int op_listxattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	uint64_t size = rq->h.a < MFS_XATTR_MAX ? rq->h.a : MFS_XATTR_MAX;
 	int r;
 
-	r = node_open(rq->s, &rq->h.node, &node);
+	r = inode_fd_open(rq->s, &rq->h.node, &node);
 	if (r < 0 || node.fd < 0)
 		return r;
 	r = request_become(rq);
@@ -96,8 +96,8 @@ int op_listxattr(struct request *rq, struct reply *rp)
 
 int op_removexattr(struct request *rq, struct reply *rp)
 {
-	_cleanup_node_ struct node node = NODE_NULL;
-	_cleanup_mutation_ struct mutation m = {.on = false};
+	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
+	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[XATTR_NAME_MAX + 1];
 	int r;
 
@@ -109,5 +109,5 @@ int op_removexattr(struct request *rq, struct reply *rp)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
 	r = removexattr(fd_path(node.fd).s, name) < 0 ? -errno : 0;
-	return r == -ENODATA && rq->h.flags & MFS_FLAG_REPLAY ? 0 : r;
+	return r == -ENODATA && rq->h.flags & MFS_FLAG_RESENT ? 0 : r;
 }

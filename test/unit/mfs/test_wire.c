@@ -21,7 +21,7 @@ static struct mfs_hdr some_hdr(void)
 	return (struct mfs_hdr){
 		.len = 17,
 		.op = MFS_OP_LOOKUP,
-		.flags = MFS_FLAG_REPLAY,
+		.flags = MFS_FLAG_RESENT,
 		.xid = UINT64_MAX,
 		.err = 2,
 		.uid = 1000,
