@@ -21,7 +21,7 @@
 #include "daemon/base/journal.h"
 #include "daemon/base/kernel_limits.h"
 #include "daemon/base/service_manager.h"
-#include "daemon/base/user_group.h"
+#include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip_io.h"
@@ -46,7 +46,7 @@ static const struct subscriptions *const parts[] = {
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
 static int join_by_seeds(struct config *c, struct err *e)
 {
-	struct map_node *own = &c->own;
+	struct map_node *own = &c->own_node;
 	int r;
 
 	/* If the host name is not a valid node name, the node is known by its number. */
@@ -62,11 +62,11 @@ static int read_node_info(struct mosixd *d, struct err *e)
 	const struct map_node *self = config_self(&d->config);
 	int r;
 
-	r = node_info_read(&d->info, self->number, self->name, e);
+	r = node_info_read(&d->own_info, self->number, self->name, e);
 	if (r < 0)
 		return r;
-	if (d->info->criu_problem)
-		log_warn("Jobs cannot move to or from this node: %s", d->info->criu_problem);
+	if (d->own_info->criu_problem)
+		log_warn("Jobs cannot move to or from this node: %s", d->own_info->criu_problem);
 	return 0;
 }
 
@@ -171,7 +171,7 @@ void mosixd_free(struct mosixd *d)
 	loopback_free(d);
 	sample_free(d);
 	metrics_free(d);
-	msg_free(d->info);
+	msg_free(d->own_info);
 	config_done(&d->config);
 }
 
@@ -216,7 +216,7 @@ static int reload_config(struct mosixd *d, struct err *e)
 	mfs_reload(d);
 	metrics_listen(d);
 	balancer_reload(d);
-	user_groups_reload(d);
+	user_cgroups_reload(d);
 	return 0;
 }
 

@@ -131,7 +131,7 @@ static int run_daemon(struct mosixd *d)
 	ev_run(d->loop, 0);
 	notify_stopping();
 	log_info("mosixd is exiting; jobs and guests keep running");
-	restart = d->restart;
+	restart = d->must_restart;
 	mosixd_free(d);
 	return restart ? EXIT_FAILURE : EXIT_SUCCESS;
 }

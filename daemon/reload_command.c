@@ -35,12 +35,12 @@ static void on_reload_request(struct mosixd *d, int fd)
 
 int reload_new(struct mosixd *d, struct err *e)
 {
-	return local_socket_new(&d->reload, d, RELOAD_SOCK, 0600, on_reload_request, e);
+	return local_socket_new(&d->reload_socket, d, RELOAD_SOCK, 0600, on_reload_request, e);
 }
 
 void reload_free(struct mosixd *d)
 {
-	d->reload = local_socket_free(d->reload);
+	d->reload_socket = local_socket_free(d->reload_socket);
 }
 
 /* ------------------------------------------------------------------ the command's side */

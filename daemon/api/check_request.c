@@ -22,7 +22,7 @@
 /* A reply to another node must fit into one message. */
 #define ANSWER_MAX (1000u << 10)
 
-struct check {
+struct check_run {
 	struct mosixd *d;
 	struct requester who;
 	struct process process;
@@ -34,7 +34,7 @@ struct check {
 
 static unsigned int running;
 
-static void check_free(struct check *c)
+static void check_free(struct check_run *c)
 {
 	ev_io_stop(c->d->loop, &c->io);
 	ev_timer_stop(c->d->loop, &c->deadline);
@@ -47,7 +47,7 @@ static void check_free(struct check *c)
 	running--;
 }
 
-static void check_fail(struct check *c, int error, const char *why)
+static void check_fail(struct check_run *c, int error, const char *why)
 {
 	request_fail(c->d, &c->who, error, "%s cannot check itself: %s",
 		     node_title(c->d, c->d->config.self), why);
@@ -61,7 +61,7 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
 	check_fail(w->data, ETIMEDOUT, "its user database or name service does not answer");
 }
 
-static bool make_room(struct check *c)
+static bool make_room(struct check_run *c)
 {
 	size_t size = c->size ? 2 * c->size : 16384;
 	char *text;
@@ -76,7 +76,7 @@ static bool make_room(struct check *c)
 	return true;
 }
 
-static void check_reply(struct check *c)
+static void check_reply(struct check_run *c)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
@@ -94,7 +94,7 @@ static void check_reply(struct check *c)
 
 static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
 {
-	struct check *c = w->data;
+	struct check_run *c = w->data;
 	ssize_t n;
 
 	(void)loop;
@@ -136,12 +136,13 @@ static int list_nodes(struct mosixd *d)
 	return memfd_from("mosix-check", text, len);
 }
 
-static int check_start(struct check *c)
+static int check_start(struct check_run *c)
 {
 	const char *const argv[] = {LIBEXECDIR "/mosix-check", c->d->config_path, NULL};
 	_cleanup_fd_ int nodes = list_nodes(c->d), out = -1;
 	char cgroup[CGROUP_PATH_MAX + 16];
-	struct spawn sp = {.argv = argv, .cgroup = cgroup, .more = &nodes, .more_count = 1};
+	struct spawn sp = {
+		.argv = argv, .cgroup = cgroup, .extra_fds = &nodes, .extra_fd_count = 1};
 	int fds[2], r;
 
 	if (nodes < 0)
@@ -165,7 +166,7 @@ static int check_start(struct check *c)
 
 void check_request(struct mosixd *d, const struct requester *who)
 {
-	struct check *c;
+	struct check_run *c;
 	int r;
 
 	if (who->uid != 0) {

@@ -77,14 +77,14 @@ static int client_check(struct conn *conn, uint16_t type, uint32_t len)
 {
 	const struct client *c = conn->owner;
 
-	return message_check(CONN_FROM_USER, c->spoke ? PHASE_OPEN : PHASE_START, type, len);
+	return message_check(CONN_FROM_USER, c->has_sent ? PHASE_OPEN : PHASE_START, type, len);
 }
 
 static int client_on_frame(struct conn *conn, struct chan_frame *f)
 {
 	struct client *c = conn->owner;
 
-	c->spoke = true;
+	c->has_sent = true;
 	ev_timer_again(c->d->loop, &c->idle);
 	if (f->type == MOSIX__MSG_TYPE__MSG_REQUEST)
 		return client_on_request(c, f);
@@ -113,7 +113,7 @@ static void client_on_idle(struct ev_loop *loop, struct ev_timer *w, int revents
 
 	(void)loop;
 	(void)revents;
-	if (!c->job && !c->pending)
+	if (!c->job && !c->pending_requests)
 		client_free(c);
 }
 
@@ -172,7 +172,7 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 	}
 	c->d = d;
 	c->process = (struct process)PROCESS_NULL;
-	c->serial = ++d->control->serial;
+	c->serial = ++d->control_socket->serial;
 	r = client_read_credentials(c, fd);
 	if (r == 0)
 		r = client_take_share(&d->clients, c);
@@ -193,16 +193,16 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 
 int control_socket_new(struct mosixd *d, struct err *e)
 {
-	d->control = calloc(1, sizeof(*d->control));
-	if (!d->control)
+	d->control_socket = calloc(1, sizeof(*d->control_socket));
+	if (!d->control_socket)
 		return err_sys(e, -ENOMEM, "Cannot open %s", CONF_CONTROL_SOCK);
-	return local_socket_new(&d->control->socket, d, CONF_CONTROL_SOCK, 0666,
+	return local_socket_new(&d->control_socket->socket, d, CONF_CONTROL_SOCK, 0666,
 				control_socket_on_accept, e);
 }
 
 void control_socket_free(struct mosixd *d)
 {
-	struct control_socket *ct = d->control;
+	struct control_socket *ct = d->control_socket;
 
 	if (!ct)
 		return;
@@ -210,5 +210,5 @@ void control_socket_free(struct mosixd *d)
 	while (d->clients.list)
 		client_free(d->clients.list);
 	free(ct);
-	d->control = NULL;
+	d->control_socket = NULL;
 }

@@ -50,7 +50,7 @@ static bool is_stranded(const struct job *j, struct err *e)
 	for (const struct node *n = nodes_first(j->d); at && n; n = n->hh.next) {
 		if (n == at || !node_is_reachable(n) || !job_spec_allows(j->spec, n->number))
 			continue;
-		if (compatibility_check(at, n, &j->cpu, e) != -ENOTSUP)
+		if (compatibility_check(at, n, &j->cpu_features, e) != -ENOTSUP)
 			return false;
 		stranded = true;
 	}

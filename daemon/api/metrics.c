@@ -46,8 +46,8 @@ static void write_build(struct mosixd *d, struct metrics_write *w)
 	metrics_family(w, "mosix_node", "info", NULL,
 		       "Number and name of this node, and versions of its software.");
 	metrics_sample(w, 1, "_info", "node", number, "name", self ? self->name : "", "version",
-		       d->info->version ? d->info->version : "", "kernel",
-		       d->info->kernel ? d->info->kernel : "");
+		       d->own_info->version ? d->own_info->version : "", "kernel",
+		       d->own_info->kernel ? d->own_info->kernel : "");
 	write_gauge(w, "mosix_uptime_seconds", "seconds",
 		    (double)(clock_usec() - d->started_usec) / 1e6,
 		    "How long mosixd has been running.");
@@ -95,7 +95,7 @@ static void write_load(struct mosixd *d, struct metrics_write *w)
 
 static void write_pressure(struct mosixd *d, struct metrics_write *w)
 {
-	const struct sample_more *m = sample_more(d);
+	const struct sample_details *m = sample_details(d);
 
 	metrics_family(w, "mosix_pressure_ratio", "gauge", "ratio",
 		       "Share of the last second in which tasks waited for the resource; 0 if the "
@@ -157,28 +157,28 @@ static void write_moves(const struct counters *m, struct metrics_write *w)
 
 /* ------------------------------------------------------------------ the cluster */
 
-struct members {
+struct member_counts {
 	unsigned int count[GOSSIP_STATES];
 	uint64_t age_sum;
 	uint32_t age_max;
-	unsigned int aged;
+	unsigned int age_count;
 };
 
-static void count_member(struct members *m, struct node *n)
+static void count_member(struct member_counts *m, struct node *n)
 {
 	uint32_t age;
 
 	m->count[report_state(n)]++;
 	if (n->self || !report_age(n, &age))
 		return;
-	m->aged++;
+	m->age_count++;
 	m->age_sum += age;
 	m->age_max = age > m->age_max ? age : m->age_max;
 }
 
 static void write_members(struct mosixd *d, struct metrics_write *w)
 {
-	struct members m = {0};
+	struct member_counts m = {0};
 
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		if (node_is_listed(n))
@@ -188,7 +188,7 @@ static void write_members(struct mosixd *d, struct metrics_write *w)
 	for (int i = 0; i < GOSSIP_STATES; i++)
 		metrics_sample(w, m.count[i], "", "state", gossip_state_name((enum gossip_state)i));
 	write_gauge(w, "mosix_news_age_mean_seconds", "seconds",
-		    m.aged ? (double)m.age_sum / m.aged / 1e3 : 0.0,
+		    m.age_count ? (double)m.age_sum / m.age_count / 1e3 : 0.0,
 		    "Mean age of the load data about other nodes.");
 	write_gauge(w, "mosix_news_age_max_seconds", "seconds", m.age_max / 1e3,
 		    "Age of the oldest load data about another node.");
@@ -258,7 +258,8 @@ static void write_process(struct metrics_write *w)
 
 /* ------------------------------------------------------------------ text */
 
-char *metrics_text(struct mosixd *d, enum metrics_format format)
+/* Returns all metrics as text, which the caller frees, or NULL when out of memory. */
+static char *metrics_text(struct mosixd *d, enum metrics_format format)
 {
 	struct metrics_write w = {.format = format};
 	char *text = NULL;

@@ -21,8 +21,6 @@ void metrics_free(struct mosixd *d);
  */
 void metrics_listen(struct mosixd *d);
 
-/* Returns all metrics as text, which the caller frees, or NULL when out of memory. */
-char *metrics_text(struct mosixd *d, enum metrics_format format);
 /* Answers OP_METRICS. */
 void metrics_answer(struct mosixd *d, const struct requester *who);
 

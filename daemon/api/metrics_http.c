@@ -25,12 +25,12 @@
 #define DROP_MAX 1048576    /* bytes discarded after the request */
 
 struct http_client {
-	struct metrics_http *h;
+	struct metrics_http *server;
 	struct ev_io io;
 	struct ev_timer deadline;
 	int fd;
 	char request[REQUEST_MAX + 1]; /* NUL-terminated */
-	size_t got;
+	size_t request_len;
 	char *answer;
 	size_t length, sent;
 	size_t dropped;
@@ -40,7 +40,7 @@ struct http_client {
 struct metrics_http {
 	struct ev_loop *loop;
 	struct acceptor acceptor;
-	struct sockaddr_in at;
+	struct sockaddr_in addr;
 	char *(*text)(void *arg, enum metrics_format format);
 	void *arg;
 	struct http_client *clients;
@@ -49,12 +49,12 @@ struct metrics_http {
 
 static void client_free(struct http_client *c)
 {
-	ev_io_stop(c->h->loop, &c->io);
-	ev_timer_stop(c->h->loop, &c->deadline);
-	DL_DELETE(c->h->clients, c);
+	ev_io_stop(c->server->loop, &c->io);
+	ev_timer_stop(c->server->loop, &c->deadline);
+	DL_DELETE(c->server->clients, c);
 	/* Resume accepting, now that a slot is free. */
-	if (c->h->count-- == CLIENTS_MAX)
-		ev_io_start(c->h->loop, &c->h->acceptor.io);
+	if (c->server->count-- == CLIENTS_MAX)
+		ev_io_start(c->server->loop, &c->server->acceptor.io);
 	fd_close(c->fd);
 	free(c->answer);
 	free(c);
@@ -138,7 +138,7 @@ static int make_answer(struct http_client *c, int status)
 	int n;
 
 	if (status == 200) {
-		body = c->h->text(c->h->arg, format);
+		body = c->server->text(c->server->arg, format);
 		status = body ? 200 : 500;
 	}
 	text = body ? body : "Only GET /metrics is answered here.\n";
@@ -158,9 +158,9 @@ static int make_answer(struct http_client *c, int status)
 
 static void client_watch(struct http_client *c, int events)
 {
-	ev_io_stop(c->h->loop, &c->io);
+	ev_io_stop(c->server->loop, &c->io);
 	ev_io_set(&c->io, c->fd, events);
-	ev_io_start(c->h->loop, &c->io);
+	ev_io_start(c->server->loop, &c->io);
 }
 
 /* Sends more of the response. Returns 0, or a negative errno if the connection must be closed. */
@@ -190,15 +190,15 @@ static int drop_rest(struct http_client *c)
 
 static int read_request(struct http_client *c)
 {
-	ssize_t n = recv(c->fd, c->request + c->got, REQUEST_MAX - c->got, 0);
+	ssize_t n = recv(c->fd, c->request + c->request_len, REQUEST_MAX - c->request_len, 0);
 	int status;
 
 	if (n < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
 	if (n == 0)
 		return -EPIPE;
-	c->got += (size_t)n;
-	status = metrics_http_status(c->request, c->got);
+	c->request_len += (size_t)n;
+	status = metrics_http_status(c->request, c->request_len);
 	if (!status)
 		return 0;
 	if (make_answer(c, status) < 0)
@@ -243,7 +243,7 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 		fd_close(fd);
 		return;
 	}
-	c->h = h;
+	c->server = h;
 	c->fd = fd;
 	ev_io_init(&c->io, client_on_io, fd, EV_READ);
 	c->io.data = c;
@@ -266,8 +266,8 @@ int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const stru
 
 	if (!h)
 		return err_sys(e, -ENOMEM, "Cannot serve metrics");
-	h->at = *at;
-	fd = tcp_listen(&h->at, CLIENTS_MAX);
+	h->addr = *at;
+	fd = tcp_listen(&h->addr, CLIENTS_MAX);
 	if (fd < 0) {
 		inet_ntop(AF_INET, &at->sin_addr, address, sizeof(address));
 		free(h);
@@ -297,5 +297,5 @@ struct metrics_http *metrics_http_free(struct metrics_http *h)
 
 const struct sockaddr_in *metrics_http_address(const struct metrics_http *h)
 {
-	return &h->at;
+	return &h->addr;
 }

@@ -33,11 +33,11 @@ void report_status(struct mosixd *d, const struct requester *who)
 	snprintf(text, sizeof(text), "%s is node %u; %u of %u nodes are up; %u jobs, %u guests%s%s",
 		 node_title(d, d->config.self), d->config.self, up, all, jobs_count(d),
 		 guests_count_foreign(d),
-		 d->info->criu_problem && d->info->criu_problem[0] ? "; no moves: " : "",
-		 d->info->criu_problem ? d->info->criu_problem : "");
+		 d->own_info->criu_problem && d->own_info->criu_problem[0] ? "; no moves: " : "",
+		 d->own_info->criu_problem ? d->own_info->criu_problem : "");
 	m.has_uptime = true;
 	m.uptime = (uint64_t)(clock_usec() - d->started_usec) / 1000000;
-	m.version = d->info->version;
+	m.version = d->own_info->version;
 	m.text = text;
 	request_answer(d, who, &m);
 }
@@ -102,8 +102,8 @@ static void fill_node(struct node_row *w, struct node *n)
 	w->row.has_incarnation = w->row.incarnation != 0;
 	w->row.state = (char *)gossip_state_name(report_state(n));
 	w->row.has_age_ms = report_age(n, &w->row.age_ms);
-	if (n->problem[0])
-		w->row.problem = n->problem;
+	if (n->link_problem[0])
+		w->row.problem = n->link_problem;
 	else if (info && info->criu_problem && info->criu_problem[0])
 		w->row.problem = info->criu_problem;
 }
@@ -189,7 +189,7 @@ static void add_job_usage(Mosix__JobRow *row, const struct job *j)
 	row->used = j->used;
 	row->processes = j->processes;
 	row->has_net_bytes = row->has_net_rate = true;
-	row->net_bytes = j->net_before + j->net_bytes;
+	row->net_bytes = j->earlier_net_bytes + j->net_bytes;
 	row->net_rate = j->net_rate;
 	if (!info)
 		return;
@@ -208,12 +208,12 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->uid = j->spec->uid;
 	row->node = j->copy.node;
 	row->state = (char *)job_state_name(j);
-	row->cpu_usec = j->cpu_before + j->cpu_usec;
+	row->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
 	row->rss = j->rss;
-	row->moves = j->moves;
+	row->moves = j->move_count;
 	row->name = j->spec->name;
 	row->command = j->command;
-	row->started = j->started;
+	row->started = j->start_time;
 	row->lock = j->spec->lock;
 	row->start_node = j->start_node;
 	row->has_frozen = true;
@@ -269,7 +269,7 @@ static void add_guest(struct job_rows *rs, struct guest *g)
 	row->rss = g->rss;
 	row->name = g->name;
 	row->command = g->command;
-	row->started = g->started;
+	row->started = g->start_time;
 	row->has_frozen = true;
 	row->frozen = g->settings.frozen;
 	row->lock = g->settings.lock;
@@ -286,7 +286,7 @@ static void add_jobs_and_guests(struct mosixd *d, struct job_rows *rs, const str
 		if (j->state != MOSIX__JOB_STATE__JOB_ENDED && (all || j->spec->uid == who->uid))
 			add_job(rs, j);
 	for (g = guests_first(d); g; g = g->hh.next)
-		if (jobid_home(g->key.job) != d->config.self && !g->leaving &&
+		if (jobid_home(g->key.job) != d->config.self && !g->discarded &&
 		    (all || g->uid == who->uid))
 			add_guest(rs, g);
 }

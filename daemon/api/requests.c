@@ -84,7 +84,7 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 	}
 	mover = *who;
 	if (m->has_live)
-		mover.mode = m->live ? MOVE_LIVE : MOVE_STOP;
+		mover.move_mode = m->live ? MOVE_LIVE : MOVE_STOP;
 	r = move_start(j, target, &mover, &e);
 	if (r < 0)
 		request_fail(d, who, -r, "%s", e.text);
@@ -143,7 +143,7 @@ static void do_explain(struct job *j, const struct requester *who)
 	pending_request_send(p, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &m.base);
 }
 
-int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestCheckResult *m)
+int requests_on_guest_check_result(struct mosixd *d, uint32_t from, Mosix__GuestCheckResult *m)
 {
 	struct pending_request *p =
 		pending_request_find(d, from, m->req, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST);
@@ -326,10 +326,10 @@ static void answer_mfs(struct mosixd *d, const struct requester *who)
 
 void request_from_client(struct client *c, Mosix__Request *m)
 {
-	struct requester who = {.client = c->serial, .uid = c->uid};
+	struct requester who = {.client_serial = c->serial, .uid = c->uid};
 	struct mosixd *d = c->d;
 
-	c->pending++;
+	c->pending_requests++;
 	if (is_about_job(m->op)) {
 		route_job_request(d, &who, m);
 		return;

@@ -21,7 +21,7 @@ void request_from_client(struct client *c, Mosix__Request *m);
 
 int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m);
 int requests_on_reply(struct mosixd *d, uint32_t from, Mosix__Reply *m);
-int requests_on_checked(struct mosixd *d, uint32_t from, Mosix__GuestCheckResult *m);
+int requests_on_guest_check_result(struct mosixd *d, uint32_t from, Mosix__GuestCheckResult *m);
 /* Forgets the requests of a client that has disconnected. */
 void requests_client_gone(struct mosixd *d, uint64_t client);
 

@@ -6,12 +6,12 @@
 
 MESSAGE_HANDLER(requests_on_forward)
 MESSAGE_HANDLER(requests_on_reply)
-MESSAGE_HANDLER(requests_on_checked)
+MESSAGE_HANDLER(requests_on_guest_check_result)
 
 static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_FORWARD, call_requests_on_forward},
 	{MOSIX__MSG_TYPE__MSG_FORWARD_REPLY, call_requests_on_reply},
-	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, call_requests_on_checked},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, call_requests_on_guest_check_result},
 	{0},
 };
 

@@ -55,7 +55,7 @@ static unsigned int count_staying(struct mosixd *d)
 	unsigned int n = 0;
 
 	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		n += jobid_home(g->key.job) != d->config.self && !g->leaving &&
+		n += jobid_home(g->key.job) != d->config.self && !g->discarded &&
 		     g->state != MOSIX__GUEST_STATE__GUEST_DUMPING &&
 		     g->state != MOSIX__GUEST_STATE__GUEST_DUMPED &&
 		     g->state != MOSIX__GUEST_STATE__GUEST_ENDED;
@@ -155,7 +155,7 @@ static void set_stay(struct mosixd *d, const struct requester *who, bool on)
 	change_flag_and_reply(d, who, &d->admin.stay, on,
 			      on ? "does not let its jobs move automatically"
 				 : "lets its jobs move automatically");
-	jobs_send_controls(d);
+	jobs_send_settings(d);
 }
 
 static void set_balance(struct mosixd *d, const struct requester *who, bool on)

@@ -13,8 +13,8 @@ struct job;
 struct node;
 
 struct evacuations {
-	struct evacuation *waiting; /* drain, expel and bring requests in progress */
-	struct ev_timer timer;      /* runs while the list is not empty */
+	struct evacuation *list; /* drain, expel and bring requests in progress */
+	struct ev_timer timer;   /* runs while the list is not empty */
 };
 
 /* admin_commands.c */

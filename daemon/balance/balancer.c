@@ -88,25 +88,26 @@ void balancer_clear_pauses(struct mosixd *d)
 
 /* ------------------------------------------------------------------ asking */
 
-static struct guest *asked_guest(struct mosixd *d)
+static struct guest *requested_guest(struct mosixd *d)
 {
 	const struct balancer *b = d->balancer;
 
-	return b->asked.job ? guests_find(d, b->asked.job, b->asked.gen) : NULL;
+	return b->move_request.job ? guests_find(d, b->move_request.job, b->move_request.gen)
+				   : NULL;
 }
 
 bool balancer_is_urgent(struct guest *g)
 {
-	return g->d->admin.drain ||
-	       (asked_guest(g->d) == g && g->d->balancer->asked.reason == BALANCE_MEMORY);
+	return g->d->admin.drain || (requested_guest(g->d) == g &&
+				     g->d->balancer->move_request.reason == BALANCE_MEMORY);
 }
 
-static void forget_asked(struct mosixd *d)
+static void forget_move_request(struct mosixd *d)
 {
-	d->balancer->asked.job = 0;
+	d->balancer->move_request.job = 0;
 }
 
-static void ask_home_to_move(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
+static void send_move_request(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
 {
 	Mosix__MoveRequest m = MOSIX__MOVE_REQUEST__INIT;
 	Mosix__Decision numbers;
@@ -127,12 +128,12 @@ static void ask_home_to_move(struct mosixd *d, struct guest *g, const struct bal
 		mark_stuck(g, 0, "its home cannot be reached");
 		return;
 	}
-	b->asked.job = g->key.job;
-	b->asked.gen = m.gen;
-	b->asked.to = dec->to;
-	b->asked.reason = dec->reason;
-	b->asked.memory = facts.memory;
-	b->asked.since_usec = clock_usec();
+	b->move_request.job = g->key.job;
+	b->move_request.gen = m.gen;
+	b->move_request.to = dec->to;
+	b->move_request.reason = dec->reason;
+	b->move_request.memory = facts.memory;
+	b->move_request.since_usec = clock_usec();
 }
 
 static struct guest *find_running_copy(struct mosixd *d, uint64_t job)
@@ -145,15 +146,15 @@ static struct guest *find_running_copy(struct mosixd *d, uint64_t job)
 
 /* Forgets a MoveRequest that has timed out or whose copy is gone. Returns true if none is pending.
  */
-static bool expire_asked(struct mosixd *d)
+static bool expire_move_request(struct mosixd *d)
 {
 	struct balancer *b = d->balancer;
 
-	if (!b->asked.job)
+	if (!b->move_request.job)
 		return true;
-	if (asked_guest(d) && clock_usec() - b->asked.since_usec < ASK_TIMEOUT_USEC)
+	if (requested_guest(d) && clock_usec() - b->move_request.since_usec < ASK_TIMEOUT_USEC)
 		return false;
-	forget_asked(d);
+	forget_move_request(d);
 	return true;
 }
 
@@ -163,38 +164,39 @@ static void balancer_decide(struct mosixd *d)
 	struct balance_view v;
 	struct guest *g;
 
-	if (d->stopping || !guests_count(d) || !expire_asked(d) || balancer_view(d, &v) < 0 ||
-	    !v.job_count || !v.node_count)
+	if (d->stopping || !guests_count(d) || !expire_move_request(d) ||
+	    balancer_view(d, &v) < 0 || !v.job_count || !v.node_count)
 		return;
-	if (!balance_decide(d->balancer->core, &v, &dec))
+	if (!balance_decide(d->balancer->policy, &v, &dec))
 		return;
 	g = find_running_copy(d, dec.job);
 	if (g && dec.to != d->config.self)
-		ask_home_to_move(d, g, &dec);
+		send_move_request(d, g, &dec);
 }
 
-int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
+int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
-	int64_t now = clock_ms(), took = clock_usec() - b->asked.since_usec;
+	int64_t now = clock_ms(), took = clock_usec() - b->move_request.since_usec;
 	struct guest *g;
 
 	if (jobid_home(m->job) != from)
 		return -EPROTO;
-	if (b->asked.job != m->job || b->asked.gen != m->gen)
+	if (b->move_request.job != m->job || b->move_request.gen != m->gen)
 		return 0;
-	g = asked_guest(d);
+	g = requested_guest(d);
 	if (!m->moved && m->refused)
-		balance_refused(b->core, now, m->job, b->asked.to);
+		balance_refused(b->policy, now, m->job, b->move_request.to);
 	else
-		balance_moved(b->core, now, m->job, b->asked.to, m->moved,
-			      (uint32_t)(m->total_usec / 1000), b->asked.memory);
+		balance_moved(b->policy, now, m->job, b->move_request.to, m->moved,
+			      (uint32_t)(m->total_usec / 1000), b->move_request.memory);
 	if (!m->moved && !m->refused && g)
-		mark_stuck(g, node_is_reachable(nodes_find(d, b->asked.to)) ? took : 0, m->text);
+		mark_stuck(g, node_is_reachable(nodes_find(d, b->move_request.to)) ? took : 0,
+			   m->text);
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s,
-			 node_title(d, b->asked.to), m->text ? m->text : "?");
-	forget_asked(d);
+			 node_title(d, b->move_request.to), m->text ? m->text : "?");
+	forget_move_request(d);
 	if (m->moved)
 		balancer_decide_soon(d);
 	evacuation_update_soon(d);
@@ -203,7 +205,7 @@ int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 
 void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes)
 {
-	balance_learn(d->balancer->core, (uint32_t)(total_usec / 1000), mib(bytes));
+	balance_learn(d->balancer->policy, (uint32_t)(total_usec / 1000), mib(bytes));
 }
 
 void balancer_on_guest_removed(struct guest *g)
@@ -213,15 +215,15 @@ void balancer_on_guest_removed(struct guest *g)
 	if (!b || g->d->stopping)
 		return;
 	/* The policy must remember a job that has only left, until its new node reports it. */
-	if (g->exited)
-		balance_forget(b->core, g->key.job);
+	if (g->exit_report)
+		balance_forget(b->policy, g->key.job);
 	admin_publish_flags(g->d);
 }
 
 void balancer_on_link_down(struct node *n)
 {
-	if (jobid_home(n->d->balancer->asked.job) == n->number)
-		forget_asked(n->d);
+	if (jobid_home(n->d->balancer->move_request.job) == n->number)
+		forget_move_request(n->d);
 }
 
 /* ------------------------------------------------------------------ explaining */
@@ -235,7 +237,7 @@ void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_
 
 	if (balancer_view(d, &v) == 0) {
 		balancer_job_facts(g, &facts);
-		balance_explain(d->balancer->core, &v, &facts, &dec);
+		balance_explain(d->balancer->policy, &v, &facts, &dec);
 	}
 	decision_pack(ret, &dec, d->config.self);
 	/* The decision is hypothetical, so it has no time. */
@@ -299,7 +301,7 @@ void balancer_reload(struct mosixd *d)
 	struct balance_config c;
 
 	fill_policy_config(d, &c);
-	balance_configure(d->balancer->core, &c);
+	balance_configure(d->balancer->policy, &c);
 	admin_publish_flags(d);
 	balancer_decide_soon(d);
 }
@@ -315,8 +317,8 @@ int balancer_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
 	arc4random_buf(&seed, sizeof(seed));
 	fill_policy_config(d, &c);
-	b->core = balance_new(&c, seed, NULL);
-	if (!b->core)
+	b->policy = balance_new(&c, seed, NULL);
+	if (!b->policy)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
 	ev_timer_init(&b->timer, balancer_on_timer, TICK_SECONDS, TICK_SECONDS);
 	b->timer.data = d;
@@ -332,7 +334,7 @@ void balancer_free(struct mosixd *d)
 	if (!b)
 		return;
 	ev_timer_stop(d->loop, &b->timer);
-	balance_free(b->core);
+	balance_free(b->policy);
 	free(b->nodes);
 	free(b->jobs);
 	free(b);

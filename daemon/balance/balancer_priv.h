@@ -15,7 +15,7 @@
 struct job;
 
 struct balancer {
-	struct balance *core;
+	struct balance *policy;
 	struct ev_timer timer;
 	/* The move that this node has asked a home for and is waiting on; job 0 = none. */
 	struct {
@@ -24,7 +24,7 @@ struct balancer {
 		uint32_t memory; /* MiB */
 		enum balance_reason reason;
 		int64_t since_usec;
-	} asked;
+	} move_request;
 	/* The arrays that the view points to, reused for each view. */
 	struct node_facts *nodes;
 	struct job_facts *jobs;
@@ -41,7 +41,7 @@ void balancer_on_link_down(struct node *n);
 /* Learns from a successful move of this home's job that this balancer did not decide. */
 void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
 /* Handles home's reply to our MoveRequest. Returns -EPROTO if it is invalid. */
-int balancer_on_asked(struct mosixd *d, uint32_t from, Mosix__MoveResult *m);
+int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m);
 /* Returns true if the copy has to leave because this node is drained or its memory runs out. */
 bool balancer_is_urgent(struct guest *g);
 /* Returns true, and fills in @why, if the copy may not move or has failed to move @tries times. */
@@ -79,6 +79,6 @@ int balancer_view(struct mosixd *d, struct balance_view *ret);
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
 void balancer_job_facts(const struct guest *g, struct job_facts *ret);
 /* Returns true if this node is waiting for the reply to a MoveRequest about @g. */
-bool balancer_has_asked_for(const struct guest *g);
+bool balancer_has_requested_move(const struct guest *g);
 
 #endif

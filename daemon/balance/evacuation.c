@@ -48,12 +48,12 @@ struct staying_job {
 struct evacuation {
 	struct requester who;
 	Mosix__RequestOp op;
-	bool all;                   /* bring: the jobs of all users */
-	uint32_t before;            /* jobs at the start */
-	uint32_t left, told, stuck; /* jobs left now, in the last reply, and stuck */
-	struct staying_job *stays;  /* array of STAYS_MAX */
+	bool all_users;                      /* bring: the jobs of all users */
+	uint32_t initial_count;              /* jobs at the start */
+	uint32_t left, reported_left, stuck; /* jobs left now, in the last reply, and stuck */
+	struct staying_job *stays;           /* array of STAYS_MAX */
 	unsigned int stay_count, ticks;
-	uint64_t told_stays; /* hash of the stays in the last reply */
+	uint64_t reported_stays_hash; /* hash of the stays in the last reply */
 	struct evacuation *next;
 };
 
@@ -61,7 +61,7 @@ struct evacuation {
 
 static bool must_leave(const struct evacuation *w, const struct guest *g)
 {
-	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->leaving)
+	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->discarded)
 		return false;
 	/* A copy that is still arriving does not count yet. */
 	if (g->state == MOSIX__GUEST_STATE__GUEST_RESTORING ||
@@ -105,7 +105,7 @@ static void count_guests(struct mosixd *d, struct evacuation *w)
 static bool is_away(const struct evacuation *w, const struct job *j)
 {
 	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed &&
-	       j->copy.node != j->d->config.self && (w->all || j->spec->uid == w->who.uid);
+	       j->copy.node != j->d->config.self && (w->all_users || j->spec->uid == w->who.uid);
 }
 
 static void count_jobs(struct mosixd *d, struct evacuation *w)
@@ -114,10 +114,10 @@ static void count_jobs(struct mosixd *d, struct evacuation *w)
 		if (!is_away(w, j))
 			continue;
 		w->left++;
-		if (j->bring_tries < TRIES_MAX || j->moving || j->queued)
+		if (j->bring_tries < TRIES_MAX || j->moving || j->queued_move)
 			continue;
 		w->stuck++;
-		add_staying_job(w, j->id, true, j->bring_why);
+		add_staying_job(w, j->id, true, j->bring_problem);
 	}
 }
 
@@ -137,7 +137,7 @@ static void fill_reply(Mosix__Reply *m, const struct evacuation *w, Mosix__JobSt
 {
 	m->has_left = m->has_done = true;
 	m->left = w->left;
-	m->done = w->before > w->left ? w->before - w->left : 0;
+	m->done = w->initial_count > w->left ? w->initial_count - w->left : 0;
 	for (unsigned int i = 0; i < w->stay_count; i++) {
 		mosix__job_stays__init(&rows[i]);
 		rows[i].has_job = rows[i].has_held = true;
@@ -153,7 +153,7 @@ static void fill_reply(Mosix__Reply *m, const struct evacuation *w, Mosix__JobSt
 /* Hashes the staying jobs, to detect changes since the last reply. */
 static uint64_t stays_hash(const struct evacuation *w)
 {
-	uint64_t h = 1; /* differs from told_stays before the first reply */
+	uint64_t h = 1; /* differs from the initial reported_stays_hash */
 
 	for (unsigned int i = 0; i < w->stay_count; i++)
 		h = XXH64(w->stays[i].why, strlen(w->stays[i].why), h ^ w->stays[i].job);
@@ -166,10 +166,10 @@ static void reply_progress(struct mosixd *d, struct evacuation *w)
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	uint64_t hash = stays_hash(w);
 
-	if (w->told == w->left && w->told_stays == hash)
+	if (w->reported_left == w->left && w->reported_stays_hash == hash)
 		return;
-	w->told = w->left;
-	w->told_stays = hash;
+	w->reported_left = w->left;
+	w->reported_stays_hash = hash;
 	fill_reply(&m, w, rows, list);
 	m.has_more = m.more = true;
 	request_answer(d, &w->who, &m);
@@ -232,30 +232,30 @@ static void reply_done(struct mosixd *d, struct evacuation *w)
 
 static void evacuation_free(struct mosixd *d, struct evacuation *w)
 {
-	LL_DELETE(d->evacuations->waiting, w);
+	LL_DELETE(d->evacuations->list, w);
 	free(w->stays);
 	free(w);
-	if (!d->evacuations->waiting)
+	if (!d->evacuations->list)
 		ev_timer_stop(d->loop, &d->evacuations->timer);
 	admin_publish_flags(d);
 }
 
 static bool is_requester_gone(struct mosixd *d, const struct evacuation *w)
 {
-	return w->who.client ? !clients_find(d, w->who.client) : !w->who.node;
+	return w->who.client_serial ? !clients_find(d, w->who.client_serial) : !w->who.node;
 }
 
 /* ------------------------------------------------------------------ bringing home */
 
 static void bring_one(struct job *j)
 {
-	const struct requester who = {.automatic = true, .bring = true};
+	const struct requester who = {.by_daemon = true, .brings_home = true};
 	struct err e;
 
 	j->bring_tries++;
 	if (move_start(j, nodes_find(j->d, j->d->config.self), &who, &e) >= 0)
 		return;
-	snprintf(j->bring_why, sizeof(j->bring_why), "%.150s", e.text);
+	snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", e.text);
 }
 
 static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
@@ -263,9 +263,9 @@ static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 	unsigned int moving = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		moving += (j->moving || j->queued) && is_away(w, j);
+		moving += (j->moving || j->queued_move) && is_away(w, j);
 	for (struct job *j = jobs_first(d); j && moving < BRING_AT_ONCE; j = j->hh.next) {
-		if (!is_away(w, j) || j->moving || j->move || j->queued ||
+		if (!is_away(w, j) || j->moving || j->move || j->queued_move ||
 		    j->bring_tries >= TRIES_MAX)
 			continue;
 		bring_one(j);
@@ -297,7 +297,7 @@ static void evacuation_step_all(struct mosixd *d)
 {
 	struct evacuation *w, *next;
 
-	for (w = d->evacuations->waiting; w; w = next) {
+	for (w = d->evacuations->list; w; w = next) {
 		next = w->next;
 		evacuation_step(d, w);
 	}
@@ -307,7 +307,7 @@ void evacuation_update_soon(struct mosixd *d)
 {
 	struct ev_timer *t = &d->evacuations->timer;
 
-	if (!d->evacuations->waiting)
+	if (!d->evacuations->list)
 		return;
 	ev_timer_stop(d->loop, t);
 	ev_timer_set(t, 0.0, TICK_SECONDS);
@@ -326,7 +326,7 @@ static bool has_too_many_waiters(const struct mosixd *d, uid_t uid)
 	unsigned int all = 0, own = 0;
 	const struct evacuation *w;
 
-	LL_FOREACH (d->evacuations->waiting, w) {
+	LL_FOREACH (d->evacuations->list, w) {
 		all++;
 		own += w->who.uid == uid;
 	}
@@ -348,14 +348,14 @@ static struct evacuation *evacuation_new(struct mosixd *d, const struct requeste
 	}
 	w->who = *who;
 	w->op = m->op;
-	w->all = m->all && who->uid == 0;
-	if (!d->evacuations->waiting) {
+	w->all_users = m->all && who->uid == 0;
+	if (!d->evacuations->list) {
 		ev_timer_init(&d->evacuations->timer, evacuation_on_timer, TICK_SECONDS,
 			      TICK_SECONDS);
 		d->evacuations->timer.data = d;
 		ev_timer_start(d->loop, &d->evacuations->timer);
 	}
-	LL_APPEND(d->evacuations->waiting, w);
+	LL_APPEND(d->evacuations->list, w);
 	return w;
 }
 
@@ -371,8 +371,8 @@ void evacuation_start(struct mosixd *d, const struct requester *who, const Mosix
 	if (m->op != MOSIX__REQUEST_OP__OP_BRING)
 		balancer_clear_pauses(d);
 	count_remaining(d, w);
-	w->before = w->left;
-	w->told = w->left + 1;
+	w->initial_count = w->left;
+	w->reported_left = w->left + 1;
 	admin_publish_flags(d);
 	balancer_decide_soon(d);
 	evacuation_step(d, w);
@@ -382,7 +382,7 @@ bool evacuation_is_expelling(const struct mosixd *d)
 {
 	struct evacuation *w;
 
-	LL_SEARCH_SCALAR(d->evacuations->waiting, w, op, MOSIX__REQUEST_OP__OP_EXPEL);
+	LL_SEARCH_SCALAR(d->evacuations->list, w, op, MOSIX__REQUEST_OP__OP_EXPEL);
 	return w != NULL;
 }
 
@@ -390,8 +390,9 @@ bool evacuation_is_bringing(const struct job *j)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (j->d->evacuations->waiting, w)
-		if (w->op == MOSIX__REQUEST_OP__OP_BRING && (w->all || j->spec->uid == w->who.uid))
+	LL_FOREACH (j->d->evacuations->list, w)
+		if (w->op == MOSIX__REQUEST_OP__OP_BRING &&
+		    (w->all_users || j->spec->uid == w->who.uid))
 			return true;
 	return false;
 }
@@ -400,7 +401,7 @@ void evacuation_cancel(struct mosixd *d, Mosix__RequestOp op, const char *why)
 {
 	struct evacuation *w, *next;
 
-	for (w = d->evacuations->waiting; w; w = next) {
+	for (w = d->evacuations->list; w; w = next) {
 		next = w->next;
 		if (w->op != op)
 			continue;
@@ -413,7 +414,7 @@ void evacuation_on_link_down(struct node *n)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (n->d->evacuations->waiting, w)
+	LL_FOREACH (n->d->evacuations->list, w)
 		if (w->who.node == n->number)
 			w->who = (struct requester){.uid = w->who.uid};
 }
@@ -422,7 +423,7 @@ void evacuation_mark_links(struct mosixd *d)
 {
 	struct evacuation *w;
 
-	LL_FOREACH (d->evacuations->waiting, w)
+	LL_FOREACH (d->evacuations->list, w)
 		links_mark(d, w->who.node);
 }
 
@@ -431,10 +432,10 @@ void evacuation_free_all(struct mosixd *d)
 	struct evacuation *w, *next;
 
 	ev_timer_stop(d->loop, &d->evacuations->timer);
-	for (w = d->evacuations->waiting; w; w = next) {
+	for (w = d->evacuations->list; w; w = next) {
 		next = w->next;
 		free(w->stays);
 		free(w);
 	}
-	d->evacuations->waiting = NULL;
+	d->evacuations->list = NULL;
 }

@@ -82,7 +82,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		return place_at_home(d, m, ret, e);
 	v.fits = NULL; /* a new job relies on no CPU features yet */
 	fill_request(d, m, &rq);
-	balance_place(d->balancer->core, &v, &rq, &dec);
+	balance_place(d->balancer->policy, &v, &rq, &dec);
 	if (!can_start_on(d, m, dec.to))
 		return place_at_home(d, m, ret, e);
 	*ret_decision = dec;
@@ -92,7 +92,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 
 void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node)
 {
-	balance_refused(d->balancer->core, clock_ms(), job, node);
+	balance_refused(d->balancer->policy, clock_ms(), job, node);
 }
 
 void balancer_on_job_dropped(struct job *j)
@@ -100,7 +100,7 @@ void balancer_on_job_dropped(struct job *j)
 	struct mosixd *d = j->d;
 
 	if (d->balancer && !d->stopping)
-		balance_forget(d->balancer->core, j->id);
+		balance_forget(d->balancer->policy, j->id);
 }
 
 int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t claimed, struct err *e)
@@ -117,7 +117,7 @@ int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t cla
 	sample_refresh_memory(d);
 	if (balancer_view_self(d, &v) < 0)
 		return err_set(e, -ENOMEM, "%s is out of memory", title);
-	if (!balance_accept(d->balancer->core, &v, j, claimed))
+	if (!balance_accept(d->balancer->policy, &v, j, claimed))
 		return err_set(e, -EAGAIN, "%s is busier than the sender expected", title);
 	return 0;
 }
@@ -127,5 +127,5 @@ void balancer_describe_load(struct mosixd *d, uint32_t to, struct node_facts *fa
 	struct balance_view v;
 
 	if (d->balancer && balancer_view_self(d, &v) == 0)
-		facts->runnable = balance_exported(d->balancer->core, &v, to);
+		facts->runnable = balance_exported(d->balancer->policy, &v, to);
 }

@@ -31,7 +31,7 @@ static const char *const reason_texts[] = {
 struct sentence {
 	char *text;
 	size_t len;
-	unsigned int named, more;
+	unsigned int named_count, omitted_count;
 };
 
 static void sentence_add(struct sentence *s, const char *fmt, ...)
@@ -50,12 +50,13 @@ static void sentence_add(struct sentence *s, const char *fmt, ...)
 
 static void sentence_add_node(struct sentence *s, struct node *n, const char *why)
 {
-	if (s->named == NAMED_MAX) {
-		s->more++;
+	if (s->named_count == NAMED_MAX) {
+		s->omitted_count++;
 		return;
 	}
-	sentence_add(s, "%s%s (%s)", s->named ? ", " : ": ", node_title(n->d, n->number), why);
-	s->named++;
+	sentence_add(s, "%s%s (%s)", s->named_count ? ", " : ": ", node_title(n->d, n->number),
+		     why);
+	s->named_count++;
 }
 
 static const struct node_facts *facts_of(const struct balance_view *v, uint32_t node)
@@ -75,7 +76,7 @@ static const char *refusal_reason(struct mosixd *d, const struct balance_view *v
 
 	if (!f)
 		return node_is_reachable(n) ? "has not reported its load yet" : "cannot be reached";
-	why = balance_why_stays(d->balancer->core, v, j, f);
+	why = balance_why_stays(d->balancer->policy, v, j, f);
 	return why == BALANCE_WHY_NONE ? NULL : reason_texts[why];
 }
 
@@ -101,8 +102,8 @@ static bool has_no_destination(struct guest *g, char text[ERR_MAX])
 			return false;
 		sentence_add_node(&s, n, why);
 	}
-	if (s.more)
-		sentence_add(&s, " and %u more", s.more);
+	if (s.omitted_count)
+		sentence_add(&s, " and %u more", s.omitted_count);
 	return true;
 }
 
@@ -110,7 +111,8 @@ bool balancer_is_waiting(struct guest *g, char why[ERR_MAX])
 {
 	uint32_t home = jobid_home(g->key.job);
 
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || balancer_has_asked_for(g))
+	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number ||
+	    balancer_has_requested_move(g))
 		return false;
 	if (!node_is_reachable(nodes_find(g->d, home))) {
 		snprintf(why, ERR_MAX, "its home, %s, cannot be reached", node_title(g->d, home));

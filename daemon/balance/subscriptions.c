@@ -17,10 +17,10 @@ static void mark_links(struct mosixd *d)
 		evacuation_mark_links(d);
 }
 
-MESSAGE_HANDLER(balancer_on_asked)
+MESSAGE_HANDLER(balancer_on_move_result)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_RESULT, call_balancer_on_asked},
+	{MOSIX__MSG_TYPE__MSG_MOVE_RESULT, call_balancer_on_move_result},
 	{0},
 };
 

@@ -2,7 +2,8 @@
 /*
  * Builds the view from which the policy decides (struct balance_view). The facts about this node
  * and its copies come from samples, those about other nodes from their Load messages and from
- * gossip.
+ * gossip. The view also has two callbacks, through which the policy asks whether the CPU of a node
+ * suits a job (can_run_on(), can_return_from()).
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -23,32 +24,33 @@
 
 /* ------------------------------------------------------------------ jobs */
 
-bool balancer_has_asked_for(const struct guest *g)
+bool balancer_has_requested_move(const struct guest *g)
 {
 	const struct balancer *b = g->d->balancer;
 
-	return b->asked.job == g->key.job && b->asked.gen == g->key.gen;
+	return b->move_request.job == g->key.job && b->move_request.gen == g->key.gen;
 }
 
 static uint32_t flags_of(const struct guest *g)
 {
-	const struct guest_settings *w = &g->settings;
+	const struct guest_settings *settings = &g->settings;
 	uint32_t flags = 0;
 
-	if (w->lock)
+	if (settings->lock)
 		flags |= JOB_LOCKED;
-	if (w->frozen)
+	if (settings->frozen)
 		flags |= JOB_FROZEN;
-	if (w->stay)
+	if (settings->stay)
 		flags |= JOB_STAYS;
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || balancer_has_asked_for(g))
+	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number ||
+	    balancer_has_requested_move(g))
 		flags |= JOB_MOVING;
-	if (!w->told || balancer_pause_s(g) ||
+	if (!settings->received || balancer_pause_s(g) ||
 	    !node_is_reachable(nodes_find(g->d, jobid_home(g->key.job))))
 		flags |= JOB_UNMOVABLE;
-	if (w->cpu_bound)
+	if (settings->cpu_bound)
 		flags |= JOB_CPU_BOUND;
-	if (w->io_bound)
+	if (settings->io_bound)
 		flags |= JOB_IO_BOUND;
 	return flags;
 }
@@ -59,8 +61,11 @@ void balancer_job_facts(const struct guest *g, struct job_facts *ret)
 
 	guest_usage_facts((struct guest *)g, ret);
 	ret->flags = flags_of(g);
-	if (!g->settings.told) {
-		/* The job is just starting, but its expected memory counts already. */
+	if (!g->settings.received) {
+		/*
+		 * Home has not sent the settings yet, so the job is just starting. Its expected
+		 * memory counts already.
+		 */
 		const struct job *j = jobs_find(g->d, g->key.job);
 
 		if (j)
@@ -86,7 +91,7 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 	if (r < 0)
 		return r;
 	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
-		if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->leaving)
+		if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->discarded)
 			continue;
 		balancer_job_facts(g, &b->jobs[n++]);
 	}
@@ -100,13 +105,15 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 /* A Load message, which comes once a second, counts as fresh up to this age. */
 #define LOAD_FRESH_MS 1500u
 
-/* Fills @ret from the node's last Load message. Returns false if too little is known. */
-static bool facts_from_load(const struct node *n, struct node_facts *ret)
+/*
+ * Fills @ret from the node's last Load message or, if the link is down and gossip knows the node,
+ * from gossip. Returns false if too little is known.
+ */
+static bool facts_from_load_or_gossip(const struct node *n, struct node_facts *ret)
 {
 	const Mosix__Load *l = &n->load;
 	const Mosix__NodeInfo *info = node_info(n);
 
-	/* Without a link, prefer gossip. */
 	if (!n->peer && gossip_io_facts(n, ret))
 		return true;
 	if (!l->has_cpus || !l->has_runnable || !info)
@@ -132,17 +139,17 @@ static bool facts_from_load(const struct node *n, struct node_facts *ret)
 
 /*
  * Fills @ret with the best facts about @n. A fresh Load message wins, because it is computed for
- * this node. Otherwise the newer of Load and gossip wins.
+ * this node. Otherwise the newer of Load and gossip wins. Without a link, Load is only a fallback.
  */
 static bool best_facts(const struct node *n, struct node_facts *ret)
 {
 	struct node_facts gossip;
-	bool linked = facts_from_load(n, ret);
+	bool have_facts = facts_from_load_or_gossip(n, ret);
 
-	if (linked && ret->age_ms <= LOAD_FRESH_MS)
+	if (have_facts && ret->age_ms <= LOAD_FRESH_MS)
 		return true;
-	if (!gossip_io_facts(n, &gossip) || (linked && gossip.age_ms >= ret->age_ms))
-		return linked;
+	if (!gossip_io_facts(n, &gossip) || (have_facts && gossip.age_ms >= ret->age_ms))
+		return have_facts;
 	*ret = gossip;
 	return true;
 }
@@ -174,6 +181,7 @@ static bool can_run_on(void *arg, const struct job_facts *job, const struct node
 	struct mosixd *d = arg;
 	const struct node *n = nodes_find(d, node->node);
 
+	/* Age 0 marks a job that is about to start (balance.h): it relies on no CPU feature yet. */
 	if (job->age_ms == 0)
 		return true;
 	if (!n || !node_info(n))

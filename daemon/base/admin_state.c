@@ -14,7 +14,7 @@
 #define FILE_MAX 4096
 
 /* The file has one word per line, for each setting that is on. */
-static const struct word {
+static const struct state_word {
 	const char *name;
 	size_t offset;
 } words[] = {
@@ -26,7 +26,7 @@ static const struct word {
 
 #define WORDS (sizeof(words) / sizeof(words[0]))
 
-static bool *setting_of(struct admin_state *k, const struct word *w)
+static bool *setting_of(struct admin_state *k, const struct state_word *w)
 {
 	return (bool *)((char *)k + w->offset);
 }

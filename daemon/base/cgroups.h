@@ -2,7 +2,7 @@
 /*
  * The cgroup subtree that is delegated to mosixd: main (the daemon), guests (guest and worker
  * processes) and jobs/HOME.SEQ.GEN (the copies, created by their guests). Controllers stay off
- * unless users have limits (daemon/base/user_group.h).
+ * unless users have limits (daemon/base/user_cgroup.h).
  */
 #ifndef MOSIX_DAEMON_BASE_CGROUPS_H
 #define MOSIX_DAEMON_BASE_CGROUPS_H

@@ -28,10 +28,10 @@ struct client {
 	gid_t *groups;
 	uint32_t group_count;
 	struct user_share *share;
-	struct job *job;      /* for a deputy: the job that this connection serves */
-	bool spoke;           /* its first message has been received */
-	unsigned int pending; /* requests that await their final answer */
-	struct ev_timer idle; /* closes a client that waits for nothing */
+	struct job *job;               /* for a deputy: the job that this connection serves */
+	bool has_sent;                 /* its first message has been received */
+	unsigned int pending_requests; /* requests that await their final answer */
+	struct ev_timer idle;          /* closes a client that waits for nothing */
 	struct client *prev, *next;
 };
 

@@ -18,7 +18,7 @@ void config_done(struct config *c)
 
 const struct map_node *config_self(const struct config *c)
 {
-	return &c->own;
+	return &c->own_node;
 }
 
 static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err *e)
@@ -42,10 +42,10 @@ static int load_files(struct config *c, const char *path, struct err *e)
 	if (r < 0)
 		return err_set(e, r, "%s", files.problems[0].text);
 	c->conf = files.conf;
-	c->own = files.own;
+	c->own_node = files.own;
 	c->self = files.own.number;
 	c->in_map = c->self != 0;
-	c->fixed = c->in_map || c->conf.node;
+	c->number_fixed = c->in_map || c->conf.node;
 	c->map = files.map;
 	files.map = (struct map){0};
 	c->exports = files.exports;
@@ -77,8 +77,8 @@ static int keep_joined_number(struct config *c, const struct config *old, struct
 			       "%s no longer names this machine, which was node %u: stop its jobs "
 			       "and restart mosixd to have it join by a seed with another number",
 			       c->conf.map_path, old->self);
-	c->own = old->own;
-	c->self = c->own.number = c->conf.node ? c->conf.node : old->self;
+	c->own_node = old->own_node;
+	c->self = c->own_node.number = c->conf.node ? c->conf.node : old->self;
 	if (!map_by_number(&c->map, c->self))
 		return 0;
 	return err_set(e, -EEXIST,

@@ -21,10 +21,10 @@ struct config {
 	uint8_t peer_key[KEY_SIZE];
 	uint8_t mfs_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];
-	uint32_t self;       /* own node number */
-	bool in_map;         /* the map lists this node */
-	bool fixed;          /* the map or [node] number sets the number */
-	struct map_node own; /* this node, whether the map lists it or not */
+	uint32_t self;            /* own node number */
+	bool in_map;              /* the map lists this node */
+	bool number_fixed;        /* the map or [node] number sets the number */
+	struct map_node own_node; /* this node, whether the map lists it or not */
 };
 
 /*

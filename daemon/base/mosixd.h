@@ -43,12 +43,12 @@ struct mosixd {
 	struct ev_loop *loop;
 	const char *config_path;
 	struct config config;
-	Mosix__NodeInfo *info; /* of this node */
-	int64_t started_usec;  /* by clock_usec() */
-	bool was_running;      /* an earlier daemon may have left processes here */
-	bool restart;          /* exiting in order to restart with another node number */
-	bool mesh;             /* every node links to every other (cluster/links.h) */
-	bool stopping;         /* shutting down: do not report what ends now */
+	Mosix__NodeInfo *own_info; /* of this node */
+	int64_t started_usec;      /* by clock_usec() */
+	bool was_running;          /* an earlier daemon may have left processes here */
+	bool must_restart;         /* exiting in order to restart with another node number */
+	bool full_mesh;            /* every node links to every other (cluster/links.h) */
+	bool stopping;             /* shutting down: do not report what ends now */
 	/* The delegated cgroup subtree, which contains main, guests and jobs. */
 	char cgroup[CGROUP_PATH_MAX];      /* path in the file system */
 	char cgroup_name[CGROUP_PATH_MAX]; /* path as in /proc/PID/cgroup */
@@ -61,16 +61,16 @@ struct mosixd {
 	struct nodes *nodes;
 	struct peer *waiting_peers; /* links that are not up yet */
 	struct gossip_io *gossip;
-	struct loopback *local;
+	struct loopback *loopback;
 	struct listener *listener;
-	struct control_socket *control;
-	struct local_socket *reload;
+	struct control_socket *control_socket;
+	struct local_socket *reload_socket;
 	struct guests *guests;
 	struct guest_pool *guest_pool;
 	struct jobs *jobs;
 	struct job_store *job_store;
 	struct moves *moves;
-	struct pending_requests *pending;
+	struct pending_requests *pending_requests;
 	struct sample *sample;
 	struct balancer *balancer;
 	struct evacuations *evacuations;

@@ -50,10 +50,10 @@ static int move_fds(const struct spawn *s)
 	if (null < 0 || dup2(null, STDIN_FILENO) < 0)
 		return -errno;
 	if (s->fd >= 0) {
-		given = 1 + (int)s->more_count;
+		given = 1 + (int)s->extra_fd_count;
 		for (int i = 0; i < given; i++) {
-			scratch[i] =
-				fcntl(i ? s->more[i - 1] : s->fd, F_DUPFD_CLOEXEC, SCRATCH_FD_MIN);
+			scratch[i] = fcntl(i ? s->extra_fds[i - 1] : s->fd, F_DUPFD_CLOEXEC,
+					   SCRATCH_FD_MIN);
 			if (scratch[i] < 0)
 				return -errno;
 		}

@@ -14,8 +14,8 @@ struct spawn {
 	const char *cgroup;
 	int fd; /* becomes descriptor 3; -1 = none (borrowed) */
 	/* Further descriptors, which become 4 and up (borrowed). Ignored without fd. */
-	const int *more;
-	size_t more_count;
+	const int *extra_fds;
+	size_t extra_fd_count;
 };
 
 int spawn_process(struct process *ret, const struct spawn *s);

@@ -33,14 +33,14 @@
 #define UID_FIRST 1000
 #define UID_LAST 59999
 
-struct targets {
+struct check_targets {
 	struct check_target *list;
 	size_t count, size;
 };
 
 /* ------------------------------------------------------------------ nodes to probe */
 
-static int add_target(struct targets *t, uint32_t node, struct in_addr addr, uint16_t port)
+static int add_target(struct check_targets *t, uint32_t node, struct in_addr addr, uint16_t port)
 {
 	for (size_t i = 0; i < t->count; i++)
 		if (t->list[i].addr.sin_addr.s_addr == addr.s_addr)
@@ -55,7 +55,7 @@ static int add_target(struct targets *t, uint32_t node, struct in_addr addr, uin
 	return 0;
 }
 
-static int read_targets(struct targets *t, const struct conf *c)
+static int read_targets(struct check_targets *t, const struct conf *c)
 {
 	_cleanup_file_ FILE *f = fdopen(NODES_FD, "r");
 	unsigned int node, port;
@@ -72,7 +72,7 @@ static int read_targets(struct targets *t, const struct conf *c)
 	return r;
 }
 
-static json_t *probe_results_json(const struct targets *t)
+static json_t *probe_results_json(const struct check_targets *t)
 {
 	json_t *rows = json_array();
 
@@ -84,10 +84,11 @@ static json_t *probe_results_json(const struct targets *t)
 		inet_ntop(AF_INET, &target->addr.sin_addr, text, sizeof(text));
 		json_object_set_new(o, "node", json_integer(target->node));
 		json_object_set_new(o, "address", json_string(text));
-		json_object_set_new(o, "tcp",
-				    json_string(target->tcp ? strerror(target->tcp) : ""));
-		json_object_set_new(o, "udp", json_boolean(target->udp));
-		json_object_set_new(o, "foreign", json_boolean(target->foreign));
+		json_object_set_new(
+			o, "tcp",
+			json_string(target->tcp_error ? strerror(target->tcp_error) : ""));
+		json_object_set_new(o, "udp", json_boolean(target->udp_answered));
+		json_object_set_new(o, "foreign", json_boolean(target->has_other_key));
 		json_array_append_new(rows, o);
 	}
 	return rows;
@@ -149,7 +150,7 @@ static int64_t wall_ms(void)
 	return clock_read_nsec(CLOCK_REALTIME) / 1000000;
 }
 
-static int write_report(const struct conf *c, const struct targets *t, int64_t began_ms)
+static int write_report(const struct conf *c, const struct check_targets *t, int64_t began_ms)
 {
 	_cleanup_free_ char *text = NULL;
 	json_t *o = json_object();
@@ -174,7 +175,7 @@ static int write_report(const struct conf *c, const struct targets *t, int64_t b
 int main(int argc, char **argv)
 {
 	int64_t began_ms = wall_ms();
-	struct targets t = {0};
+	struct check_targets t = {0};
 	uint8_t key[KEY_SIZE];
 	struct conf c;
 	struct err e;

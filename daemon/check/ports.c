@@ -27,20 +27,20 @@
 static void begin_connect(struct check_target *t)
 {
 	t->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	t->tcp = ETIMEDOUT;
+	t->tcp_error = ETIMEDOUT;
 	if (t->fd < 0 || (connect(t->fd, (struct sockaddr *)&t->addr, sizeof(t->addr)) < 0 &&
 			  errno != EINPROGRESS)) {
-		t->tcp = errno;
+		t->tcp_error = errno;
 		t->fd = fd_close(t->fd);
 	}
 }
 
 static void end_connect(struct check_target *t)
 {
-	socklen_t len = sizeof(t->tcp);
+	socklen_t len = sizeof(t->tcp_error);
 
-	if (getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &t->tcp, &len) < 0)
-		t->tcp = errno;
+	if (getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &t->tcp_error, &len) < 0)
+		t->tcp_error = errno;
 	t->fd = fd_close(t->fd);
 }
 
@@ -99,7 +99,7 @@ static void receive_udp_answer(int fd, struct sessions *s, struct check_target *
 	for (size_t i = 0; i < count; i++)
 		if (targets[i].addr.sin_addr.s_addr == from.sin_addr.s_addr &&
 		    targets[i].addr.sin_port == from.sin_port)
-			targets[i].udp = true;
+			targets[i].udp_answered = true;
 }
 
 static size_t probe_silent_targets(int fd, struct sessions *s, struct check_target *targets,
@@ -108,7 +108,7 @@ static size_t probe_silent_targets(int fd, struct sessions *s, struct check_targ
 	size_t silent = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		if (targets[i].udp)
+		if (targets[i].udp_answered)
 			continue;
 		send_udp_probe(fd, s, &targets[i]);
 		silent++;
@@ -139,7 +139,7 @@ static int try_udp(struct check_target *targets, size_t count, const uint8_t key
 			receive_udp_answer(fd, s, targets, count);
 			silent = 0;
 			for (size_t t = 0; t < count; t++)
-				silent += !targets[t].udp;
+				silent += !targets[t].udp_answered;
 		}
 	}
 	sessions_free(s);
@@ -167,7 +167,7 @@ static void try_key(struct check_target *t, const uint8_t key[KEY_SIZE])
 	    fd_write_full(fd, head, sizeof(head)) == 0 &&
 	    stream_new_tls(&s, steal_fd(&fd), false, "peer", peer_key) == 0) {
 		r = stream_handshake_full(s, HANDSHAKE_MS);
-		t->foreign = r == -EACCES;
+		t->has_other_key = r == -EACCES;
 	}
 	stream_free(s);
 	explicit_bzero(peer_key, sizeof(peer_key));
@@ -183,7 +183,7 @@ int check_ports(struct check_target *targets, size_t count, const uint8_t key[KE
 	if (r == 0)
 		r = try_udp(targets, count, key);
 	for (size_t i = 0; i < count && r == 0 && tried < HANDSHAKES; i++) {
-		if (targets[i].tcp || targets[i].udp)
+		if (targets[i].tcp_error || targets[i].udp_answered)
 			continue;
 		try_key(&targets[i], key);
 		tried++;

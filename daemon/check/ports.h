@@ -14,11 +14,11 @@
 
 struct check_target {
 	struct sockaddr_in addr;
-	uint32_t node; /* 0: a seed that is not a known node */
-	int fd;        /* the TCP connection attempt */
-	int tcp;       /* 0 = reachable, else an errno */
-	bool udp;      /* it answered a datagram, so it has the same key */
-	bool foreign;  /* it has another cluster key */
+	uint32_t node;      /* 0: a seed that is not a known node */
+	int fd;             /* the TCP connection attempt */
+	int tcp_error;      /* 0 = reachable, else an errno */
+	bool udp_answered;  /* it answered a datagram, so it has the same key */
+	bool has_other_key; /* it has another cluster key */
 };
 
 /* Fills in the results of all targets within a few seconds. Returns 0 or a negative errno. */

@@ -28,15 +28,15 @@ static void track_node(struct node *n, int64_t now)
 	int64_t end_ms = grace * END_GRACES;
 
 	if (!is_lost(n)) {
-		n->found_ms = n->found_ms ? n->found_ms : now;
-		n->lost_ms = 0;
+		n->alive_since_ms = n->alive_since_ms ? n->alive_since_ms : now;
+		n->lost_since_ms = 0;
 		n->reported_lost = false;
 		return;
 	}
-	n->found_ms = 0;
-	if (!n->lost_ms)
-		n->lost_ms = now;
-	lost = now - n->lost_ms;
+	n->alive_since_ms = 0;
+	if (!n->lost_since_ms)
+		n->lost_since_ms = now;
+	lost = now - n->lost_since_ms;
 	if (lost >= DETACHED_MS)
 		PUBLISH_TOP_DOWN(n->d, node_given_up, n, true);
 	if (lost >= grace)
@@ -58,5 +58,5 @@ void dead_nodes_tick(struct mosixd *d)
 
 bool node_is_lost_for_good(const struct node *n)
 {
-	return n->lost_ms && clock_ms() - n->lost_ms >= DETACHED_MS;
+	return n->lost_since_ms && clock_ms() - n->lost_since_ms >= DETACHED_MS;
 }

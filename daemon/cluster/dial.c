@@ -30,7 +30,7 @@ struct dial {
 	struct ev_timer timer; /* next attempt, or timeout of connect() */
 	struct peer *peer;
 	double backoff;
-	unsigned int refused; /* consecutive links that did not come up */
+	unsigned int failures; /* consecutive links that did not come up */
 	int fd;
 };
 
@@ -69,7 +69,7 @@ static void dial_failed(struct dial *dl, int error)
 
 	err_set(&e, 0, "TCP port %u does not answer (%s)%s", n->port, strerror(-error),
 		connect_advice(n, error));
-	if (strcmp(n->problem, e.text) != 0)
+	if (strcmp(n->link_problem, e.text) != 0)
 		log_warn("Cannot reach %s (%s): %s", node_title(n->d, n->number),
 			 inet_ntoa(n->addr), e.text);
 	node_set_problem(n, "%s", e.text);
@@ -211,9 +211,9 @@ void dial_lost(struct dial *dl, struct peer *p, bool was_up)
 	dl->peer = NULL;
 	if (was_up)
 		dl->backoff = BACKOFF_MIN;
-	dl->refused = was_up ? 0 : dl->refused + 1;
+	dl->failures = was_up ? 0 : dl->failures + 1;
 	dial_schedule_retry(dl);
 	/* A single failure may only mean that both sides dialled at the same time. */
-	if (dl->refused > 1)
+	if (dl->failures > 1)
 		link_failed(dl->node);
 }

@@ -77,7 +77,7 @@ struct loopback {
 
 int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
 {
-	return message_queue_add(&d->local->queue, type, body, len);
+	return message_queue_add(&d->loopback->queue, type, body, len);
 }
 
 static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int revents)
@@ -88,7 +88,7 @@ static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int re
 
 	(void)loop;
 	(void)revents;
-	while ((m = message_queue_take(&d->local->queue))) {
+	while ((m = message_queue_take(&d->loopback->queue))) {
 		r = dispatch(d, d->config.self, m->type, m->body, m->len);
 		if (r < 0)
 			log_err("This node sent itself an invalid message of type %s",
@@ -99,12 +99,12 @@ static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int re
 
 int loopback_new(struct mosixd *d)
 {
-	d->local = calloc(1, sizeof(*d->local));
-	if (!d->local)
+	d->loopback = calloc(1, sizeof(*d->loopback));
+	if (!d->loopback)
 		return -ENOMEM;
-	ev_prepare_init(&d->local->prepare, loopback_dispatch);
-	d->local->prepare.data = d;
-	ev_prepare_start(d->loop, &d->local->prepare);
+	ev_prepare_init(&d->loopback->prepare, loopback_dispatch);
+	d->loopback->prepare.data = d;
+	ev_prepare_start(d->loop, &d->loopback->prepare);
 	return 0;
 }
 
@@ -112,11 +112,11 @@ void loopback_free(struct mosixd *d)
 {
 	struct queued_message *m;
 
-	if (!d->local)
+	if (!d->loopback)
 		return;
-	ev_prepare_stop(d->loop, &d->local->prepare);
-	while ((m = message_queue_take(&d->local->queue)))
+	ev_prepare_stop(d->loop, &d->loopback->prepare);
+	while ((m = message_queue_take(&d->loopback->queue)))
 		free(m);
-	free(d->local);
-	d->local = NULL;
+	free(d->loopback);
+	d->loopback = NULL;
 }

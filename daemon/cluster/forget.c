@@ -16,17 +16,17 @@
 #define TRIES 240 /* give up if the node is still there after two minutes */
 #define LEAVING_MAX 1024
 
-struct leaving {
+struct departure {
 	struct mosixd *d;
 	uint32_t number;
 	unsigned int tries;
 	struct ev_timer timer;
-	struct leaving *next;
+	struct departure *next;
 };
 
-static struct leaving *leaving_nodes;
+static struct departure *leaving_nodes;
 
-static void leaving_free(struct leaving *l)
+static void leaving_free(struct departure *l)
 {
 	ev_timer_stop(l->d->loop, &l->timer);
 	LL_DELETE(leaving_nodes, l);
@@ -40,7 +40,7 @@ static bool is_node_gone(const struct node *n)
 
 static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	struct leaving *l = w->data;
+	struct departure *l = w->data;
 	struct node *n = nodes_find(l->d, l->number);
 
 	(void)loop;
@@ -50,7 +50,7 @@ static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int reven
 	if (n && is_node_gone(n) && !n->in_map) {
 		log_info("%s has left the cluster for good", node_title(l->d, n->number));
 		gossip_io_forget(n);
-		n->found = false;
+		n->addr_from_gossip = false;
 		PUBLISH(l->d, nodes_changed, l->d);
 	}
 	leaving_free(l);
@@ -58,7 +58,7 @@ static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int reven
 
 static int leaving_new(struct mosixd *d, uint32_t number)
 {
-	struct leaving *l;
+	struct departure *l;
 	int count;
 
 	LL_COUNT(leaving_nodes, l, count);

@@ -51,7 +51,7 @@ static void restore_node(void *arg, uint32_t number, struct in_addr addr, bool i
 		return;
 	n->addr = addr;
 	n->in_map = in_map;
-	n->former = !in_map;
+	n->removed_from_map = !in_map;
 }
 
 void former_nodes_load(struct mosixd *d)
@@ -77,7 +77,7 @@ void former_nodes_save(struct mosixd *d)
 	int r = -ENOMEM;
 
 	for (struct node *n = nodes_first(d); text && n; n = n->hh.next)
-		if (n->in_map || n->former)
+		if (n->in_map || n->removed_from_map)
 			len += (size_t)snprintf(text + len, LINE_SIZE, "%u %s %s\n", n->number,
 						inet_ntoa(n->addr), n->in_map ? "map" : "former");
 	if (text)
@@ -96,7 +96,7 @@ bool is_former_node(struct mosixd *d, uint32_t number, struct in_addr addr)
 {
 	const struct node *n = nodes_find(d, number);
 
-	return n && n->former && (!addr.s_addr || addr.s_addr == n->addr.s_addr);
+	return n && n->removed_from_map && (!addr.s_addr || addr.s_addr == n->addr.s_addr);
 }
 
 void former_nodes_filter(struct mosixd *d, struct gossip_unpacked *u)

@@ -37,11 +37,11 @@ static void send_card_of(struct gossip_io *io, uint32_t to, const struct node *n
 			 .identity = n->self ? io->identity : n->identity,
 			 .addr = n->addr,
 			 .port = n->port,
-			 .busy = n->self ? has_jobs(io->d) : n->busy};
+			 .has_jobs = n->self ? has_jobs(io->d) : n->has_jobs};
 	size_t len;
 
 	(void)gossip_io_state(n, &c.incarnation);
-	snprintf(c.name, sizeof(c.name), "%s", n->called);
+	snprintf(c.name, sizeof(c.name), "%s", n->given_name);
 	len = card_pack(&c, body);
 	gossip_net_send(io, to, body, len);
 }
@@ -65,9 +65,9 @@ void card_request(struct gossip_io *io, uint32_t about, uint32_t whom)
 	uint16_t number = htole16((uint16_t)about);
 	int64_t now = clock_ms();
 
-	if (!n || n->self || n->former || now - n->asked_ms < ASK_PAUSE_MS)
+	if (!n || n->self || n->removed_from_map || now - n->card_requested_ms < ASK_PAUSE_MS)
 		return;
-	n->asked_ms = now;
+	n->card_requested_ms = now;
 	if (!other || other->self || !node_is_known(other))
 		other = nodes_random_alive(io->d);
 	if (!other)
@@ -90,8 +90,8 @@ static bool has_precedence(const struct node *n, const struct card *c)
 	(void)gossip_io_state(n, &incarnation);
 	if (n->in_map)
 		return n->addr.s_addr != c->addr.s_addr;
-	if (n->busy != c->busy)
-		return n->busy;
+	if (n->has_jobs != c->has_jobs)
+		return n->has_jobs;
 	if (incarnation != c->incarnation)
 		return incarnation < c->incarnation;
 	return n->identity < c->identity;
@@ -117,7 +117,7 @@ static void on_conflict(struct gossip_io *io, uint32_t number, uint64_t identity
 {
 	if (number != io->d->config.self || identity != io->identity)
 		return;
-	if (io->d->config.fixed || has_jobs(io->d)) {
+	if (io->d->config.number_fixed || has_jobs(io->d)) {
 		log_err("Another machine has number %u as well: give one of them another [node] "
 			"number and restart its mosixd",
 			io->d->config.self);
@@ -126,7 +126,7 @@ static void on_conflict(struct gossip_io *io, uint32_t number, uint64_t identity
 	log_warn("Another machine has number %u: restarting with a new number", io->d->config.self);
 	(void)identity_save(io->identity, 0, NULL);
 	ev_break(io->d->loop, EVBREAK_ALL);
-	io->d->restart = true;
+	io->d->must_restart = true;
 }
 
 /* ------------------------------------------------------------------ receiving */
@@ -137,7 +137,7 @@ static void on_card(struct gossip_io *io, uint32_t from, const struct card *c)
 	struct in_addr addr = c->addr;
 
 	/* Ignore other nodes' cards about a former node: they may not have the new map yet. */
-	if (!n || n->self || (n->former && from != c->number))
+	if (!n || n->self || (n->removed_from_map && from != c->number))
 		return;
 	if (is_in_conflict(io, n, c)) {
 		struct card known = {.number = n->number,
@@ -156,7 +156,7 @@ static void on_card(struct gossip_io *io, uint32_t from, const struct card *c)
 	if (from != c->number && n->identity && node_is_known(n))
 		return;
 	n->identity = c->identity;
-	n->busy = c->busy;
+	n->has_jobs = c->has_jobs;
 	if (!addr.s_addr)
 		addr = n->addr;
 	if (addr.s_addr)
@@ -238,11 +238,11 @@ static uint32_t earlier_number(struct mosixd *d, uint64_t identity, struct in_ad
 	uint32_t by_address = 0;
 
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
-		if (n->in_map || n->former || n->self)
+		if (n->in_map || n->removed_from_map || n->self)
 			continue;
 		if (identity && n->identity == identity)
 			return n->number;
-		if (forgetful && n->found && n->addr.s_addr == addr.s_addr)
+		if (forgetful && n->addr_from_gossip && n->addr.s_addr == addr.s_addr)
 			by_address = n->number;
 	}
 	return by_address;

@@ -19,7 +19,7 @@ size_t card_pack(const struct card *c, uint8_t *p)
 	memcpy(p + 11, &c->addr, 4);
 	memcpy(p + 15, &port, 2);
 	memcpy(p + 17, &incarnation, 4);
-	p[21] = c->busy;
+	p[21] = c->has_jobs;
 	p[22] = (uint8_t)len;
 	memcpy(p + CARD_SIZE, c->name, len);
 	return CARD_SIZE + len;
@@ -52,7 +52,7 @@ bool card_unpack(const uint8_t *p, size_t len, struct card *c)
 	c->port = le16toh(port);
 	c->identity = le64toh(identity);
 	c->incarnation = le32toh(incarnation);
-	c->busy = p[21];
+	c->has_jobs = p[21];
 	return c->number && c->port && strlen(c->name) == p[22] && is_name_valid(c->name);
 }
 

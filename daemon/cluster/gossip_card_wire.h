@@ -37,7 +37,7 @@ struct card {
 	struct in_addr addr; /* 0: use the address that the receiver sees */
 	uint16_t port;
 	uint32_t incarnation;
-	bool busy; /* has jobs or copies, so cannot change its number */
+	bool has_jobs; /* has jobs or copies, so cannot change its number */
 	char name[CARD_NAME_MAX + 1];
 };
 

@@ -70,7 +70,7 @@ static void handle_news(struct gossip_io *io, const struct gossip_news *news)
 			node_set_problem(n, "%s", "");
 		links_tick(io->d);
 	}
-	if (news->is == GOSSIP_DEAD && !n->problem[0])
+	if (news->is == GOSSIP_DEAD && !n->link_problem[0])
 		node_set_problem(n, "it does not answer");
 	if (news->is == GOSSIP_DEAD || news->is == GOSSIP_LEFT)
 		links_tick(io->d);

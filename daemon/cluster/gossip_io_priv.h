@@ -15,7 +15,7 @@
 
 /* This many recent datagrams are kept, to be resent if their receiver has a new session. */
 #define SENT_KEPT 8
-struct sent {
+struct sent_datagram {
 	uint32_t counter;
 	size_t len;
 	uint8_t body[SESSION_BODY_MAX];
@@ -28,7 +28,7 @@ struct gossip_io {
 	uint64_t identity;
 	struct ev_io io;
 	struct ev_timer tick;
-	struct sent sent[SENT_KEPT];
+	struct sent_datagram sent[SENT_KEPT];
 	unsigned int next_sent;
 	unsigned int ticks;
 	struct gossip_news *news; /* queued until gossip has returned */

@@ -44,7 +44,7 @@ static void send_datagram(struct gossip_io *io, const struct sockaddr_in *addr, 
 void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockaddr_in *addr,
 			  const uint8_t *body, size_t len)
 {
-	struct sent *s = &io->sent[io->next_sent++ % SENT_KEPT];
+	struct sent_datagram *s = &io->sent[io->next_sent++ % SENT_KEPT];
 	uint8_t out[SESSION_DATAGRAM_MAX];
 	int n;
 
@@ -61,7 +61,7 @@ void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, siz
 	const struct node *n = nodes_find(io->d, to);
 	struct sockaddr_in addr = {.sin_family = AF_INET};
 
-	if (n && n->former)
+	if (n && n->removed_from_map)
 		return;
 	if (!n || !node_is_known(n)) {
 		card_request(io, to, 0);
@@ -77,7 +77,7 @@ void gossip_net_send(struct gossip_io *io, uint32_t to, const uint8_t *body, siz
 static void resend_datagram(struct gossip_io *io, const struct session_opened *o,
 			    const struct sockaddr_in *from)
 {
-	struct sent s;
+	struct sent_datagram s;
 
 	for (unsigned int i = 0; i < SENT_KEPT; i++) {
 		if (!io->sent[i].len || io->sent[i].counter != o->echo)
@@ -110,7 +110,7 @@ static void handle_datagram(struct gossip_io *io, const uint8_t *in, size_t len,
 
 	count_datagram(io, false, len);
 	sessions_open(io->sessions, clock_ms(), in, len, &o);
-	if (o.foreign)
+	if (o.bad_seal)
 		on_wrong_key(io, from);
 	if (o.verdict != SESSION_DROP && is_former_node(io->d, o.from, from->sin_addr))
 		return;

@@ -13,7 +13,7 @@
 #define MAGIC "MXG\1"
 #define INNER (2 + 8)
 #define HELLO_BODY (1 + 8 + 4)
-#define ASKED 8           /* recent datagrams per node that a hello may answer */
+#define SENT_COUNTERS 8   /* recent datagrams per node that a hello may answer */
 #define HELLO_PAUSE_MS 50 /* between hellos to one node */
 #define HELLO_BURST 64    /* largest burst of hellos, to all nodes */
 #define HELLO_COST_MS 10  /* sustained rate: one hello per this many ms */
@@ -23,8 +23,8 @@ struct peer_session {
 	uint64_t session; /* 0 = not known */
 	uint32_t highest; /* highest counter received */
 	uint64_t seen;    /* bit n: counter highest - n was received */
-	uint32_t asked[ASKED];
-	unsigned int next;
+	uint32_t sent_counters[SENT_COUNTERS];
+	unsigned int next_slot;
 	int64_t hello_ms; /* when the last hello was sent to the node */
 	UT_hash_handle hh;
 };
@@ -35,8 +35,8 @@ struct sessions {
 	uint64_t session;
 	uint32_t counter;
 	struct peer_session *peers;
-	int64_t hellos; /* token bucket for hellos, in ms of credit */
-	int64_t hellos_at;
+	int64_t hello_credit_ms; /* token bucket for hellos, in ms of credit */
+	int64_t hello_credit_at;
 };
 
 int sessions_new(struct sessions **ret, const uint8_t key[KEY_SIZE], uint32_t self)
@@ -47,7 +47,7 @@ int sessions_new(struct sessions **ret, const uint8_t key[KEY_SIZE], uint32_t se
 	if (!s)
 		return -ENOMEM;
 	s->self = self;
-	s->hellos = HELLO_BURST * HELLO_COST_MS;
+	s->hello_credit_ms = HELLO_BURST * HELLO_COST_MS;
 	r = seal_new(&s->seal, key);
 	do {
 		if (r == 0)
@@ -154,7 +154,7 @@ int sessions_seal(struct sessions *s, uint32_t to, const void *body, size_t len,
 	r = seal_for(s, p->session, body, len, out);
 	if (r < 0)
 		return r;
-	p->asked[p->next++ % ASKED] = s->counter;
+	p->sent_counters[p->next_slot++ % SENT_COUNTERS] = s->counter;
 	if (ret_counter)
 		*ret_counter = s->counter;
 	return r;
@@ -176,7 +176,7 @@ int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *
 	if (r >= 0 && !known && peer_session_get(s, o->from)) {
 		struct peer_session *q = peer_session_get(s, o->from);
 
-		q->asked[q->next++ % ASKED] = s->counter;
+		q->sent_counters[q->next_slot++ % SENT_COUNTERS] = s->counter;
 	}
 	return r;
 }
@@ -195,9 +195,9 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 	    memcmp(in, MAGIC, 4) != 0)
 		return -EBADMSG;
 	make_nonce(in, nonce);
-	ret->foreign = seal_decrypt(s->seal, nonce, in, SESSION_HEAD, in + SESSION_HEAD,
-				    len - SESSION_HEAD, plain) < 0;
-	if (ret->foreign)
+	ret->bad_seal = seal_decrypt(s->seal, nonce, in, SESSION_HEAD, in + SESSION_HEAD,
+				     len - SESSION_HEAD, plain) < 0;
+	if (ret->bad_seal)
 		return -EBADMSG;
 	memcpy(&session, in + 4, 8);
 	memcpy(&counter, in + 12, 4);
@@ -234,10 +234,10 @@ static bool replay_window_accept(struct peer_session *p, uint32_t counter)
 /* Returns true if datagram @counter was sent to @p and is unanswered, and marks it answered. */
 static bool mark_answered(struct peer_session *p, uint32_t counter)
 {
-	for (int i = 0; p && counter && i < ASKED; i++) {
-		if (p->asked[i] != counter)
+	for (int i = 0; p && counter && i < SENT_COUNTERS; i++) {
+		if (p->sent_counters[i] != counter)
 			continue;
-		p->asked[i] = 0;
+		p->sent_counters[i] = 0;
 		return true;
 	}
 	return false;
@@ -247,13 +247,14 @@ static bool take_hello_credit(struct sessions *s, int64_t now_ms, uint32_t from)
 {
 	struct peer_session *p = peer_session_get(s, from);
 
-	s->hellos += now_ms - s->hellos_at;
-	s->hellos_at = now_ms;
-	if (s->hellos > HELLO_BURST * HELLO_COST_MS)
-		s->hellos = HELLO_BURST * HELLO_COST_MS;
-	if (!p || s->hellos < HELLO_COST_MS || (from && now_ms - p->hello_ms < HELLO_PAUSE_MS))
+	s->hello_credit_ms += now_ms - s->hello_credit_at;
+	s->hello_credit_at = now_ms;
+	if (s->hello_credit_ms > HELLO_BURST * HELLO_COST_MS)
+		s->hello_credit_ms = HELLO_BURST * HELLO_COST_MS;
+	if (!p || s->hello_credit_ms < HELLO_COST_MS ||
+	    (from && now_ms - p->hello_ms < HELLO_PAUSE_MS))
 		return false;
-	s->hellos -= HELLO_COST_MS;
+	s->hello_credit_ms -= HELLO_COST_MS;
 	p->hello_ms = now_ms;
 	return true;
 }
@@ -292,7 +293,7 @@ void sessions_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t
 	uint64_t to;
 
 	ret->verdict = SESSION_DROP;
-	ret->hello = ret->foreign = false;
+	ret->hello = ret->bad_seal = false;
 	if (unseal(s, in, len, ret, &to) < 0 || ret->session == s->session)
 		return;
 	if (ret->body[0] == SESSION_HELLO || ret->body[0] == SESSION_WELCOME) {

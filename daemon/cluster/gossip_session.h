@@ -54,7 +54,7 @@ struct session_opened {
 	uint32_t echo;    /* KNOWN: counter of the datagram that was answered */
 	uint8_t body[SESSION_DATAGRAM_MAX];
 	size_t len;
-	bool foreign; /* DROP: sealed with another key, or altered */
+	bool bad_seal; /* DROP: sealed with another key, or altered */
 };
 
 struct sessions;

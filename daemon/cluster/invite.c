@@ -25,10 +25,10 @@ struct invitation {
 	uint8_t id[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
 	char *letter;
-	struct ev_timer end;
+	struct ev_timer expiry;
 	struct conn *conn; /* to the joining machine, or NULL */
 	struct ev_timer deadline;
-	bool given; /* the letter was sent, so the token is spent */
+	bool letter_sent; /* the letter was sent, so the token is spent */
 	struct invitation *prev, *next;
 };
 
@@ -44,7 +44,7 @@ static void invitation_disconnect(struct invitation *i)
 static void invitation_free(struct invitation *i)
 {
 	invitation_disconnect(i);
-	ev_timer_stop(i->d->loop, &i->end);
+	ev_timer_stop(i->d->loop, &i->expiry);
 	DL_DELETE(invitations, i);
 	invitation_count--;
 	if (i->letter)
@@ -62,7 +62,7 @@ static void invitation_on_ready(struct conn *c)
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	/* The handshake has proved that the other end knows the token. */
-	i->given = true;
+	i->letter_sent = true;
 	m.text = i->letter;
 	(void)conn_send(c, MOSIX__MSG_TYPE__MSG_REPLY, &m.base, -1);
 }
@@ -79,7 +79,7 @@ static void invitation_on_closed(struct conn *c, int error)
 	struct invitation *i = c->owner;
 
 	(void)error;
-	if (i->given) {
+	if (i->letter_sent) {
 		log_info("A machine has used its invitation to this cluster");
 		invitation_free(i);
 	} else {
@@ -150,10 +150,10 @@ static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request 
 	i->letter = strdup(m->letter);
 	memcpy(i->id, m->secret.data, sizeof(i->id));
 	memcpy(i->key, m->secret.data + sizeof(i->id), sizeof(i->key));
-	ev_timer_init(&i->end, invitation_on_expiry, m->value, 0.0);
+	ev_timer_init(&i->expiry, invitation_on_expiry, m->value, 0.0);
 	ev_timer_init(&i->deadline, invitation_on_deadline, 0.0, 0.0);
-	i->end.data = i->deadline.data = i;
-	ev_timer_start(d->loop, &i->end);
+	i->expiry.data = i->deadline.data = i;
+	ev_timer_start(d->loop, &i->expiry);
 	DL_APPEND(invitations, i);
 	invitation_count++;
 	if (i->letter)
@@ -166,7 +166,7 @@ void invite_request(struct mosixd *d, const struct requester *who, const Mosix__
 {
 	Mosix__Reply answer = MOSIX__REPLY__INIT;
 
-	if (who->uid != 0 || !who->client)
+	if (who->uid != 0 || !who->client_serial)
 		request_fail_not_root(d, who);
 	else if (m->secret.len != PREAMBLE_TOKEN + KEY_SIZE || !m->letter || !m->value ||
 		 m->value > SECONDS_MAX)

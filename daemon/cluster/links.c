@@ -39,13 +39,13 @@ bool link_is_wanted(const struct node *n)
 	/* Do not dial dead nodes: gossip reports when they come back. */
 	if (n->self || !node_is_known(n) || !may_be_alive(n))
 		return false;
-	return n->d->mesh || n->link.queue || n->link.shared ||
+	return n->d->full_mesh || n->link.queue || n->link.marked ||
 	       (n->link.used_ms && clock_ms() - n->link.used_ms < KEEP_MS);
 }
 
 bool link_can_be_made(const struct node *n)
 {
-	return !n->d->mesh && !n->self && node_is_known(n) && gossip_io_is_alive(n) &&
+	return !n->d->full_mesh && !n->self && node_is_known(n) && gossip_io_is_alive(n) &&
 	       (!n->link.failed_ms || clock_ms() - n->link.failed_ms >= FAILED_MS);
 }
 
@@ -103,7 +103,7 @@ static void link_flush(struct node *n)
 
 void link_went_up(struct node *n)
 {
-	n->lost_ms = 0;
+	n->lost_since_ms = 0;
 	PUBLISH(n->d, link_up, n);
 	link_flush(n);
 	pending_requests_node_up(n);
@@ -128,7 +128,7 @@ void link_failed(struct node *n)
 {
 	bool lost = n->link.queue != NULL;
 
-	if (n->d->mesh || n->peer)
+	if (n->d->full_mesh || n->peer)
 		return;
 	n->link.failed_ms = clock_ms();
 	link_discard_queue(n);
@@ -145,7 +145,7 @@ static void update_mesh(struct mosixd *d)
 
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		alive += !n->self && node_is_known(n) && may_be_alive(n);
-	d->mesh = alive <= d->config.conf.mesh;
+	d->full_mesh = alive <= d->config.conf.mesh;
 }
 
 void links_mark(struct mosixd *d, uint32_t node)
@@ -153,15 +153,15 @@ void links_mark(struct mosixd *d, uint32_t node)
 	struct node *n = nodes_find(d, node);
 
 	if (n)
-		n->link.shared = true;
+		n->link.marked = true;
 }
 
 static void mark_shared(struct mosixd *d)
 {
 	for (struct node *n = nodes_first(d); n; n = n->hh.next)
-		n->link.shared = false;
+		n->link.marked = false;
 	/* The list of pending requests may not exist yet during start-up. */
-	if (d->pending)
+	if (d->pending_requests)
 		pending_requests_mark_nodes(d);
 	PUBLISH(d, mark_links, d);
 }
@@ -173,21 +173,21 @@ static void detect_firewall(struct node *n)
 {
 	bool heard = gossip_io_is_alive(n);
 	/* If this node is the one that dials, dial.c reports why there is no link. */
-	bool waits = n->d->mesh && n->number < n->d->config.self;
+	bool waits = n->d->full_mesh && n->number < n->d->config.self;
 
 	if (n->self || !node_is_known(n) || (n->peer ? heard : !heard || !waits)) {
-		if (n->link.half_ms < 0)
+		if (n->link.one_protocol_ms < 0)
 			node_set_problem(n, "%s", "");
-		n->link.half_ms = 0;
+		n->link.one_protocol_ms = 0;
 		return;
 	}
-	if (n->link.half_ms < 0)
+	if (n->link.one_protocol_ms < 0)
 		return;
-	if (!n->link.half_ms)
-		n->link.half_ms = clock_ms();
-	if (clock_ms() - n->link.half_ms < HALF_MS || (n->problem[0] && !n->peer))
+	if (!n->link.one_protocol_ms)
+		n->link.one_protocol_ms = clock_ms();
+	if (clock_ms() - n->link.one_protocol_ms < HALF_MS || (n->link_problem[0] && !n->peer))
 		return;
-	n->link.half_ms = -1;
+	n->link.one_protocol_ms = -1;
 	if (n->peer)
 		node_set_problem(n, "UDP port %u does not answer: open it in the firewalls of both",
 				 n->port);
@@ -196,13 +196,13 @@ static void detect_firewall(struct node *n)
 				 "it does not reach TCP port %u of this node: open it in the "
 				 "firewall here",
 				 n->d->config.conf.port);
-	log_warn("%s (%s): %s", node_title(n->d, n->number), inet_ntoa(n->addr), n->problem);
+	log_warn("%s (%s): %s", node_title(n->d, n->number), inet_ntoa(n->addr), n->link_problem);
 }
 
 static void open_or_drop_link(struct node *n)
 {
 	bool wanted = link_is_wanted(n);
-	bool ours = n->number > n->d->config.self || !n->d->mesh;
+	bool ours = n->number > n->d->config.self || !n->d->full_mesh;
 
 	if (wanted && ours && !n->dial && !n->peer) {
 		(void)dial_new(&n->dial, n);
@@ -221,7 +221,7 @@ void links_tick(struct mosixd *d)
 	struct node *n, *tmp;
 
 	update_mesh(d);
-	if (!d->mesh)
+	if (!d->full_mesh)
 		mark_shared(d);
 	for (n = nodes_first(d); n; n = tmp) {
 		tmp = n->hh.next;

@@ -21,10 +21,10 @@ struct node_link {
 	struct queued_message *queue; /* messages that wait for the link */
 	unsigned int queued;
 	size_t queued_bytes;
-	int64_t used_ms;   /* last message in either direction, except Ping; 0 = none */
-	int64_t failed_ms; /* last failure to connect; 0 = none since the last link */
-	bool shared;       /* the nodes share a job, or an answer is awaited */
-	int64_t half_ms;   /* since when only TCP or only UDP works; 0 = no; -1 = reported */
+	int64_t used_ms;         /* last message in either direction, except Ping; 0 = none */
+	int64_t failed_ms;       /* last failure to connect; 0 = none since the last link */
+	bool marked;             /* the nodes share a job, or an answer is awaited */
+	int64_t one_protocol_ms; /* since when only TCP or only UDP works; 0 = no; -1 = reported */
 };
 
 /* Opens and drops links. Runs at each gossip step and whenever the nodes change. */

@@ -25,7 +25,7 @@
 #define WAITING_MAX 256 /* connections that have yet to send a preamble or Hello */
 #define WAITING_PER_ADDRESS 16
 
-struct waiting {
+struct incoming_conn {
 	struct mosixd *d;
 	struct in_addr addr;
 	struct ev_io io;
@@ -33,17 +33,17 @@ struct waiting {
 	uint8_t buf[PREAMBLE_SIZE];
 	size_t got;
 	int fd;
-	struct waiting *prev, *next;
+	struct incoming_conn *prev, *next;
 };
 
 struct listener {
 	struct acceptor acceptor;
-	struct waiting *waiting;
+	struct incoming_conn *waiting;
 	unsigned int count;
 };
 
 /* Frees @w and closes its socket, unless the caller has stolen it. */
-static void waiting_free(struct waiting *w)
+static void waiting_free(struct incoming_conn *w)
 {
 	struct listener *l = w->d->listener;
 
@@ -55,7 +55,7 @@ static void waiting_free(struct waiting *w)
 	free(w);
 }
 
-static void route_connection(struct waiting *w, const struct preamble *p)
+static void route_connection(struct incoming_conn *w, const struct preamble *p)
 {
 	switch (p->kind) {
 	case PREAMBLE_PEER:
@@ -73,7 +73,7 @@ static void route_connection(struct waiting *w, const struct preamble *p)
 
 static void waiting_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 {
-	struct waiting *w = io->data;
+	struct incoming_conn *w = io->data;
 	struct preamble p;
 	ssize_t n;
 
@@ -107,7 +107,7 @@ static void waiting_on_deadline(struct ev_loop *loop, struct ev_timer *t, int re
 static bool has_too_many_waiting(struct mosixd *d, struct in_addr addr)
 {
 	unsigned int all, n = peer_count_waiting(d, addr, &all);
-	struct waiting *w;
+	struct incoming_conn *w;
 
 	if (d->listener->count + all >= WAITING_MAX && !nodes_find_addr(d, addr))
 		return true;
@@ -119,7 +119,7 @@ static bool has_too_many_waiting(struct mosixd *d, struct in_addr addr)
 static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 {
 	struct mosixd *d = arg;
-	struct waiting *w = has_too_many_waiting(d, addr) ? NULL : calloc(1, sizeof(*w));
+	struct incoming_conn *w = has_too_many_waiting(d, addr) ? NULL : calloc(1, sizeof(*w));
 
 	if (!w) {
 		fd_close(fd);

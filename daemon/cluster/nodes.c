@@ -68,7 +68,7 @@ static struct node *node_add(struct mosixd *d, uint32_t number)
 	n->d = d;
 	n->number = number;
 	n->self = number == d->config.self;
-	n->epoch = n->self;
+	n->link_epoch = n->self;
 	n->port = d->config.conf.port;
 	mosix__load__init(&n->load);
 	HASH_ADD(hh, d->nodes->table, number, sizeof(n->number), n);
@@ -88,7 +88,7 @@ static const struct node *owner_of_name(struct mosixd *d, const char *called)
 	const struct node *ret = NULL;
 
 	for (const struct node *n = d->nodes->table; n; n = n->hh.next) {
-		if (!node_is_known(n) || strcasecmp(n->called, called) != 0)
+		if (!node_is_known(n) || strcasecmp(n->given_name, called) != 0)
 			continue;
 		if (!ret || n->in_map > ret->in_map ||
 		    (n->in_map == ret->in_map && n->number < ret->number))
@@ -106,20 +106,20 @@ static void make_names_unique(struct mosixd *d, const char *called)
 	const struct node *owner = *called ? owner_of_name(d, called) : NULL;
 
 	for (struct node *n = d->nodes->table; owner && n; n = n->hh.next) {
-		if (strcasecmp(n->called, called) != 0)
+		if (strcasecmp(n->given_name, called) != 0)
 			continue;
 		if (n == owner || n->in_map)
-			snprintf(n->name, sizeof(n->name), "%s", n->called);
+			snprintf(n->name, sizeof(n->name), "%s", n->given_name);
 		else
-			snprintf(n->name, sizeof(n->name), "%.56s-%u", n->called, n->number);
+			snprintf(n->name, sizeof(n->name), "%.56s-%u", n->given_name, n->number);
 	}
 }
 
 static void node_set_name(struct node *n, const char *name)
 {
 	n->name[0] = '\0';
-	snprintf(n->called, sizeof(n->called), "%s", map_name_problem(name) ? "" : name);
-	make_names_unique(n->d, n->called);
+	snprintf(n->given_name, sizeof(n->given_name), "%s", map_name_problem(name) ? "" : name);
+	make_names_unique(n->d, n->given_name);
 }
 
 static int node_sync(struct mosixd *d, const struct map_node *m)
@@ -128,28 +128,28 @@ static int node_sync(struct mosixd *d, const struct map_node *m)
 
 	if (!n)
 		return -ENOMEM;
-	n->vague = !n->self && m->by_name && address_is_loopback(m->addr);
-	if (!n->vague && node_is_known(n) && n->addr.s_addr != m->addr.s_addr)
+	n->map_addr_is_loopback = !n->self && m->by_name && address_is_loopback(m->addr);
+	if (!n->map_addr_is_loopback && node_is_known(n) && n->addr.s_addr != m->addr.s_addr)
 		node_unlink(n, "its address changed in the map");
 	n->in_map = true;
-	n->former = false;
-	if (!n->vague || !n->found)
+	n->removed_from_map = false;
+	if (!n->map_addr_is_loopback || !n->addr_from_gossip)
 		n->addr = m->addr;
-	if (n->vague && !n->found)
+	if (n->map_addr_is_loopback && !n->addr_from_gossip)
 		node_set_problem(
 			n,
 			"its name resolves to %s in /etc/hosts of this node: write its real "
 			"address there or into the map",
 			inet_ntoa(m->addr));
 	snprintf(n->name, sizeof(n->name), "%s", m->name);
-	snprintf(n->called, sizeof(n->called), "%s", m->name);
+	snprintf(n->given_name, sizeof(n->given_name), "%s", m->name);
 	return 0;
 }
 
 static void leave_map(struct node *n)
 {
-	n->in_map = n->found = n->vague = false;
-	n->former = !n->self;
+	n->in_map = n->addr_from_gossip = n->map_addr_is_loopback = false;
+	n->removed_from_map = !n->self;
 	n->identity = 0;
 	node_unlink(n, "it is no longer in the map");
 	gossip_io_forget(n);
@@ -163,7 +163,7 @@ static int sync_self(struct mosixd *d)
 
 	if (!n)
 		return -ENOMEM;
-	n->found = true;
+	n->addr_from_gossip = true;
 	n->addr = self->addr;
 	node_set_name(n, self->name);
 	return 0;
@@ -185,7 +185,7 @@ int nodes_sync(struct mosixd *d)
 		if (n->in_map && !map_by_number(&d->config.map, n->number))
 			leave_map(n);
 		/* Without a map all nodes join through seeds, so none is excluded. */
-		n->former = n->former && d->config.map.count;
+		n->removed_from_map = n->removed_from_map && d->config.map.count;
 	}
 	r = sync_self(d);
 	for (uint32_t i = 0; i < d->config.map.count && r == 0; i++)
@@ -200,17 +200,18 @@ int nodes_sync(struct mosixd *d)
 
 bool node_is_known(const struct node *n)
 {
-	return (n->in_map && !n->vague) || n->found;
+	return (n->in_map && !n->map_addr_is_loopback) || n->addr_from_gossip;
 }
 
 bool node_is_listed(const struct node *n)
 {
-	return n->in_map || n->self || (n->found && gossip_io_state(n, NULL) != GOSSIP_UNKNOWN);
+	return n->in_map || n->self ||
+	       (n->addr_from_gossip && gossip_io_state(n, NULL) != GOSSIP_UNKNOWN);
 }
 
 void node_set_found(struct node *n, struct in_addr addr, uint16_t port, const char *name)
 {
-	bool by_map = n->in_map && !n->vague;
+	bool by_map = n->in_map && !n->map_addr_is_loopback;
 	bool changed = !node_is_known(n) || (!by_map && n->addr.s_addr != addr.s_addr);
 
 	if (n->self)
@@ -221,9 +222,9 @@ void node_set_found(struct node *n, struct in_addr addr, uint16_t port, const ch
 	if (changed && node_is_known(n))
 		node_unlink(n, "its address changed");
 	name = n->in_map ? NULL : name;
-	changed |= name && strcmp(n->called, name) != 0;
-	n->found = true;
-	n->former = false;
+	changed |= name && strcmp(n->given_name, name) != 0;
+	n->addr_from_gossip = true;
+	n->removed_from_map = false;
 	n->addr = addr;
 	if (name && changed)
 		node_set_name(n, name);
@@ -328,12 +329,12 @@ bool node_is_linked(const struct node *n)
 
 uint64_t node_epoch(const struct node *n)
 {
-	return node_is_linked(n) ? n->epoch : n->epoch + 1;
+	return node_is_linked(n) ? n->link_epoch : n->link_epoch + 1;
 }
 
 const Mosix__NodeInfo *node_info(const struct node *n)
 {
-	return n->self ? n->d->info : n->info;
+	return n->self ? n->d->own_info : n->info;
 }
 
 void node_take_load(struct node *n, const Mosix__Load *load)
@@ -363,7 +364,7 @@ void node_set_problem(struct node *n, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(n->problem, sizeof(n->problem), fmt, ap);
+	vsnprintf(n->link_problem, sizeof(n->link_problem), fmt, ap);
 	va_end(ap);
 }
 

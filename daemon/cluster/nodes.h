@@ -29,28 +29,28 @@ struct node {
 	struct mosixd *d;
 	uint32_t number;
 	struct in_addr addr;
-	char name[64];   /* unique; "" = known by its number */
-	char called[64]; /* from the map or its card; may be shared */
+	char name[64];       /* unique; "" = known by its number */
+	char given_name[64]; /* from the map or its card; may be shared */
 	bool self;
-	bool in_map;           /* false: found by gossip, or left over from an earlier map */
-	bool former;           /* removed from the map; gossip must not re-add it */
-	bool vague;            /* its map name resolves to loopback; gossip must find it */
-	bool found;            /* gossip has supplied its address */
-	uint16_t port;         /* TCP and UDP */
-	uint64_t identity;     /* random id of the machine; 0 = not known */
-	bool busy;             /* has jobs or copies, according to its card */
-	int64_t asked_ms;      /* when its card was last requested */
-	struct node_link link; /* see links.h */
-	struct dial *dial;     /* for nodes that we dial */
-	struct peer *peer;     /* the link, once both Hellos are accepted */
-	uint64_t epoch;        /* counts the links, starting at 1 */
-	int64_t lost_ms;       /* since when it is lost (dead_nodes.h); 0 = not lost */
-	int64_t found_ms;      /* since when it is not lost; 0 = lost */
-	bool reported_lost;    /* its jobs with deputies have been given up */
-	Mosix__NodeInfo *info; /* from its last Hello; use node_info() */
+	bool in_map;               /* false: found by gossip, or left over from an earlier map */
+	bool removed_from_map;     /* gossip must not re-add it */
+	bool map_addr_is_loopback; /* gossip must find its real address */
+	bool addr_from_gossip;     /* gossip has supplied its address */
+	uint16_t port;             /* TCP and UDP */
+	uint64_t identity;         /* random id of the machine; 0 = not known */
+	bool has_jobs;             /* has jobs or copies, according to its card */
+	int64_t card_requested_ms; /* when its card was last requested */
+	struct node_link link;     /* see links.h */
+	struct dial *dial;         /* for nodes that we dial */
+	struct peer *peer;         /* the link, once both Hellos are accepted */
+	uint64_t link_epoch;       /* counts the links, starting at 1 */
+	int64_t lost_since_ms;     /* since when it is lost (dead_nodes.h); 0 = not lost */
+	int64_t alive_since_ms;    /* since when it is not lost; 0 = lost */
+	bool reported_lost;        /* its jobs with deputies have been given up */
+	Mosix__NodeInfo *info;     /* from its last Hello; use node_info() */
 	Mosix__Load load;
-	int64_t load_usec;     /* when load was received */
-	char problem[ERR_MAX]; /* why there is no link; "" = none or not tried */
+	int64_t load_usec;          /* when load was received */
+	char link_problem[ERR_MAX]; /* why there is no link; "" = none or not tried */
 	UT_hash_handle hh;
 };
 

@@ -44,10 +44,10 @@ struct peer {
 	struct ev_timer deadline; /* timeout for Hello */
 	struct ev_periodic tick;  /* sends Ping once the link is up */
 	struct in_addr addr;
-	unsigned int silent; /* seconds since the last frame */
+	unsigned int silent_seconds; /* seconds since the last frame */
 	bool dialled;
 	bool up;
-	bool logged;              /* the reason for its end is already logged */
+	bool end_logged;          /* the reason for its end is already logged */
 	struct peer *prev, *next; /* in waiting_peers until up */
 };
 
@@ -85,12 +85,12 @@ static void peer_lost(struct peer *p, const char *why)
 	if (up)
 		n->peer = NULL;
 	/* Log a recurring failure once, not at every attempt. */
-	if (!n && !p->logged)
+	if (!n && !p->end_logged)
 		log_warn("Link from %s (%s): %s", peer_title(p), inet_ntoa(p->addr), why);
-	else if (n && !p->d->stopping && (up || strcmp(n->problem, why) != 0))
+	else if (n && !p->d->stopping && (up || strcmp(n->link_problem, why) != 0))
 		log_warn("Link to %s (%s): %s", node_title(p->d, n->number), inet_ntoa(p->addr),
 			 why);
-	if (n && !n->peer && (up || !is_vague_reason(why) || !n->problem[0]))
+	if (n && !n->peer && (up || !is_vague_reason(why) || !n->link_problem[0]))
 		node_set_problem(n, "%s", why);
 	if (p->dialled)
 		dial_lost(n->dial, p, up);
@@ -110,7 +110,7 @@ static void peer_refuse(struct peer *p, const char *why)
 	struct node *n = p->node ? NULL : nodes_find_addr(p->d, p->addr);
 
 	if (n && !n->self && !n->peer) {
-		p->logged = !strcmp(n->problem, why);
+		p->end_logged = !strcmp(n->link_problem, why);
 		node_set_problem(n, "%s", why);
 	}
 	peer_lost(p, why);
@@ -147,7 +147,7 @@ static void peer_send_hello(struct conn *c)
 	m.has_version_min = m.has_version_max = true;
 	m.version_min = PEER_VERSION_MIN;
 	m.version_max = PEER_VERSION_MAX;
-	m.info = p->d->info;
+	m.info = p->d->own_info;
 	conn_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1);
 }
 
@@ -176,7 +176,7 @@ static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revent
 
 	(void)loop;
 	(void)revents;
-	if (++p->silent > SILENT_SECONDS) {
+	if (++p->silent_seconds > SILENT_SECONDS) {
 		peer_lost(p, SILENT);
 		return;
 	}
@@ -208,7 +208,8 @@ static int hello_check_node(struct peer *p, uint32_t number, struct err *e)
 			number, n->in_map ? " in the map" : "");
 	}
 	/* In a mesh only the lower number dials; otherwise either side may. */
-	if (p->dialled ? p->node != n : n->self || (p->d->mesh && n->number > p->d->config.self))
+	if (p->dialled ? p->node != n
+		       : n->self || (p->d->full_mesh && n->number > p->d->config.self))
 		return err_set(e, -EPERM, "it says it is node %u, which is not expected there",
 			       number);
 	/* If both sides dialled at once, keep the link that the lower number dialled. */
@@ -239,8 +240,8 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	DL_DELETE(p->d->waiting_peers, p);
 	p->up = true;
 	n->peer = p;
-	n->epoch++;
-	n->problem[0] = '\0';
+	n->link_epoch++;
+	n->link_problem[0] = '\0';
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
 	ev_timer_stop(p->d->loop, &p->deadline);
@@ -284,7 +285,7 @@ static int peer_on_frame(struct conn *c, struct chan_frame *f)
 	struct peer *p = c->owner;
 	int r;
 
-	p->silent = 0;
+	p->silent_seconds = 0;
 	if (!p->up)
 		return peer_on_hello(p, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_PING)

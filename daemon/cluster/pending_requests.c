@@ -38,13 +38,13 @@ struct pending_requests {
 
 int pending_requests_new(struct mosixd *d)
 {
-	d->pending = calloc(1, sizeof(*d->pending));
-	return d->pending ? 0 : -ENOMEM;
+	d->pending_requests = calloc(1, sizeof(*d->pending_requests));
+	return d->pending_requests ? 0 : -ENOMEM;
 }
 
 void pending_request_free(struct pending_request *p)
 {
-	struct pending_requests *ps = p->d->pending;
+	struct pending_requests *ps = p->d->pending_requests;
 
 	ev_timer_stop(p->d->loop, &p->timer);
 	DL_DELETE(ps->list, p);
@@ -55,21 +55,21 @@ void pending_request_free(struct pending_request *p)
 
 void pending_requests_free(struct mosixd *d)
 {
-	if (!d->pending)
+	if (!d->pending_requests)
 		return;
-	while (d->pending->list)
-		pending_request_free(d->pending->list);
-	free(d->pending);
-	d->pending = NULL;
+	while (d->pending_requests->list)
+		pending_request_free(d->pending_requests->list);
+	free(d->pending_requests);
+	d->pending_requests = NULL;
 }
 
 static void fail_unreachable(const struct pending_request *p)
 {
 	const struct node *n = nodes_find(p->d, p->node);
-	bool known = n && n->problem[0];
+	bool known = n && n->link_problem[0];
 
 	request_fail(p->d, &p->who, EHOSTUNREACH, "%s cannot be reached%s%s",
-		     node_title(p->d, p->node), known ? ": " : "", known ? n->problem : "");
+		     node_title(p->d, p->node), known ? ": " : "", known ? n->link_problem : "");
 }
 
 static void pending_request_on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -110,7 +110,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 					    uint32_t node, double seconds)
 {
 	struct pending_request *p =
-		is_over_limit(d->pending, who->uid) ? NULL : calloc(1, sizeof(*p));
+		is_over_limit(d->pending_requests, who->uid) ? NULL : calloc(1, sizeof(*p));
 
 	if (!p) {
 		request_fail(d, who, EAGAIN, "Too many requests wait for an answer; try again");
@@ -120,11 +120,11 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 	p->who = *who;
 	p->node = node;
 	p->seconds = seconds;
-	p->number = ++d->pending->last_number;
+	p->number = ++d->pending_requests->last_number;
 	ev_init(&p->timer, pending_request_on_timeout);
 	p->timer.data = p;
-	DL_APPEND(d->pending->list, p);
-	d->pending->count++;
+	DL_APPEND(d->pending_requests->list, p);
+	d->pending_requests->count++;
 	return p;
 }
 
@@ -143,7 +143,7 @@ struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, ui
 {
 	struct pending_request *p;
 
-	DL_FOREACH (d->pending->list, p)
+	DL_FOREACH (d->pending_requests->list, p)
 		if (p->number == number && p->node == node && p->type == type)
 			return p;
 	return NULL;
@@ -175,7 +175,7 @@ void pending_requests_node_up(struct node *n)
 {
 	struct pending_request *p, *tmp;
 
-	DL_FOREACH_SAFE (n->d->pending->list, p, tmp) {
+	DL_FOREACH_SAFE (n->d->pending_requests->list, p, tmp) {
 		if (p->node != n->number || !p->body)
 			continue;
 		if (node_send_raw(n->d, n->number, p->type, p->body, p->len) < 0) {
@@ -193,7 +193,7 @@ void pending_requests_node_down(struct node *n)
 {
 	struct pending_request *p, *tmp;
 
-	DL_FOREACH_SAFE (n->d->pending->list, p, tmp) {
+	DL_FOREACH_SAFE (n->d->pending_requests->list, p, tmp) {
 		if (p->node != n->number || p->body)
 			continue;
 		request_fail(n->d, &p->who, EHOSTUNREACH,
@@ -207,7 +207,7 @@ void pending_requests_mark_nodes(struct mosixd *d)
 {
 	struct pending_request *p;
 
-	DL_FOREACH (d->pending->list, p)
+	DL_FOREACH (d->pending_requests->list, p)
 		links_mark(d, p->node);
 }
 
@@ -215,9 +215,9 @@ void pending_requests_client_gone(struct mosixd *d, uint64_t client)
 {
 	struct pending_request *p, *tmp;
 
-	if (!d->pending)
+	if (!d->pending_requests)
 		return;
-	DL_FOREACH_SAFE (d->pending->list, p, tmp)
-		if (p->who.client == client)
+	DL_FOREACH_SAFE (d->pending_requests->list, p, tmp)
+		if (p->who.client_serial == client)
 			pending_request_free(p);
 }

@@ -24,14 +24,14 @@ void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply 
 				     node_title(d, d->config.self));
 		return;
 	}
-	if (!who->client)
+	if (!who->client_serial)
 		return;
-	c = clients_find(d, who->client);
+	c = clients_find(d, who->client_serial);
 	if (!c)
 		return;
 	m->has_req = false;
-	if (!m->more && c->pending)
-		c->pending--;
+	if (!m->more && c->pending_requests)
+		c->pending_requests--;
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &m->base, -1);
 }
 

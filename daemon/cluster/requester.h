@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Answers a user's request. daemon/api/requests.c hands a struct requester down with each request,
- * so that any part can answer it, at once or later, whether the user is on this node or on another.
+ * Describes who has made a request, and sends the answer. daemon/api/requests.c hands a struct
+ * requester down with each user's request, so that any part can answer it, at once or later,
+ * whether the user is on this node or on another. The struct also carries the options of a move.
+ *
+ * The daemon makes requests of its own too: moves for balancing or for mosixctl bring, and periodic
+ * checkpoints. Their requester has no user, and answers to it are dropped.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_REQUESTER_H
 #define MOSIX_DAEMON_CLUSTER_REQUESTER_H
@@ -23,17 +27,17 @@ enum move_mode {
 };
 
 /*
- * Identifies the client, on this node or another, that waits for an answer. It holds no pointers,
- * because the client may be gone before the answer is ready.
+ * Identifies the client, on this node or another, that waits for an answer, if there is one. It
+ * holds no pointers, because the client may be gone before the answer is ready.
  */
 struct requester {
-	uint64_t client; /* serial of a local client; 0 = none */
-	uint32_t node;   /* node that forwarded the request; 0 = none */
-	uint64_t req;    /* the request's number on that node */
+	uint64_t client_serial; /* serial of a local client; 0 = none */
+	uint32_t node;          /* node that forwarded the request; 0 = none */
+	uint64_t req;           /* the request's number on that node */
 	uint32_t uid;
-	bool automatic;      /* no user: a balancing decision, which yields to users' requests */
-	bool bring;          /* automatic, but because a user wants jobs back home */
-	enum move_mode mode; /* of a move */
+	bool by_daemon;           /* no user waits; such a move yields to a user's move */
+	bool brings_home;         /* with @by_daemon: a move for mosixctl bring */
+	enum move_mode move_mode; /* only for a move */
 };
 
 /* Sends the answer @m, which is final unless m->more is set. Overwrites m->req. */

@@ -11,7 +11,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests_priv.h"
 
-static void refuse_save(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
+static void refuse_checkpoint(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
@@ -29,10 +29,10 @@ static const char *save_obstacle(const struct guest *g)
 		return "The job's guest process does not answer; try again";
 	if (g->lacks_checkpoints)
 		return "An older MOSIX started the job; move it once, then try again";
-	return g->saving || g->frozen_lost ? "The job is busy; try again" : NULL;
+	return g->checkpoint_req || g->frozen_for_dead_home ? "The job is busy; try again" : NULL;
 }
 
-int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
+int guests_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
 {
 	struct guest *g = guests_find(d, m->job, m->gen);
 	const char *obstacle = save_obstacle(g);
@@ -40,12 +40,12 @@ int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
 	if (jobid_home(m->job) != from || !m->req)
 		return -EPROTO;
 	if (!m->path) {
-		if (g && g->saving == m->req)
+		if (g && g->checkpoint_req == m->req)
 			guest_cancel_save(g);
 	} else if (obstacle) {
-		refuse_save(d, m->job, m->req, obstacle);
+		refuse_checkpoint(d, m->job, m->req, obstacle);
 	} else {
-		g->saving = m->req;
+		g->checkpoint_req = m->req;
 		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 	}
 	return 0;
@@ -55,21 +55,23 @@ void guest_cancel_save(struct guest *g)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 
-	if (!g->saving || guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) == 0)
+	if (!g->checkpoint_req ||
+	    guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) == 0)
 		return;
-	refuse_save(g->d, g->key.job, g->saving, "The job has ended or left its node");
-	g->saving = 0;
+	refuse_checkpoint(g->d, g->key.job, g->checkpoint_req,
+			  "The job has ended or left its node");
+	g->checkpoint_req = 0;
 }
 
-int guest_on_saved(struct guest *g, const struct chan_frame *f)
+int guest_on_checkpoint_result(struct guest *g, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__CheckpointResult *m =
 		msg_unpack(&mosix__checkpoint_result__descriptor, f->body, f->len);
 
 	if (!m || m->job != g->key.job)
 		return -EPROTO;
-	if (!m->more && m->req == g->saving) {
-		g->saving = 0;
+	if (!m->more && m->req == g->checkpoint_req) {
+		g->checkpoint_req = 0;
 		if (g->settings.frozen)
 			guest_apply_freezer(g);
 	}
@@ -88,7 +90,7 @@ int guest_on_lease_request(struct guest *g, const struct chan_frame *f)
 	return 0;
 }
 
-int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
+int guests_on_lease_grant(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
 	struct guest *g = guests_find(d, m->job, m->gen);
 

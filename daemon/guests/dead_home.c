@@ -20,7 +20,8 @@ static void freeze_copy(struct guest *g)
 	char group[CGROUP_PATH_MAX + 64];
 	int r;
 
-	if (g->frozen_lost || g->saving || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
+	if (g->frozen_for_dead_home || g->checkpoint_req ||
+	    g->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
@@ -31,7 +32,7 @@ static void freeze_copy(struct guest *g)
 	else
 		log_warn("Copy %s is frozen until %s comes back", guest_title(g),
 			 node_title(g->d, jobid_home(g->key.job)));
-	g->frozen_lost = r >= 0 || r == -ETIMEDOUT;
+	g->frozen_for_dead_home = r >= 0 || r == -ETIMEDOUT;
 }
 
 /* Waiting for the link is not enough: home may have given the job up meanwhile. */
@@ -41,10 +42,10 @@ void guest_home_is_back(struct guest *g)
 	struct call_waits none = {0};
 	int r = 0;
 
-	if (!g->frozen_lost)
+	if (!g->frozen_for_dead_home)
 		return;
 	guest_cgroup(g, group, sizeof(group));
-	g->frozen_lost = false;
+	g->frozen_for_dead_home = false;
 	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->settings.frozen)
 		r = calls_thaw(group, &none);
 	if (r < 0)

@@ -43,17 +43,17 @@ void guest_report_exited(struct guest *g)
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
 	advertised_load_fill(g->d, home, &load);
-	msg_free(steal_ptr(g->exited->load)); /* never trust a load from a guest */
-	g->exited->load = &load;
+	msg_free(steal_ptr(g->exit_report->load)); /* never trust a load from a guest */
+	g->exit_report->load = &load;
 	/* If the link is down, the next GuestList carries the report. */
-	(void)node_send(g->d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &g->exited->base);
-	g->exited->load = NULL;
+	(void)node_send(g->d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &g->exit_report->base);
+	g->exit_report->load = NULL;
 }
 
 void guest_ended(struct guest *g, Mosix__GuestExited *exited)
 {
-	msg_free(g->exited);
-	g->exited = exited;
+	msg_free(g->exit_report);
+	g->exit_report = exited;
 	g->state = MOSIX__GUEST_STATE__GUEST_ENDED;
 	guest_report_exited(g);
 }
@@ -85,12 +85,12 @@ static void guest_swept(struct guest *g)
 	Mosix__GuestExited *x;
 
 	PUBLISH(g->d, guest_died, g);
-	if (g->leaving) {
+	if (g->discarded) {
 		log_debug("Copy %s has left", guest_title(g));
 		guest_free(g);
 		return;
 	}
-	if (g->exited)
+	if (g->exit_report)
 		return;
 	log_warn("Copy %s: %s", guest_title(g),
 		 g->killed ? "killed" : "its guest process ended unexpectedly");
@@ -121,8 +121,8 @@ static void guest_sweep(struct guest *g)
 
 static void mark_gone(struct guest *g)
 {
-	g->ended = true;
-	g->known = true;
+	g->process_ended = true;
+	g->state_known = true;
 	g->has_token = false;
 }
 
@@ -136,7 +136,7 @@ void guest_gone(struct guest *g)
 void guest_kill(struct guest *g)
 {
 	g->killed = true;
-	if (g->ended || g->process.pidfd < 0) {
+	if (g->process_ended || g->process.pidfd < 0) {
 		guest_gone(g);
 		return;
 	}
@@ -153,10 +153,10 @@ void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (g->ended || g->process.pidfd < 0) {
+	if (g->process_ended || g->process.pidfd < 0) {
 		mark_gone(g);
 		guest_sweep(g);
-	} else if (g->killed || g->leaving) {
+	} else if (g->killed || g->discarded) {
 		process_kill(&g->process);
 	} else if (!g->conn) {
 		log_warn("Copy %s: its guest process %d did not reconnect; killing it",
@@ -167,9 +167,9 @@ void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 void guest_leave(struct guest *g)
 {
-	g->leaving = true;
+	g->discarded = true;
 	/* If still connected, wait for end of file, so that the last frame is read. */
-	if (g->ended && !g->conn)
+	if (g->process_ended && !g->conn)
 		guest_gone(g);
 	else
 		guest_arm(g, KILL_SECONDS);

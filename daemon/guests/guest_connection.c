@@ -39,7 +39,7 @@ static int forward_home(struct guest *g, const struct chan_frame *f)
 	return 0;
 }
 
-static int on_started(struct guest *g, const struct chan_frame *f)
+static int on_start_result(struct guest *g, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestStartResult *m = NULL;
 	Mosix__Load load = MOSIX__LOAD__INIT;
@@ -93,7 +93,7 @@ static int on_stats(struct guest *g, const struct chan_frame *f)
 	return forward_home(g, f);
 }
 
-static int on_signalled(struct guest *g, const struct chan_frame *f)
+static int on_signal_ack(struct guest *g, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
 
@@ -103,7 +103,7 @@ static int on_signalled(struct guest *g, const struct chan_frame *f)
 	return forward_home(g, f);
 }
 
-static int on_checked(struct guest *g, const struct chan_frame *f)
+static int on_check_result(struct guest *g, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestCheckResult *m = NULL;
 	Mosix__Decision decision;
@@ -130,7 +130,7 @@ static int on_link(struct guest *g, const struct chan_frame *f)
 	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 ||
 	    !is_same_copy(g, job, gen))
 		return -EPROTO;
-	if (!g->linked)
+	if (!g->job_link_up)
 		return 0;
 	(void)node_send_raw(g->d, home, f->type, f->body, f->len);
 	conn_push_back(g->conn, node_conn(g->d, home));
@@ -146,7 +146,7 @@ static void resume_guest(struct guest *g)
 	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
 		guest_report_exited(g);
 	else
-		guest_ask_link(g);
+		guest_request_link(g);
 }
 
 static int apply_hello(struct guest *g, Mosix__GuestHello *m)
@@ -156,16 +156,16 @@ static int apply_hello(struct guest *g, Mosix__GuestHello *m)
 	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED) {
 		if (!m->exited || !is_same_copy(g, m->exited->job, m->exited->gen))
 			return -EPROTO;
-		msg_free(g->exited);
-		g->exited = steal_ptr(m->exited);
+		msg_free(g->exit_report);
+		g->exit_report = steal_ptr(m->exited);
 	}
 	ev_timer_stop(g->d->loop, &g->timer);
-	g->known = true;
+	g->state_known = true;
 	g->lacks_checkpoints = !m->checkpoints;
 	g->state = m->state;
 	g->init_pid = m->init_pid;
-	g->move = m->move;
-	if (g->settings.told)
+	g->move_number = m->move;
+	if (g->settings.received)
 		guest_apply_freezer(g);
 	resume_guest(g);
 	guests_check_all_known(g->d);
@@ -194,17 +194,17 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_GUEST_HELLO:
 		return on_hello(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT:
-		return on_started(g, f);
+		return on_start_result(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
 		return on_exited(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
-		return on_signalled(g, f);
+		return on_signal_ack(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
-		return on_checked(g, f);
+		return on_check_result(g, f);
 	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
-		return guest_on_saved(g, f);
+		return guest_on_checkpoint_result(g, f);
 	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
 		return guest_on_lease_request(g, f);
 	case MOSIX__MSG_TYPE__MSG_LINK:
@@ -221,7 +221,7 @@ static void guest_on_closed(struct conn *c, int error)
 	(void)error;
 	g->conn = conn_free(c);
 	guest_cancel_save(g);
-	if (g->ended)
+	if (g->process_ended)
 		guest_gone(g);
 	else
 		guest_await_reconnect(g);
@@ -272,7 +272,7 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		}
 		g->inherited = true;
 	}
-	if (g->ended || (g->process.pid && g->process.pid != p.pid)) {
+	if (g->process_ended || (g->process.pid && g->process.pid != p.pid)) {
 		log_err("Process %d claims copy %s, which belongs to process %d", (int)p.pid,
 			guest_title(g), (int)g->process.pid);
 		process_close(&p);

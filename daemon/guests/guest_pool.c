@@ -35,7 +35,7 @@
 #define CALM_SECONDS 3.0
 #define POOL_MAX 66
 
-struct slot {
+struct pool_slot {
 	struct guest_pool *pool;
 	struct process process;
 	int fd; /* our end of its connection; -1 if the slot is empty or dismissed */
@@ -44,14 +44,14 @@ struct slot {
 
 struct guest_pool {
 	struct mosixd *d;
-	struct slot *slots;
-	unsigned int count; /* number of slots: 2 per CPU, plus 2 */
-	unsigned int want;  /* number of processes to keep ready */
-	ev_tstamp taken;    /* time of the last guest_pool_take() */
-	bool failing;       /* the last refill failed, which has been logged */
-	struct ev_timer refill;
-	struct ev_timer calm;
-	int mounts; /* /proc/self/mountinfo, polled for changes */
+	struct pool_slot *slots;
+	unsigned int count;        /* number of slots: 2 per CPU, plus 2 */
+	unsigned int target_count; /* number of processes to keep ready */
+	ev_tstamp last_take;       /* time of the last guest_pool_take() */
+	bool failing;              /* the last refill failed, which has been logged */
+	struct ev_timer refill_timer;
+	struct ev_timer shrink_timer;
+	int mountinfo_fd; /* /proc/self/mountinfo, polled for changes */
 };
 
 static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
@@ -80,7 +80,7 @@ static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
  */
 static bool poll_mount_change(const struct guest_pool *s)
 {
-	struct pollfd p = {.fd = s->mounts, .events = POLLPRI};
+	struct pollfd p = {.fd = s->mountinfo_fd, .events = POLLPRI};
 
 	return poll(&p, 1, 0) != 0;
 }
@@ -88,11 +88,12 @@ static bool poll_mount_change(const struct guest_pool *s)
 /* Schedules a refill in @seconds, unless one is due sooner. */
 static void refill_later(struct guest_pool *s, ev_tstamp seconds)
 {
-	if (ev_is_active(&s->refill) && ev_timer_remaining(s->d->loop, &s->refill) <= seconds)
+	if (ev_is_active(&s->refill_timer) &&
+	    ev_timer_remaining(s->d->loop, &s->refill_timer) <= seconds)
 		return;
-	ev_timer_stop(s->d->loop, &s->refill);
-	ev_timer_set(&s->refill, seconds, 0.0);
-	ev_timer_start(s->d->loop, &s->refill);
+	ev_timer_stop(s->d->loop, &s->refill_timer);
+	ev_timer_set(&s->refill_timer, seconds, 0.0);
+	ev_timer_start(s->d->loop, &s->refill_timer);
 }
 
 static unsigned int count_ready(const struct guest_pool *s)
@@ -104,7 +105,7 @@ static unsigned int count_ready(const struct guest_pool *s)
 	return n;
 }
 
-static struct slot *find_empty_slot(struct guest_pool *s)
+static struct pool_slot *find_empty_slot(struct guest_pool *s)
 {
 	for (unsigned int i = 0; i < s->count; i++)
 		if (s->slots[i].process.pidfd < 0)
@@ -127,7 +128,7 @@ static void dismiss_idle(struct guest_pool *s, unsigned int keep)
 
 static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
-	struct slot *t = w->data;
+	struct pool_slot *t = w->data;
 
 	(void)revents;
 	ev_io_stop(loop, w);
@@ -142,11 +143,11 @@ static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revent
 static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct guest_pool *s = w->data;
-	struct slot *t = find_empty_slot(s);
+	struct pool_slot *t = find_empty_slot(s);
 	int r;
 
 	(void)revents;
-	if (!t || count_ready(s) >= s->want)
+	if (!t || count_ready(s) >= s->target_count)
 		return;
 	if (poll_mount_change(s))
 		dismiss_idle(s, 0);
@@ -170,7 +171,7 @@ static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	s->want = 1;
+	s->target_count = 1;
 	dismiss_idle(s, 1);
 }
 
@@ -179,20 +180,20 @@ static void note_start(struct guest_pool *s)
 {
 	ev_tstamp now = ev_now(s->d->loop);
 
-	if (now - s->taken < BURST_SECONDS)
-		s->want = s->want * 2 < s->count ? s->want * 2 : s->count;
-	s->taken = now;
-	if (s->want == 1)
+	if (now - s->last_take < BURST_SECONDS)
+		s->target_count = s->target_count * 2 < s->count ? s->target_count * 2 : s->count;
+	s->last_take = now;
+	if (s->target_count == 1)
 		return;
-	ev_timer_stop(s->d->loop, &s->calm);
-	ev_timer_set(&s->calm, CALM_SECONDS, 0.0);
-	ev_timer_start(s->d->loop, &s->calm);
+	ev_timer_stop(s->d->loop, &s->shrink_timer);
+	ev_timer_set(&s->shrink_timer, CALM_SECONDS, 0.0);
+	ev_timer_start(s->d->loop, &s->shrink_timer);
 }
 
 int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 {
 	struct guest_pool *s = d->guest_pool;
-	struct slot *t = s->slots;
+	struct pool_slot *t = s->slots;
 
 	if (poll_mount_change(s))
 		dismiss_idle(s, 0);
@@ -219,7 +220,7 @@ static int make_slots(struct guest_pool *s)
 	if (!s->slots)
 		return -ENOMEM;
 	for (unsigned int i = 0; i < s->count; i++) {
-		struct slot *t = &s->slots[i];
+		struct pool_slot *t = &s->slots[i];
 
 		t->pool = s;
 		t->fd = -1;
@@ -240,13 +241,13 @@ int guest_pool_new(struct mosixd *d, struct err *e)
 	}
 	d->guest_pool = s;
 	s->d = d;
-	s->want = 1;
-	ev_timer_init(&s->refill, on_refill, 0.0, 0.0);
-	s->refill.data = s;
-	ev_timer_init(&s->calm, on_calm, 0.0, 0.0);
-	s->calm.data = s;
-	s->mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-	if (s->mounts < 0)
+	s->target_count = 1;
+	ev_timer_init(&s->refill_timer, on_refill, 0.0, 0.0);
+	s->refill_timer.data = s;
+	ev_timer_init(&s->shrink_timer, on_calm, 0.0, 0.0);
+	s->shrink_timer.data = s;
+	s->mountinfo_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+	if (s->mountinfo_fd < 0)
 		return err_sys(e, -errno, "Cannot open /proc/self/mountinfo");
 	refill_later(s, REFILL_SECONDS);
 	return 0;
@@ -258,14 +259,14 @@ void guest_pool_free(struct mosixd *d)
 
 	if (!s)
 		return;
-	ev_timer_stop(d->loop, &s->refill);
-	ev_timer_stop(d->loop, &s->calm);
+	ev_timer_stop(d->loop, &s->refill_timer);
+	ev_timer_stop(d->loop, &s->shrink_timer);
 	for (unsigned int i = 0; i < s->count; i++) {
 		ev_io_stop(d->loop, &s->slots[i].died);
 		process_close(&s->slots[i].process);
 		fd_close(s->slots[i].fd);
 	}
-	fd_close(s->mounts);
+	fd_close(s->mountinfo_fd);
 	free(s->slots);
 	free(s);
 	d->guest_pool = NULL;

@@ -21,7 +21,7 @@
 #include "daemon/base/journal.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/user_group.h"
+#include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guest_pool.h"
 #include "daemon/guests/guests_priv.h"
@@ -67,7 +67,7 @@ const char *guest_title(const struct guest *g)
 
 void guest_cgroup(const struct guest *g, char *ret, size_t size)
 {
-	if (g->in_user_group)
+	if (g->in_user_cgroup)
 		snprintf(ret, size, "%s/jobs/" JOB_USER_GROUP "%u/%s", g->d->cgroup, g->uid,
 			 guest_title(g));
 	else
@@ -82,7 +82,7 @@ static void guest_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 	ev_io_stop(loop, w);
 	process_reap(&g->process);
 	process_close(&g->process);
-	g->ended = true;
+	g->process_ended = true;
 	/* The connection may still hold its last messages. If so, wait for end of file. */
 	if (!g->conn)
 		guest_gone(g);
@@ -135,11 +135,11 @@ void guest_drop(struct guest *g)
 	ev_timer_stop(g->d->loop, &g->timer);
 	process_close(&g->process);
 	conn_free(g->conn);
-	msg_free(g->exited);
+	msg_free(g->exit_report);
 	guest_usage_free(g);
 	guest_settings_done(&g->settings);
-	if (g->in_user_group)
-		user_group_remove_if_empty(g->d, g->uid);
+	if (g->in_user_cgroup)
+		user_cgroup_remove_if_empty(g->d, g->uid);
 	free(g);
 }
 
@@ -154,10 +154,10 @@ void guest_write_record(const struct guest *g)
 	m.pid = g->process.pid;
 	m.pid_start = g->process.start;
 	m.uid = g->uid;
-	m.started = g->started;
+	m.started = g->start_time;
 	m.has_detached = m.has_other = true;
 	m.detached = g->detached;
-	m.other = g->other;
+	m.other = g->move_peer;
 	m.name = (char *)g->name;
 	m.command = (char *)g->command;
 	r = journal_write(JOURNAL_GUESTS, guest_title(g), &m.base);
@@ -203,7 +203,7 @@ static void copy_description(struct guest *g, const Mosix__JobSpec *spec)
 {
 	g->uid = spec->uid;
 	g->detached = spec->detach;
-	g->started = (uint64_t)time(NULL);
+	g->start_time = (uint64_t)time(NULL);
 	snprintf(g->name, sizeof(g->name), "%s", spec->name ? spec->name : "");
 	spec_command(spec, g->command, sizeof(g->command));
 }
@@ -247,9 +247,9 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 	if (!g)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
 	g->state = state;
-	g->known = true;
+	g->state_known = true;
 	copy_description(g, spec);
-	g->in_user_group = user_group_make(d, g->uid);
+	g->in_user_cgroup = user_cgroup_prepare(d, g->uid);
 	r = guest_spawn(g, e);
 	if (r < 0) {
 		process_kill(&g->process);
@@ -285,7 +285,7 @@ void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 		/* A token is valid for one connection only. */
 		g->has_token = false;
 		m.has_move = m.has_job = m.has_gen = true;
-		m.move = g->move;
+		m.move = g->move_number;
 		m.job = g->key.job;
 		m.gen = (uint32_t)g->key.gen;
 		conn_send(g->conn, MOSIX__MSG_TYPE__MSG_MOVE_BULK, &m.base, owned);
@@ -303,7 +303,7 @@ struct guest *guests_find_pid(struct mosixd *d, pid_t pid)
 	uint32_t gen;
 
 	HASH_ITER (hh, d->guests->table, g, tmp)
-		if (g->process.pid == pid && !g->ended)
+		if (g->process.pid == pid && !g->process_ended)
 			return g;
 	if (cgroup_name_of(pid, path, sizeof(path)) < 0 ||
 	    strncmp(path, d->cgroup_name, len) != 0 ||

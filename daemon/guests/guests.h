@@ -33,7 +33,7 @@ struct guest_key {
 
 /* The settings of a copy, as its home last sent them (GuestSettings). */
 struct guest_settings {
-	bool told; /* false until home has sent the fields below */
+	bool received; /* false until home has sent the fields below */
 	bool lock, frozen, stay;
 	bool cpu_bound, io_bound;
 	uint8_t job_class;
@@ -54,31 +54,31 @@ struct guest {
 	struct mosixd *d;
 	struct guest_key key;
 	Mosix__GuestState state;
-	bool known;        /* this daemon started it, or knows its state */
-	bool inherited;    /* an earlier daemon started it */
-	bool killed;       /* the daemon has ordered it to die */
-	bool leaving;      /* home needs no (further) GuestExited */
-	bool frozen_lost;  /* frozen because its home is dead */
-	bool linked;       /* job link frames are relayed to and from home */
-	struct conn *conn; /* to the guest; NULL while it is disconnected */
+	bool state_known;          /* this daemon started it, or knows its state */
+	bool inherited;            /* an earlier daemon started it */
+	bool killed;               /* the daemon has ordered it to die */
+	bool discarded;            /* on its way out; home needs no (further) GuestExited */
+	bool frozen_for_dead_home; /* see dead_home.c */
+	bool job_link_up;          /* job link frames are relayed to and from home */
+	struct conn *conn;         /* to the guest; NULL while it is disconnected */
 	struct process process;
 	struct ev_io died;     /* watches the pidfd */
-	bool ended;            /* the guest process has exited */
+	bool process_ended;    /* the guest process has exited */
 	struct ev_timer timer; /* deadline to reconnect or exit, or the next sweep */
 	int32_t init_pid;
-	uint64_t saving;        /* number of the checkpoint under way; 0 = none */
-	bool lacks_checkpoints; /* the guest is too old to save checkpoints */
-	uint64_t move;          /* number of its current move; 0 = none */
-	uint32_t other;         /* node at the other end of that move; 0 = unknown */
+	uint64_t checkpoint_req; /* number of the checkpoint under way; 0 = none */
+	bool lacks_checkpoints;  /* the guest is too old to save checkpoints */
+	uint64_t move_number;    /* number of its current move; 0 = none */
+	uint32_t move_peer;      /* node at the other end of that move; 0 = unknown */
 	uint8_t token[PREAMBLE_TOKEN];
-	bool has_token;             /* waits for an image connection with @token */
-	Mosix__GuestExited *exited; /* set in GUEST_ENDED */
-	bool detached;              /* no deputy waits for it */
+	bool has_token;                  /* waits for an image connection with @token */
+	Mosix__GuestExited *exit_report; /* set in GUEST_ENDED */
+	bool detached;                   /* no deputy waits for it */
 	uint32_t uid;
-	bool in_user_group; /* its cgroup is below its user's (daemon/base/user_group.h) */
+	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	char name[64];
 	char command[256];
-	uint64_t started;       /* seconds since the epoch */
+	uint64_t start_time;    /* seconds since the epoch */
 	uint64_t cpu_usec, rss; /* as the guest last reported */
 	bool stopped;
 	struct guest_usage *usage; /* daemon/guests/usage.c */

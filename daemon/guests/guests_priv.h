@@ -22,18 +22,19 @@ struct traffic_sampler {
 
 /* The TCP traffic of one copy. */
 struct guest_traffic {
-	uint64_t group;                 /* cgroup id; 0 = not known yet */
+	uint64_t cgroup_id;             /* cgroup id; 0 = not known yet */
 	uint64_t bytes, rate;           /* total since its start; bytes/s, smoothed */
 	uint64_t sent_bytes, sent_rate; /* last sent to the guest; the rate in KiB/s */
-	bool looked;
-	bool heard; /* @bytes includes the count that the guest kept from an earlier daemon */
+	bool sampled;
+	bool has_earlier_bytes; /* @bytes includes the count that the guest kept from an earlier
+				   daemon */
 };
 
 struct guests {
 	struct guest *table;
 	struct local_socket *socket;
 	bool all_known; /* every copy from an earlier daemon is accounted for */
-	struct traffic_sampler net;
+	struct traffic_sampler traffic;
 	uint64_t jobs_usec; /* CPU time of all jobs at the last sample */
 };
 
@@ -70,7 +71,6 @@ void guest_report_exited(struct guest *g);
 void guest_ended(struct guest *g, Mosix__GuestExited *exited);
 
 /* restart.c */
-int guests_recover(struct mosixd *d);
 /* Sends all homes their lists, once, as soon as every inherited copy is accounted for. */
 void guests_check_all_known(struct mosixd *d);
 
@@ -84,7 +84,7 @@ void guests_home_lost(struct node *home, bool expired);
 void guest_home_is_back(struct guest *g);
 
 /* user_settings.c */
-int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m);
+int guests_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m);
 /* Freezes or thaws a running copy as its home last ordered. */
 void guest_apply_freezer(const struct guest *g);
 void guest_settings_done(struct guest_settings *w);
@@ -95,7 +95,7 @@ int guests_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m);
 int guests_on_exited_ack(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 int guests_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
 int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
-int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m);
+int guests_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m);
 int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m);
 int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
@@ -105,7 +105,7 @@ void guests_node_up(struct node *n);
 void guests_node_down(struct node *n);
 void guests_send_list(struct mosixd *d, uint32_t home);
 /* Asks home for a new path of the job link. */
-void guest_ask_link(struct guest *g);
+void guest_request_link(struct guest *g);
 
 /* usage.c */
 /* Takes a report of the guest. */
@@ -123,9 +123,9 @@ void guest_traffic_on_stats(struct guest *g, const Mosix__GuestStats *m);
 void guest_traffic_free(struct mosixd *d);
 
 /* checkpoint.c */
-int guests_on_save(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m);
-int guests_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
-int guest_on_saved(struct guest *g, const struct chan_frame *f);
+int guests_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m);
+int guests_on_lease_grant(struct mosixd *d, uint32_t from, Mosix__Lease *m);
+int guest_on_checkpoint_result(struct guest *g, const struct chan_frame *f);
 int guest_on_lease_request(struct guest *g, const struct chan_frame *f);
 /* Cancels the checkpoint in progress, for example because home or the guest is gone. */
 void guest_cancel_save(struct guest *g);

@@ -153,10 +153,10 @@ static void fill_hello(Mosix__GuestHello *m, struct guest *g)
 	m->job = g->key.job;
 	m->gen = (uint32_t)g->key.gen;
 	m->state = g->state;
-	m->move = g->move;
+	m->move = g->move_number;
 	m->init_pid = g->init_pid;
 	m->home = jobid_home(g->key.job);
-	m->exited = g->exited;
+	m->exited = g->exit_report;
 	PUBLISH(g->d, describe_copy, g, m);
 }
 
@@ -189,7 +189,7 @@ int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 	return 0;
 }
 
-int guests_on_check(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m)
+int guests_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m)
 {
 	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 	char *reason = (char *)"The job's guest process does not answer; try again";
@@ -218,7 +218,7 @@ int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
 	/* A disconnected guest asks for a new path when it reconnects. */
 	if (!g || !g->conn)
 		return 0;
-	g->linked = true;
+	g->job_link_up = true;
 	guest_send(g, MOSIX__MSG_TYPE__MSG_LINK_UP, &m->base);
 	return 0;
 }
@@ -231,8 +231,8 @@ int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 		return MESSAGE_NOT_MINE;
 	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
 		return -EPROTO;
-	if (g && g->linked) {
-		g->linked = false;
+	if (g && g->job_link_up) {
+		g->job_link_up = false;
 		guest_send(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m->base);
 	}
 	return 0;
@@ -251,18 +251,18 @@ int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 		return MESSAGE_NOT_MINE;
 	if (find_copy_of_home(d, from, job, gen, &g) < 0)
 		return -EPROTO;
-	if (!g || !g->linked)
+	if (!g || !g->job_link_up)
 		return 0;
 	conn_send_raw(g->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
 	return 0;
 }
 
-void guest_ask_link(struct guest *g)
+void guest_request_link(struct guest *g)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 	uint32_t home = jobid_home(g->key.job);
 
-	g->linked = false;
+	g->job_link_up = false;
 	m.has_job = m.has_gen = true;
 	m.job = g->key.job;
 	m.gen = (uint32_t)g->key.gen;
@@ -280,7 +280,7 @@ void guests_send_list(struct mosixd *d, uint32_t home)
 	if (!rows || !list)
 		return;
 	HASH_ITER (hh, d->guests->table, g, tmp) {
-		if (jobid_home(g->key.job) != home || g->leaving)
+		if (jobid_home(g->key.job) != home || g->discarded)
 			continue;
 		fill_hello(&rows[n], g);
 		list[n] = &rows[n];
@@ -305,9 +305,9 @@ void guests_node_down(struct node *n)
 		if (jobid_home(g->key.job) != n->number)
 			continue;
 		guest_cancel_save(g);
-		if (!g->linked)
+		if (!g->job_link_up)
 			continue;
-		g->linked = false;
+		g->job_link_up = false;
 		guest_send_ref(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN);
 	}
 }

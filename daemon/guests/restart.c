@@ -18,7 +18,7 @@
 #include "daemon/base/journal.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/user_group.h"
+#include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
@@ -37,9 +37,9 @@ static void recover_record(void *arg, void *message)
 	g->inherited = true;
 	g->process.pid = m->pid;
 	g->uid = m->uid;
-	g->started = m->started;
+	g->start_time = m->started;
 	g->detached = m->detached;
-	g->other = m->other;
+	g->move_peer = m->other;
 	snprintf(g->name, sizeof(g->name), "%s", m->name ? m->name : "");
 	snprintf(g->command, sizeof(g->command), "%s", m->command ? m->command : "");
 	if (process_open(&g->process, m->pid, m->pid_start) == 0)
@@ -69,7 +69,7 @@ static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 		log_warn("Copy %s has a control group but no record", guest_title(g));
 		guest_await_reconnect(g);
 	}
-	g->in_user_group = uid && g->uid == uid;
+	g->in_user_cgroup = uid && g->uid == uid;
 }
 
 static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
@@ -94,7 +94,7 @@ static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
 	return 0;
 }
 
-int guests_recover(struct mosixd *d)
+static int guests_recover(struct mosixd *d)
 {
 	int r;
 
@@ -110,7 +110,7 @@ void guests_check_all_known(struct mosixd *d)
 	if (d->guests->all_known)
 		return;
 	HASH_ITER (hh, d->guests->table, g, tmp)
-		if (!g->known)
+		if (!g->state_known)
 			return;
 	d->guests->all_known = true;
 	for (n = nodes_first(d); n; n = n->hh.next)

@@ -21,10 +21,10 @@ MESSAGE_HANDLER(guests_on_start)
 MESSAGE_HANDLER(guests_on_exited_ack)
 MESSAGE_HANDLER(guests_on_signal)
 MESSAGE_HANDLER(guests_on_kill)
-MESSAGE_HANDLER(guests_on_check)
-MESSAGE_HANDLER(guests_on_control)
-MESSAGE_HANDLER(guests_on_save)
-MESSAGE_HANDLER(guests_on_lease)
+MESSAGE_HANDLER(guests_on_check_request)
+MESSAGE_HANDLER(guests_on_settings)
+MESSAGE_HANDLER(guests_on_checkpoint_request)
+MESSAGE_HANDLER(guests_on_lease_grant)
 MESSAGE_HANDLER(guests_on_link)
 MESSAGE_HANDLER(guests_on_link_up)
 MESSAGE_HANDLER(guests_on_link_down)
@@ -34,10 +34,10 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, call_guests_on_exited_ack},
 	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, call_guests_on_signal},
 	{MOSIX__MSG_TYPE__MSG_GUEST_KILL, call_guests_on_kill},
-	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, call_guests_on_check},
-	{MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, call_guests_on_control},
-	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, call_guests_on_save},
-	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_guests_on_lease},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, call_guests_on_check_request},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, call_guests_on_settings},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, call_guests_on_checkpoint_request},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_guests_on_lease_grant},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_guests_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_guests_on_link_up},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_guests_on_link_down},

@@ -58,16 +58,16 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
 
 		if (!u)
 			continue;
-		if (!u->group)
-			u->group = cgroup_id_of(g);
-		if (!u->group)
+		if (!u->cgroup_id)
+			u->cgroup_id = cgroup_id_of(g);
+		if (!u->cgroup_id)
 			continue;
 		groups[count++] = (struct tcp_group){
-			.id = u->group,
-			.old = g->inherited && !u->looked,
+			.id = u->cgroup_id,
+			.already_counted = g->inherited && !u->sampled,
 			.owner = g,
 		};
-		u->looked = true;
+		u->sampled = true;
 	}
 	return count;
 }
@@ -81,7 +81,8 @@ static void send_traffic(struct guest *g, struct guest_traffic *u)
 	Mosix__GuestNet m = MOSIX__GUEST_NET__INIT;
 	uint64_t rate = u->rate >> 10;
 
-	if ((u->bytes == u->sent_bytes && rate == u->sent_rate) || (g->inherited && !u->heard))
+	if ((u->bytes == u->sent_bytes && rate == u->sent_rate) ||
+	    (g->inherited && !u->has_earlier_bytes))
 		return;
 	m.has_job = m.has_gen = m.has_bytes = m.has_rate = true;
 	m.job = g->key.job;
@@ -106,7 +107,7 @@ static void add_traffic(struct mosixd *d, const struct tcp_group *t, int64_t ms)
 
 void guest_traffic_tick(struct mosixd *d, int64_t now_ms)
 {
-	struct traffic_sampler *s = &d->guests->net;
+	struct traffic_sampler *s = &d->guests->traffic;
 	size_t count = guests_count(d);
 	struct tcp_group *groups;
 	int r;
@@ -129,13 +130,13 @@ void guest_traffic_on_stats(struct guest *g, const Mosix__GuestStats *m)
 {
 	struct guest_traffic *u = guest_usage_traffic(g);
 
-	if (!u || !g->inherited || u->heard)
+	if (!u || !g->inherited || u->has_earlier_bytes)
 		return;
-	u->heard = true;
+	u->has_earlier_bytes = true;
 	u->bytes += m->net_bytes;
 }
 
 void guest_traffic_free(struct mosixd *d)
 {
-	d->guests->net.tcp = tcp_bytes_free(d->guests->net.tcp);
+	d->guests->traffic.tcp = tcp_bytes_free(d->guests->traffic.tcp);
 }

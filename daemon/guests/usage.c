@@ -27,8 +27,8 @@
 
 struct file_node {
 	uint32_t node;
-	uint64_t now;  /* bytes since the last tick */
-	uint64_t rate; /* bytes/s, smoothed */
+	uint64_t tick_bytes; /* bytes since the last tick */
+	uint64_t rate;       /* bytes/s, smoothed */
 };
 
 struct guest_usage {
@@ -40,9 +40,9 @@ struct guest_usage {
 	uint64_t file_bytes;        /* as last reported */
 	uint64_t copyable, written; /* as last reported */
 	uint32_t open_rate;         /* as last reported */
-	struct guest_traffic net;
+	struct guest_traffic traffic;
 	struct file_node file_nodes[NODES_MAX];
-	int cpu; /* cpu.stat of its cgroup; -1 = not open */
+	int cpu_stat_fd; /* cpu.stat of its cgroup; -1 = not open */
 	uint64_t cpu_usec;
 	int64_t cpu_ms;
 };
@@ -63,7 +63,7 @@ static uint64_t per_second(uint64_t from, uint64_t to, int64_t ms)
  */
 static struct guest_usage *usage_of(struct guest *g)
 {
-	int64_t old = g->inherited && g->started ? time(NULL) - (int64_t)g->started : 0;
+	int64_t old = g->inherited && g->start_time ? time(NULL) - (int64_t)g->start_time : 0;
 	struct guest_usage *s = g->usage;
 
 	if (s)
@@ -71,7 +71,7 @@ static struct guest_usage *usage_of(struct guest *g)
 	s = calloc(1, sizeof(*s));
 	if (!s)
 		return NULL;
-	s->cpu = -1;
+	s->cpu_stat_fd = -1;
 	s->since_ms = clock_ms() - (old > 0 ? old * 1000 : 0);
 	g->usage = s;
 	return s;
@@ -79,14 +79,14 @@ static struct guest_usage *usage_of(struct guest *g)
 
 uint64_t guest_usage_net_bytes(struct guest *g)
 {
-	return g->usage ? g->usage->net.bytes : 0;
+	return g->usage ? g->usage->traffic.bytes : 0;
 }
 
 void guest_usage_free(struct guest *g)
 {
 	if (!g->usage)
 		return;
-	fd_close(g->usage->cpu);
+	fd_close(g->usage->cpu_stat_fd);
 	free(g->usage);
 	g->usage = NULL;
 }
@@ -95,7 +95,7 @@ struct guest_traffic *guest_usage_traffic(struct guest *g)
 {
 	struct guest_usage *s = usage_of(g);
 
-	return s ? &s->net : NULL;
+	return s ? &s->traffic : NULL;
 }
 
 /* ------------------------------------------------------------------ files */
@@ -110,7 +110,7 @@ static struct file_node *file_node_of(struct guest_usage *s, uint32_t node)
 
 		if (o->node == node)
 			return o;
-		if (o->now + o->rate < least->now + least->rate)
+		if (o->tick_bytes + o->rate < least->tick_bytes + least->rate)
 			least = o;
 	}
 	*least = (struct file_node){.node = node};
@@ -122,8 +122,8 @@ static void smooth_file_rates(struct guest_usage *s)
 	for (unsigned int i = 0; i < NODES_MAX; i++) {
 		struct file_node *o = &s->file_nodes[i];
 
-		o->rate = smooth(o->rate, o->now);
-		o->now = 0;
+		o->rate = smooth(o->rate, o->tick_bytes);
+		o->tick_bytes = 0;
 	}
 }
 
@@ -144,7 +144,7 @@ void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 
 		if (!s || !row->node)
 			continue;
-		file_node_of(s, row->node)->now += bytes;
+		file_node_of(s, row->node)->tick_bytes += bytes;
 	}
 }
 
@@ -152,7 +152,7 @@ void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 static void count_local_files(struct guest *g, struct guest_usage *s, uint64_t file_bytes)
 {
 	if (file_bytes > s->file_bytes && jobid_home(g->key.job) == g->d->config.self)
-		file_node_of(s, g->d->config.self)->now += file_bytes - s->file_bytes;
+		file_node_of(s, g->d->config.self)->tick_bytes += file_bytes - s->file_bytes;
 	s->file_bytes = file_bytes;
 }
 
@@ -200,12 +200,12 @@ static uint64_t sample_cpu(struct guest *g, struct guest_usage *s, int64_t now)
 	uint64_t usec, before = s->cpu_usec;
 	ssize_t n;
 
-	if (s->cpu < 0) {
+	if (s->cpu_stat_fd < 0) {
 		guest_cgroup(g, path, sizeof(path) - sizeof("/cpu.stat"));
 		strcat(path, "/cpu.stat");
-		s->cpu = open(path, O_RDONLY | O_CLOEXEC);
+		s->cpu_stat_fd = open(path, O_RDONLY | O_CLOEXEC);
 	}
-	n = s->cpu < 0 ? -1 : pread(s->cpu, text, sizeof(text) - 1, 0);
+	n = s->cpu_stat_fd < 0 ? -1 : pread(s->cpu_stat_fd, text, sizeof(text) - 1, 0);
 	if (n < 0)
 		return 0;
 	text[n] = '\0';
@@ -251,7 +251,7 @@ void guest_usage_tick(struct mosixd *d, struct sample_of_jobs *ret)
 		if (!s)
 			continue;
 		if (s->open_rate)
-			file_node_of(s, d->config.self)->now +=
+			file_node_of(s, d->config.self)->tick_bytes +=
 				request_bytes((uint64_t)s->open_rate * COST_REQUESTS_PER_OPEN);
 		smooth_file_rates(s);
 		if (!is_running(g))
@@ -260,7 +260,7 @@ void guest_usage_tick(struct mosixd *d, struct sample_of_jobs *ret)
 			wake_guest(g, s, now);
 		ret->demand += s->demand_now;
 		ret->used += s->used_now;
-		ret->silent += s->reported_ms == 0;
+		ret->unreported += s->reported_ms == 0;
 	}
 }
 
@@ -308,7 +308,7 @@ void guest_usage_facts(struct guest *g, struct job_facts *ret)
 	ret->growth = clamp32(s->growth >> 20);
 	ret->copyable = g->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;
 	ret->written = clamp32(s->written >> 20);
-	ret->net_rate = clamp32(s->net.rate >> 10);
+	ret->net_rate = clamp32(s->traffic.rate >> 10);
 	fill_files(s, ret->files);
 }
 

@@ -19,14 +19,15 @@
 #include "daemon/sample/sample.h"
 
 /* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
- * move; guest_on_saved() applies it after a checkpoint. */
+ * move; guest_on_checkpoint_result() applies it after a checkpoint. */
 void guest_apply_freezer(const struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];
 	struct call_waits none = {0};
 	int r;
 
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move || g->saving || g->frozen_lost)
+	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number || g->checkpoint_req ||
+	    g->frozen_for_dead_home)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
@@ -45,7 +46,7 @@ void guest_settings_done(struct guest_settings *w)
 static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
 {
 	guest_settings_done(w);
-	w->told = true;
+	w->received = true;
 	w->lock = m->lock;
 	w->frozen = m->frozen;
 	w->stay = m->stay;
@@ -61,7 +62,7 @@ static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
 	node_numbers_sort(w->allowed, w->allowed_count);
 }
 
-int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
+int guests_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 {
 	struct guest *g;
 	bool frozen;
@@ -72,7 +73,7 @@ int guests_on_control(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 	if (!g)
 		return 0;
 	/* An earlier daemon may have frozen it. */
-	frozen = g->settings.frozen || (!g->settings.told && g->inherited);
+	frozen = g->settings.frozen || (!g->settings.received && g->inherited);
 	take_settings(&g->settings, m);
 	guest_home_is_back(g);
 	if (g->settings.frozen || frozen)

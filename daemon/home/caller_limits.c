@@ -16,7 +16,7 @@
 
 #define LIMIT_NAME_WIDTH 26
 
-struct limit {
+struct resource_limit {
 	uint64_t soft, hard;
 };
 
@@ -40,7 +40,7 @@ static uint64_t parse_limit(const char **text)
  * Reads the limits from /proc, whose lines are ordered by resource number. prlimit() would need
  * CAP_SYS_RESOURCE, which root may lack.
  */
-static int read_limits(pid_t pid, struct limit ret[RLIM_NLIMITS])
+static int read_limits(pid_t pid, struct resource_limit ret[RLIM_NLIMITS])
 {
 	_cleanup_free_ char *text = NULL;
 	const char *line;
@@ -70,7 +70,7 @@ static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
 	return false;
 }
 
-static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct limit *own)
+static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource_limit *own)
 {
 	Mosix__Rlimit **list = reallocarray(s->rlimits, s->n_rlimits + 1, sizeof(*list)), *l;
 
@@ -89,7 +89,7 @@ static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct limit *o
 	return 0;
 }
 
-static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct limit *own,
+static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct resource_limit *own,
 		       struct err *e)
 {
 	if (l->resource >= RLIM_NLIMITS || l->soft > l->hard)
@@ -105,7 +105,7 @@ static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct li
 
 static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
-	struct limit own[RLIM_NLIMITS];
+	struct resource_limit own[RLIM_NLIMITS];
 	int r;
 
 	if (s->n_rlimits > RLIM_NLIMITS)

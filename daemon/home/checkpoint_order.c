@@ -66,9 +66,9 @@ static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufC
 	arc4random_buf(id, sizeof(id));
 	node.has_criu_version = node.has_xfeatures = true;
 	node.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
-	node.xfeatures = j->cpu.xfeatures;
-	node.cpu_flags = j->cpu.flags;
-	node.n_cpu_flags = j->cpu.flag_count;
+	node.xfeatures = j->cpu_features.xfeatures;
+	node.cpu_flags = j->cpu_features.flags;
+	node.n_cpu_flags = j->cpu_features.flag_count;
 	head.has_id = head.has_time = true;
 	head.id = (ProtobufCBinaryData){sizeof(id), id};
 	head.time = (uint64_t)time(NULL);
@@ -91,7 +91,7 @@ static int check_can_save(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (j->search || j->checkpoints.lost || j->killed ||
+	if (j->search || j->checkpoints.awaits_recovery || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "It is not running");
 	if (j->frozen)
@@ -163,7 +163,7 @@ bool checkpoint_cancel(const struct job *j)
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const struct job_checkpoints *c = &j->checkpoints;
 
-	return c->req && !c->who.automatic && c->gen == j->copy.gen &&
+	return c->req && !c->who.by_daemon && c->gen == j->copy.gen &&
 	       send_order(j, c->req, &m) == 0;
 }
 
@@ -185,7 +185,7 @@ static void plan_next(struct job *j, const char *problem)
 
 void checkpoint_tick(struct job *j)
 {
-	static const struct requester nobody = {.automatic = true};
+	static const struct requester nobody = {.by_daemon = true};
 	const int64_t every = (int64_t)j->spec->checkpoint_every * USEC, now = clock_usec();
 	struct job_checkpoints *c = &j->checkpoints;
 	struct err e;
@@ -223,7 +223,7 @@ void checkpoint_fail(struct job *j, const char *why)
 	if (!j->checkpoints.req)
 		return;
 	j->checkpoints.req = 0;
-	if (j->checkpoints.who.automatic)
+	if (j->checkpoints.who.by_daemon)
 		plan_next(j, why);
 	else
 		refuse_request(j, &j->checkpoints.who, EIO, why);
@@ -242,7 +242,7 @@ static void reply_to_requester(const struct job *j, const Mosix__CheckpointResul
 	request_answer(j->d, &j->checkpoints.who, &a);
 }
 
-int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
+int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
 {
 	struct job *j = jobs_find(d, m->job);
 
@@ -256,7 +256,7 @@ int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__CheckpointResul
 	if (m->more)
 		return 0;
 	j->checkpoints.req = 0;
-	if (j->checkpoints.who.automatic) {
+	if (j->checkpoints.who.by_daemon) {
 		j->checkpoints.saved_usec = clock_usec();
 		j->checkpoints.recoveries = 0;
 		plan_next(j, NULL);

@@ -22,11 +22,12 @@
 /* Skip generations, because the record on disk may lack the job's last moves, which used some. */
 #define GENERATION_LEAP 1000u
 
-int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m)
+int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
 	struct job *j = jobs_find(d, m->job);
 
-	if (!j || j->checkpoints.lost || j->search || j->copy.node != from || j->copy.gen != m->gen)
+	if (!j || j->checkpoints.awaits_recovery || j->search || j->copy.node != from ||
+	    j->copy.gen != m->gen)
 		return 0;
 	m->has_seconds = m->has_frozen = true;
 	m->seconds = MAX(d->config.conf.grace, LEASE_MIN_SECONDS);
@@ -44,11 +45,11 @@ bool recovery_plan(struct job *j, const char *why)
 
 	if (!j->spec->recover || j->killed)
 		return false;
-	if (j->checkpoints.lost)
+	if (j->checkpoints.awaits_recovery)
 		return true;
-	snprintf(j->text, sizeof(j->text), "%s", why ? why : "It was lost");
-	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->text);
-	j->checkpoints.lost = true;
+	snprintf(j->end_reason, sizeof(j->end_reason), "%s", why ? why : "It was lost");
+	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end_reason);
+	j->checkpoints.awaits_recovery = true;
 	/* The node itself has reported that the copy is gone. */
 	if (n && node_is_linked(n))
 		j->checkpoints.lease_usec = 0;
@@ -59,11 +60,11 @@ static void recovery_failed(struct job *j, const char *why)
 {
 	struct err e;
 
-	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->text,
+	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->end_reason,
 		why ? why : "no reason was given");
 	job_send_kill(j);
 	j->spec->recover = false;
-	j->checkpoints.lost = false;
+	j->checkpoints.awaits_recovery = false;
 	job_end(j, NULL, e.text);
 }
 
@@ -81,7 +82,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 	} else if (m->error) {
 		recovery_failed(j, m->text);
 	} else {
-		j->text[0] = '\0';
+		j->end_reason[0] = '\0';
 		job_catch_up(j);
 	}
 }
@@ -92,8 +93,8 @@ static bool can_restore_on(const struct node *n, const struct job *j)
 
 	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
 	       (j->spec->home_only ? n->self : job_spec_allows(j->spec, n->number)) &&
-	       compatibility_check_saved(node_info(last && node_info(last) ? last : n), n, &j->cpu,
-					 NULL) == 0;
+	       compatibility_check_saved(node_info(last && node_info(last) ? last : n), n,
+					 &j->cpu_features, NULL) == 0;
 }
 
 /* Returns the best node that can restore the job, else any, else NULL. */
@@ -123,10 +124,10 @@ static void restore_on(struct job *j, const struct node *n)
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};
 	j->start_epoch = node_epoch(n);
-	j->cpu_before += j->cpu_usec;
-	j->net_before += j->net_bytes;
+	j->earlier_cpu_usec += j->cpu_usec;
+	j->earlier_net_bytes += j->net_bytes;
 	j->cpu_usec = j->net_bytes = 0;
-	j->checkpoints.lost = false;
+	j->checkpoints.awaits_recovery = false;
 	j->checkpoints.recoveries++;
 	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
 	r = job_note_cpu(j, node_info(n));
@@ -145,8 +146,8 @@ void recovery_tick(struct job *j)
 	const bool killed = j->killed || !j->spec->recover;
 	const struct node *n;
 
-	if (!j->checkpoints.lost || j->move || j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
-	    clock_usec() < j->checkpoints.lease_usec)
+	if (!j->checkpoints.awaits_recovery || j->move ||
+	    j->state != MOSIX__JOB_STATE__JOB_RUNNING || clock_usec() < j->checkpoints.lease_usec)
 		return;
 	if (killed || j->checkpoints.recoveries == RECOVERIES_MAX) {
 		recovery_failed(j, killed ? "It was killed"

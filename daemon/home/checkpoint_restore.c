@@ -137,12 +137,12 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__C
 	const struct node *home = nodes_find(j->d, j->d->config.self);
 	int r = check_node(nodes_find(j->d, j->copy.node), head, e);
 
-	j->placed = false;
+	j->placed_by_policy = false;
 	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
 		return r;
 	j->copy.node = j->start_node = home->number;
 	j->start_epoch = node_epoch(home);
-	cpu_done(&j->cpu);
+	cpu_done(&j->cpu_features);
 	r = job_note_cpu(j, node_info(home));
 	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head, e);
 }

@@ -21,13 +21,13 @@ struct node;
 /* The checkpoint state in struct job. Times are by clock_usec(). */
 struct job_checkpoints {
 	uint64_t req;         /* number and time of the order in flight; 0: none */
-	struct requester who; /* who.automatic: nobody waits */
+	struct requester who; /* who.by_daemon: nobody waits */
 	uint32_t gen;
 	int64_t due_usec;   /* of the next one in the series; 0: not planned yet */
 	int64_t saved_usec; /* of the last one in the series */
 	char *problem;      /* why the last try failed, or NULL */
 
-	bool lost;               /* the job waits for its recovery */
+	bool awaits_recovery;    /* the job waits for its recovery */
 	unsigned int recoveries; /* since the last checkpoint */
 	int64_t lease_usec;      /* when its copy will have stopped without a new lease */
 };
@@ -55,7 +55,7 @@ void checkpoint_fail(struct job *j, const char *why);
 void checkpoint_tick(struct job *j);
 /* Describes the job's series for mosixctl explain. Returns false if it has none. */
 bool checkpoint_describe(const struct job *j, struct err *ret);
-int checkpoints_on_saved(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m);
+int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m);
 
 /* ---------------------------------------------------------------- checkpoint_restore.c */
 
@@ -75,6 +75,6 @@ bool recovery_plan(struct job *j, const char *why);
 void recovery_tick(struct job *j);
 /* Handles the result of the restore. May free @j. */
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m);
-int recovery_on_lease(struct mosixd *d, uint32_t from, Mosix__Lease *m);
+int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 
 #endif

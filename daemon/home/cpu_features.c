@@ -41,16 +41,17 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info)
 		return 0;
 	if (info->n_cpu_flags > CPU_FLAGS_MAX)
 		return -EPROTO;
-	sum.xfeatures = j->cpu.xfeatures | info->xfeatures;
-	sum.flags = calloc(j->cpu.flag_count + info->n_cpu_flags + 1, sizeof(*sum.flags));
+	sum.xfeatures = j->cpu_features.xfeatures | info->xfeatures;
+	sum.flags = calloc(j->cpu_features.flag_count + info->n_cpu_flags + 1, sizeof(*sum.flags));
 	if (!sum.flags)
 		return -ENOMEM;
-	r = merge_flags(j->cpu.flags, j->cpu.flag_count, info->cpu_flags, info->n_cpu_flags, &sum);
+	r = merge_flags(j->cpu_features.flags, j->cpu_features.flag_count, info->cpu_flags,
+			info->n_cpu_flags, &sum);
 	if (r < 0) {
 		cpu_done(&sum);
 		return r;
 	}
-	cpu_done(&j->cpu);
-	j->cpu = sum;
+	cpu_done(&j->cpu_features);
+	j->cpu_features = sum;
 	return 0;
 }

@@ -47,7 +47,7 @@ void deputy_refuse(struct client *c, uint32_t status, const char *text)
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
-void deputy_tell_moved(struct job *j)
+void deputy_send_moved(struct job *j)
 {
 	Mosix__JobMoved m = MOSIX__JOB_MOVED__INIT;
 
@@ -119,9 +119,9 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	deputy_attach(j, c);
 	/* The deputy may have missed JobStartResult. */
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
-		job_tell_started(j, 0, NULL);
+		job_send_start_result(j, 0, NULL);
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
-		job_tell_ended(j);
+		job_send_ended(j);
 	else
 		job_link_update(j);
 	return 0;
@@ -161,7 +161,7 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 || job != j->id)
 		return -EPROTO;
 	/* Silently drop a frame that was sent before the path changed. */
-	if (!j->linked || gen != j->copy.gen || j->copy.node == c->d->config.self)
+	if (!j->job_link_up || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
 	input_relay_send(j, frame.kind, f);
 	conn_push_back(c->conn, node_conn(c->d, j->copy.node));

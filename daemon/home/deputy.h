@@ -14,7 +14,7 @@ int deputy_on_frame(struct client *c, struct chan_frame *f);
 void deputy_attach(struct job *j, struct client *c);
 /* Notes that the connection has closed. The deputy itself may live on and reconnect. */
 void deputy_detach(struct job *j, struct client *c);
-void deputy_tell_moved(struct job *j);
+void deputy_send_moved(struct job *j);
 /* Sends JobStartResult with an error to a client that has no job. */
 void deputy_refuse(struct client *c, uint32_t status, const char *text);
 

@@ -32,7 +32,7 @@ void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job,
 	(void)node_send(d, node, type, &m.base);
 }
 
-void job_tell_ended(struct job *j)
+void job_send_ended(struct job *j)
 {
 	Mosix__JobEnded m = MOSIX__JOB_ENDED__INIT;
 
@@ -43,14 +43,14 @@ void job_tell_ended(struct job *j)
 	m.gen = j->copy.gen;
 	m.status = j->status;
 	m.lost = j->lost;
-	m.text = j->text[0] ? j->text : NULL;
+	m.text = j->end_reason[0] ? j->end_reason : NULL;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_ENDED, &m.base, -1);
 }
 
 static void log_end(const struct job *j)
 {
 	if (j->lost)
-		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->text);
+		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
 	else
 		log_info("Job %s has ended with status 0x%x", jobid_str(j->id).s, j->status);
 }
@@ -79,7 +79,7 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	if (j->pending_writes)
 		return true;
 	if (j->start_unconfirmed)
-		job_tell_started(j, 0, NULL);
+		job_send_start_result(j, 0, NULL);
 	j->start_unconfirmed = false;
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		job_forget(j);
@@ -106,12 +106,15 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	j->lost = !m || m->lost;
 	if (m && m->cpu_usec)
 		j->cpu_usec = m->cpu_usec;
-	snprintf(j->text, sizeof(j->text), "%s", m && m->text ? m->text : text ? text : "");
+	snprintf(j->end_reason, sizeof(j->end_reason), "%s",
+		 m && m->text ? m->text
+		 : text       ? text
+			      : "");
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	log_end(j);
-	job_tell_ended(j);
+	job_send_ended(j);
 	job_waiters_notify(j);
 	/* Without a live deputy, no acknowledgement will come. */
 	if (j->deputy.pidfd < 0)
@@ -218,7 +221,7 @@ void job_catch_up(struct job *j)
 		job_send_kill(j);
 		return;
 	}
-	job_send_control(j);
+	job_send_settings(j);
 	job_send_signals(j);
 	job_link_update(j);
 }

@@ -29,10 +29,10 @@ struct ended_job {
 	struct ended_job *prev, *next; /* the oldest first */
 };
 
-struct waiter {
+struct end_waiter {
 	struct requester who;
 	uint64_t job;
-	struct waiter *prev, *next;
+	struct end_waiter *prev, *next;
 };
 
 /* ------------------------------------------------------------------ the list */
@@ -114,11 +114,11 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 	m->command = (char *)j->command;
 	m->status = j->status;
 	m->lost = j->lost;
-	m->text = (char *)j->text;
-	m->started = j->started;
+	m->text = (char *)j->end_reason;
+	m->started = j->start_time;
 	m->start_node = j->start_node;
-	m->moves = j->moves;
-	m->cpu_usec = j->cpu_before + j->cpu_usec;
+	m->moves = j->move_count;
+	m->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
 	m->uid = j->spec->uid;
 	m->name = j->spec->name;
 	m->ended = (uint64_t)time(NULL);
@@ -202,7 +202,7 @@ static void reply_ended(struct mosixd *d, const struct requester *who,
 	request_answer(d, who, &m);
 }
 
-static void waiter_free(struct mosixd *d, struct waiter *w)
+static void waiter_free(struct mosixd *d, struct end_waiter *w)
 {
 	DL_DELETE(d->jobs->waiters, w);
 	free(w);
@@ -214,7 +214,7 @@ static void waiter_free(struct mosixd *d, struct waiter *w)
  */
 static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
 {
-	struct waiter *w, *oldest = NULL;
+	struct end_waiter *w, *oldest = NULL;
 	unsigned int count = 0;
 
 	DL_FOREACH (d->jobs->waiters, w) {
@@ -234,18 +234,18 @@ static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
 
 void job_waiters_client_gone(struct mosixd *d, uint64_t client)
 {
-	struct waiter *w, *next;
+	struct end_waiter *w, *next;
 
 	if (!d->jobs)
 		return;
 	DL_FOREACH_SAFE (d->jobs->waiters, w, next)
-		if (w->who.client == client)
+		if (w->who.client_serial == client)
 			waiter_free(d, w);
 }
 
 static void wait_for_end(struct mosixd *d, const struct requester *who, uint64_t job)
 {
-	struct waiter *w = make_room_for_waiter(d, who->uid) ? calloc(1, sizeof(*w)) : NULL;
+	struct end_waiter *w = make_room_for_waiter(d, who->uid) ? calloc(1, sizeof(*w)) : NULL;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (!w) {
@@ -288,7 +288,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 
 void job_waiters_notify(const struct job *j)
 {
-	struct waiter *w, *next;
+	struct end_waiter *w, *next;
 	Mosix__JobRecord m;
 
 	fill_end_record(&m, j);
@@ -302,7 +302,7 @@ void job_waiters_notify(const struct job *j)
 
 void job_waiters_node_down(const struct node *n)
 {
-	struct waiter *w, *next;
+	struct end_waiter *w, *next;
 
 	DL_FOREACH_SAFE (n->d->jobs->waiters, w, next)
 		if (w->who.node == n->number)
@@ -311,7 +311,7 @@ void job_waiters_node_down(const struct node *n)
 
 void job_waiters_mark_nodes(struct mosixd *d)
 {
-	struct waiter *w;
+	struct end_waiter *w;
 
 	DL_FOREACH (d->jobs->waiters, w)
 		links_mark(d, w->who.node);
@@ -320,7 +320,7 @@ void job_waiters_mark_nodes(struct mosixd *d)
 void ended_jobs_free(struct mosixd *d)
 {
 	struct ended_job *x, *x_next;
-	struct waiter *w, *w_next;
+	struct end_waiter *w, *w_next;
 
 	DL_FOREACH_SAFE (d->jobs->ended, x, x_next) {
 		msg_free(x->record);

@@ -58,7 +58,7 @@ static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 	(void)unused;
 	if (!j)
 		return;
-	j->input.waiting = false;
+	j->input.barrier_pending = false;
 	send_covered(j);
 	if (j->input.frames)
 		begin_barrier(j);
@@ -69,8 +69,8 @@ static void begin_barrier(struct job *j)
 	struct held_frame *h;
 
 	DL_COUNT(j->input.frames, h, j->input.covered);
-	j->input.waiting = mfs_barrier(j->d, on_barrier, j->id, 0);
-	if (!j->input.waiting)
+	j->input.barrier_pending = mfs_barrier(j->d, on_barrier, j->id, 0);
+	if (!j->input.barrier_pending)
 		send_covered(j);
 }
 
@@ -97,7 +97,7 @@ void input_relay_send(struct job *j, enum link_kind kind, const struct chan_fram
 		/* On a new path the deputy repeats its input, in large frames. */
 		job_link_down(j);
 		job_link_update(j);
-	} else if (!j->input.waiting) {
+	} else if (!j->input.barrier_pending) {
 		begin_barrier(j);
 	}
 }

@@ -19,7 +19,7 @@ struct job;
 struct input_relay {
 	struct held_frame *frames; /* oldest first */
 	size_t bytes;              /* memory that they take */
-	bool waiting;              /* a barrier is under way */
+	bool barrier_pending;      /* a barrier is under way */
 	unsigned int covered;      /* frames that wait for it; the others need the next one */
 };
 

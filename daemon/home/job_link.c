@@ -51,7 +51,7 @@ static void join_here(struct job *j)
 	fill_link_up(&m, j, true);
 	if (conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, a) == 0 &&
 	    conn_send(g->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, b) == 0)
-		j->linked = true;
+		j->job_link_up = true;
 }
 
 static void join_remote(struct job *j)
@@ -62,12 +62,12 @@ static void join_remote(struct job *j)
 	/* Tell the deputy first. Its reply still reaches the node after our LinkUp. */
 	if (conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, -1) == 0 &&
 	    node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base) == 0)
-		j->linked = true;
+		j->job_link_up = true;
 }
 
 void job_link_update(struct job *j)
 {
-	if (j->linked || !j->client || j->spec->detach ||
+	if (j->job_link_up || !j->client || j->spec->detach ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
 	    !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return;
@@ -81,9 +81,9 @@ void job_link_down(struct job *j)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 
-	if (!j->linked)
+	if (!j->job_link_up)
 		return;
-	j->linked = false;
+	j->job_link_up = false;
 	input_relay_reset(j);
 	m.has_job = m.has_gen = true;
 	m.job = j->id;
@@ -117,7 +117,7 @@ int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 		return -EPROTO;
 	j = jobs_find(d, job);
 	/* The source of a move may send frames before it learns that its path is gone. */
-	if (!j || !j->linked || j->copy.node != from || j->copy.gen != gen || !j->client)
+	if (!j || !j->job_link_up || j->copy.node != from || j->copy.gen != gen || !j->client)
 		return 0;
 	conn_send_raw(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
 	return 0;

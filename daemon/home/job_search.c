@@ -57,23 +57,23 @@ static bool has_reported(struct mosixd *d, const struct node *n)
 
 	if (n->self || gossip_io_state(n, NULL) == GOSSIP_LEFT || node_is_lost_for_good(n))
 		return true;
-	HASH_FIND(hh, d->jobs->reported, &n->number, sizeof(n->number), t);
-	return t && n->peer && t->epoch == n->epoch;
+	HASH_FIND(hh, d->jobs->reported_nodes, &n->number, sizeof(n->number), t);
+	return t && n->peer && t->epoch == n->link_epoch;
 }
 
 static int note_reported(struct mosixd *d, const struct node *n)
 {
 	struct reported_node *t;
 
-	HASH_FIND(hh, d->jobs->reported, &n->number, sizeof(n->number), t);
+	HASH_FIND(hh, d->jobs->reported_nodes, &n->number, sizeof(n->number), t);
 	if (!t) {
 		t = calloc(1, sizeof(*t));
 		if (!t)
 			return -ENOMEM;
 		t->number = n->number;
-		HASH_ADD(hh, d->jobs->reported, number, sizeof(t->number), t);
+		HASH_ADD(hh, d->jobs->reported_nodes, number, sizeof(t->number), t);
 	}
-	t->epoch = n->epoch;
+	t->epoch = n->link_epoch;
 	return 0;
 }
 
@@ -88,7 +88,7 @@ static bool check_reported(struct mosixd *d, uint32_t number)
 /* Returns true if @n has had time to dial us and has not, and so has none of our jobs. */
 static bool has_no_copies(const struct node *n)
 {
-	return !n->peer && n->found_ms && clock_ms() - n->found_ms >= DIAL_MS;
+	return !n->peer && n->alive_since_ms && clock_ms() - n->alive_since_ms >= DIAL_MS;
 }
 
 /*
@@ -139,7 +139,7 @@ void job_search_end(struct job *j)
 		msg_free(r->copies[i].hello);
 	free(r);
 	j->search = NULL;
-	j->d->jobs->searching--;
+	j->d->jobs->search_count--;
 }
 
 /* ------------------------------------------------------------------ finding a job */
@@ -187,14 +187,14 @@ static void adopt_move(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	if (!h->move || !h->other)
 		return;
-	j->phase = h->source ? HANDOVER_PHASE_PREPARING : HANDOVER_PHASE_COMMIT;
-	j->ref = (struct handover_ref){
+	j->move_phase = h->source ? HANDOVER_PHASE_PREPARING : HANDOVER_PHASE_COMMIT;
+	j->move_ref = (struct handover_ref){
 		.move = h->move,
 		.job = j->id,
 		.gen = h->source ? h->gen + 1 : h->gen,
 	};
-	j->source = h->source ? node : h->other;
-	j->destination = h->source ? h->other : node;
+	j->move_source = h->source ? node : h->other;
+	j->move_destination = h->source ? h->other : node;
 	if (!h->source)
 		j->copy.move = h->move;
 }
@@ -231,7 +231,7 @@ static bool try_finish_search(struct job *j, uint32_t from)
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
-	if (j->phase != HANDOVER_PHASE_NONE)
+	if (j->move_phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
 	for (unsigned int k = 0; k < r.count; k++) {
 		if (r.copies[k].node != from)
@@ -268,9 +268,9 @@ void job_search_begin(struct job *j)
 	r->record = j->copy;
 	j->copy.gen = 0;
 	j->copy.move = 0;
-	j->phase = HANDOVER_PHASE_NONE;
+	j->move_phase = HANDOVER_PHASE_NONE;
 	j->search = r;
-	j->d->jobs->searching++;
+	j->d->jobs->search_count++;
 	log_info("Job %s was on %s before this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, j->copy.node));
 }
@@ -297,7 +297,7 @@ int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList 
 	struct job *j, *tmp;
 	int r;
 
-	if (!d->jobs->searching || !n)
+	if (!d->jobs->search_count || !n)
 		return 0;
 	r = note_reported(d, n);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
@@ -330,7 +330,7 @@ void jobs_search_tick(struct mosixd *d)
 {
 	struct job *j, *tmp;
 
-	if (!d->jobs->searching)
+	if (!d->jobs->search_count)
 		return;
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->search)
@@ -355,8 +355,8 @@ void jobs_search_free(struct mosixd *d)
 {
 	struct reported_node *t, *tmp;
 
-	HASH_ITER (hh, d->jobs->reported, t, tmp) {
-		HASH_DEL(d->jobs->reported, t);
+	HASH_ITER (hh, d->jobs->reported_nodes, t, tmp) {
+		HASH_DEL(d->jobs->reported_nodes, t);
 		free(t);
 	}
 }

@@ -25,13 +25,13 @@
 #define RETRY_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)
 
 /* A write or removal. At most one per job is queued: a later order replaces the earlier. */
-struct order {
+struct store_request {
 	uint64_t job;
 	uint8_t *data; /* NULL: remove the record */
 	size_t len;
 	unsigned int writes; /* number of writes to report to job_stored() */
 	int result;
-	struct order *prev, *next;
+	struct store_request *prev, *next;
 };
 
 struct job_store {
@@ -39,15 +39,16 @@ struct job_store {
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the fields down to @stopping */
 	pthread_cond_t cond;
-	struct order *queued, *current, *done;
+	struct store_request *queued, *current, *done;
 	bool stopping;
-	struct order *failed; /* to be retried; only the loop uses the fields from here on */
-	struct ev_timer again;
+	struct store_request
+		*failed; /* to be retried; only the loop uses the fields from here on */
+	struct ev_timer retry_timer;
 	struct ev_async written; /* wakes the loop */
-	bool complained;
+	bool failure_logged;
 };
 
-static void order_free(struct order *o)
+static void order_free(struct store_request *o)
 {
 	free(o->data);
 	free(o);
@@ -55,7 +56,7 @@ static void order_free(struct order *o)
 
 /* ------------------------------------------------------------------ the thread */
 
-static int execute_order(const struct order *o)
+static int execute_order(const struct store_request *o)
 {
 	_cleanup_fd_ int dir = open(JOURNAL_DETACHED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const struct jobid_text name = jobid_str(o->job);
@@ -67,9 +68,9 @@ static int execute_order(const struct order *o)
 	return unlinkat(dir, name.s, 0) < 0 && errno != ENOENT ? -errno : 0;
 }
 
-static struct order *next_order(struct job_store *s)
+static struct store_request *next_order(struct job_store *s)
 {
-	struct order *o;
+	struct store_request *o;
 
 	pthread_mutex_lock(&s->lock);
 	while (!s->queued && !s->stopping)
@@ -85,7 +86,7 @@ static struct order *next_order(struct job_store *s)
 static void *write_orders(void *arg)
 {
 	struct job_store *s = arg;
-	struct order *o;
+	struct store_request *o;
 
 	while ((o = next_order(s))) {
 		o->result = execute_order(o);
@@ -100,18 +101,18 @@ static void *write_orders(void *arg)
 
 /* ------------------------------------------------------------------ the loop */
 
-static void log_write_error(struct job_store *s, const struct order *o)
+static void log_write_error(struct job_store *s, const struct store_request *o)
 {
-	if (o->result < 0 && !s->complained)
+	if (o->result < 0 && !s->failure_logged)
 		log_err("Cannot write to %s: %s. Until this is fixed, detached jobs will not "
 			"survive a reboot of this node",
 			JOURNAL_DETACHED, strerror(-o->result));
-	s->complained = o->result < 0;
+	s->failure_logged = o->result < 0;
 }
 
-static struct order *take_done(struct job_store *s)
+static struct store_request *take_done(struct job_store *s)
 {
-	struct order *list;
+	struct store_request *list;
 
 	pthread_mutex_lock(&s->lock);
 	list = s->done;
@@ -120,9 +121,9 @@ static struct order *take_done(struct job_store *s)
 	return list;
 }
 
-static struct order *find_order(struct order *from, uint64_t job)
+static struct store_request *find_order(struct store_request *from, uint64_t job)
 {
-	struct order *o;
+	struct store_request *o;
 
 	LL_SEARCH_SCALAR(from, o, job, job);
 	return o;
@@ -132,9 +133,10 @@ static struct order *find_order(struct order *from, uint64_t job)
  * Passes the unreported writes of @o to a later order for the same job. Returns false if there is
  * none.
  */
-static bool pass_to_later_order(struct job_store *s, const struct order *o, struct order *rest)
+static bool pass_to_later_order(struct job_store *s, const struct store_request *o,
+				struct store_request *rest)
 {
-	struct order *later = find_order(rest, o->job);
+	struct store_request *later = find_order(rest, o->job);
 
 	pthread_mutex_lock(&s->lock);
 	if (!later)
@@ -149,19 +151,19 @@ static bool pass_to_later_order(struct job_store *s, const struct order *o, stru
 	return later;
 }
 
-static void schedule_retry(struct job_store *s, struct order *o)
+static void schedule_retry(struct job_store *s, struct store_request *o)
 {
 	DL_APPEND(s->failed, o);
-	if (!ev_is_active(&s->again)) {
-		ev_timer_set(&s->again, RETRY_SECONDS, 0.0);
-		ev_timer_start(s->d->loop, &s->again);
+	if (!ev_is_active(&s->retry_timer)) {
+		ev_timer_set(&s->retry_timer, RETRY_SECONDS, 0.0);
+		ev_timer_start(s->d->loop, &s->retry_timer);
 	}
 }
 
 static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 {
 	struct job_store *s = w->data;
-	struct order *o, *next;
+	struct store_request *o, *next;
 
 	(void)loop;
 	(void)revents;
@@ -177,9 +179,9 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 }
 
 /* Unlinks and returns the order for @job, or NULL. */
-static struct order *take_earlier(struct order **list, uint64_t job)
+static struct store_request *take_earlier(struct store_request **list, uint64_t job)
 {
-	struct order *o;
+	struct store_request *o;
 
 	DL_SEARCH_SCALAR(*list, o, job, job);
 	if (o)
@@ -187,7 +189,7 @@ static struct order *take_earlier(struct order **list, uint64_t job)
 	return o;
 }
 
-static void absorb_order(struct order *earlier, struct order *o)
+static void absorb_order(struct store_request *earlier, struct store_request *o)
 {
 	if (!earlier)
 		return;
@@ -195,7 +197,7 @@ static void absorb_order(struct order *earlier, struct order *o)
 	order_free(earlier);
 }
 
-static void queue_order(struct job_store *s, struct order *o)
+static void queue_order(struct job_store *s, struct store_request *o)
 {
 	absorb_order(take_earlier(&s->failed, o->job), o);
 	pthread_mutex_lock(&s->lock);
@@ -208,7 +210,7 @@ static void queue_order(struct job_store *s, struct order *o)
 static void on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct job_store *s = w->data;
-	struct order *o, *next, *list = s->failed;
+	struct store_request *o, *next, *list = s->failed;
 
 	(void)loop;
 	(void)revents;
@@ -219,7 +221,7 @@ static void on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *record)
 {
-	struct order *o = calloc(1, sizeof(*o));
+	struct store_request *o = calloc(1, sizeof(*o));
 	int r;
 
 	if (!o)
@@ -237,7 +239,7 @@ int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *reco
 
 void job_store_remove(struct mosixd *d, uint64_t job)
 {
-	struct order *o = calloc(1, sizeof(*o));
+	struct store_request *o = calloc(1, sizeof(*o));
 
 	/* The stale record is harmless: the next daemon finds that no node has the job. */
 	if (!o)
@@ -272,8 +274,8 @@ int job_store_new(struct mosixd *d, struct err *e)
 	ev_async_init(&s->written, on_written);
 	s->written.data = s;
 	ev_async_start(d->loop, &s->written);
-	ev_timer_init(&s->again, on_retry, 0.0, 0.0);
-	s->again.data = s;
+	ev_timer_init(&s->retry_timer, on_retry, 0.0, 0.0);
+	s->retry_timer.data = s;
 	r = start_thread(s);
 	if (r < 0) {
 		ev_async_stop(d->loop, &s->written);
@@ -287,7 +289,7 @@ int job_store_new(struct mosixd *d, struct err *e)
 void job_store_free(struct mosixd *d)
 {
 	struct job_store *s = d->job_store;
-	struct order *o, *next;
+	struct store_request *o, *next;
 
 	if (!s)
 		return;
@@ -297,7 +299,7 @@ void job_store_free(struct mosixd *d)
 	pthread_mutex_unlock(&s->lock);
 	pthread_join(s->thread, NULL);
 	ev_async_stop(d->loop, &s->written);
-	ev_timer_stop(d->loop, &s->again);
+	ev_timer_stop(d->loop, &s->retry_timer);
 	DL_CONCAT(s->done, s->failed);
 	DL_FOREACH_SAFE (s->done, o, next)
 		order_free(o);

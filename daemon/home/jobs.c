@@ -109,10 +109,10 @@ void job_drop(struct job *j)
 		j->client->job = NULL;
 	msg_free(j->spec);
 	decisions_done(j);
-	free(j->asked);
+	free(j->move_request);
 	free(j->move_problem);
 	free(j->checkpoints.problem);
-	cpu_done(&j->cpu);
+	cpu_done(&j->cpu_features);
 	free(j);
 }
 
@@ -142,14 +142,14 @@ void job_forget(struct job *j)
 static void fill_move(Mosix__JobRecord *m, const struct job *j)
 {
 	m->has_phase = true;
-	m->phase = j->phase;
-	if (j->phase == HANDOVER_PHASE_NONE)
+	m->phase = j->move_phase;
+	if (j->move_phase == HANDOVER_PHASE_NONE)
 		return;
 	m->has_move = m->has_move_gen = m->has_source = m->has_destination = true;
-	m->move = j->ref.move;
-	m->move_gen = j->ref.gen;
-	m->source = j->source;
-	m->destination = j->destination;
+	m->move = j->move_ref.move;
+	m->move_gen = j->move_ref.gen;
+	m->source = j->move_source;
+	m->destination = j->move_destination;
 }
 
 static void fill_record(Mosix__JobRecord *m, const struct job *j)
@@ -170,20 +170,20 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_status = m->has_lost = true;
 	m->status = j->status;
 	m->lost = j->lost;
-	m->text = (char *)j->text;
+	m->text = (char *)j->end_reason;
 	m->has_started = m->has_start_node = m->has_moves = m->has_cpu_usec = true;
 	m->has_born_usec = true;
-	m->started = j->started;
+	m->started = j->start_time;
 	m->born_usec = (uint64_t)j->born_usec;
 	m->start_node = j->start_node;
-	m->moves = j->moves;
-	m->cpu_usec = j->cpu_before;
+	m->moves = j->move_count;
+	m->cpu_usec = j->earlier_cpu_usec;
 	m->has_net_bytes = true;
-	m->net_bytes = j->net_before;
+	m->net_bytes = j->earlier_net_bytes;
 	m->has_xfeatures = true;
-	m->xfeatures = j->cpu.xfeatures;
-	m->n_cpu_flags = j->cpu.flag_count;
-	m->cpu_flags = j->cpu.flags;
+	m->xfeatures = j->cpu_features.xfeatures;
+	m->n_cpu_flags = j->cpu_features.flag_count;
+	m->cpu_flags = j->cpu_features.flags;
 	m->has_signal_seq = m->has_signals = true;
 	m->signal_seq = j->signal_seq;
 	m->signals.data = (uint8_t *)j->signals;
@@ -222,12 +222,12 @@ static void load_move(struct job *j, const Mosix__JobRecord *m)
 {
 	if (m->phase != HANDOVER_PHASE_PREPARING && m->phase != HANDOVER_PHASE_COMMIT)
 		return;
-	j->phase = (enum handover_phase)m->phase;
-	j->ref.job = m->job;
-	j->ref.move = m->move;
-	j->ref.gen = m->move_gen;
-	j->source = m->source;
-	j->destination = m->destination;
+	j->move_phase = (enum handover_phase)m->phase;
+	j->move_ref.job = m->job;
+	j->move_ref.move = m->move;
+	j->move_ref.gen = m->move_gen;
+	j->move_source = m->source;
+	j->move_destination = m->destination;
 }
 
 /*
@@ -255,13 +255,13 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->killed = m->killed;
 	j->status = m->status;
 	j->lost = m->lost;
-	snprintf(j->text, sizeof(j->text), "%s", m->text ? m->text : "");
-	j->started = m->started;
+	snprintf(j->end_reason, sizeof(j->end_reason), "%s", m->text ? m->text : "");
+	j->start_time = m->started;
 	j->born_usec = job_record_born_usec(m);
 	j->start_node = m->start_node;
-	j->moves = m->moves;
-	j->cpu_before = m->cpu_usec;
-	j->net_before = m->net_bytes;
+	j->move_count = m->moves;
+	j->earlier_cpu_usec = m->cpu_usec;
+	j->earlier_net_bytes = m->net_bytes;
 	j->frozen = m->frozen;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
 		return;
@@ -293,9 +293,9 @@ static void load_record(void *arg, void *message)
 	j->start_epoch = UINT64_MAX;
 	load_fields(j, m);
 	load_move(j, m);
-	j->cpu.xfeatures = m->xfeatures;
-	j->cpu.flags = steal_ptr(m->cpu_flags);
-	j->cpu.flag_count = m->n_cpu_flags;
+	j->cpu_features.xfeatures = m->xfeatures;
+	j->cpu_features.flags = steal_ptr(m->cpu_flags);
+	j->cpu_features.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;
 }
 
@@ -375,7 +375,7 @@ static void resume_after_restart(struct job *j)
 
 	if (j->search)
 		return;
-	if (j->phase != HANDOVER_PHASE_NONE)
+	if (j->move_phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
 	if (!j->deputy.pid && !j->spec->detach) {
 		job_kill(j, "it has no deputy");

@@ -24,7 +24,7 @@
 struct client;
 struct decision_note;
 struct move;
-struct move_asked;
+struct move_request;
 struct mosixd;
 struct node;
 struct job_search;
@@ -45,7 +45,7 @@ struct job {
 	struct ev_io deputy_died;
 	struct client *client; /* the deputy's connection; NULL while disconnected */
 	bool killed;           /* the job must end */
-	bool linked;           /* the job link between deputy and guest has a path */
+	bool job_link_up;      /* the job link between deputy and guest has a path */
 	bool deputy_done;      /* no deputy waits for its end any longer */
 	uint64_t start_epoch;  /* epoch of the node's link when GuestStart was sent */
 	struct input_relay input;
@@ -55,15 +55,15 @@ struct job {
 	unsigned int signals_held; /* the newest of those, which wait for a barrier of /mfs */
 	uint8_t signals[JOB_SIGNALS_MAX];
 
-	struct move *move;          /* the move that home arbitrates now, or NULL */
-	uint64_t move_number;       /* of that move; 0 = none */
-	bool moving;                /* that move has not yet decided where the job runs */
-	struct move_asked *asked;   /* the move that balancing requested, or NULL */
-	char *move_problem;         /* why the last move failed, or NULL */
-	struct queued_move *queued; /* the next move; waits for this one or for a link */
-	enum handover_phase phase;  /* this and the next three: as in the journal */
-	struct handover_ref ref;
-	uint32_t source, destination;
+	struct move *move;                 /* the move that home arbitrates now, or NULL */
+	uint64_t move_number;              /* of that move; 0 = none */
+	bool moving;                       /* that move has not yet decided where the job runs */
+	struct move_request *move_request; /* the move that balancing requested, or NULL */
+	char *move_problem;                /* why the last move failed, or NULL */
+	struct queued_move *queued_move;   /* the next move; waits for this one or for a link */
+	enum handover_phase move_phase;    /* this and the next three: as in the journal */
+	struct handover_ref move_ref;
+	uint32_t move_source, move_destination;
 
 	uint32_t status; /* in JOB_ENDED: the status as from wait(2) */
 	bool lost;
@@ -72,28 +72,28 @@ struct job {
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
 	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
 	struct job_search *search;   /* set after a reboot until the job is found (job_search.c) */
-	char text[ERR_MAX];
+	char end_reason[ERR_MAX];
 
-	uint64_t started;  /* seconds since the epoch */
-	int64_t born_usec; /* the same, by clock_usec() */
+	uint64_t start_time; /* seconds since the epoch */
+	int64_t born_usec;   /* the same, by clock_usec() */
 	uint32_t start_node;
-	uint32_t moves;
-	uint64_t cpu_before, net_before; /* totals of its earlier copies */
-	uint64_t cpu_usec, rss;          /* with the next two lines: this copy's last report */
+	uint32_t move_count;
+	uint64_t earlier_cpu_usec, earlier_net_bytes; /* totals of its earlier copies */
+	uint64_t cpu_usec, rss; /* with the next two lines: this copy's last report */
 	uint32_t demand, used, processes;
 	uint64_t net_bytes, net_rate;
 	bool stopped;
 	bool frozen;                     /* by mosixctl freeze */
 	struct decision_note *decisions; /* the most recent ones, oldest first */
 	uint8_t bring_tries;             /* attempts to bring it home */
-	char bring_why[160];             /* why the last attempt failed */
+	char bring_problem[160];         /* why the last attempt failed */
 	/*
 	 * While the job starts: the options for its placement, and how often it was placed again.
 	 */
-	bool placed, best, or_home;
-	uint8_t places;
-	uint32_t claimed_load; /* the load that home assumes its node to have */
-	struct cpu cpu;        /* union of the features of all nodes where it has run */
+	bool placed_by_policy, best, or_home;
+	uint8_t placement_retries;
+	uint32_t claimed_load;   /* the load that home assumes its node to have */
+	struct cpu cpu_features; /* union of the features of all nodes where it has run */
 	struct job_checkpoints checkpoints;
 	UT_hash_handle hh;
 };
@@ -129,7 +129,7 @@ int job_lock(struct job *j, bool on, struct err *e);
 int job_freeze(struct job *j, bool on, struct err *e);
 /* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
 int job_search_error(const struct job *j, struct err *e);
-void jobs_send_controls(struct mosixd *d);
+void jobs_send_settings(struct mosixd *d);
 /* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
 void job_thaw_to_move(const struct job *j);
 /*

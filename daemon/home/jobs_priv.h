@@ -10,7 +10,7 @@
 
 struct ended_job;
 struct reported_node;
-struct waiter;
+struct end_waiter;
 
 /* Exit statuses of mosix-run, as is usual for programs that run other programs. */
 #define EXIT_FAILED 125
@@ -20,9 +20,10 @@ struct waiter;
 struct jobs {
 	struct job *table;
 	struct ended_job *ended; /* with @waiters: daemon/home/ended_jobs.h */
-	struct waiter *waiters;
-	struct reported_node *reported; /* nodes that have listed their copies (job_search.c) */
-	unsigned int searching;         /* jobs from before a reboot that are not found yet */
+	struct end_waiter *waiters;
+	struct reported_node
+		*reported_nodes;   /* nodes that have listed their copies (job_search.c) */
+	unsigned int search_count; /* jobs from before a reboot that are not found yet */
 	struct job_numbers job_numbers;
 	struct job_numbers move_numbers;
 	struct ev_timer tick;
@@ -52,13 +53,13 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* start.c */
-int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
+int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
 /* Fails or places again the jobs whose GuestStart was never sent because the link to @n failed. */
 void jobs_link_failed(struct node *n);
 /* Sets how many bytes of the job count towards its user's share of the daemon's memory. */
 void job_charge_bytes(struct job *j, size_t bytes);
 /* Sends JobStartResult. @status is 0 if the job runs, else the exit status, and @text says why. */
-void job_tell_started(struct job *j, uint32_t status, const char *text);
+void job_send_start_result(struct job *j, uint32_t status, const char *text);
 void job_started(struct job *j);
 void job_start_failed(struct job *j, uint32_t status, const char *text);
 /* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
@@ -123,7 +124,7 @@ void job_kill(struct job *j, const char *why);
 /* Sends @node a message whose body only names a copy (GuestRef). */
 void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen);
 void job_send_kill(struct job *j);
-void job_tell_ended(struct job *j);
+void job_send_ended(struct job *j);
 /* Stores the end of a job that has no deputy to acknowledge it, then forgets it. May free @j. */
 void job_archive_end(struct job *j);
 /*
@@ -139,10 +140,10 @@ void jobs_node_down(struct node *n);
 
 /* user_settings.c */
 /* Sends the job's settings (GuestSettings) to the node where it runs. */
-void job_send_control(const struct job *j);
+void job_send_settings(const struct job *j);
 
 /* signals.c */
-int jobs_on_signalled(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
+int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
 /* Resends the signals that the copy has not acknowledged. */
 void job_send_signals(struct job *j);
 /* Starts home's one-second timer for signals, deputies, checkpoints and the search for jobs. */

@@ -33,7 +33,8 @@ static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct no
 			       node_title(d, n->number));
 	if (!node_is_reachable(n))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
-			       node_title(d, n->number), n->problem[0] ? ": " : "", n->problem);
+			       node_title(d, n->number), n->link_problem[0] ? ": " : "",
+			       n->link_problem);
 	*ret = n;
 	return 0;
 }
@@ -138,7 +139,7 @@ static int choose_again(struct job *j, uint32_t *ret, struct balance_decision *d
 	m.or_home = j->or_home;
 	PUBLISH(d, place_refused, d, j->id, j->copy.node);
 	r = ASK(d, place_job, d, &m, ret, dec, e);
-	if (r < 0 || (*ret != j->copy.node && j->places < PLACE_TRIES))
+	if (r < 0 || (*ret != j->copy.node && j->placement_retries < PLACE_TRIES))
 		return r;
 	*ret = d->config.self;
 	*dec = (struct balance_decision){.reason = BALANCE_ONLY, .to = *ret};
@@ -154,9 +155,9 @@ static int place_at(struct job *j, const struct node *n, const struct balance_de
 	j->copy.node = n->number;
 	j->start_node = n->number;
 	j->start_epoch = node_epoch(n);
-	j->places++;
-	j->claimed_load = balance_claim(dec, j->places);
-	cpu_done(&j->cpu);
+	j->placement_retries++;
+	j->claimed_load = balance_claim(dec, j->placement_retries);
+	cpu_done(&j->cpu_features);
 	r = job_note_cpu(j, node_info(n));
 	return r < 0 ? r : job_write_record(j);
 }
@@ -168,7 +169,7 @@ bool job_start_elsewhere(struct job *j, const char *why)
 	struct err e;
 	uint32_t node;
 
-	if (!j->placed || !j->spec->n_argv || j->copy.node == j->d->config.self)
+	if (!j->placed_by_policy || !j->spec->n_argv || j->copy.node == j->d->config.self)
 		return false;
 	log_info("Job %s was refused by %s: %s", jobid_str(j->id).s, node_title(j->d, j->copy.node),
 		 why ? why : "?");

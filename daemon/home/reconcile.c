@@ -111,7 +111,7 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		struct handover_job recorded = recorded_copy(j, j->id);
 
-		if (j->start_epoch == n->epoch ||
+		if (j->start_epoch == n->link_epoch ||
 		    !reconcile_is_missing(&recorded, n->number, rows, count))
 			continue;
 		if (j->move)
@@ -177,7 +177,7 @@ void jobs_mark_links(struct mosixd *d)
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		links_mark(d, j->copy.node);
 		if (j->move)
-			links_mark(d, j->destination);
+			links_mark(d, j->move_destination);
 	}
 	job_waiters_mark_nodes(d);
 }

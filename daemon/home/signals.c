@@ -127,7 +127,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 	return 0;
 }
 
-int jobs_on_signalled(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
+int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 {
 	struct job *j = jobs_find(d, m->job);
 	uint64_t first;

@@ -31,7 +31,7 @@
 /* Overhead of each argument: its entry in the list and the header of malloc(). */
 #define STRING_BYTES 48
 
-void job_tell_started(struct job *j, uint32_t status, const char *text)
+void job_send_start_result(struct job *j, uint32_t status, const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
@@ -105,8 +105,8 @@ void job_started(struct job *j)
 	if (j->pending_writes)
 		j->start_unconfirmed = true;
 	else
-		job_tell_started(j, 0, NULL);
-	job_send_control(j);
+		job_send_start_result(j, 0, NULL);
+	job_send_settings(j);
 	job_link_update(j);
 }
 
@@ -115,15 +115,15 @@ void job_start_failed(struct job *j, uint32_t status, const char *text)
 {
 	log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
 	ev_timer_stop(j->d->loop, &j->start_timer);
-	job_tell_started(j, status, text);
+	job_send_start_result(j, status, text);
 	j->state = MOSIX__JOB_STATE__JOB_ENDED;
 	j->status = status << 8;
-	snprintf(j->text, sizeof(j->text), "%s", text ? text : "");
+	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
 	job_waiters_notify(j);
 	job_forget(j);
 }
 
-int jobs_on_started(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
+int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
 {
 	struct job *j = jobs_find(d, m->job);
 	struct node *n = nodes_find(d, from);
@@ -170,7 +170,7 @@ static void on_start_timeout(struct ev_loop *loop, struct ev_timer *w, int reven
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
 		 node_title(j->d, j->copy.node), START_SECONDS);
 	job_kill(j, text);
-	job_tell_started(j, EXIT_FAILED, text);
+	job_send_start_result(j, EXIT_FAILED, text);
 	drop_args(j);
 }
 
@@ -180,7 +180,7 @@ void jobs_link_failed(struct node *n)
 	struct job *j, *tmp;
 
 	snprintf(text, sizeof(text), "%s cannot be reached%s%.300s (see mosixctl nodes)",
-		 node_title(n->d, n->number), n->problem[0] ? ": " : "", n->problem);
+		 node_title(n->d, n->number), n->link_problem[0] ? ": " : "", n->link_problem);
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
 		/* A GuestStart that went over an earlier link may have arrived. */
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
@@ -250,7 +250,7 @@ static struct job *new_job(struct client *c, Mosix__JobStart *m, const struct no
 	j->copy.node = n->number;
 	j->start_node = n->number;
 	j->start_epoch = node_epoch(n);
-	j->started = (uint64_t)time(NULL);
+	j->start_time = (uint64_t)time(NULL);
 	j->born_usec = clock_usec();
 	spec_command(m->spec, j->command, sizeof(j->command));
 	j->spec = steal_ptr(m->spec);
@@ -277,7 +277,7 @@ static int send_start(struct job *j)
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.spec = j->spec;
-	m.placed = j->placed && j->copy.node != j->d->config.self;
+	m.placed = j->placed_by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
 	r = checkpoint_send_start(j, &m);
 	/* Keep the arguments of a job that may be refused, to send them to another node. */
@@ -345,7 +345,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 	j = new_job(c, m, n, e);
 	if (!j)
 		return NULL;
-	j->placed = dec->reason != BALANCE_NOTHING;
+	j->placed_by_policy = dec->reason != BALANCE_NOTHING;
 	j->best = m->best;
 	j->or_home = m->or_home;
 	j->claimed_load = dec->load_there;

@@ -15,24 +15,24 @@ static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
 	counts->home_jobs = jobs_count(d);
 }
 
-MESSAGE_HANDLER(jobs_on_started)
+MESSAGE_HANDLER(jobs_on_start_result)
 MESSAGE_HANDLER(jobs_on_exited)
 MESSAGE_HANDLER(jobs_on_stats)
-MESSAGE_HANDLER(jobs_on_signalled)
+MESSAGE_HANDLER(jobs_on_signal_ack)
 MESSAGE_HANDLER(jobs_on_list)
-MESSAGE_HANDLER(checkpoints_on_saved)
-MESSAGE_HANDLER(recovery_on_lease)
+MESSAGE_HANDLER(checkpoints_on_result)
+MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, call_jobs_on_started},
+	{MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, call_jobs_on_start_result},
 	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED, call_jobs_on_exited},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS, call_jobs_on_stats},
-	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, call_jobs_on_signalled},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, call_jobs_on_signal_ack},
 	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
-	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_saved},
-	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_result},
+	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease_request},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
 	{0},

@@ -12,7 +12,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs_priv.h"
 
-static void send_control(const struct job *j, bool frozen)
+static void send_settings(const struct job *j, bool frozen)
 {
 	Mosix__GuestSettings m = MOSIX__GUEST_SETTINGS__INIT;
 	const Mosix__JobSpec *s = j->spec;
@@ -41,16 +41,17 @@ static void send_control(const struct job *j, bool frozen)
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, &m.base);
 }
 
-void job_send_control(const struct job *j)
+void job_send_settings(const struct job *j)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving && !j->checkpoints.lost)
-		send_control(j, j->frozen);
+	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving &&
+	    !j->checkpoints.awaits_recovery)
+		send_settings(j, j->frozen);
 }
 
 void job_thaw_to_move(const struct job *j)
 {
 	if (j->frozen)
-		send_control(j, false);
+		send_settings(j, false);
 }
 
 int job_search_error(const struct job *j, struct err *e)
@@ -80,7 +81,7 @@ int job_lock(struct job *j, bool on, struct err *e)
 	if (on && j->moving)
 		PUBLISH(j->d, moving_job_locked, j); /* may free @j */
 	else
-		job_send_control(j);
+		job_send_settings(j);
 	return 0;
 }
 
@@ -103,12 +104,12 @@ int job_freeze(struct job *j, bool on, struct err *e)
 			       on ? "frozen" : "continued");
 	}
 	log_info("Job %s is %s", id.s, on ? "frozen" : "continued");
-	job_send_control(j);
+	job_send_settings(j);
 	return 0;
 }
 
-void jobs_send_controls(struct mosixd *d)
+void jobs_send_settings(struct mosixd *d)
 {
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		job_send_control(j);
+		job_send_settings(j);
 }

@@ -20,7 +20,7 @@
 
 void hang_detector_reset(struct hang_detector *h)
 {
-	*h = (struct hang_detector){.again = h->again};
+	*h = (struct hang_detector){.early_hangs = h->early_hangs};
 }
 
 int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f)
@@ -32,7 +32,7 @@ int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f)
 	m = msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	h->counts = m->counts;
+	h->reports_count = m->counts;
 	return 0;
 }
 
@@ -41,26 +41,26 @@ void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m)
 	if (!m->has_fetched || m->fetched == h->fetched)
 		return;
 	h->fetched = m->fetched;
-	h->takes = true;
+	h->has_read = true;
 }
 
 enum hang_verdict hang_detector_tick(struct hang_detector *h, bool waits)
 {
-	const bool works = !waits || h->takes;
+	const bool works = !waits || h->has_read;
 
-	h->takes = false;
+	h->has_read = false;
 	if (works) {
-		h->waited = 0;
-		if (++h->worked == GOOD_TICKS)
-			h->again = 0;
+		h->stalled_ticks = 0;
+		if (++h->good_ticks == GOOD_TICKS)
+			h->early_hangs = 0;
 		return MFS_WORKS;
 	}
-	if (!h->counts || ++h->waited < HUNG_TICKS)
+	if (!h->reports_count || ++h->stalled_ticks < HUNG_TICKS)
 		return MFS_WORKS;
-	h->counts = false; /* report each process only once */
-	if (++h->again < AGAIN_MAX)
+	h->reports_count = false; /* report each process only once */
+	if (++h->early_hangs < AGAIN_MAX)
 		return MFS_HANGS;
-	h->again = 0;
+	h->early_hangs = 0;
 	return MFS_HANGS_AGAIN;
 }
 
@@ -74,7 +74,7 @@ void hang_detector_check(struct hang_detector *h, struct mfs_mount_state *k,
 		return;
 	log_warn(
 		"mosix-mfs (process %d) hangs: it has read no waiting request for %u s; killing it",
-		(int)p->pid, h->waited);
+		(int)p->pid, h->stalled_ticks);
 	if (state == MFS_HANGS_AGAIN) {
 		log_err("mosix-mfs hangs each time it resumes its mount; creating a new mount; "
 			"jobs of other nodes that run here have lost their files");

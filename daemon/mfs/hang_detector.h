@@ -14,12 +14,12 @@
 struct chan_frame;
 
 struct hang_detector {
-	bool counts;         /* the process reports how many requests it has read */
-	bool takes;          /* it has read some since the last tick */
-	uint64_t fetched;    /* the last reported count */
-	unsigned int waited; /* consecutive ticks in which it read no waiting request */
-	unsigned int worked; /* all other ticks */
-	unsigned int again;  /* consecutive processes that hung soon after their start */
+	bool reports_count;         /* the process reports how many requests it has read */
+	bool has_read;              /* it has read some since the last tick */
+	uint64_t fetched;           /* the last reported count */
+	unsigned int stalled_ticks; /* consecutive ticks in which it read no waiting request */
+	unsigned int good_ticks;    /* all other ticks */
+	unsigned int early_hangs;   /* consecutive processes that hung soon after their start */
 };
 
 enum hang_verdict { MFS_WORKS, MFS_HANGS, MFS_HANGS_AGAIN };

@@ -67,11 +67,11 @@ struct mfs {
 	struct local_socket *socket;
 	struct mfs_slot slots[SLOTS];
 	struct mfs_mount_state mount;
-	struct ev_periodic beat;
-	bool ends; /* the node is about to leave */
+	struct ev_periodic tick;
+	bool node_leaves; /* the node is about to leave */
 	/* The last reports of client and server, or NULL. */
-	Mosix__MfsUsage *usage;
-	Mosix__MfsServerStats *served;
+	Mosix__MfsUsage *client_usage;
+	Mosix__MfsServerStats *server_stats;
 	uint64_t fetched;
 };
 
@@ -138,7 +138,7 @@ static void send_config(struct mfs_slot *s)
 	m.has_grace = m.has_ends = m.has_guard_opens = true;
 	m.guard_opens = s->d->config.conf.guard_opens;
 	m.grace = s->d->config.conf.grace;
-	m.ends = s->d->mfs->ends;
+	m.ends = s->d->mfs->node_leaves;
 	fill_exports(&m, &s->d->config.exports, exports, export_list);
 	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_MFS_CONFIG, &m.base, -1);
 }
@@ -225,8 +225,8 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 	hang_detector_on_usage(&s->detector, m);
 	if (m->has_fetched)
 		s->d->mfs->fetched = m->fetched;
-	msg_free(s->d->mfs->usage);
-	s->d->mfs->usage = steal_ptr(m);
+	msg_free(s->d->mfs->client_usage);
+	s->d->mfs->client_usage = steal_ptr(m);
 	return 0;
 }
 
@@ -239,8 +239,8 @@ static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
 	m = msg_unpack(&mosix__mfs_server_stats__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	msg_free(s->d->mfs->served);
-	s->d->mfs->served = steal_ptr(m);
+	msg_free(s->d->mfs->server_stats);
+	s->d->mfs->server_stats = steal_ptr(m);
 	return 0;
 }
 
@@ -294,8 +294,8 @@ static int slot_spawn(struct mfs_slot *s)
 		r = mfs_mount_state_prepare(s->mount);
 		if (r < 0)
 			return r;
-		sp.more = s->mount->fds;
-		sp.more_count = MOUNT_FD_COUNT;
+		sp.extra_fds = s->mount->fds;
+		sp.extra_fd_count = MOUNT_FD_COUNT;
 	}
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
@@ -357,7 +357,7 @@ static int slot_adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m
 				 s->title, strerror(-r));
 	}
 	slot_watch(s);
-	s->detector.counts = m->counts;
+	s->detector.reports_count = m->counts;
 	ev_timer_stop(d->loop, &s->timer);
 	s->started_usec = clock_usec();
 	conn_free(s->conn);
@@ -419,21 +419,21 @@ void mfs_fill_reply(struct mosixd *d, Mosix__Reply *ret)
 {
 	const struct mfs *m = d->mfs;
 
-	if (m->usage && m->slots[CLIENT].conn) {
-		ret->n_mfs_servers = m->usage->n_servers;
-		ret->mfs_servers = m->usage->servers;
+	if (m->client_usage && m->slots[CLIENT].conn) {
+		ret->n_mfs_servers = m->client_usage->n_servers;
+		ret->mfs_servers = m->client_usage->servers;
 		ret->has_mfs_fetched = true;
 		ret->mfs_fetched = m->fetched;
 	}
-	if (m->served && m->slots[SERVER].conn) {
-		ret->n_mfs_clients = m->served->n_clients;
-		ret->mfs_clients = m->served->clients;
+	if (m->server_stats && m->slots[SERVER].conn) {
+		ret->n_mfs_clients = m->server_stats->n_clients;
+		ret->mfs_clients = m->server_stats->clients;
 	}
 }
 
 const Mosix__MfsServerStats *mfs_served(const struct mosixd *d)
 {
-	return d->mfs->served;
+	return d->mfs->server_stats;
 }
 
 void mfs_reload(struct mosixd *d)
@@ -446,7 +446,7 @@ void mfs_leave(struct mosixd *d)
 {
 	struct mfs_slot *s = &d->mfs->slots[SERVER];
 
-	d->mfs->ends = true;
+	d->mfs->node_leaves = true;
 	send_config(s);
 	/* Flush now: the daemon may exit before the loop runs again. */
 	if (s->conn)
@@ -491,7 +491,7 @@ int mfs_new(struct mosixd *d, struct err *e)
 	d->mfs->slots[CLIENT].mount = &d->mfs->mount;
 	slot_init(d, SERVER, "mosix-mfsd", LIBEXECDIR "/mosix-mfsd", NULL, NULL);
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
-	second_tick_start(d->loop, &d->mfs->beat, supervise_client, d);
+	second_tick_start(d->loop, &d->mfs->tick, supervise_client, d);
 	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }
 
@@ -499,7 +499,7 @@ void mfs_free(struct mosixd *d)
 {
 	if (!d->mfs)
 		return;
-	ev_periodic_stop(d->loop, &d->mfs->beat);
+	ev_periodic_stop(d->loop, &d->mfs->tick);
 	local_socket_free(d->mfs->socket);
 	mfs_barrier_free_all(d);
 	for (size_t i = 0; i < SLOTS; i++) {
@@ -511,8 +511,8 @@ void mfs_free(struct mosixd *d)
 		process_close(&s->process);
 	}
 	mfs_mount_state_done(&d->mfs->mount);
-	msg_free(d->mfs->usage);
-	msg_free(d->mfs->served);
+	msg_free(d->mfs->client_usage);
+	msg_free(d->mfs->server_stats);
 	free(d->mfs);
 	d->mfs = NULL;
 }

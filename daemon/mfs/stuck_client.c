@@ -9,14 +9,14 @@
 
 #include "common/system/proc.h"
 
-struct stuck {
+struct stuck_client {
 	struct process process;
 	struct ev_io ended;
 };
 
 static void stuck_on_exited(struct ev_loop *loop, struct ev_io *w, int revents)
 {
-	struct stuck *s = w->data;
+	struct stuck_client *s = w->data;
 
 	(void)revents;
 	ev_io_stop(loop, w);
@@ -28,7 +28,7 @@ static void stuck_on_exited(struct ev_loop *loop, struct ev_io *w, int revents)
 bool stuck_client_take(struct ev_loop *loop, struct process *p)
 {
 	struct proc_stat st;
-	struct stuck *s;
+	struct stuck_client *s;
 
 	if (p->pidfd < 0 || proc_stat(p->pid, &st) < 0 || st.state != 'Z')
 		return false;

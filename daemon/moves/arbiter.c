@@ -31,7 +31,7 @@ static struct move *arbiter_new(struct mosixd *d, struct job *j, const struct ha
 		return NULL;
 	if (j && j->state != MOSIX__JOB_STATE__JOB_ENDED)
 		recorded = j->copy;
-	handover_arbiter_init(&mv->m, d->config.self, ref, &recorded, source, destination);
+	handover_arbiter_init(&mv->machine, d->config.self, ref, &recorded, source, destination);
 	mv->started_usec = clock_usec();
 	steps_add(&mv->steps.home, "asked");
 	return mv;
@@ -41,7 +41,7 @@ static void arbiter_bind(struct move *mv, struct job *j)
 {
 	mv->job = j;
 	j->move = mv;
-	j->move_number = mv->m.ref.move;
+	j->move_number = mv->machine.ref.move;
 	move_register(mv);
 }
 
@@ -52,7 +52,7 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 	/* After a reboot, home does not know the move's outcome until it has found the job. */
 	if (j && j->search)
 		return NULL;
-	if (j && j->move && j->move->m.ref.move == ref->move)
+	if (j && j->move && j->move->machine.ref.move == ref->move)
 		return j->move;
 	return arbiter_new(d, j, ref, 0, 0);
 }
@@ -73,10 +73,10 @@ void arbiter_release_job(struct move *mv)
 
 void arbiter_recover(struct job *j)
 {
-	struct handover_event ev = {.kind = HANDOVER_RECOVER, .phase = j->phase};
+	struct handover_event ev = {.kind = HANDOVER_RECOVER, .phase = j->move_phase};
 	struct move *mv;
 
-	mv = arbiter_new(j->d, j, &j->ref, j->source, j->destination);
+	mv = arbiter_new(j->d, j, &j->move_ref, j->move_source, j->move_destination);
 	if (!mv) {
 		log_err("Out of memory");
 		abort();
@@ -97,7 +97,7 @@ int move_cancel(struct job *j, struct err *e)
 {
 	const struct jobid_text id = jobid_str(j->id);
 
-	if (j->queued && !move_queue_is_automatic(j)) {
+	if (j->queued_move && !move_queue_is_automatic(j)) {
 		move_queue_fail(j, ECANCELED, "The move was cancelled");
 		return 0;
 	}
@@ -121,7 +121,7 @@ void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosi
 	ev.ref.gen = gen;
 	ev.text = m ? m->text : NULL;
 	/* Only this step reads it. The job and the move may both be freed afterwards. */
-	mv->exited = m;
+	mv->exit_report = m;
 	move_step(mv, &ev);
 }
 
@@ -129,18 +129,18 @@ void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosi
 
 static void set_phase(struct job *j, const struct move *mv, enum handover_phase phase)
 {
-	j->phase = phase;
-	j->ref = mv->m.ref;
-	j->source = mv->m.source;
-	j->destination = mv->m.destination;
+	j->move_phase = phase;
+	j->move_ref = mv->machine.ref;
+	j->move_source = mv->machine.source;
+	j->move_destination = mv->machine.destination;
 }
 
 static int arbiter_commit(struct move *mv)
 {
 	struct job *j = mv->job;
 	struct handover_job before = j->copy;
-	const struct node *n = nodes_find(mv->d, mv->m.destination);
-	enum handover_phase phase = j->phase;
+	const struct node *n = nodes_find(mv->d, mv->machine.destination);
+	enum handover_phase phase = j->move_phase;
 	int r;
 
 	r = job_note_cpu(j, n ? node_info(n) : NULL);
@@ -149,19 +149,19 @@ static int arbiter_commit(struct move *mv)
 	/* Drop the job link to the source. Any data that it has not delivered is in the images. */
 	job_link_down(j);
 	set_phase(j, mv, HANDOVER_PHASE_COMMIT);
-	j->copy.gen = mv->m.ref.gen;
-	j->copy.node = mv->m.destination;
-	j->copy.move = mv->m.ref.move;
-	j->moves++;
-	j->cpu_before += j->cpu_usec;
-	j->net_before += j->net_bytes;
+	j->copy.gen = mv->machine.ref.gen;
+	j->copy.node = mv->machine.destination;
+	j->copy.move = mv->machine.ref.move;
+	j->move_count++;
+	j->earlier_cpu_usec += j->cpu_usec;
+	j->earlier_net_bytes += j->net_bytes;
 	r = job_write_record(j);
 	if (r < 0) {
 		j->copy = before;
-		j->phase = phase;
-		j->moves--;
-		j->cpu_before -= j->cpu_usec;
-		j->net_before -= j->net_bytes;
+		j->move_phase = phase;
+		j->move_count--;
+		j->earlier_cpu_usec -= j->cpu_usec;
+		j->earlier_net_bytes -= j->net_bytes;
 		job_link_update(j);
 		return r;
 	}
@@ -183,7 +183,7 @@ int arbiter_persist(struct move *mv, enum handover_phase phase)
 		set_phase(j, mv, phase);
 		r = job_write_record(j);
 		if (r < 0)
-			j->phase = HANDOVER_PHASE_NONE;
+			j->move_phase = HANDOVER_PHASE_NONE;
 	}
 	if (r < 0)
 		log_err("%s: cannot write the journal: %s", move_title(mv), strerror(-r));
@@ -196,7 +196,7 @@ void arbiter_forget(struct move *mv)
 
 	if (!j)
 		return;
-	j->phase = HANDOVER_PHASE_NONE;
+	j->move_phase = HANDOVER_PHASE_NONE;
 	if (job_write_record(j) < 0)
 		log_err("%s: cannot record its end in the journal", move_title(mv));
 }
@@ -208,14 +208,14 @@ void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 	j->moving = false;
 	switch (a->fate) {
 	case HANDOVER_RUNS:
-		deputy_tell_moved(j);
+		deputy_send_moved(j);
 		job_catch_up(j);
 		break;
 	case HANDOVER_STAYS:
 		job_catch_up(j);
 		break;
 	case HANDOVER_ENDED:
-		job_end(j, mv->exited, "It has disappeared from its node");
+		job_end(j, mv->exit_report, "It has disappeared from its node");
 		break;
 	case HANDOVER_LOST:
 		job_end(j, NULL, a->text ? a->text : "It was lost in a move");
@@ -249,12 +249,12 @@ static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
 
 void arbiter_report_result(struct move *mv, const struct handover_action *a)
 {
-	bool by_user = mv->who.client || mv->who.node;
+	bool by_user = mv->who.client_serial || mv->who.node;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	struct move_steps_reply steps;
 	int64_t now = clock_usec();
 
-	if (mv->who.automatic)
+	if (mv->who.by_daemon)
 		automatic_move_ended(mv, a->ok, a->text ? a->text : "The move failed",
 				     (uint64_t)(now - mv->started_usec));
 	set_move_problem(mv->job, a->ok ? NULL : a->text);
@@ -270,7 +270,7 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 	m.bytes = mv->bytes;
 	count_move(&mv->d->counters, by_user, &m);
 	/* The balancer has already learned from the moves that it asked for itself. */
-	if (!mv->who.automatic || mv->m.source != mv->d->config.self)
+	if (!mv->who.by_daemon || mv->machine.source != mv->d->config.self)
 		PUBLISH(mv->d, move_measured, mv->d, m.total_usec, m.bytes);
 	log_info("%s: done, it was stopped for %.1f ms of %.1f ms, %.1f KiB", move_title(mv),
 		 (double)m.downtime_usec / 1000, (double)m.total_usec / 1000,
@@ -284,7 +284,7 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 
 bool move_is_automatic(const struct job *j)
 {
-	return j->move && j->move->who.automatic;
+	return j->move && j->move->who.by_daemon;
 }
 
 /*
@@ -293,8 +293,8 @@ bool move_is_automatic(const struct job *j)
  */
 static bool can_displace(const struct job *j, const struct requester *who)
 {
-	return !who->automatic && (!j->moving || move_is_automatic(j)) &&
-	       (!j->queued || move_queue_is_automatic(j));
+	return !who->by_daemon && (!j->moving || move_is_automatic(j)) &&
+	       (!j->queued_move || move_queue_is_automatic(j));
 }
 
 static int check_job(const struct job *j, const struct node *target, const struct requester *who,
@@ -304,9 +304,10 @@ static int check_job(const struct job *j, const struct node *target, const struc
 
 	if (j->search)
 		return job_search_error(j, e);
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->checkpoints.lost)
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed ||
+	    j->checkpoints.awaits_recovery)
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
-	if ((j->moving || j->queued) && !can_displace(j, who))
+	if ((j->moving || j->queued_move) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
@@ -326,8 +327,8 @@ static int check_reachable(const struct job *j, const struct node *target, struc
 			       node_title(j->d, j->copy.node), jobid_str(j->id).s);
 	if (!node_is_reachable(target))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
-			       node_title(j->d, target->number), target->problem[0] ? ": " : "",
-			       target->problem);
+			       node_title(j->d, target->number),
+			       target->link_problem[0] ? ": " : "", target->link_problem);
 	return 0;
 }
 
@@ -375,12 +376,12 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		r = check_reachable(j, target, e);
 	if (r < 0)
 		return r;
-	if (j->queued)
+	if (j->queued_move)
 		move_queue_fail(j, EBUSY, "A user's move has taken precedence");
 	n = find_unlinked_node(j, target);
 	if (n)
 		return move_queue_add(j, target, who, n, e);
-	r = compatibility_check(nodes_find(j->d, j->copy.node), target, &j->cpu, e);
+	r = compatibility_check(nodes_find(j->d, j->copy.node), target, &j->cpu_features, e);
 	if (r == 0 && j->spec->checkpoint_every)
 		r = checkpoint_check_node(target, e);
 	if (r < 0)

@@ -17,7 +17,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 
-static void send_asked(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)
+static void send_move_result(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)
 {
 	m->has_job = m->has_gen = m->has_to = true;
 	m->has_moved = m->has_refused = true;
@@ -31,17 +31,17 @@ static bool is_refusal(int error)
 	return error == EHOSTUNREACH || error == ENOTSUP;
 }
 
-static void reject_ask(struct mosixd *d, uint32_t node, const Mosix__MoveRequest *ask, int r,
-		       const char *text)
+static void reject_move_request(struct mosixd *d, uint32_t node, const Mosix__MoveRequest *request,
+				int r, const char *text)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 
-	m.job = ask->job;
-	m.gen = ask->gen;
-	m.to = ask->decision->to;
+	m.job = request->job;
+	m.gen = request->gen;
+	m.to = request->decision->to;
 	m.refused = is_refusal(-r);
 	m.text = (char *)text;
-	send_asked(d, node, &m);
+	send_move_result(d, node, &m);
 }
 
 /* Returns true if the job has to leave its node, and would not merely run better elsewhere. */
@@ -50,11 +50,12 @@ static bool must_leave(const Mosix__MoveRequest *m)
 	return m->decision->reason == BALANCE_DRAIN || m->decision->reason == BALANCE_OWNER;
 }
 
-static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveRequest *m, struct err *e)
+static int check_move_request(const struct job *j, uint32_t from, const Mosix__MoveRequest *m,
+			      struct err *e)
 {
 	if (j->copy.node != from || j->copy.gen != m->gen)
 		return err_set(e, -ESTALE, "The job has already left that node");
-	if (j->move || j->queued)
+	if (j->move || j->queued_move)
 		return err_set(e, -EBUSY, "Its previous move has not finished yet");
 	if (!job_spec_allows(j->spec, m->decision->to))
 		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
@@ -70,12 +71,12 @@ static int check_ask(const struct job *j, uint32_t from, const Mosix__MoveReques
 	return 0;
 }
 
-static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveRequest *m,
-			    struct err *e)
+static int start_requested_move(struct job *j, uint32_t from, const Mosix__MoveRequest *m,
+				struct err *e)
 {
-	const struct requester who = {.automatic = true};
+	const struct requester who = {.by_daemon = true};
 	struct node *target = nodes_find(j->d, m->decision->to);
-	struct move_asked *a;
+	struct move_request *a;
 	int r;
 
 	if (!target)
@@ -88,20 +89,20 @@ static int start_asked_move(struct job *j, uint32_t from, const Mosix__MoveReque
 	a->memory = m->memory;
 	decision_copy(&a->decision, m->decision);
 	a->decision.from = from;
-	free(j->asked);
-	j->asked = a;
+	free(j->move_request);
+	j->move_request = a;
 	/* The asking node has logged the decision, but home's log should show it too. */
 	if (from != j->d->config.self)
 		decision_log(j->d, j->id, &a->decision, "is to move");
 	r = move_start(j, target, &who, e);
 	if (r < 0) {
-		free(j->asked);
-		j->asked = NULL;
+		free(j->move_request);
+		j->move_request = NULL;
 	}
 	return r;
 }
 
-int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
+int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 {
 	struct job *j = jobs_find(d, m->job);
 	struct err e;
@@ -112,17 +113,17 @@ int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 	if (!j)
 		r = err_set(&e, -ESTALE, "There is no such job");
 	else
-		r = check_ask(j, from, m, &e);
+		r = check_move_request(j, from, m, &e);
 	if (r == 0)
-		r = start_asked_move(j, from, m, &e);
+		r = start_requested_move(j, from, m, &e);
 	if (r < 0)
-		reject_ask(d, from, m, r, e.text);
+		reject_move_request(d, from, m, r, e.text);
 	return 0;
 }
 
 /* ------------------------------------------------------------------ reporting the result */
 
-static void record_decision(struct job *j, const struct move_asked *a, bool ok, const char *text)
+static void record_decision(struct job *j, const struct move_request *a, bool ok, const char *text)
 {
 	const char *sentence = balance_reason_sentence(a->decision.reason);
 	char all[ERR_MAX * 2];
@@ -139,47 +140,47 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct job *j = mv->job;
-	struct move_asked *a = j->asked;
+	struct move_request *a = j->move_request;
 
-	if (mv->who.bring) {
-		snprintf(j->bring_why, sizeof(j->bring_why), "%s", ok ? "" : text);
+	if (mv->who.brings_home) {
+		snprintf(j->bring_problem, sizeof(j->bring_problem), "%s", ok ? "" : text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!a)
 		return;
-	j->asked = NULL;
+	j->move_request = NULL;
 	record_decision(j, a, ok, text);
 	m.job = j->id;
-	m.gen = mv->m.ref.gen - 1;
-	m.to = mv->m.destination;
+	m.gen = mv->machine.ref.gen - 1;
+	m.to = mv->machine.destination;
 	m.moved = ok;
 	m.refused = mv->refused;
 	m.text = ok ? NULL : (char *)text;
 	m.has_total_usec = m.has_bytes = ok;
 	m.total_usec = total_usec;
 	m.bytes = mv->bytes;
-	send_asked(j->d, a->from, &m);
+	send_move_result(j->d, a->from, &m);
 	free(a);
 }
 
 void automatic_move_refused(struct job *j, const struct requester *who, int error, const char *text)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
-	struct move_asked *a = j->asked;
+	struct move_request *a = j->move_request;
 
-	if (who->bring) {
-		snprintf(j->bring_why, sizeof(j->bring_why), "%.150s", text);
+	if (who->brings_home) {
+		snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!a)
 		return;
-	j->asked = NULL;
+	j->move_request = NULL;
 	record_decision(j, a, false, text);
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.to = a->decision.to;
 	m.refused = is_refusal(error);
 	m.text = (char *)text;
-	send_asked(j->d, a->from, &m);
+	send_move_result(j->d, a->from, &m);
 	free(a);
 }

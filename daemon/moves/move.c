@@ -28,8 +28,9 @@ const char *move_title(const struct move *mv)
 {
 	static char text[96];
 
-	snprintf(text, sizeof(text), "Move %u:%" PRIu64 " of job %s (%s)", mv->m.home,
-		 mv->m.ref.move, jobid_str(mv->m.ref.job).s, handover_role_name(mv->m.role));
+	snprintf(text, sizeof(text), "Move %u:%" PRIu64 " of job %s (%s)", mv->machine.home,
+		 mv->machine.ref.move, jobid_str(mv->machine.ref.job).s,
+		 handover_role_name(mv->machine.role));
 	return text;
 }
 
@@ -65,11 +66,11 @@ static void move_free(struct move *mv)
 	struct move_event *q, *tmp;
 
 	ev_timer_stop(mv->d->loop, &mv->timer);
-	LL_FOREACH_SAFE (mv->queue, q, tmp)
+	LL_FOREACH_SAFE (mv->events, q, tmp)
 		free(q);
 	if (mv->listed)
 		DL_DELETE(mv->d->moves->list, mv);
-	if (mv->m.role == HANDOVER_ARBITER)
+	if (mv->machine.role == HANDOVER_ARBITER)
 		arbiter_release_job(mv);
 	explicit_bzero(mv->key, sizeof(mv->key));
 	free(mv);
@@ -95,7 +96,8 @@ struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home,
 	struct move *mv;
 
 	DL_FOREACH (d->moves->list, mv)
-		if (mv->m.role == role && mv->m.home == home && mv->m.ref.move == move)
+		if (mv->machine.role == role && mv->machine.home == home &&
+		    mv->machine.ref.move == move)
 			return mv;
 	return NULL;
 }
@@ -120,7 +122,7 @@ static bool perform_action(struct move *mv, const struct handover_action *a)
 		move_send(mv, a);
 		break;
 	case HANDOVER_TELL:
-		participant_tell(mv, a->command);
+		participant_command_guest(mv, a->command);
 		break;
 	case HANDOVER_TIMER_SET:
 		set_timer(mv, a->ms);
@@ -140,19 +142,20 @@ static bool perform_action(struct move *mv, const struct handover_action *a)
 
 static void log_step(const struct move *mv, unsigned int before)
 {
-	if (before != mv->m.state)
-		log_info("%s: %s -> %s", move_title(mv), handover_state_name(mv->m.role, before),
-			 handover_state_name(mv->m.role, mv->m.state));
+	if (before != mv->machine.state)
+		log_info("%s: %s -> %s", move_title(mv),
+			 handover_state_name(mv->machine.role, before),
+			 handover_state_name(mv->machine.role, mv->machine.state));
 }
 
 static void step_once(struct move *mv, const struct handover_event *ev)
 {
 	struct handover_event outcome = {.kind = HANDOVER_PERSISTED};
 	struct handover_actions actions;
-	unsigned int before = mv->m.state;
+	unsigned int before = mv->machine.state;
 	bool persist = false;
 
-	if (handover_step(&mv->m, ev, &actions) == HANDOVER_E_IGNORED)
+	if (handover_step(&mv->machine, ev, &actions) == HANDOVER_E_IGNORED)
 		return;
 	log_step(mv, before);
 	for (size_t i = 0; i < actions.count; i++)
@@ -178,37 +181,37 @@ static void defer_event(struct move *mv, const struct handover_event *ev)
 		snprintf(q->text, sizeof(q->text), "%s", ev->text);
 		q->ev.text = q->text;
 	}
-	LL_APPEND(mv->queue, q);
+	LL_APPEND(mv->events, q);
 }
 
 void move_step(struct move *mv, const struct handover_event *ev)
 {
 	struct move_event *q;
 
-	if (mv->busy) {
+	if (mv->handling_events) {
 		defer_event(mv, ev);
 		return;
 	}
-	mv->busy = true;
+	mv->handling_events = true;
 	step_once(mv, ev);
-	while ((q = mv->queue)) {
-		LL_DELETE(mv->queue, q);
+	while ((q = mv->events)) {
+		LL_DELETE(mv->events, q);
 		step_once(mv, &q->ev);
 		free(q);
 	}
-	mv->busy = false;
+	mv->handling_events = false;
 	/* These pointers were valid only for the event. */
-	mv->exited = NULL;
+	mv->exit_report = NULL;
 	mv->begin = NULL;
 	mv->prepare = NULL;
 	mv->frame = NULL;
-	if (mv->m.state == HANDOVER_NONE || mv->m.state == HANDOVER_DONE)
+	if (mv->machine.state == HANDOVER_NONE || mv->machine.state == HANDOVER_DONE)
 		move_free(mv);
 }
 
 static bool depends_on_node(const struct move *mv, const struct node *n)
 {
-	return mv->m.role == HANDOVER_ARBITER || mv->m.home == n->number;
+	return mv->machine.role == HANDOVER_ARBITER || mv->machine.home == n->number;
 }
 
 static void step_link_event(struct node *n, enum handover_event_kind kind)
@@ -234,7 +237,7 @@ void moves_on_link_down(struct node *n)
 
 static bool has_waiting_job(const struct move *mv, const struct node *n)
 {
-	return mv->m.role == HANDOVER_ARBITER && mv->job && job_waits_for_node(mv->job) &&
+	return mv->machine.role == HANDOVER_ARBITER && mv->job && job_waits_for_node(mv->job) &&
 	       mv->job->copy.node == n->number;
 }
 

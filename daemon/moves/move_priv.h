@@ -20,7 +20,7 @@
 struct guest;
 
 /* A balancer's request to move a job. The job owns it until the move ends. */
-struct move_asked {
+struct move_request {
 	uint32_t from; /* the node that asked */
 	uint32_t demand;
 	uint64_t memory;
@@ -37,10 +37,10 @@ struct move_event {
 /* This node's role in one move: a state machine and the data that its actions need. */
 struct move {
 	struct mosixd *d;
-	struct handover m;
+	struct handover machine;
 	struct ev_timer timer;
-	struct move_event *queue;
-	bool busy;
+	struct move_event *events;
+	bool handling_events;
 	struct move *prev, *next; /* in struct moves; unused if the machine only replies */
 	bool listed;
 
@@ -51,13 +51,13 @@ struct move {
 	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
-	const Mosix__GuestExited *exited; /* set only while its event is handled */
+	const Mosix__GuestExited *exit_report; /* set only while its event is handled */
 	int64_t started_usec, frozen_usec, dumped_usec;
 	uint64_t bytes;
 	bool refused; /* by the destination */
 	struct {
 		struct steps home;
-		struct steps_there {
+		struct remote_steps {
 			struct steps steps; /* times by that node's clock */
 			int64_t offset;     /* add this to get our clock's time */
 		} source, destination;
@@ -67,7 +67,7 @@ struct move {
 	Mosix__MoveBegin *begin;        /* set only while its event is handled */
 	Mosix__MovePrepare *prepare;    /* likewise */
 	const struct chan_frame *frame; /* from the guest; likewise */
-	enum handover_guest_command told;
+	enum handover_guest_command last_guest_command;
 };
 
 struct moves {
@@ -136,7 +136,7 @@ void move_queue_on_job_dropped(struct job *j);
 
 /* automatic.c */
 /* Handles a balancer's request to move a job of this home. Returns -EPROTO if it is invalid. */
-int moves_on_ask(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m);
+int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m);
 /* Reports the result of an automatic move to the node that asked for it, or to the bring. */
 void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec);
 /* Reports that a queued automatic move has failed before it could start. */
@@ -144,9 +144,9 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 			    const char *text);
 
 /* participant.c: source and destination */
-void participant_tell(struct move *mv, enum handover_guest_command command);
+void participant_command_guest(struct move *mv, enum handover_guest_command command);
 /* Repeats the decision @commit to the guest, if that was the last command it was sent. */
-void participant_retell(struct move *mv, bool commit);
+void participant_repeat_decision(struct move *mv, bool commit);
 struct move *participant_for(struct mosixd *d, enum handover_role role,
 			     const struct handover_ref *ref);
 /* Adds the copy's move to the report for home. The state machine may know more than the guest. */
@@ -160,7 +160,7 @@ void participant_on_guest_reconnected(struct guest *g);
 
 /* receive.c: handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m);
-int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m);
+int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m);
 int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m);
 /* Handles MOVE_DUMPED, MOVE_READY, MOVE_FINISHED and MOVE_QUERY. */
 int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef *m);

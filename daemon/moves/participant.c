@@ -29,7 +29,8 @@ static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref
 
 static struct guest *guest_of(struct move *mv)
 {
-	return guests_find(mv->d, mv->m.ref.job, copy_gen(mv->m.role, &mv->m.ref));
+	return guests_find(mv->d, mv->machine.ref.job,
+			   copy_gen(mv->machine.role, &mv->machine.ref));
 }
 
 /* Returns the state of the move's copy on this node, even if its guest is in another move. */
@@ -40,7 +41,7 @@ static enum handover_copy copy_here(struct mosixd *d, enum handover_role role,
 
 	if (!g)
 		return HANDOVER_COPY_ABSENT;
-	return g->known ? copy_state(g->state) : HANDOVER_COPY_UNKNOWN;
+	return g->state_known ? copy_state(g->state) : HANDOVER_COPY_UNKNOWN;
 }
 
 static struct move *participant_new(struct mosixd *d, enum handover_role role,
@@ -52,9 +53,9 @@ static struct move *participant_new(struct mosixd *d, enum handover_role role,
 	if (!mv)
 		return NULL;
 	if (role == HANDOVER_SOURCE)
-		handover_source_init(&mv->m, home, ref, copy_here(d, role, ref));
+		handover_source_init(&mv->machine, home, ref, copy_here(d, role, ref));
 	else
-		handover_destination_init(&mv->m, home, ref, copy_here(d, role, ref));
+		handover_destination_init(&mv->machine, home, ref, copy_here(d, role, ref));
 	move_register(mv);
 	return mv;
 }
@@ -106,12 +107,12 @@ static void begin_source(struct move *mv)
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	g->move = mv->m.ref.move;
-	g->other = mv->begin->destination;
+	g->move_number = mv->machine.ref.move;
+	g->move_peer = mv->begin->destination;
 	guest_write_record(g);
 	if (guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
 		g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-		g->move = 0;
+		g->move_number = 0;
 		post_failed(mv, "The job's guest process does not answer; try again");
 	}
 }
@@ -123,7 +124,7 @@ static void begin_source(struct move *mv)
 static int check_admission(const struct move *mv, struct err *e)
 {
 	const Mosix__MovePrepare *m = mv->prepare;
-	struct job_facts j = {.job = m->job, .home = mv->m.home};
+	struct job_facts j = {.job = m->job, .home = mv->machine.home};
 	int r;
 
 	if (!m->automatic)
@@ -146,23 +147,23 @@ static void begin_destination(struct move *mv)
 	int r;
 
 	FAIL_POINT("daemon/destination/prepare");
-	r = guest_check_room(mv->d, mv->m.home, &e);
+	r = guest_check_room(mv->d, mv->machine.home, &e);
 	if (r == 0)
 		r = check_admission(mv, &e);
 	if (r == 0)
-		r = guest_start(mv->d, mv->prepare->spec, mv->m.ref.job, mv->m.ref.gen,
+		r = guest_start(mv->d, mv->prepare->spec, mv->machine.ref.job, mv->machine.ref.gen,
 				MOSIX__GUEST_STATE__GUEST_RESTORING, &g, &e);
 	if (r < 0) {
 		post_failed(mv, e.text);
 		return;
 	}
-	g->move = mv->m.ref.move;
-	g->other = mv->prepare->source;
+	g->move_number = mv->machine.ref.move;
+	g->move_peer = mv->prepare->source;
 	guest_write_record(g);
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mv->prepare->base);
 }
 
-static void tell_decision(struct move *mv, bool commit)
+static void send_decision_to_guest(struct move *mv, bool commit)
 {
 	Mosix__MoveDecision m = MOSIX__MOVE_DECISION__INIT;
 	struct guest *g = guest_of(mv);
@@ -170,34 +171,34 @@ static void tell_decision(struct move *mv, bool commit)
 	if (!g)
 		return;
 	m.has_move = m.has_job = m.has_gen = m.has_commit = m.has_source = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
 	m.commit = commit;
-	m.source = mv->m.role == HANDOVER_SOURCE;
+	m.source = mv->machine.role == HANDOVER_SOURCE;
 	/* If the guest is disconnected, catch_up_with_guest() repeats the decision later. */
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
-	if (mv->m.role == HANDOVER_SOURCE)
+	if (mv->machine.role == HANDOVER_SOURCE)
 		FAIL_POINT("daemon/source/decision-told");
 	else
 		FAIL_POINT("daemon/destination/decision-told");
 }
 
-void participant_tell(struct move *mv, enum handover_guest_command command)
+void participant_command_guest(struct move *mv, enum handover_guest_command command)
 {
-	mv->told = command;
+	mv->last_guest_command = command;
 	if (command != HANDOVER_GUEST_BEGIN)
-		tell_decision(mv, command == HANDOVER_GUEST_COMMIT);
-	else if (mv->m.role == HANDOVER_SOURCE)
+		send_decision_to_guest(mv, command == HANDOVER_GUEST_COMMIT);
+	else if (mv->machine.role == HANDOVER_SOURCE)
 		begin_source(mv);
 	else
 		begin_destination(mv);
 }
 
-void participant_retell(struct move *mv, bool commit)
+void participant_repeat_decision(struct move *mv, bool commit)
 {
-	if (mv->told == (commit ? HANDOVER_GUEST_COMMIT : HANDOVER_GUEST_ABORT))
-		tell_decision(mv, commit);
+	if (mv->last_guest_command == (commit ? HANDOVER_GUEST_COMMIT : HANDOVER_GUEST_ABORT))
+		send_decision_to_guest(mv, commit);
 }
 
 /* ------------------------------------------------------------------ from the guest */
@@ -208,12 +209,12 @@ static struct move *move_of(struct guest *g)
 	uint32_t home = jobid_home(g->key.job);
 	struct move *mv;
 
-	if (!g->move)
+	if (!g->move_number)
 		return NULL;
-	mv = move_find(g->d, HANDOVER_SOURCE, home, g->move);
+	mv = move_find(g->d, HANDOVER_SOURCE, home, g->move_number);
 	if (mv && guest_of(mv) == g)
 		return mv;
-	mv = move_find(g->d, HANDOVER_DESTINATION, home, g->move);
+	mv = move_find(g->d, HANDOVER_DESTINATION, home, g->move_number);
 	return mv && guest_of(mv) == g ? mv : NULL;
 }
 
@@ -221,31 +222,31 @@ void participant_describe_copy(struct guest *g, Mosix__GuestHello *report)
 {
 	const struct move *mv = move_of(g);
 
-	if (!g->move)
+	if (!g->move_number)
 		return;
-	if (mv && mv->m.state != HANDOVER_NONE && mv->m.state != HANDOVER_DONE)
-		report->state = guest_state_of(handover_listed_as(&mv->m), g->state);
+	if (mv && mv->machine.state != HANDOVER_NONE && mv->machine.state != HANDOVER_DONE)
+		report->state = guest_state_of(handover_listed_as(&mv->machine), g->state);
 	report->has_other = report->has_source = report->has_committed = true;
-	report->other = g->other;
+	report->other = g->move_peer;
 	if (mv)
-		report->source = mv->m.role == HANDOVER_SOURCE;
+		report->source = mv->machine.role == HANDOVER_SOURCE;
 	else
 		report->source = g->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
 				 g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
-	report->committed = mv && report->source && mv->m.state == SOURCE_KILLING;
+	report->committed = mv && report->source && mv->machine.state == SOURCE_KILLING;
 }
 
 static void mark_running(struct guest *g)
 {
 	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	g->move = 0;
+	g->move_number = 0;
 }
 
 /* Updates the copy's state from its guest's report. Call it before stepping the machine. */
 static void update_copy_state(struct guest *g, const struct move *mv,
 			      enum handover_guest_event what)
 {
-	bool source = mv->m.role == HANDOVER_SOURCE;
+	bool source = mv->machine.role == HANDOVER_SOURCE;
 
 	switch (what) {
 	case HANDOVER_GUEST_DUMPED:
@@ -261,7 +262,7 @@ static void update_copy_state(struct guest *g, const struct move *mv,
 			guest_leave(g);
 		break;
 	case HANDOVER_GUEST_FINISHED:
-		if (source == (mv->told == HANDOVER_GUEST_COMMIT))
+		if (source == (mv->last_guest_command == HANDOVER_GUEST_COMMIT))
 			guest_leave(g);
 		else
 			mark_running(g);
@@ -322,7 +323,8 @@ static uint64_t get_u64_field(const void *m, const ProtobufCMessageDescriptor *d
 static bool is_about_current_move(const void *m, const ProtobufCMessageDescriptor *desc,
 				  const struct guest *g)
 {
-	return get_u64_field(m, desc, 1) == g->move && get_u64_field(m, desc, 2) == g->key.job;
+	return get_u64_field(m, desc, 1) == g->move_number &&
+	       get_u64_field(m, desc, 2) == g->key.job;
 }
 
 int participant_on_guest_frame(struct guest *g, const struct chan_frame *f)
@@ -387,7 +389,7 @@ void participant_on_guest_died(struct guest *g)
 static void participant_recover(struct guest *g)
 {
 	const struct handover_event ev = {.kind = HANDOVER_RECOVER};
-	struct handover_ref ref = {.job = g->key.job, .move = g->move};
+	struct handover_ref ref = {.job = g->key.job, .move = g->move_number};
 	bool source = g->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
 		      g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 	struct move *mv;
@@ -407,7 +409,7 @@ static void participant_recover(struct guest *g)
  */
 static void catch_up_with_guest(struct guest *g, struct move *mv)
 {
-	bool begun = mv->told == HANDOVER_GUEST_BEGIN;
+	bool begun = mv->last_guest_command == HANDOVER_GUEST_BEGIN;
 
 	switch (g->state) {
 	case MOSIX__GUEST_STATE__GUEST_DUMPED:
@@ -415,7 +417,7 @@ static void catch_up_with_guest(struct guest *g, struct move *mv)
 	case MOSIX__GUEST_STATE__GUEST_DUMPING:
 	case MOSIX__GUEST_STATE__GUEST_RESTORING:
 		if (!begun)
-			tell_decision(mv, mv->told == HANDOVER_GUEST_COMMIT);
+			send_decision_to_guest(mv, mv->last_guest_command == HANDOVER_GUEST_COMMIT);
 		else if (g->state == MOSIX__GUEST_STATE__GUEST_DUMPED)
 			step_guest_event(mv, HANDOVER_GUEST_DUMPED);
 		else if (g->state == MOSIX__GUEST_STATE__GUEST_READY)
@@ -435,15 +437,15 @@ static void catch_up_with_guest(struct guest *g, struct move *mv)
 }
 
 /*
- * Finds the machine for @g's copy regardless of g->move. The guest may have finished a move that is
- * still open for the machine.
+ * Finds the machine for @g's copy regardless of g->move_number. The guest may have finished a move
+ * that is still open for the machine.
  */
 static struct move *find_move_by_copy(struct guest *g)
 {
 	struct move *mv;
 
 	DL_FOREACH (g->d->moves->list, mv)
-		if (mv->m.role != HANDOVER_ARBITER && guest_of(mv) == g)
+		if (mv->machine.role != HANDOVER_ARBITER && guest_of(mv) == g)
 			return mv;
 	return NULL;
 }
@@ -454,7 +456,7 @@ void participant_on_guest_reconnected(struct guest *g)
 
 	if (mv)
 		catch_up_with_guest(g, mv);
-	else if (g->move && g->state >= MOSIX__GUEST_STATE__GUEST_DUMPING &&
+	else if (g->move_number && g->state >= MOSIX__GUEST_STATE__GUEST_DUMPING &&
 		 g->state <= MOSIX__GUEST_STATE__GUEST_READY)
 		participant_recover(g);
 }

@@ -19,21 +19,21 @@
 struct queued_move {
 	struct job *job;
 	uint32_t target;
-	uint32_t link; /* node whose link it waits for; 0 = waits for the previous move */
+	uint32_t awaited_node; /* node whose link it waits for; 0 = waits for the previous move */
 	struct requester who;
 	struct ev_timer timer;
 };
 
 static void queued_move_free(struct queued_move *w)
 {
-	w->job->queued = NULL;
+	w->job->queued_move = NULL;
 	ev_timer_stop(w->job->d->loop, &w->timer);
 	free(w);
 }
 
 static void report_failure(struct job *j, const struct requester *who, int error, const char *text)
 {
-	if (who->automatic)
+	if (who->by_daemon)
 		automatic_move_refused(j, who, error, text);
 	else
 		request_fail(j->d, who, error, "%s", text);
@@ -41,40 +41,41 @@ static void report_failure(struct job *j, const struct requester *who, int error
 
 void move_queue_fail(struct job *j, int error, const char *fmt, ...)
 {
-	struct requester who = j->queued->who;
+	struct requester who = j->queued_move->who;
 	char text[ERR_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	queued_move_free(j->queued);
+	queued_move_free(j->queued_move);
 	report_failure(j, &who, error, text);
 }
 
 void move_queue_on_job_dropped(struct job *j)
 {
-	if (j->queued)
+	if (j->queued_move)
 		move_queue_fail(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
 }
 
 bool move_queue_is_automatic(const struct job *j)
 {
-	return j->queued->who.automatic;
+	return j->queued_move->who.by_daemon;
 }
 
 static void fail_for_missing_link(struct job *j, const struct node *n)
 {
 	move_queue_fail(j, EHOSTUNREACH,
 			"There is no link to %s%s%.300s (mosixctl nodes shows what can be reached)",
-			node_title(j->d, n->number), n->problem[0] ? ": " : "", n->problem);
+			node_title(j->d, n->number), n->link_problem[0] ? ": " : "",
+			n->link_problem);
 }
 
 static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	struct queued_move *w = t->data;
 	struct job *j = w->job;
-	const struct node *n = nodes_find(j->d, w->link);
+	const struct node *n = nodes_find(j->d, w->awaited_node);
 
 	(void)loop;
 	(void)revents;
@@ -85,7 +86,8 @@ static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int 
 			j, EBUSY,
 			"The previous move of job %s is not over: %s has not confirmed that "
 			"its copy is gone",
-			jobid_str(j->id).s, node_title(j->d, j->move ? j->move->m.source : 0));
+			jobid_str(j->id).s,
+			node_title(j->d, j->move ? j->move->machine.source : 0));
 }
 
 int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
@@ -97,12 +99,12 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 		return err_sys(e, -ENOMEM, "Cannot start the move");
 	w->job = j;
 	w->target = target->number;
-	w->link = link ? link->number : 0;
+	w->awaited_node = link ? link->number : 0;
 	w->who = *who;
 	ev_timer_init(&w->timer, move_queue_on_timeout, QUEUE_TIMEOUT_SECONDS, 0.0);
 	w->timer.data = w;
 	ev_timer_start(j->d->loop, &w->timer);
-	j->queued = w;
+	j->queued_move = w;
 	if (link)
 		link_make(link);
 	return 0;
@@ -112,7 +114,7 @@ static void report_already_there(struct job *j, const struct requester *who)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
-	if (who->automatic) {
+	if (who->by_daemon) {
 		automatic_move_refused(j, who, ESTALE, "It is there already");
 		return;
 	}
@@ -127,11 +129,11 @@ void move_queue_start(struct job *j)
 	struct err e;
 	int r;
 
-	if (!j->queued)
+	if (!j->queued_move)
 		return;
-	who = j->queued->who;
-	target = nodes_find(j->d, j->queued->target);
-	queued_move_free(j->queued);
+	who = j->queued_move->who;
+	target = nodes_find(j->d, j->queued_move->target);
+	queued_move_free(j->queued_move);
 	if (target && target->number == j->copy.node && !j->move) {
 		report_already_there(j, &who);
 		return;
@@ -144,7 +146,7 @@ void move_queue_start(struct job *j)
 
 static bool is_waiting_for_link(const struct job *j, const struct node *n)
 {
-	return j->queued && j->queued->link == n->number;
+	return j->queued_move && j->queued_move->awaited_node == n->number;
 }
 
 void move_queue_on_link_ready(struct node *n)

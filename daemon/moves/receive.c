@@ -83,7 +83,7 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 	if (!mv)
 		return 0;
 	/* Home may be repeating a decision that the guest failed to carry out the first time. */
-	participant_retell(mv, m->commit);
+	participant_repeat_decision(mv, m->commit);
 	ev = message_event(from, HANDOVER_MSG_DECISION, &ref);
 	ev.commit = m->commit;
 	move_step(mv, &ev);
@@ -92,7 +92,7 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 
 /* ------------------------------------------------------------------ to the arbiter */
 
-int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m)
+int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m)
 {
 	struct handover_ref ref;
 	struct handover_event ev;
@@ -104,7 +104,7 @@ int moves_on_prepared(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult 
 	mv = arbiter_for(d, &ref);
 	if (!mv)
 		return 0;
-	if (from == mv->m.destination) {
+	if (from == mv->machine.destination) {
 		mv->takes_pages = m->takes_pages;
 		mv->stream_version = m->stream_version;
 		memcpy(mv->token, m->token.data, sizeof(mv->token));
@@ -161,7 +161,7 @@ int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 	mv = arbiter_for(d, &ref);
 	if (!mv)
 		return 0;
-	if (from == mv->m.destination)
+	if (from == mv->machine.destination)
 		mv->refused = m->refused;
 	move_step(mv, &ev);
 	return 0;
@@ -195,13 +195,13 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	if (!m->move || !is_home(d, &ref))
 		return -EPROTO;
 	mv = move_find(d, HANDOVER_ARBITER, d->config.self, m->move);
-	if (!mv || mv->m.ref.job != m->job)
+	if (!mv || mv->machine.ref.job != m->job)
 		return 0;
-	if (from == mv->m.source || from == mv->m.destination)
+	if (from == mv->machine.source || from == mv->machine.destination)
 		move_steps_record(mv, from, m);
-	if (from == mv->m.source)
+	if (from == mv->machine.source)
 		relay_progress(mv, m);
-	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->m.ref);
+	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->machine.ref);
 	move_step(mv, &ev);
 	return 0;
 }

@@ -13,17 +13,17 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	Mosix__MovePrepare m = MOSIX__MOVE_PREPARE__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_source = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
 	m.spec = mv->job->spec;
-	m.source = mv->m.source;
-	if (mv->job->asked) {
+	m.source = mv->machine.source;
+	if (mv->job->move_request) {
 		m.has_automatic = m.has_claimed_load = m.has_demand = m.has_memory = true;
 		m.automatic = true;
-		m.claimed_load = mv->job->asked->decision.load_there;
-		m.demand = mv->job->asked->demand;
-		m.memory = mv->job->asked->memory;
+		m.claimed_load = mv->job->move_request->decision.load_there;
+		m.demand = mv->job->move_request->demand;
+		m.memory = mv->job->move_request->memory;
 	}
 	FAIL_POINT("daemon/move/prepare");
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &m.base);
@@ -33,7 +33,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t move, uint64_t node)
 {
 	struct move *mv = move_find(d, HANDOVER_ARBITER, d->config.self, move);
 
-	if (mv && mv->job && mv->m.state == ARBITER_PREPARING)
+	if (mv && mv->job && mv->machine.state == ARBITER_PREPARING)
 		send_prepare_now(mv, (uint32_t)node);
 }
 
@@ -41,7 +41,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t move, uint64_t node)
 static void send_prepare(struct move *mv, uint32_t node)
 {
 	if (node == mv->d->config.self ||
-	    !mfs_barrier(mv->d, on_barrier_passed, mv->m.ref.move, node))
+	    !mfs_barrier(mv->d, on_barrier_passed, mv->machine.ref.move, node))
 		send_prepare_now(mv, node);
 }
 
@@ -53,8 +53,8 @@ static bool is_live(const struct move *mv)
 {
 	if (mv->job->frozen)
 		return false;
-	return mv->who.mode == MOVE_AS_CONFIGURED ? mv->d->config.conf.live_moves
-						  : mv->who.mode == MOVE_LIVE;
+	return mv->who.move_mode == MOVE_AS_CONFIGURED ? mv->d->config.conf.live_moves
+						       : mv->who.move_mode == MOVE_LIVE;
 }
 
 static void send_begin(struct move *mv, uint32_t node)
@@ -62,10 +62,10 @@ static void send_begin(struct move *mv, uint32_t node)
 	Mosix__MoveBegin m = MOSIX__MOVE_BEGIN__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_destination = m.has_token = m.has_key = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
-	m.destination = mv->m.destination;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
+	m.destination = mv->machine.destination;
 	m.token.data = mv->token;
 	m.token.len = sizeof(mv->token);
 	m.key.data = mv->key;
@@ -83,9 +83,9 @@ static void send_decision(struct move *mv, uint32_t node, const struct handover_
 	Mosix__MoveDecision m = MOSIX__MOVE_DECISION__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_commit = m.has_source = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
 	m.commit = a->commit;
 	m.source = a->source;
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
@@ -98,9 +98,9 @@ static void send_failed(struct move *mv, uint32_t node, const struct handover_ac
 	Mosix__MoveFailed m = MOSIX__MOVE_FAILED__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_refused = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
 	m.refused = a->refused;
 	m.text = (char *)a->text;
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
@@ -111,9 +111,9 @@ static void send_ref(struct move *mv, uint32_t node, const struct handover_actio
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
 	m.has_move = m.has_job = m.has_gen = m.has_source = true;
-	m.move = mv->m.ref.move;
-	m.job = mv->m.ref.job;
-	m.gen = mv->m.ref.gen;
+	m.move = mv->machine.ref.move;
+	m.job = mv->machine.ref.job;
+	m.gen = mv->machine.ref.gen;
 	m.source = a->source;
 	(void)node_send(mv->d, node, (uint16_t)a->msg, &m.base);
 }

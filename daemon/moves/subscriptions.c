@@ -22,18 +22,18 @@ MOVE_REF_HANDLER(on_ready, MOVE_READY)
 MOVE_REF_HANDLER(on_finished, MOVE_FINISHED)
 MOVE_REF_HANDLER(on_query, MOVE_QUERY)
 
-MESSAGE_HANDLER(moves_on_ask)
+MESSAGE_HANDLER(moves_on_request)
 MESSAGE_HANDLER(moves_on_prepare)
-MESSAGE_HANDLER(moves_on_prepared)
+MESSAGE_HANDLER(moves_on_prepare_result)
 MESSAGE_HANDLER(moves_on_begin)
 MESSAGE_HANDLER(moves_on_failed)
 MESSAGE_HANDLER(moves_on_decision)
 MESSAGE_HANDLER(moves_on_progress)
 
 static const struct message_handler messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, call_moves_on_ask},
+	{MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, call_moves_on_request},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, call_moves_on_prepare},
-	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, call_moves_on_prepared},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, call_moves_on_prepare_result},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, call_moves_on_begin},
 	{MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, on_dumped},
 	{MOSIX__MSG_TYPE__MSG_MOVE_READY, on_ready},

@@ -15,7 +15,8 @@
  */
 void move_steps_record(struct move *mv, uint32_t node, const Mosix__MoveProgress *m)
 {
-	struct steps_there *t = node == mv->m.source ? &mv->steps.source : &mv->steps.destination;
+	struct remote_steps *t =
+		node == mv->machine.source ? &mv->steps.source : &mv->steps.destination;
 	int64_t last = m->n_steps ? m->steps[m->n_steps - 1]->usec : -1, offset;
 
 	if (last < 0 || last > USEC_MAX)
@@ -50,10 +51,11 @@ static void append_steps(const struct move *mv, const struct steps *s, int64_t o
 
 void move_steps_reply(const struct move *mv, struct move_steps_reply *buf, Mosix__Reply *m)
 {
-	const struct steps_there *source = &mv->steps.source, *destination = &mv->steps.destination;
+	const struct remote_steps *source = &mv->steps.source,
+				  *destination = &mv->steps.destination;
 
 	m->steps = buf->list;
-	append_steps(mv, &mv->steps.home, 0, mv->m.home, buf, m);
-	append_steps(mv, &source->steps, source->offset, mv->m.source, buf, m);
-	append_steps(mv, &destination->steps, destination->offset, mv->m.destination, buf, m);
+	append_steps(mv, &mv->steps.home, 0, mv->machine.home, buf, m);
+	append_steps(mv, &source->steps, source->offset, mv->machine.source, buf, m);
+	append_steps(mv, &destination->steps, destination->offset, mv->machine.destination, buf, m);
 }

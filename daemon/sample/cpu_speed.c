@@ -24,7 +24,7 @@ uint32_t sample_speed(const struct mosixd *d)
 {
 	const struct sample_speed *s = &d->sample->speed;
 
-	return s->set ? s->set : s->measured ? s->measured : SPEED_STANDARD;
+	return s->override ? s->override : s->measured ? s->measured : SPEED_STANDARD;
 }
 
 static bool is_speed_valid(uint32_t speed)
@@ -42,13 +42,13 @@ static void speed_load(struct sample_speed *s)
 	if (sscanf(text, "measured %u set %u", &measured, &set) < 1)
 		log_warn("%s cannot be read; the speed is measured again", FILE_NAME);
 	s->measured = is_speed_valid(measured) ? measured : 0;
-	s->set = is_speed_valid(set) ? set : 0;
+	s->override = is_speed_valid(set) ? set : 0;
 }
 
 static int speed_save(const struct sample_speed *s)
 {
 	char text[64];
-	int n = snprintf(text, sizeof(text), "measured %u\nset %u\n", s->measured, s->set);
+	int n = snprintf(text, sizeof(text), "measured %u\nset %u\n", s->measured, s->override);
 
 	return file_replace_at(AT_FDCWD, FILE_NAME, text, (size_t)n, 0644);
 }
@@ -126,16 +126,16 @@ void sample_speed_free(struct mosixd *d)
 int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e)
 {
 	struct sample_speed *s = &d->sample->speed;
-	uint32_t old = s->set;
+	uint32_t old = s->override;
 	int r;
 
 	if (speed && !is_speed_valid(speed))
 		return err_set(e, -EINVAL, "A speed is a number from %u to %u, or 0: as measured",
 			       SPEED_MIN, SPEED_MAX);
-	s->set = speed;
+	s->override = speed;
 	r = speed_save(s);
 	if (r < 0) {
-		s->set = old;
+		s->override = old;
 		return err_sys(e, r, "Cannot write %s", FILE_NAME);
 	}
 	return 0;

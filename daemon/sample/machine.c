@@ -54,17 +54,17 @@ int sample_node_open(struct sample_node *n, const struct sample_node_config *c)
 	char path[LIMITS_PATH_MAX];
 	int r;
 
-	*n = (struct sample_node){.c = *c, .loadavg = -1, .source.fd = -1};
+	*n = (struct sample_node){.config = *c, .loadavg = -1, .source.fd = -1};
 	r = cgroup_limits_find(&n->limits, c->root);
 	if (r < 0)
 		return r;
-	if (c->whole) {
+	if (c->whole_machine) {
 		snprintf(path, sizeof(path), "%s/proc/loadavg", c->root);
 		n->loadavg = open(path, O_RDONLY | O_CLOEXEC);
 		return n->loadavg < 0 ? -errno : 0;
 	}
 	task_times_open(&n->source, c->root);
-	n->demand = cpu_demand_new(&n->source, c->of_job, c->arg);
+	n->demand = cpu_demand_new(&n->source, c->is_job_process, c->arg);
 	snprintf(path, sizeof(path), "%s/proc", c->root);
 	n->proc = opendir(path);
 	r = !n->proc ? -errno : !n->demand ? -ENOMEM : 0;
@@ -123,9 +123,9 @@ static uint64_t node_stall_usec(const struct sample_node *n, unsigned int which)
 	uint64_t usec = 0;
 
 	snprintf(name, sizeof(name), "%s.pressure", pressure_names[which]);
-	if (!n->c.whole && top && read_stall_usec(top, name, &usec))
+	if (!n->config.whole_machine && top && read_stall_usec(top, name, &usec))
 		return usec;
-	snprintf(dir, sizeof(dir), "%s/proc/pressure", n->c.root);
+	snprintf(dir, sizeof(dir), "%s/proc/pressure", n->config.root);
 	return read_stall_usec(dir, pressure_names[which], &usec) ? usec : 0;
 }
 
@@ -144,12 +144,12 @@ static void read_memory(struct sample_node *n, struct sample_reading *ret)
 	uint64_t total, free;
 	char text[4096], dir[LIMITS_PATH_MAX];
 
-	snprintf(dir, sizeof(dir), "%s/proc", n->c.root);
+	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
 	if (!kernel_file_read(dir, "meminfo", text, sizeof(text)))
 		return;
 	total = meminfo(text, "MemTotal");
 	free = meminfo(text, "MemAvailable");
-	ret->more.limited |= cgroup_limits_memory(&n->limits, &total, &free);
+	ret->details.limited |= cgroup_limits_memory(&n->limits, &total, &free);
 	if (n->count % RARELY == 0) {
 		n->swap_total = meminfo(text, "SwapTotal");
 		n->swap_free = meminfo(text, "SwapFree");
@@ -157,15 +157,15 @@ static void read_memory(struct sample_node *n, struct sample_reading *ret)
 	}
 	ret->mem_total = mib(total);
 	ret->mem_free = mib(free);
-	ret->more.swap_total = mib(n->swap_total);
-	ret->more.swap_free = mib(n->swap_free);
+	ret->details.swap_total = mib(n->swap_total);
+	ret->details.swap_free = mib(n->swap_free);
 }
 
 /* ------------------------------------------------------------------ runnable: whole machine */
 
 bool sample_node_needs_polling(const struct sample_node *n)
 {
-	return n->c.whole && !n->wait_ns;
+	return n->config.whole_machine && !n->wait_ns;
 }
 
 /* Leaves out the calling thread, which is always running. */
@@ -180,8 +180,8 @@ void sample_node_poll_runnable(struct sample_node *n)
 	text[len] = '\0';
 	if (sscanf(text, "%*s %*s %*s %u/", &running) != 1)
 		return;
-	n->quick_sum += running > 0 ? running - 1 : 0;
-	n->quick_n++;
+	n->poll_sum += running > 0 ? running - 1 : 0;
+	n->poll_count++;
 }
 
 /*
@@ -194,7 +194,7 @@ static uint64_t waited_ns(const struct sample_node *n)
 	char dir[LIMITS_PATH_MAX];
 	uint64_t sum = 0, ns;
 
-	snprintf(dir, sizeof(dir), "%s/proc", n->c.root);
+	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
 	if (!kernel_file_read(dir, "schedstat", text, sizeof(text)) ||
 	    strlen(text) == sizeof(text) - 1)
 		return 0;
@@ -211,8 +211,8 @@ static uint32_t runnable_whole(struct sample_node *n, uint32_t busy, int64_t ns)
 	uint32_t quick;
 
 	sample_node_poll_runnable(n);
-	quick = n->quick_n ? 1000 * n->quick_sum / n->quick_n : 0;
-	n->quick_sum = n->quick_n = 0;
+	quick = n->poll_count ? 1000 * n->poll_sum / n->poll_count : 0;
+	n->poll_sum = n->poll_count = 0;
 	n->wait_ns = waited;
 	/* Prefer the kernel's average over the interval to the instantaneous counts. */
 	return waited && before && ns > 0 ? busy + time_share(before / 1000, waited / 1000, ns)
@@ -230,7 +230,7 @@ static uint32_t demand_of_jobs(const struct sample_of_jobs *jobs, uint32_t used,
 	uint32_t sum = jobs->demand, lost = used > jobs->used ? used - jobs->used : 0;
 
 	if (lost >= BUSY_JOBS)
-		sum += lost > 1000 * jobs->silent ? lost : 1000 * jobs->silent;
+		sum += lost > 1000 * jobs->unreported ? lost : 1000 * jobs->unreported;
 	return sum < used + pressure && lost >= BUSY_JOBS ? used + pressure : sum;
 }
 
@@ -239,7 +239,7 @@ static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t
 	struct dirent *e;
 
 	/* Never skip the first scan: it is the baseline for later ones. */
-	if (n->at && used < IDLE)
+	if (n->sampled_ns && used < IDLE)
 		return used;
 	cpu_demand_begin(n->demand, now_ns);
 	rewinddir(n->proc);
@@ -256,38 +256,39 @@ static uint32_t read_pressure(struct sample_node *n, unsigned int which, int64_t
 	uint64_t usec = node_stall_usec(n, which), before = n->stalled_usec[which];
 
 	n->stalled_usec[which] = usec;
-	return n->at ? time_share(before, usec, ns) : 0;
+	return n->sampled_ns ? time_share(before, usec, ns) : 0;
 }
 
 static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		       struct sample_reading *ret)
 {
-	uint64_t used = cpu_usec(cgroup_limits_top(&n->limits)), by_jobs = cpu_usec(n->c.jobs),
-		 wait = 0;
+	uint64_t used = cpu_usec(cgroup_limits_top(&n->limits)),
+		 by_jobs = cpu_usec(n->config.jobs_cgroup), wait = 0;
 	uint32_t of_jobs = 0, waiting = 0;
-	int64_t ns = now_ns - n->at;
+	int64_t ns = now_ns - n->sampled_ns;
 
-	(void)(n->c.jobs && read_stall_usec(n->c.jobs, "cpu.pressure", &wait));
-	if (n->at) {
-		ret->more.busy = time_share(n->used_usec, used, ns);
+	(void)(n->config.jobs_cgroup &&
+	       read_stall_usec(n->config.jobs_cgroup, "cpu.pressure", &wait));
+	if (n->sampled_ns) {
+		ret->details.busy = time_share(n->used_usec, used, ns);
 		of_jobs = time_share(n->jobs_usec, by_jobs, ns);
 		waiting = time_share(n->jobs_stalled_usec, wait, ns);
 	}
 	n->used_usec = used;
 	n->jobs_usec = by_jobs;
 	n->jobs_stalled_usec = wait;
-	of_jobs = of_jobs < ret->more.busy ? of_jobs : ret->more.busy;
-	if (n->c.whole) {
-		uint32_t all = runnable_whole(n, ret->more.busy, n->at ? ns : 0);
+	of_jobs = of_jobs < ret->details.busy ? of_jobs : ret->details.busy;
+	if (n->config.whole_machine) {
+		uint32_t all = runnable_whole(n, ret->details.busy, n->sampled_ns ? ns : 0);
 
 		/*
 		 * Tasks throttled by a quota are in no run queue, but the jobs' demand includes
 		 * them.
 		 */
-		ret->more.runnable = all > jobs->demand ? all : jobs->demand;
+		ret->details.runnable = all > jobs->demand ? all : jobs->demand;
 	} else {
-		ret->more.runnable = demand_of_jobs(jobs, of_jobs, waiting) +
-				     demand_of_others(n, now_ns, ret->more.busy - of_jobs);
+		ret->details.runnable = demand_of_jobs(jobs, of_jobs, waiting) +
+					demand_of_others(n, now_ns, ret->details.busy - of_jobs);
 	}
 }
 
@@ -299,14 +300,15 @@ void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret)
 {
-	struct sample_pressure *p = &ret->more.pressure;
-	int64_t ns = now_ns - n->at;
+	struct sample_pressure *p = &ret->details.pressure;
+	int64_t ns = now_ns - n->sampled_ns;
 
-	*ret = (struct sample_reading){.cpus = n->c.cpus, .more.limited = !n->c.whole};
+	*ret = (struct sample_reading){.cpus = n->config.cpus,
+				       .details.limited = !n->config.whole_machine};
 	if (n->count % RARELY == 0)
 		n->quota = cgroup_limits_cpu(&n->limits);
 	if (n->quota) {
-		ret->more.limited = true;
+		ret->details.limited = true;
 		ret->cpus = n->quota < ret->cpus ? n->quota : ret->cpus;
 	}
 	read_memory(n, ret);
@@ -314,6 +316,6 @@ void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample
 	p->memory = read_pressure(n, PRESSURE_MEMORY, ns);
 	p->io = read_pressure(n, PRESSURE_IO, ns);
 	read_tasks(n, now_ns, jobs, ret);
-	n->at = now_ns;
+	n->sampled_ns = now_ns;
 	n->count++;
 }

@@ -16,26 +16,26 @@
 struct demand;
 
 struct sample_node_config {
-	const char *root; /* prefix of every path, "" except in tests; not owned */
-	bool whole;       /* not in a container */
-	uint32_t cpus;    /* CPUs in the affinity mask, in 1/1000 */
-	const char *jobs; /* cgroup of all jobs; not owned */
+	const char *root;        /* prefix of every path, "" except in tests; not owned */
+	bool whole_machine;      /* not in a container */
+	uint32_t cpus;           /* CPUs in the affinity mask, in 1/1000 */
+	const char *jobs_cgroup; /* cgroup of all jobs; not owned */
 	/* Returns true if @pid belongs to a job; the demand of jobs is counted separately. */
-	bool (*of_job)(void *arg, pid_t pid);
+	bool (*is_job_process)(void *arg, pid_t pid);
 	void *arg;
 };
 
 enum { PRESSURE_CPU, PRESSURE_MEMORY, PRESSURE_IO, PRESSURES };
 
 struct sample_node {
-	struct sample_node_config c;
+	struct sample_node_config config;
 	struct limits limits;
 	struct task_times_source source;
 	struct demand *demand; /* in a container: demand of processes outside jobs */
 	DIR *proc;
 	int loadavg;                    /* on a whole machine: /proc/loadavg */
-	uint32_t quick_sum, quick_n;    /* sum and count of its readings */
-	int64_t at;                     /* time of the last sample, in ns */
+	uint32_t poll_sum, poll_count;  /* sum and count of its readings */
+	int64_t sampled_ns;             /* time of the last sample, in ns */
 	unsigned int count;             /* samples taken */
 	uint32_t quota;                 /* CPU limit as last read; 0 = none */
 	uint64_t swap_total, swap_free; /* bytes */
@@ -47,13 +47,13 @@ struct sample_node {
 /* Totals of the guests' latest reports. */
 struct sample_of_jobs {
 	uint32_t demand, used; /* sums, in 1/1000 */
-	uint32_t silent;       /* jobs that have not reported yet */
+	uint32_t unreported;   /* jobs that have not reported yet */
 };
 
 struct sample_reading {
 	uint32_t cpus;                /* 1/1000, after all limits */
 	uint32_t mem_total, mem_free; /* MiB */
-	struct sample_more more;
+	struct sample_details details;
 };
 
 /* Return whether this process is outside any container, and its CPU affinity in 1/1000 CPUs. */

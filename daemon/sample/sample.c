@@ -44,7 +44,7 @@ static bool is_of_job(void *arg, pid_t pid)
 
 static void store_reading(struct sample *s, const struct sample_reading *r)
 {
-	s->more = r->more;
+	s->details = r->details;
 	s->facts.cpus = r->cpus;
 	s->facts.mem_total = r->mem_total;
 	s->facts.mem_free = r->mem_free;
@@ -55,7 +55,7 @@ static void update_memory_low(struct mosixd *d)
 	struct sample *s = d->sample;
 	bool was = s->flags & NODE_MEMORY_LOW;
 
-	s->stalled = load_smooth_used(s->stalled, s->more.pressure.memory);
+	s->stalled = load_smooth_used(s->stalled, s->details.pressure.memory);
 	sample_set_flags(d, NODE_MEMORY_LOW,
 			 load_is_memory_low(was, &s->facts, s->stalled) ? NODE_MEMORY_LOW : 0);
 	if (was != ((s->flags & NODE_MEMORY_LOW) != 0))
@@ -67,11 +67,11 @@ static void update_memory_low(struct mosixd *d)
 
 static void log_node(struct sample *s)
 {
-	const struct sample_pressure *p = &s->more.pressure;
+	const struct sample_pressure *p = &s->details.pressure;
 
 	log_debug("Node: cpus %u busy %u runnable %u leaving %u exporting %u memory %u free %u "
 		  "pressure %u %u %u",
-		  s->facts.cpus, s->more.busy, s->more.runnable, s->views.leaving,
+		  s->facts.cpus, s->details.busy, s->details.runnable, s->views.leaving,
 		  s->views.exporting, s->facts.mem_total, s->facts.mem_free, p->cpu, p->memory,
 		  p->io);
 }
@@ -87,14 +87,14 @@ static void sample_on_tick(struct ev_loop *loop, struct ev_periodic *w, int reve
 	(void)loop;
 	(void)revents;
 	/* Skip an interval that is too short to be meaningful, after start-up or a clock change. */
-	if (now - s->looked_ns < SHORTEST_NS)
+	if (now - s->sampled_ns < SHORTEST_NS)
 		return;
-	s->looked_ns = now;
+	s->sampled_ns = now;
 	PUBLISH(d, sample_jobs, d, &jobs);
 	sample_node_read(&s->node, now, &jobs, &r);
 	store_reading(s, &r);
 	update_memory_low(d);
-	load_sample(&s->views, r.more.runnable);
+	load_sample(&s->views, r.details.runnable);
 	if (log_level >= LOG_DEBUG)
 		log_node(s);
 	PUBLISH(d, sampled, d);
@@ -114,23 +114,23 @@ static int open_node(struct mosixd *d)
 	struct sample *s = d->sample;
 	const struct sample_node_config c = {
 		.root = "",
-		.whole = sample_node_is_whole(),
+		.whole_machine = sample_node_is_whole(),
 		.cpus = sample_node_affinity(),
-		.jobs = s->jobs,
-		.of_job = is_of_job,
+		.jobs_cgroup = s->jobs_cgroup,
+		.is_job_process = is_of_job,
 		.arg = d,
 	};
 	const struct sample_of_jobs none = {0};
 	struct sample_reading r;
 	int ret;
 
-	snprintf(s->jobs, sizeof(s->jobs), "%s/jobs", d->cgroup);
+	snprintf(s->jobs_cgroup, sizeof(s->jobs_cgroup), "%s/jobs", d->cgroup);
 	ret = sample_node_open(&s->node, &c);
 	if (ret < 0)
 		return ret;
 	/* The first sample gives the sizes; rates need the next one. */
-	s->looked_ns = clock_nsec();
-	sample_node_read(&s->node, s->looked_ns, &none, &r);
+	s->sampled_ns = clock_nsec();
+	sample_node_read(&s->node, s->sampled_ns, &none, &r);
 	store_reading(s, &r);
 	return 0;
 }
@@ -144,11 +144,11 @@ int sample_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot sample this node");
 	d->sample = s;
 	ev_init(&s->tick, sample_on_tick);
-	ev_init(&s->quick, sample_on_poll);
+	ev_init(&s->poll_timer, sample_on_poll);
 	sample_speed_init(d);
 	s->facts.node = d->config.self;
 	s->facts.classes = UINT8_MAX;
-	s->facts.cpu_class = cpu_class(d->info);
+	s->facts.cpu_class = cpu_class(d->own_info);
 	r = open_node(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot find out what this node may use (/proc)");
@@ -156,9 +156,9 @@ int sample_new(struct mosixd *d, struct err *e)
 	/* Poll only if necessary, so that an idle node can sleep. */
 	if (!sample_node_needs_polling(&s->node))
 		return 0;
-	ev_timer_set(&s->quick, QUICK_SECONDS, QUICK_SECONDS);
-	s->quick.data = d;
-	ev_timer_start(d->loop, &s->quick);
+	ev_timer_set(&s->poll_timer, QUICK_SECONDS, QUICK_SECONDS);
+	s->poll_timer.data = d;
+	ev_timer_start(d->loop, &s->poll_timer);
 	return 0;
 }
 
@@ -169,7 +169,7 @@ void sample_free(struct mosixd *d)
 	if (!s)
 		return;
 	ev_periodic_stop(d->loop, &s->tick);
-	ev_timer_stop(d->loop, &s->quick);
+	ev_timer_stop(d->loop, &s->poll_timer);
 	sample_speed_free(d);
 	sample_node_close(&s->node);
 	free(s);
@@ -194,7 +194,7 @@ const struct node_facts *sample_facts(struct mosixd *d)
 	struct job_counts n = {0};
 
 	PUBLISH(d, count_jobs, d, &n);
-	s->facts.flags = s->flags | (d->info->criu_problem ? NODE_NO_MOVES : 0);
+	s->facts.flags = s->flags | (d->own_info->criu_problem ? NODE_NO_MOVES : 0);
 	s->facts.speed = sample_speed(d);
 	s->facts.runnable = s->views.leaving;
 	s->facts.guests = (uint16_t)MIN(n.foreign_copies, UINT16_MAX);
@@ -202,9 +202,9 @@ const struct node_facts *sample_facts(struct mosixd *d)
 	return &s->facts;
 }
 
-const struct sample_more *sample_more(const struct mosixd *d)
+const struct sample_details *sample_details(const struct mosixd *d)
 {
-	return &d->sample->more;
+	return &d->sample->details;
 }
 
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags)

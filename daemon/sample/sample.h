@@ -28,7 +28,7 @@ struct sample_pressure {
 };
 
 /* The sampled values that struct node_facts lacks. */
-struct sample_more {
+struct sample_details {
 	struct sample_pressure pressure;
 	uint32_t busy;                  /* CPUs that were used, in 1/1000 */
 	uint32_t runnable;              /* in the last second, unsmoothed, in 1/1000 */
@@ -48,7 +48,7 @@ void sample_free(struct mosixd *d);
 const struct node_facts *sample_facts(struct mosixd *d);
 /* Refreshes the memory values, as a large job may have come or gone since the last sample. */
 void sample_refresh_memory(struct mosixd *d);
-const struct sample_more *sample_more(const struct mosixd *d);
+const struct sample_details *sample_details(const struct mosixd *d);
 
 /* Sets the flags in @mask to their values in @flags (enum node_flag). */
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags);

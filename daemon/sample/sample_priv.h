@@ -13,21 +13,21 @@
 
 struct sample_speed {
 	struct mosixd *d;
-	uint32_t measured, set; /* 0 = not measured, not overridden */
-	struct process process; /* mosix-speed */
-	int fd;                 /* pipe that carries its result */
+	uint32_t measured, override; /* 0 = not measured, not overridden */
+	struct process process;      /* mosix-speed */
+	int fd;                      /* pipe that carries its result */
 	struct ev_io died;
 };
 
 struct sample {
 	struct ev_periodic tick;
-	struct ev_timer quick;
-	int64_t looked_ns;
+	struct ev_timer poll_timer;
+	int64_t sampled_ns;
 	struct sample_node node;
-	char jobs[CGROUP_PATH_MAX + 8]; /* cgroup of all jobs */
+	char jobs_cgroup[CGROUP_PATH_MAX + 8]; /* cgroup of all jobs */
 	struct load_views views;
 	struct node_facts facts;
-	struct sample_more more;
+	struct sample_details details;
 	uint32_t stalled; /* pressure.memory, smoothed */
 	struct sample_speed speed;
 	uint32_t flags; /* set by sample_set_flags() */

@@ -40,7 +40,7 @@
 /* The states (the kernel's net/tcp_states.h) in which a socket may have carried data. */
 #define STATES (1u << 1 | 1u << 2 | 1u << 4 | 1u << 5 | 1u << 8 | 1u << 9 | 1u << 11)
 
-struct connection {
+struct tcp_connection {
 	uint64_t cookie; /* the kernel's id of the socket */
 	uint64_t group;
 	uint64_t bytes; /* counted so far */
@@ -49,13 +49,13 @@ struct connection {
 };
 
 struct tcp_bytes {
-	int fd;   /* for dumps */
-	int ends; /* reports destroyed sockets; -1 = none are tracked */
-	int snmp; /* /proc/self/net/snmp; -1 = unavailable */
-	uint32_t look;
-	uint64_t made;      /* connections ever made in this namespace */
-	unsigned int quiet; /* consecutive dumps without a socket of the groups */
-	struct connection *table;
+	int fd;         /* for dumps */
+	int destroy_fd; /* reports destroyed sockets; -1 = none are tracked */
+	int snmp_fd;    /* /proc/self/net/snmp; -1 = unavailable */
+	uint32_t dump_number;
+	uint64_t connections_made; /* connections ever made in this namespace */
+	unsigned int empty_dumps;  /* consecutive dumps without a socket of the groups */
+	struct tcp_connection *table;
 };
 
 /* The kernel's report about one socket. */
@@ -80,17 +80,17 @@ static struct tcp_group *find_group(struct tcp_group *groups, size_t count, uint
 	return count ? bsearch(&key, groups, count, sizeof(*groups), by_id) : NULL;
 }
 
-static struct connection *connection_find(struct tcp_bytes *t, uint64_t cookie)
+static struct tcp_connection *connection_find(struct tcp_bytes *t, uint64_t cookie)
 {
-	struct connection *c;
+	struct tcp_connection *c;
 
 	HASH_FIND(hh, t->table, &cookie, sizeof(cookie), c);
 	return c;
 }
 
-static struct connection *connection_add(struct tcp_bytes *t, const struct socket_report *w)
+static struct tcp_connection *connection_add(struct tcp_bytes *t, const struct socket_report *w)
 {
-	struct connection *c;
+	struct tcp_connection *c;
 
 	if (HASH_COUNT(t->table) >= SOCKETS_MAX)
 		return NULL;
@@ -107,13 +107,13 @@ static struct connection *connection_add(struct tcp_bytes *t, const struct socke
 	return c;
 }
 
-static void connection_drop(struct tcp_bytes *t, struct connection *c)
+static void connection_drop(struct tcp_bytes *t, struct tcp_connection *c)
 {
 	HASH_DEL(t->table, c);
 	free(c);
 }
 
-static void count_bytes(struct connection *c, struct tcp_group *g, uint64_t bytes)
+static void count_bytes(struct tcp_connection *c, struct tcp_group *g, uint64_t bytes)
 {
 	if (g && bytes > c->bytes)
 		g->bytes += bytes - c->bytes;
@@ -124,19 +124,19 @@ static void on_socket_listed(struct tcp_bytes *t, const struct socket_report *w,
 			     struct tcp_group *groups, size_t n)
 {
 	struct tcp_group *g = w->has_group ? find_group(groups, n, w->group) : NULL;
-	struct connection *c;
+	struct tcp_connection *c;
 
 	if (!g)
 		return;
 	c = connection_find(t, w->cookie);
 	if (!c) {
 		c = connection_add(t, w);
-		if (c && g->old)
+		if (c && g->already_counted)
 			c->bytes = w->bytes;
 	}
 	if (!c)
 		return;
-	c->seen = t->look;
+	c->seen = t->dump_number;
 	count_bytes(c, g, w->bytes);
 }
 
@@ -144,7 +144,7 @@ static void on_socket_listed(struct tcp_bytes *t, const struct socket_report *w,
 static void on_socket_destroyed(struct tcp_bytes *t, const struct socket_report *w,
 				struct tcp_group *groups, size_t n)
 {
-	struct connection *c = connection_find(t, w->cookie);
+	struct tcp_connection *c = connection_find(t, w->cookie);
 
 	if (!c)
 		return;
@@ -155,10 +155,10 @@ static void on_socket_destroyed(struct tcp_bytes *t, const struct socket_report 
 /* Drops sockets that two dumps have missed: a socket's final report may arrive a little late. */
 static void forget_unseen(struct tcp_bytes *t)
 {
-	struct connection *c, *next;
+	struct tcp_connection *c, *next;
 
 	HASH_ITER (hh, t->table, c, next)
-		if (t->look - c->seen > 1)
+		if (t->dump_number - c->seen > 1)
 			connection_drop(t, c);
 }
 
@@ -250,25 +250,25 @@ static int parse_reply(struct tcp_bytes *t, const char *buf, size_t len, socket_
  * One step of the filter: accept the socket if it is in this group, else try the next step. A jump
  * to the exact end of the program accepts; a jump beyond it rejects.
  */
-struct step {
+struct filter_step {
 	struct inet_diag_bc_op is;
 	uint32_t id[2];
 	struct inet_diag_bc_op jump;
 };
 
-struct request {
+struct dump_request {
 	struct nlmsghdr n;
 	struct inet_diag_req r;
 	struct nlattr a;
-	struct step steps[FILTER_GROUPS];
+	struct filter_step steps[FILTER_GROUPS];
 };
 
-static size_t fill_filter(struct request *q, const struct tcp_group *groups, size_t count)
+static size_t fill_filter(struct dump_request *q, const struct tcp_group *groups, size_t count)
 {
 	if (!count || count > FILTER_GROUPS)
 		return 0;
 	for (size_t i = 0; i < count; i++) {
-		struct step *s = &q->steps[i];
+		struct filter_step *s = &q->steps[i];
 		size_t rest = (count - i) * sizeof(*s);
 
 		s->is.code = INET_DIAG_BC_CGROUP_COND;
@@ -292,17 +292,18 @@ static size_t fill_filter(struct request *q, const struct tcp_group *groups, siz
 static int dump_sockets(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 {
 	static _Alignas(8) char buf[REPLY_MAX];
-	static struct request q;
+	static struct dump_request q;
 	ssize_t got;
 	int r;
 
-	q = (struct request){.n.nlmsg_type = TCPDIAG_GETSOCK,
-			     .n.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP,
-			     .n.nlmsg_seq = t->look};
+	q = (struct dump_request){.n.nlmsg_type = TCPDIAG_GETSOCK,
+				  .n.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP,
+				  .n.nlmsg_seq = t->dump_number};
 	q.r.idiag_family = AF_INET;
 	q.r.idiag_ext = 1 << (INET_DIAG_INFO - 1);
 	q.r.idiag_states = STATES;
-	q.n.nlmsg_len = (uint32_t)(offsetof(struct request, a) + fill_filter(&q, groups, count));
+	q.n.nlmsg_len =
+		(uint32_t)(offsetof(struct dump_request, a) + fill_filter(&q, groups, count));
 	if (send(t->fd, &q, q.n.nlmsg_len, 0) < 0)
 		return -errno;
 	do {
@@ -322,8 +323,8 @@ static void read_destroyed_sockets(struct tcp_bytes *t, struct tcp_group *groups
 	_Alignas(8) char buf[2048];
 	ssize_t got;
 
-	while (t->ends >= 0) {
-		got = recv(t->ends, buf, sizeof(buf), MSG_DONTWAIT);
+	while (t->destroy_fd >= 0) {
+		got = recv(t->destroy_fd, buf, sizeof(buf), MSG_DONTWAIT);
 		if (got >= 0)
 			(void)parse_reply(t, buf, (size_t)got, on_socket_destroyed, groups, count);
 		else if (errno != ENOBUFS)
@@ -348,10 +349,10 @@ static int open_diag(uint32_t groups)
 static void watch_destroyed_sockets(struct tcp_bytes *t, bool on)
 {
 	if (!on)
-		t->ends = fd_close(t->ends);
-	else if (t->ends < 0)
-		t->ends = open_diag(1u << (SKNLGRP_INET_TCP_DESTROY - 1) |
-				    1u << (SKNLGRP_INET6_TCP_DESTROY - 1));
+		t->destroy_fd = fd_close(t->destroy_fd);
+	else if (t->destroy_fd < 0)
+		t->destroy_fd = open_diag(1u << (SKNLGRP_INET_TCP_DESTROY - 1) |
+					  1u << (SKNLGRP_INET6_TCP_DESTROY - 1));
 }
 
 /* ------------------------------------------------------------------ polling */
@@ -365,7 +366,7 @@ static bool connections_made(const struct tcp_bytes *t, uint64_t *ret)
 	char text[SNMP_MAX];
 	uint64_t active, passive;
 	const char *p;
-	ssize_t n = t->snmp < 0 ? -1 : pread(t->snmp, text, sizeof(text) - 1, 0);
+	ssize_t n = t->snmp_fd < 0 ? -1 : pread(t->snmp_fd, text, sizeof(text) - 1, 0);
 
 	if (n < 0)
 		return false;
@@ -381,13 +382,13 @@ static bool connections_made(const struct tcp_bytes *t, uint64_t *ret)
 /* Notes new connections in the namespace. Returns true if the next dump can be skipped. */
 static bool update_idle_state(struct tcp_bytes *t)
 {
-	uint64_t made = 0, before = t->made;
+	uint64_t made = 0, before = t->connections_made;
 	bool known = connections_made(t, &made);
 
-	t->made = made;
+	t->connections_made = made;
 	if (!known || made != before)
-		t->quiet = 0;
-	return t->quiet >= QUIET_LOOKS;
+		t->empty_dumps = 0;
+	return t->empty_dumps >= QUIET_LOOKS;
 }
 
 int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
@@ -396,20 +397,20 @@ int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 
 	if (!count) {
 		watch_destroyed_sockets(t, false);
-		t->quiet = 0;
+		t->empty_dumps = 0;
 		return 0;
 	}
 	qsort(groups, count, sizeof(*groups), by_id);
 	if (update_idle_state(t))
 		return 0;
-	t->look++;
+	t->dump_number++;
 	read_destroyed_sockets(t, groups, count);
 	r = dump_sockets(t, groups, count);
 	if (r < 0)
 		return r;
 	forget_unseen(t);
 	watch_destroyed_sockets(t, t->table);
-	t->quiet = t->table ? 0 : t->quiet + 1;
+	t->empty_dumps = t->table ? 0 : t->empty_dumps + 1;
 	return 0;
 }
 
@@ -419,8 +420,8 @@ int tcp_bytes_new(struct tcp_bytes **ret)
 
 	if (!t)
 		return -ENOMEM;
-	t->ends = -1;
-	t->snmp = open("/proc/self/net/snmp", O_RDONLY | O_CLOEXEC);
+	t->destroy_fd = -1;
+	t->snmp_fd = open("/proc/self/net/snmp", O_RDONLY | O_CLOEXEC);
 	t->fd = open_diag(0);
 	if (t->fd < 0) {
 		int r = t->fd;
@@ -434,15 +435,15 @@ int tcp_bytes_new(struct tcp_bytes **ret)
 
 struct tcp_bytes *tcp_bytes_free(struct tcp_bytes *t)
 {
-	struct connection *c, *next;
+	struct tcp_connection *c, *next;
 
 	if (!t)
 		return NULL;
 	HASH_ITER (hh, t->table, c, next)
 		connection_drop(t, c);
 	fd_close(t->fd);
-	fd_close(t->ends);
-	fd_close(t->snmp);
+	fd_close(t->destroy_fd);
+	fd_close(t->snmp_fd);
 	free(t);
 	return NULL;
 }

@@ -16,10 +16,10 @@ struct tcp_bytes;
 
 /* A cgroup to poll. */
 struct tcp_group {
-	uint64_t id;    /* inode number of the cgroup's directory */
-	bool old;       /* the earlier bytes of its connections are already counted */
-	uint64_t bytes; /* result: bytes acknowledged and received since the last poll */
-	void *owner;    /* for the caller's use */
+	uint64_t id;          /* inode number of the cgroup's directory */
+	bool already_counted; /* the earlier bytes of its connections are already counted */
+	uint64_t bytes;       /* result: bytes acknowledged and received since the last poll */
+	void *owner;          /* for the caller's use */
 };
 
 /* Returns 0, or a negative errno if the kernel does not support sock_diag. */

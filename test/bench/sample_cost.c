@@ -101,13 +101,13 @@ static void print_accuracy(struct sample_node *n, int busy)
 	sample_one_second(n, &r, &usec);
 	for (int i = 0; i < SAMPLES; i++) {
 		sample_one_second(n, &r, &usec);
-		sum += r.more.runnable;
-		if (r.more.runnable > worst)
-			worst = r.more.runnable;
+		sum += r.details.runnable;
+		if (r.details.runnable > worst)
+			worst = r.details.runnable;
 	}
 	printf("%2d busy: seen %6.2f on average, %6.2f at most; used %.2f CPUs; pressure %.2f\n",
-	       busy, sum / SAMPLES / 1000, worst / 1000, r.more.busy / 1000.0,
-	       r.more.pressure.cpu / 1000.0);
+	       busy, sum / SAMPLES / 1000, worst / 1000, r.details.busy / 1000.0,
+	       r.details.pressure.cpu / 1000.0);
 	kill_children(pids, busy);
 }
 
@@ -201,20 +201,20 @@ int main(int argc, char **argv)
 {
 	static pid_t pids[PROCESSES_MAX];
 	int processes = argc > 1 ? atoi(argv[1]) : 500;
-	struct sample_node_config c = {.root = "", .whole = sample_node_is_whole()};
+	struct sample_node_config c = {.root = "", .whole_machine = sample_node_is_whole()};
 	struct sample_node n;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (processes < 0 || processes > PROCESSES_MAX)
 		return EXIT_FAILURE;
 	if (argc > 2)
-		c.whole = strcmp(argv[2], "whole") == 0;
+		c.whole_machine = strcmp(argv[2], "whole") == 0;
 	c.cpus = sample_node_affinity();
 	for (int i = 0; i < processes; i++)
 		pids[i] = spawn(false);
 	if (sample_node_open(&n, &c) < 0)
 		return EXIT_FAILURE;
-	printf("%s, %u/1000 CPUs of %u\n", c.whole ? "whole machine" : "container",
+	printf("%s, %u/1000 CPUs of %u\n", c.whole_machine ? "whole machine" : "container",
 	       cgroup_limits_cpu(&n.limits) ? cgroup_limits_cpu(&n.limits) : c.cpus, c.cpus);
 	print_cost(&n, processes, false);
 	print_cost(&n, processes, true);

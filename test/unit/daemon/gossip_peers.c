@@ -24,7 +24,7 @@ enum { FIRST = 1000, PORT = 20000, PEERS_MAX = 1000 };
 struct virtual_peer {
 	struct gossip *g;
 	struct sessions *s;
-	struct sent sent[SENT_KEPT];
+	struct sent_datagram sent[SENT_KEPT];
 	unsigned int next;
 	uint32_t number;
 	int fd;
@@ -38,7 +38,7 @@ static struct sockaddr_in target_addr, own_addr;
 static void send_body(struct virtual_peer *p, uint32_t to, const uint8_t *body, size_t len)
 {
 	struct sockaddr_in addr = to == target ? target_addr : own_addr;
-	struct sent *kept = &p->sent[p->next++ % SENT_KEPT];
+	struct sent_datagram *kept = &p->sent[p->next++ % SENT_KEPT];
 	uint8_t out[SESSION_DATAGRAM_MAX];
 	int n;
 

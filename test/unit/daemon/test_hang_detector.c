@@ -11,7 +11,7 @@
 static void start_client(struct hang_detector *h)
 {
 	hang_detector_reset(h);
-	h->counts = true;
+	h->reports_count = true;
 }
 
 static void report_fetched(struct hang_detector *h, uint64_t fetched)

@@ -225,14 +225,14 @@ static void test_cpu(void **state)
 	info.cpu_flags = (char **)b;
 	assert_int_equal(job_note_cpu(&j, &info), 0);
 	assert_int_equal(job_note_cpu(&j, &info), 0);
-	assert_int_equal(j.cpu.xfeatures, 7);
-	assert_int_equal(j.cpu.flag_count, 4);
-	assert_string_equal(j.cpu.flags[0], "aes");
-	assert_string_equal(j.cpu.flags[1], "avx");
-	assert_string_equal(j.cpu.flags[2], "avx2");
-	assert_string_equal(j.cpu.flags[3], "sse2");
+	assert_int_equal(j.cpu_features.xfeatures, 7);
+	assert_int_equal(j.cpu_features.flag_count, 4);
+	assert_string_equal(j.cpu_features.flags[0], "aes");
+	assert_string_equal(j.cpu_features.flags[1], "avx");
+	assert_string_equal(j.cpu_features.flags[2], "avx2");
+	assert_string_equal(j.cpu_features.flags[3], "sse2");
 	assert_int_equal(job_note_cpu(&j, NULL), 0);
-	cpu_done(&j.cpu);
+	cpu_done(&j.cpu_features);
 }
 
 static void test_kernel(void **state)

@@ -25,7 +25,7 @@ static void report_step(struct move *mv, const char *name, int64_t done)
 
 static void delayed_message_keeps_order(void **state)
 {
-	struct move mv = {.m = {.home = 1, .source = SOURCE, .destination = 3}};
+	struct move mv = {.machine = {.home = 1, .source = SOURCE, .destination = 3}};
 	const int64_t now = clock_usec(), there = now + BEHIND;
 	struct move_steps_reply buf;
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
@@ -45,7 +45,7 @@ static void delayed_message_keeps_order(void **state)
 
 static void hostile_clock_is_ignored(void **state)
 {
-	struct move mv = {.m = {.home = 1, .source = SOURCE, .destination = 3}};
+	struct move mv = {.machine = {.home = 1, .source = SOURCE, .destination = 3}};
 	struct move_steps_reply buf;
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
 

@@ -42,7 +42,8 @@ static char *machine(void)
 
 static void node_open(struct sample_node *n, const char *dir, bool whole, char jobs[512])
 {
-	struct sample_node_config c = {.root = dir, .whole = whole, .cpus = 4000, .jobs = jobs};
+	struct sample_node_config c = {
+		.root = dir, .whole_machine = whole, .cpus = 4000, .jobs_cgroup = jobs};
 
 	snprintf(jobs, 512, "%s/sys/fs/cgroup/mosixd.service/jobs", dir);
 	assert_int_equal(sample_node_open(n, &c), 0);
@@ -62,10 +63,10 @@ static void test_whole_machine(void **state)
 	assert_int_equal(r.cpus, 4000);
 	assert_int_equal(r.mem_total, 8192);
 	assert_int_equal(r.mem_free, 6144);
-	assert_int_equal(r.more.swap_total, 2048);
-	assert_int_equal(r.more.swap_free, 1024);
-	assert_false(r.more.limited);
-	assert_int_equal(r.more.runnable, 0);
+	assert_int_equal(r.details.swap_total, 2048);
+	assert_int_equal(r.details.swap_free, 1024);
+	assert_false(r.details.limited);
+	assert_int_equal(r.details.runnable, 0);
 	assert_true(sample_node_needs_polling(&n));
 	/* Besides the sampler, three tasks are runnable and then one: two on average. */
 	put(dir, "proc/loadavg", "0.00 0.00 0.00 4/300 12345\n");
@@ -74,14 +75,14 @@ static void test_whole_machine(void **state)
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 2000000\nuser_usec 0\n");
 	put_number(dir, "proc/pressure/memory", PRESSURE, 250000);
 	sample_node_read(&n, 2 * SECOND, &jobs, &r);
-	assert_int_equal(r.more.runnable, 2000);
-	assert_int_equal(r.more.busy, 2000);
-	assert_int_equal(r.more.pressure.memory, 250);
-	assert_int_equal(r.more.pressure.cpu, 0);
+	assert_int_equal(r.details.runnable, 2000);
+	assert_int_equal(r.details.busy, 2000);
+	assert_int_equal(r.details.pressure.memory, 250);
+	assert_int_equal(r.details.pressure.cpu, 0);
 	/* Jobs that a quota throttles are in no run queue, but count as runnable. */
 	jobs.demand = 5000;
 	sample_node_read(&n, 3 * SECOND, &jobs, &r);
-	assert_int_equal(r.more.runnable, 5000);
+	assert_int_equal(r.details.runnable, 5000);
 	sample_node_close(&n);
 	test_rmdir(dir);
 }
@@ -107,7 +108,7 @@ static void test_schedstat(void **state)
 	    "version 17\ntimestamp 1\ncpu0 0 0 0 0 0 0 900 1250000000 7\n"
 	    "cpu1 0 0 0 0 0 0 900 2250000000 7\n");
 	sample_node_read(&n, 2 * SECOND, &jobs, &r);
-	assert_int_equal(r.more.runnable, 2000);
+	assert_int_equal(r.details.runnable, 2000);
 	sample_node_close(&n);
 	test_rmdir(dir);
 }
@@ -155,7 +156,7 @@ static void test_container(void **state)
 	assert_int_equal(r.cpus, 250);
 	assert_int_equal(r.mem_total, 512);
 	assert_int_equal(r.mem_free, 412);
-	assert_true(r.more.limited);
+	assert_true(r.details.limited);
 	/* The job counts once, with the demand that its guest reports. */
 	set_process(dir, 100, 125, 875);
 	set_process(dir, 101, 125, 875);
@@ -165,15 +166,15 @@ static void test_container(void **state)
 	put_number(dir, "proc/pressure/cpu", PRESSURE, 1);
 	jobs = (struct sample_of_jobs){.demand = 1000, .used = 125};
 	sample_node_read(&n, 2 * SECOND, &jobs, &r);
-	assert_int_equal(r.more.runnable, 2000);
-	assert_int_equal(r.more.busy, 250);
-	assert_int_equal(r.more.pressure.cpu, 900);
+	assert_int_equal(r.details.runnable, 2000);
+	assert_int_equal(r.details.busy, 250);
+	assert_int_equal(r.details.pressure.cpu, 900);
 	/* Two new jobs, whose guests have not reported yet, use the whole quota. */
 	put(dir, "sys/fs/cgroup/cpu.stat", "usage_usec 500000\n");
 	put(dir, "sys/fs/cgroup/mosixd.service/jobs/cpu.stat", "usage_usec 375000\n");
-	jobs = (struct sample_of_jobs){.silent = 2};
+	jobs = (struct sample_of_jobs){.unreported = 2};
 	sample_node_read(&n, 3 * SECOND, &jobs, &r);
-	assert_int_equal(r.more.runnable, 2000);
+	assert_int_equal(r.details.runnable, 2000);
 	sample_node_close(&n);
 	test_rmdir(dir);
 }
@@ -182,7 +183,7 @@ static void test_container(void **state)
 static void test_real_machine(void **state)
 {
 	const struct sample_of_jobs jobs = {0};
-	struct sample_node_config c = {.root = "", .whole = sample_node_is_whole()};
+	struct sample_node_config c = {.root = "", .whole_machine = sample_node_is_whole()};
 	struct sample_reading r;
 	struct sample_node n;
 
@@ -194,7 +195,7 @@ static void test_real_machine(void **state)
 	assert_in_range(r.cpus, 1, c.cpus);
 	assert_in_range(r.mem_total, 16, UINT32_MAX);
 	assert_in_range(r.mem_free, 0, r.mem_total);
-	assert_in_range(r.more.swap_free, 0, r.more.swap_total);
+	assert_in_range(r.details.swap_free, 0, r.details.swap_total);
 	sample_node_close(&n);
 }
 

@@ -86,7 +86,7 @@ static void close_pair(const struct pair *p)
 
 static uint64_t poll_bytes(struct tcp_bytes *t, bool old)
 {
-	struct tcp_group g[2] = {{.id = own_group(), .old = old}, {.id = UINT64_MAX}};
+	struct tcp_group g[2] = {{.id = own_group(), .already_counted = old}, {.id = UINT64_MAX}};
 
 	assert_int_equal(tcp_bytes_poll(t, g, 2), 0);
 	assert_int_equal(g[0].id == UINT64_MAX ? g[0].bytes : g[1].bytes, 0);

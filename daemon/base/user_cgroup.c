@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Creates the per-user cgroups and writes their limits (user_group.h). */
-#include "daemon/base/user_group.h"
+/* Creates the per-user cgroups and writes their limits (user_cgroup.h). */
+#include "daemon/base/user_cgroup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -20,21 +20,21 @@
 
 #define CPU_PERIOD_USEC 100000ul
 
-struct limit {
+struct cgroup_limit {
 	const char *controller, *file;
 	char value[48];
 };
 
 #define LIMITS 3
 
-static void configured_limits(const struct mosixd *d, struct limit ret[LIMITS])
+static void configured_limits(const struct mosixd *d, struct cgroup_limit ret[LIMITS])
 {
 	const struct conf *c = &d->config.conf;
 
 	memset(ret, 0, LIMITS * sizeof(*ret));
-	ret[0] = (struct limit){"memory", "memory.max", "max"};
-	ret[1] = (struct limit){"pids", "pids.max", "max"};
-	ret[2] = (struct limit){"cpu", "cpu.max", "max"};
+	ret[0] = (struct cgroup_limit){"memory", "memory.max", "max"};
+	ret[1] = (struct cgroup_limit){"pids", "pids.max", "max"};
+	ret[2] = (struct cgroup_limit){"cpu", "cpu.max", "max"};
 	if (c->user_memory)
 		snprintf(ret[0].value, sizeof(ret[0].value), "%lu", (uint64_t)c->user_memory << 20);
 	if (c->user_processes)
@@ -44,17 +44,17 @@ static void configured_limits(const struct mosixd *d, struct limit ret[LIMITS])
 			 c->user_cpus * (CPU_PERIOD_USEC / 100), CPU_PERIOD_USEC);
 }
 
-static bool is_limit_set(const struct limit *l)
+static bool is_limit_set(const struct cgroup_limit *l)
 {
 	return strcmp(l->value, "max") != 0;
 }
 
-static int write_group_file(const struct mosixd *d, const char *group, const char *file,
-			    const char *text)
+static int write_cgroup_file(const struct mosixd *d, const char *cgroup, const char *file,
+			     const char *text)
 {
 	char path[CGROUP_PATH_MAX + 96];
 
-	snprintf(path, sizeof(path), "%s%s/%s", d->cgroup, group, file);
+	snprintf(path, sizeof(path), "%s%s/%s", d->cgroup, cgroup, file);
 	return file_write_at(AT_FDCWD, path, text);
 }
 
@@ -65,20 +65,20 @@ static int enable_controller(const struct mosixd *d, const char *controller)
 	int r;
 
 	snprintf(text, sizeof(text), "+%s", controller);
-	r = write_group_file(d, "", "cgroup.subtree_control", text);
-	return r < 0 ? r : write_group_file(d, "/jobs", "cgroup.subtree_control", text);
+	r = write_cgroup_file(d, "", "cgroup.subtree_control", text);
+	return r < 0 ? r : write_cgroup_file(d, "/jobs", "cgroup.subtree_control", text);
 }
 
-static void set_limits(const struct mosixd *d, const char *group)
+static void set_limits(const struct mosixd *d, const char *cgroup)
 {
-	struct limit l[LIMITS];
+	struct cgroup_limit l[LIMITS];
 	int r;
 
 	configured_limits(d, l);
 	for (size_t i = 0; i < LIMITS; i++) {
 		r = is_limit_set(&l[i]) ? enable_controller(d, l[i].controller) : 0;
 		if (r == 0)
-			r = write_group_file(d, group, l[i].file, l[i].value);
+			r = write_cgroup_file(d, cgroup, l[i].file, l[i].value);
 		/* Resetting a limit may fail: its file is missing if it was never set. */
 		if (r < 0 && is_limit_set(&l[i]))
 			log_err("Users' jobs cannot be limited as [users] says: %s of control "
@@ -87,27 +87,27 @@ static void set_limits(const struct mosixd *d, const char *group)
 	}
 }
 
-bool user_group_make(struct mosixd *d, uint32_t uid)
+bool user_cgroup_prepare(struct mosixd *d, uint32_t uid)
 {
 	const struct conf *c = &d->config.conf;
-	char group[32], path[CGROUP_PATH_MAX + 48];
+	char cgroup[32], path[CGROUP_PATH_MAX + 48];
 	int r;
 
 	if (uid == 0 || !(c->user_memory || c->user_processes || c->user_cpus))
 		return false;
-	snprintf(group, sizeof(group), "/jobs/" JOB_USER_GROUP "%u", uid);
-	snprintf(path, sizeof(path), "%s%s", d->cgroup, group);
+	snprintf(cgroup, sizeof(cgroup), "/jobs/" JOB_USER_GROUP "%u", uid);
+	snprintf(path, sizeof(path), "%s%s", d->cgroup, cgroup);
 	r = cgroup_create(path);
 	if (r < 0 && r != -EEXIST) {
 		log_err("Cannot make the control group %s: %s", path, strerror(-r));
 		return false;
 	}
 	if (r == 0)
-		set_limits(d, group);
+		set_limits(d, cgroup);
 	return true;
 }
 
-void user_group_remove_if_empty(struct mosixd *d, uint32_t uid)
+void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid)
 {
 	char path[CGROUP_PATH_MAX + 48];
 
@@ -115,7 +115,7 @@ void user_group_remove_if_empty(struct mosixd *d, uint32_t uid)
 	(void)rmdir(path);
 }
 
-void user_groups_reload(struct mosixd *d)
+void user_cgroups_reload(struct mosixd *d)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	char path[CGROUP_PATH_MAX + 16];
