@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * main() of mosix-batch: parses the command line, asks mosixd for the size of the cluster and calls
- * the other parts (batch.h) in order.
+ * main() of mosix-batch: parses the command line and calls the other parts (batch.h) in order. It
+ * also decides how many jobs run at a time (--jobs, or else JOBS_PER_CPU for each usable CPU of the
+ * allowed nodes), prints the lines for --dry-run, and chooses the exit status.
  */
 #include <argp.h>
 #include <errno.h>
@@ -136,7 +137,10 @@ static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *
 
 		if (!row->up || !is_allowed(b, row->node))
 			continue;
-		/* Count the CPUs that the node may use, which can be fewer than it has. */
+		/*
+		 * Count the CPUs that the node may use, which can be fewer than it has. load->cpus
+		 * is in thousandths and is rounded up; info->cpus counts whole CPUs.
+		 */
 		if (row->load && row->load->cpus)
 			cpus += (row->load->cpus + 999) / 1000;
 		else if (row->info)
@@ -197,9 +201,9 @@ static int run_batch(struct batch *b, struct err *e)
 		return r;
 	if (gone)
 		batch_say(b,
-			  "%zu lines that were done before are not there any more; changed lines "
-			  "run again",
-			  gone);
+			  "the state file lists %zu finished %s no longer in the input; "
+			  "changed lines run again",
+			  gone, gone == 1 ? "line that is" : "lines that are");
 	if (!b->opts.dry_run)
 		return run_lines(b, e);
 	show_plan(b);

@@ -82,7 +82,7 @@ resumes_from_state() {
 	# Lines that have moved are recognised; changed lines run again.
 	on_n1 sh -c 'printf "%s\n" "echo new >>done" "echo b >>done" "echo changed >>done" "echo b >>done" "[ -e ready ] && echo c >>done" >lines'
 	batch -j 1 -s state lines
-	assert_match "$(cat "$test_tmp/err")" '^mosix-batch: 1 lines that were done before are not there'
+	assert_match "$(cat "$test_tmp/err")" '^mosix-batch: the state file lists 1 finished line that is no longer'
 	assert_eq "$(on_n1 tail -n +6 'done' | tr '\n' ' ')" 'new changed '
 	assert_status 125 batch -s lines lines
 	assert_eq "$(on_n1 mosix-batch -s state -d lines)" ""

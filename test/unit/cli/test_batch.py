@@ -125,6 +125,17 @@ def dry_run_changes_nothing():
             assert d.read("state") == torn
 
 
+def removed_lines_are_counted():
+    message = "mosix-batch: the state file lists %s no longer in the input; changed lines run again\n"
+    with Daemon() as d:
+        d.write("lines", "echo 1\necho 2\n")
+        d.batch("-s", "state", "lines")
+        d.write("lines", "echo 1\n")
+        assert message % "1 finished line that is" in d.batch("-d", "-s", "state", "lines").stderr
+        d.write("lines", "echo 3\n")
+        assert message % "2 finished lines that are" in d.batch("-d", "-s", "state", "lines").stderr
+
+
 def closed_descriptors():
     """Neither a job's files nor the state file take the number of a closed standard descriptor."""
     with Daemon() as d:
@@ -147,4 +158,4 @@ def long_tmpdir():
 
 
 run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
-           long_tmpdir])
+           removed_lines_are_counted, long_tmpdir])
