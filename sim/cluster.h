@@ -47,6 +47,7 @@ struct sim_job {
 };
 
 struct sim_node {
+	/* count; relative to the standard CPU; MiB; slowdown while memory is exceeded */
 	double cpus, speed, memory, paging;
 	int64_t last_us;              /* when the clocks were last advanced */
 	double clock, rate;           /* work done per job, and its rate per second */
@@ -56,7 +57,7 @@ struct sim_node {
 	uint32_t *jobs;
 	uint32_t count;
 	size_t jobs_size;
-	uint32_t incoming;
+	uint32_t incoming;   /* jobs that are on their way here */
 	int64_t next_us;     /* when the next job ends, if nothing changes */
 	uint32_t heap_index; /* index in cluster.heap */
 	bool alive, full /* memory exceeded */, oom;
@@ -70,7 +71,7 @@ struct cluster {
 	uint32_t count;
 	struct sim_job *jobs;
 	uint32_t *heap; /* nodes by next_us */
-	double swap;
+	double swap;    /* share by which memory may be exceeded before OOM */
 };
 
 /* Returns 0 or -ENOMEM. */

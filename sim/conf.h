@@ -93,17 +93,21 @@ struct conf_key {
 extern const struct conf_key conf_keys[];
 extern const unsigned int conf_key_count;
 
+/* conf.c */
 void sim_conf_init(struct sim_conf *c);
 /* Sets @k from @text. Returns 0, or -EINVAL with a message in @e. */
 int sim_conf_set(struct sim_conf *c, const struct conf_key *k, const char *text, struct err *e);
 /* Checks the constraints that involve several keys. */
 int sim_conf_check(const struct sim_conf *c, struct err *e);
 
+/* conf_ini.c */
+
 /* Loads a preset by name or a file by path. Returns 0, or a negative errno with @c unchanged. */
 int sim_conf_scenario(struct sim_conf *c, const char *name, struct err *e);
 /* Loads settings from INI @text. Error messages call it @name. */
 int sim_conf_text(struct sim_conf *c, const char *name, const char *text, struct err *e);
 
+/* preset.c */
 struct preset {
 	const char *name, *help, *text;
 };

@@ -18,9 +18,9 @@ struct result {
 	uint32_t jobs, unfinished, lost; /* lost: restarts after a crash */
 	float *slowdowns;                /* sorted; of jobs that ended */
 	uint32_t slowdown_count;
-	double mean, p50, p95, p99, worst;
-	double mean_response; /* seconds */
-	double makespan, makespan_bound;
+	double mean, p50, p95, p99, worst; /* of the slowdowns */
+	double mean_response;              /* seconds */
+	double makespan, makespan_bound;   /* seconds; the bound is trace_lower_bound() */
 	uint64_t remote_starts, moves, failed_moves, refused;
 	uint64_t load_moves, useless_moves; /* useless_moves are a subset of load_moves */
 	uint64_t memory_moves;
@@ -28,7 +28,7 @@ struct result {
 	double full_seconds;                           /* node seconds with memory exceeded */
 	struct result_point *points;
 	uint32_t point_count;
-	double mean_spread;
+	double mean_spread; /* mean of the points' standard deviations */
 	struct know_stats gossip;
 	double age_average, age_bound; /* by the formula, in steps */
 	double bytes_per_node;         /* gossip bytes per node and second */

@@ -67,11 +67,13 @@ struct sim {
 	int error;
 };
 
+/* run.c */
+
 /* Runs policy @p on trace @t. Returns 0 or -ENOMEM. Free @ret with result_done(). */
 int sim_run(const struct sim_conf *c, const struct trace *t, const struct sim_policy *p,
 	    struct result *ret);
 
-/* ------------------------------------------------------------------ for policies */
+/* ------------------------------------------------------------------ for policies (view.c) */
 
 /*
  * sim_view() returns what @node knows now of other nodes (VIEW_NODES) and of its own jobs

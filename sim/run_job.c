@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The life of a simulated job: it starts, moves, ends, or is lost with its node. The event loop in
- * run.c calls these functions.
+ * run.c calls these functions. Also models the copying time and downtime of a move, and counts the
+ * moves that gained nothing.
  */
 #include "sim/run.h"
 

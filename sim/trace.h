@@ -42,14 +42,21 @@ struct trace {
 	uint32_t fault_count;
 };
 
+/* trace.c */
+
 /* Builds a trace from the settings and their trace file, if any. Returns 0 or a negative errno. */
 int trace_make(struct trace *ret, const struct sim_conf *c, struct err *e);
 void trace_done(struct trace *t);
+
+/* trace_jobs.c */
 
 /* Write, read or generate the jobs of a trace, without its nodes and faults. */
 int trace_write(const struct trace *t, const char *path, struct err *e);
 int trace_read(struct trace *t, const struct sim_conf *c, const char *path, struct err *e);
 int trace_make_jobs(struct trace *t, const struct sim_conf *c, struct err *e);
+
+/* trace.c */
+
 /* Builds next_first, next and waits from @pairs of job indices (earlier, later). */
 int trace_link(struct trace *t, const uint32_t (*pairs)[2], uint32_t count);
 

@@ -3,7 +3,7 @@
  * mosix-batch runs each line of a file as a job. Each job has its own deputy (cli/run/deputy.h), a
  * child process that mosix-batch forks but does not execute.
  *
- *	main.c        the command line and the order of the steps
+ *	main.c        the command line, the number of jobs at a time, --dry-run
  *	input.c       reads the lines
  *	state_file.c  records finished lines, so that a later run skips them (--state)
  *	runner.c      starts and ends jobs
@@ -31,7 +31,7 @@ struct batch_opts {
 	const char *output; /* directory, or NULL */
 	const char *state;  /* file, or NULL */
 	unsigned int jobs;  /* 0: as many as the cluster can take */
-	unsigned int retry;
+	unsigned int retry; /* most restarts of a line that is lost with its node */
 	bool keep_order;
 	bool fail_fast;
 	bool dry_run;
@@ -80,10 +80,10 @@ struct batch {
 	size_t printed; /* with --keep-order: lines before this index are printed */
 
 	struct batch_slot *slots;
-	struct batch_report *reports; /* one for each slot */
-	unsigned int at_once, running;
+	struct batch_report *reports;  /* one for each slot */
+	unsigned int at_once, running; /* jobs: the limit, and the number now */
 
-	size_t skipped, succeeded, failed;
+	size_t skipped, succeeded, failed; /* numbers of lines */
 	int state_fd;
 	char dir[PATH_MAX - 64];    /* collects the jobs' output files */
 	bool own_dir;               /* @dir is temporary: remove it at the end */
@@ -94,12 +94,16 @@ struct batch {
 	int signal;                 /* the signal that stopped the run; 0 = none */
 };
 
+/* input.c */
+
 /*
  * Reads all lines of @f except empty ones and those that begin with "#". Returns 0, or -errno with
  * a message in @e.
  */
 int batch_read(struct batch *b, FILE *f, struct err *e);
 void batch_free_lines(struct batch *b);
+
+/* state_file.c */
 
 /*
  * Opens or creates the state file and marks finished lines as skipped; --dry-run only reads it.
@@ -112,6 +116,8 @@ int batch_state_add(struct batch *b, const struct batch_line *l, struct err *e);
 /* Flushes the added records to disk. */
 int batch_state_sync(struct batch *b, struct err *e);
 
+/* runner.c */
+
 /* Allocates slots for b->at_once jobs. */
 int batch_run_init(struct batch *b, struct err *e);
 /*
@@ -120,6 +126,8 @@ int batch_run_init(struct batch *b, struct err *e);
  */
 int batch_run(struct batch *b, struct err *e);
 void batch_run_done(struct batch *b);
+
+/* output.c */
 
 /* Creates the directory for the jobs' output files. */
 int batch_output_init(struct batch *b, struct err *e);

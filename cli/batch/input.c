@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads the input of mosix-batch and computes the hash that identifies each line in the state file.
+ * Skips blank lines and comments, and refuses input that is not text or has too many lines.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -15,8 +16,8 @@
 
 /* Counts how often a text has occurred so far. */
 struct seen {
-	uint64_t text;
-	uint64_t times;
+	uint64_t text;  /* hash of a line's text */
+	uint64_t times; /* lines with this text so far */
 	UT_hash_handle hh;
 };
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everything that mosix-batch prints: the jobs' output, the progress line and the summary. Records
- * a line in the state file once its output is written.
+ * Everything that mosix-batch prints: the jobs' output (in input order with --keep-order), the
+ * progress line and the summary. Manages the directory in which the output is collected, and
+ * records a line in the state file once its output is written.
  */
 #include <errno.h>
 #include <fcntl.h>

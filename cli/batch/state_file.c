@@ -2,7 +2,7 @@
 /*
  * Reads and writes the file of mosix-batch --state: a header line, then one record "HASH NUMBER
  * JOB" for each line that succeeded. A single write() appends each record; an incomplete last
- * record, left by a crash, is discarded.
+ * record, left by a crash, is discarded. Marks the lines that an earlier run finished as skipped.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -61,6 +61,8 @@ struct subcommand {
 /* All subcommands, terminated by a row without name and text. */
 extern const struct subcommand ctl_subcommands[];
 
+/* arguments.c */
+
 /*
  * Parses the options of @sub into @ctl, and appends other arguments to ctl->argv. Returns 0 or
  * CTL_USAGE.
@@ -84,8 +86,8 @@ int ctl_unknown_command(const char *name);
  */
 struct guess {
 	const char *word;
-	const char *best; /* NULL: no candidate is close */
-	unsigned int distance;
+	const char *best;      /* NULL: no candidate is close */
+	unsigned int distance; /* edit distance from @word to @best */
 };
 void guess_try(struct guess *g, const char *candidate);
 
@@ -100,6 +102,8 @@ void ctl_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 int ctl_fail(int status, const struct err *e);
 int ctl_usage(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
+/* requests.c */
+
 /* Connects to mosixd unless already connected. Returns 0, or an exit status after printing why. */
 int ctl_connect(struct ctl *ctl);
 /*
@@ -110,7 +114,7 @@ int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progre
 	    Mosix__Reply **ret);
 /* Like ctl_ask(), for a request that consists only of its operation. */
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret);
-/* Like ctl_ask(), for a request about a job. Shows progress, and ^C cancels the request. */
+/* Like ctl_ask(), for a request about a job. Shows progress; ^C cancels (progress.c). */
 int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 
 /* Parses "PID" or "HOME.SEQ" into @q. Returns 0 or CTL_USAGE. */
@@ -135,6 +139,8 @@ int ctl_json_print(json_t *o);
  */
 int ctl_parse_seconds(const char *text, int *ret_ms);
 
+/* progress.c */
+
 /* The progress line on a terminal. */
 struct progress {
 	const char *name;     /* prefix of the line, or NULL */
@@ -150,18 +156,21 @@ void progress_init(struct progress *p, const struct ctl *ctl, const char *name);
 bool progress_show(const Mosix__Reply *m, void *progress);
 void progress_wipe(const struct progress *p);
 
-int ctl_status(struct ctl *ctl);
-int ctl_nodes(struct ctl *ctl);
+/* The subcommands. Those without a file named here are in the file of their own name. */
+int ctl_status(struct ctl *ctl); /* show.c */
+int ctl_nodes(struct ctl *ctl);  /* show.c */
 /* Runs nodes --watch: full-screen on a terminal, otherwise by calling @once periodically. */
-int ctl_watch_nodes(struct ctl *ctl, int (*once)(struct ctl *ctl));
-int ctl_top(struct ctl *ctl);
-int ctl_mon(struct ctl *ctl);
-int ctl_ps(struct ctl *ctl);
-int ctl_ps_ended(struct ctl *ctl);
+int ctl_watch_nodes(struct ctl *ctl, int (*once)(struct ctl *ctl)); /* cli/screen/top_command.c */
+int ctl_top(struct ctl *ctl);                                       /* cli/screen/top_command.c */
+int ctl_mon(struct ctl *ctl);                                       /* cli/screen/mon_command.c */
+int ctl_ps(struct ctl *ctl);                                        /* show.c */
+int ctl_ps_ended(struct ctl *ctl);                                  /* ended_jobs.c */
 int ctl_wait(struct ctl *ctl);
 int ctl_migrate(struct ctl *ctl);
 int ctl_checkpoint(struct ctl *ctl);
 int ctl_kill(struct ctl *ctl);
+
+/* steering.c */
 int ctl_lock(struct ctl *ctl);
 int ctl_unlock(struct ctl *ctl);
 int ctl_freeze(struct ctl *ctl);
@@ -176,15 +185,21 @@ int ctl_stay(struct ctl *ctl);
 int ctl_unstay(struct ctl *ctl);
 int ctl_speed(struct ctl *ctl);
 int ctl_balance(struct ctl *ctl);
+
+/* More subcommands, again in the file of their own name unless another is named. */
 int ctl_explain(struct ctl *ctl);
-int ctl_metrics(struct ctl *ctl);
+int ctl_metrics(struct ctl *ctl); /* show.c */
 int ctl_mfs(struct ctl *ctl);
-int ctl_keygen(struct ctl *ctl);
+int ctl_keygen(struct ctl *ctl); /* config.c */
 int ctl_config(struct ctl *ctl);
+
+/* setup/, each in the file of its own name */
 int ctl_init(struct ctl *ctl);
 int ctl_join(struct ctl *ctl);
 int ctl_invite(struct ctl *ctl);
 int ctl_leave(struct ctl *ctl);
+
+/* check/check.c */
 int ctl_check(struct ctl *ctl);
 /*
  * Checks the cluster at the end of another command. Stores the problems in *ret as a JSON array,

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl ps --ended: lists the detached jobs that have ended, with their exit status. */
+/*
+ * mosixctl ps --ended: lists the detached jobs that have ended, with their exit status. mosixctl
+ * wait shares the exit status and the JSON row (ended_jobs.h).
+ */
 #include "cli/ctl/ended_jobs.h"
 
 #include <string.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl migrate: moves a job and reports how long that took. */
+/*
+ * mosixctl migrate: asks mosixd to move a job, and reports the downtime, total time and bytes.
+ * --trace adds the time of each step.
+ */
 #include <inttypes.h>
 #include <langinfo.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl wait: waits until jobs have ended, and exits with the status of the last one. */
+/*
+ * mosixctl wait: waits for each named job in turn, and exits with the status of the job in the last
+ * argument. The wait continues across a restart of mosixd or a broken link to the job's home.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -37,7 +40,11 @@ static int ask_with_retries(struct ctl *ctl, const Mosix__Request *q, Mosix__Rep
 
 	for (;;) {
 		int r = ctl->chan ? 0 : client_connect(&ctl->chan, e);
-		/* A failed connect is temporary: mosixd was running when this command began. */
+		/*
+		 * mosixd was running when this command began, so a missing socket or a refused
+		 * connection counts as a restart and is retried without a time limit. Errors that
+		 * is_temporary_error() does not list, such as EACCES, end the wait.
+		 */
 		bool gone = r < 0;
 
 		if (r == 0)

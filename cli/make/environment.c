@@ -82,7 +82,7 @@ struct copy {
 	size_t count;
 	char *text; /* free space for changed strings */
 	const char *own;
-	unsigned int how;
+	unsigned int how; /* MAKE_ENV_ flags */
 };
 
 static void copy_preload(struct copy *c, const char *list)

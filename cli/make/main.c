@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-make runs make so that the lines of its recipes become jobs. It only prepares the
- * environment and executes make; preload.c and mosix-line (line_main.c) do the rest.
+ * mosix-make runs make so that the lines of its recipes become jobs. It checks that make is GNU
+ * make, resolves --nodes, prepares the environment and executes make; preload.c and mosix-line
+ * (line_main.c) do the rest. Without mosixd it warns and make runs at home, unless the user named
+ * nodes.
  */
 #include <argp.h>
 #include <errno.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Checks mosix-run's checkpoint files before the job starts, so that a mistake does not first show
- * hours later, at the first checkpoint.
+ * hours later, at the first checkpoint. For --restore it reads the checkpoint's head, completes the
+ * options from it, and refuses if the saved job needs a terminal that is missing.
  */
 #include "cli/run/checkpoint_files.h"
 

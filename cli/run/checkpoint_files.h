@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The files of mosix-run's options --restore and --checkpoint-every. */
+/*
+ * Checks the files of mosix-run's options --restore and --checkpoint-every before the job starts,
+ * and puts their absolute paths and the checkpoint's head into the options.
+ */
 #ifndef MOSIX_CLI_RUN_CHECKPOINT_FILES_H
 #define MOSIX_CLI_RUN_CHECKPOINT_FILES_H
 
@@ -9,9 +12,9 @@
 #include "common/checkpoint_head.h"
 
 struct run_checkpoint {
-	char series[PATH_MAX], restore[PATH_MAX];
+	char series[PATH_MAX], restore[PATH_MAX]; /* absolute paths */
 	struct checkpoint_head head;
-	char *argv[2];
+	char *argv[2]; /* with --restore: the saved job's name */
 };
 
 /*

@@ -32,10 +32,10 @@ struct deputy {
 
 	uint64_t job; /* 0 until the job is started */
 	bool started;
-	bool start_unknown;   /* the start was requested, but its outcome is unknown */
-	uint32_t start_error; /* exit status if the job could not be started, else 0 */
-	char *error_text;     /* error text of JobStartResult, or of JobEnded for a lost job */
-	uint32_t node;
+	bool start_unknown;       /* the start was requested, but its outcome is unknown */
+	uint32_t start_error;     /* exit status if the job could not be started, else 0 */
+	char *error_text;         /* error text of JobStartResult, or of JobEnded for a lost job */
+	uint32_t node;            /* where the job runs */
 	Mosix__Reply *node_table; /* the reply to OP_NODES, with --verbose or --on */
 
 	struct endpoint *ep;
@@ -81,6 +81,7 @@ struct deputy_end {
 	int signal;      /* the signal to die by; 0 = exit */
 };
 
+/* deputy.c */
 void deputy_init(struct deputy *d, const struct run_opts *opts);
 void deputy_done(struct deputy *d);
 
@@ -104,6 +105,8 @@ void deputy_set_title(const char *program);
 /* Prints one line on standard error, in raw as well as cooked terminal mode. */
 void deputy_say(struct deputy *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
+/* deputy_daemon.c */
+
 /* Receives and sends frames until neither makes progress. */
 void deputy_daemon_run(struct deputy *d);
 /* Handles one frame from the control channel. */
@@ -115,6 +118,7 @@ void deputy_daemon_send_ack(struct deputy *d);
 /* Sends a signal through the daemon instead of the job link. Returns false without a daemon. */
 bool deputy_daemon_signal(struct deputy *d, int sig);
 
+/* deputy_stream.c */
 enum { DEPUTY_STREAMS = 5 };
 
 struct deputy_poll {
@@ -136,6 +140,7 @@ bool deputy_stream_is_delivered(struct deputy *d);
 /* Returns true if no received output waits to be written. */
 bool deputy_stream_is_idle(struct deputy *d);
 
+/* deputy_signal.c */
 int deputy_signal_init(struct deputy *d);
 void deputy_signal_read(struct deputy *d);
 /*

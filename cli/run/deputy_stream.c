@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Copies bytes between the user's descriptors and the job link, in the deputy. Reads only as much
- * as the link has room for, and acknowledges only bytes that were written.
+ * as the link has room for, and acknowledges only bytes that were written. Also decides when the
+ * keyboard may be read, and handles ^Z itself while the job is unreachable.
  */
 #include "cli/run/deputy.h"
 

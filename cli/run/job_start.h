@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * JobStart, the deputy's request to mosixd. It carries everything that a program inherits from its
- * parent, except what the daemon learns from the kernel.
+ * Builds JobStart, the deputy's request to mosixd. It carries everything that a program inherits
+ * from its parent, except what the daemon learns from the kernel. It also has the options: where
+ * the job may run, hints for balancing, and checkpoints. struct job_nodes is the set of allowed
+ * nodes, which mosix-batch and mosix-line fill in too.
  */
 #ifndef MOSIX_CLI_RUN_JOB_START_H
 #define MOSIX_CLI_RUN_JOB_START_H
@@ -11,7 +13,7 @@
 #include "common/err.h"
 #include "common/net/channel.h"
 
-/* Sorted node numbers; count 0 means any node. */
+/* The nodes on which a job may run, as sorted numbers; count 0 means any node. */
 struct job_nodes {
 	uint32_t *nodes;
 	size_t count;

@@ -24,21 +24,21 @@ struct run_opts {
 	const char *node;           /* number, name or address; NULL: the daemon chooses */
 	const char *name;           /* name of the job; NULL: the program's name */
 	const char *on;             /* list of nodes, see cli/node_list.h; NULL: any */
-	bool best;
-	bool or_home;
-	bool cpu_bound;
-	bool io_bound;
-	uint64_t memory;    /* bytes; 0: not known */
-	uint32_t job_class; /* 0 to RUN_CLASS_MAX */
-	bool home;
+	bool best;                  /* choose the best node, even if home is idle */
+	bool or_home;               /* run at home if no allowed node is available */
+	bool cpu_bound;             /* hint for balancing */
+	bool io_bound;              /* hint for balancing */
+	uint64_t memory;            /* bytes; 0: not known */
+	uint32_t job_class;         /* 0 to RUN_CLASS_MAX */
+	bool home;                  /* start and stay at home */
 	bool lock;
 	bool detach;
 	const char *output;          /* detached: file for standard output and error; NULL: none */
 	uint32_t checkpoint_every;   /* seconds; 0: never */
 	uint32_t keep;               /* 0: the default */
 	const char *checkpoint_file; /* NULL: the default */
-	bool recover;
-	const char *restore; /* a checkpoint in place of a program, or NULL … */
+	bool recover;                /* restore a lost job from its last checkpoint */
+	const char *restore;         /* a checkpoint in place of a program, or NULL … */
 	const struct checkpoint_head
 		*restore_head; /* … and its head, from run_checkpoint_prepare() */
 	bool verbose;

@@ -19,7 +19,7 @@ struct live {
 	Mosix__Reply *nodes, *jobs; /* the latest replies; NULL: none yet */
 	struct err problem;         /* why updates fail; "" if they work */
 	int64_t next_ms;            /* when to ask again */
-	uint32_t failures;
+	uint32_t failures;          /* consecutive failed requests */
 };
 
 void live_init(struct live *l, int interval_ms);

@@ -75,24 +75,34 @@ struct mon {
 	bool quit;
 };
 
+/* mon_draw.c */
 void mon_init(struct mon *m);
 
 /* Draws the screen into @g, which must have been reset. Returns 0 or -ENOMEM. */
 int mon_draw(struct mon *m, struct grid *g);
+
+/* mon_keys.c */
+
 /* Handles a key. Returns true if the caller must carry out the action in *ret. */
 bool mon_key(struct mon *m, int key, struct mon_action *ret);
 /* Describes an action in progress, like "Moving 1.17 to n3". */
 void mon_action_text(const struct mon_action *a, char *buf, size_t size);
+
+/* mon_draw.c */
 void mon_say(struct mon *m, bool bad, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
+/* Internal to mon_*.c: mon_draw.c */
+
 /*
- * Returns the nodes to show, in order, or NULL when out of memory. The caller frees the array. This
- * and the following functions are internal to mon_*.c.
+ * Returns the nodes to show, in order, or NULL when out of memory. The caller frees the array.
  */
 const Mosix__NodeRow **mon_shown(const struct mon *m, size_t *ret_count);
 /* Returns the index of the selected node in @rows, or 0 if it is not there. */
 size_t mon_selected(const struct mon *m, const Mosix__NodeRow *const *rows, size_t count);
 const Mosix__JobRow *mon_selected_job(const struct mon *m);
+
+/* Internal: mon_labels.c */
+
 /*
  * mon_labels() returns a label of at most @width characters for each node: its name, without the
  * common prefix and domain if the names are too long. The caller frees the array. NULL means that
@@ -103,6 +113,9 @@ struct mon_label {
 	size_t len;
 };
 struct mon_label *mon_labels(const Mosix__NodeRow *const *rows, size_t count, size_t width);
+
+/* Internal: mon_bars.c */
+
 /* Draws the bars with their axis and labels from row @top up to, but excluding, @end. */
 void mon_draw_bars(struct mon *m, struct grid *g, unsigned int top, unsigned int end,
 		   const Mosix__NodeRow *const *rows, size_t count);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Draws the screen of mosixctl mon: the title, the current view, a line about the selection, and a
- * footer with the prompt, a message or key hints. mon_bars.c draws the bar charts.
+ * footer with the prompt, a message or key hints. mon_bars.c draws the bar charts. Also initialises
+ * the model and finds the shown and selected rows for the other mon_*.c files.
  */
 #include "cli/screen/mon.h"
 

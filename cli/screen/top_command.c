@@ -36,7 +36,7 @@ struct top {
 
 struct sums {
 	unsigned int nodes, up, guests;
-	uint64_t load, cpus, runnable;
+	uint64_t load, cpus, runnable; /* load in hundredths, the others in thousandths */
 };
 
 static struct sums sum_up(const Mosix__Reply *nodes)

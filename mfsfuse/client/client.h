@@ -140,8 +140,13 @@ struct peer {
 	UT_hash_handle hh;
 };
 
+/* peer/thread.c */
+
 /* Sends a message that has no reply: op, node, a and b of @h. Drops it if memory is short. */
 void peer_notify(struct peer *p, const struct mfs_hdr *h);
+
+/* peer/node_table.c */
+
 /* Queues the task for one of the peer's threads. */
 void peer_work(struct peer *p, enum task_kind kind, struct task *t);
 /* Limits each peer's threads for this kind of task. Call it before the first peer exists. */
@@ -175,6 +180,8 @@ int peer_configure(const struct node_config *c);
 void peers_sweep(void);
 void peers_set_key(const uint8_t key[32]);
 bool peers_key(uint8_t ret[32]);
+
+/* peer/thread.c */
 
 /* Sends or queues the call; without a connection, requests one. Needs the peer's lock. */
 void peer_send(struct peer *p, struct call *c);
@@ -248,6 +255,8 @@ struct inode {
 	UT_hash_handle by_id, by_key, by_place;
 };
 
+/* inodes.c */
+
 /* Returns a counted reference, or NULL. */
 struct inode *inode_get(fuse_ino_t id);
 void inode_ref(struct inode *i);
@@ -317,6 +326,7 @@ struct inode *inode_of_peer(struct peer *p);
 /* Returns the attributes as last seen. */
 struct mfs_attr inode_attr(struct inode *i);
 
+/* attributes.c */
 struct stamp stamp_of(const struct mfs_attr *a);
 /* The first compares size and mtime, the second also the ctime. */
 bool stamp_is_same_data(struct stamp a, struct stamp b);
@@ -330,6 +340,8 @@ void attr_to_stat(const struct mfs_attr *a, struct stat *st);
 void attr_get(const struct peer *p, struct mfs_in *in, struct mfs_attr *ret);
 /* Makes @ino unique in the same way; @dir has the attributes of its directory. */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino);
+
+/* inodes.c */
 
 /*
  * inodes_restore() restores the inodes that an earlier process left. Once the files are restored
@@ -348,11 +360,14 @@ struct file {
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
 	bool dir;
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
-	bool local;                 /* a local open; peer's lock, as for the next two */
-	unsigned int opening;       /* REOPEN calls in flight */
-	bool released;              /* released by the kernel: start no new call on it */
-	bool flushed;               /* a descriptor was closed, perhaps the last; peer's lock */
-	struct listing *listing;    /* a directory's fetched entries (ops/readdir.c) */
+
+	/* Protected by the peer's lock: */
+	bool local;           /* a local open */
+	unsigned int opening; /* REOPEN calls in flight */
+	bool released;        /* released by the kernel: start no new call on it */
+	bool flushed;         /* a descriptor was closed, perhaps the last */
+
+	struct listing *listing;         /* a directory's fetched entries (ops/readdir.c) */
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written; peer's lock */
 	uint64_t last_early_write;    /* last early-answered write in flight, or 0; peer's lock */
@@ -363,6 +378,7 @@ struct file {
 	UT_hash_handle hh;
 };
 
+/* ops/open.c */
 struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir);
 /* Writes the file's record to the saved state. Returns false if there is no room. */
 bool file_record(struct file *f, struct inode *i);
@@ -397,7 +413,7 @@ struct call {
 	struct mfs_hdr h; /* h.xid identifies the call */
 	uint8_t *msg;     /* header and body */
 	struct mfs_out out;
-	size_t len, sent;
+	size_t len, sent; /* bytes of msg: in all, and sent so far */
 	bool in_calls, sent_once, queued, no_reply;
 	bool busy;             /* a thread is submitting or finishing it: others leave it alone */
 	bool parked;           /* in the table, but unsent until call_unpark() */
@@ -428,6 +444,8 @@ struct call {
 	struct call *prev, *next; /* in peer->queue */
 };
 
+/* peer/call.c */
+
 /*
  * Creates a call about @i for the kernel's request @req (may be NULL), with @room bytes for the
  * body in c->out. Takes its own reference to @i. On failure, answers @req and returns NULL.
@@ -435,6 +453,9 @@ struct call {
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room);
 /* Returns true if the caller is criu, dumping or restoring a job. */
 bool request_is_from_criu(fuse_req_t req);
+
+/* kernel_session.c */
+
 /*
  * Returns the kernel's number of this thread's current request. The number stays the same when the
  * kernel resends the request to the next mosix-mfs.
@@ -442,6 +463,9 @@ bool request_is_from_criu(fuse_req_t req);
 uint64_t request_number(void);
 /* Returns true if an earlier process received the current request and may have carried it out. */
 bool request_is_resent(void);
+
+/* peer/call.c */
+
 /* Like call_new(), but without a kernel request or an inode. */
 struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh,
 			       size_t room);
@@ -461,7 +485,7 @@ void call_set_file(struct call *c, struct file *f);
 struct call *call_again(struct call *c);
 int call_set_name(struct call *c, const char *name);
 /* Returns the new name of a RENAME. */
-const char *call_second_name(const struct call *c);
+const char *call_second_name(const struct call *c); /* ops/names.c */
 /*
  * Sends the call. @done runs exactly once, in any thread, perhaps before this returns. If c->req is
  * NULL by then, @done must undo what the server did.
@@ -486,13 +510,15 @@ bool call_is_abandoned(const struct call *c);
  * Returns true if @c must wait for abandoned calls about the same locks to end or be undone,
  * because the server carries out concurrent requests in any order. Needs the peer's lock.
  */
-bool lock_must_wait(const struct peer *p, const struct call *c);
+bool lock_must_wait(const struct peer *p, const struct call *c); /* ops/lock.c */
 /* Ends a call that has left the peer's table. Called by the peers' threads and the watchdog. */
 void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len);
 /* Removes a call from the peer's table. Needs the peer's lock. */
 void call_remove(struct call *c);
 /* Answers the kernel with r->err, which may be 0. */
 void done_err(struct call *c, struct result *r);
+
+/* peer/recover_inodes.c */
 
 /* Sets up the recovery, by name, of inodes that the server no longer holds. */
 void recover_start(void);
@@ -503,6 +529,8 @@ typedef int lookup_fn(void *data, struct peer *p, const struct mfs_fh *dir, cons
 		      struct mfs_attr *ret);
 /* Looks the inode up again with @fn. Returns false if its name no longer leads to it. */
 bool recover_inode(struct inode *i, lookup_fn *fn, void *data);
+
+/* peer/watchdog.c */
 
 /* Starts the watchdog thread. */
 int watchdog_start(void);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The table of inodes that the kernel knows from mosix-mfs, with their references, last attributes
- * and last names. Each inode of a server is one inode here, however many names it has.
+ * and last names. Each inode of a server is one inode here, however many names it has. The table
+ * also tracks whether the kernel's cached pages still match the file, and is rebuilt from the saved
+ * state after a restart.
  */
 #include <assert.h>
 #include <errno.h>

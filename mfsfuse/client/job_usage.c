@@ -42,7 +42,7 @@ struct row_key {
 
 struct row {
 	struct row_key key;
-	uint64_t in, out, requests;
+	uint64_t in, out, requests; /* bytes read, bytes written, number of requests */
 	UT_hash_handle hh;
 };
 

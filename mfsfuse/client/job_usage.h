@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-mfs counts how much each job reads and writes on each node, and reports that to the daemon
- * once a second. Reads from the kernel's page cache cost nothing and are not seen here.
+ * once a second. Reads from the kernel's page cache cost nothing and are not seen here. It also
+ * tells whether a caller's job is at home.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_JOB_USAGE_H
 #define MOSIX_MFSFUSE_CLIENT_JOB_USAGE_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-mfs: mounts the cluster file system, with every node's tree in one directory. mosixd starts
- * it. This file has the command line, the start-up and the table of FUSE operations.
+ * it. This file has the command line, the start-up and the table of FUSE operations. It also
+ * applies the daemon's configuration, and runs "mount.mfs --again" so that /mfs shows a new mount.
  */
 #include <arpa/inet.h>
 #include <errno.h>

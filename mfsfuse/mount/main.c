@@ -2,6 +2,7 @@
 /*
  * mount.mfs: the helper that mount(8) runs for "mount -t mfs mosix /mfs". mosix-mfs keeps the file
  * system mounted for as long as the node runs; this program binds that mount to one more directory.
+ * With --again it renews the binds that have died (dead_mounts.h).
  */
 #include <errno.h>
 #include <stdbool.h>

@@ -2,7 +2,7 @@
 /*
  * Implements MFS_OP_EVENTS and sends the events (file_events.h). Each session whose client watches
  * a file has its own fanotify group and thread. The event bits are the same in inotify, in fanotify
- * and on the wire.
+ * and on the wire. For a job that has just moved, it guesses the missed events from timestamps.
  */
 #include "mfsfuse/server/file_events.h"
 
@@ -50,9 +50,9 @@ struct watched_object {
 
 struct events {
 	struct session *s;
-	int fan, stop;
+	int fan, stop; /* the fanotify group; an eventfd that ends the thread */
 	pthread_t thread;
-	uint64_t last_move;
+	uint64_t last_move;   /* last number that paired the halves of a rename */
 	pthread_mutex_t lock; /* protects the tables */
 	struct watched_object *watched;
 	struct watched_handle *handles;

@@ -2,7 +2,7 @@
 /*
  * mosix-mfsd serves this node's files to the other nodes, with the credentials of the requesting
  * user. This file starts the server, accepts connections, applies the daemon's configuration and
- * runs the periodic clean-up.
+ * runs the periodic clean-up. It also disconnects clients that still use an earlier cluster key.
  */
 #include <errno.h>
 #include <fcntl.h>

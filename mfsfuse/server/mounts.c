@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the server's table of mounts (mounts.h). It rereads mountinfo whenever it meets a mount
- * that is not in the table.
+ * that is not in the table. Also classifies file systems, opens file handles on their mounts, and
+ * flushes the served mounts.
  */
 #include "mfsfuse/server/mounts.h"
 

@@ -89,6 +89,8 @@ struct session {
 	unsigned int reply_cache_next; /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
 };
 
+/* session.c */
+
 /*
  * Finds or creates the session and takes a reference. *@ret_resumed is true if it existed. Returns
  * 0, -ENOMEM or -EUSERS.
@@ -140,6 +142,9 @@ struct reply {
 int request_begin(struct session *s, struct request *rq, struct reply *rp);
 /* Ends a request that has run, and caches its reply if it must not run twice. */
 void request_end(struct session *s, struct request *rq, struct reply *rp);
+
+/* ops/table.c */
+
 /*
  * Runs @rq. The thread has the server's capabilities until the operation calls request_become().
  * Returns 0 or a negative errno for the client.
@@ -155,6 +160,8 @@ const char *op_name(uint16_t op);
 uint64_t op_count(uint16_t op);
 /* True if the operation must not run twice, so that its reply has to be cached. */
 bool op_must_run_once(uint16_t op);
+
+/* connection.c */
 
 /*
  * Starts the threads that serve a connection until it ends. Takes ownership of @st. @key is the
@@ -185,6 +192,8 @@ struct inode_fd {
 	struct session *s;
 };
 #define INODE_FD_NULL {.fd = -1}
+
+/* handles.c */
 
 /* Call this once, after server.root is open. */
 int handles_init(void);
@@ -242,6 +251,9 @@ struct new_file {
 	bool may_map;          /* the client lets programs map it */
 	uint64_t grants;       /* the grants in the reply */
 };
+
+/* session.c */
+
 /*
  * Adds an open file to the session. Takes ownership of descriptor and writer, even on failure.
  * Returns -EEXIST if @id is in use.
@@ -265,6 +277,7 @@ void file_ref_done(struct file_ref *r);
 
 /* ------------------------------------------------------------------ operations */
 
+/* ops/inode.c */
 int op_lookup(struct request *rq, struct reply *rp);
 int op_parent(struct request *rq, struct reply *rp);
 int op_getattr(struct request *rq, struct reply *rp);
@@ -273,6 +286,7 @@ int op_readlink(struct request *rq, struct reply *rp);
 int op_access(struct request *rq, struct reply *rp);
 int op_statfs(struct request *rq, struct reply *rp);
 
+/* ops/names.c */
 int op_mknod(struct request *rq, struct reply *rp);
 int op_mkdir(struct request *rq, struct reply *rp);
 int op_symlink(struct request *rq, struct reply *rp);
@@ -281,6 +295,7 @@ int op_unlink(struct request *rq, struct reply *rp);
 int op_rmdir(struct request *rq, struct reply *rp);
 int op_rename(struct request *rq, struct reply *rp);
 
+/* ops/open.c */
 int op_open(struct request *rq, struct reply *rp);
 int op_create(struct request *rq, struct reply *rp);
 int op_tmpfile(struct request *rq, struct reply *rp);
@@ -288,33 +303,39 @@ int op_reopen(struct request *rq, struct reply *rp);
 int op_opendir(struct request *rq, struct reply *rp);
 int op_release(struct request *rq, struct reply *rp);
 
+/* ops/data.c, unless another file is named */
 int op_read(struct request *rq, struct reply *rp);
 int op_write(struct request *rq, struct reply *rp);
 int op_patch(struct request *rq, struct reply *rp);
-int op_readdir(struct request *rq, struct reply *rp);
-int op_list(struct request *rq, struct reply *rp);
+int op_readdir(struct request *rq, struct reply *rp); /* ops/readdir.c */
+int op_list(struct request *rq, struct reply *rp);    /* ops/readdir.c */
 int op_fsync(struct request *rq, struct reply *rp);
 int op_fallocate(struct request *rq, struct reply *rp);
 int op_lseek(struct request *rq, struct reply *rp);
 int op_copy(struct request *rq, struct reply *rp);
-int op_mapped(struct request *rq, struct reply *rp);
-int op_uses(struct request *rq, struct reply *rp);
+int op_mapped(struct request *rq, struct reply *rp); /* mappers.c */
+int op_uses(struct request *rq, struct reply *rp);   /* ops/uses.c */
 
+/* ops/xattr.c */
 int op_setxattr(struct request *rq, struct reply *rp);
 int op_getxattr(struct request *rq, struct reply *rp);
 int op_listxattr(struct request *rq, struct reply *rp);
 int op_removexattr(struct request *rq, struct reply *rp);
 
+/* delegation/delegations.c */
 int op_delegate(struct request *rq, struct reply *rp);
 int op_recalled(struct request *rq, struct reply *rp);
 int op_return(struct request *rq, struct reply *rp);
+
+/* file_events.c */
 int op_events(struct request *rq, struct reply *rp);
 
+/* ops/lock.c, unless another file is named */
 int op_flush(struct request *rq, struct reply *rp);
 int op_getlk(struct request *rq, struct reply *rp);
 int op_setlk(struct request *rq, struct reply *rp);
 int op_flock(struct request *rq, struct reply *rp);
-int op_forget(struct request *rq, struct reply *rp);
+int op_forget(struct request *rq, struct reply *rp); /* ops/inode.c */
 int op_cancel(struct request *rq, struct reply *rp);
 void lock_owners_free(struct session *s);
 /* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
@@ -324,6 +345,8 @@ void lock_signal_init(void);
  * session's lock.
  */
 void lock_wake(struct request *rq);
+
+/* ops/table.c, unless another file is named */
 
 /*
  * Makes the thread act as the request's user until the next credentials_raise(). Note that
@@ -336,9 +359,9 @@ bool request_has_feature(const struct request *rq, uint64_t feature);
  * Finds the request's open file. It must be a directory if @dir is set, and must not be one
  * otherwise.
  */
-int request_file(struct request *rq, bool dir, struct file_ref *ret);
+int request_file(struct request *rq, bool dir, struct file_ref *ret); /* ops/data.c */
 /* Opens the request's directory as the request's user. */
-int request_opendir(struct request *rq);
+int request_opendir(struct request *rq); /* ops/open.c */
 /* Puts the attributes of @fd, which is the request's own inode, into the reply. */
 int request_put_attr(const struct request *rq, int fd, struct reply *rp);
 /* Parses a request body that consists of a single name. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the server's table of sessions and each session's requests in flight, reply cache and open
- * files. server.h says what a session is.
+ * files. server.h says what a session is. Sessions that stay disconnected expire here. The reply
+ * cache keeps a resent request from running twice.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 struct nameset {
-	uint64_t *slots; /* 0 = free */
-	uint32_t size, used;
-	bool all;
+	uint64_t *slots;     /* 0 = free */
+	uint32_t size, used; /* numbers of slots */
+	bool all;            /* the set contains every name */
 };
 
 void nameset_add(struct nameset *s, const char *name);

@@ -159,7 +159,7 @@ enum mfs_feature {
 enum mfs_map_check {
 	MFS_MAP_UNCHECKED = 0,
 	MFS_MAP_REFUSABLE = 1, /* the client can keep programs from mapping the file */
-	/* The next two need MFS_FEATURE_MAPPERS. */
+	/* Only with MFS_FEATURE_MAPPERS: */
 	MFS_MAP_UNREFUSABLE = 2, /* it cannot: OPEN gives EBUSY if another node maps the file */
 	MFS_MAP_REFUSED = 3,     /* it refuses mappings already */
 };
@@ -258,10 +258,10 @@ enum mfs_attr_flag {
 struct mfs_attr {
 	struct mfs_fh fh;
 	uint64_t ino, size, blocks;
-	int64_t atime, mtime, ctime;
+	int64_t atime, mtime, ctime; /* seconds since 1970 */
 	uint32_t atime_ns, mtime_ns, ctime_ns;
 	uint32_t mode, nlink, uid, gid, rdev;
-	uint32_t flags;
+	uint32_t flags; /* enum mfs_attr_flag */
 };
 
 enum mfs_setattr_valid {
@@ -278,7 +278,7 @@ enum mfs_setattr_valid {
 struct mfs_setattr {
 	uint32_t valid, mode, uid, gid;
 	uint64_t size;
-	int64_t atime, mtime;
+	int64_t atime, mtime; /* seconds since 1970 */
 	uint32_t atime_ns, mtime_ns;
 };
 
@@ -309,15 +309,15 @@ struct mfs_hello {
 /* A cursor that builds a body. On overflow it sets `bad` and writes nothing. */
 struct mfs_out {
 	uint8_t *buf;
-	size_t len, cap;
-	bool bad;
+	size_t len, cap; /* bytes used and allocated */
+	bool bad;        /* something did not fit */
 };
 
 /* A cursor that parses a body. If the body is too short, it sets `bad` and yields zeros. */
 struct mfs_in {
 	const uint8_t *buf;
-	size_t len;
-	bool bad;
+	size_t len; /* bytes left */
+	bool bad;   /* the input was too short or invalid */
 };
 
 void mfs_put_u32(struct mfs_out *o, uint32_t v);

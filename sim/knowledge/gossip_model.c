@@ -21,7 +21,7 @@
 #define STREAM_GOSSIP 301u
 
 struct load_sample {
-	uint32_t runnable, mem_free, guests;
+	uint32_t runnable, mem_free, guests; /* tasks in thousandths; MiB; jobs */
 };
 
 struct know {

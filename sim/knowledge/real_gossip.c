@@ -16,7 +16,7 @@
 struct real_node {
 	struct know *know;
 	struct gossip *gossip;
-	uint32_t index, lives;
+	uint32_t index, lives; /* lives: how often the node has started */
 };
 
 /* A datagram in flight. All have the same latency, so the queue is first in, first out. */

@@ -56,10 +56,10 @@ extern const struct sim_policy policy_none, policy_random, policy_round_robin, p
 extern const struct sim_policy *const sim_policies[SIM_POLICIES];
 
 /* The place() of policies that start every job at home. */
-uint32_t policy_place_home(struct sim *s, uint32_t home, uint32_t job);
+uint32_t policy_place_home(struct sim *s, uint32_t home, uint32_t job); /* assign_once.c */
 
 /* Returns the bit of the named policy, all bits for "all", or 0 for an unknown name. */
-uint32_t sim_policy_mask(const char *name, size_t len);
+uint32_t sim_policy_mask(const char *name, size_t len); /* policy.c */
 
 /* Node numbers are indices plus one. */
 static inline uint32_t node_number(uint32_t index)

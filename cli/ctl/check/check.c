@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl check: requests a report from all nodes in parallel, has judge.c evaluate the reports,
- * and prints the problems and hints that it finds.
+ * and prints the problems and hints that it finds. mosixctl init and join run the same check at
+ * their end.
  */
 #include <errno.h>
 #include <poll.h>

@@ -11,6 +11,7 @@ struct node_names {
 	unsigned int count;
 };
 
+/* judge.c */
 void names_add(struct node_names *n, const char *name);
 
 /* Returns a newly allocated formatted string, or NULL. */

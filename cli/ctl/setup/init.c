@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl init: makes this machine the first node of a cluster. Also prints the final report,
- * which mosixctl join shares.
+ * mosixctl init: makes this machine the first node of a cluster. It chooses the node's address and
+ * seeds, unless a map lists the machine, and runs the steps of steps.c. Also checks --address and
+ * prints the final report, which mosixctl join shares.
  */
 #include <arpa/inet.h>
 #include <errno.h>

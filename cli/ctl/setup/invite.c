@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl invite runs on a node, and hands the letter (letter.h) to a machine that joins. */
+/*
+ * mosixctl invite runs on a node, as root, and hands the letter (letter.h) to a machine that joins:
+ * under a token (join_by_token.c), or on standard output, but never on a terminal. If this node is
+ * its own only seed, it also adds the other nodes to the seeds in mosixd.conf.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl join adds this machine to an existing cluster, with a letter from invite.c. */
+/*
+ * mosixctl join adds this machine to an existing cluster. It fetches the letter of invite.c by ssh
+ * or with a token, adopts the cluster's shared settings, runs the steps of steps.c and waits for a
+ * link to another node. It refuses if the administrator has set a value here that differs from the
+ * cluster's.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,8 @@
 /*
  * mosixctl leave: deals with the jobs before the node stops. Jobs of other nodes move away. Jobs
  * that were started here cannot run without their home, so they must end first: their waiters learn
- * of the end, and no copy stays on another node.
+ * of the end, and no copy stays on another node. While such jobs exist the command refuses, unless
+ * --force kills them.
  */
 #include "cli/ctl/setup/leave.h"
 

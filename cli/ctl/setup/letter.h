@@ -14,7 +14,7 @@ struct letter {
 	uint8_t key[KEY_SIZE];
 	uint32_t number; /* a free node number; 0 = none was chosen */
 	uint16_t port;
-	uint32_t grace;
+	uint32_t grace;              /* seconds for which jobs outlive a dead node */
 	char seeds[CONF_SEEDS * 24]; /* in the format of mosixd.conf */
 	char *map;                   /* text of the map, or NULL */
 };

@@ -28,17 +28,25 @@ struct setup {
 	bool restart;  /* mosixd must restart to read its configuration */
 };
 
+/* steps.c */
+
 /* Checks that the user is root, and reads the configuration. */
 int setup_begin(struct setup *s, struct ctl *ctl);
 /* Prints and records the result of a step. @changed is false if the step was already done. */
 void setup_note(struct setup *s, const char *step, bool changed, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+
+/* init.c */
+
 /* Checks the cluster, then prints this node's number and the command to run next. */
 int setup_report(struct setup *s, bool first);
 /* True if this machine is its own only seed, as after 'mosixctl init'. */
 bool setup_is_only_seed(const struct conf *c);
 /* Parses the value of --address. Returns 0, or an exit status if this machine lacks the address. */
 int setup_parse_address(const char *text, struct in_addr *ret);
+
+/* steps.c */
+
 /* Adds the steps to @o and prints it if --json is set. Takes ownership of @o. */
 int setup_end(struct setup *s, json_t *o);
 

@@ -16,8 +16,8 @@
 static_assert(PAGE / (2 * WORD) * (WORD + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "a page's patch fits");
 
 struct page_copy {
-	uint64_t off;
-	uint64_t age;
+	uint64_t off; /* offset in the file, in bytes */
+	uint64_t age; /* serial number; higher is newer */
 	uint32_t uid;
 	UT_hash_handle hh; /* in inode->page_copies */
 	uint8_t data[PAGE];

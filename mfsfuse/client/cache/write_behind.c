@@ -31,7 +31,7 @@
 
 static atomic_uint_fast64_t last_id;
 
-/* This and the next function need the peer's lock. */
+/* Needs the peer's lock. */
 static bool has_write_grant(const struct file *f)
 {
 	const struct write_grant *grant = &f->inode->write_grant;
@@ -40,6 +40,7 @@ static bool has_write_grant(const struct file *f)
 	       grant->file == f->id;
 }
 
+/* Needs the peer's lock. */
 static void update_write_grant(struct file *f, const struct result *r)
 {
 	struct write_grant *grant = &f->inode->write_grant;

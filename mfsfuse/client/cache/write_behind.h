@@ -17,14 +17,14 @@ struct file;
 struct fuse_req;
 struct result;
 
-/* An inode's write grant. The peer's lock protects this and the next structure. */
+/* An inode's write grant. The peer's lock protects it. */
 struct write_grant {
 	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
 	uint64_t file;       /* the open file that has the grant */
 	bool failed;         /* an open file has an unreported write error */
 };
 
-/* A peer's writes that were answered early and are still in flight. */
+/* A peer's writes that were answered early and are still in flight. Needs the peer's lock. */
 struct write_window {
 	unsigned int count;
 	size_t bytes;

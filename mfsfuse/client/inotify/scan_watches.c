@@ -57,7 +57,7 @@ static unsigned int kernel_dev; /* the mount's device, in the kernel's encoding 
 /* ------------------------------------------------------------------ a process */
 
 struct owner {
-	uint32_t uid, gid, seconds;
+	uint32_t uid, gid, seconds; /* seconds: how far back changes may have been missed */
 };
 
 /* Returns NULL if out of memory or if the user has reached the limit. */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * FUSE operations of mosix-mfs on locks, and flush. The server holds all locks, so they exclude
- * processes on every node, including the file's own.
+ * processes on every node, including the file's own. A lock that is granted after its caller
+ * stopped waiting is undone. Mapped pages are written back before an exclusive lock is released
+ * (cache/shared_pages.h).
  */
 #include <errno.h>
 #include <fcntl.h>

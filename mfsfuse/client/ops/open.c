@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * FUSE operations of mosix-mfs that open and release files and directories, and the table of open
- * files.
+ * files. An open decides whether the file uses the kernel's page cache. After a restart, this file
+ * restores the open files from the saved state.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -17,6 +17,8 @@ bool root_readlink(fuse_req_t req, fuse_ino_t ino);
 /* Also lists the directories that are shown empty. */
 void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool plus);
 
+/* inode.c */
+
 /* Answers with an uncached entry for @i. The kernel's reference must be counted already. */
 void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a);
 /* Returns the entry for @i, with the timeouts for its name and attributes. */
@@ -38,6 +40,7 @@ void client_readlink(fuse_req_t req, fuse_ino_t ino);
 void client_access(fuse_req_t req, fuse_ino_t ino, int mask);
 void client_statfs(fuse_req_t req, fuse_ino_t ino);
 
+/* names.c */
 void client_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev);
 void client_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode);
 void client_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name);
@@ -47,14 +50,16 @@ void client_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name);
 void client_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t parent2,
 		   const char *name2, unsigned int flags);
 
+/* open.c */
 void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		   struct fuse_file_info *fi);
 void client_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi);
 void client_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi); /* lock.c */
 
+/* data.c */
 void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 		  struct fuse_file_info *fi);
@@ -66,19 +71,27 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 		 fuse_ino_t ino_out, off_t off_out, struct fuse_file_info *fi_out, size_t len,
 		 int flags);
 
+/* xattr.c */
 void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value,
 		     size_t size, int flags);
 void client_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size);
 void client_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size);
 void client_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name);
 
+/* lock.c */
 void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock);
 void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
 		  int sleep);
+
+/* ioctl.c */
 void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
 		  size_t out_len);
+
+/* lock.c */
 void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op);
+
+/* inode.c */
 
 /* Answer with an entry, or with attributes, from the attributes at the start of the reply. */
 void done_entry(struct call *c, struct result *r);

@@ -80,7 +80,8 @@ static bool next_entry(const struct listing *l, struct mfs_in *in, struct mfs_li
 
 /* ------------------------------------------------------------------ answers */
 
-/* This and the next functions need peer->grants_lock. */
+/* The functions from is_unchanged() to reply_entries() need peer->grants_lock. */
+
 static bool is_unchanged(const struct listing *l, struct inode *dir)
 {
 	bool is;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* FUSE operations of mosix-mfs on extended attributes. */
+/*
+ * FUSE operations of mosix-mfs on extended attributes. Answers without the server where a
+ * delegation shows that the attribute is absent.
+ */
 #include <errno.h>
 
 #include "common/cleanup.h"

@@ -17,10 +17,15 @@
 
 #include "mfsfuse/server/server.h"
 
+/* local_changes.c */
+
 /* Starts the watch thread. If this node cannot watch files, it logs that and delegates nothing. */
 void deleg_start(void);
 /* Blocks the signals that the watch thread reads. Call this before any thread exists. */
 void deleg_block_signals(void);
+
+/* delegations.c */
+
 /* Returns the delegation features that HELLO may offer. */
 uint64_t deleg_features(void);
 
@@ -30,6 +35,8 @@ void deleg_pause(struct session *s);
 void deleg_end(struct session *s);
 
 /* The grant functions record their grants in the reply. They need the server's capabilities. */
+
+/* grant.c */
 
 /* Grants @name in the request's directory. Call this before looking the name up. */
 void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp);
@@ -56,6 +63,9 @@ void grant_attr(const struct request *rq, int dir, struct reply *rp);
 void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct reply *rp);
 /* Grants MFS_GRANT_LIST for a directory that the request has just opened. */
 void grant_list(const struct request *rq, int dir, struct reply *rp);
+
+/* grant_file.c */
+
 /*
  * Grants the contents of a file that was opened for reading. Call this before reading its
  * attributes.
@@ -83,6 +93,8 @@ int deleg_reopen(struct session *s, const struct mfs_fh *fh);
 /* ------------------------------------------------------------------ changes */
 
 #define OBJECT_HANDLE_MAX MFS_FH_DATA
+
+/* object.c */
 
 /* Identifies a directory or file as fanotify does. Unused bytes are zero, as this is a hash key. */
 struct object_key {
@@ -113,6 +125,8 @@ struct mutation {
 	unsigned int pending_recalls; /* its recalls that are not acknowledged yet */
 };
 
+/* mutation.c */
+
 /* Adds a directory that the client's kernel keeps locked until it has the reply. */
 void mutation_dir(struct mutation *m, int fd);
 /* Like mutation_dir(), for the entry @name in @dir if that is a directory. */
@@ -137,6 +151,8 @@ void mutation_end(struct mutation *m);
 #define _cleanup_mutation_ _cleanup_(mutation_end)
 
 /* ------------------------------------------------------------------ barrier */
+
+/* delegations.c */
 
 /*
  * Processes all queued change events. Returns 0 if no recall is outstanding, or else a mark for

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the tables of delegated directories and files (objects) and of the sessions' holds on them.
- * See object.h.
+ * See object.h. Also decides which file systems can be delegated, pauses grants after a recent
+ * change, and expires holds.
  */
 #include "mfsfuse/server/delegation/object.h"
 

@@ -94,6 +94,7 @@ struct deleg {
 };
 extern struct deleg deleg;
 
+/* object.c */
 struct object *object_find(const struct object_key *key);
 /*
  * Gives the object a descriptor of its file. Takes ownership of *@fd unless the object already has
@@ -128,6 +129,7 @@ bool is_recent_change(int64_t ctime);
 bool object_has_recent(struct object *o, const char *name);
 void object_add_recent(struct object *o, const char *name);
 
+/* delegations.c */
 void recall_all(struct hold *h, struct mutation *m);
 /* Recalls the attributes of a directory whose times a client has set. */
 void object_times_changed(struct object *o, struct mutation *m);
@@ -149,6 +151,8 @@ void session_fence(struct session *s);
  */
 void deleg_drop_disconnected(void);
 
+/* local_changes.c */
+
 /* Reads and handles all queued fanotify events. */
 void local_changes_drain(void);
 bool local_changes_watch(struct object *o, int fd);
@@ -167,9 +171,12 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
 bool has_xattr(int fd, const char *name);
 
+/* write_behind.c */
+
 /* Recalls the write grants that are idle or that a local process waits for. */
 void behind_recall(void);
 
+/* lease.c */
 void lease_start(void);
 /* True for root's files in the system directories. No gate may block processes that use them. */
 bool lease_is_system_file(int fd);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The server's operations that create, remove and rename directory entries: MKNOD, MKDIR, SYMLINK,
- * LINK, UNLINK, RMDIR and RENAME.
+ * LINK, UNLINK, RMDIR and RENAME. They wait for the recalls that they cause (struct mutation), and
+ * recognise a resent request that a previous server has already carried out.
  */
 #include <errno.h>
 #include <fcntl.h>

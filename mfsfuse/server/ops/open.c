@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The server's operations that open, create and release files and directories. They also decide
- * whether the client may map the file (writers.h).
+ * whether the client may map the file (writers.h). An open recalls other clients' conflicting
+ * grants, and its reply may carry the contents of a small file.
  */
 #include <errno.h>
 #include <fcntl.h>
