@@ -41,12 +41,15 @@ struct checkpoint_file {
 	char name[NAME_MAX + 1];
 	struct checkpoint_head head;
 	struct seal *seal;
-	uint64_t offset;              /* of the next record */
-	uint64_t sums_offset;         /* offset of the first SUMS; 0 until one is written */
-	uint64_t size;                /* this and the next two are set only for reading */
+	uint64_t offset;      /* of the next record */
+	uint64_t sums_offset; /* offset of the first SUMS; 0 until one is written */
+
+	/* Set only for reading: */
+	uint64_t size;                /* of the file, in bytes */
 	char base_name[NAME_MAX + 1]; /* name of the base; "" if the file needs none */
 	uint8_t base_id[CHECKPOINT_ID_SIZE];
-	uint8_t *buffers[2];
+
+	uint8_t *buffers[2]; /* work space for a record's body */
 };
 
 #define CHECKPOINT_FILE_NULL {.fd = -1}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * "mosix-store load": sends a checkpoint to the worker as an image stream, first the pages of its
- * base, then its own frames.
+ * base, then its own frames. Refuses a checkpoint that the job neither wrote nor was restored from.
  */
 #include <errno.h>
 #include <string.h>

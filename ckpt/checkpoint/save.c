@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * "mosix-store save": writes the worker's image stream to a checkpoint file, and leaves out the
- * pages that the base checkpoint already has.
+ * pages that the base checkpoint already has. A file that becomes a base also gets the sums of its
+ * pages. Publishes the file when it is complete (series.h), and removes it after a failure.
  */
 #include <endian.h>
 #include <errno.h>

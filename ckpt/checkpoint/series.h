@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How mosix-store names checkpoints in their directory. A single checkpoint is the file NAME. A
- * series is NAME.1, NAME.2, …, and NAME is a symbolic link to the newest one. A checkpoint gets its
- * name only when it is complete and on disk.
+ * How mosix-store names, publishes and expires checkpoints in their directory, and chooses the base
+ * for the next one. A single checkpoint is the file NAME. A series is NAME.1, NAME.2, …, and NAME
+ * is a symbolic link to the newest one. A checkpoint gets its name only when it is complete and on
+ * disk, and may replace only another checkpoint.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SERIES_H
 #define MOSIX_CKPT_CHECKPOINT_SERIES_H

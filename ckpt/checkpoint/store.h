@@ -25,13 +25,15 @@ enum {
 
 struct store {
 	const Mosix__CheckpointRequest *request;
-	int tree_fd;
+	int tree_fd; /* the directory TREE */
 	struct stream *worker;
 	uint64_t bytes; /* size of the file that store_save() has written */
 	struct err err;
 };
 
+/* save.c */
 int store_save(struct store *s);
+/* load.c */
 int store_load(struct store *s);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds error messages from criu's log (see criu_log.h). Only the first error in the log counts:
- * the later ones are its consequences.
+ * Builds error messages from criu's log, with advice for known errors and with the pids that the
+ * job sees (see criu_log.h). Only the first error that names a cause counts: the later ones are its
+ * consequences.
  */
 #include "ckpt/criu/criu_log.h"
 

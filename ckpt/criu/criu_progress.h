@@ -13,9 +13,9 @@
 #define CRIU_PROGRESS_MS 5000
 
 struct criu_progress {
-	int64_t sampled_ms;
-	uint64_t used_usec;
-	unsigned int reports;
+	int64_t sampled_ms;   /* time of the last sample; 0 = none yet */
+	uint64_t used_usec;   /* criu's CPU time at that sample */
+	unsigned int reports; /* samples that have counted as progress */
 };
 
 /*

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts criu in service mode, sends it requests and parses its replies. See criu_rpc.h. */
+/*
+ * Starts criu in service mode with MOSIX's preload libraries (ckpt/preload/), sends it requests and
+ * parses its replies. Also pauses, kills and reaps it. Refuses to start criu for a restore if the
+ * library is missing. See criu_rpc.h.
+ */
 #include "ckpt/criu/criu_rpc.h"
 
 #include <errno.h>

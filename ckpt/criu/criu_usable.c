@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Knows which versions of criu and Linux work together. See criu_usable.h. */
+/*
+ * Asks criu for its version, and knows which versions of criu and Linux work together. See
+ * criu_usable.h.
+ */
 #include "ckpt/criu/criu_usable.h"
 
 #include <errno.h>

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the names of deleted files from files.img and remap-fpath.img. See ghost_files.h. */
+/*
+ * Derives the temporary paths of criu's ghost files from files.img and remap-fpath.img, so that
+ * leftovers can be removed and restored files recognised. Refuses the move if a ghost is a deleted
+ * directory. See ghost_files.h.
+ */
 #include "ckpt/criu/ghost_files.h"
 
 #include <errno.h>
@@ -23,7 +27,11 @@
 #define IMAGE_MAX (64u << 20)
 #define REMAP_IMAGE "remap-fpath.img"
 #define REMAP_GHOST 1
-#define ENTRY_MAX 8192 /* covers the first entry; the file's content follows it */
+/*
+ * Bytes to read from the start of a ghost image. They must include its first entry, which holds the
+ * file's mode; the file's content follows and is not needed.
+ */
+#define ENTRY_MAX 8192
 
 struct img {
 	uint8_t *data;

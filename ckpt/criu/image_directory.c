@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Creates the in-memory directory for criu's images and accesses its files. See image_directory.h.
+ * Creates the in-memory directory for criu's images, computes its memory budget, recognises the
+ * names of images, and reads and writes them. See image_directory.h.
  */
 #include "ckpt/criu/image_directory.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The directory in which the worker keeps criu's image files: a tmpfs that is mounted nowhere and
- * disappears when its last descriptor is closed.
+ * disappears when its last descriptor is closed. Also decides how much memory images may take, and
+ * which file names count as images.
  */
 #ifndef MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H
 #define MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H

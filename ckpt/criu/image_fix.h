@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Corrects criu's image files where criu would lose state or refuse the restore. The worker applies
- * these fixes between dump and restore.
+ * Corrects criu's image files where criu would lose state or refuse the restore: interrupted system
+ * calls, timers, unlinked sockets, changed files and locks held at other nodes. The worker applies
+ * these fixes between dump and restore. Also tells whether the job uses inotify(7).
  */
 #ifndef MOSIX_CKPT_CRIU_IMAGE_FIX_H
 #define MOSIX_CKPT_CRIU_IMAGE_FIX_H

@@ -2,7 +2,8 @@
 /*
  * The guest's side of the engine (see engine.h): starts the worker, sends it commands and receives
  * its events. However the worker ends, the guest gets one final event, after both worker and criu
- * have exited.
+ * have exited. Cleans up after a dead worker: kills a partly restored job, removes criu's temporary
+ * files and makes named sockets reachable again.
  */
 #include "ckpt/engine/engine.h"
 

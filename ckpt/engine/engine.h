@@ -5,6 +5,9 @@
  * engine_free(), briefly, while criu shuts down; and engine_next(), while it kills the processes
  * that a dead worker has restored.
  *
+ * engine.c starts and watches the worker, reads its events and cleans up after its death.
+ * engine_command.c implements the calls that send it a command.
+ *
  * The phases of a move, in order:
  *
  *	          source                                     destination

@@ -18,10 +18,12 @@ struct engine {
 	Worker__Event *final_event;    /* the final event, held until worker and criu exit */
 	bool final_delivered;          /* the final event has been delivered */
 	struct engine_restore restore; /* destination: the request, kept for cleaning up */
-	char *ghosts;
-	size_t ghosts_len;
+	char *ghosts;      /* paths to remove if the worker dies; see ckpt/criu/ghost_files.h */
+	size_t ghosts_len; /* bytes */
 	struct late_list late;
 };
+
+/* engine.c */
 
 /* Queues a command for the worker. @fd (or -1) is borrowed. */
 int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMessage *m, int fd);

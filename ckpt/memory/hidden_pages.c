@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Collects the ranges that criu and tar must skip and writes them to a memfd. Runs in the source's
- * worker; see hidden_pages.h.
+ * Collects the ranges that criu and tar must skip, writes them to a memfd, and builds the
+ * environment that preloads the library which hides them. Runs in the source's worker; see
+ * hidden_pages.h.
  */
 #include "ckpt/memory/hidden_pages.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Stores received pages at the destination; see page_store.h. Each process has a sparse file in
- * which a page's offset equals its address.
+ * Stores received pages at the destination, within a memory limit, and copies them into the
+ * restored processes; see page_store.h. Each process has a sparse file in which a page's offset
+ * equals its address.
  */
 #include "ckpt/memory/page_store.h"
 
@@ -41,12 +42,12 @@ struct process {
 
 struct page_store {
 	int dir;
-	uint64_t max, bytes;
+	uint64_t max, bytes; /* bytes that @dir may hold; bytes of pages received */
 	struct process *processes;
 	uint64_t ranges; /* total over all maps */
 	uint8_t *chunk;
 	struct page_progress progress;
-	uint64_t filled, reported;
+	uint64_t filled, reported; /* bytes copied into processes: now, at the last report */
 };
 
 int page_store_new(struct page_store **ret, int dir, uint64_t max)

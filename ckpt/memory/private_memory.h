@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds the large private mappings of a process and the pages in them that have contents. Also
- * defines the lists of address ranges that worker and guest use for a job's memory.
+ * Finds the large private mappings of a process and the pages in them that have contents, and
+ * measures how much memory it still shares since a fork. Also defines the lists of address ranges
+ * that worker and guest use for a job's memory.
  */
 #ifndef MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H
 #define MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H

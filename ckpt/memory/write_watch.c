@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Obtains a userfaultfd from each large process of a job; see write_watch.h. It freezes the job,
- * stops the threads of those processes by ptrace, thaws the rest and injects the system call.
+ * stops the threads of those processes by ptrace, thaws the rest and injects the system call. Also
+ * pauses the job while the worker scans for written pages.
  */
 #include "ckpt/memory/write_watch.h"
 

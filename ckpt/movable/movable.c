@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds the reasons why a job cannot move (see movable.h). Checks all processes with their
- * descriptors and mappings first, and sockets and pipes last, because their other ends may belong
- * to any of the processes.
+ * Finds the reasons why a job cannot move (see movable.h). Checks each process itself (namespaces,
+ * tracer, personality, timers), and calls files.c, sockets.c and shared_files.c for the rest.
+ * Sockets and pipes come after all processes, because their other ends may belong to any of them.
  */
 #include "ckpt/movable/movable.h"
 

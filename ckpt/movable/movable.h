@@ -17,6 +17,8 @@ struct movable {
 	size_t count;
 };
 
+/* movable.c, with the checks in files.c and sockets.c */
+
 /*
  * Checks every process in @cgroup, which may be running or frozen. @init is the job's pid 1 as this
  * node sees it. @stdio_inodes are the pipes whose other end the guest holds. Returns 0 if the check
@@ -25,6 +27,8 @@ struct movable {
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count);
 void movable_done(struct movable *m);
+
+/* sockets.c */
 
 enum movable_waiting {
 	MOVABLE_NOTHING,

@@ -57,10 +57,12 @@ struct scan {
 	ino_t ns[_SCAN_NS_COUNT]; /* of init */
 	uint64_t *mounts;         /* ids of the job's mounts, sorted */
 	size_t mount_count;
-	const ino_t *stdio;
+	const ino_t *stdio; /* inodes of the pipes whose other end the guest holds */
 	size_t stdio_count;
 	struct scan_end_list sockets, pipes;
 };
+
+/* movable.c */
 
 /* Adds the reason "Process 12 (name) " followed by the formatted text. */
 void scan_add_reason(struct scan *scan, const struct scan_proc *p, const char *fmt, ...)
@@ -70,11 +72,17 @@ void scan_add_reason(struct scan *scan, const struct scan_proc *p, const char *f
  * These add the reasons that they find. They return 0 or a negative errno: -ESRCH if the process
  * has exited.
  */
+
+/* movable.c */
 int scan_process(struct scan *scan, const struct scan_proc *p);
+/* files.c */
 int scan_fds(struct scan *scan, const struct scan_proc *p);
 int scan_maps(struct scan *scan, const struct scan_proc *p);
+/* sockets.c */
 int scan_sockets(struct scan *scan);
 int scan_pipes(struct scan *scan);
+
+/* files.c */
 
 /*
  * Checks the file behind a /proc link (descriptor, cwd, mapping …): it must be on one of the job's
@@ -83,6 +91,8 @@ int scan_pipes(struct scan *scan);
  */
 int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
 	      const char *what);
+
+/* movable.c */
 
 /* Returns a copy of the process's descriptor, or a negative errno. */
 int endpoint_copy_fd(const struct scan_end *e);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The part of movable_check() that checks sockets and pipes. Those whose other end is outside the
- * job cannot move.
+ * The part of movable_check() that checks sockets and pipes. Refuses those whose other end is
+ * outside the job, TCP connections, sockets bound to an address that other nodes lack, and sockets
+ * with waiting datagrams or connections. Also implements movable_waiting().
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,7 +2,8 @@
 /*
  * Preloaded into criu and tar when they save a job. When they ask which pages a process or a file
  * has, this library hides the pages that the destination already has (ckpt/memory/hidden_pages.h).
- * A program that asks in another way saves those pages too, which only costs time.
+ * A program that asks in another way saves those pages too, which only costs time. The library also
+ * keeps criu from writing into a process until the worker has finished reading the job's memory.
  */
 #include <dlfcn.h>
 #include <errno.h>

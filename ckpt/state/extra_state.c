@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Saves and restores the state that criu does not carry (see extra_state.h). Handles the last pid
- * and remote locks itself; task_attributes.c and open_files.c add their parts.
+ * and remote locks itself; task_attributes.c, open_files.c and interrupted_calls.c handle the other
+ * parts.
  */
 #include "ckpt/state/extra_state.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Measures waits through /proc/TID/syscall and /proc/TID/sched, and restarts system calls by
- * changing registers with ptrace. See interrupted_calls.h.
+ * Freezes and thaws a job so that its system calls continue: measures waits through
+ * /proc/TID/syscall and /proc/TID/sched, and restarts calls and shortens their timeouts with
+ * ptrace. See interrupted_calls.h.
  */
 #include "ckpt/state/interrupted_calls.h"
 

@@ -16,8 +16,8 @@
 #include <sys/types.h>
 
 struct call_wait {
-	pid_t tid; /* in the job's pid namespace */
-	uint64_t usec;
+	pid_t tid;       /* in the job's pid namespace */
+	uint64_t usec;   /* how long the thread has waited */
 	pid_t outer_tid; /* as the measuring node sees it */
 	uint64_t sleeps; /* how often the thread had gone to sleep by then */
 };
@@ -25,8 +25,8 @@ struct call_wait {
 struct call_waits {
 	struct call_wait *list;
 	size_t count, size;
-	int64_t measured_ms;
-	int64_t thawed_ms; /* when the threads resumed after the measurement; 0 = not yet */
+	int64_t measured_ms; /* clock_ms() at the measurement */
+	int64_t thawed_ms;   /* when the threads resumed after the measurement; 0 = not yet */
 };
 
 /* True if system call @nr can be entered again after a freeze or a dump has made it fail. */

@@ -44,7 +44,7 @@ struct named {
 	bool is_aside;           /* bound as ASIDE NAME */
 	char name[NAME_MAX + 1]; /* without ASIDE */
 	char aside[NAME_MAX + 1];
-	char between[NAME_MAX + 1];
+	char between[NAME_MAX + 1]; /* temporary name of the placeholder */
 };
 
 /* ------------------------------------------------------------------ names */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records and compares the files behind /proc/PID/fd, map_files, cwd, root and exe. See
- * open_files.h.
+ * Records and compares the files behind /proc/PID/fd, map_files, cwd, root and exe. Fails the
+ * restore if one is a different file, or if the user who restores a checkpoint may no longer open
+ * it. See open_files.h.
  */
 #include "ckpt/state/open_files.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Sends the image stream (transfer.h) from the source's worker. Follows the page images while criu
- * writes them, and frees the parts that are sent.
+ * writes them, and frees the parts that are sent. Also asks the destination to reserve memory, and
+ * reads its replies.
  */
 #include <endian.h>
 #include <errno.h>

@@ -67,6 +67,8 @@ struct xfer_head {
 	uint32_t len;
 };
 
+/* ------------------------------------------------------ both ends: transfer.c */
+
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER]);
 /* Reads a little-endian u64 from a frame body. */
 uint64_t xfer_get64(const uint8_t *p);
@@ -80,7 +82,7 @@ int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms);
 /* Parses a header and checks the length against the limits of its kind. Returns 0 or -EPROTO. */
 int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret);
 
-/* ---------------------------------------------------------------- the source */
+/* ------------------------------------------------------ the source: sender.c */
 
 struct xfer_sender;
 
@@ -110,7 +112,7 @@ int xfer_sender_fail(struct xfer_sender *x, const struct err *why, int timeout_m
  */
 int xfer_sender_answer(struct xfer_sender *x, struct err *e);
 
-/* ----------------------------------------------------------- the destination */
+/* ----------------------------------------------- the destination: receiver.c */
 
 struct xfer_receiver;
 

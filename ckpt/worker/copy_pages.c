@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads the pages of one process and sends those that have changed since they were last sent. The
- * source's worker calls this for each process in each round (copy_rounds.c).
+ * Reads the pages of one process and sends those that have changed since they were last sent,
+ * within the bandwidth limit. The source's worker calls this for each process in each round
+ * (copy_rounds.c). In the last round it also sends the process's map and lists the sent pages for
+ * criu to skip.
  */
 #include <errno.h>
 #include <math.h>

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs the rounds in which the source's worker copies a job's memory while the job runs. It sends
- * all memory, then repeatedly the changed pages, until few are left. The last round sends those
- * while the job is frozen, and criu saves only the memory that was not sent.
+ * all memory, then repeatedly the changed pages, which it finds while the guest briefly pauses the
+ * job. It stops when the rest fits into the wanted downtime or no longer shrinks, and warns the
+ * user of a long downtime. The last round sends the rest while the job is frozen, and criu saves
+ * only the memory that was not sent.
  */
 #include "ckpt/worker/copy_rounds.h"
 

@@ -47,10 +47,12 @@ struct copier {
 	uint32_t round;          /* counts from 1 */
 	int64_t sending_usec;    /* spent compressing and writing in this round */
 	int64_t next_write_usec; /* when the bandwidth limit allows the next write */
-	int64_t reported_ms;
+	int64_t reported_ms;     /* clock_ms() at the last progress event */
 	struct hidden_list hidden;
 	bool last_round; /* last round: the job is frozen */
 };
+
+/* copy_pages.c */
 
 /*
  * Queues the changed pages of a process, and in the last round its map. Returns 0 or a negative

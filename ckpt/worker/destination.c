@@ -2,6 +2,9 @@
 /*
  * The main loop of the worker at the destination of a move. It receives the images, has criu
  * restore them inside the new cgroup, and freezes that cgroup before criu releases the processes.
+ * It then adds the pre-copied memory and the state that criu does not carry (ckpt/state/), and
+ * verifies the job's open files. After a failure it kills the copy and removes criu's temporary
+ * files.
  */
 #include "ckpt/worker/destination.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The state and internal functions of the worker at the destination of a move. destination.c runs
- * the main loop, and calls receive.c, prepare_images.c and late_memory.c.
+ * the main loop, and calls receive.c, prepare_images.c and late_setup.c.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H
@@ -45,17 +45,23 @@ struct destination {
 	struct err err;
 };
 
+/* receive.c */
+
 /*
  * Handles an event on the image connection. Returns 0, or a negative errno with a message in
  * d->err.
  */
 int destination_on_net(struct destination *d);
 
+/* late_setup.c */
+
 /*
  * Deals with the pages that the restored, frozen job still lacks: hands them to the guest as late
  * pages where possible, and copies the others in now. Returns 0 or a negative errno.
  */
 int destination_hand_over_pages(struct destination *d);
+
+/* prepare_images.c */
 
 /*
  * Adapts the images to this node. Call it once all images have arrived and the job's mounts are

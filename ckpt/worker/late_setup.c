@@ -2,7 +2,8 @@
 /*
  * Sets up late pages in the destination's worker, so that the job can run before a large process
  * has all its memory. The worker makes each such process open /dev/userfaultfd and passes the
- * result to the guest, which serves it (ckpt/memory/late_pages.h).
+ * result to the guest, which serves it (ckpt/memory/late_pages.h). Pages that cannot come late are
+ * copied in at once.
  *
  * Injecting these calls needs a thawed cgroup. Meanwhile all threads of the job are in a ptrace
  * stop, and die if the worker dies.

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Drives the image connection in the source's worker: connects, sends the stream, pauses criu when
- * it outruns the network, and reads the destination's reply.
+ * Drives the image connection in the source's worker: connects, has the destination reserve memory,
+ * sends the stream, pauses criu when it outruns the network, and reads the destination's reply.
+ * Before it reports the dump as complete, it refuses a job that shares a deleted file with outside
+ * processes.
  */
 #include <arpa/inet.h>
 #include <errno.h>

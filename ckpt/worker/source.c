@@ -2,7 +2,11 @@
 /*
  * The main loop of the worker at the source of a move. criu dumps the job into a tmpfs while the
  * worker sends the images. criu thaws the cgroup, so the worker freezes it again when the dump is
- * done; otherwise the job would run if criu exited. The worker then waits for the decision.
+ * done; otherwise the job would run if criu exited. The worker then waits for the decision, and
+ * kills the old copy on a commit.
+ *
+ * Around the dump it refuses jobs that use AMX and unsafe checkpoints (ckpt/checkpoint/rights.h),
+ * closes name service connections, packs /dev/shm and moves named sockets aside.
  */
 #include "ckpt/worker/source.h"
 

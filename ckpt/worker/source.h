@@ -48,6 +48,8 @@ struct source {
  * The source_*() functions that return int return 0, or a negative errno with a message in s->err.
  */
 
+/* send.c */
+
 /* Opens the image connection and waits for the TLS handshake. */
 int source_connect(struct source *s);
 /* Takes the socket to mosix-store as the image connection. */
@@ -75,6 +77,8 @@ int source_send(struct source *s);
 /* Sends the image data that criu has written since the last call, and pauses or resumes criu. */
 int source_poll_images(struct source *s);
 
+/* source.c */
+
 /*
  * Writes the path of the job's /dev/shm as the worker sees it. Returns false if the job has none.
  */
@@ -82,6 +86,8 @@ bool source_shm_path(const struct source *s, char *ret, size_t size);
 
 /* Takes the guest's reason for aborting the move from a WORKER_DECIDE frame. Returns -ECANCELED. */
 int source_take_abort(struct source *s, const struct chan_frame *f);
+
+/* copy_rounds.c */
 
 /* These send the job's memory: in rounds while the job runs, and the rest once it is frozen. */
 int source_copy(struct source *s);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The entry point of the worker, which the guest starts as "mosix-ckpt ROLE FD [CGROUP]", and the
- * code that both roles share: events for the guest and criu's options.
+ * code that both roles share: events for the guest, the worker's priority, and criu's options and
+ * errors.
  */
 #include "ckpt/worker/worker.h"
 

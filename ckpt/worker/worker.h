@@ -52,8 +52,8 @@ struct worker {
  */
 void worker_hurry(bool on);
 
-int worker_source(struct worker *w);
-int worker_destination(struct worker *w);
+int worker_source(struct worker *w);      /* source.c */
+int worker_destination(struct worker *w); /* destination.c */
 
 /*
  * Counts criu's CPU use as progress; @used_usec is its total so far. Returns 1 if criu is busy and

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Creates and removes the mounts of a job's container in the guest's mount namespace. See
- * container.h.
+ * Creates and removes the mounts of a job's container in the guest's mount namespace. Fills the
+ * job's own /dev with devices, and its /run with this node's resolver files and mosix-init's state
+ * file. See container.h.
  */
 #include "job/container/container.h"
 

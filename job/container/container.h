@@ -45,6 +45,8 @@ struct container_start {
 /* The gid of terminals on every distribution. It is a number because names differ between nodes. */
 #define CONTAINER_TTY_GROUP 5
 
+/* container.c */
+
 /*
  * Gives the calling process its own mount namespace with an empty /run/mosix/job. The host's mounts
  * and unmounts still propagate into it. Call it once per process.
@@ -67,6 +69,8 @@ struct container_trees {
 int container_build(struct container *ret, uint64_t job, uint32_t gen,
 		    const struct container_trees *t, struct err *e);
 
+/* container_start.c */
+
 /*
  * Starts mosix-init as a child of the caller. *@ret_error_fd delivers one struct init_error if the
  * job's program cannot be started, or end of file once the program runs.
@@ -76,6 +80,8 @@ int container_start(const struct container *c, const struct container_start *s, 
 /* Turns a struct init_error into a message. File names come from @spec, as the user gave them. */
 void container_explain(const struct container *c, const struct init_spec *spec,
 		       const struct init_error *ie, struct err *e);
+
+/* container.c */
 
 /*
  * Opens mosix-init's state file in the job's /run, which container_build() has created. Returns the

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Starts a job's first process from the guest: creates the namespaces, assembles the container's
- * mounts and executes mosix-init. See container.h.
+ * mounts, makes the node's settings in /proc read-only for root's jobs, sets the id maps,
+ * priority and hard limits, and executes mosix-init. Also turns a failed start into a message for
+ * the user. See container.h.
  */
 #include "job/container/container.h"
 

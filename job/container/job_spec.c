@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Validates a JobSpec message and converts it for the guest. See job_spec.h. */
+/*
+ * Converts a JobSpec message for the guest; see job_spec.h. Rejects missing required fields,
+ * overlong lists, strings with a NUL and bad mount points. Silently drops bad signal numbers, umask
+ * bits, stream kinds and terminal settings.
+ */
 #include "job/container/job_spec.h"
 
 #include <errno.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Validates a job's specification (JobSpec) in the guest, and converts it into the parameters for
- * the container, the standard streams and mosix-init.
+ * Converts a job's specification (JobSpec) in the guest into the parameters for the container, the
+ * standard streams and mosix-init. Some bad values are errors and others are dropped silently; each
+ * function says which.
  */
 #ifndef MOSIX_JOB_CONTAINER_JOB_SPEC_H
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
@@ -20,7 +21,11 @@ void strings_freep(char ***v);
  */
 int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e);
 
-/* Builds the parameters for mosix-init. The list of groups is borrowed from @spec. */
+/*
+ * Builds the parameters for mosix-init. The list of groups is borrowed from @spec. Fails if uid,
+ * gid, cwd or argv is missing, if there are too many groups or limits, or if a string contains a
+ * NUL. Silently drops ignored signals outside 1 to 64 and umask bits outside 0777.
+ */
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
 void job_spec_init_done(struct init_spec *s);
 
@@ -30,6 +35,11 @@ struct job_stdio_spec {
 	struct termios termios;
 };
 
+/*
+ * Builds the parameters for the standard streams, and never fails. A stream of an unknown kind, and
+ * every stream of a detached job, becomes /dev/null. Drops a termios of the wrong size, and
+ * truncates window sizes to 16 bits.
+ */
 void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret);
 
 #endif

@@ -54,6 +54,8 @@ struct stdio {
 	struct fifo type_ahead; /* type-ahead taken off the terminal and not yet put back */
 };
 
+/* stdio_ends.c */
+
 void stdio_init(struct stdio *s);
 /*
  * Creates the pipes and the terminal. @ret_child receives the job's ends, in the form of
@@ -76,6 +78,8 @@ int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job);
  * 3.
  */
 size_t stdio_inodes(const struct stdio *s, ino_t ret[3]);
+
+/* stdio_move.c */
 
 /*
  * Drains the terminal of a frozen job at the source: output goes to @ep and type-ahead to

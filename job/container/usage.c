@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a copy's resource usage from its cgroup and from /proc. See usage.h. */
+/*
+ * Reads a copy's resource usage from its cgroup and from /proc, and waits until the processes of a
+ * restored copy seem to run again. See usage.h.
+ */
 #include "job/container/usage.h"
 
 #include <errno.h>

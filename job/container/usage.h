@@ -20,7 +20,7 @@ struct usage {
 	struct demand *demand;
 	int cpu_stat_fd, pressure_fd; /* cpu.stat and cpu.pressure */
 	int64_t sampled_ns;           /* time of the last sample; monotonic nanoseconds */
-	uint64_t cpu_usec, system_usec, pressure_usec;
+	uint64_t cpu_usec, system_usec, pressure_usec; /* totals at the last sample */
 	uint64_t last_io_sum; /* disk I/O of the processes that existed at the last sample */
 	uint64_t file_bytes;  /* disk I/O since usage_open() */
 };

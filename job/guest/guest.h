@@ -53,9 +53,9 @@ struct guest_move {
 	uint32_t gen; /* the generation that the move creates */
 	struct engine *engine;
 	ev_io engine_io;
-	ev_timer retry;       /* source: waits for a better moment to move */
-	ev_tstamp checked_at; /* source: time of the last check that the job can move */
-	ev_tstamp give_up_at;
+	ev_timer retry;        /* source: waits for a better moment to move */
+	ev_tstamp checked_at;  /* source: time of the last check that the job can move */
+	ev_tstamp give_up_at;  /* source: when waiting for a better moment fails the move */
 	int64_t frozen_usec;   /* source: when the job was frozen for its dump */
 	unsigned int doubts;   /* source: checks in a row that ended in doubt */
 	uint64_t faults;       /* source: page faults at the last check */
@@ -63,10 +63,10 @@ struct guest_move {
 	bool decided, commit;
 	bool engine_died;             /* source: worker and criu died without a report */
 	bool takes_pages;             /* source: from the destination; see MovePrepareResult */
-	uint32_t stream_version;      /* likewise */
+	uint32_t stream_version;      /* source: the destination's ENGINE_STREAM_VERSION */
 	bool dump_requested;          /* source: the worker was told to dump */
 	bool urgent;                  /* source: see MoveBegin */
-	uint32_t bandwidth, downtime; /* source: see [moves] in mosixd.conf(5) */
+	uint32_t bandwidth, downtime; /* source: Mbit/s and ms; [moves] in mosixd.conf(5) */
 	bool paused;                  /* source: the job is paused for the worker */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[ENGINE_KEY_SIZE];
@@ -121,11 +121,11 @@ struct guest {
 
 	struct guest_chan daemon;
 	ev_timer redial;
-	struct guest_chan direct;
-	bool path_up; /* the job link has a path (LinkUp) */
-	bool write_waits[LINK_STREAMS];
-	bool frozen;         /* no I/O or signal passes to or from the job */
-	uint64_t signal_seq; /* number of the last signal accepted from home */
+	struct guest_chan direct; /* the job link's path, unless it leads through the daemon */
+	bool path_up;             /* the job link has a path (LinkUp) */
+	bool write_waits[LINK_STREAMS]; /* the job's pipe or terminal takes no more input now */
+	bool frozen;                    /* no I/O or signal passes to or from the job */
+	uint64_t signal_seq;            /* number of the last signal accepted from home */
 	ev_io pipe_io[3], tty_io;
 
 	struct guest_sockets {
@@ -135,7 +135,7 @@ struct guest {
 		int pidfd;
 	} sockets;
 	struct write_rate write_rate; /* as last measured; zeros before that */
-	uint32_t open_rate;           /* likewise; see job/guest/open_rate.h */
+	uint32_t open_rate; /* files per second, as last measured; see job/guest/open_rate.h */
 	struct guest_probe {
 		int64_t next_ms; /* of clock_ms(): no measurement starts earlier */
 		pid_t pid;       /* the process that measures; 0 = none */
@@ -155,15 +155,15 @@ struct guest {
 		ev_io io;
 	} store;
 	struct guest_save {
-		uint64_t req; /* 0 = none */
-		bool uses_engine;
-		uint64_t bytes;
-		int64_t downtime_usec;
+		uint64_t req;          /* 0 = none */
+		bool uses_engine;      /* the engine is still saving the job */
+		uint64_t bytes;        /* size of the checkpoint file */
+		int64_t downtime_usec; /* how long the job was frozen */
 	} save;
 	struct guest_lease {
 		ev_timer timer;
-		int64_t until_ms;
-		bool expired; /* the job must stay frozen */
+		int64_t until_ms; /* end of the lease, by lease_clock_ms() */
+		bool expired;     /* the job must stay frozen */
 		struct keeper keeper;
 		int64_t deadline_ms; /* the keeper's deadline */
 	} lease;
@@ -378,6 +378,8 @@ void guest_late_end(struct guest *g);
 /* carried_state.c */
 int guest_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len);
 int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct err *e);
+
+/* main.c */
 
 /* Starts, changes or stops (@events 0) a watcher. */
 void guest_io(struct guest *g, ev_io *io, int fd, int events);

@@ -6,6 +6,7 @@
  *	begin ── walks? ── movable? ── engine ready ── freeze ── dump ── dumped (vote) ── decision
  *	  └───────┴──────────┴────────────┴─────────────┴─────────┴─ failed: runs on
  *
+ * A short-lived obstacle postpones the freeze for a limited time; a lasting one refuses the move.
  * A checkpoint takes the same steps but needs no vote: the job always stays.
  */
 #include <errno.h>

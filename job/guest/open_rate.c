@@ -26,8 +26,8 @@
 
 struct counter {
 	int fan;
-	void *seen; /* tsearch() tree of the file handles seen so far */
-	uint32_t fresh;
+	void *seen;     /* tsearch() tree of the file handles seen so far */
+	uint32_t fresh; /* files first seen in the current interval */
 };
 
 static void mark_mount(int fan, int root, const char *point)

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The guest's end of the job link: copies bytes between the job's pipes and terminal and the link,
- * and frames between the link and its current path. The link keeps running while the copy is
- * frozen, because its state stays valid on either node; only I/O with the job pauses.
+ * and frames between the link and its current path. Applies the deputy's signals, terminal settings
+ * and job control. The link keeps running while the copy is frozen, because its state stays valid
+ * on either node; only I/O with the job pauses.
+ *
+ * After the restore of a checkpoint it skips the input that the job already had, and kills the job
+ * if the input ends before that point.
  */
 #include <errno.h>
 #include <signal.h>

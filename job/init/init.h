@@ -85,6 +85,8 @@ struct init_spec {
 	const char *const *argv, *const *envp; /* NULL-terminated */
 };
 
+/* spec.c */
+
 void init_spec_pack(struct packer *p, const struct init_spec *s);
 /*
  * Unpacks a specification. Its strings point into @data, which must stay valid. Its three arrays
@@ -93,11 +95,15 @@ void init_spec_pack(struct packer *p, const struct init_spec *s);
  */
 int init_spec_unpack(struct init_spec *ret, const uint8_t *data, size_t len);
 
+/* syscall_filter.c */
+
 /*
  * Installs a seccomp filter for the caller and its descendants. System calls whose state cannot
  * move then fail with ENOSYS, as if the kernel lacked them. Returns 0 or a negative errno.
  */
 int init_install_filter(void);
+
+/* capabilities.c */
 
 /*
  * Drops all capabilities except those that a job of root may have. Returns 0 or a negative errno.

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-init is pid 1 of a job; init.h describes how the guest drives it. It leads the session and
- * starts the program in a separate process group, as a shell would, so that job control works. It
- * then reaps children, forwards signals and writes each state change of the program to a file. It
- * uses little memory and holds no descriptors that a move would have to handle.
+ * starts the program in a separate process group, as a shell would, so that job control works. The
+ * program gets the user's identity, limits and directory, and a random first pid. mosix-init then
+ * reaps children, forwards signals, hands over the terminal and writes each state change of the
+ * program to a file. It uses little memory and holds no descriptors that a move would have to
+ * handle.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The protocol logic of one end of a job link; see endpoint.h. Offsets count from the job's start,
- * so after any interruption the two ends only need to exchange HELLOs that say how much they have
- * received. The receiver recognises duplicate data by its offset and skips it.
+ * The protocol logic of one end of a job link: flow control, acknowledgement and retransmission of
+ * streams and control messages; see endpoint.h. Offsets count from the job's start, so after any
+ * interruption the two ends only need to exchange HELLOs that say how much they have received. The
+ * receiver recognises duplicate data by its offset and skips it.
  */
 #include "job/link/endpoint.h"
 

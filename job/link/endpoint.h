@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One end of a job link (job/link/link.h), in the deputy or in the guest. An endpoint is pure: it
- * uses no descriptors and no clock. Its owner moves bytes between descriptors and the endpoint, and
- * frames between the endpoint and the current path:
+ * One end of a job link (job/link/link.h), in the deputy or in the guest. It buffers the byte
+ * streams and queues the control messages (signals, terminal settings, job control) until the peer
+ * acknowledges them. The guest packs its endpoint for a move or a checkpoint, and restarts it for a
+ * new deputy when a checkpoint is restored.
+ *
+ * An endpoint is pure: it uses no descriptors and no clock. Its owner moves bytes between
+ * descriptors and the endpoint, and frames between the endpoint and the current path:
  *
  *	a path came up:    endpoint_path_up(), then endpoint_next_to_send() until it returns false
  *	a frame arrived:   endpoint_receive(); on error call endpoint_path_down() and reconnect
@@ -15,8 +19,17 @@
  *	after any of them: call endpoint_next_to_send()
  *
  * Without a path, the endpoint accepts data until a window is full. Streams are numbered by enum
- * link_stream. Each side may put only into the streams that it sends and take only from the others;
- * assertions check this.
+ * link_stream. Each side may put only into the streams that it sends and deliver only from the
+ * others; assertions check this.
+ *
+ * A byte is "delivered" once the receiving owner has written it to its descriptor. It counts as
+ * "consumed" too, unless the stream breaks while the byte is still unread in the job's pipe.
+ * endpoint_taken() is the sender's count of consumed bytes. Four tests tell how far a stream is:
+ *
+ *	sender    is_flushed   all bytes put so far are delivered or dropped; more may follow
+ *	sender    is_finished  the EOF is delivered too, or the stream is broken; final
+ *	receiver  is_at_end    only the EOF is left to deliver: the owner must close its descriptor
+ *	receiver  is_closed    the owner has delivered the EOF or broken the stream; final
  */
 #ifndef MOSIX_JOB_LINK_ENDPOINT_H
 #define MOSIX_JOB_LINK_ENDPOINT_H
@@ -35,6 +48,8 @@
 struct endpoint;
 
 enum endpoint_side { ENDPOINT_DEPUTY, ENDPOINT_GUEST };
+
+/* endpoint.c: the endpoint and its path */
 
 int endpoint_new(struct endpoint **ret, enum endpoint_side side);
 struct endpoint *endpoint_free(struct endpoint *ep);
@@ -59,7 +74,8 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f);
  */
 bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret);
 
-/* Sending side of a stream. */
+/* endpoint.c: the sending side of a stream */
+
 /* Returns how many more bytes fit into the window; 0 after EOF or BROKEN. */
 size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
 /*
@@ -72,7 +88,7 @@ void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
 bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream);
 /* True if all data and the EOF were delivered at the other side, or the stream is broken. */
 bool endpoint_is_finished(const struct endpoint *ep, unsigned int stream);
-/* True if everything that was put so far has been delivered. */
+/* True if no byte awaits an acknowledgement, as is also the case after BROKEN. Ignores the EOF. */
 bool endpoint_is_flushed(const struct endpoint *ep, unsigned int stream);
 /*
  * Returns how many bytes the other side is known to have consumed: the delivered bytes, minus those
@@ -80,14 +96,17 @@ bool endpoint_is_flushed(const struct endpoint *ep, unsigned int stream);
  */
 uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream);
 
-/* Receiving side of a stream. */
+/* endpoint.c: the receiving side of a stream */
+
 /* Returns the number of received but undelivered bytes. *@ret_data is valid until the next call. */
 size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const uint8_t **ret_data);
+/* Reports that the owner has written the first @len pending bytes to its descriptor. */
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
 /*
  * True if the peer sent EOF and all data was delivered, until endpoint_end_delivered() is called.
  */
 bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream);
+/* Reports that the owner has passed the EOF on. */
 void endpoint_end_delivered(struct endpoint *ep, unsigned int stream);
 /* True after endpoint_end_delivered() or endpoint_break(). */
 bool endpoint_is_closed(const struct endpoint *ep, unsigned int stream);
@@ -100,6 +119,8 @@ void endpoint_break(struct endpoint *ep, unsigned int stream);
 void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t unread);
 /* True once the peer has acknowledged BROKEN, and so knows how many bytes were consumed. */
 bool endpoint_is_break_acked(const struct endpoint *ep, unsigned int stream);
+
+/* endpoint.c: control messages, which endpoint_control.c checks and stores */
 
 /*
  * Queues a control message. Control messages are delivered once and in order, and the receiver
@@ -117,6 +138,8 @@ void endpoint_control_done(struct endpoint *ep);
 /* True if the peer has acted on all control messages that were put. */
 bool endpoint_control_is_finished(const struct endpoint *ep);
 
+/* endpoint_pack.c: moves and checkpoints */
+
 /*
  * Serialises all state except the path, for a job that moves. The caller frees *@ret. Returns 0 or
  * -ENOMEM.
@@ -125,8 +148,12 @@ int endpoint_pack(const struct endpoint *ep, uint8_t **ret, size_t *ret_len);
 /* Creates an endpoint from the output of endpoint_pack(). Returns 0, -EPROTO or -ENOMEM. */
 int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len);
 /*
- * Prepares an unpacked endpoint for a new deputy, keeping the output that the old deputy had not
- * taken. Returns how many bytes of LINK_IN the job had received, or 0 if it needs no more input.
+ * Prepares an endpoint from a checkpoint for a new deputy: all streams count from 0 again. Keeps
+ * the unacknowledged output, and drops undelivered input and all control messages.
+ *
+ * The new deputy sends standard input from its start, so this returns how many bytes of LINK_IN the
+ * caller must skip: those delivered before the checkpoint. If LINK_IN was already closed
+ * (endpoint_is_closed()), breaks it, so that the deputy stops sending, and returns 0.
  */
 uint64_t endpoint_restart(struct endpoint *ep);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Serialises the guest's endpoint, so that it can travel with the job in a move or a checkpoint;
- * see endpoint.h.
+ * Packs and unpacks the guest's endpoint, so that it can travel with the job in a move or a
+ * checkpoint, and resets it for the new deputy of a restored checkpoint. See endpoint.h.
  */
 #include <errno.h>
 #include <stdlib.h>

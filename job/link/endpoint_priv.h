@@ -9,24 +9,24 @@
 struct sender {
 	struct fifo queue; /* unacknowledged bytes; the first has the offset @base */
 	uint64_t base;
-	uint64_t sent; /* next offset to send on this path: base … base + queue.len */
-	bool eof;      /* no more data will be put */
-	bool eof_sent; /* on this path */
-	bool eof_acked;
+	uint64_t sent;  /* next offset to send on this path: base … base + queue.len */
+	bool eof;       /* no more data will be put */
+	bool eof_sent;  /* on this path */
+	bool eof_acked; /* the receiver has delivered the EOF */
 	bool broken;
 	bool answer_due;   /* the reply to BROKEN must still be sent */
 	uint64_t consumed; /* once broken: bytes that the receiver consumed */
 };
 
 struct receiver {
-	struct fifo queue; /* received, not delivered */
-	uint64_t delivered;
+	struct fifo queue;  /* received, not delivered */
+	uint64_t delivered; /* bytes passed to the owner, or dropped once broken */
 	bool eof;           /* the stream ends after the queued bytes */
 	bool eof_delivered; /* the EOF was delivered */
 	bool broken;
-	bool broken_acked; /* the sender has acknowledged BROKEN */
-	uint64_t consumed; /* once broken: bytes that the reader consumed */
-	bool ack_due, broken_due;
+	bool broken_acked;        /* the sender has acknowledged BROKEN */
+	uint64_t consumed;        /* once broken: bytes that the reader consumed */
+	bool ack_due, broken_due; /* an ACK or a BROKEN must still be sent */
 };
 
 struct control_message {
@@ -53,11 +53,12 @@ struct endpoint {
 	uint64_t control_sent_max; /* highest number sent on any path; sent messages are final */
 	bool control_ack_due;
 	bool path_up, synced, hello_due;
-	uint16_t hello_arg;
-	unsigned int turn; /* the stream that was served last */
-	uint8_t hello[8 * (LINK_STREAMS + 1)];
+	uint16_t hello_arg;                    /* arg of the HELLO that is due */
+	unsigned int turn;                     /* the stream that was served last */
+	uint8_t hello[8 * (LINK_STREAMS + 1)]; /* body of the HELLO being sent */
 };
 
+/* endpoint_control.c */
 struct control_message *control_slot(struct control_queue *q, uint64_t seq);
 /* Returns 0, or -EINVAL if the side @from may not send such a message. */
 int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, size_t len);

@@ -11,7 +11,7 @@
 
 struct fifo {
 	uint8_t *buf; /* grows on demand; a large buffer is freed when the queue empties */
-	size_t size, head, len;
+	size_t size, head, len; /* bytes: allocated, before the contents, of the contents */
 };
 
 /* Appends data. Returns 0, -ENOMEM, or -ENOBUFS if the queue would exceed @max bytes. */

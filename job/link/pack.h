@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 struct packer {
-	uint8_t *data; /* the owner frees it */
-	size_t len, size;
-	bool failed; /* out of memory */
+	uint8_t *data;    /* the owner frees it */
+	size_t len, size; /* bytes written and allocated */
+	bool failed;      /* out of memory */
 };
 
 void pack_raw(struct packer *p, const void *data, size_t len);
@@ -40,7 +40,7 @@ void pack_blob(struct packer *p, const void *data, size_t len);
 
 struct unpacker {
 	const uint8_t *data;
-	size_t len;
+	size_t len;  /* bytes left to read */
 	bool failed; /* the input was too short, or a value was out of range */
 };
 
