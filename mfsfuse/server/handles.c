@@ -19,6 +19,7 @@
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/kernel_features.h"
@@ -208,6 +209,8 @@ int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *r
 		return pin_use(s, fh, ret);
 	case MFS_FH_HANDLE:
 		fd = mounts_open_handle(fh->mount, fh->type, fh->data, fh->len);
+		if (fd == -ESTALE)
+			fd = fleeting_open(fh);
 		if (fd < 0)
 			return fd;
 		ret->fd = fd;

@@ -29,6 +29,7 @@
 #include "mfsfuse/server/era.h"
 #include "mfsfuse/server/event_record.h"
 #include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/local_mappings.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/wire/daemon_link.h"
@@ -362,6 +363,7 @@ int main(int argc, char **argv)
 		sleep(2);
 		mounts_close_idle();
 		sessions_expire();
+		fleeting_expire();
 		end_old_keys();
 		credentials_expire();
 	}

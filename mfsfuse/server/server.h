@@ -72,6 +72,7 @@ struct session {
 	struct served_file *files;
 	struct lock_owner *lock_owners;
 	unsigned int lock_waiters;      /* requests that wait for a lock */
+	_Atomic int64_t retry_until_ms; /* see fleeting_files.h */
 	struct pin *pins, *pins_by_use; /* see struct pin in handles.c */
 
 	/* Protected by deleg.lock (delegation/object.h). */

@@ -807,6 +807,7 @@ requests_all() {
 	step "a RELEASE that overtakes the reply to OPEN closes the file" requests released_at_once
 	step "a server that is paused while it waits for a writer still forbids mapping" requests paused_while_waiting
 	step "a replayed RENAME grants no names" requests replayed_rename
+	step "the second attempt to open a file that is replaced again succeeds" requests replaced_twice
 	step "a slow group lookup does not block other users" requests slow_groups
 	step "a slow close does not block other requests" requests slow_close
 	step "a client that looks up very many files leaves descriptors for others" requests many_files

@@ -14,6 +14,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/fleeting_files.h"
 
 /* ------------------------------------------------------------------ finding */
 
@@ -61,6 +62,9 @@ int op_lookup(struct request *rq, struct reply *rp)
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))
 		rp->h.b |= MFS_GRANT_STAT;
+	/* With a granted name, the client would go on using the file after its replacement. */
+	if (r == 0 && !S_ISDIR(a.mode) && !(rp->h.b & (MFS_GRANT_NAME | MFS_GRANT_OWN)))
+		fleeting_keep(rq->s, fd, &a);
 	if (r == 0)
 		r = mark_if_barred(rq, fd, &a);
 	if (r == 0)

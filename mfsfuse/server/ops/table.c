@@ -7,6 +7,7 @@
 
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/server.h"
 
 enum {
@@ -110,6 +111,8 @@ int request_run(struct request *rq, struct reply *rp)
 		r = ops[rq->h.op].run(rq, rp);
 	if (r == 0)
 		count_bytes(rq, rp);
+	if (r == -ESTALE)
+		fleeting_note_stale(rq->s);
 	rq->s->requests += rq->h.op != MFS_OP_PING;
 	return r;
 }

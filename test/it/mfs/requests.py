@@ -204,6 +204,23 @@ def replayed_rename(_):
     assert (again.err, again.a, again.b) == (0, 0, 0)
 
 
+def replaced_twice(_):
+    """A file is replaced after each lookup. The kernel repeats an open only once, so that attempt must succeed."""
+    p = Peer(SOCK)
+
+    def open_replaced(number):
+        f = p.find("srv/f")
+        write(TREE + "/srv/new")
+        os.rename(TREE + "/srv/new", TREE + "/srv/f")
+        return f, p.call(OPEN, node=f, file=number, a=os.O_RDONLY)[0]
+
+    assert open_replaced(1)[1] == errno.ESTALE
+    f, err = open_replaced(2)
+    assert err == 0, os.strerror(err)
+    assert p.call(RELEASE, file=2)[0] == 0
+    wait_for("the server keeps the deleted file for ever", lambda: p.call(ACCESS, node=f)[0] == errno.ESTALE)
+
+
 def lost_client(_):
     """A file that a disconnected client may still have open, but no longer caches, can be written at once."""
     path = TREE + "/srv/f"
@@ -367,6 +384,7 @@ STEPS = {
         closed_while_waiting,
         served_by_anybody,
         replayed_rename,
+        replaced_twice,
         lost_client,
         recalled_twice,
         released_at_once,

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Holds descriptors of fresh files in a ring, so that their handles stay valid (fleeting_files.h).
+ */
+#include "mfsfuse/server/fleeting_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <time.h>
+
+#include "common/clock.h"
+#include "mfsfuse/server/closer.h"
+
+#define SLOTS 128u
+#define KEEP_MS 2000     /* for a descriptor, and for how long after an ESTALE files are kept */
+#define FRESH_SECONDS 10 /* since the file was created or renamed */
+
+struct slot {
+	struct mfs_fh fh;
+	int fd;
+	int64_t until_ms; /* 0 = the slot is free */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct slot slots[SLOTS];
+static unsigned int next_slot;
+
+static struct slot *slot_find(const struct mfs_fh *fh)
+{
+	for (unsigned int i = 0; i < SLOTS; i++)
+		if (slots[i].until_ms && mfs_fh_equal(&slots[i].fh, fh))
+			return &slots[i];
+	return NULL;
+}
+
+static void slot_clear(struct slot *slot)
+{
+	if (slot->until_ms)
+		close_later(slot->fd);
+	slot->until_ms = 0;
+}
+
+void fleeting_note_stale(struct session *s)
+{
+	s->retry_until_ms = clock_ms() + KEEP_MS;
+}
+
+void fleeting_keep(struct session *s, int fd, const struct mfs_attr *a)
+{
+	const int64_t now = clock_ms();
+	struct slot *slot;
+
+	if (now >= s->retry_until_ms || a->fh.kind != MFS_FH_HANDLE ||
+	    a->ctime < time(NULL) - FRESH_SECONDS)
+		return;
+	pthread_mutex_lock(&lock);
+	slot = slot_find(&a->fh);
+	if (!slot) {
+		slot = &slots[next_slot++ % SLOTS];
+		slot_clear(slot);
+		slot->fh = a->fh;
+		slot->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	}
+	if (slot->fd >= 0)
+		slot->until_ms = now + KEEP_MS;
+	pthread_mutex_unlock(&lock);
+}
+
+int fleeting_open(const struct mfs_fh *fh)
+{
+	const struct slot *slot;
+	int fd;
+
+	pthread_mutex_lock(&lock);
+	slot = slot_find(fh);
+	fd = slot ? fcntl(slot->fd, F_DUPFD_CLOEXEC, 0) : -1;
+	pthread_mutex_unlock(&lock);
+	return fd < 0 ? -ESTALE : fd;
+}
+
+void fleeting_expire(void)
+{
+	const int64_t now = clock_ms();
+
+	pthread_mutex_lock(&lock);
+	for (unsigned int i = 0; i < SLOTS; i++)
+		if (slots[i].until_ms <= now)
+			slot_clear(&slots[i]);
+	pthread_mutex_unlock(&lock);
+}
