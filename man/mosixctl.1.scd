@@ -425,7 +425,8 @@ have _node_, _name_ and _text_ (the reason).
 |  *started*, *ended*
 :  start and end time in seconds since 1970
 
-*wait* adds _ok_ and _text_. If the result of a job is unknown, _ok_ is false and _text_ gives the
+*wait* adds _ok_ and _text_. _ok_ is true if the result is known, even if the job failed or was lost.
+If the result of a job is unknown, _ok_ is false and _text_ gives the
 reason. The only other fields are then _job_ (as given on the command line) and _exit_status_.
 
 *migrate* prints _job_, _from_ and _to_ (node numbers, or null if unknown), _downtime_usec_,
