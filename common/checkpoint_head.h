@@ -45,7 +45,7 @@ void checkpoint_head_done(struct checkpoint_head *h);
 /* Sets the message for a file that fails an integrity check. Returns -EBADMSG. */
 int checkpoint_damaged(const char *name, struct err *e);
 
-/* Sign and verify a head; both are in the library common-tls. The caller frees ret->data. */
+/* Sign and verify a head; in checkpoint_sign.c (library common-tls). The caller frees ret->data. */
 int checkpoint_head_sign(const Mosix__CheckpointHead *fields, const uint8_t key[KEY_SIZE],
 			 ProtobufCBinaryData *ret);
 int checkpoint_head_verify(const struct checkpoint_head *h, const uint8_t key[KEY_SIZE],

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Creates and destroys the parts of mosixd in dependency order, and reloads its configuration. A
- * new part is added here: to parts[], mosixd_new() and mosixd_free().
+ * Creates and destroys the parts of mosixd in dependency order. On the way it gets a node number
+ * from the seeds if necessary, and recovers the jobs and guests of an earlier daemon. Also reloads
+ * the configuration, including a new cluster key. A new part is added here: to parts[],
+ * mosixd_new() and mosixd_free().
  */
 #include "daemon/lifecycle.h"
 

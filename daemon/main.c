@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * main() of mosixd, the node daemon: parses the options, handles signals and runs the event loop.
- * lifecycle.c sets up the daemon's parts.
+ * main() of mosixd, the node daemon: parses the options, refuses to start twice or on a kernel that
+ * is too old, and runs the event loop. SIGHUP reloads the configuration, and SIGPWR makes the node
+ * leave the cluster. With --reload it only calls the running daemon (reload_command.h). lifecycle.c
+ * sets up the daemon's parts.
  */
 #include <argp.h>
 #include <signal.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Compares a node's GuestList with home's journal; see reconcile.h. The journal is the authority:
- * it names one copy of each job, and every other copy must go.
+ * it names one copy of each job, and every other copy must go. After a reboot of home there is no
+ * journal, and the nodes' reports decide which copy is the job.
  */
 #include "policy/reconcile.h"
 

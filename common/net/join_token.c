@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Creates join tokens, parses their text and derives their id and key; see token.h. */
+/* Creates join tokens, parses their text and derives their id and key; see join_token.h. */
 #include "common/net/join_token.h"
 
 #include <ctype.h>

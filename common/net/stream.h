@@ -4,7 +4,8 @@
  * image transfers and /mfs run on top of it. Streams are non-blocking, so that an event loop can
  * drive them. The *_full calls block in poll() and are meant for workers and tools.
  *
- * stream_new_tls() is in the library common-tls, so that other programs start without GnuTLS.
+ * stream_new_tls() is in stream_tls.c and the library common-tls, so that other programs start
+ * without GnuTLS. The rest is in stream.c.
  *
  * TLS uses GnuTLS with ECDHE-PSK and AES-128-GCM only. If a stream ends without close_notify,
  * reading returns -ECONNRESET, or -ETIMEDOUT if TCP timed out, so that a cut connection is never

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Creates, enters, freezes, kills and removes cgroups (v2); see cgroup.h. */
+/*
+ * Finds, creates, enters, freezes, kills and removes cgroups (v2), forks into them, and reads their
+ * processes and CPU time; see cgroup.h.
+ */
 #include "common/system/cgroup.h"
 
 #include <errno.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads /proc/PID/stat, status and fd; see proc.h. */
+/*
+ * Reads the state, ids and groups of a process from /proc/PID, and walks its file descriptors; see
+ * proc.h.
+ */
 #include "common/system/proc.h"
 
 #include <errno.h>

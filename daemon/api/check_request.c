@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs mosix-check for a "mosixctl check" request and replies with its output. See check.h. */
+/*
+ * Runs mosix-check for a "mosixctl check" request and replies with its output (check_request.h).
+ * Limits the number of checks at a time, their duration and the size of their output.
+ */
 #include "daemon/api/check_request.h"
 
 #include <arpa/inet.h>

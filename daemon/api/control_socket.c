@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Accepts the clients of control.sock and enforces the per-user limits. Passes requests to
- * requests.c and a deputy's frames to daemon/home/deputy.c.
+ * Accepts the clients of control.sock, reads their credentials, enforces the per-user limits and
+ * closes idle connections. Passes requests to requests.c and a deputy's frames to
+ * daemon/home/deputy.c.
  */
 #include "daemon/api/control_socket.h"
 

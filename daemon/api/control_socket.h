@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Listens on control.sock, accepts deputies and commands (daemon/base/clients.h) and routes their
- * messages. The kernel tells who the caller is; a message never does.
+ * Listens on control.sock, accepts deputies and commands (daemon/base/clients.h) within each user's
+ * limits, and routes their messages. Any user may connect, so a caller's uid, gid and groups come
+ * from the kernel (SO_PEERCRED, SO_PEERGROUPS) and never from a message.
  */
 #ifndef MOSIX_DAEMON_API_CONTROL_SOCKET_H
 #define MOSIX_DAEMON_API_CONTROL_SOCKET_H

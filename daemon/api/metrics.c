@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Defines every metric and prints its value. A node reports on itself only, because monitoring can
- * ask each node. For the other nodes it gives just their number per state and the age of their load
- * data.
+ * Defines every metric and prints its value, for "mosixctl metrics" and for the HTTP server, which
+ * this file starts and stops. A node reports on itself only, because monitoring can ask each node.
+ * For the other nodes it gives just their number per state and the age of their load data.
  */
 #include "daemon/api/metrics.h"
 

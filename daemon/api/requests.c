@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checks who may make a request, and routes the request to its handler or to another node. See
- * requests.h.
+ * Checks who may make a request, and routes the request to its handler or to another node, whose
+ * reply it relays (requests.h). Also holds the handlers of migrate, cancel, kill, lock, freeze and
+ * explain, which call home/ and moves/.
  */
 #include "daemon/api/requests.h"
 

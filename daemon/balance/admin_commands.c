@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Carries out the administrator's commands for this node (drain, block, stay and so on), and
- * derives the flags that the node advertises from them. See admin_commands.h.
+ * Carries out the administrator's commands for this node (admin_commands.h), and passes those that
+ * wait for moves to evacuation.c. Derives the flags that the node advertises from these commands,
+ * the limit on guests and the load of the node's own users.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,8 @@
 /*
  * The balancer's main loop. Once a second, and as soon as a move has ended, it asks the policy
  * whether a copy should leave this node, and sends the request to that job's home. It also backs
- * off from copies that failed to move.
+ * off from copies that failed to move. For mosixctl explain it reports what the policy would decide
+ * about a copy now.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Loads and reloads the daemon's configuration, and derives its keys (config.h). */
+/*
+ * Loads and reloads the daemon's configuration, and derives its keys (config.h). Refuses a reload
+ * that would change the node's number or port.
+ */
 #include "daemon/base/config.h"
 
 #include <errno.h>

@@ -49,10 +49,10 @@ struct conn {
 	struct conn *blocked_on; /* reading pauses until its queue has drained */
 	struct conn *blocked;    /* connections that wait for our queue to drain */
 	struct conn *blocked_next;
-	int error; /* first send error; the loop reports it */
-	unsigned int depth;
+	int error;          /* first send error; the loop reports it */
+	unsigned int depth; /* nested runs of its callbacks */
 	bool ready;
-	bool freed;
+	bool freed; /* conn_free() was called; it takes effect at depth 0 */
 };
 
 /* Takes ownership of @chan, even on failure. Returns 0 or -ENOMEM. */

@@ -114,8 +114,8 @@ struct subscriptions {
 	/* @j is about to leave the table. */
 	void (*job_dropped)(struct job *j);
 	/*
-	 * The next four concern a job that is moving. Each may free it: even an abort loses the job
-	 * if its source is already gone.
+	 * The moving_* events concern a job that is moving. All but moving_job_recovered may free
+	 * it: even an abort loses the job if its source is already gone.
 	 */
 	void (*moving_job_killed)(struct job *j, const char *why);
 	void (*moving_job_locked)(struct job *j);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Listens on AF_UNIX sockets and accepts their connections (local_socket.h). */
+/* Listens on AF_UNIX sockets, and wraps accepted sockets in connections (local_socket.h). */
 #include "daemon/base/local_socket.h"
 
 #include <errno.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-check collects this node's part of "mosixctl check". mosixd runs it as a separate process
- * (daemon/api/check_request.c) because it blocks on the network and on the user database. It reads
- * one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
+ * mosix-check collects this node's part of "mosixctl check": which nodes it reaches (ports.c), its
+ * users, host name, CPU and clock, and whether mosixd starts at boot. mosixd runs it as a separate
+ * process (daemon/api/check_request.c) because it blocks on the network and on the user database.
+ * It reads one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
  * descriptor 3.
  */
 #include <arpa/inet.h>

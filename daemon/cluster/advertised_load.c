@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects this node's load and converts it to the Load message (advertised_load.h). */
+/*
+ * Collects this node's load, converts it to the Load message, and sends it in an extra Ping when a
+ * node must learn it at once (advertised_load.h).
+ */
 #include "daemon/cluster/advertised_load.h"
 
 #include "daemon/base/mosixd.h"

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Connects to one node's TCP port and retries with back-off (dial.h). */
+/*
+ * Connects to one node's TCP port, sends the preamble and retries with back-off (dial.h). Turns a
+ * failure into advice for the administrator.
+ */
 #include "daemon/cluster/dial.h"
 
 #include <arpa/inet.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs the gossip protocol from the event loop, and applies its news about nodes to the node table
- * and the links (gossip_io.h).
+ * and the links (gossip_io.h). Also pings the seeds, so that a node that is alone finds the cluster
+ * again, and answers the other parts' queries about members.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Chooses the number of a node that is not in the map: its previous number, or else one that a seed
- * assigns. Runs before the event loop starts, because all parts of mosixd depend on the number.
+ * assigns. Gives up a number that the map now assigns to another machine, and fails if jobs still
+ * use it. Runs before the event loop starts, because all parts of mosixd depend on the number.
  */
 #include <arpa/inet.h>
 #include <endian.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Owns gossip's UDP socket: seals and sends datagrams, and passes received ones to gossip_io.c and
- * gossip_card.c.
+ * gossip_card.c. Resends recent datagrams when their receiver has a new session, and notes the
+ * nodes that have another cluster key.
  */
 #include <arpa/inet.h>
 #include <errno.h>

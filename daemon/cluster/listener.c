@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Accepts TCP connections and routes each by its preamble (listener.h). */
+/*
+ * Accepts TCP connections and routes each by its preamble (listener.h). Nobody is authenticated
+ * yet, so it limits the time for the preamble and the number of waiting connections, in total and
+ * per address.
+ */
 #include "daemon/cluster/listener.h"
 
 #include <arpa/inet.h>
@@ -25,13 +29,14 @@
 #define WAITING_MAX 256 /* connections that have yet to send a preamble or Hello */
 #define WAITING_PER_ADDRESS 16
 
+/* An accepted connection whose preamble has not arrived completely. */
 struct incoming_conn {
 	struct mosixd *d;
 	struct in_addr addr;
 	struct ev_io io;
 	struct ev_timer deadline;
 	uint8_t buf[PREAMBLE_SIZE];
-	size_t got;
+	size_t got; /* bytes in @buf */
 	int fd;
 	struct incoming_conn *prev, *next;
 };
@@ -39,11 +44,11 @@ struct incoming_conn {
 struct listener {
 	struct acceptor acceptor;
 	struct incoming_conn *waiting;
-	unsigned int count;
+	unsigned int count; /* length of @waiting */
 };
 
 /* Frees @w and closes its socket, unless the caller has stolen it. */
-static void waiting_free(struct incoming_conn *w)
+static void incoming_conn_free(struct incoming_conn *w)
 {
 	struct listener *l = w->d->listener;
 
@@ -63,6 +68,11 @@ static void route_connection(struct incoming_conn *w, const struct preamble *p)
 		break;
 	case PREAMBLE_BULK:
 	case PREAMBLE_MFS:
+		/*
+		 * A subscriber steals the descriptor: guests/subscriptions.c for images,
+		 * mfs/subscriptions.c for the file system. If none does, incoming_conn_free()
+		 * closes it.
+		 */
 		PUBLISH(w->d, connection, w->d, p, &w->fd);
 		break;
 	case PREAMBLE_JOIN:
@@ -71,7 +81,7 @@ static void route_connection(struct incoming_conn *w, const struct preamble *p)
 	}
 }
 
-static void waiting_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
+static void incoming_conn_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 {
 	struct incoming_conn *w = io->data;
 	struct preamble p;
@@ -90,14 +100,14 @@ static void waiting_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 		if (preamble_unpack(w->buf, &p) == 0)
 			route_connection(w, &p);
 	}
-	waiting_free(w);
+	incoming_conn_free(w);
 }
 
-static void waiting_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
+static void incoming_conn_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	(void)loop;
 	(void)revents;
-	waiting_free(t->data);
+	incoming_conn_free(t->data);
 }
 
 /*
@@ -128,9 +138,9 @@ static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 	w->d = d;
 	w->fd = fd;
 	w->addr = addr;
-	ev_io_init(&w->io, waiting_on_io, fd, EV_READ);
+	ev_io_init(&w->io, incoming_conn_on_io, fd, EV_READ);
 	w->io.data = w;
-	ev_timer_init(&w->deadline, waiting_on_deadline, PREAMBLE_SECONDS, 0.0);
+	ev_timer_init(&w->deadline, incoming_conn_on_deadline, PREAMBLE_SECONDS, 0.0);
 	w->deadline.data = w;
 	ev_io_start(d->loop, &w->io);
 	ev_timer_start(d->loop, &w->deadline);
@@ -165,7 +175,7 @@ void listener_free(struct mosixd *d)
 	if (!l)
 		return;
 	while (l->waiting)
-		waiting_free(l->waiting);
+		incoming_conn_free(l->waiting);
 	acceptor_close(&l->acceptor, d->loop);
 	free(l);
 	d->listener = NULL;

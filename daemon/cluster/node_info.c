@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects this node's NodeInfo from the kernel, the CPU and criu (node_info.h). */
+/*
+ * Collects this node's NodeInfo from the kernel, the CPU and criu, and refuses a kernel that is too
+ * old (node_info.h).
+ */
 #include "daemon/cluster/node_info.h"
 
 #include <errno.h>

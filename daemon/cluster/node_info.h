@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Describes this node's hardware, kernel and criu. mosixd sends the result in each Hello. */
+/*
+ * Describes this node's hardware, kernel and criu, and checks at start-up that the kernel is new
+ * enough. mosixd sends the description in each Hello.
+ */
 #ifndef MOSIX_DAEMON_CLUSTER_NODE_INFO_H
 #define MOSIX_DAEMON_CLUSTER_NODE_INFO_H
 

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the node table in line with the map and gossip, and sends messages to nodes (nodes.h). */
+/*
+ * Keeps the node table in line with the map and gossip, makes the nodes' names unique, and looks up
+ * nodes. Sends each message over the node's link, into the queue for that link, or back to this
+ * node (nodes.h).
+ */
 #include "daemon/cluster/nodes.h"
 
 #include <arpa/inet.h>

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs one link to another daemon: the TLS handshake, a Hello in each direction, then messages and
- * a Ping each second. Any error drops the link, and the dialling side retries.
+ * a Ping with the load each second. Refuses a peer whose protocol version, number or address does
+ * not fit, and keeps only one link if both sides dial at once. Silence or any error drops the link,
+ * and the dialling side retries.
  */
 #include "daemon/cluster/peer.h"
 

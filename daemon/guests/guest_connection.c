@@ -2,7 +2,8 @@
 /*
  * Handles the daemon's connections to guests: the socket pair that a guest was started with, or
  * guest.sock, which it dials after a restart of the daemon. Forwards its messages to the job's
- * home, and hands those of a move to moves/ through the guest_frame event.
+ * home, and hands those of a move to moves/ through the guest_frame event. When a guest reconnects,
+ * repeats the orders and reports that may have been lost.
  */
 #include <errno.h>
 #include <signal.h>

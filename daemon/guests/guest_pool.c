@@ -2,7 +2,8 @@
 /*
  * Keeps idle guest processes ready (guest_pool.h). One is enough for jobs that are started by hand.
  * During a burst of starts, as from a parallel make, the pool grows to as many as the CPUs can
- * start at a time.
+ * start at a time. Idle guests are replaced when the mount table changes, because each has the
+ * mounts from the time of its start.
  */
 #include "daemon/guests/guest_pool.h"
 

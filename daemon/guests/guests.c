@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the table of copies on this node, writes their records and starts guests (guests.h). */
+/*
+ * Keeps the table of copies on this node, writes their records and starts guests (guests.h). Also
+ * finds the copy that a process belongs to, and hands each image connection to the guest that waits
+ * for its token.
+ */
 #include "daemon/guests/guests.h"
 
 #include <errno.h>

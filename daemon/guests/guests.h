@@ -62,10 +62,10 @@ struct guest {
 	bool job_link_up;          /* job link frames are relayed to and from home */
 	struct conn *conn;         /* to the guest; NULL while it is disconnected */
 	struct process process;
-	struct ev_io died;     /* watches the pidfd */
-	bool process_ended;    /* the guest process has exited */
-	struct ev_timer timer; /* deadline to reconnect or exit, or the next sweep */
-	int32_t init_pid;
+	struct ev_io died;       /* watches the pidfd */
+	bool process_ended;      /* the guest process has exited */
+	struct ev_timer timer;   /* deadline to reconnect or exit, or the next sweep */
+	int32_t init_pid;        /* of the container's init; 0 = none yet */
 	uint64_t checkpoint_req; /* number of the checkpoint under way; 0 = none */
 	bool lacks_checkpoints;  /* the guest is too old to save checkpoints */
 	uint64_t move_number;    /* number of its current move; 0 = none */
@@ -78,14 +78,16 @@ struct guest {
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	char name[64];
 	char command[256];
-	uint64_t start_time;    /* seconds since the epoch */
-	uint64_t cpu_usec, rss; /* as the guest last reported */
-	bool stopped;
+	uint64_t start_time;       /* seconds since the epoch */
+	uint64_t cpu_usec, rss;    /* as the guest last reported; rss in bytes */
+	bool stopped;              /* by a signal such as SIGSTOP */
 	struct guest_usage *usage; /* daemon/guests/usage.c */
 	struct guest_settings settings;
 	struct guest_stuck stuck;
 	UT_hash_handle hh;
 };
+
+/* restart.c */
 
 /* Recovers the copies that an earlier daemon left, and opens guest.sock. */
 int guests_new(struct mosixd *d, struct err *e);
@@ -93,27 +95,34 @@ void guests_free(struct mosixd *d);
 /* Call it when the daemon has started. Sends homes their lists if no guest is still awaited. */
 void guests_recovered(struct mosixd *d);
 
+/* guests.c */
+
 struct guest *guests_find(struct mosixd *d, uint64_t job, uint32_t gen);
 struct guest *guests_first(struct mosixd *d);
 unsigned int guests_count(struct mosixd *d);
 unsigned int guests_count_foreign(struct mosixd *d);
 /* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
 struct guest *guests_find_pid(struct mosixd *d, pid_t pid);
-
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */
 int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
 		Mosix__GuestState state, struct guest **ret, struct err *e);
 int guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m);
 /* Writes the copy's journal record. Logs a failure. */
 void guest_write_record(const struct guest *g);
-/* Lets the guest exit by itself, then forgets the copy without a report to its home. */
-void guest_leave(struct guest *g);
-
 /* Writes the job's command line to @ret, truncated to @size. */
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size);
 
+/* end.c */
+
+/* Lets the guest exit by itself, then forgets the copy without a report to its home. */
+void guest_leave(struct guest *g);
+
+/* home_messages.c */
+
 /* Returns 0 if this node may take another copy from @home, else a negative errno with @e set. */
 int guest_check_room(struct mosixd *d, uint32_t home, struct err *e);
+
+/* subscriptions.c */
 
 extern const struct subscriptions guests_subscriptions;
 

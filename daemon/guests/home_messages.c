@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Handles the messages that a home sends to the copies of its jobs on this node, and sends each
- * home the list of its copies (GuestList) when a link comes up.
+ * Handles the messages that a home sends to the copies of its jobs on this node: start, signal,
+ * kill, check and the job link. Refuses a new copy if the node is drained, blocked or full, or if
+ * balancing does not admit it. Sends each home the list of its copies (GuestList) when a link comes
+ * up.
  */
 #include <errno.h>
 #include <signal.h>

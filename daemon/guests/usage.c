@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects and smooths the CPU, memory and file usage of the copies on this node (usage.h). */
+/*
+ * Collects and smooths the CPU, memory and file usage of the copies on this node (usage.h). Sums
+ * their CPU demand for the node's sample. A guest samples an idle job ever more rarely, so this
+ * file also wakes the guest when its job uses the CPU again.
+ */
 #include "daemon/guests/usage.h"
 
 #include <fcntl.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tracks what each copy on this node uses: CPU and memory as its guest reports them, files as
- * mosix-mfs does, and TCP bytes as the kernel does. Balancing reads the result.
+ * Tracks what each copy on this node uses, for balancing and the node's sample. The guest reports
+ * CPU, memory and local file I/O, mosix-mfs reports the traffic to other nodes' files, and the
+ * kernel counts TCP bytes (traffic.c).
  */
 #ifndef MOSIX_DAEMON_GUESTS_USAGE_H
 #define MOSIX_DAEMON_GUESTS_USAGE_H
@@ -18,8 +19,9 @@ struct mosixd;
 #define DEMAND_EXPECTED 1000u
 
 /*
- * Fills in job, home, demand, used, memory, growth, copyable, written, net_rate, files and here_ms
- * for a copy, and sets age_ms to here_ms. Fields that only home or the user knows stay 0.
+ * Describes a copy for the balancer: its job and home, its measured use of CPU, memory, network and
+ * files, and its time on this node, which also stands in for its age. policy/balance/facts.h gives
+ * the units. Fields that only home or the user knows, such as flags and hints, stay 0.
  */
 void guest_usage_facts(struct guest *g, struct job_facts *ret);
 

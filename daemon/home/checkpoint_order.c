@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Orders checkpoints from the job's home (checkpoints.h): a single one at a user's request, or the
- * next one of a job's series.
+ * next one of a job's series. Also derives each user's checkpoint key, signs the head of each
+ * checkpoint, and handles the result or a cancellation.
  */
 #include <errno.h>
 #include <limits.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Restores a lost job from its last checkpoint, as a new copy of the same job. The journal names
- * the new copy before it starts. By then the old copy is dead or its lease has expired
- * (job/guest/lease.c). If the daemon restarts earlier, it detects the loss again.
+ * Restores a lost job from its last checkpoint, as a new copy of the same job, and grants the
+ * leases (job/guest/lease.c) that keep two copies from running at once. The journal names the new
+ * copy before it starts. By then the old copy is dead or its lease has expired. If the daemon
+ * restarts earlier, it detects the loss again.
  */
 #include <errno.h>
 #include <stdio.h>

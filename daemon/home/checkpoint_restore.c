@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starts jobs that have checkpoint options, for start.c (checkpoints.h). Home trusts the head of a
- * checkpoint file only after verifying its signature.
+ * Checks the checkpoint options of a new job, and completes a job that is restored from the head of
+ * its checkpoint file, for start.c (checkpoints.h). Home trusts a head only after verifying its
+ * signature, and refuses a caller who is not in all groups of the saved job. The job starts at home
+ * if the node that placement chose cannot take it.
  */
 #include <errno.h>
 #include <limits.h>

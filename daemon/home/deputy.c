@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Handles the messages of deputies on control.sock, and ties each to its job (deputy.h). */
+/*
+ * Handles the messages of deputies on control.sock: start, signals and job link frames (deputy.h).
+ * Ties a deputy that reconnects to its job again, but only if its pid, start time and uid match.
+ */
 #include "daemon/home/deputy.h"
 
 #include <errno.h>

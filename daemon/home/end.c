@@ -2,7 +2,8 @@
 /*
  * Handles the end of a job at its home, whether it exits, is killed or is lost. Home acknowledges a
  * copy's exit report only after recording it, or if it no longer matters. Until then the guest
- * keeps the report.
+ * keeps the report. Also stores the usage that a running copy reports, and sends the orders that
+ * were deferred while the job's location was uncertain (job_catch_up()).
  */
 #include <errno.h>
 #include <signal.h>

@@ -2,7 +2,8 @@
 /*
  * Sets up the path of the job link between deputy and guest: a socket pair if the job runs at home,
  * otherwise frames that the two daemons relay. Home announces each new path to both ends, which
- * then resynchronise over it.
+ * then resynchronise over it. Also relays the guest's frames to the deputy; input_relay.c relays
+ * the other direction.
  */
 #include <errno.h>
 #include <sys/socket.h>

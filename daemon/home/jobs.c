@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the table of jobs whose home is this node (jobs.h). Writes their records, and reads them
- * back when the daemon starts.
+ * back when the daemon starts. Also watches each job's deputy process, and kills the job if the
+ * deputy dies.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The home side of the daemon: the jobs that were started on this node, wherever they run. Home
- * writes a job's journal record before it acts on any change that the record must reflect.
+ * writes a job's journal record before it acts on any change that the record must reflect. The
+ * labels below name the file of daemon/home/ that defines each function.
  */
 #ifndef MOSIX_DAEMON_HOME_JOBS_H
 #define MOSIX_DAEMON_HOME_JOBS_H
@@ -37,9 +38,13 @@ struct job {
 	struct mosixd *d;
 	uint64_t id;
 	Mosix__JobState state;
-	struct handover_job copy; /* the one true copy: generation, node, creating move */
-	Mosix__JobSpec *spec;     /* argv and envp are freed once the job has started */
-	size_t spec_bytes;        /* size of argv and envp; 0 unless the job is starting */
+	/*
+	 * The one copy that counts as the job: its generation, its node, and the number of the move
+	 * that created it. Any other copy is stale or belongs to a move in progress.
+	 */
+	struct handover_job copy;
+	Mosix__JobSpec *spec; /* argv and envp are freed once the job has started */
+	size_t spec_bytes;    /* size of argv and envp; 0 unless the job is starting */
 	char command[256];
 	struct process deputy; /* pid 0 = detached */
 	struct ev_io deputy_died;
@@ -49,11 +54,11 @@ struct job {
 	bool deputy_done;      /* no deputy waits for its end any longer */
 	uint64_t start_epoch;  /* epoch of the node's link when GuestStart was sent */
 	struct input_relay input;
-	struct ev_timer start_timer;
-	uint64_t signal_seq;       /* number of the newest signal */
-	unsigned int signal_count; /* signals that the copy has not acknowledged */
-	unsigned int signals_held; /* the newest of those, which wait for a barrier of /mfs */
-	uint8_t signals[JOB_SIGNALS_MAX];
+	struct ev_timer start_timer; /* kills the job if it does not start in time */
+	uint64_t signal_seq;         /* number of the newest signal */
+	unsigned int signal_count;   /* signals that the copy has not acknowledged */
+	unsigned int signals_held;   /* the newest of those, which wait for a barrier of /mfs */
+	uint8_t signals[JOB_SIGNALS_MAX]; /* the unacknowledged signals */
 
 	struct move *move;                 /* the move that home arbitrates now, or NULL */
 	uint64_t move_number;              /* of that move; 0 = none */
@@ -61,49 +66,57 @@ struct job {
 	struct move_request *move_request; /* the move that balancing requested, or NULL */
 	char *move_problem;                /* why the last move failed, or NULL */
 	struct queued_move *queued_move;   /* the next move; waits for this one or for a link */
-	enum handover_phase move_phase;    /* this and the next three: as in the journal */
+
+	/* The move as the journal records it. */
+	enum handover_phase move_phase;
 	struct handover_ref move_ref;
 	uint32_t move_source, move_destination;
 
-	uint32_t status; /* in JOB_ENDED: the status as from wait(2) */
-	bool lost;
+	uint32_t status;             /* in JOB_ENDED: the status as from wait(2) */
+	bool lost;                   /* it ended without an exit status, as when its node died */
 	bool end_saved;              /* the journal has recorded the end */
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
 	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
 	struct job_search *search;   /* set after a reboot until the job is found (job_search.c) */
-	char end_reason[ERR_MAX];
+	char end_reason[ERR_MAX];    /* why it was lost or did not start, for the user */
 
-	uint64_t start_time; /* seconds since the epoch */
-	int64_t born_usec;   /* the same, by clock_usec() */
-	uint32_t start_node;
-	uint32_t move_count;
+	uint64_t start_time;                          /* seconds since the epoch */
+	int64_t born_usec;                            /* the same, by clock_usec() */
+	uint32_t start_node;                          /* the node on which it started */
+	uint32_t move_count;                          /* committed moves */
 	uint64_t earlier_cpu_usec, earlier_net_bytes; /* totals of its earlier copies */
-	uint64_t cpu_usec, rss; /* with the next two lines: this copy's last report */
-	uint32_t demand, used, processes;
-	uint64_t net_bytes, net_rate;
-	bool stopped;
+
+	/* The last report of the current copy (GuestStats). */
+	uint64_t cpu_usec, rss;           /* rss in bytes */
+	uint32_t demand, used, processes; /* demand: runnable tasks, used: CPUs; both in 1/1000 */
+	uint64_t net_bytes, net_rate;     /* TCP traffic; the rate in bytes/s */
+	bool stopped;                     /* by a signal such as SIGSTOP */
+
 	bool frozen;                     /* by mosixctl freeze */
 	struct decision_note *decisions; /* the most recent ones, oldest first */
 	uint8_t bring_tries;             /* attempts to bring it home */
 	char bring_problem[160];         /* why the last attempt failed */
-	/*
-	 * While the job starts: the options for its placement, and how often it was placed again.
-	 */
-	bool placed_by_policy, best, or_home;
-	uint8_t placement_retries;
-	uint32_t claimed_load;   /* the load that home assumes its node to have */
+
+	/* The placement of a job that is starting. */
+	bool placed_by_policy; /* balancing chose the node, so home may try another */
+	bool best;             /* mosix-run --best: choose the best node even if home is idle */
+	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
+	uint8_t placement_retries; /* how often it was placed again */
+	uint32_t claimed_load;     /* the load that home assumes its node to have */
+
 	struct cpu cpu_features; /* union of the features of all nodes where it has run */
 	struct job_checkpoints checkpoints;
 	UT_hash_handle hh;
 };
+
+/* jobs.c */
 
 /* Creates the table and loads the jobs from the journal and from disk. */
 int jobs_new(struct mosixd *d, struct err *e);
 /* Resumes the loaded jobs: publishes their unfinished moves and looks for their deputies. */
 void jobs_recover(struct mosixd *d);
 void jobs_free(struct mosixd *d);
-
 struct job *jobs_find(struct mosixd *d, uint64_t id);
 struct job *jobs_first(struct mosixd *d);
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid);
@@ -112,26 +125,45 @@ unsigned int jobs_count(struct mosixd *d);
 size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid);
 /* Allocates the number of a new move. Returns 0 or a negative errno. */
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
+/* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */
+int job_write_record(struct job *j);
+
+/* start.c */
 
 /* Starts a job for the deputy @c and replies to it. May steal fields of @m. */
 void job_start(struct client *c, Mosix__JobStart *m);
+
+/* spec.c */
+
+/* Returns true if the job may run on @node (mosix-run --on). */
+bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
+
+/* signals.c */
+
 /*
  * Queues a signal, which arrives exactly once if the job lives. SIGKILL ends a job whose node is
  * dead, and may free @j. Returns 0, or a negative errno with @e set.
  */
 int job_signal(struct job *j, uint32_t signal, struct err *e);
-/* Returns true if the job may run on @node (mosix-run --on). */
-bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
-/* Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
- * @j. */
+
+/* user_settings.c */
+
+/*
+ * Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
+ * @j.
+ */
 int job_lock(struct job *j, bool on, struct err *e);
 /* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
 int job_freeze(struct job *j, bool on, struct err *e);
 /* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
 int job_search_error(const struct job *j, struct err *e);
+/* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */
 void jobs_send_settings(struct mosixd *d);
 /* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
 void job_thaw_to_move(const struct job *j);
+
+/* end.c */
+
 /*
  * Does the work that was deferred while the job's location was uncertain: sends the kill, settings
  * and signals, and sets up the job link. May free @j.
@@ -142,17 +174,25 @@ void job_catch_up(struct job *j);
  * @text says why.
  */
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text);
+
+/* reconcile.c */
+
 /* Returns true for a detached job that cannot be recovered, and so waits for its dead node. */
 bool job_waits_for_node(const struct job *j);
-/* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */
-int job_write_record(struct job *j);
+
+/* cpu_features.c */
+
 /* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
 int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
+
+/* job_link.c */
 
 /* Sets up the job link if deputy and guest are both reachable and it has no path yet. */
 void job_link_update(struct job *j);
 /* Tells deputy and guest that the path of the job link is gone. */
 void job_link_down(struct job *j);
+
+/* subscriptions.c */
 
 extern const struct subscriptions home_subscriptions;
 

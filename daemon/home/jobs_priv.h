@@ -19,8 +19,8 @@ struct end_waiter;
 
 struct jobs {
 	struct job *table;
-	struct ended_job *ended; /* with @waiters: daemon/home/ended_jobs.h */
-	struct end_waiter *waiters;
+	struct ended_job *ended;    /* ended detached jobs (ended_jobs.h) */
+	struct end_waiter *waiters; /* requests of mosixctl wait (ended_jobs.h) */
 	struct reported_node
 		*reported_nodes;   /* nodes that have listed their copies (job_search.c) */
 	unsigned int search_count; /* jobs from before a reboot that are not found yet */
@@ -40,8 +40,6 @@ struct job *job_add(struct mosixd *d, uint64_t id);
 void job_drop(struct job *j);
 /* Removes the job and its record if it has ended and neither its deputy nor a move needs it. */
 void job_remove_if_over(struct job *j);
-/* Acknowledges an exit report that job_secure_end() made the guest keep. */
-void job_release_end(const struct job *j);
 void job_watch_deputy(struct job *j);
 /* Returns the job's start time according to its record, by clock_usec(). */
 int64_t job_record_born_usec(const Mosix__JobRecord *m);
@@ -132,6 +130,8 @@ void job_archive_end(struct job *j);
  * copy ended. Otherwise the guest keeps its report until the end is recorded or the job is removed.
  */
 bool job_secure_end(struct job *j, uint32_t from, uint32_t gen);
+/* Acknowledges an exit report that job_secure_end() made the guest keep. */
+void job_release_end(const struct job *j);
 
 /* job_link.c */
 int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);

@@ -3,7 +3,7 @@
  * Chooses the node on which a new job starts: the one that the user named, or else the choice of
  * balancing. If a chosen node refuses, the job certainly does not run there, and home starts it
  * elsewhere as a new copy. A node that does not reply might run the job, so home then tries no
- * other.
+ * other. A job that asks for more memory than any node has is refused.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -3,7 +3,8 @@
  * Delivers the signals that do not go over the job link, and runs home's one-second timer. Home
  * numbers each signal and keeps it in the journal until the copy acknowledges it. A guest accepts
  * none while its copy is frozen, and the last number travels with the copy, so a move can neither
- * lose nor duplicate a signal.
+ * lose nor duplicate a signal. The timer also stops a job whose deputy is stopped. SIGKILL gives up
+ * a job whose node is dead.
  */
 #include <errno.h>
 #include <signal.h>

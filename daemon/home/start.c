@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Starts a job at its home: checks the request, numbers the job, writes its record, sends
- * GuestStart to the chosen node (which may be this one), and replies to the deputy.
+ * GuestStart to the chosen node (which may be this one), and replies to the deputy. Enforces the
+ * limits on the number of jobs and on the memory for their arguments, and kills a job that does not
+ * start in time.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -2,7 +2,9 @@
 /*
  * Supervises mosix-mfsd and mosix-mfs (mfs.h). Each has a slot. The daemon starts the process if it
  * is missing, adopts it if it dials mfs.sock after a restart of the daemon, and restarts it with
- * exponential back-off when it exits.
+ * exponential back-off when it exits. It also sends both processes their configuration, keeps their
+ * usage reports, hands mosix-mfsd the connections of other nodes, and replaces a mosix-mfs that
+ * hangs.
  */
 #include "daemon/mfs/mfs.h"
 

@@ -2,7 +2,8 @@
 /*
  * The arbiter of a move, which runs in the daemon of the job's home. It checks and starts the move
  * and performs the actions of the arbiter's state machine: it writes the journal, updates the job
- * and replies to the requester.
+ * and replies to the requester. It also cancels and aborts moves, and resumes those that an earlier
+ * daemon left unfinished.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -2,7 +2,8 @@
 /*
  * Drives the hand-over state machines: feeds each an event and performs the resulting actions in
  * order. Events that arise during a step are queued. A journal write happens at once, and its
- * outcome is the machine's next event.
+ * outcome is the machine's next event. Also keeps the list of this node's moves and their timers,
+ * and tells them when a link comes up or goes down, or a node is given up.
  */
 #include <errno.h>
 #include <inttypes.h>

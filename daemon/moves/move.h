@@ -14,8 +14,12 @@ struct mosixd;
 struct node;
 struct requester;
 
+/* move.c */
+
 int moves_new(struct mosixd *d);
 void moves_free(struct mosixd *d);
+
+/* arbiter.c */
 
 /*
  * Checks that @j, a job of this home, can move to @target, and starts the move; @who gets the
@@ -25,6 +29,8 @@ void moves_free(struct mosixd *d);
 int move_start(struct job *j, struct node *target, const struct requester *who, struct err *e);
 /* Cancels a user's move, unless it has already frozen the job. Returns 0 or a negative errno. */
 int move_cancel(struct job *j, struct err *e);
+
+/* subscriptions.c */
 
 extern const struct subscriptions moves_subscriptions;
 

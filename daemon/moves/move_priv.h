@@ -21,9 +21,9 @@ struct guest;
 
 /* A balancer's request to move a job. The job owns it until the move ends. */
 struct move_request {
-	uint32_t from; /* the node that asked */
-	uint32_t demand;
-	uint64_t memory;
+	uint32_t from;   /* the node that asked */
+	uint32_t demand; /* runnable tasks of the job, in 1/1000 */
+	uint64_t memory; /* bytes */
 	Mosix__Decision decision;
 };
 
@@ -51,10 +51,10 @@ struct move {
 	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
-	const Mosix__GuestExited *exit_report; /* set only while its event is handled */
-	int64_t started_usec, frozen_usec, dumped_usec;
-	uint64_t bytes;
-	bool refused; /* by the destination */
+	const Mosix__GuestExited *exit_report;          /* set only while its event is handled */
+	int64_t started_usec, frozen_usec, dumped_usec; /* by clock_usec(); 0 = not yet */
+	uint64_t bytes;                                 /* sent so far */
+	bool refused;                                   /* by the destination */
 	struct {
 		struct steps home;
 		struct remote_steps {

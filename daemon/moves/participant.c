@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The source and the destination of a move. Passes the state machine's commands to the guest, which
- * does the work, and turns the guest's reports into events.
+ * does the work, and turns the guest's reports into events. The destination starts the new guest,
+ * or refuses the job if the node has no room or balancing does not admit it. When a guest
+ * reconnects, its machine is rebuilt or brought up to date.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Validates the move messages of other nodes and turns each into an event for the right state
- * machine. subscriptions.c registers the handlers.
+ * machine. subscriptions.c registers the handlers. Also relays a move's progress to the user who
+ * requested it.
  */
 #include <errno.h>
 #include <string.h>

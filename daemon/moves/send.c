@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Builds and sends the messages of a move to other nodes, for the HANDOVER_SEND action. */
+/*
+ * Builds and sends the messages of a move to other nodes, for the HANDOVER_SEND action. Decides
+ * whether the move is live, and holds MovePrepare until the destination can see all earlier changes
+ * to this node's files.
+ */
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Samples the node once a second, smooths the values and publishes them (sample.h). */
+/*
+ * Samples the node once a second, smooths the values and publishes them (sample.h). Also decides
+ * when memory is short, and keeps the flags and job classes that the node advertises.
+ */
 #include "daemon/sample/sample.h"
 
 #define XXH_INLINE_ALL

@@ -53,7 +53,7 @@ const struct sample_details *sample_details(const struct mosixd *d);
 /* Sets the flags in @mask to their values in @flags (enum node_flag). */
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags);
 void sample_set_classes(struct mosixd *d, uint8_t classes);
-/* Overrides the CPU speed, across restarts. 0 returns to the measured speed. */
+/* Overrides the CPU speed, across restarts. 0 returns to the measured speed. In cpu_speed.c. */
 int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e);
 
 extern const struct subscriptions sample_subscriptions;

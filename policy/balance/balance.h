@@ -7,6 +7,10 @@
  * facts, and random numbers come from a seed. The balancer remembers only the consequences of its
  * decisions: debits (load promised to a node), time of residence and the cost of moves.
  *
+ * balance.c has the set-up, balance_decide() and balance_explain(). placement.c places and accepts
+ * jobs and has balance_claim() and balance_exported(). history.c records what has happened, leave.c
+ * has balance_why_stays(), and reasons.c names the reasons.
+ *
  * The caller follows these rules:
  *
  * - Call balance_decide() once a second, after the samples, and as soon as a move has ended

@@ -38,7 +38,7 @@ struct debit {
 /* Load that has left this node but may still show in its samples. */
 struct left {
 	int64_t until_ms;
-	uint32_t tasks, memory;
+	uint32_t tasks, memory; /* 1/1000; MiB */
 };
 
 /* Facts that a peer sent outside of gossip. */

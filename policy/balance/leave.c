@@ -2,7 +2,7 @@
 /*
  * Moves that empty a node (drain) or free it for its owner. balance_decide() tries them before
  * moves for load. If an administrator or the owner ordered the move, only a user's lock holds a
- * job.
+ * job. Also explains why a job that must leave cannot.
  */
 #include <math.h>
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Computes the load index and smooths samples, for mosixd and the simulator. See load.h. */
+/*
+ * Computes the load index, smooths samples, and decides when a node's owner needs it or its memory
+ * is short, for mosixd and the simulator. See load.h.
+ */
 #include "policy/balance/load.h"
 
 #include <math.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The balancer's decisions about arriving jobs: where a new job starts (at its home), and whether a
- * node accepts a job that another node sends (at the target).
+ * node accepts a job that another node sends (at the target). Also computes the load that a node
+ * reports to others (balance_exported()).
  */
 #include <math.h>
 

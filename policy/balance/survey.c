@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Builds the survey on which every decision of the balancer is based: this node and a set of
- * targets, with debits applied. Also picks the best target for a job.
+ * targets, with debits applied. Also picks the best target for a job. That includes the rules on
+ * which nodes may take a job (pick_why()).
  */
 #include <math.h>
 #include <stdlib.h>

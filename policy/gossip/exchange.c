@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Gossip's exchange of datagrams: builds them, chooses their receivers in each step, and handles
- * those that arrive (gossip_receive()).
+ * those that arrive (gossip_receive()). Also pings unknown and absent members, and fetches another
+ * node's member table page by page.
  */
 #include "policy/gossip/gossip_priv.h"
 

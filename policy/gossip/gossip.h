@@ -7,6 +7,7 @@
  *
  * The code is pure, and daemon/cluster/ and mosix-sim both run it. Events are calls that bring the
  * time, actions are calls of struct gossip_ops, and random numbers come from a seed.
+ * gossip_receive() is in exchange.c, and the other functions are in gossip.c.
  *
  * Sources: Amar, Barak, Drezner, Okun, "Randomized gossip algorithms for maintaining a distributed
  * bulletin board with guaranteed age properties"; Das, Gupta, Motivala, "SWIM: Scalable

@@ -3,7 +3,9 @@
  * Gossip's beliefs about members: SWIM's states and incarnations, and Lifeguard's suspicion. Two
  * rules are added. A sign of life within the last two seconds outweighs what other nodes say. A
  * death that arrives as hearsay (by = 0: from a table, not as news) only triggers a probe, so that
- * the halves of a healed partition do not declare each other dead with old news.
+ * the halves of a healed partition do not declare each other dead with old news. The file also
+ * queues the news to spread, stores received load entries, and suspects all members while this node
+ * is cut off.
  */
 #include <stdlib.h>
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The structure of the hand-over tables. Only the machines, their tests and the generator of
- * doc/handover.md include this; drivers include handover.h.
+ * doc/handover.md include this; drivers include handover.h. event.c matches events against a table;
+ * names.c has handover_table() and the names.
  */
 #ifndef MOSIX_POLICY_HANDOVER_TABLE_H
 #define MOSIX_POLICY_HANDOVER_TABLE_H
