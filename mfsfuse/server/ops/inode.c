@@ -62,8 +62,7 @@ int op_lookup(struct request *rq, struct reply *rp)
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))
 		rp->h.b |= MFS_GRANT_STAT;
-	/* With a granted name, the client would go on using the file after its replacement. */
-	if (r == 0 && !S_ISDIR(a.mode) && !(rp->h.b & (MFS_GRANT_NAME | MFS_GRANT_OWN)))
+	if (r == 0 && !S_ISDIR(a.mode))
 		fleeting_keep(rq->s, fd, &a);
 	if (r == 0)
 		r = mark_if_barred(rq, fd, &a);
