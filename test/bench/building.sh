@@ -17,7 +17,7 @@ project_lab() {
 
 # Declares /usr identical on all nodes, as it is in most clusters.
 same_usr() {
-	lab sh n1 sh -c 'grep -qs same_trees /etc/mosix/mosixd.conf ||
+	lab sh n1 sh -c 'grep -qs ^same_trees /etc/mosix/mosixd.conf ||
 		{ printf "\n[cluster]\nsame_trees = /usr\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd; }'
 }
 

@@ -65,6 +65,8 @@ def mount_fuse(name):
 
 
 def measure(name, way):
+    if (name, way) == ("locks", "sshfs"):  # sshfs shows hard links as separate files
+        return
     if way == "fuse" and not mount_fuse(name):
         return
     for label in WORKS[name].passes:
