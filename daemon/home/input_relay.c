@@ -3,23 +3,17 @@
 #include "daemon/home/input_relay.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 
 /* Twice the windows of both input streams. Only a flood of tiny frames reaches it. */
 #define HELD_BYTES_MAX (4 * LINK_WINDOW)
-
-struct held_frame {
-	struct held_frame *prev, *next;
-	size_t len;
-	uint8_t body[];
-};
 
 static void send_frame(struct job *j, const void *body, size_t len)
 {
@@ -34,9 +28,8 @@ static void charge(struct job *j, ssize_t bytes)
 
 static void drop_oldest(struct job *j)
 {
-	struct held_frame *h = j->input.frames;
+	struct queued_message *h = message_queue_take(&j->input.frames);
 
-	DL_DELETE(j->input.frames, h);
 	charge(j, -(ssize_t)(sizeof(*h) + h->len));
 	free(h);
 }
@@ -66,7 +59,7 @@ static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 
 static void begin_barrier(struct job *j)
 {
-	struct held_frame *h;
+	struct queued_message *h;
 
 	DL_COUNT(j->input.frames, h, j->input.covered);
 	j->input.barrier_pending = mfs_barrier(j->d, on_barrier, j->id, 0);
@@ -76,14 +69,11 @@ static void begin_barrier(struct job *j)
 
 static bool hold_frame(struct job *j, const struct chan_frame *f)
 {
-	const size_t size = sizeof(struct held_frame) + f->len;
-	struct held_frame *h = j->input.bytes + size <= HELD_BYTES_MAX ? malloc(size) : NULL;
+	const size_t size = sizeof(struct queued_message) + f->len;
 
-	if (!h)
+	if (j->input.bytes + size > HELD_BYTES_MAX ||
+	    message_queue_add(&j->input.frames, f->type, f->body, f->len) < 0)
 		return false;
-	h->len = f->len;
-	memcpy(h->body, f->body, f->len);
-	DL_APPEND(j->input.frames, h);
 	charge(j, (ssize_t)size);
 	return true;
 }

@@ -13,14 +13,14 @@
 #include "common/net/channel.h"
 #include "job/link/link.h"
 
-struct held_frame;
 struct job;
+struct queued_message;
 
 struct input_relay {
-	struct held_frame *frames; /* oldest first */
-	size_t bytes;              /* memory that they take */
-	bool barrier_pending;      /* a barrier is under way */
-	unsigned int covered;      /* frames that wait for it; the others need the next one */
+	struct queued_message *frames; /* oldest first */
+	size_t bytes;                  /* memory that they take */
+	bool barrier_pending;          /* a barrier is under way */
+	unsigned int covered;          /* frames that wait for it; the others need the next one */
 };
 
 /* Sends @f, a valid frame of the job link, to the job's node, now or after a barrier. */
