@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the balancer remembers between decisions: debits, refusals, facts from peers' replies, the
+ * Keeps the balancer's state between decisions: debits, refusals, facts from peers' replies, the
  * move under way, and the estimated duration of moves.
  */
 #include <math.h>

@@ -66,8 +66,8 @@ static int print_token(struct ctl *ctl, const char *token, const struct letter *
 	else
 		printf("Within an hour, run this as root on the new machine:\n"
 		       "    mosixctl join %.*s --token\n"
-		       "It asks for this token, which works once. Whoever uses it first gets the "
-		       "cluster key:\n"
+		       "The command asks for this token, which works once. The first machine to "
+		       "use the token gets the cluster key:\n"
 		       "    %s\n",
 		       address, l->seeds, token);
 	return CTL_OK;
