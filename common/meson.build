@@ -2,6 +2,7 @@
 # programs that start with every job, so all code that needs it goes into common-tls.
 
 dep_inih = dependency('inih').as_system()
+dep_nl = dependency('libnl-3.0').as_system()
 
 lib_common = static_library('common',
   'system/cgroup.c',
@@ -20,6 +21,11 @@ lib_common = static_library('common',
   'log.c',
   'config/node_map.c',
   'mount_point.c',
+  'config/resolver.c',
+  'net/interface.c',
+  'net/ip_packet.c',
+  'net/job_address.c',
+  'net/published_port.c',
   'net/message.c',
   'net/own_address.c',
   'net/preamble.c',
@@ -34,12 +40,12 @@ lib_common = static_library('common',
   'system/task_times.c',
   'user_count.c',
   include_directories: root_inc,
-  dependencies: [dep_proto, dep_inih],
+  dependencies: [dep_proto, dep_inih, dep_nl],
 )
 dep_common = declare_dependency(
   link_with: lib_common,
   include_directories: root_inc,
-  dependencies: [dep_proto, dep_inih],
+  dependencies: [dep_proto, dep_inih, dep_nl],
 )
 
 lib_tls = static_library('common-tls',

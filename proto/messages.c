@@ -19,12 +19,14 @@
 #define FROM_MFS (1u << CONN_FROM_MFS)
 #define TO_MFS (1u << CONN_TO_MFS)
 #define LINK (1u << CONN_LINK)
+#define FROM_RELAY (1u << CONN_FROM_RELAY)
+#define TO_RELAY (1u << CONN_TO_RELAY)
 
 /*
  * Messages to a local process are allowed from the start, because that process opened the
  * connection.
  */
-#define LOCAL (TO_USER | TO_GUEST | TO_MFS | LINK)
+#define LOCAL (TO_USER | TO_GUEST | TO_MFS | TO_RELAY | LINK)
 
 /* All local connections that carry frames of a job link. */
 #define LINKS (LINK | FROM_USER | TO_USER | FROM_GUEST | TO_GUEST)
@@ -116,6 +118,14 @@ static const struct message_info table[] = {
 	ROW(MFS_BARRIER,         D(mfs_barrier),         SMALL,       0,          TO_MFS),
 	ROW(MFS_BARRIER_ACK,     D(mfs_barrier),         SMALL,       0,          FROM_MFS),
 	ROW(MFS_SERVER_STATS,    D(mfs_server_stats),    SMALL,       0,          FROM_MFS),
+
+	ROW(GUEST_SERVING,       D(guest_serving),       SMALL,       0,          PEER | FROM_GUEST),
+	ROW(RELAY_CONFIG,        D(relay_config),        MESSAGE_MAX, 0,          TO_RELAY),
+	ROW(RELAY_ROUTE,         D(relay_route),         SMALL,       0,          TO_RELAY),
+	ROW(RELAY_ACCEPT,        RAW,                    0,           0,          TO_RELAY),
+	ROW(RELAY_USAGE,         D(relay_usage),         MESSAGE_MAX, 0,          FROM_RELAY),
+	ROW(RELAY_ATTACH,        D(relay_attach),        MESSAGE_MAX, 0,          TO_RELAY),
+	ROW(RELAY_ATTACHED,      D(relay_attach),        SMALL,       0,          FROM_RELAY),
 };
 /* clang-format on */
 

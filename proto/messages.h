@@ -22,6 +22,8 @@ enum conn_kind {
 	CONN_FROM_MFS,   /* a file-system process to its daemon */
 	CONN_TO_MFS,     /* the daemon to a file-system process */
 	CONN_LINK,       /* the socketpair of deputy and guest when both are at home */
+	CONN_FROM_RELAY, /* the relay to the daemon or a guest */
+	CONN_TO_RELAY,   /* the daemon or a guest to the relay */
 };
 
 enum phase {

@@ -212,6 +212,11 @@ static int set_level(struct reader *r, const struct key *k, const char *value)
 	return conf_fail(r, "%s must be error, warning, info or debug: %s", k->name, value);
 }
 
+static bool is_off(const char *value)
+{
+	return !strcasecmp(value, "off") || !strcasecmp(value, "no");
+}
+
 /* Parses ADDRESS:PORT, such as "127.0.0.1:9251", or "off". */
 static int set_listen(struct reader *r, const struct key *k, const char *value)
 {
@@ -222,14 +227,23 @@ static int set_listen(struct reader *r, const struct key *k, const char *value)
 
 	if (colon && (size_t)(colon - value) < sizeof(address))
 		memcpy(address, value, (size_t)(colon - value));
-	if (strcasecmp(value, "off") != 0 && strcasecmp(value, "no") != 0 &&
-	    (!colon || !parse_number(colon + 1, 1, UINT16_MAX, &port) ||
-	     inet_pton(AF_INET, address, &at.sin_addr) != 1))
+	if (!is_off(value) && (!colon || !parse_number(colon + 1, 1, UINT16_MAX, &port) ||
+			       inet_pton(AF_INET, address, &at.sin_addr) != 1))
 		return conf_fail(r, "%s must be off or ADDRESS:PORT, like 127.0.0.1:9251: %s",
 				 k->name, value);
 	at.sin_port = htons((uint16_t)port);
-	r->conf.metrics_listen = at;
+	memcpy((char *)&r->conf + k->offset, &at, sizeof(at));
 	return 0;
+}
+
+static int set_pool(struct reader *r, const struct key *k, const char *value)
+{
+	r->conf.pool = (struct pool){0};
+	if (is_off(value) || pool_parse(value, &r->conf.pool))
+		return 0;
+	return conf_fail(
+		r, "%s must be off or an IPv4 network from /%d to /%d, like 10.213.0.0/16: %s",
+		k->name, POOL_PREFIX_MIN, POOL_PREFIX_MAX, value);
 }
 
 #define U32(member) set_u32, offsetof(struct conf, member)
@@ -258,7 +272,10 @@ static const struct key keys[] = {
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, "Mbit/s"},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, "milliseconds"},
 	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, NULL},
-	{"metrics", "listen", set_listen, 0, 0, 0, NULL},
+	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, NULL},
+	{"network", "pool", set_pool, 0, 0, 0, NULL},
+	{"network", "agent_check", set_listen, offsetof(struct conf, agent_listen), 0, 0, NULL},
+	{"metrics", "listen", set_listen, offsetof(struct conf, metrics_listen), 0, 0, NULL},
 	{"log", "level", set_level, 0, 0, 0, NULL},
 };
 
@@ -425,6 +442,7 @@ void conf_init(struct conf *c)
 		.grace = 120,
 		.live_moves = true,
 		.move_downtime = 30,
+		.pool = {10u << 24 | 213u << 16, 16},
 		.log_level = 6,
 		.map_path = CONF_MAP,
 		.key_path = CONF_KEY,

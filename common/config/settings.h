@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/net/job_address.h"
 
 #define CONF_DIR "/etc/mosix"
 #define CONF_FILE CONF_DIR "/mosixd.conf"
@@ -22,6 +23,7 @@
 #define CONF_CONTROL_SOCK CONF_RUN "/control.sock"
 #define CONF_GUEST_SOCK CONF_RUN "/guest.sock"
 #define CONF_MFS_SOCK CONF_RUN "/mfs.sock"
+#define CONF_RELAY_SOCK CONF_RUN "/relay.sock"
 #define CONF_MFS_MOUNT CONF_RUN "/mfs"
 /*
  * A view of CONF_MFS_MOUNT in which this node's own tree is a symbolic link to "/". With the suffix
@@ -71,6 +73,10 @@ struct conf {
 	uint32_t log_level; /* [log] level: 3 error, 4 warning, 6 info, 7 debug */
 	/* [metrics] listen: ADDRESS:PORT; port 0 = off */
 	struct sockaddr_in metrics_listen;
+	bool own_networks; /* [network] default: jobs get their own network unless they decline */
+	struct pool pool;  /* [network] pool; prefix 0 = off */
+	/* [network] agent_check: ADDRESS:PORT; port 0 = off */
+	struct sockaddr_in agent_listen;
 	char map_path[256]; /* [node] map */
 	char key_path[256]; /* [node] key */
 };

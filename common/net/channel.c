@@ -454,6 +454,15 @@ static int process_handshake(struct chan *c)
 	return 0;
 }
 
+void chan_write(struct chan *c)
+{
+	if (!c->ready || c->write_end)
+		return;
+	c->write_end = write_output(c);
+	if (c->write_end)
+		drop_output(c);
+}
+
 int chan_process(struct chan *c)
 {
 	int r;
@@ -464,12 +473,8 @@ int chan_process(struct chan *c)
 		if (r)
 			return r < 0 ? r : 0;
 	}
-	if (c->ready && !c->write_end) {
-		/* Even after a write error, read below what the peer sent before it closed. */
-		c->write_end = write_output(c);
-		if (c->write_end)
-			drop_output(c);
-	}
+	/* Even after a write error, read below what the peer sent before it closed. */
+	chan_write(c);
 	if (!c->read_end) {
 		if (buf_len(&c->in) == 0)
 			buf_trim(&c->in);

@@ -74,6 +74,9 @@ bool chan_is_ready(const struct chan *c);
  * error after the last frame.
  */
 int chan_process(struct chan *c);
+/* Only writes queued output, as far as it fits. chan_process() reports an error later. */
+void chan_write(struct chan *c);
+
 /* Returns 1 and the next frame, 0 if no frame is complete, or an error as chan_process() does. */
 int chan_next(struct chan *c, struct chan_frame *ret);
 /*

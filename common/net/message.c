@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -122,4 +123,19 @@ void *msg_read_file(const ProtobufCMessageDescriptor *d, int fd)
 
 	return data && pread(fd, data, (size_t)len, 0) == len ? msg_unpack(d, data, (size_t)len)
 							      : NULL;
+}
+
+/* The list has room for the next power of two, so that it needs no separate capacity. */
+void *msg_append(void *list_pointer, size_t *count, const ProtobufCMessage *m)
+{
+	size_t capacity = *count & (*count - 1) ? SIZE_MAX : *count;
+	void **list, *copy;
+
+	if (array_reserve(list_pointer, &capacity, *count + 1, sizeof(*list)) < 0)
+		return NULL;
+	memcpy(&list, list_pointer, sizeof(list));
+	copy = msg_copy(m);
+	if (copy)
+		list[(*count)++] = copy;
+	return copy;
 }

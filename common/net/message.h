@@ -34,4 +34,12 @@ int msg_write_file(int fd, const ProtobufCMessage *m);
 /* Unpacks the whole contents of a file, like msg_unpack(). */
 void *msg_read_file(const ProtobufCMessageDescriptor *d, int fd);
 
+/*
+ * Appends a deep copy of @m to the repeated @field of @message, and returns the copy, or NULL when
+ * out of memory. The field must have been empty before the first call.
+ */
+#define MSG_APPEND(message, field, m) \
+	msg_append(&(message)->field, &(message)->n_##field, &(m)->base)
+void *msg_append(void *list_pointer, size_t *count, const ProtobufCMessage *m);
+
 #endif

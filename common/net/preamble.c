@@ -22,7 +22,7 @@ int preamble_unpack(const uint8_t buf[PREAMBLE_SIZE], struct preamble *ret)
 
 	if (memcmp(buf, magic, sizeof(magic)) != 0 || buf[7] != 0)
 		return -EPROTO;
-	if (kind < PREAMBLE_PEER || kind > PREAMBLE_JOIN)
+	if (kind < PREAMBLE_PEER || kind > PREAMBLE_RELAY)
 		return -EPROTO;
 	if (kind != PREAMBLE_BULK && kind != PREAMBLE_JOIN &&
 	    memcmp(buf + 8, none, sizeof(none)) != 0)

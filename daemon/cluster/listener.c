@@ -68,10 +68,11 @@ static void route_connection(struct incoming_conn *w, const struct preamble *p)
 		break;
 	case PREAMBLE_BULK:
 	case PREAMBLE_MFS:
+	case PREAMBLE_RELAY:
 		/*
 		 * A subscriber steals the descriptor: guests/subscriptions.c for images,
-		 * mfs/subscriptions.c for the file system. If none does, incoming_conn_free()
-		 * closes it.
+		 * mfs/subscriptions.c for the file system, network/subscriptions.c for the relay.
+		 * If none does, incoming_conn_free() closes it.
 		 */
 		PUBLISH(w->d, connection, w->d, p, &w->fd);
 		break;

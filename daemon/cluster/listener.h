@@ -2,7 +2,8 @@
 /*
  * Listens on the node's TCP port, reads the preamble of each connection and routes it: peer links
  * to peer.c, joining machines to invite.c, image connections to the guest that waits for their
- * token, and file-system connections to mosix-mfsd. Closes any other connection without a reply.
+ * token, file-system connections to mosix-mfsd, and those of other relays to mosix-relay. Closes
+ * any other connection without a reply.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_LISTENER_H
 #define MOSIX_DAEMON_CLUSTER_LISTENER_H

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Configures network devices; see interface.h. */
+#include "common/net/interface.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <net/if.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <sched.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <linux/if_tun.h>
+#include <linux/rtnetlink.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/job_address.h"
+
+/* Packets that wait in a TUN device while the relay is busy or restarts. */
+#define QUEUE_PACKETS 16384
+
+int netns_enter(int ns)
+{
+	_cleanup_fd_ int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+
+	return own < 0 || setns(ns, CLONE_NEWNET) < 0 ? -errno : steal_fd(&own);
+}
+
+void netns_leave(int *former)
+{
+	if (*former >= 0 && setns(*former, CLONE_NEWNET) < 0)
+		abort(); /* we must not continue in a job's namespace */
+	*former = fd_close(*former);
+}
+
+int net_setting_write(const char *name, const char *value)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "/proc/sys/net/%s", name);
+	return file_write_at(AT_FDCWD, path, value);
+}
+
+int net_setting_read(const char *name)
+{
+	_cleanup_free_ char *text = NULL;
+	char path[PATH_MAX];
+	int r;
+
+	snprintf(path, sizeof(path), "/proc/sys/net/%s", name);
+	r = file_read_at(AT_FDCWD, path, 64, &text, NULL);
+	return r < 0 ? r : (int)strtol(text, NULL, 10);
+}
+
+int tun_open(const char *name)
+{
+	_cleanup_fd_ int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
+	struct ifreq q = {.ifr_flags = IFF_TUN | IFF_NO_PI | IFF_VNET_HDR};
+
+	snprintf(q.ifr_name, sizeof(q.ifr_name), "%s", name);
+	if (fd < 0 || ioctl(fd, TUNSETIFF, &q) < 0 ||
+	    ioctl(fd, TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6) < 0)
+		return -errno;
+	return steal_fd(&fd);
+}
+
+/* ------------------------------------------------------------------ netlink */
+
+/* A message has room for a page, far more than the attributes of our requests need. */
+struct nl_msg *netlink_message(int type, int flags, const void *header, size_t len)
+{
+	struct nl_msg *m = nlmsg_alloc_simple(type, flags);
+
+	if (m)
+		nlmsg_append(m, (void *)(uintptr_t)header, len, NLMSG_ALIGNTO);
+	return m;
+}
+
+/* Keeps the kernel's errno, which libnl would translate into its own, coarser codes. */
+static int keep_error(struct sockaddr_nl *from, struct nlmsgerr *e, void *arg)
+{
+	(void)from;
+	*(int *)arg = e->error;
+	return NL_STOP;
+}
+
+int netlink_route_request(struct nl_msg *m)
+{
+	struct nl_sock *s = m ? nl_socket_alloc() : NULL;
+	int error = s ? -EIO : -ENOMEM;
+
+	if (s && nl_connect(s, NETLINK_ROUTE) == 0 &&
+	    nl_socket_modify_err_cb(s, NL_CB_CUSTOM, keep_error, &error) == 0 &&
+	    nl_send_auto(s, m) >= 0 && nl_wait_for_ack(s) >= 0)
+		error = 0;
+	nl_socket_free(s);
+	nlmsg_free(m);
+	return error;
+}
+
+int interface_up(unsigned int index, uint32_t mtu)
+{
+	const struct ifinfomsg h = {
+		.ifi_index = (int)index, .ifi_flags = IFF_UP, .ifi_change = IFF_UP};
+	struct nl_msg *m = netlink_message(RTM_SETLINK, 0, &h, sizeof(h));
+
+	if (m && mtu) {
+		nla_put_u32(m, IFLA_MTU, mtu);
+		nla_put_u32(m, IFLA_TXQLEN, QUEUE_PACKETS);
+	}
+	return netlink_route_request(m);
+}
+
+int interface_add_address(unsigned int index, int family, uint32_t address, uint32_t prefix)
+{
+	const struct in6_addr ipv6 = job_address_ipv6(address);
+	const struct ifaddrmsg h = {
+		.ifa_family = (uint8_t)family,
+		.ifa_prefixlen = (uint8_t)(prefix + (family == AF_INET ? 0 : JOB_ADDRESS_PREFIX6)),
+		.ifa_flags = family == AF_INET ? 0 : IFA_F_NODAD,
+		.ifa_index = index,
+	};
+	struct nl_msg *m = netlink_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &h, sizeof(h));
+	int r;
+
+	if (m && family == AF_INET)
+		nla_put_u32(m, IFA_LOCAL, htonl(address));
+	else if (m)
+		nla_put(m, IFA_LOCAL, sizeof(ipv6), &ipv6);
+	r = netlink_route_request(m);
+	return r == -EEXIST ? 0 : r;
+}
+
+int interface_add_default_route(unsigned int index, int family)
+{
+	const struct rtmsg h = {
+		.rtm_family = (uint8_t)family,
+		.rtm_table = RT_TABLE_MAIN,
+		.rtm_protocol = RTPROT_STATIC,
+		.rtm_scope = family == AF_INET ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE,
+		.rtm_type = RTN_UNICAST,
+	};
+	struct nl_msg *m = netlink_message(RTM_NEWROUTE, NLM_F_CREATE, &h, sizeof(h));
+
+	if (m)
+		nla_put_u32(m, RTA_OIF, index);
+	return netlink_route_request(m);
+}
+
+int interface_remove(unsigned int index)
+{
+	const struct ifinfomsg h = {.ifi_index = (int)index};
+
+	return netlink_route_request(netlink_message(RTM_DELLINK, 0, &h, sizeof(h)));
+}

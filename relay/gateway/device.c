@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Creates the gateway device, and lets the kernel forward packets to and from it without making the
+ * node a router between its other networks.
+ */
+#include <errno.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <linux/if_tun.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/interface.h"
+#include "relay/gateway/gateway.h"
+
+/* Refuses a pool that would hide a network which this node uses. */
+static int check_routes(struct pool pool, struct err *e)
+{
+	_cleanup_file_ FILE *f = fopen("/proc/net/route", "re");
+	char line[256], device[IF_NAMESIZE + 1];
+	uint32_t to, via, mask;
+
+	while (f && fgets(line, sizeof(line), f)) {
+		if (sscanf(line, "%16s %x %x %*x %*u %*u %*u %x", device, &to, &via, &mask) != 4 ||
+		    !mask || !strcmp(device, GATEWAY_DEVICE))
+			continue;
+		/* A wider route through a router, such as one for all of 10/8, proves nothing. */
+		if (ntohl(to) - pool.base < pool_size(pool) ||
+		    (!via && (htonl(pool.base) & mask) == to))
+			return err_set(e, -EADDRINUSE,
+				       "the addresses for jobs, %s/%u, overlap a network of %s; "
+				       "choose another [network] pool in mosixd.conf",
+				       job_address_text(pool.base, AF_INET).s, pool.prefix, device);
+	}
+	return 0;
+}
+
+static int create_device(void)
+{
+	_cleanup_fd_ int fd = -1;
+
+	if (if_nametoindex(GATEWAY_DEVICE))
+		return 0;
+	fd = tun_open(GATEWAY_DEVICE);
+	if (fd < 0)
+		return fd;
+	/* The device, and with it the route, must stay while the relay restarts. */
+	return ioctl(fd, TUNSETPERSIST, 1) < 0 ? -errno : 0;
+}
+
+/* A node that forwards ignores router advertisements, and would lose its own IPv6 route. */
+static void keep_router_advertisements(const char *device)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "ipv6/conf/%s/accept_ra", device);
+	if (net_setting_read(name) == 1)
+		(void)net_setting_write(name, "2");
+}
+
+/*
+ * Writes a rule that forbids forwarding between the devices that exist now. Software that adds
+ * devices later, such as a container engine, is not affected.
+ */
+static void write_guard(FILE *f, const char *family, const struct if_nameindex *devices)
+{
+	fprintf(f,
+		"add table " GUARD_TABLE "\n"
+		"add set " GUARD_TABLE " %s { type ifname; }\n"
+		"add chain " GUARD_TABLE " %s { type filter hook forward priority filter; }\n"
+		"flush chain " GUARD_TABLE " %s\n",
+		family, family, family);
+	for (const struct if_nameindex *d = devices; d->if_name; d++) {
+		if (!strcmp(d->if_name, GATEWAY_DEVICE) || strpbrk(d->if_name, "\"\\*"))
+			continue;
+		/* A bridge may show its packets to this hook, with itself as both devices. */
+		fprintf(f,
+			"add element " GUARD_TABLE " %s { \"%s\" }\n"
+			"add rule " GUARD_TABLE " %s meta nfproto %s iifname \"%s\" "
+			"oifname != \"%s\" oifname @%s drop\n",
+			family, d->if_name, family, family, d->if_name, d->if_name, family);
+	}
+}
+
+static int start_forwarding(const char *family, const char *setting, struct err *e)
+{
+	_cleanup_free_ char *commands = NULL;
+	struct if_nameindex *devices;
+	size_t len;
+	FILE *f;
+	int r;
+
+	if (net_setting_read(setting) != 0)
+		return 0;
+	devices = if_nameindex();
+	if (!devices)
+		return err_sys(e, -errno, "cannot list the network devices");
+	f = open_memstream(&commands, &len);
+	if (f)
+		write_guard(f, family, devices);
+	r = !f || fclose(f) ? err_sys(e, -ENOMEM, "cannot write rules") : rules_run(commands, e);
+	for (size_t i = 0; r == 0 && !strcmp(family, "ipv6") && devices[i].if_name; i++)
+		keep_router_advertisements(devices[i].if_name);
+	if_freenameindex(devices);
+	if (r < 0)
+		return r;
+	r = net_setting_write(setting, "1");
+	return r < 0 ? err_sys(e, r, "cannot switch on /proc/sys/net/%s", setting) : 0;
+}
+
+static int configure_device(struct pool pool, bool *ret_ipv6)
+{
+	const unsigned int index = if_nametoindex(GATEWAY_DEVICE);
+	int r = interface_up(index, TUN_MTU);
+
+	if (r == 0)
+		r = interface_add_address(index, AF_INET, pool_gateway(pool), pool.prefix);
+	/* Clients at 127.0.0.1 must reach published ports. The rules keep jobs away from it. */
+	if (r == 0)
+		r = net_setting_write("ipv4/conf/" GATEWAY_DEVICE "/route_localnet", "1");
+	*ret_ipv6 = interface_add_address(index, AF_INET6, pool_gateway(pool), pool.prefix) == 0;
+	return r;
+}
+
+int device_prepare(struct pool pool, struct err *e)
+{
+	bool ipv6 = false;
+	int r = check_routes(pool, e);
+
+	if (r < 0)
+		return r;
+	r = create_device();
+	if (r == 0)
+		r = configure_device(pool, &ipv6);
+	if (r < 0)
+		return err_sys(e, r, "cannot create the TUN device " GATEWAY_DEVICE);
+	r = start_forwarding("ipv4", "ipv4/ip_forward", e);
+	return r < 0 || !ipv6 ? r : start_forwarding("ipv6", "ipv6/conf/all/forwarding", e);
+}
+
+void device_remove(void)
+{
+	const unsigned int index = if_nametoindex(GATEWAY_DEVICE);
+
+	if (index)
+		(void)interface_remove(index);
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes the nftables rules of the gateway: published ports, masquerading for connections that jobs
+ * open, and the filters that keep jobs and other machines apart.
+ */
+#include <errno.h>
+#include <nftables/libnftables.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/net/flow.h"
+#include "common/net/published_port.h"
+#include "relay/gateway/gateway.h"
+
+#define FROM_JOBS "iifname \"" GATEWAY_DEVICE "\" "
+#define TO_JOBS "oifname \"" GATEWAY_DEVICE "\" "
+
+int rules_run(const char *commands, struct err *e)
+{
+	struct nft_ctx *nft = nft_ctx_new(NFT_CTX_DEFAULT);
+	int r = 0;
+
+	if (!nft)
+		return err_sys(e, -ENOMEM, "cannot use nftables");
+	nft_ctx_buffer_error(nft);
+	if (nft_run_cmd_from_buffer(nft, commands) != 0) {
+		const char *text = nft_ctx_get_error_buffer(nft);
+
+		r = err_set(e, -EIO, "nftables refuses the rules (does the kernel have NAT?): %.*s",
+			    (int)strcspn(text, "\n"), text);
+	}
+	nft_ctx_free(nft);
+	return r;
+}
+
+/* Writes an expression that picks one of the targets, by chance and weight. */
+static void write_choice(FILE *f, const Mosix__GatewayPort *p, int family)
+{
+	uint32_t total = 0, first = 0;
+
+	for (size_t i = 0; i < p->n_targets; i++)
+		total += p->targets[i]->weight;
+	fprintf(f, "numgen random mod %u map {", total);
+	for (size_t i = 0; i < p->n_targets; i++) {
+		const Mosix__GatewayTarget *t = p->targets[i];
+
+		if (t->weight)
+			fprintf(f, " %u-%u : %s . %u,", first, first + t->weight - 1,
+				job_address_text(t->address, family).s, p->port->port);
+		first += t->weight;
+	}
+	fputs(" }", f);
+}
+
+static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
+{
+	const struct in6_addr host = published_port_host(p->port);
+	const int wanted = published_port_family(p->port);
+	const char *ip = family == AF_INET ? "ip" : "ip6";
+
+	if (wanted != AF_UNSPEC && wanted != family)
+		return;
+	if (address_is_any(&host))
+		fprintf(f, "meta nfproto %s ", family == AF_INET ? "ipv4" : "ipv6");
+	else
+		fprintf(f, "%s daddr %s ", ip, published_port_host_text(p->port).s);
+	fprintf(f, "%s dport %u dnat %s to ", p->port->udp ? "udp" : "tcp", p->port->host_port, ip);
+	if (p->n_targets > 1)
+		write_choice(f, p, family);
+	else
+		fprintf(f, family == AF_INET ? "%s:%u" : "[%s]:%u",
+			job_address_text(p->targets[0]->address, family).s, p->port->port);
+	fputc('\n', f);
+}
+
+static void write_translation(FILE *f, struct pool pool)
+{
+	const struct address_text gateway = job_address_text(pool_gateway(pool), AF_INET);
+
+	/* A packet from another machine must not reach a port that is published on loopback. */
+	fprintf(f,
+		"chain prerouting { type nat hook prerouting priority dstnat;\n" FROM_JOBS
+		"ip daddr %s meta l4proto { tcp, udp } th dport 53 dnat ip to %s:%d\n"
+		"ip daddr 127.0.0.0/8 return\n"
+		"fib daddr type local jump published\n}\n",
+		gateway.s, gateway.s, GATEWAY_DNS_PORT);
+	/* Linux cannot forward from ::1. Clients of "localhost" are refused, and try IPv4 next. */
+	fputs("chain output { type nat hook output priority -100;\n"
+	      "ip6 daddr ::1 return\n"
+	      "fib daddr type local jump published\n}\n",
+	      f);
+	/* A job cannot answer to a loopback address, and would answer another job directly. */
+	fprintf(f,
+		"chain postrouting { type nat hook postrouting priority srcnat;\n" TO_JOBS
+		"ct status dnat ip saddr { 127.0.0.0/8, %s/%u } snat ip to %s\n" TO_JOBS
+		"ct status dnat ip6 saddr %s/%u snat ip6 to %s\n" FROM_JOBS
+		"oifname != \"" GATEWAY_DEVICE "\" masquerade\n}\n",
+		job_address_text(pool.base, AF_INET).s, pool.prefix, gateway.s,
+		job_address_text(pool.base, AF_INET6).s, JOB_ADDRESS_PREFIX6 + pool.prefix,
+		job_address_text(pool_gateway(pool), AF_INET6).s);
+}
+
+/* An invalid packet would keep the job's address, and its receiver would reset the connection. */
+static void write_filters(FILE *f)
+{
+	fputs("chain loopback { type filter hook prerouting priority raw;\n" FROM_JOBS
+	      "ip daddr 127.0.0.0/8 drop\n" FROM_JOBS "ip saddr 127.0.0.0/8 drop\n}\n"
+	      "chain input { type filter hook input priority filter;\n" FROM_JOBS
+	      "ct state invalid drop\n}\n"
+	      "chain forward { type filter hook forward priority filter;\n" FROM_JOBS
+	      "ct state invalid drop\n" TO_JOBS "ct state established,related accept\n" TO_JOBS
+	      "ct status dnat accept\n" TO_JOBS "drop\n}\n",
+	      f);
+}
+
+int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct err *e)
+{
+	_cleanup_free_ char *commands = NULL;
+	size_t len;
+	FILE *f = open_memstream(&commands, &len);
+
+	if (!f)
+		return err_sys(e, -ENOMEM, "cannot write rules");
+	fputs("add table " GATEWAY_TABLE "\nflush table " GATEWAY_TABLE "\n"
+	      "table " GATEWAY_TABLE " {\nchain published {\n",
+	      f);
+	for (size_t i = 0; i < m->n_ports; i++) {
+		write_port(f, m->ports[i], AF_INET);
+		write_port(f, m->ports[i], AF_INET6);
+	}
+	fputs("}\n", f);
+	write_translation(f, pool);
+	write_filters(f);
+	fputs("}\n", f);
+	return fclose(f) ? err_sys(e, -ENOMEM, "cannot write rules") : rules_run(commands, e);
+}
