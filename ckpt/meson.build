@@ -8,7 +8,7 @@ gen_criu = custom_target('rpc.pb-c',
   command: [protoc_c, '--proto_path=' + fs.parent(criu_proto), '--c_out=@OUTDIR@', criu_proto],
 )
 gen_ckpt = []
-foreach name : ['images', 'worker']
+foreach name : ['images', 'worker', 'sockets']
   gen_ckpt += custom_target(name + '.pb-c',
     input: name + '.proto',
     output: [name + '.pb-c.c', name + '.pb-c.h'],
@@ -21,7 +21,7 @@ lib_ckpt_gen = static_library('ckpt-gen', gen_criu, gen_ckpt,
   dependencies: dep_protobuf,
 )
 dep_ckpt_gen = declare_dependency(
-  sources: [gen_criu[1], gen_ckpt[0][1], gen_ckpt[1][1]],
+  sources: [gen_criu[1], gen_ckpt[0][1], gen_ckpt[1][1], gen_ckpt[2][1]],
   link_with: lib_ckpt_gen,
   include_directories: root_inc,
   dependencies: dep_protobuf,
@@ -44,6 +44,13 @@ lib_ckpt = static_library('ckpt',
   'movable/files.c',
   'movable/sockets.c',
   'movable/name_service.c',
+  'sockets/datagrams.c',
+  'sockets/job_sockets.c',
+  'sockets/live_sockets.c',
+  'sockets/reset_filter.c',
+  'sockets/socket_options.c',
+  'sockets/socket_table.c',
+  'sockets/waiting_connections.c',
   'state/named_sockets.c',
   'state/remote_locks.c',
   'movable/shared_files.c',

@@ -348,7 +348,7 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 
 	if (f->type == WORKER_EVENT)
 		m = msg_unpack(&worker__event__descriptor, f->body, f->len);
-	if (!m || m->kind == ENGINE_DIED || m->kind > ENGINE_GO_ON || en->final_event) {
+	if (!m || m->kind == ENGINE_DIED || m->kind > ENGINE_NETWORK || en->final_event) {
 		msg_free(m);
 		return -EPROTO;
 	}

@@ -95,6 +95,12 @@ enum engine_event_kind {
 	ENGINE_PAUSE,
 	/* Source: the pause is over; the caller resumes the job with write_watch_resume(). */
 	ENGINE_GO_ON,
+	/*
+	 * Only for a job with its own network; criu waits for engine_continue(). Source: criu is
+	 * about to read the job's sockets. Destination: the caller must set up the new network
+	 * namespace of process @pid.
+	 */
+	ENGINE_NETWORK,
 };
 
 struct engine_event {
@@ -144,6 +150,7 @@ struct engine_dump {
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
 	bool checkpoint;         /* the stream goes to the file that @address names */
 	int store_fd;            /* socket to mosix-store, for engine_copy() (borrowed) */
+	bool own_network;        /* the job has a network namespace, whose connections move */
 	const void *state;       /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
@@ -158,6 +165,7 @@ struct engine_restore {
 	const struct engine_inherit *inherit;
 	size_t inherit_count;
 	const struct rights_user *user; /* who restores a checkpoint; NULL in a move */
+	bool own_network;               /* see struct engine_dump */
 };
 
 /*
@@ -188,6 +196,9 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory);
 int engine_watch(struct engine *en, pid_t pid, int uffd);
 /* Source: answers ENGINE_PAUSE. @ok says whether the job is paused. */
 int engine_paused(struct engine *en, bool ok);
+/* Answers ENGINE_NETWORK. */
+int engine_continue(struct engine *en);
+
 /* Source: dumps the job, whose cgroup must be frozen. engine_decide(true) then kills the job. */
 int engine_dump(struct engine *en, const struct engine_dump *d);
 int engine_decide(struct engine *en, bool commit);

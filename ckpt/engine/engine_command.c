@@ -67,6 +67,7 @@ static void dump_to_message(const struct engine_dump *d, Worker__Dump *ret, Work
 	ret->n_mounts = d->mount_count;
 	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
 	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
+	ret->has_own_network = ret->own_network = d->own_network;
 	ret->init = d->init;
 	ret->cgroup = as_proto_string(d->cgroup);
 	ret->address = as_proto_string(d->address);
@@ -108,6 +109,13 @@ int engine_paused(struct engine *en, bool ok)
 	m.has_ok = true;
 	m.ok = ok;
 	return engine_command(en, WORKER_PAUSED, &m.base, -1);
+}
+
+int engine_continue(struct engine *en)
+{
+	const Worker__Continue m = WORKER__CONTINUE__INIT;
+
+	return engine_command(en, WORKER_CONTINUE, &m.base, -1);
 }
 
 int engine_dump(struct engine *en, const struct engine_dump *d)
@@ -183,6 +191,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m.root = as_proto_string(r->root);
 	m.cgroup = as_proto_string(r->cgroup);
 	m.has_late = m.late = true;
+	m.has_own_network = m.own_network = r->own_network;
 	if (r->user) {
 		m.has_uid = m.has_gid = true;
 		m.uid = r->user->uid;

@@ -367,6 +367,7 @@ static int read_init(struct scan *scan, pid_t init)
 		return r;
 	for (int i = 0; i < _SCAN_NS_COUNT; i++)
 		scan->ns[i] = tasks_namespace(init, scan_ns_names[i]);
+	scan->own_network = scan->ns[SCAN_NS_NET] != tasks_namespace(getpid(), "net");
 	return read_mounts(scan);
 }
 

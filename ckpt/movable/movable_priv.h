@@ -55,6 +55,7 @@ struct scan {
 	const char *cgroup;
 	struct scan_proc init;
 	ino_t ns[_SCAN_NS_COUNT]; /* of init */
+	bool own_network;         /* TCP and UDP sockets move in any state */
 	uint64_t *mounts;         /* ids of the job's mounts, sorted */
 	size_t mount_count;
 	const ino_t *stdio; /* inodes of the pipes whose other end the guest holds */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The part of movable_check() that checks sockets and pipes. Refuses those whose other end is
- * outside the job, TCP connections, sockets bound to an address that other nodes lack, and sockets
- * with waiting datagrams or connections. Also implements movable_waiting().
+ * outside the job. Unless the job has its own network, also refuses TCP connections, sockets bound
+ * to an address that other nodes lack, and sockets with waiting datagrams or connections. Also
+ * implements movable_waiting().
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -27,8 +28,11 @@
 #include "ckpt/state/named_sockets.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/interface.h"
+#include "common/system/proc.h"
 
 #define QUEUED_CLIENTS_MAX 4096
+#define NET_ADVICE ", or start the job with mosix-run --net."
 #define STATE_ESTABLISHED 1
 #define STATE_CLOSE 7
 #define STATE_LISTEN 10
@@ -89,7 +93,7 @@ static void check_bound(struct scan *scan, const struct scan_end *e, int fd, con
 	scan_add_reason(
 		scan, &e->proc,
 		"has a %s socket at this node's address %s (descriptor %d): other nodes lack "
-		"that address, close it.",
+		"that address; close it" NET_ADVICE,
 		kind, text, e->fd);
 }
 
@@ -103,10 +107,10 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) < 0)
 		return;
 	if (info.tcpi_state == STATE_LISTEN && info.tcpi_unacked) {
-		scan_add_reason(
-			scan, &e->proc,
-			"has %u connections that wait to be accepted (descriptor %d): try again.",
-			info.tcpi_unacked, e->fd);
+		scan_add_reason(scan, &e->proc,
+				"has %u connections that wait to be accepted (descriptor %d): try "
+				"again" NET_ADVICE,
+				info.tcpi_unacked, e->fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
 		check_bound(scan, e, fd, "TCP");
 	} else {
@@ -116,7 +120,7 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 		scan_add_reason(
 			scan, &e->proc,
 			"has a TCP connection to %s (descriptor %d): close it or wait until it "
-			"ends.",
+			"ends" NET_ADVICE,
 			text, e->fd);
 	}
 }
@@ -148,7 +152,8 @@ static void check_udp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	if (has_input(fd))
 		scan_add_reason(scan, &e->proc,
-				"has unread datagrams on a UDP socket (descriptor %d): try again.",
+				"has unread datagrams on a UDP socket (descriptor %d): try "
+				"again" NET_ADVICE,
 				e->fd);
 	else
 		check_bound(scan, e, fd, "UDP");
@@ -158,6 +163,8 @@ static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
 {
 	int type = get_socket_option(fd, SO_TYPE), protocol = get_socket_option(fd, SO_PROTOCOL);
 
+	if (scan->own_network && (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP))
+		return;
 	if (type == SOCK_STREAM && protocol == IPPROTO_TCP)
 		check_tcp(scan, e, fd);
 	else if (type == SOCK_STREAM && protocol == IPPROTO_MPTCP)
@@ -187,21 +194,14 @@ struct unix_state {
 /* Opens a sock_diag socket in the job's network namespace, which may differ from ours. */
 static int diag_open(const struct scan *scan)
 {
-	_cleanup_fd_ int own = -1, job = -1;
-	char path[40];
+	_cleanup_fd_ int job = scan->own_network ? proc_open(scan->init.pid, "ns/net") : -1;
+	_cleanup_(netns_leave) int former = job < 0 ? job : netns_enter(job);
 	int fd;
 
-	if (tasks_namespace(getpid(), "net") == scan->ns[SCAN_NS_NET])
-		return socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)scan->init.pid);
-	own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
-	job = open(path, O_RDONLY | O_CLOEXEC);
-	if (own < 0 || job < 0 || setns(job, CLONE_NEWNET) < 0)
-		return -1;
+	if (scan->own_network && former < 0)
+		return former;
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	if (setns(own, CLONE_NEWNET) < 0)
-		abort(); /* we must not continue in the job's namespace */
-	return fd;
+	return fd < 0 ? -errno : fd;
 }
 
 static int diag_query(int nl, uint32_t ino, void *buf, size_t size)
@@ -293,13 +293,26 @@ static bool is_in_job(const struct scan *scan, uint64_t ino)
 	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
 }
 
+static void refuse_outside_peer(struct scan *scan, const struct scan_end *e)
+{
+	scan_add_reason(
+		scan, &e->proc,
+		"is connected to a process outside of the job by a unix socket (descriptor %d): "
+		"close it.",
+		e->fd);
+}
+
 static void check_unix(struct scan *scan, struct diag *d, const struct scan_end *e)
 {
 	struct unix_state st;
 	size_t before = d->client_count;
 
-	if (diag_read(d, (uint32_t)e->ino, &st) < 0)
+	if (diag_read(d, (uint32_t)e->ino, &st) < 0) {
+		/* An accepted socket belongs to the network namespace of its client. */
+		if (scan->own_network)
+			refuse_outside_peer(scan, e);
 		return;
+	}
 	for (size_t i = before; i < d->client_count; i++) {
 		if (!is_in_job(scan, d->clients[i]))
 			scan_add_reason(scan, &e->proc,
@@ -307,13 +320,8 @@ static void check_unix(struct scan *scan, struct diag *d, const struct scan_end 
 					"accepted (descriptor %d): try again.",
 					e->fd);
 	}
-	if (!st.peer || is_in_job(scan, st.peer) || is_queued_at_own_listener(d, e->ino))
-		return;
-	scan_add_reason(
-		scan, &e->proc,
-		"is connected to a process outside of the job by a unix socket (descriptor %d): "
-		"close it.",
-		e->fd);
+	if (st.peer && !is_in_job(scan, st.peer) && !is_queued_at_own_listener(d, e->ino))
+		refuse_outside_peer(scan, e);
 }
 
 /* ------------------------------------------------------------------ all sockets */
@@ -401,7 +409,7 @@ int scan_sockets(struct scan *scan)
 		return 0;
 	d.fd = diag_open(scan);
 	if (d.fd < 0)
-		return -errno;
+		return d.fd;
 	r = check_sockets(scan, &d, true);
 	if (r == 0)
 		r = check_sockets(scan, &d, false);

@@ -151,7 +151,7 @@ static int request_restore(struct destination *d)
 		r = unpack_shm(d);
 	if (r < 0)
 		return r;
-	worker_criu_opts(&opts, d->images_fd);
+	worker_criu_opts(&opts, d->images_fd, d->cmd->own_network);
 	opts.root = d->cmd->root;
 	/*
 	 * Make criu free the images as it reads them, so that the node does not hold the job's
@@ -273,7 +273,8 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		FAIL_POINT("ckpt/post-restore");
 	if (strcmp(ev->script, "setup-namespaces") == 0) {
 		FAIL_POINT("ckpt/setup-namespaces");
-		r = criu_continue(d->criu, &d->err);
+		r = d->cmd->own_network ? worker_tell(d->w, ENGINE_NETWORK, 0, d->init)
+					: criu_continue(d->criu, &d->err);
 		start_mover(d);
 		return r;
 	}
@@ -452,6 +453,8 @@ static int on_frame(struct destination *d, const struct chan_frame *f)
 		return on_inherit(d, f);
 	case WORKER_RESTORE:
 		return on_restore(d, f);
+	case WORKER_CONTINUE:
+		return d->restore_requested ? criu_continue(d->criu, &d->err) : -EPROTO;
 	default:
 		return -EPROTO;
 	}

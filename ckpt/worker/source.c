@@ -89,7 +89,7 @@ static int request_dump(struct source *s)
 	CriuOpts opts = CRIU_OPTS__INIT;
 	int r;
 
-	worker_criu_opts(&opts, s->images_fd);
+	worker_criu_opts(&opts, s->images_fd, s->cmd->own_network);
 	opts.has_pid = true;
 	opts.pid = s->cmd->init;
 	opts.freeze_cgroup = s->cmd->cgroup;
@@ -172,6 +172,12 @@ static int on_notify(struct source *s, const char *script)
 {
 	if (strcmp(script, "post-dump") == 0)
 		return on_post_dump(s); /* no reply: criu waits here for the decision */
+	if (strcmp(script, "network-lock") == 0 && s->cmd->own_network) {
+		const int r = worker_tell(s->w, ENGINE_NETWORK, 0, 0);
+
+		s->criu_waits = r == 0;
+		return r < 0 ? err_sys(&s->err, r, "The guest process is gone") : 0;
+	}
 	if (strcmp(script, "pre-dump") == 0)
 		FAIL_POINT("ckpt/pre-dump");
 	if (strcmp(script, SEIZED) == 0 && FAIL_POINT("ckpt/seized") < 0)
@@ -263,7 +269,7 @@ static void end_criu(struct source *s)
 	}
 	copier_cancel(s->copier);
 	criu_pause(s->criu, false);
-	if (s->dumped && !s->criu_exited)
+	if ((s->dumped || s->criu_waits) && !s->criu_exited)
 		criu_answer(s->criu, false);
 	while (!s->criu_exited && criu_wait(s->criu, &ev, CRIU_END_MS) > 0) {
 		if (ev.kind == CRIU_DONE)
@@ -334,6 +340,11 @@ static int on_guest(struct source *s)
 	r = chan_next(s->w->chan, &f);
 	if (r <= 0)
 		return r;
+	if (f.type == WORKER_CONTINUE && s->criu_waits) {
+		s->criu_waits = false;
+		(void)criu_answer(s->criu, true); /* on_criu() reports a criu that has ended */
+		return 0;
+	}
 	if (f.type == WORKER_DECIDE)
 		d = msg_unpack(&worker__decide__descriptor, f.body, f.len);
 	if (!d)

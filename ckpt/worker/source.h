@@ -26,6 +26,7 @@ struct source {
 	struct criu *criu;
 	bool criu_exited;
 	bool dump_requested; /* criu was told to save the job */
+	bool criu_waits;     /* for WORKER_CONTINUE */
 	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -159,7 +160,7 @@ void worker_hurry(bool on)
 	(void)setpriority(PRIO_PROCESS, 0, on ? HURRY_NICE : 0);
 }
 
-void worker_criu_opts(CriuOpts *o, int images)
+void worker_criu_opts(CriuOpts *o, int images, bool own_network)
 {
 	o->images_dir_fd = images;
 	o->has_log_level = true;
@@ -175,7 +176,10 @@ void worker_criu_opts(CriuOpts *o, int images)
 	o->file_locks = true;
 	o->has_link_remap = true;
 	o->link_remap = true;
-	/* Network connections do not move, so there is nothing to lock. */
+	/* The guest sets up the devices of a job's own network, and the relay holds its packets. */
+	o->has_tcp_established = o->tcp_established = own_network;
+	o->has_empty_ns = own_network;
+	o->empty_ns = CLONE_NEWNET;
 	o->has_network_lock = true;
 	o->network_lock = CRIU_NETWORK_LOCK_METHOD__SKIP;
 }

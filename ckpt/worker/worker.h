@@ -36,6 +36,7 @@ enum worker_frame {
 	WORKER_COPY,     /* Dump, sent before WORKER_DUMP while the job still runs */
 	WORKER_WATCH,    /* Watch */
 	WORKER_PAUSED,   /* Paused */
+	WORKER_CONTINUE, /* Continue */
 };
 
 struct worker {
@@ -78,7 +79,7 @@ int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges 
 int worker_tell_criu(struct worker *w, struct criu *c);
 
 /* Sets the criu options that dump and restore share. */
-void worker_criu_opts(CriuOpts *o, int images);
+void worker_criu_opts(CriuOpts *o, int images, bool own_network);
 /* Builds an error message in @e from criu's log in the image directory. */
 void worker_criu_error(int images, const char *errmsg, const char *what, struct err *e);
 

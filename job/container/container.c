@@ -23,6 +23,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/mount_point.h"
 #include "common/word_list.h"
 
 int container_unshare_mounts(struct err *e)
@@ -156,6 +157,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		bool own = !strcmp(t->tree, "/") || same;
 		_cleanup_free_ char *source = NULL;
 
+		if (t->resolver && !strcmp(t->home[i], t->resolver_path))
+			continue;
 		r = path_join(&source, own ? "" : t->tree, t->home[i]);
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
@@ -218,6 +221,14 @@ static int fill_dev(const char *dev)
 	return r;
 }
 
+/* Writes a file that all may read, and creates its directory. */
+static int write_file(const char *path, const char *text, size_t len)
+{
+	const int r = make_target(path, false);
+
+	return r < 0 ? r : file_replace_at(AT_FDCWD, path, text, len, 0644);
+}
+
 /*
  * Copies this node's resolver files into the job's /run. The home node's /etc/resolv.conf may be a
  * link to one of them, and a job must use the name servers of the node where it runs.
@@ -238,10 +249,7 @@ static void copy_resolver(const char *run)
 		if (path_join(&from, "/run", names[i]) < 0 || path_join(&to, run, names[i]) < 0 ||
 		    file_read_at(AT_FDCWD, from, 1u << 16, &text, &len) < 0)
 			continue;
-		*strrchr(to, '/') = '\0';
-		(void)mkdir_p(to, 0755);
-		to[strlen(to)] = '/';
-		(void)file_replace_at(AT_FDCWD, to, text, len, 0644);
+		(void)write_file(to, text, len);
 	}
 }
 
@@ -278,6 +286,24 @@ static int build_node_mount(struct container *c, const char *key, const char *po
 	if (r >= 0)
 		r = container_add(c, key, point, target, false);
 	return r < 0 ? err_sys(e, r, "cannot create %s for the job", point) : 0;
+}
+
+/* Writes the resolver's text into the job's /run, or binds it over the home node's file. */
+static int build_resolver(struct container *c, const struct container_trees *t, struct err *e)
+{
+	const bool in_run = !strncmp(t->resolver_path, "/run/", strlen("/run/"));
+	_cleanup_free_ char *path = NULL;
+	int r;
+
+	if (!mount_point_is_valid(t->resolver_path + (in_run ? strlen("/run") : 0)))
+		return err_set(e, -EINVAL, "%s cannot be a job's resolv.conf", t->resolver_path);
+	if (asprintf(&path, "%s/%s%s", c->dir, in_run ? "ext" : "resolv.conf",
+		     in_run ? t->resolver_path : "") < 0)
+		return -ENOMEM;
+	r = write_file(path, t->resolver, strlen(t->resolver));
+	if (r < 0)
+		return err_sys(e, r, "cannot write the job's %s", t->resolver_path);
+	return in_run ? 0 : build_bind(c, "resolver", path, t->resolver_path, false, e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
@@ -341,6 +367,8 @@ int container_build(struct container *ret, uint64_t job, uint32_t gen,
 		return err_sys(e, -ENOMEM, "cannot build the job's container");
 	c.dir = steal_ptr(dir);
 	r = build_mounts(&c, t, e);
+	if (r >= 0 && t->resolver)
+		r = build_resolver(&c, t, e);
 	if (r < 0) {
 		container_done(&c);
 		return r;

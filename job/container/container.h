@@ -6,6 +6,7 @@
  *
  *	DIR/root            "/" of the home node, nothing mounted below
  *	DIR/ext/{run,sys,dev,pts,shm}
+ *	DIR/resolv.conf     for a job with its own network, if home's file does not suit it
  *	DIR/ext/bind.N      one for each further mount of the home node, and for each place where
  *	                    the home node mounts /mfs (bound to this node's own /mfs)
  *
@@ -39,6 +40,12 @@ struct container_start {
 	const char *tty;  /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
 	const struct init_spec *spec;
+	/*
+	 * If set, the job gets a network namespace, and this function prepares it for process
+	 * @pid before the job runs.
+	 */
+	int (*set_up_network)(void *arg, pid_t pid, struct err *e);
+	void *arg;
 };
 
 #define CONTAINER_TTY (-2)
@@ -63,6 +70,8 @@ struct container_trees {
 	const char *const *home; /* home_mounts */
 	const char *const *same; /* same_trees */
 	const char *const *mfs;  /* mfs_mounts */
+	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
+	const char *resolver_path, *resolver;
 };
 
 /* Creates the mounts for one copy of a job. */

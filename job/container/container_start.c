@@ -183,7 +183,8 @@ static pid_t spawn_child(struct child *k)
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &old);
 	pid = cgroup_fork(k->s->cgroup,
-			  CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | CLONE_NEWIPC,
+			  CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | CLONE_NEWIPC |
+				  (k->s->set_up_network ? CLONE_NEWNET : 0),
 			  &pidfd);
 	if (!pid) {
 		child_run(k);
@@ -271,6 +272,8 @@ int container_start(const struct container *c, const struct container_start *s, 
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
 	r = apply_privileged_setup(pid, s, e);
+	if (r >= 0 && s->set_up_network)
+		r = s->set_up_network(s->arg, pid, e);
 	if (r >= 0 && write(go_write, "", 1) != 1)
 		r = err_sys(e, -errno, "the job's first process is gone");
 	if (r < 0) {

@@ -17,6 +17,9 @@
  *	socket_names.c      restores the names of unix sockets after a move
  *	late_memory.c       supplies pages that arrive after the job has resumed
  *	carried_state.c     state that travels besides the images
+ *	network.c           the job's own network, and its sockets in a move
+ *	relay_connection.c  the connection to mosix-relay
+ *	serving.c           reports whether a replica listens and has clients
  *	checkpoint.c        takes a checkpoint
  *	store_process.c     runs mosix-store, which writes and reads checkpoints
  *	lease.c             keeps a job from running beside its recovered copy
@@ -32,6 +35,7 @@
 #include "ckpt/engine/engine.h"
 #include "ckpt/memory/write_rate.h"
 #include "ckpt/movable/movable.h"
+#include "ckpt/sockets/live_sockets.h"
 #include "common/net/channel.h"
 #include "common/net/preamble.h"
 #include "job/container/container.h"
@@ -72,10 +76,33 @@ struct guest_move {
 	uint8_t key[ENGINE_KEY_SIZE];
 	char address[64]; /* source: of the destination's daemon */
 	uint16_t port;
+	uint32_t destination;                              /* source: its node */
 	struct engine_inherit inherit[ENGINE_INHERIT_MAX]; /* destination */
 	size_t inherit_count;
 	uint8_t *state; /* destination: the carried state; inherit keys point into it */
 	struct steps steps;
+};
+
+/* The job's own network. @spec is NULL if the job shares the node's. */
+struct guest_network {
+	const Mosix__JobNetwork *spec;
+	int ns, device; /* the namespace and its TUN device; -1 until the job exists */
+
+	Mosix__CopyState state; /* as the relay is to see it */
+	uint32_t other;         /* see RelayAttach */
+	struct flow *closing;   /* the connections that the job had closed when last frozen */
+	size_t closing_count;
+	struct guest_chan relay;
+	struct ev_timer redial;
+	uint64_t serial; /* of the last RelayAttach */
+
+	struct socket_table table; /* from guest_network_hold() to guest_network_take() */
+	struct live_sockets sockets;
+	struct ev_timer settled; /* expires when the job has run for a moment after a move */
+
+	struct ev_timer serving_timer;
+	Mosix__GuestServing serving; /* the last report */
+	ev_tstamp served_at;
 };
 
 struct guest {
@@ -168,6 +195,7 @@ struct guest {
 		int64_t deadline_ms; /* the keeper's deadline */
 	} lease;
 	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
+	struct guest_network network;
 	struct guest_move move;
 	uint64_t last_move_id; /* the last finished move, in case its decision is repeated */
 	bool last_move_committed;
@@ -322,11 +350,12 @@ struct guest_moment {
 	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
 	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
-	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
-	bool name_lookup;  /* a process waits for the name service */
-	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
-	char *walked_dir;  /* a directory that is being read; the caller frees the path */
-	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
+	bool fd_in_flight;  /* a descriptor is in flight: criu would reopen it by name, unchecked */
+	bool inner_closing; /* a closed connection inside the job still has data to deliver */
+	bool name_lookup;   /* a process waits for the name service */
+	bool dev_tty_open;  /* /dev/tty is open and refers to the job's own terminal */
+	char *walked_dir;   /* a directory that is being read; the caller frees the path */
+	bool dir_stat;      /* a thread has just stat()ed a directory (known only if frozen) */
 	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
 	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
@@ -374,6 +403,43 @@ int guest_late_begin(struct guest *g);
 bool guest_late_is_pending(const struct guest *g);
 /* Stops supplying pages and ends their keeper. */
 void guest_late_end(struct guest *g);
+
+/* network.c: all of these do nothing for a job that shares the node's network */
+void guest_network_init(struct guest *g);
+/* Starts to use g->spec. @source is the node from which the copy arrives, or 0. */
+void guest_network_begin(struct guest *g, uint32_t source);
+/* Sets up the namespace of a new job; fits struct container_start. */
+int guest_network_start(void *g, pid_t pid, struct err *e);
+/*
+ * Source: has the relay hold the input of the frozen job. Returns -EAGAIN if a closed connection
+ * inside the job has not delivered its data yet.
+ */
+int guest_network_hold(struct guest *g, struct err *e);
+/* Source: takes what criu cannot save, for guest_state_pack(). */
+int guest_network_take(struct guest *g, struct err *e);
+/* Handle ENGINE_NETWORK at the source and at the destination. */
+int guest_network_mute(struct guest *g, struct err *e);
+int guest_network_arrive(struct guest *g, pid_t pid, struct err *e);
+/* Destination: completes the sockets of the restored job. */
+int guest_network_restore(struct guest *g, struct err *e);
+/* Lets packets flow again, or for the first time. Call it just before the job is thawed. */
+void guest_network_run(struct guest *g);
+/* Source: hands the held packets to the destination. Call it before the copy is killed. */
+void guest_network_leave(struct guest *g);
+/* Lets the connections of a job whose processes are gone finish without the guest. */
+void guest_network_end(struct guest *g);
+/* Lists the job's sockets of @protocol. */
+int guest_network_sockets(const struct guest *g, int protocol, struct socket_table *ret);
+
+/* relay_connection.c */
+void guest_relay_connection_init(struct guest *g);
+/* Sends the relay the copy's new state. */
+void guest_attach(struct guest *g, Mosix__CopyState state);
+/* Does the same and waits until that state holds. Returns -ETIMEDOUT if the relay hangs. */
+int guest_attach_and_wait(struct guest *g, Mosix__CopyState state);
+
+/* serving.c */
+void guest_serving_start(struct guest *g);
 
 /* carried_state.c */
 int guest_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len);

@@ -128,6 +128,10 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = job_spec_mounts(g->spec->mfs_mounts, g->spec->n_mfs_mounts, &mfs, e);
 	if (r < 0)
 		return r;
+	if (g->spec->network && g->spec->network->resolver_path) {
+		t.resolver_path = g->spec->network->resolver_path;
+		t.resolver = g->spec->network->resolver;
+	}
 	t.home = (const char *const *)home;
 	t.same = (const char *const *)same;
 	t.mfs = (const char *const *)mfs;
@@ -148,6 +152,8 @@ static int start_container(struct guest *g, struct err *e)
 		.stdio = child,
 		.nice = g->spec->nice,
 		.spec = &g->init_spec,
+		.set_up_network = g->spec->network ? guest_network_start : NULL,
+		.arg = g,
 	};
 
 	r = guest_build_container(g, e);
@@ -181,6 +187,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 	}
 	g->spec = steal_ptr(m->spec);
 	g->state = MOSIX__GUEST_STATE__GUEST_STARTING;
+	guest_network_begin(g, 0);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
 		guest_destination_load(g, m->restore);
@@ -409,6 +416,7 @@ void guest_job_before_wait(struct guest *g)
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
 		guest_relay_end(g);
+		guest_network_end(g);
 		g->init_exited = true;
 	}
 	if (guest_relay_is_finished(g))

@@ -156,6 +156,7 @@ static int setup_guest(struct guest *g, struct err *e)
 	guest_sockets_init(g);
 	guest_late_init(g);
 	guest_store_init(g);
+	guest_network_init(g);
 	ev_prepare_init(&g->prepare, before_wait);
 	g->prepare.data = g;
 	ev_prepare_start(g->loop, &g->prepare);
@@ -178,6 +179,7 @@ int main(int argc, char **argv)
 	guest_store_cancel(&g);
 	if (g.job)
 		guest_kill_all(&g);
+	guest_network_end(&g);
 	keeper_stop(&g.lease.keeper);
 	return 0;
 }

@@ -84,6 +84,7 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 	g->frozen = true;
 	g->move.steps.count = 0;
 	steps_add(&g->move.steps, "asked");
+	guest_network_begin(g, m->source);
 	if (prepare_destination(g, &e) < 0)
 		destination_failed(g, e.text);
 }
@@ -139,6 +140,7 @@ static void start_restore(struct guest *g, const struct engine_event *ev)
 		.mount_count = g->container.mount_count,
 		.inherit = mv->inherit,
 		.user = mv->id ? NULL : &user,
+		.own_network = g->network.spec != NULL,
 	};
 
 	/* Keep a copy: the keys of the inherited descriptors point into it. */
@@ -162,6 +164,7 @@ static void run_restored_job(struct guest *g)
 	struct err e = {0};
 	int r;
 
+	guest_network_run(g);
 	r = stdio_thaw(&g->stdio);
 	if (r < 0)
 		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
@@ -201,6 +204,7 @@ static void run_checkpoint(struct guest *g)
 static void on_restored(struct guest *g, const struct engine_event *ev)
 {
 	int r = guest_late_begin(g);
+	struct err e;
 
 	g->init = ev->pid;
 	guest_move_release(g);
@@ -210,6 +214,10 @@ static void on_restored(struct guest *g, const struct engine_event *ev)
 	}
 	if (!cgroup_is_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
 		destination_failed(g, "the restored job cannot be frozen");
+		return;
+	}
+	if (guest_network_restore(g, &e) < 0) {
+		destination_failed(g, e.text);
 		return;
 	}
 	if (FAIL_POINT("destination/restored") < 0) {
@@ -223,6 +231,18 @@ static void on_restored(struct guest *g, const struct engine_event *ev)
 	guest_move_report_phase(g, "restored", 0);
 	g->state = MOSIX__GUEST_STATE__GUEST_READY;
 	guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY);
+}
+
+static void on_network(struct guest *g, pid_t pid)
+{
+	struct err e;
+
+	if (guest_network_arrive(g, pid, &e) < 0)
+		destination_failed(g, e.text);
+	else if (guest_engine_call_failed(engine_continue(g->move.engine)))
+		destination_failed(g, "cannot tell the migration worker to continue");
+	else
+		steps_add(&g->move.steps, "network is ready");
 }
 
 static void report_restoring(struct guest *g, uint64_t bytes)
@@ -248,6 +268,9 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 		break;
 	case ENGINE_STATE:
 		start_restore(g, ev);
+		break;
+	case ENGINE_NETWORK:
+		on_network(g, ev->pid);
 		break;
 	case ENGINE_RESTORED:
 		on_restored(g, ev);

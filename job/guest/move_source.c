@@ -36,6 +36,7 @@ static void thaw_job(struct guest *g)
 {
 	int r;
 
+	guest_network_run(g);
 	r = stdio_thaw(&g->stdio);
 	if (r < 0)
 		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
@@ -248,6 +249,7 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 	}
 	strcpy(mv->address, m->address);
 	mv->port = (uint16_t)m->port;
+	mv->destination = m->destination;
 	memcpy(mv->token, m->token.data, sizeof(mv->token));
 	memcpy(mv->key, m->key.data, sizeof(mv->key));
 	mv->takes_pages = m->takes_pages;
@@ -329,15 +331,20 @@ static int start_dump(struct guest *g, struct err *e)
 		.token = mv->token,
 		.key = mv->key,
 		.waits = &g->waits,
+		.own_network = g->network.spec != NULL,
 		.checkpoint = g->save.uses_engine,
 	};
 
 	r = stdio_freeze(&g->stdio, g->ep);
 	if (r < 0)
 		return err_sys(e, r, "cannot save the state of the job's terminal");
+	r = guest_network_take(g, e);
+	if (r < 0)
+		return r;
 	r = guest_state_pack(g, &state, &state_len);
 	if (r == -EFBIG)
-		return err_set(e, r, "too much data waits in the job's pipes; try again");
+		return err_set(e, r,
+			       "too much data waits in the job's pipes and sockets; try again");
 	if (r < 0)
 		return err_sys(e, r, "cannot save the job's standard input and output");
 	d.state = state;
@@ -365,13 +372,24 @@ static bool count_doubt(struct guest_move *mv, const struct guest_moment *m)
 	return mv->doubts > DOUBTS_MAX;
 }
 
-/* If this is a bad moment to dump, thaws the job, schedules another try and returns true. */
+/*
+ * If this is a bad moment to dump, thaws the job, schedules another try or fails the move, and
+ * returns true. Otherwise the relay holds the job's input from now on.
+ */
 static bool postpone_if_bad_moment(struct guest *g)
 {
 	struct guest_moment m;
+	struct err e;
 
-	if (guest_check_moment(g, &m) || count_doubt(&g->move, &m))
-		return false;
+	if (guest_check_moment(g, &m) || count_doubt(&g->move, &m)) {
+		const int r = guest_network_hold(g, &e);
+
+		if (r < 0 && r != -EAGAIN)
+			source_failed(g, false, e.text);
+		if (r != -EAGAIN)
+			return r < 0;
+		m = (struct guest_moment){.inner_closing = true};
+	}
 	resume_job(g);
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	retry_or_give_up(g, &m);
@@ -454,6 +472,16 @@ static void report_sending(struct guest *g, const struct engine_event *ev)
 	guest_move_progress(g, &m);
 }
 
+static void on_network(struct guest *g)
+{
+	struct err e;
+
+	if (guest_network_mute(g, &e) < 0)
+		source_failed(g, false, e.text);
+	else if (guest_engine_call_failed(engine_continue(g->move.engine)))
+		source_failed(g, false, "cannot tell the migration worker to continue");
+}
+
 static void on_dumped(struct guest *g, uint64_t bytes)
 {
 	guest_move_report_phase(g, "sent", bytes);
@@ -487,6 +515,9 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 		break;
 	case ENGINE_GO_ON:
 		unpause_job(g);
+		break;
+	case ENGINE_NETWORK:
+		on_network(g);
 		break;
 	case ENGINE_DUMPED:
 		if (!g->move.decided)
@@ -539,6 +570,8 @@ void guest_source_decided(struct guest *g, bool commit)
 {
 	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 
+	if (commit)
+		guest_network_leave(g);
 	if (voted && g->move.engine && engine_decide(g->move.engine, commit) >= 0)
 		return;
 	/* The worker is gone, or has not reached the point where it waits for a decision. */

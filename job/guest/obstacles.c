@@ -50,7 +50,15 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 			"it has not accepted a connection to one of its unix sockets yet; try "
 			"again in a moment");
 	else if (m->waiting == MOVABLE_DATAGRAM)
-		err_set(e, 0, "it has unread datagrams on a UDP socket; try again in a moment");
+		err_set(e, 0,
+			"it has unread datagrams on a UDP socket; try again in a moment, or start "
+			"it with "
+			"mosix-run --net");
+	else if (m->inner_closing)
+		err_set(e, 0,
+			"it has closed a connection to itself whose data is not read yet; try "
+			"again "
+			"in a moment");
 	else if (m->fd_in_flight)
 		err_set(e, 0,
 			"a descriptor waits in one of its unix sockets; try again when it has been "
@@ -161,6 +169,8 @@ static void check_descriptors(const struct guest *g, pid_t pid, struct remote_lo
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, g->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
+			if (m->waiting == MOVABLE_DATAGRAM && g->network.spec)
+				m->waiting = MOVABLE_NOTHING;
 			m->fd_in_flight =
 				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
 			m->name_lookup = name_service_is_awaited(pid, f.number);

@@ -216,6 +216,8 @@ static void on_event(struct move *m, struct end *e, const struct engine_event *e
 	case ENGINE_PAUSE:
 		write_watch_pause(m->src.en, m->from->cgroup, &waits, ev->pid);
 		break;
+	case ENGINE_NETWORK:
+		break;
 	case ENGINE_GO_ON:
 		if (write_watch_resume(m->from->cgroup, &waits) < 0)
 			fail_check("cannot resume the job");

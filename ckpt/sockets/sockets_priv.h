@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the files of ckpt/sockets/ share. All of these functions run in the network namespace of a
+ * frozen job whose input is held back. They return 0 or a negative errno.
+ */
+#ifndef MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
+#define MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
+
+#include <sys/types.h>
+
+#include "ckpt/sockets.pb-c.h"
+#include "ckpt/sockets/socket_table.h"
+#include "common/net/ip_packet.h"
+#include "common/net/message.h"
+
+/* A TCP or UDP socket that a process of the job holds. */
+struct job_socket {
+	pid_t pid; /* in the job's pid namespace */
+	int number;
+	int fd; /* our copy */
+	ino_t inode;
+	int family;
+	bool tcp, listens;
+};
+
+/* A socket appears once, under the lowest pid and number that hold it. Sorted by these. */
+struct job_sockets {
+	struct job_socket *list;
+	size_t count, capacity;
+};
+
+/* job_sockets.c */
+int job_sockets_open(struct job_sockets *s, const char *cgroup);
+void job_sockets_close(struct job_sockets *s);
+const struct job_socket *job_sockets_find(const struct job_sockets *s, pid_t pid, int number);
+
+/* Returns the value of an integer option, or -1. */
+int socket_get_int(int fd, int level, int name);
+int socket_set_int(int fd, int level, int name, int value);
+/* Gets the addresses of a socket; the remote one is zero if it has none. */
+int socket_flow(int fd, struct flow *ret);
+
+/* Delivers @p to the job as if it had come over the network. */
+int socket_inject(const struct ip_packet *p);
+
+/* Reads the field "flow" of a message. Returns -EBADMSG if it is malformed. */
+int state_flow(const ProtobufCBinaryData *field, struct flow *ret);
+
+/* waiting_connections.c */
+
+/*
+ * Takes the connections that wait at the job's listeners away from it, without a word to their
+ * clients. May open *@sniffer, which the caller closes once time does not matter.
+ */
+int connections_take(const struct job_sockets *s, const struct socket_table *t, int *sniffer,
+		     Sockets__State *to);
+/* Makes them wait there again. With @internal_only, leaves out those from outside of the job. */
+int connections_put_back(const struct job_sockets *s, const Sockets__State *from,
+			 bool internal_only);
+
+/* datagrams.c */
+
+/* Takes the unread datagrams out of the sockets of the job that has @address. */
+int datagrams_take(const struct job_sockets *s, uint32_t address, Sockets__State *to);
+int datagrams_put_back(const Sockets__State *from);
+
+/* socket_options.c */
+int options_read(const struct job_sockets *s, Sockets__State *to);
+/* Skips options that this node's kernel refuses, such as a congestion control that it lacks. */
+void options_put_back(const struct job_sockets *s, const Sockets__State *from);
+
+/* reset_filter.c */
+
+/* Starts or stops dropping TCP resets on the loopback device. */
+int reset_filter_set(bool on);
+
+#endif
