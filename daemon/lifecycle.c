@@ -37,12 +37,13 @@
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
+#include "daemon/network/network.h"
 #include "daemon/reload_command.h"
 #include "daemon/sample/sample.h"
 
 static const struct subscriptions *const parts[] = {
-	&sample_subscriptions, &guests_subscriptions,  &mfs_subscriptions, &home_subscriptions,
-	&moves_subscriptions,  &balance_subscriptions, &api_subscriptions,
+	&sample_subscriptions, &guests_subscriptions,  &mfs_subscriptions,     &home_subscriptions,
+	&moves_subscriptions,  &balance_subscriptions, &network_subscriptions, &api_subscriptions,
 };
 
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
@@ -140,6 +141,8 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = mfs_new(d, e);
 	if (r == 0)
+		r = network_new(d, e);
+	if (r == 0)
 		r = guest_pool_new(d, e);
 	if (r == 0)
 		r = listener_new(d, e);
@@ -161,6 +164,7 @@ void mosixd_free(struct mosixd *d)
 	reload_free(d);
 	gossip_io_free(d);
 	control_socket_free(d);
+	network_free(d);
 	mfs_free(d);
 	moves_free(d);
 	jobs_free(d);
@@ -216,6 +220,7 @@ static int reload_config(struct mosixd *d, struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "Cannot apply the whole map");
 	mfs_reload(d);
+	network_reload(d);
 	metrics_listen(d);
 	balancer_reload(d);
 	user_cgroups_reload(d);

@@ -127,7 +127,8 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 	metrics_sample(w, (double)d->counters.started[0], "_total", "where", "here");
 	metrics_sample(w, (double)d->counters.started[1], "_total", "where", "elsewhere");
 	metrics_family(w, "mosix_job_network_bytes", "counter", "bytes",
-		       "Bytes that jobs sent and received over TCP while they ran here.");
+		       "Bytes that jobs sent and received while they ran here: "
+		       "over TCP, or all on their own networks.");
 	metrics_sample(w, (double)d->counters.job_tcp_bytes, "_total");
 }
 
@@ -214,6 +215,22 @@ static void write_gossip(struct mosixd *d, struct metrics_write *w)
 	metrics_sample(w, (double)m->gossip_refused, "_total");
 }
 
+static void write_relay(const struct counters *m, struct metrics_write *w)
+{
+	metrics_family(w, "mosix_relay_bytes", "counter", "bytes",
+		       "Bytes that the relay exchanged with other nodes for jobs' own networks.");
+	metrics_sample(w, (double)m->relay_bytes[0], "_total", "direction", "received");
+	metrics_sample(w, (double)m->relay_bytes[1], "_total", "direction", "sent");
+	metrics_family(
+		w, "mosix_relay_detour_packets", "counter", NULL,
+		"Packets between jobs on two other nodes that passed through their home here.");
+	metrics_sample(w, (double)m->relay_passed_on, "_total");
+	metrics_family(w, "mosix_relay_dropped_packets", "counter", NULL,
+		       "Packets that the relay could not deliver, or that a job may not send.");
+	metrics_sample(w, (double)m->relay_dropped, "_total", "reason", "no_way");
+	metrics_sample(w, (double)m->relay_refused, "_total", "reason", "forbidden");
+}
+
 static void write_served(const Mosix__MfsServerStats *m, struct metrics_write *w)
 {
 	/* mosix-mfsd reports once a second; there is no data until its first report. */
@@ -276,6 +293,7 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_moves(&d->counters, &w);
 	write_members(d, &w);
 	write_gossip(d, &w);
+	write_relay(&d->counters, &w);
 	write_served(mfs_served(d), &w);
 	write_process(&w);
 	metrics_end(&w);

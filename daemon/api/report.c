@@ -220,6 +220,9 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->frozen = j->frozen;
 	row->has_cwd = j->spec->has_cwd;
 	row->cwd = j->spec->cwd;
+	row->network = j->spec->network;
+	row->has_weight = row->network && row->network->service;
+	row->weight = j->network.weight;
 	add_job_usage(row, j);
 }
 

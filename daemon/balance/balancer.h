@@ -8,14 +8,21 @@
 #ifndef MOSIX_DAEMON_BALANCE_BALANCER_H
 #define MOSIX_DAEMON_BALANCE_BALANCER_H
 
+#include <stdbool.h>
+
 #include "common/err.h"
 
 struct mosixd;
+struct node;
+struct node_facts;
 
 int balancer_new(struct mosixd *d, struct err *e);
 void balancer_free(struct mosixd *d);
 /* Applies a changed configuration. */
 void balancer_reload(struct mosixd *d);
+
+/* Gets the facts by which balancing judges @n. Returns false if it is unreachable or unknown. */
+bool balancer_node_facts(const struct node *n, struct node_facts *ret);
 
 extern const struct subscriptions balance_subscriptions;
 

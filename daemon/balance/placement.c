@@ -57,7 +57,10 @@ static int place_at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *r
 /* Checks the policy's choice against this node's own knowledge, because gossip may be stale. */
 static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
 {
-	if (!node_is_reachable(nodes_find(d, node)) || !job_spec_allows(m->spec, node))
+	const struct node *n = nodes_find(d, node);
+
+	if (!node_is_reachable(n) || !job_spec_allows(m->spec, node) ||
+	    job_spec_check_node(m->spec, n, NULL) < 0)
 		return false;
 	return node != d->config.self || !d->admin.drain;
 }

@@ -12,6 +12,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "daemon/balance/admin_priv.h"
+#include "daemon/balance/balancer.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
@@ -154,6 +155,13 @@ static bool best_facts(const struct node *n, struct node_facts *ret)
 	return true;
 }
 
+bool balancer_node_facts(const struct node *n, struct node_facts *ret)
+{
+	if (n && n->self)
+		*ret = *sample_facts(n->d);
+	return node_is_reachable(n) && (n->self || best_facts(n, ret));
+}
+
 static int fill_nodes(struct mosixd *d, struct balance_view *v)
 {
 	struct balancer *b = d->balancer;
@@ -164,7 +172,7 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	if (r < 0)
 		return r;
 	for (struct node *i = nodes_first(d); i; i = i->hh.next)
-		if (!i->self && node_is_reachable(i) && best_facts(i, &b->nodes[n]))
+		if (!i->self && balancer_node_facts(i, &b->nodes[n]))
 			n++;
 	v->nodes = b->nodes;
 	v->node_count = n;

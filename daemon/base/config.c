@@ -32,6 +32,8 @@ static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err
 	if (r == 0)
 		r = key_derive(key, "mfs", c->mfs_key);
 	if (r == 0)
+		r = key_derive(key, "relay", c->relay_key);
+	if (r == 0)
 		r = key_derive(key, "gossip", c->gossip_key);
 	return r < 0 ? err_sys(e, r, "%s: cannot derive keys", c->conf.key_path) : 0;
 }

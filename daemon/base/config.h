@@ -20,6 +20,7 @@ struct config {
 	struct exports exports;
 	uint8_t peer_key[KEY_SIZE];
 	uint8_t mfs_key[KEY_SIZE];
+	uint8_t relay_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];
 	uint32_t self;            /* own node number */
 	bool in_map;              /* the map lists this node */

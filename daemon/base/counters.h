@@ -25,8 +25,10 @@ struct counters {
 	uint64_t move_bytes;
 	struct histogram move_duration, move_downtime;
 	uint64_t decisions[BALANCE_REASONS];
-	uint64_t job_tcp_bytes;   /* sent and received by jobs on this node */
-	uint64_t gossip_bytes[2]; /* [received, sent] */
+	uint64_t job_tcp_bytes;  /* sent and received by jobs on this node */
+	uint64_t relay_bytes[2]; /* [received, sent] */
+	uint64_t relay_passed_on, relay_dropped, relay_refused; /* packets; see RelayUsage */
+	uint64_t gossip_bytes[2];                               /* [received, sent] */
 	uint64_t gossip_datagrams[2];
 	uint64_t gossip_refused; /* forged or replayed datagrams */
 };

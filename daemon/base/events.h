@@ -111,6 +111,17 @@ struct subscriptions {
 			 struct balance_decision *ret_decision, struct err *e);
 	/* The chosen node has refused the job. */
 	void (*place_refused)(struct mosixd *d, uint64_t job, uint32_t node);
+	/*
+	 * Asks for the address and ports of a new job with its own network. A negative result
+	 * refuses the job.
+	 */
+	int (*admit_network)(struct job *j, struct err *e);
+	/* That job is recorded. The subscriber calls job_begin() or job_start_failed(). */
+	void (*network_wanted)(struct job *j);
+	/* The job's record is written: its node or state may have changed. */
+	void (*job_recorded)(struct job *j);
+	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
+	void (*job_signalled)(struct job *j, uint32_t signal);
 	/* @j is about to leave the table. */
 	void (*job_dropped)(struct job *j);
 	/*

@@ -32,6 +32,7 @@ struct local_socket;
 struct metrics_http;
 struct mfs;
 struct moves;
+struct network;
 struct nodes;
 struct peer;
 struct pending_requests;
@@ -76,6 +77,7 @@ struct mosixd {
 	struct evacuations *evacuations;
 	struct mfs *mfs;
 	struct pending_barrier *barriers;
+	struct network *network;
 	struct metrics_http *metrics_http;
 };
 

@@ -46,6 +46,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->has_node = m->has_cpus = m->has_memory = true;
 	m->has_checkpoints = true;
 	m->checkpoints = TEST_NUMBER("node/checkpoints", 1) != 0;
+	m->has_networks = true;
+	m->networks = TEST_NUMBER("node/networks", 1) != 0;
 	m->node = node;
 	m->cpus = cpus > 0 ? (uint32_t)cpus : 1;
 	m->memory = pages > 0 && page > 0 ? (uint64_t)pages * (uint64_t)page : 0;

@@ -104,6 +104,14 @@ static int on_signal_ack(struct guest *g, const struct chan_frame *f)
 	return forward_home(g, f);
 }
 
+static int on_serving(struct guest *g, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__GuestServing *m =
+		msg_unpack(&mosix__guest_serving__descriptor, f->body, f->len);
+
+	return m && is_same_copy(g, m->job, m->gen) ? forward_home(g, f) : -EPROTO;
+}
+
 static int on_check_result(struct guest *g, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestCheckResult *m = NULL;
@@ -200,6 +208,8 @@ static int guest_on_frame(struct conn *c, struct chan_frame *f)
 		return on_exited(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(g, f);
+	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
+		return on_serving(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
 		return on_signal_ack(g, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:

@@ -25,6 +25,7 @@ struct guest_traffic {
 	uint64_t cgroup_id;             /* cgroup id; 0 = not known yet */
 	uint64_t bytes, rate;           /* total since its start; bytes/s, smoothed */
 	uint64_t sent_bytes, sent_rate; /* last sent to the guest; the rate in KiB/s */
+	uint64_t relayed;               /* bytes that the relay has reported since the last tick */
 	bool sampled;
 	bool has_earlier_bytes; /* @bytes includes the count that the guest kept from an earlier
 				   daemon */

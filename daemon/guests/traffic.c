@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Measures the TCP traffic of the copies on this node, once a second for usage.c. Jobs share the
- * node's network namespace, so the daemon scans the sockets once for all of them. Each guest keeps
- * its copy's count, because the guest outlives the daemon and reports to home.
+ * Measures the TCP traffic of the copies on this node, once a second for usage.c. The daemon scans
+ * the sockets of the node's network once for all jobs that share it; the relay reports on the
+ * others. Each guest keeps its copy's count, because the guest outlives the daemon and reports to
+ * home.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -98,10 +99,12 @@ static void add_traffic(struct mosixd *d, const struct tcp_group *t, int64_t ms)
 {
 	struct guest *g = t->owner;
 	struct guest_traffic *u = guest_usage_traffic(g);
+	const uint64_t bytes = t->bytes + u->relayed;
 
-	u->bytes += t->bytes;
-	u->rate = (3 * u->rate + t->bytes * 1000 / (uint64_t)(ms > 0 ? ms : 1)) / 4;
-	d->counters.job_tcp_bytes += t->bytes;
+	u->relayed = 0;
+	u->bytes += bytes;
+	u->rate = (3 * u->rate + bytes * 1000 / (uint64_t)(ms > 0 ? ms : 1)) / 4;
+	d->counters.job_tcp_bytes += bytes;
 	send_traffic(g, u);
 }
 

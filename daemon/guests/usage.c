@@ -152,6 +152,23 @@ void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 	}
 }
 
+void guest_usage_on_relay_report(struct mosixd *d, const Mosix__RelayUsage *m)
+{
+	for (size_t i = 0; i < m->n_rows; i++) {
+		const Mosix__RelayUseRow *row = m->rows[i];
+		struct guest *g = guests_find(d, row->job, row->gen);
+		struct guest_usage *s = g ? usage_of(g) : NULL;
+
+		if (!s)
+			continue;
+		s->traffic.relayed += row->bytes;
+		if (row->attracts && row->node)
+			file_node_of(s, row->node)->tick_bytes +=
+				row->bytes / COST_RELAY_BYTES_PER_BYTE +
+				request_bytes(row->packets) / COST_PACKETS_PER_REQUEST;
+	}
+}
+
 /* Counts I/O on this node's own disks. Only a job at home has files there. */
 static void count_local_files(struct guest *g, struct guest_usage *s, uint64_t file_bytes)
 {

@@ -31,4 +31,10 @@ uint64_t guest_usage_net_bytes(struct guest *g);
 /* Adds a report of mosix-mfs to the file traffic of the copies. */
 void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m);
 
+/*
+ * Adds a report of mosix-relay. Traffic with a node draws a copy there as that node's files do, so
+ * it counts as file traffic that costs as much time.
+ */
+void guest_usage_on_relay_report(struct mosixd *d, const Mosix__RelayUsage *m);
+
 #endif

@@ -89,6 +89,24 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 		(b) = first;               \
 	} while (0)
 
+/* The job keeps its address, to which sockets may be bound, and its ports unless others are given.
+ */
+static int take_network(Mosix__JobSpec *s, Mosix__JobSpec *saved, struct err *e)
+{
+	if (s->network && !saved->network)
+		return err_set(e, -EINVAL,
+			       "The saved job shares the network of its node; restore it without "
+			       "--net and --publish");
+	if (s->network && s->network->n_ports) {
+		SWAP(s->network->ports, saved->network->ports);
+		SWAP(s->network->n_ports, saved->network->n_ports);
+	}
+	SWAP(s->network, saved->network);
+	if (s->network)
+		s->network->service = 0;
+	return 0;
+}
+
 /* Takes the mounts, id, command and CPU features from @head. criu needs the saved mounts. */
 static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
@@ -137,7 +155,9 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__C
 			 struct err *e)
 {
 	const struct node *home = nodes_find(j->d, j->d->config.self);
-	int r = check_node(nodes_find(j->d, j->copy.node), head, e);
+	const struct node *chosen = nodes_find(j->d, j->copy.node);
+	int r = job_spec_check_node(j->spec, chosen, e) < 0 ? -ENOTSUP
+							    : check_node(chosen, head, e);
 
 	j->placed_by_policy = false;
 	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
@@ -158,6 +178,8 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 		r = complete_series(j, e);
 	if (r == 0 && j->spec->restore_file)
 		r = open_head(j, m, &head, e);
+	if (r == 0 && head.fields)
+		r = take_network(j->spec, head.fields->spec, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
 		r = finalise_node(j, m, head.fields, e);
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)

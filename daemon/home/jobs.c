@@ -216,7 +216,10 @@ int job_write_record(struct job *j)
 	/*
 	 * Keep a job that is being searched for out of the journal, so a new daemon searches too.
 	 */
-	return j->search ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
+	r = j->search ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
+	if (r == 0)
+		PUBLISH(j->d, job_recorded, j);
+	return r;
 }
 
 static void load_move(struct job *j, const Mosix__JobRecord *m)

@@ -31,8 +31,25 @@ struct node;
 struct job_search;
 struct queued_move;
 
+/* Exit statuses of mosix-run, as is usual for programs that run other programs. */
+#define EXIT_FAILED 125
+#define EXIT_CANNOT_RUN 126
+#define EXIT_NOT_FOUND 127
+
 /* The most signals that can be pending at home for one job. */
 #define JOB_SIGNALS_MAX 64u
+
+/* What daemon/network/ keeps about a job that has its own network. */
+struct job_network {
+	uint32_t routed_to; /* the node that the relay knows for it; 0 = none */
+	uint64_t awaits;    /* the run of mosix-gateway after which it starts; 0 = none */
+
+	/* Replicas only. */
+	bool listens, busy; /* GuestServing */
+	uint32_t weight;    /* as the gateway has it; 0: no new connections */
+	int64_t retired_ms; /* when it was told to end, by clock_ms(); 0 = not */
+	bool holds_signals; /* its clients may finish first */
+};
 
 struct job {
 	struct mosixd *d;
@@ -107,6 +124,7 @@ struct job {
 
 	struct cpu cpu_features; /* union of the features of all nodes where it has run */
 	struct job_checkpoints checkpoints;
+	struct job_network network;
 	UT_hash_handle hh;
 };
 
@@ -133,7 +151,16 @@ int job_write_record(struct job *j);
 /* Starts a job for the deputy @c and replies to it. May steal fields of @m. */
 void job_start(struct client *c, Mosix__JobStart *m);
 
+/* Asks the chosen node to start a job that is recorded. May free @j. */
+void job_begin(struct job *j);
+/* Ends a job that has not run and never will, with the exit status @status. May free @j. */
+void job_start_failed(struct job *j, uint32_t status, const char *text);
+
 /* spec.c */
+
+/* Returns 0, or -ENOTSUP if the job needs its own network and @n is known to be too old for that.
+ */
+int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
 
 /* Returns true if the job may run on @node (mosix-run --on). */
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
@@ -145,6 +172,9 @@ bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
  * dead, and may free @j. Returns 0, or a negative errno with @e set.
  */
 int job_signal(struct job *j, uint32_t signal, struct err *e);
+
+/* Resends the signals that the copy has not acknowledged. */
+void job_send_signals(struct job *j);
 
 /* user_settings.c */
 

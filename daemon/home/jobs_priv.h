@@ -12,11 +12,6 @@ struct ended_job;
 struct reported_node;
 struct end_waiter;
 
-/* Exit statuses of mosix-run, as is usual for programs that run other programs. */
-#define EXIT_FAILED 125
-#define EXIT_CANNOT_RUN 126
-#define EXIT_NOT_FOUND 127
-
 struct jobs {
 	struct job *table;
 	struct ended_job *ended;    /* ended detached jobs (ended_jobs.h) */
@@ -46,6 +41,8 @@ int64_t job_record_born_usec(const Mosix__JobRecord *m);
 
 /* spec.c */
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
+/* Gives the job its own network if that is the default and its user has not declined it. */
+int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e);
 
 /* caller_limits.c */
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
@@ -59,7 +56,6 @@ void job_charge_bytes(struct job *j, size_t bytes);
 /* Sends JobStartResult. @status is 0 if the job runs, else the exit status, and @text says why. */
 void job_send_start_result(struct job *j, uint32_t status, const char *text);
 void job_started(struct job *j);
-void job_start_failed(struct job *j, uint32_t status, const char *text);
 /* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
 int job_send_start(struct job *j);
 /* Starts the timeout that kills the job if it does not start. */
@@ -144,8 +140,6 @@ void job_send_settings(const struct job *j);
 
 /* signals.c */
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
-/* Resends the signals that the copy has not acknowledged. */
-void job_send_signals(struct job *j);
 /* Starts home's one-second timer for signals, deputies, checkpoints and the search for jobs. */
 void jobs_tick_start(struct mosixd *d);
 

@@ -41,7 +41,7 @@ static void send_pending_signal(struct job *j, unsigned int i)
 
 void job_send_signals(struct job *j)
 {
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->network.holds_signals)
 		return;
 	for (unsigned int i = 0; i + j->signals_held < j->signal_count; i++)
 		send_pending_signal(j, i);
@@ -124,6 +124,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		j->signal_seq--;
 		return err_sys(e, r, "Cannot record the signal to job %s (see /run/mosix)", id.s);
 	}
+	PUBLISH(j->d, job_signalled, j, signal);
 	send_new_signal(j, signal);
 	return 0;
 }

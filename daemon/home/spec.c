@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/net/published_port.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -58,6 +59,8 @@ static int check_unknown_fields(const Mosix__JobSpec *s, struct err *e)
 
 	for (size_t i = 0; i < s->n_rlimits; i++)
 		unknown += s->rlimits[i]->base.n_unknown_fields;
+	if (s->network)
+		unknown += s->network->base.n_unknown_fields;
 	if (s->winsize)
 		unknown += s->winsize->base.n_unknown_fields;
 	return unknown ? err_set(e, -EINVAL,
@@ -204,6 +207,18 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 	return r;
 }
 
+static int check_network(const Mosix__JobNetwork *n, struct err *e)
+{
+	int r = 0;
+
+	if (n->has_address || n->has_prefix || n->resolver_path || n->resolver ||
+	    n->n_ports > PUBLISHED_PORTS_MAX)
+		return err_set(e, -EINVAL, "The job's network options are not valid");
+	for (size_t i = 0; r == 0 && i < n->n_ports; i++)
+		r = published_port_check(n->ports[i], e);
+	return r;
+}
+
 int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
 	int r;
@@ -215,12 +230,34 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 		r = check_numbers(s, e);
 	if (r == 0)
 		r = check_placement_options(s, e);
+	if (r == 0 && s->network)
+		r = check_network(s->network, e);
 	if (r == 0)
 		r = job_apply_caller_limits(c, s, e);
 	if (r < 0)
 		return r;
 	r = complete_spec(c, s);
 	return r < 0 ? err_sys(e, r, "Cannot describe the job") : 0;
+}
+
+int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e)
+{
+	const Mosix__JobNetwork plain = MOSIX__JOB_NETWORK__INIT;
+	Mosix__JobSpec *s = m->spec;
+
+	if (s->network || m->shared_network || s->restore_file || !d->config.conf.own_networks)
+		return 0;
+	s->network = msg_copy(&plain.base);
+	return s->network ? 0 : err_sys(e, -ENOMEM, "Cannot describe the job");
+}
+
+int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e)
+{
+	if (!s->network || !n || !node_info(n) || node_info(n)->networks)
+		return 0;
+	return err_set(e, -ENOTSUP,
+		       "%s cannot give a job its own network (--net); upgrade MOSIX there",
+		       node_title(n->d, n->number));
 }
 
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)

@@ -112,7 +112,6 @@ void job_started(struct job *j)
 	job_link_update(j);
 }
 
-/* Ends a job that has not run and never will. May free @j. */
 void job_start_failed(struct job *j, uint32_t status, const char *text)
 {
 	log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
@@ -131,6 +130,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 	struct node *n = nodes_find(d, from);
 	uint32_t status = EXIT_FAILED;
 	char text[ERR_MAX];
+	struct err e;
 
 	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
@@ -147,6 +147,8 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 		job_started(j);
 		if (j->killed)
 			job_send_kill(j);
+		else if (job_spec_check_node(j->spec, n, &e) < 0)
+			job_kill(j, e.text); /* it runs in the node's network */
 		return 0;
 	}
 	if (m->refused && !j->killed && job_start_elsewhere(j, m->text))
@@ -341,8 +343,8 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 		return NULL;
 	}
 	if (check_room(c, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
-	    job_spec_check(c, m->spec, e) < 0 || set_number(c->d, m->spec, e) < 0 ||
-	    job_choose_node(c->d, m, &n, dec, e) < 0)
+	    job_spec_check(c, m->spec, e) < 0 || job_spec_default_network(c->d, m, e) < 0 ||
+	    set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
 	j = new_job(c, m, n, e);
 	if (!j)
@@ -351,12 +353,22 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 	j->best = m->best;
 	j->or_home = m->or_home;
 	j->claimed_load = dec->load_there;
-	if (checkpoint_accept_job(j, m, e) < 0) {
+	if (checkpoint_accept_job(j, m, e) < 0 ||
+	    job_spec_check_node(j->spec, nodes_find(c->d, j->copy.node), e) < 0 ||
+	    (j->spec->network && ASK(c->d, admit_network, j, e) < 0)) {
 		job_drop(j);
 		return NULL;
 	}
 	job_charge_bytes(j, args_bytes(j->spec));
 	return j;
+}
+
+void job_begin(struct job *j)
+{
+	const int r = job_send_start(j);
+
+	if (r < 0)
+		on_send_failed(j, r);
 }
 
 void job_start(struct client *c, Mosix__JobStart *m)
@@ -381,7 +393,8 @@ void job_start(struct client *c, Mosix__JobStart *m)
 	}
 	job_note_placement(j, &dec);
 	job_arm_start_timeout(j);
-	r = job_send_start(j);
-	if (r < 0)
-		on_send_failed(j, r);
+	if (j->spec->network)
+		PUBLISH(j->d, network_wanted, j);
+	else
+		job_begin(j);
 }

@@ -29,6 +29,7 @@
 #include "daemon/base/process.h"
 #include "daemon/base/second_tick.h"
 #include "daemon/base/spawn.h"
+#include "daemon/cluster/node_addresses.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/usage.h"
 #include "daemon/mfs/barrier.h"
@@ -79,18 +80,6 @@ struct mfs {
 
 /* ------------------------------------------------------------------ configuration */
 
-static void fill_node(Mosix__MfsNode *m, const struct node *n, char *address)
-{
-	mosix__mfs_node__init(m);
-	inet_ntop(AF_INET, &n->addr, address, INET_ADDRSTRLEN);
-	m->has_node = m->has_port = m->has_self = true;
-	m->node = n->number;
-	m->name = (char *)n->name;
-	m->address = address;
-	m->port = n->port;
-	m->self = n->self;
-}
-
 /* @rows and @list must each have room for EXPORTS_MAX entries. */
 static void fill_exports(Mosix__MfsConfig *m, const struct exports *exports, Mosix__MfsExport *rows,
 			 Mosix__MfsExport **list)
@@ -112,28 +101,17 @@ static void fill_exports(Mosix__MfsConfig *m, const struct exports *exports, Mos
 
 static void send_config(struct mfs_slot *s)
 {
-	unsigned int count = nodes_count(s->d), used = 0;
-	_cleanup_free_ Mosix__MfsNode *nodes = calloc(count, sizeof(*nodes));
-	_cleanup_free_ Mosix__MfsNode **list = calloc(count, sizeof(*list));
-	_cleanup_free_ char *addresses = calloc(count, INET_ADDRSTRLEN);
+	_cleanup_free_ Mosix__MfsNode **list = NULL;
 	Mosix__MfsExport exports[EXPORTS_MAX], *export_list[EXPORTS_MAX];
 	Mosix__MfsConfig m = MOSIX__MFS_CONFIG__INIT;
 
 	if (!s->conn)
 		return;
-	if (!nodes || !list || !addresses) {
+	m.nodes = list = node_addresses_list(s->d, &m.n_nodes);
+	if (!list) {
 		conn_fail(s->conn, -ENOMEM);
 		return;
 	}
-	for (const struct node *n = nodes_first(s->d); n; n = n->hh.next) {
-		if (!node_is_known(n))
-			continue;
-		fill_node(&nodes[used], n, addresses + used * INET_ADDRSTRLEN);
-		list[used] = &nodes[used];
-		used++;
-	}
-	m.n_nodes = used;
-	m.nodes = list;
 	m.has_key = true;
 	m.key.data = s->d->config.mfs_key;
 	m.key.len = sizeof(s->d->config.mfs_key);

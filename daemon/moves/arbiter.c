@@ -383,6 +383,8 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	if (n)
 		return move_queue_add(j, target, who, n, e);
 	r = compatibility_check(nodes_find(j->d, j->copy.node), target, &j->cpu_features, e);
+	if (r == 0)
+		r = job_spec_check_node(j->spec, target, e);
 	if (r == 0 && j->spec->checkpoint_every)
 		r = checkpoint_check_node(target, e);
 	if (r < 0)

@@ -40,6 +40,9 @@ enum {
 	/* One request to that node (0.1 ms) delays a job as long as this many KiB do */
 	COST_REQUEST_KIB = 2,
 	COST_REQUESTS_PER_OPEN = 2,
+	/* Relayed network traffic (1.5 s per GB, 25 µs per packet) in terms of file traffic */
+	COST_RELAY_BYTES_PER_BYTE = 32,
+	COST_PACKETS_PER_REQUEST = 4,
 };
 
 struct cost_scale {

@@ -49,7 +49,7 @@ enum job_flag {
 
 #define JOB_FILE_NODES 4u
 
-/* A job's traffic to the files of one node. */
+/* A job's traffic to the files of one node, and the equivalent of its relayed network traffic. */
 struct job_files {
 	uint32_t node;
 	uint32_t rate; /* KiB/s, smoothed */

@@ -10,7 +10,7 @@ static const struct {
 	[BALANCE_MEMORY] = {"memory", "The job's node is running out of memory"},
 	[BALANCE_OWNER] = {"owner", "The job has to make room for the work of the node's owner"},
 	[BALANCE_DRAIN] = {"drain", "The job's node is being drained"},
-	[BALANCE_FILES] = {"files", "The job works on files of another node"},
+	[BALANCE_FILES] = {"files", "The job works on files of another node, or talks to it"},
 	[BALANCE_HOME] = {"home", "The job starts at home, where the load is low"},
 	[BALANCE_BEST] = {"best", "The job starts on the node where it costs least"},
 	[BALANCE_ONLY] = {"only",

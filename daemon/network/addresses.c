@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives each new job that has its own network an address from this node's pool, and a resolv.conf
+ * that works from there. The job's record holds both.
+ */
+#include <errno.h>
+#include <fcntl.h>
+
+#include "common/cleanup.h"
+#include "common/config/resolver.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "daemon/network/network_priv.h"
+
+/* Returns a bitmap of the pool's addresses that other jobs have, or NULL when out of memory. */
+static uint8_t *list_used(const struct job *new, struct pool pool)
+{
+	uint8_t *used = calloc(pool_size(pool) / 8, 1);
+
+	for (const struct job *j = jobs_first(new->d); used && j; j = j->hh.next) {
+		const uint32_t address = job_has_network(j) ? j->spec->network->address : 0;
+
+		if (j != new && pool_has_job(pool, address))
+			used[(address - pool.base) / 8] |=
+				(uint8_t)(1u << (address - pool.base) % 8);
+	}
+	return used;
+}
+
+static bool is_free(const uint8_t *used, struct pool pool, uint32_t address)
+{
+	return pool_has_job(pool, address) &&
+	       !(used[(address - pool.base) / 8] >> (address - pool.base) % 8 & 1);
+}
+
+/* The job's number decides, so an address rests as long as possible before it is used again. */
+static uint32_t find_free(const uint8_t *used, struct pool pool, uint64_t job)
+{
+	for (uint32_t i = 1; i <= pool_size(pool); i++) {
+		const uint32_t address = pool.base + (jobid_seq(job) + i) % pool_size(pool);
+
+		if (is_free(used, pool, address))
+			return address;
+	}
+	return 0;
+}
+
+/* A changed pool takes effect when no job uses the old one any longer. */
+static struct pool current_pool(const struct job *new)
+{
+	for (const struct job *j = jobs_first(new->d); j; j = j->hh.next)
+		if (j != new && job_has_network(j))
+			return new->d->network->pool;
+	return new->d->config.conf.pool;
+}
+
+/*
+ * The job has its own /run, so a file there must always be supplied. Any other file is replaced
+ * only if it names a server that the job cannot reach.
+ */
+static int set_resolver(Mosix__JobNetwork *n, struct pool pool)
+{
+	_cleanup_free_ char *path = realpath(RESOLVER_FILE, NULL), *text = NULL, *rewritten = NULL;
+
+	if (!path || file_read_at(AT_FDCWD, path, RESOLVER_MAX, &text, NULL) < 0)
+		return 0;
+	rewritten = resolver_rewrite(text, pool_gateway(pool));
+	if (!rewritten)
+		return -ENOMEM;
+	if (strcmp(rewritten, text) != 0 || !strncmp(path, "/run/", strlen("/run/"))) {
+		n->resolver_path = steal_ptr(path);
+		n->resolver = steal_ptr(rewritten);
+	}
+	return 0;
+}
+
+int address_assign(struct job *j, struct err *e)
+{
+	const struct pool pool = current_pool(j);
+	Mosix__JobNetwork *n = j->spec->network;
+	_cleanup_free_ uint8_t *used = NULL;
+
+	if (!j->d->config.conf.pool.prefix)
+		return err_set(
+			e, -EPERM,
+			"This node gives jobs no networks of their own ([network] pool is off "
+			"in mosixd.conf)");
+	used = list_used(j, pool);
+	if (!used || (!n->has_address && set_resolver(n, pool) < 0))
+		return err_sys(e, -ENOMEM, "Cannot give the job an address");
+	j->d->network->pool = pool;
+	if (n->has_address && (n->prefix != pool.prefix || !is_free(used, pool, n->address)))
+		return err_set(e, -EADDRINUSE,
+			       "The saved job needs its address %s, which another job has or which "
+			       "is not in [network] pool; see mosixctl ps",
+			       job_address_text(n->address, AF_INET).s);
+	if (!n->has_address)
+		n->address = find_free(used, pool, j->id);
+	n->has_address = n->has_prefix = true;
+	n->prefix = pool.prefix;
+	return n->address ? 0
+			  : err_set(e, -EAGAIN,
+				    "All addresses for jobs are in use; wait until a job ends, or "
+				    "enlarge [network] pool in mosixd.conf");
+}
