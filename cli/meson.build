@@ -30,7 +30,7 @@ lib_deputy = static_library('deputy',
 dep_deputy = declare_dependency(link_with: lib_deputy, include_directories: root_inc,
   dependencies: [dep_cli, dep_link])
 
-mosix_run = executable('mosix-run', 'run/main.c', 'run/checkpoint_files.c', 'run/options.c', version_h,
+mosix_run = executable('mosix-run', 'run/main.c', 'run/checkpoint_files.c', 'run/options.c', 'run/replicas.c', version_h,
   include_directories: root_inc,
   dependencies: dep_deputy,
   install: true,

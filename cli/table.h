@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define TABLE_COLS_MAX 20
+#define TABLE_COLS_MAX 24
 
 struct table;
 

@@ -87,7 +87,8 @@ static void print_files(const Mosix__Decision *d, const Mosix__Reply *nodes)
 		human_safe(client_node_name(nodes, d->files_node, buf, sizeof(buf)));
 
 	if (name && d->files_time >= 0.1)
-		printf("  files: it uses files of %s; on another node it takes about %.1f "
+		printf("  files: it uses files of %s or talks to it; on another node it takes "
+		       "about %.1f "
 		       "times as long\n",
 		       name, 1 + d->files_time);
 }

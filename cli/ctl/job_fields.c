@@ -13,6 +13,10 @@
 #include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
+#include "common/net/job_address.h"
+#include "common/net/published_port.h"
+
+#define PORTS_SHOWN 4 /* --json has them all */
 
 struct job_field {
 	const char *name;
@@ -202,6 +206,36 @@ static void add_cwd(struct table *t, const Mosix__JobRow *row, const Mosix__Repl
 		  row->has_cwd ? (const char *)row->cwd.data : "");
 }
 
+static void add_address(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	(void)nodes;
+	table_add(t, "%s", row->network ? job_address_text(row->network->address, AF_INET).s : "-");
+}
+
+static void add_ports(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	const size_t count = row->network ? row->network->n_ports : 0;
+	char text[(PORTS_SHOWN + 1) * sizeof(struct port_text)] = "-";
+	size_t len = 0;
+
+	(void)nodes;
+	for (size_t i = 0; i < count && i < PORTS_SHOWN; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? "," : "",
+					published_port_text(row->network->ports[i]).s);
+	if (count > PORTS_SHOWN)
+		snprintf(text + len, sizeof(text) - len, ",+%zu", count - PORTS_SHOWN);
+	table_add(t, "%s", text);
+}
+
+static void add_weight(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	(void)nodes;
+	if (row->has_weight)
+		table_add(t, "%u", row->weight);
+	else
+		table_add(t, "-");
+}
+
 /* ------------------------------------------------------------------ sort keys */
 
 /* clang-format off */
@@ -219,6 +253,8 @@ static double by_procs(const Mosix__JobRow *row) { return row->processes; }
 static double by_net(const Mosix__JobRow *row) { return (double)row->net_bytes; }
 static double by_netrate(const Mosix__JobRow *row) { return (double)row->net_rate; }
 static double by_moves(const Mosix__JobRow *row) { return row->moves; }
+static double by_address(const Mosix__JobRow *row) { return row->network ? row->network->address : 0; }
+static double by_weight(const Mosix__JobRow *row) { return row->weight; }
 static const char *by_name(const Mosix__JobRow *row) { return text_of(row->name); }
 static const char *by_command(const Mosix__JobRow *row) { return text_of(row->command); }
 static const char *by_state(const Mosix__JobRow *row) { return text_of(row->state); }
@@ -242,6 +278,9 @@ static const struct job_field fields[] = {
 	{"elapsed", ">ELAPSED", add_elapsed, elapsed, NULL},
 	{"net", ">NET", add_net, by_net, NULL},
 	{"netrate", ">NET/S", add_netrate, by_netrate, NULL},
+	{"address", "ADDRESS", add_address, by_address, NULL},
+	{"ports", "PORTS", add_ports, NULL, NULL},
+	{"weight", ">WEIGHT", add_weight, by_weight, NULL},
 	{"moves", ">MOVES", add_moves, by_moves, NULL},
 	{"cwd", "DIRECTORY", add_cwd, NULL, NULL},
 	{"command", "COMMAND", add_command, NULL, by_command},
@@ -291,6 +330,28 @@ int job_fields_parse(const char *text, struct job_fields *ret, struct err *e)
 	}
 	*ret = f;
 	return 0;
+}
+
+void job_fields_add_network(struct job_fields *f, const Mosix__Reply *jobs)
+{
+	static const char *const names[] = {"address", "ports"};
+	bool wanted[2] = {false};
+
+	for (size_t i = 0; i < jobs->n_jobs; i++) {
+		wanted[0] |= jobs->jobs[i]->network != NULL;
+		wanted[1] |= jobs->jobs[i]->network && jobs->jobs[i]->network->n_ports;
+	}
+	for (size_t i = 0; i < 2 && wanted[i]; i++) {
+		const struct job_field *field = find_field(names[i]);
+
+		if (!field || f->count == JOB_FIELDS_MAX)
+			return;
+		f->list[f->count] = f->list[f->count - 1];
+		f->columns[f->count] = f->columns[f->count - 1];
+		f->list[f->count - 1] = field;
+		f->columns[f->count - 1] = field->header;
+		f->count++;
+	}
 }
 
 struct order {
@@ -345,8 +406,9 @@ void job_spare_columns(const char *sort, const char *ret[JOB_FIELDS_MAX + 1])
 	static const struct {
 		const char *name, *header;
 	} spare[] = {{"start", "START"}, {"demand", "DEMAND"}, {"pmem", "%MEM"},
-		     {"moves", "MOVES"}, {"pid", "PID"},       {"cpu", "CPU"},
-		     {"rss", "MEMORY"},  {"user", "USER"},     {"state", "STATE"}};
+		     {"moves", "MOVES"}, {"pid", "PID"},       {"address", "ADDRESS"},
+		     {"cpu", "CPU"},     {"rss", "MEMORY"},    {"user", "USER"},
+		     {"state", "STATE"}};
 	size_t n = 0;
 
 	for (size_t i = 0; i < sizeof(spare) / sizeof(*spare); i++)

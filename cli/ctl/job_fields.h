@@ -57,4 +57,7 @@ const char *user_name(uint32_t uid, char *buf, size_t size);
 /* Formats the job's state, like "running" or "frozen, locked". */
 const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size);
 
+/* Adds address and ports before the last column of a default list, if any of @jobs has them. */
+void job_fields_add_network(struct job_fields *f, const Mosix__Reply *jobs);
+
 #endif

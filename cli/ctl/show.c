@@ -15,7 +15,9 @@
 #include "cli/table.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
+#include "common/net/job_address.h"
 #include "common/net/message.h"
+#include "common/net/published_port.h"
 
 static const char *text_of(const char *text)
 {
@@ -216,6 +218,32 @@ static json_t *cwd_json(const Mosix__JobRow *row)
 	return ctl_json_str(text);
 }
 
+static json_t *port_json(const Mosix__PublishedPort *p)
+{
+	const struct port_text host = published_port_host_text(p);
+	json_t *o = json_object();
+
+	put(o, "host_address", host.s[0] ? ctl_json_str(host.s) : json_null());
+	ctl_json_put_uint(o, "host_port", p->host_port);
+	ctl_json_put_uint(o, "port", p->port);
+	put(o, "protocol", ctl_json_str(p->udp ? "udp" : "tcp"));
+	return o;
+}
+
+static void put_network(json_t *o, const Mosix__JobRow *row)
+{
+	const Mosix__JobNetwork *n = row->network;
+	json_t *ports = json_array();
+
+	for (size_t i = 0; n && i < n->n_ports; i++)
+		json_array_append_new(ports, port_json(n->ports[i]));
+	put(o, "address", n ? ctl_json_str(job_address_text(n->address, AF_INET).s) : json_null());
+	put(o, "address6",
+	    n ? ctl_json_str(job_address_text(n->address, AF_INET6).s) : json_null());
+	put(o, "ports", ports);
+	put(o, "weight", row->has_weight ? json_integer(row->weight) : json_null());
+}
+
 static json_t *job_json(const Mosix__JobRow *row)
 {
 	json_t *o = json_object();
@@ -241,6 +269,7 @@ static json_t *job_json(const Mosix__JobRow *row)
 	ctl_json_put_uint(o, "net_bytes", row->net_bytes);
 	ctl_json_put_uint(o, "net_rate", row->net_rate);
 	ctl_json_put_uint(o, "memory_total_bytes", row->memory_total);
+	put_network(o, row);
 	put(o, "cwd", cwd_json(row));
 	put(o, "name", ctl_json_str(row->name));
 	put(o, "command", ctl_json_str(row->command));
@@ -270,11 +299,14 @@ static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	_cleanup_(table_freep) struct table *t = NULL;
 	const char *spare[JOB_FIELDS_MAX + 1];
+	struct job_fields shown = *f;
 	int r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 
 	if (r)
 		return r;
-	t = job_table(f, m, nodes);
+	if (!ctl->fields)
+		job_fields_add_network(&shown, m);
+	t = job_table(&shown, m, nodes);
 	job_spare_columns(ctl->sort, spare);
 	return print_table(t, ctl->fields || ctl->wide ? NULL : spare, JOB_COMMAND_ROOM);
 }

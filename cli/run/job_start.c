@@ -154,6 +154,8 @@ static void set_options(struct parts *p, const struct run_opts *o, const struct 
 	p->spec.n_stdio = 3;
 	p->spec.has_background = true;
 	p->spec.background = io->background;
+	p->spec.network = o->network;
+	p->start.has_shared_network = p->start.shared_network = o->shared_network;
 	p->start.node = (char *)o->node;
 	p->start.spec = &p->spec;
 }

@@ -7,6 +7,7 @@
 
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
+#include "cli/run/replicas.h"
 #include "common/job_id.h"
 
 static int run_job(struct deputy *d)
@@ -46,6 +47,8 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", e.text);
 		return RUN_EXIT_FAILED;
 	}
+	if (opts.replicas)
+		return replicas_run(&opts);
 	deputy_init(&d, &opts);
 	status = run_job(&d);
 	deputy_done(&d);

@@ -13,10 +13,20 @@
 
 #include "cli/version.h"
 #include "common/checkpoint_head.h"
+#include "common/net/published_port.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 
-enum { OPT_EVERY = 256, OPT_FILE, OPT_KEEP, OPT_RECOVER, OPT_RESTORE };
+enum {
+	OPT_EVERY = 256,
+	OPT_FILE,
+	OPT_KEEP,
+	OPT_RECOVER,
+	OPT_RESTORE,
+	OPT_NET,
+	OPT_NO_NET,
+	OPT_REPLICAS
+};
 
 static const struct argp_option options[] = {
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
@@ -34,6 +44,16 @@ static const struct argp_option options[] = {
 	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
 	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
+	{NULL, 0, NULL, 0, "Servers:", 2},
+	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
+	 2},
+	{"no-net", OPT_NO_NET, NULL, 0, "share the node's network, even if --net is the default",
+	 2},
+	{"publish", 'p', "PORTS", 0,
+	 "lead a port of this node to the job, like 8080:80 or 127.0.0.1:53:53/udp; implies --net",
+	 2},
+	{"replicas", OPT_REPLICAS, "N", 0,
+	 "keep N copies running, and spread the connections to their ports over them", 2},
 	{NULL, 0, NULL, 0, "Checkpoints:", 1},
 	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
 	 1},
@@ -126,6 +146,36 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	return 0;
 }
 
+static uint32_t parse_replicas(struct argp_state *state, const char *text)
+{
+	char *end;
+	const long n = strtol(text, &end, 10);
+
+	if (*end || n < 1 || n > RUN_REPLICAS_MAX)
+		argp_error(state, "--replicas needs a number from 1 to %d, not '%s'",
+			   RUN_REPLICAS_MAX, text);
+	return (uint32_t)n;
+}
+
+static error_t parse_network_option(int key, const char *arg, struct argp_state *state)
+{
+	static Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
+	struct run_opts *o = state->input;
+	struct err e;
+
+	if (key == OPT_NO_NET)
+		o->shared_network = true;
+	else if (key == OPT_REPLICAS)
+		o->replicas = parse_replicas(state, arg);
+	else if (key == OPT_NET || key == 'p')
+		o->network = &network;
+	else
+		return parse_checkpoint_option(key, arg, state);
+	if (key == 'p' && published_port_parse(&network, arg, &e) < 0)
+		argp_error(state, "%s", e.text);
+	return 0;
+}
+
 static void check_options(struct argp_state *state, const struct run_opts *o)
 {
 	const struct {
@@ -151,6 +201,14 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--output needs --detach; without it, write '>FILE' as usual"},
 		{o->output && !*o->output, "--output needs the name of a file"},
 		{o->cpu_bound && o->io_bound, "--cpu-bound and --io-bound exclude each other"},
+		{o->network && o->shared_network, "--no-net excludes --net and --publish"},
+		{o->replicas && (!o->network || !o->network->n_ports),
+		 "--replicas needs a port to spread, like -p 8080:80"},
+		{o->replicas && o->detach,
+		 "--replicas excludes --detach, because mosix-run must stay to replace copies; "
+		 "start it as a service, as with systemd-run"},
+		{o->replicas && (o->restore || o->checkpoint_every),
+		 "--replicas starts copies anew and takes no checkpoint options"},
 	};
 
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
@@ -221,7 +279,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		check_options(state, o);
 		return 0;
 	default:
-		return parse_checkpoint_option(key, arg, state);
+		return parse_network_option(key, arg, state);
 	}
 }
 

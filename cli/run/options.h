@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/mosix.pb-c.h"
+
 enum {
 	/* mosix-run or MOSIX itself failed; env(1) and timeout(1) use the same status. */
 	RUN_EXIT_FAILED = 125,
@@ -17,6 +19,7 @@ enum {
 };
 
 #define RUN_CLASS_MAX 7
+#define RUN_REPLICAS_MAX 256
 
 struct run_opts {
 	const char *message_prefix; /* prefix of messages; NULL: "mosix-run" */
@@ -40,7 +43,10 @@ struct run_opts {
 	bool recover;                /* restore a lost job from its last checkpoint */
 	const char *restore;         /* a checkpoint in place of a program, or NULL … */
 	const struct checkpoint_head
-		*restore_head; /* … and its head, from run_checkpoint_prepare() */
+		*restore_head;      /* … and its head, from run_checkpoint_prepare() */
+	Mosix__JobNetwork *network; /* NULL: as [network] default says, … */
+	bool shared_network;        /* … unless this is set */
+	uint32_t replicas;          /* 0: a single job */
 	bool verbose;
 	bool no_terminal; /* give the job no terminal; treat one as a pipe */
 	char **argv;      /* the program and its arguments, NULL-terminated */
