@@ -24,12 +24,13 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "ckpt/sockets/listeners.h"
 
 #define REUSE_DISTANCE                                                                     \
 	(65535u + 2)          /* from the end of a connection in TIME_WAIT to the next one \
 			       */
 #define FAR_BEHIND (1u << 30) /* a distance in sequence numbers that is outside any window */
-#define SEGMENT_MAX 16384u
+#define SEGMENT_MAX 15000u /* with its headers it just fits into 16 KiB of kernel memory */
 #define ANSWER_MS 100 /* the kernel usually answers a packet before sendto() returns */
 #define CHECK_TRIES 20
 
@@ -55,22 +56,6 @@ static int send_segment(const struct flow *f, uint8_t flags, uint32_t seq, uint3
 						 .seq = seq,
 						 .ack = ack,
 						 .window = UINT16_MAX});
-}
-
-/*
- * Exchanges each listener's TCP_DEFER_ACCEPT with its entry in @values. With that option, an ACK
- * without data would not complete a handshake.
- */
-static void swap_deferral(const struct job_sockets *s, int *values)
-{
-	for (size_t i = 0; i < s->count; i++) {
-		const int fd = s->list[i].fd, wanted = values[i];
-
-		if (!s->list[i].listens)
-			continue;
-		values[i] = socket_get_int(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT);
-		(void)socket_set_int(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, wanted);
-	}
 }
 
 /* ------------------------------------------------------------------ taking */
@@ -108,6 +93,8 @@ static int save_connection(int fd, bool half_open, Sockets__State *to)
 	c.mss = (uint32_t)socket_get_int(fd, IPPROTO_TCP, TCP_MAXSEG);
 	c.has_window_scale = !!(info.known.tcpi_options & TCPI_OPT_WSCALE);
 	c.window_scale = info.known.tcpi_snd_wscale;
+	c.has_own_scale = true;
+	c.own_scale = info.known.tcpi_rcv_wscale;
 	c.sack = !!(info.known.tcpi_options & TCPI_OPT_SACK);
 	c.window = info.snd_wnd;
 	data = malloc((size_t)unread + 1);
@@ -119,14 +106,13 @@ static int save_connection(int fd, bool half_open, Sockets__State *to)
 	return MSG_APPEND(to, connections, &c) ? 0 : -ENOMEM;
 }
 
-static int accept_all(const struct job_sockets *listeners, bool half_open, Sockets__State *to)
+static int accept_all(const struct listeners *l, bool half_open, Sockets__State *to)
 {
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < listeners->count; i++) {
-		while (r == 0 && is_readable(listeners->list[i].fd, 0)) {
-			_cleanup_fd_ int fd =
-				accept4(listeners->list[i].fd, NULL, NULL, SOCK_CLOEXEC);
+	for (size_t i = 0; r == 0 && i < l->count; i++) {
+		while (r == 0 && is_readable(l->list[i].fd, 0)) {
+			_cleanup_fd_ int fd = accept4(l->list[i].fd, NULL, NULL, SOCK_CLOEXEC);
 
 			if (fd < 0)
 				r = errno == ECONNABORTED ? 0 : -errno;
@@ -169,7 +155,7 @@ static int complete_handshake(int sniffer, const struct flow *f)
 	return r < 0 ? r : -EAGAIN;
 }
 
-static int take_half_open(const struct job_sockets *listeners, const struct flow *f, int *sniffer,
+static int take_half_open(const struct listeners *listeners, const struct flow *f, int *sniffer,
 			  Sockets__State *to)
 {
 	const int64_t until = clock_ms() + ANSWER_MS;
@@ -189,22 +175,14 @@ static int take_half_open(const struct job_sockets *listeners, const struct flow
 int connections_take(const struct job_sockets *s, const struct socket_table *t, int *sniffer,
 		     Sockets__State *to)
 {
-	_cleanup_free_ struct job_socket *list = calloc(s->count + 1, sizeof(*list));
-	_cleanup_free_ int *deferral = calloc(s->count + 1, sizeof(*deferral));
-	struct job_sockets listeners = {.list = list};
-	int r;
+	_cleanup_(listeners_return) struct listeners l = {0};
+	int r = listeners_borrow(&l, s);
 
-	if (!list || !deferral)
-		return -ENOMEM;
-	for (size_t i = 0; i < s->count; i++)
-		if (s->list[i].listens)
-			list[listeners.count++] = s->list[i];
-	swap_deferral(&listeners, deferral);
-	r = accept_all(&listeners, false, to);
+	if (r == 0)
+		r = accept_all(&l, false, to);
 	for (size_t i = 0; r == 0 && i < t->count; i++)
 		if (t->rows[i].state == TCP_SYN_RECV)
-			r = take_half_open(&listeners, &t->rows[i].flow, sniffer, to);
-	swap_deferral(&listeners, deferral);
+			r = take_half_open(&l, &t->rows[i].flow, sniffer, to);
 	return r;
 }
 
@@ -280,6 +258,9 @@ static int send_data(const struct flow *f, const Sockets__Connection *c)
 		p.data = c->data.data + done;
 		p.len = c->data.len - done < SEGMENT_MAX ? c->data.len - done : SEGMENT_MAX;
 		r = socket_inject(&p);
+		/* The window opens only with an ACK. Linux answers a duplicate at once. */
+		if (r == 0)
+			r = socket_inject(&p);
 		p.seq += (uint32_t)p.len;
 	}
 	p.flags |= TH_FIN;
@@ -313,10 +294,11 @@ static int check_connections(Sockets__Connection *const *list, size_t count)
 	return 0;
 }
 
-static int replay(const struct flow *f, const Sockets__Connection *c)
+static int replay(struct listeners *l, const struct flow *f, const Sockets__Connection *c)
 {
 	int r = make_predecessor(f, c);
 
+	listeners_expect(l, f->local_port, c->own_scale, c->data.len);
 	if (r == 0)
 		r = send_syn(f, c);
 	return r < 0 || c->half_open ? r : send_data(f, c);
@@ -326,14 +308,11 @@ int connections_put_back(const struct job_sockets *s, const Sockets__State *from
 			 bool internal_only)
 {
 	_cleanup_free_ Sockets__Connection **done = calloc(from->n_connections + 1, sizeof(*done));
-	_cleanup_free_ int *deferral = calloc(s->count + 1, sizeof(*deferral));
+	_cleanup_(listeners_return) struct listeners l = {0};
+	int r = done ? listeners_borrow(&l, s) : -ENOMEM;
 	size_t count = 0;
 	struct flow f;
-	int r = 0;
 
-	if (!done || !deferral)
-		return -ENOMEM;
-	swap_deferral(s, deferral);
 	/* The half-open ones go first: a listener whose queue is full ignores a SYN. */
 	for (int half_open = 1; half_open >= 0; half_open--) {
 		for (size_t i = 0; r == 0 && i < from->n_connections; i++) {
@@ -343,7 +322,7 @@ int connections_put_back(const struct job_sockets *s, const Sockets__State *from
 			if (r < 0 || c->half_open != half_open ||
 			    (internal_only && !flow_is_internal(&f)))
 				continue;
-			r = replay(&f, c);
+			r = replay(&l, &f, c);
 			done[count++] = c;
 		}
 	}
@@ -351,6 +330,5 @@ int connections_put_back(const struct job_sockets *s, const Sockets__State *from
 		r = tries == CHECK_TRIES ? -ENOTCONN : 0;
 		usleep(1000);
 	}
-	swap_deferral(s, deferral);
 	return r;
 }

@@ -17,10 +17,18 @@ try_or_end "a server starts" server_start server $all_ports
 rounds=1
 ! campaign || rounds=7
 
+# Unlike job_move, retries only a move that was postponed: a second attempt could hide what the first has damaged.
+move() { # NAME NODE
+	local said
+	until said=$(lab sh n1 mosixctl migrate "$(job_id "$1")" "$2" 2>&1); do
+		assert_match "$said" 'try again' "the move of $1 to $2"
+	done
+}
+
 tour() { # NAME ROUNDS: takes the job through every kind of move, and back home
 	local node
 	for _ in $(seq "$2"); do
-		for node in n2 n3 n1; do job_move "$1" $node; done
+		for node in n2 n3 n1; do move "$1" $node; done
 	done
 }
 
@@ -42,13 +50,13 @@ try "streams, new connections and datagrams go on through moves" busy_clients
 
 closing_connections() {
 	client_start n4 slow $home4 8080
-	job_move server n2
+	move server n2
 	client_start n4 slow $home6 8080
-	job_move server n3
-	job_move server n1
+	move server n3
+	move server n1
 	client_start n1 slow 127.0.0.1 8080
-	job_move server n4
-	job_move server n1
+	move server n4
+	move server n1
 	clients_end_well
 }
 try "connections that the server has closed deliver the rest of their data" closing_connections
@@ -75,10 +83,10 @@ waiting_input() {
 	done
 	tour server $rounds
 	failed_move server n1 n2 n2 destination/restored error
-	job_move server n2
+	move server n2
 	ask n4 release $home4 8080
 	clients_end_well
-	job_move server n1
+	move server n1
 }
 try "unaccepted and half-open connections and unread datagrams move, and survive an abort" waiting_input
 
@@ -88,7 +96,7 @@ inner_sockets() {
 	wait_for 10 job_says inside ready
 	tour inside $rounds
 	failed_move inside n1 n2 n2 destination/restored error
-	job_move inside n2
+	move inside n2
 	lab sh n1 touch "$job_base/work/inside/stop"
 	job_wait inside 20
 }
@@ -98,18 +106,18 @@ job_as_client() {
 	job_dir caller
 	job_start caller --net -n n2 -- "$net_payload/netclient.py stream $(job_field server "$1") 80"
 	wait_for 10 job_says caller started
-	job_move server n3
+	move server n3
 	for _ in $(seq $rounds); do
-		job_move caller n3
-		job_move server n4
-		job_move caller n1
-		job_move server n1
-		job_move caller n2
-		job_move server n3
+		move caller n3
+		move server n4
+		move caller n1
+		move server n1
+		move caller n2
+		move server n3
 	done
 	lab sh n1 touch "$job_base/work/caller/stop"
 	job_wait caller 20
-	job_move server n1
+	move server n1
 }
 try "two jobs that talk to each other both move" job_as_client address6
 
@@ -117,14 +125,14 @@ given_up_moves() {
 	local point
 	start_tcp_clients
 	client_start n4 datagrams $home4 8090
-	job_move server n2
+	move server n2
 	failed_move server n2 n3 n3 destination/restored error
 	failed_move server n2 n3 n2 ckpt/frozen-again kill
 	for point in $(in_campaign source/frozen ckpt/seized); do failed_move server n2 n1 n2 "$point" error; done
 	for point in $(in_campaign ckpt/setup-namespaces ckpt/post-restore ckpt/restored); do
 		failed_move server n2 n3 n3 "$point" kill
 	done
-	job_move server n3
+	move server n3
 	clients_end_well
 }
 try "connections go on when a move is given up in mid-stream" given_up_moves
@@ -141,7 +149,7 @@ criu_is_killed() {
 	fails wait $mover
 	wait_for 10 runs_on server n3
 	fault n3 ckpt/commit kill
-	job_move server n2
+	move server n2
 	clients_end_well
 }
 try "connections go on when criu or the worker is killed before or after the commit" criu_is_killed
@@ -165,7 +173,7 @@ processes_are_killed() {
 	ask n4 who $home4 8080
 	lab sh n1 systemctl start mosixd
 	wait_for 10 runs_on server n2
-	job_move server n3
+	move server n3
 	clients_end_well
 }
 try "connections go on when relays or home's daemon are killed, and while it is stopped" processes_are_killed

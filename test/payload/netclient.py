@@ -143,9 +143,11 @@ def unread(address):
 def unaccepted(address):
     """Makes connections that the server accepts only later: silent, with a command, with data, and half closed."""
     conns = [(connect(address), 0) for _ in range(5)]
-    for size in 0, 10, 50000, 100000:
+    for size in 0, 10, 50000, 400000:
         for ended in False, True:
-            conn = connect(address, b"echo\n" + pattern(0, size))
+            conn = connect(address, b"echo\n")
+            conn.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
+            conn.sendall(pattern(0, size))
             if ended:
                 conn.shutdown(socket.SHUT_WR)
             conns.append((conn, size if ended else -size - 1))

@@ -6,7 +6,7 @@ TCP port 80 reads one line with a command:
   echo       returns all that follows
   down N     sends N bytes of the pattern and closes at once
   release    makes the ports 81, 82 and 91 work
-TCP ports 81 and 82 (with TCP_DEFER_ACCEPT) do the same, but accept nothing before "release".
+TCP ports 81 and 82 (with TCP_DEFER_ACCEPT and a small buffer) do the same, but accept nothing before "release".
 UDP port 90 returns each datagram; so does port 91, after "release".
 """
 import os
@@ -60,6 +60,7 @@ def main():
         listener = socket.create_server(("::", port), family=socket.AF_INET6, dualstack_ipv6=True, backlog=1024)
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
         if port == 82:
+            listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 50000)
             listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, 600)
         threading.Thread(target=accept_all, args=(listener, port != 80), daemon=True).start()
     for port in 90, 91:
