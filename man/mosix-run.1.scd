@@ -80,6 +80,28 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	With *--detach*: truncate _FILE_, and write the job's standard output and standard error to
 	it.
 
+*--net*
+	Give the job its own network, so that its connections can move (see SERVERS).
+
+*--no-net*
+	Let the job share the network of the node where it runs, even if _default_ in
+	*mosixd.conf*(5) makes *--net* the default.
+
+*-p*, *--publish* [[_ADDRESS_:]_HOME-PORT_:]_PORT_[*/tcp*|*/udp*]
+	Lead _HOME-PORT_ of this node to _PORT_ of the job. This option implies *--net*, and can be
+	repeated for up to 256 ports. The default protocol is TCP. Without _ADDRESS_, the port is
+	open on all IPv4 and IPv6 addresses of this node; write an IPv6 address in brackets. If
+	_HOME-PORT_ is missing or 0, the node chooses a free port, which *mosixctl ps* shows. The
+	ports may be ranges of equal length, such as _7000-7009:8000-8009_.
+
+	Only root can use a _HOME-PORT_ below 1024 (_net.ipv4.ip_unprivileged_port_start_). Other
+	users can each publish 2048 ports on a node, and all users together 8192.
+
+*--replicas* _N_
+	Keep _N_ copies of the program running, at most 256, and spread the connections to the
+	published ports over them (see SERVERS). Needs *-p* with a _HOME-PORT_, and excludes
+	*--detach* and the checkpoint options.
+
 *--checkpoint-every* _TIME_
 	Save the job at this interval (see CHECKPOINTS). _TIME_ is in seconds unless it has the
 	suffix *s*, *m*, *h* or *d*.
@@ -99,7 +121,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. The new job does not inherit the options of the
-	saved job, such as *--checkpoint-every*.
+	saved job, such as *--checkpoint-every*. It does keep the saved job's kind of network, its
+	address, which must be free, and its published ports, unless *-p* gives others.
 
 *-v*, *--verbose*
 	Report on standard error where the job starts and where it moves.
@@ -113,8 +136,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 # EXIT STATUS
 
 *mosix-run* exits with the job's exit status. If a signal killed the job, *mosix-run* kills itself
-with the same signal (without a core dump), so the shell reports 128 plus the signal number. It
-reports its own failures as follows:
+with the same signal (without a core dump), so the shell reports 128 plus the signal number. SERVERS
+describes the status with *--replicas*. *mosix-run* reports its own failures as follows:
 
 |[ *125*
 :< *mosix-run* or MOSIX failed: the options are invalid, the job could not be set up, its output
@@ -174,6 +197,54 @@ SIGKILL cannot be forwarded, but the job ends whenever *mosix-run* dies, whateve
 SIGSTOP cannot be forwarded either. The daemon notices within about a second that *mosix-run* is
 stopped, and stops the job's process group. SIGCONT continues both.
 
+# SERVERS
+
+With *--net*, the job has its own network, as a container does (see *mosix*(7)). Its address, its
+listening sockets and its connections move with it, and clients notice only a pause. The outside
+sees only the home: clients connect to the ports that *-p* publishes there, and the job's own
+connections come from there. Programs on the home, and other jobs of that home that have their own
+network, can also reach all ports of the job at its address, which *mosixctl ps* shows.
+
+```
+mosix-run -p 8080:80 python3 -m http.server 80 &
+mosixctl migrate $! n2      # downloads from port 8080 go on
+mosix-run -d -p 127.0.0.1:6379:6379 redis-server ./redis.conf
+mosix-run --net curl -O https://example.org/large.iso
+mosix-run --replicas 4 -p 8080:80 ./server
+```
+
+A server must stay in the foreground, because a job ends with its first process. It must listen on
+all addresses or on the job's own, not only on 127.0.0.1. If clients get no answer, see FIREWALLS in
+*mosix-gateway*(8).
+
+## Replicas
+
+With *--replicas*, each copy is a job of its own, called a replica. It starts as with *--best* and
+*--cpu-bound* unless other options say otherwise. Replicas read _/dev/null_, have no terminal, and
+share the output of *mosix-run*.
+
+Each new connection goes to one replica, chosen by chance and weight. The weight rises with the CPU
+time that the replica can get on its node. A replica gets no connections until it listens on all
+published ports, or while it is stopped, frozen or unreachable. If no replica is ready, clients
+wait.
+
+*mosix-run* replaces each replica that ends, whatever its exit status. If the replica ran for less
+than 5 seconds, the next one starts after a pause that doubles from 0.1 to 10 seconds.
+
+To replace a replica without a failed request, use *mosixctl kill* with TERM, INT or QUIT. The
+replica gets no new connections, and receives the signal when its TCP clients have disconnected, but
+after 10 seconds at most. A second signal ends this wait. A replica that still runs 40 seconds after
+the command gets connections again.
+
+Signals to *mosix-run* go to all replicas, without waiting for clients. It forwards SIGUSR1 and
+SIGUSR2. It also forwards SIGTERM, SIGINT, SIGQUIT and SIGHUP, but then replaces no more replicas,
+waits until all have ended, and kills itself with that signal. A second of these four signals kills
+the replicas.
+
+Until one replica has run for 5 seconds, *mosix-run* gives up if a replica cannot start, or ends
+five times in a row. It then ends the others, and exits with the status of that replica, or with 125
+if that status was 0 or a signal killed it.
+
 # CHECKPOINTS
 
 *--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. A checkpoint is compressed
@@ -216,6 +287,9 @@ prevent a checkpoint. In addition, a checkpoint cannot hold named pipes, named u
 *MOSIX_CONTROL*
 	The path of the daemon's socket. The default is _/run/mosix/control.sock_.
 
+*MOSIX_REPLICA*
+	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.
+
 # EXAMPLES
 
 ```
@@ -231,4 +305,4 @@ mosix-run -d --restore mosix-1.17.ckpt
 
 # SEE ALSO
 
-*mosix*(7), *mosixctl*(1), *mosixd*(8)
+*mosix*(7), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)

@@ -63,8 +63,10 @@ Each job runs in its own container.
 - _/dev/shm_ is private to the job. _/dev_ contains null, zero, full, random, urandom, tty and the
   job's terminals.
 - _/run_ is empty, so the job cannot talk to the daemons of the host.
-- _/sys_ and the network belong to the node where the job runs. The host name is that of the home
-  node.
+- _/sys_ belongs to the node where the job runs. The host name is that of the home node.
+- The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
+  --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
+  address that never change. It may listen on any port, and it uses the name servers of its home.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
@@ -79,8 +81,9 @@ Each job runs in its own container.
 A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, and a
 refused move does not affect the job.
 
-- a connected internet socket, a socket bound to an address of the node, or a vsock socket;
-- a UDP socket with unread datagrams;
+- unless the job has its own network: a TCP connection, a socket bound to an address of the node,
+  or a UDP socket with unread datagrams;
+- a vsock, SCTP or ping socket, or another unusual kind of socket;
 - a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
   it has not yet received;
 - a listening unix socket whose name was removed;
@@ -102,7 +105,8 @@ refused move does not affect the job.
 
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do), or while it holds
 an exclusive lock or a write lock on a file (*flock*(2), *fcntl*(2)). A move waits up to two seconds
-for that to end. Shared locks move with the job.
+for that to end. Shared locks move with the job. A job with its own network also cannot move while a
+connection to itself that it has closed still has data to deliver.
 
 A job keeps its open files, whatever happens to their names. However, the job may be unable to move
 while the name of an open file refers to a different file, for example after a log rotation. The
@@ -124,6 +128,26 @@ A deleted file that is still open moves as a copy, with a different inode number
 If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
 only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals
 that they already have open. This limit does not apply to the job's own terminal.
+
+## Jobs with their own network
+
+- All traffic with the outside passes through the home, and those connections end if the home goes
+  down.
+- Jobs of different homes reach each other only through published ports.
+- The job cannot reach services that listen only on a node's loopback addresses or on abstract unix
+  sockets.
+- Broadcast and multicast do not reach other jobs or machines.
+- A port cannot be published on ::1. Clients on the home must use 127.0.0.1 or another address.
+- A client that connects to a published port from loopback or from a job of the same home appears
+  to the server as the gateway (see _pool_ in *mosixd.conf*(5)). Other clients keep their addresses.
+- TCP connections use neither timestamps nor ECN.
+- A move can reorder datagrams. Datagrams are lost if more than 16 MiB arrive while a move has
+  frozen the job, if a *mosix-relay*(8) is killed, or if a link is cut for long.
+- Connections that the job has closed before a move deliver their remaining data from the former
+  node, until they have been silent for 150 seconds. That data is lost if this node, or a relay on
+  the way, dies in the meantime.
+- A job that is restored from a checkpoint finds its connections to the outside reset.
+- The requests in progress on a replica fail if it crashes or is killed with SIGKILL.
 
 ## Files away from home
 
@@ -156,6 +180,8 @@ every node.
 
 MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer. Linux 6.16
 and newer need criu 4.2 or newer. All nodes need CPUs of the same family. The daemon runs as root.
+
+Jobs with their own network need TUN devices, and on their home nftables with NAT.
 
 # FILES
 

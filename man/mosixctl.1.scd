@@ -64,11 +64,20 @@ processes.
 |  *procs*, *cpu*, *elapsed*, *moves*
 :  number of processes, CPU time, time since the start, number of moves
 |  *net*, *netrate*
-:  bytes sent and received over TCP, in total and per second (see below)
+:  bytes sent and received, in total and per second (see below)
+|  *address*, *ports*
+:  IPv4 address of a job with its own network; its first four published ports
+|  *weight*
+:  a replica's weight for new connections: 100 for a standard CPU of its own, 0 while it is not
+   ready
 
-	The network figures count only TCP connections, over IPv4 and IPv6. They are sampled about
-	once a second, so they may miss a connection that opens and closes within a second. Linux
-	has no such counters for UDP. Traffic through /mfs is not included.
+	Only the job's home knows *address*, *ports* and *weight*. Without *-o*, *ps* adds the first
+	two if a listed job has them.
+
+	For a job with its own network, *net* and *netrate* count all packets that enter or leave
+	the job, with their headers. For other jobs they count only TCP connections, because Linux
+	has no such counters for UDP, and they may miss a connection that opens and closes within a
+	second. Traffic through /mfs is not included.
 
 *top* [*-aA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
 	Show the same jobs and fields as *ps* on a full screen, with the highest CPU use first, and
@@ -115,14 +124,16 @@ processes.
 
 *kill* [*-*_SIGNAL_] _PID_|_JOB_
 	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
-	TERM. KILL ends all processes of the job.
+	TERM. KILL ends all processes of the job. A replica may finish its requests first (see
+	SERVERS in *mosix-run*(1)).
 
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it. Then show what load
 	balancing would do with the job now, followed by its earlier decisions. The figures are the
 	saving on the current node if the job left, the cost on the best other node, the loads, the
-	expected duration of the move, and how much slower the job runs away from its files. The job
-	moves when the saving exceeds the threshold. The exit status is 1 if the job cannot move.
+	expected duration of the move, and how much slower the job runs away from its files or from
+	the node that it talks to. The job moves when the saving exceeds the threshold. The exit
+	status is 1 if the job cannot move.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
 	Keep jobs on their current node, or allow them to move again. A lock also prevents
@@ -148,9 +159,9 @@ processes.
 *metrics*
 	Print this node's metrics in the Prometheus text format, as read by *promtool* and the
 	textfile collector. They cover load, memory, jobs, moves and their durations, decisions by
-	reason, cluster members by state, the age of the information about them, and the resources
-	that *mosixd* itself uses. Set *[metrics] listen* in *mosixd.conf*(5) to let Prometheus
-	fetch them.
+	reason, cluster members by state, the age of the information about them, the traffic of
+	jobs, and the resources that *mosixd* itself uses. Set *[metrics] listen* in
+	*mosixd.conf*(5) to let Prometheus fetch them.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
 	Make this machine the first node of a new cluster. The command creates the key, starts
@@ -401,7 +412,14 @@ either null or a node object as printed by *nodes*.
 |  *used*, *demand*
 :  CPUs that the job gets; running or runnable tasks (both in thousandths)
 |  *net_bytes*, *net_rate*
-:  bytes sent and received over TCP on all nodes, in total and per second
+:  bytes sent and received on all nodes, in total and per second
+|  *address*, *address6*
+:  IPv4 and IPv6 address of a job with its own network, or null
+|  *ports*
+:  an array of the published ports, with _host_address_ (null for all addresses), _host_port_,
+   _port_ (of the job) and _protocol_ (tcp or udp)
+|  *weight*
+:  weight of a replica, or null
 |  *processes*, *cwd*, *memory_total_bytes*
 :  number of processes; current directory; memory of the node where the job runs
 
@@ -456,8 +474,8 @@ would be made now, and the others are past decisions:
 |  *age_needed_ms*
 :  the age that the job must reach before the move pays off
 |  *files_node*, *files_time*
-:  the node whose files the job uses most, or 0; the time that the job loses away from that node, as
-   a share of its CPU work
+:  the node whose files the job uses most or to which it talks most, or 0; the time that the job
+   loses away from that node, as a share of its CPU work
 
 *lock*, *unlock*, *freeze* and *continue* print an array _jobs_ of objects with _job_ (as given on
 the command line), _ok_ and _text_ (the reason for a failure).

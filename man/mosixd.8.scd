@@ -14,8 +14,8 @@ mosixd - the node daemon of MOSIX
 
 *mosixd* runs on every node of a MOSIX cluster. It exchanges liveness and load information with the
 other nodes by gossip, starts jobs for *mosix-run*(1) on this or another node, and moves them while
-they run. It also answers *mosixctl*(1) and supervises the processes of the cluster file system. The
-service manager starts it:
+they run. It also answers *mosixctl*(1) and supervises *mosix-relay*(8) and the processes of the
+cluster file system. The service manager starts it:
 
 	systemctl enable --now mosixd
 
@@ -45,11 +45,11 @@ the cluster key.
 
 # STOPPING AND RESTARTING
 
-The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, guests (jobs of other
-nodes that run here) and mounted file systems do not depend on it. The daemon records its work in
-progress in _/run/mosix_ and the next daemon takes over from there, so jobs lose nothing. While no
-daemon runs on a node, no job can start or move there, and the end of a job is reported only when
-the daemon returns.
+The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, their connections,
+guests (jobs of other nodes that run here) and mounted file systems do not depend on it. The daemon
+records its work in progress in _/run/mosix_ and the next daemon takes over from there, so jobs lose
+nothing. While no daemon runs on a node, no job can start or move there, and the end of a job is
+reported only when the daemon returns.
 
 When a node reboots or loses power, its jobs end if they have a terminal or a waiting *mosix-run*.
 Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
@@ -129,6 +129,12 @@ _/etc/mosix/cluster.key_
 _/run/mosix/control.sock_
 	The socket to which user commands connect.
 
+_/run/mosix/relay.sock_
+	The socket on which the daemon and *mosix-guest*(8) reach *mosix-relay*(8).
+
+_/run/mosix/gateway.lock_
+	An empty file. Its lock lets only one *mosix-gateway*(8) work at a time.
+
 _/run/mosix/jobs_, _/run/mosix/guests_
 	The journal. It records the jobs whose home is this node, and the copies of jobs that are on
 	this node.
@@ -169,6 +175,19 @@ _/var/lib/mosix/checkpoint.key_
 The daemon logs to the systemd journal (*journalctl -u mosixd*). Each move has a number, such as
 3:17, which all participating nodes use in their logs.
 
+These counters of *mosixctl metrics* show the work of *mosix-relay*(8):
+
+*mosix_relay_bytes_total*
+	Bytes exchanged with other nodes, by _direction_ (received or sent).
+
+*mosix_relay_detour_packets_total*
+	Packets between jobs on two other nodes that passed through their home here.
+
+*mosix_relay_dropped_packets_total*
+	Dropped packets, by _reason_: no_way if there was no link or no room, and forbidden if a job
+	used a false sender or a receiver that it may not reach.
+
 # SEE ALSO
 
-*mosixd.conf*(5), *mosix.map*(5), *mosix-run*(1), *mosixctl*(1), *criu*(8)
+*mosixd.conf*(5), *mosix.map*(5), *mosix-run*(1), *mosixctl*(1), *mosix-relay*(8),
+*mosix-gateway*(8), *criu*(8)

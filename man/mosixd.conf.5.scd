@@ -151,6 +151,56 @@ is set, and changed values apply to those jobs immediately after a reload. The l
 	map the file. The setting applies to files that other nodes open after it takes effect; see
 	*mosix-consistency*(7). Default: *no*.
 
+# [NETWORK]
+
+These settings apply to the jobs whose home is this node. See SERVERS in *mosix-run*(1).
+
+*default* = *yes* | *no*
+	With *yes*, each new job gets its own network unless it is started with *--no-net*. Default:
+	*no*.
+
+*pool* = _NETWORK_/_LENGTH_ | *off*
+	The IPv4 addresses for jobs with their own network; _LENGTH_ is from 8 to 29. The first
+	usable address is the _gateway_, at which the jobs reach this node. Choose a range that your
+	site does not use; all nodes may have the same one. A new range takes effect when no job
+	uses the old one. With *off*, such jobs cannot be started from this node, but those of other
+	homes can still run here. Default: _10.213.0.0/16_.
+
+*agent_check* = _ADDRESS_:_PORT_ | *off*
+	Answer the agent checks of HAProxy on this IPv4 address and port, for example
+	_127.0.0.1:9252_. Anyone who can reach the port can ask. Default: *off*.
+
+## Agent checks
+
+The client sends one line, or nothing to ask about this node:
+
+*node* _NODE_
+	Ask about any node, by number, name or address.
+
+*job* _JOB_
+	Ask about the jobs of this home that have this number or name, or that publish the TCP port
+	given as *:*_PORT_. The weights of several jobs add up.
+
+The answer is one line:
+
+|[ *up ready* _N_*%*
+:< the weight; 100 means that a server gets a standard CPU to itself
+|  *up drain*
+:  the node is being drained, or none of the jobs can take connections now
+|  *down #*_REASON_
+:  the node is unreachable, there is no such node or job, or the question is invalid
+
+HAProxy multiplies a server's own weight by the percentage:
+
+```
+backend web
+    balance roundrobin
+    default-server weight 100 agent-check
+    default-server agent-addr 127.0.0.1 agent-port 9252
+    server a 127.0.0.1:8081 agent-send "job :8081\\n"
+    server b 192.168.1.12:80 agent-send "node n2\\n"
+```
+
 # [METRICS]
 
 *listen* = _ADDRESS_:_PORT_ | *off*
@@ -176,4 +226,4 @@ level = warning
 
 # SEE ALSO
 
-*mosixd*(8), *mosix.map*(5)
+*mosixd*(8), *mosix.map*(5), *mosix-gateway*(8)

@@ -1,0 +1,74 @@
+mosix-gateway(8)
+
+# NAME
+
+mosix-gateway - connect the networks of jobs to the network of their home
+
+# SYNOPSIS
+
+*/usr/libexec/mosix/mosix-gateway* [*--remove*]
+
+# DESCRIPTION
+
+*mosixd*(8) runs *mosix-gateway* on the home of jobs that have their own network (see SERVERS in
+*mosix-run*(1)): before the first such job starts, whenever the published ports or their weights
+change, and every 30 seconds while such jobs exist. Run it by hand only with *--remove*.
+
+A node that has never been the home of such a job is not changed.
+
+# CHANGES TO THE HOST
+
+These changes outlive the jobs and *mosixd*, but not a reboot.
+
+Device _mosix0_
+	A TUN device with the gateway's IPv4 and IPv6 addresses and the route to the pool (see
+	_pool_ in *mosixd.conf*(5)). Its _route_localnet_ is on, so that clients at 127.0.0.1 reach
+	published ports.
+
+nftables table _inet mosix_
+	Leads published ports to jobs, and gives the jobs' outgoing connections the address of this
+	node. It keeps jobs away from this node's loopback addresses, and other machines away from
+	ports that are not published. Each run replaces the rules of this table, and makes the
+	kernel forget UDP flows and unanswered TCP connections that lead to the wrong job.
+
+Forwarding
+	_net.ipv4.ip_forward_ and _net.ipv6.conf.all.forwarding_ are switched on.
+
+nftables table _inet mosix_guard_
+	Created only if forwarding was off. It forbids forwarding between the devices that existed
+	at that moment, so that the node does not become a router between its networks. Delete the
+	table if the node is to become one.
+
+_accept_ra_
+	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would
+	otherwise ignore router advertisements and lose its IPv6 route.
+
+# FIREWALLS
+
+The packets of such jobs are forwarded through their home, wherever the jobs run. A firewall there
+that drops forwarded packets, as those of ufw and Docker do, must accept the packets from and to
+_mosix0_. It must also accept input from _mosix0_ for the services that jobs use on their home,
+including port 725 for name lookups (see *mosix-relay*(8)).
+
+```
+ufw route allow in on mosix0
+ufw route allow out on mosix0
+ufw allow in on mosix0 to any port 725
+
+iptables -I DOCKER-USER -i mosix0 -j ACCEPT
+iptables -I DOCKER-USER -o mosix0 -j ACCEPT
+```
+
+Rules in the input chain do not protect a published port. Rules in the output chain, such as those
+that match a user ID, do not see these jobs. If you rely on such rules, set _pool_ to *off*.
+
+# OPTIONS
+
+*-r*, *--remove*
+	Remove _mosix0_ and the table _inet mosix_. Forwarding stays on, because other software may
+	need it by now, and so the table _inet mosix_guard_ stays too. Removing the Debian package
+	runs this command.
+
+# SEE ALSO
+
+*mosix-relay*(8), *mosixd.conf*(5), *mosix-run*(1), *nft*(8)
