@@ -31,7 +31,7 @@ executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_fil
 
 executable('mosix-guest',
   'guest/obstacles.c', 'guest/daemon_connection.c', 'guest/move_destination.c', 'guest/lifecycle.c', 'guest/late_memory.c', 'guest/main.c',
-  'guest/move.c', 'guest/probes.c', 'guest/relay.c', 'guest/socket_names.c', 'guest/move_source.c', 'guest/carried_state.c',
+  'guest/move.c', 'guest/probes.c', 'guest/streams.c', 'guest/socket_names.c', 'guest/move_source.c', 'guest/carried_state.c',
   'guest/lease.c', 'guest/checkpoint.c', 'guest/stats.c', 'guest/store_process.c', 'guest/tree_walks.c', 'guest/keeper.c',
   'guest/open_rate.c', 'guest/network.c', 'guest/relay_connection.c', 'guest/serving.c',
   c_args: job_args,

@@ -8,7 +8,7 @@
  *	lifecycle.c         start, signals, stops and end of the job
  *	stats.c             reports the job's resource usage
  *	probes.c            measures how fast the job writes its memory and opens files
- *	relay.c             stdio <-> endpoint <-> path
+ *	streams.c           stdio <-> endpoint <-> path
  *	move.c              the arbiter's decision and the engine's events
  *	move_source.c       a move away from this node
  *	move_destination.c  a move to this node
@@ -257,14 +257,14 @@ void guest_stats_soon(struct guest *g);
 void guest_stats_wake(struct guest *g);
 void guest_stats_net(struct guest *g, const Mosix__GuestNet *m);
 
-/* relay.c */
-void guest_relay_init(struct guest *g);
-void guest_relay_before_wait(struct guest *g);
-void guest_relay_stop(struct guest *g);
+/* streams.c */
+void guest_streams_init(struct guest *g);
+void guest_streams_before_wait(struct guest *g);
+void guest_streams_stop(struct guest *g);
 /* Queues as much terminal output as fits, so that it precedes the next report on the job. */
-void guest_relay_take_tty(struct guest *g);
-void guest_relay_end(struct guest *g); /* init is gone: closes the job's input */
-bool guest_relay_is_finished(const struct guest *g);
+void guest_streams_take_tty(struct guest *g);
+void guest_streams_end(struct guest *g); /* init is gone: closes the job's input */
+bool guest_streams_is_finished(const struct guest *g);
 void guest_link_up(struct guest *g, const Mosix__LinkUp *m, int fd);
 void guest_link_down(struct guest *g);
 void guest_link_frame(struct guest *g, const struct chan_frame *f);
@@ -432,7 +432,7 @@ void guest_network_end(struct guest *g);
 int guest_network_sockets(const struct guest *g, int protocol, struct socket_table *ret);
 
 /* relay_connection.c */
-void guest_relay_connection_init(struct guest *g);
+void guest_attach_init(struct guest *g);
 /* Sends the relay the copy's new state. */
 void guest_attach(struct guest *g, Mosix__CopyState state);
 /* Does the same and waits until that state holds. Returns -ETIMEDOUT if the relay hangs. */

@@ -216,7 +216,7 @@ static void on_main_status(struct guest *g, int status)
 	if (WIFSTOPPED(status)) {
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->stopped) {
-			guest_relay_take_tty(g);
+			guest_streams_take_tty(g);
 			tell_deputy(g, LINK_STOPPED, WSTOPSIG(status));
 		}
 		g->stopped = true;
@@ -415,11 +415,11 @@ void guest_job_before_wait(struct guest *g)
 	if (!g->init_exited) {
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
-		guest_relay_end(g);
+		guest_streams_end(g);
 		guest_network_end(g);
 		g->init_exited = true;
 	}
-	if (guest_relay_is_finished(g))
+	if (guest_streams_is_finished(g))
 		report_exited(g);
 }
 

@@ -63,7 +63,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 
 	(void)revents;
 	guest_job_before_wait(g);
-	guest_relay_before_wait(g);
+	guest_streams_before_wait(g);
 	guest_daemon_before_wait(g);
 	if (g->quit)
 		ev_break(loop, EVBREAK_ALL);
@@ -151,7 +151,7 @@ static int setup_guest(struct guest *g, struct err *e)
 		return err_sys(e, r, "cannot create the job link");
 	stdio_init(&g->stdio);
 	guest_job_init(g);
-	guest_relay_init(g);
+	guest_streams_init(g);
 	guest_move_init(g);
 	guest_sockets_init(g);
 	guest_late_init(g);

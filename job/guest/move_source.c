@@ -404,7 +404,7 @@ static void freeze_and_dump(struct guest *g)
 
 	g->frozen = true;
 	g->move.frozen_usec = clock_usec();
-	guest_relay_stop(g);
+	guest_streams_stop(g);
 	r = calls_freeze(g->cgroup, &g->waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");

@@ -231,5 +231,5 @@ void guest_network_init(struct guest *g)
 	g->network.sockets = (struct live_sockets)LIVE_SOCKETS_NULL;
 	ev_timer_init(&g->network.settled, on_settled, 0.0, SETTLE_SECONDS);
 	g->network.settled.data = g;
-	guest_relay_connection_init(g);
+	guest_attach_init(g);
 }

@@ -132,7 +132,7 @@ static void on_redial(struct ev_loop *loop, ev_timer *w, int revents)
 	guest_attach(g, g->network.state);
 }
 
-void guest_relay_connection_init(struct guest *g)
+void guest_attach_init(struct guest *g)
 {
 	ev_io_init(&g->network.relay.io, on_relay, -1, 0);
 	ev_timer_init(&g->network.redial, on_redial, 0.0, 0.0);

@@ -183,7 +183,7 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 		(void)take_tty(g);
 }
 
-void guest_relay_end(struct guest *g)
+void guest_streams_end(struct guest *g)
 {
 	if (g->stdio.kinds[0] == STDIO_KIND_PIPE)
 		close_input(g, LINK_IN);
@@ -191,7 +191,7 @@ void guest_relay_end(struct guest *g)
 		endpoint_break(g->ep, LINK_TTY_IN);
 }
 
-void guest_relay_take_tty(struct guest *g)
+void guest_streams_take_tty(struct guest *g)
 {
 	while (is_relay_active(g) && g->stdio.master >= 0 && output_room(g, LINK_TTY_OUT) &&
 	       take_tty(g))
@@ -210,7 +210,7 @@ static void end_tty(struct guest *g)
 	}
 }
 
-bool guest_relay_is_finished(const struct guest *g)
+bool guest_streams_is_finished(const struct guest *g)
 {
 	const struct stdio *s = &g->stdio;
 
@@ -354,7 +354,7 @@ static void close_broken_outputs(struct guest *g)
 			guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
 }
 
-void guest_relay_before_wait(struct guest *g)
+void guest_streams_before_wait(struct guest *g)
 {
 	bool on = is_relay_active(g);
 
@@ -373,12 +373,12 @@ void guest_relay_before_wait(struct guest *g)
 	guest_poll(g, &g->direct.io, chan_fd(g->direct.c), chan_events(g->direct.c));
 }
 
-void guest_relay_stop(struct guest *g)
+void guest_streams_stop(struct guest *g)
 {
 	update_stdio_watchers(g, false);
 }
 
-void guest_relay_init(struct guest *g)
+void guest_streams_init(struct guest *g)
 {
 	for (int i = 0; i < 3; i++) {
 		ev_io_init(&g->pipe_io[i], pipe_event, -1, 0);
