@@ -36,8 +36,9 @@ Forwarding
 
 nftables table _inet mosix_guard_
 	Created only if forwarding was off. It forbids forwarding between the devices that existed
-	at that moment, so that the node does not become a router between its networks. Delete the
-	table if the node is to become one.
+	at that moment, so that the node does not become a router between its networks. If it is to
+	become one, delete the table and the files _/run/mosix/guard.ipv4_ and _guard.ipv6_, from
+	which each run restores it.
 
 _accept_ra_
 	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would
@@ -67,7 +68,7 @@ that match a user ID, do not see these jobs. If you rely on such rules, set _poo
 *-r*, *--remove*
 	Remove _mosix0_ and the table _inet mosix_. Forwarding stays on, because other software may
 	need it by now, and so the table _inet mosix_guard_ stays too. Removing the Debian package
-	runs this command.
+	and *mosixctl leave* run this command.
 
 # SEE ALSO
 

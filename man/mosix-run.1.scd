@@ -236,10 +236,10 @@ replica gets no new connections, and receives the signal when its TCP clients ha
 after 10 seconds at most. A second signal ends this wait. A replica that still runs 40 seconds after
 the command gets connections again.
 
-Signals to *mosix-run* go to all replicas, without waiting for clients. It forwards SIGUSR1 and
-SIGUSR2. It also forwards SIGTERM, SIGINT, SIGQUIT and SIGHUP, but then replaces no more replicas,
-waits until all have ended, and kills itself with that signal. A second of these four signals kills
-the replicas.
+Signals to *mosix-run* go to all replicas, without waiting for clients. It forwards SIGHUP, SIGUSR1
+and SIGUSR2. It also forwards SIGTERM, SIGINT and SIGQUIT, but then replaces no more replicas, waits
+until all have ended, and kills itself with that signal. A second of these three signals kills the
+replicas. If a replica dies of a forwarded SIGHUP, the service ends in the same way.
 
 Until one replica has run for 5 seconds, *mosix-run* gives up if a replica cannot start, or ends
 five times in a row. It then ends the others, and exits with the status of that replica, or with 125

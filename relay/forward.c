@@ -6,6 +6,7 @@
  * home, which sends a new one.
  */
 #include <errno.h>
+#include <net/if.h>
 
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -113,12 +114,19 @@ static void forward_at_home(struct relay *r, struct route *to, struct packet *p)
 	forward_to_node(r, p, to->node);
 }
 
+static void close_gateway(struct relay *r)
+{
+	ev_io_stop(r->loop, &r->gateway);
+	ev_io_set(&r->gateway, fd_close(r->gateway.fd), EV_READ);
+}
+
 static void on_gateway(struct ev_loop *loop, struct ev_io *io, int revents)
 {
 	struct relay *r = io->data;
 	struct packet p;
 	int count = 0;
 
+	(void)loop;
 	(void)revents;
 	for (; count < READ_BATCH && packet_read(io->fd, &p); count++) {
 		p.h.home = p.h.origin = (uint16_t)r->self;
@@ -127,28 +135,27 @@ static void on_gateway(struct ev_loop *loop, struct ev_io *io, int revents)
 			forward_packet(r, &p);
 	}
 	/* Someone has removed the device. The daemon has it made again, and tells us. */
-	if (!count && errno == EBADFD) {
-		ev_io_stop(loop, io);
-		ev_io_set(io, fd_close(io->fd), EV_READ);
-	}
+	if (!count && errno == EBADFD)
+		close_gateway(r);
 }
 
 void forward_open_gateway(struct relay *r, struct pool pool)
 {
+	int fd;
+
 	if (r->gateway.fd >= 0 && !memcmp(&r->pool, &pool, sizeof(pool)))
 		return;
+	close_gateway(r);
 	r->pool = pool;
-	if (r->gateway.fd < 0) {
-		const int fd = tun_open(GATEWAY_DEVICE);
-
-		if (fd < 0) {
-			log_err("mosix-relay: cannot open " GATEWAY_DEVICE ": %s", strerror(-fd));
-			return;
-		}
-		ev_io_init(&r->gateway, on_gateway, fd, EV_READ);
-		r->gateway.data = r;
-		ev_io_start(r->loop, &r->gateway);
+	/* A device that we created would vanish with us; mosix-gateway makes one that stays. */
+	fd = if_nametoindex(GATEWAY_DEVICE) ? tun_open(GATEWAY_DEVICE) : -ENODEV;
+	if (fd < 0) {
+		log_err("mosix-relay: cannot open " GATEWAY_DEVICE ": %s", strerror(-fd));
+		return;
 	}
+	ev_io_init(&r->gateway, on_gateway, fd, EV_READ);
+	r->gateway.data = r;
+	ev_io_start(r->loop, &r->gateway);
 	name_service_start(r);
 }
 

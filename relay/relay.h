@@ -81,7 +81,7 @@ struct copy {
 	struct closing_flow *closing;
 
 	struct node_use use[USE_NODES];
-	unsigned int seconds_apart; /* how long it has talked to jobs on other nodes only */
+	unsigned int seconds_apart; /* in a row, in which it has talked to another node */
 
 	struct copy *older; /* the next one with the same home and address */
 	struct copy *prev, *next;

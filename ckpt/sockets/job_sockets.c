@@ -52,6 +52,22 @@ int socket_inject(const struct ip_packet *p)
 	return 0;
 }
 
+int socket_inject_flags(const struct flow *f, uint8_t flags, uint32_t seq, uint32_t ack)
+{
+	return socket_inject(&(struct ip_packet){.flow = *f,
+						 .protocol = IPPROTO_TCP,
+						 .flags = flags,
+						 .seq = seq,
+						 .ack = ack,
+						 .window = UINT16_MAX});
+}
+
+uint32_t socket_queue_end(int fd, int queue)
+{
+	(void)socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, queue);
+	return (uint32_t)socket_get_int(fd, IPPROTO_TCP, TCP_QUEUE_SEQ);
+}
+
 int state_flow(const ProtobufCBinaryData *field, struct flow *ret)
 {
 	if (field->len != sizeof(*ret))

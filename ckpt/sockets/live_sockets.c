@@ -47,6 +47,8 @@ int live_sockets_take(struct live_sockets *l, const char *cgroup, uint32_t addre
 	if (r == 0)
 		r = options_read(&s, l->state);
 	if (r == 0)
+		r = finished_read(&s, l->state);
+	if (r == 0)
 		r = connections_take(&s, t, &l->sniffer, l->state);
 	return r < 0 ? r : datagrams_take(&s, address, l->state);
 }
@@ -107,7 +109,6 @@ static int put_back(struct live_sockets *l, const struct job_sockets *s, bool in
 	connections = connections_put_back(s, l->state, internal_only);
 	datagrams = datagrams_put_back(l->state);
 	filter = filter_resets(l, false);
-	msg_free(steal_ptr(l->state));
 	return connections < 0 ? connections : datagrams < 0 ? datagrams : filter;
 }
 
@@ -131,6 +132,7 @@ int live_sockets_resume(struct live_sockets *l, const char *cgroup)
 	for (size_t i = 0; i < s.count; i++)
 		leave_repair_mode(s.list[i].fd);
 	r = put_back(l, &s, false);
+	msg_free(steal_ptr(l->state));
 	return opened < 0 ? opened : r;
 }
 
@@ -151,12 +153,17 @@ static void reset_if_external(const struct job_socket *s)
 int live_sockets_restore(struct live_sockets *l, const char *cgroup, bool from_checkpoint)
 {
 	_cleanup_(job_sockets_close) struct job_sockets s = {0};
-	const int r = job_sockets_open(&s, cgroup);
+	int r = job_sockets_open(&s, cgroup);
 
 	if (r < 0)
 		return r;
 	options_put_back(&s, l->state);
+	r = put_back(l, &s, from_checkpoint);
+	/* This comes after the filter, which would drop its resets. */
+	if (r == 0)
+		r = finished_put_back(&s, l->state);
 	for (size_t i = 0; from_checkpoint && i < s.count; i++)
 		reset_if_external(&s.list[i]);
-	return put_back(l, &s, from_checkpoint);
+	msg_free(steal_ptr(l->state));
+	return r;
 }

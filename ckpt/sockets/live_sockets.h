@@ -2,8 +2,8 @@
 /*
  * Moves the sockets of a job that has its own network, together with criu. criu carries listeners
  * and the connections that the job holds. This module adds connections that wait to be accepted,
- * unread datagrams and further options. Connections that the job has closed finish at the source;
- * see relay/closing_flows.h.
+ * the ends of finished ones, unread datagrams and further options. Connections that the job has
+ * closed finish at the source; see relay/closing_flows.h.
  *
  * The guest calls these functions from inside the job's network namespace, while the job is frozen
  * and the relay holds its input. They return 0 or a negative errno.

@@ -42,6 +42,10 @@ int socket_flow(int fd, struct flow *ret);
 
 /* Delivers @p to the job as if it had come over the network. */
 int socket_inject(const struct ip_packet *p);
+/* Does the same with a TCP segment without data. */
+int socket_inject_flags(const struct flow *f, uint8_t flags, uint32_t seq, uint32_t ack);
+/* Selects a queue of a socket in repair mode, and returns the sequence number at its end. */
+uint32_t socket_queue_end(int fd, int queue);
 
 /* Reads the field "flow" of a message. Returns -EBADMSG if it is malformed. */
 int state_flow(const ProtobufCBinaryData *field, struct flow *ret);
@@ -57,6 +61,10 @@ int connections_take(const struct job_sockets *s, const struct socket_table *t, 
 /* Makes them wait there again. With @internal_only, leaves out those from outside of the job. */
 int connections_put_back(const struct job_sockets *s, const Sockets__State *from,
 			 bool internal_only);
+
+/* finished_connections.c */
+int finished_read(const struct job_sockets *s, Sockets__State *to);
+int finished_put_back(const struct job_sockets *s, const Sockets__State *from);
 
 /* datagrams.c */
 

@@ -20,18 +20,17 @@
 #include <linux/if_packet.h>
 #include <linux/sockios.h>
 
+#include "ckpt/sockets/listeners.h"
 #include "ckpt/sockets/sockets_priv.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "ckpt/sockets/listeners.h"
 
-#define REUSE_DISTANCE                                                                     \
-	(65535u + 2)          /* from the end of a connection in TIME_WAIT to the next one \
-			       */
+/* From the end of a connection in TIME_WAIT to the start of its successor. */
+#define REUSE_DISTANCE (65535u + 2)
 #define FAR_BEHIND (1u << 30) /* a distance in sequence numbers that is outside any window */
-#define SEGMENT_MAX 15000u /* with its headers it just fits into 16 KiB of kernel memory */
-#define ANSWER_MS 100 /* the kernel usually answers a packet before sendto() returns */
+#define SEGMENT_MAX 15000u    /* with its headers it just fits into 16 KiB of kernel memory */
+#define ANSWER_MS 50          /* the kernel usually answers a packet before sendto() returns */
 #define CHECK_TRIES 20
 
 /* glibc's struct tcp_info ends before the peer's window. */
@@ -48,23 +47,7 @@ static bool is_readable(int fd, int timeout_ms)
 	return poll(&p, 1, timeout_ms) > 0 && p.revents & POLLIN;
 }
 
-static int send_segment(const struct flow *f, uint8_t flags, uint32_t seq, uint32_t ack)
-{
-	return socket_inject(&(struct ip_packet){.flow = *f,
-						 .protocol = IPPROTO_TCP,
-						 .flags = flags,
-						 .seq = seq,
-						 .ack = ack,
-						 .window = UINT16_MAX});
-}
-
 /* ------------------------------------------------------------------ taking */
-
-static uint32_t queue_end(int fd, int queue)
-{
-	(void)socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, queue);
-	return (uint32_t)socket_get_int(fd, IPPROTO_TCP, TCP_QUEUE_SEQ);
-}
 
 /* Saves the accepted connection @fd, and makes it close silently. */
 static int save_connection(int fd, bool half_open, Sockets__State *to)
@@ -88,8 +71,8 @@ static int save_connection(int fd, bool half_open, Sockets__State *to)
 	c.flow = (ProtobufCBinaryData){sizeof(flow), (uint8_t *)&flow};
 	c.half_open = half_open;
 	c.ended = info.known.tcpi_state == TCP_CLOSE_WAIT;
-	c.own_start = queue_end(fd, TCP_SEND_QUEUE) - 1;
-	c.client_start = queue_end(fd, TCP_RECV_QUEUE) - (uint32_t)(unread + c.ended) - 1;
+	c.own_start = socket_queue_end(fd, TCP_SEND_QUEUE) - 1;
+	c.client_start = socket_queue_end(fd, TCP_RECV_QUEUE) - (uint32_t)(unread + c.ended) - 1;
 	c.mss = (uint32_t)socket_get_int(fd, IPPROTO_TCP, TCP_MAXSEG);
 	c.has_window_scale = !!(info.known.tcpi_options & TCPI_OPT_WSCALE);
 	c.window_scale = info.known.tcpi_snd_wscale;
@@ -148,11 +131,11 @@ static int complete_handshake(int sniffer, const struct flow *f)
 
 	/* One of two numbers that lie far apart is outside. */
 	for (uint32_t seq = 0; r == 0 && seq <= FAR_BEHIND; seq += FAR_BEHIND) {
-		r = send_segment(f, 0, seq, 0);
+		r = socket_inject_flags(f, 0, seq, 0);
 		if (r == 0 && sniff_ack(sniffer, f, &answer))
-			return send_segment(f, TH_ACK, answer.ack, answer.seq);
+			return socket_inject_flags(f, TH_ACK, answer.ack, answer.seq);
 	}
-	return r < 0 ? r : -EAGAIN;
+	return r < 0 ? r : -ENOTCONN;
 }
 
 static int take_half_open(const struct listeners *listeners, const struct flow *f, int *sniffer,
@@ -167,6 +150,8 @@ static int take_half_open(const struct listeners *listeners, const struct flow *
 	if (*sniffer < 0)
 		return -errno;
 	r = complete_handshake(*sniffer, f);
+	if (r == -ENOTCONN)
+		return 0; /* it has timed out, or its listener was closed */
 	while (r == 0 && to->n_connections == before)
 		r = clock_ms() > until ? -EAGAIN : accept_all(listeners, true, to);
 	return r;
@@ -212,7 +197,7 @@ static int make_predecessor(const struct flow *f, const Sockets__Connection *c)
 	    bind(fd, &local.sa, sizeof(local)) < 0 || connect(fd, &remote.sa, sizeof(remote)) < 0 ||
 	    shutdown(fd, SHUT_WR) < 0)
 		return -errno;
-	r = send_segment(f, TH_FIN | TH_ACK, client_end, own_end);
+	r = socket_inject_flags(f, TH_FIN | TH_ACK, client_end, own_end);
 	return r < 0 ? r : is_readable(fd, ANSWER_MS) ? 0 : -ETIMEDOUT;
 }
 

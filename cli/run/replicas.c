@@ -37,6 +37,7 @@ struct service {
 	struct replica *replicas;
 	unsigned int running;
 	bool has_worked;         /* a copy has been stable */
+	bool got_hangup;         /* SIGHUP has been passed on */
 	unsigned int end_orders; /* how often the copies were told to end */
 	struct deputy_end end;   /* how mosix-run is to end */
 };
@@ -145,6 +146,9 @@ static void on_replica_ended(struct service *s, struct replica *r, int status)
 
 	r->pid = 0;
 	s->running--;
+	/* Many servers reload on SIGHUP. One that dies of it has lost its terminal. */
+	if (!s->end_orders && s->got_hangup && WIFSIGNALED(status) && WTERMSIG(status) == SIGHUP)
+		end_service(s, SIGHUP, (struct deputy_end){.signal = SIGHUP});
 	if (s->end_orders)
 		return;
 	say_end(s, r, status);
@@ -202,7 +206,8 @@ static void supervise(struct service *s)
 	while (!s->end_orders || s->running) {
 		const int sig = sigtimedwait(&set, NULL, start_due_replicas(s) ? &tick : NULL);
 
-		if (sig == SIGUSR1 || sig == SIGUSR2)
+		s->got_hangup |= sig == SIGHUP;
+		if (sig == SIGHUP || sig == SIGUSR1 || sig == SIGUSR2)
 			signal_replicas(s, sig);
 		else if (sig > 0 && sig != SIGCHLD)
 			end_service(s, sig, (struct deputy_end){.signal = sig});

@@ -91,8 +91,11 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 
 /* The job keeps its address, to which sockets may be bound, and its ports unless others are given.
  */
-static int take_network(Mosix__JobSpec *s, Mosix__JobSpec *saved, struct err *e)
+static int take_network(Mosix__JobSpec *s, bool shared, Mosix__JobSpec *saved, struct err *e)
 {
+	if (shared && saved->network)
+		return err_set(e, -EINVAL,
+			       "The saved job has its own network; restore it without --no-net");
 	if (s->network && !saved->network)
 		return err_set(e, -EINVAL,
 			       "The saved job shares the network of its node; restore it without "
@@ -179,7 +182,7 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && j->spec->restore_file)
 		r = open_head(j, m, &head, e);
 	if (r == 0 && head.fields)
-		r = take_network(j->spec, head.fields->spec, e);
+		r = take_network(j->spec, m->shared_network, head.fields->spec, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
 		r = finalise_node(j, m, head.fields, e);
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)

@@ -63,28 +63,30 @@ static bool is_named(const struct job *j, const char *text)
 	const Mosix__JobNetwork *n = j->spec->network;
 	uint64_t id;
 
+	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		return false;
 	for (size_t i = 0; text[0] == ':' && n && i < n->n_ports; i++)
 		if (!n->ports[i]->udp && n->ports[i]->host_port == strtoul(text + 1, NULL, 10))
 			return true;
 	return jobid_parse(text, &id) == 0 ? j->id == id : !strcmp(j->spec->name, text);
 }
 
-/* Several jobs, such as replicas, count together. */
+/* Several jobs count together. Only the user of the oldest counts: anyone can choose any name. */
 static void describe_job(struct mosixd *d, const char *text, char *answer)
 {
-	bool found = false;
+	const struct job *oldest = NULL;
 	uint32_t sum = 0;
 
-	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (j->state == MOSIX__JOB_STATE__JOB_ENDED || !is_named(j, text))
-			continue;
-		found = true;
-		sum += replica_weight(j);
-	}
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		if (is_named(j, text) && (!oldest || j->id < oldest->id))
+			oldest = j;
+	for (const struct job *j = jobs_first(d); oldest && j; j = j->hh.next)
+		if (is_named(j, text) && j->spec->uid == oldest->spec->uid)
+			sum += replica_weight(j);
 	if (sum)
 		write_weight(answer, sum);
 	else
-		strcpy(answer, found ? "up drain\n" : "down #no such job\n");
+		strcpy(answer, oldest ? "up drain\n" : "down #no such job\n");
 }
 
 static void answer_question(struct mosixd *d, const char *question, char *answer)

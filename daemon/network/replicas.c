@@ -14,9 +14,8 @@
 
 #define NOTICE_MS 1000 /* for the gateway to change, and for the last client to be reported */
 #define DRAIN_MS ((int64_t)TEST_NUMBER("replicas/drain-ms", 10000))
-#define SURVIVOR_MS                                                                  \
-	30000 /* a replica that outlives its signal this long gets connections again \
-	       */
+/* A replica that outlives its signal this long gets connections again. */
+#define SURVIVOR_MS 30000
 
 static bool is_replica(const struct job *j)
 {

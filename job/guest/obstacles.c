@@ -52,13 +52,11 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 	else if (m->waiting == MOVABLE_DATAGRAM)
 		err_set(e, 0,
 			"it has unread datagrams on a UDP socket; try again in a moment, or start "
-			"it with "
-			"mosix-run --net");
+			"it with mosix-run --net");
 	else if (m->inner_closing)
 		err_set(e, 0,
 			"it has closed a connection to itself whose data is not read yet; try "
-			"again "
-			"in a moment");
+			"again in a moment");
 	else if (m->fd_in_flight)
 		err_set(e, 0,
 			"a descriptor waits in one of its unix sockets; try again when it has been "

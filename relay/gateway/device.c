@@ -4,6 +4,7 @@
  * node a router between its other networks.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,9 +12,12 @@
 #include <linux/if_tun.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/interface.h"
 #include "relay/gateway/gateway.h"
+
+#define GUARD_MAX (16u << 20)
 
 /* Refuses a pool that would hide a network which this node uses. */
 static int check_routes(struct pool pool, struct err *e)
@@ -35,6 +39,20 @@ static int check_routes(struct pool pool, struct err *e)
 				       job_address_text(pool.base, AF_INET).s, pool.prefix, device);
 	}
 	return 0;
+}
+
+static bool serves_other_pool(struct pool pool)
+{
+	_cleanup_fd_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq address = {.ifr_name = GATEWAY_DEVICE}, mask = address;
+	struct sockaddr_in a, m;
+
+	if (ioctl(fd, SIOCGIFADDR, &address) < 0 || ioctl(fd, SIOCGIFNETMASK, &mask) < 0)
+		return false;
+	memcpy(&a, &address.ifr_addr, sizeof(a));
+	memcpy(&m, &mask.ifr_netmask, sizeof(m));
+	return ntohl(a.sin_addr.s_addr) != pool_gateway(pool) ||
+	       ~ntohl(m.sin_addr.s_addr) + 1 != pool_size(pool);
 }
 
 static int create_device(void)
@@ -84,27 +102,40 @@ static void write_guard(FILE *f, const char *family, const struct if_nameindex *
 	}
 }
 
-static int start_forwarding(const char *family, const char *setting, struct err *e)
+/* Writes the guard for @family to the file @path. */
+static int save_guard(const char *family, const char *path)
 {
+	struct if_nameindex *devices = if_nameindex();
 	_cleanup_free_ char *commands = NULL;
-	struct if_nameindex *devices;
 	size_t len;
 	FILE *f;
-	int r;
 
-	if (net_setting_read(setting) != 0)
-		return 0;
-	devices = if_nameindex();
 	if (!devices)
-		return err_sys(e, -errno, "cannot list the network devices");
+		return -errno;
 	f = open_memstream(&commands, &len);
 	if (f)
 		write_guard(f, family, devices);
-	r = !f || fclose(f) ? err_sys(e, -ENOMEM, "cannot write rules") : rules_run(commands, e);
-	for (size_t i = 0; r == 0 && !strcmp(family, "ipv6") && devices[i].if_name; i++)
+	for (size_t i = 0; !strcmp(family, "ipv6") && devices[i].if_name; i++)
 		keep_router_advertisements(devices[i].if_name);
 	if_freenameindex(devices);
+	return !f || fclose(f) ? -ENOMEM : file_replace_at(AT_FDCWD, path, commands, len, 0600);
+}
+
+/* The guard is kept in a file and applied on each run, because a firewall may remove all tables. */
+static int start_forwarding(const char *family, const char *setting, struct err *e)
+{
+	const bool is_off = net_setting_read(setting) == 0;
+	_cleanup_free_ char *commands = NULL;
+	char path[64];
+	int r;
+
+	snprintf(path, sizeof(path), CONF_RUN "/guard.%s", family);
+	r = is_off ? save_guard(family, path) : 0;
 	if (r < 0)
+		return err_sys(e, r, "cannot write %s", path);
+	if (file_read_at(AT_FDCWD, path, GUARD_MAX, &commands, NULL) >= 0)
+		r = rules_run(commands, e);
+	if (r < 0 || !is_off)
 		return r;
 	r = net_setting_write(setting, "1");
 	return r < 0 ? err_sys(e, r, "cannot switch on /proc/sys/net/%s", setting) : 0;
@@ -131,6 +162,8 @@ int device_prepare(struct pool pool, struct err *e)
 
 	if (r < 0)
 		return r;
+	if (serves_other_pool(pool))
+		device_remove();
 	r = create_device();
 	if (r == 0)
 		r = configure_device(pool, &ipv6);

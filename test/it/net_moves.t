@@ -102,6 +102,16 @@ inner_sockets() {
 }
 try "sockets inside the job keep their data, state and options" inner_sockets
 
+finished_connections() {
+	job_dir reader
+	job_start reader --net -- "$net_payload/netclient.py finished $home4 8080"
+	wait_for 10 job_says reader started
+	tour reader $rounds
+	lab sh n1 touch "$job_base/work/reader/stop"
+	job_wait reader 20
+}
+try "a connection that has ended keeps its unread data and its outcome" finished_connections
+
 job_as_client() {
 	job_dir caller
 	job_start caller --net -n n2 -- "$net_payload/netclient.py stream $(job_field server "$1") 80"

@@ -5,6 +5,7 @@ A client prints "started" when it is under way, goes on until the file "stop" ex
 a line "ok ...". Any error ends it with a traceback.
 """
 import os
+import select
 import socket
 import struct
 import sys
@@ -161,6 +162,22 @@ def unaccepted(address):
             conn.shutdown(socket.SHUT_WR)
             size += 5000
         assert check_stream(conn) == size, f"connection {i}"
+    print("ok")
+
+
+def finished(address):
+    """As a job: holds a connection that has ended with unread data, and one that was refused."""
+    conn, refused = connect(address, b"down 30000\n"), socket.socket(socket.AF_INET)
+    conn.shutdown(socket.SHUT_WR)
+    refused.setblocking(False)
+    refused.connect_ex((address[0], 1))
+    for sock in conn, refused:
+        ended = select.poll()
+        ended.register(sock, 0)
+        assert ended.poll(TIMEOUT * 1000)
+    wait_for_stop()
+    assert check_stream(conn) == 30000
+    assert refused.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
     print("ok")
 
 

@@ -13,6 +13,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "ckpt/engine/program_paths.h"
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
@@ -186,18 +187,22 @@ static void signal_leaving(struct setup *s)
 }
 
 /*
- * Stops and disables mosixd. Also kills the jobs and file-system processes, which would outlive it.
+ * Stops and disables mosixd. Also kills the jobs and file-system processes, which would outlive it,
+ * and removes the gateway of jobs.
  */
 static int stop_service(struct setup *s)
 {
 	static const char *const disable[] = {"systemctl", "disable", "--now", "mosixd", NULL};
 	static const char *const end[] = {"systemctl", "kill", "-s", "KILL", "mosixd", NULL};
+	char gateway[PATH_MAX];
 
 	if (!run_succeeds(disable))
 		return leave_fail(
 			-EIO, "'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
 			      "takes this machine back into the cluster");
 	(void)run_succeeds(end);
+	snprintf(gateway, sizeof(gateway), "%s/mosix-gateway", libexec_dir());
+	(void)run_succeeds((const char *const[]){gateway, "--remove", NULL});
 	(void)umount2(CONF_MFS_MOUNT, MNT_DETACH);
 	leave_jobs_forget();
 	setup_note(s, "service", true, "mosixd is stopped, and will not start at boot");
