@@ -1,0 +1,29 @@
+<!-- Debian's limits, with logs in the working directory. -->
+<icecast>
+	<hostname>n1</hostname>
+	<limits>
+		<clients>100</clients>
+		<sources>2</sources>
+		<queue-size>524288</queue-size>
+		<client-timeout>30</client-timeout>
+		<header-timeout>15</header-timeout>
+		<source-timeout>10</source-timeout>
+		<burst-size>65535</burst-size>
+	</limits>
+	<authentication>
+		<source-password>test</source-password>
+	</authentication>
+	<listen-socket>
+		<port>8000</port>
+		<bind-address>::</bind-address>
+	</listen-socket>
+	<paths>
+		<logdir>.</logdir>
+		<webroot>/usr/share/icecast2/web</webroot>
+		<adminroot>/usr/share/icecast2/admin</adminroot>
+	</paths>
+	<logging>
+		<accesslog>access.log</accesslog>
+		<errorlog>error.log</errorlog>
+	</logging>
+</icecast>
