@@ -20,8 +20,8 @@ on_exit "lab sh n3 sh -c 'systemctl start mosixd; for i in \$(seq 100 163); do i
 
 # ---------------------------------------------------------------- invariants
 
-pids() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs; do echo $p $(pidof $p); done'; }
-fds() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs; do echo $p $(ls /proc/$(pidof $p)/fd | wc -l); done'; }
+pids() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs mosix-relay; do echo $p $(pidof $p); done'; }
+fds() { lab sh "$1" sh -c 'for p in mosixd mosix-mfsd mosix-mfs mosix-relay; do echo $p $(ls /proc/$(pidof $p)/fd | wc -l); done'; }
 
 remember() {
 	local n
@@ -91,7 +91,7 @@ stranger() { lab sh n3 timeout 600 stranger "$@"; }
 keyless() {
 	local to kind
 	for to in 10.77.0.1 10.77.0.4; do
-		for kind in peer mfs; do
+		for kind in peer mfs relay; do
 			stranger $to $kind "$1"
 		done
 	done
@@ -100,10 +100,11 @@ keyless() {
 for what in wrong-key other-key no-tls tls12; do
 	try "the connection is refused: $what" keyless $what
 done
+try "the relay closes a silent connection" stranger 10.77.0.4 relay silence
 
 noise() {
 	local kind
-	for kind in peer bulk mfs; do
+	for kind in peer bulk mfs relay; do
 		stranger 10.77.0.4 $kind handshakes 0 "$seed" "$count"
 		stranger 10.77.0.1 $kind handshakes 0 "$((seed + 1))" "$((count / 3))"
 	done
@@ -257,7 +258,7 @@ try "the job's output is right" job_is_right
 # The file server keeps a client's open files for a minute, in case the client comes back.
 no_descriptors() {
 	shorten mfs/grace-ms 1000 n1 n4
-	wait_for 100 same_fds 'mosixd|mosix-mfsd|mosix-mfs'
+	wait_for 100 same_fds 'mosixd|mosix-mfsd|mosix-mfs|mosix-relay'
 }
 try "no descriptor has leaked" no_descriptors
 try "nothing is left" wait_for 20 no_leftovers

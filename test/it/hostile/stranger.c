@@ -4,8 +4,8 @@
  * test/it/hostile.t runs it in the lab. Exit status 0 means that the daemon reacted correctly. The
  * caller must check that the daemon still runs.
  *
- * WHERE is an address or the path of a local socket, KIND is peer, bulk or mfs, and NUMBER is the
- * node to pose as. The cluster key is read from its usual place.
+ * WHERE is an address or the path of a local socket, KIND is peer, bulk, mfs or relay, and NUMBER
+ * is the node to pose as. The cluster key is read from its usual place.
  */
 #include "test/it/hostile/stranger.h"
 
@@ -76,8 +76,10 @@ int dial(const struct target *t)
 	return fd;
 }
 
-static const char *label(const struct target *t)
+const char *label(const struct target *t)
 {
+	if (t->kind == PREAMBLE_RELAY)
+		return "relay";
 	return t->kind == PREAMBLE_MFS ? "mfs" : "peer";
 }
 
@@ -178,6 +180,15 @@ static void no_tls(const struct target *t)
 	if (!fd_is_closed(fd, &got) || got > 16)
 		die("a frame without TLS was answered (%zu bytes), or the connection stayed open",
 		    got);
+}
+
+/* Sends nothing after the preamble. */
+static void silence(const struct target *t)
+{
+	size_t got;
+
+	if (!fd_is_closed(dial(t), &got) || got > 16)
+		die("silence was answered (%zu bytes), or the connection stayed open", got);
 }
 
 /* Offers only TLS 1.2, with the right key. */
@@ -356,6 +367,7 @@ static const struct {
 	{"other-key", other_key},
 	{"no-tls", no_tls},
 	{"tls12", tls12},
+	{"silence", silence},
 	{"version", version},
 	{"wrong-node", wrong_node},
 	{"early", forbidden_before_hello},
@@ -367,7 +379,10 @@ static const struct {
 
 int main(int argc, char **argv)
 {
-	static const char *const kinds[] = {"", "peer", "bulk", "mfs"};
+	static const char *const kinds[] = {[PREAMBLE_PEER] = "peer",
+					    [PREAMBLE_BULK] = "bulk",
+					    [PREAMBLE_MFS] = "mfs",
+					    [PREAMBLE_RELAY] = "relay"};
 	struct target t = {0};
 	struct err e;
 
@@ -375,8 +390,8 @@ int main(int argc, char **argv)
 		die("usage: stranger WHERE KIND WHAT [NUMBER [SEED [COUNT]]]");
 	signal(SIGPIPE, SIG_IGN);
 	t.where = argv[1];
-	for (enum preamble_kind k = PREAMBLE_PEER; k <= PREAMBLE_MFS; k++)
-		if (!strcmp(kinds[k], argv[2]))
+	for (enum preamble_kind k = PREAMBLE_PEER; k <= PREAMBLE_RELAY; k++)
+		if (kinds[k] && !strcmp(kinds[k], argv[2]))
 			t.kind = k;
 	t.as = argc > 4 ? (uint32_t)strtoul(argv[4], NULL, 10) : 0;
 	random_seed(argc > 5 ? strtoull(argv[5], NULL, 10) : 1);

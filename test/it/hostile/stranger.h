@@ -29,6 +29,8 @@ void random_bytes(uint8_t *p, size_t len);
 /* Changes up to 8 bytes, and may cut or repeat a piece. Returns the new length (<= @cap). */
 size_t mutate(uint8_t *p, size_t len, size_t cap);
 
+/* Returns the TLS identity of the target's kind, which also names its key. */
+const char *label(const struct target *t);
 /* Connects to the target and, over TCP, sends the preamble. Returns the socket. */
 int dial(const struct target *t);
 /* Like dial(), but also does the TLS handshake with the right key over TCP. */

@@ -23,7 +23,7 @@
 #define FRAME_MAX 8192
 #define FRAMES 40 /* at most, per connection */
 #define HEADER 8
-#define TYPES 100
+#define TYPES 128
 
 static uint64_t state = 1;
 
@@ -414,8 +414,8 @@ static size_t client_hello(const struct target *t, uint8_t *buf, size_t cap)
 	ssize_t n;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0 ||
-	    key_derive(t->cluster, "peer", key) < 0 ||
-	    stream_new_tls(&s, sk[0], false, "peer", key) < 0)
+	    key_derive(t->cluster, label(t), key) < 0 ||
+	    stream_new_tls(&s, sk[0], false, label(t), key) < 0)
 		die("cannot create a TLS ClientHello");
 	(void)stream_handshake(s);
 	n = recv(sk[1], buf, cap, 0);
