@@ -26,5 +26,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fuzz_check(c.node <= 65535 && c.port && c.log_level >= 3 && c.log_level <= 7);
 	fuzz_check(c.map_path[0] == '/' && strlen(c.map_path) < sizeof(c.map_path));
 	fuzz_check(c.key_path[0] == '/' && strlen(c.key_path) < sizeof(c.key_path));
+	fuzz_check(!c.pool.prefix || pool_has_job(c.pool, c.pool.base + 2));
 	return 0;
 }

@@ -16,8 +16,12 @@ fuzz_targets = {
   'map': [[], [dep_common]],
   'message': [[], [dep_common]],
   'mfs': [[], [dep_mfs_wire]],
+  'packet': [[], [dep_common]],
+  'port': [[], [dep_common]],
   'preamble': [[], [dep_common]],
   'refusal': [[], [dep_daemon]],
+  'relay': [[], [dep_relay]],
+  'resolver': [[], [dep_common]],
   'session': [[], [dep_daemon]],
   'xfer': [[], [dep_ckpt_worker]],
 }
