@@ -154,7 +154,7 @@ def columns_of_jobs():
         assert jobs[0]["cwd"] == "/home/root\x1b[31m" and jobs[0]["memory_total_bytes"] == 4 << 30, jobs[0]
         for line, text in (("-o frob", "no field 'frob'; choose from job, pid"), ("-s -frob", "no field 'frob'"),
                            ("-o job,,pid", "no field ''"), ("-o", "needs"), ("--fields", "needs"),
-                           ("-o " + ",".join(["job"] * 21), "too many"), ("--long=x", "does not know")):
+                           ("-o " + ",".join(["job"] * 25), "too many"), ("--long=x", "does not know")):
             done = c.run(CTL, "ps", *line.split(), check=2)
             assert text in done.stderr, (line, done.stderr)
 

@@ -104,6 +104,12 @@ static void test_preamble(void **state)
 	preamble_pack(&p, buf);
 	assert_int_equal(preamble_unpack(buf, &q), 0);
 	assert_int_equal(q.kind, PREAMBLE_PEER);
+	p.kind = PREAMBLE_RELAY;
+	preamble_pack(&p, buf);
+	assert_int_equal(preamble_unpack(buf, &q), 0);
+	assert_int_equal(q.kind, PREAMBLE_RELAY);
+	buf[PREAMBLE_SIZE - 1] = 1;
+	assert_int_equal(preamble_unpack(buf, &q), -EPROTO);
 }
 
 int main(void)

@@ -167,6 +167,31 @@ static void test_send(void **state)
 	assert_int_equal(back->job, 5);
 }
 
+static void test_append(void **state)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m = msg_unpack(&mosix__reply__descriptor, NULL, 0);
+	Mosix__JobRow row = MOSIX__JOB_ROW__INIT, *copy;
+	char command[16];
+
+	(void)state;
+	row.has_job = 1;
+	row.command = command;
+	for (int i = 0; i < 1000; i++) {
+		row.job = i;
+		snprintf(command, sizeof(command), "%d", i);
+		copy = MSG_APPEND(m, jobs, &row);
+		assert_int_equal(m->n_jobs, i + 1);
+		assert_ptr_equal(copy, m->jobs[i]);
+		assert_true(malloc_usable_size(m->jobs) >= m->n_jobs * sizeof(*m->jobs));
+	}
+	for (int i = 0; i < 1000; i++) {
+		snprintf(command, sizeof(command), "%d", i);
+		assert_int_equal(m->jobs[i]->job, i);
+		assert_ptr_not_equal(m->jobs[i]->command, command);
+		assert_string_equal(m->jobs[i]->command, command);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -177,6 +202,7 @@ int main(void)
 		cmocka_unit_test(test_budget_is_enough),
 		cmocka_unit_test(test_table_of_jobs_fits),
 		cmocka_unit_test(test_send),
+		cmocka_unit_test(test_append),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

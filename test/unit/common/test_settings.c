@@ -92,6 +92,30 @@ static void test_conf_values(void **state)
 	assert_int_equal(c.metrics_listen.sin_port, 0);
 }
 
+static void test_conf_network(void **state)
+{
+	struct conf c;
+	struct err e;
+
+	(void)state;
+	assert_int_equal(load_conf("", &c, &e), 0);
+	assert_false(c.own_networks);
+	assert_true(c.pool.base == 0x0ad50000 && c.pool.prefix == 16);
+	assert_int_equal(c.agent_listen.sin_port, 0);
+	assert_int_equal(load_conf("[network]\ndefault = yes\npool = 172.20.8.0/22\n"
+				   "agent_check = 127.0.0.2:9252\n",
+				   &c, &e),
+			 0);
+	assert_true(c.own_networks);
+	assert_true(c.pool.base == 0xac140800 && c.pool.prefix == 22);
+	assert_int_equal(ntohs(c.agent_listen.sin_port), 9252);
+	assert_int_equal(ntohl(c.agent_listen.sin_addr.s_addr), 0x7f000002);
+	assert_int_equal(c.metrics_listen.sin_port, 0);
+	assert_int_equal(load_conf("[network]\npool = off\nagent_check = off\n", &c, &e), 0);
+	assert_int_equal(c.pool.prefix, 0);
+	assert_int_equal(c.agent_listen.sin_port, 0);
+}
+
 static void test_conf_bad(void **state)
 {
 	char long_line[400];
@@ -121,6 +145,10 @@ static void test_conf_bad(void **state)
 		{"[metrics]\nlisten = localhost:9251\n", 2, "ADDRESS:PORT"},
 		{"[metrics]\nlisten = 127.0.0.1:0\n", 2, "ADDRESS:PORT"},
 		{"[metrics]\nlisten = 1.1.1.1.1.1.1.1.1.1.1.1:1\n", 2, "ADDRESS:PORT"},
+		{"[network]\nagent_check = 9252\n", 2, "agent_check must be off or ADDRESS:PORT"},
+		{"[network]\npool = 10.213.0.0\n", 2, "from /8 to /29"},
+		{"[network]\npool = 10.213.0.1/16\n", 2, "10.213.0.1/16"},
+		{"[network]\ndefault = perhaps\n", 2, "perhaps"},
 		{long_line, 2, "up to 255 bytes"},
 		{"[node]\nbad\nport = 0\n", 2, "key = value"},
 		{"[node]\nport = 0\nbad\n", 2, "port must be"},
@@ -475,7 +503,7 @@ int main(void)
 		cmocka_unit_test(test_map_bad),       cmocka_unit_test(test_conf_as_typed),
 		cmocka_unit_test(test_utf16),         cmocka_unit_test(test_conf_long),
 		cmocka_unit_test(test_map_as_typed),  cmocka_unit_test(test_names),
-		cmocka_unit_test(test_map_lines),
+		cmocka_unit_test(test_map_lines),     cmocka_unit_test(test_conf_network),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

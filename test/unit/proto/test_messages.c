@@ -88,9 +88,10 @@ static void test_opening_messages(void **state)
 static void test_forbidden_senders(void **state)
 {
 	static const uint16_t daemons_only[] = {
-		T(MOVE_DECISION), T(GUEST_START), T(GUEST_KILL),       T(GUEST_EXITED_ACK),
-		T(MOVE_PREPARE),  T(MOVE_BEGIN),  T(FORWARD),          T(HELLO),
-		T(MFS_CONFIG),    T(LINK_UP),     T(JOB_START_RESULT),
+		T(MOVE_DECISION), T(GUEST_START),  T(GUEST_KILL),       T(GUEST_EXITED_ACK),
+		T(MOVE_PREPARE),  T(MOVE_BEGIN),   T(FORWARD),          T(HELLO),
+		T(MFS_CONFIG),    T(LINK_UP),      T(JOB_START_RESULT), T(RELAY_CONFIG),
+		T(RELAY_ROUTE),   T(RELAY_ACCEPT),
 	};
 
 	(void)state;
@@ -105,6 +106,8 @@ static void test_forbidden_senders(void **state)
 	/* Only the local daemon vouches for a user of this node, never a peer's message. */
 	assert_int_equal(message_check(CONN_FROM_PEER, PHASE_OPEN, T(REQUEST), 0), -EPROTO);
 	assert_int_equal(message_check(CONN_FROM_PEER, PHASE_OPEN, T(JOB_START), 0), -EPROTO);
+	assert_int_equal(message_check(CONN_FROM_PEER, PHASE_OPEN, T(RELAY_CONFIG), 0), -EPROTO);
+	assert_int_equal(message_check(CONN_FROM_USER, PHASE_OPEN, T(GUEST_SERVING), 0), -EPROTO);
 	assert_int_equal(message_check(CONN_TO_GUEST, PHASE_START, T(GUEST_START), 0), 0);
 	assert_int_equal(message_check(CONN_TO_GUEST, PHASE_OPEN, T(MOVE_DECISION), 0), 0);
 }
