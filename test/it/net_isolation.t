@@ -1,0 +1,174 @@
+#!/bin/bash
+# Checks that jobs with their own network, their nodes and other machines are kept apart. Each step also shows that its
+# probe succeeds where it is allowed to.
+# everyday: a job cannot forge addresses, reach a node's private services or see others' traffic; home is no router
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/jobs.sh
+. "${0%/*}/jobs.sh"
+# shellcheck source=test/it/net.sh
+. "${0%/*}/net.sh"
+# shellcheck source=test/it/net_probes.sh
+. "${0%/*}/net_probes.sh"
+
+lab_need 4
+needs_fail_points
+unbalanced
+try_or_end "the programs are installed" probes_install
+
+gateway4=10.213.0.1
+pool4=10.213.0.0/16
+
+neighbour_starts() {
+	on_exit "end_job neighbour >/dev/null 2>&1"
+	server_start neighbour -n n2 -p 8080:80 -p 8090:90/udp
+}
+try_or_end "a server starts" neighbour_starts
+neighbour4=$(job_field neighbour address)
+neighbour6=$(job_field neighbour address6)
+
+job_of() { lab sh -u "$1" n1 mosix-run --net -n "$2" "${@:3}"; } # USER NODE COMMAND...
+
+# none_ok COMMAND...: checks that a probe prints outcomes, and that none is "ok"
+none_ok() { assert_match "$("$@")" '^((E[A-Z]+|silence)( |$))+$' "outcomes of $*"; }
+
+# ---------------------------------------------------------------- what a job can do
+
+no_privileges() { # USER
+	local node change
+	for node in n1 n2; do
+		prints "EPERM EPERM EPERM EPERM" job_of "$1" $node "$netprobe" privileges
+	done
+	for change in "addr add $neighbour4/16 dev eth0" "addr add $neighbour6 dev eth0" "link set eth0 down" \
+		"route del default"; do
+		refused 2 'Operation not permitted' job_of "$1" n2 sh -c "PATH=/usr/sbin:\$PATH ip $change"
+	done
+}
+step "a job cannot change its address or open raw sockets" no_privileges alice
+step "nor can a job of root" no_privileges root
+
+forged_sender() { # USER
+	local forbidden='mosix_relay_dropped_packets_total{reason="forbidden"}' before to4 to6
+	mock n4 record "$netprobe" record 7000 0.0.0.0 ::
+	step_job record --net -n n3 -- "$netprobe record 7000 0.0.0.0 ::"
+	to4=$(job_field record address) to6=$(job_field record address6)
+	before=$(metric n2 "$forbidden")
+	job_of "$1" n2 sh -c "
+		$netprobe send forged 7000 $neighbour4 10.77.0.4 $neighbour6 fd77::4 10.77.0.3 10.77.0.4 fd77::3 fd77::4 \
+			$neighbour4 $to4 $neighbour6 $to6 $home4 $to4 $home6 $to6
+		$netprobe send honest 7000 0.0.0.0 10.77.0.4 :: fd77::4 0.0.0.0 $to4 :: $to6"
+	wait_for 5 prints 2 lab sh n4 grep -c honest /tmp/mock-record
+	wait_for 5 prints 2 lab sh n1 grep -c honest "$job_base/work/record/out"
+	fails mock_says n4 record forged
+	fails job_says record forged
+	wait_for 5 metric_above n2 "$forbidden" "$before"
+}
+step "a job cannot send with another's address" forged_sender alice
+step "nor can a job of root" forged_sender root
+
+private_services() {
+	local node user targets="127.0.0.1:7001 ::1:7001 abstract"
+	mock n1 private "$netprobe" private 7001
+	mock n2 private "$netprobe" private 7001
+	for node in n1 n2; do
+		# shellcheck disable=SC2086
+		prints "ok ok ok" run -n $node "$netprobe" reach $targets
+		for user in alice root; do
+			# shellcheck disable=SC2086
+			none_ok job_of $user $node "$netprobe" reach $targets eth0%127.0.0.1:7001 $gateway4:7001 $home4:7001 \
+				10.77.0.2:7001 $home6:7001
+		done
+	done
+}
+step "a job reaches no loopback service or abstract socket of its home or of its node" private_services
+
+eavesdropper() {
+	step_job victim --net -n n2 -- "$netprobe record 7000 0.0.0.0 ::"
+	local to4 to6
+	to4=$(job_field victim address) to6=$(job_field victim address6)
+	step_job spy --net -n n2 -- "$netprobe record 7000 0.0.0.0 :: $to4 $to6"
+	probe n1 send secret 7000 0.0.0.0 "$to4" :: "$to6"
+	job_of alice n2 "$netprobe" send secret 7000 0.0.0.0 "$to4" :: "$to6"
+	wait_for 5 prints 4 lab sh n1 grep -c secret "$job_base/work/victim/out"
+	probe n1 send last 7000 0.0.0.0 "$(job_field spy address)" :: "$(job_field spy address6)"
+	wait_for 5 prints 2 lab sh n1 grep -c last "$job_base/work/spy/out"
+	fails job_says spy secret
+}
+step "a job does not receive what is sent to another job, even if it binds to that address" eavesdropper
+
+other_home() {
+	local node targets=("$neighbour4:80" "$neighbour6:80")
+	wait_for 5 prints "ok ok" job_of alice n2 "$netprobe" reach "${targets[@]}"
+	for node in n1 n2 n3; do
+		none_ok lab sh -u alice n3 mosix-run --net -n $node "$netprobe" reach "${targets[@]}"
+	done
+	prints "10.77.0.3 -" lab sh -u alice n3 mosix-run --net -n n2 "$net_payload/netclient.py" who $home4 8080
+}
+step "a job of another home with the same pool reaches only published ports" other_home
+
+# ---------------------------------------------------------------- what another machine can do
+
+# route NODE NETWORK ROUTER: adds a route during this step
+route() {
+	after_step "lab sh $1 ip route del $2 via $3"
+	lab sh "$1" ip route add "$2" via "$3"
+}
+
+# n4 plays the other machine.
+unpublished_ports() {
+	route n4 "$neighbour4" $home4
+	route n4 "$neighbour6" $home6
+	wait_for 5 prints "ok ok" probe n4 reach $home4:8080 $home6:8080
+	wait_for 5 prints "ok ok" probe n1 reach "$neighbour4:81" "$neighbour6:81"
+	none_ok probe n4 reach "$neighbour4:81" "$neighbour6:81" "$neighbour4:80"
+	none_ok probe n4 lookup "$neighbour4" 90
+}
+step "a machine with a route to the pool reaches no job directly" unpublished_ports
+
+resolver() {
+	local port
+	mock_resolver
+	route n4 $pool4 $home4
+	wait_for 5 prints ok job_of alice n2 "$netprobe" lookup $gateway4 53
+	lab sh n4 ping -c 1 $gateway4
+	for port in 53 725; do
+		none_ok probe n4 lookup $gateway4 $port
+		none_ok probe n4 lookup $home4 $port
+		none_ok probe n4 reach $gateway4:$port $home4:$port
+	done
+}
+step "such a machine cannot use the resolver of the jobs" resolver
+
+# Gives n1 a second network with one machine, the namespace "behind".
+second_network() {
+	after_step "lab sh n1 sh -c 'ip link del eth1; ip netns del behind'"
+	lab sh n1 sh -ec 'ip netns add behind
+		ip link add eth1 up type veth peer name eth0 netns behind
+		ip addr add 10.78.0.1/24 dev eth1; ip addr add fd78::1/64 dev eth1 nodad
+		ip -n behind link set eth0 up
+		ip -n behind addr add 10.78.0.2/24 dev eth0; ip -n behind addr add fd78::2/64 dev eth0 nodad
+		ip -n behind route add default via 10.78.0.1; ip -n behind route add default via fd78::1'
+	mock n1 behind ip netns exec behind "$net_payload/netserver.py"
+	route n4 10.78.0.0/24 $home4
+	route n4 fd78::/64 $home6
+}
+
+no_router() {
+	local targets=(10.78.0.2:80 fd78::2:80)
+	second_network
+	step_number gateway/repeat-ms 500 n1
+	# The node is as after a boot with two networks: MOSIX switches forwarding on.
+	lab sh n1 sysctl net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0
+	wait_for 10 prints "ok ok" job_of alice n2 "$netprobe" reach "${targets[@]}"
+	none_ok probe n4 reach "${targets[@]}"
+	lab sh n1 nft flush ruleset
+	wait_for 5 prints "ok ok" probe n4 reach $home4:8080 $home6:8080
+	wait_for 5 none_ok probe n4 reach "${targets[@]}"
+}
+step "home does not route between its other networks, even after its firewall rules were flushed" no_router
+
+nothing_is_left() {
+	job_stop neighbour
+	wait_for 20 no_leftovers
+}
+try "nothing is left" nothing_is_left
