@@ -115,6 +115,12 @@ static bool takes_input(const struct copy *c)
 	return c->state == RUNNING && !c->awaits_source;
 }
 
+/* True at home once the daemon has said where the job went: it may have moved on since. */
+static bool home_knows_better(const struct relay *r, const struct packet *p)
+{
+	return p->h.home == r->self && route_find(r, p->h.home, p->h.to)->node != r->self;
+}
+
 bool copy_take(struct copy *c, struct packet *p)
 {
 	if (takes_input(c)) {
@@ -122,7 +128,7 @@ bool copy_take(struct copy *c, struct packet *p)
 	} else if (c->state != LEFT) {
 		hold_packet(c, &c->held, p);
 	} else if (!pass_if_closing(c, p)) {
-		if (!c->destination)
+		if (!c->destination || home_knows_better(c->relay, p))
 			return false;
 		p->h.flags = 0;
 		forward_to_node(c->relay, p, c->destination);
@@ -239,7 +245,7 @@ static void copy_free(struct copy *c)
 	DL_DELETE(r->copies, c);
 	release_packets(c, forward_anew);
 	ev_timer_stop(r->loop, &c->timer);
-	closing_expire(&c->closing, INFINITY);
+	closing_expire(&c->closing, HUGE_VAL);
 	close_device(c);
 	free(c);
 }
@@ -323,6 +329,9 @@ static void copy_leave(struct copy *c, const Mosix__RelayAttach *m)
 	}
 	c->awaits_source = false;
 	c->destination = m->other;
+	/* The destination of an earlier copy is out of date, and could lead in a circle. */
+	for (struct copy *older = c->older; older; older = older->older)
+		older->destination = 0;
 	if (c->destination)
 		hand_over(c);
 	else

@@ -97,8 +97,9 @@ static void send_hint(struct relay *r, struct route *to, const struct packet *p)
 /* Forwards a packet for one of this node's jobs that no copy here has taken. */
 static void forward_at_home(struct relay *r, struct route *to, struct packet *p)
 {
+	/* A copy that is still arriving bounces direct packets, but takes them from home. */
 	const bool was_there = !to || !to->node || to->node == r->self ||
-			       (p->h.flags & FRAME_BOUNCED && p->from == to->node);
+			       (p->h.flags == FRAME_BOUNCED && p->from == to->node);
 
 	/* If the job has not ended, its guest is about to attach it to a new relay. */
 	if (was_there) {
@@ -174,7 +175,10 @@ static void forward_away_from_home(struct relay *r, struct route *to, struct pac
 {
 	const uint32_t node = p->h.hops ? p->h.home : hinted_node(r, to, p->h.home);
 
-	p->h.flags = p->h.hops ? FRAME_BOUNCED : node == p->h.home ? 0 : FRAME_DIRECT;
+	if (p->h.hops)
+		p->h.flags |= FRAME_BOUNCED;
+	else
+		p->h.flags = node == p->h.home ? 0 : FRAME_DIRECT;
 	forward_to_node(r, p, node);
 }
 

@@ -219,7 +219,7 @@ void link_send(struct relay *r, uint32_t node, enum frame_type type, const struc
 
 	frame_header_write(h, frame);
 	if (!l || (type == FRAME_PACKET && chan_queued(l->wire.chan) > BACKLOG_MAX) ||
-	    wire_send(&l->wire, type, frame, len) < 0)
+	    wire_send(&l->wire, (uint16_t)type, frame, len) < 0)
 		usage_add(r, &r->usage.dropped, 1);
 	else
 		usage_add(r, &r->usage.sent, len);

@@ -49,6 +49,27 @@ static struct reservation *find_reservation(const struct network *n, const Mosix
 	return r;
 }
 
+/* True if @wide takes the packets for the address of @narrow. */
+static bool covers(const struct port_key *wide, const struct port_key *narrow)
+{
+	return wide->family == AF_UNSPEC ||
+	       (wide->family == narrow->family &&
+		(address_is_any(&wide->host) || IN6_ARE_ADDR_EQUAL(&wide->host, &narrow->host)));
+}
+
+/* bind() cannot tell: Linux remembers that the port's first socket had SO_REUSEADDR then. */
+static const struct reservation *find_overlap(const struct network *n,
+					      const Mosix__PublishedPort *p)
+{
+	const struct port_key key = key_of(p);
+
+	for (const struct reservation *r = n->ports; r; r = r->hh.next)
+		if (r->key.port == key.port && r->key.udp == key.udp &&
+		    (covers(&r->key, &key) || covers(&key, &r->key)))
+			return r;
+	return NULL;
+}
+
 static void release_port(struct network *n, struct reservation *r)
 {
 	HASH_DEL(n->ports, r);
@@ -148,7 +169,7 @@ static int check_limits(const struct job *j, struct err *e)
 
 static int reserve_port(struct job *j, Mosix__PublishedPort *p, struct err *e)
 {
-	const struct reservation *taken = find_reservation(j->d->network, p);
+	const struct reservation *taken = find_overlap(j->d->network, p);
 	const int first_free = net_setting_read("ipv4/ip_unprivileged_port_start");
 	const struct port_text text = published_port_text(p);
 	int r;
@@ -162,12 +183,13 @@ static int reserve_port(struct job *j, Mosix__PublishedPort *p, struct err *e)
 	if (j->spec->network->service && !p->host_port)
 		return err_set(e, -EINVAL, "Replicas need a port of this node, as in -p 8080:%u",
 			       p->port);
-	if (taken && is_shared_with(taken, j) && taken->job != j->id)
+	if (taken && taken == find_reservation(j->d->network, p) && is_shared_with(taken, j) &&
+	    taken->job != j->id)
 		return 0;
 	if (taken && !taken->service)
 		return err_set(e, -EADDRINUSE, "Cannot publish %s: job %s publishes that port",
 			       text.s, jobid_str(taken->job).s);
-	r = add_reservation(j, p);
+	r = taken ? -EADDRINUSE : add_reservation(j, p);
 	if (r == -EADDRINUSE)
 		return err_set(e, r, "Cannot publish %s: the port is in use; choose another",
 			       text.s);
