@@ -202,9 +202,11 @@ static void read_device(struct copy *c, int max)
 
 static void on_device(struct ev_loop *loop, struct ev_io *io, int revents)
 {
-	(void)loop;
 	(void)revents;
+	errno = 0;
 	read_device(io->data, READ_BATCH);
+	if (errno == EBADFD)
+		ev_io_stop(loop, io); /* root has removed the device */
 }
 
 /* ------------------------------------------------------------------ the end */
@@ -215,8 +217,7 @@ static void *close_descriptor(void *fd)
 	return NULL;
 }
 
-/* Removing a device takes the kernel tens of milliseconds, in which all traffic would stand still.
- */
+/* The kernel needs tens of milliseconds to remove a device. Other traffic must not wait. */
 static void close_device(struct copy *c)
 {
 	void *fd = (void *)(intptr_t)c->device.fd;

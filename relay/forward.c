@@ -195,6 +195,7 @@ void forward_packet(struct relay *r, struct packet *p)
 	struct route *to = route_find(r, p->h.home, p->h.to);
 	const bool at_home = p->h.home == r->self;
 
+	busy_wait_note_packet(r);
 	if (at_home && !p->h.to) {
 		leave_cluster(r, p);
 		return;
@@ -220,11 +221,12 @@ static bool is_off_limits(const struct in6_addr *a)
 {
 	const uint32_t ipv4 = ntohl(a->s6_addr32[3]);
 
+	if (address_is_link_local(a))
+		return true;
 	if (IN6_IS_ADDR_V4MAPPED(a))
 		return ipv4 >> 24 == 0 || ipv4 >> 24 == IN_LOOPBACKNET ||
 		       ipv4 >= INADDR_UNSPEC_GROUP;
-	return IN6_IS_ADDR_UNSPECIFIED(a) || IN6_IS_ADDR_LOOPBACK(a) || IN6_IS_ADDR_LINKLOCAL(a) ||
-	       IN6_IS_ADDR_MULTICAST(a);
+	return IN6_IS_ADDR_UNSPECIFIED(a) || IN6_IS_ADDR_LOOPBACK(a) || IN6_IS_ADDR_MULTICAST(a);
 }
 
 /* Returns the node on which the receiver of a copy's packet runs, as far as this relay knows. */

@@ -17,8 +17,9 @@
 #define IDENTITY "relay"
 #define SETUP_SECONDS 3.0
 #define REDIAL_SECONDS 0.05
-#define SILENT_SECONDS 15       /* a link that is cut for this long is made anew */
-#define STRANGERS_MAX 256       /* accepted links that have not said who they are */
+#define SILENT_SECONDS 15 /* a link that is cut for this long is made anew */
+#define STRANGERS_MAX 256 /* accepted links that have not said who they are */
+#define BUFFER_KEPT (2u << 20)
 #define BACKLOG_MAX (16u << 20) /* bytes that may wait in a link before it drops packets */
 
 struct peer {
@@ -118,22 +119,25 @@ static void tune_socket(int fd)
 	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
 		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
 				 sizeof(int));
+	/* BBR paces with timers, which halves the speed. The connections inside pace themselves. */
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "cubic", strlen("cubic"));
 }
 
 /* Takes @fd. Returns NULL on failure. */
 static struct link *link_new(struct relay *r, int fd, bool accepted)
 {
-	struct link *l = calloc(1, sizeof(*l));
-	struct stream *s;
+	_cleanup_(stream_freep) struct stream *s = NULL;
+	struct link *l;
 
 	tune_socket(fd);
-	if (!l)
-		fd_close(fd);
-	if (!l || stream_new_tls(&s, fd, accepted, IDENTITY, r->key) < 0 ||
-	    wire_open(&l->wire, r, s) < 0) {
+	if (stream_new_tls(&s, fd, accepted, IDENTITY, r->key) < 0 || stream_use_batches(s) < 0)
+		return NULL;
+	l = calloc(1, sizeof(*l));
+	if (!l || wire_open(&l->wire, r, steal_ptr(s)) < 0) {
 		free(l);
 		return NULL;
 	}
+	chan_keep_buffers(l->wire.chan, BUFFER_KEPT);
 	l->wire.frame = link_on_frame;
 	l->wire.closed = link_on_closed;
 	ev_timer_init(&l->deadline, link_on_deadline, SETUP_SECONDS, 0.0);

@@ -2,7 +2,6 @@
 /* main() of mosix-relay (relay.h). */
 #include <argp.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -12,7 +11,6 @@
 
 #define LISTENER_FD 3
 #define DAEMON_SECONDS 5.0 /* for the daemon that started us to connect */
-#define HEAP_KEPT (16 << 20)
 
 static const struct argp argp = {
 	.doc = "Carries the packets of MOSIX jobs that have their own network. Started by mosixd, "
@@ -39,9 +37,6 @@ int main(int argc, char **argv)
 
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	/* Channels free their buffers after each burst. Mapping them anew would halve the speed. */
-	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT);
-	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT);
 	r.loop = ev_loop_new(EVFLAG_AUTO);
 	if (!r.loop || fd_set_nonblock(LISTENER_FD, true) < 0) {
 		log_err("mosix-relay: only mosixd starts this program");

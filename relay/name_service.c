@@ -93,9 +93,9 @@ static int connect_to_server(int type)
 	union socket_address at;
 	_cleanup_fd_ int fd = -1;
 
-	if (file_read_at(AT_FDCWD, RESOLVER_FILE, RESOLVER_MAX, &text, NULL) < 0 ||
-	    !resolver_find_server(text, &at))
+	if (file_read_at(AT_FDCWD, RESOLVER_FILE, RESOLVER_MAX, &text, NULL) < 0)
 		return -1;
+	resolver_find_server(text, &at);
 	fd = socket(at.sa.sa_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0 || (connect(fd, &at.sa, sizeof(at)) < 0 && errno != EINPROGRESS))
 		return -1;

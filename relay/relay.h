@@ -4,11 +4,12 @@
  * the TUN devices of the copies on this node, the gateway device through which this node reaches
  * its own jobs, and TLS links to the other relays. doc/job-networks.md describes the whole.
  *
- * The relay keeps nothing that connections depend on: if it is killed, the daemon and the guests
- * tell the next one all again, and TCP repeats the packets that were lost.
+ * If the relay is killed, the daemon and the guests tell the next one all again, and TCP repeats
+ * the packets that were lost. Only the closing connections of copies that have left end with it.
  *
  * 	main.c           process setup and exit
  * 	wire.c           channels in the event loop
+ * 	busy_wait.c      stays awake between packets that follow each other closely
  * 	local.c          the connections of the daemon and the guests
  * 	links.c          the connections to other relays
  * 	forward.c        chooses the next hop of each packet
@@ -81,7 +82,8 @@ struct copy {
 	struct closing_flow *closing;
 
 	struct node_use use[USE_NODES];
-	unsigned int seconds_apart; /* in a row, in which it has talked to another node */
+	bool has_distant_partner;   /* in this second it has talked to a job on another node */
+	unsigned int seconds_apart; /* in a row, in which that was so */
 
 	struct copy *older; /* the next one with the same home and address */
 	struct copy *prev, *next;
@@ -99,6 +101,11 @@ struct route {
 	UT_hash_handle hh;
 };
 
+struct busy_wait {
+	struct ev_idle idle;
+	double last_packet, rests_since, rest;
+};
+
 struct relay {
 	struct ev_loop *loop;
 	uint32_t self; /* 0 until the daemon has sent the configuration */
@@ -107,6 +114,7 @@ struct relay {
 	struct ev_io listener;
 	struct wire *unwritten;
 	struct ev_prepare before_wait;
+	struct busy_wait busy_wait;
 
 	struct peer *peers;
 	struct link *links;
@@ -135,6 +143,9 @@ void wire_close(struct wire *w);
 /* Queue a frame, which is written before the loop waits. They return the same as chan_send(). */
 int wire_send(struct wire *w, uint16_t type, const void *body, size_t len);
 int wire_send_message(struct wire *w, uint16_t type, const ProtobufCMessage *m);
+
+/* busy_wait.c */
+void busy_wait_note_packet(struct relay *r);
 
 /* local.c */
 void local_listen(struct relay *r, int fd);

@@ -39,6 +39,7 @@ void usage_add_packet(struct copy *c, const struct packet *p, uint32_t partner, 
 
 	usage_add(c->relay, &u->bytes, p->len - FRAME_HEADER - TUN_HEADER);
 	u->packets++;
+	c->has_distant_partner |= partner && node != c->relay->self;
 	u->attracts |= node == c->relay->self || partner < c->address ||
 		       c->seconds_apart >= PATIENCE_SECONDS;
 }
@@ -46,7 +47,6 @@ void usage_add_packet(struct copy *c, const struct packet *p, uint32_t partner, 
 /* Moves the counts of @c into rows, and returns their number. */
 static size_t take_rows(struct copy *c, Mosix__RelayUseRow *rows)
 {
-	bool apart = false;
 	size_t count = 0;
 
 	for (struct node_use *u = c->use; u < c->use + USE_NODES; u++) {
@@ -63,11 +63,11 @@ static size_t take_rows(struct copy *c, Mosix__RelayUseRow *rows)
 		row->bytes = u->bytes;
 		row->packets = u->packets;
 		row->attracts = u->attracts;
-		apart |= u->node != c->relay->self;
 		*u = (struct node_use){0};
 		count++;
 	}
-	c->seconds_apart = apart ? c->seconds_apart + 1 : 0;
+	c->seconds_apart = c->has_distant_partner ? c->seconds_apart + 1 : 0;
+	c->has_distant_partner = false;
 	return count;
 }
 

@@ -47,8 +47,8 @@ static void set_sizes(int fd, int buffer, int locks, int window_clamp)
 void listeners_expect(struct listeners *l, uint16_t port, uint32_t window_scale, size_t unread)
 {
 	const int needed = (int)(unread + unread / 4) + (32 << 10);
-	const int clamp = UINT16_MAX << (window_scale < WINDOW_SCALE_MAX ? window_scale
-									 : WINDOW_SCALE_MAX);
+	const int clamp = UINT16_MAX
+			  << (window_scale < WINDOW_SCALE_MAX ? window_scale : WINDOW_SCALE_MAX);
 
 	for (struct listener *at = l->list; at < l->list + l->count; at++) {
 		if (at->port != port)

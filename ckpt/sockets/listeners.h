@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Changes the options of a frozen job's TCP listeners for a moment, so that waiting_connections.c can take and replay handshakes.
+ * Changes the options of a frozen job's TCP listeners for a moment, so that waiting_connections.c
+ * can take and replay handshakes.
  */
 #ifndef MOSIX_CKPT_SOCKETS_LISTENERS_H
 #define MOSIX_CKPT_SOCKETS_LISTENERS_H

@@ -50,14 +50,15 @@ static bool is_local(const union socket_address *a)
 {
 	const struct in6_addr ip = socket_address_ip(a);
 
-	return address_is_loopback(&ip) || address_is_any(&ip) || IN6_IS_ADDR_LINKLOCAL(&ip);
+	return address_is_loopback(&ip) || address_is_any(&ip) || address_is_link_local(&ip);
 }
 
-bool resolver_find_server(const char *text, union socket_address *ret)
+void resolver_find_server(const char *text, union socket_address *ret)
 {
 	union socket_address a;
 	bool found = false;
 
+	(void)parse_server(KEYWORD " 127.0.0.1", ret);
 	for (const char *line = text; *line; line = next_line(line)) {
 		if (!parse_server(line, &a))
 			continue;
@@ -67,13 +68,12 @@ bool resolver_find_server(const char *text, union socket_address *ret)
 		if (is_local(&a))
 			break;
 	}
-	return found;
 }
 
 char *resolver_rewrite(const char *text, uint32_t gateway)
 {
 	union socket_address a;
-	bool replaced = false;
+	bool replaced = false, found = false;
 	char *out = NULL;
 	size_t len;
 	FILE *f = open_memstream(&out, &len);
@@ -81,13 +81,18 @@ char *resolver_rewrite(const char *text, uint32_t gateway)
 	if (!f)
 		return NULL;
 	for (const char *line = text; *line; line = next_line(line)) {
-		if (!parse_server(line, &a) || !is_local(&a)) {
+		const bool is_server = parse_server(line, &a);
+
+		found |= is_server;
+		if (!is_server || !is_local(&a)) {
 			fwrite(line, 1, (size_t)(next_line(line) - line), f);
 		} else if (!replaced) {
 			fprintf(f, KEYWORD " %s\n", job_address_text(gateway, AF_INET).s);
 			replaced = true;
 		}
 	}
+	if (!found)
+		fprintf(f, "\n" KEYWORD " %s\n", job_address_text(gateway, AF_INET).s);
 	if (fclose(f) == 0)
 		return out;
 	free(out);

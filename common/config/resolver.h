@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_CONFIG_RESOLVER_H
 #define MOSIX_COMMON_CONFIG_RESOLVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/net/flow.h"
@@ -15,8 +14,8 @@
 #define RESOLVER_FILE "/etc/resolv.conf"
 #define RESOLVER_MAX 16384 /* bytes */
 
-/* Finds the first local server in @text, or else the first of all. Returns false without any. */
-bool resolver_find_server(const char *text, union socket_address *ret);
+/* Finds the first local server in @text, or else the first of all. Without any it is 127.0.0.1. */
+void resolver_find_server(const char *text, union socket_address *ret);
 
 /*
  * Returns a copy of @text in which @gateway replaces the local servers, or NULL when out of memory.

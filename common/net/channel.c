@@ -36,6 +36,7 @@ struct chan {
 	struct stream *s;
 	uint32_t max_body;
 	size_t max_queue;
+	size_t kept;          /* size up to which an empty buffer stays */
 	chan_check_fn *check; /* or NULL */
 	void *check_arg;
 	bool ready;
@@ -130,9 +131,9 @@ static void buf_take(struct buf *b, size_t len)
 }
 
 /* Frees an empty buffer that has grown for a large frame. */
-static void buf_trim(struct buf *b)
+static void buf_trim(struct buf *b, size_t kept)
 {
-	if (!buf_len(b) && b->size > READ_CHUNK)
+	if (!buf_len(b) && b->size > kept)
 		buf_replace(b, NULL, 0, 0);
 }
 
@@ -154,6 +155,7 @@ int chan_new(struct chan **ret, struct stream *s, uint32_t max_body, size_t max_
 	c->s = s;
 	c->max_body = max_body;
 	c->max_queue = max_queue;
+	c->kept = READ_CHUNK;
 	c->frame_fd = -1;
 	c->ready = !stream_is_tls(s);
 	c->handshake_events = POLLIN | POLLOUT;
@@ -194,6 +196,11 @@ void chan_set_check(struct chan *c, chan_check_fn *check, void *arg)
 {
 	c->check = check;
 	c->check_arg = arg;
+}
+
+void chan_keep_buffers(struct chan *c, size_t size)
+{
+	c->kept = size;
 }
 
 void chan_release_buffers(struct chan *c)
@@ -420,7 +427,7 @@ static int write_output(struct chan *c)
 		buf_take(&c->out, (size_t)n);
 		c->out_at += (uint64_t)n;
 	}
-	buf_trim(&c->out);
+	buf_trim(&c->out, c->kept);
 	return 0;
 }
 
@@ -477,7 +484,7 @@ int chan_process(struct chan *c)
 	chan_write(c);
 	if (!c->read_end) {
 		if (buf_len(&c->in) == 0)
-			buf_trim(&c->in);
+			buf_trim(&c->in, c->kept);
 		c->read_end = read_input(c);
 	}
 	return frame_status(c) > 0 ? 0 : c->read_end;

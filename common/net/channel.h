@@ -61,6 +61,8 @@ typedef int chan_check_fn(void *arg, uint16_t type, uint32_t len);
 void chan_set_check(struct chan *c, chan_check_fn *check, void *arg);
 /* Frees the buffers that are empty. This invalidates the bodies of frames returned earlier. */
 void chan_release_buffers(struct chan *c);
+/* Keeps empty buffers of up to @size bytes, so that steady bursts need not grow them again. */
+void chan_keep_buffers(struct chan *c, size_t size);
 
 int chan_fd(const struct chan *c);
 short chan_events(const struct chan *c);

@@ -36,6 +36,12 @@ static inline bool address_is_loopback(const struct in6_addr *a)
 	return IN6_IS_ADDR_V4MAPPED(a) ? a->s6_addr[12] == IN_LOOPBACKNET : IN6_IS_ADDR_LOOPBACK(a);
 }
 
+static inline bool address_is_link_local(const struct in6_addr *a)
+{
+	return IN6_IS_ADDR_V4MAPPED(a) ? a->s6_addr[12] == 169 && a->s6_addr[13] == 254
+				       : IN6_IS_ADDR_LINKLOCAL(a);
+}
+
 static inline bool address_is_any(const struct in6_addr *a)
 {
 	return IN6_IS_ADDR_V4MAPPED(a) ? !a->s6_addr32[3] : IN6_IS_ADDR_UNSPECIFIED(a);

@@ -37,6 +37,11 @@ int stream_new_plain(struct stream **ret, int fd);
 int stream_new_tls(struct stream **ret, int fd, bool server, const char *identity,
 		   const uint8_t key[STREAM_KEY_SIZE]);
 /*
+ * Makes a new TLS stream read and write many records with each system call. That costs half a
+ * megabyte of memory. Returns 0 or -ENOMEM.
+ */
+int stream_use_batches(struct stream *s);
+/*
  * Closes the stream at once, and sends close_notify if that does not block. Accepts and returns
  * NULL.
  */
@@ -64,7 +69,7 @@ ssize_t stream_read(struct stream *s, void *buf, size_t len);
  * them.
  */
 ssize_t stream_write(struct stream *s, const void *buf, size_t len);
-/* Returns the number of bytes that are decrypted but unread; poll() does not report them. */
+/* Returns more than 0 if a read would get bytes that poll() does not report. */
 size_t stream_pending(const struct stream *s);
 
 /*

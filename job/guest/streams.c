@@ -23,7 +23,7 @@
 /* Frames wait in the endpoint while a channel has this many bytes queued. */
 #define PATH_QUEUE (128u << 10)
 
-static bool is_relay_active(const struct guest *g)
+static bool are_streams_active(const struct guest *g)
 {
 	return !g->frozen && (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING ||
 			      g->state == MOSIX__GUEST_STATE__GUEST_DUMPING);
@@ -170,7 +170,7 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (i > 0 && is_relay_active(g))
+	if (i > 0 && are_streams_active(g))
 		take_pipe(g, i);
 }
 
@@ -179,7 +179,7 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 
 	(void)loop;
-	if (revents & EV_READ && is_relay_active(g))
+	if (revents & EV_READ && are_streams_active(g))
 		(void)take_tty(g);
 }
 
@@ -193,7 +193,7 @@ void guest_streams_end(struct guest *g)
 
 void guest_streams_take_tty(struct guest *g)
 {
-	while (is_relay_active(g) && g->stdio.master >= 0 && output_room(g, LINK_TTY_OUT) &&
+	while (are_streams_active(g) && g->stdio.master >= 0 && output_room(g, LINK_TTY_OUT) &&
 	       take_tty(g))
 		;
 }
@@ -356,7 +356,7 @@ static void close_broken_outputs(struct guest *g)
 
 void guest_streams_before_wait(struct guest *g)
 {
-	bool on = is_relay_active(g);
+	bool on = are_streams_active(g);
 
 	if (on) {
 		handle_link_controls(g);

@@ -19,13 +19,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct in6_addr ip;
 
 	fuzz_check(twice && !strcmp(once, twice));
-	if (!resolver_find_server(text, &a)) {
-		fuzz_check(!strcmp(once, text));
-		return 0;
-	}
-	fuzz_check(resolver_find_server(once, &a) && ntohs(a.in.sin_port) == 53);
+	resolver_find_server(once, &a);
+	fuzz_check(ntohs(a.in.sin_port) == 53);
 	ip = socket_address_ip(&a);
 	fuzz_check(!address_is_loopback(&ip) && !address_is_any(&ip) &&
-		   !IN6_IS_ADDR_LINKLOCAL(&ip));
+		   !address_is_link_local(&ip));
 	return 0;
 }

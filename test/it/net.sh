@@ -2,8 +2,11 @@
 # net.sh - helpers for tests of jobs with their own network: payload/netserver.py as a job of n1, and its clients.
 # Needs lib.sh and jobs.sh.
 
+# shellcheck disable=SC2034
 home4=10.77.0.1
+# shellcheck disable=SC2034
 home6=fd77::1
+# shellcheck disable=SC2034
 all_ports='-p 8080:80 -p 8081:81 -p 8082:82 -p 8090:90/udp -p 8091:91/udp'
 net_payload=/usr/local/lib/mosix-net-test
 

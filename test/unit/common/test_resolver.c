@@ -9,6 +9,7 @@
 static void test_find_server(void **state)
 {
 	static const char *const cases[][2] = {
+		{"search a\n", "::ffff:127.0.0.1"},
 		{"nameserver 192.0.2.1", "::ffff:192.0.2.1"},
 		{"nameserver 192.0.2.1\nnameserver 192.0.2.2\n", "::ffff:192.0.2.1"},
 		{"nameserver 192.0.2.1\nnameserver\t127.0.0.53\nnameserver ::1\n",
@@ -28,7 +29,7 @@ static void test_find_server(void **state)
 		union socket_address a;
 		struct in6_addr ip;
 
-		assert_true(resolver_find_server(cases[i][0], &a));
+		resolver_find_server(cases[i][0], &a);
 		ip = socket_address_ip(&a);
 		assert_string_equal(inet_ntop(AF_INET6, &ip, text, sizeof(text)), cases[i][1]);
 		assert_int_equal(ntohs(a.in.sin_port), 53);
@@ -40,9 +41,9 @@ static void test_scope(void **state)
 	union socket_address a;
 
 	(void)state;
-	assert_true(resolver_find_server("nameserver 192.0.2.1\nnameserver fe80::1%7\n", &a));
+	resolver_find_server("nameserver 192.0.2.1\nnameserver fe80::1%7\n", &a);
 	assert_int_equal(a.in6.sin6_scope_id, 7);
-	assert_true(resolver_find_server("nameserver fe80::1%lo\n", &a));
+	resolver_find_server("nameserver fe80::1%lo\n", &a);
 	assert_int_equal(a.in6.sin6_scope_id, 1);
 }
 
@@ -54,6 +55,8 @@ static void test_rewrite(void **state)
 		 "# ours\nnameserver 10.213.0.1\noptions edns0\n"},
 		{"nameserver ::1\nnameserver 192.0.2.1\nnameserver fe80::1%lo\nnameserver 0.0.0.0",
 		 "nameserver 10.213.0.1\nnameserver 192.0.2.1\n"},
+		{"search a", "search a\nnameserver 10.213.0.1\n"},
+		{"nameserver 169.254.7.7", "nameserver 10.213.0.1\n"},
 		{"nameserver ::ffff:127.0.0.1", "nameserver 10.213.0.1\n"},
 	};
 

@@ -85,6 +85,7 @@ static void test_refused_packets(void **state)
 		{JOB_A6, "::"},
 		{JOB_A6, "::1"},
 		{JOB_A6, "fe80::1"},
+		{JOB_A, "169.254.7.7"},
 	};
 	struct guest *a = start_job(1, JOB_A, 2);
 
