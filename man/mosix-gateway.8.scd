@@ -36,7 +36,8 @@ Forwarding
 
 nftables table _inet mosix_guard_
 	Created only if forwarding was off. It forbids forwarding between the devices that existed
-	at that moment, so that the node does not become a router between its networks. If it is to
+	at that moment, so that the node does not become a router between its networks. A device
+	that appears later, such as that of a VPN, is not covered. If it is to
 	become one, delete the table and the files _/run/mosix/guard.ipv4_ and _guard.ipv6_, from
 	which each run restores it.
 

@@ -136,7 +136,10 @@ that they already have open. This limit does not apply to the job's own terminal
 - Jobs of different homes reach each other only through published ports.
 - The job cannot reach services that listen only on a node's loopback addresses or on abstract unix
   sockets.
-- Broadcast and multicast do not reach other jobs or machines.
+- Broadcast and multicast do not reach other jobs or machines. Nor can the job reach link-local
+  addresses, such as a cloud's metadata service.
+- The requests that arrive during a move reach the server all at once. Apache's event module closes
+  idle connections when all its threads are busy, so give it more threads than it has clients.
 - A port cannot be published on ::1. Clients on the home must use 127.0.0.1 or another address.
 - A client that connects to a published port from loopback or from a job of the same home appears
   to the server as the gateway (see _pool_ in *mosixd.conf*(5)). Other clients keep their addresses.

@@ -179,7 +179,8 @@ The client sends one line, or nothing to ask about this node:
 
 *job* _JOB_
 	Ask about the jobs of this home that have this number or name, or that publish the TCP port
-	given as *:*_PORT_. The weights of several jobs add up.
+	given as *:*_PORT_. The weights of several jobs add up. If jobs of several users have the
+	name, only the user of the oldest one counts.
 
 The answer is one line:
 

@@ -5,6 +5,7 @@
  * an error where it expects the end of the data.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 
 #include "ckpt/sockets/sockets_priv.h"
@@ -59,6 +60,20 @@ static int finish_again(int fd, bool failed)
 		     : socket_inject_flags(&f, failed ? TH_RST : TH_FIN | TH_ACK, received, sent);
 }
 
+/* criu drops the error of a failed connect(). A connection to port 0 leaves ECONNREFUSED. */
+static int fail_again(int fd)
+{
+	const int flags = fcntl(fd, F_GETFL);
+	union socket_address to;
+	socklen_t len = sizeof(to);
+
+	if (getsockname(fd, &to.sa, &len) < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0)
+		return -errno;
+	to.in.sin_port = 0;
+	(void)connect(fd, &to.sa, len);
+	return fcntl(fd, F_SETFL, flags) < 0 ? -errno : 0;
+}
+
 int finished_put_back(const struct job_sockets *s, const Sockets__State *from)
 {
 	int r = 0;
@@ -67,9 +82,12 @@ int finished_put_back(const struct job_sockets *s, const Sockets__State *from)
 		const Sockets__Finished *m = from->finished[i];
 		const struct job_socket *at = job_sockets_find(s, m->pid, m->fd);
 
-		/* A socket that was never connected is closed here too. */
-		if (at && at->tcp && tcp_state(at->fd) != TCP_CLOSE)
+		if (!at || !at->tcp)
+			continue;
+		if (tcp_state(at->fd) != TCP_CLOSE)
 			r = finish_again(at->fd, m->failed);
+		else if (m->failed)
+			r = fail_again(at->fd);
 	}
 	return r;
 }
