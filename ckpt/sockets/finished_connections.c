@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Carries the end of connections whose sockets the job still holds, perhaps with unread data. criu
- * restores such a socket as an open connection. Its peer would reset that, and the job would read
- * an error where it expects the end of the data.
+ * drops such a socket's pending error, so that a broken stream would look complete. It may also
+ * restore the socket as an open connection, which the peer would then reset.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 
 #include "ckpt/sockets/sockets_priv.h"
+#include "common/cleanup.h"
 
 /* The state is the first byte of struct tcp_info. */
 static uint8_t tcp_state(int fd)
@@ -60,8 +62,15 @@ static int finish_again(int fd, bool failed)
 		     : socket_inject_flags(&f, failed ? TH_RST : TH_FIN | TH_ACK, received, sent);
 }
 
-/* criu drops the error of a failed connect(). A connection to port 0 leaves ECONNREFUSED. */
-static int fail_again(int fd)
+static void disconnect(int fd)
+{
+	const struct sockaddr none = {.sa_family = AF_UNSPEC};
+
+	(void)connect(fd, &none, sizeof(none));
+}
+
+/* A connection to port 0 leaves ECONNREFUSED. */
+static int refuse_again(int fd)
 {
 	const int flags = fcntl(fd, F_GETFL);
 	union socket_address to;
@@ -70,8 +79,45 @@ static int fail_again(int fd)
 	if (getsockname(fd, &to.sa, &len) < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0)
 		return -errno;
 	to.in.sin_port = 0;
+	disconnect(fd);
 	(void)connect(fd, &to.sa, len);
 	return fcntl(fd, F_SETFL, flags) < 0 ? -errno : 0;
+}
+
+/* Makes a closed socket an open connection with the same unread data, so that a RST can end it. */
+static int reopen_connection(int fd, size_t unread)
+{
+	const bool ipv4 = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
+	_cleanup_free_ uint8_t *data = malloc(unread);
+	union socket_address peer;
+	socklen_t len = ipv4 ? sizeof(peer.in) : sizeof(peer.in6);
+	const ssize_t size = data ? recv(fd, data, unread, MSG_DONTWAIT) : -1;
+
+	if (size < 0 || getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &len) < 0)
+		return -errno;
+	disconnect(fd);
+	/* The kernel resets the window's sequence number to 0, and criu needs the two to agree. */
+	if (socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0 ||
+	    socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, TCP_RECV_QUEUE) < 0 ||
+	    socket_set_int(fd, IPPROTO_TCP, TCP_QUEUE_SEQ, 0) < 0 || connect(fd, &peer.sa, len) < 0)
+		return -errno;
+	for (ssize_t done = 0, n; done < size; done += n) {
+		n = send(fd, data + done, (size_t)(size - done), MSG_DONTWAIT | MSG_NOSIGNAL);
+		if (n <= 0)
+			return n < 0 ? -errno : -ENOBUFS;
+	}
+	return 0;
+}
+
+/* Gives a closed socket an error again, which the job gets after the unread data. */
+static int fail_again(int fd)
+{
+	int unread = 0, r;
+
+	if (ioctl(fd, FIONREAD, &unread) < 0 || unread <= 0)
+		return refuse_again(fd);
+	r = reopen_connection(fd, (size_t)unread);
+	return r < 0 ? r : finish_again(fd, true);
 }
 
 int finished_put_back(const struct job_sockets *s, const Sockets__State *from)

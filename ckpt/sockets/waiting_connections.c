@@ -114,7 +114,8 @@ static bool sniff_ack(int sniffer, const struct flow *f, struct ip_packet *ret)
 	uint8_t buf[IP_HEADERS_MAX];
 	ssize_t n;
 
-	while (clock_ms() < until && is_readable(sniffer, ANSWER_MS)) {
+	/* On a busy node the time may be up before we have read what is already there. */
+	while (is_readable(sniffer, clock_ms() < until ? ANSWER_MS : 0)) {
 		n = recv(sniffer, buf, sizeof(buf), MSG_DONTWAIT);
 		if (n > 0 && ip_packet_read(buf, (size_t)n, ret) && ret->flags == TH_ACK &&
 		    !memcmp(&ret->flow, &wanted, sizeof(wanted)))
@@ -138,10 +139,21 @@ static int complete_handshake(int sniffer, const struct flow *f)
 	return r < 0 ? r : -ENOTCONN;
 }
 
+/* Returns 0 if @f has timed out or its listener was closed, and -EAGAIN if it is still there. */
+static int check_vanished(const struct flow *f)
+{
+	_cleanup_(socket_table_done) struct socket_table t = {0};
+	const int r = socket_table_read(&t, IPPROTO_TCP);
+
+	for (size_t i = 0; r >= 0 && i < t.count; i++)
+		if (!memcmp(&t.rows[i].flow, f, sizeof(*f)))
+			return -EAGAIN;
+	return r < 0 ? r : 0;
+}
+
 static int take_half_open(const struct listeners *listeners, const struct flow *f, int *sniffer,
 			  Sockets__State *to)
 {
-	const int64_t until = clock_ms() + ANSWER_MS;
 	const size_t before = to->n_connections;
 	int r;
 
@@ -151,10 +163,14 @@ static int take_half_open(const struct listeners *listeners, const struct flow *
 		return -errno;
 	r = complete_handshake(*sniffer, f);
 	if (r == -ENOTCONN)
-		return 0; /* it has timed out, or its listener was closed */
-	while (r == 0 && to->n_connections == before)
-		r = clock_ms() > until ? -EAGAIN : accept_all(listeners, true, to);
-	return r;
+		return check_vanished(f);
+	for (int tries = 0; r == 0 && tries < CHECK_TRIES; tries++) {
+		r = accept_all(listeners, true, to);
+		if (to->n_connections > before)
+			return r;
+		usleep(1000);
+	}
+	return r < 0 ? r : -EAGAIN;
 }
 
 int connections_take(const struct job_sockets *s, const struct socket_table *t, int *sniffer,

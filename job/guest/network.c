@@ -132,6 +132,8 @@ int guest_network_take(struct guest *g, struct err *e)
 	const int r = g->network.spec ? take_sockets(g) : 0;
 
 	socket_table_done(&g->network.table);
+	if (r == -EAGAIN)
+		return err_set(e, r, "a connection to the job is in mid-handshake; try again");
 	return r < 0 ? err_sys(e, r, "cannot save what waits at the job's sockets") : 0;
 }
 

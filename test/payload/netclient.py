@@ -4,6 +4,7 @@
 A client prints "started" when it is under way, goes on until the file "stop" exists in its directory, and then prints
 a line "ok ...". Any error ends it with a traceback.
 """
+import errno
 import os
 import select
 import socket
@@ -166,18 +167,25 @@ def unaccepted(address):
 
 
 def finished(address):
-    """As a job: holds a connection that has ended with unread data, and one that was refused."""
+    """As a job: holds a connection that has ended with unread data, one that was reset, and a refused one."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        broken = socket.create_connection(listener.getsockname())
+        with listener.accept()[0] as peer:
+            peer.sendall(b"x" * 30000)
+            peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     conn, refused = connect(address, b"down 30000\n"), socket.socket(socket.AF_INET)
     conn.shutdown(socket.SHUT_WR)
     refused.setblocking(False)
     refused.connect_ex((address[0], 1))
-    for sock in conn, refused:
+    for sock in conn, broken, refused:
         ended = select.poll()
         ended.register(sock, 0)
         assert ended.poll(TIMEOUT * 1000)
     wait_for_stop()
     assert check_stream(conn) == 30000
-    assert refused.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+    assert broken.recv(65536) == b"x" * 30000
+    assert broken.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET
+    assert refused.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNREFUSED
     print("ok")
 
 

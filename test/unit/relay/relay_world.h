@@ -8,6 +8,7 @@
 #define MOSIX_TEST_UNIT_RELAY_RELAY_WORLD_H
 
 #include <math.h>
+#include <net/if.h>
 #include <poll.h>
 #include <utlist.h>
 
@@ -103,6 +104,11 @@ void relay_exit_if_idle(struct relay *r)
 void name_service_start(struct relay *r)
 {
 	(void)r;
+}
+
+unsigned int if_nametoindex(const char *name)
+{
+	return !strcmp(name, GATEWAY_DEVICE);
 }
 
 int tun_open(const char *name)
