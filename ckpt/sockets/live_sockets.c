@@ -13,12 +13,12 @@
 /* Room for the burst of datagrams that the relay has held. Only root can set so large a buffer. */
 #define EXTRA_BUFFER (256 << 20)
 
-static int filter_resets(struct live_sockets *l, bool on)
+static int set_filter(struct live_sockets *l, enum loopback_filter filter)
 {
-	if (l->filters_resets == on)
+	if (l->filter == filter)
 		return 0;
-	l->filters_resets = on;
-	return reset_filter_set(on);
+	l->filter = filter;
+	return loopback_filter_set(filter);
 }
 
 int live_sockets_take(struct live_sockets *l, const char *cgroup, uint32_t address,
@@ -41,7 +41,7 @@ int live_sockets_take(struct live_sockets *l, const char *cgroup, uint32_t addre
 		l->state->has_internal = l->state->internal = true;
 		waits_inside |= !row->held && !socket_row_is_closing(row);
 	}
-	r = filter_resets(l, waits_inside);
+	r = set_filter(l, waits_inside ? LOOPBACK_DROPS_RESETS : LOOPBACK_OPEN);
 	if (r == 0)
 		r = job_sockets_open(&s, cgroup);
 	if (r == 0)
@@ -50,7 +50,9 @@ int live_sockets_take(struct live_sockets *l, const char *cgroup, uint32_t addre
 		r = finished_read(&s, l->state);
 	if (r == 0)
 		r = connections_take(&s, t, &l->sniffer, l->state);
-	return r < 0 ? r : datagrams_take(&s, address, l->state);
+	if (r == 0)
+		r = datagrams_take(&s, address, l->state);
+	return r < 0 ? r : live_sockets_prepare(l);
 }
 
 /* ------------------------------------------------------------------ receive buffers */
@@ -106,9 +108,11 @@ static int put_back(struct live_sockets *l, const struct job_sockets *s, bool in
 	int connections, datagrams, filter;
 
 	enlarge_buffers(l, s);
-	connections = connections_put_back(s, l->state, internal_only);
+	connections = l->filter == LOOPBACK_OPEN ? 0 : set_filter(l, LOOPBACK_DROPS_RESETS);
+	if (connections == 0)
+		connections = connections_put_back(s, l->state, internal_only);
 	datagrams = datagrams_put_back(l->state);
-	filter = filter_resets(l, false);
+	filter = set_filter(l, LOOPBACK_OPEN);
 	return connections < 0 ? connections : datagrams < 0 ? datagrams : filter;
 }
 
@@ -138,7 +142,7 @@ int live_sockets_resume(struct live_sockets *l, const char *cgroup)
 
 int live_sockets_prepare(struct live_sockets *l)
 {
-	return filter_resets(l, l->state->internal);
+	return set_filter(l, l->state->internal ? LOOPBACK_DROPS_ALL : LOOPBACK_OPEN);
 }
 
 static void reset_if_external(const struct job_socket *s)

@@ -23,9 +23,15 @@
 #include "ckpt/sockets.pb-c.h"
 #include "ckpt/sockets/socket_table.h"
 
+enum loopback_filter {
+	LOOPBACK_OPEN,
+	LOOPBACK_DROPS_RESETS,
+	LOOPBACK_DROPS_ALL,
+};
+
 struct live_sockets {
 	Sockets__State *state; /* what travels besides criu's images; NULL outside of a move */
-	bool filters_resets;
+	enum loopback_filter filter;
 	int sniffer; /* a packet socket, or -1 */
 
 	/* The UDP sockets whose receive buffers are enlarged for the input that was held. */

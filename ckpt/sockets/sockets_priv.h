@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include "ckpt/sockets.pb-c.h"
+#include "ckpt/sockets/live_sockets.h"
 #include "ckpt/sockets/socket_table.h"
 #include "common/net/ip_packet.h"
 #include "common/net/message.h"
@@ -77,9 +78,9 @@ int options_read(const struct job_sockets *s, Sockets__State *to);
 /* Skips options that this node's kernel refuses, such as a congestion control that it lacks. */
 void options_put_back(const struct job_sockets *s, const Sockets__State *from);
 
-/* reset_filter.c */
+/* loopback_filter.c */
 
-/* Starts or stops dropping TCP resets on the loopback device. */
-int reset_filter_set(bool on);
+/* Replaces the filter on the loopback device. LOOPBACK_OPEN fails if there is none. */
+int loopback_filter_set(enum loopback_filter filter);
 
 #endif

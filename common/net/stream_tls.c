@@ -209,8 +209,12 @@ static int tls_handshake(struct stream *s)
 static ssize_t tls_read(struct stream *s, void *buf, size_t len)
 {
 	struct tls *t = s->tls;
-	ssize_t n = gnutls_record_recv(t->session, buf, len);
+	ssize_t n;
 
+	/* GnuTLS also says "again" after a key update, and poll() cannot see into the batch. */
+	do
+		n = gnutls_record_recv(t->session, buf, len);
+	while (n == GNUTLS_E_AGAIN && t->in && batch_has_record(t->in));
 	return n >= 0 ? n : tls_errno(t, (int)n);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reserves the ports that jobs publish. The daemon binds a socket to each and never listens on it.
- * So the kernel decides whether a port is free, and keeps other programs off it while the gateway's
- * rules take its packets.
+ * So the kernel tells whether another program uses the port, and keeps other programs off it while
+ * the gateway's rules take its packets.
  */
 #include <errno.h>
 

@@ -79,7 +79,7 @@ job_wait() {
 		return 1
 	}
 	assert_eq "$(lab sh n1 cat "$job_base/work/$1/rc")" 0 "exit status of $1" || {
-		lab sh n1 tail -n 5 "$job_base/work/$1/err"
+		lab sh n1 tail -n 15 "$job_base/work/$1/err"
 		return 1
 	}
 }

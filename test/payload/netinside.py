@@ -4,9 +4,11 @@ the sockets are as they were, and prints "ok"."""
 import os
 import socket
 import struct
+import threading
 import time
 from socket import IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET
 
+SO_MAX_PACING_RATE = 47
 GROUP = socket.inet_aton("239.1.2.3")
 OPTIONS = [
     (IPPROTO_TCP, socket.TCP_USER_TIMEOUT, struct.pack("i", 654321)),
@@ -40,9 +42,24 @@ def read_all(conn):
         return stream.read()
 
 
+def send_until_stop(conn):
+    conn.setsockopt(SOL_SOCKET, socket.SO_SNDBUF, 1 << 18)
+    while not os.path.exists("stop"):
+        conn.sendall(b"x" * 4096)
+    conn.shutdown(socket.SHUT_WR)
+
+
 socket.setdefaulttimeout(60)
 listeners = [socket.create_server(("127.0.0.1", 0)), socket.create_server(("::1", 0), family=socket.AF_INET6)]
 full = [(client, server, fill(client)) for client, server in map(pair, listeners)]
+# The kernel goes on sending this one's data, slowly, while the job is frozen.
+paced = pair(listeners[0])
+paced[0].setsockopt(SOL_SOCKET, SO_MAX_PACING_RATE, 2000000)
+trickle = threading.Thread(target=send_until_stop, args=(paced[0],))
+trickle.start()
+trickled = []
+drain = threading.Thread(target=lambda: trickled.append(len(read_all(paced[1]))))
+drain.start()
 half_closed = [pair(listener) for listener in listeners]
 for client, server in half_closed:
     client.sendall(b"question")
@@ -81,6 +98,8 @@ print("ready", flush=True)
 while not os.path.exists("stop"):
     time.sleep(0.02)
 
+drain.join()
+assert trickled and trickled[0] and trickled[0] % 4096 == 0, trickled
 for client, server, count in full:
     client.shutdown(socket.SHUT_WR)
     assert read_all(server) == b"x" * count

@@ -15,6 +15,8 @@
 static const uint8_t key_one[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 static const uint8_t key_two[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdeF";
 
+static bool with_batches;
+
 struct ends {
 	struct stream *client, *server;
 };
@@ -28,6 +30,10 @@ static struct ends make_ends(const char *client_id, const uint8_t *client_key,
 	test_socketpair(s);
 	assert_int_equal(stream_new_tls(&e.client, s[0], false, client_id, client_key), 0);
 	assert_int_equal(stream_new_tls(&e.server, s[1], true, server_id, server_key), 0);
+	if (with_batches) {
+		assert_int_equal(stream_use_batches(e.client), 0);
+		assert_int_equal(stream_use_batches(e.server), 0);
+	}
 	return e;
 }
 
@@ -369,16 +375,53 @@ static void test_chan_cut(void **state)
 	assert_int_equal(chan_recv(b, &f, 1000), -ECONNRESET);
 }
 
+static int use_batches(void **state)
+{
+	(void)state;
+	with_batches = true;
+	return 0;
+}
+
+/* Records that one system call has read count as pending until the last is taken. */
+static void test_batch_pending(void **state)
+{
+	_cleanup_(ends_done) struct ends e = make_connected();
+	char buf[16];
+
+	(void)state;
+	assert_int_equal(stream_write(e.client, "one", 3), 3);
+	assert_int_equal(stream_write(e.client, "three", 5), 5);
+	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 3);
+	assert_true(stream_pending(e.server));
+	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 5);
+	assert_false(stream_pending(e.server));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_talk),           cmocka_unit_test(test_handshake_again),
-		cmocka_unit_test(test_wrong_key),      cmocka_unit_test(test_wrong_identity),
-		cmocka_unit_test(test_bad_arguments),  cmocka_unit_test(test_cut),
-		cmocka_unit_test(test_silence),        cmocka_unit_test(test_cut_in_handshake),
-		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_other_protocol),
-		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
-		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
+		cmocka_unit_test(test_talk),
+		cmocka_unit_test(test_handshake_again),
+		cmocka_unit_test(test_wrong_key),
+		cmocka_unit_test(test_wrong_identity),
+		cmocka_unit_test(test_bad_arguments),
+		cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_silence),
+		cmocka_unit_test(test_cut_in_handshake),
+		cmocka_unit_test(test_tampered),
+		cmocka_unit_test(test_other_protocol),
+		cmocka_unit_test(test_bulk),
+		cmocka_unit_test(test_chan),
+		cmocka_unit_test(test_chan_wrong_key),
+		cmocka_unit_test(test_chan_cut),
+		/* All that follow use batches. */
+		{"test_batch_pending", test_batch_pending, use_batches, NULL, NULL},
+		{"test_batch_talk", test_talk, NULL, NULL, NULL},
+		{"test_batch_wrong_key", test_wrong_key, NULL, NULL, NULL},
+		{"test_batch_cut", test_cut, NULL, NULL, NULL},
+		{"test_batch_silence", test_silence, NULL, NULL, NULL},
+		{"test_batch_bulk", test_bulk, NULL, NULL, NULL},
+		{"test_batch_chan", test_chan, NULL, NULL, NULL},
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
