@@ -5,8 +5,10 @@
  */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "daemon/balance/admin_priv.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
@@ -65,6 +67,53 @@ static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t no
 	return node != d->config.self || !d->admin.drain;
 }
 
+/* True if another replica of the service of @s is on @node. */
+static bool has_sibling(struct mosixd *d, const Mosix__JobSpec *s, uint32_t node)
+{
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		if (j->copy.node == node && j->id != s->job && j->spec && j->spec->network &&
+		    j->spec->network->service == s->network->service &&
+		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
+			return true;
+	return false;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+	const uint32_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+/*
+ * Places a replica on the best node that has none of its service, because idle replicas make no
+ * load that would keep them apart. Returns false if no such node can take it.
+ */
+static bool place_apart(struct mosixd *d, const Mosix__JobSpec *s, const struct balance_view *v,
+			struct place_request rq, struct balance_decision *ret)
+{
+	_cleanup_free_ uint32_t *free_nodes = NULL;
+	uint32_t count = 0;
+
+	if (!s->network || !s->network->service)
+		return false;
+	free_nodes = calloc(v->node_count + 1, sizeof(*free_nodes));
+	for (size_t i = 0; free_nodes && i <= v->node_count; i++) {
+		const uint32_t node = i < v->node_count ? v->nodes[i].node : d->config.self;
+
+		if (job_spec_allows(s, node) && !has_sibling(d, s, node))
+			free_nodes[count++] = node;
+	}
+	if (!count)
+		return false;
+	qsort(free_nodes, count, sizeof(*free_nodes), compare_numbers);
+	rq.job.allowed = free_nodes;
+	rq.job.allowed_count = count;
+	rq.any_home = rq.any_home && !has_sibling(d, s, d->config.self);
+	balance_place(d->balancer->policy, v, &rq, ret);
+	return ret->reason != BALANCE_STAYS_NOWHERE;
+}
+
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 		       struct balance_decision *ret_decision, struct err *e)
 {
@@ -85,7 +134,8 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		return place_at_home(d, m, ret, e);
 	v.fits = NULL; /* a new job relies on no CPU features yet */
 	fill_request(d, m, &rq);
-	balance_place(d->balancer->policy, &v, &rq, &dec);
+	if (!place_apart(d, m->spec, &v, rq, &dec))
+		balance_place(d->balancer->policy, &v, &rq, &dec);
 	if (!can_start_on(d, m, dec.to))
 		return place_at_home(d, m, ret, e);
 	*ret_decision = dec;

@@ -43,14 +43,8 @@ service_start() {
 
 # ---------------------------------------------------------------- one service through all steps
 
-# Load that the previous test or the programs' installation has left would put two replicas on one node.
-calm() { lab sh -x n1 mosixctl nodes --json | python3 -c '
-import json, sys
-sys.exit(any(n["load"] >= 20 for n in json.load(sys.stdin)["nodes"]))'; }
-
 spread() {
 	on_exit "service_end >/dev/null 2>&1"
-	wait_for 20 calm
 	each_node_up mosixctl balance on
 	service_start 3
 	each_node_up mosixctl balance off
