@@ -88,8 +88,7 @@ static void print_files(const Mosix__Decision *d, const Mosix__Reply *nodes)
 
 	if (name && d->files_time >= 0.1)
 		printf("  files: it uses files of %s or talks to it; on another node it takes "
-		       "about %.1f "
-		       "times as long\n",
+		       "about %.1f times as long\n",
 		       name, 1 + d->files_time);
 }
 

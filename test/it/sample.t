@@ -185,7 +185,9 @@ files() {
 	fails rate_of n2 "$id" 2
 }
 
-explains_files() { [[ $(lab sh n1 mosixctl explain "$1") =~ "files: it uses files of n1; on another node it takes" ]]; }
+explains_files() {
+	[[ $(lab sh n1 mosixctl explain "$1") =~ "files: it uses files of n1 or talks to it; on another node it takes" ]]
+}
 
 # The job opens files but transfers no data.
 small_files() {
