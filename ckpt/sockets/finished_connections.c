@@ -55,18 +55,9 @@ static int finish_again(int fd, bool failed)
 	(void)socket_queue_end(fd, TCP_SEND_QUEUE);
 	(void)shutdown(fd, SHUT_WR);
 	sent = socket_queue_end(fd, TCP_SEND_QUEUE);
-	r = socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_OFF_NO_WP);
-	/* That has cleared SO_REUSEADDR, without which a restarted server could not listen. */
-	(void)socket_set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+	r = socket_leave_repair(fd, TCP_REPAIR_OFF_NO_WP);
 	return r < 0 ? r
 		     : socket_inject_flags(&f, failed ? TH_RST : TH_FIN | TH_ACK, received, sent);
-}
-
-static void disconnect(int fd)
-{
-	const struct sockaddr none = {.sa_family = AF_UNSPEC};
-
-	(void)connect(fd, &none, sizeof(none));
 }
 
 /* A connection to port 0 leaves ECONNREFUSED. */
@@ -79,7 +70,7 @@ static int refuse_again(int fd)
 	if (getsockname(fd, &to.sa, &len) < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0)
 		return -errno;
 	to.in.sin_port = 0;
-	disconnect(fd);
+	socket_disconnect(fd);
 	(void)connect(fd, &to.sa, len);
 	return fcntl(fd, F_SETFL, flags) < 0 ? -errno : 0;
 }
@@ -95,7 +86,7 @@ static int reopen_connection(int fd, size_t unread)
 
 	if (size < 0 || getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &len) < 0)
 		return -errno;
-	disconnect(fd);
+	socket_disconnect(fd);
 	/* The kernel resets the window's sequence number to 0, and criu needs the two to agree. */
 	if (socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0 ||
 	    socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, TCP_RECV_QUEUE) < 0 ||

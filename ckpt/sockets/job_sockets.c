@@ -25,6 +25,22 @@ int socket_set_int(int fd, int level, int name, int value)
 	return setsockopt(fd, level, name, &value, sizeof(value)) < 0 ? -errno : 0;
 }
 
+int socket_leave_repair(int fd, int how)
+{
+	const int r = socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, how);
+
+	/* That has cleared SO_REUSEADDR, without which a restarted server could not listen. */
+	(void)socket_set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+	return r;
+}
+
+void socket_disconnect(int fd)
+{
+	const struct sockaddr none = {.sa_family = AF_UNSPEC};
+
+	(void)connect(fd, &none, sizeof(none));
+}
+
 int socket_flow(int fd, struct flow *ret)
 {
 	union socket_address local = {0}, remote = {0};

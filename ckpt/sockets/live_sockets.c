@@ -118,11 +118,8 @@ static int put_back(struct live_sockets *l, const struct job_sockets *s, bool in
 
 static void leave_repair_mode(int fd)
 {
-	if (socket_get_int(fd, IPPROTO_TCP, TCP_REPAIR) != TCP_REPAIR_ON)
-		return;
-	(void)socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_OFF);
-	/* That has cleared SO_REUSEADDR, without which a restarted server could not listen. */
-	(void)socket_set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+	if (socket_get_int(fd, IPPROTO_TCP, TCP_REPAIR) == TCP_REPAIR_ON)
+		(void)socket_leave_repair(fd, TCP_REPAIR_OFF);
 }
 
 int live_sockets_resume(struct live_sockets *l, const char *cgroup)
@@ -147,11 +144,10 @@ int live_sockets_prepare(struct live_sockets *l)
 
 static void reset_if_external(const struct job_socket *s)
 {
-	const struct sockaddr none = {.sa_family = AF_UNSPEC};
 	struct flow f;
 
 	if (s->tcp && socket_flow(s->fd, &f) == 0 && f.remote_port && !flow_is_internal(&f))
-		(void)connect(s->fd, &none, sizeof(none));
+		socket_disconnect(s->fd);
 }
 
 int live_sockets_restore(struct live_sockets *l, const char *cgroup, bool from_checkpoint)

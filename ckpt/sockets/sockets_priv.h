@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the files of ckpt/sockets/ share. All of these functions run in the network namespace of a
- * frozen job whose input is held back. They return 0 or a negative errno.
+ * The files of ckpt/sockets/ share these functions. They run in the network namespace of a frozen
+ * job while the relay holds its input, and return 0 or a negative errno.
  */
 #ifndef MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
 #define MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
@@ -38,6 +38,10 @@ const struct job_socket *job_sockets_find(const struct job_sockets *s, pid_t pid
 /* Returns the value of an integer option, or -1. */
 int socket_get_int(int fd, int level, int name);
 int socket_set_int(int fd, int level, int name, int value);
+/* Ends repair mode. @how is TCP_REPAIR_OFF or TCP_REPAIR_OFF_NO_WP. */
+int socket_leave_repair(int fd, int how);
+/* Resets a TCP socket's connection, and discards its queues. */
+void socket_disconnect(int fd);
 /* Gets the addresses of a socket; the remote one is zero if it has none. */
 int socket_flow(int fd, struct flow *ret);
 

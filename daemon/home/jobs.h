@@ -39,7 +39,7 @@ struct queued_move;
 /* The most signals that can be pending at home for one job. */
 #define JOB_SIGNALS_MAX 64u
 
-/* What daemon/network/ keeps about a job that has its own network. */
+/* daemon/network/ keeps this state for each job that has its own network. */
 struct job_network {
 	uint32_t routed_to; /* the node that the relay knows for it; 0 = none */
 	uint64_t awaits;    /* the run of mosix-gateway after which it starts; 0 = none */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-gateway makes the home node the gateway of its jobs' networks. mosixd runs it whenever the
- * published ports change, with the whole wanted state, so a second run changes nothing. What it
- * sets up lives in the kernel, and so outlives daemon and relay.
+ * published ports change, with the whole wanted state, so a second run changes nothing. The kernel
+ * keeps the device and the rules, so they outlive daemon and relay.
  *
  * Functions return 0, or a negative errno with a message in @e.
  */
