@@ -1,6 +1,7 @@
 # The libraries that all parts share. Loading GnuTLS takes milliseconds, which is too slow for the
 # programs that start with every job, so all code that needs it goes into common-tls.
 
+dep_gcrypt = dependency('libgcrypt').as_system()
 dep_inih = dependency('inih').as_system()
 dep_nl = dependency('libnl-3.0').as_system()
 
@@ -53,12 +54,14 @@ lib_tls = static_library('common-tls',
   'net/cluster_key.c',
   'config/node_config.c',
   'net/seal.c',
+  'net/stream_bulk_tls.c',
   'net/stream_tls.c',
+  'net/tls_record.c',
   'net/join_token.c',
   include_directories: root_inc,
-  dependencies: [dep_common, dep_gnutls],
+  dependencies: [dep_common, dep_gnutls, dep_gcrypt],
 )
 dep_tls = declare_dependency(
   link_with: lib_tls,
-  dependencies: [dep_common, dep_gnutls],
+  dependencies: [dep_common, dep_gnutls, dep_gcrypt],
 )

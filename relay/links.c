@@ -130,7 +130,7 @@ static struct link *link_new(struct relay *r, int fd, bool accepted)
 	struct link *l;
 
 	tune_socket(fd);
-	if (stream_new_tls(&s, fd, accepted, IDENTITY, r->key) < 0 || stream_use_batches(s) < 0)
+	if (stream_new_bulk_tls(&s, fd, accepted, IDENTITY, r->key) < 0)
 		return NULL;
 	l = calloc(1, sizeof(*l));
 	if (!l || wire_open(&l->wire, r, steal_ptr(s)) < 0) {

@@ -4,8 +4,8 @@
  * image transfers and /mfs run on top of it. Streams are non-blocking, so that an event loop can
  * drive them. The *_full calls block in poll() and are meant for workers and tools.
  *
- * stream_new_tls() is in stream_tls.c and the library common-tls, so that other programs start
- * without GnuTLS. The rest is in stream.c.
+ * The TLS streams are in stream_tls.c, stream_bulk_tls.c and the library common-tls, so that other
+ * programs start without GnuTLS. The rest is in stream.c.
  *
  * TLS uses GnuTLS with ECDHE-PSK and AES-128-GCM only. If a stream ends without close_notify,
  * reading returns -ECONNRESET, or -ETIMEDOUT if TCP timed out, so that a cut connection is never
@@ -36,11 +36,9 @@ int stream_new_plain(struct stream **ret, int fd);
 /* @identity names the key (ASCII, at most 64 bytes) and must be the same at both ends. */
 int stream_new_tls(struct stream **ret, int fd, bool server, const char *identity,
 		   const uint8_t key[STREAM_KEY_SIZE]);
-/*
- * Makes a new TLS stream read and write many records with each system call. That costs half a
- * megabyte of memory. Returns 0 or -ENOMEM.
- */
-int stream_use_batches(struct stream *s);
+/* The same protocol at half the CPU time per byte. Needs half a megabyte of memory. */
+int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *identity,
+			const uint8_t key[STREAM_KEY_SIZE]);
 /*
  * Closes the stream at once, and sends close_notify if that does not block. Accepts and returns
  * NULL.

@@ -19,17 +19,6 @@
 /* Name the cipher explicitly: the default for pre-shared keys is seven times slower. */
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-CIPHER-ALL:+AES-128-GCM"
 
-#define RECORD_HEADER 5
-#define RECORD_OVERHEAD 64 /* the header, the type and the tag need less */
-#define BATCH_RECORDS 16
-#define BATCH_SIZE (BATCH_RECORDS * ((16u << 10) + RECORD_OVERHEAD))
-
-/* Encrypted records that one system call has read or will write. */
-struct batch {
-	size_t head, tail;
-	uint8_t data[BATCH_SIZE];
-};
-
 struct tls {
 	gnutls_session_t session;
 	gnutls_psk_client_credentials_t client;
@@ -38,25 +27,14 @@ struct tls {
 	uint8_t key[STREAM_KEY_SIZE];
 	bool ready; /* handshake done; another gnutls_handshake() would start a rekey */
 	int fd;
-	bool silent;            /* TCP timed out or found the peer unreachable */
-	bool more;              /* another record follows this one at once */
-	size_t unsent;          /* bytes that are encrypted but not yet sent */
-	struct batch *in, *out; /* both NULL before stream_use_batches() */
-	bool gathering;         /* new records go to @out */
+	bool silent;   /* TCP timed out or found the peer unreachable */
+	bool more;     /* another record follows this one at once */
+	size_t unsent; /* bytes that GnuTLS has buffered but not yet sent */
+
+	struct tls_secrets *exported; /* see stream_tls_export_secrets(); or NULL */
 };
 
 /* ------------------------------------------------------------------ errors */
-
-/*
- * Remembers that TCP gave up, because GnuTLS maps all socket errors to one code. In that case the
- * kernel reports a timeout or the last routing error.
- */
-static ssize_t note_unreachable(struct tls *t, ssize_t result)
-{
-	if (result < 0 && (errno == ETIMEDOUT || errno == EHOSTUNREACH || errno == ENETUNREACH))
-		t->silent = true;
-	return result;
-}
 
 static int tls_errno(const struct tls *t, int r)
 {
@@ -92,95 +70,6 @@ static bool is_wrong_key(const struct tls *t, int r)
 	       a == GNUTLS_A_UNKNOWN_PSK_IDENTITY || a == GNUTLS_A_HANDSHAKE_FAILURE;
 }
 
-/* ------------------------------------------------------------------ batches */
-
-static int batch_encrypt(struct tls *t, const uint8_t *buf, size_t len)
-{
-	ssize_t n = 0;
-
-	t->gathering = true;
-	/* Leave room for one record, since GnuTLS may add a key update. */
-	for (int i = 1; i < BATCH_RECORDS && t->unsent < len && n >= 0; i++) {
-		n = gnutls_record_send(t->session, buf + t->unsent, len - t->unsent);
-		t->unsent += n > 0 ? (size_t)n : 0;
-	}
-	t->gathering = false;
-	return n < 0 ? tls_errno(t, (int)n) : 0;
-}
-
-static ssize_t batch_write(struct tls *t, const void *buf, size_t len)
-{
-	struct batch *b = t->out;
-	ssize_t n = t->unsent ? 0 : batch_encrypt(t, buf, len);
-
-	if (n < 0)
-		return n;
-	n = note_unreachable(t, send(t->fd, b->data + b->head, b->tail - b->head, MSG_NOSIGNAL));
-	if (n < 0)
-		return tls_errno(t, errno == EAGAIN ? GNUTLS_E_AGAIN : GNUTLS_E_PUSH_ERROR);
-	b->head += (size_t)n;
-	if (b->head < b->tail)
-		return -EAGAIN;
-	n = (ssize_t)t->unsent;
-	b->head = b->tail = t->unsent = 0;
-	return n;
-}
-
-static ssize_t batch_append(struct batch *b, const giovec_t *iov, int count)
-{
-	const size_t before = b->tail;
-
-	for (int i = 0; i < count; i++) {
-		if (iov[i].iov_len > sizeof(b->data) - b->tail) {
-			errno = ENOBUFS;
-			return -1;
-		}
-		memcpy(b->data + b->tail, iov[i].iov_base, iov[i].iov_len);
-		b->tail += iov[i].iov_len;
-	}
-	return (ssize_t)(b->tail - before);
-}
-
-static ssize_t batch_read(struct tls *t, void *buf, size_t len)
-{
-	struct batch *b = t->in;
-
-	if (b->head == b->tail) {
-		const ssize_t n = note_unreachable(t, recv(t->fd, b->data, sizeof(b->data), 0));
-
-		if (n <= 0)
-			return n;
-		b->head = 0;
-		b->tail = (size_t)n;
-	}
-	if (len > b->tail - b->head)
-		len = b->tail - b->head;
-	memcpy(buf, b->data + b->head, len);
-	b->head += len;
-	return (ssize_t)len;
-}
-
-/* poll() reports the rest of an incomplete record, so that one does not count. */
-static bool batch_has_record(const struct batch *b)
-{
-	const uint8_t *header = b->data + b->head;
-	const size_t have = b->tail - b->head;
-
-	return have >= RECORD_HEADER &&
-	       have - RECORD_HEADER >= (size_t)(header[3] << 8 | header[4]);
-}
-
-int stream_use_batches(struct stream *s)
-{
-	struct tls *t = s->tls;
-
-	t->in = calloc(2, sizeof(*t->in));
-	if (!t->in)
-		return -ENOMEM;
-	t->out = t->in + 1;
-	return 0;
-}
-
 /* ------------------------------------------------------------------ operations */
 
 static int tls_handshake(struct stream *s)
@@ -209,12 +98,8 @@ static int tls_handshake(struct stream *s)
 static ssize_t tls_read(struct stream *s, void *buf, size_t len)
 {
 	struct tls *t = s->tls;
-	ssize_t n;
+	ssize_t n = gnutls_record_recv(t->session, buf, len);
 
-	/* GnuTLS also says "again" after a key update, and poll() cannot see into the batch. */
-	do
-		n = gnutls_record_recv(t->session, buf, len);
-	while (n == GNUTLS_E_AGAIN && t->in && batch_has_record(t->in));
 	return n >= 0 ? n : tls_errno(t, (int)n);
 }
 
@@ -224,8 +109,6 @@ static ssize_t tls_write(struct stream *s, const void *buf, size_t len)
 	size_t max = gnutls_record_get_max_size(t->session);
 	ssize_t n;
 
-	if (t->out)
-		return batch_write(t, buf, len);
 	if (t->unsent) {
 		/* Flush the record that GnuTLS has already encrypted and buffered. */
 		n = gnutls_record_send(t->session, NULL, 0);
@@ -250,7 +133,7 @@ static size_t tls_pending(const struct stream *s)
 {
 	const struct tls *t = s->tls;
 
-	return gnutls_record_check_pending(t->session) + (t->in && batch_has_record(t->in));
+	return gnutls_record_check_pending(t->session);
 }
 
 static void tls_free(struct tls *t)
@@ -262,7 +145,6 @@ static void tls_free(struct tls *t)
 	if (t->server)
 		gnutls_psk_free_server_credentials(t->server);
 	explicit_bzero(t->key, sizeof(t->key));
-	free(t->in);
 	free(t);
 }
 
@@ -277,7 +159,7 @@ static void tls_done(struct stream *s)
 	struct tls *t = s->tls;
 
 	/* Send no close_notify in the middle of a record: the peer must see a cut connection. */
-	if (!t->unsent)
+	if (!t->unsent && !t->exported)
 		gnutls_bye(t->session, GNUTLS_SHUT_WR);
 	tls_free(t);
 	s->tls = NULL;
@@ -294,6 +176,17 @@ static const struct stream_ops tls_ops = {
 /* ------------------------------------------------------------------ transport */
 
 /*
+ * Remembers that TCP gave up, because GnuTLS maps all socket errors to one code. In that case the
+ * kernel reports a timeout or the last routing error.
+ */
+static ssize_t note_unreachable(struct tls *t, ssize_t result)
+{
+	if (result < 0 && stream_is_silence(errno))
+		t->silent = true;
+	return result;
+}
+
+/*
  * tls_push() and tls_pull() do the same as the defaults of GnuTLS, but custom functions keep it
  * from handing the session to the kernel ("ktls" in its configuration). With kernel TLS, a record
  * that does not fit into the socket is not buffered, and tls_write() would wrongly count it as
@@ -304,8 +197,6 @@ static ssize_t tls_push(gnutls_transport_ptr_t transport, const giovec_t *iov, i
 	struct msghdr m = {.msg_iov = (struct iovec *)(uintptr_t)iov, .msg_iovlen = (size_t)count};
 	struct tls *t = transport;
 
-	if (t->out && (t->gathering || t->unsent))
-		return batch_append(t->out, iov, count);
 	/* With MSG_MORE, TCP merges records into large packets and wakes the reader less often. */
 	return note_unreachable(t, sendmsg(t->fd, &m, MSG_NOSIGNAL | (t->more ? MSG_MORE : 0)));
 }
@@ -314,7 +205,7 @@ static ssize_t tls_pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
 {
 	struct tls *t = transport;
 
-	return t->in ? batch_read(t, buf, len) : note_unreachable(t, recv(t->fd, buf, len, 0));
+	return note_unreachable(t, recv(t->fd, buf, len, 0));
 }
 
 /* ------------------------------------------------------------------ set-up */
@@ -409,4 +300,26 @@ int stream_new_tls(struct stream **ret, int fd, bool server, const char *identit
 	s->tls = steal_ptr(t);
 	*ret = s;
 	return 0;
+}
+
+static int export_secret(gnutls_session_t session, const char *label, const gnutls_datum_t *secret)
+{
+	struct tls_secrets *to = ((struct tls *)gnutls_session_get_ptr(session))->exported;
+	const bool of_client = !strcmp(label, "CLIENT_TRAFFIC_SECRET_0");
+
+	if (!of_client && strcmp(label, "SERVER_TRAFFIC_SECRET_0") != 0)
+		return 0;
+	if (secret->size != TLS_SECRET_SIZE)
+		return -1;
+	memcpy(of_client ? to->client : to->server, secret->data, TLS_SECRET_SIZE);
+	to->count++;
+	return 0;
+}
+
+void stream_tls_export_secrets(struct stream *s, struct tls_secrets *to)
+{
+	struct tls *t = s->tls;
+
+	t->exported = to;
+	gnutls_session_set_keylog_function(t->session, export_secret);
 }

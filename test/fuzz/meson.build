@@ -2,6 +2,7 @@
 # own lines. See fuzz.h for how to run them.
 
 fuzz_targets = {
+  'bulk_tls': [[], [dep_tls]],
   'card': [[], [dep_daemon]],
   'chan': [[], [dep_common]],
   'checkpoint': [[], [dep_ckpt_worker]],

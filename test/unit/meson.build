@@ -8,6 +8,7 @@ unit_tests = {
   'common_message': [[], [dep_common]],
   'common_settings': [[], [dep_common]],
   'common_tls': [[], [dep_tls]],
+  'common_bulk_tls': [[], [dep_tls]],
   'common_cluster_key': [[], [dep_tls]],
   'common_join_token': [[], [dep_tls]],
   'common_cgroup': [[], [dep_common]],

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tests TLS streams and channels over them: right and wrong keys, cut connections, other protocols.
+ * Each test runs with both kinds of TLS stream at each end.
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -15,7 +16,28 @@
 static const uint8_t key_one[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 static const uint8_t key_two[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdeF";
 
-static bool with_batches;
+typedef int new_stream_fn(struct stream **ret, int fd, bool server, const char *identity,
+			  const uint8_t key[STREAM_KEY_SIZE]);
+static new_stream_fn *new_client, *new_server;
+
+static struct pair {
+	const char *name;
+	new_stream_fn *client, *server;
+} pairs[] = {
+	{"ordinary", stream_new_tls, stream_new_tls},
+	{"bulk client", stream_new_bulk_tls, stream_new_tls},
+	{"bulk server", stream_new_tls, stream_new_bulk_tls},
+	{"bulk", stream_new_bulk_tls, stream_new_bulk_tls},
+};
+
+static int use_pair(void **state)
+{
+	const struct pair *p = *state;
+
+	new_client = p->client;
+	new_server = p->server;
+	return 0;
+}
 
 struct ends {
 	struct stream *client, *server;
@@ -28,12 +50,8 @@ static struct ends make_ends(const char *client_id, const uint8_t *client_key,
 	int s[2];
 
 	test_socketpair(s);
-	assert_int_equal(stream_new_tls(&e.client, s[0], false, client_id, client_key), 0);
-	assert_int_equal(stream_new_tls(&e.server, s[1], true, server_id, server_key), 0);
-	if (with_batches) {
-		assert_int_equal(stream_use_batches(e.client), 0);
-		assert_int_equal(stream_use_batches(e.server), 0);
-	}
+	assert_int_equal(new_client(&e.client, s[0], false, client_id, client_key), 0);
+	assert_int_equal(new_server(&e.server, s[1], true, server_id, server_key), 0);
 	return e;
 }
 
@@ -142,10 +160,10 @@ static void test_bad_arguments(void **state)
 	memset(id, 'x', sizeof(id));
 	id[sizeof(id) - 1] = '\0';
 	test_socketpair(s);
-	assert_int_equal(stream_new_tls(&t, s[0], false, id, key_one), -EINVAL);
+	assert_int_equal(new_client(&t, s[0], false, id, key_one), -EINVAL);
 	assert_int_equal(fcntl(s[0], F_GETFD), -1);
 	assert_int_equal(pipe2(p, O_CLOEXEC), 0);
-	assert_int_equal(stream_new_tls(&t, p[0], false, "peer", key_one), -ENOTSOCK);
+	assert_int_equal(new_client(&t, p[0], false, "peer", key_one), -ENOTSOCK);
 	assert_int_equal(fcntl(p[0], F_GETFD), -1);
 	assert_null(t);
 	fd_close(s[1]);
@@ -215,8 +233,8 @@ static void test_tampered(void **state)
 	test_socketpair(b);
 	fd_set_nonblock(a[1], true);
 	fd_set_nonblock(b[1], true);
-	assert_int_equal(stream_new_tls(&e.client, a[0], false, "peer", key_one), 0);
-	assert_int_equal(stream_new_tls(&e.server, b[0], true, "peer", key_one), 0);
+	assert_int_equal(new_client(&e.client, a[0], false, "peer", key_one), 0);
+	assert_int_equal(new_server(&e.server, b[0], true, "peer", key_one), 0);
 	for (int i = 0; i < 100 && (c > 0 || s > 0); i++) {
 		if (c > 0)
 			c = stream_handshake(e.client);
@@ -252,7 +270,7 @@ static void test_other_protocol(void **state)
 		int fds[2], r;
 
 		test_socketpair(fds);
-		assert_int_equal(stream_new_tls(&s, fds[0], true, "peer", key_one), 0);
+		assert_int_equal(new_server(&s, fds[0], true, "peer", key_one), 0);
 		assert_int_equal(fd_write_full(fds[1], greetings[i], strlen(greetings[i])), 0);
 		shutdown(fds[1], SHUT_WR);
 		r = stream_handshake_full(s, 1000);
@@ -375,54 +393,27 @@ static void test_chan_cut(void **state)
 	assert_int_equal(chan_recv(b, &f, 1000), -ECONNRESET);
 }
 
-static int use_batches(void **state)
-{
-	(void)state;
-	with_batches = true;
-	return 0;
-}
-
-/* Records that one system call has read count as pending until the last is taken. */
-static void test_batch_pending(void **state)
-{
-	_cleanup_(ends_done) struct ends e = make_connected();
-	char buf[16];
-
-	(void)state;
-	assert_int_equal(stream_write(e.client, "one", 3), 3);
-	assert_int_equal(stream_write(e.client, "three", 5), 5);
-	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 3);
-	assert_true(stream_pending(e.server));
-	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 5);
-	assert_false(stream_pending(e.server));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_talk),
-		cmocka_unit_test(test_handshake_again),
-		cmocka_unit_test(test_wrong_key),
-		cmocka_unit_test(test_wrong_identity),
-		cmocka_unit_test(test_bad_arguments),
-		cmocka_unit_test(test_cut),
-		cmocka_unit_test(test_silence),
-		cmocka_unit_test(test_cut_in_handshake),
-		cmocka_unit_test(test_tampered),
-		cmocka_unit_test(test_other_protocol),
-		cmocka_unit_test(test_bulk),
-		cmocka_unit_test(test_chan),
-		cmocka_unit_test(test_chan_wrong_key),
-		cmocka_unit_test(test_chan_cut),
-		/* All that follow use batches. */
-		{"test_batch_pending", test_batch_pending, use_batches, NULL, NULL},
-		{"test_batch_talk", test_talk, NULL, NULL, NULL},
-		{"test_batch_wrong_key", test_wrong_key, NULL, NULL, NULL},
-		{"test_batch_cut", test_cut, NULL, NULL, NULL},
-		{"test_batch_silence", test_silence, NULL, NULL, NULL},
-		{"test_batch_bulk", test_bulk, NULL, NULL, NULL},
-		{"test_batch_chan", test_chan, NULL, NULL, NULL},
+		cmocka_unit_test(test_talk),           cmocka_unit_test(test_handshake_again),
+		cmocka_unit_test(test_wrong_key),      cmocka_unit_test(test_wrong_identity),
+		cmocka_unit_test(test_bad_arguments),  cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_silence),        cmocka_unit_test(test_cut_in_handshake),
+		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_other_protocol),
+		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
+		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
 	};
+	enum { COUNT = sizeof(tests) / sizeof(*tests), PAIRS = sizeof(pairs) / sizeof(*pairs) };
+	struct CMUnitTest all[PAIRS * COUNT];
+	char names[PAIRS * COUNT][64];
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	for (size_t i = 0; i < PAIRS * COUNT; i++) {
+		const struct CMUnitTest *t = &tests[i % COUNT];
+
+		snprintf(names[i], sizeof(names[i]), "%s, %s", t->name, pairs[i / COUNT].name);
+		all[i] = (struct CMUnitTest){names[i], t->test_func, use_pair, NULL,
+					     &pairs[i / COUNT]};
+	}
+	return cmocka_run_group_tests(all, NULL, NULL);
 }

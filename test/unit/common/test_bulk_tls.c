@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests a bulk TLS stream against GnuTLS itself, which pads records, changes keys and alerts. */
+#include <gnutls/gnutls.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/stream.h"
+#include "common/net/tls_record.h"
+#include "test/unit/harness.h"
+
+#define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+ECDHE-PSK"
+
+static uint8_t key[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
+
+static struct stream *bulk;
+static gnutls_session_t peer;
+static gnutls_psk_client_credentials_t credentials;
+
+static int connect_ends(void **state)
+{
+	int fds[2], ours = 1, theirs = 1;
+
+	(void)state;
+	test_socketpair(fds);
+	assert_int_equal(fd_set_nonblock(fds[1], true), 0);
+	assert_int_equal(stream_new_bulk_tls(&bulk, fds[0], true, "relay", key), 0);
+	assert_int_equal(gnutls_init(&peer, GNUTLS_CLIENT | GNUTLS_NONBLOCK), 0);
+	assert_int_equal(gnutls_priority_set_direct(peer, PRIORITY, NULL), 0);
+	assert_int_equal(gnutls_psk_allocate_client_credentials(&credentials), 0);
+	assert_int_equal(gnutls_psk_set_client_credentials(credentials, "relay",
+							   &(gnutls_datum_t){key, sizeof(key)},
+							   GNUTLS_PSK_KEY_RAW),
+			 0);
+	assert_int_equal(gnutls_credentials_set(peer, GNUTLS_CRD_PSK, credentials), 0);
+	gnutls_transport_set_int(peer, fds[1]);
+	for (int i = 0; i < 100 && (theirs = gnutls_handshake(peer)); i++)
+		assert_true(stream_handshake(bulk) > 0);
+	assert_int_equal(theirs, 0);
+	/* This record already waits while the stream's handshake reads the peer's last message. */
+	assert_int_equal(gnutls_record_send(peer, "!", 1), 1);
+	assert_int_equal(stream_handshake(bulk), 0);
+	assert_int_equal(stream_read(bulk, &ours, sizeof(ours)), 1);
+	return 0;
+}
+
+static int close_ends(void **state)
+{
+	(void)state;
+	bulk = stream_free(bulk);
+	fd_close(gnutls_transport_get_int(peer));
+	gnutls_deinit(peer);
+	gnutls_psk_free_client_credentials(credentials);
+	return 0;
+}
+
+static void peer_says(const char *text)
+{
+	assert_int_equal(gnutls_record_send(peer, text, strlen(text)), strlen(text));
+}
+
+static void expect_text(const char *text)
+{
+	char buf[64] = "";
+
+	assert_int_equal(stream_read(bulk, buf, sizeof(buf) - 1), strlen(text));
+	assert_memory_equal(buf, text, strlen(text));
+}
+
+static ssize_t try_read(void)
+{
+	char buf[64];
+
+	return stream_read(bulk, buf, sizeof(buf));
+}
+
+/* Returns the number of records that the peer has read with its current key. */
+static unsigned int answer_peer(void)
+{
+	uint8_t sequence[8];
+	char buf[16];
+	ssize_t n;
+
+	assert_int_equal(stream_write(bulk, "answer", 6), 6);
+	n = gnutls_record_recv(peer, buf, sizeof(buf));
+	if (n == GNUTLS_E_AGAIN) /* it has taken a key update */
+		n = gnutls_record_recv(peer, buf, sizeof(buf));
+	assert_int_equal(n, 6);
+	assert_memory_equal(buf, "answer", 6);
+	assert_int_equal(gnutls_record_get_state(peer, 1, NULL, NULL, NULL, sequence), 0);
+	return sequence[7];
+}
+
+static void test_records_of_one_read_are_pending(void **state)
+{
+	(void)state;
+	peer_says("one");
+	peer_says("three");
+	expect_text("one");
+	assert_true(stream_pending(bulk));
+	expect_text("three");
+	assert_false(stream_pending(bulk));
+}
+
+static void test_padding(void **state)
+{
+	(void)state;
+	assert_int_equal(gnutls_record_send2(peer, "a\0", 2, 20, 0), 2);
+	assert_int_equal(gnutls_record_send2(peer, "padded", 6, 200, 0), 6);
+	assert_int_equal(try_read(), 2);
+	expect_text("padded");
+}
+
+static void test_key_updates(void **state)
+{
+	(void)state;
+	assert_int_equal(answer_peer(), 1);
+	assert_int_equal(gnutls_session_key_update(peer, 0), 0);
+	assert_int_equal(try_read(), -EAGAIN);
+	peer_says("second key");
+	expect_text("second key");
+	assert_int_equal(answer_peer(), 2);
+
+	assert_int_equal(gnutls_session_key_update(peer, GNUTLS_KU_PEER), 0);
+	peer_says("third key");
+	expect_text("third key");
+	assert_int_equal(answer_peer(), 1);
+	assert_int_equal(answer_peer(), 2);
+}
+
+static void test_fatal_alert(void **state)
+{
+	(void)state;
+	assert_int_equal(gnutls_alert_send(peer, GNUTLS_AL_FATAL, GNUTLS_A_INTERNAL_ERROR), 0);
+	assert_int_equal(try_read(), -EPROTO);
+}
+
+/* Takes the peer's next record out of the stream's socket. */
+static size_t intercept(const char *text, uint8_t *record, size_t size)
+{
+	ssize_t n;
+
+	peer_says(text);
+	n = read(stream_fd(bulk), record, size);
+	assert_true(n > TLS_HEADER);
+	return (size_t)n;
+}
+
+static void inject(const uint8_t *bytes, size_t len)
+{
+	assert_int_equal(fd_write_full(gnutls_transport_get_int(peer), bytes, len), 0);
+}
+
+static void test_record_in_pieces(void **state)
+{
+	uint8_t record[64];
+	const size_t size = intercept("slow", record, sizeof(record));
+
+	(void)state;
+	for (size_t i = 0; i < size; i++) {
+		assert_int_equal(try_read(), -EAGAIN);
+		assert_false(stream_pending(bulk));
+		inject(record + i, 1);
+	}
+	expect_text("slow");
+}
+
+static void test_replay_ends_the_stream(void **state)
+{
+	uint8_t record[64];
+	const size_t size = intercept("once", record, sizeof(record));
+
+	(void)state;
+	inject(record, size);
+	inject(record, size);
+	peer_says("lost");
+	peer_says("this would fit the count of records again");
+	expect_text("once");
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(try_read(), -EPROTO);
+}
+
+static void test_oversized_record(void **state)
+{
+	(void)state;
+	inject((const uint8_t[]){TLS_DATA, 3, 3, 0x40, 0x12}, TLS_HEADER);
+	assert_int_equal(try_read(), -EPROTO);
+}
+
+#define WITH_PEER(test) cmocka_unit_test_setup_teardown(test, connect_ends, close_ends)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		WITH_PEER(test_records_of_one_read_are_pending),
+		WITH_PEER(test_padding),
+		WITH_PEER(test_key_updates),
+		WITH_PEER(test_fatal_alert),
+		WITH_PEER(test_record_in_pieces),
+		WITH_PEER(test_replay_ends_the_stream),
+		WITH_PEER(test_oversized_record),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
