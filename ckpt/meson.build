@@ -129,7 +129,7 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
 
 # Preloaded into criu: mosix-criu-dump for a dump (also into tar), mosix-criu for a restore.
 # They are built without sanitizers, because criu lacks their runtime.
-shared_module('mosix-criu-dump', 'preload/hide_pages.c',
+shared_module('mosix-criu-dump', 'preload/hide_pages.c', 'preload/skip_conntrack.c',
   name_prefix: '',
   override_options: ['b_sanitize=none'],
   include_directories: root_inc,
