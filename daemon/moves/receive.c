@@ -175,7 +175,7 @@ static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 	if (m->bytes > mv->bytes)
 		mv->bytes = m->bytes;
 	if (m->phase && !strcmp(m->phase, "frozen"))
-		mv->frozen_usec = clock_usec();
+		mv->frozen_usec = clock_usec() - m->stopped_usec;
 	a.has_more = a.has_bytes = true;
 	a.more = true;
 	a.bytes = m->bytes;

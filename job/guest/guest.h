@@ -285,11 +285,10 @@ int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e);
 void guest_move_send_ref(struct guest *g, uint16_t type);
 /* Sends MoveFinished as the last message of this process. */
 void guest_move_farewell(struct guest *g);
-/*
- * Reports the phase, for the user and as a sign of progress for the arbiter. Home measures the
- * job's downtime from the phase "frozen" on.
- */
+/* Reports the phase, for the user and as a sign of progress for the arbiter. */
 void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes);
+/* Reports the phase "frozen", and when the freeze began: home counts the downtime from then. */
+void guest_move_report_frozen(struct guest *g);
 /* Reports progress too, but at a limited rate. */
 void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m);
 /* Logs the warning and passes it to the user who waits for the move. */

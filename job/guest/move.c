@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -128,6 +129,16 @@ void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 
 	m.phase = (char *)phase;
 	m.bytes = bytes;
+	send_progress(g, &m);
+}
+
+void guest_move_report_frozen(struct guest *g)
+{
+	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
+
+	m.phase = (char *)"frozen";
+	m.has_stopped_usec = true;
+	m.stopped_usec = (uint32_t)(clock_usec() - g->move.frozen_usec);
 	send_progress(g, &m);
 }
 

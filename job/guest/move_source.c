@@ -419,7 +419,7 @@ static void freeze_and_dump(struct guest *g)
 	if (postpone_if_bad_moment(g))
 		return;
 	steps_add(&g->move.steps, "frozen");
-	guest_move_report_phase(g, "frozen", 0);
+	guest_move_report_frozen(g);
 	if (start_dump(g, &e) < 0)
 		source_failed(g, false, e.text);
 	else if (FAIL_POINT("source/frozen") < 0)
