@@ -37,9 +37,9 @@ Forwarding
 nftables table _inet mosix_guard_
 	Created only if forwarding was off. It forbids forwarding between the devices that existed
 	at that moment, so that the node does not become a router between its networks. A device
-	that appears later, such as that of a VPN, is not covered. If it is to
-	become one, delete the table and the files _/run/mosix/guard.ipv4_ and _guard.ipv6_, from
-	which each run restores it.
+	that appears later, such as that of a VPN, is not covered. To make the node a router,
+	delete the table and the files _/run/mosix/guard.ipv4_ and _guard.ipv6_, from which each run
+	restores it.
 
 _accept_ra_
 	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would

@@ -138,12 +138,15 @@ that they already have open. This limit does not apply to the job's own terminal
   sockets.
 - Broadcast and multicast do not reach other jobs or machines. Nor can the job reach link-local
   addresses, such as a cloud's metadata service.
-- The requests that arrive during a move reach the server all at once. Apache's event module closes
-  idle connections when all its threads are busy, so give it more threads than it has clients.
+- The requests that arrive during a move reach the server all at once, and away from home each
+  write to a log waits for the home. Apache's event module closes idle connections when all its
+  threads are busy, so give it more threads than it has clients, and set *BufferedLogs On*.
 - A port cannot be published on ::1. Clients on the home must use 127.0.0.1 or another address.
 - A client that connects to a published port from loopback or from a job of the same home appears
   to the server as the gateway (see _pool_ in *mosixd.conf*(5)). Other clients keep their addresses.
 - TCP connections use neither timestamps nor ECN.
+- The home forgets a UDP client after 30 seconds of silence, as any NAT does
+  (_net.netfilter.nf_conntrack_udp_timeout_). A later answer does not come from the published port.
 - A move can reorder datagrams. Datagrams are lost if more than 16 MiB arrive while a move has
   frozen the job, if a *mosix-relay*(8) is killed, or if a link is cut for long.
 - Connections that the job has closed before a move deliver their remaining data from the former

@@ -76,6 +76,9 @@ failed_move() {
 # A connection to port 82 stays half open until its client sends something.
 waiting_input() {
 	local host
+	# The answers to the datagrams come after all moves, which may take longer than home's NAT remembers a client.
+	on_exit "lab sh n1 sysctl -q net.netfilter.nf_conntrack_udp_timeout=30"
+	lab sh n1 sysctl -q net.netfilter.nf_conntrack_udp_timeout=900
 	for host in $home4 $home6; do
 		client_start n4 unaccepted "$host" 8081
 		client_start n4 unaccepted "$host" 8082
