@@ -7,9 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -79,7 +77,7 @@ static bool can_open(int root, const char *name, const struct statx *wanted, int
 	       syscall(SYS_faccessat2, fd, "", access, AT_EMPTY_PATH | AT_EACCESS) == 0;
 }
 
-bool rights_can_open(const struct rights_user *user, pid_t init, const char *name,
+bool rights_can_open(const struct file_user *user, pid_t init, const char *name,
 		     const struct statx *st, int access)
 {
 	_cleanup_fd_ int root = -1;
@@ -88,17 +86,6 @@ bool rights_can_open(const struct rights_user *user, pid_t init, const char *nam
 
 	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
 	root = open(path, O_PATH | O_CLOEXEC);
-	/*
-	 * The groups are not restored: they give root nothing, and the worker starts no more
-	 * processes.
-	 */
-	if (root < 0 || setgroups(user->group_count, user->groups) < 0)
-		return false;
-	setfsgid(user->gid);
-	setfsuid(user->uid);
-	/* setfsuid() reports no errors; only a second call shows whether the first one worked. */
-	allowed = (uid_t)setfsuid(user->uid) == user->uid && can_open(root, name, st, access);
-	setfsuid(0);
-	setfsgid(0);
-	return allowed;
+	allowed = root >= 0 && file_user_become(user) == 0 && can_open(root, name, st, access);
+	return file_user_become_root() == 0 && allowed;
 }

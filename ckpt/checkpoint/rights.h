@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
+#include "ckpt/process/file_user.h"
 #include "common/err.h"
 
 /*
@@ -21,18 +22,11 @@
  */
 int rights_check_images(int images, struct err *e);
 
-struct rights_user {
-	uid_t uid;
-	gid_t gid;
-	const gid_t *groups;
-	size_t group_count;
-};
-
 /*
  * True if, for @user, @name resolves to the file @st and permits @access (R_OK, …). @init is the
  * first process of the restored job.
  */
-bool rights_can_open(const struct rights_user *user, pid_t init, const char *name,
+bool rights_can_open(const struct file_user *user, pid_t init, const char *name,
 		     const struct statx *st, int access);
 
 #endif

@@ -37,10 +37,10 @@
 #include "common/step_times.h"
 
 struct late_pages;
-struct rights_user;
+struct file_user;
 
 #define ENGINE_KEY_SIZE 32
-#define ENGINE_STREAM_VERSION 2 /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 3 /* of the image connection: see ckpt/transfer/transfer.h */
 /* Size limit of the guest's blob: room for three full 1 MiB pipes and the data in flight. */
 #define ENGINE_STATE_MAX (CHAN_FRAME_MAX - (64u << 10))
 #define ENGINE_INHERIT_MAX 4
@@ -164,8 +164,8 @@ struct engine_restore {
 	size_t mount_count;
 	const struct engine_inherit *inherit;
 	size_t inherit_count;
-	const struct rights_user *user; /* who restores a checkpoint; NULL in a move */
-	bool own_network;               /* see struct engine_dump */
+	const struct file_user *user; /* who restores a checkpoint; NULL in a move */
+	bool own_network;             /* see struct engine_dump */
 };
 
 /*
@@ -216,8 +216,10 @@ void engine_tidy(pid_t init, const char *cgroup);
  * Destination: starts receiving images. Takes over @bulk, an accepted connection whose preamble has
  * been read, and acts as the TLS server on it. If @key is NULL, @bulk is a socket to mosix-store.
  * If the restore fails, the worker kills all processes in the cgroup.
+ *
+ * If @view is not NULL, its root, mounts and user serve to fetch the job's programs in advance.
  */
-int engine_recv(struct engine *en, int bulk, const uint8_t *key);
+int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct engine_restore *view);
 int engine_restore(struct engine *en, const struct engine_restore *r);
 /*
  * Destination, after ENGINE_RESTORED: true if some processes still lack memory, which the caller

@@ -156,13 +156,43 @@ void engine_give_up(struct engine *en, const char *why)
 		engine_wait_worker(en, GIVE_UP_MS);
 }
 
-int engine_recv(struct engine *en, int bulk, const uint8_t *key)
+struct restore_message {
+	Worker__Restore m;
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
+};
+
+/* Fills in the job's root, mounts and user. */
+static int view_to_message(const struct engine_restore *r, struct restore_message *ret)
+{
+	Worker__Restore *m = &ret->m;
+
+	if (r->mount_count > ENGINE_MOUNTS_MAX)
+		return -E2BIG;
+	worker__restore__init(m);
+	mounts_to_message(r->mounts, r->mount_count, ret->mounts, ret->list);
+	m->root = as_proto_string(r->root);
+	m->mounts = ret->list;
+	m->n_mounts = r->mount_count;
+	if (r->user) {
+		m->has_uid = m->has_gid = true;
+		m->uid = r->user->uid;
+		m->gid = r->user->gid;
+		m->groups = (uint32_t *)(uintptr_t)r->user->groups;
+		m->n_groups = r->user->group_count;
+	}
+	return 0;
+}
+
+int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct engine_restore *view)
 {
 	_cleanup_fd_ int fd = bulk;
 	Worker__Recv m = WORKER__RECV__INIT;
+	struct restore_message restore;
 
 	m.has_key = key != NULL;
 	m.key = as_binary_data(key, ENGINE_KEY_SIZE);
+	if (view && view_to_message(view, &restore) == 0)
+		m.view = &restore.m;
 	return engine_command(en, WORKER_RECV, &m.base, fd);
 }
 
@@ -176,30 +206,19 @@ static int send_inherit(struct engine *en, const struct engine_inherit *in)
 
 int engine_restore(struct engine *en, const struct engine_restore *r)
 {
-	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
-	Worker__Restore m = WORKER__RESTORE__INIT;
-	int err = 0;
+	struct restore_message restore;
+	Worker__Restore *m = &restore.m;
+	int err = view_to_message(r, &restore);
 
-	if (r->mount_count > ENGINE_MOUNTS_MAX || r->inherit_count > ENGINE_INHERIT_MAX)
+	if (err < 0 || r->inherit_count > ENGINE_INHERIT_MAX)
 		return -E2BIG;
 	en->restore = *r;
 	for (size_t i = 0; err == 0 && i < r->inherit_count; i++)
 		err = send_inherit(en, &r->inherit[i]);
 	if (err < 0)
 		return err;
-	mounts_to_message(r->mounts, r->mount_count, mounts, list);
-	m.root = as_proto_string(r->root);
-	m.cgroup = as_proto_string(r->cgroup);
-	m.has_late = m.late = true;
-	m.has_own_network = m.own_network = r->own_network;
-	if (r->user) {
-		m.has_uid = m.has_gid = true;
-		m.uid = r->user->uid;
-		m.gid = r->user->gid;
-		m.groups = (uint32_t *)(uintptr_t)r->user->groups;
-		m.n_groups = r->user->group_count;
-	}
-	m.mounts = list;
-	m.n_mounts = r->mount_count;
-	return engine_command(en, WORKER_RESTORE, &m.base, -1);
+	m->cgroup = as_proto_string(r->cgroup);
+	m->has_late = m->late = true;
+	m->has_own_network = m->own_network = r->own_network;
+	return engine_command(en, WORKER_RESTORE, &m->base, -1);
 }

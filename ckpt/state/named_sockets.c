@@ -15,7 +15,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -26,6 +25,7 @@
 #include <linux/sockios.h>
 
 #include "ckpt/engine/leftover_files.h"
+#include "ckpt/process/file_user.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -205,21 +205,7 @@ static int become_user_of(pid_t pid)
 
 	r = proc_fs_ids(pid, &uid, &gid);
 	n = r < 0 ? r : proc_groups(pid, groups, GROUPS_MAX);
-	if (n < 0)
-		return n;
-	/* Avoid glibc's setgroups(), which would change every thread. */
-	if (syscall(SYS_setgroups, n, groups) < 0)
-		return -errno;
-	setfsgid(gid);
-	setfsuid(uid);
-	return (uid_t)setfsuid((uid_t)-1) == uid ? 0 : -EPERM;
-}
-
-static int become_root(void)
-{
-	setfsuid(0);
-	setfsgid(0);
-	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;
+	return n < 0 ? n : file_user_become(&(struct file_user){uid, gid, groups, (size_t)n});
 }
 
 struct name_change {
@@ -245,7 +231,7 @@ static int change_socket(void *arg, pid_t pid, int number, int fd)
 		if (dir >= 0)
 			change->fn(&n);
 	}
-	return become_root();
+	return file_user_become_root();
 }
 
 static void change_sockets(pid_t init, const char *cgroup, void (*fn)(struct named *n))

@@ -69,10 +69,10 @@ static bool is_of_home(const struct open_files_job *job, const char *point)
 	return false;
 }
 
-bool open_files_covers(const struct open_files_job *job, const char *name)
+const Worker__Mount *open_files_mount(const struct open_files_job *job, const char *name)
 {
+	const Worker__Mount *mount = NULL;
 	size_t best = 0;
-	bool covers = true; /* "/" */
 
 	for (size_t i = 0; i < job->mount_count; i++) {
 		const char *point = job->mounts[i]->mountpoint;
@@ -81,9 +81,16 @@ bool open_files_covers(const struct open_files_job *job, const char *name)
 		if (len < best || strncmp(name, point, len) != 0 || (name[len] && name[len] != '/'))
 			continue;
 		best = len;
-		covers = job->mounts[i]->of_home;
+		mount = job->mounts[i];
 	}
-	return covers;
+	return mount;
+}
+
+bool open_files_covers(const struct open_files_job *job, const char *name)
+{
+	const Worker__Mount *mount = open_files_mount(job, name);
+
+	return !mount || mount->of_home;
 }
 
 static int find_home_mounts(const struct open_files_job *job, struct home_mounts *ret)
@@ -377,7 +384,7 @@ static int check_rights(const struct comparison *c, const struct process *p, uin
 			const struct statx *st)
 {
 	const int access = place_access(p, place);
-	const struct rights_user *user = c->job->user;
+	const struct file_user *user = c->job->user;
 	const struct place_name found = read_place_name(p, place);
 	const char *name = found.s;
 

@@ -26,7 +26,7 @@ struct open_files_job {
 	const char *cgroup;
 	Worker__Mount **mounts;
 	size_t mount_count;
-	const struct rights_user *user; /* the user who restores a checkpoint, or NULL */
+	const struct file_user *user; /* the user who restores a checkpoint, or NULL */
 };
 
 /* Records the files of all processes in @extra. Returns 0 or a negative errno. */
@@ -39,6 +39,8 @@ int open_files_record(const struct open_files_job *job, Worker__Extra *extra);
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
 		       const char *ghosts, size_t ghosts_len, struct err *e);
 
+/* Returns the mount on which the path @name in the job lies, or NULL for "/". */
+const Worker__Mount *open_files_mount(const struct open_files_job *job, const char *name);
 /*
  * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.
  */

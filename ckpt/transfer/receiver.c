@@ -49,7 +49,7 @@ struct xfer_receiver {
 	size_t left;  /* bytes of the body still to come */
 	uint8_t *buf; /* the body, or a part of it for DATA */
 	size_t buf_size, buf_len;
-	struct blob state, extra, need;
+	struct blob state, extra, need, mapped;
 	uint8_t *batch; /* the expanded body of a PACKED frame */
 	struct page_store *pages;
 	uint64_t reported_bytes; /* bytes of pages at the last XFER_GOT_PROGRESS */
@@ -88,6 +88,7 @@ struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x)
 	free(x->state.data);
 	free(x->extra.data);
 	free(x->need.data);
+	free(x->mapped.data);
 	free(x->batch);
 	free(x->buf);
 	free(x);
@@ -109,6 +110,12 @@ const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_le
 {
 	*ret_len = x->extra.len;
 	return x->extra.data;
+}
+
+const uint8_t *xfer_receiver_mapped(const struct xfer_receiver *x, size_t *ret_len)
+{
+	*ret_len = x->mapped.len;
+	return x->mapped.data;
 }
 
 uint64_t xfer_receiver_need(const struct xfer_receiver *x)
@@ -307,6 +314,9 @@ static int take_body(struct xfer_receiver *x)
 	case XFER_NEED:
 		r = take_blob(x, &x->need);
 		return r < 0 ? r : XFER_GOT_NEED;
+	case XFER_MAPPED:
+		r = take_blob(x, &x->mapped);
+		return r < 0 ? r : XFER_GOT_MAPPED;
 	case XFER_PAGES:
 	case XFER_REPEAT:
 	case XFER_MAP:

@@ -406,22 +406,40 @@ int xfer_sender_answer(struct xfer_sender *x, struct err *e)
 	return err_set(e, -EREMOTEIO, "%.*s", (int)h.len, (const char *)x->in + XFER_HEADER);
 }
 
-int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e)
+/* Sends a frame and waits for the reply. @what begins the message if the connection fails. */
+static int ask_receiver(struct stream *s, const struct xfer_head *h, const void *body,
+			int timeout_ms, const char *what, struct err *e)
 {
 	struct xfer_sender x = {.s = s, .done_queued = true}; /* makes OK a valid reply */
 	struct pollfd p = {.fd = stream_fd(s), .events = POLLIN};
-	uint8_t frame[XFER_HEADER + sizeof(bytes)];
+	uint8_t head[XFER_HEADER];
 	int r;
 
-	xfer_head_pack(&(struct xfer_head){.kind = XFER_NEED, .len = sizeof(bytes)}, frame);
-	bytes = htole64(bytes);
-	memcpy(frame + XFER_HEADER, &bytes, sizeof(bytes));
-	r = stream_write_full(s, frame, sizeof(frame), timeout_ms);
+	xfer_head_pack(h, head);
+	r = stream_write_full(s, head, sizeof(head), timeout_ms);
+	if (r == 0)
+		r = stream_write_full(s, body, h->len, timeout_ms);
 	if (r < 0)
-		return err_sys(e, r, "Cannot ask the other node for memory");
+		return err_sys(e, r, "%s", what);
 	while ((r = xfer_sender_answer(&x, e)) == 0) {
 		if (poll(&p, 1, timeout_ms) == 0)
-			return err_sys(e, -ETIMEDOUT, "Cannot ask the other node for memory");
+			return err_sys(e, -ETIMEDOUT, "%s", what);
 	}
 	return r < 0 ? r : 0;
+}
+
+int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e)
+{
+	const struct xfer_head h = {.kind = XFER_NEED, .len = sizeof(bytes)};
+
+	bytes = htole64(bytes);
+	return ask_receiver(s, &h, &bytes, timeout_ms, "Cannot ask the other node for memory", e);
+}
+
+int xfer_ask_mapped(struct stream *s, const void *list, size_t len, int timeout_ms, struct err *e)
+{
+	const struct xfer_head h = {.kind = XFER_MAPPED, .len = (uint32_t)len};
+
+	return ask_receiver(s, &h, list, timeout_ms,
+			    "Cannot ask the other node to fetch the job's programs", e);
 }

@@ -29,6 +29,7 @@ static const struct {
 	[XFER_NEED] = {8, 8},
 	[XFER_REPEAT] = {XFER_PAGES_HEAD + 8, XFER_PAGES_HEAD + XFER_PAGES_MAX * 8},
 	[XFER_PACKED] = {1, XFER_BATCH_MAX},
+	[XFER_MAPPED] = {0, XFER_EXTRA_MAX},
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER])

@@ -16,11 +16,15 @@
  *	OK     from the receiver: everything has arrived intact
  *	FAIL   from either end, as its last frame: body = an error message
  *
- * Version 2 (ENGINE_STREAM_VERSION) adds:
+ * Version 2 adds:
  *
  *	NEED   body = u64 bytes of memory to reserve; once, first. The receiver answers OK or FAIL
  *	REPEAT body = as PAGES, but for each page the u64 address of an equal page of that process
  *	PACKED body = frames PAGES, REPEAT and MAP, compressed; id = enum codec
+ *
+ * Version 3 (ENGINE_STREAM_VERSION) adds:
+ *
+ *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
  *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
@@ -58,6 +62,7 @@ enum xfer_kind {
 	XFER_NEED,
 	XFER_REPEAT,
 	XFER_PACKED,
+	XFER_MAPPED,
 	_XFER_KIND_MAX,
 };
 
@@ -88,6 +93,8 @@ struct xfer_sender;
 
 /* Sends NEED and waits for the reply. Returns 0, or a negative errno with a message in @e. */
 int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e);
+/* The same for MAPPED. */
+int xfer_ask_mapped(struct stream *s, const void *list, size_t len, int timeout_ms, struct err *e);
 /* Creates a sender for the images in @dir. Borrows @s and @dir. */
 int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir);
 struct xfer_sender *xfer_sender_free(struct xfer_sender *x);
@@ -121,6 +128,7 @@ enum {
 	XFER_GOT_STATE,    /* see xfer_receiver_state() */
 	XFER_GOT_ALL,      /* all files have arrived intact */
 	XFER_GOT_NEED,     /* see xfer_receiver_need(); the source waits for an answer */
+	XFER_GOT_MAPPED,   /* see xfer_receiver_mapped(); likewise */
 	XFER_GOT_PROGRESS, /* many pages have arrived: report progress */
 };
 
@@ -142,6 +150,7 @@ uint64_t xfer_receiver_bytes(const struct xfer_receiver *x);
 uint64_t xfer_receiver_need(const struct xfer_receiver *x);
 const uint8_t *xfer_receiver_state(const struct xfer_receiver *x, size_t *ret_len);
 const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_len);
+const uint8_t *xfer_receiver_mapped(const struct xfer_receiver *x, size_t *ret_len);
 /* Sends FAIL with @why, or OK if @why is NULL. */
 int xfer_receiver_answer(struct xfer_receiver *x, const struct err *why, int timeout_ms);
 

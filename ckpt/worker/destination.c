@@ -291,8 +291,7 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 
 static int compare_files(struct destination *d)
 {
-	const struct rights_user user = {d->cmd->uid, d->cmd->gid, d->cmd->groups,
-					 d->cmd->n_groups};
+	const struct file_user user = {d->cmd->uid, d->cmd->gid, d->cmd->groups, d->cmd->n_groups};
 	const struct open_files_job job = {d->init, d->w->cgroup, d->cmd->mounts, d->cmd->n_mounts,
 					   d->cmd->has_uid ? &user : NULL};
 	int r = open_files_compare(&job, d->extra, d->ghosts, d->ghosts_len, &d->err);
@@ -388,6 +387,14 @@ static int on_criu(struct destination *d)
 
 /* ------------------------------------------------------------------ the guest */
 
+static bool has_mounts(const Worker__Restore *m)
+{
+	for (size_t i = 0; m && i < m->n_mounts; i++)
+		if (!m->mounts[i]->key || !m->mounts[i]->mountpoint || !m->mounts[i]->source)
+			return false;
+	return m && m->root;
+}
+
 static int on_recv(struct destination *d, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Worker__Recv *m =
@@ -400,6 +407,8 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 		fd_close(fd);
 		return -EPROTO;
 	}
+	if (has_mounts(m->view) && m->view->has_uid)
+		d->view = steal_ptr(m->view);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 	r = m->has_key ? stream_new_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
 		       : stream_new_plain(&d->net, fd);
@@ -434,14 +443,7 @@ static int on_restore(struct destination *d, const struct chan_frame *f)
 	if (d->cmd)
 		return -EPROTO;
 	d->cmd = msg_unpack(&worker__restore__descriptor, f->body, f->len);
-	if (!d->cmd || !d->cmd->root)
-		return -EPROTO;
-	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
-		if (!d->cmd->mounts[i]->key || !d->cmd->mounts[i]->mountpoint ||
-		    !d->cmd->mounts[i]->source)
-			return -EPROTO;
-	}
-	return spawn_criu(d);
+	return has_mounts(d->cmd) ? spawn_criu(d) : -EPROTO;
 }
 
 static int on_frame(struct destination *d, const struct chan_frame *f)
@@ -563,6 +565,7 @@ static void destination_done(struct destination *d)
 	fd_close(d->images_fd);
 	criu_free(d->criu, 0);
 	free(d->ghosts);
+	msg_free(d->view);
 	msg_free(d->cmd);
 	msg_free(d->extra);
 }

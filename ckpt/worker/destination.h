@@ -32,6 +32,7 @@ struct destination {
 	int inherit[ENGINE_INHERIT_MAX];
 	char *inherit_key[ENGINE_INHERIT_MAX];
 	size_t inherit_count;
+	Worker__Restore *view; /* see engine_recv(); or NULL */
 	Worker__Restore *cmd;
 	Worker__Extra *extra; /* set once all images have arrived */
 	bool has_inotify;     /* the job has an inotify instance */

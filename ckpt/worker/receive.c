@@ -9,10 +9,12 @@
 #include <string.h>
 
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/memory/mapped_files.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/net/message.h"
 
 #define PROGRESS_STEP (32u << 20)
 #define PROGRESS_MS 5000
@@ -59,6 +61,20 @@ static int reserve_memory(struct destination *d)
 	return answer_ok(d);
 }
 
+static int fetch_programs(struct destination *d)
+{
+	size_t len;
+	const uint8_t *list = xfer_receiver_mapped(d->receiver, &len);
+	_cleanup_(msg_freep) Worker__MappedFiles *files =
+		msg_unpack(&worker__mapped_files__descriptor, list, len);
+	const int r = files && d->view ? mapped_files_fetch(files, d->view) : 0;
+
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot fetch the job's programs");
+	steps_add(&d->w->steps, "programs fetched");
+	return answer_ok(d);
+}
+
 static int pass_state_on(struct destination *d)
 {
 	size_t len;
@@ -82,6 +98,8 @@ static int receive_stream(struct destination *d)
 			return images_complete(d);
 		if (r == XFER_GOT_NEED)
 			r = reserve_memory(d);
+		else if (r == XFER_GOT_MAPPED)
+			r = fetch_programs(d);
 		else if (r == XFER_GOT_PROGRESS)
 			r = tell_received_bytes(d);
 		else if (r == XFER_GOT_STATE)

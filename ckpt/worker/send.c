@@ -15,6 +15,7 @@
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/memory/mapped_files.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/tasks.h"
@@ -24,6 +25,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/net/message.h"
 #include "common/net/preamble.h"
 
 #define PROGRESS_STEP (32u << 20)
@@ -124,6 +126,24 @@ int source_reserve(struct source *s)
 	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
 }
 
+static struct open_files_job job_of(const struct source *s)
+{
+	return (struct open_files_job){s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
+				       s->cmd->n_mounts, NULL};
+}
+
+int source_announce_programs(struct source *s)
+{
+	const struct open_files_job job = job_of(s);
+	_cleanup_(msg_freep) Worker__MappedFiles *files = mapped_files_list(&job);
+	_cleanup_free_ uint8_t *list = NULL;
+	size_t len;
+
+	if (!files || msg_pack(&files->base, &list, &len) < 0 || len > XFER_EXTRA_MAX)
+		return 0;
+	return xfer_ask_mapped(s->net, list, len, WORKER_STALL_MS, &s->err);
+}
+
 double source_link_speed(const struct source *s)
 {
 	struct tcp_info info = {0};
@@ -137,8 +157,7 @@ double source_link_speed(const struct source *s)
 
 int source_queue_extra(struct source *s)
 {
-	const struct open_files_job job = {s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
-					   s->cmd->n_mounts, NULL};
+	const struct open_files_job job = job_of(s);
 	const struct extra_time time = {
 		.waits = s->cmd->waits,
 		.wait_count = s->cmd->n_waits,

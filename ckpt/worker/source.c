@@ -504,6 +504,8 @@ static int run_copy(struct source *s)
 	if (r == 0 && s->can_pack)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);
+	if (r == 0 && s->cmd->stream_version >= 3 && !s->cmd->urgent)
+		r = source_announce_programs(s);
 	if (r == 0 && s->precopies)
 		r = source_copy(s);
 	worker_hurry(true);

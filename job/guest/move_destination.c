@@ -116,6 +116,24 @@ static void send_prepared(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
 }
 
+static struct file_user user_of(const Mosix__JobSpec *s)
+{
+	return (struct file_user){s->uid, s->gid, s->groups, s->n_groups};
+}
+
+static int pass_connection_on(struct guest *g, int bulk)
+{
+	const struct file_user user = user_of(g->spec);
+	const struct engine_restore view = {
+		.root = g->container.root,
+		.mounts = g->container.mounts,
+		.mount_count = g->container.mount_count,
+		.user = &user,
+	};
+
+	return engine_recv(g->move.engine, bulk, g->move.key, &view);
+}
+
 void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 {
 	_cleanup_fd_ int bulk = fd;
@@ -123,7 +141,7 @@ void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 	if (bulk < 0 || !g->move.engine || m->move != g->move.id ||
 	    g->state != MOSIX__GUEST_STATE__GUEST_RESTORING)
 		return;
-	if (guest_engine_call_failed(engine_recv(g->move.engine, steal_fd(&bulk), g->move.key)))
+	if (guest_engine_call_failed(pass_connection_on(g, steal_fd(&bulk))))
 		destination_failed(g, "cannot pass the image connection to the migration worker");
 }
 
@@ -131,8 +149,7 @@ static void start_restore(struct guest *g, const struct engine_event *ev)
 {
 	struct guest_move *mv = &g->move;
 	struct err e = {0};
-	const struct rights_user user = {g->spec->uid, g->spec->gid, g->spec->groups,
-					 g->spec->n_groups};
+	const struct file_user user = user_of(g->spec);
 	struct engine_restore r = {
 		.root = g->container.root,
 		.cgroup = g->cgroup,
@@ -262,8 +279,8 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 	case ENGINE_READY:
 		if (g->move.id)
 			send_prepared(g);
-		else if (guest_engine_call_failed(
-				 engine_recv(g->move.engine, steal_fd(&g->store.stream), NULL)))
+		else if (guest_engine_call_failed(engine_recv(
+				 g->move.engine, steal_fd(&g->store.stream), NULL, NULL)))
 			destination_failed(g, "cannot pass the checkpoint to the migration worker");
 		break;
 	case ENGINE_STATE:

@@ -7,7 +7,9 @@ if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem
 unbalanced
 needs_fail_points
 on_exit 'lab net n1 heal; each_node_up rm -rf /run/mosix-fail'
-for program in fill.py mappings.py merges.py; do lab push n1 "$test_dir/../payload/$program" "$job_base/$program"; done
+for program in fill.py mappings.py merges.py reads_mapping.py; do
+	lab push n1 "$test_dir/../payload/$program" "$job_base/$program"
+done
 
 start() { # NAME NODE KIND MIB
 	job_dir "$1"
@@ -80,6 +82,61 @@ for kind in anonymous memfd system-v shm deleted-shm private-file private-after-
 		copied_early $kind "mappings.py $kind 32 100" # the last page is incomplete
 done
 try "a small mapping that tracking merges with a new one keeps its last changes" copied_early merges merges.py
+
+maps_file() { # NAME [REDIRECTION]: starts a job that maps a new file of 32 MiB, and sets $data to that
+	data=$job_base/work/$1/data
+	job_dir "$1"
+	lab sh -u "$job_user" n1 sh -c "head -c 32M /dev/urandom >$data && chmod 644 $data"
+	job_start "$1" -n n1 -- "sh -c 'exec $job_base/reads_mapping.py ${2:-}'"
+	wait_for 30 job_more_lines "$1" 0
+}
+move_until_freeze() { # NAME
+	hold n1 before-freeze
+	test_number ckpt/fetch-ms 20000 n2
+	lab sh n1 mosixctl migrate "$(job_id "$1")" n2 &
+	held n1 before-freeze
+}
+reads_file_there() { # NAME LINES: lets the move go on, and has the job read its mapping again
+	each_node_up rm -rf /run/mosix-fail
+	wait $!
+	lab sh n1 mosixctl kill -USR1 "$(job_id "$1")"
+	wait_for 30 job_more_lines "$1" "$2"
+	assert_eq "$(lab sh n1 tail -n 1 "$job_base/work/$1/out")  $data" "$(lab sh n1 md5sum "$data")" "sum of the mapping"
+	ends_well "$1"
+}
+
+fetches_file() { # NAME MODE BEFORE AFTER: how many times the file crosses the link before and after the freeze
+	local data before frozen
+	maps_file "$1"
+	lab sh n1 chmod "$2" "$data"
+	before=$(received_mib n2)
+	move_until_freeze "$1"
+	frozen=$(received_mib n2)
+	[ "$2" = 644 ] || lab sh n1 chmod 644 "$data"
+	reads_file_there "$1" 1
+	assert_eq "$(((frozen - before) / 32)) $((($(received_mib n2) - frozen) / 32))" "$3 $4" "crossings of the file"
+}
+try "the destination fetches a job's mapped file before the freeze, and keeps it" fetches_file library 644 1 0
+try "it does not fetch a file that the user may not open" fetches_file secret 000 0 1
+
+changed_by_another() {
+	local data
+	maps_file changed
+	move_until_freeze changed
+	lab sh n1 sh -c "echo changed | dd of=$data bs=1 seek=5000 conv=notrunc status=none"
+	reads_file_there changed 1
+}
+try "the job sees a change that another program has made to the fetched file" changed_by_another
+
+changed_by_itself() {
+	local data
+	maps_file changes '9<>data'
+	move_until_freeze changes
+	lab sh n1 pkill -USR2 -u "$job_user" -f "^/usr/bin/python3 $job_base/reads_mapping.py"
+	wait_for 10 job_more_lines changes 1
+	reads_file_there changes 2
+}
+try "the job sees a change that it has made to the fetched file" changed_by_itself
 
 started_meanwhile() {
 	job_dir late

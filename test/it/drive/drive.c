@@ -139,7 +139,7 @@ static void accept_bulk(struct move *m)
 	if (preamble_unpack(buf, &p) < 0 || p.kind != PREAMBLE_BULK ||
 	    memcmp(p.token, m->token, PREAMBLE_TOKEN) != 0)
 		fail_check("bad preamble");
-	engine_recv(m->dst.en, fd, m->key);
+	engine_recv(m->dst.en, fd, m->key, NULL);
 }
 
 /* ------------------------------------------------------------------ events */

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes one thread of a root process access files as a job's user. */
+#ifndef MOSIX_CKPT_PROCESS_FILE_USER_H
+#define MOSIX_CKPT_PROCESS_FILE_USER_H
+
+#include <stddef.h>
+#include <sys/types.h>
+
+struct file_user {
+	uid_t uid;
+	gid_t gid;
+	const gid_t *groups;
+	size_t group_count;
+};
+
+/* Both return 0 or a negative errno. Call the second even if the first has failed. */
+int file_user_become(const struct file_user *user);
+int file_user_become_root(void);
+
+#endif
