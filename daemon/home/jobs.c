@@ -326,6 +326,11 @@ static void load_stored_record(void *arg, void *message)
 
 /* ------------------------------------------------------------------ start and stop */
 
+static int compare_numbers(const struct job *a, const struct job *b)
+{
+	return (a->id > b->id) - (a->id < b->id);
+}
+
 int jobs_new(struct mosixd *d, struct err *e)
 {
 	struct jobs *js = calloc(1, sizeof(*js));
@@ -350,6 +355,8 @@ int jobs_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = journal_read(JOURNAL_DETACHED, &mosix__job_record__descriptor,
 				 load_stored_record, d);
+	/* mosixctl ps lists the jobs in this order. */
+	HASH_SORT(d->jobs->table, compare_numbers);
 	return r < 0 ? err_sys(e, r, "Cannot read the journal of jobs") : 0;
 }
 

@@ -261,6 +261,18 @@ listing() {
 }
 step "ps shows address and ports, in its table and in JSON" listing
 
+restarted_home() {
+	local i before
+	for i in 1 2 3; do server "kept$i" -n n$i -p 808$i:80; done
+	before=$(of_jobs 'j["job"], j["address"], j["ports"]')
+	lab sh n1 systemctl restart mosixd
+	wait_for 10 prints "$before" of_jobs 'j["job"], j["address"], j["ports"]'
+	wait_for 10 no_link_down
+	wait_for 5 refused 1 'Address already in use' lab sh n1 socat TCP-LISTEN:8083,reuseaddr,accept-timeout=1 -
+	ask n4 who $home4 8083
+}
+step "a restarted daemon lists the same jobs in the same order, and reserves their ports" restarted_home
+
 received='mosix_relay_bytes_total{direction="received"}'
 sent='mosix_relay_bytes_total{direction="sent"}'
 traffic=20000000
