@@ -41,6 +41,10 @@ nftables table _inet mosix_guard_
 	delete the table and the files _/run/mosix/guard.ipv4_ and _guard.ipv6_, from which each run
 	restores it.
 
+_nf_conntrack_tcp_timeout_close_wait_
+	Raised to _nf_conntrack_tcp_timeout_established_. Otherwise a connection that one end has
+	shut down for writing would break after 60 seconds of silence.
+
 _accept_ra_
 	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would
 	otherwise ignore router advertisements and lose its IPv6 route.

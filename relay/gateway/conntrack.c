@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Removes stale entries from the kernel's table of tracked connections. The rules see only the
- * first packet of a flow. A UDP client, or a TCP client that repeats its SYN, would otherwise keep
- * going to a job that has ended, or never reach a job that has started.
+ * Looks after the kernel's table of tracked connections, and removes its stale entries. The rules
+ * see only the first packet of a flow. A UDP client, or a TCP client that repeats its SYN, would
+ * otherwise keep going to a job that has ended, or never reach a job that has started.
  */
 #include <errno.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
+#include <stdio.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 
 #include "common/net/flow.h"
+#include "common/net/interface.h"
 #include "common/net/published_port.h"
 #include "relay/gateway/gateway.h"
+
+#define TCP_TIMEOUT "netfilter/nf_conntrack_tcp_timeout_"
 
 struct sweep {
 	const Mosix__GatewayConfig *config;
@@ -89,4 +93,15 @@ int conntrack_clean(const Mosix__GatewayConfig *m, struct pool pool, struct err 
 	if (s.remover)
 		nfct_close(s.remover);
 	return r;
+}
+
+/* By default the answer to a client that has sent its FIN is lost if it takes more than 60 s. */
+void conntrack_keep_half_closed(void)
+{
+	const int established = net_setting_read(TCP_TIMEOUT "established");
+	char text[16];
+
+	snprintf(text, sizeof(text), "%d", established);
+	if (net_setting_read(TCP_TIMEOUT "close_wait") < established)
+		(void)net_setting_write(TCP_TIMEOUT "close_wait", text);
 }

@@ -32,5 +32,7 @@ int rules_run(const char *commands, struct err *e);
 /* conntrack.c */
 /* Makes the kernel forget the flows that would keep going to a job that no longer takes them. */
 int conntrack_clean(const Mosix__GatewayConfig *m, struct pool pool, struct err *e);
+/* Makes the kernel remember a half-closed connection for as long as an open one. */
+void conntrack_keep_half_closed(void);
 
 #endif

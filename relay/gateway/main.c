@@ -49,7 +49,10 @@ static int apply_config(struct err *e)
 	r = rules_apply(m, pool, e);
 	if (r == 0)
 		r = device_prepare(pool, e);
-	return r < 0 ? r : conntrack_clean(m, pool, e);
+	if (r < 0)
+		return r;
+	conntrack_keep_half_closed();
+	return conntrack_clean(m, pool, e);
 }
 
 int main(int argc, char **argv)

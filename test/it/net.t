@@ -196,6 +196,16 @@ udp_successor() {
 }
 step "a UDP client that keeps sending reaches each new job at the port" udp_successor
 
+late_answer() {
+	lab sh n1 sysctl -q net.netfilter.nf_conntrack_tcp_timeout_close_wait=1 # instead of 60 s
+	server late -n n2 -p 8080-8081:80-81
+	client_start n4 unaccepted $home4 8081
+	nap 2 # the silence
+	ask n4 release $home4 8080
+	clients_end_well
+}
+step "a client that has closed its half of a connection gets a late answer" late_answer
+
 killed_server() {
 	server victim -n n2 -p 8080:80
 	mock n4 talking "$netprobe" hold $home4 8080 talking
