@@ -168,6 +168,14 @@ int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 	return 0;
 }
 
+/* Whatever the source claims, the freeze cannot have begun before the move. */
+static void note_freeze(struct move *mv, uint32_t stopped_usec)
+{
+	const int64_t since = clock_usec() - stopped_usec;
+
+	mv->frozen_usec = since > mv->started_usec ? since : mv->started_usec;
+}
+
 static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
@@ -175,7 +183,7 @@ static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 	if (m->bytes > mv->bytes)
 		mv->bytes = m->bytes;
 	if (m->phase && !strcmp(m->phase, "frozen"))
-		mv->frozen_usec = clock_usec() - m->stopped_usec;
+		note_freeze(mv, m->stopped_usec);
 	a.has_more = a.has_bytes = true;
 	a.more = true;
 	a.bytes = m->bytes;
