@@ -15,9 +15,9 @@
 Worker__MappedFiles *mapped_files_list(const struct open_files_job *job);
 
 /*
- * Destination: reads the pages as the user in @view, for up to a second. The files stay mapped
- * until the process ends, because /mfs forgets the contents of most files when they are closed.
- * Returns a negative errno only if the process cannot become root again.
+ * Destination: reads the pages as the user in @view, and starts no read after a second. The files
+ * stay mapped until the process ends, because /mfs forgets the contents of most files when they are
+ * closed. Returns a negative errno only if the process cannot become root again.
  */
 int mapped_files_fetch(const Worker__MappedFiles *files, const Worker__Restore *view);
 

@@ -93,7 +93,7 @@ struct xfer_sender;
 
 /* Sends NEED and waits for the reply. Returns 0, or a negative errno with a message in @e. */
 int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e);
-/* The same for MAPPED. */
+/* Sends MAPPED with the packed @list and waits for the reply. Returns as xfer_ask_memory() does. */
 int xfer_ask_mapped(struct stream *s, const void *list, size_t len, int timeout_ms, struct err *e);
 /* Creates a sender for the images in @dir. Borrows @s and @dir. */
 int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir);
@@ -128,7 +128,7 @@ enum {
 	XFER_GOT_STATE,    /* see xfer_receiver_state() */
 	XFER_GOT_ALL,      /* all files have arrived intact */
 	XFER_GOT_NEED,     /* see xfer_receiver_need(); the source waits for an answer */
-	XFER_GOT_MAPPED,   /* see xfer_receiver_mapped(); likewise */
+	XFER_GOT_MAPPED,   /* see xfer_receiver_mapped(); the source waits for an answer */
 	XFER_GOT_PROGRESS, /* many pages have arrived: report progress */
 };
 
