@@ -23,7 +23,6 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
-#include "common/system/proc.h"
 
 /*
  * A job that has not frozen within this time is waiting for a disk or another node, and is left
@@ -70,15 +69,8 @@ static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 static int hold_thread(void *arg, pid_t pid, pid_t tid)
 {
 	struct thread_stops *s = arg;
-	struct proc_stat st;
-	int r = proc_stat(tid, &st);
 
 	(void)pid;
-	if (r < 0)
-		return r == -ESRCH ? 0 : r;
-	/* A thread that waits for its vfork() child counts as frozen, but cannot be stopped. */
-	if (st.state == 'D')
-		return -EBUSY;
 	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
 }
 

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/kcmp.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -70,6 +71,11 @@ int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t 
 	for (int i = 0; r == 0 && i < n; i++)
 		r = tasks_each_thread_of(list[i], fn, arg);
 	return r;
+}
+
+bool tasks_is_memory_shared(pid_t a, pid_t b)
+{
+	return syscall(SYS_kcmp, a, b, KCMP_VM, 0, 0) == 0;
 }
 
 uint64_t tasks_memory(pid_t pid)

@@ -30,6 +30,8 @@ bool tasks_is_kernel_file(const char *name);
  */
 int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
 		      void *arg);
+/* True if two tasks use the same memory, as a vfork() child and its parent do until execve(). */
+bool tasks_is_memory_shared(pid_t a, pid_t b);
 /* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */
 uint64_t tasks_memory(pid_t pid);
 /* Returns a copy of descriptor @number of a process, or a negative errno. */

@@ -6,12 +6,15 @@
 #include "ckpt/process/thread_stop.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
 #include <time.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/system/proc.h"
 
 #define STOP_TICKS 20000 /* of 100 us each */
@@ -21,6 +24,25 @@ static bool is_stopped(pid_t tid)
 	struct proc_stat st;
 
 	return proc_stat(tid, &st) == 0 && st.state == 'T';
+}
+
+/*
+ * True if a child of the thread still uses its memory. The thread's own state does not tell: a thaw
+ * wakes a thread in vfork(), which then shows as running until it gets a CPU.
+ */
+static bool has_vfork_child(pid_t tid)
+{
+	_cleanup_free_ char *children = NULL;
+	char name[32], *next;
+	long child;
+
+	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
+	if (proc_read(tid, name, &children) < 0)
+		return false;
+	for (next = children; (child = strtol(next, &next, 10)) > 0;)
+		if (tasks_is_memory_shared(tid, (pid_t)child))
+			return true;
+	return false;
 }
 
 /*
@@ -72,6 +94,8 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	int r;
 
 	*t = (struct thread_stop){tid, is_stopped(tid)};
+	if (has_vfork_child(tid))
+		return -EBUSY;
 	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
 		return -errno;
 	r = interrupt_thread(tid);

@@ -17,7 +17,8 @@ struct thread_stop {
 
 /*
  * Stops a thread. Returns 0 or a negative errno: -ESRCH if it has exited, -EPERM if it is already
- * traced.
+ * traced, -EBUSY if it waits in vfork(). Such a thread counts as frozen, but would never stop while
+ * its child is frozen or stopped.
  */
 int thread_stop(struct thread_stop *t, pid_t tid);
 /* Detaches from the thread. Returns 0 or a negative errno. */

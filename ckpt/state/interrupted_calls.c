@@ -500,8 +500,9 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 	if (r < 0 || (!usec && !(c->all && is_in_restartable_call(pid, tid))))
 		return 0;
 	r = thread_stop(&stop, tid);
+	/* A thread in vfork() has no interrupted call. */
 	if (r < 0)
-		return r == -ESRCH ? 0 : r;
+		return r == -ESRCH || r == -EBUSY ? 0 : r;
 	r = change_regs(tid, usec, c->fn);
 	thread_release(&stop);
 	if (r > 0)

@@ -10,10 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include <linux/kcmp.h>
 
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
@@ -183,7 +181,7 @@ static bool is_vfork_child(pid_t pid, pid_t parent, const pid_t *pids, int n)
 {
 	for (int i = 0; i < n; i++)
 		if (pids[i] == parent)
-			return syscall(SYS_kcmp, pid, parent, KCMP_VM, 0, 0) == 0;
+			return tasks_is_memory_shared(pid, parent);
 	return false;
 }
 

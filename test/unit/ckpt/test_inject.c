@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that stopping a process and injecting system calls leave its stops and signals intact. */
 #include <dlfcn.h>
+#include <errno.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -119,12 +122,43 @@ static void signal_during_stop_is_delivered(void **state)
 	assert_int_equal(status, W_EXITCODE(SIGUSR1, 0));
 }
 
+static int stop_self(void *arg)
+{
+	(void)arg;
+	return (int)syscall(SYS_kill, syscall(SYS_getpid), SIGSTOP);
+}
+
+static void vfork_parent_is_refused(void **state)
+{
+	static char stack[64 << 10] __attribute__((aligned(16)));
+	pid_t *child = mmap(NULL, sizeof(*child), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct thread_stop t;
+	pid_t pid;
+
+	(void)state;
+	assert_ptr_not_equal(child, MAP_FAILED);
+	pid = fork();
+	assert_true(pid >= 0);
+	if (pid == 0)
+		_exit(clone(stop_self, stack + sizeof(stack),
+			    CLONE_VM | CLONE_VFORK | CLONE_CHILD_SETTID | SIGCHLD, NULL, NULL, NULL,
+			    child) < 0);
+	while (!__atomic_load_n(child, __ATOMIC_RELAXED))
+		sched_yield();
+	assert_int_equal(thread_stop(&t, pid), -EBUSY);
+	assert_int_equal(kill(*child, SIGKILL), 0);
+	end(pid);
+	munmap(child, sizeof(*child));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sigstop_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(signal_during_stop_is_delivered),
+		cmocka_unit_test(vfork_parent_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
