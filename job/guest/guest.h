@@ -168,7 +168,7 @@ struct guest {
 		pid_t pid;       /* the process that measures; 0 = none */
 		int pipe;        /* brings its result */
 		ev_io io;
-	} writes_probe, opens_probe;
+	} writes_probe, opens_probe, vfork_probe;
 	struct guest_late {
 		struct late_pages *pages; /* pages that the job still lacks; NULL: none */
 		ev_io io;
@@ -390,6 +390,8 @@ bool guest_sockets_is_busy(const struct guest *g);
 /* probes.c */
 /* Starts the measurements that are due for a job with the usage @n. */
 void guest_probes_start(struct guest *g, const struct usage_numbers *n);
+/* Completes a stop that hangs in vfork(), if there is one (job/guest/stopped_vfork.h). */
+void guest_probes_finish_stop(struct guest *g);
 void guest_probes_stop(struct guest *g);
 
 /* late_memory.c */

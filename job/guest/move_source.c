@@ -164,6 +164,8 @@ static void retry_or_give_up(struct guest *g, const struct guest_moment *m)
 	if (!m->dir_stat_unknown && ev_time() >= g->move.give_up_at) {
 		guest_moment_explain(m, &e);
 		source_failed(g, true, e.text);
+		if (m->vfork)
+			guest_probes_finish_stop(g);
 		return;
 	}
 	g->move.retry.repeat = m->walked_dir         ? WALK_SECONDS

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Measures now and then how fast a large job writes its memory (ckpt/memory/write_rate.h), and how
- * many files a job opens at home (open_rate.h). Children of the guest do it, because reading the
- * memory of a job that waits for its home can block, and so can any access to a mount.
+ * many files a job opens at home (open_rate.h). Also finds and completes a stop that hangs in
+ * vfork() (stopped_vfork.h). Children of the guest do it, because reading the memory of a job that
+ * waits for its home can block, and so can any access to a mount.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -16,11 +17,14 @@
 #include "common/system/cgroup.h"
 #include "job/guest/guest.h"
 #include "job/guest/open_rate.h"
+#include "job/guest/stopped_vfork.h"
 
 #define SMALL_BYTES (64u << 20) /* below this, the fixed cost of a move dominates */
 #define WRITES_PAUSE_MS 10000   /* between measurements, and as much again for each GiB */
 #define OPENS_PAUSE_MS 5000
 #define KERNEL_LEAST 20 /* thousandths of a CPU: a job with less system time opens few files */
+#define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses more is not stopped */
+#define VFORK_SECONDS 2 /* for stopped children to reach their programs */
 
 static void probe_stop(struct guest *g, struct guest_probe *p)
 {
@@ -121,10 +125,35 @@ static void on_opens(struct ev_loop *loop, ev_io *io, int revents)
 		g->open_rate = rate;
 }
 
-/* ------------------------------------------------------------------ both */
+/* ------------------------------------------------------------------ stops */
+
+static int finish_vforks(const struct guest *g)
+{
+	alarm(VFORK_SECONDS);
+	return stopped_vfork_finish(g->cgroup);
+}
+
+static void on_vforks_finished(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct guest *g = io->data;
+
+	(void)loop;
+	(void)revents;
+	probe_stop(g, &g->vfork_probe);
+}
+
+void guest_probes_finish_stop(struct guest *g)
+{
+	if (probe_is_due(g, &g->vfork_probe) && stopped_vfork_exists(g->cgroup))
+		probe_start(g, &g->vfork_probe, "mosix-vfork", finish_vforks, on_vforks_finished);
+}
+
+/* ------------------------------------------------------------------ all */
 
 void guest_probes_start(struct guest *g, const struct usage_numbers *n)
 {
+	if (n->used <= STOPPED_MOST)
+		guest_probes_finish_stop(g);
 	if (n->rss >= SMALL_BYTES && probe_is_due(g, &g->writes_probe)) {
 		g->writes_probe.next_ms =
 			clock_ms() + WRITES_PAUSE_MS * (int64_t)(1 + (n->rss >> 30));
@@ -142,4 +171,5 @@ void guest_probes_stop(struct guest *g)
 {
 	probe_stop(g, &g->writes_probe);
 	probe_stop(g, &g->opens_probe);
+	probe_stop(g, &g->vfork_probe);
 }

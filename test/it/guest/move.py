@@ -19,6 +19,14 @@ def sh(cmd):
     return ["/bin/sh", "-c", cmd]
 
 
+def abort_refused_move(w, g, n):
+    """Ends the destination @n of a move that @g has refused."""
+    n.send(pb.MSG_MOVE_DECISION, pb.MoveDecision(move=n.move, job=g.job, gen=n.gen))
+    w.wait("the destination's end", lambda: n.process.poll() is not None)
+    w.guests.remove(n)
+    g.messages.clear()
+
+
 @test
 def small_job(w):
     """a small job moves and ends"""
@@ -383,10 +391,7 @@ sys.stdin.readline()
     w.begin(g, n)
     f = g.got(pb.MSG_MOVE_FAILED)
     assert f and f[0].refused and "/usr" in f[0].text and time.time() - t > 1.5, f
-    n.send(pb.MSG_MOVE_DECISION, pb.MoveDecision(move=n.move, job=g.job, gen=n.gen))
-    w.wait("the destination's end", lambda: n.process.poll() is not None)
-    w.guests.remove(n)
-    g.messages.clear()
+    abort_refused_move(w, g, n)
     g.deputy.write(b"\n")
     w.wait("closed", lambda: b"closed" in g.deputy.output[OUT])
     g = w.move(g)
@@ -510,6 +515,69 @@ def vfork(w):
     m = w.finish(g, 60)
     print(f"# {moves} moves")
     assert g.deputy.output[OUT] == b"".join(b"%d\n" % i for i in range(1, count + 1))
+
+
+# The child of this program stays between vfork() and execve() until its FIFO has a writer.
+SPAWN_FIFO = "/tmp/spawn-fifo"
+SPAWNER = f"""
+import os
+child = os.posix_spawn("/bin/echo", ["echo", "spawned"], {{}},
+                       file_actions=[(os.POSIX_SPAWN_OPEN, 0, "{SPAWN_FIFO}", os.O_RDONLY, 0)])
+print("status", os.waitpid(child, 0)[1])
+"""
+
+
+def status_field(pid, name):
+    return re.search(rf"^{name}:\s*(\S+)", open(f"/proc/{pid}/status").read(), re.M)[1]
+
+
+def start_spawner(w, argv):
+    """Starts a job that runs SPAWNER. Returns its guest, the parent and the child once the child waits."""
+    if not os.path.exists(SPAWN_FIFO):
+        os.mkfifo(SPAWN_FIFO)
+    g = w.start(argv)
+
+    def pythons():
+        pids = [int(pid) for pid in open(f"{g.cgroup}/cgroup.procs")]
+        return [pid for pid in pids if status_field(pid, "Name") == "python3"]
+    w.wait("the child", lambda: len(pythons()) == 2)
+    a, b = pythons()
+    return (g, a, b) if int(status_field(b, "PPid")) == a else (g, b, a)
+
+
+@test
+def stopped_in_vfork(w):
+    """a job that is stopped inside vfork() reports the stop, and moves"""
+    g, parent, child = start_spawner(w, ["python3", "-c", SPAWNER])
+    g.send(pb.MSG_GUEST_SIGNAL, pb.GuestSignal(job=g.job, gen=g.gen, signal=signal.SIGSTOP, group=True))
+    w.wait("the signal", lambda: int(status_field(parent, "ShdPnd"), 16) >> (signal.SIGSTOP - 1) & 1)
+    with open(SPAWN_FIFO, "r+b", buffering=0):
+        w.wait("stop", lambda: g.deputy.control_in == [signal.SIGSTOP], 30)
+    w.wait("the child's stop", lambda: (status_field(child, "Name"), status_field(child, "State")) == ("echo", "T"))
+    assert not g.deputy.output[OUT]
+    g = w.move(g)
+    g.deputy.say(CONT)
+    assert w.finish(g).status == 0
+    assert g.deputy.output[OUT] == b"spawned\nstatus 0\n", g.deputy.output
+
+
+@test
+def partly_stopped_in_vfork(w):
+    """a busy job with a stopped vfork() child refuses at most one move"""
+    g, _, child = start_spawner(w, ["bash", "-c", 'python3 -c "$0" & while :; do :; done', SPAWNER])
+    os.kill(child, signal.SIGSTOP)
+    with open(SPAWN_FIFO, "r+b", buffering=0):
+        n = w.prepare(g)
+        w.begin(g, n)
+        # The guest completes the stop earlier if an overloaded machine makes the job look idle.
+        if not g.got(pb.MSG_MOVE_DUMPED):
+            w.wait("the refusal", lambda: g.got(pb.MSG_MOVE_FAILED))
+            abort_refused_move(w, g, n)
+            w.wait("the child's program", lambda: status_field(child, "Name") == "echo")
+            n = w.prepare(g)
+            w.begin(g, n)
+    g = w.decide(g, n, True)
+    assert not g.deputy.output[OUT]
 
 
 @test
