@@ -59,13 +59,14 @@ restarted() {
 	lab sh n1 systemctl kill --kill-whom=main -s KILL mosixd
 	lab sh n2 rm -f /run/mosix-fail/daemon.guest.started
 	# A duplicate job would begin now.
-	wait_for 20 eval '[ "$(job_state)" = running ]'
+	wait_for 20 state_is running
 	log_is begun
 	on_n1 touch go
 	ends_well $! "$2"
 	wait_for 5 none_left
 }
 job_state() { jobs_json | python3 -c 'import json, sys; print(*[j["state"] for j in json.load(sys.stdin)["jobs"]])'; }
+state_is() { assert_eq "$(job_state)" "$1" "state of the job"; }
 for how in make batch run; do
 	try "mosixd of home is killed while it starts a job: $how" restarted $how out
 done
@@ -137,9 +138,9 @@ stopped_early() { # COMMAND: continues the process $deputy
 	deputy=$(job_field early pid)
 	lab sh n1 kill -STOP "$deputy"
 	lab sh n2 rm -r /run/mosix-fail
-	wait_for 20 eval '[ "$(job_state)" = stopped ]'
+	wait_for 20 state_is stopped
 	"$1"
-	wait_for 10 eval '[ "$(job_state)" = running ]'
+	wait_for 10 state_is running
 	on_n1 touch go
 	job_wait early 10
 }
