@@ -113,10 +113,15 @@ static void write_pressure(struct mosixd *d, struct metrics_write *w)
 
 static void write_jobs(struct mosixd *d, struct metrics_write *w)
 {
-	unsigned int all = jobs_count(d), here = 0;
+	unsigned int all = 0, here = 0;
 
-	for (struct job *j = jobs_first(d); j; j = j->hh.next)
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		/* An ended job stays in the table until its deputy has taken the exit status. */
+		if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+			continue;
+		all++;
 		here += j->copy.node == d->config.self;
+	}
 	metrics_family(w, "mosix_jobs", "gauge", NULL, "Jobs whose home is this node.");
 	metrics_sample(w, here, "", "where", "here");
 	metrics_sample(w, all - here, "", "where", "elsewhere");

@@ -49,6 +49,22 @@ counts() {
 }
 try "the metrics count starts and moves" counts
 
+# The stopped mosix-run does not take the exit status, so home keeps the job's record. The job has no streams, or it
+# could not end before mosix-run had closed them.
+ended() {
+	local deputy
+	lab sh -u alice n1 sh -c 'mosix-run -J ended -h sleep 60 </dev/null >/dev/null 2>&1' &
+	wait_for 10 job_id ended
+	deputy=$(job_field ended pid)
+	lab sh n1 kill -STOP "$deputy"
+	wait_for 10 lab sh n1 mosixctl kill -KILL "$(job_id ended)"
+	wait_for 10 fails job_id ended
+	assert_eq "$(value 'mosix_jobs{where="here"}')" "$(jobs_json | grep -c '"node": 1,')"
+	lab sh n1 kill -CONT "$deputy"
+	assert_status 137 wait $!
+}
+try "the metrics do not count a job that has ended" ended
+
 # fetch TYPE [ACCEPT]: fetches the metrics by HTTP; the reply must have content type TYPE
 fetch() { lab sh n1 python3 -c '
 import urllib.request, sys
