@@ -169,6 +169,7 @@ struct guest {
 		int pipe;        /* brings its result */
 		ev_io io;
 	} writes_probe, opens_probe, vfork_probe;
+	int64_t stop_suspected_until_ms; /* see guest_probes_suspect_stop() */
 	struct guest_late {
 		struct late_pages *pages; /* pages that the job still lacks; NULL: none */
 		ev_io io;
@@ -390,8 +391,8 @@ bool guest_sockets_is_busy(const struct guest *g);
 /* probes.c */
 /* Starts the measurements that are due for a job with the usage @n. */
 void guest_probes_start(struct guest *g, const struct usage_numbers *n);
-/* Completes a stop that hangs in vfork(), if there is one (job/guest/stopped_vfork.h). */
-void guest_probes_finish_stop(struct guest *g);
+/* Makes the next samples search for a stop that hangs in vfork(), even if the job is busy. */
+void guest_probes_suspect_stop(struct guest *g);
 void guest_probes_stop(struct guest *g);
 
 /* late_memory.c */

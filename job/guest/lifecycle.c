@@ -326,9 +326,8 @@ bool guest_signal(struct guest *g, int sig, bool group)
 		g->stopped &= sig != SIGCONT;
 		if (sig == SIGCONT)
 			guest_stats_soon(g);
-		/* The next sample finds a stop that hangs in vfork(). */
 		if (sig == SIGSTOP || sig == SIGTSTP)
-			guest_stats_wake(g);
+			guest_probes_suspect_stop(g);
 		return true;
 	}
 	log_warn("Job %s: cannot pass signal %d on: %s", jobid_str(g->job).s, sig, strerror(errno));

@@ -165,7 +165,7 @@ static void retry_or_give_up(struct guest *g, const struct guest_moment *m)
 		guest_moment_explain(m, &e);
 		source_failed(g, true, e.text);
 		if (m->vfork)
-			guest_probes_finish_stop(g);
+			guest_probes_suspect_stop(g);
 		return;
 	}
 	g->move.retry.repeat = m->walked_dir         ? WALK_SECONDS

@@ -23,7 +23,8 @@
 #define WRITES_PAUSE_MS 10000   /* between measurements, and as much again for each GiB */
 #define OPENS_PAUSE_MS 5000
 #define KERNEL_LEAST 20 /* thousandths of a CPU: a job with less system time opens few files */
-#define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses more is not stopped */
+#define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses less may be stopped */
+#define SUSPECT_MS 10000
 #define VFORK_SECONDS 2 /* for stopped children to reach their programs */
 
 static void probe_stop(struct guest *g, struct guest_probe *p)
@@ -142,18 +143,25 @@ static void on_vforks_finished(struct ev_loop *loop, ev_io *io, int revents)
 	probe_stop(g, &g->vfork_probe);
 }
 
-void guest_probes_finish_stop(struct guest *g)
+/* Several samples search, because one misses a parent that a thaw or a signal has just woken. */
+void guest_probes_suspect_stop(struct guest *g)
 {
-	if (probe_is_due(g, &g->vfork_probe) && stopped_vfork_exists(g->cgroup))
-		probe_start(g, &g->vfork_probe, "mosix-vfork", finish_vforks, on_vforks_finished);
+	g->stop_suspected_until_ms = clock_ms() + SUSPECT_MS;
+	guest_stats_wake(g);
+}
+
+static bool has_stopped_vfork(const struct guest *g, const struct usage_numbers *n)
+{
+	return (n->used <= STOPPED_MOST || clock_ms() < g->stop_suspected_until_ms) &&
+	       stopped_vfork_exists(g->cgroup);
 }
 
 /* ------------------------------------------------------------------ all */
 
 void guest_probes_start(struct guest *g, const struct usage_numbers *n)
 {
-	if (n->used <= STOPPED_MOST)
-		guest_probes_finish_stop(g);
+	if (probe_is_due(g, &g->vfork_probe) && has_stopped_vfork(g, n))
+		probe_start(g, &g->vfork_probe, "mosix-vfork", finish_vforks, on_vforks_finished);
 	if (n->rss >= SMALL_BYTES && probe_is_due(g, &g->writes_probe)) {
 		g->writes_probe.next_ms =
 			clock_ms() + WRITES_PAUSE_MS * (int64_t)(1 + (n->rss >> 30));
