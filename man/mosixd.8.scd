@@ -27,6 +27,10 @@ creates. Copy the key to every node over a secure channel and keep it readable o
 who has it controls the whole cluster. All links are encrypted with TLS 1.3, using keys derived from
 the cluster key.
 
+When it starts, *mosixd* raises the kernel settings _fs.inotify.max_user_instances_ and
+_fs.fanotify.max_user_groups_ to 32768, unless they are higher. Each job needs an inotify instance,
+and each node that watches this node's files needs a fanotify group.
+
 # OPTIONS
 
 *-c*, *--config* _FILE_

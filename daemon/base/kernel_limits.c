@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Raises the limits on file descriptors and inotify instances (kernel_limits.h). */
+/* Raises the limits on file descriptors, inotify and fanotify (kernel_limits.h). */
 #include "daemon/base/kernel_limits.h"
 
 #include <errno.h>
@@ -14,9 +14,10 @@
 #include "common/fd.h"
 #include "common/log.h"
 
-/* Each guest needs one instance, and all of root's processes share the default of 128. */
+/* All of root's processes share these limits, and both are 128 by default. */
 #define INOTIFY_INSTANCES "/proc/sys/fs/inotify/max_user_instances"
-#define INOTIFY_WANTED 32768ul
+#define FANOTIFY_GROUPS "/proc/sys/fs/fanotify/max_user_groups"
+#define WATCHERS_WANTED 32768ul
 
 static int write_number(const char *path, unsigned long n)
 {
@@ -38,23 +39,24 @@ static void raise_descriptors(void)
 	(void)setrlimit(RLIMIT_NOFILE, &l);
 }
 
-static void raise_inotify(void)
+static void raise_watchers(const char *path, const char *needed_by)
 {
 	_cleanup_free_ char *text = NULL;
 	int r;
 
-	r = file_read_at(AT_FDCWD, INOTIFY_INSTANCES, 32, &text, NULL);
-	if (r >= 0 && strtoul(text, NULL, 10) >= INOTIFY_WANTED)
+	r = file_read_at(AT_FDCWD, path, 32, &text, NULL);
+	if (r >= 0 && strtoul(text, NULL, 10) >= WATCHERS_WANTED)
 		return;
 	if (r >= 0)
-		r = write_number(INOTIFY_INSTANCES, INOTIFY_WANTED);
+		r = write_number(path, WATCHERS_WANTED);
 	if (r < 0)
-		log_warn("Cannot raise %s, of which each job needs one: %s", INOTIFY_INSTANCES,
+		log_warn("Cannot raise %s, of which %s needs one: %s", path, needed_by,
 			 strerror(-r));
 }
 
 void kernel_limits_raise(void)
 {
 	raise_descriptors();
-	raise_inotify();
+	raise_watchers(INOTIFY_INSTANCES, "each job");
+	raise_watchers(FANOTIFY_GROUPS, "each node that watches files here");
 }

@@ -25,6 +25,15 @@ all_active() {
 }
 try "mosixd is active on every node" all_active
 
+limits_are_raised() {
+	local file
+	# shellcheck disable=SC2016
+	for file in inotify/max_user_instances fanotify/max_user_groups; do
+		wait_for 10 lab sh n1 awk '{ print FILENAME, $1; exit $1 < 32768 }' "/proc/sys/fs/$file"
+	done
+}
+try "mosixd raises the kernel's limits on watching files" limits_are_raised
+
 all_reach_all() {
 	local a
 	for a in "${nodes[@]}"; do

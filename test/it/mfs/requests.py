@@ -188,7 +188,8 @@ def served_by_anybody(_):
         # The first watch of a session must work on such a thread, too.
         q = Peer(SOCK)
         as_user(q, BOB)
-        assert q.call(EVENTS, node=parent, a=MODIFY)[0] == 0
+        err, _ = q.call(EVENTS, node=parent, a=MODIFY)
+        assert err == 0, os.strerror(err)
 
 
 def replayed_rename(_):
