@@ -172,6 +172,28 @@ static void wait_pidfd(int pidfd, int timeout_ms)
 		;
 }
 
+static void remove_ghosts(const struct engine *en)
+{
+	struct leftover_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", en->restore.root}};
+	size_t n = en->restore.mount_count;
+
+	for (size_t i = 0; i < n; i++) {
+		m[i + 1].mountpoint = en->restore.mounts[i].mountpoint;
+		m[i + 1].source = en->restore.mounts[i].source;
+	}
+	leftover_remove(en->ghosts, en->ghosts_len, m, n + 1);
+}
+
+/* Cleans up after a restore that has lost its worker: kills the job, removes the ghost files. */
+static void clean_up_restore(struct engine *en)
+{
+	if (!en->restore.cgroup)
+		return;
+	cgroup_kill(en->restore.cgroup, WORKER_FREEZE_MS);
+	if (en->ghosts_len)
+		remove_ghosts(en);
+}
+
 struct engine *engine_free(struct engine *en)
 {
 	if (!en)
@@ -191,6 +213,8 @@ struct engine *engine_free(struct engine *en)
 	}
 	if (en->criu_pidfd >= 0)
 		reap_pidfd(en->criu_pidfd);
+	if (en->ghosts_len && !en->final_delivered)
+		clean_up_restore(en);
 	msg_free(en->current_event);
 	msg_free(en->final_event);
 	free(en->ghosts);
@@ -381,28 +405,6 @@ static int next_frame(struct engine *en, struct engine_event *ret)
 	if (r == -EPROTO)
 		kill_pidfd(en->pidfd);
 	return r;
-}
-
-static void remove_ghosts(const struct engine *en)
-{
-	struct leftover_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", en->restore.root}};
-	size_t n = en->restore.mount_count;
-
-	for (size_t i = 0; i < n; i++) {
-		m[i + 1].mountpoint = en->restore.mounts[i].mountpoint;
-		m[i + 1].source = en->restore.mounts[i].source;
-	}
-	leftover_remove(en->ghosts, en->ghosts_len, m, n + 1);
-}
-
-/* Cleans up after a worker that died during a restore: kills the job, removes the ghost files. */
-static void clean_up_restore(struct engine *en)
-{
-	if (!en->restore.cgroup)
-		return;
-	cgroup_kill(en->restore.cgroup, WORKER_FREEZE_MS);
-	if (en->ghosts_len)
-		remove_ghosts(en);
 }
 
 void engine_tidy(pid_t init, const char *cgroup)

@@ -178,7 +178,10 @@ struct engine_restore {
  */
 int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 		 const char *worker_cgroup, struct err *e);
-/* Kills the worker and criu if they still run. Returns NULL. */
+/*
+ * Kills the worker and criu if they still run. If that interrupts a restore with ghost files, also
+ * kills the unfinished copy and removes those files. Returns NULL.
+ */
 struct engine *engine_free(struct engine *en);
 
 /* Return the descriptor to poll, which never changes, and the events to poll for (POLLIN). */
