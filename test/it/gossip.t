@@ -67,11 +67,15 @@ print(*[n["address"] for n in json.load(sys.stdin)["nodes"] if n["name"] == sys.
 }
 
 join() {
+	local n
 	configure
 	wait_for 10 all_see n3 alive n1 n2
 	assert_eq "$(see n1 n4)" "" "n4 before it joined"
 	lab sh n4 systemctl start mosixd
 	wait_for 10 all_alive
+	# A node may hear that another one is alive before it has that node's card, with its name and address.
+	wait_for 10 all_see n4 alive n1 n2 n3
+	for n in n1 n2 n3; do wait_for 10 all_see $n alive n4; done
 	assert_eq "$(address_of n2 n4)" 10.77.0.4
 }
 try "a node without a map joins through one seed, and all nodes learn of it" join
