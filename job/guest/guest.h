@@ -164,8 +164,8 @@ struct guest {
 	struct write_rate write_rate; /* as last measured; zeros before that */
 	uint32_t open_rate; /* files per second, as last measured; see job/guest/open_rate.h */
 	struct guest_probe {
-		int64_t next_ms; /* of clock_ms(): no measurement starts earlier */
-		pid_t pid;       /* the process that measures; 0 = none */
+		int64_t next_ms; /* of clock_ms(): the probe does not start earlier */
+		pid_t pid;       /* the probe's process; 0 = none */
 		int pipe;        /* brings its result */
 		ev_io io;
 	} writes_probe, opens_probe, vfork_probe;

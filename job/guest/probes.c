@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Measures now and then how fast a large job writes its memory (ckpt/memory/write_rate.h), and how
- * many files a job opens at home (open_rate.h). Also finds and completes a stop that hangs in
- * vfork() (stopped_vfork.h). Children of the guest do it, because reading the memory of a job that
- * waits for its home can block, and so can any access to a mount.
+ * many files a job opens at home (open_rate.h). Children of the guest do it, because reading the
+ * memory of a job that waits for its home can block, and so can any access to a mount. A third
+ * child completes a stop that the guest finds hanging in vfork() (stopped_vfork.h).
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -143,7 +143,7 @@ static void on_vforks_finished(struct ev_loop *loop, ev_io *io, int revents)
 	probe_stop(g, &g->vfork_probe);
 }
 
-/* Several samples search, because one misses a parent that a thaw or a signal has just woken. */
+/* Searches for a while, because a single search misses a parent that a thaw has just woken. */
 void guest_probes_suspect_stop(struct guest *g)
 {
 	g->stop_suspected_until_ms = clock_ms() + SUSPECT_MS;
