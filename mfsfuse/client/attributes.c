@@ -3,6 +3,7 @@
  * Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
  * compares them.
  */
+#include "common/file_identity.h"
 #include "mfsfuse/client/client.h"
 
 /*
@@ -11,15 +12,12 @@
  */
 #define BLKSIZE 65536
 
-/*
- * The upper 16 bits tell nodes and devices apart. File systems do not need those bits, and
- * ckpt/state/open_files.h ignores them.
- */
+/* The upper 16 bits tell nodes and devices apart: see common/file_identity.h. */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino)
 {
 	uint32_t device = dir->flags >> MFS_ATTR_DEVICE_SHIFT;
 
-	return ino ^ (uint64_t)((p->number ^ device * 0x9e3779b1u >> 16) & 0xffff) << 48;
+	return ino ^ (uint64_t)((p->number ^ file_device_mark(device)) & 0xffff) << FILE_MARK_SHIFT;
 }
 
 void attr_get(const struct peer *p, struct mfs_in *in, struct mfs_attr *ret)

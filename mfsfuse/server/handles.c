@@ -16,6 +16,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
@@ -269,9 +270,7 @@ static bool has_recent_mtime(const struct statx *x)
 
 static uint32_t device_flags(const struct statx *x)
 {
-	uint32_t device = (x->stx_dev_major & 0xfff) << 12 | (x->stx_dev_minor & 0xfff);
-
-	return device << MFS_ATTR_DEVICE_SHIFT;
+	return file_device(x) << MFS_ATTR_DEVICE_SHIFT;
 }
 
 static void attr_from_statx(const struct statx *x, struct mfs_attr *a)

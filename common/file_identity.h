@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Identifies a file in the same way on its own node and through /mfs.
+ *
+ * /mfs shows the files of all nodes and disks on one device. It keeps them apart by a mark in the
+ * upper 16 bits of the inode number, which few file systems need.
+ */
+#ifndef MOSIX_COMMON_FILE_IDENTITY_H
+#define MOSIX_COMMON_FILE_IDENTITY_H
+
+#include <stdint.h>
+#include <sys/stat.h>
+
+#define FILE_MARK_SHIFT 48
+
+/* Packs a device number into 24 bits. */
+static inline uint32_t file_device(const struct statx *st)
+{
+	return (st->stx_dev_major & 0xfff) << 12 | (st->stx_dev_minor & 0xfff);
+}
+
+/* Returns the part of the mark that stands for the result of file_device(). */
+static inline uint16_t file_device_mark(uint32_t device)
+{
+	return (uint16_t)(device * 0x9e3779b1u >> 16);
+}
+
+/* Returns the inode number without the mark. It is the same on all nodes. */
+static inline uint64_t file_inode(uint64_t inode)
+{
+	return inode & ((1ull << FILE_MARK_SHIFT) - 1);
+}
+
+/*
+ * Returns a number for the device that holds the file. It depends on the node that asks, but the
+ * exclusive or of the numbers of two files of one node does not.
+ */
+static inline uint16_t file_mark(const struct statx *st)
+{
+	return (uint16_t)(st->stx_ino >> FILE_MARK_SHIFT) ^ file_device_mark(file_device(st));
+}
+
+#endif
