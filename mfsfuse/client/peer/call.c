@@ -4,14 +4,12 @@
  * the server's reply or an error.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fd.h"
+#include "common/system/proc.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/job_usage.h"
@@ -33,12 +31,11 @@ bool request_is_from_criu(fuse_req_t req)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
 	_cleanup_free_ char *name = NULL;
-	char path[32];
+	uid_t real;
 
-	if (ctx->uid != 0)
-		return false;
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)ctx->pid);
-	return file_read_at(AT_FDCWD, path, 64, &name, NULL) == 0 && strcmp(name, "criu\n") == 0;
+	/* criu accesses files with the IDs of the job's user, but its real user is root. */
+	return proc_read(ctx->pid, "comm", &name) == 0 && strcmp(name, "criu\n") == 0 &&
+	       proc_uid(ctx->pid, &real) == 0 && real == 0;
 }
 
 /* ------------------------------------------------------------------ creating */
