@@ -6,15 +6,20 @@
 #include "mfsfuse/client/denied_names.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/system/proc.h"
 #include "common/user_count.h"
 
 #define USER_MAX 100000u
-#define DEPTH_MAX 200 /* renamed directories may form a cycle */
+#define DESCRIPTORS_MAX 4096 /* of a caller, to search for an open file */
+#define DEPTH_MAX 200        /* renamed directories may form a cycle */
 
 struct denied {
 	struct denied *prev, *next;           /* in inode->denied */
@@ -177,7 +182,29 @@ int denied_error(fuse_req_t req, struct inode *i)
 	return err;
 }
 
-bool denied_answer(fuse_req_t req, fuse_ino_t ino)
+/* Uses only cached attributes, because the kernel would ask this process for others. */
+static bool is_open_in(pid_t pid, struct inode *i)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	const uint64_t number = inode_attr(i).ino;
+	struct statx mount, file;
+	struct stat link;
+
+	if (statx(AT_FDCWD, CONF_MFS_MOUNT, AT_STATX_DONT_SYNC, 0, &mount) < 0 ||
+	    proc_fds_open(&f, pid) < 0)
+		return false;
+	/* The link of an O_PATH descriptor, which a denied user can get, has no access bits. */
+	for (int n = 0; n < DESCRIPTORS_MAX && proc_fds_next(&f); n++)
+		if (statx(f.dir, f.name, AT_STATX_DONT_SYNC, STATX_INO, &file) == 0 &&
+		    file.stx_ino == number && file.stx_dev_major == mount.stx_dev_major &&
+		    file.stx_dev_minor == mount.stx_dev_minor &&
+		    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    link.st_mode & (S_IRUSR | S_IWUSR))
+			return true;
+	return false;
+}
+
+static bool answer_denial(fuse_req_t req, fuse_ino_t ino, bool unless_open)
 {
 	_cleanup_inode_ struct inode *i = NULL;
 	int err;
@@ -186,9 +213,20 @@ bool denied_answer(fuse_req_t req, fuse_ino_t ino)
 		return false;
 	i = inode_get(ino);
 	err = i ? denied_error(req, i) : 0;
-	if (err)
-		fuse_reply_err(req, err);
-	return err;
+	if (!err || (unless_open && is_open_in(fuse_req_ctx(req)->pid, i)))
+		return false;
+	fuse_reply_err(req, err);
+	return true;
+}
+
+bool denied_answer(fuse_req_t req, fuse_ino_t ino)
+{
+	return answer_denial(req, ino, false);
+}
+
+bool denied_answer_unless_open(fuse_req_t req, fuse_ino_t ino)
+{
+	return answer_denial(req, ino, true);
 }
 
 /* ------------------------------------------------------------------ deferred checks */

@@ -35,6 +35,11 @@ int denied_error(fuse_req_t req, struct inode *i);
  * an open file.
  */
 bool denied_answer(fuse_req_t req, fuse_ino_t ino);
+/*
+ * Like denied_answer(), but lets a caller pass that has the inode open. The kernel does not name
+ * the open file for fstat() and fchmod().
+ */
+bool denied_answer_unless_open(fuse_req_t req, fuse_ino_t ino);
 
 /* Sends the deferred permission checks once the peer is connected again. */
 void denied_recheck(struct peer *p);

@@ -347,7 +347,7 @@ void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	const struct file *f = file_of(fi);
 	struct call *c;
 
-	if (root_getattr(req, ino) || (!f && denied_answer(req, ino)))
+	if (root_getattr(req, ino) || (!f && denied_answer_unless_open(req, ino)))
 		return;
 	i = inode_get(ino);
 	if (!i) {
@@ -399,7 +399,7 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		fuse_reply_err(req, i ? EROFS : ESTALE);
 		return;
 	}
-	if (!f && denied_answer(req, ino))
+	if (!f && denied_answer_unless_open(req, ino))
 		return;
 	c = call_new(req, MFS_OP_SETATTR, i, 64);
 	if (!c)
