@@ -30,6 +30,7 @@ dep_ckpt_gen = declare_dependency(
 lib_ckpt = static_library('ckpt',
   'state/interrupted_calls.c',
   'process/cpu_features.c',
+  'criu/briefing.c',
   'criu/criu_rpc.c',
   'criu/criu_usable.c',
   'engine/engine.c',
@@ -37,6 +38,7 @@ lib_ckpt = static_library('ckpt',
   'memory/hidden_pages.c',
   'process/file_user.c',
   'process/inject.c',
+  'process/job_tree.c',
   'memory/late_list.c',
   'memory/late_pages.c',
   'engine/leftover_files.c',
@@ -86,6 +88,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'criu/image_fix.c',
   'criu/image_directory.c',
   'state/missed_events.c',
+  'state/file_places.c',
   'state/open_files.c',
   'transfer/page_batch.c',
   'memory/mapped_files.c',
@@ -100,6 +103,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'worker/copy_rounds.c',
   'worker/source.c',
   'worker/prepare_images.c',
+  'worker/restore_files.c',
   'worker/late_setup.c',
   'worker/copy_pages.c',
   'worker/receive.c',
@@ -129,19 +133,21 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
   install_dir: libexecdir,
 )
 
-# Preloaded into criu: mosix-criu-dump for a dump (also into tar), mosix-criu for a restore.
-# They are built without sanitizers, because criu lacks their runtime.
-shared_module('mosix-criu-dump', 'preload/hide_pages.c', 'preload/skip_conntrack.c',
-  name_prefix: '',
-  override_options: ['b_sanitize=none'],
-  include_directories: root_inc,
-  install: true,
-  install_dir: libexecdir,
-)
-shared_module('mosix-criu', 'preload/controlling_tty.c', 'preload/freeze_guard.c', 'preload/file_owner.c', 'preload/symlink_mounts.c', '../common/fail_point.c', '../common/fd.c',
-  name_prefix: '',
-  override_options: ['b_sanitize=none'],
-  include_directories: root_inc,
-  install: true,
-  install_dir: libexecdir,
-)
+# Preloaded into criu for a dump and for a restore, and into tar. They are built without
+# sanitizers, because those programs lack their runtime.
+as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
+paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c', '../common/fd.c']
+foreach name, sources : {
+  'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/skip_conntrack.c'],
+  'mosix-criu': paths + ['preload/controlling_tty.c', 'preload/freeze_guard.c',
+                         'preload/symlink_mounts.c', '../common/fail_point.c'],
+  'mosix-tar': ['preload/confine_tar.c', 'preload/hide_pages.c'],
+}
+  shared_module(name, as_user, sources,
+    name_prefix: '',
+    override_options: ['b_sanitize=none'],
+    include_directories: root_inc,
+    install: true,
+    install_dir: libexecdir,
+  )
+endforeach

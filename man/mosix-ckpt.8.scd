@@ -15,7 +15,9 @@ which copy runs. For a checkpoint or a restore, *mosix-store*(8) takes the place
 Killing *mosix-ckpt* or *criu* does not harm the job. It continues on the source or, if both nodes
 have already reported that they are ready, on the node that its home chooses.
 
-*mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_.
+*mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_. It
+preloads libraries into *criu* and *tar*(1), which make them use the job's files with the rights of
+the job's user. If one of them does not load its library, no job is saved or restored.
 
 # SEE ALSO
 

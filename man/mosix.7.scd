@@ -123,7 +123,9 @@ Before a move begins, the destination must have enough free memory for the whole
 
 The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
 
-A deleted file that is still open moves as a copy, with a different inode number.
+A deleted file that is still open moves as a copy, which has a different inode number and belongs to
+the job's user. If that user cannot create files in its directory, as with a library that an upgrade
+has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
 
 If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
 only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals

@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Checks files.img before a checkpoint is written, and checks the user's access to each open file
- * after a restore. See rights.h.
- */
+/* Checks files.img before a checkpoint is written. See rights.h. */
 #include "ckpt/checkpoint/rights.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
-#include <linux/openat2.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
@@ -19,7 +11,6 @@
 #include "ckpt/engine/leftover_files.h"
 #include "ckpt/images.pb-c.h"
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/net/message.h"
 
 #define CANNOT_HOLD "A checkpoint cannot hold "
@@ -64,28 +55,4 @@ int rights_check_images(int images, struct err *e)
 			return -ENOTSUP;
 	}
 	return r < 0 ? err_sys(e, r, "Cannot read the job's images") : 0;
-}
-
-static bool can_open(int root, const char *name, const struct statx *wanted, int access)
-{
-	_cleanup_fd_ int fd =
-		open_resolved(root, name, O_PATH, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
-	struct stat st;
-
-	return fd >= 0 && fstat(fd, &st) == 0 && st.st_ino == wanted->stx_ino &&
-	       st.st_dev == makedev(wanted->stx_dev_major, wanted->stx_dev_minor) &&
-	       syscall(SYS_faccessat2, fd, "", access, AT_EMPTY_PATH | AT_EACCESS) == 0;
-}
-
-bool rights_can_open(const struct file_user *user, pid_t init, const char *name,
-		     const struct statx *st, int access)
-{
-	_cleanup_fd_ int root = -1;
-	char path[32];
-	bool allowed;
-
-	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
-	root = open(path, O_PATH | O_CLOEXEC);
-	allowed = root >= 0 && file_user_become(user) == 0 && can_open(root, name, st, access);
-	return file_user_become_root() == 0 && allowed;
 }

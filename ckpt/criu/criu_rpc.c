@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Starts criu in service mode with MOSIX's preload libraries (ckpt/preload/), sends it requests and
- * parses its replies. Also pauses, kills and reaps it. Refuses to start criu for a restore if the
- * library is missing. See criu_rpc.h.
+ * parses its replies. Also pauses, kills and reaps it. See criu_rpc.h.
  */
 #include "ckpt/criu/criu_rpc.h"
 
@@ -20,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ckpt/engine/program_paths.h"
+#include "ckpt/criu/briefing.h"
 #include "ckpt/memory/hidden_pages.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
@@ -29,6 +28,8 @@
 #include "common/system/cgroup.h"
 
 #define KERNEL_FEATURES_CACHE "/run/criu.kdat"
+#define DUMP_LIBRARY "mosix-criu-dump.so"
+#define RESTORE_LIBRARY "mosix-criu.so"
 #define MESSAGE_MAX (512u << 10) /* a request lists all mounts */
 #define ENV_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -40,9 +41,10 @@ struct criu {
 };
 
 struct environment {
-	char tty[PATH_MAX], cgroup[PATH_MAX], preload[PATH_MAX];
+	char tty[PATH_MAX], cgroup[PATH_MAX];
+	struct briefing_environment briefing;
 	struct hidden_environment hidden;
-	char *list[8];
+	char *list[10];
 };
 
 static char *const *build_environment(struct environment *e, const struct criu_spawn *s)
@@ -53,11 +55,14 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 	e->list[n++] = (char *)"CRIU_LIBS_DIR=/proc/self/ns"; /* exists, and has no plugins */
 	e->list[n++] = (char *)ENV_PATH;
 	e->list[n++] = (char *)"LC_ALL=C";
+	if (s->briefing) {
+		briefing_environment(s->briefing, s->hidden_fd ? DUMP_LIBRARY : RESTORE_LIBRARY,
+				     &e->briefing);
+		e->list[n++] = e->briefing.preload;
+		e->list[n++] = e->briefing.file;
+	}
 	if (s->cgroup) {
-		snprintf(e->preload, sizeof(e->preload), "LD_PRELOAD=%s/" PRELOAD_LIBRARY,
-			 libexec_dir());
 		snprintf(e->cgroup, sizeof(e->cgroup), "%s=%s", GUARD_ENV, s->cgroup);
-		e->list[n++] = e->preload;
 		e->list[n++] = e->cgroup;
 	}
 	if (s->cgroup && getenv(CTTY_ENV)) {
@@ -66,7 +71,6 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 	}
 	if (s->hidden_fd) {
 		hidden_environment(s->hidden_fd, &e->hidden);
-		e->list[n++] = e->hidden.preload;
 		e->list[n++] = e->hidden.list;
 	}
 	e->list[n] = NULL;
@@ -111,28 +115,14 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	_exit(127);
 }
 
-/* Fails if a restore needs the preload library and it is missing: criu would run without it. */
-static int check_preload(const struct criu_spawn *s, struct err *e)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/" PRELOAD_LIBRARY, libexec_dir());
-	if (!s->cgroup || access(path, R_OK) == 0)
-		return 0;
-	return err_sys(e, -errno, "Cannot restore a job without %s", path);
-}
-
 int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e)
 {
 	_cleanup_fd_ int mine = -1, theirs = -1;
 	pid_t parent = getpid();
 	struct criu *c;
-	int sk[2], r;
+	int sk[2];
 	pid_t pid;
 
-	r = check_preload(s, e);
-	if (r < 0)
-		return r;
 	c = calloc(1, sizeof(*c));
 	if (!c)
 		return -ENOMEM;

@@ -17,6 +17,7 @@
 
 #define CRIU_ERRMSG_MAX 512
 
+struct briefing;
 struct criu;
 
 struct criu_spawn {
@@ -24,7 +25,8 @@ struct criu_spawn {
 	const int *keep_fds; /* descriptors that criu inherits under the same numbers */
 	size_t keep_fd_count;
 	bool die_with_parent; /* SIGKILL when the calling thread ends */
-	int hidden_fd;        /* file of pages not to save (ckpt/memory/hidden_pages.h); 0 = none */
+	int hidden_fd; /* a dump: the pages not to save (ckpt/memory/hidden_pages.h); else 0 */
+	const struct briefing *briefing; /* NULL for a criu that only answers questions */
 };
 
 enum criu_event_kind {

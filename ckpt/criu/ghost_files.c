@@ -1,115 +1,299 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Derives the temporary paths of criu's ghost files from files.img and remap-fpath.img, so that
- * leftovers can be removed and restored files recognised. Refuses the move if a ghost is a deleted
- * directory. See ghost_files.h.
+ * Reads and adapts the images of deleted files; see ghost_files.h. files.img has an entry for each
+ * time that a file is open. remap-fpath.img leads from such an entry to a ghost, whose image has
+ * the file's attributes and contents.
  */
 #include "ckpt/criu/ghost_files.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/net/message.h"
 
-#define IMAGE_MAX (64u << 20)
-#define REMAP_IMAGE "remap-fpath.img"
-#define REMAP_GHOST 1
-/*
- * Bytes to read from the start of a ghost image. They must include its first entry, which holds the
- * file's mode; the file's content follows and is not needed.
- */
-#define ENTRY_MAX 8192
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
 
-struct img {
-	uint8_t *data;
-	size_t len;
+#define REMAP_IMAGE "remap-fpath.img"
+#define FILES_IMAGE "files.img"
+#define REMAP_GHOST 1
+#define HEAD_MAX 8192 /* bytes at the start of a ghost's image that hold its attributes */
+
+struct ghost {
+	struct {
+		uint64_t dev, inode;
+	} original;
+	uint32_t id;
+	bool is_directory;
+	bool goes_elsewhere;
+	bool has_mount;
+	int32_t mount; /* of its first entry */
+	UT_hash_handle hh;
 };
 
-static void find_file_name(const struct img *files, uint32_t id, char *ret, size_t size)
+/* An entry of files.img that is a deleted file. */
+struct use {
+	uint32_t id;
+	struct ghost *ghost;
+	UT_hash_handle hh;
+};
+
+struct ghost_files {
+	struct ghost *ghosts;
+	struct use *uses;
+	char *paths;
+	size_t paths_len;
+};
+
+/* The state of ghost_files_prepare(). */
+struct preparation {
+	struct ghost_files *files;
+	int images;
+	const struct job_tree *tree;
+	FILE *paths;
+	bool needs_shm;
+	int32_t shm_mount; /* criu's ID of the job's /dev/shm, or -1 */
+	struct err *e;
+};
+
+struct image_name {
+	char s[IMAGE_NAME_MAX];
+};
+
+static struct image_name image_of(uint32_t ghost)
 {
-	size_t pos = IMAGE_HEADER, len;
-	const uint8_t *entry;
+	struct image_name name;
 
-	*ret = '\0';
-	while (image_next(files->data, files->len, &pos, &entry, &len) > 0) {
-		_cleanup_(msg_freep) Image__File *f =
-			msg_unpack(&image__file__descriptor, entry, len);
-
-		if (f && f->has_id && f->id == id && f->reg && f->reg->name) {
-			snprintf(ret, size, "%s", f->reg->name);
-			return;
-		}
-	}
+	snprintf(name.s, sizeof(name.s), "ghost-file-%x.img", ghost);
+	return name;
 }
 
-static bool is_directory(int images, uint32_t id)
+/* ------------------------------------------------------------------ the ghosts' own images */
+
+/* Returns the attributes in the image @fd, or NULL. The contents begin at *ret_rest. */
+static Image__Ghost *read_head(int fd, off_t *ret_rest)
 {
-	_cleanup_(msg_freep) Image__Ghost *g = NULL;
 	size_t pos = IMAGE_HEADER, len;
-	uint8_t buf[ENTRY_MAX];
+	uint8_t buf[HEAD_MAX];
+	const ssize_t n = read(fd, buf, sizeof(buf));
+	const uint8_t *entry;
+
+	if (n <= IMAGE_HEADER || image_next(buf, (size_t)n, &pos, &entry, &len) <= 0)
+		return NULL;
+	*ret_rest = (off_t)pos;
+	return msg_unpack(&image__ghost__descriptor, entry, len);
+}
+
+/* Replaces the image by one with @head, followed by the bytes of @old from @rest on. */
+static int write_head(int images, uint32_t id, const Image__Ghost *head, int old, off_t rest)
+{
+	uint32_t start[3] = {htole32(IMAGE_MAGIC_COMMON), htole32(IMAGE_MAGIC_GHOST)};
+	_cleanup_free_ uint8_t *packed = NULL;
 	_cleanup_fd_ int fd = -1;
-	const uint8_t *entry;
-	char name[32];
+	size_t len;
 	ssize_t n;
+	int r = msg_pack(&head->base, &packed, &len);
 
-	snprintf(name, sizeof(name), "ghost-file-%x.img", id);
-	fd = openat(images, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	n = fd < 0 ? -1 : read(fd, buf, sizeof(buf));
-	if (n > IMAGE_HEADER && image_next(buf, (size_t)n, &pos, &entry, &len) > 0)
-		g = msg_unpack(&image__ghost__descriptor, entry, len);
-	return g && S_ISDIR(g->mode);
+	if (r < 0)
+		return r;
+	start[2] = htole32((uint32_t)len);
+	if (unlinkat(images, image_of(id).s, 0) == 0)
+		fd = openat(images, image_of(id).s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	r = fd < 0 ? -errno : fd_write_full(fd, start, sizeof(start));
+	if (r == 0)
+		r = fd_write_full(fd, packed, len);
+	while (r == 0 && (n = sendfile(fd, old, &rest, INT_MAX)) != 0)
+		r = n < 0 ? -errno : 0;
+	return r;
 }
 
-static int write_list(int images, const struct img *remaps, const struct img *files, FILE *list,
-		      struct err *e)
+/*
+ * Gives the file an owner and a group that the user can set. Returns true if that changes @head.
+ */
+static bool adopt(Image__Ghost *head, const struct file_user *user)
 {
-	size_t pos = IMAGE_HEADER, len;
-	const uint8_t *entry;
-	char name[PATH_MAX];
+	bool is_member = head->gid == user->gid;
 
-	while (image_next(remaps->data, remaps->len, &pos, &entry, &len) > 0) {
-		_cleanup_(msg_freep) Image__Remap *m =
-			msg_unpack(&image__remap__descriptor, entry, len);
-
-		if (!m || m->remap_type != REMAP_GHOST)
-			continue;
-		find_file_name(files, m->orig_id, name, sizeof(name));
-		/*
-		 * Refuse a deleted directory. criu would create it under its old name, change the
-		 * owner of whatever has that name, and then remove it. By now the name may belong
-		 * to anybody.
-		 */
-		if (is_directory(images, m->remap_id))
-			return err_set(e, -EISDIR,
-				       "the job uses the directory %s%s, which has been deleted: "
-				       "this cannot move",
-				       *name == '/' ? "" : "/", name);
-		if (*name)
-			fprintf(list, "%s%s.cr.%x.ghost%c", *name == '/' ? "" : "/", name,
-				m->remap_id, '\0');
-	}
-	return ferror(list) ? -ENOMEM : 0;
+	for (size_t i = 0; i < user->group_count; i++)
+		is_member = is_member || head->gid == user->groups[i];
+	if (!user->uid || (head->uid == user->uid && is_member))
+		return false;
+	head->uid = user->uid;
+	if (!is_member)
+		head->gid = user->gid;
+	head->mode &= ~(uint32_t)(S_ISUID | S_ISGID);
+	return true;
 }
 
-static int read_image(int dir, const char *name, uint32_t magic, struct img *ret)
+/*
+ * Finds or adds the ghost with the image @id. criu compares only 32 bits of inode numbers, so it
+ * saves a file of /mfs once for each time that it is open. These images become one ghost again.
+ */
+static int find_ghost(struct preparation *p, uint32_t id, struct ghost **ret)
 {
+	_cleanup_fd_ int fd = openat(p->images, image_of(id).s, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	off_t rest;
+	_cleanup_(msg_freep) Image__Ghost *head = fd < 0 ? NULL : read_head(fd, &rest);
+	_cleanup_free_ struct ghost *g = calloc(1, sizeof(*g));
+
+	if (!head || !g)
+		return g ? -EBADMSG : -ENOMEM;
+	g->original.dev = head->dev;
+	g->original.inode = head->ino;
+	HASH_FIND(hh, p->files->ghosts, &g->original, sizeof(g->original), *ret);
+	if (*ret)
+		return 0;
+	g->id = id;
+	g->is_directory = S_ISDIR(head->mode);
+	HASH_ADD(hh, p->files->ghosts, original, sizeof(g->original), g);
+	if (!g->hh.tbl)
+		return -ENOMEM;
+	*ret = steal_ptr(g);
+	return adopt(head, &p->tree->user) ? write_head(p->images, id, head, fd, rest) : 0;
+}
+
+static int add_use(ProtobufCMessage *m, void *arg)
+{
+	Image__Remap *remap = (Image__Remap *)m;
+	_cleanup_free_ struct use *use = NULL;
+	struct preparation *p = arg;
 	int r;
 
-	r = images_read(dir, name, IMAGE_MAX, &ret->data, &ret->len);
-	return r < 0 ? r : image_check(ret->data, ret->len, magic);
+	if (remap->remap_type != REMAP_GHOST)
+		return 0;
+	use = calloc(1, sizeof(*use));
+	if (!use)
+		return -ENOMEM;
+	r = find_ghost(p, remap->remap_id, &use->ghost);
+	if (r < 0)
+		return r;
+	use->id = remap->orig_id;
+	HASH_ADD(hh, p->files->uses, id, sizeof(use->id), use);
+	if (!use->hh.tbl)
+		return -ENOMEM;
+	r = remap->remap_id != use->ghost->id;
+	remap->remap_id = steal_ptr(use)->ghost->id;
+	return r;
+}
+
+/* ------------------------------------------------------------------ their names */
+
+static struct ghost *ghost_of(const struct preparation *p, const Image__File *f)
+{
+	struct use *use = NULL;
+
+	if (f->reg && f->reg->name && *f->reg->name == '/')
+		HASH_FIND(hh, p->files->uses, &f->id, sizeof(f->id), use);
+	return use ? use->ghost : NULL;
+}
+
+static int check_writable(int dir, const char *name)
+{
+	(void)name;
+	return syscall(SYS_faccessat2, dir, "", W_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0
+		       ? -errno
+		       : 0;
+}
+
+static int choose_place(ProtobufCMessage *m, void *arg)
+{
+	const Image__File *f = (Image__File *)m;
+	struct preparation *p = arg;
+	struct ghost *g = ghost_of(p, f);
+
+	if (!g)
+		return 0;
+	/* criu would create it under its old name, which may belong to anybody by now. */
+	if (g->is_directory)
+		return err_set(
+			p->e, -EISDIR,
+			"the job uses the directory %s, which has been deleted: this cannot move",
+			f->reg->name);
+	if (!g->has_mount)
+		g->mount = f->reg->mount;
+	g->has_mount = true;
+	/* criu links all names to one file, and no link leads from one mount to another. */
+	if (!g->goes_elsewhere)
+		g->goes_elsewhere = g->mount != f->reg->mount ||
+				    job_tree_at(p->tree, f->reg->name, check_writable) < 0;
+	p->needs_shm = p->needs_shm || g->goes_elsewhere;
+	return 0;
+}
+
+static int note_shm_mount(ProtobufCMessage *m, void *arg)
+{
+	const Image__Mount *mount = (Image__Mount *)m;
+	struct preparation *p = arg;
+
+	if (mount->mountpoint && strcmp(mount->mountpoint, "/dev/shm") == 0)
+		p->shm_mount = (int32_t)mount->id;
+	return 0;
+}
+
+static int find_shm_mount(void *arg, const char *name)
+{
+	struct preparation *p = arg;
+
+	if (strncmp(name, "mountpoints-", strlen("mountpoints-")) != 0)
+		return 0;
+	return image_edit(p->images, name, IMAGE_MAGIC_MOUNTS, &image__mount__descriptor,
+			  note_shm_mount, p);
+}
+
+static int set_name(ProtobufCMessage *m, void *arg)
+{
+	Image__File *f = (Image__File *)m;
+	struct preparation *p = arg;
+	const struct ghost *g = ghost_of(p, f);
+	char *name;
+
+	if (!g)
+		return 0;
+	if (g->goes_elsewhere && p->shm_mount >= 0) {
+		if (asprintf(&name, GHOST_FILES_ELSEWHERE "%s", f->reg->name) < 0)
+			return -ENOMEM;
+		free(f->reg->name);
+		f->reg->name = name;
+		f->reg->mount = p->shm_mount;
+	}
+	f->reg->has_mode = false; /* adopt() may have changed it */
+	fprintf(p->paths, "%s.cr.%x.ghost%c", f->reg->name, g->id, '\0');
+	return 1;
+}
+
+/* ------------------------------------------------------------------ the interface */
+
+static int edit_images(struct preparation *p)
+{
+	int r = image_edit(p->images, REMAP_IMAGE, IMAGE_MAGIC_REMAP_FPATH,
+			   &image__remap__descriptor, add_use, p);
+
+	if (r < 0 || !p->files->uses)
+		return r;
+	r = image_edit(p->images, FILES_IMAGE, IMAGE_MAGIC_FILES, &image__file__descriptor,
+		       choose_place, p);
+	if (r == 0 && p->needs_shm)
+		r = images_each(p->images, find_shm_mount, p);
+	if (r < 0)
+		return r;
+	return image_edit(p->images, FILES_IMAGE, IMAGE_MAGIC_FILES, &image__file__descriptor,
+			  set_name, p);
 }
 
 bool ghost_files_may_exist(int images)
@@ -117,20 +301,57 @@ bool ghost_files_may_exist(int images)
 	return faccessat(images, REMAP_IMAGE, F_OK, 0) == 0;
 }
 
-int ghost_files_list(int images, char **ret, size_t *ret_len, struct err *e)
+int ghost_files_prepare(struct ghost_files **ret, int images, const struct job_tree *tree,
+			struct err *e)
 {
-	struct img remaps = {0}, files = {0};
-	FILE *list = open_memstream(ret, ret_len);
-	int r = 0;
+	struct ghost_files *g = calloc(1, sizeof(*g));
+	struct preparation p = {g, images, tree, NULL, false, -1, e};
+	int r = -ENOMEM;
 
-	if (!list)
-		return -ENOMEM;
-	if (read_image(images, REMAP_IMAGE, IMAGE_MAGIC_REMAP_FPATH, &remaps) == 0 &&
-	    read_image(images, "files.img", IMAGE_MAGIC_FILES, &files) == 0)
-		r = write_list(images, &remaps, &files, list, e);
-	free(remaps.data);
-	free(files.data);
-	if (fclose(list) != 0)
-		r = -ENOMEM;
-	return r;
+	if (g && (p.paths = open_memstream(&g->paths, &g->paths_len))) {
+		r = ghost_files_may_exist(images) ? edit_images(&p) : 0;
+		if (fclose(p.paths) != 0)
+			r = -ENOMEM;
+	}
+	if (r == 0) {
+		*ret = g;
+		return 0;
+	}
+	ghost_files_free(g);
+	return r == -EISDIR ? r
+			    : err_sys(e, r, "Cannot read the images of the job's deleted files");
+}
+
+struct ghost_files *ghost_files_free(struct ghost_files *g)
+{
+	struct ghost *ghost, *next_ghost;
+	struct use *use, *next_use;
+
+	if (!g)
+		return NULL;
+	HASH_ITER (hh, g->uses, use, next_use) {
+		HASH_DEL(g->uses, use);
+		free(use);
+	}
+	HASH_ITER (hh, g->ghosts, ghost, next_ghost) {
+		HASH_DEL(g->ghosts, ghost);
+		free(ghost);
+	}
+	free(g->paths);
+	free(g);
+	return NULL;
+}
+
+const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len)
+{
+	*ret_len = g ? g->paths_len : 0;
+	return g ? g->paths : NULL;
+}
+
+bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode)
+{
+	for (const struct ghost *ghost = g->ghosts; ghost; ghost = ghost->hh.next)
+		if (file_inode(ghost->original.inode) == inode)
+			return true;
+	return false;
 }

@@ -1,29 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Predicts the temporary paths of criu's "ghost" files, and refuses the restore of a job that uses
- * a deleted directory. To restore an open file that was deleted, criu creates NAME.cr.ID.ghost,
- * opens it and removes it.
+ * Prepares the restore of deleted files, which criu calls ghosts. criu creates each one as
+ * NAME.cr.ID.ghost, links it to NAME, opens it and removes both names. It does all that with the
+ * rights of the job's user (ckpt/preload/user_paths.h).
  *
- * The destination needs these paths for two reasons. A killed criu leaves the files behind, and
- * they would make the next restore fail (ckpt/engine/leftover_files.h). And a ghost file has a new
- * inode, which the comparison of open files must accept (ckpt/state/open_files.h).
+ * So a copy always belongs to the user, and if the user cannot create files where the original was,
+ * it goes to GHOST_FILES_ELSEWHERE followed by the original path. The usual case is a library that
+ * an upgrade has replaced.
  */
 #ifndef MOSIX_CKPT_CRIU_GHOST_FILES_H
 #define MOSIX_CKPT_CRIU_GHOST_FILES_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
+#include "ckpt/process/job_tree.h"
 #include "common/err.h"
+
+#define GHOST_FILES_ELSEWHERE "/dev/shm/.deleted"
+
+struct ghost_files;
 
 /* True if the images may hold a deleted file. */
 bool ghost_files_may_exist(int images);
 /*
- * Returns in *ret the temporary paths that criu will use, as the job sees them, each
- * NUL-terminated; *ret_len is 0 if there are none. The caller frees *ret. Skips images and entries
- * that cannot be read. Returns 0, -ENOMEM, or -EISDIR with a message in @e if the job uses a
- * deleted directory; the restore must then not begin.
+ * Adapts the images of deleted files; call it when the job's /dev/shm is unpacked. Returns 0, or a
+ * negative errno with a message in @e: -EISDIR if the job uses a deleted directory.
  */
-int ghost_files_list(int images, char **ret, size_t *ret_len, struct err *e);
+int ghost_files_prepare(struct ghost_files **ret, int images, const struct job_tree *tree,
+			struct err *e);
+struct ghost_files *ghost_files_free(struct ghost_files *g);
+
+/*
+ * Returns the temporary paths that criu will use, as the job sees them, each NUL-terminated;
+ * *ret_len is 0 if there are none. A killed criu leaves these files behind
+ * (ckpt/engine/leftover_files.h).
+ */
+const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len);
+/* True if a deleted file had this inode number (common/file_identity.h) at the source. */
+bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode);
 
 #endif

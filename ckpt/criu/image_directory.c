@@ -200,15 +200,43 @@ int images_write(int dir, const char *name, const uint8_t *data, size_t len)
 	return fd_write_full(fd, data, len);
 }
 
-int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg)
+static int each_file(int dir, bool images, int (*fn)(void *arg, const char *name), void *arg)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct dirent *e;
 	int r = fd_opendir(dir, ".", &d);
 
 	while (r == 0 && (e = readdir(d))) {
-		if (images_is_image_name(e->d_name))
+		if (images_is_image_name(e->d_name) == images)
 			r = fn(arg, e->d_name);
 	}
 	return r;
+}
+
+int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg)
+{
+	return each_file(dir, true, fn, arg);
+}
+
+static int refuse_unknown(void *arg, const char *name)
+{
+	/* A job cannot switch connection tracking on, so those images are empty. */
+	static const char *const harmless[] = {"netns-ct-", "netns-exp-", "stats-", "irmap-cache"};
+
+	if (*name == '.' || has_suffix(name, strlen(name), ".log"))
+		return 0;
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(*harmless); i++)
+		if (strncmp(name, harmless[i], strlen(harmless[i])) == 0)
+			return 0;
+	return err_set(arg, -ENOTSUP,
+		       "criu has saved a part of the job that this version of MOSIX does not know "
+		       "(%s). Upgrade MOSIX, or install an older criu.",
+		       name);
+}
+
+int images_check_known(int dir, struct err *e)
+{
+	const int r = each_file(dir, false, refuse_unknown, e);
+
+	return r < 0 && r != -ENOTSUP ? err_sys(e, r, "Cannot read the job's images") : r;
 }

@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
+
 #define IMAGE_NAME_MAX 48
 #define IMAGES_LOG "criu.log"
 
@@ -36,5 +38,10 @@ int images_write(int dir, const char *name, const uint8_t *data, size_t len);
 
 /* Calls @fn for each image in the directory until it returns non-zero, and returns that value. */
 int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg);
+/*
+ * Returns -ENOTSUP, with a message in @e, if criu has written a file that is neither a known image
+ * nor a log. The job would arrive without the state in it.
+ */
+int images_check_known(int dir, struct err *e);
 
 #endif

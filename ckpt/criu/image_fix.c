@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/state/interrupted_calls.h"
@@ -59,7 +60,7 @@ static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
 	return false;
 }
 
-static bool fix_core(ProtobufCMessage *m, const void *arg)
+static int fix_core(ProtobufCMessage *m, void *arg)
 {
 	Image__Core *core = (Image__Core *)m;
 	Image__Regs *regs = core->thread_info ? core->thread_info->gpregs : NULL;
@@ -115,7 +116,7 @@ static bool drop_socket_name(Image__UnixSocket *s)
 	return true;
 }
 
-static bool fix_file(ProtobufCMessage *m, const void *arg)
+static int fix_file(ProtobufCMessage *m, void *arg)
 {
 	Image__File *f = (Image__File *)m;
 	bool timer = fix_timer(f->tfd), file = relax_file_checks(f->reg, arg),
@@ -125,8 +126,8 @@ static bool fix_file(ProtobufCMessage *m, const void *arg)
 }
 
 struct fix {
-	bool (*fn)(ProtobufCMessage *m, const void *arg);
-	const void *arg;
+	image_editor *fn;
+	void *arg;
 };
 
 /*
@@ -145,9 +146,10 @@ static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
 	m = msg_unpack(d, entry, len);
 	if (!m)
 		return -EBADMSG;
-	if (!fix->fn(m, fix->arg)) {
+	r = fix->fn(m, fix->arg);
+	if (r <= 0) {
 		msg_free(m);
-		return buffer_add_entry(out, entry, len);
+		return r < 0 ? r : buffer_add_entry(out, entry, len);
 	}
 	r = msg_pack(m, &packed, &packed_len);
 	msg_free(m);
@@ -192,6 +194,19 @@ static int fix_image(uint32_t magic, const ProtobufCMessageDescriptor *d, const 
 	return r;
 }
 
+int image_edit(int images, const char *name, uint32_t magic, const ProtobufCMessageDescriptor *d,
+	       image_editor *fn, void *arg)
+{
+	_cleanup_free_ uint8_t *img = NULL, *edited = NULL;
+	const struct fix fix = {fn, arg};
+	size_t len, edited_len = 0;
+	int r = images_read(images, name, IMAGE_FIX_MAX, &img, &len);
+
+	if (r == 0)
+		r = fix_image(magic, d, &fix, img, len, &edited, &edited_len);
+	return r <= 0 ? r : images_write(images, name, edited, edited_len);
+}
+
 int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
 {
 	static const struct fix fix = {fix_core, NULL};
@@ -202,7 +217,7 @@ int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_le
 int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,
 		    size_t *ret_len)
 {
-	const struct fix fix = {fix_file, names};
+	const struct fix fix = {fix_file, (void *)(uintptr_t)names};
 
 	return fix_image(IMAGE_MAGIC_FILES, &image__file__descriptor, &fix, img, len, ret, ret_len);
 }

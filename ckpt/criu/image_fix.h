@@ -14,6 +14,16 @@
 
 #define IMAGE_FIX_MAX (64u << 20) /* size of the largest image that is parsed, in bytes */
 
+/* Gets one entry of an image. Returns 1 if it has changed the entry, 0, or a negative errno. */
+typedef int image_editor(ProtobufCMessage *entry, void *arg);
+
+/*
+ * Calls @fn for each entry of the image @name, which is of the kind @magic, and writes the image
+ * back if an entry has changed. Returns 0 or a negative errno.
+ */
+int image_edit(int images, const char *name, uint32_t magic, const ProtobufCMessageDescriptor *d,
+	       image_editor *fn, void *arg);
+
 /*
  * Fixes core-*.img. A thread that was blocked in poll(), nanosleep(), futex() … would get EINTR,
  * which breaks programs that do not expect it. Makes the thread restart the call, unless a pending

@@ -174,14 +174,14 @@ static void wait_pidfd(int pidfd, int timeout_ms)
 
 static void remove_ghosts(const struct engine *en)
 {
-	struct leftover_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", en->restore.root}};
+	struct job_tree_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", en->restore.root}};
 	size_t n = en->restore.mount_count;
 
 	for (size_t i = 0; i < n; i++) {
 		m[i + 1].mountpoint = en->restore.mounts[i].mountpoint;
 		m[i + 1].source = en->restore.mounts[i].source;
 	}
-	leftover_remove(en->ghosts, en->ghosts_len, m, n + 1);
+	leftover_remove(en->ghosts, en->ghosts_len, &(struct job_tree){m, n + 1, en->restore.user});
 }
 
 /* Cleans up after a restore that has lost its worker: kills the job, removes the ghost files. */

@@ -31,13 +31,13 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/file_user.h"
 #include "ckpt/state/interrupted_calls.h"
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "common/step_times.h"
 
 struct late_pages;
-struct file_user;
 
 #define ENGINE_KEY_SIZE 32
 #define ENGINE_STREAM_VERSION 3 /* of the image connection: see ckpt/transfer/transfer.h */
@@ -51,6 +51,7 @@ struct file_user;
  * it, which is empty before a restore.
  */
 #define ENGINE_SHM_KEY "shm"
+#define ENGINE_RUN_KEY "run" /* of the job's /run, in which only root can create files */
 
 struct engine;
 
@@ -154,18 +155,20 @@ struct engine_dump {
 	const void *state;       /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
+	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 };
 
 struct engine_restore {
-	/* Everything except @user must stay valid until engine_free(). */
+	/* Everything must stay valid until engine_free(). */
 	const char *root;   /* where the job's "/" is bound */
 	const char *cgroup; /* v2 path of the new copy: existing, empty, thawed */
 	const struct engine_mount *mounts;
 	size_t mount_count;
 	const struct engine_inherit *inherit;
 	size_t inherit_count;
-	const struct file_user *user; /* who restores a checkpoint; NULL in a move */
-	bool own_network;             /* see struct engine_dump */
+	struct file_user user; /* criu uses paths with these rights */
+	bool checkpoint;       /* the images come from a checkpoint */
+	bool own_network;      /* see struct engine_dump */
 };
 
 /*

@@ -2,7 +2,6 @@
 /* Turns the guest's calls (see engine.h) into messages for the worker (ckpt/worker.proto). */
 #include <errno.h>
 
-#include "ckpt/checkpoint/rights.h"
 #include "ckpt/engine/engine_priv.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -129,6 +128,11 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	dump_to_message(d, &m, mounts, list);
 	m.external_ttys = (char **)(uintptr_t)d->external_ttys;
 	m.n_external_ttys = d->external_tty_count;
+	m.has_uid = m.has_gid = true;
+	m.uid = d->user.uid;
+	m.gid = d->user.gid;
+	m.groups = (uint32_t *)(uintptr_t)d->user.groups;
+	m.n_groups = d->user.group_count;
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->waits)
@@ -173,13 +177,11 @@ static int view_to_message(const struct engine_restore *r, struct restore_messag
 	m->root = as_proto_string(r->root);
 	m->mounts = ret->list;
 	m->n_mounts = r->mount_count;
-	if (r->user) {
-		m->has_uid = m->has_gid = true;
-		m->uid = r->user->uid;
-		m->gid = r->user->gid;
-		m->groups = (uint32_t *)(uintptr_t)r->user->groups;
-		m->n_groups = r->user->group_count;
-	}
+	m->has_uid = m->has_gid = true;
+	m->uid = r->user.uid;
+	m->gid = r->user.gid;
+	m->groups = (uint32_t *)(uintptr_t)r->user.groups;
+	m->n_groups = r->user.group_count;
 	return 0;
 }
 
@@ -219,6 +221,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 		return err;
 	m->cgroup = as_proto_string(r->cgroup);
 	m->has_late = m->late = true;
+	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
 	return engine_command(en, WORKER_RESTORE, &m->base, -1);
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Collects the ranges that criu and tar must skip, writes them to a memfd, and builds the
- * environment that preloads the library which hides them. Runs in the source's worker; see
- * hidden_pages.h.
+ * Collects the ranges that criu and tar must skip, and writes them to a memfd. Runs in the
+ * source's worker; see hidden_pages.h.
  */
 #include "ckpt/memory/hidden_pages.h"
 
@@ -14,11 +13,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "ckpt/engine/program_paths.h"
 #include "common/array.h"
 #include "common/fd.h"
-
-#define HIDDEN_LIBRARY "mosix-criu-dump.so"
 
 int hidden_init(struct hidden_list *h)
 {
@@ -60,7 +56,5 @@ void hidden_done(struct hidden_list *h)
 
 void hidden_environment(int fd, struct hidden_environment *ret)
 {
-	snprintf(ret->preload, sizeof(ret->preload), "LD_PRELOAD=%s/" HIDDEN_LIBRARY,
-		 libexec_dir());
 	snprintf(ret->list, sizeof(ret->list), HIDDEN_ENV "=/proc/%d/fd/%d", (int)getppid(), fd);
 }

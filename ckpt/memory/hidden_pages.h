@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_MEMORY_HIDDEN_PAGES_H
 #define MOSIX_CKPT_MEMORY_HIDDEN_PAGES_H
 
-#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -85,13 +84,10 @@ void hidden_cancel(struct hidden_list *h);
 void hidden_done(struct hidden_list *h);
 
 struct hidden_environment {
-	char preload[PATH_MAX], list[64];
+	char list[64];
 };
 
-/*
- * Formats the two environment variables that load the library. Call it in a child of the process
- * that holds @fd.
- */
+/* Formats HIDDEN_ENV. Call it in a child of the process that holds @fd. */
 void hidden_environment(int fd, struct hidden_environment *ret);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The environment variables that configure the library which is preloaded into criu for a restore:
- * the job's terminal (controlling_tty.c) and its cgroup (freeze_guard.c). The library's other
- * parts, file_owner.c and symlink_mounts.c, need no settings.
+ * the job's terminal (controlling_tty.c) and its cgroup (freeze_guard.c). Its other parts
+ * read the briefing (briefing_file.h).
  */
 #ifndef MOSIX_CKPT_PRELOAD_ENVIRONMENT_H
 #define MOSIX_CKPT_PRELOAD_ENVIRONMENT_H
@@ -14,6 +14,5 @@
 #define CTTY_ENV "MOSIX_JOB_TTY"
 /* The cgroup into which the job is restored. */
 #define GUARD_ENV "MOSIX_JOB_CGROUP"
-#define PRELOAD_LIBRARY "mosix-criu.so"
 
 #endif

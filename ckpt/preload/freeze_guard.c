@@ -19,7 +19,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ckpt/preload/briefed.h"
 #include "ckpt/preload/environment.h"
+#include "ckpt/preload/user_paths.h"
 #include "common/fail_point.h"
 
 /*
@@ -54,13 +56,21 @@ static bool is_frozen(void)
 	return n == 1 && c == '1';
 }
 
+static void pass_fail_point(const char *name)
+{
+	(void)name;
+	user_paths_suspend(true);
+	FAIL_POINT(name);
+	user_paths_suspend(false);
+}
+
 static void before_detach(pid_t pid)
 {
 	static bool frozen;
 
 	if (frozen || !is_of_job(pid))
 		return;
-	FAIL_POINT("ckpt/detach");
+	pass_fail_point("ckpt/detach");
 	if (!is_frozen())
 		raise(SIGKILL);
 	frozen = true;
@@ -74,7 +84,7 @@ static void before_step(pid_t pid)
 	if (seen || !is_of_job(pid))
 		return;
 	seen = true;
-	FAIL_POINT("ckpt/traced");
+	pass_fail_point("ckpt/traced");
 }
 
 /* Returns the word that was read, as the C library's ptrace() does for the PEEK requests. */
@@ -108,6 +118,7 @@ long ptrace(enum __ptrace_request request, ...)
 	case PTRACE_SEIZE:
 	case PTRACE_SETOPTIONS:
 		data |= PTRACE_O_EXITKILL;
+		briefed_report(BRIEFING_TRACES);
 		break;
 	case PTRACE_SYSCALL:
 		before_step(pid);

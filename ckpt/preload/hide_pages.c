@@ -5,6 +5,8 @@
  * A program that asks in another way saves those pages too, which only costs time. The library also
  * keeps criu from writing into a process until the worker has finished reading the job's memory.
  */
+#include "ckpt/preload/hide_pages.h"
+
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -62,6 +64,11 @@ static void load_list(bool wait)
 	if (loaded)
 		map_list(fd);
 	close(fd);
+}
+
+void hide_pages_load(void)
+{
+	load_list(true);
 }
 
 /* Writes the descriptor's path to @ret, truncated if necessary, or "". */

@@ -14,8 +14,10 @@ int file_user_become(const struct file_user *user)
 		return -errno;
 	setfsgid(user->gid);
 	setfsuid(user->uid);
-	/* setfsuid() reports no errors; only a second call shows whether the first one worked. */
-	return (uid_t)setfsuid((uid_t)-1) == user->uid ? 0 : -EPERM;
+	/* These report no errors; only a second call shows whether the first one worked. */
+	if ((uid_t)setfsuid((uid_t)-1) != user->uid || (gid_t)setfsgid((gid_t)-1) != user->gid)
+		return -EPERM;
+	return 0;
 }
 
 int file_user_become_root(void)

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -150,4 +151,27 @@ bool tasks_is_kernel_file(const char *name)
 			return true;
 	}
 	return false;
+}
+
+int tasks_user(pid_t pid, struct file_user *ret, gid_t **ret_groups)
+{
+	_cleanup_free_ gid_t *groups = malloc(NGROUPS_MAX * sizeof(*groups));
+	int n = groups ? proc_fs_ids(pid, &ret->uid, &ret->gid) : -ENOMEM;
+
+	if (n == 0)
+		n = proc_groups(pid, groups, NGROUPS_MAX);
+	if (n < 0)
+		return n;
+	ret->group_count = (size_t)n;
+	ret->groups = *ret_groups = steal_ptr(groups);
+	return 0;
+}
+
+int tasks_become_user_of(pid_t pid)
+{
+	_cleanup_free_ gid_t *groups = NULL;
+	struct file_user user;
+	const int r = tasks_user(pid, &user, &groups);
+
+	return r < 0 ? r : file_user_become(&user);
 }

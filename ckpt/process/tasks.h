@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/file_user.h"
+
 /*
  * Lists the processes in a cgroup. Returns their number, or a negative errno. The caller frees
  * *ret.
@@ -34,6 +36,13 @@ int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int nu
 bool tasks_is_memory_shared(pid_t a, pid_t b);
 /* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */
 uint64_t tasks_memory(pid_t pid);
+/*
+ * Gets the identity with which a process accesses files. The caller frees *ret_groups, into which
+ * @ret points. Returns 0 or a negative errno.
+ */
+int tasks_user(pid_t pid, struct file_user *ret, gid_t **ret_groups);
+/* Makes this thread access files as process @pid does, until file_user_become_root(). */
+int tasks_become_user_of(pid_t pid);
 /* Returns a copy of descriptor @number of a process, or a negative errno. */
 int tasks_copy_fd(pid_t pid, int number);
 /* Returns the inode of a process's namespace ("pid", "mnt", …); 0 if the process has exited. */

@@ -13,14 +13,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ckpt/criu/briefing.h"
 #include "ckpt/engine/leftover_files.h"
 #include "ckpt/memory/hidden_pages.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/cgroup.h"
+
+#define TAR_LIBRARY "mosix-tar.so"
+#define TAR_LOG "tar.log"
+#define LOG_MAX (1u << 20)
 
 #define PACK                                                                           \
 	(char *)(uintptr_t)"tar", (char *)(uintptr_t)"--create",                       \
@@ -34,6 +41,7 @@ static char *const unpack_args[] = {
 	(char *)(uintptr_t)"tar",
 	(char *)(uintptr_t)"--extract",
 	(char *)(uintptr_t)"--preserve-permissions",
+	(char *)(uintptr_t)"--strip-components=1", /* skips /dev/shm itself, which is root's */
 	(char *)(uintptr_t)"--numeric-owner",
 	(char *)(uintptr_t)"--xattrs",
 	(char *)(uintptr_t)"--xattrs-include=*",
@@ -42,39 +50,72 @@ static char *const unpack_args[] = {
 };
 
 /*
- * Starts tar in @dir with @archive as its descriptor @target (0 or 1). @hidden is the file of pages
- * to leave out, or 0.
+ * Returns a copy of the mount at @dir on which no symbolic link is followed, and which has no
+ * parent. No path can lead tar out of it.
  */
-static pid_t run_tar(const char *dir, char *const *args, int archive, int target, int hidden)
+static int isolate(const char *dir)
 {
-	struct hidden_environment env;
-	char *envp[] = {(char *)(uintptr_t)"LC_ALL=C", hidden ? env.preload : NULL, env.list, NULL};
-	pid_t pid = fork();
-	int null;
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
+	_cleanup_fd_ int fd = open_tree(AT_FDCWD, dir, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 
-	if (pid)
-		return pid < 0 ? -errno : pid;
+	if (fd < 0 || mount_setattr(fd, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
+		return -errno;
+	return steal_fd(&fd);
+}
+
+static void exec_tar(const struct shm_job *job, char *const *args, int dir, int archive, int target)
+{
+	const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	const int log =
+		openat(job->images, TAR_LOG, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	struct briefing_environment briefing;
+	struct hidden_environment hidden;
+	char *envp[] = {(char *)(uintptr_t)"LC_ALL=C", briefing.preload, briefing.file,
+			job->hidden_fd ? hidden.list : NULL, NULL};
+
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	hidden_environment(hidden, &env);
-	null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	for (int i = 0; i < 3; i++)
-		dup2(i == target ? archive : null, i);
-	if (chdir(dir) == 0) {
+	briefing_environment(job->briefing, TAR_LIBRARY, &briefing);
+	hidden_environment(job->hidden_fd, &hidden);
+	dup2(archive, target);
+	dup2(null, !target);
+	dup2(log, STDERR_FILENO);
+	/* tar starts where it can do no harm. Its library takes it to @dir. */
+	if (dup2(dir, BRIEFING_TAR_DIRECTORY) >= 0 &&
+	    fd_set_cloexec(BRIEFING_TAR_DIRECTORY, false) == 0 && chdir("/proc/self/ns") == 0) {
 		execve("/usr/bin/tar", args, envp);
 		execve("/bin/tar", args, envp);
 	}
 	_exit(127);
 }
 
-static int wait_tar(pid_t pid)
+/* Starts tar with @archive as its descriptor @target (0 or 1). */
+static pid_t run_tar(const struct shm_job *job, char *const *args, int archive, int target)
 {
-	int status;
+	_cleanup_fd_ int dir = isolate(job->dir), pidfd = -1;
+	const pid_t pid = dir < 0 ? dir : cgroup_fork(job->cgroup, 0, &pidfd);
+
+	if (pid == 0)
+		exec_tar(job, args, dir, archive, target);
+	return pid;
+}
+
+/* @verb says what tar was to do. */
+static int wait_tar(const struct shm_job *job, pid_t pid, const char *verb, struct err *e)
+{
+	_cleanup_free_ char *log = NULL;
+	int status, r;
 
 	while (waitpid(pid, &status, 0) < 0) {
 		if (errno != EINTR)
-			return -errno;
+			return err_sys(e, -errno, "Cannot wait for tar");
 	}
-	return status == 0 ? 0 : -EIO;
+	r = briefing_check(job->briefing, BRIEFING_TAR, e);
+	if (r < 0 || status == 0)
+		return r;
+	if (file_read_at(job->images, TAR_LOG, LOG_MAX, &log, NULL) < 0 || !*log)
+		return err_set(e, -EIO, "tar could not %s the job's files in /dev/shm.", verb);
+	return err_set(e, -EIO, "tar could not %s the job's files in /dev/shm (%.*s).", verb,
+		       (int)strcspn(log, "\n"), log);
 }
 
 static bool is_empty(DIR *d)
@@ -89,32 +130,31 @@ static bool is_empty(DIR *d)
 }
 
 /* Starts tar with @args, writing to the new image @name. Returns its pid or a negative errno. */
-static pid_t start_packing(const char *dir, int images, int hidden, const char *name,
-			   char *const *args, struct err *e)
+static pid_t start_packing(const struct shm_job *job, const char *name, char *const *args,
+			   struct err *e)
 {
-	_cleanup_fd_ int fd = openat(images, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	_cleanup_fd_ int fd =
+		openat(job->images, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	pid_t pid;
 
 	if (fd < 0)
 		return err_sys(e, -errno, "Cannot make an image of the job's shared memory files");
-	pid = run_tar(dir, args, fd, 1, hidden);
+	pid = run_tar(job, args, fd, 1);
 	return pid < 0 ? err_sys(e, pid, "Cannot start tar") : pid;
 }
 
-pid_t shm_pack(const char *dir, int images, int hidden, struct err *e)
+pid_t shm_pack(const struct shm_job *job, struct err *e)
 {
-	_cleanup_dir_ DIR *d = opendir(dir);
+	_cleanup_dir_ DIR *d = opendir(job->dir);
 
 	if (!d)
 		return err_sys(e, -errno, "Cannot read the job's shared memory files");
-	return is_empty(d) ? 0 : start_packing(dir, images, hidden, SHM_IMAGE, pack_args, e);
+	return is_empty(d) ? 0 : start_packing(job, SHM_IMAGE, pack_args, e);
 }
 
-int shm_pack_wait(pid_t pid, struct err *e)
+int shm_pack_wait(const struct shm_job *job, pid_t pid, struct err *e)
 {
-	int r = pid ? wait_tar(pid) : 0;
-
-	return r < 0 ? err_set(e, r, "tar could not save the job's files in /dev/shm.") : 0;
+	return pid ? wait_tar(job, pid, "save", e) : 0;
 }
 
 /* ------------------------------------------------------------------ links made by the dump */
@@ -184,12 +224,12 @@ static int find_links(DIR *d, struct file_names *f)
 	return r;
 }
 
-int shm_pack_links(const char *dir, int images, int hidden, struct err *e)
+int shm_pack_links(const struct shm_job *job, struct err *e)
 {
 	_cleanup_(file_names_free) struct file_names f = {0};
 	char *const base[] = {PACK};
 	const size_t n = sizeof(base) / sizeof(*base);
-	_cleanup_dir_ DIR *d = opendir(dir);
+	_cleanup_dir_ DIR *d = opendir(job->dir);
 	_cleanup_free_ char **args = NULL;
 	int r = d ? find_links(d, &f) : -errno;
 
@@ -202,28 +242,25 @@ int shm_pack_links(const char *dir, int images, int hidden, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot save the job's shared memory files");
 	memcpy(args, base, sizeof(base));
 	memcpy(args + n, f.names, f.n_names * sizeof(*args));
-	r = start_packing(dir, images, hidden, SHM_LINKS_IMAGE, args, e);
-	return r < 0 ? r : shm_pack_wait(r, e);
+	r = start_packing(job, SHM_LINKS_IMAGE, args, e);
+	return r < 0 ? r : shm_pack_wait(job, r, e);
 }
 
 /* ------------------------------------------------------------------ the destination */
 
-static int unpack_image(const char *dir, int images, const char *name)
+static int unpack_image(const struct shm_job *job, const char *name, struct err *e)
 {
-	_cleanup_fd_ int fd = openat(images, name, O_RDONLY | O_CLOEXEC);
-	pid_t pid;
+	_cleanup_fd_ int fd = openat(job->images, name, O_RDONLY | O_CLOEXEC);
+	const pid_t pid = fd < 0 ? -errno : run_tar(job, unpack_args, fd, 0);
 
-	if (fd < 0)
-		return errno == ENOENT ? 0 : -errno;
-	pid = run_tar(dir, unpack_args, fd, 0, 0);
-	return pid < 0 ? pid : wait_tar(pid);
+	if (fd < 0 && pid == -ENOENT)
+		return 0;
+	return pid < 0 ? err_sys(e, pid, "Cannot start tar") : wait_tar(job, pid, "restore", e);
 }
 
-int shm_unpack(const char *dir, int images, struct err *e)
+int shm_unpack(const struct shm_job *job, struct err *e)
 {
-	int r = unpack_image(dir, images, SHM_IMAGE);
+	const int r = unpack_image(job, SHM_IMAGE, e);
 
-	if (r == 0)
-		r = unpack_image(dir, images, SHM_LINKS_IMAGE);
-	return r < 0 ? err_set(e, r, "tar could not restore the job's files in /dev/shm.") : 0;
+	return r < 0 ? r : unpack_image(job, SHM_LINKS_IMAGE, e);
 }

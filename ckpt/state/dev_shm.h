@@ -14,20 +14,29 @@
 #define SHM_IMAGE "shm.tar"
 #define SHM_LINKS_IMAGE "shm-links.tar"
 
-/*
- * Starts packing the contents of @dir into the image directory, without the pages that the file
- * @hidden lists (ckpt/memory/hidden_pages.h). Returns the pid to pass to shm_pack_wait(), which
- * waits for it; 0 if @dir is empty; or a negative errno.
- */
-pid_t shm_pack(const char *dir, int images, int hidden, struct err *e);
-int shm_pack_wait(pid_t pid, struct err *e);
-/*
- * Saves the links that the dump has made in @dir, together with their files. criu makes them for
- * open files that have lost their first name, such as semaphores.
- */
-int shm_pack_links(const char *dir, int images, int hidden, struct err *e);
+struct briefing;
 
-/* Unpacks the saved files, if there are any, into @dir at the destination. */
-int shm_unpack(const char *dir, int images, struct err *e);
+struct shm_job {
+	const char *dir; /* where the job's /dev/shm is mounted in the worker's namespace */
+	int images;
+	const struct briefing *briefing; /* gives tar the rights of the job's user */
+	int hidden_fd;      /* source: the pages to leave out (ckpt/memory/hidden_pages.h) */
+	const char *cgroup; /* destination: the job's, so that the files count as its memory */
+};
+
+/*
+ * Starts packing the files into the image directory. Returns the pid to pass to shm_pack_wait(),
+ * which waits for it; 0 if there are none; or a negative errno.
+ */
+pid_t shm_pack(const struct shm_job *job, struct err *e);
+int shm_pack_wait(const struct shm_job *job, pid_t pid, struct err *e);
+/*
+ * Saves the links that the dump has made, together with their files. criu makes them for open files
+ * that have lost their first name, such as semaphores.
+ */
+int shm_pack_links(const struct shm_job *job, struct err *e);
+
+/* Unpacks the saved files, if there are any, at the destination. */
+int shm_unpack(const struct shm_job *job, struct err *e);
 
 #endif

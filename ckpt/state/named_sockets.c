@@ -29,14 +29,12 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/system/proc.h"
 
 /* Opens the file that a socket is bound to, with O_PATH. (linux/un.h conflicts with sys/un.h.) */
 #define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)
 
 #define ASIDE ".mosix-aside."
 #define IN_BETWEEN ".mosix-between."
-#define GROUPS_MAX 1024
 
 struct named {
 	int dir;
@@ -196,20 +194,8 @@ static bool derive_names(struct named *n, const char *last)
 				random_number()) < sizeof(n->between);
 }
 
-/* Makes this thread access files with the credentials of process @pid. */
-static int become_user_of(pid_t pid)
-{
-	gid_t groups[GROUPS_MAX], gid;
-	uid_t uid;
-	int n, r;
-
-	r = proc_fs_ids(pid, &uid, &gid);
-	n = r < 0 ? r : proc_groups(pid, groups, GROUPS_MAX);
-	return n < 0 ? n : file_user_become(&(struct file_user){uid, gid, groups, (size_t)n});
-}
-
 struct name_change {
-	const char *root;
+	int root;
 	void (*fn)(struct named *n);
 };
 
@@ -226,7 +212,7 @@ static int change_socket(void *arg, pid_t pid, int number, int fd)
 		return 0;
 	last = strrchr(path, '/');
 	*last++ = '\0';
-	if (become_user_of(pid) == 0 && derive_names(&n, last)) {
+	if (tasks_become_user_of(pid) == 0 && derive_names(&n, last)) {
 		n.dir = dir = leftover_open_dir(change->root, *path ? path : "/");
 		if (dir >= 0)
 			change->fn(&n);
@@ -236,17 +222,11 @@ static int change_socket(void *arg, pid_t pid, int number, int fd)
 
 static void change_sockets(pid_t init, const char *cgroup, void (*fn)(struct named *n))
 {
-	_cleanup_fd_ int fd = -1;
-	char root[32];
+	_cleanup_fd_ int root = leftover_open_root(init);
 	struct name_change change = {root, fn};
 
-	/* Open the job's root now: the job's user may not be allowed to. */
-	snprintf(root, sizeof(root), "/proc/%d/root", (int)init);
-	fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	snprintf(root, sizeof(root), "/proc/self/fd/%d", fd);
-	(void)tasks_each_socket(cgroup, change_socket, &change);
+	if (root >= 0)
+		(void)tasks_each_socket(cgroup, change_socket, &change);
 }
 
 void named_sockets_move_aside(pid_t init, const char *cgroup)

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Verifies that a restored job uses the same files as the original did. criu reopens files by name,
- * and by then a name may belong to another file. So the source's worker records the file behind
- * each descriptor, mapping, working directory, root directory and executable of every process, and
- * the destination's worker compares them before the vote. The restore of a checkpoint makes the
- * same comparison, and also checks that the user may still open each file.
+ * and by then a name may belong to another file. So the source's worker records the file in each
+ * place of every process (file_places.h), and the destination's worker compares them before the
+ * vote. The restore of a checkpoint makes the same comparison. The record also tells criu's library
+ * which files the job holds, in case its user can no longer open them (ckpt/preload/user_paths.h).
  *
- * A file is identified by its inode number, which is the same at home and through /mfs. The number
- * cannot be reused during a move, since the source still has the file open. Only files of the home
- * node are recorded: all others are recreated at each node, or belong to that node.
+ * A file is identified by its mount in the job, its device and its inode number, in a form that is
+ * the same at home and through /mfs (common/file_identity.h). The number cannot be reused during a
+ * move, since the source still has the file open. Only files of the home node are recorded: all
+ * others are recreated at each node, or belong to that node.
  */
 #ifndef MOSIX_CKPT_STATE_OPEN_FILES_H
 #define MOSIX_CKPT_STATE_OPEN_FILES_H
@@ -17,7 +18,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#include "ckpt/checkpoint/rights.h"
+#include "ckpt/criu/briefing.h"
+#include "ckpt/criu/ghost_files.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
@@ -26,18 +28,23 @@ struct open_files_job {
 	const char *cgroup;
 	Worker__Mount **mounts;
 	size_t mount_count;
-	const struct file_user *user; /* the user who restores a checkpoint, or NULL */
+	const char *root; /* the job's "/" if it has no processes yet, or NULL */
+	bool checkpoint;  /* it comes from a checkpoint */
+	struct briefing *briefing;
 };
 
-/* Records the files of all processes in @extra. Returns 0 or a negative errno. */
+/*
+ * Records the files of all processes in @extra and in the briefing. Returns 0 or a negative errno.
+ */
 int open_files_record(const struct open_files_job *job, Worker__Extra *extra);
+/* Enters the recorded files into the briefing for a restore. Returns 0 or a negative errno. */
+int open_files_brief(const struct open_files_job *job, const Worker__Extra *extra);
 /*
  * Returns -ESTALE, with a message that names the file, if a process holds a file other than the
- * one recorded in @extra, or one that @job->user may no longer open. @ghosts lists the deleted
- * files that criu has recreated (ckpt/criu/ghost_files.h).
+ * one recorded in @extra. @ghosts are the deleted files that criu has recreated.
  */
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
-		       const char *ghosts, size_t ghosts_len, struct err *e);
+		       const struct ghost_files *ghosts, struct err *e);
 
 /* Returns the mount on which the path @name in the job lies, or NULL for "/". */
 const Worker__Mount *open_files_mount(const struct open_files_job *job, const char *name);

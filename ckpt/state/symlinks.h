@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Lets the worker enable symbolic links again after a restore. While criu restores a job, the job's
- * mounts are "nosymfollow": criu acts as root, and the job's user could have replaced a directory
- * with a link since the dump.
+ * mounts are "nosymfollow": the job's user could have replaced a directory with a link since the
+ * dump, and criu builds the mounts as root.
  */
 #ifndef MOSIX_CKPT_STATE_SYMLINKS_H
 #define MOSIX_CKPT_STATE_SYMLINKS_H

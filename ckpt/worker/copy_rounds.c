@@ -318,10 +318,10 @@ static int copy_round(struct source *s, pid_t unwatched)
 
 static dev_t shm_device(const struct source *s)
 {
-	char path[PATH_MAX];
+	const char *path = source_shm_path(s);
 	struct stat st;
 
-	return source_shm_path(s, path, sizeof(path)) && stat(path, &st) == 0 ? st.st_dev : 0;
+	return path && stat(path, &st) == 0 ? st.st_dev : 0;
 }
 
 int source_copy(struct source *s)

@@ -20,11 +20,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/engine/leftover_files.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/dev_shm.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
@@ -42,11 +39,14 @@
 
 /* ------------------------------------------------------------------ criu */
 
-/* Mounts a private /tmp. criu creates a directory there, which must vanish however criu ends. */
+/*
+ * Mounts a private /tmp. criu creates a directory there, which must vanish however criu ends, and
+ * works in it with the rights of the job's user.
+ */
 static int hide_tmp(void)
 {
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("tmpfs", "/tmp", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0700") < 0)
+	    mount("tmpfs", "/tmp", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0777") < 0)
 		return -errno;
 	return 0;
 }
@@ -56,7 +56,8 @@ static int spawn_criu(struct destination *d)
 	struct criu_spawn s = {.cgroup = d->w->cgroup,
 			       .keep_fds = d->inherit,
 			       .keep_fd_count = d->inherit_count,
-			       .die_with_parent = true};
+			       .die_with_parent = true,
+			       .briefing = d->w->briefing};
 	int r;
 
 	r = hide_tmp();
@@ -106,38 +107,6 @@ static int send_request(struct destination *d, CriuOpts *opts)
 	return r;
 }
 
-static void remove_leftovers(struct destination *d)
-{
-	struct leftover_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", d->cmd->root}};
-	size_t n = 1;
-
-	for (size_t i = 0; i < d->cmd->n_mounts && n <= ENGINE_MOUNTS_MAX; i++, n++) {
-		m[n].mountpoint = d->cmd->mounts[i]->mountpoint;
-		m[n].source = d->cmd->mounts[i]->source;
-	}
-	leftover_remove(d->ghosts, d->ghosts_len, m, n);
-}
-
-static int find_ghosts(struct destination *d)
-{
-	int r = ghost_files_list(d->images_fd, &d->ghosts, &d->ghosts_len, &d->err);
-
-	if (r == 0 && d->ghosts_len)
-		r = worker_tell_ghosts(d->w, d->ghosts, d->ghosts_len);
-	if (r == 0)
-		remove_leftovers(d); /* from an earlier attempt */
-	return r;
-}
-
-static int unpack_shm(struct destination *d)
-{
-	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
-		if (strcmp(d->cmd->mounts[i]->key, ENGINE_SHM_KEY) == 0)
-			return shm_unpack(d->cmd->mounts[i]->source, d->images_fd, &d->err);
-	}
-	return 0;
-}
-
 static int request_restore(struct destination *d)
 {
 	CriuOpts opts = CRIU_OPTS__INIT;
@@ -146,9 +115,7 @@ static int request_restore(struct destination *d)
 
 	r = destination_fix_images(d);
 	if (r == 0)
-		r = find_ghosts(d);
-	if (r == 0)
-		r = unpack_shm(d);
+		r = destination_prepare_files(d);
 	if (r < 0)
 		return r;
 	worker_criu_opts(&opts, d->images_fd, d->cmd->own_network);
@@ -265,8 +232,10 @@ static int give_memory(struct destination *d)
 
 static int on_notify(struct destination *d, const struct criu_event *ev)
 {
-	int r;
+	int r = briefing_on_notify(d->w->briefing, &d->err);
 
+	if (r < 0)
+		return r;
 	if (ev->pid)
 		d->init = ev->pid;
 	if (strcmp(ev->script, "post-restore") == 0)
@@ -287,16 +256,6 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		r = criu_continue(d->criu, &d->err);
 	/* Restore the extra state while criu detaches. */
 	return r < 0 ? r : put_back_extra(d);
-}
-
-static int compare_files(struct destination *d)
-{
-	const struct file_user user = {d->cmd->uid, d->cmd->gid, d->cmd->groups, d->cmd->n_groups};
-	const struct open_files_job job = {d->init, d->w->cgroup, d->cmd->mounts, d->cmd->n_mounts,
-					   d->cmd->has_uid ? &user : NULL};
-	int r = open_files_compare(&job, d->extra, d->ghosts, d->ghosts_len, &d->err);
-
-	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
 }
 
 static int shorten_waits(struct destination *d)
@@ -344,7 +303,7 @@ static int complete_restore(struct destination *d)
 	r = destination_hand_over_pages(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
-	r = compare_files(d);
+	r = destination_compare_files(d);
 	if (r == 0 && d->has_inotify)
 		r = tell_missed_events(d);
 	return r < 0 ? r : shorten_waits(d);
@@ -377,7 +336,7 @@ static int on_criu(struct destination *d)
 	if (ev.kind == CRIU_NOTIFY)
 		return on_notify(d, &ev);
 	if (!ev.success || ev.pid <= 0) {
-		worker_criu_error(d->images_fd, ev.errmsg, "criu could not restore the job",
+		worker_criu_error(d->w, d->images_fd, ev.errmsg, "criu could not restore the job",
 				  &d->err);
 		return -EIO;
 	}
@@ -440,10 +399,22 @@ static int on_inherit(struct destination *d, const struct chan_frame *f)
 
 static int on_restore(struct destination *d, const struct chan_frame *f)
 {
+	const Worker__Restore *with_user;
+
 	if (d->cmd)
 		return -EPROTO;
 	d->cmd = msg_unpack(&worker__restore__descriptor, f->body, f->len);
-	return has_mounts(d->cmd) ? spawn_criu(d) : -EPROTO;
+	if (!has_mounts(d->cmd))
+		return -EPROTO;
+	/* A guest from before an upgrade names the user of a move only in its view. */
+	with_user = d->cmd->has_uid ? d->cmd : d->view;
+	if (!with_user)
+		return err_set(&d->err, -EPROTO,
+			       "The destination has just been upgraded. Try again.");
+	d->user = (struct file_user){with_user->uid, with_user->gid, with_user->groups,
+				     with_user->n_groups};
+	d->checkpoint = d->cmd->has_uid && !d->cmd->move;
+	return spawn_criu(d);
 }
 
 static int on_frame(struct destination *d, const struct chan_frame *f)
@@ -514,7 +485,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
-	if (d->idle_ms >= WORKER_STALL_MS && d->restore_requested && d->cmd->has_uid)
+	if (d->idle_ms >= WORKER_STALL_MS && d->restore_requested && d->checkpoint)
 		return err_set(
 			&d->err, -ETIMEDOUT,
 			"The restore has waited for %d seconds. Does another program, or the "
@@ -564,7 +535,7 @@ static void destination_done(struct destination *d)
 	stream_free(d->net);
 	fd_close(d->images_fd);
 	criu_free(d->criu, 0);
-	free(d->ghosts);
+	ghost_files_free(d->ghosts);
 	msg_free(d->view);
 	msg_free(d->cmd);
 	msg_free(d->extra);
@@ -580,24 +551,24 @@ static int destination_fail(struct destination *d)
 	if (d->cmd)
 		cgroup_kill(d->w->cgroup, WORKER_FREEZE_MS);
 	if (d->restore_requested)
-		remove_leftovers(d);
+		destination_remove_leftovers(d);
 	return worker_tell_failed(d->w, &d->err, false);
 }
 
 /* Checks that criu works, so that a node without it refuses the move before the job stops. */
-static int probe_criu(struct err *e)
+static int probe_criu(struct worker *w, struct err *e)
 {
-	static const struct criu_spawn plain = {.die_with_parent = true};
+	const struct criu_spawn s = {.die_with_parent = true, .briefing = w->briefing};
 	_cleanup_(criu_freep) struct criu *c = NULL;
-	int r = criu_spawn(&c, &plain, e);
+	int r = criu_spawn(&c, &s, e);
 
-	return r < 0 ? r : criu_probe(c, WORKER_STALL_MS, e);
+	return r < 0 ? r : worker_probe_criu(w, c, e);
 }
 
 int worker_destination(struct worker *w)
 {
 	struct destination d = {.w = w, .images_fd = -1};
-	int r = probe_criu(&d.err);
+	int r = probe_criu(w, &d.err);
 
 	if (r < 0)
 		return worker_tell_failed(w, &d.err, true);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The state and internal functions of the worker at the destination of a move. destination.c runs
- * the main loop, and calls receive.c, prepare_images.c and late_setup.c.
+ * the main loop, and calls receive.c, prepare_images.c, restore_files.c and late_setup.c.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H
@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/criu/ghost_files.h"
 #include "ckpt/memory/page_store.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
@@ -34,11 +35,12 @@ struct destination {
 	size_t inherit_count;
 	Worker__Restore *view; /* see engine_recv(); or NULL */
 	Worker__Restore *cmd;
-	Worker__Extra *extra; /* set once all images have arrived */
-	bool has_inotify;     /* the job has an inotify instance */
+	struct file_user user; /* the job's; set with @cmd */
+	bool checkpoint;       /* the images come from a checkpoint */
+	Worker__Extra *extra;  /* set once all images have arrived */
+	bool has_inotify;      /* the job has an inotify instance */
 	struct criu *criu;
-	char *ghosts; /* see ckpt/criu/ghost_files.h */
-	size_t ghosts_len;
+	struct ghost_files *ghosts;
 	bool restore_requested; /* criu was asked to restore the job */
 	pid_t init;
 	int64_t begun_ms; /* clock_ms() when STATE arrived, just after the source froze the job */
@@ -61,6 +63,18 @@ int destination_on_net(struct destination *d);
  * pages where possible, and copies the others in now. Returns 0 or a negative errno.
  */
 int destination_hand_over_pages(struct destination *d);
+
+/* restore_files.c */
+
+/*
+ * Briefs criu's library, unpacks /dev/shm and prepares the deleted files. Call it after
+ * destination_fix_images(). Returns 0, or a negative errno with a message in d->err.
+ */
+int destination_prepare_files(struct destination *d);
+/* Checks that the restored job has the right files. Returns the same. */
+int destination_compare_files(struct destination *d);
+/* Removes the temporary files of a criu that has failed. */
+void destination_remove_leftovers(struct destination *d);
 
 /* prepare_images.c */
 

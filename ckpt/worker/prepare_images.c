@@ -27,7 +27,7 @@ static int fix_image(void *arg, const char *name)
 {
 	struct destination *d = arg;
 	/* After a checkpoint a new file can get the inode number of the old one. */
-	const struct image_names names = {is_compared, d, d->cmd->has_uid};
+	const struct image_names names = {is_compared, d, d->checkpoint};
 	_cleanup_free_ uint8_t *img = NULL, *fixed = NULL;
 	size_t len, fixed_len;
 	bool core = strncmp(name, "core-", 5) == 0;

@@ -128,8 +128,11 @@ int source_reserve(struct source *s)
 
 static struct open_files_job job_of(const struct source *s)
 {
-	return (struct open_files_job){s->cmd->init, s->cmd->cgroup, s->cmd->mounts,
-				       s->cmd->n_mounts, NULL};
+	return (struct open_files_job){.init = s->cmd->init,
+				       .cgroup = s->cmd->cgroup,
+				       .mounts = s->cmd->mounts,
+				       .mount_count = s->cmd->n_mounts,
+				       .briefing = s->w->briefing};
 }
 
 int source_announce_programs(struct source *s)

@@ -11,7 +11,6 @@
 #include "ckpt/worker/source.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
@@ -107,24 +106,22 @@ static int request_dump(struct source *s)
 	return r;
 }
 
-bool source_shm_path(const struct source *s, char *ret, size_t size)
+const char *source_shm_path(const struct source *s)
 {
-	for (size_t i = 0; i < s->cmd->n_mounts; i++) {
-		if (strcmp(s->cmd->mounts[i]->key, ENGINE_SHM_KEY) != 0)
-			continue;
-		snprintf(ret, size, "/proc/%d/root%s", s->cmd->init, s->cmd->mounts[i]->mountpoint);
-		return true;
-	}
-	return false;
+	return worker_mount_source(s->cmd->mounts, s->cmd->n_mounts, ENGINE_SHM_KEY);
+}
+
+static struct shm_job shm_of(const struct source *s)
+{
+	return (struct shm_job){source_shm_path(s), s->images_fd, s->w->briefing,
+				copier_hidden_fd(s->copier), NULL};
 }
 
 static int pack_shm(struct source *s)
 {
-	char path[PATH_MAX];
+	const struct shm_job shm = shm_of(s);
 
-	if (!source_shm_path(s, path, sizeof(path)))
-		return 0;
-	s->tar_pid = shm_pack(path, s->images_fd, copier_hidden_fd(s->copier), &s->err);
+	s->tar_pid = shm.dir ? shm_pack(&shm, &s->err) : 0;
 	return s->tar_pid < 0 ? s->tar_pid : 0;
 }
 
@@ -134,13 +131,11 @@ static int pack_shm(struct source *s)
  */
 static int complete_shm(struct source *s)
 {
-	char path[PATH_MAX];
-	int r = shm_pack_wait(s->tar_pid, &s->err);
+	const struct shm_job shm = shm_of(s);
+	const int r = shm_pack_wait(&shm, s->tar_pid, &s->err);
 
 	s->tar_pid = 0;
-	if (r < 0 || !source_shm_path(s, path, sizeof(path)))
-		return r;
-	return shm_pack_links(path, s->images_fd, copier_hidden_fd(s->copier), &s->err);
+	return r < 0 || !shm.dir ? r : shm_pack_links(&shm, &s->err);
 }
 
 static int on_post_dump(struct source *s)
@@ -156,6 +151,8 @@ static int on_post_dump(struct source *s)
 	steps_add(&s->w->steps, "criu has saved it");
 	criu_pause(s->criu, false); /* criu may have finished just before it was paused */
 	r = complete_shm(s);
+	if (r == 0)
+		r = images_check_known(s->images_fd, &s->err);
 	if (r == 0 && s->cmd->checkpoint)
 		r = rights_check_images(s->images_fd, &s->err);
 	if (r < 0)
@@ -203,8 +200,10 @@ static int send_last_round(struct source *s)
  */
 static int take_notify(struct source *s, const char *script)
 {
-	int r = on_notify(s, script);
+	int r = briefing_on_notify(s->w->briefing, &s->err);
 
+	if (r == 0)
+		r = on_notify(s, script);
 	if (r < 0 && !s->dumped)
 		criu_answer(s->criu, false);
 	return r == 0 && strcmp(script, SEIZED) == 0 ? send_last_round(s) : r;
@@ -247,7 +246,7 @@ static int on_criu(struct source *s)
 	}
 	if (ev.kind == CRIU_NOTIFY)
 		return take_notify(s, ev.script);
-	worker_criu_error(s->images_fd, ev.errmsg, "criu could not save the job", &s->err);
+	worker_criu_error(s->w, s->images_fd, ev.errmsg, "criu could not save the job", &s->err);
 	criu_log_translate_pids(&s->err, job_pid_of, s);
 	return -EIO;
 }
@@ -440,6 +439,34 @@ static int check_command(const Worker__Dump *d)
 	return 0;
 }
 
+/* Gets the job's user. A guest from before an upgrade names none; its job's processes show it. */
+static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_groups)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	int n;
+
+	*ret = (struct file_user){d->uid, d->gid, d->groups, d->n_groups};
+	if (d->has_uid)
+		return 0;
+	n = tasks_list(d->cgroup, &pids);
+	for (int i = 0; i < n; i++)
+		if (pids[i] != d->init)
+			return tasks_user(pids[i], ret, ret_groups);
+	return n < 0 ? n : -ESRCH;
+}
+
+static int brief_criu(struct source *s)
+{
+	const char *run = worker_mount_source(s->cmd->mounts, s->cmd->n_mounts, ENGINE_RUN_KEY);
+	_cleanup_free_ gid_t *groups = NULL;
+	struct file_user user;
+	int r = find_user(s->cmd, &user, &groups);
+
+	if (r == 0)
+		r = briefing_set_job(s->w->briefing, BRIEFING_DUMP, &user, s->images_fd, run);
+	return r < 0 ? err_sys(&s->err, r, "Cannot give criu the rights of the job's user") : 0;
+}
+
 static int start_dump(struct source *s)
 {
 	int r;
@@ -454,8 +481,10 @@ static int start_dump(struct source *s)
 	s->images_fd = images_open(s->images_budget);
 	if (s->images_fd < 0)
 		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");
+	r = brief_criu(s);
 	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
-	r = s->net ? 0 : source_connect(s);
+	if (r == 0 && !s->net)
+		r = source_connect(s);
 	if (r == 0)
 		r = source_send_state(s);
 	if (r < 0)
@@ -565,7 +594,7 @@ static int wait_command(struct source *s)
 
 static int source_prepare(struct source *s)
 {
-	struct criu_spawn spawn = {0};
+	struct criu_spawn spawn = {.briefing = s->w->briefing};
 	int r;
 
 	r = copier_new(&s->copier);
@@ -575,7 +604,7 @@ static int source_prepare(struct source *s)
 	spawn.hidden_fd = copier_hidden_fd(s->copier);
 	r = criu_spawn(&s->criu, &spawn, &s->err);
 	if (r == 0)
-		r = criu_probe(s->criu, WORKER_STALL_MS, &s->err);
+		r = worker_probe_criu(s->w, s->criu, &s->err);
 	if (r == 0)
 		r = worker_tell_criu(s->w, s->criu);
 	return r < 0 ? r : worker_tell(s->w, ENGINE_READY, 0, 0);

@@ -82,10 +82,8 @@ int source_poll_images(struct source *s);
 
 /* source.c */
 
-/*
- * Writes the path of the job's /dev/shm as the worker sees it. Returns false if the job has none.
- */
-bool source_shm_path(const struct source *s, char *ret, size_t size);
+/* Returns the path of the job's /dev/shm as the worker sees it, or NULL if the job has none. */
+const char *source_shm_path(const struct source *s);
 
 /* Takes the guest's reason for aborting the move from a WORKER_DECIDE frame. Returns -ECANCELED. */
 int source_take_abort(struct source *s, const struct chan_frame *f);

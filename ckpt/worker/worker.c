@@ -184,7 +184,23 @@ void worker_criu_opts(CriuOpts *o, int images, bool own_network)
 	o->network_lock = CRIU_NETWORK_LOCK_METHOD__SKIP;
 }
 
-void worker_criu_error(int images, const char *errmsg, const char *what, struct err *e)
+int worker_probe_criu(struct worker *w, struct criu *c, struct err *e)
+{
+	const int r = criu_probe(c, WORKER_STALL_MS, e);
+
+	return r < 0 ? r : briefing_check(w->briefing, BRIEFING_LOADED, e);
+}
+
+const char *worker_mount_source(Worker__Mount *const *mounts, size_t count, const char *key)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(mounts[i]->key, key) == 0)
+			return mounts[i]->source;
+	return NULL;
+}
+
+void worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
+		       struct err *e)
 {
 	_cleanup_free_ uint8_t *log = NULL;
 	const char *debug = getenv("MOSIX_CRIU_LOG");
@@ -192,6 +208,7 @@ void worker_criu_error(int images, const char *errmsg, const char *what, struct 
 
 	images_read(images, IMAGES_LOG, LOG_MAX, &log, &len);
 	criu_log_to_error((char *)log, errmsg, what, e);
+	briefing_explain(w->briefing, e);
 	if (debug && log)
 		log_err("%s: criu's log: %s", what, (char *)log);
 }
@@ -239,6 +256,8 @@ static int worker_init(struct worker *w, const char *fd_text)
 		r = chan_new(&w->chan, s, CHAN_FRAME_MAX, WORKER_QUEUE_MAX);
 	if (r == 0)
 		r = cgroup_self(w->own_cgroup, sizeof(w->own_cgroup));
+	if (r == 0)
+		r = briefing_new(&w->briefing);
 	return r;
 }
 
@@ -265,5 +284,6 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	chan_free(w.chan);
+	briefing_free(w.briefing);
 	return r < 0;
 }

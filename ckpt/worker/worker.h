@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/criu/briefing.h"
 #include "ckpt/criu/criu_progress.h"
 #include "ckpt/criu/criu_rpc.h"
 #include "ckpt/engine/engine.h"
@@ -40,6 +41,7 @@ enum worker_frame {
 };
 
 struct worker {
+	struct briefing *briefing;          /* for the libraries in criu and tar */
 	struct chan *chan;                  /* to the guest */
 	const char *cgroup;                 /* destination: the new copy's cgroup */
 	char own_cgroup[256];               /* the worker's own cgroup */
@@ -80,7 +82,12 @@ int worker_tell_criu(struct worker *w, struct criu *c);
 
 /* Sets the criu options that dump and restore share. */
 void worker_criu_opts(CriuOpts *o, int images, bool own_network);
+/* Checks that criu works and has loaded our library, before the job is disturbed. */
+int worker_probe_criu(struct worker *w, struct criu *c, struct err *e);
+/* Returns the path in the worker's namespace of the job's mount with this key, or NULL. */
+const char *worker_mount_source(Worker__Mount *const *mounts, size_t count, const char *key);
 /* Builds an error message in @e from criu's log in the image directory. */
-void worker_criu_error(int images, const char *errmsg, const char *what, struct err *e);
+void worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
+		       struct err *e);
 
 #endif

@@ -156,3 +156,8 @@ void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret)
 		ret->spec.termios = &ret->termios;
 	}
 }
+
+struct file_user job_spec_user(const Mosix__JobSpec *spec)
+{
+	return (struct file_user){spec->uid, spec->gid, spec->groups, spec->n_groups};
+}

@@ -7,6 +7,7 @@
 #ifndef MOSIX_JOB_CONTAINER_JOB_SPEC_H
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
 
+#include "ckpt/process/file_user.h"
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/init/init.h"
@@ -28,6 +29,9 @@ int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, 
  */
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
 void job_spec_init_done(struct init_spec *s);
+
+/* Returns the identity with which the job accesses files. The groups are borrowed from @spec. */
+struct file_user job_spec_user(const Mosix__JobSpec *spec);
 
 struct job_stdio_spec {
 	struct stdio_spec spec; /* points into this structure: do not copy it */

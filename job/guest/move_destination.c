@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "ckpt/checkpoint/rights.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -116,19 +115,13 @@ static void send_prepared(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
 }
 
-static struct file_user user_of(const Mosix__JobSpec *s)
-{
-	return (struct file_user){s->uid, s->gid, s->groups, s->n_groups};
-}
-
 static int pass_connection_on(struct guest *g, int bulk)
 {
-	const struct file_user user = user_of(g->spec);
 	const struct engine_restore view = {
 		.root = g->container.root,
 		.mounts = g->container.mounts,
 		.mount_count = g->container.mount_count,
-		.user = &user,
+		.user = job_spec_user(g->spec),
 	};
 
 	return engine_recv(g->move.engine, bulk, g->move.key, &view);
@@ -149,14 +142,14 @@ static void start_restore(struct guest *g, const struct engine_event *ev)
 {
 	struct guest_move *mv = &g->move;
 	struct err e = {0};
-	const struct file_user user = user_of(g->spec);
 	struct engine_restore r = {
 		.root = g->container.root,
 		.cgroup = g->cgroup,
 		.mounts = g->container.mounts,
 		.mount_count = g->container.mount_count,
 		.inherit = mv->inherit,
-		.user = mv->id ? NULL : &user,
+		.user = job_spec_user(g->spec),
+		.checkpoint = !mv->id,
 		.own_network = g->network.spec != NULL,
 	};
 

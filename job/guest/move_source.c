@@ -22,6 +22,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 
 #define GIVE_UP_SECONDS 2.0
@@ -333,6 +334,7 @@ static int start_dump(struct guest *g, struct err *e)
 		.token = mv->token,
 		.key = mv->key,
 		.waits = &g->waits,
+		.user = job_spec_user(g->spec),
 		.own_network = g->network.spec != NULL,
 		.checkpoint = g->save.uses_engine,
 	};

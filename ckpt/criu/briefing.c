@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes the briefing into a memfd, and reads the libraries' reports from it; see briefing.h. */
+#include "ckpt/criu/briefing.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ckpt/engine/program_paths.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+struct briefing {
+	pid_t worker;
+	int fd;
+	struct briefing_file *file;
+};
+
+int briefing_new(struct briefing **ret)
+{
+	_cleanup_free_ struct briefing *b = malloc(sizeof(*b));
+	_cleanup_fd_ int fd = memfd_create("briefing", MFD_CLOEXEC);
+	void *file;
+
+	if (!b || fd < 0 || ftruncate(fd, sizeof(*b->file)) < 0)
+		return -errno;
+	file = mmap(NULL, sizeof(*b->file), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (file == MAP_FAILED)
+		return -errno;
+	*b = (struct briefing){getpid(), steal_fd(&fd), file};
+	*ret = steal_ptr(b);
+	return 0;
+}
+
+struct briefing *briefing_free(struct briefing *b)
+{
+	if (!b)
+		return NULL;
+	munmap(b->file, sizeof(*b->file));
+	close(b->fd);
+	free(b);
+	return NULL;
+}
+
+void briefing_environment(const struct briefing *b, const char *library,
+			  struct briefing_environment *ret)
+{
+	snprintf(ret->preload, sizeof(ret->preload), "LD_PRELOAD=%s/%s", libexec_dir(), library);
+	snprintf(ret->file, sizeof(ret->file), BRIEFING_ENV "=/proc/%d/fd/%d", (int)b->worker,
+		 b->fd);
+}
+
+int briefing_set_job(struct briefing *b, enum briefing_task task, const struct file_user *user,
+		     int images, const char *run)
+{
+	struct briefing_file *f = b->file;
+	struct stat of_images, of_memory, of_run = {0};
+
+	if (user->group_count > BRIEFING_GROUPS_MAX)
+		return -E2BIG;
+	if (fstat(images, &of_images) < 0 || fstat(b->fd, &of_memory) < 0 ||
+	    (run && stat(run, &of_run) < 0))
+		return -errno;
+	f->task = task;
+	f->uid = user->uid;
+	f->gid = user->gid;
+	for (f->group_count = 0; f->group_count < user->group_count; f->group_count++)
+		f->groups[f->group_count] = user->groups[f->group_count];
+	f->images_dev = of_images.st_dev;
+	f->memory_dev = of_memory.st_dev;
+	f->run_dev = of_run.st_dev;
+	return 0;
+}
+
+/* A file beyond the limit is opened only if the user can open it. */
+void briefing_add_held(struct briefing *b, const struct held_file *file)
+{
+	if (b->file->held_count < BRIEFING_HELD_MAX)
+		b->file->held[b->file->held_count++] = *file;
+}
+
+/*
+ * Leaves one entry for each file, with all the access that the job has to it. After a checkpoint an
+ * inode number proves nothing, so only working directories stay, which give no access.
+ */
+static void merge_held(struct briefing_file *f)
+{
+	uint32_t kept = 0;
+
+	qsort(f->held, f->held_count, sizeof(*f->held), held_compare);
+	for (uint32_t i = 0; i < f->held_count;) {
+		struct held_file file = f->held[i];
+
+		while (i < f->held_count && held_compare(&file, &f->held[i]) == 0)
+			file.access |= f->held[i++].access;
+		if (f->task != BRIEFING_CHECKPOINT || !file.access)
+			f->held[kept++] = file;
+	}
+	f->held_count = kept;
+}
+
+int briefing_on_notify(struct briefing *b, struct err *e)
+{
+	struct briefing_file *f = b->file;
+	const unsigned int traces = f->task == BRIEFING_DUMP ? 0 : BRIEFING_TRACES;
+
+	if (atomic_load(&f->ready))
+		return briefing_check(b, BRIEFING_ACTS_AS_USER | traces, e);
+	merge_held(f);
+	atomic_store(&f->ready, true);
+	return briefing_check(b, BRIEFING_LOADED, e);
+}
+
+int briefing_check(const struct briefing *b, unsigned int reports, struct err *e)
+{
+	const char *program = reports & BRIEFING_TAR ? "tar" : "criu";
+	const struct briefing_file *f = b->file;
+
+	if ((atomic_load(&f->reports) & reports) != reports)
+		return err_set(
+			e, -ENOTSUP,
+			"This node's %s runs without MOSIX's libraries in %s, which keep it "
+			"from acting as root for users. Reinstall MOSIX, and use a %s that is "
+			"linked dynamically and obeys LD_PRELOAD.",
+			program, libexec_dir(), program);
+	if (f->unknown_call[0])
+		return err_set(
+			e, -ENOTSUP,
+			"This node's criu calls %.*s(), which MOSIX cannot limit to the user's "
+			"rights. Upgrade MOSIX, or install an older criu.",
+			(int)sizeof(f->unknown_call), f->unknown_call);
+	return 0;
+}
+
+void briefing_explain(const struct briefing *b, struct err *e)
+{
+	const char *path = b->file->denied;
+
+	if (!*path || !strstr(e->text, strerror(EACCES)))
+		return;
+	err_set(e, 0, "The job has %s%.*s open, which its user may no longer open.",
+		*path == '/' ? "" : "/", (int)sizeof(b->file->denied), path);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The worker's side of the briefing (ckpt/preload/briefing_file.h). It tells the libraries in criu
+ * and tar whose rights to use, and refuses to go on unless they have reported that they do.
+ */
+#ifndef MOSIX_CKPT_CRIU_BRIEFING_H
+#define MOSIX_CKPT_CRIU_BRIEFING_H
+
+#include "ckpt/preload/briefing_file.h"
+#include "ckpt/process/file_user.h"
+#include "common/err.h"
+
+struct briefing;
+
+struct briefing_environment {
+	char preload[PATH_MAX], file[64];
+};
+
+/* Returns 0 or a negative errno. */
+int briefing_new(struct briefing **ret);
+struct briefing *briefing_free(struct briefing *b);
+/* Formats the two environment variables that load @library, a file name, and brief it. */
+void briefing_environment(const struct briefing *b, const char *library,
+			  struct briefing_environment *ret);
+
+/*
+ * Names the job's user and the directory of the images. @run is the path of the job's /run, or
+ * NULL. Returns 0 or a negative errno.
+ */
+int briefing_set_job(struct briefing *b, enum briefing_task task, const struct file_user *user,
+		     int images, const char *run);
+/* Lets criu open a file that the job holds, even if its user cannot. */
+void briefing_add_held(struct briefing *b, const struct held_file *file);
+
+/*
+ * Call it for each notification of criu, before the answer. The first one comes before criu touches
+ * the job, and puts the briefing into force. Each later one fails like briefing_check() unless the
+ * library has confirmed that.
+ */
+int briefing_on_notify(struct briefing *b, struct err *e);
+/* Returns 0 if all @reports have come, or else -ENOTSUP with a message in @e. */
+int briefing_check(const struct briefing *b, unsigned int reports, struct err *e);
+/* Replaces criu's message in @e if criu has failed because the user cannot open a file. */
+void briefing_explain(const struct briefing *b, struct err *e);
+
+#endif

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The preloaded library's side of the briefing (briefing_file.h). */
+#ifndef MOSIX_CKPT_PRELOAD_BRIEFED_H
+#define MOSIX_CKPT_PRELOAD_BRIEFED_H
+
+#include "ckpt/preload/briefing_file.h"
+
+/* Returns the briefing, or NULL if the worker is from before an upgrade and gives none. */
+struct briefing_file *briefed_file(void);
+void briefed_report(enum briefing_report report);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reaches a job's directories from outside its mount namespace, with the rights of its user. The
+ * worker and the guest use this while the job has no processes.
+ */
+#ifndef MOSIX_CKPT_PROCESS_JOB_TREE_H
+#define MOSIX_CKPT_PROCESS_JOB_TREE_H
+
+#include <stddef.h>
+
+#include "ckpt/process/file_user.h"
+
+struct job_tree_mount {
+	const char *mountpoint; /* in the job */
+	const char *source;     /* its path in the caller's mount namespace */
+};
+
+struct job_tree {
+	const struct job_tree_mount *mounts; /* including "/" */
+	size_t mount_count;
+	struct file_user user;
+};
+
+/*
+ * Calls @fn as the user, with the directory of @path and the last part of @path. If the directory
+ * is missing, @fn gets the nearest one above it, in which criu would create the file. Follows no
+ * symbolic link. Returns the result of @fn, or a negative errno.
+ */
+int job_tree_at(const struct job_tree *tree, const char *path,
+		int (*fn)(int dir, const char *name));
+
+#endif

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The steps around criu's restore that concern the job's files, in the destination's worker. See
+ * destination.h.
+ */
+#include <errno.h>
+
+#include "ckpt/engine/leftover_files.h"
+#include "ckpt/state/dev_shm.h"
+#include "ckpt/state/open_files.h"
+#include "ckpt/worker/destination.h"
+
+struct tree {
+	struct job_tree tree;
+	struct job_tree_mount mounts[ENGINE_MOUNTS_MAX + 1];
+};
+
+static void find_tree(const struct destination *d, struct tree *ret)
+{
+	const Worker__Restore *c = d->cmd;
+	size_t n = 1;
+
+	ret->mounts[0] = (struct job_tree_mount){"/", c->root};
+	for (size_t i = 0; i < c->n_mounts && n <= ENGINE_MOUNTS_MAX; i++)
+		ret->mounts[n++] =
+			(struct job_tree_mount){c->mounts[i]->mountpoint, c->mounts[i]->source};
+	ret->tree = (struct job_tree){ret->mounts, n, d->user};
+}
+
+static struct open_files_job job_of(const struct destination *d)
+{
+	return (struct open_files_job){
+		.init = d->init,
+		.cgroup = d->w->cgroup,
+		.mounts = d->cmd->mounts,
+		.mount_count = d->cmd->n_mounts,
+		.root = d->init ? NULL : d->cmd->root,
+		.checkpoint = d->checkpoint,
+		.briefing = d->w->briefing,
+	};
+}
+
+static int brief_criu(struct destination *d)
+{
+	const char *run = worker_mount_source(d->cmd->mounts, d->cmd->n_mounts, ENGINE_RUN_KEY);
+	const struct open_files_job job = job_of(d);
+	int r = briefing_set_job(d->w->briefing,
+				 d->checkpoint ? BRIEFING_CHECKPOINT : BRIEFING_ARRIVAL, &d->user,
+				 d->images_fd, run);
+
+	if (r == 0)
+		r = open_files_brief(&job, d->extra);
+	return r < 0 ? err_sys(&d->err, r, "Cannot give criu the rights of the job's user") : 0;
+}
+
+static int unpack_shm(struct destination *d)
+{
+	const struct shm_job shm = {
+		.dir = worker_mount_source(d->cmd->mounts, d->cmd->n_mounts, ENGINE_SHM_KEY),
+		.images = d->images_fd,
+		.briefing = d->w->briefing,
+		.cgroup = d->w->cgroup,
+	};
+
+	return shm.dir ? shm_unpack(&shm, &d->err) : 0;
+}
+
+static int prepare_ghosts(struct destination *d)
+{
+	const char *paths;
+	struct tree t;
+	size_t len;
+	int r;
+
+	find_tree(d, &t);
+	r = ghost_files_prepare(&d->ghosts, d->images_fd, &t.tree, &d->err);
+	paths = ghost_files_paths(d->ghosts, &len);
+	if (r < 0 || !len)
+		return r;
+	leftover_remove(paths, len, &t.tree); /* from an earlier attempt */
+	return worker_tell_ghosts(d->w, paths, len);
+}
+
+int destination_prepare_files(struct destination *d)
+{
+	int r = brief_criu(d);
+
+	if (r == 0)
+		r = unpack_shm(d);
+	return r < 0 ? r : prepare_ghosts(d);
+}
+
+int destination_compare_files(struct destination *d)
+{
+	const struct open_files_job job = job_of(d);
+	const int r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
+
+	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
+}
+
+void destination_remove_leftovers(struct destination *d)
+{
+	size_t len;
+	const char *paths = ghost_files_paths(d->ghosts, &len);
+	struct tree t;
+
+	find_tree(d, &t);
+	leftover_remove(paths, len, &t.tree);
+}
