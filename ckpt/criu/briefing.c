@@ -54,17 +54,28 @@ void briefing_environment(const struct briefing *b, const char *library,
 		 b->fd);
 }
 
+/* Returns 0 if the job has no such mount. */
+static dev_t mount_device(Worker__Mount *const *mounts, size_t count, const char *point)
+{
+	struct stat st;
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(mounts[i]->mountpoint, point) == 0 && mounts[i]->source &&
+		    stat(mounts[i]->source, &st) == 0)
+			return st.st_dev;
+	return 0;
+}
+
 int briefing_set_job(struct briefing *b, enum briefing_task task, const struct file_user *user,
-		     int images, const char *run)
+		     int images, Worker__Mount *const *mounts, size_t mount_count, struct err *e)
 {
 	struct briefing_file *f = b->file;
-	struct stat of_images, of_memory, of_run = {0};
+	struct stat of_images, of_memory;
 
 	if (user->group_count > BRIEFING_GROUPS_MAX)
-		return -E2BIG;
-	if (fstat(images, &of_images) < 0 || fstat(b->fd, &of_memory) < 0 ||
-	    (run && stat(run, &of_run) < 0))
-		return -errno;
+		return err_set(e, -E2BIG, "The job's user is in too many groups.");
+	if (fstat(images, &of_images) < 0 || fstat(b->fd, &of_memory) < 0)
+		return err_sys(e, -errno, "Cannot give criu the rights of the job's user");
 	f->task = task;
 	f->uid = user->uid;
 	f->gid = user->gid;
@@ -72,7 +83,8 @@ int briefing_set_job(struct briefing *b, enum briefing_task task, const struct f
 		f->groups[f->group_count] = user->groups[f->group_count];
 	f->images_dev = of_images.st_dev;
 	f->memory_dev = of_memory.st_dev;
-	f->run_dev = of_run.st_dev;
+	f->run_dev = mount_device(mounts, mount_count, "/run");
+	f->shm_dev = mount_device(mounts, mount_count, "/dev/shm");
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include "ckpt/preload/briefing_file.h"
 #include "ckpt/process/file_user.h"
+#include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
 struct briefing;
@@ -24,11 +25,11 @@ void briefing_environment(const struct briefing *b, const char *library,
 			  struct briefing_environment *ret);
 
 /*
- * Names the job's user and the directory of the images. @run is the path of the job's /run, or
- * NULL. Returns 0 or a negative errno.
+ * Names the job's user and mounts, and the directory of the images. Returns 0, or a negative errno
+ * with a message in @e.
  */
 int briefing_set_job(struct briefing *b, enum briefing_task task, const struct file_user *user,
-		     int images, const char *run);
+		     int images, Worker__Mount *const *mounts, size_t mount_count, struct err *e);
 /* Lets criu open a file that the job holds, even if its user cannot. */
 void briefing_add_held(struct briefing *b, const struct held_file *file);
 

@@ -51,7 +51,6 @@ struct late_pages;
  * it, which is empty before a restore.
  */
 #define ENGINE_SHM_KEY "shm"
-#define ENGINE_RUN_KEY "run" /* of the job's /run, in which only root can create files */
 
 struct engine;
 

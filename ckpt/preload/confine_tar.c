@@ -4,12 +4,21 @@
  * user, and only then takes it to that directory. A tar that has not loaded this library therefore
  * never gets there.
  */
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/capability.h>
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/hide_pages.h"
 #include "ckpt/preload/identity.h"
+
+/* A tar that takes itself for root would not make read-only directories writable for a while. */
+uid_t geteuid(void)
+{
+	const struct briefing_file *b = briefed_file();
+
+	return b ? b->uid : (uid_t)syscall(SYS_geteuid);
+}
 
 __attribute__((constructor)) static void confine_tar(void)
 {

@@ -12,7 +12,7 @@
 
 #include "ckpt/process/file_user.h"
 
-static bool keeps_user;
+static bool keeps_user, is_effective;
 
 /* Makes those permitted capabilities effective that are in @mask. */
 static int set_effective(uint64_t mask)
@@ -28,20 +28,17 @@ static int set_effective(uint64_t mask)
 }
 
 /*
- * Sets the IDs unless they are set already; criu changes them too. A change clears the parent's
- * death signal, and the flag that lets the job's other processes read /proc/PID.
+ * Runs @change. A change of IDs clears the parent's death signal, and the flag that lets the job's
+ * other processes read /proc/PID, so both are set again.
  */
-static int set_ids(const struct file_user *user)
+static int change_ids(int (*change)(const struct file_user *user), const struct file_user *user)
 {
+	const pid_t parent = getppid();
 	int death_signal = 0, r;
-	pid_t parent;
 
-	if ((uid_t)setfsuid((uid_t)-1) == user->uid && (gid_t)setfsgid((gid_t)-1) == user->gid)
-		return 0;
-	parent = getppid();
 	prctl(PR_GET_PDEATHSIG, &death_signal);
 	set_effective(UINT64_MAX);
-	r = file_user_become(user);
+	r = change(user);
 	prctl(PR_SET_DUMPABLE, 1);
 	prctl(PR_SET_PDEATHSIG, death_signal);
 	if (death_signal && getppid() != parent)
@@ -50,11 +47,36 @@ static int set_ids(const struct file_user *user)
 	return r < 0 ? -1 : 0;
 }
 
+/* Asks the kernel for the present IDs, because criu changes them too. */
+static int set_ids(const struct file_user *user)
+{
+	if ((uid_t)setfsuid((uid_t)-1) == user->uid && (gid_t)setfsgid((gid_t)-1) == user->gid)
+		return 0;
+	return change_ids(file_user_become, user);
+}
+
+static int set_effective_ids(const struct file_user *user)
+{
+	if (syscall(SYS_setresgid, -1, user->gid, -1) < 0 ||
+	    syscall(SYS_setresuid, -1, user->uid, -1) < 0)
+		return -errno;
+	return 0;
+}
+
 int identity_become_user(const struct briefing_file *b, uint32_t keep)
 {
 	const struct file_user user = {b->uid, b->gid, b->groups, b->group_count};
 
 	return set_ids(&user) < 0 ? -1 : set_effective(keep);
+}
+
+int identity_become_peer(const struct briefing_file *b)
+{
+	const struct file_user user = {b->uid, b->gid, b->groups, b->group_count};
+
+	is_effective = true;
+	return set_ids(&user) < 0 || change_ids(set_effective_ids, &user) < 0 ? -1
+									      : set_effective(0);
 }
 
 void identity_become_root(void)
@@ -68,9 +90,17 @@ void identity_resume(const struct briefing_file *b)
 	const struct file_user user = {b->uid, b->gid, b->groups, b->group_count}, root = {0};
 	const int error = errno;
 
+	if (is_effective)
+		(void)change_ids(set_effective_ids, &root);
+	is_effective = false;
 	(void)set_ids(keeps_user ? &user : &root);
 	(void)set_effective(UINT64_MAX);
 	errno = error;
+}
+
+bool identity_keeps_user(void)
+{
+	return keeps_user;
 }
 
 void identity_keep_user(const struct briefing_file *b)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Switches the identity with which criu or tar accesses files. The process has one thread, and its
- * real and effective user stays root, so the job's user can neither signal nor trace it.
+ * real and saved user stays root, so the job's user can neither signal nor trace it.
  */
 #ifndef MOSIX_CKPT_PRELOAD_IDENTITY_H
 #define MOSIX_CKPT_PRELOAD_IDENTITY_H
@@ -15,6 +15,11 @@
  * @keep. Returns 0, or -1 with errno set; the caller must then not touch the file.
  */
 int identity_become_user(const struct briefing_file *b, uint32_t keep);
+/*
+ * Like identity_become_user(), and takes the user's effective IDs too. Unix sockets show these to
+ * their peers.
+ */
+int identity_become_peer(const struct briefing_file *b);
 /* Takes root's file-system IDs and all capabilities. */
 void identity_become_root(void);
 /*
@@ -28,5 +33,6 @@ void identity_resume(const struct briefing_file *b);
  * on descriptors or without the C library.
  */
 void identity_keep_user(const struct briefing_file *b);
+bool identity_keeps_user(void);
 
 #endif

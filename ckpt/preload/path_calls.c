@@ -8,14 +8,12 @@
 #include <fcntl.h>
 #include <link.h>
 #include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
@@ -209,22 +207,40 @@ REPLACE(remove, const char *path)
 	return replace_unlink(path) < 0 && (errno != EISDIR || replace_rmdir(path) < 0) ? -1 : 0;
 }
 
-static int use_address(long call, int fd, const struct sockaddr_un *a, socklen_t len)
+/* ------------------------------------------------------------------ unix sockets */
+
+static bool is_unix_socket(int fd)
 {
-	if (len > offsetof(struct sockaddr_un, sun_path) && a->sun_family == AF_UNIX &&
-	    a->sun_path[0])
-		return CALL(AT_FDCWD, NULL, call, fd, a, len);
-	return (int)syscall(call, fd, a, len);
+	int domain = 0;
+
+	getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &(socklen_t){sizeof(domain)});
+	return domain == AF_UNIX;
 }
 
 REPLACE(bind, int fd, const void *address, socklen_t len)
 {
-	return use_address(SYS_bind, fd, address, len);
+	if (!is_unix_socket(fd))
+		return (int)syscall(SYS_bind, fd, address, len);
+	return CALL(AT_FDCWD, NULL, SYS_bind, fd, address, len);
 }
+
+/* SO_PEERCRED names the caller of these three. A job's socket must not pass for one of root. */
+#define PEER_CALL(is_unix, ...) \
+	(int)user_paths_end(!(is_unix) || user_paths_begin_socket() ? syscall(__VA_ARGS__) : -1)
 
 REPLACE(connect, int fd, const void *address, socklen_t len)
 {
-	return use_address(SYS_connect, fd, address, len);
+	return PEER_CALL(is_unix_socket(fd), SYS_connect, fd, address, len);
+}
+
+REPLACE(listen, int fd, int backlog)
+{
+	return PEER_CALL(is_unix_socket(fd), SYS_listen, fd, backlog);
+}
+
+REPLACE(socketpair, int domain, int type, int protocol, int fds[2])
+{
+	return PEER_CALL(domain == AF_UNIX, SYS_socketpair, domain, type, protocol, fds);
 }
 
 /* ------------------------------------------------------------------ attributes */

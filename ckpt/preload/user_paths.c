@@ -23,6 +23,8 @@
 #define AIO_RING_MAGIC 0xa10a10a1
 #define PID_FS_MAGIC 0x50494446
 #define DEVICES_MAX 32
+#define PROC_TRIES 1000
+#define PROC_PAUSE_US 1000
 
 static bool suspended, began;
 
@@ -156,6 +158,17 @@ bool user_paths_begin_reading(int dir, const char *path)
 	return !b || is_criu_path(b, dir, path) || begin_as_user(b);
 }
 
+bool user_paths_begin_socket(void)
+{
+	const struct briefing_file *b = in_force();
+
+	/* Until the job's mounts are ready, criu makes sockets only for itself. */
+	if (!b || b->task == BRIEFING_DUMP || !identity_keeps_user())
+		return user_paths_begin(AT_FDCWD, NULL);
+	began = true;
+	return identity_become_peer(b) == 0;
+}
+
 long user_paths_end(long result)
 {
 	if (began)
@@ -201,12 +214,17 @@ static int deny(void)
 
 /* ------------------------------------------------------------------ files by identity */
 
+/* Follows no link: one could lead to a file that root would open for any job. */
+static int find_file(int dir, const char *path, int flags)
+{
+	return open_restricted(dir, path, O_PATH | O_CLOEXEC | (flags & O_NOFOLLOW), 0,
+			       RESOLVE_NO_SYMLINKS);
+}
+
 /* Returns an O_PATH descriptor. /mfs grants one without the permission, but refuses its use. */
 static int find_as_user(const struct briefing_file *b, int dir, const char *path, int flags)
 {
-	int fd = begin_as_user(b)
-			 ? plain_open(dir, path, O_PATH | O_CLOEXEC | (flags & O_NOFOLLOW), 0)
-			 : -1;
+	int fd = begin_as_user(b) ? find_file(dir, path, flags) : -1;
 
 	if (fd >= 0 && syscall(SYS_faccessat2, fd, "", F_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		fd = fd_close(fd);
@@ -219,8 +237,7 @@ static int find_as_root(const struct briefing_file *b, int dir, const char *path
 	int fd;
 
 	identity_become_root();
-	fd = open_restricted(dir, path, O_PATH | (flags & (O_NOFOLLOW | O_CLOEXEC)), 0,
-			     RESOLVE_NO_SYMLINKS);
+	fd = find_file(dir, path, flags);
 	identity_resume(b);
 	return fd < 0 ? deny() : fd;
 }
@@ -304,7 +321,7 @@ static int reopen_by_identity(const struct briefing_file *b, int found, bool rea
 		return -1;
 	if (is_beyond_job(b, found) || device_of(&st) == b->run_dev)
 		return reopen_as_root(b, found, flags);
-	if (reached && st.stx_uid == b->uid)
+	if ((reached || device_of(&st) == b->shm_dev) && st.stx_uid == b->uid)
 		return reopen_own(b, found, flags);
 	if (reached || b->task != BRIEFING_CHECKPOINT)
 		held = find_held(b, &st);
@@ -329,7 +346,7 @@ static int open_job_path(struct briefing_file *b, int dir, const char *path, int
 	found = find_as_user(b, dir, path, flags);
 	reached = found >= 0;
 	if (!reached)
-		found = find_as_root(b, dir, path, flags | O_CLOEXEC);
+		found = find_as_root(b, dir, path, flags);
 	fd = found < 0 ? -1 : reopen_by_identity(b, found, reached, flags);
 	if (fd < 0 && is_denied())
 		snprintf(b->denied, sizeof(b->denied), "%s", path);
@@ -364,6 +381,14 @@ static int open_proc_link(struct briefing_file *b, int dir, const char *path, in
 	return fd;
 }
 
+static int open_criu_path(struct briefing_file *b, int dir, const char *path, int flags,
+			  mode_t mode)
+{
+	const int fd = open_restricted(dir, path, flags, mode, RESOLVE_NO_MAGICLINKS);
+
+	return fd < 0 && errno == ELOOP ? open_proc_link(b, dir, path, flags) : fd;
+}
+
 int user_paths_open(int dir, const char *path, int flags, mode_t mode)
 {
 	struct briefing_file *b = in_force();
@@ -373,8 +398,14 @@ int user_paths_open(int dir, const char *path, int flags, mode_t mode)
 		return plain_open(dir, path, flags, mode);
 	if (!is_criu_path(b, dir, path))
 		return open_job_path(b, dir, path, flags, mode);
-	fd = open_restricted(dir, path, flags, mode, RESOLVE_NO_MAGICLINKS);
-	return fd < 0 && errno == ELOOP ? open_proc_link(b, dir, path, flags) : fd;
+	/* A restored process closes its /proc/PID to the others for a moment when it changes IDs.
+	 */
+	for (int tries = 1;; tries++) {
+		fd = open_criu_path(b, dir, path, flags, mode);
+		if (fd >= 0 || errno != EACCES || b->task == BRIEFING_DUMP || tries == PROC_TRIES)
+			return fd;
+		usleep(PROC_PAUSE_US);
+	}
 }
 
 /* criu must also see mount points, and the names of held files, that the user cannot reach. */
@@ -388,8 +419,7 @@ int user_paths_stat(int dir, const char *path, struct stat *ret, int flags)
 		r = syscall(SYS_newfstatat, dir, path, ret, flags);
 	if (user_paths_end(r) == 0 || !b || errno != EACCES)
 		return (int)r;
-	found = find_as_root(b, dir, path,
-			     O_CLOEXEC | (flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0));
+	found = find_as_root(b, dir, path, flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0);
 	return found < 0 ? -1 : user_paths_fstat(found, ret);
 }
 

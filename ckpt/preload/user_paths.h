@@ -31,6 +31,8 @@ bool user_paths_begin(int dir, const char *path);
 long user_paths_end(long result);
 /* Like user_paths_begin(), for a call that changes nothing and so may be root's in /proc. */
 bool user_paths_begin_reading(int dir, const char *path);
+/* Like user_paths_begin(), for a call whose caller a unix socket will name to its peer. */
+bool user_paths_begin_socket(void);
 
 /* Call it when criu has built the job's mounts, some of which only root may be able to reach. */
 void user_paths_mounted(void);

@@ -41,6 +41,7 @@ static char *const unpack_args[] = {
 	(char *)(uintptr_t)"tar",
 	(char *)(uintptr_t)"--extract",
 	(char *)(uintptr_t)"--preserve-permissions",
+	(char *)(uintptr_t)"--same-owner",
 	(char *)(uintptr_t)"--strip-components=1", /* skips /dev/shm itself, which is root's */
 	(char *)(uintptr_t)"--numeric-owner",
 	(char *)(uintptr_t)"--xattrs",

@@ -42,15 +42,14 @@ static struct open_files_job job_of(const struct destination *d)
 
 static int brief_criu(struct destination *d)
 {
-	const char *run = worker_mount_source(d->cmd->mounts, d->cmd->n_mounts, ENGINE_RUN_KEY);
+	const enum briefing_task task = d->checkpoint ? BRIEFING_CHECKPOINT : BRIEFING_ARRIVAL;
 	const struct open_files_job job = job_of(d);
-	int r = briefing_set_job(d->w->briefing,
-				 d->checkpoint ? BRIEFING_CHECKPOINT : BRIEFING_ARRIVAL, &d->user,
-				 d->images_fd, run);
+	const int r = open_files_brief(&job, d->extra);
 
-	if (r == 0)
-		r = open_files_brief(&job, d->extra);
-	return r < 0 ? err_sys(&d->err, r, "Cannot give criu the rights of the job's user") : 0;
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot read the list of the job's files");
+	return briefing_set_job(d->w->briefing, task, &d->user, d->images_fd, d->cmd->mounts,
+				d->cmd->n_mounts, &d->err);
 }
 
 static int unpack_shm(struct destination *d)

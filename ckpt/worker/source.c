@@ -457,14 +457,14 @@ static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_g
 
 static int brief_criu(struct source *s)
 {
-	const char *run = worker_mount_source(s->cmd->mounts, s->cmd->n_mounts, ENGINE_RUN_KEY);
 	_cleanup_free_ gid_t *groups = NULL;
 	struct file_user user;
-	int r = find_user(s->cmd, &user, &groups);
+	const int r = find_user(s->cmd, &user, &groups);
 
-	if (r == 0)
-		r = briefing_set_job(s->w->briefing, BRIEFING_DUMP, &user, s->images_fd, run);
-	return r < 0 ? err_sys(&s->err, r, "Cannot give criu the rights of the job's user") : 0;
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot find the job's user");
+	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &user, s->images_fd, s->cmd->mounts,
+				s->cmd->n_mounts, &s->err);
 }
 
 static int start_dump(struct source *s)

@@ -322,8 +322,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	r = build_node_mount(c, "sys", "/sys", "sysfs",
 			     MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL, NULL, e);
 	r = r < 0 ? r
-		  : build_node_mount(c, ENGINE_RUN_KEY, "/run", "tmpfs", MS_NOSUID | MS_NODEV,
-				     "mode=0755", fill_run, e);
+		  : build_node_mount(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
+				     fill_run, e);
 	r = r < 0 ? r
 		  : build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,
 				     e);
@@ -332,7 +332,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 				     NULL, e);
 	return r < 0 ? r
 		     : build_node_mount(c, ENGINE_SHM_KEY, "/dev/shm", "tmpfs",
-					MS_NOSUID | MS_NODEV, "mode=1777", NULL, e);
+					MS_NOSUID | MS_NODEV | MS_NOSYMFOLLOW, "mode=1777", NULL,
+					e);
 }
 
 /* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */

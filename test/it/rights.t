@@ -63,7 +63,18 @@ answers() {
 	assert_eq "$(as_alice "tail -n +$((lines + 1)) out")" "$1" "the job's answer"
 }
 
-move() { as_alice "mosixctl migrate $job $1"; }
+# move NODE: moves the job, once the nodes have cleaned up after an earlier move
+move() {
+	wait_for 10 move_begins "$1"
+	cat "$test_tmp/move"
+	return "$(<"$test_tmp/move.status")"
+}
+move_begins() {
+	local status=0
+	as_alice "mosixctl migrate $job $1" >"$test_tmp/move" 2>&1 || status=$?
+	echo $status >"$test_tmp/move.status"
+	! grep "is being moved already" "$test_tmp/move"
+}
 
 # travels TEXT: moves the job away, on and home; it must answer TEXT on each node
 travels() {
@@ -84,7 +95,7 @@ restore() {
 refused() {
 	local pattern=$1
 	shift
-	fails "$@" >"$test_tmp/refusal" 2>&1
+	fails "$@" >"$test_tmp/refusal" 2>&1 || { cat "$test_tmp/refusal" && return 1; }
 	assert_match "$(cat "$test_tmp/refusal")" "$pattern"
 }
 
@@ -98,6 +109,16 @@ move_despite() {
 	"$@"
 	lab sh "$to" rm -r /run/mosix-fail
 	wait $!
+}
+
+# wrap_tar NODE COMMAND: makes the node's new guests run the shell COMMAND before each start of tar
+wrap_tar() {
+	lab sh "$1" sh -ec "mkdir -p $top && cp /usr/bin/tar $top/tar && install /dev/stdin $top/wrapper
+		mount --bind $top/wrapper /usr/bin/tar" <<-SH
+		#!/bin/sh
+		$2
+		exec $top/tar "\$@"
+	SH
 }
 
 changed() { lab sh "$1" stat -c %z "$2"; } # NODE DIRECTORY
@@ -288,6 +309,20 @@ os.symlink('$top/roots', '/dev/shm/d')" 'os.pread(fd, 9, 0)'
 }
 try "a symbolic link in /dev/shm leads criu into no directory of root" link_in_shm
 
+# The link replaces the file after criu has saved the job's descriptors, and before tar looks.
+link_to_proc() {
+	new_work
+	# shellcheck disable=SC2016
+	wrap_tar n1 'until [ -s /proc/$(pgrep -x criu)/cwd/inventory.img ]; do sleep 0.05; done
+		ln -sf /proc/1/clear_refs /proc/self/fd/3/file && chown -h alice: /proc/self/fd/3/file'
+	start_python 'fd = os.open("/dev/shm/file", os.O_WRONLY | os.O_CREAT, 0o200)' 'os.readlink(f"/proc/self/fd/{fd}")'
+	refused "dev/shm/file" as_alice "mosixctl migrate $job n2"
+	lab sh n1 umount -l /usr/bin/tar
+	answers "/dev/shm/file (deleted)"
+	end_job
+}
+try "a symbolic link in /dev/shm gives the job no file of root in /proc" link_to_proc
+
 unreadable_contents() {
 	new_work
 	as_root "install -m 600 /etc/hostname $work/roots"
@@ -331,22 +366,12 @@ unknown_image() {
 }
 try "a job stays if criu writes an image that MOSIX does not know" unknown_image
 
-# wrap_tar NODE COMMAND: makes the node run the shell COMMAND before each start of tar
-wrap_tar() {
-	lab sh "$1" sh -ec "mkdir -p $top && cp /usr/bin/tar $top/tar && install /dev/stdin $top/wrapper
-		mount --bind $top/wrapper /usr/bin/tar" <<-SH
-		#!/bin/sh
-		$2
-		exec $top/tar "\$@"
-	SH
-}
-
 tar_without_library() {
 	new_work
 	start_python 'open("/dev/shm/file", "w").write("kept")' 'open("/dev/shm/file").read()'
 	wrap_tar n2 'unset LD_PRELOAD'
 	refused "tar runs without MOSIX's libraries" move n2
-	lab sh n2 umount /usr/bin/tar
+	lab sh n2 umount -l /usr/bin/tar
 	answers kept
 	end_job
 }
@@ -358,7 +383,7 @@ shm_is_charged() {
 	start_python 'open("/dev/shm/file", "w").write("kept")' 'open("/dev/shm/file").read()'
 	wrap_tar n2 "grep ^0:: /proc/self/cgroup >$top/cgroup"
 	move n2
-	lab sh n2 umount /usr/bin/tar
+	lab sh n2 umount -l /usr/bin/tar
 	answers kept
 	assert_match "$(lab sh n2 cat "$top/cgroup")" "/jobs/$job\.[0-9]+$" "the cgroup of tar"
 	end_job

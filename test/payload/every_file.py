@@ -11,6 +11,7 @@ import select
 import signal
 import socket
 import stat
+import struct
 import sys
 
 CREATE = os.O_RDWR | os.O_CREAT
@@ -100,12 +101,15 @@ def fifo():
 
 def unix_socket():
     server = socket.create_server("socket", family=socket.AF_UNIX)
+    pair = socket.socketpair()
 
     def check():
         with socket.socket(socket.AF_UNIX) as client:
             client.connect("socket")
             server.accept()[0].close()
-        return os.stat("socket").st_uid == os.getuid()
+            peers = {struct.unpack("3i", s.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[1:]
+                     for s in (client, *pair)}
+        return os.stat("socket").st_uid == os.getuid() and peers == {(os.getuid(), os.getgid())}
     return check
 
 
@@ -124,11 +128,13 @@ def watch():
 
 def shared_memory():
     os.mkdir("/dev/shm/closed")
-    fd = os.open("/dev/shm/closed/file", CREATE, 0)
-    memory_fd = os.open("/dev/shm/open", CREATE, 0o400)
+    os.mkdir("/dev/shm/read-only")
+    fds = [os.open(name, CREATE, 0) for name in ("/dev/shm/closed/file", "/dev/shm/read-only/file")]
+    os.chmod("/dev/shm/closed", 0)
+    os.chmod("/dev/shm/read-only", 0o555)
     os.symlink("/etc", "/dev/shm/link")
-    same = writes_through(memory_fd, lambda: contents("/dev/shm/open"))
-    return lambda: (same() and os.path.samestat(os.fstat(fd), os.stat("/dev/shm/closed/file"))
+    same = writes_through(os.open("/dev/shm/open", CREATE, 0o400), lambda: contents("/dev/shm/open"))
+    return lambda: (same() and all(os.fstat(fd).st_nlink == 1 for fd in fds) and os.path.isdir("/dev/shm/link")
                     and os.lstat("/dev/shm/link").st_uid == os.getuid())
 
 
