@@ -15,10 +15,11 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
-#include <sys/wait.h>
 #include <linux/rseq.h>
 
 #include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
+#include "common/fail_point.h"
 #include "common/system/proc_maps.h"
 
 #define VDSO_MAX 65536
@@ -132,19 +133,18 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 /* Runs the thread for one instruction, or until it stops for another reason. */
 static int single_step(struct injection *in)
 {
-	int status;
+	int stop;
 
 	if (ptrace(PTRACE_SINGLESTEP, in->tid, NULL, NULL) < 0)
 		return -errno;
-	while (waitpid(in->tid, &status, __WALL) < 0)
-		if (errno != EINTR)
-			return -errno;
+	FAIL_POINT("ckpt/injected");
+	stop = thread_wait(in->tid);
 	/*
 	 * SIGSTOP cannot be blocked. Without a ptrace event in the status, it has not stopped the
 	 * process yet.
 	 */
-	in->sigstop_pending |= status >> 8 == SIGSTOP;
-	return WIFSTOPPED(status) ? 0 : -ESRCH;
+	in->sigstop_pending |= stop == SIGSTOP;
+	return stop < 0 ? stop : 0;
 }
 
 long inject_call(struct injection *in, long nr, long a, long b, long c, long d)

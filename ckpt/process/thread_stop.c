@@ -15,6 +15,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/system/proc.h"
 
 #define STOP_TICKS 20000 /* of 100 us each */
@@ -32,15 +33,14 @@ static bool is_stopped(pid_t tid)
  */
 static bool has_vfork_child(pid_t tid)
 {
-	_cleanup_free_ char *children = NULL;
-	char name[32], *next;
-	long child;
+	_cleanup_file_ FILE *children = NULL;
+	char path[64];
+	int child;
 
-	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
-	if (proc_read(tid, name, &children) < 0)
-		return false;
-	for (next = children; (child = strtol(next, &next, 10)) > 0;)
-		if (tasks_is_memory_shared(tid, (pid_t)child))
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)tid, (int)tid);
+	children = fopen(path, "re");
+	while (children && fscanf(children, "%d", &child) == 1)
+		if (tasks_is_memory_shared(tid, child))
 			return true;
 	return false;
 }
@@ -66,25 +66,40 @@ static int wait_stopped(pid_t tid)
 }
 
 /*
+ * Must not wait for an exit: the kernel reports that of a main thread only after the caller has
+ * reaped the other threads that it traces. A wait for stops alone fails as soon as it is a zombie.
+ */
+int thread_wait(pid_t tid)
+{
+	siginfo_t si;
+
+	while (waitid(P_PID, (id_t)tid, &si, WSTOPPED | __WALL) < 0) {
+		if (errno == EINTR)
+			continue;
+		waitpid(tid, NULL, WNOHANG | __WALL);
+		return -ESRCH;
+	}
+	return si.si_status;
+}
+
+/*
  * Interrupts a seized thread and waits until it has stopped for that reason. A signal may stop it
  * first; the thread takes that signal now, because a detach would discard it.
  */
 static int interrupt_thread(pid_t tid)
 {
-	int status;
+	int stop;
 
-	for (long sig = 0;; sig = WSTOPSIG(status)) {
+	for (long sig = 0;; sig = stop) {
 		/* Any stop cancels a pending interrupt, so ask again before the thread continues.
 		 */
 		if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ||
 		    (sig && ptrace(PTRACE_CONT, tid, NULL, sig) < 0))
 			return -errno;
-		while (waitpid(tid, &status, __WALL) < 0)
-			if (errno != EINTR)
-				return -errno;
-		if (!WIFSTOPPED(status))
-			return -ESRCH;
-		if (status >> 16 == PTRACE_EVENT_STOP)
+		stop = thread_wait(tid);
+		if (stop < 0)
+			return stop;
+		if (stop >> 8 == PTRACE_EVENT_STOP)
 			return 0;
 	}
 }
@@ -127,6 +142,7 @@ int thread_stops_release(struct thread_stops *s)
 {
 	int r = 0, e;
 
+	FAIL_POINT("ckpt/threads-held");
 	for (size_t i = 0; i < s->count; i++) {
 		e = thread_release(&s->list[i]);
 		r = r < 0 ? r : e;

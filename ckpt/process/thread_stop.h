@@ -2,6 +2,9 @@
 /*
  * Stops threads of a job briefly with ptrace, so that the guest or the worker can read or change
  * their registers. The threads may be frozen.
+ *
+ * A thread that is killed meanwhile stays a zombie, and keeps its job from ending, until the caller
+ * reaps it or exits.
  */
 #ifndef MOSIX_CKPT_PROCESS_THREAD_STOP_H
 #define MOSIX_CKPT_PROCESS_THREAD_STOP_H
@@ -21,6 +24,11 @@ struct thread_stop {
  * its child is frozen or stopped.
  */
 int thread_stop(struct thread_stop *t, pid_t tid);
+/*
+ * Waits for the next stop of a traced thread. Returns its signal, with any ptrace event in the next
+ * eight bits, or -ESRCH if the thread has died.
+ */
+int thread_wait(pid_t tid);
 /* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
 

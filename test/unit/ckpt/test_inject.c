@@ -128,28 +128,74 @@ static int stop_self(void *arg)
 	return (int)syscall(SYS_kill, syscall(SYS_getpid), SIGSTOP);
 }
 
-static void vfork_parent_is_refused(void **state)
+static int exit_at_once(void *arg)
+{
+	(void)arg;
+	return 0;
+}
+
+/* Makes zombies until /proc needs @bytes to list them. Returns false if there may be no more. */
+static bool fill_list_of_children(char *stack, int bytes)
+{
+	while (bytes > 0) {
+		const pid_t pid = clone(exit_at_once, stack, CLONE_VM | CLONE_VFORK | SIGCHLD, NULL);
+
+		if (pid < 0)
+			return false;
+		waitid(P_PID, (id_t)pid, &(siginfo_t){0}, WEXITED | WNOWAIT);
+		bytes -= snprintf(NULL, 0, "%d ", (int)pid);
+	}
+	return true;
+}
+
+/* *@child becomes the pid of the vfork() child, or -1 if the earlier children cannot be made. */
+static int be_vfork_parent(int earlier_bytes, pid_t *child)
 {
 	static char stack[64 << 10] __attribute__((aligned(16)));
-	pid_t *child = mmap(NULL, sizeof(*child), PROT_READ | PROT_WRITE,
-			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	struct thread_stop t;
-	pid_t pid;
 
-	(void)state;
-	assert_ptr_not_equal(child, MAP_FAILED);
+	if (fill_list_of_children(stack + sizeof(stack), earlier_bytes))
+		clone(stop_self, stack + sizeof(stack),
+		      CLONE_VM | CLONE_VFORK | CLONE_CHILD_SETTID | SIGCHLD, NULL, NULL, NULL, child);
+	__atomic_store_n(child, -1, __ATOMIC_RELAXED);
+	while (wait(NULL) > 0)
+		;
+	return 0;
+}
+
+static void expect_refusal(int earlier_bytes)
+{
+	pid_t *shared = mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE,
+			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct thread_stop t;
+	pid_t pid, child;
+
+	assert_ptr_not_equal(shared, MAP_FAILED);
 	pid = fork();
 	assert_true(pid >= 0);
 	if (pid == 0)
-		_exit(clone(stop_self, stack + sizeof(stack),
-			    CLONE_VM | CLONE_VFORK | CLONE_CHILD_SETTID | SIGCHLD, NULL, NULL, NULL,
-			    child) < 0);
-	while (!__atomic_load_n(child, __ATOMIC_RELAXED))
-		sched_yield();
-	assert_int_equal(thread_stop(&t, pid), -EBUSY);
-	assert_int_equal(kill(*child, SIGKILL), 0);
-	end(pid);
-	munmap(child, sizeof(*child));
+		_exit(be_vfork_parent(earlier_bytes, shared));
+	while (!(child = __atomic_load_n(shared, __ATOMIC_RELAXED)))
+		usleep(1000);
+	if (child > 0) {
+		assert_int_equal(thread_stop(&t, pid), -EBUSY);
+		assert_int_equal(kill(child, SIGKILL), 0);
+	}
+	assert_int_equal(waitpid(pid, NULL, 0), pid);
+	munmap(shared, sizeof(*shared));
+	if (child < 0)
+		skip();
+}
+
+static void vfork_parent_is_refused(void **state)
+{
+	(void)state;
+	expect_refusal(0);
+}
+
+static void vfork_parent_of_many_children_is_refused(void **state)
+{
+	(void)state;
+	expect_refusal(65 << 10);
 }
 
 int main(void)
@@ -159,6 +205,7 @@ int main(void)
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(signal_during_stop_is_delivered),
 		cmocka_unit_test(vfork_parent_is_refused),
+		cmocka_unit_test(vfork_parent_of_many_children_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
