@@ -175,8 +175,7 @@ struct engine_restore {
  * worker and criu run in @worker_cgroup, or in the caller's cgroup if that is NULL. Returns 0 or a
  * negative errno.
  *
- * The guest must be a child subreaper, and must not reap the worker: it may wait only for processes
- * that it knows.
+ * The guest must be a child subreaper, and must reap the children that a killed worker leaves.
  */
 int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 		 const char *worker_cgroup, struct err *e);

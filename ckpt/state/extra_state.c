@@ -25,6 +25,7 @@
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
@@ -72,6 +73,7 @@ static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
 	}
 	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
 		return -errno;
+	FAIL_POINT("ckpt/pid-probe");
 	while (waitpid(child, &status, 0) < 0)
 		if (errno != EINTR)
 			return -errno;

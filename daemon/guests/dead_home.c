@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "ckpt/state/interrupted_calls.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
@@ -38,16 +37,13 @@ static void freeze_copy(struct guest *g)
 /* Waiting for the link is not enough: home may have given the job up meanwhile. */
 void guest_home_is_back(struct guest *g)
 {
-	char group[CGROUP_PATH_MAX + 64];
-	struct call_waits none = {0};
 	int r = 0;
 
 	if (!g->frozen_for_dead_home)
 		return;
-	guest_cgroup(g, group, sizeof(group));
 	g->frozen_for_dead_home = false;
 	if (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !g->settings.frozen)
-		r = calls_thaw(group, &none);
+		r = guest_thaw(g);
 	if (r < 0)
 		log_err("Cannot thaw copy %s: %s", guest_title(g), strerror(-r));
 	else

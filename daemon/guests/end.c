@@ -2,12 +2,17 @@
 /*
  * Ends copies on this node and reports that to their homes. No process of a copy may still run when
  * home learns of its end, so the daemon first kills the cgroup and waits until it can remove it.
+ *
+ * A killed copy ends even if its guest hangs, or if a process cannot die because of a debugger or a
+ * file server. Such a process has SIGKILL pending, so it runs no more.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -24,6 +29,8 @@
 #define RECONNECT_SECONDS 5.0
 /* Time for a guest to exit by itself before the daemon kills it. */
 #define KILL_SECONDS 5.0
+/* Time for a killed copy to end in good order. Freeing a terabyte of memory takes about as long. */
+#define OVERDUE_SECONDS TEST_NUMBER("guests/kill-seconds", 30)
 
 static void guest_arm(struct guest *g, double seconds)
 {
@@ -102,21 +109,35 @@ static void guest_swept(struct guest *g)
 	guests_check_all_known(g->d);
 }
 
+static void start_kill_clock(struct guest *g)
+{
+	if (!g->overdue_ms)
+		g->overdue_ms = clock_ms() + OVERDUE_SECONDS * INT64_C(1000);
+}
+
+static bool is_overdue(const struct guest *g)
+{
+	return g->overdue_ms && clock_ms() >= g->overdue_ms;
+}
+
 static void guest_sweep(struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];
+	bool give_up;
 	int r;
 
 	guest_cgroup(g, group, sizeof(group));
 	r = cgroup_kill(group, 0);
+	/* The sweep goes on when home has acknowledged the report. */
+	give_up = r == -ETIMEDOUT && is_overdue(g) && !g->discarded && !g->exit_report;
 	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
 		log_warn("Cannot kill the remaining processes of copy %s: %s", guest_title(g),
 			 strerror(-r));
 	r = cgroup_remove(group);
-	if (r == 0)
+	if (r == 0 || give_up)
 		guest_swept(g);
 	else
-		guest_arm(g, SWEEP_SECONDS);
+		guest_arm(g, is_overdue(g) ? 1.0 : SWEEP_SECONDS);
 }
 
 static void mark_gone(struct guest *g)
@@ -136,6 +157,7 @@ void guest_gone(struct guest *g)
 void guest_kill(struct guest *g)
 {
 	g->killed = true;
+	start_kill_clock(g);
 	if (g->process_ended || g->process.pidfd < 0) {
 		guest_gone(g);
 		return;
@@ -145,6 +167,16 @@ void guest_kill(struct guest *g)
 		process_kill(&g->process);
 	else
 		guest_arm(g, KILL_SECONDS);
+}
+
+void guest_on_sigkill(struct guest *g)
+{
+	start_kill_clock(g);
+	if (!is_overdue(g) || g->killed || g->discarded || g->exit_report)
+		return;
+	log_warn("Copy %s has not ended after SIGKILL; killing its guest process", guest_title(g));
+	g->killed = true;
+	process_kill(&g->process);
 }
 
 void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)

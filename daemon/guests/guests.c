@@ -13,13 +13,16 @@
 #include <string.h>
 #include <time.h>
 
+#include "ckpt/state/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/system/child_call.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/journal.h"
@@ -30,6 +33,8 @@
 #include "daemon/guests/guest_pool.h"
 #include "daemon/guests/guests_priv.h"
 #include "daemon/journal.pb-c.h"
+
+#define REPAIR_MS 5000
 
 struct guest *guests_find(struct mosixd *d, uint64_t job, uint32_t gen)
 {
@@ -76,6 +81,30 @@ void guest_cgroup(const struct guest *g, char *ret, size_t size)
 			 guest_title(g));
 	else
 		snprintf(ret, size, "%s/jobs/%s", g->d->cgroup, guest_title(g));
+}
+
+static int repair_calls(void *cgroup)
+{
+	struct call_waits none = {0};
+
+	FAIL_POINT("daemon/guest/thaw");
+	return calls_repair(cgroup, &none);
+}
+
+/* A child traces the job's threads: as their tracer, the daemon would get their zombies. */
+int guest_thaw(const struct guest *g)
+{
+	char group[CGROUP_PATH_MAX + 64];
+	int r = 0, thawed;
+
+	guest_cgroup(g, group, sizeof(group));
+	if (cgroup_is_freeze_requested(group))
+		r = child_call("mosix-thaw", repair_calls, group, REPAIR_MS);
+	thawed = cgroup_thaw(group);
+	if (thawed == 0 && r < 0)
+		log_warn("Copy %s continues, but its system calls may fail with EINTR: %s",
+			 guest_title(g), strerror(-r));
+	return thawed;
 }
 
 static void guest_on_died(struct ev_loop *loop, struct ev_io *w, int revents)

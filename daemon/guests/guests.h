@@ -65,6 +65,7 @@ struct guest {
 	struct ev_io died;       /* watches the pidfd */
 	bool process_ended;      /* the guest process has exited */
 	struct ev_timer timer;   /* deadline to reconnect or exit, or the next sweep */
+	int64_t overdue_ms;      /* when a killed copy should have ended; 0 = not killed */
 	int32_t init_pid;        /* of the container's init; 0 = none yet */
 	uint64_t checkpoint_req; /* number of the checkpoint under way; 0 = none */
 	bool lacks_checkpoints;  /* the guest is too old to save checkpoints */

@@ -50,6 +50,8 @@ struct guest *guest_free(struct guest *g);
 /* Returns "HOME.SEQ.GEN", such as "1.17.2", in a static buffer. */
 const char *guest_title(const struct guest *g);
 void guest_cgroup(const struct guest *g, char *ret, size_t size);
+/* Thaws the copy, whose interrupted system calls then continue. Returns 0 or a negative errno. */
+int guest_thaw(const struct guest *g);
 /* Hands an accepted image connection to the guest that waits for @token. Takes @fd. */
 void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd);
 /* Sends the guest a message whose body only names its copy (GuestRef). */
@@ -62,6 +64,8 @@ int guest_socket_new(struct mosixd *d, struct err *e);
 /* end.c */
 /* Kills the copy. Its home gets GuestExited once no process is left. */
 void guest_kill(struct guest *g);
+/* Notes a SIGKILL for the job, which home repeats until it has worked. Enforces it at last. */
+void guest_on_sigkill(struct guest *g);
 /* Starts to clean up a copy whose guest has exited. */
 void guest_gone(struct guest *g);
 void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents);

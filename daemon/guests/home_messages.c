@@ -130,6 +130,8 @@ int guests_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		return -EPROTO;
 	if (!g)
 		return 0;
+	if (m->signal == SIGKILL)
+		guest_on_sigkill(g);
 	/* Home repeats a signal that a disconnected guest misses. */
 	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m->base);
 	return 0;

@@ -106,6 +106,10 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 
 	if (signal < 1 || signal > 64)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
+	if (signal == SIGKILL && j->state == MOSIX__JOB_STATE__JOB_STARTING) {
+		job_kill(j, "it got SIGKILL during its start");
+		return 0;
+	}
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	/* A job that its user has killed must not come back if its node dies now. */
@@ -113,6 +117,10 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		j->spec->recover = false;
 	if (signal == SIGKILL && abandon_on_dead_node(j))
 		return 0;
+	if (signal == SIGKILL && j->signal_count == JOB_SIGNALS_MAX) {
+		job_kill(j, "it got SIGKILL and takes no signals");
+		return 0;
+	}
 	if (j->signal_count == JOB_SIGNALS_MAX)
 		return err_set(e, -EAGAIN, "%u signals are already pending for job %s",
 			       JOB_SIGNALS_MAX, id.s);
@@ -126,6 +134,8 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 	}
 	PUBLISH(j->d, job_signalled, j, signal);
 	send_new_signal(j, signal);
+	if (signal == SIGKILL && j->moving)
+		PUBLISH(j->d, moving_job_killed, j, "The job was killed"); /* may free @j */
 	return 0;
 }
 

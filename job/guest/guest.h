@@ -132,6 +132,7 @@ struct guest {
 	uint32_t state_serial; /* serial of the last change that init reported */
 	uint32_t status;       /* wait status of that change */
 	bool stopped;
+	bool killed;      /* the job has got SIGKILL */
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
 	uint64_t max_rss; /* bytes */
@@ -238,7 +239,10 @@ bool guest_signal(struct guest *g, int sig, bool group);
 void guest_set_foreground(struct guest *g, bool foreground);
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m);
 void guest_job_before_wait(struct guest *g);
-/* Kills all processes of the copy and removes its cgroup. Returns false if some do not die. */
+/*
+ * Kills all processes of the copy and removes its cgroup. Leaves those that do not die in time to
+ * mosixd. Returns false if some may run again.
+ */
 bool guest_kill_all(struct guest *g);
 #define GUEST_TREE_MAX 64
 /* Returns the path of the home node's "/", which may be @buf. */
@@ -308,6 +312,10 @@ void guest_source_retry(struct guest *g);
 void guest_source_save(struct guest *g, const char *name);
 /* Aborts a checkpoint, or a move before its vote, if one is under way. */
 void guest_source_give_up(struct guest *g, const char *why);
+/* Lets a job that is to get SIGKILL run again, unless the source has voted and must wait. */
+void guest_source_job_killed(struct guest *g);
+/* Fails a move or checkpoint whose job has ended before it was saved. */
+void guest_source_job_ended(struct guest *g);
 
 /* checkpoint.c */
 void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m);

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/param.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -44,20 +45,20 @@ __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cg
 int keeper_start(struct keeper *k, const char *cgroup)
 {
 	_cleanup_fd_ int timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-	int sk[2];
+	int sk[2], pidfd;
 	pid_t pid;
 
 	if (timer < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
-	pid = fork();
+	pid = cgroup_fork(NULL, 0, &pidfd);
 	if (pid == 0)
 		keep_job(sk[1], timer, cgroup);
 	fd_close(sk[1]);
 	if (pid < 0) {
 		fd_close(sk[0]);
-		return -errno;
+		return pid;
 	}
-	*k = (struct keeper){pid, sk[0], steal_fd(&timer)};
+	*k = (struct keeper){pid, pidfd, sk[0], steal_fd(&timer)};
 	return 0;
 }
 
@@ -79,8 +80,9 @@ void keeper_stop(struct keeper *k)
 {
 	if (!k->pid)
 		return;
-	kill(k->pid, SIGKILL);
-	waitpid(k->pid, NULL, 0);
+	pidfd_send_signal(k->pidfd, SIGKILL, NULL, 0);
+	waitid(P_PIDFD, (id_t)k->pidfd, &(siginfo_t){0}, WEXITED);
+	close(k->pidfd);
 	close(k->socket);
 	close(k->timer);
 	k->pid = 0;

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -26,9 +27,11 @@
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
+#include "job/guest/children.h"
 #include "job/guest/guest.h"
 
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
+#define REAP_MS 20 /* between two searches for zombies while the copy is being killed */
 
 /* --------------------------------------------------------------------------------- start */
 
@@ -270,7 +273,7 @@ static void guest_job_unwatch(struct guest *g)
 static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
-	struct rusage usage;
+	struct rusage usage = {0};
 
 	(void)loop;
 	(void)revents;
@@ -280,6 +283,7 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 		g->max_rss = (uint64_t)usage.ru_maxrss << 10;
 	guest_job_unwatch(g);
 	g->init = 0;
+	guest_source_job_ended(g);
 }
 
 int guest_job_watch(struct guest *g, struct err *e)
@@ -324,6 +328,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 		return true;
 	if (sigqueue(g->init, INIT_SIGNAL, v) >= 0) {
 		g->stopped &= sig != SIGCONT;
+		g->killed |= sig == SIGKILL;
 		if (sig == SIGCONT)
 			guest_stats_soon(g);
 		if (sig == SIGSTOP || sig == SIGTSTP)
@@ -372,14 +377,25 @@ static void ack_signals(struct guest *g)
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
 }
 
-/* Home resends all unacknowledged signals in order, so accept only the next number. */
+/*
+ * Home resends all unacknowledged signals in order, so accept only the next number.
+ *
+ * SIGKILL is acknowledged only when init is gone. If home has to repeat it, init cannot pass it on,
+ * so the guest kills all processes. If even that fails, mosixd ends the copy (daemon/guests/end.c).
+ */
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
+	if (m->signal == SIGKILL)
+		guest_source_job_killed(g);
+	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->init && !g->frozen) {
+		g->killed = true;
+		(void)cgroup_kill(g->cgroup, 0);
+	}
 	if (!m->seq)
 		(void)guest_signal(g, (int)m->signal, m->group);
 	else if (m->seq == g->signal_seq + 1 && guest_signal(g, (int)m->signal, m->group))
 		g->signal_seq++;
-	if (m->seq && m->seq <= g->signal_seq && !g->frozen)
+	if (m->seq && m->seq <= g->signal_seq && !g->frozen && !(g->killed && g->init))
 		ack_signals(g);
 }
 
@@ -417,6 +433,8 @@ void guest_job_before_wait(struct guest *g)
 	if (!g->init_exited) {
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
+		if (g->killed && !g->main_ended)
+			on_main_status(g, SIGKILL);
 		guest_streams_end(g);
 		guest_network_end(g);
 		g->init_exited = true;
@@ -425,18 +443,35 @@ void guest_job_before_wait(struct guest *g)
 		report_exited(g);
 }
 
+/* Returns -ETIMEDOUT if some process has got SIGKILL but does not die. */
+static int kill_and_reap(struct guest *g)
+{
+	const int64_t deadline = clock_ms() + JOB_KILL_MS;
+
+	do {
+		const int r = cgroup_kill(g->cgroup, REAP_MS);
+		const bool empty = r == 0 || r == -ENOENT;
+
+		if (!empty && r != -ETIMEDOUT)
+			return r;
+		if (empty && (!g->init || waitpid(g->init, NULL, WNOHANG) != 0))
+			return 0;
+		children_reap(g->init, 0);
+		children_wait(empty ? REAP_MS : 0);
+	} while (clock_ms() < deadline);
+	return -ETIMEDOUT;
+}
+
 bool guest_kill_all(struct guest *g)
 {
-	int r = cgroup_kill(g->cgroup, JOB_KILL_MS);
+	int r = kill_and_reap(g);
 
-	if (r < 0 && r != -ENOENT) {
+	if (r < 0) {
 		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->job).s,
 			strerror(-r));
-		return false;
+		return r == -ETIMEDOUT;
 	}
 	guest_late_end(g);
-	if (g->init)
-		waitpid(g->init, NULL, 0);
 	guest_job_unwatch(g);
 	g->init = 0;
 	r = cgroup_remove(g->cgroup);

@@ -23,6 +23,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "job/guest/children.h"
 #include "job/guest/guest.h"
 
 static const struct argp argp = {
@@ -62,6 +63,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	struct guest *g = w->data;
 
 	(void)revents;
+	children_reap(g->init, g->store.pid);
 	guest_job_before_wait(g);
 	guest_streams_before_wait(g);
 	guest_daemon_before_wait(g);
@@ -138,14 +140,15 @@ static int setup_guest(struct guest *g, struct err *e)
 	raise_hard_limits();
 	/* If the OOM killer picked the guest, the whole job would die. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-900");
-	if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
-		return err_sys(e, -errno, "cannot become a subreaper");
 	r = container_unshare_mounts(e);
 	if (r < 0)
 		return r;
 	g->loop = ev_loop_new(EVFLAG_AUTO);
 	if (!g->loop)
 		return err_set(e, -ENOMEM, "cannot create an event loop");
+	r = children_init(g->loop);
+	if (r < 0)
+		return err_sys(e, r, "cannot become a subreaper");
 	r = endpoint_new(&g->ep, ENDPOINT_GUEST);
 	if (r < 0)
 		return err_sys(e, r, "cannot create the job link");

@@ -22,6 +22,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "common/system/child_call.h"
 #include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 
@@ -31,6 +32,7 @@
 #define SHORT_SECONDS 0.002
 #define DOUBT_SECONDS 0.01
 #define FREEZE_MS 5000
+#define TIDY_MS 10000
 #define DOUBTS_MAX 5 /* in a row */
 
 static void thaw_job(struct guest *g)
@@ -74,11 +76,24 @@ static void resume_job(struct guest *g)
 	guest_job_read_state(g);
 }
 
+static int tidy_files(void *arg)
+{
+	const struct guest *g = arg;
+
+	engine_tidy(g->init, g->cgroup);
+	return 0;
+}
+
 /* Removes what a dead worker and its criu left behind, once the job is certain to stay. */
 static void tidy_after_dead_worker(struct guest *g)
 {
+	int r = 0;
+
 	if (g->move.engine_died && g->frozen && g->init && cgroup_freeze(g->cgroup, FREEZE_MS) >= 0)
-		engine_tidy(g->init, g->cgroup);
+		r = child_call("mosix-tidy", tidy_files, g, TIDY_MS);
+	if (r < 0)
+		log_warn("Job %s: cannot remove the temporary files of its move: %s",
+			 jobid_str(g->job).s, strerror(-r));
 	g->move.engine_died = false;
 }
 
@@ -107,6 +122,12 @@ void guest_source_give_up(struct guest *g, const char *why)
 {
 	if (g->save.uses_engine || g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
 		source_failed(g, false, why);
+}
+
+void guest_source_job_ended(struct guest *g)
+{
+	if (g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
+		source_failed(g, true, "the job has just ended");
 }
 
 /* ------------------------------------------------------------------ before the freeze */
@@ -549,7 +570,7 @@ void guest_source_event(struct guest *g, struct engine_event *ev)
 static void leave_node(struct guest *g)
 {
 	if (!guest_kill_all(g))
-		return; /* confirm only when nothing is left; the arbiter asks again */
+		return; /* confirm only when nothing can run; the arbiter asks again */
 	guest_link_down(g);
 	guest_move_farewell(g);
 }
@@ -579,6 +600,16 @@ void guest_source_decided(struct guest *g, bool commit)
 	if (voted && g->move.engine && engine_decide(g->move.engine, commit) >= 0)
 		return;
 	/* The worker is gone, or has not reached the point where it waits for a decision. */
+	guest_move_release(g);
+	carry_out_decision(g);
+}
+
+void guest_source_job_killed(struct guest *g)
+{
+	guest_source_give_up(g, "The job was killed");
+	if (g->state != MOSIX__GUEST_STATE__GUEST_DUMPED || !g->move.decided || g->move.commit)
+		return;
+	/* Do not wait for the worker to take the dump back. */
 	guest_move_release(g);
 	carry_out_decision(g);
 }

@@ -5,7 +5,7 @@
  * name. A child process does that, because home's files may hang and the guest must not.
  */
 #include <signal.h>
-#include <sys/wait.h>
+#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "ckpt/state/named_sockets.h"
@@ -18,20 +18,14 @@
 #define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)
 #define HANG_SECONDS 60
 
-static void reap_renamer(struct guest *g)
-{
-	struct guest_sockets *s = &g->sockets;
-
-	guest_close(g, &s->io, &s->pidfd);
-	waitpid(s->pid, NULL, 0);
-	s->pid = 0;
-}
-
 static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
+	struct guest *g = w->data;
+
 	(void)loop;
 	(void)revents;
-	reap_renamer(w->data);
+	guest_close(g, &g->sockets.io, &g->sockets.pidfd);
+	g->sockets.pid = 0;
 }
 
 static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
@@ -68,7 +62,7 @@ void guest_sockets_stop(struct guest *g)
 {
 	ev_timer_stop(g->loop, &g->sockets.timer);
 	if (g->sockets.pid)
-		kill(g->sockets.pid, SIGKILL);
+		pidfd_send_signal(g->sockets.pidfd, SIGKILL, NULL, 0);
 }
 
 bool guest_sockets_is_busy(const struct guest *g)
