@@ -19,9 +19,15 @@ The guest process creates the job's container (namespaces, mounts and control gr
 other ends of the job's standard input, output and terminal. It starts *mosix-init*(8) and, during a
 move, *mosix-ckpt*(8). It makes no decisions of its own.
 
+Child processes look at the job's processes, files and sockets: *mosix-inspect* for obstacles to a
+move, *mosix-usage*, *mosix-writes* and *mosix-opens* for its use of resources, and *mosix-ports*
+for the ports of a replica. If one of them crashes, hangs or is killed, the job runs on. *mosixctl
+explain* then cannot tell, and a move is refused, until the next try.
+
 If *mosixd* is stopped, restarted or killed, the job keeps running, and the guest process connects
 to the new daemon as soon as one starts. If the guest process itself is killed, the job is lost:
-*mosixd* kills its remaining processes, and *mosix-run*(1) reports the loss.
+*mosixd* kills its remaining processes, and *mosix-run*(1) reports the loss. *mosixd* itself
+kills the guest process if the job has not ended 30 seconds after *mosixctl kill -KILL*.
 
 A job started with *mosix-run --recover* is restored from its last checkpoint instead. While such a
 job is away from home, its guest process freezes it if the home stops answering. A child process

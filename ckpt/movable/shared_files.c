@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -186,7 +187,7 @@ static int check_remote_users(const struct search *s, const struct candidate *c)
 		return 0;
 	fd = open_candidate(c);
 	/* Other file systems and older servers cannot tell. */
-	if (fd < 0 || ioctl(fd, MFS_IOC_USES, &uses) < 0)
+	if (fd < 0 || file_reader_ioctl(fd, MFS_IOC_USES, &uses) < 0)
 		return 0;
 	return uses & MFS_USE_WRITE || (uses && c->use.writable) ? report_shared(s, c) : 0;
 }

@@ -14,6 +14,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -40,7 +41,7 @@ static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_loc
 		return -1;
 	copy = tasks_copy_fd(pid, fd);
 	if (copy < 0 || fstatfs(copy, &fs) < 0 || fs.f_type != FUSE_MAGIC ||
-	    ioctl(copy, MFS_IOC_LOCKS, ret) < 0)
+	    file_reader_ioctl(copy, MFS_IOC_LOCKS, ret) < 0)
 		return -1;
 	l->mfs_has_none = !ret->files;
 	return ret->flock || ret->count ? steal_fd(&copy) : -1;

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ckpt/state/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -23,7 +22,6 @@
 void guest_apply_freezer(const struct guest *g)
 {
 	char group[CGROUP_PATH_MAX + 64];
-	struct call_waits none = {0};
 	int r;
 
 	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number || g->checkpoint_req ||
@@ -31,7 +29,7 @@ void guest_apply_freezer(const struct guest *g)
 		return;
 	guest_cgroup(g, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
-	r = g->settings.frozen ? cgroup_freeze(group, 0) : calls_thaw(group, &none);
+	r = g->settings.frozen ? cgroup_freeze(group, 0) : guest_thaw(g);
 	if (r < 0 && r != -ETIMEDOUT)
 		log_warn("Copy %s could not be %s: %s", guest_title(g),
 			 g->settings.frozen ? "frozen" : "continued", strerror(-r));

@@ -167,7 +167,7 @@ static void on_exited_ack(struct guest *g, void *m)
 
 static void on_check(struct guest *g, void *m)
 {
-	guest_check_request(g, m);
+	guest_explain_request(g, m);
 }
 
 static void on_prepare(struct guest *g, void *m)

@@ -6,6 +6,8 @@
  *	main.c              process setup, event loop, exit
  *	daemon_connection.c the connection to the daemon and its messages
  *	lifecycle.c         start, signals, stops and end of the job
+ *	children.c          reaps dead children and tracees
+ *	inspector.c         child processes that look at the job
  *	stats.c             reports the job's resource usage
  *	probes.c            measures how fast the job writes its memory and opens files
  *	streams.c           stdio <-> endpoint <-> path
@@ -13,6 +15,7 @@
  *	move_source.c       a move away from this node
  *	move_destination.c  a move to this node
  *	obstacles.c         finds out what keeps the job from moving
+ *	explain.c           answers mosixctl explain
  *	tree_walks.c        detects walks through directory trees
  *	socket_names.c      restores the names of unix sockets after a move
  *	late_memory.c       supplies pages that arrive after the job has resumed
@@ -34,13 +37,14 @@
 
 #include "ckpt/engine/engine.h"
 #include "ckpt/memory/write_rate.h"
-#include "ckpt/movable/movable.h"
+#include "ckpt/process/file_user.h"
 #include "ckpt/sockets/live_sockets.h"
 #include "common/net/channel.h"
 #include "common/net/preamble.h"
 #include "job/container/container.h"
 #include "job/container/stdio_ends.h"
 #include "job/container/usage.h"
+#include "job/guest/inspector.h"
 #include "job/guest/keeper.h"
 #include "job/link/endpoint.h"
 #include "proto/mosix.pb-c.h"
@@ -57,13 +61,14 @@ struct guest_move {
 	uint32_t gen; /* the generation that the move creates */
 	struct engine *engine;
 	ev_io engine_io;
-	ev_timer retry;        /* source: waits for a better moment to move */
-	ev_tstamp checked_at;  /* source: time of the last check that the job can move */
-	ev_tstamp give_up_at;  /* source: when waiting for a better moment fails the move */
-	int64_t frozen_usec;   /* source: when the job was frozen for its dump */
-	unsigned int doubts;   /* source: checks in a row that ended in doubt */
-	uint64_t faults;       /* source: page faults at the last check */
-	ev_tstamp reported_at; /* time of the last progress report */
+	struct inspector inspector; /* source: searches for obstacles */
+	ev_timer retry;             /* source: waits for a better moment to move */
+	ev_tstamp checked_at;       /* source: time of the last check that the job can move */
+	ev_tstamp give_up_at;       /* source: when waiting for a better moment fails the move */
+	int64_t frozen_usec;        /* source: when the job was frozen for its dump */
+	unsigned int doubts;        /* source: checks in a row that ended in doubt */
+	uint64_t faults;            /* source: page faults at the last check */
+	ev_tstamp reported_at;      /* time of the last progress report */
 	bool decided, commit;
 	bool engine_died;             /* source: worker and criu died without a report */
 	bool takes_pages;             /* source: from the destination; see MovePrepareResult */
@@ -138,8 +143,7 @@ struct guest {
 	uint64_t max_rss; /* bytes */
 	Mosix__GuestExited exited;
 	ev_timer stats;
-	double stats_interval; /* seconds */
-	struct usage usage;
+	double stats_interval;        /* seconds */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	struct usage_reported {
 		uint64_t rss, net_rate;
@@ -164,13 +168,6 @@ struct guest {
 	} sockets;
 	struct write_rate write_rate; /* as last measured; zeros before that */
 	uint32_t open_rate; /* files per second, as last measured; see job/guest/open_rate.h */
-	struct guest_probe {
-		int64_t next_ms; /* of clock_ms(): the probe does not start earlier */
-		pid_t pid;       /* the probe's process; 0 = none */
-		int pipe;        /* brings its result */
-		ev_io io;
-	} writes_probe, opens_probe, vfork_probe;
-	int64_t stop_suspected_until_ms; /* see guest_probes_suspect_stop() */
 	struct guest_late {
 		struct late_pages *pages; /* pages that the job still lacks; NULL: none */
 		ev_io io;
@@ -210,6 +207,11 @@ struct guest {
 
 	ev_prepare prepare;
 };
+
+static inline struct file_user guest_file_user(const struct guest *g)
+{
+	return (struct file_user){g->spec->uid, g->spec->gid, g->spec->groups, g->spec->n_groups};
+}
 
 /* daemon_connection.c */
 int guest_daemon_init(struct guest *g);
@@ -260,6 +262,8 @@ void guest_stats_stop(struct guest *g);
 void guest_stats_soon(struct guest *g);
 /* Returns to frequent reports, because the daemon says that the job seems busy. */
 void guest_stats_wake(struct guest *g);
+/* Makes the next samples search for a stop that hangs in vfork(), even if the job is busy. */
+void guest_stats_suspect_stop(struct guest *g);
 void guest_stats_net(struct guest *g, const Mosix__GuestNet *m);
 
 /* streams.c */
@@ -348,29 +352,12 @@ void guest_destination_load(struct guest *g, const Mosix__CheckpointRequest *ord
 void guest_destination_event(struct guest *g, struct engine_event *ev);
 void guest_destination_decided(struct guest *g, bool commit);
 
-/* obstacles.c */
-/* Lists the lasting obstacles to a move. The caller frees *ret with movable_done(). */
-int guest_check_movable(struct guest *g, struct movable *ret);
-void guest_check_request(struct guest *g, const Mosix__GuestCheckRequest *m);
-/* Short-lived reasons not to freeze the job for a move just now. */
-struct guest_moment {
-	bool unknown;    /* the processes cannot be listed */
-	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
-	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
-	enum movable_waiting waiting; /* what waits at one of the job's sockets */
-	bool fd_in_flight;  /* a descriptor is in flight: criu would reopen it by name, unchecked */
-	bool inner_closing; /* a closed connection inside the job still has data to deliver */
-	bool name_lookup;   /* a process waits for the name service */
-	bool dev_tty_open;  /* /dev/tty is open and refers to the job's own terminal */
-	char *walked_dir;   /* a directory that is being read; the caller frees the path */
-	bool dir_stat;      /* a thread has just stat()ed a directory (known only if frozen) */
-	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
-	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
-};
-/* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
-bool guest_check_moment(struct guest *g, struct guest_moment *ret);
-/* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
-void guest_moment_explain(const struct guest_moment *m, struct err *e);
+/* explain.c */
+void guest_explain_request(struct guest *g, const Mosix__GuestCheckRequest *m);
+/* A move must wait while this is true: its checks would find the inspector at the job's files. */
+bool guest_explain_is_busy(void);
+/* Tells those who wait for an answer that the job is gone. */
+void guest_explain_stop(struct guest *g);
 
 /* tree_walks.c */
 /*
@@ -398,10 +385,10 @@ bool guest_sockets_is_busy(const struct guest *g);
 
 /* probes.c */
 /* Starts the measurements that are due for a job with the usage @n. */
-void guest_probes_start(struct guest *g, const struct usage_numbers *n);
-/* Makes the next samples search for a stop that hangs in vfork(), even if the job is busy. */
-void guest_probes_suspect_stop(struct guest *g);
-void guest_probes_stop(struct guest *g);
+void guest_probes_start(struct guest *g, const struct usage_numbers *n, bool has_stopped_vfork);
+void guest_probes_stop_measuring(void);
+/* A move must wait while this is true. */
+bool guest_probes_is_tracing(void);
 
 /* late_memory.c */
 void guest_late_init(struct guest *g);

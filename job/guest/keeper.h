@@ -14,7 +14,7 @@
 #define JOB_KILL_MS 10000
 
 struct keeper {
-	pid_t pid;  /* 0: there is no keeper, and the other fields mean nothing */
+	pid_t pid; /* 0: there is no keeper, and the other fields mean nothing */
 	int pidfd;
 	int socket; /* the keeper never reads, so descriptors sent here stay open */
 	int timer;

@@ -31,7 +31,7 @@
 #include "job/guest/guest.h"
 
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
-#define REAP_MS 20 /* between two searches for zombies while the copy is being killed */
+#define REAP_MS 20      /* between two searches for zombies while the copy is being killed */
 
 /* --------------------------------------------------------------------------------- start */
 
@@ -268,6 +268,7 @@ static void guest_job_unwatch(struct guest *g)
 	 */
 	ev_io_stop(g->loop, &g->watch_io);
 	guest_stats_stop(g);
+	guest_explain_stop(g);
 }
 
 static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
@@ -332,7 +333,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 		if (sig == SIGCONT)
 			guest_stats_soon(g);
 		if (sig == SIGSTOP || sig == SIGTSTP)
-			guest_probes_suspect_stop(g);
+			guest_stats_suspect_stop(g);
 		return true;
 	}
 	log_warn("Job %s: cannot pass signal %d on: %s", jobid_str(g->job).s, sig, strerror(errno));

@@ -176,6 +176,7 @@ void guest_move_release(struct guest *g)
 
 	ev_io_stop(g->loop, &mv->engine_io);
 	ev_timer_stop(g->loop, &mv->retry);
+	inspector_stop(&mv->inspector);
 	mv->engine = engine_free(mv->engine);
 	for (size_t i = 0; i < mv->inherit_count; i++)
 		fd_close(mv->inherit[i].fd);

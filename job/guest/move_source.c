@@ -7,6 +7,7 @@
  *	  └───────┴──────────┴────────────┴─────────────┴─────────┴─ failed: runs on
  *
  * A short-lived obstacle postpones the freeze for a limited time; a lasting one refuses the move.
+ * One inspector searches for them throughout, so that none has to be started during the downtime.
  * A checkpoint takes the same steps but needs no vote: the job always stays.
  */
 #include <errno.h>
@@ -25,6 +26,7 @@
 #include "common/system/child_call.h"
 #include "job/container/job_spec.h"
 #include "job/guest/guest.h"
+#include "job/guest/obstacles.h"
 
 #define GIVE_UP_SECONDS 2.0
 #define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */
@@ -132,87 +134,62 @@ void guest_source_job_ended(struct guest *g)
 
 /* ------------------------------------------------------------------ before the freeze */
 
-static void refuse_with_reasons(struct guest *g, const struct movable *m)
+/* Returns true if the search has found that the job can move. Otherwise it ends the move. */
+static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 {
-	char text[ERR_MAX];
+	char text[ERR_MAX] = "";
 	size_t len = 0;
 
-	for (size_t i = 0; i < m->count && len < sizeof(text) - 1; i++)
-		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? " " : "",
-					m->reasons[i]);
-	source_failed(g, true, text);
+	if (!g->init || g->main_ended)
+		strcpy(text, "the job has just ended");
+	else if (g->input_skip)
+		strcpy(text,
+		       "the job is still skipping the input that it read before its checkpoint");
+	else if (!o)
+		strcpy(text, OBSTACLES_UNKNOWN);
+	else
+		for (size_t i = 0; i < o->count && len < sizeof(text) - 1; i++)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						i ? " " : "", o->reasons[i]);
+	if (*text)
+		source_failed(g, true, text);
+	return !*text;
 }
 
-/* Returns true if the job can move. Otherwise it reports the reasons and ends the move. */
-static bool check_or_refuse(struct guest *g)
+static void retry_after(struct guest *g, double seconds)
 {
-	struct movable m = {0};
-	bool can;
-	int r;
-
-	if (!g->init || g->main_ended) {
-		source_failed(g, true, "the job has just ended");
-		return false;
-	}
-	if (g->input_skip) {
-		source_failed(
-			g, true,
-			"the job is still skipping the input that it read before its checkpoint");
-		return false;
-	}
-	/* Processes come and go while the job runs, so believe only a repeated finding. */
-	r = guest_check_movable(g, &m);
-	if (r >= 0 && m.count) {
-		movable_done(&m);
-		r = guest_check_movable(g, &m);
-	}
-	if (r < 0)
-		source_failed(g, true, "cannot inspect the job's processes");
-	else if (m.count)
-		refuse_with_reasons(g, &m);
-	can = r >= 0 && !m.count;
-	movable_done(&m);
-	return can;
+	g->move.retry.repeat = seconds;
+	ev_now_update(g->loop); /* the thaw may have taken long */
+	ev_timer_again(g->loop, &g->move.retry);
 }
 
 /*
  * Schedules another check, or fails the move if the time is up. A doubt never fails it: doubts end
  * by themselves, and a few checks of a job with a thousand processes take seconds.
  */
-static void retry_or_give_up(struct guest *g, const struct guest_moment *m)
+static void retry_or_give_up(struct guest *g, const struct moment *m)
 {
-	struct err e;
-
-	if (!m->dir_stat_unknown && ev_time() >= g->move.give_up_at) {
-		guest_moment_explain(m, &e);
-		source_failed(g, true, e.text);
-		if (m->vfork)
-			guest_probes_suspect_stop(g);
-		return;
+	if (m->kind == MOMENT_DOUBT) {
+		retry_after(g, DOUBT_SECONDS);
+	} else if (ev_time() < g->move.give_up_at) {
+		retry_after(g, m->kind == MOMENT_WALK ? WALK_SECONDS : SHORT_SECONDS);
+	} else {
+		source_failed(g, true, m->why.text);
+		if (m->kind == MOMENT_VFORK)
+			guest_stats_suspect_stop(g);
 	}
-	g->move.retry.repeat = m->walked_dir         ? WALK_SECONDS
-			       : m->dir_stat_unknown ? DOUBT_SECONDS
-						     : SHORT_SECONDS;
-	ev_now_update(g->loop); /* the checks may have taken long */
-	ev_timer_again(g->loop, &g->move.retry);
 }
 
-static void prepare_source(struct guest *g)
+static void on_first_search(struct guest *g, void *answer)
 {
-	struct guest_moment m;
+	const struct obstacles *o = obstacles_from(answer);
 	struct err e = {0};
 
-	if (guest_sockets_is_busy(g) || guest_late_is_pending(g) || g->lease.expired) {
-		g->move.retry.repeat = WALK_SECONDS;
-		ev_timer_again(g->loop, &g->move.retry);
+	if (o && o->moment.kind == MOMENT_WALK) {
+		retry_or_give_up(g, &o->moment);
 		return;
 	}
-	if (!guest_check_moment(g, &m) && m.walked_dir) {
-		retry_or_give_up(g, &m);
-		free(m.walked_dir);
-		return;
-	}
-	if (!check_or_refuse(g))
+	if (!accept_or_refuse(g, o))
 		return;
 	g->move.checked_at = ev_time();
 	steps_add(&g->move.steps, "looked at");
@@ -220,12 +197,21 @@ static void prepare_source(struct guest *g)
 		source_failed(g, true, e.text);
 }
 
+static void prepare_source(struct guest *g)
+{
+	if (guest_sockets_is_busy(g) || guest_late_is_pending(g) || g->lease.expired ||
+	    guest_explain_is_busy() || guest_probes_is_tracing())
+		retry_after(g, WALK_SECONDS);
+	else
+		obstacles_search(&g->move.inspector, g, SEARCH_BEFORE_MOVE, on_first_search);
+}
+
 static void begin_source(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 
 	guest_sockets_stop(g);
-	guest_probes_stop(g);
+	guest_probes_stop_measuring();
 	mv->dump_requested = false;
 	mv->steps.count = 0;
 	steps_add(&mv->steps, "asked");
@@ -319,7 +305,20 @@ static void start_memory_copy(struct guest *g)
 
 /* ---------------------------------------------------------------------------- the freeze */
 
-static void freeze_and_dump(struct guest *g);
+static void freeze_job(struct guest *g);
+
+static void begin_freezing(struct guest *g)
+{
+	g->move.give_up_at = ev_time() + GIVE_UP_SECONDS;
+	g->move.doubts = 0;
+	freeze_job(g);
+}
+
+static void on_second_search(struct guest *g, void *answer)
+{
+	if (accept_or_refuse(g, obstacles_from(answer)))
+		begin_freezing(g);
+}
 
 /*
  * Freezes the job after its memory is copied. Copying may have taken minutes, so it first checks
@@ -327,13 +326,10 @@ static void freeze_and_dump(struct guest *g);
  */
 static void on_memory_copied(struct guest *g)
 {
-	struct guest_move *mv = &g->move;
-
-	if (ev_time() > mv->checked_at + LOOK_SECONDS && !check_or_refuse(g))
-		return;
-	mv->give_up_at = ev_time() + GIVE_UP_SECONDS;
-	mv->doubts = 0;
-	freeze_and_dump(g);
+	if (ev_time() > g->move.checked_at + LOOK_SECONDS)
+		obstacles_search(&g->move.inspector, g, SEARCH_LASTING, on_second_search);
+	else
+		begin_freezing(g);
 }
 
 static int start_dump(struct guest *g, struct err *e)
@@ -388,11 +384,11 @@ static int start_dump(struct guest *g, struct err *e)
  * page fault mean that no walk begins. Faults count only for a while: a job that faults all the
  * time must be able to move too, perhaps just because memory is short.
  */
-static bool count_doubt(struct guest_move *mv, const struct guest_moment *m)
+static bool count_doubt(struct guest_move *mv, const struct moment *m)
 {
 	bool waits = m->faults != mv->faults && ev_time() < mv->give_up_at - GIVE_UP_SECONDS / 2;
 
-	mv->doubts = !m->dir_stat_unknown ? 0 : waits ? 1 : mv->doubts + 1;
+	mv->doubts = m->kind != MOMENT_DOUBT ? 0 : waits ? 1 : mv->doubts + 1;
 	mv->faults = m->faults;
 	return mv->doubts > DOUBTS_MAX;
 }
@@ -401,28 +397,50 @@ static bool count_doubt(struct guest_move *mv, const struct guest_moment *m)
  * If this is a bad moment to dump, thaws the job, schedules another try or fails the move, and
  * returns true. Otherwise the relay holds the job's input from now on.
  */
-static bool postpone_if_bad_moment(struct guest *g)
+static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 {
-	struct guest_moment m;
+	static const struct moment inner_closing = {
+		.kind = MOMENT_BAD,
+		.why.text = "it has closed a connection to itself whose data is not read yet; try "
+			    "again in a moment",
+	};
 	struct err e;
 
-	if (guest_check_moment(g, &m) || count_doubt(&g->move, &m)) {
+	if (m->kind == MOMENT_GOOD || count_doubt(&g->move, m)) {
 		const int r = guest_network_hold(g, &e);
 
 		if (r < 0 && r != -EAGAIN)
 			source_failed(g, false, e.text);
 		if (r != -EAGAIN)
 			return r < 0;
-		m = (struct guest_moment){.inner_closing = true};
+		m = &inner_closing;
 	}
 	resume_job(g);
 	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	retry_or_give_up(g, &m);
-	free(m.walked_dir);
+	retry_or_give_up(g, m);
 	return true;
 }
 
-static void freeze_and_dump(struct guest *g)
+static void on_frozen_search(struct guest *g, void *answer)
+{
+	const struct obstacles *o = obstacles_from(answer);
+	struct err e = {0};
+
+	if (!o) {
+		source_failed(g, true, OBSTACLES_UNKNOWN);
+		return;
+	}
+	if (postpone_if_bad_moment(g, &o->moment))
+		return;
+	steps_add(&g->move.steps, "frozen");
+	guest_move_report_frozen(g);
+	if (start_dump(g, &e) < 0)
+		source_failed(g, false, e.text);
+	else if (FAIL_POINT("source/frozen") < 0)
+		source_failed(g, false, "fail point");
+}
+
+static void freeze_job(struct guest *g)
 {
 	struct err e = {0};
 	int r;
@@ -437,25 +455,17 @@ static void freeze_and_dump(struct guest *g)
 		return;
 	}
 	guest_job_read_state(g);
-	if (g->main_ended || !g->init) {
+	if (g->main_ended || !g->init)
 		source_failed(g, true, "the job has just ended");
-		return;
-	}
-	if (postpone_if_bad_moment(g))
-		return;
-	steps_add(&g->move.steps, "frozen");
-	guest_move_report_frozen(g);
-	if (start_dump(g, &e) < 0)
-		source_failed(g, false, e.text);
-	else if (FAIL_POINT("source/frozen") < 0)
-		source_failed(g, false, "fail point");
+	else
+		obstacles_search(&g->move.inspector, g, SEARCH_FROZEN, on_frozen_search);
 }
 
 void guest_source_retry(struct guest *g)
 {
 	ev_timer_stop(g->loop, &g->move.retry);
 	if (g->move.engine)
-		freeze_and_dump(g);
+		freeze_job(g);
 	else
 		prepare_source(g);
 }

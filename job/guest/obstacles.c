@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Finds out what keeps the job from moving, for a move and for mosixctl explain: lasting obstacles
- * (ckpt/movable/movable.h) and short-lived ones (struct guest_moment).
- */
+/* Searches for obstacles to a move; see obstacles.h. All but the last part runs in an inspector. */
+#include "job/guest/obstacles.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -14,26 +13,43 @@
 #include <unistd.h>
 
 #include "ckpt/movable/name_service.h"
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/remote_locks.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
 #include "common/system/proc.h"
 #include "job/guest/guest.h"
 
 #define FDINFO_MAX 65536
+/* Less than home waits for a reply to explain, and for progress of a move. */
+#define RUNNING_SECONDS TEST_NUMBER("guest/inspect-seconds", 18)
+#define FROZEN_SECONDS TEST_NUMBER("guest/inspect-seconds", 10)
 
-int guest_check_movable(struct guest *g, struct movable *ret)
-{
-	ino_t inodes[3];
-	size_t n = stdio_inodes(&g->stdio, inodes);
+struct question {
+	enum obstacle_search search;
+	ino_t stdio[3];
+	size_t stdio_count;
+};
 
-	return movable_check(ret, g->init, g->cgroup, inodes, n);
-}
+/* Short-lived reasons not to freeze the job for a move just now. */
+struct guest_moment {
+	bool unknown;    /* the processes cannot be listed */
+	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
+	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
+	enum movable_waiting waiting; /* what waits at one of the job's sockets */
+	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
+	bool name_lookup;  /* a process waits for the name service */
+	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
+	char *walked_dir;  /* a directory that is being read; the caller frees the path */
+	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
+	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
+	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
+};
 
-void guest_moment_explain(const struct guest_moment *m, struct err *e)
+/* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
+static void explain_moment(const struct guest_moment *m, struct err *e)
 {
 	if (m->unknown)
 		err_set(e, 0, "its processes cannot be listed");
@@ -51,10 +67,6 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 		err_set(e, 0,
 			"it has unread datagrams on a UDP socket; try again in a moment, or start "
 			"it with mosix-run --net");
-	else if (m->inner_closing)
-		err_set(e, 0,
-			"it has closed a connection to itself whose data is not read yet; try "
-			"again in a moment");
 	else if (m->fd_in_flight)
 		err_set(e, 0,
 			"a descriptor waits in one of its unix sockets; try again when it has been "
@@ -70,44 +82,6 @@ void guest_moment_explain(const struct guest_moment *m, struct err *e)
 			"it is reading the directory %s, whose device differs on another "
 			"node; try again in a moment",
 			m->walked_dir);
-}
-
-/*
- * Returns a short-lived reason why the job cannot move, or NULL. Lasting reasons go into @movable.
- */
-static const char *momentary_obstacle(struct guest *g, struct movable *movable, struct err *e)
-{
-	struct guest_moment moment = {0};
-	const char *why = NULL;
-
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || !g->init)
-		return "the job is not running here at the moment";
-	if (guest_check_movable(g, movable) < 0)
-		return "its processes cannot be inspected";
-	if (!movable->count && !guest_check_moment(g, &moment) && !moment.vfork) {
-		guest_moment_explain(&moment, e);
-		why = e->text;
-	}
-	free(moment.walked_dir);
-	return why;
-}
-
-void guest_check_request(struct guest *g, const Mosix__GuestCheckRequest *m)
-{
-	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
-	struct movable movable = {0};
-	struct err e;
-	char *busy = (char *)momentary_obstacle(g, &movable, &e);
-
-	a.has_req = a.has_job = a.has_gen = a.has_movable = true;
-	a.req = m->req;
-	a.job = g->job;
-	a.gen = g->gen;
-	a.reasons = busy ? &busy : movable.reasons;
-	a.n_reasons = busy ? 1 : movable.count;
-	a.movable = !a.n_reasons;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
-	movable_done(&movable);
 }
 
 /*
@@ -195,7 +169,8 @@ static bool uses_mfs(const struct guest *g)
 	return strcmp(g->tree, "/") != 0;
 }
 
-bool guest_check_moment(struct guest *g, struct guest_moment *ret)
+/* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
+static bool check_moment(const struct guest *g, bool frozen, struct guest_moment *ret)
 {
 	struct remote_locks remote = {.mfs_has_none = !uses_mfs(g)};
 	_cleanup_free_ pid_t *pids = NULL;
@@ -213,7 +188,7 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 		check_descriptors(g, pids[i], &remote, ret);
 	if (has_obstacle(ret))
 		return false;
-	for (int i = 0; i < n && g->frozen && !ret->dir_stat; i++) {
+	for (int i = 0; i < n && frozen && !ret->dir_stat; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);
 
 		ret->dir_stat = begun == WALK_BEGUN;
@@ -221,4 +196,86 @@ bool guest_check_moment(struct guest *g, struct guest_moment *ret)
 			!ret->dir_stat && (ret->dir_stat_unknown || begun == WALK_PERHAPS_BEGUN);
 	}
 	return !ret->dir_stat && !ret->dir_stat_unknown;
+}
+
+static void find_moment(const struct guest *g, bool frozen, struct moment *ret)
+{
+	struct guest_moment m;
+
+	if (check_moment(g, frozen, &m))
+		ret->kind = MOMENT_GOOD;
+	else if (m.dir_stat_unknown)
+		ret->kind = MOMENT_DOUBT;
+	else if (m.walked_dir)
+		ret->kind = MOMENT_WALK;
+	else
+		ret->kind = m.vfork ? MOMENT_VFORK : MOMENT_BAD;
+	if (ret->kind >= MOMENT_WALK)
+		explain_moment(&m, &ret->why);
+	ret->faults = m.faults;
+	free(m.walked_dir);
+}
+
+static int find_lasting(const struct guest *g, const struct question *q, struct obstacles *ret)
+{
+	struct movable m = {0};
+	const int r = movable_check(&m, g->init, g->cgroup, q->stdio, q->stdio_count);
+
+	for (ret->count = 0; ret->count < m.count; ret->count++)
+		snprintf(ret->reasons[ret->count], ERR_MAX, "%s", m.reasons[ret->count]);
+	movable_done(&m);
+	return r;
+}
+
+static int find_obstacles(struct guest *g, const void *question, void *answer)
+{
+	const struct file_user user = guest_file_user(g);
+	const struct question *q = question;
+	struct obstacles *ret = answer;
+	int r = file_reader_become(&user);
+
+	if (r < 0)
+		return r;
+	if (q->search == SEARCH_FROZEN) {
+		find_moment(g, true, &ret->moment);
+		return FAIL_POINT("inspect/frozen");
+	}
+	FAIL_POINT("inspect/running");
+	if (q->search == SEARCH_BEFORE_MOVE)
+		find_moment(g, false, &ret->moment);
+	if (ret->moment.kind == MOMENT_WALK)
+		return 0;
+	r = find_lasting(g, q, ret);
+	if (r < 0)
+		return r;
+	if (q->search == SEARCH_TO_EXPLAIN && !ret->count)
+		find_moment(g, false, &ret->moment);
+	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
+	return q->search != SEARCH_TO_EXPLAIN && ret->count ? find_lasting(g, q, ret) : 0;
+}
+
+/* ------------------------------------------------------------------ in the guest */
+
+void obstacles_search(struct inspector *i, struct guest *g, enum obstacle_search search,
+		      inspector_done_fn *done)
+{
+	static const struct inspection kind = {"mosix-inspect", find_obstacles,
+					       sizeof(struct question), sizeof(struct obstacles)};
+	struct question q = {.search = search};
+
+	q.stdio_count = stdio_inodes(&g->stdio, q.stdio);
+	inspector_ask(i, g, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,
+		      done);
+}
+
+struct obstacles *obstacles_from(void *answer)
+{
+	struct obstacles *o = answer;
+
+	if (!o || o->count > MOVABLE_REASONS_MAX)
+		return NULL;
+	o->moment.why.text[ERR_MAX - 1] = '\0';
+	for (size_t i = 0; i < o->count; i++)
+		o->reasons[i][ERR_MAX - 1] = '\0';
+	return o;
 }

@@ -30,20 +30,31 @@ struct counter {
 	uint32_t fresh; /* files first seen in the current interval */
 };
 
-static void mark_mount(int fan, int root, const char *point)
+static int mark_directory(int fan, int fd)
 {
-	_cleanup_fd_ int fd = open_resolved(root, point, O_PATH | O_DIRECTORY,
-					    RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
+	return fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
+}
 
-	if (fd >= 0)
-		fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT, FAN_OPEN | FAN_ONDIR, fd, ".");
+/*
+ * Looks the mount up as the job's user. A mark needs the right to read the directory, which only
+ * root may have (a /home of mode 711), or only the user (a file server that squashes root).
+ */
+static void mark_mount(int fan, int root, const char *point, const struct file_user *user)
+{
+	_cleanup_fd_ int fd = file_user_become(user);
+
+	if (fd == 0)
+		fd = open_resolved(root, point, O_PATH | O_DIRECTORY,
+				   RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
+	if (fd >= 0 && mark_directory(fan, fd) < 0 && file_user_become_root() == 0)
+		mark_directory(fan, fd);
 }
 
 /*
  * Marks the mounts with the home node's files. Skips those of mosix-mfs, which counts its own
  * requests, and /proc and the like, which each node has.
  */
-static int mark_mounts(int fan, pid_t init)
+static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 {
 	_cleanup_file_ FILE *mounts = NULL;
 	_cleanup_fd_ int root = -1;
@@ -59,7 +70,7 @@ static int mark_mounts(int fan, pid_t init)
 	while ((m = getmntent(mounts))) {
 		if (strcmp(m->mnt_type, "fuse.mfs") != 0 &&
 		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_is_valid(m->mnt_dir)))
-			mark_mount(fan, root, m->mnt_dir);
+			mark_mount(fan, root, m->mnt_dir, user);
 	}
 	return 0;
 }
@@ -110,10 +121,10 @@ static int64_t count_half(struct counter *c)
 	return clock_ms() - begin;
 }
 
-int open_rate_measure(pid_t init, uint32_t *ret)
+int open_rate_measure(pid_t init, const struct file_user *user, uint32_t *ret)
 {
 	_cleanup_fd_ int fan = fanotify_init(FAN_REPORT_FID | FAN_NONBLOCK | FAN_CLOEXEC, O_RDONLY);
-	const int r = fan < 0 ? -errno : mark_mounts(fan, init);
+	const int r = fan < 0 ? -errno : mark_mounts(fan, init, user);
 	struct counter c = {.fan = fan};
 	int64_t ms;
 

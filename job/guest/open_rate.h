@@ -9,10 +9,12 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/file_user.h"
+
 /*
  * Watches the mounts of process @init for a second. Counts only first opens of files, per second,
  * because another node would serve later opens from its cache. Returns 0 or -errno.
  */
-int open_rate_measure(pid_t init, uint32_t *ret);
+int open_rate_measure(pid_t init, const struct file_user *user, uint32_t *ret);
 
 #endif

@@ -8,9 +8,17 @@
 
 #include "common/cleanup.h"
 #include "job/guest/guest.h"
+#include "job/guest/inspector.h"
 
 #define LOOK_SECONDS 0.25
 #define REPEAT_SECONDS 1.0 /* home forgets the report when it restarts */
+#define ANSWER_SECONDS 10
+
+struct ports {
+	bool listens, busy;
+};
+
+static struct inspector inspector;
 
 static bool listens_at(const struct socket_row *row, const Mosix__PublishedPort *p)
 {
@@ -24,7 +32,7 @@ static bool is_client_at(const struct socket_row *row, const Mosix__PublishedPor
 	       !flow_is_internal(&row->flow) && !socket_row_is_closing(row);
 }
 
-static int look_at_ports(struct guest *g, bool udp, Mosix__GuestServing *m)
+static int look_at_ports(struct guest *g, bool udp, struct ports *m)
 {
 	_cleanup_(socket_table_done) struct socket_table t = {0};
 	const Mosix__JobNetwork *spec = g->network.spec;
@@ -48,24 +56,50 @@ static int look_at_ports(struct guest *g, bool udp, Mosix__GuestServing *m)
 	return 0;
 }
 
-static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
+/* Runs in the inspector. */
+static int look_at_all_ports(struct guest *g, const void *question, void *answer)
+{
+	struct ports *ret = answer;
+	int r;
+
+	(void)question;
+	ret->listens = true;
+	r = look_at_ports(g, false, ret);
+	return r < 0 ? r : look_at_ports(g, true, ret);
+}
+
+static void on_ports(struct guest *g, void *answer)
 {
 	Mosix__GuestServing m = MOSIX__GUEST_SERVING__INIT;
-	struct guest *g = w->data;
 	struct guest_network *n = &g->network;
+	const struct ports *p = answer;
 
-	(void)revents;
-	m.has_job = m.has_gen = m.has_listens = m.has_busy = m.listens = true;
+	if (!p || g->frozen)
+		return;
+	m.has_job = m.has_gen = m.has_listens = m.has_busy = true;
 	m.job = g->job;
 	m.gen = g->gen;
-	if (g->frozen || look_at_ports(g, false, &m) < 0 || look_at_ports(g, true, &m) < 0)
-		return;
+	m.listens = p->listens;
+	m.busy = p->busy;
 	if (m.listens == n->serving.listens && m.busy == n->serving.busy &&
-	    ev_now(loop) - n->served_at < REPEAT_SECONDS)
+	    ev_now(g->loop) - n->served_at < REPEAT_SECONDS)
 		return;
 	n->serving = m;
-	n->served_at = ev_now(loop);
+	n->served_at = ev_now(g->loop);
 	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SERVING, &m.base);
+}
+
+static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	static const struct inspection kind = {"mosix-ports", look_at_all_ports, 0,
+					       sizeof(struct ports)};
+	struct guest *g = w->data;
+
+	(void)loop;
+	(void)revents;
+	inspector.kept_fd = g->network.ns;
+	if (!g->frozen && !inspector_is_busy(&inspector))
+		inspector_ask(&inspector, g, &kind, NULL, ANSWER_SECONDS, on_ports);
 }
 
 void guest_serving_start(struct guest *g)

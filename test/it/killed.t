@@ -55,11 +55,12 @@ ends_with() {
 nothing_is_left() { wait_for 10 no_leftovers; }
 
 # A copy that was saved before the kill may go on at the destination. 125 means that the job was lost with its init.
+# criu may wait for a killed process until the worker gives up.
 killed_at() { # NODE POINT VERB PART
 	pause_at "$1" "$2" "$3"
 	kill_part "$1" "$4"
 	go_on "$1"
-	wait_for 5 has_ended "$command"
+	wait_for 30 has_ended "$command"
 	wait_for 5 is_gone_or_writes "$(job_lines "$name")"
 	here mosixctl kill -KILL "$job" || is_gone
 	ends_with '137|125'
@@ -134,6 +135,14 @@ stopped_init() {
 	ends_with 137
 }
 try "SIGKILL ends a job whose first process is stopped" stopped_init
+
+frozen_job() {
+	start_job
+	here mosixctl freeze "$job"
+	here mosixctl kill -KILL "$job"
+	ends_with 137
+}
+try "SIGKILL ends a job that its user has frozen" frozen_job
 
 stopped_guest() {
 	start_job

@@ -138,7 +138,8 @@ static int exit_at_once(void *arg)
 static bool fill_list_of_children(char *stack, int bytes)
 {
 	while (bytes > 0) {
-		const pid_t pid = clone(exit_at_once, stack, CLONE_VM | CLONE_VFORK | SIGCHLD, NULL);
+		const pid_t pid =
+			clone(exit_at_once, stack, CLONE_VM | CLONE_VFORK | SIGCHLD, NULL);
 
 		if (pid < 0)
 			return false;
@@ -155,7 +156,8 @@ static int be_vfork_parent(int earlier_bytes, pid_t *child)
 
 	if (fill_list_of_children(stack + sizeof(stack), earlier_bytes))
 		clone(stop_self, stack + sizeof(stack),
-		      CLONE_VM | CLONE_VFORK | CLONE_CHILD_SETTID | SIGCHLD, NULL, NULL, NULL, child);
+		      CLONE_VM | CLONE_VFORK | CLONE_CHILD_SETTID | SIGCHLD, NULL, NULL, NULL,
+		      child);
 	__atomic_store_n(child, -1, __ATOMIC_RELAXED);
 	while (wait(NULL) > 0)
 		;

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* See file_reader.h. Each change of the file-system uid from or to 0 resets some capabilities. */
+#include "ckpt/process/file_reader.h"
+
+#include <errno.h>
+#include <sys/fsuid.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/capability.h>
+
+struct capabilities {
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
+};
+
+/* @call is SYS_capget or SYS_capset. */
+static int capabilities_call(long call, struct capabilities *c)
+{
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+
+	return syscall(call, &header, c->sets) < 0 ? -errno : 0;
+}
+
+int file_reader_become(const struct file_user *user)
+{
+	struct capabilities c;
+	int r = file_user_become(user);
+
+	if (r == 0)
+		r = capabilities_call(SYS_capget, &c);
+	if (r < 0)
+		return r;
+	/* A confined node may have only the wider capability. */
+	c.sets[0].effective |= c.sets[0].permitted & 1u << CAP_DAC_READ_SEARCH
+				       ? 1u << CAP_DAC_READ_SEARCH
+				       : c.sets[0].permitted & 1u << CAP_DAC_OVERRIDE;
+	return capabilities_call(SYS_capset, &c);
+}
+
+int file_reader_ioctl(int fd, unsigned long request, void *arg)
+{
+	struct capabilities c;
+	uid_t user;
+	int r;
+
+	if (capabilities_call(SYS_capget, &c) < 0)
+		return -1;
+	user = (uid_t)setfsuid(0);
+	r = ioctl(fd, request, arg);
+	setfsuid(user);
+	return user && capabilities_call(SYS_capset, &c) < 0 ? -1 : r;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Lets a root process look at the files that a job holds, through the links in /proc/PID. A file
+ * server that squashes root answers only the job's user, whom /proc would refuse at some processes.
+ */
+#ifndef MOSIX_CKPT_PROCESS_FILE_READER_H
+#define MOSIX_CKPT_PROCESS_FILE_READER_H
+
+#include "ckpt/process/file_user.h"
+
+/*
+ * Like file_user_become(), but this node's kernel still lets the thread read and search everything.
+ * So the thread must not use a path that the job can influence. Returns 0 or a negative errno.
+ */
+int file_reader_become(const struct file_user *user);
+/* Calls ioctl() as root, as mosix-mfs demands (common/mfs_ioctl.h), whoever the thread is now. */
+int file_reader_ioctl(int fd, unsigned long request, void *arg);
+
+#endif

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts inspectors, and carries their questions and answers; see inspector.h. */
+#include "job/guest/inspector.h"
+
+#include <assert.h>
+#include <signal.h>
+#include <stdalign.h>
+#include <string.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "job/guest/guest.h"
+
+struct packet {
+	int result;
+	alignas(max_align_t) char data[INSPECTOR_DATA_MAX];
+};
+
+static size_t packet_size(size_t data_size)
+{
+	return offsetof(struct packet, data) + data_size;
+}
+
+__attribute__((noreturn)) static void answer_questions(const struct inspector *i, int sk)
+{
+	const struct inspection *kind = i->kind;
+	const unsigned int kept = (unsigned int)i->kept_fd;
+	struct packet question, answer;
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	(void)prctl(PR_SET_NAME, kind->name);
+	dup2(sk, STDIN_FILENO);
+	if (kept)
+		close_range(3, kept - 1, 0);
+	close_range(kept ? kept + 1 : 3, ~0u, 0);
+	while (recv(STDIN_FILENO, &question, sizeof(question), 0) > 0) {
+		/* A change of its user cancels the signal at the guest's death. */
+		alarm(INSPECTOR_SECONDS_MAX);
+		memset(&answer, 0, packet_size(kind->answer_size));
+		answer.result = kind->answer(i->g, question.data, answer.data);
+		alarm(0);
+		send(STDIN_FILENO, &answer, packet_size(kind->answer_size), MSG_NOSIGNAL);
+	}
+	_exit(0);
+}
+
+static int start_inspector(struct inspector *i)
+{
+	int sk[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
+		return -errno;
+	pid = cgroup_fork(NULL, 0, &i->pidfd);
+	if (pid == 0)
+		answer_questions(i, sk[1]);
+	close(sk[1]);
+	if (pid < 0) {
+		close(sk[0]);
+		return pid;
+	}
+	i->socket = sk[0];
+	i->is_running = true;
+	return 0;
+}
+
+void inspector_stop(struct inspector *i)
+{
+	if (i->done)
+		ev_timer_stop(i->g->loop, &i->deadline);
+	i->done = NULL;
+	if (!i->is_running)
+		return;
+	pidfd_send_signal(i->pidfd, SIGKILL, NULL, 0);
+	close(i->pidfd);
+	guest_close(i->g, &i->io, &i->socket);
+	i->is_running = false;
+}
+
+static void give_up(struct inspector *i, const char *why)
+{
+	inspector_done_fn *done = i->done;
+
+	if (!i->has_failed)
+		log_warn("Job %s cannot be inspected now: %s %s", jobid_str(i->g->job).s,
+			 i->kind->name, why);
+	i->has_failed = true;
+	inspector_stop(i);
+	done(i->g, NULL);
+}
+
+static void on_deadline(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct inspector *i = w->data;
+
+	(void)loop;
+	(void)revents;
+	give_up(i, i->is_running ? "takes too long" : "cannot be started");
+}
+
+static void on_answer(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct inspector *i = w->data;
+	inspector_done_fn *done = i->done;
+	struct packet p;
+	const ssize_t n = recv(i->socket, &p, sizeof(p), MSG_DONTWAIT);
+
+	(void)revents;
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (!done) {
+		inspector_stop(i); /* it has died while idle; the next question starts another */
+	} else if (n != (ssize_t)packet_size(i->kind->answer_size)) {
+		give_up(i, "has died");
+	} else {
+		ev_timer_stop(loop, &i->deadline);
+		i->done = NULL;
+		i->has_failed = false;
+		done(i->g, p.result < 0 ? NULL : p.data);
+	}
+}
+
+void inspector_ask(struct inspector *i, struct guest *g, const struct inspection *kind,
+		   const void *question, double seconds, inspector_done_fn *done)
+{
+	struct packet p;
+
+	assert(!i->done && seconds < INSPECTOR_SECONDS_MAX);
+	assert(kind->question_size <= sizeof(p.data) && kind->answer_size <= sizeof(p.data));
+	i->g = g;
+	i->kind = kind;
+	i->done = done;
+	if (!i->is_running && start_inspector(i) == 0) {
+		ev_io_init(&i->io, on_answer, i->socket, EV_READ);
+		ev_set_priority(&i->io, 1); /* an answer that has come beats the deadline */
+		i->io.data = i;
+		ev_io_start(g->loop, &i->io);
+	}
+	memset(&p, 0, packet_size(0));
+	if (question)
+		memcpy(p.data, question, kind->question_size);
+	/* If this fails the inspector is dead, and on_answer() finds that out. */
+	if (i->is_running)
+		send(i->socket, &p, packet_size(kind->question_size), MSG_DONTWAIT | MSG_NOSIGNAL);
+	ev_now_update(g->loop);
+	ev_timer_init(&i->deadline, on_deadline, i->is_running ? seconds : 0.0, 0.0);
+	i->deadline.data = i;
+	ev_timer_start(g->loop, &i->deadline);
+}
+
+bool inspector_is_busy(const struct inspector *i)
+{
+	return i->done;
+}

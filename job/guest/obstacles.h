@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Has an inspector (inspector.h) find out what keeps the job from moving, for a move and for
+ * mosixctl explain: lasting obstacles (ckpt/movable/movable.h) and short-lived ones.
+ */
+#ifndef MOSIX_JOB_GUEST_OBSTACLES_H
+#define MOSIX_JOB_GUEST_OBSTACLES_H
+
+#include <stdint.h>
+
+#include "ckpt/movable/movable.h"
+#include "common/err.h"
+#include "job/guest/inspector.h"
+
+/* Tells the user that a search had no answer. */
+#define OBSTACLES_UNKNOWN "its processes cannot be inspected now; try again"
+
+enum obstacle_search {
+	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
+	SEARCH_BEFORE_MOVE, /* a walk through directories, or else lasting obstacles */
+	SEARCH_LASTING,
+	SEARCH_FROZEN, /* the moment, of a job that is frozen for its dump */
+};
+
+/* Whether the job may be frozen for a move just now. */
+struct moment {
+	enum {
+		MOMENT_GOOD,
+		MOMENT_DOUBT, /* a thread may be beginning a walk (tree_walks.c) */
+		MOMENT_WALK,
+		MOMENT_VFORK,
+		MOMENT_BAD, /* for another reason */
+	} kind;
+	uint64_t faults; /* how often the processes have waited for a page, unless MOMENT_VFORK */
+	struct err why;  /* for the user, from MOMENT_WALK on */
+};
+
+struct obstacles {
+	struct moment moment;
+	size_t count;
+	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
+};
+
+/* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
+void obstacles_search(struct inspector *i, struct guest *g, enum obstacle_search search,
+		      inspector_done_fn *done);
+/* Makes an inspector's answer safe to read. Returns NULL if there is none. */
+struct obstacles *obstacles_from(void *answer);
+
+#endif
