@@ -31,9 +31,9 @@ executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_fil
 
 executable('mosix-guest',
   'guest/obstacles.c', 'guest/daemon_connection.c', 'guest/move_destination.c', 'guest/lifecycle.c', 'guest/late_memory.c', 'guest/main.c',
-  'guest/move.c', 'guest/probes.c', 'guest/streams.c', 'guest/socket_names.c', 'guest/move_source.c', 'guest/carried_state.c',
-  'guest/lease.c', 'guest/checkpoint.c', 'guest/stats.c', 'guest/store_process.c', 'guest/tree_walks.c', 'guest/keeper.c',
-  'guest/open_rate.c', 'guest/network.c', 'guest/relay_connection.c', 'guest/serving.c', 'guest/stopped_vfork.c',
+  'guest/move.c', 'guest/measure/probes.c', 'guest/streams.c', 'guest/socket_names.c', 'guest/move_source.c', 'guest/carried_state.c',
+  'guest/lease.c', 'guest/checkpoint.c', 'guest/measure/stats.c', 'guest/store_process.c', 'guest/tree_walks.c', 'guest/keeper.c',
+  'guest/measure/open_rate.c', 'guest/network.c', 'guest/relay_connection.c', 'guest/measure/serving.c', 'guest/measure/stopped_vfork.c',
   'guest/children.c', 'guest/explain.c', 'guest/inspector.c',
   c_args: job_args,
   include_directories: root_inc,

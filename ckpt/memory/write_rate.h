@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Estimates how fast a running job changes its memory, which determines the downtime of a live
- * move. The guest runs this in its mosix-writes process (job/guest/probes.c).
+ * move. The guest runs this in its mosix-writes process (job/guest/measure/probes.c).
  */
 #ifndef MOSIX_CKPT_MEMORY_WRITE_RATE_H
 #define MOSIX_CKPT_MEMORY_WRITE_RATE_H

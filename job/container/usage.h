@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Measures the CPU time, memory and disk I/O of a copy's processes. The guest samples these for the
- * daemon (job/guest/stats.c). usage_wait_resumed() accounts for nothing: it watches CPU time to
- * guess when the processes of a restored copy are running again.
+ * daemon (job/guest/measure/stats.c). usage_wait_resumed() accounts for nothing: it watches CPU
+ * time to guess when the processes of a restored copy are running again.
  */
 #ifndef MOSIX_JOB_CONTAINER_USAGE_H
 #define MOSIX_JOB_CONTAINER_USAGE_H

@@ -8,8 +8,8 @@
  *	lifecycle.c         start, signals, stops and end of the job
  *	children.c          reaps dead children and tracees
  *	inspector.c         child processes that look at the job
- *	stats.c             reports the job's resource usage
- *	probes.c            measures how fast the job writes its memory and opens files
+ *	measure/stats.c     reports the job's resource usage
+ *	measure/probes.c    measures how fast the job writes its memory and opens files
  *	streams.c           stdio <-> endpoint <-> path
  *	move.c              the arbiter's decision and the engine's events
  *	move_source.c       a move away from this node
@@ -22,7 +22,7 @@
  *	carried_state.c     state that travels besides the images
  *	network.c           the job's own network, and its sockets in a move
  *	relay_connection.c  the connection to mosix-relay
- *	serving.c           reports whether a replica listens and has clients
+ *	measure/serving.c   reports whether a replica listens and has clients
  *	checkpoint.c        takes a checkpoint
  *	store_process.c     runs mosix-store, which writes and reads checkpoints
  *	lease.c             keeps a job from running beside its recovered copy
@@ -167,7 +167,8 @@ struct guest {
 		int pidfd;
 	} sockets;
 	struct write_rate write_rate; /* as last measured; zeros before that */
-	uint32_t open_rate; /* files per second, as last measured; see job/guest/open_rate.h */
+	uint32_t open_rate; /* files per second, as last measured; see job/guest/measure/open_rate.h
+			     */
 	struct guest_late {
 		struct late_pages *pages; /* pages that the job still lacks; NULL: none */
 		ev_io io;
@@ -254,7 +255,7 @@ void guest_send_started(struct guest *g);
 void guest_start_failed(struct guest *g, int error, bool exec, const char *text);
 int guest_build_container(struct guest *g, struct err *e);
 
-/* stats.c */
+/* measure/stats.c */
 void guest_stats_init(struct guest *g);
 void guest_stats_start(struct guest *g);
 void guest_stats_stop(struct guest *g);
@@ -383,7 +384,7 @@ void guest_sockets_schedule(struct guest *g);
 void guest_sockets_stop(struct guest *g);
 bool guest_sockets_is_busy(const struct guest *g);
 
-/* probes.c */
+/* measure/probes.c */
 /* Starts the measurements that are due for a job with the usage @n. */
 void guest_probes_start(struct guest *g, const struct usage_numbers *n, bool has_stopped_vfork);
 void guest_probes_stop_measuring(void);
@@ -435,7 +436,7 @@ void guest_attach(struct guest *g, Mosix__CopyState state);
 /* Does the same and waits until that state holds. Returns -ETIMEDOUT if the relay hangs. */
 int guest_attach_and_wait(struct guest *g, Mosix__CopyState state);
 
-/* serving.c */
+/* measure/serving.c */
 void guest_serving_start(struct guest *g);
 
 /* carried_state.c */

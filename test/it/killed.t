@@ -144,15 +144,18 @@ frozen_job() {
 }
 try "SIGKILL ends a job that its user has frozen" frozen_job
 
-stopped_guest() {
+stopped_guest() { # PENDING-SIGNALS
 	start_job
 	test_number guests/kill-seconds 2 n2
 	signal_process n2 STOP mosix-guest
+	# shellcheck disable=SC2016
+	here sh -ec 'for _ in $(seq "$1"); do mosixctl kill -WINCH "$0"; done' "$job" "$1"
 	here mosixctl kill -KILL "$job"
 	ends_with 125
 	nothing_is_left
 }
-try "SIGKILL ends a job whose guest hangs" stopped_guest
+try "SIGKILL ends a job whose guest hangs" stopped_guest 0
+! campaign || try "SIGKILL ends a job whose queue of signals is full" stopped_guest 64
 
 # The tracer is outside the job and never waits, so the killed program stays a zombie, and the first process with it.
 foreign_tracer() {

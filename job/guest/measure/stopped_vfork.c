@@ -4,7 +4,7 @@
  * SIGCONT and SIGSTOP: the kernel keeps the stop in force meanwhile, so the job sees no signal, and
  * a real SIGCONT cannot be lost.
  */
-#include "job/guest/stopped_vfork.h"
+#include "job/guest/measure/stopped_vfork.h"
 
 #include <stdlib.h>
 #include <sys/ptrace.h>

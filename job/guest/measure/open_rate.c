@@ -3,7 +3,7 @@
  * Counts a job's opens with fanotify; see open_rate.h. The job has its own mounts, so marks on them
  * report no other process's opens.
  */
-#include "job/guest/open_rate.h"
+#include "job/guest/measure/open_rate.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -10,8 +10,8 @@
 #include "common/system/cgroup.h"
 #include "job/guest/guest.h"
 #include "job/guest/inspector.h"
-#include "job/guest/open_rate.h"
-#include "job/guest/stopped_vfork.h"
+#include "job/guest/measure/open_rate.h"
+#include "job/guest/measure/stopped_vfork.h"
 
 #define SMALL_BYTES (64u << 20) /* below this, the fixed cost of a move dominates */
 #define WRITES_PAUSE_MS 10000   /* between measurements, and as much again for each GiB */

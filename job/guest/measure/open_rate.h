@@ -3,8 +3,8 @@
  * Measures how many different files a job opens at home, where /mfs does not see it. Each would
  * cost a request over the network if the job ran elsewhere. Runs in mosix-opens (probes.c).
  */
-#ifndef MOSIX_JOB_GUEST_OPEN_RATE_H
-#define MOSIX_JOB_GUEST_OPEN_RATE_H
+#ifndef MOSIX_JOB_GUEST_MEASURE_OPEN_RATE_H
+#define MOSIX_JOB_GUEST_MEASURE_OPEN_RATE_H
 
 #include <stdint.h>
 #include <sys/types.h>

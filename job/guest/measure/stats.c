@@ -8,7 +8,7 @@
 #include "common/fail_point.h"
 #include "job/guest/guest.h"
 #include "job/guest/inspector.h"
-#include "job/guest/stopped_vfork.h"
+#include "job/guest/measure/stopped_vfork.h"
 
 #define FIRST 0.2 /* seconds to the first sample; most short jobs end sooner */
 #define ACTIVE 1.0

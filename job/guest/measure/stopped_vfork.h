@@ -4,8 +4,8 @@
  * for that child, so it never stops: the job seems to run, and criu cannot save it. Shells and
  * posix_spawn() use vfork(), so any SIGSTOP or Ctrl-Z to a process group can end like this.
  */
-#ifndef MOSIX_JOB_GUEST_STOPPED_VFORK_H
-#define MOSIX_JOB_GUEST_STOPPED_VFORK_H
+#ifndef MOSIX_JOB_GUEST_MEASURE_STOPPED_VFORK_H
+#define MOSIX_JOB_GUEST_MEASURE_STOPPED_VFORK_H
 
 #include <stdbool.h>
 
