@@ -117,17 +117,11 @@ static int open_candidate(const struct candidate *c)
 {
 	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
 	struct stat st;
-	int fd = -1;
 
 	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != c->key.dev ||
 	    st.st_ino != c->key.ino)
 		return -1;
-	/* Root may have no rights there, and the user may have lost them since the open. */
-	if (tasks_become_user_of(c->use.pid) == 0)
-		fd = fd_reopen(place, O_RDONLY | O_NONBLOCK);
-	if (file_user_become_root() < 0)
-		return fd_close(fd);
-	return fd >= 0 ? fd : fd_reopen(place, O_RDONLY | O_NONBLOCK);
+	return file_reader_reopen(place, O_RDONLY | O_NONBLOCK);
 }
 
 static bool has_record_lock(const struct candidate *c)

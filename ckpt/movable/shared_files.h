@@ -21,7 +21,7 @@ enum shared_kind {
 
 /*
  * Looks for files of the given @kinds. Returns 0 if the job has none; -EBUSY, with a message that
- * names the first one; or another negative errno.
+ * names the first one; or another negative errno. Call it after file_reader_become().
  */
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
 

@@ -9,6 +9,8 @@
 #include <unistd.h>
 #include <linux/capability.h>
 
+#include "common/fd.h"
+
 struct capabilities {
 	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
 };
@@ -35,6 +37,22 @@ int file_reader_become(const struct file_user *user)
 				       ? 1u << CAP_DAC_READ_SEARCH
 				       : c.sets[0].permitted & 1u << CAP_DAC_OVERRIDE;
 	return capabilities_call(SYS_capset, &c);
+}
+
+int file_reader_reopen(int fd, int flags)
+{
+	struct capabilities c, none;
+	int r = capabilities_call(SYS_capget, &c);
+
+	if (r < 0)
+		return r;
+	none = c;
+	none.sets[0].effective = none.sets[1].effective = 0;
+	r = capabilities_call(SYS_capset, &none);
+	if (r == 0)
+		r = fd_reopen(fd, flags);
+	(void)capabilities_call(SYS_capset, &c);
+	return r == -EACCES ? fd_reopen(fd, flags) : r;
 }
 
 int file_reader_ioctl(int fd, unsigned long request, void *arg)

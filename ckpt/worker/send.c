@@ -18,6 +18,7 @@
 #include "ckpt/memory/mapped_files.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/movable/shared_files.h"
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/worker/source.h"
@@ -239,6 +240,18 @@ int source_send(struct source *s)
 	return tell_sent_bytes(s);
 }
 
+static int check_deleted_files(struct source *s)
+{
+	int r = file_reader_become(&s->user);
+
+	if (r == 0)
+		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
+	else
+		err_sys(&s->err, r, "Cannot check the job's files as its user");
+	(void)file_user_become_root();
+	return r;
+}
+
 static int on_confirmed(struct source *s)
 {
 	int r;
@@ -248,7 +261,7 @@ static int on_confirmed(struct source *s)
 		return err_sys(&s->err, r, "The dump was made to fail");
 	/* A file may have been deleted since the guest checked the job. */
 	if (ghost_files_may_exist(s->images_fd))
-		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
+		r = check_deleted_files(s);
 	if (r < 0)
 		return r;
 	s->phase = SOURCE_AWAITS_DECISION;

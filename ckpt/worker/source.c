@@ -457,14 +457,12 @@ static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_g
 
 static int brief_criu(struct source *s)
 {
-	_cleanup_free_ gid_t *groups = NULL;
-	struct file_user user;
-	const int r = find_user(s->cmd, &user, &groups);
+	const int r = find_user(s->cmd, &s->user, &s->groups);
 
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot find the job's user");
-	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &user, s->images_fd, s->cmd->mounts,
-				s->cmd->n_mounts, &s->err);
+	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &s->user, s->images_fd,
+				s->cmd->mounts, s->cmd->n_mounts, &s->err);
 }
 
 static int start_dump(struct source *s)
@@ -517,6 +515,7 @@ static void source_done(struct source *s)
 	copier_free(s->copier);
 	fd_close(s->images_fd);
 	criu_free(s->criu, WORKER_FREEZE_MS);
+	free(s->groups);
 	msg_free(s->cmd);
 }
 
