@@ -42,12 +42,28 @@ nftables table _inet mosix_guard_
 	restores it.
 
 _nf_conntrack_tcp_timeout_close_wait_
-	Raised to _nf_conntrack_tcp_timeout_established_. Otherwise a connection that one end has
-	shut down for writing would break after 60 seconds of silence.
+	A connection that one end has shut down for writing would break after 60 seconds of
+	silence. The table _inet mosix_ gives the jobs' connections the timeout of an open
+	connection instead. Only on a kernel without _CONFIG_NF_CONNTRACK_TIMEOUT_ is this setting
+	raised to _nf_conntrack_tcp_timeout_established_, for all connections of the node.
 
 _accept_ra_
 	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would
 	otherwise ignore router advertisements and lose its IPv6 route.
+
+# SOURCE PORTS
+
+A job can bind any port in its own network, but NFS and other servers take a port below 1024 as
+proof of root. So a job's outgoing TCP or UDP flow keeps its source port only if the job publishes
+that port of its home, or if the port is none of these:
+
+- a port below 1024, or below _net.ipv4.ip_unprivileged_port_start_ if that is higher;
+- a port that another job publishes;
+- a port at which a program of this node was waiting for clients during the last run.
+
+Otherwise the flow gets another port. This holds for the jobs of root too. Servers on this node see
+the job's own address, and never a port below 1024. SCTP, DCCP and UDP-Lite packets from such a port
+are dropped. A job that connects to another job's own address keeps its port.
 
 # FIREWALLS
 

@@ -20,6 +20,7 @@ executable('mosix-relay', 'main.c',
 )
 
 executable('mosix-gateway', 'gateway/conntrack.c', 'gateway/device.c', 'gateway/main.c', 'gateway/rules.c',
+  'gateway/host_routes.c', 'gateway/source_ports.c',
   dependencies: [dep_common, dependency('libnftables').as_system(),
                  dependency('libnetfilter_conntrack').as_system()],
   install: true,

@@ -15,6 +15,7 @@
 #include "relay/gateway/gateway.h"
 
 #define TCP_TIMEOUT "netfilter/nf_conntrack_tcp_timeout_"
+#define ESTABLISHED_SECONDS 432000 /* the default of Linux */
 
 struct sweep {
 	const Mosix__GatewayConfig *config;
@@ -95,13 +96,19 @@ int conntrack_clean(const Mosix__GatewayConfig *m, struct pool pool, struct err 
 	return r;
 }
 
-/* By default the answer to a client that has sent its FIN is lost if it takes more than 60 s. */
-void conntrack_keep_half_closed(void)
+/* Before the first rules, the kernel may not have loaded connection tracking. */
+int conntrack_established_seconds(void)
 {
-	const int established = net_setting_read(TCP_TIMEOUT "established");
+	const int seconds = net_setting_read(TCP_TIMEOUT "established");
+
+	return seconds > 0 ? seconds : ESTABLISHED_SECONDS;
+}
+
+void conntrack_raise_close_wait(int seconds)
+{
 	char text[16];
 
-	snprintf(text, sizeof(text), "%d", established);
-	if (net_setting_read(TCP_TIMEOUT "close_wait") < established)
+	snprintf(text, sizeof(text), "%d", seconds);
+	if (net_setting_read(TCP_TIMEOUT "close_wait") < seconds)
 		(void)net_setting_write(TCP_TIMEOUT "close_wait", text);
 }

@@ -19,28 +19,6 @@
 
 #define GUARD_MAX (16u << 20)
 
-/* Refuses a pool that would hide a network which this node uses. */
-static int check_routes(struct pool pool, struct err *e)
-{
-	_cleanup_file_ FILE *f = fopen("/proc/net/route", "re");
-	char line[256], device[IF_NAMESIZE + 1];
-	uint32_t to, via, mask;
-
-	while (f && fgets(line, sizeof(line), f)) {
-		if (sscanf(line, "%16s %x %x %*x %*u %*u %*u %x", device, &to, &via, &mask) != 4 ||
-		    !mask || !strcmp(device, GATEWAY_DEVICE))
-			continue;
-		/* A wider route through a router, such as one for all of 10/8, proves nothing. */
-		if (ntohl(to) - pool.base < pool_size(pool) ||
-		    (!via && (htonl(pool.base) & mask) == to))
-			return err_set(e, -EADDRINUSE,
-				       "the addresses for jobs, %s/%u, overlap a network of %s; "
-				       "choose another [network] pool in mosixd.conf",
-				       job_address_text(pool.base, AF_INET).s, pool.prefix, device);
-	}
-	return 0;
-}
-
 static bool serves_other_pool(struct pool pool)
 {
 	_cleanup_fd_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -158,7 +136,7 @@ static int configure_device(struct pool pool, bool *ret_ipv6)
 int device_prepare(struct pool pool, struct err *e)
 {
 	bool ipv6 = false;
-	int r = check_routes(pool, e);
+	int r = routes_check_pool(pool, e);
 
 	if (r < 0)
 		return r;

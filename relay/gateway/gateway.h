@@ -10,6 +10,7 @@
 #define MOSIX_RELAY_GATEWAY_GATEWAY_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
 #include "common/err.h"
 #include "common/net/job_address.h"
@@ -17,22 +18,42 @@
 
 #define GATEWAY_TABLE "inet mosix"
 #define GUARD_TABLE "inet mosix_guard"
+#define FROM_JOBS "iifname \"" GATEWAY_DEVICE "\" "
+#define TO_JOBS "oifname \"" GATEWAY_DEVICE "\" "
 
 /* device.c */
 /* Creates the gateway device and switches on forwarding. */
 int device_prepare(struct pool pool, struct err *e);
 void device_remove(void);
 
+/* host_routes.c */
+/* Refuses a pool that would hide a network which this node uses. */
+int routes_check_pool(struct pool pool, struct err *e);
+
 /* rules.c */
-/* Replaces the nftables rules in one transaction. */
-int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct err *e);
+/*
+ * Replaces the nftables rules in one transaction. The kernel then remembers the jobs' half-closed
+ * connections for @close_wait_seconds, unless that is 0. This needs CONFIG_NF_CONNTRACK_TIMEOUT.
+ */
+int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, int close_wait_seconds,
+		struct err *e);
 /* Runs nftables commands. */
 int rules_run(const char *commands, struct err *e);
+
+/* source_ports.c */
+#define SOURCE_PORT_CHAIN "source_port"
+/*
+ * Writes the chains that keep jobs off the source ports that they may not use. The NAT of jobs'
+ * packets must jump to SOURCE_PORT_CHAIN first.
+ */
+void source_ports_write(FILE *f, const Mosix__GatewayConfig *m);
 
 /* conntrack.c */
 /* Makes the kernel forget the flows that would keep going to a job that no longer takes them. */
 int conntrack_clean(const Mosix__GatewayConfig *m, struct pool pool, struct err *e);
-/* Makes the kernel remember a half-closed connection for as long as an open one. */
-void conntrack_keep_half_closed(void);
+/* Returns how long the kernel remembers an open connection that is silent. */
+int conntrack_established_seconds(void);
+/* Makes the kernel remember every half-closed connection of this node for at least @seconds. */
+void conntrack_raise_close_wait(int seconds);
 
 #endif

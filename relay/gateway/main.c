@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "relay/gateway/gateway.h"
@@ -33,6 +34,23 @@ static const struct argp argp = {
 	       "mosixd, which gives the ports on descriptor 3 and reads errors from descriptor 4.",
 };
 
+/*
+ * By default the answer to a client that has sent its FIN is lost if it takes more than 60 s. Only
+ * a kernel that cannot change this for the jobs alone gets the change for all connections.
+ */
+static int apply_rules(const Mosix__GatewayConfig *m, struct pool pool, struct err *e)
+{
+	const int seconds = conntrack_established_seconds();
+	int r = FAIL_POINT("gateway/timeouts");
+
+	if (r == 0 && rules_apply(m, pool, seconds, NULL) == 0)
+		return 0;
+	r = rules_apply(m, pool, 0, e);
+	if (r == 0)
+		conntrack_raise_close_wait(seconds);
+	return r;
+}
+
 static int apply_config(struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__GatewayConfig *m =
@@ -46,13 +64,10 @@ static int apply_config(struct err *e)
 		return err_set(e, -EINVAL, "only mosixd starts this program");
 	(void)flock(lock, LOCK_EX);
 	/* The rules come first, because they guard the device. */
-	r = rules_apply(m, pool, e);
+	r = apply_rules(m, pool, e);
 	if (r == 0)
 		r = device_prepare(pool, e);
-	if (r < 0)
-		return r;
-	conntrack_keep_half_closed();
-	return conntrack_clean(m, pool, e);
+	return r < 0 ? r : conntrack_clean(m, pool, e);
 }
 
 int main(int argc, char **argv)

@@ -13,9 +13,6 @@
 #include "common/net/published_port.h"
 #include "relay/gateway/gateway.h"
 
-#define FROM_JOBS "iifname \"" GATEWAY_DEVICE "\" "
-#define TO_JOBS "oifname \"" GATEWAY_DEVICE "\" "
-
 int rules_run(const char *commands, struct err *e)
 {
 	struct nft_ctx *nft = nft_ctx_new(NFT_CTX_DEFAULT);
@@ -92,7 +89,8 @@ static void write_translation(FILE *f, struct pool pool)
 	      f);
 	/* A job cannot answer to a loopback address, and would answer another job directly. */
 	fprintf(f,
-		"chain postrouting { type nat hook postrouting priority srcnat;\n" TO_JOBS
+		"chain postrouting { type nat hook postrouting priority srcnat;\n" FROM_JOBS
+		"jump " SOURCE_PORT_CHAIN "\n" TO_JOBS
 		"ct status dnat ip saddr { 127.0.0.0/8, %s/%u } snat ip to %s\n" TO_JOBS
 		"ct status dnat ip6 saddr %s/%u snat ip6 to %s\n" FROM_JOBS
 		"oifname != \"" GATEWAY_DEVICE "\" masquerade\n}\n",
@@ -114,7 +112,24 @@ static void write_filters(FILE *f)
 	      f);
 }
 
-int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct err *e)
+static void write_timeouts(FILE *f, int close_wait_seconds)
+{
+	fprintf(f,
+		"ct timeout jobs4 { protocol tcp; l3proto ip; policy = { close_wait: %d }; }\n"
+		"ct timeout jobs6 { protocol tcp; l3proto ip6; policy = { close_wait: %d }; }\n",
+		close_wait_seconds, close_wait_seconds);
+	fputs("chain timeouts {\n"
+	      "meta nfproto ipv4 meta l4proto tcp ct timeout set jobs4\n"
+	      "meta nfproto ipv6 meta l4proto tcp ct timeout set jobs6\n}\n"
+	      "chain timeouts_from_jobs { type filter hook prerouting priority filter;\n" FROM_JOBS
+	      "ct state new jump timeouts\n}\n"
+	      "chain timeouts_to_jobs { type filter hook postrouting priority filter;\n" TO_JOBS
+	      "ct state new jump timeouts\n}\n",
+	      f);
+}
+
+int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, int close_wait_seconds,
+		struct err *e)
 {
 	_cleanup_free_ char *commands = NULL;
 	size_t len;
@@ -130,8 +145,11 @@ int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct err *e)
 		write_port(f, m->ports[i], AF_INET6);
 	}
 	fputs("}\n", f);
+	source_ports_write(f, m);
 	write_translation(f, pool);
 	write_filters(f);
+	if (close_wait_seconds)
+		write_timeouts(f, close_wait_seconds);
 	fputs("}\n", f);
 	return fclose(f) ? err_sys(e, -ENOMEM, "cannot write rules") : rules_run(commands, e);
 }

@@ -157,6 +157,12 @@ overlapping_pool() {
 	refused 125 '10.77.0.0/16, overlap a network of eth0; choose another \[network\] pool' run --net true
 	run -n n2 true
 	undo_step
+	after_step "lab sh n1 sh -c 'ip route flush table 52; ip -6 route flush table 52'"
+	lab sh n1 ip route add 10.213.7.0/24 dev eth0 table 52
+	refused 125 '10.213.0.0/16, overlap a network of eth0' run -p 8080:80 true
+	lab sh n1 sh -c 'ip route flush table 52 && ip route add fd6d:6f73:6978::ad5:700/120 dev eth0 table 52'
+	refused 125 'ad5:0/112, overlap a network of eth0' run -p 8080:80 true
+	undo_step
 	run --net -n n2 true
 }
 step "a pool that overlaps a network of the node is refused, and does no harm" overlapping_pool
@@ -196,15 +202,31 @@ udp_successor() {
 }
 step "a UDP client that keeps sending reaches each new job at the port" udp_successor
 
-late_answer() {
-	lab sh n1 sysctl -q net.netfilter.nf_conntrack_tcp_timeout_close_wait=1 # instead of 60 s
+close_wait=net.netfilter.nf_conntrack_tcp_timeout_close_wait
+late_answer() { # SETTING-AFTERWARDS
+	after_step "lab sh n1 sysctl $close_wait=60"
+	lab sh n1 sysctl -q $close_wait=1
 	server late -n n2 -p 8080-8081:80-81
 	client_start n4 unaccepted $home4 8081
+	client_start n4 unaccepted $home6 8081
 	nap 2 # the silence
 	ask n4 release $home4 8080
 	clients_end_well
+	prints "$1" lab sh n1 sysctl -n $close_wait
 }
-step "a client that has closed its half of a connection gets a late answer" late_answer
+has_timeouts_per_rule() {
+	lab sh n1 nft --check 'table ip probe { ct timeout t { protocol tcp; policy = { close_wait: 9 }; }; }'
+}
+late_answer_for_jobs() {
+	requires "needs CONFIG_NF_CONNTRACK_TIMEOUT" has_timeouts_per_rule
+	late_answer 1
+}
+late_answer_for_all() {
+	step_number gateway/timeouts error n1
+	late_answer "$(lab sh n1 sysctl -n net.netfilter.nf_conntrack_tcp_timeout_established)"
+}
+step "a client that has closed its half of a connection gets a late answer; other timeouts stay" late_answer_for_jobs
+! campaign || step "it gets the answer on a kernel without timeouts per rule, too" late_answer_for_all
 
 killed_server() {
 	server victim -n n2 -p 8080:80

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes the rules that choose the source ports of jobs' connections. A job can bind any port in
+ * its own network, and NAT would keep it. But a port of home proves something: NFS and rsh take one
+ * below 1024 for root's, and a flow from a server's port would draw that server's clients to the
+ * job. So these ports are closed to a job, unless it publishes them, and NAT picks an open one.
+ */
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/net/flow.h"
+#include "common/net/interface.h"
+#include "common/net/published_port.h"
+#include "relay/gateway/gateway.h"
+
+#define PORTS 65536u
+/* The time for each list of sockets: a user with very many must not stall the gateway. */
+#define LIST_MS 2000
+#define TCP_OR_UDP "meta l4proto { tcp, udp } "
+
+struct port_range {
+	unsigned int first, count;
+};
+
+/* Closes the ports of the sockets in @file that are in @state, which all wait for anybody. */
+static void close_server_ports(bool closed[PORTS], const char *file, unsigned int state)
+{
+	_cleanup_file_ FILE *f = fopen(file, "re");
+	const int64_t deadline = clock_ms() + LIST_MS;
+	unsigned int port, found;
+	char line[512];
+
+	while (f && clock_ms() < deadline && fgets(line, sizeof(line), f)) {
+		if (sscanf(line, "%*u: %*[0-9A-F]:%4x %*s %x", &port, &found) != 2)
+			continue;
+		if (found == state)
+			closed[port % PORTS] = true;
+		else if (state == TCP_LISTEN)
+			break; /* the listeners come first */
+	}
+}
+
+static unsigned int first_unprivileged_port(void)
+{
+	const int setting = net_setting_read("ipv4/ip_unprivileged_port_start");
+
+	return (unsigned int)MAX(setting, IPPORT_RESERVED);
+}
+
+static void find_closed_ports(bool closed[PORTS], const Mosix__GatewayConfig *m,
+			      unsigned int unprivileged)
+{
+	for (unsigned int port = 0; port < PORTS; port++)
+		closed[port] = port < unprivileged;
+	for (size_t i = 0; i < m->n_ports; i++)
+		closed[m->ports[i]->port->host_port % PORTS] = true;
+	close_server_ports(closed, "/proc/net/tcp", TCP_LISTEN);
+	close_server_ports(closed, "/proc/net/tcp6", TCP_LISTEN);
+	close_server_ports(closed, "/proc/net/udp", TCP_CLOSE);
+	close_server_ports(closed, "/proc/net/udp6", TCP_CLOSE);
+}
+
+static void write_range(FILE *f, struct port_range r)
+{
+	fprintf(f, " %u", r.first);
+	if (r.count > 1)
+		fprintf(f, "-%u", r.first + r.count - 1);
+}
+
+/* Defines $closed_ports, and $open_ports as the longest range between them. */
+static void write_port_lists(FILE *f, const bool closed[PORTS])
+{
+	struct port_range open = {PORTS - 1, 0};
+	unsigned int end;
+
+	fputs("define closed_ports = {", f);
+	for (unsigned int first = 0; first < PORTS; first = end) {
+		for (end = first; end < PORTS && closed[end] == closed[first];)
+			end++;
+		if (closed[first]) {
+			write_range(f, (struct port_range){first, end - first});
+			fputc(',', f);
+		} else if (end - first > open.count) {
+			open = (struct port_range){first, end - first};
+		}
+	}
+	fputs(" }\ndefine open_ports =", f);
+	write_range(f, open);
+	fputc('\n', f);
+}
+
+/* True if other machines reach the port over @family. */
+static bool is_public(const Mosix__PublishedPort *p, int family)
+{
+	const struct in6_addr host = published_port_host(p);
+	const int wanted = published_port_family(p);
+
+	return (wanted == AF_UNSPEC || wanted == family) && !address_is_loopback(&host);
+}
+
+/* Writes a rule that leaves the chain if a job sends from a port of home that it publishes. */
+static void write_own_ports(FILE *f, const Mosix__GatewayConfig *m, int family)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < m->n_ports; i++) {
+		const Mosix__GatewayPort *p = m->ports[i];
+
+		for (size_t t = 0; is_public(p->port, family) && t < p->n_targets; t++) {
+			if (!count++)
+				fprintf(f, "ct original %s saddr . meta l4proto . th sport {",
+					family == AF_INET ? "ip" : "ip6");
+			fprintf(f, " %s . %s . %u,",
+				job_address_text(p->targets[t]->address, family).s,
+				p->port->udp ? "udp" : "tcp", p->port->host_port);
+		}
+	}
+	if (count)
+		fputs(" } return\n", f);
+}
+
+static void write_port_chain(FILE *f, const Mosix__GatewayConfig *m, const char *name,
+			     const char *if_closed)
+{
+	fprintf(f, "chain %s {\n", name);
+	write_own_ports(f, m, AF_INET);
+	write_own_ports(f, m, AF_INET6);
+	fprintf(f, TCP_OR_UDP "th sport $closed_ports %s\n}\n", if_closed);
+}
+
+void source_ports_write(FILE *f, const Mosix__GatewayConfig *m)
+{
+	const unsigned int unprivileged = first_unprivileged_port();
+	bool closed[PORTS];
+
+	find_closed_ports(closed, m, unprivileged);
+	write_port_lists(f, closed);
+	write_port_chain(f, m, SOURCE_PORT_CHAIN, "masquerade to :$open_ports");
+	/* Home itself sees the job's own address, which an export for a whole network may cover. */
+	fprintf(f,
+		"chain to_home { type nat hook input priority 100;\n" FROM_JOBS TCP_OR_UDP
+		"th sport < %u snat to :$open_ports\n}\n",
+		unprivileged);
+	/* If another flow has the job's port, NAT picks any other. Drop a first packet then. */
+	write_port_chain(f, m, "check_source_port", "drop");
+	fputs("chain translated { type filter hook postrouting priority srcnat + 1;\n" FROM_JOBS
+	      "ct status & confirmed == 0 jump check_source_port\n}\n",
+	      f);
+	/* Not every kernel can change the ports of DCCP, SCTP and UDP-Lite. */
+	fprintf(f,
+		"chain other_protocols { type filter hook prerouting priority filter;\n" FROM_JOBS
+		"meta l4proto { 33, 132, 136 } th sport < %u drop\n}\n",
+		unprivileged);
+}
