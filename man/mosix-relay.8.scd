@@ -24,6 +24,16 @@ server. It listens for them at TCP and UDP port 725 of _mosix0_.
 TCP connections survive the death of a relay. The relay keeps running while *mosixd* is stopped, and
 exits by itself once it has neither a daemon nor jobs.
 
+# PRIVILEGES
+
+The relay runs as user and group 65534 (_nobody_), without capabilities. A system call filter lets
+it use sockets and read public files, such as _/etc/resolv.conf_, and little else. It never has the
+cluster key itself. Other processes of that user can end it, but cannot read its memory.
+
+Its child *mosix-relay-aux* stays root with *CAP_NET_ADMIN* and *CAP_NET_BIND_SERVICE*. It opens
+_mosix0_ and port 725, and sets the congestion control of the links. It reads no packets, and ends
+with the relay.
+
 # SEE ALSO
 
 *mosix-gateway*(8), *mosixd*(8), *mosix-run*(1), *mosix*(7)

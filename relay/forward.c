@@ -6,11 +6,11 @@
  * home, which sends a new one.
  */
 #include <errno.h>
-#include <net/if.h>
 
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "relay/privileged.h"
 #include "relay/relay.h"
 
 #define HOPS_MAX 8
@@ -148,8 +148,7 @@ void forward_open_gateway(struct relay *r, struct pool pool)
 		return;
 	close_gateway(r);
 	r->pool = pool;
-	/* A device that we created would vanish with us; mosix-gateway makes one that stays. */
-	fd = if_nametoindex(GATEWAY_DEVICE) ? tun_open(GATEWAY_DEVICE) : -ENODEV;
+	fd = privileged_open_gateway();
 	if (fd < 0) {
 		log_err("mosix-relay: cannot open " GATEWAY_DEVICE ": %s", strerror(-fd));
 		return;

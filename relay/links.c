@@ -12,6 +12,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/preamble.h"
+#include "relay/privileged.h"
 #include "relay/relay.h"
 
 #define IDENTITY "relay"
@@ -120,7 +121,7 @@ static void tune_socket(int fd)
 		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
 				 sizeof(int));
 	/* BBR paces with timers, which halves the speed. The connections inside pace themselves. */
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "cubic", strlen("cubic"));
+	privileged_use_cubic(fd);
 }
 
 /* Takes @fd. Returns NULL on failure. */

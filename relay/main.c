@@ -3,10 +3,13 @@
 #include <argp.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/fd.h"
 #include "common/log.h"
+#include "relay/confine.h"
+#include "relay/privileged.h"
 #include "relay/relay.h"
 
 #define LISTENER_FD 3
@@ -34,12 +37,20 @@ int main(int argc, char **argv)
 {
 	static struct relay r;
 	struct ev_timer overdue;
+	int error;
 
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	r.loop = ev_loop_new(EVFLAG_AUTO);
 	if (!r.loop || fd_set_nonblock(LISTENER_FD, true) < 0) {
 		log_err("mosix-relay: only mosixd starts this program");
+		return 1;
+	}
+	error = privileged_start();
+	if (error == 0)
+		error = confine_relay();
+	if (error < 0) {
+		log_err("mosix-relay: cannot give up the privileges of root: %s", strerror(-error));
 		return 1;
 	}
 	ev_io_set(&r.gateway, -1, EV_READ);

@@ -12,6 +12,7 @@
 #include "common/config/resolver.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "relay/privileged.h"
 #include "relay/relay.h"
 
 #define LOOKUPS_MAX 1024
@@ -19,7 +20,6 @@
 
 struct name_service {
 	struct relay *relay;
-	uint32_t gateway;
 	struct ev_io udp, tcp;
 	struct lookup *lookups; /* the oldest first */
 	unsigned int count;
@@ -153,26 +153,18 @@ static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
 		(void)lookup_new(io->data, fd);
 }
 
-/* Listens on the gateway device only, so that other machines cannot use the resolver. */
 static void listen_at_gateway(struct name_service *s, struct ev_io *io, int type)
 {
-	const struct sockaddr_in at = {.sin_family = AF_INET,
-				       .sin_port = htons(GATEWAY_DNS_PORT),
-				       .sin_addr.s_addr = htonl(s->gateway)};
-	_cleanup_fd_ int fd = -1;
+	int fd;
 
 	close_watcher(s, io);
-	fd = socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, GATEWAY_DEVICE, sizeof(GATEWAY_DEVICE)) <
-		    0 ||
-	    bind(fd, (const struct sockaddr *)&at, sizeof(at)) < 0 ||
-	    (type == SOCK_STREAM && listen(fd, SOMAXCONN) < 0)) {
+	fd = privileged_listen_for_lookups(type, pool_gateway(s->relay->pool));
+	if (fd < 0) {
 		log_warn("mosix-relay: cannot answer the name lookups of jobs at port %d: %s",
-			 GATEWAY_DNS_PORT, strerror(errno));
+			 GATEWAY_DNS_PORT, strerror(-fd));
 		return;
 	}
-	ev_io_set(io, steal_fd(&fd), EV_READ);
+	ev_io_set(io, fd, EV_READ);
 	ev_io_start(s->relay->loop, io);
 }
 
@@ -189,7 +181,6 @@ void name_service_start(struct relay *r)
 		ev_io_init(&s->tcp, on_connection, -1, EV_READ);
 		s->udp.data = s->tcp.data = s;
 	}
-	s->gateway = pool_gateway(r->pool);
 	listen_at_gateway(s, &s->udp, SOCK_DGRAM);
 	listen_at_gateway(s, &s->tcp, SOCK_STREAM);
 }

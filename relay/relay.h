@@ -8,6 +8,8 @@
  * the packets that were lost. Only the closing connections of copies that have left end with it.
  *
  * 	main.c           process setup and exit
+ * 	confine.c        gives up the privileges of root
+ * 	privileged.c     a child process for what needs them
  * 	wire.c           channels in the event loop
  * 	busy_wait.c      stays awake between packets that follow each other closely
  * 	local.c          the connections of the daemon and the guests

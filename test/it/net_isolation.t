@@ -106,6 +106,59 @@ other_home() {
 }
 step "a job of another home with the same pool reaches only published ports" other_home
 
+far_mirrors=(10.77.0.4:7002 fd77::4:7002)
+# all_seen WORD COMMAND...: checks that every mirror that "netprobe.py seen" asks gives this result
+all_seen() { assert_match "$("${@:2}")" "^$1( $1)+\$" "source ports of ${*:2}"; }
+
+reserved_ports() {
+	local user port=700
+	mock n4 mirror "$netprobe" mirror 7002
+	mock n1 mirror "$netprobe" mirror 7002
+	step_job mirror -n n3 -p 7003:80 -p 7003:80/udp -- "$netprobe mirror 80"
+	all_seen kept probe n1 seen 699 "${far_mirrors[@]}" $home4:7002
+	for user in alice root; do
+		all_seen high job_of $user n2 "$netprobe" seen $((port++)) "${far_mirrors[@]}" \
+			{$home4,$home6}:{7002,7003}
+	done
+}
+step "a job's port below 1024 reaches no other machine, nor home, nor a published port" reserved_ports
+
+ports_of_others() {
+	mock n4 mirror "$netprobe" mirror 7002
+	mock n1 mirror "$netprobe" mirror 7004
+	step_job mirror -n n3 -p 7003:80 -- "$netprobe mirror 80"
+	all_seen high job_of alice n2 "$netprobe" seen 7003 "${far_mirrors[@]}"
+	all_seen high job_of alice n2 "$netprobe" seen 7004 "${far_mirrors[@]}"
+	all_seen kept job_of alice n2 "$netprobe" seen 7005 "${far_mirrors[@]}"
+	all_seen kept job_of alice n2 -p $home4:7006:7006 -p $gateway4:7006:7006 -p "[::]:7006:7006" -p 7006:7006/udp \
+		"$netprobe" seen 7006 "${far_mirrors[@]}"
+	all_seen kept job_of root n2 -p 706:706 -p 706:706/udp "$netprobe" seen 706 "${far_mirrors[@]}"
+}
+step "a job sends from a free port of home or one that it publishes, but not from another server's" ports_of_others
+
+# rights_of NODE NAME: prints the user, capabilities, no_new_privs and seccomp mode of a process
+rights_of() {
+	# shellcheck disable=SC2016
+	lab sh "$1" sh -c 'awk "/^(Uid|CapPrm|CapBnd|NoNewPrivs|Seccomp):/ { print \$2 }" /proc/$(pgrep -x "$0")/status' "$2" |
+		sed 's/^0*\(.\)/\1/' | xargs
+}
+
+confined_relay() {
+	local mode=2
+	[ -z "$sanitizers" ] || mode=0
+	prints "65534 0 0 1 $mode" rights_of n1 mosix-relay
+	prints "0 1400 1400 1 0" rights_of n1 mosix-relay-aux
+	# shellcheck disable=SC2016
+	fails lab sh n1 sh -c 'setpriv --reuid 65534 --regid 65534 --clear-groups cat /proc/$(pgrep -x mosix-relay)/maps'
+	# Where BBR is the default, only root may choose CUBIC.
+	assert_match "$(lab sh n1 ss -Htinp state established | grep -A 1 '"mosix-relay"')" cubic "links of the relay"
+	lab sh n1 pkill -KILL -x mosix-relay-aux
+	lab sh n1 ip link del mosix0
+	run -p 7007:80 true
+	wait_for 10 prints "ok ok" probe n4 reach $home4:8080 $home6:8080
+}
+step "the relay runs without privileges, and starts anew if its helper is gone" confined_relay
+
 # ---------------------------------------------------------------- what another machine can do
 
 # route NODE NETWORK ROUTER: adds a route during this step

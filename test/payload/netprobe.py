@@ -116,7 +116,41 @@ def sign(port, text):
     ready(*((answer_all, free_socket(host, port)) for host in ("0.0.0.0", "::")))
 
 
+def mirror(port):
+    """Answers each connection and each datagram with the port that it came from."""
+    def over_udp(sock):
+        while True:
+            peer = sock.recvfrom(2000)[1]
+            sock.sendto(b"%d" % peer[1], peer)
+
+    def over_tcp(listener):
+        while True:
+            conn, peer = listener.accept()
+            with conn:
+                conn.sendall(b"%d" % peer[1])
+
+    hosts = "0.0.0.0", "::"
+    ready(*((over_udp, free_socket(host, port)) for host in hosts),
+          *((over_tcp, socket.create_server((host, int(port)), family=family_of(host))) for host in hosts))
+
+
 # ---------------------------------------------------------------- probes
+
+def seen(own, *targets):
+    """Asks each mirror, HOST:PORT, from the port own, over TCP and UDP. Prints "kept", "high" or "low" for each."""
+    def ask(host, port, kind):
+        with socket.socket(family_of(host), kind) as sock:
+            sock.settimeout(TIMEOUT)
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            sock.bind(("", int(own)))
+            sock.connect((host, int(port)))
+            if kind == socket.SOCK_DGRAM:
+                sock.send(b"?")
+            answer = int(sock.recv(99))
+        return "kept" if answer == int(own) else "high" if answer >= 1024 else "low"
+
+    print(*(ask(*target.rsplit(":", 1), kind) for target in targets for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM)))
+
 
 def reach(*targets):
     """Connects to each target, "abstract" or [DEVICE%]HOST:PORT, and prints the outcomes."""

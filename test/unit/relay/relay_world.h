@@ -8,12 +8,12 @@
 #define MOSIX_TEST_UNIT_RELAY_RELAY_WORLD_H
 
 #include <math.h>
-#include <net/if.h>
 #include <poll.h>
 #include <utlist.h>
 
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "relay/privileged.h"
 #include "relay/relay.h"
 #include "test/unit/harness.h"
 
@@ -106,14 +106,8 @@ void name_service_start(struct relay *r)
 	(void)r;
 }
 
-unsigned int if_nametoindex(const char *name)
+int privileged_open_gateway(void)
 {
-	return !strcmp(name, GATEWAY_DEVICE);
-}
-
-int tun_open(const char *name)
-{
-	assert_string_equal(name, GATEWAY_DEVICE);
 	return world.opened_gateway;
 }
 
