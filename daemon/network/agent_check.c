@@ -39,10 +39,13 @@ struct asker {
 	struct asker *prev, *next;
 };
 
-/* "ready" ends an earlier "drain". */
+/*
+ * Never answer "ready", "drain" or "maint": they set the administrative state, and so cancel what
+ * HAProxy's administrator has set. A server of weight 0 gets no new clients either.
+ */
 static void write_weight(char *answer, uint32_t weight)
 {
-	snprintf(answer, ANSWER_MAX, "up ready %u%%\n", weight);
+	snprintf(answer, ANSWER_MAX, "up %u%%\n", weight);
 }
 
 static void describe_node(const struct node *n, char *answer)
@@ -52,7 +55,7 @@ static void describe_node(const struct node *n, char *answer)
 	if (!balancer_node_facts(n, &facts))
 		strcpy(answer, n ? "down #unreachable\n" : "down #no such node\n");
 	else if (facts.flags & NODE_DRAINING)
-		strcpy(answer, "up drain\n");
+		write_weight(answer, 0);
 	else
 		write_weight(answer, share_weight(&facts, 1, 0));
 }
@@ -83,10 +86,10 @@ static void describe_job(struct mosixd *d, const char *text, char *answer)
 	for (const struct job *j = jobs_first(d); oldest && j; j = j->hh.next)
 		if (is_named(j, text) && j->spec->uid == oldest->spec->uid)
 			sum += replica_weight(j);
-	if (sum)
+	if (oldest)
 		write_weight(answer, sum);
 	else
-		strcpy(answer, oldest ? "up drain\n" : "down #no such job\n");
+		strcpy(answer, "down #no such job\n");
 }
 
 static void answer_question(struct mosixd *d, const char *question, char *answer)

@@ -140,7 +140,7 @@ step "no request fails while home's daemon restarts, and replicas are still repl
 # ---------------------------------------------------------------- weights
 
 agent() { lab sh n1 sh -c 'printf "$0" | socat -t 60 - TCP:127.0.0.1:9252' "${1:+$1\n}"; } # [QUESTION]
-agent_weight() { agent "$1" | sed -n 's/^up ready \([0-9]*\)%$/\1/p' | grep .; }
+agent_weight() { agent "$1" | sed -n 's/^up \([1-9][0-9]*\)%$/\1/p' | grep .; }
 
 is_lighter() { [ $((2 * $(replica 1 3))) -lt "$(replica 2 3)" ]; }
 gets_fewer() { probe n4 tally $home4 8080 300 | awk '{ n[$1] = $2; print } END { exit !(3 * n[1] < 2 * n[2]) }'; }
@@ -169,14 +169,14 @@ agent_answers() {
 	for question in "" "node n2" "node 3" "job $job" "job web" "job :8080"; do
 		wait_for 5 agent_weight "$question"
 	done
-	assert_match "$(lab sh n1 socat -u TCP:127.0.0.1:9252 -)" '^up ready [0-9]+%$' "answer to a silent client"
+	assert_match "$(lab sh n1 socat -u TCP:127.0.0.1:9252 -)" '^up [0-9]+%$' "answer to a silent client"
 	wait_for 5 outweighs "job web" "job $job"
 	prints "down #no such node" agent "node n9"
 	prints "down #no such job" agent "job other"
 	prints "down #no such job" agent "job :8081"
 	prints "down #send node NODE or job JOB" agent "hello"
 	lab sh n1 mosixctl freeze "$job"
-	wait_for 5 prints "up drain" agent "job $job"
+	wait_for 5 prints "up 0%" agent "job $job"
 	lab sh n1 mosixctl continue "$job"
 	wait_for 5 agent_weight "job $job"
 	service_end
@@ -184,7 +184,7 @@ agent_answers() {
 
 	after_step "lab sh n1 mosixctl undrain n3"
 	lab sh n1 mosixctl drain n3
-	wait_for 5 prints "up drain" agent "node n3"
+	wait_for 5 prints "up 0%" agent "node n3"
 	after_step "lab sh n4 systemctl start mosixd; wait_for 10 no_link_down"
 	lab sh n4 systemctl stop mosixd
 	wait_for 10 prints "down #unreachable" agent "node n4"

@@ -236,6 +236,7 @@ s.connect("/run/haproxy.sock")
 s.sendall(b"show stat\n")
 print(*[r[sys.argv[3]] for r in csv.DictReader(s.makefile()) if [r["# pxname"], r["svname"]] == sys.argv[1:3]])' "$@"
 }
+tell_proxy() { echo "$1" | lab sh n4 socat -t 60 - UNIX-CONNECT:/run/haproxy.sock; } # COMMAND
 proxy_says() { assert_match "$(proxy_stat "$1" "$2" "$3")" "$4" "$3 of $1/$2"; }
 # HAProxy says "no check" of a server that is up and has only an agent.
 is_up() { proxy_says "$1" "$2" status '^(UP|no check)'; }
@@ -307,6 +308,26 @@ drained_node() {
 	done
 }
 try "a drained node gets no requests until it is back" drained_node
+
+# HAProxy takes a new weight from an answer, so the weight shows that the agent has answered.
+administrator_decides() { # STATE STATUS
+	local proxy
+	for proxy in "${!proxy_port[@]}"; do tell_proxy "set server $proxy/web2 state $1"; done
+	lab sh n1 mosixctl speed n2 1000
+	for proxy in "${!proxy_port[@]}"; do
+		wait_for 10 weighs_less "$proxy" web2 web3
+		proxy_says "$proxy" web2 status "$2"
+		gets_requests "$proxy" web2 0 0
+	done
+	lab sh n1 mosixctl speed n2 10000
+	for proxy in "${!proxy_port[@]}"; do
+		tell_proxy "set server $proxy/web2 state ready"
+		wait_for 10 fails weighs_less "$proxy" web2 web3
+		wait_for 10 gets_requests "$proxy" web2 1 59
+	done
+}
+try "a server that HAProxy's administrator has drained stays drained" administrator_decides drain ^DRAIN
+try "one that is in maintenance stays there" administrator_decides maint ^MAINT
 
 ended_job() { # NUMBER
 	job_stop "web$1"
