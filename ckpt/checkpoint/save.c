@@ -215,7 +215,7 @@ int store_save(struct store *store)
 	s->store = store;
 	r = series_open(&s->series, store->tree_fd, order->path, order->key.data, &store->err);
 	if (r == 0)
-		r = series_check_name(&s->series, &store->err);
+		r = series_check_name(&s->series, order->keep, &store->err);
 	if (r < 0)
 		return r;
 	s->unfinished = series_begin(&s->series, order->job);

@@ -2,6 +2,9 @@
 /*
  * Names, publishes and expires checkpoint files (see series.h). The directory is the only record of
  * a series, so the series continues wherever the job moves.
+ *
+ * In a directory such as /tmp, other users can take any name that they can foresee. So only files
+ * with this user's seal count as members, and a new member skips the numbers that are taken.
  */
 #include "ckpt/checkpoint/series.h"
 
@@ -13,11 +16,24 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 
 #define SUFFIX_MAX 48 /* most bytes that a suffix adds to NAME */
+#define RANDOM_DIGITS 8
+#define NUMBER_TRIES 32
+
+struct member {
+	uint64_t number, base; /* base: 0 if it needs none */
+};
+
+struct members {
+	struct member *list; /* by rising number */
+	size_t count, capacity;
+	uint64_t last_unread; /* the user's highest file that may be a member but cannot be read */
+};
 
 int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e)
 {
@@ -69,9 +85,78 @@ static uint64_t linked_number(const struct series *s)
 
 /* ------------------------------------------------------------------ existing checkpoints */
 
+static bool is_of_other_user(const struct series *s, const char *name)
+{
+	struct stat st;
+
+	return fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_uid != geteuid();
+}
+
+static void members_done(struct members *m)
+{
+	free(m->list);
+}
+
+static uint64_t members_newest(const struct members *m)
+{
+	return m->count ? m->list[m->count - 1].number : 0;
+}
+
+/* Appends the file with @number, if it is a checkpoint of this user. */
+static int members_add(struct members *m, const struct series *s, uint64_t number)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+	const struct series_name name = member_name(s, number);
+	int r = checkpoint_file_open(&f, s->dir, name.s, s->key, NULL);
+
+	if (r < 0) {
+		if (r != -ENOMSG && r != -EBADMSG && r != -EISDIR && r != -ELOOP && r != -ENOENT &&
+		    !is_of_other_user(s, name.s))
+			m->last_unread = MAX(m->last_unread, number);
+		return 0;
+	}
+	r = ARRAY_RESERVE(m->list, m->capacity, m->count + 1);
+	if (r == 0)
+		m->list[m->count++] = (struct member){number, member_number(s, f.base_name)};
+	return r;
+}
+
+static int compare_members(const void *a, const void *b)
+{
+	const struct member *x = a, *y = b;
+
+	return (x->number > y->number) - (x->number < y->number);
+}
+
+static int members_find(struct members *m, const struct series *s)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *entry;
+	int r = fd_opendir(s->dir, ".", &d);
+
+	while (r == 0 && (entry = readdir(d))) {
+		const uint64_t number = member_number(s, entry->d_name);
+
+		r = number ? members_add(m, s, number) : 0;
+	}
+	if (m->count)
+		qsort(m->list, m->count, sizeof(*m->list), compare_members);
+	return r;
+}
+
+/* Returns the number of the newest member, or 0 for a single checkpoint. */
+static uint64_t newest_number(const struct series *s)
+{
+	_cleanup_(members_done) struct members m = {0};
+
+	if (is_of_other_user(s, s->name) && members_find(&m, s) == 0 && m.count)
+		return members_newest(&m);
+	return linked_number(s);
+}
+
 int series_open_newest(const struct series *s, struct checkpoint_file *ret, struct err *e)
 {
-	const uint64_t number = linked_number(s);
+	const uint64_t number = newest_number(s);
 	const struct series_name member = member_name(s, number);
 
 	return checkpoint_file_open(ret, s->dir, number ? member.s : s->name, s->key, e);
@@ -95,7 +180,8 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 
 /* ------------------------------------------------------------------ a new checkpoint */
 
-int series_check_name(const struct series *s, struct err *e)
+/* Fails if NAME is something other than a checkpoint. */
+static int check_replaceable(const struct series *s, struct err *e)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file old = CHECKPOINT_FILE_NULL;
 	struct stat st;
@@ -108,6 +194,17 @@ int series_check_name(const struct series *s, struct err *e)
 		return 0;
 	return err_set(e, -EEXIST, "%s exists and is not a checkpoint; choose another name",
 		       s->name);
+}
+
+int series_check_name(const struct series *s, uint32_t keep, struct err *e)
+{
+	return keep && is_of_other_user(s, s->name) ? 0 : check_replaceable(s, e);
+}
+
+/* Writes the random end of an unfinished file's name. */
+static void write_random(char at[RANDOM_DIGITS + 1])
+{
+	snprintf(at, RANDOM_DIGITS + 1, "%0*x", RANDOM_DIGITS, arc4random());
 }
 
 struct series_name series_begin(const struct series *s, uint64_t job)
@@ -128,51 +225,31 @@ struct series_name series_begin(const struct series *s, uint64_t job)
 	 * Add a random suffix, so that a writer on a node that was declared dead cannot publish
 	 * this file in place of its own.
 	 */
-	snprintf(name.s + len, sizeof(name.s) - len, "%08x", arc4random());
+	write_random(name.s + len);
 	return name;
 }
 
-/* Returns the number of a member's base; 0 if it has none, or is not a checkpoint of this user. */
-static uint64_t base_number(const struct series *s, uint64_t number, bool *ret_is_checkpoint)
+static bool is_base_of_any(uint64_t number, const struct member *list, size_t count)
 {
-	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
-
-	*ret_is_checkpoint =
-		checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->key, NULL) == 0;
-	return member_number(s, f.base_name);
+	for (size_t i = 0; i < count; i++)
+		if (list[i].base == number)
+			return true;
+	return false;
 }
 
 /*
- * Removes the members before @oldest, except for the bases that @oldest to @newest need. Reads all
- * of those: after a crash, a member can have an older base than the member before it.
+ * Removes all but the last @keep members and their bases. After a crash, a member can have an older
+ * base than the member before it.
  */
-static void remove_old_members(const struct series *s, DIR *d, uint64_t oldest, uint64_t newest)
+static void remove_old_members(const struct series *s, const struct members *m, uint32_t keep)
 {
-	uint64_t first_needed = oldest, last_needed = 0;
-	const struct dirent *entry;
-	bool is_checkpoint;
+	const size_t old = m->count > keep ? m->count - keep : 0;
 
-	for (uint64_t number = oldest; number <= newest; number++) {
-		const uint64_t base = base_number(s, number, &is_checkpoint);
-
-		if (!is_checkpoint)
-			return;
-		if (base && base < oldest) {
-			first_needed = MIN(first_needed, base);
-			last_needed = MAX(last_needed, base);
-		}
-	}
-	rewinddir(d);
-	while ((entry = readdir(d))) {
-		const uint64_t number = member_number(s, entry->d_name);
-
-		if (!number || number >= oldest ||
-		    (number >= first_needed && number <= last_needed))
-			continue;
-		(void)base_number(s, number, &is_checkpoint);
-		if (is_checkpoint)
-			unlinkat(s->dir, entry->d_name, 0);
-	}
+	if (!old || m->last_unread > m->list[old].number)
+		return;
+	for (size_t i = 0; i < old; i++)
+		if (!is_base_of_any(m->list[i].number, m->list + old, keep))
+			unlinkat(s->dir, member_name(s, m->list[i].number).s, 0);
 }
 
 static int rename_durably(const struct series *s, const char *from, const char *to)
@@ -180,29 +257,81 @@ static int rename_durably(const struct series *s, const char *from, const char *
 	return renameat(s->dir, from, s->dir, to) < 0 || fsync(s->dir) < 0 ? -errno : 0;
 }
 
-static int add_member(const struct series *s, const char *unfinished, uint32_t keep)
+static bool is_taken(const struct series *s, const char *name)
 {
-	_cleanup_dir_ DIR *d = NULL;
-	const struct dirent *entry;
-	uint64_t number = 1;
-	int r = fd_opendir(s->dir, ".", &d);
+	struct stat st;
 
-	while (r == 0 && (entry = readdir(d)))
-		number = MAX(number, member_number(s, entry->d_name) + 1);
-	if (r == 0)
-		r = rename_durably(s, unfinished, member_name(s, number).s);
-	if (r == 0 && symlinkat(member_name(s, number).s, s->dir, unfinished) < 0)
-		r = -errno;
-	if (r == 0)
-		r = rename_durably(s, unfinished, s->name);
-	if (r == 0 && number > keep)
-		remove_old_members(s, d, number - keep + 1, number);
+	return fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/*
+ * Renames @unfinished to a free number after *@number, and stores that. The steps are random and
+ * grow, so that nobody can take the numbers in advance. NFS has no RENAME_NOREPLACE.
+ */
+static int take_number(const struct series *s, const char *unfinished, uint64_t *number)
+{
+	for (unsigned int try = 0; try < NUMBER_TRIES; try++) {
+		struct series_name name;
+		int r;
+
+		*number += 1 + (try ? arc4random_uniform(1u << (try - 1)) : 0);
+		name = member_name(s, *number);
+		if (is_taken(s, name.s))
+			continue;
+		r = rename_durably(s, unfinished, name.s);
+		if ((r != -EPERM && r != -EISDIR) || !is_taken(s, name.s))
+			return r;
+	}
+	return -EEXIST;
+}
+
+/* Points NAME at @member. Others have seen the name @unfinished, so the new link gets another. */
+static int link_member(const struct series *s, const char *member, const char *unfinished)
+{
+	struct series_name link;
+	int r = check_replaceable(s, NULL);
+
+	if (r < 0)
+		return r;
+	snprintf(link.s, sizeof(link.s), "%s", unfinished);
+	write_random(link.s + strlen(link.s) - RANDOM_DIGITS);
+	if (symlinkat(member, s->dir, link.s) < 0)
+		return -errno;
+	r = rename_durably(s, link.s, s->name);
+	if (r < 0)
+		unlinkat(s->dir, link.s, 0);
 	return r;
+}
+
+static int add_member(const struct series *s, const char *unfinished, uint32_t keep, struct err *e)
+{
+	_cleanup_(members_done) struct members m = {0};
+	int r = members_find(&m, s);
+	uint64_t number = MAX(members_newest(&m), m.last_unread);
+
+	if (r == 0)
+		r = take_number(s, unfinished, &number);
+	if (r < 0)
+		return err_sys(e, r, "Cannot write %s", s->name);
+	r = link_member(s, member_name(s, number).s, unfinished);
+	if (r < 0 && !is_of_other_user(s, s->name))
+		return err_sys(e, r, "Cannot write %s", s->name);
+	if (members_add(&m, s, number) == 0 && members_newest(&m) == number)
+		remove_old_members(s, &m, keep);
+	if (r < 0)
+		return err_set(e, r,
+			       "Another user has taken the name %s, so no link leads to the newest "
+			       "checkpoint; it is the %s.NUMBER of yours with the highest number",
+			       s->name, s->name);
+	return 0;
 }
 
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e)
 {
-	int r = keep ? add_member(s, unfinished, keep) : rename_durably(s, unfinished, s->name);
+	int r;
 
+	if (keep)
+		return add_member(s, unfinished, keep, e);
+	r = rename_durably(s, unfinished, s->name);
 	return r < 0 ? err_sys(e, r, "Cannot write %s", s->name) : 0;
 }

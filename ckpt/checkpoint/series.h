@@ -27,18 +27,24 @@ struct series_name {
 int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e);
 void series_done(struct series *s);
 
-/* Opens the file NAME, or the file that the link NAME points to. */
+/*
+ * Opens the file NAME, or the file that the link NAME points to. If NAME belongs to another user,
+ * prefers the newest member.
+ */
 int series_open_newest(const struct series *s, struct checkpoint_file *ret, struct err *e);
 /* Opens the base for the job's next checkpoint. Returns false if that should be a complete one. */
 bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_file *ret);
 
-/* Fails if a new checkpoint would replace something other than a checkpoint. */
-int series_check_name(const struct series *s, struct err *e);
+/*
+ * Fails if a new checkpoint would replace something other than a checkpoint. A series (@keep is not
+ * 0) goes on without its link if another user has taken NAME.
+ */
+int series_check_name(const struct series *s, uint32_t keep, struct err *e);
 /* Removes the job's unfinished files, and returns the name for a new one. */
 struct series_name series_begin(const struct series *s, uint64_t job);
 /*
  * Gives the file @unfinished its final name. If @keep is not 0, the file joins the series, whose
- * last @keep members stay usable.
+ * last @keep members stay usable. It does so even if the call fails because of the link.
  */
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e);
 

@@ -99,28 +99,12 @@ static bool abandon_on_dead_node(struct job *j)
 	return true;
 }
 
-int job_signal(struct job *j, uint32_t signal, struct err *e)
+/* Adds @signal to the pending ones, and writes the record. */
+static int queue_signal(struct job *j, uint32_t signal, struct err *e)
 {
 	struct jobid_text id = jobid_str(j->id);
 	int r;
 
-	if (signal < 1 || signal > 64)
-		return err_set(e, -EINVAL, "There is no signal %u", signal);
-	if (signal == SIGKILL && j->state == MOSIX__JOB_STATE__JOB_STARTING) {
-		job_kill(j, "it got SIGKILL during its start");
-		return 0;
-	}
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
-		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
-	/* A job that its user has killed must not come back if its node dies now. */
-	if (signal == SIGKILL)
-		j->spec->recover = false;
-	if (signal == SIGKILL && abandon_on_dead_node(j))
-		return 0;
-	if (signal == SIGKILL && j->signal_count == JOB_SIGNALS_MAX) {
-		job_kill(j, "it got SIGKILL and takes no signals");
-		return 0;
-	}
 	if (j->signal_count == JOB_SIGNALS_MAX)
 		return err_set(e, -EAGAIN, "%u signals are already pending for job %s",
 			       JOB_SIGNALS_MAX, id.s);
@@ -132,6 +116,34 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		j->signal_seq--;
 		return err_sys(e, r, "Cannot record the signal to job %s (see /run/mosix)", id.s);
 	}
+	return 0;
+}
+
+int job_signal(struct job *j, uint32_t signal, struct err *e)
+{
+	int r;
+
+	if (signal < 1 || signal > 64)
+		return err_set(e, -EINVAL, "There is no signal %u", signal);
+	if (signal == SIGKILL && j->state == MOSIX__JOB_STATE__JOB_STARTING) {
+		job_kill(j, "it got SIGKILL during its start");
+		return 0;
+	}
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+		return err_set(e, -EAGAIN, "Job %s is not running", jobid_str(j->id).s);
+	/* A job that its user has killed must not come back if its node dies now. */
+	if (signal == SIGKILL)
+		j->spec->recover = false;
+	if (signal == SIGKILL && abandon_on_dead_node(j))
+		return 0;
+	r = queue_signal(j, signal, e);
+	/* Every job can be ended, even if its queue of signals or the journal is full. */
+	if (r < 0 && signal == SIGKILL) {
+		job_kill(j, "it got SIGKILL and takes no signals");
+		return 0;
+	}
+	if (r < 0)
+		return r;
 	PUBLISH(j->d, job_signalled, j, signal);
 	send_new_signal(j, signal);
 	if (signal == SIGKILL && j->moving)

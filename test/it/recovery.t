@@ -91,6 +91,51 @@ limits_of_recovery() {
 try "a killed job is not recovered; without a new checkpoint a job returns to the restored one, or is lost" \
 	limits_of_recovery
 
+kill_with_full_queue() {
+	wait_for 30 no_link_down
+	ledger_start 1 -n 2 "${series[@]}"
+	next_checkpoint
+	# A stopped guest takes no signals, so they fill the job's queue at home.
+	signal_process n2 STOP mosix-guest
+	# shellcheck disable=SC2016
+	here sh -ec 'for i in $(seq 64); do mosixctl kill -WINCH "$0"; done' "$job"
+	assert_match "$(here mosixctl kill -TERM "$job" 2>&1 || true)" "signals are already pending"
+	here mosixctl kill -KILL "$job"
+	kill_guest n2
+	fails here mosixctl wait "$job"
+	fails is_recovered
+}
+try "home never refuses SIGKILL, which would leave a job running without its recovery" kill_with_full_queue
+
+as_bob() { lab sh -u bob n1 env -C "$shared" "$@"; }
+own_members() { lab sh n1 find "$shared" -user alice -type f -regex '.*/saved\.[0-9]*' -printf '%f\n' | cut -d . -f 2 | sort -n; }
+has_member_after() { [ "$(own_members | tail -n 1)" -gt "$1" ]; }
+has_few_members() { [ "$(own_members | wc -l)" -le 2 ]; } # the newest, and its base
+two_more_members() {
+	for _ in 1 2; do wait_for 30 has_member_after "$(own_members | tail -n 1 | grep . || echo 0)"; done
+}
+
+shared_directory() {
+	shared=$(lab sh n1 mktemp -d /srv/shared.XXXXXX)
+	on_exit "lab sh n1 rm -rf $shared"
+	lab sh n1 chmod 1777 "$shared"
+	as_bob touch saved.{1,3,4,5,7} saved.9223372036854775806 saved
+	as_bob mkdir saved.2
+	wait_for 30 no_link_down
+	ledger_start 1 -n 2 --recover --checkpoint-every 1 --keep 1 --checkpoint-file "$shared/saved"
+	two_more_members
+	kill_guest n2
+	wait_for 60 is_recovered
+	two_more_members
+	wait_for 10 has_few_members
+	assert_match "$(here mosixctl explain "$job")" "Another user has taken the name saved"
+	as_bob rm saved
+	wait_for 30 here test -s "$shared/saved"
+	ledger_ends_well 1
+	assert_eq "$(as_bob find . -mindepth 1 -user bob -empty | wc -l)" 7 "files of bob"
+}
+try "another user's files in a shared directory stop neither checkpoints nor recovery" shared_directory
+
 campaign || exit 0
 
 power_cut_at_home() { lab kill n1 && lab start n1; }

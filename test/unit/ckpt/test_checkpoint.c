@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests checkpoint files, and which files of a series are kept. */
+#include <sys/param.h>
+#include <sys/stat.h>
+
 #include "ckpt/checkpoint/series.h"
 #include "common/cleanup.h"
 #include "test/unit/harness.h"
@@ -117,6 +120,42 @@ static void newest_checkpoints_stay_usable(void **state)
 	test_rmdir(dir);
 }
 
+static void create_stranger(int dir, uint64_t number)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), "saved.%lu", number);
+	assert_int_equal(mknodat(dir, name, S_IFREG | 0600, 0), 0);
+}
+
+static int count_files(const char *dir)
+{
+	_cleanup_dir_ DIR *d = opendir(dir);
+	const struct dirent *entry;
+	int count = 0;
+
+	while ((entry = readdir(d)))
+		count += entry->d_name[0] != '.';
+	return count;
+}
+
+static void other_files_do_not_stall_a_series(void **state)
+{
+	char *dir = test_mkdir();
+	_cleanup_(series_done) struct series s = series_in(dir);
+
+	(void)state;
+	create_stranger(s.dir, INT64_MAX - 1);
+	for (uint64_t number = 2; number <= 152; number += number < 6 ? 2 : 1)
+		create_stranger(s.dir, number);
+	for (unsigned int i = 0; i < 8; i++) {
+		assert_int_equal(save(&s, i ? 1 + i % 2 : 40, 3), i > 0);
+		/* The strangers, the link, and the last three members with their base. */
+		assert_int_equal(count_files(dir), 150 + 1 + (int)MIN(i + 1, 4));
+	}
+	test_rmdir(dir);
+}
+
 static void format_1_opens(void **state)
 {
 	(void)state;
@@ -130,6 +169,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_changed_byte_is_detected),
 		cmocka_unit_test(newest_checkpoints_stay_usable),
+		cmocka_unit_test(other_files_do_not_stall_a_series),
 		cmocka_unit_test(format_1_opens),
 	};
 
