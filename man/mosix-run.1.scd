@@ -122,7 +122,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. The new job does not inherit the options of the
 	saved job, such as *--checkpoint-every*. It does keep the saved job's kind of network, its
-	address, which must be free, and its published ports, unless *-p* gives others.
+	address, which must be free, and its published ports, unless *-p* gives others. A job that was
+	started with *--home* stays at home after a restore too.
 
 *-v*, *--verbose*
 	Report on standard error where the job starts and where it moves.

@@ -3,14 +3,16 @@
  * Checks the checkpoint options of a new job, and completes a job that is restored from the head of
  * its checkpoint file, for start.c (checkpoints.h). Home trusts a head only after verifying its
  * signature, and refuses a caller who is not in all groups of the saved job. The job starts at home
- * if the node that placement chose cannot take it.
+ * if the node that placement chose cannot take it, and stays there if it has no system call filter.
  */
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
@@ -22,7 +24,7 @@
 static int check_options(const Mosix__JobSpec *s, struct err *e)
 {
 	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
-	    s->has_restore_id || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
+	    s->has_restore_id || s->has_unfiltered || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
 	    (s->recover && !s->detach) ||
 	    (!s->checkpoint_every && (s->recover || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
@@ -110,6 +112,14 @@ static int take_network(Mosix__JobSpec *s, bool shared, Mosix__JobSpec *saved, s
 	return 0;
 }
 
+/* A job gets its system call filter when it starts, or never: a restore changes nothing. */
+static bool is_unfiltered(const Mosix__JobSpec *saved)
+{
+	if (TEST_NUMBER("restore/forgets-home", 0))
+		return false; /* as an older mosixd */
+	return saved->has_unfiltered ? saved->unfiltered : saved->home_only;
+}
+
 /* Takes the mounts, id, command and CPU features from @head. criu needs the saved mounts. */
 static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
@@ -122,7 +132,8 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
 	SWAP(s->restore_id, head->id);
-	s->has_restore_id = true;
+	s->has_restore_id = s->has_unfiltered = true;
+	s->unfiltered = is_unfiltered(saved);
 	snprintf(j->command, sizeof(j->command), "%s", head->command);
 	return job_note_cpu(j, head->node);
 }
@@ -142,6 +153,34 @@ static int open_head(const struct job *j, const Mosix__JobStart *m, struct check
 }
 
 /* ------------------------------------------------------------------ the node */
+
+/* True if the options -n and --on let the job start at home. */
+static bool may_start_at_home(struct mosixd *d, const Mosix__JobStart *m)
+{
+	if (m->node && *m->node && strcasecmp(m->node, "home") != 0 &&
+	    nodes_find_text(d, m->node) != nodes_find(d, d->config.self))
+		return false;
+	return m->or_home || job_spec_allows(m->spec, d->config.self);
+}
+
+int checkpoint_bind_to_home(struct mosixd *d, Mosix__JobStart *m, struct err *e)
+{
+	_cleanup_(checkpoint_head_done) struct checkpoint_head head = {0};
+	Mosix__JobSpec *s = m->spec;
+
+	/* checkpoint_accept_job() verifies the same bytes, and reports a bad head. */
+	if (!s->restore_file ||
+	    checkpoint_head_parse(&head, &m->restore_head, s->restore_file, NULL) < 0 ||
+	    !is_unfiltered(head.fields->spec))
+		return 0;
+	if (!may_start_at_home(d, m))
+		return err_set(e, -EPERM,
+			       "The saved job was started with --home and can run only at home; "
+			       "restore it without --node and --on");
+	s->has_home_only = s->home_only = true;
+	s->n_allowed = 0;
+	return 0;
+}
 
 static int check_node(const struct node *n, const Mosix__CheckpointHead *head, struct err *e)
 {

@@ -60,6 +60,11 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 /* ---------------------------------------------------------------- checkpoint_restore.c */
 
 /*
+ * Binds a job to its home if it is restored from a checkpoint without a system call filter. Fails
+ * if the user asks for another node. Call it before placement.
+ */
+int checkpoint_bind_to_home(struct mosixd *d, Mosix__JobStart *m, struct err *e);
+/*
  * Checks the checkpoint options of a new job. For a restore, completes the job from the
  * checkpoint's head. May start the job at home instead of on the node that balancing chose.
  */

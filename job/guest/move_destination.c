@@ -19,6 +19,7 @@
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
+#include "job/guest/filter_check.h"
 #include "job/guest/guest.h"
 
 #define FREEZE_MS 5000
@@ -224,6 +225,10 @@ static void on_restored(struct guest *g, const struct engine_event *ev)
 	}
 	if (!cgroup_is_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
 		destination_failed(g, "the restored job cannot be frozen");
+		return;
+	}
+	if (strcmp(g->tree, "/") != 0 && filter_check(g->cgroup, g->init, &e) < 0) {
+		destination_failed(g, e.text);
 		return;
 	}
 	if (guest_network_restore(g, &e) < 0) {
