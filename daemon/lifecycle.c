@@ -223,8 +223,8 @@ static int reload_config(struct mosixd *d, struct err *e)
 	network_reload(d);
 	metrics_listen(d);
 	balancer_reload(d);
-	user_cgroups_reload(d);
-	return 0;
+	r = user_cgroups_update(d, e);
+	return r < 0 ? err_wrap(e, r, "Running jobs keep a former limit; all else applies") : 0;
 }
 
 int mosixd_reload(struct mosixd *d, struct err *e)

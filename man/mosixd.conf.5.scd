@@ -87,7 +87,8 @@ config check* to find errors beforehand.
 These settings limit the combined resource use of each user's jobs on this node, whatever their
 home. Root is exempt. The limits cover the jobs that start or arrive here while at least one limit
 is set, and changed values apply to those jobs immediately after a reload. The limits need the
-*memory*, *pids* and *cpu* controllers of control groups v2.
+*memory*, *pids* and *cpu* controllers of control groups v2. While a limit cannot be set, the node
+refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
 	The memory limit. When the jobs exceed it, the kernel's OOM killer ends processes, as in any
@@ -184,14 +185,15 @@ The client sends one line, or nothing to ask about this node:
 
 The answer is one line:
 
-|[ *up ready* _N_*%*
+|[ *up* _N_*%*
 :< the weight; 100 means that a server gets a standard CPU to itself
-|  *up drain*
+|  *up 0%*
 :  the node is being drained, or none of the jobs can take connections now
 |  *down #*_REASON_
 :  the node is unreachable, there is no such node or job, or the question is invalid
 
-HAProxy multiplies a server's own weight by the percentage:
+The answers never change a state that HAProxy's administrator has set, such as *maint* or *drain*.
+HAProxy multiplies a server's configured weight by the percentage:
 
 ```
 backend web

@@ -7,8 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/log.h"
 #include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/user_cgroup.h"
 
 #define OWN_GROUP "/main"
 
@@ -35,6 +37,7 @@ static void strip_suffix(char *path, const char *end)
 int cgroups_init(struct mosixd *d, struct err *e)
 {
 	char path[CGROUP_PATH_MAX + 16];
+	struct err limits;
 	int r;
 
 	r = cgroup_self(d->cgroup, sizeof(d->cgroup));
@@ -56,5 +59,10 @@ int cgroups_init(struct mosixd *d, struct err *e)
 		return r;
 	snprintf(path, sizeof(path), "%s" OWN_GROUP, d->cgroup);
 	r = cgroup_enter(path, 0);
-	return r < 0 ? err_sys(e, r, "Cannot enter the control group %s", path) : 0;
+	if (r < 0)
+		return err_sys(e, r, "Cannot enter the control group %s", path);
+	/* The limits may have changed while no daemon ran. The jobs need a daemon in any case. */
+	if (user_cgroups_update(d, &limits) < 0)
+		log_err("%s", limits.text);
+	return 0;
 }

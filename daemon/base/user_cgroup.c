@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -69,42 +70,79 @@ static int enable_controller(const struct mosixd *d, const char *controller)
 	return r < 0 ? r : write_cgroup_file(d, "/jobs", "cgroup.subtree_control", text);
 }
 
-static void set_limits(const struct mosixd *d, const char *cgroup)
+static bool is_limit_in_force(const struct mosixd *d, const char *cgroup,
+			      const struct cgroup_limit *l)
 {
-	struct cgroup_limit l[LIMITS];
-	int r;
+	_cleanup_free_ char *text = NULL;
+	char path[CGROUP_PATH_MAX + 96];
 
-	configured_limits(d, l);
-	for (size_t i = 0; i < LIMITS; i++) {
-		r = is_limit_set(&l[i]) ? enable_controller(d, l[i].controller) : 0;
-		if (r == 0)
-			r = write_cgroup_file(d, cgroup, l[i].file, l[i].value);
-		/* Resetting a limit may fail: its file is missing if it was never set. */
-		if (r < 0 && is_limit_set(&l[i]))
-			log_err("Users' jobs cannot be limited as [users] says: %s of control "
-				"groups: %s",
-				l[i].file, strerror(-r));
-	}
+	snprintf(path, sizeof(path), "%s%s/%s", d->cgroup, cgroup, l->file);
+	if (file_read_at(AT_FDCWD, path, sizeof(l->value), &text, NULL) < 0)
+		return false;
+	text[strcspn(text, "\n")] = '\0';
+	return strcmp(text, l->value) == 0;
 }
 
-bool user_cgroup_prepare(struct mosixd *d, uint32_t uid)
+static int set_limit(const struct mosixd *d, const char *cgroup, const struct cgroup_limit *l)
+{
+	int r = FAIL_POINT("daemon/user-limit");
+
+	if (r < 0 || TEST_NUMBER("daemon/skip-user-limits", 0))
+		return r;
+	/* Each write to cpu.max gives the cgroup a fresh quota. */
+	if (is_limit_in_force(d, cgroup, l))
+		return 0;
+	r = enable_controller(d, l->controller);
+	return r < 0 ? r : write_cgroup_file(d, cgroup, l->file, l->value);
+}
+
+/* Sets as many limits as it can, and fails if one is missing. */
+static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
+{
+	struct cgroup_limit limits[LIMITS];
+	int result = 0;
+
+	configured_limits(d, limits);
+	for (const struct cgroup_limit *l = limits; l < limits + LIMITS; l++) {
+		int r = 0;
+
+		if (is_limit_set(l))
+			r = set_limit(d, cgroup, l);
+		else /* the file is missing if the limit was never set */
+			(void)write_cgroup_file(d, cgroup, l->file, l->value);
+		if (r < 0)
+			result = err_set(e, r,
+					 "Users' jobs cannot be limited as [users] says: %s of "
+					 "control groups: %s. The administrator must delegate the "
+					 "%s controller to mosixd, or remove the limit",
+					 l->file, strerror(-r), l->controller);
+	}
+	return result;
+}
+
+bool user_is_limited(const struct mosixd *d, uint32_t uid)
 {
 	const struct conf *c = &d->config.conf;
+
+	return uid != 0 && (c->user_memory || c->user_processes || c->user_cpus);
+}
+
+int user_cgroup_prepare(struct mosixd *d, uint32_t uid, struct err *e)
+{
 	char cgroup[32], path[CGROUP_PATH_MAX + 48];
 	int r;
 
-	if (uid == 0 || !(c->user_memory || c->user_processes || c->user_cpus))
-		return false;
 	snprintf(cgroup, sizeof(cgroup), "/jobs/" JOB_USER_GROUP "%u", uid);
 	snprintf(path, sizeof(path), "%s%s", d->cgroup, cgroup);
 	r = cgroup_create(path);
-	if (r < 0 && r != -EEXIST) {
-		log_err("Cannot make the control group %s: %s", path, strerror(-r));
-		return false;
-	}
-	if (r == 0)
-		set_limits(d, cgroup);
-	return true;
+	if (r < 0 && r != -EEXIST)
+		err_sys(e, r, "Users' jobs cannot be limited as [users] says: cannot make %s",
+			path);
+	else
+		r = set_limits(d, cgroup, e);
+	if (r < 0)
+		log_err("%s", e->text);
+	return r;
 }
 
 void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid)
@@ -115,18 +153,26 @@ void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid)
 	(void)rmdir(path);
 }
 
-void user_cgroups_reload(struct mosixd *d)
+int user_cgroups_update(struct mosixd *d, struct err *e)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	char path[CGROUP_PATH_MAX + 16];
-	struct dirent *e;
+	const struct dirent *entry;
+	int result;
 
 	snprintf(path, sizeof(path), "%s/jobs", d->cgroup);
-	dir = opendir(path);
-	while (dir && (e = readdir(dir))) {
-		if (strncmp(e->d_name, JOB_USER_GROUP, strlen(JOB_USER_GROUP)) != 0)
+	result = fd_opendir(AT_FDCWD, path, &dir);
+	if (result < 0)
+		return err_sys(e, result, "Cannot apply [users] to the jobs in %s", path);
+	while ((entry = readdir(dir))) {
+		int r;
+
+		if (strncmp(entry->d_name, JOB_USER_GROUP, strlen(JOB_USER_GROUP)) != 0)
 			continue;
-		snprintf(path, sizeof(path), "/jobs/%.64s", e->d_name);
-		set_limits(d, path);
+		snprintf(path, sizeof(path), "/jobs/%.64s", entry->d_name);
+		r = set_limits(d, path, e);
+		if (r < 0)
+			result = r;
 	}
+	return result;
 }

@@ -10,17 +10,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/err.h"
+
 struct mosixd;
 
+/* True if a new copy of user @uid belongs in that user's cgroup, and not directly in jobs. */
+bool user_is_limited(const struct mosixd *d, uint32_t uid);
 /*
- * Returns true if a new copy of user @uid belongs in that user's cgroup, which is created if it is
- * missing. Otherwise the copy belongs directly in jobs and runs without limits: that is the rule
- * for root and if no limit is set, and the fallback (logged here) if the cgroup cannot be created.
+ * Creates the user's cgroup if it is missing, and makes sure that it has all limits. If that fails,
+ * the node must refuse the copy. Logs the failure too; @e must not be NULL.
  */
-bool user_cgroup_prepare(struct mosixd *d, uint32_t uid);
+int user_cgroup_prepare(struct mosixd *d, uint32_t uid, struct err *e);
 /* Removes the user's cgroup if it is empty. */
 void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid);
-/* Applies the limits of a reloaded configuration to the existing users' cgroups. */
-void user_cgroups_reload(struct mosixd *d);
+/* Applies the configured limits to the existing users' cgroups. Fails if one lacks a limit. */
+int user_cgroups_update(struct mosixd *d, struct err *e);
 
 #endif

@@ -160,6 +160,15 @@ struct guest *guest_free(struct guest *g)
 	return NULL;
 }
 
+/* A new copy needs its user's cgroup before it has made its own there. */
+static bool is_user_cgroup_needed(const struct mosixd *d, uint32_t uid)
+{
+	for (const struct guest *g = d->guests->table; g; g = g->hh.next)
+		if (g->in_user_cgroup && g->uid == uid)
+			return true;
+	return false;
+}
+
 void guest_drop(struct guest *g)
 {
 	HASH_DEL(g->d->guests->table, g);
@@ -171,7 +180,7 @@ void guest_drop(struct guest *g)
 	msg_free(g->exit_report);
 	guest_usage_free(g);
 	guest_settings_done(&g->settings);
-	if (g->in_user_cgroup)
+	if (g->in_user_cgroup && !is_user_cgroup_needed(g->d, g->uid))
 		user_cgroup_remove_if_empty(g->d, g->uid);
 	free(g);
 }
@@ -282,8 +291,10 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 	g->state = state;
 	g->state_known = true;
 	copy_description(g, spec);
-	g->in_user_cgroup = user_cgroup_prepare(d, g->uid);
-	r = guest_spawn(g, e);
+	g->in_user_cgroup = user_is_limited(d, g->uid);
+	r = g->in_user_cgroup ? user_cgroup_prepare(d, g->uid, e) : 0;
+	if (r == 0)
+		r = guest_spawn(g, e);
 	if (r < 0) {
 		process_kill(&g->process);
 		process_reap(&g->process);

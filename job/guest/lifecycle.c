@@ -119,6 +119,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	};
 	int r;
 
+	FAIL_POINT("guest/cgroup");
 	r = cgroup_create(g->cgroup);
 	if (r == -EEXIST && cgroup_remove(g->cgroup) == 0)
 		r = cgroup_create(g->cgroup);

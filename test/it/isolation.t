@@ -270,6 +270,57 @@ no_node() {
 try "a job cannot change the node that it is on" no_node alice
 try "a job of root cannot change its node either" no_node root
 
+# as_alice COMMAND...: runs COMMAND on n1, in the directory of the job "saved"
+as_alice() { lab sh -u alice n1 env -C "$job_base/work/saved" "$@"; }
+says_no() { assert_match "$( (fails "${@:2}") 2>&1)" "$1" "message of ${*:2}"; } # PATTERN COMMAND...
+# save_job OPTION...: starts or restores a job, saves it to the file "saved", and ends it
+save_job() {
+	local id
+	id=$(as_alice mosix-run -d "$@")
+	wait_for 20 as_alice mosixctl checkpoint "$id" saved
+	kill_saved "$id"
+}
+kill_saved() { as_alice mosixctl kill -KILL "$1" && assert_status 137 as_alice mosixctl wait "$1"; }
+
+stays_at_home() {
+	local id
+	says_no 'started with --home and can run only at home' as_alice mosix-run -d --restore saved -n n2
+	says_no 'started with --home and can run only at home' as_alice mosix-run -d --restore saved -r n2,n3
+	id=$(as_alice mosix-run -d -J "bound$1" --restore saved -F -r n2)
+	assert_eq "$(job_field "bound$1" node)" 1 node
+	says_no 'was started to stay at home' as_alice mosixctl migrate "$id" n2
+	kill_saved "$id"
+}
+
+no_filter() {
+	job_dir saved
+	save_job -h sleep 1000
+	stays_at_home 1
+	save_job --restore saved -n n1
+	stays_at_home 2
+	# A job that has the filter may leave, even if it was bound to its home for a while.
+	save_job -n n1 sleep 1000
+	save_job -h --restore saved
+	kill_saved "$(as_alice mosix-run -d --restore saved -n n2)"
+}
+try "a job without the system call filter stays at home after each restore" no_filter
+
+filter_forgotten() {
+	local id
+	needs_fail_points
+	on_exit "lab sh n1 rm -rf /run/mosix-fail"
+	test_number restore/forgets-home 1 n1
+	job_dir saved
+	save_job -h sleep 1000
+	save_job --restore saved -n n1
+	lab sh n1 rm -r /run/mosix-fail
+	says_no 'has no system call filter; run or restore it at home' as_alice mosix-run -d --restore saved -n n2
+	id=$(as_alice mosix-run -d --restore saved -n n1)
+	says_no 'has no system call filter' as_alice mosixctl migrate "$id" n2
+	kill_saved "$id"
+}
+try "other nodes refuse it too if an older mosixd has restored it without --home" filter_forgotten
+
 # A library that the user preloads must run only with the user's own privileges.
 preload() {
 	local n
@@ -396,30 +447,73 @@ on_exit all_start
 try "the pending starts of one user take no more memory than the limit per user" many_starts
 all_start
 
-# The limit works only where cgroups have the pids controller; elsewhere mosixd logs that it is missing.
+limit_processes() { lab sh n2 sh -c 'printf "[users]\nprocesses = $0\n" >/etc/mosix/mosixd.conf' "$1"; }
+user_cgroup() { lab sh n2 find /sys/fs/cgroup -path "*/jobs/user-1001" -prune | grep .; }
+
+has_pids_controller() { lab sh n2 grep -qw pids /sys/fs/cgroup/cgroup.controllers; }
+
+# Without the pids controller, this checks only the user's cgroup, and it/machines checks the limit.
 limited() {
 	local id group
-	lab sh n2 sh -c 'printf "[users]\nprocesses = 40\n" >/etc/mosix/mosixd.conf && systemctl reload mosixd'
-	job_dir many
-	job_start many -n n2 -- "sh -c 'for i in \$(seq 80); do sleep 1000 & done; until [ -e stop ]; do :; done'"
-	id=$(job_id many)
-	group=$(lab sh n2 find /sys/fs/cgroup -path "*/jobs/user-1001/$id.*" -name "$id.*")
-	[ -n "$group" ]
+	needs_fail_points
+	on_exit "lab sh n2 rm -rf /run/mosix-fail"
+	has_pids_controller || test_number daemon/skip-user-limits 1 n2
+	limit_processes 30
+	lab sh n2 systemctl reload mosixd
+	job_dir saved
+	id=$(as_alice mosix-run -d -n n2 sleep 1000)
+	group=$(user_cgroup)
+	lab sh n2 sh -c "ls -d $group/$id.*"
+	limit_processes 40
 	lab sh n2 systemctl restart mosixd
 	wait_for 20 lab sh n1 mosixctl explain "$id"
-	if lab sh n2 grep -qw pids /sys/fs/cgroup/cgroup.controllers; then
-		wait_for 10 lab sh n2 grep -q '^max [1-9]' "${group%/*}/pids.events"
-		assert_between "$(lab sh n2 cat "${group%/*}/pids.current")" 20 40 "processes of the user"
-	else
-		wait_for 10 log_has n2 "Users' jobs cannot be limited as .* pids.max"
+	if has_pids_controller; then
+		assert_eq "$(lab sh n2 cat "$group/pids.max")" 40 "limit after a restart"
+		# shellcheck disable=SC2016
+		fails in_job alice n2 'for i in $(seq 80); do sleep 1000 & done'
+		lab sh n2 grep -q '^max [1-9]' "$group/pids.events"
 	fi
-	lab sh n1 mosixctl kill -KILL "$id"
-	wait_for 20 job_ended many
-	wait_for 10 fails lab sh n2 test -e "${group%/*}"
+	# The user's last job ends while the next one starts.
+	test_number guest/start pause n2
+	as_alice mosix-run -n n2 true &
+	wait_for 10 lab sh n2 test -e /run/mosix-fail/guest.start.reached
+	kill_saved "$id"
+	wait_for 10 fails lab sh n2 sh -c "ls /run/mosix/guests/$id.*"
+	lab sh n2 rm -r /run/mosix-fail
+	wait $!
+	wait_for 10 fails user_cgroup
+}
+
+cannot_limit() {
+	local id why="cannot be limited as .users. says: pids.max"
+	needs_fail_points
+	on_exit "lab sh n2 rm -rf /run/mosix-fail"
+	! has_pids_controller || test_number daemon/user-limit error n2
+	limit_processes 40
+	lab sh n2 systemctl reload mosixd
+	job_dir saved
+	save_job -n n1 sleep 1000
+	says_no "$why" as_alice mosix-run -n n2 true
+	says_no "$why" as_alice mosix-run -d -n n2 --restore saved
+	id=$(as_alice mosix-run -d -n n1 sleep 1000)
+	says_no "$why" as_alice mosixctl migrate "$id" n2
+	kill_saved "$id"
+	fails user_cgroup
+	in_job root n2 true
+	# This cgroup stands for a user's running jobs.
+	# shellcheck disable=SC2016
+	lab sh n2 sh -c 'mkdir "/sys/fs/cgroup$(systemctl show -P ControlGroup mosixd)/jobs/user-1001"'
+	says_no "Running jobs keep a former limit.*$why" lab sh n2 mosixd --reload
+	says_no "$why" as_alice mosix-run -n n2 true
+	lab sh n2 rm -rf /run/mosix-fail
+	unlimited
+	as_alice mosix-run -n n2 true
 }
 unlimited() { lab sh n2 sh -c 'rm -f /etc/mosix/mosixd.conf; systemctl reload mosixd'; }
 on_exit "unlimited >/dev/null 2>&1"
 try "an administrator can limit the resources of a user's jobs on a node" limited
+unlimited
+try "a node that cannot set a limit takes no job of a user: no start, restore or move" cannot_limit
 unlimited
 
 ends() {
