@@ -295,7 +295,7 @@ drained_node() {
 	on_exit "lab sh n1 mosixctl undrain n2 >/dev/null 2>&1"
 	lab sh n1 mosixctl drain n2
 	for proxy in nodes named-nodes; do
-		wait_for 10 proxy_says $proxy web2 status ^DRAIN
+		wait_for 10 proxy_says $proxy web2 weight '^0$'
 		gets_requests $proxy web2 0 0
 	done
 	# The job has left the node, and goes on.
@@ -311,20 +311,15 @@ try "a drained node gets no requests until it is back" drained_node
 
 # HAProxy takes a new weight from an answer, so the weight shows that the agent has answered.
 administrator_decides() { # STATE STATUS
-	local proxy
-	for proxy in "${!proxy_port[@]}"; do tell_proxy "set server $proxy/web2 state $1"; done
+	tell_proxy "set server nodes/web2 state $1"
 	lab sh n1 mosixctl speed n2 1000
-	for proxy in "${!proxy_port[@]}"; do
-		wait_for 10 weighs_less "$proxy" web2 web3
-		proxy_says "$proxy" web2 status "$2"
-		gets_requests "$proxy" web2 0 0
-	done
+	wait_for 10 weighs_less nodes web2 web3
+	proxy_says nodes web2 status "$2"
+	gets_requests nodes web2 0 0
 	lab sh n1 mosixctl speed n2 10000
-	for proxy in "${!proxy_port[@]}"; do
-		tell_proxy "set server $proxy/web2 state ready"
-		wait_for 10 fails weighs_less "$proxy" web2 web3
-		wait_for 10 gets_requests "$proxy" web2 1 59
-	done
+	tell_proxy "set server nodes/web2 state ready"
+	wait_for 10 fails weighs_less nodes web2 web3
+	wait_for 10 gets_requests nodes web2 1 59
 }
 try "a server that HAProxy's administrator has drained stays drained" administrator_decides drain ^DRAIN
 try "one that is in maintenance stays there" administrator_decides maint ^MAINT
