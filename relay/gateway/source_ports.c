@@ -139,10 +139,13 @@ void source_ports_write(FILE *f, const Mosix__GatewayConfig *m)
 	find_closed_ports(closed, m, unprivileged);
 	write_port_lists(f, closed);
 	write_port_chain(f, m, SOURCE_PORT_CHAIN, "masquerade to :$open_ports");
-	/* Home itself sees the job's own address, which an export for a whole network may cover. */
+	/*
+	 * Home itself sees the job's own address, which an export for a whole network may cover.
+	 * Without "random", NAT would reuse home's address from the port's other flows.
+	 */
 	fprintf(f,
 		"chain to_home { type nat hook input priority 100;\n" FROM_JOBS TCP_OR_UDP
-		"th sport < %u snat to :$open_ports\n}\n",
+		"th sport < %u snat to :$open_ports random\n}\n",
 		unprivileged);
 	/* If another flow has the job's port, NAT picks any other. Drop a first packet then. */
 	write_port_chain(f, m, "check_source_port", "drop");

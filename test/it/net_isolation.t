@@ -17,6 +17,7 @@ unbalanced
 try_or_end "the programs are installed" probes_install
 
 gateway4=10.213.0.1
+gateway6=fd6d:6f73:6978::ad5:1
 pool4=10.213.0.0/16
 
 neighbour_starts() {
@@ -115,11 +116,13 @@ reserved_ports() {
 	mock n4 mirror "$netprobe" mirror 7002
 	mock n1 mirror "$netprobe" mirror 7002
 	step_job mirror -n n3 -p 7003:80 -p 7003:80/udp -- "$netprobe mirror 80"
-	all_seen kept probe n1 seen 699 "${far_mirrors[@]}" $home4:7002
+	all_seen kept probe n1 seen 699 "${far_mirrors[@]}"
 	for user in alice root; do
 		all_seen high job_of $user n2 "$netprobe" seen $((port++)) "${far_mirrors[@]}" \
-			{$home4,$home6}:{7002,7003}
+			{$gateway4,$gateway6}:7002 {$home4,$home6}:7003
 	done
+	mock_says n1 mirror "from ${gateway4%1}"
+	fails mock_says n1 mirror "from ($home4|$home6|$gateway4|$gateway6)\$"
 }
 step "a job's port below 1024 reaches no other machine, nor home, nor a published port" reserved_ports
 

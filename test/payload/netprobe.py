@@ -117,17 +117,21 @@ def sign(port, text):
 
 
 def mirror(port):
-    """Answers each connection and each datagram with the port that it came from."""
+    """Answers each connection and each datagram with the port that it came from, and prints the address."""
+    def port_of(peer):
+        os.write(1, b"from %s\n" % peer[0].encode())
+        return b"%d" % peer[1]
+
     def over_udp(sock):
         while True:
             peer = sock.recvfrom(2000)[1]
-            sock.sendto(b"%d" % peer[1], peer)
+            sock.sendto(port_of(peer), peer)
 
     def over_tcp(listener):
         while True:
             conn, peer = listener.accept()
             with conn:
-                conn.sendall(b"%d" % peer[1])
+                conn.sendall(port_of(peer))
 
     hosts = "0.0.0.0", "::"
     ready(*((over_udp, free_socket(host, port)) for host in hosts),
