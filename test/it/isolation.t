@@ -474,9 +474,9 @@ limited() {
 		lab sh n2 grep -q '^max [1-9]' "$group/pids.events"
 	fi
 	# The user's last job ends while the next one starts.
-	test_number guest/start pause n2
+	test_number guest/cgroup pause n2
 	as_alice mosix-run -n n2 true &
-	wait_for 10 lab sh n2 test -e /run/mosix-fail/guest.start.reached
+	wait_for 10 lab sh n2 test -e /run/mosix-fail/guest.cgroup.reached
 	kill_saved "$id"
 	wait_for 10 fails lab sh n2 sh -c "ls /run/mosix/guests/$id.*"
 	lab sh n2 rm -r /run/mosix-fail
