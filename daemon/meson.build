@@ -38,6 +38,7 @@ lib_daemon = static_library('daemon',
   'base/kernel_limits.c',
   'base/local_socket.c',
   'base/process.c',
+  
   'base/service_manager.c',
   'base/spawn.c',
   'base/user_cgroup.c',
@@ -164,10 +165,13 @@ executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_benchmark.c',
   install_dir: libexecdir,
 )
 
+dep_jansson = dependency('jansson', version: '>= 2.10').as_system()
+
 # A node's part of "mosixctl check". A separate program, as it blocks on network and user database.
-executable('mosix-check', 'check/main.c', 'check/ports.c',
+executable('mosix-check', 'check/main.c',
+  'check/ports.c',
   include_directories: root_inc,
-  dependencies: [dep_daemon, dependency('jansson', version: '>= 2.10').as_system()],
+  dependencies: [dep_daemon, dep_jansson, dependency('libnftables').as_system()],
   install: true,
   install_dir: libexecdir,
 )

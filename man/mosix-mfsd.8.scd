@@ -13,7 +13,8 @@ mosix-mfsd - serve the files of this node to the cluster
 *mosix-mfsd* gives the other nodes of the cluster access to the files of this node. *mosixd*(8)
 starts it and passes it the connections from *mosix-mfs*(8) on other nodes. These clients
 authenticate with the cluster key, and all traffic is encrypted. Connections survive a restart of
-*mosixd*.
+*mosixd*. After an upgrade, *mosixd* has *mosix-mfsd* execute the new program, which keeps the open
+files and locks of all clients.
 
 *mosix-mfsd* performs each request as the requesting user. It uses that user's ID and the groups
 that this node's user database lists for the ID, which it caches for a minute. It uses no

@@ -1,6 +1,7 @@
 # Builds /mfs, the cluster file system: wire protocol, server, FUSE client and mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
+  'wire/retire.c', 'wire/upgrade.c',
   'wire/daemon_link.c', 'wire/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_proto, dependency('libxxhash').as_system()],
@@ -13,6 +14,7 @@ dep_mfs_wire = declare_dependency(
 
 # All of the server except main().
 lib_mfs_srv = static_library('mfs-srv',
+  'server/retire.c', 'server/saved_sessions.c', 'server/upgrade.c',
   'server/credentials.c', 'server/mounts.c',
   'server/ops/data.c', 'server/ops/readdir.c', 'server/ops/lock.c', 'server/ops/inode.c', 'server/ops/names.c', 'server/ops/open.c', 'server/ops/uses.c', 'server/ops/xattr.c',
   'server/delegation/write_behind.c', 'server/reply_buffers.c', 'server/callbacks.c', 'server/closer.c', 'server/connection.c', 'server/delegation/delegations.c', 'server/era.c', 'server/file_events.c', 'server/exports.c', 'server/fanotify.c',
@@ -32,6 +34,7 @@ mosix_mfsd = executable('mosix-mfsd', 'server/main.c',
 )
 
 lib_mfs_client = static_library('mfs-client',
+  'client/open_requests.c', 'client/retire.c', 'client/saved_copies.c',
   'client/attributes.c', 'client/cache/write_behind.c', 'client/peer/call.c', 'client/peer/connect.c', 'client/cache/page_copies.c', 'client/ops/data.c', 'client/cache/delegations.c', 'client/ops/open.c', 'client/cache/first_bytes.c', 'client/lock_table.c',
   'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/inode_places.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',
   'client/ops/lock.c', 'client/cache/new_directories.c', 'client/cache/refused_mappings.c', 'client/ops/inode.c', 'client/ops/names.c', 'client/peer/node_table.c',

@@ -2,7 +2,8 @@
 /*
  * Mounts the file system or resumes an existing FUSE connection; see kernel_session.h. The first
  * process saves the kernel's INIT request. A later process replays it to libfuse, discards the
- * reply, and asks the kernel to resend the requests that were left unanswered.
+ * reply, and asks the kernel to resend the requests that were left unanswered. After an upgrade
+ * there are none but those in the saved state (open_requests.h).
  */
 #include "mfsfuse/client/kernel_session.h"
 
@@ -16,17 +17,22 @@
 #include <unistd.h>
 #include <linux/fuse.h>
 
+#include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/open_requests.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/saved_copies.h"
 #include "mfsfuse/wire/kernel_features.h"
+#include "mfsfuse/wire/upgrade.h"
 
-#define DAEMON_FUSE_FD 4
-#define DAEMON_STATE_FD 5
 #define THREADS 16
+#define UPGRADE_PAUSES 4
+#define BETWEEN_PAUSES_MS 50
 #define READ_AHEAD_KIB "1024"
 
 static int fuse_fd = -1;
@@ -81,7 +87,7 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 
 	(void)data;
 	touch_pages(buf, len);
-	n = read(fd, buf, len);
+	n = open_requests_read(fd, buf, len);
 	if (n < (ssize_t)sizeof(*h))
 		return n;
 	unique = h->unique;
@@ -119,7 +125,7 @@ static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 			n += (ssize_t)v[i].iov_len;
 		return n;
 	}
-	n = writev(fd, v, count);
+	n = open_requests_write(fd, v, count);
 	if (init_pending && n > 0) {
 		state_head()->init_len = init_pending;
 		init_pending = 0;
@@ -206,10 +212,29 @@ static int request_resend(struct err *e)
 	return 0;
 }
 
-static int resume_mount(struct err *e)
+/* The server may have these requests already, so they count as resent. */
+static void restart_lock_waits(void)
 {
+	struct state_head *head = state_head();
+
+	for (uint32_t i = 0; i < head->lock_wait_count; i++) {
+		struct lock_wait *w = &head->lock_waits[i];
+		const struct fuse_in_header *h = (const void *)w->request;
+		const struct fuse_buf buf = {.size = h->len, .mem = w->request};
+
+		unique = w->unique | FUSE_UNIQUE_RESEND;
+		open_requests_inherit(buf.mem, buf.size);
+		fuse_session_process_buf(client.se, &buf);
+	}
+}
+
+static int resume_mount(int copies, struct err *e)
+{
+	const bool drained = state_head()->drained;
 	int r = inodes_restore();
 
+	if (r == 0 && copies >= 0)
+		saved_copies_read(copies);
 	if (r == 0)
 		r = denied_restore();
 	if (r == 0)
@@ -221,13 +246,17 @@ static int resume_mount(struct err *e)
 			e, r, "cannot restore the inodes and open files of the previous mosix-mfs");
 	inodes_sweep();
 	replay_init();
-	r = request_resend(e);
+	state_head()->drained = false;
+	if (drained)
+		restart_lock_waits();
+	else
+		r = request_resend(e);
 	if (r == 0)
 		log_info("resumed the mount of the previous mosix-mfs");
 	return r;
 }
 
-int session_start(const char *mountpoint, struct err *e)
+int session_start(const char *mountpoint, int copies, struct err *e)
 {
 	static const struct fuse_custom_io io = {.read = io_read, .writev = io_writev};
 	char name[] = "mosix-mfs", flag[] = "-o", max_read[32];
@@ -242,7 +271,7 @@ int session_start(const char *mountpoint, struct err *e)
 	fuse_opt_free_args(&args);
 	if (!client.se || fuse_session_custom_io(client.se, &io, sizeof(io), fuse_fd) != 0)
 		return err_set(e, -EIO, "cannot make a FUSE session");
-	r = resumed ? resume_mount(e) : mount_new(mountpoint, e);
+	r = resumed ? resume_mount(copies, e) : mount_new(mountpoint, e);
 	if (r == 0)
 		deleg_take_over();
 	if (r < 0 && resumed)
@@ -262,4 +291,51 @@ int session_run(void)
 	r = fuse_session_loop_mt(client.se, config);
 	fuse_loop_cfg_destroy(config);
 	return r;
+}
+
+/* ------------------------------------------------------------------ upgrading */
+
+static void keep_daemon_fds(bool keep)
+{
+	(void)fd_set_cloexec(DAEMON_FUSE_FD, !keep);
+	(void)fd_set_cloexec(DAEMON_STATE_FD, !keep);
+}
+
+static int execute_with_copies(int copies, struct err *e)
+{
+	char option[32];
+	int r;
+
+	if (copies < 0)
+		return err_sys(e, copies, "its copies of mapped pages cannot be saved");
+	snprintf(option, sizeof(option), "--resume=%d", copies);
+	(void)fd_set_cloexec(copies, false);
+	keep_daemon_fds(true);
+	FAIL_POINT("mfs/client-upgrade");
+	r = upgrade_execute("--kept", option, mounted_at, e);
+	keep_daemon_fds(false);
+	return r;
+}
+
+int session_upgrade(struct err *e)
+{
+	if (!has_daemon_fds || !session_is_resumed())
+		return err_set(e, -EAGAIN, "it cannot pass its mount on");
+	for (int i = 0; i < UPGRADE_PAUSES; i++) {
+		_cleanup_fd_ int copies = -1;
+		int r;
+
+		if (i)
+			usleep(BETWEEN_PAUSES_MS * 1000);
+		if (!open_requests_pause())
+			continue;
+		/* This takes locks that a frozen thread might hold. */
+		copies = saved_copies_write();
+		if (!open_requests_freeze())
+			continue;
+		r = execute_with_copies(copies, e);
+		open_requests_thaw();
+		return r;
+	}
+	return err_set(e, -EBUSY, "programs wait for it to finish operations on files");
 }

@@ -12,15 +12,23 @@
 
 #include "common/err.h"
 
+#define DAEMON_FUSE_FD 4
+#define DAEMON_STATE_FD 5
+
 /* Opens /dev/fuse and the saved state, or with @daemon_fds takes the daemon's descriptors. */
 int session_open(bool daemon_fds, struct err *e);
 /* Returns the number of requests that this process has read from the kernel. */
 uint64_t session_fetched(void);
 /* Returns true if an earlier process has served this connection. */
 bool session_is_resumed(void);
-/* Mounts on @mountpoint, or resumes the existing mount. To resume, the nodes must be configured. */
-int session_start(const char *mountpoint, struct err *e);
+/*
+ * Mounts on @mountpoint, or resumes the existing mount. To resume, the nodes must be configured.
+ * Takes @copies, which is the file of saved_copies.h or -1.
+ */
+int session_start(const char *mountpoint, int copies, struct err *e);
 /* Serves requests until the file system is unmounted. Returns 0 or a negative errno. */
 int session_run(void);
+/* Executes the installed program, which resumes the mount. See upgrade_fn in wire/upgrade.h. */
+int session_upgrade(struct err *e);
 
 #endif

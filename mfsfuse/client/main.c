@@ -25,12 +25,16 @@
 #include "mfsfuse/client/kernel_session.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
+#include "mfsfuse/client/retire.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
+#include "mfsfuse/wire/upgrade.h"
 
 #define CONFIG_SECONDS 5
+#define REAP_MS 1000
+#define OPTION_RESUME 256
 #define TIMEOUT_MS 10000u
 #define TIMEOUT_MIN_MS 6000u
 
@@ -41,8 +45,9 @@ static struct {
 	const char *key_path;
 	bool standalone;
 	bool daemon_fds;
+	int copies_fd; /* from the previous program of this process, or -1 */
 	struct err err;
-} opt;
+} opt = {.copies_fd = -1};
 
 static pthread_mutex_t config_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t config_cond = PTHREAD_COND_INITIALIZER;
@@ -249,11 +254,18 @@ static void mount_again(void)
 	_exit(0);
 }
 
+static void *serve_kernel(void *arg)
+{
+	(void)arg;
+	exit(session_run() == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
+}
+
 static int start_client(struct err *e)
 {
 	static const struct dlink_ops ops = {.config = take_config, .tick = usage_report};
 	uint8_t key[KEY_SIZE];
 	bool resumed;
+	pthread_t t;
 	int r = start_threads();
 
 	if (r < 0)
@@ -278,12 +290,15 @@ static int start_client(struct err *e)
 	/* Requests about the kernel's existing inodes must not fail for lack of node addresses. */
 	if (!opt.standalone && resumed)
 		wait_for_config();
-	r = session_start(opt.mountpoint, e);
+	r = session_start(opt.mountpoint, opt.copies_fd, e);
 	if (r == 0)
 		r = subscriptions_start(opt.mountpoint);
 	if (r == 0 && !opt.standalone && !resumed)
 		mount_again();
-	return r;
+	if (r < 0)
+		return r;
+	r = -pthread_create(&t, NULL, serve_kernel, NULL);
+	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 
 /* ------------------------------------------------------------------ command line */
@@ -313,6 +328,9 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		if (client.timeout_ms < TIMEOUT_MIN_MS)
 			argp_error(state, "a timeout of %s seconds is too short", arg);
 		return 0;
+	case OPTION_RESUME:
+		opt.copies_fd = (int)strtol(arg, NULL, 10);
+		return 0;
 	case ARGP_KEY_ARG:
 		if (opt.mountpoint)
 			return ARGP_ERR_UNKNOWN;
@@ -336,6 +354,7 @@ int main(int argc, char **argv)
 		{"socket", 's', "PATH", 0, "socket of this node's file server", 0},
 		{"kept", 'K', NULL, 0, "descriptors 4 and 5 outlive this process", 0},
 		{"timeout", 't', "SECONDS", 0, "time to wait for an unreachable node (10)", 0},
+		{"resume", OPTION_RESUME, "FD", OPTION_HIDDEN, NULL, 0},
 		{0},
 	};
 	static const struct program program = {
@@ -345,6 +364,7 @@ int main(int argc, char **argv)
 		.args_doc = "MOUNTPOINT",
 		.doc = "Mounts the files of all nodes. Started by mosixd.",
 		.start = start_client,
+		.retire = client_retire,
 	};
 	int status;
 
@@ -352,5 +372,9 @@ int main(int argc, char **argv)
 	status = program_start(&program, argc, argv);
 	if (status != EXIT_SUCCESS)
 		return status;
-	return session_run() == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+	for (;;) {
+		upgrade_wait(REAP_MS, session_upgrade);
+		/* Nobody else waits for the mosix-mfs-inotify of our previous program. */
+		(void)waitpid(-1, NULL, WNOHANG);
+	}
 }

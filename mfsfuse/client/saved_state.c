@@ -5,6 +5,7 @@
  */
 #include "mfsfuse/client/saved_state.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sys/mman.h>
@@ -16,6 +17,8 @@
 
 #define MAGIC 0x315354415453464dull
 #define HEAD_SIZE 4096u
+
+static_assert(sizeof(struct state_head) <= HEAD_SIZE, "the tables follow the head");
 
 static const struct {
 	uint32_t size, count;
@@ -82,7 +85,8 @@ static int init_head(void)
 
 static int check_head(void)
 {
-	if (head->magic != MAGIC || head->init_len > STATE_INIT_MAX)
+	if (head->magic != MAGIC || head->init_len > STATE_INIT_MAX ||
+	    head->lock_wait_count > STATE_LOCK_WAITS_MAX)
 		return -EINVAL;
 	for (int k = 0; k < STATE_KINDS; k++) {
 		if (k >= STATE_FIRST_KINDS && !*size_of(k))

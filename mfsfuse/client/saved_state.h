@@ -15,6 +15,7 @@
 #define STATE_NAME_MAX 175u
 #define STATE_NAMES_MAX (1u << 18)
 #define STATE_WRITES_MAX 64u
+#define STATE_LOCK_WAITS_MAX 32u
 
 enum state_kind {
 	STATE_INODES,
@@ -74,6 +75,12 @@ struct denied_rec {
 	uint32_t pad;
 };
 
+/* An unanswered FUSE_SETLKW (open_requests.h). */
+struct lock_wait {
+	uint64_t unique;
+	uint64_t request[12];
+};
+
 struct state_table {
 	uint32_t size, used;
 };
@@ -89,6 +96,9 @@ struct state_head {
 	struct state_table denied;
 	int32_t backing_id; /* see cache/refused_mappings.c; 0: none */
 	struct state_table writes;
+	bool drained; /* the last process has left no request open but lock_waits */
+	uint32_t lock_wait_count;
+	struct lock_wait lock_waits[STATE_LOCK_WAITS_MAX];
 };
 
 /* Maps the file, and initialises it if it is empty. Returns -EINVAL for an incompatible version. */

@@ -26,6 +26,7 @@
 #include "mfsfuse/server/reply_buffers.h"
 #include "mfsfuse/server/request_order.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/server/upgrade/upgrade.h"
 
 #define THREADS_MAX 512
 #define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */
@@ -474,8 +475,11 @@ static int take_request(struct conn *c)
 	const bool greeted = c->s;
 
 	/* HELLO must complete before another thread reads. */
-	if (r == 0 && !greeted)
+	if (r == 0 && !greeted) {
+		upgrade_request_begins(rq->h.op);
 		r = serve_request(c, rq);
+		upgrade_request_ends();
+	}
 	if (r == 0 && greeted)
 		order_enter(rq);
 	/* The client may have resent this write, and later ones, on a new connection by now. */
@@ -487,7 +491,9 @@ static int take_request(struct conn *c)
 	(void)conn_arm(c, EPOLL_CTL_MOD);
 	if (r == 0 && greeted) {
 		order_wait(rq);
+		upgrade_request_begins(rq->h.op);
 		r = serve_request(c, rq);
+		upgrade_request_ends();
 	}
 	if (rq)
 		order_leave(rq);

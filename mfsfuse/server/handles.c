@@ -157,7 +157,7 @@ static int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *
 	return p ? 0 : -ESTALE;
 }
 
-static int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struct mfs_fh *fh)
+int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struct mfs_fh *fh)
 {
 	struct pin *p;
 
@@ -184,6 +184,13 @@ void pin_forget(struct session *s, const struct mfs_fh *fh)
 	if (p && !p->uses)
 		pin_drop(s, p);
 	pthread_mutex_unlock(&s->lock);
+}
+
+void pins_each(struct session *s,
+	       void (*fn)(void *arg, uint64_t mount, uint64_t dev, uint64_t ino, int fd), void *arg)
+{
+	for (const struct pin *p = s->pins_by_use; p; p = p->next)
+		fn(arg, p->key.mount, p->key.dev, p->key.ino, p->fd);
 }
 
 void pins_free(struct session *s)

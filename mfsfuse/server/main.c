@@ -32,12 +32,17 @@
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/local_mappings.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/retire.h"
+#include "mfsfuse/server/saved_sessions.h"
+#include "mfsfuse/server/upgrade.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
 
 /* Descriptors that pins may not use: they are reserved for open files and connections. */
 #define RESERVED_FDS 8192u
+#define CLEAN_UP_MS 2000
+#define OPTION_RESUME 256
 
 struct server server = {.root = -1, .proc = -1};
 
@@ -47,7 +52,8 @@ static struct {
 	const char *root;
 	const char *socket;
 	bool no_tls;
-} opt = {.root = "/", .socket = MFS_SERVER_SOCK};
+	int sessions_fd; /* from the previous program of this process, or -1 */
+} opt = {.root = "/", .socket = MFS_SERVER_SOCK, .sessions_fd = -1};
 
 static pthread_mutex_t key_lock = PTHREAD_MUTEX_INITIALIZER;
 static uint8_t key[KEY_SIZE];
@@ -249,7 +255,8 @@ static int server_init(struct err *e)
 		return err_sys(e, r, "cannot start a thread");
 	deleg_start();
 	local_maps_start();
-	return 0;
+	r = opt.sessions_fd < 0 ? 0 : sessions_restore(opt.sessions_fd);
+	return r < 0 ? err_sys(e, r, "cannot take over the sessions of the previous program") : 0;
 }
 
 static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
@@ -333,6 +340,9 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 	case 'p':
 		opt.no_tls = true;
 		return 0;
+	case OPTION_RESUME:
+		opt.sessions_fd = (int)strtol(arg, NULL, 10);
+		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;
 	}
@@ -346,6 +356,7 @@ int main(int argc, char **argv)
 		{"plain", 'p', NULL, 0, "neither key nor encryption, with --listen", 0},
 		{"root", 'r', "DIRECTORY", 0, "serve this tree instead of /", 0},
 		{"socket", 's', "PATH", 0, "socket for this node's client; \"\" = none", 0},
+		{"resume", OPTION_RESUME, "FD", OPTION_HIDDEN, NULL, 0},
 		{0},
 	};
 	static const struct program program = {
@@ -354,13 +365,14 @@ int main(int argc, char **argv)
 		.parse = parse_option,
 		.doc = "Serves the files of this node to the cluster. Started by mosixd.",
 		.start = server_start,
+		.retire = server_retire,
 	};
 	int status = program_start(&program, argc, argv);
 
 	if (status != EXIT_SUCCESS)
 		return status;
 	for (;;) {
-		sleep(2);
+		upgrade_wait(CLEAN_UP_MS, server_upgrade);
 		mounts_close_idle();
 		sessions_expire();
 		fleeting_expire();

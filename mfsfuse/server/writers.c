@@ -209,6 +209,16 @@ void writer_note_lock(struct writer *w, int fd)
 	pthread_mutex_unlock(&lock);
 }
 
+bool writer_may_map(const struct writer *w)
+{
+	return w && w->may_map;
+}
+
+bool writer_has_seen_lock(const struct writer *w)
+{
+	return w && w->file->locked;
+}
+
 /* ------------------------------------------------------------------ other nodes */
 
 /*

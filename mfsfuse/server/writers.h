@@ -31,6 +31,9 @@ void writer_freep(struct writer **w);
 #define _cleanup_writer_ _cleanup_(writer_freep)
 /* Records that the client has taken a lock through @w. Ignores NULL. */
 void writer_note_lock(struct writer *w, int fd);
+/* Tell what writer_allow_mapping() and writer_note_lock() have recorded. False for NULL. */
+bool writer_may_map(const struct writer *w);
+bool writer_has_seen_lock(const struct writer *w);
 
 /*
  * Returns true if another session opened the file for writing before @w and no client uses locks.

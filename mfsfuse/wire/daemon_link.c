@@ -6,18 +6,21 @@
 #include "mfsfuse/wire/daemon_link.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
+#include "mfsfuse/wire/upgrade.h"
 
 #define FIRST_FD 3
 #define QUEUE_MAX (64u << 10)
@@ -30,22 +33,27 @@ unsigned int dlink_connection_count(void)
 	return connection_count;
 }
 
-static int inherited_socket(void)
+static int first_connection(void)
 {
 	struct stat st;
 
-	if (fstat(FIRST_FD, &st) < 0 || !S_ISSOCK(st.st_mode))
-		return -EBADF;
+	/* After an upgrade the number may belong to one of this program's own sockets. */
+	if (fstat(FIRST_FD, &st) < 0 || !S_ISSOCK(st.st_mode) ||
+	    fcntl(FIRST_FD, F_GETFD) & FD_CLOEXEC)
+		return unix_connect(CONF_MFS_SOCK);
 	fd_set_cloexec(FIRST_FD, true);
 	return FIRST_FD;
 }
 
-static int say_hello(struct chan *c, const struct dlink_ops *ops)
+/* @postponed says why an upgrade has failed, or is NULL. */
+static int say_hello(struct chan *c, const struct dlink_ops *ops, char *postponed)
 {
 	Mosix__MfsHello m = MOSIX__MFS_HELLO__INIT;
 	int r;
 
-	m.has_server = m.has_pid = m.has_counts = true;
+	m.has_server = m.has_pid = m.has_counts = m.has_upgrades = true;
+	m.upgrades = true;
+	m.postponed = postponed;
 	m.server = ops->accept != NULL;
 	m.counts = !m.server;
 	m.pid = (int32_t)getpid();
@@ -53,15 +61,21 @@ static int say_hello(struct chan *c, const struct dlink_ops *ops)
 	return r < 0 ? r : chan_flush(c, 5000);
 }
 
-static void take_config(const struct dlink_ops *ops, const struct chan_frame *f)
+static int take_config(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
 {
-	Mosix__MfsConfig *m = msg_unpack(&mosix__mfs_config__descriptor, f->body, f->len);
+	_cleanup_(msg_freep) Mosix__MfsConfig *m =
+		msg_unpack(&mosix__mfs_config__descriptor, f->body, f->len);
+	struct err e;
 
-	if (m)
-		ops->config(m);
-	else
+	if (!m) {
 		log_err("Cannot decode the table of nodes that mosixd sent");
-	msg_free(m);
+		return 0;
+	}
+	ops->config(m);
+	if (!m->upgrade)
+		return 0;
+	upgrade_request(&e);
+	return say_hello(c, ops, e.text);
 }
 
 static int take_barrier(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
@@ -76,8 +90,8 @@ static int take_barrier(const struct dlink_ops *ops, struct chan *c, const struc
 static int take_frame(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
 {
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_CONFIG)
-		take_config(ops, f);
-	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_ACCEPT && f->has_fd && ops->accept)
+		return take_config(ops, c, f);
+	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_ACCEPT && f->has_fd && ops->accept)
 		ops->accept(chan_take_fd(c));
 	else if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER && ops->barrier)
 		return take_barrier(ops, c, f);
@@ -133,7 +147,7 @@ static void dlink_serve(int fd, const struct dlink_ops *ops)
 	if (chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX) < 0)
 		return;
 	connection_count++;
-	if (say_hello(c, ops) == 0)
+	if (say_hello(c, ops, NULL) == 0)
 		dlink_receive(c, ops);
 	chan_free(c);
 }
@@ -142,7 +156,7 @@ static void *dlink_thread(void *arg)
 {
 	static const struct timespec pause = {.tv_nsec = 300 * 1000 * 1000};
 	const struct dlink_ops *ops = arg;
-	int fd = inherited_socket();
+	int fd = first_connection();
 
 	for (;;) {
 		if (fd >= 0)

@@ -2,7 +2,8 @@
 /*
  * The connection from mosix-mfs and mosix-mfsd to the daemon. It starts on the inherited descriptor
  * 3. If the daemon goes away, the link keeps reconnecting to the daemon's socket. Nothing else in
- * these processes depends on the daemon.
+ * these processes depends on the daemon. The link also takes its requests for an upgrade
+ * (upgrade.h).
  */
 #ifndef MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H
 #define MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H

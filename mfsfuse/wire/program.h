@@ -6,6 +6,7 @@
 #include <argp.h>
 
 #include "common/err.h"
+#include "mfsfuse/wire/retire.h"
 
 struct program {
 	const char *name;
@@ -14,6 +15,7 @@ struct program {
 	const char *args_doc; /* may be NULL */
 	const char *doc;
 	int (*start)(struct err *e);
+	retire_fn *retire;
 };
 
 /*

@@ -109,6 +109,15 @@ void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size
 	pthread_mutex_unlock(&lock);
 }
 
+void page_copies_each(struct inode *i,
+		      void (*fn)(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data))
+{
+	pthread_mutex_lock(&lock);
+	for (const struct page_copy *p = i->page_copies; p; p = p->hh.next)
+		fn(i, p->uid, p->off, p->data);
+	pthread_mutex_unlock(&lock);
+}
+
 uint64_t page_copies_age(void)
 {
 	uint64_t age;

@@ -20,6 +20,9 @@ void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 		      size_t size);
 /* Updates the copies after a write(2), which reaches the server anyway. */
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len);
+/* Calls @fn for each copy of @i. */
+void page_copies_each(struct inode *i,
+		      void (*fn)(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data));
 /* Returns the age of the newest copy; newer copies have higher numbers. */
 uint64_t page_copies_age(void);
 /* Frees the copies of @i that are not newer than @age. */

@@ -17,6 +17,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/upgrade/upgrade.h"
 
 /* Each object keeps an inode in the kernel's memory. */
 #define OBJECTS_MAX 300000u
@@ -45,7 +46,7 @@ bool grant_begin(const struct request *rq, struct reply *rp)
 {
 	credentials_raise();
 	pthread_mutex_lock(&deleg.lock);
-	if (!rq->s->delegating) {
+	if (!rq->s->delegating || upgrade_is_near()) {
 		pthread_mutex_unlock(&deleg.lock);
 		return false;
 	}

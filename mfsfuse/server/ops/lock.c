@@ -15,6 +15,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/writers.h"
 
 #define WAITING_MAX 400u /* well below the thread limit of a connection */
@@ -144,6 +145,33 @@ void lock_owners_free(struct session *s)
 		HASH_DEL(s->lock_owners, o);
 		lock_owner_free(o);
 	}
+}
+
+void lock_owners_each(struct session *s, void (*fn)(void *arg, const struct saved_lock_owner *o),
+		      void *arg)
+{
+	for (const struct lock_owner *o = s->lock_owners; o; o = o->hh.next)
+		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, 0, o->fd});
+}
+
+int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
+{
+	struct lock_owner *o = calloc(1, sizeof(*o));
+
+	if (!o) {
+		fd_close(saved->fd);
+		return -ENOMEM;
+	}
+	o->key = (struct lock_owner_key){.node = saved->node, .owner = saved->owner};
+	o->fd = saved->fd;
+	o->closed = true; /* perhaps: then no FLUSH follows its last unlock */
+	o->writer = writer_new(s, o->fd, O_WRONLY);
+	writer_note_lock(o->writer, o->fd);
+	HASH_ADD(hh, s->lock_owners, key, sizeof(o->key), o);
+	if (o->hh.tbl)
+		return 0;
+	lock_owner_free(o);
+	return -ENOMEM;
 }
 
 /* ------------------------------------------------------------------ waiting */

@@ -97,6 +97,14 @@ static void count_bytes(const struct request *rq, const struct reply *rp)
 		rq->s->written_bytes += rq->h.len;
 }
 
+/* A new mosix-mfs reopens every file. One that is still open keeps its access, whatever changed. */
+static bool is_needless_reopen(struct request *rq)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+
+	return rq->h.op == MFS_OP_REOPEN && served_file_get(rq->s, rq->h.file, &file.f) == 0;
+}
+
 int request_run(struct request *rq, struct reply *rp)
 {
 	int r;
@@ -106,7 +114,7 @@ int request_run(struct request *rq, struct reply *rp)
 	atomic_fetch_add_explicit(&counts[rq->h.op], 1, memory_order_relaxed);
 	/* The thread may still act as the user of its previous request. */
 	credentials_raise();
-	r = exports_check(rq);
+	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
 	if (r == 0)

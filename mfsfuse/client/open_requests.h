@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tracks what is under way between mosix-mfs and the kernel, so that the process can execute its
+ * successor at a moment when nothing is (wire/upgrade.h). That works even if the kernel cannot
+ * resend requests.
+ *
+ * A wait for a file lock may never end. The successor finds those requests in the saved state, and
+ * starts them again.
+ */
+#ifndef MOSIX_MFSFUSE_CLIENT_OPEN_REQUESTS_H
+#define MOSIX_MFSFUSE_CLIENT_OPEN_REQUESTS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+#include <sys/uio.h>
+
+/* Like read(2) and writev(2), for the FUSE connection. */
+ssize_t open_requests_read(int fd, void *buf, size_t len);
+ssize_t open_requests_write(int fd, const struct iovec *v, int count);
+/* Counts a request that the previous program has read. */
+void open_requests_inherit(const void *request, size_t len);
+
+/*
+ * Stops reading requests, and waits a moment until only waits for locks are open. If it returns
+ * false, reading goes on.
+ */
+bool open_requests_pause(void);
+/* After a pause, stops all traffic with the kernel and says so in the saved state. False as above.
+ */
+bool open_requests_freeze(void);
+/* The thread that has frozen the traffic lets it go on. */
+void open_requests_thaw(void);
+
+#endif

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes and reads the memory file of saved_sessions.h. It is a list of records, each with a kind
+ * and a length; a session's records follow its own. The next version reads them: add fields only at
+ * the end of a record, where a reader finds zeros if they are missing.
+ */
+#include "mfsfuse/server/saved_sessions.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/writers.h"
+
+#define RECORD_MAX 512
+/* Recalls go on until execve(), and clients ignore grants that are older than their last recall. */
+#define AGE_MARGIN (UINT64_C(1) << 32)
+
+enum record_kind {
+	RECORD_SERVER = 1,
+	RECORD_SESSION = 2,
+	RECORD_FILE = 3,
+	RECORD_LOCK_OWNER = 4,
+	RECORD_PIN = 5,
+	RECORD_REPLY = 6,
+};
+
+/* ------------------------------------------------------------------ saving */
+
+struct saver {
+	FILE *file; /* NULL: only close the descriptors on execve() again */
+	struct mfs_out out;
+	uint8_t buf[RECORD_MAX];
+};
+
+static void end_record(struct saver *v, enum record_kind kind)
+{
+	uint8_t buf[RECORD_MAX + 8];
+	struct mfs_out framed = {.buf = buf, .cap = sizeof(buf)};
+
+	mfs_put_u32(&framed, kind);
+	mfs_put_string(&framed, (const char *)v->buf, v->out.len);
+	if (v->file)
+		fwrite(buf, 1, framed.len, v->file);
+	v->out.len = 0;
+}
+
+static void put_fd(struct saver *v, int fd)
+{
+	(void)fd_set_cloexec(fd, !v->file);
+	mfs_put_u32(&v->out, (uint32_t)fd);
+}
+
+static void save_file(struct saver *v, const struct served_file *f)
+{
+	put_fd(v, f->fd);
+	mfs_put_fh(&v->out, &f->node);
+	mfs_put_u64(&v->out, f->id);
+	mfs_put_u64(&v->out, f->pos);
+	mfs_put_u32(&v->out, (uint32_t)f->flags);
+	mfs_put_u32(&v->out, f->flocked);
+	mfs_put_u32(&v->out, writer_may_map(f->writer));
+	mfs_put_u32(&v->out, writer_has_seen_lock(f->writer));
+	end_record(v, RECORD_FILE);
+}
+
+static void save_lock_owner(void *saver, const struct mfs_fh *node, uint64_t owner, int fd)
+{
+	struct saver *v = saver;
+
+	put_fd(v, fd);
+	mfs_put_fh(&v->out, node);
+	mfs_put_u64(&v->out, owner);
+	end_record(v, RECORD_LOCK_OWNER);
+}
+
+static void save_pin(void *saver, uint64_t mount, uint64_t dev, uint64_t ino, int fd)
+{
+	struct saver *v = saver;
+
+	put_fd(v, fd);
+	mfs_put_u64(&v->out, mount);
+	mfs_put_u64(&v->out, dev);
+	mfs_put_u64(&v->out, ino);
+	end_record(v, RECORD_PIN);
+}
+
+static void save_reply(struct saver *v, const struct cached_reply *c)
+{
+	uint8_t head[MFS_HDR_SIZE];
+
+	mfs_hdr_pack(&c->hdr, head);
+	mfs_put_string(&v->out, (const char *)head, sizeof(head));
+	mfs_put_string(&v->out, (const char *)c->body, c->hdr.len);
+	end_record(v, RECORD_REPLY);
+}
+
+static void save_session(struct saver *v, struct session *s)
+{
+	mfs_put_string(&v->out, (const char *)s->id, sizeof(s->id));
+	mfs_put_u32(&v->out, s->node);
+	mfs_put_u64(&v->out, s->features);
+	end_record(v, RECORD_SESSION);
+	for (const struct served_file *f = s->files; f; f = f->hh.next)
+		save_file(v, f);
+	lock_owners_each(s, save_lock_owner, v);
+	pins_each(s, save_pin, v);
+	for (unsigned int i = 0; i < REPLY_CACHE_SLOTS; i++) {
+		const struct cached_reply *c =
+			&s->reply_cache[(s->reply_cache_next + i) % REPLY_CACHE_SLOTS];
+
+		if (c->hdr.flags)
+			save_reply(v, c);
+	}
+}
+
+static void save_all(const struct session_list *l, FILE *file, uint64_t age)
+{
+	struct saver v = {.file = file};
+
+	v.out = (struct mfs_out){.buf = v.buf, .cap = sizeof(v.buf)};
+	mfs_put_u64(&v.out, server.epoch);
+	mfs_put_u64(&v.out, age);
+	end_record(&v, RECORD_SERVER);
+	for (size_t i = 0; i < l->count; i++)
+		save_session(&v, l->v[i]);
+}
+
+void sessions_unsave(const struct session_list *l, int fd)
+{
+	save_all(l, NULL, 0);
+	fd_close(fd);
+}
+
+int sessions_save(const struct session_list *l, uint64_t age, struct err *e)
+{
+	_cleanup_free_ char *data = NULL;
+	size_t len;
+	FILE *file = open_memstream(&data, &len);
+	bool complete;
+	int fd, r;
+
+	if (!file)
+		return err_sys(e, -ENOMEM, "its sessions cannot be saved");
+	save_all(l, file, age);
+	complete = !ferror(file);
+	fd = fclose(file) == 0 && complete ? memfd_from("mosix-mfsd", data, len) : -ENOMEM;
+	r = fd < 0 ? fd : fd_set_cloexec(fd, false);
+	if (r == 0)
+		return fd;
+	sessions_unsave(l, fd);
+	return err_sys(e, r, "its sessions cannot be saved");
+}
+
+/* ------------------------------------------------------------------ restoring */
+
+static int get_fd(struct mfs_in *in)
+{
+	const int fd = (int)mfs_get_u32(in);
+
+	(void)fd_set_cloexec(fd, true);
+	return fd;
+}
+
+static int restore_server(struct mfs_in *in)
+{
+	server.epoch = mfs_get_u64(in);
+	pthread_mutex_lock(&deleg.lock);
+	deleg.age = mfs_get_u64(in) + AGE_MARGIN;
+	pthread_mutex_unlock(&deleg.lock);
+	return 0;
+}
+
+static int restore_session(struct mfs_in *in, struct session **ret)
+{
+	size_t len;
+	const char *id = mfs_get_string(in, &len);
+	bool existed;
+	int r;
+
+	*ret = NULL;
+	r = len == MFS_SESSION_SIZE ? session_get((const uint8_t *)id, ret, &existed) : -EINVAL;
+	if (r < 0)
+		return r;
+	(*ret)->node = mfs_get_u32(in);
+	(*ret)->features = mfs_get_u64(in);
+	(*ret)->disconnected_ms = (uint64_t)clock_ms();
+	session_put(*ret);
+	return 0;
+}
+
+static int restore_file(struct session *s, struct mfs_in *in)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = s};
+	struct new_file n = {.fd = get_fd(in)};
+	struct mfs_fh node;
+	uint64_t id, pos;
+	bool flocked;
+	int r;
+
+	mfs_get_fh(in, &node);
+	id = mfs_get_u64(in);
+	pos = mfs_get_u64(in);
+	n.flags = (int)mfs_get_u32(in);
+	flocked = mfs_get_u32(in);
+	n.may_map = mfs_get_u32(in);
+	n.writer = writer_new(s, n.fd, n.flags);
+	if (mfs_get_u32(in))
+		writer_note_lock(n.writer, n.fd);
+	r = served_file_add(s, id, &node, &n);
+	if (r == 0)
+		r = served_file_get(s, id, &file.f);
+	if (r < 0)
+		return r;
+	file.f->pos = pos;
+	file.f->flocked = flocked;
+	return 0;
+}
+
+static int restore_lock_owner(struct session *s, struct mfs_in *in)
+{
+	const int fd = get_fd(in);
+	struct mfs_fh node;
+
+	mfs_get_fh(in, &node);
+	return lock_owner_restore(s, &node, mfs_get_u64(in), fd);
+}
+
+static int restore_pin(struct session *s, struct mfs_in *in)
+{
+	_cleanup_fd_ int fd = get_fd(in);
+	struct mfs_fh fh = {.mount = mfs_get_u64(in)};
+	const uint64_t dev = mfs_get_u64(in);
+
+	return pin_make(s, dev, mfs_get_u64(in), fd, &fh);
+}
+
+static int restore_reply(struct session *s, struct mfs_in *in)
+{
+	struct cached_reply c = {0};
+	size_t head_len, len;
+	const char *head = mfs_get_string(in, &head_len), *body = mfs_get_string(in, &len);
+
+	if (in->bad || head_len != MFS_HDR_SIZE || len > sizeof(c.body) ||
+	    mfs_hdr_unpack((const uint8_t *)head, &c.hdr) < 0 || c.hdr.len != len)
+		return -EINVAL;
+	c.xid = c.hdr.xid;
+	memcpy(c.body, body, len);
+	s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS] = c;
+	return 0;
+}
+
+/* @s is the session of the last RECORD_SESSION, or NULL. */
+static int restore_record(uint32_t kind, struct mfs_in *in, struct session **s)
+{
+	if (kind == RECORD_SERVER)
+		return restore_server(in);
+	if (kind == RECORD_SESSION)
+		return restore_session(in, s);
+	if (!*s)
+		return -EINVAL;
+	switch (kind) {
+	case RECORD_FILE:
+		return restore_file(*s, in);
+	case RECORD_LOCK_OWNER:
+		return restore_lock_owner(*s, in);
+	case RECORD_PIN:
+		return restore_pin(*s, in);
+	case RECORD_REPLY:
+		return restore_reply(*s, in);
+	default:
+		return -EINVAL;
+	}
+}
+
+int sessions_restore(int fd)
+{
+	_cleanup_free_ char *data = NULL;
+	struct session *s = NULL;
+	struct mfs_in in = {0};
+	/* The working directory is /proc/self/fd. */
+	int r = file_read_at(AT_FDCWD, fd_path(fd).s, INT32_MAX, &data, &in.len);
+
+	fd_close(fd);
+	in.buf = (const uint8_t *)data;
+	while (r == 0 && in.len) {
+		const uint32_t kind = mfs_get_u32(&in);
+		struct mfs_in record = {0};
+
+		record.buf = (const uint8_t *)mfs_get_string(&in, &record.len);
+		r = in.bad ? -EINVAL : restore_record(kind, &record, &s);
+		/* A client finds the inode of a missing pin again by its name. */
+		if (kind == RECORD_PIN && r == -ENFILE)
+			r = 0;
+	}
+	if (r == 0)
+		log_info("mosix-mfsd has taken over the sessions of its previous program");
+	return r;
+}

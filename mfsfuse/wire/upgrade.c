@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Passes a request for an upgrade to the main thread, and tries the new program (upgrade.h). */
+#include "mfsfuse/wire/upgrade.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static struct err *request; /* takes the reason of a failure; NULL: nobody asks */
+
+void upgrade_request(struct err *e)
+{
+	pthread_mutex_lock(&lock);
+	request = e;
+	pthread_cond_broadcast(&changed);
+	while (request)
+		pthread_cond_wait(&changed, &lock);
+	pthread_mutex_unlock(&lock);
+}
+
+/* There is no way back from execve(), so a child shows first that the program and libraries load.
+ */
+static int try_program(struct err *e)
+{
+	char option[] = "--takes-over", format[16];
+	char *argv[] = {program_invocation_name, option, format, NULL};
+	int status = 0, r;
+	pid_t pid;
+
+	snprintf(format, sizeof(format), "%d", UPGRADE_FORMAT);
+	r = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
+	if (r)
+		return err_sys(e, -r, "%s does not start", argv[0]);
+	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		;
+	if (status)
+		return err_set(e, -ENOEXEC, "%s is damaged, or too old to take over", argv[0]);
+	return 0;
+}
+
+void upgrade_wait(int ms, upgrade_fn *fn)
+{
+	const struct timespec end = clock_deadline(ms);
+
+	pthread_mutex_lock(&lock);
+	while (!request && pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &end) == 0)
+		;
+	if (request && try_program(request) == 0)
+		(void)fn(request);
+	request = NULL;
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&lock);
+}
+
+int upgrade_execute(const char *first, const char *second, const char *third, struct err *e)
+{
+	execl(program_invocation_name, program_invocation_name, first, second, third, (char *)NULL);
+	return err_sys(e, -errno, "%s does not start", program_invocation_name);
+}
