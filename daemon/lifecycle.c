@@ -2,8 +2,8 @@
 /*
  * Creates and destroys the parts of mosixd in dependency order. On the way it gets a node number
  * from the seeds if necessary, and recovers the jobs and guests of an earlier daemon. Also reloads
- * the configuration, including a new cluster key. A new part is added here: to parts[],
- * mosixd_new() and mosixd_free().
+ * the configuration, including a new cluster key, and replaces outdated helpers. A new part is
+ * added here: to parts[], mosixd_new() and mosixd_free().
  */
 #include "daemon/lifecycle.h"
 
@@ -22,8 +22,10 @@
 #include "daemon/balance/balancer.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/kernel_limits.h"
+#include "daemon/base/replacement.h"
 #include "daemon/base/service_manager.h"
 #include "daemon/base/user_cgroup.h"
+#include "daemon/cluster/criu_watch.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip_io.h"
@@ -65,6 +67,7 @@ static int read_node_info(struct mosixd *d, struct err *e)
 	const struct map_node *self = config_self(&d->config);
 	int r;
 
+	criu_watch_start(d);
 	r = node_info_read(&d->own_info, self->number, self->name, e);
 	if (r < 0)
 		return r;
@@ -177,6 +180,7 @@ void mosixd_free(struct mosixd *d)
 	loopback_free(d);
 	sample_free(d);
 	metrics_free(d);
+	criu_watch_stop(d);
 	msg_free(d->own_info);
 	config_done(&d->config);
 }
@@ -227,6 +231,13 @@ static int reload_config(struct mosixd *d, struct err *e)
 	return r < 0 ? err_wrap(e, r, "Running jobs keep a former limit; all else applies") : 0;
 }
 
+static void reload_programs(struct mosixd *d)
+{
+	replacements_hurry();
+	guest_pool_renew(d);
+	criu_watch_ask_again();
+}
+
 int mosixd_reload(struct mosixd *d, struct err *e)
 {
 	char status[ERR_MAX + 64] = "";
@@ -234,6 +245,7 @@ int mosixd_reload(struct mosixd *d, struct err *e)
 
 	notify_reloading();
 	r = reload_config(d, e);
+	reload_programs(d);
 	if (r < 0)
 		snprintf(status, sizeof(status), "The configuration was not reloaded: %s", e->text);
 	if (r < 0)

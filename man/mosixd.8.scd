@@ -39,7 +39,8 @@ and each node that watches this node's files needs a fanotify group.
 *-r*, *--reload*
 	Tell the running daemon to reload its configuration, map and key, and wait for the result.
 	If the daemon rejects them, it keeps all of its old settings, and this command prints the
-	reason and exits with status 1. *systemctl reload mosixd* runs this command.
+	reason and exits with status 1. *systemctl reload mosixd* runs this command. A reload
+	also replaces the helpers that run old code (see UPGRADES).
 
 *-V*, *--version*
 	Print the version.
@@ -76,6 +77,17 @@ of them within the _grace_ period (see *mosixd.conf*(5)). A reloaded node has no
 still use the old key, and *mosixctl nodes* shows which nodes those are. Jobs keep running in the
 meantime. After the _grace_ period, a node with the old key also loses access to the files of the
 other nodes.
+
+# UPGRADES
+
+When the daemon starts or reloads, it replaces *mosix-mfsd*(8), *mosix-mfs*(8) and *mosix-relay*(8)
+if their programs or libraries have changed. Open files, locks, mounts and the connections of jobs
+survive that. If a replacement would harm a job, the daemon logs the reason and tries again at least
+every 30 seconds. The daemon itself gets new code only from a restart, and the *mosix-guest*(8) of a
+job only from a move. *mosixctl check* names all that still run old code.
+
+When *criu*(8) is installed, replaced or removed, the daemon reads its version again. If that has
+changed, the daemon reconnects to the other nodes, which learn of it that way.
 
 # NODES THAT CANNOT BE REACHED
 

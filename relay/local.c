@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
@@ -17,6 +18,20 @@ struct client {
 	struct copy *copy; /* of a guest */
 };
 
+/* Makes way for a new program, unless the next relay would miss held packets or closing flows. */
+static void exit_for_upgrade(struct relay *r)
+{
+	Mosix__RelayUsage answer = MOSIX__RELAY_USAGE__INIT;
+	const struct copy *c = r->copies;
+
+	while (c && c->state == MOSIX__COPY_STATE__COPY_RUNNING && !c->awaits_source && !c->closing)
+		c = c->next;
+	if (!c)
+		_exit(0);
+	answer.has_postponed = answer.postponed = true;
+	(void)wire_send_message(r->daemon, MOSIX__MSG_TYPE__MSG_RELAY_USAGE, &answer.base);
+}
+
 static int on_config(struct client *c, const Mosix__RelayConfig *m)
 {
 	struct relay *r = c->wire.relay;
@@ -25,6 +40,8 @@ static int on_config(struct client *c, const Mosix__RelayConfig *m)
 	if (m->key.len != sizeof(r->key))
 		return -EPROTO;
 	r->daemon = &c->wire;
+	if (m->upgrade)
+		exit_for_upgrade(r);
 	links_configure(r, m);
 	routes_replace(r, m);
 	if (pool.prefix)

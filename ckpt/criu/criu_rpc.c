@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "ckpt/criu/briefing.h"
+#include "ckpt/criu/criu_usable.h"
 #include "ckpt/memory/hidden_pages.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
@@ -82,8 +83,6 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	char arg[16];
 	char *argv[] = {(char *)"criu", (char *)"--no-default-config", (char *)"swrk", arg, NULL};
 	struct environment env;
-	static const char *const paths[] = {"/usr/local/sbin/criu", "/usr/sbin/criu",
-					    "/usr/bin/criu", "/sbin/criu"};
 	sigset_t none;
 	int null;
 
@@ -110,8 +109,8 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	if (s->cgroup)
 		(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	snprintf(arg, sizeof(arg), "%d", sk);
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
-		execve(paths[i], argv, build_environment(&env, s));
+	for (size_t i = 0; i < CRIU_PATH_COUNT; i++)
+		execve(criu_paths[i], argv, build_environment(&env, s));
 	_exit(127);
 }
 

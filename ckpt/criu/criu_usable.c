@@ -11,10 +11,19 @@
 #include "ckpt/criu/criu_rpc.h"
 #include "common/cleanup.h"
 
-#define KERNEL_MIN 60700u /* PAGEMAP_SCAN, statx of mount ids */
-#define CRIU_MIN 40000u
-#define KERNEL_CHANGED 61600u /* from here on, older criu cannot dump INET sockets */
-#define CRIU_CHANGED 40200u
+#define KERNEL_MIN 60700u  /* PAGEMAP_SCAN, statx of mount ids */
+#define CRIU_DEBIAN 40100u /* the criu of Debian 13 */
+
+const char *const criu_paths[CRIU_PATH_COUNT] = {"/usr/local/sbin/criu", "/usr/sbin/criu",
+						 "/usr/bin/criu", "/sbin/criu"};
+
+/* Returns the oldest criu that works with a kernel. */
+static uint32_t needed_version(uint32_t kernel)
+{
+	if (kernel >= 61600)
+		return 40200; /* older ones cannot dump INET sockets */
+	return kernel >= 61300 ? 40100 : 40000;
+}
 
 int criu_version(uint32_t *ret)
 {
@@ -53,16 +62,16 @@ int criu_usable(const char *kernel, uint32_t version, struct err *e)
 		return err_set(e, -ENOTSUP,
 			       "Jobs cannot move here: Linux %s is too old, install 6.7 or later.",
 			       kernel);
-	need = k >= KERNEL_CHANGED ? CRIU_CHANGED : CRIU_MIN;
+	need = needed_version(k);
 	if (!version)
 		return err_set(e, -ENOTSUP,
 			       "Jobs cannot move here: criu does not run; install " NEEDED_VERSION,
-			       need / 10000, need / 100 % 100, need > CRIU_MIN ? WHERE : "");
+			       need / 10000, need / 100 % 100, need > CRIU_DEBIAN ? WHERE : "");
 	if (version < need)
 		return err_set(e, -ENOTSUP,
 			       "Jobs cannot move here: criu %u.%u.%u does not work with Linux %s; "
 			       "install " NEEDED_VERSION,
 			       version / 10000, version / 100 % 100, version % 100, kernel,
-			       need / 10000, need / 100 % 100, need > CRIU_MIN ? WHERE : "");
+			       need / 10000, need / 100 % 100, need > CRIU_DEBIAN ? WHERE : "");
 	return 0;
 }

@@ -7,6 +7,10 @@
 
 #include "common/err.h"
 
+/* Where criu may be installed. The first that can be executed is used. */
+#define CRIU_PATH_COUNT 4
+extern const char *const criu_paths[CRIU_PATH_COUNT];
+
 /* Starts criu and asks for its version (40201 = 4.2.1). Returns -ENOENT if it is not installed. */
 int criu_version(uint32_t *ret);
 

@@ -180,6 +180,12 @@ static int fill_nodes(struct mosixd *d, struct balance_view *v)
 	return 0;
 }
 
+/* True if gossip says that the node's criu works, which it did not at our last link to it. */
+static bool has_new_criu(const struct node *n, const struct node_facts *node)
+{
+	return node_info(n) && node_info(n)->criu_problem && !(node->flags & NODE_NO_MOVES);
+}
+
 /*
  * Assumes that a running job relies on this node's CPU features. It may rely on more: its home
  * knows where else it has run, and refuses an unsuitable node.
@@ -192,7 +198,7 @@ static bool can_run_on(void *arg, const struct job_facts *job, const struct node
 	/* Age 0 marks a job that is about to start (balance.h): it relies on no CPU feature yet. */
 	if (job->age_ms == 0)
 		return true;
-	if (!n || !node_info(n))
+	if (!n || !node_info(n) || has_new_criu(n, node))
 		return node->cpu_class == sample_facts(d)->cpu_class;
 	return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
 }
@@ -203,7 +209,8 @@ static bool can_return_from(void *arg, const struct node_facts *node)
 	struct mosixd *d = arg;
 	const struct node *n = nodes_find(d, node->node);
 
-	return !n || compatibility_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
+	return !n || has_new_criu(n, node) ||
+	       compatibility_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
 }
 
 int balancer_view_self(struct mosixd *d, struct balance_view *ret)

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -24,6 +25,15 @@ static int make_group(const struct mosixd *d, const char *name, struct err *e)
 	(void)rmdir(path);
 	r = cgroup_create(path);
 	return r < 0 && r != -EEXIST ? err_sys(e, r, "Cannot make the control group %s", path) : 0;
+}
+
+/* systemd-oomd chooses among the innermost groups, which ManagedOOMPreference does not reach. */
+static void hide_from_oomd(const struct mosixd *d, const char *name)
+{
+	char path[CGROUP_PATH_MAX + 16];
+
+	snprintf(path, sizeof(path), "%s/%s", d->cgroup, name);
+	(void)setxattr(path, "user.oomd_omit", "1", 1, 0);
 }
 
 static void strip_suffix(char *path, const char *end)
@@ -57,6 +67,8 @@ int cgroups_init(struct mosixd *d, struct err *e)
 		r = make_group(d, "jobs", e);
 	if (r < 0)
 		return r;
+	hide_from_oomd(d, "main");
+	hide_from_oomd(d, "guests");
 	snprintf(path, sizeof(path), "%s" OWN_GROUP, d->cgroup);
 	r = cgroup_enter(path, 0);
 	if (r < 0)

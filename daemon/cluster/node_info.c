@@ -82,26 +82,30 @@ static int set_cpu(Mosix__NodeInfo *m)
 	return 0;
 }
 
-static int set_criu(Mosix__NodeInfo *m, const char *kernel)
+int node_info_set_criu(Mosix__NodeInfo *m, uint32_t version)
 {
-	struct err e = {0};
-	uint32_t version;
+	struct err e = {""};
+	const bool usable = criu_usable(m->kernel, version, &e) == 0;
+	const uint32_t number = usable ? TEST_NUMBER("node/criu-version", version) : 0;
+	char *problem;
 
-	if (criu_version(&version) < 0)
-		version = 0;
-	m->has_criu_version = true;
-	if (criu_usable(kernel, version, &e) == 0) {
-		m->criu_version = TEST_NUMBER("node/criu-version", version);
+	if (number == m->criu_version && !strcmp(e.text, m->criu_problem ? m->criu_problem : ""))
 		return 0;
-	}
-	m->criu_problem = strdup(e.text);
-	return m->criu_problem ? 0 : -ENOMEM;
+	problem = usable ? NULL : strdup(e.text);
+	if (!usable && !problem)
+		return -ENOMEM;
+	free(m->criu_problem);
+	m->criu_problem = problem;
+	m->has_criu_version = true;
+	m->criu_version = number;
+	return 1;
 }
 
 int node_info_read(Mosix__NodeInfo **ret, uint32_t node, const char *name, struct err *e)
 {
 	Mosix__NodeInfo *m = calloc(1, sizeof(*m));
 	struct utsname u;
+	uint32_t criu;
 	int r;
 
 	if (!m || uname(&u) < 0) {
@@ -114,7 +118,7 @@ int node_info_read(Mosix__NodeInfo **ret, uint32_t node, const char *name, struc
 	if (r == 0)
 		r = set_cpu(m);
 	if (r == 0)
-		r = set_criu(m, u.release);
+		r = node_info_set_criu(m, criu_version(&criu) < 0 ? 0 : criu);
 	if (r < 0) {
 		msg_free(m);
 		return err_sys(e, r, "Cannot describe this node");

@@ -13,5 +13,7 @@
 int node_info_check_kernel(const char *release, struct err *e);
 /* Builds the description. An unusable criu is not an error; criu_problem then gives the reason. */
 int node_info_read(Mosix__NodeInfo **ret, uint32_t node, const char *name, struct err *e);
+/* Enters criu's @version, 0 if it does not run. Returns 1 if that changes @m, 0 or -ENOMEM. */
+int node_info_set_criu(Mosix__NodeInfo *m, uint32_t version);
 
 #endif

@@ -211,6 +211,11 @@ int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 	return 0;
 }
 
+void guest_pool_renew(struct mosixd *d)
+{
+	dismiss_idle(d->guest_pool, 0);
+}
+
 static int make_slots(struct guest_pool *s)
 {
 	long cpus = sysconf(_SC_NPROCESSORS_ONLN);

@@ -15,6 +15,8 @@ struct mosixd;
 int guest_pool_new(struct mosixd *d, struct err *e);
 /* Frees the pool. The idle processes exit by themselves. */
 void guest_pool_free(struct mosixd *d);
+/* Replaces the idle processes, whose program may have changed. */
+void guest_pool_renew(struct mosixd *d);
 
 /*
  * Takes a guest process from the pool, or starts one if the pool is empty. The caller owns the

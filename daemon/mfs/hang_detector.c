@@ -5,13 +5,8 @@
  */
 #include "daemon/mfs/hang_detector.h"
 
-#include <errno.h>
-
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/log.h"
-#include "common/net/message.h"
-#include "proto/messages.h"
 
 #define HUNG_TICKS TEST_NUMBER("mfs/hung-seconds", 30)
 /* A process that works for this many ticks has got past the point where its predecessor hung. */
@@ -21,19 +16,6 @@
 void hang_detector_reset(struct hang_detector *h)
 {
 	*h = (struct hang_detector){.early_hangs = h->early_hangs};
-}
-
-int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f)
-{
-	_cleanup_(msg_freep) Mosix__MfsHello *m = NULL;
-
-	if (message_check(CONN_FROM_MFS, PHASE_START, f->type, f->len) < 0)
-		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
-	if (!m)
-		return -EPROTO;
-	h->reports_count = m->counts;
-	return 0;
 }
 
 void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m)

@@ -11,8 +11,6 @@
 #include "daemon/mfs/mount_state.h"
 #include "proto/mosix.pb-c.h"
 
-struct chan_frame;
-
 struct hang_detector {
 	bool reports_count;         /* the process reports how many requests it has read */
 	bool has_read;              /* it has read some since the last tick */
@@ -26,8 +24,6 @@ enum hang_verdict { MFS_WORKS, MFS_HANGS, MFS_HANGS_AGAIN };
 
 /* Resets the detector for a new process. */
 void hang_detector_reset(struct hang_detector *h);
-/* Handles the hello of the process. Returns 0 or -EPROTO. */
-int hang_detector_on_hello(struct hang_detector *h, const struct chan_frame *f);
 void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m);
 
 /*

@@ -4,7 +4,7 @@
  * is missing, adopts it if it dials mfs.sock after a restart of the daemon, and restarts it with
  * exponential back-off when it exits. It also sends both processes their configuration, keeps their
  * usage reports, hands mosix-mfsd the connections of other nodes, and replaces a mosix-mfs that
- * hangs.
+ * hangs. upgrade.c replaces a process that runs old code.
  */
 #include "daemon/mfs/mfs.h"
 
@@ -36,6 +36,7 @@
 #include "daemon/mfs/hang_detector.h"
 #include "daemon/mfs/mount_state.h"
 #include "daemon/mfs/stuck_client.h"
+#include "daemon/mfs/upgrade.h"
 #include "proto/messages.h"
 
 /* Time for a process of an earlier daemon to dial mfs.sock. */
@@ -64,6 +65,7 @@ struct mfs_slot {
 	struct mfs_mount_state *mount; /* descriptors that outlive the process, or NULL */
 	unsigned int early_exits;      /* early exits in a row */
 	struct hang_detector detector;
+	struct mfs_upgrade *upgrade;
 };
 
 struct mfs {
@@ -99,7 +101,7 @@ static void fill_exports(Mosix__MfsConfig *m, const struct exports *exports, Mos
 	m->exports = list;
 }
 
-static void send_config(struct mfs_slot *s)
+static void send_config(struct mfs_slot *s, bool upgrade)
 {
 	_cleanup_free_ Mosix__MfsNode **list = NULL;
 	Mosix__MfsExport exports[EXPORTS_MAX], *export_list[EXPORTS_MAX];
@@ -119,8 +121,14 @@ static void send_config(struct mfs_slot *s)
 	m.guard_opens = s->d->config.conf.guard_opens;
 	m.grace = s->d->config.conf.grace;
 	m.ends = s->d->mfs->node_leaves;
+	m.has_upgrade = m.upgrade = upgrade;
 	fill_exports(&m, &s->d->config.exports, exports, export_list);
 	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_MFS_CONFIG, &m.base, -1);
+}
+
+static void ask_for_upgrade(void *slot)
+{
+	send_config(slot, true);
 }
 
 /* ------------------------------------------------------------------ slots */
@@ -224,8 +232,22 @@ static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
 	return 0;
 }
 
+static Mosix__MfsHello *unpack_hello(const struct chan_frame *f)
+{
+	if (message_check(CONN_FROM_MFS, PHASE_START, f->type, f->len) < 0)
+		return NULL;
+	return msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
+}
+
+static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
+{
+	s->detector.reports_count = m->counts;
+	mfs_upgrade_on_hello(s->upgrade, m);
+}
+
 static int slot_on_frame(struct conn *c, struct chan_frame *f)
 {
+	_cleanup_(msg_freep) Mosix__MfsHello *hello = NULL;
 	struct mfs_slot *s = c->owner;
 
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_USAGE)
@@ -235,7 +257,11 @@ static int slot_on_frame(struct conn *c, struct chan_frame *f)
 	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS)
 		return slot_on_served(s, f);
 	/* A process sends a hello on its original connection too. */
-	return hang_detector_on_hello(&s->detector, f);
+	hello = unpack_hello(f);
+	if (!hello)
+		return -EPROTO;
+	slot_on_hello(s, hello);
+	return 0;
 }
 
 static void slot_on_closed(struct conn *c, int error)
@@ -306,7 +332,7 @@ static void slot_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 		return;
 	}
 	log_info("%s is started (process %d)", s->title, (int)s->process.pid);
-	send_config(s);
+	send_config(s, false);
 }
 
 /* ------------------------------------------------------------------ mfs.sock */
@@ -337,7 +363,6 @@ static int slot_adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m
 				 s->title, strerror(-r));
 	}
 	slot_watch(s);
-	s->detector.reports_count = m->counts;
 	ev_timer_stop(d->loop, &s->timer);
 	s->started_usec = clock_usec();
 	conn_free(s->conn);
@@ -345,17 +370,15 @@ static int slot_adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m
 	c->ops = &slot_ops;
 	c->owner = s;
 	log_info("%s is back (process %d)", s->title, (int)p.pid);
-	send_config(s);
+	send_config(s, false);
+	slot_on_hello(s, m);
 	return 0;
 }
 
 static int stranger_on_frame(struct conn *c, struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__MfsHello *m = NULL;
+	_cleanup_(msg_freep) Mosix__MfsHello *m = unpack_hello(f);
 
-	if (message_check(CONN_FROM_MFS, PHASE_START, f->type, f->len) < 0)
-		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
 	return m ? slot_adopt(c->owner, c, m) : -EPROTO;
 }
 
@@ -419,7 +442,7 @@ const Mosix__MfsServerStats *mfs_served(const struct mosixd *d)
 void mfs_reload(struct mosixd *d)
 {
 	for (size_t i = 0; i < SLOTS; i++)
-		send_config(&d->mfs->slots[i]);
+		send_config(&d->mfs->slots[i], false);
 }
 
 void mfs_leave(struct mosixd *d)
@@ -427,7 +450,7 @@ void mfs_leave(struct mosixd *d)
 	struct mfs_slot *s = &d->mfs->slots[SERVER];
 
 	d->mfs->node_leaves = true;
-	send_config(s);
+	send_config(s, false);
 	/* Flush now: the daemon may exit before the loop runs again. */
 	if (s->conn)
 		(void)chan_flush(s->conn->chan, LEAVE_MS);
@@ -437,9 +460,18 @@ static void slot_init(struct mosixd *d, int which, const char *title, const char
 		      const char *option, const char *arg)
 {
 	struct mfs_slot *s = &d->mfs->slots[which];
+	const struct mfs_supervised supervised = {
+		.name = title,
+		.program = path,
+		.child = which == CLIENT ? "mosix-mfs-inotify" : NULL,
+		.process = &s->process,
+		.ask = ask_for_upgrade,
+		.slot = s,
+	};
 	struct stat st;
 
 	s->d = d;
+	s->upgrade = mfs_upgrade_new(d, &supervised);
 	s->title = title;
 	s->argv[0] = path;
 	s->argv[1] = option;
@@ -471,6 +503,8 @@ int mfs_new(struct mosixd *d, struct err *e)
 	d->mfs->slots[CLIENT].mount = &d->mfs->mount;
 	slot_init(d, SERVER, "mosix-mfsd", LIBEXECDIR "/mosix-mfsd", NULL, NULL);
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
+	if (!d->mfs->slots[SERVER].upgrade || !d->mfs->slots[CLIENT].upgrade)
+		return err_sys(e, -ENOMEM, "Cannot supervise the file-system processes");
 	second_tick_start(d->loop, &d->mfs->tick, supervise_client, d);
 	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }
@@ -487,6 +521,7 @@ void mfs_free(struct mosixd *d)
 
 		ev_io_stop(d->loop, &s->died);
 		ev_timer_stop(d->loop, &s->timer);
+		mfs_upgrade_free(s->upgrade);
 		conn_free(s->conn);
 		process_close(&s->process);
 	}

@@ -2,7 +2,7 @@
 /*
  * Keeps mosix-relay running and informed. The daemon connects to relay.sock; if nobody listens
  * there, it creates the socket and starts a relay on it. So a relay that has outlived the last
- * daemon needs no special treatment.
+ * daemon needs no special treatment, unless it runs old code (relay_upgrade.h).
  */
 #include <errno.h>
 
@@ -16,6 +16,7 @@
 #include "daemon/cluster/node_addresses.h"
 #include "daemon/guests/usage.h"
 #include "daemon/network/network_priv.h"
+#include "daemon/network/relay_upgrade.h"
 #include "proto/messages.h"
 
 #define QUEUE_MAX (16u << 20)
@@ -40,7 +41,7 @@ void relay_route(struct job *j, uint32_t node)
 	(void)conn_send(j->d->network->relay, MOSIX__MSG_TYPE__MSG_RELAY_ROUTE, &m.base, -1);
 }
 
-void relay_configure(struct mosixd *d)
+static void send_config(struct mosixd *d, bool upgrade)
 {
 	Mosix__RelayConfig m = MOSIX__RELAY_CONFIG__INIT;
 	_cleanup_free_ Mosix__MfsNode **nodes = node_addresses_list(d, &m.n_nodes);
@@ -67,7 +68,18 @@ void relay_configure(struct mosixd *d)
 	m.key = (ProtobufCBinaryData){sizeof(d->config.relay_key), d->config.relay_key};
 	m.pool = n->ready_pool.base;
 	m.prefix = n->ready_pool.prefix;
+	m.has_upgrade = m.upgrade = upgrade;
 	(void)conn_send(n->relay, MOSIX__MSG_TYPE__MSG_RELAY_CONFIG, &m.base, -1);
+}
+
+void relay_configure(struct mosixd *d)
+{
+	send_config(d, false);
+}
+
+static void ask_to_exit(struct mosixd *d)
+{
+	send_config(d, true);
 }
 
 void relay_take_connection(struct mosixd *d, int fd)
@@ -87,6 +99,10 @@ static int relay_on_frame(struct conn *c, struct chan_frame *f)
 		m = msg_unpack(&mosix__relay_usage__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
+	if (m->postponed) {
+		relay_upgrade_on_postponed();
+		return 0;
+	}
 	guest_usage_on_relay_report(d, m);
 	d->counters.relay_bytes[0] += m->received;
 	d->counters.relay_bytes[1] += m->sent;
@@ -172,6 +188,7 @@ static void connect_relay(struct ev_loop *loop, struct ev_timer *w, int revents)
 	}
 	d->network->relay_since_ms = clock_ms();
 	relay_configure(d);
+	relay_upgrade_on_connected();
 }
 
 void relay_start(struct mosixd *d)
@@ -179,6 +196,7 @@ void relay_start(struct mosixd *d)
 	d->network->relay_process.process.pidfd = -1;
 	ev_init(&d->network->relay_timer, connect_relay);
 	d->network->relay_timer.data = d;
+	relay_upgrade_init(d, ask_to_exit);
 	retry_in(d, 0.0);
 }
 
@@ -186,6 +204,7 @@ void relay_stop(struct mosixd *d)
 {
 	struct network *n = d->network;
 
+	relay_upgrade_done();
 	ev_timer_stop(d->loop, &n->relay_timer);
 	ev_io_stop(d->loop, &n->relay_process.ended);
 	process_close(&n->relay_process.process);

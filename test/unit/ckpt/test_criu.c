@@ -17,6 +17,10 @@ static void test_usable(void **state)
 	assert_int_equal(criu_usable("6.16.0", 40101, &e), -ENOTSUP);
 	assert_non_null(strstr(e.text, "criu 4.1.1 does not work with Linux 6.16.0"));
 	assert_non_null(strstr(e.text, "4.2 or later (the package criu of Debian 14"));
+	assert_int_equal(criu_usable("6.12.57", 40000, &e), 0);
+	assert_int_equal(criu_usable("6.15.0", 40100, &e), 0);
+	assert_int_equal(criu_usable("6.13.0", 40000, &e), -ENOTSUP);
+	assert_non_null(strstr(e.text, "install criu 4.1 or later."));
 	assert_int_equal(criu_usable("6.6.1", 40201, &e), -ENOTSUP);
 	assert_non_null(strstr(e.text, "6.7"));
 	assert_int_equal(criu_usable("6.12.1", 0, &e), -ENOTSUP);
