@@ -41,7 +41,7 @@ dep_curses = dependency('ncursesw', version: '>= 6').as_system()
 lib_ctl = static_library('ctl',
   'ctl/async_client.c',
   'ctl/check/cpus.c',
-  'ctl/check/judge.c', 
+  'ctl/check/firewall.c', 'ctl/check/judge.c', 'ctl/check/old_code.c',
   'ctl/check/users.c',
   'ctl/arguments.c',
   'ctl/progress.c',

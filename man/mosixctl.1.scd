@@ -200,8 +200,10 @@ processes.
 	Query all nodes, and report each problem in the cluster with its remedy. The command checks
 	that the nodes answer, that their TCP and UDP ports are reachable in both directions, and
 	that keys, clocks, user IDs and cluster-wide settings match. It also checks *criu*(8), and
-	which nodes have CPUs that let them exchange jobs. Hints point out things that work but may
-	be surprising. The exit status is 1 if there is a problem. Root only.
+	which nodes have CPUs that let them exchange jobs. It finds firewalls that block the
+	networks of jobs, and processes that still run old code after an upgrade. Hints point out
+	things that work but may be surprising. The exit status is 1 if there is a problem. Root
+	only.
 
 *invite* [*-jq*] [_NAME_ [_ADDRESS_]]
 	Print a token that lets one machine *join* the cluster. The token works once, and expires
@@ -503,8 +505,8 @@ _nodes_ (the number of linked nodes) and _problems_ (as for *check*).
 *invite* prints _token_, _address_ (of this node) and _seconds_ (how long the token is valid).
 
 *check* prints _ok_, _nodes_ (their number) and the arrays _problems_ and _hints_. Their objects
-have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot or settings), _text_ and
-_remedy_.
+have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot, settings, firewall or
+upgrade), _text_ and _remedy_.
 
 *mfs* prints _mounts_ (paths), _operations_, _hits_ and the arrays _servers_ and _clients_. Their
 objects have _node_, _connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and

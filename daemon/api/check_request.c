@@ -15,10 +15,15 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/job_id.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/reaper.h"
+#include "daemon/base/replacement.h"
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/guests/guests.h"
+#include "daemon/home/jobs.h"
 
 #define TIMEOUT_SECONDS 30.0
 #define RUNNING_MAX 8
@@ -43,7 +48,7 @@ static void check_free(struct check_run *c)
 	ev_timer_stop(c->d->loop, &c->deadline);
 	fd_close(c->io.fd);
 	process_kill(&c->process);
-	process_reap(&c->process);
+	(void)reaper_take(c->d->loop, &c->process);
 	process_close(&c->process);
 	free(c->text);
 	free(c);
@@ -115,17 +120,9 @@ static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
 		check_fail(c, errno, strerror(errno));
 }
 
-/*
- * Returns a memfd that lists the other nodes for mosix-check, one "NUMBER ADDRESS PORT" per line.
- */
-static int list_nodes(struct mosixd *d)
+/* Lists the other nodes, one "NUMBER ADDRESS PORT" per line. */
+static void list_nodes(struct mosixd *d, FILE *f)
 {
-	_cleanup_free_ char *text = NULL;
-	size_t len;
-	FILE *f = open_memstream(&text, &len);
-
-	if (!f)
-		return -ENOMEM;
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
 		char addr[INET_ADDRSTRLEN];
 
@@ -134,6 +131,46 @@ static int list_nodes(struct mosixd *d)
 		inet_ntop(AF_INET, &n->addr, addr, sizeof(addr));
 		fprintf(f, "%u %s %u\n", n->number, addr, n->port);
 	}
+}
+
+static void list_helper(struct mosixd *d, FILE *f, const char *name, const char *program)
+{
+	fprintf(f, "%d - " LIBEXECDIR "/%s ", (int)helper_find(d, name), program);
+	/* The reason may name a user's file, and JSON takes only valid text. */
+	for (const char *c = replacement_reason(name); *c; c++)
+		fputc(*c >= ' ' && *c <= '~' ? *c : '?', f);
+	fputc('\n', f);
+}
+
+/* Lists the long-lived processes as daemon/check/old_processes.h says. */
+static void list_processes(struct mosixd *d, FILE *f)
+{
+	static const char *const helpers[] = {"mosix-mfsd", "mosix-mfs", "mosix-mfs-inotify",
+					      "mosix-relay"};
+
+	fprintf(f, "%d - %s \n", (int)getpid(), program_invocation_name);
+	for (size_t i = 0; i < sizeof(helpers) / sizeof(*helpers); i++)
+		list_helper(d, f, helpers[i], helpers[i]);
+	list_helper(d, f, "mosix-spare", "mosix-guest");
+	for (const struct guest *g = guests_first(d); g; g = g->hh.next)
+		if (!g->process_ended)
+			fprintf(f, "%d %s " LIBEXECDIR "/mosix-guest \n", (int)g->process.pid,
+				jobid_str(g->key.job).s);
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		if (j->deputy.pidfd >= 0)
+			fprintf(f, "%d %s - \n", (int)j->deputy.pid, jobid_str(j->id).s);
+}
+
+/* Returns a memfd with what @list writes, or a negative errno. */
+static int make_list(struct mosixd *d, void (*list)(struct mosixd *d, FILE *f))
+{
+	_cleanup_free_ char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+
+	if (!f)
+		return -ENOMEM;
+	list(d, f);
 	if (fclose(f) != 0)
 		return -ENOMEM;
 	return memfd_from("mosix-check", text, len);
@@ -142,14 +179,15 @@ static int list_nodes(struct mosixd *d)
 static int check_start(struct check_run *c)
 {
 	const char *const argv[] = {LIBEXECDIR "/mosix-check", c->d->config_path, NULL};
-	_cleanup_fd_ int nodes = list_nodes(c->d), out = -1;
+	_cleanup_fd_ int nodes = make_list(c->d, list_nodes), out = -1;
+	_cleanup_fd_ int processes = make_list(c->d, list_processes);
+	const int lists[] = {nodes, processes};
 	char cgroup[CGROUP_PATH_MAX + 16];
-	struct spawn sp = {
-		.argv = argv, .cgroup = cgroup, .extra_fds = &nodes, .extra_fd_count = 1};
+	struct spawn sp = {.argv = argv, .cgroup = cgroup, .extra_fds = lists, .extra_fd_count = 2};
 	int fds[2], r;
 
-	if (nodes < 0)
-		return nodes;
+	if (nodes < 0 || processes < 0)
+		return nodes < 0 ? nodes : processes;
 	if (pipe2(fds, O_CLOEXEC) < 0)
 		return -errno;
 	out = fds[1];

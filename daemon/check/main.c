@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-check collects this node's part of "mosixctl check": which nodes it reaches (ports.c), its
+ * users, host name, CPU, clock and firewall, what runs old code, and whether mosixd starts at boot.
+ * mosixd runs it as a separate process (daemon/api/check_request.c) because it blocks on the
+ * network and on the user database. It reads one "NUMBER ADDRESS PORT" line per node from
+ * descriptor 4 and the list of old_processes.h from 5, and writes a JSON object to descriptor 3.
+ */
+/*
+ * mosix-check collects this node's part of "mosixctl check": which nodes it reaches (ports.c), its
  * users, host name, CPU and clock, and whether mosixd starts at boot. mosixd runs it as a separate
  * process (daemon/api/check_request.c) because it blocks on the network and on the user database.
  * It reads one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
@@ -8,7 +15,9 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -25,10 +34,13 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
+#include "daemon/check/firewall.h"
+#include "daemon/check/old_processes.h"
 #include "daemon/check/ports.h"
 
 #define OUT_FD 3
 #define NODES_FD 4
+#define PROCESSES_FD 5
 #define USERS_MAX 20000
 /* The uids of people. System accounts may differ between machines. */
 #define UID_FIRST 1000
@@ -164,6 +176,9 @@ static int write_report(const struct conf *c, const struct check_targets *t, int
 	json_object_set_new(
 		o, "enabled",
 		json_boolean(system("systemctl -q is-enabled mosixd >/dev/null 2>&1") == 0));
+	json_object_set_new(o, "old_code", old_processes_json(PROCESSES_FD));
+	json_object_set_new(o, "forward_blocks", firewall_blocks_json(c->pool));
+	json_object_set_new(o, "has_gateway", json_boolean(if_nametoindex(GATEWAY_DEVICE)));
 	add_own_name(o);
 	add_cpu(o);
 	/* Take the time last, since it is compared with the time at which the answer arrives. */
@@ -186,6 +201,9 @@ int main(int argc, char **argv)
 		fputs("mosix-check is started by mosixd; use 'mosixctl check'\n", stderr);
 		return EXIT_FAILURE;
 	}
+	/* An older daemon passes no such list, and the number must not go to another file. */
+	if (fcntl(PROCESSES_FD, F_GETFD) < 0)
+		(void)dup2(STDIN_FILENO, PROCESSES_FD);
 	conf_init(&c);
 	r = conf_load(&c, argv[1], &e);
 	if (r == 0 || r == -ENOENT)

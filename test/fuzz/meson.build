@@ -9,6 +9,7 @@ fuzz_targets = {
   'conf': [[], [dep_common]],
   'endpoint': [[], [dep_link]],
   'exports': [[], [dep_common]],
+  'firewall': [['../../daemon/check/firewall_rules.c'], [dep_common, dep_jansson]],
   'ghosts': [[], [dep_ckpt_worker]],
   'gossip': [[], [dep_policy]],
   'http': [[], [dep_daemon]],

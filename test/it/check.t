@@ -1,8 +1,10 @@
 #!/bin/bash
 # Checks that mosixctl check finds the faults of a cluster.
-# everyday: mosixctl check finds a closed port, a different key and differing user IDs
+# everyday: mosixctl check finds a closed port, a different key, differing user IDs and a firewall that blocks jobs
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
+# shellcheck source=test/it/upgrade.sh
+. "${0%/*}/upgrade.sh"
 lab_need 4
 
 # found: prints the names of the checks that report a problem ("keys ports …"), each once; ignores hints
@@ -38,3 +40,35 @@ broken_cluster() {
 	wait_for 20 finds ""
 }
 try "a closed port, a different key and a user with two IDs are reported until they are repaired" broken_cluster
+
+# The tables are those of Docker's kind, of firewalld's kind, and an administrator's own.
+firewalls() {
+	local remedy
+	on_exit "lab sh n2 nft 'destroy table ip filter; destroy table inet firewalld; destroy table inet mine'"
+	lab sh n2 nft -f - <<'END'
+table ip filter {
+	chain DOCKER-USER { counter return; }
+	chain FORWARD { type filter hook forward priority 0; policy drop; jump DOCKER-USER; iifname "docker0" accept; }
+}
+table inet firewalld {
+	chain zones { }
+	chain filter_FORWARD {
+		type filter hook forward priority 10
+		ct state { established, related } accept; ct status dnat accept; ct state invalid drop
+		jump zones; reject with icmpx admin-prohibited
+	}
+}
+table inet mine { chain onward { type filter hook forward priority 0; policy drop; }; }
+END
+	findings firewall >"$test_tmp/found"
+	grep 'firewall of n2 (docker, .* iptables -I DOCKER-USER -i mosix0 -j ACCEPT' "$test_tmp/found"
+	grep 'firewall of n2 (firewalld, .*--add-interface=mosix0' "$test_tmp/found"
+	remedy=$(sed -n 's/.*(nft, chain onward).*(8)): //p' "$test_tmp/found")
+	lab sh n2 sh -c "$remedy"
+	lab sh n2 nft 'add rule inet firewalld zones iifname vmap { "mosix0" : accept }
+		insert rule ip filter DOCKER-USER iifname "mosix0" accept'
+	assert_eq "$(findings firewall | grep -o 'n2 ([a-z]*')" "n2 (docker"
+	lab sh n2 nft 'insert rule ip filter DOCKER-USER oifname "mosix*" counter accept'
+	has_no_findings firewall
+}
+try "a firewall that drops the forwarded packets of jobs is reported until both directions are open" firewalls

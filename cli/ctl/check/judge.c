@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl check: finds problems with nodes, ports, keys, clocks and settings; see judge.h. users.c
- * and cpus.c hold the remaining checks.
+ * mosixctl check: finds problems with nodes, ports, keys, clocks and settings; see judge.h. The
+ * other files of this folder hold the remaining checks.
  */
 #include "cli/ctl/check/judge.h"
 
@@ -17,8 +17,9 @@
 
 #define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */
 
-const char *const check_names[] = {"nodes", "ports", "keys", "clocks",   "users", "names",
-				   "cpus",  "criu",  "boot", "settings", NULL};
+const char *const check_names[] = {"nodes",    "ports",   "keys", "clocks", "users",
+				   "names",    "cpus",    "criu", "boot",   "settings",
+				   "firewall", "upgrade", NULL};
 
 void findings_done(struct findings *f)
 {
@@ -52,6 +53,13 @@ char *format_text(const char *fmt, ...)
 	n = vasprintf(&s, fmt, ap);
 	va_end(ap);
 	return n < 0 ? NULL : s;
+}
+
+const char *report_text(const json_t *o, const char *key)
+{
+	const char *text = json_string_value(json_object_get(o, key));
+
+	return text ? text : "";
 }
 
 void names_add(struct node_names *n, const char *name)
@@ -381,6 +389,8 @@ void check_judge(const struct checked_node *nodes, size_t count, struct findings
 		const struct checked_node *n = &nodes[i];
 
 		judge_host_name(n, ret);
+		judge_firewall(n, ret);
+		judge_old_code(n, ret);
 		if (n->criu_problem && *n->criu_problem)
 			finding_add(ret, "criu", false,
 				    format_text("jobs cannot move to or from %s", n->name),

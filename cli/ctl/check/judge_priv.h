@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Helpers and checks that judge.c, users.c and cpus.c share. Other code uses judge.h. */
+/* Helpers and checks that the files of this folder share. Other code uses judge.h. */
 #ifndef MOSIX_CLI_CTL_CHECK_JUDGE_PRIV_H
 #define MOSIX_CLI_CTL_CHECK_JUDGE_PRIV_H
 
@@ -14,6 +14,8 @@ struct node_names {
 /* judge.c */
 void names_add(struct node_names *n, const char *name);
 
+/* Returns a string in a node's report, or "" if there is none. */
+const char *report_text(const json_t *o, const char *key);
 /* Returns a newly allocated formatted string, or NULL. */
 char *format_text(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /*
@@ -26,5 +28,9 @@ void finding_add(struct findings *f, const char *check, bool hint, char *text, c
 void judge_users(const struct checked_node *nodes, size_t count, struct findings *f);
 /* cpus.c */
 void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f);
+/* firewall.c */
+void judge_firewall(const struct checked_node *n, struct findings *f);
+/* old_code.c */
+void judge_old_code(const struct checked_node *n, struct findings *f);
 
 #endif

@@ -204,6 +204,34 @@ static void absent_nodes(void **state)
 }
 
 /* Reports come from other nodes, so malformed ones must not crash the check. */
+static void firewall(void **state)
+{
+	json_t *block = json_pack("{s:s, s:s}", "kind", "ufw", "chain", "FORWARD");
+
+	(void)state;
+	set(1, "forward_blocks", json_pack("[o]", block));
+	assert_only_finding("firewall", true, "firewall of n2 (ufw");
+	assert_non_null(strstr(f.list[0].remedy, "ufw route allow out on mosix0"));
+	set(1, "has_gateway", json_true());
+	json_object_set_new(block, "kind", json_string("iptables"));
+	json_object_set_new(block, "legacy", json_true());
+	assert_only_finding("firewall", false, "firewall of n2 (iptables");
+	assert_non_null(strstr(f.list[0].remedy, "iptables-legacy -I FORWARD -o mosix0"));
+}
+
+static void old_code(void **state)
+{
+	(void)state;
+	set(2, "old_code", json_pack("[{s:s}]", "name", "mosixd"));
+	assert_only_finding("upgrade", false, "mosixd on n3 still runs its old program");
+	assert_non_null(strstr(f.list[0].remedy, "systemctl restart mosixd"));
+	set(2, "old_code",
+	    json_pack("[{s:s, s:s}, {s:s, s:s}]", "name", "mosix-run", "job", "3.1", "name",
+		      "mosix-run", "job", "3.4"));
+	assert_only_finding("upgrade", true,
+			    "mosix-run on n3 still runs old code for jobs 3.1, 3.4");
+}
+
 static void malformed_reports(void **state)
 {
 	static const char *const texts[] = {
@@ -236,6 +264,8 @@ int main(void)
 		WITH_NODES(cpus),
 		WITH_NODES(names_boot_settings_criu),
 		WITH_NODES(absent_nodes),
+		WITH_NODES(firewall),
+		WITH_NODES(old_code),
 		WITH_NODES(malformed_reports),
 	};
 
