@@ -1,12 +1,14 @@
 #!/bin/bash
 # Checks the Debian package: apt and dpkg install, upgrade and remove it on nodes where jobs run and /mfs is in use.
 # everyday: the Debian package is installed, upgraded under jobs and mounts, removed and purged; /mfs after a boot
-# campaign: a node of a working cluster is upgraded from an old version
-# time limit: 900 s
+# campaign: a working cluster is upgraded from each old version, and the old helpers are replaced
+# time limit: 1800 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "${0%/*}/jobs.sh"
+# shellcheck source=test/it/upgrade.sh
+. "${0%/*}/upgrade.sh"
 [[ ! ${LAB_MESON_ARGS:-} =~ sanitize ]] || skip "packages have no sanitizers"
 fstab='mosix /mfs mfs _netdev,nofail,x-systemd.after=mosixd.service,x-systemd.wants=mosixd.service 0 0'
 
@@ -164,6 +166,7 @@ upgraded() {
 		apt $n install /root/new.deb
 		assert_eq "$(lab sh $n dpkg-query -W -f '${Version}' mosix | grep -c next)" 1
 		fails [ "$(lab sh $n systemctl show -P MainPID mosixd)" = "$pid" ]
+		wait_for 20 old_helpers_are $n ""
 	done
 }
 
@@ -212,7 +215,7 @@ purged() {
 
 needed "installation prints the next steps and keeps the files in /etc/mosix" installed
 needed "mosixd starts by hand, and /mfs can be mounted" started
-needed "an upgrade disturbs neither jobs nor mounts" with_users upgraded
+needed "an upgrade replaces the helpers, and disturbs neither jobs nor mounts" with_users upgraded
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
 try "removing the package from a node moves its guest away" removed
 try "removing the package from a job's home kills the job" removed_at_home
@@ -220,10 +223,9 @@ try "a purge keeps the map, the key and a changed configuration" purged
 
 # ---------------------------------------------------------------- neighbouring versions
 campaign || exit 0
-old=96bdc95
 history() { git -c safe.directory="*" -C "$test_dir/../.." "$@"; }
-history cat-file -e $old 2>/dev/null || {
-	echo "# SKIP upgrade from $old: this checkout has no history"
+history cat-file -e 96bdc95 2>/dev/null || {
+	echo "# SKIP upgrades from old versions: this checkout has no history"
 	exit 0
 }
 
@@ -233,7 +235,7 @@ old_version() {
 	if [ ! -d "$dir" ]; then
 		rm -rf "$dir.new"
 		mkdir -p "$dir.new"
-		history archive $old | tar -x -C "$dir.new"
+		history archive "$old" | tar -x -C "$dir.new"
 		mv "$dir.new" "$dir"
 	fi
 	rm -rf "$dir/test/lab"
@@ -248,6 +250,7 @@ old_nodes() {
 		lab sh $n sed -i /exclude/d /etc/dpkg/dpkg.cfg.d/99mmdebstrap
 		lab push $n "$package" /root/mosix.deb
 		fails lab sh $n dpkg -s mosix
+		test_number replacement/seconds 1 $n
 	done
 	lab sh n1 sh -c 'mkdir -p /mfs && mount -t mfs mosix /mfs'
 	wait_for 20 lab sh n1 test -d /mfs/n2/etc
@@ -262,9 +265,52 @@ to_package() { # NODE
 	lab sh "$1" sh -c '[ "/proc/$(systemctl show -P MainPID mosixd)/exe" -ef /usr/sbin/mosixd ]'
 }
 
-needed "version $old is built" old_version
-lab down
-lab_command=$(cat "$test_tmp/old_lab")
-lab_need 2 --writable-usr
-needed "the nodes run version $old" old_nodes
-try "one node is upgraded to the package while jobs and mounts are in use" with_users to_package n2
+# On n2 the successor of mosix-mfs must do without resent requests, in builds with fail points.
+first_node() {
+	test_number mfs/kernel 6012057 n2
+	with_users to_package n2
+	wait_for 30 old_helpers_are n2 ""
+	lab sh n2 rm /run/mosix-fail/mfs.kernel
+}
+
+# A process on n2 has a lock and a deleted file on n1. The old server can pass on only the file.
+second_node() {
+	local user
+	lab sh n2 sh -ec 'cd /run/mosix/mfs/1/srv; exec 3>>nameless 4<nameless 5>locked; echo before >&3; rm nameless
+		flock 5; touch /run/locked; until [ -e /run/unlock ]; do sleep 0.1; done; exec 5>&-
+		until [ -e /run/finish ]; do sleep 0.1; done; echo after >&3; cat <&4' >"$test_tmp/nameless" &
+	user=$!
+	wait_for 10 lab sh n2 test -e /run/locked
+	to_package n1
+	wait_for 30 has_finding upgrade 'problem: mosix-mfsd on n1 .*holds a lock on /srv/locked'
+	fails lab sh n1 flock -n /srv/locked true
+	lab sh n2 touch /run/unlock
+	wait_for 30 old_helpers_are n1 ""
+	lab sh n2 touch /run/finish
+	wait $user
+	assert_eq "$(cat "$test_tmp/nameless")" $'before\nafter'
+	lab sh n1 sh -c 'echo "/srv * ro" >/etc/mosix/exports && systemctl reload mosixd'
+	wait_for 10 fails lab sh n2 touch /run/mosix/mfs/1/srv/new
+	lab sh n1 ls /mfs/n2/etc/hostname
+	has_no_findings upgrade
+}
+
+# The connection keeps the old relay of n2 from exiting by itself.
+first_node_with_network() {
+	lab sh -u alice n1 mkdir -p work
+	echo_start n2
+	first_node
+	echo_end
+}
+
+for old in 96bdc95 af9d0f1; do
+	needed "version $old is built" old_version
+	lab down
+	lab_command=$(cat "$test_tmp/old_lab")
+	lab_need 2 --writable-usr
+	needed "the nodes run version $old" old_nodes
+	step=first_node_with_network
+	[ $old != 96bdc95 ] || step=first_node
+	needed "one node is upgraded from $old while jobs and mounts are in use" $step
+	try "the old mosix-mfsd of the other stays while it holds a lock, and passes a deleted file on" second_node
+done

@@ -1,0 +1,198 @@
+#!/bin/bash
+# Checks that new programs reach a running node. it/package does the same with packages and with old versions.
+# everyday: a reload replaces changed helpers under locks, deleted files and connections; check names old code; a new criu
+# campaign: many more replacements under one job
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/jobs.sh
+. "${0%/*}/jobs.sh"
+# shellcheck source=test/it/upgrade.sh
+. "${0%/*}/upgrade.sh"
+lab_need 2 --writable-usr
+needs_fail_points
+unbalanced
+test_number replacement/seconds 1
+lab push n1 "$test_dir/../payload/upgraded.py" /srv/upgraded.py
+helpers='mosix-mfsd mosix-mfs mosix-mfs-inotify mosix-relay mosix-guest'
+
+# renew NODE PROGRAM...: gives each program a new file, as dpkg does
+renew() { lab sh "$1" sh -ec 'cd /usr/libexec/mosix; for p; do cp -p $p $p.new && mv $p.new $p; done' sh "${@:2}"; }
+reload() { lab sh "$1" systemctl reload mosixd; }
+# upgrade NODE PROGRAM...
+upgrade() {
+	renew "$@"
+	reload "$1"
+	wait_for 20 old_helpers_are "$1" ""
+}
+
+# ---------------------------------------------------------------- all helpers
+
+# shellcheck disable=SC2086
+idle_node() {
+	assert_eq "$(findings upgrade)" ""
+	renew n2 $helpers
+	old_helpers_are n2 "mosix-mfs mosix-mfs-inoti mosix-mfsd mosix-relay mosix-spare"
+	assert_match "$(findings upgrade)" 'problem: mosix-mfsd on n2 still runs its old program -> on n2: systemctl reload mosixd'
+	assert_eq "$(findings upgrade | cut -d' ' -f2 | xargs)" "$helpers"
+	reload n2
+	wait_for 20 old_helpers_are n2 ""
+	assert_eq "$(findings upgrade)" ""
+	upgrade n2 mosix-mfs-inotify
+	wait_for 10 lab sh n2 sh -c '! ps -eo stat,comm | grep "^Z.*mosix"'
+}
+try "check names each helper whose program has changed, and a reload replaces it" idle_node
+
+library() {
+	lab sh n2 sh -ec 'l=$(realpath /usr/lib/*/libfuse3.so.4); cp -p $l $l.new; mv $l.new $l'
+	assert_match "$(findings upgrade)" '^hint: mosix-mfs on n2 still runs an old library'
+	reload n2
+	wait_for 20 has_no_findings upgrade
+}
+try "the same for a library" library
+
+# ---------------------------------------------------------------- files
+
+# The job's second deleted file is on /usr, an overlayfs, where the server needs pins.
+under_files() {
+	local rival before
+	lab sh n1 install -d -m 1777 /usr/scratch
+	job_dir files
+	lab sh -u alice n1 sh -c 'cd work/files && python3 /srv/upgraded.py rival' &
+	rival=$!
+	job_start files -n n2 -- "python3 /srv/upgraded.py job /usr/scratch"
+	job_goes_on files
+	before=$(lab sh n1 pgrep -x mosix-mfsd; lab sh n2 pgrep -x mosix-mfs)
+	for _ in 1 $(in_campaign {2..20}); do
+		upgrade n1 mosix-mfsd
+		job_goes_on files
+		upgrade n2 mosix-mfs
+		job_goes_on files
+	done
+	"$@"
+	assert_eq "$(lab sh n1 pgrep -x mosix-mfsd; lab sh n2 pgrep -x mosix-mfs)" "$before" "the processes"
+	lab sh -u alice n1 touch work/files/stop
+	job_wait files 20
+	wait $rival
+}
+
+without_resend() {
+	test_number mfs/kernel 6012057 n2
+	upgrade n2 mosix-mfs
+	job_goes_on files
+	lab sh n2 rm /run/mosix-fail/mfs.kernel
+}
+try "a job keeps its locks, deleted files, appends and mapped pages, also if the kernel cannot resend" \
+	under_files without_resend
+
+narrower_exports() {
+	local reader
+	lab sh n1 sh -c 'mkdir -p /srv/narrow && : >/srv/narrow/file'
+	lab sh n2 sh -ec 'rm -f /run/open /run/go; exec 3>>/run/mosix/mfs/1/srv/narrow/file; touch /run/open
+		until [ -e /run/go ]; do sleep 0.05; done; echo late >&3' &
+	reader=$!
+	wait_for 10 lab sh n2 test -e /run/open
+	on_exit "lab sh n1 sh -c 'rm -f /etc/mosix/exports; systemctl reload mosixd'"
+	lab sh n1 sh -c 'echo "/srv/narrow * ro" >/etc/mosix/exports'
+	upgrade n1 mosix-mfsd
+	upgrade n2 mosix-mfs
+	fails lab sh n2 touch /run/mosix/mfs/1/srv/narrow/new
+	lab sh n2 touch /run/go
+	wait $reader
+	assert_eq "$(lab sh n1 cat /srv/narrow/file)" late
+}
+try "new exports apply after an upgrade, but not to a file that was open before" narrower_exports
+
+busy_server() {
+	local writer
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.done'
+	lab sh n2 mkdir /run/mosix/mfs/1/srv/once &
+	writer=$!
+	wait_for 10 lab sh n1 test -e /run/mosix-fail/mfs.done.reached
+	renew n1 mosix-mfsd
+	renew n2 mosix-mfs
+	reload n1
+	reload n2
+	wait_for 10 log_has n1 'mosix-mfsd keeps running old code because a request takes long'
+	wait_for 10 log_has n2 'mosix-mfs keeps running old code because programs wait'
+	lab sh n1 rm /run/mosix-fail/mfs.done
+	wait $writer
+	wait_for 20 has_no_findings upgrade
+	lab sh n1 rmdir /srv/once
+}
+try "a request that does not end postpones the upgrade of server and client until it does" busy_server
+
+damaged_program() {
+	lab sh n1 sh -ec 'cd /usr/libexec/mosix; cp -p mosix-mfsd good; cp /bin/false bad; mv bad mosix-mfsd'
+	reload n1
+	wait_for 10 has_finding upgrade 'mosix-mfsd on n1 still runs its old program, because .* is damaged'
+	lab sh n2 cat /run/mosix/mfs/1/etc/hostname
+	lab sh n1 mv /usr/libexec/mosix/good /usr/libexec/mosix/mosix-mfsd
+	wait_for 20 has_no_findings upgrade
+}
+try "a damaged program does not replace a working one" damaged_program
+
+# ---------------------------------------------------------------- jobs and their networks
+
+under_connection() {
+	local id
+	echo_start n2
+	id=$(job_id echo)
+	upgrade n1 mosix-relay
+	upgrade n2 mosix-relay mosix-guest
+	assert_match "$(findings upgrade)" "^hint: mosix-guest on n2 still runs old code for job $id -> .*mosixctl migrate"
+	job_move echo n1
+	wait_for 10 has_no_findings upgrade
+	echo_end
+}
+try "a connection survives new relays; check names the old guest of a job until it moves" under_connection
+
+# The job ends with data unsent, because its client does not read yet.
+closing_connection() {
+	local client
+	job_dir sender
+	job_start sender -n n2 -p 7071:7071 -- "python3 -c 'import socket
+s = socket.create_server((\"\", 7071)); print(flush=True); c = s.accept()[0]
+c.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 200000); c.sendall(bytes(100000))'"
+	wait_for 20 job_more_lines sender 0
+	test_number relay/closing-seconds 30 n2
+	lab sh n1 python3 -c 'import os, socket, time
+s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096); s.connect(("127.0.0.1", 7071))
+while not os.path.exists("/run/read"): time.sleep(0.02)
+assert len(s.makefile("rb").read()) == 100000; os.unlink("/run/read")' &
+	client=$!
+	job_wait sender 20
+	renew n2 mosix-relay
+	reload n2
+	wait_for 10 has_finding upgrade 'mosix-relay on n2 .*still closing'
+	lab sh n1 touch /run/read
+	wait $client
+	test_number relay/closing-seconds 0 n2
+	wait_for 20 has_no_findings upgrade
+}
+try "the relay stays until a connection that a job has closed is done" closing_connection
+
+# ---------------------------------------------------------------- criu
+
+new_criu() {
+	local criu
+	criu=$(lab sh n2 sh -c 'command -v criu')
+	on_exit "lab sh n2 sh -c '[ ! -e $criu.away ] || mv $criu.away $criu'"
+	lab sh n2 mv "$criu" "$criu.away"
+	wait_for 10 has_finding criu 'cannot move to or from n2 .*criu does not run'
+	lab sh n2 mv "$criu.away" "$criu"
+	wait_for 10 has_no_findings criu
+	job_dir idle
+	job_start idle -n n1 -- 'sh -c "until [ -e stop ]; do sleep 0.1; done"'
+	job_move idle n2
+	lab sh -u alice n1 touch work/idle/stop
+	job_wait idle 20
+}
+try "other nodes learn that criu was removed and installed, without a reload" new_criu
+
+oomd() {
+	assert_eq "$(lab sh n1 systemctl show -P ManagedOOMPreference mosixd)" omit
+	lab sh n1 python3 -c 'import os
+os.chdir("/sys/fs/cgroup/system.slice/mosixd.service")
+assert [g for g in ("main", "guests", "jobs") if "user.oomd_omit" in os.listxattr(g)] == ["main", "guests"]'
+}
+try "systemd-oomd is told to spare the daemon and its helpers, but not jobs" oomd
