@@ -2,6 +2,7 @@
 /* Looks at criu's file once a second, and asks a new criu for its version (criu_watch.h). */
 #include "daemon/cluster/criu_watch.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -23,7 +24,9 @@ static struct ev_periodic tick;
 static struct stamp known[CRIU_PATH_COUNT];
 static bool must_ask, is_asking;
 static pthread_t asker;
-static uint32_t answer; /* the asker's, until it is joined */
+/* The asker's, until it is joined. */
+static uint32_t answer;
+static int result;
 
 static void look_at_files(void)
 {
@@ -39,14 +42,16 @@ static void look_at_files(void)
 
 static void *ask_criu(void *arg)
 {
-	if (criu_version(&answer) < 0)
-		answer = 0;
+	answer = 0;
+	result = criu_version(&answer);
 	return arg;
 }
 
 static void take_answer(struct mosixd *d)
 {
-	const int r = node_info_set_criu(d->own_info, answer);
+	/* An overloaded node may be unable to ask, which says nothing about criu. */
+	const bool unknown = result < 0 && result != -ENOENT && result != -EPROTO;
+	const int r = unknown ? result : node_info_set_criu(d->own_info, answer);
 
 	must_ask |= r < 0;
 	if (r <= 0)
