@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that new programs reach a running node. it/package does the same with packages and with old versions.
 # everyday: a reload replaces changed helpers under locks, deleted files and connections; check names old code; a new criu
-# campaign: many more replacements under one job
+# campaign: many more replacements, also under programs that never pause
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -84,6 +84,30 @@ without_resend() {
 try "a job keeps its locks, deleted files, appends and mapped pages, also if the kernel cannot resend" \
 	under_files without_resend
 
+# Each worker writes and compares large files, or counts under a lock, as fast as it can.
+under_load() {
+	local workers
+	lab sh n1 sh -c 'rm -rf /srv/load; mkdir /srv/load; echo 0 >/srv/load/count'
+	test_number mfs/kernel 6012057 n2
+	lab sh n2 bash -ec 'rm -f /run/enough; head -c 20M /dev/urandom >/tmp/data; cd /run/mosix/mfs/1/srv/load
+		copy() { until [ -e /run/enough ]; do cp /tmp/data $1; cmp /tmp/data $1; rm $1; done; }
+		count() { until [ -e /run/enough ]; do
+			flock count sh -ec "n=\$(cat count); echo \$((n + 1)) >count"; echo x >>turns; done; }
+		for work in "copy a" "copy b" count count count; do $work & pids+=($!); done
+		for pid in "${pids[@]}"; do wait $pid; done
+		[ "$(cat count)" = "$(wc -l <turns)" ]' &
+	workers=$!
+	for _ in {1..15}; do
+		renew n1 mosix-mfsd
+		reload n1
+		upgrade n2 mosix-mfs
+		wait_for 20 old_helpers_are n1 ""
+	done
+	lab sh n2 sh -c 'touch /run/enough; rm /run/mosix-fail/mfs.kernel'
+	wait $workers
+}
+! campaign || try "busy programs lose no write and no lock in 15 upgrades of both sides" under_load
+
 narrower_exports() {
 	local reader
 	lab sh n1 sh -c 'mkdir -p /srv/narrow && : >/srv/narrow/file'
@@ -104,6 +128,7 @@ try "new exports apply after an upgrade, but not to a file that was open before"
 
 busy_server() {
 	local writer
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.done' EXIT
 	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.done'
 	lab sh n2 mkdir /run/mosix/mfs/1/srv/once &
 	writer=$!
