@@ -69,13 +69,14 @@ static void save_file(struct saver *v, const struct served_file *f)
 	end_record(v, RECORD_FILE);
 }
 
-static void save_lock_owner(void *saver, const struct mfs_fh *node, uint64_t owner, int fd)
+static void save_lock_owner(void *saver, const struct saved_lock_owner *o)
 {
 	struct saver *v = saver;
 
-	put_fd(v, fd);
-	mfs_put_fh(&v->out, node);
-	mfs_put_u64(&v->out, owner);
+	put_fd(v, o->fd);
+	mfs_put_fh(&v->out, &o->node);
+	mfs_put_u64(&v->out, o->owner);
+	mfs_put_u64(&v->out, o->file);
 	end_record(v, RECORD_LOCK_OWNER);
 }
 
@@ -224,11 +225,12 @@ static int restore_file(struct session *s, struct mfs_in *in)
 
 static int restore_lock_owner(struct session *s, struct mfs_in *in)
 {
-	const int fd = get_fd(in);
-	struct mfs_fh node;
+	struct saved_lock_owner o = {.fd = get_fd(in)};
 
-	mfs_get_fh(in, &node);
-	return lock_owner_restore(s, &node, mfs_get_u64(in), fd);
+	mfs_get_fh(in, &o.node);
+	o.owner = mfs_get_u64(in);
+	o.file = mfs_get_u64(in);
+	return lock_owner_restore(s, &o);
 }
 
 static int restore_pin(struct session *s, struct mfs_in *in)
