@@ -265,11 +265,15 @@ to_package() { # NODE
 	lab sh "$1" sh -c '[ "/proc/$(systemctl show -P MainPID mosixd)/exe" -ef /usr/sbin/mosixd ]'
 }
 
+to_new_helpers() { # NODE
+	to_package "$1"
+	wait_for 30 old_helpers_are "$1" ""
+}
+
 # On n2 the successor of mosix-mfs must do without resent requests, in builds with fail points.
 first_node() {
 	test_number mfs/kernel 6012057 n2
-	with_users to_package n2
-	wait_for 30 old_helpers_are n2 ""
+	with_users to_new_helpers n2
 	lab sh n2 rm /run/mosix-fail/mfs.kernel
 }
 
