@@ -4,8 +4,8 @@
  * replies. The descriptors stay open, and a memory file says what each is for. Delegations and
  * subscriptions to events are not saved, because clients renew them on each connection.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_SAVED_SESSIONS_H
-#define MOSIX_MFSFUSE_SERVER_SAVED_SESSIONS_H
+#ifndef MOSIX_MFSFUSE_SERVER_UPGRADE_SAVED_SESSIONS_H
+#define MOSIX_MFSFUSE_SERVER_UPGRADE_SAVED_SESSIONS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosix-mfsd --retire: ends a server that cannot execute its successor (wire/retire.h). */
-#ifndef MOSIX_MFSFUSE_SERVER_RETIRE_H
-#define MOSIX_MFSFUSE_SERVER_RETIRE_H
+#ifndef MOSIX_MFSFUSE_SERVER_UPGRADE_RETIRE_H
+#define MOSIX_MFSFUSE_SERVER_UPGRADE_RETIRE_H
 
 #include "mfsfuse/wire/retire.h"
 

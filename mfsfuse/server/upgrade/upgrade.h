@@ -4,8 +4,8 @@
  * cache of files' contents, lets the running requests end, saves its sessions (saved_sessions.h)
  * and executes the new program. To the clients, that looks like a broken connection.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_UPGRADE_H
-#define MOSIX_MFSFUSE_SERVER_UPGRADE_H
+#ifndef MOSIX_MFSFUSE_SERVER_UPGRADE_UPGRADE_H
+#define MOSIX_MFSFUSE_SERVER_UPGRADE_UPGRADE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,7 +4,7 @@
  * and a length; a session's records follow its own. The next version reads them: add fields only at
  * the end of a record, where a reader finds zeros if they are missing.
  */
-#include "mfsfuse/server/saved_sessions.h"
+#include "mfsfuse/server/upgrade/saved_sessions.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
  * all until the clients are back. It must wait while the server holds a lock, which another process
  * could take in between, or a file that has no handle.
  */
-#include "mfsfuse/server/retire.h"
+#include "mfsfuse/server/upgrade/retire.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Brings mosix-mfsd to rest, so that it can execute its successor (upgrade.h). */
-#include "mfsfuse/server/upgrade.h"
+#include "mfsfuse/server/upgrade/upgrade.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/saved_sessions.h"
+#include "mfsfuse/server/upgrade/saved_sessions.h"
 
 #define RECALLED_MS 1000
 /*
