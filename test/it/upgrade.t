@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that new programs reach a running node. it/package does the same with packages and with old versions.
 # everyday: a reload replaces changed helpers under locks, deleted files and connections; check names old code; a new criu
-# campaign: many more replacements, also under programs that never pause
+# campaign: libraries, damaged programs, closing connections; many replacements under programs that never pause
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -48,7 +48,7 @@ library() {
 	reload n2
 	wait_for 20 has_no_findings upgrade
 }
-try "the same for a library" library
+! campaign || try "the same for a library" library
 
 # ---------------------------------------------------------------- files
 
@@ -154,7 +154,7 @@ damaged_program() {
 	lab sh n1 mv /usr/libexec/mosix/good /usr/libexec/mosix/mosix-mfsd
 	wait_for 20 has_no_findings upgrade
 }
-try "a damaged program does not replace a working one" damaged_program
+! campaign || try "a damaged program does not replace a working one" damaged_program
 
 # ---------------------------------------------------------------- jobs and their networks
 
@@ -194,7 +194,7 @@ assert len(s.makefile("rb").read()) == 100000; os.unlink("/run/read")' &
 	test_number relay/closing-seconds 0 n2
 	wait_for 20 has_no_findings upgrade
 }
-try "the relay stays until a connection that a job has closed is done" closing_connection
+! campaign || try "the relay stays until a connection that a job has closed is done" closing_connection
 
 # ---------------------------------------------------------------- criu
 
