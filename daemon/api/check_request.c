@@ -135,7 +135,7 @@ static void list_nodes(struct mosixd *d, FILE *f)
 
 static void list_helper(struct mosixd *d, FILE *f, const char *name, const char *program)
 {
-	fprintf(f, "%d - " LIBEXECDIR "/%s ", (int)helper_find(d, name), program);
+	fprintf(f, "%d - %s/%s ", (int)helper_find(d, name), LIBEXECDIR, program);
 	/* The reason may name a user's file, and JSON takes only valid text. */
 	for (const char *c = replacement_reason(name); *c; c++)
 		fputc(*c >= ' ' && *c <= '~' ? *c : '?', f);
@@ -154,8 +154,8 @@ static void list_processes(struct mosixd *d, FILE *f)
 	list_helper(d, f, "mosix-spare", "mosix-guest");
 	for (const struct guest *g = guests_first(d); g; g = g->hh.next)
 		if (!g->process_ended)
-			fprintf(f, "%d %s " LIBEXECDIR "/mosix-guest \n", (int)g->process.pid,
-				jobid_str(g->key.job).s);
+			fprintf(f, "%d %s %s/mosix-guest \n", (int)g->process.pid,
+				jobid_str(g->key.job).s, LIBEXECDIR);
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
 		if (j->deputy.pidfd >= 0)
 			fprintf(f, "%d %s - \n", (int)j->deputy.pid, jobid_str(j->id).s);

@@ -8,8 +8,8 @@ static char *helper_remedy(const char *node, const char *name, const char *postp
 {
 	if (*postponed)
 		return format_text(
-			"mosixd replaces it as soon as that is safe; to get there sooner, "
-			"end that use, or on %s: mosixctl drain, and mosixctl bring",
+			"remove that cause, or wait until it ends: mosixd on %s tries again "
+			"every 30 s",
 			node);
 	return format_text("on %s: systemctl %s mosixd (jobs keep running)", node,
 			   strcmp(name, "mosixd") ? "reload" : "restart");
