@@ -33,6 +33,12 @@ at most ten minutes.
 *copy_file_range*(2) stops at the file size that was last queried. A program that copies a file
 while others extend it must call *fstat*(2) first.
 
+*Deleted files.* An open file stays usable after it is deleted. The server does not know about open
+fifos, sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes
+that the client saw last, and calls that would change or reopen the file fail with "Stale file
+handle". So does *fstat*(2) if another node has deleted a regular file or a directory that is held
+only with O_PATH.
+
 Clients do not cache files that the server has on a network file system or on overlayfs. They ask
 the server each time.
 

@@ -287,10 +287,19 @@ void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i));
 void inodes_each(struct peer *p, void (*fn)(struct inode *i));
 void inode_forget(fuse_ino_t id, uint64_t count);
 /*
- * Returns the inode last found as @name in @parent, with references as in inode_learn(); NULL if
- * the kernel knows none.
+ * Returns a counted reference to the inode last found as @name in @parent; NULL if the kernel knows
+ * none.
  */
+struct inode *inode_at(uint64_t parent, const char *name);
+/* Like inode_at(), with references as in inode_learn(). */
 struct inode *inode_remembered(uint64_t parent, const char *name);
+/* Records that we have removed or replaced @name in @parent. */
+void inode_name_deleted(uint64_t parent, const char *name);
+/*
+ * Gets the attributes of an inode that the server no longer finds. Returns false if the kernel must
+ * get ESTALE instead.
+ */
+bool inode_deleted_attr(struct inode *i, struct mfs_attr *ret);
 /* Returns true if the kernel knows the inode and last found it as @name in @parent. */
 bool inode_is_at(struct inode *i, uint64_t parent, const char *name);
 /* Returns a number that no inode has or ever will have. */

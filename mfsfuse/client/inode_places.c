@@ -2,6 +2,7 @@
 /* The index of inodes by directory and name. See inode_places.h. */
 #include "mfsfuse/client/inode_places.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,4 +68,32 @@ void place_set(struct inode *i, uint64_t parent, const char *name)
 		strcpy(i->rec->name, name);
 	else
 		i->rec->name[0] = '\0';
+}
+
+/* The record's name begins with a NUL, and the attributes follow. */
+static_assert(1 + MFS_ATTR_SIZE <= STATE_NAME_MAX, "the attributes fit in place of the name");
+
+void place_end(struct inode *i)
+{
+	struct mfs_out out = {.buf = (uint8_t *)i->rec->name + 1, .cap = MFS_ATTR_SIZE};
+
+	place_remove(i);
+	i->rec->name[0] = '\0';
+	mfs_put_attr(&out, &i->attr);
+}
+
+void place_restore(struct inode *i)
+{
+	struct inode_rec *rec = i->rec;
+	struct mfs_in in = {.buf = (const uint8_t *)rec->name + 1, .len = MFS_ATTR_SIZE};
+	struct mfs_attr a;
+
+	rec->name[STATE_NAME_MAX] = '\0';
+	if (*rec->name) {
+		place_set(i, rec->parent, rec->name);
+		return;
+	}
+	mfs_get_attr(&in, &a);
+	if (!in.bad && a.ino == rec->ino && a.mode == rec->mode)
+		i->attr = a;
 }

@@ -22,5 +22,12 @@ struct inode *place_find(const struct place *place);
 void place_set(struct inode *i, uint64_t parent, const char *name);
 /* Takes the inode out of the index; i->place stays valid. */
 void place_remove(struct inode *i);
+/*
+ * Like place_remove(), for a name that is deleted. The server may never describe the inode again,
+ * so this saves its attributes for the next process.
+ */
+void place_end(struct inode *i);
+/* Restores the place, or the attributes that place_end() has saved, from the inode's record. */
+void place_restore(struct inode *i);
 
 #endif

@@ -415,7 +415,7 @@ void inodes_each(struct peer *p, void (*fn)(struct inode *i))
 	pthread_mutex_unlock(&lock);
 }
 
-struct inode *inode_remembered(uint64_t parent, const char *name)
+struct inode *inode_at(uint64_t parent, const char *name)
 {
 	_cleanup_free_ struct place *place = place_new(parent, name);
 	struct inode *i;
@@ -426,12 +426,50 @@ struct inode *inode_remembered(uint64_t parent, const char *name)
 	i = place_find(place);
 	if (i && !i->nlookup)
 		i = NULL;
-	if (i) {
+	if (i)
 		i->refs++;
-		count_lookups(i, 1);
-	}
 	pthread_mutex_unlock(&lock);
 	return i;
+}
+
+struct inode *inode_remembered(uint64_t parent, const char *name)
+{
+	struct inode *i = inode_at(parent, name);
+
+	if (!i)
+		return NULL;
+	pthread_mutex_lock(&lock);
+	count_lookups(i, 1);
+	pthread_mutex_unlock(&lock);
+	return i;
+}
+
+void inode_name_deleted(uint64_t parent, const char *name)
+{
+	_cleanup_inode_ struct inode *i = inode_at(parent, name);
+
+	if (!i)
+		return;
+	pthread_mutex_lock(&lock);
+	place_end(i);
+	pthread_mutex_unlock(&lock);
+}
+
+/*
+ * The kernel may have reached a file or directory by a name that is out of date. It then needs
+ * ESTALE to look the name up again, so these count as deleted only once their name is known to be
+ * gone. Without a ctime, the attributes were lost with an earlier process.
+ */
+bool inode_deleted_attr(struct inode *i, struct mfs_attr *ret)
+{
+	bool is_nameless;
+
+	pthread_mutex_lock(&lock);
+	*ret = i->attr;
+	is_nameless = i->fh.kind == MFS_FH_HANDLE && !i->by_place.tbl;
+	pthread_mutex_unlock(&lock);
+	ret->nlink = 0;
+	return ret->ctime && (is_nameless || !(S_ISREG(ret->mode) || S_ISDIR(ret->mode)));
 }
 
 bool inode_is_at(struct inode *i, uint64_t parent, const char *name)
@@ -551,14 +589,12 @@ static void restore_inode(void *data)
 	i->attr = (struct mfs_attr){.ino = rec->ino, .mode = rec->mode, .nlink = 1};
 	i->attr_known = rec->mode != 0;
 	i->kernel_caches = rec->kernel_caches;
-	rec->name[STATE_NAME_MAX] = '\0';
 	if (!i->peer || !table_add(i)) {
 		free(i);
 		restore_result = -ENOMEM;
 		return;
 	}
-	if (*rec->name)
-		place_set(i, rec->parent, rec->name);
+	place_restore(i);
 }
 
 int inodes_restore(void)

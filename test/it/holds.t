@@ -100,6 +100,20 @@ for node in n2 n3 n1; do
 done
 try "no byte in the pipes is lost" nothing_is_lost
 
+# Shell scripts use a deleted fifo as a semaphore. This one is made away from home.
+deleted_fifo() {
+	local node
+	job_dir fifo
+	job_start fifo -n n2 -- "sh -c 'mkfifo -m 640 p; exec 3<>p; rm p; echo token >&3; echo ready
+		until [ -e stop ]; do sleep 0.05; done; head -n 1 <&3; stat -L -c \"%F %h %a %U %G\" /dev/fd/3; ls'"
+	wait_for 10 job_more_lines fifo 0
+	for node in n3 n1 n2; do job_move fifo $node; done
+	lab sh -u "$job_user" n1 touch work/fifo/stop
+	job_wait fifo 10
+	assert_eq "$(lab sh n1 cat $job_base/work/fifo/out | xargs)" 'ready token fifo 0 640 alice alice err out stop'
+}
+try "a job with a deleted fifo moves between other nodes, home and away" deleted_fifo
+
 # ---------------------------------------------------------------- directories
 
 begin_directory() {

@@ -347,6 +347,11 @@ unlinked_but_open() {
 	python3 "$tools/unlinked.py" "$A/$d"
 }
 
+deleted_but_held() {
+	fresh_dir deleted
+	python3 "$tools/deleted.py" "$A/$d" "$home/$d"
+}
+
 append_from_both_sides() {
 	local i
 	fresh_dir append
@@ -832,6 +837,7 @@ run_all() { # FILE-SYSTEM
 	step "$on /proc, /sys, /dev and /run are empty" hidden_trees
 	step "$on mounts in the served tree are followed, except those of /mfs itself" other_mounts
 	step "$on an unlinked file stays usable while it is open" unlinked_but_open
+	step "$on fstat works on deleted fifos, sockets, links and O_PATH descriptors" deleted_but_held
 	step "$on appends by two clients and home are not lost" append_from_both_sides
 	step "$on a write is visible at once to the other client and at home" coherent_data
 	step "$on random operations through one path and through three match a model" random_operations

@@ -300,6 +300,23 @@ void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *
 
 /* ------------------------------------------------------------------ attributes */
 
+/*
+ * The kernel opens fifos, sockets and O_PATH descriptors without telling us, so nothing keeps their
+ * inodes at the server. Once those are deleted, fstat(2) gets the attributes as last seen.
+ */
+static void reply_attr_or_deleted(struct call *c, struct result *r)
+{
+	struct mfs_attr a;
+	struct stat st;
+
+	if (r->err != ESTALE || !c->req || c->h.file || !inode_deleted_attr(c->inode, &a)) {
+		done_attr(c, r);
+		return;
+	}
+	attr_to_stat(&a, &st);
+	fuse_reply_attr(c->req, &st, 0.0);
+}
+
 static void done_getattr(struct call *c, struct result *r)
 {
 	struct call *again;
@@ -321,7 +338,7 @@ static void done_getattr(struct call *c, struct result *r)
 	hint = r->err == ESTALE && c->req && !c->h.file ? file_hint(c->inode) : 0;
 	again = hint ? call_again(c) : NULL;
 	if (!again) {
-		done_attr(c, r);
+		reply_attr_or_deleted(c, r);
 		return;
 	}
 	again->h.file = hint;
@@ -445,20 +462,59 @@ static bool answer_cached_link(fuse_req_t req, struct inode *i)
 	return known;
 }
 
+/* Copies the target from the reply, and caches it. Sets r->err if there is none. */
+static void take_link_target(struct call *c, struct result *r, char ret[MFS_TARGET_MAX + 1])
+{
+	if (r->err == 0 && (r->in.len > MFS_TARGET_MAX || memchr(r->in.buf, '\0', r->in.len)))
+		r->err = EIO;
+	if (r->err)
+		return;
+	memcpy(ret, r->in.buf, r->in.len);
+	ret[r->in.len] = '\0';
+	cache_link_target(c->inode, ret);
+}
+
 static void done_readlink(struct call *c, struct result *r)
 {
 	char target[MFS_TARGET_MAX + 1];
 
-	if (r->err == 0 && (r->in.len > MFS_TARGET_MAX || memchr(r->in.buf, '\0', r->in.len)))
-		r->err = EIO;
-	if (r->err || !c->req) {
+	take_link_target(c, r, target);
+	if (r->err || !c->req)
 		done_err(c, r);
+	else
+		fuse_reply_readlink(c->req, target);
+}
+
+static void done_last_readlink(struct call *c, struct result *r)
+{
+	char target[MFS_TARGET_MAX + 1];
+
+	take_link_target(c, r, target);
+	call_unpark(c->peer, c->parked_xid, 0);
+}
+
+static bool lacks_link_target(struct inode *i)
+{
+	bool lacks;
+
+	pthread_mutex_lock(&i->peer->lock);
+	lacks = !i->target && i->fh.kind == MFS_FH_HANDLE;
+	pthread_mutex_unlock(&i->peer->lock);
+	return lacks && S_ISLNK(inode_attr(i).mode);
+}
+
+void send_removal(struct call *c, const struct inode *dir, const char *name, call_fn *done)
+{
+	_cleanup_inode_ struct inode *i = inode_at(dir->id, name);
+	struct call *first =
+		i && lacks_link_target(i) ? call_new(NULL, MFS_OP_READLINK, i, 0) : NULL;
+
+	if (!first) {
+		call_send(c, done);
 		return;
 	}
-	memcpy(target, r->in.buf, r->in.len);
-	target[r->in.len] = '\0';
-	cache_link_target(c->inode, target);
-	fuse_reply_readlink(c->req, target);
+	first->parked_xid = call_park(c, done);
+	call_send(first, done_last_readlink);
 }
 
 void client_readlink(fuse_req_t req, fuse_ino_t ino)
@@ -512,10 +568,27 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 	call_send(c, done_err);
 }
 
+/* Repeats a call about a deleted inode for its directory or, if that is gone too, for "/". */
+static bool ask_again_above(struct call *c)
+{
+	_cleanup_inode_ struct inode *dir =
+		mfs_fh_equal(&c->h.node, &c->inode->fh) ? inode_parent(c->inode) : NULL;
+	struct call *again = c->h.node.kind == MFS_FH_ROOT ? NULL : call_again(c);
+
+	if (!again)
+		return false;
+	again->h.node = dir && dir != c->inode ? dir->fh : (struct mfs_fh){.kind = MFS_FH_ROOT};
+	again->stale_retried = true;
+	call_send(again, c->done);
+	return true;
+}
+
 static void done_statfs(struct call *c, struct result *r)
 {
 	struct mfs_statfs s;
 
+	if (r->err == ESTALE && c->req && ask_again_above(c))
+		return;
 	if (r->err == 0) {
 		mfs_get_statfs(&r->in, &s);
 		if (r->in.bad)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* FUSE operations of mosix-mfs that create, remove and rename names. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
@@ -63,8 +64,10 @@ void client_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mo
 
 static void done_removed(struct call *c, struct result *r)
 {
-	if (!r->err)
+	if (!r->err) {
+		inode_name_deleted(c->inode->id, c->name);
 		deleg_take_name(c, r, 0, false);
+	}
 	done_err(c, r);
 }
 
@@ -72,8 +75,10 @@ void client_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_NAME_MAX);
 
-	if (c)
-		send_with_name(c, done_removed);
+	if (!c)
+		return;
+	mfs_put_bytes(&c->out, name, strlen(name));
+	send_removal(c, c->inode, name, done_removed);
 }
 
 void client_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -145,6 +150,8 @@ const char *call_second_name(const struct call *c)
  */
 static void done_rename(struct call *c, struct result *r)
 {
+	if (!r->err && !(c->h.a & RENAME_EXCHANGE))
+		inode_name_deleted(c->inode2->id, call_second_name(c));
 	if (!r->err)
 		deleg_renamed(c, r, call_second_name(c));
 	done_err(c, r);
@@ -194,5 +201,5 @@ void client_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino
 	mfs_put_fh(&c->out, &dir2->fh);
 	mfs_put_string(&c->out, name, strlen(name));
 	mfs_put_string(&c->out, name2, strlen(name2));
-	call_send(c, done_rename);
+	send_removal(c, dir2, name2, done_rename);
 }

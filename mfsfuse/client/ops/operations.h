@@ -96,5 +96,10 @@ void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 /* Answer with an entry, or with attributes, from the attributes at the start of the reply. */
 void done_entry(struct call *c, struct result *r);
 void done_attr(struct call *c, struct result *r);
+/*
+ * Sends a call that removes or replaces @name in @dir. If that is a symbolic link, it reads the
+ * target first, for programs that hold the link with O_PATH.
+ */
+void send_removal(struct call *c, const struct inode *dir, const char *name, call_fn *done);
 
 #endif
