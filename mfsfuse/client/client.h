@@ -533,8 +533,8 @@ void done_err(struct call *c, struct result *r);
 void recover_start(void);
 /* Returns true if it takes over a call that failed with ESTALE, to retry it after recovery. */
 bool recover_take(struct call *c);
-/* Looks up @name in @dir as root. Returns 0 or a negative errno. */
-typedef int lookup_fn(void *data, struct peer *p, const struct mfs_fh *dir, const char *name,
+/* Looks up @name in @dir as the user @uid. Returns 0 or a negative errno. */
+typedef int lookup_fn(void *data, const struct inode *dir, const char *name, uint32_t uid,
 		      struct mfs_attr *ret);
 /* Looks the inode up again with @fn. Returns false if its name no longer leads to it. */
 bool recover_inode(struct inode *i, lookup_fn *fn, void *data);

@@ -26,8 +26,8 @@ int credentials_thread_init(void);
 int credentials_become(uid_t uid, gid_t gid);
 
 /*
- * Enables all capabilities for the server's own work, until the next credentials_become(). Files
- * created meanwhile would still belong to the last user.
+ * Enables all capabilities for the server's own work, until the next credentials_become(). The
+ * thread keeps the last user's identity, which is all that counts on a network file system.
  */
 void credentials_raise(void);
 

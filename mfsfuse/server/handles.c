@@ -301,14 +301,27 @@ static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 	};
 }
 
+/*
+ * Whoever holds an inode may read its attributes. Some network file systems refuse that to root,
+ * who then gets the attributes that this node's kernel has.
+ */
+static int read_attributes(int fd, unsigned int mask, struct statx *ret)
+{
+	int r = statx(fd, "", AT_EMPTY_PATH, mask, ret);
+
+	if (r < 0 && errno == EACCES)
+		r = statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, mask, ret);
+	return r < 0 ? -errno : 0;
+}
+
 int inode_stat(int fd, struct mfs_attr *ret)
 {
 	struct statx x;
+	const int r = read_attributes(fd, STATX_BASIC_STATS, &x);
 
-	if (statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &x) < 0)
-		return -errno;
-	attr_from_statx(&x, ret);
-	return 0;
+	if (r == 0)
+		attr_from_statx(&x, ret);
+	return r;
 }
 
 static void attr_empty(uint64_t ino, struct mfs_attr *ret)
@@ -413,9 +426,9 @@ int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 		describe_empty(x.stx_ino, m.wire_id, m.kind == MOUNT_LOOP, ret);
 		return 0;
 	}
-	if (m.remote &&
-	    statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) < 0)
-		return -errno;
+	r = m.remote ? read_attributes(fd, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) : 0;
+	if (r < 0)
+		return r;
 	attr_from_statx(&x, &a);
 	if (is_root(&x)) {
 		*ret = a;

@@ -147,8 +147,8 @@ void request_end(struct session *s, struct request *rq, struct reply *rp);
 /* ops/table.c */
 
 /*
- * Runs @rq. The thread has the server's capabilities until the operation calls request_become().
- * Returns 0 or a negative errno for the client.
+ * Runs @rq with its user's identity. The thread also has the server's capabilities until the
+ * operation calls request_become(). Returns 0 or a negative errno for the client.
  */
 int request_run(struct request *rq, struct reply *rp);
 /*
@@ -192,7 +192,10 @@ struct inode_fd {
 	struct pin *pin;
 	struct session *s;
 };
-#define INODE_FD_NULL {.fd = -1}
+#define INODE_FD_NULL    \
+	{                \
+		.fd = -1 \
+	}
 
 /* handles.c */
 

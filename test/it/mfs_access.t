@@ -4,6 +4,7 @@
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 2
+unbalanced
 
 lab push n1 "$test_dir/mfs/access.py" /srv/access.py
 lab push n2 "$test_dir/mfs/access.py" /srv/access.py
@@ -138,3 +139,49 @@ try "bob has the same permissions over /mfs as on the file's node" bob_permissio
 try "... and so has the user nobody" nobody_permissions
 try "... and so has root" root_permissions
 try "/tmp of another node is sticky" tmp_of_others
+
+# ---------------------------------------------------------------- a file system that squashes root
+
+# alice's job runs on n1 in a private directory of n2, its home. Root's requests, which n2's server also serves, fail there.
+nfs=/srv/nfs
+on_exit "lab sh n2 sh -c 'umount -l $nfs; systemctl stop no-root; rm -rf $nfs $nfs.disk /srv/no_root*' 2>/dev/null"
+in_private() { lab sh -u alice n2 env -C $nfs/private sh -c "$1"; }
+server_is_not() { local now && now=$(lab sh n2 pgrep -x mosix-mfsd) && [ "$now" != "$1" ]; }
+squashed_root() {
+	local server job
+	lab push n2 "$test_dir/mfs/no_root.c" /srv/no_root.c
+	lab sh n2 sh -c "gcc -D_GNU_SOURCE -o /srv/no_root /srv/no_root.c -lfuse3 && mkdir $nfs &&
+		install -d -m 700 -o alice -g alice $nfs.disk $nfs.disk/private && systemd-run -q -u no-root /srv/no_root $nfs.disk $nfs"
+	wait_for 10 in_private 'cp /usr/bin/echo .'
+	fails lab sh n2 ls $nfs/private
+	in_private 'cat >job.py' <<-'PY'
+		import fcntl, os, subprocess, time
+		log = open("log", "w+", buffering=1)
+		fcntl.lockf(log, fcntl.LOCK_EX)
+		os.mkdir("below", 0o700)
+		os.chdir("below")
+		while not os.path.exists("../stop"):
+		    with open("new", "wb") as f:
+		        f.write(subprocess.check_output(["../echo", "text"]))
+		    os.rename("new", "file")
+		    assert os.listdir() == ["file"] and os.stat("file").st_size == 5 and open("file").read() == "text\n"
+		    os.unlink("file")
+		    print(os.fstat(log.fileno()).st_size, file=log)
+		    time.sleep(0.02)
+	PY
+	in_private 'mosix-run -n n1 python3 job.py' &
+	job=$!
+	goes_on() { # makes requests as root until the job has written ten more lines
+		wait_for 20 in_private 'test -s log'
+		wait_for 20 lab sh n1 sh -c "ls /mfs/2/srv/* /mfs/2$nfs; [ \$(wc -l </mfs/2$nfs.disk/private/log) -gt $(($(in_private 'wc -l <log') + 10)) ]"
+	}
+	goes_on
+	server=$(lab sh n2 pgrep -x mosix-mfsd)
+	lab sh n2 kill -KILL "$server"
+	wait_for 20 server_is_not "$server"
+	goes_on
+	fails in_private "python3 -c 'import fcntl; fcntl.lockf(open(\"log\"), fcntl.LOCK_SH | fcntl.LOCK_NB)'"
+	in_private ': >stop'
+	wait $job
+}
+try "a job works in a private directory on a file system that squashes root, also after a restart of the server" squashed_root

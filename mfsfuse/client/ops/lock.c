@@ -20,6 +20,9 @@ static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_
 
 	if (!c)
 		return NULL;
+	/* The server opens the file again for a lock, and root may have no access to it there. */
+	c->h.uid = c->file->uid;
+	c->h.gid = c->file->gid;
 	c->h.a = fi->lock_owner;
 	c->changes_locks = true;
 	return c;

@@ -345,6 +345,7 @@ static void done_create(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	i->rec->finder = c->h.uid + 1;
 	inode_update(i, &a, true);
 	attr_cache_opened(c->file, &a, 0);
 	behind_take(c->file, r);

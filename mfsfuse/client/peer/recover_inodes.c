@@ -30,6 +30,16 @@ static bool is_pinned(const struct inode *i)
 	return i && i->fh.kind == MFS_FH_PIN;
 }
 
+/* Looks as root, and then as the inode's last finder: a network file system may refuse root. */
+static int look_up(const struct inode *i, const struct inode *dir, const char *name, lookup_fn *fn,
+		   void *data, struct mfs_attr *ret)
+{
+	const uint32_t finder = i->rec->finder;
+	const int r = fn(data, dir, name, 0, ret);
+
+	return r == -EACCES && finder > 1 ? fn(data, dir, name, finder - 1, ret) : r;
+}
+
 static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
 {
 	_cleanup_inode_ struct inode *dir = NULL;
@@ -40,9 +50,9 @@ static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned
 	dir = depth < DEPTH_MAX ? inode_place(i, name) : NULL;
 	if (!dir || dir->peer != i->peer)
 		return false;
-	r = fn(data, i->peer, &dir->fh, name, &a);
+	r = look_up(i, dir, name, fn, data, &a);
 	if (r == -ESTALE && is_pinned(dir) && recover_by_name(dir, fn, data, depth + 1))
-		r = fn(data, i->peer, &dir->fh, name, &a);
+		r = look_up(i, dir, name, fn, data, &a);
 	return r == 0 && mfs_fh_equal(&a.fh, &i->fh);
 }
 
@@ -78,16 +88,17 @@ static void done_answer(struct call *c, struct result *r)
 	pthread_mutex_unlock(&a->lock);
 }
 
-static int lookup_wait(void *data, struct peer *p, const struct mfs_fh *dir, const char *name,
+static int lookup_wait(void *data, const struct inode *dir, const char *name, uint32_t uid,
 		       struct mfs_attr *ret)
 {
 	struct lookup_result a = {.lock = PTHREAD_MUTEX_INITIALIZER,
 				  .cond = PTHREAD_COND_INITIALIZER};
-	struct call *c = call_new_internal(p, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
+	struct call *c = call_new_internal(dir->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
 
 	(void)data;
 	if (!c)
 		return -ENOMEM;
+	c->h.uid = uid;
 	c->off = (uint64_t)(uintptr_t)&a;
 	c->stale_retried = true;
 	mfs_put_bytes(&c->out, name, strlen(name));

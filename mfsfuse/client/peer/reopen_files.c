@@ -22,6 +22,7 @@
 struct file_snapshot {
 	uint64_t id;
 	int flags, flock;
+	uint32_t uid, gid;
 	struct inode *inode;
 	struct held_lock *locks;
 	size_t lock_count;
@@ -76,6 +77,8 @@ static int copy_files(struct peer *p, struct snapshot_list *ret)
 		a = &ret->v[ret->count++];
 		a->id = f->id;
 		a->flags = f->flags;
+		a->uid = f->uid;
+		a->gid = f->gid;
 		a->flock = f->rec->flock;
 		inode_ref(f->inode);
 		a->inode = f->inode;
@@ -130,11 +133,11 @@ static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct mfs_
 	return -(int)reply.err;
 }
 
-static int lookup_sync(void *data, struct peer *p, const struct mfs_fh *dir, const char *name,
+static int lookup_sync(void *data, const struct inode *dir, const char *name, uint32_t uid,
 		       struct mfs_attr *ret)
 {
 	uint8_t body[MFS_ATTR_SIZE], text[MFS_NAME_MAX];
-	struct mfs_hdr h = {.op = MFS_OP_LOOKUP, .node = *dir};
+	struct mfs_hdr h = {.op = MFS_OP_LOOKUP, .uid = uid, .node = dir->fh};
 	struct mfs_out out = {.buf = text, .cap = sizeof(text)};
 	struct mfs_in in = {.buf = body, .len = sizeof(body)};
 	int r;
@@ -142,7 +145,7 @@ static int lookup_sync(void *data, struct peer *p, const struct mfs_fh *dir, con
 	mfs_put_bytes(&out, name, strlen(name));
 	r = call_server(data, &h, &out, body, sizeof(body));
 	if (r == 0)
-		attr_get(p, &in, ret);
+		attr_get(dir->peer, &in, ret);
 	return r == 0 && in.bad ? -EIO : r;
 }
 
@@ -151,6 +154,8 @@ static int reopen(struct sync_link *w, const struct file_snapshot *a)
 	const struct mfs_out none = {.len = 0};
 	struct mfs_hdr h = {
 		.op = MFS_OP_REOPEN,
+		.uid = a->uid,
+		.gid = a->gid,
 		.node = a->inode->fh,
 		.file = a->id,
 		.a = (uint64_t)a->flags,
@@ -176,6 +181,8 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 		struct mfs_out out = {.buf = text, .cap = sizeof(text)};
 		struct mfs_hdr h = {
 			.op = MFS_OP_SETLK,
+			.uid = a->uid,
+			.gid = a->gid,
 			.node = a->inode->fh,
 			.file = a->id,
 			.a = l->owner,

@@ -80,6 +80,9 @@ int op_read(struct request *rq, struct reply *rp)
 	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
 		return -EBADF;
 	r = clamp_to_file_size(file.f->fd, rq->h.a, rq->h.b, &len);
+	/* A network file system may refuse fstat() to a reader who did not open the file. */
+	if (r == -EACCES)
+		return pread_full(file.f->fd, rp->out.buf, rq->h.b, (off_t)rq->h.a, &rp->out.len);
 	if (r < 0)
 		return r;
 	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_has_no_tls(rq->s)) {

@@ -12,7 +12,8 @@
 
 enum {
 	NO_REPLY = 1,
-	ONCE = 2, /* a second run would fail or have another effect */
+	ONCE = 2,    /* a second run would fail or have another effect */
+	NO_USER = 4, /* concerns only the session, and must not wait for the user database */
 };
 
 static int op_ping(struct request *rq, struct reply *rp)
@@ -27,9 +28,9 @@ static const struct {
 	int (*run)(struct request *rq, struct reply *rp);
 	unsigned int flags;
 } ops[MFS_OP_END] = {
-	[MFS_OP_PING] = {"ping", op_ping, 0},
+	[MFS_OP_PING] = {"ping", op_ping, NO_USER},
 	[MFS_OP_CANCEL] = {"cancel", op_cancel, NO_REPLY},
-	[MFS_OP_FORGET] = {"forget", op_forget, 0},
+	[MFS_OP_FORGET] = {"forget", op_forget, NO_USER},
 	[MFS_OP_LOOKUP] = {"lookup", op_lookup, 0},
 	[MFS_OP_PARENT] = {"parent", op_parent, 0},
 	[MFS_OP_GETATTR] = {"getattr", op_getattr, 0},
@@ -49,7 +50,7 @@ static const struct {
 	[MFS_OP_TMPFILE] = {"tmpfile", op_tmpfile, ONCE},
 	[MFS_OP_REOPEN] = {"reopen", op_reopen, ONCE},
 	[MFS_OP_OPENDIR] = {"opendir", op_opendir, ONCE},
-	[MFS_OP_RELEASE] = {"release", op_release, 0},
+	[MFS_OP_RELEASE] = {"release", op_release, NO_USER},
 	[MFS_OP_READ] = {"read", op_read, 0},
 	[MFS_OP_WRITE] = {"write", op_write, ONCE},
 	[MFS_OP_READDIR] = {"readdir", op_readdir, 0},
@@ -61,12 +62,12 @@ static const struct {
 	[MFS_OP_COPY] = {"copy", op_copy, ONCE},
 	[MFS_OP_USES] = {"uses", op_uses, 0},
 	[MFS_OP_MAPPED] = {"mapped", op_mapped, NO_REPLY},
-	[MFS_OP_FLUSH] = {"flush", op_flush, 0},
+	[MFS_OP_FLUSH] = {"flush", op_flush, NO_USER},
 	[MFS_OP_SETXATTR] = {"setxattr", op_setxattr, ONCE},
 	[MFS_OP_GETXATTR] = {"getxattr", op_getxattr, 0},
 	[MFS_OP_LISTXATTR] = {"listxattr", op_listxattr, 0},
 	[MFS_OP_REMOVEXATTR] = {"removexattr", op_removexattr, ONCE},
-	[MFS_OP_DELEGATE] = {"delegate", op_delegate, 0},
+	[MFS_OP_DELEGATE] = {"delegate", op_delegate, NO_USER},
 	[MFS_OP_RECALLED] = {"recalled", op_recalled, NO_REPLY},
 	[MFS_OP_RETURN] = {"return", op_return, NO_REPLY},
 	[MFS_OP_EVENTS] = {"events", op_events, 0},
@@ -112,7 +113,13 @@ int request_run(struct request *rq, struct reply *rp)
 	if (rq->h.op >= MFS_OP_END || !ops[rq->h.op].run)
 		return -ENOSYS;
 	atomic_fetch_add_explicit(&counts[rq->h.op], 1, memory_order_relaxed);
-	/* The thread may still act as the user of its previous request. */
+	/*
+	 * The server's own work for a request needs the user's identity too: a network file system
+	 * ignores capabilities, and may refuse root. An operation that needs to act as the user
+	 * repeats this, and reports a failure.
+	 */
+	if (!(ops[rq->h.op].flags & (NO_REPLY | NO_USER)))
+		(void)request_become(rq);
 	credentials_raise();
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)

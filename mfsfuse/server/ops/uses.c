@@ -4,6 +4,8 @@
  * have one of its files open.
  */
 #include <errno.h>
+#include <fcntl.h>
+#include <sys/sysmacros.h>
 
 #include "common/mfs_ioctl.h"
 #include "common/system/proc_files.h"
@@ -12,7 +14,8 @@
 struct use_search {
 	const struct session *asker;
 	const struct mfs_fh *node;
-	struct stat st;
+	dev_t dev;
+	ino_t ino;
 	unsigned int uses; /* enum mfs_use */
 };
 
@@ -40,7 +43,7 @@ static int add_local_use(void *arg, const struct proc_file *file)
 {
 	struct use_search *search = arg;
 
-	if (file->dev == search->st.st_dev && file->ino == search->st.st_ino)
+	if (file->dev == search->dev && file->ino == search->ino)
 		add_use(search, file->writable);
 	return 0;
 }
@@ -49,6 +52,7 @@ int op_uses(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	struct use_search search = {.asker = rq->s};
+	struct statx st;
 	int r;
 
 	if (rq->h.uid != 0)
@@ -56,8 +60,11 @@ int op_uses(struct request *rq, struct reply *rp)
 	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
-	if (fstat(file.f->fd, &search.st) < 0)
+	/* Do not ask a network file system, which may refuse root. */
+	if (statx(file.f->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &st) < 0)
 		return -errno;
+	search.dev = makedev(st.stx_dev_major, st.stx_dev_minor);
+	search.ino = st.stx_ino;
 	search.node = &file.f->node;
 	sessions_each(add_session_uses, &search);
 	r = proc_files_of_others(add_local_use, &search);
