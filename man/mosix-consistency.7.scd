@@ -68,6 +68,14 @@ one minute after its connection breaks. If *mosix-mfsd* restarts, the client tak
 If another process took a lock first, all further operations on that open file fail with
 "Input/output error".
 
+A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. Other
+nodes see that shortly after the call has returned.
+
+F_GETLK gives the PID of a holder on the caller's node, and 0 for one on another node. For an open
+file description lock it gives the process that took it, not -1. _/proc/locks_ and
+_/proc/PID/fdinfo_ on a client do not show these locks; on the server they appear as locks of
+*mosix-mfsd*.
+
 # MAPPINGS
 
 A mapping shows the data that others wrote before the file was opened. When a process on the server

@@ -63,15 +63,16 @@ bool remote_locks_has_writer(struct remote_locks *l, pid_t pid, int fd)
 }
 
 /*
- * True for an open file description lock. Such a lock does not conflict with a query through the
- * same open file.
+ * True if the lock at @index is an open file description lock. An older mosix-mfs has no probe. The
+ * lock's own range then serves as one, which fails if another shared lock overlaps it.
  */
-static bool is_ofd(int copy, const struct mfs_record_lock *r)
+static bool is_ofd(int copy, const struct mfs_locks *l, uint32_t index)
 {
 	struct flock fl = {.l_type = F_WRLCK,
 			   .l_whence = SEEK_SET,
-			   .l_start = (off_t)r->start,
-			   .l_len = (off_t)r->len};
+			   .l_start = l->has_probe ? MFS_LOCK_PROBE + index
+						   : (off_t)l->list[index].start,
+			   .l_len = l->has_probe ? 1 : (off_t)l->list[index].len};
 
 	return fcntl(copy, F_OFD_GETLK, &fl) == 0 && fl.l_type == F_UNLCK;
 }
@@ -110,7 +111,7 @@ static int report_file_locks(const struct lock_visitor *e, int fd, int copy,
 	for (uint32_t i = 0; r == 0 && i < l->count; i++) {
 		const struct mfs_record_lock *k = &l->list[i];
 
-		if (is_ofd(copy, k))
+		if (is_ofd(copy, l, i))
 			r = report_lock(e, fd, KIND_OFD, k);
 		else if (k->pid == (uint32_t)e->pid)
 			r = report_lock(e, fd, KIND_POSIX, k);

@@ -6,6 +6,7 @@
 #include "mfsfuse/client/lock_table.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/file.h>
 #include <utlist.h>
 
@@ -104,6 +105,32 @@ uint32_t lock_table_type(const struct inode *i, uint64_t owner, uint64_t start, 
 		}
 	}
 	return F_UNLCK;
+}
+
+uint32_t lock_table_holder(const struct inode *i, uint64_t owner, uint32_t type, uint64_t offset)
+{
+	const struct held_lock *h;
+
+	for (const struct file *f = i->peer->files; f; f = f->hh.next) {
+		LL_FOREACH (f->inode == i ? f->locks : NULL, h) {
+			if (h->owner != owner && h->type == type && h->start <= offset &&
+			    offset < h->end)
+				return h->pid;
+		}
+	}
+	return 0;
+}
+
+uint64_t lock_table_file_owner(const struct file *f, pid_t closer)
+{
+	const struct held_lock *h;
+
+	/* Signal 0 only tests whether the thread belongs to the process. */
+	LL_FOREACH (f->locks, h) {
+		if (tgkill((pid_t)h->pid, closer, 0) == 0)
+			return h->owner;
+	}
+	return 0;
 }
 
 void lock_table_drop_owner(struct file *f, uint64_t owner)

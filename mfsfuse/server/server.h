@@ -347,6 +347,8 @@ int op_setlk(struct request *rq, struct reply *rp);
 int op_flock(struct request *rq, struct reply *rp);
 int op_forget(struct request *rq, struct reply *rp); /* ops/inode.c */
 int op_cancel(struct request *rq, struct reply *rp);
+/* Ends the record locks that belong to the open file @file. */
+void lock_owners_release(struct session *s, uint64_t file);
 void lock_owners_free(struct session *s);
 /* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
 void lock_signal_init(void);

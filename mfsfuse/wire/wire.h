@@ -88,8 +88,12 @@ enum mfs_op {
 	MFS_OP_FSYNC = 39,     /* file, a: 1 = data only */
 	MFS_OP_FALLOCATE = 40, /* file, a: mode, b: offset, c: length */
 	MFS_OP_LSEEK = 41,     /* file, a: offset, b: whence -> a: offset */
-	MFS_OP_COPY = 42,  /* file, a: offset, b: length, c: offset out; body: u64 file out -> a */
-	MFS_OP_FLUSH = 43, /* a: lock owner; releases its record locks on the inode */
+	MFS_OP_COPY = 42, /* file, a: offset, b: length, c: offset out; body: u64 file out -> a */
+	/*
+	 * file, a: lock owner, whose record locks on the inode end; b: 0, or the lock owner that
+	 * stands for the open file itself. The locks of that owner end with RELEASE.
+	 */
+	MFS_OP_FLUSH = 43,
 	/*
 	 * Needs MFS_FEATURE_PATCH. file, a: offset; body: {u32 offset relative to a, u32 length,
 	 * data}…

@@ -74,6 +74,33 @@ try "a job with an exclusive lock does not move home" exclusive_stays n1
 try "the job moves home with its shared locks" moved n1
 try "the locks are released when the job ends" ends
 
+# Two open files and the process hold overlapping shared locks. At home, /proc/locks shows their kinds.
+locks_at_home() {
+	lab sh n1 sh -c "grep \":\$(stat -c %i $job_base/work/kinds/file) \" /proc/locks" | awk '{ print $2, $7, $8 }' | sort | xargs
+}
+has_locks_at_home() { assert_eq "$(locks_at_home)" "$1"; }
+lock_kinds() {
+	job_dir kinds
+	lab push n1 - $job_base/work/kinds/kinds.py <<-'PY'
+		import fcntl, os, struct, time
+		for start, command in (0, fcntl.F_OFD_SETLK), (1, fcntl.F_OFD_SETLK), (2, fcntl.F_SETLK):
+		    fd = os.open("file", os.O_RDWR | os.O_CREAT, 0o600)
+		    fcntl.fcntl(fd, command, struct.pack("hhqqi", fcntl.F_RDLCK, 0, start, 5, 0))
+		print("locked", flush=True)
+		while not os.path.exists("stop"):
+		    time.sleep(0.02)
+	PY
+	job_start kinds -n n2 -- 'python3 kinds.py'
+	wait_for 10 job_more_lines kinds 0
+	job_move kinds n3
+	job_move kinds n1
+	wait_for 5 has_locks_at_home 'OFDLCK 0 4 OFDLCK 1 5 POSIX 2 6'
+	lab sh -u "$job_user" n1 touch work/kinds/stop
+	job_wait kinds 10
+	wait_for 5 has_locks_at_home ''
+}
+try "locks of open files and of the process come home as what they were, and leave none behind" lock_kinds
+
 # ---------------------------------------------------------------- pipes
 
 # Nothing reads the job's output, and the job reads no input, until the file "go" exists.

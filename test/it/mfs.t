@@ -492,6 +492,11 @@ locks() {
 	timeout 60 python3 "$tools/relock.py" "$A/$d/f"
 }
 
+open_file_locks() {
+	fresh_dir open_file_locks
+	timeout 200 python3 "$tools/open_file_locks.py" "$A/$d/f" "$B/$d/f" "$home/$d/f"
+}
+
 # ---------------------------------------------------------------- programs
 
 programs() {
@@ -856,6 +861,7 @@ run_all() { # FILE-SYSTEM
 	step "$on pipes, sockets, devices" special_files
 	step "$on an old file handle never opens another file" handles
 	step "$on locks exclude each other between clients and home" locks
+	step "$on the lock of an open file ends with it, and F_GETLK names a local holder" open_file_locks
 	step "$on tar, gcc, sqlite and find give the same results as locally" programs
 	step "$on ... also for an ordinary user" programs_as_user
 	step "$on open files and locks survive a restart of the server" server_restart

@@ -4,6 +4,7 @@
  * a job.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <utlist.h>
 
 #include "common/mfs_ioctl.h"
@@ -42,7 +43,7 @@ static void count_locked(struct peer *p)
 
 static void answer_locks(fuse_req_t req, struct file *f)
 {
-	struct mfs_locks l = {0};
+	struct mfs_locks l = {.has_probe = 1};
 
 	pthread_mutex_lock(&f->peer->lock);
 	l.flock = (uint32_t)f->rec->flock;
@@ -52,6 +53,26 @@ static void answer_locks(fuse_req_t req, struct file *f)
 	peers_each(count_locked);
 	l.files = locked_files;
 	fuse_reply_ioctl(req, 0, &l, sizeof(l));
+}
+
+/* The kernel reveals which lock owner stands for an open file only in a request about its locks. */
+bool answer_lock_probe(fuse_req_t req, const struct fuse_file_info *fi, struct flock *lock)
+{
+	const struct file *f = file_of(fi);
+	const struct held_lock *h;
+
+	if (!f || fuse_req_ctx(req)->uid != 0 || lock->l_len != 1 ||
+	    lock->l_start < MFS_LOCK_PROBE || lock->l_start >= MFS_LOCK_PROBE + MFS_LOCKS_MAX)
+		return false;
+	pthread_mutex_lock(&f->peer->lock);
+	h = f->locks;
+	for (off_t i = MFS_LOCK_PROBE; h && i < lock->l_start; i++)
+		h = h->next;
+	if (h && h->owner == fi->lock_owner)
+		lock->l_type = F_UNLCK;
+	pthread_mutex_unlock(&f->peer->lock);
+	fuse_reply_lock(req, lock);
+	return true;
 }
 
 static void done_uses(struct call *c, struct result *r)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/param.h>
 
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
@@ -38,6 +39,33 @@ static void put_lock(struct call *c, const struct flock *l)
 			      });
 }
 
+/* Returns the lock that the call requested. */
+static struct mfs_lock requested_lock(const struct call *c)
+{
+	struct mfs_in in = {.buf = c->msg + MFS_HDR_SIZE, .len = c->h.len};
+	struct mfs_lock l;
+
+	mfs_get_lock(&in, &l);
+	return l;
+}
+
+/*
+ * Returns the process on this node that holds the lock @l, or 0. The server knows only the PIDs of
+ * its own node's programs, which would name other processes here.
+ */
+static pid_t find_holder(const struct call *c, const struct mfs_lock *l)
+{
+	uint32_t pid;
+
+	pthread_mutex_lock(&c->peer->lock);
+	pid = c->peer->self ? l->pid : 0;
+	if (!pid)
+		pid = lock_table_holder(c->inode, c->h.a, l->type,
+					MAX(l->start, requested_lock(c).start));
+	pthread_mutex_unlock(&c->peer->lock);
+	return (pid_t)pid;
+}
+
 static void done_getlk(struct call *c, struct result *r)
 {
 	struct mfs_lock l;
@@ -56,29 +84,22 @@ static void done_getlk(struct call *c, struct result *r)
 					.l_whence = SEEK_SET,
 					.l_start = (off_t)l.start,
 					.l_len = (off_t)l.len,
-					.l_pid = (pid_t)l.pid,
+					.l_pid = find_holder(c, &l),
 				});
 }
 
 void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
 {
-	struct call *c = lock_call(req, MFS_OP_GETLK, fi);
+	struct call *c;
 
 	(void)ino;
+	if (answer_lock_probe(req, fi, lock))
+		return;
+	c = lock_call(req, MFS_OP_GETLK, fi);
 	if (!c)
 		return;
 	put_lock(c, lock);
 	local_call(c, done_getlk);
-}
-
-/* Returns the lock that the call requested. */
-static struct mfs_lock requested_lock(const struct call *c)
-{
-	struct mfs_in in = {.buf = c->msg + MFS_HDR_SIZE, .len = c->h.len};
-	struct mfs_lock l;
-
-	mfs_get_lock(&in, &l);
-	return l;
 }
 
 /* Returns true if both calls concern one owner's record locks, or one open file's flock. */
@@ -362,6 +383,7 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	pthread_mutex_lock(&f->peer->lock);
 	c->must_arrive = may_have_locks(f->inode, fi->lock_owner);
 	lock_table_drop_owner(f, fi->lock_owner);
+	c->h.b = lock_table_file_owner(f, c->pid);
 	pthread_mutex_unlock(&f->peer->lock);
 	call_send(c, done_flush);
 }

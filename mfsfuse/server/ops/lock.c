@@ -4,6 +4,10 @@
  * record lock belongs to an owner (the processes that share a descriptor table) and an inode. Each
  * such pair (struct lock_owner) has its own descriptor here, whose open file description locks
  * represent the owner's locks.
+ *
+ * For a program's own open file description locks the owner is the open file, but the client's
+ * kernel does not say so, and sends no FLUSH for it. An owner therefore also ends with the file
+ * through which it locked last. A process has closed that file by then, and so holds no lock.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +17,7 @@
 #include <time.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
@@ -20,8 +25,8 @@
 
 #define WAITING_MAX 400u /* well below the thread limit of a connection */
 /*
- * Milliseconds for which a flock may outlive a close(): if the client has reported a close, and if
- * it has not.
+ * Milliseconds for which the lock of an open file may outlive a close(): if the client has reported
+ * a close, and if it has not.
  */
 #define REPORTED_CLOSE_MS TEST_NUMBER("mfs/closed-ticks", 1000)
 #define UNREPORTED_CLOSE_MS 20
@@ -39,6 +44,11 @@ struct lock_owner {
 	unsigned int refs;
 	bool unlocked;      /* holds no lock any more: the last reference frees it */
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
+
+	/* Protected by the session's lock. */
+	uint64_t file;         /* the open file through which it locked last */
+	int64_t closing_until; /* ms until which a RELEASE may follow; 0: it may be a process */
+	enum { OWNER_LIVE, OWNER_ENDING, OWNER_OUT_OF_TABLE } state;
 	UT_hash_handle hh;
 };
 
@@ -57,8 +67,8 @@ static void lock_owner_put(struct session *s, struct lock_owner *o)
 	bool last;
 
 	pthread_mutex_lock(&s->lock);
-	last = --o->refs == 0 && o->unlocked;
-	if (last)
+	last = --o->refs == 0 && (o->unlocked || o->state == OWNER_OUT_OF_TABLE);
+	if (last && o->state != OWNER_OUT_OF_TABLE)
 		HASH_DEL(s->lock_owners, o);
 	pthread_mutex_unlock(&s->lock);
 	if (last)
@@ -87,6 +97,7 @@ static int lock_owner_new(struct session *s, const struct lock_owner_key *key,
 		return -ENOLCK;
 	o->key = *key;
 	o->refs = 1;
+	o->file = f->id;
 	/*
 	 * Open for reading and writing, so that both lock types work whichever file of the owner
 	 * comes first.
@@ -135,6 +146,102 @@ static void lock_owner_end(struct session *s, const struct lock_owner_key *key)
 		return;
 	(void)fcntl(o->fd, F_OFD_SETLK, &all);
 	lock_owner_put(s, o);
+}
+
+/* Returns a counted reference to an owner that ends with @file, or NULL. */
+static struct lock_owner *lock_owner_begin_end(struct session *s, uint64_t file)
+{
+	struct lock_owner *o;
+
+	pthread_mutex_lock(&s->lock);
+	for (o = s->lock_owners; o && (o->file != file || o->state != OWNER_LIVE);)
+		o = o->hh.next;
+	if (o) {
+		o->state = OWNER_ENDING;
+		o->refs++;
+	}
+	pthread_mutex_unlock(&s->lock);
+	return o;
+}
+
+/* has_closing_owner() sees only the table, so an owner loses its locks before it leaves that. */
+void lock_owners_release(struct session *s, uint64_t file)
+{
+	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+	struct lock_owner *o;
+
+	while ((o = lock_owner_begin_end(s, file))) {
+		(void)fcntl(o->fd, F_OFD_SETLK, &all);
+		pthread_mutex_lock(&s->lock);
+		HASH_DEL(s->lock_owners, o);
+		o->state = OWNER_OUT_OF_TABLE;
+		pthread_mutex_unlock(&s->lock);
+		lock_owner_put(s, o);
+	}
+}
+
+/* Notes that a descriptor of @file was closed, perhaps the last. @owner is b of MFS_OP_FLUSH. */
+static void lock_owners_note_close(struct session *s, uint64_t file, uint64_t owner)
+{
+	pthread_mutex_lock(&s->lock);
+	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
+		if (o->file == file && (o->closing_until || (owner && o->key.owner == owner)))
+			o->closing_until = clock_ms() + REPORTED_CLOSE_MS;
+	}
+	pthread_mutex_unlock(&s->lock);
+}
+
+/* True if @o stands for another open file than the request's, which may be closed already. */
+static bool is_closing(const struct lock_owner *o, const struct request *rq)
+{
+	return o->state == OWNER_ENDING || (o->file != rq->h.file && clock_ms() < o->closing_until);
+}
+
+/* The client's kernel reports the end of an open file only after close() has returned. */
+static bool has_closing_owner(const struct request *rq)
+{
+	const struct lock_owner *o;
+
+	pthread_mutex_lock(&rq->s->lock);
+	for (o = rq->s->lock_owners; o; o = o->hh.next) {
+		if (mfs_fh_equal(&o->key.node, &rq->h.node) && is_closing(o, rq))
+			break;
+	}
+	pthread_mutex_unlock(&rq->s->lock);
+	return o != NULL;
+}
+
+static void pause_1_ms(void)
+{
+	nanosleep(&(struct timespec){.tv_nsec = 1000 * 1000}, NULL);
+}
+
+/*
+ * Like lock_owner_find(), for an owner that will take a lock through the request's file. A new open
+ * file may have the same owner number as one that was just closed, so this waits for its end.
+ */
+static struct lock_owner *lock_owner_claim(const struct request *rq,
+					   const struct lock_owner_key *key)
+{
+	struct lock_owner *o;
+
+	pthread_mutex_lock(&rq->s->lock);
+	for (;;) {
+		HASH_FIND(hh, rq->s->lock_owners, key, sizeof(*key), o);
+		if (!o || !is_closing(o, rq))
+			break;
+		pthread_mutex_unlock(&rq->s->lock);
+		pause_1_ms();
+		pthread_mutex_lock(&rq->s->lock);
+	}
+	if (o && o->file != rq->h.file) {
+		o->file = rq->h.file;
+		o->closing_until = 0;
+	}
+	if (o)
+		o->refs++;
+	pthread_mutex_unlock(&rq->s->lock);
+	return o;
 }
 
 void lock_owners_free(struct session *s)
@@ -289,6 +396,27 @@ static int get_file_to_lock(struct request *rq, struct file_ref *file)
 	return r;
 }
 
+/*
+ * Runs F_OFD_GETLK or F_OFD_SETLK. After a conflict it tries again for a while if the lock may be
+ * that of a closed file.
+ */
+static int record_try(const struct request *rq, int fd, int command, struct flock *fl)
+{
+	const int64_t end = clock_ms() + REPORTED_CLOSE_MS;
+	const struct flock wanted = *fl;
+
+	for (;; pause_1_ms()) {
+		const bool may_end = has_closing_owner(rq) && clock_ms() < end;
+		const int r = fcntl(fd, command, fl) < 0 ? -errno : 0;
+		const bool conflicts = command == F_OFD_GETLK ? r == 0 && fl->l_type != F_UNLCK
+							      : r == -EAGAIN || r == -EACCES;
+
+		if (!conflicts || !may_end)
+			return r;
+		*fl = wanted;
+	}
+}
+
 int op_getlk(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
@@ -304,7 +432,7 @@ int op_getlk(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	o = lock_owner_find(rq->s, &key);
-	r = fcntl(o ? o->fd : file.f->fd, F_OFD_GETLK, &fl) < 0 ? -errno : 0;
+	r = record_try(rq, o ? o->fd : file.f->fd, F_OFD_GETLK, &fl);
 	if (o)
 		lock_owner_put(rq->s, o);
 	if (r < 0)
@@ -332,11 +460,12 @@ static int record_wait(struct request *rq, int fd, struct flock *fl)
 
 static int record_lock(struct request *rq, int fd, struct flock *fl)
 {
-	int r = fcntl(fd, F_OFD_SETLK, fl) < 0 ? -errno : 0;
+	int r;
 
-	if ((r == -EAGAIN || r == -EACCES) && rq->h.b)
-		return record_wait(rq, fd, fl);
-	return r;
+	if (!rq->h.b)
+		return record_try(rq, fd, F_OFD_SETLK, fl);
+	r = fcntl(fd, F_OFD_SETLK, fl) < 0 ? -errno : 0;
+	return r == -EAGAIN || r == -EACCES ? record_wait(rq, fd, fl) : r;
 }
 
 /*
@@ -349,7 +478,7 @@ static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **r
 	const struct lock_owner_key key = request_lock_owner_key(rq);
 	int r;
 
-	*ret = lock_owner_find(rq->s, &key);
+	*ret = unlock ? lock_owner_find(rq->s, &key) : lock_owner_claim(rq, &key);
 	if (*ret)
 		return 0;
 	if (unlock)
@@ -419,6 +548,7 @@ int op_flush(struct request *rq, struct reply *rp)
 
 	(void)rp;
 	lock_owner_end(rq->s, &key);
+	lock_owners_note_close(rq->s, rq->h.file, rq->h.b);
 	return 0;
 }
 
@@ -456,11 +586,10 @@ static bool is_locked_by_client(struct session *s, const struct served_file *own
  */
 static int flock_retry(struct session *s, const struct served_file *f, int op, unsigned int ticks)
 {
-	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
 	int r = -EAGAIN;
 
 	for (unsigned int i = 0; r == -EAGAIN && i < ticks && is_locked_by_client(s, f); i++) {
-		nanosleep(&tick, NULL);
+		pause_1_ms();
 		r = flock(f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	}
 	/* The lock may have been released between the last attempt and the check. */

@@ -396,6 +396,7 @@ int op_opendir(struct request *rq, struct reply *rp)
 int op_release(struct request *rq, struct reply *rp)
 {
 	(void)rp;
+	lock_owners_release(rq->s, rq->h.file);
 	served_file_release(rq->s, rq->h.file);
 	return 0;
 }
