@@ -141,6 +141,28 @@ deleted_fifo() {
 }
 try "a job with a deleted fifo moves between other nodes, home and away" deleted_fifo
 
+deleted_link() {
+	local node
+	job_dir link
+	lab push n1 - $job_base/work/link/link.py <<-'PY'
+		import os, time
+		os.symlink("target", "link")
+		fd = os.open("link", os.O_PATH | os.O_NOFOLLOW)
+		os.unlink("link")
+		print("ready", flush=True)
+		while not os.path.exists("stop"):
+		    time.sleep(0.02)
+		print(os.readlink("", dir_fd=fd), os.fstat(fd).st_nlink, os.path.lexists("link"))
+	PY
+	job_start link -n n2 -- 'python3 link.py'
+	wait_for 10 job_more_lines link 0
+	for node in n3 n1 n2; do job_move link $node; done
+	lab sh -u "$job_user" n1 touch work/link/stop
+	job_wait link 10
+	assert_eq "$(lab sh n1 cat $job_base/work/link/out | xargs)" 'ready target 0 False'
+}
+! campaign || try "so does a job that holds a deleted symbolic link" deleted_link
+
 # ---------------------------------------------------------------- directories
 
 begin_directory() {

@@ -10,6 +10,9 @@ unlinked = "unlinked" in sys.argv[2:]
 if unlinked:
     secret = open(d + "/secret", "w+b")
     os.unlink(d + "/secret")
+    os.mkfifo(d + "/fifo")
+    fifo = os.open(d + "/fifo", os.O_RDWR)
+    os.unlink(d + "/fifo")
 locked = open(d + "/locked", "w+b")
 fcntl.lockf(locked, fcntl.LOCK_EX)
 total = open(d + "/total", "w+b")
@@ -36,6 +39,9 @@ for f in [total] + ([secret] if unlinked else []):
     f.seek(0)
     assert f.read() == want
 assert open(d + "/log").read() == "".join(f"{i}\n" for i in range(1, n + 1))
+if unlinked:
+    s = os.fstat(fifo)
+    assert s.st_nlink == 0 and s.st_uid == os.getuid() and s.st_mtime > 0, s
 # The lock must still be held, so another process must not get it.
 pid = os.fork()
 if pid == 0:
