@@ -16,7 +16,9 @@ restricts or widens the access to one directory tree:
 	_path_ _nodes_ _access_
 
 _path_
-	An absolute path without symbolic links. Put it in double quotes if it contains blanks.
+	An absolute path without symbolic links. Put it in double quotes if it contains blanks. A
+	final slash or _/\*_ changes nothing; other wildcards are errors. If the path does not exist,
+	*mosixctl config check* and the log warn of it, and the line applies once the path appears.
 
 _nodes_
 	A comma-separated list of node numbers, names from *mosix.map*(5) and ranges such as *5-9*.
@@ -38,6 +40,14 @@ files again, and the present rules apply. A file that they forbid then fails wit
 handle". So may a file that was renamed while it was open.
 
 # NOTES
+
+The rules for a node also bind the jobs whose home it is, wherever they run, even on this node. A
+job on a third node has only the access that both its home and that node have. The third node must
+run a version of MOSIX that names a job's home to this node; older ones get their own access.
+
+A job whose home lists a directory in *same_trees* (*mosixd.conf*(5)) normally uses the directory of
+the node where it runs. If that node restricts any part of it for the home, the job uses its home's
+directory instead. The rules at the time of the job's start or arrival decide this.
 
 The rules also apply to this node's own jobs while they run on other nodes. A job cannot run on a
 node that may not read _/usr_ or _/etc_. A job that writes to a tree cannot move to a node for which

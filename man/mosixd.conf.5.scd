@@ -60,6 +60,9 @@ config check* to find errors beforehand.
 	a separate mounted file system. A directory is ignored if it does not exist or if its path
 	contains a symbolic link. Default: none.
 
+	On a node whose *mosix-exports*(5) restrict any part of such a directory for this node, jobs
+	use their home's directory instead.
+
 *grace* = _SECONDS_
 	How long jobs outlive a lost node. If a job's home is lost, the job is frozen after this
 	time and killed after twice this time. If the node where a job runs is lost, the home gives

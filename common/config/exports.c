@@ -7,10 +7,12 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
@@ -96,6 +98,41 @@ static char *exports_word(char **text)
 	return word;
 }
 
+/* Like exports_word(), for a list that may have blanks after its commas. */
+static char *exports_list(char **text)
+{
+	for (char *at = *text + strspn(*text, " "); *at && *at != ' '; at++) {
+		const char *next = at + 1 + strspn(at + 1, " ");
+
+		if (*at == ',')
+			memmove(at + 1, next, strlen(next) + 1);
+	}
+	return exports_word(text);
+}
+
+/* Does not ask the server of a network file system for attributes, and mounts nothing. */
+static bool is_missing(const char *path)
+{
+	struct statx st;
+
+	return statx(AT_FDCWD, path, AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC,
+		     STATX_TYPE, &st) < 0 &&
+	       (errno == ENOENT || errno == ENOTDIR);
+}
+
+/* Removes a last component of asterisks: a line covers all that is below its path anyway. */
+static int exports_parse_wildcards(const struct parser *p, char *path)
+{
+	char *last = strrchr(path, '/');
+
+	if (last[1] && !last[1 + strspn(last + 1, "*")])
+		last[last == path] = '\0';
+	if (strpbrk(path, "*?[{") && is_missing(path))
+		return exports_fail(p, path,
+				    "wildcards are not supported; write a line for each directory");
+	return 0;
+}
+
 /* Validates @path, and removes its doubled and trailing slashes in place. */
 static int exports_parse_path(const struct parser *p, char *path)
 {
@@ -114,7 +151,7 @@ static int exports_parse_path(const struct parser *p, char *path)
 		if (!*end || *end == '/')
 			return exports_fail(p, path, "write the path without . and ..");
 	}
-	return 0;
+	return exports_parse_wildcards(p, path);
 }
 
 static bool exports_parse_range(const char *text, uint32_t ret[2])
@@ -124,10 +161,9 @@ static bool exports_parse_range(const char *text, uint32_t ret[2])
 	const unsigned long last =
 		*end == '-' && isdigit((unsigned char)end[1]) ? strtoul(end + 1, &end, 10) : first;
 
-	ret[0] = (uint32_t)first;
+	ret[0] = first ? (uint32_t)first : 1;
 	ret[1] = (uint32_t)last;
-	return isdigit((unsigned char)*text) && !*end && first && first <= last &&
-	       last <= NODE_LAST;
+	return isdigit((unsigned char)*text) && !*end && last && first <= last && last <= NODE_LAST;
 }
 
 static int exports_parse_nodes(const struct parser *p, char *text, struct export *x)
@@ -147,7 +183,7 @@ static int exports_parse_nodes(const struct parser *p, char *text, struct export
 		} else if (!exports_parse_range(word, range)) {
 			return exports_fail(p, word,
 					    "no such node in the map; write its number, FIRST-LAST "
-					    "or *, with commas and no blanks between them");
+					    "or *, with commas between them");
 		}
 	}
 	return 0;
@@ -169,7 +205,7 @@ static int exports_parse_line(const struct parser *p, char *line, struct exports
 {
 	uint32_t ranges[2 * EXPORT_RANGES_MAX];
 	struct export x = {.path = exports_word(&line), .nodes = ranges};
-	char *nodes = exports_word(&line), *access = exports_word(&line);
+	char *nodes = exports_list(&line), *access = exports_word(&line);
 	int r;
 
 	if (!x.path)
@@ -209,12 +245,37 @@ int exports_load(struct exports *ret, const char *path, const struct map *map, s
 	return r;
 }
 
+void exports_warn_of_missing(const struct exports *all, struct err *warning)
+{
+	const char *first = NULL;
+	size_t others = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const char *path = all->list[i].path;
+
+		if (!is_missing(path))
+			continue;
+		if (!first)
+			first = path;
+		others += strcmp(path, first) != 0;
+	}
+	if (first)
+		err_set(warning, 0,
+			CONF_EXPORTS
+			": %.200s does not exist, so its line has no effect: check the "
+			"spelling%s",
+			first, others ? ", also of the later lines" : "");
+}
+
 /* ------------------------------------------------------------------ lookup */
 
+/* A node that does not know its number yet, and sends 0, is one of "all". */
 static bool export_has_node(const struct export *x, uint32_t node)
 {
 	for (size_t i = 0; i + 1 < x->node_words; i += 2) {
-		if (x->nodes[i] <= node && node <= x->nodes[i + 1])
+		const uint32_t first = x->nodes[i], last = x->nodes[i + 1];
+
+		if ((first <= node && node <= last) || (first == 1 && last == NODE_LAST))
 			return true;
 	}
 	return false;
@@ -245,4 +306,23 @@ bool exports_has_access_below(const struct exports *all, uint32_t node, const ch
 			return true;
 	}
 	return false;
+}
+
+bool exports_are_uniform(const struct exports *all, uint32_t node, const char *path)
+{
+	const enum export_access access = exports_access(all, node, path);
+
+	for (size_t i = 0; i < all->count; i++) {
+		const char *below = all->list[i].path;
+
+		if (path_is_within(below, path) && exports_access(all, node, below) != access)
+			return false;
+	}
+	return true;
+}
+
+bool exports_restrict_tree(const struct exports *all, uint32_t node, const char *path)
+{
+	return exports_access(all, node, path) != EXPORT_WRITE ||
+	       !exports_are_uniform(all, node, path);
 }

@@ -39,6 +39,9 @@ struct exports {
  * a negative errno with file and line in @e.
  */
 int exports_load(struct exports *ret, const char *path, const struct map *map, struct err *e);
+/* Sets @warning if a line names a path that does not exist. That is no error: it may appear later.
+ */
+void exports_warn_of_missing(const struct exports *all, struct err *warning);
 /* Appends a copy of @x. Returns 0 or -ENOMEM. */
 int exports_add(struct exports *all, const struct export *x);
 void exports_done(struct exports *all);
@@ -53,5 +56,9 @@ enum export_access exports_access(const struct exports *all, uint32_t node, cons
  * below it. */
 bool exports_has_access_below(const struct exports *all, uint32_t node, const char *path,
 			      enum export_access least);
+/* True if @node has the same access to everything below @path as to @path itself. */
+bool exports_are_uniform(const struct exports *all, uint32_t node, const char *path);
+/* True if @node may not write to @path, or to something below it. */
+bool exports_restrict_tree(const struct exports *all, uint32_t node, const char *path);
 
 #endif

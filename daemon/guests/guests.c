@@ -250,12 +250,35 @@ static void copy_description(struct guest *g, const Mosix__JobSpec *spec)
 	spec_command(spec, g->command, sizeof(g->command));
 }
 
-static int guest_assign(struct guest *g)
+/* Lists the job's same_trees that its home may not use freely here. @ret borrows from @spec. */
+static size_t list_restricted_trees(const struct guest *g, const Mosix__JobSpec *spec,
+				    ProtobufCBinaryData *ret)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < spec->n_same_trees; i++) {
+		const ProtobufCBinaryData *tree = &spec->same_trees[i];
+		_cleanup_free_ char *path =
+			tree->len ? strndup((const char *)tree->data, tree->len) : NULL;
+
+		if (!path || *path != '/' ||
+		    exports_restrict_tree(&g->d->config.exports, jobid_home(g->key.job), path))
+			ret[count++] = *tree;
+	}
+	return count;
+}
+
+static int guest_assign(struct guest *g, const Mosix__JobSpec *spec)
 {
 	uint32_t home = jobid_home(g->key.job);
 	char group[CGROUP_PATH_MAX + 64], tree[64] = "/";
 	Mosix__GuestAssign m = MOSIX__GUEST_ASSIGN__INIT;
+	_cleanup_free_ ProtobufCBinaryData *trees = calloc(spec->n_same_trees + 1, sizeof(*trees));
 
+	if (!trees)
+		return -ENOMEM;
+	m.restricted_trees = trees;
+	m.n_restricted_trees = list_restricted_trees(g, spec, trees);
 	guest_cgroup(g, group, sizeof(group));
 	if (home != g->d->config.self)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
@@ -267,7 +290,7 @@ static int guest_assign(struct guest *g)
 	return guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &m.base);
 }
 
-static int guest_spawn(struct guest *g, struct err *e)
+static int guest_spawn(struct guest *g, const Mosix__JobSpec *spec, struct err *e)
 {
 	int fd, r;
 
@@ -276,7 +299,7 @@ static int guest_spawn(struct guest *g, struct err *e)
 		return err_sys(e, r, "Cannot start a guest process");
 	r = guest_connect(g, fd);
 	if (r == 0)
-		r = guest_assign(g);
+		r = guest_assign(g, spec);
 	return r < 0 ? err_sys(e, r, "Cannot talk to the guest process") : 0;
 }
 
@@ -294,7 +317,7 @@ int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint
 	g->in_user_cgroup = user_is_limited(d, g->uid);
 	r = g->in_user_cgroup ? user_cgroup_prepare(d, g->uid, e) : 0;
 	if (r == 0)
-		r = guest_spawn(g, e);
+		r = guest_spawn(g, spec, e);
 	if (r < 0) {
 		process_kill(&g->process);
 		process_reap(&g->process);

@@ -16,6 +16,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 
 #define DAEMON_FD 3
@@ -132,7 +133,8 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->cgroup = strdup(a->cgroup);
 	g->tree = strdup(a->tree);
-	if (!g->cgroup || !g->tree) {
+	if (!g->cgroup || !g->tree ||
+	    strings_from(a->restricted_trees, a->n_restricted_trees, &g->restricted_trees) < 0) {
 		g->quit = true;
 		return;
 	}

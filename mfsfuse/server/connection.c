@@ -329,7 +329,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	int r;
 
 	mfs_get_hello(&in, &h);
-	if (in.bad)
+	if (in.bad || h.home > UINT32_MAX)
 		return -EPROTO;
 	if (h.version_min > MFS_VERSION_MAX || h.version_max < MFS_VERSION_MIN) {
 		rp->h.err = EPROTONOSUPPORT;
@@ -338,6 +338,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 		if (r < 0)
 			return r;
 		c->s->node = h.node;
+		c->s->home = (uint32_t)h.home;
 		c->s->features = h.features;
 		mine.resumed = resumed;
 	}

@@ -9,11 +9,12 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "common/config/exports.h"
 #include "common/log.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/link_paths.h"
+#include "mfsfuse/server/mounts.h"
 
 enum use {
 	USE_PASS, /* traverses the path, perhaps to an export below it */
@@ -56,12 +57,23 @@ void exports_configure(const Mosix__MfsConfig *config)
 	pthread_mutex_unlock(&deleg.lock);
 }
 
-static bool is_subject_to_exports(const struct request *rq)
+/* A job has no more access than its home has, wherever it runs. No line applies to this node. */
+static bool is_node_bound(const struct session *s)
 {
-	return has_lines && rq->s->node != server.node;
+	return s->node != server.node;
 }
 
-static int check_path(uint32_t node, const char *path, enum use use)
+static bool is_home_bound(const struct session *s)
+{
+	return s->home && s->home != server.node;
+}
+
+static bool is_subject_to_exports(const struct request *rq)
+{
+	return has_lines && (is_node_bound(rq->s) || is_home_bound(rq->s));
+}
+
+static int check_path_for_node(uint32_t node, const char *path, enum use use)
 {
 	enum export_access access;
 	int r = 0;
@@ -79,26 +91,86 @@ static int check_path(uint32_t node, const char *path, enum use use)
 	return r;
 }
 
+static int check_path(const struct session *s, const char *path, enum use use)
+{
+	const int r = is_node_bound(s) ? check_path_for_node(s->node, path, use) : 0;
+
+	return r == 0 && is_home_bound(s) ? check_path_for_node(s->home, path, use) : r;
+}
+
 /*
- * Checks @name in the directory @fd, or @fd itself if @name is NULL. The kernel reports "/" for a
- * file whose path it has forgotten. ESTALE then makes the client look the file up again, which
- * restores the path.
+ * Checks @name in the directory @fd, or @fd itself if @name is NULL. Returns -ESTALE if the kernel
+ * reports "/" for a file: it has forgotten the path, or knows only one outside the file's mount.
  */
 static int check_fd(const struct request *rq, int fd, const char *name, enum use use)
 {
 	char path[PATH_MAX + 1 + MFS_NAME_MAX + 1];
-	const ssize_t n = readlink(fd_path(fd).s, path, PATH_MAX);
+	const int r = fd_read_path(fd, path);
+	size_t n;
 
-	if (n <= 0)
-		return -errno;
-	path[n] = '\0';
+	if (r < 0)
+		return r;
+	n = strlen(path);
 	if (n == 1 && !has_mode(fd, S_IFDIR, 0, 0))
 		return -ESTALE;
 	if (use == USE_READ && has_mode(fd, S_IFDIR, 0, 0))
 		use = USE_PASS;
 	if (name)
-		snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", n == 1 ? "" : "/", name);
-	return check_path(rq->s->node, path, use);
+		snprintf(path + n, sizeof(path) - n, "%s%s", n == 1 ? "" : "/", name);
+	return check_path(rq->s, path, use);
+}
+
+/* Gets the path of the handle's mount. Returns false unless the same rules hold in all of it. */
+static bool find_uniform_mount(const struct session *s, const struct mfs_fh *fh, char ret[PATH_MAX])
+{
+	bool is_uniform;
+
+	if (fh->kind != MFS_FH_HANDLE || mounts_path(fh->mount, ret) < 0)
+		return false;
+	pthread_rwlock_rdlock(&lock);
+	is_uniform = (!is_node_bound(s) || exports_are_uniform(&table, s->node, ret)) &&
+		     (!is_home_bound(s) || exports_are_uniform(&table, s->home, ret));
+	pthread_rwlock_unlock(&lock);
+	return is_uniform;
+}
+
+static bool has_several_links(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && !S_ISDIR(st.st_mode) && st.st_nlink > 1;
+}
+
+/*
+ * Checks the inode @fd itself. The path that the kernel reports for a handle may be none, or
+ * another link than the client uses. If nothing else decides, ESTALE makes the client look the file
+ * up again, which restores the path.
+ */
+static int check_inode(const struct request *rq, const struct mfs_fh *fh, int fd, enum use use)
+{
+	const int r = check_fd(rq, fd, NULL, use);
+	char path[PATH_MAX];
+
+	if (r == 0 || (r != -ESTALE && !has_several_links(fd)))
+		return r;
+	if (find_uniform_mount(rq->s, fh, path) || link_path_find(rq->s, fh, fd, path))
+		return check_path(rq->s, path, use);
+	return -ESTALE;
+}
+
+void exports_note_found(const struct request *rq, int fd, const struct mfs_attr *a)
+{
+	char path[PATH_MAX], earlier[PATH_MAX];
+
+	if (!is_subject_to_exports(rq) || S_ISDIR(a->mode) || a->nlink < 2 ||
+	    fd_read_path(fd, path) < 0)
+		return;
+	/* The client may use both paths, and its requests do not tell which. Keep the better one.
+	 */
+	if (check_path(rq->s, path, USE_WRITE) == 0 ||
+	    !link_path_find(rq->s, &a->fh, fd, earlier) ||
+	    check_path(rq->s, earlier, USE_WRITE) < 0)
+		link_path_set(rq->s, &a->fh, path);
 }
 
 bool exports_can_look_up(const struct request *rq, int dir, const char *name)
@@ -115,9 +187,9 @@ static int check_node(const struct request *rq, const struct mfs_fh *fh, const c
 {
 	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 
-	return inode_fd_open(rq->s, fh, &node) < 0 || node.fd < 0
-		       ? 0
-		       : check_fd(rq, node.fd, name, use);
+	if (inode_fd_open(rq->s, fh, &node) < 0 || node.fd < 0)
+		return 0;
+	return name ? check_fd(rq, node.fd, name, use) : check_inode(rq, fh, node.fd, use);
 }
 
 /* Checks the name at the start of @in. With @whole, the name is all of @in. */

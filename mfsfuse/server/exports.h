@@ -16,5 +16,7 @@ void exports_configure(const Mosix__MfsConfig *config);
 int exports_check(const struct request *rq);
 /* True if the request's node may look up @name in @dir. */
 bool exports_can_look_up(const struct request *rq, int dir, const char *name);
+/* Notes that the request has found the inode @fd by a name, which later checks may need. */
+void exports_note_found(const struct request *rq, int fd, const struct mfs_attr *a);
 
 #endif

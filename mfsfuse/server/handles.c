@@ -56,6 +56,16 @@ struct fd_path fd_path(int fd)
 	return p;
 }
 
+int fd_read_path(int fd, char ret[PATH_MAX])
+{
+	const ssize_t n = readlink(fd_path(fd).s, ret, PATH_MAX - 1);
+
+	if (n < 0)
+		return -errno;
+	ret[n] = '\0';
+	return 0;
+}
+
 int reopen_fd(int fd, int flags)
 {
 	int r = open(fd_path(fd).s, flags | O_CLOEXEC);

@@ -356,6 +356,18 @@ int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int l
 	return fd;
 }
 
+int mounts_path(uint64_t wire, char ret[PATH_MAX])
+{
+	struct mnt *m = mount_get(wire);
+	int r;
+
+	if (!m)
+		return -ESTALE;
+	r = fd_read_path(m->fd, ret);
+	mount_put(m);
+	return r < 0 ? -ESTALE : 0;
+}
+
 static int make_detached_copy(struct mnt *m)
 {
 	static uint64_t last_number;

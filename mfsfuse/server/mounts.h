@@ -8,6 +8,7 @@
 #define MOSIX_MFSFUSE_SERVER_MOUNTS_H
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -44,6 +45,9 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret);
  * CAP_DAC_READ_SEARCH.
  */
 int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len);
+
+/* Gets the present path of a mount that has handles. Returns 0 or -ESTALE. */
+int mounts_path(uint64_t wire, char ret[PATH_MAX]);
 
 /*
  * Opens a handle through a detached copy of its mount, so that the mount does not become busy.

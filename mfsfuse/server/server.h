@@ -11,6 +11,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SERVER_H
 #define MOSIX_MFSFUSE_SERVER_SERVER_H
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -62,6 +63,7 @@ struct session {
 	struct session *next;
 	uint8_t id[MFS_SESSION_SIZE];
 	uint32_t node;
+	uint32_t home; /* of the jobs that use the session; 0: the node's own programs use it */
 	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 	pthread_mutex_t lock;
 	unsigned int refs;         /* protected by the table's lock */
@@ -232,6 +234,8 @@ struct fd_path {
 	char s[16];
 };
 struct fd_path fd_path(int fd);
+/* Gets the path that the kernel reports for @fd. Returns 0 or a negative errno. */
+int fd_read_path(int fd, char ret[PATH_MAX]);
 
 /* ------------------------------------------------------------------ open files */
 

@@ -317,6 +317,7 @@ void mfs_put_hello(struct mfs_out *o, const struct mfs_hello *h)
 	mfs_put_u32(o, h->node);
 	mfs_put_u32(o, h->resumed);
 	mfs_put_u64(o, h->era);
+	mfs_put_u64(o, h->home);
 }
 
 void mfs_get_hello(struct mfs_in *in, struct mfs_hello *h)
@@ -329,6 +330,7 @@ void mfs_get_hello(struct mfs_in *in, struct mfs_hello *h)
 	h->node = mfs_get_u32(in);
 	h->resumed = mfs_get_u32(in);
 	h->era = in->len ? mfs_get_u64(in) : 0;
+	h->home = in->len ? mfs_get_u64(in) : 0;
 }
 
 int mfs_parse_name(const char *p, size_t len, char *ret)

@@ -308,6 +308,11 @@ struct mfs_hello {
 	 * unknown; older servers do not send this field.
 	 */
 	uint64_t era;
+	/*
+	 * Requests: the session serves the jobs of this home, whose exports bind it too. 0 = none;
+	 * older clients do not send this field.
+	 */
+	uint64_t home;
 };
 
 /* A cursor that builds a body. On overflow it sets `bad` and writes nothing. */

@@ -151,3 +151,94 @@ open_files() {
 	for fd in "$cached" "$hidden" "$handle" "$kept" "$frozen"; do ask close "$fd"; done
 }
 try "open files outlast a change of the exports, but after a restart of the server the new exports decide" open_files
+
+# ---------------------------------------------------------------- jobs of other nodes
+
+export_only() { # LINE...: replaces n1's exports, and waits until they are in force
+	local mark
+	mark=$(lab sh n1 mktemp -d -p $top)
+	printf '%s\n' "$@" "$mark all ro" | lab push n1 - /etc/mosix/exports
+	lab sh n1 systemctl reload mosixd
+	wait_for 5 fails on n2 "test -w ${mark##*/}"
+}
+job_of() { lab sh -u alice "$1" mosix-run -n "$2" sh -c "$3" 2>&1; } # HOME NODE SCRIPT
+
+jobs_follow_their_home() {
+	local node
+	lab sh n1 sh -c "cd $top && mkdir -m 777 payroll reports && echo text | tee payroll/file reports/file"
+	export_only "$top/payroll/* n2 none" "$top/reports n2 ro"
+	for node in n1 n2 n3; do
+		assert_match "$(job_of n2 $node "cd /mfs/1$top; cat payroll/file reports/file; touch reports/new")" \
+			$'payroll/file: Permission denied\ntext\n.*Read-only file system' "n2's job on $node"
+	done
+	assert_eq "$(job_of n3 n1 "cat /mfs/1$top/payroll/file")" text
+	assert_match "$(job_of n3 n2 "cat /mfs/1$top/payroll/file")" 'Permission denied'
+}
+try "the rules for a node bind its jobs on every node, also on the one that has the files" jobs_follow_their_home
+
+# n2 lists directories in same_trees. n1 restricts the first as a whole, the second in part, and the third not at all.
+same_trees() {
+	local node
+	for node in n1 n2; do
+		lab sh $node sh -c "mkdir -p $top/same && cd $top/same && mkdir -p 1 2/part 3 && echo $node | tee 1/file 2/part/file 3/file"
+	done
+	export_only "$top/same/1 all ro" "$top/same/2/part n2 none" "$top/same/3 n3 none"
+	lab sh n2 sh -c "printf '\n[cluster]\nsame_trees = $top/same/1 $top/same/2 $top/same/3\n' >>/etc/mosix/mosixd.conf
+		systemctl reload mosixd"
+	assert_eq "$(job_of n2 n1 "cd $top/same; cat 1/file 2/part/file 3/file" | xargs)" 'n2 n2 n1'
+}
+on_exit "lab sh n2 sh -c 'rm -rf $top; sed -i /^same_trees/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
+try "same_trees gives a job no tree that its node restricts for the job's home" same_trees
+
+# The job has a file of such a tree open, which is n2's copy on n1 and n3's copy on n3.
+moved_job() {
+	local node job
+	lab sh n3 sh -c "mkdir -p $top/same && cd $top/same && mkdir 1 2 3 && echo n3 >1/file"
+	export_only "$top/same/1 all ro" "$top/payroll n2 none"
+	lab sh -u alice n2 sh -c "rm -f stop; mosix-run -n n3 sh -c 'exec <$top/same/1/file
+		until [ -e stop ]; do sleep 0.05; done; cat - /mfs/1$top/payroll/file 2>&1; rm stop'" >"$test_tmp/moved" &
+	wait_for 10 lab sh n3 pgrep -x sleep
+	job=$(lab sh -u alice n2 mosixctl ps --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["jobs"][0]["job"])')
+	for node in n1 n3 n1; do wait_for 10 lab sh n2 mosixctl migrate "$job" $node; done
+	lab sh -u alice n2 touch stop
+	wait $!
+	assert_match "$(<"$test_tmp/moved")" $'^n2\n.*payroll/file: Permission denied'
+}
+on_exit "lab sh n3 rm -rf $top"
+try "a job gains no access by a move to the node that has the files" moved_job
+
+# ---------------------------------------------------------------- paths
+
+# n1's kernel reports the name of a file that it has seen last: here one outside the mount, or one in a hidden tree.
+hard_links() {
+	local mount
+	lab sh n1 sh -c "mkdir $top/links && cd $top/links &&
+		mkdir -p plain ruled/closed mount1 mount2 backup work && echo text | tee plain/file ruled/file work/file &&
+		ln plain/file outside1 && ln ruled/file outside2 && ln work/file backup/file &&
+		mount --bind plain mount1 && mount --bind ruled mount2"
+	export_only "$top/links/mount2/closed all none" "$top/links/backup all none"
+	for mount in mount1 mount2 work; do
+		on n2 "cd links/$mount; cat file; echo more >>file; chmod 600 file; python3 -c 'import os; os.fchmod(0, 0o644)' <file"
+	done
+	refuses n2 'cat links/backup/file' 'Permission denied'
+	export_only "$top/links/mount1 all ro" "$top/links/mount2 all ro" "$top/links/mount2/closed all none"
+	for mount in mount1 mount2; do
+		refuses n2 "echo >>links/$mount/file" 'Read-only file system'
+		assert_eq "$(on n2 "cat links/$mount/file")" $'text\nmore'
+	done
+}
+on_exit "lab sh n1 umount -l $top/links/mount1 $top/links/mount2 2>/dev/null"
+try "a file with hard links has the access of the path that the node uses, also on a bind mount" hard_links
+
+misspelt() {
+	local before
+	before=$(log_count n1 'payrol does not exist')
+	bad_line "$top/*/file all none" ':1: .*wildcards'
+	export_only "$top/payrol all none"
+	assert_match "$(lab sh n1 mosixctl config check 2>&1)" "exports: $top/payrol does not exist"
+	wait_for 5 log_has n1 'payrol does not exist' "$before"
+	lab sh n1 mkdir -p $top/payroll
+	export_only "$top/payroll n3, 0-2 none"
+	refuses n2 'ls payroll' 'Permission denied'
+}
+try "a wildcard is an error, a missing path brings a warning, and node lists may have blanks" misspelt

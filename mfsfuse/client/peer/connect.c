@@ -148,6 +148,7 @@ static int exchange_hello(struct peer *p, struct stream *s)
 			    MFS_FEATURE_BEHIND,
 		.epoch = p->epoch,
 		.node = client.self,
+		.home = p->view,
 	};
 	struct mfs_hdr hdr = {.op = MFS_OP_HELLO}, reply;
 	uint8_t buf[256], body[256];

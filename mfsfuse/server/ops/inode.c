@@ -14,6 +14,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
 
 /* ------------------------------------------------------------------ finding */
@@ -64,6 +65,8 @@ int op_lookup(struct request *rq, struct reply *rp)
 		rp->h.b |= MFS_GRANT_STAT;
 	if (r == 0 && !S_ISDIR(a.mode))
 		fleeting_keep(rq->s, fd, &a);
+	if (r == 0)
+		exports_note_found(rq, fd, &a);
 	if (r == 0)
 		r = mark_if_barred(rq, fd, &a);
 	if (r == 0)

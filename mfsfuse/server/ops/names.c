@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/exports.h"
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,
@@ -47,6 +48,7 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 	r = inode_describe(rq->s, fd, false, &a);
 	if (r < 0)
 		return r;
+	exports_note_found(rq, fd, &a);
 	if (rq->h.op == MFS_OP_MKDIR)
 		grant_empty(rq, &a.fh, fd, rp);
 	mfs_put_attr(&rp->out, &a);

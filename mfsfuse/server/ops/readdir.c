@@ -137,6 +137,7 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 	fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
 	if (fd < 0 || inode_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
 		return MFS_LISTED_NAME;
+	exports_note_found(rq, fd, a);
 	if (grant_stat(rq, fd, a, rp))
 		return MFS_LISTED_STAT;
 	/* Only a lookup tells who may use a fifo or a socket. */
