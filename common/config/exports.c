@@ -261,10 +261,9 @@ void exports_warn_of_missing(const struct exports *all, struct err *warning)
 	}
 	if (first)
 		err_set(warning, 0,
-			CONF_EXPORTS
-			": %.200s does not exist, so its line has no effect: check the "
+			"%s: %.200s does not exist, so its line has no effect: check the "
 			"spelling%s",
-			first, others ? ", also of the later lines" : "");
+			CONF_EXPORTS, first, others ? ", also of the later lines" : "");
 }
 
 /* ------------------------------------------------------------------ lookup */

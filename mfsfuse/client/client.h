@@ -291,8 +291,6 @@ void inode_forget(fuse_ino_t id, uint64_t count);
  * none.
  */
 struct inode *inode_at(uint64_t parent, const char *name);
-/* Like inode_at(), with references as in inode_learn(). */
-struct inode *inode_remembered(uint64_t parent, const char *name);
 /* Records that we have removed or replaced @name in @parent. */
 void inode_name_deleted(uint64_t parent, const char *name);
 /*

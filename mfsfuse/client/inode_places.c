@@ -82,6 +82,20 @@ void place_end(struct inode *i)
 	mfs_put_attr(&out, &i->attr);
 }
 
+/*
+ * The kernel may have reached a file or directory by a name that is out of date. It then needs
+ * ESTALE to look the name up again, so these count as deleted only once their name is known to be
+ * gone. Without a ctime, the attributes were lost with an earlier process.
+ */
+bool place_is_deleted(const struct inode *i)
+{
+	if (!i->attr.ctime)
+		return false;
+	if (!S_ISREG(i->attr.mode) && !S_ISDIR(i->attr.mode))
+		return true;
+	return i->fh.kind == MFS_FH_HANDLE && !i->by_place.tbl;
+}
+
 void place_restore(struct inode *i)
 {
 	struct inode_rec *rec = i->rec;

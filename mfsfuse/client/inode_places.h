@@ -27,6 +27,8 @@ void place_remove(struct inode *i);
  * so this saves its attributes for the next process.
  */
 void place_end(struct inode *i);
+/* True if an inode that the server no longer finds may be shown as deleted, with i->attr. */
+bool place_is_deleted(const struct inode *i);
 /* Restores the place, or the attributes that place_end() has saved, from the inode's record. */
 void place_restore(struct inode *i);
 

@@ -420,26 +420,12 @@ struct inode *inode_at(uint64_t parent, const char *name)
 	_cleanup_free_ struct place *place = place_new(parent, name);
 	struct inode *i;
 
-	if (!place)
-		return NULL;
 	pthread_mutex_lock(&lock);
-	i = place_find(place);
+	i = place ? place_find(place) : NULL;
 	if (i && !i->nlookup)
 		i = NULL;
 	if (i)
 		i->refs++;
-	pthread_mutex_unlock(&lock);
-	return i;
-}
-
-struct inode *inode_remembered(uint64_t parent, const char *name)
-{
-	struct inode *i = inode_at(parent, name);
-
-	if (!i)
-		return NULL;
-	pthread_mutex_lock(&lock);
-	count_lookups(i, 1);
 	pthread_mutex_unlock(&lock);
 	return i;
 }
@@ -455,21 +441,16 @@ void inode_name_deleted(uint64_t parent, const char *name)
 	pthread_mutex_unlock(&lock);
 }
 
-/*
- * The kernel may have reached a file or directory by a name that is out of date. It then needs
- * ESTALE to look the name up again, so these count as deleted only once their name is known to be
- * gone. Without a ctime, the attributes were lost with an earlier process.
- */
 bool inode_deleted_attr(struct inode *i, struct mfs_attr *ret)
 {
-	bool is_nameless;
+	bool is_deleted;
 
 	pthread_mutex_lock(&lock);
 	*ret = i->attr;
-	is_nameless = i->fh.kind == MFS_FH_HANDLE && !i->by_place.tbl;
+	is_deleted = place_is_deleted(i);
 	pthread_mutex_unlock(&lock);
 	ret->nlink = 0;
-	return ret->ctime && (is_nameless || !(S_ISREG(ret->mode) || S_ISDIR(ret->mode)));
+	return is_deleted;
 }
 
 bool inode_is_at(struct inode *i, uint64_t parent, const char *name)

@@ -165,8 +165,7 @@ void exports_note_found(const struct request *rq, int fd, const struct mfs_attr 
 	if (!is_subject_to_exports(rq) || S_ISDIR(a->mode) || a->nlink < 2 ||
 	    fd_read_path(fd, path) < 0)
 		return;
-	/* The client may use both paths, and its requests do not tell which. Keep the better one.
-	 */
+	/* The client may use both paths, and its requests do not say which: keep the better. */
 	if (check_path(rq->s, path, USE_WRITE) == 0 ||
 	    !link_path_find(rq->s, &a->fh, fd, earlier) ||
 	    check_path(rq->s, earlier, USE_WRITE) < 0)

@@ -194,10 +194,7 @@ struct inode_fd {
 	struct pin *pin;
 	struct session *s;
 };
-#define INODE_FD_NULL    \
-	{                \
-		.fd = -1 \
-	}
+#define INODE_FD_NULL {.fd = -1}
 
 /* handles.c */
 

@@ -74,14 +74,21 @@ try "a job with an exclusive lock does not move home" exclusive_stays n1
 try "the job moves home with its shared locks" moved n1
 try "the locks are released when the job ends" ends
 
+# python_job NAME: starts the program on standard input as a job on n2, and waits for its first line
+python_job() {
+	job_dir "$1"
+	lab push n1 - "$job_base/work/$1/job.py"
+	job_start "$1" -n n2 -- 'python3 job.py'
+	wait_for 10 job_more_lines "$1" 0
+}
+
 # Two open files and the process hold overlapping shared locks. At home, /proc/locks shows their kinds.
 locks_at_home() {
 	lab sh n1 sh -c "grep \":\$(stat -c %i $job_base/work/kinds/file) \" /proc/locks" | awk '{ print $2, $7, $8 }' | sort | xargs
 }
 has_locks_at_home() { assert_eq "$(locks_at_home)" "$1"; }
 lock_kinds() {
-	job_dir kinds
-	lab push n1 - $job_base/work/kinds/kinds.py <<-'PY'
+	python_job kinds <<-'PY'
 		import fcntl, os, struct, time
 		for start, command in (0, fcntl.F_OFD_SETLK), (1, fcntl.F_OFD_SETLK), (2, fcntl.F_SETLK):
 		    fd = os.open("file", os.O_RDWR | os.O_CREAT, 0o600)
@@ -90,8 +97,6 @@ lock_kinds() {
 		while not os.path.exists("stop"):
 		    time.sleep(0.02)
 	PY
-	job_start kinds -n n2 -- 'python3 kinds.py'
-	wait_for 10 job_more_lines kinds 0
 	job_move kinds n3
 	job_move kinds n1
 	wait_for 5 has_locks_at_home 'OFDLCK 0 4 OFDLCK 1 5 POSIX 2 6'
@@ -143,8 +148,7 @@ try "a job with a deleted fifo moves between other nodes, home and away" deleted
 
 deleted_link() {
 	local node
-	job_dir link
-	lab push n1 - $job_base/work/link/link.py <<-'PY'
+	python_job link <<-'PY'
 		import os, time
 		os.symlink("target", "link")
 		fd = os.open("link", os.O_PATH | os.O_NOFOLLOW)
@@ -154,8 +158,6 @@ deleted_link() {
 		    time.sleep(0.02)
 		print(os.readlink("", dir_fd=fd), os.fstat(fd).st_nlink, os.path.lexists("link"))
 	PY
-	job_start link -n n2 -- 'python3 link.py'
-	wait_for 10 job_more_lines link 0
 	for node in n3 n1 n2; do job_move link $node; done
 	lab sh -u "$job_user" n1 touch work/link/stop
 	job_wait link 10

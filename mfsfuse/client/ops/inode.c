@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations of mosix-mfs on one inode: lookup, getattr, setattr, readlink, access, statfs.
+ * FUSE operations of mosix-mfs on one inode: lookup, getattr, setattr, access, statfs.
  *
  * By default names and attributes have a timeout of 0, so every step of a path goes to the server,
  * which checks it for the caller. If the server has delegated them, the kernel caches them or we
  * answer. The kernel caches names only in directories that everybody may search.
  */
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -169,6 +168,15 @@ void done_attr(struct call *c, struct result *r)
 }
 
 /* ------------------------------------------------------------------ lookup */
+
+struct inode *inode_remembered(uint64_t parent, const char *name)
+{
+	struct inode *i = inode_at(parent, name);
+
+	if (i)
+		inode_ref_kernel(i);
+	return i;
+}
 
 /*
  * Decides without the server: the user has found the inode before, or everybody could search the
@@ -440,101 +448,6 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 }
 
 /* ------------------------------------------------------------------ the rest */
-
-/* Caches the target. A symbolic link never changes: a new link has a new handle. */
-static void cache_link_target(struct inode *i, const char *target)
-{
-	pthread_mutex_lock(&i->peer->lock);
-	if (!i->target && i->fh.kind == MFS_FH_HANDLE)
-		i->target = strdup(target);
-	pthread_mutex_unlock(&i->peer->lock);
-}
-
-static bool answer_cached_link(fuse_req_t req, struct inode *i)
-{
-	bool known;
-
-	pthread_mutex_lock(&i->peer->lock);
-	known = i->target && i->peer->stream;
-	pthread_mutex_unlock(&i->peer->lock);
-	if (known)
-		fuse_reply_readlink(req, i->target);
-	return known;
-}
-
-/* Copies the target from the reply, and caches it. Sets r->err if there is none. */
-static void take_link_target(struct call *c, struct result *r, char ret[MFS_TARGET_MAX + 1])
-{
-	if (r->err == 0 && (r->in.len > MFS_TARGET_MAX || memchr(r->in.buf, '\0', r->in.len)))
-		r->err = EIO;
-	if (r->err)
-		return;
-	memcpy(ret, r->in.buf, r->in.len);
-	ret[r->in.len] = '\0';
-	cache_link_target(c->inode, ret);
-}
-
-static void done_readlink(struct call *c, struct result *r)
-{
-	char target[MFS_TARGET_MAX + 1];
-
-	take_link_target(c, r, target);
-	if (r->err || !c->req)
-		done_err(c, r);
-	else
-		fuse_reply_readlink(c->req, target);
-}
-
-static void done_last_readlink(struct call *c, struct result *r)
-{
-	char target[MFS_TARGET_MAX + 1];
-
-	take_link_target(c, r, target);
-	call_unpark(c->peer, c->parked_xid, 0);
-}
-
-static bool lacks_link_target(struct inode *i)
-{
-	bool lacks;
-
-	pthread_mutex_lock(&i->peer->lock);
-	lacks = !i->target && i->fh.kind == MFS_FH_HANDLE;
-	pthread_mutex_unlock(&i->peer->lock);
-	return lacks && S_ISLNK(inode_attr(i).mode);
-}
-
-void send_removal(struct call *c, const struct inode *dir, const char *name, call_fn *done)
-{
-	_cleanup_inode_ struct inode *i = inode_at(dir->id, name);
-	struct call *first =
-		i && lacks_link_target(i) ? call_new(NULL, MFS_OP_READLINK, i, 0) : NULL;
-
-	if (!first) {
-		call_send(c, done);
-		return;
-	}
-	first->parked_xid = call_park(c, done);
-	call_send(first, done_last_readlink);
-}
-
-void client_readlink(fuse_req_t req, fuse_ino_t ino)
-{
-	_cleanup_inode_ struct inode *i = NULL;
-	struct call *c;
-
-	if (root_readlink(req, ino) || denied_answer(req, ino))
-		return;
-	i = inode_get(ino);
-	if (!i || !i->peer) {
-		fuse_reply_err(req, i ? EINVAL : ESTALE);
-		return;
-	}
-	if (answer_cached_link(req, i))
-		return;
-	c = call_new(req, MFS_OP_READLINK, i, 0);
-	if (c)
-		call_send(c, done_readlink);
-}
 
 /* Answers and returns true if a delegation says that everybody has this access. */
 static bool answer_cached_access(fuse_req_t req, struct inode *i, int mask)

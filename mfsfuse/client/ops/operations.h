@@ -19,6 +19,8 @@ void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool p
 
 /* inode.c */
 
+/* Like inode_at(), with references as in inode_learn(). */
+struct inode *inode_remembered(uint64_t parent, const char *name);
 /* Answers with an uncached entry for @i. The kernel's reference must be counted already. */
 void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a);
 /* Returns the entry for @i, with the timeouts for its name and attributes. */
@@ -36,9 +38,16 @@ void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *
 void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		    struct fuse_file_info *fi);
-void client_readlink(fuse_req_t req, fuse_ino_t ino);
 void client_access(fuse_req_t req, fuse_ino_t ino, int mask);
 void client_statfs(fuse_req_t req, fuse_ino_t ino);
+
+/* symlink.c */
+void client_readlink(fuse_req_t req, fuse_ino_t ino);
+/*
+ * Sends a call that removes or replaces @name in @dir. If that is a symbolic link, it reads the
+ * target first, for programs that hold the link with O_PATH.
+ */
+void send_removal(struct call *c, const struct inode *dir, const char *name, call_fn *done);
 
 /* names.c */
 void client_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev);
@@ -98,10 +107,5 @@ void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 /* Answer with an entry, or with attributes, from the attributes at the start of the reply. */
 void done_entry(struct call *c, struct result *r);
 void done_attr(struct call *c, struct result *r);
-/*
- * Sends a call that removes or replaces @name in @dir. If that is a symbolic link, it reads the
- * target first, for programs that hold the link with O_PATH.
- */
-void send_removal(struct call *c, const struct inode *dir, const char *name, call_fn *done);
 
 #endif
