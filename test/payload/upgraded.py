@@ -6,6 +6,7 @@ upgraded.py rival        runs on the files' node: holds the lock that the job wa
 import fcntl
 import mmap
 import os
+import struct
 import sys
 import tempfile
 import threading
@@ -29,6 +30,8 @@ def job(other_directory):
     flocked, ranged, awaited, shared = (open(n, "r+b") for n in ("flock", "range", "awaited", "shared"))
     fcntl.flock(flocked, fcntl.LOCK_EX)
     fcntl.lockf(ranged, fcntl.LOCK_EX, 10, 5)
+    described = open("described", "w")
+    fcntl.fcntl(described, fcntl.F_OFD_SETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, 0, 0, 0, 0))
     deleted = [deleted_file("."), deleted_file(other_directory)]
     granted = []
     waiter = threading.Thread(target=lambda: granted.append(fcntl.flock(awaited, fcntl.LOCK_EX)), daemon=True)
@@ -63,6 +66,7 @@ def job(other_directory):
     assert granted
     fcntl.flock(flocked, fcntl.LOCK_UN)
     fcntl.lockf(ranged, fcntl.LOCK_UN, 10, 5)
+    described.close()
     wait_for("rival-done")
 
 
@@ -95,6 +99,7 @@ def rival():
     awaited.close()
     fcntl.flock(flocked, fcntl.LOCK_EX)
     fcntl.lockf(ranged, fcntl.LOCK_EX, 10, 5)
+    fcntl.lockf(open("described", "w"), fcntl.LOCK_EX)
     assert os.pread(shared.fileno(), 16, 0) == b"job's 2 " + number.to_bytes(8)
     open("rival-done", "w").close()
 

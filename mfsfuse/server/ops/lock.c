@@ -258,7 +258,7 @@ void lock_owners_each(struct session *s, void (*fn)(void *arg, const struct save
 		      void *arg)
 {
 	for (const struct lock_owner *o = s->lock_owners; o; o = o->hh.next)
-		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, 0, o->fd});
+		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, o->file, o->fd});
 }
 
 int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
@@ -271,6 +271,7 @@ int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
 	}
 	o->key = (struct lock_owner_key){.node = saved->node, .owner = saved->owner};
 	o->fd = saved->fd;
+	o->file = saved->file;
 	o->closed = true; /* perhaps: then no FLUSH follows its last unlock */
 	o->writer = writer_new(s, o->fd, O_WRONLY);
 	writer_note_lock(o->writer, o->fd);
