@@ -26,6 +26,7 @@
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/named_sockets.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/interface.h"
@@ -183,7 +184,7 @@ static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
 struct diag {
 	int fd;            /* NETLINK_SOCK_DIAG in the job's network namespace */
 	uint32_t *clients; /* inodes of the clients queued at the job's listeners */
-	size_t client_count;
+	size_t client_count, client_capacity;
 };
 
 struct unix_state {
@@ -230,15 +231,12 @@ static int diag_query(int nl, uint32_t ino, void *buf, size_t size)
 static void add_queued_clients(struct diag *d, const struct rtattr *a)
 {
 	size_t n = RTA_PAYLOAD(a) / sizeof(uint32_t);
-	uint32_t *p;
 
 	if (n > QUEUED_CLIENTS_MAX)
 		n = QUEUED_CLIENTS_MAX;
-	p = realloc(d->clients, (d->client_count + n) * sizeof(*p));
-	if (!p)
+	if (!n || ARRAY_RESERVE(d->clients, d->client_capacity, d->client_count + n) < 0)
 		return;
-	memcpy(p + d->client_count, RTA_DATA(a), n * sizeof(*p));
-	d->clients = p;
+	memcpy(d->clients + d->client_count, RTA_DATA(a), n * sizeof(*d->clients));
 	d->client_count += n;
 }
 

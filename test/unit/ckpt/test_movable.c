@@ -174,6 +174,22 @@ static int make_own_listener(void)
 	return connect(c, (struct sockaddr *)&a, len);
 }
 
+/* Listeners at which no client waits. */
+static int make_idle_listeners(void)
+{
+	const struct sockaddr_un a = {.sun_family = AF_UNIX};
+
+	close_others();
+	for (int i = 0; i < 3; i++) {
+		const int l = socket(AF_UNIX, SOCK_STREAM, 0);
+
+		if (bind(l, (const struct sockaddr *)&a, sizeof(sa_family_t)) < 0 ||
+		    listen(l, 4) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static int make_stdio(void)
 {
 	close_all();
@@ -189,6 +205,7 @@ static void test_movable(void **state)
 	expect(make_nothing, "");
 	expect(make_harmless, "");
 	expect(make_own_listener, "");
+	expect(make_idle_listeners, "");
 	expect(make_stdio, "");
 }
 
