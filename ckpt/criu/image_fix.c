@@ -7,9 +7,13 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
+#include <sys/socket.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
@@ -106,11 +110,31 @@ static bool relax_file_checks(Image__RegFile *f, const struct image_names *names
 	return true;
 }
 
+/*
+ * Gives an unlinked datagram socket a name in /dev/shm that nothing else has. criu needs one to
+ * connect the socket's clients, and unlinks it at once.
+ */
+static bool replace_socket_name(Image__UnixSocket *s)
+{
+	uint64_t random;
+	char *name;
+
+	if (s->type != SOCK_DGRAM || getrandom(&random, sizeof(random), 0) < 0 ||
+	    asprintf(&name, "/dev/shm/.mosix-unlinked.%016" PRIx64, random) < 0)
+		return false;
+	free(s->name.data);
+	s->name = (ProtobufCBinaryData){strlen(name) + 1, (uint8_t *)name};
+	free(steal_ptr(s->name_dir));
+	return true;
+}
+
 /* Drops the name of a socket that was unlinked: criu would remove any socket that has it now. */
 static bool drop_socket_name(Image__UnixSocket *s)
 {
 	if (!s || !s->deleted || !s->name.len)
 		return false;
+	if (replace_socket_name(s))
+		return true;
 	s->name.len = 0;
 	s->has_deleted = false;
 	return true;

@@ -43,7 +43,7 @@ struct image_names {
 
 /*
  * Fixes files.img. A periodic timerfd that has expired and was not read would come back disarmed:
- * arms it for one interval. Also drops the names of unlinked unix sockets.
+ * arms it for one interval. Also drops or replaces the names of unlinked unix sockets.
  *
  * Makes criu accept the files that @names knows (NULL: none) even if their size or mode has changed
  * since the dump, such as logs that others write to. The caller must check that the job gets the

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opens the TCP and UDP sockets of a job, and holds the small tools of sockets_priv.h. */
+/* Opens the sockets of a job, and holds the small tools of sockets_priv.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/sockets_priv.h"
+#include "ckpt/sockets/unread_input.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -23,6 +25,13 @@ int socket_get_int(int fd, int level, int name)
 int socket_set_int(int fd, int level, int name, int value)
 {
 	return setsockopt(fd, level, name, &value, sizeof(value)) < 0 ? -errno : 0;
+}
+
+size_t socket_unread_bytes(int fd)
+{
+	int unread = 0;
+
+	return ioctl(fd, FIONREAD, &unread) < 0 || unread < 0 ? 0 : (size_t)unread;
 }
 
 int socket_leave_repair(int fd, int how)
@@ -96,8 +105,17 @@ int state_flow(const ProtobufCBinaryData *field, struct flow *ret)
 
 struct collector {
 	struct job_sockets *sockets;
+	bool with_unix;
 	pid_t pid, inner_pid; /* of the process that was seen last */
 };
+
+static bool is_wanted(const struct collector *c, int fd, int family, int protocol)
+{
+	if (family == AF_UNIX)
+		return c->with_unix && socket_get_int(fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM;
+	return (family == AF_INET || family == AF_INET6) &&
+	       (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP);
+}
 
 static int collect_socket(void *arg, pid_t pid, int number, int fd)
 {
@@ -108,8 +126,7 @@ static int collect_socket(void *arg, pid_t pid, int number, int fd)
 	struct stat st;
 	int r, copy;
 
-	if ((family != AF_INET && family != AF_INET6) ||
-	    (protocol != IPPROTO_TCP && protocol != IPPROTO_UDP))
+	if (!is_wanted(c, fd, family, protocol))
 		return 0;
 	r = c->pid == pid ? 0 : proc_ns_pid(pid, &c->inner_pid);
 	if (r == 0)
@@ -146,9 +163,9 @@ static int compare_inodes(const void *a, const void *b)
 	return x->inode == y->inode ? compare_holders(a, b) : x->inode < y->inode ? -1 : 1;
 }
 
-int job_sockets_open(struct job_sockets *s, const char *cgroup)
+static int open_sockets(struct job_sockets *s, const char *cgroup, bool with_unix)
 {
-	struct collector c = {.sockets = s};
+	struct collector c = {.sockets = s, .with_unix = with_unix};
 	const int r = tasks_each_socket(cgroup, collect_socket, &c);
 	size_t kept = 0;
 
@@ -164,6 +181,16 @@ int job_sockets_open(struct job_sockets *s, const char *cgroup)
 	s->count = kept;
 	qsort(s->list, s->count, sizeof(*s->list), compare_holders);
 	return 0;
+}
+
+int job_sockets_open(struct job_sockets *s, const char *cgroup)
+{
+	return open_sockets(s, cgroup, false);
+}
+
+int job_sockets_open_with_unix(struct job_sockets *s, const char *cgroup)
+{
+	return open_sockets(s, cgroup, true);
 }
 
 void job_sockets_close(struct job_sockets *s)

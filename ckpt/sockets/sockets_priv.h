@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The files of ckpt/sockets/ share these functions. They run in the network namespace of a frozen
- * job while the relay holds its input, and return 0 or a negative errno.
+ * The files of ckpt/sockets/ share these functions. They work on a frozen job, and return 0 or a
+ * negative errno. Those behind live_sockets.h run in the job's network namespace while the relay
+ * holds its input.
  */
 #ifndef MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
 #define MOSIX_CKPT_SOCKETS_SOCKETS_PRIV_H
@@ -11,10 +12,11 @@
 #include "ckpt/sockets.pb-c.h"
 #include "ckpt/sockets/live_sockets.h"
 #include "ckpt/sockets/socket_table.h"
+#include "common/err.h"
 #include "common/net/ip_packet.h"
 #include "common/net/message.h"
 
-/* A TCP or UDP socket that a process of the job holds. */
+/* A TCP, UDP or unix socket that a process of the job holds. */
 struct job_socket {
 	pid_t pid; /* in the job's pid namespace */
 	int number;
@@ -31,7 +33,11 @@ struct job_sockets {
 };
 
 /* job_sockets.c */
+
+/* Opens the TCP and UDP sockets. */
 int job_sockets_open(struct job_sockets *s, const char *cgroup);
+/* Also opens the unix sockets that carry datagrams. */
+int job_sockets_open_with_unix(struct job_sockets *s, const char *cgroup);
 void job_sockets_close(struct job_sockets *s);
 const struct job_socket *job_sockets_find(const struct job_sockets *s, pid_t pid, int number);
 
@@ -76,6 +82,13 @@ int finished_put_back(const struct job_sockets *s, const Sockets__State *from);
 /* Takes the unread datagrams out of the sockets of the job that has @address. */
 int datagrams_take(const struct job_sockets *s, uint32_t address, Sockets__State *to);
 int datagrams_put_back(const Sockets__State *from);
+
+/* ended_connections.c and unix_datagrams.c. Reading returns -ENOTSUP with a message in @e. */
+int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e);
+int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m);
+int unix_datagrams_read(const struct job_sockets *s, const struct job_socket *at,
+			Sockets__Input *to, struct err *e);
+int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q);
 
 /* socket_options.c */
 int options_read(const struct job_sockets *s, Sockets__State *to);

@@ -129,8 +129,8 @@ int extra_add_locks(int images, const Worker__Extra *extra)
 
 /* ------------------------------------------------------------------ save */
 
-int extra_save(const struct open_files_job *job, const struct extra_time *time, uint8_t **ret,
-	       size_t *ret_len)
+int extra_save(const struct open_files_job *job, const struct extra_time *time,
+	       const ProtobufCBinaryData *unread_input, uint8_t **ret, size_t *ret_len)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
 	uint32_t pid;
@@ -156,7 +156,10 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time, 
 	extra->n_waits = time->wait_count;
 	extra->has_frozen = true;
 	extra->frozen = time->frozen_ms;
+	extra->has_unread_input = unread_input->len > 0;
+	extra->unread_input = *unread_input;
 	r = msg_pack(&extra->base, ret, ret_len);
+	extra->unread_input.data = NULL; /* borrowed too */
 	extra->waits = NULL;
 	extra->n_waits = 0;
 	return r;

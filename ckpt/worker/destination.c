@@ -22,6 +22,7 @@
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
@@ -120,6 +121,7 @@ static int request_restore(struct destination *d)
 		return r;
 	worker_criu_opts(&opts, d->images_fd, d->cmd->own_network);
 	opts.root = d->cmd->root;
+	opts.has_tcp_close = opts.tcp_close = unread_input_has_connections(&d->extra->unread_input);
 	/*
 	 * Make criu free the images as it reads them, so that the node does not hold the job's
 	 * memory twice.
@@ -202,6 +204,9 @@ static int put_back_extra(struct destination *d)
 
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore process numbers and priorities");
+	r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot restore what waited at the job's sockets");
 	r = symlinks_follow(d->init);
 	return r < 0 ? err_sys(&d->err, r, "Cannot complete the job's mounts") : 0;
 }

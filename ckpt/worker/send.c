@@ -20,6 +20,7 @@
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
@@ -168,13 +169,18 @@ int source_queue_extra(struct source *s)
 		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
 	};
 	_cleanup_free_ uint8_t *extra = NULL;
+	ProtobufCBinaryData input;
 	size_t len;
 	int r;
 
 	r = xfer_sender_new(&s->sender, s->net, s->images_fd);
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot send the job's images");
-	r = extra_save(&job, &time, &extra, &len);
+	r = unread_input_save(s->cmd->cgroup, s->cmd->own_network, &input, &s->err);
+	if (r < 0)
+		return r;
+	r = extra_save(&job, &time, &input, &extra, &len);
+	free(input.data);
 	if (r == 0)
 		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra, len);
 	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's processes") : 0;

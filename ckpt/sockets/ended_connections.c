@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Carries the TCP connections that have ended in a job without a network of its own. All that is
+ * left of one is unread data, and then the end of the stream or an error. The destination gives the
+ * restored socket a connection on loopback with that data, and resets it.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+
+#include "ckpt/sockets/sockets_priv.h"
+#include "ckpt/sockets/unread_input.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define LOOPBACK_MS 5000 /* runs out only if a firewall drops packets on loopback */
+#define PORT_TRIES 100
+
+static struct tcp_info info_of(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+
+	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+	return info;
+}
+
+/* Unlike getpeername(), this still knows the peer after the end. Returns false if there was none.
+ */
+static bool get_last_peer(int fd, union socket_address *ret)
+{
+	const bool ipv4 = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
+	socklen_t len = ipv4 ? sizeof(ret->in) : sizeof(ret->in6);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERNAME, ret, &len) == 0;
+}
+
+bool connection_has_ended(int fd)
+{
+	union socket_address peer;
+
+	return info_of(fd).tcpi_state == TCP_CLOSE && get_last_peer(fd, &peer);
+}
+
+/* Returns POLLERR and POLLHUP as soon as @fd has one of them, or 0 after @ms. */
+static int errors_of(int fd, int ms)
+{
+	struct pollfd p = {.fd = fd};
+
+	return poll(&p, 1, ms) > 0 ? p.revents : 0;
+}
+
+/* ------------------------------------------------------------------ source */
+
+static ssize_t peek_from_start(int fd, void *data, size_t len)
+{
+	const int offset = socket_get_int(fd, SOL_SOCKET, SO_PEEK_OFF);
+	ssize_t n;
+
+	(void)socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, -1);
+	n = recv(fd, data, len, MSG_PEEK | MSG_DONTWAIT);
+	(void)socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, offset);
+	return n;
+}
+
+int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
+{
+	const struct tcp_info info = info_of(at->fd);
+	Sockets__Ended m = SOCKETS__ENDED__INIT;
+	_cleanup_free_ uint8_t *data = NULL;
+	union socket_address peer;
+	struct flow f;
+
+	/* An open connection could end before criu looks at it, and would then lose its data. */
+	if (info.tcpi_state != TCP_CLOSE)
+		return err_set(
+			e, -ENOTSUP,
+			"Process %d has just made a TCP connection (descriptor %d): close it "
+			"or wait until it ends, or start the job with mosix-run --net.",
+			(int)at->pid, at->number);
+	if (!get_last_peer(at->fd, &peer) || socket_flow(at->fd, &f) < 0)
+		return 0;
+	f.remote = socket_address_ip(&peer);
+	f.remote_port = peer.in.sin_port;
+	m.flow = (ProtobufCBinaryData){sizeof(f), (uint8_t *)&f};
+	m.has_flow = m.has_pid = m.has_fd = m.has_failed = m.has_was_open = m.has_data = true;
+	m.pid = at->pid;
+	m.fd = at->number;
+	m.failed = errors_of(at->fd, 0) & POLLERR;
+	m.was_open = info.tcpi_rcv_space != 0; /* Linux sets it when a connection opens */
+	m.data.len = socket_unread_bytes(at->fd);
+	if (m.data.len > UNREAD_INPUT_MAX)
+		return -EFBIG;
+	m.data.data = data = malloc(m.data.len + 1);
+	if (!data)
+		return -ENOMEM;
+	if (m.data.len && peek_from_start(at->fd, data, m.data.len) != (ssize_t)m.data.len)
+		return -EIO;
+	return MSG_APPEND(to, ended, &m) ? 0 : -ENOMEM;
+}
+
+/* ------------------------------------------------------------------ destination */
+
+static struct in6_addr loopback_for(const struct job_socket *at)
+{
+	const uint32_t ipv4 = htonl(INADDR_LOOPBACK);
+
+	return socket_get_int(at->fd, IPPROTO_IPV6, IPV6_V6ONLY) == 1 ? in6addr_loopback
+								      : address_mapped(&ipv4);
+}
+
+/* Returns an address in the family of @at. */
+static union socket_address address_for(const struct job_socket *at, const struct in6_addr *ip,
+					uint16_t port)
+{
+	const union socket_address ipv6 = {
+		.in6 = {.sin6_family = AF_INET6, .sin6_port = port, .sin6_addr = *ip}};
+
+	return at->family == AF_INET6 ? ipv6 : socket_address_make(ip, port);
+}
+
+static int wait_for_end(int fd)
+{
+	return errors_of(fd, LOOPBACK_MS) & POLLHUP ? 0 : -ETIMEDOUT;
+}
+
+/* Connects to a socket that does not listen. */
+static int play_refusal(const struct job_socket *at)
+{
+	const int flags = fcntl(at->fd, F_GETFL);
+	const struct in6_addr ip = loopback_for(at);
+	union socket_address to = socket_address_make(&ip, 0);
+	_cleanup_fd_ int deaf = socket(to.sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	socklen_t len = sizeof(to);
+	int r;
+
+	if (deaf < 0 || bind(deaf, &to.sa, len) < 0 || getsockname(deaf, &to.sa, &len) < 0 ||
+	    fcntl(at->fd, F_SETFL, flags | O_NONBLOCK) < 0)
+		return -errno;
+	to = address_for(at, &ip, to.in.sin_port);
+	r = connect(at->fd, &to.sa, sizeof(to)) < 0 && errno != EINPROGRESS ? -errno : 0;
+	if (fcntl(at->fd, F_SETFL, flags) < 0)
+		return -errno;
+	return r < 0 ? r : wait_for_end(at->fd);
+}
+
+/* Opens a connection in repair mode, which sends nothing. Only loopback addresses are kept. */
+static int open_silently(const struct job_socket *at, struct flow f)
+{
+	union socket_address local, remote;
+
+	if (!address_is_loopback(&f.local) || !address_is_loopback(&f.remote))
+		f.local = f.remote = loopback_for(at);
+	local = address_for(at, &f.local, f.local_port);
+	remote = address_for(at, &f.remote, f.remote_port);
+	if (socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0 ||
+	    bind(at->fd, &local.sa, sizeof(local)) < 0)
+		return -errno;
+	/* Another connection on this node may have the same ports. */
+	for (int i = 0; i < PORT_TRIES; i++) {
+		if (connect(at->fd, &remote.sa, sizeof(remote)) == 0)
+			return 0;
+		if (errno != EADDRNOTAVAIL)
+			break;
+		remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
+	}
+	return -errno;
+}
+
+static int fill_queue(int fd, const ProtobufCBinaryData *data)
+{
+	const int size = socket_get_int(fd, SOL_SOCKET, SO_RCVBUF);
+	int r = socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, TCP_RECV_QUEUE);
+
+	(void)socket_set_int(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 * UNREAD_INPUT_MAX);
+	for (size_t done = 0; r == 0 && done < data->len;) {
+		const ssize_t n =
+			send(fd, data->data + done, data->len - done, MSG_DONTWAIT | MSG_NOSIGNAL);
+
+		if (n <= 0)
+			r = n < 0 ? -errno : -ENOBUFS;
+		done += (size_t)n;
+	}
+	(void)socket_set_int(fd, SOL_SOCKET, SO_RCVBUFFORCE, size / 2); /* Linux doubles it */
+	return r;
+}
+
+static int play_reset(const struct job_socket *at, const Sockets__Ended *m)
+{
+	uint32_t received;
+	struct flow f;
+	int r = state_flow(&m->flow, &f);
+
+	if (r == 0)
+		r = open_silently(at, f);
+	if (r == 0)
+		r = fill_queue(at->fd, &m->data);
+	if (r == 0)
+		r = socket_flow(at->fd, &f);
+	if (r < 0)
+		return r;
+	received = socket_queue_end(at->fd, TCP_RECV_QUEUE);
+	/*
+	 * This sends a probe, and the kernel answers with a reset that any firewall lets pass. It
+	 * does not while the other end is in TIME_WAIT, so we send one too.
+	 */
+	r = socket_leave_repair(at->fd, TCP_REPAIR_OFF);
+	if (r == 0)
+		r = socket_inject_flags(&f, TH_RST, received, 0);
+	return r < 0 ? r : wait_for_end(at->fd);
+}
+
+int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)
+{
+	const struct job_socket *at = job_sockets_find(s, m->pid, m->fd);
+	int r;
+
+	if (!at || !at->tcp || at->listens || m->data.len > UNREAD_INPUT_MAX)
+		return -EBADMSG;
+	socket_disconnect(at->fd); /* undoes criu's shutdown() */
+	r = m->was_open ? play_reset(at, m) : play_refusal(at);
+	/* Without its error, a connection that was reset reads like one that was closed. */
+	if (!m->failed)
+		(void)socket_get_int(at->fd, SOL_SOCKET, SO_ERROR);
+	return r;
+}

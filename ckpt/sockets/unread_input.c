@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Saves and restores the input that waits at the sockets of any job; see unread_input.h. */
+#include "ckpt/sockets/unread_input.h"
+
+#include <errno.h>
+
+#include "ckpt/sockets/sockets_priv.h"
+#include "common/cleanup.h"
+
+static int read_input(const char *cgroup, bool own_network, Sockets__Input *to, struct err *e)
+{
+	_cleanup_(job_sockets_close) struct job_sockets s = {0};
+	int r = job_sockets_open_with_unix(&s, cgroup);
+
+	for (const struct job_socket *at = s.list; r == 0 && at < s.list + s.count; at++) {
+		if (at->family == AF_UNIX)
+			r = unix_datagrams_read(&s, at, to, e);
+		else if (at->tcp && !at->listens && !own_network)
+			r = ended_read(at, to, e);
+		if (r == 0 && sockets__input__get_packed_size(to) > UNREAD_INPUT_MAX)
+			r = -EFBIG;
+	}
+	return r;
+}
+
+int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData *ret, struct err *e)
+{
+	const Sockets__Input empty = SOCKETS__INPUT__INIT;
+	_cleanup_(msg_freep) Sockets__Input *input = msg_copy(&empty.base);
+	int r = input ? read_input(cgroup, own_network, input, e) : -ENOMEM;
+
+	if (r == 0)
+		r = msg_pack(&input->base, &ret->data, &ret->len);
+	if (r == -EFBIG)
+		return err_set(e, -ENOTSUP,
+			       "More than 1 MiB waits in the job's sockets; try again when it has "
+			       "been read.");
+	return r == 0 || r == -ENOTSUP ? r : err_sys(e, r, "Cannot read the job's sockets");
+}
+
+static Sockets__Input *unpack(const ProtobufCBinaryData *saved)
+{
+	return msg_unpack(&sockets__input__descriptor, saved->data, saved->len);
+}
+
+bool unread_input_has_connections(const ProtobufCBinaryData *saved)
+{
+	_cleanup_(msg_freep) Sockets__Input *input = saved->len ? unpack(saved) : NULL;
+
+	return input && input->n_ended;
+}
+
+int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved)
+{
+	_cleanup_(job_sockets_close) struct job_sockets s = {0};
+	_cleanup_(msg_freep) Sockets__Input *input = NULL;
+	int r;
+
+	if (!saved->len)
+		return 0;
+	input = unpack(saved);
+	r = input ? job_sockets_open_with_unix(&s, cgroup) : -EBADMSG;
+	for (size_t i = 0; r == 0 && i < input->n_ended; i++)
+		r = ended_put_back(&s, input->ended[i]);
+	for (size_t i = 0; r == 0 && i < input->n_queues; i++)
+		r = unix_datagrams_put_back(&s, input->queues[i]);
+	return r;
+}

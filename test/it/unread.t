@@ -1,0 +1,51 @@
+#!/bin/bash
+# Checks the input at sockets that criu alone would lose or falsify (ckpt/sockets/unread_input.h).
+# everyday: ended TCP connections and unix datagrams keep their data, errors and senders in moves and checkpoints
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 2
+unbalanced
+lab sh n1 sh -c "rm -rf $job_base/unread && mkdir $job_base/unread"
+for f in odd.py unread.py; do lab push n1 "$test_dir/../payload/$f" "$job_base/unread/$f"; done
+
+is_ready() { lab sh n1 grep -q ready "$job_base/work/$1/out"; }
+start() { # NAME ARGUMENTS [OPTION]
+	job_dir "$1"
+	job_start "$1" -n n1 "${@:3}" -- "python3 $job_base/unread/unread.py $2"
+	wait_for 20 is_ready "$1"
+}
+go() { lab sh -u "$job_user" n1 touch "work/$1/go"; }
+
+moves() { # NAME ARGUMENTS [OPTION]
+	local node
+	start "$@"
+	for node in n2 n1 n2; do
+		lab sh n1 mosixctl explain "$(job_id "$1")"
+		lab sh n1 mosixctl migrate "$(job_id "$1")" $node
+	done
+	go "$1"
+	job_wait "$1" 20
+}
+try "TCP connections at the node's address that have ended keep their data and errors" moves ended "connections 10.77.0.1"
+try "they do so in a job with its own network" moves ended_net "connections 127.0.0.1" --net
+try "unix datagrams keep their senders, also empty ones" moves senders senders
+try "they do so in a job with its own network" moves senders_net senders --net
+try "clients stay connected to a datagram socket whose name was removed" moves unlinked unlinked
+
+restored() { # NAME ARGUMENTS
+	start "$@"
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id "$1")" "work/$1/saved"
+	go "$1"
+	job_wait "$1" 20
+	lab sh -u "$job_user" n1 mosix-run --restore "work/$1/saved"
+}
+try "a checkpoint keeps ended connections, and leaves those of the running job alone" restored saved "connections 10.77.0.1"
+
+hidden() {
+	start hidden hidden
+	fails lab sh n1 mosixctl migrate "$(job_id hidden)" n2 2>"$test_tmp/hidden"
+	assert_match "$(<"$test_tmp/hidden")" 'has not yet read a datagram from a socket that the job does not hold'
+	go hidden
+	job_wait hidden 20
+}
+try "a job stays, unharmed, while it has a datagram whose sender cannot be restored" hidden
