@@ -81,11 +81,15 @@ Each job runs in its own container.
 A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, and a
 refused move does not affect the job.
 
-- unless the job has its own network: a TCP connection, a socket bound to an address of the node,
-  or a UDP socket with unread datagrams;
+- unless the job has its own network: an open TCP connection, a socket bound to an address of the
+  node, a UDP socket with unread datagrams, or more than 1 MiB of unread data from TCP connections
+  that have ended;
+- a UDP socket with the option UDP_CORK;
 - a vsock, SCTP or ping socket, or another unusual kind of socket;
 - a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
   it has not yet received;
+- a unix socket with an unread message that has credentials (SO_PASSCRED), that is an empty
+  datagram in a socket pair, or that comes from a named socket which the job does not hold;
 - a listening unix socket whose name was removed;
 - a unix socket whose other end is outside the job (connections to SSSD and winbind do not count,
   because the C library reconnects);
@@ -101,7 +105,11 @@ refused move does not affect the job.
 - secret memory, hugetlb pages, or AMX state in the CPU;
 - a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
   of its own;
-- a timer that signals a thread which has ended.
+- a timer that signals a thread which has ended, a pidfd of a single thread, or a pending SIGTRAP;
+- a child of *vfork*(2) that does not execute a program within a second;
+- *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
+- a process whose session does not come from its present parent, such as a daemon that a subreaper
+  has adopted, or whose process group was left by its leader.
 
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do), or while it holds
 an exclusive lock or a write lock on a file (*flock*(2), *fcntl*(2)). A move waits up to two seconds
@@ -126,6 +134,10 @@ The CPU times of the job's processes restart at zero. *mosixctl ps* shows the to
 A deleted file that is still open moves as a copy, which has a different inode number and belongs to
 the job's user. If that user cannot create files in its directory, as with a library that an upgrade
 has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
+
+A TCP connection that has ended keeps its unread data and its outcome. Unless the job has its own
+network, its addresses become loopback addresses, and an error that the job has not collected becomes
+ECONNRESET or ECONNREFUSED. A unix socket whose name was removed no longer reports that name.
 
 If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
 only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals

@@ -6,9 +6,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -18,11 +20,13 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
 #define LINK_MAX_LEN 400
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
+#define READ_MS 200              /* how long a program may take to read its inotify events */
 
 /* ------------------------------------------------------------------ paths */
 
@@ -120,8 +124,70 @@ static const struct {
 	{"kvm", "a virtual machine"},
 };
 
+/* Returns the text of /proc/PID/fdinfo/@fd, which the caller frees, or NULL. */
+static char *read_fdinfo(const struct scan_proc *p, int fd)
+{
+	char name[32], *text;
+
+	snprintf(name, sizeof(name), "fdinfo/%d", fd);
+	return proc_read(p->pid, name, &text) < 0 ? NULL : text;
+}
+
+/* The flag PIDFD_THREAD has the value of O_EXCL. */
+static void check_pidfd(struct scan *scan, const struct scan_proc *p, int fd)
+{
+	static const char key[] = "\nflags:";
+	_cleanup_free_ char *info = read_fdinfo(p, fd);
+	const char *flags = info ? strstr(info, key) : NULL;
+
+	if (flags && strtoul(flags + strlen(key), NULL, 8) & O_EXCL)
+		scan_add_reason(scan, p,
+				"has a pidfd of a single thread (descriptor %d): this cannot move, "
+				"close it.",
+				fd);
+}
+
+/*
+ * criu breaks such a lease again with an open(), which waits for the lease of the frozen job. The
+ * line in fdinfo reads "lock:\t1: LEASE  BREAKING  UNLCK 359 00:13:11691 0 EOF".
+ */
+static void check_lease(struct scan *scan, const struct scan_proc *p, int fd)
+{
+	_cleanup_free_ char *info = read_fdinfo(p, fd);
+
+	if (info && strstr(info, " BREAKING "))
+		scan_add_reason(
+			scan, p,
+			"has a lease that it was asked to give up (descriptor %d): try again "
+			"when it has done so.",
+			fd);
+}
+
+/*
+ * criu drops unread events, and a move repeats only the most recent ones. So the program must be
+ * reading them: its queue is empty, or shrinks soon.
+ */
+static void check_inotify(struct scan *scan, const struct scan_proc *p, int fd)
+{
+	_cleanup_fd_ int copy = tasks_copy_fd(p->pid, fd);
+	int before = 0, now;
+
+	for (int ms = 0; ms <= READ_MS; ms++, before = now) {
+		if (copy < 0 || ioctl(copy, FIONREAD, &now) < 0 || !now || now < before)
+			return;
+		if (scan->result->count)
+			break; /* the job stays anyway */
+		(void)poll(NULL, 0, 1);
+	}
+	scan_add_reason(scan, p, "has unread inotify events (descriptor %d): try again.", fd);
+}
+
 static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int fd, const char *name)
 {
+	if (has_prefix(name, "[pidfd]"))
+		check_pidfd(scan, p, fd);
+	if (has_prefix(name, "inotify"))
+		check_inotify(scan, p, fd);
 	for (size_t i = 0; i < sizeof(anon_inode_kinds) / sizeof(*anon_inode_kinds); i++) {
 		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;
@@ -170,6 +236,7 @@ static int check_file(struct scan *scan, const struct scan_proc *p, int fd, cons
 	}
 	if (tasks_is_kernel_file(name))
 		return 0;
+	check_lease(scan, p, fd);
 	snprintf(what, sizeof(what), "open (descriptor %d)", fd);
 	return scan_path(scan, p, path, name, what);
 }

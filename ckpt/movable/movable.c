@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Finds the reasons why a job cannot move (see movable.h). Checks each process itself (namespaces,
- * tracer, personality, timers), and calls files.c, sockets.c and shared_files.c for the rest.
- * Sockets and pipes come after all processes, because their other ends may belong to any of them.
+ * tracer, personality, timers, signals), and calls files.c, sessions.c, sockets.c and
+ * shared_files.c for the rest. Sockets and pipes come after all processes, because their other ends
+ * may belong to any of them.
  */
 #include "ckpt/movable/movable.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,12 +25,14 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 
 #define REASON_MAX 400
 #define SEARCHES 4
+#define EXEC_MS 1000 /* how long the child of a vfork() may take to execute its program */
 
 const char *const scan_ns_names[_SCAN_NS_COUNT] = {
 	[SCAN_NS_PID] = "pid",       [SCAN_NS_MNT] = "mnt",   [SCAN_NS_USER] = "user",
@@ -111,7 +116,7 @@ static void parse_ns_pids(const char *status, unsigned int job_depth, struct sca
 	}
 }
 
-static int read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret)
+int scan_read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret)
 {
 	_cleanup_free_ char *status = NULL;
 	int r = proc_read(pid, "status", &status);
@@ -122,6 +127,7 @@ static int read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret
 	ret->pid = ret->inner_pid = pid;
 	parse_comm(status, ret->comm, sizeof(ret->comm));
 	ret->state = *status_field(status, "\nState:\t");
+	ret->parent = (pid_t)strtol(status_field(status, "\nPPid:"), NULL, 10);
 	ret->tracer = (pid_t)strtol(status_field(status, "\nTracerPid:"), NULL, 10);
 	ret->threads = (unsigned int)strtoul(status_field(status, "\nThreads:"), NULL, 10);
 	parse_ns_pids(status, job_depth, ret);
@@ -209,6 +215,49 @@ static void check_timers(struct scan *scan, const struct scan_proc *p)
 	}
 }
 
+static int has_pending_trap(void *arg, pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *status = NULL;
+	uint64_t pending;
+	char name[48];
+
+	(void)arg;
+	snprintf(name, sizeof(name), "task/%d/status", (int)tid);
+	if (proc_read(pid, name, &status) < 0)
+		return false;
+	pending = strtoull(status_field(status, "\nSigPnd:"), NULL, 16) |
+		  strtoull(status_field(status, "\nShdPnd:"), NULL, 16);
+	return pending >> (SIGTRAP - 1) & 1;
+}
+
+/* criu needs SIGTRAP itself, to run its code in the process. */
+static void check_signals(struct scan *scan, const struct scan_proc *p)
+{
+	if (tasks_each_thread_of(p->pid, has_pending_trap, NULL) > 0)
+		scan_add_reason(scan, p,
+				"has a SIGTRAP pending: try again when it has taken the signal.");
+}
+
+/*
+ * A move waits until the child of a vfork() has executed its program, so only a child that takes
+ * long is an obstacle. The guest itself deals with one that a signal has stopped.
+ */
+static void check_vfork(struct scan *scan, const struct scan_proc *p)
+{
+	const int64_t until = clock_ms() + EXEC_MS;
+	struct proc_stat st;
+
+	/* Do not wait if the job stays anyway. */
+	while (!scan->result->count && tasks_is_memory_shared(p->pid, p->parent) &&
+	       proc_stat(p->pid, &st) == 0 && st.state != 'T') {
+		if (clock_ms() > until)
+			scan_add_reason(scan, p,
+					"shares its parent's memory (vfork): try again when it has "
+					"executed a program.");
+		(void)poll(NULL, 0, 1);
+	}
+}
+
 int scan_process(struct scan *scan, const struct scan_proc *p)
 {
 	pid_t tracer = p->tracer;
@@ -232,6 +281,8 @@ int scan_process(struct scan *scan, const struct scan_proc *p)
 	check_namespaces(scan, p);
 	check_personality(scan, p);
 	check_timers(scan, p);
+	check_signals(scan, p);
+	check_vfork(scan, p);
 	r = check_links(scan, p);
 	if (r == 0)
 		r = scan_fds(scan, p);
@@ -362,7 +413,7 @@ static int read_init(struct scan *scan, pid_t init)
 {
 	int r;
 
-	r = read_process(init, 0, &scan->init);
+	r = scan_read_process(init, 0, &scan->init);
 	if (r < 0)
 		return r;
 	for (int i = 0; i < _SCAN_NS_COUNT; i++)
@@ -381,7 +432,7 @@ static int check_processes(struct scan *scan)
 	if (n < 0)
 		return n;
 	for (int i = 0; i < n; i++) {
-		r = read_process(list[i], scan->init.pid_ns_depth, &p);
+		r = scan_read_process(list[i], scan->init.pid_ns_depth, &p);
 		if (r == 0)
 			r = scan_process(scan, &p);
 		/* A process may exit during the check. */
@@ -405,6 +456,21 @@ static int check_shared_files(struct scan *scan)
 	return 0;
 }
 
+static int check_job(struct scan *scan)
+{
+	int r = scan_sessions(scan);
+
+	/* Such a family is often large, and the descriptors of all its members would take long. */
+	if (r < 0 || scan->result->count)
+		return r;
+	r = check_processes(scan);
+	if (r == 0)
+		r = scan_sockets(scan);
+	if (r == 0)
+		r = scan_pipes(scan);
+	return r < 0 ? r : check_shared_files(scan);
+}
+
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count)
 {
@@ -415,13 +481,7 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 
 	r = read_init(&scan, init);
 	if (r == 0)
-		r = check_processes(&scan);
-	if (r == 0)
-		r = scan_sockets(&scan);
-	if (r == 0)
-		r = scan_pipes(&scan);
-	if (r == 0)
-		r = check_shared_files(&scan);
+		r = check_job(&scan);
 	free(scan.mounts);
 	free(scan.sockets.list);
 	free(scan.pipes.list);

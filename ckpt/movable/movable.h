@@ -17,7 +17,7 @@ struct movable {
 	size_t count;
 };
 
-/* movable.c, with the checks in files.c and sockets.c */
+/* movable.c, with the checks in files.c, sessions.c and sockets.c */
 
 /*
  * Checks every process in @cgroup, which may be running or frozen. @init is the job's pid 1 as this

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state and helpers that movable.c, files.c and sockets.c share while movable_check() scans a
- * job.
+ * The state and helpers that movable.c, files.c, sessions.c and sockets.c share while
+ * movable_check() scans a job.
  */
 #ifndef MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
 #define MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
@@ -33,7 +33,7 @@ struct scan_proc {
 	char comm[32];
 	char state;
 	unsigned int threads;
-	pid_t tracer;
+	pid_t parent, tracer;
 	unsigned int pid_ns_depth; /* of its pid namespace below ours */
 };
 
@@ -61,6 +61,7 @@ struct scan {
 	const ino_t *stdio; /* inodes of the pipes whose other end the guest holds */
 	size_t stdio_count;
 	struct scan_end_list sockets, pipes;
+	size_t unread_bytes; /* of the TCP connections that have ended */
 };
 
 /* movable.c */
@@ -79,6 +80,8 @@ int scan_process(struct scan *scan, const struct scan_proc *p);
 /* files.c */
 int scan_fds(struct scan *scan, const struct scan_proc *p);
 int scan_maps(struct scan *scan, const struct scan_proc *p);
+/* sessions.c */
+int scan_sessions(struct scan *scan);
 /* sockets.c */
 int scan_sockets(struct scan *scan);
 int scan_pipes(struct scan *scan);
@@ -95,6 +98,8 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 
 /* movable.c */
 
+/* @job_depth is the pid_ns_depth of the job's init, or 0 to read that process itself. */
+int scan_read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret);
 /* Returns a copy of the process's descriptor, or a negative errno. */
 int endpoint_copy_fd(const struct scan_end *e);
 bool scan_is_stdio(const struct scan *scan, uint64_t ino);

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The part of movable_check() that checks sockets and pipes. Refuses those whose other end is
- * outside the job. Unless the job has its own network, also refuses TCP connections, sockets bound
- * to an address that other nodes lack, and sockets with waiting datagrams or connections. Also
- * implements movable_waiting().
+ * outside the job. Unless the job has its own network, also refuses open TCP connections, sockets
+ * bound to an address that other nodes lack, and sockets with waiting datagrams or connections.
+ * Also implements movable_waiting().
  */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/udp.h>
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
@@ -25,6 +26,7 @@
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -98,6 +100,18 @@ static void check_bound(struct scan *scan, const struct scan_end *e, int fd, con
 		kind, text, e->fd);
 }
 
+static void check_ended(struct scan *scan, const struct scan_end *e, int fd)
+{
+	const size_t unread = socket_unread_bytes(fd);
+
+	scan->unread_bytes += unread;
+	if (unread && scan->unread_bytes > UNREAD_INPUT_MAX)
+		scan_add_reason(scan, &e->proc,
+				"has more than 1 MiB left to read from TCP connections that have "
+				"ended (descriptor %d): try again" NET_ADVICE,
+				e->fd);
+}
+
 static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	struct tcp_info info = {0};
@@ -112,6 +126,8 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 				"has %u connections that wait to be accepted (descriptor %d): try "
 				"again" NET_ADVICE,
 				info.tcpi_unacked, e->fd);
+	} else if (connection_has_ended(fd)) {
+		check_ended(scan, e, fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
 		check_bound(scan, e, fd, "TCP");
 	} else {
@@ -160,10 +176,23 @@ static void check_udp(struct scan *scan, const struct scan_end *e, int fd)
 		check_bound(scan, e, fd, "UDP");
 }
 
+static bool is_corked(int fd)
+{
+	socklen_t len = sizeof(int);
+	int value = 0;
+
+	return getsockopt(fd, IPPROTO_UDP, UDP_CORK, &value, &len) == 0 && value;
+}
+
 static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
 {
 	int type = get_socket_option(fd, SO_TYPE), protocol = get_socket_option(fd, SO_PROTOCOL);
 
+	if (type == SOCK_DGRAM && is_corked(fd))
+		scan_add_reason(scan, &e->proc,
+				"has a UDP socket with the option UDP_CORK (descriptor %d): try "
+				"again when that is off.",
+				e->fd);
 	if (scan->own_network && (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP))
 		return;
 	if (type == SOCK_STREAM && protocol == IPPROTO_TCP)
@@ -322,6 +351,17 @@ static void check_unix(struct scan *scan, struct diag *d, const struct scan_end 
 		refuse_outside_peer(scan, e);
 }
 
+static void check_unix_input(struct scan *scan, const struct scan_end *e, int fd)
+{
+	const char *what = unix_datagrams_obstacle(scan->cgroup, fd);
+
+	/* criu refuses all control messages but descriptors. */
+	if (get_socket_option(fd, SO_PASSCRED) == 1 && socket_unread_bytes(fd))
+		what = "a message with its sender's credentials";
+	if (what)
+		scan_add_reason(scan, &e->proc, UNIX_DATAGRAM_REASON, what, e->fd);
+}
+
 /* ------------------------------------------------------------------ all sockets */
 
 static const char *family_name(int domain)
@@ -358,6 +398,7 @@ static int check_socket(struct scan *scan, struct diag *d, const struct scan_end
 	case AF_UNIX:
 		if (!name_service_is_connection(fd))
 			check_unix(scan, d, e);
+		check_unix_input(scan, e, fd);
 		/*
 		 * criu would have no name to listen on: the old one may belong to another socket by
 		 * now.

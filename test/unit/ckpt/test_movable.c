@@ -4,10 +4,12 @@
  * of its own. The child acts as the job, so its mounts and namespaces count as the job's.
  */
 #include <arpa/inet.h>
+#include <netinet/udp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -480,6 +482,245 @@ static void test_deleted(void **state)
 	expect(make_large_deleted, "takes more than 1 GiB");
 }
 
+/* ------------------------------------------------------------------ what criu refuses */
+
+static int make_corked(void)
+{
+	const int on = 1;
+
+	close_others();
+	return setsockopt(socket(AF_INET, SOCK_DGRAM, 0), IPPROTO_UDP, UDP_CORK, &on, sizeof(on));
+}
+
+static int make_empty_datagram(void)
+{
+	int s[2];
+
+	close_others();
+	return socketpair(AF_UNIX, SOCK_DGRAM, 0, s) < 0 || send(s[0], "", 0, 0) < 0;
+}
+
+static int make_credentials(void)
+{
+	const int on = 1;
+	int s[2];
+
+	close_others();
+	return socketpair(AF_UNIX, SOCK_STREAM, 0, s) < 0 ||
+	       setsockopt(s[1], SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) < 0 ||
+	       send(s[0], "x", 1, 0) < 0;
+}
+
+/* Sends from a socket of the test, to which the kernel gives an abstract name. */
+static int outsider = -1;
+
+static int make_foreign_datagram(void)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+	const int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
+	socklen_t len = sizeof(a);
+
+	close_others();
+	return bind(outsider, (struct sockaddr *)&a, sizeof(sa_family_t)) < 0 ||
+	       bind(fd, (struct sockaddr *)&a, sizeof(sa_family_t)) < 0 ||
+	       getsockname(fd, (struct sockaddr *)&a, &len) < 0 ||
+	       sendto(outsider, "x", 1, 0, (struct sockaddr *)&a, len) < 0 || close(outsider) < 0;
+}
+
+static int make_watch(void)
+{
+	close_others();
+	return inotify_add_watch(inotify_init(), "/proc/self/exe", IN_DELETE_SELF) < 0;
+}
+
+static int make_unread_event(void)
+{
+	const int fd = inotify_init();
+
+	close_others();
+	return inotify_rm_watch(fd, inotify_add_watch(fd, "/", IN_DELETE_SELF)); /* IN_IGNORED */
+}
+
+static void test_unread(void **state)
+{
+	(void)state;
+	expect(make_watch, "");
+	expect(make_unread_event, "has unread inotify events");
+	expect(make_corked, "has a UDP socket with the option UDP_CORK");
+	expect(make_empty_datagram, "has not yet read an empty datagram");
+	expect(make_credentials, "has not yet read a message with its sender's credentials");
+	outsider = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	expect(make_foreign_datagram, "a datagram from a socket that the job does not hold");
+	close(outsider);
+}
+
+static int make_pidfd(void)
+{
+	close_others();
+	return syscall(SYS_pidfd_open, getpid(), 0) < 0;
+}
+
+static int make_thread_pidfd(void)
+{
+	close_others();
+	return syscall(SYS_pidfd_open, getpid(), O_EXCL /* PIDFD_THREAD */) < 0;
+}
+
+static void test_pidfd(void **state)
+{
+	(void)state;
+	expect(make_pidfd, "");
+	expect(make_thread_pidfd, "has a pidfd of a single thread");
+}
+
+static void *wait_for_ever(void *arg)
+{
+	for (;;)
+		pause();
+	return arg;
+}
+
+static int make_pending_trap(void)
+{
+	pthread_t thread;
+	sigset_t trap;
+
+	close_others();
+	sigemptyset(&trap);
+	sigaddset(&trap, SIGTRAP);
+	return sigprocmask(SIG_BLOCK, &trap, NULL) ||
+	       pthread_create(&thread, NULL, wait_for_ever, NULL) || pthread_kill(thread, SIGTRAP);
+}
+
+static void test_trap(void **state)
+{
+	(void)state;
+	expect(make_pending_trap, "has a SIGTRAP pending");
+}
+
+static int make_breaking_lease(void)
+{
+	char name[] = "/tmp/movable.XXXXXX";
+	int r;
+
+	close_others();
+	signal(SIGIO, SIG_IGN);
+	r = close(mkstemp(name)) < 0 || fcntl(open(name, O_RDONLY), F_SETLEASE, F_RDLCK) < 0 ||
+	    open(name, O_WRONLY | O_NONBLOCK) >= 0;
+	return unlink(name) < 0 || r;
+}
+
+static void test_lease(void **state)
+{
+	(void)state;
+	expect(make_breaking_lease, "has a lease that it was asked to give up");
+}
+
+static int pause_for_ever(void *arg)
+{
+	return wait_for_ever(arg) != NULL;
+}
+
+static int make_shared_memory_child(void)
+{
+	static char stack[65536] __attribute__((aligned(16)));
+
+	close_others();
+	return clone(pause_for_ever, stack + sizeof(stack), CLONE_VM | SIGCHLD, NULL) < 0;
+}
+
+static void test_vfork(void **state)
+{
+	(void)state;
+	expect(make_shared_memory_child, "shares its parent's memory");
+}
+
+/* ------------------------------------------------------------------ sessions */
+
+static int do_nothing(void)
+{
+	return 0;
+}
+
+/* Forks a child that calls @fn and stays. Returns its pid once @fn has returned. */
+static pid_t fork_and_stay(int (*fn)(void))
+{
+	pid_t pid = -1;
+	int done[2];
+	char b;
+
+	if (pipe(done) == 0 && (pid = fork()) == 0) {
+		close(done[0]);
+		if (fn() == 0 && write(done[1], "x", 1) == 1 && close(done[1]) == 0)
+			wait_for_ever(NULL);
+		_exit(1);
+	}
+	close(done[1]);
+	if (read(done[0], &b, 1) != 1)
+		pid = -1;
+	close(done[0]);
+	return pid;
+}
+
+/* Adopts a daemon: a grandchild whose parent has founded a session and exited. */
+static int adopt_daemon(void)
+{
+	pid_t pid;
+	int status;
+
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0)
+		return -1;
+	pid = fork();
+	if (pid == 0)
+		_exit(setsid() < 0 || (fork() == 0 && wait_for_ever(NULL)));
+	return waitpid(pid, &status, 0) != pid || status;
+}
+
+static int make_daemon(void)
+{
+	close_others();
+	return adopt_daemon();
+}
+
+static int make_subreaper(void)
+{
+	close_others();
+	return fork_and_stay(adopt_daemon) < 0;
+}
+
+static int leave_child_behind(void)
+{
+	return fork_and_stay(do_nothing) < 0 || setsid() < 0;
+}
+
+static int make_late_session(void)
+{
+	close_others();
+	return fork_and_stay(leave_child_behind) < 0;
+}
+
+static int leave_own_group(void)
+{
+	const pid_t former = getpgrp();
+
+	return setpgid(0, 0) < 0 || fork_and_stay(do_nothing) < 0 || setpgid(0, former) < 0;
+}
+
+static int make_left_group(void)
+{
+	close_others();
+	return setpgid(0, 0) < 0 || fork_and_stay(leave_own_group) < 0;
+}
+
+static void test_sessions(void **state)
+{
+	(void)state;
+	expect(make_daemon, "");
+	expect(make_late_session, "");
+	expect(make_subreaper, "is in a session that its present parent cannot have passed on");
+	expect(make_left_group, "is in a process group that its leader has left");
+}
+
 /* ------------------------------------------------------------------ foreign mounts */
 
 static int fd_on_mount = -1;
@@ -593,6 +834,9 @@ int main(void)
 		cmocka_unit_test(test_namespace),     cmocka_unit_test(test_deleted),
 		cmocka_unit_test(test_foreign_mount), cmocka_unit_test(test_busy_family),
 		cmocka_unit_test(test_gone),          cmocka_unit_test(test_timer),
+		cmocka_unit_test(test_unread),        cmocka_unit_test(test_pidfd),
+		cmocka_unit_test(test_trap),          cmocka_unit_test(test_lease),
+		cmocka_unit_test(test_sessions),      cmocka_unit_test(test_vfork),
 	};
 
 	/* Inherited descriptors must not count as the job's. */
