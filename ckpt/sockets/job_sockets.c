@@ -138,6 +138,7 @@ static int collect_socket(void *arg, pid_t pid, int number, int fd)
 		return -errno;
 	s->list[s->count++] = (struct job_socket){
 		.pid = c->inner_pid,
+		.node_pid = pid,
 		.number = number,
 		.fd = copy,
 		.inode = st.st_ino,

@@ -18,7 +18,8 @@
 
 /* A TCP, UDP or unix socket that a process of the job holds. */
 struct job_socket {
-	pid_t pid; /* in the job's pid namespace */
+	pid_t pid;      /* in the job's pid namespace */
+	pid_t node_pid; /* in ours */
 	int number;
 	int fd; /* our copy */
 	ino_t inode;

@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <linux/sockios.h>
 
+#include "ckpt/process/tasks.h"
 #include "ckpt/sockets/sockets_priv.h"
 #include "ckpt/sockets/unread_input.h"
 #include "common/cleanup.h"
@@ -280,19 +281,23 @@ static int stand_in_for(const Sockets__UnixDatagram *d, int beside)
 	return bind(fd, &n.sa, n.len) < 0 ? -errno : steal_fd(&fd);
 }
 
-static int send_again(const struct job_sockets *s, const Sockets__UnixDatagram *d, int receiver,
-		      const struct name *to)
+static int send_again(const struct job_sockets *s, const Sockets__UnixDatagram *d,
+		      const struct job_socket *receiver, const struct name *to)
 {
 	const struct job_socket *own = d->has_pid ? job_sockets_find(s, d->pid, d->fd) : NULL;
-	_cleanup_fd_ int stand_in = d->has_pid ? -EBADMSG : stand_in_for(d, receiver);
+	_cleanup_fd_ int stand_in = d->has_pid ? -EBADMSG : stand_in_for(d, receiver->fd);
 	const int fd = own && own->family == AF_UNIX ? own->fd : stand_in;
+	int r, back;
 
 	if (fd < 0)
 		return fd;
-	if (sendto(fd, d->data.data, d->data.len, MSG_DONTWAIT | MSG_NOSIGNAL, &to->sa, to->len) <
-	    0)
-		return -errno;
-	return 0;
+	/* Sending needs the right to write to the socket's file, which root may lack. */
+	r = tasks_become_user_of(receiver->node_pid);
+	if (r == 0 && sendto(fd, d->data.data, d->data.len, MSG_DONTWAIT | MSG_NOSIGNAL, &to->sa,
+			     to->len) < 0)
+		r = -errno;
+	back = file_user_become_root();
+	return r < 0 ? r : back;
 }
 
 int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q)
@@ -318,6 +323,6 @@ int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q
 	for (size_t i = 0; i < q->n_datagrams; i++)
 		(void)recv(at->fd, NULL, 0, MSG_DONTWAIT);
 	for (size_t i = 0; r == 0 && i < q->n_datagrams; i++)
-		r = send_again(s, q->datagrams[i], at->fd, &to);
+		r = send_again(s, q->datagrams[i], at, &to);
 	return r;
 }
