@@ -127,7 +127,7 @@ static ssize_t peek_header(int fd, struct name *ret_sender)
 {
 	struct name n = {.len = sizeof(n.room)};
 	const ssize_t len =
-		recvfrom(fd, NULL, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT, &n.sa, &n.len);
+		recvfrom(fd, &(char){0}, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT, &n.sa, &n.len);
 
 	*ret_sender = n;
 	return len < 0 ? -errno : len;
@@ -321,7 +321,7 @@ int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q
 		to.len = sizeof(to.un);
 	}
 	for (size_t i = 0; i < q->n_datagrams; i++)
-		(void)recv(at->fd, NULL, 0, MSG_DONTWAIT);
+		(void)recv(at->fd, &(char){0}, 0, MSG_DONTWAIT);
 	for (size_t i = 0; r == 0 && i < q->n_datagrams; i++)
 		r = send_again(s, q->datagrams[i], at, &to);
 	return r;

@@ -17,10 +17,8 @@ static int read_input(const char *cgroup, bool own_network, Sockets__Input *to, 
 			r = unix_datagrams_read(&s, at, to, e);
 		else if (at->tcp && !at->listens && !own_network)
 			r = ended_read(at, to, e);
-		if (r == 0 && sockets__input__get_packed_size(to) > UNREAD_INPUT_MAX)
-			r = -EFBIG;
 	}
-	return r;
+	return r == 0 && sockets__input__get_packed_size(to) > UNREAD_INPUT_MAX ? -EFBIG : r;
 }
 
 int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData *ret, struct err *e)
