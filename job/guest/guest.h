@@ -378,6 +378,8 @@ void guest_sockets_init(struct guest *g);
  * still change the job's directories for a moment.
  */
 void guest_sockets_schedule(struct guest *g);
+/* Removes the second names of the source's sockets. Call it after the commit, before the thaw. */
+void guest_sockets_arrive(struct guest *g);
 /*
  * Cancels that when a new move begins, whose worker takes over. The move must wait while
  * guest_sockets_is_busy() is true.

@@ -175,6 +175,8 @@ static void run_restored_job(struct guest *g)
 	struct err e = {0};
 	int r;
 
+	if (g->move.id)
+		guest_sockets_arrive(g);
 	guest_network_run(g);
 	r = stdio_thaw(&g->stdio);
 	if (r < 0)

@@ -4,10 +4,14 @@
  * can no longer remove the first (ckpt/state/named_sockets.h). This file then restores the single
  * name. A child process does that, because home's files may hang and the guest must not.
  */
+#include <poll.h>
 #include <signal.h>
 #include <sys/pidfd.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -17,6 +21,7 @@
 /* An unreachable node gives up its copy long before this time has passed. */
 #define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)
 #define HANG_SECONDS 60
+#define ARRIVAL_MS 1000
 
 static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
@@ -28,15 +33,10 @@ static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 	g->sockets.pid = 0;
 }
 
-static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
+static void fork_renamer(struct guest *g)
 {
-	struct guest *g = w->data;
 	struct guest_sockets *s = &g->sockets;
 
-	(void)revents;
-	ev_timer_stop(loop, w);
-	if (!g->init || g->move.id)
-		return;
 	s->pid = cgroup_fork(NULL, 0, &s->pidfd);
 	if (s->pid == 0) {
 		/* Hold no descriptor whose close others wait for: home's files may hang. */
@@ -50,6 +50,39 @@ static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 		s->pid = 0;
 	else
 		guest_io(g, &s->io, s->pidfd, EV_READ);
+}
+
+static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+
+	(void)revents;
+	ev_timer_stop(loop, w);
+	if (g->init && !g->move.id)
+		fork_renamer(g);
+}
+
+static int has_path(void *arg, pid_t pid, int number, int fd)
+{
+	struct sockaddr_un a = {0};
+	socklen_t len = sizeof(a);
+
+	(void)arg;
+	(void)pid;
+	(void)number;
+	return getsockname(fd, (struct sockaddr *)&a, &len) == 0 && a.sun_family == AF_UNIX &&
+	       a.sun_path[0];
+}
+
+/* The source removes the second names too, but by then the job may have tried an rmdir(). */
+void guest_sockets_arrive(struct guest *g)
+{
+	if (tasks_each_socket(g->cgroup, has_path, NULL) <= 0)
+		return;
+	fork_renamer(g);
+	if (g->sockets.pid)
+		(void)poll(&(struct pollfd){.fd = g->sockets.pidfd, .events = POLLIN}, 1,
+			   ARRIVAL_MS);
 }
 
 void guest_sockets_schedule(struct guest *g)

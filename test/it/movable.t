@@ -319,6 +319,18 @@ server() {
 }
 try "a server answers on its unix socket after successful and failed moves" server
 
+# The source pauses before it removes the socket's second name.
+arrival() {
+	odd server
+	test_number ckpt/commit pause n1
+	lab sh n1 mosixctl migrate "$(job_id server)" n2
+	wait_for 10 one_name
+	lab sh n1 rm -r /run/mosix-fail
+	lab sh n1 mosixctl kill "$(job_id server)"
+	wait_for 10 job_ended server
+}
+try "a job that arrives finds no second name of its socket, however slow the source is" arrival
+
 # criu removes any file that has the name of a socket that it restores.
 taken_name() {
 	local before
