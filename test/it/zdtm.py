@@ -22,8 +22,9 @@ LIMIT_S = 120  # ends a test that hangs
 START_S = 20  # some tests that need root hang at their start
 # The verdict of these tests is a race, also without MOSIX: this one signals a thread that is exiting.
 NO_VERDICT = {"pidfd_of_thread"}
-# These wait for ever for a client that criu's own driver would start.
-LEFT_OUT = "net_lock_socket_*"
+# These wait for ever at their start: for a child that needed root, or for a client that criu's own driver would start.
+LEFT_OUT = ("different_creds", "thread_different_uid_gid", "netns_sub", "tempfs_overmounted01", "tempfs_subns",
+            "mntns_ghost", "mntns_ro_root", "mntns_root_bind*", "sk-unix-mntns", "net_lock_socket_*")
 
 # The job's main process. Its arguments are the test's command line; NAME.out appears when the test exits.
 SCRIPT = """
@@ -71,7 +72,7 @@ class Job:
             if answer.get("movable"):
                 break
             reasons = " ".join(answer.get("reasons", []))
-            if reasons and not re.search("cannot be (inspected|listed)|cannot tell|not running here", reasons):
+            if reasons and not re.search("cannot be (inspected|listed)|not running here", reasons):
                 return reasons
             time.sleep(0.2)
         return None
@@ -123,13 +124,17 @@ def classify(suite, command, options):
     return fault[0], f"{fault[1]} {result[1]}"
 
 
+def matches(name, patterns):
+    return any(fnmatch.fnmatchcase(name, p) for p in patterns)
+
+
 def main():
     suite, patterns = sys.argv[1], sys.argv[2:] or ["*"]
     with open(os.path.join(suite, "commands"), encoding="ascii") as f:
         commands = [line.split() for line in f]
     for command in commands:
         name = os.path.basename(command[0])
-        if fnmatch.fnmatchcase(name, LEFT_OUT) or not any(fnmatch.fnmatchcase(name, p) for p in patterns):
+        if matches(name, LEFT_OUT) or not matches(name, patterns):
             continue
         for options in [], ["--net"]:
             result, remark = classify(suite, command, options)
