@@ -37,7 +37,6 @@
 
 #include "ckpt/engine/engine.h"
 #include "ckpt/memory/write_rate.h"
-#include "ckpt/process/file_user.h"
 #include "ckpt/sockets/live_sockets.h"
 #include "common/net/channel.h"
 #include "common/net/preamble.h"
@@ -209,11 +208,6 @@ struct guest {
 
 	ev_prepare prepare;
 };
-
-static inline struct file_user guest_file_user(const struct guest *g)
-{
-	return (struct file_user){g->spec->uid, g->spec->gid, g->spec->groups, g->spec->n_groups};
-}
 
 /* daemon_connection.c */
 int guest_daemon_init(struct guest *g);

@@ -20,6 +20,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
+#include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 
 #define FDINFO_MAX 65536
@@ -229,7 +230,7 @@ static int find_lasting(const struct guest *g, const struct question *q, struct 
 
 static int find_obstacles(struct guest *g, const void *question, void *answer)
 {
-	const struct file_user user = guest_file_user(g);
+	const struct file_user user = job_spec_user(g->spec);
 	const struct question *q = question;
 	struct obstacles *ret = answer;
 	int r = file_reader_become(&user);

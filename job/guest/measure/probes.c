@@ -8,6 +8,7 @@
 
 #include "common/clock.h"
 #include "common/system/cgroup.h"
+#include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/open_rate.h"
@@ -62,7 +63,7 @@ static void on_writes(struct guest *g, void *answer)
 
 static int measure_opens(struct guest *g, const void *question, void *ret)
 {
-	const struct file_user user = guest_file_user(g);
+	const struct file_user user = job_spec_user(g->spec);
 
 	(void)question;
 	return open_rate_measure(g->init, &user, ret);
