@@ -474,6 +474,15 @@ static int check_criu_progress(struct destination *d)
 	return r < 0 ? r : 0;
 }
 
+/*
+ * True while the source's criu works, which may send nothing for a long time. The arbiter hears of
+ * its progress, and ends the move if there is none.
+ */
+static bool awaits_dump(const struct destination *d)
+{
+	return d->cmd && !d->checkpoint && !d->images_complete;
+}
+
 static int destination_poll(struct destination *d, struct pollfd *p)
 {
 	int r;
@@ -486,7 +495,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	while (r < 0 && errno == EINTR);
 	if (r < 0)
 		return -errno;
-	d->idle_ms = r ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
+	d->idle_ms = r || awaits_dump(d) ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
 	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
