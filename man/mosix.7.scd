@@ -98,6 +98,9 @@ refused move does not affect the job.
 - an open _/dev/tty_ that refers to the job's own terminal (a move waits briefly for the job to
   close it);
 - a deleted directory, a deleted file that takes more than 1 GiB, or a file below _/proc/PID/task_;
+- another user's file that the job's user may not use as the move needs: a deleted file that the job
+  cannot read, a named pipe that the user may not both read and write, or a file that has lost one
+  of several names and that the user may not link under that name again;
 - a deleted file that a process outside the job also has open, if either of them can write to it;
 - a shared mapping of a file that the job opened for writing, if a process outside the job maps the
   file on the same node and no process holds an *fcntl*(2) lock on it;

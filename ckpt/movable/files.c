@@ -17,6 +17,7 @@
 #include <linux/magic.h>
 
 #include "ckpt/movable/movable_priv.h"
+#include "ckpt/movable/user_rights.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -75,6 +76,7 @@ static bool is_on_job_mount(const struct scan *scan, uint64_t mount)
 int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
 	      const char *what)
 {
+	const char *lacking;
 	struct statx st;
 
 	/*
@@ -101,6 +103,8 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 	else if (has_prefix(name, "/proc/") && strstr(name, "/task/"))
 		scan_add_reason(scan, p, "has %s %s: files of threads cannot move, close it.", name,
 				what);
+	else if ((lacking = user_rights_lacking(p->pid, path, name, &st)))
+		scan_add_reason(scan, p, "has %s %s, %s: close it.", name, what, lacking);
 	return 0;
 }
 

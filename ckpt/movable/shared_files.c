@@ -109,6 +109,11 @@ static int add_candidate(void *arg, const struct proc_file *file)
 	return -ENOMEM;
 }
 
+static int reopen_place(void *place)
+{
+	return fd_reopen(*(const int *)place, O_RDONLY | O_NONBLOCK);
+}
+
 /*
  * Returns a descriptor, or a negative value. Checks the file first: the job is running, so the
  * /proc link may lead to a device by now.
@@ -117,11 +122,14 @@ static int open_candidate(const struct candidate *c)
 {
 	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
 	struct stat st;
+	int fd;
 
 	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != c->key.dev ||
 	    st.st_ino != c->key.ino)
 		return -1;
-	return file_reader_reopen(place, O_RDONLY | O_NONBLOCK);
+	/* The user may have lost the permission since the job opened the file. */
+	fd = file_reader_as_user(reopen_place, &place);
+	return fd == -EACCES ? reopen_place(&place) : fd;
 }
 
 static bool has_record_lock(const struct candidate *c)

@@ -9,8 +9,6 @@
 #include <unistd.h>
 #include <linux/capability.h>
 
-#include "common/fd.h"
-
 struct capabilities {
 	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
 };
@@ -39,7 +37,7 @@ int file_reader_become(const struct file_user *user)
 	return capabilities_call(SYS_capset, &c);
 }
 
-int file_reader_reopen(int fd, int flags)
+int file_reader_as_user(int (*fn)(void *arg), void *arg)
 {
 	struct capabilities c, none;
 	int r = capabilities_call(SYS_capget, &c);
@@ -50,9 +48,9 @@ int file_reader_reopen(int fd, int flags)
 	none.sets[0].effective = none.sets[1].effective = 0;
 	r = capabilities_call(SYS_capset, &none);
 	if (r == 0)
-		r = fd_reopen(fd, flags);
+		r = fn(arg);
 	(void)capabilities_call(SYS_capset, &c);
-	return r == -EACCES ? fd_reopen(fd, flags) : r;
+	return r;
 }
 
 int file_reader_ioctl(int fd, unsigned long request, void *arg)

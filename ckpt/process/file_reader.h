@@ -13,8 +13,8 @@
  * So the thread must not use a path that the job can influence. Returns 0 or a negative errno.
  */
 int file_reader_become(const struct file_user *user);
-/* Like fd_reopen(). Uses that extra right only if the user has lost their own. */
-int file_reader_reopen(int fd, int flags);
+/* Calls @fn without that extra right, and returns its result or a negative errno. */
+int file_reader_as_user(int (*fn)(void *arg), void *arg);
 /* Calls ioctl() as root, as mosix-mfs demands (common/mfs_ioctl.h), whoever the thread is now. */
 int file_reader_ioctl(int fd, unsigned long request, void *arg);
 

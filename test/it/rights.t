@@ -335,6 +335,21 @@ unreadable_contents() {
 }
 try "a checkpoint does not copy a deleted file that the job cannot read" unreadable_contents
 
+# obstacle PREPARE FLAGS CHANGE REASON: root prepares d/file, the job opens it, and root changes it
+obstacle() {
+	new_work
+	as_root "cd $work && mkdir d && $1"
+	start_python "fd = os.open('d/file', $2)" 1
+	as_root "cd $work && $3"
+	assert_match "$(as_alice "mosixctl explain $job")" "$work/d/file.*$4"
+	end_job
+}
+try "explain names such a file" obstacle 'install -m 622 /dev/null d/file' os.O_WRONLY 'rm d/file' 'may not read'
+try "explain names a pipe that the user may only read" \
+	obstacle 'mkfifo d/file' 'os.O_RDONLY | os.O_NONBLOCK' true 'may not both read and write'
+try "explain names a file that the user cannot link again" \
+	obstacle 'install -o alice /dev/null other && ln other d/file' os.O_RDONLY 'rm d/file' 'may not create files'
+
 # ---------------------------------------------------------------- the libraries
 
 without_library() { # NODE
