@@ -126,13 +126,19 @@ error message names the file.
 ## What the destination needs
 
 Jobs move only between nodes with the same kind of CPU. The destination must have all CPU features
-of every node on which the job has run.
+of every node on which the job has run. It must also have the same registers, and no more: a
+program reserves room for them when it starts. So jobs move in neither direction between a CPU with
+AVX-512 and one without. The same holds for checkpoints. Flags of the BIOS, the kernel or a
+hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
 
 Before a move begins, the destination must have enough free memory for the whole job.
 
 ## What a move changes
 
 The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
+
+*CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint
+they continue where they were saved.
 
 A deleted file that is still open moves as a copy, which has a different inode number and belongs to
 the job's user. If that user cannot create files in its directory, as with a library that an upgrade

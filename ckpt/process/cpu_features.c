@@ -9,167 +9,45 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/word_list.h"
 #if defined(__x86_64__)
 #include <cpuid.h>
 #endif
 
 #define CPUINFO_MAX (16u << 20)
-#define NAMED_MAX 8 /* most missing flags that a message names */
+#define XSAVE_LEAF 0xd /* of the instruction CPUID */
+#define NAMED_MAX 8    /* most missing flags that a message names */
 
-/* Flags for the kernel, firmware or hypervisor, which programs cannot use or notice. Sorted. */
-static const char *const invisible[] = {
-	"acpi",
-	"aperfmperf",
-	"apic",
-	"arat",
-	"arch_capabilities",
-	"arch_lbr",
-	"arch_perfmon",
-	"art",
-	"avic",
-	"bpext",
-	"brs",
-	"bts",
-	"bus_lock_detect",
-	"cat_l2",
-	"cat_l3",
-	"cdp_l2",
-	"cdp_l3",
-	"constant_tsc",
-	"cpb",
-	"cppc",
-	"cpuid",
-	"cpuid_fault",
-	"dca",
-	"de",
-	"decodeassists",
-	"ds_cpl",
-	"dtes64",
-	"dtherm",
-	"dts",
-	"epb",
-	"ept",
-	"ept_ad",
-	"erms",
-	"est",
-	"extapic",
-	"extd_apicid",
-	"flexpriority",
-	"flush_l1d",
-	"flushbyasid",
-	"fsrc",
-	"fsrm",
-	"fsrs",
-	"fzrm",
-	"hfi",
-	"ht",
-	"hw_pstate",
-	"hypervisor",
-	"ibpb",
-	"ibpb_exit_to_user",
-	"ibrs",
-	"ibrs_enhanced",
-	"ibs",
-	"ibt",
-	"ida",
-	"intel_ppin",
-	"intel_pt",
-	"invpcid",
-	"invpcid_single",
-	"irperf",
-	"kaiser",
-	"lbrv",
-	"mba",
-	"mca",
-	"mce",
-	"md_clear",
-	"monitor",
-	"msr",
-	"mtrr",
-	"nonstop_tsc",
-	"nonstop_tsc_s3",
-	"nopl",
-	"npt",
-	"nrip_save",
-	"nx",
-	"osvw",
-	"overflow_recov",
-	"pae",
-	"pat",
-	"pausefilter",
-	"pbe",
-	"pcid",
-	"pconfig",
-	"pdcm",
-	"pdpe1gb",
-	"pebs",
-	"perfctr_core",
-	"perfctr_llc",
-	"perfctr_nb",
-	"perfmon_v2",
-	"pfthreshold",
-	"pge",
-	"pln",
-	"pse",
-	"pse36",
-	"pti",
-	"pts",
-	"rdt_a",
-	"rep_good",
-	"retpoline",
-	"sdbg",
-	"skinit",
-	"smap",
-	"smca",
-	"smep",
-	"smx",
-	"split_lock_detect",
-	"ss",
-	"ssbd",
-	"stibp",
-	"succor",
-	"svm",
-	"svm_lock",
-	"tce",
-	"tm",
-	"tm2",
-	"tme",
-	"topoext",
-	"tpr_shadow",
-	"tsc_adjust",
-	"tsc_deadline_timer",
-	"tsc_known_freq",
-	"tsc_reliable",
-	"tsc_scale",
-	"umip",
-	"v_vmsave_vmload",
-	"vgif",
-	"vmcb_clean",
-	"vme",
-	"vmmcall",
-	"vmx",
-	"vnmi",
-	"vpid",
-	"wdt",
-	"x2apic",
-	"x2avic",
-	"xsaves",
-	"xtopology",
-	"xtpr",
-};
+/*
+ * The flags that stand for instructions of programs. All other flags describe the firmware, the
+ * kernel or the hypervisor. Each kernel adds some of those, so only this list can be complete.
+ */
+static const char *const instruction_families[] = {"3dnow", "amx", "apx", "avx", "bmi",
+						   "fma",   "mmx", "sse", NULL};
+static const char *const instruction_flags[] = {
+	"abm",       "ace2_en",     "ace_en",    "adx",       "aes",        "clflush", "clflushopt",
+	"clwb",      "clzero",      "cmov",      "cmpccxadd", "cx16",       "cx8",     "f16c",
+	"fpu",       "fsgsbase",    "fxsr",      "gfni",      "hle",        "lahf_lm", "lm",
+	"lwp",       "misalignsse", "movbe",     "movdir64b", "movdiri",    "movrs",   "mpx",
+	"mwaitx",    "ospke",       "pclmulqdq", "phe_en",    "pmm_en",     "pni",     "popcnt",
+	"rdpid",     "rdpru",       "rdrand",    "rdseed",    "rdtscp",     "rng_en",  "rtm",
+	"serialize", "sha512",      "sha_ni",    "sm3",       "sm4",        "ssse3",   "syscall",
+	"tbm",       "tsc",         "tsxldtrk",  "vaes",      "vpclmulqdq", "waitpkg", "xgetbv1",
+	"xop",       "xsave",       "xsavec",    "xsaveopt",  NULL};
 
 static int compare_flags(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static bool is_visible_flag(const char *flag)
+static bool is_instruction_flag(const char *flag)
 {
-	if (strncmp(flag, "cqm", 3) == 0 || strncmp(flag, "hwp", 3) == 0)
-		return false;
-	return !bsearch(&flag, invisible, sizeof(invisible) / sizeof(*invisible),
-			sizeof(*invisible), compare_flags);
+	for (const char *const *family = instruction_families; *family; family++)
+		if (strncmp(flag, *family, strlen(*family)) == 0)
+			return true;
+	return word_list_has(instruction_flags, flag);
 }
 
 /* ------------------------------------------------------------------ reading */
@@ -182,10 +60,21 @@ uint64_t cpu_xcr0(void)
 	if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_OSXSAVE))
 		return 0;
 	__asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
-	return (uint64_t)d << 32 | a;
+	return (uint64_t)d << 32 | a | TEST_NUMBER("node/more-registers", 0);
 #else
 	return 0;
 #endif
+}
+
+static uint32_t read_xsave_size(void)
+{
+#if defined(__x86_64__)
+	unsigned int a, b, c, d;
+
+	if (cpu_xcr0() && __get_cpuid_count(XSAVE_LEAF, 0, &a, &b, &c, &d))
+		return TEST_NUMBER("node/xsave-size", b);
+#endif
+	return 0;
 }
 
 void cpu_done(struct cpu *c)
@@ -303,9 +192,11 @@ int cpu_read(struct cpu *ret)
 	if (r < 0)
 		return r;
 	r = cpu_parse(ret, text);
-	if (r == 0)
-		ret->xfeatures = cpu_xcr0();
-	return r;
+	if (r < 0)
+		return r;
+	ret->xfeatures = cpu_xcr0();
+	ret->xsave_size = read_xsave_size();
+	return 0;
 }
 
 /* ------------------------------------------------------------------ comparing */
@@ -318,7 +209,7 @@ static size_t list_missing(const struct cpu *from, const struct cpu *to, char *l
 	for (size_t i = 0; i < from->flag_count; i++) {
 		const char *f = from->flags[i];
 
-		if (!is_visible_flag(f) || has_flag(to, f))
+		if (has_flag(to, f) || !is_instruction_flag(f))
 			continue;
 		if (missing < NAMED_MAX && len < size)
 			len += (size_t)snprintf(list + len, size - len, "%s%.32s",
@@ -328,9 +219,16 @@ static size_t list_missing(const struct cpu *from, const struct cpu *to, char *l
 	return missing;
 }
 
-bool cpu_is_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
+bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b)
 {
-	uint64_t features = from->xfeatures & ~to->xfeatures;
+	/* AMD and Intel place the same registers at different offsets, which shows in the size. */
+	return a->xfeatures == b->xfeatures &&
+	       (a->xsave_size == b->xsave_size || !a->xsave_size || !b->xsave_size);
+}
+
+bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
+{
+	const uint64_t features = from->xfeatures & ~to->xfeatures;
 	char list[NAMED_MAX * 40];
 	size_t missing;
 
@@ -356,6 +254,20 @@ bool cpu_is_subset(const struct cpu *from, const struct cpu *to, const char *nam
 			"Node %s does not save all CPU registers that the job may use (XCR0 lacks "
 			"0x%llx): choose another node.",
 			name, (unsigned long long)features);
+		return false;
+	}
+	if (to->xfeatures != from->xfeatures) {
+		err_set(e, -ENOTSUP,
+			"The CPU of node %s has more registers than the job has room for (XCR0 "
+			"adds 0x%llx): choose a node with the job's kind of CPU.",
+			name, (unsigned long long)(to->xfeatures & ~from->xfeatures));
+		return false;
+	}
+	if (!cpu_has_same_registers(from, to)) {
+		err_set(e, -ENOTSUP,
+			"The CPU of node %s saves its registers in %u bytes, and the job expects "
+			"%u: choose a node with the job's kind of CPU.",
+			name, to->xsave_size, from->xsave_size);
 		return false;
 	}
 	return true;

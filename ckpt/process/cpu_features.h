@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads and compares the CPU features of nodes, for mosixd and `mosixctl check`. A program picks
- * its instructions when it starts, so it may move only to a node that has all of them; MOSIX calls
- * the other nodes unsuitable.
+ * its instructions when it starts, so it may move only to a node that has all of them.
+ *
+ * That node must not have more registers either. At the start, ld.so measures the area in which the
+ * instruction XSAVE stores them, and it reserves that much stack whenever it binds a function. A
+ * CPU with a larger area writes past the end. MOSIX calls both kinds of node unsuitable.
  */
 #ifndef MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 #define MOSIX_CKPT_PROCESS_CPU_FEATURES_H
@@ -16,8 +19,9 @@
 #define CPU_FLAGS_MAX 1024
 
 struct cpu {
-	uint64_t xfeatures; /* XCR0; 0 = not known or not x86 */
-	char **flags;       /* as in /proc/cpuinfo, sorted, unique */
+	uint64_t xfeatures;  /* XCR0; 0 = no XSAVE, or not x86 */
+	uint32_t xsave_size; /* bytes of the XSAVE area; 0 = not known */
+	char **flags;        /* as in /proc/cpuinfo, sorted, unique */
 	size_t flag_count;
 };
 
@@ -32,11 +36,12 @@ uint64_t cpu_xcr0(void);
  */
 int cpu_parse(struct cpu *ret, const char *cpuinfo);
 
+/* True if both CPUs save the same registers in the same way, as far as that is known. */
+bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b);
 /*
- * True if a program that started on @from can continue on @to. If not, @e names the missing
- * features; @name is the name of the node @to. Flags must be sorted. Flags that programs cannot see
- * are ignored.
+ * True if a program that started on @from can continue on @to. If not, @e names the difference;
+ * @name is the name of the node @to. Flags must be sorted. Only flags of instructions count.
  */
-bool cpu_is_subset(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
+bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
 
 #endif

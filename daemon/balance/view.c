@@ -17,6 +17,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/guests/guests.h"
 #include "daemon/guests/usage.h"
@@ -193,14 +194,19 @@ static bool has_new_criu(const struct node *n, const struct node_facts *node)
 static bool can_run_on(void *arg, const struct job_facts *job, const struct node_facts *node)
 {
 	struct mosixd *d = arg;
-	const struct node *n = nodes_find(d, node->node);
+	struct node *n = nodes_find(d, node->node);
 
 	/* Age 0 marks a job that is about to start (balance.h): it relies on no CPU feature yet. */
 	if (job->age_ms == 0)
 		return true;
-	if (!n || !node_info(n) || has_new_criu(n, node))
-		return node->cpu_class == sample_facts(d)->cpu_class;
-	return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
+	if (n && node_info(n) && !has_new_criu(n, node))
+		return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
+	if (node->cpu_class == sample_facts(d)->cpu_class)
+		return true;
+	/* The class also counts flags of firmware and kernel. A link brings the details. */
+	if (n && link_can_be_made(n))
+		link_make(n);
+	return false;
 }
 
 /* Assumes that a new job relies on all CPU features of the node where it starts. */

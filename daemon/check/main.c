@@ -153,6 +153,7 @@ static void add_cpu(json_t *o)
 		for (size_t i = 0; i < cpu.flag_count; i++)
 			json_array_append_new(flags, json_string(cpu.flags[i]));
 		json_object_set_new(o, "xfeatures", json_integer((json_int_t)cpu.xfeatures));
+		json_object_set_new(o, "xsave_size", json_integer(cpu.xsave_size));
 		cpu_done(&cpu);
 	}
 	json_object_set_new(o, "cpu_flags", flags);

@@ -40,6 +40,7 @@ static struct cpu cpu_of(const Mosix__NodeInfo *info)
 {
 	return (struct cpu){
 		.xfeatures = info->xfeatures,
+		.xsave_size = info->xsave_size,
 		.flags = info->cpu_flags,
 		.flag_count = info->n_cpu_flags,
 	};
@@ -51,7 +52,10 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
 	int r = check_versions(from, to, e);
 
-	if (r == 0 && !cpu_is_subset(cpu ? cpu : &here, &there, node_title(to->d, to->number), e))
+	/* A job has no flags if its first node had not described itself yet. */
+	if (!cpu || !cpu->flag_count)
+		cpu = &here;
+	if (r == 0 && !cpu_is_suitable(cpu, &there, node_title(to->d, to->number), e))
 		r = -ENOTSUP;
 	return r;
 }

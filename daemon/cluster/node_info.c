@@ -77,6 +77,8 @@ static int set_cpu(Mosix__NodeInfo *m)
 		return r;
 	m->has_xfeatures = true;
 	m->xfeatures = cpu.xfeatures;
+	m->has_xsave_size = true;
+	m->xsave_size = cpu.xsave_size;
 	m->cpu_flags = cpu.flags;
 	m->n_cpu_flags = cpu.flag_count;
 	return 0;

@@ -68,6 +68,8 @@ static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufC
 	node.has_criu_version = node.has_xfeatures = true;
 	node.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
 	node.xfeatures = j->cpu_features.xfeatures;
+	node.has_xsave_size = true;
+	node.xsave_size = j->cpu_features.xsave_size;
 	node.cpu_flags = j->cpu_features.flags;
 	node.n_cpu_flags = j->cpu_features.flag_count;
 	head.has_id = head.has_time = true;

@@ -2,7 +2,8 @@
 /*
  * Tracks the CPU features that a job may rely on. Programs choose their instructions when they
  * start, from the CPU of the node where they start. A job therefore carries the union of the
- * features of all nodes where it has run, and moves only to nodes that have them all.
+ * features of all nodes where it has run, and moves only to nodes that have them all. The
+ * size of its XSAVE area is that of the first node that reports one.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -42,6 +43,7 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info)
 	if (info->n_cpu_flags > CPU_FLAGS_MAX)
 		return -EPROTO;
 	sum.xfeatures = j->cpu_features.xfeatures | info->xfeatures;
+	sum.xsave_size = j->cpu_features.xsave_size ? j->cpu_features.xsave_size : info->xsave_size;
 	sum.flags = calloc(j->cpu_features.flag_count + info->n_cpu_flags + 1, sizeof(*sum.flags));
 	if (!sum.flags)
 		return -ENOMEM;

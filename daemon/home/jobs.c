@@ -183,6 +183,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->net_bytes = j->earlier_net_bytes;
 	m->has_xfeatures = true;
 	m->xfeatures = j->cpu_features.xfeatures;
+	m->has_xsave_size = true;
+	m->xsave_size = j->cpu_features.xsave_size;
 	m->n_cpu_flags = j->cpu_features.flag_count;
 	m->cpu_flags = j->cpu_features.flags;
 	m->has_signal_seq = m->has_signals = true;
@@ -298,6 +300,7 @@ static void load_record(void *arg, void *message)
 	load_fields(j, m);
 	load_move(j, m);
 	j->cpu_features.xfeatures = m->xfeatures;
+	j->cpu_features.xsave_size = m->xsave_size;
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);
 	j->cpu_features.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;

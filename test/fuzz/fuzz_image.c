@@ -6,6 +6,7 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/state/saved_registers.h"
 
 static void check_fix(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *),
 		      const uint8_t *data, size_t size)
@@ -39,6 +40,10 @@ static int fix_files(const uint8_t *data, size_t size, uint8_t **ret, size_t *re
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	uint64_t missing = 0;
+
+	(void)saved_registers_missing(data, size, 0x7, &missing);
+	fuzz_check(missing == 0 || missing == 0x4);
 	check_fix(image_fix_core, data, size);
 	names.checks_programs = false;
 	check_fix(fix_files, data, size);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl check: finds nodes that cannot exchange jobs. A job moves only to a CPU that has all
- * features of the CPUs on which it has run.
+ * features of the CPUs on which it has run, and the same registers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -35,12 +35,13 @@ static bool read_cpu(const json_t *report, struct cpu *ret)
 	}
 	ret->flag_count = count;
 	ret->xfeatures = (uint64_t)json_integer_value(json_object_get(report, "xfeatures"));
+	ret->xsave_size = (uint32_t)json_integer_value(json_object_get(report, "xsave_size"));
 	return ret->flags;
 }
 
 static bool is_same_kind(const struct cpu *a, const struct cpu *b)
 {
-	return cpu_is_subset(a, b, "", NULL) && cpu_is_subset(b, a, "", NULL);
+	return cpu_is_suitable(a, b, "", NULL) && cpu_is_suitable(b, a, "", NULL);
 }
 
 static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struct kind *kinds)
@@ -62,11 +63,11 @@ static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struc
 	return n;
 }
 
-static void judge_pair(const struct kind *from, const struct kind *to, struct findings *f)
+static void judge_direction(const struct kind *from, const struct kind *to, struct findings *f)
 {
 	struct err e;
 
-	if (cpu_is_subset(&from->cpu, &to->cpu, to->nodes.text, &e))
+	if (cpu_is_suitable(&from->cpu, &to->cpu, to->nodes.text, &e))
 		return;
 	/* Cut off the advice after the colon, which is meant for a single job. */
 	e.text[strcspn(e.text, ":")] = '\0';
@@ -77,6 +78,21 @@ static void judge_pair(const struct kind *from, const struct kind *to, struct fi
 		format_text("start jobs on %s (mosix-run -n) if they must be able to move there; "
 			    "give virtual machines the same CPU model",
 			    to->nodes.text));
+}
+
+static void judge_pair(const struct kind *a, const struct kind *b, struct findings *f)
+{
+	if (cpu_has_same_registers(&a->cpu, &b->cpu)) {
+		judge_direction(a, b, f);
+		judge_direction(b, a, f);
+		return;
+	}
+	finding_add(f, "cpus", true,
+		    format_text("jobs that have run on %s cannot move to %s, nor the other way: "
+				"the CPUs have different registers (XSAVE)",
+				a->nodes.text, b->nodes.text),
+		    format_text("start each job on the kind of node where it is to stay (mosix-run "
+				"--on); give virtual machines the same CPU model"));
 }
 
 void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f)
@@ -90,9 +106,8 @@ void judge_cpus(const struct checked_node *nodes, size_t count, struct findings 
 	}
 	n = group_by_cpu(nodes, count, kinds);
 	for (size_t a = 0; a < n; a++)
-		for (size_t b = 0; b < n; b++)
-			if (a != b)
-				judge_pair(&kinds[a], &kinds[b], f);
+		for (size_t b = a + 1; b < n; b++)
+			judge_pair(&kinds[a], &kinds[b], f);
 	for (size_t k = 0; k < n; k++)
 		free(kinds[k].cpu.flags);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the parser of /proc/cpuinfo, and the check that a node has all CPU features of another. */
+/* Tests the parser of /proc/cpuinfo, and the check that the CPU of a node suits a job. */
 #include "ckpt/process/cpu_features.h"
 #include "test/unit/harness.h"
 
@@ -21,7 +21,7 @@ static bool subset(const char *from, const char *to, struct err *e)
 	snprintf(text[1], sizeof(text[1]), "flags\t\t: %s\n", to);
 	a = parse(text[0]);
 	b = parse(text[1]);
-	yes = cpu_is_subset(&a, &b, "n2", e);
+	yes = cpu_is_suitable(&a, &b, "n2", e);
 	cpu_done(&a);
 	cpu_done(&b);
 	return yes;
@@ -96,6 +96,10 @@ static void test_invisible(void **state)
 	(void)state;
 	assert_true(subset("fpu smep vmx hypervisor cqm_llc hwp_epp acpi xtpr smap aperfmperf",
 			   "fpu", NULL));
+	assert_true(subset("fpu cmp_legacy cr8_legacy rapl sev_snp sgx sme up wbnoinvd xsaveerptr",
+			   "fpu", NULL));
+	assert_true(subset("fpu flag_of_a_later_kernel", "fpu", NULL));
+	assert_false(subset("fpu avx512_bf16", "fpu", NULL));
 	assert_false(subset("fpu xsavec", "fpu", NULL));
 	assert_false(subset("fpu rtm", "fpu", NULL));
 }
@@ -105,10 +109,10 @@ static void test_many_missing(void **state)
 	struct err e;
 
 	(void)state;
-	assert_false(subset("a1 a2 a3 a4 a5 a6 a7 a8 a9 a91", "fpu", &e));
+	assert_false(subset("abm adx aes avx avx2 bmi1 bmi2 f16c fma xop", "fpu", &e));
 	assert_non_null(strstr(e.text, "lacks 10 features"));
-	assert_non_null(strstr(e.text, "a1, a2"));
-	assert_null(strstr(e.text, "a91"));
+	assert_non_null(strstr(e.text, "abm, adx"));
+	assert_null(strstr(e.text, "xop"));
 }
 
 static void test_registers(void **state)
@@ -117,9 +121,24 @@ static void test_registers(void **state)
 	struct err e;
 
 	(void)state;
-	assert_true(cpu_is_subset(&b, &a, "n2", &e));
-	assert_false(cpu_is_subset(&a, &b, "n2", &e));
-	assert_non_null(strstr(e.text, "0xe0"));
+	assert_false(cpu_is_suitable(&b, &a, "n2", &e));
+	assert_non_null(strstr(e.text, "XCR0 adds 0xe0"));
+	assert_false(cpu_is_suitable(&a, &b, "n2", &e));
+	assert_non_null(strstr(e.text, "XCR0 lacks 0xe0"));
+	assert_false(cpu_is_suitable(&(struct cpu){0}, &b, "n2", &e));
+}
+
+static void test_layout(void **state)
+{
+	const struct cpu amd = {.xfeatures = 0x2e7, .xsave_size = 2440},
+			 intel = {.xfeatures = 0x2e7, .xsave_size = 2696},
+			 old = {.xfeatures = 0x2e7};
+
+	(void)state;
+	assert_false(cpu_is_suitable(&amd, &intel, "n2", NULL));
+	assert_false(cpu_is_suitable(&intel, &amd, "n2", NULL));
+	assert_true(cpu_is_suitable(&old, &intel, "n2", NULL));
+	assert_true(cpu_is_suitable(&intel, &old, "n2", NULL));
 }
 
 static void test_here(void **state)
@@ -131,7 +150,7 @@ static void test_here(void **state)
 	assert_true(c.flag_count > 0);
 	for (size_t i = 1; i < c.flag_count; i++)
 		assert_true(strcmp(c.flags[i - 1], c.flags[i]) < 0);
-	assert_true(cpu_is_subset(&c, &c, "here", NULL));
+	assert_true(cpu_is_suitable(&c, &c, "here", NULL));
 	cpu_done(&c);
 }
 
@@ -146,6 +165,7 @@ int main(void)
 		cmocka_unit_test(test_invisible),
 		cmocka_unit_test(test_many_missing),
 		cmocka_unit_test(test_registers),
+		cmocka_unit_test(test_layout),
 		cmocka_unit_test(test_here),
 	};
 

@@ -217,15 +217,18 @@ static void test_cpu(void **state)
 
 	(void)state;
 	info.xfeatures = 3;
+	info.xsave_size = 576;
 	info.n_cpu_flags = 3;
 	info.cpu_flags = (char **)a;
 	assert_int_equal(job_note_cpu(&j, &info), 0);
 	info.xfeatures = 4;
+	info.xsave_size = 0;
 	info.n_cpu_flags = 2;
 	info.cpu_flags = (char **)b;
 	assert_int_equal(job_note_cpu(&j, &info), 0);
 	assert_int_equal(job_note_cpu(&j, &info), 0);
 	assert_int_equal(j.cpu_features.xfeatures, 7);
+	assert_int_equal(j.cpu_features.xsave_size, 576);
 	assert_int_equal(j.cpu_features.flag_count, 4);
 	assert_string_equal(j.cpu_features.flags[0], "aes");
 	assert_string_equal(j.cpu_features.flags[1], "avx");
