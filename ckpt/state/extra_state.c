@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Saves and restores the state that criu does not carry (see extra_state.h). Handles the last pid
- * and remote locks itself; task_attributes.c, open_files.c and interrupted_calls.c handle the other
- * parts.
+ * and remote locks itself; task_attributes.c, open_files.c, job_clocks.c and interrupted_calls.c
+ * handle the other parts.
  */
 #include "ckpt/state/extra_state.h"
 
@@ -149,6 +149,8 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 		r = save_locks(extra, job->cgroup);
 	if (r == 0)
 		r = open_files_record(job, extra);
+	if (r == 0 && time->clocks)
+		r = job_clocks_save(time->clocks, job->init, job->cgroup, extra);
 	if (r < 0)
 		return r;
 	/* The waits are borrowed: unset them again before @extra is freed. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The state of a job that criu does not carry: the last allocated pid, locks held at other nodes,
- * attributes of threads, the identity of open files, and the time left of timeouts. The source's
- * worker reads it while the job is frozen; the destination's worker applies it before the job runs.
+ * attributes of threads, the identity of open files, its clocks, and the time left of timeouts. The
+ * source's worker reads it while the job is frozen; the destination's worker applies it before the
+ * job runs.
  */
 #ifndef MOSIX_CKPT_STATE_EXTRA_STATE_H
 #define MOSIX_CKPT_STATE_EXTRA_STATE_H
@@ -11,12 +12,14 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/state/job_clocks.h"
 #include "ckpt/state/open_files.h"
 
 struct extra_time {
 	Worker__Wait **waits;
 	size_t wait_count;
-	uint64_t frozen_ms; /* roughly how long the job has been frozen */
+	uint64_t frozen_ms;                  /* roughly how long the job has been frozen */
+	const struct clock_readings *clocks; /* NULL for a checkpoint */
 };
 
 /* Collects the job's state and packs it as a worker.Extra message. The caller frees *ret. */

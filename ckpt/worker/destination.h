@@ -14,6 +14,7 @@
 #include "ckpt/memory/page_store.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
+#include "ckpt/state/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 
@@ -25,6 +26,7 @@ struct destination {
 	struct xfer_receiver *receiver;
 	struct page_store *pages; /* pages that arrived before the job */
 	struct rseq_areas rseq;
+	struct clock_readings clocks;
 	bool handshake_done, images_complete;
 	short net_events;
 	uint64_t reported_bytes; /* bytes in the last progress event */

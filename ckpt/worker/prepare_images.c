@@ -10,6 +10,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
+#include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
@@ -54,10 +55,15 @@ int destination_fix_images(struct destination *d)
 	size_t len;
 	int r;
 
+	r = saved_registers_check(d->images_fd, &d->err);
+	if (r < 0)
+		return r;
 	extra = xfer_receiver_extra(d->receiver, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
 	if (r == 0)
 		r = extra_add_locks(d->images_fd, d->extra);
+	if (r == 0)
+		r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);
 	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;
 }

@@ -52,9 +52,11 @@ static int tell_received_bytes(struct destination *d)
 
 static int reserve_memory(struct destination *d)
 {
-	int r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->receiver),
-				images_memory_budget(), &d->err);
+	int r;
 
+	job_clocks_note(&d->clocks, CLOCKS_AT_NEED);
+	r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->receiver),
+			    images_memory_budget(), &d->err);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/reserved");
@@ -80,6 +82,7 @@ static int pass_state_on(struct destination *d)
 	size_t len;
 	const uint8_t *state = xfer_receiver_state(d->receiver, &len);
 
+	job_clocks_note(&d->clocks, CLOCKS_AT_STATE);
 	d->begun_ms = clock_ms();
 	return worker_tell_state(d->w, state, len);
 }

@@ -125,6 +125,7 @@ int source_reserve(struct source *s)
 
 	for (int i = 0; i < n; i++)
 		bytes += memory_proportional_bytes(pids[i]);
+	job_clocks_note(&s->clocks, CLOCKS_AT_NEED);
 	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
 }
 
@@ -167,6 +168,7 @@ int source_queue_extra(struct source *s)
 		.waits = s->cmd->waits,
 		.wait_count = s->cmd->n_waits,
 		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
+		.clocks = s->cmd->checkpoint ? NULL : &s->clocks,
 	};
 	_cleanup_free_ uint8_t *extra = NULL;
 	ProtobufCBinaryData input;
@@ -207,6 +209,7 @@ int source_send_state(struct source *s)
 	int r;
 
 	xfer_head_pack(&h, head);
+	job_clocks_note(&s->clocks, CLOCKS_AT_STATE);
 	r = source_write(s, head, sizeof(head));
 	return r < 0 ? r : source_write(s, s->cmd->state.data, s->cmd->state.len);
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/state/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 
@@ -42,6 +43,7 @@ struct source {
 	uint64_t reported_bytes; /* bytes in the last progress event */
 	int idle_ms;             /* time since the last activity */
 	int64_t begun_ms;        /* clock_ms() just after the job was frozen */
+	struct clock_readings clocks;
 	short net_events;
 	struct err warning; /* for the user, before the job is frozen */
 	struct err err;

@@ -1,0 +1,129 @@
+#!/bin/bash
+# Checks moves between unequal nodes. Nodes of a lab share CPU and kernel, so they only pretend to differ; it/machines
+# has real differences.
+# everyday: no move, restore or recovery reaches a CPU with other registers; a job's clocks keep running through moves
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+
+restart_n2() {
+	lab sh n2 systemctl restart mosixd
+	wait_for 20 lab sh n1 mosix-run -n n2 true
+}
+on_exit 'each_node_up rm -rf /run/mosix-fail; restart_n2 >/dev/null'
+
+# ---------------------------------------------------------------- clocks
+
+# All kernels of a lab have the same clocks, so the offsets are what the job has lost.
+lost() {
+	job_goes_on clocks
+	job_goes_on clocks
+	lab sh n1 tail -n 1 "$job_base/work/clocks/out" | { read -r monotonic boottime && echo $((-monotonic)) $((-boottime)); }
+}
+
+standstill_passes() {
+	local n lost_ns stall_ns=1000000000
+	for n in 1 2 3; do test_number node/kernel $n n$n; done
+	job_dir clocks
+	lab push n1 "$test_dir/../payload/clocks.py" "$job_base/work/clocks/clocks.py"
+	job_start clocks -n n1 -- "python3 clocks.py"
+	assert_eq "$(lost)" "0 0" "offsets at the start"
+	test_number ckpt/received pause n2
+	job_move clocks n2 &
+	wait_for 20 lab sh n2 test -e /run/mosix-fail/ckpt.received.reached
+	nap $((stall_ns / 1000000000))
+	lab sh n2 rm /run/mosix-fail/ckpt.received
+	wait $!
+	lost >"$test_tmp/lost"
+	for lost_ns in $(<"$test_tmp/lost"); do
+		assert_between "$lost_ns" 0 $((stall_ns / 2)) "nanoseconds lost"
+	done
+	echo "# nanoseconds lost: $(<"$test_tmp/lost")"
+}
+try_or_end "the time for which a moving job stands still passes on its clocks" standstill_passes
+
+errors_do_not_add_up() {
+	local n first now
+	for n in 3 2 3 2; do job_move clocks n$n; done
+	read -r first _ <"$test_tmp/lost"
+	now=$(lost)
+	assert_between "${now% *}" 0 "$first" "nanoseconds lost at the third visit"
+	job_move clocks n1
+	assert_eq "$(lost)" "0 0" "nanoseconds lost after the return"
+	lab sh -u alice n1 touch work/clocks/stop
+	job_wait clocks 20
+}
+try "further moves lose no more time, and the clocks never run backwards" errors_do_not_add_up
+
+# ---------------------------------------------------------------- registers
+
+refused() { # PATTERN COMMAND...
+	(fails "${@:2}") >"$test_tmp/said" 2>&1
+	assert_match "$(<"$test_tmp/said")" "$1"
+}
+as_alice() { lab sh -u alice n1 sh -c 'cd work/cpus && exec "$@"' sh "$@"; }
+
+# Bits of XCR0 that this CPU lacks: those of AVX-512, or else one that neither it nor criu's images have.
+more=$((0xe0))
+! grep -qw avx512f /proc/cpuinfo || more=$((1 << 30))
+
+prepared() {
+	job_dir cpus
+	job_start cpus -n n1 --on n1,n2 -- "sleep 1000"
+	as_alice mosix-run -d -n n1 --on n1,n2 -J saved sleep 1000 >"$test_tmp/saved"
+	wait_for 20 as_alice mosixctl checkpoint "$(<"$test_tmp/saved")" saved
+	as_alice mosixctl kill "$(<"$test_tmp/saved")"
+	test_number node/more-registers "$more" n2
+}
+try_or_end "one job runs and another is saved" prepared
+
+# mosixd reads the CPU only when it starts, so home does not know the difference yet. An older home ignores it.
+destination_refuses() {
+	[ "$more" = $((0xe0)) ] || skip "needs a CPU without AVX-512"
+	refused 'CPU of this node has more registers' as_alice mosixctl migrate "$(job_id cpus)" n2
+	refused 'CPU of this node has more registers' as_alice mosix-run -d -n n2 --restore saved
+}
+try "a node refuses images from a CPU with fewer registers" destination_refuses
+
+home_refuses() { # REASON
+	restart_n2
+	refused "$1" as_alice mosixctl migrate "$(job_id cpus)" n2
+	wait_for 20 as_alice sh -c "mosixctl explain $(job_id cpus) | grep '$1'"
+	refused "$1" as_alice mosix-run -d -n n2 --restore saved
+	assert_match "$(lab sh n1 mosixctl check)" 'cannot move to n2, nor the other way'
+}
+try "migrate, explain, a restore and check know a CPU with more registers" home_refuses 'n2 has more registers'
+
+other_layout() {
+	lab sh n2 rm /run/mosix-fail/node.more-registers
+	test_number node/xsave-size 9999 n2
+	lab sh n1 systemctl restart mosixd # the job's size must come from the journal
+	home_refuses 'n2 saves its registers in 9999 bytes'
+}
+try "… and one that stores the same registers in another way" other_layout
+
+# A recovery prefers the job's home, n1.
+recovered_on_its_kind() {
+	local job
+	job=$(as_alice mosix-run -d -n n2 --recover --checkpoint-every 1 sleep 1000)
+	wait_for 20 as_alice test -e "mosix-$job.ckpt"
+	signal_process n2 KILL mosix-guest
+	wait_for 60 log_has n1 "Job $job is restored on"
+	log_has n1 "Job $job is restored on n2"
+	as_alice mosixctl kill -KILL "$job"
+	assert_status 137 as_alice mosixctl wait "$job"
+}
+try "a job is recovered only on its own kind of CPU" recovered_on_its_kind
+
+size_not_reported() {
+	test_number node/xsave-size 0 n2
+	restart_n2
+	job_move cpus n2
+	job_move cpus n1
+	as_alice mosixctl kill "$(job_id cpus)"
+	wait_for 10 job_ended cpus
+}
+try "jobs move to and from an older node, which reports its registers but not their size" size_not_reported
