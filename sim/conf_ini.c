@@ -3,12 +3,12 @@
 #include "sim/conf.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ini.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/config/text_file.h"
 
 #define FILE_SIZE_MAX (64 << 10)
 #define LINE_MAX_INI 199 /* inih splits longer lines */
@@ -73,27 +73,6 @@ int sim_conf_text(struct sim_conf *c, const char *name, const char *text, struct
 	return 0;
 }
 
-static int read_file(const char *path, char **ret, struct err *e)
-{
-	_cleanup_file_ FILE *f = fopen(path, "re");
-	_cleanup_free_ char *text = calloc(1, FILE_SIZE_MAX + 1);
-	size_t n;
-
-	if (!text)
-		return err_set(e, -ENOMEM, "%s: out of memory", path);
-	if (!f)
-		return err_sys(e, -errno, "%s is not a preset and cannot be opened as a file",
-			       path);
-	n = fread(text, 1, FILE_SIZE_MAX + 1, f);
-	if (ferror(f))
-		return err_sys(e, -EIO, "%s cannot be read", path);
-	if (n > FILE_SIZE_MAX || memchr(text, 0, n))
-		return err_set(e, -EINVAL, "%s is not a scenario file: it is too large or not text",
-			       path);
-	*ret = steal_ptr(text);
-	return 0;
-}
-
 int sim_conf_scenario(struct sim_conf *c, const char *name, struct err *e)
 {
 	_cleanup_free_ char *text = NULL;
@@ -102,6 +81,8 @@ int sim_conf_scenario(struct sim_conf *c, const char *name, struct err *e)
 	for (unsigned int i = 0; i < preset_count; i++)
 		if (!strcmp(presets[i].name, name))
 			return sim_conf_text(c, name, presets[i].text, e);
-	r = read_file(name, &text, e);
+	r = text_read(name, FILE_SIZE_MAX, &text, e);
+	if (r == -ENOENT)
+		return err_sys(e, r, "%s is not a preset and cannot be opened as a file", name);
 	return r < 0 ? r : sim_conf_text(c, name, text, e);
 }

@@ -13,9 +13,10 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/config/text_file.h"
 
 #define STREAM_JOBS 103u
-#define TRACE_LINE_MAX (1 << 20)
+#define TRACE_SIZE_MAX (1 << 30)
 #define WARM_UP 10.0 /* seconds for gossip to spread before a burst or make begins */
 
 /* ------------------------------------------------------------------ random jobs */
@@ -289,8 +290,8 @@ static int read_line(struct file_reader *r, char *line)
 	unsigned int parallel;
 	int end = 0;
 
-	line[strcspn(line, "#\n")] = 0;
-	line += strspn(line, " \t\r");
+	line[strcspn(line, "#")] = 0;
+	line = text_trim(line);
 	if (!*line)
 		return 0;
 	if (sscanf(line, "parallel %u%n", &parallel, &end) == 1 && !line[end]) {
@@ -311,20 +312,16 @@ static int link_read(struct file_reader *r)
 int trace_read(struct trace *t, const struct sim_conf *c, const char *path, struct err *e)
 {
 	struct file_reader reader = {.c = c, .t = t};
-	_cleanup_file_ FILE *f = fopen(path, "re");
-	_cleanup_free_ char *line = NULL;
+	_cleanup_free_ char *text = NULL;
 	unsigned int number = 0;
-	size_t size = 0;
-	ssize_t n;
-	int r = 0;
+	int r = text_read(path, TRACE_SIZE_MAX, &text, e);
 
-	if (!f)
-		return err_sys(e, -errno, "the trace %s cannot be read", path);
-	while (!r && (n = getline(&line, &size, f)) >= 0) {
-		number++;
-		r = n > TRACE_LINE_MAX || strlen(line) != (size_t)n ? -EINVAL
-								    : read_line(&reader, line);
-	}
+	if (r == -EINVAL || r == -EFBIG)
+		return r;
+	if (r < 0)
+		return err_sys(e, r, "the trace %s cannot be read", path);
+	for (char *rest = text; !r && rest; number++)
+		r = read_line(&reader, strsep(&rest, "\n"));
 	if (r == -EINVAL)
 		err_set(e, r,
 			"%s:%u: expected JOB SECONDS HOME LENGTH MIB GROW HINT [before JOB...], "

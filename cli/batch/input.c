@@ -91,28 +91,57 @@ static int not_text_error(const char *text, size_t len, size_t number, struct er
 	return err_set(e, -EINVAL, "line %zu is not text: it contains a NUL byte", number);
 }
 
+/*
+ * Returns the first CR in @text that ends a line, or NULL. A CR within the shell's quotes or after
+ * a backslash belongs to the command.
+ */
+static char *find_cr_line_end(char *text)
+{
+	char quote = 0;
+
+	for (char *p = text; *p; p++) {
+		if (*p == '\\' && quote != '\'' && p[1])
+			p++;
+		else if (quote)
+			quote = *p == quote ? 0 : quote;
+		else if (*p == '\'' || *p == '"')
+			quote = *p;
+		else if (*p == '\r' || (*p == '#' && (p == text || p[-1] == ' ' || p[-1] == '\t')))
+			return strchr(p, '\r');
+	}
+	return NULL;
+}
+
+/* Adds the lines of @text, which CRs may separate. *@number counts the lines. */
+static int add_lines(struct batch *b, size_t *room, char *text, size_t *number, struct err *e)
+{
+	for (char *next; text; text = next) {
+		next = find_cr_line_end(text);
+		if (next)
+			*next++ = '\0';
+		if (++*number > BATCH_LINES_MAX)
+			return err_set(e, -E2BIG, "there are more than %u lines", BATCH_LINES_MAX);
+		if (!is_blank_or_comment(text) && add_line(b, room, text, *number) < 0)
+			return err_sys(e, -ENOMEM, "cannot read the lines");
+	}
+	return 0;
+}
+
 int batch_read(struct batch *b, FILE *f, struct err *e)
 {
 	_cleanup_free_ char *text = NULL;
 	size_t size = 0, room = 0, number = 0;
-	char *line;
 	ssize_t n;
-	int r = 0;
+	int r;
 
-	while (r == 0 && (n = getline(&text, &size, f)) >= 0) {
-		if (++number > BATCH_LINES_MAX)
-			return err_set(e, -E2BIG, "there are more than %u lines", BATCH_LINES_MAX);
-		if (memchr(text, '\0', (size_t)n) ||
-		    (number == 1 && text_is_utf16(text, (size_t)n)))
-			return not_text_error(text, (size_t)n, number, e);
-		line = trim_line(text, (size_t)n, number == 1);
-		if (!is_blank_or_comment(line))
-			r = add_line(b, &room, line, number);
+	while ((n = getline(&text, &size, f)) >= 0) {
+		if (memchr(text, '\0', (size_t)n) || (!number && text_is_utf16(text, (size_t)n)))
+			return not_text_error(text, (size_t)n, number + 1, e);
+		r = add_lines(b, &room, trim_line(text, (size_t)n, !number), &number, e);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0 && ferror(f))
-		r = -errno;
-	if (r == 0)
-		r = set_hashes(b);
+	r = ferror(f) ? -errno : set_hashes(b);
 	return r < 0 ? err_sys(e, r, "cannot read the lines") : 0;
 }
 

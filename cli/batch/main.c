@@ -199,6 +199,8 @@ static int run_batch(struct batch *b, struct err *e)
 		r = batch_state_open(b, &gone, e);
 	if (r < 0)
 		return r;
+	if (!b->count && b->opts.file && strcmp(b->opts.file, "-") != 0)
+		batch_say(b, "%s has no line to run", b->opts.file);
 	if (gone)
 		batch_say(b,
 			  "the state file lists %zu finished %s no longer in the input; "

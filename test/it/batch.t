@@ -26,6 +26,18 @@ in_order() {
 }
 try "--keep-order prints output in the order of the lines" in_order
 
+line_ends() {
+	printf '# it'\''s a comment\recho one # two'\''s\r\recho "3\r4" | tr "\r" -\r\necho five\r' | batch -k
+	assert_eq "$(tr '\n' ' ' <"$test_tmp/out")" 'one 3-4 five '
+}
+try "a CR ends a line, except within quotes" line_ends
+
+empty_file() {
+	batch /dev/null
+	assert_match "$(cat "$test_tmp/err")" '/dev/null has no line to run'
+}
+try "a file without commands is reported" empty_file
+
 to_directory() {
 	on_n1 rm -rf results
 	printf '%s\n' 'echo a; pwd' '# b' 'echo c >&2' | batch -o results

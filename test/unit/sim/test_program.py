@@ -120,6 +120,18 @@ def large_window():
         assert sim(*options, "1000") == largest, kind
 
 
+def line_ends():
+    """Scenarios and traces mean the same with every kind of line end."""
+    with tempfile.TemporaryDirectory() as tmp:
+        for end in "\n", "\r\n", "\r":
+            for name, text in (("scenario", "; small\n[cluster]\nnodes = 3\n"),
+                               ("trace", "# two\n1 0 1 10 100 0 1\n2 1.5 2 20 100 0 1\n")):
+                with open(os.path.join(tmp, name), "w", newline=end) as f:
+                    f.write(text)
+            text = sim("--scenario", tmp + "/scenario", "--trace", tmp + "/trace", "--policy", "none")
+            assert re.match("3 nodes, .*; 2 jobs", text), (end, text)
+
+
 def errors():
     """Invalid options give status 2 before anything runs; later failures give status 1."""
     for line, text in (("--frob", "unrecognized option '--frob'"), ("frob", 'unexpected argument "frob"'),
@@ -144,4 +156,4 @@ def errors():
         assert said.startswith("mosix-sim: the results cannot be written"), said
 
 
-run_tests([report, charts, by_seed, large_window, errors])
+run_tests([report, charts, by_seed, large_window, line_ends, errors])
