@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/safe_text.h"
 
 struct human human_bytes(uint64_t bytes)
 {
@@ -71,42 +72,11 @@ struct human human_count(uint64_t n, const char *thing)
 	return h;
 }
 
-/* Returns the length of the UTF-8 character at @s, or 0 if it is invalid or a control character. */
-static size_t safe_char_length(const unsigned char *s)
-{
-	static const unsigned char lead[] = {0, 0, 0xc2, 0xe0, 0xf0};
-	size_t n, i;
-
-	if (s[0] < 0x80)
-		return s[0] >= 0x20 && s[0] != 0x7f;
-	n = s[0] >= 0xf0 ? 4 : s[0] >= 0xe0 ? 3 : 2;
-	if (s[0] < lead[n] || s[0] > 0xf4)
-		return 0;
-	for (i = 1; i < n; i++)
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-	/* Reject C1 controls, which some terminals take as escapes, and overlong forms. */
-	if ((s[0] == 0xc2 && s[1] < 0xa0) || (s[0] == 0xe0 && s[1] < 0xa0) ||
-	    (s[0] == 0xf0 && s[1] < 0x90))
-		return 0;
-	return n;
-}
-
 char *human_safe(const char *text)
 {
 	char *copy = strdup(text ? text : "");
-	size_t n;
 
-	if (!copy)
-		return NULL;
-	for (char *p = copy; *p; p += n) {
-		n = safe_char_length((const unsigned char *)p);
-		if (!n) {
-			*p = '?';
-			n = 1;
-		}
-	}
-	return copy;
+	return copy ? text_make_safe(copy) : NULL;
 }
 
 char *human_vsafe(const char *fmt, va_list ap)

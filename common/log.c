@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/safe_text.h"
+
 #define LINE_SIZE 1024
 
 int log_level = LOG_INFO;
@@ -24,10 +26,7 @@ void log_line(int level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line + head, sizeof(line) - head - 1, fmt, ap);
 	va_end(ap);
-	len = strlen(line);
-	for (size_t i = head; i < len; i++)
-		if ((unsigned char)line[i] < ' ' || line[i] == 127)
-			line[i] = '?';
+	len = strlen(text_make_safe(line));
 	line[len++] = '\n';
 	/* Ignore write errors: a broken log must not make the caller fail. */
 	if (write(STDERR_FILENO, line, len) < 0)

@@ -130,11 +130,13 @@ int ctl_table_print(const struct table *t);
 /* Returns @text as a JSON string, with invalid UTF-8 replaced. */
 json_t *ctl_json_str(const char *text);
 void ctl_json_put_uint(json_t *o, const char *key, uint64_t value);
+/* Formats and frees @o. The caller frees the text, which is NULL if out of memory. */
+char *ctl_json_text(json_t *o);
 /* Prints and frees @o; NULL is reported as out of memory. Returns the exit status. */
 int ctl_json_print(json_t *o);
 
 /*
- * Parses a number of seconds (at least 0.1) into *ret_ms, which is left unchanged if @text is NULL.
+ * Parses a time of at least 0.1 seconds into *ret_ms, which is left unchanged if @text is NULL.
  * Returns 0 or CTL_USAGE.
  */
 int ctl_parse_seconds(const char *text, int *ret_ms);

@@ -143,18 +143,43 @@ void ctl_json_put_uint(json_t *o, const char *key, uint64_t value)
 	json_object_set_new(o, key, json_integer((json_int_t)value));
 }
 
-int ctl_json_print(json_t *o)
+/* Copies @json and escapes DEL and the C1 controls, which JSON allows but terminals obey. */
+static void escape_controls(const unsigned char *json, FILE *out)
 {
-	int r = o ? json_dumpf(o, stdout, JSON_INDENT(2)) : -1;
+	for (; *json; json++) {
+		if (json[0] == 0xc2 && json[1] >= 0x80 && json[1] < 0xa0)
+			fprintf(out, "\\u%04X", *++json);
+		else if (*json == 0x7f)
+			fputs("\\u007F", out);
+		else
+			putc(*json, out);
+	}
+}
+
+char *ctl_json_text(json_t *o)
+{
+	_cleanup_free_ char *json = o ? json_dumps(o, JSON_INDENT(2)) : NULL, *text = NULL;
+	size_t len;
+	FILE *f = json ? open_memstream(&text, &len) : NULL;
+	bool failed;
 
 	json_decref(o);
-	/* main() reports errors on standard output. */
-	if (r < 0 && ferror(stdout))
-		return CTL_FAILED;
-	if (r < 0) {
+	if (!f)
+		return NULL;
+	escape_controls((const unsigned char *)json, f);
+	putc('\n', f);
+	failed = ferror(f);
+	return fclose(f) || failed ? NULL : steal_ptr(text);
+}
+
+int ctl_json_print(json_t *o)
+{
+	_cleanup_free_ char *text = ctl_json_text(o);
+
+	if (!text) {
 		fputs("mosixctl: out of memory\n", stderr);
 		return CTL_FAILED;
 	}
-	putchar('\n');
-	return CTL_OK;
+	/* main() reports errors on standard output. */
+	return fputs(text, stdout) < 0 ? CTL_FAILED : CTL_OK;
 }

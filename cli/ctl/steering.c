@@ -158,14 +158,8 @@ static void print_changed_stays(struct waiting *w, const Mosix__Reply *m)
 
 static void update_progress_json(const struct waiting *w, const Mosix__Reply *m)
 {
-	json_t *o = control_json(w->ctl, m);
-	char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL, *before = progress_json;
-	char *line = text ? malloc(strlen(text) + 2) : NULL;
+	char *line = ctl_json_text(control_json(w->ctl, m)), *before = progress_json;
 
-	json_decref(o);
-	if (line)
-		strcat(strcpy(line, text), "\n");
-	free(text);
 	/* Swap before freeing, so that the signal handler always sees a valid string. */
 	progress_json = line;
 	free(before);

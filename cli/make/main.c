@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/daemon_client.h"
+#include "cli/human.h"
 #include "cli/make/environment.h"
 #include "cli/node_list.h"
 #include "cli/run/find_program.h"
@@ -21,6 +22,7 @@
 #include "cli/version.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/safe_text.h"
 
 #define PRELOAD_LIBRARY MOSIX_LIBEXECDIR "/mosix-make.so"
 
@@ -44,7 +46,9 @@ static const struct argp_option options[] = {
 
 static int print_failure(const char *text)
 {
-	fprintf(stderr, "mosix-make: %s\n", text);
+	_cleanup_free_ char *safe = human_safe(text);
+
+	fprintf(stderr, "mosix-make: %s\n", safe ? safe : "out of memory");
 	return RUN_EXIT_FAILED;
 }
 
@@ -122,7 +126,7 @@ static int set_nodes(const char *text, const Mosix__Reply *nodes)
 
 	if (node_list_parse(text, nodes, &list, &count, &e) < 0)
 		return print_failure(e.text);
-	numbers = malloc(count * 11 + 1);
+	numbers = calloc(count * 11 + 1, 1);
 	if (!numbers)
 		return print_failure("out of memory");
 	for (size_t i = 0; i < count; i++)
@@ -145,7 +149,8 @@ static int check_daemon(const struct make_opts *o)
 	if (r < 0 && o->nodes)
 		return print_failure(e.text);
 	if (r < 0)
-		fprintf(stderr, "mosix-make: %s; until then everything runs here\n", e.text);
+		fprintf(stderr, "mosix-make: %s; until then everything runs here\n",
+			text_make_safe(e.text));
 	return o->nodes ? set_nodes(o->nodes, nodes) : 0;
 }
 

@@ -9,6 +9,7 @@
 #include "cli/run/deputy.h"
 #include "cli/run/replicas.h"
 #include "common/job_id.h"
+#include "common/safe_text.h"
 
 static int run_job(struct deputy *d)
 {
@@ -44,7 +45,7 @@ int main(int argc, char **argv)
 
 	run_opts_parse(&opts, argc, argv);
 	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0) {
-		fprintf(stderr, "mosix-run: %s\n", e.text);
+		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return RUN_EXIT_FAILED;
 	}
 	if (opts.replicas)

@@ -17,6 +17,7 @@
 #include "cli/run/deputy.h"
 #include "common/clock.h"
 #include "common/job_id.h"
+#include "common/safe_text.h"
 
 #define STABLE_MS 5000 /* a copy that has run this long is replaced at once */
 #define PAUSE_MS 100   /* after the first early end; it doubles with each further one */
@@ -117,9 +118,11 @@ static void start_replica(struct service *s, struct replica *r)
 static void say_end(const struct service *s, const struct replica *r, int status)
 {
 	const long number = r - s->replicas + 1;
+	struct err failure = r->failure;
 
 	if (!r->job)
-		fprintf(stderr, "mosix-run: replica %ld: %s\n", number, r->failure.text);
+		fprintf(stderr, "mosix-run: replica %ld: %s\n", number,
+			text_make_safe(failure.text));
 	else if (WIFSIGNALED(status))
 		fprintf(stderr, "mosix-run: replica %ld (job %s) was ended by signal %d (%s)\n",
 			number, jobid_str(r->job).s, WTERMSIG(status), strsignal(WTERMSIG(status)));

@@ -81,9 +81,10 @@ try "an output that cannot be written is an error" full_output
 # Uses names with characters that are special to a terminal, a table or JSON.
 hostile() {
 	cat >"$test_tmp/hostile.py" <<-'PY'
-		import json, subprocess, sys, time
+		import json, re, subprocess, sys, time
 		names = [b'a"b\\c', b"new\nline\ttab", b"\x1b[31mred\x1b]0;title\x07", b"\xff\xfe\x80", b"\xc3",
-		         "ü\u202e\u0085".encode(), b"</script>{}[]", b"%s%n%d", b"", b"x" * 300, b"\x01\x7f"]
+		         "ü\u202e\u0085".encode(), b"</script>{}[]", b"%s%n%d", b"", b"x" * 300, b"\x01\x7f",
+		         "\x9b2J".encode(), b"\x9b2J", b"\xed\xa0\x80"]
 		jobs = [subprocess.Popen(["mosix-run", "-J", name, "sh", "-c", "sleep 100; :", name], stderr=subprocess.PIPE)
 		        for name in names]
 		ctl = lambda *args: subprocess.run(["mosixctl", *args], capture_output=True)
@@ -98,13 +99,19 @@ hostile() {
 		    time.sleep(0.05)
 		assert len(alive) == len(names), [p.stderr.read() for p in jobs if p.poll() is not None]
 		assert 'a"b\\c' in [r["name"] for r in rows], rows
+		assert "\x9b2J" in [r["name"] for r in rows] and all("command" in r for r in rows), rows
+		controls = re.compile("[\0-\t\v-\x1f\x7f-\x9f]")
 		for args in ("status",), ("nodes",), ("ps",):
 		    out = ctl(*args, "--json").stdout
 		    json.loads(out.decode())
-		    assert not set(out) & (set(range(32)) - {10}), out
+		    assert not controls.search(out.decode()), out
 		out = ctl("ps").stdout.decode()
 		assert len(out.splitlines()) == len(rows) + 1, out
-		assert not set(out.encode()) & (set(range(32)) - {10} | {127}) and "\u0085" not in out, out
+		assert not controls.search(out), out
+		for command in (["mosixctl", "top", "-b", "-n", "1", "-d", "0.1"], ["mosixctl", "explain", "--json", "\x9b"],
+		                ["mosix-run", "--restore", "\x9b"], ["mosix-make", "--nodes", "\x9b"]):
+		    out = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout.decode()
+		    assert out and not controls.search(out), out
 		for r in rows if "campaign" in sys.argv else rows[:1]:
 		    json.loads(ctl("migrate", "--json", r["job"], "n2").stdout)
 		for r in rows:

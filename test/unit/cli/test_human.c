@@ -83,6 +83,8 @@ static void test_safe(void **state)
 	check_safe("\xe0\x80\x9b", "???");
 	check_safe("\xf0\x80\x80\x9b", "????");
 	check_safe("\xf5\x80\x80\x80", "????");
+	check_safe("\xf4\x90\x80\x80", "????");
+	check_safe("\xed\xa0\x80", "???"); /* a surrogate */
 	check_safe("\x80x", "?x");
 }
 
