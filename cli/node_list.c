@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "common/cleanup.h"
+#include "common/config/text_file.h"
 
 #define NUMBER_MAX 65535u
 
@@ -85,7 +86,7 @@ static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text
 		return err_set(e, -ENOENT,
 			       "there is no node '%.64s' in this cluster (see 'mosixctl nodes')",
 			       text);
-	if (!first || first > last)
+	if (first > last)
 		return err_set(e, -EINVAL,
 			       "'%.64s' is not a range of nodes: write FIRST-LAST, like 3-5", text);
 	for (size_t i = 0; i < nodes->n_nodes; i++)
@@ -95,7 +96,8 @@ static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text
 			e, -ENOENT,
 			"there is no node within '%.64s' in this cluster (see 'mosixctl nodes')",
 			text);
-	for (uint32_t n = first; n <= last && r == 0; n++)
+	/* Some people count from 0, but no node has that number. */
+	for (uint32_t n = first ? first : 1; n <= last && r == 0; n++)
 		r = list_add(l, n);
 	return r;
 }
@@ -130,17 +132,23 @@ int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret,
 	_cleanup_free_ char *copy = strdup(text);
 	struct list l = {.nodes = numbers};
 	char *next = copy, *element;
+	bool all = false;
 
 	if (!numbers || !copy)
 		return err_sys(e, -ENOMEM, "cannot read the list of nodes");
 	while ((element = strsep(&next, ","))) {
-		int r = add_element(&l, nodes, element, e);
+		const char *name = text_trim(element);
+		int r = 0;
 
+		if (strcasecmp(name, "all") == 0)
+			all = true;
+		else
+			r = add_element(&l, nodes, name, e);
 		if (r < 0)
 			return r;
 	}
 	qsort(numbers, l.count, sizeof(*numbers), by_number);
 	*ret = steal_ptr(numbers);
-	*ret_count = l.count;
+	*ret_count = all ? 0 : l.count;
 	return 0;
 }

@@ -23,10 +23,10 @@ const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text);
 const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes);
 
 /*
- * Parses a comma-separated list. Each element is a node as node_find() takes it, or a range of
- * numbers FIRST-LAST in which some nodes may be missing. *ret is sorted, free of duplicates and
- * never empty; the caller frees it. Returns 0, -ENOMEM, or -EINVAL, -ENOENT or -E2BIG with a
- * message that names the element.
+ * Parses a comma-separated list. Each element is a node as node_find() takes it, a range of numbers
+ * FIRST-LAST in which some nodes may be missing, or "all". *ret is sorted and free of duplicates;
+ * the caller frees it. Only with "all" is it empty, which allows later nodes too. Returns 0,
+ * -ENOMEM, or -EINVAL, -ENOENT or -E2BIG with a message that names the element.
  */
 int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret, size_t *ret_count,
 		    struct err *e);

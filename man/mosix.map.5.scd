@@ -33,6 +33,8 @@ _name_
 	prefix followed by the node's number. The default is the name in _/etc/hosts_, if there is
 	one.
 
+A range may replace _number_ and _count_: *3-5 192.168.1.13 n* is the same as *3 192.168.1.13 3 n*.
+
 A *#* starts a comment. Numbers, addresses and names must each be unique. The maximum file size is
 16 MiB.
 

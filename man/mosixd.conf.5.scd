@@ -17,6 +17,10 @@ names, keys and words such as *yes* are case-insensitive. For every yes/no setti
 errors, so that typing mistakes do not go unnoticed. Every setting has a default, and the file is
 optional. The maximum file size is 1 MiB.
 
+Sizes, times and rates may have a unit: _512M_, _16G_ or _1.5 GiB_ (all powers of 1024); _500ms_,
+_90s_, _2m_, _1h_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
+given below, and each value must come to a whole number of that unit.
+
 After changing the file, run *systemctl reload mosixd*. If the file contains an error, the reload
 fails, the old settings stay in effect, and *systemctl status mosixd* shows the line. Use *mosixctl
 config check* to find errors beforehand.
@@ -45,20 +49,21 @@ config check* to find errors beforehand.
 	names from _/etc/hosts_. With seeds, the map is optional. A node that is not in the map
 	joins with its previous number (stored in _/var/lib/mosix/node_), with *number* from above,
 	or with a free number that the seeds find. All other nodes then learn its number, address
-	and name. The first node of such a cluster lists itself as a seed. Default: none.
+	and name. The first node of such a cluster lists itself as a seed. A seed without _PORT_
+	has this node's *port*. Default: none.
 
 *mesh* = _N_
 	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger
 	cluster, nodes open links on demand and close them after a minute without use. Default: 16.
 
 *same_trees* = _DIRECTORY_ ...
-	Up to 8 directories, separated by spaces, that hold the same files on all nodes. A typical
-	value is _/usr_, if all nodes have the same packages. Jobs whose home is this node read
+	Up to 8 directories, separated by spaces or commas, that hold the same files on all nodes.
+	A typical value is _/usr_, if all nodes have the same packages. Jobs of this home read
 	these directories on the node where they run, which saves many programs most of their
 	network requests. MOSIX does not check that the contents are the same: a job sees, and may
 	change, the files of the node that it is on. To a job, each of these directories looks like
 	a separate mounted file system. A directory is ignored if it does not exist or if its path
-	contains a symbolic link. Default: none.
+	contains a symbolic link; the log and *mosixctl config check* then say so. Default: none.
 
 	On a node whose *mosix-exports*(5) restrict any part of such a directory for this node, jobs
 	use their home's directory instead.
@@ -75,10 +80,10 @@ config check* to find errors beforehand.
 	The maximum number of jobs of other nodes that may be on this node at a time; 0 allows none.
 	If you lower the limit, the excess guests move to other nodes or go home. Default: 100.
 
-*classes* = _N_ ...
+*classes* = _N_ ... | *all* | *none*
 	The classes of guests (see *--class* in *mosix-run*(1)) that may come to this node
-	automatically. The value is a list of numbers from 0 to 7, separated by spaces; 0 means jobs
-	without a class. Default: all.
+	automatically. The value is a list of numbers from 0 to 7 and of ranges such as _0-3_,
+	separated by spaces or commas; 0 means jobs without a class. Default: *all*.
 
 *owner_first* = *yes* | *no*
 	With *yes*, guests leave one at a time when the programs of this node's own users have to
@@ -218,7 +223,7 @@ backend web
 # [LOG]
 
 *level* = *error* | *warning* | *info* | *debug*
-	The least severe level that is logged. Default: *info*.
+	The least severe level that is logged. *err* and *warn* are accepted too. Default: *info*.
 
 # EXAMPLE
 

@@ -102,6 +102,9 @@ int ctl_config(struct ctl *ctl)
 		check_print(&k, path);
 	else if (check_json(&k, path))
 		status = CTL_FAILED;
+	fflush(stdout);
+	if (*k.warning.text)
+		ctl_warn("%s", k.warning.text);
 	node_config_done(&k);
 	return status;
 }

@@ -14,6 +14,7 @@
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
+#include "common/config/quantity.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 
@@ -108,12 +109,10 @@ size_t ctl_width(void)
 int ctl_parse_seconds(const char *text, int *ret_ms)
 {
 	double v;
-	char *end;
 
 	if (!text)
 		return 0;
-	v = strtod(text, &end);
-	if (*end || end == text || !(v >= 0.1 && v <= 86400))
+	if (!quantity_parse(text, QUANTITY_SECONDS, 0.1, 86400, &v))
 		return ctl_usage("'%s' is not a number of seconds from 0.1 to 86400", text);
 	*ret_ms = (int)(v * 1000);
 	return 0;

@@ -148,7 +148,7 @@ static int find_allowed(struct deputy *d, struct err *e)
 	if (client_ask_nodes(&d->node_table, e) < 0)
 		return -EPROTO;
 	r = node_list_parse(o->on, d->node_table, &d->allowed.nodes, &d->allowed.count, e);
-	if (r < 0 || !o->node)
+	if (r < 0 || !o->node || !d->allowed.count)
 		return r;
 	row = node_find(d->node_table, o->node);
 	for (size_t i = 0; row && i < d->allowed.count; i++)

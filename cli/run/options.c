@@ -6,13 +6,12 @@
 #include "cli/run/options.h"
 
 #include <argp.h>
-#include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/version.h"
 #include "common/checkpoint_head.h"
+#include "common/config/quantity.h"
 #include "common/net/published_port.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
@@ -69,22 +68,11 @@ static const struct argp_option options[] = {
 /* Parses a size in bytes. A number without a suffix means MiB, as in the classic mosrun. */
 static uint64_t parse_size(struct argp_state *state, const char *text)
 {
-	static const char suffixes[] = "KMGT";
-	unsigned int shift = 20;
-	unsigned long long v;
-	const char *suffix;
-	char *end = NULL;
+	double mib = 0;
 
-	errno = 0;
-	v = *text >= '0' && *text <= '9' ? strtoull(text, &end, 10) : 0;
-	suffix = end && *end ? strchr(suffixes, toupper((unsigned char)*end)) : NULL;
-	if (suffix) {
-		shift = 10 * (unsigned int)(suffix - suffixes + 1);
-		end++;
-	}
-	if (!end || *end || errno || !v || v > UINT64_MAX >> shift)
+	if (!quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib))
 		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 2G", text);
-	return (uint64_t)v << shift;
+	return (uint64_t)(mib * (1 << 20));
 }
 
 static uint32_t parse_class(struct argp_state *state, const char *text)
@@ -97,23 +85,13 @@ static uint32_t parse_class(struct argp_state *state, const char *text)
 
 static uint32_t parse_seconds(struct argp_state *state, const char *text)
 {
-	static const struct {
-		const char *name;
-		double seconds;
-	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
-	char *end;
-	const double number = strtod(text, &end);
+	double seconds = 0;
 
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		const double seconds = number * units[i].seconds;
-
-		if (strcasecmp(end + strspn(end, " "), units[i].name) == 0 && seconds >= 1 &&
-		    seconds <= UINT32_MAX)
-			return (uint32_t)seconds;
-	}
-	argp_error(state, "'%s' is not a time of a second or more: write it like 90s, 10m or 2h",
-		   text);
-	return 0;
+	if (!quantity_parse(text, QUANTITY_SECONDS, 1, UINT32_MAX, &seconds))
+		argp_error(state,
+			   "'%s' is not a time of a second or more: write it like 90s, 10m or 2h",
+			   text);
+	return (uint32_t)seconds;
 }
 
 static uint32_t parse_keep(struct argp_state *state, const char *text)

@@ -150,6 +150,24 @@ static bool has_symbolic_link(const char *path)
 	return fd == -ELOOP;
 }
 
+/* Jobs ignore such a tree. It is no error, because the directory may appear later. */
+static void find_ignored_tree(const struct conf *c, const char *path, struct err *warning)
+{
+	for (uint32_t i = 0; i < c->same_count; i++) {
+		_cleanup_fd_ int fd = open_resolved(AT_FDCWD, c->same_trees[i],
+						    O_PATH | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
+
+		if (fd != -ENOENT && fd != -ENOTDIR && fd != -ELOOP)
+			continue;
+		err_set(warning, 0, "%s: same_trees has no effect for %s: %s", path,
+			c->same_trees[i],
+			fd == -ELOOP ? "it has a symbolic link in it; use the path that 'realpath' "
+				       "prints"
+				     : "there is no such directory");
+		return;
+	}
+}
+
 static int load_key(struct node_config *c, struct err *e)
 {
 	int r = key_load(c->conf.key_path, c->key, e);
@@ -197,6 +215,7 @@ int node_config_load(struct node_config *c, const char *path)
 	/* mosixd.conf holds the paths of the other files, so an error in it ends the check. */
 	if (!record_result(c, load_conf(c, path, next_problem(c)), &first))
 		return first;
+	find_ignored_tree(&c->conf, path, &c->warning);
 	map = record_result(c, load_map(c, next_problem(c)), &first);
 	(void)record_result(c, load_key(c, next_problem(c)), &first);
 	if (map) {

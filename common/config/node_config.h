@@ -28,6 +28,7 @@ struct node_config {
 	/* All errors, in the order in which the administrator should fix them. */
 	struct err problems[4];
 	size_t problem_count;
+	struct err warning; /* a setting that is valid but has no effect, or "" */
 };
 
 /*

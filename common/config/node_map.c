@@ -236,6 +236,38 @@ static int parse_host(struct parser *p, const char *host, struct map_node *n)
 	return 0;
 }
 
+static int add_line(struct parser *p, struct map_node *n, const char *host, uint32_t count,
+		    const char *prefix)
+{
+	if (prefix && strlen(prefix) >= NAME_SIZE)
+		return map_fail(p, "the name is too long: it may have 63 characters", NULL);
+	if (parse_host(p, host, n) < 0)
+		return -EINVAL;
+	return add_nodes(p, n, count, prefix);
+}
+
+/* Parses a line that begins with FIRST-LAST. A count may follow the address, if it agrees. */
+static int parse_range_line(struct parser *p, char *range, char *line)
+{
+	char *dash = strchr(range, '-'), *host = next_word(&line), *prefix = next_word(&line);
+	struct map_node n = {.line = p->line};
+	uint32_t last, count;
+
+	*dash = '\0';
+	if (parse_u32(range, 1, NODES_MAX, &n.number) < 0)
+		return map_fail(p, "not a node number (1 to 65535)", range);
+	if (parse_u32(dash + 1, n.number, NODES_MAX, &last) < 0)
+		return map_fail(p, "not the last number of the range (up to 65535)", dash + 1);
+	if (prefix && parse_u32(prefix, 0, UINT32_MAX, &count) == 0) {
+		if (count != last - n.number + 1)
+			return map_fail(p, "the count differs from the range: remove it", prefix);
+		prefix = next_word(&line);
+	}
+	if (!host || next_word(&line))
+		return map_fail(p, "expected FIRST-LAST ADDRESS [NAME]", NULL);
+	return add_line(p, &n, host, last - n.number + 1, prefix);
+}
+
 static int parse_line(struct parser *p, char *line)
 {
 	char *number = next_word(&line), *host, *count, *prefix;
@@ -244,6 +276,8 @@ static int parse_line(struct parser *p, char *line)
 
 	if (!number)
 		return 0;
+	if (is_range(number))
+		return parse_range_line(p, number, line);
 	host = next_word(&line);
 	count = next_word(&line);
 	prefix = next_word(&line);
@@ -261,11 +295,7 @@ static int parse_line(struct parser *p, char *line)
 	if (parse_u32(count, 1, NODES_MAX, &c) < 0)
 		return map_fail(p, "not a count (1 to 65535; 1 for a single node, before its name)",
 				count);
-	if (prefix && strlen(prefix) >= NAME_SIZE)
-		return map_fail(p, "the name is too long: it may have 63 characters", NULL);
-	if (parse_host(p, host, &n) < 0)
-		return -EINVAL;
-	return add_nodes(p, &n, c, prefix);
+	return add_line(p, &n, host, c, prefix);
 }
 
 /* ------------------------------------------------------------------ the whole map */

@@ -16,6 +16,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
+#include "common/config/quantity.h"
 #include "common/config/text_file.h"
 #include "common/mount_point.h"
 
@@ -36,7 +37,7 @@ struct key {
 	int (*set)(struct reader *r, const struct key *k, const char *value);
 	size_t offset;
 	uint32_t min, max;
-	const char *unit;
+	enum quantity_unit unit; /* 0 = a plain number */
 };
 
 static int conf_fail(const struct reader *r, const char *fmt, ...)
@@ -71,13 +72,32 @@ static int parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *
 	return 1;
 }
 
+/*
+ * Parses a number with a unit. It must make a whole number of @k->unit, because rounding could
+ * turn a small limit into 0, which means none.
+ */
+static bool parse_quantity(const char *text, const struct key *k, uint32_t *ret)
+{
+	const char *unit = text + strspn(text, "0123456789.");
+	double v, error;
+
+	/* "1.000" is one to some people and a thousand to others. */
+	if (!k->unit || unit == text || !*unit ||
+	    !quantity_parse(text, k->unit, k->min, k->max, &v))
+		return false;
+	*ret = (uint32_t)(v + 0.5);
+	error = v > *ret ? v - *ret : *ret - v;
+	return error <= v * 1e-12;
+}
+
 static int set_u32(struct reader *r, const struct key *k, const char *value)
 {
 	uint32_t v;
 
-	if (!parse_number(value, k->min, k->max, &v))
+	if (!parse_number(value, k->min, k->max, &v) && !parse_quantity(value, k, &v))
 		return conf_fail(r, "%s must be a number from %u to %u%s%s: %s", k->name, k->min,
-				 k->max, k->unit ? ", in " : "", k->unit ? k->unit : "", value);
+				 k->max, k->unit ? ", in " : "",
+				 k->unit ? quantity_name(k->unit) : "", value);
 	memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
 	return 0;
 }
@@ -119,25 +139,52 @@ static int set_bool(struct reader *r, const struct key *k, const char *value)
 	return conf_fail(r, "%s must be yes or no: %s", k->name, value);
 }
 
+/* Returns the classes that @word names as a mask: "3", "0-3" or "all". Returns 0 for other words.
+ */
+static unsigned int parse_classes(char *word)
+{
+	char *dash = strchr(word, '-');
+	uint32_t first, last;
+
+	if (strcasecmp(word, "all") == 0)
+		return 0xff;
+	if (dash)
+		*dash = '\0';
+	if (!parse_number(word, 0, 7, &first) ||
+	    !parse_number(dash ? dash + 1 : word, first, 7, &last))
+		return 0;
+	return (2u << last) - (1u << first);
+}
+
 static int set_classes(struct reader *r, const struct key *k, const char *value)
 {
-	uint8_t classes = 0;
+	_cleanup_free_ char *copy = strdup(strcasecmp(value, "none") == 0 ? "" : value);
+	char *word, *save;
 
-	for (const char *p = value; *p; p++) {
-		if (*p >= '0' && *p <= '7' && (!p[1] || p[1] == ' ' || p[1] == ','))
-			classes |= (uint8_t)(1u << (*p - '0'));
-		else if (*p != ' ' && *p != ',')
-			return conf_fail(r, "%s must be numbers from 0 to 7: %s", k->name, value);
+	if (!copy)
+		return conf_fail(r, "out of memory");
+	r->conf.guest_classes = 0;
+	for (word = strtok_r(copy, ", ", &save); word; word = strtok_r(NULL, ", ", &save)) {
+		const unsigned int classes = parse_classes(word);
+
+		if (!classes)
+			return conf_fail(
+				r,
+				"%s must be numbers from 0 to 7, ranges like 0-3, all or none: %s",
+				k->name, value);
+		r->conf.guest_classes |= (uint8_t)classes;
 	}
-	r->conf.guest_classes = classes;
 	return 0;
 }
 
-/* Parses HOST[:PORT]. Returns false if @word is malformed or the host is unknown. */
+/*
+ * Parses HOST[:PORT]; without PORT, ret->port is 0. Returns false if @word is malformed or the host
+ * is unknown.
+ */
 static bool parse_seed(char *word, struct conf_seed *ret)
 {
 	char *colon = strchr(word, ':');
-	uint32_t port = CONF_PORT;
+	uint32_t port = 0;
 	struct hosts hosts;
 	bool found;
 
@@ -176,6 +223,26 @@ static int set_seeds(struct reader *r, const struct key *k, const char *value)
 	return 0;
 }
 
+/*
+ * Turns the marks that people put between paths into spaces, as in "/usr, /opt" or "/usr:/opt", and
+ * drops repeated and trailing slashes.
+ */
+static void tidy_paths(char *list)
+{
+	char *to = list;
+
+	for (char *p = list; *p; p++)
+		if (strchr(",;:", *p) && (!p[1] || p[1] == ' ' || p[1] == '/'))
+			*p = ' ';
+	for (const char *p = list; *p; p++) {
+		const bool ends_path = (!p[1] || p[1] == ' ') && to > list && to[-1] != ' ';
+
+		if (*p != '/' || (p[1] != '/' && !ends_path))
+			*to++ = *p;
+	}
+	*to = '\0';
+}
+
 static int set_same_trees(struct reader *r, const struct key *k, const char *value)
 {
 	_cleanup_free_ char *copy = strdup(value);
@@ -184,6 +251,7 @@ static int set_same_trees(struct reader *r, const struct key *k, const char *val
 
 	if (!copy)
 		return conf_fail(r, "out of memory");
+	tidy_paths(copy);
 	for (word = strtok_r(copy, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
 		if (c->same_count == CONF_SAME_TREES)
 			return conf_fail(r, "%s has more than %d trees", k->name, CONF_SAME_TREES);
@@ -199,7 +267,8 @@ static int set_level(struct reader *r, const struct key *k, const char *value)
 	static const struct {
 		const char *name;
 		uint32_t level;
-	} levels[] = {{"error", 3}, {"warning", 4}, {"info", 6}, {"debug", 7}};
+	} levels[] = {{"error", 3}, {"err", 3},  {"warning", 4},
+		      {"warn", 4},  {"info", 6}, {"debug", 7}};
 	char number[2] = "";
 
 	for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
@@ -249,34 +318,34 @@ static int set_pool(struct reader *r, const struct key *k, const char *value)
 #define U32(member) set_u32, offsetof(struct conf, member)
 
 static const struct key keys[] = {
-	{"node", "number", U32(node), 0, 65535, NULL},
-	{"node", "port", set_port, 0, 0, 0, NULL},
-	{"node", "map", set_path, offsetof(struct conf, map_path), 0, 0, NULL},
-	{"node", "key", set_path, offsetof(struct conf, key_path), 0, 0, NULL},
-	{"cluster", "seeds", set_seeds, 0, 0, 0, NULL},
-	{"cluster", "mesh", U32(mesh), 2, 65535, NULL},
-	{"cluster", "same_trees", set_same_trees, 0, 0, 0, NULL},
-	{"cluster", "grace", U32(grace), 1, 86400, "seconds"},
-	{"guests", "max", U32(guests_max), 0, 1000000, NULL},
-	{"guests", "classes", set_classes, 0, 0, 0, NULL},
-	{"guests", "owner_first", set_bool, offsetof(struct conf, owner_first), 0, 0, NULL},
-	{"users", "memory", U32(user_memory), 0, 1u << 30, "MiB"},
-	{"users", "processes", U32(user_processes), 0, 1u << 22, NULL},
-	{"users", "cpus", U32(user_cpus), 0, 1000000, "percent of one CPU"},
-	{"balance", "enabled", set_bool, offsetof(struct conf, balance), 0, 0, NULL},
-	{"balance", "home_threshold", U32(home_threshold), 0, 100000, NULL},
-	{"balance", "residency", U32(residency), 0, 86400, "seconds"},
-	{"balance", "hysteresis", U32(hysteresis), 0, 10000, "percent"},
-	{"balance", "memory_reserve", U32(memory_reserve), 0, 16777216, "MiB"},
-	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, NULL},
-	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, "Mbit/s"},
-	{"moves", "downtime", U32(move_downtime), 1, 60000, "milliseconds"},
-	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, NULL},
-	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, NULL},
-	{"network", "pool", set_pool, 0, 0, 0, NULL},
-	{"network", "agent_check", set_listen, offsetof(struct conf, agent_listen), 0, 0, NULL},
-	{"metrics", "listen", set_listen, offsetof(struct conf, metrics_listen), 0, 0, NULL},
-	{"log", "level", set_level, 0, 0, 0, NULL},
+	{"node", "number", U32(node), 0, 65535, 0},
+	{"node", "port", set_port, 0, 0, 0, 0},
+	{"node", "map", set_path, offsetof(struct conf, map_path), 0, 0, 0},
+	{"node", "key", set_path, offsetof(struct conf, key_path), 0, 0, 0},
+	{"cluster", "seeds", set_seeds, 0, 0, 0, 0},
+	{"cluster", "mesh", U32(mesh), 2, 65535, 0},
+	{"cluster", "same_trees", set_same_trees, 0, 0, 0, 0},
+	{"cluster", "grace", U32(grace), 1, 86400, QUANTITY_SECONDS},
+	{"guests", "max", U32(guests_max), 0, 1000000, 0},
+	{"guests", "classes", set_classes, 0, 0, 0, 0},
+	{"guests", "owner_first", set_bool, offsetof(struct conf, owner_first), 0, 0, 0},
+	{"users", "memory", U32(user_memory), 0, 1u << 30, QUANTITY_MIB},
+	{"users", "processes", U32(user_processes), 0, 1u << 22, 0},
+	{"users", "cpus", U32(user_cpus), 0, 1000000, QUANTITY_PERCENT},
+	{"balance", "enabled", set_bool, offsetof(struct conf, balance), 0, 0, 0},
+	{"balance", "home_threshold", U32(home_threshold), 0, 100000, 0},
+	{"balance", "residency", U32(residency), 0, 86400, QUANTITY_SECONDS},
+	{"balance", "hysteresis", U32(hysteresis), 0, 10000, QUANTITY_PERCENT},
+	{"balance", "memory_reserve", U32(memory_reserve), 0, 16777216, QUANTITY_MIB},
+	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
+	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},
+	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
+	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},
+	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, 0},
+	{"network", "pool", set_pool, 0, 0, 0, 0},
+	{"network", "agent_check", set_listen, offsetof(struct conf, agent_listen), 0, 0, 0},
+	{"metrics", "listen", set_listen, offsetof(struct conf, metrics_listen), 0, 0, 0},
+	{"log", "level", set_level, 0, 0, 0, 0},
 };
 
 #define KEYS (sizeof(keys) / sizeof(keys[0]))
@@ -466,6 +535,10 @@ int conf_load(struct conf *c, const char *path, struct err *e)
 		if (err < 0)
 			return err;
 	}
+	/* [node] port may stand after the seeds. */
+	for (uint32_t i = 0; i < r.conf.seed_count; i++)
+		if (!r.conf.seeds[i].port)
+			r.conf.seeds[i].port = r.conf.port;
 	*c = r.conf;
 	return 0;
 }

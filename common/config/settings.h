@@ -111,7 +111,8 @@ struct map {
  * Reads a map. Each line is STARTING-NUMBER ADDRESS-OR-HOST COUNT [NAME-PREFIX]; '#' starts a
  * comment. A line with COUNT > 1 defines that many nodes with consecutive numbers and addresses,
  * named PREFIX<number>; with COUNT 1 the fourth column is the whole name. Numbers, addresses and
- * names (ignoring case) must each be unique. Hosts are looked up in /etc/hosts only.
+ * names (ignoring case) must each be unique. Hosts are looked up in /etc/hosts only. A range
+ * FIRST-LAST may replace the starting number and the count.
  *
  * Returns 0, the error from reading the file (such as -ENOENT), or -EINVAL with file:line in @e.
  */

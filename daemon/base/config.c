@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/node_config.h"
+#include "common/log.h"
 
 void config_done(struct config *c)
 {
@@ -46,6 +47,8 @@ static int load_files(struct config *c, const char *path, struct err *e)
 
 	if (r < 0)
 		return err_set(e, r, "%s", files.problems[0].text);
+	if (*files.warning.text)
+		log_warn("%s", files.warning.text);
 	c->conf = files.conf;
 	c->own_node = files.own;
 	c->self = files.own.number;

@@ -27,6 +27,8 @@ lists() {
 		assert_match "$(start_node -r 3-9)" '^[34]$'
 	done
 	assert_eq "$(start_node -r n2,n3 -n n3)" 3
+	assert_eq "$(start_node -r all -n n3 -m 0.1GiB)" 3
+	assert_eq "$(start_node -r 0-3 -n n3)" 3
 	assert_eq "$(start_node -h)" 1
 	assert_match "$(start_node -b)" '^[1-4]$'
 	assert_eq "$(start_node -m 300 -c -G 3 -h)" 1

@@ -108,7 +108,7 @@ hostile() {
 		out = ctl("ps").stdout.decode()
 		assert len(out.splitlines()) == len(rows) + 1, out
 		assert not controls.search(out), out
-		for command in (["mosixctl", "top", "-b", "-n", "1", "-d", "0.1"], ["mosixctl", "explain", "--json", "\x9b"],
+		for command in (["mosixctl", "top", "-b", "-n", "1", "-d", "100ms"], ["mosixctl", "explain", "--json", "\x9b"],
 		                ["mosix-run", "--restore", "\x9b"], ["mosix-make", "--nodes", "\x9b"]):
 		    out = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout.decode()
 		    assert out and not controls.search(out), out

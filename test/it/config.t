@@ -169,6 +169,12 @@ own_name() {
 }
 try "a node finds itself in the map by a name that resolves to 127.0.1.1" own_name
 
+ignored_tree() {
+	damage n4 mosixd.conf 'printf "[cluster]\nsame_trees = /usr/, /ussr\n" >{}'
+	assert_match "$(lab sh n4 mosixctl config check 2>&1)" 'same_trees has no effect for /ussr: there is no such directory'
+}
+try "a directory of same_trees that does not exist is named" ignored_tree
+
 seeds_only() {
 	damage n4 mosixd.conf 'rm /etc/mosix/mosix.map; printf "[cluster]\nseeds = 10.77.0.1\n" >{}'
 	lab sh n4 mosixctl config check

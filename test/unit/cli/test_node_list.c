@@ -45,7 +45,8 @@ static const char *parse(const char *text)
 		snprintf(out, sizeof(out), "%s", e.text);
 		return out;
 	}
-	assert_true(count > 0);
+	if (!count)
+		return "every node";
 	for (size_t i = 0; i < count; i++)
 		n += (size_t)snprintf(out + n, sizeof(out) - n, "%s%u", i ? " " : "", numbers[i]);
 	return out;
@@ -63,6 +64,10 @@ static void test_lists(void **state)
 	assert_string_equal(parse("home-made"), "2");
 	assert_string_equal(parse("last"), "65535");
 	assert_string_equal(parse("7-7"), "7");
+	assert_string_equal(parse("0-3"), "1 2 3");
+	assert_string_equal(parse("n1, 3-4 "), "1 3 4");
+	assert_string_equal(parse("all"), "every node");
+	assert_string_equal(parse("1,ALL"), "every node");
 }
 
 static void test_errors(void **state)
@@ -75,7 +80,8 @@ static void test_errors(void **state)
 	assert_non_null(strstr(parse("-3"), "'-3'"));
 	assert_non_null(strstr(parse("3-5x"), "'3-5x'"));
 	assert_non_null(strstr(parse("1,5-3"), "'5-3'"));
-	assert_non_null(strstr(parse("0-3"), "'0-3'"));
+	assert_non_null(strstr(parse("0-0"), "no node within '0-0'"));
+	assert_non_null(strstr(parse("all,frob"), "no node 'frob'"));
 	assert_non_null(strstr(parse("100-200"), "no node within '100-200'"));
 	assert_non_null(strstr(parse("1-99999999999999999999"), "'1-99999999999999999999'"));
 	assert_non_null(strstr(parse("1-65535"), "too long at '1-65535'"));

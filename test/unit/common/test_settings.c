@@ -65,6 +65,82 @@ static void test_conf_trees(void **state)
 			 -EINVAL);
 }
 
+static void test_conf_tree_lists(void **state)
+{
+	static const char *const same[] = {"/usr, /opt/a,b", "/usr,/opt/a,b,", "/usr/ //opt//a,b//",
+					   "/usr/:/opt/a,b", "/usr; /opt/a,b", "/usr , /opt/a,b/"};
+	char text[64];
+	struct conf c;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(same) / sizeof(*same); i++) {
+		snprintf(text, sizeof(text), "[cluster]\nsame_trees = %s\n", same[i]);
+		assert_int_equal(load_conf(text, &c, NULL), 0);
+		assert_int_equal(c.same_count, 2);
+		assert_string_equal(c.same_trees[0], "/usr");
+		assert_string_equal(c.same_trees[1], "/opt/a,b");
+	}
+}
+
+static void test_conf_units_and_words(void **state)
+{
+	struct conf c;
+	struct err e = {""};
+
+	(void)state;
+	if (load_conf("[cluster]\ngrace = 2m\n[users]\nmemory = 16G\ncpus = 250%\n"
+		      "[balance]\nresidency = 0.1 h\nmemory_reserve = 1.5 GiB\n"
+		      "[moves]\nbandwidth = 2.5 Gbit/s\ndowntime = 1s\n"
+		      "[guests]\nclasses = 0-3, 6\n[log]\nlevel = warn\n",
+		      &c, &e) < 0)
+		fail_msg("%s", e.text);
+	assert_int_equal(c.grace, 120);
+	assert_int_equal(c.user_memory, 16384);
+	assert_int_equal(c.user_cpus, 250);
+	assert_int_equal(c.residency, 360);
+	assert_int_equal(c.memory_reserve, 1536);
+	assert_int_equal(c.move_bandwidth, 2500);
+	assert_int_equal(c.move_downtime, 1000);
+	assert_int_equal(c.guest_classes, 0x4f);
+	assert_int_equal(c.log_level, 4);
+	assert_int_equal(load_conf("[guests]\nclasses = All\n", &c, &e), 0);
+	assert_int_equal(c.guest_classes, 0xff);
+	assert_int_equal(load_conf("[guests]\nclasses = none\n", &c, &e), 0);
+	assert_int_equal(c.guest_classes, 0);
+}
+
+static void test_conf_seed_port(void **state)
+{
+	struct conf c;
+
+	(void)state;
+	assert_int_equal(
+		load_conf("[cluster]\nseeds = 10.0.0.1, 10.0.0.2:7250\n[node]\nport = 7300\n", &c,
+			  NULL),
+		0);
+	assert_int_equal(c.seeds[0].port, 7300);
+	assert_int_equal(c.seeds[1].port, 7250);
+}
+
+static void test_map_ranges(void **state)
+{
+	static const char *const bad[] = {"0-3 10.0.0.1", "3-1 10.0.0.1", "1-3 10.0.0.1 2", "1-3",
+					  "1-3 10.0.0.1 n x"};
+	struct map m;
+	struct err e;
+
+	(void)state;
+	assert_int_equal(load_map("1-3 10.0.0.1 n\n7-8 10.0.1.1 2 m\n", &m, &e), 0);
+	assert_int_equal(m.count, 5);
+	assert_string_equal(map_by_text(&m, "10.0.0.3")->name, "n3");
+	assert_string_equal(map_by_text(&m, "10.0.1.2")->name, "m8");
+	map_done(&m);
+	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
+		assert_int_equal(load_map(bad[i], &m, &e), -EINVAL);
+		check_message(&e, "m", 1, "");
+	}
+}
+
 static void test_conf_values(void **state)
 {
 	struct conf c;
@@ -156,7 +232,16 @@ static void test_conf_bad(void **state)
 		{"[node]\nnumbr = 5\n", 2, "[node] has number, port, map, key"},
 		{"[nodes]\n", 1, "there are node, cluster, guests"},
 		{"\xef\xbb\xbfport = 1\n", 1, "belongs to [node]"},
-		{"[cluster]\ngrace = 2 min\n", 2, "in seconds"},
+		{"[cluster]\ngrace = 2G\n", 2, "in seconds"},
+		{"[cluster]\ngrace = 1.000\n", 2, "in seconds"},
+		{"[cluster]\ngrace = 2d\n", 2, "to 86400"},
+		{"[users]\nmemory = 100K\n", 2, "in MiB"},
+		{"[users]\nmemory = 1,5G\n", 2, "in MiB"},
+		{"[users]\nprocesses = 2k\n", 2, "2k"},
+		{"[moves]\nbandwidth = 10 MB/s\n", 2, "in Mbit/s"},
+		{"[guests]\nclasses = 3-1\n", 2, "3-1"},
+		{"[guests]\nclasses = 0-8\n", 2, "0-8"},
+		{"[cluster]\nsame_trees = /usr, /\n", 2, "all nodes: /"},
 		{"[node]\nmap = \"/a\" /b\n", 2, "after the quotes"},
 		{"[node] port = 1\n", 1, "a line of its own"},
 		{"[cluster]\nseeds = no-such-host.invalid\n", 2, "/etc/hosts"},
@@ -496,14 +581,26 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_conf_defaults), cmocka_unit_test(test_conf_values),
-		cmocka_unit_test(test_conf_trees),    cmocka_unit_test(test_conf_bad),
-		cmocka_unit_test(test_conf_no_text),  cmocka_unit_test(test_map),
-		cmocka_unit_test(test_map_hosts),     cmocka_unit_test(test_map_full),
-		cmocka_unit_test(test_map_bad),       cmocka_unit_test(test_conf_as_typed),
-		cmocka_unit_test(test_utf16),         cmocka_unit_test(test_conf_long),
-		cmocka_unit_test(test_map_as_typed),  cmocka_unit_test(test_names),
-		cmocka_unit_test(test_map_lines),     cmocka_unit_test(test_conf_network),
+		cmocka_unit_test(test_conf_defaults),
+		cmocka_unit_test(test_conf_values),
+		cmocka_unit_test(test_conf_trees),
+		cmocka_unit_test(test_conf_tree_lists),
+		cmocka_unit_test(test_conf_units_and_words),
+		cmocka_unit_test(test_conf_seed_port),
+		cmocka_unit_test(test_map_ranges),
+		cmocka_unit_test(test_conf_bad),
+		cmocka_unit_test(test_conf_no_text),
+		cmocka_unit_test(test_map),
+		cmocka_unit_test(test_map_hosts),
+		cmocka_unit_test(test_map_full),
+		cmocka_unit_test(test_map_bad),
+		cmocka_unit_test(test_conf_as_typed),
+		cmocka_unit_test(test_utf16),
+		cmocka_unit_test(test_conf_long),
+		cmocka_unit_test(test_map_as_typed),
+		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_map_lines),
+		cmocka_unit_test(test_conf_network),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
