@@ -37,6 +37,8 @@ static const struct option {
 	 "show how long each step took on each node"},
 	{'6', "mode", "MODE", offsetof(struct ctl, mode),
 	 "live: run the job while memory is copied; stop: do not"},
+	{'7', "openmetrics", NULL, offsetof(struct ctl, openmetrics),
+	 "use the format OpenMetrics 1.0"},
 	{'W', "no-wait", NULL, offsetof(struct ctl, no_wait), "do not wait for the jobs"},
 	{'f', "file", "FILE", offsetof(struct ctl, file), "write the key to FILE"},
 	{'1', "address", "ADDRESS", offsetof(struct ctl, address),

@@ -42,6 +42,7 @@ struct ctl {
 	bool force;          /* leave */
 	bool token;          /* join */
 	bool trace;          /* migrate */
+	bool openmetrics;    /* metrics */
 	const char *mode;    /* migrate */
 	int argc;            /* the arguments left after subcommand and options */
 	char **argv;

@@ -44,10 +44,10 @@ const struct subcommand ctl_subcommands[] = {
 	 "uses, which nodes use its files, the delegations, and how many operations did\n"
 	 "not need another node.",
 	 NULL},
-	{"metrics", ctl_metrics, "", "", "print this node's metrics for Prometheus",
+	{"metrics", ctl_metrics, "7", "", "print this node's metrics for Prometheus",
 	 "Prints this node's metrics. To let Prometheus fetch them, set [metrics] listen\n"
-	 "in mosixd.conf(5).",
-	 NULL},
+	 "in mosixd.conf(5). The last line is '# EOF'.",
+	 "mosixctl metrics\nmosixctl metrics --openmetrics"},
 
 	GROUP("Control jobs"),
 	{"migrate", ctl_migrate, "jq56", "PID|JOB NODE|home", "move a job",

@@ -197,17 +197,32 @@ int ctl_status(struct ctl *ctl)
 	return CTL_OK;
 }
 
+/* OpenMetrics ends with this line. In the Prometheus format it is a comment, which scripts expect.
+ */
+#define METRICS_END "# EOF\n"
+
 int ctl_metrics(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+	bool is_openmetrics;
 	int r;
 
 	if (ctl->argc)
 		return ctl_usage("metrics takes no argument");
-	r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_METRICS, &m);
-	if (!r)
-		fputs(text_of(m->metrics), stdout);
-	return r;
+	q.has_op = q.has_openmetrics = true;
+	q.op = MOSIX__REQUEST_OP__OP_METRICS;
+	q.openmetrics = ctl->openmetrics;
+	r = ctl_ask(ctl, &q, NULL, NULL, &m);
+	if (r)
+		return r;
+	is_openmetrics = strstr(text_of(m->metrics), "\n" METRICS_END);
+	if (ctl->openmetrics && !is_openmetrics) {
+		ctl_warn("the running mosixd is too old for --openmetrics; restart it");
+		return CTL_FAILED;
+	}
+	printf("%s%s", text_of(m->metrics), is_openmetrics ? "" : METRICS_END);
+	return CTL_OK;
 }
 
 static json_t *cwd_json(const Mosix__JobRow *row)

@@ -310,9 +310,9 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	return text;
 }
 
-void metrics_answer(struct mosixd *d, const struct requester *who)
+void metrics_answer(struct mosixd *d, const struct requester *who, enum metrics_format format)
 {
-	_cleanup_free_ char *text = metrics_text(d, METRICS_PROMETHEUS);
+	_cleanup_free_ char *text = metrics_text(d, format);
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (!text) {

@@ -22,6 +22,6 @@ void metrics_free(struct mosixd *d);
 void metrics_listen(struct mosixd *d);
 
 /* Answers OP_METRICS. */
-void metrics_answer(struct mosixd *d, const struct requester *who);
+void metrics_answer(struct mosixd *d, const struct requester *who, enum metrics_format format);
 
 #endif

@@ -350,7 +350,7 @@ void request_from_client(struct client *c, Mosix__Request *m)
 		route_ps(d, &who, m);
 		break;
 	case MOSIX__REQUEST_OP__OP_METRICS:
-		metrics_answer(d, &who);
+		metrics_answer(d, &who, m->openmetrics ? METRICS_OPEN : METRICS_PROMETHEUS);
 		break;
 	case MOSIX__REQUEST_OP__OP_MFS:
 		answer_mfs(d, &who);

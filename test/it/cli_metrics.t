@@ -29,6 +29,14 @@ valid() {
 }
 try "the text passes promtool's checks" valid
 
+both_formats() {
+	assert_eq "$(tail -n 1 "$test_tmp/text")" '# EOF'
+	lab sh n1 mosixctl metrics --openmetrics >"$test_tmp/open"
+	# shellcheck disable=SC2086
+	"$test_dir/openmetrics.py" $families <"$test_tmp/open"
+}
+try "the text ends with # EOF, and --openmetrics prints OpenMetrics" both_formats
+
 counts() {
 	local starts moves
 	starts=$(value 'mosix_job_starts_total{where="here"}')

@@ -36,7 +36,7 @@ def parse(text):
     kinds, helps, done, values, family = {}, {}, set(), {}, None
     if not text.endswith("\n"):
         raise Bad("the last line has no newline")
-    for line in text.splitlines():
+    for line in text.removesuffix("# EOF\n").splitlines():
         m = re.fullmatch("# (TYPE|HELP) (%s) (.+)" % openmetrics.NAME, line)
         if m:
             table = kinds if m[1] == "TYPE" else helps
@@ -86,7 +86,7 @@ def self_test():
     for old, new in (("counter", "info"), ("_total", ""), ("A \\\\", 'A \\"'), ("# HELP t_seconds T.\n", ""),
                      ("histogram", "gauge"), ("t_seconds", "t_milliseconds"), ("a_bytes", "a_kb"), ("} 1", "} x"),
                      ("a_bytes_total", "aBytes_total"), ("t_seconds_sum 0.5", "t_seconds_count 1"),
-                     ("t_seconds_count 1\n", "t_seconds_count 1\n# EOF\n")):
+                     ("t_seconds_count 1\n", "# EOF\nt_seconds_count 1\n")):
         try:
             parse(GOOD.replace(old, new))
         except Bad:
