@@ -39,8 +39,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *-r*, *--on* _NODES_
 	Start the job on one of these nodes and let it move only among them. This also restricts
 	*mosixctl migrate*. _NODES_ is a list of numbers, ranges of numbers, names and addresses,
-	such as _n1,3-5,192.168.1.9_; *home* means this node. A range may include nodes that do not
-	exist yet, and the job can use them once they join.
+	such as _n1,3-5,192.168.1.9_; *home* means this node, and *all* every node. A range may
+	include nodes that do not exist yet, and the job can use them once they join.
 
 *-F*, *--or-home*
 	With *-r*: start the job at home if none of the listed nodes is available. Without this
@@ -54,8 +54,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *-m*, *--memory* _SIZE_
 	Declare how much memory the job will need, so that it starts on a node with that much free.
-	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024). The job is
-	refused if no node has that much memory.
+	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024), as in _512M_
+	or _1.5GiB_. The job is refused if no node has that much memory.
 
 *-c*, *--cpu-bound*
 	Declare that the job mostly computes. The choice of node then ignores where its files are.

@@ -156,12 +156,15 @@ processes.
 	delegations. The figures are up to a second old, and are reset when a file system process
 	restarts.
 
-*metrics*
+*metrics* [*--openmetrics*]
 	Print this node's metrics in the Prometheus text format, as read by *promtool* and the
 	textfile collector. They cover load, memory, jobs, moves and their durations, decisions by
 	reason, cluster members by state, the age of the information about them, the traffic of
 	jobs, and the resources that *mosixd* itself uses. Set *[metrics] listen* in
 	*mosixd.conf*(5) to let Prometheus fetch them.
+
+	With *--openmetrics*, print the same samples in the format OpenMetrics 1.0. In both formats
+	the last line is *# EOF*.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
 	Make this machine the first node of a new cluster. The command creates the key, starts
@@ -288,7 +291,7 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	*nodes*: refresh the list until you press *q*.
 
 *-d*, *--delay* _SECONDS_
-	*top*, *mon*: set the time between updates.
+	*top*, *mon*: set the time between updates. It may have a unit, as in _500ms_ or _2m_.
 
 *-b*, *--batch*
 	*top*: print plain text for scripts.
