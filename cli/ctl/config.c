@@ -105,6 +105,8 @@ int ctl_config(struct ctl *ctl)
 	fflush(stdout);
 	if (*k.warning.text)
 		ctl_warn("%s", k.warning.text);
+	if (*k.exports_warning.text)
+		ctl_warn("%s", k.exports_warning.text);
 	node_config_done(&k);
 	return status;
 }

@@ -193,6 +193,7 @@ static int load_exports(struct node_config *c, struct err *e)
 						    "that 'realpath' prints",
 				       path);
 	}
+	exports_warn_of_missing(&c->exports, &c->exports_warning);
 	return r;
 }
 

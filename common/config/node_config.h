@@ -28,7 +28,8 @@ struct node_config {
 	/* All errors, in the order in which the administrator should fix them. */
 	struct err problems[4];
 	size_t problem_count;
-	struct err warning; /* a setting that is valid but has no effect, or "" */
+	/* A setting and a line of the exports that are valid but have no effect, or "". */
+	struct err warning, exports_warning;
 };
 
 /*

@@ -49,6 +49,8 @@ static int load_files(struct config *c, const char *path, struct err *e)
 		return err_set(e, r, "%s", files.problems[0].text);
 	if (*files.warning.text)
 		log_warn("%s", files.warning.text);
+	if (*files.exports_warning.text)
+		log_warn("%s", files.exports_warning.text);
 	c->conf = files.conf;
 	c->own_node = files.own;
 	c->self = files.own.number;
