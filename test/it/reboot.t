@@ -60,15 +60,22 @@ boots() {
 # mapped_start HOME NODE: starts a job on NODE that counts in a mapped file; prints the job's number
 mapped_start() {
 	lab push "$1" - /home/alice/mapped.py <<-'PY'
-		import mmap, os, time
+		import errno, mmap, os, time
 		with open("counts/mapped", "wb+") as f:
 		    f.truncate(4096)
 		    memory = mmap.mmap(f.fileno(), 4096)
-		    i = 0
+		    i, failed = 0, False
 		    while not os.path.exists("counts/stop"):
 		        i += 1
 		        memory[:8] = b"%08d" % i
-		        memory.flush()
+		        try:
+		            memory.flush()
+		        except OSError as e:
+		            # The power cut may catch a write before its sync, which then fails once.
+		            if e.errno != errno.EIO or failed:
+		                raise
+		            failed = True
+		            continue
 		        time.sleep(0.05)
 		print(i)
 	PY
@@ -85,7 +92,7 @@ power_cut() {
 	nap 12
 	boots "$1"
 	jobs_end_well "$1"
-	assert_status 0 on "$1" mosixctl wait "$mapped"
+	assert_status 0 on "$1" mosixctl wait "$mapped" || { on "$1" cat counts/mapped.out && false; }
 	assert_eq "$(on "$1" head -c 8 counts/mapped)" "$(printf %08d "$(on "$1" cat counts/mapped.out)")"
 }
 
