@@ -140,15 +140,27 @@ static bool place_path(const struct file_places *p, uint64_t place, struct place
 	return true;
 }
 
+int file_places_stat_at(int dir, const char *path, struct statx *ret)
+{
+	const unsigned int mask = STATX_BASIC_STATS | STATX_MNT_ID;
+
+	if (statx(dir, path, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, mask, ret) < 0)
+		return -errno;
+	/* mosix-mfs invents attributes without times for a node's "/" until somebody asks for them.
+	 */
+	if (S_ISDIR(ret->stx_mode) && !ret->stx_ctime.tv_sec &&
+	    statx(dir, path, AT_STATX_FORCE_SYNC | AT_NO_AUTOMOUNT, mask, ret) < 0)
+		return -errno;
+	return 0;
+}
+
 int file_places_stat(const struct file_places *p, uint64_t place, struct statx *ret)
 {
 	struct place_path at;
 
 	if (!place_path(p, place, &at))
 		return -ENOENT;
-	if (statx(p->proc, at.path, AT_STATX_DONT_SYNC, STATX_BASIC_STATS | STATX_MNT_ID, ret) < 0)
-		return -errno;
-	return 0;
+	return file_places_stat_at(p->proc, at.path, ret);
 }
 
 /* The mode of the link shows how the file is open. */

@@ -2,7 +2,7 @@
 /*
  * The places in which a process holds files: descriptors, mappings, working directory, root
  * directory and executable. A place is a number that stays the same after a restore. These
- * functions reach each file through /proc, by identity, and never ask a file server.
+ * functions reach each file through /proc, by identity, and use the attributes in the cache.
  */
 #ifndef MOSIX_CKPT_STATE_FILE_PLACES_H
 #define MOSIX_CKPT_STATE_FILE_PLACES_H
@@ -27,6 +27,8 @@ void file_places_freep(struct file_places **p);
 int file_places_each(const struct file_places *p, int (*fn)(void *arg, uint64_t place), void *arg);
 /* Gets the cached attributes of the file, with its mount. Returns 0 or a negative errno. */
 int file_places_stat(const struct file_places *p, uint64_t place, struct statx *ret);
+/* Does the same for any path. */
+int file_places_stat_at(int dir, const char *path, struct statx *ret);
 /* Returns the access that the place gives: R_OK and W_OK, or 0 for a directory link or O_PATH. */
 int file_places_access(const struct file_places *p, uint64_t place);
 /* Returns the file's name as /proc shows it, or words that can stand for it in a sentence. */

@@ -73,7 +73,7 @@ static void add_home_mount(struct home_mounts *m, const char *point, const char 
 {
 	struct statx st = {0};
 
-	(void)statx(AT_FDCWD, source, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_INO, &st);
+	(void)file_places_stat_at(AT_FDCWD, source, &st);
 	m->list[m->count++] = (struct home_mount){point, 0, device_of(&st), file_mark(&st), 0};
 }
 

@@ -259,6 +259,19 @@ other_device() {
 }
 try "a file with the same inode number on another disk is another file" other_device
 
+# A node that has just booted knows no real attributes of home's "/", by which devices are compared.
+first_move() {
+	new_work
+	lab stop n3
+	lab start n3
+	wait_for 20 no_link_down
+	wait_for 20 lab sh n3 mosixctl balance off
+	job=$(wait_for 20 as_alice 'mosix-run -n n3 true' && as_alice 'mosix-run -d -n n3 sleep 1000')
+	move n2
+	end_job
+}
+try "the first job on a node can leave it" first_move
+
 # ---------------------------------------------------------------- deleted files
 
 foreign_directory() {
