@@ -163,8 +163,7 @@ processes.
 	jobs, and the resources that *mosixd* itself uses. Set *[metrics] listen* in
 	*mosixd.conf*(5) to let Prometheus fetch them.
 
-	With *--openmetrics*, print the same samples in the format OpenMetrics 1.0. In both formats
-	the last line is *# EOF*.
+	The last line is *# EOF*.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
 	Make this machine the first node of a new cluster. The command creates the key, starts
@@ -292,6 +291,9 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 *-d*, *--delay* _SECONDS_
 	*top*, *mon*: set the time between updates. It may have a unit, as in _500ms_ or _2m_.
+
+*--openmetrics*
+	*metrics*: print the same samples in the format OpenMetrics 1.0.
 
 *-b*, *--batch*
 	*top*: print plain text for scripts.

@@ -126,8 +126,9 @@ static bool has_datagram(int fd)
 static ssize_t peek_header(int fd, struct name *ret_sender)
 {
 	struct name n = {.len = sizeof(n.room)};
+	char none;
 	const ssize_t len =
-		recvfrom(fd, &(char){0}, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT, &n.sa, &n.len);
+		recvfrom(fd, &none, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT, &n.sa, &n.len);
 
 	*ret_sender = n;
 	return len < 0 ? -errno : len;

@@ -249,7 +249,7 @@ a = socket.create_server(("127.0.0.1", 0)); b = socket.create_connection(a.getso
 for i in range(10): b.send(b"%d" % i); print(c.recv(10), flush=True); time.sleep(0.1)
 while not os.path.exists("/root/ckpt/moved"): time.sleep(0.02)' >"$test_tmp/got"
 	assert_eq "$(wc -l <"$test_tmp/got")" 10 "lines"
-	assert_match "$(cat "$test_tmp/moves")" 'taken back.*open TCP connection'
+	assert_match "$(cat "$test_tmp/moves")" 'taken back.*a TCP connection'
 }
 try "a dump that fails leaves the job as it was" failed_dump
 

@@ -48,13 +48,13 @@ refused() { [[ $(log_since "$1") == *"not reloaded"* ]]; }
 reload_fails() {
 	local cursor pid
 	cursor=$(lab sh n1 journalctl -q -n 0 --show-cursor | sed -n 's/^-- cursor: //p')
-	pid=$(lab sh n1 pidof mosixd)
+	pid=$(lab sh n1 systemctl show -P MainPID mosixd)
 	damage n1 "$1" "$2"
 	fails reload n1
 	assert_match "$(lab sh n1 systemctl status mosixd)" "not reloaded: .*$3" "the status"
 	wait_for 10 refused "$cursor"
 	assert_match "$(log_since "$cursor")" "$3" "the log"
-	assert_eq "$(lab sh n1 pidof mosixd)" "$pid" "process of mosixd"
+	assert_eq "$(lab sh n1 systemctl show -P MainPID mosixd)" "$pid" "process of mosixd"
 	lab sh n1 mosixctl nodes --json | python3 -c '
 import json, sys
 nodes = {n["node"]: n for n in json.load(sys.stdin)["nodes"]}
