@@ -185,3 +185,14 @@ squashed_root() {
 	wait $job
 }
 try "a job works in a private directory on a file system that squashes root, also after a restart of the server" squashed_root
+
+# Such a file system's server gives the inode number of a deleted directory to the next one, whoever still holds it.
+reused_inode() {
+	local first
+	first=$(in_private 'mkdir first && stat -c %i first')
+	in_private 'cd first && mosix-run -n n1 cp ../echo file && rm file'
+	in_private "rmdir first"
+	[ "$(in_private 'mkdir second && stat -c %i second')" = "$first" ] || skip "the disk has not reused the number"
+	in_private 'cd second && mosix-run -n n1 cp ../echo file && test -e file'
+}
+try "a job works in a new directory there that has the inode number of an old one" reused_inode

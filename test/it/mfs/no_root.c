@@ -98,6 +98,11 @@ static int on_write(const char *path, const char *data, size_t size, off_t at,
 	return result(pwrite((int)file->fh, data, size, at));
 }
 
+static int on_rmdir(const char *path)
+{
+	return result(rmdir(enter(path)));
+}
+
 static int on_mkdir(const char *path, mode_t mode)
 {
 	return result(mkdir(enter(path), mode));
@@ -126,6 +131,7 @@ int main(int argc, char **argv)
 		.read = on_read,
 		.write = on_write,
 		.mkdir = on_mkdir,
+		.rmdir = on_rmdir,
 		.unlink = on_unlink,
 		.rename = on_rename,
 	};
