@@ -107,6 +107,7 @@ struct peer {
 	uint64_t down_since;      /* milliseconds */
 	uint64_t last_connect_ms; /* end of the last attempt to connect */
 	uint64_t epoch;           /* the server's; changes when it restarts */
+	uint64_t session_count;   /* sessions that this process has had with the server */
 	uint64_t era;             /* the server's, see unsynced.h; 0: unknown */
 	bool needs_reopen;        /* the server has lost our open files */
 
@@ -421,6 +422,8 @@ struct call {
 	uint8_t *msg;     /* header and body */
 	struct mfs_out out;
 	size_t len, sent; /* bytes of msg: in all, and sent so far */
+	/* The peer's session_count when it was first sent; 0 if an earlier process sent it. */
+	uint64_t first_session;
 	bool in_calls, sent_once, queued, no_reply;
 	bool busy;             /* a thread is submitting or finishing it: others leave it alone */
 	bool parked;           /* in the table, but unsent until call_unpark() */

@@ -492,6 +492,8 @@ static int take_request(struct conn *c)
 	(void)conn_arm(c, EPOLL_CTL_MOD);
 	if (r == 0 && greeted) {
 		order_wait(rq);
+		if (op_must_run_once(rq->h.op))
+			FAIL_POINT("mfs/received");
 		upgrade_request_begins(rq->h.op);
 		r = serve_request(c, rq);
 		upgrade_request_ends();

@@ -51,6 +51,7 @@ struct events;
 struct writer;
 
 #define REPLY_CACHE_SLOTS 128
+#define EVICTED_SLOTS 512
 
 /* An entry of the reply cache: the reply to a recent request that must not run twice. */
 struct cached_reply {
@@ -89,7 +90,9 @@ struct session {
 	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
 
 	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
-	unsigned int reply_cache_next; /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
+	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
+	uint64_t evicted[EVICTED_SLOTS]; /* the xids that have left the reply cache last */
+	unsigned int evicted_next;       /* modulo EVICTED_SLOTS */
 };
 
 /* session.c */
@@ -119,6 +122,8 @@ struct request {
 	uint8_t *body;  /* h.len bytes, malloc()ed */
 	bool cancelled; /* protected by the session's lock */
 	bool waiting;   /* blocked on a file lock: lock_wake() is allowed */
+	/* It is resent, and no record says whether it has run: the operation has to guess. */
+	bool may_have_run;
 	pthread_t thread;
 	/* Protected by the session's lock (request_order.c). */
 	bool is_ordered;

@@ -202,6 +202,16 @@ static const struct cached_reply *reply_cache_find(const struct session *s, uint
 	return NULL;
 }
 
+/* For a resent request that is neither running nor in the reply cache. */
+static bool may_have_run(const struct session *s, const struct mfs_hdr *h)
+{
+	for (size_t i = 0; i < EVICTED_SLOTS; i++) {
+		if (s->evicted[i] == h->xid)
+			return true;
+	}
+	return !(h->flags & MFS_FLAG_SAME_SESSION);
+}
+
 int request_begin(struct session *s, struct request *rq, struct reply *rp)
 {
 	const struct cached_reply *old = NULL;
@@ -220,6 +230,7 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 		rp->h.flags = 0;
 	} else if (rq->h.flags & MFS_FLAG_RESENT) {
 		old = reply_cache_find(s, rq->h.xid);
+		rq->may_have_run = !old && may_have_run(s, &rq->h);
 	}
 	if (old) {
 		rp->h = old->hdr;
@@ -251,6 +262,8 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 		struct cached_reply *slot =
 			&s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS];
 
+		if (slot->hdr.flags)
+			s->evicted[s->evicted_next++ % EVICTED_SLOTS] = slot->xid;
 		slot->xid = rq->h.xid;
 		slot->hdr = rp->h;
 		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */

@@ -211,6 +211,8 @@ enum mfs_flag {
 	MFS_FLAG_FIRST_BYTES = 4,
 	MFS_FLAG_WANTS_WRITES = 8, /* CREATE, WRITE: asks for MFS_GRANT_WRITES */
 	MFS_FLAG_BEHIND = 16,      /* WRITE: later requests for the same mount must wait for it */
+	/* With RESENT: only this session has been sent the request, so it knows whether it ran. */
+	MFS_FLAG_SAME_SESSION = 32,
 };
 
 enum mfs_fh_kind {

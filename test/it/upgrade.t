@@ -146,6 +146,52 @@ busy_server() {
 }
 try "a request that does not end postpones the upgrade of server and client until it does" busy_server
 
+# The server has read each request, but not run it. Meanwhile n1 itself makes the same change.
+requests_that_never_ran() {
+	local point=/run/mosix-fail/mfs.received change pids=()
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.received' EXIT
+	lab sh n1 sh -c 'rm -rf /srv/race; mkdir /srv/race; cd /srv/race; mkdir a b c; touch c/file log'
+	lab sh n2 sh -ec 'rm -f /run/open /run/go; exec 3>>/run/mosix/mfs/1/srv/race/log; touch /run/open
+		until [ -e /run/go ]; do sleep 0.05; done; echo line >&3' &
+	pids+=($!)
+	wait_for 10 lab sh n2 test -e /run/open
+	lab sh n1 sh -c "rm -f $point.reached; echo pause >$point"
+	lab sh n2 touch /run/go
+	wait_for 10 lab sh n1 rm $point.reached
+	lab sh n1 sh -c 'echo line >>/srv/race/log'
+	for change in 'mkdir a/lock' 'set -C; true >b/lock' 'unlink c/file'; do
+		lab sh n2 sh -c "cd /run/mosix/mfs/1/srv/race; if $change; then echo '$change'; fi" >>"$test_tmp/twice" &
+		pids+=($!)
+		wait_for 10 lab sh n1 rm $point.reached
+		lab sh n1 sh -c "cd /srv/race; $change"
+	done
+	upgrade n1 mosix-mfsd
+	lab sh n1 rm $point
+	wait "${pids[@]}"
+	assert_eq "$(cat "$test_tmp/twice"; lab sh n1 cat /srv/race/log)" $'line\nline'
+}
+try "requests that an upgrade discards lose no append, and win no name that is taken" requests_that_never_ran
+
+# A stand-in for an old server sleeps with a byte in its socket.
+unread_request() {
+	lab sh n1 python3 -c 'import os, socket, subprocess, time
+ours, its = socket.socketpair()
+old = subprocess.Popen(["sleep", "60"], pass_fds=[its.fileno()])
+def retire():
+    reason, pidfd = os.memfd_create("reason"), os.pidfd_open(old.pid)
+    subprocess.run(["bash", "-c", f"exec /usr/libexec/mosix/mosix-mfsd --retire {old.pid} 3>&{reason} 4<&{pidfd}"],
+                   pass_fds=[reason, pidfd])
+    return os.pread(reason, 999, 0)
+while "nanosleep" not in open(f"/proc/{old.pid}/wchan").read(): time.sleep(0.01)
+ours.send(b"x")
+assert b"requests keep arriving" in retire() and old.poll() is None
+its.recv(1)
+assert retire() == b"" and old.wait() == -9'
+}
+test_number mfs/retire-seconds 0 n1
+try "a server that cannot upgrade itself is not killed while a request waits in its socket" unread_request
+lab sh n1 rm /run/mosix-fail/mfs.retire-seconds
+
 damaged_program() {
 	lab sh n1 sh -ec 'cd /usr/libexec/mosix; cp -p mosix-mfsd good; cp /bin/false bad; mv bad mosix-mfsd'
 	reload n1

@@ -176,8 +176,10 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		p->wrong_node = h.node;
 		return -EREMCHG;
 	}
-	if (!h.resumed || h.epoch != p->epoch)
+	if (!h.resumed || h.epoch != p->epoch) {
 		p->needs_reopen = true;
+		p->session_count++;
+	}
 	if (h.epoch != p->epoch)
 		inodes_forget_recalls(p);
 	p->epoch = h.epoch;

@@ -64,6 +64,8 @@ void peer_kick(struct peer *p)
 
 static void mark_sent(struct call *c)
 {
+	if (!c->sent_once)
+		c->first_session = c->peer->session_count;
 	c->sent_once = true;
 	if (c->no_reply)
 		call_free(c);
@@ -333,6 +335,14 @@ static int serve_connection(struct peer *p, uint8_t *body)
 
 /* ------------------------------------------------------------------ up and down */
 
+static void mark_resent(struct call *c)
+{
+	c->h.flags |= MFS_FLAG_RESENT | MFS_FLAG_SAME_SESSION;
+	if (c->first_session != c->peer->session_count)
+		c->h.flags &= (uint16_t)~MFS_FLAG_SAME_SESSION;
+	mfs_hdr_pack(&c->h, c->msg);
+}
+
 /* Installs the new connection and resends the calls that were in flight when the last one broke. */
 static void connection_up(struct peer *p, struct stream *s)
 {
@@ -347,10 +357,8 @@ static void connection_up(struct peer *p, struct stream *s)
 			continue;
 		c->sent = 0;
 		c->cancel_sent = false;
-		if (c->sent_once) {
-			c->h.flags |= MFS_FLAG_RESENT;
-			mfs_hdr_pack(&c->h, c->msg);
-		}
+		if (c->sent_once)
+			mark_resent(c);
 		peer_send(p, c);
 	}
 	pthread_mutex_unlock(&p->lock);

@@ -124,7 +124,7 @@ static bool was_appended(const struct request *rq, int fd)
 	_cleanup_free_ uint8_t *there = NULL;
 	int flags;
 
-	if (!(rq->h.flags & MFS_FLAG_RESENT) || !rq->h.len)
+	if (!rq->may_have_run || !rq->h.len)
 		return false;
 	flags = fcntl(fd, F_GETFL);
 	if (flags < 0 || !(flags & O_APPEND))

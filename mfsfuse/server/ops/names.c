@@ -61,7 +61,7 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
  */
 static bool was_done(const struct request *rq, int error, int when)
 {
-	return error == when && rq->h.flags & MFS_FLAG_RESENT;
+	return error == when && rq->may_have_run;
 }
 
 /* True if @name has the type and owner that the request would have given it. */

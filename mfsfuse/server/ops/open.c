@@ -284,7 +284,7 @@ static bool was_made(const struct request *rq, int dir, const char *name)
 {
 	struct stat st;
 
-	return rq->h.flags & MFS_FLAG_RESENT && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	return rq->may_have_run && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 	       S_ISREG(st.st_mode) && st.st_size == 0 && st.st_uid == rq->h.uid;
 }
 

@@ -44,7 +44,7 @@ int op_setxattr(struct request *rq, struct reply *rp)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
 	/* A resent request may find the attribute that it has created itself. */
-	if (rq->h.flags & MFS_FLAG_RESENT)
+	if (rq->may_have_run)
 		rq->h.a = 0;
 	r = setxattr(fd_path(node.fd).s, name, in.buf, in.len, (int)rq->h.a);
 	return r < 0 ? -errno : 0;
@@ -109,5 +109,5 @@ int op_removexattr(struct request *rq, struct reply *rp)
 		return r;
 	mutation_begin_inode(&m, rq, node.fd);
 	r = removexattr(fd_path(node.fd).s, name) < 0 ? -errno : 0;
-	return r == -ENODATA && rq->h.flags & MFS_FLAG_RESENT ? 0 : r;
+	return r == -ENODATA && rq->may_have_run ? 0 : r;
 }

@@ -12,6 +12,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/pidfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
@@ -138,6 +141,34 @@ static int check_idle(pid_t pid, struct err *e)
 	return 0;
 }
 
+static bool has_unread_data(int number)
+{
+	_cleanup_fd_ int fd = pidfd_getfd(RETIRE_PIDFD, number, 0);
+	socklen_t len = sizeof(int);
+	int type, unread;
+
+	return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) == 0 &&
+	       type == SOCK_STREAM && ioctl(fd, FIONREAD, &unread) == 0 && unread > 0;
+}
+
+/* The new server would have to guess whether a request that the old one never read has run. */
+static int check_sockets(pid_t pid, struct err *e)
+{
+	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+	const int r = proc_fds_open(&fds, pid);
+	char first;
+
+	if (r < 0)
+		return err_sys(e, r, "its files cannot be listed");
+	while (proc_fds_next(&fds)) {
+		/* Copy no file: closing the copy would flush it. Sockets are "socket:[…]". */
+		if (readlinkat(fds.dir, fds.name, &first, 1) == 1 && first == 's' &&
+		    has_unread_data(fds.number))
+			return err_set(e, -EBUSY, "requests keep arriving");
+	}
+	return 0;
+}
+
 int server_retire(pid_t pid, struct err *e)
 {
 	/* Look first while it runs: most attempts end here, and need not hold anybody up. */
@@ -149,6 +180,8 @@ int server_retire(pid_t pid, struct err *e)
 		r = check_idle(pid, e);
 	if (r == 0)
 		r = check_files(pid, true, e);
+	if (r == 0)
+		r = check_sockets(pid, e);
 	if (r == 0)
 		r = retire_kill(e);
 	if (r == 0)

@@ -28,6 +28,7 @@ enum record_kind {
 	RECORD_LOCK_OWNER = 4,
 	RECORD_PIN = 5,
 	RECORD_REPLY = 6,
+	RECORD_EVICTED = 7,
 };
 
 /* ------------------------------------------------------------------ saving */
@@ -117,6 +118,14 @@ static void save_session(struct saver *v, struct session *s)
 
 		if (c->hdr.flags)
 			save_reply(v, c);
+	}
+	for (unsigned int i = 0; i < EVICTED_SLOTS; i++) {
+		const uint64_t xid = s->evicted[(s->evicted_next + i) % EVICTED_SLOTS];
+
+		if (!xid)
+			continue;
+		mfs_put_u64(&v->out, xid);
+		end_record(v, RECORD_EVICTED);
 	}
 }
 
@@ -275,6 +284,9 @@ static int restore_record(uint32_t kind, struct mfs_in *in, struct session **s)
 		return restore_pin(*s, in);
 	case RECORD_REPLY:
 		return restore_reply(*s, in);
+	case RECORD_EVICTED:
+		(*s)->evicted[(*s)->evicted_next++ % EVICTED_SLOTS] = mfs_get_u64(in);
+		return 0;
 	default:
 		return -EINVAL;
 	}
