@@ -22,6 +22,7 @@
 #include "mfsfuse/server/callbacks.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/file_events.h"
 #include "mfsfuse/server/reply_buffers.h"
 #include "mfsfuse/server/request_order.h"
@@ -331,6 +332,9 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	mfs_get_hello(&in, &h);
 	if (in.bad || h.home > UINT32_MAX)
 		return -EPROTO;
+	/* Other nodes come through mosixd, after the exports. Their jobs on this node do not. */
+	if (h.home && h.home != h.node && !exports_await())
+		return -EAGAIN;
 	if (h.version_min > MFS_VERSION_MAX || h.version_max < MFS_VERSION_MIN) {
 		rp->h.err = EPROTONOSUPPORT;
 	} else {

@@ -9,12 +9,15 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "common/config/exports.h"
 #include "common/log.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/mounts.h"
+
+#define AWAIT_MS 2000 /* less than a client waits for the reply to its HELLO */
 
 enum use {
 	USE_PASS, /* traverses the path, perhaps to an export below it */
@@ -25,7 +28,7 @@ enum use {
 
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
 static struct exports table;
-static atomic_bool has_lines, is_incomplete;
+static atomic_bool has_lines, is_incomplete, is_configured;
 
 void exports_configure(const Mosix__MfsConfig *config)
 {
@@ -50,11 +53,19 @@ void exports_configure(const Mosix__MfsConfig *config)
 	table = fresh;
 	has_lines = table.count || is_incomplete;
 	pthread_rwlock_unlock(&lock);
+	is_configured = true;
 	if (same)
 		return;
 	pthread_mutex_lock(&deleg.lock);
 	objects_recall(false);
 	pthread_mutex_unlock(&deleg.lock);
+}
+
+bool exports_await(void)
+{
+	for (int ms = 0; !is_configured && ms < AWAIT_MS; ms += 5)
+		usleep(5000);
+	return is_configured;
 }
 
 /* A job has no more access than its home has, wherever it runs. No line applies to this node. */

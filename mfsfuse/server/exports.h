@@ -12,6 +12,8 @@
 
 /* Installs the daemon's table of exports, and recalls the delegations if it has changed. */
 void exports_configure(const Mosix__MfsConfig *config);
+/* Waits a while for the first exports_configure(). Returns false if it has not come. */
+bool exports_await(void);
 /* Checks a request before it runs. Returns 0 or a negative errno for the client. */
 int exports_check(const struct request *rq);
 /* True if the request's node may look up @name in @dir. */

@@ -18,6 +18,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/mfs_events.h"
@@ -73,6 +74,7 @@ static void install_key(const uint8_t new_key[KEY_SIZE], uint32_t grace)
 
 static void apply_config(const Mosix__MfsConfig *c)
 {
+	FAIL_POINT("mfs/configure");
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		if (c->nodes[i]->self)
 			server.node = c->nodes[i]->node;
@@ -308,6 +310,9 @@ static int server_start(struct err *e)
 		r = server_init(e);
 	if (r < 0)
 		return r;
+	/* Without a daemon there are no exports to wait for. */
+	if (opt.listen)
+		exports_configure(&(Mosix__MfsConfig)MOSIX__MFS_CONFIG__INIT);
 	if (local_fd >= 0)
 		r = start_listener(&local, local_fd, accept_local);
 	if (r == 0 && tcp_fd >= 0)

@@ -176,6 +176,25 @@ jobs_follow_their_home() {
 }
 try "the rules for a node bind its jobs on every node, also on the one that has the files" jobs_follow_their_home
 
+# n1's own programs are served before the exports arrive. The view is the one that n2's jobs get on n1.
+starting_server() {
+	local point=/run/mosix-fail/mfs.configure view=/run/mosix/mfs/.home-2/1$top reader
+	needs_fail_points
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.configure' EXIT
+	lab sh n1 sh -c "echo text >$top/payroll/new; mkdir -p ${point%/*}; rm -f $point.reached; echo pause >$point"
+	lab sh n1 kill -KILL "$(lab sh n1 pgrep -x mosix-mfsd)"
+	wait_for 20 lab sh n1 test -e $point.reached
+	lab sh n1 cat $view/payroll/new >"$test_tmp/early" 2>&1 &
+	reader=$!
+	lab sh n1 cat /run/mosix/mfs/1$top/payroll/new
+	assert_status 137 lab sh n1 timeout -s KILL 1 touch $view/reports/early
+	lab sh n1 rm $point
+	fails wait $reader
+	assert_match "$(<"$test_tmp/early")" 'Permission denied'
+	fails lab sh n1 test -e $top/reports/early
+}
+try "a server that starts serves no job of another home before it has the exports" starting_server
+
 # n2 lists directories in same_trees. n1 restricts the first as a whole, the second in part, and the third not at all.
 same_trees() {
 	local node
