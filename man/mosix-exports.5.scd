@@ -45,6 +45,10 @@ The rules for a node also bind the jobs whose home it is, wherever they run, eve
 job on a third node has only the access that both its home and that node have. The third node must
 run a version of MOSIX that names a job's home to this node; older ones get their own access.
 
+After an upgrade, this node's *mosix-mfs* or *mosix-mfsd* may still be such an older one. Until it
+is replaced, the node takes no job of a home that the rules restrict. *mosixctl check* shows what
+delays the replacement.
+
 A job whose home lists a directory in *same_trees* (*mosixd.conf*(5)) normally uses the directory of
 the node where it runs. If that node restricts any part of it for the home, the job uses its home's
 directory instead. The rules at the time of the job's start or arrival decide this.

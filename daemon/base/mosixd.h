@@ -53,6 +53,8 @@ struct mosixd {
 	/* The delegated cgroup subtree, which contains main, guests and jobs. */
 	char cgroup[CGROUP_PATH_MAX];      /* path in the file system */
 	char cgroup_name[CGROUP_PATH_MAX]; /* path as in /proc/PID/cgroup */
+	/* Names a file-system process that is not known to apply the exports to jobs; or NULL. */
+	const char *unaware_helper;
 
 	struct parts parts;
 	struct admin_state admin;

@@ -250,12 +250,34 @@ static void copy_description(struct guest *g, const Mosix__JobSpec *spec)
 	spec_command(spec, g->command, sizeof(g->command));
 }
 
-/* Lists the job's same_trees that its home may not use freely here. @ret borrows from @spec. */
+static bool is_restricted_home(const struct mosixd *d, uint32_t home)
+{
+	return home != d->config.self && exports_restrict_tree(&d->config.exports, home, "/");
+}
+
+static int check_exports_apply(const struct mosixd *d, uint32_t home, struct err *e)
+{
+	if (!d->unaware_helper || !is_restricted_home(d, home))
+		return 0;
+	return err_set(e, -EBUSY,
+		       "The exports of node %u restrict the job's home, but its %s is too old to "
+		       "apply them to jobs, or is still starting; 'mosixctl check' shows what "
+		       "delays its replacement",
+		       d->config.self, d->unaware_helper);
+}
+
+/*
+ * Lists the trees that the job's home may not use freely here, among "/" and the job's same_trees.
+ * @ret borrows from @spec.
+ */
 static size_t list_restricted_trees(const struct guest *g, const Mosix__JobSpec *spec,
 				    ProtobufCBinaryData *ret)
 {
+	static uint8_t root[] = "/";
 	size_t count = 0;
 
+	if (is_restricted_home(g->d, jobid_home(g->key.job)))
+		ret[count++] = (ProtobufCBinaryData){.len = 1, .data = root};
 	for (size_t i = 0; i < spec->n_same_trees; i++) {
 		const ProtobufCBinaryData *tree = &spec->same_trees[i];
 		_cleanup_free_ char *path =
@@ -306,9 +328,12 @@ static int guest_spawn(struct guest *g, const Mosix__JobSpec *spec, struct err *
 int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
 		Mosix__GuestState state, struct guest **ret, struct err *e)
 {
-	struct guest *g = guest_add(d, job, gen);
-	int r;
+	int r = check_exports_apply(d, jobid_home(job), e);
+	struct guest *g;
 
+	if (r < 0)
+		return r;
+	g = guest_add(d, job, gen);
 	if (!g)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
 	g->state = state;

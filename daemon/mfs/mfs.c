@@ -239,10 +239,21 @@ static Mosix__MfsHello *unpack_hello(const struct chan_frame *f)
 	return msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
 }
 
+/* The version that could first upgrade itself was also the first to apply the exports to jobs. */
+static void note_unaware_helper(struct mosixd *d)
+{
+	d->unaware_helper = NULL;
+	for (size_t i = 0; i < SLOTS; i++) {
+		if (!mfs_upgrade_is_built_in(d->mfs->slots[i].upgrade))
+			d->unaware_helper = d->mfs->slots[i].title;
+	}
+}
+
 static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
 {
 	s->detector.reports_count = m->counts;
 	mfs_upgrade_on_hello(s->upgrade, m);
+	note_unaware_helper(s->d);
 }
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)
@@ -505,6 +516,7 @@ int mfs_new(struct mosixd *d, struct err *e)
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
 	if (!d->mfs->slots[SERVER].upgrade || !d->mfs->slots[CLIENT].upgrade)
 		return err_sys(e, -ENOMEM, "Cannot supervise the file-system processes");
+	note_unaware_helper(d);
 	second_tick_start(d->loop, &d->mfs->tick, supervise_client, d);
 	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }

@@ -107,6 +107,11 @@ static void attempt(struct replacement *r)
 	}
 }
 
+bool mfs_upgrade_is_built_in(const struct mfs_upgrade *u)
+{
+	return u->upgrades_itself;
+}
+
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m)
 {
 	u->greeted = u->of.process->pid;

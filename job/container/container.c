@@ -21,6 +21,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/mount_point.h"
@@ -144,6 +145,11 @@ static int build_bind(struct container *c, const char *kind, const char *source,
 	return r < 0 ? err_sys(e, r, "cannot bind %s, the job's %s", source, point) : 0;
 }
 
+static bool is_restricted(const struct container_trees *t, const char *tree)
+{
+	return t->restricted && word_list_has(t->restricted, tree);
+}
+
 static int build_binds(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/*
@@ -154,8 +160,7 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 
 	for (size_t i = 0; r >= 0 && t->home[i]; i++) {
 		bool same = word_list_has(t->same, t->home[i]);
-		bool restricted = t->restricted && word_list_has(t->restricted, t->home[i]);
-		bool own = !strcmp(t->tree, "/") || (same && !restricted);
+		bool own = !strcmp(t->tree, "/") || (same && !is_restricted(t, t->home[i]));
 		_cleanup_free_ char *source = NULL;
 
 		if (t->resolver && !strcmp(t->home[i], t->resolver_path))
@@ -166,12 +171,19 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 	}
 	/*
 	 * Elsewhere bind the view for the job's home. A mosix-mfs from before an upgrade may lack
-	 * these views; then bind the plain mount.
+	 * these views; then bind the plain mount, unless that would evade the exports.
 	 */
 	if (strcmp(t->tree, "/") != 0)
 		snprintf(mfs, sizeof(mfs), CONF_MFS_HOME "-%u", t->home_node);
-	if (r >= 0 && t->mfs[0] && access(mfs, F_OK) < 0)
+	if (r >= 0 && t->mfs[0] && (FAIL_POINT("container/view") < 0 || access(mfs, F_OK) < 0)) {
+		if (is_restricted(t, "/"))
+			return err_set(
+				e, -ENOENT,
+				"this node's exports restrict the job's home, but its mosix-mfs "
+				"does not offer %s, which applies them; run 'mosixctl check'",
+				mfs);
 		strcpy(mfs, CONF_MFS_MOUNT);
+	}
 	for (size_t i = 0; r >= 0 && t->mfs[i]; i++)
 		r = build_bind(c, "mfs", mfs, t->mfs[i], true, e);
 	return r;

@@ -70,7 +70,9 @@ struct container_trees {
 	const char *const *home; /* home_mounts */
 	const char *const *same; /* same_trees */
 	const char *const *mfs;  /* mfs_mounts */
-	/* The same_trees that come from home, because this node's exports restrict them; or NULL.
+	/*
+	 * The same_trees that come from home, because this node's exports restrict them; or NULL.
+	 * It also has "/" if they restrict anything for the job's home.
 	 */
 	const char *const *restricted;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */

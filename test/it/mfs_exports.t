@@ -157,7 +157,7 @@ try "open files outlast a change of the exports, but after a restart of the serv
 export_only() { # LINE...: replaces n1's exports, and waits until they are in force
 	local mark
 	mark=$(lab sh n1 mktemp -d -p $top)
-	printf '%s\n' "$@" "$mark all ro" | lab push n1 - /etc/mosix/exports
+	printf '%s\n' "$@" "$mark ${export_mark:-all} ro" | lab push n1 - /etc/mosix/exports
 	lab sh n1 systemctl reload mosixd
 	wait_for 5 fails on n2 "test -w ${mark##*/}"
 }
@@ -194,6 +194,27 @@ starting_server() {
 	fails lab sh n1 test -e $top/reports/early
 }
 try "a server that starts serves no job of another home before it has the exports" starting_server
+
+# The exports restrict n2, but not n3.
+is_admitted() { [ "$(job_of "$1" n1 'echo runs')" = runs ]; }
+is_turned_away() { assert_match "$(job_of n2 n1 "cat /mfs/1$top/payroll/file")" "$1"; }
+without_views() {
+	needs_fail_points
+	trap 'lab sh n1 rm -f /run/mosix-fail/container.view /run/mosix-fail/mfs.upgrades' EXIT
+	export_mark=n2 export_only "$top/payroll n2 none"
+	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.view'
+	is_turned_away 'exports.*mosixctl check'
+	is_admitted n3
+	lab sh n1 rm /run/mosix-fail/container.view
+
+	test_number mfs/upgrades 0 n1 # the helpers greet as old ones do
+	lab sh n1 systemctl restart mosixd
+	wait_for 20 is_admitted n3
+	wait_for 10 is_turned_away 'too old.*mosixctl check'
+	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.upgrades; systemctl restart mosixd'
+	wait_for 20 is_admitted n2
+}
+try "a node whose helpers cannot apply the exports to jobs takes no job of a restricted home" without_views
 
 # n2 lists directories in same_trees. n1 restricts the first as a whole, the second in part, and the third not at all.
 same_trees() {
