@@ -50,8 +50,9 @@ is replaced, the node takes no job of a home that the rules restrict. *mosixctl 
 delays the replacement.
 
 A job whose home lists a directory in *same_trees* (*mosixd.conf*(5)) normally uses the directory of
-the node where it runs. If that node restricts any part of it for the home, the job uses its home's
-directory instead. The rules at the time of the job's start or arrival decide this.
+the node where it runs. If that node makes all of it read-only for the home, the job cannot write to
+it there. If the node restricts it in any other way, the job uses its home's directory instead. The
+rules at the time of the job's start or arrival decide this.
 
 The rules also apply to this node's own jobs while they run on other nodes. A job cannot run on a
 node that may not read _/usr_ or _/etc_. A job that writes to a tree cannot move to a node for which

@@ -116,6 +116,13 @@ struct engine_event {
 	struct steps steps; /* the worker's steps since the previous event */
 };
 
+/* Whether a restored job may write to a mount. */
+enum engine_access {
+	ENGINE_ACCESS_AS_DUMPED,
+	ENGINE_ACCESS_READ,
+	ENGINE_ACCESS_WRITE,
+};
+
 /*
  * A mount of the container that is external to criu. A dump identifies it by its mount point, a
  * restore by the path that is bound there.
@@ -125,6 +132,7 @@ struct engine_mount {
 	const char *mountpoint; /* in the job */
 	const char *source;     /* destination: path in the guest's mount namespace */
 	bool of_home;           /* it holds the home node's own files at both ends */
+	enum engine_access access;
 };
 
 /* A descriptor of the job whose other end is outside it: a stdio pipe or the terminal's slave. */

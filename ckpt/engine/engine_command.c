@@ -29,6 +29,8 @@ static void mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mo
 		to[i].source = as_proto_string(m[i].source);
 		to[i].has_of_home = true;
 		to[i].of_home = m[i].of_home;
+		to[i].has_read_only = m[i].access != ENGINE_ACCESS_AS_DUMPED;
+		to[i].read_only = m[i].access == ENGINE_ACCESS_READ;
 		list[i] = &to[i];
 	}
 }

@@ -4,8 +4,14 @@
  * destination.h.
  */
 #include <errno.h>
+#include <string.h>
+#include <sys/mount.h>
 
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
 #include "ckpt/engine/leftover_files.h"
+#include "ckpt/images.pb-c.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/open_files.h"
 #include "ckpt/worker/destination.h"
@@ -80,12 +86,43 @@ static int prepare_ghosts(struct destination *d)
 	return worker_tell_ghosts(d->w, paths, len);
 }
 
+static int set_mount_access(ProtobufCMessage *m, void *arg)
+{
+	const Worker__Restore *c = ((const struct destination *)arg)->cmd;
+	Image__Mount *mount = (Image__Mount *)m;
+	const uint32_t dumped = mount->flags;
+
+	for (size_t i = 0; mount->mountpoint && i < c->n_mounts; i++) {
+		const Worker__Mount *here = c->mounts[i];
+
+		if (here->has_read_only && !strcmp(here->mountpoint, mount->mountpoint))
+			mount->flags = here->read_only ? dumped | MS_RDONLY
+						       : dumped & ~(uint32_t)MS_RDONLY;
+	}
+	return mount->flags != dumped;
+}
+
+/* criu would give each mount the flags that it had at the source. */
+static int edit_mounts(void *arg, const char *name)
+{
+	struct destination *d = arg;
+	int r;
+
+	if (strncmp(name, "mountpoints-", strlen("mountpoints-")) != 0)
+		return 0;
+	r = image_edit(d->images_fd, name, IMAGE_MAGIC_MOUNTS, &image__mount__descriptor,
+		       set_mount_access, d);
+	return r < 0 ? err_sys(&d->err, r, "Cannot adapt the job's mounts to this node") : 0;
+}
+
 int destination_prepare_files(struct destination *d)
 {
 	int r = brief_criu(d);
 
 	if (r == 0)
 		r = unpack_shm(d);
+	if (r == 0)
+		r = images_each(d->images_fd, edit_mounts, d);
 	return r < 0 ? r : prepare_ghosts(d);
 }
 

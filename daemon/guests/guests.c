@@ -268,26 +268,32 @@ static int check_exports_apply(const struct mosixd *d, uint32_t home, struct err
 
 /*
  * Lists the trees that the job's home may not use freely here, among "/" and the job's same_trees.
- * @ret borrows from @spec.
+ * The lists of @m must have room for them, and borrow from @spec.
  */
-static size_t list_restricted_trees(const struct guest *g, const Mosix__JobSpec *spec,
-				    ProtobufCBinaryData *ret)
+static void list_restricted_trees(const struct guest *g, const Mosix__JobSpec *spec,
+				  Mosix__GuestAssign *m)
 {
+	const struct exports *exports = &g->d->config.exports;
+	const uint32_t home = jobid_home(g->key.job);
 	static uint8_t root[] = "/";
-	size_t count = 0;
 
-	if (is_restricted_home(g->d, jobid_home(g->key.job)))
-		ret[count++] = (ProtobufCBinaryData){.len = 1, .data = root};
+	if (!is_restricted_home(g->d, home))
+		return;
+	m->restricted_trees[m->n_restricted_trees++] = (ProtobufCBinaryData){1, root};
 	for (size_t i = 0; i < spec->n_same_trees; i++) {
 		const ProtobufCBinaryData *tree = &spec->same_trees[i];
 		_cleanup_free_ char *path =
 			tree->len ? strndup((const char *)tree->data, tree->len) : NULL;
+		const bool uniform =
+			path && *path == '/' && exports_are_uniform(exports, home, path);
+		const enum export_access access =
+			uniform ? exports_access(exports, home, path) : EXPORT_NONE;
 
-		if (!path || *path != '/' ||
-		    exports_restrict_tree(&g->d->config.exports, jobid_home(g->key.job), path))
-			ret[count++] = *tree;
+		if (access == EXPORT_READ)
+			m->read_only_trees[m->n_read_only_trees++] = *tree;
+		else if (access != EXPORT_WRITE)
+			m->restricted_trees[m->n_restricted_trees++] = *tree;
 	}
-	return count;
 }
 
 static int guest_assign(struct guest *g, const Mosix__JobSpec *spec)
@@ -295,12 +301,14 @@ static int guest_assign(struct guest *g, const Mosix__JobSpec *spec)
 	uint32_t home = jobid_home(g->key.job);
 	char group[CGROUP_PATH_MAX + 64], tree[64] = "/";
 	Mosix__GuestAssign m = MOSIX__GUEST_ASSIGN__INIT;
-	_cleanup_free_ ProtobufCBinaryData *trees = calloc(spec->n_same_trees + 1, sizeof(*trees));
+	const size_t room = spec->n_same_trees + 1;
+	_cleanup_free_ ProtobufCBinaryData *trees = calloc(2 * room, sizeof(*trees));
 
 	if (!trees)
 		return -ENOMEM;
 	m.restricted_trees = trees;
-	m.n_restricted_trees = list_restricted_trees(g, spec, trees);
+	m.read_only_trees = trees + room;
+	list_restricted_trees(g, spec, &m);
 	guest_cgroup(g, group, sizeof(group));
 	if (home != g->d->config.self)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);

@@ -25,6 +25,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/mount_point.h"
+#include "common/system/mountinfo.h"
 #include "common/word_list.h"
 
 int container_unshare_mounts(struct err *e)
@@ -61,7 +62,8 @@ static int container_add(struct container *c, const char *key, const char *point
 		return -ENOMEM;
 	c->mounts = mounts;
 	m = &mounts[c->mount_count++];
-	*m = (struct engine_mount){strdup(key), strdup(point), strdup(source), of_home};
+	*m = (struct engine_mount){strdup(key), strdup(point), strdup(source), of_home,
+				   ENGINE_ACCESS_AS_DUMPED};
 	return m->key && m->mountpoint && m->source ? 0 : -ENOMEM;
 }
 
@@ -150,6 +152,36 @@ static bool is_restricted(const struct container_trees *t, const char *tree)
 	return t->restricted && word_list_has(t->restricted, tree);
 }
 
+/* Does not use statvfs(), which would wait for a file system that hangs. */
+static bool is_read_only(const char *point)
+{
+	_cleanup_free_ char *text = NULL;
+	struct mountinfo line;
+
+	if (mountinfo_read(0, &text) < 0)
+		return false;
+	for (char *rest = text; mountinfo_next(&rest, &line) > 0;) {
+		if (!strcmp(line.point, point))
+			return !strncmp(line.mount_options, "ro", 2);
+	}
+	return false;
+}
+
+/*
+ * Decides whether the job may write to @m, one of its same_trees. That differs from node to node.
+ * The job's user namespace locks a read-only flag, so the job cannot clear it.
+ */
+static int set_access(struct engine_mount *m, const struct container_trees *t, struct err *e)
+{
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
+	const bool read_only = t->read_only && word_list_has(t->read_only, m->mountpoint);
+
+	if (read_only && mount_setattr(AT_FDCWD, m->source, 0, &attr, sizeof(attr)) < 0)
+		return err_sys(e, -errno, "cannot make the job's %s read-only", m->mountpoint);
+	m->access = read_only || is_read_only(m->source) ? ENGINE_ACCESS_READ : ENGINE_ACCESS_WRITE;
+	return 0;
+}
+
 static int build_binds(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/*
@@ -168,6 +200,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		r = path_join(&source, own ? "" : t->tree, t->home[i]);
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
+		if (r >= 0 && same)
+			r = set_access(&c->mounts[c->mount_count - 1], t, e);
 	}
 	/*
 	 * Elsewhere bind the view for the job's home. A mosix-mfs from before an upgrade may lack

@@ -75,6 +75,8 @@ struct container_trees {
 	 * It also has "/" if they restrict anything for the job's home.
 	 */
 	const char *const *restricted;
+	/* The same_trees that the exports make read-only as a whole; or NULL. */
+	const char *const *read_only;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
 };

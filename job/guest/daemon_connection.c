@@ -134,7 +134,8 @@ static void on_assign(struct guest *g, void *m)
 	g->cgroup = strdup(a->cgroup);
 	g->tree = strdup(a->tree);
 	if (!g->cgroup || !g->tree ||
-	    strings_from(a->restricted_trees, a->n_restricted_trees, &g->restricted_trees) < 0) {
+	    strings_from(a->restricted_trees, a->n_restricted_trees, &g->restricted_trees) < 0 ||
+	    strings_from(a->read_only_trees, a->n_read_only_trees, &g->read_only_trees) < 0) {
 		g->quit = true;
 		return;
 	}

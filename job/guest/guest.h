@@ -115,8 +115,8 @@ struct guest {
 	uint64_t job;
 	uint32_t gen;
 	char *cgroup;
-	char *tree;              /* "/" at home, else where the home node's tree is mounted */
-	char **restricted_trees; /* see struct container_trees */
+	char *tree; /* "/" at home, else where the home node's tree is mounted */
+	char **restricted_trees, **read_only_trees; /* see struct container_trees */
 
 	Mosix__GuestState state;
 	Mosix__JobSpec *spec;

@@ -139,6 +139,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	t.home = (const char *const *)home;
 	t.same = (const char *const *)same;
 	t.restricted = (const char *const *)g->restricted_trees;
+	t.read_only = (const char *const *)g->read_only_trees;
 	t.mfs = (const char *const *)mfs;
 	r = container_build(&g->container, g->job, g->gen, &t, e);
 	if (r < 0)

@@ -216,25 +216,45 @@ without_views() {
 }
 try "a node whose helpers cannot apply the exports to jobs takes no job of a restricted home" without_views
 
-# n2 lists directories in same_trees. n1 restricts the first as a whole, the second in part, and the third not at all.
+# n2 lists directories in same_trees. n1 makes the first read-only, hides a part of the second, and offers the third.
 same_trees() {
 	local node
 	for node in n1 n2; do
-		lab sh $node sh -c "mkdir -p $top/same && cd $top/same && mkdir -p 1 2/part 3 && echo $node | tee 1/file 2/part/file 3/file"
+		lab sh $node sh -c "mkdir -p $top/same && cd $top/same && mkdir -p 1 2/part 3 && echo $node | tee 1/file 2/part/file 3/file &&
+			chmod 666 1/file"
 	done
 	export_only "$top/same/1 all ro" "$top/same/2/part n2 none" "$top/same/3 n3 none"
 	lab sh n2 sh -c "printf '\n[cluster]\nsame_trees = $top/same/1 $top/same/2 $top/same/3\n' >>/etc/mosix/mosixd.conf
 		systemctl reload mosixd"
-	assert_eq "$(job_of n2 n1 "cd $top/same; cat 1/file 2/part/file 3/file" | xargs)" 'n2 n2 n1'
+	assert_eq "$(job_of n2 n1 "cd $top/same; cat 1/file 2/part/file 3/file" | xargs)" 'n1 n2 n1'
+	assert_match "$(job_of n2 n1 "echo >>$top/same/1/file")" 'Read-only file system'
 }
 on_exit "lab sh n2 sh -c 'rm -rf $top; sed -i /^same_trees/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
-try "same_trees gives a job no tree that its node restricts for the job's home" same_trees
+try "same_trees gives a job no more access than its home has" same_trees
 
-# The job has a file of such a tree open, which is n2's copy on n1 and n3's copy on n3.
+# The job keeps a file of the read-only tree open, and reports whose tree it has and whether it may write there.
+read_only_tree() {
+	local job step
+	lab sh n3 sh -c "mkdir -p $top/same && cd $top/same && mkdir -p 1 2 3 && echo n3 >1/file && chmod 666 1/file"
+	lab sh -u alice n2 sh -c "rm -f stop; mosix-run -n n1 sh -c 'exec <$top/same/1/file
+		until [ -e stop ]; do (true >>$top/same/1/file) 2>/dev/null && access=rw || access=ro
+			echo \$(cat $top/same/1/file) \$access; sleep 0.2; done; rm stop'" >"$test_tmp/sees" &
+	job_sees() { assert_eq "$(tail -1 "$test_tmp/sees")" "$1"; }
+	wait_for 10 job_sees 'n1 ro'
+	job=$(lab sh -u alice n2 mosixctl ps --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["jobs"][0]["job"])')
+	for step in 'n3 rw' 'n1 ro' 'n2 rw' 'n1 ro'; do
+		wait_for 10 lab sh n2 mosixctl migrate "$job" "${step% *}"
+		wait_for 10 job_sees "$step"
+	done
+	lab sh -u alice n2 touch stop
+	wait $!
+}
+try "such a tree is read-only on that node alone, wherever the job comes from" read_only_tree
+
+# The job has a file of a partly hidden tree open, which is n2's copy on n1 and n3's copy on n3.
 moved_job() {
 	local node job
-	lab sh n3 sh -c "mkdir -p $top/same && cd $top/same && mkdir 1 2 3 && echo n3 >1/file"
-	export_only "$top/same/1 all ro" "$top/payroll n2 none"
+	export_only "$top/same/1/part all none" "$top/payroll n2 none"
 	lab sh -u alice n2 sh -c "rm -f stop; mosix-run -n n3 sh -c 'exec <$top/same/1/file
 		until [ -e stop ]; do sleep 0.05; done; cat - /mfs/1$top/payroll/file 2>&1; rm stop'" >"$test_tmp/moved" &
 	wait_for 10 lab sh n3 pgrep -x sleep
