@@ -432,7 +432,7 @@ struct call {
 	bool is_undo;          /* undoes a lock whose caller stopped waiting */
 	bool waits_for_lock;   /* any signal interrupts it */
 	bool changes_locks;    /* takes or releases locks */
-	bool interrupted, cancel_sent;
+	bool interrupted;
 	bool stale_retried; /* ESTALE is final */
 	uint64_t start;     /* milliseconds */
 	fuse_req_t req;     /* NULL: no kernel request waits (any more) */

@@ -192,6 +192,39 @@ test_number mfs/retire-seconds 0 n1
 try "a server that cannot upgrade itself is not killed while a request waits in its socket" unread_request
 lab sh n1 rm /run/mosix-fail/mfs.retire-seconds
 
+# A request that does not end makes the upgrade fail, so the server runs the lock request that it has held up.
+interrupted_lock() {
+	local points=/run/mosix-fail/mfs waiter writer
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.done /run/mosix-fail/mfs.server-closed /run/held' EXIT
+	lab sh n1 flock /srv/held sh -c 'touch /run/held; while [ -e /run/held ]; do sleep 0.05; done' &
+	wait_for 10 lab sh n1 test -e /run/held
+	lab sh n2 rm -f /run/open /run/go /run/rang /run/interrupted
+	lab sh n2 python3 -c 'import fcntl, os, signal, time
+f = open("/run/mosix/mfs/1/srv/held", "a"); os.mknod("/run/open")
+while not os.path.exists("/run/go"): time.sleep(0.02)
+signal.signal(signal.SIGALRM, signal.default_int_handler); signal.setitimer(signal.ITIMER_REAL, 0.2)
+if not os.fork(): time.sleep(0.6); os.mknod("/run/rang"); os._exit(0)
+try: fcntl.flock(f, fcntl.LOCK_EX)
+except KeyboardInterrupt: os.mknod("/run/interrupted")' &
+	waiter=$!
+	wait_for 10 lab sh n2 test -e /run/open
+	lab sh n1 sh -c "rm -f $points.*.reached; echo pause | tee $points.done $points.server-closed"
+	lab sh n2 mkdir /run/mosix/mfs/1/srv/slow &
+	writer=$!
+	wait_for 10 lab sh n1 test -e $points.done.reached
+	renew n1 mosix-mfsd
+	reload n1
+	wait_for 10 lab sh n1 test -e $points.server-closed.reached
+	lab sh n2 sh -c 'touch /run/go; until [ -e /run/rang ]; do sleep 0.02; done'
+	lab sh n1 rm $points.server-closed
+	wait_for 10 lab sh n2 test -e /run/interrupted
+	lab sh n1 rm $points.done /run/held
+	wait $waiter $writer
+	wait_for 20 old_helpers_are n1 ""
+	lab sh n1 rmdir /srv/slow
+}
+try "a signal interrupts a wait for a lock that an attempt to upgrade has held up" interrupted_lock
+
 damaged_program() {
 	lab sh n1 sh -ec 'cd /usr/libexec/mosix; cp -p mosix-mfsd good; cp /bin/false bad; mv bad mosix-mfsd'
 	reload n1

@@ -356,7 +356,6 @@ static void connection_up(struct peer *p, struct stream *s)
 		if (c->busy || c->parked || c->awaits_abandoned)
 			continue;
 		c->sent = 0;
-		c->cancel_sent = false;
 		if (c->sent_once)
 			mark_resent(c);
 		peer_send(p, c);

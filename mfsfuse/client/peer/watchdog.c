@@ -85,10 +85,9 @@ static bool handle_interrupt(struct peer *p, struct call *c)
 	 */
 	if (!p->stream || c->parked || c->awaits_abandoned)
 		return c->waits_for_lock || was_killed(c->pid);
-	if (c->waits_for_lock && !c->cancel_sent) {
-		c->cancel_sent = true;
+	/* Cancel at each tick: the server ignores a CANCEL that overtakes the call. */
+	if (c->waits_for_lock)
 		send_cancel(p, c);
-	}
 	return false;
 }
 

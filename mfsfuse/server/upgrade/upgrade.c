@@ -167,6 +167,7 @@ int server_upgrade(struct err *e)
 	r = recall_contents(e);
 	if (r == 0) {
 		set_closed(true);
+		FAIL_POINT("mfs/server-closed");
 		r = drain_and_execute(e);
 		set_closed(false);
 	}
