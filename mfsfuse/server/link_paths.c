@@ -11,12 +11,6 @@
 
 #define PATHS_MAX 16384u
 
-/* This is a hash key, so it must have no padding. */
-struct link_key {
-	struct mfs_fh fh;
-	uint32_t node, home;
-};
-
 struct link_path {
 	struct link_key key;
 	UT_hash_handle hh;
@@ -26,13 +20,13 @@ struct link_path {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct link_path *paths;
 
-void link_path_set(const struct session *s, const struct mfs_fh *fh, const char *path)
+void link_path_add(const struct link_key *key, const char *path)
 {
 	struct link_path *p = calloc(1, sizeof(*p) + strlen(path) + 1), *old;
 
 	if (!p)
 		return;
-	p->key = (struct link_key){*fh, s->node, s->home};
+	p->key = *key;
 	strcpy(p->path, path);
 	pthread_mutex_lock(&lock);
 	HASH_FIND(hh, paths, &p->key, sizeof(p->key), old);
@@ -45,6 +39,19 @@ void link_path_set(const struct session *s, const struct mfs_fh *fh, const char 
 		free(p);
 	pthread_mutex_unlock(&lock);
 	free(old);
+}
+
+void link_path_set(const struct session *s, const struct mfs_fh *fh, const char *path)
+{
+	link_path_add(&(struct link_key){*fh, s->node, s->home}, path);
+}
+
+void link_paths_each(void (*fn)(void *arg, const struct link_key *key, const char *path), void *arg)
+{
+	pthread_mutex_lock(&lock);
+	for (const struct link_path *p = paths; p; p = p->hh.next)
+		fn(arg, &p->key, p->path);
+	pthread_mutex_unlock(&lock);
 }
 
 static bool leads_to(const char *path, int fd)

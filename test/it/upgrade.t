@@ -126,6 +126,26 @@ narrower_exports() {
 }
 try "new exports apply after an upgrade, but not to a file that was open before" narrower_exports
 
+# n1's kernel reports the name of the file that it has seen last, which is in a hidden tree.
+hard_link() {
+	local owner
+	lab sh n1 sh -ec 'rm -rf /srv/links; mkdir /srv/links; cd /srv/links; mkdir work backup; : >work/file
+		ln work/file backup/file; echo "/srv/links/backup * none" >/etc/mosix/exports; systemctl reload mosixd'
+	wait_for 10 fails lab sh n2 ls /run/mosix/mfs/1/srv/links/backup
+	lab sh n2 rm -f /run/open /run/go
+	lab sh n2 python3 -c 'import os, time
+f = open("/run/mosix/mfs/1/srv/links/work/file"); os.mknod("/run/open")
+while not os.path.exists("/run/go"): time.sleep(0.02)
+os.fchmod(f.fileno(), 0o600)' &
+	owner=$!
+	wait_for 10 lab sh n2 test -e /run/open
+	upgrade n1 mosix-mfsd
+	lab sh n2 touch /run/go
+	wait $owner
+	assert_eq "$(lab sh n1 stat -c %a /srv/links/work/file)" 600
+}
+try "an open file with a hard link in a hidden tree keeps its access" hard_link
+
 busy_server() {
 	local writer
 	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.done' EXIT

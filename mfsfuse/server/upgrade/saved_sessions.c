@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -15,9 +16,10 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/writers.h"
 
-#define RECORD_MAX 512
+#define RECORD_MAX (512 + PATH_MAX)
 /* Recalls go on until execve(), and clients ignore grants that are older than their last recall. */
 #define AGE_MARGIN (UINT64_C(1) << 32)
 
@@ -29,6 +31,7 @@ enum record_kind {
 	RECORD_PIN = 5,
 	RECORD_REPLY = 6,
 	RECORD_EVICTED = 7,
+	RECORD_LINK_PATH = 8,
 };
 
 /* ------------------------------------------------------------------ saving */
@@ -102,6 +105,17 @@ static void save_reply(struct saver *v, const struct cached_reply *c)
 	end_record(v, RECORD_REPLY);
 }
 
+static void save_link_path(void *saver, const struct link_key *key, const char *path)
+{
+	struct saver *v = saver;
+
+	mfs_put_fh(&v->out, &key->fh);
+	mfs_put_u32(&v->out, key->node);
+	mfs_put_u32(&v->out, key->home);
+	mfs_put_string(&v->out, path, strlen(path));
+	end_record(v, RECORD_LINK_PATH);
+}
+
 static void save_session(struct saver *v, struct session *s)
 {
 	mfs_put_string(&v->out, (const char *)s->id, sizeof(s->id));
@@ -137,6 +151,7 @@ static void save_all(const struct session_list *l, FILE *file, uint64_t age)
 	mfs_put_u64(&v.out, server.epoch);
 	mfs_put_u64(&v.out, age);
 	end_record(&v, RECORD_SERVER);
+	link_paths_each(save_link_path, &v);
 	for (size_t i = 0; i < l->count; i++)
 		save_session(&v, l->v[i]);
 }
@@ -266,11 +281,31 @@ static int restore_reply(struct session *s, struct mfs_in *in)
 	return 0;
 }
 
+static int restore_link_path(struct mfs_in *in)
+{
+	struct link_key key = {0};
+	char path[PATH_MAX] = "";
+	const char *text;
+	size_t len;
+
+	mfs_get_fh(in, &key.fh);
+	key.node = mfs_get_u32(in);
+	key.home = mfs_get_u32(in);
+	text = mfs_get_string(in, &len);
+	if (in->bad || len >= sizeof(path))
+		return -EINVAL;
+	memcpy(path, text, len);
+	link_path_add(&key, path);
+	return 0;
+}
+
 /* @s is the session of the last RECORD_SESSION, or NULL. */
 static int restore_record(uint32_t kind, struct mfs_in *in, struct session **s)
 {
 	if (kind == RECORD_SERVER)
 		return restore_server(in);
+	if (kind == RECORD_LINK_PATH)
+		return restore_link_path(in);
 	if (kind == RECORD_SESSION)
 		return restore_session(in, s);
 	if (!*s)
