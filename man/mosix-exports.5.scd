@@ -17,8 +17,9 @@ restricts or widens the access to one directory tree:
 
 _path_
 	An absolute path without symbolic links. Put it in double quotes if it contains blanks. A
-	final slash or _/\*_ changes nothing; other wildcards are errors. If the path does not exist,
-	*mosixctl config check* and the log warn of it, and the line applies once the path appears.
+	final slash or _/\*_ changes nothing; other wildcards are not expanded. If the path does not
+	exist as written, *mosixctl config check* and the log warn of it, and the line applies once
+	the path appears.
 
 _nodes_
 	A comma-separated list of node numbers, names from *mosix.map*(5) and ranges such as *5-9*.

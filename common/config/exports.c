@@ -121,16 +121,12 @@ static bool is_missing(const char *path)
 }
 
 /* Removes a last component of asterisks: a line covers all that is below its path anyway. */
-static int exports_parse_wildcards(const struct parser *p, char *path)
+static void remove_last_wildcard(char *path)
 {
 	char *last = strrchr(path, '/');
 
 	if (last[1] && !last[1 + strspn(last + 1, "*")])
 		last[last == path] = '\0';
-	if (strpbrk(path, "*?[{") && is_missing(path))
-		return exports_fail(p, path,
-				    "wildcards are not supported; write a line for each directory");
-	return 0;
 }
 
 /* Validates @path, and removes its doubled and trailing slashes in place. */
@@ -151,7 +147,8 @@ static int exports_parse_path(const struct parser *p, char *path)
 		if (!*end || *end == '/')
 			return exports_fail(p, path, "write the path without . and ..");
 	}
-	return exports_parse_wildcards(p, path);
+	remove_last_wildcard(path);
+	return 0;
 }
 
 static bool exports_parse_range(const char *text, uint32_t ret[2])
@@ -259,7 +256,12 @@ void exports_warn_of_missing(const struct exports *all, struct err *warning)
 			first = path;
 		others += strcmp(path, first) != 0;
 	}
-	if (first)
+	if (first && strpbrk(first, "*?[{"))
+		err_set(warning, 0,
+			"%s: %.200s has no effect, because wildcards are not supported: write a "
+			"line for each directory%s",
+			CONF_EXPORTS, first, others ? ", and check the later lines" : "");
+	else if (first)
 		err_set(warning, 0,
 			"%s: %.200s does not exist, so its line has no effect: check the "
 			"spelling%s",

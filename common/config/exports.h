@@ -39,7 +39,9 @@ struct exports {
  * a negative errno with file and line in @e.
  */
 int exports_load(struct exports *ret, const char *path, const struct map *map, struct err *e);
-/* Sets @warning if a line names a path that does not exist. That is no error: it may appear later.
+/*
+ * Sets @warning if a line names a path that does not exist, perhaps because it has wildcards. That
+ * is no error: it may appear later.
  */
 void exports_warn_of_missing(const struct exports *all, struct err *warning);
 /* Appends a copy of @x. Returns 0 or -ENOMEM. */

@@ -293,7 +293,8 @@ try "a file with hard links has the access of the path that the node uses, also 
 misspelt() {
 	local before
 	before=$(log_count n1 'payrol does not exist')
-	bad_line "$top/*/file all none" ':1: .*wildcards'
+	export_only "$top/*/file all none"
+	assert_match "$(lab sh n1 mosixctl config check 2>&1)" 'file has no effect.*wildcards'
 	export_only "$top/payrol all none"
 	assert_match "$(lab sh n1 mosixctl config check 2>&1)" "exports: $top/payrol does not exist"
 	wait_for 5 log_has n1 'payrol does not exist' "$before"
@@ -301,4 +302,4 @@ misspelt() {
 	export_only "$top/payroll n3, 0-2 none"
 	refuses n2 'ls payroll' 'Permission denied'
 }
-try "a wildcard is an error, a missing path brings a warning, and node lists may have blanks" misspelt
+try "a wildcard or a missing path brings a warning, and node lists may have blanks" misspelt

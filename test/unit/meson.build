@@ -3,6 +3,7 @@
 
 unit_tests = {
   'common_err': [[], [dep_common]],
+  'common_exports': [[], [dep_common]],
   'common_fd': [[], [dep_common]],
   'common_channel': [[], [dep_common]],
   'common_log': [[], [dep_common]],
