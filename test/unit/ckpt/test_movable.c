@@ -601,12 +601,12 @@ static void test_trap(void **state)
 static int make_breaking_lease(void)
 {
 	char name[] = "/tmp/movable.XXXXXX";
-	int r;
+	int fd, r;
 
 	close_others();
 	signal(SIGIO, SIG_IGN);
-	r = close(mkstemp(name)) < 0 || fcntl(open(name, O_RDONLY), F_SETLEASE, F_RDLCK) < 0 ||
-	    open(name, O_WRONLY | O_NONBLOCK) >= 0;
+	fd = close(mkstemp(name)) < 0 ? -1 : open(name, O_RDONLY);
+	r = fd < 0 || fcntl(fd, F_SETLEASE, F_RDLCK) < 0 || open(name, O_WRONLY | O_NONBLOCK) >= 0;
 	return unlink(name) < 0 || r;
 }
 
