@@ -125,6 +125,9 @@ int finished_put_back(const struct job_sockets *s, const Sockets__State *from)
 			r = finish_again(at->fd, m->failed);
 		else if (m->failed)
 			r = fail_again(at->fd);
+		/* The peer may have reset the restored socket before it could be ended here. */
+		if (!m->failed)
+			(void)socket_get_int(at->fd, SOL_SOCKET, SO_ERROR);
 	}
 	return r;
 }
