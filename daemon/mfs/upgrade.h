@@ -13,7 +13,7 @@
 struct mfs_upgrade;
 struct mosixd;
 
-/* What the supervisor lends for the lifetime of the upgrade. */
+/* The supervisor lends these for the lifetime of the upgrade. */
 struct mfs_supervised {
 	const char *name, *program;
 	const char *child; /* name of a program that it starts, or NULL */

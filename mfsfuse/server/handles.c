@@ -367,7 +367,7 @@ static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 }
 
 /*
- * Whoever holds an inode may read its attributes. Some network file systems refuse that to root,
+ * An inode's holder may read its attributes. Some network file systems refuse that to root,
  * who then gets the attributes that this node's kernel has.
  */
 static int read_attributes(int fd, unsigned int mask, struct statx *ret)

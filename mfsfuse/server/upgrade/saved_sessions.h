@@ -32,7 +32,7 @@ void sessions_unsave(const struct session_list *l, int fd);
 /* Restores the sessions before any client connects. Closes @fd. Returns 0 or a negative errno. */
 int sessions_restore(int fd);
 
-/* What these functions need from the modules that own the state. */
+/* The modules that own the state provide the following. */
 
 struct saved_lock_owner {
 	struct mfs_fh node;
