@@ -10,8 +10,15 @@
 
 #include <stdint.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #define FILE_MARK_SHIFT 48
+
+/* Returns the device as stat() gives it. */
+static inline dev_t file_dev(const struct statx *st)
+{
+	return makedev(st->stx_dev_major, st->stx_dev_minor);
+}
 
 /* Packs a device number into 24 bits. */
 static inline uint32_t file_device(const struct statx *st)

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <linux/magic.h>
@@ -53,11 +52,6 @@ static int stat_cached(int fd, struct statx *ret)
 			    STATX_BASIC_STATS, ret);
 }
 
-static dev_t device_of(const struct statx *st)
-{
-	return makedev(st->stx_dev_major, st->stx_dev_minor);
-}
-
 static bool is_kernel_type(int fd)
 {
 	struct statfs fs;
@@ -98,7 +92,7 @@ static bool is_beyond_job(const struct briefing_file *b, int fd)
 
 	if (stat_cached(fd, &st) < 0)
 		return false;
-	dev = device_of(&st);
+	dev = file_dev(&st);
 	if (dev == b->images_dev || dev == b->memory_dev)
 		return true;
 	slot = dev % DEVICES_MAX;
@@ -133,7 +127,7 @@ static bool may_change(const struct briefing_file *b, int dir, const char *path)
 
 	if (!*path)
 		return is_beyond_job(b, dir);
-	return !strchr(path, '/') && stat_cached(dir, &st) == 0 && device_of(&st) == b->images_dev;
+	return !strchr(path, '/') && stat_cached(dir, &st) == 0 && file_dev(&st) == b->images_dev;
 }
 
 /* ------------------------------------------------------------------ calls as the user */
@@ -279,7 +273,7 @@ static int reopen_own(const struct briefing_file *b, int found, int flags)
 
 static const struct held_file *find_held(const struct briefing_file *b, const struct statx *st)
 {
-	struct held_file key = {file_inode(st->stx_ino), device_of(st), file_mark(st), 0};
+	struct held_file key = {file_inode(st->stx_ino), file_dev(st), file_mark(st), 0};
 	const struct held_file *h =
 		bsearch(&key, b->held, b->held_count, sizeof(key), held_compare);
 
@@ -319,9 +313,9 @@ static int reopen_by_identity(const struct briefing_file *b, int found, bool rea
 
 	if (stat_cached(found, &st) < 0)
 		return -1;
-	if (is_beyond_job(b, found) || device_of(&st) == b->run_dev)
+	if (is_beyond_job(b, found) || file_dev(&st) == b->run_dev)
 		return reopen_as_root(b, found, flags);
-	if ((reached || device_of(&st) == b->shm_dev) && st.stx_uid == b->uid)
+	if ((reached || file_dev(&st) == b->shm_dev) && st.stx_uid == b->uid)
 		return reopen_own(b, found, flags);
 	if (reached || b->task != BRIEFING_CHECKPOINT)
 		held = find_held(b, &st);

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
@@ -63,18 +62,13 @@ static void home_mounts_done(struct home_mounts *m)
 	free(m->list);
 }
 
-static dev_t device_of(const struct statx *st)
-{
-	return makedev(st->stx_dev_major, st->stx_dev_minor);
-}
-
 /* A mount that cannot be examined stays in the list, so its files still count by inode. */
 static void add_home_mount(struct home_mounts *m, const char *point, const char *source)
 {
 	struct statx st = {0};
 
 	(void)file_places_stat_at(AT_FDCWD, source, &st);
-	m->list[m->count++] = (struct home_mount){point, 0, device_of(&st), file_mark(&st), 0};
+	m->list[m->count++] = (struct home_mount){point, 0, file_dev(&st), file_mark(&st), 0};
 }
 
 static struct home_mount *mount_by_point(const struct home_mounts *m, const char *point)
@@ -182,7 +176,7 @@ static int add_place(void *arg, uint64_t place)
 
 	if (file_places_stat(rec->places, place, &st) < 0)
 		return 0;
-	held = (struct held_file){file_inode(st.stx_ino), device_of(&st), file_mark(&st),
+	held = (struct held_file){file_inode(st.stx_ino), file_dev(&st), file_mark(&st),
 				  (uint16_t)file_places_access(rec->places, place)};
 	briefing_add_held(rec->job->briefing, &held);
 	mount = mount_by_id(rec->mounts, st.stx_mnt_id);
