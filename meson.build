@@ -72,7 +72,7 @@ sbindir = get_option('prefix') / get_option('sbindir')
 dep_ev = declare_dependency(dependencies: cc.find_library('ev'))
 dep_gnutls = dependency('gnutls', version: '>= 3.7').as_system()
 dep_protobuf = dependency('libprotobuf-c').as_system()
-dep_fuse = dependency('fuse3', version: '>= 3.14').as_system()
+dep_fuse = dependency('fuse3', version: '>= 3.17').as_system()
 dep_cmocka = dependency('cmocka', required: get_option('tests')).as_system()
 protoc_c = find_program('protoc-c')
 
