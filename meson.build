@@ -25,9 +25,10 @@ warnings = [
   '-Wduplicated-cond', '-Wduplicated-branches', '-Wlogical-op', '-Wnull-dereference',
   '-Wdouble-promotion', '-Wjump-misses-init', '-Walloca', '-Wdate-time',
 ]
-# libev's watcher macros alias on purpose; variadic-macro extensions are GNU C, which we use; and
-# enums give names to numbers, with which one may count.
+# libev's watcher macros alias on purpose; variadic-macro extensions are GNU C, which we use;
+# enums give names to numbers, with which one may count; and a callback cannot choose its parameters.
 relaxed = [
+  '-Wno-unused-parameter',
   '-fno-strict-aliasing',
   '-Wno-gnu-zero-variadic-macro-arguments',
   '-Wno-enum-float-conversion',

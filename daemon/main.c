@@ -59,8 +59,6 @@ static const struct argp argp = {
 
 static void on_stop(struct ev_loop *loop, struct ev_signal *w, int revents)
 {
-	(void)w;
-	(void)revents;
 	ev_break(loop, EVBREAK_ALL);
 }
 
@@ -68,16 +66,12 @@ static void on_reload(struct ev_loop *loop, struct ev_signal *w, int revents)
 {
 	struct err e;
 
-	(void)loop;
-	(void)revents;
 	/* mosixd_reload() logs any failure. */
 	(void)mosixd_reload(w->data, &e);
 }
 
 static void on_leave(struct ev_loop *loop, struct ev_signal *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	gossip_io_leave(w->data);
 	mfs_leave(w->data);
 }

@@ -25,7 +25,6 @@ static void on_idle(struct ev_loop *loop, struct ev_idle *w, int revents)
 	struct busy_wait *b = w->data;
 	double away;
 
-	(void)revents;
 	if (!is_within(ev_now(loop), b->last_packet, CLOSE_SECONDS)) {
 		ev_idle_stop(loop, w);
 		return;

@@ -202,7 +202,6 @@ static void read_device(struct copy *c, int max)
 
 static void on_device(struct ev_loop *loop, struct ev_io *io, int revents)
 {
-	(void)revents;
 	errno = 0;
 	read_device(io->data, READ_BATCH);
 	if (errno == EBADFD)
@@ -264,7 +263,6 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
 	struct copy *c = t->data;
 
-	(void)revents;
 	closing_expire(&c->closing,
 		       ev_now(loop) - TEST_NUMBER("relay/closing-seconds", CLOSING_SECONDS));
 	c->destination = 0;

@@ -127,8 +127,6 @@ static void on_gateway(struct ev_loop *loop, struct ev_io *io, int revents)
 	struct packet p;
 	int count = 0;
 
-	(void)loop;
-	(void)revents;
 	for (; count < READ_BATCH && packet_read(io->fd, &p); count++) {
 		p.h.home = p.h.origin = (uint16_t)r->self;
 		p.h.to = job_in(r->pool, &p.ip.flow.local);

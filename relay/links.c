@@ -99,8 +99,6 @@ static void link_on_deadline(struct ev_loop *loop, struct ev_timer *t, int reven
 {
 	struct link *l = t->data;
 
-	(void)loop;
-	(void)revents;
 	if (!l->peer || !chan_is_ready(l->wire.chan))
 		link_on_closed(&l->wire, -ETIMEDOUT);
 }
@@ -170,7 +168,6 @@ static void link_on_connected(struct ev_loop *loop, struct ev_io *io, int revent
 	struct link *l = io->data;
 	uint8_t buf[PREAMBLE_SIZE];
 
-	(void)revents;
 	ev_io_stop(loop, io);
 	preamble_pack(&p, buf);
 	if (send(io->fd, buf, sizeof(buf), MSG_NOSIGNAL) == sizeof(buf))

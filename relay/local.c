@@ -91,7 +91,6 @@ static void client_on_closed(struct wire *w, int error)
 	struct client *c = (struct client *)w;
 	struct relay *r = w->relay;
 
-	(void)error;
 	if (r->daemon == w)
 		r->daemon = NULL;
 	if (c->copy)
@@ -107,8 +106,6 @@ static void on_listener(struct ev_loop *loop, struct ev_io *io, int revents)
 	const int fd = c ? accept4(io->fd, NULL, NULL, SOCK_CLOEXEC) : -1;
 	struct stream *s;
 
-	(void)loop;
-	(void)revents;
 	if (fd < 0 || stream_new_plain(&s, fd) < 0 || wire_open(&c->wire, io->data, s) < 0)
 		return;
 	c->wire.frame = client_on_frame;

@@ -28,8 +28,6 @@ void relay_exit_if_idle(struct relay *r)
 
 static void on_daemon_overdue(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	relay_exit_if_idle(w->data);
 }
 

@@ -56,8 +56,6 @@ static void lookup_free(struct lookup *l)
 
 static void lookup_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	(void)loop;
-	(void)revents;
 	lookup_free(t->data);
 }
 
@@ -135,8 +133,6 @@ static void on_datagram(struct ev_loop *loop, struct ev_io *io, int revents)
 		recvfrom(io->fd, buffer, sizeof(buffer), 0, (struct sockaddr *)&from, &len);
 	struct lookup *l = n > 0 ? lookup_new(io->data, -1) : NULL;
 
-	(void)loop;
-	(void)revents;
 	if (!l)
 		return;
 	l->asker = from;
@@ -147,8 +143,6 @@ static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
 {
 	const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
-	(void)loop;
-	(void)revents;
 	if (fd >= 0)
 		(void)lookup_new(io->data, fd);
 }

@@ -83,7 +83,6 @@ static void sweep_routes(struct ev_loop *loop, struct ev_timer *t, int revents)
 	struct relay *r = t->data;
 	struct route *to, *next;
 
-	(void)revents;
 	HASH_ITER (hh, r->routes, to, next) {
 		if (is_needed(r, to))
 			continue;

@@ -78,7 +78,6 @@ static void report_usage(struct ev_loop *loop, struct ev_timer *t, int revents)
 	Mosix__RelayUsage m = r->usage;
 	size_t room = 1;
 
-	(void)revents;
 	ev_timer_stop(loop, t);
 	for (const struct copy *c = r->copies; c; c = c->next)
 		room += USE_NODES;

@@ -30,8 +30,6 @@ static void wire_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 	struct chan_frame f;
 	int r = chan_process(w->chan);
 
-	(void)loop;
-	(void)revents;
 	while (r >= 0 && (r = chan_next(w->chan, &f)) > 0)
 		r = w->frame(w, &f);
 	if (r < 0)
@@ -51,8 +49,6 @@ static void write_wires(struct ev_loop *loop, struct ev_prepare *p, int revents)
 {
 	struct relay *r = p->data;
 
-	(void)loop;
-	(void)revents;
 	while (r->unwritten) {
 		struct wire *w = r->unwritten;
 

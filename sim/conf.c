@@ -50,7 +50,6 @@ static bool set_seed(struct sim_conf *c, const struct conf_key *k, const char *t
 {
 	char *end;
 
-	(void)k;
 	if (*text < '0' || *text > '9')
 		return false;
 	errno = 0;
@@ -99,7 +98,6 @@ static bool set_arrivals(struct sim_conf *c, const struct conf_key *k, const cha
 	double a = 0, b = 0;
 	int end = 0;
 
-	(void)k;
 	if (sscanf(text, "rate:%lf%n", &a, &end) == 1 && !text[end])
 		c->arrivals = ARRIVALS_RATE;
 	else if (sscanf(text, "load:%lf%n", &a, &end) == 1 && !text[end])
@@ -119,7 +117,6 @@ static bool set_gossip(struct sim_conf *c, const struct conf_key *k, const char 
 {
 	static const char *const names[] = {"auto", "real", "model", "exact"};
 
-	(void)k;
 	for (unsigned int i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		if (strcmp(text, names[i]) != 0)
 			continue;
@@ -135,7 +132,6 @@ static bool set_partition(struct sim_conf *c, const struct conf_key *k, const ch
 	double start, length;
 	int end = 0;
 
-	(void)k;
 	if (sscanf(text, "%lf,%lf%n", &start, &length, &end) != 2 || text[end] ||
 	    !isfinite(start) || !isfinite(length) || start < 0 || length < 0)
 		return false;
@@ -148,7 +144,6 @@ static bool set_policies(struct sim_conf *c, const struct conf_key *k, const cha
 {
 	uint32_t set = 0;
 
-	(void)k;
 	for (const char *p = text; *p; p += *p == ',') {
 		size_t n = strcspn(p, ",");
 		uint32_t one = sim_policy_mask(p, n);

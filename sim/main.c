@@ -102,7 +102,6 @@ static char *more_help(int key, const char *text, void *input)
 	size_t size;
 	FILE *f;
 
-	(void)input;
 	if (key != ARGP_KEY_HELP_POST_DOC)
 		return (char *)text;
 	f = open_memstream(&out, &size);

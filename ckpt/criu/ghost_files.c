@@ -205,7 +205,6 @@ static struct ghost *ghost_of(const struct preparation *p, const Image__File *f)
 
 static int check_writable(int dir, const char *name)
 {
-	(void)name;
 	return syscall(SYS_faccessat2, dir, "", W_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0
 		       ? -errno
 		       : 0;

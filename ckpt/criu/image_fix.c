@@ -70,7 +70,6 @@ static int fix_core(ProtobufCMessage *m, void *arg)
 	Image__Regs *regs = core->thread_info ? core->thread_info->gpregs : NULL;
 	uint64_t blocked = core->thread_core ? core->thread_core->blk_sigset : 0;
 
-	(void)arg;
 	if (!regs || !regs->has_ax || !regs->has_orig_ax || !regs->has_ip)
 		return false;
 	if (regs->has_mode && regs->mode == MODE_COMPAT)

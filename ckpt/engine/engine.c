@@ -299,7 +299,6 @@ int engine_fd(const struct engine *en)
 
 short engine_events(const struct engine *en)
 {
-	(void)en;
 	return POLLIN;
 }
 

@@ -53,7 +53,6 @@ static int find_thread(void *arg, pid_t pid, pid_t tid)
 	struct rseq_areas *p = arg;
 	pid_t number;
 
-	(void)pid;
 	if (proc_ns_pid(tid, &number) < 0)
 		return 0;
 	for (size_t i = 0; i < p->count; i++) {

@@ -70,7 +70,6 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 {
 	struct thread_stops *s = arg;
 
-	(void)pid;
 	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
 }
 

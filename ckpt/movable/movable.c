@@ -221,7 +221,6 @@ static int has_pending_trap(void *arg, pid_t pid, pid_t tid)
 	uint64_t pending;
 	char name[48];
 
-	(void)arg;
 	snprintf(name, sizeof(name), "task/%d/status", (int)tid);
 	if (proc_read(pid, name, &status) < 0)
 		return false;

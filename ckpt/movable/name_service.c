@@ -50,9 +50,6 @@ bool name_service_is_awaited(pid_t pid, int number)
 
 static int shut_down_connection(void *arg, pid_t pid, int number, int fd)
 {
-	(void)arg;
-	(void)pid;
-	(void)number;
 	if (name_service_is_connection(fd))
 		(void)shutdown(fd, SHUT_WR);
 	return 0;
@@ -63,8 +60,6 @@ static int wait_for_hangup(void *arg, pid_t pid, int number, int fd)
 	const int64_t *until = arg, left = *until - clock_ms();
 	struct pollfd p = {.fd = fd};
 
-	(void)pid;
-	(void)number;
 	if (name_service_is_connection(fd))
 		(void)poll(&p, 1, left > 0 ? (int)left : 0);
 	return 0;

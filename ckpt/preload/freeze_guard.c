@@ -58,7 +58,6 @@ static bool is_frozen(void)
 
 static void pass_fail_point(const char *name)
 {
-	(void)name;
 	user_paths_suspend(true);
 	FAIL_POINT(name);
 	user_paths_suspend(false);

@@ -247,14 +247,12 @@ REPLACE(socketpair, int domain, int type, int protocol, int fds[2])
 
 REPLACE(fchownat, int dir, const char *path, uid_t uid, gid_t gid, int flags)
 {
-	(void)flags;
 	return (int)user_paths_end(
 		user_paths_begin(dir, path) ? file_owner_chown(dir, path, uid, gid) : -1);
 }
 
 REPLACE(fchmodat, int dir, const char *path, mode_t mode, int flags)
 {
-	(void)flags;
 	return (int)user_paths_end(user_paths_begin(dir, path) ? file_owner_chmod(dir, path, mode)
 							       : -1);
 }
@@ -328,7 +326,6 @@ static int find_unknown_call(struct dl_phdr_info *program, size_t size, void *ar
 	struct briefing_file *b = arg;
 	struct imports in = {0};
 
-	(void)size;
 	for (const ElfW(Phdr) *h = program->dlpi_phdr; h < program->dlpi_phdr + program->dlpi_phnum;
 	     h++)
 		if (h->p_type == PT_DYNAMIC)

@@ -249,7 +249,6 @@ static int measure_thread(void *arg, pid_t pid, pid_t tid)
 	struct proc_stat st;
 	int r;
 
-	(void)pid;
 	if (!read_call(tid, &nr, args) || !find_timeout(nr, args))
 		return 0;
 	h = read_sched_history(tid);

@@ -207,7 +207,6 @@ static int change_socket(void *arg, pid_t pid, int number, int fd)
 	struct named n;
 	char *last;
 
-	(void)number;
 	if (!find_path(fd, &n.st, path, sizeof(path)))
 		return 0;
 	last = strrchr(path, '/');

@@ -189,7 +189,6 @@ static int restore_thread(void *arg, pid_t pid, pid_t tid)
 	pid_t inner;
 	int r;
 
-	(void)pid;
 	r = proc_ns_pid(tid, &inner);
 	if (r < 0)
 		return r == -ESRCH ? 0 : r;

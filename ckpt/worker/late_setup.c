@@ -86,7 +86,6 @@ static int stop_thread(void *arg, pid_t pid, pid_t tid)
 	struct late *l = arg;
 	int r = thread_stops_add(&l->threads, tid);
 
-	(void)pid;
 	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
 		r = -errno;
 	return r < 0 ? r : add_syscall_pages(l, tid);

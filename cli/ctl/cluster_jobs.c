@@ -31,22 +31,17 @@ typedef bool wanted_fn(const struct job_query *x, const Mosix__JobRow *row, uint
 
 static bool is_at_home(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
-	(void)x;
 	return row->home == node;
 }
 
 static bool is_any(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
-	(void)x;
-	(void)row;
-	(void)node;
 	return true;
 }
 
 /* True if the job's home has not replied and the job is not in the result yet. */
 static bool is_unknown(const struct job_query *x, const Mosix__JobRow *row, uint32_t node)
 {
-	(void)node;
 	for (size_t i = 0; i < x->answered_count; i++)
 		if (x->answered[i] == row->home)
 			return false;

@@ -76,13 +76,11 @@ static double elapsed(const Mosix__JobRow *row)
 
 static void add_job(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", jobid_str(row->job).s);
 }
 
 static void add_pid(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	if (row->pid)
 		table_add(t, "%d", row->pid);
 	else
@@ -93,19 +91,16 @@ static void add_user(struct table *t, const Mosix__JobRow *row, const Mosix__Rep
 {
 	char buf[64];
 
-	(void)nodes;
 	table_add(t, "%s", user_name(row->uid, buf, sizeof(buf)));
 }
 
 static void add_name(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", text_of(row->name));
 }
 
 static void add_command(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", text_of(row->command));
 }
 
@@ -135,80 +130,67 @@ static void add_state(struct table *t, const Mosix__JobRow *row, const Mosix__Re
 {
 	char buf[64];
 
-	(void)nodes;
 	table_add(t, "%s", job_state_text(row, buf, sizeof(buf)));
 }
 
 static void add_cpu(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", human_usec(row->cpu_usec).s);
 }
 
 static void add_elapsed(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", human_usec((uint64_t)(elapsed(row) * 1e6)).s);
 }
 
 static void add_pcpu(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%u.%u", row->used / 10, row->used % 10);
 }
 
 static void add_pmem(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%.1f", percent_memory(row));
 }
 
 static void add_rss(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", human_bytes(row->rss).s);
 }
 
 static void add_demand(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%u.%02u", row->demand / 1000, row->demand % 1000 / 10);
 }
 
 static void add_procs(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%u", row->processes);
 }
 
 static void add_net(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", human_bytes(row->net_bytes).s);
 }
 
 static void add_netrate(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", human_bytes(row->net_rate).s);
 }
 
 static void add_moves(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%u", row->moves);
 }
 
 static void add_cwd(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%.*s", (int)(row->has_cwd && row->cwd.len < 4096 ? row->cwd.len : 0),
 		  row->has_cwd ? (const char *)row->cwd.data : "");
 }
 
 static void add_address(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	table_add(t, "%s", row->network ? job_address_text(row->network->address, AF_INET).s : "-");
 }
 
@@ -218,7 +200,6 @@ static void add_ports(struct table *t, const Mosix__JobRow *row, const Mosix__Re
 	char text[(PORTS_SHOWN + 1) * sizeof(struct port_text)] = "-";
 	size_t len = 0;
 
-	(void)nodes;
 	for (size_t i = 0; i < count && i < PORTS_SHOWN; i++)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? "," : "",
 					published_port_text(row->network->ports[i]).s);
@@ -229,7 +210,6 @@ static void add_ports(struct table *t, const Mosix__JobRow *row, const Mosix__Re
 
 static void add_weight(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	(void)nodes;
 	if (row->has_weight)
 		table_add(t, "%u", row->weight);
 	else

@@ -20,7 +20,6 @@
 /* Sets the bool at @data: a progress reply shows that the daemon has accepted the request. */
 static bool note_accepted(const Mosix__Reply *m, void *data)
 {
-	(void)m;
 	*(bool *)data = true;
 	return true;
 }

@@ -82,7 +82,6 @@ struct nl_msg *netlink_message(int type, int flags, const void *header, size_t l
 /* Keeps the kernel's errno, which libnl would translate into its own, coarser codes. */
 static int keep_error(struct sockaddr_nl *from, struct nlmsgerr *e, void *arg)
 {
-	(void)from;
 	*(int *)arg = e->error;
 	return NL_STOP;
 }

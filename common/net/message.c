@@ -38,7 +38,6 @@ static void *budget_alloc(void *data, size_t size)
 
 static void budget_free(void *data, void *p)
 {
-	(void)data;
 	free(p);
 }
 

@@ -146,7 +146,6 @@ ssize_t stream_write_fd(struct stream *s, const void *buf, size_t len, int fd)
 
 static int plain_handshake(struct stream *s)
 {
-	(void)s;
 	return 0;
 }
 
@@ -186,13 +185,11 @@ static ssize_t plain_write(struct stream *s, const void *buf, size_t len)
 
 static size_t plain_pending(const struct stream *s)
 {
-	(void)s;
 	return 0;
 }
 
 static void plain_done(struct stream *s)
 {
-	(void)s;
 }
 
 static const struct stream_ops plain_ops = {

@@ -37,7 +37,6 @@ bool old_code_is_deleted(pid_t pid)
 
 static int match_deleted_library(void *arg, const struct proc_mapping *m)
 {
-	(void)arg;
 	return !m->shared && strstr(m->name, ".so") && is_deleted(m->name);
 }
 

@@ -64,8 +64,6 @@ static void check_fail(struct check_run *c, int error, const char *why)
 
 static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	check_fail(w->data, ETIMEDOUT, "its user database or name service does not answer");
 }
 
@@ -105,8 +103,6 @@ static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
 	struct check_run *c = w->data;
 	ssize_t n;
 
-	(void)loop;
-	(void)revents;
 	if (!make_room(c)) {
 		check_fail(c, ENOMEM, "out of memory");
 		return;

@@ -112,8 +112,6 @@ static void client_on_idle(struct ev_loop *loop, struct ev_timer *w, int revents
 {
 	struct client *c = w->data;
 
-	(void)loop;
-	(void)revents;
 	if (!c->job && !c->pending_requests)
 		client_free(c);
 }

@@ -214,8 +214,6 @@ static void client_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 	struct http_client *c = io->data;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	if (!c->answer)
 		r = read_request(c);
 	else if (c->sent < c->length)
@@ -228,8 +226,6 @@ static void client_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 
 static void client_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	(void)loop;
-	(void)revents;
 	client_free(t->data);
 }
 
@@ -238,7 +234,6 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 	struct http_client *c = calloc(1, sizeof(*c));
 	struct metrics_http *h = arg;
 
-	(void)from;
 	if (!c) {
 		fd_close(fd);
 		return;

@@ -260,7 +260,6 @@ static void balancer_on_timer(struct ev_loop *loop, struct ev_timer *t, int reve
 {
 	struct mosixd *d = t->data;
 
-	(void)revents;
 	/* Let an idle node sleep. The next copy that arrives restarts the timer. */
 	if (!guests_count(d))
 		ev_timer_stop(loop, t);

@@ -316,8 +316,6 @@ void evacuation_update_soon(struct mosixd *d)
 
 static void evacuation_on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	(void)loop;
-	(void)revents;
 	evacuation_step_all(t->data);
 }
 

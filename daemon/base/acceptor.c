@@ -16,7 +16,6 @@ static void acceptor_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 	struct acceptor *a = io->data;
 	int fd = 0;
 
-	(void)revents;
 	for (int i = 0; i < ACCEPT_AT_ONCE && fd >= 0 && ev_is_active(io); i++) {
 		struct sockaddr_in from = {0};
 		socklen_t len = sizeof(from);
@@ -36,7 +35,6 @@ static void acceptor_on_pause(struct ev_loop *loop, struct ev_timer *t, int reve
 {
 	struct acceptor *a = t->data;
 
-	(void)revents;
 	ev_io_start(loop, &a->io);
 }
 

@@ -125,8 +125,6 @@ static void conn_on_io(struct ev_loop *loop, struct ev_io *w, int revents)
 	struct conn *c = w->data;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	c->depth++;
 	r = conn_run(c);
 	c->depth--;

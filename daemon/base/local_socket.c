@@ -20,7 +20,6 @@ static void local_socket_on_accepted(void *arg, int fd, struct in_addr from)
 {
 	struct local_socket *ls = arg;
 
-	(void)from;
 	ls->accepted(ls->d, fd);
 }
 

@@ -13,7 +13,6 @@ static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct awaited_child *c = w->data;
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	process_reap(&c->process);
 	process_close(&c->process);

@@ -52,8 +52,6 @@ static void try_if_needed(struct replacement *r)
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	try_if_needed(w->data);
 }
 

@@ -72,23 +72,17 @@ void notify_stopping(void)
 
 void notify_status(const char *text)
 {
-	(void)text;
 }
 
 void fd_store_add(const char *name, int fd)
 {
-	(void)name;
-	(void)fd;
 }
 
 void fd_store_remove(const char *name)
 {
-	(void)name;
 }
 
 void fd_store_take_all(void (*take)(void *data, const char *name, int fd), void *data)
 {
-	(void)take;
-	(void)data;
 }
 #endif

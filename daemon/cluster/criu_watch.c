@@ -66,8 +66,6 @@ static void take_answer(struct mosixd *d)
 
 static void on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	if (is_asking) {
 		if (pthread_tryjoin_np(asker, NULL) != 0)
 			return;

@@ -115,8 +115,6 @@ static void dial_connected(struct dial *dl)
 
 static void dial_on_connecting(struct ev_loop *loop, struct ev_io *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	dial_connected(w->data);
 }
 
@@ -161,8 +159,6 @@ static void dial_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct dial *dl = w->data;
 
-	(void)loop;
-	(void)revents;
 	if (dl->fd >= 0)
 		dial_failed(dl, -ETIMEDOUT);
 	else if (!dl->node->peer && link_is_wanted(dl->node))

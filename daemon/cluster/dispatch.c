@@ -86,8 +86,6 @@ static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int re
 	struct queued_message *m;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	while ((m = message_queue_take(&d->loopback->queue))) {
 		r = dispatch(d, d->config.self, m->type, m->body, m->len);
 		if (r < 0)

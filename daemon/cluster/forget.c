@@ -43,8 +43,6 @@ static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int reven
 	struct departure *l = w->data;
 	struct node *n = nodes_find(l->d, l->number);
 
-	(void)loop;
-	(void)revents;
 	if (n && !is_node_gone(n) && ++l->tries < TRIES)
 		return;
 	if (n && is_node_gone(n) && !n->in_map) {

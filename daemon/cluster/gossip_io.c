@@ -121,8 +121,6 @@ static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int reve
 	struct gossip_io *io = w->data;
 	struct node_facts own;
 
-	(void)loop;
-	(void)revents;
 	advertised_load_facts(io->d, 0, &own);
 	gossip_set_facts(io->g, &own);
 	gossip_tick(io->g, clock_ms());

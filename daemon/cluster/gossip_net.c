@@ -158,8 +158,6 @@ static void on_readable(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct gossip_io *io = w->data;
 
-	(void)loop;
-	(void)revents;
 	for (int i = 0; i < AT_ONCE && receive_one(io); i++)
 		;
 }

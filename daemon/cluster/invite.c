@@ -69,8 +69,6 @@ static void invitation_on_ready(struct conn *c)
 
 static int invitation_on_frame(struct conn *c, struct chan_frame *f)
 {
-	(void)c;
-	(void)f;
 	return -EPROTO;
 }
 
@@ -78,7 +76,6 @@ static void invitation_on_closed(struct conn *c, int error)
 {
 	struct invitation *i = c->owner;
 
-	(void)error;
 	if (i->letter_sent) {
 		log_info("A machine has used its invitation to this cluster");
 		invitation_free(i);
@@ -91,8 +88,6 @@ static void invitation_on_deadline(struct ev_loop *loop, struct ev_timer *w, int
 {
 	struct invitation *i = w->data;
 
-	(void)loop;
-	(void)revents;
 	invitation_on_closed(i->conn, -ETIMEDOUT);
 }
 
@@ -121,7 +116,6 @@ void invite_accept(struct mosixd *d, const uint8_t id[PREAMBLE_TOKEN], int fd)
 {
 	struct invitation *i;
 
-	(void)d;
 	DL_FOREACH (invitations, i)
 		if (!memcmp(i->id, id, sizeof(i->id)))
 			break;
@@ -135,8 +129,6 @@ void invite_accept(struct mosixd *d, const uint8_t id[PREAMBLE_TOKEN], int fd)
 
 static void invitation_on_expiry(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	invitation_free(w->data);
 }
 

@@ -88,8 +88,6 @@ static void incoming_conn_on_io(struct ev_loop *loop, struct ev_io *io, int reve
 	struct preamble p;
 	ssize_t n;
 
-	(void)loop;
-	(void)revents;
 	n = recv(w->fd, w->buf + w->got, sizeof(w->buf) - w->got, 0);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
@@ -106,8 +104,6 @@ static void incoming_conn_on_io(struct ev_loop *loop, struct ev_io *io, int reve
 
 static void incoming_conn_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	(void)loop;
-	(void)revents;
 	incoming_conn_free(t->data);
 }
 

@@ -167,8 +167,6 @@ static void peer_on_deadline(struct ev_loop *loop, struct ev_timer *w, int reven
 {
 	struct peer *p = w->data;
 
-	(void)loop;
-	(void)revents;
 	peer_lost(p, "no answer to the handshake");
 }
 
@@ -176,8 +174,6 @@ static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revent
 {
 	struct peer *p = w->data;
 
-	(void)loop;
-	(void)revents;
 	if (++p->silent_seconds > SILENT_SECONDS) {
 		peer_lost(p, SILENT);
 		return;

@@ -76,8 +76,6 @@ static void pending_request_on_timeout(struct ev_loop *loop, struct ev_timer *w,
 {
 	struct pending_request *p = w->data;
 
-	(void)loop;
-	(void)revents;
 	if (p->body)
 		fail_unreachable(p);
 	else

@@ -183,8 +183,6 @@ void guest_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)loop;
-	(void)revents;
 	if (g->process_ended || g->process.pidfd < 0) {
 		mark_gone(g);
 		guest_sweep(g);

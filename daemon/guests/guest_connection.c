@@ -229,7 +229,6 @@ static void guest_on_closed(struct conn *c, int error)
 {
 	struct guest *g = c->owner;
 
-	(void)error;
 	g->conn = conn_free(c);
 	guest_cancel_save(g);
 	if (g->process_ended)
@@ -317,7 +316,6 @@ static int stranger_on_frame(struct conn *c, struct chan_frame *f)
 
 static void stranger_on_closed(struct conn *c, int error)
 {
-	(void)error;
 	stranger_free(c->owner);
 }
 
@@ -328,8 +326,6 @@ static const struct conn_ops stranger_ops = {
 
 static void stranger_on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	stranger_free(w->data);
 }
 

@@ -131,7 +131,6 @@ static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revent
 {
 	struct pool_slot *t = w->data;
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	if (t->fd >= 0)
 		log_warn("The spare guest process %d has ended", (int)t->process.pid);
@@ -147,7 +146,6 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct pool_slot *t = find_empty_slot(s);
 	int r;
 
-	(void)revents;
 	if (!t || count_ready(s) >= s->target_count)
 		return;
 	if (poll_mount_change(s))
@@ -170,8 +168,6 @@ static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct guest_pool *s = w->data;
 
-	(void)loop;
-	(void)revents;
 	s->target_count = 1;
 	dismiss_idle(s, 1);
 }

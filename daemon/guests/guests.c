@@ -111,7 +111,6 @@ static void guest_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	process_reap(&g->process);
 	process_close(&g->process);

@@ -48,7 +48,6 @@ static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 {
 	struct job *j = jobs_find(d, job);
 
-	(void)unused;
 	if (!j)
 		return;
 	j->input.barrier_pending = false;

@@ -165,8 +165,6 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 	struct job_store *s = w->data;
 	struct store_request *o, *next;
 
-	(void)loop;
-	(void)revents;
 	DL_FOREACH_SAFE (take_done(s), o, next) {
 		log_write_error(s, o);
 		if (o->writes && job_stored(s->d, o->job, o->writes, o->result))
@@ -212,8 +210,6 @@ static void on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct job_store *s = w->data;
 	struct store_request *o, *next, *list = s->failed;
 
-	(void)loop;
-	(void)revents;
 	s->failed = NULL;
 	DL_FOREACH_SAFE (list, o, next)
 		queue_order(s, o);

@@ -367,7 +367,6 @@ static void deputy_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct job *j = w->data;
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	process_close(&j->deputy);
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)

@@ -51,7 +51,6 @@ static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 {
 	struct job *j = jobs_find(d, job);
 
-	(void)unused;
 	if (!j)
 		return;
 	j->signals_held--;
@@ -194,8 +193,6 @@ static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct mosixd *d = w->data;
 	struct job *j, *tmp;
 
-	(void)loop;
-	(void)revents;
 	jobs_search_tick(d);
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		job_send_signals(j);

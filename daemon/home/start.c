@@ -169,8 +169,6 @@ static void on_start_timeout(struct ev_loop *loop, struct ev_timer *w, int reven
 	struct job *j = w->data;
 	char text[ERR_MAX];
 
-	(void)loop;
-	(void)revents;
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
 		 node_title(j->d, j->copy.node), START_SECONDS);
 	job_kill(j, text);

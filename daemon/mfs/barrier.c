@@ -44,8 +44,6 @@ static void barrier_complete(struct pending_barrier *s)
 
 static void barrier_on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	log_warn("mosix-mfsd did not confirm its cache recalls in time; other nodes may see stale "
 		 "files");
 	barrier_complete(w->data);

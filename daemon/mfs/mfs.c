@@ -182,8 +182,6 @@ static void slot_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct mfs_slot *s = w->data;
 
-	(void)loop;
-	(void)revents;
 	process_reap(&s->process);
 	slot_replace(s);
 }
@@ -193,7 +191,6 @@ static void supervise_client(struct ev_loop *loop, struct ev_periodic *w, int re
 	struct mosixd *d = w->data;
 	struct mfs_slot *s = &d->mfs->slots[CLIENT];
 
-	(void)revents;
 	if (stuck_client_take(loop, &s->process))
 		slot_replace(s);
 	else
@@ -279,7 +276,6 @@ static void slot_on_closed(struct conn *c, int error)
 {
 	struct mfs_slot *s = c->owner;
 
-	(void)error;
 	/* If the process is still alive, it will dial mfs.sock. */
 	s->conn = conn_free(c);
 	if (s == &s->d->mfs->slots[SERVER])
@@ -331,8 +327,6 @@ static void slot_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct mfs_slot *s = w->data;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	if (s->process.pidfd >= 0)
 		return;
 	s->started_usec = clock_usec();
@@ -395,7 +389,6 @@ static int stranger_on_frame(struct conn *c, struct chan_frame *f)
 
 static void stranger_on_closed(struct conn *c, int error)
 {
-	(void)error;
 	conn_free(c);
 }
 

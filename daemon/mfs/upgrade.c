@@ -58,8 +58,6 @@ static void on_retirer_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 	struct mfs_upgrade *u = w->data;
 	char reason[ERR_MAX] = "";
 
-	(void)loop;
-	(void)revents;
 	if (pread(u->reason_fd, reason, sizeof(reason) - 1, 0) > 0 && is_needed(&u->replacement))
 		replacement_postpone(&u->replacement, reason);
 	forget_retirer(u);

@@ -39,8 +39,6 @@ static void move_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	const struct handover_event ev = {.kind = HANDOVER_TIMER};
 
-	(void)loop;
-	(void)revents;
 	move_step(w->data, &ev);
 }
 

@@ -77,8 +77,6 @@ static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int 
 	struct job *j = w->job;
 	const struct node *n = nodes_find(j->d, w->awaited_node);
 
-	(void)loop;
-	(void)revents;
 	if (n)
 		fail_for_missing_link(j, n);
 	else

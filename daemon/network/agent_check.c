@@ -135,8 +135,6 @@ static void asker_on_input(struct ev_loop *loop, struct ev_io *io, int revents)
 	struct asker *a = io->data;
 	const ssize_t n = recv(io->fd, a->question + a->len, QUESTION_MAX - a->len, MSG_DONTWAIT);
 
-	(void)loop;
-	(void)revents;
 	if (n < 0 && errno == EAGAIN)
 		return;
 	a->len += n > 0 ? (size_t)n : 0;
@@ -146,8 +144,6 @@ static void asker_on_input(struct ev_loop *loop, struct ev_io *io, int revents)
 
 static void asker_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	(void)loop;
-	(void)revents;
 	asker_finish(t->data);
 }
 
@@ -156,7 +152,6 @@ static void on_accepted(void *arg, int fd, struct in_addr from)
 	struct asker *a = calloc(1, sizeof(*a));
 	struct agent_check *agent = arg;
 
-	(void)from;
 	if (!a) {
 		fd_close(fd);
 		return;

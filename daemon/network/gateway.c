@@ -67,7 +67,6 @@ static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 	char cause[ERR_MAX] = "";
 	siginfo_t si = {0};
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	(void)waitid(P_PIDFD, (id_t)w->fd, &si, WEXITED | WNOHANG);
 	process_close(&n->gateway.process);
@@ -121,7 +120,6 @@ static void start_run(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct network *n = d->network;
 	const int r = spawn_gateway(d);
 
-	(void)revents;
 	n->gateway_runs++;
 	n->gateway_is_stale = false;
 	n->gateway_ms = clock_ms();

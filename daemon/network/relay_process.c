@@ -124,7 +124,6 @@ static void relay_on_closed(struct conn *c, int error)
 {
 	struct mosixd *d = c->owner;
 
-	(void)error;
 	d->network->relay = conn_free(c);
 	log_warn("mosix-relay has ended; restarting it");
 	/* A dying process closes its sockets one by one: wait until it has closed the listener. */
@@ -140,7 +139,6 @@ static void relay_on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct helper *h = w->data;
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	process_reap(&h->process);
 	process_close(&h->process);
@@ -175,8 +173,6 @@ static void connect_relay(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct mosixd *d = w->data;
 	int r = unix_connect(CONF_RELAY_SOCK);
 
-	(void)loop;
-	(void)revents;
 	if (r == -ENOENT || r == -ECONNREFUSED)
 		r = spawn_relay(d);
 	if (r >= 0)

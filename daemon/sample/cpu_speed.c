@@ -60,7 +60,6 @@ static void on_measurement_done(struct ev_loop *loop, struct ev_io *w, int reven
 	char text[32];
 	ssize_t n = read(s->fd, text, sizeof(text) - 1);
 
-	(void)revents;
 	ev_io_stop(loop, w);
 	process_reap(&s->process);
 	process_close(&s->process);

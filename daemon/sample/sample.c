@@ -87,8 +87,6 @@ static void sample_on_tick(struct ev_loop *loop, struct ev_periodic *w, int reve
 	struct sample_reading r;
 	int64_t now = clock_nsec();
 
-	(void)loop;
-	(void)revents;
 	/* Skip an interval that is too short to be meaningful, after start-up or a clock change. */
 	if (now - s->sampled_ns < SHORTEST_NS)
 		return;
@@ -107,8 +105,6 @@ static void sample_on_poll(struct ev_loop *loop, struct ev_timer *w, int revents
 {
 	struct mosixd *d = w->data;
 
-	(void)loop;
-	(void)revents;
 	sample_node_poll_runnable(&d->sample->node);
 }
 
@@ -222,7 +218,6 @@ void sample_set_classes(struct mosixd *d, uint8_t classes)
 
 static void describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
 {
-	(void)to;
 	*facts = *sample_facts(d);
 }
 

@@ -23,9 +23,6 @@ static void take_signal(void)
 
 static void on_signal(struct ev_loop *loop, ev_io *w, int revents)
 {
-	(void)loop;
-	(void)w;
-	(void)revents;
 	take_signal();
 }
 

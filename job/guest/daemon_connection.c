@@ -83,7 +83,6 @@ static void on_redial_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	struct guest *g = w->data;
 	int fd = unix_connect(CONF_GUEST_SOCK);
 
-	(void)revents;
 	if (fd < 0 || daemon_open(g, fd) < 0)
 		return;
 	ev_timer_stop(loop, w);
@@ -156,14 +155,12 @@ static void on_signal(struct guest *g, void *m)
 
 static void on_kill(struct guest *g, void *m)
 {
-	(void)m;
 	log_info("Job %s: killed at the request of its home", jobid_str(g->job).s);
 	g->quit = true;
 }
 
 static void on_exited_ack(struct guest *g, void *m)
 {
-	(void)m;
 	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
 		g->quit = true;
 }
@@ -200,7 +197,6 @@ static void on_lease(struct guest *g, void *m)
 
 static void on_look(struct guest *g, void *m)
 {
-	(void)m;
 	guest_stats_wake(g);
 }
 
@@ -221,7 +217,6 @@ static void on_link_up(struct guest *g, void *m)
 
 static void on_link_down(struct guest *g, void *m)
 {
-	(void)m;
 	guest_link_down(g);
 }
 
@@ -282,8 +277,6 @@ static void daemon_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct chan_frame f;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	r = chan_process(g->daemon.c);
 	while (r >= 0 && !g->quit && (r = chan_next(g->daemon.c, &f)) > 0)
 		dispatch_daemon_message(g, &f);

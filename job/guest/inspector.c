@@ -99,8 +99,6 @@ static void on_deadline(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct inspector *i = w->data;
 
-	(void)loop;
-	(void)revents;
 	give_up(i, i->is_running ? "takes too long" : "cannot be started");
 }
 
@@ -111,7 +109,6 @@ static void on_answer(struct ev_loop *loop, ev_io *w, int revents)
 	struct packet p;
 	const ssize_t n = recv(i->socket, &p, sizeof(p), MSG_DONTWAIT);
 
-	(void)revents;
 	if (n < 0 && errno == EAGAIN)
 		return;
 	if (!done) {

@@ -62,15 +62,11 @@ static void supply_pages(struct guest *g)
 
 static void on_page_fault(struct ev_loop *loop, ev_io *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	supply_pages(w->data);
 }
 
 static void on_idle(struct ev_loop *loop, ev_idle *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	supply_pages(w->data);
 }
 

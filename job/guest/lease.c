@@ -65,8 +65,6 @@ static void renew_lease(struct ev_loop *loop, ev_timer *w, int revents)
 	struct guest *g = w->data;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	m.has_job = m.has_gen = m.has_asked_ms = true;
 	m.job = g->job;
 	m.gen = g->gen;

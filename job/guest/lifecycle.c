@@ -80,8 +80,6 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	struct err e = {0};
 	ssize_t n = read(g->error_fd, &ie, sizeof(ie));
 
-	(void)loop;
-	(void)revents;
 	guest_close(g, &g->error_io, &g->error_fd);
 	if (n == sizeof(ie)) {
 		container_explain(&g->container, &g->init_spec, &ie, &e);
@@ -254,8 +252,6 @@ static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	uint8_t buf[4096];
 
-	(void)loop;
-	(void)revents;
 	while (read(g->watch_fd, buf, sizeof(buf)) > 0)
 		;
 	if (!g->frozen)
@@ -279,8 +275,6 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	struct rusage usage = {0};
 
-	(void)loop;
-	(void)revents;
 	if (wait4(g->init, NULL, WNOHANG, &usage) == 0)
 		return;
 	if (g->max_rss < (uint64_t)usage.ru_maxrss << 10)

@@ -62,7 +62,6 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)revents;
 	children_reap(g->init, g->store.pid);
 	guest_job_before_wait(g);
 	guest_streams_before_wait(g);
@@ -73,7 +72,6 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 
 static void do_nothing(int sig)
 {
-	(void)sig;
 }
 
 /*

@@ -32,8 +32,6 @@ static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct engine_event ev;
 	int r = 1;
 
-	(void)loop;
-	(void)revents;
 	while (g->move.engine && (r = engine_next(g->move.engine, &ev)) > 0) {
 		for (unsigned int i = 0; i < ev.steps.count; i++)
 			steps_add_at(&g->move.steps, ev.steps.list[i].name, ev.steps.list[i].usec);
@@ -241,8 +239,6 @@ void guest_move_decision(struct guest *g, const Mosix__MoveDecision *m)
 
 static void retry_event(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	(void)loop;
-	(void)revents;
 	guest_source_retry(w->data);
 }
 

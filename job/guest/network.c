@@ -220,7 +220,6 @@ static void on_settled(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)revents;
 	if (g->frozen)
 		return;
 	ev_timer_stop(loop, w);

@@ -118,8 +118,6 @@ static void on_relay(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)loop;
-	(void)revents;
 	watch_relay(g, chan_process(g->network.relay.c));
 }
 
@@ -127,8 +125,6 @@ static void on_redial(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)loop;
-	(void)revents;
 	guest_attach(g, g->network.state);
 }
 

@@ -27,8 +27,6 @@ static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)loop;
-	(void)revents;
 	guest_close(g, &g->sockets.io, &g->sockets.pidfd);
 	g->sockets.pid = 0;
 }
@@ -56,7 +54,6 @@ static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)revents;
 	ev_timer_stop(loop, w);
 	if (g->init && !g->move.id)
 		fork_renamer(g);
@@ -67,9 +64,6 @@ static int has_path(void *arg, pid_t pid, int number, int fd)
 	struct sockaddr_un a = {0};
 	socklen_t len = sizeof(a);
 
-	(void)arg;
-	(void)pid;
-	(void)number;
 	return getsockname(fd, (struct sockaddr *)&a, &len) == 0 && a.sun_family == AF_UNIX &&
 	       a.sun_path[0];
 }

@@ -23,8 +23,6 @@ static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	int status;
 
-	(void)loop;
-	(void)revents;
 	if (waitpid(g->store.pid, &status, 0) > 0 && status == 0)
 		result = msg_read_file(&mosix__checkpoint_result__descriptor, g->store.request_fd);
 	guest_close(g, &g->store.io, &g->store.pidfd);

@@ -168,8 +168,6 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	int i = (int)(w - g->pipe_io);
 
-	(void)loop;
-	(void)revents;
 	if (i > 0 && are_streams_active(g))
 		take_pipe(g, i);
 }
@@ -178,7 +176,6 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
 
-	(void)loop;
 	if (revents & EV_READ && are_streams_active(g))
 		(void)take_tty(g);
 }
@@ -299,8 +296,6 @@ static void direct_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct chan_frame f;
 	int r;
 
-	(void)loop;
-	(void)revents;
 	r = chan_process(g->direct.c);
 	while (r >= 0 && g->direct.c && (r = chan_next(g->direct.c, &f)) > 0)
 		guest_link_frame(g, &f);

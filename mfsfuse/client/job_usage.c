@@ -165,7 +165,6 @@ void usage_count_request(pid_t pid, struct peer *p)
 
 static bool is_home_of(const char *path, uint64_t job, void *node)
 {
-	(void)path;
 	return jobid_home(job) == *(const uint32_t *)node;
 }
 

@@ -85,7 +85,6 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 	const struct fuse_in_header *h = buf;
 	ssize_t n;
 
-	(void)data;
 	touch_pages(buf, len);
 	n = open_requests_read(fd, buf, len);
 	if (n < (ssize_t)sizeof(*h))
@@ -119,7 +118,6 @@ static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 {
 	ssize_t n = 0;
 
-	(void)data;
 	if (mute) {
 		for (int i = 0; i < count; i++)
 			n += (ssize_t)v[i].iov_len;

@@ -71,7 +71,6 @@ static void client_init(void *data, struct fuse_conn_info *conn)
 		FUSE_CAP_HANDLE_KILLPRIV, FUSE_CAP_CACHE_SYMLINKS,
 	};
 
-	(void)data;
 	for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++)
 		fuse_set_feature_flag(conn, wanted[i]);
 	for (size_t i = 0; i < sizeof(unwanted) / sizeof(unwanted[0]); i++)
@@ -256,7 +255,6 @@ static void mount_again(void)
 
 static void *serve_kernel(void *arg)
 {
-	(void)arg;
 	exit(session_run() == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 

@@ -137,7 +137,6 @@ ssize_t open_requests_write(int fd, const struct iovec *v, int count)
 
 static void on_wake_signal(int sig)
 {
-	(void)sig;
 }
 
 /* Interrupts the threads in read(2), which libfuse then repeats. Returns their number. */

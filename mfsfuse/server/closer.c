@@ -20,7 +20,6 @@ static void *close_thread(void *arg)
 	ssize_t n;
 	int fd;
 
-	(void)arg;
 	while ((n = read(pipe_out, &fd, sizeof(fd))) == sizeof(fd) || (n < 0 && errno == EINTR)) {
 		if (n < 0)
 			continue;

@@ -69,7 +69,6 @@ static int write_era_file(const char *path, uint64_t number)
 
 static void shut_remote_session(struct session *s, void *arg)
 {
-	(void)arg;
 	if (conn_key(s))
 		session_shut(s);
 }

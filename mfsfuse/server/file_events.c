@@ -503,7 +503,6 @@ int op_events(struct request *rq, struct reply *rp)
 	struct events *ev;
 	int r = events_get(rq->s, &ev);
 
-	(void)rp;
 	if (r < 0)
 		return r;
 	r = inode_fd_open(rq->s, &rq->h.node, &node);

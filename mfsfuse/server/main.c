@@ -92,7 +92,6 @@ static void shut_old_key(struct session *s, void *arg)
 {
 	const unsigned int number = conn_key(s);
 
-	(void)arg;
 	if (number && number != key_number)
 		session_shut(s);
 }
@@ -328,7 +327,6 @@ static int server_start(struct err *e)
 
 static error_t parse_option(int c, char *arg, struct argp_state *state)
 {
-	(void)state;
 	switch (c) {
 	case 'l':
 		opt.listen = arg;

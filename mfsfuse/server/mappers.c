@@ -84,7 +84,6 @@ int op_mapped(struct request *rq, struct reply *rp)
 {
 	struct mapping_query *q;
 
-	(void)rp;
 	pthread_mutex_lock(&lock);
 	DL_SEARCH_SCALAR(questions, q, callback.a, rq->h.a);
 	if (q) {

@@ -30,7 +30,6 @@ static int run_retire(pid_t pid)
 /* Each of these options is the whole task of its process. */
 static error_t parse_upgrade_option(int c, char *arg, struct argp_state *state)
 {
-	(void)state;
 	if (c == OPTION_RETIRE)
 		exit(run_retire((pid_t)strtol(arg, NULL, 10)));
 	if (c == OPTION_TAKES_OVER)

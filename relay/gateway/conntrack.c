@@ -72,7 +72,6 @@ static int remove_if_stale(enum nf_conntrack_msg_type type, struct nf_conntrack 
 {
 	const struct sweep *s = arg;
 
-	(void)type;
 	if (is_stale(s, ct))
 		(void)nfct_query(s->remover, NFCT_Q_DESTROY, ct);
 	return NFCT_CB_CONTINUE;

@@ -18,7 +18,6 @@
 
 static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
-	(void)arg;
 	if (key != 'r')
 		return ARGP_ERR_UNKNOWN;
 	*(bool *)state->input = true;

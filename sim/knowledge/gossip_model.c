@@ -304,7 +304,6 @@ static uint32_t model_alive(struct know *k, uint32_t node)
 {
 	uint32_t down = 0;
 
-	(void)node;
 	if (!k->s->trace->fault_count)
 		return k->count;
 	for (uint32_t i = 0; i < k->count; i++)
@@ -328,7 +327,6 @@ static void model_ages(struct know *k, uint32_t node)
 
 static void model_until(struct know *k, int64_t us)
 {
-	(void)k, (void)us;
 }
 
 static struct know_stats *model_stats(struct know *k)

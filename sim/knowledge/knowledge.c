@@ -39,17 +39,14 @@ static void exact_free(struct know *k)
 
 static void exact_until(struct know *k, int64_t us)
 {
-	(void)k, (void)us;
 }
 
 static void exact_step(struct know *k, uint32_t node)
 {
-	(void)k, (void)node;
 }
 
 static void exact_facts(struct know *k, uint32_t node, const struct node_facts *f)
 {
-	(void)k, (void)node, (void)f;
 }
 
 static size_t exact_view(struct know *k, uint32_t node, struct node_facts *ret, size_t max)
@@ -70,7 +67,6 @@ static uint32_t exact_alive(struct know *k, uint32_t node)
 {
 	uint32_t alive = 0;
 
-	(void)node;
 	for (uint32_t i = 0; i < k->s->c.count; i++)
 		alive += k->s->c.nodes[i].alive;
 	return alive;

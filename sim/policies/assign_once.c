@@ -14,7 +14,6 @@
 
 uint32_t policy_place_home(struct sim *s, uint32_t home, uint32_t job)
 {
-	(void)s, (void)job;
 	return home;
 }
 
@@ -26,7 +25,6 @@ const struct sim_policy policy_none = {
 
 static uint32_t place_random(struct sim *s, uint32_t home, uint32_t job)
 {
-	(void)home, (void)job;
 	return random_below(&s->random, s->c.count);
 }
 
@@ -41,7 +39,6 @@ static uint32_t place_in_turn(struct sim *s, uint32_t home, uint32_t job)
 {
 	uint32_t turn = (*chooser_counter(s, home))++;
 
-	(void)job;
 	return (home + turn) % s->c.count;
 }
 
@@ -87,7 +84,6 @@ static uint32_t place_of_two(struct sim *s, uint32_t home, uint32_t job)
 	uint32_t best = 0;
 	double least = HUGE_VAL;
 
-	(void)home, (void)job;
 	for (int i = 0; i < 2; i++) {
 		uint32_t at = random_below(&s->random, s->c.count);
 		const struct sim_node *n = &s->c.nodes[at];

@@ -14,7 +14,6 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 {
 	uint8_t buf[GOSSIP_WIRE_MAX];
 
-	(void)to;
 	fuzz_check(++*(unsigned int *)arg < 50);
 	fuzz_check(gossip_pack(dg, buf, sizeof(buf)) == gossip_size(dg));
 }

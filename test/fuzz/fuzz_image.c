@@ -27,7 +27,6 @@ static void check_fix(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *),
 
 static bool is_known(const void *arg, const char *name)
 {
-	(void)arg;
 	return *name;
 }
 

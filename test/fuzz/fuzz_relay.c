@@ -28,8 +28,6 @@ void link_send(struct relay *r, uint32_t node, enum frame_type type, const struc
 {
 	struct packet p = {.frame = frame, .len = len};
 
-	(void)r;
-	(void)node;
 	fuzz_check(len >= FRAME_HEADER);
 	frame_header_write(h, frame);
 	if (type == FRAME_PACKET || type == FRAME_HELD_PACKET)
@@ -40,7 +38,6 @@ void link_send(struct relay *r, uint32_t node, enum frame_type type, const struc
 
 void relay_exit_if_idle(struct relay *r)
 {
-	(void)r;
 }
 
 /* The copies have no devices, so the relay counts their input as dropped. */

@@ -59,14 +59,11 @@ static uint64_t mix(uint64_t x)
 
 static void on_rt(int sig, siginfo_t *si, void *ctx)
 {
-	(void)sig;
-	(void)ctx;
 	rt_count += si->si_value.sival_int;
 }
 
 static void on_alarm(int sig)
 {
-	(void)sig;
 	alarms++;
 }
 

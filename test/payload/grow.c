@@ -18,7 +18,6 @@ static uint64_t *memory[MOST];
 
 static void on_term(int sig)
 {
-	(void)sig;
 	ended = 1;
 }
 

@@ -203,7 +203,6 @@ static void *run_thread(void *seed)
 
 static void end_now(int sig)
 {
-	(void)sig;
 	end = 0;
 }
 

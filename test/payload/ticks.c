@@ -13,7 +13,6 @@ static atomic_int ticks;
 
 static void tick(union sigval unused)
 {
-	(void)unused;
 	ticks++;
 }
 

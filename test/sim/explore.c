@@ -43,7 +43,6 @@ static sigjmp_buf on_abort;
 
 static void catch_abort(int sig)
 {
-	(void)sig;
 	siglongjmp(on_abort, 1);
 }
 

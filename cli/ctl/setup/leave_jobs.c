@@ -161,8 +161,6 @@ static int end_own_jobs(struct leaving *l)
 
 static bool stop_at_first_reply(const Mosix__Reply *m, void *data)
 {
-	(void)m;
-	(void)data;
 	return false;
 }
 

@@ -46,7 +46,6 @@ static bool probe_is_due(const struct guest *g, const struct probe *p)
 
 static int measure_writes(struct guest *g, const void *question, void *ret)
 {
-	(void)question;
 	return write_rate_measure(g->cgroup, ret);
 }
 
@@ -65,7 +64,6 @@ static int measure_opens(struct guest *g, const void *question, void *ret)
 {
 	const struct file_user user = job_spec_user(g->spec);
 
-	(void)question;
 	return open_rate_measure(g->init, &user, ret);
 }
 
@@ -82,8 +80,6 @@ static void on_opens(struct guest *g, void *answer)
 
 static int finish_vforks(struct guest *g, const void *question, void *ret)
 {
-	(void)question;
-	(void)ret;
 	return stopped_vfork_finish(g->cgroup);
 }
 

@@ -62,7 +62,6 @@ static int look_at_all_ports(struct guest *g, const void *question, void *answer
 	struct ports *ret = answer;
 	int r;
 
-	(void)question;
 	ret->listens = true;
 	r = look_at_ports(g, false, ret);
 	return r < 0 ? r : look_at_ports(g, true, ret);
@@ -95,8 +94,6 @@ static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
 					       sizeof(struct ports)};
 	struct guest *g = w->data;
 
-	(void)loop;
-	(void)revents;
 	inspector.kept_fd = g->network.ns;
 	if (!g->frozen && !inspector_is_busy(&inspector))
 		inspector_ask(&inspector, g, &kind, NULL, ANSWER_SECONDS, on_ports);

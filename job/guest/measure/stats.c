@@ -135,7 +135,6 @@ static void on_sample(struct guest *g, void *answer)
 
 static void on_waking_sample(struct guest *g, void *answer)
 {
-	(void)answer;
 	schedule_stats(g, is_report_due ? 0.0 : WAKING);
 }
 
@@ -144,8 +143,6 @@ static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 	struct guest *g = w->data;
 	const bool was_due = is_report_due;
 
-	(void)loop;
-	(void)revents;
 	is_report_due = inspector_is_busy(&inspector);
 	if (is_report_due && was_due)
 		report_stop(g);

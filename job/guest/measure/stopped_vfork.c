@@ -22,8 +22,6 @@ static int waits_in_vfork(void *arg, pid_t pid, pid_t tid)
 	struct proc_stat st;
 	long call;
 
-	(void)arg;
-	(void)pid;
 	if (proc_stat(tid, &st) < 0 || st.state != 'D' || proc_read(tid, "syscall", &text) < 0)
 		return false;
 	call = strtol(text, NULL, 10);

@@ -173,8 +173,6 @@ static bool scan_job(const char *path, uint64_t job, void *arg)
 	static pid_t pids[PROCESSES_MAX];
 	int n = cgroup_pids(path, pids, PROCESSES_MAX);
 
-	(void)job;
-	(void)arg;
 	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
 		scan_process(pids[i]);
 	return false;

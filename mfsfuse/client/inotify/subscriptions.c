@@ -356,7 +356,6 @@ static void *program_thread(void *arg)
 	pid_t pid;
 	int r;
 
-	(void)arg;
 	for (;;) {
 		r = start_program(&pid);
 		if (r < 0) {

@@ -43,7 +43,6 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 {
 	struct call *c = call_new_file(req, MFS_OP_READ, fi, 0);
 
-	(void)ino;
 	if (!c)
 		return;
 	c->size = size < MFS_DATA_MAX ? size : MFS_DATA_MAX;
@@ -81,7 +80,6 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	struct file *f = file_of(fi);
 	struct call *c;
 
-	(void)ino;
 	if (f && !f->err && fi->writepage &&
 	    pages_write_back(req, f, (uint64_t)off, (const uint8_t *)buf, size))
 		return;
@@ -122,7 +120,6 @@ void client_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file
 {
 	struct call *c;
 
-	(void)ino;
 	if (!fi->fh) {
 		fuse_reply_err(req, 0); /* the root */
 		return;
@@ -140,7 +137,6 @@ void client_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t
 {
 	struct call *c = call_new_file(req, MFS_OP_FALLOCATE, fi, 0);
 
-	(void)ino;
 	if (!c)
 		return;
 	c->h.a = (uint32_t)mode;
@@ -161,7 +157,6 @@ void client_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct 
 {
 	struct call *c = call_new_file(req, MFS_OP_LSEEK, fi, 0);
 
-	(void)ino;
 	if (!c)
 		return;
 	c->h.a = (uint64_t)off;
@@ -176,8 +171,6 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	struct file *to = file_of(fi_out);
 	struct call *c;
 
-	(void)ino_in;
-	(void)ino_out;
 	if (flags || !to || to->err) {
 		fuse_reply_err(req, flags || !to ? EINVAL : to->err);
 		return;

@@ -103,11 +103,6 @@ void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 {
 	struct file *f = file_of(fi);
 
-	(void)ino;
-	(void)arg;
-	(void)flags;
-	(void)in;
-	(void)in_len;
 	if ((cmd != MFS_IOC_LOCKS && cmd != MFS_IOC_USES) || !f || f->dir ||
 	    out_len < _IOC_SIZE(cmd))
 		fuse_reply_err(req, ENOTTY);

@@ -92,7 +92,6 @@ void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, str
 {
 	struct call *c;
 
-	(void)ino;
 	if (answer_lock_probe(req, fi, lock))
 		return;
 	c = lock_call(req, MFS_OP_GETLK, fi);
@@ -260,7 +259,6 @@ void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, str
 {
 	struct call *c = lock_call(req, MFS_OP_SETLK, fi);
 
-	(void)ino;
 	if (!c)
 		return;
 	if (lock->l_type != F_UNLCK)
@@ -291,7 +289,6 @@ void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 {
 	struct call *c = lock_call(req, MFS_OP_FLOCK, fi);
 
-	(void)ino;
 	if (!c)
 		return;
 	c->h.a = (uint64_t)(op & ~LOCK_NB);
@@ -358,7 +355,6 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct file *f = file_of(fi);
 	struct call *c;
 
-	(void)ino;
 	if (f) {
 		pthread_mutex_lock(&f->peer->lock);
 		f->flushed = true;

@@ -147,7 +147,6 @@ static void done_release(struct call *c, struct result *r)
 	struct file_rec *rec = state_at(STATE_FILES, c->off);
 	_cleanup_inode_ struct inode *i = rec->flock ? inode_get(rec->inode) : NULL;
 
-	(void)r;
 	if (i) {
 		pthread_mutex_lock(&c->peer->lock);
 		/* The count does not survive a restart. */

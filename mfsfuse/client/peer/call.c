@@ -159,7 +159,6 @@ static void fail_early(struct call *c, int err)
 /* libfuse may call this at once, before the call is sent. The watchdog does the rest. */
 static void on_interrupt(fuse_req_t req, void *data)
 {
-	(void)req;
 	watchdog_interrupt((uint64_t)(uintptr_t)data);
 }
 

@@ -95,7 +95,6 @@ static int lookup_wait(void *data, const struct inode *dir, const char *name, ui
 				  .cond = PTHREAD_COND_INITIALIZER};
 	struct call *c = call_new_internal(dir->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
 
-	(void)data;
 	if (!c)
 		return -ENOMEM;
 	c->h.uid = uid;

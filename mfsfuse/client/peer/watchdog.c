@@ -223,7 +223,6 @@ static void sleep_until_needed(bool tick)
 
 static void *watchdog_thread(void *arg)
 {
-	(void)arg;
 	for (;;) {
 		sleep_until_needed(pending);
 		pending = false;

@@ -267,7 +267,6 @@ void deleg_end(struct session *s)
  */
 static void drop_holds_if_away(struct session *s, void *arg)
 {
-	(void)arg;
 	if (session_disconnected_ms(s) < DISCONNECTED_MS)
 		return;
 	pthread_mutex_lock(&deleg.lock);
@@ -301,7 +300,6 @@ int op_recalled(struct request *rq, struct reply *rp)
 {
 	struct recall *r;
 
-	(void)rp;
 	pthread_mutex_lock(&deleg.lock);
 	DL_FOREACH2(rq->s->recalls, r, s_next)
 	{
@@ -319,7 +317,6 @@ int op_return(struct request *rq, struct reply *rp)
 {
 	struct hold *h;
 
-	(void)rp;
 	pthread_mutex_lock(&deleg.lock);
 	h = hold_find(rq->s, &rq->h.node);
 	if (h && h->state == HOLD_LIVE)

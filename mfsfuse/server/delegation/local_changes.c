@@ -96,7 +96,6 @@ static void handle_change_event(const struct fan_event *e, void *arg)
 	struct object *dir = find_object(&e->dir), *self = find_object(&e->self);
 	struct mutation *m;
 
-	(void)arg;
 	if (e->mask & FAN_Q_OVERFLOW) {
 		log_warn("The queue of file change events overflowed; recalling all delegations");
 		objects_recall(true);
@@ -181,7 +180,6 @@ static void *watch_thread(void *arg)
 	uint64_t ticked = 0;
 	int ms = TICK_MS;
 
-	(void)arg;
 	for (;;) {
 		if (poll(fds, 3, ms) < 0 && errno != EINTR)
 			usleep(10000);

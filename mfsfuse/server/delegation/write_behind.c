@@ -66,7 +66,6 @@ void behind_recall(void)
 
 static bool behind_needs_decision(const struct gate_event *event)
 {
-	(void)event;
 	return true;
 }
 

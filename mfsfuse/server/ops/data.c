@@ -193,7 +193,6 @@ int op_patch(struct request *rq, struct reply *rp)
 	_cleanup_fd_ int not_appending = -1;
 	int r;
 
-	(void)rp;
 	if (rq->h.a > INT64_MAX - UINT32_MAX - MFS_BODY_MAX)
 		return -EFBIG;
 	r = request_file(rq, false, &file);
@@ -212,7 +211,6 @@ int op_fsync(struct request *rq, struct reply *rp)
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	int r;
 
-	(void)rp;
 	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
@@ -225,7 +223,6 @@ int op_fallocate(struct request *rq, struct reply *rp)
 	_cleanup_file_ref_ struct file_ref file = {0};
 	int r;
 
-	(void)rp;
 	if (rq->h.a > INT32_MAX || rq->h.b > INT64_MAX || rq->h.c > INT64_MAX)
 		return -EINVAL;
 	r = request_file(rq, false, &file);

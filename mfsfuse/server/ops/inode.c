@@ -266,7 +266,6 @@ int op_access(struct request *rq, struct reply *rp)
 	int mask = (int)(rq->h.a & 7);
 	int r;
 
-	(void)rp;
 	r = inode_fd_open(rq->s, &rq->h.node, &node);
 	if (r < 0)
 		return r;
@@ -311,7 +310,6 @@ int op_forget(struct request *rq, struct reply *rp)
 {
 	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
 
-	(void)rp;
 	while (in.len && !in.bad) {
 		struct mfs_fh fh;
 

@@ -286,7 +286,6 @@ int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
 
 static void on_wake_signal(int sig)
 {
-	(void)sig;
 }
 
 void lock_signal_init(void)
@@ -342,7 +341,6 @@ int op_cancel(struct request *rq, struct reply *rp)
 	static const struct timespec tick = {.tv_nsec = 2 * 1000 * 1000};
 	struct request *other;
 
-	(void)rp;
 	for (int i = 0; i < CANCEL_TRIES; i++) {
 		pthread_mutex_lock(&rq->s->lock);
 		HASH_FIND(hh, rq->s->in_flight, &rq->h.a, sizeof(rq->h.a), other);
@@ -527,7 +525,6 @@ int op_setlk(struct request *rq, struct reply *rp)
 	struct flock fl;
 	int r;
 
-	(void)rp;
 	r = parse_record_lock(rq, &fl);
 	if (r == 0)
 		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
@@ -547,7 +544,6 @@ int op_flush(struct request *rq, struct reply *rp)
 {
 	const struct lock_owner_key key = request_lock_owner_key(rq);
 
-	(void)rp;
 	lock_owner_end(rq->s, &key);
 	lock_owners_note_close(rq->s, rq->h.file, rq->h.b);
 	return 0;
@@ -602,7 +598,6 @@ int op_flock(struct request *rq, struct reply *rp)
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	int op, r;
 
-	(void)rp;
 	if (rq->h.a != LOCK_SH && rq->h.a != LOCK_EX && rq->h.a != LOCK_UN)
 		return -EINVAL;
 	op = (int)rq->h.a;

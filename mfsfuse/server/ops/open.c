@@ -225,7 +225,6 @@ int op_reopen(struct request *rq, struct reply *rp)
 	int flags = open_flags(rq->h.a & ~(uint64_t)O_TRUNC);
 	int fd, r;
 
-	(void)rp;
 	/* The client may have opened the file under a delegation, and it may be unlinked by now. */
 	fd = (flags & O_ACCMODE) == O_RDONLY ? deleg_reopen(rq->s, &rq->h.node) : -ESTALE;
 	if (fd >= 0)
@@ -395,7 +394,6 @@ int op_opendir(struct request *rq, struct reply *rp)
 
 int op_release(struct request *rq, struct reply *rp)
 {
-	(void)rp;
 	lock_owners_release(rq->s, rq->h.file);
 	served_file_release(rq->s, rq->h.file);
 	return 0;

@@ -18,8 +18,6 @@ enum {
 
 static int op_ping(struct request *rq, struct reply *rp)
 {
-	(void)rq;
-	(void)rp;
 	return 0;
 }
 

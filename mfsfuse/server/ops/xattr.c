@@ -33,7 +33,6 @@ int op_setxattr(struct request *rq, struct reply *rp)
 	size_t len;
 	int r;
 
-	(void)rp;
 	s = mfs_get_string(&in, &len);
 	if (in.bad || in.len > MFS_XATTR_MAX || rq->h.a & ~(uint64_t)(XATTR_CREATE | XATTR_REPLACE))
 		return -EINVAL;
@@ -101,7 +100,6 @@ int op_removexattr(struct request *rq, struct reply *rp)
 	char name[XATTR_NAME_MAX + 1];
 	int r;
 
-	(void)rp;
 	r = xattr_name((const char *)rq->body, rq->h.len, name);
 	if (r == 0)
 		r = open_node_as_user(rq, -EROFS, &node);

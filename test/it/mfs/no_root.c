@@ -33,7 +33,6 @@ static int result(ssize_t n)
 
 static void *on_init(struct fuse_conn_info *connection, struct fuse_config *config)
 {
-	(void)connection;
 	if (chdir(fuse_get_context()->private_data) < 0)
 		exit(1);
 	config->use_ino = 1;
@@ -66,7 +65,6 @@ static int on_open(const char *path, struct fuse_file_info *file)
 
 static int on_release(const char *path, struct fuse_file_info *file)
 {
-	(void)path;
 	return result(close((int)file->fh));
 }
 
@@ -75,9 +73,6 @@ static int on_readdir(const char *path, void *list, fuse_fill_dir_t add, off_t a
 {
 	DIR *dir = opendir(enter(path));
 
-	(void)at;
-	(void)file;
-	(void)flags;
 	if (!dir)
 		return -errno;
 	for (const struct dirent *e; (e = readdir(dir));)
@@ -87,14 +82,12 @@ static int on_readdir(const char *path, void *list, fuse_fill_dir_t add, off_t a
 
 static int on_read(const char *path, char *data, size_t size, off_t at, struct fuse_file_info *file)
 {
-	(void)path;
 	return result(pread((int)file->fh, data, size, at));
 }
 
 static int on_write(const char *path, const char *data, size_t size, off_t at,
 		    struct fuse_file_info *file)
 {
-	(void)path;
 	return result(pwrite((int)file->fh, data, size, at));
 }
 

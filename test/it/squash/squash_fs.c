@@ -173,7 +173,6 @@ static void on_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 {
 	struct stat st;
 
-	(void)file;
 	if (fstat(nodes[ino].fd, &st) < 0)
 		fuse_reply_err(req, errno);
 	else
@@ -255,7 +254,6 @@ static void on_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_
 
 static void on_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *file)
 {
-	(void)ino;
 	reply_result(req, close((int)file->fh));
 }
 
@@ -265,7 +263,6 @@ static void on_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t at,
 	_cleanup_free_ char *data = malloc(size);
 	const ssize_t n = data ? pread((int)file->fh, data, size, at) : -1;
 
-	(void)ino;
 	if (n < 0)
 		fuse_reply_err(req, errno);
 	else
@@ -277,7 +274,6 @@ static void on_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t si
 {
 	const ssize_t n = pwrite((int)file->fh, data, size, at);
 
-	(void)ino;
 	if (n < 0)
 		fuse_reply_err(req, errno);
 	else
@@ -292,7 +288,6 @@ static void on_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t at,
 	char entry[512];
 	size_t len = 0;
 
-	(void)ino;
 	if (lseek((int)file->fh, at, SEEK_SET) >= 0 && getdents64((int)file->fh, d, sizeof(d)) > 0)
 		len = fuse_add_direntry(
 			req, entry, sizeof(entry), d->d_name,

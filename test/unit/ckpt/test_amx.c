@@ -67,7 +67,6 @@ static void test_used(void **state)
 {
 	pid_t pid;
 
-	(void)state;
 	if (!(cpu_xcr0() & AVX))
 		skip();
 	pid = start(true);
@@ -81,7 +80,6 @@ static void test_not_used(void **state)
 {
 	pid_t pid;
 
-	(void)state;
 	if (!(cpu_xcr0() & AVX))
 		skip();
 	pid = start(false);
@@ -94,7 +92,6 @@ static void test_gone(void **state)
 {
 	pid_t pid = fork();
 
-	(void)state;
 	if (pid == 0)
 		_exit(0);
 	waitpid(pid, NULL, 0);
@@ -107,7 +104,6 @@ static void test_frozen(void **state)
 	char group[3100], self[3000];
 	pid_t pid;
 
-	(void)state;
 	if (!(cpu_xcr0() & AVX) || cgroup_self(self, sizeof(self)) < 0)
 		skip();
 	snprintf(group, sizeof(group), "%s/mosix-amx.%d", self, (int)getpid());
@@ -134,7 +130,6 @@ static void test_stopped(void **state)
 	pid_t pid = fork();
 	int status;
 
-	(void)state;
 	if (pid == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		for (;;)

@@ -83,7 +83,6 @@ static void any_changed_byte_is_detected(void **state)
 	_cleanup_(series_done) struct series s = series_in(dir);
 	int fd;
 
-	(void)state;
 	save(&s, 2, 0);
 	assert_int_equal(count_records(s.dir, "saved"), 2);
 	fd = openat(s.dir, "saved", O_RDWR | O_CLOEXEC);
@@ -105,7 +104,6 @@ static void newest_checkpoints_stay_usable(void **state)
 	char *dir = test_mkdir(), name[32];
 	_cleanup_(series_done) struct series s = series_in(dir);
 
-	(void)state;
 	for (int newest = 1; newest <= 9; newest++) {
 		/* The fourth has more than half the size of its base, so the fifth is complete. */
 		assert_int_equal(save(&s, records[newest - 1], 3), newest != 1 && newest != 5);
@@ -144,7 +142,6 @@ static void other_files_do_not_stall_a_series(void **state)
 	char *dir = test_mkdir();
 	_cleanup_(series_done) struct series s = series_in(dir);
 
-	(void)state;
 	create_stranger(s.dir, INT64_MAX - 1);
 	for (uint64_t number = 2; number <= 152; number += number < 6 ? 2 : 1)
 		create_stranger(s.dir, number);
@@ -158,7 +155,6 @@ static void other_files_do_not_stall_a_series(void **state)
 
 static void format_1_opens(void **state)
 {
-	(void)state;
 	assert_int_equal(
 		count_records(AT_FDCWD, test_path(getenv("FUZZ_CORPUS"), "checkpoint/format-1")),
 		2);

@@ -32,7 +32,6 @@ static void test_parse(void **state)
 	struct cpu c = parse("processor\t: 0\nflags\t\t: sse2 fpu avx fpu\nbugs\t\t: x\n\n"
 			     "processor\t: 1\nflags\t\t: sse2 fpu avx fpu\n");
 
-	(void)state;
 	assert_int_equal(c.flag_count, 3);
 	assert_string_equal(c.flags[0], "avx");
 	assert_string_equal(c.flags[1], "fpu");
@@ -44,7 +43,6 @@ static void test_parse_unequal_processors(void **state)
 {
 	struct cpu c = parse("flags\t\t: fpu avx amx sse\n\nflags\t\t: sse fpu avx vnni\n");
 
-	(void)state;
 	assert_int_equal(c.flag_count, 3);
 	assert_string_equal(c.flags[0], "avx");
 	assert_string_equal(c.flags[1], "fpu");
@@ -57,7 +55,6 @@ static void test_parse_nothing(void **state)
 	static const char *const bad[] = {"", "processor: 0\n", "vmx flags\t: a b\n", "flags"};
 	struct cpu c = {.flag_count = 77};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		assert_int_equal(cpu_parse(&c, bad[i]), -EBADMSG);
 	assert_int_equal(c.flag_count, 77);
@@ -69,7 +66,6 @@ static void test_parse_too_many(void **state)
 	struct cpu c = {0};
 	size_t n;
 
-	(void)state;
 	n = (size_t)sprintf(text, "flags\t\t:");
 	for (int i = 0; i <= CPU_FLAGS_MAX; i++)
 		n += (size_t)sprintf(text + n, " f%d", i);
@@ -82,7 +78,6 @@ static void test_subset(void **state)
 {
 	struct err e = {""};
 
-	(void)state;
 	assert_true(subset("fpu sse", "sse fpu avx", &e));
 	assert_true(subset("", "fpu", &e));
 	assert_string_equal(e.text, "");
@@ -93,7 +88,6 @@ static void test_subset(void **state)
 
 static void test_invisible(void **state)
 {
-	(void)state;
 	assert_true(subset("fpu smep vmx hypervisor cqm_llc hwp_epp acpi xtpr smap aperfmperf",
 			   "fpu", NULL));
 	assert_true(subset("fpu cmp_legacy cr8_legacy rapl sev_snp sgx sme up wbnoinvd xsaveerptr",
@@ -108,7 +102,6 @@ static void test_many_missing(void **state)
 {
 	struct err e;
 
-	(void)state;
 	assert_false(subset("abm adx aes avx avx2 bmi1 bmi2 f16c fma xop", "fpu", &e));
 	assert_non_null(strstr(e.text, "lacks 10 features"));
 	assert_non_null(strstr(e.text, "abm, adx"));
@@ -120,7 +113,6 @@ static void test_registers(void **state)
 	struct cpu a = {.xfeatures = 0xe7}, b = {.xfeatures = 0x7};
 	struct err e;
 
-	(void)state;
 	assert_false(cpu_is_suitable(&b, &a, "n2", &e));
 	assert_non_null(strstr(e.text, "XCR0 adds 0xe0"));
 	assert_false(cpu_is_suitable(&a, &b, "n2", &e));
@@ -134,7 +126,6 @@ static void test_layout(void **state)
 			 intel = {.xfeatures = 0x2e7, .xsave_size = 2696},
 			 old = {.xfeatures = 0x2e7};
 
-	(void)state;
 	assert_false(cpu_is_suitable(&amd, &intel, "n2", NULL));
 	assert_false(cpu_is_suitable(&intel, &amd, "n2", NULL));
 	assert_true(cpu_is_suitable(&old, &intel, "n2", NULL));
@@ -145,7 +136,6 @@ static void test_here(void **state)
 {
 	struct cpu c = {0};
 
-	(void)state;
 	assert_int_equal(cpu_read(&c), 0);
 	assert_true(c.flag_count > 0);
 	for (size_t i = 1; i < c.flag_count; i++)

@@ -9,7 +9,6 @@ static void test_usable(void **state)
 {
 	struct err e = {""};
 
-	(void)state;
 	assert_int_equal(criu_usable("6.18.44-fc-v595", 40201, &e), 0);
 	assert_int_equal(criu_usable("6.12.0", 40101, &e), 0);
 	assert_int_equal(criu_usable("7.0.1", 40200, &e), 0);
@@ -33,7 +32,6 @@ static void test_error_message(void **state)
 {
 	struct err e;
 
-	(void)state;
 	criu_log_to_error("(00.004) Warn  (criu/x.c:1): Error in nothing\n"
 			  "(00.005) Error (criu/util.c:15): rlimit: Can't setup RLIMIT_NOFILE\n"
 			  "(00.009)  12: Error (criu/files-reg.c:1790): Can't lookup mount=7 for "
@@ -50,7 +48,6 @@ static void test_error_message_without_log(void **state)
 {
 	struct err e;
 
-	(void)state;
 	criu_log_to_error(NULL, "some\nreason", "It failed", &e);
 	assert_string_equal(e.text, "It failed (criu: somereason).");
 	criu_log_to_error("", "rlimit: Can't setup RLIMIT_NOFILE", "It failed", &e);
@@ -64,7 +61,6 @@ static void test_error_message_from_hostile_log(void **state)
 	char log[5000];
 	struct err e;
 
-	(void)state;
 	memset(log, 'x', sizeof(log) - 1);
 	log[sizeof(log) - 1] = '\0';
 	memcpy(log, "Error (a): \x1b[31m", 16);
@@ -75,7 +71,6 @@ static void test_error_message_from_hostile_log(void **state)
 
 static pid_t inner(void *arg, pid_t pid)
 {
-	(void)arg;
 	return pid == 4711 ? 12 : pid == 3 ? 1000000 : 0;
 }
 
@@ -83,7 +78,6 @@ static void test_numbers(void **state)
 {
 	struct err e = {"Task 4711 (pid=4711) of 47110, 14711, 123456789012345 and 3."};
 
-	(void)state;
 	criu_log_translate_pids(&e, inner, NULL);
 	assert_string_equal(e.text,
 			    "Task 12 (pid=12) of 47110, 14711, 123456789012345 and 1000000.");
@@ -99,7 +93,6 @@ static void test_version(void **state)
 	uint32_t version = 0;
 	int r = criu_version(&version);
 
-	(void)state;
 	if (r == -ENOENT)
 		skip();
 	assert_int_equal(r, 0);
@@ -114,7 +107,6 @@ static void test_service_is_reaped(void **state)
 	struct criu *c;
 	uint32_t version;
 
-	(void)state;
 	assert_int_equal(criu_spawn(&c, &plain, NULL), 0);
 	if (criu_ask_version(c, &version, 10000) == -ECONNRESET) {
 		criu_free(c, 0);

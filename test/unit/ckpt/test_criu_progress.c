@@ -9,7 +9,6 @@ static void test_busy_criu_makes_progress(void **state)
 {
 	struct criu_progress p = {0};
 
-	(void)state;
 	/* The first sample has no predecessor to compare with. */
 	assert_false(criu_progress_sample(&p, 100000, 700));
 	assert_false(criu_progress_sample(&p, 104000, 4 * SECOND));
@@ -22,7 +21,6 @@ static void test_idle_criu_makes_none(void **state)
 {
 	struct criu_progress p = {0};
 
-	(void)state;
 	for (int i = 1; i < 100; i++)
 		assert_false(criu_progress_sample(&p, i * 5000, SECOND + (uint64_t)i * 1000));
 }
@@ -32,7 +30,6 @@ static void test_progress_is_limited(void **state)
 	struct criu_progress p = {0};
 	unsigned int beats = 0;
 
-	(void)state;
 	for (int i = 1; i < 1000; i++)
 		beats += criu_progress_sample(&p, i * 5000, (uint64_t)i * SECOND);
 	assert_int_equal(beats, 120);

@@ -120,7 +120,6 @@ static void test_restarts(void **state)
 	uint8_t *out;
 	size_t len;
 
-	(void)state;
 	make_core(&p, SYS_epoll_wait, -EINTR);
 	assert_int_equal(fix(&p, &out, &len), 1);
 	c = msg_unpack(&image__core__descriptor, out + 12, len - 12);
@@ -144,7 +143,6 @@ static void test_which_calls(void **state)
 	static const long no[] = {SYS_pause, SYS_connect, SYS_wait4, -1};
 	struct parts p;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(yes) / sizeof(*yes); i++) {
 		make_core(&p, (uint64_t)yes[i], -EINTR);
 		assert_int_equal(fixes(&p), 1);
@@ -167,7 +165,6 @@ static void test_pending_signal(void **state)
 {
 	struct parts p;
 
-	(void)state;
 	/* A handler will run: the program must see EINTR. */
 	make_core(&p, SYS_poll, -EINTR);
 	p.info[0] = 10;
@@ -194,7 +191,6 @@ static void test_parts_missing(void **state)
 {
 	struct parts p;
 
-	(void)state;
 	make_core(&p, SYS_poll, -EINTR);
 	p.core.thread_core = NULL;
 	p.core.tc = NULL;
@@ -217,7 +213,6 @@ static void test_timerfd(void **state)
 	uint8_t *out;
 	size_t len, first;
 
-	(void)state;
 	f.tfd = &t;
 	t.has_ticks = t.has_vsec = t.has_vnsec = t.has_isec = t.has_insec = 1;
 	t.ticks = 3;
@@ -257,7 +252,6 @@ static void test_deleted_socket(void **state)
 	struct image i;
 	size_t len;
 
-	(void)state;
 	f.usk = &s;
 	s.has_name = s.has_deleted = 1;
 	s.name = (ProtobufCBinaryData){sizeof(name), name};
@@ -282,7 +276,6 @@ static void test_inotify(void **state)
 	Image__File file = IMAGE__FILE__INIT, watcher = IMAGE__FILE__INIT;
 	struct image i;
 
-	(void)state;
 	file.has_type = watcher.has_type = 1;
 	file.type = 1;
 	watcher.type = 8;
@@ -304,7 +297,6 @@ static void test_broken_images(void **state)
 	uint8_t *out = NULL;
 	size_t len = 7;
 
-	(void)state;
 	make_core(&p, SYS_poll, -EINTR);
 	start(&i, MAGIC_CORE);
 	add_message(&i, &p.core.base, true);
@@ -358,7 +350,6 @@ static void test_names(void **state)
 					  "core-123456789012345678901.img",
 					  "pages-000000000000000000000000000000000000000.img"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
 		assert_true(images_is_image_name(good[i]));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)

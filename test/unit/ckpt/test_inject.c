@@ -44,7 +44,6 @@ static void sigstop_during_injection_is_kept(void **state)
 	pid_t pid = start();
 	int status;
 
-	(void)state;
 	assert_int_equal(thread_stop(&t, pid), 0);
 	assert_int_equal(kill(pid, SIGSTOP), 0);
 	ask_for_its_pid(pid);
@@ -60,7 +59,6 @@ static void stopped_stays_stopped(void **state)
 	pid_t pid = start();
 	int status;
 
-	(void)state;
 	assert_int_equal(kill(pid, SIGSTOP), 0);
 	assert_int_equal(waitpid(pid, NULL, WUNTRACED), pid);
 	assert_int_equal(thread_stop(&t, pid), 0);
@@ -108,7 +106,6 @@ static void signal_during_stop_is_delivered(void **state)
 	int status;
 	pid_t pid;
 
-	(void)state;
 	sigfillset(&sa.sa_mask);
 	assert_int_equal(sigaction(SIGUSR1, &sa, NULL), 0);
 	assert_int_equal(sigaction(SIGUSR2, &sa, NULL), 0);
@@ -124,13 +121,11 @@ static void signal_during_stop_is_delivered(void **state)
 
 static int stop_self(void *arg)
 {
-	(void)arg;
 	return (int)syscall(SYS_kill, syscall(SYS_getpid), SIGSTOP);
 }
 
 static int exit_at_once(void *arg)
 {
-	(void)arg;
 	return 0;
 }
 
@@ -190,13 +185,11 @@ static void expect_refusal(int earlier_bytes)
 
 static void vfork_parent_is_refused(void **state)
 {
-	(void)state;
 	expect_refusal(0);
 }
 
 static void vfork_parent_of_many_children_is_refused(void **state)
 {
-	(void)state;
 	expect_refusal(65 << 10);
 }
 

@@ -91,7 +91,6 @@ static void test_every_kind(void **state)
 {
 	struct world w;
 
-	(void)state;
 	make_world(&w);
 	{
 		const int dir = w.watches[0].wd, file = w.watches[1].wd, other = w.watches[2].wd;
@@ -136,7 +135,6 @@ static void test_instance_keeps_working(void **state)
 {
 	struct world w;
 
-	(void)state;
 	make_world(&w);
 	{
 		const int other = w.watches[2].wd;
@@ -175,7 +173,6 @@ static void test_busy_directory(void **state)
 	pthread_t thread;
 	struct world w;
 
-	(void)state;
 	make_world(&w);
 	{
 		const struct queued_event missed = {w.watches[2].wd, IN_CREATE, 0, "missed"};
@@ -205,7 +202,6 @@ static void test_impossible_events(void **state)
 	struct event_list l = {0};
 	struct world w;
 
-	(void)state;
 	make_world(&w);
 	assert_int_equal(
 		event_list_add(&l, &(struct queued_event){w.watches[0].wd, IN_DELETE_SELF, 0, ""}),

@@ -142,7 +142,6 @@ static size_t count_waits(void *wakes_first)
 
 static void same_call_keeps_its_wait(void **state)
 {
-	(void)state;
 	assert_int_equal(count_waits(NULL), 1);
 }
 
@@ -170,7 +169,6 @@ static void computing_thread_keeps_its_registers(void **state)
 	struct call_wait wait = {.usec = 5000};
 	struct call_waits w = {.list = &wait, .count = 1};
 
-	(void)state;
 	start_child(compute);
 	while (!progress->begun)
 		usleep(100);

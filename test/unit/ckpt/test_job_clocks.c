@@ -39,7 +39,6 @@ static void test_fastest_frame(void **state)
 {
 	struct move m;
 
-	(void)state;
 	move_init(&m);
 	assert_offsets(&m, 8998, -502);
 	m.arrived.at[CLOCKS_AT_NEED] = (struct clock_times){1090, 2090};
@@ -52,7 +51,6 @@ static void test_return(void **state)
 {
 	struct move m;
 
-	(void)state;
 	move_init(&m);
 	m.clocks.n_offsets = 1;
 	m.earlier = (Worker__ClockTimes){.monotonic = 9000, .boottime = -500, .kernel = HERE};
@@ -69,7 +67,6 @@ static void test_invalid(void **state)
 	struct clock_times t;
 	struct move m;
 
-	(void)state;
 	move_init(&m);
 	m.need.boottime = INT64_MIN;
 	assert_offsets(&m, 8970, -530);

@@ -238,14 +238,12 @@ static void try_with(size_t bytes)
 
 static void on_demand(void **state)
 {
-	(void)state;
 	for (int i = 0; i < 5; i++)
 		try_with(0);
 }
 
 static void in_the_background(void **state)
 {
-	(void)state;
 	for (int i = 0; i < 5; i++) {
 		try_with(1);
 		try_with(1u << 20);
@@ -254,7 +252,6 @@ static void in_the_background(void **state)
 
 static void while_the_mapping_moves(void **state)
 {
-	(void)state;
 	wandering = true;
 	for (int i = 0; i < 20; i++)
 		try_with(1u << 20);
@@ -268,7 +265,6 @@ static void ranges_are_split(void **state)
 	static const struct range want_rest[] = {{0, 5}, {25, 26}, {27, 30}, {40, 45}};
 	struct ranges both = {0}, rest = {0};
 
-	(void)state;
 	assert_int_equal(ranges_split(&a, &b, &both, &rest), 0);
 	assert_int_equal(both.count, 4);
 	assert_memory_equal(both.list, want_both, sizeof(want_both));
@@ -284,7 +280,6 @@ static void ranges_are_sorted_and_merged(void **state)
 	static const struct range want[] = {{0, 35}, {40, 60}};
 	struct ranges r = {list, 5, 5};
 
-	(void)state;
 	ranges_sort(&r);
 	assert_int_equal(r.count, 2);
 	assert_memory_equal(r.list, want, sizeof(want));

@@ -203,7 +203,6 @@ static int make_stdio(void)
 
 static void test_movable(void **state)
 {
-	(void)state;
 	expect(make_nothing, "");
 	expect(make_harmless, "");
 	expect(make_own_listener, "");
@@ -400,7 +399,6 @@ static int make_orphan_timer(void)
 
 static void test_timer(void **state)
 {
-	(void)state;
 	expect(make_orphan_timer, "a timer that signals a thread which has ended");
 }
 
@@ -414,7 +412,6 @@ static int make_deleted_directory(void)
 
 static void test_sockets(void **state)
 {
-	(void)state;
 	expect(make_tcp, "has a TCP connection to 127.0.0.1:");
 	expect(make_tcp_queue, "1 connections that wait to be accepted");
 	expect(make_unix, "connected to a process outside of the job");
@@ -422,62 +419,52 @@ static void test_sockets(void **state)
 
 static void test_packet(void **state)
 {
-	(void)state;
 	expect(make_packet, "has a packet socket");
 }
 
 static void test_vsock(void **state)
 {
-	(void)state;
 	expect(make_vsock, "has a vsock socket");
 }
 
 static void test_pipe(void **state)
 {
-	(void)state;
 	expect(make_pipe, "has a pipe to a process outside of the job");
 }
 
 static void test_device(void **state)
 {
-	(void)state;
 	expect(make_device, "uses the device /dev/kmsg");
 }
 
 static void test_userfaultfd(void **state)
 {
-	(void)state;
 	expect(make_userfaultfd, "userfaultfd");
 }
 
 static void test_io_uring(void **state)
 {
-	(void)state;
 	expect(make_io_uring, "io_uring");
 }
 
 static void test_secret(void **state)
 {
-	(void)state;
 	expect(make_low_mapping, "uses secret memory: this cannot move");
 	expect(make_secret, "secret memory");
 }
 
 static void test_traced(void **state)
 {
-	(void)state;
 	expect(make_traced, "is traced by process");
 }
 
 static void test_namespace(void **state)
 {
-	(void)state;
 	expect(make_namespace, "host name namespace");
 }
 
 static void test_deleted(void **state)
 {
-	(void)state;
 	expect(make_deleted_directory, "as its working directory: deleted directories cannot move");
 	expect(make_large_deleted, "takes more than 1 GiB");
 }
@@ -543,7 +530,6 @@ static int make_unread_event(void)
 
 static void test_unread(void **state)
 {
-	(void)state;
 	expect(make_watch, "");
 	expect(make_unread_event, "has unread inotify events");
 	expect(make_corked, "has a UDP socket with the option UDP_CORK");
@@ -568,7 +554,6 @@ static int make_thread_pidfd(void)
 
 static void test_pidfd(void **state)
 {
-	(void)state;
 	expect(make_pidfd, "");
 	expect(make_thread_pidfd, "has a pidfd of a single thread");
 }
@@ -594,7 +579,6 @@ static int make_pending_trap(void)
 
 static void test_trap(void **state)
 {
-	(void)state;
 	expect(make_pending_trap, "has a SIGTRAP pending");
 }
 
@@ -612,7 +596,6 @@ static int make_breaking_lease(void)
 
 static void test_lease(void **state)
 {
-	(void)state;
 	expect(make_breaking_lease, "has a lease that it was asked to give up");
 }
 
@@ -631,7 +614,6 @@ static int make_shared_memory_child(void)
 
 static void test_vfork(void **state)
 {
-	(void)state;
 	expect(make_shared_memory_child, "shares its parent's memory");
 }
 
@@ -714,7 +696,6 @@ static int make_left_group(void)
 
 static void test_sessions(void **state)
 {
-	(void)state;
 	expect(make_daemon, "");
 	expect(make_late_session, "");
 	expect(make_subreaper, "is in a session that its present parent cannot have passed on");
@@ -739,7 +720,6 @@ static void test_foreign_mount(void **state)
 {
 	int fs = (int)syscall(SYS_fsopen, "tmpfs", 1);
 
-	(void)state;
 	if (fs < 0)
 		skip();
 	assert_int_equal(syscall(SYS_fsconfig, fs, 6 /* create */, NULL, NULL, 0), 0);
@@ -776,7 +756,6 @@ static void test_busy_family(void **state)
 {
 	struct child c = start(make_family);
 
-	(void)state;
 	for (int i = 0; i < 300; i++) {
 		struct movable m = {0};
 
@@ -792,7 +771,6 @@ static void test_gone(void **state)
 	struct movable m = {.count = 0};
 	pid_t pid = fork();
 
-	(void)state;
 	if (pid == 0)
 		_exit(0);
 	waitpid(pid, NULL, 0);
@@ -804,7 +782,6 @@ static int set_up(void **state)
 {
 	char self[2900];
 
-	(void)state;
 	if (cgroup_self(self, sizeof(self)) < 0)
 		return -1;
 	snprintf(base, sizeof(base), "%s/mosix-test.%d", self, (int)getpid());
@@ -818,7 +795,6 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-	(void)state;
 	cgroup_kill(base, 5000);
 	return cgroup_remove(base);
 }

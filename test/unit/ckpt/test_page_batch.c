@@ -29,7 +29,6 @@ static int peer_start(void **state)
 {
 	int pair[2];
 
-	(void)state;
 	peer.path = test_mkdir();
 	peer.dir = open(peer.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	peer.process = getpid();
@@ -43,7 +42,6 @@ static int peer_start(void **state)
 
 static int peer_end(void **state)
 {
-	(void)state;
 	xfer_receiver_free(peer.receiver);
 	page_store_free(peer.store);
 	stream_free(peer.stream);
@@ -140,7 +138,6 @@ static void fill_random(void *data, size_t len)
 
 static void equal_pages_travel_once(void **state)
 {
-	(void)state;
 	fill_random(memory[0], sizeof(memory) / 3);
 	memset(memory[PAGES / 3], 0, sizeof(memory) / 3);
 	memcpy(memory[PAGES / 3 * 2], memory[0], sizeof(memory) / 3);
@@ -149,7 +146,6 @@ static void equal_pages_travel_once(void **state)
 
 static void slow_link_compresses(void **state)
 {
-	(void)state;
 	memset(memory, 'x', sizeof(memory));
 	for (size_t i = 0; i < PAGES; i++)
 		fill_random(memory[i], PAGE_SIZE / 8);
@@ -158,7 +154,6 @@ static void slow_link_compresses(void **state)
 
 static void noise_does_not_grow(void **state)
 {
-	(void)state;
 	fill_random(memory, sizeof(memory));
 	assert_in_range(send_once(SLOW_LINK), sizeof(memory), sizeof(memory) + 1000);
 }
@@ -170,7 +165,6 @@ static void originals_change(void **state)
 {
 	struct page_sums *sums;
 
-	(void)state;
 	assert_int_equal(page_sums_new(&sums, 0), 0);
 	for (int round = 0; round < 20; round++) {
 		for (size_t i = 0; i < PAGES / 2; i++)
@@ -183,7 +177,6 @@ static void originals_change(void **state)
 
 static void repeat_of_missing_page(void **state)
 {
-	(void)state;
 	page_batch_add_page(&batch, 2, 2 * BASE, memory[0]);
 	page_batch_add_repeat(&batch, 2, 3 * BASE, BASE);
 	assert_int_equal(deliver_batch(HUGE_VAL), -EPROTO);
@@ -206,7 +199,6 @@ static void hostile_batches(void **state)
 	const uint8_t *frames;
 	size_t len;
 
-	(void)state;
 	memset(memory, 0, sizeof(memory));
 	page_batch_add_page(&batch, 2, BASE, memory[0]);
 	frames = page_batch_take(&batch, HUGE_VAL, &len);
@@ -226,7 +218,6 @@ static void link_chooses_codec(void **state)
 	const struct codec_trial text[] = {[CODEC_LZ4] = {600e6, 0.5}, [CODEC_ZSTD] = {250e6, 0.3}};
 	const struct codec_trial noise[] = {[CODEC_LZ4] = {3e9, 1}, [CODEC_ZSTD] = {1e9, 0.97}};
 
-	(void)state;
 	assert_int_equal(codec_best(text, 12e6), CODEC_ZSTD);
 	assert_int_equal(codec_best(text, 200e6), CODEC_LZ4);
 	assert_int_equal(codec_best(text, 600e6), CODEC_NONE);
@@ -237,7 +228,6 @@ static void map_of_missing_page(void **state)
 {
 	bool compared = false;
 
-	(void)state;
 	page_batch_add_page(&batch, peer.process, BASE, memory[0]);
 	page_batch_add_page(&batch, peer.process, BASE + sizeof(memory) - PAGE_SIZE, memory[0]);
 	assert_int_equal(hand_memory_over(&compared), -EBADMSG);

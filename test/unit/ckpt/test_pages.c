@@ -25,7 +25,6 @@ static void changed_pages(void **state)
 	struct ranges sent = {0};
 	struct page_sums *s;
 
-	(void)state;
 	assert_int_equal(page_sums_new(&s, AREA), 0);
 	for (uint64_t at = 0x7f0000000000; at < 0x7f0000400000; at += PAGE_SIZE)
 		assert_int_equal(page_sums_changed(s, at, page), 1);
@@ -70,7 +69,6 @@ static void own_pages(void **state)
 	struct ranges pages = {0};
 	struct areas areas = {0};
 
-	(void)state;
 	assert_true(mem != MAP_FAILED && shared != MAP_FAILED && pagemap >= 0);
 	madvise(mem, AREA, MADV_NOHUGEPAGE);
 	mem[PAGE_SIZE] = mem[3 * PAGE_SIZE] = mem[4 * PAGE_SIZE] = 1;
@@ -96,7 +94,6 @@ static void wiped_areas(void **state)
 	uint8_t *mem = mmap(NULL, AREA, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	struct ranges wiped = {0};
 
-	(void)state;
 	assert_true(mem != MAP_FAILED);
 	assert_int_equal(madvise(&mem[PAGE_SIZE], PAGE_SIZE, MADV_WIPEONFORK), 0);
 	assert_int_equal(memory_wiped(getpid(), &wiped), 0);
@@ -119,7 +116,6 @@ static void wrong_frames(void **state)
 	int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct page_store *s;
 
-	(void)state;
 	assert_int_equal(page_store_new(&s, dir, UINT64_MAX), 0);
 	put(body, 0, 0x10000);
 	put(body, 8, 2);
@@ -158,7 +154,6 @@ static void store_limit(void **state)
 	int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct page_store *s;
 
-	(void)state;
 	assert_int_equal(page_store_new(&s, dir, 0), 0);
 	put(body, 8, 2);
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -ENOSPC);
@@ -178,7 +173,6 @@ static void cpu_numbers(void **state)
 	uint8_t img[256];
 	uint32_t len;
 
-	(void)state;
 	place.has_address = place.has_size = true;
 	place.address = 0x7000;
 	place.size = 1000;
@@ -206,7 +200,6 @@ static void scattered_pages_are_found_once(void **state)
 	static const size_t counts[] = {511, 512, 513, 700, 1024, 1025, 1800};
 	const int pagemap = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
 
-	(void)state;
 	for (size_t k = 0; k < sizeof(counts) / sizeof(*counts); k++) {
 		const size_t size = 2 * counts[k] * PAGE_SIZE;
 		char *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1,

@@ -12,7 +12,6 @@ static void moves_share_memory(void **state)
 	struct reservation *first, *second, *third;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(reservation_new(&first, path, UINT64_MAX, 10 * GIB, &e), -ENOSPC);
 	assert_int_equal(reservation_new(&first, path, 6 * GIB, 10 * GIB, &e), 0);
 	assert_int_equal(reservation_new(&second, path, 5 * GIB, 10 * GIB, &e), -ENOSPC);

@@ -111,7 +111,6 @@ static void test_round_trip(void **state)
 	size_t len;
 	int sent;
 
-	(void)state;
 	make_file(p.from, "inventory.img", 100, 1);
 	make_file(p.from, "fifo.img", 0, 0);
 	make_file(p.from, "pages-1.img", 3000000, 2);
@@ -146,7 +145,6 @@ static void test_grows_while_sent(void **state)
 	size_t len;
 	int sent;
 
-	(void)state;
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, big, ENGINE_STATE_MAX), 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_EXTRA, "x", 1), 0);
 	make_file(p.from, "pages-1.img", 1000, 0);
@@ -175,7 +173,6 @@ static void test_refusal(void **state)
 	struct pair p = make_pair(1u << 30);
 	int sent;
 
-	(void)state;
 	pump(&p, &sent);
 	assert_int_equal(xfer_receiver_answer(p.rx, &why, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, &e), -EREMOTEIO);
@@ -188,7 +185,6 @@ static void test_source_gives_up(void **state)
 	struct err why = {"the job is in the way"}, e;
 	struct pair p = make_pair(1u << 30);
 
-	(void)state;
 	make_file(p.from, "pages-1.img", 1000, 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, "", 0), 0);
 	assert_int_equal(xfer_sender_scan(p.tx), 0);
@@ -204,7 +200,6 @@ static void test_answer_too_early(void **state)
 {
 	struct pair p = make_pair(1u << 30);
 
-	(void)state;
 	assert_int_equal(xfer_receiver_answer(p.rx, NULL, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, NULL), -EPROTO);
 	drop_pair(&p);
@@ -215,7 +210,6 @@ static void test_limit(void **state)
 	struct pair p = make_pair(1000);
 	struct err e;
 
-	(void)state;
 	make_file(p.from, "pages-1.img", 1001, 0);
 	xfer_sender_blob(p.tx, XFER_STATE, "", 0);
 	assert_int_equal(xfer_sender_finish(p.tx), 0);
@@ -376,7 +370,6 @@ static void test_hostile(void **state)
 		nul_name,     skipped_id,          data_after_end, data_of_none,
 		end_of_none,  done_with_open_file, after_done,     an_answer};
 
-	(void)state;
 	assert_int_equal(receiver_result(all_good), XFER_GOT_ALL);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		assert_int_equal(receiver_result(bad[i]), -EPROTO);
@@ -391,7 +384,6 @@ static void test_done_without_extra(void **state)
 {
 	struct pair p = make_pair(1u << 20);
 
-	(void)state;
 	put(&p, XFER_STATE, 0, "s", 1);
 	put_pair(&p, XFER_DONE, 0, 0, 0);
 	assert_int_equal(xfer_receiver_pump(p.rx, NULL), XFER_GOT_STATE);
@@ -404,7 +396,6 @@ static void test_heads(void **state)
 	uint8_t buf[XFER_HEADER];
 	struct xfer_head h = {.kind = XFER_DATA, .id = 5, .len = 17}, out;
 
-	(void)state;
 	xfer_head_pack(&h, buf);
 	assert_int_equal(xfer_head_unpack(buf, &out), 0);
 	assert_int_equal(out.kind, XFER_DATA);
@@ -440,7 +431,6 @@ static void test_memory_directory(void **state)
 	size_t len;
 	int dir = images_open(1 << 20);
 
-	(void)state;
 	if (dir == -EPERM)
 		skip();
 	assert_true(dir >= 0);

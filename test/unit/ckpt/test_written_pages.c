@@ -138,7 +138,6 @@ static void written_pages_are_found(void **state)
 	pid_t pid;
 	int uffd;
 
-	(void)state;
 	area = map();
 	other = map();
 	munmap(other, AREA);

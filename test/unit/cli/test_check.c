@@ -13,7 +13,6 @@ static int make_nodes(void **state)
 {
 	static const char *const names[NODES] = {"n1", "n2", "n3"};
 
-	(void)state;
 	for (unsigned int i = 0; i < NODES; i++) {
 		json_t *rows = json_array();
 
@@ -46,7 +45,6 @@ static int make_nodes(void **state)
 
 static int free_nodes(void **state)
 {
-	(void)state;
 	for (unsigned int i = 0; i < NODES; i++)
 		json_decref(nodes[i].report);
 	findings_done(&f);
@@ -93,14 +91,12 @@ static void reach(unsigned int from, unsigned int to, const char *tcp, bool udp,
 
 static void no_problem(void **state)
 {
-	(void)state;
 	judge();
 	assert_int_equal(f.count, 0);
 }
 
 static void ports(void **state)
 {
-	(void)state;
 	reach(0, 2, "", false, false);
 	assert_only_finding("ports", false, "n1 cannot reach UDP port 7250 of n3");
 	reach(1, 2, "", false, false);
@@ -112,7 +108,6 @@ static void ports(void **state)
 
 static void keys(void **state)
 {
-	(void)state;
 	reach(1, 0, "", false, true);
 	assert_only_finding("keys", false, "n1 has a different cluster key from n2");
 	reach(1, 0, "", true, false);
@@ -124,7 +119,6 @@ static void keys(void **state)
 
 static void clocks(void **state)
 {
-	(void)state;
 	/* A slow reply does not count as clock skew. */
 	nodes[1].answered_ms += 60000;
 	judge();
@@ -144,7 +138,6 @@ static void clocks(void **state)
 
 static void users(void **state)
 {
-	(void)state;
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "bob", 1005));
 	assert_only_finding("users", false, "bob has the UID 1001 on n1, n2; 1005 on n3");
 	set(2, "users", json_pack("{s:i, s:i}", "alice", 1000, "carol", 1001));
@@ -156,7 +149,6 @@ static void users(void **state)
 
 static void cpus(void **state)
 {
-	(void)state;
 	set(2, "cpu_flags", json_pack("[s]", "sse"));
 	assert_only_finding("cpus", true, "jobs that have run on n1, n2 cannot move to n3");
 	assert_non_null(strstr(f.list[0].text, "avx"));
@@ -164,7 +156,6 @@ static void cpus(void **state)
 
 static void names_boot_settings_criu(void **state)
 {
-	(void)state;
 	set(1, "hostname_address", json_string("127.0.1.1"));
 	assert_only_finding("names", true, "n2 the host name n2 resolves to 127.0.1.1");
 	set(1, "hostname_address", json_string("10.0.0.2"));
@@ -184,7 +175,6 @@ static void names_boot_settings_criu(void **state)
 
 static void absent_nodes(void **state)
 {
-	(void)state;
 	json_decref(nodes[2].report);
 	nodes[2].report = NULL;
 	nodes[2].state = "left";
@@ -208,7 +198,6 @@ static void firewall(void **state)
 {
 	json_t *block = json_pack("{s:s, s:s}", "kind", "ufw", "chain", "FORWARD");
 
-	(void)state;
 	set(1, "forward_blocks", json_pack("[o]", block));
 	assert_only_finding("firewall", true, "firewall of n2 (ufw");
 	assert_non_null(strstr(f.list[0].remedy, "ufw route allow out on mosix0"));
@@ -221,7 +210,6 @@ static void firewall(void **state)
 
 static void old_code(void **state)
 {
-	(void)state;
 	set(2, "old_code", json_pack("[{s:s}]", "name", "mosixd"));
 	assert_only_finding("upgrade", false, "mosixd on n3 still runs its old program");
 	assert_non_null(strstr(f.list[0].remedy, "systemctl restart mosixd"));
@@ -242,7 +230,6 @@ static void malformed_reports(void **state)
 		"\"time_ms\":-9223372036854775807}",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		json_decref(nodes[1].report);
 		nodes[1].report = json_loads(texts[i], 0, NULL);

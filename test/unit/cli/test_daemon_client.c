@@ -112,7 +112,6 @@ static void test_progress(void **state)
 	char seen[16] = "", text[ERR_MAX];
 	struct err e = {0};
 
-	(void)state;
 	assert_int_equal(ask(answer_progress, collect, seen, text, &e), 0);
 	assert_string_equal(seen, "ab");
 	assert_string_equal(text, "done");
@@ -137,7 +136,6 @@ static void test_refusal(void **state)
 {
 	struct err e = {0};
 
-	(void)state;
 	assert_int_equal(ask(answer_refusal, NULL, NULL, NULL, &e), -ESRCH);
 	assert_string_equal(e.text, "There is no job 1.2");
 	assert_int_equal(ask(answer_bad_error, NULL, NULL, NULL, &e), -EPROTO);
@@ -158,7 +156,6 @@ static void test_broken(void **state)
 {
 	struct err e = {0};
 
-	(void)state;
 	assert_int_equal(ask(answer_nothing, NULL, NULL, NULL, &e), -ECONNRESET);
 	assert_non_null(strstr(e.text, "went away"));
 	assert_int_equal(ask(answer_nonsense, NULL, NULL, NULL, &e), -EPROTO);
@@ -169,7 +166,6 @@ static void test_no_daemon(void **state)
 	struct chan *c = NULL;
 	struct err e = {0};
 
-	(void)state;
 	setenv("MOSIX_CONTROL", "/nonexistent/control.sock", 1);
 	assert_int_equal(client_connect(&c, &e), -ENOENT);
 	assert_non_null(strstr(e.text, "systemctl start mosixd"));
@@ -183,7 +179,6 @@ static void test_names(void **state)
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	char buf[16];
 
-	(void)state;
 	rows[0].node = 1;
 	rows[0].name = (char *)"n1";
 	rows[1].node = 2;

@@ -31,7 +31,6 @@ static void find_in(const char *path, const char *name, const char *want)
 
 static void test_order(void **state)
 {
-	(void)state;
 	find_in("a:b", "prog", "a/prog");
 	find_in("b:a", "prog", "b/prog");
 	find_in("none:b:a", "prog", "b/prog");
@@ -39,7 +38,6 @@ static void test_order(void **state)
 
 static void test_not_executable(void **state)
 {
-	(void)state;
 	find_in("a:b", "plain", "b/plain"); /* a/plain is not executable */
 	find_in("a:b", "dir", "");          /* a/dir is a directory */
 	find_in("a:b", "nothing", "");
@@ -48,7 +46,6 @@ static void test_not_executable(void **state)
 
 static void test_current_directory(void **state)
 {
-	(void)state;
 	find_in("a:", "here", "./here");
 	find_in(":a", "here", "./here");
 	find_in("a::b", "here", "./here");
@@ -57,7 +54,6 @@ static void test_current_directory(void **state)
 
 static void test_no_search(void **state)
 {
-	(void)state;
 	find_in("a", "a/prog", "");
 	find_in(NULL, "prog", "");
 }
@@ -66,7 +62,6 @@ static void test_long(void **state)
 {
 	char path[3 * PATH_MAX];
 
-	(void)state;
 	memset(path, 'x', sizeof(path));
 	memcpy(path + sizeof(path) - 3, ":a", 3);
 	find_in(path, "prog", "a/prog");
@@ -74,7 +69,6 @@ static void test_long(void **state)
 
 static int setup(void **state)
 {
-	(void)state;
 	if (!mkdtemp(base) || chdir(base) < 0)
 		return -1;
 	assert_int_equal(mkdir("a", 0755), 0);
@@ -92,7 +86,6 @@ static int teardown(void **state)
 {
 	static const char *const files[] = {"a/prog", "b/prog", "a/plain", "b/plain", "here"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
 		unlink(files[i]);
 	rmdir("a/dir");

@@ -7,7 +7,6 @@
 
 static void test_bytes(void **state)
 {
-	(void)state;
 	assert_string_equal(human_bytes(0).s, "0 B");
 	assert_string_equal(human_bytes(1023).s, "1023 B");
 	assert_string_equal(human_bytes(1024).s, "1.0 KiB");
@@ -20,7 +19,6 @@ static void test_bytes(void **state)
 
 static void test_times(void **state)
 {
-	(void)state;
 	assert_string_equal(human_usec(0).s, "0 us");
 	assert_string_equal(human_usec(999).s, "999 us");
 	assert_string_equal(human_usec(23456).s, "23 ms");
@@ -34,7 +32,6 @@ static void test_times(void **state)
 
 static void test_numbers(void **state)
 {
-	(void)state;
 	assert_string_equal(human_thousandths(17000).s, "17");
 	assert_string_equal(human_thousandths(1500).s, "1.5");
 	assert_string_equal(human_thousandths(250).s, "0.25");
@@ -46,7 +43,6 @@ static void test_numbers(void **state)
 
 static void test_fold(void **state)
 {
-	(void)state;
 	assert_int_equal(human_fold("short", 8), 5);
 	assert_int_equal(human_fold("two words", 9), 9);
 	assert_int_equal(human_fold("two words", 8), 3);
@@ -65,7 +61,6 @@ static void check_safe(const char *text, const char *want)
 
 static void test_safe(void **state)
 {
-	(void)state;
 	check_safe(NULL, "");
 	check_safe("plain text", "plain text");
 	check_safe("gr\xc3\xbc\xc3\x9f", "gr\xc3\xbc\xc3\x9f");
@@ -108,7 +103,6 @@ static void test_table(void **state)
 	_cleanup_free_ char *text = NULL;
 	int r;
 
-	(void)state;
 	table_add(t, "%d", 7);
 	table_add(t, "%s", "\xc3\xbc");
 	table_add(t, "%s", "a\x1b[31m");
@@ -128,7 +122,6 @@ static void test_cut(void **state)
 	_cleanup_free_ char *text = NULL;
 	int r;
 
-	(void)state;
 	table_add(t, "1");
 	table_add(t, "name");
 	table_add(t, "%s",
@@ -148,7 +141,6 @@ static void test_fit(void **state)
 	_cleanup_free_ char *text = NULL;
 	int r;
 
-	(void)state;
 	for (size_t width = 10; width < 40; width++) {
 		_cleanup_(table_freep) struct table *t = table_new(wide);
 		size_t gone = width >= 29 ? 0 : width >= 23 ? 1 : 3;
@@ -177,7 +169,6 @@ static void test_wrapped_column(void **state)
 	FILE *f;
 	int r;
 
-	(void)state;
 	table_add(t, "1");
 	table_add(t, "cannot be reached: no route");
 	table_add(t, "2");
@@ -207,7 +198,6 @@ static void test_many_rows(void **state)
 	size_t lines = 0;
 	int r;
 
-	(void)state;
 	for (int i = 0; i < 3 * 1000; i++)
 		table_add(t, "%d", i);
 	text = print(t, 0, &r);

@@ -27,7 +27,6 @@ static void test_light(void **state)
 		"",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_LIGHT);
 }
@@ -50,7 +49,6 @@ static void test_jobs(void **state)
 		"echo \"unended `",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_JOB);
 }
@@ -65,7 +63,6 @@ static void test_sub_makes(void **state)
 		"x=$(make -s print)",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_MAKE);
 	assert_int_equal(kind_of("makeinfo x; ./make-all; cmake .", NULL), MAKE_LINE_JOB);
@@ -75,7 +72,6 @@ static void test_sudo_stays_local(void **state)
 {
 	char *const direct[] = {(char *)"/usr/bin/sudo", (char *)"gcc", NULL};
 
-	(void)state;
 	assert_int_equal(make_line_kind(direct, NULL), MAKE_LINE_LOCAL);
 	assert_int_equal(kind_of("cd x && A=b sudo install y /usr", NULL), MAKE_LINE_LOCAL);
 	assert_int_equal(kind_of("gcc -o su su.c", NULL), MAKE_LINE_JOB);
@@ -91,7 +87,6 @@ static void test_shells(void **state)
 	char *const script[] = {(char *)"sh", (char *)"echo", NULL};
 	char *const python[] = {(char *)"python3", (char *)"-c", (char *)"echo", NULL};
 
-	(void)state;
 	assert_int_equal(make_line_kind(direct, NULL), MAKE_LINE_JOB);
 	assert_int_equal(make_line_kind(cheap, NULL), MAKE_LINE_LIGHT);
 	assert_int_equal(make_line_kind(strict, NULL), MAKE_LINE_LIGHT);
@@ -103,7 +98,6 @@ static void test_patterns(void **state)
 {
 	char *const direct[] = {(char *)"ld", (char *)"-o", (char *)"vmlinux", NULL};
 
-	(void)state;
 	assert_int_equal(kind_of("gcc -o prog a.o", "-o prog\n"), MAKE_LINE_LOCAL);
 	assert_int_equal(kind_of("gcc -o prog a.o", "ld\n-o p*g a\n"), MAKE_LINE_LOCAL);
 	assert_int_equal(kind_of("gcc -c a.c", "ld\n-o p*g a\n"), MAKE_LINE_JOB);
@@ -123,7 +117,6 @@ static void test_compilers(void **state)
 					     "x86_64-linux-gnu-gcc-14"};
 	static const char *const others[] = {"gcc-ar", "ld", "sort", "ccache", "cpp-gccx", "-", ""};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(direct) / sizeof(*direct); i++)
 		assert_true(make_line_compiles((char *const[]){(char *)direct[i], NULL}));
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
@@ -141,7 +134,6 @@ static void test_names(void **state)
 		      (char *)"set -e; echo CC; cd x && A=b /usr/bin/gcc -c y.c; rm z", NULL};
 	char name[8];
 
-	(void)state;
 	make_line_name(sh, name, sizeof(name));
 	assert_string_equal(name, "gcc");
 	sh[2] = (char *)"/opt/averylongname x";
@@ -184,7 +176,6 @@ static void test_preload(void **state)
 					     "MOSIX_MAKE_PRELOAD=/x.so", NULL};
 	static const char *const only[] = {"MOSIX_MAKE_PRELOAD=/x.so", "LD_PRELOAD=/x.so", NULL};
 
-	(void)state;
 	check(none, MAKE_ENV_LOADED, "LD_PRELOAD", "/x.so");
 	check(none, MAKE_ENV_UNLOADED, "LD_PRELOAD", NULL);
 	check(others, MAKE_ENV_LOADED, "LD_PRELOAD", "/x.so:/a.so:/b.so");
@@ -204,7 +195,6 @@ static void test_temporary_files(void **state)
 	check(unset, MAKE_ENV_OWN_TMP, "A", "b");
 	check(unset, MAKE_ENV_CLEAN, "TMPDIR", NULL);
 	check(set, MAKE_ENV_OWN_TMP, "TMPDIR", "/x");
-	(void)state;
 }
 
 static void test_jobserver(void **state)
@@ -219,7 +209,6 @@ static void test_jobserver(void **state)
 		{"MAKEFLAGS= --no-print-directory -j8", " --no-print-directory"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		const char *const env[] = {cases[i].flags, NULL};
 

@@ -133,7 +133,6 @@ static void test_two_nodes(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 2);
 	draw(&m, 24, 80);
 	assert_non_null(strstr(line(0), "MOSIX load"));
@@ -154,7 +153,6 @@ static void test_eight_nodes(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	draw(&m, 24, 80);
 	/* Each bar is higher than the previous one. */
@@ -186,7 +184,6 @@ static void test_paging(void **state)
 	bool seen[201] = {0};
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 200);
 	draw(&m, 24, 80);
 	assert_non_null(strstr(line(0), "1-72 of 200 >"));
@@ -222,7 +219,6 @@ static void test_dead(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 10);
 	press(&m, SCREEN_END);
 	draw(&m, 24, 80);
@@ -244,7 +240,6 @@ static void test_names(void **state)
 				    "rack1-dd.example"};
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 4);
 	for (size_t i = 0; i < 4; i++)
 		node_rows[i].name = names[i];
@@ -273,7 +268,6 @@ static void test_width(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	draw(&m, 24, 200);
 	assert_true(height(8 + 7 * 24 + 22) > 0);
@@ -284,7 +278,6 @@ static void test_drained(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	loads[0].flags = loads[7].flags = NODE_DRAINING;
 	for (unsigned int rows = 10; rows < 40; rows++) {
@@ -307,7 +300,6 @@ static void test_long_message(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	m.problem =
 		"mosixd does not run on this node (nothing listens on /run/mosix/control.sock): "
@@ -326,7 +318,6 @@ static void test_sizes(void **state)
 	static const size_t counts[] = {0, 1, 2, 8, 200};
 	struct mon m;
 
-	(void)state;
 	for (size_t c = 0; c < sizeof(counts) / sizeof(*counts); c++) {
 		set_up(&m, counts[c]);
 		for (unsigned int size = 0; size < 60; size++) {
@@ -358,7 +349,6 @@ static void test_jobs(void **state)
 	struct mon_action a;
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	press(&m, SCREEN_TAB);
 	draw(&m, 24, 80);
@@ -423,7 +413,6 @@ static void test_drain(void **state)
 	struct mon_action a;
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	draw(&m, 24, 80);
 	press(&m, SCREEN_RIGHT);
@@ -447,7 +436,6 @@ static void test_help(void **state)
 {
 	struct mon m;
 
-	(void)state;
 	set_up(&m, 8);
 	type(&m, "tjh");
 	draw(&m, 24, 80);

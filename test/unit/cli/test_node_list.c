@@ -16,7 +16,6 @@ static int set_up(void **state)
 	} all[] = {{1, "n1", "10.0.0.1"},  {2, "home-made", "10.0.0.2"}, {3, NULL, "10.0.0.3"},
 		   {5, "a-7", "10.0.0.5"}, {7, "", "10.0.0.7"},          {65535, "last", NULL}};
 
-	(void)state;
 	mosix__reply__init(&nodes);
 	for (size_t i = 0; i < 6; i++) {
 		mosix__node_row__init(&rows[i]);
@@ -54,7 +53,6 @@ static const char *parse(const char *text)
 
 static void test_lists(void **state)
 {
-	(void)state;
 	assert_string_equal(parse("1"), "1");
 	assert_string_equal(parse("n1"), "1");
 	assert_string_equal(parse("10.0.0.5,n1"), "1 5");
@@ -72,7 +70,6 @@ static void test_lists(void **state)
 
 static void test_errors(void **state)
 {
-	(void)state;
 	assert_non_null(strstr(parse("1,frob,2"), "no node 'frob'"));
 	assert_non_null(strstr(parse("1,4"), "no node '4'"));
 	assert_non_null(strstr(parse("0"), "'0'"));
@@ -97,7 +94,6 @@ static void test_no_nodes(void **state)
 	struct err e = {0};
 	size_t count;
 
-	(void)state;
 	assert_null(node_find(NULL, "1"));
 	assert_null(node_find(&none, "home"));
 	assert_int_equal(node_list_parse("1", &none, &numbers, &count, &e), -ENOENT);

@@ -7,7 +7,6 @@
 
 int wgetch(WINDOW *w)
 {
-	(void)w;
 	return ERR;
 }
 
@@ -16,7 +15,6 @@ static void test_no_key(void **state)
 {
 	int p[2];
 
-	(void)state;
 	assert_int_equal(pipe(p), 0);
 	assert_int_equal(dup2(p[0], STDIN_FILENO), STDIN_FILENO);
 	assert_int_equal(screen_key(), SCREEN_NONE);

@@ -41,7 +41,6 @@ static void set_seeds(const char *before, const char *after)
 
 static void set_uses_the_right_section(void **state)
 {
-	(void)state;
 	set_seeds("# a\n[cluster]\n# Nodes\n#seeds =\n#mesh = 16\n[log]\n",
 		  "# a\n[cluster]\n# Nodes\nseeds = 10.0.0.1" MARK "\n#mesh = 16\n[log]\n");
 	set_seeds("[cluster]\nmesh = 2\n", "[cluster]\nseeds = 10.0.0.1" MARK "\nmesh = 2\n");
@@ -63,7 +62,6 @@ static void unset_restores_the_file(void **state)
 	static const char text[] = "[cluster]\n# Nodes\n#seeds =\n[log]\nlevel = info\n";
 	struct err e;
 
-	(void)state;
 	write_conf(text);
 	assert_int_equal(conf_file_set(path, "cluster", "seeds", "10.0.0.1, 10.0.0.2", &e), 0);
 	assert_int_equal(conf_file_unset(path, "cluster", "seeds", &e), 0);
@@ -77,7 +75,6 @@ static void unset_keeps_manual_settings(void **state)
 	static const char own[] = "[node]\nport = 7251\n[cluster]\nseeds = n1, n2  # rack 1\n";
 	struct err e;
 
-	(void)state;
 	write_conf(own);
 	assert_int_equal(conf_file_unset_marked(path, "node", "port", &e), 0);
 	assert_conf(own);
@@ -99,7 +96,6 @@ static void a_linked_file_stays_a_link(void **state)
 	struct stat st;
 	struct err e;
 
-	(void)state;
 	snprintf(link, sizeof(link), "%s.link", path);
 	write_conf("");
 	assert_int_equal(symlink(path, link), 0);
@@ -135,7 +131,6 @@ static void letters(void **state)
 	struct letter l;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(
 		letter_read("Welcome to n1!\n" LETTER(KEY, "3", "7251", "10.0.0.1:7251, 10.0.0.2"),
 			    &l, &e),
@@ -155,7 +150,6 @@ static void letters(void **state)
 
 static void host_names(void **state)
 {
-	(void)state;
 	assert_true(letter_is_valid_name("n1.example-2.org"));
 	assert_false(letter_is_valid_name(""));
 	assert_false(letter_is_valid_name("-f"));

@@ -92,7 +92,6 @@ static void test_pipe(void **state)
 {
 	int p[2];
 
-	(void)state;
 	assert_int_equal(pipe(p), 0);
 	check_both_ways(p[0], p[1], UFD_NOWAIT);
 }
@@ -101,7 +100,6 @@ static void test_socket(void **state)
 {
 	int p[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, p), 0);
 	check_both_ways(p[0], p[1], UFD_NOWAIT);
 }
@@ -112,7 +110,6 @@ static void test_fifo(void **state)
 	char path[64];
 	int both, in, out;
 
-	(void)state;
 	snprintf(path, sizeof(path), "%s/fifo", dir);
 	assert_int_equal(mkfifo(path, 0600), 0);
 	both = open(path, O_RDWR);
@@ -130,7 +127,6 @@ static void test_terminal_output(void **state)
 	struct ufd w;
 	size_t n;
 
-	(void)state;
 	start_watchdog();
 	assert_int_equal(openpty(&master, &slave, NULL, NULL, NULL), 0);
 	flags = fcntl(slave, F_GETFL);
@@ -153,7 +149,6 @@ static void test_small_writes(void **state)
 	struct ufd w;
 	int p[2];
 
-	(void)state;
 	start_watchdog();
 	assert_int_equal(pipe(p), 0);
 	/* Force the fallback that is used for another user's FIFO. */
@@ -168,7 +163,6 @@ static void test_errors(void **state)
 	struct ufd u;
 	int p[2];
 
-	(void)state;
 	start_watchdog();
 	signal(SIGPIPE, SIG_IGN);
 	assert_int_equal(pipe(p), 0);
@@ -192,7 +186,6 @@ static void test_close_keeps_number(void **state)
 	struct ufd u;
 	int p[2], number;
 
-	(void)state;
 	assert_int_equal(pipe(p), 0);
 	number = p[1];
 	ufd_init(&u, number, true);
@@ -211,7 +204,6 @@ static void test_give_back(void **state)
 	char buf[16];
 	struct ufd u;
 
-	(void)state;
 	assert_true(fd >= 0);
 	lseek(fd, 2, SEEK_SET);
 	ufd_init(&u, fd, false);

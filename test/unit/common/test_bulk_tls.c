@@ -20,7 +20,6 @@ static int connect_ends(void **state)
 {
 	int fds[2], ours = 1, theirs = 1;
 
-	(void)state;
 	test_socketpair(fds);
 	assert_int_equal(fd_set_nonblock(fds[1], true), 0);
 	assert_int_equal(stream_new_bulk_tls(&bulk, fds[0], true, "relay", key), 0);
@@ -45,7 +44,6 @@ static int connect_ends(void **state)
 
 static int close_ends(void **state)
 {
-	(void)state;
 	bulk = stream_free(bulk);
 	fd_close(gnutls_transport_get_int(peer));
 	gnutls_deinit(peer);
@@ -92,7 +90,6 @@ static unsigned int answer_peer(void)
 
 static void test_records_of_one_read_are_pending(void **state)
 {
-	(void)state;
 	peer_says("one");
 	peer_says("three");
 	expect_text("one");
@@ -103,7 +100,6 @@ static void test_records_of_one_read_are_pending(void **state)
 
 static void test_padding(void **state)
 {
-	(void)state;
 	assert_int_equal(gnutls_record_send2(peer, "a\0", 2, 20, 0), 2);
 	assert_int_equal(gnutls_record_send2(peer, "padded", 6, 200, 0), 6);
 	assert_int_equal(try_read(), 2);
@@ -112,7 +108,6 @@ static void test_padding(void **state)
 
 static void test_key_updates(void **state)
 {
-	(void)state;
 	assert_int_equal(answer_peer(), 1);
 	assert_int_equal(gnutls_session_key_update(peer, 0), 0);
 	assert_int_equal(try_read(), -EAGAIN);
@@ -129,7 +124,6 @@ static void test_key_updates(void **state)
 
 static void test_fatal_alert(void **state)
 {
-	(void)state;
 	assert_int_equal(gnutls_alert_send(peer, GNUTLS_AL_FATAL, GNUTLS_A_INTERNAL_ERROR), 0);
 	assert_int_equal(try_read(), -EPROTO);
 }
@@ -155,7 +149,6 @@ static void test_record_in_pieces(void **state)
 	uint8_t record[64];
 	const size_t size = intercept("slow", record, sizeof(record));
 
-	(void)state;
 	for (size_t i = 0; i < size; i++) {
 		assert_int_equal(try_read(), -EAGAIN);
 		assert_false(stream_pending(bulk));
@@ -169,7 +162,6 @@ static void test_replay_ends_the_stream(void **state)
 	uint8_t record[64];
 	const size_t size = intercept("once", record, sizeof(record));
 
-	(void)state;
 	inject(record, size);
 	inject(record, size);
 	peer_says("lost");
@@ -181,7 +173,6 @@ static void test_replay_ends_the_stream(void **state)
 
 static void test_oversized_record(void **state)
 {
-	(void)state;
 	inject((const uint8_t[]){TLS_DATA, 3, 3, 0x40, 0x12}, TLS_HEADER);
 	assert_int_equal(try_read(), -EPROTO);
 }

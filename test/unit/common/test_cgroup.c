@@ -41,7 +41,6 @@ static void test_enter_and_kill(void **state)
 	pid_t pid = spawn_sleeper(), other = spawn_sleeper(), pids[4];
 	uint64_t usec = UINT64_MAX;
 
-	(void)state;
 	assert_int_equal(cgroup_pids(group, pids, 4), 0);
 	assert_int_equal(cgroup_enter(group, pid), 0);
 	assert_int_equal(cgroup_enter(group, other), 0);
@@ -64,7 +63,6 @@ static void test_freeze(void **state)
 	pid_t pid = spawn_sleeper();
 	unsigned int before;
 
-	(void)state;
 	assert_int_equal(cgroup_enter(group, pid), 0);
 	assert_false(cgroup_is_frozen(group));
 	assert_int_equal(cgroup_freeze(group, 5000), 0);
@@ -84,7 +82,6 @@ static void test_fork(void **state)
 	int pidfd = -1, status;
 	pid_t pid;
 
-	(void)state;
 	pid = cgroup_fork(group, 0, &pidfd);
 	assert_true(pid >= 0);
 	if (!pid)
@@ -101,7 +98,6 @@ static void test_thaw(void **state)
 	pid_t pid = spawn_sleeper();
 	unsigned int before;
 
-	(void)state;
 	assert_int_equal(cgroup_enter(group, pid), 0);
 	assert_int_equal(cgroup_freeze(group, 5000), 0);
 	before = *ticks;
@@ -117,7 +113,6 @@ static void test_remove_tree(void **state)
 {
 	char sub[4200], deep[4300];
 
-	(void)state;
 	snprintf(sub, sizeof(sub), "%s/a", group);
 	snprintf(deep, sizeof(deep), "%s/b", sub);
 	assert_int_equal(cgroup_create(sub), 0);
@@ -133,7 +128,6 @@ static void test_no_group(void **state)
 	pid_t pids[1];
 	uint64_t usec;
 
-	(void)state;
 	assert_int_equal(cgroup_enter("/no/group", 0), -ENOENT);
 	assert_int_equal(cgroup_freeze("/no/group", 0), -ENOENT);
 	assert_int_equal(cgroup_thaw("/no/group"), -ENOENT);
@@ -153,7 +147,6 @@ static void test_self(void **state)
 	pid_t pid;
 	int status;
 
-	(void)state;
 	assert_int_equal(cgroup_self(small, sizeof(small)), -ENAMETOOLONG);
 	pid = fork();
 	if (pid == 0) {
@@ -169,7 +162,6 @@ static int setup(void **state)
 {
 	char self[4000];
 
-	(void)state;
 	if (cgroup_self(self, sizeof(self)) < 0)
 		return -1;
 	snprintf(group, sizeof(group), "%s/mosix-test.%d", self, (int)getpid());
@@ -178,7 +170,6 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	(void)state;
 	return cgroup_remove(group);
 }
 

@@ -25,7 +25,6 @@ static void test_no_limits(void **state)
 	char *dir = test_mkdir();
 	struct limits l;
 
-	(void)state;
 	assert_int_equal(cgroup_limits_find(&l, dir), -ENOENT);
 	put(dir, "proc/self/cgroup", "0::/system.slice/mosixd.service/main\n");
 	put(dir, "proc/self/mountinfo", v2_mount);
@@ -48,7 +47,6 @@ static void test_v2(void **state)
 	char *dir = test_mkdir();
 	struct limits l;
 
-	(void)state;
 	put(dir, "proc/self/cgroup", "1:name=systemd:/x\n0::/a.slice/b.service/main\n");
 	put(dir, "proc/self/mountinfo", v2_mount);
 	put(dir, "sys/fs/cgroup/a.slice/b.service/cpu.max", "150000 100000\n");
@@ -83,7 +81,6 @@ static void test_v1(void **state)
 	char *dir = test_mkdir();
 	struct limits l;
 
-	(void)state;
 	put(dir, "proc/self/cgroup",
 	    "4:memory:/\n2:cpuset:/\n1:cpu,cpuacct:/\n0::/system.slice/mosixd.service/main\n");
 	put(dir, "proc/self/mountinfo",
@@ -113,7 +110,6 @@ static void test_part_of_tree(void **state)
 	char *dir = test_mkdir();
 	struct limits l;
 
-	(void)state;
 	put(dir, "proc/self/cgroup", "1:cpu:/docker/abc/sub\n0::/../x\n");
 	put(dir, "proc/self/mountinfo",
 	    "33 22 0:28 /docker/abc /sys/fs/cgroup/cpu ro - cgroup cgroup rw,cpu\n"
@@ -134,7 +130,6 @@ static void test_malformed_files(void **state)
 	char *dir = test_mkdir();
 	struct limits l;
 
-	(void)state;
 	put(dir, "proc/self/cgroup", "rubbish\n::\n0::\n5:cpu\n");
 	put(dir, "proc/self/mountinfo", "x\n - cgroup2\n1 2 3:4 / - cgroup cgroup rw,cpu\n");
 	assert_int_equal(cgroup_limits_find(&l, dir), 0);

@@ -50,7 +50,6 @@ static void test_stream(void **state)
 	int s[2];
 	char buf[8];
 
-	(void)state;
 	test_socketpair(s);
 	assert_int_equal(stream_new_plain(&a, s[0]), 0);
 	assert_int_equal(stream_new_plain(&b, s[1]), 0);
@@ -73,7 +72,6 @@ static void test_stream_takes_fd(void **state)
 	struct stream *s = NULL;
 	int p[2];
 
-	(void)state;
 	assert_int_equal(pipe2(p, O_CLOEXEC), 0);
 	assert_int_equal(stream_new_plain(&s, p[0]), -ENOTSOCK);
 	assert_int_equal(fcntl(p[0], F_GETFD), -1);
@@ -90,7 +88,6 @@ static void test_frames_in_order(void **state)
 	struct chan_frame f;
 	char body[32];
 
-	(void)state;
 	for (uint16_t i = 0; i < 1000; i++) {
 		snprintf(body, sizeof(body), "frame %u", i);
 		assert_int_equal(chan_send(p.a, i, body, i % 9 ? strlen(body) : 0, -1), 0);
@@ -141,7 +138,6 @@ static void test_large_and_small(void **state)
 	uint32_t sum = 0, want = 0;
 	unsigned int count = 0, sent = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < BODY_MAX; i++)
 		body[i] = (uint8_t)(i * 7 + (i >> 8));
 	for (uint32_t round = 0; round < 60; round++) {
@@ -168,7 +164,6 @@ static void test_bytes_dribble_in(void **state)
 	int peer;
 	_cleanup_(chan_freep) struct chan *c = make_victim(&peer);
 
-	(void)state;
 	for (unsigned int i = 0; i < 3; i++) {
 		put_header(bytes + i * (CHAN_HEADER + 5), 5, (uint16_t)i, 0);
 		memcpy(bytes + i * (CHAN_HEADER + 5) + CHAN_HEADER, "12345", 5);
@@ -193,7 +188,6 @@ static void test_backpressure(void **state)
 	struct chan_frame f;
 	unsigned int sent = 0, got = 0;
 
-	(void)state;
 	for (;;) {
 		if (chan_send(p.a, 1, body, sizeof(body), -1) < 0)
 			break;
@@ -221,7 +215,6 @@ static void test_limits(void **state)
 	struct chan *c = NULL;
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(chan_send(p.a, 1, NULL, (size_t)CHAN_FRAME_MAX + 1, -1), -EMSGSIZE);
 	assert_int_equal(chan_send(p.a, 1, NULL, SIZE_MAX, -1), -EMSGSIZE);
 	assert_int_equal(chan_send(p.a, 1, "x", 1, 1000), -EBADF);
@@ -267,7 +260,6 @@ static void test_budget(void **state)
 	struct chan_frame f;
 	int peer[2];
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		c[i] = make_victim(&peer[i]);
 		chan_set_budget(c[i], &budget);
@@ -287,7 +279,6 @@ static void test_budget(void **state)
 
 static int only_small(void *arg, uint16_t type, uint32_t len)
 {
-	(void)arg;
 	return type == 1 && len < 10 ? 0 : -EMSGSIZE;
 }
 
@@ -299,7 +290,6 @@ static void test_check(void **state)
 	int peer;
 	struct chan *c = make_victim(&peer);
 
-	(void)state;
 	chan_set_budget(c, &budget);
 	chan_set_check(c, only_small, NULL);
 	write_frame(peer, 1, 9);
@@ -330,7 +320,6 @@ static void test_orderly_end(void **state)
 	_cleanup_(pair_done) struct pair p = make_pair();
 	struct chan_frame f;
 
-	(void)state;
 	assert_int_equal(chan_send(p.a, 1, "last", 4, -1), 0);
 	assert_int_equal(chan_send(p.a, 2, "words", 5, -1), 0);
 	assert_int_equal(chan_flush(p.a, 1000), 0);
@@ -355,7 +344,6 @@ static void test_end_in_a_frame(void **state)
 	uint8_t bytes[CHAN_HEADER];
 	struct chan_frame f;
 
-	(void)state;
 	put_header(bytes, 100, 1, 0);
 	for (size_t len = 1; len <= sizeof(bytes); len++) {
 		int peer;
@@ -379,7 +367,6 @@ static void test_bad_headers(void **state)
 		{0, CHAN_FLAG_FD}, {1, CHAN_FLAG_FD | 4},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		uint8_t bytes[2 * CHAN_HEADER];
 		struct chan_frame f;
@@ -405,7 +392,6 @@ static void test_cut_while_sending(void **state)
 	int peer;
 	_cleanup_(chan_freep) struct chan *c = make_victim(&peer);
 
-	(void)state;
 	assert_int_equal(chan_send(c, 1, body, sizeof(body), -1), 0);
 	assert_int_equal(chan_flush(c, 20), -ETIMEDOUT);
 	assert_true(chan_queued(c) > 0);
@@ -439,7 +425,6 @@ static void test_fds_in_order(void **state)
 	struct chan_frame f;
 	char text[16];
 
-	(void)state;
 	for (uint16_t i = 0; i < 60; i++) {
 		_cleanup_fd_ int fd = -1;
 
@@ -475,7 +460,6 @@ static void test_fd_with_large_frame(void **state)
 	struct chan_frame f;
 	int r = 0;
 
-	(void)state;
 	assert_int_equal(chan_send(p.a, 1, "x", 1, -1), 0);
 	assert_int_equal(chan_send(p.a, 2, body, sizeof(body), fd), 0);
 	assert_int_equal(chan_send(p.a, 3, "y", 1, fd), 0);
@@ -501,7 +485,6 @@ static void test_untaken_fds_are_closed(void **state)
 	struct pair p = make_pair();
 	struct chan_frame f;
 
-	(void)state;
 	for (int i = 0; i < 10; i++)
 		assert_int_equal(chan_send(p.a, 1, "x", 1, STDERR_FILENO), 0);
 	assert_int_equal(chan_flush(p.a, 1000), 0);
@@ -523,7 +506,6 @@ static void test_fd_flood(void **state)
 	uint8_t bytes[CHAN_HEADER];
 	struct chan_frame f;
 
-	(void)state;
 	put_header(bytes, 0, 1, 0);
 	for (int i = 0; i < 50; i++) {
 		send_fds(peer, bytes, sizeof(bytes), STDERR_FILENO, 100);
@@ -542,7 +524,6 @@ static void test_fd_queue_is_bounded(void **state)
 	_cleanup_(pair_done) struct pair p = make_pair();
 	int r = 0, count = 0;
 
-	(void)state;
 	while ((r = chan_send(p.a, 1, "x", 1, STDERR_FILENO)) == 0)
 		count++;
 	assert_int_equal(r, -ENOBUFS);

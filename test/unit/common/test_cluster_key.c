@@ -21,7 +21,6 @@ static void test_load(void **state)
 	uint8_t key[KEY_SIZE];
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load(HEX "\n", 0600, key, &e), 0);
 	for (uint8_t i = 0; i < KEY_SIZE; i++)
 		assert_int_equal(key[i], i);
@@ -41,7 +40,6 @@ static void test_as_typed(void **state)
 	};
 	struct err e;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
 		uint8_t key[KEY_SIZE] = {0};
 
@@ -58,7 +56,6 @@ static void test_modes(void **state)
 	uint8_t key[KEY_SIZE] = {7};
 	struct err e;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		assert_int_equal(load(HEX "\n", bad[i], key, &e), -EACCES);
 		assert_non_null(strstr(e.text, "chmod 600"));
@@ -71,7 +68,6 @@ static void test_owner(void **state)
 	uint8_t key[KEY_SIZE] = {7};
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load(HEX "\n", 0600, key, &e), 0);
 	if (chown(test_path(dir, "k"), geteuid() + 1000, (gid_t)-1) < 0)
 		skip();
@@ -100,7 +96,6 @@ static void test_bad_files(void **state)
 	uint8_t key[KEY_SIZE] = {7};
 	struct err e;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		assert_int_equal(load(bad[i], 0600, key, &e), -EINVAL);
 		assert_non_null(strstr(e.text, i == UTF16 ? "UTF-16" : "64 hexadecimal digits"));
@@ -121,7 +116,6 @@ static void test_create(void **state)
 	struct stat st;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(key_create(test_path(dir, "new"), &e), 0);
 	assert_int_equal(stat(test_path(dir, "new"), &st), 0);
 	assert_int_equal(st.st_mode & 07777, 0600);
@@ -146,7 +140,6 @@ static void test_derive(void **state)
 	uint8_t key[KEY_SIZE], peer[KEY_SIZE], mfs[KEY_SIZE];
 	char label[100];
 
-	(void)state;
 	for (uint8_t i = 0; i < KEY_SIZE; i++)
 		key[i] = i;
 	assert_int_equal(key_derive(key, "peer", peer), 0);
@@ -162,7 +155,6 @@ static void test_random(void **state)
 {
 	uint8_t a[300] = {0}, b[300] = {0};
 
-	(void)state;
 	assert_int_equal(key_random(a, sizeof(a)), 0);
 	assert_int_equal(key_random(b, sizeof(b)), 0);
 	assert_memory_not_equal(a, b, sizeof(a));
@@ -171,14 +163,12 @@ static void test_random(void **state)
 
 static int setup(void **state)
 {
-	(void)state;
 	dir = test_mkdir();
 	return 0;
 }
 
 static int teardown(void **state)
 {
-	(void)state;
 	test_rmdir(dir);
 	return 0;
 }

@@ -65,7 +65,6 @@ static void test_run_and_wait(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_new(&w);
 	set_task(&w, 1, 1, 5000, 7000);
 	set_task(&w, 2, 2, 0, 0);
@@ -87,7 +86,6 @@ static void test_new_and_ended(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_new(&w);
 	set_task(&w, 1, 1, 1000, 0);
 	second(&w, 1, 0, 0);
@@ -112,7 +110,6 @@ static void test_reused(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_new(&w);
 	set_task(&w, 1, 1, 90000, 1000);
 	second(&w, 1, 0, 0);
@@ -129,7 +126,6 @@ static void test_idle(void **state)
 	unsigned int looked = 0;
 	struct world w;
 
-	(void)state;
 	world_new(&w);
 	for (int pid = 1; pid <= 100; pid++)
 		set_task(&w, pid, pid, 10, 0);
@@ -150,7 +146,6 @@ static void test_idle(void **state)
 
 static bool is_even(void *arg, pid_t pid)
 {
-	(void)arg;
 	return pid % 2 == 0;
 }
 
@@ -158,7 +153,6 @@ static void test_not_ours(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_new(&w);
 	cpu_demand_free(w.demand);
 	w.demand = cpu_demand_new(&w.source, is_even, NULL);
@@ -237,14 +231,12 @@ static void test_real(const char *root)
 
 static void test_real_kernel(void **state)
 {
-	(void)state;
 	test_real("");
 }
 
 /* Uses /proc, the fallback for callers that may not use netlink. */
 static void test_real_proc(void **state)
 {
-	(void)state;
 	test_real("/.");
 }
 
@@ -254,7 +246,6 @@ static void test_gone(void **state)
 	pid_t pid = fork();
 	struct times t;
 
-	(void)state;
 	if (pid == 0)
 		_exit(0);
 	waitpid(pid, NULL, 0);

@@ -9,7 +9,6 @@ static void test_message(void **state)
 {
 	struct err e;
 
-	(void)state;
 	assert_int_equal(err_set(&e, -EINVAL, "bad %s", "thing"), -EINVAL);
 	assert_string_equal(e.text, "bad thing");
 	assert_int_equal(err_sys(&e, -ENOENT, "open %s", "x"), -ENOENT);
@@ -25,7 +24,6 @@ static void test_message_is_truncated(void **state)
 	char big[2 * ERR_MAX];
 	struct err e;
 
-	(void)state;
 	memset(big, 'x', sizeof(big));
 	big[sizeof(big) - 1] = '\0';
 	err_set(&e, -EINVAL, "%s", big);
@@ -41,7 +39,6 @@ static void test_jobid(void **state)
 {
 	uint64_t job = 7;
 
-	(void)state;
 	assert_int_equal(jobid_parse("1.1", &job), 0);
 	assert_int_equal(job, jobid_make(1, 1));
 	assert_int_equal(jobid_parse("4294967295.4294967295", &job), 0);
@@ -75,7 +72,6 @@ static void test_jobid_bad(void **state)
 	};
 	uint64_t job = 7;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_int_equal(jobid_parse(bad[i], &job), -EINVAL);
 	assert_int_equal(job, 7);
@@ -86,7 +82,6 @@ static void test_preamble(void **state)
 	struct preamble p = {.kind = PREAMBLE_BULK, .token = {1, 2, 3}}, q;
 	uint8_t buf[PREAMBLE_SIZE];
 
-	(void)state;
 	preamble_pack(&p, buf);
 	assert_int_equal(preamble_unpack(buf, &q), 0);
 	assert_int_equal(q.kind, PREAMBLE_BULK);

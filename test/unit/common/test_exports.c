@@ -22,7 +22,6 @@ static void check_warning(const char *text, const char *what)
 
 static void test_wildcards(void **state)
 {
-	(void)state;
 	check_warning("/home/*/.ssh all none\n", "/home/*/.ssh has no effect, because wildcards");
 	check_warning("/usr/* all ro\n/{a,b} all ro\n", "/{a,b} has no effect, because wildcards");
 	check_warning("/data? all ro\n/no/such all ro\n", "check the later lines");
@@ -30,7 +29,6 @@ static void test_wildcards(void **state)
 
 static void test_misspelt(void **state)
 {
-	(void)state;
 	check_warning("/no/such/* all ro\n", "/no/such does not exist");
 }
 

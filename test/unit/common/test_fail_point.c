@@ -16,7 +16,6 @@
 
 static void test_nothing_asked(void **state)
 {
-	(void)state;
 	assert_int_equal(FAIL_POINT(POINT), 0);
 	test_write(FILE_NAME, "");
 	assert_int_equal(FAIL_POINT(POINT), 0);
@@ -26,7 +25,6 @@ static void test_nothing_asked(void **state)
 
 static void test_error(void **state)
 {
-	(void)state;
 	test_write(FILE_NAME, "error\n");
 	assert_int_equal(FAIL_POINT(POINT), -EIO);
 	assert_int_equal(FAIL_POINT(POINT), -EIO);
@@ -49,7 +47,6 @@ static void test_kill(void **state)
 {
 	int status;
 
-	(void)state;
 	test_write(FILE_NAME, "kill and a comment\n");
 	waitpid(spawn_at_point(), &status, 0);
 	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
@@ -63,7 +60,6 @@ static void test_stop(void **state)
 	int status;
 	pid_t pid;
 
-	(void)state;
 	test_write(FILE_NAME, "stop");
 	pid = spawn_at_point();
 	waitpid(pid, &status, WUNTRACED);
@@ -79,7 +75,6 @@ static void test_pause(void **state)
 	int status;
 	pid_t pid;
 
-	(void)state;
 	test_write(FILE_NAME, "pause");
 	pid = spawn_at_point();
 	poll(NULL, 0, 50);
@@ -91,7 +86,6 @@ static void test_pause(void **state)
 
 static void test_number(void **state)
 {
-	(void)state;
 	assert_int_equal(TEST_NUMBER(POINT, 30), 30);
 	test_write(FILE_NAME, "2 instead\n");
 	assert_int_equal(TEST_NUMBER(POINT, 30), 2);
@@ -105,7 +99,6 @@ static void test_number(void **state)
 
 static int clean(void **state)
 {
-	(void)state;
 	unlink(FILE_NAME);
 	return 0;
 }

@@ -12,7 +12,6 @@ static void test_close(void **state)
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	int copy = fd;
 
-	(void)state;
 	errno = EBUSY;
 	fd_closep(&copy);
 	assert_int_equal(copy, -1);
@@ -25,7 +24,6 @@ static void test_flags(void **state)
 {
 	_cleanup_fd_ int fd = open("/dev/null", O_RDONLY);
 
-	(void)state;
 	assert_int_equal(fd_set_cloexec(fd, true), 0);
 	assert_int_equal(fcntl(fd, F_GETFD), FD_CLOEXEC);
 	assert_int_equal(fd_set_cloexec(fd, false), 0);
@@ -42,7 +40,6 @@ static void test_read_write_full(void **state)
 	int s[2];
 	char buf[8];
 
-	(void)state;
 	test_socketpair(s);
 	assert_int_equal(fd_write_full(s[0], "abcdef", 6), 0);
 	assert_int_equal(fd_read_full(s[1], buf, 4), 0);
@@ -59,7 +56,6 @@ static void test_file_read(void **state)
 	char *untouched = dir, *empty;
 	size_t len = 0;
 
-	(void)state;
 	test_write(test_path(dir, "f"), "0123456789");
 	assert_int_equal(file_read_at(AT_FDCWD, test_path(dir, "f"), 10, &text, &len), 0);
 	assert_string_equal(text, "0123456789");
@@ -81,7 +77,6 @@ static void test_file_read_large(void **state)
 	size_t size = 100 << 10, len;
 	char *big = malloc(size + 1);
 
-	(void)state;
 	memset(big, 'x', size);
 	big[size] = '\0';
 	test_write(test_path(dir, "f"), big);
@@ -115,7 +110,6 @@ static void test_file_replace(void **state)
 	mode_t old = umask(077);
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(file_replace_at(dirfd, "f", "one", 3, 0600), 0);
 	assert_int_equal(file_replace_at(dirfd, "f", "two", 3, 0644), 0);
 	assert_int_equal(fstatat(dirfd, "f", &st, 0), 0);
@@ -137,7 +131,6 @@ static void test_file_write(void **state)
 {
 	char *dir = test_mkdir(), *text;
 
-	(void)state;
 	assert_int_equal(file_write_at(AT_FDCWD, test_path(dir, "f"), "x"), -ENOENT);
 	test_write(test_path(dir, "f"), "");
 	assert_int_equal(file_write_at(AT_FDCWD, test_path(dir, "f"), "x"), 0);
@@ -152,7 +145,6 @@ static void test_memfd(void **state)
 	_cleanup_fd_ int fd = memfd_from("test", "hello", 5);
 	char buf[8];
 
-	(void)state;
 	assert_true(fd >= 0);
 	assert_int_equal(fcntl(fd, F_GETFD), FD_CLOEXEC);
 	assert_int_equal(read(fd, buf, sizeof(buf)), 5);
@@ -166,7 +158,6 @@ static void test_mkdir_p(void **state)
 	char *dir = test_mkdir();
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(mkdir_p(test_path(dir, "a/b//c/"), 0700), 0);
 	assert_int_equal(stat(test_path(dir, "a/b/c"), &st), 0);
 	assert_int_equal(mkdir_p(test_path(dir, "a/b/c"), 0755), 0);
@@ -186,7 +177,6 @@ static void test_unix_sockets(void **state)
 	mode_t old = umask(077);
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(unix_connect(path), -ENOENT);
 	l = unix_listen(path, 0666);
 	assert_true(l >= 0);

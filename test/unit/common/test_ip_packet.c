@@ -73,7 +73,6 @@ static struct ip_packet random_packet(int family, uint8_t protocol, size_t len)
 
 static void test_write_then_read(void **state)
 {
-	(void)state;
 	for (int i = 0; i < 2000; i++) {
 		const struct ip_packet p =
 			random_packet(i & 1 ? AF_INET : AF_INET6, i & 2 ? IPPROTO_TCP : IPPROTO_UDP,
@@ -97,7 +96,6 @@ static void test_every_checksum(void **state)
 {
 	struct ip_packet p = random_packet(AF_INET, IPPROTO_UDP, 2);
 
-	(void)state;
 	for (uint32_t i = 0; i <= UINT16_MAX; i++) {
 		const uint16_t data = (uint16_t)i;
 
@@ -116,7 +114,6 @@ static void test_known_bytes(void **state)
 		"data";
 	struct ip_packet p;
 
-	(void)state;
 	assert_true(ip_packet_read(syn, sizeof(syn) - 1, &p));
 	assert_int_equal(ntohl(p.flow.remote.s6_addr32[3]), 0xc0000201);
 	assert_int_equal(ntohl(p.flow.local.s6_addr32[3]), 0x0ad50002);
@@ -128,7 +125,6 @@ static void test_known_bytes(void **state)
 
 static void test_truncated(void **state)
 {
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		const struct ip_packet p = random_packet(i & 1 ? AF_INET : AF_INET6,
 							 i & 2 ? IPPROTO_TCP : IPPROTO_UDP, 0);
@@ -158,7 +154,6 @@ static void test_odd_headers(void **state)
 		{AF_INET6, 6, IPPROTO_FRAGMENT, true},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
 		struct ip_packet p = random_packet(changes[i].family, IPPROTO_TCP, 0), back;
 		size_t len;
@@ -179,7 +174,6 @@ static void test_mapped_address_in_ipv6(void **state)
 	const struct in6_addr mapped = address_mapped("\x0a\xd5\x00\x02");
 	struct ip_packet back;
 
-	(void)state;
 	for (size_t at = 8; at <= 24; at += sizeof(mapped)) {
 		const size_t len = ip_packet_write(&p, buf);
 

@@ -13,7 +13,6 @@ static void test_addresses(void **state)
 	const struct in6_addr v4 = address_mapped("\x0a\xd5\x00\x02");
 	struct in6_addr a;
 
-	(void)state;
 	assert_string_equal(job_address_text(0x0ad50002, AF_INET).s, "10.213.0.2");
 	assert_string_equal(job_address_text(0x0ad50002, AF_INET6).s, "fd6d:6f73:6978::ad5:2");
 	assert_int_equal(job_address_of(&v6), 0x0ad50002);
@@ -28,7 +27,6 @@ static void test_text_then_parse(void **state)
 {
 	struct random random;
 
-	(void)state;
 	random_seed(&random, 1);
 	for (int i = 0; i < 1000; i++) {
 		const uint32_t address = 10u << 24 | random_below(&random, 1u << 24);
@@ -75,7 +73,6 @@ static void test_bad_pools(void **state)
 	};
 	struct pool p = {1, 2};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		if (pool_parse(bad[i], &p))
 			fail_msg("'%s' was accepted", bad[i]);

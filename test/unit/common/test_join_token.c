@@ -14,7 +14,6 @@ static void assert_same(const char *a, const char *b)
 
 static void spellings_are_equivalent(void **state)
 {
-	(void)state;
 	assert_same("k3f0-9x2m-7bqa-s8de-40tz-w1nc", "K3F09X2M7BQAS8DE40TZW1NC\r\n");
 	assert_same("k3f0-9x2m-7bqa-s8de-40tz-w1nc", " k3fo 9x2m 7bqa s8de 4Otz wlnc ");
 }
@@ -32,7 +31,6 @@ static void invalid_tokens_are_refused(void **state)
 	};
 	struct token t;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		assert_int_equal(token_parse(texts[i], &t), -EINVAL);
 }
@@ -42,7 +40,6 @@ static void new_tokens_differ(void **state)
 	char a[TOKEN_TEXT], b[TOKEN_TEXT];
 	struct token x, y;
 
-	(void)state;
 	assert_int_equal(token_new(a), 0);
 	assert_int_equal(token_new(b), 0);
 	assert_int_equal(strlen(a), TOKEN_TEXT - 1);
@@ -60,7 +57,6 @@ static void each_letter_counts(void **state)
 	static const char token[] = "000000000000000000000000";
 	struct token x, y;
 
-	(void)state;
 	assert_int_equal(token_parse(token, &x), 0);
 	for (size_t i = 0; i < sizeof(token) - 1; i++) {
 		for (const char *c = "12480fgz"; *c; c++) {

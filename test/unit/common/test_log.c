@@ -10,7 +10,6 @@ static void test_controls(void **state)
 	const int saved = dup(STDERR_FILENO), log = memfd_create("log", 0);
 	char line[64] = "";
 
-	(void)state;
 	assert_int_equal(dup2(log, STDERR_FILENO), STDERR_FILENO);
 	log_warn("%s", "C0 \n\x1b, C1 \xc2\x9b, byte \x9b, text \xc3\x9b");
 	assert_int_equal(dup2(saved, STDERR_FILENO), STDERR_FILENO);

@@ -15,7 +15,6 @@ static void test_round_trip(void **state)
 	_cleanup_free_ uint8_t *buf = NULL;
 	size_t len;
 
-	(void)state;
 	m.load = &load;
 	load.has_memory_free = load.has_guests = 1;
 	load.memory_free = UINT64_MAX;
@@ -42,7 +41,6 @@ static void test_unknown_fields(void **state)
 	static const uint8_t body[] = {0xc0, 0x3e, 5, 0x08, 9};
 	Mosix__Hello *m = msg_unpack(&mosix__hello__descriptor, body, sizeof(body));
 
-	(void)state;
 	assert_non_null(m);
 	assert_int_equal(m->version_min, 9);
 	msg_free(m);
@@ -63,7 +61,6 @@ static void test_bad_bodies(void **state)
 		{11, {0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_null(msg_unpack(&mosix__ping__descriptor, bad[i].bytes, bad[i].len));
 	assert_null(msg_unpack(&mosix__ping__descriptor, "", (size_t)CHAN_FRAME_MAX + 1));
@@ -77,7 +74,6 @@ static void test_budget(void **state)
 	struct mallinfo2 before = mallinfo2();
 	void *m;
 
-	(void)state;
 	for (size_t i = 0; i < len; i += 2) {
 		body[i] = 5 << 3 | 2;
 		body[i + 1] = 0;
@@ -98,7 +94,6 @@ static void test_budget_is_enough(void **state)
 	static char text[] = "123456";
 	size_t len;
 
-	(void)state;
 	for (size_t i = 0; i < 400000; i++)
 		argv[i] = (ProtobufCBinaryData){.data = (uint8_t *)text, .len = 1 + i % 6};
 	m.spec = &spec;
@@ -124,7 +119,6 @@ static void test_table_of_jobs_fits(void **state)
 	static char state_text[] = "running", command[] = "./a";
 	size_t len;
 
-	(void)state;
 	row.has_job = 1;
 	row.job = 1;
 	row.state = state_text;
@@ -149,7 +143,6 @@ static void test_send(void **state)
 	struct chan_frame f;
 	int fds[2];
 
-	(void)state;
 	test_socketpair(fds);
 	assert_int_equal(stream_new_plain(&s, fds[0]), 0);
 	assert_int_equal(chan_new(&a, s, 100, 1000), 0);
@@ -173,7 +166,6 @@ static void test_append(void **state)
 	Mosix__JobRow row = MOSIX__JOB_ROW__INIT, *copy;
 	char command[16];
 
-	(void)state;
 	row.has_job = 1;
 	row.command = command;
 	for (int i = 0; i < 1000; i++) {

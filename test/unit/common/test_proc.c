@@ -31,7 +31,6 @@ static void test_stat(void **state)
 	pid_t pid = spawn_named("a) Z 1 (b");
 	struct proc_stat st, self;
 
-	(void)state;
 	assert_int_equal(proc_stat(getpid(), &self), 0);
 	assert_int_equal(self.parent, getppid());
 	assert_int_equal(proc_stat(pid, &st), 0);
@@ -51,7 +50,6 @@ static void test_status(void **state)
 	pid_t pid = 0;
 	uid_t uid = 12345;
 
-	(void)state;
 	assert_int_equal(proc_uid(getpid(), &uid), 0);
 	assert_int_equal(uid, getuid());
 	assert_int_equal(proc_ns_pid(getpid(), &pid), 0);
@@ -64,7 +62,6 @@ static void test_ns_pid(void **state)
 {
 	pid_t child, inner = 0;
 
-	(void)state;
 	child = fork();
 	if (child == 0) {
 		pid_t first;
@@ -100,7 +97,6 @@ static void test_mountinfo(void **state)
 	char *rest = text;
 	int r, count = 0;
 
-	(void)state;
 	assert_int_equal(mountinfo_next(&rest, &m), 1);
 	assert_int_equal(m.id, 36);
 	assert_string_equal(m.root, "/a b");
@@ -169,7 +165,6 @@ static void test_log(void **state)
 {
 	char out[8192];
 
-	(void)state;
 	catch_log(write_lines, out, sizeof(out));
 	assert_string_equal(out, "<3>one 1\n<4>two?lines?[31m\n<6>three\n");
 	catch_log(write_long, out, sizeof(out));

@@ -27,7 +27,6 @@ static void test_notation(void **state)
 		{"80-81/udp", "0:80/udp 0:81/udp "},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
 		EMPTY_NETWORK(n);
 		char text[256] = "", *end = text;
@@ -82,7 +81,6 @@ static void test_refusals(void **state)
 	};
 	char too_long[300] = "";
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(malformed) / sizeof(*malformed); i++)
 		expect_refusal(malformed[i], "is not a port to publish");
 	memset(too_long, '0', sizeof(too_long) - 1);
@@ -99,7 +97,6 @@ static void test_limit_counts_all_options(void **state)
 	EMPTY_NETWORK(n);
 	struct err e;
 
-	(void)state;
 	assert_int_equal(published_port_parse(n, "1-255", &e), 0);
 	assert_int_equal(published_port_parse(n, "300-301", &e), -EINVAL);
 	assert_int_equal(published_port_parse(n, "300", &e), 0);
@@ -112,7 +109,6 @@ static void test_text_then_parse(void **state)
 	static const size_t host_lengths[] = {0, 4, 16};
 	struct random random;
 
-	(void)state;
 	random_seed(&random, 1);
 	for (int i = 0; i < 1000; i++) {
 		uint64_t host[2] = {random_next(&random), random_next(&random)};
@@ -138,7 +134,6 @@ static void test_check(void **state)
 	uint8_t host[20] = {0x20};
 	struct err e;
 
-	(void)state;
 	p.port = 80;
 	p.host.data = host;
 	for (size_t len = 0; len <= sizeof(host); len++) {

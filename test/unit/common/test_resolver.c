@@ -23,7 +23,6 @@ static void test_find_server(void **state)
 		 "::1"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		char text[INET6_ADDRSTRLEN];
 		union socket_address a;
@@ -40,7 +39,6 @@ static void test_scope(void **state)
 {
 	union socket_address a;
 
-	(void)state;
 	resolver_find_server("nameserver 192.0.2.1\nnameserver fe80::1%7\n", &a);
 	assert_int_equal(a.in6.sin6_scope_id, 7);
 	resolver_find_server("nameserver fe80::1%lo\n", &a);
@@ -60,7 +58,6 @@ static void test_rewrite(void **state)
 		{"nameserver ::ffff:127.0.0.1", "nameserver 10.213.0.1\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		_cleanup_free_ char *text = resolver_rewrite(cases[i][0], 0x0ad50001);
 

@@ -36,7 +36,6 @@ static void test_conf_defaults(void **state)
 	struct conf c, d;
 	struct err e;
 
-	(void)state;
 	conf_init(&d);
 	assert_int_equal(d.port, CONF_PORT);
 	assert_string_equal(d.map_path, CONF_MAP);
@@ -54,7 +53,6 @@ static void test_conf_trees(void **state)
 	struct conf c;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load_conf("[cluster]\nsame_trees = /usr  /opt/x y\n", &c, &e), -EINVAL);
 	check_message(&e, "c", 2, "y");
 	assert_int_equal(load_conf("[cluster]\nsame_trees = /usr  /opt/x\n", &c, &e), 0);
@@ -72,7 +70,6 @@ static void test_conf_tree_lists(void **state)
 	char text[64];
 	struct conf c;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(same) / sizeof(*same); i++) {
 		snprintf(text, sizeof(text), "[cluster]\nsame_trees = %s\n", same[i]);
 		assert_int_equal(load_conf(text, &c, NULL), 0);
@@ -87,7 +84,6 @@ static void test_conf_units_and_words(void **state)
 	struct conf c;
 	struct err e = {""};
 
-	(void)state;
 	if (load_conf("[cluster]\ngrace = 2m\n[users]\nmemory = 16G\ncpus = 250%\n"
 		      "[balance]\nresidency = 0.1 h\nmemory_reserve = 1.5 GiB\n"
 		      "[moves]\nbandwidth = 2.5 Gbit/s\ndowntime = 1s\n"
@@ -113,7 +109,6 @@ static void test_conf_seed_port(void **state)
 {
 	struct conf c;
 
-	(void)state;
 	assert_int_equal(
 		load_conf("[cluster]\nseeds = 10.0.0.1, 10.0.0.2:7250\n[node]\nport = 7300\n", &c,
 			  NULL),
@@ -129,7 +124,6 @@ static void test_map_ranges(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load_map("1-3 10.0.0.1 n\n7-8 10.0.1.1 2 m\n", &m, &e), 0);
 	assert_int_equal(m.count, 5);
 	assert_string_equal(map_by_text(&m, "10.0.0.3")->name, "n3");
@@ -146,7 +140,6 @@ static void test_conf_values(void **state)
 	struct conf c;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(
 		load_conf("# comment\n; another\n[node]\nnumber = 7\nport=1\n"
 			  "map = /a/b\n  \nkey:/c\n[guests]\nmax = 0\n[log]\nlevel = debug",
@@ -173,7 +166,6 @@ static void test_conf_network(void **state)
 	struct conf c;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load_conf("", &c, &e), 0);
 	assert_false(c.own_networks);
 	assert_true(c.pool.base == 0x0ad50000 && c.pool.prefix == 16);
@@ -248,7 +240,6 @@ static void test_conf_bad(void **state)
 		{"[node]\r\rport = x\r", 3, "port must be"},
 	};
 
-	(void)state;
 	memset(long_line, 'x', sizeof(long_line));
 	memcpy(long_line, "[node]\nmap = /", 14);
 	long_line[sizeof(long_line) - 1] = '\0';
@@ -283,7 +274,6 @@ static void test_conf_as_typed(void **state)
 		"level = debug\n",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
 		struct conf c;
 		struct err e = {""};
@@ -316,7 +306,6 @@ static void test_utf16(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	write_utf16("c", "[node]\r\nport = 71\r\n", false);
 	assert_int_equal(conf_load(&c, test_path(dir, "c"), &e), 0);
 	assert_int_equal(c.port, 71);
@@ -333,7 +322,6 @@ static void test_conf_long(void **state)
 	struct conf c;
 	struct err e;
 
-	(void)state;
 	for (int i = 0; i < CONF_SEEDS; i++)
 		sprintf(text + strlen(text), "%s255.255.255.%d:65535", i ? ", " : "", i);
 	strcat(text, "\nsame_trees =");
@@ -355,7 +343,6 @@ static void test_conf_no_text(void **state)
 	struct err e;
 	FILE *f;
 
-	(void)state;
 	assert_int_equal(conf_load(&c, test_path(dir, "none"), &e), -ENOENT);
 	assert_non_null(strstr(e.text, "none: No such file"));
 	f = fopen(test_path(dir, "c"), "we");
@@ -383,7 +370,6 @@ static void test_map(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load_map("# the cluster\n"
 				  "  10 10.9.0.10 3 node # three\n"
 				  "\t\n"
@@ -415,7 +401,6 @@ static void test_map_hosts(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	/* Every /etc/hosts has this name. */
 	assert_int_equal(load_map("1 localhost 1 here\n", &m, &e), 0);
 	check_node(&m.nodes[0], 1, "127.0.0.1", "here");
@@ -430,7 +415,6 @@ static void test_map_full(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(load_map("1 10.0.0.0 65535 n\n", &m, &e), 0);
 	assert_int_equal(m.count, 65535);
 	check_node(map_by_number(&m, 65535), 65535, "10.0.255.254", "n65535");
@@ -449,7 +433,6 @@ static void test_map_as_typed(void **state)
 		"10.0.0.1 1 a\n2 10.0.0.2 2 b\xc2\xa0\n",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
 		struct map m;
 		struct err e = {""};
@@ -470,7 +453,6 @@ static void test_names(void **state)
 		"",      "home", "HOME", "all", "on",    "Off", "12", "3-5",      ".",    "..",
 		".home", "-n",   "a b",  "a/b", "a\xc3", "a,b", "\n", "10.0.0.1", "a\tb", "a\x7f"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
 		if (map_name_problem(good[i]))
 			fail_msg("%s: %s", good[i], map_name_problem(good[i]));
@@ -487,7 +469,6 @@ static void test_map_lines(void **state)
 	struct map m;
 	struct err e;
 
-	(void)state;
 	assert_non_null(text);
 	for (unsigned int i = 1; i <= LINES; i++)
 		p += sprintf(p, "%u 10.1.%u.%u 1%s\n", i, i >> 8, i & 255, i % 2 ? "" : " node");
@@ -545,7 +526,6 @@ static void test_map_bad(void **state)
 		{"# nothing\n", "no node"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		struct map m = {.count = 77};
 		struct err e = {""};
@@ -566,14 +546,12 @@ static void test_map_bad(void **state)
 
 static int setup(void **state)
 {
-	(void)state;
 	dir = test_mkdir();
 	return 0;
 }
 
 static int teardown(void **state)
 {
-	(void)state;
 	test_rmdir(dir);
 	return 0;
 }

@@ -92,7 +92,6 @@ static void test_talk(void **state)
 	_cleanup_(ends_done) struct ends e = make_connected();
 	char buf[16];
 
-	(void)state;
 	assert_true(stream_is_tls(e.client));
 	assert_false(stream_passes_fds(e.client));
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), -EAGAIN);
@@ -116,7 +115,6 @@ static void test_handshake_again(void **state)
 	_cleanup_(ends_done) struct ends e = make_connected();
 	char out[64] = "text", in[64];
 
-	(void)state;
 	for (int i = 0; i < 2000; i++) {
 		assert_int_equal(stream_handshake(e.client), 0);
 		assert_int_equal(stream_handshake(e.server), 0);
@@ -133,7 +131,6 @@ static void test_wrong_key(void **state)
 	_cleanup_(ends_done) struct ends e = make_ends("peer", key_two, "peer", key_one);
 	int c, s;
 
-	(void)state;
 	run_handshake(&e, &c, &s);
 	assert_int_equal(s, -EACCES);
 	assert_int_equal(c, -EACCES);
@@ -144,7 +141,6 @@ static void test_wrong_identity(void **state)
 	_cleanup_(ends_done) struct ends e = make_ends("mfs", key_one, "peer", key_one);
 	int c, s;
 
-	(void)state;
 	run_handshake(&e, &c, &s);
 	assert_int_equal(s, -EACCES);
 	assert_int_equal(c, -EACCES);
@@ -156,7 +152,6 @@ static void test_bad_arguments(void **state)
 	char id[80];
 	int s[2], p[2];
 
-	(void)state;
 	memset(id, 'x', sizeof(id));
 	id[sizeof(id) - 1] = '\0';
 	test_socketpair(s);
@@ -176,7 +171,6 @@ static void test_cut(void **state)
 	_cleanup_(ends_done) struct ends e = make_connected();
 	char buf[16];
 
-	(void)state;
 	assert_int_equal(stream_write(e.client, "abc", 3), 3);
 	assert_int_equal(shutdown(stream_fd(e.client), SHUT_WR), 0);
 	assert_int_equal(stream_read(e.server, buf, sizeof(buf)), 3);
@@ -196,7 +190,6 @@ static void test_silence(void **state)
 	socklen_t len = sizeof(addr);
 	ssize_t n;
 
-	(void)state;
 	assert_int_equal(bind(listener, (struct sockaddr *)&addr, len), 0);
 	assert_int_equal(listen(listener, 1), 0);
 	assert_int_equal(getsockname(listener, (struct sockaddr *)&addr, &len), 0);
@@ -214,7 +207,6 @@ static void test_cut_in_handshake(void **state)
 {
 	_cleanup_(ends_done) struct ends e = make_ends("peer", key_one, "peer", key_one);
 
-	(void)state;
 	assert_int_equal(stream_handshake(e.client), STREAM_E_WANT_READ);
 	assert_int_equal(shutdown(stream_fd(e.server), SHUT_RDWR), 0);
 	assert_int_equal(stream_handshake(e.client), -ECONNRESET);
@@ -228,7 +220,6 @@ static void test_tampered(void **state)
 	char buf[4096];
 	ssize_t n;
 
-	(void)state;
 	test_socketpair(a);
 	test_socketpair(b);
 	fd_set_nonblock(a[1], true);
@@ -264,7 +255,6 @@ static void test_other_protocol(void **state)
 	static const char *const greetings[] = {"GET / HTTP/1.0\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n",
 						"\x16\x03\x01\xff\xff\x01\xff\xff\xff"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(greetings) / sizeof(greetings[0]); i++) {
 		_cleanup_(stream_freep) struct stream *s = NULL;
 		int fds[2], r;
@@ -288,7 +278,6 @@ static void test_bulk(void **state)
 	size_t sent = 0, got = 0;
 	int stalls = 0;
 
-	(void)state;
 	for (size_t i = 0; i < total; i++)
 		out[i] = (uint8_t)(i * 13 + (i >> 9));
 	while (got < total) {
@@ -325,7 +314,6 @@ static void test_chan(void **state)
 	_cleanup_(chan_freep) struct chan *a = wrap(&e.client), *b = wrap(&e.server);
 	unsigned int got = 0;
 
-	(void)state;
 	memset(body, 'x', sizeof(body));
 	/* Frames that are queued before the handshake are sent after it. */
 	for (uint16_t i = 0; i < 10; i++)
@@ -363,7 +351,6 @@ static void test_chan_wrong_key(void **state)
 	_cleanup_(chan_freep) struct chan *a = wrap(&e.client), *b = wrap(&e.server);
 	int ra = 0, rb = 0;
 
-	(void)state;
 	for (int i = 0; i < 100 && (ra == 0 || rb == 0); i++) {
 		if (ra == 0)
 			ra = chan_process(a);
@@ -383,7 +370,6 @@ static void test_chan_cut(void **state)
 	_cleanup_(chan_freep) struct chan *a = wrap(&e.client), *b = wrap(&e.server);
 	struct chan_frame f;
 
-	(void)state;
 	assert_int_equal(chan_process(b), 0);
 	assert_int_equal(chan_send(a, 5, "abc", 3, -1), 0);
 	assert_int_equal(chan_flush(a, 1000), 0);

@@ -7,7 +7,6 @@ static void test_users_are_counted_separately(void **state)
 {
 	struct user_count *table = NULL;
 
-	(void)state;
 	assert_true(user_count_add(&table, 1000, 2));
 	assert_true(user_count_add(&table, 1000, 2));
 	assert_false(user_count_add(&table, 1000, 2));

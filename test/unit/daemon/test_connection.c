@@ -77,14 +77,12 @@ static void run_loop(void)
 
 static int setup(void **state)
 {
-	(void)state;
 	loop = ev_loop_new(EVFLAG_AUTO);
 	return loop ? 0 : -1;
 }
 
 static int teardown(void **state)
 {
-	(void)state;
 	ev_loop_destroy(loop);
 	return 0;
 }
@@ -93,7 +91,6 @@ static void test_frames(void **state)
 {
 	struct end a, b;
 
-	(void)state;
 	open_pair(&a, &b);
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(conn_send_raw(a.conn, 7, "hello", 5), 0);
@@ -110,7 +107,6 @@ static void test_frames_before_close(void **state)
 {
 	struct end a, b;
 
-	(void)state;
 	open_pair(&a, &b);
 	run_loop();
 	/* All frames sent before the close arrive, even more than one wake-up reads. */
@@ -127,7 +123,6 @@ static void test_frame_rejected(void **state)
 {
 	struct end a, b;
 
-	(void)state;
 	open_pair(&a, &b);
 	b.answer = -EPROTO;
 	conn_send_raw(a.conn, 7, "x", 1);
@@ -142,7 +137,6 @@ static void test_freed_in_callback(void **state)
 {
 	struct end a, b;
 
-	(void)state;
 	open_pair(&a, &b);
 	b.free_inside = true;
 	conn_send_raw(a.conn, 7, "x", 1);
@@ -160,7 +154,6 @@ static void test_overflow(void **state)
 	struct end a, b;
 	int r = 0;
 
-	(void)state;
 	open_pair(&a, &b);
 	for (int i = 0; i < 20 && r == 0; i++)
 		r = conn_send_raw(a.conn, 7, body, sizeof(body));
@@ -183,7 +176,6 @@ static void test_push_back(void **state)
 	uint8_t buf[65536];
 	size_t got = 0;
 
-	(void)state;
 	open_pair(&source, &in);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
 	open_end(&out, pair[0]);
@@ -225,7 +217,6 @@ static void test_push_back_freed(void **state)
 	static const uint8_t body[1 << 20];
 	struct end a, b, c, d;
 
-	(void)state;
 	open_pair(&a, &b);
 	open_pair(&c, &d);
 	for (int i = 0; i < 3; i++)

@@ -34,7 +34,6 @@ static void assert_iptables(const char *saved, const char *kind)
 
 static void policies(void **state)
 {
-	(void)state;
 	assert_iptables(":INPUT DROP [0:0]\n:FORWARD ACCEPT [0:0]\n", "");
 	assert_iptables(DROPS, "iptables");
 	assert_iptables(":FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT --reject-with icmp-host\n",
@@ -47,7 +46,6 @@ static void policies(void **state)
 
 static void matches(void **state)
 {
-	(void)state;
 	assert_iptables(DROPS FROM_JOBS "-A FORWARD -o mosix+ -j ACCEPT\n", "");
 	assert_iptables(DROPS FROM_JOBS "-A FORWARD ! -o docker0 -j ACCEPT\n", "");
 	assert_iptables(DROPS FROM_JOBS "-A FORWARD ! -o mosix0 -j ACCEPT\n", "iptables");
@@ -62,7 +60,6 @@ static void matches(void **state)
 
 static void chains(void **state)
 {
-	(void)state;
 	assert_iptables(DROPS ":DOCKER-USER - [0:0]\n-A FORWARD -j DOCKER-USER\n"
 			      "-A DOCKER-USER -j RETURN\n-A DOCKER-USER -j ACCEPT\n",
 			"docker");
@@ -85,7 +82,6 @@ static void extensions(void **state)
 		"null}]}}]";
 	char text[512];
 
-	(void)state;
 	snprintf(text, sizeof(text), chain, "drop", "match", "conntrack");
 	assert_blocker(json_loads(text, 0, NULL), "iptables");
 	snprintf(text, sizeof(text), chain, "drop", "match", "comment");

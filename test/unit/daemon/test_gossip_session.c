@@ -81,7 +81,6 @@ static void test_handshake(void **state)
 	struct session_opened o;
 	struct mail m;
 
-	(void)state;
 	handshake(a, 2, b);
 	m = seal_mail(a, 2, "what counts");
 	o = open_mail(b, &m);
@@ -99,7 +98,6 @@ static void test_seed(void **state)
 {
 	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 
-	(void)state;
 	handshake(a, 0, b);
 	assert_true(sessions_is_known(a, 2));
 	assert_true(sessions_is_known(b, 1));
@@ -112,7 +110,6 @@ static void test_replayed(void **state)
 	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail kept[200], m;
 
-	(void)state;
 	handshake(a, 2, b);
 	for (int i = 0; i < 200; i++)
 		kept[i] = seal_mail(a, 2, "text");
@@ -134,7 +131,6 @@ static void test_restarts(void **state)
 	struct mail first, old, m, welcome, welcome_again;
 	struct session_opened o;
 
-	(void)state;
 	first = seal_mail(a, 2, "first");
 	o = open_mail(b, &first);
 	welcome = hello(b, &o);
@@ -180,7 +176,6 @@ static void test_tampered(void **state)
 	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail m, bad;
 
-	(void)state;
 	handshake(a, 2, b);
 	m = seal_mail(a, 2, "every byte of it counts");
 	for (size_t i = 0; i < m.len; i++) {
@@ -204,7 +199,6 @@ static void test_other_key(void **state)
 	struct session_opened o;
 	struct mail m;
 
-	(void)state;
 	assert_int_equal(sessions_new(&a, other_key, 1), 0);
 	m = seal_mail(a, 2, "let me in");
 	o = open_mail(b, &m);
@@ -221,7 +215,6 @@ static void test_hello_rate_limit(void **state)
 	struct session_opened o;
 	unsigned int hellos = 0;
 
-	(void)state;
 	for (int i = 0; i < 10000; i++) {
 		struct mail m = seal_mail(a, 2, "knock");
 
@@ -239,7 +232,6 @@ static void test_reflected(void **state)
 	struct sessions *a = new_sessions(1), *b = new_sessions(2);
 	struct mail m;
 
-	(void)state;
 	handshake(a, 2, b);
 	m = seal_mail(a, 2, "mirror");
 	assert_int_equal(open_mail(a, &m).verdict, SESSION_DROP);

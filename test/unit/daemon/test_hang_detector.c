@@ -41,7 +41,6 @@ static void test_hangs(void **state)
 {
 	struct hang_detector h = {0};
 
-	(void)state;
 	start_client(&h);
 	report_fetched(&h, 7);
 	assert_works(&h, 1, true);
@@ -52,7 +51,6 @@ static void test_works(void **state)
 {
 	struct hang_detector h = {0};
 
-	(void)state;
 	start_client(&h);
 	assert_works(&h, 2 * LIMIT, false);
 	/* A client that always has a backlog, or is slow, still makes progress. */
@@ -71,7 +69,6 @@ static void test_count_unchanged(void **state)
 	struct hang_detector h = {0};
 	Mosix__MfsUsage none = MOSIX__MFS_USAGE__INIT;
 
-	(void)state;
 	start_client(&h);
 	report_fetched(&h, 7);
 	assert_works(&h, LIMIT, true);
@@ -85,7 +82,6 @@ static void test_client_without_count(void **state)
 {
 	struct hang_detector h = {0};
 
-	(void)state;
 	hang_detector_reset(&h);
 	assert_works(&h, 10 * LIMIT, true);
 }
@@ -94,7 +90,6 @@ static void test_repeated_hangs(void **state)
 {
 	struct hang_detector h = {0};
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		start_client(&h);
 		assert_works(&h, 5, false);
@@ -112,7 +107,6 @@ static void test_hangs_with_recovery_between(void **state)
 {
 	struct hang_detector h = {0};
 
-	(void)state;
 	for (int i = 0; i < 10; i++) {
 		start_client(&h);
 		assert_works(&h, i % 2 ? 10 : 0, false);

@@ -71,7 +71,6 @@ static void test_valid_spec(void **state)
 {
 	Mosix__JobSpec *s = good_spec();
 
-	(void)state;
 	assert_int_equal(check(s), 0);
 	assert_int_equal(s->uid, 1000);
 	assert_int_equal(s->gid, 100);
@@ -87,7 +86,6 @@ static void test_daemon_overrides_identity(void **state)
 {
 	Mosix__JobSpec *s = good_spec();
 
-	(void)state;
 	s->has_uid = s->has_gid = s->has_home = s->has_job = true;
 	s->uid = s->gid = 0;
 	s->home = 1;
@@ -145,7 +143,6 @@ static void add_unknown(ProtobufCMessage *m)
 
 static void test_invalid_specs(void **state)
 {
-	(void)state;
 	REFUSED(s->argv[1].data[1] = 0);
 	REFUSED(s->envp[0].data[0] = 0);
 	REFUSED(s->argv[0].len = 0);
@@ -171,7 +168,6 @@ static void test_limits(void **state)
 	struct rlimit own;
 	Mosix__JobSpec *s = good_spec();
 
-	(void)state;
 	assert_int_equal(getrlimit(RLIMIT_CORE, &own), 0);
 	own.rlim_cur = 1000;
 	own.rlim_max = 2000;
@@ -202,7 +198,6 @@ static void test_nice(void **state)
 {
 	Mosix__JobSpec *s = good_spec();
 
-	(void)state;
 	s->nice = -20;
 	assert_int_equal(check(s), 0);
 	assert_int_equal(s->nice, getpriority(PRIO_PROCESS, 0));
@@ -215,7 +210,6 @@ static void test_cpu(void **state)
 	Mosix__NodeInfo info = MOSIX__NODE_INFO__INIT;
 	struct job j = {0};
 
-	(void)state;
 	info.xfeatures = 3;
 	info.xsave_size = 576;
 	info.n_cpu_flags = 3;
@@ -242,7 +236,6 @@ static void test_kernel(void **state)
 {
 	struct err e;
 
-	(void)state;
 	assert_int_equal(node_info_check_kernel("6.7.0-1-amd64", &e), 0);
 	assert_int_equal(node_info_check_kernel("6.18", &e), 0);
 	assert_int_equal(node_info_check_kernel("10.0.0", &e), 0);
@@ -257,7 +250,6 @@ static void test_process(void **state)
 	struct process p = {.pidfd = -1}, q = {.pidfd = -1};
 	pid_t pid = fork();
 
-	(void)state;
 	if (pid == 0) {
 		pause();
 		_exit(0);
@@ -280,7 +272,6 @@ static void test_peer(void **state)
 	struct process p = {.pidfd = -1};
 	int pair[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
 	assert_int_equal(process_open_peer(&p, pair[0]), 0);
 	assert_int_equal(p.pid, getpid());
@@ -295,7 +286,6 @@ static void test_start_time(void **state)
 	Mosix__JobRecord m = MOSIX__JOB_RECORD__INIT;
 	int64_t now = clock_usec();
 
-	(void)state;
 	m.has_started = true;
 	m.started = (uint64_t)time(NULL) - 100;
 	assert_in_range(now - job_record_born_usec(&m), 98000000, 102000000);
@@ -318,7 +308,6 @@ static void test_decision(void **state)
 	size_t len;
 	uint8_t *p;
 
-	(void)state;
 	assert_non_null(m);
 	assert_int_equal(m->base.n_unknown_fields, 1);
 	decision_keep(&j, m, "text");

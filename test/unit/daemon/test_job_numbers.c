@@ -8,7 +8,6 @@ static const char *path;
 
 static int setup(void **state)
 {
-	(void)state;
 	dir = test_mkdir();
 	path = test_path(dir, "seq");
 	return 0;
@@ -16,7 +15,6 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	(void)state;
 	test_rmdir(dir);
 	return 0;
 }
@@ -26,7 +24,6 @@ static void test_counts(void **state)
 	struct job_numbers s;
 	uint64_t n, before = 0;
 
-	(void)state;
 	assert_int_equal(job_numbers_open(&s, path, NULL), 0);
 	for (int i = 0; i < 500; i++) {
 		assert_int_equal(job_numbers_next(&s, &n), 0);
@@ -40,7 +37,6 @@ static void test_crashes(void **state)
 	struct job_numbers s;
 	uint64_t n, before = 0;
 
-	(void)state;
 	/* Reopening without a close simulates a crash. */
 	for (int i = 0; i < 20; i++) {
 		assert_int_equal(job_numbers_open(&s, path, NULL), 0);
@@ -57,7 +53,6 @@ static void test_close(void **state)
 	struct job_numbers s;
 	uint64_t n;
 
-	(void)state;
 	for (uint64_t i = 1; i < 200; i++) {
 		assert_int_equal(job_numbers_open(&s, path, NULL), 0);
 		assert_int_equal(job_numbers_next(&s, &n), 0);
@@ -71,7 +66,6 @@ static void test_cannot_write(void **state)
 	struct job_numbers s;
 	uint64_t n = 77;
 
-	(void)state;
 	assert_int_equal(job_numbers_open(&s, "/nonexistent/seq", NULL), 0);
 	assert_int_equal(job_numbers_next(&s, &n), -ENOENT);
 	assert_int_equal(n, 77);
@@ -82,7 +76,6 @@ static void test_damaged(void **state)
 	struct err e;
 	struct job_numbers s;
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		static const char *const texts[] = {"", "many\n", "0\n"};
 

@@ -46,7 +46,6 @@ static void test_openmetrics(void **state)
 {
 	_cleanup_free_ char *text = write_text(METRICS_OPEN);
 
-	(void)state;
 	assert_string_equal(text, "# TYPE n info\n"
 				  "# HELP n N.\n"
 				  "n_info{name=\"n1\"} 1\n"
@@ -94,7 +93,6 @@ static void test_prometheus(void **state)
 	static const char end[] = "t_seconds_sum 1000.31\n";
 	_cleanup_free_ char *text = write_text(METRICS_PROMETHEUS);
 
-	(void)state;
 	assert_memory_equal(text, begin, sizeof(begin) - 1);
 	assert_string_equal(text + strlen(text) - sizeof(end) + 1, end);
 }
@@ -113,7 +111,6 @@ static char *make_body(void *arg, enum metrics_format format)
 {
 	char *text = malloc(BODY_SIZE + 1);
 
-	(void)arg;
 	if (!text)
 		return NULL;
 	memset(text, format == METRICS_OPEN ? 'x' : 'p', BODY_SIZE);
@@ -329,7 +326,6 @@ static void test_out_of_descriptors(void **state)
 	int fd;
 	char c;
 
-	(void)state;
 	assert_int_equal(metrics_http_new(&h, loop, &s.at, make_body, NULL, NULL), 0);
 	s.at = *metrics_http_address(h);
 	fd = dial(&s);

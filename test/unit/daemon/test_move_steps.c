@@ -30,7 +30,6 @@ static void delayed_message_keeps_order(void **state)
 	struct move_steps_reply buf;
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
 
-	(void)state;
 	mv.started_usec = now - 900000;
 	report_step(&mv, "frozen", there - 500000); /* arrives half a second late */
 	report_step(&mv, "copied", there - 400000);
@@ -49,7 +48,6 @@ static void hostile_clock_is_ignored(void **state)
 	struct move_steps_reply buf;
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
 
-	(void)state;
 	report_step(&mv, "sent", INT64_MAX);
 	report_step(&mv, "sent", INT64_MIN);
 	move_steps_reply(&mv, &buf, &reply);

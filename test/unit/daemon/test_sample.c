@@ -56,7 +56,6 @@ static void test_whole_machine(void **state)
 	struct sample_reading r;
 	struct sample_node n;
 
-	(void)state;
 	put(dir, "proc/pressure/memory", "some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n");
 	node_open(&n, dir, true, path);
 	sample_node_read(&n, SECOND, &jobs, &r);
@@ -95,7 +94,6 @@ static void test_schedstat(void **state)
 	struct sample_reading r;
 	struct sample_node n;
 
-	(void)state;
 	put(dir, "proc/schedstat",
 	    "version 17\ntimestamp 1\ncpu0 0 0 0 0 0 0 900 1000000000 7\n"
 	    "domain0 MC 3 1 2 3 4 5 6 7 8\ncpu1 0 0 0 0 0 0 900 2000000000 7\n");
@@ -124,7 +122,6 @@ static void set_process(const char *dir, int pid, unsigned long long run, unsign
 
 static bool is_101(void *arg, pid_t pid)
 {
-	(void)arg;
 	return pid == 101;
 }
 
@@ -139,7 +136,6 @@ static void test_container(void **state)
 	struct sample_reading r;
 	struct sample_node n;
 
-	(void)state;
 	put(dir, "proc/loadavg", "50.00 50.00 50.00 50/9000 12345\n");
 	put_number(dir, "proc/pressure/cpu", PRESSURE, 1);
 	put(dir, "sys/fs/cgroup/cpu.max", "25000 100000\n");
@@ -187,7 +183,6 @@ static void test_real_machine(void **state)
 	struct sample_reading r;
 	struct sample_node n;
 
-	(void)state;
 	c.cpus = sample_node_affinity();
 	assert_in_range(c.cpus, 1000, 8192000);
 	assert_int_equal(sample_node_open(&n, &c), 0);
@@ -203,7 +198,6 @@ static void test_speed(void **state)
 {
 	uint32_t a, b;
 
-	(void)state;
 	a = speed_measure();
 	b = speed_measure();
 	assert_in_range(a, SPEED_MIN + 1, SPEED_MAX - 1);

@@ -275,14 +275,12 @@ static void world_run(uint64_t seed, uint32_t trouble, uint32_t bytes)
 
 static void test_cuts_and_moves(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 150; seed++)
 		world_run(seed, 20 + (uint32_t)seed * 3, 1u << 18);
 }
 
 static void test_without_faults(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 5; seed++)
 		world_run(seed, 1u << 30, 1u << 21);
 }

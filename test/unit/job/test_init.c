@@ -38,7 +38,6 @@ static void test_round_trip(void **state)
 	struct packer p = {0};
 	struct init_spec a, b;
 
-	(void)state;
 	fill(&a);
 	init_spec_pack(&p, &a);
 	assert_false(p.failed);
@@ -69,7 +68,6 @@ static void test_versions(void **state)
 	struct init_spec s;
 	uint32_t version;
 
-	(void)state;
 	fill(&s);
 	init_spec_pack(&elsewhere, &s);
 	memcpy(&version, elsewhere.data, sizeof(version));
@@ -92,7 +90,6 @@ static void test_damaged(void **state)
 	struct packer p = {0};
 	struct init_spec s;
 
-	(void)state;
 	fill(&s);
 	init_spec_pack(&p, &s);
 	for (size_t cut = 0; cut < p.len; cut++) {
@@ -111,7 +108,6 @@ static void test_spec_strings(void **state)
 	ProtobufCBinaryData b[] = {{3, (uint8_t *)"abc"}, {0, NULL}, {4, (uint8_t *)"a\0bc"}};
 	char **v = NULL;
 
-	(void)state;
 	assert_int_equal(strings_from(b, 2, &v), 0);
 	assert_string_equal(v[0], "abc");
 	assert_string_equal(v[1], "");
@@ -128,7 +124,6 @@ static void test_spec_mounts(void **state)
 	char **v = NULL;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(job_spec_mounts(good, 1, &v, &e), 0);
 	assert_string_equal(v[0], "/home");
 	strings_freep(&v);
@@ -144,7 +139,6 @@ static void test_spec_init(void **state)
 	struct init_spec s;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(job_spec_to_init(&spec, &s, &e), -EINVAL);
 	spec.has_uid = spec.has_gid = spec.has_cwd = 1;
 	spec.cwd = (ProtobufCBinaryData){1, (uint8_t *)"/"};

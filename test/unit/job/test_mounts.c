@@ -32,7 +32,6 @@ static void test_parse(void **state)
 					   "/var/lib/with space"};
 	struct mounts m, mfs;
 
-	(void)state;
 	assert_int_equal(mounts_parse(&m, &mfs, table, NULL), 0);
 	assert_int_equal(mfs.count, 1);
 	assert_string_equal(mfs.points[0], "/mfs");
@@ -45,7 +44,6 @@ static void test_parse(void **state)
 
 static bool not_home(const char *point, unsigned long id)
 {
-	(void)point;
 	return id != 33 && id != 34;
 }
 
@@ -53,7 +51,6 @@ static void test_hidden(void **state)
 {
 	struct mounts m, mfs;
 
-	(void)state;
 	assert_int_equal(mounts_parse(&m, &mfs, table, not_home), 0);
 	mounts_done(&mfs);
 	assert_int_equal(m.count, 6);
@@ -66,7 +63,6 @@ static void test_malformed_lines(void **state)
 	static const char *const bad[] = {"x\n", "1 2 3\n", "1 2 3 4 - x y z\n", "- - -\n"};
 	struct mounts m = {0}, mfs = {0};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		assert_int_equal(mounts_parse(&m, &mfs, bad[i], NULL), -EINVAL);
 	assert_null(m.points);
@@ -81,7 +77,6 @@ static void test_too_many(void **state)
 	FILE *f = open_memstream(&text, &len);
 	struct mounts m = {0}, mfs = {0};
 
-	(void)state;
 	assert_non_null(f);
 	for (int i = 0; i <= MOUNTS_MAX; i++)
 		fprintf(f, "%d 1 8:1 / /mnt/%d rw - ext4 /dev/sda rw\n", i + 2, i);
@@ -98,7 +93,6 @@ static void test_valid(void **state)
 					  "/a/../b", "/..",  "/a/.",     "/proc",    "/proc/x",
 					  "/sys/fs", "/dev", "/dev/pts", "/run/user"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
 		assert_true(mount_point_is_valid(good[i]));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
@@ -109,7 +103,6 @@ static void test_this_machine(void **state)
 {
 	struct mounts m, mfs;
 
-	(void)state;
 	assert_int_equal(mounts_home(&m, &mfs), 0);
 	mounts_done(&mfs);
 	for (size_t i = 0; i < m.count; i++) {

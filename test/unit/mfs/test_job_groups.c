@@ -16,7 +16,6 @@ static void test_jobs_group_from_own_group(void **state)
 {
 	char group[64] = "/system.slice/mosixd.service/guests", small[8] = "/guests";
 
-	(void)state;
 	assert_int_equal(job_groups_from_own(group, sizeof(group)), 0);
 	assert_string_equal(group, "/system.slice/mosixd.service/jobs/");
 	assert_int_equal(job_groups_from_own(small, sizeof(small)), 0);
@@ -39,7 +38,6 @@ static void test_each_visits_all_jobs(void **state)
 	char top[] = "/tmp/job-groups.XXXXXX", path[128];
 	uint64_t sum = 0;
 
-	(void)state;
 	assert_non_null(mkdtemp(top));
 	snprintf(path, sizeof(path), "%s/", top);
 	for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++) {

@@ -19,7 +19,6 @@ static void test_kernels_that_resend(void **state)
 				       KERNEL(7, 0, 50),
 				       KERNEL(7, 1, 3)};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
 		assert_true(kernel_resends(good[i]));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
@@ -28,7 +27,6 @@ static void test_kernels_that_resend(void **state)
 
 static void test_kernels_that_expire_negative_entries(void **state)
 {
-	(void)state;
 	assert_true(kernel_expires_absence(KERNEL(6, 18, 0)));
 	assert_false(kernel_expires_absence(KERNEL(6, 19, 0)));
 	assert_true(kernel_expires_absence(KERNEL(7, 1, 4)));
@@ -36,7 +34,6 @@ static void test_kernels_that_expire_negative_entries(void **state)
 
 static void test_running_kernel_number(void **state)
 {
-	(void)state;
 	assert_true(kernel_number() >= KERNEL(6, 0, 0));
 }
 

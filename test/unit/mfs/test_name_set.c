@@ -18,7 +18,6 @@ static void test_add_and_take(void **state)
 {
 	struct nameset s = {.slots = NULL};
 
-	(void)state;
 	assert_false(nameset_take(&s, "nothing"));
 	nameset_add(&s, "a");
 	nameset_add(&s, "a");
@@ -37,7 +36,6 @@ static void test_random_steps_match_a_plain_set(void **state)
 	struct nameset s = {.slots = NULL};
 	uint32_t random = 1;
 
-	(void)state;
 	for (int i = 0; i < STEPS; i++) {
 		unsigned int n;
 
@@ -61,7 +59,6 @@ static void test_overflowed_set_contains_every_name(void **state)
 {
 	struct nameset s = {.slots = NULL};
 
-	(void)state;
 	for (unsigned int n = 0; n < 200000; n++)
 		nameset_add(&s, name_of(n));
 	assert_true(s.all);

@@ -40,7 +40,6 @@ static void test_header_round_trip(void **state)
 	struct mfs_hdr h = some_hdr(), back;
 	uint8_t buf[MFS_HDR_SIZE];
 
-	(void)state;
 	mfs_hdr_pack(&h, buf);
 	assert_int_equal(mfs_hdr_unpack(buf, &back), 0);
 	assert_memory_equal(&h, &back, sizeof(h));
@@ -55,7 +54,6 @@ static void test_header_refused(void **state)
 	struct mfs_hdr h = some_hdr(), back = {.xid = 42};
 	uint8_t buf[MFS_HDR_SIZE];
 
-	(void)state;
 	h.len = MFS_BODY_MAX + 1;
 	mfs_hdr_pack(&h, buf);
 	assert_int_equal(mfs_hdr_unpack(buf, &back), -EPROTO);
@@ -117,7 +115,6 @@ static void test_body_round_trips(void **state)
 	struct mfs_attr a2;
 	struct mfs_lock l2;
 
-	(void)state;
 	mfs_put_attr(&out, &a);
 	assert_int_equal(out.len, MFS_ATTR_SIZE);
 	mfs_put_setattr(&out, &s);
@@ -151,7 +148,6 @@ static void test_output_overflow(void **state)
 	uint8_t buf[16] = {0};
 	struct mfs_out out = {.buf = buf, .cap = 10};
 
-	(void)state;
 	mfs_put_u64(&out, 1);
 	assert_false(out.bad);
 	mfs_put_u32(&out, 0xffffffff);
@@ -172,7 +168,6 @@ static void test_strings(void **state)
 	const char *s;
 	size_t len;
 
-	(void)state;
 	mfs_put_string(&out, "name", 4);
 	mfs_put_string(&out, "", 0);
 	in.len = out.len;
@@ -196,7 +191,6 @@ static void test_names(void **state)
 {
 	char longest[MFS_NAME_MAX + 1], name[MFS_NAME_MAX + 1];
 
-	(void)state;
 	assert_int_equal(mfs_parse_name("a", 1, name), 0);
 	assert_string_equal(name, "a");
 	assert_int_equal(mfs_parse_name("...", 3, name), 0);
@@ -230,7 +224,6 @@ static void test_dirents(void **state)
 	struct mfs_dirent back;
 	int n = 0;
 
-	(void)state;
 	while (mfs_put_dirent(&out, &d))
 		n++;
 	assert_int_equal(n, sizeof(buf) / (MFS_DIRENT_SIZE + 4));
@@ -254,7 +247,6 @@ static void test_recall(void **state)
 	const uint8_t body[] = "name";
 	char name[MFS_NAME_MAX + 1];
 
-	(void)state;
 	assert_int_equal(mfs_parse_recall(&h, body, name), 0);
 	assert_string_equal(name, "name");
 	h.b = MFS_RECALL_ALL;

@@ -13,7 +13,6 @@ static void arbiter(unsigned int state)
 
 static void test_arbiter_commit(void **state)
 {
-	(void)state;
 	arbiter(ARBITER_NONE);
 	step("start", "write PREPARING", ARBITER_STARTING);
 	step("written", "Prepare>D, timer 10s", ARBITER_PREPARING);
@@ -39,7 +38,6 @@ static void test_arbiter_commit(void **state)
 
 static void test_arbiter_start(void **state)
 {
-	(void)state;
 	arbiter(ARBITER_NONE);
 	m.destination = S;
 	step("start", "not moved", ARBITER_DONE);
@@ -68,7 +66,6 @@ static void test_arbiter_abort(void **state)
 					      ARBITER_DUMPED};
 	const char *all = "abort>S, abort>D, timer 1s, not moved";
 
-	(void)state;
 	for (size_t s = 0; s < 4; s++) {
 		for (size_t i = 0; i < 4; i++) {
 			arbiter(states[s]);
@@ -93,7 +90,6 @@ static void test_arbiter_aborting(void **state)
 	static const char *const by_source[] = {"S dumped", "S query", "S up"};
 	static const char *const by_destination[] = {"D prepared", "D ready", "D query"};
 
-	(void)state;
 	arbiter(ARBITER_ABORTING);
 	step("timer", "abort>S, timer 1s", ARBITER_ABORTING);
 	for (size_t i = 0; i < 3; i++) {
@@ -118,7 +114,6 @@ static void test_arbiter_source_gone(void **state)
 	static const char *const ways[] = {"S failed", "S gone", "S dead"};
 	static const char *const breaks[] = {"D failed", "D down", "timer", "give-up"};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		arbiter(ARBITER_DUMPED);
 		step(ways[i], "", ARBITER_DUMPED);
@@ -140,7 +135,6 @@ static void test_arbiter_committed(void **state)
 	static const char *const settles[] = {"S finished", "S failed", "S gone", "S dead"};
 	static const char *const loses[] = {"D failed", "D dead"};
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		arbiter(ARBITER_COMMITTING);
 		step(settles[i], "", ARBITER_THAWING);
@@ -173,7 +167,6 @@ static void test_arbiter_repeats_commit(void **state)
 	static const char *const late[] = {"give-up", "S down", "D down", "D prepared",
 					   "S progress"};
 
-	(void)state;
 	for (size_t s = 0; s < 3; s++) {
 		arbiter(states[s]);
 		step("S dumped", "commit>S", states[s]);
@@ -213,7 +206,6 @@ static void test_arbiter_unknown(void **state)
 	};
 	static const char *const asks[] = {"S dumped", "S query", "D ready", "D query"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		for (size_t k = 0; k < 4; k++) {
 			handover_arbiter_init(&m, HOME, &ref, &cases[i].job, 0, 0);
@@ -231,7 +223,6 @@ static void test_fencing(void **state)
 {
 	static const char *const messages[] = {"S dumped", "D ready", "S failed", "D finished"};
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		for (int wrong = 0; wrong < 4; wrong++) {
 			struct handover_event ev = event(messages[i]);
@@ -254,7 +245,6 @@ static void test_reasons(void **state)
 	struct handover_event ev = event("D failed");
 	struct handover_actions acts;
 
-	(void)state;
 	ev.text = "The disk is full";
 	arbiter(ARBITER_MOVING);
 	assert_int_equal(handover_step(&m, &ev, &acts), 0);
@@ -265,7 +255,6 @@ static void test_reasons(void **state)
 /* The numbers must match the protocol's, because the daemon does not translate them. */
 static void test_message_numbers(void **state)
 {
-	(void)state;
 	assert_int_equal(HANDOVER_MSG_PREPARE, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE);
 	assert_int_equal(HANDOVER_MSG_PREPARED, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT);
 	assert_int_equal(HANDOVER_MSG_BEGIN, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN);
@@ -280,7 +269,6 @@ static void test_message_numbers(void **state)
 
 static void test_every_row(void **state)
 {
-	(void)state;
 	assert_every_row(HANDOVER_ARBITER);
 }
 

@@ -8,7 +8,6 @@ static void test_nothing(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 0);
 	assert_false(world_decide(&w));
 	assert_reason(&w, BALANCE_NOTHING);
@@ -28,7 +27,6 @@ static void test_spreads(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 2);
 	assert_true(world_decide(&w));
 	assert_reason(&w, BALANCE_LOAD);
@@ -51,7 +49,6 @@ static void test_writes_decide(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 3);
 	for (uint32_t i = 0; i < 3; i++) {
 		w.jobs[i].memory = w.jobs[i].copyable = w.jobs[i].written = 1024;
@@ -75,7 +72,6 @@ static void test_sixteen_jobs(void **state)
 	unsigned int count[9] = {0};
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 16);
 	w.self.cpus = 250;
 	for (size_t i = 0; i < 7; i++)
@@ -123,7 +119,6 @@ static void test_held(void **state)
 		{0, 0, 500, false, BALANCE_STAYS_RESIDENCY},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct world w;
 
@@ -144,7 +139,6 @@ static void test_age(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 2);
 	/* The other job will stay long, so a move halves this one's time: 25 · 190 ms / 0.5^2. */
 	w.jobs[1].age_ms = 3600000;
@@ -209,7 +203,6 @@ static void test_learns(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 2);
 	for (unsigned int i = 0; i < 100; i++) {
 		balance_moved(w.balance, w.view.now_ms, 100 + i, 2, true, 400 + 10 * 20, 20);
@@ -229,7 +222,6 @@ static void test_cheap_first(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 4);
 	w.jobs[0].memory = 1500;
 	w.jobs[2].memory = 5;
@@ -249,7 +241,6 @@ static void test_refused(void **state)
 	struct world w;
 	uint64_t job;
 
-	(void)state;
 	world_init(&w, 2, 2);
 	assert_true(world_decide(&w));
 	last = w.view.now_ms;
@@ -280,7 +271,6 @@ static void test_failed(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 2);
 	assert_true(world_decide(&w));
 	w.jobs[w.decision.job % 2].flags = JOB_LOCKED;
@@ -301,7 +291,6 @@ static void test_pending(void **state)
 	struct world w;
 	uint64_t job;
 
-	(void)state;
 	world_init(&w, 8, 3);
 	assert_true(world_decide(&w));
 	job = w.decision.job;
@@ -318,7 +307,6 @@ static void test_files(void **state)
 {
 	struct world w;
 
-	(void)state;
 	/* The job is alone in the cluster, and its files are on node 3. */
 	world_init(&w, 4, 1);
 	w.jobs[0].files[0] = (struct job_files){3, 8 * 1024};
@@ -350,7 +338,6 @@ static void test_excluded_nodes(void **state)
 					 NODE_OWNER_BUSY, NODE_MEMORY_LOW, NODE_NO_BALANCE};
 	struct world w;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
 		world_init(&w, 3, 4);
 		w.nodes[1].flags = flags[i];
@@ -370,7 +357,6 @@ static void test_explain(void **state)
 	struct balance_decision d;
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 3);
 	w.nodes[3].speed = 3 * SPEED_STANDARD;
 	for (uint64_t i = 0; i < 3; i++)
@@ -400,7 +386,6 @@ static void test_explain(void **state)
 
 static void test_names(void **state)
 {
-	(void)state;
 	for (int i = 0; i < BALANCE_REASONS; i++) {
 		assert_non_null(balance_reason_name((enum balance_reason)i));
 		for (int k = 0; k < i; k++)

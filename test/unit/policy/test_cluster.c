@@ -189,7 +189,6 @@ static void test_sixteen_jobs(void **state)
 	struct cluster c;
 	unsigned int moves;
 
-	(void)state;
 	cluster_init(&c, 250);
 	for (uint64_t job = 1; job <= 16; job++)
 		add_job(&c, job, 0, 0);
@@ -210,7 +209,6 @@ static void test_no_ping_pong(void **state)
 {
 	struct cluster c;
 
-	(void)state;
 	cluster_init(&c, 1000);
 	for (uint32_t i = 0; i < NODES; i++)
 		add_job(&c, i + 1, i, i);
@@ -221,7 +219,6 @@ static void test_no_ping_pong(void **state)
 
 static void test_noise(void **state)
 {
-	(void)state;
 	/* Even loads of one to three jobs per node, then uneven ones. */
 	static const uint32_t jobs[] = {8, 16, 24, 7, 9, 12, 4};
 
@@ -284,7 +281,6 @@ static void test_herd(void **state)
 			assert_in_range(count_at(&c, i), 5, 8);
 		cluster_done(&c);
 	}
-	(void)state;
 }
 
 int main(void)

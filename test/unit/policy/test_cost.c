@@ -41,7 +41,6 @@ static void test_price(void **state)
 	struct cost_scale s = scale(1);
 	double last = -1;
 
-	(void)state;
 	assert_true(cost_price(&s, 0) == 0);
 	assert_true(fabs(cost_price(&s, 1) - 1) < 1e-12);
 	/* The base is 32, not 8: (32^0.5 - 1)/31 */
@@ -68,7 +67,6 @@ static void test_time(void **state)
 		{4, 1, 1, 1.25, 4}, {0.25, 1, 1, 4, 0}, {0.25, 1, 1, 8, 1}, {64, 0.5, 1, 2, 10},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct node_facts n = node(cases[i].cpus, cases[i].speed, cases[i].tasks);
 		struct cost_node c;
@@ -85,7 +83,6 @@ static void test_speed_counts(void **state)
 	struct cost_scale s = scale(2);
 	struct job_facts j = world_job(1);
 
-	(void)state;
 	assert_true(marginal(&s, &fast, &j) < marginal(&s, &slow, &j));
 	fast.runnable = 6000; /* seven tasks share it */
 	assert_true(marginal(&s, &fast, &j) > marginal(&s, &slow, &j));
@@ -99,7 +96,6 @@ static void test_scale_free(void **state)
 	struct job_facts j = world_job(1);
 	double x = marginal(&s, &a, &j) / marginal(&s, &b, &j);
 
-	(void)state;
 	a.speed *= 10;
 	b.speed *= 10;
 	assert_true(fabs(marginal(&t, &a, &j) / marginal(&t, &b, &j) - x) < 1e-6);
@@ -111,7 +107,6 @@ static void test_others_are_harmed(void **state)
 	struct cost_scale s = scale(4), heavy = s;
 	struct job_facts j = world_job(1);
 
-	(void)state;
 	heavy.harm = 3;
 	assert_true(marginal(&heavy, &n, &j) > marginal(&s, &n, &j));
 	n = node(8, 1, 3); /* a CPU is free, so no other job is harmed */
@@ -124,7 +119,6 @@ static void test_memory(void **state)
 	struct cost_scale s = scale(2);
 	struct job_facts j = world_job(1);
 
-	(void)state;
 	tight.mem_free = 400;
 	unknown.mem_total = unknown.mem_free = 0;
 	assert_true(marginal(&s, &tight, &j) > 1.2 * marginal(&s, &roomy, &j));
@@ -140,7 +134,6 @@ static void test_files(void **state)
 	struct job_facts j = world_job(1);
 	double far, near;
 
-	(void)state;
 	owner.node = 5;
 	other.node = 6;
 	assert_true(marginal(&s, &owner, &j) == marginal(&s, &other, &j));
@@ -160,7 +153,6 @@ static void test_finite(void **state)
 	static const uint32_t values[] = {0, 1, 1000, 1u << 20, UINT32_MAX};
 	struct cost_scale s = scale(1);
 
-	(void)state;
 	for (unsigned int i = 0; i < 5 * 5 * 5 * 5; i++) {
 		struct node_facts n = world_node(1);
 		struct job_facts j = world_job(1);

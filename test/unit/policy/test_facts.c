@@ -55,7 +55,6 @@ static void random_job(struct job_facts *j)
 
 static bool odd_fit(void *arg, const struct job_facts *j, const struct node_facts *n)
 {
-	(void)arg;
 	return (j->job + n->node) % 7 != 0;
 }
 
@@ -145,7 +144,6 @@ static void test_decisions(void **state)
 {
 	unsigned int count[BALANCE_REASONS] = {0};
 
-	(void)state;
 	for (uint64_t seed = 0; seed < 40000; seed++) {
 		struct world w;
 
@@ -171,7 +169,6 @@ static void test_places(void **state)
 {
 	unsigned int elsewhere = 0;
 
-	(void)state;
 	for (uint64_t seed = 0; seed < 20000; seed++) {
 		struct place_request rq = {0};
 		const struct node_facts *n;
@@ -199,7 +196,6 @@ static void test_places(void **state)
 
 static void test_seed(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 0; seed < 500; seed++) {
 		struct balance_decision d[2];
 
@@ -221,7 +217,6 @@ static void test_seed(void **state)
 /* Nothing moves between equal nodes with equal load, whatever their size. */
 static void test_equal(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 0; seed < 2000; seed++) {
 		struct world w;
 		uint32_t jobs;
@@ -279,7 +274,6 @@ static void test_speed(void **state)
 	double idle = measure(257, 0, 0), equal = measure(257, 2, 2000);
 	double busy = measure(257, 50, 50000);
 
-	(void)state;
 	printf("# no job %.2f us, 2 jobs %.2f us, 50 jobs %.2f us; 257 nodes\n", idle, equal, busy);
 	/* The limits are generous, so that they hold on a slow machine with sanitizers. */
 	assert_true(idle < 20);

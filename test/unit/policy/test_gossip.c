@@ -49,7 +49,6 @@ static void check_age(uint32_t count, uint32_t window)
 
 static void test_ages(void **state)
 {
-	(void)state;
 	check_age(64, 32);
 	check_age(256, 32);
 	check_age(256, GOSSIP_WINDOW);
@@ -61,7 +60,6 @@ static void test_killed(void **state)
 {
 	static const uint32_t counts[] = {2, 3, 8, 16};
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		for (uint64_t seed = 1; seed <= 10; seed++) {
 			struct world *w = cluster(counts[i], seed);
@@ -78,7 +76,6 @@ static void test_partition(void **state)
 {
 	int64_t apart, healed;
 
-	(void)state;
 	for (uint64_t seed = 1; seed <= 20; seed++) {
 		struct world *w = cluster(16, seed);
 
@@ -102,7 +99,6 @@ static void test_partition(void **state)
 /* An isolated node notices its isolation as quickly as the others do. */
 static void test_cut_off(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 10; seed++) {
 		struct world *w = cluster(seed % 2 ? 4 : 16, seed);
 
@@ -127,7 +123,6 @@ static void test_frozen(void **state)
 {
 	unsigned int suspicions = 0;
 
-	(void)state;
 	for (uint64_t seed = 1; seed <= 20; seed++) {
 		struct world *w = cluster(seed % 2 ? 4 : 16, seed);
 		uint32_t incarnation, was;
@@ -164,7 +159,6 @@ static void test_suspected(void **state)
 		.updates = &doubt,
 	};
 
-	(void)state;
 	assert_int_equal(gossip_health(g), 0);
 	gossip_receive(g, w->now, &dg);
 	assert_int_equal(gossip_incarnation(g), doubt.incarnation + 1);
@@ -182,7 +176,6 @@ static void test_hung(void **state)
 {
 	struct world *w = cluster(8, 5);
 
-	(void)state;
 	w->nodes[2].frozen = true;
 	world_run(w, 60000);
 	assert_int_equal(world_see(w, 0, 2, GOSSIP_DEAD), 7);
@@ -197,7 +190,6 @@ static void test_loss(void **state)
 {
 	struct world *w = world_new(200, 3, NULL);
 
-	(void)state;
 	w->loss_percent = 5;
 	world_start_all(w);
 	world_run(w, 3600 * 1000);
@@ -214,7 +206,6 @@ static void test_join(void **state)
 {
 	struct world *w = world_new(40, 1, NULL);
 
-	(void)state;
 	for (uint32_t i = 1; i <= 40; i++) {
 		world_start(w, i, i > 1 ? i / 2 : 0);
 		world_run(w, 300);
@@ -229,7 +220,6 @@ static void test_leave(void **state)
 {
 	struct world *w = cluster(16, 1);
 
-	(void)state;
 	gossip_leave(w->nodes[2].g, w->now);
 	world_run(w, 1500);
 	assert_int_equal(world_see(w, 0, 2, GOSSIP_LEFT), 15);
@@ -247,7 +237,6 @@ static void test_rejoin(void **state)
 	struct world *w = cluster(8, 9);
 	uint32_t was, is;
 
-	(void)state;
 	gossip_state(w->nodes[1].g, 2, &was);
 	world_kill(w, 2);
 	assert_in_range(world_settle(w, 30000), 0, 10000);
@@ -263,7 +252,6 @@ static void test_rejoin_low(void **state)
 {
 	struct world *w = cluster(4, 2);
 
-	(void)state;
 	world_kill(w, 2);
 	assert_in_range(world_settle(w, 30000), 0, 10000);
 	w->clock_set_back = true;
@@ -276,7 +264,6 @@ static void test_churn(void **state)
 {
 	struct world *w = cluster(50, 11);
 
-	(void)state;
 	for (int i = 0; i < 300; i++) {
 		uint32_t n = 2 + random_below(&w->random, 49);
 
@@ -296,7 +283,6 @@ static void test_tombstones(void **state)
 {
 	struct world *w = cluster(20, 4);
 
-	(void)state;
 	gossip_add(w->nodes[1].g, 20, false, true);
 	for (uint32_t i = 11; i <= 20; i++)
 		world_kill(w, i);
@@ -336,7 +322,6 @@ static void test_bytes(void **state)
 {
 	double at_50, at_400;
 
-	(void)state;
 	bytes_per_second(2);
 	at_50 = bytes_per_second(50);
 	at_400 = bytes_per_second(400);
@@ -349,7 +334,6 @@ static void test_memory(void **state)
 	struct gossip *g;
 	const struct gossip_ops ops = {0};
 
-	(void)state;
 	gossip_config_init(&c, 1, 1);
 	c.board = 256;
 	g = gossip_new(&c, 1, 0, &ops, NULL);
@@ -363,7 +347,6 @@ static void test_memory(void **state)
 
 static void ignore_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 {
-	(void)to;
 	++*(uint32_t *)arg;
 	assert_true(gossip_size(dg) <= GOSSIP_WIRE_MAX);
 }
@@ -378,7 +361,6 @@ static void test_hostile(void **state)
 	uint32_t sent = 0;
 	struct gossip *g;
 
-	(void)state;
 	random_seed(&r, 1);
 	gossip_config_init(&c, 1, 1);
 	c.board = 64;
@@ -431,7 +413,6 @@ static void test_wire(void **state)
 	uint8_t buf[GOSSIP_WIRE_MAX];
 	size_t len = gossip_pack(&dg, buf, sizeof(buf));
 
-	(void)state;
 	assert_int_equal(len, GOSSIP_WIRE_HEAD + GOSSIP_WIRE_ENTRY + GOSSIP_WIRE_UPDATE);
 	assert_int_equal(gossip_pack(&dg, buf, len - 1), 0);
 	assert_int_equal(gossip_unpack(buf, len, &u), 0);

@@ -26,7 +26,6 @@ static void test_drain(void **state)
 	unsigned int count[6] = {0};
 	struct world w;
 
-	(void)state;
 	world_init(&w, 5, 12);
 	w.nodes[3].flags = NODE_DRAINING; /* node 5 */
 	w.jobs[1].flags = JOB_LOCKED;
@@ -55,7 +54,6 @@ static void test_drain_order(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 4);
 	w.self.flags = NODE_DRAINING; /* has the same effect as view.drain */
 	for (size_t i = 0; i < 4; i++)
@@ -72,7 +70,6 @@ static void test_nowhere(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 1);
 	w.view.drain = true;
 	w.nodes[0].mem_free = 210;
@@ -93,7 +90,6 @@ static void test_expel(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 4);
 	w.jobs[1].home = 3;
 	w.jobs[3].home = 4;
@@ -114,7 +110,6 @@ static void test_expel_home(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 1);
 	w.jobs[0].home = 3;
 	w.view.expel = true;
@@ -130,7 +125,6 @@ static void test_owner(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 4);
 	w.self.cpus = 4000;
 	w.view.off = true;
@@ -171,7 +165,6 @@ static void test_order(void **state)
 	static const enum balance_reason order[] = {BALANCE_DRAIN, BALANCE_MEMORY, BALANCE_OWNER,
 						    BALANCE_LOAD};
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		struct world w;
 

@@ -10,7 +10,6 @@ static void test_random_sequence(void **state)
 	static const uint64_t expected[] = {11520, 0, 1509978240, 1215971899390074240};
 	struct random r = {{1, 2, 3, 4}};
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++)
 		assert_true(random_next(&r) == expected[i]);
 }
@@ -22,7 +21,6 @@ static void test_random_seed(void **state)
 					    0x06c45d188009454f, 0xf88bb8a8724c81ec};
 	struct random r, other;
 
-	(void)state;
 	random_seed(&r, 0);
 	assert_memory_equal(r.s, expected, sizeof(expected));
 	random_seed(&other, 1);
@@ -34,7 +32,6 @@ static void test_random_below(void **state)
 	uint32_t seen[6] = {0};
 	struct random r;
 
-	(void)state;
 	random_seed(&r, 7);
 	assert_int_equal(random_below(&r, 0), 0);
 	assert_int_equal(random_below(&r, 1), 0);
@@ -55,7 +52,6 @@ static void test_random_unit(void **state)
 	struct random r;
 	double sum = 0;
 
-	(void)state;
 	random_seed(&r, 9);
 	for (unsigned int i = 0; i < 10000; i++) {
 		double x = random_unit(&r);
@@ -80,7 +76,6 @@ static void test_views(void **state)
 	};
 	struct load_views v = {0};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		load_sample(&v, steps[i].sample);
 		assert_int_equal(v.leaving, steps[i].leaving);
@@ -92,7 +87,6 @@ static void test_views_arrive(void **state)
 {
 	struct load_views v = {0};
 
-	(void)state;
 	load_sample(&v, 0);
 	for (unsigned int i = 0; i < 100; i++)
 		load_sample(&v, 16000);
@@ -108,7 +102,6 @@ static void test_views_arrive(void **state)
 
 static void test_smooth(void **state)
 {
-	(void)state;
 	assert_int_equal(load_smooth_demand(0, 800), 300);
 	assert_int_equal(load_smooth_demand(800, 0), 500);
 	assert_int_equal(load_smooth_used(0, 800), 200);
@@ -121,7 +114,6 @@ static void test_growth(void **state)
 {
 	uint64_t growth = 0;
 
-	(void)state;
 	assert_int_equal(load_smooth_growth(0, 400, 1000), 100);
 	assert_int_equal(load_smooth_growth(400, 0, 1000), 300);
 	assert_int_equal(load_smooth_growth(1600, 0, 2000), 900);
@@ -141,7 +133,6 @@ static void test_index(void **state)
 {
 	struct node_facts n = {.cpus = 1000, .speed = SPEED_STANDARD, .runnable = 1000};
 
-	(void)state;
 	assert_int_equal(node_capacity(&n), 1000);
 	assert_int_equal(load_index(&n), LOAD_STANDARD);
 	assert_int_equal(load_index_with(&n, 500), 150);
@@ -159,7 +150,6 @@ static void test_index_limits(void **state)
 {
 	struct node_facts n = {.runnable = UINT32_MAX};
 
-	(void)state;
 	assert_int_equal(node_capacity(&n), 1);
 	assert_int_equal(load_index(&n), UINT32_MAX);
 	assert_int_equal(load_index_with(&n, INT64_MAX), UINT32_MAX);
@@ -173,7 +163,6 @@ static void test_owner(void **state)
 {
 	struct node_facts n = {.cpus = 1000, .runnable = 3000};
 
-	(void)state;
 	assert_false(load_is_owner_busy(false, &n, 3000));
 	assert_false(load_is_owner_busy(false, &n, 2501));
 	assert_true(load_is_owner_busy(false, &n, 2500));
@@ -187,7 +176,6 @@ static void test_memory_low(void **state)
 {
 	struct node_facts n = {.mem_total = 4000, .mem_free = 999};
 
-	(void)state;
 	assert_false(load_is_memory_low(false, &n, 99));
 	assert_true(load_is_memory_low(false, &n, 100));
 	assert_true(load_is_memory_low(true, &n, 25));

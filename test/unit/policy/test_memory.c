@@ -8,7 +8,6 @@ static void test_enough(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 1);
 	w.view.off = true;
 	w.self.mem_free = RESERVE;
@@ -23,7 +22,6 @@ static void test_low(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 3);
 	w.self.mem_free = 100;
 	w.jobs[0].memory = 50;   /* frees too little */
@@ -41,7 +39,6 @@ static void test_low_all(void **state)
 {
 	struct world w;
 
-	(void)state;
 	/* If no job frees enough alone, the one that frees most for its moving time goes. */
 	world_init(&w, 4, 3);
 	w.view.off = true;
@@ -69,7 +66,6 @@ static void test_growth(void **state)
 	double left;
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 1);
 	w.view.off = true;
 	w.jobs[0].growth = 50;
@@ -101,7 +97,6 @@ static void test_promise(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 3);
 	w.view.off = true;
 	w.jobs[0].growth = 1;
@@ -122,7 +117,6 @@ static void test_target(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 1);
 	w.view.off = true;
 	w.self.mem_free = 100;
@@ -159,7 +153,6 @@ static void test_makes_room(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 2);
 	w.view.off = true;
 	w.self.mem_free = 250;
@@ -178,7 +171,6 @@ static void test_flag(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 1);
 	w.view.off = true;
 	w.jobs[0].memory = 500;
@@ -198,7 +190,6 @@ static void test_debit(void **state)
 {
 	struct world w;
 
-	(void)state;
 	world_init(&w, 2, 2);
 	w.view.off = true;
 	w.self.mem_free = 0;

@@ -21,7 +21,6 @@ static void destination(unsigned int state)
 
 static void test_source(void **state)
 {
-	(void)state;
 	source(SOURCE_NONE);
 	step("begin", "tell begin, timer 30s", SOURCE_DUMPING);
 	step("begin", "ignored", SOURCE_DUMPING);
@@ -51,7 +50,6 @@ static void test_source_gives_up(void **state)
 	static const char *const ends[] = {"guest finished", "guest failed", "guest ended",
 					   "guest died"};
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		source(SOURCE_DUMPING);
 		step(why[i], "no timer, tell abort", SOURCE_GIVING_UP);
@@ -79,7 +77,6 @@ static void test_source_gives_up(void **state)
 
 static void test_source_unknown(void **state)
 {
-	(void)state;
 	for (enum handover_copy c = HANDOVER_COPY_ABSENT; c <= HANDOVER_COPY_ENDED; c++) {
 		handover_source_init(&m, HOME, &ref, c);
 		step("commit", "Finished>home", SOURCE_DONE);
@@ -105,7 +102,6 @@ static void test_source_unknown(void **state)
 
 static void test_destination(void **state)
 {
-	(void)state;
 	destination(DESTINATION_NONE);
 	step("prepare", "tell begin, timer 10s", DESTINATION_PREPARING);
 	step("prepare", "ignored", DESTINATION_PREPARING);
@@ -133,7 +129,6 @@ static void test_destination_fails(void **state)
 	static const unsigned int unvoted[] = {DESTINATION_PREPARING, DESTINATION_RESTORING};
 	static const char *const ends[] = {"guest finished", "guest failed", "guest died"};
 
-	(void)state;
 	for (size_t s = 0; s < 2; s++) {
 		destination(unvoted[s]);
 		step("timer", "no timer, tell abort", DESTINATION_GIVING_UP);
@@ -161,7 +156,6 @@ static void test_destination_fails(void **state)
 
 static void test_destination_unknown(void **state)
 {
-	(void)state;
 	for (enum handover_copy c = HANDOVER_COPY_ABSENT; c <= HANDOVER_COPY_ENDED; c++) {
 		bool has_run = c == HANDOVER_COPY_RUNNING || c == HANDOVER_COPY_DUMPING ||
 			       c == HANDOVER_COPY_DUMPED || c == HANDOVER_COPY_ENDED;
@@ -192,7 +186,6 @@ static void test_destination_unknown(void **state)
 
 static void test_fencing(void **state)
 {
-	(void)state;
 	for (int wrong = 0; wrong < 4; wrong++) {
 		struct handover_event ev = event("commit");
 
@@ -210,7 +203,6 @@ static void test_fencing(void **state)
 
 static void test_listed_as(void **state)
 {
-	(void)state;
 	source(SOURCE_DUMPED);
 	assert_int_equal(handover_listed_as(&m), HANDOVER_COPY_DUMPED);
 	source(SOURCE_GIVING_UP);
@@ -227,7 +219,6 @@ static void test_listed_as(void **state)
 
 static void test_every_row(void **state)
 {
-	(void)state;
 	assert_every_row(HANDOVER_SOURCE);
 	assert_every_row(HANDOVER_DESTINATION);
 }

@@ -23,7 +23,6 @@ static void test_home(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	/* Among equal nodes home wins, because the job's files and user are there. */
 	world_init(&w, 8, 0);
 	assert_int_equal(place(&w, &rq), 1);
@@ -42,7 +41,6 @@ static void test_threshold(void **state)
 	struct place_request rq = request(10);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 1);
 	w.config.home_threshold = 150;
 	balance_configure(w.balance, &w.config);
@@ -70,7 +68,6 @@ static void test_spreads(void **state)
 	unsigned int count[9] = {0};
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 0);
 	for (uint64_t job = 1; job <= 16; job++) {
 		struct place_request rq = request(job);
@@ -90,7 +87,6 @@ static void test_random_among_equals(void **state)
 	unsigned int count[9] = {0};
 	struct world w;
 
-	(void)state;
 	for (uint64_t seed = 0; seed < 400; seed++) {
 		struct place_request rq = request(1);
 
@@ -114,7 +110,6 @@ static void test_allowed(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 0);
 	rq.job.allowed = nodes;
 	rq.job.allowed_count = 2;
@@ -137,7 +132,6 @@ static void test_limits(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	/* A node accepts only its classes of guests. */
 	world_init(&w, 4, 3);
 	rq.job.job_class = 2;
@@ -192,7 +186,6 @@ static void test_limits(void **state)
 
 static bool not_two(void *arg, const struct job_facts *j, const struct node_facts *n)
 {
-	(void)arg, (void)j;
 	return n->node != 2;
 }
 
@@ -201,7 +194,6 @@ static void test_fits(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 1);
 	w.view.fits = not_two;
 	w.nodes[0].speed = 4 * SPEED_STANDARD;
@@ -211,7 +203,6 @@ static void test_fits(void **state)
 
 static bool from_four_only(void *arg, const struct node_facts *n)
 {
-	(void)arg;
 	return n->node == 4;
 }
 
@@ -222,7 +213,6 @@ static void test_returns(void **state)
 	struct place_request rq = request(10);
 	struct world w;
 
-	(void)state;
 	for (uint64_t seed = 0; seed < 20; seed++) {
 		world_init(&w, 5, 2);
 		balance_free(w.balance);
@@ -257,7 +247,6 @@ static void test_no_moves(void **state)
 	struct place_request rq = request(10);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 2);
 	w.nodes[0].flags = NODE_NO_MOVES;
 	w.nodes[0].speed = SPEED_STANDARD * 11 / 10;
@@ -277,7 +266,6 @@ static void test_fast(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 3, 0);
 	w.nodes[0].cpus = 64000;
 	w.nodes[0].speed = SPEED_STANDARD / 2;
@@ -298,7 +286,6 @@ static void test_heard(void **state)
 	struct node_facts heard;
 	struct world w;
 
-	(void)state;
 	world_init(&w, 2, 2);
 	heard = w.nodes[0];
 	heard.runnable = 8000;
@@ -318,7 +305,6 @@ static void test_refused(void **state)
 	bool tried[9] = {false};
 	struct world w;
 
-	(void)state;
 	world_init(&w, 8, 9);
 	for (unsigned int i = 0; i < 7; i++) {
 		uint32_t to = place(&w, &rq);
@@ -338,7 +324,6 @@ static void test_claim(void **state)
 	struct place_request rq = request(1);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 2);
 	place(&w, &rq);
 	for (uint32_t i = 0; i + 1 < PLACE_TRIES; i++)
@@ -359,7 +344,6 @@ static void test_accept(void **state)
 	struct job_facts j = world_job(50);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 1);
 	j.home = 2;
 	assert_true(balance_accept(w.balance, &w.view, &j, 100));  /* as the sender assumed */
@@ -396,7 +380,6 @@ static void test_accept_limits(void **state)
 	struct job_facts j = world_job(50);
 	struct world w;
 
-	(void)state;
 	j.home = 2;
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
 		world_init(&w, 4, 0);
@@ -423,7 +406,6 @@ static void test_exported(void **state)
 	struct job_facts j = world_job(7);
 	struct world w;
 
-	(void)state;
 	world_init(&w, 4, 0);
 	assert_int_equal(balance_exported(w.balance, &w.view, 3), 0);
 	w.self.runnable = 600;

@@ -53,7 +53,6 @@ static const struct {
 
 static void test_verdicts(void **state)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct reconcile_guest guest = {
 			.job = JOB,
@@ -81,7 +80,6 @@ static void test_no_job(void **state)
 		[HANDOVER_COPY_ENDED] = RECONCILE_ACK,
 	};
 
-	(void)state;
 	for (enum handover_copy c = HANDOVER_COPY_STARTING; c <= HANDOVER_COPY_ENDED; c++) {
 		struct reconcile_guest guest = {.job = JOB, .gen = 4, .move = MOVE, .state = c};
 		bool impossible = true;
@@ -97,7 +95,6 @@ static void test_impossible(void **state)
 	struct reconcile_guest guest = {.job = JOB, .gen = 5, .state = HANDOVER_COPY_RUNNING};
 	bool impossible = false;
 
-	(void)state;
 	reconcile_guest(&job, 0, NODE, &guest, &impossible);
 	assert_true(impossible);
 	guest.gen = 3;
@@ -112,7 +109,6 @@ static void test_missing(void **state)
 		{.job = JOB, .gen = 4, .move = MOVE, .state = HANDOVER_COPY_READY},
 	};
 
-	(void)state;
 	assert_false(reconcile_is_missing(&job, NODE, guests, 2));
 	assert_true(reconcile_is_missing(&job, NODE, guests, 1));
 	assert_true(reconcile_is_missing(&job, NODE, NULL, 0));
@@ -193,7 +189,6 @@ static const struct {
 
 static void test_recall(void **state)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(recalls) / sizeof(recalls[0]); i++) {
 		int r = reconcile_find_true_copy(&job, recalls[i].found, recalls[i].count,
 						 recalls[i].all_told);

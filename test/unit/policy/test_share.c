@@ -7,7 +7,6 @@ static void test_weights(void **state)
 {
 	struct node_facts n = world_node(1);
 
-	(void)state;
 	assert_int_equal(share_weight(&n, 1, 0), SHARE_STANDARD);
 	assert_int_equal(share_weight(&n, 2, 0), SHARE_STANDARD / 2);
 	n.runnable = 3000;
@@ -22,7 +21,6 @@ static void test_own_load_does_not_count(void **state)
 {
 	struct node_facts n = world_node(1);
 
-	(void)state;
 	n.runnable = 1800;
 	assert_int_equal(share_weight(&n, 1, 800), SHARE_STANDARD / 2);
 	/* The two samples have different ages, so the part can exceed the whole. */
@@ -33,7 +31,6 @@ static void test_range_and_order(void **state)
 {
 	struct random random;
 
-	(void)state;
 	random_seed(&random, 1);
 	for (int i = 0; i < 10000; i++) {
 		const uint32_t servers = random_below(&random, 9);
@@ -53,7 +50,6 @@ static void test_range_and_order(void **state)
 
 static void test_has_changed(void **state)
 {
-	(void)state;
 	for (uint32_t now = 0; now <= SHARE_MAX; now++) {
 		assert_int_equal(share_has_changed(100, now), now < 80 || now > 125);
 		assert_int_equal(share_has_changed(now, 100), share_has_changed(100, now));

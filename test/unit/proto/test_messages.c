@@ -16,7 +16,6 @@ static void test_every_type_is_there(void **state)
 {
 	const ProtobufCEnumDescriptor *d = &mosix__msg_type__descriptor;
 
-	(void)state;
 	for (unsigned int i = 0; i < d->n_values; i++) {
 		uint16_t type = (uint16_t)d->values[i].value;
 		const struct message_info *m = message_info(type);
@@ -43,7 +42,6 @@ static void test_sizes(void **state)
 {
 	uint32_t link_max = LINK_REF + LINK_HEADER + LINK_DATA_MAX;
 
-	(void)state;
 	assert_int_equal(message_info(T(LINK))->max, link_max);
 	assert_int_equal(message_check(CONN_LINK, PHASE_START, T(LINK), link_max), 0);
 	assert_int_equal(message_check(CONN_LINK, PHASE_OPEN, T(LINK), link_max + 1), -EMSGSIZE);
@@ -67,7 +65,6 @@ static void test_opening_messages(void **state)
 		{CONN_FROM_USER, {T(JOB_START), T(DEPUTY_HELLO), T(REQUEST)}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++) {
 		for (uint16_t type = 0; type < 200; type++) {
 			bool want = false;
@@ -94,7 +91,6 @@ static void test_forbidden_senders(void **state)
 		T(RELAY_ROUTE),   T(RELAY_ACCEPT),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(daemons_only) / sizeof(daemons_only[0]); i++) {
 		uint16_t type = daemons_only[i];
 

@@ -88,7 +88,6 @@ void link_send(struct relay *r, uint32_t node, enum frame_type type, const struc
 
 int wire_send_message(struct wire *w, uint16_t type, const ProtobufCMessage *m)
 {
-	(void)w;
 	assert_int_equal(type, MOSIX__MSG_TYPE__MSG_RELAY_USAGE);
 	msg_free(world.report);
 	world.report = msg_copy(m);
@@ -97,13 +96,11 @@ int wire_send_message(struct wire *w, uint16_t type, const ProtobufCMessage *m)
 
 void relay_exit_if_idle(struct relay *r)
 {
-	(void)r;
 	world.idle_checks++;
 }
 
 void name_service_start(struct relay *r)
 {
-	(void)r;
 }
 
 int privileged_open_gateway(void)
@@ -349,7 +346,6 @@ static inline int world_setup(void **state)
 {
 	static struct wire daemon;
 
-	(void)state;
 	memset(&world, 0, sizeof(world));
 	world.loop = ev_loop_new(EVFLAG_AUTO);
 	for (uint32_t node = 1; node <= NODES; node++) {
@@ -386,7 +382,6 @@ static inline int world_teardown(void **state)
 {
 	struct frame_on_link *f, *next;
 
-	(void)state;
 	for (uint32_t node = 1; node <= NODES; node++) {
 		relay_done(&world.relay[node]);
 		close(world.gateway[node]);

@@ -17,7 +17,6 @@ static void test_add_and_expire(void **state)
 {
 	struct closing_flow *table = NULL;
 
-	(void)state;
 	for (uint32_t i = 1; i <= 3; i++)
 		closing_add(&table, flow_number(i), 2, 1, i);
 	closing_add(&table, flow_number(1), 3, 2, 9);
@@ -37,7 +36,6 @@ static void test_full_table_travels(void **state)
 	struct closing_flow *table = NULL, *copy = NULL;
 	uint8_t *records = malloc(len);
 
-	(void)state;
 	for (uint32_t i = 0; i < CLOSING_FLOWS_MAX + 10; i++)
 		closing_add(&table, flow_number(i), i + 1, i + 2, 1);
 	assert_int_equal(HASH_COUNT(table), CLOSING_FLOWS_MAX);

@@ -12,7 +12,6 @@ static void from_client(uint32_t seq)
 
 static void test_commit(void **state)
 {
-	(void)state;
 	/* Node 1 is the home. */
 	for (uint32_t i = 0; i < 9; i++) {
 		const uint32_t from = 1 + i / 3, to = 1 + i % 3;
@@ -44,7 +43,6 @@ static void test_commit(void **state)
 
 static void test_abort(void **state)
 {
-	(void)state;
 	for (uint32_t from = 1; from <= 2; from++) {
 		struct guest *source = start_job(1, JOB_A, from);
 		struct guest *destination = prepare_move(source, JOB_A, 3 - from);
@@ -71,7 +69,6 @@ static void test_neighbour_of_the_destination(void **state)
 	struct guest *source = start_job(1, JOB_A, 2), *b = start_job(1, JOB_B, 3);
 	struct guest *destination = prepare_move(source, JOB_A, 3);
 
-	(void)state;
 	send_segment(b->device, JOB_B, JOB_A, 1);
 	assert_received(source->device, "1");
 	set_state(source, STATE(HELD));
@@ -90,7 +87,6 @@ static void test_source_never_hands_over(void **state)
 	struct guest *source = start_job(1, JOB_A, 2),
 		     *destination = prepare_move(source, JOB_A, 3);
 
-	(void)state;
 	set_state(source, STATE(HELD));
 	from_client(1);
 	set_route(1, JOB_A, 3, false);
@@ -110,7 +106,6 @@ static void test_held_input_is_limited(void **state)
 	struct guest *a = start_job(1, JOB_A, 1);
 	struct packet p = {.frame = frame, .len = sizeof(frame)};
 
-	(void)state;
 	set_state(a, STATE(HELD));
 	for (int i = 0; i < 1000; i++)
 		assert_true(copy_take(a->copy, &p));
@@ -237,7 +232,6 @@ static void test_muted_and_departed_output(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 	struct flow closing = closing_flow();
 
-	(void)state;
 	set_state(a, STATE(HELD));
 	/* All that the job sent before it was muted goes out, even more than one batch. */
 	for (int i = 0; i < 3 * READ_BATCH; i++)
@@ -263,7 +257,6 @@ static void test_closing_flow_stays_behind(void **state)
 	struct ip_packet syn = segment(CLIENT, JOB_A, CLOSING_PORT, 7);
 	struct flow closing = closing_flow();
 
-	(void)state;
 	set_state(first, STATE(HELD));
 	closing_input(1);
 	set_route(1, JOB_A, 3, false);
@@ -295,7 +288,6 @@ static void test_ended_copy_stays_while_closing(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 	struct flow closing = closing_flow();
 
-	(void)state;
 	leave(a, 0, &closing);
 	set_route(1, JOB_A, 0, false);
 	end_guest(a->copy);
@@ -317,7 +309,6 @@ static void test_invalid_copies(void **state)
 	};
 	Mosix__RelayAttach m = MOSIX__RELAY_ATTACH__INIT;
 
-	(void)state;
 	m.job = jobid_make(1, 1);
 	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++) {
 		m.address = invalid[i][0];

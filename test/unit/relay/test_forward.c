@@ -8,7 +8,6 @@ static void test_between_job_and_outside(void **state)
 {
 	struct guest *at_home = start_job(1, JOB_A, 1), *away = start_job(1, JOB_B, 2);
 
-	(void)state;
 	send_segment(world.gateway[1], CLIENT, JOB_A, 1);
 	send_segment(world.gateway[1], CLIENT6, JOB_A6, 2);
 	send_segment(world.gateway[1], CLIENT, JOB_B, 3);
@@ -30,7 +29,6 @@ static void test_equal_addresses_at_two_homes(void **state)
 	struct guest *a1 = start_job(1, JOB_A, 3), *a2 = start_job(2, JOB_A, 3);
 	struct guest *b1 = start_job(1, JOB_B, 2), *b2 = start_job(2, JOB_B, 1);
 
-	(void)state;
 	send_segment(world.gateway[1], CLIENT, JOB_A, 1);
 	send_segment(world.gateway[2], CLIENT, JOB_A, 2);
 	/* The second round follows the hints of the first. */
@@ -55,7 +53,6 @@ static void test_neighbours_need_no_link(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 2), *b = start_job(1, JOB_B, 2);
 
-	(void)state;
 	send_segment(a->device, JOB_A6, JOB_B6, 1);
 	assert_received(b->device, "1");
 	assert_int_equal(world.sent[2][1][FRAME_PACKET], 0);
@@ -89,7 +86,6 @@ static void test_refused_packets(void **state)
 	};
 	struct guest *a = start_job(1, JOB_A, 2);
 
-	(void)state;
 	start_job(1, JOB_B, 2);
 	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++) {
 		send_segment(a->device, refused[i][0], refused[i][1], 1);
@@ -117,7 +113,6 @@ static void test_mapped_addresses_and_noise(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 1), *b = start_job(1, JOB_B, 1);
 
-	(void)state;
 	send_as_ipv6(a->device, JOB_A, CLIENT6);
 	send_as_ipv6(a->device, JOB_A, JOB_B);
 	send_as_ipv6(a->device, JOB_A6, JOB_B);
@@ -133,7 +128,6 @@ static void test_home_refuses_unknown_sender(void **state)
 {
 	struct guest *a = arrive(1, JOB_A, 2, 1, 0);
 
-	(void)state;
 	set_state(a, STATE(RUNNING));
 	send_segment(a->device, JOB_A, CLIENT, 1);
 	assert_int_equal(world.relay[1].usage.refused, 1);
@@ -146,7 +140,6 @@ static void test_hint_shortens_the_way(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 2), *b = start_job(1, JOB_B, 3);
 
-	(void)state;
 	/* A burst gets one hint. */
 	put_packet(a->device, segment(JOB_A, JOB_B, 80, 1));
 	send_segment(a->device, JOB_A, JOB_B, 2);
@@ -189,7 +182,6 @@ static void test_only_home_gives_hints(void **state)
 	const struct frame_header h = {.home = 1, .to = job_number(JOB_B), .gen = 4};
 	uint8_t frame[FRAME_HEADER];
 
-	(void)state;
 	link_send(&world.relay[3], 2, FRAME_HINT, &h, frame, sizeof(frame));
 	settle();
 	assert_null(route_find(&world.relay[2], 1, h.to));
@@ -202,7 +194,6 @@ static void test_hop_limit(void **state)
 {
 	struct guest *first = start_job(1, JOB_A, 2), *second = move_job(first, JOB_A, 3, NULL);
 
-	(void)state;
 	/* Each of the two former copies now points to the other one. */
 	leave(second, 2, NULL);
 	send_segment(world.gateway[1], CLIENT, JOB_A, 1);
@@ -242,7 +233,6 @@ static void test_reset_for_ended_job(void **state)
 	struct guest *a = start_job(1, JOB_A, 2), *b = start_job(1, JOB_B, 3);
 	struct ip_packet data = segment(CLIENT, JOB_A, 80, 1);
 
-	(void)state;
 	leave(a, 0, NULL);
 	set_route(1, JOB_A, 0, false);
 	data.ack = 77;
@@ -264,7 +254,6 @@ static void test_reset_for_ended_job(void **state)
 /* After a restart of its relay, a living job has no copy for a moment. */
 static void test_no_reset_for_living_job(void **state)
 {
-	(void)state;
 	set_route(1, JOB_A, 1, false);
 	set_route(1, JOB_B, 2, false);
 	send_segment(world.gateway[1], CLIENT, JOB_A, 1);
@@ -279,7 +268,6 @@ static void test_replica_never_refuses(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 	struct ip_packet refusal = segment(JOB_A, CLIENT, 80, 0);
 
-	(void)state;
 	refusal.flags = TH_RST | TH_ACK;
 	send_packet(a->device, refusal);
 	assert_received(world.gateway[1], "0");
@@ -301,7 +289,6 @@ static void test_bad_frames(void **state)
 	uint8_t body[FRAME_HEADER + TUN_HEADER + 40] = {0};
 	struct chan_frame f = {.type = FRAME_HINT, .body = body, .len = FRAME_HEADER - 1};
 
-	(void)state;
 	assert_int_equal(forward_frame(&world.relay[1], 2, &f), -EPROTO);
 	for (f.len = 0; f.len <= sizeof(body); f.len++)
 		for (f.type = FRAME_PACKET; f.type <= FRAME_HELD_PACKET; f.type++)

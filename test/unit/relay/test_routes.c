@@ -19,7 +19,6 @@ static void test_replace(void **state)
 	Mosix__RelayRoute route = MOSIX__RELAY_ROUTE__INIT, *list[] = {&route};
 	Mosix__RelayConfig config = MOSIX__RELAY_CONFIG__INIT;
 
-	(void)state;
 	set_route(1, JOB_A, 2, false);
 	set_route(1, JOB_B, 2, false);
 	route_get(&world.relay[1], 2, job_number(JOB_A))->node = 4;
@@ -39,7 +38,6 @@ static void test_hint_expires_unless_used(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 2);
 
-	(void)state;
 	start_job(1, JOB_B, 3);
 	for (int i = 0; i < 3; i++) {
 		send_segment(a->device, JOB_A, JOB_B, 1);
@@ -55,7 +53,6 @@ static void test_own_route_expires_after_the_end(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 2);
 
-	(void)state;
 	sweep_after(1, 10 * CLOSING_SECONDS);
 	assert_non_null(find_route(1, 1, JOB_A));
 	set_route(1, JOB_A, 0, false);

@@ -21,7 +21,6 @@ static void test_counts_once(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 	const Mosix__RelayUseRow *row;
 
-	(void)state;
 	assert_false(ev_is_active(&world.relay[2].usage_timer));
 	send_segment(world.gateway[1], CLIENT, JOB_A, 1);
 	send_segment(a->device, JOB_A, CLIENT, 2);
@@ -46,7 +45,6 @@ static void test_higher_address_moves_first(void **state)
 	struct guest *a = start_job(1, JOB_A, 2), *b = start_job(1, JOB_B, 3);
 	int seconds = 0;
 
-	(void)state;
 	/* The first packets go by way of home, and bring the hints. */
 	send_segment(a->device, JOB_A, JOB_B, 1);
 	send_segment(b->device, JOB_B, JOB_A, 1);
@@ -67,7 +65,6 @@ static void test_neighbours_attract_each_other(void **state)
 {
 	struct guest *a = start_job(1, JOB_A, 2);
 
-	(void)state;
 	start_job(1, JOB_B, 2);
 	send_segment(a->device, JOB_A, JOB_B, 1);
 	assert_int_equal(report(2)->n_rows, 2);
@@ -82,7 +79,6 @@ static void test_busiest_node_keeps_its_row(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 	struct packet p = {.len = FRAME_HEADER + TUN_HEADER + 60000};
 
-	(void)state;
 	usage_add_packet(a->copy, &p, 0, 3);
 	p.len = FRAME_HEADER + TUN_HEADER + SEGMENT_BYTES;
 	for (uint32_t node = 10; node < 100; node++)

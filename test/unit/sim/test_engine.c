@@ -51,7 +51,6 @@ static void test_one_cpu(void **state)
 {
 	static const char *const lengths[] = {"exp:0.1", "hyper:0.1,8", "bpareto:1.1,0.02,2"};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct sim_conf c = one_node("1", lengths[i], "load:0.6");
 		struct result r;
@@ -82,7 +81,6 @@ static void test_many_cpus(void **state)
 	struct sim_conf c = one_node("4", "exp:0.4", "load:0.8");
 	struct result r;
 
-	(void)state;
 	set(&c, "hours", "12");
 	r = run(&c, &policy_none);
 	assert_near(r.mean_response, 0.4 * erlang_response(4, 0.8), 0.05);
@@ -104,7 +102,6 @@ static void test_by_hand(void **state)
 		{"2", "1", "1500M", 100},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct sim_conf c = one_node(cases[i].cpus, "fixed:10", "once:2");
 		struct result r;
@@ -128,7 +125,6 @@ static void test_means(void **state)
 					    "bpareto:2,1,9", "lognormal:2,0.5"};
 	struct random r;
 
-	(void)state;
 	random_seed(&r, 7);
 	for (size_t i = 0; i < sizeof(dists) / sizeof(dists[0]); i++) {
 		double sum = 0;
@@ -148,7 +144,6 @@ static void test_bad_dists(void **state)
 					  "unknown:1", "exp:nan", "exp:inf",     "bpareto:1,5,2"};
 	struct dist d;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		if (dist_parse(&d, bad[i], false))
 			fail_msg("\"%s\" was taken", bad[i]);
@@ -189,7 +184,6 @@ static void test_determinism(void **state)
 	char *first, *again, *other;
 	struct err e;
 
-	(void)state;
 	sim_conf_init(&c);
 	assert_int_equal(sim_conf_scenario(&c, "churn", &e), 0);
 	set(&c, "hours", "0.05");
@@ -214,7 +208,6 @@ static void test_trace_files(void **state)
 	struct trace a, b;
 	struct err e = {""};
 
-	(void)state;
 	assert_true(fd >= 0);
 	close(fd);
 	sim_conf_init(&c);
@@ -249,7 +242,6 @@ static void test_bad_traces(void **state)
 	};
 	struct sim_conf c;
 
-	(void)state;
 	sim_conf_init(&c);
 	set(&c, "nodes", "8");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
@@ -282,7 +274,6 @@ static void test_bad_scenarios(void **state)
 	struct sim_conf c, before;
 	struct err e;
 
-	(void)state;
 	sim_conf_init(&c);
 	before = c;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {

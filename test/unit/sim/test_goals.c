@@ -53,7 +53,6 @@ static double mean(const struct sim_conf *c, const struct sim_policy *p)
 /* Our slowdown is at least 10 % below both variants of classic MOSIX, and 30 % below E-PVM. */
 static void test_slowdown(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 2; seed++) {
 		struct sim_conf c = scenario("opportunity", "0.15", seed);
 		double ours = mean(&c, &policy_ours);
@@ -71,7 +70,6 @@ static void test_slowdown_exact(void **state)
 	struct sim_conf c = scenario("opportunity", "0.15", 1);
 	double ours;
 
-	(void)state;
 	set(&c, "arrivals", "load:0.9");
 	set(&c, "gossip", "exact");
 	ours = mean(&c, &policy_ours);
@@ -85,14 +83,12 @@ static void test_compile(void **state)
 	struct sim_conf c = scenario("compile", NULL, 1);
 	struct result r = run(&c, &policy_ours);
 
-	(void)state;
 	assert_true(r.makespan <= 1.15 * r.makespan_bound);
 	result_done(&r);
 }
 
 static void test_memory(void **state)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 3; seed++) {
 		struct sim_conf c = scenario("memory", "0.5", seed);
 		struct result r = run(&c, &policy_ours);
@@ -120,7 +116,6 @@ static void test_useless(void **state)
 		{"partition", "0.3", "drain", "-1", 12},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		uint64_t moves = 0, useless = 0;
 
@@ -147,7 +142,6 @@ static void test_pingpong(void **state)
 	struct sim_conf c = scenario("pingpong", NULL, 1);
 	struct result r = run(&c, &policy_ours);
 
-	(void)state;
 	assert_int_equal(r.moves, 0);
 	result_done(&r);
 }
@@ -176,7 +170,6 @@ static double large_jobs_take(const char *writes)
 
 static void test_quiet_memory_spreads_sooner(void **state)
 {
-	(void)state;
 	assert_true(large_jobs_take("0.005") < 0.8 * large_jobs_take("1"));
 }
 
@@ -197,7 +190,6 @@ static void test_quarters_stay(void **state)
 	struct sim_conf c = quarters();
 	struct result r;
 
-	(void)state;
 	r = run(&c, &policy_ours);
 	assert_true(r.moves * 60 <= r.makespan);
 	result_done(&r);
@@ -230,7 +222,6 @@ static double settled_after(const struct result *r)
  */
 static void test_quarters_spread(void **state)
 {
-	(void)state;
 	for (int at_home = 0; at_home < 2; at_home++) {
 		struct sim_conf c = quarters();
 		struct result r;
@@ -257,7 +248,6 @@ static void test_spreads(void **state)
 	struct sim_conf c = scenario("pingpong", NULL, 1);
 	struct result r;
 
-	(void)state;
 	set(&c, "arrivals", "once:16");
 	set(&c, "homes", "1");
 	set(&c, "length", "fixed:30");
@@ -272,7 +262,6 @@ static void test_herd(void **state)
 	struct sim_conf c = scenario("herd", "0.1", 1);
 	struct result r = run(&c, &policy_ours);
 
-	(void)state;
 	/* With 50 jobs on 32 nodes, no node should get more than two. */
 	assert_true(r.p99 <= 2.5);
 	result_done(&r);
@@ -283,7 +272,6 @@ static void test_faults(void **state)
 {
 	static const char *const names[] = {"churn", "partition"};
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct sim_conf c = scenario(names[i], "0.2", 1);
 		struct result r;
@@ -325,7 +313,6 @@ static void test_gossip(void **state)
 	static const uint32_t sizes[] = {32, 64, 128, 200, 256};
 	double least = HUGE_VAL, most = 0;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		double formula, bytes;
 		struct know_stats g = gossip(sizes[i], "real", &formula);
@@ -349,7 +336,6 @@ static void test_model(void **state)
 	double a = real.age_sum / (double)real.age_count;
 	double b = model.age_sum / (double)model.age_count;
 
-	(void)state;
 	assert_true(fabs(a - b) <= 0.15 * a);
 	assert_true(fabs((double)real.bytes / real.node_seconds -
 			 (double)model.bytes / model.node_seconds) <=
