@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/safe_text.h"
 
@@ -17,7 +18,7 @@ struct human human_bytes(uint64_t bytes)
 	size_t i = 0;
 
 	/* 1023.95 would be printed as 1024.0 */
-	while (v >= 1023.95 && i + 1 < sizeof(units) / sizeof(*units)) {
+	while (v >= 1023.95 && i + 1 < ARRAY_SIZE(units)) {
 		v /= 1024;
 		i++;
 	}

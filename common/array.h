@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Grows heap arrays. Unlike utarray.h it reports a lack of memory and does not exit. */
+/* Counts fixed arrays and grows heap arrays. Unlike utarray.h it survives a lack of memory. */
 #ifndef MOSIX_COMMON_ARRAY_H
 #define MOSIX_COMMON_ARRAY_H
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* The compiler refuses a pointer here (-Wsizeof-pointer-div). */
+#define ARRAY_SIZE(array) (sizeof(array) / sizeof((array)[0]))
 
 /*
  * Makes room for @count elements in @array, which has room for @capacity (a size_t). Both are

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <linux/limits.h>
 
+#include "common/array.h"
+
 static const char *const node_trees[] = {"/proc", "/sys", "/dev", "/run"};
 
 bool path_is_within(const char *path, const char *tree)
@@ -43,7 +45,7 @@ void mount_point_unescape(char *s)
 
 bool mount_point_is_valid(const char *point)
 {
-	for (size_t i = 0; i < sizeof(node_trees) / sizeof(*node_trees); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(node_trees); i++)
 		if (path_is_within(point, node_trees[i]))
 			return false;
 	return is_normalised_path(point);

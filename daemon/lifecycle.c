@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/api/control_socket.h"
@@ -120,7 +121,7 @@ int mosixd_new(struct mosixd *d, struct err *e)
 
 	kernel_limits_raise();
 	d->started_usec = clock_usec();
-	d->parts = (struct parts){parts, sizeof(parts) / sizeof(*parts)};
+	d->parts = (struct parts){parts, ARRAY_SIZE(parts)};
 	counters_init(&d->counters);
 	r = config_load(&d->config, d->config_path, e);
 	if (r == 0 && !d->config.in_map)

@@ -17,6 +17,8 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
+#include "common/array.h"
+
 /* A number, because the user database may be on a server that does not answer. */
 #define NOBODY 65534
 
@@ -101,7 +103,7 @@ int confine_capabilities(uint32_t keep)
 static int install_filter(void)
 {
 	extern void __sanitizer_set_report_path(const char *path) __attribute__((weak));
-	const struct sock_fprog program = {sizeof(allowed_calls) / sizeof(*allowed_calls),
+	const struct sock_fprog program = {ARRAY_SIZE(allowed_calls),
 					   (struct sock_filter *)(uintptr_t)allowed_calls};
 
 	if (__sanitizer_set_report_path)

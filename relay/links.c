@@ -8,6 +8,7 @@
 #include <netinet/tcp.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -115,7 +116,7 @@ static void tune_socket(int fd)
 		{SOL_SOCKET, SO_KEEPALIVE, 1},
 	};
 
-	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(options); i++)
 		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
 				 sizeof(int));
 	/* BBR paces with timers, which halves the speed. The connections inside pace themselves. */

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "sim/policies/policy.h"
 
 static void *key_field(struct sim_conf *c, const struct conf_key *k)
@@ -117,7 +118,7 @@ static bool set_gossip(struct sim_conf *c, const struct conf_key *k, const char 
 {
 	static const char *const names[] = {"auto", "real", "model", "exact"};
 
-	for (unsigned int i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+	for (unsigned int i = 0; i < ARRAY_SIZE(names); i++) {
 		if (strcmp(text, names[i]) != 0)
 			continue;
 		c->gossip = (enum know_kind)i;
@@ -240,7 +241,7 @@ const struct conf_key conf_keys[] = {
 	{"run", "policy", "LIST", "all, or some of the policies below", set_policies, 0, 0, 0},
 };
 
-const unsigned int conf_key_count = sizeof(conf_keys) / sizeof(conf_keys[0]);
+const unsigned int conf_key_count = ARRAY_SIZE(conf_keys);
 
 void sim_conf_init(struct sim_conf *c)
 {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "sim/policies/policy.h"
 #include "sim/report/report.h"
@@ -72,7 +73,7 @@ static int group_of(const char *section)
 					    "faults",  "ours", "run"};
 	int group = 1;
 
-	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
 		if (!strcmp(order[i], section))
 			group = (int)i + 1;
 	return group;

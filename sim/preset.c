@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The built-in scenarios of mosix-sim, in the INI format of scenario files. */
+#include "common/array.h"
 #include "sim/conf.h"
 
 const struct preset presets[] = {
@@ -41,4 +42,4 @@ const struct preset presets[] = {
 	 "[run]\nhours = 1\ndrain = 0\npolicy = ours\n"},
 };
 
-const unsigned int preset_count = sizeof(presets) / sizeof(presets[0]);
+const unsigned int preset_count = ARRAY_SIZE(presets);

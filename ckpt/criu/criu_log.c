@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
+
 #define LINE_MAX_LEN 300
 
 static const struct {
@@ -52,7 +54,7 @@ static const char *const noise[] = {
 
 static bool is_noise(const char *line)
 {
-	for (size_t i = 0; i < sizeof(noise) / sizeof(*noise); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(noise); i++) {
 		if (strstr(line, noise[i]))
 			return true;
 	}
@@ -61,7 +63,7 @@ static bool is_noise(const char *line)
 
 static const char *advice_for(const char *text)
 {
-	for (size_t i = 0; i < sizeof(advices) / sizeof(*advices); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(advices); i++) {
 		if (strstr(text, advices[i].pattern))
 			return advices[i].advice;
 	}

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "ckpt/state/dev_shm.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup_limits.h"
@@ -152,7 +153,7 @@ static bool is_number(const char *s, size_t len)
 
 static bool is_known_name(const char *name, size_t len)
 {
-	for (size_t i = 0; i < sizeof(image_names) / sizeof(*image_names); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(image_names); i++) {
 		size_t n = strlen(image_names[i]);
 
 		if (len < n || memcmp(name, image_names[i], n) != 0)
@@ -225,7 +226,7 @@ static int refuse_unknown(void *arg, const char *name)
 
 	if (*name == '.' || has_suffix(name, strlen(name), ".log"))
 		return 0;
-	for (size_t i = 0; i < sizeof(harmless) / sizeof(*harmless); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
 		if (strncmp(name, harmless[i], strlen(harmless[i])) == 0)
 			return 0;
 	return err_set(arg, -ENOTSUP,

@@ -192,7 +192,7 @@ static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int f
 		check_pidfd(scan, p, fd);
 	if (has_prefix(name, "inotify"))
 		check_inotify(scan, p, fd);
-	for (size_t i = 0; i < sizeof(anon_inode_kinds) / sizeof(*anon_inode_kinds); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(anon_inode_kinds); i++) {
 		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;
 		if (anon_inode_kinds[i].word)

@@ -165,7 +165,7 @@ static int check_links(struct scan *scan, const struct scan_proc *p)
 	char path[64], name[256];
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < sizeof(links) / sizeof(*links); i++) {
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(links); i++) {
 		ssize_t n;
 
 		snprintf(path, sizeof(path), "/proc/%d/%s", (int)p->pid, links[i].link);

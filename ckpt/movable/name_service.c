@@ -12,6 +12,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/interrupted_calls.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -33,7 +34,7 @@ bool name_service_is_connection(int fd)
 
 	if (getpeername(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX)
 		return false;
-	for (size_t i = 0; i < sizeof(service_directories) / sizeof(*service_directories); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(service_directories); i++) {
 		if (strncmp(a.sun_path, service_directories[i], strlen(service_directories[i])) ==
 		    0)
 			return true;

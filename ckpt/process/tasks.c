@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
@@ -146,7 +147,7 @@ bool tasks_is_kernel_file(const char *name)
 {
 	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)"};
 
-	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
 			return true;
 	}

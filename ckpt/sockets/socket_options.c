@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "ckpt/sockets/sockets_priv.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -62,7 +63,7 @@ static const struct {
 	{IPPROTO_IPV6, IPV6_UNICAST_HOPS},
 };
 
-#define OPTIONS (sizeof(options) / sizeof(*options))
+#define OPTIONS ARRAY_SIZE(options)
 
 struct option_value {
 	socklen_t len; /* 0: the socket has no such option */

@@ -21,6 +21,7 @@
 #include "ckpt/criu/briefing.h"
 #include "ckpt/engine/leftover_files.h"
 #include "ckpt/memory/hidden_pages.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
@@ -229,7 +230,7 @@ int shm_pack_links(const struct shm_job *job, struct err *e)
 {
 	_cleanup_(file_names_free) struct file_names f = {0};
 	char *const base[] = {PACK};
-	const size_t n = sizeof(base) / sizeof(*base);
+	const size_t n = ARRAY_SIZE(base);
 	_cleanup_dir_ DIR *d = opendir(job->dir);
 	_cleanup_free_ char **args = NULL;
 	int r = d ? find_links(d, &f) : -errno;

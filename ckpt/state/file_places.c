@@ -20,7 +20,7 @@
 #define PLACE_LINK (1ull << 62)    /* the value is an index into links[] */
 
 static const char *const links[] = {"cwd", "root", "exe"};
-#define LINK_COUNT (sizeof(links) / sizeof(*links))
+#define LINK_COUNT ARRAY_SIZE(links)
 #define PLACE_EXECUTABLE (PLACE_LINK | 2)
 
 struct mapping {

@@ -67,7 +67,7 @@ static const struct timeout timeouts[] = {
 
 static const struct timeout *find_call(uint64_t nr)
 {
-	for (size_t i = 0; i < sizeof(timeouts) / sizeof(*timeouts); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(timeouts); i++) {
 		if ((uint64_t)timeouts[i].nr == nr)
 			return &timeouts[i];
 	}
@@ -86,7 +86,7 @@ static const long socket_calls[] = {
 
 static bool is_socket_call(uint64_t nr)
 {
-	for (size_t i = 0; i < sizeof(socket_calls) / sizeof(*socket_calls); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(socket_calls); i++) {
 		if ((uint64_t)socket_calls[i] == nr)
 			return true;
 	}

@@ -21,6 +21,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/inotify_queue.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -255,7 +256,7 @@ static int add_events(const struct mfs_event_record *r, const struct event_watch
 	int err = 0;
 
 	memcpy(e.name, r->name, sizeof(e.name));
-	for (size_t i = 0; err == 0 && i < sizeof(order) / sizeof(*order); i++) {
+	for (size_t i = 0; err == 0 && i < ARRAY_SIZE(order); i++) {
 		if (!(r->mask & w->mask & order[i]))
 			continue;
 		e.mask = order[i] | (r->mask & IN_ISDIR);

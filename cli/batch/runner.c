@@ -16,6 +16,7 @@
 
 #include "cli/batch/batch.h"
 #include "cli/run/deputy.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/fd.h"
 
@@ -300,7 +301,7 @@ int batch_run(struct batch *b, struct err *e)
 	int r;
 
 	sigemptyset(&set);
-	for (size_t i = 0; i < sizeof(asked) / sizeof(*asked); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(asked); i++)
 		sigaddset(&set, asked[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	r = run_until_done(b, &set, e);

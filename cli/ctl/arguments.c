@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cli/ctl/ctl.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 
 static const struct option {
@@ -51,7 +52,7 @@ static const struct option {
 	 "kill jobs that prevent leaving; unmount /mfs even if busy"},
 };
 
-#define OPTIONS (sizeof(options) / sizeof(*options))
+#define OPTIONS ARRAY_SIZE(options)
 
 /* The arguments that are not parsed yet. */
 struct args {

@@ -11,6 +11,7 @@
 #include "cli/daemon_client.h"
 #include "cli/human.h"
 #include "cli/table.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/job_address.h"
@@ -266,7 +267,7 @@ static const struct job_field fields[] = {
 	{"command", "COMMAND", add_command, NULL, by_command},
 };
 
-#define FIELDS (sizeof(fields) / sizeof(*fields))
+#define FIELDS ARRAY_SIZE(fields)
 
 /* ------------------------------------------------------------------ selecting and sorting */
 
@@ -391,7 +392,7 @@ void job_spare_columns(const char *sort, const char *ret[JOB_FIELDS_MAX + 1])
 		     {"state", "STATE"}};
 	size_t n = 0;
 
-	for (size_t i = 0; i < sizeof(spare) / sizeof(*spare); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(spare); i++)
 		if (!sort || strcmp(sort + (*sort == '-'), spare[i].name) != 0)
 			ret[n++] = spare[i].header;
 	ret[n] = NULL;

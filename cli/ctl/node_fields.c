@@ -7,6 +7,7 @@
 
 #include "cli/human.h"
 #include "cli/table.h"
+#include "common/array.h"
 #include "policy/balance/facts.h"
 
 static const Mosix__NodeInfo no_info = MOSIX__NODE_INFO__INIT;
@@ -43,7 +44,7 @@ const char *node_flag_name(unsigned int bit)
 	static const char *const names[] = {"no guests",  "draining",     "no moves", "owner busy",
 					    "memory low", "no balancing", "full"};
 
-	return bit < sizeof(names) / sizeof(*names) ? names[bit] : NULL;
+	return bit < ARRAY_SIZE(names) ? names[bit] : NULL;
 }
 
 const char *node_notes(const Mosix__NodeRow *row, char *buf, size_t size)

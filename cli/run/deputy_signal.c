@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -39,7 +40,7 @@ static void forwarded_signals(sigset_t *ret)
 				  SIGTRAP, SIGCHLD, SIGTTIN, SIGTTOU, SIGPIPE, SIGXFSZ};
 
 	sigfillset(ret);
-	for (size_t i = 0; i < sizeof(not) / sizeof(*not); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(not); i++)
 		sigdelset(ret, not[i]);
 	for (int sig = 1; sig <= SIGSYS; sig++)
 		if (is_ignored(sig))

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 
 #define READ_SIZE (64u << 10)
@@ -221,7 +222,7 @@ static bool is_output_used(const struct deputy *d, unsigned int stream)
 }
 
 static const unsigned int outputs[] = {LINK_OUT, LINK_ERR, LINK_TTY_OUT};
-#define OUTPUTS (sizeof(outputs) / sizeof(*outputs))
+#define OUTPUTS ARRAY_SIZE(outputs)
 
 bool deputy_stream_is_idle(struct deputy *d)
 {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cli/version.h"
+#include "common/array.h"
 #include "common/checkpoint_head.h"
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"
@@ -189,7 +190,7 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--replicas starts copies anew and takes no checkpoint options"},
 	};
 
-	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
 		if (rules[i].wrong)
 			argp_error(state, "%s", rules[i].text);
 }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/run/deputy.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
@@ -202,7 +203,7 @@ static void supervise(struct service *s)
 
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&set);
-	for (size_t i = 0; i < sizeof(handled) / sizeof(*handled); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(handled); i++)
 		if (sigaction(handled[i], NULL, &sa) == 0 && sa.sa_handler != SIG_IGN)
 			sigaddset(&set, handled[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);

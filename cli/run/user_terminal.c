@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -150,6 +151,6 @@ void term_restore_on_crash(const struct term *t)
 	struct sigaction sa = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND};
 
 	crash_term = t;
-	for (size_t i = 0; i < sizeof(fatal) / sizeof(*fatal); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(fatal); i++)
 		sigaction(fatal[i], &sa, NULL);
 }

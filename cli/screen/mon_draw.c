@@ -16,6 +16,7 @@
 #include "cli/daemon_client.h"
 #include "cli/human.h"
 #include "cli/table.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 
@@ -72,7 +73,7 @@ static const char *mon_sort_field(const struct mon *m)
 {
 	static const char *const fields[] = {"job", "-pcpu", "-rss", "node"};
 
-	return fields[m->sort_index % (sizeof(fields) / sizeof(*fields))];
+	return fields[m->sort_index % (ARRAY_SIZE(fields))];
 }
 
 /* ------------------------------------------------------------------ title and footer */
@@ -211,7 +212,7 @@ static void draw_help(struct grid *g)
 		"q  quit                        any other key: back",
 	};
 
-	for (unsigned int i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+	for (unsigned int i = 0; i < ARRAY_SIZE(lines); i++)
 		grid_text(g, i + 2, 2, GRID_PLAIN, lines[i]);
 }
 

@@ -15,6 +15,7 @@
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/screen/screen.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "policy/balance/facts.h"
@@ -211,7 +212,7 @@ static bool try_view_key(struct mon *m, int key)
 	} views[] = {{'l', MON_LOAD},   {'m', MON_MEMORY}, {'s', MON_SPEED},
 		     {'g', MON_GUESTS}, {'u', MON_USED},   {'t', MON_STATUS}};
 
-	for (size_t i = 0; i < sizeof(views) / sizeof(*views); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(views); i++) {
 		if (views[i].key != key)
 			continue;
 		m->view = m->node_view = views[i].view;

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
+
 static SCREEN *terminal;
 static bool utf8;
 static attr_t attributes[GRID_STYLES];
@@ -28,7 +30,7 @@ static void catch_signals(void)
 	/* No SA_RESTART: the signal must interrupt the wait for a key. */
 	struct sigaction sa = {.sa_handler = on_stop};
 
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
 		sigaction(signals[i], &sa, NULL);
 }
 
@@ -165,7 +167,7 @@ int screen_key(void)
 	/* Repaint everything on ^L, and after a resize, as terminals differ in what they keep. */
 	if (key == 'L' - '@' || key == KEY_RESIZE)
 		clearok(curscr, TRUE);
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (keys[i].curses == key)
 			return keys[i].key;
 	return key < 256 ? key : SCREEN_RESIZED;

@@ -18,6 +18,7 @@
 #include "cli/screen/live_data.h"
 #include "cli/screen/screen.h"
 #include "cli/table.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
@@ -155,7 +156,7 @@ static void on_key(struct top *t, int key)
 		     {'D', "-demand"}, {'N', "node"}, {'J', "job"}};
 	int page = t->grid.rows > 4 ? (int)t->grid.rows - 4 : 1;
 
-	for (size_t i = 0; i < sizeof(sorts) / sizeof(*sorts); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(sorts); i++)
 		if (key == sorts[i].key)
 			t->sort = sorts[i].sort;
 	switch (key) {

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
 #include "common/config/quantity.h"
@@ -271,7 +272,7 @@ static int set_level(struct reader *r, const struct key *k, const char *value)
 		      {"warn", 4},  {"info", 6}, {"debug", 7}};
 	char number[2] = "";
 
-	for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(levels); i++) {
 		number[0] = (char)('0' + levels[i].level);
 		if (strcasecmp(value, levels[i].name) != 0 && strcmp(value, number) != 0)
 			continue;
@@ -348,7 +349,7 @@ static const struct key keys[] = {
 	{"log", "level", set_level, 0, 0, 0, 0},
 };
 
-#define KEYS (sizeof(keys) / sizeof(keys[0]))
+#define KEYS ARRAY_SIZE(keys)
 _Static_assert(KEYS <= KEYS_MAX, "reader.seen is too small");
 
 /* ------------------------------------------------------------------ lines */

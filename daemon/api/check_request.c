@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -145,7 +146,7 @@ static void list_processes(struct mosixd *d, FILE *f)
 					      "mosix-relay"};
 
 	fprintf(f, "%d - %s \n", (int)getpid(), program_invocation_name);
-	for (size_t i = 0; i < sizeof(helpers) / sizeof(*helpers); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(helpers); i++)
 		list_helper(d, f, helpers[i], helpers[i]);
 	list_helper(d, f, "mosix-spare", "mosix-guest");
 	for (const struct guest *g = guests_first(d); g; g = g->hh.next)

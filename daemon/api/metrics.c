@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -70,7 +71,7 @@ static void write_flags(struct metrics_write *w, uint32_t flags)
 
 	metrics_family(w, "mosix_node_flag", "gauge", NULL,
 		       "1 if the node advertises this flag, otherwise 0.");
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		metrics_sample(w, flags & names[i].flag ? 1 : 0, "", "flag", names[i].name);
 }
 

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -24,7 +25,7 @@ static const struct state_word {
 	{"balance-off", offsetof(struct admin_state, balance_off)},
 };
 
-#define WORDS (sizeof(words) / sizeof(words[0]))
+#define WORDS ARRAY_SIZE(words)
 
 static bool *setting_of(struct admin_state *k, const struct state_word *w)
 {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -40,7 +41,7 @@ int journal_init(void)
 	static const char *const kinds[] = {JOURNAL_JOBS, JOURNAL_GUESTS, JOURNAL_DETACHED};
 	int r = 0;
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds) && r == 0; i++)
+	for (size_t i = 0; i < ARRAY_SIZE(kinds) && r == 0; i++)
 		r = mkdir_p(kind_path(kinds[i]).s, 0700);
 	return r;
 }

@@ -2,6 +2,8 @@
 /* Maps a copy's state on the wire to that of the hand-over machines and back (copy_state.h). */
 #include "daemon/guests/copy_state.h"
 
+#include "common/array.h"
+
 static const struct {
 	Mosix__GuestState wire;
 	enum handover_copy copy;
@@ -15,7 +17,7 @@ static const struct {
 	{MOSIX__GUEST_STATE__GUEST_ENDED, HANDOVER_COPY_ENDED},
 };
 
-#define STATES (sizeof(states) / sizeof(*states))
+#define STATES ARRAY_SIZE(states)
 
 enum handover_copy copy_state(Mosix__GuestState state)
 {

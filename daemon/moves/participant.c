@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -305,7 +306,7 @@ static const struct guest_message {
 
 static const struct guest_message *find_message(uint16_t type)
 {
-	for (size_t i = 0; i < sizeof(guest_messages) / sizeof(guest_messages[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(guest_messages); i++)
 		if (guest_messages[i].type == type)
 			return &guest_messages[i];
 	return NULL;

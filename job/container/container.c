@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -289,7 +290,7 @@ static void copy_resolver(const char *run)
 		"/resolvconf/resolv.conf",
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
 		_cleanup_free_ char *text = NULL, *from = NULL, *to = NULL;
 		size_t len;
 

@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
@@ -61,7 +62,7 @@ static int protect_proc(void)
 		"proc/fs",  "proc/acpi",          "proc/scsi", "proc/asound",
 	};
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
 		if (mount(paths[i], paths[i], NULL, MS_BIND, NULL) < 0) {
 			if (errno == ENOENT)
 				continue;
@@ -299,7 +300,7 @@ static void explain_container(const struct container *c, uint32_t detail, int er
 	if (detail >= STEP_MOUNT && detail - STEP_MOUNT < c->mount_count)
 		err_sys(e, -error, "cannot mount the job's %s",
 			c->mounts[detail - STEP_MOUNT].mountpoint);
-	else if (detail < sizeof(texts) / sizeof(*texts) && texts[detail])
+	else if (detail < ARRAY_SIZE(texts) && texts[detail])
 		err_sys(e, -error, "%s", texts[detail]);
 	else
 		err_sys(e, -error, "cannot set up the job's container");

@@ -5,6 +5,7 @@
 #include <net/if.h>
 #include <sys/socket.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/interface.h"
@@ -48,7 +49,7 @@ int network_set_up(uint32_t address, uint32_t prefix, bool restoring, struct err
 	_cleanup_fd_ int tun = -1;
 	int r;
 
-	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
 		(void)net_setting_write(settings[i].name, settings[i].value);
 	tun = tun_open(DEVICE);
 	if (tun < 0)

@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -255,7 +256,7 @@ static void dispatch_daemon_message(struct guest *g, const struct chan_frame *f)
 			guest_link_frame(g, f);
 		return;
 	}
-	for (size_t i = 0; i < sizeof(handlers) / sizeof(*handlers); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(handlers); i++) {
 		_cleanup_(msg_freep) void *m = NULL;
 
 		if (handlers[i].type != f->type)

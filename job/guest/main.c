@@ -19,6 +19,7 @@
 #include <linux/ioprio.h>
 #include <linux/keyctl.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -84,7 +85,7 @@ static void survive_signals(void)
 
 	struct sigaction sa = {.sa_handler = do_nothing, .sa_flags = SA_RESTART};
 
-	for (size_t i = 0; i < sizeof(survived) / sizeof(*survived); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(survived); i++)
 		sigaction(survived[i], &sa, NULL);
 }
 

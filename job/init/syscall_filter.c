@@ -14,9 +14,9 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
+#include "common/array.h"
 #include "job/init/init.h"
 
-#define COUNT(a) (sizeof(a) / sizeof(*(a)))
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(v) BPF_STMT(BPF_RET | BPF_K, (v))
 /* Skip the next @n instructions if the loaded value equals @v, or unless it does. */
@@ -75,7 +75,7 @@ int init_install_filter(void)
 {
 	static const struct sock_filter head[] = {
 		LOAD(arch),
-		SKIP_UNLESS(AUDIT_ARCH_I386, 1 + COUNT(hide_i386)),
+		SKIP_UNLESS(AUDIT_ARCH_I386, 1 + ARRAY_SIZE(hide_i386)),
 		LOAD(nr),
 	};
 	static const struct sock_filter middle[] = {
@@ -92,14 +92,15 @@ int init_install_filter(void)
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0x40000000, 0, 1),
 		RETURN(SECCOMP_RET_ERRNO | ENOSYS),
 	};
-	struct sock_filter f[COUNT(head) + COUNT(middle) + COUNT(hide_i386) + COUNT(hide_native)];
+	struct sock_filter f[ARRAY_SIZE(head) + ARRAY_SIZE(middle) + ARRAY_SIZE(hide_i386) +
+			     ARRAY_SIZE(hide_native)];
 	struct sock_fprog prog = {.filter = f};
 	size_t n = 0;
 
-	n = append_instructions(f, n, head, COUNT(head));
-	n = append_instructions(f, n, hide_i386, COUNT(hide_i386));
-	n = append_instructions(f, n, middle, COUNT(middle));
-	n = append_instructions(f, n, hide_native, COUNT(hide_native));
+	n = append_instructions(f, n, head, ARRAY_SIZE(head));
+	n = append_instructions(f, n, hide_i386, ARRAY_SIZE(hide_i386));
+	n = append_instructions(f, n, middle, ARRAY_SIZE(middle));
+	n = append_instructions(f, n, hide_native, ARRAY_SIZE(hide_native));
 	prog.len = (unsigned short)n;
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		return -errno;

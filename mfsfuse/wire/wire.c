@@ -8,6 +8,8 @@
 #include <assert.h>
 #include <errno.h>
 
+#include "common/array.h"
+
 static_assert(sizeof(struct mfs_fh) == MFS_FH_SIZE, "a handle has no holes");
 
 /* ------------------------------------------------------------------ cursors */
@@ -278,7 +280,7 @@ void mfs_put_statfs(struct mfs_out *o, const struct mfs_statfs *s)
 	const uint64_t v[] = {s->bsize, s->frsize, s->blocks, s->bfree,   s->bavail,
 			      s->files, s->ffree,  s->favail, s->namemax, s->flag};
 
-	for (size_t i = 0; i < sizeof(v) / sizeof(v[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(v); i++)
 		mfs_put_u64(o, v[i]);
 }
 
@@ -287,7 +289,7 @@ void mfs_get_statfs(struct mfs_in *in, struct mfs_statfs *s)
 	uint64_t *v[] = {&s->bsize, &s->frsize, &s->blocks, &s->bfree,   &s->bavail,
 			 &s->files, &s->ffree,  &s->favail, &s->namemax, &s->flag};
 
-	for (size_t i = 0; i < sizeof(v) / sizeof(v[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(v); i++)
 		*v[i] = mfs_get_u64(in);
 }
 

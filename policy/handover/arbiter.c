@@ -4,6 +4,7 @@
  * presumes abort: only a COMMIT must be remembered, and it reaches the journal before any node
  * hears of it.
  */
+#include "common/array.h"
 #include "policy/handover/table.h"
 
 static const struct handover_state states[ARBITER_STATES] = {
@@ -153,5 +154,5 @@ const struct handover_table handover_arbiter_table = {
 	.states = states,
 	.state_count = ARBITER_STATES,
 	.rows = rows,
-	.row_count = sizeof(rows) / sizeof(rows[0]),
+	.row_count = ARRAY_SIZE(rows),
 };

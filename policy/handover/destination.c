@@ -4,6 +4,7 @@
  * copy by itself, and does so as soon as it cannot reach home. After the vote the copy stays frozen
  * until home has decided.
  */
+#include "common/array.h"
 #include "policy/handover/table.h"
 
 static const struct handover_state states[DESTINATION_STATES] = {
@@ -79,5 +80,5 @@ const struct handover_table handover_destination_table = {
 	.states = states,
 	.state_count = DESTINATION_STATES,
 	.rows = rows,
-	.row_count = sizeof(rows) / sizeof(rows[0]),
+	.row_count = ARRAY_SIZE(rows),
 };

@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "common/array.h"
 #include "policy/handover/table.h"
 
 static bool is_same_move(const struct handover *m, const struct handover_event *ev)
@@ -117,7 +118,7 @@ static enum handover_trigger guest_trigger(const struct handover_event *ev)
 		[HANDOVER_GUEST_DIED] = TRIGGER_GUEST_DIED,
 	};
 
-	assert(ev->guest < sizeof(triggers) / sizeof(triggers[0]));
+	assert(ev->guest < ARRAY_SIZE(triggers));
 	return triggers[ev->guest];
 }
 

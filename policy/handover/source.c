@@ -4,6 +4,7 @@
  * itself, and does so as soon as it cannot reach home. After the vote the copy stays frozen until
  * home has decided.
  */
+#include "common/array.h"
 #include "policy/handover/table.h"
 
 static const struct handover_state states[SOURCE_STATES] = {
@@ -59,5 +60,5 @@ const struct handover_table handover_source_table = {
 	.states = states,
 	.state_count = SOURCE_STATES,
 	.rows = rows,
-	.row_count = sizeof(rows) / sizeof(rows[0]),
+	.row_count = ARRAY_SIZE(rows),
 };

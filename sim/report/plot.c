@@ -4,6 +4,7 @@
 #include <math.h>
 #include <sys/stat.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "sim/report/plot_svg.h"
 #include "sim/report/report.h"
@@ -141,7 +142,7 @@ int report_plots(const struct report *r, const char *dir, struct err *e)
 
 	if (mkdir(dir, 0777) < 0 && errno != EEXIST)
 		return err_sys(e, -errno, "the directory %s cannot be created", dir);
-	for (size_t i = 0; i < sizeof(charts) / sizeof(charts[0]) && !n; i++)
+	for (size_t i = 0; i < ARRAY_SIZE(charts) && !n; i++)
 		n = write_chart(r, dir, charts[i].name, charts[i].draw, e);
 	return n;
 }

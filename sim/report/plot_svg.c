@@ -8,6 +8,8 @@
 #include <math.h>
 #include <stddef.h>
 
+#include "common/array.h"
+
 #define WIDTH 900.0
 #define HEIGHT 520.0
 #define LEFT 70.0
@@ -23,7 +25,7 @@ static const char *const colours[] = {
 
 static const char *colour(uint32_t i)
 {
-	return colours[i % (sizeof(colours) / sizeof(colours[0]))];
+	return colours[i % (ARRAY_SIZE(colours))];
 }
 
 static double axis_position(const struct axis *a, double v)

@@ -12,10 +12,11 @@
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/image_directory.h"
+#include "common/array.h"
 
 static const char *const names[] = {"remap-fpath.img", "files.img", "mountpoints-1.img",
 				    "ghost-file-1.img", "ghost-file-2.img"};
-#define NAME_COUNT (sizeof(names) / sizeof(*names))
+#define NAME_COUNT ARRAY_SIZE(names)
 
 static bool prepare(int dir)
 {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "test/sim/world.h"
 
 static bool spend(uint8_t *budget)
@@ -418,7 +419,7 @@ bool act_work(struct world *w)
 		ACT_STALE,   ACT_TO_NODE,     ACT_TO_HOME,     ACT_PROGRESS,
 	};
 
-	for (size_t k = 0; k < sizeof(order) / sizeof(order[0]); k++)
+	for (size_t k = 0; k < ARRAY_SIZE(order); k++)
 		for (uint8_t node = 0; node < NODES; node++)
 			for (uint8_t what = 0; what < SLOTS; what++)
 				if (act_do(w, (struct act){(uint8_t)order[k], node, what}))

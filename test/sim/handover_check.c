@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "policy/handover/table.h"
 #include "test/sim/explore.h"
 #include "test/sim/mutants.h"
@@ -56,7 +57,7 @@ static const struct scene scenes[] = {
 	 MANY},
 };
 
-#define SCENES (sizeof(scenes) / sizeof(scenes[0]))
+#define SCENES ARRAY_SIZE(scenes)
 
 static struct sim_msg first_message(enum handover_msg msg, uint8_t flags)
 {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "test/sim/world.h"
 
 #define REST_STEPS 600
@@ -112,7 +113,7 @@ void judge_forget(void)
 
 static uint64_t *cache_slot(uint64_t hash)
 {
-	return &rested[hash & (sizeof(rested) / sizeof(rested[0]) - 1)];
+	return &rested[hash & (ARRAY_SIZE(rested) - 1)];
 }
 
 static void remember_path(const uint64_t *way, size_t count)

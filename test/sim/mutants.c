@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "common/array.h"
 #include "policy/handover/table.h"
 
 #define ROWS_MAX 64
@@ -98,7 +99,7 @@ static const struct mutant mutants[] = {
 	 ROW(ARB(KILLING), ON(READY) | ON(QUERY_D), OVER, HANDOVER_SAME, OP_COMMIT_D)},
 };
 
-const size_t mutant_count = sizeof(mutants) / sizeof(mutants[0]);
+const size_t mutant_count = ARRAY_SIZE(mutants);
 
 static size_t chosen = MUTANT_NONE;
 static struct handover_row rows[ROWS_MAX];

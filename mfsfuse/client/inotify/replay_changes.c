@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/client/inotify/scan_and_replay.h"
@@ -46,7 +47,7 @@ static void create_name(int dir, const char *name, bool is_dir)
 		(void)mkdirat(dir, name, 0700);
 		return;
 	}
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
 		if (mknodat(dir, name, types[i] | 0600, 0) == 0 || errno != ENOTSUP)
 			return;
 	}

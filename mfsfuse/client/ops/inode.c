@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -406,7 +407,7 @@ static uint32_t setattr_mask(int to_set)
 	};
 	uint32_t valid = 0;
 
-	for (size_t i = 0; i < sizeof(map) / sizeof(map[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(map); i++) {
 		if (to_set & map[i].fuse)
 			valid |= map[i].mfs;
 	}

@@ -15,6 +15,7 @@
 #include <sys/fanotify.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
 #include "mfsfuse/server/signals.h"
@@ -89,7 +90,7 @@ bool lease_is_system_file(int fd)
 	/* The kernel reports "/" for a file whose path it does not know. */
 	if (readlink(fd_path(fd).s, path, sizeof(path) - 1) <= 1)
 		return true;
-	for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
 		if (strncmp(path, folders[i], strlen(folders[i])) == 0)
 			return true;
 	}

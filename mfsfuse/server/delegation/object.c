@@ -14,6 +14,7 @@
 #include <time.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -34,7 +35,7 @@ static bool is_watchable_fs(long type)
 		0x9123683e /* btrfs */, 0xf2f52010 /* f2fs */,
 	};
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
 		if (type == good[i])
 			return true;
 	}

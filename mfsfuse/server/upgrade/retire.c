@@ -21,6 +21,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -46,7 +47,7 @@ static bool has_handles(int fd)
 
 	if (fstatfs(fd, &fs) < 0)
 		return false;
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
 		if (fs.f_type == types[i])
 			return true;
 	return false;
@@ -111,7 +112,7 @@ static bool is_waiting_call(long number)
 		SYS_restart_syscall, SYS_rt_sigtimedwait,
 	};
 
-	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++)
 		if (number == calls[i])
 			return true;
 	return false;

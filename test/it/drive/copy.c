@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
@@ -67,7 +68,7 @@ static void make_dev(const char *dir)
 
 	make_fs("tmpfs", dir, "mode=755");
 	umask(0);
-	for (size_t i = 0; i < sizeof(nodes) / sizeof(*nodes); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(nodes); i++) {
 		snprintf(path, sizeof(path), "%s/%s", dir, nodes[i].name);
 		check(mknod(path, S_IFCHR | 0666, makedev(nodes[i].major, nodes[i].minor)), "mknod",
 		      path);
@@ -95,7 +96,7 @@ static bool is_own_tree(const char *point)
 {
 	static const char *const trees[] = {"/proc", "/sys", "/dev", "/run"};
 
-	for (size_t i = 0; i < sizeof(trees) / sizeof(*trees); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(trees); i++) {
 		size_t n = strlen(trees[i]);
 
 		if (strncmp(point, trees[i], n) == 0 && (!point[n] || point[n] == '/'))

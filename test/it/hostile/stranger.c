@@ -21,6 +21,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -325,7 +326,7 @@ static void oversize(const struct target *t)
 	_cleanup_free_ uint8_t *body = calloc(1, 65537);
 	size_t got;
 
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
 		struct stream *s = dial_secure(t);
 
 		/* The daemon may disconnect before everything is sent. */
@@ -399,7 +400,7 @@ int main(int argc, char **argv)
 		count = (unsigned int)strtoul(argv[6], NULL, 10);
 	if (t.where[0] != '/' && key_load(CONF_KEY, t.cluster, &e) < 0)
 		die("%s", e.text);
-	for (size_t i = 0; i < sizeof(tests) / sizeof(*tests); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(tests); i++) {
 		if (!strcmp(tests[i].name, argv[3])) {
 			tests[i].run(&t);
 			return 0;

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/wire/wire.h"
@@ -138,7 +139,7 @@ static void put_chunk(struct out *o, const ProtobufCFieldDescriptor *f, int dept
 	if (f->type == PROTOBUF_C_TYPE_MESSAGE && depth < 5) {
 		put_wild(&in, f->descriptor, depth + 1);
 	} else if (random_below(2)) {
-		const char *w = words[random_below(sizeof(words) / sizeof(*words))];
+		const char *w = words[random_below(ARRAY_SIZE(words))];
 
 		put(&in, w, strlen(w));
 	} else {
@@ -358,7 +359,7 @@ static size_t wild_request(uint8_t *buf)
 		random_bytes(h.node.data, h.node.len);
 	}
 	for (uint32_t i = random_below(4); i > 0; i--) {
-		const char *name = names[random_below(sizeof(names) / sizeof(*names))];
+		const char *name = names[random_below(ARRAY_SIZE(names))];
 
 		if (random_below(2))
 			mfs_put_string(&o, name, strlen(name));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the parser of /proc/cpuinfo, and the check that the CPU of a node suits a job. */
 #include "ckpt/process/cpu_features.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 static struct cpu parse(const char *text)
@@ -55,7 +56,7 @@ static void test_parse_nothing(void **state)
 	static const char *const bad[] = {"", "processor: 0\n", "vmx flags\t: a b\n", "flags"};
 	struct cpu c = {.flag_count = 77};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_int_equal(cpu_parse(&c, bad[i]), -EBADMSG);
 	assert_int_equal(c.flag_count, 77);
 }

@@ -7,6 +7,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "common/array.h"
 #include "common/net/message.h"
 #include "test/unit/harness.h"
 
@@ -143,11 +144,11 @@ static void test_which_calls(void **state)
 	static const long no[] = {SYS_pause, SYS_connect, SYS_wait4, -1};
 	struct parts p;
 
-	for (size_t i = 0; i < sizeof(yes) / sizeof(*yes); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(yes); i++) {
 		make_core(&p, (uint64_t)yes[i], -EINTR);
 		assert_int_equal(fixes(&p), 1);
 	}
-	for (size_t i = 0; i < sizeof(no) / sizeof(*no); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(no); i++) {
 		make_core(&p, (uint64_t)no[i], -EINTR);
 		assert_int_equal(fixes(&p), 0);
 	}
@@ -350,9 +351,9 @@ static void test_names(void **state)
 					  "core-123456789012345678901.img",
 					  "pages-000000000000000000000000000000000000000.img"};
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
 		assert_true(images_is_image_name(good[i]));
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_false(images_is_image_name(bad[i]));
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/state/inotify_queue.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 struct world {
@@ -116,8 +117,8 @@ static void test_every_kind(void **state)
 			{dir, IN_DELETE | IN_ISDIR, 0, "gone"},
 		};
 
-		put(&w, events, sizeof(events) / sizeof(*events));
-		expect(&w, events, sizeof(events) / sizeof(*events));
+		put(&w, events, ARRAY_SIZE(events));
+		expect(&w, events, ARRAY_SIZE(events));
 	}
 	end_world(&w);
 }

@@ -14,6 +14,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/memory/rseq.h"
 #include "ckpt/transfer/transfer.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 #define AREA (4u << 20)
@@ -200,7 +201,7 @@ static void scattered_pages_are_found_once(void **state)
 	static const size_t counts[] = {511, 512, 513, 700, 1024, 1025, 1800};
 	const int pagemap = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
 
-	for (size_t k = 0; k < sizeof(counts) / sizeof(*counts); k++) {
+	for (size_t k = 0; k < ARRAY_SIZE(counts); k++) {
 		const size_t size = 2 * counts[k] * PAGE_SIZE;
 		char *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1,
 			       0);

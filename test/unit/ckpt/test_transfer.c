@@ -10,6 +10,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/engine/engine.h"
 #include "ckpt/transfer/transfer.h"
+#include "common/array.h"
 #include "common/fd.h"
 #include "test/unit/harness.h"
 
@@ -371,7 +372,7 @@ static void test_hostile(void **state)
 		end_of_none,  done_with_open_file, after_done,     an_answer};
 
 	assert_int_equal(receiver_result(all_good), XFER_GOT_ALL);
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_int_equal(receiver_result(bad[i]), -EPROTO);
 	assert_int_equal(receiver_result(wrong_size), -EBADMSG);
 	assert_int_equal(receiver_result(wrong_hash), -EBADMSG);

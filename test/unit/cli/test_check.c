@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which problems mosixctl check finds in the nodes' reports. */
 #include "cli/ctl/check/judge.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 #define NODES 3
@@ -230,7 +231,7 @@ static void malformed_reports(void **state)
 		"\"time_ms\":-9223372036854775807}",
 	};
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
 		json_decref(nodes[1].report);
 		nodes[1].report = json_loads(texts[i], 0, NULL);
 		assert_non_null(nodes[1].report);

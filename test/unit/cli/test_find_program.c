@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/run/find_program.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 static char base[] = "/tmp/find-program.XXXXXX";
@@ -86,7 +87,7 @@ static int teardown(void **state)
 {
 	static const char *const files[] = {"a/prog", "b/prog", "a/plain", "b/plain", "here"};
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
 		unlink(files[i]);
 	rmdir("a/dir");
 	rmdir("a");

@@ -5,6 +5,7 @@
 
 #include "cli/make/environment.h"
 #include "cli/make/recipe_line.h"
+#include "common/array.h"
 #include "test/unit/harness.h"
 
 static enum make_line kind_of(const char *script, const char *patterns)
@@ -27,7 +28,7 @@ static void test_light(void **state)
 		"",
 	};
 
-	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_LIGHT);
 }
 
@@ -49,7 +50,7 @@ static void test_jobs(void **state)
 		"echo \"unended `",
 	};
 
-	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_JOB);
 }
 
@@ -63,7 +64,7 @@ static void test_sub_makes(void **state)
 		"x=$(make -s print)",
 	};
 
-	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
 		assert_int_equal(kind_of(lines[i], NULL), MAKE_LINE_MAKE);
 	assert_int_equal(kind_of("makeinfo x; ./make-all; cmake .", NULL), MAKE_LINE_JOB);
 }
@@ -117,9 +118,9 @@ static void test_compilers(void **state)
 					     "x86_64-linux-gnu-gcc-14"};
 	static const char *const others[] = {"gcc-ar", "ld", "sort", "ccache", "cpp-gccx", "-", ""};
 
-	for (size_t i = 0; i < sizeof(direct) / sizeof(*direct); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(direct); i++)
 		assert_true(make_line_compiles((char *const[]){(char *)direct[i], NULL}));
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		assert_false(make_line_compiles((char *const[]){(char *)others[i], NULL}));
 	assert_true(compiles("set -e; echo CC; cd x && gcc -c x.c; mv x.o y.o"));
 	assert_false(compiles("gcc -E x.c | sort >y"));
@@ -209,7 +210,7 @@ static void test_jobserver(void **state)
 		{"MAKEFLAGS= --no-print-directory -j8", " --no-print-directory"},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		const char *const env[] = {cases[i].flags, NULL};
 
 		check(env, MAKE_ENV_NO_JOBSERVER, "MAKEFLAGS", cases[i].want);

@@ -4,6 +4,7 @@
 
 #include "cli/screen/mon.h"
 #include "cli/screen/screen.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "policy/balance/facts.h"
@@ -318,7 +319,7 @@ static void test_sizes(void **state)
 	static const size_t counts[] = {0, 1, 2, 8, 200};
 	struct mon m;
 
-	for (size_t c = 0; c < sizeof(counts) / sizeof(*counts); c++) {
+	for (size_t c = 0; c < ARRAY_SIZE(counts); c++) {
 		set_up(&m, counts[c]);
 		for (unsigned int size = 0; size < 60; size++) {
 			for (enum mon_view v = MON_LOAD; v <= MON_HELP; v++) {

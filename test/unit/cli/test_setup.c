@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "cli/ctl/setup/setup.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "test/unit/harness.h"
@@ -142,7 +143,7 @@ static void letters(void **state)
 	assert_string_equal(l.seeds, "10.0.0.1:7251, 10.0.0.2");
 	assert_null(l.map);
 	letter_done(&l);
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		assert_true(letter_read(bad[i], &l, &e) < 0);
 		assert_non_null(strstr(e.text, "version"));
 	}

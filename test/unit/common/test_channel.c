@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <poll.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/channel.h"
@@ -367,7 +368,7 @@ static void test_bad_headers(void **state)
 		{0, CHAN_FLAG_FD}, {1, CHAN_FLAG_FD | 4},
 	};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		uint8_t bytes[2 * CHAN_HEADER];
 		struct chan_frame f;
 		int peer;

@@ -2,6 +2,7 @@
 /* Tests the cluster key's file and the keys that are derived from it. */
 #include <sys/stat.h>
 
+#include "common/array.h"
 #include "common/net/cluster_key.h"
 #include "test/unit/harness.h"
 
@@ -40,7 +41,7 @@ static void test_as_typed(void **state)
 	};
 	struct err e;
 
-	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		uint8_t key[KEY_SIZE] = {0};
 
 		if (load(same[i], 0600, key, &e) < 0)
@@ -56,7 +57,7 @@ static void test_modes(void **state)
 	uint8_t key[KEY_SIZE] = {7};
 	struct err e;
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		assert_int_equal(load(HEX "\n", bad[i], key, &e), -EACCES);
 		assert_non_null(strstr(e.text, "chmod 600"));
 		assert_int_equal(key[0], 7);
@@ -96,7 +97,7 @@ static void test_bad_files(void **state)
 	uint8_t key[KEY_SIZE] = {7};
 	struct err e;
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		assert_int_equal(load(bad[i], 0600, key, &e), -EINVAL);
 		assert_non_null(strstr(e.text, i == UTF16 ? "UTF-16" : "64 hexadecimal digits"));
 		/* The message must not reveal the file's contents. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests error messages, job numbers and the preamble. */
+#include "common/array.h"
 #include "common/err.h"
 #include "common/job_id.h"
 #include "common/net/preamble.h"
@@ -72,7 +73,7 @@ static void test_jobid_bad(void **state)
 	};
 	uint64_t job = 7;
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_int_equal(jobid_parse(bad[i], &job), -EINVAL);
 	assert_int_equal(job, 7);
 }

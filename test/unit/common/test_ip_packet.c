@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests reading and writing IP packets, and checks their checksums as a receiver would. */
+#include "common/array.h"
 #include "common/net/ip_packet.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
@@ -154,7 +155,7 @@ static void test_odd_headers(void **state)
 		{AF_INET6, 6, IPPROTO_FRAGMENT, true},
 	};
 
-	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
 		struct ip_packet p = random_packet(changes[i].family, IPPROTO_TCP, 0), back;
 		size_t len;
 

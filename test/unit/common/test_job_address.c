@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests pools, and the two forms of a job's address. */
+#include "common/array.h"
 #include "common/net/flow.h"
 #include "common/net/job_address.h"
 #include "policy/random.h"
@@ -17,7 +18,7 @@ static void test_addresses(void **state)
 	assert_string_equal(job_address_text(0x0ad50002, AF_INET6).s, "fd6d:6f73:6978::ad5:2");
 	assert_int_equal(job_address_of(&v6), 0x0ad50002);
 	assert_int_equal(job_address_of(&v4), 0x0ad50002);
-	for (size_t i = 0; i < sizeof(foreign) / sizeof(*foreign); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(foreign); i++) {
 		assert_int_equal(inet_pton(AF_INET6, foreign[i], &a), 1);
 		assert_int_equal(job_address_of(&a), 0);
 	}
@@ -73,7 +74,7 @@ static void test_bad_pools(void **state)
 	};
 	struct pool p = {1, 2};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (pool_parse(bad[i], &p))
 			fail_msg("'%s' was accepted", bad[i]);
 	assert_true(p.base == 1 && p.prefix == 2);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that join tokens are accepted however people type them, and that other text is refused. */
+#include "common/array.h"
 #include "common/net/join_token.h"
 #include "test/unit/harness.h"
 
@@ -31,7 +32,7 @@ static void invalid_tokens_are_refused(void **state)
 	};
 	struct token t;
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
 		assert_int_equal(token_parse(texts[i], &t), -EINVAL);
 }
 

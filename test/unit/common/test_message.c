@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <sys/resource.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "proto/mosix.pb-c.h"
@@ -61,7 +62,7 @@ static void test_bad_bodies(void **state)
 		{11, {0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}},
 	};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_null(msg_unpack(&mosix__ping__descriptor, bad[i].bytes, bad[i].len));
 	assert_null(msg_unpack(&mosix__ping__descriptor, "", (size_t)CHAN_FRAME_MAX + 1));
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the notation of mosix-run -p, and the checks of a port that arrives in a message. */
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
@@ -27,7 +28,7 @@ static void test_notation(void **state)
 		{"80-81/udp", "0:80/udp 0:81/udp "},
 	};
 
-	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
 		EMPTY_NETWORK(n);
 		char text[256] = "", *end = text;
 		struct err e;
@@ -81,7 +82,7 @@ static void test_refusals(void **state)
 	};
 	char too_long[300] = "";
 
-	for (size_t i = 0; i < sizeof(malformed) / sizeof(*malformed); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(malformed); i++)
 		expect_refusal(malformed[i], "is not a port to publish");
 	memset(too_long, '0', sizeof(too_long) - 1);
 	too_long[126] = '1';

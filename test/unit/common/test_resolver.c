@@ -2,6 +2,7 @@
 /* Tests which name server the relay asks, and the resolv.conf that a job gets. */
 #include <arpa/inet.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/resolver.h"
 #include "test/unit/harness.h"
@@ -23,7 +24,7 @@ static void test_find_server(void **state)
 		 "::1"},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		char text[INET6_ADDRSTRLEN];
 		union socket_address a;
 		struct in6_addr ip;
@@ -58,7 +59,7 @@ static void test_rewrite(void **state)
 		{"nameserver ::ffff:127.0.0.1", "nameserver 10.213.0.1\n"},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *text = resolver_rewrite(cases[i][0], 0x0ad50001);
 
 		assert_string_equal(text, cases[i][1]);

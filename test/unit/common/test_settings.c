@@ -2,6 +2,7 @@
 /* Tests the parsers of mosixd.conf and mosix.map: values, and the messages for bad lines. */
 #include <arpa/inet.h>
 
+#include "common/array.h"
 #include "common/config/settings.h"
 #include "test/unit/harness.h"
 
@@ -70,7 +71,7 @@ static void test_conf_tree_lists(void **state)
 	char text[64];
 	struct conf c;
 
-	for (size_t i = 0; i < sizeof(same) / sizeof(*same); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		snprintf(text, sizeof(text), "[cluster]\nsame_trees = %s\n", same[i]);
 		assert_int_equal(load_conf(text, &c, NULL), 0);
 		assert_int_equal(c.same_count, 2);
@@ -129,7 +130,7 @@ static void test_map_ranges(void **state)
 	assert_string_equal(map_by_text(&m, "10.0.0.3")->name, "n3");
 	assert_string_equal(map_by_text(&m, "10.0.1.2")->name, "m8");
 	map_done(&m);
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		assert_int_equal(load_map(bad[i], &m, &e), -EINVAL);
 		check_message(&e, "m", 1, "");
 	}
@@ -243,7 +244,7 @@ static void test_conf_bad(void **state)
 	memset(long_line, 'x', sizeof(long_line));
 	memcpy(long_line, "[node]\nmap = /", 14);
 	long_line[sizeof(long_line) - 1] = '\0';
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		struct conf c, before;
 		struct err e = {""};
 
@@ -274,7 +275,7 @@ static void test_conf_as_typed(void **state)
 		"level = debug\n",
 	};
 
-	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		struct conf c;
 		struct err e = {""};
 
@@ -433,7 +434,7 @@ static void test_map_as_typed(void **state)
 		"10.0.0.1 1 a\n2 10.0.0.2 2 b\xc2\xa0\n",
 	};
 
-	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		struct map m;
 		struct err e = {""};
 
@@ -453,10 +454,10 @@ static void test_names(void **state)
 		"",      "home", "HOME", "all", "on",    "Off", "12", "3-5",      ".",    "..",
 		".home", "-n",   "a b",  "a/b", "a\xc3", "a,b", "\n", "10.0.0.1", "a\tb", "a\x7f"};
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
 		if (map_name_problem(good[i]))
 			fail_msg("%s: %s", good[i], map_name_problem(good[i]));
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (!map_name_problem(bad[i]))
 			fail_msg("%s is taken for a name", bad[i]);
 }
@@ -526,7 +527,7 @@ static void test_map_bad(void **state)
 		{"# nothing\n", "no node"},
 	};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		struct map m = {.count = 77};
 		struct err e = {""};
 
@@ -534,7 +535,7 @@ static void test_map_bad(void **state)
 		check_message(&e, "m", bad[i].line, bad[i].what);
 		assert_int_equal(m.count, 77);
 	}
-	for (size_t i = 0; i < sizeof(twice) / sizeof(twice[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(twice); i++) {
 		struct map m = {.count = 77};
 		struct err e = {""};
 

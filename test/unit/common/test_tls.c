@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/channel.h"
@@ -255,7 +256,7 @@ static void test_other_protocol(void **state)
 	static const char *const greetings[] = {"GET / HTTP/1.0\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n",
 						"\x16\x03\x01\xff\xff\x01\xff\xff\xff"};
 
-	for (size_t i = 0; i < sizeof(greetings) / sizeof(greetings[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(greetings); i++) {
 		_cleanup_(stream_freep) struct stream *s = NULL;
 		int fds[2], r;
 
@@ -390,7 +391,7 @@ int main(void)
 		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
 		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
 	};
-	enum { COUNT = sizeof(tests) / sizeof(*tests), PAIRS = sizeof(pairs) / sizeof(*pairs) };
+	enum { COUNT = ARRAY_SIZE(tests), PAIRS = ARRAY_SIZE(pairs) };
 	struct CMUnitTest all[PAIRS * COUNT];
 	char names[PAIRS * COUNT][64];
 

@@ -16,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <cmocka.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "job/link/endpoint.h"
 #include "job/link/fifo.h"
@@ -432,7 +433,7 @@ static void test_refuses_invalid_frames(void **state)
 		{.kind = LINK_HELLO, .len = 3},
 	};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_int_equal(endpoint_receive(p->deputy, &bad[i]), -EPROTO);
 }
 

@@ -2,6 +2,7 @@
 /* Tests which of a node's mounts belong to a job's tree. */
 #include <sys/stat.h>
 
+#include "common/array.h"
 #include "common/mount_point.h"
 #include "job/container/home_mounts.h"
 #include "test/unit/harness.h"
@@ -36,7 +37,7 @@ static void test_parse(void **state)
 	assert_int_equal(mfs.count, 1);
 	assert_string_equal(mfs.points[0], "/mfs");
 	mounts_done(&mfs);
-	assert_int_equal(m.count, sizeof(want) / sizeof(*want));
+	assert_int_equal(m.count, ARRAY_SIZE(want));
 	for (size_t i = 0; i < m.count; i++)
 		assert_string_equal(m.points[i], want[i]);
 	mounts_done(&m);
@@ -63,7 +64,7 @@ static void test_malformed_lines(void **state)
 	static const char *const bad[] = {"x\n", "1 2 3\n", "1 2 3 4 - x y z\n", "- - -\n"};
 	struct mounts m = {0}, mfs = {0};
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_int_equal(mounts_parse(&m, &mfs, bad[i], NULL), -EINVAL);
 	assert_null(m.points);
 	assert_int_equal(mounts_parse(&m, &mfs, "", NULL), 0);
@@ -93,9 +94,9 @@ static void test_valid(void **state)
 					  "/a/../b", "/..",  "/a/.",     "/proc",    "/proc/x",
 					  "/sys/fs", "/dev", "/dev/pts", "/run/user"};
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
 		assert_true(mount_point_is_valid(good[i]));
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_false(mount_point_is_valid(bad[i]));
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "mfsfuse/client/job_groups.h"
@@ -40,7 +41,7 @@ static void test_each_visits_all_jobs(void **state)
 
 	assert_non_null(mkdtemp(top));
 	snprintf(path, sizeof(path), "%s/", top);
-	for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
 		char group[128];
 
 		snprintf(group, sizeof(group), "%s%s", path, groups[i]);

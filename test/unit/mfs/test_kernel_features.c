@@ -3,6 +3,7 @@
  * Tests the kernel version checks of /mfs with the releases that fixed a bug and those just before
  * them.
  */
+#include "common/array.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "test/unit/harness.h"
 
@@ -19,9 +20,9 @@ static void test_kernels_that_resend(void **state)
 				       KERNEL(7, 0, 50),
 				       KERNEL(7, 1, 3)};
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
 		assert_true(kernel_resends(good[i]));
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		assert_false(kernel_resends(bad[i]));
 }
 

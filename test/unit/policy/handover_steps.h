@@ -6,6 +6,7 @@
 #ifndef MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
 #define MOSIX_TEST_UNIT_POLICY_HANDOVER_STEPS_H
 
+#include "common/array.h"
 #include "policy/handover/table.h"
 #include "test/unit/harness.h"
 
@@ -58,7 +59,7 @@ static const char *const guest_words[] = {
 
 static struct handover_event guest_event(const char *word)
 {
-	for (size_t i = 0; i < sizeof(guest_words) / sizeof(guest_words[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(guest_words); i++)
 		if (!strcmp(word, guest_words[i]))
 			return (struct handover_event){.kind = HANDOVER_GUEST, .guest = i};
 	fail_msg("no word of a guest: %s", word);
@@ -77,7 +78,7 @@ static struct handover_event event(const char *text)
 		ev.source = text[0] == 'S';
 		word = text + 2;
 	}
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
 		if (strcmp(word, words[i].word) != 0)
 			continue;
 		ev.kind = words[i].kind;

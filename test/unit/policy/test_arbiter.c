@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the arbiter's state machine row by row. The last test checks that no row was missed. */
+#include "common/array.h"
 #include "proto/mosix.pb-c.h"
 #include "test/unit/policy/handover_steps.h"
 
@@ -206,7 +207,7 @@ static void test_arbiter_unknown(void **state)
 	};
 	static const char *const asks[] = {"S dumped", "S query", "D ready", "D query"};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		for (size_t k = 0; k < 4; k++) {
 			handover_arbiter_init(&m, HOME, &ref, &cases[i].job, 0, 0);
 			step(asks[k], k < 2 ? cases[i].source : cases[i].destination, ARBITER_NONE);

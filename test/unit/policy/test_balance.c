@@ -2,6 +2,7 @@
 /* Tests the balancer's decisions to move jobs because of load or files. */
 #include <math.h>
 
+#include "common/array.h"
 #include "test/unit/policy/policy_world.h"
 
 static void test_nothing(void **state)
@@ -119,7 +120,7 @@ static void test_held(void **state)
 		{0, 0, 500, false, BALANCE_STAYS_RESIDENCY},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct world w;
 
 		world_init(&w, 4, 2);
@@ -338,7 +339,7 @@ static void test_excluded_nodes(void **state)
 					 NODE_OWNER_BUSY, NODE_MEMORY_LOW, NODE_NO_BALANCE};
 	struct world w;
 
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(flags); i++) {
 		world_init(&w, 3, 4);
 		w.nodes[1].flags = flags[i];
 		assert_true(world_decide(&w));

@@ -3,6 +3,7 @@
  * Tests eight balancers together. Each decides from gossip that is seconds old and from noisy
  * samples.
  */
+#include "common/array.h"
 #include "test/unit/policy/policy_world.h"
 
 enum { NODES = 8, JOBS = 64, MOVE_MS = 300, TURN_MS = 100 };
@@ -222,7 +223,7 @@ static void test_noise(void **state)
 	/* Even loads of one to three jobs per node, then uneven ones. */
 	static const uint32_t jobs[] = {8, 16, 24, 7, 9, 12, 4};
 
-	for (size_t k = 0; k < sizeof(jobs) / sizeof(jobs[0]); k++) {
+	for (size_t k = 0; k < ARRAY_SIZE(jobs); k++) {
 		struct cluster c;
 
 		cluster_init(&c, 1000);

@@ -2,6 +2,7 @@
 /* Tests the cost of a job on a node (policy/balance/cost.h). */
 #include <math.h>
 
+#include "common/array.h"
 #include "policy/balance/cost.h"
 #include "test/unit/policy/policy_world.h"
 
@@ -67,7 +68,7 @@ static void test_time(void **state)
 		{4, 1, 1, 1.25, 4}, {0.25, 1, 1, 4, 0}, {0.25, 1, 1, 8, 1}, {64, 0.5, 1, 2, 10},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct node_facts n = node(cases[i].cpus, cases[i].speed, cases[i].tasks);
 		struct cost_node c;
 

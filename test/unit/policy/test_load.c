@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the random number generator and the load index against exact values and at their limits. */
+#include "common/array.h"
 #include "policy/balance/load.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
@@ -76,7 +77,7 @@ static void test_views(void **state)
 	};
 	struct load_views v = {0};
 
-	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
 		load_sample(&v, steps[i].sample);
 		assert_int_equal(v.leaving, steps[i].leaving);
 		assert_int_equal(v.exporting, steps[i].exporting);

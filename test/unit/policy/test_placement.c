@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests where new jobs start, and whether a node accepts them. */
+#include "common/array.h"
 #include "test/unit/policy/policy_world.h"
 
 static struct place_request request(uint64_t job)
@@ -381,7 +382,7 @@ static void test_accept_limits(void **state)
 	struct world w;
 
 	j.home = 2;
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(flags); i++) {
 		world_init(&w, 4, 0);
 		assert_true(balance_accept(w.balance, &w.view, &j, 0));
 		w.self.flags = flags[i];

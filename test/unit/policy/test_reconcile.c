@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests home's verdicts on the copies that a node lists in a GuestList (policy/reconcile.h). */
+#include "common/array.h"
 #include "policy/reconcile.h"
 #include "test/unit/harness.h"
 
@@ -53,7 +54,7 @@ static const struct {
 
 static void test_verdicts(void **state)
 {
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct reconcile_guest guest = {
 			.job = JOB,
 			.gen = cases[i].gen,
@@ -189,7 +190,7 @@ static const struct {
 
 static void test_recall(void **state)
 {
-	for (size_t i = 0; i < sizeof(recalls) / sizeof(recalls[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(recalls); i++) {
 		int r = reconcile_find_true_copy(&job, recalls[i].found, recalls[i].count,
 						 recalls[i].all_told);
 

@@ -2,6 +2,7 @@
 /*
  * Tests that the table of messages is complete, strict, and consistent with the code that uses it.
  */
+#include "common/array.h"
 #include "common/net/channel.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
@@ -65,7 +66,7 @@ static void test_opening_messages(void **state)
 		{CONN_FROM_USER, {T(JOB_START), T(DEPUTY_HELLO), T(REQUEST)}},
 	};
 
-	for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(first); i++) {
 		for (uint16_t type = 0; type < 200; type++) {
 			bool want = false;
 
@@ -91,7 +92,7 @@ static void test_forbidden_senders(void **state)
 		T(RELAY_ROUTE),   T(RELAY_ACCEPT),
 	};
 
-	for (size_t i = 0; i < sizeof(daemons_only) / sizeof(daemons_only[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(daemons_only); i++) {
 		uint16_t type = daemons_only[i];
 
 		assert_int_equal(message_check(CONN_FROM_USER, PHASE_OPEN, type, 0), -EPROTO);

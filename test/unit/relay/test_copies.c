@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests what happens to the input and output of a copy during a move, and after it. */
+#include "common/array.h"
 #include "policy/random.h"
 #include "test/unit/relay/relay_world.h"
 
@@ -310,7 +311,7 @@ static void test_invalid_copies(void **state)
 	Mosix__RelayAttach m = MOSIX__RELAY_ATTACH__INIT;
 
 	m.job = jobid_make(1, 1);
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
 		m.address = invalid[i][0];
 		m.prefix = invalid[i][1];
 		assert_null(copy_new(&world.relay[1], &m));

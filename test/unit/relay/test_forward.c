@@ -2,6 +2,7 @@
 /* Tests the way of a packet: who gets it, who may send it, hints, and answers for ended jobs. */
 #include <netinet/ip6.h>
 
+#include "common/array.h"
 #include "test/unit/relay/relay_world.h"
 
 static void test_between_job_and_outside(void **state)
@@ -87,7 +88,7 @@ static void test_refused_packets(void **state)
 	struct guest *a = start_job(1, JOB_A, 2);
 
 	start_job(1, JOB_B, 2);
-	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
 		send_segment(a->device, refused[i][0], refused[i][1], 1);
 		assert_int_equal(world.relay[2].usage.refused, i + 1);
 	}

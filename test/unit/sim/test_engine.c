@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "sim/report/report.h"
 #include "sim/run.h"
 #include "test/unit/sim/sim_setting.h"
@@ -102,7 +103,7 @@ static void test_by_hand(void **state)
 		{"2", "1", "1500M", 100},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct sim_conf c = one_node(cases[i].cpus, "fixed:10", "once:2");
 		struct result r;
 
@@ -126,7 +127,7 @@ static void test_means(void **state)
 	struct random r;
 
 	random_seed(&r, 7);
-	for (size_t i = 0; i < sizeof(dists) / sizeof(dists[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(dists); i++) {
 		double sum = 0;
 		struct dist d;
 
@@ -144,7 +145,7 @@ static void test_bad_dists(void **state)
 					  "unknown:1", "exp:nan", "exp:inf",     "bpareto:1,5,2"};
 	struct dist d;
 
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (dist_parse(&d, bad[i], false))
 			fail_msg("\"%s\" was taken", bad[i]);
 	assert_true(dist_parse(&d, "bpareto:1.5,512K,2G", true));
@@ -244,7 +245,7 @@ static void test_bad_traces(void **state)
 
 	sim_conf_init(&c);
 	set(&c, "nodes", "8");
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		char path[] = "/tmp/mosix-sim-trace.XXXXXX";
 		int fd = mkstemp(path);
 		struct trace t;
@@ -276,7 +277,7 @@ static void test_bad_scenarios(void **state)
 
 	sim_conf_init(&c);
 	before = c;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		if (sim_conf_text(&c, "file", bad[i], &e) != -EINVAL)
 			fail_msg("taken: %s", bad[i]);
 		assert_memory_equal(&c, &before, sizeof(c));

@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "common/array.h"
 #include "sim/run.h"
 #include "test/unit/sim/sim_setting.h"
 
@@ -116,7 +117,7 @@ static void test_useless(void **state)
 		{"partition", "0.3", "drain", "-1", 12},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		uint64_t moves = 0, useless = 0;
 
 		for (uint64_t seed = 1; seed <= cases[i].seeds; seed++) {
@@ -313,7 +314,7 @@ static void test_gossip(void **state)
 	static const uint32_t sizes[] = {32, 64, 128, 200, 256};
 	double least = HUGE_VAL, most = 0;
 
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
 		double formula, bytes;
 		struct know_stats g = gossip(sizes[i], "real", &formula);
 		double age = g.age_sum / (double)g.age_count;
