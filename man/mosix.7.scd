@@ -90,6 +90,7 @@ refused move does not affect the job.
   it has not yet received;
 - a unix socket with an unread message that has credentials (SO_PASSCRED), that is an empty
   datagram in a socket pair, or that comes from a named socket which the job does not hold;
+- a unix socket that held an empty datagram at a checkpoint or failed move, until it is read empty;
 - a listening unix socket whose name was removed;
 - a unix socket whose other end is outside the job (connections to SSSD and winbind do not count,
   because the C library reconnects);

@@ -22,6 +22,9 @@
 /* Opens the file that a socket is bound to, with O_PATH. (linux/un.h conflicts with sys/un.h.) */
 #define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)
 
+#define HIDES_DATAGRAMS INT32_MAX /* the number of no CPU */
+#define HIDDEN_OBSTACLE "an empty datagram and all that came after it"
+
 #define PATH_OFFSET ((socklen_t)offsetof(struct sockaddr_un, sun_path))
 
 /* ------------------------------------------------------------------ names */
@@ -134,6 +137,22 @@ static ssize_t peek_header(int fd, struct name *ret_sender)
 	return len < 0 ? -errno : len;
 }
 
+/*
+ * With a peek offset, Linux shows each empty datagram only once in its life. A job that stays,
+ * after a checkpoint or a failed move, may so hold datagrams that no later move can see. The socket
+ * itself remembers that, in an option that means nothing to unix sockets and that criu does not
+ * carry.
+ */
+static bool may_hide_datagrams(int fd)
+{
+	return socket_get_int(fd, SOL_SOCKET, SO_INCOMING_CPU) == HIDES_DATAGRAMS;
+}
+
+static int set_hides_datagrams(int fd, bool hides)
+{
+	return socket_set_int(fd, SOL_SOCKET, SO_INCOMING_CPU, hides ? HIDES_DATAGRAMS : -1);
+}
+
 /* Describes a datagram that cannot move, or returns NULL. */
 static const char *obstacle(const struct job_sockets *s, int fd, const struct name *sender,
 			    ssize_t len)
@@ -154,6 +173,8 @@ const char *unix_datagrams_obstacle(const char *cgroup, int fd)
 	struct name sender;
 	const ssize_t len = has_datagram(fd) ? peek_header(fd, &sender) : -EAGAIN;
 
+	if (len >= 0 && may_hide_datagrams(fd))
+		return HIDDEN_OBSTACLE;
 	if (len < 0 || (is_named(&sender) && job_sockets_open_with_unix(&s, cgroup) < 0))
 		return NULL;
 	return obstacle(&s, fd, &sender, len);
@@ -189,8 +210,7 @@ static int append_datagram(const struct job_sockets *s, int fd, struct name *sen
  * Copies the queue of @fd, and leaves it as it is. Stops with -ENOTSUP and *@ret_obstacle at a
  * datagram that cannot move.
  *
- * With a peek offset, Linux shows each empty datagram only once in its life. So this reads the
- * first header without an offset.
+ * The first header is read without a peek offset, so an empty datagram there never hides.
  */
 static int copy_queue(const struct job_sockets *s, int fd, Sockets__Queue *to,
 		      const char **ret_obstacle)
@@ -199,14 +219,21 @@ static int copy_queue(const struct job_sockets *s, int fd, Sockets__Queue *to,
 	int r = socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, -1);
 	struct name sender;
 	ssize_t len = peek_header(fd, &sender);
+	bool hides = false;
 
 	if (r == 0)
+		r = set_hides_datagrams(fd, true); /* in case this process is killed */
+	if (r == 0)
 		r = socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, 0);
-	for (; r == 0 && len >= 0; len = peek_header(fd, &sender)) {
+	while (r == 0 && len >= 0) {
+		hides = hides || (!len && to->n_datagrams);
 		*ret_obstacle = obstacle(s, fd, &sender, len);
 		r = *ret_obstacle ? -ENOTSUP : append_datagram(s, fd, &sender, (size_t)len, to);
+		if (r == 0)
+			len = peek_header(fd, &sender);
 	}
 	(void)socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, offset);
+	(void)set_hides_datagrams(fd, hides);
 	return r < 0 || len == -EAGAIN ? r : (int)len;
 }
 
@@ -225,14 +252,17 @@ int unix_datagrams_read(const struct job_sockets *s, const struct job_socket *at
 {
 	_cleanup_(msg_freep) Sockets__Queue *q = NULL;
 	const char *what = NULL;
-	int r;
+	int r = 0;
 
 	if (!has_datagram(at->fd))
-		return 0;
+		return may_hide_datagrams(at->fd) ? set_hides_datagrams(at->fd, false) : 0;
 	q = queue_new(at);
-	r = q ? copy_queue(s, at->fd, q, &what) : -ENOMEM;
+	if (may_hide_datagrams(at->fd))
+		what = HIDDEN_OBSTACLE;
+	else
+		r = q ? copy_queue(s, at->fd, q, &what) : -ENOMEM;
 	if (what)
-		return err_set(e, r, "Process %d " UNIX_DATAGRAM_REASON, (int)at->pid, what,
+		return err_set(e, -ENOTSUP, "Process %d " UNIX_DATAGRAM_REASON, (int)at->pid, what,
 			       at->number);
 	if (r < 0 || !is_addressable(at->fd))
 		return r;

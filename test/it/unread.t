@@ -49,3 +49,21 @@ hidden() {
 	job_wait hidden 20
 }
 try "a job stays, unharmed, while it has a datagram whose sender cannot be restored" hidden
+
+# The first attempt looks at the queue, and Linux shows an empty datagram in it only once.
+second_attempt() { # NAME KIND COMMAND...
+	local name=$1
+	start "$name" "empty $2"
+	"${@:3}" "$name"
+	fails lab sh n1 mosixctl migrate "$(job_id "$name")" n2 2>"$test_tmp/second"
+	assert_match "$(<"$test_tmp/second")" 'has not yet read an empty datagram'
+	go "$name"
+	wait_for 20 lab sh n1 grep -q '^read$' "$job_base/work/$name/out"
+	lab sh n1 mosixctl migrate "$(job_id "$name")" n2
+	lab sh -u "$job_user" n1 touch "work/$name/again"
+	job_wait "$name" 20
+}
+is_saved() { lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id "$1")" "work/$1/saved"; }
+is_refused() { fails lab sh n1 mosixctl migrate "$(job_id "$1")" n2; }
+try "a move after a checkpoint loses no empty datagram" second_attempt after_saving named is_saved
+try "a move after a refused one loses no empty datagram" second_attempt after_refusal pair is_refused

@@ -137,5 +137,22 @@ def hidden():
     assert [server.recvfrom(1)[1] for _ in range(2)] == [None, "closed"]
 
 
+def empty(kind):
+    """Holds an empty datagram between two others, reads them, and waits for the file "again"."""
+    if kind == "pair":
+        server, client = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
+    else:
+        server, client = datagram_socket("server"), datagram_socket()
+        client.connect("server")
+    sent = [b"first", b"", b"last"]
+    for data in sent:
+        client.send(data)
+    gate()
+    assert [server.recv(10) for _ in sent] == sent
+    print("read", flush=True)
+    while not os.path.exists("again"):
+        select.select([], [], [], 0.05)
+
+
 if __name__ == "__main__":
-    {f.__name__: f for f in (connections, senders, unlinked, hidden)}[sys.argv[1]](*sys.argv[2:])
+    {f.__name__: f for f in (connections, senders, unlinked, hidden, empty)}[sys.argv[1]](*sys.argv[2:])
