@@ -16,30 +16,11 @@
 #define LOOPBACK_MS 5000 /* runs out only if a firewall drops packets on loopback */
 #define PORT_TRIES 100
 
-static struct tcp_info info_of(int fd)
-{
-	struct tcp_info info = {0};
-	socklen_t len = sizeof(info);
-
-	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
-	return info;
-}
-
-/* Unlike getpeername(), this still knows the peer after the end. Returns false if there was none.
- */
-static bool get_last_peer(int fd, union socket_address *ret)
-{
-	const bool ipv4 = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
-	socklen_t len = ipv4 ? sizeof(ret->in) : sizeof(ret->in6);
-
-	return getsockopt(fd, SOL_SOCKET, SO_PEERNAME, ret, &len) == 0;
-}
-
 bool connection_has_ended(int fd)
 {
 	union socket_address peer;
 
-	return info_of(fd).tcpi_state == TCP_CLOSE && get_last_peer(fd, &peer);
+	return socket_tcp_info(fd).tcpi_state == TCP_CLOSE && socket_last_peer(fd, &peer);
 }
 
 /* Returns POLLERR and POLLHUP as soon as @fd has one of them, or 0 after @ms. */
@@ -65,20 +46,19 @@ static ssize_t peek_from_start(int fd, void *data, size_t len)
 
 int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 {
-	const struct tcp_info info = info_of(at->fd);
 	Sockets__Ended m = SOCKETS__ENDED__INIT;
 	_cleanup_free_ uint8_t *data = NULL;
 	union socket_address peer;
 	struct flow f;
 
 	/* An open connection could end before criu looks at it, and would then lose its data. */
-	if (info.tcpi_state != TCP_CLOSE)
+	if (socket_tcp_info(at->fd).tcpi_state != TCP_CLOSE)
 		return err_set(
 			e, -ENOTSUP,
 			"Process %d has just made a TCP connection (descriptor %d): close it "
 			"or wait until it ends, or start the job with mosix-run --net.",
 			(int)at->pid, at->number);
-	if (!get_last_peer(at->fd, &peer) || socket_flow(at->fd, &f) < 0)
+	if (!socket_last_peer(at->fd, &peer) || socket_flow(at->fd, &f) < 0)
 		return 0;
 	f.remote = socket_address_ip(&peer);
 	f.remote_port = peer.in.sin_port;
@@ -87,7 +67,7 @@ int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 	m.pid = at->pid;
 	m.fd = at->number;
 	m.failed = errors_of(at->fd, 0) & POLLERR;
-	m.was_open = info.tcpi_rcv_space != 0; /* Linux sets it when a connection opens */
+	m.was_open = socket_was_open(at->fd);
 	m.data.len = socket_unread_bytes(at->fd);
 	if (m.data.len > UNREAD_INPUT_MAX)
 		return -EFBIG;

@@ -7,20 +7,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/ioctl.h>
+#include <string.h>
 
 #include "ckpt/sockets/sockets_priv.h"
+#include "ckpt/sockets/unread_input.h"
 #include "common/cleanup.h"
-
-/* The state is the first byte of struct tcp_info. */
-static uint8_t tcp_state(int fd)
-{
-	uint8_t state = 0;
-	socklen_t len = sizeof(state);
-
-	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &len);
-	return state;
-}
 
 int finished_read(const struct job_sockets *s, Sockets__State *to)
 {
@@ -29,12 +20,15 @@ int finished_read(const struct job_sockets *s, Sockets__State *to)
 	m.has_pid = m.has_fd = m.has_failed = true;
 	for (const struct job_socket *at = s->list; at < s->list + s->count; at++) {
 		struct pollfd p = {.fd = at->fd};
+		union socket_address peer;
 
-		if (!at->tcp || tcp_state(at->fd) != TCP_CLOSE)
+		if (!at->tcp || socket_tcp_info(at->fd).tcpi_state != TCP_CLOSE)
 			continue;
 		m.pid = at->pid;
 		m.fd = at->number;
 		m.failed = poll(&p, 1, 0) > 0 && p.revents & POLLERR;
+		m.peer = (ProtobufCBinaryData){socket_last_peer(at->fd, &peer), (uint8_t *)&peer};
+		m.has_peer = m.failed && m.peer.len && socket_was_open(at->fd);
 		if (!MSG_APPEND(to, finished, &m))
 			return -ENOMEM;
 	}
@@ -76,21 +70,19 @@ static int refuse_again(int fd)
 }
 
 /* Makes a closed socket an open connection with the same unread data, so that a RST can end it. */
-static int reopen_connection(int fd, size_t unread)
+static int reopen_connection(int fd, const union socket_address *peer, size_t unread)
 {
-	const bool ipv4 = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
-	_cleanup_free_ uint8_t *data = malloc(unread);
-	union socket_address peer;
-	socklen_t len = ipv4 ? sizeof(peer.in) : sizeof(peer.in6);
-	const ssize_t size = data ? recv(fd, data, unread, MSG_DONTWAIT) : -1;
+	_cleanup_free_ uint8_t *data = malloc(unread + 1);
+	ssize_t size = 0;
 
-	if (size < 0 || getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &len) < 0)
+	if (!data || (unread && (size = recv(fd, data, unread, MSG_DONTWAIT)) < 0))
 		return -errno;
 	socket_disconnect(fd);
 	/* The kernel resets the window's sequence number to 0, and criu needs the two to agree. */
 	if (socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0 ||
 	    socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, TCP_RECV_QUEUE) < 0 ||
-	    socket_set_int(fd, IPPROTO_TCP, TCP_QUEUE_SEQ, 0) < 0 || connect(fd, &peer.sa, len) < 0)
+	    socket_set_int(fd, IPPROTO_TCP, TCP_QUEUE_SEQ, 0) < 0 ||
+	    connect(fd, &peer->sa, sizeof(*peer)) < 0)
 		return -errno;
 	for (ssize_t done = 0, n; done < size; done += n) {
 		n = send(fd, data + done, (size_t)(size - done), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -101,13 +93,20 @@ static int reopen_connection(int fd, size_t unread)
 }
 
 /* Gives a closed socket an error again, which the job gets after the unread data. */
-static int fail_again(int fd)
+static int fail_again(int fd, const ProtobufCBinaryData *saved_peer)
 {
-	int unread = 0, r;
+	const size_t unread = socket_unread_bytes(fd);
+	union socket_address peer = {0};
+	int r;
 
-	if (ioctl(fd, FIONREAD, &unread) < 0 || unread <= 0)
+	if (saved_peer->len > sizeof(peer))
+		return -EBADMSG;
+	/* criu keeps the peer only with unread data, and an older source saves none. */
+	if (saved_peer->len)
+		memcpy(&peer, saved_peer->data, saved_peer->len);
+	else if (!unread || !socket_last_peer(fd, &peer))
 		return refuse_again(fd);
-	r = reopen_connection(fd, (size_t)unread);
+	r = reopen_connection(fd, &peer, unread);
 	return r < 0 ? r : finish_again(fd, true);
 }
 
@@ -121,10 +120,10 @@ int finished_put_back(const struct job_sockets *s, const Sockets__State *from)
 
 		if (!at || !at->tcp)
 			continue;
-		if (tcp_state(at->fd) != TCP_CLOSE)
+		if (socket_tcp_info(at->fd).tcpi_state != TCP_CLOSE)
 			r = finish_again(at->fd, m->failed);
 		else if (m->failed)
-			r = fail_again(at->fd);
+			r = fail_again(at->fd, &m->peer);
 		/* The peer may have reset the restored socket before it could be ended here. */
 		if (!m->failed)
 			(void)socket_get_int(at->fd, SOL_SOCKET, SO_ERROR);

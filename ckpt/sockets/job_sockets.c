@@ -50,6 +50,28 @@ void socket_disconnect(int fd)
 	(void)connect(fd, &none, sizeof(none));
 }
 
+struct tcp_info socket_tcp_info(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+
+	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+	return info;
+}
+
+bool socket_was_open(int fd)
+{
+	return socket_tcp_info(fd).tcpi_rcv_space != 0; /* Linux sets it when a connection opens */
+}
+
+socklen_t socket_last_peer(int fd, union socket_address *ret)
+{
+	const bool ipv4 = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
+	socklen_t len = ipv4 ? sizeof(ret->in) : sizeof(ret->in6);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERNAME, ret, &len) == 0 ? len : 0;
+}
+
 int socket_flow(int fd, struct flow *ret)
 {
 	union socket_address local = {0}, remote = {0};

@@ -49,6 +49,12 @@ int socket_set_int(int fd, int level, int name, int value);
 int socket_leave_repair(int fd, int how);
 /* Resets a TCP socket's connection, and discards its queues. */
 void socket_disconnect(int fd);
+/* Returns zeros on failure. */
+struct tcp_info socket_tcp_info(int fd);
+/* True if the TCP socket has, or has had, an open connection. */
+bool socket_was_open(int fd);
+/* Unlike getpeername(), this still knows the peer after the end. Returns its length, or 0. */
+socklen_t socket_last_peer(int fd, union socket_address *ret);
 /* Gets the addresses of a socket; the remote one is zero if it has none. */
 int socket_flow(int fd, struct flow *ret);
 

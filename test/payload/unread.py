@@ -59,9 +59,8 @@ def connections(address):
         ended_connection(address, data, False): (data, 0),
         ended_connection("::ffff:" + address, data, False): (data, 0),
         ended_connection(address, data, True): (data, errno.ECONNRESET),
+        ended_connection(address, b"", True): (b"", errno.ECONNRESET),
     }
-    if address != "127.0.0.1":  # in a job's own network, this error becomes ECONNREFUSED
-        wanted[ended_connection(address, b"", True)] = b"", errno.ECONNRESET
     on_loopback = ended_connection("127.0.0.2", b"", False)
     wanted[on_loopback] = b"", 0
     name = on_loopback.getsockname()
