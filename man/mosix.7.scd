@@ -145,9 +145,12 @@ A deleted file that is still open moves as a copy, which has a different inode n
 the job's user. If that user cannot create files in its directory, as with a library that an upgrade
 has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
 
-A TCP connection that has ended keeps its unread data and its outcome. Unless the job has its own
-network, its addresses become loopback addresses, and an error that the job has not collected becomes
-ECONNRESET or ECONNREFUSED. A unix socket whose name was removed no longer reports that name.
+A TCP connection that has ended keeps its unread data and its outcome. An error that the job has not
+collected becomes ECONNRESET or ECONNREFUSED. Unless the job has its own network, the addresses become
+loopback addresses. A unix socket whose name was removed no longer reports that name.
+
+*mosixctl migrate* and the destination's log warn when a deleted file, a connection of the node or a
+unix socket changes in one of these ways.
 
 If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
 only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals

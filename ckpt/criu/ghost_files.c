@@ -42,6 +42,7 @@ struct ghost {
 	uint32_t id;
 	bool is_directory;
 	bool goes_elsewhere;
+	bool is_adopted;
 	bool has_mount;
 	int32_t mount; /* of its first entry */
 	UT_hash_handle hh;
@@ -59,6 +60,7 @@ struct ghost_files {
 	struct use *uses;
 	char *paths;
 	size_t paths_len;
+	struct err warning; /* about one of the files that change */
 };
 
 /* The state of ghost_files_prepare(). */
@@ -164,8 +166,9 @@ static int find_ghost(struct preparation *p, uint32_t id, struct ghost **ret)
 	HASH_ADD(hh, p->files->ghosts, original, sizeof(g->original), g);
 	if (!g->hh.tbl)
 		return -ENOMEM;
+	g->is_adopted = adopt(head, &p->tree->user);
 	*ret = steal_ptr(g);
-	return adopt(head, &p->tree->user) ? write_head(p->images, id, head, fd, rest) : 0;
+	return (*ret)->is_adopted ? write_head(p->images, id, head, fd, rest) : 0;
 }
 
 static int add_use(ProtobufCMessage *m, void *arg)
@@ -264,7 +267,16 @@ static int set_name(ProtobufCMessage *m, void *arg)
 
 	if (!g)
 		return 0;
+	if (g->is_adopted && !*p->files->warning.text)
+		err_set(&p->files->warning, 0,
+			"The job's copy of the deleted file %s belongs to the job's user and "
+			"group.",
+			f->reg->name);
 	if (g->goes_elsewhere && p->shm_mount >= 0) {
+		err_set(&p->files->warning, 0,
+			"The job's copy of the deleted file %s lies below " GHOST_FILES_ELSEWHERE
+			" and belongs to the job's user.",
+			f->reg->name);
 		if (asprintf(&name, GHOST_FILES_ELSEWHERE "%s", f->reg->name) < 0)
 			return -ENOMEM;
 		free(f->reg->name);
@@ -345,6 +357,11 @@ const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len)
 {
 	*ret_len = g ? g->paths_len : 0;
 	return g ? g->paths : NULL;
+}
+
+const char *ghost_files_warning(const struct ghost_files *g)
+{
+	return g && *g->warning.text ? g->warning.text : NULL;
 }
 
 bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode)

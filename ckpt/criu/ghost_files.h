@@ -38,6 +38,8 @@ struct ghost_files *ghost_files_free(struct ghost_files *g);
  * (ckpt/engine/leftover_files.h).
  */
 const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len);
+/* Returns a sentence for the user if a copy has got another name or owner, or NULL. */
+const char *ghost_files_warning(const struct ghost_files *g);
 /* True if a deleted file had this inode number (common/file_identity.h) at the source. */
 bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode);
 

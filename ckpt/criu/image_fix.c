@@ -109,6 +109,19 @@ static bool relax_file_checks(Image__RegFile *f, const struct image_names *names
 	return true;
 }
 
+#define UNLINKED_NAME "/dev/shm/.mosix-unlinked."
+
+static bool has_removed_name(const Image__UnixSocket *s)
+{
+	return s && s->deleted && s->name.len;
+}
+
+static bool has_replaced_name(const Image__UnixSocket *s)
+{
+	return s->name.len > strlen(UNLINKED_NAME) &&
+	       memcmp(s->name.data, UNLINKED_NAME, strlen(UNLINKED_NAME)) == 0;
+}
+
 /*
  * Gives an unlinked datagram socket a name in /dev/shm that nothing else has. criu needs one to
  * connect the socket's clients, and unlinks it at once.
@@ -119,7 +132,7 @@ static bool replace_socket_name(Image__UnixSocket *s)
 	char *name;
 
 	if (s->type != SOCK_DGRAM || getrandom(&random, sizeof(random), 0) < 0 ||
-	    asprintf(&name, "/dev/shm/.mosix-unlinked.%016" PRIx64, random) < 0)
+	    asprintf(&name, UNLINKED_NAME "%016" PRIx64, random) < 0)
 		return false;
 	free(s->name.data);
 	s->name = (ProtobufCBinaryData){strlen(name) + 1, (uint8_t *)name};
@@ -130,7 +143,7 @@ static bool replace_socket_name(Image__UnixSocket *s)
 /* Drops the name of a socket that was unlinked: criu would remove any socket that has it now. */
 static bool drop_socket_name(Image__UnixSocket *s)
 {
-	if (!s || !s->deleted || !s->name.len)
+	if (!has_removed_name(s))
 		return false;
 	if (replace_socket_name(s))
 		return true;
@@ -246,28 +259,31 @@ int image_fix_files(const uint8_t *img, size_t len, const struct image_names *na
 }
 
 /*
- * Returns 1 if the entry is an inotify instance, 0, or -EBADMSG. An entry that is too long to
- * unpack counts as an instance with thousands of watches.
+ * Returns the entry's flags of enum image_content, or -EBADMSG. An entry that is too long to unpack
+ * counts as an inotify instance with thousands of watches.
  */
-static int is_inotify(const uint8_t *entry, size_t len)
+static int content_of(const uint8_t *entry, size_t len)
 {
 	_cleanup_(msg_freep) Image__File *f =
 		len > CHAN_FRAME_MAX ? NULL : msg_unpack(&image__file__descriptor, entry, len);
 
 	if (!f)
-		return len > CHAN_FRAME_MAX ? 1 : -EBADMSG;
-	return f->has_type && f->type == IMAGE_FILE_INOTIFY;
+		return len > CHAN_FRAME_MAX ? IMAGE_HAS_INOTIFY : -EBADMSG;
+	if (f->has_type && f->type == IMAGE_FILE_INOTIFY)
+		return IMAGE_HAS_INOTIFY;
+	return has_removed_name(f->usk) && !has_replaced_name(f->usk) ? IMAGE_HAS_UNLINKED_SOCKET
+								      : 0;
 }
 
-int image_has_inotify(const uint8_t *img, size_t len)
+int image_files_content(const uint8_t *img, size_t len)
 {
 	size_t pos = IMAGE_HEADER, size;
 	const uint8_t *entry;
 	int r = image_check(img, len, IMAGE_MAGIC_FILES), found = 0;
 
-	while (r == 0 && !found && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
-		found = is_inotify(entry, size);
-		r = 0;
+	while (r >= 0 && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
+		r = content_of(entry, size);
+		found |= r;
 	}
 	return r < 0 ? r : found;
 }

@@ -2,7 +2,7 @@
 /*
  * Corrects criu's image files where criu would lose state or refuse the restore: interrupted system
  * calls, timers, unlinked sockets, changed files and locks held at other nodes. The worker applies
- * these fixes between dump and restore. Also tells whether the job uses inotify(7).
+ * these fixes between dump and restore. Also tells which unusual kinds of file the job holds.
  */
 #ifndef MOSIX_CKPT_CRIU_IMAGE_FIX_H
 #define MOSIX_CKPT_CRIU_IMAGE_FIX_H
@@ -52,8 +52,13 @@ struct image_names {
 int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,
 		    size_t *ret_len);
 
-/* Returns 1 if files.img contains an inotify(7) instance, 0 if not, or -EBADMSG. */
-int image_has_inotify(const uint8_t *img, size_t len);
+enum image_content {
+	IMAGE_HAS_INOTIFY = 1,         /* an inotify(7) instance */
+	IMAGE_HAS_UNLINKED_SOCKET = 2, /* a unix socket whose name image_fix_files() will take */
+};
+
+/* Returns the flags of enum image_content for files.img, or -EBADMSG. */
+int image_files_content(const uint8_t *img, size_t len);
 
 /*
  * Appends entries to filelocks.img, or creates that image if @len is 0. Returns 0 with a new image

@@ -59,7 +59,7 @@ enum engine_role { ENGINE_SOURCE, ENGINE_DESTINATION };
 enum engine_event_kind {
 	/* The worker has started and criu is idle. */
 	ENGINE_READY = 1,
-	/* @bytes have been transferred so far. */
+	/* @bytes have been transferred so far; or, at the destination, @text is a warning. */
 	ENGINE_PROGRESS,
 	/* Source: the destination has all images. criu holds the job, and the cgroup is frozen. */
 	ENGINE_DUMPED,

@@ -124,12 +124,17 @@ static int play_refusal(const struct job_socket *at)
 	return r < 0 ? r : wait_for_end(at->fd);
 }
 
+static bool is_on_loopback(const struct flow *f)
+{
+	return address_is_loopback(&f->local) && address_is_loopback(&f->remote);
+}
+
 /* Opens a connection in repair mode, which sends nothing. Only loopback addresses are kept. */
 static int open_silently(const struct job_socket *at, struct flow f)
 {
 	union socket_address local, remote;
 
-	if (!address_is_loopback(&f.local) || !address_is_loopback(&f.remote))
+	if (!is_on_loopback(&f))
 		f.local = f.remote = loopback_for(at);
 	local = address_for(at, &f.local, f.local_port);
 	remote = address_for(at, &f.remote, f.remote_port);
@@ -188,6 +193,13 @@ static int play_reset(const struct job_socket *at, const Sockets__Ended *m)
 	if (r == 0)
 		r = socket_inject_flags(&f, TH_RST, received, 0);
 	return r < 0 ? r : wait_for_end(at->fd);
+}
+
+bool ended_may_change(const Sockets__Ended *m)
+{
+	struct flow f;
+
+	return m->failed || !m->was_open || state_flow(&m->flow, &f) < 0 || !is_on_loopback(&f);
 }
 
 int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)

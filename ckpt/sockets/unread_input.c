@@ -48,6 +48,18 @@ bool unread_input_has_connections(const ProtobufCBinaryData *saved)
 	return input && input->n_ended;
 }
 
+const char *unread_input_warning(const ProtobufCBinaryData *saved)
+{
+	_cleanup_(msg_freep) Sockets__Input *input = saved->len ? unpack(saved) : NULL;
+
+	for (size_t i = 0; input && i < input->n_ended; i++)
+		if (ended_may_change(input->ended[i]))
+			return "A TCP connection that has ended now reports loopback addresses, "
+			       "and "
+			       "ECONNRESET or ECONNREFUSED for any error.";
+	return NULL;
+}
+
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved)
 {
 	_cleanup_(job_sockets_close) struct job_sockets s = {0};

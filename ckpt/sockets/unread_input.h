@@ -32,6 +32,8 @@ int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData 
 		      struct err *e);
 /* True if criu must restore the job's TCP connections as sockets without addresses. */
 bool unread_input_has_connections(const ProtobufCBinaryData *saved);
+/* Returns a sentence for the user if the job can tell that a connection was restored, or NULL. */
+const char *unread_input_warning(const ProtobufCBinaryData *saved);
 /* Returns 0 or a negative errno. */
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved);
 

@@ -21,11 +21,13 @@
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -309,9 +311,27 @@ static int complete_restore(struct destination *d)
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
 	r = destination_compare_files(d);
-	if (r == 0 && d->has_inotify)
+	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)
 		r = tell_missed_events(d);
 	return r < 0 ? r : shorten_waits(d);
+}
+
+/* Tells the user what the job can see of this move, beyond what every move changes. */
+static int warn_of_changes(struct destination *d)
+{
+	const char *const warnings[] = {
+		ghost_files_warning(d->ghosts),
+		unread_input_warning(&d->extra->unread_input),
+		d->content & IMAGE_HAS_UNLINKED_SOCKET
+			? "A unix socket whose name was removed no longer reports that name."
+			: NULL,
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(warnings); i++)
+		if (warnings[i])
+			r = worker_warn(d->w, warnings[i]);
+	return r;
 }
 
 static int on_restored(struct destination *d)
@@ -319,6 +339,8 @@ static int on_restored(struct destination *d)
 	int r;
 
 	r = complete_restore(d);
+	if (r == 0)
+		r = warn_of_changes(d);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/restored");

@@ -40,7 +40,7 @@ struct destination {
 	struct file_user user; /* the job's; set with @cmd */
 	bool checkpoint;       /* the images come from a checkpoint */
 	Worker__Extra *extra;  /* set once all images have arrived */
-	bool has_inotify;      /* the job has an inotify instance */
+	int content;           /* enum image_content */
 	struct criu *criu;
 	struct ghost_files *ghosts;
 	bool restore_requested; /* criu was asked to restore the job */

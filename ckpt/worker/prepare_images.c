@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Adapts the received images in the destination's worker before criu reads them
- * (ckpt/criu/image_fix.h), and notes the job's rseq areas and use of inotify on the way.
+ * (ckpt/criu/image_fix.h), and notes the job's rseq areas and kinds of file on the way.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -38,12 +38,13 @@ static int fix_image(void *arg, const char *name)
 		return 0;
 	r = images_read(d->images_fd, name, IMAGE_FIX_MAX, &img, &len);
 	if (r == 0 && !core)
-		r = image_has_inotify(img, len);
+		r = image_files_content(img, len);
 	if (r == 0 && core)
 		r = rseq_find(&d->rseq, name, img, len);
 	if (r < 0)
 		return r;
-	d->has_inotify = d->has_inotify || r;
+	if (!core)
+		d->content = r;
 	r = core ? image_fix_core(img, len, &fixed, &fixed_len)
 		 : image_fix_files(img, len, d->extra->n_files ? &names : NULL, &fixed, &fixed_len);
 	return r <= 0 ? r : images_write(d->images_fd, name, fixed, fixed_len);

@@ -92,6 +92,16 @@ int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warni
 	return send_event(w, &ev, -1);
 }
 
+int worker_warn(struct worker *w, const char *text)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = true;
+	ev.kind = ENGINE_PROGRESS;
+	ev.text = (char *)text;
+	return send_event(w, &ev, -1);
+}
+
 int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;

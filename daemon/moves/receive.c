@@ -208,7 +208,7 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 		return 0;
 	if (from == mv->machine.source || from == mv->machine.destination)
 		move_steps_record(mv, from, m);
-	if (from == mv->machine.source)
+	if (from == mv->machine.source || (from == mv->machine.destination && m->warning))
 		relay_progress(mv, m);
 	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->machine.ref);
 	move_step(mv, &ev);

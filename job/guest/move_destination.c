@@ -303,7 +303,9 @@ void guest_destination_event(struct guest *g, struct engine_event *ev)
 					       : "the process that restores the job was killed");
 		break;
 	case ENGINE_PROGRESS:
-		if (!voted)
+		if (ev->text[0])
+			guest_move_warn(g, ev->text);
+		else if (!voted)
 			report_restoring(g, ev->bytes);
 		break;
 	case ENGINE_DUMPED:

@@ -298,6 +298,8 @@ upgraded_program() {
 	start "bin/python3 $top/every_file.py plain"
 	as_root "rm $work/bin/python3"
 	before=$(changed n1 "$work/bin")
+	assert_match "$(move n2)" 'copy of the deleted file .*/bin/python3 lies below /dev/shm/.deleted'
+	move n1
 	travels right
 	assert_eq "$(changed n1 "$work/bin")" "$before" "the time of root's directory"
 	end_job

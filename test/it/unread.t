@@ -21,7 +21,7 @@ moves() { # NAME ARGUMENTS [OPTION]
 	start "$@"
 	for node in n2 n1 n2; do
 		lab sh n1 mosixctl explain "$(job_id "$1")"
-		lab sh n1 mosixctl migrate "$(job_id "$1")" $node
+		lab sh n1 mosixctl migrate "$(job_id "$1")" $node 2>&1 | tee -a "$test_tmp/$1.moves"
 	done
 	go "$1"
 	job_wait "$1" 20
@@ -31,6 +31,13 @@ try "they do so in a job with its own network" moves ended_net "connections 127.
 try "unix datagrams keep their senders, also empty ones" moves senders senders
 try "they do so in a job with its own network" moves senders_net senders --net
 try "clients stay connected to a datagram socket whose name was removed" moves unlinked unlinked
+
+warnings() {
+	assert_match "$(<"$test_tmp/ended.moves")" 'connection that has ended now reports loopback addresses'
+	assert_eq "$(grep -c 'no longer reports that name' "$test_tmp/unlinked.moves")" 1 "warnings about the name"
+	assert_eq "$(grep -c 'reports' "$test_tmp/senders.moves")" 0 "warnings without a cause"
+}
+try "a move warns when a job can tell that its socket was restored" warnings
 
 restored() { # NAME ARGUMENTS
 	start "$@"

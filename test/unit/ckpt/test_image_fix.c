@@ -281,14 +281,14 @@ static void test_inotify(void **state)
 	file.type = 1;
 	watcher.type = 8;
 	start(&i, MAGIC_FILES);
-	assert_int_equal(image_has_inotify(i.data, i.len), 0);
+	assert_int_equal(image_files_content(i.data, i.len), 0);
 	add_message(&i, &file.base, true);
-	assert_int_equal(image_has_inotify(i.data, i.len), 0);
+	assert_int_equal(image_files_content(i.data, i.len), 0);
 	add_message(&i, &watcher.base, true);
 	add_message(&i, &file.base, true);
-	assert_int_equal(image_has_inotify(i.data, i.len), 1);
+	assert_int_equal(image_files_content(i.data, i.len), IMAGE_HAS_INOTIFY);
 	start(&i, MAGIC_CORE);
-	assert_int_equal(image_has_inotify(i.data, i.len), -EBADMSG);
+	assert_int_equal(image_files_content(i.data, i.len), -EBADMSG);
 }
 
 static void test_broken_images(void **state)
