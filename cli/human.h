@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define HUMAN_MAX 24
+#define HUMAN_MAX 48
 
 struct human {
 	char s[HUMAN_MAX];
