@@ -50,12 +50,13 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 			      const struct cpu *cpu, struct err *e)
 {
 	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
+	/* A job has no flags if its first node had not described itself yet. */
+	struct cpu needed = cpu && cpu->flag_count ? *cpu : here;
 	int r = check_versions(from, to, e);
 
-	/* A job has no flags if its first node had not described itself yet. */
-	if (!cpu || !cpu->flag_count)
-		cpu = &here;
-	if (r == 0 && !cpu_is_suitable(cpu, &there, node_title(to->d, to->number), e))
+	if (!needed.xsave_size)
+		needed.xsave_size = here.xsave_size; /* an older release has started the job */
+	if (r == 0 && !cpu_is_suitable(&needed, &there, node_title(to->d, to->number), e))
 		r = -ENOTSUP;
 	return r;
 }
