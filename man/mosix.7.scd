@@ -82,8 +82,8 @@ A job cannot move while it holds any of the following. *mosixctl explain* names 
 refused move does not affect the job.
 
 - unless the job has its own network: an open TCP connection, a socket bound to an address of the
-  node, a UDP socket with unread datagrams, or more than 1 MiB of unread data from TCP connections
-  that have ended;
+  node, a UDP socket with unread datagrams, or urgent data or more than 1 MiB that is unread in TCP
+  connections that have ended;
 - a UDP socket with the option UDP_CORK;
 - a vsock, SCTP or ping socket, or another unusual kind of socket;
 - a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
@@ -147,7 +147,7 @@ has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as
 
 A TCP connection that has ended keeps its unread data and its outcome. An error that the job has not
 collected becomes ECONNRESET or ECONNREFUSED. Unless the job has its own network, the addresses become
-loopback addresses. A unix socket whose name was removed no longer reports that name.
+loopback addresses, perhaps with another local port. A unix socket whose name was removed no longer reports that name.
 
 *mosixctl migrate* and the destination's log warn when a deleted file, a connection of the node or a
 unix socket changes in one of these ways.

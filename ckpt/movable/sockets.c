@@ -357,7 +357,7 @@ static void check_unix_input(struct scan *scan, const struct scan_end *e, int fd
 
 	/* criu refuses all control messages but descriptors. */
 	if (get_socket_option(fd, SO_PASSCRED) == 1 && socket_unread_bytes(fd))
-		what = "a message with its sender's credentials";
+		what = UNIX_CREDENTIALS_OBSTACLE;
 	if (what)
 		scan_add_reason(scan, &e->proc, UNIX_DATAGRAM_REASON, what, e->fd);
 }

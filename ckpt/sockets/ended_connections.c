@@ -14,7 +14,6 @@
 #include "common/fd.h"
 
 #define LOOPBACK_MS 5000 /* runs out only if a firewall drops packets on loopback */
-#define PORT_TRIES 100
 
 bool connection_has_ended(int fd)
 {
@@ -44,6 +43,18 @@ static ssize_t peek_from_start(int fd, void *data, size_t len)
 	return n;
 }
 
+/* True if urgent data splits what is left to read. FIONREAD stops there unless it is inline. */
+static bool has_urgent_mark(int fd)
+{
+	const int was_inline = socket_get_int(fd, SOL_SOCKET, SO_OOBINLINE);
+	size_t other_count;
+
+	(void)socket_set_int(fd, SOL_SOCKET, SO_OOBINLINE, !was_inline);
+	other_count = socket_unread_bytes(fd);
+	(void)socket_set_int(fd, SOL_SOCKET, SO_OOBINLINE, was_inline);
+	return socket_unread_bytes(fd) != other_count;
+}
+
 int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 {
 	Sockets__Ended m = SOCKETS__ENDED__INIT;
@@ -60,6 +71,12 @@ int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 			(int)at->pid, at->number);
 	if (!socket_last_peer(at->fd, &peer) || socket_flow(at->fd, &f) < 0)
 		return 0;
+	if (has_urgent_mark(at->fd))
+		return err_set(
+			e, -ENOTSUP,
+			"Process %d has not yet read urgent data (TCP socket, descriptor %d): "
+			"try again.",
+			(int)at->pid, at->number);
 	f.remote = socket_address_ip(&peer);
 	f.remote_port = peer.in.sin_port;
 	m.flow = (ProtobufCBinaryData){sizeof(f), (uint8_t *)&f};
@@ -129,27 +146,41 @@ static bool is_on_loopback(const struct flow *f)
 	return address_is_loopback(&f->local) && address_is_loopback(&f->remote);
 }
 
-/* Opens a connection in repair mode, which sends nothing. Only loopback addresses are kept. */
+/* Makes connect() take @port (network byte order; 0: any), if this node gives it to clients. */
+static int wish_port(int fd, uint16_t port)
+{
+	const uint32_t range = (uint32_t)ntohs(port) << 16 | ntohs(port);
+
+	return socket_set_int(fd, IPPROTO_IP, IP_LOCAL_PORT_RANGE, (int)range);
+}
+
+/*
+ * Opens a connection in repair mode, which sends nothing. Only loopback addresses are kept.
+ *
+ * In that mode bind() takes any port, even one on which another user listens, and the job would
+ * keep it. So connect() chooses the port, and the end of the connection releases it.
+ */
 static int open_silently(const struct job_socket *at, struct flow f)
 {
 	union socket_address local, remote;
+	int r;
 
 	if (!is_on_loopback(&f))
 		f.local = f.remote = loopback_for(at);
-	local = address_for(at, &f.local, f.local_port);
+	local = address_for(at, &f.local, 0);
 	remote = address_for(at, &f.remote, f.remote_port);
-	if (socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0 ||
-	    bind(at->fd, &local.sa, sizeof(local)) < 0)
+	if (socket_set_int(at->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1) < 0 ||
+	    bind(at->fd, &local.sa, sizeof(local)) < 0 || wish_port(at->fd, f.local_port) < 0 ||
+	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
 		return -errno;
-	/* Another connection on this node may have the same ports. */
-	for (int i = 0; i < PORT_TRIES; i++) {
-		if (connect(at->fd, &remote.sa, sizeof(remote)) == 0)
-			return 0;
-		if (errno != EADDRNOTAVAIL)
-			break;
-		remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
-	}
-	return -errno;
+	r = connect(at->fd, &remote.sa, sizeof(remote));
+	/* The old connection may be in TIME_WAIT here. The job cannot see the remote port. */
+	remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
+	if (r < 0)
+		r = connect(at->fd, &remote.sa, sizeof(remote));
+	if (wish_port(at->fd, 0) < 0 || (r < 0 && connect(at->fd, &remote.sa, sizeof(remote)) < 0))
+		return -errno;
+	return socket_set_int(at->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 0);
 }
 
 static int fill_queue(int fd, const ProtobufCBinaryData *data)
@@ -195,11 +226,12 @@ static int play_reset(const struct job_socket *at, const Sockets__Ended *m)
 	return r < 0 ? r : wait_for_end(at->fd);
 }
 
-bool ended_may_change(const Sockets__Ended *m)
+static bool has_addresses_of(int fd, const Sockets__Ended *m)
 {
-	struct flow f;
+	struct flow before, now;
 
-	return m->failed || !m->was_open || state_flow(&m->flow, &f) < 0 || !is_on_loopback(&f);
+	return state_flow(&m->flow, &before) == 0 && is_on_loopback(&before) &&
+	       socket_flow(fd, &now) == 0 && now.local_port == before.local_port;
 }
 
 int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)
@@ -214,5 +246,5 @@ int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)
 	/* Without its error, a connection that was reset reads like one that was closed. */
 	if (!m->failed)
 		(void)socket_get_int(at->fd, SOL_SOCKET, SO_ERROR);
-	return r;
+	return r < 0 ? r : m->failed || !has_addresses_of(at->fd, m);
 }

@@ -92,7 +92,7 @@ int datagrams_put_back(const Sockets__State *from);
 
 /* ended_connections.c and unix_datagrams.c. Reading returns -ENOTSUP with a message in @e. */
 int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e);
-bool ended_may_change(const Sockets__Ended *m);
+/* Returns 1 if the job may see other addresses or another error than before. */
 int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m);
 int unix_datagrams_read(const struct job_sockets *s, const struct job_socket *at,
 			Sockets__Input *to, struct err *e);

@@ -111,18 +111,25 @@ static bool is_addressable(int fd)
 	       (!peer.len || is_named(&peer));
 }
 
-/*
- * True if a datagram waits, and reading it would not take an error away from the job. A sequenced
- * socket whose peer has shut down reads as empty datagrams without end, so it does not count.
+/* True if @fd is a sequenced socket whose peer has shut down: it reads as empty datagrams at last.
  */
+static bool has_end(int fd)
+{
+	struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+
+	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_SEQPACKET && poll(&p, 1, 0) > 0 &&
+	       p.revents & POLLRDHUP;
+}
+
+/* True if a datagram waits, and reading it would not take an error away from the job. */
 static bool has_datagram(int fd)
 {
-	struct pollfd p = {.fd = fd, .events = POLLIN | POLLRDHUP};
-	const int type = socket_get_int(fd, SOL_SOCKET, SO_TYPE);
+	struct pollfd p = {.fd = fd, .events = POLLIN};
 
-	return type != SOCK_STREAM && socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 0 &&
-	       poll(&p, 1, 0) > 0 && p.revents & POLLIN && !(p.revents & POLLERR) &&
-	       (type == SOCK_DGRAM || !(p.revents & POLLRDHUP));
+	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM &&
+	       socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 0 && poll(&p, 1, 0) > 0 &&
+	       p.revents & POLLIN && !(p.revents & POLLERR) &&
+	       (!has_end(fd) || socket_unread_bytes(fd));
 }
 
 /* Returns the length of the datagram at the socket's peek offset, which stays as it is. */
@@ -157,6 +164,8 @@ static int set_hides_datagrams(int fd, bool hides)
 static const char *obstacle(const struct job_sockets *s, int fd, const struct name *sender,
 			    ssize_t len)
 {
+	if (socket_get_int(fd, SOL_SOCKET, SO_PASSCRED) == 1)
+		return UNIX_CREDENTIALS_OBSTACLE; /* they would become root's */
 	if (!is_addressable(fd))
 		return len ? NULL : "an empty datagram";
 	if (is_named(sender) && find_by_name(s, sender))
@@ -219,6 +228,7 @@ static int copy_queue(const struct job_sockets *s, int fd, Sockets__Queue *to,
 	int r = socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, -1);
 	struct name sender;
 	ssize_t len = peek_header(fd, &sender);
+	size_t left = has_end(fd) ? socket_unread_bytes(fd) : SIZE_MAX;
 	bool hides = false;
 
 	if (r == 0)
@@ -229,8 +239,9 @@ static int copy_queue(const struct job_sockets *s, int fd, Sockets__Queue *to,
 		hides = hides || (!len && to->n_datagrams);
 		*ret_obstacle = obstacle(s, fd, &sender, len);
 		r = *ret_obstacle ? -ENOTSUP : append_datagram(s, fd, &sender, (size_t)len, to);
+		left -= (size_t)len;
 		if (r == 0)
-			len = peek_header(fd, &sender);
+			len = left ? peek_header(fd, &sender) : -EAGAIN;
 	}
 	(void)socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, offset);
 	(void)set_hides_datagrams(fd, hides);
@@ -352,7 +363,10 @@ int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q
 		to.len = sizeof(to.un);
 	}
 	for (size_t i = 0; i < q->n_datagrams; i++)
-		(void)recv(at->fd, &(char){0}, 0, MSG_DONTWAIT);
+		if (q->datagrams[i]->data.len) /* criu has restored no empty one */
+			(void)recv(at->fd, &(char){0}, 0, MSG_DONTWAIT);
+	if (has_datagram(at->fd))
+		return -EAGAIN; /* it came from outside during the dump, and must stay the last */
 	for (size_t i = 0; r == 0 && i < q->n_datagrams; i++)
 		r = send_again(s, q->datagrams[i], at, &to);
 	return r;

@@ -48,31 +48,21 @@ bool unread_input_has_connections(const ProtobufCBinaryData *saved)
 	return input && input->n_ended;
 }
 
-const char *unread_input_warning(const ProtobufCBinaryData *saved)
-{
-	_cleanup_(msg_freep) Sockets__Input *input = saved->len ? unpack(saved) : NULL;
-
-	for (size_t i = 0; input && i < input->n_ended; i++)
-		if (ended_may_change(input->ended[i]))
-			return "A TCP connection that has ended now reports loopback addresses, "
-			       "and "
-			       "ECONNRESET or ECONNREFUSED for any error.";
-	return NULL;
-}
-
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved)
 {
 	_cleanup_(job_sockets_close) struct job_sockets s = {0};
 	_cleanup_(msg_freep) Sockets__Input *input = NULL;
-	int r;
+	int r, changed = 0;
 
 	if (!saved->len)
 		return 0;
 	input = unpack(saved);
 	r = input ? job_sockets_open_with_unix(&s, cgroup) : -EBADMSG;
-	for (size_t i = 0; r == 0 && i < input->n_ended; i++)
+	for (size_t i = 0; r >= 0 && i < input->n_ended; i++) {
 		r = ended_put_back(&s, input->ended[i]);
-	for (size_t i = 0; r == 0 && i < input->n_queues; i++)
+		changed = changed || r > 0;
+	}
+	for (size_t i = 0; r >= 0 && i < input->n_queues; i++)
 		r = unix_datagrams_put_back(&s, input->queues[i]);
-	return r;
+	return r < 0 ? r : changed;
 }

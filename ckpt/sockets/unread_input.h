@@ -21,6 +21,7 @@
 
 /* Follows "Process 12 ". Takes the result of unix_datagrams_obstacle() and the descriptor. */
 #define UNIX_DATAGRAM_REASON "has not yet read %s (unix socket, descriptor %d): try again."
+#define UNIX_CREDENTIALS_OBSTACLE "a message with its sender's credentials"
 
 /* unread_input.c */
 
@@ -32,9 +33,7 @@ int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData 
 		      struct err *e);
 /* True if criu must restore the job's TCP connections as sockets without addresses. */
 bool unread_input_has_connections(const ProtobufCBinaryData *saved);
-/* Returns a sentence for the user if the job can tell that a connection was restored, or NULL. */
-const char *unread_input_warning(const ProtobufCBinaryData *saved);
-/* Returns 0 or a negative errno. */
+/* Returns 0, 1 if the job may see that a TCP connection was restored, or a negative errno. */
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved);
 
 /* job_sockets.c */

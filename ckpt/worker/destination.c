@@ -209,6 +209,9 @@ static int put_back_extra(struct destination *d)
 	r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore what waited at the job's sockets");
+	if (r > 0)
+		(void)worker_warn(d->w, "A TCP connection that has ended now reports loopback "
+					"addresses, and ECONNRESET or ECONNREFUSED for any error.");
 	r = symlinks_follow(d->init);
 	return r < 0 ? err_sys(&d->err, r, "Cannot complete the job's mounts") : 0;
 }
@@ -321,7 +324,6 @@ static int warn_of_changes(struct destination *d)
 {
 	const char *const warnings[] = {
 		ghost_files_warning(d->ghosts),
-		unread_input_warning(&d->extra->unread_input),
 		d->content & IMAGE_HAS_UNLINKED_SOCKET
 			? "A unix socket whose name was removed no longer reports that name."
 			: NULL,

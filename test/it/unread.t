@@ -48,14 +48,30 @@ restored() { # NAME ARGUMENTS
 }
 try "a checkpoint keeps ended connections, and leaves those of the running job alone" restored saved "connections 10.77.0.1"
 
-hidden() {
-	start hidden hidden
-	fails lab sh n1 mosixctl migrate "$(job_id hidden)" n2 2>"$test_tmp/hidden"
-	assert_match "$(<"$test_tmp/hidden")" 'has not yet read a datagram from a socket that the job does not hold'
-	go hidden
-	job_wait hidden 20
+stays() { # NAME REASON
+	start "$1" "$1"
+	fails lab sh n1 mosixctl migrate "$(job_id "$1")" n2 2>"$test_tmp/reason"
+	assert_match "$(<"$test_tmp/reason")" "has not yet read $2"
+	go "$1"
+	job_wait "$1" 20
 }
-try "a job stays, unharmed, while it has a datagram whose sender cannot be restored" hidden
+try "a job stays, unharmed, while it has a datagram whose sender cannot be restored" \
+	stays hidden 'a datagram from a socket that the job does not hold'
+try "or one with its sender's credentials" stays credentials "a message with its sender's credentials"
+try "or an empty record from a peer that has closed" stays records 'an empty datagram'
+try "or urgent data in a connection that has ended" stays urgent 'urgent data'
+
+foreign_port() { # PORT
+	lab sh n2 systemd-run -q --collect -u "listener-$1" --uid bob socat "TCP-LISTEN:$1,bind=127.0.0.1,fork" EXEC:'echo bob'
+	on_exit "lab sh n2 systemctl stop listener-$1"
+	wait_for 10 lab sh n2 socat -u "TCP:127.0.0.1:$1" -
+	start "port$1" "port $1"
+	lab sh n1 mosixctl migrate "$(job_id "port$1")" n2
+	go "port$1"
+	job_wait "port$1" 20
+}
+try "an ended connection gives a job no port on which another user listens" foreign_port 4711
+try "nor one from the range of clients" foreign_port 47110
 
 # The first attempt looks at the queue, and Linux shows an empty datagram in it only once.
 second_attempt() { # NAME KIND COMMAND...

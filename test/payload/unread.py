@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Leaves the input that the arguments name unread, prints "ready", and checks the input once the file "go" exists."""
+import ctypes
 import errno
 import os
 import select
@@ -77,6 +78,35 @@ def connections(address):
         assert got == (*rest, errno.EPIPE), (i, len(got[0]), got[1:])
 
 
+def port(number):
+    """Holds an ended connection from a port, and tries to listen there once another user does."""
+    client = socket.socket()
+    client.bind(("127.0.0.1", int(number)))
+    client.connect(client.getsockname())
+    client.shutdown(socket.SHUT_WR)
+    hung_up(client)
+    gate()
+    ctypes.CDLL(None).connect(client.fileno(), bytes(16), 16)  # AF_UNSPEC
+    try:
+        client.listen()
+    except OSError:
+        return
+    assert client.getsockname()[1] != int(number)
+
+
+def urgent():
+    """Holds an ended connection with data on both sides of an urgent byte."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        client = socket.create_connection(listener.getsockname())
+        with listener.accept()[0] as server:
+            server.send(b"abc!", socket.MSG_OOB)
+            server.send(b"def")
+            client.shutdown(socket.SHUT_WR)
+    hung_up(client)
+    gate()
+    assert rest_of(client)[0] == b"abcdef"
+
+
 def datagram_socket(name=None):
     s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     s.settimeout(60)
@@ -136,13 +166,36 @@ def hidden():
     assert [server.recvfrom(1)[1] for _ in range(2)] == [None, "closed"]
 
 
+def records():
+    """Holds an empty record between two others, from a peer that has closed."""
+    reader, writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    sent = [b"first", b"", b"last"]
+    for data in sent:
+        writer.send(data)
+    writer.close()
+    gate()
+    assert [reader.recv(10) for _ in sent] == sent
+
+
+def credentials():
+    """Holds a datagram with its sender's credentials behind an empty one."""
+    server = datagram_socket("server")
+    server.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+    with datagram_socket() as client:
+        for data in b"", b"command":
+            client.sendto(data, "server")
+    gate()
+    for _ in range(2):
+        assert struct.unpack("iII", server.recvmsg(10, 100)[1][0][2])[1] == os.getuid()
+
+
 def empty(kind):
     """Holds an empty datagram between two others, reads them, and waits for the file "again"."""
     if kind == "pair":
         server, client = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
     else:
-        server, client = datagram_socket("server"), datagram_socket()
-        client.connect("server")
+        server, client = datagram_socket(b"\0unread-" + os.urandom(8).hex().encode()), datagram_socket()
+        client.connect(server.getsockname())
     sent = [b"first", b"", b"last"]
     for data in sent:
         client.send(data)
@@ -154,4 +207,4 @@ def empty(kind):
 
 
 if __name__ == "__main__":
-    {f.__name__: f for f in (connections, senders, unlinked, hidden, empty)}[sys.argv[1]](*sys.argv[2:])
+    globals()[sys.argv[1]](*sys.argv[2:])
