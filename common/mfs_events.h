@@ -17,6 +17,15 @@
 #define MFS_EVENTS_HANDLE 24u
 /* The delay in milliseconds between a change and its record, unless the node is busy. */
 #define MFS_EVENTS_LATE_MS 15u
+/*
+ * A job that arrives at another node gets its missed events from mosix-mfs. This attribute of the
+ * job's cgroup says since when.
+ */
+#define MFS_EVENTS_PAUSE "trusted.mosix.pause"
+
+struct mfs_events_pause {
+	int64_t begin_ms, end_ms; /* clock_ms() */
+};
 
 struct mfs_event_record {
 	_Atomic uint64_t number; /* ascending; 0 while the record is being written */

@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
 #include <linux/kcmp.h>
@@ -456,10 +457,12 @@ static int deliver_to_all(const struct missed_job *job, struct instances *l)
 
 int missed_events_deliver(const struct missed_job *job, struct err *e)
 {
+	const struct mfs_events_pause pause = {job->frozen_at_ms, clock_ms()};
 	_cleanup_(instances_done) struct instances l = {0};
 	_cleanup_free_ pid_t *pids = NULL;
 	int n = tasks_list(job->cgroup, &pids), r = n < 0 ? n : 0;
 
+	(void)setxattr(job->cgroup, MFS_EVENTS_PAUSE, &pause, sizeof(pause), 0);
 	for (int i = 0; r == 0 && i < n; i++) {
 		r = find_instances(pids[i], &l);
 		if (r == -ENOENT || r == -ESRCH || r == -EACCES)

@@ -467,9 +467,8 @@ static void send_new_names(const struct events *ev, const struct watched_handle 
 }
 
 /*
- * Reports events that a program may have missed while it moved. A file always gets a modification
- * event, as an extra one is harmless. A directory gets events for its new names. The caller holds
- * ev->lock.
+ * Reports events that a program may have missed while it moved. A file that has changed gets a
+ * modification event, and a directory gets events for its new names. The caller holds ev->lock.
  */
 static void send_missed_events(struct events *ev, const struct request *rq, int fd)
 {
@@ -480,9 +479,9 @@ static void send_missed_events(struct events *ev, const struct request *rq, int 
 	if (!rq->h.b || fstat(fd, &st) < 0)
 		return;
 	h = find_handle(ev, &rq->h.node);
-	if (h && !S_ISDIR(st.st_mode))
+	if (h && !S_ISDIR(st.st_mode) && (!rq->h.c || st.st_ctim.tv_sec >= since))
 		send_event(ev, h, FAN_MODIFY, 0, NULL);
-	else if (h && st.st_mtim.tv_sec >= since)
+	if (h && S_ISDIR(st.st_mode) && st.st_mtim.tv_sec >= since)
 		send_new_names(ev, h, fd, since);
 }
 

@@ -130,7 +130,8 @@ enum mfs_op {
 
 	/*
 	 * Needs MFS_FEATURE_EVENTS and read permission on node. a: mask of inotify(7) events to
-	 * report; 0 ends the watch. b: also report likely changes of the last b seconds.
+	 * report; 0 ends the watch. b: also report likely changes of the last b seconds. c: 1 if
+	 * b covers the whole gap; else every file counts as changed.
 	 */
 	MFS_OP_EVENTS = 73,
 

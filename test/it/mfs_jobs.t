@@ -103,7 +103,7 @@ events_during_move_home() {
 	wait_for 20 watcher_says "watching"
 	wait_for 20 watcher_reports_write "$dir/log" # from now on n1 sends events to n2
 	wait_for 20 watcher_reports_write "$dir/dir/first"
-	during_move_home "truncate -s 0 out && echo line >>log && echo line >>dir/both && echo new >dir/new && mv dir/old dir/older && rm dir/gone && mkdir dir/sub"
+	during_move n1 "truncate -s 0 out && echo line >>log && echo line >>dir/both && echo new >dir/new && mv dir/old dir/older && rm dir/gone && mkdir dir/sub"
 	wait_for 20 watcher_says "created sub"
 	assert_eq "$(lab sh n1 cat "$dir/out")" "modified log
 written log
@@ -128,17 +128,33 @@ watcher_reports_write() { # FILE
 	sleep 0.2
 	watcher_says "written $(basename "$1")"
 }
-during_move_home() { # SHELL-COMMAND: runs it as alice on n1 while the watcher moves there
+during_move() { # NODE SHELL-COMMAND: runs it as alice on n1 while the watcher moves to NODE
 	local move
-	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.received'
-	lab sh n1 mosixctl migrate "$(job_id watcher)" n1 >"$test_tmp/move" 2>&1 &
+	lab sh "$1" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.received'
+	lab sh n1 mosixctl migrate "$(job_id watcher)" "$1" >"$test_tmp/move" 2>&1 &
 	move=$!
-	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.received.reached
-	lab sh -u alice n1 sh -c "cd $job_base/work/watcher && $1"
-	lab sh n1 rm -r /run/mosix-fail
+	wait_for 20 lab sh "$1" test -e /run/mosix-fail/ckpt.received.reached
+	lab sh -u alice n1 sh -c "cd $job_base/work/watcher && $2"
+	lab sh "$1" rm -r /run/mosix-fail
 	wait "$move" || fails cat "$test_tmp/move"
 }
 try "a watcher gets the events for changes at home during its move home" events_during_move_home
+
+events_during_move_away() { # SECONDS: how long the pause lasts after the change
+	local dir=$job_base/work/watcher
+	needs_fail_points
+	job_dir watcher
+	lab sh -u alice n1 touch "$dir/log"
+	job_start watcher -n 1 -- "python3 $job_base/payload/watcher.py /etc/debian_version log"
+	wait_for 20 watcher_says "watching"
+	during_move n2 "echo line >>log && sleep $1"
+	wait_for 20 watcher_says "modified log"
+	wait_for 20 watcher_reports_write "$dir/log"
+	fails lab sh n1 grep debian_version "$dir/out"
+	lab sh n1 mosixctl kill "$(job_id watcher)"
+}
+try "a watcher that moves away hears of the file that has changed, and of no other" events_during_move_away 0
+! campaign || try "... also after a long pause" events_during_move_away 10
 
 # The roots of two ext4 file systems have the same file handle.
 two_roots() {
@@ -153,7 +169,7 @@ two_roots() {
 	job_start watcher -n 2 -- "sh -c '$watch / >root & exec $watch /srv/second'"
 	wait_for 20 watcher_says "watching"
 	wait_for 20 watcher_reports_write /srv/second/first
-	during_move_home "echo new >/srv/second/new"
+	during_move n1 "echo new >/srv/second/new"
 	wait_for 20 watcher_says "written new"
 	lab sh n1 touch /later
 	wait_for 20 lab sh n1 grep -x "created later" "$job_base/work/watcher/root"

@@ -25,6 +25,9 @@ NO_VERDICT = {"pidfd_of_thread"}
 # These wait for ever at their start: for a child that needed root, or for a client that criu's own driver would start.
 LEFT_OUT = ("different_creds", "thread_different_uid_gid", "netns_sub", "tempfs_overmounted01", "tempfs_subns",
             "mntns_ghost", "mntns_ro_root", "mntns_root_bind*", "sk-unix-mntns", "net_lock_socket_*")
+# These expect no event for the file that they have just made. After a move, mosix-mfs reports the changes of the last
+# seconds once more (mosix(7)), so the file must be older than that.
+WATCHERS, REPEATED_S = ("inotify*",), 8
 
 # The job's main process. Its arguments are the test's command line; NAME.out appears when the test exits.
 SCRIPT = """
@@ -78,6 +81,8 @@ class Job:
         return None
 
     def travel(self):
+        if matches(self.name, WATCHERS):
+            time.sleep(REPEATED_S)
         for node in "n2", "n1":
             if reasons := self.obstacle():
                 return "refused", f"(to {node}) {reasons[:300]}"

@@ -12,14 +12,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/mfs_events.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 #include "common/user_count.h"
@@ -34,7 +37,7 @@
 #define FDINFO_MAX (4 << 20)
 /*
  * A process younger than YOUNG_SECONDS may have just moved here. It may have missed the changes
- * during its lifetime and during the move's pause of PAUSE_SECONDS.
+ * during its lifetime and during the move's pause, which counts as at least PAUSE_SECONDS.
  */
 #define YOUNG_SECONDS 60u
 #define PAUSE_SECONDS 5u
@@ -132,7 +135,18 @@ static void scan_descriptor(pid_t pid, int number, const struct owner *o)
 		parse_fdinfo_line(line, o);
 }
 
-static bool owner_of(pid_t pid, struct owner *ret)
+/* Returns 0 unless the job in @cgroup (NULL: none) has just moved here. */
+static uint32_t seconds_since_freeze(const char *cgroup)
+{
+	struct mfs_events_pause pause;
+
+	if (!cgroup || getxattr(cgroup, MFS_EVENTS_PAUSE, &pause, sizeof(pause)) != sizeof(pause) ||
+	    clock_ms() - pause.end_ms > (int64_t)YOUNG_SECONDS * 1000)
+		return 0;
+	return (uint32_t)((clock_ms() - pause.begin_ms) / 1000) + 2;
+}
+
+static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
 {
 	const uint64_t ticks = (uint64_t)sysconf(_SC_CLK_TCK);
 	struct proc_stat st;
@@ -142,10 +156,11 @@ static bool owner_of(pid_t pid, struct owner *ret)
 		return false;
 	age = (uint64_t)clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 - st.start / ticks;
 	ret->seconds = PAUSE_SECONDS + (age < YOUNG_SECONDS ? (uint32_t)age : 0);
+	ret->seconds = MAX(ret->seconds, seconds_since_freeze(cgroup));
 	return true;
 }
 
-static void scan_process(pid_t pid)
+static void scan_process(pid_t pid, const char *cgroup)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct owner o = {.seconds = 0};
@@ -161,7 +176,8 @@ static void scan_process(pid_t pid)
 		if (n <= 0)
 			continue;
 		target[n] = '\0';
-		if (strcmp(target, "anon_inode:inotify") == 0 && (o.seconds || owner_of(pid, &o)))
+		if (strcmp(target, "anon_inode:inotify") == 0 &&
+		    (o.seconds || owner_of(pid, cgroup, &o)))
 			scan_descriptor(pid, atoi(e->d_name), &o);
 	}
 }
@@ -174,7 +190,7 @@ static bool scan_job(const char *path, uint64_t job, void *arg)
 	int n = cgroup_pids(path, pids, PROCESSES_MAX);
 
 	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
-		scan_process(pids[i]);
+		scan_process(pids[i], path);
 	return false;
 }
 
@@ -199,7 +215,7 @@ static void scan_all(void)
 		return;
 	while ((e = readdir(d))) {
 		if (*e->d_name >= '0' && *e->d_name <= '9')
-			scan_process((pid_t)strtol(e->d_name, NULL, 10));
+			scan_process((pid_t)strtol(e->d_name, NULL, 10), NULL);
 	}
 }
 

@@ -113,6 +113,7 @@ static void subscribe(struct inode *i, const struct watcher *w, uint32_t seconds
 	c->h.gid = w->gid;
 	c->h.a = w->mask;
 	c->h.b = seconds;
+	c->h.c = 1;
 	call_send(c, done_subscribe);
 }
 
