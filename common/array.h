@@ -17,6 +17,21 @@
 #define ARRAY_RESERVE(array, capacity, count) \
 	array_reserve(&(array), &(capacity), (count), sizeof(*(array)))
 
+/*
+ * Appends the value in the last argument to @array, and increments @count. Returns 0, or -ENOMEM
+ * without evaluating the value. The other arguments are evaluated more than once.
+ */
+#define ARRAY_APPEND(array, capacity, count, ...)                \
+	(ARRAY_RESERVE(array, capacity, (size_t)(count) + 1) < 0 \
+		 ? -ENOMEM                                       \
+		 : ((array)[count] = (__VA_ARGS__), (count)++, 0))
+
+/*
+ * The @capacity of a short array that records none, such as a repeated field of a message. Such an
+ * array is reallocated at each call.
+ */
+#define ARRAY_NO_CAPACITY ((size_t){0})
+
 static inline int array_reserve(void *array_pointer, size_t *capacity, size_t count, size_t size)
 {
 	size_t room = *capacity ? 2 * *capacity : 16;

@@ -17,6 +17,9 @@
 #include <linux/openat2.h>
 
 #include "common/cleanup.h"
+#include "common/number.h"
+
+#define NUMBER_FILE_MAX 256
 
 int fd_close(int fd)
 {
@@ -166,6 +169,17 @@ int file_read_at(int dirfd, const char *path, size_t max, char **ret, size_t *re
 	if (fd < 0)
 		return -errno;
 	return read_all(fd, max, ret, ret_len);
+}
+
+int file_read_number(int dirfd, const char *path, int base, uint64_t *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	const int r = file_read_at(dirfd, path, NUMBER_FILE_MAX, &text, NULL);
+
+	if (r < 0)
+		return r;
+	*ret = number_after(text, "", base);
+	return 0;
 }
 
 int file_write_at(int dirfd, const char *path, const char *text)

@@ -44,6 +44,9 @@ int fd_write_full(int fd, const void *buf, size_t len);
  */
 int file_read_at(int dirfd, const char *path, size_t max, char **ret, size_t *ret_len);
 
+/* Reads the number in @base with which a small file of the kernel begins; see number_after(). */
+int file_read_number(int dirfd, const char *path, int base, uint64_t *ret);
+
 /* Writes @text to an existing file with a single write(), as cgroupfs and procfs require. */
 int file_write_at(int dirfd, const char *path, const char *text);
 

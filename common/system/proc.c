@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,20 @@
 #include "common/fd.h"
 
 #define PROC_FILE_MAX (64 << 10)
+
+struct proc_path proc_path(pid_t pid, const char *fmt, ...)
+{
+	struct proc_path path;
+	const size_t len = (size_t)snprintf(path.s, sizeof(path.s), "/proc/%d/", (int)pid);
+	va_list args;
+
+	va_start(args, fmt);
+	if ((size_t)vsnprintf(path.s + len, sizeof(path.s) - len, fmt, args) >=
+	    sizeof(path.s) - len)
+		path.s[0] = '\0';
+	va_end(args);
+	return path;
+}
 
 int proc_read(pid_t pid, const char *name, char **ret)
 {

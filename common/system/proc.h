@@ -22,6 +22,16 @@ struct proc_stat {
 	int cpu;         /* the CPU that it runs on, or last ran on */
 };
 
+struct proc_path {
+	char s[128];
+};
+
+/*
+ * Returns "/proc/@pid/" and the formatted rest, as in `open(proc_path(pid, "fd/%d", fd).s, …)`. A
+ * path that is too long becomes "", which names no file.
+ */
+struct proc_path proc_path(pid_t pid, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
 /* Reads /proc/PID/@name, of at most 64 KiB. The caller frees *@ret. */
 int proc_read(pid_t pid, const char *name, char **ret);
 /* Opens /proc/PID/@name for reading, and returns the descriptor. */

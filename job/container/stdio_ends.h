@@ -16,10 +16,10 @@
 
 #include "ckpt/engine/engine.h"
 #include "common/err.h"
+#include "common/pack.h"
 #include "job/container/container.h"
 #include "job/link/endpoint.h"
 #include "job/link/fifo.h"
-#include "job/link/pack.h"
 
 enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_MAX };
 

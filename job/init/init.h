@@ -23,7 +23,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "job/link/pack.h"
+#include "common/pack.h"
 
 #define INIT_PATH MOSIX_LIBEXECDIR "/mosix-init"
 #define INIT_SPEC_FD 3

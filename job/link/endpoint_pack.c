@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/pack.h"
 #include "job/link/endpoint_priv.h"
-#include "job/link/pack.h"
 
 #define ENDPOINT_VERSION 1u
 /* Larger offsets cannot occur in practice and could cause overflows. */

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdbool.h>
 
-#include "job/link/pack.h"
+#include "common/pack.h"
 
 static void put_uint(uint8_t *b, uint64_t v, unsigned int bytes)
 {

@@ -2,6 +2,11 @@
 # AREA/test_TOPIC.c.
 
 unit_tests = {
+  'common_array': [[], [dep_common]],
+  'common_child': [[], [dep_common]],
+  'common_number': [[], [dep_common]],
+  'common_pack': [[], [dep_common]],
+  'common_sock_diag': [[], [dep_common]],
   'common_err': [[], [dep_common]],
   'common_exports': [[], [dep_common]],
   'common_fd': [[], [dep_common]],

@@ -26,6 +26,13 @@ static pid_t spawn_named(const char *name)
 	return pid;
 }
 
+static void test_path_of_a_process(void **state)
+{
+	assert_string_equal(proc_path(7, "fd/%d", 3).s, "/proc/7/fd/3");
+	assert_int_equal(strlen(proc_path(7, "%119s", "").s), sizeof(struct proc_path) - 1);
+	assert_string_equal(proc_path(7, "%120s", "").s, "");
+}
+
 static void test_stat(void **state)
 {
 	pid_t pid = spawn_named("a) Z 1 (b");
@@ -178,7 +185,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_stat),   cmocka_unit_test(test_status),
 		cmocka_unit_test(test_ns_pid), cmocka_unit_test(test_mountinfo),
-		cmocka_unit_test(test_log),
+		cmocka_unit_test(test_log),    cmocka_unit_test(test_path_of_a_process),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Asks the kernel about sockets; see sock_diag.h. libnl takes the messages apart. They travel over
+ * a plain descriptor, because libnl's sockets translate errno into coarser codes.
+ */
+#include "common/system/sock_diag.h"
+
+#include <errno.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <stdbool.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define DATAGRAM_MAX 32768 /* the largest that the kernel sends */
+
+struct answer {
+	const struct sock_diag_reader *reader;
+	bool complete;
+	int error; /* the first one */
+};
+
+int sock_diag_open(uint32_t groups)
+{
+	const struct sockaddr_nl a = {.nl_family = AF_NETLINK, .nl_groups = groups};
+	_cleanup_fd_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+
+	if (fd < 0 || bind(fd, (const struct sockaddr *)&a, sizeof(a)) < 0)
+		return -errno;
+	return steal_fd(&fd);
+}
+
+static int read_message(const struct sock_diag_reader *reader, const struct nlmsghdr *h)
+{
+	const int head_size = (int)reader->head_size;
+	const struct nlmsgerr *e = nlmsg_data(h);
+	struct sock_diag_report report;
+
+	if (h->nlmsg_type == NLMSG_ERROR)
+		return nlmsg_valid_hdr(h, sizeof(*e)) && e->error < 0 ? e->error : -EPROTO;
+	if (h->nlmsg_type < NLMSG_MIN_TYPE || !nlmsg_valid_hdr(h, head_size))
+		return 0;
+	report = (struct sock_diag_report){nlmsg_data(h), nlmsg_attrdata(h, head_size),
+					   nlmsg_attrlen(h, head_size)};
+	return reader->fn(reader->arg, &report);
+}
+
+static int read_datagram(int fd, int flags, struct answer *a)
+{
+	_Alignas(8) char buf[DATAGRAM_MAX];
+	struct nlmsghdr *h = (struct nlmsghdr *)buf;
+	int left = (int)TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), flags));
+
+	if (left < 0)
+		return -errno;
+	if (!nlmsg_ok(h, left))
+		return -EPROTO;
+	for (; nlmsg_ok(h, left); h = nlmsg_next(h, &left)) {
+		a->complete = h->nlmsg_type == NLMSG_DONE || !(h->nlmsg_flags & NLM_F_MULTI);
+		if (a->error >= 0)
+			a->error = read_message(a->reader, h);
+	}
+	return 0;
+}
+
+int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
+		  const struct sock_diag_reader *reader)
+{
+	struct nlmsghdr h = {.nlmsg_len = (uint32_t)(sizeof(h) + len),
+			     .nlmsg_type = (uint16_t)type,
+			     .nlmsg_flags = (uint16_t)(NLM_F_REQUEST | flags)};
+	struct iovec parts[] = {{&h, sizeof(h)}, {(void *)(uintptr_t)request, len}};
+	const struct msghdr m = {.msg_iov = parts, .msg_iovlen = ARRAY_SIZE(parts)};
+	struct answer a = {.reader = reader};
+	int r = sendmsg(fd, &m, 0) < 0 ? -errno : 0;
+
+	while (r == 0 && !a.complete)
+		r = read_datagram(fd, 0, &a);
+	return a.error < 0 ? a.error : r;
+}
+
+int sock_diag_receive(int fd, const struct sock_diag_reader *reader)
+{
+	struct answer a = {.reader = reader};
+	const int r = read_datagram(fd, MSG_DONTWAIT, &a);
+
+	return a.error < 0 ? a.error : r;
+}
+
+const void *sock_diag_attribute(const struct sock_diag_report *report, int type, size_t min_len,
+				size_t *ret_len)
+{
+	const struct nlattr *a = nla_find(report->attributes, report->attributes_len, type);
+
+	if (!a || (size_t)nla_len(a) < min_len)
+		return NULL;
+	if (ret_len)
+		*ret_len = (size_t)nla_len(a);
+	return nla_data(a);
+}
