@@ -499,8 +499,8 @@ static int check_criu_progress(struct destination *d)
 }
 
 /*
- * True while the source's criu works, which may send nothing for a long time. The arbiter hears of
- * its progress, and ends the move if there is none.
+ * True while the source's criu works, which may send nothing for a long time. The source ends the
+ * move if criu makes no progress, so the time-outs of this node must not run.
  */
 static bool awaits_dump(const struct destination *d)
 {
@@ -519,7 +519,9 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	while (r < 0 && errno == EINTR);
 	if (r < 0)
 		return -errno;
-	d->idle_ms = r || awaits_dump(d) ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
+	if (r == 0 && awaits_dump(d))
+		return worker_tell(d->w, ENGINE_PROGRESS, d->reported_bytes, 0);
+	d->idle_ms = r ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
 	r = check_criu_progress(d);
 	if (r < 0)
 		return r;
