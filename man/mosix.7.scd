@@ -20,8 +20,8 @@ $ fg
 # CONCEPTS
 
 *Node*
-	A machine in the cluster. Each node has a number and a name (see *mosix.map*(5)) and runs
-	*mosixd*(8).
+	A machine in the cluster. Each node has a number and a name, and runs *mosixd*(8).
+	*mosixctl init* and *mosixctl join* make a machine a node.
 
 *Job*
 	A program started by *mosix-run*(1), together with all processes that it creates. A job has
@@ -220,7 +220,7 @@ Jobs with their own network need TUN devices, and on their home nftables with NA
 # FILES
 
 _/etc/mosix/mosix.map_, _/etc/mosix/mosixd.conf_, _/etc/mosix/cluster.key_
-	The list of nodes, the configuration and the cluster key.
+	The optional list of nodes, the configuration and the cluster key.
 
 _/run/mosix_
 	Sockets, the journal and the runtime files of jobs.

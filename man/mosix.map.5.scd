@@ -10,8 +10,13 @@ _/etc/mosix/mosix.map_
 
 # DESCRIPTION
 
-The map lists all nodes of the cluster and must be the same on every node. Each line describes one
-or more nodes:
+The map gives machines fixed node numbers and names. It is optional: *mosixctl init* and *mosixctl
+join* make a cluster without one, whose nodes find each other through seeds (see _seeds_ in
+*mosixd.conf*(5)). A cluster may also have both kinds of node. A machine needs seeds if it has no
+map or its map does not list it.
+
+All nodes that have a map must have the same one. *mosixctl join* copies it to a machine that has
+none. Each line describes one or more nodes:
 
 	_number_ _address_ _count_ [_name_]
 

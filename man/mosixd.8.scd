@@ -15,17 +15,21 @@ mosixd - the node daemon of MOSIX
 *mosixd* runs on every node of a MOSIX cluster. It exchanges liveness and load information with the
 other nodes by gossip, starts jobs for *mosix-run*(1) on this or another node, and moves them while
 they run. It also answers *mosixctl*(1) and supervises *mosix-relay*(8) and the processes of the
-cluster file system. The service manager starts it:
+cluster file system.
+
+*mosixctl init* on the first machine and *mosixctl join* on the others configure the daemon, start
+it, and enable it at boot. To set up a node by hand, give it the cluster key and either seeds or a
+map, and run:
 
 	systemctl enable --now mosixd
 
-Nodes find each other through _/etc/mosix/mosix.map_, which lists all nodes and their addresses and
-is the same on every node (see *mosix.map*(5)), or through a seed (see _seeds_ in *mosixd.conf*(5)).
+Nodes find each other through seeds (see _seeds_ in *mosixd.conf*(5)), which *init* and *join* set,
+or through a map that you write (see *mosix.map*(5)).
 
-Nodes authenticate each other with a shared key, _/etc/mosix/cluster.key_, which *mosixctl keygen*
-creates. Copy the key to every node over a secure channel and keep it readable only by root: anyone
-who has it controls the whole cluster. All links are encrypted with TLS 1.3, using keys derived from
-the cluster key.
+Nodes authenticate each other with a shared key, _/etc/mosix/cluster.key_. *init* creates it and
+*join* fetches it. You can also create it with *mosixctl keygen* and copy it over a secure channel.
+Keep it readable only by root: anyone who has it controls the whole cluster. All links are encrypted
+with TLS 1.3, using keys derived from the cluster key.
 
 When it starts, *mosixd* raises the kernel settings _fs.inotify.max_user_instances_ and
 _fs.fanotify.max_user_groups_ to 32768, unless they are higher. Each job needs an inotify instance,
@@ -70,13 +74,15 @@ moved in the meantime.
 
 *systemctl stop mosixd* does not remove guests from a node. Move them away first.
 
-# ANOTHER KEY
+# CHANGING THE KEY
 
-To change the cluster key, copy the new key to all nodes and run *systemctl reload mosixd* on each
-of them within the _grace_ period (see *mosixd.conf*(5)). A reloaded node has no links to nodes that
-still use the old key, and *mosixctl nodes* shows which nodes those are. Jobs keep running in the
-meantime. After the _grace_ period, a node with the old key also loses access to the files of the
-other nodes.
+. Create a new key with *mosixctl keygen -f* _FILE_.
+. Copy _FILE_ to _/etc/mosix/cluster.key_ on every node, with owner root and mode 0600.
+. Run *systemctl reload mosixd* on all nodes within the _grace_ period (see *mosixd.conf*(5)).
+
+A reloaded node has no links to nodes that still use the old key, and *mosixctl nodes* shows which
+nodes those are. Jobs keep running in the meantime. After the _grace_ period, a node with the old
+key also loses access to the files of the other nodes.
 
 # UPGRADES
 
@@ -126,7 +132,8 @@ Moving jobs needs a usable *criu*(8), which must be 4.2 or newer on Linux 6.16 a
 it, jobs can start on any node but cannot move. *mosixctl nodes* shows which nodes are affected, and
 why.
 
-Nodes must be able to reach each other on one port, over both TCP and UDP. The default port is 7250.
+Nodes must be able to reach each other over IPv4 on one port, with both TCP and UDP. The default
+port is 7250.
 
 # FILES
 
@@ -134,7 +141,7 @@ _/etc/mosix/mosixd.conf_
 	The configuration (optional).
 
 _/etc/mosix/mosix.map_
-	The list of nodes.
+	The list of nodes (optional if the node has seeds).
 
 _/etc/mosix/exports_
 	Limits which files other nodes may use (optional). See *mosix-exports*(5).
