@@ -42,10 +42,15 @@ $ fg
 	deputy ends.
 
 *Move*
-	The transfer of a running job to another node. The source freezes the job and sends its
-	state to the destination. The home then commits the move, which starts the copy at the
-	destination and removes the copy at the source. If anything fails before the commit, the job
-	continues on the source. Two copies never run at the same time.
+	The transfer of a running job to another node. The source copies the job's memory to the
+	destination while the job runs. It then freezes the job, and sends the memory that has
+	changed and the rest of the job's state. The time for which the job is frozen is its
+	_downtime_. The home then commits the move, which starts the copy at the destination and
+	removes the copy at the source. If anything fails before the commit, the job continues on
+	the source. Two copies never run at the same time.
+
+	Such a _live_ move is the default. A _stopped_ move freezes the job before it sends any
+	memory; see _live_ in *mosixd.conf*(5).
 
 */mfs*
 	The cluster file system. It shows the files of every node as _/mfs/NODE/path_, and users
