@@ -15,11 +15,11 @@ subdirectory _3_ is the "/" of node 3, and a symbolic link with the node's name 
 *mount.mfs*(8) to show the same files in another place, such as _/mfs_.
 
 *mosixd*(8) starts *mosix-mfs*, tells it which nodes exist, and restarts it if it dies. Files stay
-open across the restart, and operations wait for the new process. On kernels before Linux 6.12.96,
-6.18.39 and 7.1.4, the operations fail instead and the open files are lost. The daemon also replaces
-a *mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds although
-some are waiting. *mosix-mfs* keeps running when *mosixd* exits. After an upgrade, *mosixd* has it
-execute the new program; files stay open across that on all kernels.
+open across the restart, and operations wait for the new process. That needs one of the kernels that
+*mosix*(7) lists under "Files away from home"; on others the open files are lost. The daemon also
+replaces a *mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds
+although some are waiting. *mosix-mfs* keeps running when *mosixd* exits. After an upgrade, *mosixd*
+has it execute the new program; files stay open across that on all kernels.
 
 The node that stores a file checks the permissions for each operation. It treats the caller like its
 local user with the same user ID, with that user's local groups and without privileges. The

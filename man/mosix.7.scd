@@ -209,6 +209,14 @@ receive the events for changes made during a move as soon as they resume. These 
 - Each user can watch 10,000 files and directories on other nodes.
 - Other nodes receive no events for files that are not on ext4, xfs, btrfs, f2fs or tmpfs at home.
 
+A job reaches the files of other nodes through *mosix-mfs*(8). If that process crashes or hangs,
+open files survive only on Linux 6.12.96 or a later 6.12, 6.18.39 or a later 6.18, and 7.1.4 or
+newer. On other kernels they fail with ENOTCONN.
+
+## Devices
+
+A job cannot use a GPU or any other device that is missing from its _/dev_, not even at home.
+
 ## Trust
 
 All nodes that have the cluster key trust each other: root on one node is root on all of them. A
@@ -219,6 +227,8 @@ every node.
 
 MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer. Linux 6.16
 and newer need criu 4.2 or newer. All nodes need CPUs of the same family. The daemon runs as root.
+
+The nodes reach each other only over IPv4. Jobs can use IPv6 too.
 
 Jobs with their own network need TUN devices, and on their home nftables with NAT.
 
