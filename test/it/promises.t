@@ -1,7 +1,7 @@
 #!/bin/bash
-# promises.t - checks compatibility with commit 96bdc95. promises.list records what users' scripts could rely on then;
+# promises.t - checks compatibility with release 0.1.0. promises.list records what users' scripts could rely on then;
 # each command in it must still exit with the same status and print the same fields.
-# everyday: scripts written for commit 96bdc95 still work: commands, options, exit codes, JSON fields, settings
+# everyday: scripts written for release 0.1.0 still work: commands, options, exit codes, JSON fields, settings
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
