@@ -1,12 +1,14 @@
 #!/bin/bash
 # Checks the Debian package: apt and dpkg install, upgrade and remove it on nodes where jobs run and /mfs is in use.
 # everyday: the Debian package is installed, upgraded under jobs and mounts, removed and purged; /mfs after a boot
-# campaign: a working cluster is upgraded from each old version, and the old helpers are replaced
+# campaign: a working cluster is upgraded from each old release: versions rise, helpers are replaced, checkpoints restore
 # time limit: 1800 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "${0%/*}/jobs.sh"
+# shellcheck source=test/it/ledger.sh
+. "${0%/*}/ledger.sh"
 # shellcheck source=test/it/upgrade.sh
 . "${0%/*}/upgrade.sh"
 [[ ! ${LAB_MESON_ARGS:-} =~ sanitize ]] || skip "packages have no sanitizers"
@@ -221,35 +223,43 @@ try "removing the package from a node moves its guest away" removed
 try "removing the package from a job's home kills the job" removed_at_home
 try "a purge keeps the map, the key and a changed configuration" purged
 
-# ---------------------------------------------------------------- neighbouring versions
+# ---------------------------------------------------------------- old releases
 campaign || exit 0
+releases=(0.1.0:96bdc95 0.2.0:af9d0f1) # VERSION:COMMIT, the oldest first
 history() { git -c safe.directory="*" -C "$test_dir/../.." "$@"; }
-history cat-file -e 96bdc95 2>/dev/null || {
+history cat-file -e "${releases[0]#*:}" 2>/dev/null || {
 	echo "# SKIP upgrades from old versions: this checkout has no history"
 	exit 0
 }
 
-# old_version: builds the old version in the lab's cache, using the current lab scripts
+# old_is_since VERSION: succeeds if the old release is VERSION or a later one
+old_is_since() { printf '%s\n' "$1" "$old" | sort --check=quiet --version-sort; }
+
+# old_version: builds the old release in the lab's cache, using the current lab scripts
 old_version() {
-	local dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old
-	if [ ! -d "$dir" ]; then
-		rm -rf "$dir.new"
-		mkdir -p "$dir.new"
-		history archive "$old" | tar -x -C "$dir.new"
-		mv "$dir.new" "$dir"
+	if [ ! -d "$old_dir" ]; then
+		rm -rf "$old_dir.new"
+		mkdir -p "$old_dir.new"
+		history archive "$old_commit" | tar -x -C "$old_dir.new"
+		mv "$old_dir.new" "$old_dir"
 	fi
-	rm -rf "$dir/test/lab"
-	cp -r "$test_dir/../lab" "$dir/test/lab"
-	"$dir/test/lab/lab" build
-	echo "$dir/test/lab/lab" >"$test_tmp/old_lab"
+	rm -rf "$old_dir/test/lab"
+	cp -r "$test_dir/../lab" "$old_dir/test/lab"
+	"$old_dir/test/lab/lab" build
+	! old_is_since 0.2.0 || "$old_dir/test/lab/mkpackage" >"$test_tmp/old_package"
 }
 
+# Release 0.1.0 had no package, so its nodes keep what meson has installed.
 old_nodes() {
 	local n
 	for n in n1 n2; do
 		lab sh $n sed -i /exclude/d /etc/dpkg/dpkg.cfg.d/99mmdebstrap
 		lab push $n "$package" /root/mosix.deb
 		fails lab sh $n dpkg -s mosix
+		if old_is_since 0.2.0; then
+			lab push $n "$(tail -n 1 "$test_tmp/old_package")" /root/old.deb
+			apt $n install /root/old.deb
+		fi
 		test_number replacement/seconds 1 $n
 	done
 	lab sh n1 sh -c 'mkdir -p /mfs && mount -t mfs mosix /mfs'
@@ -257,12 +267,28 @@ old_nodes() {
 	wait_for 20 lab sh n1 mosix-run -n n2 true
 }
 
+installed_version() { lab sh "$1" mosixd --version | cut -d ' ' -f 2; } # NODE
+
+# knows_versions NODE: checks that NODE lists the version that is installed on each node
+knows_versions() {
+	assert_eq "$(lab sh "$1" mosixctl nodes --json | python3 -c '
+import json, sys
+print(*[n["version"] for n in json.load(sys.stdin)["nodes"]])')" "$(installed_version n1) $(installed_version n2)"
+}
+
 to_package() { # NODE
-	local before
+	local before said version
 	before=$(lab sh "$1" sha256sum /etc/mosix/mosixd.conf /usr/sbin/mosixd)
-	apt "$1" install /root/mosix.deb
+	said=$(apt "$1" install /root/mosix.deb)
+	! old_is_since 0.2.0 || assert_match "$said" '1 upgraded'
 	assert_eq "$(lab sh "$1" sha256sum -c - <<<"$before" 2>/dev/null)" $'/etc/mosix/mosixd.conf: OK\n/usr/sbin/mosixd: FAILED'
 	lab sh "$1" sh -c '[ "/proc/$(systemctl show -P MainPID mosixd)/exe" -ef /usr/sbin/mosixd ]'
+
+	version=$(lab sh "$1" dpkg-query -W -f '${Version}' mosix)
+	assert_status 0 lab sh "$1" dpkg --compare-versions "$version" gt "$old"
+	assert_eq "$(installed_version "$1")" "$version" "the version of mosixd"
+	wait_for 20 knows_versions n1
+	wait_for 20 knows_versions n2
 }
 
 to_new_helpers() { # NODE
@@ -277,7 +303,7 @@ first_node() {
 	lab sh n2 rm /run/mosix-fail/mfs.kernel
 }
 
-# A process on n2 has a lock and a deleted file on n1. The old server can pass on only the file.
+# A process on n2 has a lock and a deleted file on n1. A server before 0.3.0 can pass on only the file.
 second_node() {
 	local user
 	lab sh n2 sh -ec 'cd /run/mosix/mfs/1/srv; exec 3>>nameless 4<nameless 5>locked; echo before >&3; rm nameless
@@ -297,6 +323,8 @@ second_node() {
 	wait_for 10 fails lab sh n2 touch /run/mosix/mfs/1/srv/new
 	lab sh n1 ls /mfs/n2/etc/hostname
 	has_no_findings upgrade
+	lab sh n1 sh -c 'rm /etc/mosix/exports && systemctl reload mosixd'
+	wait_for 10 lab sh n2 touch /run/mosix/mfs/1/srv/new
 }
 
 # The connection keeps the old relay of n2 from exiting by itself.
@@ -307,14 +335,58 @@ first_node_with_network() {
 	echo_end
 }
 
-for old in 96bdc95 af9d0f1; do
+# Saves a job with its own network and a deleted file as a series, and a job with threads, children and pipes as one file.
+old_checkpoints() {
+	payload_install
+	ledger_start 24 -n n2 --net --checkpoint-every 1 --checkpoint-file saved
+	next_checkpoint
+	kill_job
+	assert_between "$(here stat -L -c %s saved)" 1 $((12 << 20)) "bytes of a checkpoint that holds only changes"
+	echo "$name $job" >"$test_tmp/series"
+
+	name=allsorts
+	job_dir $name
+	job_start $name -n n2 -- "../../payload/allsorts 1000000"
+	job=$(job_id $name)
+	job_goes_on $name
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	wait_for 20 job_more_lines $name $(($(job_lines $name) + 30))
+	here mosixctl kill "$job"
+	wait_for 20 job_ended $name
+}
+
+old_series_restored() {
+	read -r name job <"$test_tmp/series"
+	assert_status 137 here mosixctl wait "$job"
+	job=$(here mosix-run -d -n n1 --restore saved)
+	job_move "$name" n2
+	ledger_ends_well 1
+}
+
+# The restored job repeats the lines that it wrote after its checkpoint.
+old_file_restored() {
+	name=allsorts
+	here sh -c 'mosix-run -n n2 --restore saved | head -n 20 >again'
+	assert_eq "$(here sh -c 'tail -n +2 out | grep -Fxf again')" "$(here cat again)"
+	assert_eq "$(here grep -c . again)" 20
+}
+
+for release in "${releases[@]}"; do
+	old=${release%:*} old_commit=${release#*:}
+	old_dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old_commit
 	needed "version $old is built" old_version
 	lab down
-	lab_command=$(cat "$test_tmp/old_lab")
+	lab_command=$old_dir/test/lab/lab
 	lab_need 2 --writable-usr
 	needed "the nodes run version $old" old_nodes
-	step=first_node_with_network
-	[ $old != 96bdc95 ] || step=first_node
+	step=first_node
+	if old_is_since 0.2.0; then
+		needed "version $old writes checkpoints" old_checkpoints
+		step=first_node_with_network
+	fi
 	needed "one node is upgraded from $old while jobs and mounts are in use" $step
-	try "the old mosix-mfsd of the other stays while it holds a lock, and passes a deleted file on" second_node
+	needed "the old mosix-mfsd of the other stays while it holds a lock, and passes a deleted file on" second_node
+	old_is_since 0.2.0 || continue
+	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" old_series_restored
+	try "threads, children and pipes continue from a checkpoint of $old" old_file_restored
 done
