@@ -11,6 +11,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
+#include "ckpt/state/former_init.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
@@ -307,6 +308,8 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 	/* The file may have been deleted between the record and the dump, and so be a copy now. */
 	name = file_places_name(places, f->places[i]);
 	if (name.s[proc_name_length(name.s)] && ghost_files_has_inode(c->ghosts, f->inodes[i]))
+		return 0;
+	if (c->job->checkpoint && f->pid == 1 && is_former_init(name.s))
 		return 0;
 	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name.s,
 		       c->job->checkpoint ? "after the checkpoint."

@@ -13,6 +13,7 @@
 #include "ckpt/engine/leftover_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/state/dev_shm.h"
+#include "ckpt/state/former_init.h"
 #include "ckpt/state/open_files.h"
 #include "ckpt/worker/destination.h"
 
@@ -115,6 +116,16 @@ static int edit_mounts(void *arg, const char *name)
 	return r < 0 ? err_sys(&d->err, r, "Cannot adapt the job's mounts to this node") : 0;
 }
 
+static int use_former_init(struct destination *d)
+{
+	struct tree t;
+	int r;
+
+	find_tree(d, &t);
+	r = former_init_use(d->images_fd, &t.tree);
+	return r < 0 ? err_sys(&d->err, r, "cannot look for the checkpoint's mosix-init") : 0;
+}
+
 int destination_prepare_files(struct destination *d)
 {
 	int r = brief_criu(d);
@@ -123,6 +134,8 @@ int destination_prepare_files(struct destination *d)
 		r = unpack_shm(d);
 	if (r == 0)
 		r = images_each(d->images_fd, edit_mounts, d);
+	if (r == 0 && d->checkpoint)
+		r = use_former_init(d);
 	return r < 0 ? r : prepare_ghosts(d);
 }
 

@@ -160,6 +160,28 @@ round_trip() {
 	job_move chain n2
 }
 
+holds_only_changes() { assert_between "$(here stat -L -c %s saved)" 1 $((12 << 20)) "bytes of the last checkpoint"; }
+
+# series_saved OPTION...: saves a detached job with a deleted file in a series of checkpoints, and kills it
+series_saved() {
+	lab sh -u alice n1 mkdir -p work payload
+	lab push n1 "$test_dir/../payload/ledger.py" "$job_base/payload/ledger.py"
+	ledger_start 24 -n n2 --checkpoint-every 1 --checkpoint-file saved "$@"
+	next_checkpoint
+	wait_for 30 holds_only_changes # one that follows the job's growth is complete
+	kill_job
+	holds_only_changes
+	echo "$name $job" >"$test_tmp/series"
+}
+
+series_restored() {
+	read -r name job <"$test_tmp/series"
+	assert_status 137 here mosixctl wait "$job"
+	job=$(here mosix-run -d -n n1 --restore saved)
+	job_move "$name" n2
+	ledger_ends_well 1
+}
+
 upgraded() {
 	local n pid
 	newer
@@ -207,9 +229,12 @@ purged() {
 	local n
 	for n in n1 n2; do
 		assert_match "$(apt $n purge mosix)" 'still in /etc/mosix'
-		assert_eq "$(left $n)" /etc/mosix
 		lab sh $n sh -c 'cd /etc/mosix && ls cluster.key mosix.map'
 	done
+	assert_eq "$(left n2)" /etc/mosix
+	# The home of a checkpoint keeps its key.
+	assert_eq "$(left n1)" $'/etc/mosix\n/var/lib/mosix'
+	assert_eq "$(lab sh n1 ls -A /var/lib/mosix)" checkpoint.key
 	# A changed configuration stays too; an unchanged one is removed.
 	lab sh n2 grep -x 'max = 7' /etc/mosix/mosixd.conf
 	fails lab sh n1 test -e /etc/mosix/mosixd.conf
@@ -217,11 +242,13 @@ purged() {
 
 needed "installation prints the next steps and keeps the files in /etc/mosix" installed
 needed "mosixd starts by hand, and /mfs can be mounted" started
+needed "a job is saved" series_saved
 needed "an upgrade replaces the helpers, and disturbs neither jobs nor mounts" with_users upgraded
+try "a checkpoint from before the upgrade is restored, and the job moves" series_restored
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
 try "removing the package from a node moves its guest away" removed
 try "removing the package from a job's home kills the job" removed_at_home
-try "a purge keeps the map, the key and a changed configuration" purged
+try "a purge keeps the map, the keys and a changed configuration" purged
 
 # ---------------------------------------------------------------- old releases
 campaign || exit 0
@@ -335,15 +362,9 @@ first_node_with_network() {
 	echo_end
 }
 
-# Saves a job with its own network and a deleted file as a series, and a job with threads, children and pipes as one file.
-old_checkpoints() {
+# Saves a job with threads, children and pipes.
+old_file_saved() {
 	payload_install
-	ledger_start 24 -n n2 --net --checkpoint-every 1 --checkpoint-file saved
-	next_checkpoint
-	kill_job
-	assert_between "$(here stat -L -c %s saved)" 1 $((12 << 20)) "bytes of a checkpoint that holds only changes"
-	echo "$name $job" >"$test_tmp/series"
-
 	name=allsorts
 	job_dir $name
 	job_start $name -n n2 -- "../../payload/allsorts 1000000"
@@ -353,14 +374,6 @@ old_checkpoints() {
 	wait_for 20 job_more_lines $name $(($(job_lines $name) + 30))
 	here mosixctl kill "$job"
 	wait_for 20 job_ended $name
-}
-
-old_series_restored() {
-	read -r name job <"$test_tmp/series"
-	assert_status 137 here mosixctl wait "$job"
-	job=$(here mosix-run -d -n n1 --restore saved)
-	job_move "$name" n2
-	ledger_ends_well 1
 }
 
 # The restored job repeats the lines that it wrote after its checkpoint.
@@ -381,12 +394,13 @@ for release in "${releases[@]}"; do
 	needed "the nodes run version $old" old_nodes
 	step=first_node
 	if old_is_since 0.2.0; then
-		needed "version $old writes checkpoints" old_checkpoints
+		needed "version $old saves a job in one file" old_file_saved
+		needed "version $old saves a job with its own network in a series" series_saved --net
 		step=first_node_with_network
 	fi
 	needed "one node is upgraded from $old while jobs and mounts are in use" $step
 	needed "the old mosix-mfsd of the other stays while it holds a lock, and passes a deleted file on" second_node
 	old_is_since 0.2.0 || continue
-	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" old_series_restored
+	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" series_restored
 	try "threads, children and pipes continue from a checkpoint of $old" old_file_restored
 done
