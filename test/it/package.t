@@ -115,7 +115,8 @@ END
 # with_users COMMAND...: runs COMMAND and checks that it disturbs none of these: a computing job that moves before and
 # after, mosix-run on a terminal, and a process on n1 that reads a file through /mfs
 with_users() {
-	local terminal reader mount
+	local terminal reader mount n
+	for n in n1 n2; do lab sh $n mosixctl balance off; done # apt's load would send the job away
 	lab sh -u alice n1 mkdir -p work
 	job_dir chain
 	lab push n1 "$test_tmp/chain.py" "$job_base/work/chain.py"
