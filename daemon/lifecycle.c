@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Creates and destroys the parts of mosixd in dependency order. On the way it gets a node number
- * from the seeds if necessary, and recovers the jobs and guests of an earlier daemon. Also reloads
+ * from the seeds if necessary, and recovers the jobs and copies of an earlier daemon. Also reloads
  * the configuration, including a new cluster key, and replaces outdated helpers. A new part is
  * added here: to parts[], mosixd_new() and mosixd_free().
  */
@@ -35,8 +35,8 @@
 #include "daemon/cluster/node_info.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/pending_requests.h"
-#include "daemon/guests/guest_pool.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/guest_pool.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
@@ -45,7 +45,7 @@
 #include "daemon/sample/sample.h"
 
 static const struct subscriptions *const parts[] = {
-	&sample_subscriptions, &guests_subscriptions,  &mfs_subscriptions,     &home_subscriptions,
+	&sample_subscriptions, &copies_subscriptions,  &mfs_subscriptions,     &home_subscriptions,
 	&moves_subscriptions,  &balance_subscriptions, &network_subscriptions, &api_subscriptions,
 };
 
@@ -95,7 +95,7 @@ static int tables_new(struct mosixd *d, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot start") : 0;
 }
 
-/* Recovers the jobs and guests of an earlier daemon. Must run before any socket is served. */
+/* Recovers the jobs and copies of an earlier daemon. Must run before any socket is served. */
 static int recover_state(struct mosixd *d, struct err *e)
 {
 	int r;
@@ -107,11 +107,11 @@ static int recover_state(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = jobs_new(d, e);
 	if (r == 0)
-		r = guests_new(d, e);
+		r = copies_new(d, e);
 	if (r < 0)
 		return r;
 	jobs_recover(d);
-	guests_recovered(d);
+	copies_recovered(d);
 	return 0;
 }
 
@@ -172,7 +172,7 @@ void mosixd_free(struct mosixd *d)
 	mfs_free(d);
 	moves_free(d);
 	jobs_free(d);
-	guests_free(d);
+	copies_free(d);
 	guest_pool_free(d);
 	nodes_free(d);
 	pending_requests_free(d);

@@ -23,7 +23,7 @@
 #include "daemon/base/replacement.h"
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/jobs.h"
 
 #define TIMEOUT_SECONDS 30.0
@@ -149,10 +149,10 @@ static void list_processes(struct mosixd *d, FILE *f)
 	for (size_t i = 0; i < ARRAY_SIZE(helpers); i++)
 		list_helper(d, f, helpers[i], helpers[i]);
 	list_helper(d, f, "mosix-spare", "mosix-guest");
-	for (const struct guest *g = guests_first(d); g; g = g->hh.next)
-		if (!g->process_ended)
-			fprintf(f, "%d %s %s/mosix-guest \n", (int)g->process.pid,
-				jobid_str(g->key.job).s, LIBEXECDIR);
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (!c->process_ended)
+			fprintf(f, "%d %s %s/mosix-guest \n", (int)c->process.pid,
+				jobid_str(c->key.job).s, LIBEXECDIR);
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
 		if (j->deputy.pidfd >= 0)
 			fprintf(f, "%d %s - \n", (int)j->deputy.pid, jobid_str(j->id).s);

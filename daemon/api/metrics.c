@@ -24,7 +24,7 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/sample/sample.h"
@@ -126,7 +126,7 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 	metrics_family(w, "mosix_jobs", "gauge", NULL, "Jobs whose home is this node.");
 	metrics_sample(w, here, "", "where", "here");
 	metrics_sample(w, all - here, "", "where", "elsewhere");
-	write_gauge(w, "mosix_guests", NULL, guests_count_foreign(d),
+	write_gauge(w, "mosix_guests", NULL, copies_count_foreign(d),
 		    "Jobs of other nodes that run here.");
 	metrics_family(w, "mosix_job_starts", "counter", NULL,
 		       "Jobs started with this node as their home.");

@@ -14,8 +14,8 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
@@ -32,7 +32,7 @@ void report_status(struct mosixd *d, const struct requester *who)
 	}
 	snprintf(text, sizeof(text), "%s is node %u; %u of %u nodes are up; %u jobs, %u guests%s%s",
 		 node_title(d, d->config.self), d->config.self, up, all, jobs_count(d),
-		 guests_count_foreign(d),
+		 copies_count_foreign(d),
 		 d->own_info->criu_problem && d->own_info->criu_problem[0] ? "; no moves: " : "",
 		 d->own_info->criu_problem ? d->own_info->criu_problem : "");
 	m.has_uptime = true;
@@ -226,13 +226,13 @@ static void add_job(struct job_rows *rs, struct job *j)
 	add_job_usage(row, j);
 }
 
-static const char *guest_state_name(const struct guest *g)
+static const char *copy_state_name(const struct copy *c)
 {
-	switch (g->state) {
+	switch (c->state) {
 	case MOSIX__GUEST_STATE__GUEST_STARTING:
 		return "starting";
 	case MOSIX__GUEST_STATE__GUEST_RUNNING:
-		return g->settings.frozen ? "frozen" : g->stopped ? "stopped" : "running";
+		return c->settings.frozen ? "frozen" : c->stopped ? "stopped" : "running";
 	case MOSIX__GUEST_STATE__GUEST_DUMPING:
 	case MOSIX__GUEST_STATE__GUEST_DUMPED:
 	case MOSIX__GUEST_STATE__GUEST_RESTORING:
@@ -245,65 +245,65 @@ static const char *guest_state_name(const struct guest *g)
 	return "ended";
 }
 
-static void add_guest_usage(Mosix__JobRow *row, struct guest *g)
+static void add_copy_usage(Mosix__JobRow *row, struct copy *c)
 {
 	struct job_facts f;
 
-	guest_usage_facts(g, &f);
+	copy_usage_facts(c, &f);
 	row->has_demand = row->has_used = row->has_memory_total = true;
 	row->demand = f.demand;
 	row->used = f.used;
 	row->has_net_bytes = row->has_net_rate = true;
-	row->net_bytes = guest_usage_net_bytes(g);
+	row->net_bytes = copy_usage_net_bytes(c);
 	row->net_rate = (uint64_t)f.net_rate << 10;
-	row->memory_total = (uint64_t)sample_facts(g->d)->mem_total << 20;
+	row->memory_total = (uint64_t)sample_facts(c->d)->mem_total << 20;
 }
 
-static void add_guest(struct job_rows *rs, struct guest *g)
+static void add_copy(struct job_rows *rs, struct copy *c)
 {
-	Mosix__JobRow *row = next_row(rs, g->key.job);
+	Mosix__JobRow *row = next_row(rs, c->key.job);
 
 	if (!row)
 		return;
-	row->uid = g->uid;
-	row->node = g->d->config.self;
-	row->state = (char *)guest_state_name(g);
-	row->cpu_usec = g->cpu_usec;
-	row->rss = g->rss;
-	row->name = g->name;
-	row->command = g->command;
-	row->started = g->start_time;
+	row->uid = c->uid;
+	row->node = c->d->config.self;
+	row->state = (char *)copy_state_name(c);
+	row->cpu_usec = c->cpu_usec;
+	row->rss = c->rss;
+	row->name = c->name;
+	row->command = c->command;
+	row->started = c->start_time;
 	row->has_frozen = true;
-	row->frozen = g->settings.frozen;
-	row->lock = g->settings.lock;
-	add_guest_usage(row, g);
+	row->frozen = c->settings.frozen;
+	row->lock = c->settings.lock;
+	add_copy_usage(row, c);
 }
 
-static void add_jobs_and_guests(struct mosixd *d, struct job_rows *rs, const struct requester *who,
+static void add_jobs_and_copies(struct mosixd *d, struct job_rows *rs, const struct requester *who,
 				bool all)
 {
 	struct job *j;
-	struct guest *g;
+	struct copy *c;
 
 	for (j = jobs_first(d); j; j = j->hh.next)
 		if (j->state != MOSIX__JOB_STATE__JOB_ENDED && (all || j->spec->uid == who->uid))
 			add_job(rs, j);
-	for (g = guests_first(d); g; g = g->hh.next)
-		if (jobid_home(g->key.job) != d->config.self && !g->discarded &&
-		    (all || g->uid == who->uid))
-			add_guest(rs, g);
+	for (c = copies_first(d); c; c = c->hh.next)
+		if (jobid_home(c->key.job) != d->config.self && !c->discarded &&
+		    (all || c->uid == who->uid))
+			add_copy(rs, c);
 }
 
 void report_jobs(struct mosixd *d, const struct requester *who, bool all)
 {
-	unsigned int max = jobs_count(d) + guests_count(d);
+	unsigned int max = jobs_count(d) + copies_count(d);
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	struct job_rows rs = {.max = max < REPORT_ROWS_MAX ? max : REPORT_ROWS_MAX};
 
 	rs.rows = calloc(rs.max + 1, sizeof(*rs.rows));
 	rs.list = calloc(rs.max + 1, sizeof(*rs.list));
 	if (rs.rows && rs.list) {
-		add_jobs_and_guests(d, &rs, who, all);
+		add_jobs_and_copies(d, &rs, who, all);
 		m.n_jobs = rs.count;
 		m.jobs = rs.list;
 		request_answer(d, who, &m);

@@ -29,7 +29,7 @@
 #include "daemon/cluster/invite.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/pending_requests.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
@@ -225,14 +225,14 @@ static void forward_request(struct mosixd *d, const struct requester *who, uint3
 static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t pid)
 {
 	struct job *j = jobs_find_deputy(d, pid);
-	struct guest *g;
+	struct copy *c;
 
 	if (j)
 		return who->uid && who->uid != j->spec->uid ? 0 : j->id;
-	g = guests_find_pid(d, pid);
-	if (!g)
+	c = copies_find_pid(d, pid);
+	if (!c)
 		return 0;
-	return who->uid && who->uid != g->uid ? 0 : g->key.job;
+	return who->uid && who->uid != c->uid ? 0 : c->key.job;
 }
 
 static void route_job_request(struct mosixd *d, const struct requester *who, Mosix__Request *m)

@@ -18,8 +18,8 @@
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/facts.h"
@@ -55,11 +55,11 @@ static unsigned int count_staying(struct mosixd *d)
 {
 	unsigned int n = 0;
 
-	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		n += jobid_home(g->key.job) != d->config.self && !g->discarded &&
-		     g->state != MOSIX__GUEST_STATE__GUEST_DUMPING &&
-		     g->state != MOSIX__GUEST_STATE__GUEST_DUMPED &&
-		     g->state != MOSIX__GUEST_STATE__GUEST_ENDED;
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		n += jobid_home(c->key.job) != d->config.self && !c->discarded &&
+		     c->state != MOSIX__GUEST_STATE__GUEST_DUMPING &&
+		     c->state != MOSIX__GUEST_STATE__GUEST_DUMPED &&
+		     c->state != MOSIX__GUEST_STATE__GUEST_ENDED;
 	return n;
 }
 
@@ -75,12 +75,12 @@ static bool is_owner_busy(struct mosixd *d)
 
 	if (!d->config.conf.owner_first)
 		return false;
-	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
+	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
 		struct job_facts j;
 
-		if (jobid_home(g->key.job) == d->config.self)
+		if (jobid_home(c->key.job) == d->config.self)
 			continue;
-		guest_usage_facts(g, &j);
+		copy_usage_facts(c, &j);
 		guests += j.demand;
 	}
 	return load_is_owner_busy(self->flags & NODE_OWNER_BUSY, self, guests);
@@ -89,7 +89,7 @@ static bool is_owner_busy(struct mosixd *d)
 void admin_publish_flags(struct mosixd *d)
 {
 	const struct admin_state *k = &d->admin;
-	bool full = guests_count_foreign(d) >= d->config.conf.guests_max;
+	bool full = copies_count_foreign(d) >= d->config.conf.guests_max;
 	uint32_t flags = 0;
 
 	if (k->block || k->drain || full || evacuation_is_expelling(d))

@@ -16,7 +16,7 @@
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
@@ -35,14 +35,14 @@
 
 /* ------------------------------------------------------------------ failed moves */
 
-/* Starts a pause for @g. @took_usec is the failed move's duration, or 0 if not due to the job. */
-static void mark_stuck(struct guest *g, int64_t took_usec, const char *why)
+/* Starts a pause for @c. @took_usec is the failed move's duration, or 0 if not due to the job. */
+static void mark_stuck(struct copy *c, int64_t took_usec, const char *why)
 {
-	struct guest_stuck *s = &g->stuck;
+	struct copy_stuck *s = &c->stuck;
 	uint32_t n = s->tries < STUCK_DOUBLINGS ? s->tries : STUCK_DOUBLINGS;
 	int64_t pause = STUCK_USEC << n;
 
-	if (pause < STUCK_SHARE * took_usec && !g->d->admin.drain && !admin_must_expel(g->d))
+	if (pause < STUCK_SHARE * took_usec && !c->d->admin.drain && !admin_must_expel(c->d))
 		pause = STUCK_SHARE * took_usec;
 	s->tries++;
 	s->until_usec = clock_usec() + pause;
@@ -50,57 +50,57 @@ static void mark_stuck(struct guest *g, int64_t took_usec, const char *why)
 }
 
 /* Returns true if the job's list of allowed nodes names no other known node. */
-static bool is_bound_to_this_node(const struct guest *g)
+static bool is_bound_to_this_node(const struct copy *c)
 {
-	const struct guest_settings *w = &g->settings;
+	const struct copy_settings *w = &c->settings;
 
 	for (uint32_t i = 0; i < w->allowed_count; i++)
-		if (w->allowed[i] != g->d->config.self && nodes_find(g->d, w->allowed[i]))
+		if (w->allowed[i] != c->d->config.self && nodes_find(c->d, w->allowed[i]))
 			return false;
 	return w->allowed_count != 0;
 }
 
-bool balancer_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX])
+bool balancer_is_stuck(const struct copy *c, uint32_t tries, char why[ERR_MAX])
 {
-	if (g->settings.lock) {
+	if (c->settings.lock) {
 		snprintf(why, ERR_MAX, "it is locked to its node (see mosixctl unlock)");
 		return true;
 	}
-	if (is_bound_to_this_node(g)) {
+	if (is_bound_to_this_node(c)) {
 		snprintf(why, ERR_MAX, "its user allows it on no other node");
 		return true;
 	}
-	snprintf(why, ERR_MAX, "%s", g->stuck.why);
-	return g->stuck.tries >= tries;
+	snprintf(why, ERR_MAX, "%s", c->stuck.why);
+	return c->stuck.tries >= tries;
 }
 
-uint32_t balancer_pause_s(const struct guest *g)
+uint32_t balancer_pause_s(const struct copy *c)
 {
-	int64_t left = g->stuck.until_usec - clock_usec();
+	int64_t left = c->stuck.until_usec - clock_usec();
 
 	return left > 0 ? (uint32_t)(left / 1000000) + 1 : 0;
 }
 
 void balancer_clear_pauses(struct mosixd *d)
 {
-	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		g->stuck = (struct guest_stuck){0};
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		c->stuck = (struct copy_stuck){0};
 }
 
 /* ------------------------------------------------------------------ asking */
 
-static struct guest *requested_guest(struct mosixd *d)
+static struct copy *requested_copy(struct mosixd *d)
 {
 	const struct balancer *b = d->balancer;
 
-	return b->move_request.job ? guests_find(d, b->move_request.job, b->move_request.gen)
+	return b->move_request.job ? copies_find(d, b->move_request.job, b->move_request.gen)
 				   : NULL;
 }
 
-bool balancer_is_urgent(struct guest *g)
+bool balancer_is_urgent(struct copy *c)
 {
-	return g->d->admin.drain || (requested_guest(g->d) == g &&
-				     g->d->balancer->move_request.reason == BALANCE_MEMORY);
+	return c->d->admin.drain ||
+	       (requested_copy(c->d) == c && c->d->balancer->move_request.reason == BALANCE_MEMORY);
 }
 
 static void forget_move_request(struct mosixd *d)
@@ -108,28 +108,28 @@ static void forget_move_request(struct mosixd *d)
 	d->balancer->move_request.job = 0;
 }
 
-static void send_move_request(struct mosixd *d, struct guest *g, const struct balance_decision *dec)
+static void send_move_request(struct mosixd *d, struct copy *c, const struct balance_decision *dec)
 {
 	Mosix__MoveRequest m = MOSIX__MOVE_REQUEST__INIT;
 	Mosix__Decision numbers;
 	struct job_facts facts;
 	struct balancer *b = d->balancer;
 
-	balancer_job_facts(g, &facts);
+	balancer_job_facts(c, &facts);
 	decision_pack(&numbers, dec, d->config.self);
 	m.has_job = m.has_gen = m.has_demand = m.has_memory = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
 	m.decision = &numbers;
 	m.demand = facts.demand;
 	m.memory = (uint64_t)dec->memory << 20;
-	decision_log(d, g->key.job, &numbers, "is to move");
+	decision_log(d, c->key.job, &numbers, "is to move");
 	d->counters.decisions[dec->reason]++;
-	if (node_send(d, jobid_home(g->key.job), MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, &m.base) < 0) {
-		mark_stuck(g, 0, "its home cannot be reached");
+	if (node_send(d, jobid_home(c->key.job), MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, &m.base) < 0) {
+		mark_stuck(c, 0, "its home cannot be reached");
 		return;
 	}
-	b->move_request.job = g->key.job;
+	b->move_request.job = c->key.job;
 	b->move_request.gen = m.gen;
 	b->move_request.to = dec->to;
 	b->move_request.reason = dec->reason;
@@ -137,11 +137,11 @@ static void send_move_request(struct mosixd *d, struct guest *g, const struct ba
 	b->move_request.since_usec = clock_usec();
 }
 
-static struct guest *find_running_copy(struct mosixd *d, uint64_t job)
+static struct copy *find_running_copy(struct mosixd *d, uint64_t job)
 {
-	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		if (g->key.job == job && g->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
-			return g;
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (c->key.job == job && c->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
+			return c;
 	return NULL;
 }
 
@@ -153,7 +153,7 @@ static bool expire_move_request(struct mosixd *d)
 
 	if (!b->move_request.job)
 		return true;
-	if (requested_guest(d) && clock_usec() - b->move_request.since_usec < ASK_TIMEOUT_USEC)
+	if (requested_copy(d) && clock_usec() - b->move_request.since_usec < ASK_TIMEOUT_USEC)
 		return false;
 	forget_move_request(d);
 	return true;
@@ -163,36 +163,36 @@ static void balancer_decide(struct mosixd *d)
 {
 	struct balance_decision dec;
 	struct balance_view v;
-	struct guest *g;
+	struct copy *c;
 
-	if (d->stopping || !guests_count(d) || !expire_move_request(d) ||
+	if (d->stopping || !copies_count(d) || !expire_move_request(d) ||
 	    balancer_view(d, &v) < 0 || !v.job_count || !v.node_count)
 		return;
 	if (!balance_decide(d->balancer->policy, &v, &dec))
 		return;
-	g = find_running_copy(d, dec.job);
-	if (g && dec.to != d->config.self)
-		send_move_request(d, g, &dec);
+	c = find_running_copy(d, dec.job);
+	if (c && dec.to != d->config.self)
+		send_move_request(d, c, &dec);
 }
 
 int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
 	int64_t now = clock_ms(), took = clock_usec() - b->move_request.since_usec;
-	struct guest *g;
+	struct copy *c;
 
 	if (jobid_home(m->job) != from)
 		return -EPROTO;
 	if (b->move_request.job != m->job || b->move_request.gen != m->gen)
 		return 0;
-	g = requested_guest(d);
+	c = requested_copy(d);
 	if (!m->moved && m->refused)
 		balance_refused(b->policy, now, m->job, b->move_request.to);
 	else
 		balance_moved(b->policy, now, m->job, b->move_request.to, m->moved,
 			      (uint32_t)(m->total_usec / 1000), b->move_request.memory);
-	if (!m->moved && !m->refused && g)
-		mark_stuck(g, node_is_reachable(nodes_find(d, b->move_request.to)) ? took : 0,
+	if (!m->moved && !m->refused && c)
+		mark_stuck(c, node_is_reachable(nodes_find(d, b->move_request.to)) ? took : 0,
 			   m->text);
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s,
@@ -209,16 +209,16 @@ void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t b
 	balance_learn(d->balancer->policy, (uint32_t)(total_usec / 1000), mib(bytes));
 }
 
-void balancer_on_guest_removed(struct guest *g)
+void balancer_on_copy_removed(struct copy *c)
 {
-	struct balancer *b = g->d->balancer;
+	struct balancer *b = c->d->balancer;
 
-	if (!b || g->d->stopping)
+	if (!b || c->d->stopping)
 		return;
 	/* The policy must remember a job that has only left, until its new node reports it. */
-	if (g->exit_report)
-		balance_forget(b->policy, g->key.job);
-	admin_publish_flags(g->d);
+	if (c->exit_report)
+		balance_forget(b->policy, c->key.job);
+	admin_publish_flags(c->d);
 }
 
 void balancer_on_link_down(struct node *n)
@@ -229,15 +229,15 @@ void balancer_on_link_down(struct node *n)
 
 /* ------------------------------------------------------------------ explaining */
 
-void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_MAX])
+void balancer_explain_copy(struct copy *c, Mosix__Decision *ret, char text[ERR_MAX])
 {
-	struct mosixd *d = g->d;
-	struct balance_decision dec = {.job = g->key.job, .to = d->config.self};
+	struct mosixd *d = c->d;
+	struct balance_decision dec = {.job = c->key.job, .to = d->config.self};
 	struct job_facts facts;
 	struct balance_view v;
 
 	if (balancer_view(d, &v) == 0) {
-		balancer_job_facts(g, &facts);
+		balancer_job_facts(c, &facts);
 		balance_explain(d->balancer->policy, &v, &facts, &dec);
 	}
 	decision_pack(ret, &dec, d->config.self);
@@ -245,11 +245,11 @@ void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_
 	ret->has_at = false;
 	ret->at = 0;
 	snprintf(text, ERR_MAX, "%s", balance_reason_sentence(ret->reason));
-	if (dec.reason == BALANCE_STAYS_UNMOVABLE && balancer_pause_s(g)) {
+	if (dec.reason == BALANCE_STAYS_UNMOVABLE && balancer_pause_s(c)) {
 		size_t len = strlen(text);
 
 		snprintf(text + len, ERR_MAX - len, "; the move is tried again in %u s: %s",
-			 balancer_pause_s(g), g->stuck.why);
+			 balancer_pause_s(c), c->stuck.why);
 	}
 	ret->text = text;
 }
@@ -261,13 +261,13 @@ static void balancer_on_timer(struct ev_loop *loop, struct ev_timer *t, int reve
 	struct mosixd *d = t->data;
 
 	/* Let an idle node sleep. The next copy that arrives restarts the timer. */
-	if (!guests_count(d))
+	if (!copies_count(d))
 		ev_timer_stop(loop, t);
 	else
 		balancer_decide(d);
 }
 
-void balancer_on_guest_added(struct mosixd *d)
+void balancer_on_copy_added(struct mosixd *d)
 {
 	if (d->balancer && !ev_is_active(&d->balancer->timer))
 		ev_timer_again(d->loop, &d->balancer->timer);

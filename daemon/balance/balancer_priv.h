@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "daemon/balance/balancer.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "policy/balance/balance.h"
 #include "proto/mosix.pb-c.h"
 
@@ -35,23 +35,23 @@ struct balancer {
 /* Schedules a decision for the next turn of the loop. Call it when a job may have to leave. */
 void balancer_decide_soon(struct mosixd *d);
 /* Restarts the timer that decides once a second; it stops while the node has no copies. */
-void balancer_on_guest_added(struct mosixd *d);
-void balancer_on_guest_removed(struct guest *g);
+void balancer_on_copy_added(struct mosixd *d);
+void balancer_on_copy_removed(struct copy *c);
 void balancer_on_link_down(struct node *n);
 /* Learns from a successful move of this home's job that this balancer did not decide. */
 void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
 /* Handles home's reply to our MoveRequest. Returns -EPROTO if it is invalid. */
 int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m);
 /* Returns true if the copy has to leave because this node is drained or its memory runs out. */
-bool balancer_is_urgent(struct guest *g);
+bool balancer_is_urgent(struct copy *c);
 /* Returns true, and fills in @why, if the copy may not move or has failed to move @tries times. */
-bool balancer_is_stuck(const struct guest *g, uint32_t tries, char why[ERR_MAX]);
+bool balancer_is_stuck(const struct copy *c, uint32_t tries, char why[ERR_MAX]);
 /* Returns the seconds until the copy's failed move may be retried, or 0 if it may be now. */
-uint32_t balancer_pause_s(const struct guest *g);
+uint32_t balancer_pause_s(const struct copy *c);
 /* Forgets all failed moves, so that every copy may be tried again at once. */
 void balancer_clear_pauses(struct mosixd *d);
 /* Fills in the decision that would be made about the copy now. @ret points into @text. */
-void balancer_explain_copy(struct guest *g, Mosix__Decision *ret, char text[ERR_MAX]);
+void balancer_explain_copy(struct copy *c, Mosix__Decision *ret, char text[ERR_MAX]);
 
 /* placement.c */
 /* Chooses the node for a new job. Returns 0, or a negative errno and a message in @e. */
@@ -70,15 +70,15 @@ void balancer_describe_load(struct mosixd *d, uint32_t to, struct node_facts *fa
  * Returns true, and fills in @why, if a copy that is not stuck cannot leave yet. Returns false if
  * it is leaving or only waits for its turn.
  */
-bool balancer_is_waiting(struct guest *g, char why[ERR_MAX]);
+bool balancer_is_waiting(struct copy *c, char why[ERR_MAX]);
 
 /* view.c */
 /* Builds the current view, which is valid until the next call. Returns 0 or -ENOMEM. */
 int balancer_view(struct mosixd *d, struct balance_view *ret);
 /* Does the same for this node and its copies only. */
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
-void balancer_job_facts(const struct guest *g, struct job_facts *ret);
-/* Returns true if this node is waiting for the reply to a MoveRequest about @g. */
-bool balancer_has_requested_move(const struct guest *g);
+void balancer_job_facts(const struct copy *c, struct job_facts *ret);
+/* Returns true if this node is waiting for the reply to a MoveRequest about @c. */
+bool balancer_has_requested_move(const struct copy *c);
 
 #endif

@@ -22,7 +22,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move.h"
 
@@ -59,15 +59,15 @@ struct evacuation {
 
 /* ------------------------------------------------------------------ counting */
 
-static bool must_leave(const struct evacuation *w, const struct guest *g)
+static bool must_leave(const struct evacuation *w, const struct copy *c)
 {
-	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->discarded)
+	if (c->state == MOSIX__GUEST_STATE__GUEST_ENDED || c->discarded)
 		return false;
 	/* A copy that is still arriving does not count yet. */
-	if (g->state == MOSIX__GUEST_STATE__GUEST_RESTORING ||
-	    g->state == MOSIX__GUEST_STATE__GUEST_READY)
+	if (c->state == MOSIX__GUEST_STATE__GUEST_RESTORING ||
+	    c->state == MOSIX__GUEST_STATE__GUEST_READY)
 		return false;
-	return w->op == MOSIX__REQUEST_OP__OP_DRAIN || jobid_home(g->key.job) != g->d->config.self;
+	return w->op == MOSIX__REQUEST_OP__OP_DRAIN || jobid_home(c->key.job) != c->d->config.self;
 }
 
 static void add_staying_job(struct evacuation *w, uint64_t job, bool held, const char *why)
@@ -82,23 +82,23 @@ static void add_staying_job(struct evacuation *w, uint64_t job, bool held, const
 	w->stay_count++;
 }
 
-static void count_guests(struct mosixd *d, struct evacuation *w)
+static void count_copies(struct mosixd *d, struct evacuation *w)
 {
 	unsigned int lookups = 0;
 	char why[ERR_MAX];
 
-	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
+	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
 		bool stuck;
 
-		if (!must_leave(w, g))
+		if (!must_leave(w, c))
 			continue;
 		w->left++;
-		stuck = balancer_is_stuck(g, TRIES_MAX, why);
+		stuck = balancer_is_stuck(c, TRIES_MAX, why);
 		w->stuck += stuck;
 		/* Limit the look-ups, because each one examines every node. */
 		if (w->stay_count < STAYS_MAX &&
-		    (stuck || (lookups++ < REASON_LOOKUPS_MAX && balancer_is_waiting(g, why))))
-			add_staying_job(w, g->key.job, stuck, why);
+		    (stuck || (lookups++ < REASON_LOOKUPS_MAX && balancer_is_waiting(c, why))))
+			add_staying_job(w, c->key.job, stuck, why);
 	}
 }
 
@@ -127,7 +127,7 @@ static void count_remaining(struct mosixd *d, struct evacuation *w)
 	if (w->op == MOSIX__REQUEST_OP__OP_BRING)
 		count_jobs(d, w);
 	else
-		count_guests(d, w);
+		count_copies(d, w);
 }
 
 /* ------------------------------------------------------------------ replies */

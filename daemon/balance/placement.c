@@ -13,7 +13,7 @@
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 

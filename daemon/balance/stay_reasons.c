@@ -9,7 +9,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 
 /* The explanation names at most this many nodes. */
 #define NAMED_MAX 6u
@@ -81,16 +81,16 @@ static const char *refusal_reason(struct mosixd *d, const struct balance_view *v
 }
 
 /* Returns true if no other node can take the copy, and lists their reasons in @text. */
-static bool has_no_destination(struct guest *g, char text[ERR_MAX])
+static bool has_no_destination(struct copy *c, char text[ERR_MAX])
 {
 	struct sentence s = {.text = text};
-	struct mosixd *d = g->d;
+	struct mosixd *d = c->d;
 	struct job_facts facts;
 	struct balance_view v;
 
 	if (balancer_view(d, &v) < 0)
 		return false;
-	balancer_job_facts(g, &facts);
+	balancer_job_facts(c, &facts);
 	sentence_add(&s, "no other node can take it");
 	for (struct node *n = nodes_first(d); n; n = n->hh.next) {
 		const char *why;
@@ -107,20 +107,20 @@ static bool has_no_destination(struct guest *g, char text[ERR_MAX])
 	return true;
 }
 
-bool balancer_is_waiting(struct guest *g, char why[ERR_MAX])
+bool balancer_is_waiting(struct copy *c, char why[ERR_MAX])
 {
-	uint32_t home = jobid_home(g->key.job);
+	uint32_t home = jobid_home(c->key.job);
 
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number ||
-	    balancer_has_requested_move(g))
+	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number ||
+	    balancer_has_requested_move(c))
 		return false;
-	if (!node_is_reachable(nodes_find(g->d, home))) {
-		snprintf(why, ERR_MAX, "its home, %s, cannot be reached", node_title(g->d, home));
+	if (!node_is_reachable(nodes_find(c->d, home))) {
+		snprintf(why, ERR_MAX, "its home, %s, cannot be reached", node_title(c->d, home));
 		return true;
 	}
-	if (balancer_pause_s(g)) {
-		snprintf(why, ERR_MAX, "its move failed and will be tried again: %s", g->stuck.why);
+	if (balancer_pause_s(c)) {
+		snprintf(why, ERR_MAX, "its move failed and will be tried again: %s", c->stuck.why);
 		return true;
 	}
-	return has_no_destination(g, why);
+	return has_no_destination(c, why);
 }

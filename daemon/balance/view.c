@@ -19,23 +19,23 @@
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/usage.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
 /* ------------------------------------------------------------------ jobs */
 
-bool balancer_has_requested_move(const struct guest *g)
+bool balancer_has_requested_move(const struct copy *c)
 {
-	const struct balancer *b = g->d->balancer;
+	const struct balancer *b = c->d->balancer;
 
-	return b->move_request.job == g->key.job && b->move_request.gen == g->key.gen;
+	return b->move_request.job == c->key.job && b->move_request.gen == c->key.gen;
 }
 
-static uint32_t flags_of(const struct guest *g)
+static uint32_t flags_of(const struct copy *c)
 {
-	const struct guest_settings *settings = &g->settings;
+	const struct copy_settings *settings = &c->settings;
 	uint32_t flags = 0;
 
 	if (settings->lock)
@@ -44,11 +44,11 @@ static uint32_t flags_of(const struct guest *g)
 		flags |= JOB_FROZEN;
 	if (settings->stay)
 		flags |= JOB_STAYS;
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number ||
-	    balancer_has_requested_move(g))
+	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number ||
+	    balancer_has_requested_move(c))
 		flags |= JOB_MOVING;
-	if (!settings->received || balancer_pause_s(g) ||
-	    !node_is_reachable(nodes_find(g->d, jobid_home(g->key.job))))
+	if (!settings->received || balancer_pause_s(c) ||
+	    !node_is_reachable(nodes_find(c->d, jobid_home(c->key.job))))
 		flags |= JOB_UNMOVABLE;
 	if (settings->cpu_bound)
 		flags |= JOB_CPU_BOUND;
@@ -57,18 +57,18 @@ static uint32_t flags_of(const struct guest *g)
 	return flags;
 }
 
-void balancer_job_facts(const struct guest *g, struct job_facts *ret)
+void balancer_job_facts(const struct copy *c, struct job_facts *ret)
 {
-	int64_t age = (clock_usec() - g->settings.born_usec) / 1000;
+	int64_t age = (clock_usec() - c->settings.born_usec) / 1000;
 
-	guest_usage_facts((struct guest *)g, ret);
-	ret->flags = flags_of(g);
-	if (!g->settings.received) {
+	copy_usage_facts((struct copy *)c, ret);
+	ret->flags = flags_of(c);
+	if (!c->settings.received) {
 		/*
 		 * Home has not sent the settings yet, so the job is just starting. Its expected
 		 * memory counts already.
 		 */
-		const struct job *j = jobs_find(g->d, g->key.job);
+		const struct job *j = jobs_find(c->d, c->key.job);
 
 		if (j)
 			ret->mem_hint = mib(j->spec->memory_hint);
@@ -77,10 +77,10 @@ void balancer_job_facts(const struct guest *g, struct job_facts *ret)
 	/* Tests age jobs faster, so that they need not wait until a move pays. */
 	age *= TEST_NUMBER("balance/age-factor", 1);
 	ret->age_ms = age < INT32_MAX ? (uint32_t)age : INT32_MAX;
-	ret->mem_hint = g->settings.memory_hint;
-	ret->job_class = g->settings.job_class;
-	ret->allowed = g->settings.allowed;
-	ret->allowed_count = g->settings.allowed_count;
+	ret->mem_hint = c->settings.memory_hint;
+	ret->job_class = c->settings.job_class;
+	ret->allowed = c->settings.allowed;
+	ret->allowed_count = c->settings.allowed_count;
 }
 
 static int fill_jobs(struct mosixd *d, struct balance_view *v)
@@ -89,13 +89,13 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v)
 	size_t n = 0;
 	int r;
 
-	r = ARRAY_RESERVE(b->jobs, b->job_max, guests_count(d));
+	r = ARRAY_RESERVE(b->jobs, b->job_max, copies_count(d));
 	if (r < 0)
 		return r;
-	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
-		if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED || g->discarded)
+	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
+		if (c->state == MOSIX__GUEST_STATE__GUEST_ENDED || c->discarded)
 			continue;
-		balancer_job_facts(g, &b->jobs[n++]);
+		balancer_job_facts(c, &b->jobs[n++]);
 	}
 	v->jobs = b->jobs;
 	v->job_count = n;

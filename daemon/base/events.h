@@ -18,7 +18,7 @@
 
 struct balance_decision;
 struct chan_frame;
-struct guest;
+struct copy;
 struct job;
 struct job_facts;
 struct message_handler;
@@ -80,23 +80,23 @@ struct subscriptions {
 	/* The node's new sample is complete. */
 	void (*sampled)(struct mosixd *d);
 
-	/* ---- published by guests/ */
+	/* ---- published by copies/ */
 
-	void (*guest_added)(struct mosixd *d);
-	/* @g has left the table and is about to be freed. */
-	void (*guest_removed)(struct guest *g);
+	void (*copy_added)(struct mosixd *d);
+	/* @c has left the table and is about to be freed. */
+	void (*copy_removed)(struct copy *c);
 	/* The job has exited by itself. */
-	void (*copy_exited)(struct guest *g);
+	void (*copy_exited)(struct copy *c);
 	/* The guest process has ended, and nothing is left of the copy. */
-	void (*guest_died)(struct guest *g);
+	void (*guest_died)(struct copy *c);
 	/* The guest process has reconnected and reported its state. */
-	void (*guest_reconnected)(struct guest *g);
-	/* Handles a frame that guests/ does not know. Negative: the frame is invalid. */
-	int (*guest_frame)(struct guest *g, const struct chan_frame *f);
-	/* Asks subscribers to amend the report about @g that goes to its home. */
-	void (*describe_copy)(struct guest *g, Mosix__GuestHello *report);
-	/* Asks what balancing would decide about @g now. @decision points into @text. */
-	void (*explain_copy)(struct guest *g, Mosix__Decision *decision, char text[ERR_MAX]);
+	void (*guest_reconnected)(struct copy *c);
+	/* Handles a frame that copies/ does not know. Negative: the frame is invalid. */
+	int (*guest_frame)(struct copy *c, const struct chan_frame *f);
+	/* Asks subscribers to amend the report about @c that goes to its home. */
+	void (*describe_copy)(struct copy *c, Mosix__GuestHello *report);
+	/* Asks what balancing would decide about @c now. @decision points into @text. */
+	void (*explain_copy)(struct copy *c, Mosix__Decision *decision, char text[ERR_MAX]);
 	/*
 	 * Asks whether to admit a job that balancing sends here; moves/ asks too. A negative result
 	 * refuses the job.
@@ -144,8 +144,8 @@ struct subscriptions {
 	void (*move_measured)(struct mosixd *d, uint64_t total_usec, uint64_t bytes);
 	/* An attempt to bring a job home has succeeded or failed. */
 	void (*bring_ended)(struct mosixd *d);
-	/* Asks whether @g must leave urgently. */
-	bool (*is_urgent)(struct guest *g);
+	/* Asks whether @c must leave urgently. */
+	bool (*is_urgent)(struct copy *c);
 	/* Asks whether a user waits for @j to come home. */
 	bool (*is_wanted_home)(const struct job *j);
 };

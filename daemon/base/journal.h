@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The journal holds the records (daemon/journal.proto) from which a restarted mosixd recovers its
- * jobs and guests. Each record is one file, replaced atomically. Most are in /run, so that a reboot
+ * jobs and copies. Each record is one file, replaced atomically. Most are in /run, so that a reboot
  * discards them.
  */
 #ifndef MOSIX_DAEMON_BASE_JOURNAL_H

@@ -23,7 +23,7 @@ struct balancer;
 struct control_socket;
 struct evacuations;
 struct gossip_io;
-struct guests;
+struct copies;
 struct job_store;
 struct jobs;
 struct listener;
@@ -68,7 +68,7 @@ struct mosixd {
 	struct listener *listener;
 	struct control_socket *control_socket;
 	struct local_socket *reload_socket;
-	struct guests *guests;
+	struct copies *copies;
 	struct guest_pool *guest_pool;
 	struct jobs *jobs;
 	struct job_store *job_store;

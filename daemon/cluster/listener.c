@@ -70,7 +70,7 @@ static void route_connection(struct incoming_conn *w, const struct preamble *p)
 	case PREAMBLE_MFS:
 	case PREAMBLE_RELAY:
 		/*
-		 * A subscriber steals the descriptor: guests/subscriptions.c for images,
+		 * A subscriber steals the descriptor: copies/subscriptions.c for images,
 		 * mfs/subscriptions.c for the file system, network/subscriptions.c for the relay.
 		 * If none does, incoming_conn_free() closes it.
 		 */

@@ -17,7 +17,7 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "job/link/link.h"
@@ -33,13 +33,13 @@ static void fill_link_up(Mosix__LinkUp *m, const struct job *j, bool direct)
 
 static void join_here(struct job *j)
 {
-	struct guest *g = guests_find(j->d, j->id, j->copy.gen);
+	struct copy *c = copies_find(j->d, j->id, j->copy.gen);
 	_cleanup_fd_ int a = -1;
 	_cleanup_fd_ int b = -1;
 	Mosix__LinkUp m;
 	int pair[2];
 
-	if (!g || !g->conn)
+	if (!c || !c->conn)
 		return;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0) {
 		log_err("Job %s: cannot create a socket pair for its link to mosix-run (out of "
@@ -51,7 +51,7 @@ static void join_here(struct job *j)
 	b = pair[1];
 	fill_link_up(&m, j, true);
 	if (conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, a) == 0 &&
-	    conn_send(g->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, b) == 0)
+	    conn_send(c->conn, MOSIX__MSG_TYPE__MSG_LINK_UP, &m.base, b) == 0)
 		j->job_link_up = true;
 }
 

@@ -19,7 +19,7 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/copy_state.h"
+#include "daemon/copies/copy_state.h"
 #include "daemon/home/jobs_priv.h"
 #include "policy/reconcile.h"
 

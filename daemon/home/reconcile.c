@@ -15,7 +15,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/copy_state.h"
+#include "daemon/copies/copy_state.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
 

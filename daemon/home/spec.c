@@ -18,7 +18,7 @@
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/jobs_priv.h"
 #include "job/container/home_mounts.h"
 

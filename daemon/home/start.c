@@ -21,7 +21,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"

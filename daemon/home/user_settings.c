@@ -2,7 +2,7 @@
 /*
  * Handles a user's settings for a running job, such as lock and freeze. Home records them and sends
  * them to the job's node, again whenever that node may lack them. The receiver is
- * daemon/guests/user_settings.c.
+ * daemon/copies/user_settings.c.
  */
 #include <errno.h>
 

@@ -31,7 +31,7 @@
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/node_addresses.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/usage.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/hang_detector.h"
 #include "daemon/mfs/mount_state.h"
@@ -206,7 +206,7 @@ static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
 	m = msg_unpack(&mosix__mfs_usage__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	guest_usage_on_mfs_report(s->d, m);
+	copies_on_mfs_report(s->d, m);
 	hang_detector_on_usage(&s->detector, m);
 	if (m->has_fetched)
 		s->d->mfs->fetched = m->fetched;

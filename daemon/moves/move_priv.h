@@ -17,7 +17,7 @@
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
 
-struct guest;
+struct copy;
 
 /* A balancer's request to move a job. The job owns it until the move ends. */
 struct move_request {
@@ -150,13 +150,13 @@ void participant_repeat_decision(struct move *mv, bool commit);
 struct move *participant_for(struct mosixd *d, enum handover_role role,
 			     const struct handover_ref *ref);
 /* Adds the copy's move to the report for home. The state machine may know more than the guest. */
-void participant_describe_copy(struct guest *g, Mosix__GuestHello *report);
+void participant_describe_copy(struct copy *c, Mosix__GuestHello *report);
 /* Handles a guest's frame about a move. Returns -EPROTO if it is invalid. */
-int participant_on_guest_frame(struct guest *g, const struct chan_frame *f);
+int participant_on_guest_frame(struct copy *c, const struct chan_frame *f);
 /* daemon/base/events.h describes these three events. */
-void participant_on_copy_exited(struct guest *g);
-void participant_on_guest_died(struct guest *g);
-void participant_on_guest_reconnected(struct guest *g);
+void participant_on_copy_exited(struct copy *c);
+void participant_on_guest_died(struct copy *c);
+void participant_on_guest_reconnected(struct copy *c);
 
 /* receive.c: handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m);

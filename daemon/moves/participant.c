@@ -21,8 +21,8 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/copy_state.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/copy_state.h"
 #include "daemon/moves/move_priv.h"
 
 static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref)
@@ -30,9 +30,9 @@ static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref
 	return role == HANDOVER_SOURCE ? ref->gen - 1 : ref->gen;
 }
 
-static struct guest *guest_of(struct move *mv)
+static struct copy *copy_of(struct move *mv)
 {
-	return guests_find(mv->d, mv->machine.ref.job,
+	return copies_find(mv->d, mv->machine.ref.job,
 			   copy_gen(mv->machine.role, &mv->machine.ref));
 }
 
@@ -40,11 +40,11 @@ static struct guest *guest_of(struct move *mv)
 static enum handover_copy copy_here(struct mosixd *d, enum handover_role role,
 				    const struct handover_ref *ref)
 {
-	struct guest *g = guests_find(d, ref->job, copy_gen(role, ref));
+	struct copy *c = copies_find(d, ref->job, copy_gen(role, ref));
 
-	if (!g)
+	if (!c)
 		return HANDOVER_COPY_ABSENT;
-	return g->state_known ? copy_state(g->state) : HANDOVER_COPY_UNKNOWN;
+	return c->state_known ? copy_state(c->state) : HANDOVER_COPY_UNKNOWN;
 }
 
 static struct move *participant_new(struct mosixd *d, enum handover_role role,
@@ -89,7 +89,7 @@ static void post_failed(struct move *mv, const char *text)
 static void begin_source(struct move *mv)
 {
 	const struct node *n = nodes_find(mv->d, mv->begin->destination);
-	struct guest *g = guest_of(mv);
+	struct copy *c = copy_of(mv);
 	char address[INET_ADDRSTRLEN];
 	struct err e;
 
@@ -105,17 +105,17 @@ static void begin_source(struct move *mv)
 	mv->begin->address = strdup(address);
 	mv->begin->has_port = true;
 	mv->begin->port = n->port;
-	mv->begin->urgent = ASK(g->d, is_urgent, g);
+	mv->begin->urgent = ASK(c->d, is_urgent, c);
 	mv->begin->has_urgent = mv->begin->has_bandwidth = mv->begin->has_downtime = true;
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;
-	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
-	g->move_number = mv->machine.ref.move;
-	g->move_peer = mv->begin->destination;
-	guest_write_record(g);
-	if (guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
-		g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-		g->move_number = 0;
+	c->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
+	c->move_number = mv->machine.ref.move;
+	c->move_peer = mv->begin->destination;
+	copy_write_record(c);
+	if (copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
+		c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+		c->move_number = 0;
 		post_failed(mv, "The job's guest process does not answer; try again");
 	}
 }
@@ -145,33 +145,33 @@ static int check_admission(const struct move *mv, struct err *e)
 
 static void begin_destination(struct move *mv)
 {
-	struct guest *g = NULL;
+	struct copy *c = NULL;
 	struct err e;
 	int r;
 
 	FAIL_POINT("daemon/destination/prepare");
-	r = guest_check_room(mv->d, mv->machine.home, &e);
+	r = copies_check_room(mv->d, mv->machine.home, &e);
 	if (r == 0)
 		r = check_admission(mv, &e);
 	if (r == 0)
-		r = guest_start(mv->d, mv->prepare->spec, mv->machine.ref.job, mv->machine.ref.gen,
-				MOSIX__GUEST_STATE__GUEST_RESTORING, &g, &e);
+		r = copy_start(mv->d, mv->prepare->spec, mv->machine.ref.job, mv->machine.ref.gen,
+			       MOSIX__GUEST_STATE__GUEST_RESTORING, &c, &e);
 	if (r < 0) {
 		post_failed(mv, e.text);
 		return;
 	}
-	g->move_number = mv->machine.ref.move;
-	g->move_peer = mv->prepare->source;
-	guest_write_record(g);
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mv->prepare->base);
+	c->move_number = mv->machine.ref.move;
+	c->move_peer = mv->prepare->source;
+	copy_write_record(c);
+	copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mv->prepare->base);
 }
 
 static void send_decision_to_guest(struct move *mv, bool commit)
 {
 	Mosix__MoveDecision m = MOSIX__MOVE_DECISION__INIT;
-	struct guest *g = guest_of(mv);
+	struct copy *c = copy_of(mv);
 
-	if (!g)
+	if (!c)
 		return;
 	m.has_move = m.has_job = m.has_gen = m.has_commit = m.has_source = true;
 	m.move = mv->machine.ref.move;
@@ -180,7 +180,7 @@ static void send_decision_to_guest(struct move *mv, bool commit)
 	m.commit = commit;
 	m.source = mv->machine.role == HANDOVER_SOURCE;
 	/* If the guest is disconnected, catch_up_with_guest() repeats the decision later. */
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
+	copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
 	if (mv->machine.role == HANDOVER_SOURCE)
 		FAIL_POINT("daemon/source/decision-told");
 	else
@@ -206,69 +206,68 @@ void participant_repeat_decision(struct move *mv, bool commit)
 
 /* ------------------------------------------------------------------ from the guest */
 
-/* Returns the machine, source or destination, of the move that @g takes part in, or NULL. */
-static struct move *move_of(struct guest *g)
+/* Returns the machine, source or destination, of the move that @c takes part in, or NULL. */
+static struct move *move_of(struct copy *c)
 {
-	uint32_t home = jobid_home(g->key.job);
+	uint32_t home = jobid_home(c->key.job);
 	struct move *mv;
 
-	if (!g->move_number)
+	if (!c->move_number)
 		return NULL;
-	mv = move_find(g->d, HANDOVER_SOURCE, home, g->move_number);
-	if (mv && guest_of(mv) == g)
+	mv = move_find(c->d, HANDOVER_SOURCE, home, c->move_number);
+	if (mv && copy_of(mv) == c)
 		return mv;
-	mv = move_find(g->d, HANDOVER_DESTINATION, home, g->move_number);
-	return mv && guest_of(mv) == g ? mv : NULL;
+	mv = move_find(c->d, HANDOVER_DESTINATION, home, c->move_number);
+	return mv && copy_of(mv) == c ? mv : NULL;
 }
 
-void participant_describe_copy(struct guest *g, Mosix__GuestHello *report)
+void participant_describe_copy(struct copy *c, Mosix__GuestHello *report)
 {
-	const struct move *mv = move_of(g);
+	const struct move *mv = move_of(c);
 
-	if (!g->move_number)
+	if (!c->move_number)
 		return;
 	if (mv && mv->machine.state != HANDOVER_NONE && mv->machine.state != HANDOVER_DONE)
-		report->state = guest_state_of(handover_listed_as(&mv->machine), g->state);
+		report->state = wire_state_of(handover_listed_as(&mv->machine), c->state);
 	report->has_other = report->has_source = report->has_committed = true;
-	report->other = g->move_peer;
+	report->other = c->move_peer;
 	if (mv)
 		report->source = mv->machine.role == HANDOVER_SOURCE;
 	else
-		report->source = g->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
-				 g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+		report->source = c->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+				 c->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 	report->committed = mv && report->source && mv->machine.state == SOURCE_KILLING;
 }
 
-static void mark_running(struct guest *g)
+static void mark_running(struct copy *c)
 {
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	g->move_number = 0;
+	c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	c->move_number = 0;
 }
 
 /* Updates the copy's state from its guest's report. Call it before stepping the machine. */
-static void update_copy_state(struct guest *g, const struct move *mv,
-			      enum handover_guest_event what)
+static void update_copy_state(struct copy *c, const struct move *mv, enum handover_guest_event what)
 {
 	bool source = mv->machine.role == HANDOVER_SOURCE;
 
 	switch (what) {
 	case HANDOVER_GUEST_DUMPED:
-		g->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
+		c->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
 		break;
 	case HANDOVER_GUEST_READY:
-		g->state = MOSIX__GUEST_STATE__GUEST_READY;
+		c->state = MOSIX__GUEST_STATE__GUEST_READY;
 		break;
 	case HANDOVER_GUEST_FAILED:
 		if (source)
-			mark_running(g);
+			mark_running(c);
 		else
-			guest_leave(g);
+			copy_leave(c);
 		break;
 	case HANDOVER_GUEST_FINISHED:
 		if (source == (mv->last_guest_command == HANDOVER_GUEST_COMMIT))
-			guest_leave(g);
+			copy_leave(c);
 		else
-			mark_running(g);
+			mark_running(c);
 		break;
 	case HANDOVER_GUEST_PREPARED:
 	case HANDOVER_GUEST_PROGRESS:
@@ -278,14 +277,14 @@ static void update_copy_state(struct guest *g, const struct move *mv,
 	}
 }
 
-static int store_token(struct guest *g, const void *message)
+static int store_token(struct copy *c, const void *message)
 {
 	const Mosix__MovePrepareResult *m = message;
 
 	if (m->token.len != PREAMBLE_TOKEN || m->key.len != KEY_SIZE)
 		return -EPROTO;
-	memcpy(g->token, m->token.data, PREAMBLE_TOKEN);
-	g->has_token = true;
+	memcpy(c->token, m->token.data, PREAMBLE_TOKEN);
+	c->has_token = true;
 	return 0;
 }
 
@@ -322,20 +321,20 @@ static uint64_t get_u64_field(const void *m, const ProtobufCMessageDescriptor *d
 	return v;
 }
 
-/* Checks that @m is about @g's move. In every move message, field 1 is the move and 2 the job. */
+/* Checks that @m is about @c's move. In every move message, field 1 is the move and 2 the job. */
 static bool is_about_current_move(const void *m, const ProtobufCMessageDescriptor *desc,
-				  const struct guest *g)
+				  const struct copy *c)
 {
-	return get_u64_field(m, desc, 1) == g->move_number &&
-	       get_u64_field(m, desc, 2) == g->key.job;
+	return get_u64_field(m, desc, 1) == c->move_number &&
+	       get_u64_field(m, desc, 2) == c->key.job;
 }
 
-int participant_on_guest_frame(struct guest *g, const struct chan_frame *f)
+int participant_on_guest_frame(struct copy *c, const struct chan_frame *f)
 {
 	const struct guest_message *gm = find_message(f->type);
 	_cleanup_(msg_freep) void *m = NULL;
 	struct handover_event ev = {.kind = HANDOVER_GUEST};
-	struct move *mv = move_of(g);
+	struct move *mv = move_of(c);
 
 	if (!gm)
 		return -EPROTO;
@@ -343,16 +342,16 @@ int participant_on_guest_frame(struct guest *g, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	/* Ignore a late message about a move that is over. */
-	if (!mv || !is_about_current_move(m, gm->desc, g))
+	if (!mv || !is_about_current_move(m, gm->desc, c))
 		return 0;
-	if (gm->event == HANDOVER_GUEST_PREPARED && store_token(g, m) < 0)
+	if (gm->event == HANDOVER_GUEST_PREPARED && store_token(c, m) < 0)
 		return -EPROTO;
 	ev.guest = gm->event;
 	if (gm->event == HANDOVER_GUEST_FAILED) {
 		ev.text = ((Mosix__MoveFailed *)m)->text;
 		ev.refused = ((Mosix__MoveFailed *)m)->refused;
 	}
-	update_copy_state(g, mv, gm->event);
+	update_copy_state(c, mv, gm->event);
 	mv->frame = f;
 	move_step(mv, &ev);
 	return 0;
@@ -369,36 +368,36 @@ static void step_guest_event(struct move *mv, enum handover_guest_event what)
 	move_step(mv, &ev);
 }
 
-static void step_if_moving(struct guest *g, enum handover_guest_event what)
+static void step_if_moving(struct copy *c, enum handover_guest_event what)
 {
-	struct move *mv = move_of(g);
+	struct move *mv = move_of(c);
 
 	if (mv)
 		step_guest_event(mv, what);
 }
 
-void participant_on_copy_exited(struct guest *g)
+void participant_on_copy_exited(struct copy *c)
 {
-	step_if_moving(g, HANDOVER_GUEST_ENDED);
+	step_if_moving(c, HANDOVER_GUEST_ENDED);
 }
 
-void participant_on_guest_died(struct guest *g)
+void participant_on_guest_died(struct copy *c)
 {
-	step_if_moving(g, HANDOVER_GUEST_DIED);
+	step_if_moving(c, HANDOVER_GUEST_DIED);
 }
 
 /* ------------------------------------------------------------------ after a restart */
 
-static void participant_recover(struct guest *g)
+static void participant_recover(struct copy *c)
 {
 	const struct handover_event ev = {.kind = HANDOVER_RECOVER};
-	struct handover_ref ref = {.job = g->key.job, .move = g->move_number};
-	bool source = g->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
-		      g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+	struct handover_ref ref = {.job = c->key.job, .move = c->move_number};
+	bool source = c->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+		      c->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 	struct move *mv;
 
-	ref.gen = (uint32_t)g->key.gen + source;
-	mv = participant_new(g->d, source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ref);
+	ref.gen = (uint32_t)c->key.gen + source;
+	mv = participant_new(c->d, source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ref);
 	if (!mv) {
 		log_err("Out of memory");
 		abort();
@@ -410,20 +409,20 @@ static void participant_recover(struct guest *g)
  * Resynchronises a reconnected guest and its machine: repeats the decision that the guest has
  * missed, or gives the machine the report that was lost.
  */
-static void catch_up_with_guest(struct guest *g, struct move *mv)
+static void catch_up_with_guest(struct copy *c, struct move *mv)
 {
 	bool begun = mv->last_guest_command == HANDOVER_GUEST_BEGIN;
 
-	switch (g->state) {
+	switch (c->state) {
 	case MOSIX__GUEST_STATE__GUEST_DUMPED:
 	case MOSIX__GUEST_STATE__GUEST_READY:
 	case MOSIX__GUEST_STATE__GUEST_DUMPING:
 	case MOSIX__GUEST_STATE__GUEST_RESTORING:
 		if (!begun)
 			send_decision_to_guest(mv, mv->last_guest_command == HANDOVER_GUEST_COMMIT);
-		else if (g->state == MOSIX__GUEST_STATE__GUEST_DUMPED)
+		else if (c->state == MOSIX__GUEST_STATE__GUEST_DUMPED)
 			step_guest_event(mv, HANDOVER_GUEST_DUMPED);
-		else if (g->state == MOSIX__GUEST_STATE__GUEST_READY)
+		else if (c->state == MOSIX__GUEST_STATE__GUEST_READY)
 			step_guest_event(mv, HANDOVER_GUEST_READY);
 		break;
 	case MOSIX__GUEST_STATE__GUEST_RUNNING:
@@ -440,26 +439,26 @@ static void catch_up_with_guest(struct guest *g, struct move *mv)
 }
 
 /*
- * Finds the machine for @g's copy regardless of g->move_number. The guest may have finished a move
+ * Finds the machine for @c's copy regardless of c->move_number. The guest may have finished a move
  * that is still open for the machine.
  */
-static struct move *find_move_by_copy(struct guest *g)
+static struct move *find_move_by_copy(struct copy *c)
 {
 	struct move *mv;
 
-	DL_FOREACH (g->d->moves->list, mv)
-		if (mv->machine.role != HANDOVER_ARBITER && guest_of(mv) == g)
+	DL_FOREACH (c->d->moves->list, mv)
+		if (mv->machine.role != HANDOVER_ARBITER && copy_of(mv) == c)
 			return mv;
 	return NULL;
 }
 
-void participant_on_guest_reconnected(struct guest *g)
+void participant_on_guest_reconnected(struct copy *c)
 {
-	struct move *mv = find_move_by_copy(g);
+	struct move *mv = find_move_by_copy(c);
 
 	if (mv)
-		catch_up_with_guest(g, mv);
-	else if (g->move_number && g->state >= MOSIX__GUEST_STATE__GUEST_DUMPING &&
-		 g->state <= MOSIX__GUEST_STATE__GUEST_READY)
-		participant_recover(g);
+		catch_up_with_guest(c, mv);
+	else if (c->move_number && c->state >= MOSIX__GUEST_STATE__GUEST_DUMPING &&
+		 c->state <= MOSIX__GUEST_STATE__GUEST_READY)
+		participant_recover(c);
 }

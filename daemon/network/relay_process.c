@@ -14,7 +14,7 @@
 #include "daemon/base/local_socket.h"
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/node_addresses.h"
-#include "daemon/guests/usage.h"
+#include "daemon/copies/usage.h"
 #include "daemon/network/network_priv.h"
 #include "daemon/network/relay_upgrade.h"
 #include "proto/messages.h"
@@ -103,7 +103,7 @@ static int relay_on_frame(struct conn *c, struct chan_frame *f)
 		relay_upgrade_on_postponed();
 		return 0;
 	}
-	guest_usage_on_relay_report(d, m);
+	copies_on_relay_report(d, m);
 	d->counters.relay_bytes[0] += m->received;
 	d->counters.relay_bytes[1] += m->sent;
 	d->counters.relay_passed_on += m->passed_on;

@@ -16,7 +16,7 @@
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/replacement.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 
 #define NAME "mosix-relay"
 #define REASON "a job is moving, or has connections that are still closing"
@@ -45,12 +45,12 @@ static unsigned int count_devices(pid_t pid)
 	return count;
 }
 
-static bool has_just_arrived(const struct guest *g)
+static bool has_just_arrived(const struct copy *c)
 {
 	const int64_t now = clock_read_nsec(CLOCK_BOOTTIME) / 1000000000;
 	struct proc_stat st;
 
-	return g->key.gen > 1 && proc_stat(g->init_pid, &st) == 0 &&
+	return c->key.gen > 1 && proc_stat(c->init_pid, &st) == 0 &&
 	       now - (int64_t)st.start / sysconf(_SC_CLK_TCK) < CLOSING_SECONDS;
 }
 
@@ -58,10 +58,10 @@ static bool is_safe_to_kill(struct mosixd *d, pid_t relay)
 {
 	unsigned int devices = 0;
 
-	for (const struct guest *g = guests_first(d); g; g = g->hh.next) {
-		if (!count_devices(g->process.pid))
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next) {
+		if (!count_devices(c->process.pid))
 			continue;
-		if (!g->state_known || g->move_number || g->checkpoint_req || has_just_arrived(g))
+		if (!c->state_known || c->move_number || c->checkpoint_req || has_just_arrived(c))
 			return false;
 		devices++;
 	}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Counts the bytes that the TCP connections of cgroups carry, for daemon/guests/traffic.c. It polls
+ * Counts the bytes that the TCP connections of cgroups carry, for daemon/copies/traffic.c. It polls
  * sock_diag, which covers IPv4 and IPv6 in this network namespace only and has no counts for other
  * protocols. A connection that was seen once is counted to its end, which the kernel announces; one
  * that opens and closes between two polls is missed.

@@ -14,7 +14,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/cluster/node_info.h"
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
 #include "test/unit/harness.h"

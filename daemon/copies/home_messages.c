@@ -18,21 +18,21 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "daemon/sample/sample.h"
 #include "job/link/link.h"
 
 /* Looks up a copy; *@ret is NULL if there is none. Fails if @from is not the job's home. */
 static int find_copy_of_home(struct mosixd *d, uint32_t from, uint64_t job, uint32_t gen,
-			     struct guest **ret)
+			     struct copy **ret)
 {
 	if (jobid_home(job) != from)
 		return -EPROTO;
-	*ret = guests_find(d, job, gen);
+	*ret = copies_find(d, job, gen);
 	return 0;
 }
 
-int guest_check_room(struct mosixd *d, uint32_t home, struct err *e)
+int copies_check_room(struct mosixd *d, uint32_t home, struct err *e)
 {
 	uint32_t max = d->config.conf.guests_max;
 
@@ -47,7 +47,7 @@ int guest_check_room(struct mosixd *d, uint32_t home, struct err *e)
 	if (max == 0)
 		return err_set(e, -EPERM, "%s takes no jobs of other nodes ([guests] max is 0)",
 			       node_title(d, d->config.self));
-	if (guests_count_foreign(d) >= max)
+	if (copies_count_foreign(d) >= max)
 		return err_set(e, -EAGAIN,
 			       "%s has reached its limit for jobs of other nodes ([guests] max is "
 			       "%u)",
@@ -84,56 +84,56 @@ static int check_admission(struct mosixd *d, uint32_t home, const Mosix__GuestSt
 	return ASK(d, admit_job, d, &j, m->claimed_load, e);
 }
 
-int guests_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
+int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 {
-	struct guest *g;
+	struct copy *c;
 	struct err e;
 	int r;
 
-	r = find_copy_of_home(d, from, m->job, m->gen, &g);
+	r = find_copy_of_home(d, from, m->job, m->gen, &c);
 	if (r < 0 || !m->spec || !m->gen)
 		return -EPROTO;
-	if (g)
+	if (c)
 		return 0;
-	r = guest_check_room(d, from, &e);
+	r = copies_check_room(d, from, &e);
 	if (r == 0 && m->placed)
 		r = check_admission(d, from, m, &e);
 	if (r == 0)
-		r = guest_start(d, m->spec, m->job, m->gen, MOSIX__GUEST_STATE__GUEST_STARTING, &g,
-				&e);
+		r = copy_start(d, m->spec, m->job, m->gen, MOSIX__GUEST_STATE__GUEST_STARTING, &c,
+			       &e);
 	if (r < 0) {
 		refuse_start(d, from, m, r, &e);
 		return 0;
 	}
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
+	copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
 	return 0;
 }
 
-int guests_on_exited_ack(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
+int copies_on_exited_ack(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
-	struct guest *g;
+	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
 		return -EPROTO;
-	if (!g || g->state != MOSIX__GUEST_STATE__GUEST_ENDED)
+	if (!c || c->state != MOSIX__GUEST_STATE__GUEST_ENDED)
 		return 0;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, &m->base);
-	guest_leave(g);
+	copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, &m->base);
+	copy_leave(c);
 	return 0;
 }
 
-int guests_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
+int copies_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 {
-	struct guest *g;
+	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0 || m->signal < 1 || m->signal > 64)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0 || m->signal < 1 || m->signal > 64)
 		return -EPROTO;
-	if (!g)
+	if (!c)
 		return 0;
 	if (m->signal == SIGKILL)
-		guest_on_sigkill(g);
+		copy_on_sigkill(c);
 	/* Home repeats a signal that a disconnected guest misses. */
-	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m->base);
+	(void)copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m->base);
 	return 0;
 }
 
@@ -150,18 +150,18 @@ static void report_missing(struct mosixd *d, uint32_t home, uint64_t job, uint32
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &x.base);
 }
 
-static void fill_hello(Mosix__GuestHello *m, struct guest *g)
+static void fill_hello(Mosix__GuestHello *m, struct copy *c)
 {
 	mosix__guest_hello__init(m);
 	m->has_job = m->has_gen = m->has_state = m->has_move = m->has_init_pid = m->has_home = true;
-	m->job = g->key.job;
-	m->gen = (uint32_t)g->key.gen;
-	m->state = g->state;
-	m->move = g->move_number;
-	m->init_pid = g->init_pid;
-	m->home = jobid_home(g->key.job);
-	m->exited = g->exit_report;
-	PUBLISH(g->d, describe_copy, g, m);
+	m->job = c->key.job;
+	m->gen = (uint32_t)c->key.gen;
+	m->state = c->state;
+	m->move = c->move_number;
+	m->init_pid = c->init_pid;
+	m->home = jobid_home(c->key.job);
+	m->exited = c->exit_report;
+	PUBLISH(c->d, describe_copy, c, m);
 }
 
 /*
@@ -169,39 +169,39 @@ static void fill_hello(Mosix__GuestHello *m, struct guest *g)
  * an aborted one, so until the commit only the move's number identifies such a copy, and only a
  * decision on that move may end it.
  */
-static bool may_be_killed(struct guest *g)
+static bool may_be_killed(struct copy *c)
 {
 	Mosix__GuestHello report;
 
-	fill_hello(&report, g);
+	fill_hello(&report, c);
 	return report.state != MOSIX__GUEST_STATE__GUEST_RESTORING &&
 	       report.state != MOSIX__GUEST_STATE__GUEST_READY;
 }
 
-int guests_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
+int copies_on_kill(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
-	struct guest *g;
+	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
 		return -EPROTO;
-	if (!g)
+	if (!c)
 		report_missing(d, from, m->job, m->gen);
-	else if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
-		guest_report_exited(g);
-	else if (may_be_killed(g))
-		guest_kill(g);
+	else if (c->state == MOSIX__GUEST_STATE__GUEST_ENDED)
+		copy_report_exited(c);
+	else if (may_be_killed(c))
+		copy_kill(c);
 	return 0;
 }
 
-int guests_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m)
+int copies_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRequest *m)
 {
 	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 	char *reason = (char *)"The job's guest process does not answer; try again";
-	struct guest *g;
+	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
 		return -EPROTO;
-	if (g && guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &m->base) == 0)
+	if (c && copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &m->base) == 0)
 		return 0;
 	a.has_req = a.has_job = a.has_gen = a.has_movable = true;
 	a.req = m->req;
@@ -213,39 +213,39 @@ int guests_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRe
 	return 0;
 }
 
-int guests_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
+int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
 {
-	struct guest *g;
+	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0 || m->direct)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0 || m->direct)
 		return -EPROTO;
 	/* A disconnected guest asks for a new path when it reconnects. */
-	if (!g || !g->conn)
+	if (!c || !c->conn)
 		return 0;
-	g->job_link_up = true;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_LINK_UP, &m->base);
+	c->job_link_up = true;
+	copy_send(c, MOSIX__MSG_TYPE__MSG_LINK_UP, &m->base);
 	return 0;
 }
 
-int guests_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
+int copies_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m)
 {
-	struct guest *g;
+	struct copy *c;
 
 	if (jobid_home(m->job) == d->config.self)
 		return MESSAGE_NOT_MINE;
-	if (find_copy_of_home(d, from, m->job, m->gen, &g) < 0)
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
 		return -EPROTO;
-	if (g && g->job_link_up) {
-		g->job_link_up = false;
-		guest_send(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m->base);
+	if (c && c->job_link_up) {
+		c->job_link_up = false;
+		copy_send(c, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m->base);
 	}
 	return 0;
 }
 
-int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
+int copies_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 {
 	struct link_frame frame;
-	struct guest *g;
+	struct copy *c;
 	uint64_t job;
 	uint32_t gen;
 
@@ -253,40 +253,40 @@ int guests_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m)
 		return -EPROTO;
 	if (jobid_home(job) == d->config.self)
 		return MESSAGE_NOT_MINE;
-	if (find_copy_of_home(d, from, job, gen, &g) < 0)
+	if (find_copy_of_home(d, from, job, gen, &c) < 0)
 		return -EPROTO;
-	if (!g || !g->job_link_up)
+	if (!c || !c->job_link_up)
 		return 0;
-	conn_send_raw(g->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
+	conn_send_raw(c->conn, MOSIX__MSG_TYPE__MSG_LINK, m->body, m->len);
 	return 0;
 }
 
-void guest_request_link(struct guest *g)
+void copy_request_link(struct copy *c)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
-	uint32_t home = jobid_home(g->key.job);
+	uint32_t home = jobid_home(c->key.job);
 
-	g->job_link_up = false;
+	c->job_link_up = false;
 	m.has_job = m.has_gen = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
-	(void)node_send(g->d, home, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base);
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
+	(void)node_send(c->d, home, MOSIX__MSG_TYPE__MSG_LINK_DOWN, &m.base);
 }
 
-void guests_send_list(struct mosixd *d, uint32_t home)
+void copies_send_list(struct mosixd *d, uint32_t home)
 {
-	unsigned int max = HASH_COUNT(d->guests->table), n = 0;
+	unsigned int max = HASH_COUNT(d->copies->table), n = 0;
 	_cleanup_free_ Mosix__GuestHello *rows = calloc(max ? max : 1, sizeof(*rows));
 	_cleanup_free_ Mosix__GuestHello **list = calloc(max ? max : 1, sizeof(*list));
 	Mosix__GuestList m = MOSIX__GUEST_LIST__INIT;
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 
 	if (!rows || !list)
 		return;
-	HASH_ITER (hh, d->guests->table, g, tmp) {
-		if (jobid_home(g->key.job) != home || g->discarded)
+	HASH_ITER (hh, d->copies->table, c, tmp) {
+		if (jobid_home(c->key.job) != home || c->discarded)
 			continue;
-		fill_hello(&rows[n], g);
+		fill_hello(&rows[n], c);
 		list[n] = &rows[n];
 		n++;
 	}
@@ -295,33 +295,33 @@ void guests_send_list(struct mosixd *d, uint32_t home)
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_LIST, &m.base);
 }
 
-void guests_node_up(struct node *n)
+void copies_node_up(struct node *n)
 {
-	if (n->d->guests->all_known)
-		guests_send_list(n->d, n->number);
+	if (n->d->copies->all_known)
+		copies_send_list(n->d, n->number);
 }
 
-void guests_node_down(struct node *n)
+void copies_node_down(struct node *n)
 {
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 
-	HASH_ITER (hh, n->d->guests->table, g, tmp) {
-		if (jobid_home(g->key.job) != n->number)
+	HASH_ITER (hh, n->d->copies->table, c, tmp) {
+		if (jobid_home(c->key.job) != n->number)
 			continue;
-		guest_cancel_save(g);
-		if (!g->job_link_up)
+		copy_cancel_save(c);
+		if (!c->job_link_up)
 			continue;
-		g->job_link_up = false;
-		guest_send_ref(g, MOSIX__MSG_TYPE__MSG_LINK_DOWN);
+		c->job_link_up = false;
+		copy_send_ref(c, MOSIX__MSG_TYPE__MSG_LINK_DOWN);
 	}
 }
 
-void guests_mark_links(struct mosixd *d)
+void copies_mark_links(struct mosixd *d)
 {
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 
-	if (!d->guests) /* the daemon is starting */
+	if (!d->copies) /* the daemon is starting */
 		return;
-	HASH_ITER (hh, d->guests->table, g, tmp)
-		links_mark(d, jobid_home(g->key.job));
+	HASH_ITER (hh, d->copies->table, c, tmp)
+		links_mark(d, jobid_home(c->key.job));
 }

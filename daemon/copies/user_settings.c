@@ -14,36 +14,36 @@
 #include "daemon/base/cgroups.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "daemon/sample/sample.h"
 
 /* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
- * move; guest_on_checkpoint_result() applies it after a checkpoint. */
-void guest_apply_freezer(const struct guest *g)
+ * move; copy_on_checkpoint_result() applies it after a checkpoint. */
+void copy_apply_freezer(const struct copy *c)
 {
 	char group[CGROUP_PATH_MAX + 64];
 	int r;
 
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move_number || g->checkpoint_req ||
-	    g->frozen_for_dead_home)
+	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number || c->checkpoint_req ||
+	    c->frozen_for_dead_home)
 		return;
-	guest_cgroup(g, group, sizeof(group));
+	copy_cgroup(c, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
-	r = g->settings.frozen ? cgroup_freeze(group, 0) : guest_thaw(g);
+	r = c->settings.frozen ? cgroup_freeze(group, 0) : copy_thaw(c);
 	if (r < 0 && r != -ETIMEDOUT)
-		log_warn("Copy %s could not be %s: %s", guest_title(g),
-			 g->settings.frozen ? "frozen" : "continued", strerror(-r));
+		log_warn("Copy %s could not be %s: %s", copy_title(c),
+			 c->settings.frozen ? "frozen" : "continued", strerror(-r));
 }
 
-void guest_settings_done(struct guest_settings *w)
+void copy_settings_done(struct copy_settings *w)
 {
 	free(w->allowed);
-	*w = (struct guest_settings){0};
+	*w = (struct copy_settings){0};
 }
 
-static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
+static void take_settings(struct copy_settings *w, Mosix__GuestSettings *m)
 {
-	guest_settings_done(w);
+	copy_settings_done(w);
 	w->received = true;
 	w->lock = m->lock;
 	w->frozen = m->frozen;
@@ -60,21 +60,21 @@ static void take_settings(struct guest_settings *w, Mosix__GuestSettings *m)
 	node_numbers_sort(w->allowed, w->allowed_count);
 }
 
-int guests_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
+int copies_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 {
-	struct guest *g;
+	struct copy *c;
 	bool frozen;
 
 	if (jobid_home(m->job) != from || m->n_allowed > JOB_NODES_MAX)
 		return -EPROTO;
-	g = guests_find(d, m->job, m->gen);
-	if (!g)
+	c = copies_find(d, m->job, m->gen);
+	if (!c)
 		return 0;
 	/* An earlier daemon may have frozen it. */
-	frozen = g->settings.frozen || (!g->settings.received && g->inherited);
-	take_settings(&g->settings, m);
-	guest_home_is_back(g);
-	if (g->settings.frozen || frozen)
-		guest_apply_freezer(g);
+	frozen = c->settings.frozen || (!c->settings.received && c->inherited);
+	take_settings(&c->settings, m);
+	copy_home_is_back(c);
+	if (c->settings.frozen || frozen)
+		copy_apply_freezer(c);
 	return 0;
 }

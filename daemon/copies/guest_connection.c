@@ -23,228 +23,228 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
 
 #define QUEUE_MAX (8u << 20)
 
-static bool is_same_copy(const struct guest *g, uint64_t job, uint32_t gen)
+static bool is_same_copy(const struct copy *c, uint64_t job, uint32_t gen)
 {
-	return g->key.job == job && g->key.gen == gen;
+	return c->key.job == job && c->key.gen == gen;
 }
 
-static int forward_home(struct guest *g, const struct chan_frame *f)
+static int forward_home(struct copy *c, const struct chan_frame *f)
 {
-	(void)node_send_raw(g->d, jobid_home(g->key.job), f->type, f->body, f->len);
+	(void)node_send_raw(c->d, jobid_home(c->key.job), f->type, f->body, f->len);
 	return 0;
 }
 
-static int on_start_result(struct guest *g, const struct chan_frame *f)
+static int on_start_result(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestStartResult *m = NULL;
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
 	m = msg_unpack(&mosix__guest_start_result__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(g, m->job, m->gen))
+	if (!m || !is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
-	if (g->state != MOSIX__GUEST_STATE__GUEST_STARTING)
+	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING)
 		return 0;
 	if (m->error || m->exec_error)
-		guest_leave(g);
+		copy_leave(c);
 	else
-		g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	g->init_pid = m->pid;
+		c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	c->init_pid = m->pid;
 	/* Simulates a message that is lost with the link. */
 	if (FAIL_POINT("daemon/guest/started") < 0)
 		return 0;
-	advertised_load_fill(g->d, jobid_home(g->key.job), &load);
+	advertised_load_fill(c->d, jobid_home(c->key.job), &load);
 	msg_free(steal_ptr(m->load));
 	m->load = &load;
-	(void)node_send(g->d, jobid_home(g->key.job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(c->key.job), f->type, &m->base);
 	m->load = NULL;
 	return 0;
 }
 
-static int on_exited(struct guest *g, const struct chan_frame *f)
+static int on_exited(struct copy *c, const struct chan_frame *f)
 {
 	Mosix__GuestExited *m;
 
 	m = msg_unpack(&mosix__guest_exited__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(g, m->job, m->gen)) {
+	if (!m || !is_same_copy(c, m->job, m->gen)) {
 		msg_free(m);
 		return -EPROTO;
 	}
-	guest_ended(g, m);
-	PUBLISH(g->d, copy_exited, g);
+	copy_ended(c, m);
+	PUBLISH(c->d, copy_exited, c);
 	return 0;
 }
 
-static int on_stats(struct guest *g, const struct chan_frame *f)
+static int on_stats(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestStats *m = NULL;
 
 	m = msg_unpack(&mosix__guest_stats__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(g, m->job, m->gen))
+	if (!m || !is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
-	g->cpu_usec = m->cpu_usec;
-	g->rss = m->rss;
-	g->stopped = m->stopped;
-	guest_usage_on_stats(g, m);
-	return forward_home(g, f);
+	c->cpu_usec = m->cpu_usec;
+	c->rss = m->rss;
+	c->stopped = m->stopped;
+	copy_usage_on_stats(c, m);
+	return forward_home(c, f);
 }
 
-static int on_signal_ack(struct guest *g, const struct chan_frame *f)
+static int on_signal_ack(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
 
 	m = msg_unpack(&mosix__guest_signal__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(g, m->job, m->gen))
+	if (!m || !is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
-	return forward_home(g, f);
+	return forward_home(c, f);
 }
 
-static int on_serving(struct guest *g, const struct chan_frame *f)
+static int on_serving(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestServing *m =
 		msg_unpack(&mosix__guest_serving__descriptor, f->body, f->len);
 
-	return m && is_same_copy(g, m->job, m->gen) ? forward_home(g, f) : -EPROTO;
+	return m && is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
-static int on_check_result(struct guest *g, const struct chan_frame *f)
+static int on_check_result(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestCheckResult *m = NULL;
 	Mosix__Decision decision;
 	char text[ERR_MAX];
 
 	m = msg_unpack(&mosix__guest_check_result__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(g, m->job, m->gen))
+	if (!m || !is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	/* The reply only borrows the decision, so unset it before the message is freed. */
 	msg_free(steal_ptr(m->decision));
-	ASK(g->d, explain_copy, g, &decision, text);
+	ASK(c->d, explain_copy, c, &decision, text);
 	m->decision = &decision;
-	(void)node_send(g->d, jobid_home(g->key.job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(c->key.job), f->type, &m->base);
 	m->decision = NULL;
 	return 0;
 }
 
-static int on_link(struct guest *g, const struct chan_frame *f)
+static int on_link(struct copy *c, const struct chan_frame *f)
 {
-	uint32_t home = jobid_home(g->key.job), gen;
+	uint32_t home = jobid_home(c->key.job), gen;
 	struct link_frame frame;
 	uint64_t job;
 
 	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 ||
-	    !is_same_copy(g, job, gen))
+	    !is_same_copy(c, job, gen))
 		return -EPROTO;
-	if (!g->job_link_up)
+	if (!c->job_link_up)
 		return 0;
-	(void)node_send_raw(g->d, home, f->type, f->body, f->len);
-	conn_push_back(g->conn, node_conn(g->d, home));
+	(void)node_send_raw(c->d, home, f->type, f->body, f->len);
+	conn_push_back(c->conn, node_conn(c->d, home));
 	return 0;
 }
 
 /* Repeats the orders and reports that may have been lost while the guest was disconnected. */
-static void resume_guest(struct guest *g)
+static void resume_guest(struct copy *c)
 {
-	if (g->killed)
-		guest_kill(g);
-	PUBLISH(g->d, guest_reconnected, g);
-	if (g->state == MOSIX__GUEST_STATE__GUEST_ENDED)
-		guest_report_exited(g);
+	if (c->killed)
+		copy_kill(c);
+	PUBLISH(c->d, guest_reconnected, c);
+	if (c->state == MOSIX__GUEST_STATE__GUEST_ENDED)
+		copy_report_exited(c);
 	else
-		guest_request_link(g);
+		copy_request_link(c);
 }
 
-static int apply_hello(struct guest *g, Mosix__GuestHello *m)
+static int apply_hello(struct copy *c, Mosix__GuestHello *m)
 {
-	if (!is_same_copy(g, m->job, m->gen))
+	if (!is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED) {
-		if (!m->exited || !is_same_copy(g, m->exited->job, m->exited->gen))
+		if (!m->exited || !is_same_copy(c, m->exited->job, m->exited->gen))
 			return -EPROTO;
-		msg_free(g->exit_report);
-		g->exit_report = steal_ptr(m->exited);
+		msg_free(c->exit_report);
+		c->exit_report = steal_ptr(m->exited);
 	}
-	ev_timer_stop(g->d->loop, &g->timer);
-	g->state_known = true;
-	g->lacks_checkpoints = !m->checkpoints;
-	g->state = m->state;
-	g->init_pid = m->init_pid;
-	g->move_number = m->move;
-	if (g->settings.received)
-		guest_apply_freezer(g);
-	resume_guest(g);
-	guests_check_all_known(g->d);
+	ev_timer_stop(c->d->loop, &c->timer);
+	c->state_known = true;
+	c->lacks_checkpoints = !m->checkpoints;
+	c->state = m->state;
+	c->init_pid = m->init_pid;
+	c->move_number = m->move;
+	if (c->settings.received)
+		copy_apply_freezer(c);
+	resume_guest(c);
+	copies_check_all_known(c->d);
 	return 0;
 }
 
-static int on_hello(struct guest *g, const struct chan_frame *f)
+static int on_hello(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestHello *m = NULL;
 
 	m = msg_unpack(&mosix__guest_hello__descriptor, f->body, f->len);
 	/* On the guest's original connection, a hello carries nothing new. */
-	return m && is_same_copy(g, m->job, m->gen) ? 0 : -EPROTO;
+	return m && is_same_copy(c, m->job, m->gen) ? 0 : -EPROTO;
 }
 
-static int guest_on_frame(struct conn *c, struct chan_frame *f)
+static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 {
-	struct guest *g = c->owner;
+	struct copy *c = conn->owner;
 
 	if (message_check(CONN_FROM_GUEST, PHASE_OPEN, f->type, f->len) < 0) {
-		log_err("The guest of copy %s sent an invalid message of type %u", guest_title(g),
+		log_err("The guest of copy %s sent an invalid message of type %u", copy_title(c),
 			f->type);
 		return -EPROTO;
 	}
 	switch (f->type) {
 	case MOSIX__MSG_TYPE__MSG_GUEST_HELLO:
-		return on_hello(g, f);
+		return on_hello(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT:
-		return on_start_result(g, f);
+		return on_start_result(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
-		return on_exited(g, f);
+		return on_exited(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
-		return on_stats(g, f);
+		return on_stats(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
-		return on_serving(g, f);
+		return on_serving(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
-		return on_signal_ack(g, f);
+		return on_signal_ack(c, f);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
-		return on_check_result(g, f);
+		return on_check_result(c, f);
 	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
-		return guest_on_checkpoint_result(g, f);
+		return copy_on_checkpoint_result(c, f);
 	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
-		return guest_on_lease_request(g, f);
+		return copy_on_lease_request(c, f);
 	case MOSIX__MSG_TYPE__MSG_LINK:
-		return on_link(g, f);
+		return on_link(c, f);
 	default:
-		return ASK(g->d, guest_frame, g, f);
+		return ASK(c->d, guest_frame, c, f);
 	}
 }
 
-static void guest_on_closed(struct conn *c, int error)
+static void on_guest_closed(struct conn *conn, int error)
 {
-	struct guest *g = c->owner;
+	struct copy *c = conn->owner;
 
-	g->conn = conn_free(c);
-	guest_cancel_save(g);
-	if (g->process_ended)
-		guest_gone(g);
+	c->conn = conn_free(conn);
+	copy_cancel_save(c);
+	if (c->process_ended)
+		copy_on_guest_gone(c);
 	else
-		guest_await_reconnect(g);
+		copy_await_guest(c);
 }
 
 static const struct conn_ops guest_ops = {
-	.frame = guest_on_frame,
-	.closed = guest_on_closed,
+	.frame = on_guest_frame,
+	.closed = on_guest_closed,
 };
 
-int guest_connect(struct guest *g, int fd)
+int copy_connect_guest(struct copy *c, int fd)
 {
-	return local_conn_new(&g->conn, g->d, fd, QUEUE_MAX, &guest_ops, g);
+	return local_conn_new(&c->conn, c->d, fd, QUEUE_MAX, &guest_ops, c);
 }
 
 /* ------------------------------------------------------------------ guest.sock */
@@ -265,7 +265,7 @@ static void stranger_free(struct stranger *s)
 
 static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 {
-	struct guest *g = guests_find(s->d, m->job, m->gen);
+	struct copy *c = copies_find(s->d, m->job, m->gen);
 	struct process p = {.pidfd = -1};
 	int r;
 
@@ -274,49 +274,49 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 	r = process_open_peer(&p, chan_fd(s->conn->chan));
 	if (r < 0)
 		return r;
-	if (!g) {
-		g = guest_add(s->d, m->job, m->gen);
-		if (!g) {
+	if (!c) {
+		c = copy_add(s->d, m->job, m->gen);
+		if (!c) {
 			process_close(&p);
 			return -ENOMEM;
 		}
-		g->inherited = true;
+		c->inherited = true;
 	}
-	if (g->process_ended || (g->process.pid && g->process.pid != p.pid)) {
+	if (c->process_ended || (c->process.pid && c->process.pid != p.pid)) {
 		log_err("Process %d claims copy %s, which belongs to process %d", (int)p.pid,
-			guest_title(g), (int)g->process.pid);
+			copy_title(c), (int)c->process.pid);
 		process_close(&p);
 		return -EPERM;
 	}
-	ev_io_stop(s->d->loop, &g->died);
-	process_close(&g->process);
-	g->process = p;
-	guest_watch(g);
-	guest_write_record(g);
-	conn_free(g->conn);
-	g->conn = s->conn;
-	g->conn->ops = &guest_ops;
-	g->conn->owner = g;
+	ev_io_stop(s->d->loop, &c->died);
+	process_close(&c->process);
+	c->process = p;
+	copy_watch_guest(c);
+	copy_write_record(c);
+	conn_free(c->conn);
+	c->conn = s->conn;
+	c->conn->ops = &guest_ops;
+	c->conn->owner = c;
 	s->conn = NULL;
-	log_info("The guest of copy %s is back (process %d)", guest_title(g), (int)p.pid);
-	r = apply_hello(g, m);
+	log_info("The guest of copy %s is back (process %d)", copy_title(c), (int)p.pid);
+	r = apply_hello(c, m);
 	stranger_free(s);
 	return r;
 }
 
-static int stranger_on_frame(struct conn *c, struct chan_frame *f)
+static int stranger_on_frame(struct conn *conn, struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestHello *m = NULL;
 
 	if (f->type != MOSIX__MSG_TYPE__MSG_GUEST_HELLO)
 		return -EPROTO;
 	m = msg_unpack(&mosix__guest_hello__descriptor, f->body, f->len);
-	return m ? stranger_adopt(c->owner, m) : -EPROTO;
+	return m ? stranger_adopt(conn->owner, m) : -EPROTO;
 }
 
-static void stranger_on_closed(struct conn *c, int error)
+static void stranger_on_closed(struct conn *conn, int error)
 {
-	stranger_free(c->owner);
+	stranger_free(conn->owner);
 }
 
 static const struct conn_ops stranger_ops = {
@@ -352,5 +352,5 @@ static void stranger_accept(struct mosixd *d, int fd)
 
 int guest_socket_new(struct mosixd *d, struct err *e)
 {
-	return local_socket_new(&d->guests->socket, d, CONF_GUEST_SOCK, 0600, stranger_accept, e);
+	return local_socket_new(&d->copies->socket, d, CONF_GUEST_SOCK, 0600, stranger_accept, e);
 }

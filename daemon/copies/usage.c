@@ -4,7 +4,7 @@
  * their CPU demand for the node's sample. A guest samples an idle job ever more rarely, so this
  * file also wakes the guest when its job uses the CPU again.
  */
-#include "daemon/guests/usage.h"
+#include "daemon/copies/usage.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@
 #include "common/log.h"
 #include "common/system/cgroup_limits.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "daemon/sample/machine.h"
 #include "policy/balance/cost.h"
 #include "policy/balance/load.h"
@@ -35,7 +35,7 @@ struct file_node {
 	uint64_t rate;       /* bytes/s, smoothed */
 };
 
-struct guest_usage {
+struct copy_usage {
 	int64_t since_ms;              /* arrival on this node, by clock_ms() */
 	int64_t reported_ms, woken_ms; /* last report, last wake-up; 0 = never */
 	uint32_t demand_now, used_now;
@@ -44,7 +44,7 @@ struct guest_usage {
 	uint64_t file_bytes;        /* as last reported */
 	uint64_t copyable, written; /* as last reported */
 	uint32_t open_rate;         /* as last reported */
-	struct guest_traffic traffic;
+	struct copy_traffic traffic;
 	struct file_node file_nodes[NODES_MAX];
 	int cpu_stat_fd; /* cpu.stat of its cgroup; -1 = not open */
 	uint64_t cpu_usec;
@@ -65,10 +65,10 @@ static uint64_t per_second(uint64_t from, uint64_t to, int64_t ms)
  * Returns the copy's usage, which it allocates on first use, or NULL when out of memory. An
  * inherited copy takes its age from its record.
  */
-static struct guest_usage *usage_of(struct guest *g)
+static struct copy_usage *usage_of(struct copy *c)
 {
-	int64_t old = g->inherited && g->start_time ? time(NULL) - (int64_t)g->start_time : 0;
-	struct guest_usage *s = g->usage;
+	int64_t old = c->inherited && c->start_time ? time(NULL) - (int64_t)c->start_time : 0;
+	struct copy_usage *s = c->usage;
 
 	if (s)
 		return s;
@@ -77,27 +77,27 @@ static struct guest_usage *usage_of(struct guest *g)
 		return NULL;
 	s->cpu_stat_fd = -1;
 	s->since_ms = clock_ms() - (old > 0 ? old * 1000 : 0);
-	g->usage = s;
+	c->usage = s;
 	return s;
 }
 
-uint64_t guest_usage_net_bytes(struct guest *g)
+uint64_t copy_usage_net_bytes(struct copy *c)
 {
-	return g->usage ? g->usage->traffic.bytes : 0;
+	return c->usage ? c->usage->traffic.bytes : 0;
 }
 
-void guest_usage_free(struct guest *g)
+void copy_usage_free(struct copy *c)
 {
-	if (!g->usage)
+	if (!c->usage)
 		return;
-	fd_close(g->usage->cpu_stat_fd);
-	free(g->usage);
-	g->usage = NULL;
+	fd_close(c->usage->cpu_stat_fd);
+	free(c->usage);
+	c->usage = NULL;
 }
 
-struct guest_traffic *guest_usage_traffic(struct guest *g)
+struct copy_traffic *copy_usage_traffic(struct copy *c)
 {
-	struct guest_usage *s = usage_of(g);
+	struct copy_usage *s = usage_of(c);
 
 	return s ? &s->traffic : NULL;
 }
@@ -105,7 +105,7 @@ struct guest_traffic *guest_usage_traffic(struct guest *g)
 /* ------------------------------------------------------------------ files */
 
 /* Returns the entry for @node, evicting the least used one if there is none. */
-static struct file_node *file_node_of(struct guest_usage *s, uint32_t node)
+static struct file_node *file_node_of(struct copy_usage *s, uint32_t node)
 {
 	struct file_node *least = &s->file_nodes[0];
 
@@ -121,7 +121,7 @@ static struct file_node *file_node_of(struct guest_usage *s, uint32_t node)
 	return least;
 }
 
-static void smooth_file_rates(struct guest_usage *s)
+static void smooth_file_rates(struct copy_usage *s)
 {
 	for (unsigned int i = 0; i < NODES_MAX; i++) {
 		struct file_node *o = &s->file_nodes[i];
@@ -137,12 +137,12 @@ static uint64_t request_bytes(uint64_t requests)
 	return requests * COST_REQUEST_KIB << 10;
 }
 
-void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
+void copies_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 {
 	for (size_t i = 0; i < m->n_rows; i++) {
 		const Mosix__MfsUseRow *row = m->rows[i];
-		struct guest *g = guests_find(d, row->job, row->gen);
-		struct guest_usage *s = g ? usage_of(g) : NULL;
+		struct copy *c = copies_find(d, row->job, row->gen);
+		struct copy_usage *s = c ? usage_of(c) : NULL;
 		uint64_t bytes =
 			row->read_bytes + row->written_bytes + request_bytes(row->requests);
 
@@ -152,12 +152,12 @@ void guest_usage_on_mfs_report(struct mosixd *d, const Mosix__MfsUsage *m)
 	}
 }
 
-void guest_usage_on_relay_report(struct mosixd *d, const Mosix__RelayUsage *m)
+void copies_on_relay_report(struct mosixd *d, const Mosix__RelayUsage *m)
 {
 	for (size_t i = 0; i < m->n_rows; i++) {
 		const Mosix__RelayUseRow *row = m->rows[i];
-		struct guest *g = guests_find(d, row->job, row->gen);
-		struct guest_usage *s = g ? usage_of(g) : NULL;
+		struct copy *c = copies_find(d, row->job, row->gen);
+		struct copy_usage *s = c ? usage_of(c) : NULL;
 
 		if (!s)
 			continue;
@@ -170,18 +170,18 @@ void guest_usage_on_relay_report(struct mosixd *d, const Mosix__RelayUsage *m)
 }
 
 /* Counts I/O on this node's own disks. Only a job at home has files there. */
-static void count_local_files(struct guest *g, struct guest_usage *s, uint64_t file_bytes)
+static void count_local_files(struct copy *c, struct copy_usage *s, uint64_t file_bytes)
 {
-	if (file_bytes > s->file_bytes && jobid_home(g->key.job) == g->d->config.self)
-		file_node_of(s, g->d->config.self)->tick_bytes += file_bytes - s->file_bytes;
+	if (file_bytes > s->file_bytes && jobid_home(c->key.job) == c->d->config.self)
+		file_node_of(s, c->d->config.self)->tick_bytes += file_bytes - s->file_bytes;
 	s->file_bytes = file_bytes;
 }
 
 /* ------------------------------------------------------------------ reports of the guest */
 
-void guest_usage_on_stats(struct guest *g, const Mosix__GuestStats *m)
+void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m)
 {
-	struct guest_usage *s = usage_of(g);
+	struct copy_usage *s = usage_of(c);
 	int64_t now = clock_ms();
 	bool first;
 
@@ -197,32 +197,32 @@ void guest_usage_on_stats(struct guest *g, const Mosix__GuestStats *m)
 
 		s->growth = load_smooth_growth(s->growth, per_second(s->rss, m->rss, ms), ms);
 	}
-	count_local_files(g, s, m->file_bytes);
+	count_local_files(c, s, m->file_bytes);
 	s->open_rate = m->open_rate;
 	s->rss = m->rss;
 	s->copyable = m->copyable;
 	s->written = m->written;
 	s->reported_ms = now;
-	guest_traffic_on_stats(g, m);
+	copy_traffic_on_stats(c, m);
 }
 
 /* ------------------------------------------------------------------ once a second */
 
-static bool is_running(const struct guest *g)
+static bool is_running(const struct copy *c)
 {
-	return g->state == MOSIX__GUEST_STATE__GUEST_RUNNING ||
-	       g->state == MOSIX__GUEST_STATE__GUEST_DUMPING;
+	return c->state == MOSIX__GUEST_STATE__GUEST_RUNNING ||
+	       c->state == MOSIX__GUEST_STATE__GUEST_DUMPING;
 }
 
 /* Returns the copy's CPU use since the last call, in microseconds per second. */
-static uint64_t sample_cpu(struct guest *g, struct guest_usage *s, int64_t now)
+static uint64_t sample_cpu(struct copy *c, struct copy_usage *s, int64_t now)
 {
 	char path[CGROUP_PATH_MAX + 64], text[512];
 	uint64_t usec, before = s->cpu_usec;
 	ssize_t n;
 
 	if (s->cpu_stat_fd < 0) {
-		guest_cgroup(g, path, sizeof(path) - sizeof("/cpu.stat"));
+		copy_cgroup(c, path, sizeof(path) - sizeof("/cpu.stat"));
 		strcat(path, "/cpu.stat");
 		s->cpu_stat_fd = open(path, O_RDONLY | O_CLOEXEC);
 	}
@@ -239,35 +239,35 @@ static uint64_t sample_cpu(struct guest *g, struct guest_usage *s, int64_t now)
 }
 
 /* Asks a silent guest to sample its job now. A guest samples an idle job ever more rarely. */
-static void wake_guest(struct guest *g, struct guest_usage *s, int64_t now)
+static void wake_guest(struct copy *c, struct copy_usage *s, int64_t now)
 {
 	if (!s->reported_ms || now - s->reported_ms < SILENT_MS || now - s->woken_ms < SILENT_MS)
 		return;
 	s->woken_ms = now;
-	(void)guest_send_ref(g, MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST);
+	(void)copy_send_ref(c, MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST);
 }
 
 /* Returns true if all jobs together used enough CPU since the last call for one to be busy. */
 static bool sample_total_cpu(struct mosixd *d)
 {
 	char group[CGROUP_PATH_MAX + 8], text[512];
-	uint64_t usec = 0, before = d->guests->jobs_usec;
+	uint64_t usec = 0, before = d->copies->jobs_usec;
 
 	snprintf(group, sizeof(group), "%s/jobs", d->cgroup);
 	if (kernel_file_read(group, "cpu.stat", text, sizeof(text)))
 		(void)kernel_file_value(text, "usage_usec", &usec);
-	d->guests->jobs_usec = usec;
+	d->copies->jobs_usec = usec;
 	return usec >= before + WAKE_USEC;
 }
 
-void guest_usage_tick(struct mosixd *d, struct sample_of_jobs *ret)
+void copies_sample_usage(struct mosixd *d, struct sample_of_jobs *ret)
 {
 	bool any = sample_total_cpu(d);
 	int64_t now = clock_ms();
 
-	guest_traffic_tick(d, now);
-	for (struct guest *g = guests_first(d); g; g = g->hh.next) {
-		struct guest_usage *s = usage_of(g);
+	copies_sample_traffic(d, now);
+	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
+		struct copy_usage *s = usage_of(c);
 
 		if (!s)
 			continue;
@@ -275,10 +275,10 @@ void guest_usage_tick(struct mosixd *d, struct sample_of_jobs *ret)
 			file_node_of(s, d->config.self)->tick_bytes +=
 				request_bytes((uint64_t)s->open_rate * COST_REQUESTS_PER_OPEN);
 		smooth_file_rates(s);
-		if (!is_running(g))
+		if (!is_running(c))
 			continue;
-		if (any && sample_cpu(g, s, now) >= WAKE_USEC)
-			wake_guest(g, s, now);
+		if (any && sample_cpu(c, s, now) >= WAKE_USEC)
+			wake_guest(c, s, now);
 		ret->demand += s->demand_now;
 		ret->used += s->used_now;
 		ret->unreported += s->reported_ms == 0;
@@ -293,7 +293,7 @@ static uint32_t clamp32(uint64_t n)
 }
 
 /* Fills @ret with the nodes whose files the copy uses most, the busiest first. */
-static void fill_files(const struct guest_usage *s, struct job_files *ret)
+static void fill_files(const struct copy_usage *s, struct job_files *ret)
 {
 	bool used[NODES_MAX] = {false};
 
@@ -312,11 +312,11 @@ static void fill_files(const struct guest_usage *s, struct job_files *ret)
 	}
 }
 
-void guest_usage_facts(struct guest *g, struct job_facts *ret)
+void copy_usage_facts(struct copy *c, struct job_facts *ret)
 {
-	const struct guest_usage *s = usage_of(g);
+	const struct copy_usage *s = usage_of(c);
 
-	*ret = (struct job_facts){.job = g->key.job, .home = jobid_home(g->key.job)};
+	*ret = (struct job_facts){.job = c->key.job, .home = jobid_home(c->key.job)};
 	if (!s)
 		return;
 	ret->here_ms = ret->age_ms = clamp32((uint64_t)(clock_ms() - s->since_ms));
@@ -327,32 +327,32 @@ void guest_usage_facts(struct guest *g, struct job_facts *ret)
 	ret->used = s->used;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
 	ret->growth = clamp32(s->growth >> 20);
-	ret->copyable = g->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;
+	ret->copyable = c->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;
 	ret->written = clamp32(s->written >> 20);
 	ret->net_rate = clamp32(s->traffic.rate >> 10);
 	fill_files(s, ret->files);
 }
 
-static void log_usage(struct guest *g)
+static void log_usage(struct copy *c)
 {
 	char files[JOB_FILE_NODES * 24 + 1] = "";
 	struct job_facts f;
 	size_t used = 0;
 
-	guest_usage_facts(g, &f);
+	copy_usage_facts(c, &f);
 	for (unsigned int i = 0; i < JOB_FILE_NODES && f.files[i].rate; i++)
 		used += (size_t)snprintf(files + used, sizeof(files) - used, " %u:%u",
 					 f.files[i].node, f.files[i].rate);
 	log_debug("Copy %s: demand %u used %u memory %u growth %u copyable %u written %u net %u "
 		  "files%s",
-		  guest_title(g), f.demand, f.used, f.memory, f.growth, f.copyable, f.written,
+		  copy_title(c), f.demand, f.used, f.memory, f.growth, f.copyable, f.written,
 		  f.net_rate, files);
 }
 
-void guest_usage_log(struct mosixd *d)
+void copies_log_usage(struct mosixd *d)
 {
 	if (log_level < LOG_DEBUG)
 		return;
-	for (struct guest *g = guests_first(d); g; g = g->hh.next)
-		log_usage(g);
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		log_usage(c);
 }

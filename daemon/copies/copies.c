@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps the table of copies on this node, writes their records and starts guests (guests.h). Also
+ * Keeps the table of copies on this node, writes their records and starts guests (copies.h). Also
  * finds the copy that a process belongs to, and hands each image connection to the guest that waits
  * for its token.
  */
-#include "daemon/guests/guests.h"
+#include "daemon/copies/copies.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -30,57 +30,57 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guest_pool.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
+#include "daemon/copies/guest_pool.h"
 #include "daemon/journal.pb-c.h"
 
 #define REPAIR_MS 5000
 
-struct guest *guests_find(struct mosixd *d, uint64_t job, uint32_t gen)
+struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen)
 {
-	struct guest_key key = {.job = job, .gen = gen};
-	struct guest *g;
+	struct copy_key key = {.job = job, .gen = gen};
+	struct copy *c;
 
-	HASH_FIND(hh, d->guests->table, &key, sizeof(key), g);
-	return g;
+	HASH_FIND(hh, d->copies->table, &key, sizeof(key), c);
+	return c;
 }
 
-struct guest *guests_first(struct mosixd *d)
+struct copy *copies_first(struct mosixd *d)
 {
-	return d->guests->table;
+	return d->copies->table;
 }
 
-unsigned int guests_count(struct mosixd *d)
+unsigned int copies_count(struct mosixd *d)
 {
-	return HASH_COUNT(d->guests->table);
+	return HASH_COUNT(d->copies->table);
 }
 
-unsigned int guests_count_foreign(struct mosixd *d)
+unsigned int copies_count_foreign(struct mosixd *d)
 {
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 	unsigned int n = 0;
 
-	HASH_ITER (hh, d->guests->table, g, tmp)
-		n += jobid_home(g->key.job) != d->config.self &&
-		     g->state != MOSIX__GUEST_STATE__GUEST_ENDED;
+	HASH_ITER (hh, d->copies->table, c, tmp)
+		n += jobid_home(c->key.job) != d->config.self &&
+		     c->state != MOSIX__GUEST_STATE__GUEST_ENDED;
 	return n;
 }
 
-const char *guest_title(const struct guest *g)
+const char *copy_title(const struct copy *c)
 {
 	static char text[JOBID_TEXT_MAX + 16];
 
-	snprintf(text, sizeof(text), "%s.%u", jobid_str(g->key.job).s, (uint32_t)g->key.gen);
+	snprintf(text, sizeof(text), "%s.%u", jobid_str(c->key.job).s, (uint32_t)c->key.gen);
 	return text;
 }
 
-void guest_cgroup(const struct guest *g, char *ret, size_t size)
+void copy_cgroup(const struct copy *c, char *ret, size_t size)
 {
-	if (g->in_user_cgroup)
-		snprintf(ret, size, "%s/jobs/" JOB_USER_GROUP "%u/%s", g->d->cgroup, g->uid,
-			 guest_title(g));
+	if (c->in_user_cgroup)
+		snprintf(ret, size, "%s/jobs/" JOB_USER_GROUP "%u/%s", c->d->cgroup, c->uid,
+			 copy_title(c));
 	else
-		snprintf(ret, size, "%s/jobs/%s", g->d->cgroup, guest_title(g));
+		snprintf(ret, size, "%s/jobs/%s", c->d->cgroup, copy_title(c));
 }
 
 static int repair_calls(void *cgroup)
@@ -92,136 +92,136 @@ static int repair_calls(void *cgroup)
 }
 
 /* A child traces the job's threads: as their tracer, the daemon would get their zombies. */
-int guest_thaw(const struct guest *g)
+int copy_thaw(const struct copy *c)
 {
 	char group[CGROUP_PATH_MAX + 64];
 	int r = 0, thawed;
 
-	guest_cgroup(g, group, sizeof(group));
+	copy_cgroup(c, group, sizeof(group));
 	if (cgroup_is_freeze_requested(group))
 		r = child_call("mosix-thaw", repair_calls, group, REPAIR_MS);
 	thawed = cgroup_thaw(group);
 	if (thawed == 0 && r < 0)
 		log_warn("Copy %s continues, but its system calls may fail with EINTR: %s",
-			 guest_title(g), strerror(-r));
+			 copy_title(c), strerror(-r));
 	return thawed;
 }
 
-static void guest_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
+static void on_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
-	struct guest *g = w->data;
+	struct copy *c = w->data;
 
 	ev_io_stop(loop, w);
-	process_reap(&g->process);
-	process_close(&g->process);
-	g->process_ended = true;
+	process_reap(&c->process);
+	process_close(&c->process);
+	c->process_ended = true;
 	/* The connection may still hold its last messages. If so, wait for end of file. */
-	if (!g->conn)
-		guest_gone(g);
+	if (!c->conn)
+		copy_on_guest_gone(c);
 }
 
-void guest_watch(struct guest *g)
+void copy_watch_guest(struct copy *c)
 {
-	if (g->process.pidfd < 0)
+	if (c->process.pidfd < 0)
 		return;
-	ev_io_stop(g->d->loop, &g->died);
-	ev_io_set(&g->died, g->process.pidfd, EV_READ);
-	ev_io_start(g->d->loop, &g->died);
+	ev_io_stop(c->d->loop, &c->died);
+	ev_io_set(&c->died, c->process.pidfd, EV_READ);
+	ev_io_start(c->d->loop, &c->died);
 }
 
-struct guest *guest_add(struct mosixd *d, uint64_t job, uint32_t gen)
+struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
 {
-	struct guest *g = calloc(1, sizeof(*g));
+	struct copy *c = calloc(1, sizeof(*c));
 
-	if (!g)
+	if (!c)
 		return NULL;
-	g->d = d;
-	g->key.job = job;
-	g->key.gen = gen;
-	g->process.pidfd = -1;
-	ev_io_init(&g->died, guest_on_died, -1, EV_READ);
-	g->died.data = g;
-	ev_timer_init(&g->timer, guest_on_timer, 0.0, 0.0);
-	g->timer.data = g;
-	HASH_ADD(hh, d->guests->table, key, sizeof(g->key), g);
-	PUBLISH(d, guest_added, d);
-	return g;
+	c->d = d;
+	c->key.job = job;
+	c->key.gen = gen;
+	c->process.pidfd = -1;
+	ev_io_init(&c->died, on_guest_died, -1, EV_READ);
+	c->died.data = c;
+	ev_timer_init(&c->timer, copy_on_timer, 0.0, 0.0);
+	c->timer.data = c;
+	HASH_ADD(hh, d->copies->table, key, sizeof(c->key), c);
+	PUBLISH(d, copy_added, d);
+	return c;
 }
 
-struct guest *guest_free(struct guest *g)
+struct copy *copy_free(struct copy *c)
 {
-	struct mosixd *d = g->d;
+	struct mosixd *d = c->d;
 
-	if (journal_remove(JOURNAL_GUESTS, guest_title(g)) < 0)
-		log_warn("Cannot remove the record of copy %s", guest_title(g));
-	guest_drop(g);
-	guests_check_all_known(d);
+	if (journal_remove(JOURNAL_GUESTS, copy_title(c)) < 0)
+		log_warn("Cannot remove the record of copy %s", copy_title(c));
+	copy_drop(c);
+	copies_check_all_known(d);
 	return NULL;
 }
 
 /* A new copy needs its user's cgroup before it has made its own there. */
 static bool is_user_cgroup_needed(const struct mosixd *d, uint32_t uid)
 {
-	for (const struct guest *g = d->guests->table; g; g = g->hh.next)
-		if (g->in_user_cgroup && g->uid == uid)
+	for (const struct copy *c = d->copies->table; c; c = c->hh.next)
+		if (c->in_user_cgroup && c->uid == uid)
 			return true;
 	return false;
 }
 
-void guest_drop(struct guest *g)
+void copy_drop(struct copy *c)
 {
-	HASH_DEL(g->d->guests->table, g);
-	PUBLISH(g->d, guest_removed, g);
-	ev_io_stop(g->d->loop, &g->died);
-	ev_timer_stop(g->d->loop, &g->timer);
-	process_close(&g->process);
-	conn_free(g->conn);
-	msg_free(g->exit_report);
-	guest_usage_free(g);
-	guest_settings_done(&g->settings);
-	if (g->in_user_cgroup && !is_user_cgroup_needed(g->d, g->uid))
-		user_cgroup_remove_if_empty(g->d, g->uid);
-	free(g);
+	HASH_DEL(c->d->copies->table, c);
+	PUBLISH(c->d, copy_removed, c);
+	ev_io_stop(c->d->loop, &c->died);
+	ev_timer_stop(c->d->loop, &c->timer);
+	process_close(&c->process);
+	conn_free(c->conn);
+	msg_free(c->exit_report);
+	copy_usage_free(c);
+	copy_settings_done(&c->settings);
+	if (c->in_user_cgroup && !is_user_cgroup_needed(c->d, c->uid))
+		user_cgroup_remove_if_empty(c->d, c->uid);
+	free(c);
 }
 
-void guest_write_record(const struct guest *g)
+void copy_write_record(const struct copy *c)
 {
 	Mosix__GuestRecord m = MOSIX__GUEST_RECORD__INIT;
 	int r;
 
 	m.has_job = m.has_gen = m.has_pid = m.has_pid_start = m.has_uid = m.has_started = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
-	m.pid = g->process.pid;
-	m.pid_start = g->process.start;
-	m.uid = g->uid;
-	m.started = g->start_time;
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
+	m.pid = c->process.pid;
+	m.pid_start = c->process.start;
+	m.uid = c->uid;
+	m.started = c->start_time;
 	m.has_detached = m.has_other = true;
-	m.detached = g->detached;
-	m.other = g->move_peer;
-	m.name = (char *)g->name;
-	m.command = (char *)g->command;
-	r = journal_write(JOURNAL_GUESTS, guest_title(g), &m.base);
+	m.detached = c->detached;
+	m.other = c->move_peer;
+	m.name = (char *)c->name;
+	m.command = (char *)c->command;
+	r = journal_write(JOURNAL_GUESTS, copy_title(c), &m.base);
 	/*
 	 * Not fatal: a guest identifies its copy when it reconnects. Only the description is lost.
 	 */
 	if (r < 0)
-		log_warn("Cannot write the record of copy %s: %s", guest_title(g), strerror(-r));
+		log_warn("Cannot write the record of copy %s: %s", copy_title(c), strerror(-r));
 }
 
-int guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m)
+int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m)
 {
-	return conn_send(g->conn, type, m, -1);
+	return conn_send(c->conn, type, m, -1);
 }
 
-int guest_send_ref(struct guest *g, uint16_t type)
+int copy_send_ref(struct copy *c, uint16_t type)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 
 	m.has_job = m.has_gen = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
-	return guest_send(g, type, &m.base);
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
+	return copy_send(c, type, &m.base);
 }
 
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size)
@@ -240,13 +240,13 @@ void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size)
 	}
 }
 
-static void copy_description(struct guest *g, const Mosix__JobSpec *spec)
+static void take_description(struct copy *c, const Mosix__JobSpec *spec)
 {
-	g->uid = spec->uid;
-	g->detached = spec->detach;
-	g->start_time = (uint64_t)time(NULL);
-	snprintf(g->name, sizeof(g->name), "%s", spec->name ? spec->name : "");
-	spec_command(spec, g->command, sizeof(g->command));
+	c->uid = spec->uid;
+	c->detached = spec->detach;
+	c->start_time = (uint64_t)time(NULL);
+	snprintf(c->name, sizeof(c->name), "%s", spec->name ? spec->name : "");
+	spec_command(spec, c->command, sizeof(c->command));
 }
 
 static bool is_restricted_home(const struct mosixd *d, uint32_t home)
@@ -269,14 +269,14 @@ static int check_exports_apply(const struct mosixd *d, uint32_t home, struct err
  * Lists the trees that the job's home may not use freely here, among "/" and the job's same_trees.
  * The lists of @m must have room for them, and borrow from @spec.
  */
-static void list_restricted_trees(const struct guest *g, const Mosix__JobSpec *spec,
+static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *spec,
 				  Mosix__GuestAssign *m)
 {
-	const struct exports *exports = &g->d->config.exports;
-	const uint32_t home = jobid_home(g->key.job);
+	const struct exports *exports = &c->d->config.exports;
+	const uint32_t home = jobid_home(c->key.job);
 	static uint8_t root[] = "/";
 
-	if (!is_restricted_home(g->d, home))
+	if (!is_restricted_home(c->d, home))
 		return;
 	m->restricted_trees[m->n_restricted_trees++] = (ProtobufCBinaryData){1, root};
 	for (size_t i = 0; i < spec->n_same_trees; i++) {
@@ -295,9 +295,9 @@ static void list_restricted_trees(const struct guest *g, const Mosix__JobSpec *s
 	}
 }
 
-static int guest_assign(struct guest *g, const Mosix__JobSpec *spec)
+static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
 {
-	uint32_t home = jobid_home(g->key.job);
+	uint32_t home = jobid_home(c->key.job);
 	char group[CGROUP_PATH_MAX + 64], tree[64] = "/";
 	Mosix__GuestAssign m = MOSIX__GUEST_ASSIGN__INIT;
 	const size_t room = spec->n_same_trees + 1;
@@ -307,58 +307,58 @@ static int guest_assign(struct guest *g, const Mosix__JobSpec *spec)
 		return -ENOMEM;
 	m.restricted_trees = trees;
 	m.read_only_trees = trees + room;
-	list_restricted_trees(g, spec, &m);
-	guest_cgroup(g, group, sizeof(group));
-	if (home != g->d->config.self)
+	list_restricted_trees(c, spec, &m);
+	copy_cgroup(c, group, sizeof(group));
+	if (home != c->d->config.self)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
 	m.has_job = m.has_gen = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
 	m.cgroup = group;
 	m.tree = tree;
-	return guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &m.base);
+	return copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &m.base);
 }
 
-static int guest_spawn(struct guest *g, const Mosix__JobSpec *spec, struct err *e)
+static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 {
 	int fd, r;
 
-	r = guest_pool_take(g->d, &g->process, &fd);
+	r = guest_pool_take(c->d, &c->process, &fd);
 	if (r < 0)
 		return err_sys(e, r, "Cannot start a guest process");
-	r = guest_connect(g, fd);
+	r = copy_connect_guest(c, fd);
 	if (r == 0)
-		r = guest_assign(g, spec);
+		r = assign_guest(c, spec);
 	return r < 0 ? err_sys(e, r, "Cannot talk to the guest process") : 0;
 }
 
-int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
-		Mosix__GuestState state, struct guest **ret, struct err *e)
+int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
+	       Mosix__GuestState state, struct copy **ret, struct err *e)
 {
 	int r = check_exports_apply(d, jobid_home(job), e);
-	struct guest *g;
+	struct copy *c;
 
 	if (r < 0)
 		return r;
-	g = guest_add(d, job, gen);
-	if (!g)
+	c = copy_add(d, job, gen);
+	if (!c)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
-	g->state = state;
-	g->state_known = true;
-	copy_description(g, spec);
-	g->in_user_cgroup = user_is_limited(d, g->uid);
-	r = g->in_user_cgroup ? user_cgroup_prepare(d, g->uid, e) : 0;
+	c->state = state;
+	c->state_known = true;
+	take_description(c, spec);
+	c->in_user_cgroup = user_is_limited(d, c->uid);
+	r = c->in_user_cgroup ? user_cgroup_prepare(d, c->uid, e) : 0;
 	if (r == 0)
-		r = guest_spawn(g, spec, e);
+		r = take_guest(c, spec, e);
 	if (r < 0) {
-		process_kill(&g->process);
-		process_reap(&g->process);
-		guest_drop(g);
+		process_kill(&c->process);
+		process_reap(&c->process);
+		copy_drop(c);
 		return r;
 	}
-	guest_write_record(g);
-	guest_watch(g);
-	*ret = g;
+	copy_write_record(c);
+	copy_watch_guest(c);
+	*ret = c;
 	return 0;
 }
 
@@ -372,42 +372,42 @@ static bool is_same_token(const uint8_t a[PREAMBLE_TOKEN], const uint8_t b[PREAM
 	return !difference;
 }
 
-void guests_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd)
+void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd)
 {
 	_cleanup_fd_ int owned = fd;
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
-	HASH_ITER (hh, d->guests->table, g, tmp) {
-		if (!g->has_token || !is_same_token(g->token, token))
+	HASH_ITER (hh, d->copies->table, c, tmp) {
+		if (!c->has_token || !is_same_token(c->token, token))
 			continue;
 		/* A token is valid for one connection only. */
-		g->has_token = false;
+		c->has_token = false;
 		m.has_move = m.has_job = m.has_gen = true;
-		m.move = g->move_number;
-		m.job = g->key.job;
-		m.gen = (uint32_t)g->key.gen;
-		conn_send(g->conn, MOSIX__MSG_TYPE__MSG_MOVE_BULK, &m.base, owned);
+		m.move = c->move_number;
+		m.job = c->key.job;
+		m.gen = (uint32_t)c->key.gen;
+		conn_send(c->conn, MOSIX__MSG_TYPE__MSG_MOVE_BULK, &m.base, owned);
 		return;
 	}
 	log_debug("Closed an image connection with an unknown token");
 }
 
-struct guest *guests_find_pid(struct mosixd *d, pid_t pid)
+struct copy *copies_find_pid(struct mosixd *d, pid_t pid)
 {
 	char path[CGROUP_PATH_MAX];
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 	size_t len = strlen(d->cgroup_name);
 	uint64_t job;
 	uint32_t gen;
 
-	HASH_ITER (hh, d->guests->table, g, tmp)
-		if (g->process.pid == pid && !g->process_ended)
-			return g;
+	HASH_ITER (hh, d->copies->table, c, tmp)
+		if (c->process.pid == pid && !c->process_ended)
+			return c;
 	if (cgroup_name_of(pid, path, sizeof(path)) < 0 ||
 	    strncmp(path, d->cgroup_name, len) != 0 ||
 	    strncmp(path + len, "/jobs/", strlen("/jobs/")) != 0 ||
 	    !jobid_from_group(path + len + strlen("/jobs/"), &job, &gen))
 		return NULL;
-	return guests_find(d, job, gen);
+	return copies_find(d, job, gen);
 }

@@ -9,7 +9,7 @@
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 
 static void refuse_checkpoint(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
 {
@@ -23,80 +23,80 @@ static void refuse_checkpoint(struct mosixd *d, uint64_t job, uint64_t req, cons
 }
 
 /* Returns why the copy cannot be saved now, or NULL. */
-static const char *save_obstacle(const struct guest *g)
+static const char *save_obstacle(const struct copy *c)
 {
-	if (!g || !g->conn)
+	if (!c || !c->conn)
 		return "The job's guest process does not answer; try again";
-	if (g->lacks_checkpoints)
+	if (c->lacks_checkpoints)
 		return "An older MOSIX started the job; move it once, then try again";
-	return g->checkpoint_req || g->frozen_for_dead_home ? "The job is busy; try again" : NULL;
+	return c->checkpoint_req || c->frozen_for_dead_home ? "The job is busy; try again" : NULL;
 }
 
-int guests_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
+int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
 {
-	struct guest *g = guests_find(d, m->job, m->gen);
-	const char *obstacle = save_obstacle(g);
+	struct copy *c = copies_find(d, m->job, m->gen);
+	const char *obstacle = save_obstacle(c);
 
 	if (jobid_home(m->job) != from || !m->req)
 		return -EPROTO;
 	if (!m->path) {
-		if (g && g->checkpoint_req == m->req)
-			guest_cancel_save(g);
+		if (c && c->checkpoint_req == m->req)
+			copy_cancel_save(c);
 	} else if (obstacle) {
 		refuse_checkpoint(d, m->job, m->req, obstacle);
 	} else {
-		g->checkpoint_req = m->req;
-		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
+		c->checkpoint_req = m->req;
+		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 	}
 	return 0;
 }
 
-void guest_cancel_save(struct guest *g)
+void copy_cancel_save(struct copy *c)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 
-	if (!g->checkpoint_req ||
-	    guest_send(g, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) == 0)
+	if (!c->checkpoint_req ||
+	    copy_send(c, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) == 0)
 		return;
-	refuse_checkpoint(g->d, g->key.job, g->checkpoint_req,
+	refuse_checkpoint(c->d, c->key.job, c->checkpoint_req,
 			  "The job has ended or left its node");
-	g->checkpoint_req = 0;
+	c->checkpoint_req = 0;
 }
 
-int guest_on_checkpoint_result(struct guest *g, const struct chan_frame *f)
+int copy_on_checkpoint_result(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__CheckpointResult *m =
 		msg_unpack(&mosix__checkpoint_result__descriptor, f->body, f->len);
 
-	if (!m || m->job != g->key.job)
+	if (!m || m->job != c->key.job)
 		return -EPROTO;
-	if (!m->more && m->req == g->checkpoint_req) {
-		g->checkpoint_req = 0;
-		if (g->settings.frozen)
-			guest_apply_freezer(g);
+	if (!m->more && m->req == c->checkpoint_req) {
+		c->checkpoint_req = 0;
+		if (c->settings.frozen)
+			copy_apply_freezer(c);
 	}
-	(void)node_send(g->d, jobid_home(m->job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(m->job), f->type, &m->base);
 	return 0;
 }
 
-int guest_on_lease_request(struct guest *g, const struct chan_frame *f)
+int copy_on_lease_request(struct copy *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__Lease *m =
 		msg_unpack(&mosix__lease__descriptor, f->body, f->len);
 
-	if (!m || m->job != g->key.job || m->gen != g->key.gen)
+	if (!m || m->job != c->key.job || m->gen != c->key.gen)
 		return -EPROTO;
-	(void)node_send(g->d, jobid_home(m->job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(m->job), f->type, &m->base);
 	return 0;
 }
 
-int guests_on_lease_grant(struct mosixd *d, uint32_t from, Mosix__Lease *m)
+int copies_on_lease_grant(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
-	struct guest *g = guests_find(d, m->job, m->gen);
+	struct copy *c = copies_find(d, m->job, m->gen);
 
 	if (jobid_home(m->job) != from)
 		return -EPROTO;
-	if (g)
-		(void)guest_send(g, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
+	if (c)
+		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
 	return 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Maps a copy's state on the wire to that of the hand-over machines and back (copy_state.h). */
-#include "daemon/guests/copy_state.h"
+#include "daemon/copies/copy_state.h"
 
 #include "common/array.h"
 
@@ -27,7 +27,7 @@ enum handover_copy copy_state(Mosix__GuestState state)
 	return HANDOVER_COPY_UNKNOWN;
 }
 
-Mosix__GuestState guest_state_of(enum handover_copy copy, Mosix__GuestState fallback)
+Mosix__GuestState wire_state_of(enum handover_copy copy, Mosix__GuestState fallback)
 {
 	for (size_t i = 0; i < STATES; i++)
 		if (states[i].copy == copy)

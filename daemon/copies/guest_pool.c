@@ -5,7 +5,7 @@
  * start at a time. Idle guests are replaced when the mount table changes, because each has the
  * mounts from the time of its start.
  */
-#include "daemon/guests/guest_pool.h"
+#include "daemon/copies/guest_pool.h"
 
 #include <errno.h>
 #include <ev.h>

@@ -20,56 +20,56 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "daemon/journal.pb-c.h"
 
 static void recover_record(void *arg, void *message)
 {
 	const Mosix__GuestRecord *m = message;
 	struct mosixd *d = arg;
-	struct guest *g;
+	struct copy *c;
 
-	if (!m->job || !m->gen || guests_find(d, m->job, m->gen))
+	if (!m->job || !m->gen || copies_find(d, m->job, m->gen))
 		return;
-	g = guest_add(d, m->job, m->gen);
-	if (!g)
+	c = copy_add(d, m->job, m->gen);
+	if (!c)
 		return;
-	g->inherited = true;
-	g->process.pid = m->pid;
-	g->uid = m->uid;
-	g->start_time = m->started;
-	g->detached = m->detached;
-	g->move_peer = m->other;
-	snprintf(g->name, sizeof(g->name), "%s", m->name ? m->name : "");
-	snprintf(g->command, sizeof(g->command), "%s", m->command ? m->command : "");
-	if (process_open(&g->process, m->pid, m->pid_start) == 0)
-		guest_watch(g);
+	c->inherited = true;
+	c->process.pid = m->pid;
+	c->uid = m->uid;
+	c->start_time = m->started;
+	c->detached = m->detached;
+	c->move_peer = m->other;
+	snprintf(c->name, sizeof(c->name), "%s", m->name ? m->name : "");
+	snprintf(c->command, sizeof(c->command), "%s", m->command ? m->command : "");
+	if (process_open(&c->process, m->pid, m->pid_start) == 0)
+		copy_watch_guest(c);
 	else
-		log_warn("Copy %s: its guest process %d is gone", guest_title(g), m->pid);
-	guest_await_reconnect(g);
+		log_warn("Copy %s: its guest process %d is gone", copy_title(c), m->pid);
+	copy_await_guest(c);
 }
 
 /* Recovers the copy of the cgroup @name. @uid is the user whose cgroup contains it, or 0. */
 static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 {
 	uint32_t home, seq, gen;
-	struct guest *g;
+	struct copy *c;
 	char end;
 
 	if (sscanf(name, "%" SCNu32 ".%" SCNu32 ".%" SCNu32 "%c", &home, &seq, &gen, &end) != 3 ||
 	    !home || !seq || !gen)
 		return;
-	g = guests_find(d, jobid_make(home, seq), gen);
-	if (!g) {
-		g = guest_add(d, jobid_make(home, seq), gen);
-		if (!g)
+	c = copies_find(d, jobid_make(home, seq), gen);
+	if (!c) {
+		c = copy_add(d, jobid_make(home, seq), gen);
+		if (!c)
 			return;
-		g->inherited = true;
-		g->uid = uid;
-		log_warn("Copy %s has a control group but no record", guest_title(g));
-		guest_await_reconnect(g);
+		c->inherited = true;
+		c->uid = uid;
+		log_warn("Copy %s has a control group but no record", copy_title(c));
+		copy_await_guest(c);
 	}
-	g->in_user_cgroup = uid && g->uid == uid;
+	c->in_user_cgroup = uid && c->uid == uid;
 }
 
 static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
@@ -94,7 +94,7 @@ static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
 	return 0;
 }
 
-static int guests_recover(struct mosixd *d)
+static int copies_recover(struct mosixd *d)
 {
 	int r;
 
@@ -102,50 +102,50 @@ static int guests_recover(struct mosixd *d)
 	return r < 0 ? r : recover_cgroups(d, "", 0);
 }
 
-void guests_check_all_known(struct mosixd *d)
+void copies_check_all_known(struct mosixd *d)
 {
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 	struct node *n;
 
-	if (d->guests->all_known)
+	if (d->copies->all_known)
 		return;
-	HASH_ITER (hh, d->guests->table, g, tmp)
-		if (!g->state_known)
+	HASH_ITER (hh, d->copies->table, c, tmp)
+		if (!c->state_known)
 			return;
-	d->guests->all_known = true;
+	d->copies->all_known = true;
 	for (n = nodes_first(d); n; n = n->hh.next)
 		if (node_is_linked(n))
-			guests_send_list(d, n->number);
+			copies_send_list(d, n->number);
 }
 
-void guests_recovered(struct mosixd *d)
+void copies_recovered(struct mosixd *d)
 {
-	guests_check_all_known(d);
+	copies_check_all_known(d);
 }
 
-int guests_new(struct mosixd *d, struct err *e)
+int copies_new(struct mosixd *d, struct err *e)
 {
 	int r;
 
-	d->guests = calloc(1, sizeof(*d->guests));
-	if (!d->guests)
+	d->copies = calloc(1, sizeof(*d->copies));
+	if (!d->copies)
 		return err_sys(e, -ENOMEM, "Cannot create the table of copies");
-	r = guests_recover(d);
+	r = copies_recover(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
 	return guest_socket_new(d, e);
 }
 
-void guests_free(struct mosixd *d)
+void copies_free(struct mosixd *d)
 {
-	struct guest *g, *tmp;
+	struct copy *c, *tmp;
 
-	if (!d->guests)
+	if (!d->copies)
 		return;
-	local_socket_free(d->guests->socket);
-	HASH_ITER (hh, d->guests->table, g, tmp)
-		guest_drop(g);
-	guest_traffic_free(d);
-	free(d->guests);
-	d->guests = NULL;
+	local_socket_free(d->copies->socket);
+	HASH_ITER (hh, d->copies->table, c, tmp)
+		copy_drop(c);
+	copies_free_traffic(d);
+	free(d->copies);
+	d->copies = NULL;
 }

@@ -11,7 +11,7 @@
 
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/guests/guests_priv.h"
+#include "daemon/copies/copies_priv.h"
 #include "daemon/sample/tcp_bytes.h"
 
 #define RETRY_TICKS 60u /* after an error */
@@ -41,12 +41,12 @@ static void start_measuring(struct traffic_sampler *s)
 }
 
 /* Returns the id of the copy's cgroup, or 0 if that does not exist. */
-static uint64_t cgroup_id_of(const struct guest *g)
+static uint64_t cgroup_id_of(const struct copy *c)
 {
 	char path[CGROUP_PATH_MAX + 64];
 	struct stat st;
 
-	guest_cgroup(g, path, sizeof(path));
+	copy_cgroup(c, path, sizeof(path));
 	return stat(path, &st) < 0 ? 0 : st.st_ino;
 }
 
@@ -54,19 +54,19 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
 {
 	size_t count = 0;
 
-	for (struct guest *g = guests_first(d); g && count < max; g = g->hh.next) {
-		struct guest_traffic *u = guest_usage_traffic(g);
+	for (struct copy *c = copies_first(d); c && count < max; c = c->hh.next) {
+		struct copy_traffic *u = copy_usage_traffic(c);
 
 		if (!u)
 			continue;
 		if (!u->cgroup_id)
-			u->cgroup_id = cgroup_id_of(g);
+			u->cgroup_id = cgroup_id_of(c);
 		if (!u->cgroup_id)
 			continue;
 		groups[count++] = (struct tcp_group){
 			.id = u->cgroup_id,
-			.already_counted = g->inherited && !u->sampled,
-			.owner = g,
+			.already_counted = c->inherited && !u->sampled,
+			.owner = c,
 		};
 		u->sampled = true;
 	}
@@ -77,41 +77,41 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
  * Sends the guest its counts if they have changed. An inherited guest must report its own count
  * first, or this would overwrite it.
  */
-static void send_traffic(struct guest *g, struct guest_traffic *u)
+static void send_traffic(struct copy *c, struct copy_traffic *u)
 {
 	Mosix__GuestNet m = MOSIX__GUEST_NET__INIT;
 	uint64_t rate = u->rate >> 10;
 
 	if ((u->bytes == u->sent_bytes && rate == u->sent_rate) ||
-	    (g->inherited && !u->has_earlier_bytes))
+	    (c->inherited && !u->has_earlier_bytes))
 		return;
 	m.has_job = m.has_gen = m.has_bytes = m.has_rate = true;
-	m.job = g->key.job;
-	m.gen = (uint32_t)g->key.gen;
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
 	m.bytes = u->bytes;
 	m.rate = rate << 10;
-	(void)guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_NET, &m.base);
+	(void)copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_NET, &m.base);
 	u->sent_bytes = u->bytes;
 	u->sent_rate = rate;
 }
 
 static void add_traffic(struct mosixd *d, const struct tcp_group *t, int64_t ms)
 {
-	struct guest *g = t->owner;
-	struct guest_traffic *u = guest_usage_traffic(g);
+	struct copy *c = t->owner;
+	struct copy_traffic *u = copy_usage_traffic(c);
 	const uint64_t bytes = t->bytes + u->relayed;
 
 	u->relayed = 0;
 	u->bytes += bytes;
 	u->rate = (3 * u->rate + bytes * 1000 / (uint64_t)(ms > 0 ? ms : 1)) / 4;
 	d->counters.job_tcp_bytes += bytes;
-	send_traffic(g, u);
+	send_traffic(c, u);
 }
 
-void guest_traffic_tick(struct mosixd *d, int64_t now_ms)
+void copies_sample_traffic(struct mosixd *d, int64_t now_ms)
 {
-	struct traffic_sampler *s = &d->guests->traffic;
-	size_t count = guests_count(d);
+	struct traffic_sampler *s = &d->copies->traffic;
+	size_t count = copies_count(d);
 	struct tcp_group *groups;
 	int r;
 
@@ -129,17 +129,17 @@ void guest_traffic_tick(struct mosixd *d, int64_t now_ms)
 	free(groups);
 }
 
-void guest_traffic_on_stats(struct guest *g, const Mosix__GuestStats *m)
+void copy_traffic_on_stats(struct copy *c, const Mosix__GuestStats *m)
 {
-	struct guest_traffic *u = guest_usage_traffic(g);
+	struct copy_traffic *u = copy_usage_traffic(c);
 
-	if (!u || !g->inherited || u->has_earlier_bytes)
+	if (!u || !c->inherited || u->has_earlier_bytes)
 		return;
 	u->has_earlier_bytes = true;
 	u->bytes += m->net_bytes;
 }
 
-void guest_traffic_free(struct mosixd *d)
+void copies_free_traffic(struct mosixd *d)
 {
-	d->guests->traffic.tcp = tcp_bytes_free(d->guests->traffic.tcp);
+	d->copies->traffic.tcp = tcp_bytes_free(d->copies->traffic.tcp);
 }

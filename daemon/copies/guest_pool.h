@@ -3,8 +3,8 @@
  * The daemon keeps mosix-guest processes ready, so that a new copy need not wait for the program to
  * load. The pool normally holds one, and more while starts come in quick succession.
  */
-#ifndef MOSIX_DAEMON_GUESTS_GUEST_POOL_H
-#define MOSIX_DAEMON_GUESTS_GUEST_POOL_H
+#ifndef MOSIX_DAEMON_COPIES_GUEST_POOL_H
+#define MOSIX_DAEMON_COPIES_GUEST_POOL_H
 
 #include "common/err.h"
 #include "daemon/base/process.h"

@@ -4,8 +4,8 @@
  * A copy has one mosix-guest process, one cgroup and one journal record. It stays in the table
  * until its home has acknowledged its end.
  */
-#ifndef MOSIX_DAEMON_GUESTS_GUESTS_H
-#define MOSIX_DAEMON_GUESTS_GUESTS_H
+#ifndef MOSIX_DAEMON_COPIES_COPIES_H
+#define MOSIX_DAEMON_COPIES_COPIES_H
 
 #include <ev.h>
 #include <stdbool.h>
@@ -24,15 +24,15 @@
 
 struct conn;
 struct mosixd;
-struct guest_usage;
+struct copy_usage;
 
-struct guest_key {
+struct copy_key {
 	uint64_t job;
 	uint64_t gen; /* as wide as @job, so that the hash key has no padding */
 };
 
 /* The settings of a copy, as its home last sent them (GuestSettings). */
-struct guest_settings {
+struct copy_settings {
 	bool received; /* false until home has sent the fields below */
 	bool lock, frozen, stay;
 	bool cpu_bound, io_bound;
@@ -44,15 +44,15 @@ struct guest_settings {
 };
 
 /* The balancer's back-off state for a copy whose move has failed. */
-struct guest_stuck {
+struct copy_stuck {
 	uint32_t tries;
 	int64_t until_usec;
 	char why[160];
 };
 
-struct guest {
+struct copy {
 	struct mosixd *d;
-	struct guest_key key;
+	struct copy_key key;
 	Mosix__GuestState state;
 	bool state_known;          /* this daemon started it, or knows its state */
 	bool inherited;            /* an earlier daemon started it */
@@ -79,52 +79,52 @@ struct guest {
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	char name[64];
 	char command[256];
-	uint64_t start_time;       /* seconds since the epoch */
-	uint64_t cpu_usec, rss;    /* as the guest last reported; rss in bytes */
-	bool stopped;              /* by a signal such as SIGSTOP */
-	struct guest_usage *usage; /* daemon/guests/usage.c */
-	struct guest_settings settings;
-	struct guest_stuck stuck;
+	uint64_t start_time;      /* seconds since the epoch */
+	uint64_t cpu_usec, rss;   /* as the guest last reported; rss in bytes */
+	bool stopped;             /* by a signal such as SIGSTOP */
+	struct copy_usage *usage; /* daemon/copies/usage.c */
+	struct copy_settings settings;
+	struct copy_stuck stuck;
 	UT_hash_handle hh;
 };
 
 /* restart.c */
 
 /* Recovers the copies that an earlier daemon left, and opens guest.sock. */
-int guests_new(struct mosixd *d, struct err *e);
-void guests_free(struct mosixd *d);
+int copies_new(struct mosixd *d, struct err *e);
+void copies_free(struct mosixd *d);
 /* Call it when the daemon has started. Sends homes their lists if no guest is still awaited. */
-void guests_recovered(struct mosixd *d);
+void copies_recovered(struct mosixd *d);
 
-/* guests.c */
+/* copies.c */
 
-struct guest *guests_find(struct mosixd *d, uint64_t job, uint32_t gen);
-struct guest *guests_first(struct mosixd *d);
-unsigned int guests_count(struct mosixd *d);
-unsigned int guests_count_foreign(struct mosixd *d);
+struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen);
+struct copy *copies_first(struct mosixd *d);
+unsigned int copies_count(struct mosixd *d);
+unsigned int copies_count_foreign(struct mosixd *d);
 /* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
-struct guest *guests_find_pid(struct mosixd *d, pid_t pid);
+struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */
-int guest_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
-		Mosix__GuestState state, struct guest **ret, struct err *e);
-int guest_send(struct guest *g, uint16_t type, const ProtobufCMessage *m);
+int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
+	       Mosix__GuestState state, struct copy **ret, struct err *e);
+int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m);
 /* Writes the copy's journal record. Logs a failure. */
-void guest_write_record(const struct guest *g);
+void copy_write_record(const struct copy *c);
 /* Writes the job's command line to @ret, truncated to @size. */
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size);
 
 /* end.c */
 
 /* Lets the guest exit by itself, then forgets the copy without a report to its home. */
-void guest_leave(struct guest *g);
+void copy_leave(struct copy *c);
 
 /* home_messages.c */
 
 /* Returns 0 if this node may take another copy from @home, else a negative errno with @e set. */
-int guest_check_room(struct mosixd *d, uint32_t home, struct err *e);
+int copies_check_room(struct mosixd *d, uint32_t home, struct err *e);
 
 /* subscriptions.c */
 
-extern const struct subscriptions guests_subscriptions;
+extern const struct subscriptions copies_subscriptions;
 
 #endif

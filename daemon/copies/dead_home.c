@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Freezes the copies whose home is lost, thaws them when it comes back, and kills them when it
+ * stays away. daemon/cluster/dead_nodes.h gives the times.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/system/cgroup.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies_priv.h"
+
+static void freeze_copy(struct copy *c)
+{
+	char group[CGROUP_PATH_MAX + 64];
+	int r;
+
+	if (c->frozen_for_dead_home || c->checkpoint_req ||
+	    c->state != MOSIX__GUEST_STATE__GUEST_RUNNING)
+		return;
+	copy_cgroup(c, group, sizeof(group));
+	/* Do not wait for the freeze to complete. */
+	r = cgroup_freeze(group, 0);
+	if (r < 0 && r != -ETIMEDOUT)
+		log_warn("Cannot freeze copy %s, whose home is dead: %s", copy_title(c),
+			 strerror(-r));
+	else
+		log_warn("Copy %s is frozen until %s comes back", copy_title(c),
+			 node_title(c->d, jobid_home(c->key.job)));
+	c->frozen_for_dead_home = r >= 0 || r == -ETIMEDOUT;
+}
+
+/* Waiting for the link is not enough: home may have given the job up meanwhile. */
+void copy_home_is_back(struct copy *c)
+{
+	int r = 0;
+
+	if (!c->frozen_for_dead_home)
+		return;
+	c->frozen_for_dead_home = false;
+	if (c->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !c->settings.frozen)
+		r = copy_thaw(c);
+	if (r < 0)
+		log_err("Cannot thaw copy %s: %s", copy_title(c), strerror(-r));
+	else
+		log_info("Copy %s continues: its home is back", copy_title(c));
+}
+
+static void end_copy(struct copy *c, const struct node *home)
+{
+	if (c->killed)
+		return;
+	if (c->detached && !node_is_lost_for_good(home)) {
+		freeze_copy(c);
+		return;
+	}
+	log_warn("Killing copy %s: its home, %s, has not come back", copy_title(c),
+		 node_title(c->d, home->number));
+	copy_kill(c);
+}
+
+void copies_home_lost(struct node *home, bool expired)
+{
+	struct copy *c, *tmp;
+
+	HASH_ITER (hh, home->d->copies->table, c, tmp) {
+		if (jobid_home(c->key.job) != home->number)
+			continue;
+		if (expired)
+			end_copy(c, home);
+		else
+			freeze_copy(c);
+	}
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the messages and events to which the copies on this node react (daemon/base/events.h). */
+#include "common/cleanup.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dispatch.h"
+#include "daemon/copies/copies_priv.h"
+
+static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
+{
+	if (p->kind == PREAMBLE_BULK)
+		copies_take_bulk(d, p->token, steal_fd(fd));
+}
+
+static void count_copies(struct mosixd *d, struct job_counts *counts)
+{
+	counts->copies = copies_count(d);
+	counts->foreign_copies = copies_count_foreign(d);
+}
+
+MESSAGE_HANDLER(copies_on_start)
+MESSAGE_HANDLER(copies_on_exited_ack)
+MESSAGE_HANDLER(copies_on_signal)
+MESSAGE_HANDLER(copies_on_kill)
+MESSAGE_HANDLER(copies_on_check_request)
+MESSAGE_HANDLER(copies_on_settings)
+MESSAGE_HANDLER(copies_on_checkpoint_request)
+MESSAGE_HANDLER(copies_on_lease_grant)
+MESSAGE_HANDLER(copies_on_link)
+MESSAGE_HANDLER(copies_on_link_up)
+MESSAGE_HANDLER(copies_on_link_down)
+
+static const struct message_handler messages[] = {
+	{MOSIX__MSG_TYPE__MSG_GUEST_START, call_copies_on_start},
+	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, call_copies_on_exited_ack},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, call_copies_on_signal},
+	{MOSIX__MSG_TYPE__MSG_GUEST_KILL, call_copies_on_kill},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, call_copies_on_check_request},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, call_copies_on_settings},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, call_copies_on_checkpoint_request},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_copies_on_lease_grant},
+	{MOSIX__MSG_TYPE__MSG_LINK, call_copies_on_link},
+	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_copies_on_link_up},
+	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_copies_on_link_down},
+	{0},
+};
+
+const struct subscriptions copies_subscriptions = {
+	.messages = messages,
+	.link_up = copies_node_up,
+	.link_down = copies_node_down,
+	.mark_links = copies_mark_links,
+	.node_lost = copies_home_lost,
+	.connection = on_connection,
+	.count_jobs = count_copies,
+	.sample_jobs = copies_sample_usage,
+	.sampled = copies_log_usage,
+};
