@@ -62,9 +62,9 @@ static void handle_news(struct gossip_io *io, const struct gossip_news *news)
 		return;
 	if (!node_is_known(n))
 		card_request(io, n->number, news->from);
-	if (news->is == GOSSIP_SUSPECT)
-		log_debug("%s is suspected to be dead", node_title(io->d, n->number));
-	else if (news->was != GOSSIP_SUSPECT || news->is != GOSSIP_ALIVE)
+	log_debug("Node %u: %s -> %s", n->number, gossip_state_name(news->was),
+		  gossip_state_name(news->is));
+	if (!is_up(news->was) || !is_up(news->is))
 		log_info("%s is %s", node_title(io->d, n->number), gossip_state_name(news->is));
 	if (is_up(news->is) && !is_up(news->was)) {
 		if (!n->peer)

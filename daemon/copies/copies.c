@@ -6,6 +6,7 @@
  */
 #include "daemon/copies/copies.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,6 +32,7 @@
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/copy_state.h"
 #include "daemon/copies/guest_pool.h"
 #include "daemon/journal.pb-c.h"
 
@@ -72,6 +74,17 @@ const char *copy_title(const struct copy *c)
 
 	snprintf(text, sizeof(text), "%s.%u", jobid_str(c->key.job).s, (uint32_t)c->key.gen);
 	return text;
+}
+
+void copy_set_state(struct copy *c, Mosix__GuestState state)
+{
+	assert(state != MOSIX__GUEST_STATE__GUEST_ENDED || c->exit_report);
+	if (!c->state_known || state != c->state)
+		log_debug("Copy %s: %s -> %s", copy_title(c),
+			  c->state_known ? wire_state_name(c->state) : "new",
+			  wire_state_name(state));
+	c->state = state;
+	c->state_known = true;
 }
 
 void copy_cgroup(const struct copy *c, char *ret, size_t size)
@@ -343,8 +356,7 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 	c = copy_add(d, job, gen);
 	if (!c)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
-	c->state = state;
-	c->state_known = true;
+	copy_set_state(c, state);
 	take_description(c, spec);
 	c->in_user_cgroup = user_is_limited(d, c->uid);
 	r = c->in_user_cgroup ? user_cgroup_prepare(d, c->uid, e) : 0;

@@ -107,6 +107,12 @@ struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */
 int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
 	       Mosix__GuestState state, struct copy **ret, struct err *e);
+/*
+ * Makes every change of c->state. The guest reports its state, so any step may occur. For
+ * GUEST_ENDED, set c->exit_report first.
+ */
+void copy_set_state(struct copy *c, Mosix__GuestState state);
+/* Sends @m to the copy's guest. Returns a negative errno while the guest is disconnected. */
 int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m);
 /* Writes the copy's journal record. Logs a failure. */
 void copy_write_record(const struct copy *c);

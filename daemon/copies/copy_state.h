@@ -9,5 +9,7 @@
 enum handover_copy copy_state(Mosix__GuestState state);
 /* Returns @fallback if the wire has no such state. */
 Mosix__GuestState wire_state_of(enum handover_copy copy, Mosix__GuestState fallback);
+/* Returns a word for the log, also for a number that is no state. */
+const char *wire_state_name(Mosix__GuestState state);
 
 #endif

@@ -61,7 +61,7 @@ void copy_ended(struct copy *c, Mosix__GuestExited *exited)
 {
 	msg_free(c->exit_report);
 	c->exit_report = exited;
-	c->state = MOSIX__GUEST_STATE__GUEST_ENDED;
+	copy_set_state(c, MOSIX__GUEST_STATE__GUEST_ENDED);
 	copy_report_exited(c);
 }
 

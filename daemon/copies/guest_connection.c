@@ -53,7 +53,7 @@ static int on_start_result(struct copy *c, const struct chan_frame *f)
 	if (m->error || m->exec_error)
 		copy_leave(c);
 	else
-		c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
 	c->init_pid = m->pid;
 	/* Simulates a message that is lost with the link. */
 	if (FAIL_POINT("daemon/guest/started") < 0)
@@ -169,9 +169,8 @@ static int apply_hello(struct copy *c, Mosix__GuestHello *m)
 		c->exit_report = steal_ptr(m->exited);
 	}
 	ev_timer_stop(c->d->loop, &c->timer);
-	c->state_known = true;
 	c->lacks_checkpoints = !m->checkpoints;
-	c->state = m->state;
+	copy_set_state(c, m->state);
 	c->init_pid = m->init_pid;
 	c->move_number = m->move;
 	if (c->settings.received)

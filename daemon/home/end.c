@@ -102,7 +102,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	if ((!m || m->lost) && recovery_plan(j, m && m->text ? m->text : text))
 		return;
 	job_search_end(j);
-	j->state = MOSIX__JOB_STATE__JOB_ENDED;
+	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
 	j->status = m ? m->status : SIGKILL;
 	j->lost = !m || m->lost;
 	if (m && m->cpu_usec)

@@ -203,11 +203,12 @@ static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	j->copy = (struct handover_job){.job = j->id, .gen = h->gen, .node = node};
 	adopt_move(j, node, h);
-	j->state = MOSIX__JOB_STATE__JOB_RUNNING;
 	/* A starting copy may be a recovery, during which the job counts as running. */
 	if (h->state == MOSIX__GUEST_STATE__GUEST_STARTING && !j->spec->recover) {
-		j->state = MOSIX__JOB_STATE__JOB_STARTING;
+		job_set_state(j, MOSIX__JOB_STATE__JOB_STARTING);
 		job_arm_start_timeout(j);
+	} else {
+		job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	}
 	log_info("Job %s was found on %s after this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, node));

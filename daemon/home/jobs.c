@@ -4,12 +4,14 @@
  * back when the daemon starts. Also watches each job's deputy process, and kills the job if the
  * deputy dies.
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -94,6 +96,27 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 	j->deputy.pidfd = -1;
 	HASH_ADD(hh, d->jobs->table, id, sizeof(j->id), j);
 	return j;
+}
+
+static const char *state_name(Mosix__JobState state)
+{
+	static const char *const names[] = {
+		[MOSIX__JOB_STATE__JOB_STARTING] = "starting",
+		[MOSIX__JOB_STATE__JOB_RUNNING] = "running",
+		[MOSIX__JOB_STATE__JOB_ENDED] = "ended",
+	};
+
+	/* A record may hold any number. */
+	return (size_t)state < ARRAY_SIZE(names) ? names[state] : "unknown";
+}
+
+void job_set_state(struct job *j, Mosix__JobState state)
+{
+	if (state == j->state)
+		return;
+	assert(j->state != MOSIX__JOB_STATE__JOB_ENDED);
+	log_debug("Job %s: %s -> %s", jobid_str(j->id).s, state_name(j->state), state_name(state));
+	j->state = state;
 }
 
 void job_drop(struct job *j)

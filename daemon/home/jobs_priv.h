@@ -31,6 +31,11 @@ unsigned int jobs_count_user(struct mosixd *d, uint32_t uid);
 /* Notes that no deputy waits for the job's end any longer. May free @j. */
 void job_forget(struct job *j);
 struct job *job_add(struct mosixd *d, uint64_t id);
+/*
+ * Makes every change of j->state. An ended job stays ended. A running job starts again only if the
+ * search after a reboot finds its copy still starting.
+ */
+void job_set_state(struct job *j, Mosix__JobState state);
 /* Removes the job from the table and frees it, but leaves its record. */
 void job_drop(struct job *j);
 /* Removes the job and its record if it has ended and neither its deputy nor a move needs it. */

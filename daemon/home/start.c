@@ -97,7 +97,7 @@ void job_started(struct job *j)
 		return;
 	ev_timer_stop(j->d->loop, &j->start_timer);
 	drop_args(j);
-	j->state = MOSIX__JOB_STATE__JOB_RUNNING;
+	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
@@ -117,7 +117,7 @@ void job_start_failed(struct job *j, uint32_t status, const char *text)
 	log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
 	ev_timer_stop(j->d->loop, &j->start_timer);
 	job_send_start_result(j, status, text);
-	j->state = MOSIX__JOB_STATE__JOB_ENDED;
+	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
 	j->status = status << 8;
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
 	job_waiters_notify(j);

@@ -142,9 +142,9 @@ static bool perform_action(struct move *mv, const struct handover_action *a)
 static void log_step(const struct move *mv, unsigned int before)
 {
 	if (before != mv->machine.state)
-		log_info("%s: %s -> %s", move_title(mv),
-			 handover_state_name(mv->machine.role, before),
-			 handover_state_name(mv->machine.role, mv->machine.state));
+		log_debug("%s: %s -> %s", move_title(mv),
+			  handover_state_name(mv->machine.role, before),
+			  handover_state_name(mv->machine.role, mv->machine.state));
 }
 
 static void step_once(struct move *mv, const struct handover_event *ev)

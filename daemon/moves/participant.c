@@ -109,12 +109,12 @@ static void begin_source(struct move *mv)
 	mv->begin->has_urgent = mv->begin->has_bandwidth = mv->begin->has_downtime = true;
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;
-	c->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
+	copy_set_state(c, MOSIX__GUEST_STATE__GUEST_DUMPING);
 	c->move_number = mv->machine.ref.move;
 	c->move_peer = mv->begin->destination;
 	copy_write_record(c);
 	if (copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
-		c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
 		c->move_number = 0;
 		post_failed(mv, "The job's guest process does not answer; try again");
 	}
@@ -241,7 +241,7 @@ void participant_describe_copy(struct copy *c, Mosix__GuestHello *report)
 
 static void mark_running(struct copy *c)
 {
-	c->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
 	c->move_number = 0;
 }
 
@@ -252,10 +252,10 @@ static void update_copy_state(struct copy *c, const struct move *mv, enum handov
 
 	switch (what) {
 	case HANDOVER_GUEST_DUMPED:
-		c->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
+		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_DUMPED);
 		break;
 	case HANDOVER_GUEST_READY:
-		c->state = MOSIX__GUEST_STATE__GUEST_READY;
+		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_READY);
 		break;
 	case HANDOVER_GUEST_FAILED:
 		if (source)

@@ -7,6 +7,7 @@
  * queues the news to spread, stores received load entries, and suspects all members while this node
  * is cut off.
  */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "policy/gossip/gossip_priv.h"
@@ -150,6 +151,9 @@ static void change_state(struct gossip *g, uint32_t node, struct member *m, enum
 
 	if (m->state == state)
 		return;
+	assert(state != GOSSIP_UNKNOWN);
+	assert(state != GOSSIP_SUSPECT || m->state == GOSSIP_ALIVE);
+	assert(m->state != GOSSIP_LEFT || state == GOSSIP_ALIVE);
 	if (m->state == GOSSIP_SUSPECT)
 		suspicion_remove(g, node);
 	if (state == GOSSIP_DEAD || state == GOSSIP_LEFT)

@@ -362,6 +362,38 @@ move_many() {
 }
 try "several jobs move at the same time" move_many
 
+# ---------------------------------------------------------------- the log
+
+# steps NODE SUBJECT: prints the changes of state that NODE has logged for SUBJECT, in one line
+steps() {
+	lab sh -x "$1" journalctl -q -b -o cat -u mosixd | sed -nE "s/^$2: (\w+) -> (\w+)$/\1>\2/p" | paste -sd' '
+}
+has_steps() { assert_match "$(steps "$1" "$2")" "$3" "steps of $2 on $1"; }
+
+logs_steps() {
+	local id n
+	for n in n1 n2; do
+		lab sh $n sh -c 'printf "[log]\nlevel = debug\n" >>/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	done
+	count_start steps -n n1
+	id=$(job_id steps)
+	job_move steps n2
+	count_end steps
+	wait_for 10 has_steps n1 "Job $id" '^starting>running running>ended$'
+	has_steps n1 "Copy $id.1" '^new>starting starting>running .*running>dumping dumping>dumped$'
+	has_steps n1 "Move [0-9:]+ of job $id .arbiter." 'MOVING>.*>DONE$'
+	wait_for 10 has_steps n2 "Copy $id.2" '^new>restoring restoring>ready ready>running running>ended$'
+	lab sh n3 systemctl stop mosixd
+	wait_for 30 has_steps n1 "Node 3" 'alive>(suspect|left)'
+	lab sh n3 systemctl start mosixd
+	wait_for 20 has_steps n1 "Node 3" '>alive$'
+	assert_eq "$(lab sh n1 journalctl -q -b -o cat -u mosixd -p info | grep -e ' -> ')" "" "steps above level debug"
+}
+try "mosixd logs each step of jobs, copies, moves and nodes at level debug" logs_steps
+for n in n1 n2; do
+	lab sh $n sh -c 'sed -i "/^\[log\]$/{N;/\nlevel = debug$/d}" /etc/mosix/mosixd.conf; systemctl reload mosixd'
+done
+
 # ---------------------------------------------------------------- file systems
 
 mfs_back() { lab sh n1 test -d /run/mosix/mfs/2/etc; }
