@@ -1,6 +1,9 @@
 # The libraries that all parts share. Loading GnuTLS takes milliseconds, which is too slow for the
 # programs that start with every job, so all code that needs it goes into common-tls.
 
+configure_file(input: 'version.h.in', output: 'version.h',
+  configuration: {'version': meson.project_version()})
+
 dep_gcrypt = dependency('libgcrypt').as_system()
 dep_inih = dependency('inih').as_system()
 dep_nl = dependency('libnl-3.0').as_system()
@@ -45,6 +48,7 @@ lib_common = static_library('common',
   'config/text_file.c',
   'system/task_times.c',
   'user_count.c',
+  'system/wait_status.c',
   include_directories: root_inc,
   dependencies: [dep_proto, dep_inih, dep_nl],
 )

@@ -95,10 +95,14 @@ void process_kill(const struct process *p)
 		(void)pidfd_send_signal(p->pidfd, SIGKILL, NULL, 0);
 }
 
-void process_reap(const struct process *p)
+int process_reap(const struct process *p)
 {
-	siginfo_t si;
+	siginfo_t si = {0};
 
-	if (p->pidfd >= 0)
-		(void)waitid(P_PIDFD, (id_t)p->pidfd, &si, WEXITED | WNOHANG);
+	if (p->pidfd < 0 || waitid(P_PIDFD, (id_t)p->pidfd, &si, WEXITED | WNOHANG) < 0 ||
+	    !si.si_pid)
+		return -ECHILD;
+	if (si.si_code == CLD_EXITED)
+		return W_EXITCODE(si.si_status, 0);
+	return si.si_status | (si.si_code == CLD_DUMPED ? WCOREFLAG : 0);
 }

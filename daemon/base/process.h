@@ -34,7 +34,10 @@ void process_close(struct process *p);
 bool process_has_ended(const struct process *p);
 /* Sends SIGKILL through the pidfd, so a reused pid is never hit. */
 void process_kill(const struct process *p);
-/* Reaps the process if it is a child of the daemon and has ended; otherwise does nothing. */
-void process_reap(const struct process *p);
+/*
+ * Reaps the process if it is a child of the daemon and has ended, and returns its status as
+ * waitpid() gives it. Otherwise returns -ECHILD.
+ */
+int process_reap(const struct process *p);
 
 #endif

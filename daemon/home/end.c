@@ -13,6 +13,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/wait_status.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
@@ -53,7 +54,8 @@ static void log_end(const struct job *j)
 	if (j->lost)
 		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
 	else
-		log_info("Job %s has ended with status 0x%x", jobid_str(j->id).s, j->status);
+		log_info("Job %s has ended: it %s", jobid_str(j->id).s,
+			 wait_status_text((int)j->status).s);
 }
 
 void job_archive_end(struct job *j)

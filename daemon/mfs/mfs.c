@@ -23,6 +23,7 @@
 #include "common/log.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
+#include "common/system/wait_status.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
@@ -164,11 +165,12 @@ static void slot_count_early_exit(struct mfs_slot *s)
 	}
 }
 
-/* Schedules the slot's next process. The caller has reaped the old one or handed it over. */
-static void slot_replace(struct mfs_slot *s)
+/* Schedules the slot's next process. The old one was reaped with @status, or handed over. */
+static void slot_replace(struct mfs_slot *s, int status)
 {
 	ev_io_stop(s->d->loop, &s->died);
-	log_warn("%s (process %d) has ended; restarting it", s->title, (int)s->process.pid);
+	log_warn("%s (process %d) %s; restarting it", s->title, (int)s->process.pid,
+		 wait_status_text(status).s);
 	process_close(&s->process);
 	s->conn = conn_free(s->conn);
 	if (s == &s->d->mfs->slots[SERVER])
@@ -182,8 +184,7 @@ static void slot_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct mfs_slot *s = w->data;
 
-	process_reap(&s->process);
-	slot_replace(s);
+	slot_replace(s, process_reap(&s->process));
 }
 
 static void supervise_client(struct ev_loop *loop, struct ev_periodic *w, int revents)
@@ -192,7 +193,7 @@ static void supervise_client(struct ev_loop *loop, struct ev_periodic *w, int re
 	struct mfs_slot *s = &d->mfs->slots[CLIENT];
 
 	if (stuck_client_take(loop, &s->process))
-		slot_replace(s);
+		slot_replace(s, -ECHILD);
 	else
 		hang_detector_check(&s->detector, s->mount, &s->process);
 }

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -65,12 +64,11 @@ static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 	struct mosixd *d = w->data;
 	struct network *n = d->network;
 	char cause[ERR_MAX] = "";
-	siginfo_t si = {0};
+	const int status = process_reap(&n->gateway.process);
 
 	ev_io_stop(loop, w);
-	(void)waitid(P_PIDFD, (id_t)w->fd, &si, WEXITED | WNOHANG);
 	process_close(&n->gateway.process);
-	if (si.si_code == CLD_EXITED && !si.si_status)
+	if (status == 0)
 		finish_run(d, NULL);
 	else if (pread(n->gateway_error_fd, cause, sizeof(cause) - 1, 0) > 0)
 		finish_run(d, cause);

@@ -364,6 +364,20 @@ try "several jobs move at the same time" move_many
 
 # ---------------------------------------------------------------- the log
 
+logs_ends() {
+	local id
+	count_start exits -n n2
+	id=$(job_id exits)
+	count_end exits
+	wait_for 10 log_has n1 "^Job $id has ended: it exited with status 3$"
+	count_start shot -n n2
+	id=$(job_id shot)
+	lab sh n1 mosixctl kill -KILL "$id"
+	wait_for 10 log_has n1 "^Job $id has ended: it was killed by SIGKILL$"
+	wait_for 10 job_ended shot
+}
+try "mosixd logs in words how a job has ended" logs_ends
+
 # steps NODE SUBJECT: prints the changes of state that NODE has logged for SUBJECT, in one line
 steps() {
 	lab sh -x "$1" journalctl -q -b -o cat -u mosixd | sed -nE "s/^$2: (\w+) -> (\w+)$/\1>\2/p" | paste -sd' '
@@ -406,6 +420,13 @@ mfs_dies() {
 }
 try "mosix-mfs is started again when it dies" mfs_dies mosix-mfs
 try "mosix-mfsd is started again when it dies" mfs_dies mosix-mfsd
+
+# The daemon learns the status only of its own children, such as the server that the last step made it start.
+logs_helper_end() {
+	mfs_dies mosix-mfsd
+	wait_for 10 log_has n1 '^mosix-mfsd .process [0-9]+. was killed by SIGKILL; restarting it$'
+}
+try "mosixd logs in words how mosix-mfsd has ended" logs_helper_end
 
 mfs_kept() {
 	local before
