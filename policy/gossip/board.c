@@ -220,8 +220,3 @@ uint32_t board_oldest(const struct board *b, uint16_t *ret, uint32_t max)
 	}
 	return n;
 }
-
-size_t board_memory(const struct board *b)
-{
-	return b->size * (sizeof(*b->slots) + 2 * sizeof(*b->next) + sizeof(*b->bucket));
-}

@@ -57,7 +57,6 @@ struct board_walk {
 uint16_t board_walk(const struct board *b, struct board_walk *w);
 /* Stores the slots of up to @max oldest entries in @ret, oldest first. Returns their number. */
 uint32_t board_oldest(const struct board *b, uint16_t *ret, uint32_t max);
-size_t board_memory(const struct board *b);
 
 /* Prefetches an entry that is about to be read. */
 static inline void board_prefetch(const struct board *b, uint16_t slot)

@@ -230,9 +230,3 @@ bool gossip_facts_of(const struct gossip *g, int64_t now_ms, uint32_t node, stru
 	*ret = e.facts;
 	return true;
 }
-
-size_t gossip_memory(const struct gossip *g)
-{
-	return sizeof(*g) + members_memory(&g->members) + board_memory(&g->board) +
-	       g->suspicion_size * sizeof(*g->suspicions);
-}

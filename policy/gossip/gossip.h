@@ -164,7 +164,5 @@ uint32_t gossip_health(const struct gossip *g);
 size_t gossip_facts(const struct gossip *g, int64_t now_ms, struct node_facts *ret, size_t max);
 /* Copies the facts of @node. Returns false if the board has none. */
 bool gossip_facts_of(const struct gossip *g, int64_t now_ms, uint32_t node, struct node_facts *ret);
-/* Returns the bytes of memory in use. */
-size_t gossip_memory(const struct gossip *g);
 
 #endif

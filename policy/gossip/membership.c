@@ -130,12 +130,3 @@ uint32_t members_random_other(const struct members *ms, struct random *r)
 
 	return n ? ms->order[ms->alive + random_below(r, n)] : 0;
 }
-
-size_t members_memory(const struct members *ms)
-{
-	size_t bytes = ms->page_count * sizeof(*ms->pages) + ms->size * sizeof(*ms->order);
-
-	for (uint32_t i = 0; i < ms->page_count; i++)
-		bytes += ms->pages[i] ? PAGE * sizeof(struct member) : 0;
-	return bytes;
-}

@@ -43,7 +43,6 @@ void members_set_state(struct members *ms, struct member *m, enum gossip_state s
 /* Return a random member that is up (alive or suspect), or one that is not; 0 if there is none. */
 uint32_t members_random_alive(const struct members *ms, struct random *r);
 uint32_t members_random_other(const struct members *ms, struct random *r);
-size_t members_memory(const struct members *ms);
 
 static inline bool member_is_up(const struct member *m)
 {

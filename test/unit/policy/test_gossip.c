@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests gossip and membership on a simulated network: loss, partitions, churn, ages, traffic. */
+#include <malloc.h>
 #include <math.h>
 
 #include "test/unit/harness.h"
@@ -328,8 +329,20 @@ static void test_bytes(void **state)
 	assert_true(fabs(at_400 / at_50 - 1) < 0.05);
 }
 
+/* The sanitizers replace malloc(), and count by themselves. */
+extern size_t __sanitizer_get_current_allocated_bytes(void) __attribute__((weak));
+
+static size_t heap_bytes(void)
+{
+	const struct mallinfo2 m = mallinfo2();
+
+	return __sanitizer_get_current_allocated_bytes ? __sanitizer_get_current_allocated_bytes()
+						       : m.uordblks + m.hblkhd;
+}
+
 static void test_memory(void **state)
 {
+	const size_t before = heap_bytes();
 	struct gossip_config c;
 	struct gossip *g;
 	const struct gossip_ops ops = {0};
@@ -339,7 +352,7 @@ static void test_memory(void **state)
 	g = gossip_new(&c, 1, 0, &ops, NULL);
 	for (uint32_t i = 2; i <= 10000; i++)
 		assert_int_equal(gossip_add(g, i, true, false), 0);
-	assert_in_range(gossip_memory(g), 10000 * 14, 10000 * 20);
+	assert_in_range(heap_bytes() - before, 10000 * 14, 10000 * 20);
 	gossip_free(g);
 }
 
