@@ -5,13 +5,13 @@
  * cards. This file also resolves duplicate numbers and assigns numbers to joining machines.
  */
 #include <arpa/inet.h>
-#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/pack.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip_io_priv.h"
@@ -62,7 +62,6 @@ void card_request(struct gossip_io *io, uint32_t about, uint32_t whom)
 {
 	struct node *n = nodes_get(io->d, about), *other = whom ? nodes_find(io->d, whom) : NULL;
 	uint8_t body[SESSION_BODY_MIN] = {CARD_ASK};
-	uint16_t number = htole16((uint16_t)about);
 	int64_t now = clock_ms();
 
 	if (!n || n->self || n->removed_from_map || now - n->card_requested_ms < ASK_PAUSE_MS)
@@ -72,7 +71,7 @@ void card_request(struct gossip_io *io, uint32_t about, uint32_t whom)
 		other = nodes_random_alive(io->d);
 	if (!other)
 		return;
-	memcpy(body + 1, &number, 2);
+	le_put(body + 1, about, 2);
 	gossip_net_send(io, other->number, body, sizeof(body));
 }
 
@@ -204,7 +203,7 @@ bool card_receive(struct gossip_io *io, const struct session_opened *o)
 			on_card(io, o->from, &c);
 		return true;
 	case CARD_ASK:
-		on_card_request(io, o->from, (uint32_t)o->body[1] | (uint32_t)o->body[2] << 8);
+		on_card_request(io, o->from, le_get16(o->body + 1));
 		return true;
 	case CARD_CONFLICT:
 		if (claim_unpack(o->body, o->len, CARD_CONFLICT, &number, &identity))
@@ -271,7 +270,7 @@ void card_answer_join(struct gossip_io *io, const struct session_opened *o,
 		      const struct sockaddr_in *from)
 {
 	uint8_t body[JOIN_ASK_SIZE] = {0}, out[SESSION_DATAGRAM_MAX];
-	uint32_t wanted, counter = htole32(o->counter);
+	uint32_t wanted;
 	uint64_t identity;
 	int len;
 
@@ -281,7 +280,7 @@ void card_answer_join(struct gossip_io *io, const struct session_opened *o,
 	claim_pack(body, JOIN_ANSWER,
 		   choose_number(io->d, wanted, identity, from->sin_addr, o->body[CLAIM_SIZE]),
 		   o->session);
-	memcpy(body + CLAIM_SIZE, &counter, 4);
+	le_put(body + CLAIM_SIZE, o->counter, 4);
 	len = sessions_seal(io->sessions, 0, body, sizeof(body), out, NULL);
 	if (len > 0)
 		(void)sendto(io->io.fd, out, (size_t)len, MSG_DONTWAIT,

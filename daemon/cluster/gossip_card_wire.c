@@ -3,26 +3,27 @@
 #include "daemon/cluster/gossip_card_wire.h"
 
 #include <ctype.h>
-#include <endian.h>
 #include <string.h>
 
-size_t card_pack(const struct card *c, uint8_t *p)
-{
-	uint16_t number = htole16((uint16_t)c->number), port = htole16(c->port);
-	uint64_t identity = htole64(c->identity);
-	uint32_t incarnation = htole32(c->incarnation);
-	size_t len = strlen(c->name);
+#include "common/pack.h"
 
-	p[0] = CARD;
-	memcpy(p + 1, &number, 2);
-	memcpy(p + 3, &identity, 8);
-	memcpy(p + 11, &c->addr, 4);
-	memcpy(p + 15, &port, 2);
-	memcpy(p + 17, &incarnation, 4);
-	p[21] = c->has_jobs;
-	p[22] = (uint8_t)len;
-	memcpy(p + CARD_SIZE, c->name, len);
-	return CARD_SIZE + len;
+/* Writes a length of one byte, then the characters. */
+static void pack_text(struct packer *p, const char *text)
+{
+	pack_u8(p, (uint8_t)strlen(text));
+	pack_raw(p, text, strlen(text));
+}
+
+/* Returns false if the input ends early, or if the text has a zero byte or does not fit. */
+static bool unpack_text(struct unpacker *u, char *ret, size_t size)
+{
+	const size_t len = unpack_u8(u);
+
+	if (len >= size)
+		return false;
+	unpack_copy(u, ret, len);
+	ret[len] = '\0';
+	return !u->failed && strlen(ret) == len;
 }
 
 static bool is_name_valid(const char *name)
@@ -33,51 +34,51 @@ static bool is_name_valid(const char *name)
 	return true;
 }
 
-bool card_unpack(const uint8_t *p, size_t len, struct card *c)
+size_t card_pack(const struct card *c, uint8_t *body)
 {
-	uint16_t number, port;
-	uint64_t identity;
-	uint32_t incarnation;
+	struct packer p = packer_on(body, CARD_MAX);
 
-	if (len < CARD_SIZE || p[22] > CARD_NAME_MAX || len < CARD_SIZE + (size_t)p[22])
-		return false;
+	pack_u8(&p, CARD);
+	pack_u16(&p, (uint16_t)c->number);
+	pack_u64(&p, c->identity);
+	pack_raw(&p, &c->addr, sizeof(c->addr));
+	pack_u16(&p, c->port);
+	pack_u32(&p, c->incarnation);
+	pack_u8(&p, c->has_jobs);
+	pack_text(&p, c->name);
+	return p.len;
+}
+
+bool card_unpack(const uint8_t *body, size_t len, struct card *c)
+{
+	struct unpacker u = {.data = body, .len = len};
+
 	memset(c, 0, sizeof(*c));
-	memcpy(&number, p + 1, 2);
-	memcpy(&identity, p + 3, 8);
-	memcpy(&c->addr, p + 11, 4);
-	memcpy(&port, p + 15, 2);
-	memcpy(&incarnation, p + 17, 4);
-	memcpy(c->name, p + CARD_SIZE, p[22]);
-	c->number = le16toh(number);
-	c->port = le16toh(port);
-	c->identity = le64toh(identity);
-	c->incarnation = le32toh(incarnation);
-	c->has_jobs = p[21];
-	return c->number && c->port && strlen(c->name) == p[22] && is_name_valid(c->name);
+	(void)unpack_u8(&u); /* the kind */
+	c->number = unpack_u16(&u);
+	c->identity = unpack_u64(&u);
+	unpack_copy(&u, &c->addr, sizeof(c->addr));
+	c->port = unpack_u16(&u);
+	c->incarnation = unpack_u32(&u);
+	c->has_jobs = unpack_bool(&u);
+	return unpack_text(&u, c->name, sizeof(c->name)) && is_name_valid(c->name) && c->number &&
+	       c->port;
 }
 
 void claim_pack(uint8_t *p, enum card_kind kind, uint32_t number, uint64_t whose)
 {
-	uint16_t n = htole16((uint16_t)number);
-	uint64_t w = htole64(whose);
-
 	p[0] = (uint8_t)kind;
-	memcpy(p + 1, &n, 2);
-	memcpy(p + 3, &w, 8);
+	le_put(p + 1, number, 2);
+	le_put(p + 3, whose, 8);
 }
 
 bool claim_unpack(const uint8_t *p, size_t len, enum card_kind kind, uint32_t *ret_number,
 		  uint64_t *ret_whose)
 {
-	uint16_t number;
-	uint64_t whose;
-
 	if (len < CLAIM_SIZE || p[0] != kind)
 		return false;
-	memcpy(&number, p + 1, 2);
-	memcpy(&whose, p + 3, 8);
-	*ret_number = le16toh(number);
-	*ret_whose = le64toh(whose);
+	*ret_number = le_get16(p + 1);
+	*ret_whose = le_get64(p + 3);
 	return true;
 }
 

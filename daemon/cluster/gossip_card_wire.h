@@ -41,10 +41,10 @@ struct card {
 	char name[CARD_NAME_MAX + 1];
 };
 
-/* Writes @c to @p, which has room for CARD_MAX bytes. Returns the length. */
-size_t card_pack(const struct card *c, uint8_t *p);
-/* Returns false if @p is not a valid card. */
-bool card_unpack(const uint8_t *p, size_t len, struct card *c);
+/* Writes @c to @body, which has room for CARD_MAX bytes. Returns the length. */
+size_t card_pack(const struct card *c, uint8_t *body);
+/* Returns false if @body is not a valid card. */
+bool card_unpack(const uint8_t *body, size_t len, struct card *c);
 
 /*
  * Writes a claim of CLAIM_SIZE bytes to @p. Three kinds of body begin with one; @whose is:

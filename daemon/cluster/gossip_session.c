@@ -2,13 +2,13 @@
 /* Seals and opens gossip datagrams, and tracks each node's session (gossip_session.h). */
 #include "daemon/cluster/gossip_session.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
 
 #include "common/net/seal.h"
+#include "common/pack.h"
 
 #define MAGIC "MXG\1"
 #define INNER (2 + 8)
@@ -123,16 +123,13 @@ static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, s
 		    uint8_t *out)
 {
 	uint8_t in[SESSION_DATAGRAM_MAX] = {0}, nonce[SEAL_NONCE];
-	uint64_t own = htole64(s->session), theirs = htole64(session);
-	uint16_t self = htole16((uint16_t)s->self);
-	uint32_t counter = htole32(++s->counter);
 	size_t body_len = len < SESSION_BODY_MIN ? SESSION_BODY_MIN : len;
 
 	memcpy(out, MAGIC, 4);
-	memcpy(out + 4, &own, 8);
-	memcpy(out + 12, &counter, 4);
-	memcpy(in, &self, 2);
-	memcpy(in + 2, &theirs, 8);
+	le_put(out + 4, s->session, 8);
+	le_put(out + 12, ++s->counter, 4);
+	le_put(in, s->self, 2);
+	le_put(in + 2, session, 8);
 	memcpy(in + INNER, body, len);
 	make_nonce(out, nonce);
 	if (seal_encrypt(s->seal, nonce, out, SESSION_HEAD, in, INNER + body_len,
@@ -165,12 +162,10 @@ int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *
 	const struct peer_session *p = peer_session_find(s, o->from);
 	bool known = p && p->session == o->session;
 	uint8_t body[HELLO_BODY] = {known ? SESSION_HELLO : SESSION_WELCOME};
-	uint64_t session = htole64(o->session);
-	uint32_t counter = htole32(o->counter);
 	int r;
 
-	memcpy(body + 1, &session, 8);
-	memcpy(body + 9, &counter, 4);
+	le_put(body + 1, o->session, 8);
+	le_put(body + 9, o->counter, 4);
 	r = seal_for(s, o->session, body, sizeof(body), out);
 	/* Remember the counter of a WELCOME: the hello that answers it must echo it. */
 	if (r >= 0 && !known && peer_session_get(s, o->from)) {
@@ -187,9 +182,6 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 		  uint64_t *ret_to)
 {
 	uint8_t plain[SESSION_DATAGRAM_MAX], nonce[SEAL_NONCE];
-	uint64_t session, to;
-	uint32_t counter;
-	uint16_t from;
 
 	if (len < SESSION_OVERHEAD + SESSION_BODY_MIN || len > SESSION_DATAGRAM_MAX ||
 	    memcmp(in, MAGIC, 4) != 0)
@@ -199,16 +191,12 @@ static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct sess
 				     len - SESSION_HEAD, plain) < 0;
 	if (ret->bad_seal)
 		return -EBADMSG;
-	memcpy(&session, in + 4, 8);
-	memcpy(&counter, in + 12, 4);
-	memcpy(&from, plain, 2);
-	memcpy(&to, plain + 2, 8);
-	ret->session = le64toh(session);
-	ret->counter = le32toh(counter);
-	ret->from = le16toh(from);
+	ret->session = le_get64(in + 4);
+	ret->counter = le_get32(in + 12);
+	ret->from = le_get16(plain);
 	ret->len = len - SESSION_OVERHEAD;
 	memcpy(ret->body, plain + INNER, ret->len);
-	*ret_to = le64toh(to);
+	*ret_to = le_get64(plain + 2);
 	return 0;
 }
 
@@ -261,15 +249,11 @@ static bool take_hello_credit(struct sessions *s, int64_t now_ms, uint32_t from)
 
 static void on_hello(struct sessions *s, int64_t now_ms, struct session_opened *o)
 {
+	const uint32_t counter = le_get32(o->body + 9);
 	struct peer_session *p;
-	uint64_t session;
-	uint32_t counter;
 
-	memcpy(&session, o->body + 1, 8);
-	memcpy(&counter, o->body + 9, 4);
-	if (le64toh(session) != s->session || o->from == s->self || o->from == 0)
+	if (le_get64(o->body + 1) != s->session || o->from == s->self || o->from == 0)
 		return;
-	counter = le32toh(counter);
 	if (!mark_answered(peer_session_find(s, o->from), counter) &&
 	    !mark_answered(peer_session_find(s, 0), counter))
 		return;

@@ -3,87 +3,76 @@
 #include "policy/gossip/wire.h"
 
 #include <errno.h>
+#include <sys/param.h>
+
+#include "common/pack.h"
 
 #define AGE_UNIT_MS 20u
 
-/* ------------------------------------------------------------------ numbers */
-
-static void put_le(uint8_t **p, uint64_t v, unsigned int bytes)
+/* Writes the highest number of @bytes (at most 4) if @v is higher. */
+static void pack_clamped(struct packer *p, uint64_t v, unsigned int bytes)
 {
-	uint64_t most = bytes == 8 ? UINT64_MAX : (1ull << 8 * bytes) - 1;
-
-	v = v < most ? v : most;
-	for (unsigned int i = 0; i < bytes; i++, v >>= 8)
-		*(*p)++ = (uint8_t)v;
-}
-
-static uint32_t get_le(const uint8_t **p, unsigned int bytes)
-{
-	uint32_t v = 0;
-
-	for (unsigned int i = 0; i < bytes; i++)
-		v |= (uint32_t)*(*p)++ << 8 * i;
-	return v;
+	pack_uint(p, MIN(v, (UINT64_C(1) << 8 * bytes) - 1), bytes);
 }
 
 /* ------------------------------------------------------------------ parts */
 
-static void put_entry(uint8_t **p, const struct gossip_entry *e)
+static void put_entry(struct packer *p, const struct gossip_entry *e)
 {
 	const struct node_facts *f = &e->facts;
 
-	put_le(p, f->node, 2);
-	put_le(p, f->flags, 2);
-	put_le(p, f->cpus, 3);
-	put_le(p, f->speed, 3);
-	put_le(p, f->runnable, 3);
-	put_le(p, f->mem_total, 4);
-	put_le(p, f->mem_free, 4);
-	put_le(p, f->guests, 2);
-	put_le(p, f->jobs, 2);
-	put_le(p, f->classes, 1);
-	put_le(p, f->cpu_class, 4);
-	put_le(p, f->age_ms / AGE_UNIT_MS, 2);
-	put_le(p, e->incarnation, 4);
-	put_le(p, e->seq, 4);
+	pack_clamped(p, f->node, 2);
+	pack_clamped(p, f->flags, 2);
+	pack_clamped(p, f->cpus, 3);
+	pack_clamped(p, f->speed, 3);
+	pack_clamped(p, f->runnable, 3);
+	pack_clamped(p, f->mem_total, 4);
+	pack_clamped(p, f->mem_free, 4);
+	pack_clamped(p, f->guests, 2);
+	pack_clamped(p, f->jobs, 2);
+	pack_clamped(p, f->classes, 1);
+	pack_clamped(p, f->cpu_class, 4);
+	pack_clamped(p, f->age_ms / AGE_UNIT_MS, 2);
+	pack_clamped(p, e->incarnation, 4);
+	pack_clamped(p, e->seq, 4);
 }
 
-static void get_entry(const uint8_t **p, struct gossip_entry *e)
+static void get_entry(struct unpacker *in, struct gossip_entry *e)
 {
 	struct node_facts *f = &e->facts;
 
-	f->node = get_le(p, 2);
-	f->flags = get_le(p, 2);
-	f->cpus = get_le(p, 3);
-	f->speed = get_le(p, 3);
-	f->runnable = get_le(p, 3);
-	f->mem_total = get_le(p, 4);
-	f->mem_free = get_le(p, 4);
-	f->guests = (uint16_t)get_le(p, 2);
-	f->jobs = (uint16_t)get_le(p, 2);
-	f->classes = (uint8_t)get_le(p, 1);
-	f->cpu_class = get_le(p, 4);
-	f->age_ms = get_le(p, 2) * AGE_UNIT_MS;
-	e->incarnation = get_le(p, 4);
-	e->seq = get_le(p, 4);
+	f->node = unpack_u16(in);
+	f->flags = unpack_u16(in);
+	f->cpus = (uint32_t)unpack_uint(in, 3);
+	f->speed = (uint32_t)unpack_uint(in, 3);
+	f->runnable = (uint32_t)unpack_uint(in, 3);
+	f->mem_total = unpack_u32(in);
+	f->mem_free = unpack_u32(in);
+	f->guests = unpack_u16(in);
+	f->jobs = unpack_u16(in);
+	f->classes = unpack_u8(in);
+	f->cpu_class = unpack_u32(in);
+	f->age_ms = unpack_u16(in) * AGE_UNIT_MS;
+	e->incarnation = unpack_u32(in);
+	e->seq = unpack_u32(in);
 }
 
-static void put_update(uint8_t **p, const struct gossip_update *u)
+static void put_update(struct packer *p, const struct gossip_update *u)
 {
-	put_le(p, u->node, 2);
-	put_le(p, u->incarnation, 4);
-	put_le(p, u->by, 2);
-	put_le(p, u->state, 1);
+	pack_clamped(p, u->node, 2);
+	pack_clamped(p, u->incarnation, 4);
+	pack_clamped(p, u->by, 2);
+	pack_clamped(p, u->state, 1);
 }
 
-static int get_update(const uint8_t **p, struct gossip_update *u)
+static int get_update(struct unpacker *in, struct gossip_update *u)
 {
 	uint32_t state;
 
-	u->node = get_le(p, 2);
-	u->incarnation = get_le(p, 4);
-	u->by = get_le(p, 2);
-	state = get_le(p, 1);
+	u->node = unpack_u16(in);
+	u->incarnation = unpack_u32(in);
+	u->by = unpack_u16(in);
+	state = unpack_u8(in);
 	if (u->node == 0 || state == GOSSIP_UNKNOWN || state >= GOSSIP_STATES)
 		return -EPROTO;
 	u->state = state;
@@ -100,32 +89,32 @@ size_t gossip_size(const struct gossip_datagram *dg)
 
 size_t gossip_pack(const struct gossip_datagram *dg, uint8_t *buf, size_t size)
 {
-	uint8_t *p = buf;
+	struct packer p = packer_on(buf, size);
 
 	if (gossip_size(dg) > size || dg->entry_count > UINT8_MAX || dg->update_count > UINT8_MAX)
 		return 0;
-	put_le(&p, dg->kind, 1);
-	put_le(&p, dg->incarnation, 4);
-	put_le(&p, dg->probe, 4);
-	put_le(&p, dg->target, 2);
-	put_le(&p, dg->entry_count, 1);
-	put_le(&p, dg->update_count, 1);
+	pack_clamped(&p, dg->kind, 1);
+	pack_clamped(&p, dg->incarnation, 4);
+	pack_clamped(&p, dg->probe, 4);
+	pack_clamped(&p, dg->target, 2);
+	pack_clamped(&p, dg->entry_count, 1);
+	pack_clamped(&p, dg->update_count, 1);
 	for (uint32_t i = 0; i < dg->entry_count; i++)
 		put_entry(&p, &dg->entries[i]);
 	for (uint32_t i = 0; i < dg->update_count; i++)
 		put_update(&p, &dg->updates[i]);
-	return (size_t)(p - buf);
+	return p.len;
 }
 
-static int get_head(const uint8_t **p, struct gossip_datagram *dg)
+static int get_head(struct unpacker *in, struct gossip_datagram *dg)
 {
-	uint32_t kind = get_le(p, 1);
+	uint32_t kind = unpack_u8(in);
 
-	*dg = (struct gossip_datagram){.incarnation = get_le(p, 4)};
-	dg->probe = get_le(p, 4);
-	dg->target = get_le(p, 2);
-	dg->entry_count = get_le(p, 1);
-	dg->update_count = get_le(p, 1);
+	*dg = (struct gossip_datagram){.incarnation = unpack_u32(in)};
+	dg->probe = unpack_u32(in);
+	dg->target = unpack_u16(in);
+	dg->entry_count = unpack_u8(in);
+	dg->update_count = unpack_u8(in);
 	if (kind >= GOSSIP_KINDS || dg->entry_count > GOSSIP_WINDOW_MAX ||
 	    dg->update_count > GOSSIP_UPDATES_MAX)
 		return -EPROTO;
@@ -135,17 +124,17 @@ static int get_head(const uint8_t **p, struct gossip_datagram *dg)
 
 int gossip_unpack(const uint8_t *buf, size_t len, struct gossip_unpacked *ret)
 {
-	const uint8_t *p = buf;
+	struct unpacker in = {.data = buf, .len = len};
 
-	if (len < GOSSIP_WIRE_HEAD || get_head(&p, &ret->dg) < 0 || gossip_size(&ret->dg) != len)
+	if (len < GOSSIP_WIRE_HEAD || get_head(&in, &ret->dg) < 0 || gossip_size(&ret->dg) != len)
 		return -EPROTO;
 	for (uint32_t i = 0; i < ret->dg.entry_count; i++) {
-		get_entry(&p, &ret->entries[i]);
+		get_entry(&in, &ret->entries[i]);
 		if (ret->entries[i].facts.node == 0)
 			return -EPROTO;
 	}
 	for (uint32_t i = 0; i < ret->dg.update_count; i++)
-		if (get_update(&p, &ret->updates[i]) < 0)
+		if (get_update(&in, &ret->updates[i]) < 0)
 			return -EPROTO;
 	ret->dg.entries = ret->entries;
 	ret->dg.updates = ret->updates;
