@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Counts TCP bytes per cgroup through sock_diag (tcp_bytes.h). It builds netlink messages by hand,
- * like common/system/task_times.c, because libnl supports neither the cgroup filter nor the cgroup
- * attribute.
- */
+/* Counts TCP bytes per cgroup through sock_diag (tcp_bytes.h). */
 #include "daemon/sample/tcp_bytes.h"
 
 #include <errno.h>
@@ -21,13 +17,12 @@
 #include <linux/sock_diag.h>
 #include <linux/tcp.h>
 
-#include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/sock_diag.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define REPLY_MAX 32768 /* the largest reply that the kernel sends */
 #define SNMP_MAX 8192
 #define SOCKETS_MAX 65536u
 #define QUIET_LOOKS 2u /* empty dumps before dumping pauses until a new connection */
@@ -58,6 +53,13 @@ struct tcp_bytes {
 	struct tcp_connection *table;
 };
 
+/* The groups of one poll, sorted by id. */
+struct poll_round {
+	struct tcp_bytes *t;
+	struct tcp_group *groups;
+	size_t count;
+};
+
 /* The kernel's report about one socket. */
 struct socket_report {
 	uint64_t cookie, group, bytes;
@@ -73,11 +75,11 @@ static int by_id(const void *a, const void *b)
 	return (x->id > y->id) - (x->id < y->id);
 }
 
-static struct tcp_group *find_group(struct tcp_group *groups, size_t count, uint64_t id)
+static struct tcp_group *find_group(const struct poll_round *p, uint64_t id)
 {
 	struct tcp_group key = {.id = id};
 
-	return count ? bsearch(&key, groups, count, sizeof(*groups), by_id) : NULL;
+	return bsearch(&key, p->groups, p->count, sizeof(key), by_id);
 }
 
 static struct tcp_connection *connection_find(struct tcp_bytes *t, uint64_t cookie)
@@ -120,38 +122,6 @@ static void count_bytes(struct tcp_connection *c, struct tcp_group *g, uint64_t 
 	c->bytes = bytes;
 }
 
-static void on_socket_listed(struct tcp_bytes *t, const struct socket_report *w,
-			     struct tcp_group *groups, size_t n)
-{
-	struct tcp_group *g = w->has_group ? find_group(groups, n, w->group) : NULL;
-	struct tcp_connection *c;
-
-	if (!g)
-		return;
-	c = connection_find(t, w->cookie);
-	if (!c) {
-		c = connection_add(t, w);
-		if (c && g->already_counted)
-			c->bytes = w->bytes;
-	}
-	if (!c)
-		return;
-	c->seen = t->dump_number;
-	count_bytes(c, g, w->bytes);
-}
-
-/* Counts a destroyed socket's last bytes. The report lacks the cgroup, so use the stored one. */
-static void on_socket_destroyed(struct tcp_bytes *t, const struct socket_report *w,
-				struct tcp_group *groups, size_t n)
-{
-	struct tcp_connection *c = connection_find(t, w->cookie);
-
-	if (!c)
-		return;
-	count_bytes(c, find_group(groups, n, c->group), w->bytes);
-	connection_drop(t, c);
-}
-
 /* Drops sockets that two dumps have missed: a socket's final report may arrive a little late. */
 static void forget_unseen(struct tcp_bytes *t)
 {
@@ -172,78 +142,63 @@ static uint64_t number_at(const char *p)
 	return n;
 }
 
-static bool parse_socket(const char *p, size_t len, struct socket_report *ret)
+static bool parse_socket(const struct sock_diag_report *report, struct socket_report *ret)
 {
-	struct inet_diag_msg m;
-	struct nlattr a;
-	bool has_info = false;
+	const struct inet_diag_msg *m = report->head;
+	const char *info = sock_diag_attribute(report, INET_DIAG_INFO, INFO_MIN, NULL);
+	const char *group =
+		sock_diag_attribute(report, INET_DIAG_CGROUP_ID, sizeof(uint64_t), NULL);
 
-	if (len < sizeof(m))
+	if (!info)
 		return false;
-	memcpy(&m, p, sizeof(m));
-	*ret = (struct socket_report){.cookie = (uint64_t)m.id.idiag_cookie[1] << 32 |
-						m.id.idiag_cookie[0]};
-	p += NLMSG_ALIGN(sizeof(m));
-	len -= NLMSG_ALIGN(sizeof(m)) < len ? NLMSG_ALIGN(sizeof(m)) : len;
-	while (len >= sizeof(a)) {
-		size_t step;
-
-		memcpy(&a, p, sizeof(a));
-		step = NLMSG_ALIGN((size_t)a.nla_len);
-		if (a.nla_len < sizeof(a) || a.nla_len > len)
-			return false;
-		if (a.nla_type == INET_DIAG_INFO && a.nla_len >= sizeof(a) + INFO_MIN) {
-			const char *info = p + sizeof(a);
-
-			ret->bytes =
-				number_at(info + offsetof(struct tcp_info, tcpi_bytes_acked)) +
-				number_at(info + offsetof(struct tcp_info, tcpi_bytes_received));
-			has_info = true;
-		} else if (a.nla_type == INET_DIAG_CGROUP_ID &&
-			   a.nla_len >= sizeof(a) + sizeof(uint64_t)) {
-			ret->group = number_at(p + sizeof(a));
-			ret->has_group = true;
-		}
-		if (step >= len)
-			break;
-		p += step;
-		len -= step;
-	}
-	return has_info;
+	ret->cookie = (uint64_t)m->id.idiag_cookie[1] << 32 | m->id.idiag_cookie[0];
+	ret->bytes = number_at(info + offsetof(struct tcp_info, tcpi_bytes_acked)) +
+		     number_at(info + offsetof(struct tcp_info, tcpi_bytes_received));
+	ret->has_group = group;
+	ret->group = group ? number_at(group) : 0;
+	return true;
 }
 
-typedef void socket_report_fn(struct tcp_bytes *t, const struct socket_report *w,
-			      struct tcp_group *groups, size_t n);
-
-/* Calls @fn for each socket in a reply. Returns 1 if more follow, 0 at the end, or -errno. */
-static int parse_reply(struct tcp_bytes *t, const char *buf, size_t len, socket_report_fn *fn,
-		       struct tcp_group *groups, size_t n)
+static int on_socket_listed(void *arg, const struct sock_diag_report *report)
 {
-	struct nlmsghdr h;
+	const struct poll_round *p = arg;
+	struct tcp_connection *c;
 	struct socket_report w;
-	int error;
+	struct tcp_group *g;
 
-	while (len >= sizeof(h)) {
-		memcpy(&h, buf, sizeof(h));
-		if (h.nlmsg_len < sizeof(h) || h.nlmsg_len > len)
-			return -EPROTO;
-		if (h.nlmsg_type == NLMSG_DONE)
-			return 0;
-		if (h.nlmsg_type == NLMSG_ERROR) {
-			if (h.nlmsg_len < sizeof(h) + sizeof(error))
-				return -EPROTO;
-			memcpy(&error, buf + sizeof(h), sizeof(error));
-			return error < 0 ? error : -EPROTO;
-		}
-		if ((h.nlmsg_type == SOCK_DIAG_BY_FAMILY || h.nlmsg_type == TCPDIAG_GETSOCK) &&
-		    parse_socket(buf + sizeof(h), h.nlmsg_len - sizeof(h), &w))
-			fn(t, &w, groups, n);
-		if (NLMSG_ALIGN(h.nlmsg_len) >= len)
-			break;
-		buf += NLMSG_ALIGN(h.nlmsg_len);
-		len -= NLMSG_ALIGN(h.nlmsg_len);
+	if (!parse_socket(report, &w) || !w.has_group)
+		return 0;
+	g = find_group(p, w.group);
+	if (!g)
+		return 0;
+	c = connection_find(p->t, w.cookie);
+	if (!c) {
+		c = connection_add(p->t, &w);
+		if (c && g->already_counted)
+			c->bytes = w.bytes;
 	}
-	return 1;
+	if (!c)
+		return 0;
+	c->seen = p->t->dump_number;
+	count_bytes(c, g, w.bytes);
+	return 0;
+}
+
+/* Counts a destroyed socket's last bytes. The report lacks the cgroup, so use the stored one. */
+static int on_socket_destroyed(void *arg, const struct sock_diag_report *report)
+{
+	const struct poll_round *p = arg;
+	struct tcp_connection *c;
+	struct socket_report w;
+
+	if (!parse_socket(report, &w))
+		return 0;
+	c = connection_find(p->t, w.cookie);
+	if (!c)
+		return 0;
+	count_bytes(c, find_group(p, c->group), w.bytes);
+	connection_drop(p->t, c);
+	return 0;
 }
 
 /*
@@ -257,7 +212,6 @@ struct filter_step {
 };
 
 struct dump_request {
-	struct nlmsghdr n;
 	struct inet_diag_req r;
 	struct nlattr a;
 	struct filter_step steps[FILTER_GROUPS];
@@ -289,60 +243,29 @@ static size_t fill_filter(struct dump_request *q, const struct tcp_group *groups
  * the kernel's table. That walk dominates the cost, as the table has several hundred thousand
  * slots.
  */
-static int dump_sockets(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
+static int dump_sockets(struct poll_round *p)
 {
-	static _Alignas(8) char buf[REPLY_MAX];
-	static struct dump_request q;
-	ssize_t got;
-	int r;
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), on_socket_listed, p};
+	struct dump_request q = {.r = {.idiag_family = AF_INET,
+				       .idiag_ext = 1 << (INET_DIAG_INFO - 1),
+				       .idiag_states = STATES}};
+	const size_t len = sizeof(q.r) + fill_filter(&q, p->groups, p->count);
 
-	q = (struct dump_request){.n.nlmsg_type = TCPDIAG_GETSOCK,
-				  .n.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP,
-				  .n.nlmsg_seq = t->dump_number};
-	q.r.idiag_family = AF_INET;
-	q.r.idiag_ext = 1 << (INET_DIAG_INFO - 1);
-	q.r.idiag_states = STATES;
-	q.n.nlmsg_len =
-		(uint32_t)(offsetof(struct dump_request, a) + fill_filter(&q, groups, count));
-	if (send(t->fd, &q, q.n.nlmsg_len, 0) < 0)
-		return -errno;
-	do {
-		got = recv(t->fd, buf, sizeof(buf), 0);
-		r = got < 0 ? -errno
-			    : parse_reply(t, buf, (size_t)got, on_socket_listed, groups, count);
-	} while (r > 0);
-	return r;
+	return sock_diag_ask(p->t->fd, TCPDIAG_GETSOCK, NLM_F_DUMP, &q, len, &reader);
 }
 
 /*
  * Reads the reports of destroyed sockets. Reports that overflow the buffer are lost; the next poll
  * comes soon.
  */
-static void read_destroyed_sockets(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
+static void read_destroyed_sockets(struct poll_round *p)
 {
-	_Alignas(8) char buf[2048];
-	ssize_t got;
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), on_socket_destroyed,
+						p};
+	int r = 0;
 
-	while (t->destroy_fd >= 0) {
-		got = recv(t->destroy_fd, buf, sizeof(buf), MSG_DONTWAIT);
-		if (got >= 0)
-			(void)parse_reply(t, buf, (size_t)got, on_socket_destroyed, groups, count);
-		else if (errno != ENOBUFS)
-			return;
-	}
-}
-
-static int open_diag(uint32_t groups)
-{
-	/* The kernel answers within recv(); the timeout only guards the event loop. */
-	const struct timeval timeout = {.tv_usec = 100000};
-	struct sockaddr_nl a = {.nl_family = AF_NETLINK, .nl_groups = groups};
-	_cleanup_fd_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-
-	if (fd < 0 || bind(fd, (void *)&a, sizeof(a)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0)
-		return -errno;
-	return steal_fd(&fd);
+	while (p->t->destroy_fd >= 0 && (r == 0 || r == -ENOBUFS))
+		r = sock_diag_receive(p->t->destroy_fd, &reader);
 }
 
 /* Subscribes to destroyed sockets only while needed: each one in the namespace costs a message. */
@@ -351,8 +274,8 @@ static void watch_destroyed_sockets(struct tcp_bytes *t, bool on)
 	if (!on)
 		t->destroy_fd = fd_close(t->destroy_fd);
 	else if (t->destroy_fd < 0)
-		t->destroy_fd = open_diag(1u << (SKNLGRP_INET_TCP_DESTROY - 1) |
-					  1u << (SKNLGRP_INET6_TCP_DESTROY - 1));
+		t->destroy_fd = sock_diag_open(1u << (SKNLGRP_INET_TCP_DESTROY - 1) |
+					       1u << (SKNLGRP_INET6_TCP_DESTROY - 1));
 }
 
 /* ------------------------------------------------------------------ polling */
@@ -393,6 +316,7 @@ static bool update_idle_state(struct tcp_bytes *t)
 
 int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 {
+	struct poll_round p = {t, groups, count};
 	int r;
 
 	if (!count) {
@@ -404,8 +328,8 @@ int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 	if (update_idle_state(t))
 		return 0;
 	t->dump_number++;
-	read_destroyed_sockets(t, groups, count);
-	r = dump_sockets(t, groups, count);
+	read_destroyed_sockets(&p);
+	r = dump_sockets(&p);
 	if (r < 0)
 		return r;
 	forget_unseen(t);
@@ -416,15 +340,18 @@ int tcp_bytes_poll(struct tcp_bytes *t, struct tcp_group *groups, size_t count)
 
 int tcp_bytes_new(struct tcp_bytes **ret)
 {
+	/* The kernel answers within recv(); the timeout only guards the event loop. */
+	const struct timeval timeout = {.tv_usec = 100000};
 	struct tcp_bytes *t = calloc(1, sizeof(*t));
 
 	if (!t)
 		return -ENOMEM;
 	t->destroy_fd = -1;
 	t->snmp_fd = open("/proc/self/net/snmp", O_RDONLY | O_CLOEXEC);
-	t->fd = open_diag(0);
-	if (t->fd < 0) {
-		int r = t->fd;
+	t->fd = sock_diag_open(0);
+	if (t->fd < 0 ||
+	    setsockopt(t->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0) {
+		const int r = t->fd < 0 ? t->fd : -errno;
 
 		tcp_bytes_free(t);
 		return r;
