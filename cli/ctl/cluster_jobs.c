@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cli/daemon_client.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
@@ -55,15 +56,13 @@ static bool is_unknown(const struct job_query *x, const Mosix__JobRow *row, uint
 static int take_rows(const struct job_query *x, Mosix__Reply *to, Mosix__Reply *from,
 		     wanted_fn *wanted, uint32_t node)
 {
-	Mosix__JobRow **rows = reallocarray(to->jobs, to->n_jobs + from->n_jobs + 1, sizeof(*rows));
 	size_t kept = 0;
 
-	if (!rows)
+	if (ARRAY_RESERVE(to->jobs, ARRAY_NO_CAPACITY, to->n_jobs + from->n_jobs) < 0)
 		return -ENOMEM;
-	to->jobs = rows;
 	for (size_t i = 0; i < from->n_jobs; i++) {
 		if (wanted(x, from->jobs[i], node))
-			rows[to->n_jobs++] = from->jobs[i];
+			to->jobs[to->n_jobs++] = from->jobs[i];
 		else
 			from->jobs[kept++] = from->jobs[i];
 	}

@@ -7,20 +7,22 @@
 #include "cli/ctl/ctl.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/number.h"
 
 /* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */
 static int signal_number(const char *text)
 {
-	char *end;
-	long n = strtol(text, &end, 10);
+	int64_t n = number_parse_lax(text, 1, SIGRTMAX);
 
-	if (!*end && end != text)
-		return n > 0 && n <= SIGRTMAX ? (int)n : 0;
+	if (n > 0)
+		return (int)n;
 	if (!strncmp(text, "SIG", 3))
 		text += 3;
+	if (!strcmp(text, "RTMIN") || !strcmp(text, "RTMIN-0"))
+		return SIGRTMIN;
 	if (!strncmp(text, "RTMIN", 5)) {
-		n = strtol(text + 5, &end, 10);
-		return !*end && n >= 0 && SIGRTMIN + n <= SIGRTMAX ? (int)(SIGRTMIN + n) : 0;
+		n = number_parse_lax(text + 5, 0, SIGRTMAX - SIGRTMIN);
+		return n < 0 ? 0 : (int)(SIGRTMIN + n);
 	}
 	for (int s = 1; s < SIGRTMIN; s++) {
 		const char *name = sigabbrev_np(s);

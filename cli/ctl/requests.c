@@ -17,6 +17,7 @@
 #include "common/config/quantity.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "common/number.h"
 
 static bool is_hung_up(const struct chan *c)
 {
@@ -67,8 +68,7 @@ int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret)
 
 int ctl_parse_job(const char *text, Mosix__Request *q)
 {
-	char *end;
-	long pid;
+	int64_t pid;
 
 	if (strchr(text, '.')) {
 		if (jobid_parse(text, &q->job) < 0)
@@ -77,9 +77,8 @@ int ctl_parse_job(const char *text, Mosix__Request *q)
 		q->has_job = true;
 		return 0;
 	}
-	errno = 0;
-	pid = strtol(text, &end, 10);
-	if (errno || *end || end == text || pid < 1 || pid > INT32_MAX)
+	pid = number_parse_lax(text, 1, INT32_MAX);
+	if (pid < 0)
 		return ctl_usage("'%s' is neither a process number nor a job like 1.17", text);
 	q->has_pid = true;
 	q->pid = (int32_t)pid;

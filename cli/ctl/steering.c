@@ -16,6 +16,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "common/number.h"
 
 /* ------------------------------------------------------------------ interruption */
 
@@ -268,15 +269,13 @@ int ctl_speed(struct ctl *ctl)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	const char *value;
-	unsigned long v;
-	char *end;
+	int64_t v;
 
 	if (ctl->argc < 1 || ctl->argc > 2)
 		return ctl_usage("speed needs a value, optionally preceded by a node");
 	value = ctl->argv[--ctl->argc];
-	errno = 0;
-	v = strtoul(value, &end, 10);
-	if (*value < '0' || *value > '9' || *end || errno || v > 10000000)
+	v = number_parse(value, 0, 10000000);
+	if (v < 0)
 		return ctl_usage("'%s' is not a valid speed: use a number up to 10000000, where "
 				 "10000 is the standard CPU",
 				 value);

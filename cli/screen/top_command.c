@@ -21,6 +21,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/number.h"
 
 struct top {
 	struct live live;
@@ -236,14 +237,11 @@ static void pause_ms(int ms)
 
 static int read_count(const char *text, unsigned long *ret)
 {
-	char *end;
+	const int64_t count = text ? number_parse(text, 1, INT64_MAX) : 0;
 
-	*ret = 0;
-	if (!text)
-		return 0;
-	*ret = strtoul(text, &end, 10);
-	if (*text < '0' || *text > '9' || *end || !*ret)
+	if (count < 0)
 		return ctl_usage("'%s' is not a valid count: use a positive number, like 3", text);
+	*ret = (unsigned long)count;
 	return 0;
 }
 
@@ -299,7 +297,7 @@ int ctl_top(struct ctl *ctl)
 {
 	struct top t = {.sort = ctl->sort ? ctl->sort : "-pcpu", .scroll.selected = -1};
 	struct err e = {0};
-	unsigned long count;
+	unsigned long count = 0;
 	int ms = 2000, r;
 
 	if (ctl->argc)

@@ -30,6 +30,7 @@
 #define RUNNING_MAX 8
 /* A reply to another node must fit into one message. */
 #define ANSWER_MAX (1000u << 10)
+#define READ_MIN 16384
 
 struct check_run {
 	struct mosixd *d;
@@ -68,21 +69,6 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int revents)
 	check_fail(w->data, ETIMEDOUT, "its user database or name service does not answer");
 }
 
-static bool make_room(struct check_run *c)
-{
-	size_t size = c->size ? 2 * c->size : 16384;
-	char *text;
-
-	if (c->len + 1 < c->size)
-		return true;
-	text = size > 2 * ANSWER_MAX ? NULL : realloc(c->text, size);
-	if (!text)
-		return false;
-	c->text = text;
-	c->size = size;
-	return true;
-}
-
 static void check_reply(struct check_run *c)
 {
 	Mosix__Reply m = MOSIX__REPLY__INIT;
@@ -104,7 +90,7 @@ static void on_output(struct ev_loop *loop, struct ev_io *w, int revents)
 	struct check_run *c = w->data;
 	ssize_t n;
 
-	if (!make_room(c)) {
+	if (c->len >= 2 * ANSWER_MAX || ARRAY_RESERVE(c->text, c->size, c->len + READ_MIN) < 0) {
 		check_fail(c, ENOMEM, "out of memory");
 		return;
 	}

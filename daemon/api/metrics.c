@@ -17,6 +17,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/number.h"
 #include "daemon/api/metrics_http.h"
 #include "daemon/api/report.h"
 #include "daemon/api/requests.h"
@@ -254,13 +255,11 @@ static void write_served(const Mosix__MfsServerStats *m, struct metrics_write *w
 static double resident_bytes(void)
 {
 	_cleanup_free_ char *text = NULL;
-	unsigned long long pages;
-	size_t len;
 
-	if (file_read_at(AT_FDCWD, "/proc/self/statm", 256, &text, &len) < 0 ||
-	    sscanf(text, "%*s %llu", &pages) != 1)
+	if (file_read_at(AT_FDCWD, "/proc/self/statm", 256, &text, NULL) < 0)
 		return 0;
-	return (double)pages * (double)sysconf(_SC_PAGESIZE);
+	/* The second number counts the resident pages. */
+	return (double)number_after(text, " ", 10) * (double)sysconf(_SC_PAGESIZE);
 }
 
 static void write_process(struct metrics_write *w)

@@ -41,11 +41,11 @@ static void raise_descriptors(void)
 
 static void raise_watchers(const char *path, const char *needed_by)
 {
-	_cleanup_free_ char *text = NULL;
+	uint64_t limit;
 	int r;
 
-	r = file_read_at(AT_FDCWD, path, 32, &text, NULL);
-	if (r >= 0 && strtoul(text, NULL, 10) >= WATCHERS_WANTED)
+	r = file_read_number(AT_FDCWD, path, 10, &limit);
+	if (r >= 0 && limit >= WATCHERS_WANTED)
 		return;
 	if (r >= 0)
 		r = write_number(path, WATCHERS_WANTED);

@@ -14,20 +14,10 @@
 
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 
 #define SPAWN_FD 3
-
-static void reset_signals(void)
-{
-	sigset_t none;
-
-	for (int i = 1; i < NSIG; i++)
-		(void)signal(i, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-}
 
 /* Descriptors are first copied to this number or above, clear of the numbers they will get. */
 #define SCRATCH_FD_MIN 64
@@ -69,8 +59,8 @@ static _Noreturn void exec_child(const struct spawn *s)
 {
 	int r;
 
-	reset_signals();
-	setsid();
+	for (int i = 1; i < NSIG; i++)
+		(void)signal(i, SIG_DFL);
 	unsetenv("NOTIFY_SOCKET");
 	r = move_fds(s);
 	if (r == 0) {
@@ -78,16 +68,18 @@ static _Noreturn void exec_child(const struct spawn *s)
 		r = -errno;
 	}
 	log_err("Cannot start %s: %s", s->argv[0], strerror(-r));
-	_exit(127);
+	_exit(CHILD_FAILED);
 }
 
 int spawn_process(struct process *ret, const struct spawn *s)
 {
+	const struct child_setup setup = {
+		.cgroup = s->cgroup, .own_session = true, .unblock_signals = true};
 	struct proc_stat st = {0};
 	int fd = -1;
 	pid_t pid;
 
-	pid = cgroup_fork(s->cgroup, 0, &fd);
+	pid = child_fork(&setup, &fd);
 	if (pid < 0)
 		return pid;
 	if (pid == 0)

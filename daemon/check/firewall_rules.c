@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/number.h"
+
 #define DEPTH_MAX 16    /* the kernel's limit for jumps */
 #define CHAINS_MAX 4096 /* visits of one walk */
 
@@ -269,7 +271,7 @@ static json_t *parse_option(const char *option, char *value, bool negated)
 	return json_pack("{s:{s:s, s:{s:{s:s, s:s}}, s:{s:{s:s, s:i}}}}", "match", "op", op, "left",
 			 "payload", "protocol", "ip", "field", option[1] == 's' ? "saddr" : "daddr",
 			 "right", "prefix", "addr", address, "len",
-			 value ? (int)strtol(value, NULL, 10) : 32);
+			 value ? (int)number_after(value, "", 10) : 32);
 }
 
 /* Cuts a comment such as: -m comment --comment "for MOSIX". Returns what follows it. */

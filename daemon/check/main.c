@@ -55,17 +55,16 @@ struct check_targets {
 
 static int add_target(struct check_targets *t, uint32_t node, struct in_addr addr, uint16_t port)
 {
-	for (size_t i = 0; i < t->count; i++)
-		if (t->list[i].addr.sin_addr.s_addr == addr.s_addr)
-			return 0;
-	if (ARRAY_RESERVE(t->list, t->size, t->count + 1) < 0)
-		return -ENOMEM;
-	t->list[t->count++] = (struct check_target){
+	const struct check_target target = {
 		.node = node,
 		.addr = {.sin_family = AF_INET, .sin_addr = addr, .sin_port = htons(port)},
 		.fd = -1,
 	};
-	return 0;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (t->list[i].addr.sin_addr.s_addr == addr.s_addr)
+			return 0;
+	return ARRAY_APPEND(t->list, t->size, t->count, target);
 }
 
 static int read_targets(struct check_targets *t, const struct conf *c)

@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/old_code.h"
 
 static void add_if_old(json_t *rows, char *line)
 {
-	const pid_t pid = (pid_t)strtol(strsep(&line, " "), NULL, 10);
+	const pid_t pid = (pid_t)number_after(strsep(&line, " "), "", 10);
 	const char *job = strsep(&line, " "), *program = strsep(&line, " ");
 	const char *reason = strsep(&line, "\n");
 	const char *name = "mosix-run";

@@ -43,8 +43,7 @@ static void on_news(void *arg, const struct gossip_news *news)
 {
 	struct gossip_io *io = arg;
 
-	if (ARRAY_RESERVE(io->news, io->news_size, io->news_count + 1) == 0)
-		io->news[io->news_count++] = *news;
+	(void)ARRAY_APPEND(io->news, io->news_size, io->news_count, *news);
 }
 
 static const struct gossip_ops io_ops = {.send = on_send, .news = on_news};

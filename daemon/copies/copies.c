@@ -23,7 +23,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
-#include "common/system/child_call.h"
+#include "common/system/child.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/journal.h"

@@ -8,7 +8,9 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/process.h"
@@ -22,18 +24,13 @@ struct resource_limit {
 
 static uint64_t parse_limit(const char **text)
 {
-	char *end;
 	uint64_t value;
 
-	while (**text == ' ')
-		++*text;
-	value = strtoull(*text, &end, 10);
-	if (end == *text) { /* "unlimited" */
-		value = RLIM_INFINITY;
-		end += strcspn(end, " ");
-	}
-	*text = end;
-	return value;
+	*text += strspn(*text, " ");
+	if (number_take(text, 10, &value))
+		return value;
+	*text += strcspn(*text, " "); /* "unlimited" */
+	return RLIM_INFINITY;
 }
 
 /*
@@ -72,11 +69,10 @@ static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
 
 static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource_limit *own)
 {
-	Mosix__Rlimit **list = reallocarray(s->rlimits, s->n_rlimits + 1, sizeof(*list)), *l;
+	Mosix__Rlimit *l;
 
-	if (!list)
+	if (ARRAY_RESERVE(s->rlimits, ARRAY_NO_CAPACITY, s->n_rlimits + 1) < 0)
 		return -ENOMEM;
-	s->rlimits = list;
 	l = malloc(sizeof(*l));
 	if (!l)
 		return -ENOMEM;
@@ -85,7 +81,7 @@ static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource
 	l->resource = resource;
 	l->soft = own->soft;
 	l->hard = own->hard;
-	list[s->n_rlimits++] = l;
+	s->rlimits[s->n_rlimits++] = l;
 	return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/number.h"
 #include "daemon/balance/balancer.h"
 #include "daemon/base/acceptor.h"
 #include "daemon/cluster/nodes.h"
@@ -69,7 +70,7 @@ static bool is_named(const struct job *j, const char *text)
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return false;
 	for (size_t i = 0; text[0] == ':' && n && i < n->n_ports; i++)
-		if (!n->ports[i]->udp && n->ports[i]->host_port == strtoul(text + 1, NULL, 10))
+		if (!n->ports[i]->udp && n->ports[i]->host_port == number_after(text, ":", 10))
 			return true;
 	return jobid_parse(text, &id) == 0 ? j->id == id : !strcmp(j->spec->name, text);
 }

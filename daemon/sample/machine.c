@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/cpu_demand.h"
 
 /* Inode number of the initial pid namespace, a kernel constant. */
@@ -133,10 +134,7 @@ static uint64_t node_stall_usec(const struct sample_node *n, unsigned int which)
 
 static uint64_t meminfo(const char *text, const char *key)
 {
-	const char *p = strstr(text, key);
-	uint64_t kib;
-
-	return p && sscanf(p + strlen(key), ": %" SCNu64 " kB", &kib) == 1 ? kib << 10 : 0;
+	return number_after(text, key, 10) << 10;
 }
 
 static void read_memory(struct sample_node *n, struct sample_reading *ret)
@@ -147,12 +145,12 @@ static void read_memory(struct sample_node *n, struct sample_reading *ret)
 	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
 	if (!kernel_file_read(dir, "meminfo", text, sizeof(text)))
 		return;
-	total = meminfo(text, "MemTotal");
-	free = meminfo(text, "MemAvailable");
+	total = meminfo(text, "MemTotal:");
+	free = meminfo(text, "MemAvailable:");
 	ret->details.limited |= cgroup_limits_memory(&n->limits, &total, &free);
 	if (n->count % RARELY == 0) {
-		n->swap_total = meminfo(text, "SwapTotal");
-		n->swap_free = meminfo(text, "SwapFree");
+		n->swap_total = meminfo(text, "SwapTotal:");
+		n->swap_free = meminfo(text, "SwapFree:");
 		cgroup_limits_swap(&n->limits, &n->swap_total, &n->swap_free);
 	}
 	ret->mem_total = mib(total);
@@ -245,7 +243,7 @@ static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t
 	rewinddir(n->proc);
 	while ((e = readdir(n->proc)))
 		if (e->d_name[0] >= '1' && e->d_name[0] <= '9')
-			cpu_demand_add_process(n->demand, (pid_t)strtol(e->d_name, NULL, 10));
+			cpu_demand_add_process(n->demand, (pid_t)number_after(e->d_name, "", 10));
 	return cpu_demand_end(n->demand, used, 0);
 }
 

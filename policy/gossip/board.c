@@ -51,6 +51,7 @@ static void link_out(struct board *b, uint16_t slot)
 
 /* ------------------------------------------------------------------ slots */
 
+/* Unlike ARRAY_RESERVE(), never allocates more than the board's limit. */
 static int resize_array(void *array, size_t count, size_t size)
 {
 	void **p = array, *new = realloc(*p, count * size);

@@ -80,7 +80,8 @@ struct gossip {
 	struct probe probes[PROBES_MAX];
 	uint32_t probe_count;
 	struct suspicion *suspicions;
-	uint32_t suspicion_count, suspicion_size;
+	uint32_t suspicion_count;
+	size_t suspicion_size;
 	struct spread news[NEWS_KEPT];
 	uint32_t news_head, news_count;
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
+
 #define PAGE 64u
 
 void members_done(struct members *ms)
@@ -36,6 +38,7 @@ void members_prefetch(const struct members *ms, uint32_t node)
 		__builtin_prefetch(&ms->pages[page][node % PAGE]);
 }
 
+/* The table of pages has no spare room, because every entry must be NULL or a page. */
 static int grow_pages(struct members *ms, uint32_t page)
 {
 	struct member **pages;
@@ -53,27 +56,13 @@ static int grow_pages(struct members *ms, uint32_t page)
 	return ms->pages[page] ? 0 : -1;
 }
 
-static int grow_order(struct members *ms)
-{
-	uint32_t size = ms->size ? ms->size * 2 : 16;
-	uint16_t *order;
-
-	if (ms->count < ms->size)
-		return 0;
-	order = realloc(ms->order, size * sizeof(*order));
-	if (!order)
-		return -1;
-	ms->order = order;
-	ms->size = size;
-	return 0;
-}
-
 struct member *members_add(struct members *ms, uint32_t node)
 {
 	struct member *m;
 
 	assert(node >= 1 && node <= GOSSIP_NODE_MAX);
-	if (grow_pages(ms, node / PAGE) < 0 || grow_order(ms) < 0)
+	if (grow_pages(ms, node / PAGE) < 0 ||
+	    ARRAY_RESERVE(ms->order, ms->size, ms->count + 1) < 0)
 		return NULL;
 	m = &ms->pages[node / PAGE][node % PAGE];
 	*m = (struct member){

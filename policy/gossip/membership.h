@@ -30,7 +30,8 @@ struct members {
 	struct member **pages;
 	uint32_t page_count;
 	uint16_t *order; /* node numbers: alive and suspect ones first, else unsorted */
-	uint32_t count, alive, size;
+	uint32_t count, alive;
+	size_t size; /* of @order */
 };
 
 void members_done(struct members *ms);

@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/array.h"
 #include "policy/gossip/gossip_priv.h"
 
 /* ------------------------------------------------------------------ news to spread */
@@ -74,19 +75,11 @@ static struct suspicion *suspicion_find(struct gossip *g, uint32_t node)
 
 static struct suspicion *suspicion_add(struct gossip *g, uint32_t node)
 {
-	uint32_t size = g->suspicion_size ? g->suspicion_size * 2 : 8;
-	struct suspicion *list;
+	const struct suspicion s = {.node = node, .since = g->clock, .since_ms = g->now};
 
-	if (g->suspicion_count == g->suspicion_size) {
-		list = realloc(g->suspicions, size * sizeof(*list));
-		if (!list)
-			return NULL;
-		g->suspicions = list;
-		g->suspicion_size = size;
-	}
-	list = &g->suspicions[g->suspicion_count++];
-	*list = (struct suspicion){.node = node, .since = g->clock, .since_ms = g->now};
-	return list;
+	if (ARRAY_APPEND(g->suspicions, g->suspicion_size, g->suspicion_count, s) < 0)
+		return NULL;
+	return &g->suspicions[g->suspicion_count - 1];
 }
 
 static void suspicion_remove(struct gossip *g, uint32_t node)
