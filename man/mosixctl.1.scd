@@ -31,6 +31,10 @@ processes.
 	SPEED is the speed of each CPU, where 1 is the standard CPU. CPUS and MEMORY are the
 	resources that the node may use. AGE is the age of these figures.
 
+	VERSION is the version of the node's running *mosixd*, or "-" if it is not known yet. For a
+	node that is down, it is the last known one. Without a link to the node, a new version
+	appears a few seconds after the upgrade. Release 0.2.0 calls itself 0.1.0.
+
 	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
 	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
 	explains why the node is not linked, or why jobs cannot move there.
@@ -39,7 +43,7 @@ processes.
 	output is not a terminal, print the list repeatedly.
 
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
-	omit columns selected with *-o*.
+	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
 
 *ps* [*-jacel*] [*-o* _FIELDS_] [*-s* _FIELD_]
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
@@ -395,7 +399,7 @@ either null or a node object as printed by *nodes*.
 |  *jobs*, *guests*
 :  jobs whose home is the node; jobs of other nodes that run on it
 |  *kernel*, *criu*, *version*
-:  the node's software versions
+:  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
 
 *ps* prints an array _jobs_ of objects:
 

@@ -23,6 +23,14 @@ const Mosix__Load *node_load_of(const Mosix__NodeRow *row)
 	return row->load ? row->load : &no_load;
 }
 
+const char *node_version_of(const Mosix__NodeRow *row)
+{
+	/* Up to 0.2.0, mosixd knows only the versions of nodes that it has had a link to. */
+	const char *version = row->version ? row->version : node_info_of(row)->version;
+
+	return version && *version ? version : NULL;
+}
+
 bool node_is_present(const Mosix__NodeRow *row)
 {
 	if (!row->state || !*row->state)
@@ -133,6 +141,7 @@ static void add_count(struct table *t, const Mosix__NodeRow *row, uint32_t count
 
 static void add_node(struct table *t, const Mosix__NodeRow *row)
 {
+	const char *version = node_version_of(row);
 	char notes[256];
 
 	table_add(t, "%u", row->node);
@@ -146,17 +155,37 @@ static void add_node(struct table *t, const Mosix__NodeRow *row)
 		table_add(t, "%u.%u s", row->age_ms / 1000, row->age_ms % 1000 / 100);
 	else
 		table_add(t, "-");
+	table_add(t, "%s", version ? version : "-");
 	table_add(t, "%s", node_notes(row, notes, sizeof(notes)));
 }
 
-const char *const node_spare_columns[] = {"ADDRESS", "JOBS", "SPEED",  "AGE", "MEMORY",
-					  "CPUS",    "FREE", "GUESTS", NULL};
+static bool has_mixed_versions(const Mosix__Reply *nodes)
+{
+	const char *seen = NULL;
+
+	for (size_t i = 0; i < nodes->n_nodes; i++) {
+		const char *version = node_version_of(nodes->nodes[i]);
+
+		if (version && seen && strcmp(version, seen) != 0)
+			return true;
+		seen = version ? version : seen;
+	}
+	return false;
+}
+
+const char *const *node_spare_columns(const Mosix__Reply *nodes)
+{
+	static const char *const spare[] = {"VERSION", "ADDRESS", "JOBS", "SPEED",  "AGE",
+					    "MEMORY",  "CPUS",    "FREE", "GUESTS", NULL};
+
+	return has_mixed_versions(nodes) ? spare + 1 : spare;
+}
 
 struct table *node_table(const Mosix__Reply *nodes)
 {
-	static const char *const columns[] = {">NODE",   "NAME",  "ADDRESS", "STATE", ">LOAD",
-					      ">SPEED",  ">CPUS", ">MEMORY", ">FREE", ">JOBS",
-					      ">GUESTS", ">AGE",  "\nNOTES", NULL};
+	static const char *const columns[] = {">NODE",   "NAME",  "ADDRESS", "STATE",   ">LOAD",
+					      ">SPEED",  ">CPUS", ">MEMORY", ">FREE",   ">JOBS",
+					      ">GUESTS", ">AGE",  "VERSION", "\nNOTES", NULL};
 	struct table *t = table_new(columns);
 
 	for (size_t i = 0; t && i < nodes->n_nodes; i++)

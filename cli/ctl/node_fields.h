@@ -11,6 +11,8 @@
 /* Return the node's information and load, or empty messages if unknown; never NULL. */
 const Mosix__NodeInfo *node_info_of(const Mosix__NodeRow *row);
 const Mosix__Load *node_load_of(const Mosix__NodeRow *row);
+/* Returns the node's version of MOSIX, or NULL if it is not known. */
+const char *node_version_of(const Mosix__NodeRow *row);
 
 /* True if the node is alive or suspected, so that its numbers are meaningful. */
 bool node_is_present(const Mosix__NodeRow *row);
@@ -32,8 +34,11 @@ const char *node_short_state(const Mosix__NodeRow *row);
 
 /* Returns a table of all @nodes, or NULL when out of memory. */
 struct table *node_table(const Mosix__Reply *nodes);
-/* The columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. */
-extern const char *const node_spare_columns[];
+/*
+ * Returns the columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. The
+ * versions go first if they are all the same, and otherwise stay.
+ */
+const char *const *node_spare_columns(const Mosix__Reply *nodes);
 #define NODE_NOTES_ROOM 20
 
 #endif

@@ -78,7 +78,7 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	ctl_json_put_uint(o, "guests", load->guests);
 	put(o, "kernel", ctl_json_str(info->kernel));
 	put(o, "criu", ctl_json_str(criu_text(info->criu_version, criu, sizeof(criu))));
-	put(o, "version", ctl_json_str(info->version));
+	put(o, "version", ctl_json_str(node_version_of(row)));
 	return o;
 }
 
@@ -115,7 +115,7 @@ static int print_nodes(struct ctl *ctl)
 	if (ctl->json)
 		return ctl_json_print(nodes_json(m));
 	t = node_table(m);
-	return print_table(t, node_spare_columns, NODE_NOTES_ROOM);
+	return print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
 }
 
 int ctl_nodes(struct ctl *ctl)

@@ -227,7 +227,7 @@ static int draw_status(struct mon *m, struct grid *g, unsigned int end,
 	shown.nodes = (Mosix__NodeRow **)rows;
 	t = node_table(&shown);
 	if (t)
-		grid_fit(g, t, node_spare_columns, NODE_NOTES_ROOM, &m->table);
+		grid_fit(g, t, node_spare_columns(&shown), NODE_NOTES_ROOM, &m->table);
 	m->table.selected = count ? (int)mon_selected(m, rows, count) : -1;
 	r = grid_table(g, 1, end, t, &m->table);
 	m->page_size = end > 3 ? end - 2 : 1;

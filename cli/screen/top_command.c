@@ -97,7 +97,8 @@ static void fit_columns(struct top *t, struct table *table)
 
 	job_spare_columns(t->sort, spare);
 	if (t->nodes)
-		grid_fit(&t->grid, table, node_spare_columns, NODE_NOTES_ROOM, &t->scroll);
+		grid_fit(&t->grid, table, node_spare_columns(t->live.nodes), NODE_NOTES_ROOM,
+			 &t->scroll);
 	else if (!t->chosen)
 		grid_fit(&t->grid, table, spare, JOB_COMMAND_ROOM, &t->scroll);
 }

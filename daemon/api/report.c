@@ -83,6 +83,7 @@ static void fill_node(struct node_row *w, struct node *n)
 	inet_ntop(AF_INET, &n->addr, w->address, sizeof(w->address));
 	w->row.up = node_is_reachable(n);
 	w->row.self = n->self;
+	w->row.version = (char *)node_version(n);
 	if (info) {
 		/*
 		 * Leave out the CPU flags: there are a hundred, and the table does not show them.

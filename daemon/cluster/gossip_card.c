@@ -2,14 +2,17 @@
 /*
  * Exchanges cards, which map a node number to a machine's identity, address and name. A node sends
  * its own card to each node that it meets, and other nodes' cards on request; the map overrides
- * cards. This file also resolves duplicate numbers and assigns numbers to joining machines.
+ * cards. This file also spreads the nodes' versions, resolves duplicate numbers and assigns numbers
+ * to joining machines.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/log.h"
 #include "common/pack.h"
 #include "daemon/base/mosixd.h"
@@ -42,6 +45,8 @@ static void send_card_of(struct gossip_io *io, uint32_t to, const struct node *n
 
 	(void)gossip_io_state(n, &c.incarnation);
 	snprintf(c.name, sizeof(c.name), "%s", n->given_name);
+	if (n->self)
+		snprintf(c.version, sizeof(c.version), "%s", node_version(n));
 	len = card_pack(&c, body);
 	gossip_net_send(io, to, body, len);
 }
@@ -50,7 +55,7 @@ void card_send(struct gossip_io *io, uint32_t to)
 {
 	const struct node *self = nodes_find(io->d, io->d->config.self);
 
-	if (self)
+	if (self && FAIL_POINT("gossip/greeting-card") == 0)
 		send_card_of(io, to, self);
 }
 
@@ -73,6 +78,89 @@ void card_request(struct gossip_io *io, uint32_t about, uint32_t whom)
 		return;
 	le_put(body + 1, about, 2);
 	gossip_net_send(io, other->number, body, sizeof(body));
+}
+
+/* ------------------------------------------------------------------ versions */
+
+/*
+ * An upgrade restarts a node, which raises its incarnation. The other nodes then ask random nodes
+ * for its version, which so spreads as gossip does. If all asked the node itself, a large cluster
+ * would flood it.
+ */
+static bool is_version_stale(const struct node *n)
+{
+	uint32_t incarnation;
+
+	(void)gossip_io_state(n, &incarnation);
+	return !n->self && !n->peer && gossip_io_is_alive(n) &&
+	       n->version_incarnation < incarnation;
+}
+
+void card_request_versions(struct gossip_io *io)
+{
+	uint8_t body[1 + 2 * VERSIONS_MAX] = {VERSIONS_ASK};
+	const struct node *other;
+	size_t stale = 0;
+
+	for (const struct node *n = nodes_first(io->d); n; n = n->hh.next) {
+		size_t slot;
+
+		if (!is_version_stale(n))
+			continue;
+		/* Take a random sample, so that nodes whose version nobody knows block no others.
+		 */
+		slot = stale < VERSIONS_MAX ? stale : (size_t)random() % (stale + 1);
+		if (slot < VERSIONS_MAX)
+			le_put(body + 1 + 2 * slot, n->number, 2);
+		stale++;
+	}
+	other = stale ? nodes_random_alive(io->d) : NULL;
+	if (!other)
+		return;
+	gossip_net_send(io, other->number, body, 1 + 2 * MIN(stale, VERSIONS_MAX));
+	/* A node tells its own version only on its card, which older releases send too. */
+	if (is_version_stale(other))
+		card_request(io, other->number, other->number);
+}
+
+static void on_versions_request(struct gossip_io *io, const struct session_opened *o)
+{
+	struct node_version list[VERSIONS_MAX];
+	uint8_t body[VERSIONS_SIZE_MAX];
+	size_t count = 0, len;
+
+	for (size_t at = 1; at + 2 <= o->len && count < VERSIONS_MAX; at += 2) {
+		const struct node *n = nodes_find(io->d, le_get16(o->body + at));
+
+		if (!n || !n->version[0])
+			continue;
+		list[count] = (struct node_version){.number = n->number,
+						    .incarnation = n->version_incarnation};
+		memcpy(list[count++].text, n->version, sizeof(n->version));
+	}
+	if (!count)
+		return;
+	len = versions_pack(list, count, body);
+	gossip_net_send(io, o->from, body, len);
+}
+
+static void on_versions(struct gossip_io *io, const struct session_opened *o)
+{
+	struct node_version list[VERSIONS_MAX];
+	const size_t count = versions_unpack(o->body, o->len, list);
+
+	for (size_t i = 0; i < count; i++) {
+		struct node *n = nodes_find(io->d, list[i].number);
+		uint32_t incarnation;
+
+		if (!n || !is_version_stale(n))
+			continue;
+		(void)gossip_io_state(n, &incarnation);
+		if (list[i].incarnation != incarnation)
+			continue;
+		node_take_version(n, list[i].text);
+		n->version_incarnation = incarnation;
+	}
 }
 
 /* ------------------------------------------------------------------ duplicate numbers */
@@ -154,6 +242,10 @@ static void on_card(struct gossip_io *io, uint32_t from, const struct card *c)
 	/* A second-hand card must not override what is already known. */
 	if (from != c->number && n->identity && node_is_known(n))
 		return;
+	if (from == c->number) {
+		node_take_version(n, c->version);
+		n->version_incarnation = c->incarnation;
+	}
 	n->identity = c->identity;
 	n->has_jobs = c->has_jobs;
 	if (!addr.s_addr)
@@ -211,6 +303,12 @@ bool card_receive(struct gossip_io *io, const struct session_opened *o)
 		return true;
 	case CARD_REFUSAL:
 		on_refusal(io, o);
+		return true;
+	case VERSIONS_ASK:
+		on_versions_request(io, o);
+		return true;
+	case VERSIONS:
+		on_versions(io, o);
 		return true;
 	default:
 		return false;

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Packs and unpacks cards, claims and refusals (gossip_card_wire.h). */
+/* Packs and unpacks cards, versions, claims and refusals (gossip_card_wire.h). */
 #include "daemon/cluster/gossip_card_wire.h"
 
 #include <ctype.h>
 #include <string.h>
 
 #include "common/pack.h"
+
+_Static_assert((int)VERSIONS_SIZE_MAX <= (int)SESSION_BODY_MAX,
+	       "a list of versions fits a datagram");
 
 /* Writes a length of one byte, then the characters. */
 static void pack_text(struct packer *p, const char *text)
@@ -26,12 +29,22 @@ static bool unpack_text(struct unpacker *u, char *ret, size_t size)
 	return !u->failed && strlen(ret) == len;
 }
 
-static bool is_name_valid(const char *name)
+static bool has_only_alnum_or(const char *text, const char *others)
 {
-	for (; *name; name++)
-		if (!isalnum((unsigned char)*name) && !strchr(".-_", *name))
+	for (; *text; text++)
+		if (!isalnum((unsigned char)*text) && !strchr(others, *text))
 			return false;
 	return true;
+}
+
+bool is_version_valid(const char *text)
+{
+	return *text && strlen(text) <= CARD_VERSION_MAX && has_only_alnum_or(text, ".+-~");
+}
+
+static bool unpack_version(struct unpacker *u, char ret[CARD_VERSION_MAX + 1])
+{
+	return unpack_text(u, ret, CARD_VERSION_MAX + 1) && is_version_valid(ret);
 }
 
 size_t card_pack(const struct card *c, uint8_t *body)
@@ -46,6 +59,8 @@ size_t card_pack(const struct card *c, uint8_t *body)
 	pack_u32(&p, c->incarnation);
 	pack_u8(&p, c->has_jobs);
 	pack_text(&p, c->name);
+	if (c->version[0])
+		pack_text(&p, c->version);
 	return p.len;
 }
 
@@ -61,8 +76,41 @@ bool card_unpack(const uint8_t *body, size_t len, struct card *c)
 	c->port = unpack_u16(&u);
 	c->incarnation = unpack_u32(&u);
 	c->has_jobs = unpack_bool(&u);
-	return unpack_text(&u, c->name, sizeof(c->name)) && is_name_valid(c->name) && c->number &&
-	       c->port;
+	if (!unpack_text(&u, c->name, sizeof(c->name)) || !has_only_alnum_or(c->name, ".-_"))
+		return false;
+	if (!u.len)
+		strcpy(c->version, CARD_FIRST_VERSION);
+	else if (!unpack_version(&u, c->version))
+		c->version[0] = '\0';
+	return c->number && c->port;
+}
+
+size_t versions_pack(const struct node_version *list, size_t count, uint8_t *body)
+{
+	struct packer p = packer_on(body, VERSIONS_SIZE_MAX);
+
+	pack_u8(&p, VERSIONS);
+	for (size_t i = 0; i < count; i++) {
+		pack_u16(&p, (uint16_t)list[i].number);
+		pack_u32(&p, list[i].incarnation);
+		pack_text(&p, list[i].text);
+	}
+	return p.len;
+}
+
+size_t versions_unpack(const uint8_t *body, size_t len, struct node_version ret[VERSIONS_MAX])
+{
+	struct unpacker u = {.data = body, .len = len};
+	size_t count;
+
+	(void)unpack_u8(&u); /* the kind */
+	for (count = 0; count < VERSIONS_MAX; count++) {
+		ret[count].number = unpack_u16(&u);
+		ret[count].incarnation = unpack_u32(&u);
+		if (!unpack_version(&u, ret[count].text))
+			break;
+	}
+	return count;
 }
 
 void claim_pack(uint8_t *p, enum card_kind kind, uint32_t number, uint64_t whose)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The wire format of the datagram bodies that mosixd adds to gossip: cards (a node's identity,
- * address and name), claims to node numbers, and refusals of links. No I/O.
+ * address, name and version), lists of versions, claims to node numbers, and refusals of links. No
+ * I/O.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_CARD_WIRE_H
@@ -20,16 +21,24 @@ enum card_kind {
 	JOIN_ANSWER,
 	CARD_CONFLICT,
 	CARD_REFUSAL, /* text: why the sender refuses the receiver's links */
+	VERSIONS_ASK, /* node numbers, 2 bytes each */
+	VERSIONS,     /* a struct node_version for each of them whose version the sender knows */
 };
 
 enum {
 	CARD_NAME_MAX = 63,
-	CARD_SIZE = 1 + 2 + 8 + 4 + 2 + 4 + 1 + 1, /* without the name */
-	CARD_MAX = CARD_SIZE + CARD_NAME_MAX,
+	CARD_VERSION_MAX = 31,
+	CARD_SIZE = 1 + 2 + 8 + 4 + 2 + 4 + 1 + 1, /* without name and version */
+	CARD_MAX = CARD_SIZE + CARD_NAME_MAX + 1 + CARD_VERSION_MAX,
+	VERSIONS_MAX = 32, /* nodes in one VERSIONS_ASK or VERSIONS */
+	VERSIONS_SIZE_MAX = 1 + VERSIONS_MAX * (2 + 4 + 1 + CARD_VERSION_MAX),
 	CLAIM_SIZE = 1 + 2 + 8,
 	JOIN_ASK_SIZE = 24, /* also of JOIN_ANSWER */
 	REFUSAL_MAX = 1 + 200,
 };
+
+/* The own cards of releases 0.1.0 and 0.2.0 end after the name. Both call themselves this. */
+#define CARD_FIRST_VERSION "0.1.0"
 
 struct card {
 	uint32_t number;
@@ -39,12 +48,33 @@ struct card {
 	uint32_t incarnation;
 	bool has_jobs; /* has jobs or copies, so cannot change its number */
 	char name[CARD_NAME_MAX + 1];
+	char version[CARD_VERSION_MAX + 1]; /* of MOSIX; counts only on the sender's own card */
 };
+
+/* The version of MOSIX that a node ran in one incarnation. */
+struct node_version {
+	uint32_t number, incarnation;
+	char text[CARD_VERSION_MAX + 1];
+};
+
+/* Returns true if @text is 1 to CARD_VERSION_MAX letters, digits or characters of ".+-~". */
+bool is_version_valid(const char *text);
 
 /* Writes @c to @body, which has room for CARD_MAX bytes. Returns the length. */
 size_t card_pack(const struct card *c, uint8_t *body);
-/* Returns false if @body is not a valid card. */
+/*
+ * Returns false if @body is not a valid card. A missing version becomes CARD_FIRST_VERSION, and an
+ * invalid one "". Bytes after the version are ignored, so that later versions can add fields.
+ */
 bool card_unpack(const uint8_t *body, size_t len, struct card *c);
+
+/*
+ * Writes a VERSIONS with @count (at most VERSIONS_MAX) entries to @body, which has room for
+ * VERSIONS_SIZE_MAX bytes. Returns the length.
+ */
+size_t versions_pack(const struct node_version *list, size_t count, uint8_t *body);
+/* Reads the entries of a VERSIONS up to the first invalid one. Returns their number. */
+size_t versions_unpack(const uint8_t *body, size_t len, struct node_version ret[VERSIONS_MAX]);
 
 /*
  * Writes a claim of CLAIM_SIZE bytes to @p. Three kinds of body begin with one; @whose is:

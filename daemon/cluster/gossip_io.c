@@ -125,6 +125,7 @@ static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int reve
 	gossip_tick(io->g, clock_ms());
 	ping_seeds(io);
 	handle_all_news(io);
+	card_request_versions(io);
 	links_tick(io->d);
 	dead_nodes_tick(io->d);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Private to the files behind gossip_io.h: gossip_io.c (timer and news), gossip_net.c (the socket),
- * gossip_card.c (addresses and names) and gossip_join.c (this node's number).
+ * gossip_card.c (addresses, names, versions) and gossip_join.c (this node's number).
  */
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_IO_PRIV_H
@@ -51,7 +51,9 @@ void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sock
 /* gossip_card.c */
 void card_send(struct gossip_io *io, uint32_t to);
 void card_request(struct gossip_io *io, uint32_t about, uint32_t whom);
-/* Handles a card, a request for one, a conflict or a refusal. Returns false for other bodies. */
+/* Asks one random node for versions that may have changed. Call it at each step of gossip. */
+void card_request_versions(struct gossip_io *io);
+/* Handles a body of enum card_kind, except those for joining. Returns false for other bodies. */
 bool card_receive(struct gossip_io *io, const struct session_opened *o);
 /* Answers a JOIN_ASK, the only request that is accepted without a session. */
 void card_answer_join(struct gossip_io *io, const struct session_opened *o,

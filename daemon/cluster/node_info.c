@@ -63,7 +63,7 @@ static int set_texts(Mosix__NodeInfo *m, const char *name, const char *kernel)
 	m->boot_id[strcspn(m->boot_id, "\n")] = '\0';
 	m->name = strdup(name);
 	m->kernel = strdup(kernel);
-	m->version = strdup(MOSIX_VERSION);
+	m->version = strdup(TEST_NUMBER("node/upgraded", 0) ? MOSIX_VERSION "+1" : MOSIX_VERSION);
 	return m->name && m->kernel && m->version ? 0 : -ENOMEM;
 }
 

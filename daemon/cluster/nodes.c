@@ -341,6 +341,17 @@ const Mosix__NodeInfo *node_info(const struct node *n)
 	return n->self ? n->d->own_info : n->info;
 }
 
+const char *node_version(const struct node *n)
+{
+	return n->self ? n->d->own_info->version : n->version;
+}
+
+void node_take_version(struct node *n, const char *version)
+{
+	snprintf(n->version, sizeof(n->version), "%s",
+		 version && is_version_valid(version) ? version : "");
+}
+
 void node_take_load(struct node *n, const Mosix__Load *load)
 {
 	if (!n || n->self || !load)

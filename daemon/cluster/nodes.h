@@ -16,6 +16,7 @@
 #include <uthash.h>
 
 #include "common/err.h"
+#include "daemon/cluster/gossip_card_wire.h"
 #include "daemon/cluster/links.h"
 #include "policy/balance/facts.h"
 #include "proto/mosix.pb-c.h"
@@ -48,6 +49,9 @@ struct node {
 	int64_t alive_since_ms;    /* since when it is not lost; 0 = lost */
 	bool reported_lost;        /* its jobs with deputies have been given up */
 	Mosix__NodeInfo *info;     /* from its last Hello; use node_info() */
+	/* Its last known version of MOSIX; "" = none. Use node_version(). */
+	char version[CARD_VERSION_MAX + 1];
+	uint32_t version_incarnation; /* the last one for which gossip has brought the version */
 	Mosix__Load load;
 	int64_t load_usec;          /* when load was received */
 	char link_problem[ERR_MAX]; /* why there is no link; "" = none or not tried */
@@ -98,6 +102,10 @@ bool node_is_linked(const struct node *n);
 uint64_t node_epoch(const struct node *n);
 /* Returns the description of @n, or NULL if it has never sent a Hello. */
 const Mosix__NodeInfo *node_info(const struct node *n);
+/* Returns the version of MOSIX that @n runs or last ran, or "" if it is not known. */
+const char *node_version(const struct node *n);
+/* Stores a version that has come from the network. NULL or an invalid one counts as not known. */
+void node_take_version(struct node *n, const char *version);
 /* Stores the load that @n has just reported. */
 void node_take_load(struct node *n, const Mosix__Load *load);
 /* Returns "n2" or "node 2", for messages. Two results are valid at a time. */

@@ -242,6 +242,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	n->link_problem[0] = '\0';
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
+	node_take_version(n, n->info->version);
 	ev_timer_stop(p->d->loop, &p->deadline);
 	second_tick_start(p->d->loop, &p->tick, peer_on_tick, p);
 	log_info("Link to %s (%s) is up", node_title(p->d, n->number), inet_ntoa(p->addr));

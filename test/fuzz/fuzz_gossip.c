@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "policy/gossip/gossip_priv.h"
 #include "policy/gossip/wire.h"
 
 static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
@@ -37,7 +38,7 @@ static void take_in(struct gossip_datagram *dg)
 		sent = 0;
 		gossip_tick(g, now);
 	}
-	fuzz_check(gossip_alive(g) >= 1 && gossip_alive(g) <= gossip_members(g));
+	fuzz_check(gossip_alive(g) >= 1 && gossip_alive(g) <= g->members.count + 1);
 	gossip_free(g);
 }
 

@@ -42,13 +42,12 @@ static void establish_session(void)
 
 		fuzz_check(len > 0);
 		open_at(to, m, (size_t)len, &o);
-		fuzz_check(o.hello == (i < 2));
+		fuzz_check(o.hello == (i < 2) && (o.verdict == SESSION_KNOWN) == (i > 0));
 		if (o.hello)
 			len = sessions_hello(to, &o, m);
 		if (i == 0)
 			memcpy(&session_of_b, m + 4, sizeof(session_of_b));
 	}
-	fuzz_check(sessions_is_known(a, 2) && sessions_is_known(b, 1));
 }
 
 /* Checks that node 2 still accepts a datagram of node 1, once: their session is intact. */

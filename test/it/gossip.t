@@ -560,3 +560,53 @@ automatic_move_waits() {
 undo() { each_node_up sh -c "$forget_controls"; }
 on_exit "undo >/dev/null 2>&1"
 try "an automatic move waits for its link too" automatic_move_waits
+
+# version_at NODE OTHER: prints the version of OTHER in the table of NODE
+version_at() {
+	lab sh -x "$1" mosixctl nodes | awk -v name="$2" '
+		NR == 1 { column = index($0, "VERSION") }
+		$2 == name { $0 = substr($0, column); print $1 }'
+}
+has_version() { assert_eq "$(version_at "$1" "$2")" "$3" "version of $2 at $1"; }
+
+upgrade_n4() {
+	test_number node/upgraded "$1" n4
+	lab sh n4 systemctl restart mosixd
+}
+
+versions() {
+	local usual n
+	usual=$(lab sh n1 mosixd --version | cut -d' ' -f2)
+	wait_for 70 few_links 0
+	for n in n2 n3 n4; do wait_for 20 has_version n1 $n "$usual"; done
+	upgrade_n4 1
+	for n in n1 n2 n3; do wait_for 20 has_version $n n4 "$usual+1"; done
+	assert_match "$(lab sh n1 mosixctl nodes --json)" "\"version\": \"${usual}[+]1\""
+	# n4's cards now reach no node unasked, as in a cluster so large that two nodes seldom meet.
+	test_number gossip/greeting-card error n4
+	upgrade_n4 0
+	for n in n1 n2 n3; do wait_for 20 has_version $n n4 "$usual"; done
+	few_links 0
+}
+try "a node's version follows an upgrade without a link" versions
+
+# No datagram of n4 reaches the restarted n1, which so can learn n4's version only from n2 or n3.
+version_by_hearsay() {
+	local version
+	version=$(version_at n2 n4)
+	lab sh n4 ip route add blackhole 10.77.0.1/32
+	lab sh n1 systemctl restart mosixd
+	wait_for 30 has_version n1 n4 "$version"
+}
+try "a node learns a version from other nodes" version_by_hearsay
+lab sh n4 ip route del blackhole 10.77.0.1/32
+
+old_version() {
+	lab root cat /build/test/unit/gossip_peers >"$test_tmp/peers"
+	lab push n1 "$test_tmp/peers" /root/gossip_peers
+	lab sh n1 sh -c 'chmod +x /root/gossip_peers
+		systemd-run -q -u old-peer /root/gossip_peers /etc/mosix/cluster.key 1 10.77.0.1 1 60'
+	wait_for 20 has_version n1 peer1000 0.1.0
+}
+try "a node whose card has no version is shown as 0.1.0" old_version
+lab sh n1 sh -c 'systemctl stop old-peer; rm -f /root/gossip_peers'

@@ -11,6 +11,7 @@
 
 #include "cli/ctl/check/judge.h"
 #include "cli/ctl/ctl.h"
+#include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -153,7 +154,7 @@ static int ask_all(struct ctl *ctl, struct round *r)
 		n->self = row->self;
 		n->name = row->name && *row->name ? row->name : row->address;
 		n->state = row->state ? row->state : "";
-		n->version = row->info ? row->info->version : NULL;
+		n->version = node_version_of(row);
 		n->criu_problem = row->info ? row->info->criu_problem : NULL;
 		if (row->up)
 			request_report(&r->list[i]);

@@ -165,16 +165,26 @@ def columns_of_nodes():
         c.run(CTL, "block", "n3")
         lines = c.run(CTL, "nodes").stdout.splitlines()
         assert lines[0].split() == ("NODE NAME ADDRESS STATE LOAD SPEED CPUS MEMORY FREE JOBS GUESTS AGE "
-                                    "NOTES").split()
+                                    "VERSION NOTES").split()
         rows = [line.split() for line in lines[1:]]
         assert rows[0][:7] == ["1", "n1*", "10.0.0.2", "alive", "2.00", "0.50", "1"], rows[0]
         assert [r[3] for r in rows].count("dead") == 1 and rows[6][3] == "dead" and rows[10][3] == "suspect"
-        assert rows[6][4:-2] == ["-"] * 7, rows[6]
+        assert rows[6][4:] == ["-"] * 7 + ["0.6", "s", "-"], rows[6]
         assert lines[2].endswith("draining") and lines[3].endswith("no guests"), lines
         nodes = json.loads(c.run(CTL, "nodes", "--json").stdout)["nodes"]
         assert nodes[1]["flags"] == ["draining"] and nodes[1]["age_ms"] == 100 and nodes[1]["speed"] == 10000
         assert nodes[6]["state"] == "dead" and nodes[10]["state"] == "suspect"
         assert c.run(CTL, "status").stdout.startswith("mosixd:")
+
+
+def versions_of_nodes():
+    """The table and JSON show each node's version, which cannot drive the terminal."""
+    with Cluster(FAKE, 3, 1, "mixed") as c:
+        lines = c.run(CTL, "nodes").stdout.splitlines()
+        column = lines[0].index("VERSION")
+        assert [line[column:].split()[0] for line in lines[1:]] == ["0.3.0", "0.1.0", "0.4?[2J"], lines
+        nodes = json.loads(c.run(CTL, "nodes", "--json").stdout)["nodes"]
+        assert [n["version"] for n in nodes] == ["0.3.0", "0.1.0", "0.4\x1b[2J"], nodes
 
 
 def missing_node():
@@ -232,5 +242,5 @@ def options_of_ended_jobs():
 
 
 run_tests([start_options, start_errors, node_commands, drain_waits, drain_without_waiting, drain_interrupted,
-           job_commands, columns_of_jobs, columns_of_nodes, missing_node, full_disk, explain,
+           job_commands, columns_of_jobs, columns_of_nodes, versions_of_nodes, missing_node, full_disk, explain,
            wait_errors, options_of_ended_jobs])

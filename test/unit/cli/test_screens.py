@@ -95,6 +95,14 @@ def notes_are_not_cut():
             t.ends(0)
 
 
+def versions_on_narrow_terminal():
+    """A narrow terminal omits the versions only while all nodes have the same."""
+    for name, header in ("same", r"AGE +NOTES$"), ("mixed", r" VERSION +NOTES$"):
+        with Cluster(FAKE, 3, 1, name) as c, Terminal([CTL, "nodes"], c.env, cols=80) as t:
+            t.shows(header)
+            t.ends(0)
+
+
 def watch_nodes():
     with Cluster(FAKE, 30, 4) as c:
         with Terminal([CTL, "nodes", "--watch", "0.2"], c.env) as t:
@@ -271,5 +279,6 @@ def no_terminal():
         assert t.process.returncode in (0, -signal.SIGHUP), t.process.returncode
 
 
-run_tests([top_for_scripts, top_on_a_terminal, command_is_visible, notes_are_not_cut, watch_nodes, daemon_restart, mon_shows_the_spread, mon_asks_once_a_second,
+run_tests([top_for_scripts, top_on_a_terminal, command_is_visible, notes_are_not_cut, versions_on_narrow_terminal,
+           watch_nodes, daemon_restart, mon_shows_the_spread, mon_asks_once_a_second,
            mon_controls_jobs, mon_at_all_sizes, mon_restores_terminal, mon_without_utf8_and_colours, no_terminal])
