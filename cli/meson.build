@@ -1,8 +1,5 @@
 # What users run. mosix-run starts with every job, so it links as little as possible.
 
-version_h = configure_file(input: 'version.h.in', output: 'version.h',
-  configuration: {'version': meson.project_version()})
-
 lib_cli = static_library('cli',
   'daemon_client.c',
   'human.c',
@@ -30,7 +27,7 @@ lib_deputy = static_library('deputy',
 dep_deputy = declare_dependency(link_with: lib_deputy, include_directories: root_inc,
   dependencies: [dep_cli, dep_link])
 
-mosix_run = executable('mosix-run', 'run/main.c', 'run/checkpoint_files.c', 'run/options.c', 'run/replicas.c', version_h,
+mosix_run = executable('mosix-run', 'run/main.c', 'run/checkpoint_files.c', 'run/options.c', 'run/replicas.c',
   include_directories: root_inc,
   dependencies: dep_deputy,
   install: true,
@@ -87,7 +84,7 @@ lib_ctl = static_library('ctl',
 dep_ctl = declare_dependency(link_with: lib_ctl, include_directories: root_inc,
   dependencies: [dep_cli, dep_tls, dep_jansson, dep_curses, dep_policy, dep_ckpt])
 
-mosixctl = executable('mosixctl', 'ctl/main.c', version_h,
+mosixctl = executable('mosixctl', 'ctl/main.c',
   include_directories: root_inc,
   dependencies: dep_ctl,
   install: true,
@@ -113,7 +110,7 @@ executable('mosix-line', 'make/line_main.c',
   install_dir: libexecdir,
 )
 
-mosix_make = executable('mosix-make', 'make/main.c', version_h,
+mosix_make = executable('mosix-make', 'make/main.c',
   c_args: ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)],
   include_directories: root_inc,
   dependencies: [dep_make, dep_deputy],
@@ -121,7 +118,7 @@ mosix_make = executable('mosix-make', 'make/main.c', version_h,
 )
 
 mosix_batch = executable('mosix-batch',
-  'batch/main.c', 'batch/input.c', 'batch/output.c', 'batch/runner.c', 'batch/state_file.c', version_h,
+  'batch/main.c', 'batch/input.c', 'batch/output.c', 'batch/runner.c', 'batch/state_file.c',
   include_directories: root_inc,
   dependencies: [dep_deputy, dep_jansson, dependency('libxxhash').as_system()],
   install: true,

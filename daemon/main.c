@@ -13,6 +13,7 @@
 
 #include "common/config/settings.h"
 #include "common/log.h"
+#include "common/version.h"
 #include "daemon/base/instance.h"
 #include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip_io.h"

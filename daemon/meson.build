@@ -11,10 +11,7 @@ lib_journal_gen = static_library('journal-gen', gen_journal,
 )
 
 dep_systemd = dependency('libsystemd', required: get_option('systemd')).as_system()
-daemon_args = [
-  '-DMOSIX_VERSION="@0@"'.format(meson.project_version()),
-  '-DLIBEXECDIR="@0@"'.format(libexecdir),
-]
+daemon_args = ['-DLIBEXECDIR="@0@"'.format(libexecdir)]
 if dep_systemd.found()
   daemon_args += '-DHAVE_SYSTEMD'
 endif

@@ -8,6 +8,7 @@
 
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/version.h"
 #include "relay/confine.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
@@ -30,6 +31,8 @@ static void on_daemon_overdue(struct ev_loop *loop, struct ev_timer *w, int reve
 {
 	relay_exit_if_idle(w->data);
 }
+
+const char *argp_program_version = "mosix-relay " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {

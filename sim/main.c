@@ -10,6 +10,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/version.h"
 #include "sim/policies/policy.h"
 #include "sim/report/report.h"
 #include "sim/run.h"

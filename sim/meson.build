@@ -31,7 +31,6 @@ dep_sim = declare_dependency(link_with: lib_sim, include_directories: root_inc,
   dependencies: [dep_common, dep_policy, dep_jansson, cc.find_library('m')])
 
 mosix_sim = executable('mosix-sim', 'main.c',
-  c_args: ['-DMOSIX_VERSION="@0@"'.format(meson.project_version())],
   include_directories: root_inc,
   dependencies: dep_sim,
   install: true,

@@ -17,6 +17,7 @@
 #include "common/fd.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
+#include "common/version.h"
 
 #define SEND_ERROR_MS 1000
 
@@ -62,6 +63,7 @@ int main(int argc, char **argv)
 	struct store s = {0};
 	int r;
 
+	version_exit_if_asked(argc, argv);
 	if (argc != 3 || stream_new_plain(&s.worker, STORE_STREAM_FD) < 0) {
 		fputs(STORE_PROGRAM " is started by mosix-guest.\n", stderr);
 		return 2;

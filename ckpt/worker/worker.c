@@ -26,6 +26,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/version.h"
 
 #define CRIU_LOG_ERRORS 1
 #define LOG_MAX (8u << 20)
@@ -276,6 +277,7 @@ int main(int argc, char **argv)
 	struct worker w = {0};
 	int r;
 
+	version_exit_if_asked(argc, argv);
 	if (argc < 3) {
 		fprintf(stderr, "mosix-ckpt is started by mosix-guest.\n");
 		return 2;

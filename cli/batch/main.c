@@ -16,11 +16,11 @@
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
 #include "cli/run/options.h"
-#include "cli/version.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/version.h"
 
 /* Default number of jobs per processor: one computes while another waits for files. */
 #define JOBS_PER_CPU 2

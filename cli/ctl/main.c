@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cli/ctl/ctl.h"
-#include "cli/version.h"
+#include "common/version.h"
 
 #define GROUP(title) {.text = (title)}
 

@@ -17,6 +17,7 @@
 #include "cli/run/deputy.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/version.h"
 
 /*
  * A start that fails later than this may have begun to run, so the line is not run again at home.
@@ -157,6 +158,7 @@ int main(int argc, char **argv)
 	struct line l;
 	int r;
 
+	version_exit_if_asked(argc, argv);
 	if (argc < 3) {
 		fputs("mosix-line: started by make under mosix-make(1), not by hand\n", stderr);
 		return RUN_EXIT_FAILED;

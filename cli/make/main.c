@@ -19,10 +19,10 @@
 #include "cli/node_list.h"
 #include "cli/run/find_program.h"
 #include "cli/run/options.h"
-#include "cli/version.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/safe_text.h"
+#include "common/version.h"
 
 #define PRELOAD_LIBRARY MOSIX_LIBEXECDIR "/mosix-make.so"
 

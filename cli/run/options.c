@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/version.h"
 #include "common/array.h"
 #include "common/checkpoint_head.h"
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"
+#include "common/version.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 

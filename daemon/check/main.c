@@ -34,6 +34,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
+#include "common/version.h"
 #include "daemon/check/firewall.h"
 #include "daemon/check/old_processes.h"
 #include "daemon/check/ports.h"
@@ -197,6 +198,7 @@ int main(int argc, char **argv)
 	struct err e;
 	int r;
 
+	version_exit_if_asked(argc, argv);
 	if (argc != 2) {
 		fputs("mosix-check is started by mosixd; use 'mosixctl check'\n", stderr);
 		return EXIT_FAILURE;

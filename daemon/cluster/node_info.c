@@ -19,6 +19,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/version.h"
 
 #define KERNEL_MAJOR 6
 #define KERNEL_MINOR 7

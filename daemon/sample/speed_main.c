@@ -8,14 +8,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/version.h"
 #include "daemon/sample/speed_benchmark.h"
 
 #define DAEMON_FD 3
 
-int main(void)
+int main(int argc, char **argv)
 {
 	int fd = fcntl(DAEMON_FD, F_GETFD) >= 0 ? DAEMON_FD : STDOUT_FILENO;
 
+	version_exit_if_asked(argc, argv);
 	/* Yield to real work. */
 	if (nice(19) < 0)
 		return EXIT_FAILURE;

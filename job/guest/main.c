@@ -24,6 +24,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "common/version.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
 
@@ -165,6 +166,8 @@ static int setup_guest(struct guest *g, struct err *e)
 	r = guest_daemon_init(g);
 	return r < 0 ? err_sys(e, r, "descriptor 3 is not a connection to mosixd") : 0;
 }
+
+const char *argp_program_version = "mosix-guest " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {

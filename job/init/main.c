@@ -22,6 +22,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "common/version.h"
 #include "job/init/init.h"
 
 /* From linux/close_range.h, which clashes with glibc's unistd.h on some releases. */
@@ -261,12 +262,13 @@ static void randomise_first_pid(void)
 	close(fd);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	sigset_t set;
 	pid_t main_pid;
 	int tty, r;
 
+	version_exit_if_asked(argc, argv);
 	sigfillset(&set);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	(void)setsid();

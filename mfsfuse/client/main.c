@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/err.h"
 #include "common/log.h"
+#include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/shared_pages.h"
@@ -342,6 +343,8 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		return ARGP_ERR_UNKNOWN;
 	}
 }
+
+const char *argp_program_version = "mosix-mfs " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/config/settings.h"
+#include "common/version.h"
 #include "common/word_list.h"
 #include "mfsfuse/mount/dead_mounts.h"
 
@@ -188,6 +189,7 @@ int main(int argc, char **argv)
 	struct request rq = {0};
 	int c;
 
+	version_exit_if_asked(argc, argv);
 	if (argc == 2 && strcmp(argv[1], "--again") == 0) {
 		mount_dead_each(mount_again);
 		return 0;

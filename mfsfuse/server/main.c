@@ -23,6 +23,7 @@
 #include "common/log.h"
 #include "common/mfs_events.h"
 #include "common/net/preamble.h"
+#include "common/version.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/daemon_requests.h"
@@ -350,6 +351,8 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		return ARGP_ERR_UNKNOWN;
 	}
 }
+
+const char *argp_program_version = "mosix-mfsd " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {

@@ -11,6 +11,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/version.h"
 #include "relay/gateway/gateway.h"
 
 #define CONFIG_FD 3
@@ -68,6 +69,8 @@ static int apply_config(struct err *e)
 		r = device_prepare(pool, e);
 	return r < 0 ? r : conntrack_clean(m, pool, e);
 }
+
+const char *argp_program_version = "mosix-gateway " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {

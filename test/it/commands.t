@@ -31,6 +31,18 @@ all_have_help() {
 }
 try "every command has help" all_have_help
 
+all_have_version() {
+	local version programs program
+	version=$(sed -n "s/^  version: '\(.*\)',$/\1/p" "$test_dir/../../meson.build")
+	programs=$(lab sh n1 find /usr/bin /usr/sbin /usr/libexec/mosix -type f -executable ! -name '*.so' \
+		'(' -name 'mosix*' -o -name mount.mfs ')')
+	assert_match "$programs" /usr/libexec/mosix/mosix-guest
+	for program in $programs; do
+		assert_eq "$(on_n1 "$program" --version)" "${program##*/} $version"
+	done
+}
+try "every program prints the version of the project" all_have_version
+
 usage_errors() {
 	says 2 "no command 'frob'.*mosixctl help" mosixctl frob
 	says 2 "does not know the option '--frob'" mosixctl ps --frob

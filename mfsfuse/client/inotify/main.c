@@ -13,6 +13,7 @@
 #include <linux/securebits.h>
 
 #include "common/clock.h"
+#include "common/version.h"
 #include "mfsfuse/client/inotify/scan_and_replay.h"
 
 #define SCAN_MS 1000
@@ -38,6 +39,7 @@ int main(int argc, char **argv)
 	struct pollfd p = {.fd = 0, .events = POLLIN};
 	int64_t begin, end, next = 0;
 
+	version_exit_if_asked(argc, argv);
 	if (argc != 2)
 		return EXIT_FAILURE;
 	/* Keep the capabilities when switching to the replay user. */
