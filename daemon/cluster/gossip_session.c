@@ -100,13 +100,6 @@ static struct peer_session *peer_session_get(struct sessions *s, uint32_t node)
 	return p;
 }
 
-bool sessions_is_known(const struct sessions *s, uint32_t node)
-{
-	const struct peer_session *p = peer_session_find(s, node);
-
-	return p && p->session;
-}
-
 bool sessions_is_own(const struct sessions *s, uint64_t session)
 {
 	return session == s->session;

@@ -73,7 +73,5 @@ void sessions_open(struct sessions *s, int64_t now_ms, const uint8_t *in, size_t
 /* Builds the hello that sessions_open() asked for. Returns its length or a negative errno. */
 int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *out);
 bool sessions_is_own(const struct sessions *s, uint64_t session);
-/* Returns true if the session of @node is known. */
-bool sessions_is_known(const struct sessions *s, uint32_t node);
 
 #endif

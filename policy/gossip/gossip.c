@@ -190,11 +190,6 @@ uint32_t gossip_alive(const struct gossip *g)
 	return g->members.alive + 1;
 }
 
-uint32_t gossip_members(const struct gossip *g)
-{
-	return g->members.count + 1;
-}
-
 uint32_t gossip_incarnation(const struct gossip *g)
 {
 	return g->own.incarnation;

@@ -149,8 +149,7 @@ void gossip_leave(struct gossip *g, int64_t now_ms);
  * leaves.
  */
 enum gossip_state gossip_state(const struct gossip *g, uint32_t node, uint32_t *ret_incarnation);
-uint32_t gossip_alive(const struct gossip *g);   /* alive or suspect, this node included */
-uint32_t gossip_members(const struct gossip *g); /* in any state, this node included */
+uint32_t gossip_alive(const struct gossip *g); /* alive or suspect, this node included */
 uint32_t gossip_incarnation(const struct gossip *g);
 /*
  * Returns the local health, from 0 (this node hears and answers well) to 8. Timeouts are multiplied

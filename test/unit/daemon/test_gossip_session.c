@@ -97,10 +97,13 @@ static void test_handshake(void **state)
 static void test_seed(void **state)
 {
 	struct sessions *a = new_sessions(1), *b = new_sessions(2);
+	struct mail m;
 
 	handshake(a, 0, b);
-	assert_true(sessions_is_known(a, 2));
-	assert_true(sessions_is_known(b, 1));
+	m = seal_mail(a, 2, "by number");
+	assert_int_equal(open_mail(b, &m).verdict, SESSION_TAKE);
+	m = seal_mail(b, 1, "and back");
+	assert_int_equal(open_mail(a, &m).verdict, SESSION_TAKE);
 	sessions_free(a);
 	sessions_free(b);
 }
@@ -145,7 +148,6 @@ static void test_restarts(void **state)
 
 	b2 = new_sessions(2);
 	assert_int_equal(open_mail(b2, &old).verdict, SESSION_STRANGER);
-	assert_false(sessions_is_known(b2, 1));
 	/* A learns the new session from a fresh hello, not from the recorded one. */
 	m = seal_mail(a, 2, "to the new one");
 	o = open_mail(b2, &m);
@@ -154,6 +156,8 @@ static void test_restarts(void **state)
 	assert_int_equal(open_mail(a, &welcome).verdict, SESSION_DROP);
 	o = open_mail(a, &welcome_again);
 	assert_int_equal(o.verdict, SESSION_KNOWN);
+	/* The new B asks for a hello: A's datagrams have not taught it A's session. */
+	assert_true(o.hello);
 	assert_int_equal(open_mail(a, &welcome).verdict, SESSION_DROP);
 	m = hello(a, &o);
 	assert_int_equal(open_mail(b2, &m).verdict, SESSION_KNOWN);

@@ -3,8 +3,15 @@
 #include <malloc.h>
 #include <math.h>
 
+#include "policy/gossip/gossip_priv.h"
 #include "test/unit/harness.h"
 #include "test/unit/policy/gossip_world.h"
+
+/* Counts the members in any state, @g's own node included. */
+static uint32_t count_members(const struct gossip *g)
+{
+	return g->members.count + 1;
+}
 
 static struct world *cluster(uint32_t count, uint64_t seed)
 {
@@ -212,7 +219,7 @@ static void test_join(void **state)
 		world_run(w, 300);
 	}
 	assert_in_range(world_settle(w, 60000), 0, 10000);
-	assert_int_equal(gossip_members(w->nodes[40].g), 40);
+	assert_int_equal(count_members(w->nodes[40].g), 40);
 	assert_int_equal(w->died, 0);
 	world_free(w);
 }
@@ -288,11 +295,11 @@ static void test_tombstones(void **state)
 	for (uint32_t i = 11; i <= 20; i++)
 		world_kill(w, i);
 	world_run(w, 60000);
-	assert_int_equal(gossip_members(w->nodes[1].g), 20);
+	assert_int_equal(count_members(w->nodes[1].g), 20);
 	world_run(w, 700 * 1000);
-	assert_int_equal(gossip_members(w->nodes[1].g), 11);
+	assert_int_equal(count_members(w->nodes[1].g), 11);
 	assert_int_equal(gossip_state(w->nodes[1].g, 20, NULL), GOSSIP_DEAD);
-	assert_int_equal(gossip_members(w->nodes[2].g), 10);
+	assert_int_equal(count_members(w->nodes[2].g), 10);
 	world_free(w);
 }
 
