@@ -22,7 +22,7 @@ processes.
 *status* [*-j*]
 	Show the state of this node: its daemon, kernel, load, memory and number of jobs.
 
-*nodes* [*-jA*] [*-w* [_SECONDS_]]
+*nodes* [*-jlA*] [*-w* [_SECONDS_]]
 	List the nodes of the cluster. An asterisk marks this node.
 
 	STATE is alive, suspect (the node does not answer), dead, left (it left in an orderly way),
@@ -33,7 +33,9 @@ processes.
 
 	VERSION is the version of the node's running *mosixd*, or "-" if it is not known yet. For a
 	node that is down, it is the last known one. Without a link to the node, a new version
-	appears a few seconds after the upgrade. Release 0.2.0 calls itself 0.1.0.
+	appears a few seconds after the upgrade. Release 0.2.0 calls itself 0.1.0. This column
+	appears on a terminal, or with *-l*. Without it, NOTES names each version that differs from
+	this node's.
 
 	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
 	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
@@ -309,7 +311,7 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	*nodes*, *top*, *mon*: use only ASCII characters, whatever the locale.
 
 *-l*, *--long*
-	*ps*: show more columns.
+	*nodes*, *ps*: show more columns.
 
 *-o*, *--fields* _FIELDS_
 	*ps*, *top*: show these columns.

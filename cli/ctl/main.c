@@ -16,7 +16,7 @@ const struct subcommand ctl_subcommands[] = {
 	GROUP("Show the cluster"),
 	{"status", ctl_status, "j", "", "show this node's daemon, load and jobs",
 	 "Shows this node's daemon, load, memory and number of jobs.", NULL},
-	{"nodes", ctl_nodes, "jwA", "[SECONDS]", "list the nodes of the cluster",
+	{"nodes", ctl_nodes, "jlwA", "[SECONDS]", "list the nodes of the cluster",
 	 "Lists the nodes of the cluster; an asterisk marks this node. A load of 1.00\n"
 	 "means one busy process on each CPU of a standard machine.\n"
 	 "With --watch, SECONDS is the time between updates.",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/human.h"
+#include "cli/node_list.h"
 #include "cli/table.h"
 #include "common/array.h"
 #include "policy/balance/facts.h"
@@ -141,9 +142,6 @@ static void add_count(struct table *t, const Mosix__NodeRow *row, uint32_t count
 
 static void add_node(struct table *t, const Mosix__NodeRow *row)
 {
-	const char *version = node_version_of(row);
-	char notes[256];
-
 	table_add(t, "%u", row->node);
 	table_add(t, "%s%s", row->name ? row->name : "", row->self ? "*" : "");
 	table_add(t, "%s", row->address ? row->address : "");
@@ -155,8 +153,21 @@ static void add_node(struct table *t, const Mosix__NodeRow *row)
 		table_add(t, "%u.%u s", row->age_ms / 1000, row->age_ms % 1000 / 100);
 	else
 		table_add(t, "-");
-	table_add(t, "%s", version ? version : "-");
-	table_add(t, "%s", node_notes(row, notes, sizeof(notes)));
+}
+
+/* Without a column for it, a version that differs from @own is a note. */
+static void add_notes(struct table *t, const Mosix__NodeRow *row, bool has_column, const char *own)
+{
+	const char *version = node_version_of(row);
+	char notes[256];
+
+	node_notes(row, notes, sizeof(notes));
+	if (has_column)
+		table_add(t, "%s", version ? version : "-");
+	if (!has_column && version && own && strcmp(version, own) != 0)
+		table_add(t, "%s%sversion %s", notes, *notes ? "; " : "", version);
+	else
+		table_add(t, "%s", notes);
 }
 
 static bool has_mixed_versions(const Mosix__Reply *nodes)
@@ -181,14 +192,20 @@ const char *const *node_spare_columns(const Mosix__Reply *nodes)
 	return has_mixed_versions(nodes) ? spare + 1 : spare;
 }
 
-struct table *node_table(const Mosix__Reply *nodes)
+struct table *node_table(const Mosix__Reply *nodes, bool version_column)
 {
-	static const char *const columns[] = {">NODE",   "NAME",  "ADDRESS", "STATE",   ">LOAD",
-					      ">SPEED",  ">CPUS", ">MEMORY", ">FREE",   ">JOBS",
-					      ">GUESTS", ">AGE",  "VERSION", "\nNOTES", NULL};
-	struct table *t = table_new(columns);
+#define FIGURES                                                                              \
+	">NODE", "NAME", "ADDRESS", "STATE", ">LOAD", ">SPEED", ">CPUS", ">MEMORY", ">FREE", \
+		">JOBS", ">GUESTS", ">AGE"
+	static const char *const with[] = {FIGURES, "VERSION", "\nNOTES", NULL};
+	static const char *const without[] = {FIGURES, "\nNOTES", NULL};
+	struct table *t = table_new(version_column ? with : without);
+	const Mosix__NodeRow *self = node_find_self(nodes);
+	const char *own = self ? node_version_of(self) : NULL;
 
-	for (size_t i = 0; t && i < nodes->n_nodes; i++)
+	for (size_t i = 0; t && i < nodes->n_nodes; i++) {
 		add_node(t, nodes->nodes[i]);
+		add_notes(t, nodes->nodes[i], version_column, own);
+	}
 	return t;
 }

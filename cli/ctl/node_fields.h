@@ -33,7 +33,7 @@ uint64_t node_memory(const Mosix__NodeRow *row);
 const char *node_short_state(const Mosix__NodeRow *row);
 
 /* Returns a table of all @nodes, or NULL when out of memory. */
-struct table *node_table(const Mosix__Reply *nodes);
+struct table *node_table(const Mosix__Reply *nodes, bool version_column);
 /*
  * Returns the columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. The
  * versions go first if they are all the same, and otherwise stay.

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/ctl.h"
@@ -114,7 +115,8 @@ static int print_nodes(struct ctl *ctl)
 		return r;
 	if (ctl->json)
 		return ctl_json_print(nodes_json(m));
-	t = node_table(m);
+	/* Scripts rely on the columns of release 0.1.0. */
+	t = node_table(m, ctl->wide || isatty(STDOUT_FILENO));
 	return print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
 }
 

@@ -225,7 +225,7 @@ static int draw_status(struct mon *m, struct grid *g, unsigned int end,
 
 	shown.n_nodes = count;
 	shown.nodes = (Mosix__NodeRow **)rows;
-	t = node_table(&shown);
+	t = node_table(&shown, true);
 	if (t)
 		grid_fit(g, t, node_spare_columns(&shown), NODE_NOTES_ROOM, &m->table);
 	m->table.selected = count ? (int)mon_selected(m, rows, count) : -1;

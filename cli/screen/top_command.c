@@ -84,7 +84,7 @@ static struct table *make_table(const struct top *t)
 	struct err e;
 
 	if (t->nodes)
-		return t->live.nodes ? node_table(t->live.nodes) : NULL;
+		return t->live.nodes ? node_table(t->live.nodes, true) : NULL;
 	if (!jobs)
 		return NULL;
 	(void)job_rows_sort(jobs->jobs, jobs->n_jobs, t->sort, &e);

@@ -563,7 +563,7 @@ try "an automatic move waits for its link too" automatic_move_waits
 
 # version_at NODE OTHER: prints the version of OTHER in the table of NODE
 version_at() {
-	lab sh -x "$1" mosixctl nodes | awk -v name="$2" '
+	lab sh -x "$1" mosixctl nodes -l | awk -v name="$2" '
 		NR == 1 { column = index($0, "VERSION") }
 		$2 == name { $0 = substr($0, column); print $1 }'
 }

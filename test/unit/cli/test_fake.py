@@ -165,11 +165,11 @@ def columns_of_nodes():
         c.run(CTL, "block", "n3")
         lines = c.run(CTL, "nodes").stdout.splitlines()
         assert lines[0].split() == ("NODE NAME ADDRESS STATE LOAD SPEED CPUS MEMORY FREE JOBS GUESTS AGE "
-                                    "VERSION NOTES").split()
+                                    "NOTES").split()
         rows = [line.split() for line in lines[1:]]
         assert rows[0][:7] == ["1", "n1*", "10.0.0.2", "alive", "2.00", "0.50", "1"], rows[0]
         assert [r[3] for r in rows].count("dead") == 1 and rows[6][3] == "dead" and rows[10][3] == "suspect"
-        assert rows[6][4:] == ["-"] * 7 + ["0.6", "s", "-"], rows[6]
+        assert rows[6][4:-2] == ["-"] * 7, rows[6]
         assert lines[2].endswith("draining") and lines[3].endswith("no guests"), lines
         nodes = json.loads(c.run(CTL, "nodes", "--json").stdout)["nodes"]
         assert nodes[1]["flags"] == ["draining"] and nodes[1]["age_ms"] == 100 and nodes[1]["speed"] == 10000
@@ -181,6 +181,8 @@ def versions_of_nodes():
     """The table and JSON show each node's version, which cannot drive the terminal."""
     with Cluster(FAKE, 3, 1, "mixed") as c:
         lines = c.run(CTL, "nodes").stdout.splitlines()
+        assert [line.partition("version ")[2] for line in lines[1:]] == ["", "0.1.0", "0.4?[2J"], lines
+        lines = c.run(CTL, "nodes", "-l").stdout.splitlines()
         column = lines[0].index("VERSION")
         assert [line[column:].split()[0] for line in lines[1:]] == ["0.3.0", "0.1.0", "0.4?[2J"], lines
         nodes = json.loads(c.run(CTL, "nodes", "--json").stdout)["nodes"]
