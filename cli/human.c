@@ -30,8 +30,8 @@ static void format_two_units(struct human *h, uint64_t v, uint64_t per, const ch
 			     const char *small)
 {
 	if (v % per)
-		snprintf(h->s, sizeof(h->s), "%" PRIu64 " %s %" PRIu64 " %s", v / per, big, v % per,
-			 small);
+		snprintf(h->s, sizeof(h->s), "%" PRIu64 " %s %u %s", v / per, big,
+			 (unsigned int)(v % per), small);
 	else
 		snprintf(h->s, sizeof(h->s), "%" PRIu64 " %s", v / per, big);
 }
