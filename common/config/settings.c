@@ -17,6 +17,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
+#include "common/config/ini.h"
 #include "common/config/quantity.h"
 #include "common/config/text_file.h"
 #include "common/mount_point.h"
@@ -428,11 +429,6 @@ static int set_value(struct reader *r, const char *name, const char *value)
 	return unknown_key(r, name);
 }
 
-static bool is_comment(const char *p)
-{
-	return *p == '#' || *p == ';';
-}
-
 /*
  * Strips the quotes around a value and the comment after it. Returns NULL if other text follows the
  * closing quote.
@@ -444,10 +440,10 @@ static char *bare_value(char *value)
 	if (end) {
 		rest = end + 1 + strspn(end + 1, " ");
 		*end = '\0';
-		return *rest && !is_comment(rest) ? NULL : value + 1;
+		return *rest && !ini_is_comment(rest) ? NULL : value + 1;
 	}
 	for (char *p = value; *p; p++) {
-		if (is_comment(p) && (p == value || p[-1] == ' ')) {
+		if (ini_is_comment(p) && (p == value || p[-1] == ' ')) {
 			*p = '\0';
 			break;
 		}
@@ -455,16 +451,11 @@ static char *bare_value(char *value)
 	return text_trim(value);
 }
 
-static int start_section(struct reader *r, char *line)
+static int start_section(struct reader *r, const char *name, const char *rest)
 {
-	char *end = strchr(line, ']'), *name, *rest, list[256];
+	char list[256];
 
-	if (!end)
-		return conf_fail(r, "neither [section] nor key = value: the ] is missing");
-	*end = '\0';
-	name = text_trim(line + 1);
-	rest = text_trim(end + 1);
-	if (*rest && !is_comment(rest))
+	if (*rest && !ini_is_comment(rest))
 		return conf_fail(
 			r, "unexpected text after the section: %s (give it a line of its own)",
 			rest);
@@ -478,23 +469,23 @@ static int start_section(struct reader *r, char *line)
 	return 0;
 }
 
-static int read_line(struct reader *r, char *line)
+static int read_line(struct reader *r, char *text)
 {
-	char *equals, *value;
+	const struct ini_line line = ini_split(text);
+	const char *value;
 
-	line = text_trim(line);
-	if (!*line || is_comment(line))
+	if (line.kind == INI_NOTHING)
 		return 0;
-	if (*line == '[')
-		return start_section(r, line);
-	equals = strpbrk(line, "=:");
-	if (!equals)
-		return conf_fail(r, "neither [section] nor key = value: %s", line);
-	*equals = '\0';
-	value = bare_value(text_trim(equals + 1));
+	if (line.kind == INI_OPEN_SECTION)
+		return conf_fail(r, "neither [section] nor key = value: the ] is missing");
+	if (line.kind == INI_NO_VALUE)
+		return conf_fail(r, "neither [section] nor key = value: %s", line.name);
+	if (line.kind == INI_SECTION)
+		return start_section(r, line.name, text_trim(line.rest));
+	value = bare_value(text_trim(line.rest));
 	if (!value)
 		return conf_fail(r, "unexpected text after the quotes: begin a comment with #");
-	return set_value(r, text_trim(line), value);
+	return set_value(r, line.name, value);
 }
 
 void conf_init(struct conf *c)
