@@ -5,7 +5,6 @@ configure_file(input: 'version.h.in', output: 'version.h',
   configuration: {'version': meson.project_version()})
 
 dep_gcrypt = dependency('libgcrypt').as_system()
-dep_inih = dependency('inih').as_system()
 dep_nl = dependency('libnl-3.0').as_system()
 
 lib_common = static_library('common',
@@ -51,12 +50,12 @@ lib_common = static_library('common',
   'user_count.c',
   'system/wait_status.c',
   include_directories: root_inc,
-  dependencies: [dep_proto, dep_inih, dep_nl],
+  dependencies: [dep_proto, dep_nl],
 )
 dep_common = declare_dependency(
   link_with: lib_common,
   include_directories: root_inc,
-  dependencies: [dep_proto, dep_inih, dep_nl],
+  dependencies: [dep_proto, dep_nl],
 )
 
 lib_tls = static_library('common-tls',

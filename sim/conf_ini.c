@@ -2,21 +2,21 @@
 /* Reads the scenario files of mosix-sim, and its presets, which have the same INI format. */
 #include "sim/conf.h"
 
+#include <ctype.h>
 #include <errno.h>
-#include <ini.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/config/ini.h"
 #include "common/config/text_file.h"
 
 #define FILE_SIZE_MAX (64 << 10)
-#define LINE_MAX_INI 199 /* inih splits longer lines */
 
 struct reader {
 	struct sim_conf conf;
-	struct err err;
-	bool failed;
+	const char *section;
+	const struct conf_key *key; /* the last one in this section, or NULL */
 };
 
 static const struct conf_key *find_key(const char *section, const char *name)
@@ -27,48 +27,54 @@ static const struct conf_key *find_key(const char *section, const char *name)
 	return NULL;
 }
 
-static int on_value(void *user, const char *section, const char *name, const char *value)
+/* Unlike in mosixd.conf, quotes and '#' belong to the value, which may name a file. */
+static int set_value(struct reader *r, char *value, struct err *e)
 {
-	struct reader *r = user;
-	const struct conf_key *k = find_key(section, name);
+	char *comment = strstr(value, " ;");
 
-	if (r->failed)
-		return 0;
-	if (k && !sim_conf_set(&r->conf, k, value, &r->err))
-		return 1;
-	if (!k)
-		err_set(&r->err, 0, "unknown key \"%s\" in [%s]", name, section);
-	r->failed = true;
-	return 0;
+	if (comment)
+		*comment = '\0';
+	return sim_conf_set(&r->conf, r->key, text_trim(value), e);
 }
 
-static unsigned int find_long_line(const char *text)
+static int read_line(struct reader *r, char *text, struct err *e)
 {
-	unsigned int line = 1;
+	const char *first = text + strspn(text, " ");
+	struct ini_line line;
 
-	for (const char *p = text; *p; line++) {
-		size_t n = strcspn(p, "\n");
-
-		if (n > LINE_MAX_INI)
-			return line;
-		p += n + (p[n] == '\n');
+	/* An indented line gives the key above it another value. */
+	if (r->key && first > text && *first && !ini_is_comment(first))
+		return set_value(r, text, e);
+	line = ini_split(text);
+	if (line.kind == INI_NOTHING)
+		return 0;
+	if (line.kind == INI_SECTION) {
+		r->section = line.name;
+		r->key = NULL;
+		return 0;
 	}
-	return 0;
+	if (line.kind != INI_VALUE)
+		return err_set(e, -EINVAL, "expected [section] or name = value");
+	r->key = find_key(r->section, line.name);
+	if (!r->key)
+		return err_set(e, -EINVAL, "unknown key \"%s\" in [%s]", line.name, r->section);
+	return set_value(r, line.rest, e);
 }
 
 int sim_conf_text(struct sim_conf *c, const char *name, const char *text, struct err *e)
 {
-	struct reader r = {.conf = *c};
-	int line = (int)find_long_line(text);
+	_cleanup_free_ char *copy = strdup(text);
+	struct reader r = {.conf = *c, .section = ""};
+	char *rest = copy;
 
-	if (line)
-		return err_set(e, -EINVAL, "%s:%d: the line is too long", name, line);
-	line = ini_parse_string(text, on_value, &r);
-	if (line < 0)
+	if (!copy)
 		return err_set(e, -ENOMEM, "%s: out of memory", name);
-	if (line > 0)
-		return err_set(e, -EINVAL, "%s:%d: %s", name, line,
-			       r.failed ? r.err.text : "expected [section] or name = value");
+	for (char *p = copy; *p; p++)
+		if (*p != '\n' && isspace((unsigned char)*p))
+			*p = ' ';
+	for (unsigned int line = 1; rest; line++)
+		if (read_line(&r, strsep(&rest, "\n"), e) < 0)
+			return err_wrap(e, -EINVAL, "%s:%u", name, line);
 	*c = r.conf;
 	return 0;
 }

@@ -289,6 +289,29 @@ static void test_bad_scenarios(void **state)
 	}
 }
 
+static void test_spellings_of_scenarios(void **state)
+{
+	static const char text[] = "# a comment\n"
+				   "[unused]\n"
+				   "[cluster] any text\n"
+				   "  nodes: 3 ; an indented first key\n"
+				   "nodes=4\n"
+				   "\f\n"
+				   "  ; an indented comment\n"
+				   "  5 ; another value\n"
+				   "[jobs]\n"
+				   "trace = \"a\" #1;2 ;3";
+	struct sim_conf c;
+	struct err e;
+
+	sim_conf_init(&c);
+	assert_int_equal(sim_conf_text(&c, "file", text, &e), 0);
+	assert_int_equal(c.nodes, 5);
+	assert_string_equal(c.trace, "\"a\" #1;2");
+	assert_int_equal(sim_conf_text(&c, "file", "[run]\n\nnodes = 3\n[", &e), -EINVAL);
+	assert_string_equal(e.text, "file:3: unknown key \"nodes\" in [run]");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -296,7 +319,7 @@ int main(void)
 		cmocka_unit_test(test_by_hand),       cmocka_unit_test(test_means),
 		cmocka_unit_test(test_bad_dists),     cmocka_unit_test(test_determinism),
 		cmocka_unit_test(test_trace_files),   cmocka_unit_test(test_bad_traces),
-		cmocka_unit_test(test_bad_scenarios),
+		cmocka_unit_test(test_bad_scenarios), cmocka_unit_test(test_spellings_of_scenarios),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
