@@ -3,6 +3,9 @@
  * Implements TLS streams for bulk traffic (stream.h). GnuTLS makes the handshake, and hands over
  * its secrets as it would to kernel TLS. From then on the cipher (tls_record.h) works directly
  * between the caller's buffer and a batch of records, which one system call reads or writes.
+ *
+ * Use these streams only for bulk data. They halve its CPU time, at the price of a record layer of
+ * our own and a second crypto library. Remove them when GnuTLS or kernel TLS comes close.
  */
 #include <fcntl.h>
 #include <string.h>
@@ -62,7 +65,10 @@ static int bulk_handshake(struct stream *s)
 
 	if (r != 0 || !b->handshake)
 		return r;
-	if (t->count != 2 || tls_key_init(&b->in.key, b->server ? t->client : t->server) < 0 ||
+	/* This is no assertion, because the peer has its say in the handshake. */
+	if (!stream_tls_can_hand_over(b->handshake))
+		return -EPROTO;
+	if (tls_key_init(&b->in.key, b->server ? t->client : t->server) < 0 ||
 	    tls_key_init(&b->out.key, b->server ? t->server : t->client) < 0)
 		return -EIO;
 	explicit_bzero(&b->secrets, sizeof(b->secrets));

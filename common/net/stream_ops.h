@@ -48,5 +48,11 @@ struct tls_secrets {
  * of both directions to @to, and sends nothing when it is freed.
  */
 void stream_tls_export_secrets(struct stream *s, struct tls_secrets *to);
+/*
+ * True if tls_record.h can continue that stream after its handshake: both secrets are there, the
+ * connection has the version and the cipher that tls_record.h implements, and GnuTLS has neither
+ * sent nor received a record under those secrets.
+ */
+bool stream_tls_can_hand_over(const struct stream *s);
 
 #endif

@@ -3,6 +3,7 @@
  * Implements TLS streams (stream.h) with GnuTLS: TLS 1.3 with a pre-shared key and forward secrecy,
  * without certificates.
  */
+#include <assert.h>
 #include <errno.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
@@ -322,4 +323,25 @@ void stream_tls_export_secrets(struct stream *s, struct tls_secrets *to)
 
 	t->exported = to;
 	gnutls_session_set_keylog_function(t->session, export_secret);
+}
+
+/* Our records count from 0. If GnuTLS had used that number, they would repeat its nonce. */
+static bool is_key_unused(gnutls_session_t session, bool for_reading)
+{
+	static const uint8_t zero[8];
+	uint8_t records[sizeof(zero)];
+
+	return gnutls_record_get_state(session, for_reading, NULL, NULL, NULL, records) == 0 &&
+	       memcmp(records, zero, sizeof(zero)) == 0;
+}
+
+bool stream_tls_can_hand_over(const struct stream *s)
+{
+	const struct tls *t = s->tls;
+
+	assert(t->ready && t->exported);
+	return t->exported->count == 2 &&
+	       gnutls_protocol_get_version(t->session) == GNUTLS_TLS1_3 &&
+	       gnutls_cipher_get(t->session) == GNUTLS_CIPHER_AES_128_GCM &&
+	       is_key_unused(t->session, false) && is_key_unused(t->session, true);
 }

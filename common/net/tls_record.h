@@ -3,6 +3,9 @@
  * Encrypts and decrypts the records of a TLS 1.3 connection with AES-128-GCM after its handshake
  * (RFC 8446, sections 5.2, 5.3, 7.2 and 7.3). The cipher is libgcrypt's: it uses the CPU's vector
  * AES instructions, which GnuTLS 3.8 does not, and is then almost twice as fast.
+ *
+ * Only stream_bulk_tls.c may use this, and only for bulk data. Remove both when GnuTLS or kernel
+ * TLS comes close in speed.
  */
 #ifndef MOSIX_COMMON_NET_TLS_RECORD_H
 #define MOSIX_COMMON_NET_TLS_RECORD_H

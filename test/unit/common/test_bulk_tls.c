@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests a bulk TLS stream against GnuTLS itself, which pads records, changes keys and alerts. */
+#include <dlfcn.h>
 #include <gnutls/gnutls.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/net/stream.h"
-#include "common/net/tls_record.h"
+#include "common/net/stream_ops.h"
 #include "test/unit/harness.h"
 
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+ECDHE-PSK"
@@ -15,10 +15,26 @@ static uint8_t key[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 static struct stream *bulk;
 static gnutls_session_t peer;
 static gnutls_psk_client_credentials_t credentials;
+static uint8_t extra_records;
 
-static int connect_ends(void **state)
+/* Lets GnuTLS seem to have sent records of its own, as a later version might. */
+int gnutls_record_get_state(gnutls_session_t session, unsigned int reading, gnutls_datum_t *mac_key,
+			    gnutls_datum_t *iv, gnutls_datum_t *cipher_key,
+			    unsigned char records[8])
 {
-	int fds[2], ours = 1, theirs = 1;
+	__typeof__(gnutls_record_get_state) *real;
+	int r;
+
+	*(void **)&real = dlsym(RTLD_NEXT, __func__);
+	r = real(session, reading, mac_key, iv, cipher_key, records);
+	records[7] += reading ? 0 : extra_records;
+	return r;
+}
+
+/* Ends when the peer has sent its last message, which the stream has yet to read. */
+static void begin_handshake(void)
+{
+	int fds[2], theirs = 1;
 
 	test_socketpair(fds);
 	assert_int_equal(fd_set_nonblock(fds[1], true), 0);
@@ -35,6 +51,13 @@ static int connect_ends(void **state)
 	for (int i = 0; i < 100 && (theirs = gnutls_handshake(peer)); i++)
 		assert_true(stream_handshake(bulk) > 0);
 	assert_int_equal(theirs, 0);
+}
+
+static int connect_ends(void **state)
+{
+	int ours;
+
+	begin_handshake();
 	/* This record already waits while the stream's handshake reads the peer's last message. */
 	assert_int_equal(gnutls_record_send(peer, "!", 1), 1);
 	assert_int_equal(stream_handshake(bulk), 0);
@@ -177,6 +200,41 @@ static void test_oversized_record(void **state)
 	assert_int_equal(try_read(), -EPROTO);
 }
 
+static void test_the_handshake_fails_on_a_used_key(void **state)
+{
+	begin_handshake();
+	extra_records = 1;
+	assert_int_equal(stream_handshake(bulk), -EPROTO);
+	assert_int_equal(stream_handshake(bulk), -EPROTO);
+	assert_int_equal(stream_write(bulk, "x", 1), -ENOTCONN);
+	extra_records = 0;
+}
+
+static void test_a_key_that_gnutls_has_used_is_not_handed_over(void **state)
+{
+	struct tls_secrets secrets[2] = {0};
+	struct stream *ends[2];
+	int fds[2], unfinished = 1;
+	char byte;
+
+	test_socketpair(fds);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(stream_new_tls(&ends[i], fds[i], i, "relay", key), 0);
+		stream_tls_export_secrets(ends[i], &secrets[i]);
+	}
+	for (int i = 0; i < 100 && unfinished; i++)
+		unfinished = stream_handshake(ends[0]) | stream_handshake(ends[1]);
+	assert_int_equal(unfinished, 0);
+	assert_true(stream_tls_can_hand_over(ends[0]));
+	assert_int_equal(stream_write(ends[0], "x", 1), 1);
+	assert_false(stream_tls_can_hand_over(ends[0]));
+	assert_true(stream_tls_can_hand_over(ends[1]));
+	assert_int_equal(stream_read(ends[1], &byte, 1), 1);
+	assert_false(stream_tls_can_hand_over(ends[1]));
+	stream_free(ends[0]);
+	stream_free(ends[1]);
+}
+
 #define WITH_PEER(test) cmocka_unit_test_setup_teardown(test, connect_ends, close_ends)
 
 int main(void)
@@ -189,6 +247,8 @@ int main(void)
 		WITH_PEER(test_record_in_pieces),
 		WITH_PEER(test_replay_ends_the_stream),
 		WITH_PEER(test_oversized_record),
+		cmocka_unit_test_teardown(test_the_handshake_fails_on_a_used_key, close_ends),
+		cmocka_unit_test(test_a_key_that_gnutls_has_used_is_not_handed_over),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
