@@ -44,7 +44,6 @@ struct demand {
 	/* Decaying sums over recent samples: of all processes, and of the new ones only. */
 	struct sum all, fresh;
 	struct sum born; /* of the processes that are new in this sample */
-	unsigned int looked;
 };
 
 struct demand *cpu_demand_new(const struct task_times_source *source,
@@ -83,7 +82,6 @@ void cpu_demand_begin(struct demand *d, int64_t now_ns)
 	d->before = d->now;
 	d->now = now_ns;
 	d->sample++;
-	d->looked = 0;
 	d->born = (struct sum){0};
 }
 
@@ -111,7 +109,6 @@ static void measure_process(struct demand *d, struct entry *e)
 {
 	struct times t;
 
-	d->looked++;
 	e->run = e->wait = 0;
 	if (task_times_read(d->source, e->pid, &t) < 0)
 		t = e->last;
@@ -249,9 +246,4 @@ uint32_t cpu_demand_end(struct demand *d, uint32_t used, uint32_t pressure)
 	if (sum < used + pressure)
 		sum = used + pressure;
 	return sum > UINT32_MAX ? UINT32_MAX : (uint32_t)sum;
-}
-
-unsigned int cpu_demand_measured_count(const struct demand *d)
-{
-	return d->looked;
 }

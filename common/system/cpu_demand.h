@@ -39,7 +39,5 @@ void cpu_demand_add_process(struct demand *d, pid_t pid);
  * time in which at least one of them waited, or 0 if unknown. All three are in 1/1000.
  */
 uint32_t cpu_demand_end(struct demand *d, uint32_t used, uint32_t pressure);
-/* Returns how many processes were measured in the last sample. */
-unsigned int cpu_demand_measured_count(const struct demand *d);
 
 #endif

@@ -2,6 +2,7 @@
 /* Tests the count of runnable tasks, on fake processes with given times and on real ones. */
 #include <pthread.h>
 #include <signal.h>
+#include <sys/inotify.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -120,27 +121,55 @@ static void test_reused(void **state)
 	world_free(&w);
 }
 
+/* Returns an inotify descriptor that reports each reading of the processes 1 … @count. */
+static int watch_reads(const struct world *w, int count)
+{
+	const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	char path[256];
+
+	for (int pid = 1; pid <= count; pid++) {
+		snprintf(path, sizeof(path), "%s/proc/%d/task/%d/schedstat", w->dir, pid, pid);
+		assert_true(inotify_add_watch(fd, path, IN_CLOSE_NOWRITE) >= 0);
+	}
+	return fd;
+}
+
+/* Returns the number of readings since the last call. */
+static unsigned int count_reads(int watch)
+{
+	struct inotify_event event;
+	unsigned int count = 0;
+
+	while (read(watch, &event, sizeof(event)) > 0)
+		count++;
+	return count;
+}
+
 /* Idle processes are sampled rarely, but all are sampled when one of them must be busy. */
 static void test_idle(void **state)
 {
 	unsigned int looked = 0;
 	struct world w;
+	int watch;
 
 	world_new(&w);
 	for (int pid = 1; pid <= 100; pid++)
 		set_task(&w, pid, pid, 10, 0);
 	for (int i = 0; i < 40; i++)
 		assert_int_equal(second(&w, 100, 0, 0), 0);
+	watch = watch_reads(&w, 100);
 	for (int i = 0; i < 16; i++) {
 		second(&w, 100, 0, 0);
-		looked += cpu_demand_measured_count(w.demand);
+		looked += count_reads(watch);
 	}
 	assert_in_range(looked, 50, 400);
 	set_task(&w, 77, 77, 1010, 0);
 	assert_in_range(second(&w, 100, 1000, 0), 900, 1200);
+	count_reads(watch);
 	set_task(&w, 77, 77, 1510, 500);
 	assert_in_range(second(&w, 100, 500, 500), 950, 1050);
-	assert_in_range(cpu_demand_measured_count(w.demand), 1, 40);
+	assert_in_range(count_reads(watch), 1, 40);
+	close(watch);
 	world_free(&w);
 }
 
