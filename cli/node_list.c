@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
+#include "common/number.h"
 
 #define NUMBER_MAX 65535u
 
@@ -17,23 +18,6 @@ struct list {
 	uint32_t *nodes;
 	size_t count;
 };
-
-/* Parses a decimal number up to NUMBER_MAX. *ret_end points just past it. */
-static bool parse_number(const char *text, uint32_t *ret, const char **ret_end)
-{
-	uint32_t v = 0;
-
-	if (*text < '0' || *text > '9')
-		return false;
-	for (; *text >= '0' && *text <= '9'; text++) {
-		v = 10 * v + (uint32_t)(*text - '0');
-		if (v > NUMBER_MAX)
-			return false;
-	}
-	*ret = v;
-	*ret_end = text;
-	return true;
-}
 
 const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes)
 {
@@ -45,18 +29,16 @@ const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes)
 
 const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text)
 {
-	const char *end = NULL;
-	uint32_t number = 0;
+	const int64_t number = number_parse(text, 1, NUMBER_MAX);
 	bool home = !strcasecmp(text, "home");
 
-	if (!parse_number(text, &number, &end) || *end)
-		number = 0;
 	for (size_t i = 0; nodes && i < nodes->n_nodes; i++) {
 		const Mosix__NodeRow *row = nodes->nodes[i];
 
-		if (number ? row->node == number
-			   : (home && row->self) || (row->name && !strcasecmp(row->name, text)) ||
-				     (row->address && !strcmp(row->address, text)))
+		if (number > 0
+			    ? row->node == number
+			    : (home && row->self) || (row->name && !strcasecmp(row->name, text)) ||
+				      (row->address && !strcmp(row->address, text)))
 			return row;
 	}
 	return NULL;
@@ -76,13 +58,13 @@ static int list_add(struct list *l, uint32_t node)
 /* Adds the range FIRST-LAST, including nodes that do not exist yet: they may join later. */
 static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text, struct err *e)
 {
-	uint32_t first, last;
-	const char *end;
+	const char *p = text;
+	uint64_t first, last;
 	size_t known = 0;
 	int r = 0;
 
-	if (!parse_number(text, &first, &end) || *end != '-' ||
-	    !parse_number(end + 1, &last, &end) || *end)
+	if (!number_take(&p, 10, &first) || *p++ != '-' || !number_take(&p, 10, &last) || *p ||
+	    first > NUMBER_MAX || last > NUMBER_MAX)
 		return err_set(e, -ENOENT,
 			       "there is no node '%.64s' in this cluster (see 'mosixctl nodes')",
 			       text);
@@ -97,7 +79,7 @@ static int add_range(struct list *l, const Mosix__Reply *nodes, const char *text
 			"there is no node within '%.64s' in this cluster (see 'mosixctl nodes')",
 			text);
 	/* Some people count from 0, but no node has that number. */
-	for (uint32_t n = first ? first : 1; n <= last && r == 0; n++)
+	for (uint32_t n = first ? (uint32_t)first : 1; n <= last && r == 0; n++)
 		r = list_add(l, n);
 	return r;
 }

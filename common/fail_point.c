@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 
 static int fail_point_path(const char *name, char *ret, size_t size)
 {
@@ -59,13 +60,9 @@ unsigned int fail_number(const char *name, unsigned int usual)
 {
 	char path[256];
 	_cleanup_free_ char *text = first_word(name, path, sizeof(path));
-	unsigned long number;
-	char *end;
+	const int64_t number = text ? number_parse(text, 0, UINT32_MAX) : -1;
 
-	if (!text || *text < '0' || *text > '9')
-		return usual;
-	number = strtoul(text, &end, 10);
-	return *end || number > UINT32_MAX ? usual : (unsigned int)number;
+	return number < 0 ? usual : (unsigned int)number;
 }
 
 int fail_point(const char *name)

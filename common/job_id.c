@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/number.h"
+
 struct jobid_text jobid_str(uint64_t job)
 {
 	struct jobid_text t;
@@ -18,17 +20,10 @@ struct jobid_text jobid_str(uint64_t job)
 /* Parses a decimal number from 1 to UINT32_MAX, without sign, spaces or leading zeros. */
 static int parse_part(const char **text, uint32_t *ret)
 {
-	const char *p = *text;
-	uint64_t v = 0;
+	uint64_t v;
 
-	if (*p < '1' || *p > '9')
+	if (**text == '0' || !number_take(text, 10, &v) || v > UINT32_MAX)
 		return -EINVAL;
-	for (; *p >= '0' && *p <= '9'; p++) {
-		v = v * 10 + (uint64_t)(*p - '0');
-		if (v > UINT32_MAX)
-			return -EINVAL;
-	}
-	*text = p;
 	*ret = (uint32_t)v;
 	return 0;
 }

@@ -59,6 +59,21 @@ static inline int64_t number_parse_lax(const char *text, int64_t min, int64_t ma
 	return number_parse(text + (*text == '+'), min, max);
 }
 
+/* Parses "FIRST-LAST", or one number that is both. Returns false unless FIRST <= LAST <= @max. */
+static inline bool number_parse_range(const char *text, uint64_t max, uint64_t *ret_first,
+				      uint64_t *ret_last)
+{
+	if (!number_take(&text, 10, ret_first))
+		return false;
+	*ret_last = *ret_first;
+	if (*text == '-') {
+		text++;
+		if (!number_take(&text, 10, ret_last))
+			return false;
+	}
+	return !*text && *ret_first <= *ret_last && *ret_last <= max;
+}
+
 /*
  * For text that the kernel wrote: returns the number in @base that follows the first @key in @text,
  * after any white space, and ignores the rest. @key "" means the start of @text. Returns 0 if there

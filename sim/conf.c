@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/number.h"
 #include "sim/policies/policy.h"
 
 static void *key_field(struct sim_conf *c, const struct conf_key *k)
@@ -49,13 +50,7 @@ static bool set_count(struct sim_conf *c, const struct conf_key *k, const char *
 
 static bool set_seed(struct sim_conf *c, const struct conf_key *k, const char *text)
 {
-	char *end;
-
-	if (*text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	c->seed = strtoull(text, &end, 10);
-	return !errno && !*end;
+	return number_take(&text, 10, &c->seed) && !*text;
 }
 
 /* Parses "A" or "A-B". */

@@ -247,6 +247,7 @@ static int read_followers(struct file_reader *r, uint32_t job, const char *p)
 		return -EINVAL;
 	for (p += 6; *p;) {
 		char *end;
+		/* Like sscanf() for the other fields, strtoul() allows any blanks and a sign. */
 		unsigned long next = strtoul(p, &end, 10);
 		int e = end == p ? -EINVAL : add_pair(r, job, next);
 

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/number.h"
 #include "common/version.h"
 
 /* Default number of jobs per processor: one computes while another waits for files. */
@@ -45,12 +46,9 @@ static const struct argp_option options[] = {
 static unsigned int parse_number(struct argp_state *state, const char *text, unsigned int min,
 				 unsigned int max)
 {
-	char *end;
-	unsigned long v;
+	const int64_t v = number_parse(text, min, max);
 
-	errno = 0;
-	v = strtoul(text, &end, 10);
-	if (*text < '0' || *text > '9' || *end || errno || v < min || v > max)
+	if (v < 0)
 		argp_error(state, "'%s' is not a number from %u to %u", text, min, max);
 	return (unsigned int)v;
 }

@@ -17,6 +17,7 @@
 #include "cli/run/deputy.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/number.h"
 #include "common/version.h"
 
 /*
@@ -84,7 +85,7 @@ static int set_nodes(struct deputy *d, const char *text)
 	if (!d->allowed.nodes)
 		return -ENOMEM;
 	while (d->allowed.count < n) {
-		d->allowed.nodes[d->allowed.count++] = (uint32_t)strtoul(text, NULL, 10);
+		d->allowed.nodes[d->allowed.count++] = (uint32_t)number_after(text, "", 10);
 		text += strcspn(text, ",") + 1;
 	}
 	return 0;

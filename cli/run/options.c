@@ -13,6 +13,7 @@
 #include "common/checkpoint_head.h"
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"
+#include "common/number.h"
 #include "common/version.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
@@ -97,10 +98,9 @@ static uint32_t parse_seconds(struct argp_state *state, const char *text)
 
 static uint32_t parse_keep(struct argp_state *state, const char *text)
 {
-	char *end;
-	const long n = strtol(text, &end, 10);
+	const int64_t n = number_parse_lax(text, 1, CHECKPOINT_KEEP_MAX);
 
-	if (*end || n < 1 || n > CHECKPOINT_KEEP_MAX)
+	if (n < 0)
 		argp_error(state, "--keep needs a number from 1 to %u, not '%s'",
 			   CHECKPOINT_KEEP_MAX, text);
 	return (uint32_t)n;
@@ -127,10 +127,9 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 
 static uint32_t parse_replicas(struct argp_state *state, const char *text)
 {
-	char *end;
-	const long n = strtol(text, &end, 10);
+	const int64_t n = number_parse_lax(text, 1, RUN_REPLICAS_MAX);
 
-	if (*end || n < 1 || n > RUN_REPLICAS_MAX)
+	if (n < 0)
 		argp_error(state, "--replicas needs a number from 1 to %d, not '%s'",
 			   RUN_REPLICAS_MAX, text);
 	return (uint32_t)n;

@@ -17,6 +17,7 @@
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 
 #define FILE_SIZE_MAX (256u << 10)
 #define NODE_LAST 65535u
@@ -153,14 +154,13 @@ static int exports_parse_path(const struct parser *p, char *path)
 
 static bool exports_parse_range(const char *text, uint32_t ret[2])
 {
-	char *end;
-	const unsigned long first = strtoul(text, &end, 10);
-	const unsigned long last =
-		*end == '-' && isdigit((unsigned char)end[1]) ? strtoul(end + 1, &end, 10) : first;
+	uint64_t first, last;
 
+	if (!number_parse_range(text, NODE_LAST, &first, &last) || !last)
+		return false;
 	ret[0] = first ? (uint32_t)first : 1;
 	ret[1] = (uint32_t)last;
-	return isdigit((unsigned char)*text) && !*end && last && first <= last && last <= NODE_LAST;
+	return true;
 }
 
 static int exports_parse_nodes(const struct parser *p, char *text, struct export *x)

@@ -15,6 +15,7 @@
 #include "common/config/hosts.h"
 #include "common/config/settings.h"
 #include "common/config/text_file.h"
+#include "common/number.h"
 #include "common/word_list.h"
 
 #define FILE_SIZE_MAX (16 << 20) /* 65535 lines of 250 bytes */
@@ -70,16 +71,9 @@ static char *next_word(char **text)
 
 static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret)
 {
-	uint64_t v = 0;
+	const int64_t v = number_parse(text, min, max);
 
-	if (!*text || strlen(text) > 10)
-		return -EINVAL;
-	for (; *text; text++) {
-		if (!isdigit((unsigned char)*text))
-			return -EINVAL;
-		v = v * 10 + (uint64_t)(*text - '0');
-	}
-	if (v < min || v > max)
+	if (v < 0 || strlen(text) > 10)
 		return -EINVAL;
 	*ret = (uint32_t)v;
 	return 0;

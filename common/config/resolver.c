@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/net/job_address.h"
+#include "common/number.h"
 
 #define KEYWORD "nameserver"
 #define DNS_PORT 53
@@ -38,7 +39,7 @@ static bool parse_server(const char *line, union socket_address *ret)
 	scope = strchr(word, '%');
 	if (scope) {
 		*scope++ = '\0';
-		ret->in6.sin6_scope_id = (uint32_t)strtoul(scope, NULL, 10);
+		ret->in6.sin6_scope_id = (uint32_t)number_after(scope, "", 10);
 		if (!ret->in6.sin6_scope_id)
 			ret->in6.sin6_scope_id = if_nametoindex(scope);
 	}

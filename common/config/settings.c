@@ -21,6 +21,7 @@
 #include "common/config/quantity.h"
 #include "common/config/text_file.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 
 #define FILE_SIZE_MAX (1 << 20)
 #define KEYS_MAX 32
@@ -61,17 +62,11 @@ static int conf_fail(const struct reader *r, const char *fmt, ...)
 /* Returns 1, or 0 if @text is not a decimal number from @min to @max. */
 static int parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *ret)
 {
-	char *end;
-	unsigned long v;
+	const int64_t v = number_parse(text, min, max);
 
-	if (*text < '0' || *text > '9')
-		return 0;
-	errno = 0;
-	v = strtoul(text, &end, 10);
-	if (errno || *end || v < min || v > max)
-		return 0;
-	*ret = (uint32_t)v;
-	return 1;
+	if (v >= 0)
+		*ret = (uint32_t)v;
+	return v >= 0;
 }
 
 /*

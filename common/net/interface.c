@@ -46,13 +46,13 @@ int net_setting_write(const char *name, const char *value)
 
 int net_setting_read(const char *name)
 {
-	_cleanup_free_ char *text = NULL;
 	char path[PATH_MAX];
+	uint64_t value;
 	int r;
 
 	snprintf(path, sizeof(path), "/proc/sys/net/%s", name);
-	r = file_read_at(AT_FDCWD, path, 64, &text, NULL);
-	return r < 0 ? r : (int)strtol(text, NULL, 10);
+	r = file_read_number(AT_FDCWD, path, 10, &value);
+	return r < 0 ? r : (int)value;
 }
 
 int tun_open(const char *name)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/number.h"
+
 /* fd6d:6f73:6978::/96, a unique local prefix (RFC 4193) that spells "mosix". */
 static const uint8_t prefix6[JOB_ADDRESS_PREFIX6 / 8] = {0xfd, 'm', 'o', 's', 'i', 'x'};
 
@@ -36,16 +38,16 @@ struct address_text job_address_text(uint32_t address, int family)
 bool pool_parse(const char *text, struct pool *ret)
 {
 	const char *slash = strchr(text, '/');
-	char address[INET_ADDRSTRLEN] = "", *end;
-	unsigned long prefix;
+	char address[INET_ADDRSTRLEN] = "";
+	int64_t prefix;
 	struct in_addr base;
 	struct pool p;
 
 	if (!slash || (size_t)(slash - text) >= sizeof(address))
 		return false;
 	memcpy(address, text, (size_t)(slash - text));
-	prefix = strtoul(slash + 1, &end, 10);
-	if (*end || prefix > 32 || inet_pton(AF_INET, address, &base) != 1)
+	prefix = number_parse_lax(slash + 1, 0, 32);
+	if (prefix < 0 || inet_pton(AF_INET, address, &base) != 1)
 		return false;
 	p = pool_of(ntohl(base.s_addr), (uint32_t)prefix);
 	if (!p.prefix || p.base != ntohl(base.s_addr))

@@ -10,34 +10,21 @@
 
 #include "common/net/flow.h"
 #include "common/net/message.h"
+#include "common/number.h"
 
 struct port_range {
 	uint32_t first, count;
 };
 
-static bool parse_port(const char *text, char **ret_end, uint32_t *ret)
-{
-	unsigned long v;
-
-	if (*text < '0' || *text > '9')
-		return false;
-	v = strtoul(text, ret_end, 10);
-	*ret = (uint32_t)v;
-	return v <= UINT16_MAX;
-}
-
+/* Port 0, which means any, cannot begin a range. */
 static bool parse_range(const char *text, struct port_range *ret)
 {
-	uint32_t last;
-	char *end;
+	uint64_t first, last;
 
-	if (!parse_port(text, &end, &ret->first))
+	if (!number_parse_range(text, UINT16_MAX, &first, &last) || (!first && strchr(text, '-')))
 		return false;
-	last = ret->first;
-	if (*end == '-' && (!ret->first || !parse_port(end + 1, &end, &last)))
-		return false;
-	ret->count = last - ret->first + 1;
-	return !*end && last >= ret->first;
+	*ret = (struct port_range){(uint32_t)first, (uint32_t)(last - first + 1)};
+	return true;
 }
 
 /* Cuts what follows the last @separator off @text and returns it, or returns NULL. */

@@ -10,6 +10,7 @@
 
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 
 #define MOUNTINFO_MAX (16u << 20)
 
@@ -43,7 +44,7 @@ static int parse_line(char *line, struct mountinfo *ret)
 		return -EINVAL;
 	mount_point_unescape(field[ROOT]);
 	mount_point_unescape(field[POINT]);
-	*ret = (struct mountinfo){strtoull(field[ID], NULL, 10),
+	*ret = (struct mountinfo){number_after(field[ID], "", 10),
 				  field[ROOT],
 				  field[POINT],
 				  field[OPTIONS],

@@ -16,6 +16,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 
 #define PROC_FILE_MAX (64 << 10)
 
@@ -135,19 +136,19 @@ int proc_fs_ids(pid_t pid, uid_t *ret_uid, gid_t *ret_gid)
 int proc_groups(pid_t pid, gid_t *ret, int max)
 {
 	_cleanup_free_ char *text = NULL;
-	char *p, *end;
-	int n, r = status_line(pid, "Groups", &text, &p);
+	char *line;
+	int n = 0, r = status_line(pid, "Groups", &text, &line);
+	uint64_t gid;
 
-	for (n = 0; r == 0; n++, p = end) {
-		unsigned long gid = strtoul(p, &end, 10);
-
-		if (end == p)
-			return n;
+	if (r < 0)
+		return r;
+	for (const char *p = line + strspn(line, "\t "); number_take(&p, 10, &gid);
+	     p += *p == ' ') {
 		if (n == max)
 			return -E2BIG;
-		ret[n] = (gid_t)gid;
+		ret[n++] = (gid_t)gid;
 	}
-	return r;
+	return n;
 }
 
 int proc_ns_pid(pid_t pid, pid_t *ret)
@@ -189,7 +190,7 @@ bool proc_fds_next(struct proc_fds *f)
 		if (*e->d_name == '.')
 			continue;
 		f->name = e->d_name;
-		f->number = atoi(e->d_name);
+		f->number = (int)number_after(e->d_name, "", 10);
 		return true;
 	}
 	return false;

@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 /*
@@ -89,7 +90,7 @@ int proc_files_of_others(proc_file_fn *fn, void *arg)
 	int r = fd_opendir(AT_FDCWD, "/proc", &d);
 
 	while (r == 0 && (e = readdir(d))) {
-		const pid_t pid = atoi(e->d_name);
+		const pid_t pid = (pid_t)number_parse(e->d_name, 1, INT32_MAX);
 
 		if (pid > 0 && pid != self)
 			r = proc_files_of(pid, fn, arg);

@@ -39,6 +39,18 @@ static void test_the_lax_form_allows_blanks_and_a_plus(void **state)
 	assert_int_equal(number_parse_lax("", 0, 10), -EINVAL);
 }
 
+static void test_ranges_ascend(void **state)
+{
+	static const char *const refused[] = {"",     "-",  "1-",    "-1",  "2-1",
+					      "1-10", "10", "1-2-3", "1- 2"};
+	uint64_t first, last;
+
+	assert_true(number_parse_range("0-9", 9, &first, &last) && first == 0 && last == 9);
+	assert_true(number_parse_range("7", 9, &first, &last) && first == 7 && last == 7);
+	for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
+		assert_false(number_parse_range(refused[i], 9, &first, &last));
+}
+
 static void test_taking_advances_only_past_a_number(void **state)
 {
 	const char *text = "18446744073709551615-ff", *large = "18446744073709551616";
@@ -77,6 +89,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_digits_in_range_are_accepted),
 		cmocka_unit_test(test_the_lax_form_allows_blanks_and_a_plus),
+		cmocka_unit_test(test_ranges_ascend),
 		cmocka_unit_test(test_taking_advances_only_past_a_number),
 		cmocka_unit_test(test_numbers_of_the_kernel_are_found),
 	};
