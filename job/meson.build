@@ -4,7 +4,7 @@ job_args = ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)]
 
 # The job link, which the deputy uses too. It depends on neither protobuf nor the daemon.
 lib_link = static_library('job-link',
-  'link/endpoint.c', 'link/endpoint_control.c', 'link/endpoint_pack.c', 'link/fifo.c', 'link/link.c', 'link/pack.c',
+  'link/endpoint.c', 'link/endpoint_control.c', 'link/endpoint_pack.c', 'link/fifo.c', 'link/link.c',
   include_directories: root_inc,
 )
 dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc)
@@ -20,7 +20,7 @@ dep_job = declare_dependency(link_with: lib_job, dependencies: [dep_common, dep_
 
 # mosix-init runs inside the container and is part of every image, so it is static and small. It is
 # never built with sanitizers, because their runtimes cannot be linked statically.
-executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_filter.c', 'init/spec.c', 'link/pack.c',
+executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_filter.c', 'init/spec.c',
   c_args: job_args,
   link_args: ['-static'],
   override_options: ['b_sanitize=none'],

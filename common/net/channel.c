@@ -6,7 +6,6 @@
  */
 #include "common/net/channel.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -16,6 +15,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/pack.h"
 
 #define READ_CHUNK (64u << 10) /* initial buffer size, and fair share of one call */
 #define READ_MIN (16u << 10)   /* minimum space for a read: one TLS record */
@@ -53,30 +53,11 @@ struct chan {
 	unsigned int fd_head, fd_count;
 };
 
-static uint32_t get32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le32toh(v);
-}
-
-static uint16_t get16(const uint8_t *p)
-{
-	uint16_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le16toh(v);
-}
-
 static void put_header(uint8_t *p, uint32_t len, uint16_t type, uint16_t flags)
 {
-	len = htole32(len);
-	type = htole16(type);
-	flags = htole16(flags);
-	memcpy(p, &len, sizeof(len));
-	memcpy(p + 4, &type, sizeof(type));
-	memcpy(p + 6, &flags, sizeof(flags));
+	le_put(p, len, 4);
+	le_put(p + 4, type, 2);
+	le_put(p + 6, flags, 2);
 }
 
 /* ------------------------------------------------------------------ buffers */
@@ -239,10 +220,10 @@ static int frame_status(const struct chan *c)
 	if (have < CHAN_HEADER)
 		return 0;
 	p = c->in.p + c->in.head;
-	len = get32(p);
-	if (len > c->max_body || get16(p + 6) & ~CHAN_FLAG_FD)
+	len = le_get32(p);
+	if (len > c->max_body || le_get16(p + 6) & ~CHAN_FLAG_FD)
 		return -EPROTO;
-	r = c->check ? c->check(c->check_arg, get16(p + 4), len) : 0;
+	r = c->check ? c->check(c->check_arg, le_get16(p + 4), len) : 0;
 	return r < 0 ? r : have - CHAN_HEADER >= len;
 }
 
@@ -257,7 +238,7 @@ static size_t read_want(const struct chan *c)
 
 	if (have < CHAN_HEADER)
 		return READ_MIN;
-	want = CHAN_HEADER + (size_t)get32(c->in.p + c->in.head);
+	want = CHAN_HEADER + (size_t)le_get32(c->in.p + c->in.head);
 	want = want > have ? want - have : 0;
 	if (want > have && want > READ_CHUNK)
 		want = have > READ_CHUNK ? have : READ_CHUNK;
@@ -325,7 +306,7 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 	if (r <= 0)
 		return c->read_end;
 	p = c->in.p + c->in.head;
-	if (get16(p + 6) & CHAN_FLAG_FD) {
+	if (le_get16(p + 6) & CHAN_FLAG_FD) {
 		fd = stream_take_fd(c->s);
 		if (fd < 0) {
 			c->in.head = c->in.tail;
@@ -334,8 +315,8 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 	}
 	c->frame_fd = fd;
 	*ret = (struct chan_frame){
-		.len = get32(p),
-		.type = get16(p + 4),
+		.len = le_get32(p),
+		.type = le_get16(p + 4),
 		.body = p + CHAN_HEADER,
 		.has_fd = fd >= 0,
 	};

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/pack.h"
 #include "job/link/endpoint_priv.h"
 
 #define HELLO_LEN (8 * (LINK_STREAMS + 1))
@@ -341,11 +342,7 @@ static void sender_break(struct sender *o, uint64_t taken)
 
 static uint64_t hello_get(const struct link_frame *f, unsigned int i)
 {
-	uint64_t v = 0;
-
-	for (unsigned int b = 0; b < 8; b++)
-		v |= (uint64_t)f->data[i * 8 + b] << (8 * b);
-	return v;
+	return le_get64(&f->data[sizeof(uint64_t) * i]);
 }
 
 /*
@@ -445,8 +442,7 @@ static void next_hello(struct endpoint *ep, struct link_frame *ret)
 
 		if (s < LINK_STREAMS && !is_sender(ep, s))
 			v = ep->streams[s].in.delivered + ep->streams[s].in.queue.len;
-		for (unsigned int b = 0; b < 8; b++)
-			ep->hello[s * 8 + b] = (uint8_t)(v >> (8 * b));
+		le_put(&ep->hello[sizeof(v) * s], v, sizeof(v));
 	}
 	*ret = (struct link_frame){
 		.kind = LINK_HELLO, .arg = ep->hello_arg, .data = ep->hello, .len = HELLO_LEN};

@@ -7,25 +7,19 @@
 
 #include "common/pack.h"
 
-static void put_uint(uint8_t *b, uint64_t v, unsigned int bytes)
-{
-	for (unsigned int i = 0; i < bytes; i++)
-		b[i] = (uint8_t)(v >> (8 * i));
-}
-
 void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
 		     uint8_t ret[LINK_REF + LINK_HEADER])
 {
 	uint8_t *h = ret + LINK_REF;
 
-	put_uint(ret, job, 8);
-	put_uint(ret + 8, gen, 4);
-	put_uint(ret + 12, 0, 4);
+	le_put(ret, job, 8);
+	le_put(ret + 8, gen, 4);
+	le_put(ret + 12, 0, 4);
 	h[0] = (uint8_t)f->kind;
 	h[1] = f->stream;
-	put_uint(h + 2, f->arg, 2);
-	put_uint(h + 4, f->len, 4);
-	put_uint(h + 8, f->seq, 8);
+	le_put(h + 2, f->arg, 2);
+	le_put(h + 4, f->len, 4);
+	le_put(h + 8, f->seq, 8);
 }
 
 /* The number of valid streams and the body size for each kind. The endpoint checks the rest. */
@@ -59,7 +53,7 @@ int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32
 	(void)unpack_u32(&u);
 	kind = unpack_u8(&u);
 	f.stream = unpack_u8(&u);
-	f.arg = (uint16_t)unpack_uint(&u, 2);
+	f.arg = unpack_u16(&u);
 	f.len = unpack_u32(&u);
 	f.seq = unpack_u64(&u);
 	f.data = unpack_raw(&u, f.len);
