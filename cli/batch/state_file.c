@@ -97,12 +97,10 @@ static int read_file(struct batch *b, int fd, size_t *ret_gone)
 {
 	_cleanup_free_ char *text = NULL;
 	struct done *table = NULL;
-	char path[32];
 	size_t len, good;
 	int r;
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	r = file_read_at(AT_FDCWD, path, STATE_MAX, &text, &len);
+	r = file_read_at(AT_FDCWD, fd_link(fd).s, STATE_MAX, &text, &len);
 	if (r < 0)
 		return r;
 	/* The file is new, or an earlier run was killed while it wrote the header. */

@@ -18,6 +18,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/number.h"
+#include "common/system/proc.h"
 #include "common/version.h"
 
 /*
@@ -63,12 +64,10 @@ static bool has_jobserver(void)
 static bool is_shell_function(void)
 {
 	struct stat own, parents;
-	char path[32];
 
 	if (fstat(STDOUT_FILENO, &own) < 0 || !S_ISFIFO(own.st_mode))
 		return false;
-	snprintf(path, sizeof(path), "/proc/%d/fd/1", (int)getppid());
-	return stat(path, &parents) < 0 || parents.st_dev != own.st_dev ||
+	return stat(proc_path(getppid(), "fd/1").s, &parents) < 0 || parents.st_dev != own.st_dev ||
 	       parents.st_ino != own.st_ino;
 }
 

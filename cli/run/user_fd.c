@@ -23,11 +23,8 @@
  */
 static bool open_own(struct ufd *u)
 {
-	char path[32];
-	int fd;
+	const int fd = fd_reopen(u->fd, (u->write ? O_WRONLY : O_RDONLY) | O_NONBLOCK | O_NOCTTY);
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", u->fd);
-	fd = open(path, (u->write ? O_WRONLY : O_RDONLY) | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0)
 		return false;
 	u->io_fd = fd;

@@ -25,13 +25,11 @@ static int reopen_terminal(int fd, unsigned int dev)
 {
 	_cleanup_fd_ int tty = -1;
 	unsigned int n;
-	char path[32];
 
 	tty = open("/dev/tty", O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (tty >= 0 && ioctl(tty, TIOCGDEV, &n) >= 0 && n == dev)
 		return steal_fd(&tty);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	return open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	return open(fd_link(fd).s, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
 void term_take(struct term *t, int fd, unsigned int dev)

@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/system/kernel_file.h"
+#include "common/system/proc.h"
 
 static int open_group(const char *path)
 {
@@ -86,10 +87,7 @@ int cgroup_self(char *ret, size_t size)
 
 int cgroup_name_of(pid_t pid, char *ret, size_t size)
 {
-	char file[64];
-
-	snprintf(file, sizeof(file), "/proc/%d/cgroup", (int)pid);
-	return read_cgroup_name(file, ret, size);
+	return read_cgroup_name(proc_path(pid, "cgroup").s, ret, size);
 }
 
 /* ------------------------------------------------------------------ lifecycle */

@@ -11,17 +11,16 @@
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/number.h"
+#include "common/system/proc.h"
 
 #define MOUNTINFO_MAX (16u << 20)
 
 int mountinfo_read(pid_t pid, char **ret)
 {
-	char path[32] = "/proc/self/mountinfo";
-	int r;
+	const int r =
+		file_read_at(AT_FDCWD, pid ? proc_path(pid, "mountinfo").s : "/proc/self/mountinfo",
+			     MOUNTINFO_MAX, ret, NULL);
 
-	if (pid)
-		snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)pid);
-	r = file_read_at(AT_FDCWD, path, MOUNTINFO_MAX, ret, NULL);
 	return pid && r == -ENOENT ? -ESRCH : r;
 }
 

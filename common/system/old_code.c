@@ -11,18 +11,6 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
-struct exe_link {
-	char s[32];
-};
-
-static struct exe_link exe_link(pid_t pid)
-{
-	struct exe_link link;
-
-	snprintf(link.s, sizeof(link.s), "/proc/%d/exe", (int)pid);
-	return link;
-}
-
 static bool is_deleted(const char *name)
 {
 	return proc_name_length(name) != strlen(name);
@@ -32,7 +20,7 @@ bool old_code_is_deleted(pid_t pid)
 {
 	char name[PATH_MAX] = "";
 
-	return readlink(exe_link(pid).s, name, sizeof(name) - 1) > 0 && is_deleted(name);
+	return readlink(proc_path(pid, "exe").s, name, sizeof(name) - 1) > 0 && is_deleted(name);
 }
 
 static int match_deleted_library(void *arg, const struct proc_mapping *m)
@@ -44,7 +32,7 @@ enum old_code old_code_find(pid_t pid, const char *program)
 {
 	struct stat running, installed;
 
-	if (stat(exe_link(pid).s, &running) < 0 || stat(program, &installed) < 0)
+	if (stat(proc_path(pid, "exe").s, &running) < 0 || stat(program, &installed) < 0)
 		return OLD_NOTHING;
 	if (running.st_dev != installed.st_dev || running.st_ino != installed.st_ino)
 		return OLD_PROGRAM;

@@ -36,21 +36,16 @@ struct proc_path proc_path(pid_t pid, const char *fmt, ...)
 
 int proc_read(pid_t pid, const char *name, char **ret)
 {
-	char path[64];
-	int r;
+	const int r =
+		file_read_at(AT_FDCWD, proc_path(pid, "%s", name).s, PROC_FILE_MAX, ret, NULL);
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	r = file_read_at(AT_FDCWD, path, PROC_FILE_MAX, ret, NULL);
 	return r == -ENOENT ? -ESRCH : r;
 }
 
 int proc_open(pid_t pid, const char *name)
 {
-	char path[64];
-	int fd;
+	const int fd = open(proc_path(pid, "%s", name).s, O_RDONLY | O_CLOEXEC);
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
 	return fd >= 0 ? fd : errno == ENOENT ? -ESRCH : -errno;
 }
 
@@ -172,10 +167,7 @@ size_t proc_name_length(const char *name)
 
 int proc_fds_open(struct proc_fds *f, pid_t pid)
 {
-	char path[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	f->stream = opendir(path);
+	f->stream = opendir(proc_path(pid, "fd").s);
 	if (!f->stream)
 		return errno == ENOENT ? -ESRCH : -errno;
 	f->dir = dirfd(f->stream);

@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "common/cleanup.h"
+#include "common/system/proc.h"
 
 #define BUFFER_SIZE 4096 /* the kernel returns no more per read() */
 
@@ -32,15 +33,14 @@ static bool parse_line(const char *line, struct proc_mapping *ret)
 int proc_maps_each(pid_t pid, int (*fn)(void *arg, const struct proc_mapping *m), void *arg)
 {
 	struct proc_mapping m = {.pid = pid};
-	char path[32], buffer[BUFFER_SIZE];
+	char buffer[BUFFER_SIZE];
 	_cleanup_free_ char *line = NULL;
 	_cleanup_file_ FILE *f = NULL;
 	size_t size = 0;
 	ssize_t len;
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
-	f = fopen(path, "re");
+	f = fopen(proc_path(pid, "maps").s, "re");
 	if (!f)
 		return errno == ENOENT ? -ESRCH : -errno;
 	setvbuf(f, buffer, _IOFBF, sizeof(buffer));

@@ -25,6 +25,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
+#include "common/system/proc.h"
 
 /* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
 enum {
@@ -197,10 +198,7 @@ static pid_t spawn_child(struct child *k)
 
 static int write_proc(pid_t pid, const char *name, const char *text)
 {
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", pid, name);
-	return file_write_at(AT_FDCWD, path, text);
+	return file_write_at(AT_FDCWD, proc_path(pid, "%s", name).s, text);
 }
 
 /*

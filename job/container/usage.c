@@ -18,6 +18,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/cpu_demand.h"
 #include "common/system/kernel_file.h"
@@ -32,11 +33,8 @@ static uint64_t resident_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 	unsigned long total, pages;
-	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/statm", pid);
-	if (file_read_at(AT_FDCWD, path, 256, &text, NULL) < 0 ||
-	    sscanf(text, "%lu %lu", &total, &pages) != 2)
+	if (proc_read(pid, "statm", &text) < 0 || sscanf(text, "%lu %lu", &total, &pages) != 2)
 		return 0;
 	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
@@ -47,10 +45,9 @@ static uint64_t resident_bytes(pid_t pid)
  */
 static uint64_t disk_io_bytes(pid_t pid)
 {
-	char dir[32], text[512];
+	char text[512];
 
-	snprintf(dir, sizeof(dir), "/proc/%d", pid);
-	if (!kernel_file_read(dir, "io", text, sizeof(text)))
+	if (!kernel_file_read(proc_path(pid, ".").s, "io", text, sizeof(text)))
 		return 0;
 	return kernel_file_number(text, "read_bytes:") + kernel_file_number(text, "write_bytes:");
 }
@@ -165,14 +162,8 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 static uint64_t run_time_ns(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
-	char path[64];
-	uint64_t ns;
 
-	snprintf(path, sizeof(path), "/proc/%d/schedstat", pid);
-	if (file_read_at(AT_FDCWD, path, 256, &text, NULL) < 0 ||
-	    sscanf(text, "%" SCNu64, &ns) != 1)
-		return 0;
-	return ns;
+	return proc_read(pid, "schedstat", &text) < 0 ? 0 : number_after(text, "", 10);
 }
 
 static bool has_resumed(pid_t pid, uint64_t before)
