@@ -73,10 +73,7 @@ static int compare_faults(const void *a, const void *b)
 
 static int add_fault(struct trace *t, size_t *room, struct trace_fault f)
 {
-	if (ARRAY_RESERVE(t->faults, *room, t->fault_count + 1) < 0)
-		return -ENOMEM;
-	t->faults[t->fault_count++] = f;
-	return 0;
+	return ARRAY_APPEND(t->faults, *room, t->fault_count, f);
 }
 
 static int make_faults(struct trace *t, const struct sim_conf *c)

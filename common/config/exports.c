@@ -14,6 +14,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
 #include "common/mount_point.h"
@@ -41,12 +42,11 @@ void exports_done(struct exports *all)
 
 int exports_add(struct exports *all, const struct export *x)
 {
-	struct export *list = reallocarray(all->list, all->count + 1, sizeof(*list)), *copy;
+	struct export *copy;
 
-	if (!list)
+	if (ARRAY_RESERVE(all->list, ARRAY_NO_CAPACITY, all->count + 1) < 0)
 		return -ENOMEM;
-	all->list = list;
-	copy = &list[all->count];
+	copy = &all->list[all->count];
 	*copy = (struct export){strdup(x->path), calloc(x->node_words + 1, sizeof(*x->nodes)),
 				x->node_words, x->access};
 	if (!copy->path || !copy->nodes) {

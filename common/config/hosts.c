@@ -52,11 +52,7 @@ static int by_addr(const void *a, const void *b)
 
 static bool hosts_add(struct hosts *h, size_t *size, const char *name, struct in_addr addr)
 {
-	if (ARRAY_RESERVE(h->by_name, *size, h->count + 1) < 0)
-		return false;
-	h->by_name[h->count] = (struct host){name, addr, h->count};
-	h->count++;
-	return true;
+	return ARRAY_APPEND(h->by_name, *size, h->count, (struct host){name, addr, h->count}) == 0;
 }
 
 static bool hosts_add_line(struct hosts *h, size_t *size, char *line)

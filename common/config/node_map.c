@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
 #include "common/config/settings.h"
@@ -28,7 +29,7 @@ struct parser {
 	struct hosts hosts; /* loaded when the first line needs it */
 	bool hosts_loaded;
 	struct map map;
-	uint32_t size;
+	size_t size;
 	struct err *e;
 };
 
@@ -148,20 +149,10 @@ static bool is_own_name(const char *host)
 
 static int reserve_nodes(struct parser *p, uint32_t more)
 {
-	uint32_t size = p->size ? p->size : 16;
-	struct map_node *nodes;
-
 	if (more > NODES_MAX - p->map.count)
 		return map_fail(p, "there are more than 65535 nodes", NULL);
-	while (size < p->map.count + more)
-		size *= 2;
-	if (size == p->size)
-		return 0;
-	nodes = realloc(p->map.nodes, size * sizeof(*nodes));
-	if (!nodes)
+	if (ARRAY_RESERVE(p->map.nodes, p->size, p->map.count + more) < 0)
 		return err_set(p->e, -ENOMEM, "cannot read %s: out of memory", p->path);
-	p->map.nodes = nodes;
-	p->size = size;
 	return 0;
 }
 

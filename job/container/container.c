@@ -56,13 +56,11 @@ static int path_join(char **ret, const char *a, const char *b)
 static int container_add(struct container *c, const char *key, const char *point,
 			 const char *source, bool of_home)
 {
-	struct engine_mount *mounts, *m;
+	struct engine_mount *m;
 
-	mounts = reallocarray(c->mounts, c->mount_count + 1, sizeof(*mounts));
-	if (!mounts)
+	if (ARRAY_RESERVE(c->mounts, ARRAY_NO_CAPACITY, c->mount_count + 1) < 0)
 		return -ENOMEM;
-	c->mounts = mounts;
-	m = &mounts[c->mount_count++];
+	m = &c->mounts[c->mount_count++];
 	*m = (struct engine_mount){strdup(key), strdup(point), strdup(source), of_home,
 				   ENGINE_ACCESS_AS_DUMPED};
 	return m->key && m->mountpoint && m->source ? 0 : -ENOMEM;

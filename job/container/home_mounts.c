@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <linux/stat.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/mount_point.h"
 #include "common/system/mountinfo.h"
@@ -39,19 +40,15 @@ static int compare_points(const void *a, const void *b)
 
 static int mounts_add(struct mounts *m, const char *point)
 {
-	char **points;
-
 	for (size_t i = 0; i < m->count; i++)
 		if (!strcmp(m->points[i], point))
 			return 0;
 	if (m->count == MOUNTS_MAX)
 		return -ENOSPC;
-	points = reallocarray(m->points, m->count + 1, sizeof(*points));
-	if (!points)
+	if (ARRAY_RESERVE(m->points, ARRAY_NO_CAPACITY, m->count + 1) < 0)
 		return -ENOMEM;
-	m->points = points;
-	points[m->count] = strdup(point);
-	if (!points[m->count])
+	m->points[m->count] = strdup(point);
+	if (!m->points[m->count])
 		return -ENOMEM;
 	m->count++;
 	return 0;

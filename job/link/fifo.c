@@ -25,6 +25,7 @@ int fifo_put(struct fifo *f, const void *data, size_t len, size_t max)
 		f->head = 0;
 	}
 	if (f->size - f->head - f->len < len) {
+		/* Unlike ARRAY_RESERVE(), this keeps the size a power of two, as FIFO_KEEP is. */
 		while (size - f->head - f->len < len)
 			size *= 2;
 		buf = realloc(f->buf, size);

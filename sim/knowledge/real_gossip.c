@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "policy/gossip/gossip.h"
 #include "policy/gossip/wire.h"
 #include "sim/run.h"
@@ -40,23 +41,13 @@ struct know {
 
 static bool queue_reserve(struct know *k, size_t need)
 {
-	size_t size = 2 * (k->tail - k->head + need);
-	uint8_t *p;
-
 	if (k->tail + need <= k->size)
 		return true;
 	if (k->tail != k->head)
 		memmove(k->queue, k->queue + k->head, k->tail - k->head);
 	k->tail -= k->head;
 	k->head = 0;
-	if (size <= k->size)
-		return true;
-	p = realloc(k->queue, size);
-	if (!p)
-		return false;
-	k->queue = p;
-	k->size = size;
-	return true;
+	return ARRAY_RESERVE(k->queue, k->size, 2 * (k->tail + need)) == 0;
 }
 
 static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
