@@ -8,7 +8,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 #include <linux/capability.h>
 
@@ -18,9 +17,9 @@
 #include "common/net/interface.h"
 #include "common/net/job_address.h"
 #include "common/net/stream.h"
+#include "common/system/child.h"
 #include "relay/confine.h"
 
-#define CHILD_FD 3
 #define ANSWER_MS 10000
 
 enum request_kind { OPEN_GATEWAY = 1, LISTEN_UDP, LISTEN_TCP, USE_CUBIC };
@@ -98,15 +97,12 @@ static int serve_request(struct stream *relay)
 	}
 }
 
-/* Must close the listener of relay.sock, or the daemon would take a dead relay for alive. */
 static void run_child(int fd)
 {
 	struct stream *relay;
 
-	(void)prctl(PR_SET_NAME, "mosix-relay-aux");
-	if (dup2(fd, CHILD_FD) < 0 || close_range(CHILD_FD + 1, ~0U, 0) < 0 ||
-	    confine_capabilities(1u << CAP_NET_ADMIN | 1u << CAP_NET_BIND_SERVICE) < 0 ||
-	    stream_new_plain(&relay, CHILD_FD) < 0)
+	if (confine_capabilities(1u << CAP_NET_ADMIN | 1u << CAP_NET_BIND_SERVICE) < 0 ||
+	    stream_new_plain(&relay, fd) < 0)
 		_exit(1);
 	while (serve_request(relay) == 0)
 		;
@@ -126,12 +122,14 @@ int privileged_start(void)
 	own = pair[0];
 	other = pair[1];
 	signal(SIGCHLD, SIG_IGN);
-	pid = fork();
-	if (pid == 0) {
-		close(own);
+	/* If the child held relay.sock, the daemon would take a dead relay for alive. */
+	pid = child_fork(&(struct child_setup){.name = "mosix-relay-aux",
+					       .close_fds = true,
+					       .keep = {other}},
+			 NULL);
+	if (pid == 0)
 		run_child(other);
-	}
-	return pid < 0 ? -errno : stream_new_plain(&child, steal_fd(&own));
+	return pid < 0 ? pid : stream_new_plain(&child, steal_fd(&own));
 }
 
 static int ask_for_fd(enum request_kind kind, uint32_t gateway)

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/system/child.h"
 
 #define TICK_MS 200
 /* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */
@@ -54,22 +54,6 @@ static int set_stdio(const struct batch *b, const struct batch_line *l)
 		return r;
 	batch_output_path(b, l, "err", path);
 	return open_as(path, STDERR_FILENO, flags);
-}
-
-/*
- * Moves the child into its own process group, so that ^C reaches only the parent, and makes it die
- * with the parent.
- */
-static void leave_terminal(pid_t parent)
-{
-	sigset_t none;
-
-	setpgid(0, 0);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		raise(SIGKILL);
 }
 
 static int run_deputy(struct deputy *d, struct batch_report *report)
@@ -137,15 +121,17 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 static int start_line(struct batch *b, struct batch_slot *s, struct batch_line *l)
 {
 	struct batch_report *report = &b->reports[s - b->slots];
-	pid_t parent = getpid(), pid;
+	/* In a process group of its own, the child does not get the ^C that is for the parent. */
+	const struct child_setup setup = {
+		.own_group = true, .dies_with_parent = true, .unblock_signals = true};
+	pid_t pid;
 
 	*report = (struct batch_report){0};
 	fflush(NULL);
-	pid = fork();
+	pid = child_fork(&setup, NULL);
 	if (pid < 0)
-		return -errno;
+		return pid;
 	if (pid == 0) {
-		leave_terminal(parent);
 		/* Let the lock end with the parent, so that a rerun after a kill need not wait. */
 		fd_close(b->state_fd);
 		_exit(run_line_in_child(b, l, report));

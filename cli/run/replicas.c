@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
+#include "common/system/child.h"
 
 #define STABLE_MS 5000 /* a copy that has run this long is replaced at once */
 #define PAUSE_MS 100   /* after the first early end; it doubles with each further one */
@@ -46,21 +46,14 @@ struct service {
 
 /* ------------------------------------------------------------------ in the child */
 
-/* Leaves the terminal's process group, so that each ^C reaches the job only once. */
-static void prepare_child(pid_t parent, unsigned int index)
+static void prepare_child(unsigned int index)
 {
 	const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	char number[16];
-	sigset_t none;
 
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	snprintf(number, sizeof(number), "%u", index + 1);
-	if (getppid() != parent || dup2(null, STDIN_FILENO) < 0 ||
-	    setenv("MOSIX_REPLICA", number, 1) < 0)
+	if (dup2(null, STDIN_FILENO) < 0 || setenv("MOSIX_REPLICA", number, 1) < 0)
 		_exit(RUN_EXIT_FAILED);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
 static int run_replica(const struct run_opts *opts, struct replica *r)
@@ -99,13 +92,15 @@ static void end_service(struct service *s, int sig, struct deputy_end end)
 
 static void start_replica(struct service *s, struct replica *r)
 {
-	const pid_t parent = getpid();
+	/* The child leaves the terminal's process group, so that each ^C reaches the job once. */
+	const struct child_setup setup = {
+		.own_group = true, .dies_with_parent = true, .unblock_signals = true};
 	pid_t pid;
 
 	*r = (struct replica){.at_ms = clock_ms(), .early = r->early};
-	pid = fork();
+	pid = child_fork(&setup, NULL);
 	if (pid == 0) {
-		prepare_child(parent, (unsigned int)(r - s->replicas));
+		prepare_child((unsigned int)(r - s->replicas));
 		_exit(run_replica(&s->opts, r));
 	}
 	if (pid < 0) {

@@ -18,13 +18,13 @@
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 
 /* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
@@ -277,7 +277,7 @@ int container_start(const struct container *c, const struct container_start *s, 
 		r = err_sys(e, -errno, "the job's first process is gone");
 	if (r < 0) {
 		kill(pid, SIGKILL);
-		waitpid(pid, NULL, 0);
+		child_wait(pid);
 		return r;
 	}
 	*ret_pid = pid;

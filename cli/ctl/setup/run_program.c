@@ -5,19 +5,16 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/child.h"
 
 #define OUTPUT_MAX (4u << 20)
-
-extern char **environ;
 
 void run_done(struct program_result *r)
 {
@@ -26,25 +23,6 @@ void run_done(struct program_result *r)
 		explicit_bzero(r->output, strlen(r->output));
 	free(r->output);
 	r->output = NULL;
-}
-
-static int spawn_program(const char *const argv[], int out, bool errors, pid_t *ret)
-{
-	posix_spawn_file_actions_t files;
-	int r;
-
-	r = posix_spawn_file_actions_init(&files);
-	if (r)
-		return -r;
-	r = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	if (!r)
-		r = posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-	if (!r && errors)
-		r = posix_spawn_file_actions_adddup2(&files, out, STDERR_FILENO);
-	if (!r)
-		r = posix_spawnp(ret, argv[0], &files, NULL, (char *const *)argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	return -r;
 }
 
 /*
@@ -74,26 +52,27 @@ static char *read_all(int fd)
 
 int run_program(const char *const argv[], bool errors, struct program_result *ret)
 {
-	_cleanup_fd_ int in = -1, out = -1;
-	int fds[2], status, r;
+	_cleanup_fd_ int in = -1, out = -1, null = -1;
+	int fds[2], status;
 	pid_t pid;
 
-	*ret = (struct program_result){.status = 127};
+	*ret = (struct program_result){.status = CHILD_FAILED};
 	if (pipe2(fds, O_CLOEXEC) < 0)
 		return -errno;
 	in = fds[0];
 	out = fds[1];
-	r = spawn_program(argv, out, errors, &pid);
-	if (r == -ENOENT || r == -EACCES)
+	null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	pid = null < 0 ? -errno : child_spawn(argv, null, out, errors ? out : -1);
+	if (pid == -ENOENT || pid == -EACCES)
 		return 0;
-	if (r < 0)
-		return r;
+	if (pid < 0)
+		return pid;
 	out = fd_close(out);
 	ret->output = read_all(in);
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return -errno;
-	ret->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	status = child_wait(pid);
+	if (status < 0)
+		return status;
+	ret->status = child_exit_code(status);
 	return ret->output ? 0 : -ENOMEM;
 }
 
