@@ -24,7 +24,7 @@
 #define ARRAY_APPEND(array, capacity, count, ...)                \
 	(ARRAY_RESERVE(array, capacity, (size_t)(count) + 1) < 0 \
 		 ? -ENOMEM                                       \
-		 : ((array)[count] = (__VA_ARGS__), (count)++, 0))
+		 : ((array)[count] = (__VA_ARGS__), (count) += 1, 0))
 
 /*
  * The @capacity of a short array that records none, such as a repeated field of a message. Such an

@@ -13,11 +13,10 @@ static void test_appended_elements_survive_growth(void **state)
 	size_t capacity = 0, count = 0;
 	unsigned int n = 0;
 
-	for (unsigned int i = 0; i < 100; i++) {
-		assert_int_equal(ARRAY_APPEND(counted, capacity, count, (struct pair){i, count}),
-				 0);
-		assert_int_equal(ARRAY_APPEND(uncounted, ARRAY_NO_CAPACITY, n, counted[i]), 0);
-	}
+	for (unsigned int i = 0; i < 100; i++)
+		if (ARRAY_APPEND(counted, capacity, count, (struct pair){i, count}) < 0 ||
+		    ARRAY_APPEND(uncounted, ARRAY_NO_CAPACITY, n, counted[i]) < 0)
+			abort();
 	assert_int_equal(count, 100);
 	assert_int_equal(n, 100);
 	assert_int_equal(capacity, 128);

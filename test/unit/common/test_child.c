@@ -96,8 +96,8 @@ static void test_a_pidfd_names_the_child(void **state)
 	int pidfd = -1;
 	const pid_t pid = child_fork(&(struct child_setup){.dies_with_parent = true}, &pidfd);
 
-	while (pid == 0)
-		pause();
+	if (pid == 0)
+		_exit(pause());
 	assert_true(pid > 0);
 	assert_int_equal(child_wait(-1), -ECHILD);
 	assert_int_equal(pidfd_send_signal(pidfd, SIGKILL, NULL, 0), 0);

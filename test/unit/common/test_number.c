@@ -78,7 +78,7 @@ static void test_numbers_of_the_kernel_are_found(void **state)
 	assert_int_equal(number_after(text, "Name:", 10), 0);
 	assert_int_equal(number_after(text, "pos:", 10), 0);
 	assert_int_equal(file_read_number(AT_FDCWD, test_path(dir, "n"), 16, &n), -ENOENT);
-	test_write(test_path(dir, "n"), "00000033\n");
+	assert_int_equal(file_create_at(AT_FDCWD, test_path(dir, "n"), "0033\n", 5, 0600), 0);
 	assert_int_equal(file_read_number(AT_FDCWD, test_path(dir, "n"), 16, &n), 0);
 	assert_int_equal(n, 0x33);
 	test_rmdir(dir);
