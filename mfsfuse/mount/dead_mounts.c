@@ -12,7 +12,7 @@
 #include "common/config/settings.h"
 #include "common/system/mountinfo.h"
 
-#define VIEW (CONF_MFS_HOME + sizeof(CONF_MFS_MOUNT) - 1) /* what mount.mfs binds: "/.home" */
+#define VIEW (&CONF_MFS_HOME[sizeof(CONF_MFS_MOUNT) - 1]) /* what mount.mfs binds: "/.home" */
 
 static bool is_dead(const char *path)
 {

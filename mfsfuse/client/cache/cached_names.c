@@ -46,7 +46,7 @@ static struct cached_name *table;
 static struct cached_name *find_name(const struct inode *dir, const char *name)
 {
 	struct cached_name *k = NULL;
-	typeof(k->key) key = {.dir = dir->id};
+	__typeof__(k->key) key = {.dir = dir->id};
 
 	if (strlen(name) > STATE_NAME_MAX)
 		return NULL;
