@@ -44,7 +44,7 @@
 struct client {
 	struct fuse_session *se;
 	unsigned int timeout_ms; /* how long a call may wait for an unreachable node */
-	uint32_t self;           /* this node's number; 0: unknown */
+	_Atomic uint32_t self;   /* this node's number; 0: unknown */
 	bool no_tls;             /* connect to servers without TLS */
 	const char *server_sock; /* socket of this node's server */
 	bool expires_absence;    /* the kernel can expire negative entries */
@@ -112,7 +112,7 @@ struct peer {
 	bool needs_reopen;        /* the server has lost our open files */
 
 	/* Delegations (cache/delegations.c). */
-	uint64_t features;         /* the server's: enum mfs_feature */
+	_Atomic uint64_t features; /* the server's: enum mfs_feature */
 	bool deleg_supported;      /* the server supports delegations */
 	bool deleg_requested;      /* MFS_OP_DELEGATE is in flight */
 	bool deleg_on;             /* delegations are in force */
@@ -169,6 +169,9 @@ struct peer *peer_by_record(uint32_t record);
 struct peer *peer_by_name(const char *name);
 /* Returns the listed peer with the lowest number above @number, or NULL. */
 struct peer *peer_after(uint32_t number);
+/* Copies the name of the node, which a new configuration may change. */
+void peer_name(const struct peer *p, char ret[NODE_NAME_MAX]);
+bool peer_is_self(struct peer *p);
 void peers_each(void (*fn)(struct peer *p));
 struct node_config {
 	uint32_t number;
@@ -188,6 +191,7 @@ bool peers_key(uint8_t ret[32]);
 void peer_send(struct peer *p, struct call *c);
 /* Asks the peer's thread to connect. */
 void peer_want(struct peer *p);
+/* Wakes the peer's thread. Other threads need the peer's lock. */
 void peer_kick(struct peer *p);
 /* Returns the time at which the call stops waiting for a connection; 0 while connected. */
 uint64_t peer_deadline(const struct peer *p, const struct call *c);
@@ -198,9 +202,9 @@ struct inode {
 	uint64_t id;
 	struct peer *peer; /* NULL: the root. Forms a hash key together with fh */
 	struct mfs_fh fh;
-	uint64_t nlookup;   /* the kernel's references */
-	unsigned int refs;  /* references of calls and files */
-	unsigned int locks; /* nonzero: record locks were taken, so close must reach the server */
+	uint64_t nlookup;  /* the kernel's references */
+	unsigned int refs; /* references of calls and files */
+	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 	struct mfs_attr attr;        /* as last seen */
 	bool attr_known;
@@ -235,7 +239,7 @@ struct inode {
 	bool grant_exec;            /* everybody may also execute the file */
 	uint64_t search_grant;      /* grant: everybody may search the directory */
 	bool grant_list;            /* everybody may also read the directory */
-	bool kernel_caches;         /* the kernel may cache something of this inode */
+	atomic_bool kernel_caches;  /* the kernel may cache something of this inode */
 	struct mfs_attr grant_attr; /* the attributes that the grants cover */
 	struct attr_grant stat_grant;
 	struct write_grant write_grant;
@@ -249,7 +253,7 @@ struct inode {
 	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
 	struct denied *denied;            /* users who may not use it (denied_names.c) */
 	char *target;                     /* of a symbolic link; protected by the peer's lock */
-	struct inode *next_cached;        /* temporary list of inodes_each_cached() */
+	struct inode *next_cached;        /* for the temporary lists of inodes.c */
 
 	struct unsynced unsynced; /* our changes that a power cut may lose */
 	struct inode_rec *rec;    /* its record in the saved state */
@@ -333,7 +337,7 @@ void inode_ref_kernel(struct inode *i);
 struct inode *inode_of_peer(struct peer *p);
 /* Returns the attributes as last seen. */
 struct mfs_attr inode_attr(struct inode *i);
-
+bool inode_is_dir(const struct inode *i);
 /* attributes.c */
 struct stamp stamp_of(const struct mfs_attr *a);
 /* The first compares size and mtime, the second also the ctime. */
@@ -379,7 +383,7 @@ struct file {
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written; peer's lock */
 	uint64_t last_early_write;    /* last early-answered write in flight, or 0; peer's lock */
-	int err;                      /* the server could not reopen it, or its locks are lost */
+	atomic_int err;               /* the server could not reopen it, or its locks are lost */
 	unsigned int reported_losses; /* power cuts already reported on it (unsynced.h) */
 	struct held_lock *locks;      /* record locks taken through it */
 	struct file_rec *rec;         /* its record in the saved state */

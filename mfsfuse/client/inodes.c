@@ -366,6 +366,7 @@ void inodes_forget_recalls(struct peer *p)
 {
 	struct inode *i, *next;
 
+	pthread_mutex_lock(&p->grants_lock);
 	pthread_mutex_lock(&lock);
 	p->unknown_recall = 0;
 	HASH_ITER (by_id, by_id, i, next) {
@@ -373,6 +374,7 @@ void inodes_forget_recalls(struct peer *p)
 			i->last_recall = 0;
 	}
 	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&p->grants_lock);
 }
 
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh)
@@ -545,6 +547,16 @@ struct mfs_attr inode_attr(struct inode *i)
 	return a;
 }
 
+bool inode_is_dir(const struct inode *i)
+{
+	bool is;
+
+	pthread_mutex_lock(&lock);
+	is = S_ISDIR(i->attr.mode);
+	pthread_mutex_unlock(&lock);
+	return is;
+}
+
 /* ------------------------------------------------------------------ after a restart */
 
 static int restore_result;
@@ -584,12 +596,17 @@ int inodes_restore(void)
 	return restore_result;
 }
 
+/* The peers' threads run already, and change the table while they reopen files. */
 void inodes_sweep(void)
 {
-	struct inode *i, *next;
+	struct inode *i, *next, *unused = NULL;
 
+	pthread_mutex_lock(&lock);
 	HASH_ITER (by_id, by_id, i, next) {
 		if (remove_if_unused(i))
-			inode_free(i);
+			LL_PREPEND2(unused, i, next_cached);
 	}
+	pthread_mutex_unlock(&lock);
+	LL_FOREACH_SAFE2(unused, i, next, next_cached)
+	inode_free(i);
 }

@@ -42,9 +42,9 @@ static _Thread_local uint64_t unique;
 static _Atomic uint64_t fetched;
 
 /* The length of the INIT request while it is received but unanswered; otherwise 0. */
-static uint32_t init_pending;
+static _Thread_local uint32_t init_pending;
 /* Set while the saved INIT is replayed, to discard libfuse's reply. */
-static bool mute;
+static _Thread_local bool mute;
 
 uint64_t request_number(void)
 {

@@ -40,9 +40,9 @@ static uint32_t home_of(fuse_ino_t ino)
 /* Returns @home, or 0 if it is unknown or is this node, which may have been renumbered. */
 static uint32_t other_home(uint32_t home)
 {
-	const struct peer *p = peer_find(home);
+	struct peer *p = peer_find(home);
 
-	return !p || p->self ? 0 : home;
+	return !p || peer_is_self(p) ? 0 : home;
 }
 
 static int link_target(uint32_t number, char *ret, size_t size)
@@ -181,15 +181,16 @@ static bool add_node(struct entries *l, const struct peer *p, uint32_t home, off
 {
 	bool own = p->number == home;
 	off_t base = 4 * (off_t)p->number;
-	char number[16];
+	char number[16], name[NODE_NAME_MAX];
 
+	peer_name(p, name);
 	snprintf(number, sizeof(number), "%u", p->number);
 	if (off < base + 1 &&
 	    !add_entry(l, number, own ? CLIENT_INO_LINK : CLIENT_INO_PEER + p->number,
 		       own ? S_IFLNK : S_IFDIR, base + 1))
 		return false;
-	if (off < base + 2 && *p->name && !parse_number(p->name) &&
-	    !add_entry(l, p->name, CLIENT_INO_LINK + p->number, S_IFLNK, base + 2))
+	if (off < base + 2 && *name && !parse_number(name) &&
+	    !add_entry(l, name, CLIENT_INO_LINK + p->number, S_IFLNK, base + 2))
 		return false;
 	return true;
 }

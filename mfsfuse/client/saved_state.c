@@ -57,7 +57,7 @@ static uint32_t *size_of(int kind)
 	return kind < STATE_FIRST_KINDS ? &head->sizes[kind] : &later_table(kind)->size;
 }
 
-static uint32_t *used_of(int kind)
+static _Atomic uint32_t *used_of(int kind)
 {
 	return kind < STATE_FIRST_KINDS ? &head->used[kind] : &later_table(kind)->used;
 }

@@ -35,7 +35,7 @@ struct inode_rec {
 	struct mfs_fh fh;
 	bool kernel_caches; /* the kernel may cache its attributes, contents or names */
 	uint8_t pad[3];
-	uint32_t finder;               /* uid + 1 of its last finder; 0: unknown */
+	_Atomic uint32_t finder;       /* uid + 1 of its last finder; 0: unknown */
 	char name[STATE_NAME_MAX + 1]; /* "" if the name is too long */
 };
 
@@ -82,16 +82,17 @@ struct lock_wait {
 };
 
 struct state_table {
-	uint32_t size, used;
+	uint32_t size;
+	_Atomic uint32_t used;
 };
 
 struct state_head {
 	uint64_t magic;
 	uint32_t sizes[STATE_FIRST_KINDS];
-	uint32_t used[STATE_FIRST_KINDS];  /* records that were ever used */
-	uint8_t session[MFS_SESSION_SIZE]; /* this client's id at all servers */
-	uint64_t last_id;                  /* the last inode number given out */
-	uint32_t init_len;                 /* 0: the kernel's INIT was not answered yet */
+	_Atomic uint32_t used[STATE_FIRST_KINDS]; /* records that were ever used */
+	uint8_t session[MFS_SESSION_SIZE];        /* this client's id at all servers */
+	uint64_t last_id;                         /* the last inode number given out */
+	_Atomic uint32_t init_len;                /* 0: the kernel's INIT was not answered yet */
 	uint8_t init[STATE_INIT_MAX];
 	struct state_table denied;
 	int32_t backing_id; /* see cache/refused_mappings.c; 0: none */

@@ -460,7 +460,11 @@ static int wait_turn(struct conn *c)
 		n = epoll_wait(c->epoll, &e, 1, SILENCE_MS);
 		others = atomic_fetch_sub(&c->idle, 1) - 1;
 		if (n > 0) {
-			atomic_store(&c->last_request_ms, 0);
+			/*
+			 * The kernel orders this thread after the last reader's conn_arm(). Reading
+			 * what that stored shows the order to ThreadSanitizer, too.
+			 */
+			(void)atomic_exchange(&c->last_request_ms, 0);
 			if (!others && !atomic_load(&c->dead))
 				conn_thread_start(c);
 			return 1;

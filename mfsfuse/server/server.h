@@ -63,8 +63,9 @@ struct cached_reply {
 struct session {
 	struct session *next;
 	uint8_t id[MFS_SESSION_SIZE];
-	uint32_t node;
-	uint32_t home; /* of the jobs that use the session; 0: the node's own programs use it */
+	_Atomic uint32_t node;
+	_Atomic uint32_t
+		home; /* of the jobs that use the session; 0: the node's own programs use it */
 	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 	pthread_mutex_t lock;
 	unsigned int refs;         /* protected by the table's lock */

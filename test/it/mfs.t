@@ -7,6 +7,7 @@
 # everyday: /mfs without daemons, on ext4: POSIX semantics, permissions, locks, restarts
 # campaign: the same on overlayfs, larger trees, more restarts
 # time limit: 600 s
+# threads: yes
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 
@@ -33,6 +34,10 @@ addr=127.0.0.1:7251
 pids=()
 server_files=4096 # the server's limit of file descriptors
 chmod 755 "$test_tmp"
+
+# There are no nodes here, so the last step of lib.sh must look for the sanitizers' reports in the programs' logs.
+! grep -qE 'lib(a|t|ub)san' "$bin/mosix-mfsd" || sanitizers=yes
+no_reports() { fails grep -E -A 60 'Sanitizer|runtime error:' "$test_tmp"/*.log; }
 
 # Sizes of the workloads
 names=2000                # files in the large directory
@@ -760,7 +765,8 @@ requests() {
 	grep -q mosix-fail "$bin/mosix-mfsd" || skip "the build has no fail points"
 	rm -rf "$disk/requests"
 	mkdir "$disk/requests"
-	timeout 60 python3 "$tools/requests.py" "$bin/mosix-mfsd" "$disk/requests/tree" "$1"
+	timeout 60 python3 "$tools/requests.py" "$bin/mosix-mfsd" "$disk/requests/tree" "$1" 2>"$test_tmp/$1.log" ||
+		fails cat "$test_tmp/$1.log"
 	rm -rf "$disk/requests"
 }
 
@@ -769,7 +775,7 @@ wrong_key() {
 	head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \n' >"$test_tmp/key2"
 	echo >>"$test_tmp/key2" && chmod 600 "$test_tmp/key2"
 	"$bin/mosix-mfs" --node "1=$addr" --key "$test_tmp/key2" --timeout 6 "$test_tmp/C" \
-		2>"$test_tmp/C.log" &
+		2>>"$test_tmp/C.log" &
 	echo $! >"$test_tmp/C.pid"
 	wait_for 5 mountpoint -q "$test_tmp/C"
 	fails cat "$test_tmp/C/1/etc/passwd"

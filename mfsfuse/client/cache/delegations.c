@@ -31,7 +31,7 @@ struct invalidation {
 	char name[MFS_NAME_MAX + 1];
 };
 
-static bool allowed, ready;
+static atomic_bool allowed, ready;
 
 void deleg_allow(bool is_allowed)
 {
@@ -70,8 +70,7 @@ static void invalidate(struct inode *i, off_t offset)
  */
 static bool drops_pages(const struct invalidation *inv)
 {
-	return S_ISDIR(inv->inode->attr.mode) ||
-	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
+	return inode_is_dir(inv->inode) || (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
 }
 
 static void carry_out(struct invalidation *inv)
@@ -196,7 +195,7 @@ static void drop_inode(struct inode *i)
 {
 	struct peer *p = i->peer;
 
-	if (S_ISDIR(i->attr.mode))
+	if (inode_is_dir(i))
 		name_cache_revoke_all(i);
 	pthread_mutex_lock(&p->lock);
 	i->attrs_listed_until = 0;
@@ -309,6 +308,16 @@ bool deleg_may_search(struct inode *dir)
 	return may;
 }
 
+bool deleg_was_searchable(const struct inode *dir)
+{
+	bool was;
+
+	pthread_mutex_lock(&dir->peer->lock);
+	was = dir->search_grant;
+	pthread_mutex_unlock(&dir->peer->lock);
+	return was;
+}
+
 static bool changes_directory(const struct call *c)
 {
 	switch (c->h.op) {
@@ -328,7 +337,7 @@ static bool changes_directory(const struct call *c)
 
 static void drop_attr(struct inode *i)
 {
-	if (i && S_ISDIR(i->attr.mode)) {
+	if (i && inode_is_dir(i)) {
 		i->grant = 0;
 		i->dir_changes++;
 	}
@@ -422,7 +431,7 @@ static bool is_held(const struct inode *i)
 
 bool deleg_may_open(const struct inode *i)
 {
-	return S_ISDIR(i->attr.mode) ? is_open_to_all(i) && i->grant_list : is_held(i);
+	return inode_is_dir(i) ? is_open_to_all(i) && i->grant_list : is_held(i);
 }
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
@@ -495,7 +504,7 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
  */
 static bool try_recall_at_once(struct inode *i, uint64_t what)
 {
-	return what == MFS_RECALL_ATTR && !S_ISDIR(i->attr.mode) && try_invalidate(i, -1);
+	return what == MFS_RECALL_ATTR && !inode_is_dir(i) && try_invalidate(i, -1);
 }
 
 int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
@@ -564,11 +573,23 @@ void deleg_renamed(const struct call *c, const struct result *r, const char *nam
 	expire_later(c->inode2, name2);
 }
 
+static bool is_delegating(struct peer *p)
+{
+	bool on;
+
+	pthread_mutex_lock(&p->lock);
+	on = p->deleg_on;
+	pthread_mutex_unlock(&p->lock);
+	return on;
+}
+
 void deleg_forget(struct inode *i)
 {
+	/* A file's attribute grant expires by itself and need not be returned. */
+	const bool granted = i->kernel_caches && (i->grant || inode_is_dir(i));
+
 	name_cache_forget(i);
 	new_dir_free(i);
-	/* A file's attribute grant expires by itself and need not be returned. */
-	if (i->kernel_caches && i->peer->deleg_on && (i->grant || S_ISDIR(i->attr.mode)))
+	if (granted && is_delegating(i->peer))
 		peer_notify(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

@@ -8,6 +8,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_WRITE_BEHIND_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_WRITE_BEHIND_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,7 +22,7 @@ struct result;
 struct write_grant {
 	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
 	uint64_t file;       /* the open file that has the grant */
-	bool failed;         /* an open file has an unreported write error */
+	atomic_bool failed;  /* an open file has an unreported write error */
 };
 
 /* A peer's writes that were answered early and are still in flight. Needs the peer's lock. */

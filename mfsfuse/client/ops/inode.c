@@ -185,7 +185,7 @@ struct inode *inode_remembered(uint64_t parent, const char *name)
  */
 static bool may_know(uint32_t uid, const struct inode *dir, const struct inode *i)
 {
-	return uid == 0 || dir->search_grant || i->rec->finder == uid + 1;
+	return uid == 0 || deleg_was_searchable(dir) || i->rec->finder == uid + 1;
 }
 
 /*

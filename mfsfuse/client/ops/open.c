@@ -528,7 +528,8 @@ static void restore_file(void *data)
 	rec->file = f;
 	unsynced_open(f);
 	attr_cache_open(f);
-	i->write_grant.failed |= rec->write_error != 0;
+	if (rec->write_error)
+		i->write_grant.failed = true;
 	if (!f->dir)
 		maps_restore(f);
 	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);

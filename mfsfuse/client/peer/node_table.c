@@ -18,7 +18,7 @@
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
 static struct peer *peers[NODE_MAX + 1];
 static bool named[NODE_MAX + 1];
-static uint32_t highest;
+static _Atomic uint32_t highest;
 static uint8_t key[KEY_SIZE];
 static bool have_key;
 
@@ -69,6 +69,23 @@ struct peer *peer_by_name(const char *name)
 	}
 	pthread_rwlock_unlock(&lock);
 	return p;
+}
+
+void peer_name(const struct peer *p, char ret[NODE_NAME_MAX])
+{
+	pthread_rwlock_rdlock(&lock);
+	memcpy(ret, p->name, NODE_NAME_MAX);
+	pthread_rwlock_unlock(&lock);
+}
+
+bool peer_is_self(struct peer *p)
+{
+	bool self;
+
+	pthread_mutex_lock(&p->lock);
+	self = p->self;
+	pthread_mutex_unlock(&p->lock);
+	return self;
 }
 
 void peers_each(void (*fn)(struct peer *p))
@@ -270,6 +287,7 @@ static void apply_config(struct peer *p, const struct node_config *c)
 	p->self = c->self;
 	p->listed = true;
 	snprintf(p->name, sizeof(p->name), "%s", c->name);
+	peer_kick(p);
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -289,8 +307,6 @@ int peer_configure(const struct node_config *c)
 	if (c->self)
 		client.self = c->number;
 	pthread_rwlock_unlock(&lock);
-	for (; p; p = next_view(p))
-		peer_kick(p);
 	return 0;
 }
 

@@ -214,7 +214,9 @@ static int restore_session(struct mfs_in *in, struct session **ret)
 		return r;
 	(*ret)->node = mfs_get_u32(in);
 	(*ret)->features = mfs_get_u64(in);
+	pthread_mutex_lock(&(*ret)->lock);
 	(*ret)->disconnected_ms = (uint64_t)clock_ms();
+	pthread_mutex_unlock(&(*ret)->lock);
 	session_put(*ret);
 	return 0;
 }
