@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/scope_lock.h"
 #include "common/system/proc.h"
 #include "common/user_count.h"
 
@@ -100,16 +101,13 @@ static bool add_denial(const struct fuse_ctx *user, struct inode *i, int err)
 bool denied_add(const struct fuse_ctx *user, struct inode *i, int err)
 {
 	struct denied *old;
-	bool there = true;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	old = find_denial(user->uid, i);
-	if (old)
-		set_error(old, err);
-	else
-		there = add_denial(user, i, err);
-	pthread_mutex_unlock(&lock);
-	return there;
+	if (!old)
+		return add_denial(user, i, err);
+	set_error(old, err);
+	return true;
 }
 
 void denied_remove(uint32_t uid, struct inode *i)
@@ -118,45 +116,36 @@ void denied_remove(uint32_t uid, struct inode *i)
 
 	if (!atomic_load(&count))
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	d = find_denial(uid, i);
 	if (d)
 		drop_denial(i, d);
-	pthread_mutex_unlock(&lock);
 }
 
 void denied_forget(struct inode *i)
 {
 	if (!atomic_load(&count))
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (i->denied)
 		drop_denial(i, i->denied);
-	pthread_mutex_unlock(&lock);
 }
 
 bool denied_any(const struct inode *i)
 {
-	bool any;
-
 	if (!atomic_load(&count))
 		return false;
-	pthread_mutex_lock(&lock);
-	any = i->denied;
-	pthread_mutex_unlock(&lock);
-	return any;
+	LOCK_SCOPE(&lock);
+	return i->denied;
 }
 
 static int own_error(uint32_t uid, const struct inode *i)
 {
 	const struct denied *d;
-	int err;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	d = find_denial(uid, i);
-	err = d ? d->rec->err : 0;
-	pthread_mutex_unlock(&lock);
-	return err;
+	return d ? d->rec->err : 0;
 }
 
 /*
@@ -245,11 +234,10 @@ static void done_recheck(struct call *c, struct result *r)
 		denied_remove(c->h.uid, c->inode);
 		return;
 	}
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	d = find_denial(c->h.uid, c->inode);
 	if (d)
 		set_error(d, EACCES);
-	pthread_mutex_unlock(&lock);
 }
 
 static void send_recheck(struct inode *i, uint32_t uid, uint32_t gid)
@@ -276,7 +264,7 @@ static bool next_recheck(const struct peer *p, struct denied_rec *ret)
 {
 	struct denied *d;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	DL_FOREACH2(late, d, late_next)
 	{
 		if (d->inode->peer == p)
@@ -286,7 +274,6 @@ static bool next_recheck(const struct peer *p, struct denied_rec *ret)
 		*ret = *d->rec;
 		set_error(d, EACCES);
 	}
-	pthread_mutex_unlock(&lock);
 	return d;
 }
 

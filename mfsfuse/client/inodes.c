@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/denied_names.h"
@@ -162,31 +163,31 @@ static bool remove_if_unused(struct inode *i)
 	return true;
 }
 
-struct inode *inode_get(fuse_ino_t id)
+/* Counts a reference to @i, which may be NULL, and returns it. Needs the lock. */
+static struct inode *counted(struct inode *i)
 {
-	struct inode *i;
-
-	pthread_mutex_lock(&lock);
-	i = find_id(id);
 	if (i)
 		i->refs++;
-	pthread_mutex_unlock(&lock);
 	return i;
+}
+
+struct inode *inode_get(fuse_ino_t id)
+{
+	LOCK_SCOPE(&lock);
+	return counted(find_id(id));
 }
 
 void inode_ref(struct inode *i)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->refs++;
-	pthread_mutex_unlock(&lock);
 }
 
 void inode_ref_kernel(struct inode *i)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->referenced_ms = (uint64_t)clock_ms();
 	count_lookups(i, 1);
-	pthread_mutex_unlock(&lock);
 }
 
 void inode_put(struct inode *i)
@@ -252,31 +253,23 @@ static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool o
 
 bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened)
 {
-	bool keep;
-
-	pthread_mutex_lock(&lock);
-	keep = update_attr_locked(i, a, opened, true);
-	pthread_mutex_unlock(&lock);
-	return keep;
+	LOCK_SCOPE(&lock);
+	return update_attr_locked(i, a, opened, true);
 }
 
 void inode_shift_time(struct inode *i, struct stat *st)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	/* Cycle through three values, which differ from each other and from the true time. */
 	st->st_mtim.tv_nsec ^= 1 + i->mtime_shifts++ % 3;
-	pthread_mutex_unlock(&lock);
 }
 
 bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
 {
 	const struct stamp then = stamp_of(a);
-	bool is;
 
-	pthread_mutex_lock(&lock);
-	is = i->stamp_known && !i->racy && !i->locks && stamp_is_same_version(i->stamp, then);
-	pthread_mutex_unlock(&lock);
-	return is;
+	LOCK_SCOPE(&lock);
+	return i->stamp_known && !i->racy && !i->locks && stamp_is_same_version(i->stamp, then);
 }
 
 /*
@@ -285,19 +278,14 @@ bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
  */
 bool inode_is_arriving(struct inode *i)
 {
-	bool is;
-
-	pthread_mutex_lock(&lock);
-	is = i->nlookup && (uint64_t)clock_ms() < i->referenced_ms + ARRIVING_MS;
-	pthread_mutex_unlock(&lock);
-	return is;
+	LOCK_SCOPE(&lock);
+	return i->nlookup && (uint64_t)clock_ms() < i->referenced_ms + ARRIVING_MS;
 }
 
 void inode_changed(struct inode *i)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->stamp_known = false;
-	pthread_mutex_unlock(&lock);
 }
 
 struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t parent,
@@ -305,20 +293,19 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 {
 	struct inode *i;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i = find_key(p, &a->fh);
 	if (!i)
 		i = inode_new(p, &a->fh);
-	if (i) {
-		i->refs++;
-		if (ret_known)
-			*ret_known = i->nlookup > 0;
-		count_lookups(i, 1);
-		i->referenced_ms = (uint64_t)clock_ms();
-		update_attr_locked(i, a, false, false);
-		place_set(i, parent, name);
-	}
-	pthread_mutex_unlock(&lock);
+	if (!i)
+		return NULL;
+	i->refs++;
+	if (ret_known)
+		*ret_known = i->nlookup > 0;
+	count_lookups(i, 1);
+	i->referenced_ms = (uint64_t)clock_ms();
+	update_attr_locked(i, a, false, false);
+	place_set(i, parent, name);
 	return i;
 }
 
@@ -350,7 +337,7 @@ struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t n
 {
 	struct inode *i;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i = find_key(p, fh);
 	if (i) {
 		i->refs++;
@@ -358,7 +345,6 @@ struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t n
 	} else {
 		p->unknown_recall = number;
 	}
-	pthread_mutex_unlock(&lock);
 	return i;
 }
 
@@ -366,27 +352,19 @@ void inodes_forget_recalls(struct peer *p)
 {
 	struct inode *i, *next;
 
-	pthread_mutex_lock(&p->grants_lock);
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&p->grants_lock);
+	LOCK_SCOPE(&lock);
 	p->unknown_recall = 0;
 	HASH_ITER (by_id, by_id, i, next) {
 		if (i->peer == p)
 			i->last_recall = 0;
 	}
-	pthread_mutex_unlock(&lock);
-	pthread_mutex_unlock(&p->grants_lock);
 }
 
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh)
 {
-	struct inode *i;
-
-	pthread_mutex_lock(&lock);
-	i = find_key(p, fh);
-	if (i)
-		i->refs++;
-	pthread_mutex_unlock(&lock);
-	return i;
+	LOCK_SCOPE(&lock);
+	return counted(find_key(p, fh));
 }
 
 void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i))
@@ -409,12 +387,11 @@ void inodes_each(struct peer *p, void (*fn)(struct inode *i))
 {
 	struct inode *i, *next;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	HASH_ITER (by_id, by_id, i, next) {
 		if (i->peer == p)
 			fn(i);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 struct inode *inode_at(uint64_t parent, const char *name)
@@ -422,14 +399,9 @@ struct inode *inode_at(uint64_t parent, const char *name)
 	_cleanup_free_ struct place *place = place_new(parent, name);
 	struct inode *i;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i = place ? place_find(place) : NULL;
-	if (i && !i->nlookup)
-		i = NULL;
-	if (i)
-		i->refs++;
-	pthread_mutex_unlock(&lock);
-	return i;
+	return i && i->nlookup ? counted(i) : NULL;
 }
 
 void inode_name_deleted(uint64_t parent, const char *name)
@@ -438,84 +410,62 @@ void inode_name_deleted(uint64_t parent, const char *name)
 
 	if (!i)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	place_end(i);
-	pthread_mutex_unlock(&lock);
 }
 
 bool inode_deleted_attr(struct inode *i, struct mfs_attr *ret)
 {
-	bool is_deleted;
-
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	*ret = i->attr;
-	is_deleted = place_is_deleted(i);
-	pthread_mutex_unlock(&lock);
 	ret->nlink = 0;
-	return is_deleted;
+	return place_is_deleted(i);
 }
 
 bool inode_is_at(struct inode *i, uint64_t parent, const char *name)
 {
-	bool is;
-
-	pthread_mutex_lock(&lock);
-	is = i->nlookup && i->by_place.tbl && i->place->parent == parent &&
-	     strcmp(i->place->name, name) == 0;
-	pthread_mutex_unlock(&lock);
-	return is;
+	LOCK_SCOPE(&lock);
+	return i->nlookup && i->by_place.tbl && i->place->parent == parent &&
+	       strcmp(i->place->name, name) == 0;
 }
 
 uint64_t inode_unused_id(void)
 {
-	uint64_t id;
-
-	pthread_mutex_lock(&lock);
-	id = next_id();
-	pthread_mutex_unlock(&lock);
-	return id;
+	LOCK_SCOPE(&lock);
+	return next_id();
 }
 
 struct inode *inode_parent(struct inode *i)
 {
-	struct inode *parent;
-
-	pthread_mutex_lock(&lock);
-	parent = i->place ? find_id(i->place->parent) : NULL;
-	if (parent)
-		parent->refs++;
-	pthread_mutex_unlock(&lock);
-	return parent;
+	LOCK_SCOPE(&lock);
+	return i->place ? counted(find_id(i->place->parent)) : NULL;
 }
 
 struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1])
 {
 	struct inode *parent = NULL;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (i->place && strlen(i->place->name) <= MFS_NAME_MAX)
 		parent = find_id(i->place->parent);
 	if (parent) {
 		parent->refs++;
 		strcpy(ret_name, i->place->name);
 	}
-	pthread_mutex_unlock(&lock);
 	return parent;
 }
 
 void inode_lock_taken(struct inode *i)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->locks++;
-	pthread_mutex_unlock(&lock);
 }
 
 void inode_locks_over(struct inode *i, unsigned int locks)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (i->locks == locks)
 		i->locks = 0;
-	pthread_mutex_unlock(&lock);
 }
 
 struct inode *inode_of_peer(struct peer *p)
@@ -523,7 +473,7 @@ struct inode *inode_of_peer(struct peer *p)
 	const struct mfs_fh fh = {0};
 	struct inode *i;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i = find_key(p, &fh);
 	if (!i)
 		i = inode_new(p, &fh);
@@ -533,28 +483,19 @@ struct inode *inode_of_peer(struct peer *p)
 		if (!i->attr_known)
 			i->attr = (struct mfs_attr){.ino = 2, .mode = S_IFDIR | 0755, .nlink = 2};
 	}
-	pthread_mutex_unlock(&lock);
 	return i;
 }
 
 struct mfs_attr inode_attr(struct inode *i)
 {
-	struct mfs_attr a;
-
-	pthread_mutex_lock(&lock);
-	a = i->attr;
-	pthread_mutex_unlock(&lock);
-	return a;
+	LOCK_SCOPE(&lock);
+	return i->attr;
 }
 
 bool inode_is_dir(const struct inode *i)
 {
-	bool is;
-
-	pthread_mutex_lock(&lock);
-	is = S_ISDIR(i->attr.mode);
-	pthread_mutex_unlock(&lock);
-	return is;
+	LOCK_SCOPE(&lock);
+	return S_ISDIR(i->attr.mode);
 }
 
 /* ------------------------------------------------------------------ after a restart */

@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "common/scope_lock.h"
 #include "common/system/cgroup.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_groups.h"
@@ -139,7 +140,7 @@ static void usage_add(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t by
 
 	if (!usage.jobs[0] || pid <= 0 || !node)
 		return;
-	pthread_mutex_lock(&usage.lock);
+	LOCK_SCOPE(&usage.lock);
 	c = caller_of(pid);
 	r = c && c->job ? row_of(c, node) : NULL;
 	if (r) {
@@ -147,7 +148,6 @@ static void usage_add(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t by
 		r->out += bytes_written;
 		r->requests += requests;
 	}
-	pthread_mutex_unlock(&usage.lock);
 }
 
 void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written)
@@ -171,31 +171,23 @@ static bool is_home_of(const char *path, uint64_t job, void *node)
 bool usage_is_at_home(pid_t pid, uint32_t node)
 {
 	struct caller *c;
-	bool yes;
 
 	if (!usage.jobs[0])
 		return false;
 	/* The kernel itself is writing pages back, perhaps those of a job. */
 	if (pid <= 0)
 		return job_groups_each(usage.path, is_home_of, &node);
-	pthread_mutex_lock(&usage.lock);
+	LOCK_SCOPE(&usage.lock);
 	c = caller_of(pid);
-	yes = c && c->job && jobid_home(c->job) == node;
-	pthread_mutex_unlock(&usage.lock);
-	return yes;
+	return c && c->job && jobid_home(c->job) == node;
 }
 
 /* Returns the rows and leaves the table empty. */
 static struct row *take_rows(void)
 {
-	struct row *rows;
-
-	pthread_mutex_lock(&usage.lock);
-	rows = usage.rows;
-	usage.rows = NULL;
+	LOCK_SCOPE(&usage.lock);
 	forget_callers((uint64_t)clock_ms(), false);
-	pthread_mutex_unlock(&usage.lock);
-	return rows;
+	return steal_ptr(usage.rows);
 }
 
 static void fill_row_message(Mosix__MfsUseRow *m, const struct row *r)
@@ -217,7 +209,7 @@ static void collect_peer(struct peer *p)
 {
 	Mosix__MfsPeerRow *row;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	row = p->wake_fd < 0 ? NULL : status_add(collected, p->number);
 	if (row) {
 		row->view = p->view;
@@ -230,7 +222,6 @@ static void collect_peer(struct peer *p)
 		row->early_writes = p->write_window.total;
 		row->unsent_bytes = p->write_window.bytes;
 	}
-	pthread_mutex_unlock(&p->lock);
 }
 
 static void status_collect(struct status_rows *rows)

@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/err.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
@@ -159,21 +160,19 @@ static void take_config(const Mosix__MfsConfig *c)
 	for (size_t i = 0; i < c->n_nodes; i++)
 		take_node(c->nodes[i]);
 	peers_sweep();
-	pthread_mutex_lock(&config_lock);
+	LOCK_SCOPE(&config_lock);
 	configured = true;
 	pthread_cond_signal(&config_cond);
-	pthread_mutex_unlock(&config_lock);
 }
 
 static void wait_for_config(void)
 {
 	const struct timespec end = clock_deadline(CONFIG_SECONDS * 1000);
 
-	pthread_mutex_lock(&config_lock);
+	LOCK_SCOPE(&config_lock);
 	while (!configured &&
 	       pthread_cond_clockwait(&config_cond, &config_lock, CLOCK_MONOTONIC, &end) == 0)
 		;
-	pthread_mutex_unlock(&config_lock);
 }
 
 /* Configures a node from "N=ADDRESS:PORT" or "N=self". */

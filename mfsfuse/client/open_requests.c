@@ -10,6 +10,7 @@
 #include <linux/fuse.h>
 
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/saved_state.h"
 
 #define READERS_MAX 64 /* more than libfuse starts */
@@ -70,9 +71,8 @@ static void count_request(const void *request, size_t len)
 
 void open_requests_inherit(const void *request, size_t len)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	count_request(request, len);
-	pthread_mutex_unlock(&lock);
 }
 
 /* libfuse cancels its threads at the end, which must not happen while one holds the lock. */

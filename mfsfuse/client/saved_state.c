@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/net/cluster_key.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/lock_table.h"
 
 #define MAGIC 0x315354415453464dull
@@ -183,11 +184,10 @@ void state_put(enum state_kind kind, void *rec)
 
 	if (!f)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	f->id = 0;
 	f->next = freed[kind];
 	freed[kind] = f;
-	pthread_mutex_unlock(&lock);
 }
 
 void state_each(enum state_kind kind, void (*fn)(void *rec))

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "common/scope_lock.h"
+
 /* A client that lets this many frames pile up has lost its connection, or soon will. */
 #define WAITING_MAX 20000u
 /* Limits the number of events that a recall may have to wait behind. */
@@ -23,14 +25,13 @@ void callbacks_close(struct callback_queue *q)
 {
 	struct callback *c, *next;
 
-	pthread_mutex_lock(&q->lock);
+	LOCK_SCOPE(&q->lock);
 	q->closed = true;
 	DL_FOREACH_SAFE (q->list, c, next) {
 		DL_DELETE(q->list, c);
 		free(c);
 	}
 	pthread_cond_signal(&q->cond);
-	pthread_mutex_unlock(&q->lock);
 }
 
 void callbacks_done(struct callback_queue *q)
@@ -69,24 +70,15 @@ bool callbacks_add(struct callback_queue *q, const struct mfs_hdr *h, const char
 
 bool callbacks_wait(struct callback_queue *q)
 {
-	bool closed;
-
-	pthread_mutex_lock(&q->lock);
+	LOCK_SCOPE(&q->lock);
 	while (!q->list && !q->closed)
 		pthread_cond_wait(&q->cond, &q->lock);
-	closed = q->closed;
-	pthread_mutex_unlock(&q->lock);
-	return !closed;
+	return !q->closed;
 }
 
 struct callback *callbacks_take(struct callback_queue *q)
 {
-	struct callback *list;
-
-	pthread_mutex_lock(&q->lock);
-	list = q->list;
-	q->list = NULL;
+	LOCK_SCOPE(&q->lock);
 	q->count = 0;
-	pthread_mutex_unlock(&q->lock);
-	return list;
+	return steal_ptr(q->list);
 }

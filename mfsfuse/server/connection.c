@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/callbacks.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
@@ -164,17 +165,16 @@ static int send_reply(struct conn *c, struct reply *rp)
 
 static void conn_send(struct conn *c, struct reply *rp)
 {
-	pthread_mutex_lock(&c->send_lock);
+	LOCK_SCOPE(&c->send_lock);
 	if (atomic_load(&c->dead) || send_reply(c, rp) < 0)
 		conn_shut(c);
-	pthread_mutex_unlock(&c->send_lock);
 }
 
 static void send_callbacks(struct conn *c)
 {
 	struct callback *next;
 
-	pthread_mutex_lock(&c->send_lock);
+	LOCK_SCOPE(&c->send_lock);
 	for (struct callback *cb = callbacks_take(&c->callbacks); cb; cb = next) {
 		if (atomic_load(&c->dead) ||
 		    stream_write_full(c->stream, cb->frame, cb->len, SEND_MS) < 0)
@@ -182,7 +182,6 @@ static void send_callbacks(struct conn *c)
 		next = cb->next;
 		free(cb);
 	}
-	pthread_mutex_unlock(&c->send_lock);
 }
 
 /* Sends a reply on the session's connection, if there is one. */
@@ -245,32 +244,20 @@ static int callback_thread_start(struct conn *c)
 
 bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name)
 {
-	bool added;
-
-	pthread_mutex_lock(&s->lock);
-	added = s->conn && callbacks_add(&s->conn->callbacks, h, name);
-	pthread_mutex_unlock(&s->lock);
-	return added;
+	LOCK_SCOPE(&s->lock);
+	return s->conn && callbacks_add(&s->conn->callbacks, h, name);
 }
 
 bool conn_has_no_tls(struct session *s)
 {
-	bool plain;
-
-	pthread_mutex_lock(&s->lock);
-	plain = s->conn && !stream_is_tls(s->conn->stream);
-	pthread_mutex_unlock(&s->lock);
-	return plain;
+	LOCK_SCOPE(&s->lock);
+	return s->conn && !stream_is_tls(s->conn->stream);
 }
 
 unsigned int conn_key(struct session *s)
 {
-	unsigned int key;
-
-	pthread_mutex_lock(&s->lock);
-	key = s->conn ? s->conn->key : 0;
-	pthread_mutex_unlock(&s->lock);
-	return key;
+	LOCK_SCOPE(&s->lock);
+	return s->conn ? s->conn->key : 0;
 }
 
 /* ------------------------------------------------------------------ receiving */

@@ -20,6 +20,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -230,37 +231,30 @@ static int user_cache_add(struct user *u)
 }
 
 /*
- * Finds or loads a user; on success the caller holds the lock. The query of the user database runs
- * without the lock, because it may be slow.
+ * Finds or loads a user. Needs the lock, and drops it for the query of the user database, which may
+ * be slow.
  */
 static int user_get(uid_t uid, gid_t wanted, struct user **ret)
 {
-	struct user *u, *fresh = NULL;
+	struct user *fresh = NULL;
 	int r;
 
+	*ret = user_find(uid, wanted);
+	if (*ret)
+		return 0;
+	pthread_mutex_unlock(&lock);
+	credentials_raise();
+	r = user_read(uid, wanted, &fresh);
 	pthread_mutex_lock(&lock);
-	u = user_find(uid, wanted);
-	if (!u) {
-		pthread_mutex_unlock(&lock);
-		credentials_raise();
-		r = user_read(uid, wanted, &fresh);
-		if (r < 0)
-			return r;
-		pthread_mutex_lock(&lock);
-		u = user_find(uid, wanted);
-		if (u) {
-			user_free(fresh);
-		} else {
-			r = user_cache_add(fresh);
-			if (r < 0) {
-				pthread_mutex_unlock(&lock);
-				return r;
-			}
-			u = fresh;
-		}
+	if (r < 0)
+		return r;
+	*ret = user_find(uid, wanted);
+	if (*ret) {
+		user_free(fresh);
+		return 0;
 	}
-	*ret = u;
-	return 0;
+	*ret = fresh;
+	return user_cache_add(fresh);
 }
 
 void credentials_expire(void)
@@ -268,14 +262,13 @@ void credentials_expire(void)
 	struct user *u, *next;
 	const int64_t t = clock_ms();
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	HASH_ITER (hh, users, u, next) {
 		if (u->expires_ms < t) {
 			HASH_DEL(users, u);
 			user_free(u);
 		}
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 static gid_t choose_gid(const struct user *u, gid_t wanted)
@@ -304,26 +297,30 @@ static int switch_to_user(const struct user *u, gid_t gid)
 	return 0;
 }
 
-int credentials_become(uid_t uid, gid_t gid)
+/* Gives the thread the user's IDs and groups, unless it has them already. */
+static int take_ids(uid_t uid, gid_t gid)
 {
 	struct user *u;
 	int r;
 
-	if (uid == (uid_t)-1)
-		return -EPERM;
+	LOCK_SCOPE(&lock);
 	r = user_get(uid, gid, &u);
+	if (r < 0 || (u->serial == me.serial && gid == me.gid))
+		return r;
+	me.serial = 0;
+	r = switch_to_user(u, choose_gid(u, gid));
 	if (r < 0)
 		return r;
-	if (u->serial != me.serial || gid != me.gid) {
-		me.serial = 0;
-		r = switch_to_user(u, choose_gid(u, gid));
-		if (r == 0) {
-			me.serial = u->serial;
-			me.gid = gid;
-			me.lowered = false;
-		}
-	}
-	pthread_mutex_unlock(&lock);
+	me.serial = u->serial;
+	me.gid = gid;
+	me.lowered = false;
+	return 0;
+}
+
+int credentials_become(uid_t uid, gid_t gid)
+{
+	int r = uid == (uid_t)-1 ? -EPERM : take_ids(uid, gid);
+
 	if (r < 0)
 		return r;
 	if (uid == 0) {

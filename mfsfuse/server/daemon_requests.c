@@ -12,6 +12,7 @@
 
 #include "common/net/channel.h"
 #include "common/net/message.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
@@ -96,12 +97,11 @@ static void add_session(struct session *s, void *rows)
 	row->connected = s->conn != NULL;
 	row->open_files = HASH_COUNT(s->files);
 	pthread_mutex_unlock(&s->lock);
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	row->delegating = s->delegating;
 	row->directories = HASH_COUNT(s->holds);
 	row->files = HASH_COUNT(s->file_holds);
 	row->recalls = s->recall_count;
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 int daemon_send_statistics(struct chan *c)

@@ -22,6 +22,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/server.h"
 
@@ -80,10 +81,9 @@ static void flush_and_save_era(void)
 
 	sessions_each(shut_remote_session, NULL);
 	mounts_sync();
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (atomic_load(&server.shutting_down) && write_number(fd, server.era) == 0)
 		log_info("Flushed all changes from other nodes to disk");
-	pthread_mutex_unlock(&lock);
 }
 
 /* SIGPWR comes from era_end(), SIGTERM from the service manager when the machine shuts down. */
@@ -136,12 +136,11 @@ int era_start(void)
 
 void era_end(bool ends)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (server.era && ends != atomic_exchange(&server.shutting_down, ends)) {
 		if (ends)
 			(void)kill(getpid(), SIGPWR);
 		else
 			(void)write_era_file(DISK_FILE, ERA_IN_USE);
 	}
-	pthread_mutex_unlock(&lock);
 }

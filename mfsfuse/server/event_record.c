@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mfs_events.h"
+#include "common/scope_lock.h"
 
 #define RECORDS_SIZE (sizeof(struct mfs_event_record) * MFS_EVENTS_COUNT)
 
@@ -46,7 +47,7 @@ void event_record_add(const struct session *listener, const struct object_key *k
 
 	if (!ring || !(mask & ~(uint64_t)IN_ISDIR))
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	r = &ring[++last % MFS_EVENTS_COUNT];
 	atomic_store(&r->number, 0);
 	r->ms = clock_ms();
@@ -61,5 +62,4 @@ void event_record_add(const struct session *listener, const struct object_key *k
 	if (name)
 		memcpy(r->name, name, strnlen(name, sizeof(r->name) - 1));
 	atomic_store(&r->number, last);
-	pthread_mutex_unlock(&lock);
 }

@@ -13,6 +13,7 @@
 
 #include "common/config/exports.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/mounts.h"
@@ -56,9 +57,8 @@ void exports_configure(const Mosix__MfsConfig *config)
 	is_configured = true;
 	if (same)
 		return;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	objects_recall(false);
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 bool exports_await(void)

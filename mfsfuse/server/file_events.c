@@ -19,6 +19,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/event_record.h"
 #include "mfsfuse/server/fanotify.h"
@@ -313,11 +314,10 @@ static int events_get(struct session *s, struct events **ret)
 {
 	int r = 0;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	if (!s->events)
 		r = events_new(s, &s->events);
 	*ret = s->events;
-	pthread_mutex_unlock(&s->lock);
 	return r;
 }
 
@@ -417,13 +417,12 @@ static void watch_remove(struct events *ev, const struct mfs_fh *fh, int fd)
 {
 	struct watched_handle *h;
 
-	pthread_mutex_lock(&ev->lock);
+	LOCK_SCOPE(&ev->lock);
 	h = find_handle(ev, fh);
 	if (h && fd >= 0 && h->w->handles == h && !h->next)
 		(void)update_mark(ev, FAN_MARK_REMOVE, fd, h->w->mask);
 	if (h)
 		handle_free(ev, h);
-	pthread_mutex_unlock(&ev->lock);
 }
 
 /* ------------------------------------------------------------------ missed events */
@@ -515,10 +514,9 @@ int op_events(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	/* Under the lock, a missed creation is reported before any later event of that file. */
-	pthread_mutex_lock(&ev->lock);
+	LOCK_SCOPE(&ev->lock);
 	r = watch_add(ev, rq, node.fd);
 	if (r == 0)
 		send_missed_events(ev, rq, node.fd);
-	pthread_mutex_unlock(&ev->lock);
 	return r;
 }

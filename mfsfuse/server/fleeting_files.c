@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/closer.h"
 
 #define SLOTS 128u
@@ -53,7 +54,7 @@ void fleeting_keep(struct session *s, int fd, const struct mfs_attr *a)
 	if (now >= s->retry_until_ms || a->fh.kind != MFS_FH_HANDLE ||
 	    a->ctime < time(NULL) - FRESH_SECONDS)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	slot = slot_find(&a->fh);
 	if (!slot) {
 		slot = &slots[next_slot++ % SLOTS];
@@ -63,7 +64,6 @@ void fleeting_keep(struct session *s, int fd, const struct mfs_attr *a)
 	}
 	if (slot->fd >= 0)
 		slot->until_ms = now + KEEP_MS;
-	pthread_mutex_unlock(&lock);
 }
 
 int fleeting_open(const struct mfs_fh *fh)
@@ -71,10 +71,9 @@ int fleeting_open(const struct mfs_fh *fh)
 	const struct slot *slot;
 	int fd;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	slot = slot_find(fh);
 	fd = slot ? fcntl(slot->fd, F_DUPFD_CLOEXEC, 0) : -1;
-	pthread_mutex_unlock(&lock);
 	return fd < 0 ? -ESTALE : fd;
 }
 
@@ -82,9 +81,8 @@ void fleeting_expire(void)
 {
 	const int64_t now = clock_ms();
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (unsigned int i = 0; i < SLOTS; i++)
 		if (slots[i].until_ms <= now)
 			slot_clear(&slots[i]);
-	pthread_mutex_unlock(&lock);
 }

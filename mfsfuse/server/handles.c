@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
+#include "common/scope_lock.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
@@ -202,16 +203,15 @@ static int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *
 
 	if (fh->len != 16)
 		return -ESTALE;
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	p = pin_find(s, fh);
-	if (p) {
-		p->uses++;
-		ret->pin = p;
-		ret->s = s;
-		ret->fd = p->fd;
-	}
-	pthread_mutex_unlock(&s->lock);
-	return p ? 0 : -ESTALE;
+	if (!p)
+		return -ESTALE;
+	p->uses++;
+	ret->pin = p;
+	ret->s = s;
+	ret->fd = p->fd;
+	return 0;
 }
 
 int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struct mfs_fh *fh)
@@ -244,11 +244,10 @@ void pin_forget(struct session *s, const struct mfs_fh *fh)
 
 	if (fh->kind != MFS_FH_PIN || fh->len != 16)
 		return;
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	p = pin_find(s, fh);
 	if (p && !p->uses)
 		pin_drop(s, p);
-	pthread_mutex_unlock(&s->lock);
 }
 
 void pins_each(struct session *s,

@@ -8,6 +8,7 @@
 #include <linux/openat2.h>
 
 #include "common/fd.h"
+#include "common/scope_lock.h"
 
 #define PATHS_MAX 16384u
 
@@ -48,10 +49,9 @@ void link_path_set(const struct session *s, const struct mfs_fh *fh, const char 
 
 void link_paths_each(void (*fn)(void *arg, const struct link_key *key, const char *path), void *arg)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (const struct link_path *p = paths; p; p = p->hh.next)
 		fn(arg, &p->key, p->path);
-	pthread_mutex_unlock(&lock);
 }
 
 static bool leads_to(const char *path, int fd)

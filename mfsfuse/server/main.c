@@ -23,6 +23,7 @@
 #include "common/log.h"
 #include "common/mfs_events.h"
 #include "common/net/preamble.h"
+#include "common/scope_lock.h"
 #include "common/version.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
@@ -100,10 +101,9 @@ static void shut_old_key(struct session *s, void *arg)
 /* Disconnects clients that still use an earlier key, once they have had time to get the new one. */
 static void end_old_keys(void)
 {
-	pthread_mutex_lock(&key_lock);
+	LOCK_SCOPE(&key_lock);
 	if (key_number > 1 && (uint64_t)clock_ms() >= old_keys_deadline)
 		sessions_each(shut_old_key, NULL);
-	pthread_mutex_unlock(&key_lock);
 }
 
 /* Starts to serve a connection whose preamble has been read. */

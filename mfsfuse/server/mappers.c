@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 
 #define ANSWER_SECONDS 2
@@ -27,14 +28,12 @@ static struct mapping_query *questions;
 
 static bool has_file_open_for_writing(struct session *s, const struct mfs_fh *node)
 {
-	struct served_file *f, *next;
-	bool found = false;
-
-	pthread_mutex_lock(&s->lock);
-	HASH_ITER (hh, s->files, f, next)
-		found = found || (f->writer && mfs_fh_equal(&f->node, node));
-	pthread_mutex_unlock(&s->lock);
-	return found;
+	LOCK_SCOPE(&s->lock);
+	for (const struct served_file *f = s->files; f; f = f->hh.next) {
+		if (f->writer && mfs_fh_equal(&f->node, node))
+			return true;
+	}
+	return false;
 }
 
 static void ask_session(struct session *s, void *arg)
@@ -84,13 +83,12 @@ int op_mapped(struct request *rq, struct reply *rp)
 {
 	struct mapping_query *q;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	DL_SEARCH_SCALAR(questions, q, callback.a, rq->h.a);
 	if (q) {
 		q->answered++;
 		q->mapped = q->mapped || rq->h.b;
 		pthread_cond_broadcast(&answered);
 	}
-	pthread_mutex_unlock(&lock);
 	return 0;
 }

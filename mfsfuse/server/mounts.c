@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/scope_lock.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/server.h"
@@ -246,21 +247,21 @@ static struct mnt *assign_unique_id(int fd, uint64_t unique)
 
 int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 {
-	struct mnt *m;
-	int r = 0;
+	const struct mnt *m;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	m = find_by_unique_id(unique);
 	if (!m) {
-		r = read_mountinfo();
-		m = r < 0 ? NULL : assign_unique_id(fd, unique);
+		const int r = read_mountinfo();
+
+		if (r < 0)
+			return r;
+		m = assign_unique_id(fd, unique);
 	}
-	if (m)
-		*ret = m->info;
-	pthread_mutex_unlock(&lock);
-	if (r < 0)
-		return r;
-	return m ? 0 : -ESTALE;
+	if (!m)
+		return -ESTALE;
+	*ret = m->info;
+	return 0;
 }
 
 static struct mnt *find_by_wire_id(uint64_t wire)
@@ -313,7 +314,7 @@ static struct mnt *mount_get(uint64_t wire)
 {
 	struct mnt *m;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	m = find_by_wire_id(wire);
 	if (!m && read_mountinfo() == 0)
 		m = find_by_wire_id(wire);
@@ -327,15 +328,13 @@ static struct mnt *mount_get(uint64_t wire)
 		m->users++;
 		m->used_ms = clock_ms();
 	}
-	pthread_mutex_unlock(&lock);
 	return m;
 }
 
 static void mount_put(struct mnt *m)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	m->users--;
-	pthread_mutex_unlock(&lock);
 }
 
 int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len)
@@ -394,39 +393,32 @@ static int make_detached_copy(struct mnt *m)
 uint64_t mounts_detached_id(uint64_t wire)
 {
 	struct mnt *m;
-	uint64_t number;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	m = find_by_wire_id(wire);
-	number = m && make_detached_copy(m) >= 0 ? m->detached_id : 0;
-	pthread_mutex_unlock(&lock);
-	return number;
+	return m && make_detached_copy(m) >= 0 ? m->detached_id : 0;
 }
 
 int mounts_open_detached(const struct mfs_fh *handle, int flags)
 {
 	union kernel_handle u;
 	struct mnt *m;
-	int fd = -ESTALE;
-
+	int fd;
 	u.fh.handle_bytes = handle->len;
 	u.fh.handle_type = handle->type;
 	memcpy(u.fh.f_handle, handle->data, handle->len);
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	m = find_by_wire_id(handle->mount);
-	if (m && make_detached_copy(m) >= 0) {
-		fd = open_by_handle_at(m->detached_fd, &u.fh,
-				       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
-		if (fd < 0)
-			fd = -errno;
-	}
-	pthread_mutex_unlock(&lock);
-	return fd;
+	if (!m || make_detached_copy(m) < 0)
+		return -ESTALE;
+	fd = open_by_handle_at(m->detached_fd, &u.fh,
+			       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
 }
 
 void mounts_reload(void)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	read_mountinfo();
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (!m->listed) {
@@ -434,17 +426,15 @@ void mounts_reload(void)
 			m->detached_fd = -1;
 		}
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 void mounts_no_handles(uint64_t wire)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (m->info.wire_id == wire)
 			m->info.has_handles = false;
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 /* Opens the first served mount at or after index @after. *@ret_next is the index to continue at. */
@@ -484,12 +474,11 @@ void mounts_close_idle(void)
 {
 	const int64_t t = clock_ms() - IDLE_MS;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (m->fd >= 0 && !m->users && m->used_ms < t) {
 			close_later(m->fd);
 			m->fd = -1;
 		}
 	}
-	pthread_mutex_unlock(&lock);
 }

@@ -7,6 +7,8 @@
 
 #include <utlist.h>
 
+#include "common/scope_lock.h"
+
 static bool must_follow(const struct request *rq, const struct request *earlier)
 {
 	if (!(earlier->h.flags & MFS_FLAG_BEHIND))
@@ -33,13 +35,12 @@ void order_enter(struct request *rq)
 
 	if (rq->h.op == MFS_OP_PING || rq->h.op == MFS_OP_CANCEL)
 		return;
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	rq->is_ordered = s->ordered || rq->h.flags & MFS_FLAG_BEHIND;
 	if (rq->is_ordered) {
 		pthread_cond_init(&rq->turn, NULL);
 		DL_APPEND(s->ordered, rq);
 	}
-	pthread_mutex_unlock(&s->lock);
 }
 
 /* The caller holds the session's lock. */
@@ -58,19 +59,17 @@ void order_wait(struct request *rq)
 {
 	if (!rq->is_ordered)
 		return;
-	pthread_mutex_lock(&rq->s->lock);
+	LOCK_SCOPE(&rq->s->lock);
 	while ((rq->waits_for = find_blocker(rq)))
 		pthread_cond_wait(&rq->turn, &rq->s->lock);
 	if (!(rq->h.flags & MFS_FLAG_BEHIND))
 		order_remove(rq);
-	pthread_mutex_unlock(&rq->s->lock);
 }
 
 void order_leave(struct request *rq)
 {
 	if (!rq->is_ordered)
 		return;
-	pthread_mutex_lock(&rq->s->lock);
+	LOCK_SCOPE(&rq->s->lock);
 	order_remove(rq);
-	pthread_mutex_unlock(&rq->s->lock);
 }

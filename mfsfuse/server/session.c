@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
@@ -33,41 +34,35 @@ static void served_files_free(struct session *s);
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed)
 {
 	struct session *s;
-	int r = 0;
 
-	pthread_mutex_lock(&table_lock);
+	LOCK_SCOPE(&table_lock);
 	for (s = sessions; s; s = s->next) {
 		if (memcmp(s->id, id, MFS_SESSION_SIZE) == 0)
 			break;
 	}
 	*ret_resumed = s != NULL;
-	if (!s && session_count == SESSIONS_MAX) {
-		r = -EUSERS;
-	} else if (!s) {
+	if (!s) {
+		if (session_count == SESSIONS_MAX)
+			return -EUSERS;
 		s = calloc(1, sizeof(*s));
-		if (s) {
-			memcpy(s->id, id, MFS_SESSION_SIZE);
-			pthread_mutex_init(&s->lock, NULL);
-			s->refs = 1; /* the table's reference */
-			s->next = sessions;
-			sessions = s;
-			session_count++;
-		}
+		if (!s)
+			return -ENOMEM;
+		memcpy(s->id, id, MFS_SESSION_SIZE);
+		pthread_mutex_init(&s->lock, NULL);
+		s->refs = 1; /* the table's reference */
+		s->next = sessions;
+		sessions = s;
+		session_count++;
 	}
-	if (s)
-		s->refs++;
-	else if (r == 0)
-		r = -ENOMEM;
-	pthread_mutex_unlock(&table_lock);
+	s->refs++;
 	*ret = s;
-	return r;
+	return 0;
 }
 
 void session_put(struct session *s)
 {
-	pthread_mutex_lock(&table_lock);
+	LOCK_SCOPE(&table_lock);
 	s->refs--;
-	pthread_mutex_unlock(&table_lock);
 }
 
 void session_attach(struct session *s, struct conn *c)
@@ -103,28 +98,22 @@ void session_detach(struct session *s, struct conn *c)
 
 uint64_t session_disconnected_ms(struct session *s)
 {
-	uint64_t ms;
-
-	pthread_mutex_lock(&s->lock);
-	ms = s->conn ? 0 : (uint64_t)clock_ms() - s->disconnected_ms + 1;
-	pthread_mutex_unlock(&s->lock);
-	return ms;
+	LOCK_SCOPE(&s->lock);
+	return s->conn ? 0 : (uint64_t)clock_ms() - s->disconnected_ms + 1;
 }
 
 void session_shut(struct session *s)
 {
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	if (s->conn)
 		conn_shut(s->conn);
-	pthread_mutex_unlock(&s->lock);
 }
 
 void sessions_each(void (*fn)(struct session *s, void *arg), void *arg)
 {
-	pthread_mutex_lock(&table_lock);
+	LOCK_SCOPE(&table_lock);
 	for (struct session *s = sessions; s; s = s->next)
 		fn(s, arg);
-	pthread_mutex_unlock(&table_lock);
 }
 
 static void session_free(struct session *s)
@@ -139,30 +128,20 @@ static void session_free(struct session *s)
 }
 
 /* Cancels the requests of an expired session, which may still be waiting for locks. */
-static void cancel_waiting(struct session *s)
+static bool session_cancel_if_expired(struct session *s)
 {
 	struct request *rq, *next;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
+	if (s->conn ||
+	    s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) >= (uint64_t)clock_ms())
+		return false;
 	HASH_ITER (hh, s->in_flight, rq, next) {
 		rq->cancelled = true;
 		if (rq->waiting)
 			lock_wake(rq);
 	}
-	pthread_mutex_unlock(&s->lock);
-}
-
-static bool session_cancel_if_expired(struct session *s)
-{
-	bool expired;
-
-	pthread_mutex_lock(&s->lock);
-	expired = !s->conn &&
-		  s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) < (uint64_t)clock_ms();
-	pthread_mutex_unlock(&s->lock);
-	if (expired)
-		cancel_waiting(s);
-	return expired;
+	return true;
 }
 
 void sessions_expire(void)
@@ -216,19 +195,19 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 {
 	const struct cached_reply *old = NULL;
 	struct request *running = NULL;
-	int r = 1;
 
 	rq->thread = pthread_self();
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_FIND(hh, s->in_flight, &rq->h.xid, sizeof(rq->h.xid), running);
 	if (running) {
 		/*
 		 * The running request will reply on whichever connection is current then. Clearing
 		 * MFS_FLAG_REPLY tells the caller to send nothing now.
 		 */
-		r = rq->h.flags & MFS_FLAG_RESENT ? 0 : -EPROTO;
 		rp->h.flags = 0;
-	} else if (rq->h.flags & MFS_FLAG_RESENT) {
+		return rq->h.flags & MFS_FLAG_RESENT ? 0 : -EPROTO;
+	}
+	if (rq->h.flags & MFS_FLAG_RESENT) {
 		old = reply_cache_find(s, rq->h.xid);
 		rq->may_have_run = !old && may_have_run(s, &rq->h);
 	}
@@ -243,20 +222,15 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 		rp->h.b = rp->h.c = 0;
 		if (rp->h.op == MFS_OP_RENAME)
 			rp->h.a = 0;
-		r = 0;
+		return 0;
 	}
-	if (r == 1) {
-		HASH_ADD(hh, s->in_flight, h.xid, sizeof(rq->h.xid), rq);
-		if (!rq->hh.tbl)
-			r = -ENOMEM;
-	}
-	pthread_mutex_unlock(&s->lock);
-	return r;
+	HASH_ADD(hh, s->in_flight, h.xid, sizeof(rq->h.xid), rq);
+	return rq->hh.tbl ? 1 : -ENOMEM;
 }
 
 void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_DEL(s->in_flight, rq);
 	if (op_must_run_once(rq->h.op)) {
 		struct cached_reply *slot =
@@ -270,7 +244,6 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
 		memcpy(slot->body, rp->out.buf, slot->hdr.len);
 	}
-	pthread_mutex_unlock(&s->lock);
 }
 
 /* ------------------------------------------------------------------ open files */
@@ -328,13 +301,11 @@ int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 {
 	struct served_file *f = NULL;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_FIND(hh, s->files, &id, sizeof(id), f);
-	if (f)
-		f->refs++;
-	pthread_mutex_unlock(&s->lock);
 	if (!f)
 		return -EBADF;
+	f->refs++;
 	*ret = f;
 	return 0;
 }
@@ -343,10 +314,9 @@ bool session_has_open_file(struct session *s, const struct mfs_fh *node)
 {
 	const struct served_file *f;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	for (f = s->files; f && !mfs_fh_equal(&f->node, node);)
 		f = f->hh.next;
-	pthread_mutex_unlock(&s->lock);
 	return f != NULL;
 }
 

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/local_mappings.h"
@@ -151,12 +152,11 @@ void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node)
 {
 	if (!w || !w->reads)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	w->may_map = true;
 	w->file->node = *node;
 	if (w->file->mappers++ == 0 && !w->file->locked)
 		local_maps_guard(fd);
-	pthread_mutex_unlock(&lock);
 }
 
 static void writer_free(struct writer *w)
@@ -201,12 +201,11 @@ void writer_note_lock(struct writer *w, int fd)
 {
 	if (!w)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (w->file->mappers && !w->file->locked)
 		local_maps_release(fd);
 	w->file->locked = true;
 	pthread_cond_broadcast(&changed);
-	pthread_mutex_unlock(&lock);
 }
 
 bool writer_may_map(const struct writer *w)
@@ -216,6 +215,7 @@ bool writer_may_map(const struct writer *w)
 
 bool writer_has_seen_lock(const struct writer *w)
 {
+	LOCK_SCOPE(&lock);
 	return w && w->file->locked;
 }
 
@@ -255,9 +255,8 @@ static void wait_for_change(uint64_t ms)
 bool writer_check_conflict(struct writer *w, bool patient)
 {
 	struct writer *o;
-	bool disturbed;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (!w->file->locked && waiting < WAITING_MAX && (o = find_earlier_writer(w, true))) {
 		const uint64_t end = conflict_deadline(o, w, patient);
 
@@ -267,9 +266,7 @@ bool writer_check_conflict(struct writer *w, bool patient)
 		}
 		wait_for_change(end);
 	}
-	disturbed = !w->file->locked && find_earlier_writer(w, false);
-	pthread_mutex_unlock(&lock);
-	return disturbed;
+	return !w->file->locked && find_earlier_writer(w, false);
 }
 
 /* ------------------------------------------------------------------ this node */
@@ -321,12 +318,8 @@ static bool has_record_lock(int fd)
 
 static bool has_client_writer(const struct file_key *key)
 {
-	bool found;
-
-	pthread_mutex_lock(&lock);
-	found = find_written_file(key);
-	pthread_mutex_unlock(&lock);
-	return found;
+	LOCK_SCOPE(&lock);
+	return find_written_file(key);
 }
 
 bool writers_exist(int fd)
@@ -377,30 +370,25 @@ static bool has_lockless_mapper(const struct file_key *key)
 bool writers_find_mappable(int fd, struct mfs_fh *ret)
 {
 	struct file_key key;
-	bool found;
 
 	if (!get_file_key(fd, &key))
 		return false;
-	pthread_mutex_lock(&lock);
-	found = has_lockless_mapper(&key);
-	if (found)
-		*ret = find_written_file(&key)->node;
-	pthread_mutex_unlock(&lock);
-	return found;
+	LOCK_SCOPE(&lock);
+	if (!has_lockless_mapper(&key))
+		return false;
+	*ret = find_written_file(&key)->node;
+	return true;
 }
 
 bool writers_wait_until_mappable(int fd)
 {
 	const uint64_t end = (uint64_t)clock_ms() + LOCK_MS;
 	struct file_key key;
-	bool mappable;
 
 	if (!get_file_key(fd, &key) || has_record_lock(fd))
 		return true;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (has_lockless_mapper(&key) && (uint64_t)clock_ms() < end)
 		wait_for_change(end);
-	mappable = !has_lockless_mapper(&key);
-	pthread_mutex_unlock(&lock);
-	return mappable;
+	return !has_lockless_mapper(&key);
 }

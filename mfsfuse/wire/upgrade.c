@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/scope_lock.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -17,12 +18,11 @@ static struct err *request; /* takes the reason of a failure; NULL: nobody asks 
 
 void upgrade_request(struct err *e)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	request = e;
 	pthread_cond_broadcast(&changed);
 	while (request)
 		pthread_cond_wait(&changed, &lock);
-	pthread_mutex_unlock(&lock);
 }
 
 /* There is no way back from execve(), so a child shows first that the program and libraries load.
@@ -49,14 +49,13 @@ void upgrade_wait(int ms, upgrade_fn *fn)
 {
 	const struct timespec end = clock_deadline(ms);
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (!request && pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &end) == 0)
 		;
 	if (request && try_program(request) == 0)
 		(void)fn(request);
 	request = NULL;
 	pthread_cond_broadcast(&changed);
-	pthread_mutex_unlock(&lock);
 }
 
 int upgrade_execute(const char *first, const char *second, const char *third, struct err *e)

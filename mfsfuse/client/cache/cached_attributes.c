@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 
 uint64_t attr_cache_ms(void)
@@ -33,11 +34,10 @@ void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_m
 {
 	const uint64_t until = asked_ms + attr_cache_ms();
 
-	pthread_mutex_lock(&i->peer->lock);
+	LOCK_SCOPE(&i->peer->lock);
 	attr_cache_begin(i, a);
 	i->stat_grant.until = until;
 	i->stat_grant.no_xattrs = a->flags & MFS_ATTR_NO_XATTRS;
-	pthread_mutex_unlock(&i->peer->lock);
 }
 
 double attr_cache_seconds(const struct inode *i)
@@ -55,13 +55,9 @@ double attr_cache_seconds(const struct inode *i)
 
 bool attr_cache_has_no_xattrs(struct inode *i)
 {
-	bool none;
-
-	pthread_mutex_lock(&i->peer->lock);
-	none = attr_cache_is_granted(i) && i->stat_grant.no_xattrs &&
+	LOCK_SCOPE(&i->peer->lock);
+	return attr_cache_is_granted(i) && i->stat_grant.no_xattrs &&
 	       (uint64_t)clock_ms() < i->stat_grant.until;
-	pthread_mutex_unlock(&i->peer->lock);
-	return none;
 }
 
 /* ------------------------------------------------------------------ open files */
@@ -73,9 +69,8 @@ static void drop_attributes(const struct inode *i)
 
 void attr_cache_open(struct file *f)
 {
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	f->inode->stat_grant.opens++;
-	pthread_mutex_unlock(&f->peer->lock);
 }
 
 /*

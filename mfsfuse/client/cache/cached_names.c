@@ -13,6 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -101,22 +102,21 @@ double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool 
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	k = find_name(dir, name);
 	if (!k)
 		k = new_name(dir, name);
-	if (k) {
-		k->child = child;
-		k->revoked = false;
-		/* A listing can arrive before the kernel has applied a "known" answer. */
-		if (known || k->known_until)
-			k->known_until = MIN(known ? UINT64_MAX : k->known_until,
-					     (uint64_t)clock_ms() + 1000);
-		k->user = user ? *user : (struct name_user){0};
-		k->user_until = user ? (uint64_t)clock_ms() + USER_GRANT_MS : 0;
-	}
-	pthread_mutex_unlock(&lock);
-	if (!k || user)
+	if (!k)
+		return 0.0;
+	k->child = child;
+	k->revoked = false;
+	/* A listing can arrive before the kernel has applied a "known" answer. */
+	if (known || k->known_until)
+		k->known_until =
+			MIN(known ? UINT64_MAX : k->known_until, (uint64_t)clock_ms() + 1000);
+	k->user = user ? *user : (struct name_user){0};
+	k->user_until = user ? (uint64_t)clock_ms() + USER_GRANT_MS : 0;
+	if (user)
 		return 0.0;
 	return known ? CACHED_KNOWN_SECONDS : CACHED_SECONDS;
 }
@@ -125,7 +125,7 @@ bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, co
 {
 	struct cached_name *old, *k = NULL;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	old = find_name(dir, name);
 	/* A user's right to search one directory does not carry over to another. */
 	if (old && old->child && !old->revoked && (!old->user_until || dir == dir2)) {
@@ -139,7 +139,6 @@ bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, co
 		k->user_until = old->user_until;
 		k->revoked = false;
 	}
-	pthread_mutex_unlock(&lock);
 	return k && k != old;
 }
 
@@ -164,22 +163,20 @@ void name_cache_remove(struct inode *dir, const char *name)
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	k = find_name(dir, name);
 	if (k)
 		drop_name(k);
-	pthread_mutex_unlock(&lock);
 }
 
 bool name_cache_revoke(struct inode *dir, const char *name)
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	k = find_name(dir, name);
 	if (k)
 		k->revoked = true;
-	pthread_mutex_unlock(&lock);
 	return k;
 }
 
@@ -197,18 +194,16 @@ void name_cache_revoke_all(struct inode *dir)
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	DL_FOREACH (dir->cached_names, k)
 		k->revoked = true;
-	pthread_mutex_unlock(&lock);
 }
 
 void name_cache_forget(struct inode *dir)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (dir->cached_names)
 		drop_name(dir->cached_names);
-	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ the kernel */
@@ -227,7 +222,7 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	DL_FOREACH (dir->cached_names, k) {
 		if (k->revoked)
 			break;
@@ -236,7 +231,6 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 		strcpy(ret_name, k->key.name);
 		*ret_known = k->known_until > (uint64_t)clock_ms();
 	}
-	pthread_mutex_unlock(&lock);
 	return k;
 }
 
@@ -245,11 +239,10 @@ static void drop_revoked(struct inode *dir, const char *name)
 {
 	struct cached_name *k;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	k = find_name(dir, name);
 	if (k && k->revoked)
 		drop_name(k);
-	pthread_mutex_unlock(&lock);
 }
 
 static void wait_for_kernel(void)
@@ -314,33 +307,30 @@ static bool is_granted_to(const struct cached_name *k, const struct fuse_ctx *us
 bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 {
 	_cleanup_inode_ struct inode *i = NULL;
-	struct mfs_attr a;
 	struct cached_name *k;
-	bool answered = false;
+	struct mfs_attr a;
+	double attr_seconds;
 
 	/* Hold the lock until the answer is sent, so that a later revocation follows the answer. */
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	k = find_name(dir, name);
-	if (k && (k->revoked || !is_granted_to(k, fuse_req_ctx(req))))
-		k = NULL;
-	if (k && !k->child) {
+	if (!k || k->revoked || !is_granted_to(k, fuse_req_ctx(req)))
+		return false;
+	if (!k->child) {
 		reply_absent(req, k->user_until ? 0.0 : CACHED_SECONDS);
-		answered = true;
-	} else if (k && inode_for_lookup(k->child, &a, &i)) {
-		const double attr_seconds = deleg_attr(i, &a);
-
-		k->known_until = (uint64_t)clock_ms() + 1000;
-		denied_remove(fuse_req_ctx(req)->uid, i);
-		/*
-		 * A recall of the attributes cannot race with this: the kernel ignores attributes
-		 * that it requested before an invalidation.
-		 */
-		reply_entry_cached(req, i, &a, k->user_until ? 0.0 : CACHED_KNOWN_SECONDS,
-				   attr_seconds);
-		answered = true;
+		return true;
 	}
-	pthread_mutex_unlock(&lock);
-	return answered;
+	if (!inode_for_lookup(k->child, &a, &i))
+		return false;
+	attr_seconds = deleg_attr(i, &a);
+	k->known_until = (uint64_t)clock_ms() + 1000;
+	denied_remove(fuse_req_ctx(req)->uid, i);
+	/*
+	 * A recall of the attributes cannot race with this: the kernel ignores attributes that it
+	 * requested before an invalidation.
+	 */
+	reply_entry_cached(req, i, &a, k->user_until ? 0.0 : CACHED_KNOWN_SECONDS, attr_seconds);
+	return true;
 }
 
 /* ------------------------------------------------------------------ after a restart */

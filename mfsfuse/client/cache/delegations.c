@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/new_directories.h"
@@ -252,10 +253,9 @@ bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
 /* The saved state must record this before the kernel gets the answer. */
 void deleg_keep(struct inode *i)
 {
-	pthread_mutex_lock(&i->peer->lock);
+	LOCK_SCOPE(&i->peer->lock);
 	i->kernel_caches = true;
 	i->rec->kernel_caches = true;
-	pthread_mutex_unlock(&i->peer->lock);
 }
 
 void deleg_open_dir(struct inode *dir, uint64_t grants)
@@ -265,10 +265,9 @@ void deleg_open_dir(struct inode *dir, uint64_t grants)
 	deleg_keep(dir);
 	if (!(grants & (MFS_GRANT_NAME | MFS_GRANT_LIST)))
 		return;
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	dir->search_grant = p->deleg_generation + 1;
 	dir->grant_list = grants & MFS_GRANT_LIST;
-	pthread_mutex_unlock(&p->lock);
 }
 
 void deleg_take_dir(const struct result *r, struct inode *dir)
@@ -299,23 +298,14 @@ static bool is_open_to_all(const struct inode *dir)
 
 bool deleg_may_search(struct inode *dir)
 {
-	struct peer *p = dir->peer;
-	bool may;
-
-	pthread_mutex_lock(&p->lock);
-	may = is_open_to_all(dir);
-	pthread_mutex_unlock(&p->lock);
-	return may;
+	LOCK_SCOPE(&dir->peer->lock);
+	return is_open_to_all(dir);
 }
 
 bool deleg_was_searchable(const struct inode *dir)
 {
-	bool was;
-
-	pthread_mutex_lock(&dir->peer->lock);
-	was = dir->search_grant;
-	pthread_mutex_unlock(&dir->peer->lock);
-	return was;
+	LOCK_SCOPE(&dir->peer->lock);
+	return dir->search_grant;
 }
 
 static bool changes_directory(const struct call *c)
@@ -355,42 +345,37 @@ void deleg_call_begins(struct call *c)
 {
 	struct peer *p = c->peer;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	c->dir_changes = p->dir_changes;
 	if (changes_directory(c)) {
 		p->dir_changes_in_flight++;
 		new_dir_note(c);
 		note_change(c);
 	}
-	pthread_mutex_unlock(&p->lock);
 }
 
 void deleg_call_ends(struct call *c)
 {
 	if (!changes_directory(c))
 		return;
-	pthread_mutex_lock(&c->peer->lock);
+	LOCK_SCOPE(&c->peer->lock);
 	c->peer->dir_changes_in_flight--;
 	c->peer->dir_changed_ms = (uint64_t)clock_ms();
 	note_change(c);
-	pthread_mutex_unlock(&c->peer->lock);
 }
 
 /* Returns false if the attributes may predate one of our own changes. */
 static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a)
 {
 	struct peer *p = c->peer;
-	bool taken;
 
-	pthread_mutex_lock(&p->lock);
-	taken = !p->dir_changes_in_flight && c->dir_changes == p->dir_changes;
-	if (taken) {
-		i->grant_count += i->grant != p->deleg_generation + 1;
-		i->grant = p->deleg_generation + 1;
-		i->grant_attr = *a;
-	}
-	pthread_mutex_unlock(&p->lock);
-	return taken;
+	LOCK_SCOPE(&p->lock);
+	if (p->dir_changes_in_flight || c->dir_changes != p->dir_changes)
+		return false;
+	i->grant_count += i->grant != p->deleg_generation + 1;
+	i->grant = p->deleg_generation + 1;
+	i->grant_attr = *a;
+	return true;
 }
 
 double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
@@ -417,11 +402,10 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 	if (!(grants & MFS_GRANT_FILE))
 		return;
 	deleg_keep(i);
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	i->grant = p->deleg_generation + 1;
 	i->grant_exec = grants & MFS_GRANT_EXEC;
 	i->grant_attr = *a;
-	pthread_mutex_unlock(&p->lock);
 }
 
 static bool is_held(const struct inode *i)
@@ -438,7 +422,7 @@ void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 {
 	const uint64_t now = (uint64_t)clock_ms();
 
-	pthread_mutex_lock(&dir->peer->lock);
+	LOCK_SCOPE(&dir->peer->lock);
 	fi->cache_readdir = is_held(dir);
 	fi->keep_cache = fi->cache_readdir && dir->listed_grant_count == dir->grant_count &&
 			 now < dir->listed_until;
@@ -447,33 +431,29 @@ void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 		dir->listed_grant_count = dir->grant_count;
 		dir->listed_until = now + attr_cache_ms() / 2;
 	}
-	pthread_mutex_unlock(&dir->peer->lock);
 }
 
 double deleg_attr(struct inode *i, struct mfs_attr *ret)
 {
 	double seconds;
 
-	pthread_mutex_lock(&i->peer->lock);
+	LOCK_SCOPE(&i->peer->lock);
 	seconds = is_held(i) ? CACHED_SECONDS : attr_cache_seconds(i);
 	if (seconds > 0 && ret)
 		*ret = i->grant_attr;
-	pthread_mutex_unlock(&i->peer->lock);
 	return seconds;
 }
 
 bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec)
 {
-	bool held;
-
-	pthread_mutex_lock(&i->peer->lock);
-	held = is_held(i);
-	if (held && ret_attr)
+	LOCK_SCOPE(&i->peer->lock);
+	if (!is_held(i))
+		return false;
+	if (ret_attr)
 		*ret_attr = i->grant_attr;
-	if (held && ret_exec)
+	if (ret_exec)
 		*ret_exec = i->grant_exec;
-	pthread_mutex_unlock(&i->peer->lock);
-	return held;
+	return true;
 }
 
 /* ------------------------------------------------------------------ recalls */
@@ -487,14 +467,13 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
 		cached |= name_cache_revoke(i, name);
 	if (h->b & MFS_RECALL_ALL)
 		name_cache_revoke_all(i);
-	pthread_mutex_lock(&i->peer->lock);
+	LOCK_SCOPE(&i->peer->lock);
 	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
 		i->grant = i->stat_grant.generation = i->write_grant.generation = 0;
 		new_dir_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
 		i->search_grant = i->attrs_listed_until = 0;
-	pthread_mutex_unlock(&i->peer->lock);
 	return cached;
 }
 
@@ -575,12 +554,8 @@ void deleg_renamed(const struct call *c, const struct result *r, const char *nam
 
 static bool is_delegating(struct peer *p)
 {
-	bool on;
-
-	pthread_mutex_lock(&p->lock);
-	on = p->deleg_on;
-	pthread_mutex_unlock(&p->lock);
-	return on;
+	LOCK_SCOPE(&p->lock);
+	return p->deleg_on;
 }
 
 void deleg_forget(struct inode *i)

@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 
 /*
  * The contents expire because a mapping reads pages without checking the attributes, and must not
@@ -66,10 +67,9 @@ static struct first_bytes *swap_first(struct file *f, struct first_bytes *b)
 {
 	struct first_bytes *old;
 
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	old = f->first_bytes;
 	f->first_bytes = b;
-	pthread_mutex_unlock(&f->peer->lock);
 	return old;
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 
@@ -30,13 +31,12 @@ static bool add_local_file(struct file *f, struct inode *i)
 
 	if (!file_record(f, i))
 		return false;
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	if (deleg_may_open(i)) {
 		f->local = true;
 		f->rec->local = true;
 		HASH_ADD(hh, p->files, id, sizeof(f->id), f);
 	}
-	pthread_mutex_unlock(&p->lock);
 	return f->hh.tbl != NULL;
 }
 
@@ -76,12 +76,8 @@ bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 
 bool file_is_local(const struct file *f)
 {
-	bool local;
-
-	pthread_mutex_lock(&f->peer->lock);
-	local = f->local;
-	pthread_mutex_unlock(&f->peer->lock);
-	return local;
+	LOCK_SCOPE(&f->peer->lock);
+	return f->local;
 }
 
 bool local_release(struct file *f)
@@ -116,10 +112,9 @@ struct waiter {
 
 static void waiter_signal(struct waiter *w)
 {
-	pthread_mutex_lock(&w->lock);
+	LOCK_SCOPE(&w->lock);
 	w->left--;
 	pthread_cond_signal(&w->cond);
-	pthread_mutex_unlock(&w->lock);
 }
 
 static void done_reopen(struct call *c, struct result *r)
@@ -192,19 +187,12 @@ void local_call(struct call *c, call_fn *done)
 /* Returns a REOPEN for the inode's next local open that has none in flight, or NULL. */
 static struct call *next_reopen_call(struct inode *i)
 {
-	struct peer *p = i->peer;
-	struct call *c = NULL;
-	struct file *f, *next;
-
-	pthread_mutex_lock(&p->lock);
-	HASH_ITER (hh, p->files, f, next) {
-		if (f->inode == i && f->local && !f->opening && !f->released) {
-			c = reopen_call(f);
-			break;
-		}
+	LOCK_SCOPE(&i->peer->lock);
+	for (struct file *f = i->peer->files; f; f = f->hh.next) {
+		if (f->inode == i && f->local && !f->opening && !f->released)
+			return reopen_call(f);
 	}
-	pthread_mutex_unlock(&p->lock);
-	return c;
+	return NULL;
 }
 
 void local_open_at_server(struct inode *i, bool wait)

@@ -10,6 +10,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/wire/name_set.h"
 
@@ -29,13 +30,12 @@ struct new_dir {
 void new_dir_begin(struct inode *dir, uint32_t uid)
 {
 	deleg_keep(dir);
-	pthread_mutex_lock(&dir->peer->lock);
+	LOCK_SCOPE(&dir->peer->lock);
 	new_dir_free(dir);
 	dir->new_dir = malloc(sizeof(*dir->new_dir));
 	if (dir->new_dir)
 		*dir->new_dir =
 			(struct new_dir){.generation = dir->peer->deleg_generation, .uid = uid};
-	pthread_mutex_unlock(&dir->peer->lock);
 }
 
 void new_dir_note(const struct call *c)
@@ -50,15 +50,11 @@ bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
 {
 	struct peer *p = dir->peer;
 	const struct new_dir *m;
-	bool lacks;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	m = dir->new_dir;
-	lacks = m && m->generation == p->deleg_generation && m->uid == uid &&
-		(uint64_t)clock_ms() <= p->dir_changed_ms + BUSY_MS &&
-		!nameset_has(&m->names, name);
-	pthread_mutex_unlock(&p->lock);
-	return lacks;
+	return m && m->generation == p->deleg_generation && m->uid == uid &&
+	       (uint64_t)clock_ms() <= p->dir_changed_ms + BUSY_MS && !nameset_has(&m->names, name);
 }
 
 void new_dir_free(struct inode *dir)

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/scope_lock.h"
 #include "common/user_count.h"
 
 /* Two nodes may change neighbouring words at the same time, but not bytes of the same word. */
@@ -66,12 +67,11 @@ void page_copies_free(struct inode *i, uint64_t age)
 {
 	struct page_copy *p, *next;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	HASH_ITER (hh, i->page_copies, p, next) {
 		if (p->age <= age)
 			copy_free(i, p);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
@@ -79,7 +79,7 @@ void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 {
 	if (!i->locks || off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (size_t at = 0; at < size; at += PAGE) {
 		const size_t there = at >= len ? 0 : len - at < PAGE ? len - at : PAGE;
 		struct page_copy *p = copy_find(i, off + at);
@@ -92,12 +92,11 @@ void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 		memcpy(p->data, data + at, there);
 		memset(p->data + there, 0, PAGE - there);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (size_t at = 0, n; i->page_copies && at < len; at += n) {
 		const size_t in_page = (off + at) % PAGE;
 		struct page_copy *p = copy_find(i, off + at - in_page);
@@ -106,26 +105,20 @@ void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size
 		if (p)
 			memcpy(p->data + in_page, data + at, n);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 void page_copies_each(struct inode *i,
 		      void (*fn)(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data))
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (const struct page_copy *p = i->page_copies; p; p = p->hh.next)
 		fn(i, p->uid, p->off, p->data);
-	pthread_mutex_unlock(&lock);
 }
 
 uint64_t page_copies_age(void)
 {
-	uint64_t age;
-
-	pthread_mutex_lock(&lock);
-	age = last_age;
-	pthread_mutex_unlock(&lock);
-	return age;
+	LOCK_SCOPE(&lock);
+	return last_age;
 }
 
 /* ------------------------------------------------------------------ patches */
@@ -168,7 +161,7 @@ static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const u
 void page_copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data,
 		       size_t len)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	for (size_t end = len, begin; end > 0; end = begin) {
 		struct page_copy *p;
 
@@ -182,5 +175,4 @@ void page_copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const u
 			begin -= PAGE;
 		put_run(o, begin, data + begin, end - begin);
 	}
-	pthread_mutex_unlock(&lock);
 }

@@ -19,6 +19,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 
 /* A value of fi->fh that no struct file has: its lower half is 0. */
@@ -104,11 +105,10 @@ void maps_ask(struct call *c)
 	}
 	/* criu opens a job's files here while the frozen source copy still has them open. */
 	moving = request_is_from_criu(c->req);
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (moving)
 		i->job_arrived_ms = now;
 	c->h.c = choose_check(c, now);
-	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ open files */
@@ -136,7 +136,7 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 	struct inode *i = f->inode;
 	int err = 0;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	/* A file that refuses mappings cannot use O_DIRECT either. */
 	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && get_backing_id())
 		f->no_maps = true;
@@ -152,7 +152,6 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 	} else {
 		count_mappable(f, 1);
 	}
-	pthread_mutex_unlock(&lock);
 	return err;
 }
 
@@ -164,25 +163,20 @@ void maps_open_again(const struct file *f, struct fuse_file_info *fi)
 
 bool maps_are_refused(const struct inode *i)
 {
-	bool refused;
-
-	pthread_mutex_lock(&lock);
-	refused = i->unmappable;
-	pthread_mutex_unlock(&lock);
-	return refused;
+	LOCK_SCOPE(&lock);
+	return i->unmappable;
 }
 
 void maps_close(struct file *f)
 {
 	if (!f->maps_counted)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (f->no_maps)
 		f->inode->unmappable--;
 	else
 		count_mappable(f, -1);
 	f->maps_counted = false;
-	pthread_mutex_unlock(&lock);
 }
 
 void maps_restore(struct file *f)
@@ -205,13 +199,12 @@ void maps_open_plain(fuse_ino_t ino, struct fuse_file_info *fi)
 	fi->fh = 0;
 	fi->direct_io = 1;
 	fi->keep_cache = 1;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	if (i && i->unmappable) {
 		i->unmappable++;
 		fi->fh = NO_FILE_HANDLE;
 		refuse_maps(fi);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
@@ -220,9 +213,8 @@ void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
 
 	if (!i)
 		return;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->unmappable--;
-	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ the server's question */

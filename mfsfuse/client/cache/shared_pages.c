@@ -12,6 +12,7 @@
 #include <utlist.h>
 
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
 
@@ -185,10 +186,9 @@ static void add_drop(struct inode *i, struct page_drop *d)
 
 static void begin_drop(struct inode *i)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i->first_page_waits = true;
 	atomic_store(&i->has_pages, false);
-	pthread_mutex_unlock(&lock);
 }
 
 static void end_drop(struct inode *i)
@@ -232,10 +232,9 @@ static bool count_drop_if_needed(struct inode *i)
 {
 	bool has;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	has = i->page_drops || atomic_load(&i->has_pages);
 	i->page_drops += has;
-	pthread_mutex_unlock(&lock);
 	return has;
 }
 

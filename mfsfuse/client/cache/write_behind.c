@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/job_usage.h"
@@ -61,34 +62,28 @@ void behind_ask(struct call *c, int flags)
 
 void behind_take(struct file *f, const struct result *r)
 {
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	update_write_grant(f, r);
 	f->wrote_ms = (uint64_t)clock_ms();
-	pthread_mutex_unlock(&f->peer->lock);
 }
 
 /* ------------------------------------------------------------------ errors */
 
 int behind_error(struct file *f)
 {
-	int err;
-
-	pthread_mutex_lock(&f->peer->lock);
-	err = f->rec->write_error;
-	pthread_mutex_unlock(&f->peer->lock);
-	return err;
+	LOCK_SCOPE(&f->peer->lock);
+	return f->rec->write_error;
 }
 
 int behind_take_error(struct file *f)
 {
 	int err;
 
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	err = f->rec->write_error;
 	f->rec->write_error = 0;
 	if (err)
 		f->inode->write_grant.failed = false;
-	pthread_mutex_unlock(&f->peer->lock);
 	return err;
 }
 

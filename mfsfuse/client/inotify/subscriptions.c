@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/inotify/replay.h"
 
 #define PROGRAM "mosix-mfs-inotify"
@@ -92,11 +93,10 @@ static void done_subscribe(struct call *c, struct result *r)
 {
 	struct row *row;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	row = find_row(c->inode->id, c->h.uid);
 	if (row && row->state == ROW_PENDING)
 		set_state(row, state_after(r->err));
-	pthread_mutex_unlock(&lock);
 }
 
 /* Subscribes to the inode's events at the server, or unsubscribes if @w->mask is 0. */
@@ -122,14 +122,13 @@ static bool next_new_row(struct row *ret)
 {
 	struct row *r;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	r = new_rows;
 	if (r) {
 		set_state(r, ROW_PENDING);
 		*ret = *r;
 		inode_ref(r->inode);
 	}
-	pthread_mutex_unlock(&lock);
 	return r;
 }
 
@@ -182,7 +181,7 @@ static void add_row(const struct watcher *w, struct inode *i)
 {
 	struct row *r;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	r = find_row(w->inode, w->uid);
 	if (!r)
 		r = row_new(w, i);
@@ -190,7 +189,6 @@ static void add_row(const struct watcher *w, struct inode *i)
 		r->w = *w;
 		set_state(r, ROW_NEW);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 static void drop_row(uint64_t inode, uint32_t uid)
@@ -236,14 +234,13 @@ void subscriptions_renew(struct peer *p)
 {
 	struct row *r, *next;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	HASH_ITER (hh, rows, r, next) {
 		if (r->inode->peer != p || (r->state != ROW_PENDING && r->state != ROW_ANSWERED))
 			continue;
 		set_state(r, ROW_NEW);
 		r->disconnected_ms = p->down_since;
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 /* Joins the two events of a rename. Returns true if @c is complete. */
@@ -277,12 +274,11 @@ int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint
 	if (!i)
 		return 0;
 	c.inode = i->id;
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	go = i->watchers && !i->denied_watchers && join_halves(p, h->c, &c);
 	/* Drop the change if the socket is full: nobody could use that many events. */
 	if (go && sock >= 0)
 		(void)send(sock, &c, sizeof(c), MSG_DONTWAIT | MSG_NOSIGNAL);
-	pthread_mutex_unlock(&lock);
 	return 0;
 }
 
@@ -329,9 +325,8 @@ static int start_program(pid_t *ret)
 		fd_close(fds[0]);
 		return r;
 	}
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	sock = fds[0];
-	pthread_mutex_unlock(&lock);
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <utlist.h>
 
 #include "common/mfs_ioctl.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -35,10 +36,9 @@ static void count_locked(struct peer *p)
 {
 	struct file *f, *next;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	HASH_ITER (hh, p->files, f, next)
 		locked_files += f->rec->flock || f->locks;
-	pthread_mutex_unlock(&p->lock);
 }
 
 static void answer_locks(fuse_req_t req, struct file *f)

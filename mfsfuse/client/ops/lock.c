@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <sys/param.h>
 
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
@@ -188,7 +189,7 @@ static void remember_lock(struct call *c)
 	struct peer *p = c->peer;
 	struct file *f;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	f = file_find(p, c->h.file);
 	if (f && c->h.op == MFS_OP_FLOCK) {
 		f->rec->flock = c->h.a == LOCK_UN ? 0 : (int)c->h.a;
@@ -197,7 +198,6 @@ static void remember_lock(struct call *c)
 
 		lock_table_set(f, c->h.a, &l);
 	}
-	pthread_mutex_unlock(&p->lock);
 }
 
 static bool is_unlock(const struct call *c)
@@ -277,11 +277,10 @@ static bool is_being_closed(const struct file *f)
 	const struct file *other;
 	bool is;
 
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	is = f->inode->flocks_closing > 0;
 	for (other = f->peer->files; other && !is; other = other->hh.next)
 		is = other != f && other->inode == f->inode && other->rec->flock && other->flushed;
-	pthread_mutex_unlock(&f->peer->lock);
 	return is;
 }
 

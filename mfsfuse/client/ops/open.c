@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/local_opens.h"
@@ -61,12 +62,8 @@ struct file *file_find(struct peer *p, uint64_t id)
 
 static struct file *lock_and_find_file(struct peer *p, uint64_t id)
 {
-	struct file *f;
-
-	pthread_mutex_lock(&p->lock);
-	f = file_find(p, id);
-	pthread_mutex_unlock(&p->lock);
-	return f;
+	LOCK_SCOPE(&p->lock);
+	return file_find(p, id);
 }
 
 bool file_record(struct file *f, struct inode *i)
@@ -92,9 +89,8 @@ static bool file_opened(struct file *f, struct inode *i)
 		file_free(old, false);
 	if (!file_record(f, i))
 		return false;
-	pthread_mutex_lock(&f->peer->lock);
+	LOCK_SCOPE(&f->peer->lock);
 	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
-	pthread_mutex_unlock(&f->peer->lock);
 	return f->hh.tbl != NULL;
 }
 
@@ -200,19 +196,12 @@ void file_free(struct file *f, bool at_server)
 
 uint64_t file_hint(struct inode *i)
 {
-	struct peer *p = i->peer;
-	struct file *f, *next;
-	uint64_t id = 0;
-
-	pthread_mutex_lock(&p->lock);
-	HASH_ITER (hh, p->files, f, next) {
-		if (f->inode == i && !f->dir && !f->err && !f->local) {
-			id = f->id;
-			break;
-		}
+	LOCK_SCOPE(&i->peer->lock);
+	for (const struct file *f = i->peer->files; f; f = f->hh.next) {
+		if (f->inode == i && !f->dir && !f->err && !f->local)
+			return f->id;
 	}
-	pthread_mutex_unlock(&p->lock);
-	return id;
+	return 0;
 }
 
 /* ------------------------------------------------------------------ answers */
@@ -554,10 +543,9 @@ static void restore_released(void *data)
 
 static void connect_peer(struct peer *p)
 {
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	if (p->files)
 		peer_want(p);
-	pthread_mutex_unlock(&p->lock);
 }
 
 /* Connects last, when everything that must be reopened has been restored. */

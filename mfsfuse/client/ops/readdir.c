@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
@@ -84,13 +85,9 @@ static bool next_entry(const struct listing *l, struct mfs_in *in, struct mfs_li
 
 static bool is_unchanged(const struct listing *l, struct inode *dir)
 {
-	bool is;
-
-	pthread_mutex_lock(&dir->peer->lock);
-	is = l->generation == dir->peer->deleg_generation && l->dir_changes == dir->dir_changes &&
-	     l->age >= dir->last_recall;
-	pthread_mutex_unlock(&dir->peer->lock);
-	return is;
+	LOCK_SCOPE(&dir->peer->lock);
+	return l->generation == dir->peer->deleg_generation && l->dir_changes == dir->dir_changes &&
+	       l->age >= dir->last_recall;
 }
 
 /*
@@ -138,9 +135,8 @@ static void give_inode(struct readdir_reply *a, const struct listing *l, struct 
 
 static void note_attrs_listed(struct inode *dir)
 {
-	pthread_mutex_lock(&dir->peer->lock);
+	LOCK_SCOPE(&dir->peer->lock);
 	dir->attrs_listed_until = (uint64_t)clock_ms() + attr_cache_ms() / 4;
-	pthread_mutex_unlock(&dir->peer->lock);
 }
 
 /*
@@ -221,12 +217,11 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 	if (!l->batch || !offset || (uint64_t)clock_ms() > l->asked_ms + BATCH_MS ||
 	    !seek_batch(l, offset))
 		return false;
-	pthread_mutex_lock(&p->grants_lock);
+	LOCK_SCOPE(&p->grants_lock);
 	usable = is_unchanged(l, f->inode);
 	l->went_stale |= !usable;
 	if (usable)
 		reply_entries(req, f, size, plus);
-	pthread_mutex_unlock(&p->grants_lock);
 	return usable;
 }
 
@@ -270,13 +265,9 @@ static void done_list(struct call *c, struct result *r)
  */
 static bool needs_attrs(struct inode *dir)
 {
-	bool needs;
-
-	pthread_mutex_lock(&dir->peer->lock);
-	needs = dir->peer->features & MFS_FEATURE_STAT &&
-		(uint64_t)clock_ms() >= dir->attrs_listed_until;
-	pthread_mutex_unlock(&dir->peer->lock);
-	return needs;
+	LOCK_SCOPE(&dir->peer->lock);
+	return dir->peer->features & MFS_FEATURE_STAT &&
+	       (uint64_t)clock_ms() >= dir->attrs_listed_until;
 }
 
 static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t size,

@@ -4,16 +4,16 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /* Caches the target. A symbolic link never changes: a new link has a new handle. */
 static void cache_link_target(struct inode *i, const char *target)
 {
-	pthread_mutex_lock(&i->peer->lock);
+	LOCK_SCOPE(&i->peer->lock);
 	if (!i->target && i->fh.kind == MFS_FH_HANDLE)
 		i->target = strdup(target);
-	pthread_mutex_unlock(&i->peer->lock);
 }
 
 static bool answer_cached_link(fuse_req_t req, struct inode *i)

@@ -9,6 +9,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -164,10 +165,9 @@ static void on_interrupt(fuse_req_t req, void *data)
 
 static bool table_add(struct peer *p, struct call *c)
 {
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	HASH_ADD(hh, p->calls, h.xid, sizeof(c->h.xid), c);
 	c->in_calls = c->hh.tbl != NULL;
-	pthread_mutex_unlock(&p->lock);
 	return c->in_calls;
 }
 
@@ -198,7 +198,7 @@ static void submit_call(struct call *c)
 	 */
 	if (c->req)
 		fuse_req_interrupt_func(c->req, on_interrupt, (void *)(uintptr_t)c->h.xid);
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	c->busy = false;
 	if (c->interrupted)
 		watchdog_kick();
@@ -206,7 +206,6 @@ static void submit_call(struct call *c)
 		send_in_turn(p, c);
 	else if (!p->stream)
 		peer_want(p);
-	pthread_mutex_unlock(&p->lock);
 }
 
 void call_send(struct call *c, call_fn *done)

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
 
 #define IDLE_SECONDS 10
@@ -80,12 +81,8 @@ void peer_name(const struct peer *p, char ret[NODE_NAME_MAX])
 
 bool peer_is_self(struct peer *p)
 {
-	bool self;
-
-	pthread_mutex_lock(&p->lock);
-	self = p->self;
-	pthread_mutex_unlock(&p->lock);
-	return self;
+	LOCK_SCOPE(&p->lock);
+	return p->self;
 }
 
 void peers_each(void (*fn)(struct peer *p))
@@ -224,7 +221,7 @@ static struct peer *find_view(struct peer *p, uint32_t home)
 
 static void copy_config(struct peer *to, struct peer *p)
 {
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	to->addr = p->addr;
 	to->self = p->self;
 	to->listed = p->listed;
@@ -232,7 +229,6 @@ static void copy_config(struct peer *to, struct peer *p)
 	/* A new view of a dead node must not wait for the whole timeout again. */
 	if (!p->stream)
 		to->down_since = p->down_since;
-	pthread_mutex_unlock(&p->lock);
 }
 
 struct peer *peer_view(struct peer *p, uint32_t home)
@@ -280,7 +276,7 @@ static bool is_same_addr(const struct sockaddr_in *a, const struct sockaddr_in *
 
 static void apply_config(struct peer *p, const struct node_config *c)
 {
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	if (p->stream && (p->self != c->self || !is_same_addr(&p->addr, &c->addr)))
 		p->broken = true;
 	p->addr = c->addr;
@@ -288,7 +284,6 @@ static void apply_config(struct peer *p, const struct node_config *c)
 	p->listed = true;
 	snprintf(p->name, sizeof(p->name), "%s", c->name);
 	peer_kick(p);
-	pthread_mutex_unlock(&p->lock);
 }
 
 int peer_configure(const struct node_config *c)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
 
 #define DEPTH_MAX 200u
@@ -76,7 +77,7 @@ static void done_answer(struct call *c, struct result *r)
 {
 	struct lookup_result *a = (struct lookup_result *)(uintptr_t)c->off;
 
-	pthread_mutex_lock(&a->lock);
+	LOCK_SCOPE(&a->lock);
 	a->err = r->err;
 	if (r->err == 0) {
 		attr_get(c->peer, &r->in, &a->attr);
@@ -85,7 +86,6 @@ static void done_answer(struct call *c, struct result *r)
 	}
 	a->arrived = true;
 	pthread_cond_signal(&a->cond);
-	pthread_mutex_unlock(&a->lock);
 }
 
 static int lookup_wait(void *data, const struct inode *dir, const char *name, uint32_t uid,

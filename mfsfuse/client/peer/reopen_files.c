@@ -14,6 +14,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/peer/connect.h"
@@ -61,17 +62,14 @@ static int copy_locks(const struct file *f, struct file_snapshot *a)
 static int copy_files(struct peer *p, struct snapshot_list *ret)
 {
 	struct file *f, *next;
-	int r = 0;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	ret->v = calloc(HASH_COUNT(p->files) + 1, sizeof(*ret->v));
 	if (!ret->v)
-		r = -ENOMEM;
+		return -ENOMEM;
 	HASH_ITER (hh, p->files, f, next) {
 		struct file_snapshot *a;
 
-		if (r < 0)
-			break;
 		if (f->released || (!p->needs_reopen && !f->local))
 			continue;
 		a = &ret->v[ret->count++];
@@ -82,10 +80,10 @@ static int copy_files(struct peer *p, struct snapshot_list *ret)
 		a->flock = f->rec->flock;
 		inode_ref(f->inode);
 		a->inode = f->inode;
-		r = copy_locks(f, a);
+		if (copy_locks(f, a) < 0)
+			return -ENOMEM;
 	}
-	pthread_mutex_unlock(&p->lock);
-	return r;
+	return 0;
 }
 
 /* Records the result of reopening a file: the server knows it now, or never will. */

@@ -17,6 +17,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/client.h"
@@ -227,9 +228,8 @@ void peer_notify(struct peer *p, const struct mfs_hdr *h)
 	c->no_reply = true;
 	c->len = MFS_HDR_SIZE;
 	mfs_hdr_pack(&c->h, c->msg);
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	peer_send(p, c);
-	pthread_mutex_unlock(&p->lock);
 }
 
 /*
@@ -429,10 +429,9 @@ uint64_t peer_deadline(const struct peer *p, const struct call *c)
 
 static void wait_wanted(struct peer *p)
 {
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	while (!p->wanted)
 		pthread_cond_wait(&p->cond, &p->lock);
-	pthread_mutex_unlock(&p->lock);
 }
 
 static void note_failure(struct peer *p, int r)

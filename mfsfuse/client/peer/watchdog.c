@@ -16,6 +16,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
 
@@ -32,10 +33,9 @@ static uint64_t interrupted_xid;
 
 void watchdog_kick(void)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	kicked = true;
 	pthread_cond_signal(&cond);
-	pthread_mutex_unlock(&lock);
 }
 
 /* ------------------------------------------------------------------ killed callers */
@@ -95,11 +95,10 @@ static void mark_interrupted(struct peer *p)
 {
 	struct call *c;
 
-	pthread_mutex_lock(&p->lock);
+	LOCK_SCOPE(&p->lock);
 	c = call_find(p, interrupted_xid);
 	if (c)
 		c->interrupted = true;
-	pthread_mutex_unlock(&p->lock);
 }
 
 void watchdog_interrupt(uint64_t xid)
@@ -210,7 +209,7 @@ static void sleep_until_needed(bool tick)
 {
 	const struct timespec t = clock_deadline(TICK_MS);
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (!kicked) {
 		if (!tick)
 			pthread_cond_wait(&cond, &lock);
@@ -218,7 +217,6 @@ static void sleep_until_needed(bool tick)
 			break;
 	}
 	kicked = false;
-	pthread_mutex_unlock(&lock);
 }
 
 static void *watchdog_thread(void *arg)

@@ -12,6 +12,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 
 #define RECALLS_MAX 4096u     /* outstanding for one hold */
@@ -248,17 +249,15 @@ int recalls_expire(uint64_t now)
 
 void deleg_pause(struct session *s)
 {
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	s->delegating = false;
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 void deleg_end(struct session *s)
 {
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	s->delegating = false;
 	session_drop_holds(s, true);
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 /*
@@ -269,12 +268,11 @@ static void drop_holds_if_away(struct session *s, void *arg)
 {
 	if (session_disconnected_ms(s) < DISCONNECTED_MS)
 		return;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	if (!s->delegating || session_disconnected_ms(s) >= DISCONNECTED_MS) {
 		s->delegating = false;
 		session_drop_holds(s, false);
 	}
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 void deleg_drop_disconnected(void)
@@ -288,11 +286,10 @@ int op_delegate(struct request *rq, struct reply *rp)
 {
 	if (deleg.fan < 0)
 		return -EOPNOTSUPP;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	session_drop_holds(rq->s, true);
 	rq->s->delegating = true;
 	rp->h.c = ++deleg.age;
-	pthread_mutex_unlock(&deleg.lock);
 	return 0;
 }
 
@@ -300,7 +297,7 @@ int op_recalled(struct request *rq, struct reply *rp)
 {
 	struct recall *r;
 
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	DL_FOREACH2(rq->s->recalls, r, s_next)
 	{
 		if (r->number == rq->h.a)
@@ -308,7 +305,6 @@ int op_recalled(struct request *rq, struct reply *rp)
 	}
 	if (r)
 		recall_end(r);
-	pthread_mutex_unlock(&deleg.lock);
 	return 0;
 }
 
@@ -317,11 +313,10 @@ int op_return(struct request *rq, struct reply *rp)
 {
 	struct hold *h;
 
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	h = hold_find(rq->s, &rq->h.node);
 	if (h && h->state == HOLD_LIVE)
 		recall_all(h, NULL);
-	pthread_mutex_unlock(&deleg.lock);
 	return 0;
 }
 
@@ -329,32 +324,22 @@ int op_return(struct request *rq, struct reply *rp)
 
 uint64_t deleg_barrier_begin(void)
 {
-	uint64_t mark = 0;
-
 	if (deleg.fan < 0)
 		return 0;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	local_changes_drain();
-	if (deleg.recalls)
-		mark = deleg.age;
-	pthread_mutex_unlock(&deleg.lock);
-	return mark;
+	return deleg.recalls ? deleg.age : 0;
 }
 
 bool deleg_barrier_is_done(uint64_t mark)
 {
-	bool done;
-
-	pthread_mutex_lock(&deleg.lock);
-	done = !deleg.recalls || deleg.recalls->number > mark;
-	pthread_mutex_unlock(&deleg.lock);
-	return done;
+	LOCK_SCOPE(&deleg.lock);
+	return !deleg.recalls || deleg.recalls->number > mark;
 }
 
 void deleg_barrier_notify(int fd, bool is_waiting)
 {
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	wake_fd = fd;
 	waiting = is_waiting;
-	pthread_mutex_unlock(&deleg.lock);
 }

@@ -14,6 +14,7 @@
 
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
@@ -182,13 +183,9 @@ bool grant_listing(const struct request *rq, int dir, struct reply *rp)
 /* If the hold was replaced meanwhile, the client gets the old one's recall and caches nothing. */
 bool grant_listed(const struct request *rq, const char *name)
 {
-	bool granted;
-
-	pthread_mutex_lock(&deleg.lock);
-	granted = has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
-		  hold_grant_name(hold_find(rq->s, &rq->h.node), name);
-	pthread_mutex_unlock(&deleg.lock);
-	return granted;
+	LOCK_SCOPE(&deleg.lock);
+	return has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
+	       hold_grant_name(hold_find(rq->s, &rq->h.node), name);
 }
 
 /* ------------------------------------------------------------------ directories */
@@ -260,9 +257,8 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 
 	if (is_recent_change(a->ctime))
 		return;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
 	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed_age <= rp->h.c)
 		hold_grant_attr(h, rp);
-	pthread_mutex_unlock(&deleg.lock);
 }

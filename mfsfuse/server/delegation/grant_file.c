@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
@@ -66,11 +67,10 @@ void deleg_begin_writing(const struct request *rq, int fd)
 	if (deleg.fan < 0 || object_key(fd, &key) < 0)
 		return;
 	(void)mutation_begin(&m, rq, false);
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	o = object_find(&key);
 	if (o)
 		object_recall(o, &m);
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 /* ------------------------------------------------------------------ contents */
@@ -216,7 +216,7 @@ void grant_end(struct session *s, const struct served_file *f)
 	struct hold *h;
 
 	credentials_raise();
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	h = hold_find(s, &f->node);
 	if (h && h->while_open == f->id) {
 		h->while_open = 0;
@@ -224,18 +224,13 @@ void grant_end(struct session *s, const struct served_file *f)
 			hold_renew(h);
 		hold_release_unused(h);
 	}
-	pthread_mutex_unlock(&deleg.lock);
 }
 
 int deleg_reopen(struct session *s, const struct mfs_fh *fh)
 {
-	struct hold *h;
-	int fd = -ESTALE;
+	const struct hold *h;
 
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	h = hold_find(s, fh);
-	if (h && h->contents)
-		fd = reopen_fd(h->o->fd, O_RDONLY | O_NOCTTY);
-	pthread_mutex_unlock(&deleg.lock);
-	return fd;
+	return h && h->contents ? reopen_fd(h->o->fd, O_RDONLY | O_NOCTTY) : -ESTALE;
 }

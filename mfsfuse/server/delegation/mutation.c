@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
 
@@ -90,25 +91,20 @@ static bool try_send_back(const struct mutation *m)
 
 int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 {
-	int r = 0;
-
 	if (deleg.fan < 0)
 		return 0;
 	m->s = rq->s;
 	m->tid = gettid();
 	m->brief = brief;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	DL_APPEND(deleg.mutations, m);
 	m->begun = true;
 	while (mutation_must_wait(m)) {
-		if (try_send_back(m)) {
-			r = -ESTALE;
-			break;
-		}
+		if (try_send_back(m))
+			return -ESTALE;
 		pthread_cond_wait(&deleg.cond, &deleg.lock);
 	}
-	pthread_mutex_unlock(&deleg.lock);
-	return r;
+	return 0;
 }
 
 void mutation_begin_inode(struct mutation *m, const struct request *rq, int fd)
@@ -192,7 +188,7 @@ void mutation_end(struct mutation *m)
 	FAIL_POINT("mfs/changed");
 	/* The change ran as the user, but leases and marks belong to the server. */
 	credentials_raise();
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	if (deleg.objects)
 		local_changes_drain();
 	/* Wait even if no holds are left: an outstanding recall still points to @m. */
@@ -201,6 +197,5 @@ void mutation_end(struct mutation *m)
 		detach_recalls(m);
 	DL_DELETE(deleg.mutations, m);
 	pthread_cond_broadcast(&deleg.cond);
-	pthread_mutex_unlock(&deleg.lock);
 	m->begun = false;
 }

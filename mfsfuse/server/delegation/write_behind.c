@@ -15,6 +15,7 @@
 
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
 #include "mfsfuse/server/signals.h"
@@ -79,11 +80,10 @@ static bool behind_decide(const struct gate_event *event)
 
 	if (object_key(event->fd, &key) < 0)
 		return true;
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	while (request_write_recall(&key))
 		pthread_cond_wait(&deleg.cond, &deleg.lock);
 	behind_ungate(event->fd);
-	pthread_mutex_unlock(&deleg.lock);
 	return true;
 }
 

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/writers.h"
 
@@ -79,11 +80,10 @@ static struct lock_owner *lock_owner_find(struct session *s, const struct lock_o
 {
 	struct lock_owner *o = NULL;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
 	if (o)
 		o->refs++;
-	pthread_mutex_unlock(&s->lock);
 	return o;
 }
 
@@ -153,14 +153,13 @@ static struct lock_owner *lock_owner_begin_end(struct session *s, uint64_t file)
 {
 	struct lock_owner *o;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	for (o = s->lock_owners; o && (o->file != file || o->state != OWNER_LIVE);)
 		o = o->hh.next;
 	if (o) {
 		o->state = OWNER_ENDING;
 		o->refs++;
 	}
-	pthread_mutex_unlock(&s->lock);
 	return o;
 }
 
@@ -183,12 +182,11 @@ void lock_owners_release(struct session *s, uint64_t file)
 /* Notes that a descriptor of @file was closed, perhaps the last. @owner is b of MFS_OP_FLUSH. */
 static void lock_owners_note_close(struct session *s, uint64_t file, uint64_t owner)
 {
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
 		if (o->file == file && (o->closing_until || (owner && o->key.owner == owner)))
 			o->closing_until = clock_ms() + REPORTED_CLOSE_MS;
 	}
-	pthread_mutex_unlock(&s->lock);
 }
 
 /* True if @o stands for another open file than the request's, which may be closed already. */
@@ -202,12 +200,11 @@ static bool has_closing_owner(const struct request *rq)
 {
 	const struct lock_owner *o;
 
-	pthread_mutex_lock(&rq->s->lock);
+	LOCK_SCOPE(&rq->s->lock);
 	for (o = rq->s->lock_owners; o; o = o->hh.next) {
 		if (mfs_fh_equal(&o->key.node, &rq->h.node) && is_closing(o, rq))
 			break;
 	}
-	pthread_mutex_unlock(&rq->s->lock);
 	return o != NULL;
 }
 
@@ -302,37 +299,27 @@ void lock_wake(struct request *rq)
 
 static int lock_wait_begin(struct request *rq)
 {
-	int r = 0;
-
-	pthread_mutex_lock(&rq->s->lock);
-	if (rq->cancelled) {
-		r = -EINTR;
-	} else if (rq->s->lock_waiters >= WAITING_MAX) {
-		r = -ENOLCK;
-	} else {
-		rq->s->lock_waiters++;
-		rq->waiting = true;
-	}
-	pthread_mutex_unlock(&rq->s->lock);
-	return r;
+	LOCK_SCOPE(&rq->s->lock);
+	if (rq->cancelled)
+		return -EINTR;
+	if (rq->s->lock_waiters >= WAITING_MAX)
+		return -ENOLCK;
+	rq->s->lock_waiters++;
+	rq->waiting = true;
+	return 0;
 }
 
 static void lock_wait_end(struct request *rq)
 {
-	pthread_mutex_lock(&rq->s->lock);
+	LOCK_SCOPE(&rq->s->lock);
 	rq->s->lock_waiters--;
 	rq->waiting = false;
-	pthread_mutex_unlock(&rq->s->lock);
 }
 
 static bool is_cancelled(struct request *rq)
 {
-	bool yes;
-
-	pthread_mutex_lock(&rq->s->lock);
-	yes = rq->cancelled;
-	pthread_mutex_unlock(&rq->s->lock);
-	return yes;
+	LOCK_SCOPE(&rq->s->lock);
+	return rq->cancelled;
 }
 
 /* The signal may arrive just before the thread blocks, so repeat it until the request has ended. */
@@ -500,9 +487,8 @@ static bool may_have_locks(const struct lock_owner *o)
 
 static void lock_owner_set_unlocked(struct session *s, struct lock_owner *o, bool unlocked)
 {
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	o->unlocked = unlocked;
-	pthread_mutex_unlock(&s->lock);
 }
 
 /*
@@ -570,10 +556,9 @@ static bool is_locked_by_client(struct session *s, const struct served_file *own
 	struct served_file *f, *next;
 	bool locked = false;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_ITER (hh, s->files, f, next)
 		locked = locked || (f != own && f->flocked && mfs_fh_equal(&f->node, &own->node));
-	pthread_mutex_unlock(&s->lock);
 	return locked;
 }
 

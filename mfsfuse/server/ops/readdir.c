@@ -12,6 +12,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
 
@@ -93,10 +94,8 @@ static int read_open_dir(struct request *rq, struct mfs_out *out)
 
 	if (r < 0)
 		return r;
-	pthread_mutex_lock(&file.f->lock);
-	r = read_dir(file.f->fd, &file.f->pos, rq->h.a, out);
-	pthread_mutex_unlock(&file.f->lock);
-	return r;
+	LOCK_SCOPE(&file.f->lock);
+	return read_dir(file.f->fd, &file.f->pos, rq->h.a, out);
 }
 
 static int read_entries(struct request *rq, struct mfs_out *out, struct reply *rp)

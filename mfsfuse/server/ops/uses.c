@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "common/mfs_ioctl.h"
+#include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/server/server.h"
 
@@ -31,12 +32,11 @@ static void add_session_uses(struct session *s, void *arg)
 
 	if (s == search->asker)
 		return;
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	HASH_ITER (hh, s->files, f, next) {
 		if (mfs_fh_equal(&f->node, search->node))
 			add_use(search, f->writer);
 	}
-	pthread_mutex_unlock(&s->lock);
 }
 
 static int add_local_use(void *arg, const struct proc_file *file)

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/writers.h"
@@ -195,9 +196,8 @@ static int get_fd(struct mfs_in *in)
 static int restore_server(struct mfs_in *in)
 {
 	server.epoch = mfs_get_u64(in);
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	deleg.age = mfs_get_u64(in) + AGE_MARGIN;
-	pthread_mutex_unlock(&deleg.lock);
 	return 0;
 }
 
@@ -214,10 +214,9 @@ static int restore_session(struct mfs_in *in, struct session **ret)
 		return r;
 	(*ret)->node = mfs_get_u32(in);
 	(*ret)->features = mfs_get_u64(in);
-	pthread_mutex_lock(&(*ret)->lock);
+	session_put(*ret); /* it stays: only this thread expires sessions */
+	LOCK_SCOPE(&(*ret)->lock);
 	(*ret)->disconnected_ms = (uint64_t)clock_ms();
-	pthread_mutex_unlock(&(*ret)->lock);
-	session_put(*ret);
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
@@ -35,18 +36,16 @@ static bool is_awaited(uint16_t op)
 
 void upgrade_request_begins(uint16_t op)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	while (closed && !is_awaited(op))
 		pthread_cond_wait(&reopened, &lock);
 	running++;
-	pthread_mutex_unlock(&lock);
 }
 
 void upgrade_request_ends(void)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	running--;
-	pthread_mutex_unlock(&lock);
 }
 
 bool upgrade_is_near(void)
@@ -56,10 +55,9 @@ bool upgrade_is_near(void)
 
 static void set_closed(bool value)
 {
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	closed = value;
 	pthread_cond_broadcast(&reopened);
-	pthread_mutex_unlock(&lock);
 }
 
 /*
@@ -171,8 +169,7 @@ int server_upgrade(struct err *e)
 		r = drain_and_execute(e);
 		set_closed(false);
 	}
-	pthread_mutex_lock(&deleg.lock);
+	LOCK_SCOPE(&deleg.lock);
 	near = false;
-	pthread_mutex_unlock(&deleg.lock);
 	return r;
 }
