@@ -8,8 +8,20 @@
  * none comes in time, they fail with EHOSTUNREACH. A watchdog thread ends calls that time out or
  * whose caller was killed (peer/watchdog.c).
  *
- * Lock order: peer->grants_lock, the lock of cache/cached_names.c, peer->lock, the inode table's
- * lock.
+ * Lock order. A thread may take a lock only while it holds none of the same or a later line:
+ *
+ *  1. the lock of wire/upgrade.c, which the main thread holds during an upgrade
+ *  2. peer->grants_lock; the lock in watchdog_interrupt()
+ *  3. the locks of cache/cached_names.c, peer/node_table.c and inotify/subscriptions.c
+ *  4. peer->lock
+ *  5. the lock of inodes.c
+ *  6. every other lock, except:
+ *  7. the locks of saved_state.c and open_requests.c
+ *
+ * Each shared field names its lock. One that names none is atomic, or is set before other threads
+ * can reach it. The kernel orders some accesses: it sends no request about an inode or open file
+ * before it has the answer that introduced it, and releases a file only after its last answer.
+ * ThreadSanitizer sees that order, because each request and answer passes open_requests.c's lock.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CLIENT_H
 #define MOSIX_MFSFUSE_CLIENT_CLIENT_H
@@ -73,7 +85,7 @@ enum task_kind {
 
 /* A thread pool. Threads start on demand and exit after being idle for a while. */
 struct workers {
-	pthread_mutex_t lock;
+	pthread_mutex_t lock; /* protects the rest */
 	pthread_cond_t cond;
 	struct task *tasks;
 	unsigned int waiting; /* tasks that no thread has taken */
@@ -84,17 +96,43 @@ struct workers {
 
 struct peer {
 	uint32_t number;
-	uint32_t view;          /* 0, or the home of the jobs that use this view: peer_view() */
-	struct peer *next_view; /* next view of the same node; view 0 heads the list */
+	uint32_t view;             /* 0, or the home of the jobs that use this view: peer_view() */
+	_Atomic uint64_t features; /* the server's: enum mfs_feature */
 	atomic_uint inotify_watches; /* inotify watches on its inodes (inotify/subscriptions.c) */
-	pthread_mutex_t lock;
-	pthread_cond_t cond;
+	struct {
+		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
+		atomic_uint_fast64_t read_bytes, written_bytes;
+	} counts;
+	struct workers workers[TASK_KINDS];
 
-	/* Configuration. */
+	/* Protected by the lock of peer/node_table.c. */
+	struct peer *next_view; /* next view of the same node; view 0 heads the list */
+	bool listed;            /* still in the table of nodes */
+
+	/* Configuration. A change needs that lock and `lock`; either is enough for reading. */
 	char name[NODE_NAME_MAX];
 	struct sockaddr_in addr;
 	bool self;
-	bool listed; /* still in the table of nodes */
+
+	/* For the peer's thread only. */
+	uint32_t wrong_node; /* the wrong node that answered at this address, last logged */
+	uint64_t epoch;      /* the server's; changes when it restarts */
+	uint64_t era;        /* the server's, see unsynced.h; 0: unknown */
+	bool needs_reopen;   /* the server has lost our open files */
+
+	/* Protected by the lock of inodes.c. */
+	uint64_t unknown_recall; /* number of the last recall of an unknown inode */
+
+	/* Held while processing a recall, and while using a grant outside the peer's thread. */
+	pthread_mutex_t grants_lock;
+	/* The peer's thread changes these under both locks; others need either for reading. */
+	bool deleg_on;             /* delegations are in force (cache/delegations.c) */
+	uint64_t deleg_min_age;    /* minimum age of a reply that may be cached */
+	uint64_t deleg_generation; /* counts how often all delegations were lost */
+
+	/* Protects the rest. The peer's thread reads without it what no other thread changes. */
+	pthread_mutex_t lock;
+	pthread_cond_t cond;
 
 	/* The connection. Only the peer's thread creates, reads and frees the stream. */
 	struct stream *stream; /* NULL: not connected */
@@ -103,42 +141,23 @@ struct peer {
 	bool wanted;           /* a call or open file needs the connection */
 	bool connect_failed;   /* the last attempt to connect failed, and that was logged */
 	uint64_t connect_failed_since;
-	uint32_t wrong_node;      /* the wrong node that answered at this address, last logged */
 	uint64_t down_since;      /* milliseconds */
 	uint64_t last_connect_ms; /* end of the last attempt to connect */
-	uint64_t epoch;           /* the server's; changes when it restarts */
-	uint64_t session_count;   /* sessions that this process has had with the server */
-	uint64_t era;             /* the server's, see unsynced.h; 0: unknown */
-	bool needs_reopen;        /* the server has lost our open files */
+	uint64_t session_count;   /* sessions with the server; changes only without a stream */
 
-	/* Delegations (cache/delegations.c). */
-	_Atomic uint64_t features; /* the server's: enum mfs_feature */
-	bool deleg_supported;      /* the server supports delegations */
-	bool deleg_requested;      /* MFS_OP_DELEGATE is in flight */
-	bool deleg_on;             /* delegations are in force */
-	uint64_t deleg_min_age;    /* minimum age of a reply that may be cached */
-	uint64_t deleg_generation; /* counts how often all delegations were lost */
-	uint64_t dir_changes;      /* counts starts and ends of our own directory changes */
-	uint64_t dir_changed_ms;   /* when the last such change ended */
-	uint64_t unknown_recall;   /* number of the last recall of an unknown inode */
-	/* Held while processing a recall, and while using a grant outside the peer's thread. */
-	pthread_mutex_t grants_lock;
+	/* Delegations. */
+	bool deleg_supported;    /* the server supports delegations */
+	bool deleg_requested;    /* MFS_OP_DELEGATE is in flight */
+	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
+	uint64_t dir_changed_ms; /* when the last such change ended */
 	struct write_window write_window;
-	unsigned int
-		pending_invalidations; /* inodes that are being dropped from the kernel's cache */
+	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
 	unsigned int reopening;             /* local opens that are being sent to the server */
-
-	struct {
-		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
-		atomic_uint_fast64_t read_bytes, written_bytes;
-	} counts;
 
 	struct call *calls; /* calls that await a reply, by xid, oldest first */
 	struct call *queue; /* calls that wait for the socket; the first may be partly sent */
 	struct file *files; /* open files, by number */
-	struct workers workers[TASK_KINDS];
-	UT_hash_handle hh;
 };
 
 /* peer/thread.c */
@@ -202,62 +221,73 @@ struct inode {
 	uint64_t id;
 	struct peer *peer; /* NULL: the root. Forms a hash key together with fh */
 	struct mfs_fh fh;
-	uint64_t nlookup;  /* the kernel's references */
-	unsigned int refs; /* references of calls and files */
+	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
-	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
-	struct mfs_attr attr;        /* as last seen */
+	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
+	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
+	struct unsynced unsynced;  /* our changes that a power cut may lose */
+
+	/* Protected by the lock of inodes.c. */
+	uint64_t nlookup;       /* the kernel's references */
+	unsigned int refs;      /* references of calls and files */
+	uint64_t referenced_ms; /* when the kernel was last given a reference */
+	struct mfs_attr attr;   /* as last seen */
 	bool attr_known;
-	atomic_bool has_pages;         /* the kernel may have cached pages since the last lock */
-	struct page_copy *page_copies; /* copies of pages that may be mapped (page_copies.c) */
-	unsigned int page_drops;       /* page drops, queued or running (shared_pages.c) */
-	bool dropping_pages;           /* a drop is running; next_drops wait for it */
-	struct task *next_drops;
-	bool first_page_waits;        /* the first page must be sent after the others */
-	unsigned int unmappable;      /* open files that must not be mapped (refused_mappings.c) */
-	unsigned int mappable;        /* open files that may be mapped */
-	unsigned int mappable_rw;     /* mappable files that are open for writing */
-	uint64_t job_arrived_ms;      /* ms when a job that has it open moved here; 0: never */
-	unsigned int watchers;        /* users who watch it with inotify (subscriptions.c) */
-	unsigned int denied_watchers; /* watching users who may not read it */
-	bool racy;                    /* cached pages may date from an MFS_ATTR_RECENT moment */
-	uint8_t mtime_shifts;         /* see inode_shift_time() */
-	bool stamp_known;             /* the kernel's pages match `stamp` */
+	bool racy;            /* cached pages may date from an MFS_ATTR_RECENT moment */
+	uint8_t mtime_shifts; /* see inode_shift_time() */
+	bool stamp_known;     /* the kernel's pages match `stamp` */
 	struct stamp {
 		uint64_t size;
 		int64_t mtime, ctime;
 		uint32_t mtime_ns, ctime_ns;
 	} stamp;
-	struct place *place; /* where it was last found; NULL: unknown */
+	struct place *place;       /* where it was last found; NULL: unknown */
+	struct inode *next_cached; /* for temporary lists */
+	UT_hash_handle by_id, by_key, by_place;
+
+	/* The peer's thread sets it under that lock and peer->grants_lock; others need either. */
+	uint64_t last_recall; /* the number of the last recall */
 
 	/*
-	 * Delegations. Only the peer's thread writes last_recall; the peer's lock protects grants.
-	 * A grant is stored as peer->deleg_generation + 1, so it lapses when delegations are lost.
+	 * Protected by the peer's lock. A grant is stored as peer->deleg_generation + 1, so it
+	 * lapses when delegations are lost.
 	 */
-	uint64_t last_recall;       /* the number of the last recall */
 	uint64_t grant;             /* grant of a file, or of a directory's attributes */
 	bool grant_exec;            /* everybody may also execute the file */
 	uint64_t search_grant;      /* grant: everybody may search the directory */
 	bool grant_list;            /* everybody may also read the directory */
-	atomic_bool kernel_caches;  /* the kernel may cache something of this inode */
 	struct mfs_attr grant_attr; /* the attributes that the grants cover */
 	struct attr_grant stat_grant;
 	struct write_grant write_grant;
-	uint64_t referenced_ms; /* when the kernel was last given a reference */
-	uint64_t dir_changes;   /* counts starts and ends of our own changes in this directory */
-	uint64_t grant_count;   /* counts new grants of the directory's attributes */
+	uint64_t dir_changes; /* counts starts and ends of our own changes in this directory */
+	uint64_t grant_count; /* counts new grants of the directory's attributes */
 	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
 	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
-	uint64_t attrs_listed_until; /* ms until which listings need no attributes; peer's lock */
+	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
 	struct new_dir *new_dir;     /* set if we made this directory (new_directories.c) */
+	char *target;                /* of a symbolic link; never changes once it is set */
+	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
+
+	/* Protected by the lock of cache/shared_pages.c. */
+	unsigned int page_drops; /* page drops, queued or running */
+	bool dropping_pages;     /* a drop is running; next_drops wait for it */
+	struct task *next_drops;
+	bool first_page_waits; /* the first page must be sent after the others */
+
+	/* Protected by the lock of cache/refused_mappings.c. */
+	unsigned int unmappable;  /* open files that must not be mapped */
+	unsigned int mappable;    /* open files that may be mapped */
+	unsigned int mappable_rw; /* mappable files that are open for writing */
+	uint64_t job_arrived_ms;  /* ms when a job that has it open moved here; 0: never */
+
+	/* Protected by the lock of inotify/subscriptions.c. */
+	unsigned int watchers;        /* users who watch it with inotify */
+	unsigned int denied_watchers; /* watching users who may not read it */
+
+	/* Each is protected by the lock of the file that it names. */
+	struct page_copy *page_copies;    /* copies of pages that may be mapped (page_copies.c) */
 	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
 	struct denied *denied;            /* users who may not use it (denied_names.c) */
-	char *target;                     /* of a symbolic link; protected by the peer's lock */
-	struct inode *next_cached;        /* for the temporary lists of inodes.c */
-
-	struct unsynced unsynced; /* our changes that a power cut may lose */
-	struct inode_rec *rec;    /* its record in the saved state */
-	UT_hash_handle by_id, by_key, by_place;
 };
 
 /* inodes.c */
@@ -372,21 +402,22 @@ struct file {
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
 	bool dir;
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
+	struct file_rec *rec;       /* its record in the saved state */
+	atomic_int err;             /* the server could not reopen it, or its locks are lost */
+	/* A directory's fetched entries (ops/readdir.c). The kernel sends one request at a time. */
+	struct listing *listing;
+	unsigned int
+		reported_losses; /* power cuts reported on it (unsynced.h); peer's thread only */
 
-	/* Protected by the peer's lock: */
-	bool local;           /* a local open */
-	unsigned int opening; /* REOPEN calls in flight */
-	bool released;        /* released by the kernel: start no new call on it */
-	bool flushed;         /* a descriptor was closed, perhaps the last */
-
-	struct listing *listing;         /* a directory's fetched entries (ops/readdir.c) */
+	/* Protected by the peer's lock. */
+	bool local;                      /* a local open */
+	unsigned int opening;            /* REOPEN calls in flight */
+	bool released;                   /* released by the kernel: start no new call on it */
+	bool flushed;                    /* a descriptor was closed, perhaps the last */
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
-	uint64_t wrote_ms;               /* when it was created or last written; peer's lock */
-	uint64_t last_early_write;    /* last early-answered write in flight, or 0; peer's lock */
-	atomic_int err;               /* the server could not reopen it, or its locks are lost */
-	unsigned int reported_losses; /* power cuts already reported on it (unsynced.h) */
-	struct held_lock *locks;      /* record locks taken through it */
-	struct file_rec *rec;         /* its record in the saved state */
+	uint64_t wrote_ms;               /* when it was created or last written */
+	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */
+	struct held_lock *locks;         /* record locks taken through it */
 	UT_hash_handle hh;
 };
 
@@ -420,6 +451,8 @@ struct result {
 
 typedef void call_fn(struct call *c, struct result *r);
 
+/* The peer's lock protects a call while it is in peer->calls or peer->queue; else one thread has
+ * it. */
 struct call {
 	struct peer *peer;
 	struct mfs_hdr h; /* h.xid identifies the call */

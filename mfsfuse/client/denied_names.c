@@ -29,7 +29,7 @@ struct denied {
 	struct denied_rec *rec;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all denials and their counts */
 static struct user_count *users;
 static struct denied *late;
 static atomic_uint count;

@@ -31,7 +31,7 @@ static_assert(offsetof(struct inode, fh) == offsetof(struct inode, peer) + sizeo
 	      "peer and fh are one key");
 #define KEY_LEN (sizeof(struct peer *) + sizeof(struct mfs_fh))
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the tables; see struct inode */
 static struct inode *by_id, *by_key;
 
 /* Stands for the root and the names in it; it has neither a peer nor a handle. */

@@ -48,9 +48,9 @@ struct row {
 };
 
 static struct {
-	pthread_mutex_t lock;
-	char jobs[512]; /* prefix of the names of jobs' cgroups; "": do not count */
-	char path[512]; /* the same as a path in the cgroup file system */
+	char jobs[512];       /* prefix of the names of jobs' cgroups; "": do not count */
+	char path[512];       /* the same as a path in the cgroup file system */
+	pthread_mutex_t lock; /* protects the two tables */
 	struct caller *callers;
 	struct row *rows;
 } usage = {.lock = PTHREAD_MUTEX_INITIALIZER};

@@ -20,7 +20,7 @@
  */
 #define PAUSE_MS 200
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* taken last */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all state of this file */
 static pthread_cond_t resumed = PTHREAD_COND_INITIALIZER;
 static bool paused;                /* no thread may begin to read */
 static pid_t readers[READERS_MAX]; /* the threads in read(2); 0: a free slot */

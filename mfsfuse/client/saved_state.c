@@ -38,7 +38,7 @@ struct free_rec {
 	struct free_rec *next;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the lists of free records */
 static struct state_head *head;
 static uint8_t *tables[STATE_KINDS];
 static struct free_rec *freed[STATE_KINDS];

@@ -17,7 +17,7 @@ struct callback {
 };
 
 struct callback_queue {
-	pthread_mutex_t lock;
+	pthread_mutex_t lock; /* protects the rest */
 	pthread_cond_t cond;
 	struct callback *list;
 	unsigned int count;

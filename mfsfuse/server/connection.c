@@ -40,7 +40,7 @@
 
 struct conn {
 	struct stream *stream;
-	struct session *s; /* after HELLO; a counted reference */
+	struct session *s; /* a counted reference; set by the reader of HELLO */
 	atomic_uint refs;
 	atomic_uint threads, idle;
 	atomic_bool dead;
@@ -48,8 +48,8 @@ struct conn {
 	unsigned int key;
 	int epoll; /* disarmed while a thread reads */
 	_Atomic int64_t
-		last_request_ms; /* clock_ms() of the last request; 0 while a thread reads */
-	pthread_mutex_t send_lock;
+		last_request_ms;   /* clock_ms() of the last request; 0 while a thread reads */
+	pthread_mutex_t send_lock; /* held while writing to the stream */
 
 	/* Frames for the client that are not replies; callback_thread() sends them. */
 	struct callback_queue callbacks;

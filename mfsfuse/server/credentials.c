@@ -43,7 +43,7 @@ struct user {
 	UT_hash_handle hh;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `users` and `last_serial` */
 static struct user *users;
 static uint64_t last_serial;
 static struct __user_cap_data_struct caps_full[2];

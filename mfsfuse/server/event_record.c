@@ -19,7 +19,7 @@
 
 static_assert(OBJECT_HANDLE_MAX == MFS_EVENTS_HANDLE, "the same handles");
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the records and `last` */
 static struct mfs_event_record *ring;
 static uint64_t last;
 

@@ -27,7 +27,7 @@ enum use {
 	USE_MOVE, /* renames it, so that export lines below it would no longer match */
 };
 
-static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER; /* protects the table */
 static struct exports table;
 static atomic_bool has_lines, is_incomplete, is_configured;
 

@@ -53,8 +53,8 @@ struct events {
 	struct session *s;
 	int fan, stop; /* the fanotify group; an eventfd that ends the thread */
 	pthread_t thread;
+	pthread_mutex_t lock; /* protects the rest */
 	uint64_t last_move;   /* last number that paired the halves of a rename */
-	pthread_mutex_t lock; /* protects the tables */
 	struct watched_object *watched;
 	struct watched_handle *handles;
 	struct fan_buffer buffer;

@@ -22,7 +22,7 @@ struct slot {
 	int64_t until_ms; /* 0 = the slot is free */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the ring */
 static struct slot slots[SLOTS];
 static unsigned int next_slot;
 

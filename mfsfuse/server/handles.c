@@ -42,7 +42,8 @@ struct pin_key {
 
 /*
  * A descriptor that the server keeps for a session, so that a handle of kind MFS_FH_PIN stays
- * valid. Pins stand in for persistent file handles where the file system has none.
+ * valid. Pins stand in for persistent file handles where the file system has none. The
+ * session's lock protects them.
  */
 struct pin {
 	struct pin_key key;

@@ -18,7 +18,7 @@ struct link_path {
 	char path[];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
 static struct link_path *paths;
 
 void link_path_add(const struct link_key *key, const char *path)

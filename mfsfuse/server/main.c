@@ -58,7 +58,7 @@ static struct {
 	int sessions_fd; /* from the previous program of this process, or -1 */
 } opt = {.root = "/", .socket = MFS_SERVER_SOCK, .sessions_fd = -1};
 
-static pthread_mutex_t key_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t key_lock = PTHREAD_MUTEX_INITIALIZER; /* protects the next three */
 static uint8_t key[KEY_SIZE];
 static unsigned int key_number;    /* 0: there is none yet */
 static uint64_t old_keys_deadline; /* when connections with earlier keys end; milliseconds */

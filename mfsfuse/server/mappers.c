@@ -22,7 +22,7 @@ struct mapping_query {
 	bool mapped;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the list and the answers */
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 static struct mapping_query *questions;
 

@@ -42,7 +42,7 @@ struct mnt {
 	bool listed;     /* in the mountinfo that was read last */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the list and its entries */
 static struct mnt *mounts;
 
 /* ------------------------------------------------------------------ kinds */

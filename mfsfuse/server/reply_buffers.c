@@ -13,7 +13,7 @@
 #define BUFFER_SIZE (MFS_HDR_SIZE + MFS_BODY_MAX)
 #define FREE_MAX 4u
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the stack */
 static uint8_t *free_buffers[FREE_MAX];
 static unsigned int count;
 

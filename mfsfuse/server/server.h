@@ -7,6 +7,18 @@
  * a grace period, so that open files, locks and pinned inodes survive a broken connection. Threads
  * belong to a connection: one of them reads a request and runs it while the next one reads
  * (session.c, connection.c).
+ *
+ * Lock order. A thread may take a lock only while it holds none of the same or a later line:
+ *
+ *  1. the lock of wire/upgrade.c, which the main thread holds during an upgrade
+ *  2. the lock of upgrade/upgrade.c; key_lock in main.c
+ *  3. table_lock in session.c, under which sessions_each() runs its callback
+ *  4. deleg.lock; events->lock; conn->send_lock
+ *  5. session->lock. Only an upgrade takes several, in the order of the table.
+ *  6. every other lock: callback_queue->lock, served_file->lock, and those private to one file
+ *
+ * Each shared field names its lock. One that names none is atomic, or is set before other threads
+ * can reach it.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_SERVER_H
 #define MOSIX_MFSFUSE_SERVER_SERVER_H
@@ -61,14 +73,27 @@ struct cached_reply {
 };
 
 struct session {
-	struct session *next;
 	uint8_t id[MFS_SESSION_SIZE];
+	/* Each HELLO sets these again. */
 	_Atomic uint32_t node;
-	_Atomic uint32_t
-		home; /* of the jobs that use the session; 0: the node's own programs use it */
+	_Atomic uint32_t home; /* of the jobs that use the session; 0: the node's own programs */
 	_Atomic uint64_t features; /* the client's: enum mfs_feature */
-	pthread_mutex_t lock;
-	unsigned int refs;         /* protected by the table's lock */
+
+	_Atomic int64_t retry_until_ms; /* see fleeting_files.h */
+	atomic_uint_fast64_t requests, read_bytes, written_bytes;
+
+	/* Protected by table_lock (session.c). */
+	struct session *next;
+	unsigned int refs;
+
+	/* Protected by deleg.lock (delegation/object.h). */
+	bool delegating;         /* the client accepts grants */
+	struct hold *holds;      /* of directories */
+	struct hold *file_holds; /* of files and symbolic links */
+	struct recall *recalls;
+	uint64_t recall_count;
+
+	pthread_mutex_t lock;      /* protects the rest */
 	struct conn *conn;         /* the current one, or NULL; a counted reference */
 	uint64_t disconnected_ms;  /* when conn became NULL */
 	struct request *in_flight; /* running requests, by xid */
@@ -76,20 +101,8 @@ struct session {
 	struct served_file *files;
 	struct lock_owner *lock_owners;
 	unsigned int lock_waiters;      /* requests that wait for a lock */
-	_Atomic int64_t retry_until_ms; /* see fleeting_files.h */
 	struct pin *pins, *pins_by_use; /* see struct pin in handles.c */
-
-	/* Protected by deleg.lock (delegation/object.h). */
-	bool delegating;         /* the client accepts grants */
-	struct hold *holds;      /* of directories */
-	struct hold *file_holds; /* of files and symbolic links */
-	struct recall *recalls;
-
-	uint64_t recall_count;
-
-	atomic_uint_fast64_t requests, read_bytes, written_bytes;
-	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
-
+	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
 	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
 	uint64_t evicted[EVICTED_SLOTS]; /* the xids that have left the reply cache last */
@@ -120,14 +133,15 @@ void session_shut(struct session *s);
 struct request {
 	struct session *s;
 	struct mfs_hdr h;
-	uint8_t *body;  /* h.len bytes, malloc()ed */
-	bool cancelled; /* protected by the session's lock */
-	bool waiting;   /* blocked on a file lock: lock_wake() is allowed */
+	uint8_t *body; /* h.len bytes, malloc()ed */
 	/* It is resent, and no record says whether it has run: the operation has to guess. */
 	bool may_have_run;
 	pthread_t thread;
-	/* Protected by the session's lock (request_order.c). */
-	bool is_ordered;
+
+	/* Protected by the session's lock. */
+	bool cancelled;
+	bool waiting;    /* blocked on a file lock: lock_wake() is allowed */
+	bool is_ordered; /* this and the next three lines belong to request_order.c */
 	struct request *prev, *next;
 	const struct request *waits_for;
 	pthread_cond_t turn;
@@ -258,7 +272,7 @@ struct served_file {
 	struct writer *writer;      /* NULL if the file is read-only */
 	pthread_mutex_t lock;       /* protects `pos`, the position in a directory */
 	uint64_t pos;
-	UT_hash_handle hh;
+	UT_hash_handle hh; /* protected by the session's lock */
 };
 
 struct new_file {

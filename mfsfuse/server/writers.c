@@ -56,7 +56,7 @@ struct writer {
 	uint64_t no_wait_until; /* until then, nobody waits again for its close or lock */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;  /* protects all state of this file */
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER; /* a lock was taken or a writer closed */
 static struct written_file *files;
 static unsigned int waiting;

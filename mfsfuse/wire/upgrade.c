@@ -12,7 +12,7 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `request` */
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static struct err *request; /* takes the reason of a failure; NULL: nobody asks */
 

@@ -39,7 +39,7 @@ struct cached_name {
 	} key;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table and its names */
 static struct cached_name *table;
 
 #define KEY_LEN(name) (sizeof(uint64_t) + strlen(name))

@@ -24,7 +24,7 @@ struct page_copy {
 	uint8_t data[PAGE];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all copies and their counts */
 static struct user_count *users;
 static uint64_t last_age;
 

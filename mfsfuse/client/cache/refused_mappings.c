@@ -28,7 +28,8 @@
 #define MOVED_MS 10000
 #define QUERIES_MAX 4096 /* unanswered queries; further ones are dropped */
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock =
+	PTHREAD_MUTEX_INITIALIZER; /* protects the counts and the backing id */
 
 /* ------------------------------------------------------------------ the backing file */
 

@@ -45,7 +45,7 @@ struct row {
 	UT_hash_handle hh;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all state of this file */
 static struct row *rows, *new_rows;
 static int sock = -1; /* to mosix-mfs-inotify */
 static const char *mountpoint;

@@ -16,7 +16,7 @@
 
 #define IDLE_SECONDS 10
 
-static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER; /* protects the table and the key */
 static struct peer *peers[NODE_MAX + 1];
 static bool named[NODE_MAX + 1];
 static _Atomic uint32_t highest;

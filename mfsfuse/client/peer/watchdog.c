@@ -23,7 +23,7 @@
 #define TICK_MS 100
 #define STATUS_MAX 16384
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `kicked` */
 static pthread_cond_t cond = PTHREAD_COND_INITIALIZER;
 static bool kicked;
 

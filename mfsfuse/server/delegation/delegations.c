@@ -23,6 +23,7 @@ struct deleg deleg = {
 	.fan = -1,
 };
 
+/* For deleg_barrier_notify(); protected by deleg.lock. */
 static int wake_fd = -1;
 static bool waiting;
 

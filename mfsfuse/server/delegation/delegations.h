@@ -112,7 +112,8 @@ int object_key(int fd, struct object_key *ret);
 
 #define MUTATION_DIRS 4
 
-/* A change that a request makes to names, attributes or files. */
+/* A change that a request makes to names, attributes or files. deleg.lock protects it once begun.
+ */
 struct mutation {
 	struct mutation *prev, *next;
 	struct session *s;

@@ -90,7 +90,10 @@ static bool is_executable_by_all(int fd)
 	       !(v.f_flag & ST_NOEXEC);
 }
 
-/* Counts recent opens by clients per file. Files whose hashes collide replace each other. */
+/*
+ * Counts recent opens by clients per file. Files whose hashes collide replace each other. Protected
+ * by deleg.lock.
+ */
 static struct {
 	unsigned int file, count; /* `file` is a hash of the handle */
 	uint64_t since;           /* milliseconds */

@@ -40,7 +40,7 @@
 #define TICK_MS 250
 
 static int mountinfo = -1, signals = -1;
-static unsigned int marks;
+static unsigned int marks; /* protected by deleg.lock */
 
 static void marks_flush(void)
 {

@@ -42,11 +42,11 @@ struct lock_owner {
 	struct lock_owner_key key;
 	int fd;
 	struct writer *writer;
-	unsigned int refs;
-	bool unlocked;      /* holds no lock any more: the last reference frees it */
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
 
 	/* Protected by the session's lock. */
+	unsigned int refs;
+	bool unlocked;         /* holds no lock any more: the last reference frees it */
 	uint64_t file;         /* the open file through which it locked last */
 	int64_t closing_until; /* ms until which a RELEASE may follow; 0: it may be a process */
 	enum { OWNER_LIVE, OWNER_ENDING, OWNER_OUT_OF_TABLE } state;

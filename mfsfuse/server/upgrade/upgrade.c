@@ -21,7 +21,7 @@
  */
 #define DRAIN_MS 500
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* taken before a session's lock */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `closed` and `running` */
 static pthread_cond_t reopened = PTHREAD_COND_INITIALIZER;
 static bool closed; /* new requests must wait */
 static unsigned int running;
