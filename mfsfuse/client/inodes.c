@@ -197,6 +197,7 @@ void inode_put(struct inode *i)
 	if (!i)
 		return;
 	pthread_mutex_lock(&lock);
+	assert(i->refs);
 	i->refs--;
 	over = remove_if_unused(i);
 	pthread_mutex_unlock(&lock);

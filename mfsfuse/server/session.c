@@ -4,6 +4,7 @@
  * files. server.h says what a session is. Sessions that stay disconnected expire here. The reply
  * cache keeps a resent request from running twice.
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -62,6 +63,7 @@ int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *
 void session_put(struct session *s)
 {
 	LOCK_SCOPE(&table_lock);
+	assert(s->refs > 1); /* only sessions_expire() drops the table's reference */
 	s->refs--;
 }
 
@@ -72,6 +74,7 @@ void session_attach(struct session *s, struct conn *c)
 	conn_get(c);
 	pthread_mutex_lock(&s->lock);
 	old = s->conn;
+	assert(old != c);
 	s->conn = c;
 	pthread_mutex_unlock(&s->lock);
 	deleg_pause(s);
@@ -118,6 +121,7 @@ void sessions_each(void (*fn)(struct session *s, void *arg), void *arg)
 
 static void session_free(struct session *s)
 {
+	assert(!s->conn && !s->in_flight && !s->ordered && !s->lock_waiters);
 	deleg_end(s);
 	events_end(s);
 	lock_owners_free(s);

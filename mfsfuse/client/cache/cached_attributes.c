@@ -5,6 +5,8 @@
  */
 #include "mfsfuse/client/cache/cached_attributes.h"
 
+#include <assert.h>
+
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
@@ -104,6 +106,7 @@ void attr_cache_close(struct file *f)
 	bool drop = false;
 
 	pthread_mutex_lock(&f->peer->lock);
+	assert(s->opens);
 	s->opens--;
 	if (s->generation && s->while_open == f->id) {
 		s->while_open = 0;

@@ -5,6 +5,7 @@
  */
 #include "mfsfuse/client/cache/delegations.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -98,6 +99,7 @@ static void invalidation_done(struct invalidation *inv)
 		acknowledge_recall(p, &inv->inode->fh, inv->number);
 	if (inv->deleg_lost) {
 		pthread_mutex_lock(&p->lock);
+		assert(p->pending_invalidations);
 		inv->inode->rec->kernel_caches = inv->inode->kernel_caches;
 		p->pending_invalidations--;
 		pthread_mutex_unlock(&p->lock);
@@ -359,6 +361,7 @@ void deleg_call_ends(struct call *c)
 	if (!changes_directory(c))
 		return;
 	LOCK_SCOPE(&c->peer->lock);
+	assert(c->peer->dir_changes_in_flight);
 	c->peer->dir_changes_in_flight--;
 	c->peer->dir_changed_ms = (uint64_t)clock_ms();
 	note_change(c);

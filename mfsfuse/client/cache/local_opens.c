@@ -2,6 +2,7 @@
 /* Opens delegated files without the server, and at the server later. See local_opens.h. */
 #include "mfsfuse/client/cache/local_opens.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -133,6 +134,7 @@ static void done_reopen(struct call *c, struct result *r)
 		f->local = false;
 		f->rec->local = false;
 	}
+	assert(p->reopening && f->opening);
 	p->reopening--;
 	gone = --f->opening == 0 && f->released;
 	pthread_mutex_unlock(&p->lock);

@@ -5,6 +5,7 @@
  */
 #include "mfsfuse/client/cache/write_behind.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -210,6 +211,7 @@ static void leave_window(struct call *c, struct file *f, int err)
 	}
 	if (f && f->last_early_write == c->h.xid)
 		f->last_early_write = 0;
+	assert(w->count && w->bytes >= c->size);
 	w->count--;
 	w->bytes -= c->size;
 	state_put(STATE_WRITES, steal_ptr(c->rec));

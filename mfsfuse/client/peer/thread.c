@@ -3,6 +3,7 @@
  * The peer's thread in mosix-mfs: connects on demand, flushes the send queue, dispatches replies
  * and callbacks, and detects a dead connection.
  */
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -349,6 +350,7 @@ static void connection_up(struct peer *p, struct stream *s)
 	struct call *c, *next;
 
 	pthread_mutex_lock(&p->lock);
+	assert(!p->stream && !p->queue && !p->deleg_on);
 	p->stream = s;
 	p->broken = false;
 	p->connect_failed = false;

@@ -5,6 +5,7 @@
  */
 #include "mfsfuse/server/delegation/delegations.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -39,6 +40,8 @@ static void recall_end(struct recall *r)
 {
 	struct hold *h = r->h;
 
+	assert(!r->m || r->m->pending_recalls);
+	assert(!h || h->pending_recalls);
 	DL_DELETE(deleg.recalls, r);
 	DL_DELETE2(r->s->recalls, r, s_prev, s_next);
 	if (r->m)
@@ -74,6 +77,7 @@ static void recall_send(struct hold *h, uint64_t what, const char *name, struct 
 	};
 	struct recall *r = calloc(1, sizeof(*r));
 
+	assert(h->state != HOLD_FENCED);
 	if (!r) {
 		stop_delegating(h->s);
 		return;
@@ -227,8 +231,8 @@ static void session_drop_holds(struct session *s, bool all)
 			hold_free(h);
 			continue;
 		}
+		assert(!h->pending_recalls);
 		h->state = HOLD_FENCED;
-		h->pending_recalls = 0;
 		object_release_unused(h->o);
 	}
 }
@@ -259,6 +263,7 @@ void deleg_end(struct session *s)
 	LOCK_SCOPE(&deleg.lock);
 	s->delegating = false;
 	session_drop_holds(s, true);
+	assert(!s->holds && !s->file_holds && !s->recalls);
 }
 
 /*

@@ -3,6 +3,7 @@
  * Serialises the changes that requests make in a directory, and delays each reply until the other
  * clients have acknowledged the change's recalls. See struct mutation in delegations.h.
  */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -91,6 +92,7 @@ static bool try_send_back(const struct mutation *m)
 
 int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 {
+	assert(!m->begun);
 	if (deleg.fan < 0)
 		return 0;
 	m->s = rq->s;

@@ -6,6 +6,7 @@
  */
 #include "mfsfuse/server/delegation/object.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -201,6 +202,7 @@ void object_release_unused(struct object *o)
 	}
 	if (o->holds)
 		return;
+	assert(!o->leased && !o->marked && o->fd < 0);
 	HASH_DEL(deleg.objects, o);
 	nameset_clear(&o->recent[0]);
 	nameset_clear(&o->recent[1]);
@@ -267,6 +269,7 @@ void hold_free(struct hold *h)
 			h->pending_recalls--;
 		}
 	}
+	assert(!h->pending_recalls);
 	hold_end_stat(h);
 	if (h->writes) {
 		DL_DELETE2(deleg.writing, h, write_prev, write_next);

@@ -9,6 +9,7 @@
  * kernel does not say so, and sends no FLUSH for it. An owner therefore also ends with the file
  * through which it locked last. A process has closed that file by then, and so holds no lock.
  */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -172,6 +173,7 @@ void lock_owners_release(struct session *s, uint64_t file)
 	while ((o = lock_owner_begin_end(s, file))) {
 		(void)fcntl(o->fd, F_OFD_SETLK, &all);
 		pthread_mutex_lock(&s->lock);
+		assert(o->state == OWNER_ENDING);
 		HASH_DEL(s->lock_owners, o);
 		o->state = OWNER_OUT_OF_TABLE;
 		pthread_mutex_unlock(&s->lock);
