@@ -43,12 +43,15 @@ lib_mfs_client = static_library('mfs-client',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
 )
+dep_mfs_client = declare_dependency(
+  link_with: lib_mfs_client,
+  dependencies: [dep_mfs_wire, dep_fuse],
+)
 
 mosix_mfs = executable('mosix-mfs', 'client/main.c',
   include_directories: root_inc,
   c_args: '-DMOUNT_MFS="@0@/mount.mfs"'.format(sbindir),
-  link_with: lib_mfs_client,
-  dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
+  dependencies: [dep_mfs_client, dependency('threads')],
   install: true,
   install_dir: libexecdir,
 )

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tests the patches that mosix-mfs builds from its copies of mapped pages. The test applies each
+ * patch to a file that another node has changed meanwhile.
+ */
+#include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/client.h"
+#include "test/unit/harness.h"
+
+#define SIZE ((size_t)3 * PAGE)
+#define OLD 'o'    /* what the kernel has read */
+#define OURS 'w'   /* what programs on this node store */
+#define THEIRS 't' /* what the server has by now */
+
+static struct peer peer = {.features = MFS_FEATURE_PATCH};
+static struct inode inode = {.peer = &peer};
+static uint8_t mapped[SIZE], served[SIZE];
+
+static int set_up(void **state)
+{
+	memset(mapped, OLD, SIZE);
+	memset(served, THEIRS, SIZE);
+	inode.locks = 1;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	page_copies_free(&inode, UINT64_MAX);
+	return 0;
+}
+
+static void read_pages(size_t first, size_t count)
+{
+	page_copies_take(&inode, 0, first * PAGE, mapped + first * PAGE, count * PAGE,
+			 count * PAGE);
+}
+
+/* Writes all pages back. Returns the number of bytes that the patch carries. */
+static size_t write_back(void)
+{
+	uint8_t patch[SIZE / PAGE * COPIES_PATCH_MAX];
+	struct mfs_out out = {.buf = patch, .cap = sizeof(patch)};
+	size_t total = 0, last_page = SIZE / PAGE;
+
+	page_copies_patch(&out, &inode, 0, mapped, SIZE);
+	assert_false(out.bad);
+	for (size_t at = 0; at < out.len;) {
+		struct mfs_in in = {.buf = patch + at, .len = out.len - at};
+		const uint32_t off = mfs_get_u32(&in), len = mfs_get_u32(&in);
+
+		assert_true(len <= in.len && off + len <= SIZE);
+		assert_true(off / PAGE <= last_page); /* the first page must come last */
+		last_page = off / PAGE;
+		memcpy(served + off, in.buf, len);
+		total += len;
+		at += MFS_RUN_HEAD + len;
+	}
+	return total;
+}
+
+static void test_only_changed_words_are_written_once(void **state)
+{
+	read_pages(0, 3);
+	mapped[5] = mapped[SIZE - 1] = OURS;
+	assert_int_equal(write_back(), 8);
+	assert_memory_equal(served, "ttttowootttt", 12);
+	assert_memory_equal(served + SIZE - 8, "ttttooow", 8);
+	assert_int_equal(write_back(), 0);
+}
+
+static void test_page_without_copy_is_written_whole(void **state)
+{
+	read_pages(1, 1);
+	assert_int_equal(write_back(), 2 * PAGE);
+	assert_memory_equal(served + PAGE - 1, "ot", 2);
+	assert_memory_equal(served + SIZE - PAGE - 1, "to", 2);
+}
+
+static void test_file_without_locks_gets_no_copies(void **state)
+{
+	inode.locks = 0;
+	read_pages(0, 3);
+	assert_int_equal(write_back(), SIZE);
+}
+
+static void test_write_is_not_repeated_by_a_patch(void **state)
+{
+	read_pages(0, 3);
+	memset(mapped + PAGE - 2, OURS, 4);
+	page_copies_update(&inode, PAGE - 2, mapped + PAGE - 2, 4);
+	assert_int_equal(write_back(), 0);
+}
+
+static void test_drop_keeps_newer_copies(void **state)
+{
+	uint64_t age;
+
+	read_pages(0, 3);
+	age = page_copies_age();
+	read_pages(2, 1);
+	page_copies_free(&inode, age);
+	assert_int_equal(write_back(), 2 * PAGE);
+	assert_int_equal(served[SIZE - 1], THEIRS);
+}
+
+static void test_largest_patch_fits(void **state)
+{
+	read_pages(0, 3);
+	for (size_t at = 0; at < SIZE; at += 8)
+		mapped[at] = OURS;
+	assert_int_equal(write_back(), SIZE / 2);
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		TEST(test_only_changed_words_are_written_once),
+		TEST(test_page_without_copy_is_written_whole),
+		TEST(test_file_without_locks_gets_no_copies),
+		TEST(test_write_is_not_repeated_by_a_patch),
+		TEST(test_drop_keeps_newer_copies),
+		TEST(test_largest_patch_fits),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
