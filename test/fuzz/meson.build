@@ -25,6 +25,7 @@ fuzz_targets = {
   'refusal': [[], [dep_daemon]],
   'relay': [[], [dep_relay]],
   'resolver': [[], [dep_common]],
+  'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
   'xfer': [[], [dep_ckpt_worker]],
 }

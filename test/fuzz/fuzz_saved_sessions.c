@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Fuzzes the sessions that mosix-mfsd takes over from its previous program. What it accepts it must
+ * be able to save again, and the sessions must close all their descriptors when they expire.
+ *
+ * The input is the memory file. The server trusts the descriptors that the file names, so this
+ * target replaces each by one that it has opened for that record.
+ */
+#include "test/fuzz/fuzz.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/upgrade/saved_sessions.h"
+
+#define FIRST_FD 500
+#define FDS_MAX 100
+/* The kinds of records that begin with a descriptor: open files, lock owners and pins. */
+#define FIRST_KIND_WITH_FD 3
+#define LAST_KIND_WITH_FD 5
+
+struct server server = {.root = -1, .proc = -1, .pins_max = 8};
+
+/* Puts descriptors of @file into the records. Returns the length of those that have got one. */
+static size_t give_descriptors(uint8_t *data, size_t size, int file)
+{
+	struct mfs_in in = {.buf = data, .len = size};
+	int fd = FIRST_FD;
+
+	while (in.len) {
+		const size_t start = size - in.len;
+		const uint32_t kind = mfs_get_u32(&in);
+		struct mfs_out record = {0};
+
+		mfs_get_string(&in, &record.cap);
+		if (in.bad)
+			break;
+		if (kind < FIRST_KIND_WITH_FD || kind > LAST_KIND_WITH_FD)
+			continue;
+		record.buf = data + size - in.len - record.cap;
+		mfs_put_u32(&record, (uint32_t)fd);
+		if (record.bad || fd == FIRST_FD + FDS_MAX)
+			return start;
+		fuzz_check(dup2(file, fd) == fd);
+		fd++;
+	}
+	return size;
+}
+
+static void list_and_age(struct session *s, void *arg)
+{
+	struct session_list *l = arg;
+
+	fuzz_check(ARRAY_RESERVE(l->v, l->size, l->count + 1) == 0);
+	l->v[l->count++] = s;
+	s->disconnected_ms = 0;
+}
+
+static void save_and_expire(void)
+{
+	struct session_list l = {0};
+	struct err e;
+	int fd;
+
+	sessions_each(list_and_age, &l);
+	fd = sessions_save(&l, 0, &e);
+	fuzz_check(fd >= 0);
+	sessions_unsave(&l, fd);
+	free(l.v);
+	sessions_expire();
+	fuzz_check(server.pins == 0);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	_cleanup_fd_ int here = open(".", O_PATH | O_CLOEXEC);
+	_cleanup_fd_ int file = memfd_create("file", MFD_CLOEXEC);
+	_cleanup_free_ uint8_t *copy = malloc(size + 1);
+	int saved, r;
+
+	log_level = LOG_ERR;
+	fuzz_check(here >= 0 && file >= 0 && copy);
+	memcpy(copy, data, size);
+	saved = memfd_from("sessions", copy, give_descriptors(copy, size, file));
+	fuzz_check(saved >= 0 && chdir("/proc/self/fd") == 0);
+	r = sessions_restore(saved);
+	save_and_expire();
+	fuzz_check(fchdir(here) == 0);
+	/* After an error the server exits, and need not close the rest. */
+	for (int fd = FIRST_FD; fd < FIRST_FD + FDS_MAX; fd++)
+		fuzz_check(close(fd) < 0 || r < 0);
+	return 0;
+}
