@@ -20,7 +20,7 @@ uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino
 	return ino ^ (uint64_t)((p->number ^ file_device_mark(device)) & 0xffff) << FILE_MARK_SHIFT;
 }
 
-void attr_get(const struct peer *p, struct mfs_in *in, struct mfs_attr *ret)
+void attr_get(const struct peer *p, struct unpacker *in, struct mfs_attr *ret)
 {
 	mfs_get_attr(in, ret);
 	ret->ino = attr_ino(p, ret, ret->ino);

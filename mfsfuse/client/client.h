@@ -379,7 +379,7 @@ void attr_to_stat(const struct mfs_attr *a, struct stat *st);
  * Reads attributes from a reply of @p. Makes the inode number unique across nodes and devices,
  * because the kernel sees all files on one device.
  */
-void attr_get(const struct peer *p, struct mfs_in *in, struct mfs_attr *ret);
+void attr_get(const struct peer *p, struct unpacker *in, struct mfs_attr *ret);
 /* Makes @ino unique in the same way; @dir has the attributes of its directory. */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino);
 
@@ -446,7 +446,7 @@ uint64_t file_hint(struct inode *i);
 struct result {
 	int err; /* 0 or a positive errno */
 	const struct mfs_hdr *h;
-	struct mfs_in in;
+	struct unpacker in;
 };
 
 typedef void call_fn(struct call *c, struct result *r);
@@ -457,7 +457,7 @@ struct call {
 	struct peer *peer;
 	struct mfs_hdr h; /* h.xid identifies the call */
 	uint8_t *msg;     /* header and body */
-	struct mfs_out out;
+	struct packer out;
 	size_t len, sent; /* bytes of msg: in all, and sent so far */
 	/* The peer's session_count when it was first sent; 0 if an earlier process sent it. */
 	uint64_t first_session;

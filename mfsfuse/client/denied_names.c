@@ -230,7 +230,7 @@ static void done_recheck(struct call *c, struct result *r)
 		return;
 	if (r->err == 0)
 		attr_get(c->peer, &r->in, &a);
-	if (r->err == 0 && !r->in.bad && mfs_fh_equal(&a.fh, &c->inode->fh)) {
+	if (r->err == 0 && !r->in.failed && mfs_fh_equal(&a.fh, &c->inode->fh)) {
 		denied_remove(c->h.uid, c->inode);
 		return;
 	}
@@ -255,7 +255,7 @@ static void send_recheck(struct inode *i, uint32_t uid, uint32_t gid)
 	c->inode = i;
 	c->h.uid = uid;
 	c->h.gid = gid;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done_recheck);
 }
 

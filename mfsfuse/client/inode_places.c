@@ -75,7 +75,7 @@ static_assert(1 + MFS_ATTR_SIZE <= STATE_NAME_MAX, "the attributes fit in place 
 
 void place_end(struct inode *i)
 {
-	struct mfs_out out = {.buf = (uint8_t *)i->rec->name + 1, .cap = MFS_ATTR_SIZE};
+	struct packer out = packer_on((uint8_t *)i->rec->name + 1, MFS_ATTR_SIZE);
 
 	place_remove(i);
 	i->rec->name[0] = '\0';
@@ -99,7 +99,7 @@ bool place_is_deleted(const struct inode *i)
 void place_restore(struct inode *i)
 {
 	struct inode_rec *rec = i->rec;
-	struct mfs_in in = {.buf = (const uint8_t *)rec->name + 1, .len = MFS_ATTR_SIZE};
+	struct unpacker in = {.data = (const uint8_t *)rec->name + 1, .len = MFS_ATTR_SIZE};
 	struct mfs_attr a;
 
 	rec->name[STATE_NAME_MAX] = '\0';
@@ -108,6 +108,6 @@ void place_restore(struct inode *i)
 		return;
 	}
 	mfs_get_attr(&in, &a);
-	if (!in.bad && a.ino == rec->ino && a.mode == rec->mode)
+	if (!in.failed && a.ino == rec->ino && a.mode == rec->mode)
 		i->attr = a;
 }

@@ -146,7 +146,7 @@ static int send_file(struct conn *c, struct reply *rp)
 /* The buffer has room for the header in front of the body, so that one write sends both. */
 static int send_reply(struct conn *c, struct reply *rp)
 {
-	uint8_t *start = rp->out.buf - MFS_HDR_SIZE;
+	uint8_t *start = rp->out.data - MFS_HDR_SIZE;
 	int r;
 
 	rp->h.len = (uint32_t)(rp->file ? rp->len : rp->out.len);
@@ -303,7 +303,7 @@ static void reply_init(struct reply *rp, const struct request *rq, uint8_t *buf)
 {
 	*rp = (struct reply){
 		.h = {.op = rq->h.op, .flags = MFS_FLAG_REPLY, .xid = rq->h.xid},
-		.out = {.buf = buf + MFS_HDR_SIZE, .cap = MFS_BODY_MAX},
+		.out = packer_on(buf + MFS_HDR_SIZE, MFS_BODY_MAX),
 	};
 }
 
@@ -311,13 +311,13 @@ static void reply_init(struct reply *rp, const struct request *rq, uint8_t *buf)
 
 static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 {
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	struct mfs_hello h, mine = {.version_min = MFS_VERSION_MIN};
 	bool resumed;
 	int r;
 
 	mfs_get_hello(&in, &h);
-	if (in.bad || h.home > UINT32_MAX)
+	if (in.failed || h.home > UINT32_MAX)
 		return -EPROTO;
 	/* Other nodes come through mosixd, after the exports. Their jobs on this node do not. */
 	if (h.home && h.home != h.node && !exports_await())

@@ -203,12 +203,12 @@ static int check_node(const struct request *rq, const struct mfs_fh *fh, const c
 }
 
 /* Checks the name at the start of @in. With @whole, the name is all of @in. */
-static int check_name(const struct request *rq, const struct mfs_fh *dir, struct mfs_in *in,
+static int check_name(const struct request *rq, const struct mfs_fh *dir, struct unpacker *in,
 		      bool whole, enum use use)
 {
 	char name[MFS_NAME_MAX + 1];
 	size_t len = in->len;
-	const char *text = whole ? (const char *)in->buf : mfs_get_string(in, &len);
+	const char *text = whole ? (const char *)in->data : mfs_get_string(in, &len);
 	const int r = mfs_parse_name(text, len, name);
 
 	return r < 0 ? r : check_node(rq, dir, name, use);
@@ -233,7 +233,7 @@ static int check_change(const struct request *rq, bool by_descriptor)
  * Checks both ends of a link or rename. A link needs write access to its source: a new link in a
  * writable directory would let the node change a file that it may only read.
  */
-static int check_link_or_rename(const struct request *rq, struct mfs_in *in)
+static int check_link_or_rename(const struct request *rq, struct unpacker *in)
 {
 	struct mfs_fh to;
 	int r;
@@ -285,7 +285,7 @@ static int check_stat(const struct request *rq)
 /* The switch has no default, so that the compiler demands a case for each new operation. */
 int exports_check(const struct request *rq)
 {
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	const struct mfs_fh *fh = &rq->h.node;
 
 	if (!is_subject_to_exports(rq))

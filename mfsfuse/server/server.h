@@ -151,7 +151,7 @@ struct request {
 /* A reply. Its body comes from a buffer or straight from a file. */
 struct reply {
 	struct mfs_hdr h;
-	struct mfs_out out;       /* room for MFS_BODY_MAX bytes */
+	struct packer out;        /* room for MFS_BODY_MAX bytes */
 	struct served_file *file; /* if set, send its `len` bytes at `off` instead of `out` */
 	off_t off;
 	size_t len;

@@ -217,7 +217,7 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 	}
 	if (old) {
 		rp->h = old->hdr;
-		mfs_put_bytes(&rp->out, old->body, old->hdr.len);
+		pack_raw(&rp->out, old->body, old->hdr.len);
 		/*
 		 * The broken connection has ended all grants, so strip them from the reply: b holds
 		 * the grants (enum mfs_grant), c their age, and a of a RENAME the new name's
@@ -246,7 +246,7 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 		slot->hdr = rp->h;
 		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */
 		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
-		memcpy(slot->body, rp->out.buf, slot->hdr.len);
+		memcpy(slot->body, rp->out.data, slot->hdr.len);
 	}
 }
 

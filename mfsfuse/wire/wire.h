@@ -18,11 +18,12 @@
 #ifndef MOSIX_MFSFUSE_WIRE_WIRE_H
 #define MOSIX_MFSFUSE_WIRE_WIRE_H
 
-#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+
+#include "common/pack.h"
 
 #define MFS_VERSION_MIN 1
 #define MFS_VERSION_MAX 1
@@ -318,46 +319,27 @@ struct mfs_hello {
 	uint64_t home;
 };
 
-/* A cursor that builds a body. On overflow it sets `bad` and writes nothing. */
-struct mfs_out {
-	uint8_t *buf;
-	size_t len, cap; /* bytes used and allocated */
-	bool bad;        /* something did not fit */
-};
-
-/* A cursor that parses a body. If the body is too short, it sets `bad` and yields zeros. */
-struct mfs_in {
-	const uint8_t *buf;
-	size_t len; /* bytes left */
-	bool bad;   /* the input was too short or invalid */
-};
-
-void mfs_put_u32(struct mfs_out *o, uint32_t v);
-void mfs_put_u64(struct mfs_out *o, uint64_t v);
-void mfs_put_bytes(struct mfs_out *o, const void *p, size_t len);
 /* Writes a u16 length, then the bytes: at most 65535 of them. */
-void mfs_put_string(struct mfs_out *o, const char *s, size_t len);
-uint32_t mfs_get_u32(struct mfs_in *in);
-uint64_t mfs_get_u64(struct mfs_in *in);
+void mfs_put_string(struct packer *o, const char *s, size_t len);
 /* Returns a pointer into the body; the string is not terminated. */
-const char *mfs_get_string(struct mfs_in *in, size_t *ret_len);
+const char *mfs_get_string(struct unpacker *in, size_t *ret_len);
 
 void mfs_hdr_pack(const struct mfs_hdr *h, uint8_t ret[MFS_HDR_SIZE]);
 /* Returns 0, or -EPROTO if the length exceeds MFS_BODY_MAX or the handle is not canonical. */
 int mfs_hdr_unpack(const uint8_t buf[MFS_HDR_SIZE], struct mfs_hdr *ret);
 
-void mfs_put_fh(struct mfs_out *o, const struct mfs_fh *fh);
-void mfs_get_fh(struct mfs_in *in, struct mfs_fh *fh);
-void mfs_put_attr(struct mfs_out *o, const struct mfs_attr *a);
-void mfs_get_attr(struct mfs_in *in, struct mfs_attr *a);
-void mfs_put_setattr(struct mfs_out *o, const struct mfs_setattr *s);
-void mfs_get_setattr(struct mfs_in *in, struct mfs_setattr *s);
-void mfs_put_statfs(struct mfs_out *o, const struct mfs_statfs *s);
-void mfs_get_statfs(struct mfs_in *in, struct mfs_statfs *s);
-void mfs_put_lock(struct mfs_out *o, const struct mfs_lock *l);
-void mfs_get_lock(struct mfs_in *in, struct mfs_lock *l);
-void mfs_put_hello(struct mfs_out *o, const struct mfs_hello *h);
-void mfs_get_hello(struct mfs_in *in, struct mfs_hello *h);
+void mfs_put_fh(struct packer *o, const struct mfs_fh *fh);
+void mfs_get_fh(struct unpacker *in, struct mfs_fh *fh);
+void mfs_put_attr(struct packer *o, const struct mfs_attr *a);
+void mfs_get_attr(struct unpacker *in, struct mfs_attr *a);
+void mfs_put_setattr(struct packer *o, const struct mfs_setattr *s);
+void mfs_get_setattr(struct unpacker *in, struct mfs_setattr *s);
+void mfs_put_statfs(struct packer *o, const struct mfs_statfs *s);
+void mfs_get_statfs(struct unpacker *in, struct mfs_statfs *s);
+void mfs_put_lock(struct packer *o, const struct mfs_lock *l);
+void mfs_get_lock(struct unpacker *in, struct mfs_lock *l);
+void mfs_put_hello(struct packer *o, const struct mfs_hello *h);
+void mfs_get_hello(struct unpacker *in, struct mfs_hello *h);
 
 /*
  * Validates a name from a peer; all such names go through here. The name must be a single path
@@ -384,9 +366,9 @@ struct mfs_dirent {
 	const char *name; /* not terminated */
 };
 /* Returns false if the entry does not fit. */
-bool mfs_put_dirent(struct mfs_out *o, const struct mfs_dirent *d);
+bool mfs_put_dirent(struct packer *o, const struct mfs_dirent *d);
 /* Returns 1 for an entry, 0 at the end, or -EPROTO. */
-int mfs_get_dirent(struct mfs_in *in, struct mfs_dirent *ret);
+int mfs_get_dirent(struct unpacker *in, struct mfs_dirent *ret);
 
 /* An entry of MFS_OP_LIST: {entry, u8 kind, attributes unless it is MFS_LISTED_NAME}. */
 enum mfs_listed_kind {
@@ -399,9 +381,9 @@ struct mfs_listed {
 	uint8_t kind;
 	struct mfs_attr attr;
 };
-void mfs_put_listed(struct mfs_out *o, const struct mfs_listed *l);
+void mfs_put_listed(struct packer *o, const struct mfs_listed *l);
 /* Returns 1 for an entry, 0 at the end, or -EPROTO. */
-int mfs_get_listed(struct mfs_in *in, struct mfs_listed *ret);
+int mfs_get_listed(struct unpacker *in, struct mfs_listed *ret);
 
 static inline bool mfs_fh_equal(const struct mfs_fh *a, const struct mfs_fh *b)
 {

@@ -64,7 +64,7 @@ static void check_event(const uint8_t *data, size_t size)
 
 static void check_dirents(const uint8_t *data, size_t size)
 {
-	struct mfs_in in = {.buf = data, .len = size};
+	struct unpacker in = {.data = data, .len = size};
 	struct mfs_dirent d;
 
 	while (mfs_get_dirent(&in, &d) > 0) {
@@ -76,11 +76,11 @@ static void check_dirents(const uint8_t *data, size_t size)
 
 static void check_listed(const uint8_t *data, size_t size)
 {
-	struct mfs_in in = {.buf = data, .len = size};
+	struct unpacker in = {.data = data, .len = size};
 	struct mfs_listed l;
 
 	while (mfs_get_listed(&in, &l) > 0) {
-		fuzz_check(in.buf <= data + size && l.kind <= MFS_LISTED_STAT);
+		fuzz_check(in.data <= data + size && l.kind <= MFS_LISTED_STAT);
 		fuzz_check(l.kind == MFS_LISTED_NAME ||
 			   !memchr(l.entry.name, '/', l.entry.name_len));
 	}
@@ -89,7 +89,7 @@ static void check_listed(const uint8_t *data, size_t size)
 /* Reads the fields of message bodies in the order in which the operations use them. */
 static void check_bodies(const uint8_t *data, size_t size)
 {
-	struct mfs_in in = {.buf = data, .len = size};
+	struct unpacker in = {.data = data, .len = size};
 	struct mfs_setattr s;
 	struct mfs_statfs f;
 	struct mfs_hello h;
@@ -97,7 +97,7 @@ static void check_bodies(const uint8_t *data, size_t size)
 	struct mfs_lock l;
 	struct mfs_fh fh;
 
-	for (int i = 0; i < 8 && !in.bad; i++) {
+	for (int i = 0; i < 8 && !in.failed; i++) {
 		const char *p;
 		size_t len;
 
@@ -107,13 +107,13 @@ static void check_bodies(const uint8_t *data, size_t size)
 		fuzz_check(!len || (const uint8_t *)p + len <= data + size);
 		check_name(p, len);
 	}
-	in = (struct mfs_in){.buf = data, .len = size};
+	in = (struct unpacker){.data = data, .len = size};
 	mfs_get_attr(&in, &a);
 	mfs_get_setattr(&in, &s);
 	mfs_get_statfs(&in, &f);
 	mfs_get_lock(&in, &l);
 	mfs_get_hello(&in, &h);
-	fuzz_check(in.bad || in.buf + in.len == data + size);
+	fuzz_check(in.failed || in.data + in.len == data + size);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -30,22 +30,22 @@ struct server server = {.root = -1, .proc = -1, .pins_max = 8};
 /* Puts descriptors of @file into the records. Returns the length of those that have got one. */
 static size_t give_descriptors(uint8_t *data, size_t size, int file)
 {
-	struct mfs_in in = {.buf = data, .len = size};
+	struct unpacker in = {.data = data, .len = size};
 	int fd = FIRST_FD;
 
 	while (in.len) {
 		const size_t start = size - in.len;
-		const uint32_t kind = mfs_get_u32(&in);
-		struct mfs_out record = {0};
+		const uint32_t kind = unpack_u32(&in);
+		struct packer record = packer_on(NULL, 0);
 
-		mfs_get_string(&in, &record.cap);
-		if (in.bad)
+		mfs_get_string(&in, &record.size);
+		if (in.failed)
 			break;
 		if (kind < FIRST_KIND_WITH_FD || kind > LAST_KIND_WITH_FD)
 			continue;
-		record.buf = data + size - in.len - record.cap;
-		mfs_put_u32(&record, (uint32_t)fd);
-		if (record.bad || fd == FIRST_FD + FDS_MAX)
+		record.data = data + size - in.len - record.size;
+		pack_u32(&record, (uint32_t)fd);
+		if (record.failed || fd == FIRST_FD + FDS_MAX)
 			return start;
 		fuzz_check(dup2(file, fd) == fd);
 		fd++;

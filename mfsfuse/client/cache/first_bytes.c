@@ -33,7 +33,7 @@ void first_bytes_ask(struct call *c)
 		c->h.flags |= MFS_FLAG_FIRST_BYTES;
 }
 
-void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct mfs_in *rest)
+void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct unpacker *rest)
 {
 	if (!rest->len || rest->len != a->size)
 		return;
@@ -41,7 +41,7 @@ void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct mfs
 	if (!f->first_bytes)
 		return;
 	*f->first_bytes = (struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->last_recall};
-	memcpy(f->first_bytes->data, rest->buf, rest->len);
+	memcpy(f->first_bytes->data, rest->data, rest->len);
 	total_bytes += rest->len;
 }
 

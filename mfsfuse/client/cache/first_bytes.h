@@ -12,7 +12,7 @@
 /* Requests the contents in an OPEN, unless the kernel may already cache the file's pages. */
 void first_bytes_ask(struct call *c);
 /* Stores @rest, the part of the reply that follows the attributes @a. */
-void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct mfs_in *rest);
+void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct unpacker *rest);
 /* Serves an unsent READ through @answer. Returns false if the server must be asked. */
 bool first_bytes_read(const struct call *c,
 		      void (*answer)(const struct call *c, const uint8_t *data, size_t len));

@@ -139,15 +139,15 @@ static size_t run_begin(const uint8_t *old, const uint8_t *new, size_t end, bool
 	return end;
 }
 
-static void put_run(struct mfs_out *o, size_t off, const uint8_t *data, size_t len)
+static void put_run(struct packer *o, size_t off, const uint8_t *data, size_t len)
 {
-	mfs_put_u32(o, (uint32_t)off);
-	mfs_put_u32(o, (uint32_t)len);
-	mfs_put_bytes(o, data, len);
+	pack_u32(o, (uint32_t)off);
+	pack_u32(o, (uint32_t)len);
+	pack_raw(o, data, len);
 }
 
 /* Appends the changed runs of the page at @off to the patch, and updates the copy. */
-static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const uint8_t *data,
+static void put_page(struct packer *o, struct page_copy *p, size_t off, const uint8_t *data,
 		     size_t len)
 {
 	for (size_t end = run_begin(p->data, data, len, false), begin; end > 0;
@@ -158,7 +158,7 @@ static void put_page(struct mfs_out *o, struct page_copy *p, size_t off, const u
 	memcpy(p->data, data, len);
 }
 
-void page_copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data,
+void page_copies_patch(struct packer *o, struct inode *i, uint64_t off, const uint8_t *data,
 		       size_t len)
 {
 	LOCK_SCOPE(&lock);

@@ -33,7 +33,7 @@ void page_copies_free(struct inode *i, uint64_t age);
  * has the words that differ from the copies, and whole pages where there is no copy. The last page
  * comes first: see struct first_page in shared_pages.c.
  */
-void page_copies_patch(struct mfs_out *o, struct inode *i, uint64_t off, const uint8_t *data,
+void page_copies_patch(struct packer *o, struct inode *i, uint64_t off, const uint8_t *data,
 		       size_t len);
 
 #endif

@@ -307,7 +307,7 @@ static void restore_write(struct write_rec *rec)
 	c->h.flags |= MFS_FLAG_RESENT;
 	c->sent_once = true;
 	c->size = h.len;
-	mfs_put_bytes(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
+	pack_raw(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
 	pthread_mutex_lock(&c->peer->lock);
 	enter_window(c, rec, file_find(c->peer, h.file));
 	pthread_mutex_unlock(&c->peer->lock);

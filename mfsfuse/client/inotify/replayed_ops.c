@@ -54,7 +54,7 @@ static void send_lookup(fuse_req_t req, fuse_ino_t parent, const char *name, mod
 		return;
 	}
 	c->off = type;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done);
 }
 
@@ -68,7 +68,7 @@ enum found {
 static enum found classify_lookup(const struct call *c, const struct result *r)
 {
 	_cleanup_inode_ struct inode *i = NULL;
-	struct mfs_in in = r->in; /* done_entry() will read it again */
+	struct unpacker in = r->in; /* done_entry() will read it again */
 	struct mfs_attr a;
 
 	if (r->err)
@@ -191,7 +191,7 @@ void replay_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 static mode_t type_of(const struct call *c, const struct result *r)
 {
-	struct mfs_in in = r->in;
+	struct unpacker in = r->in;
 	struct mfs_attr a;
 
 	attr_get(c->peer, &in, &a);

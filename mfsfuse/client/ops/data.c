@@ -36,7 +36,7 @@ static void done_read(struct call *c, struct result *r)
 	if (r->err || !c->req)
 		done_err(c, r);
 	else
-		answer_read(c, r->in.buf, r->in.len);
+		answer_read(c, r->in.data, r->in.len);
 }
 
 void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
@@ -94,7 +94,7 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		page_copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
 	c->size = size;
 	c->h.a = (uint64_t)off;
-	mfs_put_bytes(&c->out, buf, size);
+	pack_raw(&c->out, buf, size);
 	if (uses_page_cache(fi))
 		local_call(c, done_write);
 	else
@@ -191,6 +191,6 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	c->h.a = (uint64_t)off_in;
 	c->h.b = len;
 	c->h.c = (uint64_t)off_out;
-	mfs_put_u64(&c->out, to->id);
+	pack_u64(&c->out, to->id);
 	local_call(c, done_write);
 }

@@ -104,7 +104,7 @@ void done_entry(struct call *c, struct result *r)
 	if (r->err == 0) {
 		attr_get(c->peer, &r->in, &a);
 		a.fh.barred = a.flags & MFS_ATTR_BARRED;
-		if (r->in.bad)
+		if (r->in.failed)
 			r->err = EIO;
 	}
 	if (r->err == 0) {
@@ -149,7 +149,7 @@ void done_attr(struct call *c, struct result *r)
 
 	if (r->err == 0) {
 		attr_get(c->peer, &r->in, &a);
-		if (r->in.bad)
+		if (r->in.failed)
 			r->err = EIO;
 	}
 	if (r->err) {
@@ -285,7 +285,7 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	c = call_new(req, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
 	if (!c)
 		return;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	if (call_set_name(c, name) < 0) {
 		fuse_reply_err(req, ENOMEM);
 		call_free(c);
@@ -505,7 +505,7 @@ static void done_statfs(struct call *c, struct result *r)
 		return;
 	if (r->err == 0) {
 		mfs_get_statfs(&r->in, &s);
-		if (r->in.bad)
+		if (r->in.failed)
 			r->err = EIO;
 	}
 	if (r->err || !c->req) {

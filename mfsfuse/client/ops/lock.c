@@ -43,7 +43,7 @@ static void put_lock(struct call *c, const struct flock *l)
 /* Returns the lock that the call requested. */
 static struct mfs_lock requested_lock(const struct call *c)
 {
-	struct mfs_in in = {.buf = c->msg + MFS_HDR_SIZE, .len = c->h.len};
+	struct unpacker in = {.data = c->msg + MFS_HDR_SIZE, .len = c->h.len};
 	struct mfs_lock l;
 
 	mfs_get_lock(&in, &l);
@@ -73,7 +73,7 @@ static void done_getlk(struct call *c, struct result *r)
 
 	if (r->err == 0) {
 		mfs_get_lock(&r->in, &l);
-		if (r->in.bad)
+		if (r->in.failed)
 			r->err = EIO;
 	}
 	if (r->err || !c->req) {

@@ -37,7 +37,7 @@ static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, 
 
 static void send_with_name(struct call *c, call_fn *done)
 {
-	mfs_put_bytes(&c->out, c->name, strlen(c->name));
+	pack_raw(&c->out, c->name, strlen(c->name));
 	call_send(c, done);
 }
 
@@ -77,7 +77,7 @@ void client_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 	if (!c)
 		return;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	send_removal(c, c->inode, name, done_removed);
 }
 

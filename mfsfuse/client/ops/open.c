@@ -252,7 +252,7 @@ static bool get_attr(const struct call *c, struct result *r, struct mfs_attr *re
 	if (r->err)
 		return false;
 	attr_get(c->peer, &r->in, ret);
-	if (r->in.bad)
+	if (r->in.failed)
 		r->err = EIO;
 	return r->err == 0;
 }
@@ -427,7 +427,7 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 	if (!c)
 		return;
 	c->h.b = mode;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	if (call_set_name(c, name) < 0) {
 		fuse_reply_err(req, ENOMEM);
 		drop_file(c, false);

@@ -28,10 +28,10 @@
 #define PLUS_ENTRY_MIN 160u /* bytes in the kernel's format */
 
 struct listing {
-	uint8_t *batch;     /* NULL: none */
-	struct mfs_in rest; /* from the first entry that the kernel may ask for again */
-	uint64_t offset;    /* of that entry */
-	bool last;          /* no entry follows the batch */
+	uint8_t *batch;       /* NULL: none */
+	struct unpacker rest; /* from the first entry that the kernel may ask for again */
+	uint64_t offset;      /* of that entry */
+	bool last;            /* no entry follows the batch */
 	bool with_attrs;
 	uint64_t grants, age;             /* from the server's reply */
 	uint64_t generation, dir_changes; /* of peer and inode, to detect a stale batch */
@@ -73,7 +73,7 @@ void listing_free(struct file *f)
 	free(steal_ptr(f->listing));
 }
 
-static bool next_entry(const struct listing *l, struct mfs_in *in, struct mfs_listed *ret)
+static bool next_entry(const struct listing *l, struct unpacker *in, struct mfs_listed *ret)
 {
 	ret->kind = MFS_LISTED_NAME;
 	return (l->with_attrs ? mfs_get_listed(in, ret) : mfs_get_dirent(in, &ret->entry)) > 0;
@@ -146,7 +146,7 @@ static void fill_answer(struct readdir_reply *a, struct listing *l, struct inode
 {
 	const bool granted = l->grants && deleg_is_current(dir, l->age) && is_unchanged(l, dir);
 	const struct mfs_attr dir_attr = inode_attr(dir);
-	struct mfs_in in = l->rest;
+	struct unpacker in = l->rest;
 	uint64_t offset = l->offset;
 	struct mfs_listed e;
 
@@ -232,8 +232,8 @@ static bool take_batch(struct listing *l, const struct call *c, const struct res
 	l->batch = malloc(r->in.len + 1);
 	if (!l->batch)
 		return false;
-	memcpy(l->batch, r->in.buf, r->in.len);
-	l->rest = (struct mfs_in){.buf = l->batch, .len = r->in.len};
+	memcpy(l->batch, r->in.data, r->in.len);
+	l->rest = (struct unpacker){.data = l->batch, .len = r->in.len};
 	l->offset = c->h.a;
 	l->last = r->h->a;
 	l->with_attrs = c->h.op == MFS_OP_LIST;

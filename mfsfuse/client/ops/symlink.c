@@ -31,11 +31,11 @@ static bool answer_cached_link(fuse_req_t req, struct inode *i)
 /* Copies the target from the reply, and caches it. Sets r->err if there is none. */
 static void take_link_target(struct call *c, struct result *r, char ret[MFS_TARGET_MAX + 1])
 {
-	if (r->err == 0 && (r->in.len > MFS_TARGET_MAX || memchr(r->in.buf, '\0', r->in.len)))
+	if (r->err == 0 && (r->in.len > MFS_TARGET_MAX || memchr(r->in.data, '\0', r->in.len)))
 		r->err = EIO;
 	if (r->err)
 		return;
-	memcpy(ret, r->in.buf, r->in.len);
+	memcpy(ret, r->in.data, r->in.len);
 	ret[r->in.len] = '\0';
 	cache_link_target(c->inode, ret);
 }

@@ -30,7 +30,7 @@ static void done_xattr(struct call *c, struct result *r)
 	else if (c->size == 0)
 		fuse_reply_xattr(c->req, r->h->a);
 	else
-		fuse_reply_buf(c->req, (const char *)r->in.buf, r->in.len);
+		fuse_reply_buf(c->req, (const char *)r->in.data, r->in.len);
 }
 
 void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value,
@@ -42,7 +42,7 @@ void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const cha
 		return;
 	c->h.a = (uint32_t)flags;
 	mfs_put_string(&c->out, name, strlen(name));
-	mfs_put_bytes(&c->out, value, size);
+	pack_raw(&c->out, value, size);
 	call_send(c, done_err);
 }
 
@@ -93,7 +93,7 @@ void client_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t si
 		return;
 	c->size = size;
 	c->h.a = size;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done_xattr);
 }
 
@@ -122,6 +122,6 @@ void client_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 
 	if (!c)
 		return;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done_err);
 }

@@ -56,7 +56,7 @@ struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_
 	c->h.op = (uint16_t)op;
 	c->h.xid = call_next_xid();
 	c->h.node = *fh;
-	c->out = (struct mfs_out){.buf = c->msg + MFS_HDR_SIZE, .cap = room};
+	c->out = packer_on(c->msg + MFS_HDR_SIZE, room);
 	return c;
 }
 
@@ -211,7 +211,7 @@ static void submit_call(struct call *c)
 void call_send(struct call *c, call_fn *done)
 {
 	c->done = done;
-	if (c->out.bad) {
+	if (c->out.failed) {
 		fail_early(c, EINVAL);
 		return;
 	}
@@ -318,7 +318,7 @@ static void retire_call(struct call *c)
 
 void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len)
 {
-	struct result r = {.err = err, .h = h, .in = {.buf = body, .len = len}};
+	struct result r = {.err = err, .h = h, .in = {.data = body, .len = len}};
 
 	if (err == ESTALE && recover_take(c))
 		return;

@@ -118,7 +118,7 @@ static int read_reply(struct stream *s, uint64_t xid, struct mfs_hdr *ret)
 	}
 }
 
-int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, struct mfs_hdr *ret,
+int call_sync(struct stream *s, struct mfs_hdr *h, const struct packer *out, struct mfs_hdr *ret,
 	      uint8_t *body, size_t room)
 {
 	uint8_t buf[MFS_HDR_SIZE];
@@ -128,7 +128,7 @@ int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, st
 	mfs_hdr_pack(h, buf);
 	r = stream_write_full(s, buf, sizeof(buf), REPLY_MS);
 	if (r == 0 && out->len)
-		r = stream_write_full(s, out->buf, out->len, REPLY_MS);
+		r = stream_write_full(s, out->data, out->len, REPLY_MS);
 	if (r == 0)
 		r = read_reply(s, h->xid, ret);
 	if (r == 0 && ret->len > room)
@@ -152,8 +152,8 @@ static int exchange_hello(struct peer *p, struct stream *s)
 	};
 	struct mfs_hdr hdr = {.op = MFS_OP_HELLO}, reply;
 	uint8_t buf[256], body[256];
-	struct mfs_out out = {.buf = buf, .cap = sizeof(buf)};
-	struct mfs_in in = {.buf = body};
+	struct packer out = packer_on(buf, sizeof(buf));
+	struct unpacker in = {.data = body};
 	int r;
 
 	memcpy(h.session, state_head()->session, sizeof(h.session));
@@ -167,7 +167,7 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		return -(int)reply.err;
 	in.len = reply.len;
 	mfs_get_hello(&in, &h);
-	if (in.bad)
+	if (in.failed)
 		return -EPROTO;
 	/* Check the number: nodes may have swapped addresses, and all have the same key. */
 	if (h.node && h.node != p->number) {

@@ -20,7 +20,7 @@ int peer_connect(struct peer *p, struct stream **ret);
  * thread knows the stream. Stores the reply's header in @ret and its body, at most @room bytes, in
  * @body. Returns 0, or a negative errno if the connection is broken.
  */
-int call_sync(struct stream *s, struct mfs_hdr *h, const struct mfs_out *out, struct mfs_hdr *ret,
+int call_sync(struct stream *s, struct mfs_hdr *h, const struct packer *out, struct mfs_hdr *ret,
 	      uint8_t *body, size_t room);
 
 /*

@@ -81,7 +81,7 @@ static void done_answer(struct call *c, struct result *r)
 	a->err = r->err;
 	if (r->err == 0) {
 		attr_get(c->peer, &r->in, &a->attr);
-		if (r->in.bad)
+		if (r->in.failed)
 			a->err = EIO;
 	}
 	a->arrived = true;
@@ -100,7 +100,7 @@ static int lookup_wait(void *data, const struct inode *dir, const char *name, ui
 	c->h.uid = uid;
 	c->off = (uint64_t)(uintptr_t)&a;
 	c->stale_retried = true;
-	mfs_put_bytes(&c->out, name, strlen(name));
+	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done_answer);
 	pthread_mutex_lock(&a.lock);
 	while (!a.arrived)

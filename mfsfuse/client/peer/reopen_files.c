@@ -114,7 +114,7 @@ struct sync_link {
 };
 
 /* Returns the server's result as 0 or a negative errno, or w->err if no reply came. */
-static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct mfs_out *out,
+static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct packer *out,
 		       uint8_t *body, size_t room)
 {
 	struct mfs_hdr reply;
@@ -136,20 +136,20 @@ static int lookup_sync(void *data, const struct inode *dir, const char *name, ui
 {
 	uint8_t body[MFS_ATTR_SIZE], text[MFS_NAME_MAX];
 	struct mfs_hdr h = {.op = MFS_OP_LOOKUP, .uid = uid, .node = dir->fh};
-	struct mfs_out out = {.buf = text, .cap = sizeof(text)};
-	struct mfs_in in = {.buf = body, .len = sizeof(body)};
+	struct packer out = packer_on(text, sizeof(text));
+	struct unpacker in = {.data = body, .len = sizeof(body)};
 	int r;
 
-	mfs_put_bytes(&out, name, strlen(name));
+	pack_raw(&out, name, strlen(name));
 	r = call_server(data, &h, &out, body, sizeof(body));
 	if (r == 0)
 		attr_get(dir->peer, &in, ret);
-	return r == 0 && in.bad ? -EIO : r;
+	return r == 0 && in.failed ? -EIO : r;
 }
 
 static int reopen(struct sync_link *w, const struct file_snapshot *a)
 {
-	const struct mfs_out none = {.len = 0};
+	const struct packer none = {.len = 0};
 	struct mfs_hdr h = {
 		.op = MFS_OP_REOPEN,
 		.uid = a->uid,
@@ -176,7 +176,7 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 
 	for (size_t i = 0; i < a->lock_count && r == 0; i++) {
 		const struct held_lock *l = &a->locks[i];
-		struct mfs_out out = {.buf = text, .cap = sizeof(text)};
+		struct packer out = packer_on(text, sizeof(text));
 		struct mfs_hdr h = {
 			.op = MFS_OP_SETLK,
 			.uid = a->uid,
@@ -194,7 +194,7 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 		r = call_server(w, &h, &out, body, sizeof(body));
 	}
 	if (r == 0 && a->flock) {
-		const struct mfs_out none = {.len = 0};
+		const struct packer none = {.len = 0};
 		struct mfs_hdr h = {.op = MFS_OP_FLOCK, .file = a->id, .a = (uint64_t)a->flock};
 
 		r = call_server(w, &h, &none, body, sizeof(body));

@@ -82,7 +82,7 @@ int op_read(struct request *rq, struct reply *rp)
 	r = clamp_to_file_size(file.f->fd, rq->h.a, rq->h.b, &len);
 	/* A network file system may refuse fstat() to a reader who did not open the file. */
 	if (r == -EACCES)
-		return pread_full(file.f->fd, rp->out.buf, rq->h.b, (off_t)rq->h.a, &rp->out.len);
+		return pread_full(file.f->fd, rp->out.data, rq->h.b, (off_t)rq->h.a, &rp->out.len);
 	if (r < 0)
 		return r;
 	if (len >= SENDFILE_MIN && !atomic_load(&file.f->no_sendfile) && conn_has_no_tls(rq->s)) {
@@ -91,7 +91,7 @@ int op_read(struct request *rq, struct reply *rp)
 		rp->len = len;
 		return 0;
 	}
-	return pread_full(file.f->fd, rp->out.buf, len, (off_t)rq->h.a, &rp->out.len);
+	return pread_full(file.f->fd, rp->out.data, len, (off_t)rq->h.a, &rp->out.len);
 }
 
 static int pwrite_full(int fd, const uint8_t *buf, size_t len, off_t off, size_t *ret)
@@ -165,19 +165,19 @@ int op_write(struct request *rq, struct reply *rp)
 
 static int write_patch_runs(int fd, const struct request *rq)
 {
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	size_t done;
 	int r = 0;
 
 	while (r == 0 && in.len) {
-		const uint32_t off = mfs_get_u32(&in), len = mfs_get_u32(&in);
+		const uint32_t off = unpack_u32(&in), len = unpack_u32(&in);
 
-		if (in.bad || len > in.len)
+		if (in.failed || len > in.len)
 			return -EPROTO;
-		r = pwrite_full(fd, in.buf, len, (off_t)(rq->h.a + off), &done);
+		r = pwrite_full(fd, in.data, len, (off_t)(rq->h.a + off), &done);
 		if (r == 0 && done < len)
 			r = -ENOSPC;
-		in.buf += len;
+		in.data += len;
 		in.len -= len;
 	}
 	return r;
@@ -255,13 +255,13 @@ int op_lseek(struct request *rq, struct reply *rp)
 int op_copy(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref from = {0}, to = {.s = rq->s};
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
-	uint64_t id = mfs_get_u64(&in);
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
+	uint64_t id = unpack_u64(&in);
 	off_t off, off_to;
 	ssize_t n;
 	int r;
 
-	if (in.bad || rq->h.a > INT64_MAX || rq->h.c > INT64_MAX)
+	if (in.failed || rq->h.a > INT64_MAX || rq->h.c > INT64_MAX)
 		return -EINVAL;
 	r = request_file(rq, false, &from);
 	if (r == 0)

@@ -220,13 +220,13 @@ int op_setattr(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
 	_cleanup_file_ref_ struct file_ref file = {0};
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct mfs_setattr s;
 	int fd, r;
 
 	mfs_get_setattr(&in, &s);
-	if (in.bad || s.atime_ns > 999999999 || s.mtime_ns > 999999999)
+	if (in.failed || s.atime_ns > 999999999 || s.mtime_ns > 999999999)
 		return -EINVAL;
 	fd = inode_open(rq, &file, &node);
 	if (fd < 0)
@@ -256,7 +256,7 @@ int op_readlink(struct request *rq, struct reply *rp)
 	n = readlinkat(node.fd, "", target, sizeof(target));
 	if (n < 0)
 		return errno == ENOENT ? -EINVAL : -errno;
-	mfs_put_bytes(&rp->out, target, (size_t)n);
+	pack_raw(&rp->out, target, (size_t)n);
 	return 0;
 }
 
@@ -308,13 +308,13 @@ int op_statfs(struct request *rq, struct reply *rp)
 
 int op_forget(struct request *rq, struct reply *rp)
 {
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 
-	while (in.len && !in.bad) {
+	while (in.len && !in.failed) {
 		struct mfs_fh fh;
 
 		mfs_get_fh(&in, &fh);
-		if (!in.bad)
+		if (!in.failed)
 			pin_forget(rq->s, &fh);
 	}
 	return 0;

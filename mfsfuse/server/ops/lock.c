@@ -350,11 +350,11 @@ int op_cancel(struct request *rq, struct reply *rp)
 
 static int parse_record_lock(const struct request *rq, struct flock *ret)
 {
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	struct mfs_lock l;
 
 	mfs_get_lock(&in, &l);
-	if (in.bad || l.start > INT64_MAX || l.len > INT64_MAX - l.start)
+	if (in.failed || l.start > INT64_MAX || l.len > INT64_MAX - l.start)
 		return -EINVAL;
 	if (l.type != F_RDLCK && l.type != F_WRLCK && l.type != F_UNLCK)
 		return -EINVAL;

@@ -126,19 +126,19 @@ int op_mkdir(struct request *rq, struct reply *rp)
 }
 
 /* Parses a length-prefixed name from a body that has several fields. */
-static int get_name(struct mfs_in *in, char ret[MFS_NAME_MAX + 1])
+static int get_name(struct unpacker *in, char ret[MFS_NAME_MAX + 1])
 {
 	size_t len;
 	const char *s = mfs_get_string(in, &len);
 
-	return in->bad ? -EINVAL : mfs_parse_name(s, len, ret);
+	return in->failed ? -EINVAL : mfs_parse_name(s, len, ret);
 }
 
 int op_symlink(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	_cleanup_mutation_ struct mutation m = {.begun = false};
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1], target[MFS_TARGET_MAX + 1];
 	const char *s;
 	size_t len;
@@ -148,7 +148,7 @@ int op_symlink(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	s = mfs_get_string(&in, &len);
-	if (in.bad || memchr(s, '\0', len))
+	if (in.failed || memchr(s, '\0', len))
 		return -EINVAL;
 	if (len > MFS_TARGET_MAX)
 		return -ENAMETOOLONG;
@@ -182,7 +182,7 @@ int op_link(struct request *rq, struct reply *rp)
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL, node = INODE_FD_NULL;
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1];
 	struct mfs_fh to;
 	int fd, r;
@@ -250,7 +250,7 @@ int op_rename(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd from = INODE_FD_NULL, to = INODE_FD_NULL;
 	_cleanup_mutation_ struct mutation m = {.begun = false};
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1], name2[MFS_NAME_MAX + 1];
 	struct mfs_fh fh2;
 	int r;

@@ -151,7 +151,7 @@ static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 
 	if (rq->h.flags & MFS_FLAG_FIRST_BYTES && fstat(fd, &st) == 0 && st.st_size > 0 &&
 	    st.st_size <= MFS_FIRST_BYTES_MAX &&
-	    pread(fd, rp->out.buf + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
+	    pread(fd, rp->out.data + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
 		rp->out.len += (size_t)st.st_size;
 }
 

@@ -30,7 +30,7 @@ struct linux_dirent64 {
  * Copies entries from getdents64() to @out. Returns false if one does not fit; *@pos is then its
  * offset.
  */
-static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mfs_out *out)
+static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct packer *out)
 {
 	for (size_t at = 0; at < len;) {
 		const struct linux_dirent64 *e = (const void *)(buf + at);
@@ -54,7 +54,7 @@ static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct mf
  * Reads entries from @off on. *@pos tracks the descriptor's position. Returns 1 at the end of the
  * directory, 0 if more entries may follow, or a negative errno.
  */
-static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
+static int read_dir(int fd, uint64_t *pos, uint64_t off, struct packer *out)
 {
 	_Alignas(8) uint8_t buf[32768];
 
@@ -73,13 +73,13 @@ static int read_dir(int fd, uint64_t *pos, uint64_t off, struct mfs_out *out)
 			*pos = UINT64_MAX;
 			return 0;
 		}
-		if (out->cap - out->len < sizeof(buf))
+		if (out->size - out->len < sizeof(buf))
 			return 0;
 	}
 }
 
 /* Reads a directory that the client opened under a delegation, without telling the server. */
-static int read_closed_dir(struct request *rq, struct mfs_out *out)
+static int read_closed_dir(struct request *rq, struct packer *out)
 {
 	_cleanup_fd_ int fd = request_opendir(rq);
 	uint64_t pos = 0;
@@ -87,7 +87,7 @@ static int read_closed_dir(struct request *rq, struct mfs_out *out)
 	return fd < 0 ? fd : read_dir(fd, &pos, rq->h.a, out);
 }
 
-static int read_open_dir(struct request *rq, struct mfs_out *out)
+static int read_open_dir(struct request *rq, struct packer *out)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
 	int r = request_file(rq, true, &file);
@@ -98,7 +98,7 @@ static int read_open_dir(struct request *rq, struct mfs_out *out)
 	return read_dir(file.f->fd, &file.f->pos, rq->h.a, out);
 }
 
-static int read_entries(struct request *rq, struct mfs_out *out, struct reply *rp)
+static int read_entries(struct request *rq, struct packer *out, struct reply *rp)
 {
 	const int r = rq->h.file ? read_open_dir(rq, out) : read_closed_dir(rq, out);
 
@@ -110,7 +110,7 @@ int op_readdir(struct request *rq, struct reply *rp)
 {
 	if (rq->h.a > INT64_MAX || rq->h.b > MFS_DATA_MAX)
 		return -EINVAL;
-	rp->out.cap = rq->h.b;
+	rp->out.size = rq->h.b;
 	return read_entries(rq, &rp->out, rp);
 }
 
@@ -148,8 +148,8 @@ int op_list(struct request *rq, struct reply *rp)
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
 	_cleanup_free_ uint8_t *names = NULL;
 	struct mfs_listed l;
-	struct mfs_out out;
-	struct mfs_in in;
+	struct packer out;
+	struct unpacker in;
 	bool granted;
 	int r;
 
@@ -160,9 +160,9 @@ int op_list(struct request *rq, struct reply *rp)
 		return -ENOMEM;
 	granted = inode_fd_open_real(rq->s, &rq->h.node, -ENOENT, &dir) == 0 &&
 		  grant_listing(rq, dir.fd, rp) && may_search(rq, dir.fd);
-	out = (struct mfs_out){.buf = names, .cap = rq->h.b};
+	out = packer_on(names, rq->h.b);
 	r = read_entries(rq, &out, rp);
-	in = (struct mfs_in){.buf = names, .len = out.len};
+	in = (struct unpacker){.data = names, .len = out.len};
 	while (r == 0 && mfs_get_dirent(&in, &l.entry) > 0) {
 		l.kind = granted ? describe_entry(rq, dir.fd, &l, rp) : MFS_LISTED_NAME;
 		mfs_put_listed(&rp->out, &l);

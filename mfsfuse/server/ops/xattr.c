@@ -26,7 +26,7 @@ static int open_node_as_user(struct request *rq, int empty, struct inode_fd *ret
 int op_setxattr(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
-	struct mfs_in in = {.buf = rq->body, .len = rq->h.len};
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	char name[XATTR_NAME_MAX + 1];
 	const char *s;
@@ -34,7 +34,8 @@ int op_setxattr(struct request *rq, struct reply *rp)
 	int r;
 
 	s = mfs_get_string(&in, &len);
-	if (in.bad || in.len > MFS_XATTR_MAX || rq->h.a & ~(uint64_t)(XATTR_CREATE | XATTR_REPLACE))
+	if (in.failed || in.len > MFS_XATTR_MAX ||
+	    rq->h.a & ~(uint64_t)(XATTR_CREATE | XATTR_REPLACE))
 		return -EINVAL;
 	r = xattr_name(s, len, name);
 	if (r == 0)
@@ -45,7 +46,7 @@ int op_setxattr(struct request *rq, struct reply *rp)
 	/* A resent request may find the attribute that it has created itself. */
 	if (rq->may_have_run)
 		rq->h.a = 0;
-	r = setxattr(fd_path(node.fd).s, name, in.buf, in.len, (int)rq->h.a);
+	r = setxattr(fd_path(node.fd).s, name, in.data, in.len, (int)rq->h.a);
 	return r < 0 ? -errno : 0;
 }
 
@@ -75,7 +76,7 @@ int op_getxattr(struct request *rq, struct reply *rp)
 		r = open_node_as_user(rq, -ENODATA, &node);
 	if (r < 0)
 		return r;
-	return put_size(rp, getxattr(fd_path(node.fd).s, name, rp->out.buf, size), size);
+	return put_size(rp, getxattr(fd_path(node.fd).s, name, rp->out.data, size), size);
 }
 
 int op_listxattr(struct request *rq, struct reply *rp)
@@ -90,7 +91,7 @@ int op_listxattr(struct request *rq, struct reply *rp)
 	r = request_become(rq);
 	if (r < 0)
 		return r;
-	return put_size(rp, listxattr(fd_path(node.fd).s, (char *)rp->out.buf, size), size);
+	return put_size(rp, listxattr(fd_path(node.fd).s, (char *)rp->out.data, size), size);
 }
 
 int op_removexattr(struct request *rq, struct reply *rp)

@@ -39,16 +39,16 @@ enum record_kind {
 
 struct saver {
 	FILE *file; /* NULL: only close the descriptors on execve() again */
-	struct mfs_out out;
+	struct packer out;
 	uint8_t buf[RECORD_MAX];
 };
 
 static void end_record(struct saver *v, enum record_kind kind)
 {
 	uint8_t buf[RECORD_MAX + 8];
-	struct mfs_out framed = {.buf = buf, .cap = sizeof(buf)};
+	struct packer framed = packer_on(buf, sizeof(buf));
 
-	mfs_put_u32(&framed, kind);
+	pack_u32(&framed, kind);
 	mfs_put_string(&framed, (const char *)v->buf, v->out.len);
 	if (v->file)
 		fwrite(buf, 1, framed.len, v->file);
@@ -58,19 +58,19 @@ static void end_record(struct saver *v, enum record_kind kind)
 static void put_fd(struct saver *v, int fd)
 {
 	(void)fd_set_cloexec(fd, !v->file);
-	mfs_put_u32(&v->out, (uint32_t)fd);
+	pack_u32(&v->out, (uint32_t)fd);
 }
 
 static void save_file(struct saver *v, const struct served_file *f)
 {
 	put_fd(v, f->fd);
 	mfs_put_fh(&v->out, &f->node);
-	mfs_put_u64(&v->out, f->id);
-	mfs_put_u64(&v->out, f->pos);
-	mfs_put_u32(&v->out, (uint32_t)f->flags);
-	mfs_put_u32(&v->out, f->flocked);
-	mfs_put_u32(&v->out, writer_may_map(f->writer));
-	mfs_put_u32(&v->out, writer_has_seen_lock(f->writer));
+	pack_u64(&v->out, f->id);
+	pack_u64(&v->out, f->pos);
+	pack_u32(&v->out, (uint32_t)f->flags);
+	pack_u32(&v->out, f->flocked);
+	pack_u32(&v->out, writer_may_map(f->writer));
+	pack_u32(&v->out, writer_has_seen_lock(f->writer));
 	end_record(v, RECORD_FILE);
 }
 
@@ -80,8 +80,8 @@ static void save_lock_owner(void *saver, const struct saved_lock_owner *o)
 
 	put_fd(v, o->fd);
 	mfs_put_fh(&v->out, &o->node);
-	mfs_put_u64(&v->out, o->owner);
-	mfs_put_u64(&v->out, o->file);
+	pack_u64(&v->out, o->owner);
+	pack_u64(&v->out, o->file);
 	end_record(v, RECORD_LOCK_OWNER);
 }
 
@@ -90,9 +90,9 @@ static void save_pin(void *saver, uint64_t mount, uint64_t dev, uint64_t ino, in
 	struct saver *v = saver;
 
 	put_fd(v, fd);
-	mfs_put_u64(&v->out, mount);
-	mfs_put_u64(&v->out, dev);
-	mfs_put_u64(&v->out, ino);
+	pack_u64(&v->out, mount);
+	pack_u64(&v->out, dev);
+	pack_u64(&v->out, ino);
 	end_record(v, RECORD_PIN);
 }
 
@@ -111,8 +111,8 @@ static void save_link_path(void *saver, const struct link_key *key, const char *
 	struct saver *v = saver;
 
 	mfs_put_fh(&v->out, &key->fh);
-	mfs_put_u32(&v->out, key->node);
-	mfs_put_u32(&v->out, key->home);
+	pack_u32(&v->out, key->node);
+	pack_u32(&v->out, key->home);
 	mfs_put_string(&v->out, path, strlen(path));
 	end_record(v, RECORD_LINK_PATH);
 }
@@ -120,8 +120,8 @@ static void save_link_path(void *saver, const struct link_key *key, const char *
 static void save_session(struct saver *v, struct session *s)
 {
 	mfs_put_string(&v->out, (const char *)s->id, sizeof(s->id));
-	mfs_put_u32(&v->out, s->node);
-	mfs_put_u64(&v->out, s->features);
+	pack_u32(&v->out, s->node);
+	pack_u64(&v->out, s->features);
 	end_record(v, RECORD_SESSION);
 	for (const struct served_file *f = s->files; f; f = f->hh.next)
 		save_file(v, f);
@@ -139,7 +139,7 @@ static void save_session(struct saver *v, struct session *s)
 
 		if (!xid)
 			continue;
-		mfs_put_u64(&v->out, xid);
+		pack_u64(&v->out, xid);
 		end_record(v, RECORD_EVICTED);
 	}
 }
@@ -148,9 +148,9 @@ static void save_all(const struct session_list *l, FILE *file, uint64_t age)
 {
 	struct saver v = {.file = file};
 
-	v.out = (struct mfs_out){.buf = v.buf, .cap = sizeof(v.buf)};
-	mfs_put_u64(&v.out, server.epoch);
-	mfs_put_u64(&v.out, age);
+	v.out = packer_on(v.buf, sizeof(v.buf));
+	pack_u64(&v.out, server.epoch);
+	pack_u64(&v.out, age);
 	end_record(&v, RECORD_SERVER);
 	link_paths_each(save_link_path, &v);
 	for (size_t i = 0; i < l->count; i++)
@@ -185,23 +185,23 @@ int sessions_save(const struct session_list *l, uint64_t age, struct err *e)
 
 /* ------------------------------------------------------------------ restoring */
 
-static int get_fd(struct mfs_in *in)
+static int get_fd(struct unpacker *in)
 {
-	const int fd = (int)mfs_get_u32(in);
+	const int fd = (int)unpack_u32(in);
 
 	(void)fd_set_cloexec(fd, true);
 	return fd;
 }
 
-static int restore_server(struct mfs_in *in)
+static int restore_server(struct unpacker *in)
 {
-	server.epoch = mfs_get_u64(in);
+	server.epoch = unpack_u64(in);
 	LOCK_SCOPE(&deleg.lock);
-	deleg.age = mfs_get_u64(in) + AGE_MARGIN;
+	deleg.age = unpack_u64(in) + AGE_MARGIN;
 	return 0;
 }
 
-static int restore_session(struct mfs_in *in, struct session **ret)
+static int restore_session(struct unpacker *in, struct session **ret)
 {
 	size_t len;
 	const char *id = mfs_get_string(in, &len);
@@ -212,15 +212,15 @@ static int restore_session(struct mfs_in *in, struct session **ret)
 	r = len == MFS_SESSION_SIZE ? session_get((const uint8_t *)id, ret, &existed) : -EINVAL;
 	if (r < 0)
 		return r;
-	(*ret)->node = mfs_get_u32(in);
-	(*ret)->features = mfs_get_u64(in);
+	(*ret)->node = unpack_u32(in);
+	(*ret)->features = unpack_u64(in);
 	session_put(*ret); /* it stays: only this thread expires sessions */
 	LOCK_SCOPE(&(*ret)->lock);
 	(*ret)->disconnected_ms = (uint64_t)clock_ms();
 	return 0;
 }
 
-static int restore_file(struct session *s, struct mfs_in *in)
+static int restore_file(struct session *s, struct unpacker *in)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = s};
 	struct new_file n = {.fd = get_fd(in)};
@@ -230,13 +230,13 @@ static int restore_file(struct session *s, struct mfs_in *in)
 	int r;
 
 	mfs_get_fh(in, &node);
-	id = mfs_get_u64(in);
-	pos = mfs_get_u64(in);
-	n.flags = (int)mfs_get_u32(in);
-	flocked = mfs_get_u32(in);
-	n.may_map = mfs_get_u32(in);
+	id = unpack_u64(in);
+	pos = unpack_u64(in);
+	n.flags = (int)unpack_u32(in);
+	flocked = unpack_u32(in);
+	n.may_map = unpack_u32(in);
 	n.writer = writer_new(s, n.fd, n.flags);
-	if (mfs_get_u32(in))
+	if (unpack_u32(in))
 		writer_note_lock(n.writer, n.fd);
 	r = served_file_add(s, id, &node, &n);
 	if (r == 0)
@@ -248,32 +248,32 @@ static int restore_file(struct session *s, struct mfs_in *in)
 	return 0;
 }
 
-static int restore_lock_owner(struct session *s, struct mfs_in *in)
+static int restore_lock_owner(struct session *s, struct unpacker *in)
 {
 	struct saved_lock_owner o = {.fd = get_fd(in)};
 
 	mfs_get_fh(in, &o.node);
-	o.owner = mfs_get_u64(in);
-	o.file = mfs_get_u64(in);
+	o.owner = unpack_u64(in);
+	o.file = unpack_u64(in);
 	return lock_owner_restore(s, &o);
 }
 
-static int restore_pin(struct session *s, struct mfs_in *in)
+static int restore_pin(struct session *s, struct unpacker *in)
 {
 	_cleanup_fd_ int fd = get_fd(in);
-	struct mfs_fh fh = {.mount = mfs_get_u64(in)};
-	const uint64_t dev = mfs_get_u64(in);
+	struct mfs_fh fh = {.mount = unpack_u64(in)};
+	const uint64_t dev = unpack_u64(in);
 
-	return pin_make(s, dev, mfs_get_u64(in), fd, &fh);
+	return pin_make(s, dev, unpack_u64(in), fd, &fh);
 }
 
-static int restore_reply(struct session *s, struct mfs_in *in)
+static int restore_reply(struct session *s, struct unpacker *in)
 {
 	struct cached_reply c = {0};
 	size_t head_len, len;
 	const char *head = mfs_get_string(in, &head_len), *body = mfs_get_string(in, &len);
 
-	if (in->bad || head_len != MFS_HDR_SIZE || len > sizeof(c.body) ||
+	if (in->failed || head_len != MFS_HDR_SIZE || len > sizeof(c.body) ||
 	    mfs_hdr_unpack((const uint8_t *)head, &c.hdr) < 0 || c.hdr.len != len)
 		return -EINVAL;
 	c.xid = c.hdr.xid;
@@ -282,7 +282,7 @@ static int restore_reply(struct session *s, struct mfs_in *in)
 	return 0;
 }
 
-static int restore_link_path(struct mfs_in *in)
+static int restore_link_path(struct unpacker *in)
 {
 	struct link_key key = {0};
 	char path[PATH_MAX] = "";
@@ -290,10 +290,10 @@ static int restore_link_path(struct mfs_in *in)
 	size_t len;
 
 	mfs_get_fh(in, &key.fh);
-	key.node = mfs_get_u32(in);
-	key.home = mfs_get_u32(in);
+	key.node = unpack_u32(in);
+	key.home = unpack_u32(in);
 	text = mfs_get_string(in, &len);
-	if (in->bad || len >= sizeof(path))
+	if (in->failed || len >= sizeof(path))
 		return -EINVAL;
 	memcpy(path, text, len);
 	link_path_add(&key, path);
@@ -301,7 +301,7 @@ static int restore_link_path(struct mfs_in *in)
 }
 
 /* @s is the session of the last RECORD_SESSION, or NULL. */
-static int restore_record(uint32_t kind, struct mfs_in *in, struct session **s)
+static int restore_record(uint32_t kind, struct unpacker *in, struct session **s)
 {
 	if (kind == RECORD_SERVER)
 		return restore_server(in);
@@ -321,7 +321,7 @@ static int restore_record(uint32_t kind, struct mfs_in *in, struct session **s)
 	case RECORD_REPLY:
 		return restore_reply(*s, in);
 	case RECORD_EVICTED:
-		(*s)->evicted[(*s)->evicted_next++ % EVICTED_SLOTS] = mfs_get_u64(in);
+		(*s)->evicted[(*s)->evicted_next++ % EVICTED_SLOTS] = unpack_u64(in);
 		return 0;
 	default:
 		return -EINVAL;
@@ -332,18 +332,18 @@ int sessions_restore(int fd)
 {
 	_cleanup_free_ char *data = NULL;
 	struct session *s = NULL;
-	struct mfs_in in = {0};
+	struct unpacker in = {0};
 	/* The working directory is /proc/self/fd. */
 	int r = file_read_at(AT_FDCWD, fd_path(fd).s, INT32_MAX, &data, &in.len);
 
 	fd_close(fd);
-	in.buf = (const uint8_t *)data;
+	in.data = (const uint8_t *)data;
 	while (r == 0 && in.len) {
-		const uint32_t kind = mfs_get_u32(&in);
-		struct mfs_in record = {0};
+		const uint32_t kind = unpack_u32(&in);
+		struct unpacker record = {0};
 
-		record.buf = (const uint8_t *)mfs_get_string(&in, &record.len);
-		r = in.bad ? -EINVAL : restore_record(kind, &record, &s);
+		record.data = (const uint8_t *)mfs_get_string(&in, &record.len);
+		r = in.failed ? -EINVAL : restore_record(kind, &record, &s);
 		/* A client finds the inode of a missing pin again by its name. */
 		if (kind == RECORD_PIN && r == -ENFILE)
 			r = 0;

@@ -342,7 +342,7 @@ void fuzz_local(const struct target *t, unsigned int count)
 static size_t wild_request(uint8_t *buf)
 {
 	static const char *const names[] = {"etc", "passwd", "..", ".", "", "a/b", "home", "srv"};
-	struct mfs_out o = {.buf = buf + MFS_HDR_SIZE, .cap = 4000};
+	struct packer o = packer_on(buf + MFS_HDR_SIZE, 4000);
 	struct mfs_hdr h = {.op = (uint16_t)random_below(MFS_OP_END), .uid = 1002, .gid = 1002};
 
 	h.flags = (uint16_t)(random_below(8) ? 0 : random_below(4));
@@ -364,7 +364,7 @@ static size_t wild_request(uint8_t *buf)
 		if (random_below(2))
 			mfs_put_string(&o, name, strlen(name));
 		else
-			mfs_put_bytes(&o, name, strlen(name));
+			pack_raw(&o, name, strlen(name));
 		if (!random_below(4))
 			mfs_put_fh(&o, &h.node);
 	}
@@ -377,7 +377,7 @@ static size_t wild_request(uint8_t *buf)
 
 static size_t mfs_hello_request(uint8_t *buf)
 {
-	struct mfs_out o = {.buf = buf + MFS_HDR_SIZE, .cap = 1000};
+	struct packer o = packer_on(buf + MFS_HDR_SIZE, 1000);
 	struct mfs_hello hello = {.version_min = 1, .version_max = 1, .node = 3};
 	struct mfs_hdr h = {.op = MFS_OP_HELLO, .xid = 1};
 

@@ -167,7 +167,7 @@ static void server_answers(enum mfs_op op, const struct mfs_attr *a, uint64_t gr
 {
 	const struct mfs_hdr h = {.xid = server_gets(op).xid, .b = grants, .c = age};
 	uint8_t body[MFS_ATTR_SIZE];
-	struct mfs_out out = {.buf = body, .cap = sizeof(body)};
+	struct packer out = packer_on(body, sizeof(body));
 
 	if (a)
 		mfs_put_attr(&out, a);

@@ -40,19 +40,19 @@ static void read_pages(size_t first, size_t count)
 static size_t write_back(void)
 {
 	uint8_t patch[SIZE / PAGE * COPIES_PATCH_MAX];
-	struct mfs_out out = {.buf = patch, .cap = sizeof(patch)};
+	struct packer out = packer_on(patch, sizeof(patch));
 	size_t total = 0, last_page = SIZE / PAGE;
 
 	page_copies_patch(&out, &inode, 0, mapped, SIZE);
-	assert_false(out.bad);
+	assert_false(out.failed);
 	for (size_t at = 0; at < out.len;) {
-		struct mfs_in in = {.buf = patch + at, .len = out.len - at};
-		const uint32_t off = mfs_get_u32(&in), len = mfs_get_u32(&in);
+		struct unpacker in = {.data = patch + at, .len = out.len - at};
+		const uint32_t off = unpack_u32(&in), len = unpack_u32(&in);
 
 		assert_true(len <= in.len && off + len <= SIZE);
 		assert_true(off / PAGE <= last_page); /* the first page must come last */
 		last_page = off / PAGE;
-		memcpy(served + off, in.buf, len);
+		memcpy(served + off, in.data, len);
 		total += len;
 		at += MFS_RUN_HEAD + len;
 	}

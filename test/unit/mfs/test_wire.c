@@ -107,8 +107,8 @@ static void test_body_round_trips(void **state)
 				    .era = 15,
 				    .home = 16};
 	uint8_t buf[1024];
-	struct mfs_out out = {.buf = buf, .cap = sizeof(buf)};
-	struct mfs_in in = {.buf = buf};
+	struct packer out = packer_on(buf, sizeof(buf));
+	struct unpacker in = {.data = buf};
 	struct mfs_setattr s2;
 	struct mfs_statfs f2;
 	struct mfs_hello h2;
@@ -121,14 +121,14 @@ static void test_body_round_trips(void **state)
 	mfs_put_lock(&out, &l);
 	mfs_put_statfs(&out, &f);
 	mfs_put_hello(&out, &h);
-	assert_false(out.bad);
+	assert_false(out.failed);
 	in.len = out.len;
 	mfs_get_attr(&in, &a2);
 	mfs_get_setattr(&in, &s2);
 	mfs_get_lock(&in, &l2);
 	mfs_get_statfs(&in, &f2);
 	mfs_get_hello(&in, &h2);
-	assert_false(in.bad);
+	assert_false(in.failed);
 	assert_int_equal(in.len, 0);
 	assert_memory_equal(&a, &a2, sizeof(a));
 	assert_memory_equal(&s, &s2, sizeof(s));
@@ -137,25 +137,25 @@ static void test_body_round_trips(void **state)
 	assert_memory_equal(&h, &h2, sizeof(h));
 	/* Every truncation of the attributes is detected. */
 	for (size_t n = 0; n < MFS_ATTR_SIZE; n++) {
-		in = (struct mfs_in){.buf = buf, .len = n};
+		in = (struct unpacker){.data = buf, .len = n};
 		mfs_get_attr(&in, &a2);
-		assert_true(in.bad);
+		assert_true(in.failed);
 	}
 }
 
 static void test_output_overflow(void **state)
 {
 	uint8_t buf[16] = {0};
-	struct mfs_out out = {.buf = buf, .cap = 10};
+	struct packer out = packer_on(buf, 10);
 
-	mfs_put_u64(&out, 1);
-	assert_false(out.bad);
-	mfs_put_u32(&out, 0xffffffff);
-	assert_true(out.bad);
+	pack_u64(&out, 1);
+	assert_false(out.failed);
+	pack_u32(&out, 0xffffffff);
+	assert_true(out.failed);
 	assert_int_equal(out.len, 8);
 	assert_int_equal(buf[8], 0);
 	/* After an overflow, even data that would fit is not written. */
-	mfs_put_bytes(&out, "x", 1);
+	pack_raw(&out, "x", 1);
 	assert_int_equal(out.len, 8);
 }
 
@@ -163,8 +163,8 @@ static void test_strings(void **state)
 {
 	static char longest[70000];
 	uint8_t buf[64];
-	struct mfs_out out = {.buf = buf, .cap = sizeof(buf)};
-	struct mfs_in in = {.buf = buf};
+	struct packer out = packer_on(buf, sizeof(buf));
+	struct unpacker in = {.data = buf};
 	const char *s;
 	size_t len;
 
@@ -176,15 +176,15 @@ static void test_strings(void **state)
 	assert_memory_equal(s, "name", 4);
 	mfs_get_string(&in, &len);
 	assert_int_equal(len, 0);
-	assert_false(in.bad);
+	assert_false(in.failed);
 	/* The string's length exceeds the body. */
-	in = (struct mfs_in){.buf = (const uint8_t *)"\x05\x00name", .len = 6};
+	in = (struct unpacker){.data = (const uint8_t *)"\x05\x00name", .len = 6};
 	mfs_get_string(&in, &len);
-	assert_true(in.bad);
+	assert_true(in.failed);
 	assert_int_equal(len, 0);
-	out = (struct mfs_out){.buf = buf, .cap = sizeof(buf)};
+	out = packer_on(buf, sizeof(buf));
 	mfs_put_string(&out, longest, sizeof(longest));
-	assert_true(out.bad);
+	assert_true(out.failed);
 }
 
 static void test_names(void **state)
@@ -219,15 +219,15 @@ static void test_dirents(void **state)
 		.name_len = 4,
 	};
 	uint8_t buf[64];
-	struct mfs_out out = {.buf = buf, .cap = sizeof(buf)};
-	struct mfs_in in = {.buf = buf};
+	struct packer out = packer_on(buf, sizeof(buf));
+	struct unpacker in = {.data = buf};
 	struct mfs_dirent back;
 	int n = 0;
 
 	while (mfs_put_dirent(&out, &d))
 		n++;
 	assert_int_equal(n, sizeof(buf) / (MFS_DIRENT_SIZE + 4));
-	assert_false(out.bad);
+	assert_false(out.failed);
 	in.len = out.len;
 	for (; n; n--) {
 		assert_int_equal(mfs_get_dirent(&in, &back), 1);
@@ -236,7 +236,7 @@ static void test_dirents(void **state)
 	}
 	assert_int_equal(mfs_get_dirent(&in, &back), 0);
 	for (size_t len = 1; len < MFS_DIRENT_SIZE + 4; len++) {
-		in = (struct mfs_in){.buf = buf, .len = len};
+		in = (struct unpacker){.data = buf, .len = len};
 		assert_int_equal(mfs_get_dirent(&in, &back), -EPROTO);
 	}
 }
