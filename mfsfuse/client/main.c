@@ -17,7 +17,9 @@
 #include "common/clock.h"
 #include "common/err.h"
 #include "common/log.h"
+#include "common/number.h"
 #include "common/scope_lock.h"
+#include "common/system/child.h"
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
@@ -181,6 +183,7 @@ static int take_node_text(const char *text, struct err *e)
 	struct node_config c = {.name = ""};
 	char *end;
 
+	/* number_take() would refuse the sign and blanks that the option allows. */
 	c.number = (uint32_t)strtoul(text, &end, 10);
 	if (*end != '=')
 		return err_set(e, -EINVAL, "%s is not NUMBER=ADDRESS:PORT", text);
@@ -241,15 +244,14 @@ static int start_threads(void)
  */
 static void mount_again(void)
 {
-	pid_t pid = fork();
+	const pid_t pid =
+		child_fork(&(struct child_setup){.close_fds = true, .unblock_signals = true}, NULL);
 
-	if (pid > 0)
-		waitpid(pid, NULL, 0);
-	if (pid != 0)
+	if (pid != 0) {
+		child_wait(pid);
 		return;
-	close_range(3, ~0U, 0);
-	pthread_sigmask(SIG_UNBLOCK, &term_signals, NULL);
-	if (fork() == 0)
+	}
+	if (child_fork(&(struct child_setup){0}, NULL) == 0)
 		execl(MOUNT_MFS, "mount.mfs", "--again", (char *)NULL);
 	_exit(0);
 }
@@ -323,12 +325,12 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		opt.daemon_fds = true;
 		return 0;
 	case 't':
-		client.timeout_ms = (unsigned int)strtoul(arg, NULL, 10) * 1000;
+		client.timeout_ms = (unsigned int)number_after(arg + (*arg == '+'), "", 10) * 1000;
 		if (client.timeout_ms < TIMEOUT_MIN_MS)
 			argp_error(state, "a timeout of %s seconds is too short", arg);
 		return 0;
 	case OPTION_RESUME:
-		opt.copies_fd = (int)strtol(arg, NULL, 10);
+		opt.copies_fd = (int)number_after(arg, "", 10);
 		return 0;
 	case ARGP_KEY_ARG:
 		if (opt.mountpoint)

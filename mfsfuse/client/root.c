@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 
@@ -70,13 +71,9 @@ static void root_stat(fuse_ino_t ino, struct stat *st)
 /* Parses a node number without sign or leading zeros. Returns 0 if @s is none. */
 static uint32_t parse_number(const char *s)
 {
-	unsigned long n;
-	char *end;
+	const int64_t n = number_parse(s, 1, NODE_MAX);
 
-	if (*s < '1' || *s > '9')
-		return 0;
-	n = strtoul(s, &end, 10);
-	return *end || n > NODE_MAX ? 0 : (uint32_t)n;
+	return n < 0 || *s == '0' ? 0 : (uint32_t)n;
 }
 
 static void reply_link(fuse_req_t req, uint32_t number)

@@ -116,6 +116,7 @@ static int read_groups(struct user *u, const char *name)
 	int n = 32;
 
 	for (;;) {
+		/* The exact size: the cache may hold thousands of these lists. */
 		gid_t *p = reallocarray(u->groups, (size_t)n, sizeof(*p));
 		int want = n;
 

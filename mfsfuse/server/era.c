@@ -35,12 +35,9 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 static uint64_t read_number(const char *path)
 {
-	_cleanup_free_ char *text = NULL;
-	size_t len;
+	uint64_t number;
 
-	if (file_read_at(AT_FDCWD, path, 64, &text, &len) < 0)
-		return 0;
-	return strtoull(text, NULL, 16);
+	return file_read_number(AT_FDCWD, path, 16, &number) < 0 ? 0 : number;
 }
 
 static int open_number(const char *path)

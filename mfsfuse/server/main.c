@@ -23,6 +23,7 @@
 #include "common/log.h"
 #include "common/mfs_events.h"
 #include "common/net/preamble.h"
+#include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/version.h"
 #include "mfsfuse/server/closer.h"
@@ -345,7 +346,7 @@ static error_t parse_option(int c, char *arg, struct argp_state *state)
 		opt.no_tls = true;
 		return 0;
 	case OPTION_RESUME:
-		opt.sessions_fd = (int)strtol(arg, NULL, 10);
+		opt.sessions_fd = (int)number_after(arg, "", 10);
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;

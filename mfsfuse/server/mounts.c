@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
@@ -121,7 +122,7 @@ static bool line_parse(char *s, struct mountinfo_line *ret)
 	if (!dash)
 		return false;
 	rest = dash + 3;
-	ret->mountinfo_id = strtoull(field[0], NULL, 10);
+	ret->mountinfo_id = number_after(field[0], "", 10);
 	ret->root = field[3];
 	ret->path = field[4];
 	ret->fstype = strsep(&rest, " ");

@@ -246,7 +246,10 @@ void pins_each(struct session *s,
 
 /* Reopens @fd with the thread's current credentials. Returns a descriptor or a negative errno. */
 int reopen_fd(int fd, int flags);
-/* "N" for descriptor N: a path relative to the working directory. */
+/*
+ * "N" for descriptor N: a path relative to the working directory. fd_link() and fd_reopen() need
+ * /proc in the root directory, which a served tree (--root) does not have.
+ */
 struct fd_path {
 	char s[16];
 };

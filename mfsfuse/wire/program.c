@@ -10,6 +10,7 @@
 
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/number.h"
 #include "mfsfuse/wire/upgrade.h"
 
 enum { OPTION_RETIRE = 256, OPTION_TAKES_OVER };
@@ -31,9 +32,9 @@ static int run_retire(pid_t pid)
 static error_t parse_upgrade_option(int c, char *arg, struct argp_state *state)
 {
 	if (c == OPTION_RETIRE)
-		exit(run_retire((pid_t)strtol(arg, NULL, 10)));
+		exit(run_retire((pid_t)number_after(arg, "", 10)));
 	if (c == OPTION_TAKES_OVER)
-		exit(strtol(arg, NULL, 10) <= UPGRADE_FORMAT ? EXIT_SUCCESS : EXIT_FAILURE);
+		exit(number_after(arg, "", 10) <= UPGRADE_FORMAT ? EXIT_SUCCESS : EXIT_FAILURE);
 	return ARGP_ERR_UNKNOWN;
 }
 

@@ -15,6 +15,8 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
 
 /* Other threads are stopped meanwhile, and clients give up their caches after a second. */
 #define FREEZE_MS 300
@@ -24,16 +26,14 @@ static int interrupt_threads(pid_t pid, int *ret_count)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	const struct dirent *entry;
-	char path[32];
 	int added = 0, r;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
-	r = fd_opendir(AT_FDCWD, path, &dir);
+	r = fd_opendir(AT_FDCWD, proc_path(pid, "task").s, &dir);
 	if (r < 0)
 		return r;
 	*ret_count = 0;
 	while ((entry = readdir(dir))) {
-		const pid_t tid = (pid_t)strtol(entry->d_name, NULL, 10);
+		const pid_t tid = (pid_t)number_parse(entry->d_name, 1, INT32_MAX);
 
 		if (tid <= 0)
 			continue;

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "common/number.h"
+
 #define DEAD_PEER_MS 10000
 
 int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e)
@@ -16,17 +18,14 @@ int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e)
 	const char *colon = strrchr(text, ':');
 	struct sockaddr_in a = {.sin_family = AF_INET};
 	char host[64];
-	char *end;
-	unsigned long port;
+	int64_t port;
 
 	if (!colon || colon == text || (size_t)(colon - text) >= sizeof(host))
 		goto bad;
 	memcpy(host, text, (size_t)(colon - text));
 	host[colon - text] = '\0';
-	port = strtoul(colon + 1, &end, 10);
-	if (*end || end == colon + 1 || port == 0 || port > 65535)
-		goto bad;
-	if (inet_pton(AF_INET, host, &a.sin_addr) != 1)
+	port = number_parse_lax(colon + 1, 1, UINT16_MAX);
+	if (port < 0 || inet_pton(AF_INET, host, &a.sin_addr) != 1)
 		goto bad;
 	a.sin_port = htons((uint16_t)port);
 	*ret = a;

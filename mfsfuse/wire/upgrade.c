@@ -4,13 +4,13 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <sys/wait.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "common/system/child.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `request` */
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -29,18 +29,16 @@ void upgrade_request(struct err *e)
  */
 static int try_program(struct err *e)
 {
-	char option[] = "--takes-over", format[16];
-	char *argv[] = {program_invocation_name, option, format, NULL};
-	int status = 0, r;
+	char format[16];
+	const char *const argv[] = {program_invocation_name, "--takes-over", format, NULL};
 	pid_t pid;
 
 	snprintf(format, sizeof(format), "%d", UPGRADE_FORMAT);
-	r = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
-	if (r)
-		return err_sys(e, -r, "%s does not start", argv[0]);
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	if (status)
+	/* child_spawn() would search PATH for a bare name, and upgrade_execute() would not. */
+	pid = strchr(argv[0], '/') ? child_spawn(argv, -1, -1, -1) : -ENOENT;
+	if (pid < 0)
+		return err_sys(e, pid, "%s does not start", argv[0]);
+	if (child_wait(pid) > 0)
 		return err_set(e, -ENOEXEC, "%s is damaged, or too old to take over", argv[0]);
 	return 0;
 }

@@ -56,9 +56,9 @@ static size_t give_descriptors(uint8_t *data, size_t size, int file)
 static void list_and_age(struct session *s, void *arg)
 {
 	struct session_list *l = arg;
+	const int r = ARRAY_APPEND(l->v, l->size, l->count, s);
 
-	fuzz_check(ARRAY_RESERVE(l->v, l->size, l->count + 1) == 0);
-	l->v[l->count++] = s;
+	fuzz_check(r == 0);
 	s->disconnected_ms = 0;
 }
 

@@ -114,13 +114,11 @@ static void change_self(int mount, const struct change *c)
 static void close_written(int fd)
 {
 	_cleanup_fd_ int written = -1;
-	char path[32];
 	struct stat st;
 
 	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
 		return;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	written = open(path, O_WRONLY | O_CLOEXEC);
+	written = open(fd_link(fd).s, O_WRONLY | O_CLOEXEC);
 }
 
 static void change_file(int dir, const struct change *c)

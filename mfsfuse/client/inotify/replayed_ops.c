@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/inotify/replay.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -135,7 +136,7 @@ static void done_lookup_before(struct call *c, struct result *r)
 /* Answers with a watched inode, named by its number, that was removed or renamed. */
 static void reply_numbered(fuse_req_t req, const char *name)
 {
-	_cleanup_inode_ struct inode *i = inode_get(strtoull(name, NULL, 16));
+	_cleanup_inode_ struct inode *i = inode_get(number_after(name, "", 16));
 	struct mfs_attr a;
 
 	if (!i || !i->peer) {

@@ -23,6 +23,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mfs_events.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 #include "common/user_count.h"
@@ -123,13 +124,13 @@ static void parse_fdinfo_line(const char *line, const struct owner *o)
 	add_watch((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);
 }
 
-static void scan_descriptor(pid_t pid, int number, const struct owner *o)
+static void scan_descriptor(pid_t pid, const char *number, const struct owner *o)
 {
 	_cleanup_free_ char *text = NULL;
-	char path[64], *save, *line;
+	char *save, *line;
 
-	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)pid, number);
-	if (file_read_at(AT_FDCWD, path, FDINFO_MAX, &text, NULL) < 0)
+	if (file_read_at(AT_FDCWD, proc_path(pid, "fdinfo/%s", number).s, FDINFO_MAX, &text, NULL) <
+	    0)
 		return;
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
 		parse_fdinfo_line(line, o);
@@ -165,10 +166,9 @@ static void scan_process(pid_t pid, const char *cgroup)
 	_cleanup_dir_ DIR *d = NULL;
 	struct owner o = {.seconds = 0};
 	const struct dirent *e;
-	char path[32], target[32];
+	char target[32];
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	if (fd_opendir(AT_FDCWD, path, &d) < 0)
+	if (fd_opendir(AT_FDCWD, proc_path(pid, "fd").s, &d) < 0)
 		return;
 	while ((e = readdir(d))) {
 		ssize_t n = readlinkat(dirfd(d), e->d_name, target, sizeof(target) - 1);
@@ -178,7 +178,7 @@ static void scan_process(pid_t pid, const char *cgroup)
 		target[n] = '\0';
 		if (strcmp(target, "anon_inode:inotify") == 0 &&
 		    (o.seconds || owner_of(pid, cgroup, &o)))
-			scan_descriptor(pid, atoi(e->d_name), &o);
+			scan_descriptor(pid, e->d_name, &o);
 	}
 }
 
@@ -215,7 +215,7 @@ static void scan_all(void)
 		return;
 	while ((e = readdir(d))) {
 		if (*e->d_name >= '0' && *e->d_name <= '9')
-			scan_process((pid_t)strtol(e->d_name, NULL, 10), NULL);
+			scan_process((pid_t)number_after(e->d_name, "", 10), NULL);
 	}
 }
 

@@ -7,10 +7,8 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -19,6 +17,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "common/system/child.h"
 #include "mfsfuse/client/inotify/replay.h"
 
 #define PROGRAM "mosix-mfs-inotify"
@@ -300,11 +299,8 @@ static int find_program(char path[PATH_MAX])
 
 static int start_program(pid_t *ret)
 {
-	char path[PATH_MAX], *argv[] = {path, (char *)(uintptr_t)mountpoint, NULL};
+	char path[PATH_MAX];
 	_cleanup_fd_ int other = -1;
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attr;
-	sigset_t none;
 	int fds[2], r = find_program(path);
 
 	if (r < 0)
@@ -312,18 +308,10 @@ static int start_program(pid_t *ret)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
 		return -errno;
 	other = fds[1];
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, other, 0);
-	posix_spawnattr_init(&attr);
-	sigemptyset(&none);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-	r = -posix_spawn(ret, path, &actions, &attr, argv, environ);
-	posix_spawnattr_destroy(&attr);
-	posix_spawn_file_actions_destroy(&actions);
-	if (r < 0) {
+	*ret = child_spawn((const char *const[]){path, mountpoint, NULL}, other, -1, -1);
+	if (*ret < 0) {
 		fd_close(fds[0]);
-		return r;
+		return *ret;
 	}
 	LOCK_SCOPE(&lock);
 	sock = fds[0];
@@ -362,7 +350,7 @@ static void *program_thread(void *arg)
 			return NULL;
 		}
 		listen_to_program();
-		waitpid(pid, NULL, 0);
+		child_wait(pid);
 		sleep(RESTART_SECONDS);
 	}
 }

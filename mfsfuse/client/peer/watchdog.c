@@ -16,7 +16,9 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/scope_lock.h"
+#include "common/system/proc.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
 
@@ -42,18 +44,14 @@ void watchdog_kick(void)
 
 static bool has_sigkill(const char *status, const char *field)
 {
-	const char *s = strstr(status, field);
-
-	return s && strtoull(s + strlen(field), NULL, 16) & 1ull << (SIGKILL - 1);
+	return number_after(status, field, 16) & 1ull << (SIGKILL - 1);
 }
 
 static bool was_killed(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
-	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/status", pid);
-	if (file_read_at(AT_FDCWD, path, STATUS_MAX, &text, NULL) < 0)
+	if (file_read_at(AT_FDCWD, proc_path(pid, "status").s, STATUS_MAX, &text, NULL) < 0)
 		return true; /* the process is gone */
 	return has_sigkill(text, "\nSigPnd:") || has_sigkill(text, "\nShdPnd:");
 }

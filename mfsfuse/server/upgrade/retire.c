@@ -25,6 +25,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 /* The old server would have kept the files of a silent client for this long. */
@@ -59,7 +60,6 @@ static int check_file(pid_t pid, const struct proc_fds *fds, bool hold, struct e
 	char name[32], path[PATH_MAX] = "";
 	_cleanup_free_ char *info = NULL;
 	_cleanup_fd_ int fd = -1;
-	const char *flags;
 	struct statx x;
 
 	snprintf(name, sizeof(name), "fdinfo/%d", fds->number);
@@ -69,9 +69,7 @@ static int check_file(pid_t pid, const struct proc_fds *fds, bool hold, struct e
 	if (proc_read(pid, name, &info) == -EFBIG ||
 	    (info && (strstr(info, " OFDLCK ") || strstr(info, " FLOCK "))))
 		return err_set(e, -EBUSY, "a program holds a lock on %s through it", path);
-	flags = info ? strstr(info, "\nflags:") : NULL;
-	if (!flags || strtol(flags + strlen("\nflags:"), NULL, 8) & O_PATH ||
-	    fds->number <= STDERR_FILENO)
+	if (!info || number_after(info, "\nflags:", 8) & O_PATH || fds->number <= STDERR_FILENO)
 		return 0;
 	fd = openat(fds->dir, fds->name, O_PATH | O_CLOEXEC);
 	if (fd < 0)
@@ -126,8 +124,7 @@ static int check_idle(pid_t pid, struct err *e)
 	char path[NAME_MAX + 32];
 	int r;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
-	r = fd_opendir(AT_FDCWD, path, &dir);
+	r = fd_opendir(AT_FDCWD, proc_path(pid, "task").s, &dir);
 	if (r < 0)
 		return err_sys(e, r, "its threads cannot be listed");
 	while ((entry = readdir(dir))) {
@@ -136,6 +133,7 @@ static int check_idle(pid_t pid, struct err *e)
 		if (entry->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "task/%s/syscall", entry->d_name);
+		/* The number has a sign: it is -1 for a thread that waits outside a system call. */
 		if (proc_read(pid, path, &text) < 0 || !is_waiting_call(strtol(text, NULL, 10)))
 			return err_set(e, -EBUSY, "it is busy");
 	}

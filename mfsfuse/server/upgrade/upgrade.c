@@ -94,10 +94,8 @@ static void list_session(struct session *s, void *arg)
 {
 	struct session_list *l = arg;
 
-	if (ARRAY_RESERVE(l->v, l->size, l->count + 1) < 0)
+	if (ARRAY_APPEND(l->v, l->size, l->count, s) < 0)
 		l->incomplete = true;
-	else
-		l->v[l->count++] = s;
 }
 
 static int save_and_execute(const struct session_list *l, uint64_t age, struct err *e)

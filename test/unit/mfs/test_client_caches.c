@@ -151,13 +151,14 @@ static struct mfs_hdr server_gets(enum mfs_op op)
 
 static struct call *take_call(uint64_t xid)
 {
+	struct peer *p = peer;
 	struct call *c;
 
-	pthread_mutex_lock(&peer->lock);
-	c = call_find(peer, xid);
+	pthread_mutex_lock(&p->lock);
+	c = call_find(p, xid);
 	if (c)
 		call_remove(c);
-	pthread_mutex_unlock(&peer->lock);
+	pthread_mutex_unlock(&p->lock);
 	assert_non_null(c);
 	return c;
 }
