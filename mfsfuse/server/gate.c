@@ -22,6 +22,16 @@
 #define EVENTS_AT_ONCE 32
 #define ERRNO_SHIFT 24 /* FAN_DENY_ERRNO() of Linux 6.14 */
 
+/*
+ * ThreadSanitizer knows one table of descriptors per process. It would take a gate's descriptors
+ * for the server's with the same numbers, so with it the gates share the server's table.
+ */
+#ifdef __SANITIZE_THREAD__
+#define HAS_OWN_DESCRIPTORS false
+#else
+#define HAS_OWN_DESCRIPTORS true
+#endif
+
 static void gate_answer(const struct gate_event *event, bool allow)
 {
 	const uint32_t error = event->gate->error == EPERM ? 0 : event->gate->error << ERRNO_SHIFT;
@@ -89,7 +99,8 @@ static void *gate_thread(void *arg)
 	struct fanotify_event_metadata events[EVENTS_AT_ONCE];
 	struct gate *gate = arg;
 
-	gate_unshare_descriptors(gate);
+	if (HAS_OWN_DESCRIPTORS)
+		gate_unshare_descriptors(gate);
 	for (;;) {
 		ssize_t left = read(gate->fan, events, sizeof(events));
 
