@@ -369,7 +369,12 @@ append_from_both_sides() {
 	python3 "$tools/append.py" "$A/$d/g" "$B/$d/g" "$home/$d/g"
 }
 
+# Clients see new names of the server at once only while it grants none: for ten seconds after it has first met a
+# directory that has just changed. A slow run takes longer than that.
 coherent_data() {
+	mkdir -p "$home/run/mosix-fail"
+	trap 'rm -r "$home/run/mosix-fail"' EXIT
+	echo 600 >"$home/run/mosix-fail/mfs.restless-seconds"
 	fresh_dir coherent
 	python3 "$tools/coherent.py" "$A/$d/f" "$B/$d/f" "$home/$d/f"
 }
