@@ -130,7 +130,8 @@ static void test_body_round_trips(void **state)
 	mfs_get_hello(&in, &h2);
 	assert_false(in.failed);
 	assert_int_equal(in.len, 0);
-	assert_memory_equal(&a, &a2, sizeof(a));
+	/* Padding follows the last field. */
+	assert_memory_equal(&a, &a2, offsetof(struct mfs_attr, flags) + sizeof(a.flags));
 	assert_memory_equal(&s, &s2, sizeof(s));
 	assert_memory_equal(&l, &l2, sizeof(l));
 	assert_memory_equal(&f, &f2, sizeof(f));
