@@ -5,6 +5,7 @@
 # everyday: listings, attributes and small files need few requests; write-behind survives failures
 # campaign: longer random runs against a model of the files
 # time limit: 900 s
+# threads: yes
 . "${0%/*}/lib.sh"
 lab_need 3
 unbalanced
@@ -259,6 +260,8 @@ try "on a nearly full disk, the failing write itself reports ENOSPC" full_disk
 
 moves_while_writing() {
 	local job node
+	[[ ! ${LAB_MESON_ARGS:-} =~ sanitize=thread ]] ||
+		skip "ThreadSanitizer adds a thread to each forked process, which then cannot enter a job's mounts"
 	fresh
 	job=$(lab sh -u alice n1 env -C $home mosix-run -d -n n2 python3 -c '
 import os

@@ -3,6 +3,7 @@
 #
 # n1 has the files, apart from one on n3; n2 uses them.
 # everyday: names, open files and locks of /mfs after interrupted calls and broken connections
+# threads: yes
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 3

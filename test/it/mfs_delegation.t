@@ -5,6 +5,7 @@
 # everyday: cached names, attributes and contents of another node's files are never stale
 # campaign: longer random runs, every kind of failure
 # time limit: 600 s
+# threads: yes
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 3
