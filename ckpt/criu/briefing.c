@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/engine/program_paths.h"
+#include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 

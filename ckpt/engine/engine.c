@@ -22,7 +22,7 @@
 
 #include "ckpt/engine/engine_priv.h"
 #include "ckpt/engine/leftover_files.h"
-#include "ckpt/engine/program_paths.h"
+#include "ckpt/process/program_paths.h"
 #include "ckpt/state/named_sockets.h"
 #include "ckpt/worker/worker.h"
 #include "common/cleanup.h"

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "ckpt/memory/pagemap.h"
+#include "ckpt/process/pagemap.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

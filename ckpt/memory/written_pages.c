@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <linux/userfaultfd.h>
 
-#include "ckpt/memory/pagemap.h"
+#include "ckpt/process/pagemap.h"
 
 #define REGIONS 1024
 

@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "ckpt/memory/hidden_pages.h"
-#include "ckpt/memory/pagemap.h"
+#include "ckpt/process/pagemap.h"
 
 #define NAME_SIZE 256
 

@@ -13,7 +13,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "ckpt/engine/program_paths.h"
+#include "ckpt/process/program_paths.h"
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/human.h"
 #include "cli/node_list.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the directory of the helper programs. See program_paths.h. */
-#include "ckpt/engine/program_paths.h"
+#include "ckpt/process/program_paths.h"
 
 #include <stdlib.h>
 

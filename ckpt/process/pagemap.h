@@ -4,8 +4,8 @@
  * 512 regions and reaches its end, the kernel leaves walk_end just after the 512th. A scan that
  * resumed there would find regions twice.
  */
-#ifndef MOSIX_CKPT_MEMORY_PAGEMAP_H
-#define MOSIX_CKPT_MEMORY_PAGEMAP_H
+#ifndef MOSIX_CKPT_PROCESS_PAGEMAP_H
+#define MOSIX_CKPT_PROCESS_PAGEMAP_H
 
 #include <stdint.h>
 #include <sys/syscall.h>
