@@ -11,8 +11,8 @@
 #include <xxhash.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/memory/page_store.h"
 #include "ckpt/transfer/codec.h"
+#include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
 #include "common/cleanup.h"

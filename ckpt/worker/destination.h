@@ -11,10 +11,10 @@
 #include <sys/types.h>
 
 #include "ckpt/criu/ghost_files.h"
-#include "ckpt/memory/page_store.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
 #include "ckpt/state/job_clocks.h"
+#include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 

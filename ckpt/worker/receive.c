@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/memory/mapped_files.h"
 #include "ckpt/worker/destination.h"
+#include "ckpt/worker/mapped_files.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

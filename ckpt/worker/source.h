@@ -61,7 +61,7 @@ int source_connect(struct source *s);
 int source_connect_store(struct source *s);
 /* Asks the destination to reserve memory for the job. */
 int source_reserve(struct source *s);
-/* Has the destination fetch the file pages that the job uses (ckpt/memory/mapped_files.h). */
+/* Has the destination fetch the file pages that the job uses (ckpt/worker/mapped_files.h). */
 int source_announce_programs(struct source *s);
 /*
  * Returns the connection's recent delivery rate in bytes per second, or HUGE_VAL if not yet known.

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/memory/page_store.h"
+#include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -2,10 +2,10 @@
 /* Tests how batches of pages reach the destination's store: repeated, compressed or malformed. */
 #include <math.h>
 
-#include "ckpt/memory/page_store.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/transfer/codec.h"
 #include "ckpt/transfer/page_batch.h"
+#include "ckpt/transfer/page_store.h"
 #include "test/unit/harness.h"
 
 #define PAGES 1200u

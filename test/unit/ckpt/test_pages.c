@@ -9,10 +9,10 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/memory/page_store.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/memory/rseq.h"
+#include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
 #include "test/unit/harness.h"

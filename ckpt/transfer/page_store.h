@@ -4,8 +4,8 @@
  * files until criu has restored the processes, then copies them in or passes the files to the guest
  * (ckpt/memory/late_pages.h).
  */
-#ifndef MOSIX_CKPT_MEMORY_PAGE_STORE_H
-#define MOSIX_CKPT_MEMORY_PAGE_STORE_H
+#ifndef MOSIX_CKPT_TRANSFER_PAGE_STORE_H
+#define MOSIX_CKPT_TRANSFER_PAGE_STORE_H
 
 #include <stdbool.h>
 #include <stddef.h>

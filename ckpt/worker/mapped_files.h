@@ -6,8 +6,8 @@
  *
  * This only saves time. Both ends skip whatever fails or exceeds their limits.
  */
-#ifndef MOSIX_CKPT_MEMORY_MAPPED_FILES_H
-#define MOSIX_CKPT_MEMORY_MAPPED_FILES_H
+#ifndef MOSIX_CKPT_WORKER_MAPPED_FILES_H
+#define MOSIX_CKPT_WORKER_MAPPED_FILES_H
 
 #include "ckpt/state/open_files.h"
 

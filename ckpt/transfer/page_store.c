@@ -4,7 +4,7 @@
  * restored processes; see page_store.h. Each process has a sparse file in which a page's offset
  * equals its address.
  */
-#include "ckpt/memory/page_store.h"
+#include "ckpt/transfer/page_store.h"
 
 #include <errno.h>
 #include <fcntl.h>

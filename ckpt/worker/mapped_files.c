@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists and fetches the file pages that a job uses; see mapped_files.h. */
-#include "ckpt/memory/mapped_files.h"
+#include "ckpt/worker/mapped_files.h"
 
 #include <fcntl.h>
 #include <string.h>
