@@ -14,8 +14,10 @@
 #include <sys/param.h>
 
 #include "ckpt/process/pagemap.h"
+#include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/kernel_file.h"
 #include "common/system/proc.h"
@@ -23,6 +25,8 @@
 
 #define REGIONS 1024
 #define ENTRIES 4096u /* entries of /proc/PID/pagemap read at a time */
+/* For smaller processes, comparing page hashes is as fast as tracking writes. */
+#define LARGE ((uint64_t)TEST_NUMBER("ckpt/watched-kib", 16384) << 10)
 #define ENTRY_EXCLUSIVE (UINT64_C(1) << 56)
 
 static int ranges_append(struct ranges *r, uint64_t start, uint64_t end)
@@ -281,4 +285,9 @@ bool memory_is_fork_shared(pid_t pid)
 	/* Compare the process's proportional share of its anonymous pages with their total. */
 	return kernel_file_number(text, "Pss_Anon:") <
 	       kernel_file_number(text, "Anonymous:") / 10 * 9;
+}
+
+bool memory_is_large(pid_t pid)
+{
+	return tasks_memory(pid) >= LARGE;
 }

@@ -80,5 +80,7 @@ int memory_wiped(pid_t pid, struct ranges *ret);
 uint64_t memory_proportional_bytes(pid_t pid);
 /* True if sharing pages since a fork saves the process more than a tenth of its memory. */
 bool memory_is_fork_shared(pid_t pid);
+/* True if tracking the writes of this process is faster than comparing its pages. */
+bool memory_is_large(pid_t pid);
 
 #endif

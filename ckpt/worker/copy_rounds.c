@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "ckpt/memory/write_watch.h"
 #include "ckpt/memory/written_pages.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
@@ -218,7 +217,7 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 
 	for (int i = 0; i < n; i++) {
 		struct copied_process *p =
-			write_watch_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
+			memory_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
 		if (!p || p->uffd >= 0 || p->uffd_requested || memory_is_fork_shared(p->pid))
 			continue;

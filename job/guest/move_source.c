@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ckpt/memory/write_watch.h"
+#include "ckpt/engine/write_watch.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

@@ -37,8 +37,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ckpt/engine/write_watch.h"
 #include "ckpt/memory/late_pages.h"
-#include "ckpt/memory/write_watch.h"
 #include "ckpt/movable/movable.h"
 #include "common/fail_point.h"
 #include "common/fd.h"

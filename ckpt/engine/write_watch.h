@@ -6,15 +6,12 @@
  * worker: a tracer that dies can leave a thread in the injected call, and no process of the job
  * outlives the guest.
  */
-#ifndef MOSIX_CKPT_MEMORY_WRITE_WATCH_H
-#define MOSIX_CKPT_MEMORY_WRITE_WATCH_H
+#ifndef MOSIX_CKPT_ENGINE_WRITE_WATCH_H
+#define MOSIX_CKPT_ENGINE_WRITE_WATCH_H
 
 #include "ckpt/state/interrupted_calls.h"
 
 struct engine;
-
-/* True if tracking the writes of this process is faster than comparing its pages. */
-bool write_watch_is_large(pid_t pid);
 
 /*
  * Gives the worker a userfaultfd of each large process; call it before engine_copy(). For other

@@ -4,7 +4,7 @@
  * stops the threads of those processes by ptrace, thaws the rest and injects the system call. Also
  * pauses the job while the worker scans for written pages.
  */
-#include "ckpt/memory/write_watch.h"
+#include "ckpt/engine/write_watch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,12 +15,12 @@
 #include <linux/userfaultfd.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/memory/private_memory.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
@@ -29,8 +29,6 @@
  * alone.
  */
 #define PAUSE_MS 100
-/* For smaller processes, comparing page hashes is as fast as tracking writes. */
-#define LARGE ((uint64_t)TEST_NUMBER("ckpt/watched-kib", 16384) << 10)
 #define PROCESSES_MAX 64u
 #define THREADS_MAX 500u /* per process; stopping each takes about 50 us */
 
@@ -46,11 +44,6 @@ struct watch {
 
 /* ------------------------------------------------------------------ choosing processes */
 
-bool write_watch_is_large(pid_t pid)
-{
-	return tasks_memory(pid) >= LARGE;
-}
-
 /* Chooses the process @only, or all large processes if @only is 0. */
 static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 {
@@ -58,7 +51,7 @@ static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 	int n = tasks_list(cgroup, &list);
 
 	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
-		if (only ? list[i] == only : write_watch_is_large(list[i]))
+		if (only ? list[i] == only : memory_is_large(list[i]))
 			w->list[w->count++].pid = list[i];
 	}
 	return n < 0 ? n : 0;
