@@ -15,11 +15,10 @@
 #include <limits.h>
 #include <stdint.h>
 
-#include "ckpt/engine/engine.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/checkpoint_head.h"
 
-#define RECORD_MAX (XFER_HEADER + ENGINE_STATE_MAX)
+#define RECORD_MAX (XFER_HEADER + XFER_STATE_MAX)
 
 /* A file has BASE, then PAGES and FRAME in the order of the image stream, then SUMS, then END. */
 enum record_kind {

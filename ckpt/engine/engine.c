@@ -24,7 +24,6 @@
 #include "ckpt/engine/leftover_files.h"
 #include "ckpt/process/program_paths.h"
 #include "ckpt/state/named_sockets.h"
-#include "ckpt/worker/worker.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"

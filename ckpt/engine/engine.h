@@ -8,7 +8,7 @@
  * engine.c starts and watches the worker, reads its events and cleans up after its death.
  * engine_command.c implements the calls that send it a command.
  *
- * The phases of a move, in order:
+ * The phases of a move, in order; ckpt/worker/protocol.h describes the events:
  *
  *	          source                                     destination
  *	prepare   engine_spawn() → READY                     engine_spawn() → READY
@@ -33,75 +33,20 @@
 
 #include "ckpt/process/file_user.h"
 #include "ckpt/state/interrupted_calls.h"
+#include "ckpt/transfer/transfer.h"
+#include "ckpt/worker/protocol.h"
 #include "common/err.h"
-#include "common/net/channel.h"
 #include "common/step_times.h"
 
 struct late_pages;
 
-#define ENGINE_KEY_SIZE 32
-#define ENGINE_STREAM_VERSION 3 /* of the image connection: see ckpt/transfer/transfer.h */
-/* Size limit of the guest's blob: room for three full 1 MiB pipes and the data in flight. */
-#define ENGINE_STATE_MAX (CHAN_FRAME_MAX - (64u << 10))
-#define ENGINE_INHERIT_MAX 4
-#define ENGINE_MOUNTS_MAX 1024
-#define ENGINE_WAITS_MAX 65536 /* further threads lose the time that they have waited */
-/*
- * Key of the mount whose contents move with the job: its /dev/shm. Each guest has its own tmpfs for
- * it, which is empty before a restore.
- */
-#define ENGINE_SHM_KEY "shm"
+#define ENGINE_STREAM_VERSION 3         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
+#define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
 struct engine;
 
 enum engine_role { ENGINE_SOURCE, ENGINE_DESTINATION };
-
-enum engine_event_kind {
-	/* The worker has started and criu is idle. */
-	ENGINE_READY = 1,
-	/* @bytes have been transferred so far; or, at the destination, @text is a warning. */
-	ENGINE_PROGRESS,
-	/* Source: the destination has all images. criu holds the job, and the cgroup is frozen. */
-	ENGINE_DUMPED,
-	/*
-	 * Destination: @data is the guest's blob. Images are still arriving; call engine_restore()
-	 * at once, so that criu is ready when they are complete.
-	 */
-	ENGINE_STATE,
-	/*
-	 * Destination: the job is restored and frozen, and worker and criu have exited. @pid is the
-	 * job's init, now a child of the caller.
-	 */
-	ENGINE_RESTORED,
-	/* Source: the decision has been carried out. */
-	ENGINE_FINISHED,
-	/*
-	 * The worker has failed and exited; @text says why. @refused is set if the job had not been
-	 * disturbed yet. At the source the job is intact and frozen.
-	 */
-	ENGINE_FAILED,
-	/*
-	 * The worker has died, and criu is gone too; the caller acts according to its own state.
-	 * Source: the cgroup may or may not be frozen; see engine_tidy(). Destination: the cgroup
-	 * is empty.
-	 */
-	ENGINE_DIED,
-	/* Source: connected and ready for the freeze. @text is a warning, or empty. */
-	ENGINE_COPIED,
-	/*
-	 * Source: the caller must pause the job with write_watch_pause(). @pid is a process whose
-	 * writes the worker wants to track, or 0.
-	 */
-	ENGINE_PAUSE,
-	/* Source: the pause is over; the caller resumes the job with write_watch_resume(). */
-	ENGINE_GO_ON,
-	/*
-	 * Only for a job with its own network; criu waits for engine_continue(). Source: criu is
-	 * about to read the job's sockets. Destination: the caller must set up the new network
-	 * namespace of process @pid.
-	 */
-	ENGINE_NETWORK,
-};
 
 struct engine_event {
 	enum engine_event_kind kind;

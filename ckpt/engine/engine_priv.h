@@ -3,8 +3,10 @@
 #ifndef MOSIX_CKPT_ENGINE_ENGINE_PRIV_H
 #define MOSIX_CKPT_ENGINE_ENGINE_PRIV_H
 
+#include "ckpt/engine/engine.h"
 #include "ckpt/memory/late_list.h"
-#include "ckpt/worker/worker.h"
+#include "ckpt/worker.pb-c.h"
+#include "common/net/channel.h"
 
 struct engine {
 	enum engine_role role;

@@ -10,13 +10,12 @@
 #include <string.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/engine/engine.h"
 #include "ckpt/memory/private_memory.h"
 
 static const struct {
 	uint32_t min, max;
 } lengths[_XFER_KIND_MAX] = {
-	[XFER_STATE] = {0, ENGINE_STATE_MAX},
+	[XFER_STATE] = {0, XFER_STATE_MAX},
 	[XFER_EXTRA] = {0, XFER_EXTRA_MAX},
 	[XFER_FILE] = {1, IMAGE_NAME_MAX - 1},
 	[XFER_DATA] = {1, XFER_DATA_MAX},

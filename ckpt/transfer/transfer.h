@@ -37,9 +37,12 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/net/channel.h"
 #include "common/net/stream.h"
 
 #define XFER_HEADER 16
+/* Size limit of the guest's blob: room for three full 1 MiB pipes and the data in flight. */
+#define XFER_STATE_MAX (CHAN_FRAME_MAX - (64u << 10))
 #define XFER_DATA_MAX (1u << 20)
 #define XFER_EXTRA_MAX (2u << 20)
 #define XFER_FILES_MAX 65536u

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The worker (mosix-ckpt) carries out one half of one move. The guest drives it over a channel,
- * with the frame types below and the messages in ckpt/worker.proto. It exits when its part is done
- * or has failed, or when the guest is gone.
+ * as protocol.h describes. It exits when its part is done or has failed, or when the guest is gone.
  */
 #ifndef MOSIX_CKPT_WORKER_WORKER_H
 #define MOSIX_CKPT_WORKER_WORKER_H
@@ -14,31 +13,16 @@
 #include "ckpt/criu/briefing.h"
 #include "ckpt/criu/criu_progress.h"
 #include "ckpt/criu/criu_rpc.h"
-#include "ckpt/engine/engine.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/worker.pb-c.h"
+#include "ckpt/worker/protocol.h"
 #include "common/net/channel.h"
 #include "common/step_times.h"
 
-#define WORKER_QUEUE_MAX (8u << 20)
 #define WORKER_BULK_IDENTITY "bulk"
 
 /* The move fails if neither the connection nor criu makes progress for this long. */
 #define WORKER_STALL_MS 25000
-#define WORKER_FREEZE_MS 10000
-
-enum worker_frame {
-	WORKER_DUMP = 1, /* Dump */
-	WORKER_DECIDE,   /* Decide */
-	WORKER_RECV,     /* Recv */
-	WORKER_INHERIT,  /* Inherit */
-	WORKER_RESTORE,  /* Restore */
-	WORKER_EVENT,    /* Event, from the worker */
-	WORKER_COPY,     /* Dump, sent before WORKER_DUMP while the job still runs */
-	WORKER_WATCH,    /* Watch */
-	WORKER_PAUSED,   /* Paused */
-	WORKER_CONTINUE, /* Continue */
-};
 
 struct worker {
 	struct briefing *briefing;          /* for the libraries in criu and tar */

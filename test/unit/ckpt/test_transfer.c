@@ -8,7 +8,6 @@
 #include <xxhash.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/engine/engine.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
 #include "common/fd.h"
@@ -142,11 +141,11 @@ static void test_round_trip(void **state)
 static void test_grows_while_sent(void **state)
 {
 	struct pair p = make_pair(1u << 30);
-	uint8_t *big = calloc(1, ENGINE_STATE_MAX);
+	uint8_t *big = calloc(1, XFER_STATE_MAX);
 	size_t len;
 	int sent;
 
-	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, big, ENGINE_STATE_MAX), 0);
+	assert_int_equal(xfer_sender_blob(p.tx, XFER_STATE, big, XFER_STATE_MAX), 0);
 	assert_int_equal(xfer_sender_blob(p.tx, XFER_EXTRA, "x", 1), 0);
 	make_file(p.from, "pages-1.img", 1000, 0);
 	assert_int_equal(xfer_sender_scan(p.tx), 0);
@@ -163,7 +162,7 @@ static void test_grows_while_sent(void **state)
 	check_file(p.to, "pages-1.img", 1000 + 31 * 25600, 0);
 	check_file(p.to, "pages-2.img", 31 * 256, 0);
 	xfer_receiver_state(p.rx, &len);
-	assert_int_equal(len, ENGINE_STATE_MAX);
+	assert_int_equal(len, XFER_STATE_MAX);
 	free(big);
 	drop_pair(&p);
 }
