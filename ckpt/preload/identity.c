@@ -8,7 +8,6 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include <linux/capability.h>
 
 #include "ckpt/process/file_user.h"
 
@@ -17,14 +16,13 @@ static bool keeps_user, is_effective;
 /* Makes those permitted capabilities effective that are in @mask. */
 static int set_effective(uint64_t mask)
 {
-	struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
-	struct __user_cap_data_struct d[2];
+	struct capabilities c;
 
-	if (syscall(SYS_capget, &h, d) < 0)
+	if (capabilities_call(SYS_capget, &c) < 0)
 		return -1;
-	d[0].effective = d[0].permitted & (uint32_t)mask;
-	d[1].effective = d[1].permitted & (uint32_t)(mask >> 32);
-	return (int)syscall(SYS_capset, &h, d);
+	c.sets[0].effective = c.sets[0].permitted & (uint32_t)mask;
+	c.sets[1].effective = c.sets[1].permitted & (uint32_t)(mask >> 32);
+	return capabilities_call(SYS_capset, &c) < 0 ? -1 : 0;
 }
 
 /*

@@ -2,24 +2,10 @@
 /* See file_reader.h. Each change of the file-system uid from or to 0 resets some capabilities. */
 #include "ckpt/process/file_reader.h"
 
-#include <errno.h>
 #include <sys/fsuid.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include <linux/capability.h>
-
-struct capabilities {
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
-};
-
-/* @call is SYS_capget or SYS_capset. */
-static int capabilities_call(long call, struct capabilities *c)
-{
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-
-	return syscall(call, &header, c->sets) < 0 ? -errno : 0;
-}
 
 int file_reader_become(const struct file_user *user)
 {
