@@ -587,13 +587,3 @@ int late_pages_step(struct late_pages *l, size_t bytes)
 		given += (size_t)n * PAGE_SIZE;
 	}
 }
-
-int late_pages_finish(struct late_pages *l)
-{
-	int r;
-
-	do
-		r = late_pages_step(l, CHUNK * PAGE_SIZE);
-	while (r == 0);
-	return r < 0 ? r : 0;
-}

@@ -48,7 +48,5 @@ int late_pages_fd(const struct late_pages *l);
  * late_pages_free(), because faults keep blocking until it does.
  */
 int late_pages_step(struct late_pages *l, size_t bytes);
-/* Serves until no page is missing. Returns 0 or a negative errno. */
-int late_pages_finish(struct late_pages *l);
 
 #endif

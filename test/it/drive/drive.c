@@ -317,8 +317,14 @@ static void give_late(struct engine *en)
 	if (late_pages_new(&l, NULL, NULL) < 0 || engine_take_late(en, l) < 0)
 		fail_check("cannot take over the late pages");
 	late_pages_pid = fork();
-	if (late_pages_pid == 0)
-		_exit(late_pages_finish(l) < 0);
+	if (late_pages_pid == 0) {
+		int r;
+
+		do
+			r = late_pages_step(l, 1u << 20);
+		while (r == 0);
+		_exit(r < 0);
+	}
 	late_pages_free(l);
 }
 
