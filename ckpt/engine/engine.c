@@ -7,6 +7,7 @@
  */
 #include "ckpt/engine/engine.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -26,6 +27,7 @@
 #include "ckpt/state/named_sockets.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 
@@ -36,6 +38,37 @@
  */
 #define CRIU_GRACE_S 20
 #define FREE_GRACE_MS 3000
+
+/* ------------------------------------------------------------------ phases */
+
+#define BIT(n) (1u << (n))
+#define BEFORE_DUMP (BIT(PHASE_STARTED) | BIT(PHASE_COPYING))
+
+static const struct {
+	const char *name;
+	unsigned int roles, follows; /* bit masks */
+} phases[] = {
+	[PHASE_STARTED] = {"started", 0, 0},
+	[PHASE_COPYING] = {"copying", BIT(ENGINE_SOURCE), BIT(PHASE_STARTED)},
+	[PHASE_DUMPING] = {"dumping", BIT(ENGINE_SOURCE), BEFORE_DUMP},
+	[PHASE_DUMPED] = {"dumped", BIT(ENGINE_SOURCE), BIT(PHASE_DUMPING)},
+	[PHASE_COMMITTING] = {"committing", BIT(ENGINE_SOURCE), BIT(PHASE_DUMPED)},
+	[PHASE_ABORTING] = {"aborting", BIT(ENGINE_SOURCE), ~BIT(PHASE_COMMITTING)},
+	[PHASE_RECEIVING] = {"receiving", BIT(ENGINE_DESTINATION), BIT(PHASE_STARTED)},
+	[PHASE_RESTORING] = {"restoring", BIT(ENGINE_DESTINATION), BIT(PHASE_RECEIVING)},
+	[PHASE_ENDED] = {"ended", ~0u, ~0u},
+};
+
+void engine_enter(struct engine *en, enum engine_phase phase)
+{
+	if (en->phase == PHASE_ENDED)
+		return;
+	log_debug("The migration engine of process %d goes from %s to %s", (int)getpid(),
+		  phases[en->phase].name, phases[phase].name);
+	assert(phases[phase].roles & BIT(en->role));
+	assert(phases[phase].follows & BIT(en->phase));
+	en->phase = phase;
+}
 
 /* ------------------------------------------------------------------ start */
 
@@ -212,7 +245,7 @@ struct engine *engine_free(struct engine *en)
 	}
 	if (en->criu_pidfd >= 0)
 		reap_pidfd(en->criu_pidfd);
-	if (en->ghosts_len && !en->final_delivered)
+	if (en->ghosts_len && en->phase != PHASE_ENDED)
 		clean_up_restore(en);
 	msg_free(en->current_event);
 	msg_free(en->final_event);
@@ -383,6 +416,9 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 		en->final_event = m;
 		return 0;
 	}
+	/* The event may cross an abort. */
+	if (m->kind == ENGINE_DUMPED && en->phase == PHASE_DUMPING)
+		engine_enter(en, PHASE_DUMPED);
 	msg_free(en->current_event);
 	en->current_event = m;
 	unpack_event(ret, m);
@@ -415,7 +451,7 @@ int engine_next(struct engine *en, struct engine_event *ret)
 {
 	int r;
 
-	if (en->final_delivered)
+	if (en->phase == PHASE_ENDED)
 		return 0;
 	if (en->chan) {
 		r = next_frame(en, ret);
@@ -426,7 +462,7 @@ int engine_next(struct engine *en, struct engine_event *ret)
 	}
 	if (!reap_all(en))
 		return 0;
-	en->final_delivered = true;
+	engine_enter(en, PHASE_ENDED);
 	memset(ret, 0, sizeof(*ret));
 	if (en->final_event) {
 		unpack_event(ret, en->final_event);

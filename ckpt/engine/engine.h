@@ -20,6 +20,9 @@
  *	                                                     engine_take_late()
  *	finish    engine_decide() → FINISHED                 the caller: thaws or kills the cgroup
  *
+ * The engine asserts that the calls come in this order, and writes each change of phase to the
+ * caller's log at level debug. An abort may come at any time before a commit.
+ *
  * The worker never decides, and may be killed at any time (DIED). Whether a copy runs depends only
  * on whether its cgroup is frozen.
  */

@@ -91,6 +91,7 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	m.has_urgent = m.urgent = d->urgent;
 	m.bandwidth = d->bandwidth_mbit;
 	m.downtime = d->downtime_ms;
+	engine_enter(en, PHASE_COPYING);
 	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store_fd : -1);
 }
 
@@ -139,6 +140,7 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->waits)
 		m.waits = waits = waits_to_message(d->waits, &m.n_waits);
+	engine_enter(en, PHASE_DUMPING);
 	return engine_command(en, WORKER_DUMP, &m.base, -1);
 }
 
@@ -148,6 +150,7 @@ int engine_decide(struct engine *en, bool commit)
 
 	m.has_commit = true;
 	m.commit = commit;
+	engine_enter(en, commit ? PHASE_COMMITTING : PHASE_ABORTING);
 	return engine_command(en, WORKER_DECIDE, &m.base, -1);
 }
 
@@ -157,6 +160,7 @@ void engine_give_up(struct engine *en, const char *why)
 
 	m.has_commit = true;
 	m.text = as_proto_string(why);
+	engine_enter(en, PHASE_ABORTING);
 	if (engine_command(en, WORKER_DECIDE, &m.base, -1) == 0 &&
 	    chan_flush(en->chan, GIVE_UP_MS) == 0)
 		engine_wait_worker(en, GIVE_UP_MS);
@@ -197,6 +201,9 @@ int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct en
 	m.key = as_binary_data(key, ENGINE_KEY_SIZE);
 	if (view && view_to_message(view, &restore) == 0)
 		m.view = &restore.m;
+	/* A peer can make a second connection, which the worker refuses. */
+	if (en->phase == PHASE_STARTED)
+		engine_enter(en, PHASE_RECEIVING);
 	return engine_command(en, WORKER_RECV, &m.base, fd);
 }
 
@@ -216,6 +223,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 
 	if (err < 0 || r->inherit_count > ENGINE_INHERIT_MAX)
 		return -E2BIG;
+	engine_enter(en, PHASE_RESTORING);
 	en->restore = *r;
 	for (size_t i = 0; err == 0 && i < r->inherit_count; i++)
 		err = send_inherit(en, &r->inherit[i]);

@@ -6,6 +6,7 @@
  * processes.
  */
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <math.h>
 #include <poll.h>
@@ -243,6 +244,7 @@ int source_send(struct source *s)
 		return err_sys(&s->err, r, "The image connection to %s broke", s->cmd->address);
 	s->net_events = (short)(POLLIN | (xfer_sender_wants_write(s->sender) ? POLLOUT : 0));
 	if (r > 0) {
+		assert(s->phase == SOURCE_SENDING && s->dumped);
 		s->phase = SOURCE_CONFIRMING;
 		steps_add(&s->w->steps, "sent");
 	}
@@ -273,6 +275,7 @@ static int on_confirmed(struct source *s)
 		r = check_deleted_files(s);
 	if (r < 0)
 		return r;
+	assert(s->dumped); /* the vote promises that the job stays frozen */
 	s->phase = SOURCE_AWAITS_DECISION;
 	steps_add(&s->w->steps, "confirmed");
 	s->net_events = 0;

@@ -51,6 +51,7 @@ unit_tests = {
   'ckpt_checkpoint': [[], [dep_ckpt_worker]],
   'ckpt_cpu_features': [[], [dep_ckpt]],
   'ckpt_criu': [[], [dep_ckpt_worker]],
+  'ckpt_engine': [[], [dep_ckpt]],
   'ckpt_inotify_queue': [[], [dep_ckpt_worker]],
   'ckpt_image_fix': [[], [dep_ckpt_worker]],
   'ckpt_inject': [[], [dep_ckpt_worker]],
