@@ -27,6 +27,7 @@ fuzz_targets = {
   'resolver': [[], [dep_common]],
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
+  'unread_input': [[], [dep_ckpt]],
   'xfer': [[], [dep_ckpt_worker]],
 }
 
