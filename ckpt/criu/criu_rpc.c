@@ -21,7 +21,7 @@
 
 #include "ckpt/criu/briefing.h"
 #include "ckpt/criu/criu_usable.h"
-#include "ckpt/memory/hidden_pages.h"
+#include "ckpt/criu/hidden_pages.h"
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
 #include "common/clock.h"

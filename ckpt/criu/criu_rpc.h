@@ -25,7 +25,7 @@ struct criu_spawn {
 	const int *keep_fds; /* descriptors that criu inherits under the same numbers */
 	size_t keep_fd_count;
 	bool die_with_parent; /* SIGKILL when the calling thread ends */
-	int hidden_fd; /* a dump: the pages not to save (ckpt/memory/hidden_pages.h); else 0 */
+	int hidden_fd;        /* a dump: the pages not to save (ckpt/criu/hidden_pages.h); else 0 */
 	const struct briefing *briefing; /* NULL for a criu that only answers questions */
 };
 

@@ -35,7 +35,7 @@ struct ghost_files *ghost_files_free(struct ghost_files *g);
 /*
  * Returns the temporary paths that criu will use, as the job sees them, each NUL-terminated;
  * *ret_len is 0 if there are none. A killed criu leaves these files behind
- * (ckpt/engine/leftover_files.h).
+ * (ckpt/criu/leftover_files.h).
  */
 const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len);
 /* Returns a sentence for the user if a copy has got another name or owner, or NULL. */

@@ -14,7 +14,6 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "ckpt/state/dev_shm.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -15,6 +15,9 @@
 
 #define IMAGE_NAME_MAX 48
 #define IMAGES_LOG "criu.log"
+/* The contents of /dev/shm (ckpt/state/dev_shm.h) travel among criu's images. */
+#define SHM_IMAGE "shm.tar"
+#define SHM_LINKS_IMAGE "shm-links.tar"
 
 /*
  * Creates the directory. Returns a descriptor for the *at() calls, or a negative errno. @size is

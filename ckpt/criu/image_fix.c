@@ -19,7 +19,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/inject.h"
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"

@@ -21,8 +21,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/engine/engine_priv.h"
-#include "ckpt/engine/leftover_files.h"
 #include "ckpt/process/program_paths.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/cleanup.h"

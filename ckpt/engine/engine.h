@@ -35,7 +35,7 @@
 #include <sys/types.h>
 
 #include "ckpt/process/file_user.h"
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"
 #include "common/err.h"

@@ -9,7 +9,7 @@
 #ifndef MOSIX_CKPT_ENGINE_WRITE_WATCH_H
 #define MOSIX_CKPT_ENGINE_WRITE_WATCH_H
 
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 
 struct engine;
 

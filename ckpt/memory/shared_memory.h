@@ -8,8 +8,8 @@
 #ifndef MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
 #define MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
 
-#include "ckpt/memory/hidden_pages.h"
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/preload/hidden_file.h"
 #include "common/system/proc_maps.h"
 
 struct shared_area {

@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/interrupted_calls.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"

@@ -11,7 +11,7 @@
 #include <sys/fsuid.h>
 #include <unistd.h>
 
-#include "ckpt/engine/leftover_files.h"
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/process/file_reader.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

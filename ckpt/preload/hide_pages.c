@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Preloaded into criu and tar when they save a job. When they ask which pages a process or a file
- * has, this library hides the pages that the destination already has (ckpt/memory/hidden_pages.h).
+ * has, this library hides the pages that the destination already has (ckpt/criu/hidden_pages.h).
  * A program that asks in another way saves those pages too, which only costs time. The library also
  * keeps criu from writing into a process until the worker has finished reading the job's memory.
  */
@@ -23,7 +23,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/memory/hidden_pages.h"
+#include "ckpt/preload/hidden_file.h"
 #include "ckpt/process/pagemap.h"
 
 #define NAME_SIZE 256

@@ -19,8 +19,9 @@
 #include <unistd.h>
 
 #include "ckpt/criu/briefing.h"
-#include "ckpt/engine/leftover_files.h"
-#include "ckpt/memory/hidden_pages.h"
+#include "ckpt/criu/hidden_pages.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/leftover_files.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -11,16 +11,13 @@
 
 #include "common/err.h"
 
-#define SHM_IMAGE "shm.tar"
-#define SHM_LINKS_IMAGE "shm-links.tar"
-
 struct briefing;
 
 struct shm_job {
 	const char *dir; /* where the job's /dev/shm is mounted in the worker's namespace */
 	int images;
 	const struct briefing *briefing; /* gives tar the rights of the job's user */
-	int hidden_fd;      /* source: the pages to leave out (ckpt/memory/hidden_pages.h) */
+	int hidden_fd;      /* source: the pages to leave out (ckpt/criu/hidden_pages.h) */
 	const char *cgroup; /* destination: the job's, so that the files count as its memory */
 };
 

@@ -19,8 +19,8 @@
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/interrupted_calls.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/worker.pb-c.h"

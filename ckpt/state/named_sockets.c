@@ -24,7 +24,7 @@
 #include <unistd.h>
 #include <linux/sockios.h>
 
-#include "ckpt/engine/leftover_files.h"
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"

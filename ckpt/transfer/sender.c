@@ -16,7 +16,6 @@
 #include <xxhash.h>
 
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/state/dev_shm.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
 #include "common/cleanup.h"

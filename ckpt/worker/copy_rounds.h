@@ -6,7 +6,7 @@
 #ifndef MOSIX_CKPT_WORKER_COPY_ROUNDS_H
 #define MOSIX_CKPT_WORKER_COPY_ROUNDS_H
 
-#include "ckpt/memory/hidden_pages.h"
+#include "ckpt/criu/hidden_pages.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/memory/shared_memory.h"

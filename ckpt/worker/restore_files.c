@@ -10,7 +10,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
-#include "ckpt/engine/leftover_files.h"
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/former_init.h"

@@ -18,7 +18,7 @@
 #include "ckpt/checkpoint/rights.h"
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"
-#include "ckpt/engine/leftover_files.h"
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/movable/amx.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"

@@ -103,7 +103,7 @@ int source_watch(struct source *s, const struct chan_frame *f);
 int copier_new(struct copier **ret);
 struct copier *copier_free(struct copier *c);
 /*
- * Returns the file that lists the pages criu must skip (ckpt/memory/hidden_pages.h).
+ * Returns the file that lists the pages criu must skip (ckpt/criu/hidden_pages.h).
  * source_copy_last() fills it.
  */
 int copier_hidden_fd(const struct copier *c);

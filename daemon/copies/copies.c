@@ -14,7 +14,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"

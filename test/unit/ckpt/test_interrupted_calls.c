@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/system/proc.h"
 #include "test/unit/harness.h"

@@ -3,7 +3,7 @@
  * Collects the ranges that criu and tar must skip, and writes them to a memfd. Runs in the
  * source's worker; see hidden_pages.h.
  */
-#include "ckpt/memory/hidden_pages.h"
+#include "ckpt/criu/hidden_pages.h"
 
 #include <errno.h>
 #include <fcntl.h>

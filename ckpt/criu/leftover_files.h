@@ -5,8 +5,8 @@
  * creates links, a restore creates ghost files (ckpt/criu/ghost_files.h). The job's user
  * removes them, not root.
  */
-#ifndef MOSIX_CKPT_ENGINE_LEFTOVER_FILES_H
-#define MOSIX_CKPT_ENGINE_LEFTOVER_FILES_H
+#ifndef MOSIX_CKPT_CRIU_LEFTOVER_FILES_H
+#define MOSIX_CKPT_CRIU_LEFTOVER_FILES_H
 
 #include <stddef.h>
 #include <sys/types.h>

@@ -7,8 +7,8 @@
  *
  * Only the scheduler knows how long a thread has already waited, and only before the freeze.
  */
-#ifndef MOSIX_CKPT_STATE_INTERRUPTED_CALLS_H
-#define MOSIX_CKPT_STATE_INTERRUPTED_CALLS_H
+#ifndef MOSIX_CKPT_PROCESS_INTERRUPTED_CALLS_H
+#define MOSIX_CKPT_PROCESS_INTERRUPTED_CALLS_H
 
 #include <stdbool.h>
 #include <stddef.h>

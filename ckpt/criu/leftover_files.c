@@ -3,7 +3,7 @@
  * Removes criu's temporary files (see leftover_files.h): ghost files by name, and links by
  * comparing inodes.
  */
-#include "ckpt/engine/leftover_files.h"
+#include "ckpt/criu/leftover_files.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
  * /proc/TID/syscall and /proc/TID/sched, and restarts calls and shortens their timeouts with
  * ptrace. See interrupted_calls.h.
  */
-#include "ckpt/state/interrupted_calls.h"
+#include "ckpt/process/interrupted_calls.h"
 
 #include <elf.h>
 #include <errno.h>
