@@ -206,14 +206,12 @@ static void wait_pidfd(int pidfd, int timeout_ms)
 
 static void remove_ghosts(const struct engine *en)
 {
-	struct job_tree_mount m[ENGINE_MOUNTS_MAX + 1] = {{"/", en->restore.root}};
-	size_t n = en->restore.mount_count;
+	const struct engine_restore *r = &en->restore;
+	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
 
-	for (size_t i = 0; i < n; i++) {
-		m[i + 1].mountpoint = en->restore.mounts[i].mountpoint;
-		m[i + 1].source = en->restore.mounts[i].source;
-	}
-	leftover_remove(en->ghosts, en->ghosts_len, &(struct job_tree){m, n + 1, en->restore.user});
+	engine_mounts_to_message(r->mounts, r->mount_count, mounts, list);
+	leftover_remove(en->ghosts, en->ghosts_len,
+			&(struct job_tree){r->root, list, r->mount_count, r->user});
 }
 
 /* Cleans up after a restore that has lost its worker: kills the job, removes the ghost files. */

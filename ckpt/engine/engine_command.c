@@ -19,7 +19,7 @@ static char *as_proto_string(const char *s)
 	return (char *)(uintptr_t)s;
 }
 
-static void mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mount *to,
+void engine_mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mount *to,
 			      Worker__Mount **list)
 {
 	for (size_t i = 0; i < n; i++) {
@@ -63,7 +63,7 @@ static void dump_to_message(const struct engine_dump *d, Worker__Dump *ret, Work
 			    Worker__Mount **list)
 {
 	worker__dump__init(ret);
-	mounts_to_message(d->mounts, d->mount_count, mounts, list);
+	engine_mounts_to_message(d->mounts, d->mount_count, mounts, list);
 	ret->mounts = list;
 	ret->n_mounts = d->mount_count;
 	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
@@ -179,7 +179,7 @@ static int view_to_message(const struct engine_restore *r, struct restore_messag
 	if (r->mount_count > ENGINE_MOUNTS_MAX)
 		return -E2BIG;
 	worker__restore__init(m);
-	mounts_to_message(r->mounts, r->mount_count, ret->mounts, ret->list);
+	engine_mounts_to_message(r->mounts, r->mount_count, ret->mounts, ret->list);
 	m->root = as_proto_string(r->root);
 	m->mounts = ret->list;
 	m->n_mounts = r->mount_count;

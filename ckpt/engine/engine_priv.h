@@ -47,4 +47,10 @@ int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMes
 /* Waits until the worker has exited, for at most @timeout_ms. */
 void engine_wait_worker(const struct engine *en, int timeout_ms);
 
+/* engine_command.c */
+
+/* Fills in @n messages at @to, which borrow the strings of @m, and points @list at them. */
+void engine_mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mount *to,
+			      Worker__Mount **list);
+
 #endif

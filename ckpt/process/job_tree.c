@@ -11,21 +11,18 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 
-/* Returns the mount that holds the directory of @path, and in *ret_len the length of its point. */
-static const struct job_tree_mount *find_mount(const struct job_tree *tree, const char *path,
-					       size_t *ret_len)
+const Worker__Mount *job_tree_mount_of(Worker__Mount *const *mounts, size_t count, const char *path)
 {
-	const struct job_tree_mount *best = NULL;
+	const Worker__Mount *best = NULL;
 
-	for (size_t i = 0; i < tree->mount_count; i++) {
-		const char *point = tree->mounts[i].mountpoint;
-		const size_t len = strcmp(point, "/") == 0 ? 0 : strlen(point);
+	for (size_t i = 0; i < count; i++) {
+		const char *point = mounts[i]->mountpoint;
 
-		if (strncmp(path, point, len) != 0 || path[len] != '/' || (best && len <= *ret_len))
-			continue;
-		best = &tree->mounts[i];
-		*ret_len = len;
+		if (path_is_within(path, point) &&
+		    (!best || strlen(point) >= strlen(best->mountpoint)))
+			best = mounts[i];
 	}
 	return best;
 }
@@ -46,20 +43,26 @@ static int open_nearest(int top, char *path)
 int job_tree_at(const struct job_tree *tree, const char *path, int (*fn)(int dir, const char *name))
 {
 	_cleanup_fd_ int top = -1, dir = -1;
+	const char *last = strrchr(path, '/');
+	const Worker__Mount *m;
 	char rest[PATH_MAX];
-	size_t len = 0;
-	const struct job_tree_mount *m = find_mount(tree, path, &len);
 	int r, back;
 
-	if (!m || (size_t)snprintf(rest, sizeof(rest), ".%s", path + len) >= sizeof(rest))
+	if (path[0] != '/' || !tree->root)
 		return -ENOENT;
-	top = open(m->source, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	snprintf(rest, sizeof(rest), "%.*s", (int)(last - path), path);
+	m = job_tree_mount_of(tree->mounts, tree->mount_count, rest);
+	if (m)
+		path += strlen(m->mountpoint);
+	if ((size_t)snprintf(rest, sizeof(rest), ".%s", path) >= sizeof(rest))
+		return -ENOENT;
+	top = open(m ? m->source : tree->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (top < 0)
 		return -errno;
 	r = file_user_become(&tree->user);
 	if (r == 0) {
 		dir = open_nearest(top, rest);
-		r = dir < 0 ? dir : fn(dir, strrchr(path, '/') + 1);
+		r = dir < 0 ? dir : fn(dir, last + 1);
 	}
 	back = file_user_become_root();
 	return back < 0 ? back : r;

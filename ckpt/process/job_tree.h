@@ -9,17 +9,18 @@
 #include <stddef.h>
 
 #include "ckpt/process/file_user.h"
-
-struct job_tree_mount {
-	const char *mountpoint; /* in the job */
-	const char *source;     /* its path in the caller's mount namespace */
-};
+#include "ckpt/worker.pb-c.h"
 
 struct job_tree {
-	const struct job_tree_mount *mounts; /* including "/" */
+	const char *root; /* the job's "/", as a path in the caller's mount namespace */
+	Worker__Mount *const *mounts;
 	size_t mount_count;
 	struct file_user user;
 };
+
+/* Returns the mount on which the job's @path lies, or NULL for the job's "/". */
+const Worker__Mount *job_tree_mount_of(Worker__Mount *const *mounts, size_t count,
+				       const char *path);
 
 /*
  * Calls @fn as the user, with the directory of @path and the last part of @path. If the directory

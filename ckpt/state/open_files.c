@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ckpt/process/job_tree.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
 #include "ckpt/state/former_init.h"
@@ -20,26 +21,9 @@
 
 /* ------------------------------------------------------------------ mounts */
 
-const Worker__Mount *open_files_mount(const struct open_files_job *job, const char *name)
-{
-	const Worker__Mount *mount = NULL;
-	size_t best = 0;
-
-	for (size_t i = 0; i < job->mount_count; i++) {
-		const char *point = job->mounts[i]->mountpoint;
-		size_t len = strlen(point);
-
-		if (len < best || strncmp(name, point, len) != 0 || (name[len] && name[len] != '/'))
-			continue;
-		best = len;
-		mount = job->mounts[i];
-	}
-	return mount;
-}
-
 bool open_files_covers(const struct open_files_job *job, const char *name)
 {
-	const Worker__Mount *mount = open_files_mount(job, name);
+	const Worker__Mount *mount = job_tree_mount_of(job->mounts, job->mount_count, name);
 
 	return !mount || mount->of_home;
 }

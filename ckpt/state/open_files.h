@@ -46,8 +46,6 @@ int open_files_brief(const struct open_files_job *job, const Worker__Extra *extr
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
 		       const struct ghost_files *ghosts, struct err *e);
 
-/* Returns the mount on which the path @name in the job lies, or NULL for "/". */
-const Worker__Mount *open_files_mount(const struct open_files_job *job, const char *name);
 /*
  * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.
  */

@@ -9,6 +9,7 @@
 #include <linux/openat2.h>
 
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/process/job_tree.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -121,8 +122,7 @@ Worker__MappedFiles *mapped_files_list(const struct open_files_job *job)
 /* Returns the mount on which @name lies, opened as root, and the rest of the name. */
 static int open_mount(const Worker__Restore *view, const char *name, const char **ret_rest)
 {
-	const struct open_files_job job = {.mounts = view->mounts, .mount_count = view->n_mounts};
-	const Worker__Mount *m = open_files_mount(&job, name);
+	const Worker__Mount *m = job_tree_mount_of(view->mounts, view->n_mounts, name);
 
 	*ret_rest = name + (m ? strlen(m->mountpoint) : 0);
 	return m && !m->of_home ? -1 : open(m ? m->source : view->root, O_PATH | O_CLOEXEC);

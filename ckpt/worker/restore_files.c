@@ -17,21 +17,9 @@
 #include "ckpt/state/open_files.h"
 #include "ckpt/worker/destination.h"
 
-struct tree {
-	struct job_tree tree;
-	struct job_tree_mount mounts[ENGINE_MOUNTS_MAX + 1];
-};
-
-static void find_tree(const struct destination *d, struct tree *ret)
+static struct job_tree tree_of(const struct destination *d)
 {
-	const Worker__Restore *c = d->cmd;
-	size_t n = 1;
-
-	ret->mounts[0] = (struct job_tree_mount){"/", c->root};
-	for (size_t i = 0; i < c->n_mounts && n <= ENGINE_MOUNTS_MAX; i++)
-		ret->mounts[n++] =
-			(struct job_tree_mount){c->mounts[i]->mountpoint, c->mounts[i]->source};
-	ret->tree = (struct job_tree){ret->mounts, n, d->user};
+	return (struct job_tree){d->cmd->root, d->cmd->mounts, d->cmd->n_mounts, d->user};
 }
 
 static struct open_files_job job_of(const struct destination *d)
@@ -73,17 +61,16 @@ static int unpack_shm(struct destination *d)
 
 static int prepare_ghosts(struct destination *d)
 {
+	const struct job_tree tree = tree_of(d);
 	const char *paths;
-	struct tree t;
 	size_t len;
 	int r;
 
-	find_tree(d, &t);
-	r = ghost_files_prepare(&d->ghosts, d->images_fd, &t.tree, &d->err);
+	r = ghost_files_prepare(&d->ghosts, d->images_fd, &tree, &d->err);
 	paths = ghost_files_paths(d->ghosts, &len);
 	if (r < 0 || !len)
 		return r;
-	leftover_remove(paths, len, &t.tree); /* from an earlier attempt */
+	leftover_remove(paths, len, &tree); /* from an earlier attempt */
 	return worker_tell_ghosts(d->w, paths, len);
 }
 
@@ -118,11 +105,9 @@ static int edit_mounts(void *arg, const char *name)
 
 static int use_former_init(struct destination *d)
 {
-	struct tree t;
-	int r;
+	const struct job_tree tree = tree_of(d);
+	const int r = former_init_use(d->images_fd, &tree);
 
-	find_tree(d, &t);
-	r = former_init_use(d->images_fd, &t.tree);
 	return r < 0 ? err_sys(&d->err, r, "cannot look for the checkpoint's mosix-init") : 0;
 }
 
@@ -151,8 +136,7 @@ void destination_remove_leftovers(struct destination *d)
 {
 	size_t len;
 	const char *paths = ghost_files_paths(d->ghosts, &len);
-	struct tree t;
+	const struct job_tree tree = tree_of(d);
 
-	find_tree(d, &t);
-	leftover_remove(paths, len, &t.tree);
+	leftover_remove(paths, len, &tree);
 }
