@@ -17,6 +17,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/seal.h"
+#include "common/pack.h"
 
 #define COMPRESS_MIN 256u /* bytes; also keeps END at a fixed size */
 
@@ -35,8 +36,7 @@ static struct nonce nonce_at(uint64_t offset)
 {
 	struct nonce n = {{0}};
 
-	offset = htole64(offset);
-	memcpy(n.bytes, &offset, sizeof(offset));
+	le_put(n.bytes, offset, sizeof(offset));
 	return n;
 }
 
@@ -184,7 +184,7 @@ static int read_end(struct checkpoint_file *f, struct err *e)
 		return r;
 	if (end.kind != RECORD_END || end.len != sizeof(f->sums_offset))
 		return checkpoint_damaged(f->name, e);
-	f->sums_offset = xfer_get64(end.body);
+	f->sums_offset = le_get64(end.body);
 	return 0;
 }
 

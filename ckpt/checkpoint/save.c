@@ -18,6 +18,7 @@
 #include "ckpt/transfer/page_batch.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/pack.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -136,7 +137,7 @@ static int write_batch(struct saver *s)
 
 static int save_pages(struct saver *s, const uint8_t *body, size_t len)
 {
-	const uint64_t start = xfer_get64(body), process = xfer_get64(body + 8);
+	const uint64_t start = le_get64(body), process = le_get64(body + 8);
 	struct page_sums *sums = get_process_sums(s, process);
 	int r = 0;
 

@@ -20,6 +20,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/number.h"
 
 #define SUFFIX_MAX 48 /* most bytes that a suffix adds to NAME */
 #define RANDOM_DIGITS 8
@@ -70,7 +71,7 @@ static struct series_name member_name(const struct series *s, uint64_t number)
 static uint64_t member_number(const struct series *s, const char *name)
 {
 	const char *dot = strrchr(name, '.');
-	const uint64_t number = dot ? strtoull(dot + 1, NULL, 10) : 0;
+	const uint64_t number = dot ? number_after(dot, ".", 10) : 0;
 
 	return number < INT64_MAX && strcmp(member_name(s, number).s, name) == 0 ? number : 0;
 }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/number.h"
 
 #define LINE_MAX_LEN 300
 
@@ -145,7 +146,7 @@ void criu_log_translate_pids(struct err *e, pid_t (*inner)(void *arg, pid_t pid)
 
 	while (*p && n + 1 < sizeof(e->text)) {
 		size_t digits = strspn(p, "0123456789");
-		pid_t pid = digits && digits < 9 ? inner(arg, (pid_t)strtol(p, NULL, 10)) : 0;
+		pid_t pid = digits && digits < 9 ? inner(arg, (pid_t)number_after(p, "", 10)) : 0;
 		size_t len = digits ? digits : 1;
 
 		if (pid > 0)

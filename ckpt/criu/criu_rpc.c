@@ -12,7 +12,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -26,7 +25,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 
 #define KERNEL_FEATURES_CACHE "/run/criu.kdat"
 #define DUMP_LIBRARY "mosix-criu-dump.so"
@@ -78,22 +77,13 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 	return e->list;
 }
 
-static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
+static void exec_criu(const struct criu_spawn *s, int sk)
 {
 	char arg[16];
 	char *argv[] = {(char *)"criu", (char *)"--no-default-config", (char *)"swrk", arg, NULL};
 	struct environment env;
-	sigset_t none;
 	int null;
 
-	if (s->die_with_parent) {
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		if (getppid() != parent)
-			_exit(127);
-	}
-	setsid();
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	for (size_t i = 0; i < s->keep_fd_count; i++)
 		fd_set_cloexec(s->keep_fds[i], false);
 	fd_set_cloexec(sk, false);
@@ -101,7 +91,7 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	for (int i = 0; null >= 0 && i < 3; i++)
 		dup2(null, i);
 	if (chdir("/") < 0)
-		_exit(127);
+		_exit(CHILD_FAILED);
 	/*
 	 * Reset oom_score_adj: the job's processes inherit it, and criu restores only values other
 	 * than 0.
@@ -111,13 +101,16 @@ static void exec_criu(const struct criu_spawn *s, int sk, pid_t parent)
 	snprintf(arg, sizeof(arg), "%d", sk);
 	for (size_t i = 0; i < CRIU_PATH_COUNT; i++)
 		execve(criu_paths[i], argv, build_environment(&env, s));
-	_exit(127);
+	_exit(CHILD_FAILED);
 }
 
 int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e)
 {
 	_cleanup_fd_ int mine = -1, theirs = -1;
-	pid_t parent = getpid();
+	const struct child_setup setup = {.cgroup = s->cgroup,
+					  .dies_with_parent = s->die_with_parent,
+					  .own_session = true,
+					  .unblock_signals = true};
 	struct criu *c;
 	int sk[2];
 	pid_t pid;
@@ -133,9 +126,9 @@ int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e)
 	mine = sk[0];
 	theirs = sk[1];
 	setsockopt(mine, SOL_SOCKET, SO_SNDBUFFORCE, &(int){MESSAGE_MAX}, sizeof(int));
-	pid = cgroup_fork(s->cgroup, 0, &c->pidfd);
+	pid = child_fork(&setup, &c->pidfd);
 	if (pid == 0)
-		exec_criu(s, theirs, parent);
+		exec_criu(s, theirs);
 	if (pid < 0) {
 		free(c);
 		return err_sys(e, pid, "Cannot start criu");

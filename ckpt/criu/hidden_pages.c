@@ -24,10 +24,7 @@ int hidden_init(struct hidden_list *h)
 
 int hidden_add(struct hidden_list *h, struct hidden_owner owner, uint64_t start, uint64_t end)
 {
-	if (ARRAY_RESERVE(h->list, h->size, h->count + 1) < 0)
-		return -ENOMEM;
-	h->list[h->count++] = (struct hidden_range){owner, start, end};
-	return 0;
+	return ARRAY_APPEND(h->list, h->size, h->count, (struct hidden_range){owner, start, end});
 }
 
 int hidden_publish(struct hidden_list *h)

@@ -17,6 +17,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/cgroup_limits.h"
 
 /* The base names of criu's images. A name may continue with "-" and a number. */
@@ -121,16 +122,11 @@ uint64_t images_memory_budget(void)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t total = UINT64_MAX, free;
-	unsigned long long kib;
 	struct limits limits;
-	char *p;
 
 	if (file_read_at(AT_FDCWD, "/proc/meminfo", 64 << 10, &text, NULL) < 0)
 		return 0;
-	p = strstr(text, "MemAvailable:");
-	if (!p || sscanf(p, "MemAvailable: %llu", &kib) != 1)
-		return 0;
-	free = kib * 1024;
+	free = number_after(text, "MemAvailable:", 10) * 1024;
 	if (cgroup_limits_find(&limits, "") == 0)
 		cgroup_limits_memory(&limits, &total, &free);
 	return free / 10 * 9;

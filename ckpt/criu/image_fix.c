@@ -5,7 +5,6 @@
  */
 #include "ckpt/criu/image_fix.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -20,34 +19,11 @@
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/interrupted_calls.h"
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/pack.h"
 
 #define MODE_COMPAT 2u
-
-struct buffer {
-	uint8_t *data;
-	size_t len, size;
-};
-
-static int buffer_add(struct buffer *b, const void *data, size_t len)
-{
-	if (ARRAY_RESERVE(b->data, b->size, b->len + len) < 0)
-		return -ENOMEM;
-	memcpy(b->data + b->len, data, len);
-	b->len += len;
-	return 0;
-}
-
-static int buffer_add_entry(struct buffer *b, const void *data, size_t len)
-{
-	uint32_t size = htole32((uint32_t)len);
-	int r;
-
-	r = buffer_add(b, &size, sizeof(size));
-	return r < 0 ? r : buffer_add(b, data, len);
-}
 
 static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
 {
@@ -170,49 +146,52 @@ struct fix {
  * Appends the entry to @out, fixed if necessary. Returns 1 if it changed, 0, or a negative errno.
  */
 static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
-		     const uint8_t *entry, size_t len, struct buffer *out)
+		     const uint8_t *entry, size_t len, struct packer *out)
 {
 	_cleanup_free_ uint8_t *packed = NULL;
-	ProtobufCMessage *m;
-	size_t packed_len;
+	_cleanup_(msg_freep) ProtobufCMessage *m = NULL;
 	int r;
 
-	if (len > CHAN_FRAME_MAX)
-		return buffer_add_entry(out, entry, len); /* a core with a full signal queue */
+	if (len > CHAN_FRAME_MAX) {
+		pack_blob(out, entry, len); /* a core with a full signal queue */
+		return 0;
+	}
 	m = msg_unpack(d, entry, len);
 	if (!m)
 		return -EBADMSG;
 	r = fix->fn(m, fix->arg);
-	if (r <= 0) {
-		msg_free(m);
-		return r < 0 ? r : buffer_add_entry(out, entry, len);
-	}
-	r = msg_pack(m, &packed, &packed_len);
-	msg_free(m);
 	if (r == 0)
-		r = buffer_add_entry(out, packed, packed_len);
-	return r < 0 ? r : 1;
+		pack_blob(out, entry, len);
+	if (r <= 0)
+		return r;
+	r = msg_pack(m, &packed, &len);
+	if (r < 0)
+		return r;
+	pack_blob(out, packed, len);
+	return 1;
 }
 
 static int fix_entries(const ProtobufCMessageDescriptor *d, const struct fix *fix,
-		       const uint8_t *img, size_t len, struct buffer *out)
+		       const uint8_t *img, size_t len, struct packer *out)
 {
 	size_t pos = IMAGE_HEADER, size;
 	const uint8_t *entry;
-	int r, changed = 0;
+	int r = 0, changed = 0;
 
-	r = buffer_add(out, img, IMAGE_HEADER);
+	pack_raw(out, img, IMAGE_HEADER);
 	while (r >= 0 && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
 		r = fix_entry(d, fix, entry, size, out);
 		changed += r > 0;
 	}
-	return r < 0 ? r : changed;
+	if (r < 0)
+		return r;
+	return out->failed ? -ENOMEM : changed;
 }
 
 static int fix_image(uint32_t magic, const ProtobufCMessageDescriptor *d, const struct fix *fix,
 		     const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
 {
-	struct buffer out = {0};
+	struct packer out = {0};
 	int r;
 
 	if (len > IMAGE_FIX_MAX)
@@ -293,18 +272,20 @@ int image_files_content(const uint8_t *img, size_t len)
 int image_add_locks(const uint8_t *img, size_t len, const ProtobufCBinaryData *entries,
 		    size_t count, uint8_t **ret, size_t *ret_len)
 {
-	const uint32_t head[2] = {htole32(IMAGE_MAGIC_COMMON), htole32(IMAGE_MAGIC_FILE_LOCKS)};
-	struct buffer b = {0};
-	int r;
+	struct packer b = {0};
 
-	r = len ? image_check(img, len, IMAGE_MAGIC_FILE_LOCKS) : 0;
-	if (r == 0)
-		r = len ? buffer_add(&b, img, len) : buffer_add(&b, head, sizeof(head));
-	for (size_t i = 0; r == 0 && i < count; i++)
-		r = buffer_add_entry(&b, entries[i].data, entries[i].len);
-	if (r < 0) {
+	if (len && image_check(img, len, IMAGE_MAGIC_FILE_LOCKS) < 0)
+		return -EBADMSG;
+	pack_raw(&b, img, len);
+	if (!len) {
+		pack_u32(&b, IMAGE_MAGIC_COMMON);
+		pack_u32(&b, IMAGE_MAGIC_FILE_LOCKS);
+	}
+	for (size_t i = 0; i < count; i++)
+		pack_blob(&b, entries[i].data, entries[i].len);
+	if (b.failed) {
 		free(b.data);
-		return r;
+		return -ENOMEM;
 	}
 	*ret = b.data;
 	*ret_len = b.len;

@@ -27,11 +27,8 @@
 
 int leftover_open_root(pid_t init)
 {
-	char path[32];
-	int fd;
+	const int fd = open(proc_path(init, "root").s, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
-	fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	return fd < 0 ? -errno : fd;
 }
 
@@ -107,12 +104,9 @@ static void remove_links_to_file(pid_t pid, int files, const char *name, int roo
 
 static void remove_links_of_process(pid_t pid, const char *kind, int root)
 {
-	_cleanup_dir_ DIR *d = NULL;
+	_cleanup_dir_ DIR *d = opendir(proc_path(pid, "%s", kind).s);
 	struct dirent *e;
-	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, kind);
-	d = opendir(path);
 	while (d && (e = readdir(d)))
 		if (e->d_name[0] != '.')
 			remove_links_to_file(pid, dirfd(d), e->d_name, root);

@@ -30,6 +30,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/system/child.h"
 
 #define PROGRAM "mosix-ckpt"
 /*
@@ -82,18 +83,15 @@ static void exec_worker(const char *path, enum engine_role role, int fd, const c
 	char text[16];
 	char *argv[] = {(char *)(uintptr_t)PROGRAM, (char *)(uintptr_t)"source", text,
 			(char *)(uintptr_t)cgroup, NULL};
-	sigset_t none;
 
 	if (role == ENGINE_DESTINATION)
 		argv[1] = (char *)(uintptr_t)"destination";
 	else
 		argv[3] = NULL;
 	snprintf(text, sizeof(text), "%d", fd);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	fd_set_cloexec(fd, false);
 	execv(path, argv);
-	_exit(127);
+	_exit(CHILD_FAILED);
 }
 
 static int change_epoll(struct engine *en, int op, int fd, uint32_t events)
@@ -117,6 +115,7 @@ static void update_channel_events(struct engine *en)
 
 static int start_worker(struct engine *en, const char *cgroup, const char *worker_cgroup)
 {
+	const struct child_setup setup = {.cgroup = worker_cgroup, .unblock_signals = true};
 	struct stream *s;
 	char path[512];
 	int sk[2], r;
@@ -135,7 +134,7 @@ static int start_worker(struct engine *en, const char *cgroup, const char *worke
 		r = chan_new(&en->chan, s, CHAN_FRAME_MAX, WORKER_QUEUE_MAX);
 	if (r < 0)
 		return r;
-	en->pid = cgroup_fork(worker_cgroup, 0, &en->pidfd);
+	en->pid = child_fork(&setup, &en->pidfd);
 	if (en->pid == 0)
 		exec_worker(path, en->role, theirs, cgroup);
 	if (en->pid < 0) {

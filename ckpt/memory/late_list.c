@@ -10,18 +10,14 @@
 #include <string.h>
 
 #include "ckpt/memory/late_pages.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
 static int add_process(struct late_list *l, int uffd)
 {
-	struct late_process *p = reallocarray(l->list, l->count + 1, sizeof(*p));
-
-	if (!p)
-		return -ENOMEM;
-	l->list = p;
-	p[l->count++] = (struct late_process){uffd, -1, {0}};
-	return 0;
+	return ARRAY_APPEND(l->list, ARRAY_NO_CAPACITY, l->count,
+			    (struct late_process){uffd, -1, {0}});
 }
 
 int late_list_add_message(struct late_list *l, int fd, const uint8_t *data, size_t len)

@@ -24,6 +24,7 @@
 #include <unistd.h>
 #include <linux/userfaultfd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -444,7 +445,6 @@ static int remove_from_pieces(struct member *m, uint64_t start, uint64_t end,
 static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 {
 	_cleanup_free_ struct piece *moved = new_pieces(m->count);
-	struct piece *all;
 	size_t n = 0;
 	int r = moved ? remove_from_pieces(m, from, from + len, moved, &n) : -ENOMEM;
 
@@ -452,16 +452,14 @@ static int on_remap(struct member *m, uint64_t from, uint64_t to, uint64_t len)
 	on_remove(m, to, to + len);
 	if (r == 0)
 		r = remove_from_pieces(m, to, to + len, NULL, NULL);
-	all = r == 0 ? reallocarray(m->pieces, m->count + n + 1, sizeof(*all)) : NULL;
-	if (!all)
+	if (r < 0 || ARRAY_RESERVE(m->pieces, ARRAY_NO_CAPACITY, m->count + n + 1) < 0)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		moved[i].start = moved[i].start - from + to;
 		moved[i].end = moved[i].end - from + to;
-		all[m->count++] = moved[i];
+		m->pieces[m->count++] = moved[i];
 	}
-	qsort(all, m->count, sizeof(*all), by_address);
-	m->pieces = all;
+	qsort(m->pieces, m->count, sizeof(*m->pieces), by_address);
 	m->next_piece = 0;
 	m->next_address = 0;
 	return 0;

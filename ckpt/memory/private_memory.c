@@ -31,10 +31,7 @@
 
 static int ranges_append(struct ranges *r, uint64_t start, uint64_t end)
 {
-	if (ARRAY_RESERVE(r->list, r->size, r->count + 1) < 0)
-		return -ENOMEM;
-	r->list[r->count++] = (struct range){start, end};
-	return 0;
+	return ARRAY_APPEND(r->list, r->size, r->count, (struct range){start, end});
 }
 
 int ranges_add(struct ranges *r, uint64_t start, uint64_t end)
@@ -248,11 +245,10 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 {
 	_cleanup_file_ FILE *f = NULL;
 	struct range area = {0}, next;
-	char path[32], line[8192];
+	char line[8192];
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/smaps", (int)pid);
-	f = fopen(path, "re");
+	f = fopen(proc_path(pid, "smaps").s, "re");
 	if (!f)
 		return -errno;
 	while (r == 0 && fgets(line, sizeof(line), f)) {

@@ -15,6 +15,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 static int add_area(struct rseq_areas *p, pid_t number, const Image__Rseq *r)
@@ -31,7 +32,7 @@ static int add_area(struct rseq_areas *p, pid_t number, const Image__Rseq *r)
 
 int rseq_find(struct rseq_areas *p, const char *name, const uint8_t *img, size_t len)
 {
-	const pid_t number = (pid_t)strtol(name + sizeof("core-") - 1, NULL, 10);
+	const pid_t number = (pid_t)number_after(name, "core-", 10);
 	size_t pos = IMAGE_HEADER, size;
 	const uint8_t *entry;
 	int r = image_check(img, len, IMAGE_MAGIC_CORE);

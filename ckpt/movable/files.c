@@ -22,6 +22,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
@@ -140,11 +141,9 @@ static char *read_fdinfo(const struct scan_proc *p, int fd)
 /* The flag PIDFD_THREAD has the value of O_EXCL. */
 static void check_pidfd(struct scan *scan, const struct scan_proc *p, int fd)
 {
-	static const char key[] = "\nflags:";
 	_cleanup_free_ char *info = read_fdinfo(p, fd);
-	const char *flags = info ? strstr(info, key) : NULL;
 
-	if (flags && strtoul(flags + strlen(key), NULL, 8) & O_EXCL)
+	if (info && number_after(info, "\nflags:", 8) & O_EXCL)
 		scan_add_reason(scan, p,
 				"has a pidfd of a single thread (descriptor %d): this cannot move, "
 				"close it.",
@@ -247,22 +246,21 @@ static int check_file(struct scan *scan, const struct scan_proc *p, int fd, cons
 
 static int check_fd(struct scan *scan, const struct scan_proc *p, int fd)
 {
-	char path[64], name[LINK_MAX_LEN];
-	ssize_t n;
+	const struct proc_path path = proc_path(p->pid, "fd/%d", fd);
+	char name[LINK_MAX_LEN];
+	const ssize_t n = readlink(path.s, name, sizeof(name) - 1);
 
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)p->pid, fd);
-	n = readlink(path, name, sizeof(name) - 1);
 	if (n < 0)
 		return 0; /* closed meanwhile */
 	name[n] = '\0';
 	if (has_prefix(name, "socket:["))
-		return add_endpoint(&scan->sockets, p, fd, strtoull(name + 8, NULL, 10), path);
+		return add_endpoint(&scan->sockets, p, fd, number_after(name, "[", 10), path.s);
 	if (has_prefix(name, "pipe:["))
-		return add_endpoint(&scan->pipes, p, fd, strtoull(name + 6, NULL, 10), path);
+		return add_endpoint(&scan->pipes, p, fd, number_after(name, "[", 10), path.s);
 	if (has_prefix(name, "anon_inode:"))
 		check_anon_inode(scan, p, fd, name + strlen("anon_inode:"));
 	else if (*name == '/')
-		return check_file(scan, p, fd, path, name);
+		return check_file(scan, p, fd, path.s, name);
 	return 0;
 }
 

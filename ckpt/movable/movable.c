@@ -27,6 +27,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 
@@ -101,18 +102,13 @@ static void parse_comm(const char *status, char *ret, size_t size)
 static void parse_ns_pids(const char *status, unsigned int job_depth, struct scan_proc *ret)
 {
 	const char *p = status_field(status, "\nNSpid:");
-	char *end;
+	uint64_t pid;
 
-	for (ret->pid_ns_depth = 0; *p && *p != '\n'; p = end) {
-		long v = strtol(p, &end, 10);
-
-		if (end == p)
-			break;
+	ret->pid_ns_depth = 0;
+	for (p += strspn(p, " \t"); number_take(&p, 10, &pid); p += strspn(p, " \t")) {
 		ret->pid_ns_depth++;
 		if (!job_depth || ret->pid_ns_depth <= job_depth)
-			ret->inner_pid = (pid_t)v;
-		while (*end == '\t' || *end == ' ')
-			end++;
+			ret->inner_pid = (pid_t)pid;
 	}
 }
 
@@ -127,9 +123,9 @@ int scan_read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret)
 	ret->pid = ret->inner_pid = pid;
 	parse_comm(status, ret->comm, sizeof(ret->comm));
 	ret->state = *status_field(status, "\nState:\t");
-	ret->parent = (pid_t)strtol(status_field(status, "\nPPid:"), NULL, 10);
-	ret->tracer = (pid_t)strtol(status_field(status, "\nTracerPid:"), NULL, 10);
-	ret->threads = (unsigned int)strtoul(status_field(status, "\nThreads:"), NULL, 10);
+	ret->parent = (pid_t)number_after(status, "\nPPid:", 10);
+	ret->tracer = (pid_t)number_after(status, "\nTracerPid:", 10);
+	ret->threads = (unsigned int)number_after(status, "\nThreads:", 10);
 	parse_ns_pids(status, job_depth, ret);
 	return 0;
 }
@@ -162,18 +158,17 @@ static int check_links(struct scan *scan, const struct scan_proc *p)
 		{"root", "as its root directory"},
 		{"exe", "as its program"},
 	};
-	char path[64], name[256];
+	char name[256];
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(links); i++) {
-		ssize_t n;
+		const struct proc_path path = proc_path(p->pid, "%s", links[i].link);
+		const ssize_t n = readlink(path.s, name, sizeof(name) - 1);
 
-		snprintf(path, sizeof(path), "/proc/%d/%s", (int)p->pid, links[i].link);
-		n = readlink(path, name, sizeof(name) - 1);
 		if (n < 0)
 			return errno == ENOENT ? -ESRCH : -errno;
 		name[n] = '\0';
-		r = scan_path(scan, p, path, name, links[i].what);
+		r = scan_path(scan, p, path.s, name, links[i].what);
 	}
 	return r;
 }
@@ -187,7 +182,7 @@ static void check_personality(struct scan *scan, const struct scan_proc *p)
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(p->pid, "personality", &text) == 0 &&
-	    strtoul(text, NULL, 16) & ~(unsigned long)ADDR_NO_RANDOMIZE)
+	    number_after(text, "", 16) & ~(unsigned long)ADDR_NO_RANDOMIZE)
 		scan_add_reason(scan, p,
 				"runs under linux32 or setarch: start it without that command.");
 }
@@ -200,14 +195,14 @@ static void check_timers(struct scan *scan, const struct scan_proc *p)
 {
 	static const char key[] = "/tid.";
 	_cleanup_free_ char *text = NULL;
-	char path[64];
 
 	if (proc_read(p->pid, "timers", &text) < 0)
 		return;
 	for (const char *t = text; (t = strstr(t, key));) {
+		const int tid = (int)number_after(t, key, 10);
+
 		t += sizeof(key) - 1;
-		snprintf(path, sizeof(path), "/proc/%d/task/%ld", (int)p->pid, strtol(t, NULL, 10));
-		if (access(path, F_OK) < 0 && errno == ENOENT)
+		if (access(proc_path(p->pid, "task/%d", tid).s, F_OK) < 0 && errno == ENOENT)
 			scan_add_reason(
 				scan, p,
 				"has a timer that signals a thread which has ended: this cannot "
@@ -224,8 +219,7 @@ static int has_pending_trap(void *arg, pid_t pid, pid_t tid)
 	snprintf(name, sizeof(name), "task/%d/status", (int)tid);
 	if (proc_read(pid, name, &status) < 0)
 		return false;
-	pending = strtoull(status_field(status, "\nSigPnd:"), NULL, 16) |
-		  strtoull(status_field(status, "\nShdPnd:"), NULL, 16);
+	pending = number_after(status, "\nSigPnd:", 16) | number_after(status, "\nShdPnd:", 16);
 	return pending >> (SIGTRAP - 1) & 1;
 }
 

@@ -15,6 +15,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 /* All numbers are those of this node. */
@@ -39,23 +40,21 @@ static int add_member(struct family *f, pid_t pid, pid_t parent)
 
 	if (m.session < 0 || m.group < 0)
 		return 0; /* it has exited */
-	if (ARRAY_RESERVE(f->list, f->capacity, f->count + 1) < 0)
-		return -ENOMEM;
-	f->list[f->count++] = m;
-	return 0;
+	return ARRAY_APPEND(f->list, f->capacity, f->count, m);
 }
 
 static int add_children(void *arg, pid_t pid, pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
-	char name[48], *end;
-	long child;
+	char name[48];
+	uint64_t child;
 	int r = 0;
 
 	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
 	if (proc_read(pid, name, &text) < 0)
 		return 0;
-	for (const char *p = text; r == 0 && (child = strtol(p, &end, 10)) > 0; p = end)
+	for (const char *p = text; r == 0 && number_take(&p, 10, &child) && child;
+	     p += strspn(p, " "))
 		r = add_member(arg, (pid_t)child, pid);
 	return r;
 }

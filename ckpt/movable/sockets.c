@@ -15,10 +15,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <linux/tcp.h>
 #include <linux/unix_diag.h>
@@ -33,6 +32,7 @@
 #include "common/fd.h"
 #include "common/net/interface.h"
 #include "common/system/proc.h"
+#include "common/system/sock_diag.h"
 
 #define QUEUED_CLIENTS_MAX 4096
 #define NET_ADVICE ", or start the job with mosix-run --net."
@@ -226,84 +226,53 @@ static int diag_open(const struct scan *scan)
 {
 	_cleanup_fd_ int job = scan->own_network ? proc_open(scan->init.pid, "ns/net") : -1;
 	_cleanup_(netns_leave) int former = job < 0 ? job : netns_enter(job);
-	int fd;
 
-	if (scan->own_network && former < 0)
-		return former;
-	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	return fd < 0 ? -errno : fd;
+	return scan->own_network && former < 0 ? former : sock_diag_open(0);
 }
 
-static int diag_query(int nl, uint32_t ino, void *buf, size_t size)
+static void add_queued_clients(struct diag *d, const struct sock_diag_report *report)
 {
-	struct {
-		struct nlmsghdr h;
-		struct unix_diag_req r;
-	} q = {
-		.h = {.nlmsg_len = sizeof(q),
-		      .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-		      .nlmsg_flags = NLM_F_REQUEST},
-		.r = {.sdiag_family = AF_UNIX,
-		      .udiag_ino = ino,
-		      .udiag_states = ~0u,
-		      .udiag_show = UDIAG_SHOW_PEER | UDIAG_SHOW_ICONS,
-		      .udiag_cookie = {~0u, ~0u}},
-	};
-	ssize_t n;
+	size_t len = 0;
+	const void *clients = sock_diag_attribute(report, UNIX_DIAG_ICONS, 0, &len);
+	const size_t n = MIN(len / sizeof(uint32_t), QUEUED_CLIENTS_MAX);
 
-	if (send(nl, &q, sizeof(q), 0) < 0)
-		return -errno;
-	n = recv(nl, buf, size, 0);
-	return n < 0 ? -errno : (int)n;
-}
-
-static void add_queued_clients(struct diag *d, const struct rtattr *a)
-{
-	size_t n = RTA_PAYLOAD(a) / sizeof(uint32_t);
-
-	if (n > QUEUED_CLIENTS_MAX)
-		n = QUEUED_CLIENTS_MAX;
 	if (!n || ARRAY_RESERVE(d->clients, d->client_capacity, d->client_count + n) < 0)
 		return;
-	memcpy(d->clients + d->client_count, RTA_DATA(a), n * sizeof(*d->clients));
+	memcpy(d->clients + d->client_count, clients, n * sizeof(*d->clients));
 	d->client_count += n;
 }
 
+struct diag_answer {
+	struct diag *diag;
+	struct unix_state *state;
+	bool found;
+};
+
+static int take_report(void *arg, const struct sock_diag_report *report)
+{
+	const uint32_t *peer = sock_diag_attribute(report, UNIX_DIAG_PEER, sizeof(*peer), NULL);
+	const struct unix_diag_msg *m = report->head;
+	struct diag_answer *a = arg;
+
+	*a->state = (struct unix_state){m->udiag_state, peer ? *peer : 0};
+	a->found = true;
+	add_queued_clients(a->diag, report);
+	return 0;
+}
+
+/* Returns -ENOENT if the kernel reports no socket @ino. */
 static int diag_read(struct diag *d, uint32_t ino, struct unix_state *ret)
 {
-	_Alignas(struct nlmsghdr) char buf[32768];
-	struct nlmsghdr *h = (struct nlmsghdr *)buf;
-	struct unix_diag_msg *m;
-	const struct rtattr *a;
-	unsigned int left, step;
-	const char *p;
-	int n;
+	const struct unix_diag_req q = {.sdiag_family = AF_UNIX,
+					.udiag_ino = ino,
+					.udiag_states = ~0u,
+					.udiag_show = UDIAG_SHOW_PEER | UDIAG_SHOW_ICONS,
+					.udiag_cookie = {~0u, ~0u}};
+	struct diag_answer a = {d, ret, false};
+	const struct sock_diag_reader reader = {sizeof(struct unix_diag_msg), take_report, &a};
 
-	n = diag_query(d->fd, ino, buf, sizeof(buf));
-	if (n < 0)
-		return n;
-	if (!NLMSG_OK(h, (unsigned int)n) || h->nlmsg_type != SOCK_DIAG_BY_FAMILY ||
-	    h->nlmsg_len < NLMSG_LENGTH(sizeof(*m)))
-		return -ENOENT;
-	m = NLMSG_DATA(h);
-	ret->state = m->udiag_state;
-	ret->peer = 0;
-	left = h->nlmsg_len - (unsigned int)NLMSG_LENGTH(sizeof(*m));
-	p = (const char *)m + NLMSG_ALIGN(sizeof(*m));
-	while (left >= sizeof(*a)) {
-		a = (const struct rtattr *)p;
-		if (a->rta_len < sizeof(*a) || a->rta_len > left)
-			break;
-		if (a->rta_type == UNIX_DIAG_PEER && RTA_PAYLOAD(a) >= sizeof(ret->peer))
-			memcpy(&ret->peer, RTA_DATA(a), sizeof(ret->peer));
-		if (a->rta_type == UNIX_DIAG_ICONS)
-			add_queued_clients(d, a);
-		step = (unsigned int)RTA_ALIGN(a->rta_len);
-		step = step < left ? step : left;
-		p += step;
-		left -= step;
-	}
-	return 0;
+	(void)sock_diag_ask(d->fd, SOCK_DIAG_BY_FAMILY, 0, &q, sizeof(q), &reader);
+	return a.found ? 0 : -ENOENT;
 }
 
 static bool is_queued_at_own_listener(const struct diag *d, uint64_t ino)

@@ -32,6 +32,7 @@ static bool is_of_job(pid_t pid)
 	struct stat own, other;
 	char path[32];
 
+	/* The libraries in criu stay small, and do not link proc_path(). */
 	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)pid);
 	return stat("/proc/self/ns/pid", &own) < 0 || stat(path, &other) < 0 ||
 	       own.st_ino != other.st_ino;

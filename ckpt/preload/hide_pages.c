@@ -25,6 +25,7 @@
 
 #include "ckpt/preload/hidden_file.h"
 #include "ckpt/process/pagemap.h"
+#include "common/number.h"
 
 #define NAME_SIZE 256
 
@@ -71,7 +72,7 @@ void hide_pages_load(void)
 	load_list(true);
 }
 
-/* Writes the descriptor's path to @ret, truncated if necessary, or "". */
+/* Writes the descriptor's path to @ret, cut if necessary, or "". tar's library lacks fd_link(). */
 static void read_fd_path(int fd, char ret[NAME_SIZE])
 {
 	char link[32];
@@ -113,7 +114,7 @@ static bool find_process(int fd, struct hidden_owner *ret)
 	p = strstr(path, "/pagemap");
 	while (p && p > path && p[-1] >= '0' && p[-1] <= '9')
 		p--;
-	*ret = hidden_process(p ? atoi(p) : 0);
+	*ret = hidden_process(p ? (pid_t)number_after(p, "", 10) : 0);
 	return next_hidden(*ret, 0);
 }
 

@@ -19,6 +19,7 @@
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/user_paths.h"
+#include "common/fd.h"
 #include "common/word_list.h"
 
 /*
@@ -174,12 +175,10 @@ REPLACE(symlink, const char *target, const char *path)
 /* Only root may link a descriptor with AT_EMPTY_PATH. Users do the same through /proc. */
 REPLACE(linkat, int from_dir, const char *from, int dir, const char *path, int flags)
 {
-	char link[32];
-
 	if (*from || !(flags & AT_EMPTY_PATH))
 		return CALL(dir, NULL, SYS_linkat, from_dir, from, dir, path, flags);
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", from_dir);
-	return CALL(dir, NULL, SYS_linkat, AT_FDCWD, link, dir, path, AT_SYMLINK_FOLLOW);
+	return CALL(dir, NULL, SYS_linkat, AT_FDCWD, fd_link(from_dir).s, dir, path,
+		    AT_SYMLINK_FOLLOW);
 }
 
 REPLACE(rename, const char *from, const char *to)

@@ -29,6 +29,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
@@ -236,10 +237,8 @@ static int add_wait(struct measure *m, pid_t tid, uint64_t usec, uint64_t sleeps
 	r = proc_ns_pid(tid, &inner);
 	if (r < 0)
 		return r;
-	if (ARRAY_RESERVE(w->list, w->size, w->count + 1) < 0)
-		return -ENOMEM;
-	w->list[w->count++] = (struct call_wait){inner, total_wait(m, inner, usec), tid, sleeps};
-	return 0;
+	return ARRAY_APPEND(w->list, w->size, w->count,
+			    (struct call_wait){inner, total_wait(m, inner, usec), tid, sleeps});
 }
 
 static int measure_thread(void *arg, pid_t pid, pid_t tid)
@@ -375,13 +374,6 @@ static bool is_native(const struct user_regs_struct *r)
 	return r->cs == 0x33;
 }
 
-static uint64_t parse_signal_mask(const char *status, const char *name)
-{
-	const char *p = strstr(status, name);
-
-	return p ? strtoull(p + strlen(name), NULL, 16) : 0;
-}
-
 /* True if an unblocked signal is pending, in which case the program must see EINTR. */
 static bool has_pending_signal(pid_t tid)
 {
@@ -389,8 +381,8 @@ static bool has_pending_signal(pid_t tid)
 
 	if (proc_read(tid, "status", &text) < 0)
 		return true;
-	return (parse_signal_mask(text, "\nSigPnd:\t") | parse_signal_mask(text, "\nShdPnd:\t")) &
-	       ~parse_signal_mask(text, "\nSigBlk:\t");
+	return (number_after(text, "\nSigPnd:", 16) | number_after(text, "\nShdPnd:", 16)) &
+	       ~number_after(text, "\nSigBlk:", 16);
 }
 
 static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
@@ -444,10 +436,7 @@ struct change {
 
 static bool is_socket(pid_t pid, int fd)
 {
-	char path[48];
-
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)pid, fd);
-	return tasks_is_socket(AT_FDCWD, path);
+	return tasks_is_socket(AT_FDCWD, proc_path(pid, "fd/%d", fd).s);
 }
 
 /* True if the thread is between two kinds of stop, so that the kernel cannot report its call. */

@@ -18,6 +18,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
@@ -46,15 +47,13 @@ int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), 
 {
 	_cleanup_dir_ DIR *d = NULL;
 	struct dirent *e;
-	char path[32];
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
-	d = opendir(path);
+	d = opendir(proc_path(pid, "task").s);
 	if (!d)
 		return errno == ENOENT ? 0 : -errno;
 	while (r == 0 && (e = readdir(d))) {
-		pid_t tid = (pid_t)strtol(e->d_name, NULL, 10);
+		pid_t tid = (pid_t)number_parse(e->d_name, 1, INT_MAX);
 
 		if (tid > 0)
 			r = fn(arg, pid, tid);
@@ -136,11 +135,9 @@ int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int nu
 
 ino_t tasks_namespace(pid_t pid, const char *name)
 {
-	char path[64];
 	struct stat st;
 
-	snprintf(path, sizeof(path), "/proc/%d/ns/%s", (int)pid, name);
-	return stat(path, &st) < 0 ? 0 : st.st_ino;
+	return stat(proc_path(pid, "ns/%s", name).s, &st) < 0 ? 0 : st.st_ino;
 }
 
 bool tasks_is_kernel_file(const char *name)

@@ -33,12 +33,9 @@ static bool is_stopped(pid_t tid)
  */
 static bool has_vfork_child(pid_t tid)
 {
-	_cleanup_file_ FILE *children = NULL;
-	char path[64];
+	_cleanup_file_ FILE *children = fopen(proc_path(tid, "task/%d/children", (int)tid).s, "re");
 	int child;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)tid, (int)tid);
-	children = fopen(path, "re");
 	while (children && fscanf(children, "%d", &child) == 1)
 		if (tasks_is_memory_shared(tid, child))
 			return true;

@@ -12,6 +12,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 
 #define VALUE_MAX 16
 #define GROUPS_MAX 256
@@ -129,10 +130,10 @@ static bool parse_group4(const char *line, struct group_req *g)
 	struct sockaddr_in a = {.sin_family = AF_INET};
 
 	if (line[0] != '\t') {
-		g->gr_interface = (uint32_t)strtoul(line, NULL, 10);
+		g->gr_interface = (uint32_t)number_after(line, "", 10);
 		return false;
 	}
-	a.sin_addr.s_addr = (uint32_t)strtoul(line, NULL, 16);
+	a.sin_addr.s_addr = (uint32_t)number_after(line, "", 16);
 	memcpy(&g->gr_group, &a, sizeof(a));
 	return true;
 }

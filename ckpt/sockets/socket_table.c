@@ -3,12 +3,14 @@
 #include "ckpt/sockets/socket_table.h"
 
 #include <errno.h>
-#include <netlink/msg.h>
-#include <netlink/netlink.h>
 #include <linux/inet_diag.h>
+#include <linux/netlink.h>
 #include <linux/sock_diag.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/sock_diag.h"
 
 static struct in6_addr address_of(int family, const uint32_t words[4])
 {
@@ -18,13 +20,13 @@ static struct in6_addr address_of(int family, const uint32_t words[4])
 	return family == AF_INET ? address_mapped(words) : a;
 }
 
-static int add_row(struct nl_msg *m, void *arg)
+static int add_row(void *arg, const struct sock_diag_report *report)
 {
-	const struct inet_diag_msg *d = nlmsg_data(nlmsg_hdr(m));
+	const struct inet_diag_msg *d = report->head;
 	struct socket_table *t = arg;
 
 	if (ARRAY_RESERVE(t->rows, t->capacity, t->count + 1) < 0)
-		return -NLE_NOMEM;
+		return -ENOMEM;
 	t->rows[t->count++] = (struct socket_row){
 		.flow.local = address_of(d->idiag_family, d->id.idiag_src),
 		.flow.remote = address_of(d->idiag_family, d->id.idiag_dst),
@@ -35,34 +37,29 @@ static int add_row(struct nl_msg *m, void *arg)
 		.unread = d->idiag_rqueue,
 		.unacked = d->idiag_wqueue,
 	};
-	return NL_OK;
+	return 0;
 }
 
-static int request_rows(struct nl_sock *s, int family, int protocol)
+static int request_rows(struct socket_table *t, int fd, int family, int protocol)
 {
 	struct inet_diag_req_v2 q = {
 		.sdiag_family = (uint8_t)family,
 		.sdiag_protocol = (uint8_t)protocol,
 		.idiag_states = ((2u << TCP_CLOSING) - 1) & ~(1u << TCP_TIME_WAIT),
 	};
-	const int r = nl_send_simple(s, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q));
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), add_row, t};
 
-	return r < 0 ? r : nl_recvmsgs_default(s);
+	return sock_diag_ask(fd, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
 }
 
 int socket_table_read(struct socket_table *t, int protocol)
 {
-	struct nl_sock *s = nl_socket_alloc();
-	int r = s ? nl_connect(s, NETLINK_SOCK_DIAG) : -NLE_NOMEM;
+	_cleanup_fd_ int fd = sock_diag_open(0);
+	int r = fd < 0 ? fd : request_rows(t, fd, AF_INET, protocol);
 
-	if (r >= 0)
-		r = nl_socket_modify_cb(s, NL_CB_VALID, NL_CB_CUSTOM, add_row, t);
-	if (r >= 0)
-		r = request_rows(s, AF_INET, protocol);
-	if (r >= 0)
-		r = request_rows(s, AF_INET6, protocol);
-	nl_socket_free(s);
-	return r >= 0 ? 0 : r == -NLE_NOMEM ? -ENOMEM : -EIO;
+	if (r == 0)
+		r = request_rows(t, fd, AF_INET6, protocol);
+	return r == 0 || r == -ENOMEM ? r : -EIO;
 }
 
 void socket_table_done(struct socket_table *t)

@@ -15,7 +15,6 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/criu/briefing.h"
@@ -25,7 +24,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 
 #define TAR_LIBRARY "mosix-tar.so"
 #define TAR_LOG "tar.log"
@@ -88,14 +87,15 @@ static void exec_tar(const struct shm_job *job, char *const *args, int dir, int 
 		execve("/usr/bin/tar", args, envp);
 		execve("/bin/tar", args, envp);
 	}
-	_exit(127);
+	_exit(CHILD_FAILED);
 }
 
 /* Starts tar with @archive as its descriptor @target (0 or 1). */
 static pid_t run_tar(const struct shm_job *job, char *const *args, int archive, int target)
 {
-	_cleanup_fd_ int dir = isolate(job->dir), pidfd = -1;
-	const pid_t pid = dir < 0 ? dir : cgroup_fork(job->cgroup, 0, &pidfd);
+	_cleanup_fd_ int dir = isolate(job->dir);
+	const pid_t pid =
+		dir < 0 ? dir : child_fork(&(struct child_setup){.cgroup = job->cgroup}, NULL);
 
 	if (pid == 0)
 		exec_tar(job, args, dir, archive, target);
@@ -106,12 +106,11 @@ static pid_t run_tar(const struct shm_job *job, char *const *args, int archive, 
 static int wait_tar(const struct shm_job *job, pid_t pid, const char *verb, struct err *e)
 {
 	_cleanup_free_ char *log = NULL;
-	int status, r;
+	const int status = child_wait(pid);
+	int r;
 
-	while (waitpid(pid, &status, 0) < 0) {
-		if (errno != EINTR)
-			return err_sys(e, -errno, "Cannot wait for tar");
-	}
+	if (status < 0)
+		return err_sys(e, status, "Cannot wait for tar");
 	r = briefing_check(job->briefing, BRIEFING_TAR, e);
 	if (r < 0 || status == 0)
 		return r;
@@ -178,23 +177,13 @@ static void file_names_free(struct file_names *f)
 
 static int add_inode(struct file_names *f, ino_t ino)
 {
-	ino_t *p = reallocarray(f->inodes, f->n_inodes + 1, sizeof(*p));
-
-	if (!p)
-		return -ENOMEM;
-	f->inodes = p;
-	f->inodes[f->n_inodes++] = ino;
-	return 0;
+	return ARRAY_APPEND(f->inodes, ARRAY_NO_CAPACITY, f->n_inodes, ino);
 }
 
 static int add_name(struct file_names *f, const char *name)
 {
-	char **p = reallocarray(f->names, f->n_names + 1, sizeof(*p));
-
-	if (!p)
-		return -ENOMEM;
-	f->names = p;
-	if (asprintf(&f->names[f->n_names], "./%s", name) < 0)
+	if (ARRAY_RESERVE(f->names, ARRAY_NO_CAPACITY, f->n_names + 1) < 0 ||
+	    asprintf(&f->names[f->n_names], "./%s", name) < 0)
 		return -ENOMEM;
 	f->n_names++;
 	return 0;

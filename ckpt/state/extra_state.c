@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
@@ -24,10 +23,12 @@
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/worker.pb-c.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 
 #define LAST_PID "/proc/sys/kernel/ns_last_pid"
@@ -51,14 +52,11 @@ static int write_last_pid(uint32_t value)
 static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
 {
 	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
-	_cleanup_fd_ int target = -1;
-	char path[32];
+	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
 	uint32_t pid = 0;
 	int p[2], status;
 	pid_t child;
 
-	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)init);
-	target = open(path, O_RDONLY | O_CLOEXEC);
 	if (own < 0 || target < 0 || pipe2(p, O_CLOEXEC) < 0)
 		return -errno;
 	_cleanup_fd_ int rd = p[0], wr = p[1];
@@ -74,11 +72,9 @@ static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
 	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
 		return -errno;
 	FAIL_POINT("ckpt/pid-probe");
-	while (waitpid(child, &status, 0) < 0)
-		if (errno != EINTR)
-			return -errno;
+	status = child_wait(child);
 	if (status)
-		return -EIO;
+		return status < 0 ? status : -EIO;
 	*ret_pid = pid;
 	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
 }
@@ -90,11 +86,9 @@ static int add_lock(void *arg, const Image__FileLock *lock)
 	Worker__Extra *extra = arg;
 	ProtobufCBinaryData *p;
 
-	p = realloc(extra->locks, (extra->n_locks + 1) * sizeof(*p));
-	if (!p)
+	if (ARRAY_RESERVE(extra->locks, ARRAY_NO_CAPACITY, extra->n_locks + 1) < 0)
 		return -ENOMEM;
-	extra->locks = p;
-	p += extra->n_locks;
+	p = &extra->locks[extra->n_locks];
 	if (msg_pack(&lock->base, &p->data, &p->len) < 0)
 		return -ENOMEM;
 	extra->n_locks++;

@@ -13,6 +13,8 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
 /* A place is a descriptor number, or one of these flags and a value. Checkpoints store places. */
@@ -41,23 +43,19 @@ static int add_mapping(void *arg, const struct proc_mapping *m)
 
 	if (!m->inode)
 		return 0;
-	if (ARRAY_RESERVE(p->maps, p->map_size, p->map_count + 1) < 0)
-		return -ENOMEM;
-	p->maps[p->map_count++] =
-		(struct mapping){m->start, m->end, m->inode ^ (uint64_t)m->dev << 32, m->shared};
-	return 0;
+	return ARRAY_APPEND(
+		p->maps, p->map_size, p->map_count,
+		(struct mapping){m->start, m->end, m->inode ^ (uint64_t)m->dev << 32, m->shared});
 }
 
 int file_places_open(struct file_places **ret, pid_t pid)
 {
 	_cleanup_(file_places_freep) struct file_places *p = calloc(1, sizeof(*p));
-	char path[32];
 	int r;
 
 	if (!p)
 		return -ENOMEM;
-	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	p->proc = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	p->proc = open(proc_path(pid, ".").s, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	r = p->proc < 0 ? -errno : proc_maps_each(pid, add_mapping, p);
 	if (r == 0)
 		*ret = steal_ptr(p);
@@ -82,7 +80,7 @@ static int each_descriptor(const struct file_places *p, int (*fn)(void *arg, uin
 
 	while (r == 0 && (e = readdir(d))) {
 		if (*e->d_name != '.')
-			r = fn(arg, strtoull(e->d_name, NULL, 10));
+			r = fn(arg, number_after(e->d_name, "", 10));
 	}
 	return r;
 }

@@ -53,10 +53,7 @@ int event_list_add(struct event_list *l, const struct queued_event *e)
 {
 	if (l->count && is_same_event(&l->list[l->count - 1], e))
 		return 0;
-	if (ARRAY_RESERVE(l->list, l->size, l->count + 1) < 0)
-		return -ENOMEM;
-	l->list[l->count++] = *e;
-	return 0;
+	return ARRAY_APPEND(l->list, l->size, l->count, *e);
 }
 
 void event_list_done(struct event_list *l)
@@ -133,9 +130,8 @@ static int add_fillers(int file, size_t count)
 
 static int read_queue_limit(void)
 {
-	_cleanup_free_ char *text = NULL;
-	int r = file_read_at(AT_FDCWD, QUEUE_SIZE, 64, &text, NULL);
-	unsigned long n = r < 0 ? 0 : strtoul(text, NULL, 10);
+	uint64_t n;
+	const int r = file_read_number(AT_FDCWD, QUEUE_SIZE, 10, &n);
 
 	return r < 0 ? r : n < 16 || n > QUEUE_MAX ? -ENOTSUP : (int)n;
 }

@@ -19,6 +19,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 
 #define NSEC INT64_C(1000000000)
 #define TIME_MAX (INT64_MAX / 2) /* the kernel's limit for the clocks of a time namespace */
@@ -38,11 +39,9 @@ static int read_offsets(pid_t pid, struct clock_times *ret)
 {
 	_cleanup_free_ char *text = NULL;
 	int64_t sec[2], nsec[2];
-	char path[48];
 	int r;
 
-	snprintf(path, sizeof(path), "/proc/%d/timens_offsets", (int)pid);
-	r = file_read_at(AT_FDCWD, path, 256, &text, NULL);
+	r = file_read_at(AT_FDCWD, proc_path(pid, "timens_offsets").s, 256, &text, NULL);
 	if (r < 0)
 		return r;
 	if (sscanf(text, "monotonic %" SCNd64 " %" SCNd64 " boottime %" SCNd64 " %" SCNd64, &sec[0],

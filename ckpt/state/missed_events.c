@@ -185,18 +185,15 @@ static bool is_known_instance(const struct instances *l, int fd)
 static int add_instance(struct instances *l, pid_t pid, int number)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
-	struct instance *v;
 
 	if (fd < 0)
 		return fd;
 	if (is_known_instance(l, fd))
 		return 0;
-	v = reallocarray(l->v, l->count + 1, sizeof(*v));
-	if (!v)
+	if (ARRAY_APPEND(l->v, ARRAY_NO_CAPACITY, l->count,
+			 (struct instance){.fd = steal_fd(&fd)}) < 0)
 		return -ENOMEM;
-	l->v = v;
-	v[l->count] = (struct instance){.fd = steal_fd(&fd)};
-	return read_watches(&v[l->count++]);
+	return read_watches(&l->v[l->count - 1]);
 }
 
 static int find_instances(pid_t pid, struct instances *ret)

@@ -74,8 +74,8 @@ static bool is_dead(const struct named *n, const char *name)
 
 	return fd >= 0 && fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 	       S_ISSOCK(st.st_mode) &&
-	       (size_t)snprintf(a.sun_path, sizeof(a.sun_path), "/proc/self/fd/%d/%s", n->dir,
-				name) < sizeof(a.sun_path) &&
+	       (size_t)snprintf(a.sun_path, sizeof(a.sun_path), "%s/%s", fd_link(n->dir).s, name) <
+		       sizeof(a.sun_path) &&
 	       connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0 && errno == ECONNREFUSED;
 }
 

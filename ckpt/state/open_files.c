@@ -90,13 +90,10 @@ static int read_mount_ids(pid_t init, struct home_mounts *mounts)
 
 static int find_home_mounts(const struct open_files_job *job, struct home_mounts *ret)
 {
-	char root[32];
-
 	ret->list = calloc(job->mount_count + 1, sizeof(*ret->list));
 	if (!ret->list)
 		return -ENOMEM;
-	snprintf(root, sizeof(root), "/proc/%d/root", (int)job->init);
-	add_home_mount(ret, "/", job->root ? job->root : root);
+	add_home_mount(ret, "/", job->root ? job->root : proc_path(job->init, "root").s);
 	for (size_t i = 0; i < job->mount_count; i++)
 		if (job->mounts[i]->of_home && job->mounts[i]->source)
 			add_home_mount(ret, job->mounts[i]->mountpoint, job->mounts[i]->source);

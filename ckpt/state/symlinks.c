@@ -15,6 +15,8 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/child.h"
+#include "common/system/proc.h"
 
 static int clear_nosymfollow(int ns)
 {
@@ -28,23 +30,17 @@ static int clear_nosymfollow(int ns)
 
 int symlinks_follow(pid_t init)
 {
-	_cleanup_fd_ int ns = -1;
-	char path[32];
+	_cleanup_fd_ int ns = open(proc_path(init, "ns/mnt").s, O_RDONLY | O_CLOEXEC);
 	int status;
 	pid_t pid;
 
-	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)init);
-	ns = open(path, O_RDONLY | O_CLOEXEC);
 	if (ns < 0)
 		return -errno;
 	pid = fork();
 	if (pid == 0)
 		_exit(clear_nosymfollow(ns));
-	if (pid < 0)
-		return -errno;
-	while (waitpid(pid, &status, 0) < 0) {
-		if (errno != EINTR)
-			return -errno;
-	}
+	status = pid < 0 ? -errno : child_wait(pid);
+	if (status < 0)
+		return status;
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EIO;
 }

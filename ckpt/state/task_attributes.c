@@ -20,6 +20,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 #define CPUS_BYTES 512 /* affinity masks of up to 4096 CPUs */
@@ -32,17 +33,16 @@ static int read_number(pid_t tid, const char *name, int base, uint64_t *ret)
 	int r = proc_read(tid, name, &text);
 
 	if (r == 0)
-		*ret = strtoull(text, NULL, base);
+		*ret = number_after(text, "", base);
 	return r;
 }
 
 static int write_number(pid_t tid, const char *name, uint64_t value)
 {
-	char path[64], text[24];
+	char text[24];
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)tid, name);
 	snprintf(text, sizeof(text), "%lu", value);
-	return file_write_at(AT_FDCWD, path, text);
+	return file_write_at(AT_FDCWD, proc_path(tid, "%s", name).s, text);
 }
 
 /* ------------------------------------------------------------------ save */

@@ -20,6 +20,7 @@
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/pack.h"
 #include "common/system/proc.h"
 
 #define HASH_NONFATAL_OOM 1
@@ -155,7 +156,7 @@ static int write_pages(int fd, const uint8_t *data, size_t len, uint64_t address
 /* Checks the header of a frame with @len bytes of memory, and looks up or adds its process. */
 static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
 {
-	const uint64_t address = xfer_get64(head), owner = xfer_get64(head + 8);
+	const uint64_t address = le_get64(head), owner = le_get64(head + 8);
 
 	if (owner > UINT32_MAX || !is_range(address, address + len))
 		return -EPROTO;
@@ -172,7 +173,7 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 
 	len -= XFER_PAGES_HEAD;
 	r = admit_pages(s, body, len, &p);
-	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, xfer_get64(body));
+	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, le_get64(body));
 }
 
 /* Reads a stored page. Returns false if that page has not arrived. */
@@ -192,12 +193,12 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	int r = len % 8 ? -EPROTO : admit_pages(s, body, count * PAGE_SIZE, &p);
 
 	for (size_t i = 0; r == 0 && i < count; i++) {
-		const uint64_t original = xfer_get64(body + XFER_PAGES_HEAD + i * 8);
+		const uint64_t original = le_get64(body + XFER_PAGES_HEAD + i * 8);
 
 		if ((i == 0 || original != previous) && !read_page(p->fd, original, page))
 			return -EPROTO;
 		previous = original;
-		r = write_pages(p->fd, page, PAGE_SIZE, xfer_get64(body) + i * PAGE_SIZE);
+		r = write_pages(p->fd, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
 	}
 	return r;
 }
@@ -217,7 +218,7 @@ static int add_to_map(struct process *p, uint64_t start, uint64_t end)
 
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 {
-	const uint64_t owner = xfer_get64(body);
+	const uint64_t owner = le_get64(body);
 	struct process *p;
 	int r;
 
@@ -227,7 +228,7 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 		return -EPROTO;
 	r = find_or_add_process(s, (uint32_t)owner, &p);
 	for (size_t at = 8; r == 0 && at < len; at += 16) {
-		const uint64_t start = xfer_get64(body + at), end = xfer_get64(body + at + 8);
+		const uint64_t start = le_get64(body + at), end = le_get64(body + at + 8);
 		const struct ranges *m = &p->map;
 
 		if (!is_range(start, end) || (m->count && m->list[m->count - 1].end > start))
@@ -250,11 +251,8 @@ struct target {
  */
 static int write_through_proc(struct target *t, const uint8_t *data, size_t len, uint64_t address)
 {
-	char path[32];
-
 	if (t->memory < 0) {
-		snprintf(path, sizeof(path), "/proc/%d/mem", (int)t->pid);
-		t->memory = open(path, O_WRONLY | O_CLOEXEC);
+		t->memory = open(proc_path(t->pid, "mem").s, O_WRONLY | O_CLOEXEC);
 		if (t->memory < 0)
 			return -errno;
 	}

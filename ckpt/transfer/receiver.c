@@ -17,6 +17,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/pack.h"
 
 #define BUF_SIZE (256u << 10)
 #define PROGRESS_STEP (64u << 20)
@@ -120,7 +121,7 @@ const uint8_t *xfer_receiver_mapped(const struct xfer_receiver *x, size_t *ret_l
 
 uint64_t xfer_receiver_need(const struct xfer_receiver *x)
 {
-	return xfer_get64(x->need.data);
+	return le_get64(x->need.data);
 }
 
 /* ------------------------------------------------------------------ bodies */
@@ -226,7 +227,7 @@ static int take_end(struct xfer_receiver *x)
 
 	if (!f)
 		return -EPROTO;
-	if (xfer_get64(x->buf) != f->size || xfer_get64(x->buf + 8) != XXH3_64bits_digest(f->hash))
+	if (le_get64(x->buf) != f->size || le_get64(x->buf + 8) != XXH3_64bits_digest(f->hash))
 		return -EBADMSG;
 	XXH3_freeState(f->hash);
 	f->hash = NULL;
@@ -238,7 +239,7 @@ static int take_done(struct xfer_receiver *x)
 {
 	if (!x->state.got || !x->extra.got || x->ended != x->count)
 		return -EPROTO;
-	if (xfer_get64(x->buf) != x->count || xfer_get64(x->buf + 8) != x->bytes)
+	if (le_get64(x->buf) != x->count || le_get64(x->buf + 8) != x->bytes)
 		return -EBADMSG;
 	x->complete = true;
 	return XFER_GOT_ALL;
@@ -345,15 +346,7 @@ static int start_body(struct xfer_receiver *x)
 		return r;
 	x->left = x->h.len;
 	x->buf_len = 0;
-	if (x->h.kind != XFER_DATA && x->h.len > x->buf_size) {
-		uint8_t *p = realloc(x->buf, x->h.len);
-
-		if (!p)
-			return -ENOMEM;
-		x->buf = p;
-		x->buf_size = x->h.len;
-	}
-	return 0;
+	return x->h.kind == XFER_DATA ? 0 : ARRAY_RESERVE(x->buf, x->buf_size, x->h.len);
 }
 
 /*

@@ -20,6 +20,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/pack.h"
 
 #define OUT_SIZE (256u << 10) /* a multiple of a TLS record */
 #define SMALL_MAX 4096        /* the buffer is sent when it has less room than this */
@@ -216,26 +217,17 @@ static void put_frame(struct xfer_sender *x, enum xfer_kind kind, uint32_t id, s
 static void put_pair(struct xfer_sender *x, enum xfer_kind kind, uint32_t id, uint64_t a,
 		     uint64_t b)
 {
-	a = htole64(a);
-	b = htole64(b);
-	memcpy(frame_body(x), &a, sizeof(a));
-	memcpy(frame_body(x) + 8, &b, sizeof(b));
+	le_put(frame_body(x), a, 8);
+	le_put(frame_body(x) + 8, b, 8);
 	put_frame(x, kind, id, 16);
 }
 
 static int next_blob(struct xfer_sender *x)
 {
 	struct blob *b = x->blobs;
-	size_t need = x->out_len + XFER_HEADER + b->len;
 
-	if (need > x->out_size) {
-		uint8_t *p = realloc(x->out, need);
-
-		if (!p)
-			return -ENOMEM;
-		x->out = p;
-		x->out_size = need;
-	}
+	if (ARRAY_RESERVE(x->out, x->out_size, x->out_len + XFER_HEADER + b->len) < 0)
+		return -ENOMEM;
 	memcpy(frame_body(x), b->data, b->len);
 	put_frame(x, b->kind, 0, b->len);
 	x->blobs = b->next;

@@ -5,12 +5,12 @@
  */
 #include "ckpt/transfer/transfer.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <string.h>
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/private_memory.h"
+#include "common/pack.h"
 
 static const struct {
 	uint32_t min, max;
@@ -33,28 +33,18 @@ static const struct {
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER])
 {
-	uint16_t kind = htole16((uint16_t)h->kind);
-	uint32_t id = htole32(h->id), len = htole32(h->len);
-
 	memset(ret, 0, XFER_HEADER);
-	memcpy(ret, &kind, sizeof(kind));
-	memcpy(ret + 4, &id, sizeof(id));
-	memcpy(ret + 8, &len, sizeof(len));
+	le_put(ret, h->kind, 2);
+	le_put(ret + 4, h->id, 4);
+	le_put(ret + 8, h->len, 4);
 }
 
 int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret)
 {
-	static const uint8_t zero[4];
-	uint16_t kind;
-	uint32_t id, len;
+	const uint16_t kind = le_get16(buf);
+	const uint32_t id = le_get32(buf + 4), len = le_get32(buf + 8);
 
-	memcpy(&kind, buf, sizeof(kind));
-	memcpy(&id, buf + 4, sizeof(id));
-	memcpy(&len, buf + 8, sizeof(len));
-	kind = le16toh(kind);
-	id = le32toh(id);
-	len = le32toh(len);
-	if (memcmp(buf + 2, zero, 2) != 0 || memcmp(buf + 12, zero, 4) != 0)
+	if (le_get16(buf + 2) || le_get32(buf + 12))
 		return -EPROTO;
 	if (kind == 0 || kind >= _XFER_KIND_MAX || id >= XFER_FILES_MAX)
 		return -EPROTO;
@@ -64,14 +54,6 @@ int xfer_head_unpack(const uint8_t buf[XFER_HEADER], struct xfer_head *ret)
 	ret->id = id;
 	ret->len = len;
 	return 0;
-}
-
-uint64_t xfer_get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
 }
 
 int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms)

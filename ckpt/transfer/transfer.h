@@ -78,8 +78,6 @@ struct xfer_head {
 /* ------------------------------------------------------ both ends: transfer.c */
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER]);
-/* Reads a little-endian u64 from a frame body. */
-uint64_t xfer_get64(const uint8_t *p);
 /*
  * Reads until @buf, which holds *@len bytes, holds @size. Returns 1 when it does, 0 if the stream
  * would block, or a negative errno.

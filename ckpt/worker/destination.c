@@ -17,7 +17,6 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
@@ -34,6 +33,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 
 #define CRIU_END_MS 10000
@@ -149,17 +149,14 @@ static int request_restore(struct destination *d)
  * has made the job's first process, so a child moves it while the restore goes on. */
 static void start_mover(struct destination *d)
 {
-	d->cgroup_helper = fork();
-	if (d->cgroup_helper != 0)
-		return;
-	close_range(3, ~0u, 0);
-	_exit(cgroup_enter(d->w->own_cgroup, criu_pid(d->criu)) < 0);
+	d->cgroup_helper = child_fork(&(struct child_setup){.close_fds = true}, NULL);
+	if (d->cgroup_helper == 0)
+		_exit(cgroup_enter(d->w->own_cgroup, criu_pid(d->criu)) < 0);
 }
 
 static void reap_mover(struct destination *d)
 {
-	while (d->cgroup_helper > 0 && waitpid(d->cgroup_helper, NULL, 0) < 0 && errno == EINTR)
-		;
+	(void)child_wait(d->cgroup_helper);
 	d->cgroup_helper = 0;
 }
 

@@ -26,6 +26,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/worker/destination.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -172,14 +173,12 @@ static int open_uffd(pid_t pid, int *ret)
 static int open_owner_uffd(void *arg, const struct page_owner *o)
 {
 	struct late *l = arg;
-	struct opened *p = reallocarray(l->list, l->count + 1, sizeof(*p));
 	struct uffdio_api api = {.api = UFFD_API, .features = LATE_PAGES_EVENTS};
 	_cleanup_fd_ int fd = -1;
 	int r;
 
-	if (!p)
+	if (ARRAY_RESERVE(l->list, ARRAY_NO_CAPACITY, l->count + 1) < 0)
 		return -ENOMEM;
-	l->list = p;
 	r = open_uffd(o->pid, &fd);
 	if (r == 0 && fd >= 0 && ioctl(fd, UFFDIO_API, &api) == 0)
 		l->list[l->count++] = (struct opened){o->pid, steal_fd(&fd)};
@@ -274,12 +273,9 @@ static int register_areas(int uffd, const struct ranges *areas)
  */
 static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct ranges *ret)
 {
-	_cleanup_fd_ int pagemap = -1;
-	char path[32];
+	_cleanup_fd_ int pagemap = open(proc_path(pid, "pagemap").s, O_RDONLY | O_CLOEXEC);
 	int r = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/pagemap", (int)pid);
-	pagemap = open(path, O_RDONLY | O_CLOEXEC);
 	if (pagemap < 0)
 		return -errno;
 	for (size_t i = 0; r == 0 && i < areas->count; i++)

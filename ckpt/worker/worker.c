@@ -7,6 +7,7 @@
 #include "ckpt/worker/worker.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -25,6 +26,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/version.h"
 
@@ -254,9 +256,9 @@ static int worker_init(struct worker *w, const char *fd_text)
 	struct stream *s;
 	int fd, r;
 
-	fd = atoi(fd_text);
-	if (fd < 3)
-		return -EINVAL;
+	fd = (int)number_parse(fd_text, 3, INT_MAX);
+	if (fd < 0)
+		return fd;
 	signal(SIGPIPE, SIG_IGN);
 	raise_limits();
 	hold_perf_event();
