@@ -65,7 +65,7 @@ void place_set(struct inode *i, uint64_t parent, const char *name)
 	place_add(i);
 	i->rec->parent = parent;
 	if (strlen(name) <= STATE_NAME_MAX)
-		strcpy(i->rec->name, name);
+		strcpy(i->rec->name, place->name); /* name may be the record's own */
 	else
 		i->rec->name[0] = '\0';
 }
