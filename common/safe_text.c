@@ -12,7 +12,7 @@ static size_t safe_char_length(const unsigned char *s)
 
 	if (s[0] < 0x80)
 		return s[0] >= 0x20 && s[0] != 0x7f;
-	n = s[0] >= 0xf0 ? 4 : s[0] >= 0xe0 ? 3 : 2;
+	n = 2u + (s[0] >= 0xe0) + (s[0] >= 0xf0);
 	if (s[0] < lead[n] || s[0] > 0xf4)
 		return 0;
 	for (i = 1; i < n; i++)

@@ -135,7 +135,7 @@ int privileged_start(void)
 static int ask_for_fd(enum request_kind kind, uint32_t gateway)
 {
 	const struct request q = {kind, gateway};
-	int error, fd, r = stream_write_full(child, &q, sizeof(q), ANSWER_MS);
+	int error = 0, fd, r = stream_write_full(child, &q, sizeof(q), ANSWER_MS);
 
 	if (r == 0)
 		r = stream_read_full(child, &error, sizeof(error), ANSWER_MS);

@@ -9,7 +9,7 @@
 
 int file_reader_become(const struct file_user *user)
 {
-	struct capabilities c;
+	struct capabilities c = {0};
 	int r = file_user_become(user);
 
 	if (r == 0)

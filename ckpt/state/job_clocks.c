@@ -44,6 +44,7 @@ static int read_offsets(pid_t pid, struct clock_times *ret)
 	r = file_read_at(AT_FDCWD, proc_path(pid, "timens_offsets").s, 256, &text, NULL);
 	if (r < 0)
 		return r;
+	/* NOLINTNEXTLINE(cert-err34-c): the kernel wrote these numbers */
 	if (sscanf(text, "monotonic %" SCNd64 " %" SCNd64 " boottime %" SCNd64 " %" SCNd64, &sec[0],
 		   &nsec[0], &sec[1], &nsec[1]) != 4)
 		return -EBADMSG;

@@ -38,6 +38,7 @@ static bool has_legacy_table(void)
 
 static void check_legacy(struct pool pool, json_t *blocks)
 {
+	/* NOLINTNEXTLINE(cert-env33-c): the command is a constant */
 	FILE *f = popen("iptables-legacy-save -t filter 2>/dev/null", "re");
 	const size_t first = json_array_size(blocks);
 	_cleanup_free_ char *text = NULL;

@@ -28,7 +28,7 @@ void link_path_add(const struct link_key *key, const char *path)
 	if (!p)
 		return;
 	p->key = *key;
-	strcpy(p->path, path);
+	memcpy(p->path, path, strlen(path) + 1);
 	pthread_mutex_lock(&lock);
 	HASH_FIND(hh, paths, &p->key, sizeof(p->key), old);
 	if (!old && HASH_COUNT(paths) >= PATHS_MAX)

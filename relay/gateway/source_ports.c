@@ -34,6 +34,7 @@ static void close_server_ports(bool closed[PORTS], const char *file, unsigned in
 	char line[512];
 
 	while (f && clock_ms() < deadline && fgets(line, sizeof(line), f)) {
+		/* NOLINTNEXTLINE(cert-err34-c): the kernel wrote these numbers */
 		if (sscanf(line, "%*u: %*[0-9A-F]:%4x %*s %x", &port, &found) != 2)
 			continue;
 		if (found == state)

@@ -140,7 +140,8 @@ def shared_memory():
 
 def kernel():
     """Files that the kernel provides, some of which only their process may open."""
-    fds = [os.open(name, os.O_RDONLY) for name in ("/proc/self/environ", "/proc/self/fd", "/proc/1/status", "/dev/zero")]
+    names = "/proc/self/environ", "/proc/self/fd", "/proc/1/status", "/dev/zero"
+    fds = [os.open(name, os.O_RDONLY) for name in names]
     master, slave = os.openpty()
     return lambda: all(os.fstat(fd) for fd in fds) and os.write(slave, b"x") and os.read(master, 1) == b"x"
 

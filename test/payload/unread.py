@@ -119,7 +119,8 @@ def senders():
     """Holds datagrams from all kinds of senders, at a path and at an abstract name, and a reply at a client."""
     prefix = b"\0unread-" + os.urandom(8).hex().encode()
     servers = [datagram_socket("server"), datagram_socket(prefix + b"server")]
-    clients = [datagram_socket(n) for n in (prefix + b"closed", "first", None, prefix + b"held", os.path.abspath("last"))]
+    clients = [datagram_socket(n)
+               for n in (prefix + b"closed", "first", None, prefix + b"held", os.path.abspath("last"))]
     clients[1].connect("server")
     sent = [(data, c) for c in clients for data in (os.urandom(100), b"")][1:]
     for server in servers:

@@ -1,7 +1,7 @@
 """Uses files in all the ways that an upgrade of the /mfs processes could disturb.
 
 upgraded.py job DIR      works until the file "stop" exists, then checks its results; DIR takes a second deleted file
-upgraded.py rival        runs on the files' node: holds the lock that the job waits for, and tries to take the job's locks
+upgraded.py rival        runs on the files' node: holds the lock that the job waits for, and tries to take its locks
 """
 import fcntl
 import mmap

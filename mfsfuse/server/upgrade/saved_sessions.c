@@ -243,6 +243,7 @@ static int restore_file(struct session *s, struct unpacker *in)
 		r = served_file_get(s, id, &file.f);
 	if (r < 0)
 		return r;
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): served_file_get() has set it */
 	file.f->pos = pos;
 	file.f->flocked = flocked;
 	return 0;

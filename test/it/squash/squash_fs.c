@@ -18,6 +18,7 @@
 #include <fuse_lowlevel.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/fsuid.h>
 #include <sys/statvfs.h>
@@ -61,7 +62,7 @@ static void begin(fuse_req_t req, const char *operation, const char *name)
 	become(0, 0);
 	if (proc_read(c->pid, "status", &status) == 0 && (line = strstr(status, "CapEff:"))) {
 		sscanf(status, "Name: %31s", command);
-		sscanf(line, "CapEff: %llx", &caps);
+		caps = strtoull(line + strlen("CapEff:"), NULL, 16);
 	}
 	kind = caps & FILE_CAPABILITIES ? "capable" : "user";
 	fprintf(log_file, "%s %s %s %s\n", c->uid ? kind : "root", operation, name, command);

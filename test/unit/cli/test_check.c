@@ -227,8 +227,8 @@ static void malformed_reports(void **state)
 		"{}",
 		"{\"reached\":1,\"users\":[],\"cpu_flags\":{},\"hostname\":1,\"time_ms\":\"x\"}",
 		"{\"reached\":[1,{},{\"node\":1},{\"node\":1,\"address\":\"a\",\"tcp\":1}]}",
-		"{\"users\":{\"a\":\"b\",\"\":-1},\"cpu_flags\":[1,2],\"began_ms\":-1,"
-		"\"time_ms\":-9223372036854775807}",
+		("{\"users\":{\"a\":\"b\",\"\":-1},\"cpu_flags\":[1,2],\"began_ms\":-1,"
+		 "\"time_ms\":-9223372036854775807}"),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
