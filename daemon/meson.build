@@ -160,7 +160,7 @@ dep_daemon = declare_dependency(
 
 # Fixed options give every build with one compiler the same benchmark, so nodes can be compared.
 executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_benchmark.c',
-  override_options: ['b_sanitize=none', 'optimization=2'],
+  override_options: ['b_sanitize=none', 'b_coverage=false', 'optimization=2'],
   include_directories: root_inc,
   install: true,
   install_dir: libexecdir,

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Shared by the fuzz targets. Each target checks that a parser either rejects hostile input or
- * parses it correctly. To fuzz:
+ * parses it correctly. The campaign fuzzes them all. To fuzz one for a minute:
  *
- *	CC=clang meson setup build-fuzz -Dfuzz=true -Db_sanitize=address,undefined \
- *		-Db_lundef=false
- *	build-fuzz/test/fuzz/fuzz_chan -max_total_time=60 NEW-CORPUS test/fuzz/corpus/chan
+ *	test/fuzz/search build-fuzz build-fuzz/findings 60 chan
  *
  * Add useful inputs to test/fuzz/corpus/TARGET with libFuzzer's -merge=1. In any other build the
  * targets replay that corpus, with every prefix of each file and every byte changed (replay.c).
