@@ -1,98 +1,112 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Tells mosixctl explain why the job cannot move. One search runs at a time. It serves the requests
- * that came before it began, so no answer is older than its request.
- */
+/* Answers the requests of mosixctl explain; see explain.h. */
+#include "job/guest/explain.h"
+
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/array.h"
-#include "job/guest/guest.h"
 #include "job/guest/obstacles.h"
 
 #define NOT_RUNNING "the job is not running here at the moment"
 
-static struct inspector inspector;
-static struct {
-	uint64_t *list;
+struct explain {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	const struct stdio *stdio;
+	struct inspector inspector;
+	uint64_t *requests;
 	size_t count, size;
-	size_t served; /* the first ones, which the current search serves */
-} requests;
+	size_t served; /* the first requests, which the current search serves */
+};
 
-static void send_result(struct guest *g, uint64_t req, char **reasons, size_t count)
+static void send_result(struct explain *x, uint64_t req, char **reasons, size_t count)
 {
 	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 
 	a.has_req = a.has_job = a.has_gen = a.has_movable = true;
 	a.req = req;
-	a.job = g->job;
-	a.gen = g->gen;
+	a.job = x->copy->job;
+	a.gen = x->copy->gen;
 	a.reasons = reasons;
 	a.n_reasons = count;
 	a.movable = !count;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
+	daemon_send(x->daemon, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
 }
 
-static void refuse_all(struct guest *g, const char *why)
+static void refuse_all(struct explain *x, const char *why)
 {
-	for (size_t i = 0; i < requests.count; i++)
-		send_result(g, requests.list[i], &(char *){(char *)why}, 1);
-	requests.count = 0;
+	for (size_t i = 0; i < x->count; i++)
+		send_result(x, x->requests[i], &(char *){(char *)why}, 1);
+	x->count = 0;
 }
 
-static void on_found(struct guest *g, void *answer);
+static void on_found(void *arg, void *answer);
 
-static void search_if_asked(struct guest *g)
+static void search_if_asked(struct explain *x)
 {
-	if (!requests.count || inspector_is_busy(&inspector))
+	if (!x->count || inspector_is_busy(&x->inspector))
 		return;
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || !g->init) {
-		refuse_all(g, NOT_RUNNING);
+	if (job_copy_state(x->copy) != MOSIX__GUEST_STATE__GUEST_RUNNING || !x->copy->init) {
+		refuse_all(x, NOT_RUNNING);
 		return;
 	}
-	requests.served = requests.count;
-	obstacles_search(&inspector, g, SEARCH_TO_EXPLAIN, on_found);
+	x->served = x->count;
+	obstacles_search(&x->inspector, x->stdio, SEARCH_TO_EXPLAIN, on_found);
 }
 
-static void on_found(struct guest *g, void *answer)
+static void on_found(void *arg, void *answer)
 {
+	struct explain *x = arg;
 	struct obstacles *o = obstacles_from(answer);
 	char *reasons[MOVABLE_REASONS_MAX];
 	size_t count;
 
-	inspector_stop(&inspector);
+	inspector_stop(&x->inspector);
 	if (!o) {
-		refuse_all(g, OBSTACLES_UNKNOWN);
+		refuse_all(x, OBSTACLES_UNKNOWN);
 		return;
 	}
 	for (count = 0; count < o->count; count++)
 		reasons[count] = o->reasons[count];
 	if (!count && o->moment.kind != MOMENT_GOOD && o->moment.kind != MOMENT_VFORK)
 		reasons[count++] = o->moment.why.text;
-	for (size_t i = 0; i < requests.served; i++)
-		send_result(g, requests.list[i], reasons, count);
-	requests.count -= requests.served;
-	memmove(requests.list, requests.list + requests.served,
-		requests.count * sizeof(*requests.list));
-	search_if_asked(g);
+	for (size_t i = 0; i < x->served; i++)
+		send_result(x, x->requests[i], reasons, count);
+	x->count -= x->served;
+	memmove(x->requests, x->requests + x->served, x->count * sizeof(*x->requests));
+	search_if_asked(x);
 }
 
-void guest_explain_request(struct guest *g, const Mosix__GuestCheckRequest *m)
+void explain_request(struct explain *x, const Mosix__GuestCheckRequest *m)
 {
-	if (ARRAY_RESERVE(requests.list, requests.size, requests.count + 1) < 0) {
-		send_result(g, m->req, &(char *){(char *)OBSTACLES_UNKNOWN}, 1);
+	if (ARRAY_RESERVE(x->requests, x->size, x->count + 1) < 0) {
+		send_result(x, m->req, &(char *){(char *)OBSTACLES_UNKNOWN}, 1);
 		return;
 	}
-	requests.list[requests.count++] = m->req;
-	search_if_asked(g);
+	x->requests[x->count++] = m->req;
+	search_if_asked(x);
 }
 
-bool guest_explain_is_busy(void)
+bool explain_is_busy(const struct explain *x)
 {
-	return inspector_is_busy(&inspector);
+	return inspector_is_busy(&x->inspector);
 }
 
-void guest_explain_stop(struct guest *g)
+void explain_stop(struct explain *x)
 {
-	inspector_stop(&inspector);
-	refuse_all(g, NOT_RUNNING);
+	inspector_stop(&x->inspector);
+	refuse_all(x, NOT_RUNNING);
+}
+
+struct explain *explain_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			    const struct stdio *stdio)
+{
+	struct explain *x = malloc(sizeof(*x));
+
+	if (!x)
+		return NULL;
+	*x = (struct explain){.copy = copy, .daemon = daemon, .stdio = stdio};
+	x->inspector = (struct inspector){.copy = copy, .arg = x};
+	return x;
 }

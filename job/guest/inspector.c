@@ -3,6 +3,7 @@
 #include "job/guest/inspector.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdalign.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
 
 struct packet {
 	int result;
@@ -43,7 +44,7 @@ __attribute__((noreturn)) static void answer_questions(const struct inspector *i
 		/* A change of its user cancels the signal at the guest's death. */
 		alarm(INSPECTOR_SECONDS_MAX);
 		memset(&answer, 0, packet_size(kind->answer_size));
-		answer.result = kind->answer(i->g, question.data, answer.data);
+		answer.result = kind->answer(i->copy, question.data, answer.data);
 		alarm(0);
 		send(STDIN_FILENO, &answer, packet_size(kind->answer_size), MSG_NOSIGNAL);
 	}
@@ -73,13 +74,13 @@ static int start_inspector(struct inspector *i)
 void inspector_stop(struct inspector *i)
 {
 	if (i->done)
-		ev_timer_stop(i->g->loop, &i->deadline);
+		ev_timer_stop(event_loop, &i->deadline);
 	i->done = NULL;
 	if (!i->is_running)
 		return;
 	pidfd_send_signal(i->pidfd, SIGKILL, NULL, 0);
 	close(i->pidfd);
-	guest_close(i->g, &i->io, &i->socket);
+	watch_close(&i->io, &i->socket);
 	i->is_running = false;
 }
 
@@ -88,11 +89,11 @@ static void give_up(struct inspector *i, const char *why)
 	inspector_done_fn *done = i->done;
 
 	if (!i->has_failed)
-		log_warn("Job %s cannot be inspected now: %s %s", jobid_str(i->g->job).s,
+		log_warn("Job %s cannot be inspected now: %s %s", jobid_str(i->copy->job).s,
 			 i->kind->name, why);
 	i->has_failed = true;
 	inspector_stop(i);
-	done(i->g, NULL);
+	done(i->arg, NULL);
 }
 
 static void on_deadline(struct ev_loop *loop, ev_timer *w, int revents)
@@ -119,25 +120,24 @@ static void on_answer(struct ev_loop *loop, ev_io *w, int revents)
 		ev_timer_stop(loop, &i->deadline);
 		i->done = NULL;
 		i->has_failed = false;
-		done(i->g, p.result < 0 ? NULL : p.data);
+		done(i->arg, p.result < 0 ? NULL : p.data);
 	}
 }
 
-void inspector_ask(struct inspector *i, struct guest *g, const struct inspection *kind,
-		   const void *question, double seconds, inspector_done_fn *done)
+void inspector_ask(struct inspector *i, const struct inspection *kind, const void *question,
+		   double seconds, inspector_done_fn *done)
 {
 	struct packet p;
 
 	assert(!i->done && seconds < INSPECTOR_SECONDS_MAX);
 	assert(kind->question_size <= sizeof(p.data) && kind->answer_size <= sizeof(p.data));
-	i->g = g;
 	i->kind = kind;
 	i->done = done;
 	if (!i->is_running && start_inspector(i) == 0) {
 		ev_io_init(&i->io, on_answer, i->socket, EV_READ);
 		ev_set_priority(&i->io, 1); /* an answer that has come beats the deadline */
 		i->io.data = i;
-		ev_io_start(g->loop, &i->io);
+		ev_io_start(event_loop, &i->io);
 	}
 	memset(&p, 0, packet_size(0));
 	if (question)
@@ -145,10 +145,10 @@ void inspector_ask(struct inspector *i, struct guest *g, const struct inspection
 	/* If this fails the inspector is dead, and on_answer() finds that out. */
 	if (i->is_running)
 		send(i->socket, &p, packet_size(kind->question_size), MSG_DONTWAIT | MSG_NOSIGNAL);
-	ev_now_update(g->loop);
+	ev_now_update(event_loop);
 	ev_timer_init(&i->deadline, on_deadline, i->is_running ? seconds : 0.0, 0.0);
 	i->deadline.data = i;
-	ev_timer_start(g->loop, &i->deadline);
+	ev_timer_start(event_loop, &i->deadline);
 }
 
 bool inspector_is_busy(const struct inspector *i)

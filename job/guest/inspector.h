@@ -15,26 +15,27 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "job/guest/job_copy.h"
+
 #define INSPECTOR_DATA_MAX (16u << 10) /* bytes of a question or an answer */
 #define INSPECTOR_SECONDS_MAX 60
 
-struct guest;
-
 /* Gets the answer, or NULL if there is none. It may stop the inspector or ask it again. */
-typedef void inspector_done_fn(struct guest *g, void *answer);
+typedef void inspector_done_fn(void *arg, void *answer);
 
 struct inspection {
 	const char *name; /* of the process */
 	/* Runs in the inspector, and fills the zeroed @ret. Returns 0 or a negative errno. */
-	int (*answer)(struct guest *g, const void *question, void *ret);
+	int (*answer)(const struct job_copy *c, const void *question, void *ret);
 	size_t question_size, answer_size;
 };
 
-/* It starts zeroed. */
+/* The owner sets the first three fields, and leaves the others zeroed. */
 struct inspector {
-	int kept_fd; /* set by the owner: a descriptor that the inspector needs, or 0 */
+	const struct job_copy *copy;
+	void *arg;   /* for inspector_done_fn */
+	int kept_fd; /* a descriptor that the inspector needs, or 0 */
 
-	struct guest *g;
 	const struct inspection *kind;
 	inspector_done_fn *done; /* NULL unless a question is open */
 	bool is_running;
@@ -48,8 +49,8 @@ struct inspector {
  * Asks an inspector that is not busy, always with the same @kind. The event loop calls @done once,
  * within @seconds, unless the inspector is stopped first.
  */
-void inspector_ask(struct inspector *i, struct guest *g, const struct inspection *kind,
-		   const void *question, double seconds, inspector_done_fn *done);
+void inspector_ask(struct inspector *i, const struct inspection *kind, const void *question,
+		   double seconds, inspector_done_fn *done);
 bool inspector_is_busy(const struct inspector *i);
 /* Kills the process, if there is one, and does not wait for it. */
 void inspector_stop(struct inspector *i);

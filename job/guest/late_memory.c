@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Supplies the pages that a restored job still lacks when it resumes (ckpt/memory/late_pages.h). If
- * the guest died before the last page, the job would read zeros, so a keeper (keeper.h) holds the
- * userfaultfds as well.
- */
+/* Supplies late pages; see late_memory.h. */
+#include "job/guest/late_memory.h"
+
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -12,52 +11,59 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/keeper.h"
 
 #define STEP_BYTES (1u << 20) /* bytes to supply before other events get a turn */
 #define KEEPER_BYTES (64 << 20)
 
-static int start_keeper(struct guest *g)
+struct late_memory {
+	const struct job_copy *copy;
+	struct late_pages *pages; /* pages that the job still lacks; NULL: none */
+	ev_io io;
+	ev_idle idle;
+	struct keeper keeper; /* also holds their userfaultfds */
+};
+
+static int start_keeper(struct late_memory *l)
 {
-	int r = keeper_start(&g->late.keeper, g->cgroup);
+	int r = keeper_start(&l->keeper, l->copy->cgroup);
 
 	/* The buffer must hold one message per process, because the keeper never reads. */
 	if (r == 0)
-		setsockopt(g->late.keeper.socket, SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES},
+		setsockopt(l->keeper.socket, SOL_SOCKET, SO_SNDBUFFORCE, &(int){KEEPER_BYTES},
 			   sizeof(int));
 	return r;
 }
 
 static int send_fd_to_keeper(void *arg, int fd)
 {
-	const struct guest *g = arg;
-	const ssize_t n = unix_send_fd(g->late.keeper.socket, "", 1, fd, MSG_DONTWAIT);
+	const struct late_memory *l = arg;
+	const ssize_t n = unix_send_fd(l->keeper.socket, "", 1, fd, MSG_DONTWAIT);
 
 	return n < 0 ? (int)n : 0;
 }
 
-void guest_late_end(struct guest *g)
+void late_memory_end(struct late_memory *l)
 {
-	struct guest_late *l = &g->late;
-
-	ev_io_stop(g->loop, &l->io);
-	ev_idle_stop(g->loop, &l->idle);
+	ev_io_stop(event_loop, &l->io);
+	ev_idle_stop(event_loop, &l->idle);
 	keeper_stop(&l->keeper);
 	l->pages = late_pages_free(l->pages);
 }
 
-static void supply_pages(struct guest *g)
+static void supply_pages(struct late_memory *l)
 {
-	int r = late_pages_step(g->late.pages, STEP_BYTES);
+	int r = late_pages_step(l->pages, STEP_BYTES);
 
 	if (r == 0)
 		return;
 	if (r < 0) {
 		log_err("Job %s: killing it, because its memory cannot be restored: %s",
-			jobid_str(g->job).s, strerror(-r));
-		cgroup_kill(g->cgroup, JOB_KILL_MS);
+			jobid_str(l->copy->job).s, strerror(-r));
+		cgroup_kill(l->copy->cgroup, JOB_KILL_MS);
 	}
-	guest_late_end(g);
+	late_memory_end(l);
 }
 
 static void on_page_fault(struct ev_loop *loop, ev_io *w, int revents)
@@ -70,36 +76,41 @@ static void on_idle(struct ev_loop *loop, ev_idle *w, int revents)
 	supply_pages(w->data);
 }
 
-int guest_late_begin(struct guest *g)
+int late_memory_begin(struct late_memory *l, struct engine *engine)
 {
-	struct guest_late *l = &g->late;
 	int r;
 
-	if (!engine_has_late(g->move.engine))
+	if (!engine_has_late(engine))
 		return 0;
-	r = start_keeper(g);
+	r = start_keeper(l);
 	if (r == 0)
-		r = late_pages_new(&l->pages, send_fd_to_keeper, g);
+		r = late_pages_new(&l->pages, send_fd_to_keeper, l);
 	if (r == 0)
-		r = engine_take_late(g->move.engine, l->pages);
+		r = engine_take_late(engine, l->pages);
 	if (r < 0) {
-		cgroup_kill(g->cgroup, JOB_KILL_MS);
-		guest_late_end(g);
+		cgroup_kill(l->copy->cgroup, JOB_KILL_MS);
+		late_memory_end(l);
 		return r;
 	}
-	guest_io(g, &l->io, late_pages_fd(l->pages), EV_READ);
-	ev_idle_start(g->loop, &l->idle);
+	watch_io(&l->io, late_pages_fd(l->pages), EV_READ);
+	ev_idle_start(event_loop, &l->idle);
 	return 0;
 }
 
-bool guest_late_is_pending(const struct guest *g)
+bool late_memory_is_pending(const struct late_memory *l)
 {
-	return g->late.pages;
+	return l->pages;
 }
 
-void guest_late_init(struct guest *g)
+struct late_memory *late_memory_new(const struct job_copy *copy)
 {
-	ev_io_init(&g->late.io, on_page_fault, -1, 0);
-	ev_idle_init(&g->late.idle, on_idle);
-	g->late.io.data = g->late.idle.data = g;
+	struct late_memory *l = malloc(sizeof(*l));
+
+	if (!l)
+		return NULL;
+	*l = (struct late_memory){.copy = copy};
+	ev_io_init(&l->io, on_page_fault, -1, 0);
+	ev_idle_init(&l->idle, on_idle);
+	l->io.data = l->idle.data = l;
+	return l;
 }

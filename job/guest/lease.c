@@ -1,26 +1,36 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The guest's side of the lease. Home restores a job with --recover when its node seems dead, but
- * perhaps only the link or mosixd has failed. So a copy away from home runs only while it holds a
- * lease, and home waits until the last lease has ended.
- *
- * A lease counts from the request, so a late grant gives no extra time. A keeper (keeper.h) stops
- * the job if the guest dies or hangs.
- */
+/* Renews the lease, and freezes the job without one; see lease.h. */
+#include "job/guest/lease.h"
+
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "ckpt/process/interrupted_calls.h"
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/keeper.h"
 
 #define RENEW_SECONDS 1.0
 /* More than RENEW_SECONDS, and less than STOP_SECONDS in daemon/home/checkpoint_recover.c. */
 #define KEEPER_MARGIN_MS 2000
 /* A new job has no checkpoint yet, so no second copy can exist. */
 #define FIRST_LEASE_MS 5000
+
+struct lease {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	lease_expired_fn *on_expired;
+	void *arg;
+	ev_timer timer;
+	int64_t until_ms; /* end of the lease, by lease_clock_ms() */
+	bool expired;     /* the job must stay frozen */
+	struct keeper keeper;
+	int64_t deadline_ms; /* the keeper's deadline */
+};
 
 /* Returns a clock that keeps counting while the machine is suspended. */
 static int64_t lease_clock_ms(void)
@@ -29,19 +39,18 @@ static int64_t lease_clock_ms(void)
 }
 
 /* Freezes the job anew on each call, because mosixd or an aborted move may have thawed it. */
-static void hold_job(struct guest *g)
+static void hold_job(struct lease *l)
 {
-	if (!g->lease.expired)
-		log_warn("Job %s is frozen until its home answers", jobid_str(g->job).s);
-	g->lease.expired = true;
-	guest_source_give_up(g, "The job's home does not answer");
-	if (!g->frozen)
-		(void)cgroup_freeze(g->cgroup, 0);
+	if (!l->expired)
+		log_warn("Job %s is frozen until its home answers", jobid_str(l->copy->job).s);
+	l->expired = true;
+	l->on_expired(l->arg);
+	if (!job_copy_is_frozen(l->copy))
+		(void)cgroup_freeze(l->copy->cgroup, 0);
 }
 
-static int extend_deadline(struct guest *g, int64_t now)
+static int extend_deadline(struct lease *l, int64_t now)
 {
-	struct guest_lease *l = &g->lease;
 	const int64_t last = l->deadline_ms;
 	int r;
 
@@ -53,47 +62,47 @@ static int extend_deadline(struct guest *g, int64_t now)
 		/* Replace a keeper past its deadline, too: its freeze might follow our thaw. */
 		keeper_stop(&l->keeper);
 		if (lease_clock_ms() >= last)
-			hold_job(g);
+			hold_job(l);
 	}
-	r = keeper_start(&l->keeper, g->cgroup);
+	r = keeper_start(&l->keeper, l->copy->cgroup);
 	return r < 0 ? r : keeper_set_deadline(&l->keeper, l->deadline_ms);
 }
 
 static void renew_lease(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	Mosix__Lease m = MOSIX__LEASE__INIT;
-	struct guest *g = w->data;
+	struct lease *l = w->data;
 	int r;
 
 	m.has_job = m.has_gen = m.has_asked_ms = true;
-	m.job = g->job;
-	m.gen = g->gen;
+	m.job = l->copy->job;
+	m.gen = l->copy->gen;
 	m.asked_ms = lease_clock_ms();
-	if (!g->init)
+	if (!l->copy->init)
 		return;
-	if (m.asked_ms >= g->lease.until_ms)
-		hold_job(g);
-	r = extend_deadline(g, m.asked_ms);
+	if (m.asked_ms >= l->until_ms)
+		hold_job(l);
+	r = extend_deadline(l, m.asked_ms);
 	if (r < 0) {
 		log_err("Job %s cannot renew its lease without mosix-keeper: %s",
-			jobid_str(g->job).s, strerror(-r));
+			jobid_str(l->copy->job).s, strerror(-r));
 		return;
 	}
-	guest_send(g, MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, &m.base);
+	daemon_send(l->daemon, MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, &m.base);
 }
 
-void guest_lease_start(struct guest *g)
+void lease_start(struct lease *l, bool frozen)
 {
-	if (!g->spec->recover || strcmp(g->tree, "/") == 0)
+	if (!l->copy->spec->recover || job_copy_is_at_home(l->copy))
 		return;
-	g->lease.expired = g->frozen;
-	g->lease.until_ms = g->frozen ? 0 : lease_clock_ms() + FIRST_LEASE_MS;
-	ev_timer_init(&g->lease.timer, renew_lease, 0.0, RENEW_SECONDS);
-	g->lease.timer.data = g;
-	ev_timer_start(g->loop, &g->lease.timer);
+	l->expired = frozen;
+	l->until_ms = frozen ? 0 : lease_clock_ms() + FIRST_LEASE_MS;
+	ev_timer_init(&l->timer, renew_lease, 0.0, RENEW_SECONDS);
+	l->timer.data = l;
+	ev_timer_start(event_loop, &l->timer);
 }
 
-void guest_lease_granted(struct guest *g, const Mosix__Lease *m)
+void lease_granted(struct lease *l, const Mosix__Lease *m)
 {
 	const int64_t now = lease_clock_ms(), length = (int64_t)m->seconds * 1000;
 	struct call_waits none = {0};
@@ -101,9 +110,32 @@ void guest_lease_granted(struct guest *g, const Mosix__Lease *m)
 
 	if (m->asked_ms > now || m->asked_ms <= now - length)
 		return;
-	g->lease.until_ms = m->asked_ms + length;
-	r = g->lease.expired && !g->frozen && !m->frozen ? calls_thaw(g->cgroup, &none) : 0;
+	l->until_ms = m->asked_ms + length;
+	r = l->expired && !job_copy_is_frozen(l->copy) && !m->frozen
+		    ? calls_thaw(l->copy->cgroup, &none)
+		    : 0;
 	if (r < 0)
-		log_err("Job %s: cannot thaw it: %s", jobid_str(g->job).s, strerror(-r));
-	g->lease.expired = false;
+		log_err("Job %s: cannot thaw it: %s", jobid_str(l->copy->job).s, strerror(-r));
+	l->expired = false;
+}
+
+bool lease_is_expired(const struct lease *l)
+{
+	return l->expired;
+}
+
+void lease_end(struct lease *l)
+{
+	keeper_stop(&l->keeper);
+}
+
+struct lease *lease_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			lease_expired_fn *on_expired, void *arg)
+{
+	struct lease *l = malloc(sizeof(*l));
+
+	if (!l)
+		return NULL;
+	*l = (struct lease){.copy = copy, .daemon = daemon, .on_expired = on_expired, .arg = arg};
+	return l;
 }

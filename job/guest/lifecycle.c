@@ -19,7 +19,6 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -29,6 +28,7 @@
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
+#include "job/guest/keeper.h"
 
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 #define REAP_MS 20      /* between two searches for zombies while the copy is being killed */
@@ -40,12 +40,12 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
 	m.has_job = m.has_gen = m.has_error = m.has_exec_error = true;
-	m.job = g->job;
-	m.gen = g->gen;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
 	m.text = (char *)text;
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
+	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
 void guest_send_started(struct guest *g)
@@ -53,10 +53,10 @@ void guest_send_started(struct guest *g)
 	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
 	m.has_job = m.has_gen = m.has_error = m.has_exec_error = m.has_pid = true;
-	m.job = g->job;
-	m.gen = g->gen;
-	m.pid = (int32_t)g->init;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
+	m.pid = (int32_t)g->copy.init;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
 static void on_program_started(struct guest *g)
@@ -68,8 +68,8 @@ static void on_program_started(struct guest *g)
 		guest_start_failed(g, -r, false, e.text);
 		return;
 	}
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
-	guest_lease_start(g);
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	lease_start(g->lease, false);
 	guest_send_started(g);
 }
 
@@ -80,9 +80,9 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	struct err e = {0};
 	ssize_t n = read(g->error_fd, &ie, sizeof(ie));
 
-	guest_close(g, &g->error_io, &g->error_fd);
+	watch_close(&g->error_io, &g->error_fd);
 	if (n == sizeof(ie)) {
-		container_explain(&g->container, &g->init_spec, &ie, &e);
+		container_explain(&g->copy.container, &g->init_spec, &ie, &e);
 		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
 	} else {
 		on_program_started(g);
@@ -90,60 +90,39 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	job_spec_init_done(&g->init_spec);
 }
 
-/*
- * Prefers the path at which users of /mfs see the home node's tree. The kernel knows each directory
- * under one path only: a lookup by another path would take the directory away from processes whose
- * working directory it is.
- */
-const char *guest_find_tree(const struct guest *g, char buf[GUEST_TREE_MAX])
-{
-	_cleanup_fd_ int fd = -1;
-
-	if (!strcmp(g->tree, "/"))
-		return g->tree;
-	snprintf(buf, GUEST_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(g->job));
-	/* A mosix-mfs that was started before an upgrade may not have this path. */
-	fd = open(buf, O_PATH | O_CLOEXEC);
-	return fd < 0 ? g->tree : buf;
-}
-
 int guest_build_container(struct guest *g, struct err *e)
 {
 	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
-	char tree[GUEST_TREE_MAX];
+	char tree[JOB_TREE_MAX];
 	struct container_trees t = {
-		.home_node = jobid_home(g->job),
-		.tree = guest_find_tree(g, tree),
+		.home_node = jobid_home(g->copy.job),
+		.tree = job_copy_find_tree(&g->copy, tree),
 	};
 	int r;
 
 	FAIL_POINT("guest/cgroup");
-	r = cgroup_create(g->cgroup);
-	if (r == -EEXIST && cgroup_remove(g->cgroup) == 0)
-		r = cgroup_create(g->cgroup);
+	r = cgroup_create(g->copy.cgroup);
+	if (r == -EEXIST && cgroup_remove(g->copy.cgroup) == 0)
+		r = cgroup_create(g->copy.cgroup);
 	if (r < 0)
-		return err_sys(e, r, "cannot create the control group %s", g->cgroup);
-	r = job_spec_mounts(g->spec->home_mounts, g->spec->n_home_mounts, &home, e);
+		return err_sys(e, r, "cannot create the control group %s", g->copy.cgroup);
+	r = job_spec_mounts(g->copy.spec->home_mounts, g->copy.spec->n_home_mounts, &home, e);
 	if (r >= 0)
-		r = job_spec_mounts(g->spec->same_trees, g->spec->n_same_trees, &same, e);
+		r = job_spec_mounts(g->copy.spec->same_trees, g->copy.spec->n_same_trees, &same, e);
 	if (r >= 0)
-		r = job_spec_mounts(g->spec->mfs_mounts, g->spec->n_mfs_mounts, &mfs, e);
+		r = job_spec_mounts(g->copy.spec->mfs_mounts, g->copy.spec->n_mfs_mounts, &mfs, e);
 	if (r < 0)
 		return r;
-	if (g->spec->network && g->spec->network->resolver_path) {
-		t.resolver_path = g->spec->network->resolver_path;
-		t.resolver = g->spec->network->resolver;
+	if (g->copy.spec->network && g->copy.spec->network->resolver_path) {
+		t.resolver_path = g->copy.spec->network->resolver_path;
+		t.resolver = g->copy.spec->network->resolver;
 	}
 	t.home = (const char *const *)home;
 	t.same = (const char *const *)same;
 	t.restricted = (const char *const *)g->restricted_trees;
 	t.read_only = (const char *const *)g->read_only_trees;
 	t.mfs = (const char *const *)mfs;
-	r = container_build(&g->container, g->job, g->gen, &t, e);
-	if (r < 0)
-		return r;
-	g->has_container = true;
-	return 0;
+	return container_build(&g->copy.container, g->copy.job, g->copy.gen, &t, e);
 }
 
 static int start_container(struct guest *g, struct err *e)
@@ -151,28 +130,28 @@ static int start_container(struct guest *g, struct err *e)
 	struct job_stdio_spec stdio;
 	int child[3], r;
 	struct container_start s = {
-		.cgroup = g->cgroup,
-		.hostname = g->spec->hostname ? g->spec->hostname : "localhost",
+		.cgroup = g->copy.cgroup,
+		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
 		.stdio = child,
-		.nice = g->spec->nice,
+		.nice = g->copy.spec->nice,
 		.spec = &g->init_spec,
-		.set_up_network = g->spec->network ? guest_network_start : NULL,
-		.arg = g,
+		.set_up_network = g->copy.spec->network ? network_start : NULL,
+		.arg = g->network,
 	};
 
 	r = guest_build_container(g, e);
 	if (r < 0)
 		return r;
 	FAIL_POINT("guest/start");
-	r = job_spec_to_init(g->spec, &g->init_spec, e);
+	r = job_spec_to_init(g->copy.spec, &g->init_spec, e);
 	if (r < 0)
 		return r;
-	job_spec_to_stdio(g->spec, &stdio);
-	r = stdio_create(&g->stdio, &stdio.spec, &g->container, child, e);
+	job_spec_to_stdio(g->copy.spec, &stdio);
+	r = stdio_create(streams_stdio(g->streams), &stdio.spec, &g->copy.container, child, e);
 	if (r < 0)
 		return r;
-	s.tty = g->stdio.slave_path;
-	r = container_start(&g->container, &s, &g->init, &g->error_fd, e);
+	s.tty = streams_stdio(g->streams)->slave_path;
+	r = container_start(&g->copy.container, &s, &g->copy.init, &g->error_fd, e);
 	for (int i = 0; i < 3; i++)
 		if (child[i] >= 0)
 			close(child[i]);
@@ -184,14 +163,14 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 	struct err e = {0};
 	int r;
 
-	if (g->spec || !m->spec || m->job != g->job || m->gen != g->gen) {
-		log_err("Job %s: this guest cannot be started as %s.%u", jobid_str(g->job).s,
+	if (g->copy.spec || !m->spec || m->job != g->copy.job || m->gen != g->copy.gen) {
+		log_err("Job %s: this guest cannot be started as %s.%u", jobid_str(g->copy.job).s,
 			jobid_str(m->job).s, m->gen);
 		return;
 	}
-	g->spec = steal_ptr(m->spec);
-	g->state = MOSIX__GUEST_STATE__GUEST_STARTING;
-	guest_network_begin(g, 0);
+	g->copy.spec = steal_ptr(m->spec);
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_STARTING;
+	network_begin(g->network, 0);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
 		guest_destination_load(g, m->restore);
@@ -202,41 +181,34 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 		guest_start_failed(g, -r, false, e.text);
 		return;
 	}
-	guest_io(g, &g->error_io, g->error_fd, EV_READ);
+	watch_io(&g->error_io, g->error_fd, EV_READ);
 }
 
 /* --------------------------------------------------------------------------------- state */
-
-static void tell_deputy(struct guest *g, enum link_kind kind, int arg)
-{
-	if (endpoint_control_put(g->ep, kind, (uint16_t)arg, NULL, 0) < 0)
-		log_warn("Job %s: cannot tell its deputy that it has %s", jobid_str(g->job).s,
-			 kind == LINK_STOPPED ? "stopped" : "ended");
-}
 
 static void on_main_status(struct guest *g, int status)
 {
 	g->status = (uint32_t)status;
 	if (WIFSTOPPED(status)) {
 		/* init reports the stop again after a move has restored a stopped job. */
-		if (!g->stopped) {
-			guest_streams_take_tty(g);
-			tell_deputy(g, LINK_STOPPED, WSTOPSIG(status));
+		if (!g->copy.stopped) {
+			streams_take_tty(g->streams);
+			streams_tell_deputy(g->streams, LINK_STOPPED, WSTOPSIG(status));
 		}
-		g->stopped = true;
+		g->copy.stopped = true;
 	} else if (WIFCONTINUED(status)) {
-		g->stopped = false;
+		g->copy.stopped = false;
 	} else {
-		g->stopped = false;
+		g->copy.stopped = false;
 		g->main_ended = true;
-		tell_deputy(g, LINK_ENDED, status);
+		streams_tell_deputy(g->streams, LINK_ENDED, status);
 	}
-	guest_stats_soon(g);
+	stats_soon(g->stats);
 }
 
 void guest_job_read_state(struct guest *g)
 {
-	_cleanup_fd_ int fd = container_open_state(&g->container, O_RDONLY);
+	_cleanup_fd_ int fd = container_open_state(&g->copy.container, O_RDONLY);
 	struct init_state state;
 
 	if (fd < 0 || pread(fd, &state, sizeof(state), 0) != sizeof(state))
@@ -254,20 +226,20 @@ static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 
 	while (read(g->watch_fd, buf, sizeof(buf)) > 0)
 		;
-	if (!g->frozen)
+	if (!g->copy.frozen)
 		guest_job_read_state(g);
 }
 
 static void guest_job_unwatch(struct guest *g)
 {
-	guest_close(g, &g->init_io, &g->init_fd);
+	watch_close(&g->init_io, &g->init_fd);
 	/*
 	 * Leave the inotify descriptor open until we exit: closing it takes 10 ms or more, which
 	 * would delay the job's end.
 	 */
-	ev_io_stop(g->loop, &g->watch_io);
-	guest_stats_stop(g);
-	guest_explain_stop(g);
+	ev_io_stop(event_loop, &g->watch_io);
+	stats_stop(g->stats);
+	explain_stop(g->explain);
 }
 
 static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
@@ -275,12 +247,11 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	struct rusage usage = {0};
 
-	if (wait4(g->init, NULL, WNOHANG, &usage) == 0)
+	if (wait4(g->copy.init, NULL, WNOHANG, &usage) == 0)
 		return;
-	if (g->max_rss < (uint64_t)usage.ru_maxrss << 10)
-		g->max_rss = (uint64_t)usage.ru_maxrss << 10;
+	stats_note_rss(g->stats, (uint64_t)usage.ru_maxrss << 10);
 	guest_job_unwatch(g);
-	g->init = 0;
+	g->copy.init = 0;
 	guest_source_job_ended(g);
 }
 
@@ -288,16 +259,16 @@ int guest_job_watch(struct guest *g, struct err *e)
 {
 	char path[64];
 
-	g->init_fd = (int)syscall(SYS_pidfd_open, g->init, 0);
+	g->init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
 	if (g->init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");
 	fd_set_cloexec(g->init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
-	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)g->init);
+	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)g->copy.init);
 	g->mounts_fd = open(path, O_RDONLY | O_CLOEXEC);
 	g->watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	if (g->watch_fd >= 0) {
-		int fd = container_open_state(&g->container, O_RDONLY);
+		int fd = container_open_state(&g->copy.container, O_RDONLY);
 
 		if (inotify_add_watch(g->watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
 			g->watch_fd = fd_close(g->watch_fd);
@@ -305,9 +276,9 @@ int guest_job_watch(struct guest *g, struct err *e)
 	}
 	if (g->watch_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's state");
-	guest_io(g, &g->init_io, g->init_fd, EV_READ);
-	guest_io(g, &g->watch_io, g->watch_fd, EV_READ);
-	guest_stats_start(g);
+	watch_io(&g->init_io, g->init_fd, EV_READ);
+	watch_io(&g->watch_io, g->watch_fd, EV_READ);
+	stats_start(g->stats);
 	/* The file holds any change from before the watch began. */
 	guest_job_read_state(g);
 	return 0;
@@ -320,20 +291,21 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	union sigval v = {.sival_int = sig | (group ? INIT_TO_GROUP : 0)};
 
 	/* A signal sent now would not be part of the state that a move carries. */
-	if (g->frozen || g->state == MOSIX__GUEST_STATE__GUEST_STARTING)
+	if (g->copy.frozen || g->copy.state == MOSIX__GUEST_STATE__GUEST_STARTING)
 		return false;
-	if (sig < 1 || sig > 64 || !g->init)
+	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
-	if (sigqueue(g->init, INIT_SIGNAL, v) >= 0) {
-		g->stopped &= sig != SIGCONT;
+	if (sigqueue(g->copy.init, INIT_SIGNAL, v) >= 0) {
+		g->copy.stopped &= sig != SIGCONT;
 		g->killed |= sig == SIGKILL;
 		if (sig == SIGCONT)
-			guest_stats_soon(g);
+			stats_soon(g->stats);
 		if (sig == SIGSTOP || sig == SIGTSTP)
-			guest_stats_suspect_stop(g);
+			stats_suspect_stop(g->stats);
 		return true;
 	}
-	log_warn("Job %s: cannot pass signal %d on: %s", jobid_str(g->job).s, sig, strerror(errno));
+	log_warn("Job %s: cannot pass signal %d on: %s", jobid_str(g->copy.job).s, sig,
+		 strerror(errno));
 	return false;
 }
 
@@ -347,8 +319,8 @@ static void wait_for_foreground_change(const struct guest *g, bool foreground)
 	pid_t group;
 
 	for (int i = 0; i < GROUND_TICKS; i++) {
-		if (ioctl(g->stdio.master, TIOCGPGRP, &group) < 0 ||
-		    (group != g->init) == foreground)
+		if (ioctl(streams_stdio(g->streams)->master, TIOCGPGRP, &group) < 0 ||
+		    (group != g->copy.init) == foreground)
 			return;
 		nanosleep(&tick, NULL);
 	}
@@ -358,9 +330,9 @@ void guest_set_foreground(struct guest *g, bool foreground)
 {
 	union sigval v = {.sival_int = foreground ? INIT_FOREGROUND : INIT_BACKGROUND};
 
-	if (!g->init || g->stdio.master < 0)
+	if (!g->copy.init || streams_stdio(g->streams)->master < 0)
 		return;
-	if (sigqueue(g->init, INIT_SIGNAL, v) >= 0)
+	if (sigqueue(g->copy.init, INIT_SIGNAL, v) >= 0)
 		wait_for_foreground_change(g, foreground);
 }
 
@@ -369,10 +341,10 @@ static void ack_signals(struct guest *g)
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 
 	m.has_job = m.has_gen = m.has_seq = true;
-	m.job = g->job;
-	m.gen = g->gen;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
 	m.seq = g->signal_seq;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
 }
 
 /*
@@ -385,15 +357,16 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
 	if (m->signal == SIGKILL)
 		guest_source_job_killed(g);
-	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->init && !g->frozen) {
+	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->copy.init &&
+	    !g->copy.frozen) {
 		g->killed = true;
-		(void)cgroup_kill(g->cgroup, 0);
+		(void)cgroup_kill(g->copy.cgroup, 0);
 	}
 	if (!m->seq)
 		(void)guest_signal(g, (int)m->signal, m->group);
 	else if (m->seq == g->signal_seq + 1 && guest_signal(g, (int)m->signal, m->group))
 		g->signal_seq++;
-	if (m->seq && m->seq <= g->signal_seq && !g->frozen && !(g->killed && g->init))
+	if (m->seq && m->seq <= g->signal_seq && !g->copy.frozen && !(g->killed && g->copy.init))
 		ack_signals(g);
 }
 
@@ -406,38 +379,38 @@ static void report_exited(struct guest *g)
 	mosix__guest_exited__init(m);
 	m->has_job = m->has_gen = m->has_status = m->has_lost = true;
 	m->has_cpu_usec = m->has_max_rss = true;
-	m->job = g->job;
-	m->gen = g->gen;
+	m->job = g->copy.job;
+	m->gen = g->copy.gen;
 	m->status = g->status;
 	m->lost = !g->main_ended;
-	if (m->lost && g->input_skip)
+	if (m->lost && streams_is_skipping(g->streams))
 		m->text = (char *)"its standard input is shorter than before the checkpoint; give "
 				  "it the same input again";
 	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";
-	if (cgroup_cpu_usec(g->cgroup, &m->cpu_usec) < 0)
+	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
-	m->max_rss = g->max_rss;
-	g->state = MOSIX__GUEST_STATE__GUEST_ENDED;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
+	m->max_rss = stats_max_rss(g->stats);
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_ENDED;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
 }
 
 void guest_job_before_wait(struct guest *g)
 {
-	if (g->state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->frozen)
+	if (g->copy.state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->copy.frozen)
 		return;
-	if (g->init)
+	if (g->copy.init)
 		return;
 	if (!g->init_exited) {
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
 		if (g->killed && !g->main_ended)
 			on_main_status(g, SIGKILL);
-		guest_streams_end(g);
-		guest_network_end(g);
+		streams_end(g->streams);
+		network_end(g->network);
 		g->init_exited = true;
 	}
-	if (guest_streams_is_finished(g))
+	if (streams_is_finished(g->streams))
 		report_exited(g);
 }
 
@@ -447,14 +420,14 @@ static int kill_and_reap(struct guest *g)
 	const int64_t deadline = clock_ms() + JOB_KILL_MS;
 
 	do {
-		const int r = cgroup_kill(g->cgroup, REAP_MS);
+		const int r = cgroup_kill(g->copy.cgroup, REAP_MS);
 		const bool empty = r == 0 || r == -ENOENT;
 
 		if (!empty && r != -ETIMEDOUT)
 			return r;
-		if (empty && (!g->init || waitpid(g->init, NULL, WNOHANG) != 0))
+		if (empty && (!g->copy.init || waitpid(g->copy.init, NULL, WNOHANG) != 0))
 			return 0;
-		children_reap(g->init, 0);
+		children_reap(g->copy.init, 0);
 		children_wait(empty ? REAP_MS : 0);
 	} while (clock_ms() < deadline);
 	return -ETIMEDOUT;
@@ -465,16 +438,16 @@ bool guest_kill_all(struct guest *g)
 	int r = kill_and_reap(g);
 
 	if (r < 0) {
-		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->job).s,
+		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->copy.job).s,
 			strerror(-r));
 		return r == -ETIMEDOUT;
 	}
-	guest_late_end(g);
+	late_memory_end(g->late);
 	guest_job_unwatch(g);
-	g->init = 0;
-	r = cgroup_remove(g->cgroup);
+	g->copy.init = 0;
+	r = cgroup_remove(g->copy.cgroup);
 	if (r < 0)
-		log_warn("Job %s: cannot remove its control group: %s", jobid_str(g->job).s,
+		log_warn("Job %s: cannot remove its control group: %s", jobid_str(g->copy.job).s,
 			 strerror(-r));
 	return true;
 }
@@ -484,6 +457,5 @@ void guest_job_init(struct guest *g)
 	ev_io_init(&g->error_io, on_init_error, -1, 0);
 	ev_io_init(&g->init_io, on_init_exit, -1, 0);
 	ev_io_init(&g->watch_io, on_state_file, -1, 0);
-	guest_stats_init(g);
 	g->error_io.data = g->init_io.data = g->watch_io.data = g;
 }

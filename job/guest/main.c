@@ -6,7 +6,6 @@
 #include <argp.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -28,47 +27,23 @@
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
 
+#define DAEMON_FD 3
+
 static const struct argp argp = {
 	.doc = "Holds one copy of a MOSIX job. Started by mosixd, not by hand. Descriptor 3 is the "
 	       "connection to mosixd, which assigns the job; until then the process is called "
 	       "mosix-spare.",
 };
 
-void guest_io(struct guest *g, ev_io *io, int fd, int events)
-{
-	bool wanted = fd >= 0 && events;
-
-	if (ev_is_active(io) && wanted && io->fd == fd &&
-	    (io->events & (EV_READ | EV_WRITE)) == events)
-		return;
-	ev_io_stop(g->loop, io);
-	if (!wanted)
-		return;
-	ev_io_set(io, fd, events);
-	ev_io_start(g->loop, io);
-}
-
-void guest_poll(struct guest *g, ev_io *io, int fd, short events)
-{
-	guest_io(g, io, fd, (events & POLLIN ? EV_READ : 0) | (events & POLLOUT ? EV_WRITE : 0));
-}
-
-void guest_close(struct guest *g, ev_io *io, int *fd)
-{
-	ev_io_stop(g->loop, io);
-	*fd = fd_close(*fd);
-}
-
 /* Runs before the loop waits, and does the work that the last events made possible. */
 static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	struct guest *g = w->data;
 
-	children_reap(g->init, g->store.pid);
+	children_reap(g->copy.init, store_process_pid(g->store));
 	guest_job_before_wait(g);
-	guest_streams_before_wait(g);
-	guest_daemon_before_wait(g);
-	if (g->quit)
+	streams_before_wait(g->streams);
+	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
 }
 
@@ -130,6 +105,42 @@ static void reset_service_settings(void)
 	(void)syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL);
 }
 
+static void on_signal(void *g, int sig, bool group)
+{
+	(void)guest_signal(g, sig, group);
+}
+
+static void on_ground(void *g, bool foreground)
+{
+	guest_set_foreground(g, foreground);
+}
+
+static void on_lease_expired(void *g)
+{
+	guest_source_give_up(g, "The job's home does not answer");
+}
+
+/* The modules last as long as the process. Each of their _new() returns NULL without memory. */
+static bool create_modules(struct guest *g)
+{
+	static const struct streams_handlers deputy = {on_signal, on_ground};
+	const struct job_copy *c = &g->copy;
+
+	g->streams = streams_new(c, g->daemon, &deputy, g);
+	if (!g->streams)
+		return false;
+	g->explain = explain_new(c, g->daemon, streams_stdio(g->streams));
+	g->late = late_memory_new(c);
+	g->lease = lease_new(c, g->daemon, on_lease_expired, g);
+	g->network = network_new(c, g->daemon);
+	g->probes = probes_new(c, g->late);
+	g->socket_names = socket_names_new(c);
+	g->stats = stats_new(c, g->daemon, g->probes);
+	g->store = store_process_new(c, guest_save_stored, g);
+	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
+	       g->stats && g->store;
+}
+
 static int setup_guest(struct guest *g, struct err *e)
 {
 	int r;
@@ -143,28 +154,23 @@ static int setup_guest(struct guest *g, struct err *e)
 	r = container_unshare_mounts(e);
 	if (r < 0)
 		return r;
-	g->loop = ev_loop_new(EVFLAG_AUTO);
-	if (!g->loop)
+	event_loop = ev_loop_new(EVFLAG_AUTO);
+	if (!event_loop)
 		return err_set(e, -ENOMEM, "cannot create an event loop");
-	r = children_init(g->loop);
+	r = children_init(event_loop);
 	if (r < 0)
 		return err_sys(e, r, "cannot become a subreaper");
-	r = endpoint_new(&g->ep, ENDPOINT_GUEST);
+	r = daemon_new(&g->daemon, DAEMON_FD, &g->copy, &guest_daemon_handlers, g);
 	if (r < 0)
-		return err_sys(e, r, "cannot create the job link");
-	stdio_init(&g->stdio);
+		return err_sys(e, r, "descriptor 3 is not a connection to mosixd");
+	if (!create_modules(g))
+		return err_set(e, -ENOMEM, "out of memory");
 	guest_job_init(g);
-	guest_streams_init(g);
 	guest_move_init(g);
-	guest_sockets_init(g);
-	guest_late_init(g);
-	guest_store_init(g);
-	guest_network_init(g);
 	ev_prepare_init(&g->prepare, before_wait);
 	g->prepare.data = g;
-	ev_prepare_start(g->loop, &g->prepare);
-	r = guest_daemon_init(g);
-	return r < 0 ? err_sys(e, r, "descriptor 3 is not a connection to mosixd") : 0;
+	ev_prepare_start(event_loop, &g->prepare);
+	return 0;
 }
 
 const char *argp_program_version = "mosix-guest " MOSIX_VERSION;
@@ -179,12 +185,12 @@ int main(int argc, char **argv)
 		log_err("mosix-guest: %s", e.text);
 		return 1;
 	}
-	ev_run(g.loop, 0);
+	ev_run(event_loop, 0);
 
-	guest_store_cancel(&g);
-	if (g.job)
+	store_process_cancel(g.store);
+	if (g.copy.job)
 		guest_kill_all(&g);
-	guest_network_end(&g);
-	keeper_stop(&g.lease.keeper);
+	network_end(g.network);
+	lease_end(g.lease);
 	return 0;
 }

@@ -18,12 +18,12 @@
 
 static bool is_destination(const struct guest *g)
 {
-	return g->move.gen == g->gen;
+	return g->move.gen == g->copy.gen;
 }
 
 static void guest_move_watch(struct guest *g)
 {
-	guest_poll(g, &g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
+	watch_poll(&g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
 }
 
 static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -53,8 +53,8 @@ static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
 
 int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e)
 {
-	int r = engine_spawn(&g->move.engine, role, role == ENGINE_DESTINATION ? g->cgroup : NULL,
-			     NULL, e);
+	int r = engine_spawn(&g->move.engine, role,
+			     role == ENGINE_DESTINATION ? g->copy.cgroup : NULL, NULL, e);
 
 	if (r >= 0)
 		guest_move_watch(g);
@@ -67,7 +67,7 @@ static Mosix__MoveRef current_move_ref(const struct guest *g)
 
 	m.has_move = m.has_job = m.has_gen = true;
 	m.move = g->move.id;
-	m.job = g->job;
+	m.job = g->copy.job;
 	m.gen = g->move.gen;
 	return m;
 }
@@ -76,14 +76,14 @@ void guest_move_send_ref(struct guest *g, uint16_t type)
 {
 	const Mosix__MoveRef m = current_move_ref(g);
 
-	guest_send(g, type, &m.base);
+	daemon_send(g->daemon, type, &m.base);
 }
 
 void guest_move_farewell(struct guest *g)
 {
 	const Mosix__MoveRef m = current_move_ref(g);
 
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
+	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
 }
 
 /* Sends @m together with the steps recorded since the last report. */
@@ -103,7 +103,7 @@ static void send_with_steps(struct guest *g, const Mosix__MoveProgress *m)
 	whole.steps = list;
 	whole.n_steps = s->count;
 	s->count = 0;
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &whole.base);
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &whole.base);
 }
 
 static void send_progress(struct guest *g, const Mosix__MoveProgress *from)
@@ -116,9 +116,9 @@ static void send_progress(struct guest *g, const Mosix__MoveProgress *from)
 	}
 	m.has_move = m.has_job = m.has_bytes = true;
 	m.move = g->move.id;
-	m.job = g->job;
+	m.job = g->copy.job;
 	send_with_steps(g, &m);
-	guest_daemon_flush(g);
+	daemon_flush(g->daemon);
 }
 
 void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
@@ -152,7 +152,7 @@ void guest_move_warn(struct guest *g, const char *text)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
-	log_info("Job %s: %s", jobid_str(g->job).s, text);
+	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
 	m.warning = (char *)text;
 	send_progress(g, &m);
 }
@@ -162,7 +162,7 @@ void guest_move_fill_failure(const struct guest *g, Mosix__MoveFailed *m, bool r
 	mosix__move_failed__init(m);
 	m->has_move = m->has_job = m->has_gen = m->has_refused = true;
 	m->move = g->move.id;
-	m->job = g->job;
+	m->job = g->copy.job;
 	m->gen = g->move.gen;
 	m->refused = refused;
 	m->text = text;
@@ -172,8 +172,8 @@ void guest_move_release(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 
-	ev_io_stop(g->loop, &mv->engine_io);
-	ev_timer_stop(g->loop, &mv->retry);
+	ev_io_stop(event_loop, &mv->engine_io);
+	ev_timer_stop(event_loop, &mv->retry);
 	inspector_stop(&mv->inspector);
 	mv->engine = engine_free(mv->engine);
 	for (size_t i = 0; i < mv->inherit_count; i++)
@@ -186,7 +186,7 @@ void guest_move_release(struct guest *g)
 void guest_move_end(struct guest *g, bool commit)
 {
 	guest_move_release(g);
-	guest_sockets_schedule(g);
+	socket_names_schedule(g->socket_names);
 	if (g->move.id) {
 		g->last_move_id = g->move.id;
 		g->last_move_committed = commit;
@@ -213,20 +213,20 @@ static bool confirm_if_repeated(struct guest *g, const Mosix__MoveDecision *m)
 
 void guest_move_decision(struct guest *g, const Mosix__MoveDecision *m)
 {
-	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED ||
-		     g->state == MOSIX__GUEST_STATE__GUEST_READY;
+	bool voted = g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPED ||
+		     g->copy.state == MOSIX__GUEST_STATE__GUEST_READY;
 
-	if (m->job != g->job || confirm_if_repeated(g, m))
+	if (m->job != g->copy.job || confirm_if_repeated(g, m))
 		return;
 	if (!g->move.id || m->move != g->move.id || m->gen != g->move.gen || g->move.decided ||
-	    g->farewell_type) {
+	    daemon_has_farewell(g->daemon)) {
 		log_debug("Job %s: ignoring a decision on move %llu, which is not under way here",
-			  jobid_str(g->job).s, (unsigned long long)m->move);
+			  jobid_str(g->copy.job).s, (unsigned long long)m->move);
 		return;
 	}
 	if (m->commit && !voted) {
 		log_err("Job %s: ignoring a commit for which this node has not voted",
-			jobid_str(g->job).s);
+			jobid_str(g->copy.job).s);
 		return;
 	}
 	g->move.decided = true;
@@ -247,4 +247,5 @@ void guest_move_init(struct guest *g)
 	ev_io_init(&g->move.engine_io, engine_event, -1, 0);
 	ev_timer_init(&g->move.retry, retry_event, 0.02, 0.02);
 	g->move.engine_io.data = g->move.retry.data = g;
+	g->move.inspector = (struct inspector){.copy = &g->copy, .arg = g};
 }

@@ -36,7 +36,7 @@ static void destination_failed(struct guest *g, const char *text)
 		return;
 	}
 	guest_move_fill_failure(g, &m, false, (char *)text);
-	guest_farewell(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
+	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 }
 
 /*
@@ -48,7 +48,8 @@ static int spawn_destination_engine(struct guest *g, struct err *e)
 	_cleanup_free_ char *tty = NULL;
 	int r;
 
-	if (asprintf(&tty, "%s/ext/pts/0", g->container.dir) < 0 || setenv(CTTY_ENV, tty, 1) < 0)
+	if (asprintf(&tty, "%s/ext/pts/0", g->copy.container.dir) < 0 ||
+	    setenv(CTTY_ENV, tty, 1) < 0)
 		return -ENOMEM;
 	r = guest_move_spawn(g, ENGINE_DESTINATION, e);
 	unsetenv(CTTY_ENV);
@@ -72,19 +73,19 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 {
 	struct err e = {0};
 
-	if (g->spec || !m->spec || m->job != g->job || m->gen != g->gen) {
-		log_err("Job %s: this guest cannot be prepared for %s.%u", jobid_str(g->job).s,
+	if (g->copy.spec || !m->spec || m->job != g->copy.job || m->gen != g->copy.gen) {
+		log_err("Job %s: this guest cannot be prepared for %s.%u", jobid_str(g->copy.job).s,
 			jobid_str(m->job).s, m->gen);
 		return;
 	}
-	g->spec = steal_ptr(m->spec);
+	g->copy.spec = steal_ptr(m->spec);
 	g->move.id = m->move;
 	g->move.gen = m->gen;
-	g->state = MOSIX__GUEST_STATE__GUEST_RESTORING;
-	g->frozen = true;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_RESTORING;
+	g->copy.frozen = true;
 	g->move.steps.count = 0;
 	steps_add(&g->move.steps, "asked");
-	guest_network_begin(g, m->source);
+	network_begin(g->network, m->source);
 	if (prepare_destination(g, &e) < 0)
 		destination_failed(g, e.text);
 }
@@ -93,9 +94,9 @@ void guest_destination_load(struct guest *g, const Mosix__CheckpointRequest *ord
 {
 	struct err e = {0};
 
-	g->move.gen = g->gen;
-	g->frozen = true;
-	if (prepare_destination(g, &e) < 0 || guest_store_start(g, "load", order, &e) < 0)
+	g->move.gen = g->copy.gen;
+	g->copy.frozen = true;
+	if (prepare_destination(g, &e) < 0 || store_process_start(g->store, "load", order, &e) < 0)
 		destination_failed(g, e.text);
 }
 
@@ -105,24 +106,24 @@ static void send_prepared(struct guest *g)
 
 	m.has_move = m.has_job = m.has_gen = m.has_token = m.has_key = true;
 	m.move = g->move.id;
-	m.job = g->job;
-	m.gen = g->gen;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
 	m.token = (ProtobufCBinaryData){sizeof(g->move.token), g->move.token};
 	m.key = (ProtobufCBinaryData){sizeof(g->move.key), g->move.key};
 	m.has_takes_pages = m.takes_pages = true;
 	m.has_stream_version = true;
 	m.stream_version = TEST_NUMBER("destination/stream-version", ENGINE_STREAM_VERSION);
 	steps_add(&g->move.steps, "criu is ready");
-	guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
 }
 
 static int pass_connection_on(struct guest *g, int bulk)
 {
 	const struct engine_restore view = {
-		.root = g->container.root,
-		.mounts = g->container.mounts,
-		.mount_count = g->container.mount_count,
-		.user = job_spec_user(g->spec),
+		.root = g->copy.container.root,
+		.mounts = g->copy.container.mounts,
+		.mount_count = g->copy.container.mount_count,
+		.user = job_spec_user(g->copy.spec),
 	};
 
 	return engine_recv(g->move.engine, bulk, g->move.key, &view);
@@ -133,7 +134,7 @@ void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 	_cleanup_fd_ int bulk = fd;
 
 	if (bulk < 0 || !g->move.engine || m->move != g->move.id ||
-	    g->state != MOSIX__GUEST_STATE__GUEST_RESTORING)
+	    g->copy.state != MOSIX__GUEST_STATE__GUEST_RESTORING)
 		return;
 	if (guest_engine_call_failed(pass_connection_on(g, steal_fd(&bulk))))
 		destination_failed(g, "cannot pass the image connection to the migration worker");
@@ -144,14 +145,14 @@ static void start_restore(struct guest *g, const struct engine_event *ev)
 	struct guest_move *mv = &g->move;
 	struct err e = {0};
 	struct engine_restore r = {
-		.root = g->container.root,
-		.cgroup = g->cgroup,
-		.mounts = g->container.mounts,
-		.mount_count = g->container.mount_count,
+		.root = g->copy.container.root,
+		.cgroup = g->copy.cgroup,
+		.mounts = g->copy.container.mounts,
+		.mount_count = g->copy.container.mount_count,
 		.inherit = mv->inherit,
-		.user = job_spec_user(g->spec),
+		.user = job_spec_user(g->copy.spec),
 		.checkpoint = !mv->id,
-		.own_network = g->network.spec != NULL,
+		.own_network = g->copy.spec->network != NULL,
 	};
 
 	/* Keep a copy: the keys of the inherited descriptors point into it. */
@@ -176,30 +177,28 @@ static void run_restored_job(struct guest *g)
 	int r;
 
 	if (g->move.id)
-		guest_sockets_arrive(g);
-	guest_network_run(g);
-	r = stdio_thaw(&g->stdio);
-	if (r < 0)
-		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
+		socket_names_arrive(g->socket_names);
+	network_run(g->network);
+	streams_thaw(g->streams);
 	/* An unwatched job would never be seen to end: kill it and report it as lost. */
 	if (guest_job_watch(g, &e) < 0) {
-		log_err("Job %s: %s", jobid_str(g->job).s, e.text);
-		cgroup_kill(g->cgroup, FREEZE_MS);
-		g->init = 0;
+		log_err("Job %s: %s", jobid_str(g->copy.job).s, e.text);
+		cgroup_kill(g->copy.cgroup, FREEZE_MS);
+		g->copy.init = 0;
 	}
-	guest_lease_start(g);
-	r = g->lease.expired ? 0 : cgroup_thaw(g->cgroup);
+	lease_start(g->lease, true);
+	r = lease_is_expired(g->lease) ? 0 : cgroup_thaw(g->copy.cgroup);
 	if (r < 0)
-		log_err("Job %s: cannot thaw it: %s", jobid_str(g->job).s, strerror(-r));
-	g->frozen = false;
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+		log_err("Job %s: cannot thaw it: %s", jobid_str(g->copy.job).s, strerror(-r));
+	g->copy.frozen = false;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	if (g->move.id)
 		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
 	else
 		guest_send_started(g);
 	guest_move_end(g, true);
 	/* Deliver waiting signals and keys only after this. */
-	usage_wait_resumed(g->cgroup);
+	usage_wait_resumed(g->copy.cgroup);
 }
 
 /* Runs a job from a checkpoint and adapts it to its new terminal. */
@@ -208,32 +207,32 @@ static void run_checkpoint(struct guest *g)
 	struct job_stdio_spec stdio;
 
 	run_restored_job(g);
-	guest_set_foreground(g, !g->spec->background);
-	job_spec_to_stdio(g->spec, &stdio);
-	if (g->stdio.master >= 0 && stdio.spec.winsize)
-		(void)ioctl(g->stdio.master, TIOCSWINSZ, stdio.spec.winsize);
+	guest_set_foreground(g, !g->copy.spec->background);
+	job_spec_to_stdio(g->copy.spec, &stdio);
+	if (streams_stdio(g->streams)->master >= 0 && stdio.spec.winsize)
+		(void)ioctl(streams_stdio(g->streams)->master, TIOCSWINSZ, stdio.spec.winsize);
 }
 
 static void on_restored(struct guest *g, const struct engine_event *ev)
 {
-	int r = guest_late_begin(g);
+	int r = late_memory_begin(g->late, g->move.engine);
 	struct err e;
 
-	g->init = ev->pid;
+	g->copy.init = ev->pid;
 	guest_move_release(g);
 	if (r < 0) {
 		destination_failed(g, "cannot supply the restored job's remaining memory");
 		return;
 	}
-	if (!cgroup_is_frozen(g->cgroup) && cgroup_freeze(g->cgroup, FREEZE_MS) < 0) {
+	if (!cgroup_is_frozen(g->copy.cgroup) && cgroup_freeze(g->copy.cgroup, FREEZE_MS) < 0) {
 		destination_failed(g, "the restored job cannot be frozen");
 		return;
 	}
-	if (strcmp(g->tree, "/") != 0 && filter_check(g->cgroup, g->init, &e) < 0) {
+	if (!job_copy_is_at_home(&g->copy) && filter_check(g->copy.cgroup, g->copy.init, &e) < 0) {
 		destination_failed(g, e.text);
 		return;
 	}
-	if (guest_network_restore(g, &e) < 0) {
+	if (network_restore(g->network, !g->move.id, &e) < 0) {
 		destination_failed(g, e.text);
 		return;
 	}
@@ -246,7 +245,7 @@ static void on_restored(struct guest *g, const struct engine_event *ev)
 		return;
 	}
 	guest_move_report_phase(g, "restored", 0);
-	g->state = MOSIX__GUEST_STATE__GUEST_READY;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_READY;
 	guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY);
 }
 
@@ -254,7 +253,7 @@ static void on_network(struct guest *g, pid_t pid)
 {
 	struct err e;
 
-	if (guest_network_arrive(g, pid, &e) < 0)
+	if (network_arrive(g->network, pid, &e) < 0)
 		destination_failed(g, e.text);
 	else if (guest_engine_call_failed(engine_continue(g->move.engine)))
 		destination_failed(g, "cannot tell the migration worker to continue");
@@ -273,14 +272,14 @@ static void report_restoring(struct guest *g, uint64_t bytes)
 
 void guest_destination_event(struct guest *g, struct engine_event *ev)
 {
-	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_READY;
+	bool voted = g->copy.state == MOSIX__GUEST_STATE__GUEST_READY;
 
 	switch (ev->kind) {
 	case ENGINE_READY:
 		if (g->move.id)
 			send_prepared(g);
 		else if (guest_engine_call_failed(engine_recv(
-				 g->move.engine, steal_fd(&g->store.stream), NULL, NULL)))
+				 g->move.engine, store_process_take_stream(g->store), NULL, NULL)))
 			destination_failed(g, "cannot pass the checkpoint to the migration worker");
 		break;
 	case ENGINE_STATE:

@@ -41,30 +41,29 @@ static void thaw_job(struct guest *g)
 {
 	int r;
 
-	guest_network_run(g);
-	r = stdio_thaw(&g->stdio);
+	network_run(g->network);
+	streams_thaw(g->streams);
+	r = lease_is_expired(g->lease) ? 0 : calls_thaw(g->copy.cgroup, &g->waits);
 	if (r < 0)
-		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(g->job).s, strerror(-r));
-	r = g->lease.expired ? 0 : calls_thaw(g->cgroup, &g->waits);
-	if (r < 0)
-		log_err("Job %s: cannot thaw it cleanly: %s", jobid_str(g->job).s, strerror(-r));
-	g->frozen = false;
+		log_err("Job %s: cannot thaw it cleanly: %s", jobid_str(g->copy.job).s,
+			strerror(-r));
+	g->copy.frozen = false;
 }
 
 /* Pauses the job briefly, as the worker asks now and then while it copies the memory. */
 static void pause_job(struct guest *g, pid_t unwatched)
 {
 	g->move.paused = true;
-	write_watch_pause(g->move.engine, g->cgroup, &g->waits, unwatched);
+	write_watch_pause(g->move.engine, g->copy.cgroup, &g->waits, unwatched);
 }
 
 static void unpause_job(struct guest *g)
 {
-	int r = g->move.paused ? write_watch_resume(g->cgroup, &g->waits) : 0;
+	int r = g->move.paused ? write_watch_resume(g->copy.cgroup, &g->waits) : 0;
 
 	if (r < 0)
-		log_err("Job %s: cannot resume it cleanly after a pause: %s", jobid_str(g->job).s,
-			strerror(-r));
+		log_err("Job %s: cannot resume it cleanly after a pause: %s",
+			jobid_str(g->copy.job).s, strerror(-r));
 	g->move.paused = false;
 }
 
@@ -72,9 +71,9 @@ static void unpause_job(struct guest *g)
 static void resume_job(struct guest *g)
 {
 	unpause_job(g);
-	if (g->frozen)
+	if (g->copy.frozen)
 		thaw_job(g);
-	g->state = MOSIX__GUEST_STATE__GUEST_RUNNING;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	guest_job_read_state(g);
 }
 
@@ -82,7 +81,7 @@ static int tidy_files(void *arg)
 {
 	const struct guest *g = arg;
 
-	engine_tidy(g->init, g->cgroup);
+	engine_tidy(g->copy.init, g->copy.cgroup);
 	return 0;
 }
 
@@ -91,11 +90,12 @@ static void tidy_after_dead_worker(struct guest *g)
 {
 	int r = 0;
 
-	if (g->move.engine_died && g->frozen && g->init && cgroup_freeze(g->cgroup, FREEZE_MS) >= 0)
+	if (g->move.engine_died && g->copy.frozen && g->copy.init &&
+	    cgroup_freeze(g->copy.cgroup, FREEZE_MS) >= 0)
 		r = child_call("mosix-tidy", tidy_files, g, TIDY_MS);
 	if (r < 0)
 		log_warn("Job %s: cannot remove the temporary files of its move: %s",
-			 jobid_str(g->job).s, strerror(-r));
+			 jobid_str(g->copy.job).s, strerror(-r));
 	g->move.engine_died = false;
 }
 
@@ -113,22 +113,22 @@ static void source_failed(struct guest *g, bool refused, const char *text)
 		guest_move_release(g);
 	}
 	guest_move_fill_failure(g, &m, refused, (char *)text);
-	if (g->save.uses_engine)
+	if (g->copy.saving)
 		guest_save_failed(g, text);
 	else
-		guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
+		daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 	guest_move_end(g, false);
 }
 
 void guest_source_give_up(struct guest *g, const char *why)
 {
-	if (g->save.uses_engine || g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
+	if (g->copy.saving || g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPING)
 		source_failed(g, false, why);
 }
 
 void guest_source_job_ended(struct guest *g)
 {
-	if (g->state == MOSIX__GUEST_STATE__GUEST_DUMPING)
+	if (g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPING)
 		source_failed(g, true, "the job has just ended");
 }
 
@@ -140,9 +140,9 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 	char text[ERR_MAX] = "";
 	size_t len = 0;
 
-	if (!g->init || g->main_ended)
+	if (!g->copy.init || g->main_ended)
 		strcpy(text, "the job has just ended");
-	else if (g->input_skip)
+	else if (streams_is_skipping(g->streams))
 		strcpy(text,
 		       "the job is still skipping the input that it read before its checkpoint");
 	else if (!o)
@@ -159,8 +159,8 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 static void retry_after(struct guest *g, double seconds)
 {
 	g->move.retry.repeat = seconds;
-	ev_now_update(g->loop); /* the thaw may have taken long */
-	ev_timer_again(g->loop, &g->move.retry);
+	ev_now_update(event_loop); /* the thaw may have taken long */
+	ev_timer_again(event_loop, &g->move.retry);
 }
 
 /*
@@ -176,12 +176,13 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 	} else {
 		source_failed(g, true, m->why.text);
 		if (m->kind == MOMENT_VFORK)
-			guest_stats_suspect_stop(g);
+			stats_suspect_stop(g->stats);
 	}
 }
 
-static void on_first_search(struct guest *g, void *answer)
+static void on_first_search(void *arg, void *answer)
 {
+	struct guest *g = arg;
 	const struct obstacles *o = obstacles_from(answer);
 	struct err e = {0};
 
@@ -199,25 +200,27 @@ static void on_first_search(struct guest *g, void *answer)
 
 static void prepare_source(struct guest *g)
 {
-	if (guest_sockets_is_busy(g) || guest_late_is_pending(g) || g->lease.expired ||
-	    guest_explain_is_busy() || guest_probes_is_tracing())
+	if (socket_names_is_busy(g->socket_names) || late_memory_is_pending(g->late) ||
+	    lease_is_expired(g->lease) || explain_is_busy(g->explain) ||
+	    probes_is_tracing(g->probes))
 		retry_after(g, WALK_SECONDS);
 	else
-		obstacles_search(&g->move.inspector, g, SEARCH_BEFORE_MOVE, on_first_search);
+		obstacles_search(&g->move.inspector, streams_stdio(g->streams), SEARCH_BEFORE_MOVE,
+				 on_first_search);
 }
 
 static void begin_source(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
 
-	guest_sockets_stop(g);
-	guest_probes_stop_measuring();
+	socket_names_stop(g->socket_names);
+	probes_stop_measuring(g->probes);
 	mv->dump_requested = false;
 	mv->steps.count = 0;
 	steps_add(&mv->steps, "asked");
 	mv->give_up_at = ev_time() + GIVE_UP_SECONDS;
 	mv->doubts = 0;
-	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	prepare_source(g);
 }
 
@@ -226,7 +229,7 @@ void guest_source_save(struct guest *g, const char *name)
 	struct guest_move *mv = &g->move;
 
 	snprintf(mv->address, sizeof(mv->address), "%s", name);
-	mv->gen = g->gen + 1;
+	mv->gen = g->copy.gen + 1;
 	mv->takes_pages = true;
 	mv->stream_version = 1; /* mosix-store compares and compresses the pages itself */
 	mv->bandwidth = mv->downtime = 0;
@@ -237,23 +240,23 @@ void guest_source_save(struct guest *g, const char *name)
 void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 {
 	struct guest_move *mv = &g->move;
-	bool ok = m->job == g->job && m->gen == g->gen + 1 && m->address &&
+	bool ok = m->job == g->copy.job && m->gen == g->copy.gen + 1 && m->address &&
 		  strlen(m->address) < sizeof(mv->address) && m->port && m->port <= 65535 &&
 		  m->token.len == sizeof(mv->token) && m->key.len == sizeof(mv->key);
 
 	if (mv->id) {
 		log_warn("Job %s: ignoring a second move while one is under way",
-			 jobid_str(g->job).s);
+			 jobid_str(g->copy.job).s);
 		return;
 	}
 	guest_save_cancel(g, "The job has to move; try again");
 	mv->id = m->move;
 	mv->gen = m->gen;
-	if (!ok || g->state != MOSIX__GUEST_STATE__GUEST_RUNNING) {
+	if (!ok || g->copy.state != MOSIX__GUEST_STATE__GUEST_RUNNING) {
 		Mosix__MoveFailed f;
 
 		guest_move_fill_failure(g, &f, true, (char *)"the job is not running here");
-		guest_send(g, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &f.base);
+		daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &f.base);
 		mv->id = 0;
 		return;
 	}
@@ -274,11 +277,12 @@ void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m)
 static void start_memory_copy(struct guest *g)
 {
 	struct guest_move *mv = &g->move;
+	const int store = store_process_take_stream(g->store);
 	const struct engine_dump d = {
-		.init = g->init,
-		.cgroup = g->cgroup,
-		.mounts = g->container.mounts,
-		.mount_count = g->container.mount_count,
+		.init = g->copy.init,
+		.cgroup = g->copy.cgroup,
+		.mounts = g->copy.container.mounts,
+		.mount_count = g->copy.container.mount_count,
 		.address = mv->address,
 		.port = mv->port,
 		.token = mv->token,
@@ -287,16 +291,16 @@ static void start_memory_copy(struct guest *g)
 		.downtime_ms = mv->downtime,
 		.urgent = mv->urgent,
 		.stream_version = mv->stream_version,
-		.checkpoint = g->save.uses_engine,
-		.store_fd = g->store.stream,
+		.checkpoint = g->copy.saving,
+		.store_fd = store,
 	};
 	struct err e = {0};
 	int r;
 
 	if (mv->takes_pages)
-		write_watch_begin(mv->engine, g->cgroup, &g->waits);
+		write_watch_begin(mv->engine, g->copy.cgroup, &g->waits);
 	r = engine_copy(mv->engine, &d, mv->takes_pages);
-	g->store.stream = fd_close(g->store.stream);
+	fd_close(store);
 	if (guest_engine_call_failed(r)) {
 		err_sys(&e, r, "cannot copy the job's memory");
 		source_failed(g, true, e.text);
@@ -314,8 +318,10 @@ static void begin_freezing(struct guest *g)
 	freeze_job(g);
 }
 
-static void on_second_search(struct guest *g, void *answer)
+static void on_second_search(void *arg, void *answer)
 {
+	struct guest *g = arg;
+
 	if (accept_or_refuse(g, obstacles_from(answer)))
 		begin_freezing(g);
 }
@@ -327,7 +333,8 @@ static void on_second_search(struct guest *g, void *answer)
 static void on_memory_copied(struct guest *g)
 {
 	if (ev_time() > g->move.checked_at + LOOK_SECONDS)
-		obstacles_search(&g->move.inspector, g, SEARCH_LASTING, on_second_search);
+		obstacles_search(&g->move.inspector, streams_stdio(g->streams), SEARCH_LASTING,
+				 on_second_search);
 	else
 		begin_freezing(g);
 }
@@ -336,30 +343,30 @@ static int start_dump(struct guest *g, struct err *e)
 {
 	struct guest_move *mv = &g->move;
 	_cleanup_free_ uint8_t *state = NULL;
-	const char *ttys[1] = {g->stdio.tty_key};
+	const char *ttys[1] = {streams_stdio(g->streams)->tty_key};
 	size_t state_len;
 	int r;
 	struct engine_dump d = {
-		.init = g->init,
-		.cgroup = g->cgroup,
-		.mounts = g->container.mounts,
-		.mount_count = g->container.mount_count,
+		.init = g->copy.init,
+		.cgroup = g->copy.cgroup,
+		.mounts = g->copy.container.mounts,
+		.mount_count = g->copy.container.mount_count,
 		.external_ttys = ttys,
-		.external_tty_count = stdio_has_tty(&g->stdio),
+		.external_tty_count = stdio_has_tty(streams_stdio(g->streams)),
 		.address = mv->address,
 		.port = mv->port,
 		.token = mv->token,
 		.key = mv->key,
 		.waits = &g->waits,
-		.user = job_spec_user(g->spec),
-		.own_network = g->network.spec != NULL,
-		.checkpoint = g->save.uses_engine,
+		.user = job_spec_user(g->copy.spec),
+		.own_network = g->copy.spec->network != NULL,
+		.checkpoint = g->copy.saving,
 	};
 
-	r = stdio_freeze(&g->stdio, g->ep);
+	r = streams_freeze(g->streams);
 	if (r < 0)
 		return err_sys(e, r, "cannot save the state of the job's terminal");
-	r = guest_network_take(g, e);
+	r = network_take(g->network, e);
 	if (r < 0)
 		return r;
 	r = guest_state_pack(g, &state, &state_len);
@@ -407,7 +414,7 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 	struct err e;
 
 	if (m->kind == MOMENT_GOOD || count_doubt(&g->move, m)) {
-		const int r = guest_network_hold(g, &e);
+		const int r = network_hold(g->network, &e);
 
 		if (r < 0 && r != -EAGAIN)
 			source_failed(g, false, e.text);
@@ -416,13 +423,14 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 		m = &inner_closing;
 	}
 	resume_job(g);
-	g->state = MOSIX__GUEST_STATE__GUEST_DUMPING;
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_DUMPING;
 	retry_or_give_up(g, m);
 	return true;
 }
 
-static void on_frozen_search(struct guest *g, void *answer)
+static void on_frozen_search(void *arg, void *answer)
 {
+	struct guest *g = arg;
 	const struct obstacles *o = obstacles_from(answer);
 	struct err e = {0};
 
@@ -445,25 +453,26 @@ static void freeze_job(struct guest *g)
 	struct err e = {0};
 	int r;
 
-	g->frozen = true;
+	g->copy.frozen = true;
 	g->move.frozen_usec = clock_usec();
-	guest_streams_stop(g);
-	r = calls_freeze(g->cgroup, &g->waits, FREEZE_MS);
+	streams_stop(g->streams);
+	r = calls_freeze(g->copy.cgroup, &g->waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
 		source_failed(g, false, e.text);
 		return;
 	}
 	guest_job_read_state(g);
-	if (g->main_ended || !g->init)
+	if (g->main_ended || !g->copy.init)
 		source_failed(g, true, "the job has just ended");
 	else
-		obstacles_search(&g->move.inspector, g, SEARCH_FROZEN, on_frozen_search);
+		obstacles_search(&g->move.inspector, streams_stdio(g->streams), SEARCH_FROZEN,
+				 on_frozen_search);
 }
 
 void guest_source_retry(struct guest *g)
 {
-	ev_timer_stop(g->loop, &g->move.retry);
+	ev_timer_stop(event_loop, &g->move.retry);
 	if (g->move.engine)
 		freeze_job(g);
 	else
@@ -477,7 +486,7 @@ static void carry_out_decision(struct guest *g);
 /* Handles a worker that failed or died. After the vote that changes nothing: the decision rules. */
 static void on_worker_gone(struct guest *g, const struct engine_event *ev)
 {
-	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+	bool voted = g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 
 	if (!voted && !g->move.decided) {
 		source_failed(g, ev->refused,
@@ -490,9 +499,9 @@ static void on_worker_gone(struct guest *g, const struct engine_event *ev)
 		return;
 	}
 	log_warn("Job %s: the migration worker ended after the dump, before the decision: %s",
-		 jobid_str(g->job).s, ev->text[0] ? ev->text : "killed");
-	if (cgroup_freeze(g->cgroup, FREEZE_MS) < 0)
-		log_err("Job %s: cannot freeze it again", jobid_str(g->job).s);
+		 jobid_str(g->copy.job).s, ev->text[0] ? ev->text : "killed");
+	if (cgroup_freeze(g->copy.cgroup, FREEZE_MS) < 0)
+		log_err("Job %s: cannot freeze it again", jobid_str(g->copy.job).s);
 }
 
 static void report_sending(struct guest *g, const struct engine_event *ev)
@@ -511,7 +520,7 @@ static void on_network(struct guest *g)
 {
 	struct err e;
 
-	if (guest_network_mute(g, &e) < 0)
+	if (network_mute(g->network, &e) < 0)
 		source_failed(g, false, e.text);
 	else if (guest_engine_call_failed(engine_continue(g->move.engine)))
 		source_failed(g, false, "cannot tell the migration worker to continue");
@@ -520,8 +529,8 @@ static void on_network(struct guest *g)
 static void on_dumped(struct guest *g, uint64_t bytes)
 {
 	guest_move_report_phase(g, "sent", bytes);
-	g->state = MOSIX__GUEST_STATE__GUEST_DUMPED;
-	if (!g->save.uses_engine) {
+	g->copy.state = MOSIX__GUEST_STATE__GUEST_DUMPED;
+	if (!g->copy.saving) {
 		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED);
 		return;
 	}
@@ -581,7 +590,7 @@ static void leave_node(struct guest *g)
 {
 	if (!guest_kill_all(g))
 		return; /* confirm only when nothing can run; the arbiter asks again */
-	guest_link_down(g);
+	streams_link_down(g->streams);
 	guest_move_farewell(g);
 }
 
@@ -589,12 +598,12 @@ static void carry_out_decision(struct guest *g)
 {
 	if (g->move.commit) {
 		leave_node(g);
-		g->move.decided = !!g->farewell_type;
+		g->move.decided = daemon_has_farewell(g->daemon);
 		return;
 	}
 	tidy_after_dead_worker(g);
 	resume_job(g);
-	if (g->save.uses_engine)
+	if (g->copy.saving)
 		guest_save_resumed(g);
 	else
 		guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
@@ -603,10 +612,10 @@ static void carry_out_decision(struct guest *g)
 
 void guest_source_decided(struct guest *g, bool commit)
 {
-	bool voted = g->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
+	bool voted = g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 
 	if (commit)
-		guest_network_leave(g);
+		network_leave(g->network, g->move.destination);
 	if (voted && g->move.engine && engine_decide(g->move.engine, commit) >= 0)
 		return;
 	/* The worker is gone, or has not reached the point where it waits for a decision. */
@@ -617,7 +626,7 @@ void guest_source_decided(struct guest *g, bool commit)
 void guest_source_job_killed(struct guest *g)
 {
 	guest_source_give_up(g, "The job was killed");
-	if (g->state != MOSIX__GUEST_STATE__GUEST_DUMPED || !g->move.decided || g->move.commit)
+	if (g->copy.state != MOSIX__GUEST_STATE__GUEST_DUMPED || !g->move.decided || g->move.commit)
 		return;
 	/* Do not wait for the worker to take the dump back. */
 	guest_move_release(g);

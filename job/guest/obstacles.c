@@ -21,7 +21,7 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
-#include "job/guest/guest.h"
+#include "job/guest/tree_walks.h"
 
 #define FDINFO_MAX 65536
 /* Less than home waits for a reply to explain, and for progress of a move. */
@@ -35,7 +35,7 @@ struct question {
 };
 
 /* Short-lived reasons not to freeze the job for a move just now. */
-struct guest_moment {
+struct findings {
 	bool unknown;    /* the processes cannot be listed */
 	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
 	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
@@ -50,7 +50,7 @@ struct guest_moment {
 };
 
 /* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
-static void explain_moment(const struct guest_moment *m, struct err *e)
+static void explain_moment(const struct findings *m, struct err *e)
 {
 	if (m->unknown)
 		err_set(e, 0, "its processes cannot be listed");
@@ -111,7 +111,7 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
-static bool has_obstacle(const struct guest_moment *m)
+static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
 	       m->waiting || m->fd_in_flight || m->name_lookup;
@@ -121,8 +121,8 @@ static bool has_obstacle(const struct guest_moment *m)
  * Checks the descriptors of one process. Takes locks from fdinfo, because reading /proc/locks
  * stalls all locking in the system for some milliseconds.
  */
-static void check_descriptors(const struct guest *g, pid_t pid, struct remote_locks *remote,
-			      struct guest_moment *m)
+static void check_descriptors(const struct job_copy *c, pid_t pid, struct remote_locks *remote,
+			      struct findings *m)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	char path[PATH_MAX], where[64];
@@ -135,12 +135,12 @@ static void check_descriptors(const struct guest *g, pid_t pid, struct remote_lo
 		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
 		m->write_lock =
-			!g->save.uses_engine &&
+			!job_copy_is_saving(c) &&
 			(has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
-		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, g->init);
+		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
-			if (m->waiting == MOVABLE_DATAGRAM && g->network.spec)
+			if (m->waiting == MOVABLE_DATAGRAM && c->spec->network)
 				m->waiting = MOVABLE_NOTHING;
 			m->fd_in_flight =
 				strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n");
@@ -161,24 +161,24 @@ static bool is_vfork_child(pid_t pid, pid_t parent, const pid_t *pids, int n)
 }
 
 /* Returns true if the job has a mount of mosix-mfs: always away from home, sometimes at home. */
-static bool uses_mfs(const struct guest *g)
+static bool uses_mfs(const struct job_copy *c)
 {
-	for (size_t i = 0; i < g->container.mount_count; i++) {
-		if (!strncmp(g->container.mounts[i].key, "mfs/", 4))
+	for (size_t i = 0; i < c->container.mount_count; i++) {
+		if (!strncmp(c->container.mounts[i].key, "mfs/", 4))
 			return true;
 	}
-	return strcmp(g->tree, "/") != 0;
+	return !job_copy_is_at_home(c);
 }
 
 /* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
-static bool check_moment(const struct guest *g, bool frozen, struct guest_moment *ret)
+static bool check_moment(const struct job_copy *c, bool frozen, struct findings *ret)
 {
-	struct remote_locks remote = {.mfs_has_none = !uses_mfs(g)};
+	struct remote_locks remote = {.mfs_has_none = !uses_mfs(c)};
 	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
-	int n = tasks_list(g->cgroup, &pids);
+	int n = tasks_list(c->cgroup, &pids);
 
-	*ret = (struct guest_moment){.unknown = n < 0};
+	*ret = (struct findings){.unknown = n < 0};
 	for (int i = 0; i < n && !ret->vfork; i++) {
 		if (proc_stat(pids[i], &st) < 0 || st.state == 'Z')
 			continue;
@@ -186,7 +186,7 @@ static bool check_moment(const struct guest *g, bool frozen, struct guest_moment
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
 	for (int i = 0; i < n && !has_obstacle(ret); i++)
-		check_descriptors(g, pids[i], &remote, ret);
+		check_descriptors(c, pids[i], &remote, ret);
 	if (has_obstacle(ret))
 		return false;
 	for (int i = 0; i < n && frozen && !ret->dir_stat; i++) {
@@ -199,11 +199,11 @@ static bool check_moment(const struct guest *g, bool frozen, struct guest_moment
 	return !ret->dir_stat && !ret->dir_stat_unknown;
 }
 
-static void find_moment(const struct guest *g, bool frozen, struct moment *ret)
+static void find_moment(const struct job_copy *c, bool frozen, struct moment *ret)
 {
-	struct guest_moment m;
+	struct findings m;
 
-	if (check_moment(g, frozen, &m))
+	if (check_moment(c, frozen, &m))
 		ret->kind = MOMENT_GOOD;
 	else if (m.dir_stat_unknown)
 		ret->kind = MOMENT_DOUBT;
@@ -217,10 +217,10 @@ static void find_moment(const struct guest *g, bool frozen, struct moment *ret)
 	free(m.walked_dir);
 }
 
-static int find_lasting(const struct guest *g, const struct question *q, struct obstacles *ret)
+static int find_lasting(const struct job_copy *c, const struct question *q, struct obstacles *ret)
 {
 	struct movable m = {0};
-	const int r = movable_check(&m, g->init, g->cgroup, q->stdio, q->stdio_count);
+	const int r = movable_check(&m, c->init, c->cgroup, q->stdio, q->stdio_count);
 
 	for (ret->count = 0; ret->count < m.count; ret->count++)
 		snprintf(ret->reasons[ret->count], ERR_MAX, "%s", m.reasons[ret->count]);
@@ -228,9 +228,9 @@ static int find_lasting(const struct guest *g, const struct question *q, struct 
 	return r;
 }
 
-static int find_obstacles(struct guest *g, const void *question, void *answer)
+static int find_obstacles(const struct job_copy *c, const void *question, void *answer)
 {
-	const struct file_user user = job_spec_user(g->spec);
+	const struct file_user user = job_spec_user(c->spec);
 	const struct question *q = question;
 	struct obstacles *ret = answer;
 	int r = file_reader_become(&user);
@@ -238,34 +238,34 @@ static int find_obstacles(struct guest *g, const void *question, void *answer)
 	if (r < 0)
 		return r;
 	if (q->search == SEARCH_FROZEN) {
-		find_moment(g, true, &ret->moment);
+		find_moment(c, true, &ret->moment);
 		return FAIL_POINT("inspect/frozen");
 	}
 	FAIL_POINT("inspect/running");
 	if (q->search == SEARCH_BEFORE_MOVE)
-		find_moment(g, false, &ret->moment);
+		find_moment(c, false, &ret->moment);
 	if (ret->moment.kind == MOMENT_WALK)
 		return 0;
-	r = find_lasting(g, q, ret);
+	r = find_lasting(c, q, ret);
 	if (r < 0)
 		return r;
 	if (q->search == SEARCH_TO_EXPLAIN && !ret->count)
-		find_moment(g, false, &ret->moment);
+		find_moment(c, false, &ret->moment);
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
-	return q->search != SEARCH_TO_EXPLAIN && ret->count ? find_lasting(g, q, ret) : 0;
+	return q->search != SEARCH_TO_EXPLAIN && ret->count ? find_lasting(c, q, ret) : 0;
 }
 
 /* ------------------------------------------------------------------ in the guest */
 
-void obstacles_search(struct inspector *i, struct guest *g, enum obstacle_search search,
+void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
 		      inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
 					       sizeof(struct question), sizeof(struct obstacles)};
 	struct question q = {.search = search};
 
-	q.stdio_count = stdio_inodes(&g->stdio, q.stdio);
-	inspector_ask(i, g, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,
+	q.stdio_count = stdio_inodes(stdio, q.stdio);
+	inspector_ask(i, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,
 		      done);
 }
 

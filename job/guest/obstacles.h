@@ -10,6 +10,7 @@
 
 #include "ckpt/movable/movable.h"
 #include "common/err.h"
+#include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
 
 /* Tells the user that a search had no answer. */
@@ -42,7 +43,7 @@ struct obstacles {
 };
 
 /* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
-void obstacles_search(struct inspector *i, struct guest *g, enum obstacle_search search,
+void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
 		      inspector_done_fn *done);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */
 struct obstacles *obstacles_from(void *answer);

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * After an aborted move each of the job's named sockets keeps a second name until the other copy
- * can no longer remove the first (ckpt/state/named_sockets.h). This file then restores the single
- * name. A child process does that, because home's files may hang and the guest must not.
- */
+/* Restores the names of the job's unix sockets; see socket_names.h. */
+#include "job/guest/socket_names.h"
+
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -16,47 +15,53 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
 
 /* An unreachable node gives up its copy long before this time has passed. */
 #define BACK_SECONDS TEST_NUMBER("guest/sockets-seconds", 15)
 #define HANG_SECONDS 60
 #define ARRIVAL_MS 1000
 
+struct socket_names {
+	const struct job_copy *copy;
+	ev_timer timer; /* runs until the names may be restored */
+	ev_io io;       /* watches the child that restores them */
+	pid_t pid;      /* of that child; 0 = none */
+	int pidfd;
+};
+
 static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct guest *g = w->data;
+	struct socket_names *s = w->data;
 
-	guest_close(g, &g->sockets.io, &g->sockets.pidfd);
-	g->sockets.pid = 0;
+	watch_close(&s->io, &s->pidfd);
+	s->pid = 0;
 }
 
-static void fork_renamer(struct guest *g)
+static void fork_renamer(struct socket_names *s)
 {
-	struct guest_sockets *s = &g->sockets;
-
 	s->pid = cgroup_fork(NULL, 0, &s->pidfd);
 	if (s->pid == 0) {
 		/* Hold no descriptor whose close others wait for: home's files may hang. */
 		close_range(3, ~0u, 0);
 		signal(SIGALRM, SIG_DFL);
 		alarm(HANG_SECONDS);
-		named_sockets_move_back(g->init, g->cgroup);
+		named_sockets_move_back(s->copy->init, s->copy->cgroup);
 		_exit(0);
 	}
 	if (s->pid < 0)
 		s->pid = 0;
 	else
-		guest_io(g, &s->io, s->pidfd, EV_READ);
+		watch_io(&s->io, s->pidfd, EV_READ);
 }
 
 static void start_renamer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct guest *g = w->data;
+	struct socket_names *s = w->data;
 
 	ev_timer_stop(loop, w);
-	if (g->init && !g->move.id)
-		fork_renamer(g);
+	if (s->copy->init)
+		fork_renamer(s);
 }
 
 static int has_path(void *arg, pid_t pid, int number, int fd)
@@ -69,38 +74,42 @@ static int has_path(void *arg, pid_t pid, int number, int fd)
 }
 
 /* The source removes the second names too, but by then the job may have tried an rmdir(). */
-void guest_sockets_arrive(struct guest *g)
+void socket_names_arrive(struct socket_names *s)
 {
-	if (tasks_each_socket(g->cgroup, has_path, NULL) <= 0)
+	if (tasks_each_socket(s->copy->cgroup, has_path, NULL) <= 0)
 		return;
-	fork_renamer(g);
-	if (g->sockets.pid)
-		(void)poll(&(struct pollfd){.fd = g->sockets.pidfd, .events = POLLIN}, 1,
-			   ARRIVAL_MS);
+	fork_renamer(s);
+	if (s->pid)
+		(void)poll(&(struct pollfd){.fd = s->pidfd, .events = POLLIN}, 1, ARRIVAL_MS);
 }
 
-void guest_sockets_schedule(struct guest *g)
+void socket_names_schedule(struct socket_names *s)
 {
-	g->sockets.timer.repeat = BACK_SECONDS;
-	ev_timer_again(g->loop, &g->sockets.timer);
+	s->timer.repeat = BACK_SECONDS;
+	ev_timer_again(event_loop, &s->timer);
 }
 
-void guest_sockets_stop(struct guest *g)
+void socket_names_stop(struct socket_names *s)
 {
-	ev_timer_stop(g->loop, &g->sockets.timer);
-	if (g->sockets.pid)
-		pidfd_send_signal(g->sockets.pidfd, SIGKILL, NULL, 0);
+	ev_timer_stop(event_loop, &s->timer);
+	if (s->pid)
+		pidfd_send_signal(s->pidfd, SIGKILL, NULL, 0);
 }
 
-bool guest_sockets_is_busy(const struct guest *g)
+bool socket_names_is_busy(const struct socket_names *s)
 {
-	return g->sockets.pid;
+	return s->pid;
 }
 
-void guest_sockets_init(struct guest *g)
+struct socket_names *socket_names_new(const struct job_copy *copy)
 {
-	ev_timer_init(&g->sockets.timer, start_renamer, 0., 0.);
-	ev_io_init(&g->sockets.io, on_renamer_exit, -1, 0);
-	g->sockets.timer.data = g->sockets.io.data = g;
-	g->sockets.pidfd = -1;
+	struct socket_names *s = malloc(sizeof(*s));
+
+	if (!s)
+		return NULL;
+	*s = (struct socket_names){.copy = copy, .pidfd = -1};
+	ev_timer_init(&s->timer, start_renamer, 0., 0.);
+	ev_io_init(&s->io, on_renamer_exit, -1, 0);
+	s->timer.data = s->io.data = s;
+	return s;
 }

@@ -1,34 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts mosix-store (ckpt/checkpoint/store.h) as a child of the guest and collects its result. */
-#include "ckpt/checkpoint/store.h"
+/* Runs mosix-store; see store_process.h. */
+#include "job/guest/store_process.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/store.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
+
+struct store_process {
+	const struct job_copy *copy;
+	store_ended_fn *on_ended;
+	void *arg;
+	pid_t pid; /* 0 = none */
+	int pidfd, request_fd;
+	int stream; /* socket to mosix-store, until the worker takes it */
+	ev_io io;
+};
 
 static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 {
 	_cleanup_(msg_freep) Mosix__CheckpointResult *result = NULL;
-	struct guest *g = w->data;
+	struct store_process *s = w->data;
 	int status;
 
-	if (waitpid(g->store.pid, &status, 0) > 0 && status == 0)
-		result = msg_read_file(&mosix__checkpoint_result__descriptor, g->store.request_fd);
-	guest_close(g, &g->store.io, &g->store.pidfd);
-	g->store.request_fd = fd_close(g->store.request_fd);
-	g->store.pid = 0;
-	guest_save_stored(g, result);
+	if (waitpid(s->pid, &status, 0) > 0 && status == 0)
+		result = msg_read_file(&mosix__checkpoint_result__descriptor, s->request_fd);
+	watch_close(&s->io, &s->pidfd);
+	s->request_fd = fd_close(s->request_fd);
+	s->pid = 0;
+	s->on_ended(s->arg, result);
 }
 
 static void store_exec(const char *verb, const char *tree, int order, int stream)
@@ -43,11 +56,11 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 }
 
 /* Writes the order for mosix-store into a memory file. Returns its descriptor, or -errno. */
-static int write_order(const struct guest *g, const Mosix__CheckpointRequest *order)
+static int write_order(const struct store_process *s, const Mosix__CheckpointRequest *order)
 {
 	_cleanup_fd_ int fd = memfd_create("order", MFD_CLOEXEC);
 	Mosix__CheckpointRequest whole = *order;
-	Mosix__JobSpec spec = *g->spec;
+	Mosix__JobSpec spec = *s->copy->spec;
 	int r;
 
 	spec.n_argv = spec.n_envp = 0;
@@ -56,41 +69,58 @@ static int write_order(const struct guest *g, const Mosix__CheckpointRequest *or
 	return r < 0 ? r : steal_fd(&fd);
 }
 
-int guest_store_start(struct guest *g, const char *verb, const Mosix__CheckpointRequest *order,
-		      struct err *e)
+int store_process_start(struct store_process *s, const char *verb,
+			const Mosix__CheckpointRequest *order, struct err *e)
 {
-	_cleanup_fd_ int file = write_order(g, order);
-	char tree[GUEST_TREE_MAX];
+	_cleanup_fd_ int file = write_order(s, order);
+	char tree[JOB_TREE_MAX];
 	int ends[2];
 	pid_t pid;
 
 	if (file < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, file < 0 ? file : -errno, "Cannot start " STORE_PROGRAM);
-	pid = cgroup_fork(NULL, 0, &g->store.pidfd);
+	pid = cgroup_fork(NULL, 0, &s->pidfd);
 	if (pid == 0)
-		store_exec(verb, guest_find_tree(g, tree), file, ends[1]);
+		store_exec(verb, job_copy_find_tree(s->copy, tree), file, ends[1]);
 	close(ends[1]);
 	if (pid < 0) {
 		close(ends[0]);
 		return err_sys(e, pid, "Cannot start " STORE_PROGRAM);
 	}
-	g->store.pid = pid;
-	g->store.request_fd = steal_fd(&file);
-	g->store.stream = ends[0];
-	guest_io(g, &g->store.io, g->store.pidfd, EV_READ);
+	s->pid = pid;
+	s->request_fd = steal_fd(&file);
+	s->stream = ends[0];
+	watch_io(&s->io, s->pidfd, EV_READ);
 	return 0;
 }
 
-void guest_store_cancel(struct guest *g)
+void store_process_cancel(struct store_process *s)
 {
-	g->store.stream = fd_close(g->store.stream);
-	if (g->store.pid)
-		kill(g->store.pid, SIGTERM);
+	s->stream = fd_close(s->stream);
+	if (s->pid)
+		kill(s->pid, SIGTERM);
 }
 
-void guest_store_init(struct guest *g)
+pid_t store_process_pid(const struct store_process *s)
 {
-	ev_io_init(&g->store.io, store_ended, -1, 0);
-	g->store.io.data = g;
-	g->store.pidfd = g->store.request_fd = g->store.stream = -1;
+	return s->pid;
+}
+
+int store_process_take_stream(struct store_process *s)
+{
+	return steal_fd(&s->stream);
+}
+
+struct store_process *store_process_new(const struct job_copy *copy, store_ended_fn *on_ended,
+					void *arg)
+{
+	struct store_process *s = malloc(sizeof(*s));
+
+	if (!s)
+		return NULL;
+	*s = (struct store_process){.copy = copy, .on_ended = on_ended, .arg = arg};
+	s->pidfd = s->request_fd = s->stream = -1;
+	ev_io_init(&s->io, store_ended, -1, 0);
+	s->io.data = s;
+	return s;
 }

@@ -1,61 +1,75 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The guest's end of the job link: copies bytes between the job's pipes and terminal and the link,
- * and frames between the link and its current path. Applies the deputy's signals, terminal settings
- * and job control. The link keeps running while the copy is frozen, because its state stays valid
- * on either node; only I/O with the job pauses.
- *
- * After the restore of a checkpoint it skips the input that the job already had, and kills the job
- * if the input ends before that point.
- */
+/* Carries the job's input and output; see streams.h. */
+#include "job/guest/streams.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "job/guest/guest.h"
+#include "job/guest/event_loop.h"
 
 #define READ_SIZE (64u << 10)
 /* Frames wait in the endpoint while a channel has this many bytes queued. */
 #define PATH_QUEUE (128u << 10)
 
-static bool are_streams_active(const struct guest *g)
+struct streams {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	const struct streams_handlers *handlers;
+	void *arg;
+
+	struct stdio stdio;
+	ev_io pipe_io[3], tty_io;
+	bool write_waits[LINK_STREAMS]; /* the job's pipe or terminal takes no more input now */
+	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
+	bool ended;          /* init is gone; only remaining output is relayed */
+
+	struct endpoint *ep;
+	bool path_up;        /* the job link has a path (LinkUp) */
+	struct chan *direct; /* that path, unless it leads through the daemon */
+	ev_io direct_io;
+};
+
+static bool are_streams_active(const struct streams *s)
 {
-	return !g->frozen && (g->state == MOSIX__GUEST_STATE__GUEST_RUNNING ||
-			      g->state == MOSIX__GUEST_STATE__GUEST_DUMPING);
+	return !job_copy_is_frozen(s->copy) &&
+	       (job_copy_state(s->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING ||
+		job_copy_state(s->copy) == MOSIX__GUEST_STATE__GUEST_DUMPING);
 }
 
 /* --------------------------------------------------------------------------------- input */
 
-static int input_fd(const struct guest *g, unsigned int stream)
+static int input_fd(const struct streams *s, unsigned int stream)
 {
 	if (stream == LINK_TTY_IN)
-		return g->stdio.master;
-	return g->stdio.input_ended ? -1 : g->stdio.pipes[0];
+		return s->stdio.master;
+	return s->stdio.input_ended ? -1 : s->stdio.pipes[0];
 }
 
-static void close_input(struct guest *g, unsigned int stream)
+static void close_input(struct streams *s, unsigned int stream)
 {
-	endpoint_break_unread(g->ep, stream, stream == LINK_IN ? stdio_unread(&g->stdio) : 0);
+	endpoint_break_unread(s->ep, stream, stream == LINK_IN ? stdio_unread(&s->stdio) : 0);
 	if (stream == LINK_IN)
-		guest_close(g, &g->pipe_io[0], &g->stdio.pipes[0]);
+		watch_close(&s->pipe_io[0], &s->stdio.pipes[0]);
 }
 
 /*
  * Writes input that was typed before a move and did not fit back into the terminal; it must precede
  * new input. Returns true when none is left.
  */
-static bool flush_typed_ahead(struct guest *g)
+static bool flush_typed_ahead(struct streams *s)
 {
-	struct fifo *f = &g->stdio.type_ahead;
+	struct fifo *f = &s->stdio.type_ahead;
 	ssize_t n;
 
 	while (f->len) {
-		n = write(g->stdio.master, fifo_data(f), f->len);
+		n = write(s->stdio.master, fifo_data(f), f->len);
 		if (n <= 0)
 			return false;
 		fifo_drop(f, (size_t)n);
@@ -67,250 +81,271 @@ static bool flush_typed_ahead(struct guest *g)
  * Drops input that a restored job read before its checkpoint, because the deputy sends it from the
  * start again. Returns false while more has to be skipped.
  */
-static bool skip_input(struct guest *g)
+static bool skip_input(struct streams *s)
 {
 	const uint8_t *data;
 	size_t len;
 
-	while (g->input_skip && (len = endpoint_pending(g->ep, LINK_IN, &data)) > 0) {
-		len = len < g->input_skip ? len : (size_t)g->input_skip;
-		endpoint_delivered(g->ep, LINK_IN, len);
-		g->input_skip -= len;
+	while (s->input_skip && (len = endpoint_pending(s->ep, LINK_IN, &data)) > 0) {
+		len = len < s->input_skip ? len : (size_t)s->input_skip;
+		endpoint_delivered(s->ep, LINK_IN, len);
+		s->input_skip -= len;
 	}
 	/*
 	 * The input ends too early. The job would take that for its true end and give a wrong
 	 * result, so kill it.
 	 */
-	if (g->input_skip && g->init && endpoint_is_at_end(g->ep, LINK_IN))
-		kill(g->init, SIGKILL);
-	return !g->input_skip;
+	if (s->input_skip && s->copy->init && endpoint_is_at_end(s->ep, LINK_IN))
+		kill(s->copy->init, SIGKILL);
+	return !s->input_skip;
 }
 
-static void give_input(struct guest *g, unsigned int stream)
+static void give_input(struct streams *s, unsigned int stream)
 {
-	int fd = input_fd(g, stream);
+	int fd = input_fd(s, stream);
 	const uint8_t *data;
 	size_t len;
 	ssize_t n;
 
-	if (stream == LINK_IN && !skip_input(g))
+	if (stream == LINK_IN && !skip_input(s))
 		return;
-	g->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !flush_typed_ahead(g);
-	while (!g->write_waits[stream] && (len = endpoint_pending(g->ep, stream, &data)) > 0) {
+	s->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !flush_typed_ahead(s);
+	while (!s->write_waits[stream] && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);
 		if (n > 0)
-			endpoint_delivered(g->ep, stream, (size_t)n);
+			endpoint_delivered(s->ep, stream, (size_t)n);
 		else if (fd >= 0 && (errno == EAGAIN || errno == EINTR))
-			g->write_waits[stream] = true;
+			s->write_waits[stream] = true;
 		else
-			close_input(g, stream);
+			close_input(s, stream);
 	}
-	if (!endpoint_is_at_end(g->ep, stream))
+	if (!endpoint_is_at_end(s->ep, stream))
 		return;
 	if (stream == LINK_IN && fd >= 0) {
-		guest_io(g, &g->pipe_io[0], -1, 0);
-		(void)stdio_end_input(&g->stdio);
+		watch_io(&s->pipe_io[0], -1, 0);
+		(void)stdio_end_input(&s->stdio);
 	}
-	endpoint_end_delivered(g->ep, stream);
+	endpoint_end_delivered(s->ep, stream);
 }
 
 /* -------------------------------------------------------------------------------- output */
 
-static size_t output_room(const struct guest *g, unsigned int stream)
+static size_t output_room(const struct streams *s, unsigned int stream)
 {
-	size_t space = endpoint_space(g->ep, stream);
+	size_t space = endpoint_space(s->ep, stream);
 
 	return space < READ_SIZE ? space : READ_SIZE;
 }
 
-static void take_pipe(struct guest *g, int i)
+static void take_pipe(struct streams *s, int i)
 {
 	unsigned int stream = i == 1 ? LINK_OUT : LINK_ERR;
 	uint8_t buf[READ_SIZE];
-	size_t len = output_room(g, stream);
+	size_t len = output_room(s, stream);
 	ssize_t n;
 
 	if (!len)
 		return;
-	n = read(g->stdio.pipes[i], buf, len);
+	n = read(s->stdio.pipes[i], buf, len);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
-	if (n > 0 && endpoint_put(g->ep, stream, buf, (size_t)n) >= 0)
+	if (n > 0 && endpoint_put(s->ep, stream, buf, (size_t)n) >= 0)
 		return;
 	/* End of file, or out of memory: a closed pipe is better for the job than lost bytes. */
-	guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
-	endpoint_put_eof(g->ep, stream);
+	watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
+	endpoint_put_eof(s->ep, stream);
 }
 
 /*
  * Reads the terminal's output once, if there is room. Returns false if there was nothing to read.
  */
-static bool take_tty(struct guest *g)
+static bool take_tty(struct streams *s)
 {
-	bool gone = endpoint_is_broken(g->ep, LINK_TTY_OUT);
-	size_t len = gone ? READ_SIZE : output_room(g, LINK_TTY_OUT);
+	bool gone = endpoint_is_broken(s->ep, LINK_TTY_OUT);
+	size_t len = gone ? READ_SIZE : output_room(s, LINK_TTY_OUT);
 	uint8_t buf[READ_SIZE];
 	ssize_t n;
 
 	if (!len)
 		return true;
-	n = read(g->stdio.master, buf, len);
+	n = read(s->stdio.master, buf, len);
 	if (n <= 0)
 		return false;
 	/* Discard the output if its reader is gone: a terminal still accepts writes then. */
-	if (!gone && endpoint_put(g->ep, LINK_TTY_OUT, buf, (size_t)n) < 0)
-		log_err("Job %s: out of memory, terminal output is lost", jobid_str(g->job).s);
+	if (!gone && endpoint_put(s->ep, LINK_TTY_OUT, buf, (size_t)n) < 0)
+		log_err("Job %s: out of memory, terminal output is lost",
+			jobid_str(s->copy->job).s);
 	return true;
 }
 
 static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct guest *g = w->data;
-	int i = (int)(w - g->pipe_io);
+	struct streams *s = w->data;
+	int i = (int)(w - s->pipe_io);
 
-	if (i > 0 && are_streams_active(g))
-		take_pipe(g, i);
+	if (i > 0 && are_streams_active(s))
+		take_pipe(s, i);
 }
 
 static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct guest *g = w->data;
+	struct streams *s = w->data;
 
-	if (revents & EV_READ && are_streams_active(g))
-		(void)take_tty(g);
+	if (revents & EV_READ && are_streams_active(s))
+		(void)take_tty(s);
 }
 
-void guest_streams_end(struct guest *g)
+void streams_end(struct streams *s)
 {
-	if (g->stdio.kinds[0] == STDIO_KIND_PIPE)
-		close_input(g, LINK_IN);
-	if (stdio_has_tty(&g->stdio))
-		endpoint_break(g->ep, LINK_TTY_IN);
+	if (s->stdio.kinds[0] == STDIO_KIND_PIPE)
+		close_input(s, LINK_IN);
+	if (stdio_has_tty(&s->stdio))
+		endpoint_break(s->ep, LINK_TTY_IN);
+	s->ended = true;
 }
 
-void guest_streams_take_tty(struct guest *g)
+void streams_take_tty(struct streams *s)
 {
-	while (are_streams_active(g) && g->stdio.master >= 0 && output_room(g, LINK_TTY_OUT) &&
-	       take_tty(g))
+	while (are_streams_active(s) && s->stdio.master >= 0 && output_room(s, LINK_TTY_OUT) &&
+	       take_tty(s))
 		;
 }
 
 /* Drains and closes the terminal. No writer is left, so an empty read means its end. */
-static void end_tty(struct guest *g)
+static void end_tty(struct streams *s)
 {
-	while (output_room(g, LINK_TTY_OUT) && take_tty(g))
+	while (output_room(s, LINK_TTY_OUT) && take_tty(s))
 		;
-	if (output_room(g, LINK_TTY_OUT) || endpoint_is_broken(g->ep, LINK_TTY_OUT)) {
-		endpoint_put_eof(g->ep, LINK_TTY_OUT);
-		guest_close(g, &g->tty_io, &g->stdio.master);
-		g->stdio.slave = fd_close(g->stdio.slave);
+	if (output_room(s, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT)) {
+		endpoint_put_eof(s->ep, LINK_TTY_OUT);
+		watch_close(&s->tty_io, &s->stdio.master);
+		s->stdio.slave = fd_close(s->stdio.slave);
 	}
 }
 
-bool guest_streams_is_finished(const struct guest *g)
+bool streams_is_finished(const struct streams *s)
 {
-	const struct stdio *s = &g->stdio;
+	const struct stdio *ends = &s->stdio;
 
 	/* The deputy must learn how much the job read, to rewind the user's file. */
-	if (s->kinds[0] == STDIO_KIND_PIPE && !endpoint_is_break_acked(g->ep, LINK_IN))
+	if (ends->kinds[0] == STDIO_KIND_PIPE && !endpoint_is_break_acked(s->ep, LINK_IN))
 		return false;
-	if (s->kinds[1] == STDIO_KIND_PIPE && !endpoint_is_finished(g->ep, LINK_OUT))
+	if (ends->kinds[1] == STDIO_KIND_PIPE && !endpoint_is_finished(s->ep, LINK_OUT))
 		return false;
-	if (s->kinds[2] == STDIO_KIND_PIPE && !s->err_to_out &&
-	    !endpoint_is_finished(g->ep, LINK_ERR))
+	if (ends->kinds[2] == STDIO_KIND_PIPE && !ends->err_to_out &&
+	    !endpoint_is_finished(s->ep, LINK_ERR))
 		return false;
-	return !stdio_has_tty(s) || endpoint_is_finished(g->ep, LINK_TTY_OUT);
+	return !stdio_has_tty(ends) || endpoint_is_finished(s->ep, LINK_TTY_OUT);
 }
 
 /* ------------------------------------------------------------------------------- control */
 
-static void handle_link_controls(struct guest *g)
+void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg)
+{
+	if (endpoint_control_put(s->ep, kind, (uint16_t)arg, NULL, 0) < 0)
+		log_warn("Job %s: cannot tell its deputy that it has %s", jobid_str(s->copy->job).s,
+			 kind == LINK_STOPPED ? "stopped" : "ended");
+}
+
+static void handle_link_controls(struct streams *s)
 {
 	struct link_frame f;
 
-	while (endpoint_control_next(g->ep, &f)) {
+	while (endpoint_control_next(s->ep, &f)) {
 		if (f.kind == LINK_SIGNAL)
-			(void)guest_signal(g, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
-					   f.arg & LINK_SIGNAL_GROUP);
+			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
+					       f.arg & LINK_SIGNAL_GROUP);
 		else if (f.kind == LINK_CONT)
-			(void)guest_signal(g, SIGCONT, true);
+			s->handlers->on_signal(s->arg, SIGCONT, true);
 		else if (f.kind == LINK_GROUND)
-			guest_set_foreground(g, f.arg);
-		else if (f.kind == LINK_WINSIZE && g->stdio.master >= 0)
-			(void)ioctl(g->stdio.master, TIOCSWINSZ, f.data);
-		else if (f.kind == LINK_TERMIOS && g->stdio.slave >= 0)
-			(void)tcsetattr(g->stdio.slave, TCSANOW, (const struct termios *)f.data);
-		endpoint_control_done(g->ep);
+			s->handlers->on_ground(s->arg, f.arg);
+		else if (f.kind == LINK_WINSIZE && s->stdio.master >= 0)
+			(void)ioctl(s->stdio.master, TIOCSWINSZ, f.data);
+		else if (f.kind == LINK_TERMIOS && s->stdio.slave >= 0)
+			(void)tcsetattr(s->stdio.slave, TCSANOW, (const struct termios *)f.data);
+		endpoint_control_done(s->ep);
 	}
 }
 
 /* ---------------------------------------------------------------------------------- path */
 
-void guest_link_down(struct guest *g)
+void streams_link_down(struct streams *s)
 {
-	ev_io_stop(g->loop, &g->direct.io);
-	g->direct.c = chan_free(g->direct.c);
-	g->path_up = false;
-	endpoint_path_down(g->ep);
+	ev_io_stop(event_loop, &s->direct_io);
+	s->direct = chan_free(s->direct);
+	s->path_up = false;
+	endpoint_path_down(s->ep);
 }
 
-void guest_link_up(struct guest *g, const Mosix__LinkUp *m, int fd)
+void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd)
 {
-	struct stream *s;
+	struct stream *stream;
 
-	guest_link_down(g);
-	if (m->direct && (fd < 0 || stream_new_plain(&s, fd) < 0 ||
-			  chan_new(&g->direct.c, s, LINK_BODY_MAX, 2 * PATH_QUEUE) < 0)) {
+	streams_link_down(s);
+	if (m->direct && (fd < 0 || stream_new_plain(&stream, fd) < 0 ||
+			  chan_new(&s->direct, stream, LINK_BODY_MAX, 2 * PATH_QUEUE) < 0)) {
 		log_err("Job %s: no path to its deputy: out of descriptors or memory",
-			jobid_str(g->job).s);
+			jobid_str(s->copy->job).s);
 		return;
 	}
-	g->path_up = true;
-	endpoint_path_up(g->ep);
+	s->path_up = true;
+	endpoint_path_up(s->ep);
 }
 
-void guest_link_frame(struct guest *g, const struct chan_frame *f)
+static void take_frame(struct streams *s, const struct chan_frame *f)
 {
 	struct link_frame lf;
 	uint64_t job;
 	uint32_t gen;
 	int r;
 
-	if (!g->path_up)
+	if (!s->path_up)
 		return;
 	r = link_frame_unpack(f->body, f->len, &job, &gen, &lf);
-	if (r >= 0 && (job != g->job || gen != g->gen))
+	if (r >= 0 && (job != s->copy->job || gen != s->copy->gen))
 		return;
 	if (r >= 0)
-		r = endpoint_receive(g->ep, &lf);
+		r = endpoint_receive(s->ep, &lf);
 	if (r < 0) {
-		log_err("Job %s: protocol error from its deputy: %s", jobid_str(g->job).s,
+		log_err("Job %s: protocol error from its deputy: %s", jobid_str(s->copy->job).s,
 			strerror(-r));
-		guest_link_down(g);
+		streams_link_down(s);
 	}
+}
+
+void streams_link_frame(struct streams *s, const struct chan_frame *f)
+{
+	if (!s->direct)
+		take_frame(s, f);
+}
+
+void streams_daemon_lost(struct streams *s)
+{
+	if (!s->direct)
+		streams_link_down(s);
 }
 
 static void direct_event(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct guest *g = w->data;
+	struct streams *s = w->data;
 	struct chan_frame f;
 	int r;
 
-	r = chan_process(g->direct.c);
-	while (r >= 0 && g->direct.c && (r = chan_next(g->direct.c, &f)) > 0)
-		guest_link_frame(g, &f);
+	r = chan_process(s->direct);
+	while (r >= 0 && s->direct && (r = chan_next(s->direct, &f)) > 0)
+		take_frame(s, &f);
 	if (r < 0)
-		guest_link_down(g);
+		streams_link_down(s);
 }
 
-static void fill_path(struct guest *g)
+static void fill_path(struct streams *s)
 {
-	struct chan *c = g->direct.c ? g->direct.c : g->daemon.c;
+	struct chan *c = s->direct ? s->direct : daemon_chan(s->daemon);
 	uint8_t body[LINK_BODY_MAX];
 	struct link_frame f;
 
-	while (g->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(g->ep, &f)) {
-		link_frame_pack(g->job, g->gen, &f, body);
+	while (s->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(s->ep, &f)) {
+		link_frame_pack(s->copy->job, s->copy->gen, &f, body);
 		if (f.len)
 			memcpy(body + LINK_REF + LINK_HEADER, f.data, f.len);
 		/* The next read reports a broken channel. */
@@ -322,64 +357,130 @@ static void fill_path(struct guest *g)
 
 /* ------------------------------------------------------------------- before the loop waits */
 
-static void update_stdio_watchers(struct guest *g, bool on)
+static void update_stdio_watchers(struct streams *s, bool on)
 {
 	static const unsigned int streams[3] = {LINK_IN, LINK_OUT, LINK_ERR};
-	bool tty = on && g->stdio.master >= 0;
+	int tty = s->write_waits[LINK_TTY_IN] ? EV_WRITE : 0;
 
-	guest_io(g, &g->pipe_io[0], g->stdio.pipes[0],
-		 on && g->write_waits[LINK_IN] ? EV_WRITE : 0);
+	watch_io(&s->pipe_io[0], s->stdio.pipes[0], on && s->write_waits[LINK_IN] ? EV_WRITE : 0);
 	for (int i = 1; i < 3; i++)
-		guest_io(g, &g->pipe_io[i], g->stdio.pipes[i],
-			 on && endpoint_space(g->ep, streams[i]) ? EV_READ : 0);
-	guest_io(g, &g->tty_io, g->stdio.master,
-		 !tty ? 0
-		      : (endpoint_space(g->ep, LINK_TTY_OUT) ||
-					 endpoint_is_broken(g->ep, LINK_TTY_OUT)
-				 ? EV_READ
-				 : 0) |
-				 (g->write_waits[LINK_TTY_IN] ? EV_WRITE : 0));
+		watch_io(&s->pipe_io[i], s->stdio.pipes[i],
+			 on && endpoint_space(s->ep, streams[i]) ? EV_READ : 0);
+	if (endpoint_space(s->ep, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT))
+		tty |= EV_READ;
+	watch_io(&s->tty_io, s->stdio.master, on ? tty : 0);
 }
 
-static void close_broken_outputs(struct guest *g)
+static void close_broken_outputs(struct streams *s)
 {
 	for (int i = 1; i < 3; i++)
-		if (g->stdio.pipes[i] >= 0 &&
-		    endpoint_is_broken(g->ep, i == 1 ? LINK_OUT : LINK_ERR))
-			guest_close(g, &g->pipe_io[i], &g->stdio.pipes[i]);
+		if (s->stdio.pipes[i] >= 0 &&
+		    endpoint_is_broken(s->ep, i == 1 ? LINK_OUT : LINK_ERR))
+			watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
 }
 
-void guest_streams_before_wait(struct guest *g)
+void streams_before_wait(struct streams *s)
 {
-	bool on = are_streams_active(g);
+	bool on = are_streams_active(s);
 
 	if (on) {
-		handle_link_controls(g);
-		give_input(g, LINK_IN);
-		give_input(g, LINK_TTY_IN);
-		close_broken_outputs(g);
-		if (g->init_exited && g->stdio.master >= 0)
-			end_tty(g);
+		handle_link_controls(s);
+		give_input(s, LINK_IN);
+		give_input(s, LINK_TTY_IN);
+		close_broken_outputs(s);
+		if (s->ended && s->stdio.master >= 0)
+			end_tty(s);
 	}
-	update_stdio_watchers(g, on);
-	fill_path(g);
-	if (!g->direct.c)
+	update_stdio_watchers(s, on);
+	fill_path(s);
+	if (!s->direct)
 		return;
-	guest_poll(g, &g->direct.io, chan_fd(g->direct.c), chan_events(g->direct.c));
+	watch_poll(&s->direct_io, chan_fd(s->direct), chan_events(s->direct));
 }
 
-void guest_streams_stop(struct guest *g)
+/* --------------------------------------------------------------------------------- moves */
+
+void streams_stop(struct streams *s)
 {
-	update_stdio_watchers(g, false);
+	update_stdio_watchers(s, false);
 }
 
-void guest_streams_init(struct guest *g)
+int streams_freeze(struct streams *s)
 {
+	return stdio_freeze(&s->stdio, s->ep);
+}
+
+void streams_thaw(struct streams *s)
+{
+	const int r = stdio_thaw(&s->stdio);
+
+	if (r < 0)
+		log_err("Job %s: typed-ahead input is lost: %s", jobid_str(s->copy->job).s,
+			strerror(-r));
+}
+
+int streams_pack(const struct streams *s, struct packer *p)
+{
+	_cleanup_free_ uint8_t *link = NULL;
+	size_t len;
+	const int r = endpoint_pack(s->ep, &link, &len);
+
+	if (r < 0)
+		return r;
+	pack_blob(p, link, len);
+	return stdio_pack(&s->stdio, p);
+}
+
+int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
+		   struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e)
+{
+	_cleanup_(endpoint_freep) struct endpoint *ep = NULL;
+	size_t len;
+	const uint8_t *link = unpack_blob(u, ENGINE_STATE_MAX, &len);
+	int r = u->failed ? -EPROTO : endpoint_unpack(&ep, link, len);
+
+	if (r < 0)
+		return err_sys(e, r, "the source sent invalid job link state");
+	r = stdio_restore(&s->stdio, u, &s->copy->container, s->copy->spec->uid, ret_inherit,
+			  ret_count, e);
+	if (r < 0)
+		return r;
+	endpoint_free(s->ep);
+	s->ep = steal_ptr(ep);
+	if (from_checkpoint)
+		s->input_skip = endpoint_restart(s->ep);
+	return 0;
+}
+
+bool streams_is_skipping(const struct streams *s)
+{
+	return s->input_skip;
+}
+
+/* -------------------------------------------------------------------------------- set-up */
+
+struct stdio *streams_stdio(struct streams *s)
+{
+	return &s->stdio;
+}
+
+struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			    const struct streams_handlers *handlers, void *arg)
+{
+	_cleanup_free_ struct streams *s = malloc(sizeof(*s));
+
+	if (!s)
+		return NULL;
+	*s = (struct streams){.copy = copy, .daemon = daemon, .handlers = handlers, .arg = arg};
+	if (endpoint_new(&s->ep, ENDPOINT_GUEST) < 0)
+		return NULL;
+	stdio_init(&s->stdio);
 	for (int i = 0; i < 3; i++) {
-		ev_io_init(&g->pipe_io[i], pipe_event, -1, 0);
-		g->pipe_io[i].data = g;
+		ev_io_init(&s->pipe_io[i], pipe_event, -1, 0);
+		s->pipe_io[i].data = s;
 	}
-	ev_io_init(&g->tty_io, tty_event, -1, 0);
-	ev_io_init(&g->direct.io, direct_event, -1, 0);
-	g->tty_io.data = g->direct.io.data = g;
+	ev_io_init(&s->tty_io, tty_event, -1, 0);
+	ev_io_init(&s->direct_io, direct_event, -1, 0);
+	s->tty_io.data = s->direct_io.data = s;
+	return steal_ptr(s);
 }

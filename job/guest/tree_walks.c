@@ -13,6 +13,8 @@
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
  * directory.
  */
+#include "job/guest/tree_walks.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +31,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
-#include "job/guest/guest.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100

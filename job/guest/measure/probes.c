@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Measures now and then how fast a large job writes its memory (ckpt/memory/write_rate.h), and how
- * many files a job opens at home (open_rate.h). Inspectors do it (inspector.h). A third one
- * completes a stop that hangs in vfork() (stopped_vfork.h).
- */
+/* Starts the probes that are due, and keeps their results; see probes.h. */
+#include "job/guest/measure/probes.h"
+
+#include <stdlib.h>
 #include <string.h>
 
+#include "ckpt/memory/write_rate.h"
 #include "common/clock.h"
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
-#include "job/guest/guest.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/open_rate.h"
 #include "job/guest/measure/stopped_vfork.h"
@@ -21,103 +20,137 @@
 #define MEASURE_SECONDS 50
 #define VFORK_SECONDS 2 /* for stopped children to reach their programs */
 
-static struct probe {
+struct probe {
 	struct inspector inspector;
 	int64_t next_ms; /* of clock_ms(): the probe does not start earlier */
-} writes, opens, vforks;
+};
+
+struct probes {
+	const struct job_copy *copy;
+	const struct late_memory *late;
+	struct probe writes, opens, vforks;
+	struct write_rate write_rate; /* as last measured; zeros before that */
+	uint32_t open_rate;           /* files per second, likewise */
+};
 
 /*
  * Ends the probe. Returns false if it has no result or the job is frozen: that says nothing about
  * the cost of its next move.
  */
-static bool probe_end(const struct guest *g, struct probe *p, const void *answer)
+static bool probe_end(const struct probes *p, struct probe *one, const void *answer)
 {
-	inspector_stop(&p->inspector);
-	return answer && !cgroup_is_frozen(g->cgroup);
+	inspector_stop(&one->inspector);
+	return answer && !cgroup_is_frozen(p->copy->cgroup);
 }
 
-static bool probe_is_due(const struct guest *g, const struct probe *p)
+static bool probe_is_due(const struct probes *p, const struct probe *one)
 {
-	return !inspector_is_busy(&p->inspector) && clock_ms() >= p->next_ms &&
-	       g->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !guest_late_is_pending(g);
+	return !inspector_is_busy(&one->inspector) && clock_ms() >= one->next_ms &&
+	       job_copy_state(p->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING &&
+	       !late_memory_is_pending(p->late);
 }
 
 /* ------------------------------------------------------------------ memory */
 
-static int measure_writes(struct guest *g, const void *question, void *ret)
+static int measure_writes(const struct job_copy *c, const void *question, void *ret)
 {
-	return write_rate_measure(g->cgroup, ret);
+	return write_rate_measure(c->cgroup, ret);
 }
 
 static const struct inspection writes_inspection = {"mosix-writes", measure_writes, 0,
 						    sizeof(struct write_rate)};
 
-static void on_writes(struct guest *g, void *answer)
+static void on_writes(void *arg, void *answer)
 {
-	if (probe_end(g, &writes, answer))
-		memcpy(&g->write_rate, answer, sizeof(g->write_rate));
+	struct probes *p = arg;
+
+	if (probe_end(p, &p->writes, answer))
+		memcpy(&p->write_rate, answer, sizeof(p->write_rate));
 }
 
 /* ------------------------------------------------------------------ files */
 
-static int measure_opens(struct guest *g, const void *question, void *ret)
+static int measure_opens(const struct job_copy *c, const void *question, void *ret)
 {
-	const struct file_user user = job_spec_user(g->spec);
+	const struct file_user user = job_spec_user(c->spec);
 
-	return open_rate_measure(g->init, &user, ret);
+	return open_rate_measure(c->init, &user, ret);
 }
 
 static const struct inspection opens_inspection = {"mosix-opens", measure_opens, 0,
 						   sizeof(uint32_t)};
 
-static void on_opens(struct guest *g, void *answer)
+static void on_opens(void *arg, void *answer)
 {
-	if (probe_end(g, &opens, answer))
-		memcpy(&g->open_rate, answer, sizeof(g->open_rate));
+	struct probes *p = arg;
+
+	if (probe_end(p, &p->opens, answer))
+		memcpy(&p->open_rate, answer, sizeof(p->open_rate));
 }
 
 /* ------------------------------------------------------------------ stops */
 
-static int finish_vforks(struct guest *g, const void *question, void *ret)
+static int finish_vforks(const struct job_copy *c, const void *question, void *ret)
 {
-	return stopped_vfork_finish(g->cgroup);
+	return stopped_vfork_finish(c->cgroup);
 }
 
 static const struct inspection vforks_inspection = {"mosix-vfork", finish_vforks, 0, 0};
 
-static void on_vforks_finished(struct guest *g, void *answer)
+static void on_vforks_finished(void *arg, void *answer)
 {
-	probe_end(g, &vforks, answer);
+	struct probes *p = arg;
+
+	probe_end(p, &p->vforks, answer);
 }
 
 /* ------------------------------------------------------------------ all */
 
-void guest_probes_start(struct guest *g, const struct usage_numbers *n, bool has_stopped_vfork)
+void probes_start(struct probes *p, const struct usage_numbers *n, bool has_stopped_vfork)
 {
-	if (has_stopped_vfork && probe_is_due(g, &vforks))
-		inspector_ask(&vforks.inspector, g, &vforks_inspection, NULL, VFORK_SECONDS,
+	if (has_stopped_vfork && probe_is_due(p, &p->vforks))
+		inspector_ask(&p->vforks.inspector, &vforks_inspection, NULL, VFORK_SECONDS,
 			      on_vforks_finished);
-	if (n->rss >= SMALL_BYTES && probe_is_due(g, &writes)) {
-		writes.next_ms = clock_ms() + WRITES_PAUSE_MS * (int64_t)(1 + (n->rss >> 30));
-		inspector_ask(&writes.inspector, g, &writes_inspection, NULL, MEASURE_SECONDS,
+	if (n->rss >= SMALL_BYTES && probe_is_due(p, &p->writes)) {
+		p->writes.next_ms = clock_ms() + WRITES_PAUSE_MS * (int64_t)(1 + (n->rss >> 30));
+		inspector_ask(&p->writes.inspector, &writes_inspection, NULL, MEASURE_SECONDS,
 			      on_writes);
 	}
 	if (n->in_kernel < KERNEL_LEAST) {
-		g->open_rate = 0;
-	} else if (strcmp(g->tree, "/") == 0 && probe_is_due(g, &opens)) {
-		opens.next_ms = clock_ms() + OPENS_PAUSE_MS;
-		inspector_ask(&opens.inspector, g, &opens_inspection, NULL, MEASURE_SECONDS,
+		p->open_rate = 0;
+	} else if (job_copy_is_at_home(p->copy) && probe_is_due(p, &p->opens)) {
+		p->opens.next_ms = clock_ms() + OPENS_PAUSE_MS;
+		inspector_ask(&p->opens.inspector, &opens_inspection, NULL, MEASURE_SECONDS,
 			      on_opens);
 	}
 }
 
-void guest_probes_stop_measuring(void)
+void probes_stop_measuring(struct probes *p)
 {
-	inspector_stop(&writes.inspector);
-	inspector_stop(&opens.inspector);
+	inspector_stop(&p->writes.inspector);
+	inspector_stop(&p->opens.inspector);
 }
 
-bool guest_probes_is_tracing(void)
+bool probes_is_tracing(const struct probes *p)
 {
-	return inspector_is_busy(&vforks.inspector);
+	return inspector_is_busy(&p->vforks.inspector);
+}
+
+void probes_report(const struct probes *p, Mosix__GuestStats *m)
+{
+	m->has_copyable = m->has_written = m->has_open_rate = true;
+	m->copyable = p->write_rate.copyable;
+	m->written = p->write_rate.written;
+	m->open_rate = p->open_rate;
+}
+
+struct probes *probes_new(const struct job_copy *copy, const struct late_memory *late)
+{
+	struct probes *p = malloc(sizeof(*p));
+
+	if (!p)
+		return NULL;
+	*p = (struct probes){.copy = copy, .late = late};
+	p->writes = p->opens = p->vforks = (struct probe){.inspector = {.copy = copy, .arg = p}};
+	return p;
 }

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Tells the home of a replica whether it listens on its published ports, and whether it has clients
- * there. Home sends new connections only to replicas that listen, and lets a replica's clients
- * finish before it ends the replica.
- */
-#include <errno.h>
+/* Looks at a replica's ports; see serving.h. */
+#include "job/guest/measure/serving.h"
 
+#include <errno.h>
+#include <stdlib.h>
+
+#include "ckpt/sockets/live_sockets.h"
 #include "common/cleanup.h"
-#include "job/guest/guest.h"
+#include "common/net/interface.h"
+#include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
 
 #define LOOK_SECONDS 0.25
@@ -18,7 +19,14 @@ struct ports {
 	bool listens, busy;
 };
 
-static struct inspector inspector;
+struct serving {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	struct inspector inspector; /* keeps the job's network namespace open */
+	ev_timer timer;
+	struct ports reported;
+	ev_tstamp reported_at;
+};
 
 static bool listens_at(const struct socket_row *row, const Mosix__PublishedPort *p)
 {
@@ -32,10 +40,9 @@ static bool is_client_at(const struct socket_row *row, const Mosix__PublishedPor
 	       !flow_is_internal(&row->flow) && !socket_row_is_closing(row);
 }
 
-static int look_at_ports(struct guest *g, bool udp, struct ports *m)
+static int look_at_ports(const Mosix__JobNetwork *spec, bool udp, struct ports *m)
 {
 	_cleanup_(socket_table_done) struct socket_table t = {0};
-	const Mosix__JobNetwork *spec = g->network.spec;
 	bool has_table = false;
 
 	for (size_t i = 0; i < spec->n_ports; i++) {
@@ -44,7 +51,7 @@ static int look_at_ports(struct guest *g, bool udp, struct ports *m)
 
 		if (!!p->udp != udp)
 			continue;
-		if (!has_table && guest_network_sockets(g, udp ? IPPROTO_UDP : IPPROTO_TCP, &t) < 0)
+		if (!has_table && socket_table_read(&t, udp ? IPPROTO_UDP : IPPROTO_TCP) < 0)
 			return -EIO;
 		has_table = true;
 		for (size_t k = 0; k < t.count; k++) {
@@ -56,56 +63,66 @@ static int look_at_ports(struct guest *g, bool udp, struct ports *m)
 	return 0;
 }
 
-/* Runs in the inspector. */
-static int look_at_all_ports(struct guest *g, const void *question, void *answer)
+/* Runs in the inspector. The question is the descriptor of the job's network namespace. */
+static int look_at_all_ports(const struct job_copy *c, const void *question, void *answer)
 {
+	_cleanup_(netns_leave) int former = netns_enter(*(const int *)question);
 	struct ports *ret = answer;
 	int r;
 
 	ret->listens = true;
-	r = look_at_ports(g, false, ret);
-	return r < 0 ? r : look_at_ports(g, true, ret);
+	r = former < 0 ? former : look_at_ports(c->spec->network, false, ret);
+	return r < 0 ? r : look_at_ports(c->spec->network, true, ret);
 }
 
-static void on_ports(struct guest *g, void *answer)
+static void on_ports(void *arg, void *answer)
 {
 	Mosix__GuestServing m = MOSIX__GUEST_SERVING__INIT;
-	struct guest_network *n = &g->network;
+	struct serving *s = arg;
 	const struct ports *p = answer;
 
-	if (!p || g->frozen)
+	if (!p || job_copy_is_frozen(s->copy))
 		return;
 	m.has_job = m.has_gen = m.has_listens = m.has_busy = true;
-	m.job = g->job;
-	m.gen = g->gen;
+	m.job = s->copy->job;
+	m.gen = s->copy->gen;
 	m.listens = p->listens;
 	m.busy = p->busy;
-	if (m.listens == n->serving.listens && m.busy == n->serving.busy &&
-	    ev_now(g->loop) - n->served_at < REPEAT_SECONDS)
+	if (p->listens == s->reported.listens && p->busy == s->reported.busy &&
+	    ev_now(event_loop) - s->reported_at < REPEAT_SECONDS)
 		return;
-	n->serving = m;
-	n->served_at = ev_now(g->loop);
-	guest_send(g, MOSIX__MSG_TYPE__MSG_GUEST_SERVING, &m.base);
+	s->reported = *p;
+	s->reported_at = ev_now(event_loop);
+	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SERVING, &m.base);
 }
 
 static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	static const struct inspection kind = {"mosix-ports", look_at_all_ports, 0,
+	static const struct inspection kind = {"mosix-ports", look_at_all_ports, sizeof(int),
 					       sizeof(struct ports)};
-	struct guest *g = w->data;
+	struct serving *s = w->data;
 
-	inspector.kept_fd = g->network.ns;
-	if (!g->frozen && !inspector_is_busy(&inspector))
-		inspector_ask(&inspector, g, &kind, NULL, ANSWER_SECONDS, on_ports);
+	if (!job_copy_is_frozen(s->copy) && !inspector_is_busy(&s->inspector))
+		inspector_ask(&s->inspector, &kind, &s->inspector.kept_fd, ANSWER_SECONDS,
+			      on_ports);
 }
 
-void guest_serving_start(struct guest *g)
+void serving_start(struct serving *s, int ns)
 {
-	struct ev_timer *t = &g->network.serving_timer;
+	s->inspector.kept_fd = ns;
+	if (s->copy->spec->network->service)
+		ev_timer_start(event_loop, &s->timer);
+}
 
-	if (!g->network.spec->service || ev_is_active(t))
-		return;
-	ev_timer_init(t, on_look, LOOK_SECONDS, LOOK_SECONDS);
-	t->data = g;
-	ev_timer_start(g->loop, t);
+struct serving *serving_new(const struct job_copy *copy, struct daemon_connection *daemon)
+{
+	struct serving *s = malloc(sizeof(*s));
+
+	if (!s)
+		return NULL;
+	*s = (struct serving){.copy = copy, .daemon = daemon};
+	s->inspector = (struct inspector){.copy = copy, .arg = s};
+	ev_timer_init(&s->timer, on_look, LOOK_SECONDS, LOOK_SECONDS);
+	s->timer.data = s;
+	return s;
 }

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Answers questions about the guest's copy; see job_copy.h. */
+#include "job/guest/job_copy.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+
+Mosix__GuestState job_copy_state(const struct job_copy *c)
+{
+	return c->state;
+}
+
+bool job_copy_is_frozen(const struct job_copy *c)
+{
+	return c->frozen;
+}
+
+bool job_copy_is_saving(const struct job_copy *c)
+{
+	return c->saving;
+}
+
+bool job_copy_is_at_home(const struct job_copy *c)
+{
+	return strcmp(c->tree, "/") == 0;
+}
+
+/*
+ * Prefers the path at which users of /mfs see the home node's tree. The kernel knows each directory
+ * under one path only: a lookup by another path would take the directory away from processes whose
+ * working directory it is.
+ */
+const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
+{
+	_cleanup_fd_ int fd = -1;
+
+	if (job_copy_is_at_home(c))
+		return c->tree;
+	snprintf(buf, JOB_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(c->job));
+	/* A mosix-mfs that was started before an upgrade may not have this path. */
+	fd = open(buf, O_PATH | O_CLOEXEC);
+	return fd < 0 ? c->tree : buf;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the guest's modules may know about the copy that they serve. They borrow it as const; only
+ * the files of guest.h change it. It is empty until mosixd assigns a job to the guest.
+ */
+#ifndef MOSIX_JOB_GUEST_JOB_COPY_H
+#define MOSIX_JOB_GUEST_JOB_COPY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "job/container/container.h"
+#include "proto/mosix.pb-c.h"
+
+struct job_copy {
+	uint64_t job;
+	uint32_t gen;
+	char *cgroup;
+	char *tree;           /* "/" at home, else where the home node's tree is mounted */
+	Mosix__JobSpec *spec; /* NULL until the job starts or arrives */
+	struct container container;
+	pid_t init;   /* 0 = none */
+	bool stopped; /* by a signal */
+	Mosix__GuestState state;
+	bool frozen, saving;
+};
+
+/* Returns the state that GuestHello reports. */
+Mosix__GuestState job_copy_state(const struct job_copy *c);
+/* True if a move or checkpoint holds the job: no I/O or signal may pass to or from it. */
+bool job_copy_is_frozen(const struct job_copy *c);
+/* True while the job is being saved to a checkpoint. */
+bool job_copy_is_saving(const struct job_copy *c);
+bool job_copy_is_at_home(const struct job_copy *c);
+
+#define JOB_TREE_MAX 64
+/* Returns the path of the home node's "/", which may be @buf. */
+const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX]);
+
+#endif

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Dispatches the messages of mosixd, and tells a restarted mosixd all that it needs to know. */
+#include "common/net/message.h"
+
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "job/container/job_spec.h"
+#include "job/guest/guest.h"
+
+static void on_assign(struct guest *g, void *m)
+{
+	const Mosix__GuestAssign *a = m;
+
+	if (g->copy.job || !a->job || !a->gen || !a->cgroup || !a->tree) {
+		log_err("mosix-guest: invalid assignment from mosixd");
+		return;
+	}
+	g->copy.cgroup = strdup(a->cgroup);
+	g->copy.tree = strdup(a->tree);
+	if (!g->copy.cgroup || !g->copy.tree ||
+	    strings_from(a->restricted_trees, a->n_restricted_trees, &g->restricted_trees) < 0 ||
+	    strings_from(a->read_only_trees, a->n_read_only_trees, &g->read_only_trees) < 0) {
+		daemon_quit(g->daemon);
+		return;
+	}
+	g->copy.job = a->job;
+	g->copy.gen = a->gen;
+	(void)prctl(PR_SET_NAME, "mosix-guest");
+}
+
+static void on_start(struct guest *g, void *m)
+{
+	guest_start(g, m);
+}
+
+static void on_signal(struct guest *g, void *m)
+{
+	guest_signal_from_home(g, m);
+}
+
+static void on_kill(struct guest *g, void *m)
+{
+	log_info("Job %s: killed at the request of its home", jobid_str(g->copy.job).s);
+	daemon_quit(g->daemon);
+}
+
+static void on_exited_ack(struct guest *g, void *m)
+{
+	if (g->copy.state == MOSIX__GUEST_STATE__GUEST_ENDED)
+		daemon_quit(g->daemon);
+}
+
+static void on_check(struct guest *g, void *m)
+{
+	explain_request(g->explain, m);
+}
+
+static void on_prepare(struct guest *g, void *m)
+{
+	guest_destination_prepare(g, m);
+}
+
+static void on_begin(struct guest *g, void *m)
+{
+	guest_source_begin(g, m);
+}
+
+static void on_decision(struct guest *g, void *m)
+{
+	guest_move_decision(g, m);
+}
+
+static void on_save(struct guest *g, void *m)
+{
+	guest_save_order(g, m);
+}
+
+static void on_lease(struct guest *g, void *m)
+{
+	lease_granted(g->lease, m);
+}
+
+static void on_look(struct guest *g, void *m)
+{
+	stats_wake(g->stats);
+}
+
+static void on_net(struct guest *g, void *m)
+{
+	stats_net(g->stats, m);
+}
+
+static void on_bulk(struct guest *g, void *m)
+{
+	guest_destination_bulk(g, m, chan_take_fd(daemon_chan(g->daemon)));
+}
+
+static void on_link_up(struct guest *g, void *m)
+{
+	streams_link_up(g->streams, m, chan_take_fd(daemon_chan(g->daemon)));
+}
+
+static void on_link_down(struct guest *g, void *m)
+{
+	streams_link_down(g->streams);
+}
+
+static const struct {
+	uint16_t type;
+	const ProtobufCMessageDescriptor *descriptor;
+	void (*handle)(struct guest *g, void *m);
+} handlers[] = {
+	{MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &mosix__guest_assign__descriptor, on_assign},
+	{MOSIX__MSG_TYPE__MSG_GUEST_START, &mosix__guest_start__descriptor, on_start},
+	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &mosix__guest_signal__descriptor, on_signal},
+	{MOSIX__MSG_TYPE__MSG_GUEST_KILL, &mosix__guest_ref__descriptor, on_kill},
+	{MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, &mosix__guest_ref__descriptor, on_exited_ack},
+	{MOSIX__MSG_TYPE__MSG_GUEST_CHECK_REQUEST, &mosix__guest_check_request__descriptor,
+	 on_check},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mosix__move_prepare__descriptor, on_prepare},
+	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mosix__move_begin__descriptor, on_begin},
+	{MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &mosix__move_decision__descriptor, on_decision},
+	{MOSIX__MSG_TYPE__MSG_MOVE_BULK, &mosix__move_ref__descriptor, on_bulk},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &mosix__checkpoint_request__descriptor, on_save},
+	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &mosix__lease__descriptor, on_lease},
+	{MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST, &mosix__guest_ref__descriptor, on_look},
+	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
+	{MOSIX__MSG_TYPE__MSG_LINK_UP, &mosix__link_up__descriptor, on_link_up},
+	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, &mosix__guest_ref__descriptor, on_link_down},
+};
+
+static void on_frame(void *arg, const struct chan_frame *f)
+{
+	struct guest *g = arg;
+
+	if (!g->copy.job && f->type != MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN) {
+		log_err("mosix-guest: message type %u from mosixd before an assignment", f->type);
+		return;
+	}
+	if (f->type == MOSIX__MSG_TYPE__MSG_LINK) {
+		streams_link_frame(g->streams, f);
+		return;
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(handlers); i++) {
+		_cleanup_(msg_freep) void *m = NULL;
+
+		if (handlers[i].type != f->type)
+			continue;
+		m = msg_unpack(handlers[i].descriptor, f->body, f->len);
+		if (m)
+			handlers[i].handle(g, m);
+		else
+			log_err("Job %s: malformed message of type %u from mosixd",
+				jobid_str(g->copy.job).s, f->type);
+		return;
+	}
+	log_warn("Job %s: unknown message type %u from mosixd", jobid_str(g->copy.job).s, f->type);
+}
+
+static void on_lost(void *arg)
+{
+	struct guest *g = arg;
+
+	guest_save_cancel(g, "mosixd has ended");
+	streams_daemon_lost(g->streams);
+	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
+	if (!g->copy.spec)
+		daemon_quit(g->daemon);
+}
+
+static void on_back(void *arg)
+{
+	Mosix__GuestHello m = MOSIX__GUEST_HELLO__INIT;
+	struct guest *g = arg;
+
+	log_debug("Job %s: connected to mosixd again", jobid_str(g->copy.job).s);
+	m.has_job = m.has_gen = m.has_state = m.has_move = m.has_pid = m.has_init_pid = true;
+	m.has_home = m.has_checkpoints = m.checkpoints = true;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
+	m.state = g->copy.state;
+	m.move = g->move.id;
+	m.pid = (int32_t)getpid();
+	m.init_pid = (int32_t)g->copy.init;
+	m.home = jobid_home(g->copy.job);
+	if (g->copy.state == MOSIX__GUEST_STATE__GUEST_ENDED)
+		m.exited = &g->exited;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
+	stats_soon(g->stats);
+}
+
+const struct daemon_handlers guest_daemon_handlers = {on_frame, on_lost, on_back};

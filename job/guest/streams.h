@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The guest's end of the job link: copies bytes between the job's pipes and terminal and the link,
+ * and frames between the link and its current path. Applies the deputy's signals, terminal settings
+ * and job control. The link keeps running while the copy is frozen, because its state stays valid
+ * on either node; only I/O with the job pauses.
+ *
+ * After the restore of a checkpoint it skips the input that the job already had, and kills the job
+ * if the input ends before that point.
+ */
+#ifndef MOSIX_JOB_GUEST_STREAMS_H
+#define MOSIX_JOB_GUEST_STREAMS_H
+
+#include "job/container/stdio_ends.h"
+#include "job/guest/daemon_connection.h"
+
+struct streams;
+
+/* What the deputy asks of the job's processes. */
+struct streams_handlers {
+	void (*on_signal)(void *arg, int sig, bool group);
+	void (*on_ground)(void *arg, bool foreground);
+};
+
+struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			    const struct streams_handlers *handlers, void *arg);
+/* Returns the guest's ends of the streams. For a new job the caller fills them: stdio_create(). */
+struct stdio *streams_stdio(struct streams *s);
+/* Does the I/O that the last events made possible. Call it before the loop waits. */
+void streams_before_wait(struct streams *s);
+
+/* Queues as much terminal output as fits, so that it precedes the next report on the job. */
+void streams_take_tty(struct streams *s);
+/* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
+void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
+/* Closes the job's input. Call it once, when init is gone. */
+void streams_end(struct streams *s);
+/* True once the deputy has all output of the ended job. */
+bool streams_is_finished(const struct streams *s);
+
+/* These handle LinkUp (and take its @fd), LinkDown and a frame that came through the daemon. */
+void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd);
+void streams_link_down(struct streams *s);
+void streams_link_frame(struct streams *s, const struct chan_frame *f);
+/* Takes the path down if it led through the daemon. */
+void streams_daemon_lost(struct streams *s);
+
+/* Stops I/O with a job that is about to be frozen. */
+void streams_stop(struct streams *s);
+/* See stdio_freeze(), stdio_thaw(), stdio_pack() and stdio_restore(); these add the job link. */
+int streams_freeze(struct streams *s);
+void streams_thaw(struct streams *s);
+int streams_pack(const struct streams *s, struct packer *p);
+int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
+		   struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e);
+/* True while the job has not yet got the input that follows its checkpoint. */
+bool streams_is_skipping(const struct streams *s);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Detects walks through directory trees, during which a job must not move; see tree_walks.c. */
+#ifndef MOSIX_JOB_GUEST_TREE_WALKS_H
+#define MOSIX_JOB_GUEST_TREE_WALKS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/*
+ * Returns true if descriptor @name in @fds (/proc/PID/fd) is a directory that is being read, and
+ * stores its path in @path (PATH_MAX bytes). @info is the descriptor's fdinfo.
+ */
+bool walk_is_open(int fds, const char *name, const char *info, char *path);
+
+enum walk_begun { WALK_NOT_BEGUN, WALK_PERHAPS_BEGUN, WALK_BEGUN };
+
+/* Tells whether a thread of the stopped process has just stat()ed a directory. */
+enum walk_begun walk_begun(pid_t pid);
+
+#endif
