@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks that the processes of a restored job have a system call filter; see filter_check.h. */
-#include "job/guest/filter_check.h"
+#include "job/guest/move/filter_check.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -19,8 +19,8 @@
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
-#include "job/guest/filter_check.h"
 #include "job/guest/guest.h"
+#include "job/guest/move/filter_check.h"
 
 #define FREEZE_MS 5000
 

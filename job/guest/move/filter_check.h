@@ -4,8 +4,8 @@
  * a job (daemon/home/checkpoint_restore.c), unless an older mosixd has restored it and so lost the
  * fact that it was started with --home.
  */
-#ifndef MOSIX_JOB_GUEST_FILTER_CHECK_H
-#define MOSIX_JOB_GUEST_FILTER_CHECK_H
+#ifndef MOSIX_JOB_GUEST_MOVE_FILTER_CHECK_H
+#define MOSIX_JOB_GUEST_MOVE_FILTER_CHECK_H
 
 #include <sys/types.h>
 
