@@ -77,11 +77,6 @@ void daemon_farewell(struct daemon_connection *d, uint16_t type, const ProtobufC
 	send_farewell(d);
 }
 
-bool daemon_has_farewell(const struct daemon_connection *d)
-{
-	return d->farewell_type;
-}
-
 void daemon_quit(struct daemon_connection *d)
 {
 	d->quit = true;

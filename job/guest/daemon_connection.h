@@ -36,6 +36,5 @@ void daemon_farewell(struct daemon_connection *d, uint16_t type, const ProtobufC
 void daemon_quit(struct daemon_connection *d);
 /* Call it before the loop waits. Returns false if the process is to end. */
 bool daemon_before_wait(struct daemon_connection *d);
-bool daemon_has_farewell(const struct daemon_connection *d);
 
 #endif

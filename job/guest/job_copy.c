@@ -13,17 +13,27 @@
 
 Mosix__GuestState job_copy_state(const struct job_copy *c)
 {
-	return c->state;
+	static const Mosix__GuestState states[] = {
+		[HANDOVER_COPY_STARTING] = MOSIX__GUEST_STATE__GUEST_STARTING,
+		[HANDOVER_COPY_RUNNING] = MOSIX__GUEST_STATE__GUEST_RUNNING,
+		[HANDOVER_COPY_DUMPING] = MOSIX__GUEST_STATE__GUEST_DUMPING,
+		[HANDOVER_COPY_DUMPED] = MOSIX__GUEST_STATE__GUEST_DUMPED,
+		[HANDOVER_COPY_RESTORING] = MOSIX__GUEST_STATE__GUEST_RESTORING,
+		[HANDOVER_COPY_READY] = MOSIX__GUEST_STATE__GUEST_READY,
+		[HANDOVER_COPY_ENDED] = MOSIX__GUEST_STATE__GUEST_ENDED,
+	};
+
+	return states[guest_machine_copy(&c->machine)];
 }
 
 bool job_copy_is_frozen(const struct job_copy *c)
 {
-	return c->frozen;
+	return guest_machine_is_frozen(&c->machine);
 }
 
 bool job_copy_is_saving(const struct job_copy *c)
 {
-	return c->saving;
+	return job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_DUMPING && !c->machine.move;
 }
 
 bool job_copy_is_at_home(const struct job_copy *c)

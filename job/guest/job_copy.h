@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "job/container/container.h"
+#include "policy/handover/guest_machine.h"
 #include "proto/mosix.pb-c.h"
 
 struct job_copy {
@@ -22,8 +23,7 @@ struct job_copy {
 	struct container container;
 	pid_t init;   /* 0 = none */
 	bool stopped; /* by a signal */
-	Mosix__GuestState state;
-	bool frozen, saving;
+	struct guest_machine machine;
 };
 
 /* Returns the state that GuestHello reports. */

@@ -33,6 +33,20 @@
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 #define REAP_MS 20      /* between two searches for zombies while the copy is being killed */
 
+static struct {
+	struct init_spec init_spec;
+	int error_fd;  /* brings init's error while the program starts */
+	int init_fd;   /* pidfd */
+	int watch_fd;  /* inotify on the state file */
+	int mounts_fd; /* the mount namespace of the job */
+	ev_io error_io, init_io, watch_io;
+	uint32_t status;  /* wait status of the last change that init reported */
+	bool killed;      /* the job has got SIGKILL */
+	bool main_ended;  /* @status is final */
+	bool init_exited; /* init is gone; only remaining output is relayed */
+	Mosix__GuestExited exited;
+} life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
+
 /* --------------------------------------------------------------------------------- start */
 
 void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
@@ -48,7 +62,7 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
-void guest_send_started(struct guest *g)
+static void send_started(struct guest *g, const struct guest_event *ev)
 {
 	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
@@ -68,9 +82,8 @@ static void on_program_started(struct guest *g)
 		guest_start_failed(g, -r, false, e.text);
 		return;
 	}
-	g->copy.state = MOSIX__GUEST_STATE__GUEST_RUNNING;
 	lease_start(g->lease, false);
-	guest_send_started(g);
+	GUEST_STEP(g, STARTED);
 }
 
 static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
@@ -78,16 +91,16 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	struct init_error ie;
 	struct err e = {0};
-	ssize_t n = read(g->error_fd, &ie, sizeof(ie));
+	ssize_t n = read(life.error_fd, &ie, sizeof(ie));
 
-	watch_close(&g->error_io, &g->error_fd);
+	watch_close(&life.error_io, &life.error_fd);
 	if (n == sizeof(ie)) {
-		container_explain(&g->copy.container, &g->init_spec, &ie, &e);
+		container_explain(&g->copy.container, &life.init_spec, &ie, &e);
 		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
 	} else {
 		on_program_started(g);
 	}
-	job_spec_init_done(&g->init_spec);
+	job_spec_init_done(&life.init_spec);
 }
 
 int guest_build_container(struct guest *g, struct err *e)
@@ -134,7 +147,7 @@ static int start_container(struct guest *g, struct err *e)
 		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
 		.stdio = child,
 		.nice = g->copy.spec->nice,
-		.spec = &g->init_spec,
+		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
 	};
@@ -143,7 +156,7 @@ static int start_container(struct guest *g, struct err *e)
 	if (r < 0)
 		return r;
 	FAIL_POINT("guest/start");
-	r = job_spec_to_init(g->copy.spec, &g->init_spec, e);
+	r = job_spec_to_init(g->copy.spec, &life.init_spec, e);
 	if (r < 0)
 		return r;
 	job_spec_to_stdio(g->copy.spec, &stdio);
@@ -151,7 +164,7 @@ static int start_container(struct guest *g, struct err *e)
 	if (r < 0)
 		return r;
 	s.tty = streams_stdio(g->streams)->slave_path;
-	r = container_start(&g->copy.container, &s, &g->copy.init, &g->error_fd, e);
+	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 	for (int i = 0; i < 3; i++)
 		if (child[i] >= 0)
 			close(child[i]);
@@ -169,11 +182,10 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 		return;
 	}
 	g->copy.spec = steal_ptr(m->spec);
-	g->copy.state = MOSIX__GUEST_STATE__GUEST_STARTING;
 	network_begin(g->network, 0);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
-		guest_destination_load(g, m->restore);
+		GUEST_STEP(g, LOAD, .detail = m->restore);
 		return;
 	}
 	r = start_container(g, &e);
@@ -181,14 +193,14 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 		guest_start_failed(g, -r, false, e.text);
 		return;
 	}
-	watch_io(&g->error_io, g->error_fd, EV_READ);
+	watch_io(&life.error_io, life.error_fd, EV_READ);
 }
 
 /* --------------------------------------------------------------------------------- state */
 
 static void on_main_status(struct guest *g, int status)
 {
-	g->status = (uint32_t)status;
+	life.status = (uint32_t)status;
 	if (WIFSTOPPED(status)) {
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->copy.stopped) {
@@ -200,7 +212,7 @@ static void on_main_status(struct guest *g, int status)
 		g->copy.stopped = false;
 	} else {
 		g->copy.stopped = false;
-		g->main_ended = true;
+		life.main_ended = true;
 		streams_tell_deputy(g->streams, LINK_ENDED, status);
 	}
 	stats_soon(g->stats);
@@ -224,20 +236,20 @@ static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	uint8_t buf[4096];
 
-	while (read(g->watch_fd, buf, sizeof(buf)) > 0)
+	while (read(life.watch_fd, buf, sizeof(buf)) > 0)
 		;
-	if (!g->copy.frozen)
+	if (!job_copy_is_frozen(&g->copy))
 		guest_job_read_state(g);
 }
 
 static void guest_job_unwatch(struct guest *g)
 {
-	watch_close(&g->init_io, &g->init_fd);
+	watch_close(&life.init_io, &life.init_fd);
 	/*
 	 * Leave the inotify descriptor open until we exit: closing it takes 10 ms or more, which
 	 * would delay the job's end.
 	 */
-	ev_io_stop(event_loop, &g->watch_io);
+	ev_io_stop(event_loop, &life.watch_io);
 	stats_stop(g->stats);
 	explain_stop(g->explain);
 }
@@ -252,32 +264,32 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 	stats_note_rss(g->stats, (uint64_t)usage.ru_maxrss << 10);
 	guest_job_unwatch(g);
 	g->copy.init = 0;
-	guest_source_job_ended(g);
+	GUEST_STEP(g, INIT_GONE, .refused = true, .text = "the job has just ended");
 }
 
 int guest_job_watch(struct guest *g, struct err *e)
 {
 	char path[64];
 
-	g->init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
-	if (g->init_fd < 0)
+	life.init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
+	if (life.init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");
-	fd_set_cloexec(g->init_fd, true);
+	fd_set_cloexec(life.init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)g->copy.init);
-	g->mounts_fd = open(path, O_RDONLY | O_CLOEXEC);
-	g->watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-	if (g->watch_fd >= 0) {
+	life.mounts_fd = open(path, O_RDONLY | O_CLOEXEC);
+	life.watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	if (life.watch_fd >= 0) {
 		int fd = container_open_state(&g->copy.container, O_RDONLY);
 
-		if (inotify_add_watch(g->watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
-			g->watch_fd = fd_close(g->watch_fd);
+		if (inotify_add_watch(life.watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
+			life.watch_fd = fd_close(life.watch_fd);
 		fd_close(fd);
 	}
-	if (g->watch_fd < 0)
+	if (life.watch_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's state");
-	watch_io(&g->init_io, g->init_fd, EV_READ);
-	watch_io(&g->watch_io, g->watch_fd, EV_READ);
+	watch_io(&life.init_io, life.init_fd, EV_READ);
+	watch_io(&life.watch_io, life.watch_fd, EV_READ);
 	stats_start(g->stats);
 	/* The file holds any change from before the watch began. */
 	guest_job_read_state(g);
@@ -291,13 +303,14 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	union sigval v = {.sival_int = sig | (group ? INIT_TO_GROUP : 0)};
 
 	/* A signal sent now would not be part of the state that a move carries. */
-	if (g->copy.frozen || g->copy.state == MOSIX__GUEST_STATE__GUEST_STARTING)
+	if (job_copy_is_frozen(&g->copy) ||
+	    job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_STARTING)
 		return false;
 	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
 	if (sigqueue(g->copy.init, INIT_SIGNAL, v) >= 0) {
 		g->copy.stopped &= sig != SIGCONT;
-		g->killed |= sig == SIGKILL;
+		life.killed |= sig == SIGKILL;
 		if (sig == SIGCONT)
 			stats_soon(g->stats);
 		if (sig == SIGSTOP || sig == SIGTSTP)
@@ -356,33 +369,44 @@ static void ack_signals(struct guest *g)
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
 	if (m->signal == SIGKILL)
-		guest_source_job_killed(g);
+		GUEST_STEP(g, SIGKILL, .text = "The job was killed");
 	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->copy.init &&
-	    !g->copy.frozen) {
-		g->killed = true;
+	    !job_copy_is_frozen(&g->copy)) {
+		life.killed = true;
 		(void)cgroup_kill(g->copy.cgroup, 0);
 	}
 	if (!m->seq)
 		(void)guest_signal(g, (int)m->signal, m->group);
 	else if (m->seq == g->signal_seq + 1 && guest_signal(g, (int)m->signal, m->group))
 		g->signal_seq++;
-	if (m->seq && m->seq <= g->signal_seq && !g->copy.frozen && !(g->killed && g->copy.init))
+	if (m->seq && m->seq <= g->signal_seq && !job_copy_is_frozen(&g->copy) &&
+	    !(life.killed && g->copy.init))
 		ack_signals(g);
 }
 
 /* ------------------------------------------------------------------------------- the end */
 
-static void report_exited(struct guest *g)
+bool guest_job_has_ended(const struct guest *g)
 {
-	Mosix__GuestExited *m = &g->exited;
+	return !g->copy.init || life.main_ended;
+}
+
+Mosix__GuestExited *guest_job_exited(void)
+{
+	return life.exited.has_job ? &life.exited : NULL;
+}
+
+static void send_exited(struct guest *g, const struct guest_event *ev)
+{
+	Mosix__GuestExited *m = &life.exited;
 
 	mosix__guest_exited__init(m);
 	m->has_job = m->has_gen = m->has_status = m->has_lost = true;
 	m->has_cpu_usec = m->has_max_rss = true;
 	m->job = g->copy.job;
 	m->gen = g->copy.gen;
-	m->status = g->status;
-	m->lost = !g->main_ended;
+	m->status = life.status;
+	m->lost = !life.main_ended;
 	if (m->lost && streams_is_skipping(g->streams))
 		m->text = (char *)"its standard input is shorter than before the checkpoint; give "
 				  "it the same input again";
@@ -391,27 +415,24 @@ static void report_exited(struct guest *g)
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);
-	g->copy.state = MOSIX__GUEST_STATE__GUEST_ENDED;
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
 }
 
 void guest_job_before_wait(struct guest *g)
 {
-	if (g->copy.state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->copy.frozen)
+	if (job_copy_state(&g->copy) != MOSIX__GUEST_STATE__GUEST_RUNNING || g->copy.init)
 		return;
-	if (g->copy.init)
-		return;
-	if (!g->init_exited) {
+	if (!life.init_exited) {
 		/* When init died, the kernel killed all other processes of the job. */
 		guest_job_read_state(g);
-		if (g->killed && !g->main_ended)
+		if (life.killed && !life.main_ended)
 			on_main_status(g, SIGKILL);
 		streams_end(g->streams);
 		network_end(g->network);
-		g->init_exited = true;
+		life.init_exited = true;
 	}
 	if (streams_is_finished(g->streams))
-		report_exited(g);
+		GUEST_STEP(g, EXITED);
 }
 
 /* Returns -ETIMEDOUT if some process has got SIGKILL but does not die. */
@@ -452,10 +473,15 @@ bool guest_kill_all(struct guest *g)
 	return true;
 }
 
+guest_action_fn *const guest_job_actions[GUEST_ACTIONS] = {
+	[GUEST_DO_SEND_STARTED] = send_started,
+	[GUEST_DO_SEND_EXITED] = send_exited,
+};
+
 void guest_job_init(struct guest *g)
 {
-	ev_io_init(&g->error_io, on_init_error, -1, 0);
-	ev_io_init(&g->init_io, on_init_exit, -1, 0);
-	ev_io_init(&g->watch_io, on_state_file, -1, 0);
-	g->error_io.data = g->init_io.data = g->watch_io.data = g;
+	ev_io_init(&life.error_io, on_init_error, -1, 0);
+	ev_io_init(&life.init_io, on_init_exit, -1, 0);
+	ev_io_init(&life.watch_io, on_state_file, -1, 0);
+	life.error_io.data = life.init_io.data = life.watch_io.data = g;
 }

@@ -117,7 +117,7 @@ static void on_ground(void *g, bool foreground)
 
 static void on_lease_expired(void *g)
 {
-	guest_source_give_up(g, "The job's home does not answer");
+	GUEST_STEP(g, LEASE_LOST, .text = "The job's home does not answer");
 }
 
 /* The modules last as long as the process. Each of their _new() returns NULL without memory. */
@@ -143,6 +143,7 @@ static bool create_modules(struct guest *g)
 
 static int setup_guest(struct guest *g, struct err *e)
 {
+	static ev_prepare prepare;
 	int r;
 
 	(void)prctl(PR_SET_NAME, "mosix-spare");
@@ -166,10 +167,11 @@ static int setup_guest(struct guest *g, struct err *e)
 	if (!create_modules(g))
 		return err_set(e, -ENOMEM, "out of memory");
 	guest_job_init(g);
-	guest_move_init(g);
-	ev_prepare_init(&g->prepare, before_wait);
-	g->prepare.data = g;
-	ev_prepare_start(event_loop, &g->prepare);
+	guest_source_init(g);
+	guest_step_init();
+	ev_prepare_init(&prepare, before_wait);
+	prepare.data = g;
+	ev_prepare_start(event_loop, &prepare);
 	return 0;
 }
 
@@ -177,7 +179,7 @@ const char *argp_program_version = "mosix-guest " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {
-	static struct guest g = {.init_fd = -1, .error_fd = -1, .watch_fd = -1, .mounts_fd = -1};
+	static struct guest g;
 	struct err e;
 
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);

@@ -52,7 +52,7 @@ static void on_kill(struct guest *g, void *m)
 
 static void on_exited_ack(struct guest *g, void *m)
 {
-	if (g->copy.state == MOSIX__GUEST_STATE__GUEST_ENDED)
+	if (job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_ENDED)
 		daemon_quit(g->daemon);
 }
 
@@ -73,7 +73,11 @@ static void on_begin(struct guest *g, void *m)
 
 static void on_decision(struct guest *g, void *m)
 {
-	guest_move_decision(g, m);
+	const Mosix__MoveDecision *d = m;
+	const enum guest_event_kind kind = d->commit ? GUEST_ON_COMMIT : GUEST_ON_ABORT;
+
+	if (d->job == g->copy.job)
+		guest_step(g, (struct guest_event){.kind = kind, .move = d->move, .gen = d->gen});
 }
 
 static void on_save(struct guest *g, void *m)
@@ -167,7 +171,7 @@ static void on_lost(void *arg)
 {
 	struct guest *g = arg;
 
-	guest_save_cancel(g, "mosixd has ended");
+	GUEST_STEP(g, CANCEL, .text = "mosixd has ended");
 	streams_daemon_lost(g->streams);
 	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
 	if (!g->copy.spec)
@@ -184,13 +188,12 @@ static void on_back(void *arg)
 	m.has_home = m.has_checkpoints = m.checkpoints = true;
 	m.job = g->copy.job;
 	m.gen = g->copy.gen;
-	m.state = g->copy.state;
-	m.move = g->move.id;
+	m.state = job_copy_state(&g->copy);
+	m.move = g->copy.machine.move;
 	m.pid = (int32_t)getpid();
 	m.init_pid = (int32_t)g->copy.init;
 	m.home = jobid_home(g->copy.job);
-	if (g->copy.state == MOSIX__GUEST_STATE__GUEST_ENDED)
-		m.exited = &g->exited;
+	m.exited = guest_job_exited();
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
 	stats_soon(g->stats);
 }

@@ -7,12 +7,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "job/guest/guest.h"
+#include "job/guest/move/move.h"
 
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
 #define STATE_VERSION 2u       /* checkpoints store it: keep reading each version from 2 on */
 
-int guest_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
+int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 {
 	struct packer p = {0};
 	int r;
@@ -40,8 +40,10 @@ int guest_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	return 0;
 }
 
-int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct err *e)
+int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
+			 struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e)
 {
+	const bool is_move = g->copy.machine.move;
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t magic = unpack_u32(&u), version = unpack_u32(&u), serial;
 	uint64_t job = unpack_u64(&u), signal_seq, max_rss;
@@ -53,18 +55,18 @@ int guest_state_unpack(struct guest *g, const uint8_t *data, size_t len, struct 
 	stopped = unpack_bool(&u);
 	max_rss = unpack_u64(&u);
 	if (u.failed || magic != STATE_MAGIC || version != STATE_VERSION ||
-	    (job != g->copy.job && g->move.id))
+	    (job != g->copy.job && is_move))
 		return err_set(
 			e, -EPROTO,
 			"the source sent guest state in a format unknown to this version of MOSIX");
-	r = streams_unpack(g->streams, &u, !g->move.id, g->move.inherit, &g->move.inherit_count, e);
+	r = streams_unpack(g->streams, &u, !is_move, ret_inherit, ret_count, e);
 	if (r >= 0)
 		r = network_unpack(g->network, &u, e);
 	if (r < 0)
 		return r;
 	g->state_serial = serial;
 	stats_note_rss(g->stats, max_rss);
-	if (g->move.id) {
+	if (is_move) {
 		g->signal_seq = signal_seq;
 		g->copy.stopped = stopped;
 	}

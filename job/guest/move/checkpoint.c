@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest's side of a checkpoint, which is a move to mosix-store that the source then aborts.
- * Home gets its reply when the job runs again and the file is on disk, or at the first failure.
+ * Starts checkpoints and answers home. source.c saves the job, as it would in a move. Home gets its
+ * reply when the job runs again and the file is on disk, or at the first failure.
  */
-#include <string.h>
+#include "job/guest/move/move.h"
 
-#include "common/clock.h"
-#include "job/guest/guest.h"
+static struct {
+	uint64_t req;          /* 0 = none */
+	uint64_t bytes;        /* size of the checkpoint file */
+	int64_t downtime_usec; /* how long the job was frozen */
+} checkpoint;
 
-static void send_saved(struct guest *g, uint64_t req, Mosix__CheckpointResult *m)
+static void send_result(struct guest *g, uint64_t req, Mosix__CheckpointResult *m)
 {
 	m->has_req = m->has_job = m->has_gen = m->has_more = true;
 	m->has_bytes = m->has_downtime_usec = true;
@@ -18,90 +21,102 @@ static void send_saved(struct guest *g, uint64_t req, Mosix__CheckpointResult *m
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m->base);
 }
 
-static void send_save_error(struct guest *g, uint64_t req, const char *text)
+static void send_error(struct guest *g, uint64_t req, const char *text)
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.error = (char *)text;
-	send_saved(g, req, &m);
+	send_result(g, req, &m);
 }
 
-static void answer_if_complete(struct guest *g)
-{
-	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
-
-	if (g->copy.saving || store_process_pid(g->store))
-		return;
-	m.bytes = g->save.bytes;
-	m.downtime_usec = (uint64_t)g->save.downtime_usec;
-	send_saved(g, g->save.req, &m);
-	g->save.req = 0;
-}
-
-void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m)
-{
-	struct err e;
-
-	if (!m->path) {
-		guest_save_cancel(g, "It was cancelled");
-	} else if (g->copy.state != MOSIX__GUEST_STATE__GUEST_RUNNING || g->move.id) {
-		send_save_error(g, m->req, "The job is starting, moving or ending; try again");
-	} else if (store_process_pid(g->store)) {
-		send_save_error(g, m->req,
-				"The previous checkpoint is still being written; try again");
-	} else if (store_process_start(g->store, "save", m, &e) < 0) {
-		send_save_error(g, m->req, e.text);
-	} else {
-		g->save = (struct guest_save){.req = m->req};
-		g->copy.saving = true;
-		guest_source_save(g, basename(m->path));
-	}
-}
-
-void guest_save_progress(struct guest *g, uint64_t bytes)
+void checkpoint_report_progress(struct guest *g, uint64_t bytes)
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.more = true;
 	m.bytes = bytes;
-	if (g->save.req)
-		send_saved(g, g->save.req, &m);
+	if (checkpoint.req)
+		send_result(g, checkpoint.req, &m);
 }
 
-void guest_save_resumed(struct guest *g)
-{
-	g->copy.saving = false;
-	g->save.downtime_usec = clock_usec() - g->move.frozen_usec;
-	answer_if_complete(g);
-}
-
-void guest_save_stored(void *arg, const Mosix__CheckpointResult *result)
-{
-	struct guest *g = arg;
-
-	if (!g->save.req)
-		return;
-	if (!result || result->error) {
-		guest_save_cancel(g, result ? result->error
-					    : "The process that writes the checkpoint was killed");
-		return;
-	}
-	g->save.bytes = result->bytes;
-	answer_if_complete(g);
-}
-
-void guest_save_failed(struct guest *g, const char *text)
+void checkpoint_fail(struct guest *g, const char *text)
 {
 	store_process_cancel(g->store);
-	send_save_error(g, g->save.req, text);
-	g->save = (struct guest_save){0};
-	g->copy.saving = false;
+	send_error(g, checkpoint.req, text);
+	checkpoint.req = 0;
 }
 
-void guest_save_cancel(struct guest *g, const char *why)
+/* -------------------------------------------------------------------------------- events */
+
+void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m)
 {
-	if (g->copy.saving)
-		guest_source_give_up(g, why);
-	else if (g->save.req)
-		guest_save_failed(g, why);
+	if (m->path)
+		GUEST_STEP(g, SAVE, .detail = m);
+	else
+		GUEST_STEP(g, CANCEL, .text = "It was cancelled");
 }
+
+void guest_save_stored(void *g, const Mosix__CheckpointResult *result)
+{
+	if (!result) {
+		GUEST_STEP(g, CANCEL, .text = "The process that writes the checkpoint was killed");
+	} else if (result->error) {
+		GUEST_STEP(g, CANCEL, .text = result->error);
+	} else {
+		checkpoint.bytes = result->bytes;
+		GUEST_STEP(g, STORED);
+	}
+}
+
+/* ------------------------------------------------------------------------------- actions */
+
+static void refuse_save(struct guest *g, const struct guest_event *ev)
+{
+	const Mosix__CheckpointRequest *m = ev->detail;
+
+	send_error(g, m->req, "The job is starting, moving or ending; try again");
+}
+
+static void start_store(struct guest *g, const struct guest_event *ev)
+{
+	const Mosix__CheckpointRequest *m = ev->detail;
+	struct err e;
+
+	if (store_process_pid(g->store)) {
+		send_error(g, m->req, "The previous checkpoint is still being written; try again");
+	} else if (store_process_start(g->store, "save", m, &e) < 0) {
+		send_error(g, m->req, e.text);
+	} else {
+		checkpoint.req = m->req;
+		GUEST_STEP(g, STORE_STARTED, .detail = m);
+	}
+}
+
+static void yield_to_move(struct guest *g, const struct guest_event *ev)
+{
+	GUEST_STEP(g, CANCEL, .text = "The job has to move; try again");
+	guest_step(g, *ev);
+}
+
+static void await_store(struct guest *g, const struct guest_event *ev)
+{
+	checkpoint.downtime_usec = source_frozen_usec();
+	if (!store_process_pid(g->store))
+		GUEST_STEP(g, STORED);
+}
+
+static void send_saved(struct guest *g, const struct guest_event *ev)
+{
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
+
+	m.bytes = checkpoint.bytes;
+	m.downtime_usec = (uint64_t)checkpoint.downtime_usec;
+	send_result(g, checkpoint.req, &m);
+	checkpoint.req = 0;
+}
+
+guest_action_fn *const guest_save_actions[GUEST_ACTIONS] = {
+	[GUEST_DO_REFUSE_SAVE] = refuse_save, [GUEST_DO_START_STORE] = start_store,
+	[GUEST_DO_YIELD] = yield_to_move,     [GUEST_DO_AWAIT_STORE] = await_store,
+	[GUEST_DO_SEND_SAVED] = send_saved,
+};

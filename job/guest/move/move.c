@@ -1,251 +1,233 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest code that source and destination of a move share: the engine's events, progress reports
- * and the arbiter's decision. After its vote (MoveDumped, MoveReady) a copy stays frozen until the
- * decision arrives, however long that takes.
+ * What source and destination share: the worker and its events, progress reports, and the actions
+ * that end a move.
  */
-#include <errno.h>
-#include <stdlib.h>
+#include "job/guest/move/move.h"
+
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "job/guest/guest.h"
 
 #define PROGRESS_SECONDS 0.2
 
-static bool is_destination(const struct guest *g)
+static struct {
+	struct engine *engine;
+	enum engine_role role;
+	worker_event_fn *on_event;
+	ev_io io;
+	struct steps steps;    /* since the last report */
+	ev_tstamp reported_at; /* the last ENGINE_PROGRESS that was passed on */
+} move;
+
+/* ------------------------------------------------------------------------------- reports */
+
+void move_begin(void)
 {
-	return g->move.gen == g->copy.gen;
+	move.steps.count = 0;
+	move_note_step("asked");
 }
 
-static void guest_move_watch(struct guest *g)
+void move_note_step(const char *name)
 {
-	watch_poll(&g->move.engine_io, engine_fd(g->move.engine), engine_events(g->move.engine));
+	steps_add(&move.steps, name);
 }
 
-static void engine_event(struct ev_loop *loop, ev_io *w, int revents)
+void move_report(struct guest *g, const Mosix__MoveProgress *m)
 {
-	struct guest *g = w->data;
-	struct engine_event ev;
-	int r = 1;
-
-	while (g->move.engine && (r = engine_next(g->move.engine, &ev)) > 0) {
-		for (unsigned int i = 0; i < ev.steps.count; i++)
-			steps_add_at(&g->move.steps, ev.steps.list[i].name, ev.steps.list[i].usec);
-		if (is_destination(g))
-			guest_destination_event(g, &ev);
-		else
-			guest_source_event(g, &ev);
-	}
-	if (g->move.engine && r < 0) {
-		ev = (struct engine_event){.kind = ENGINE_DIED};
-		if (is_destination(g))
-			guest_destination_event(g, &ev);
-		else
-			guest_source_event(g, &ev);
-	}
-	if (g->move.engine)
-		guest_move_watch(g);
-}
-
-int guest_move_spawn(struct guest *g, enum engine_role role, struct err *e)
-{
-	int r = engine_spawn(&g->move.engine, role,
-			     role == ENGINE_DESTINATION ? g->copy.cgroup : NULL, NULL, e);
-
-	if (r >= 0)
-		guest_move_watch(g);
-	return r;
-}
-
-static Mosix__MoveRef current_move_ref(const struct guest *g)
-{
-	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
-
-	m.has_move = m.has_job = m.has_gen = true;
-	m.move = g->move.id;
-	m.job = g->copy.job;
-	m.gen = g->move.gen;
-	return m;
-}
-
-void guest_move_send_ref(struct guest *g, uint16_t type)
-{
-	const Mosix__MoveRef m = current_move_ref(g);
-
-	daemon_send(g->daemon, type, &m.base);
-}
-
-void guest_move_farewell(struct guest *g)
-{
-	const Mosix__MoveRef m = current_move_ref(g);
-
-	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
-}
-
-/* Sends @m together with the steps recorded since the last report. */
-static void send_with_steps(struct guest *g, const Mosix__MoveProgress *m)
-{
-	struct steps *s = &g->move.steps;
-	Mosix__MoveProgress whole = *m;
 	Mosix__MoveStep steps[STEPS_MAX], *list[STEPS_MAX];
+	Mosix__MoveProgress whole = *m;
 
-	for (unsigned int i = 0; i < s->count; i++) {
-		mosix__move_step__init(&steps[i]);
-		steps[i].name = s->list[i].name;
-		steps[i].has_usec = true;
-		steps[i].usec = s->list[i].usec;
-		list[i] = &steps[i];
-	}
-	whole.steps = list;
-	whole.n_steps = s->count;
-	s->count = 0;
-	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &whole.base);
-}
-
-static void send_progress(struct guest *g, const Mosix__MoveProgress *from)
-{
-	Mosix__MoveProgress m = *from;
-
-	if (!g->move.id) {
-		guest_save_progress(g, m.bytes);
+	if (!g->copy.machine.move) {
+		checkpoint_report_progress(g, m->bytes);
 		return;
 	}
-	m.has_move = m.has_job = m.has_bytes = true;
-	m.move = g->move.id;
-	m.job = g->copy.job;
-	send_with_steps(g, &m);
+	for (unsigned int i = 0; i < move.steps.count; i++) {
+		mosix__move_step__init(&steps[i]);
+		steps[i].name = move.steps.list[i].name;
+		steps[i].has_usec = true;
+		steps[i].usec = move.steps.list[i].usec;
+		list[i] = &steps[i];
+	}
+	whole.has_move = whole.has_job = whole.has_bytes = true;
+	whole.move = g->copy.machine.move;
+	whole.job = g->copy.job;
+	whole.steps = list;
+	whole.n_steps = move.steps.count;
+	move.steps.count = 0;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &whole.base);
 	daemon_flush(g->daemon);
 }
 
-void guest_move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
+void move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
 	m.phase = (char *)phase;
 	m.bytes = bytes;
-	send_progress(g, &m);
+	move_report(g, &m);
 }
 
-void guest_move_report_frozen(struct guest *g)
+static void report_progress(struct guest *g, const struct engine_event *ev)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
-	m.phase = (char *)"frozen";
-	m.has_stopped_usec = true;
-	m.stopped_usec = (uint32_t)(clock_usec() - g->move.frozen_usec);
-	send_progress(g, &m);
-}
-
-void guest_move_progress(struct guest *g, const Mosix__MoveProgress *m)
-{
-	if (ev_time() < g->move.reported_at + PROGRESS_SECONDS)
+	if (ev_time() < move.reported_at + PROGRESS_SECONDS)
 		return;
-	g->move.reported_at = ev_time();
-	send_progress(g, m);
+	move.reported_at = ev_time();
+	m.phase = (char *)(move.role == ENGINE_SOURCE ? "sending" : "restoring");
+	m.bytes = ev->bytes;
+	m.has_left = m.has_round = ev->round > 0;
+	m.left = ev->bytes_left;
+	m.round = ev->round;
+	move_report(g, &m);
 }
 
-void guest_move_warn(struct guest *g, const char *text)
+static Mosix__MoveRef move_ref(const struct guest *g, const struct guest_event *ev)
 {
-	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
+	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
-	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
-	m.warning = (char *)text;
-	send_progress(g, &m);
+	m.has_move = m.has_job = m.has_gen = true;
+	m.move = ev->move;
+	m.job = g->copy.job;
+	m.gen = ev->gen;
+	return m;
 }
 
-void guest_move_fill_failure(const struct guest *g, Mosix__MoveFailed *m, bool refused, char *text)
+void move_send_ref(struct guest *g, uint16_t type, const struct guest_event *ev)
 {
-	mosix__move_failed__init(m);
-	m->has_move = m->has_job = m->has_gen = m->has_refused = true;
-	m->move = g->move.id;
-	m->job = g->copy.job;
-	m->gen = g->move.gen;
-	m->refused = refused;
-	m->text = text;
+	const Mosix__MoveRef m = move_ref(g, ev);
+
+	daemon_send(g->daemon, type, &m.base);
 }
 
-void guest_move_release(struct guest *g)
+Mosix__MoveFailed move_failure(const struct guest *g, const struct guest_event *ev)
 {
-	struct guest_move *mv = &g->move;
+	Mosix__MoveFailed m = MOSIX__MOVE_FAILED__INIT;
 
-	ev_io_stop(event_loop, &mv->engine_io);
-	ev_timer_stop(event_loop, &mv->retry);
-	inspector_stop(&mv->inspector);
-	mv->engine = engine_free(mv->engine);
-	for (size_t i = 0; i < mv->inherit_count; i++)
-		fd_close(mv->inherit[i].fd);
-	mv->inherit_count = 0;
-	free(mv->state);
-	mv->state = NULL;
+	m.has_move = m.has_job = m.has_gen = m.has_refused = true;
+	m.move = ev->move;
+	m.job = g->copy.job;
+	m.gen = ev->gen;
+	m.refused = ev->refused;
+	m.text = (char *)ev->text;
+	return m;
 }
 
-void guest_move_end(struct guest *g, bool commit)
+/* ---------------------------------------------------------------------------- the worker */
+
+static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 {
-	guest_move_release(g);
-	socket_names_schedule(g->socket_names);
-	if (g->move.id) {
-		g->last_move_id = g->move.id;
-		g->last_move_committed = commit;
-	}
-	g->move.id = 0;
-	g->move.decided = false;
-	explicit_bzero(g->move.key, sizeof(g->move.key));
+	const bool is_source = move.role == ENGINE_SOURCE;
+	const char *killed = is_source ? "the process that dumps the job was killed"
+				       : "the process that restores the job was killed";
+
+	for (unsigned int i = 0; i < ev->steps.count; i++)
+		steps_add_at(&move.steps, ev->steps.list[i].name, ev->steps.list[i].usec);
+	if (ev->kind == ENGINE_PROGRESS)
+		report_progress(g, ev);
+	else if (ev->kind == ENGINE_READY)
+		GUEST_STEP(g, WORKER_READY);
+	else if (ev->kind == ENGINE_DIED)
+		GUEST_STEP(g, WORKER_DIED, .text = killed);
+	else if (ev->kind == ENGINE_FAILED || ev->kind == ENGINE_FINISHED)
+		GUEST_STEP(g, WORKER_ENDED, .refused = is_source && ev->refused,
+			   .text = ev->text[0] ? ev->text : killed);
+	else
+		move.on_event(g, ev);
 }
 
-/*
- * Confirms a repeated decision again, because the first MoveFinished may have gone to a daemon that
- * has died. Returns true if @m was such a repeat.
- */
-static bool confirm_if_repeated(struct guest *g, const Mosix__MoveDecision *m)
+static void watch_worker(void)
 {
-	if (g->move.id || m->move != g->last_move_id || m->commit != g->last_move_committed)
-		return false;
-	g->move.id = m->move;
-	g->move.gen = m->gen;
-	guest_move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED);
-	g->move.id = 0;
-	return true;
+	if (move.engine)
+		watch_poll(&move.io, engine_fd(move.engine), engine_events(move.engine));
 }
 
-void guest_move_decision(struct guest *g, const Mosix__MoveDecision *m)
+static void on_worker_readable(struct ev_loop *loop, ev_io *w, int revents)
 {
-	bool voted = g->copy.state == MOSIX__GUEST_STATE__GUEST_DUMPED ||
-		     g->copy.state == MOSIX__GUEST_STATE__GUEST_READY;
+	struct engine_event ev;
+	int r = 1;
 
-	if (m->job != g->copy.job || confirm_if_repeated(g, m))
-		return;
-	if (!g->move.id || m->move != g->move.id || m->gen != g->move.gen || g->move.decided ||
-	    daemon_has_farewell(g->daemon)) {
-		log_debug("Job %s: ignoring a decision on move %llu, which is not under way here",
-			  jobid_str(g->copy.job).s, (unsigned long long)m->move);
-		return;
-	}
-	if (m->commit && !voted) {
+	while (move.engine && (r = engine_next(move.engine, &ev)) > 0)
+		handle_worker_event(w->data, &ev);
+	if (move.engine && r < 0)
+		handle_worker_event(w->data, &(struct engine_event){.kind = ENGINE_DIED});
+	watch_worker();
+}
+
+int move_start_worker(struct guest *g, enum engine_role role, worker_event_fn *on_event,
+		      struct err *e)
+{
+	const int r = engine_spawn(&move.engine, role,
+				   role == ENGINE_DESTINATION ? g->copy.cgroup : NULL, NULL, e);
+
+	move.role = role;
+	move.on_event = on_event;
+	ev_io_init(&move.io, on_worker_readable, -1, 0);
+	move.io.data = g;
+	watch_worker();
+	return r;
+}
+
+struct engine *move_engine(void)
+{
+	return move.engine;
+}
+
+bool move_call_has_failed(int r)
+{
+	return r < 0 && r != -EPIPE && r != -ECONNRESET;
+}
+
+void move_release(void)
+{
+	ev_io_stop(event_loop, &move.io);
+	source_release();
+	move.engine = engine_free(move.engine);
+	destination_release();
+}
+
+/* ------------------------------------------------------------------------------- actions */
+
+static void complain(struct guest *g, const struct guest_event *ev)
+{
+	if (ev->kind == GUEST_ON_BEGIN)
+		log_warn("Job %s: ignoring a second move while one is under way",
+			 jobid_str(g->copy.job).s);
+	else
 		log_err("Job %s: ignoring a commit for which this node has not voted",
 			jobid_str(g->copy.job).s);
-		return;
-	}
-	g->move.decided = true;
-	g->move.commit = m->commit;
-	if (is_destination(g))
-		guest_destination_decided(g, m->commit);
-	else
-		guest_source_decided(g, m->commit);
 }
 
-static void retry_event(struct ev_loop *loop, ev_timer *w, int revents)
+static void release_worker(struct guest *g, const struct guest_event *ev)
 {
-	guest_source_retry(w->data);
+	move_release();
 }
 
-void guest_move_init(struct guest *g)
+static void end_move(struct guest *g, const struct guest_event *ev)
 {
-	ev_io_init(&g->move.engine_io, engine_event, -1, 0);
-	ev_timer_init(&g->move.retry, retry_event, 0.02, 0.02);
-	g->move.engine_io.data = g->move.retry.data = g;
-	g->move.inspector = (struct inspector){.copy = &g->copy, .arg = g};
+	move_release();
+	socket_names_schedule(g->socket_names);
+	source_forget();
+	destination_forget();
 }
+
+static void send_finished(struct guest *g, const struct guest_event *ev)
+{
+	move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, ev);
+}
+
+static void leave_node(struct guest *g, const struct guest_event *ev)
+{
+	const Mosix__MoveRef m = move_ref(g, ev);
+
+	streams_link_down(g->streams);
+	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &m.base);
+}
+
+guest_action_fn *const guest_move_actions[GUEST_ACTIONS] = {
+	[GUEST_DO_COMPLAIN] = complain, [GUEST_DO_RELEASE] = release_worker,
+	[GUEST_DO_END] = end_move,      [GUEST_DO_SEND_FINISHED] = send_finished,
+	[GUEST_DO_LEAVE] = leave_node,
+};
